@@ -123,7 +123,7 @@ func CellName(id ids.Endpoint) string {
 var stopMessage = &actor.Stop{}
 
 // spawn makes c an actor. It costs six allocations; see
-// docs/decisions/2026-11-23-run-loops.md for what was tried.
+// docs/decisions/run-loops.md for what was tried.
 func (l *loop) spawn(c *cell) error {
 	l.spawning = c
 	_, err := l.root.SpawnNamed(l.props, CellName(c.id))

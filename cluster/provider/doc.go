@@ -29,7 +29,7 @@
 // Of remote: the protocol (its gRPC service and messages, its serializer), PIDs
 // with an address, futures over it. Not its Remote, whose Start, queues,
 // reconnecting and end have traps that its interceptors cannot heal:
-// docs/decisions/2026-11-30-protoactor-remote.md has the evidence. Of cluster:
+// docs/decisions/protoactor-remote.md has the evidence. Of cluster:
 // Get and Request by identity, and the member list. Not gossip, pubsub, kinds,
 // activations and the PID cache: they are not started. The block list is no
 // fence; here a life is refused when a later incarnation of its node is known.

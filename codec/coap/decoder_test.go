@@ -8,7 +8,7 @@ import (
 	"github.com/plgd-dev/go-coap/v3/udp/coder"
 )
 
-// TestDecoderDiffers keeps the reasons of docs/decisions/2026-11-22-coap-parser.md:
+// TestDecoderDiffers keeps the reasons of docs/decisions/coap-parser.md:
 // go-coap takes each of these for a message in order, and we must not.
 func TestDecoderDiffers(t *testing.T) {
 	for _, c := range []struct {

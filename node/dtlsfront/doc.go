@@ -20,7 +20,7 @@
 // Pion leads the handshake, but it does not meet the client: it gets a
 // ClientHello that stands in for the client's, with a cookie of pion's and one
 // cipher suite, and puts the true one into the hashes where that counts. See
-// docs/decisions/2026-11-23-dtls-cookie.md. It never repeats a flight by itself;
+// docs/decisions/dtls-cookie.md. It never repeats a flight by itself;
 // whatever the client repeats is answered by what was sent before.
 //
 // An identity that nobody knows goes on with a key that nobody has, so that it

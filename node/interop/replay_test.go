@@ -22,7 +22,7 @@ import (
 // values. Only what a node draws by chance is replaced: its message IDs, its
 // tokens and the locations of registrations.
 func TestReplay(t *testing.T) {
-	files, err := filepath.Glob("../../testdata/clients/*/*.hex")
+	files, err := filepath.Glob("testdata/clients/*/*.hex")
 	if err != nil {
 		t.Fatal(err)
 	}

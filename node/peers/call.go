@@ -24,7 +24,7 @@ func (p *Peers) Command(ctx context.Context, to ids.Node, kind byte, request []b
 }
 
 // Call is a Command over the mesh, for what is asked often and may be asked twice:
-// it costs less (docs/decisions/2026-11-30-calls-between-nodes.md), and fails as
+// it costs less (docs/decisions/calls-between-nodes.md), and fails as
 // soon as the way to the node breaks.
 func (p *Peers) Call(ctx context.Context, to ids.Node, kind byte, request []byte) ([]byte, error) {
 	answer, err := p.mesh.Call(ctx, to, kind, request)
