@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"dormouse/persistence/keyfile"
 )
 
 // Names of the files.
@@ -60,46 +62,20 @@ func vacant(force bool, dir string, names ...string) error {
 // writeAll makes the folder where there is none, and writes the files in order.
 // Each is whole and synced before it has its name.
 func writeAll(dir string, files ...file) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fmt.Errorf("certs: making the folder: %w", err)
-	}
 	for _, f := range files {
-		if err := f.write(dir); err != nil {
+		if err := keyfile.Write(filepath.Join(dir, f.name), f.text, f.mode); err != nil {
 			return fmt.Errorf("certs: writing %s: %w", filepath.Join(dir, f.name), err)
 		}
 	}
 	return nil
 }
 
-func (f file) write(dir string) error {
-	draft, err := os.CreateTemp(dir, f.name+".*.new") // with the mode 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(draft.Name())
-	_, err = draft.Write(f.text)
-	if err == nil {
-		err = draft.Chmod(f.mode)
-	}
-	if err == nil {
-		err = draft.Sync()
-	}
-	if err = errors.Join(err, draft.Close()); err != nil {
-		return err
-	}
-	return os.Rename(draft.Name(), filepath.Join(dir, f.name))
-}
-
 // readSecret reads a file that others may not.
 func readSecret(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, fmt.Errorf("certs: reading a key: %w", err)
+	text, err := keyfile.Read(path)
+	if errors.Is(err, keyfile.ErrExposed) {
+		return nil, fmt.Errorf("%w: %w", ErrFile, err)
 	}
-	if info.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("%w: %s may be read by others (mode %04o): make it 0600", ErrFile, path, info.Mode().Perm())
-	}
-	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("certs: reading a key: %w", err)
 	}

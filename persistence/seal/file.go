@@ -6,20 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
+
+	"dormouse/persistence/keyfile"
 )
 
-// Load reads a ring from a key file. A file that others than its owner may
-// read is refused.
+// Load reads a ring from a key file. A file that others may read is refused
+// (see keyfile.Read).
 func Load(name string) (*Ring, error) {
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, fmt.Errorf("seal: read the key file: %w", err)
+	text, err := keyfile.Read(name)
+	if errors.Is(err, keyfile.ErrExposed) {
+		return nil, fmt.Errorf("%w: %w", ErrRing, err)
 	}
-	if info.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("%w: %s may be read by others (mode %04o): make it 0600", ErrRing, name, info.Mode().Perm())
-	}
-	text, err := os.ReadFile(name)
 	if err != nil {
 		return nil, fmt.Errorf("seal: read the key file: %w", err)
 	}
@@ -40,25 +37,9 @@ func LoadOrGenerate(name string) (r *Ring, generated bool, err error) {
 	}
 	key := make([]byte, KeySize)
 	rand.Read(key) // never fails (crypto/rand)
-	if err := writeKey(name, hex.EncodeToString(key)+"\n"); err != nil {
+	if err := keyfile.Write(name, []byte(hex.EncodeToString(key)+"\n"), 0o600); err != nil {
 		return nil, false, fmt.Errorf("seal: write a new key file: %w", err)
 	}
 	r, err = Load(name)
 	return r, true, err
-}
-
-func writeKey(name, text string) error {
-	draft := name + ".new"
-	f, err := os.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(text)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(draft, name)
 }
