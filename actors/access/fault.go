@@ -24,9 +24,14 @@ var (
 // requests (HTTP 429).
 type Throttled struct {
 	After time.Duration // until the next may succeed: Retry-After
+	// Locked says that failed logins are the cause, not the rate of requests.
+	Locked bool
 }
 
 func (t *Throttled) Error() string {
+	if t.Locked {
+		return fmt.Sprintf("access: the login is locked after too many failed attempts, try again in %d s", t.Seconds())
+	}
 	return fmt.Sprintf("access: too many requests, try again in %d s", t.Seconds())
 }
 

@@ -17,7 +17,7 @@ func (s *Service) open(subject access.Subject) (shared access.Count, err error) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if wait := s.limiter.Check(subject, shared, now); wait > 0 {
-		return shared, &access.Throttled{After: wait}
+		return shared, &access.Throttled{After: wait, Locked: true}
 	}
 	return shared, nil
 }

@@ -59,7 +59,7 @@ type attempt struct {
 func (a *attempt) begin() error {
 	now := a.o.Now()
 	if wait := a.limiter.Check(a.subject, a.shared, now); wait > 0 {
-		return &access.Throttled{After: wait}
+		return &access.Throttled{After: wait, Locked: true}
 	}
 	a.limiter.Fail(a.subject, a.shared, now)
 	return nil

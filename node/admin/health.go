@@ -1,11 +1,11 @@
 package admin
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
-	"runtime"
-	"runtime/debug"
 
+	"dormouse/codec/release"
 	"dormouse/node/backend"
 )
 
@@ -43,40 +43,12 @@ func (s *site) readiness(http.ResponseWriter, *http.Request) (answer, error) {
 	return body.answer(http.StatusServiceUnavailable)
 }
 
-// version is the body of /version.
-type version struct {
-	Version  string `json:"version"`
-	Revision string `json:"revision,omitempty"` // of the source
-	Time     string `json:"time,omitempty"`     // of the revision
-	Modified bool   `json:"modified,omitempty"` // beyond the revision
-	Go       string `json:"go"`
-}
-
 // versionOf answers what the binary says of itself.
 func versionOf(name string) handler {
-	v := version{Version: name, Go: runtime.Version()}
-	info, ok := debug.ReadBuildInfo()
-	if ok && v.Version == "" {
-		v.Version = info.Main.Version
-	}
-	if ok {
-		v.readSettings(info.Settings)
-	}
+	v := release.Current()
+	v.Version = cmp.Or(name, v.Version)
 	body, err := json.Marshal(v)
 	return func(http.ResponseWriter, *http.Request) (answer, error) {
 		return answer{status: http.StatusOK, media: "version", body: body}, err
-	}
-}
-
-func (v *version) readSettings(settings []debug.BuildSetting) {
-	for _, s := range settings {
-		switch s.Key {
-		case "vcs.revision":
-			v.Revision = s.Value
-		case "vcs.time":
-			v.Time = s.Value
-		case "vcs.modified":
-			v.Modified = s.Value == "true"
-		}
 	}
 }

@@ -1,11 +1,12 @@
 package admin
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
-	"runtime/debug"
 
 	"dormouse/codec/platform"
+	"dormouse/codec/release"
 	"dormouse/node/backend"
 )
 
@@ -22,9 +23,7 @@ const (
 func (s *site) startRoutes(version string) map[string]resource {
 	get := func(m *method) methods { return methods{http.MethodGet: m} }
 	none := func(name string) *method { return anybody(listed(name, []option{})) }
-	if info, ok := debug.ReadBuildInfo(); ok && version == "" {
-		version = info.Main.Version
-	}
+	version = cmp.Or(version, release.Version)
 	system := []option{{"system", "version", version}, {"two-factor-authentication", "enabled", "false"}}
 	return map[string]resource{
 		loginPath:                               {area: "tenant", methods: get(stranger(loginOptions))},

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"dormouse/codec/platform"
@@ -38,29 +39,34 @@ const (
 // apiUsage is what the usage of every command that asks a node ends with.
 const apiUsage = `  --api URL   where the API of a node is (DORMOUSE_API; ` + DefaultAPI + `)
   --user NAME who asks, as tenant/name (DORMOUSE_USER; ` + DefaultUser + `); the
-              password is in DORMOUSE_PASSWORD, or a token in DORMOUSE_TOKEN.
+              password is in DORMOUSE_PASSWORD, or a token in DORMOUSE_TOKEN;
+              with neither, a terminal asks for the password.
               DORMOUSE_CA is a file with the certificate of a node that signs
               its own: http.crt in its data directory
 `
+
+// LoginUsage is that text, for the manual page, which has it once.
+const LoginUsage = apiUsage
 
 // timeout bounds one request, the answer included. The node gives up before.
 const timeout = time.Minute
 
 // api is the HTTP API of a node.
 type api struct {
-	base           string // scheme and authority, without a slash at the end
-	user, password string
-	token          string // in place of both
-	http           http.Client
-	media          string // of bodies; "": application/json
-	once           string // the Idempotency-Key of a request that may be repeated, "" for none
+	base     string // scheme and authority, without a slash at the end
+	user     string
+	password func() (string, error) // may ask a person, once
+	token    string                 // in place of both
+	http     http.Client
+	media    string // of bodies; "": application/json
+	once     string // the Idempotency-Key of a request that may be repeated, "" for none
 }
 
 // apiFlags adds the flags that say which API is asked, and by whom; open is called when
 // they are parsed.
 func (s System) apiFlags(flags *flag.FlagSet) (open func() (*api, error)) {
 	address, user := flags.String("api", "", ""), flags.String("user", "", "")
-	return func() (*api, error) { return newAPI(*address, *user, s.Getenv) }
+	return func() (*api, error) { return s.newAPI(*address, *user) }
 }
 
 func first(list ...string) string {
@@ -73,7 +79,8 @@ func first(list ...string) string {
 }
 
 // newAPI takes what the flags say, else what the environment does.
-func newAPI(address, user string, getenv func(string) string) (*api, error) {
+func (s System) newAPI(address, user string) (*api, error) {
+	getenv := s.Getenv
 	address = first(address, getenv(APIVariable), DefaultAPI)
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
@@ -81,13 +88,19 @@ func newAPI(address, user string, getenv func(string) string) (*api, error) {
 	}
 	a := &api{
 		base: strings.TrimRight(address, "/"), user: first(user, getenv(UserVariable), DefaultUser),
-		password: getenv(PasswordVariable), token: getenv(TokenVariable),
+		token: getenv(TokenVariable),
 		http: http.Client{
 			Timeout: timeout,
 			// A key goes to the address that was given, and nowhere else.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}
+	a.password = sync.OnceValues(func() (string, error) {
+		if _, typed := s.terminal(); typed && getenv(PasswordVariable) == "" {
+			return s.secret("Password of " + shown(a.user))
+		}
+		return getenv(PasswordVariable), nil
+	})
 	if user != "" { // said here and now, which counts more than a token of the environment
 		a.token = ""
 	}
@@ -164,11 +177,15 @@ func (a *api) send(method, path string, body []byte) (*http.Response, error) {
 	if a.token != "" {
 		request.Header.Set("Authorization", "Bearer "+a.token)
 	} else {
-		request.SetBasicAuth(a.user, a.password)
+		password, err := a.password()
+		if err != nil {
+			return nil, err
+		}
+		request.SetBasicAuth(a.user, password)
 	}
 	response, err := a.http.Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("asking the node: %w", err)
+		return nil, a.unreachable(err)
 	}
 	return response, nil
 }
@@ -176,10 +193,10 @@ func (a *api) send(method, path string, body []byte) (*http.Response, error) {
 // refused is the error of an answer that is one.
 func (a *api) refused(response *http.Response, text []byte) error {
 	switch {
-	case response.StatusCode == http.StatusUnauthorized && a.token != "":
-		return fmt.Errorf("the node does not take the token in %s", TokenVariable)
 	case response.StatusCode == http.StatusUnauthorized:
-		return fmt.Errorf("the node does not let %s in: the password is to be in %s", shown(a.user), PasswordVariable)
+		return a.unauthorized()
+	case wantsTLS(response, text):
+		return fmt.Errorf("the node speaks TLS there: use %s", a.withScheme("https"))
 	case response.StatusCode >= http.StatusMultipleChoices:
 		return refused{response.StatusCode, refusal(response.Status, text)}
 	}

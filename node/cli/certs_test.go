@@ -58,7 +58,7 @@ func TestCertsUsage(t *testing.T) {
 	dir := t.TempDir()
 	for _, args := range []string{"", "?", "init", "init D", "init --dir D --name n", "init --dir D --host h", "init --dir D --out o", "init --dir D --days 0",
 		"init --dir D --days x", "init --dir D --cluster-name a/b", "issue --dir D", "issue --dir D --name a/b", "issue --dir D --name n --cluster-name s", "issue --name n", "init issue --dir D"} {
-		if told := certify(t, Usage, dir, strings.Fields(args)...); !strings.HasPrefix(told, "dormouse certs: ") || !strings.Contains(told, certsUsage) {
+		if told := certify(t, Usage, dir, strings.Fields(args)...); !strings.HasPrefix(told, "dormouse certs: ") || !strings.HasSuffix(told, " --help\n") {
 			t.Errorf("%s: %s", args, told)
 		}
 	}

@@ -291,7 +291,7 @@ func TestClusterUsage(t *testing.T) {
 	} {
 		for _, line := range lines {
 			args := strings.Fields(line)
-			if out, told := o.run(Usage, args...); out != "" || !strings.HasPrefix(told, "dormouse "+args[0]+": ") || !strings.Contains(told, usage) {
+			if out, told := o.run(Usage, args...); out != "" || !strings.HasPrefix(told, "dormouse "+args[0]+": ") || !strings.HasSuffix(told, " --help\n") {
 				t.Errorf("%s: %s%s", line, out, told)
 			}
 			if out, _ := o.run(Done, args[0], "--help"); out != usage {

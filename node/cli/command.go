@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
+
+	"dormouse/node/config"
 )
 
 // Statuses of a command.
@@ -22,14 +25,6 @@ type System struct {
 	In       io.Reader
 	Out, Err io.Writer
 	Getenv   func(string) string
-}
-
-// Commands are all, by the name behind `dormouse`.
-var Commands = map[string]func(args []string, system System) int{
-	"credentials": Credentials, "devices": Devices, "certs": Certs, "members": Members, "drain": Drain, "shards": Shards,
-	"ask": Ask, "operations": Operations, "post-operations": PostOperations, "types": Types, "decoders": Decoders,
-	"users": Users, "tenants": Tenants, "tokens": Tokens, "audit": Audit, "refusals": Refusals,
-	"unsafe-recover": UnsafeRecover, "reload": Reload,
 }
 
 // errUsage is wrapped where a command cannot be carried out as it stands.
@@ -61,13 +56,24 @@ func parse(flags *flag.FlagSet, args []string) (arguments []string, err error) {
 			if errors.Is(err, flag.ErrHelp) {
 				return nil, err
 			}
-			return nil, wrong("%v", err)
+			return nil, flagError(flags, err)
 		}
 		if args = flags.Args(); len(args) > 0 {
 			arguments, args = append(arguments, args[0]), args[1:]
 		}
 	}
 	return append(arguments, rest...), nil
+}
+
+// flagError words an error of the flag package, with the flag that may have been meant.
+func flagError(flags *flag.FlagSet, err error) error {
+	name, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -")
+	if !unknown {
+		return wrong("%v", err)
+	}
+	var known []string
+	flags.VisitAll(func(f *flag.Flag) { known = append(known, "--"+f.Name) })
+	return wrong("unknown flag --%s%s", name, config.Suggest("--"+name, known))
 }
 
 // status tells of an error and returns what the process ends with.
@@ -82,7 +88,7 @@ func (s System) status(name, usage string, err error) int {
 		fmt.Fprint(s.Out, usage)
 		return Done
 	case errors.Is(err, errUsage):
-		fmt.Fprintf(s.Err, "dormouse %s: %v\n\n%s", name, err, usage)
+		fmt.Fprintf(s.Err, "dormouse %s: %v\nUsage: see dormouse %s --help\n", name, err, name)
 		return Usage
 	}
 	fmt.Fprintf(s.Err, "dormouse %s: %v\n", name, err)

@@ -5,10 +5,8 @@ import (
 	"encoding/hex"
 	"flag"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -119,23 +117,11 @@ func (c *credentialsCommand) key() ([]byte, error) {
 		rand.Read(key) // never fails (crypto/rand)
 		return key, nil
 	}
-	c.prompt()
-	text, err := io.ReadAll(io.LimitReader(c.In, 4*platform.MaxKey))
+	text, err := c.wholeSecret("Key in hex digits")
 	if err != nil {
 		return nil, fmt.Errorf("reading the key: %w", err)
 	}
 	return keyOf(strings.TrimSpace(string(text)))
-}
-
-// prompt says what is waited for where a person types it.
-func (c *credentialsCommand) prompt() {
-	file, ok := c.In.(*os.File)
-	if !ok {
-		return
-	}
-	if info, err := file.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
-		fmt.Fprintln(c.Err, "The key in hex digits, and then the end of the input (Ctrl-D):")
-	}
 }
 
 // keyOf reads hex digits; the sentence says nothing of them.

@@ -159,7 +159,7 @@ func TestUsage(t *testing.T) {
 	for _, args := range []string{"", "?", "list x", "remove", "remove a b", "add a", "add a b 00 c", "add a b " + key, "add a b 0x00",
 		"add a b 00 --generate", "list --replace", "remove a --generate", "--nothing list", "list --api ftp://x", "list --api", "list --api 127.0.0.1:8080"} {
 		out, told := w.run(Usage, key, strings.Fields(args)...)
-		if out != "" || !strings.HasPrefix(told, "dormouse credentials: ") || !strings.Contains(told, credentialsUsage) || strings.Contains(told, key) {
+		if out != "" || !strings.HasPrefix(told, "dormouse credentials: ") || !strings.HasSuffix(told, " --help\n") || strings.Contains(told, key) {
 			t.Errorf("%s: %s%s", args, out, told)
 		}
 	}

@@ -123,7 +123,7 @@ func (d *decoders) add() error {
 		made = "whsec_" + base64.StdEncoding.EncodeToString(key)
 		change["secret"] = made
 	case d.secretFile != "":
-		text, err := d.read(d.secretFile)
+		text, err := d.readSecret()
 		if err != nil {
 			return err
 		}
@@ -253,4 +253,12 @@ func (d *decoders) remove() error {
 		return err
 	}
 	return d.say("The decoder %s is removed.", shown(d.arguments[0]))
+}
+
+// readSecret reads the file of --secret-file.
+func (d *decoders) readSecret() ([]byte, error) {
+	if d.secretFile == "-" {
+		return d.wholeSecret("Secret")
+	}
+	return d.read(d.secretFile)
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"encoding/hex"
 	"encoding/json"
 	"flag"
@@ -96,7 +95,7 @@ func (p *people) addDevice(psk string) error {
 	if given["bootstrapPskId"] {
 		keys = append(keys, "bootstrapPskKey")
 	}
-	made, err := p.keys(len(keys))
+	made, err := p.keys(keys)
 	if err != nil {
 		return err
 	}
@@ -123,14 +122,10 @@ func knownField(name string) bool {
 	return false
 }
 
-// keys are n of them in hex digits: made here, or lines of the input.
-func (p *people) keys(n int) (list []string, err error) {
+// keys are those of the named fields in hex digits: made here, or lines of the input.
+func (p *people) keys(names []string) (list []string, err error) {
 	c := credentialsCommand{System: p.System, generate: p.generate}
-	if n > 0 && !p.generate {
-		c.prompt()
-	}
-	lines := bufio.NewScanner(p.In)
-	for range n {
+	for _, name := range names {
 		if p.generate {
 			key, err := c.key()
 			if err != nil {
@@ -139,10 +134,14 @@ func (p *people) keys(n int) (list []string, err error) {
 			list = append(list, hex.EncodeToString(key))
 			continue
 		}
-		if !lines.Scan() {
-			return nil, wrong("%d keys are wanted, a line each, and there are %d", n, len(list))
+		line, err := p.secret(name + " in hex digits")
+		if err != nil {
+			return nil, err
 		}
-		key, err := keyOf(strings.TrimSpace(lines.Text()))
+		if line == "" {
+			return nil, wrong("%d keys are wanted, a line each, and there are %d", len(names), len(list))
+		}
+		key, err := keyOf(strings.TrimSpace(line))
 		if err != nil {
 			return nil, err
 		}

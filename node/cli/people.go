@@ -7,13 +7,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
-	"dormouse/codec/platform"
+	"dormouse/node/config"
 )
 
 // people is a command about tenants, users, tokens or the audit.
@@ -52,7 +50,7 @@ func (s System) run(name string, args []string, verbs map[string]verb, more func
 	}
 	v, known := verbs[p.arguments[0]]
 	if !known {
-		return wrong("%q is none of %s", p.arguments[0], names)
+		return wrong("%q is none of %s%s", p.arguments[0], names, config.Suggest(p.arguments[0], slices.Sorted(maps.Keys(verbs))))
 	}
 	what := p.arguments[0]
 	p.arguments = p.arguments[1:]
@@ -107,20 +105,7 @@ func (p *people) password() (string, error) {
 		rand.Read(raw) // never fails (crypto/rand)
 		return base32.StdEncoding.EncodeToString(raw), nil
 	}
-	if file, ok := p.In.(*os.File); ok {
-		if info, err := file.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
-			fmt.Fprintln(p.Err, "The password, and then the end of the input (Ctrl-D):")
-		}
-	}
-	text, err := io.ReadAll(io.LimitReader(p.In, 4*platform.MaxPassword))
-	if err != nil {
-		return "", fmt.Errorf("reading the password: %w", err)
-	}
-	line, _, _ := strings.Cut(string(text), "\n")
-	if line = strings.TrimSuffix(line, "\r"); line == "" {
-		return "", wrong("the password is read from the standard input, or made by --generate")
-	}
-	return line, nil
+	return p.newPassword()
 }
 
 // told prints a password that was made, once it is in force.

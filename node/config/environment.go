@@ -2,15 +2,15 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // prefix of the variables that are ours.
 const prefix = "DORMOUSE_"
 
-// apiVariable is ours and no setting: it tells the commands of node/cli where
-// the API is.
-const apiVariable = prefix + "API"
+// commandVariables are ours and no settings: the commands of node/cli log in by them.
+var commandVariables = []string{"API", "USER", "PASSWORD", "TOKEN", "CA"}
 
 // variable is the environment's name of a setting.
 func variable(name string) string {
@@ -22,7 +22,7 @@ func parseEnvironment(environ []string) (list []given, warnings []string) {
 	for _, entry := range environ {
 		key, text, _ := strings.Cut(entry, "=")
 		name, ok := strings.CutPrefix(key, prefix)
-		if !ok || text == "" || key == apiVariable {
+		if !ok || text == "" || slices.Contains(commandVariables, name) {
 			continue
 		}
 		name = strings.ToLower(strings.ReplaceAll(name, "_", "-"))

@@ -2,6 +2,11 @@ package config
 
 import "strings"
 
+// Suggest is the end of a sentence about an unknown name: "; did you mean x?", or nothing.
+func Suggest(name string, known []string) string {
+	return suggestion(name, known, func(s string) string { return s })
+}
+
 // suggestion is the end of a sentence about an unknown name: what may have
 // been meant, or nothing.
 func suggestion(name string, known []string, show func(string) string) string {

@@ -107,7 +107,7 @@ func mustBeEmpty(db *pebble.DB) error {
 		return fmt.Errorf("looking into the data: %w", err)
 	}
 	if some {
-		return fmt.Errorf("%w: there are records, but none of the store", ErrVersion)
+		return fmt.Errorf("%w: the directory holds a database of another program", ErrVersion)
 	}
 	return nil
 }

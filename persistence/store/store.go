@@ -65,6 +65,9 @@ func open(o Options) (*Store, error) {
 		return nil, err
 	}
 	lock, err := pebble.LockDirectory(o.Dir, o.FS)
+	if _, unopened := errors.AsType[*os.PathError](err); unopened { // no other process is the cause
+		return nil, fmt.Errorf("it must be a directory that this user (ID %d) may write to: %w", os.Geteuid(), err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrLocked, err)
 	}

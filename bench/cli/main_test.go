@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"bytes"
@@ -16,7 +16,7 @@ import (
 // server when load does.
 func TestMain(m *testing.M) {
 	if slices.Equal(os.Args[1:], echo.ServeArgs) {
-		main()
+		Main()
 	}
 	if servertest.Called(os.Args) {
 		os.Exit(servertest.Main(os.Args[1:], os.Stderr))
@@ -36,6 +36,7 @@ func TestRun(t *testing.T) {
 	}{
 		{"", 2, "", "usage: dormouse-bench COMMAND"},
 		{"--help", 0, "usage: dormouse-bench COMMAND", ""},
+		{"--version", 0, "(commit ", ""},
 		{"help", 0, "  echo ", ""},
 		{"help echo", 0, "-in-flight", ""},
 		{"echo -h", 0, "usage: dormouse-bench echo", ""},

@@ -1,0 +1,96 @@
+package program
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"dormouse/codec/release"
+	"dormouse/node/cli"
+)
+
+func call(args ...string) (status int, out, told string) {
+	var o, e strings.Builder
+	status = run(args, cli.System{In: strings.NewReader(""), Out: &o, Err: &e, Getenv: func(string) string { return "" }})
+	return status, o.String(), e.String()
+}
+
+func TestHelpAndVersion(t *testing.T) {
+	for line, want := range map[string]string{
+		"--version":         "dormouse " + release.Version + " (commit ",
+		"version":           "dormouse " + release.Version,
+		"help":              "\n  devices ",
+		"--help":            "\n  --accept-unknown",
+		"help devices":      "dormouse devices list",
+		"devices help":      "dormouse devices list",
+		"device list -h":    "dormouse devices list",
+		"config --shards 8": "shards: 8",
+		"completion bash":   "complete -o default",
+		"manual":            `\fB\-\-data\fI DIR\fR`,
+	} {
+		if status, out, told := call(strings.Fields(line)...); status != cli.Done || !strings.Contains(out, want) {
+			t.Errorf("%s: status %d, no %q in\n%s%s", line, status, want, out, told)
+		}
+	}
+}
+
+func TestMistakesGetShortAnswers(t *testing.T) {
+	for line, want := range map[string]string{
+		"devcies":             "did you mean devices?",
+		"help nothing":        `no command "nothing"`,
+		"devices lsit":        "did you mean list?",
+		"devices list --jsno": "unknown flag --jsno; did you mean --json?",
+		"user add":            "dormouse users --help",
+		"completion csh":      "bash, zsh and fish",
+	} {
+		status, out, told := call(strings.Fields(line)...)
+		if status != cli.Usage || out != "" || !strings.Contains(told, want) || strings.Count(told, "\n") > 2 {
+			t.Errorf("%s: status %d, want %q in two lines:\n%s%s", line, status, want, out, told)
+		}
+	}
+}
+
+func TestEveryCommandIsExplained(t *testing.T) {
+	_, page, _ := call("manual")
+	for _, c := range commands() {
+		if c.Summary == "" || !strings.HasPrefix(usageOf(c), "Usage:\n  dormouse "+c.Name) {
+			t.Errorf("%s has no summary, or its usage does not begin with a synopsis", c.Name)
+		}
+		if !strings.Contains(page, ".SS "+escape(c.Name)+"\n") {
+			t.Errorf("%s is not in the manual page", c.Name)
+		}
+	}
+}
+
+func TestCompletion(t *testing.T) {
+	for line, want := range map[string]string{
+		"devi":               "devices",
+		"help ten":           "tenants",
+		"tokens ":            "add list remove",
+		"device sus":         "suspend",
+		"devices list --sil": "--silent",
+		"--data x --http-c":  "--http-cert",
+		"config --conf":      "--config",
+		"--ver":              "--version",
+		"devices import ":    "", // the shell offers files
+		"ask ":               "", // not the device of an example
+	} {
+		if got := strings.Join(complete(strings.Split(line, " ")), " "); got != want {
+			t.Errorf("%q: %q, want %q", line, got, want)
+		}
+	}
+}
+
+func TestReady(t *testing.T) {
+	var code atomic.Int64
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(int(code.Load())) }))
+	defer node.Close()
+	for answer, want := range map[int64]int{http.StatusOK: cli.Done, http.StatusServiceUnavailable: cli.Failed} {
+		code.Store(answer)
+		if status, _, told := call("ready", "--http", node.Listener.Addr().String()); status != want {
+			t.Errorf("answer %d: status %d, %s", answer, status, told)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package program
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"time"
+
+	"dormouse/node/cli"
+	"dormouse/node/config"
+)
+
+const readyUsage = `Usage:
+  dormouse ready [FLAGS]
+
+Asks /readyz of the node on this machine and prints the answer. The exit status is 0 if the
+node is ready, else 1. It finds the node by the same flags, variables and file that the node
+has, and needs no login. It is the health check of the container image.
+`
+
+const (
+	readyTimeout   = 4 * time.Second
+	maxReadyAnswer = 64 << 10 // bytes
+)
+
+func ready(args []string, system cli.System) error {
+	loaded, err := config.Load(config.System(args))
+	if err != nil {
+		return err
+	}
+	if loaded.Config.HTTP == "" {
+		return errors.New("the node has no HTTP listener to ask: http is off")
+	}
+	// The certificate is not checked, as by the probes of Kubernetes: it need not name the
+	// loopback address, and the request carries no secret.
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
+	client := http.Client{Transport: transport, Timeout: readyTimeout}
+	response, err := client.Get(readyURL(loaded.Config))
+	if err != nil {
+		return fmt.Errorf("the node does not answer: %w", err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxReadyAnswer))
+	fmt.Fprintf(system.Out, "%s\n", body)
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("the node is not ready: %s", response.Status)
+	}
+	return err
+}
+
+func readyURL(c config.Config) string {
+	host, port, _ := net.SplitHostPort(c.HTTP) // it was validated
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	scheme := "http"
+	if c.HTTPS() {
+		scheme = "https"
+	}
+	return scheme + "://" + net.JoinHostPort(host, port) + "/readyz"
+}

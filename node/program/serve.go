@@ -1,0 +1,115 @@
+package program
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"dormouse/codec/release"
+	"dormouse/node/app"
+	"dormouse/node/cli"
+	"dormouse/node/config"
+)
+
+// runNode serves until a signal.
+func runNode(args []string, system cli.System) error {
+	level := new(slog.LevelVar)
+	logger := slog.New(slog.NewTextHandler(system.Err, &slog.HandlerOptions{Level: level}))
+	c, err := readSettings(args, logger)
+	switch {
+	case errors.Is(err, config.ErrHelp):
+		printCommands(system.Out)
+		fmt.Fprint(system.Out, "\nFlags; each is a variable, and a key of the YAML file, too:\n\n", nodeFlags())
+		return nil
+	case err != nil:
+		return err
+	}
+	level.Set(c.LogLevel)
+	return serve(c, app.Options{
+		Logger: logger, Level: level, Version: release.Version, Announce: announce,
+		Settings: func() (config.Config, error) { return readSettings(args, logger) },
+	})
+}
+
+const configUsage = `Usage:
+  dormouse config [FLAGS]
+
+Checks the settings that a node would have with these flags, and prints them as YAML. A
+comment says where each value comes from. dormouse --help lists the flags.
+`
+
+func printConfig(args []string, system cli.System) error {
+	loaded, err := config.Load(config.System(args))
+	if err != nil {
+		return err
+	}
+	for _, w := range loaded.Warnings {
+		fmt.Fprintln(system.Err, "dormouse:", w)
+	}
+	return loaded.Print(system.Out)
+}
+
+// announce shows the first administrator's password, this once, where a person looks.
+func announce(user, password string) {
+	fmt.Fprintf(os.Stderr, `
+  The first administrator was made. His password is not shown again:
+
+      user      %s
+      password  %s
+
+  export DORMOUSE_PASSWORD=%s   # for the commands
+  curl -u %s:%s ...
+
+`, user, password, password, user, password)
+}
+
+// readSettings reads flags, environment and file: at the start, and at each reload.
+func readSettings(args []string, logger *slog.Logger) (config.Config, error) {
+	loaded, err := config.Load(config.System(args))
+	if err != nil {
+		return config.Config{}, err
+	}
+	for _, w := range loaded.Warnings {
+		logger.Warn(w)
+	}
+	return loaded.Config, nil
+}
+
+func serve(c config.Config, o app.Options) error {
+	logger := o.Logger
+	stopping, again := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer again()
+	context.AfterFunc(stopping, again) // a second signal does not wait
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	o.Context = stopping
+	node, err := app.New(c, o)
+	if err == nil {
+		if err = node.Start(); err != nil {
+			err = errors.Join(err, node.Stop())
+		}
+	}
+	if stopping.Err() != nil && errors.Is(err, app.ErrInterrupted) {
+		logger.Info("stopped by a signal before it served", "reason", err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for {
+		select {
+		case <-hangups:
+			_ = node.Reload() // it logs what it could not read, and goes on
+		case <-stopping.Done():
+			logger.Info("stopping", "signal", context.Cause(stopping).Error())
+			return node.Stop()
+		case err := <-node.Failed():
+			logger.Error("the node cannot go on", "error", err)
+			return errors.Join(err, node.Stop())
+		}
+	}
+}
