@@ -15,7 +15,7 @@ func Check(lines []Line, d *Device) error {
 	fresh.Refused = nil
 	for i := range lines {
 		l := &lines[i]
-		if l.Local() || l.File != "" {
+		if l.Local() || l.File != "" || l.Firmware != nil {
 			continue
 		}
 		if _, err := l.Request(&fresh); err != nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
 	"dormouse/codec/query"
 )
 
@@ -38,6 +39,9 @@ type Line struct {
 	File    string // WriteBinary: file ID, "" for none
 
 	Raw *Raw // Coap
+
+	// Firmware is the package of FirmwareUpdate. Such a line has no Request: a job carries it out.
+	Firmware *platform.FirmwareUpdate
 }
 
 // Value is one value as it was written.

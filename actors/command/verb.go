@@ -23,6 +23,7 @@ const (
 	WriteAttributes
 	Serialization
 	Coap
+	FirmwareUpdate
 	verbCount
 )
 
@@ -49,6 +50,7 @@ var grammars = [verbCount]grammar{
 	WriteAttributes:   {"writeattr", "/path name=value&name=value…", (*scanner).writeAttributes},
 	Serialization:     {"serialization", "TLV|JSON|CBOR|TEXT|OPAQUE|SENML_JSON|SENML_CBOR|DEFAULT", (*scanner).serialization},
 	Coap:              {"coap", `{"method":"get","uri":"/3/0"}`, (*scanner).coap},
+	FirmwareUpdate:    {"fwupdate", "[-f] name;version;url", (*scanner).firmwareUpdate},
 }
 
 // String is the verb's word.

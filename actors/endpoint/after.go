@@ -29,6 +29,9 @@ func (e *Endpoint) runAfter(now time.Time, fx *Effects) {
 		return
 	}
 	if op := e.waitsAfter(); op != nil {
+		if e.runByJob(op) {
+			return // this Register is a part of its firmware update
+		}
 		if op.Text != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // begun under the registration before
 			*op = operations.Operation{ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: operations.Pending, Text: text, Extra: op.Extra, Updated: now}
 			e.script = nil

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
@@ -137,6 +138,7 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 	e.saveContact = true
 	end := e.expiry()
 	e.misses(now, fx)
+	e.tellJob(now, firmware.Tick{}, fx)
 	if end.IsZero() || end.After(now) {
 		if e.at.Registered {
 			e.observeWanted(fx) // protocols may have changed

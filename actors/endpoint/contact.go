@@ -43,6 +43,7 @@ type Contact struct {
 	Signposted bool // the signpost of Path.Peer is ours (until another device takes the address)
 	Asleep     bool // a request timed out since the last message
 	SignedOff  bool // the device ended its registration by itself
+	Updating   bool // it has a firmware job
 
 	// Of endpoints that DTLS protects.
 	Bare     bool   // there is no registration record: the endpoint has credentials, and perhaps a session
@@ -82,6 +83,7 @@ const (
 	contactSignedOff
 	contactBeats
 	contactTraced
+	contactUpdating
 
 	contactLasts = 1<<iota - 1
 )
@@ -202,6 +204,9 @@ func (c *Contact) last() (flags byte) {
 	if c.Traced != 0 {
 		flags |= contactTraced
 	}
+	if c.Updating {
+		flags |= contactUpdating
+	}
 	return flags
 }
 
@@ -221,6 +226,7 @@ func (c *Contact) Parse(b []byte) error {
 			return ErrRecord
 		}
 		c.Unread, c.Missing, c.SignedOff = last&contactUnread != 0, last&contactMissing != 0, last&contactSignedOff != 0
+		c.Updating = last&contactUpdating != 0
 	}
 	c.Bare, c.Secured, c.Unproven = more&contactBare != 0, more&contactSecured != 0, more&contactUnproven != 0
 	c.Suspended, c.Verbose = more&contactSuspended != 0, more&contactVerbose != 0

@@ -27,7 +27,7 @@ type Endpoint struct {
 	task    task             // what client is busy with, nil for nothing
 	fetches []fetch          // notifications whose rest is to be fetched
 
-	attributesAt time.Time // not before are attributes set again that the device refused
+	attributesAt int64 // Unix nanoseconds; not before are attributes set again that the device refused
 
 	queue  []*operations.Operation // those that have not ended, oldest first; nil: not read yet
 	script *script                 // the command of the oldest one; nil: not parsed
@@ -38,6 +38,7 @@ type Endpoint struct {
 	values map[lwm2m.Path]moment // stored resources and when they were said; nil: not read yet
 	ahead  map[lwm2m.Path]int64  // those of them whose stamp is that of a fast clock: LastValue.ahead
 
+	firmware  *firmwareRun      // nil: there is no job, or it is not read yet; see job
 	recording *history.Recorder // nil: nothing was reported since it is in memory
 
 	secure secure       // what DTLS needs, nothing for others
@@ -139,6 +140,9 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	e.finds(now, fx)
 	e.summarize()
 	e.kick(now, fx)
+	if e.at.Updating {
+		e.saveJob(now, fx)
+	}
 	e.rearm(now, fx)
 	e.save(now, fx)
 	if len(fx.said) > 0 {
@@ -175,7 +179,8 @@ func (e *Endpoint) Left() {
 
 // Owns reports whether a message with that token may be for this endpoint.
 func (e *Endpoint) Owns(token []byte) bool {
-	return e.client != nil && e.client.Owns(token) ||
+	_, awaited := e.awaitedByJob(token)
+	return awaited || e.client != nil && e.client.Owns(token) ||
 		e.known && (e.reg().Observations.ByToken(token) >= 0 || e.attempted(token) != nil)
 }
 

@@ -63,6 +63,8 @@ type Config struct {
 	ReadAfterRegister bool
 	// StarvedAfter fails operations that are EXECUTING for longer; 0 never.
 	StarvedAfter time.Duration
+	// FirmwareProbation is how long a device is watched after an update; 0: not at all.
+	FirmwareProbation time.Duration
 	// ServerKnown: bootstrap knows the server of devices whose registration names none.
 	ServerKnown bool
 	// Off and Bootstrap are as those of provision.Rules.
@@ -101,6 +103,8 @@ type Env struct {
 	// Files brings the bytes of a file: a *File is posted to the endpoint that asked. It is
 	// called concurrently and must not block; nil: there are no files.
 	Files func(FileRequest)
+	// Firmware serves firmware jobs; nil: there are no updates.
+	Firmware FirmwareHost
 	// Protocols are the device protocols in force for a tenant, by the name that records
 	// have for it; nil: those built in, with the types of Model. It is called concurrently
 	// and must not block.

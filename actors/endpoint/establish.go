@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/session"
 	"dormouse/codec/exchange"
 	"dormouse/codec/wire"
@@ -36,6 +37,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 	}
 	e.interrupt(now, fx)
 	e.voidAttempts(fx)
+	e.tellJob(now, firmware.NewSession{}, fx)
 	e.clearSession(fx)
 	s := ev.Session
 	s.Audit = e.shard.Env.Audit

@@ -122,7 +122,9 @@ func (ev Deadline) handle(e *Endpoint, now time.Time, fx *Effects)      { e.dead
 func (Tick) handle(e *Endpoint, now time.Time, fx *Effects)             { e.tick(now, fx) }
 func (ev *Submit) handle(e *Endpoint, now time.Time, fx *Effects)       { e.submit(now, ev, fx) }
 func (ev *SetOperation) handle(e *Endpoint, now time.Time, fx *Effects) { e.setOperation(now, ev, fx) }
-func (ev *DropOperation) handle(e *Endpoint, _ time.Time, fx *Effects)  { e.dropOperation(ev, fx) }
+func (ev *DropOperation) handle(e *Endpoint, now time.Time, fx *Effects) {
+	e.dropOperation(now, ev, fx)
+}
 func (ev *SetFragments) handle(e *Endpoint, now time.Time, fx *Effects) { e.setFragments(now, ev, fx) }
 func (Sweep) handle(e *Endpoint, now time.Time, fx *Effects)            { e.sweep(now, fx) }
 

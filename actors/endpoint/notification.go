@@ -43,7 +43,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 	if ours || e.pinged(d) {
 		e.contacted(now) // whatever becomes of the message
 	}
-	if !m.Code.IsResponse() || e.late(now, d, fx) {
+	if !m.Code.IsResponse() || e.late(now, d, fx) || e.lateForJob(now, d, fx) {
 		return
 	}
 	if i := e.reg().Observations.ByToken(m.Token); i >= 0 && e.at.Registered && m.Type != coap.Acknowledgement {

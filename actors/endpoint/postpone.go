@@ -79,7 +79,7 @@ func (e *Endpoint) restoreAt() time.Time {
 	first := nextRegister
 	for _, a := range e.reg().Attributes {
 		if a.Pending {
-			first = e.attributesAt
+			first = time.Unix(0, e.attributesAt)
 		}
 	}
 	for i, o := range e.reg().Observations {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/lifecycle"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -67,6 +68,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, a, fx)
 	fx.notice(Registered, e.name(), "")
 	e.tell(now, lifecycle.Registration, e.registeredText(d.Path.Peer), fx)
+	e.tellJob(now, firmware.Registered{}, fx)
 	e.runAfter(now, fx)
 }
 
@@ -233,7 +235,7 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	for i := range r.Attributes {
 		r.Attributes[i].Pending = true
 	}
-	e.at.Marks, e.attributesAt = make([]observe.Mark, len(r.Observations)), time.Time{}
+	e.at.Marks, e.attributesAt = make([]observe.Mark, len(r.Observations)), 0
 	e.saveRegistration = true
 	e.client, e.fetches = nil, nil
 	e.observeWanted(fx)

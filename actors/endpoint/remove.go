@@ -96,6 +96,10 @@ func (e *Endpoint) wipe(now time.Time, fx *Effects) error {
 			fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 		}
 	}
+	if j := e.job(); j != nil {
+		e.releaseImage(j, fx)
+		fx.Batch.Delete(wire.ClassFirmware, key)
+	}
 	e.Left()
 	*e = *New(e.shard, e.id)
 	return nil

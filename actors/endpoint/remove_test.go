@@ -18,6 +18,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassJob: "of the connector device", wire.ClassPiece: "of the connector device",
 		wire.ClassOnce: "ends by itself", wire.ClassMeta: "of the shard",
 		wire.ClassMeasurement: "goes by its age", wire.ClassChunk: "goes by its age", wire.ClassReport: "goes by its age", wire.ClassFile: "goes with its event",
+		wire.ClassFirmware: "where the contact says that there is a job",
 		wire.ClassDecoding: "by the shard's count of them",
 		wire.ClassShape:    "of the tenant's history", wire.ClassAlarm: "of the tenant's history",
 		wire.ClassTenant: "of the system group", wire.ClassUser: "of the system group", wire.ClassToken: "of the system group",

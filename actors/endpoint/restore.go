@@ -96,7 +96,7 @@ type observeTask struct {
 // restoreNext sets again what the device may have forgotten when it
 // registered: attributes first, that the observation starts under them.
 func (e *Endpoint) restoreNext(now time.Time, fx *Effects) bool {
-	if i := slices.IndexFunc(e.reg().Attributes, func(a Attributes) bool { return a.Pending }); i >= 0 && !now.Before(e.attributesAt) {
+	if i := slices.IndexFunc(e.reg().Attributes, func(a Attributes) bool { return a.Pending }); i >= 0 && now.UnixNano() >= e.attributesAt {
 		e.restoreAttributes(now, i, fx)
 		return true
 	}
@@ -125,8 +125,8 @@ func (t *attributesTask) answered(e *Endpoint, now time.Time, r *exchange.Result
 		return
 	}
 	fx.notice(ObservationEnded, e.name(), "attributes of "+a.Path.String()+" were not set again: "+ending(r))
-	if e.attributesAt = again(now, r); e.attributesAt.Equal(nextRegister) {
-		e.attributesAt, a.Pending, e.saveRegistration = time.Time{}, false, true
+	if e.attributesAt = again(now, r).UnixNano(); e.attributesAt == nextRegister.UnixNano() {
+		e.attributesAt, a.Pending, e.saveRegistration = 0, false, true
 	}
 }
 

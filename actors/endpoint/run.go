@@ -36,6 +36,10 @@ func (e *Endpoint) operationNext(now time.Time, fx *Effects) bool {
 		return true
 	}
 	line := lines[op.Line]
+	if line.Firmware != nil {
+		e.startFirmware(now, op, line.Firmware, fx)
+		return true
+	}
 	if line.Local() {
 		e.runLocal(now, op, &line, fx)
 		return true
@@ -62,7 +66,7 @@ func (e *Endpoint) untried() *operations.Operation {
 		return nil
 	}
 	for _, op := range e.queue {
-		if !slices.Contains(e.tried, op.ID) {
+		if !slices.Contains(e.tried, op.ID) && !e.waitsForJob(op) {
 			return op
 		}
 	}

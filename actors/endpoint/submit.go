@@ -22,6 +22,7 @@ func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
 		return
 	}
 	op := e.newOperation(now, ev, fx)
+	e.planFirmware(now, op, fx)
 	e.replyOperation(ev.Reply, op, nil, fx)
 }
 
@@ -60,6 +61,9 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 		return ErrBusy
 	}
 	lines, err := command.Parse(ev.Text)
+	if err == nil {
+		err = e.admitFirmware(lines)
+	}
 	if err == nil {
 		d := e.device(now)
 		if err = command.Check(lines, d); err == nil {
@@ -120,6 +124,8 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 		e.replyOperation(ev.Reply, op, nil, fx)
 	case status != operations.Failed:
 		e.replyOperation(ev.Reply, nil, fmt.Errorf("%w: from %s a client may only set FAILED", ErrStatus, op.Status), fx)
+	case !e.cancelJob(now, op, fx):
+		e.replyOperation(ev.Reply, nil, errTooLate, fx)
 	default:
 		e.abandon(op)
 		reason := ev.Reason
@@ -149,8 +155,9 @@ func (e *Endpoint) abandon(op *operations.Operation) {
 }
 
 // dropOperation deletes an operation whatever its status.
-func (e *Endpoint) dropOperation(ev *DropOperation, fx *Effects) {
+func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) {
 	if op := e.active(ev.ID); op != nil {
+		e.cancelJob(now, op, fx) // one that installs goes on without its operation
 		e.abandon(op)
 		e.unqueue(op.ID, fx)
 	} else if _, err := e.stored(ev.ID); err != nil {
@@ -173,7 +180,7 @@ func (e *Endpoint) sweep(now time.Time, fx *Effects) {
 	for _, op := range slices.Clone(e.queue) {
 		running := e.task != nil && e.task.operation() == op
 		switch {
-		case op.Status != operations.Executing:
+		case op.Status != operations.Executing, e.runByJob(op):
 		case limit > 0 && now.After(e.shard.Served.Outages.Defer(op.Updated, op.Updated.Add(limit))):
 			e.abandon(op)
 			e.end(now, op, operations.Failed, "no change for longer than "+limit.String(), fx)

@@ -36,6 +36,7 @@ type outgoing struct {
 	since    time.Time
 	deadline time.Time // of the answer as a whole; the client's own is never before it
 	idle     bool      // nobody waits for it: silence says nothing of the device
+	patient  bool      // it waits for the whole time-out, also in queue mode: the device may erase flash
 	once     time.Time // when the request must not be repeated any more, zero: it may always
 }
 
@@ -49,11 +50,10 @@ func (o *outgoing) stale(now time.Time) bool { return !o.once.IsZero() && !now.B
 
 // kick starts what is to be asked next, if the device is awake and nothing is
 // under way. It runs after every event, so answers to the device come first.
-// Order: what the device sent already, what it forgot, operations, what it says of itself.
 func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	e.giveWay(now)
 	for e.task == nil && (e.waits() || len(e.fetches) > 0 || e.at.Unread) && (e.awake(now) || e.knocks) && !e.Suspended() {
-		if !e.fetchNext(now, fx) && !e.restoreNext(now, fx) && !e.operationNext(now, fx) && !e.basicNext(now, fx) {
+		if !e.startNext(now, fx) {
 			break
 		}
 		e.summarize()
@@ -62,6 +62,15 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 		e.knocks = false
 		e.remind(now, fx)
 	}
+}
+
+// startNext reports that it started or ended something. Order: what the device sent already,
+// what it forgot, its firmware job, operations, what it says of itself.
+func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
+	if e.pushing() {
+		return e.firmwareNext(now, fx)
+	}
+	return e.fetchNext(now, fx) || e.restoreNext(now, fx) || e.firmwareNext(now, fx) || e.operationNext(now, fx) || e.basicNext(now, fx)
 }
 
 // ask starts the request of a task. Its message ID is durable with this
@@ -90,6 +99,8 @@ func (e *Endpoint) begun(now time.Time, t task) {
 	}
 	if a.request.Patience = e.patience(); a.idle {
 		a.request.Patience = idlePatience
+	} else if a.patient {
+		a.request.Patience = 0
 	}
 	if e.client == nil {
 		e.client = exchange.NewClient(exchange.Params{ResponseTimeout: e.shard.Env.Settings().MaxRequestTimeout, MaxBody: maxBody})
@@ -208,7 +219,7 @@ func (e *Endpoint) shelve(now time.Time, fx *Effects) {
 		return
 	}
 	for _, op := range e.queue {
-		if op.Status == operations.Executing {
+		if op.Status == operations.Executing && !e.runByJob(op) {
 			e.putBack(now, op, fx)
 		}
 	}

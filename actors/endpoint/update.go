@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/intake"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
@@ -49,6 +50,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.arm(now, fx)
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	e.repeatSlept(now, fx)
+	e.tellJob(now, firmware.Updated{}, fx)
 	fx.notice(Updated, e.name(), "")
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
@@ -118,6 +119,9 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 // comes late never overwrites what is newer.
 func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, current bool, fx *Effects) {
 	e.report(now, nodes, current, fx)
+	if e.at.Updating {
+		e.tellJob(now, firmware.Reported{Nodes: nodes}, fx)
+	}
 	if len(nodes) == 0 || !e.readValues() {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -24,6 +25,9 @@ func (e *Endpoint) observeWanted(fx *Effects) {
 	}
 	r := e.reg()
 	wanted := e.protocols().Observed(r.Objects, r.Version)
+	if j := e.job(); j != nil && j.Observes() {
+		wanted = append(wanted, firmware.Observed()...)
+	}
 	wanted = slices.DeleteFunc(wanted, func(p lwm2m.Path) bool {
 		return slices.ContainsFunc(r.Observations, func(o observe.Observation) bool { return !o.Auto && covers(o.Paths, p) })
 	})

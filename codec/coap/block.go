@@ -18,6 +18,10 @@ func (b Block) Size() int { return 16 << b.SZX }
 // Offset is where the block starts in the body.
 func (b Block) Offset() int { return int(b.Num) * b.Size() }
 
+// AnsweredBy reports that the Block1 option of a response names b. One that asks for
+// smaller blocks may count in either size.
+func (b Block) AnsweredBy(a Block) bool { return a.Num == b.Num || a.Offset() == b.Offset() }
+
 // SZXFor is the exponent of the largest block that is not above size bytes.
 func SZXFor(size int) uint8 {
 	szx := uint8(0)

@@ -71,7 +71,7 @@ func (s *sender) take(m *coap.Message, answers bool) (step, error) {
 	if err != nil {
 		return stepWait, fmt.Errorf("%w: %v", ErrBlocks, err)
 	}
-	if s.blocked && has && m.Code.IsSuccess() && b.Num != s.num() && b.Offset() != s.offset {
+	if s.blocked && has && m.Code.IsSuccess() && !(coap.Block{Num: s.num(), SZX: s.szx}).AnsweredBy(b) {
 		if !answers {
 			return stepWait, nil
 		}

@@ -91,6 +91,7 @@ func (c *Client) Repeat() *coap.Message {
 	if c.active == nil || c.active.tx.acked {
 		return nil
 	}
+	c.active.tx.repeated = true
 	return c.active.tx.message
 }
 
@@ -195,6 +196,8 @@ func (c *Client) proceed(now time.Time, next step, err error, mids *MIDs, out *O
 		c.end(out, Result{Outcome: Broken, Err: err})
 	case next == stepSend:
 		out.Send = append(out.Send, x.transmit(now, mids))
+	case next == stepDone && x.req.Part != nil:
+		c.end(out, Result{Outcome: Answered, Response: *x.down.head, Repeated: x.tx.repeated})
 	case next == stepDone:
 		c.end(out, Result{Outcome: Answered, Response: *x.down.response()})
 	}

@@ -67,6 +67,9 @@ func (x *outstanding) compose() *coap.Message {
 	if !x.rest {
 		x.req.setPayload(m, x.up.block(x.req.Payload))
 		x.up.addOptions(m)
+		if x.req.Part != nil {
+			x.req.Part.addOptions(m)
+		}
 		return m
 	}
 	// A FETCH is its payload and repeats it (RFC 8132 section 2); the others go
@@ -91,6 +94,9 @@ func (x *outstanding) deliver(now time.Time, m *coap.Message) (step, error) {
 	if echo, ok := m.Option(coap.OptEcho); ok && m.Code == coap.Unauthorized && x.echo == nil {
 		x.echo = append([]byte(nil), echo...)
 		return stepSend, nil
+	}
+	if x.req.Part != nil {
+		return x.takePart(m, answers), nil
 	}
 	if !x.rest {
 		next, err := x.up.take(m, answers)

@@ -30,6 +30,7 @@ type Request struct {
 	RestToken []byte
 	Payload   []byte // of any length: cut into blocks where it must be
 	Options   []coap.Option
+	Part      *Part // Payload is one block of at most Params.BlockSize; nil: the whole body
 
 	// Patience is how long a message that is acknowledged waits for its response, 0: as
 	// Params.ResponseTimeout says.

@@ -47,6 +47,7 @@ type Result struct {
 	// shares no memory with the datagrams.
 	Response coap.Message
 	Err      error // for Broken, wraps ErrBlocks or ErrTooLarge
+	Repeated bool  // of a Part: it was sent more than once
 }
 
 // Out is what to do after an event: send these in order, then take the result

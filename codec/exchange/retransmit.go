@@ -13,6 +13,7 @@ type transmission struct {
 	timeout  time.Duration // the current one
 	left     int           // repetitions that are left
 	acked    bool
+	repeated bool
 	deadline time.Time
 }
 
@@ -50,6 +51,7 @@ func (t *transmission) tick(now time.Time) (again *coap.Message, ended Outcome) 
 		return nil, NotAcknowledged
 	}
 	t.left--
+	t.repeated = true
 	t.timeout *= 2
 	t.deadline = now.Add(t.timeout)
 	return t.message, 0

@@ -14,12 +14,12 @@ var meanings = map[string]string{
 
 // SupportedOperations are the fragments that an LwM2M device understands.
 func SupportedOperations() []string {
-	return append([]string{commandName}, slices.Sorted(maps.Keys(meanings))...)
+	return append([]string{commandName, FirmwareFragment}, slices.Sorted(maps.Keys(meanings))...)
 }
 
 // unserved are operations that the platform defines, and that are not carried out here.
 var unserved = []string{
-	"c8y_Firmware", "c8y_SoftwareUpdate", "c8y_SoftwareList", "c8y_Software", "c8y_DeviceProfile",
+	"c8y_SoftwareUpdate", "c8y_SoftwareList", "c8y_Software", "c8y_DeviceProfile",
 	"c8y_UploadConfigFile", "c8y_DownloadConfigFile", "c8y_Configuration", "c8y_SendConfiguration", "c8y_LogfileRequest",
 }
 
@@ -31,6 +31,13 @@ func (n NewOperation) ForLwM2M() (NewOperation, error) {
 	strange := ""
 	for _, f := range n.Fragments {
 		text, known := meanings[f.Name]
+		if f.Name == FirmwareFragment {
+			var err error
+			if text, err = firmwareCommand(f.Raw); err != nil {
+				return n, err
+			}
+			known = true
+		}
 		switch {
 		case slices.Contains(unserved, f.Name):
 			return n, fmt.Errorf("%w: %s is not carried out for LwM2M devices yet: write the resources that it is about by %s", ErrShape, f.Name, commandName)

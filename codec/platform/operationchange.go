@@ -61,6 +61,7 @@ func (c OperationChange) Ends(p *Operation) error {
 }
 
 func withoutResult(f Fragments) Fragments {
+	f = f.Without(FirmwareStatusFragment)
 	command, err := ParseFragments(f.Get(commandName))
 	if err != nil {
 		return f

@@ -45,6 +45,7 @@ const (
 	ClassShape        Class = 'S' // tenant(2) device(8) number(4) -> what measurements of a kind have in common
 	ClassReport       Class = 'V' // as a measurement -> an event, or an alarm that is cleared
 	ClassAlarm        Class = 'Z' // tenant(2) device(8) type -> alarm that is not cleared
+	ClassFirmware     Class = 'G' // endpoint(8) -> its firmware job; from format level 2 on
 	ClassDecoding     Class = 'Q' // tenant 0 decoder 0 dead(1) due(8) job(8) -> a value for a decoder service; from format level 2 on
 
 	// In ids.System alone: who may do what (actors/access).
@@ -67,7 +68,7 @@ const (
 // StateClasses are the classes of a shard's state, in their order: what its log
 // changes, and a snapshot carries.
 var StateClasses = []Class{
-	ClassSecure, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFile, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
+	ClassSecure, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce,
 }
 

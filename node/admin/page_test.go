@@ -133,6 +133,9 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	if page != "POST /event/events/{id}/binaries" {
 		w.want(201, "POST", platform.EventFileAddress(event), "bytes", "Content-Type: text/plain")
 	}
+	if strings.HasSuffix(page, "/cancelFirmwareUpdate") {
+		w.want(201, "POST", platform.OperationsPath, `{"deviceId":"`+device+`","c8y_Firmware":{"name":"a","version":"1"}}`)
+	}
 	rule := member(t, w.want(201, "POST", platform.RetentionPath, `{"maximumAge":30}`).body, "id")
 	token := member(t, w.want(201, "POST", "/service/lwm2m-agent/tokens", `{}`).body, "id")
 	entry := member(t, string(w.page("/audit/auditRecords", platform.AuditRecordsList).Items[0]), "id")

@@ -10,7 +10,7 @@ import (
 // others need a restart.
 var Live = []string{
 	"log-level", "accept-unknown", "awake-time", "read-after-register", "request-timeout", "max-request-timeout", "lifetime-grace",
-	"max-pending-operations", "max-queued-operations", "starved-after", "max-awake", "max-handshakes", "low-space", "full-space", "finalize-after", profilesKey,
+	"max-pending-operations", "max-queued-operations", "starved-after", "firmware-probation", "max-awake", "max-handshakes", "low-space", "full-space", "finalize-after", profilesKey,
 }
 
 // Change is a setting that differs between two configurations, as Print shows its
@@ -45,6 +45,7 @@ func (c Config) TakeLive(other Config) Config {
 	c.AcceptUnknown, c.UnknownTenant = other.AcceptUnknown, other.UnknownTenant
 	c.RequestTimeout, c.MaxRequestTimeout, c.LifetimeGrace = other.RequestTimeout, other.MaxRequestTimeout, other.LifetimeGrace
 	c.MaxPendingOperations, c.MaxQueuedOperations, c.StarvedAfter = other.MaxPendingOperations, other.MaxQueuedOperations, other.StarvedAfter
+	c.FirmwareProbation = other.FirmwareProbation
 	c.MaxAwake, c.MaxHandshakes = other.MaxAwake, other.MaxHandshakes
 	c.FinalizeAfter = other.FinalizeAfter
 	c.LowSpace, c.FullSpace, c.Profiles = other.LowSpace, other.FullSpace, other.Profiles

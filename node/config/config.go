@@ -109,6 +109,8 @@ type Config struct {
 	// StarvedAfter fails operations that are EXECUTING without change for so
 	// long (§10), 0 never.
 	StarvedAfter time.Duration
+	// FirmwareProbation is how long a device is watched for a rollback after an update, 0 not at all.
+	FirmwareProbation time.Duration
 	// AdminPassword is that of management/admin, whom the first start of a cluster makes;
 	// "": a random one, which is shown once. Later it says nothing.
 	AdminPassword Secret
@@ -168,7 +170,8 @@ func Default() Config {
 		RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,
 		LifetimeGrace:        14400 * time.Second,
 		MaxPendingOperations: 10, MaxQueuedOperations: 1000, StarvedAfter: 48 * time.Hour,
-		OIDCTenantClaim: "tenant", OIDCUserClaim: "sub",
+		FirmwareProbation: 10 * time.Minute,
+		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
 		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 50 << 20, Shards: 32,
 		LowSpace: 1 << 30, FullSpace: 256 << 20, ClusterName: "dormouse", ClusterCertNames: true, FinalizeAfter: 24 * time.Hour,
 	}

@@ -58,6 +58,7 @@ var settings = []setting{
 	numbers("max-pending-operations", "operations delivered again per wake-up of a device", func(c *Config) *int { return &c.MaxPendingOperations }),
 	numbers("max-queued-operations", "active operations of a device", func(c *Config) *int { return &c.MaxQueuedOperations }),
 	durations("starved-after", "age at which an EXECUTING operation is failed; 0: never", func(c *Config) *time.Duration { return &c.StarvedAfter }),
+	durations("firmware-probation", "how long a device is watched for a rollback after a firmware update, unless it sends an Update sooner; 0: not at all", func(c *Config) *time.Duration { return &c.FirmwareProbation }),
 	{name: "decoder-targets", form: "NETS", help: "networks or addresses in which decoder services may be beside the public Internet, such as 10.0.0.0/8,127.0.0.1; any; off for none",
 		set: setDecoderTargets, show: func(c *Config) string { return orOff(c.DecoderTargets) }},
 	secrets("admin-password", "password of management/admin, whom the first start makes; none: a random one, shown once; better by the variable", func(c *Config) *Secret { return &c.AdminPassword }),

@@ -85,7 +85,8 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"id":7}`: operationArgs{ID: 7},
 		`{"shard":3,"filter":{"device":0,"status":"PENDING","from":"2027-01-15T08:00:00.001Z"}}`: deleteOperationsArgs{
 			3, backend.OperationFilter{Status: platform.Pending, From: at(1)}},
-		`{"endpoint":"e"}`: releaseArgs{"e"},
+		`{"device":7,"token":"t","bytes":512}`:              reportDownloadArgs{7, "t", 512},
+		`{"endpoint":"e"}`:                                  releaseArgs{"e"},
 		`{"object":7,"upload":8,"number":1,"bytes":"AP8="}`: partArgs{7, 8, 1, []byte{0, 255}},
 		`{"object":7,"fresh":true,"head":{"upload":8,"part":131072,"length":5,"tenant":"t"},"change":{"name":"n"}}`: uploadArgs{
 			7, true, binaries.Head{Upload: 8, Part: 131072, Length: 5, Tenant: "t"}, platform.ObjectChange{Name: text("n")}},

@@ -72,7 +72,9 @@ func (v view) show(op *operations.Operation) (platform.Operation, error) {
 	}
 	if found {
 		p.DeviceName = v.managedObject(r, now).Name
-		p.Waiting, err = v.waiting(op, &r, now)
+		if p.Waiting, err = v.waiting(op, &r, now); err == nil {
+			err = v.showFirmware(&p, op, &r, now)
+		}
 		return p, err
 	}
 	m, found, err := v.other(op.Device)
@@ -140,6 +142,9 @@ func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOpe
 	} else if err == nil {
 		if n, err = n.ForLwM2M(); err == nil {
 			err = f.checkFiles(n)
+		}
+		if err == nil {
+			n, err = f.completeFirmware(ctx, n)
 		}
 	}
 	if err != nil {

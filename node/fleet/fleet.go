@@ -54,6 +54,8 @@ type common struct {
 	parts  binaries.Cache
 	files  wholeFiles
 
+	updates firmwareHost
+
 	news chan struct{} // one token: shards were added to led
 	mu   sync.Mutex    // guards what follows
 	led  []ids.Shard   // since the sweep looked last

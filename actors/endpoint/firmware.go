@@ -1,0 +1,167 @@
+package endpoint
+
+import (
+	"bytes"
+	"fmt"
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/codec/wire"
+)
+
+// A device has at most one firmware job (actors/firmware). Contact.Updating says that
+// there is one, so other devices read nothing for it.
+
+// FirmwareHost is what the node does for firmware jobs. Its methods are called
+// concurrently and must not block. A request may be dropped: the endpoint asks again.
+type FirmwareHost interface {
+	// ResolveImage posts an *ImageResolved to the endpoint.
+	ResolveImage(firmware.ImageRequest)
+	// ReadImage posts the chunk to the endpoint, with its Bytes filled or with an error.
+	ReadImage(*ImageChunk)
+	// ReleaseImage says that a job needs its image no more.
+	ReleaseImage(firmware.Holder, firmware.Image)
+	// DownloadURL is firmware.Images.URL.
+	DownloadURL(scheme string, path wire.ReturnPath, serverURI string, t firmware.Token) string
+}
+
+// firmwareRun is the job of a device while its endpoint is in memory.
+type firmwareRun struct {
+	job    *firmware.Job
+	stored []byte // the record as it was last written
+
+	device    firmware.Device
+	fragments string // that device.Settings were read from
+
+	chunk *ImageChunk // the part of the image that is being pushed
+	asked time.Time   // when the node was asked for what has not come, else zero
+}
+
+// firmwareWatchdog is how soon a job that waits for an answer or for the node is looked
+// at again. So it goes on where the endpoint's memory is lost and the device says nothing.
+const firmwareWatchdog = 15 * time.Second
+
+// job is the device's firmware job, nil for none. Like reg, it panics where the record
+// cannot be read.
+func (e *Endpoint) job() *firmware.Job {
+	if !e.at.Updating {
+		return nil
+	}
+	if e.firmware == nil {
+		j, err := firmware.Load(e.shard.Env.State, e.shard.Env.Shards, e.id)
+		if err != nil || j == nil {
+			panic(fmt.Sprintf("endpoint %016x: read firmware job: %v", uint64(e.id), err))
+		}
+		e.firmware = &firmwareRun{job: j, stored: j.Append(nil)}
+	}
+	return e.firmware.job
+}
+
+// firmwareDevice is what the job must know of the device.
+func (e *Endpoint) firmwareDevice() *firmware.Device {
+	run, fragments := e.firmware, e.reg().Settings.Fragments
+	if run.device.URL == nil || run.fragments != fragments {
+		run.device = firmware.Device{Settings: firmware.ReadSettings(storedFragments(fragments)), URL: e.downloadURL}
+		run.fragments = fragments
+	}
+	run.device.HasObject, run.device.Probation = e.lists(firmwareObject), e.shard.Env.Settings().FirmwareProbation
+	return &run.device
+}
+
+const firmwareObject = 5
+
+// storedFragments reads a JSON object that was checked before it was stored, or "".
+func storedFragments(text string) platform.Fragments {
+	f, _ := platform.ParseFragments([]byte(text))
+	return f
+}
+
+func (e *Endpoint) downloadURL(scheme string, t firmware.Token) string {
+	if scheme == "coaps" && !e.at.Secured {
+		return "" // it has no key
+	}
+	serverURI := ""
+	if said, err := e.provisioned(); err == nil && said != nil {
+		serverURI = said.Device.ServerURI
+	}
+	return e.shard.Env.Firmware.DownloadURL(scheme, e.at.Path, serverURI, t)
+}
+
+// tellJob gives an event to the job, if there is one.
+func (e *Endpoint) tellJob(now time.Time, ev firmware.Event, fx *Effects) {
+	if e.at.Updating {
+		e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) { j.Handle(now, d, ev) })
+	}
+}
+
+// changeJob lets the endpoint follow what a change makes of the job: its request,
+// its observations, its image and its operation.
+func (e *Endpoint) changeJob(now time.Time, fx *Effects, change func(*firmware.Job, *firmware.Device)) {
+	j := e.job()
+	before := *j
+	change(j, e.firmwareDevice())
+	if j.Stage != before.Stage || j.Verdict != before.Verdict {
+		e.logJob(now, j, fx)
+	}
+	if j.Observes() != before.Observes() {
+		e.observeWanted(fx)
+	}
+	if before.NeedsImage() && !j.NeedsImage() {
+		e.releaseImage(j, fx)
+	}
+	if j.Verdict != before.Verdict {
+		if _, asks := e.task.(*firmwareTask); asks {
+			e.client.Abort()
+			e.task = nil
+		}
+		e.reportVerdict(now, j, fx)
+	} else if j.Begun() && !before.Begun() {
+		if op := e.active(j.Operation); op != nil {
+			e.executing(now, op, fx)
+		}
+	}
+	if j.Over() {
+		e.firmware, e.at.Updating, e.saveContact = nil, false, true
+		fx.Batch.Delete(wire.ClassFirmware, wire.EndpointKey(e.id))
+	}
+}
+
+// firmwareEvent is the type of the events that tell of each stage.
+const firmwareEvent = "dormouse_FirmwareUpdate"
+
+func (e *Endpoint) logJob(now time.Time, j *firmware.Job, fx *Effects) {
+	if level := e.reg().Settings.Log; level != provision.LogFirmware && level != provision.LogVerbose {
+		return
+	}
+	text := fmt.Sprintf("%s %s: %s", j.Package.Name, j.Package.Version, j.Status(now, nil).Text)
+	event := mapping.Event{Time: mapping.Time{At: now}, Path: lwm2m.NewPath(firmwareObject, 0), Type: firmwareEvent, Text: text}
+	if err := e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx); err != nil {
+		fx.notice(ReportFailed, e.name(), err.Error())
+	}
+}
+
+// saveJob ends an event of a device that has a job: it asks for the image, arms the
+// timer and writes the record.
+func (e *Endpoint) saveJob(now time.Time, fx *Effects) {
+	j := e.job()
+	run := e.firmware
+	if r, wanted := j.WantsImage(now); wanted {
+		e.askHost(now, fx, func(h FirmwareHost) { h.ResolveImage(r) })
+	}
+	if e.task != nil || now.Sub(run.asked) < firmwareWatchdog {
+		e.armFor(now, now.Add(firmwareWatchdog), fx)
+	}
+	if at := j.Wake(now); !at.IsZero() {
+		e.armFor(now, at.Add(time.Millisecond), fx) // timers round down
+	}
+	record := j.Append(e.shard.scratch[:0])
+	if !bytes.Equal(record, run.stored) {
+		run.stored = append(run.stored[:0], record...)
+		fx.Batch.Put(wire.ClassFirmware, wire.EndpointKey(e.id), record)
+	}
+	e.shard.scratch = record[:0]
+}

@@ -1,0 +1,121 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/codec/coap"
+	"dormouse/codec/ids"
+)
+
+// ImageResolved is the node's answer to FirmwareHost.ResolveImage.
+type ImageResolved struct {
+	Operation ids.Operation
+	firmware.Resolved
+}
+
+func (*ImageResolved) refuse(error) {}
+
+func (ev *ImageResolved) handle(e *Endpoint, now time.Time, fx *Effects) {
+	if e.hostAnswered(now, ev.Operation) {
+		e.tellJob(now, ev.Resolved, fx)
+	}
+}
+
+// ImageChunk is a part of an image for a push: the request to the node, and its answer.
+type ImageChunk struct {
+	firmware.Download
+	Offset int64
+	Bytes  []byte
+	Err    error
+}
+
+// chunkSize is the memory that a push takes. It is a multiple of every block size.
+const chunkSize = 16 << 10
+
+func (*ImageChunk) refuse(error) {}
+
+func (ev *ImageChunk) handle(e *Endpoint, now time.Time, fx *Effects) {
+	switch {
+	case !e.hostAnswered(now, ev.Operation):
+	case ev.Err != nil:
+		e.tellJob(now, firmware.ImageFailed{Err: ev.Err}, fx)
+	default:
+		e.firmware.chunk = ev
+	}
+}
+
+// blockBytes are those of a block, nil where the node has to bring them first.
+func (e *Endpoint) blockBytes(now time.Time, b coap.Block, fx *Effects) []byte {
+	j, within := e.job(), b.Offset()%chunkSize
+	start := int64(b.Offset() - within)
+	if c := e.firmware.chunk; c != nil && c.Image == j.Image && c.Offset == start {
+		return c.Bytes[within:min(within+b.Size(), len(c.Bytes))]
+	}
+	of := firmware.Download{Holder: j.Holder, Image: j.Image}
+	e.askHost(now, fx, func(h FirmwareHost) {
+		h.ReadImage(&ImageChunk{Download: of, Offset: start, Bytes: make([]byte, min(chunkSize, of.Image.Size-start))})
+	})
+	return nil
+}
+
+// askHost calls the node after the commit, unless it was asked a moment ago.
+func (e *Endpoint) askHost(now time.Time, fx *Effects, ask func(FirmwareHost)) {
+	if now.Sub(e.firmware.asked) >= firmwareWatchdog {
+		e.firmware.asked = now
+		e.callHost(fx, ask)
+	}
+}
+
+func (e *Endpoint) callHost(fx *Effects, call func(FirmwareHost)) {
+	host := e.shard.Env.Firmware
+	fx.Replies = append(fx.Replies, func(failed error) {
+		if failed == nil {
+			call(host)
+		}
+	})
+}
+
+// hostAnswered reports that an answer of the node is for the present job.
+func (e *Endpoint) hostAnswered(now time.Time, op ids.Operation) bool {
+	if j := e.job(); j == nil || j.Operation != op {
+		return false
+	}
+	e.firmware.asked = time.Time{}
+	if e.at.Asleep {
+		e.knock(now) // the knock that asked for the bytes is over
+	}
+	return true
+}
+
+func (e *Endpoint) releaseImage(j *firmware.Job, fx *Effects) {
+	e.firmware.chunk = nil
+	if holder, image := j.Holder, j.Image; !image.IsZero() {
+		e.callHost(fx, func(h FirmwareHost) { h.ReleaseImage(holder, image) })
+	}
+}
+
+// DownloadProgress says up to which byte a node has served the image of a token. Reply
+// gets ErrNotFound where the token has ended.
+type DownloadProgress struct {
+	Token firmware.Token
+	Bytes int64
+	Reply func(error)
+}
+
+func (ev *DownloadProgress) refuse(err error) { ev.Reply(err) }
+
+func (ev *DownloadProgress) handle(e *Endpoint, now time.Time, fx *Effects) {
+	if !e.pulling() || !e.job().Grants(ev.Token) {
+		replyError(ev.Reply, ErrNotFound, fx)
+		return
+	}
+	e.tellJob(now, firmware.Downloaded{Bytes: ev.Bytes}, fx)
+	replyError(ev.Reply, nil, fx)
+}
+
+// pulling reports that the device has a token to download with.
+func (e *Endpoint) pulling() bool {
+	j := e.job()
+	return j != nil && j.Observes() && j.Grants(j.Token)
+}

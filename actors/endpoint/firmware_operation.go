@@ -1,0 +1,168 @@
+package endpoint
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/firmware"
+	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/codec/mapping"
+	"dormouse/codec/platform"
+)
+
+// A line `fwupdate` of an operation is carried out by a job. The operation is EXECUTING
+// from the device's first answer to the verdict, also while the device sleeps. Younger
+// operations go on whenever the job waits, except during a push.
+
+var errTooLate = fmt.Errorf("%w: It is too late to cancel: the device was told to install the package", ErrStatus)
+
+// admitFirmware refuses an update where no job could be stored.
+func (e *Endpoint) admitFirmware(lines []command.Line) error {
+	able := e.shard.Env.Firmware != nil && e.shard.Env.level() >= format.Second
+	if !able && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }) {
+		return errors.New("firmware updates need format level 2")
+	}
+	return nil
+}
+
+// planFirmware makes the job of a new operation at once, if no other update is before it.
+// So it keeps the package as it is now, however long the device sleeps.
+func (e *Endpoint) planFirmware(now time.Time, op *operations.Operation, fx *Effects) {
+	updates := func(o *operations.Operation) bool { return strings.Contains(o.Text, command.FirmwareUpdate.String()) }
+	if !updates(op) || e.queue[slices.IndexFunc(e.queue, updates)] != op || e.runningJob() != nil {
+		return
+	}
+	if u := e.lines(op)[0].Firmware; u != nil {
+		e.newJob(now, op, u, fx)
+	}
+}
+
+// runningJob is the job unless it has ended.
+func (e *Endpoint) runningJob() *firmware.Job {
+	if j := e.job(); j != nil && !j.Ended() {
+		return j
+	}
+	return nil
+}
+
+func (e *Endpoint) newJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *Effects) {
+	j := &firmware.Job{
+		Holder:  firmware.Holder{Tenant: e.reg().Tenant, Endpoint: e.id, Operation: op.ID},
+		Package: firmware.Package{Name: u.Name, Version: u.Version, URL: u.URL},
+		Force:   u.Force, Token: firmware.NewToken(e.id, e.shard.Env.Random),
+	}
+	if old := e.job(); old != nil {
+		j.Replace(old)
+	}
+	e.firmware, e.at.Updating, e.saveContact = &firmwareRun{job: j}, true, true
+	e.tellJob(now, firmware.Created{}, fx)
+}
+
+// startFirmware takes one step for a line whose turn has come: it makes the job, or starts it.
+func (e *Endpoint) startFirmware(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *Effects) {
+	if e.runningJob() == nil {
+		e.newJob(now, op, u, fx)
+		return
+	}
+	e.tellJob(now, firmware.Start{}, fx)
+}
+
+// runByJob reports that the job carries out the operation's present line.
+func (e *Endpoint) runByJob(op *operations.Operation) bool {
+	j := e.runningJob()
+	return j != nil && j.Operation == op.ID && j.Stage != firmware.Planned
+}
+
+// waitsForJob reports an operation that cannot go on before the job has ended: its own,
+// another update, and whatever could put another package on the device.
+func (e *Endpoint) waitsForJob(op *operations.Operation) bool {
+	j := e.runningJob()
+	if j == nil || j.Operation == op.ID {
+		return e.runByJob(op)
+	}
+	lines := e.lines(op)
+	if op.Line >= len(lines) {
+		return false
+	}
+	line := &lines[op.Line]
+	return line.Firmware != nil || j.Stage != firmware.Planned && e.changesFirmware(line)
+}
+
+func (e *Endpoint) changesFirmware(line *command.Line) bool {
+	return line.ChangesObject(&command.Device{Root: e.reg().Objects.Root}, firmwareObject)
+}
+
+// reportVerdict answers the job's line, and keeps the last status with the operation.
+func (e *Endpoint) reportVerdict(now time.Time, j *firmware.Job, fx *Effects) {
+	if j.Succeeded() {
+		e.noteInstalled(now, j)
+	}
+	op := e.active(j.Operation)
+	if op == nil {
+		e.correctVerdict(now, j, fx)
+		return
+	}
+	keepStatus(now, op, j)
+	if j.Stage != firmware.Cancelled { // who cancels ends the whole operation
+		e.answerLine(now, &lineTask{op: op}, verdictResult(e.lines(op)[op.Line].Text, j), fx)
+	}
+}
+
+// correctVerdict changes an operation that failed for the silence of a device that is back.
+// One of several lines keeps its results, and only gets the new status fragment.
+func (e *Endpoint) correctVerdict(now time.Time, j *firmware.Job, fx *Effects) {
+	op, err := e.stored(j.Operation)
+	if err != nil || op.Status != operations.Failed {
+		return // it was deleted
+	}
+	keepStatus(now, op, j)
+	if lines := e.lines(op); len(lines) == 1 {
+		result := verdictResult(lines[0].Text, j)
+		op.Line, op.Results, op.Output, op.Failure, op.Faults = 0, "", "", "", false
+		if op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK); result.OK {
+			op.Status = operations.Successful
+		}
+	}
+	op.Updated = now
+	e.putOperation(op, fx)
+}
+
+func keepStatus(now time.Time, op *operations.Operation, j *firmware.Job) {
+	op.Extra = string(storedFragments(op.Extra).WithFirmwareStatus(j.Status(now, nil)).Append(nil))
+}
+
+func verdictResult(line string, j *firmware.Job) command.Result {
+	r := command.Result{Line: line, Text: j.Verdict, OK: j.Succeeded()}
+	if !r.OK {
+		r.Error = j.Verdict
+	}
+	return r
+}
+
+// noteInstalled sets c8y_Firmware. A device whose version followed an update is expected
+// to show the next one, too, unless its operator has said otherwise.
+func (e *Endpoint) noteInstalled(now time.Time, j *firmware.Job) {
+	settings := &e.reg().Settings
+	runs := platform.FirmwareUpdate{Name: j.Package.Name, Version: j.Package.Version, URL: j.Package.URL}
+	changes := []mapping.Change{{Fragment: platform.FirmwareFragment, Raw: runs.JSON()}}
+	if j.ChangedVersion() && storedFragments(settings.Fragments).Get(firmware.VerifyVersionSetting) == nil {
+		changes = append(changes, mapping.Change{Fragment: firmware.VerifyVersionSetting, Raw: []byte("true")})
+	}
+	e.changeFragments(changes)
+	settings.Changed, e.saveRegistration = now.Truncate(time.Millisecond), true
+}
+
+// cancelJob cancels the job of an operation, if it has one. false: it is too late.
+func (e *Endpoint) cancelJob(now time.Time, op *operations.Operation, fx *Effects) bool {
+	j := e.runningJob()
+	if j == nil || j.Operation != op.ID {
+		return true
+	}
+	e.tellJob(now, firmware.Cancel{}, fx)
+	return j.Ended()
+}

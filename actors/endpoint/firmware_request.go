@@ -1,0 +1,147 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/firmware"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
+)
+
+// firmwareTask is a request of the firmware job.
+type firmwareTask struct {
+	outgoing
+	job   *firmware.Job
+	asked firmware.Request
+}
+
+// pushing reports that nothing but the job may ask the device.
+func (e *Endpoint) pushing() bool { return e.at.Updating && e.job().Exclusive() }
+
+// firmwareNext sends the job's next request. false: there is no job, or it waits.
+func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
+	if !e.at.Updating {
+		return false
+	}
+	t := &firmwareTask{outgoing: outgoing{patient: true}, job: e.job()}
+	e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) { t.asked = j.Next(now, d) })
+	if t.asked.Step == firmware.None {
+		return !e.at.Updating // what waited for it goes on
+	}
+	var err error
+	if t.request, err = firmwareLine(t.asked).Request(e.device(now)); err != nil {
+		e.tellJob(now, firmware.Answer{Code: coap.UnsupportedContentFormat}, fx)
+		return true
+	}
+	if t.asked.Step == firmware.WriteBlock && !e.addBlock(now, t, fx) {
+		return false
+	}
+	if t.request.Token = []byte(t.asked.Token); t.asked.Token == "" {
+		t.request.Token = e.newToken()
+	}
+	t.request.MessageID, t.request.UseMessageID = t.asked.MessageID, t.asked.Repeat
+	e.ask(now, t, fx)
+	e.tellJob(now, firmware.Sent{MessageID: e.client.MessageID(), Token: string(t.request.Token)}, fx)
+	return true
+}
+
+// firmwareLine is the command that makes a request, so that formats are chosen as for any other.
+func firmwareLine(r firmware.Request) *command.Line {
+	line := &command.Line{Verb: command.Read, Paths: []lwm2m.Path{r.Path}, Format: lwm2m.FormatNone, Depth: -1}
+	switch {
+	case r.Step == firmware.WriteBlock, r.Step == firmware.ResetByPackage:
+		line.Verb, line.Payload, line.Format = command.WriteBinary, []byte{0}, lwm2m.FormatOpaque
+	case r.Method == coap.PUT:
+		line.Verb, line.Values = command.Write, []command.Value{{Path: r.Path, Text: r.URI, Kind: lwm2m.KindString}}
+	case r.Method == coap.POST:
+		line.Verb = command.Execute
+	}
+	return line
+}
+
+// addBlock puts the bytes into the request, and reports that they are here.
+func (e *Endpoint) addBlock(now time.Time, t *firmwareTask, fx *Effects) bool {
+	b := t.asked.Block
+	t.request.Format, t.request.Payload = lwm2m.FormatOpaque, e.blockBytes(now, b, fx)
+	t.request.Part = &exchange.Part{Block: b, Total: uint32(t.job.Image.Size)}
+	return t.request.Payload != nil
+}
+
+func (t *firmwareTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+	switch {
+	case t.job != e.job(), r.Outcome == exchange.NotAcknowledged:
+	case r.Outcome != exchange.Answered:
+		e.tellJob(now, firmware.NoAnswer{}, fx)
+	case t.asked.Method == coap.GET:
+		t.read(e, now, &r.Response, fx)
+	case t.request.Format != lwm2m.FormatOpaque && e.refusedFormat(t.request.Format, r.Response.Code):
+		e.tellJob(now, firmware.NoAnswer{}, fx) // it is written again, in the next format
+	default:
+		e.firmwareWritten(now, t.asked, &r.Response, r.Repeated, fx)
+	}
+}
+
+// packageLabels name the package that a device holds, which need not be what it runs.
+// They would become its c8y_Firmware before the verdict.
+var packageLabels = []lwm2m.Path{lwm2m.NewPath(firmwareObject, 0, 6), lwm2m.NewPath(firmwareObject, 0, 7)}
+
+func (t *firmwareTask) read(e *Endpoint, now time.Time, m *coap.Message, fx *Effects) {
+	if e.refusedFormat(t.request.Accept, m.Code) {
+		return // it is read again, in the next format
+	}
+	a := firmware.Answer{Code: m.Code}
+	if m.Code.IsSuccess() {
+		var err error
+		if a.Nodes, _, err = e.reader(t.request.Accept).Decode([]lwm2m.Path{t.asked.Path}, m); err != nil {
+			a.Fault = err.Error()
+		}
+	}
+	a.Nodes = slices.DeleteFunc(a.Nodes, func(n lwm2m.Node) bool { return slices.Contains(packageLabels, n.Path) })
+	e.store(now, a.Nodes, true, fx)
+	e.tellJob(now, a, fx)
+}
+
+// firmwareWritten takes the response to a Write or an Execute.
+func (e *Endpoint) firmwareWritten(now time.Time, asked firmware.Request, m *coap.Message, repeated bool, fx *Effects) {
+	size1, _ := m.Uint(coap.OptSize1)
+	a := firmware.Answer{Code: m.Code, Repeated: repeated, Size1: int(size1)}
+	if b, has, err := m.Block(coap.OptBlock1); has && err == nil {
+		a.Block = &b
+	}
+	if asked.Step == firmware.WriteBlock {
+		e.at.LastUpdate = now // some clients send no Update during a push; they must not expire
+	}
+	e.tellJob(now, a, fx)
+}
+
+// awaitedByJob is the job's write with that token, if it has no answer yet.
+func (e *Endpoint) awaitedByJob(token []byte) (firmware.Request, bool) {
+	if !e.at.Updating {
+		return firmware.Request{}, false
+	}
+	r, ok := e.job().Awaited()
+	return r, ok && r.Token == string(token)
+}
+
+// lateForJob takes the response to a write that is not under way in memory: another
+// node sent it, or it timed out.
+func (e *Endpoint) lateForJob(now time.Time, d *Datagram, fx *Effects) bool {
+	m := &d.Message
+	r, awaited := e.awaitedByJob(m.Token)
+	if _, asks := e.task.(*firmwareTask); !awaited || asks || m.BadOption != 0 {
+		return false
+	}
+	answers := m.MessageID == r.MessageID
+	if m.Type != coap.Acknowledgement { // all blocks have the same token
+		b, has, _ := m.Block(coap.OptBlock1)
+		answers = r.Step != firmware.WriteBlock || has && r.Block.AnsweredBy(b)
+	}
+	if answers {
+		e.acknowledge(d, fx)
+		e.firmwareWritten(now, r, m, true, fx)
+	}
+	return answers
+}

@@ -1,0 +1,22 @@
+// Package firmware is the update of one device by LwM2M object 5, as a pure
+// state machine.
+//
+//	PLANNED ─▶ CHECK ─▶ PUSH or PULL ─▶ READY ─▶ INSTALL ─▶ PROBATION ─▶ DONE
+//	           │ ▲ ▲         │            ▲         │
+//	           ▼ │ └─ RETRY ◀┘            └ put off ┘       from any: FAILED
+//	          RESET                                 before INSTALL: CANCELLED
+//
+// The owner of a Job calls Next whenever the device listens and no request is
+// under way, and Handle with whatever happens. It stores the job before a
+// request leaves. The record is all the state there is, so any node can go on.
+//
+// Three rules make it safe with real clients:
+//
+//   - A notification is a hint. Every decision follows a Read of /5/0.
+//   - A transfer begins only in state 0, and Execute follows only a transfer
+//     that this job began and completed.
+//   - A write whose answer is missing goes out again as the same datagram. Where
+//     the device cannot recognise that any more, the job reads first.
+//
+// The record is described in docs/formats/firmware-job.md.
+package firmware

@@ -1,0 +1,238 @@
+package firmware
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+)
+
+// Event is something that happens to a job: one of the types of this file.
+type Event interface{ apply(m machine) }
+
+// Handle takes an event.
+func (j *Job) Handle(now time.Time, d *Device, ev Event) {
+	if !j.Over() {
+		ev.apply(machine{j, now, d})
+	}
+}
+
+// Created is the first event of a job.
+type Created struct{}
+
+func (Created) apply(m machine) {
+	if m.Package.URL == "" {
+		m.Package.URL = m.device.url
+	}
+	if m.allowed() && m.Package.URL == "" {
+		m.fail("The package has no URL, and the device has no fwUpdateURL.")
+	}
+}
+
+// Start says that the operations before the job's own have had their turn.
+type Start struct{}
+
+func (Start) apply(m machine) {
+	m.Stage = Check
+	m.read(0)
+}
+
+// Cancel ends a job that is Cancellable. It stays until its package is cleared.
+type Cancel struct{}
+
+func (Cancel) apply(m machine) {
+	if !m.Cancellable() {
+		return
+	}
+	m.end(Cancelled, "Cancelled.")
+	if m.touched {
+		m.Verdict = "Cancelled. The package is cleared from the device at its next contact."
+		m.resets, m.errors = 0, 0
+		m.read(0)
+	}
+}
+
+// Resolved is the answer to Job.WantsImage.
+type Resolved struct {
+	Fetch bool // as it was asked
+	Image Image
+	Err   error
+}
+
+func (ev Resolved) apply(m machine) {
+	switch {
+	case m.resolved || m.Ended() || ev.Fetch != m.fetch:
+	case ev.Err != nil:
+		ImageFailed{ev.Err}.apply(m)
+	case ev.Image.Size == 0 && (ev.Fetch || !ev.Image.IsZero()):
+		m.fail("The package is empty.")
+	default:
+		m.Image, m.resolved = ev.Image, true
+		m.imageFailing, m.waiting, m.due = time.Time{}, "", time.Time{}
+	}
+}
+
+// ImageFailed says that the node could not read the image.
+type ImageFailed struct{ Err error }
+
+// The node is asked for an image every imagePause, for imagePatience.
+const (
+	imagePause    = 15 * time.Second
+	imagePatience = time.Hour
+)
+
+func (ev ImageFailed) apply(m machine) {
+	if m.imageFailing.IsZero() {
+		m.imageFailing = m.now
+	}
+	reason := strings.TrimSuffix(ev.Err.Error(), ".")
+	var permanent *ImageError
+	switch {
+	case !m.Cancellable():
+	case errors.As(ev.Err, &permanent):
+		m.fail("%s %.1000s.", m.lastFailure, reason)
+	case m.now.Sub(m.imageFailing) >= imagePatience:
+		m.fail("The server could not get the package for an hour: %.1000s.", reason)
+	default:
+		m.due = m.now.Add(imagePause)
+		m.waitFor("The server cannot get the package and tries again: %.1000s.", reason)
+	}
+}
+
+// Sent says that the request of Next leaves with the next commit.
+type Sent struct {
+	MessageID uint16
+	Token     string
+
+	at time.Time
+}
+
+func (ev Sent) apply(m machine) {
+	m.waiting, m.imageFailing = "", time.Time{}
+	switch {
+	case !m.step.writes():
+		return
+	case m.step == WriteBlock:
+		m.blockSent(ev.Token)
+	case m.step == Execute && m.Stage == Ready:
+		m.becomeInstall()
+	}
+	if m.sent.Token == "" {
+		m.sent, m.sent.at = ev, m.now
+	}
+}
+
+// Answer is the device's response to the request of Next.
+type Answer struct {
+	Code     coap.Code
+	Nodes    []lwm2m.Node // of a read
+	Fault    string       // why the response is of no use, "" where it is
+	Repeated bool         // the request was sent more than once
+	Block    *coap.Block  // its Block1 option
+	Size1    int          // 0: none
+}
+
+func (a Answer) apply(m machine) {
+	m.enter(preparePhase)
+	if m.step.writes() {
+		m.unanswered = 0
+	}
+	switch m.step {
+	case ReadVersion:
+		m.versionRead(a)
+	case ReadBattery:
+		m.batteryRead(a)
+	case ReadObject:
+		m.objectRead(a)
+	case ResetByURI, ResetByPackage, ResetByCancel:
+		m.resets++
+		m.read(settleTime)
+	case Reboot:
+		m.rebootAnswered(a)
+	case WriteURI:
+		m.uriAnswered(a)
+	case WriteBlock:
+		m.blockAnswered(a)
+	case Execute:
+		m.executeAnswered(a)
+	}
+}
+
+// NoAnswer says that the device acknowledged the request and did not answer, or
+// rejected it with a Reset. Plain silence is no event: the job waits for its device.
+type NoAnswer struct{}
+
+func (NoAnswer) apply(m machine) {
+	if m.step.writes() {
+		m.giveUpWrite()
+		return
+	}
+	m.readFailed("it gives no answer")
+}
+
+// Registered says that the device sent a full Register. It may have rebooted.
+type Registered struct{}
+
+func (Registered) apply(m machine) {
+	if m.Stage == Planned {
+		return
+	}
+	m.registers++
+	if m.sent.Token != "" {
+		m.giveUpWrite()
+	}
+	if m.step != None {
+		m.read(0)
+	}
+}
+
+// NewSession says that the device made a DTLS handshake, and so has forgotten our
+// message IDs.
+type NewSession struct{}
+
+func (NewSession) apply(m machine) {
+	if m.sent.Token != "" {
+		m.giveUpWrite()
+	}
+}
+
+// Updated says that the device updated its registration.
+type Updated struct{}
+
+func (Updated) apply(m machine) {
+	if m.Stage == Probation {
+		m.idle = m.device.Probation // it has shown that it works
+	}
+	m.readNow()
+}
+
+// Reported brings values that the device gave to anybody but the job.
+type Reported struct{ Nodes []lwm2m.Node }
+
+func (ev Reported) apply(m machine) {
+	for _, n := range ev.Nodes {
+		if n.Path != pathState && n.Path != pathResult {
+			continue
+		}
+		v, _ := number(n.Value)
+		if n.Path == pathState && v != m.last.state || n.Path == pathResult && v != m.last.result {
+			m.readNow()
+		}
+	}
+}
+
+// Downloaded says up to which byte a node has served the image.
+type Downloaded struct{ Bytes int64 }
+
+func (ev Downloaded) apply(m machine) { m.served(ev.Bytes) }
+
+// Tick says that Job.Wake may have come.
+type Tick struct{}
+
+func (Tick) apply(m machine) {
+	if limit := m.silenceLimit(); !limit.IsZero() && !m.now.Before(limit) {
+		m.silentTooLong()
+	}
+}

@@ -1,0 +1,234 @@
+package firmware
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"dormouse/codec/coap"
+)
+
+const (
+	// After Execute a silent device is late, then failed. These run by the clock.
+	lateAfter    = 30 * time.Minute
+	silentAfter  = 24 * time.Hour
+	installPoll  = 10 * time.Second // the first pause; later ones grow up to lateAfter
+	rebootWithin = 5 * time.Minute  // a bad verdict waits so long for a Register
+
+	maxExecutes = 2
+
+	deferPause   = time.Hour
+	defaultDefer = 72 * time.Hour // where /5/0/13 says nothing
+
+	// maxRegisters during the probation are a boot loop.
+	maxRegisters = 3
+)
+
+func (m machine) execute(r reading) {
+	m.Stage, m.resultBefore, m.refusal = Ready, r.result, coap.Empty
+	m.plan(Execute, 0)
+}
+
+// watchReady decides on a reading between the download and Execute.
+func (m machine) watchReady(r reading) {
+	nextTry := m.began[installPhase].Add(deferPause)
+	switch {
+	case m.installsByItself(r), r.result != m.resultBefore && r.result != resultNone:
+		m.becomeInstall()
+		m.verify(r)
+	case r.state != stateDownloaded || !m.mayHoldPackage(r):
+		m.retry("The device lost the package before it was installed.", 0)
+	case !m.deferred.IsZero() && m.now.Before(nextTry):
+		m.read(nextTry.Sub(m.now))
+		m.waitFor("%s", resultText(resultDeferred))
+	default:
+		m.execute(r)
+	}
+}
+
+func (m machine) becomeInstall() {
+	m.Stage, m.registers, m.accepted, m.bytes = Install, 0, false, m.Image.Size
+	m.enter(checkPhase)
+	m.began[installPhase] = m.now
+}
+
+func (m machine) executeAnswered(a Answer) {
+	m.executes++
+	if m.accepted = a.Code.IsSuccess(); m.accepted {
+		m.read(installPoll)
+		return
+	}
+	m.refusal = a.Code
+	m.read(settleTime)
+}
+
+// verify judges the version and /5/0 after Execute. A result that was there before
+// Execute says nothing.
+func (m machine) verify(r reading) {
+	result := r.result
+	if result == resultNone {
+		m.resultBefore = resultNone
+	} else if result == m.resultBefore && result != resultDeferred {
+		result = resultNone
+	}
+	switch {
+	case result > resultInstalled && result != resultDeferred:
+		m.result = result
+		m.fail("%s", resultText(result))
+	case r.state == stateUpdating:
+		m.awaitInstallation()
+	case m.ChangedVersion():
+		m.installed()
+	case result == resultInstalled:
+		m.verifySameVersion()
+	case r.state == stateDownloaded && m.overdue:
+		m.fail("The device is back, and has not installed the package.")
+	case r.state == stateDownloaded && result == resultDeferred:
+		m.putOff(r)
+	case r.state == stateDownloaded:
+		m.notInstalled(r)
+	default:
+		m.verifyWithoutResult()
+	}
+}
+
+// mayReboot reports a device that has not registered since Execute, and has time for it.
+func (m machine) mayReboot(within time.Duration) bool {
+	return m.registers == 0 && m.now.Sub(m.began[installPhase]) < within
+}
+
+func (m machine) awaitInstallation() {
+	if m.overdue {
+		m.fail("The device stays in state 3 (updating).")
+		return
+	}
+	m.read(min(max(m.now.Sub(m.began[installPhase])/2, installPoll), lateAfter))
+}
+
+// verifySameVersion handles result 1 with the version of before. Some clients say so
+// before they reboot, and some report a fixed text as their version.
+func (m machine) verifySameVersion() {
+	mustChange := m.device.verifyVersion && m.versionNow != "" && m.Package.Version != "" && !m.runsPackage()
+	switch {
+	case m.mayReboot(resultPatience), mustChange && m.mayReboot(rebootWithin):
+		m.awaitInstallation()
+	case mustChange:
+		m.fail("The device reports success, but still runs %s.", m.versionNow)
+	default:
+		m.installed()
+	}
+}
+
+// verifyWithoutResult handles a device that has neither the package, nor a result, nor
+// another version.
+func (m machine) verifyWithoutResult() {
+	switch {
+	case m.mayReboot(rebootWithin):
+		m.awaitInstallation()
+	case m.runsPackage():
+		m.installed()
+	case m.versionNow == "":
+		m.fail("The device reports neither a result nor a version (/3/0/3). It is not known whether it installed the package.")
+	default:
+		m.fail("The device came back with the old firmware %s.", m.versionNow)
+	}
+}
+
+// notInstalled handles a device that still holds the package.
+func (m machine) notInstalled(r reading) {
+	switch {
+	case m.accepted && m.mayReboot(lateAfter):
+		m.awaitInstallation()
+	case !m.mayHoldPackage(r):
+		m.fail("The device holds another package, and has not installed this one.")
+	case m.executes < maxExecutes:
+		m.execute(r)
+	case m.refusal != coap.Empty:
+		m.fail("The device has the package, but refuses to install it: %s to an Execute of /5/0/2.", m.refusal)
+	default:
+		m.fail("The device has the package and accepted Execute twice, but does not install it.")
+	}
+}
+
+// putOff asks again every hour, for as long as the device may defer.
+func (m machine) putOff(r reading) {
+	if m.deferred.IsZero() {
+		m.deferred = m.now
+	}
+	if limit := cmp.Or(r.maxDefer, defaultDefer); m.now.Sub(m.deferred) > limit {
+		m.result = resultDeferred
+		m.fail("%s It has done so for more than %s.", resultText(resultDeferred), about(limit))
+		return
+	}
+	m.Stage, m.executes, m.resultBefore = Ready, 0, resultDeferred
+	m.watchReady(r)
+}
+
+func (m machine) installed() {
+	m.enter(reportPhase)
+	if m.overdue || m.device.Probation == 0 {
+		m.end(Done, "%s", m.successText())
+		return
+	}
+	m.Stage, m.registers, m.resultBefore, m.versionInstalled = Probation, 0, m.last.result, m.versionNow
+	m.progress()
+	m.read(m.device.Probation)
+}
+
+// watchProbation looks for a bootloader that went back to the old image.
+func (m machine) watchProbation(r reading) {
+	left := m.began[reportPhase].Add(m.device.Probation).Sub(m.now)
+	switch {
+	case m.versionNow != "" && m.versionNow == m.versionBefore && m.versionNow != m.versionInstalled:
+		m.fail("The device took %s and went back to %s.", m.versionInstalled, m.versionBefore)
+	case r.result == resultNotInstalled && r.result != m.resultBefore:
+		m.result = r.result
+		m.fail("The device reported success and took it back. %s", resultText(r.result))
+	case m.registers >= maxRegisters:
+		m.fail("The device installed the package, but restarts again and again: %d registrations since.", m.registers)
+	case left <= 0 || m.idle >= m.device.Probation:
+		m.end(Done, "%s", m.successText())
+	default:
+		m.read(left)
+	}
+}
+
+// successText has a remark where the version is not the expected one.
+func (j *Job) successText() string {
+	switch {
+	case j.versionNow == "":
+		return "Installed. The device reports no version (/3/0/3)."
+	case j.runsPackage() && j.versionNow == j.versionBefore:
+		return fmt.Sprintf("Installed %s again.", j.versionNow)
+	case j.runsPackage() || j.Package.Version == "":
+		return fmt.Sprintf("Installed. The device runs %s.", j.versionNow)
+	case j.versionNow == j.versionBefore:
+		return fmt.Sprintf("Installed, says the device. It still reports version %s; the package says %s.", j.versionNow, j.Package.Version)
+	}
+	return fmt.Sprintf("Installed. The device reports %s, but the package says %s.", j.versionNow, j.Package.Version)
+}
+
+// silenceLimit is when the job ends without its device, zero for never.
+func (j *Job) silenceLimit() time.Time {
+	switch j.Stage {
+	case Install:
+		return j.began[installPhase].Add(silentAfter)
+	case Probation:
+		return j.began[reportPhase].Add(silentAfter)
+	}
+	return time.Time{}
+}
+
+func (m machine) silentTooLong() {
+	if m.Stage == Probation {
+		m.end(Done, "%s It has not answered since.", m.successText())
+		return
+	}
+	if m.now.Sub(m.lastRead) <= 2*lateAfter {
+		m.fail("The device has not finished the installation in %s (state %d).", about(silentAfter), m.last.state)
+		return
+	}
+	m.fail("The device has been silent since the installation began at %s.", clock(m.began[installPhase]))
+	m.overdue, m.errors = true, 0
+	m.read(0)
+}

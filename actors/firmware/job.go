@@ -1,0 +1,150 @@
+package firmware
+
+import (
+	"time"
+
+	"dormouse/codec/coap"
+)
+
+// Stage is the state of the machine. The numbers are stored.
+type Stage uint8
+
+// Stages. Those from Done on are verdicts.
+const (
+	Planned   Stage = iota // older operations go first
+	Check                  // reads the version and /5/0, chooses the delivery
+	Reset                  // clears an older package
+	Push                   // writes blocks to /5/0/0
+	Pull                   // writes /5/0/1 and watches the download
+	Retry                  // pauses after a failed transfer
+	Ready                  // the device has the package; Execute is next
+	Install                // Execute may have arrived
+	Probation              // installed; watches for a rollback
+	Done
+	Already // the device ran the version before
+	Failed
+	Cancelled
+	stages
+)
+
+var stageNames = [stages]string{
+	"PLANNED", "CHECK", "RESET", "PUSH", "PULL", "RETRY", "READY", "INSTALL", "PROBATION",
+	"DONE", "ALREADY", "FAILED", "CANCELLED",
+}
+
+func (s Stage) String() string { return stageNames[s] }
+
+// Job is the update of one device. Its owner sets the first block of fields,
+// and may read the other exported ones.
+type Job struct {
+	Holder
+	Package Package
+	Force   bool // install a version that the device runs already
+	Token   Token
+
+	Stage   Stage
+	Image   Image
+	Verdict string // once it has ended
+
+	step    Step      // the next request
+	due     time.Time // not before; zero: at once
+	sent    Sent      // the request of step, where that is a write and has left
+	began   [phases]time.Time
+	ended   time.Time
+	waiting string // why it pauses, where the stage does not say it
+
+	resolved     bool      // Image is what the node answered
+	fetch        bool      // the node is to download a foreign URL
+	imageFailing time.Time // since when the node cannot get the image
+
+	last             reading
+	lastRead         time.Time
+	versionBefore    string
+	versionNow       string
+	versionInstalled string        // when the probation began
+	resultBefore     int           // /5/0/5 before the transfer, or before Execute
+	idle             time.Duration // awake and without progress
+	registers        int           // since the transfer, the installation or the probation began
+
+	touched    bool // a package on the device may be ours
+	rebooted   bool // by us
+	overdue    bool // failed for silence: the device's return corrects the verdict
+	resets     int  // tried in this attempt
+	errors     int  // in a row
+	unanswered int  // writes in a row that had to be given up
+	executes   int  // that the device answered
+	accepted   bool // the last Execute
+	deferred   time.Time
+
+	attempts    int    // transfers begun
+	retries     int    // of them, those that count against maxRetries
+	retried     uint16 // a bit for each result that had its one retry
+	excluded    uint16 // a bit for each delivery that does not work
+	lastFailure string
+	result      int // /5/0/5 that made it fail
+	blockSize   int
+
+	transfer
+}
+
+// transfer is what begins anew with each attempt.
+type transfer struct {
+	delivery delivery
+	uri      string
+	uriTaken bool
+	started  bool  // the device was seen in state 1
+	bytes    int64 // push: confirmed; pull: served
+	offered  int64 // the highest byte that the device may have taken
+	ahead    int   // push: blocks behind bytes that are presumed taken
+	repeated bool  // push: the block under way was offered before
+	token    string
+	refusal  coap.Code // of the last write, until the next reading explains it
+	rate     rate
+}
+
+// Ended reports that the job has its verdict.
+func (j *Job) Ended() bool { return j.Stage >= Done }
+
+// Succeeded reports that the device runs the package.
+func (j *Job) Succeeded() bool { return j.Stage == Done || j.Stage == Already }
+
+// Over reports that the job may be deleted. One that has ended stays while it has a
+// cancelled package to clear, or waits for a silent device.
+func (j *Job) Over() bool { return j.Ended() && j.step == None }
+
+// Begun reports that the device has answered.
+func (j *Job) Begun() bool { return !j.began[preparePhase].IsZero() }
+
+// Cancellable reports that the device has not been told to install.
+func (j *Job) Cancellable() bool { return j.Stage < Install }
+
+// NeedsImage reports that the bytes of Image must be kept.
+func (j *Job) NeedsImage() bool { return j.Stage <= Install }
+
+// Observes reports that /5/0/3 and /5/0/5 are to be observed.
+func (j *Job) Observes() bool { return j.attempts > 0 && j.Stage <= Install }
+
+// Exclusive reports a push under way. Some clients refuse all other requests
+// meanwhile, or forget the transfer.
+func (j *Job) Exclusive() bool { return j.Stage == Push && j.offered > 0 && !j.delivered() }
+
+// ChangedVersion reports that the update changed /3/0/3.
+func (j *Job) ChangedVersion() bool {
+	return j.versionBefore != "" && j.versionNow != "" && j.versionNow != j.versionBefore
+}
+
+// Replace takes over from a job that has ended and is not over: the package that
+// it left on the device is no stranger's.
+func (j *Job) Replace(old *Job) { j.touched = old.touched }
+
+// delivered reports that the last byte has reached the device.
+func (j *Job) delivered() bool { return j.bytes > 0 && j.bytes == j.Image.Size }
+
+// Wake is when the job wants a Tick and a call of Next, zero for never.
+func (j *Job) Wake(now time.Time) time.Time {
+	limit := j.silenceLimit()
+	if j.due.After(now) && (limit.IsZero() || j.due.Before(limit)) {
+		return j.due
+	}
+	return limit
+}

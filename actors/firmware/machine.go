@@ -1,0 +1,155 @@
+package firmware
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"dormouse/codec/coap"
+)
+
+// machine is a job while it handles one event.
+type machine struct {
+	*Job
+	now    time.Time
+	device *Device
+}
+
+const (
+	// settleTime lets a device act on a write before its state is read back.
+	settleTime = time.Second
+	// pollEvery is the longest pause between two reads during a transfer. It is also
+	// the most that one pause adds to Job.idle, so time limits run only while the
+	// device is awake.
+	pollEvery = time.Minute
+)
+
+// errorPauses lie between the tries of a request that the device is too busy for.
+// The last one outlasts the 300 s for which Anjay waits for a push that broke off.
+var errorPauses = [...]time.Duration{5 * time.Second, 15 * time.Second, time.Minute, 310 * time.Second}
+
+// plan sets the next request.
+func (m machine) plan(s Step, after time.Duration) {
+	m.step, m.sent, m.due, m.waiting = s, Sent{}, time.Time{}, ""
+	if after > 0 {
+		m.due = m.now.Add(after)
+	}
+}
+
+// read plans a Read of /5/0, behind one of the version where that may have changed.
+func (m machine) read(after time.Duration) {
+	transfers := m.Stage == Push || m.Stage == Pull
+	if m.Stage == Reset || m.Stage == Cancelled || transfers && m.registers == 0 {
+		m.plan(ReadObject, after)
+		return
+	}
+	m.plan(ReadVersion, after)
+}
+
+// poll plans a read for a device that may not notify: soon at first, then seldom.
+func (m machine) poll() { m.read(min(max(m.idle, settleTime), pollEvery)) }
+
+// readNow ends the pause before a read, unless an error is its reason.
+func (m machine) readNow() {
+	if !m.step.writes() && m.errors == 0 && m.resolved {
+		m.due = time.Time{}
+	}
+}
+
+// progress starts the time limit of a wait anew.
+func (m machine) progress() { m.idle, m.lastRead = 0, m.now }
+
+func (m machine) waitFor(format string, args ...any) { m.waiting = fmt.Sprintf(format, args...) }
+
+func (m machine) enter(p phase) {
+	if m.began[p].IsZero() {
+		m.began[p] = m.now
+	}
+}
+
+func (m machine) end(s Stage, format string, args ...any) {
+	m.plan(None, 0)
+	if m.Stage == Cancelled {
+		return // it only gives up clearing the package
+	}
+	m.Stage, m.ended, m.overdue = s, m.now, false
+	m.Verdict = strings.TrimSpace(fmt.Sprintf(format, args...))
+}
+
+func (m machine) fail(format string, args ...any) { m.end(Failed, format, args...) }
+
+// versionRead takes /3/0/3, which a device need not have.
+func (m machine) versionRead(a Answer) {
+	if a.Code == coap.ServiceUnavailable && !m.Exclusive() {
+		m.readFailed("it answers 5.03")
+		return
+	}
+	m.versionNow = ""
+	if len(a.Nodes) > 0 {
+		m.versionNow = text(a.Nodes[0].Value)
+	}
+	m.plan(ReadObject, 0)
+	if m.Stage == Check {
+		m.checkVersion()
+	}
+}
+
+// objectRead takes /5/0 to the stage that decides on it.
+func (m machine) objectRead(a Answer) {
+	r, ok := parseReading(a.Nodes)
+	if !ok {
+		m.objectUnreadable(a)
+		return
+	}
+	if !m.lastRead.IsZero() {
+		m.idle += min(max(m.now.Sub(m.lastRead), 0), pollEvery)
+	}
+	m.last, m.lastRead, m.errors = reading{state: r.state, result: r.result}, m.now, 0
+	switch {
+	case r.state > stateUpdating:
+		m.fail("The device reports state %d, which object 5 does not have.", r.state)
+	case m.Stage == Check, m.Stage == Reset:
+		m.check(r)
+	case m.Stage == Push, m.Stage == Pull:
+		m.watchTransfer(r)
+	case m.Stage == Ready:
+		m.watchReady(r)
+	case m.Stage == Install, m.overdue:
+		m.verify(r)
+	case m.Stage == Probation:
+		m.watchProbation(r)
+	case r.state == stateDownloading, r.state == stateDownloaded:
+		m.reset(r) // cancelled
+	default:
+		m.plan(None, 0)
+	}
+}
+
+func (m machine) objectUnreadable(a Answer) {
+	switch {
+	case a.Code == coap.ServiceUnavailable && m.Exclusive() && m.refusal == coap.Empty:
+		m.plan(WriteBlock, 0) // Anjay answers so while it waits for the next block
+	case a.Code.Class() == 5, a.Code == coap.TooManyRequests:
+		m.readFailed("it answers " + a.Code.String())
+	case m.Stage >= Install && m.Stage != Cancelled && m.ChangedVersion():
+		m.end(Done, "%s The new firmware does not show /5/0.", m.successText())
+	case a.Fault != "":
+		m.fail("The device's answer to a Read of /5/0 cannot be read: %.200s.", a.Fault)
+	case a.Code.IsSuccess():
+		m.fail("The device's firmware object has no state (/5/0/3).")
+	default:
+		m.fail("The device refuses a Read of /5/0 with %s.", a.Code)
+	}
+}
+
+// readFailed reads again after a pause. A device that installs may take its time.
+func (m machine) readFailed(why string) {
+	path := targets[m.step].path
+	if m.errors >= len(errorPauses) && m.silenceLimit().IsZero() {
+		m.fail("The device does not let %s be read: %s.", path, why)
+		return
+	}
+	m.read(errorPauses[min(m.errors, len(errorPauses)-1)])
+	m.errors++
+	m.waitFor("The device is busy: %s to a Read of %s.", why, path)
+}

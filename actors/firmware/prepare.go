@@ -1,0 +1,107 @@
+package firmware
+
+import "time"
+
+const (
+	batteryPause = 15 * time.Minute
+	rebootTime   = 2 * time.Minute // unless the device registers sooner
+)
+
+// allowed fails the job where the device's settings forbid it.
+func (m machine) allowed() bool {
+	switch {
+	case m.device.disabled:
+		m.fail("Firmware updates are switched off for this device (disableFirmwareStateMachine).")
+	case m.device.fault != "":
+		m.fail("%s", m.device.fault)
+	}
+	return !m.Ended()
+}
+
+// checkVersion compares whole strings: 1.1.1 is not 1.1.10.
+func (m machine) checkVersion() {
+	m.versionBefore = m.versionNow
+	switch {
+	case !m.allowed():
+	case m.runsPackage() && !m.Force:
+		m.end(Already, "The device runs %s already.", m.versionNow)
+	case m.device.minBattery > 0:
+		m.plan(ReadBattery, 0)
+	}
+}
+
+func (j *Job) runsPackage() bool { return j.versionNow != "" && j.versionNow == j.Package.Version }
+
+// batteryRead waits for a device that says its battery is low.
+func (m machine) batteryRead(a Answer) {
+	m.plan(ReadObject, 0)
+	if len(a.Nodes) == 0 {
+		return
+	}
+	if level, ok := number(a.Nodes[0].Value); ok && level < m.device.minBattery {
+		m.read(batteryPause)
+		m.waitFor("The battery is at %d %%; fwUpdateMinBattery asks for %d %%.", level, m.device.minBattery)
+	}
+}
+
+// check brings the device into state 0 and begins a transfer there. It never resets
+// in state 0: Zephyr would take the zero byte for an image.
+func (m machine) check(r reading) {
+	switch {
+	case r.state == stateIdle:
+		m.beginTransfer(r)
+	case r.state == stateUpdating && m.idle >= lateAfter:
+		m.fail("The device has been installing another package (state 3) for %s.", about(lateAfter))
+	case r.state == stateUpdating:
+		m.Stage = Check
+		m.poll()
+		m.waitFor("The device installs another package (state 3).")
+	case m.device.keepOlder && !m.touched:
+		m.fail("The device holds an older package (state %d). It is left alone, because fwResetStateMachineOnStart is false.", r.state)
+	default:
+		m.Stage = Reset
+		m.reset(r)
+	}
+}
+
+// reset tries the next way to state 0. The first way comes twice: older Zephyr
+// ignores it in state 1, and takes the zero byte for the end of the image.
+func (m machine) reset(r reading) {
+	first, second := m.resetSteps(r)
+	ways := [...]Step{first, second, first, ResetByCancel}
+	if m.resets < len(ways) {
+		m.plan(ways[m.resets], 0)
+	} else if !m.reboot() {
+		m.fail("The device will not let go of an older package (state %d).", r.state)
+	}
+}
+
+func (m machine) resetSteps(r reading) (first, second Step) {
+	pushes, pulls := m.methods(r)
+	switch by := m.device.resetBy; {
+	case by == "PACKAGE", by == "" && !pulls:
+		return ResetByPackage, ResetByPackage
+	case by == "PACKAGE_URI", !pushes:
+		return ResetByURI, ResetByURI
+	}
+	return ResetByURI, ResetByPackage
+}
+
+// reboot plans the one reboot that a job may ask for, and reports whether it did.
+func (m machine) reboot() bool {
+	if m.rebooted || m.device.noReboot || m.Ended() {
+		return false
+	}
+	m.Stage, m.rebooted = Reset, true
+	m.plan(Reboot, 0)
+	return true
+}
+
+func (m machine) rebootAnswered(a Answer) {
+	if !a.Code.IsSuccess() {
+		m.read(0)
+		return
+	}
+	m.read(rebootTime)
+	m.waitFor("The device reboots to clear an older package.")
+}

@@ -1,0 +1,99 @@
+package firmware
+
+import (
+	"fmt"
+	"time"
+
+	"dormouse/codec/coap"
+)
+
+// Limits of a download, in time that the device is awake.
+const (
+	firstRequestLimit = 5 * time.Minute
+	stallLimit        = 15 * time.Minute
+	foreignLimit      = 6 * time.Hour // from another host, whose bytes we do not see
+)
+
+// uriAnswered reads the state back: some clients say 2.04 and do nothing, and some
+// refuse the repetition of a URI that they took.
+func (m machine) uriAnswered(a Answer) {
+	m.uriTaken = true
+	if !a.Code.IsSuccess() {
+		m.refusal = a.Code
+	}
+	m.progress()
+	m.read(settleTime)
+}
+
+// served takes the progress that a node reports. The device is not read while bytes flow.
+func (m machine) served(bytes int64) {
+	bytes = min(bytes, m.Image.Size)
+	if m.Stage != Pull || m.delivery == byForeignURL || bytes <= 0 || bytes == m.bytes {
+		return
+	}
+	m.rate.add(m.now, max(bytes-m.bytes, 0))
+	m.bytes = bytes
+	if bytes > m.offered { // a device that begins again and again makes no progress
+		m.offered = bytes
+		m.progress()
+		if m.due.After(m.now) {
+			m.due = m.now.Add(pollEvery)
+		}
+	}
+	if m.delivered() {
+		m.enter(checkPhase)
+		m.readNow()
+	}
+}
+
+// watchPull decides on state 0 or 1 without a result.
+func (m machine) watchPull(r reading) {
+	if r.state == stateIdle {
+		m.watchIdlePull(r)
+		return
+	}
+	m.started, m.uriTaken, m.refusal = true, true, coap.Empty
+	switch foreign := m.delivery == byForeignURL; {
+	case foreign && m.idle >= foreignLimit:
+		m.preferPush(r, fmt.Sprintf("The device has not finished the download in %s.%s", about(foreignLimit), m.uriRemark()))
+	case !foreign && m.bytes == 0 && m.idle >= firstRequestLimit:
+		m.neverFetched(r)
+	case !foreign && m.idle >= stallLimit:
+		m.retry(fmt.Sprintf("The download stands at %d %% (state 1, result %d).", m.percent(), r.result), 0)
+	default:
+		m.poll()
+	}
+}
+
+// watchIdlePull is patient: Zephyr shows a failure as state 0 and result 0 for a moment.
+func (m machine) watchIdlePull(r reading) {
+	switch began := m.started || m.bytes > 0; {
+	case m.refusal.Class() == 5:
+		m.retry(fmt.Sprintf("The device answered the download address with %s.", m.refusal), m.retryPause())
+	case m.refusal != coap.Empty:
+		m.otherDelivery(r, fmt.Sprintf("The device refuses the download address with %s.%s", m.refusal, m.uriRemark()))
+	case !m.uriTaken && !began:
+		m.registers = 0
+		m.plan(WriteURI, 0)
+	case m.registers > 0:
+		m.retry(restartedText, 0)
+	case began && m.idle >= resultPatience:
+		m.retry(fmt.Sprintf("The device gave up the download (state 0, result %d).", r.result), 0)
+	case m.idle >= firstRequestLimit:
+		m.neverFetched(r)
+	default:
+		m.poll()
+	}
+}
+
+func (m machine) neverFetched(r reading) {
+	m.preferPush(r, fmt.Sprintf("The device took the %s address, but does not fetch the package.%s", m.deliveryName(), m.uriRemark()))
+}
+
+// uriRemark warns of a URI that some clients cannot hold.
+func (j *Job) uriRemark() string {
+	if len(j.uri) <= safeURI {
+		return ""
+	}
+	return fmt.Sprintf(" The address has %d bytes; some devices take only %d.", len(j.uri), safeURI)
+}

@@ -1,0 +1,153 @@
+package firmware
+
+import (
+	"fmt"
+
+	"dormouse/codec/coap"
+)
+
+const (
+	maxBlocks = 1 << 20 // RFC 7959 section 2.2
+	// maxAhead bounds the blocks in a row that are presumed taken.
+	maxAhead = 8
+)
+
+// blockRange is the part of the image that is sent next.
+func (j *Job) blockRange() (from, to int64) {
+	from = j.bytes + int64(j.ahead*j.blockSize)
+	return from, min(from+int64(j.blockSize), j.Image.Size)
+}
+
+func (j *Job) block() coap.Block {
+	from, to := j.blockRange()
+	return coap.Block{Num: uint32(from / int64(j.blockSize)), More: to < j.Image.Size, SZX: coap.SZXFor(j.blockSize)}
+}
+
+func (m machine) nextBlock() {
+	if m.Image.Size > maxBlocks*int64(m.blockSize) {
+		m.fail("The package is too large for a push in blocks of %d bytes.", m.blockSize)
+		return
+	}
+	m.plan(WriteBlock, 0)
+}
+
+// blockSent keeps the token for all blocks: some clients know a transfer by it.
+func (m machine) blockSent(token string) {
+	_, to := m.blockRange()
+	m.token, m.repeated, m.offered = token, to <= m.offered, max(m.offered, to)
+}
+
+// blockAnswered goes on, or leaves any doubt to a reading.
+//
+// A client that keeps no answers takes a block, and refuses its repetition: Anjay with
+// 5.03, older Zephyr with 2.04 and no Block1. Both refuse a gap, too, so the next block
+// shows whether this one was taken.
+func (m machine) blockAnswered(a Answer) {
+	sent, repeated := m.block(), a.Repeated || m.repeated
+	busy := a.Code == coap.ServiceUnavailable
+	early := sent.More && a.Code.IsSuccess() && a.Code != coap.Continue && a.Block == nil
+	switch {
+	case repeated && sent.More && m.ahead < maxAhead && (busy || early && m.bytes > 0):
+		m.ahead++
+		m.nextBlock()
+	case early:
+		m.staleTransfer()
+	case a.Code.IsSuccess() && a.Block != nil && !sent.AnsweredBy(*a.Block):
+		m.retry(fmt.Sprintf("The device answered block %d as block %d.", sent.Num, a.Block.Num), 0)
+	case a.Code.IsSuccess():
+		m.blockTaken(a)
+	default:
+		m.blockRefused(a, repeated)
+	}
+}
+
+func (m machine) blockTaken(a Answer) {
+	_, to := m.blockRange()
+	m.rate.add(m.now, to-m.bytes)
+	m.bytes, m.ahead, m.errors = to, 0, 0
+	m.progress()
+	if m.delivered() {
+		m.enter(checkPhase)
+		m.read(0)
+		return
+	}
+	if a.Block != nil {
+		m.blockSize = min(m.blockSize, a.Block.Size())
+	}
+	m.nextBlock()
+}
+
+func (m machine) blockRefused(a Answer, repeated bool) {
+	if !repeated {
+		m.offered, _ = m.blockRange() // it is certain that the device does not have it
+	}
+	m.ahead = 0
+	busy := a.Code == coap.ServiceUnavailable || a.Code == coap.TooManyRequests
+	switch size := a.wantedSize(); {
+	case busy && m.errors < len(errorPauses) && m.offered < m.Image.Size:
+		m.plan(WriteBlock, errorPauses[m.errors])
+		m.errors++
+		m.waitFor("The device is busy: it answers %s to a block.", a.Code)
+	case a.Code == coap.RequestEntityTooLarge && size < m.blockSize:
+		m.blockSize = size
+		m.beginAgain(fmt.Sprintf("The device asked for blocks of %d bytes.", size), 0)
+	default:
+		m.refusal, m.errors = a.Code, 0
+		m.read(0)
+	}
+}
+
+// wantedSize is the block size that a 4.13 asks for (RFC 7959 section 2.9.3).
+func (a Answer) wantedSize() int {
+	size := 1024
+	if a.Block != nil {
+		size = a.Block.Size()
+	}
+	if a.Size1 >= 16 {
+		size = min(size, 16<<coap.SZXFor(a.Size1))
+	}
+	return size
+}
+
+// staleTransfer handles a device that takes our blocks for repetitions of a push that
+// broke off. It would mix both images, and only a reboot makes it forget.
+func (m machine) staleTransfer() {
+	m.lastFailure = "The device answers a block as if it were the last. It holds an older transfer, or knows no blocks."
+	if !m.reboot() {
+		m.fail("%s Nothing was installed.", m.lastFailure)
+	}
+}
+
+// watchPush decides on state 0 or 1 without a result. A client that collects the whole
+// body first stays in state 0 during a push.
+func (m machine) watchPush(r reading) {
+	switch {
+	case m.refusal != coap.Empty && r.state == stateDownloading && m.offered == m.Image.Size:
+		m.bytes, m.refusal = m.Image.Size, coap.Empty // it refused a repetition, and checks the image
+		m.poll()
+	case m.refusal != coap.Empty:
+		m.pushRefused(r)
+	case r.state == stateIdle && m.registers > 0 && m.offered > 0:
+		m.retry(restartedText, 0)
+	case !m.delivered():
+		m.registers = 0
+		m.nextBlock()
+	case r.state == stateIdle && m.idle >= resultPatience, m.idle >= stallLimit:
+		m.retry(fmt.Sprintf("The device took the whole package, but stays in state %d with result %d.", r.state, r.result), 0)
+	default:
+		m.poll()
+	}
+}
+
+func (m machine) pushRefused(r reading) {
+	switch code := m.refusal; {
+	case code == coap.RequestEntityIncomplete, code == coap.NotFound && m.bytes > 0:
+		m.retry(fmt.Sprintf("The device lost the beginning of the package (%s).", code), 0)
+	case code.Class() == 5:
+		m.retry(fmt.Sprintf("The device answered a block with %s.", code), m.retryPause())
+	case code == coap.RequestEntityTooLarge:
+		m.otherDelivery(r, "The package is too large for the device (4.13).")
+	default:
+		m.otherDelivery(r, fmt.Sprintf("The device refuses the package with %s.", code))
+	}
+}

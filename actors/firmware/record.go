@@ -1,0 +1,126 @@
+package firmware
+
+import (
+	"encoding/binary"
+	"errors"
+	"math/bits"
+	"time"
+
+	"dormouse/codec/wire"
+)
+
+// ErrRecord is returned for stored bytes that are no job.
+var ErrRecord = errors.New("firmware: malformed record")
+
+const recordVersion = 1
+
+// Append appends the stored form (docs/formats/firmware-job.md).
+func (j *Job) Append(dst []byte) []byte {
+	c := coder{out: append(dst, recordVersion)}
+	j.code(&c)
+	return c.out
+}
+
+// Parse reads what Append wrote; it copies what it keeps.
+func Parse(b []byte) (*Job, error) {
+	in := wire.NewFields(b)
+	version := in.Byte()
+	j := new(Job)
+	j.code(&coder{in: &in})
+	if version != recordVersion || in.Err() != nil || !j.valid() {
+		return nil, ErrRecord
+	}
+	return j, nil
+}
+
+// valid checks what is used as an index or a divisor.
+func (j *Job) valid() bool {
+	hasBlocks := j.blockSize >= 16 && j.blockSize <= 1024 && bits.OnesCount(uint(j.blockSize)) == 1
+	return j.Stage < stages && j.step < steps && j.delivery < deliveries &&
+		min(j.resets, j.errors, j.retries, j.ahead) >= 0 && j.bytes >= 0 && j.bytes <= j.Image.Size &&
+		(hasBlocks || j.Stage != Push && j.step != WriteBlock)
+}
+
+// code names the fields in their stored order, for both directions.
+func (j *Job) code(c *coder) {
+	numbers(c, &j.Stage)
+	numbers(c, &j.step)
+	numbers(c, &j.delivery)
+	numbers(c, &j.refusal)
+	numbers(c, &j.Endpoint)
+	numbers(c, &j.Operation)
+	c.flags(&j.Force, &j.resolved, &j.fetch, &j.touched, &j.rebooted, &j.overdue, &j.accepted,
+		&j.uriTaken, &j.started, &j.repeated)
+	c.fixed(j.Token[:])
+	c.fixed(j.Image.SHA256[:])
+	numbers(c, &j.Image.Size, &j.bytes, &j.offered, &j.rate.bytes)
+	numbers(c, &j.blockSize, &j.ahead, &j.last.state, &j.last.result, &j.resultBefore, &j.result)
+	numbers(c, &j.attempts, &j.retries, &j.resets, &j.errors, &j.unanswered, &j.executes, &j.registers)
+	numbers(c, &j.retried, &j.excluded, &j.sent.MessageID)
+	numbers(c, &j.idle, &j.rate.took)
+	c.times(&j.due, &j.sent.at, &j.lastRead, &j.rate.at, &j.imageFailing, &j.deferred, &j.ended)
+	for p := range j.began {
+		c.times(&j.began[p])
+	}
+	c.texts(&j.Tenant, &j.Package.Name, &j.Package.Version, &j.Package.URL, &j.Image.Ref, &j.uri)
+	c.texts(&j.token, &j.sent.Token, &j.versionBefore, &j.versionNow, &j.versionInstalled)
+	c.texts(&j.waiting, &j.lastFailure, &j.Verdict)
+}
+
+// coder reads fields from in or, where that is nil, appends them to out.
+type coder struct {
+	in  *wire.Fields
+	out []byte
+}
+
+func numbers[T ~uint8 | ~uint16 | ~uint64 | ~int | ~int64](c *coder, fields ...*T) {
+	for _, f := range fields {
+		if c.in != nil {
+			*f = T(c.in.Uvarint())
+		} else {
+			c.out = binary.AppendUvarint(c.out, uint64(*f))
+		}
+	}
+}
+
+func (c *coder) flags(fields ...*bool) {
+	var set uint64
+	for i, f := range fields {
+		if *f {
+			set |= 1 << i
+		}
+	}
+	if numbers(c, &set); c.in != nil {
+		for i, f := range fields {
+			*f = set&(1<<i) != 0
+		}
+	}
+}
+
+func (c *coder) fixed(field []byte) {
+	if c.in != nil {
+		copy(field, c.in.Cut(len(field)))
+	} else {
+		c.out = append(c.out, field...)
+	}
+}
+
+func (c *coder) times(fields ...*time.Time) {
+	for _, f := range fields {
+		if c.in != nil {
+			*f = c.in.Time()
+		} else {
+			c.out = wire.AppendTime(c.out, *f)
+		}
+	}
+}
+
+func (c *coder) texts(fields ...*string) {
+	for _, f := range fields {
+		if c.in != nil {
+			*f = c.in.Text()
+		} else {
+			c.out = wire.AppendText(c.out, *f)
+		}
+	}
+}

@@ -1,0 +1,173 @@
+package firmware
+
+import (
+	"encoding/hex"
+	"fmt"
+	"math"
+	"time"
+
+	"dormouse/codec/platform"
+)
+
+// phase is a part of an update as people see it.
+type phase uint8
+
+const (
+	preparePhase phase = iota
+	downloadPhase
+	checkPhase
+	installPhase
+	reportPhase
+	phases
+)
+
+var phaseNames = [phases]string{"prepare", "download", "check", "install", "report"}
+
+// Status tells where the job stands. away says why nothing can be asked of the
+// device now; it is nil where the device listens.
+func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareStatus {
+	s := platform.FirmwareStatus{
+		Phase: phaseNames[preparePhase], State: j.Stage.String(), Text: j.describe(now),
+		Delivery: j.deliveryName(), Bytes: j.bytes, Size: j.Image.Size,
+		BytesPerSecond: math.Round(j.rate.perSecond()*10) / 10,
+		Attempt:        j.attempts, LastFailure: j.lastFailure, Result: j.result,
+		VersionBefore: j.versionBefore, VersionNow: j.versionNow,
+		Late: j.late(now), Cancellable: j.Cancellable(), Ended: shown(j.ended),
+	}
+	if !j.Image.IsZero() {
+		s.SHA256 = hex.EncodeToString(j.Image.SHA256[:])
+	}
+	for p, began := range j.began {
+		if !began.IsZero() {
+			s.Phase = phaseNames[p]
+			s.Phases = append(s.Phases, platform.FirmwarePhase{Name: s.Phase, Began: shown(began)})
+		}
+	}
+	switch {
+	case s.Late:
+		s.Advice = "Visit the device, or cycle its power. Its return gives the update its verdict."
+	case j.Stage == Failed:
+		s.Advice = results[j.result].advice
+	}
+	if !j.Ended() {
+		why, until := j.whyWaits(now, away)
+		s.Waiting, s.WaitingUntil = why, shown(until)
+		s.EstimatedEnd = shown(j.estimatedEnd(now, why != "", until))
+	}
+	return s
+}
+
+func shown(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
+
+func (j *Job) late(now time.Time) bool {
+	return j.overdue || j.Stage == Install && now.Sub(j.began[installPhase]) >= lateAfter
+}
+
+func (j *Job) describe(now time.Time) string {
+	switch j.Stage {
+	case Planned:
+		return "Not begun."
+	case Check:
+		return "Reading the device's version and firmware state."
+	case Reset:
+		return "Clearing an older package from the device."
+	case Push, Pull:
+		return j.describeTransfer()
+	case Retry:
+		return j.lastFailure + " It begins again."
+	case Ready:
+		return "The package is delivered."
+	case Install:
+		if j.late(now) {
+			return fmt.Sprintf("Not back from the installation that began at %s.", clock(j.began[installPhase]))
+		}
+		return "Installing."
+	case Probation:
+		return j.successText()
+	}
+	return j.Verdict
+}
+
+func (j *Job) describeTransfer() string {
+	doing := "The device downloads"
+	switch {
+	case j.delivery == byForeignURL:
+		return "The device downloads from another host, so its progress is not known." + j.uriRemark()
+	case j.delivered():
+		return "The device checks the package."
+	case j.Stage == Push:
+		doing = "Sending"
+	}
+	switch left, known := j.timeLeft(); {
+	case !known:
+		return fmt.Sprintf("%s: %d %%.", doing, j.percent())
+	case left < time.Minute:
+		return fmt.Sprintf("%s: %d %%, less than a minute left.", doing, j.percent())
+	default:
+		return fmt.Sprintf("%s: %d %%, about %s left.", doing, j.percent(), about(left))
+	}
+}
+
+func (j *Job) percent() int64 { return 100 * j.bytes / max(j.Image.Size, 1) }
+
+// timeLeft is that of the transfer at its present rate.
+func (j *Job) timeLeft() (left time.Duration, known bool) {
+	perSecond := j.rate.perSecond()
+	if j.Stage != Push && j.Stage != Pull || perSecond < 0.1 {
+		return 0, false
+	}
+	return time.Duration(float64(j.Image.Size-j.bytes) / perSecond * float64(time.Second)), true
+}
+
+// estimatedEnd is that of the transfer or of the probation.
+func (j *Job) estimatedEnd(now time.Time, waits bool, until time.Time) time.Time {
+	switch left, known := j.timeLeft(); {
+	case j.Stage == Probation:
+		return until
+	case !known:
+		return time.Time{}
+	case waits && until.After(now):
+		return until.Add(left)
+	default:
+		return now.Add(left)
+	}
+}
+
+// quietAfter is how long a transfer may make no progress before the status says so.
+const quietAfter = 20 * time.Second
+
+func (j *Job) whyWaits(now time.Time, away *platform.Waiting) (why string, until time.Time) {
+	paused, quiet := j.due.After(now), now.Sub(j.rate.at) >= quietAfter
+	switch {
+	case j.waiting != "" && (paused || away == nil):
+		return j.waiting, j.due
+	case !j.resolved && j.fetch:
+		return "The server fetches the package from its URL.", until
+	case j.Stage == Install:
+		return "Waits for the device to come back and report the result.", until
+	case j.Stage == Probation && paused:
+		return fmt.Sprintf("Watches for a rollback until the device's next Update, or until %s.", clock(j.due)), j.due
+	case j.Stage == Pull && j.bytes > 0 && !j.delivered() && !quiet:
+		return "", until // it downloads, whether it listens or not
+	case away != nil:
+		return away.Text, away.Until
+	case !j.resolved:
+		return "The server prepares the package.", until
+	case j.Stage != Push && j.Stage != Pull, j.delivery == byForeignURL, j.delivered(), !quiet:
+		return "", until
+	case j.Stage == Push:
+		return fmt.Sprintf("The device has taken no block since %s.", clock(j.rate.at)), until
+	}
+	return fmt.Sprintf("The device has asked for no byte since %s.", clock(j.rate.at)), until
+}
+
+// clock is a time in a sentence.
+func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+
+// about is a duration in a sentence, never in seconds.
+func about(d time.Duration) string {
+	if d < 2*time.Hour {
+		return fmt.Sprintf("%.0f min", max(d.Minutes(), 1))
+	}
+	return fmt.Sprintf("%.0f h", d.Hours())
+}

@@ -1,0 +1,162 @@
+package firmware
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"dormouse/codec/coap"
+)
+
+// retryPauses lie before the retries after a broken connection. A contact of the
+// device ends a pause.
+var retryPauses = [...]time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Minute}
+
+const (
+	maxRetries = len(retryPauses)
+	// resultPatience is how long a device may take to show what came of a step.
+	resultPatience = 30 * time.Second
+
+	restartedText = "The device restarted and lost the download."
+)
+
+// watchTransfer decides on a reading during a push or a pull.
+func (m machine) watchTransfer(r reading) {
+	if r.result == resultNone {
+		m.resultBefore = resultNone
+	}
+	switch {
+	case m.transferFailed(r):
+		m.handleResult(r)
+	case m.mayHoldPackage(r) && m.installsByItself(r):
+		m.becomeInstall()
+		m.verify(r)
+	case r.state == stateUpdating:
+		m.fail("The device installs (state 3) though it does not have the whole package.")
+	case r.state == stateDownloaded && m.mayHoldPackage(r):
+		m.Stage, m.bytes = Ready, m.Image.Size
+		m.enter(checkPhase)
+		m.execute(r)
+	case r.state == stateDownloaded:
+		m.retry("The device holds a package (state 2) that is not the one that was sent.", 0)
+	case m.Stage == Push:
+		m.watchPush(r)
+	default:
+		m.watchPull(r)
+	}
+}
+
+// mayHoldPackage reports that a complete package on the device is that of this attempt.
+// A device may show its URI cut off, or not at all.
+func (m machine) mayHoldPackage(r reading) bool {
+	if m.delivery == byPush {
+		return m.offered == m.Image.Size
+	}
+	return strings.HasPrefix(m.uri, r.uri)
+}
+
+// installsByItself reports a device that does not wait for Execute (/5/0/14).
+func (m machine) installsByItself(r reading) bool {
+	return r.state == stateUpdating || r.state == stateIdle && m.ChangedVersion()
+}
+
+// transferFailed reports a result that is a failure of this attempt. One that was
+// there before counts only when the attempt is plainly over.
+func (m machine) transferFailed(r reading) bool {
+	switch {
+	case r.result <= resultInstalled || r.result == resultDeferred:
+		return false
+	case r.result != m.resultBefore:
+		return true
+	case r.state != stateIdle || r.result == resultNotInstalled || r.result == resultCancelled:
+		return false
+	}
+	return m.refusal != coap.Empty || m.started || m.delivered() || m.uriTaken && m.idle >= resultPatience
+}
+
+// handleResult tries again where that may help.
+func (m machine) handleResult(r reading) {
+	m.result = r.result
+	why := resultText(r.result)
+	switch r.result {
+	case resultNoMemory:
+		m.blockSize = min(m.blockSize, 256)
+		m.excludePulls(r)
+		m.retryOnce(why)
+	case resultDamaged:
+		m.retryOnce(why)
+	case resultConnectionLost:
+		m.avoidUnreachable(r)
+		m.retry(why, m.retryPause())
+	case resultBadURI:
+		m.preferPush(r, why+m.uriRemark())
+	case resultBadProtocol:
+		m.otherDelivery(r, why)
+	default:
+		m.fail("%s", why)
+	}
+}
+
+// avoidUnreachable gives up a port of ours at which no request came, if there is another way.
+func (m machine) avoidUnreachable(r reading) {
+	if m.Stage != Pull || m.delivery == byForeignURL || m.bytes > 0 {
+		return
+	}
+	m.excluded |= m.delivery.bit()
+	if d, _ := m.choose(r); d == noDelivery {
+		m.excluded &^= m.delivery.bit()
+	}
+}
+
+func (m machine) retryOnce(why string) {
+	if m.retried&(1<<m.result) != 0 {
+		m.fail("%s It happened twice.", why)
+		return
+	}
+	m.retried |= 1 << m.result
+	m.retry(why, 0)
+}
+
+func (m machine) retryPause() time.Duration { return retryPauses[min(m.retries, maxRetries-1)] }
+
+// retry begins again, and counts that.
+func (m machine) retry(why string, after time.Duration) {
+	if m.retries == maxRetries {
+		m.fail("%s Given up after %d attempts.", why, m.attempts)
+		return
+	}
+	m.retries++
+	m.beginAgain(why, after)
+}
+
+func (m machine) beginAgain(why string, after time.Duration) {
+	m.Stage, m.lastFailure, m.deferred = Retry, why, time.Time{}
+	clear(m.began[checkPhase:])
+	m.progress()
+	m.read(after)
+	if after > 0 {
+		m.waiting = fmt.Sprintf("Pauses before retry %d of %d.", m.retries, maxRetries)
+	}
+}
+
+// otherDelivery begins again by the next delivery, or fails where none is left.
+func (m machine) otherDelivery(r reading, why string) {
+	m.excluded |= m.delivery.bit()
+	if d, _ := m.choose(r); d == noDelivery {
+		m.fail("%s", why)
+		return
+	}
+	m.beginAgain(why, 0)
+}
+
+// preferPush is otherDelivery for a fault that other protocols would have, too.
+func (m machine) preferPush(r reading, why string) {
+	m.excludePulls(r)
+	m.otherDelivery(r, why)
+}
+
+func (m machine) excludePulls(r reading) {
+	if pushes, _ := m.methods(r); pushes {
+		m.excluded |= byPush.bit() - 1
+	}
+}

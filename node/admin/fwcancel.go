@@ -1,0 +1,45 @@
+package admin
+
+import (
+	"net/http"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+const cancelFirmwarePath = agent + "/shell/{tenant}/{id}/cancelFirmwareUpdate"
+
+var cancelFirmwarePages = map[string]page{
+	"PUT " + cancelFirmwarePath: {does: "Cancel the firmware update of a device; 409 once it was told to install", answer: "Operation"},
+}
+
+func (s *site) cancelFirmwareRoutes() map[string]resource {
+	return map[string]resource{cancelFirmwarePath: {area: "lwm2m", methods: methods{
+		http.MethodPut: need(access.OperationCreate, s.cancelFirmware).audited("firmware.cancelled", nil),
+	}}}
+}
+
+// cancelFirmware ends the operation whose update is under way, or is the next.
+func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	device, err := objectID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	if tenant := callerOf(r).Tenant; r.PathValue("tenant") != tenant {
+		return answer{}, backend.Refuse(backend.ErrNotFound, "The address names the tenant %q, and you act in %q.", r.PathValue("tenant"), tenant)
+	}
+	active := backend.OperationFilter{Device: device, HasDevice: true}.With(platform.Executing).With(platform.Pending)
+	list, err := s.in(r).Operations(r.Context(), active, backend.Page{Size: platform.MaxPageSize})
+	if err != nil {
+		return answer{}, err
+	}
+	for _, op := range list.Items {
+		status, hasJob := op.Fragments.FirmwareStatus()
+		if hasJob && status.Ended.IsZero() || op.Fragments.Get(platform.FirmwareFragment) != nil {
+			ended, err := s.in(r).UpdateOperation(r.Context(), op.ID, platform.OperationChange{Status: platform.Failed, Reason: "cancelled"})
+			return operationAnswer(r, http.StatusOK, &ended), err
+		}
+	}
+	return answer{}, backend.Refuse(backend.ErrNotFound, "No firmware update of device %s is under way.", device)
+}
