@@ -143,16 +143,27 @@ func alarmSentence(n int, more bool) string {
 }
 
 func (p *alarmsPage) row(v *visit, a *alarm) alarmRow {
-	r := alarmRow{ID: a.ID, Text: a.Text, Type: a.Type, Severity: severities[a.Severity], Status: a.Status, Count: a.Count, Last: v.clock.Moment(a.Time)}
-	if r.First = r.Last; !a.FirstOccurrenceTime.IsZero() {
-		r.First = v.clock.Moment(a.FirstOccurrenceTime)
-	}
-	for _, prefix := range []string{mapping.NoMappingFound, mapping.MappingFailed} {
-		if path, is := strings.CutPrefix(a.Type, prefix); is && v.can(access.ProtocolRead) {
-			r.Mend, r.MendBy = v.mend(path, p.Top.Device)
-		}
+	r := alarmRowOf(a, v.clock)
+	if path, is := mappingPath(a.Type); is && v.can(access.ProtocolRead) {
+		r.Mend, r.MendBy = v.mend(path, p.Top.Device)
 	}
 	return r
+}
+
+func alarmRowOf(a *alarm, c words.Clock) alarmRow {
+	r := alarmRow{ID: a.ID, Text: a.Text, Type: a.Type, Severity: severities[a.Severity], Status: a.Status, Count: a.Count, Last: c.Moment(a.Time)}
+	if r.First = r.Last; !a.FirstOccurrenceTime.IsZero() {
+		r.First = c.Moment(a.FirstOccurrenceTime)
+	}
+	return r
+}
+
+// mappingPath is the resource whose mapping an alarm of that type is about.
+func mappingPath(alarmType string) (path string, is bool) {
+	if path, is = strings.CutPrefix(alarmType, mapping.NoMappingFound); is {
+		return path, true
+	}
+	return strings.CutPrefix(alarmType, mapping.MappingFailed)
 }
 
 // mend is where a resource gets its mapping: in its type, or where types are uploaded.

@@ -42,6 +42,8 @@ type parts struct {
 	last map[string]string // by ID
 	now  map[string]string
 
+	pause time.Duration // the least between two looks, see visit.counted
+
 	shown map[string]string // as last was when the stream began: what the browser has
 	began map[string]int64  // figures of that time, see visit.began
 }
@@ -55,7 +57,7 @@ func partsOf(r *http.Request) *parts {
 
 // visit is the stream's look at the page.
 func (p *parts) visit(r *http.Request) *visit {
-	return &visit{Request: r, site: p.site, by: p.by, clock: words.Clock{Now: p.site.Now(), Zone: p.zone}}
+	return &visit{Request: r, site: p.site, by: p.by, proof: signin.Proof(signin.Of(r)), clock: words.Clock{Now: p.site.Now(), Zone: p.zone}}
 }
 
 // began is a figure as it was when the stream of the page began; now in a page that is opened.
@@ -71,6 +73,14 @@ func (v *visit) began(name string, now int64) int64 {
 		p.began[name] = now
 	}
 	return p.began[name]
+}
+
+// counted says that the page went through so many devices or alarms. Its stream then looks
+// less often: every 10 s for a million.
+func (v *visit) counted(items int64) {
+	if p := partsOf(v.Request); p != nil {
+		p.pause = time.Duration(items) * 10 * time.Microsecond
+	}
 }
 
 func (p *parts) take(now map[string]string) { p.now = now }
@@ -110,14 +120,18 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request) {
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
 	p := &parts{site: s, zone: tastesOf(r).zone(), last: map[string]string{}}
-	var heard time.Time
+	var heard, next time.Time
 	for {
-		start := time.Now()
-		if err := p.look(ctx, r, address); err != nil {
-			send(w, out, "over", err.Error())
-			return
+		if start := time.Now(); !start.Before(next) {
+			if err := p.look(ctx, r, address); err != nil {
+				// After a fault of the node the browser asks again, perhaps at another one.
+				if ctx.Err() == nil && faultOf(err).Status < http.StatusInternalServerError {
+					send(w, out, "over", err.Error())
+				}
+				return
+			}
+			next = time.Now().Add(min(max(quickest, p.pause, share*time.Since(start)), slowest))
 		}
-		took := time.Since(start)
 		if news := p.changed(); len(news) > 0 || time.Since(heard) >= beat {
 			if send(w, out, "parts", news) != nil {
 				return
@@ -127,7 +141,7 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(min(max(quickest, share*took), slowest)):
+		case <-time.After(min(time.Until(next), beat)):
 		}
 	}
 }
