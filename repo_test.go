@@ -163,6 +163,7 @@ var homes = []home{
 	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/oidc"}},
 	{module: "golang.org/x/term", home: []string{"node/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
+	{module: "golang.org/x/sync", home: []string{"node"}},
 	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "persistence/store", "bench"}},
 	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},

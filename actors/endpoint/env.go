@@ -117,6 +117,10 @@ type Env struct {
 	// none, by the name that records have for it; nil: none. It must not block.
 	After func(tenant string) string
 
+	// KeepsStarved reports that a tenant has switched the sweep of starved operations off. It
+	// is asked only when one has starved, and may read the store; nil: no tenant has.
+	KeepsStarved func(tenant string) bool
+
 	// Decode says that values wait for decoders in a shard. It is called concurrently and
 	// must not block; nil: nobody sends them.
 	Decode func(ids.Shard)

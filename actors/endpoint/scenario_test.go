@@ -123,6 +123,8 @@ func (w *world) config(d *datadriven.TestData) {
 			c.AwakeTime, err = time.ParseDuration(v)
 		case "pending":
 			c.MaxPending, err = strconv.Atoi(v)
+		case "sweep":
+			w.env.KeepsStarved = func(string) bool { return v == "off" }
 		case "grace":
 			c.LifetimeGrace, err = time.ParseDuration(v)
 		case "read":

@@ -181,11 +181,15 @@ func (e *Endpoint) sweep(now time.Time, fx *Effects) {
 		running := e.task != nil && e.task.operation() == op
 		switch {
 		case op.Status != operations.Executing, e.runByJob(op):
-		case limit > 0 && now.After(e.shard.Served.Outages.Defer(op.Updated, op.Updated.Add(limit))):
+		case limit > 0 && now.After(e.shard.Served.Outages.Defer(op.Updated, op.Updated.Add(limit))) && !e.keepsStarved():
 			e.abandon(op)
 			e.end(now, op, operations.Failed, "no change for longer than "+limit.String(), fx)
 		case !running:
 			e.putBack(now, op, fx)
 		}
 	}
+}
+
+func (e *Endpoint) keepsStarved() bool {
+	return e.shard.Env.KeepsStarved != nil && e.shard.Env.KeepsStarved(e.reg().Tenant)
 }

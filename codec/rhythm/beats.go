@@ -75,7 +75,8 @@ func (b *Beats) hoursAt(last, now time.Time) uint32 {
 // Usual is the median of the gaps, 0 where too few are known. steady says that none is
 // more than three times as long as another.
 func (b *Beats) Usual() (median time.Duration, steady bool) {
-	known := slices.DeleteFunc(slices.Clone(b.gaps[:]), func(g gap) bool { return g == 0 })
+	gaps := b.gaps
+	known := slices.DeleteFunc(gaps[:], func(g gap) bool { return g == 0 })
 	n := len(known)
 	if n < gapsWanted {
 		return 0, false

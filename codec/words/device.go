@@ -23,6 +23,7 @@ type Device struct {
 	Type, Firmware, Hardware, Cell string
 	Node                           string // that leads its shard
 	State                          int    // in States
+	Refused                        string // one of Causes, where its last attempt to connect failed
 	Heard                          time.Time
 	Waiting                        int64 // operations that have not ended
 	Battery                        int64 // percent, below 0: not known
@@ -84,6 +85,8 @@ func (v *Value) holds(key Key, d *Device, groups Groups, now time.Time) bool {
 		return v.Op.allows(cmp.Compare(d.Waiting, v.Count))
 	case Seen:
 		return !d.Heard.IsZero() && v.Op.allows(cmp.Compare(now.Sub(d.Heard), v.Age))
+	case Refused:
+		return d.Refused != "" && (v.Open || d.Refused == Causes[v.Place])
 	case Alarm:
 		return d.Alarms&(1<<v.Place) != 0
 	}

@@ -88,6 +88,9 @@ func (p *part) text() text {
 	return text{s, p.quoted, p.star}
 }
 
+// Quote writes a text so that it is read as one value.
+func Quote(s string) string { return string(appendText(nil, s)) }
+
 // appendText writes what cut reads as one value.
 func appendText(dst []byte, s string) []byte {
 	if s != "" && s[0] != '-' && !strings.ContainsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`",:<>=*`, r) }) {

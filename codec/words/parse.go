@@ -87,7 +87,7 @@ func keyOf(t *token) (Key, *Unknown) {
 
 // examples of each key.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
-	Firmware: "fw:<4.2", Hardware: "hw:M200", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", sorted: "sort:name"}
+	Firmware: "fw:<4.2", Hardware: "hw:M200", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", sorted: "sort:name"}
 
 // read is a value as its key takes it, or a sentence that says what is wrong, and what may
 // have been meant.
@@ -110,6 +110,11 @@ func read(key Key, t text) (v Value, suggest, why string) {
 		v.Place, suggest, ok = choose(v.Text, States)
 	case Alarm:
 		v.Place, suggest, ok = choose(v.Text, Severities[:])
+	case Refused:
+		if v.Open && v.Text == "" && v.Op == Equal {
+			return v, "", ""
+		}
+		v.Place, suggest, ok = choose(v.Text, Causes[:])
 	case sorted:
 		v.Place, suggest, ok = choose(v.Text, Orders[:])
 	case Battery, Waiting:

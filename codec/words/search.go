@@ -23,7 +23,7 @@ type Value struct {
 	Op    Op
 	Count int64         // of Battery and Waiting
 	Age   time.Duration // of Seen
-	Place int           // of State in States, of Alarm in Severities
+	Place int           // of State in States, of Alarm in Severities, of Refused in Causes
 }
 
 // Unknown is a word that means nothing here, and was left out.
@@ -50,13 +50,14 @@ const (
 	Seen
 	Waiting
 	Alarm
+	Refused
 	sorted // sort:name is no condition
 	keys
 )
 
 // names of the keys, as they are typed.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
-	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", sorted: "sort"}
+	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", sorted: "sort"}
 
 func (k Key) String() string { return names[k] }
 
@@ -78,6 +79,9 @@ func (o Order) String() string { return Orders[o] }
 
 // Severities of alarms, the worst first.
 var Severities = [...]string{"critical", "major", "minor", "warning"}
+
+// Causes are why a known device can be refused, by the names that refusals have.
+var Causes = [...]string{"wrong_key", "no_key", "plain_coap", "bootstrap_plain", "bootstrap_secure"}
 
 // Op compares.
 type Op uint8
@@ -148,7 +152,9 @@ func (w *Word) append(dst []byte) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = appendText(append(dst, ops[v.Op]...), v.Text)
+		if dst = append(dst, ops[v.Op]...); v.Text != "" || !v.Open {
+			dst = appendText(dst, v.Text)
+		}
 		if v.Open {
 			dst = append(dst, '*')
 		}

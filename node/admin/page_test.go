@@ -85,6 +85,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 			}, nil
 		}
 		o.PostOperations = new(commands)
+		o.Upkeep, o.Processes = untouched{}, calm{}
 		ours, theirs := o.Backend, backendtest.For(backendtest.New())
 		o.Backend = func(tenant string) backend.Backend {
 			if tenant == "acme" {
@@ -174,6 +175,7 @@ type described struct {
 func TestDocument(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Metrics: http.NotFoundHandler(), Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Decoders: new(backendtest.Decoders), Retention: retention.New(nil),
 		Refusals: func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil }}
+	options.Upkeep, options.Processes = untouched{}, calm{}
 	var routes []string
 	for _, r := range admin.Routes(options) {
 		routes = append(routes, r.Method+" "+r.Pattern)

@@ -32,6 +32,8 @@ type Options struct {
 	Access backend.Access
 	// Cluster answers /cluster; nil: 404.
 	Cluster backend.Cluster
+	// Processes are the running nodes; nil: 404.
+	Processes backend.Processes
 	// Bulk is files of registrations, as a tenant sees them; nil: there are none.
 	Bulk func(tenant string) backend.Bulk
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
@@ -41,6 +43,8 @@ type Options struct {
 	Refusals func(ctx context.Context, tenant string) (backend.Refusals, error)
 	// PostOperations is what runs on devices after they registered; nil: 404.
 	PostOperations backend.PostOperations
+	// Upkeep is what tenants decided about looking after their fleets; nil: 404.
+	Upkeep backend.Upkeep
 	// Protocols is the device protocols of all tenants; nil: there are no addresses for them.
 	Protocols backend.Protocols
 	// Decoders are the decoder services of all tenants; nil: there are no addresses for them.
@@ -146,9 +150,13 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	if s.cluster != nil {
 		s.clusterRoutes(mux)
 	}
+	if o.Processes != nil {
+		s.processRoutes(mux, o.Processes)
+	}
 	if o.Refusals != nil {
 		s.mount(mux, platform.RefusalsPath, refusalResource(o.Refusals), s.bounded)
 	}
+	s.overviewRoutes(mux, o.Upkeep)
 	s.operator(mux, o)
 	s.documentRoute(mux)
 	if o.Pages != nil {

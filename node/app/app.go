@@ -35,6 +35,7 @@ import (
 	"dormouse/node/remote"
 	"dormouse/node/roster"
 	"dormouse/node/telemetry"
+	"dormouse/node/vitals"
 	"dormouse/node/waiting"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -79,6 +80,7 @@ type App struct {
 	listen  metrics.Listener
 	counts  counts
 	refused refused
+	vitals  vitals.Recorder
 
 	store       *store.Store
 	formats     *formats.Formats
@@ -148,6 +150,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 		starts: o.Context, refused: newRefused(o.Logger),
 		failed: make(chan error, 1), leading: make(chan error, ids.MaxShards), cancel: func() {},
 	}
+	a.logger = a.vitals.Watch(o.Logger)
 	if a.announce == nil {
 		a.announce = func(string, string) {}
 	}
@@ -193,6 +196,7 @@ func (a *App) openShell(o Options) (err error) {
 		door.Cluster = others{a}
 	}
 	a.door = owner.NewDoor(door)
+	a.door.Handle(owner.KindProcess, processes{a}.serve)
 	a.door.Handle(owner.KindRefusals, a.serveKnocked)
 	if a.peers != nil {
 		a.router = remote.New(a.door)
@@ -276,6 +280,7 @@ func (a *App) serve() error {
 	a.sweeping.Go(func() { a.fleet.Sweep(ctx) })
 	a.sweeping.Go(func() { a.telemetry.Keep(ctx, a.logger) })
 	a.sweeping.Go(func() { a.keepAccess(ctx) })
+	a.sweeping.Go(func() { a.keepVitals(ctx) })
 	a.sweeping.Go(func() { a.keepFormat(ctx) })
 	a.sweeping.Go(func() { a.connector.Run(ctx) })
 	a.sweeping.Go(func() { a.decoders.Run(ctx) })

@@ -87,7 +87,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 	}
 	return &endpoint.Env{
 		Config: c, State: a.store, Key: a.store.Key(), Shards: a.store.Shards(), Model: model.Core(),
-		Random: unpredictable, Full: func() bool { return a.store.Space() == store.Full },
+		Random: unpredictable, Full: func() bool { return a.store.Space() == store.Full }, KeepsStarved: a.keepsStarved,
 		Files: func(r endpoint.FileRequest) { a.fleet.Bring(r) },
 		Seal:  a.ring, Level: a.formats.Level, Suspended: a.tenants.Suspended, Quota: a.tenants.rooms.Quota,
 		Decode: func(id ids.Shard) { a.decoders.Look(id) },

@@ -4,15 +4,20 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
+	"time"
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/codec/words"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/refusals"
+	"dormouse/node/roster"
 )
 
 // refused is the devices that were, as far as this node did it.
@@ -41,6 +46,9 @@ func (a *App) turned(kind endpoint.NoticeKind, r *endpoint.Refused) {
 		cause = refusals.PlainCoAP
 	case endpoint.SuspendedRefused:
 		cause = refusals.Suspended
+	}
+	if r.Known {
+		a.roster.Refuse(a.env.Key.Endpoint(r.Name), roster.Refusal{Cause: cause.String(), At: time.Now(), Tenant: r.Tenant})
 	}
 	a.refused.Note(cause, func() refusals.Refused {
 		d := refusals.Refused{Path: r.Path, Endpoint: r.Name, Identity: r.Identity, Tenant: r.Tenant, Why: r.Why}
@@ -116,7 +124,7 @@ func causeOf(f *dtlsfront.Failed) (refusals.Cause, bool) {
 
 // maxFailed is how many failed handshakes of known devices wait to be taken note of; more
 // are counted.
-const maxFailed = 64
+const maxFailed = 1024
 
 // failedHandshake takes note of a handshake that came to nothing. Whose the device is has to
 // be read first, perhaps at another node.
@@ -155,8 +163,21 @@ func (a *App) keepFailures(ctx context.Context) {
 			a.refused.Note(cause, func() refusals.Refused {
 				return refusals.Refused{Path: f.Path, Endpoint: f.Endpoint, Identity: string(f.Identity), Device: id.Object().String(), Tenant: tenant}
 			})
+			a.markRefused(ctx, tenant, id, cause)
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// markRefused has lists and the overview show a device as refused.
+func (a *App) markRefused(ctx context.Context, tenant string, id ids.Endpoint, cause refusals.Cause) {
+	if !slices.Contains(words.Causes[:], cause.String()) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, askRefusals)
+	defer cancel()
+	if err := a.fleet.In(tenant).NoteRefusal(ctx, id, cause.String()); err != nil {
+		a.logger.Debug("the leader of a device was not told of its refusal", "device", id.Object(), "error", err)
 	}
 }

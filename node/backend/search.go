@@ -14,6 +14,9 @@ type Search interface {
 	Find(ctx context.Context, s words.Search, p Page) (Found, error)
 	// Census counts them by what they are.
 	Census(ctx context.Context, s words.Search) (Census, error)
+	// Overview sums up all devices. Its result, like that of Census, may be shared between
+	// callers: they must not change its maps and slices.
+	Overview(ctx context.Context) (Overview, error)
 }
 
 // Found is a page of devices.
@@ -37,6 +40,9 @@ type Gaps struct {
 	Counting int             `json:"counting,omitempty"` // shards that are read for the first time: ask again
 	Missing  []MissingShards `json:"missing,omitempty"`
 }
+
+// None reports that the answer is of all devices.
+func (g Gaps) None() bool { return g.Counting == 0 && len(g.Missing) == 0 }
 
 // MissingShards are parts of the data that nobody answered for.
 type MissingShards struct {
@@ -66,6 +72,7 @@ type FoundDevice struct {
 	Battery     *int64         `json:"battery,omitempty"` // %
 	Signal      *int64         `json:"signal,omitempty"`  // dBm
 	Alarms      map[string]int `json:"alarms,omitempty"`  // that are not cleared, by severity
+	Refused     string         `json:"refused,omitempty"` // cause of its last attempt, where that failed
 }
 
 // Census is how many devices fit, and how many of them have which value of a filter word.

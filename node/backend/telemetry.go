@@ -52,6 +52,8 @@ type Telemetry interface {
 	DeleteAlarms(ctx context.Context, f AlarmFilter) error
 	// ActiveAlarms counts those of a source that are not cleared, by severity.
 	ActiveAlarms(ctx context.Context, source ids.Object) (map[series.Severity]int, error)
+	// AlarmGroups counts those of all sources. The caller must not change the result.
+	AlarmGroups(ctx context.Context) (AlarmGroups, error)
 }
 
 // EventFile is bytes on their way to an event. Writes are as for Upload.

@@ -19,11 +19,13 @@ const (
   dormouse members list [--json]
   dormouse members drain NODE
   dormouse members keep NODE
+  dormouse members stop NODE
   dormouse members remove NODE
   dormouse members finalize
 
 The nodes of a cluster, asked of any one of them. NODE is a name or an ID. drain
-moves all data off a node that is to go, keep takes that back. remove says that a
+moves all data off a node that is to go, keep takes that back. stop ends its
+process, unless a shard would lose its majority. remove says that a
 node is gone for good, drained or lost: its replicas are made anew on others, and
 its data directory is of no use any more. finalize ends an upgrade, when all nodes
 run the new release: the cluster writes the formats of that from then on, and the
@@ -95,12 +97,12 @@ func (c *clusterCommand) members(args []string) error {
 		return err
 	}
 	if len(c.arguments) == 0 {
-		return wrong("what is to be done is missing: list, drain, keep, remove or finalize")
+		return wrong("what is to be done is missing: list, drain, keep, stop, remove or finalize")
 	}
 	what, names := c.arguments[0], c.arguments[1:]
 	switch {
-	case !slices.Contains([]string{"list", "drain", "keep", "remove", "finalize"}, what):
-		return wrong("%q is none of list, drain, keep, remove and finalize", what)
+	case !slices.Contains([]string{"list", "drain", "keep", "stop", "remove", "finalize"}, what):
+		return wrong("%q is none of list, drain, keep, stop, remove and finalize", what)
 	case (what == "list" || what == "finalize") && len(names) > 0:
 		return wrong("%s wants no arguments", what)
 	case what == "list":
@@ -174,6 +176,7 @@ func (c *clusterCommand) act(what, name string) error {
 	request := map[string]struct{ method, path, done string }{
 		"drain":  {http.MethodPost, address + "/drain", "%s is being drained.\n"},
 		"keep":   {http.MethodDelete, address + "/drain", "%s is not drained any more.\n"},
+		"stop":   {http.MethodPost, address + "/stop", "%s hands its shards over and stops.\n"},
 		"remove": {http.MethodPost, address + "/remove", "%s is no node of the cluster any more.\n"},
 	}[what]
 	if _, err := c.api.do(request.method, request.path, nil); err != nil {

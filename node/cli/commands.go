@@ -16,6 +16,7 @@ var List = []Command{
 	{"post-operations", "set what runs on each device after it registered", PostOperations},
 	{"devices", "list, add, import, export and remove devices", Devices},
 	{"refusals", "show which devices were refused, and why", Refusals},
+	{"overview", "show what is wrong, grouped by what the devices share", Overview},
 	{"types", "define objects, and what becomes of their values", Types},
 	{"decoders", "manage the services that decode values", Decoders},
 	{"credentials", "manage the pre-shared keys of endpoints", Credentials},

@@ -18,19 +18,11 @@ const maxCounted = 1000
 // value "" is that of all others.
 type census map[string]map[string]int64
 
-func (c census) add(e *roster.Entry, groups tree) {
-	e.Each(func(key words.Key, value string) { c.count(key.String(), value, 1) })
-	if len(groups) == 0 {
-		return
-	}
-	counted := map[string]bool{}
-	for _, direct := range e.Groups() {
-		for _, name := range groups.above(direct) {
-			if !counted[name] {
-				counted[name] = true
-				c.count(words.Group.String(), name, 1)
-			}
-		}
+// add counts devices that are alike, and in the named groups.
+func (c census) add(class *roster.Class, groups []string) {
+	class.Each(func(key words.Key, value string) { c.count(key.String(), value, class.Count) })
+	for _, name := range groups {
+		c.count(words.Group.String(), name, class.Count)
 	}
 }
 
@@ -61,6 +53,15 @@ type tree map[ids.Object]branch
 type branch struct {
 	Name    string       `json:"name"`
 	Parents []ids.Object `json:"parents,omitempty"`
+}
+
+// namesOf are the names of the groups and of all in which they are, each once.
+func (t tree) namesOf(groups []ids.Object) (names []string) {
+	for _, group := range groups {
+		names = append(names, t.above(group)...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // above are the names of a group and of all in which it is.

@@ -12,6 +12,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/credentials"
+	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
 
@@ -48,7 +49,9 @@ type common struct {
 
 	sorting chan struct{} // a place for each list that is being sorted
 
-	nodeName func(ids.Node) string // of Follow
+	nodeName  func(ids.Node) string // of Follow
+	overviews listing.Counts[backend.Overview]
+	censuses  listing.Counts[backend.Census]
 
 	limits BinaryLimits
 	parts  binaries.Cache

@@ -53,6 +53,7 @@ func (l *lookout) found(r *records) (d backend.FoundDevice, fits bool, err error
 		}
 	}
 	d.Name, d.Type, d.Firmware, d.Hardware, d.Cell, d.Serial = e.Name(), l.device.Type, l.device.Firmware, l.device.Hardware, l.device.Cell, l.device.Serial
+	d.Refused = l.device.Refused
 	return d, l.search.Match(&l.device, l.args.Groups, l.now), nil
 }
 
@@ -119,12 +120,13 @@ func (v view) alarmsOf(id ids.Object, tenant string) map[string]int {
 }
 
 // pace is how the table of a shard sees a device: as rhythmOf does.
-func (v view) pace(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int64, now time.Time) rhythm.View {
+func (v view) pace(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int64, now time.Time) (rhythm.View, rhythm.Outlook) {
 	facts := c.Rhythm(v.env.Settings(), v.outagesOf(v.env.Shards.Of(id), now))
 	if interval != 0 {
 		r := endpoint.Registration{Settings: endpoint.Settings{Interval: interval}}
 		facts.Silence = time.Duration(max(r.RequiredMinutes(), 0)) * time.Minute
 	}
 	facts.Suspended = facts.Suspended || v.env.Suspended != nil && v.env.Suspended()[tenant]
-	return rhythm.At(&facts, now)
+	at := rhythm.At(&facts, now)
+	return at, facts.Outlook(&at, now)
 }

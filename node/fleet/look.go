@@ -23,6 +23,8 @@ type lookArgs struct {
 	Count  bool          `json:"count,omitempty"` // by what they are
 	Tree   tree          `json:"tree,omitempty"`  // groups, to count those in which a device is
 	Wait   time.Duration `json:"wait,omitempty"`  // for what is counted
+
+	Summary bool `json:"summary,omitempty"` // for an overview; it needs Count
 }
 
 // lookPart is what it answers.
@@ -35,6 +37,7 @@ type lookPart struct {
 	Census   census        `json:"census,omitempty"`
 	Counting []ids.Shard   `json:"counting,omitempty"`
 	Away     []ids.Shard   `json:"away,omitempty"` // that others lead
+	Summary  *summary      `json:"summary,omitempty"`
 }
 
 // placed is a device with its place.
@@ -60,6 +63,9 @@ func (f *Fleet) lookHere(ctx context.Context, a *lookArgs) (p lookPart, err erro
 	columns := roster.ColumnsOf(l.needs)
 	if a.Count {
 		p.Census = census{}
+		if a.Summary {
+			p.Summary = newSummary()
+		}
 		if len(a.Tree) > 0 {
 			columns |= roster.Groups
 		}
@@ -88,7 +94,15 @@ func (f *Fleet) lookHere(ctx context.Context, a *lookArgs) (p lookPart, err erro
 			continue
 		}
 		l.tables[shard] = t
-		l.through(t)
+	}
+	for _, shard := range a.Shards {
+		if t := l.tables[shard]; t != nil {
+			l.through(t)
+			l.countClasses()
+		}
+	}
+	if p.Summary != nil {
+		return p, l.finishSummary()
 	}
 	return p, l.show()
 }
@@ -132,6 +146,8 @@ type lookout struct {
 	best   places
 	more   bool // there are devices behind the best
 	part   *lookPart
+
+	classes roster.Classes // of the table at hand, where devices are counted
 }
 
 // through counts what fits in a table, and keeps the places of the first.
@@ -153,7 +169,10 @@ func (l *lookout) through(t *roster.Table) {
 		}
 		l.part.Total++
 		if l.part.Census != nil {
-			l.part.Census.add(e, l.args.Tree)
+			l.classes.Add(e)
+		}
+		if l.part.Summary != nil {
+			l.part.Summary.addDevice(e, l.now)
 		}
 		if most == 0 {
 			continue
@@ -164,6 +183,19 @@ func (l *lookout) through(t *roster.Table) {
 		}
 		l.more = l.best.add(place, most) || l.more
 	}
+}
+
+// countClasses counts what through found in a table.
+func (l *lookout) countClasses() {
+	for i := range l.classes.List {
+		class := &l.classes.List[i]
+		groups := l.args.Tree.namesOf(class.Groups())
+		l.part.Census.add(class, groups)
+		if l.part.Summary != nil {
+			l.part.Summary.addClass(class, groups, l.part.Node)
+		}
+	}
+	l.classes.Reset()
 }
 
 // show reads the devices of the first places, and leaves out who does not fit any more.

@@ -39,6 +39,9 @@ func (v view) streams(filter backend.OperationFilter, behind ids.Operation) ([]*
 			return nil, err
 		}
 		s := &operationStream{State: v.state, Shard: v.env.Shards.Of(e), Class: wire.ClassByDevice, Prefix: wire.EndpointKey(e)}
+		if onlyActive(filter) && !v.isConnector(filter.Device) {
+			s.Class = wire.ClassActive // the history of the device need not be read
+		}
 		return []*operationStream{bound(s, filter, behind)}, nil
 	}
 	all := make([]*operationStream, v.env.Shards)
@@ -46,6 +49,12 @@ func (v view) streams(filter backend.OperationFilter, behind ids.Operation) ([]*
 		all[i] = v.streamOf(ids.Shard(i), filter, behind)
 	}
 	return all, nil
+}
+
+// onlyActive reports that no operation that has ended passes the filter.
+func onlyActive(filter backend.OperationFilter) bool {
+	wanted := filter.Statuses()
+	return len(wanted) > 0 && !slices.Contains(wanted, platform.Successful) && !slices.Contains(wanted, platform.Failed)
 }
 
 // streamOf is the operations of a shard.

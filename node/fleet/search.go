@@ -36,7 +36,7 @@ func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backe
 		return found, err
 	}
 	found.Gaps, found.AsOf = gaps, shown(part.AsOf)
-	found.Count = backend.FoundCount{Total: part.Total, Exact: gaps.Counting == 0 && len(gaps.Missing) == 0}
+	found.Count = backend.FoundCount{Total: part.Total, Exact: gaps.None()}
 	for _, d := range part.Devices {
 		found.Devices = append(found.Devices, d.Device)
 	}
@@ -48,6 +48,11 @@ func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backe
 
 // Census implements backend.Search.
 func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, error) {
+	key := f.whose.tenant + " " + s.String()
+	if kept, found := f.censuses.Get(key); found {
+		kept.Unknown = s.Unknown
+		return kept, nil
+	}
 	all := backend.Census{By: map[string]map[string]int64{}, Unknown: s.Unknown}
 	part, gaps, err := f.lookAll(ctx, s, lookArgs{Count: true})
 	if err != nil {
@@ -64,6 +69,9 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 		delete(values, "")
 		all.By[word] = values
 	}
+	if gaps.None() {
+		f.censuses.Put(key, all, all.Total)
+	}
 	return all, nil
 }
 
@@ -78,6 +86,9 @@ func (f *Fleet) lookAll(ctx context.Context, s words.Search, a lookArgs) (all lo
 		return all, gaps, err
 	}
 	all.Census = census{}
+	if a.Summary {
+		all.Summary = newSummary()
+	}
 	left := make([]ids.Shard, f.env.Shards)
 	for i := range left {
 		left[i] = ids.Shard(i)
@@ -223,6 +234,9 @@ func (p *lookPart) join(other *lookPart) {
 	}
 	if other.Upto != nil && (p.Upto == nil || other.Upto.Compare(*p.Upto) < 0) {
 		p.Upto = other.Upto
+	}
+	if other.Summary != nil {
+		p.Summary.merge(other.Summary)
 	}
 	p.Total += other.Total
 	p.Census.sum(other.Census)

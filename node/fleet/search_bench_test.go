@@ -120,7 +120,14 @@ func BenchmarkSearch(b *testing.B) {
 			for _, typed := range []string{"", "state:late", "linden 77", "fw:<4.2.3 cell:262-01-47* sort:name", "seen:>1h sort:new"} {
 				timed(b, "page-"+typed, find(typed))
 			}
+			timed(b, "overview", func(b *testing.B) {
+				n.overviews.Forget("")
+				if _, err := n.Overview(ctx); err != nil {
+					b.Fatal(err)
+				}
+			})
 			timed(b, "count", func(b *testing.B) {
+				n.censuses.Forget(" ")
 				if _, err := n.Census(ctx, searched(b, "")); err != nil {
 					b.Fatal(err)
 				}

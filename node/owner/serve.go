@@ -21,6 +21,9 @@ const (
 	KindLook                      // devices that somebody looks for; of the shards that it names
 )
 
+// KindProcess asks a node for its status, or to stop; it is of no shard.
+const KindProcess byte = 15
+
 // Command says of a kind that it changes something and should not be carried out
 // twice. The others are asked more often, and may.
 func Command(kind byte) bool { return kind == KindMethod || kind == KindEstablish }

@@ -108,6 +108,10 @@ func serve(c config.Config, o app.Options) error {
 			logger.Info("stopping", "signal", context.Cause(stopping).Error())
 			return node.Stop()
 		case err := <-node.Failed():
+			if errors.Is(err, app.ErrStopAsked) {
+				logger.Info("stopping, as asked through the API")
+				return node.Stop()
+			}
 			logger.Error("the node cannot go on", "error", err)
 			return errors.Join(err, node.Stop())
 		}

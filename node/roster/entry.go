@@ -180,6 +180,9 @@ func (e *Entry) Device(needs words.Needs, d *words.Device) {
 	if needs.Has(words.Group) {
 		d.Groups = e.table.groups(e.ID(), d.Groups[:0])
 	}
+	if needs.Has(words.Refused) {
+		d.Refused = e.Refused()
+	}
 	s := &e.row.status
 	d.State, d.Waiting, d.Battery, d.Alarms = int(s.state), int64(s.waiting), int64(s.battery), s.alarms
 	if needs.Has(words.Seen) {
@@ -204,6 +207,9 @@ func (e *Entry) Groups() []ids.Object { return e.table.groups(e.ID(), nil) }
 func (e *Entry) Each(visit func(words.Key, string)) {
 	visit(words.State, words.States[e.row.status.state])
 	visit(words.Type, e.kind())
+	if cause := e.Refused(); cause != "" {
+		visit(words.Refused, cause)
+	}
 	for key, place := range counted {
 		if place > 0 {
 			if value := e.shared(place); value != "" {

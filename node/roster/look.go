@@ -9,8 +9,18 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Every is how often contact records are read while somebody asks.
+// Every is how often the contact records of a big fleet are read while somebody asks.
 const Every = time.Minute
+
+// every is how long the statuses of a table are good. It grows with the fleet, from a
+// second to Every at a million devices, so that passes take a small, fixed share of a core.
+func (r *Roster) every(t *Table) time.Duration {
+	perDevice := Every / 1_000_000
+	if t.columns&(Batteries|Alarms) != 0 { // these cost a look-up for each device
+		perDevice *= 10
+	}
+	return min(max(time.Duration(len(t.rows)*int(r.Shards))*perDevice, time.Second), Every)
+}
 
 // ErrCounting says that the contact records of a shard are being read for the first time.
 var ErrCounting = errors.New("roster: the devices are being counted")
@@ -22,7 +32,7 @@ type look struct {
 	err     error // read after done
 }
 
-// Seen is the Table of a shard with statuses and the columns. Those that are older than Every
+// Seen is the Table of a shard with statuses and the columns. Those that are older than every
 // are read again, behind the answer where they are not much older. ctx bounds the wait:
 // ErrCounting.
 func (r *Roster) Seen(ctx context.Context, shard ids.Shard, columns Columns) (*Table, error) {
@@ -34,11 +44,11 @@ func (r *Roster) Seen(ctx context.Context, shard ids.Shard, columns Columns) (*T
 		}
 		has := !t.AsOf.IsZero() && t.columns&columns == columns
 		age := time.Since(t.AsOf)
-		if has && age < Every {
+		if has && age < r.every(t) {
 			return t, nil
 		}
 		l := r.look(s, shard, t.columns|columns)
-		if has && age < 2*Every {
+		if has && age < 2*r.every(t) {
 			return t, nil
 		}
 		select {
@@ -114,5 +124,6 @@ func (r *Roster) lookAt(s *slot, shard ids.Shard, columns Columns) error {
 }
 
 func (r *Roster) account(shard ids.Shard, columns Columns) *account {
-	return &account{state: r.State, shard: shard, pace: r.Pace, columns: columns, now: time.Now()}
+	now := time.Now()
+	return &account{state: r.State, shard: shard, pace: r.Pace, columns: columns, now: now, refused: r.slots[shard].refusals(now)}
 }

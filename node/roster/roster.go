@@ -65,6 +65,7 @@ type slot struct {
 	mu       sync.Mutex  // guards what follows
 	changed  map[ids.Endpoint]struct{}
 	all      bool
+	refused  map[ids.Endpoint]Refusal
 	look     *look // the pass that is under way, nil for none
 }
 
@@ -131,6 +132,14 @@ func (s *slot) take(ctx context.Context) error {
 	}
 }
 
+// atHand reports that the table needs little or no reading. It is then given also to a
+// caller whose time ran out at other shards.
+func (s *slot) atHand() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.counted.Load() && !s.all && len(s.changed) <= maxChanged/16
+}
+
 func (s *slot) leave() { <-s.work }
 
 // Table is that of a shard, with all that was committed before the call but for states. The
@@ -138,6 +147,9 @@ func (s *slot) leave() { <-s.work }
 func (r *Roster) Table(ctx context.Context, shard ids.Shard) (*Table, error) {
 	s := &r.slots[shard]
 	s.asked.Store(time.Now().UnixMilli())
+	if s.atHand() {
+		ctx = context.WithoutCancel(ctx)
+	}
 	if err := s.take(ctx); err != nil {
 		return nil, err
 	}

@@ -21,6 +21,8 @@ import (
 type status struct {
 	heard, since, next uint32 // s
 	waiting            uint16
+	outlook            rhythm.Outlook
+	refused            uint8 // 1 + its place in words.Causes; 0: it was not
 	state              uint8 // in rhythm.States
 	battery            int8  // percent, below 0: not known
 	alarms             uint8 // a bit for each severity, the worst first
@@ -38,7 +40,7 @@ const (
 
 // Pace tells how a device stands: what node/fleet shows of it. interval is after how many
 // minutes it is lost, 0 where nobody said.
-type Pace func(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int64, now time.Time) rhythm.View
+type Pace func(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int64, now time.Time) (rhythm.View, rhythm.Outlook)
 
 // account is the status of a device of one shard.
 type account struct {
@@ -47,6 +49,7 @@ type account struct {
 	pace    Pace
 	columns Columns
 	now     time.Time
+	refused map[ids.Endpoint]Refusal
 	tenants map[string]*history.Place // nil: it has no data
 	contact endpoint.Contact          // of the device at hand
 }
@@ -57,11 +60,15 @@ func (a *account) statusOf(e *Entry, record []byte) (s status, err error) {
 	if err := c.Parse(record); err != nil {
 		return s, fmt.Errorf("roster: contact of endpoint %016x: %w", uint64(e.row.id), err)
 	}
-	interval, _ := strconv.ParseInt(e.shared(sharedInterval), 10, 64)
-	v := a.pace(e.row.id, c, e.Tenant(), interval, a.now)
+	var interval int64
+	if text := e.shared(sharedInterval); text != "" { // the error for "" would be allocated
+		interval, _ = strconv.ParseInt(text, 10, 64)
+	}
+	v, outlook := a.pace(e.row.id, c, e.Tenant(), interval, a.now)
 	s = status{
 		heard: seconds(c.LastContact), since: seconds(v.Since), next: seconds(v.Next),
 		waiting: uint16(min(c.Active, math.MaxUint16)), state: uint8(slices.Index(rhythm.States, v.State)), battery: -1,
+		outlook: outlook, refused: a.refusedSince(e.row.id, c.LastContact),
 	}
 	if a.columns&Batteries != 0 && c.Values > 0 {
 		if s.battery, err = a.battery(e.row.id); err != nil {

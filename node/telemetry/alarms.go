@@ -6,6 +6,8 @@ import (
 	"errors"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
@@ -176,28 +178,54 @@ func (s *Service) changeAlarm(ctx context.Context, at owner.Here, a *alarmArgs) 
 	return made, err
 }
 
-// each calls do for all alarms that match, page after page.
+// changesAtOnce is how many alarms one request changes at a time, so that they share commits.
+const changesAtOnce = 64
+
+// each calls do for all alarms that match. Open ones are changed page by page, so a request
+// that runs out of time has made progress. Where cleared ones match too, all are found first,
+// because a change moves an alarm; they are changed one at a time, the newest first, because
+// only one of a type can be opened again.
 func (s *Service) each(ctx context.Context, f backend.AlarmFilter, do func(id string) error) error {
-	p := backend.Page{Size: platform.MaxPageSize}
-	var all []string
-	for { // first all, for a change moves them
+	defer s.alarmCounts.Forget(s.tenant)
+	open, atOnce := onlyOpen(f.Statuses), 1
+	if open {
+		atOnce = changesAtOnce
+	}
+	var found []string
+	for p := (backend.Page{Size: platform.MaxPageSize}); ; {
 		list, err := s.Alarms(ctx, f, p)
 		if err != nil {
 			return err
 		}
 		for i := range list.Items {
-			all = append(all, list.Items[i].ID)
+			found = append(found, list.Items[i].ID)
 		}
-		if p.Cursor = list.Cursor; p.Cursor == "" {
-			break
+		if p.Cursor = list.Cursor; p.Cursor != "" && !open {
+			continue
 		}
-	}
-	for _, id := range all {
-		if err := do(id); err != nil && !isNotFound(err) {
+		if err := changeAll(ctx, found, atOnce, do); err != nil || p.Cursor == "" {
 			return err
 		}
+		found = nil
 	}
-	return nil
+}
+
+// changeAll calls do for each ID until one fails. An alarm that is gone is no failure.
+func changeAll(ctx context.Context, all []string, atOnce int, do func(id string) error) error {
+	work, going := errgroup.WithContext(ctx)
+	work.SetLimit(atOnce)
+	for _, id := range all {
+		work.Go(func() (err error) {
+			if err = going.Err(); err == nil {
+				err = do(id)
+			}
+			if isNotFound(err) {
+				return nil
+			}
+			return err
+		})
+	}
+	return work.Wait()
 }
 
 // UpdateAlarms implements backend.Telemetry.

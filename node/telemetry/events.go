@@ -38,14 +38,17 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 		shard := s.Env.Shards.OfObject(source)
 		in[shard] = append(in[shard], source)
 	}
-	for a.In = 0; a.In < ids.Shard(s.Env.Shards); a.In++ {
-		if a.Devices = in[a.In]; len(f.Sources) > 0 && a.Devices == nil {
-			continue
+	parts, err := askShards(s, func(shard ids.Shard) (reports, error) {
+		a := a
+		if a.In, a.Devices = shard, in[shard]; len(f.Sources) > 0 && a.Devices == nil {
+			return reports{}, nil
 		}
-		part, err := findReports.Call(ctx, s, a)
-		if err != nil {
-			return nil, 0, err
-		}
+		return findReports.Call(ctx, s, a)
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	for _, part := range parts {
 		all, total = append(all, part.Items...), total+part.Total
 	}
 	slices.SortFunc(all, func(x, y report) int {

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -88,7 +89,28 @@ type reportFinder struct {
 	seen   int
 }
 
+// onlyOpen reports that the statuses are those of alarms that are not cleared.
+func onlyOpen(statuses []series.Status) bool {
+	return len(statuses) > 0 && !slices.Contains(statuses, series.Cleared)
+}
+
+// runOpen lists the open alarms of all devices, and reads no events for that.
+func (f *reportFinder) runOpen() error {
+	err := f.all.Alarms(func(a *series.Alarm) bool {
+		key := series.Key{Device: a.First.Device, Time: a.Time, N: a.First.N}
+		if a.Time >= f.args.From && a.Time < f.args.To && (f.args.Count || !f.list.beyond(key)) {
+			f.add(history.Report{Key: key, Alarm: a})
+		}
+		return f.ctx.Err() == nil
+	})
+	f.list.end()
+	return cmp.Or(err, f.ctx.Err())
+}
+
 func (f *reportFinder) run() error {
+	if f.args.Alarms && len(f.args.Devices) == 0 && onlyOpen(f.args.Statuses) {
+		return f.runOpen()
+	}
 	first, last, found, err := f.all.Span(wire.ClassReport)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
+	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
 
@@ -56,12 +57,16 @@ type Service struct {
 	*Options
 	tenant string // as records name it
 	locks  *locks // of managed objects that are no endpoints
+
+	alarmCounts *listing.Counts[backend.AlarmGroups] // by tenant
 }
 
 var _ backend.Telemetry = (*Service)(nil)
 
 // New is the service of management.
-func New(o Options) *Service { return &Service{Options: &o, locks: &locks{}} }
+func New(o Options) *Service {
+	return &Service{Options: &o, locks: &locks{}, alarmCounts: new(listing.Counts[backend.AlarmGroups])}
+}
 
 // In is the service as another tenant sees it.
 func (s *Service) In(tenant string) *Service {

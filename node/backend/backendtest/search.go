@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/rhythm"
+	"dormouse/codec/triage"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 )
@@ -54,6 +55,15 @@ func (b *Backend) Census(ctx context.Context, s words.Search) (backend.Census, e
 		c.By[words.State.String()] = map[string]int64{string(rhythm.NeverSeen): c.Total}
 	}
 	return c, err
+}
+
+// Overview implements backend.Search.
+func (b *Backend) Overview(ctx context.Context) (backend.Overview, error) {
+	c, err := b.Census(ctx, words.Search{})
+	return backend.Overview{
+		Total: c.Total, States: map[string]int64{string(rhythm.NeverSeen): c.Total}, Problems: []backend.Problem{},
+		CheckIns: new(triage.CheckIns).Hours(c.AsOf), Operations: &backend.OperationCounts{Open: map[string]int64{}},
+	}, err
 }
 
 func (b *Backend) now() time.Time { return b.Now().UTC() }

@@ -1,0 +1,96 @@
+package triage
+
+import (
+	"math"
+	"math/bits"
+	"time"
+
+	"dormouse/codec/rhythm"
+)
+
+// CheckIns counts devices by the hours in which they check in. The index is rhythm.HourBit.
+type CheckIns struct {
+	Came   [16]int64 `json:"came"`
+	Missed [16]int64 `json:"missed"`
+	ToCome [16]int64 `json:"toCome"`
+}
+
+// Add counts one device.
+func (c *CheckIns) Add(o rhythm.Outlook) {
+	countHours(&c.Came, o.Came)
+	countHours(&c.Missed, o.Missed)
+	countHours(&c.ToCome, o.ToCome)
+}
+
+func countHours(counts *[16]int64, set rhythm.HourSet) {
+	for ; set != 0; set &= set - 1 {
+		counts[bits.TrailingZeros16(uint16(set))]++
+	}
+}
+
+// Merge adds the counts of another node.
+func (c *CheckIns) Merge(other *CheckIns) {
+	for i := range c.Came {
+		c.Came[i] += other.Came[i]
+		c.Missed[i] += other.Missed[i]
+		c.ToCome[i] += other.ToCome[i]
+	}
+}
+
+// Hour is how many devices checked in during a clock hour, and how many are or were
+// expected to. The present hour counts up to now.
+type Hour struct {
+	From     time.Time `json:"from"`
+	Came     int64     `json:"came"`
+	Expected int64     `json:"expected"`
+}
+
+// Hours lists rhythm.OutlookHours up to the present one, and as many after it.
+func (c *CheckIns) Hours(now time.Time) []Hour {
+	hours := make([]Hour, 2*rhythm.OutlookHours)
+	for i := range hours {
+		from := now.UTC().Truncate(time.Hour).Add(time.Duration(i+1-rhythm.OutlookHours) * time.Hour)
+		bit := rhythm.HourBit(from)
+		if hours[i] = (Hour{From: from, Expected: c.ToCome[bit]}); i < rhythm.OutlookHours {
+			hours[i] = Hour{from, c.Came[bit], c.Came[bit] + c.Missed[bit]}
+		}
+	}
+	return hours
+}
+
+// Waits is a histogram of waiting times. Bucket i ends at i² times waitUnit, so short waits
+// are told more finely. The last bucket, after 11 days, also has the waits of unknown length.
+type Waits [256]int64
+
+const waitUnit = 15 * time.Second
+
+// Add counts n waits from now until a time, which is zero where it is not known.
+func (w *Waits) Add(now, until time.Time, n int64) {
+	bucket := len(w) - 1
+	if !until.IsZero() {
+		units := float64(max(until.Unix()-now.Unix(), 0)) / waitUnit.Seconds()
+		bucket = min(bucket, int(math.Ceil(math.Sqrt(units))))
+	}
+	w[bucket] += n
+}
+
+// Merge adds the counts of another node.
+func (w *Waits) Merge(other *Waits) {
+	for i, n := range other {
+		w[i] += n
+	}
+}
+
+// HalfBy is the minute by which half of the waits are over, zero where that is not known.
+func (w *Waits) HalfBy(now time.Time) time.Time {
+	var total, over int64
+	for _, n := range w {
+		total += n
+	}
+	for i, n := range w[:len(w)-1] {
+		if over += n; total > 0 && 2*over >= total {
+			return now.Add(time.Duration(i*i)*waitUnit + time.Minute - 1).Truncate(time.Minute).UTC()
+		}
+	}
+	return time.Time{}
+}

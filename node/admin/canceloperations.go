@@ -1,0 +1,105 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+const cancelExample = `{"q":"state:lost","before":"2027-01-01T00:00:00Z"}`
+
+const (
+	// cancelFor is how long one request goes on cancelling.
+	cancelFor = 5 * time.Second
+	// cancelAtOnce is how many devices it works on at a time, so that they share commits.
+	cancelAtOnce = 64
+)
+
+// cancelOperations takes back the PENDING operations of the devices that filter words find.
+func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var wanted struct {
+		Q      string    `json:"q"`
+		Before time.Time `json:"before,omitzero"`
+	}
+	if err := readLike(w, r, cancelExample, &wanted); err != nil {
+		return answer{}, err
+	}
+	search, err := words.Parse("waiting:>0 " + wanted.Q)
+	switch {
+	case err != nil:
+		return answer{}, err
+	case len(search.Unknown) > 0: // to leave the word out would cancel too much
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Nothing is cancelled: %s", search.Unknown[0].Text)
+	case len(search.Words) < 2:
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Nothing is cancelled: q needs filter words, as in %s.", cancelExample)
+	}
+	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelFor)}
+	more, err := c.run(r.Context(), search)
+	return jsonAnswer("", backend.Cancelled{Count: c.count.Load(), More: more}, err)
+}
+
+type canceller struct {
+	fleet    backend.Backend
+	before   time.Time // operations made later stay; zero: none does
+	deadline time.Time
+	count    atomic.Int64
+}
+
+// timeIsUp is never true before something was cancelled, so each request makes progress.
+func (c *canceller) timeIsUp() bool { return c.count.Load() > 0 && time.Now().After(c.deadline) }
+
+func (c *canceller) run(ctx context.Context, search words.Search) (more bool, err error) {
+	for page := (backend.Page{Size: 500}); ; {
+		found, err := c.fleet.Find(ctx, search, page)
+		if err != nil {
+			return true, err
+		}
+		var work errgroup.Group
+		work.SetLimit(cancelAtOnce)
+		for _, d := range found.Devices {
+			work.Go(func() error { return c.device(ctx, d.ID) })
+		}
+		if err := work.Wait(); err != nil || c.timeIsUp() {
+			return true, err
+		}
+		more = more || !found.Count.Exact
+		if page.Cursor = found.Cursor; page.Cursor == "" {
+			return more, nil
+		}
+	}
+}
+
+func (c *canceller) device(ctx context.Context, id string) error {
+	device, err := ids.ParseObject(id)
+	if err != nil {
+		return err
+	}
+	pending := backend.OperationFilter{Device: device, HasDevice: true, Status: platform.Pending, To: c.before}
+	for page := (backend.Page{Size: 20}); !c.timeIsUp(); {
+		list, err := c.fleet.Operations(ctx, pending, page)
+		if err != nil {
+			return err
+		}
+		for _, op := range list.Items {
+			switch _, err := c.fleet.UpdateOperation(ctx, op.ID, platform.OperationChange{Status: platform.Failed}); {
+			case err == nil:
+				c.count.Add(1)
+			case !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound): // else it ended meanwhile
+				return err
+			}
+		}
+		if page.Cursor = list.Cursor; page.Cursor == "" {
+			break
+		}
+	}
+	return nil
+}

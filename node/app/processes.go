@@ -1,0 +1,169 @@
+package app
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"sync"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+	"dormouse/node/vitals"
+)
+
+const (
+	// vitalsEvery is how often the node records its load and looks at the other nodes.
+	vitalsEvery = 2 * time.Second
+	// askProcess is how long another node may take to answer.
+	askProcess = 2 * time.Second
+	// stopDelay lets the request for a stop be answered and audited first.
+	stopDelay = time.Second
+)
+
+// ErrStopAsked comes from Failed when somebody asked the node to stop. It is no fault.
+var ErrStopAsked = errors.New("app: the node was asked to stop")
+
+// keepVitals records them until ctx is done.
+func (a *App) keepVitals(ctx context.Context) {
+	next := time.NewTicker(vitalsEvery)
+	defer next.Stop()
+	for {
+		r, disk := vitals.ReadProcess(), a.store.Metrics()
+		r.Data, r.Free = disk.DiskBytes, disk.Available
+		if a.sockets != nil {
+			r.Datagrams = a.sockets.Stats().Received
+		}
+		var err error
+		if r.Nodes, err = a.cluster().Nodes(ctx); err == nil { // else the pages show the same error
+			a.vitals.Record(r)
+		}
+		select {
+		case <-next.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// processRequest is a call of owner.KindProcess (docs/formats/calls.md).
+type processRequest struct {
+	Details bool `json:"details,omitempty"`
+	Stop    bool `json:"stop,omitempty"`
+}
+
+// processes implements backend.Processes.
+type processes struct{ a *App }
+
+func (p processes) Statuses(ctx context.Context) ([]backend.NodeStatus, error) {
+	nodes, err := p.a.cluster().Nodes(ctx)
+	list := make([]backend.NodeStatus, len(nodes))
+	var asking sync.WaitGroup
+	for i, n := range nodes {
+		asking.Go(func() { list[i] = p.ask(ctx, n, processRequest{}) })
+	}
+	asking.Wait()
+	return list, err
+}
+
+func (p processes) Status(ctx context.Context, name string) (backend.NodeStatus, error) {
+	n, _, err := p.find(ctx, name)
+	if err != nil {
+		return backend.NodeStatus{}, err
+	}
+	return p.ask(ctx, n, processRequest{Details: true}), nil
+}
+
+func (p processes) Stop(ctx context.Context, name string) error {
+	n, nodes, err := p.find(ctx, name)
+	if err != nil {
+		return err
+	}
+	layout := backend.Layout{Nodes: nodes}
+	if layout.Shards, err = p.a.cluster().Shards(ctx); err != nil {
+		return err
+	}
+	against := layout.AgainstStop(n.Name)
+	if against == "" {
+		against = p.ask(ctx, n, processRequest{Stop: true}).Missing
+	}
+	if against != "" {
+		return backend.Refuse(backend.ErrConflict, "%s", against)
+	}
+	return nil
+}
+
+// find returns the node with a name or an ID, and all nodes.
+func (p processes) find(ctx context.Context, name string) (backend.Node, []backend.Node, error) {
+	nodes, err := p.a.cluster().Nodes(ctx)
+	if err != nil {
+		return backend.Node{}, nil, err
+	}
+	for _, n := range nodes {
+		if n.Name == name || n.ID == name {
+			return n, nodes, nil
+		}
+	}
+	return backend.Node{}, nil, backend.Refuse(backend.ErrNotFound, "There is no node %q.", name)
+}
+
+// ask takes a request to a node. Where that fails, Missing says why.
+func (p processes) ask(ctx context.Context, n backend.Node, r processRequest) backend.NodeStatus {
+	switch {
+	case n.Self:
+		return p.answer(r)
+	case n.State == "down":
+		return backend.NodeStatus{Name: n.Name, Missing: "The node is down."}
+	case n.Formats == "1":
+		return backend.NodeStatus{Name: n.Name, Missing: "The node runs an older release, which cannot be asked this."}
+	}
+	status, err := p.call(ctx, n, r)
+	if err != nil {
+		p.a.logger.Debug("a node does not tell its status", "node", n.Name, "error", err)
+		return backend.NodeStatus{Name: n.Name, Missing: "The node does not answer."}
+	}
+	return status
+}
+
+func (p processes) call(ctx context.Context, n backend.Node, r processRequest) (status backend.NodeStatus, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askProcess)
+	defer cancel()
+	id, err := strconv.ParseUint(n.ID, 16, 64)
+	if err != nil {
+		return status, err
+	}
+	request, err := owner.Encode([]byte{owner.Version}, r)
+	if err != nil {
+		return status, err
+	}
+	answer, err := p.a.door.Ask(ctx, ids.Node(id), owner.KindProcess, request)
+	if err == nil {
+		err = json.Unmarshal(answer, &status)
+	}
+	return status, err
+}
+
+// serve answers another node.
+func (p processes) serve(_ context.Context, request, dst []byte) (ids.Shard, []byte, error) {
+	var r processRequest
+	if err := json.Unmarshal(request, &r); err != nil {
+		return 0, nil, owner.RequestError("a malformed request for the status of the node")
+	}
+	answer, err := owner.Encode(dst, p.answer(r))
+	return 0, answer, err
+}
+
+func (p processes) answer(r processRequest) backend.NodeStatus {
+	if r.Stop {
+		time.AfterFunc(stopDelay, func() { p.a.fail(ErrStopAsked) })
+	}
+	status := p.a.vitals.Status()
+	status.Name, status.Version, status.Conditions = p.a.name(), p.a.version, p.a.ready()
+	status.Cluster = p.a.config.ClusterName
+	if !r.Details {
+		status.Day, status.Warnings = nil, nil
+	}
+	return status
+}

@@ -1,0 +1,124 @@
+package backend
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Processes are the running programs of the nodes.
+type Processes interface {
+	// Statuses asks all nodes, in the order of their names. Day and Warnings are left out.
+	Statuses(ctx context.Context) ([]NodeStatus, error)
+	// Status asks one node for all that it says of itself. ErrNotFound.
+	Status(ctx context.Context, name string) (NodeStatus, error)
+	// Stop has a node hand its shards over and end. ErrConflict carries Layout.AgainstStop.
+	Stop(ctx context.Context, name string) error
+}
+
+// NodeStatus is what a node says of itself. All of it begins anew when the node starts.
+type NodeStatus struct {
+	Name       string      `json:"name"`
+	Missing    string      `json:"missing,omitempty"` // why there is nothing else
+	Version    string      `json:"version,omitempty"`
+	Cluster    string      `json:"cluster,omitempty"` // the name that nodes join by
+	Started    time.Time   `json:"started,omitzero"`
+	Conditions []Condition `json:"conditions,omitempty"`
+	Load       NodeLoad    `json:"load,omitzero"`      // in the last seconds
+	Day        []NodeLoad  `json:"day,omitempty"`      // the oldest first
+	Warnings   []Note      `json:"warnings,omitempty"` // of its log, the newest first
+	Changes    []Note      `json:"changes,omitempty"`  // of the cluster as it saw them, likewise
+}
+
+// NodeLoad is what a node did and used in the span that ends at Time.
+type NodeLoad struct {
+	Time      time.Time `json:"time"`
+	Messages  float64   `json:"messages"`  // datagrams of devices a second
+	Processor float64   `json:"processor"` // percent of the cores that it may use
+	Memory    int64     `json:"memory"`    // bytes
+	Data      int64     `json:"data"`      // bytes on the disk
+	Free      int64     `json:"free"`      // bytes that the disk has left; -1: not known
+}
+
+// Note is a line of a log.
+type Note struct {
+	Time time.Time `json:"time"`
+	Text string    `json:"text"`
+}
+
+// Layout is the nodes of a cluster and the shards that they hold, at one moment.
+type Layout struct {
+	Nodes  []Node       `json:"nodes"`
+	Shards []ShardGroup `json:"shards"`
+}
+
+// Runs reports that the node of that name is there, and is not about to stop.
+func (l *Layout) Runs(name string) bool {
+	return slices.ContainsFunc(l.Nodes, func(n Node) bool {
+		return n.Name == name && n.State != "down" && n.State != "leaving"
+	})
+}
+
+// running counts the voters of a shard that run, without one node.
+func (l *Layout) running(s *ShardGroup, without string) (n int) {
+	for _, name := range s.Voters {
+		if name != without && l.Runs(name) {
+			n++
+		}
+	}
+	return n
+}
+
+// Served reports that a shard has a leader and a majority.
+func (l *Layout) Served(s *ShardGroup) bool {
+	return s.Leader != "" && 2*l.running(s, "") > len(s.Voters)
+}
+
+// LacksCopy reports that fewer running nodes vote in a shard than should.
+func (l *Layout) LacksCopy(s *ShardGroup) bool {
+	return l.running(s, "") < max(len(s.Voters), len(s.Wanted))
+}
+
+// AgainstStop says why a node must not stop now; "" where the others can serve without it.
+func (l *Layout) AgainstStop(name string) string {
+	if len(l.Nodes) < 2 {
+		return fmt.Sprintf("Node %s is the only one: without it no device is served.", name)
+	}
+	for i := range l.Shards {
+		s := &l.Shards[i]
+		if len(s.Voters) == 0 {
+			return fmt.Sprintf("No node says who holds shard %s. It may need node %s.", s.Shard, name)
+		}
+		if left := l.running(s, name); slices.Contains(s.Voters, name) && 2*left <= len(s.Voters) {
+			return fmt.Sprintf("Without node %s, shard %s loses its majority: %d of %d copies would be left.", name, s.Shard, left, len(s.Voters))
+		}
+	}
+	return ""
+}
+
+// Heirs are the nodes that hold the data once a node is drained.
+func (l *Layout) Heirs(name string) (running, down []string) {
+	for _, n := range l.Nodes {
+		switch {
+		case n.Name == name, n.State == "draining", !l.Runs(n.Name) && n.Replicas == 0:
+		case l.Runs(n.Name):
+			running = append(running, n.Name)
+		default:
+			down = append(down, n.Name)
+		}
+	}
+	return running, down
+}
+
+// AgainstDrain says why a node should not be drained now, "" where it can be. A node that
+// is down keeps its place, so a shard of three copies bears one such node, and one of two none.
+func (l *Layout) AgainstDrain(name string) string {
+	switch running, down := l.Heirs(name); {
+	case len(running) == 0:
+		return "No other node can take its data. Add a node first."
+	case len(down) > 1, len(down) == 1 && len(running) < 2:
+		return fmt.Sprintf("Node %s is down, so shards would lose their majority. Start or remove that node first.", down[0])
+	}
+	return ""
+}

@@ -1,0 +1,68 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+const overviewUsage = `Usage:
+  dormouse overview
+
+Counts the devices by state, and lists those that are late, lost or refused, grouped by
+what they share. FILTER has the words that find the devices of a group.
+
+` + apiUsage
+
+// Overview runs `dormouse overview` with the arguments behind it.
+func Overview(args []string, system System) int {
+	verbs := map[string]verb{"overview": {0, 0, "no arguments", (*people).overview}}
+	return system.status("overview", overviewUsage, system.run("overview", append([]string{"overview"}, args...), verbs, nil))
+}
+
+func (p *people) overview() error {
+	o, err := p.countedOverview()
+	if err != nil {
+		return err
+	}
+	for _, m := range o.Missing {
+		_ = p.say("The devices of %d shards are missing: %s", len(m.Shards), shown(m.Reason))
+	}
+	counts := []string{fmt.Sprint("Devices: ", o.Total)}
+	for _, state := range words.States {
+		if n := o.States[state]; n > 0 {
+			counts = append(counts, fmt.Sprint(state, ": ", n))
+		}
+	}
+	if _, err := fmt.Fprintln(p.Out, strings.Join(counts, ", ")); err != nil || len(o.Problems) == 0 {
+		return err
+	}
+	out := columns{out: p.Out}
+	err = out.row("DEVICES", "PROBLEM", "PUT ASIDE BY", "FILTER")
+	for _, g := range o.Problems {
+		by := cmp.Or(g.Aside, &backend.Aside{}).By
+		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), shown(g.ID), orNone(by), orNone(g.Filter)))
+	}
+	return out.end(err)
+}
+
+// countedOverview asks until the nodes have read all devices. They wait a moment each time.
+func (p *people) countedOverview() (backend.Overview, error) {
+	for range 200 {
+		var o backend.Overview
+		text, err := p.api.do(http.MethodGet, backend.OverviewPath, nil)
+		if err == nil {
+			err = json.Unmarshal(text, &o)
+		}
+		if err != nil || o.Counting == 0 {
+			return o, err
+		}
+	}
+	return backend.Overview{}, fmt.Errorf("the nodes are still counting the devices: try again")
+}

@@ -1,0 +1,193 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/operations"
+	"dormouse/codec/ids"
+	"dormouse/codec/rhythm"
+	"dormouse/codec/triage"
+	"dormouse/codec/wire"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/roster"
+)
+
+const (
+	// maxCohorts bounds the cohorts that a node reports with their traits. It collects ten
+	// times as many, and keeps the biggest.
+	maxCohorts = 5000
+	// maxEnded bounds the operations that are read to count those that ended, in all shards.
+	maxEnded = 20_000
+)
+
+// Overview implements backend.Search.
+func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
+	if o, found := f.overviews.Get(f.whose.tenant); found {
+		return o, nil
+	}
+	all, gaps, err := f.lookAll(ctx, words.Search{}, lookArgs{Count: true, Summary: true})
+	if err != nil {
+		return backend.Overview{}, err
+	}
+	s, now := all.Summary, time.Now()
+	o := backend.Overview{
+		Total: all.Total, States: map[string]int64{}, Problems: []backend.Problem{}, Approximate: s.Cut,
+		CheckIns: s.CheckIns.Hours(cmp.Or(all.AsOf, now)), HalfAwakeBy: s.Sleeps.HalfBy(now),
+		Operations: &s.Operations, AsOf: shown(all.AsOf), Gaps: gaps,
+	}
+	o.Operations.HalfOutBy = s.Waits.HalfBy(now)
+	for _, state := range words.States {
+		o.States[state] = all.Census[words.State.String()][state]
+	}
+	for _, g := range triage.Groups(s.Cohorts, triage.Fleet{Total: all.Total, By: all.Census}) {
+		o.Problems = append(o.Problems, backend.Problem{Group: g})
+	}
+	if gaps.None() {
+		f.overviews.Put(f.whose.tenant, o, o.Total)
+	}
+	return o, nil
+}
+
+// summary is one node's part of an overview (docs/formats/calls.md).
+type summary struct {
+	Cohorts    []triage.Cohort         `json:"cohorts,omitempty"`
+	Cut        bool                    `json:"cut,omitempty"` // some cohorts lost their traits
+	CheckIns   triage.CheckIns         `json:"checkIns"`
+	Sleeps     triage.Waits            `json:"sleeps"` // until sleeping devices check in
+	Waits      triage.Waits            `json:"waits"`  // the same for each of their operations
+	Operations backend.OperationCounts `json:"operations"`
+
+	places map[string]int // in Cohorts
+}
+
+func newSummary() *summary {
+	return &summary{Operations: backend.OperationCounts{Open: map[string]int64{}}, places: map[string]int{}}
+}
+
+// addDevice counts the check-ins of a device and its open operations.
+func (s *summary) addDevice(e *roster.Entry, now time.Time) {
+	s.CheckIns.Add(e.Outlook())
+	asleep := e.State() == rhythm.Asleep
+	if asleep {
+		s.Sleeps.Add(now, e.Next(), 1)
+	}
+	if n := e.Waiting(); n > 0 {
+		if s.Operations.Open[string(e.State())] += n; asleep {
+			s.Waits.Add(now, e.Next(), n)
+		}
+	}
+}
+
+// addClass takes note of devices if they have a problem. node leads them.
+func (s *summary) addClass(class *roster.Class, groups []string, node string) {
+	if cause := class.Refused(); cause != "" {
+		s.addCohort(triage.Cohort{Kind: triage.Refused, Cause: cause, Count: class.Count})
+		return
+	}
+	if class.State() != rhythm.Late && class.State() != rhythm.Lost {
+		return
+	}
+	c := triage.Cohort{Kind: triage.Kind(class.State()), Count: class.Count, Since: shown(class.Since())}
+	has := func(key words.Key, value string) {
+		if key != words.State {
+			c.Traits = append(c.Traits, triage.Trait{Word: key.String(), Value: value})
+		}
+	}
+	class.Each(has)
+	has(words.Node, node)
+	for _, name := range groups {
+		has(words.Group, name)
+	}
+	s.addCohort(c)
+}
+
+func (s *summary) addCohort(c triage.Cohort) {
+	parts := []string{string(c.Kind), c.Cause}
+	for _, t := range c.Traits {
+		parts = append(parts, t.Word, t.Value)
+	}
+	key := strings.Join(parts, "\x00")
+	switch at, found := s.places[key]; {
+	case found:
+		s.Cohorts[at].Count += c.Count
+		s.Cohorts[at].Since = triage.Earlier(s.Cohorts[at].Since, c.Since)
+	case len(s.Cohorts) >= 10*maxCohorts && c.Traits != nil:
+		c.Traits = nil
+		s.addCohort(c)
+	default:
+		s.places[key], s.Cohorts = len(s.Cohorts), append(s.Cohorts, c)
+	}
+}
+
+// trim joins the smallest cohorts where there are too many. Their devices still count.
+func (s *summary) trim() {
+	if len(s.Cohorts) <= maxCohorts {
+		return
+	}
+	all := s.Cohorts
+	slices.SortFunc(all, func(a, b triage.Cohort) int { return cmp.Compare(b.Count, a.Count) })
+	s.Cohorts, s.Cut = slices.Clone(all[:maxCohorts]), true
+	clear(s.places)
+	for _, c := range all[maxCohorts:] {
+		c.Traits = nil
+		s.addCohort(c)
+	}
+}
+
+// merge adds the part of another node.
+func (s *summary) merge(other *summary) {
+	s.Cohorts, s.Cut = append(s.Cohorts, other.Cohorts...), s.Cut || other.Cut
+	s.CheckIns.Merge(&other.CheckIns)
+	s.Sleeps.Merge(&other.Sleeps)
+	s.Waits.Merge(&other.Waits)
+	for state, n := range other.Operations.Open {
+		s.Operations.Open[state] += n
+	}
+	s.Operations.Done += other.Operations.Done
+	s.Operations.Failed += other.Operations.Failed
+	s.Operations.More = s.Operations.More || other.Operations.More
+}
+
+// finishSummary adds what the rows of the tables do not say.
+func (l *lookout) finishSummary() error {
+	for shard, t := range l.tables {
+		if err := cmp.Or(l.countUnlisted(shard, t), l.countEnded(shard, t)); err != nil {
+			return err
+		}
+	}
+	l.part.Census.count(words.Node.String(), l.part.Node, l.part.Total)
+	l.part.Summary.trim()
+	return nil
+}
+
+// countEnded counts the operations of the last 24 hours that are done or failed.
+func (l *lookout) countEnded(shard ids.Shard, t *roster.Table) error {
+	counts, devices := &l.part.Summary.Operations, roster.Cursor{Table: t}
+	left := maxEnded / int(l.env.Shards)
+	from := wire.OperationKey(ids.NextOperation(shard, l.now.Add(-24*time.Hour), 0))
+	var malformed error
+	err := l.state.Scan(shard, wire.ClassOperation, from, nil, true, func(_, record []byte) bool {
+		if left--; left < 0 {
+			counts.More = true
+			return false
+		}
+		var op *operations.Operation
+		if op, malformed = operations.Parse(record); malformed != nil {
+			return false
+		}
+		switch e := devices.Find(op.Device); {
+		case e == nil || !l.whose.has(e.Tenant()):
+		case op.Status == operations.Successful:
+			counts.Done++
+		case op.Status == operations.Failed:
+			counts.Failed++
+		}
+		return true
+	})
+	return cmp.Or(err, malformed)
+}

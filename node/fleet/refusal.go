@@ -1,0 +1,51 @@
+package fleet
+
+import (
+	"context"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/triage"
+	"dormouse/codec/wire"
+	"dormouse/node/owner"
+	"dormouse/node/roster"
+)
+
+type refusalArgs struct {
+	ID    ids.Endpoint `json:"id"`
+	Cause string       `json:"cause"`
+}
+
+// Shard implements owner.Args.
+func (a refusalArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.Of(a.ID) }
+
+var noteRefusal = owner.NewVoid("noteRefusal", owner.Again, (*Fleet).noteRefusal)
+
+// NoteRefusal tells the node that leads an endpoint of the tenant that its handshake failed
+// here, so that lists and the overview show it. cause is one of words.Causes.
+func (f *Fleet) NoteRefusal(ctx context.Context, id ids.Endpoint, cause string) error {
+	return noteRefusal.Do(ctx, f, refusalArgs{id, cause})
+}
+
+func (f *Fleet) noteRefusal(_ context.Context, _ owner.Here, a *refusalArgs) error {
+	f.roster.Refuse(a.ID, roster.Refusal{Cause: a.Cause, At: time.Now(), Tenant: f.whose.tenant})
+	return nil
+}
+
+// countUnlisted counts the refused endpoints that have a key and have never registered.
+func (l *lookout) countUnlisted(shard ids.Shard, t *roster.Table) error {
+	for id, r := range l.roster.Unlisted(shard, t) {
+		if !l.whose.has(r.Tenant) {
+			continue
+		}
+		_, hasKey, err := l.get(shard, wire.ClassCredentials, wire.EndpointKey(id))
+		if err != nil {
+			return err
+		}
+		if hasKey { // else it was deleted since
+			l.part.Summary.addCohort(triage.Cohort{Kind: triage.Unlisted, Cause: r.Cause, Count: 1})
+		}
+	}
+	return nil
+}
