@@ -31,6 +31,7 @@ type Client struct {
 	traffic    objects.Traffic
 	attributes report.Attributes
 	watches    []*watch
+	firmware   *firmware // nil until it is used
 
 	mids    exchange.MIDs
 	answers exchange.Answers
@@ -86,6 +87,7 @@ func (c *Client) become(v lwm2m.Version) {
 	if o.Every != DefaultEvery { // notify as often as there is something new
 		c.tree.Set(pathMaxPeriod, lwm2m.Integer(int64(max(o.Every, time.Second)/time.Second)))
 	}
+	c.announceFirmware()
 	if o.Bootstrap != "" {
 		c.becomeBare()
 		return
@@ -175,8 +177,13 @@ func (c *Client) Tick(now time.Time) [][]byte {
 // finish does what follows from a changed state, and hands over what is to be
 // sent: answers before notifications, those before requests of our own.
 func (c *Client) finish(now time.Time) [][]byte {
-	c.notify(now)
-	c.proceed(now)
+	if c.firmware != nil {
+		c.runFirmware(now)
+	}
+	if !c.pushed() {
+		c.notify(now)
+		c.proceed(now)
+	}
 	out := c.out
 	c.out = nil
 	return out
@@ -184,7 +191,10 @@ func (c *Client) finish(now time.Time) [][]byte {
 
 // Deadline is when Tick must be called, the zero time for never.
 func (c *Client) Deadline() time.Time {
-	var next time.Time
+	next := c.firmwareDeadline()
+	if c.pushed() {
+		return next
+	}
 	for _, t := range [...]time.Time{c.up.Deadline(), c.upload.Deadline(), c.noticeDeadline(), c.longDeadline(), c.watchDeadline(), c.ownDeadline()} {
 		next = earlier(next, t)
 	}

@@ -11,8 +11,8 @@
 //	   └────────────────────────────────────────────────────────────────────────┘
 //
 // Its parts are packages: objects is what the device has, access what a server
-// may do with it, report when it tells of its values. Here is what lies between
-// them and the wire: registration, requests and their answers, notifications,
+// may do with it, report when it tells of its values, fota its firmware object.
+// Here is what lies between them and the wire: registration, requests and their answers, notifications,
 // Send, block-wise transfer, queue mode.
 //
 // A device of this package does not bootstrap, and has one server.

@@ -24,6 +24,7 @@ func (c *Client) write(r request, replace bool) exchange.Answer {
 	}
 	if code = access.Write(c.tree, r.path, nodes, replace, r.now); code == coap.Changed {
 		access.Received(c.tree, nodes)
+		code = c.firmwareWritten(r.now, nodes)
 	}
 	return exchange.Answer{Code: code}
 }
@@ -36,6 +37,7 @@ func (c *Client) writeComposite(r request) exchange.Answer {
 	}
 	if code = access.WriteComposite(c.tree, nodes, r.now); code == coap.Changed {
 		access.Received(c.tree, nodes)
+		code = c.firmwareWritten(r.now, nodes)
 	}
 	return exchange.Answer{Code: code}
 }
@@ -106,6 +108,9 @@ func (c *Client) execute(r request) exchange.Answer {
 		return exchange.Answer{Code: coap.BadRequest}
 	}
 	effect, code := access.Execute(c.tree, r.path, arguments, r.now)
+	if code == coap.Changed {
+		code = c.firmwareExecuted(r)
+	}
 	if code != coap.Changed {
 		return exchange.Answer{Code: code}
 	}

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 
+	"dormouse/bench/device/fota"
 	"dormouse/bench/device/objects"
 	"dormouse/bench/device/secure"
 )
@@ -58,6 +59,8 @@ type Options struct {
 	BlockSize int
 	// MaxBody bounds a payload that comes in blocks, in bytes; 0: 64 KiB.
 	MaxBody int
+	// Firmware is how object 5 behaves.
+	Firmware fota.Options
 	// Params are those of the device's own requests.
 	Params exchange.Params
 	// Listen is told what happens, from the goroutine that drives the device; nil
@@ -132,6 +135,9 @@ func (o Options) validate() error {
 		return fmt.Errorf("device: blocks of %d bytes, want 16 to 1024", o.BlockSize)
 	case o.Root != "" && (o.Root[0] != '/' || strings.HasSuffix(o.Root, "/")):
 		return fmt.Errorf("device: root %q, want one like /lwm2m", o.Root)
+	}
+	if err := o.Firmware.Validate(); err != nil {
+		return err
 	}
 	return o.Send.validate(o.Version)
 }

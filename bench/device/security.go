@@ -54,19 +54,25 @@ func (g *guard) close() {
 	g.shakes.Wait()
 }
 
-// shake makes a session for a device, and tells its worker how that ended. The
-// socket stays until then.
-func (g *guard) shake(m *member) {
-	in, conn, contact := make(chan []byte, shakeQueue), m.conn, m.contact
-	m.shaking = in
+// keyOf is what a device makes its handshakes with.
+func (g *guard) keyOf(m *member) secure.Options {
 	var o secure.Options
 	if g.security != nil {
 		c := g.security.Of(m.client.Endpoint())
 		o = secure.Options{Identity: c.Identity, Key: c.Key, Suites: g.security.Suites, NoCID: g.security.NoCID}
 	}
-	if contact != (Contact{}) {
-		o.Identity, o.Key = contact.Identity, contact.Key()
+	if m.contact != (Contact{}) {
+		o.Identity, o.Key = m.contact.Identity, m.contact.Key()
 	}
+	return o
+}
+
+// shake makes a session for a device, and tells its worker how that ended. The
+// socket stays until then.
+func (g *guard) shake(m *member) {
+	in, conn, contact := make(chan []byte, shakeQueue), m.conn, m.contact
+	m.shaking = in
+	o := g.keyOf(m)
 	g.shakes.Go(func() {
 		a := arrival{member: m, with: contact}
 		select {

@@ -24,11 +24,17 @@ func (c *Client) serve(now time.Time, m *coap.Message) {
 	if m.BadOption != 0 && m.Type != coap.Confirmable {
 		return
 	}
-	a := c.answer(now, m)
+	reply, code := c.serveBlock(now, m)
+	if reply == nil {
+		a := c.answer(now, m)
+		reply, code = exchange.Reply(m, a, &c.mids), a.Code
+	}
 	c.counters.Requests++
-	encoded := c.send(now, exchange.Reply(m, a, &c.mids))
-	c.answers.Remember(now, serverPeer, m.MessageID, m.Type == coap.Confirmable, encoded)
-	c.tell(Event{Kind: Served, Method: m.Code, Path: "/" + m.Path(), Code: a.Code})
+	encoded := c.send(now, reply)
+	if !c.forgetsAnswer(m) {
+		c.answers.Remember(now, serverPeer, m.MessageID, m.Type == coap.Confirmable, encoded)
+	}
+	c.tell(Event{Kind: Served, Method: m.Code, Path: "/" + m.Path(), Code: code})
 }
 
 // request is a request of the server with its whole body.
@@ -44,6 +50,8 @@ func (c *Client) answer(now time.Time, m *coap.Message) exchange.Answer {
 	_, uri := m.Option(coap.OptProxyUri)
 	_, scheme := m.Option(coap.OptProxyScheme)
 	switch {
+	case c.pushed():
+		return exchange.Answer{Code: coap.ServiceUnavailable}
 	case uri || scheme:
 		return exchange.Answer{Code: coap.ProxyingNotSupported}
 	case m.BadOption != 0:

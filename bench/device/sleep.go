@@ -19,7 +19,7 @@ func (c *Client) queueMode(now time.Time) bool {
 // Asleep reports a registered device whose awake time is over. It does not sleep
 // while it waits for an answer.
 func (c *Client) Asleep(now time.Time) bool {
-	return c.phase == registered && c.queueMode(now) && !c.busy() && !now.Before(c.awakeUntil)
+	return c.phase == registered && c.queueMode(now) && !c.busy() && !c.pushed() && !now.Before(c.awakeUntil)
 }
 
 // stayAwake begins the awake time anew: a message came or went.

@@ -93,7 +93,7 @@ func (c *Client) reboot(now time.Time, factory bool) {
 	if factory {
 		c.become(c.product.options.Version)
 	}
-	c.wait(now, bootTime)
+	c.wait(now, bootTime+c.rebootFirmware(now))
 	c.counters.Reboots++
 	c.tell(Event{Kind: Rebooted})
 }

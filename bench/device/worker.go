@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"dormouse/bench/device/fota"
 	"dormouse/bench/device/secure"
 )
 
@@ -25,14 +26,16 @@ type member struct {
 	index  int       // in the heap of its worker, -1: not there
 	worker *worker
 
+	download *download // nil: none is under way
+
 	contact Contact     // the client's, as the socket knows it
 	line    *line       // nil: no DTLS
 	shaking chan []byte // datagrams of the handshake under way, nil for none
 	unheard uint32      // of the client's counters, as the line knows it
 }
 
-// arrival is a datagram for a device, or the end of its handshake. Who takes it
-// puts the buffer back.
+// arrival is a datagram for a device, a piece of its download, or the end of its
+// handshake. Who takes it puts the buffer back.
 type arrival struct {
 	member *member
 	buffer *[maxDatagram]byte // nil: a handshake has ended
@@ -40,6 +43,7 @@ type arrival struct {
 	link   *secure.Link
 	with   Contact // of the handshake
 	err    error
+	piece  *fota.Piece
 }
 
 // worker owns some devices: their state changes in its goroutine alone.
@@ -50,6 +54,8 @@ type worker struct {
 	guard   *guard        // nil: no DTLS
 	timers  timers
 	gone    int
+
+	downloads sync.WaitGroup
 }
 
 func newWorker() *worker {
@@ -104,6 +110,7 @@ func (m *member) read(conn *net.UDPConn, in chan<- arrival) {
 func (w *worker) run(ctx context.Context, grace time.Duration) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	defer w.endDownloads()
 	stop := ctx.Done()
 	var end <-chan time.Time
 	for w.gone < len(w.members) {
@@ -147,6 +154,8 @@ func (w *worker) untilNext() time.Duration {
 func (w *worker) take(a arrival) {
 	m := a.member
 	switch {
+	case a.piece != nil:
+		w.send(m, m.client.Downloaded(time.Now(), *a.piece))
 	case m.line == nil && a.buffer == nil: // a handshake with the server before
 	case m.line == nil:
 		w.send(m, m.client.Handle(time.Now(), a.buffer[:a.n]))
@@ -163,6 +172,7 @@ func (w *worker) take(a arrival) {
 
 // send sends messages of a device.
 func (w *worker) send(m *member, messages [][]byte) {
+	w.followDownload(m)
 	if w.guard != nil && m.client.Contact() != m.contact {
 		w.guard.follow(m)
 	}

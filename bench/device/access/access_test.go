@@ -212,10 +212,6 @@ func TestExecute(t *testing.T) {
 			}
 		}
 	}
-	tree.Set(at("/5/0/3"), lwm2m.Integer(firmwareReady))
-	if got, code := Execute(tree, at("/5/0/2"), []query.Argument{{Digit: 0}}, now); got != Reboot || code != coap.Changed {
-		t.Errorf("install: effect %d, %s", got, code)
-	}
 }
 
 // Discover shows attributes as its caller says, at the path itself those that are

@@ -61,8 +61,8 @@ var executables = map[lwm2m.Path]func(execution) (Effect, coap.Code){
 	lwm2m.NewPath(3, 4):       always(Reboot),
 	lwm2m.NewPath(3, 5):       always(FactoryReset),
 	lwm2m.NewPath(3, 12):      resetErrors,
-	lwm2m.NewPath(5, 2):       installFirmware,
-	lwm2m.NewPath(5, 10):      cancelFirmware,
+	lwm2m.NewPath(5, 2):       always(NoEffect), // package fota decides on these two
+	lwm2m.NewPath(5, 10):      always(NoEffect),
 	lwm2m.NewPath(7, 6):       count(true),
 	lwm2m.NewPath(7, 7):       count(false),
 	lwm2m.NewPath(9, 4):       installSoftware,

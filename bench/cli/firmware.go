@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"dormouse/bench/device/fota"
+)
+
+// defineFirmware adds the flags that say how simulated devices take an update.
+func defineFirmware(flags *flag.FlagSet, o *fota.Options) {
+	flags.Func("firmware", "how the devices take a package, like push,coap,coaps,http,https (default push); one whose first line is version=2.0 makes them report that", func(s string) error {
+		ways := split(s)
+		o.NoPush = !slices.Contains(ways, "push")
+		o.Pull = slices.DeleteFunc(ways, func(way string) bool { return way == "push" })
+		return nil
+	})
+	flags.Func("firmware-fail", fmt.Sprintf("how an update fails: a result of /5/0/5 from 2 to 11, or one of %v", fota.Faults), func(s string) (err error) {
+		if o.Fail, err = strconv.Atoi(s); err != nil {
+			o.Fault = fota.Fault(s)
+		}
+		return nil
+	})
+	flags.IntVar(&o.Times, "firmware-fail-times", 0, "how often it fails so (default: always)")
+	flags.StringVar((*string)(&o.Dialect), "firmware-like", "", fmt.Sprintf("habits of a real client, one of %v (default: as specified)", fota.Dialects))
+	flags.DurationVar(&o.EraseTime, "firmware-erase", 0, "how long the answer to the first block of a push takes")
+	flags.DurationVar(&o.InstallTime, "firmware-install", 0, "how long a device is silent while it installs")
+}

@@ -1,0 +1,185 @@
+package device
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
+
+	"dormouse/bench/device/fota"
+)
+
+// Resources that the firmware object is joined to.
+var (
+	pathVersion    = lwm2m.NewPath(3, 0, 3)
+	pathFirmware   = lwm2m.NewPath(5, 0)
+	pathPackage    = lwm2m.NewPath(5, 0, 0)
+	pathPackageURI = lwm2m.NewPath(5, 0, 1)
+	pathInstall    = lwm2m.NewPath(5, 0, 2)
+	pathState      = lwm2m.NewPath(5, 0, 3)
+	pathResult     = lwm2m.NewPath(5, 0, 5)
+	pathProtocols  = lwm2m.NewPath(5, 0, 8)
+	pathMethod     = lwm2m.NewPath(5, 0, 9)
+	pathCancel     = lwm2m.NewPath(5, 0, 10)
+)
+
+// firmware is object 5 of a device that has been sent a package.
+type firmware struct {
+	*fota.Object
+	held      *coap.Message // the response to a first block, while the flash is erased
+	heldUntil time.Time
+}
+
+// Firmware is object 5, for those who look at it between two calls.
+func (c *Client) Firmware() *fota.Object {
+	if c.firmware == nil {
+		c.firmware = &firmware{Object: fota.New(&c.product.options.Firmware, c.tree.Value(pathVersion, time.Time{}).Text())}
+	}
+	return c.firmware.Object
+}
+
+// Download is the pull that the device wants carried out, nil for none.
+func (c *Client) Download() *fota.Download {
+	if c.firmware == nil {
+		return nil
+	}
+	return c.firmware.Download()
+}
+
+// Downloaded takes a piece of it and returns what to send to the server.
+func (c *Client) Downloaded(now time.Time, p fota.Piece) [][]byte {
+	c.Firmware().Receive(now, p)
+	return c.finish(now)
+}
+
+// PowerCut restarts the device without a word. It forgets its answers, too.
+func (c *Client) PowerCut(now time.Time) {
+	c.answers = exchange.Answers{}
+	c.reboot(now, false)
+}
+
+// announceFirmware shows by which ways the device takes a package.
+func (c *Client) announceFirmware() {
+	o := &c.product.options.Firmware
+	if c.firmware = nil; len(o.Pull) == 0 || !c.tree.Exists(pathFirmware) {
+		return
+	}
+	c.tree.Set(pathMethod, lwm2m.Integer(o.Method()))
+	for i, scheme := range o.Pull {
+		c.tree.Set(pathProtocols.Child(uint16(i)), lwm2m.Integer(int64(slices.Index(fota.Schemes, scheme))))
+	}
+}
+
+// pushed reports a push during which the device says and answers nothing else.
+func (c *Client) pushed() bool { return c.firmware != nil && c.firmware.Busy() }
+
+// serveBlock answers a block of a package, which is not collected as other bodies are.
+// It returns nil for any other request.
+func (c *Client) serveBlock(now time.Time, m *coap.Message) (reply *coap.Message, code coap.Code) {
+	b, has, err := m.Block(coap.OptBlock1)
+	if !has || err != nil || m.Type != coap.Confirmable || m.Code != coap.PUT || m.ContentFormat() != lwm2m.FormatOpaque {
+		return nil, coap.Empty
+	}
+	if path, _ := c.localPath(m.Path()); path != pathPackage || !c.tree.Exists(pathFirmware) {
+		return nil, coap.Empty
+	}
+	o := &c.product.options
+	code = c.Firmware().WriteBlock(now, b, m.Payload)
+	reply = exchange.Reply(m, exchange.Answer{Code: code}, &c.mids)
+	if b.More {
+		reply.Remove(coap.OptBlock1)
+	}
+	if code == coap.Continue {
+		reply.AddBlock(coap.OptBlock1, coap.Block{Num: b.Num, More: true, SZX: min(b.SZX, coap.SZXFor(o.BlockSize))})
+	}
+	if b.Num == 0 && o.Firmware.EraseTime > 0 {
+		reply.Type, reply.MessageID = coap.Confirmable, c.mids.Next()
+		c.firmware.held, c.firmware.heldUntil = reply, now.Add(o.Firmware.EraseTime)
+		return exchange.Ack(m), code
+	}
+	return reply, code
+}
+
+// forgetsAnswer reports a request that the device's dialect handles again when it is repeated.
+func (c *Client) forgetsAnswer(m *coap.Message) bool {
+	if c.product.options.Firmware.Dialect == "" {
+		return false
+	}
+	path, _ := c.localPath(m.Path())
+	return pathFirmware.Contains(path)
+}
+
+// firmwareWritten hands a package or its URI to the object.
+func (c *Client) firmwareWritten(now time.Time, nodes []lwm2m.Node) coap.Code {
+	code := coap.Changed
+	for _, n := range nodes {
+		switch n.Path {
+		case pathPackage:
+			code = c.Firmware().WritePackage(now, n.Value.Bytes())
+		case pathPackageURI:
+			code = c.Firmware().WriteURI(n.Value.Text())
+		}
+	}
+	return code
+}
+
+// firmwareExecuted hands Update and Cancel to the object.
+func (c *Client) firmwareExecuted(r request) coap.Code {
+	switch r.path {
+	case pathInstall:
+		return c.Firmware().Execute(r.now)
+	case pathCancel:
+		return c.Firmware().Cancel()
+	}
+	return coap.Changed
+}
+
+// runFirmware does what is due, and shows the object's state in the tree.
+func (c *Client) runFirmware(now time.Time) {
+	f, o := c.firmware, &c.product.options.Firmware
+	if f.held != nil && !now.Before(f.heldUntil) {
+		c.send(now, f.held)
+		f.held, f.heldUntil = nil, time.Time{}
+	}
+	switch {
+	case !f.Tick(now):
+	case f.Installing() && o.Deregister:
+		f.Reboot(now)
+		c.watches = nil
+		c.depart(bootTime + o.InstallTime)
+	default:
+		c.reboot(now, false)
+	}
+	c.show(now, pathResult, lwm2m.Integer(int64(f.Result)))
+	c.show(now, pathState, lwm2m.Integer(int64(f.State)))
+	c.show(now, pathVersion, lwm2m.String(f.Version))
+}
+
+func (c *Client) show(now time.Time, p lwm2m.Path, v lwm2m.Value) {
+	if c.tree.Exists(p) && !c.tree.Value(p, now).Equal(v) {
+		c.tree.Set(p, v)
+	}
+}
+
+// rebootFirmware returns how much longer this reboot takes than others.
+func (c *Client) rebootFirmware(now time.Time) (longer time.Duration) {
+	f := c.firmware
+	if f == nil {
+		return 0
+	}
+	if f.Installing() {
+		longer = c.product.options.Firmware.InstallTime
+	}
+	f.held, f.heldUntil = nil, time.Time{}
+	f.Reboot(now)
+	return longer
+}
+
+func (c *Client) firmwareDeadline() time.Time {
+	if c.firmware == nil {
+		return time.Time{}
+	}
+	return earlier(c.firmware.Deadline(), c.firmware.heldUntil)
+}

@@ -1,0 +1,179 @@
+package fota
+
+import (
+	"crypto/sha256"
+	"hash"
+	"strings"
+	"time"
+
+	"dormouse/codec/coap"
+)
+
+// Values of /5/0/3.
+const (
+	stateIdle = iota
+	stateDownloading
+	stateDownloaded
+	stateUpdating
+)
+
+// Values of /5/0/5.
+const (
+	resultNone = iota
+	resultInstalled
+	resultNoRoom
+	resultNoMemory
+	resultConnectionLost
+	resultDamaged
+	resultBadType
+	resultBadURI
+	resultNotInstalled
+	resultBadProtocol
+	resultCancelled
+	resultDeferred
+)
+
+const (
+	rebootDelay = time.Second      // after Execute, so that its answer is out first
+	crashAfter  = 20 * time.Second // of a firmware that does not stay up
+)
+
+// Object is /5/0 of one device. It reads no clock.
+type Object struct {
+	State, Result int
+	Version       string     // of the firmware that runs
+	Executed      [][32]byte // SHA-256 of each image that it was told to install
+
+	options *Options
+	strikes int
+
+	image hash.Hash
+	size  int
+	head  string // the beginning of the image
+
+	nextBlock int       // the offset that an open push expects, 0: none is open
+	lastBlock time.Time // of that push
+	download  *Download
+
+	rebootAt   time.Time
+	rollBackTo string
+	loops      bool
+}
+
+// New is the object of a device that runs a version.
+func New(o *Options, version string) *Object {
+	return &Object{options: o, Version: version, image: sha256.New()}
+}
+
+// strikesNow counts a failure that the options ask for, until it has had its Times.
+func (o *Object) strikesNow(asked bool) bool {
+	if !asked || o.options.Times > 0 && o.strikes >= o.options.Times {
+		return false
+	}
+	o.strikes++
+	return true
+}
+
+func (o *Object) has(f Fault) bool { return o.strikesNow(o.options.Fault == f) }
+
+func (o *Object) zephyr() bool { return o.options.Dialect == Zephyr || o.options.Dialect == OldZephyr }
+
+// idle drops the package.
+func (o *Object) idle(result int) {
+	o.State, o.Result, o.download = stateIdle, result, nil
+	if o.options.Dialect != OldZephyr || result != resultNone {
+		o.nextBlock = 0
+	}
+}
+
+// Execute is /5/0/2.
+func (o *Object) Execute(now time.Time) coap.Code {
+	if o.State != stateDownloaded || o.has(RefusesExecute) {
+		return coap.MethodNotAllowed
+	}
+	o.Executed = append(o.Executed, [32]byte(o.image.Sum(nil)))
+	switch {
+	case o.has(IgnoresExecute):
+	case o.strikesNow(o.options.Fail == resultDeferred):
+		o.Result = resultDeferred
+	case o.has(Hangs):
+		o.State = stateUpdating
+	case o.strikesNow(o.options.Fail == resultNotInstalled):
+		if o.Result = resultNotInstalled; o.zephyr() {
+			o.State = stateIdle
+		}
+	default:
+		o.State, o.Result, o.rebootAt = stateUpdating, resultNone, now.Add(rebootDelay)
+	}
+	return coap.Changed
+}
+
+// Cancel is /5/0/10.
+func (o *Object) Cancel() coap.Code {
+	if o.State == stateIdle || o.State == stateUpdating || o.has(IgnoresReset) {
+		return coap.MethodNotAllowed
+	}
+	o.idle(resultCancelled)
+	return coap.Changed
+}
+
+// Installing reports that the next reboot installs the package.
+func (o *Object) Installing() bool { return o.State == stateUpdating }
+
+// Reboot loses a download under way, and installs what was executed.
+func (o *Object) Reboot(now time.Time) {
+	o.rebootAt, o.nextBlock = time.Time{}, 0
+	switch {
+	case o.Installing():
+		o.install()
+		now = now.Add(o.options.InstallTime)
+	case o.rollBackTo != "":
+		o.Version, o.rollBackTo = o.rollBackTo, ""
+	case o.State == stateDownloading:
+		o.idle(resultNone)
+	}
+	if o.zephyr() {
+		o.idle(resultNone)
+	}
+	if o.loops || o.rollBackTo != "" {
+		o.rebootAt = now.Add(crashAfter)
+	}
+}
+
+func (o *Object) install() {
+	o.idle(resultInstalled)
+	switch {
+	case o.has(BootsOld):
+		o.Result = resultNone
+		return
+	case o.has(KeepsVersion):
+		return
+	case o.has(RollsBack):
+		o.rollBackTo = o.Version
+	}
+	o.loops = o.has(BootLoop)
+	line, _, _ := strings.Cut(o.head, "\n")
+	if version, named := strings.CutPrefix(line, "version="); named {
+		o.Version = strings.TrimSpace(version)
+	}
+}
+
+// Deadline is when Tick must be called, the zero time for never.
+func (o *Object) Deadline() time.Time {
+	if o.Busy() {
+		return o.lastBlock.Add(pushPatience)
+	}
+	return o.rebootAt
+}
+
+// Tick does what is due, and reports that the device is to reboot.
+func (o *Object) Tick(now time.Time) (reboot bool) {
+	switch at := o.Deadline(); {
+	case at.IsZero() || now.Before(at):
+		return false
+	case o.Busy():
+		o.idle(resultConnectionLost)
+		return false
+	}
+	return true
+}

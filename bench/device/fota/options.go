@@ -1,0 +1,100 @@
+// Package fota is the firmware object (5) of a simulated device: it takes a push,
+// asks for a pull, installs, and fails in the ways that real clients do.
+//
+// An image is hashed and not kept. One whose first line is "version=2.0" makes the
+// device report that version once it is installed.
+package fota
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Options say how the object behaves. The zero value takes a push and installs it.
+type Options struct {
+	Pull    []string // schemes that it downloads by, of Schemes
+	NoPush  bool
+	Dialect Dialect
+
+	Fail  int // the result that an update ends with, 2 to 11; 0: none
+	Fault Fault
+	Times int // that Fail and Fault strike; 0: always
+
+	EraseTime   time.Duration // between the empty ACK of the first block and its response
+	InstallTime time.Duration // in which the device is silent, beyond a reboot
+	Deregister  bool          // before it installs
+}
+
+// Schemes are the protocols of /5/0/8, by their number.
+var Schemes = []string{"coap", "coaps", "http", "https"}
+
+// Dialect is a real client whose habits the object has; "" follows the specification.
+// None of them remembers its answers, so a repeated request is handled again.
+type Dialect string
+
+// Dialects.
+const (
+	// Anjay answers 5.03 to all but the next block during a push, and stays in state 0.
+	Anjay Dialect = "anjay"
+	// Zephyr has state 0 and result 0 after each reboot, and cannot be reset in state 1.
+	Zephyr Dialect = "zephyr"
+	// OldZephyr also takes the blocks of a new push for repetitions of one that broke off.
+	OldZephyr Dialect = "old-zephyr"
+)
+
+// Dialects are all of them.
+var Dialects = []Dialect{Anjay, Zephyr, OldZephyr}
+
+// Fault is a way to go wrong that has no result code.
+type Fault string
+
+// Faults.
+const (
+	NeverFetches   Fault = "never-fetches"   // state 1 after the URI, and no request
+	Stalls         Fault = "stalls"          // stays in state 1 with the whole image
+	Misfit         Fault = "misfit"          // result 1 at the end of the download
+	IgnoresReset   Fault = "ignores-reset"   // keeps its package, over reboots too
+	RefusesExecute Fault = "refuses-execute" // 4.05 in state 2
+	IgnoresExecute Fault = "ignores-execute" // 2.04, and stays in state 2
+	InstallsAlone  Fault = "installs-alone"  // does not wait for Execute
+	Hangs          Fault = "hangs"           // stays in state 3
+	KeepsVersion   Fault = "keeps-version"   // result 1 and the old version
+	BootsOld       Fault = "boots-old"       // result 0 and the old version
+	RollsBack      Fault = "rolls-back"      // success, then a reboot into the old version
+	BootLoop       Fault = "boot-loop"       // success, then reboots without end
+)
+
+// Faults are all of them.
+var Faults = []Fault{
+	NeverFetches, Stalls, Misfit, IgnoresReset, RefusesExecute, IgnoresExecute,
+	InstallsAlone, Hangs, KeepsVersion, BootsOld, RollsBack, BootLoop,
+}
+
+// Validate answers with a sentence about what cannot be.
+func (o *Options) Validate() error {
+	switch {
+	case slices.ContainsFunc(o.Pull, func(s string) bool { return !slices.Contains(Schemes, s) }):
+		return fmt.Errorf("device: firmware by %v, want some of %v", o.Pull, Schemes)
+	case o.NoPush && len(o.Pull) == 0:
+		return fmt.Errorf("device: firmware without a push needs one of %v", Schemes)
+	case o.Dialect != "" && !slices.Contains(Dialects, o.Dialect):
+		return fmt.Errorf("device: firmware like %q, want one of %v", o.Dialect, Dialects)
+	case o.Fault != "" && !slices.Contains(Faults, o.Fault):
+		return fmt.Errorf("device: firmware fault %q, want a result from 2 to 11 or one of %v", o.Fault, Faults)
+	case o.Fail != 0 && (o.Fail < resultNoRoom || o.Fail > resultDeferred):
+		return fmt.Errorf("device: firmware result %d, want 2 to 11", o.Fail)
+	}
+	return nil
+}
+
+// Method is the value of /5/0/9.
+func (o *Options) Method() int64 {
+	switch {
+	case o.NoPush:
+		return 0
+	case len(o.Pull) == 0:
+		return 1
+	}
+	return 2
+}
