@@ -29,7 +29,7 @@ RACE = $$($(GO) list ./actors/... ./node/... ./cluster/... | grep -v -e /node/co
 .PHONY: run cluster build test vet race bench bulk chaos upgrade fuzz soak sim shots lint clean
 
 ## run: start a node that accepts unknown devices; more flags by ARGS="..."
-run: bin/dormouse
+run: build
 	bin/dormouse --accept-unknown $(ARGS)
 
 ## cluster: start three nodes on loopback, in data/cluster; Ctrl-C ends them
@@ -105,6 +105,17 @@ sim:
 ## some of them by ONLY=alarms
 shots:
 	SHOTS=$(abspath $(SHOTS)) $(GO) test -count=1 -run '^TestShots$$' -timeout 15m ./node/browser
+
+## picture: docs/web.png, the picture of the README, from simulated devices
+.PHONY: picture
+picture:
+	PICTURE=$(abspath docs/web.png) $(GO) test -count=1 -run '^TestPicture$$' ./node/browser
+
+## pages: how long each web page takes at a node with DEVICES devices
+DEVICES ?= 100000
+.PHONY: pages
+pages:
+	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^TestPageTimes$$' -timeout 30m ./node/browser
 
 ## lint: go vet, gofmt, staticcheck on files that are newer than the first release, and
 ## types of the scripts of pages

@@ -7,14 +7,31 @@ import (
 	"net/netip"
 	"strconv"
 
+	"dormouse/actors/client"
 	"dormouse/node/ui"
 )
 
 // pages makes the web interface; its streams end with ctx.
 func (a *App) pages(ctx context.Context) func(http.Handler, func(*http.Request) netip.Addr) http.Handler {
 	return func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler {
-		return ui.New(ctx, ui.Options{API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger})
+		return ui.New(ctx, ui.Options{
+			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger,
+			NodeSettings: a.nodeSettings, AcceptsUnknown: func() bool { return a.env.Settings().AcceptUnknown },
+		})
 	}
+}
+
+// nodeSettings are the node's defaults for fields of a registration, in the units of the fields.
+func (a *App) nodeSettings() map[string]string {
+	s := a.env.Settings()
+	all := map[string]string{
+		"lwm2mRequestTimeout":  strconv.FormatInt(s.RequestTimeout.Milliseconds(), 10),
+		"registrationLifetime": strconv.Itoa(client.DefaultLifetime),
+	}
+	if s.AwakeTime >= 0 {
+		all["awakeTimeRegistrationParameter"] = strconv.FormatInt(s.AwakeTime.Milliseconds(), 10)
+	}
+	return all
 }
 
 // addressesFor are the addresses that devices are to be told by somebody whose browser reaches the

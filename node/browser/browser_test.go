@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -45,7 +46,7 @@ var browser = sync.OnceValues(func() (context.Context, error) {
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if started {
+	if started.Load() {
 		if ctx, err := browser(); err == nil {
 			_ = chromedp.Cancel(ctx) // the process ends with it, or with ours
 		}
@@ -54,7 +55,7 @@ func TestMain(m *testing.M) {
 }
 
 // started says that a test asked for the browser.
-var started bool
+var started atomic.Bool
 
 // size is that of a window, in CSS pixels.
 type size struct{ width, height int64 }
@@ -78,7 +79,7 @@ type window struct {
 // open opens a window with cookies of its own, until the end of the test.
 func open(t *testing.T, n *node, s size) *window {
 	t.Helper()
-	started = true
+	started.Store(true)
 	parent, err := browser()
 	if err != nil {
 		missing(t, "%v (Debian: chromium)", err)
@@ -205,16 +206,23 @@ func ask[T any](w *window, expression string) T {
 	return v
 }
 
-// until waits for an expression to be true.
+// settled is true when the scripts of a page have run, and htmx is not about to replace it.
+const settled = `document.readyState === "complete" && !document.querySelector(".htmx-request, .htmx-swapping, .htmx-settling")`
+
+// until waits for an expression to be true in a page that has settled.
 func (w *window) until(what, expression string) {
 	w.t.Helper()
 	deadline := time.Now().Add(patience)
 	for {
-		if ask[bool](w, "(() => { try { return !!("+expression+") } catch { return false } })()") {
+		// The browser refuses to evaluate while it goes from one page to the next.
+		ctx, cancel := context.WithTimeout(w.ctx, patience)
+		is, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("(() => { try { return "+settled+" && !!("+expression+") } catch { return false } })()"))
+		cancel()
+		if is {
 			return
 		}
 		if time.Now().After(deadline) {
-			w.t.Fatalf("%s did not come; the page says:\n%s", what, w.text())
+			w.t.Fatalf("%s did not come (%v); the page says:\n%s", what, err, w.text())
 		}
 		w.pause()
 	}

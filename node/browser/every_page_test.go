@@ -7,6 +7,8 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,6 +21,9 @@ const maxWeight = 300_000
 
 // weighs is what a page has loaded, in bytes before compression.
 const weighs = `performance.getEntries().reduce((sum, e) => sum + (e.decodedBodySize || 0), 0)`
+
+// only chooses some of the pages: a regular expression in the variable ONLY.
+var only = regexp.MustCompile(os.Getenv("ONLY"))
 
 // sizes are those of the screens that every page must suit.
 var sizes = []size{desktop, {1100, 800}, phone, narrow}
@@ -50,6 +55,10 @@ func TestEveryPage(t *testing.T) {
 			pages = append(pages, page)
 		}
 	}
+	for _, page := range variants(t, n, device) {
+		pages = append(pages, page)
+	}
+	pages = slices.DeleteFunc(pages, func(page string) bool { return !only.MatchString(page) })
 	const windows = 2 // a test has as many processors
 	for i := range windows {
 		t.Run(fmt.Sprintf("window %d", i+1), func(t *testing.T) {
@@ -85,13 +94,18 @@ type plainReader struct {
 
 func reader(t *testing.T, n *node) *plainReader {
 	t.Helper()
+	return readerAs(t, n, "admin", apptest.AdminPassword)
+}
+
+func readerAs(t *testing.T, n *node, name, password string) *plainReader {
+	t.Helper()
 	jar, err := cookiejar.New(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &plainReader{http.Client{Jar: jar}, "http://" + n.address}
 	t.Cleanup(r.CloseIdleConnections)
-	a, err := r.PostForm(r.base+"/ui/signin", url.Values{"name": {"admin"}, "password": {apptest.AdminPassword}})
+	a, err := r.PostForm(r.base+"/ui/signin", url.Values{"name": {name}, "password": {password}})
 	if err != nil {
 		t.Fatal(err)
 	}

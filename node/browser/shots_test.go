@@ -36,7 +36,7 @@ func TestShots(t *testing.T) {
 			case err != nil:
 				t.Error(err)
 			case device == "" && strings.Contains(pattern, "{") && pattern != "{$}":
-			case strings.Contains(name, os.Getenv("ONLY")) && plain.whole(t, page):
+			case only.MatchString(name) && plain.whole(t, page):
 				w.shoot(page, filepath.Join(dir, name))
 			}
 		}
@@ -44,6 +44,11 @@ func TestShots(t *testing.T) {
 	shoot("empty", "")
 	device := town(t, n)
 	file = n.file(t)
+	for name, page := range variants(t, n, device) {
+		if only.MatchString(name) {
+			w.shoot(page, filepath.Join(dir, name))
+		}
+	}
 	shoot("full", device)
 	yesterday := time.Now().Add(-24 * time.Hour)
 	for name, page := range map[string]string{ // what an address says beside the page
@@ -52,7 +57,7 @@ func TestShots(t *testing.T) {
 		"measurements-none":  n.page(t, n.device(t, "new-1")) + "/measurements",
 		"events-none":        n.page(t, n.device(t, "new-2")) + "/events?type=photo",
 	} {
-		if strings.Contains(name, os.Getenv("ONLY")) {
+		if only.MatchString(name) {
 			w.shoot(page, filepath.Join(dir, name))
 		}
 	}
@@ -69,9 +74,11 @@ func (w *window) shoot(page, file string) {
 	w.t.Helper()
 	for kind, s := range map[string]size{"desktop": desktop, "phone": phone} {
 		w.resize(s)
+		w.visit(page)
 		for _, scheme := range []string{"light", "dark"} {
-			w.colours(scheme)
-			w.visit(page)
+			if w.colours(scheme); ask[bool](w, `!!document.querySelector("canvas")`) {
+				w.visit(page) // a chart takes its colours when it is drawn
+			}
 			w.until("live parts", `document.getElementById("live").dataset.node && performance.getEntriesByType("resource").length`)
 			b, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
 			if err != nil {

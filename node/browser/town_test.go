@@ -73,6 +73,8 @@ func (n *node) meter(t *testing.T, i int, house string) string {
 		{Path: lwm2m.NewPath(3, 0, 0), Value: lwm2m.String("Aquaris")}, {Path: lwm2m.NewPath(3, 0, 1), Value: lwm2m.String("W2")}, {Path: lwm2m.NewPath(3, 0, 3), Value: lwm2m.String("2.1." + fmt.Sprint(i%3))},
 		{Path: lwm2m.NewPath(3, 0, 9), Value: lwm2m.Integer(int64(81 - i*7))}, {Path: lwm2m.NewPath(4, 0, 2), Value: lwm2m.Integer(int64(-91 - i*3))}, {Path: lwm2m.NewPath(4, 0, 8), Value: lwm2m.Integer(31_007 + int64(i%2))},
 		{Path: lwm2m.NewPath(6, 0, 0), Value: lwm2m.Float(53.8623)}, {Path: lwm2m.NewPath(6, 0, 1), Value: lwm2m.Float(8.7041)}, {Path: lwm2m.NewPath(6, 0, 3), Value: lwm2m.Float(18)},
+		{Path: lwm2m.NewPath(1, 0, 1), Value: lwm2m.Integer(3600)}, {Path: lwm2m.NewPath(1, 0, 2), Value: lwm2m.Integer(int64(60 + i%2*240))},
+		{Path: lwm2m.NewPath(3424, 0, 3), Value: lwm2m.String([]string{"Q3 4.0 DN20", "Q3 2.5 DN15"}[i%2])},
 		{Path: lwm2m.NewPath(3424, 0, 1), Value: lwm2m.Float(412.708)}, {Path: temperature, Value: lwm2m.Float(9.5)},
 	}
 	for _, v := range values {

@@ -81,7 +81,7 @@ var deviceTabs = []struct {
 }{
 	{"Objects", "", access.InventoryRead}, {"Measurements", "measurements", access.DataRead}, {"Alarms", "alarms", access.DataRead},
 	{"Events", "events", access.DataRead}, {"Operations", "operations", access.OperationRead}, {"Shell", "shell", access.OperationCreate},
-	{"Messages", "messages", access.InventoryRead}, {"Location", "location", access.InventoryRead}, {"Settings", "settings", access.InventoryRead},
+	{"Messages", "messages", access.DataRead}, {"Location", "location", access.InventoryRead}, {"Settings", "settings", access.InventoryRead},
 }
 
 // deviceHead reads what stands above the page of a device: tab is the last part of its
@@ -114,6 +114,9 @@ func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
 		shown := deviceTab{Name: t.name, Part: t.part, Address: deviceAddress(d.ID, t.part), Here: t.part == tab}
 		if t.part == "alarms" {
 			shown.Count, shown.Means = openAlarms(d)
+		}
+		if t.part == "operations" && tab != "operations" && tab != "shell" { // those two show the results
+			shown.Count, shown.Means = v.unreadResults(d.ID)
 		}
 		top.Tabs = append(top.Tabs, shown)
 	}

@@ -3,6 +3,7 @@ package ui
 import (
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
 )
 
@@ -37,11 +38,14 @@ type deletionPage struct {
 }
 
 func showDeletion(v *visit) (view, error) {
+	if !v.can(access.DeviceAdmin) {
+		return view{}, &fault{Status: http.StatusForbidden, Message: "You may look at devices, not delete them."}
+	}
 	d, err := v.device(v.PathValue("id"))
 	if err != nil {
 		return view{}, err
 	}
-	p := deletionPage{d, deviceAddress(d.ID, ""), "dormouse devices remove " + d.Endpoint}
+	p := deletionPage{d, deviceAddress(d.ID, ""), "dormouse devices remove " + d.ID}
 	return view{template: "deletion", title: "Delete " + d.Name, section: "devices", data: p}, nil
 }
 

@@ -19,6 +19,8 @@ func init() {
 type firstPage struct {
 	Addresses Addresses
 	CanAdd    bool
+	Simulate  string // the command that starts a simulated device
+	Welcome   bool   // it is let in without a registration
 	Knocks    []knock
 	Missing   []backend.Missing // nodes that did not tell theirs
 }
@@ -66,6 +68,8 @@ func (v *visit) anyDevice() (bool, error) {
 func showFirst(v *visit) (view, error) {
 	v.began(devicesThere, 0) // the list comes by itself when there is one
 	p := firstPage{Addresses: v.site.Devices(hostOf(v.Host)), CanAdd: v.can(access.DeviceAdmin)}
+	p.Simulate = "bin/dormouse-bench device -n 1 --server '" + p.Addresses.CoAP + "'"
+	p.Welcome = v.site.AcceptsUnknown() && v.by.Tenant == access.Management
 	list, err := v.knocks(10)
 	if err != nil {
 		return view{}, err
@@ -96,7 +100,7 @@ func (v *visit) knocks(most int) (k knocks, err error) {
 }
 
 func (v *visit) knock(r *backend.Refusal) knock {
-	k := knock{When: v.clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstrap": "Bootstrap"}[r.Listener]}
+	k := knock{When: v.clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: listenerNames[r.Listener]}
 	if k.Who == "" && r.Identity != "" {
 		k.Who = "Key “" + r.Identity + "”"
 	}
@@ -107,12 +111,9 @@ func (v *visit) knock(r *backend.Refusal) knock {
 		k.What += ", " + words.Count(int64(r.Count), "time")
 	}
 	if r.Device != "" {
-		k.Device = Root + "devices/" + r.Device
-	} else if name := r.Endpoint + r.Identity; name != "" && v.can(access.DeviceAdmin) {
-		if r.Endpoint != "" {
-			name = r.Endpoint
-		}
-		k.Add = Root + "devices/new?endpoint=" + url.QueryEscape(name)
+		k.Device = deviceAddress(r.Device, "messages")
+	} else if v.can(access.DeviceAdmin) {
+		k.Add = registerAddress(r)
 	}
 	return k
 }

@@ -11,6 +11,9 @@ type firstCall struct {
 	What     string // of the server: LwM2M server, bootstrap server
 	Identity string // of its key, "" for none
 	Knocks   []knock
+	Near     []phrase // strangers with almost its name or identity
+
+	refusals []backend.Refusal // those of Knocks
 }
 
 // said is a registration as an operator made it, as far as it matters here.
@@ -33,14 +36,27 @@ func (v *visit) firstCall(d *device) (*firstCall, error) {
 	if err := v.get(platform.RegistrationAddress(d.ID), nil, &told); err != nil && !missing(err) {
 		return nil, err
 	}
+	if told.EndpointID == "" { // nobody registered it, but it may have a key
+		told.ServerSecurity.SecurityMode = d.Registration.SecurityMode
+	}
 	f := firstCallOf(&told, v.site.Devices(hostOf(v.Host)))
 	var refused backend.Refusals
 	if err := v.get(platform.RefusalsPath, nil, &refused); err != nil && !missing(err) {
 		return nil, err
 	}
 	for _, r := range refused.List {
-		if r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity {
-			f.Knocks = append(f.Knocks, v.knock(&r))
+		near := func(what, said, right string) {
+			text := "The unknown " + what + " “" + said + "” came from " + r.Address + ", "
+			f.Near = append(f.Near, phrase{text, v.clock.Moment(r.Time), asTime, ". This device's is “" + right + "”."})
+		}
+		switch {
+		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
+			f.Knocks, f.refusals = append(f.Knocks, v.knock(&r)), append(f.refusals, r)
+		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time):
+		case nearMiss(r.Identity, f.Identity):
+			near("key identity", r.Identity, f.Identity)
+		case nearMiss(r.Endpoint, d.Endpoint):
+			near("endpoint name", r.Endpoint, d.Endpoint)
 		}
 	}
 	return f, nil

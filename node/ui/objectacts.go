@@ -45,8 +45,8 @@ func joined(all ...map[string]act) map[string]act {
 
 // submit asks the device of the page to carry a text of commands out, and closes what was open.
 func submit(v *visit, text string) (string, error) {
-	body := map[string]any{"deviceId": v.PathValue("id"), "c8y_Command": map[string]string{"text": text}}
-	return v.URL.Path, v.ask(http.MethodPost, platform.OperationsPath, body, nil)
+	_, err := v.queueCommand(v.PathValue("id"), text)
+	return v.URL.Path, err
 }
 
 func runLine(v *visit) (string, error) { return submit(v, v.PostFormValue("line")) }

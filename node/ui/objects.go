@@ -32,6 +32,7 @@ type objectsPage struct {
 	Operations []toldOperation
 	CanAsk     bool
 	CanSee     bool   // operations
+	Reload     string // address to load, for the device has other objects or resources than the page
 	Goes       phrase // when something leaves that is asked now
 }
 
@@ -105,11 +106,23 @@ func showObjects(v *visit) (view, error) {
 	} else if v.PathValue("object") != "" {
 		return view{}, &fault{Status: http.StatusNotFound, Message: "The device has no object " + at.String() + "."}
 	}
+	if rows := p.rows(); v.began("rows", rows) != rows && len(v.URL.Query()) == 1 { // no form is open
+		p.Reload = v.URL.Path
+	}
 	title := top.Device.Name
 	if p.Object != nil && v.PathValue("object") != "" {
 		title = p.Object.Name + " of " + title
 	}
 	return view{template: "objects", title: title, section: "devices", data: p}, nil
+}
+
+// rows counts the instances and resources of the page.
+func (p *objectsPage) rows() int64 {
+	n := len(p.Tree)
+	if p.Object != nil {
+		n += len(p.Object.Rows) + len(p.Object.More)
+	}
+	return int64(n)
 }
 
 // browse lists the objects of a device, one with its resources.

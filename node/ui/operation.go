@@ -13,14 +13,16 @@ import (
 
 // operation is what somebody asked of a device, as the API shows it.
 type operation struct {
-	ID, Status string
-	Created    time.Time `json:"creationTime"`
-	Updated    time.Time `json:"lastUpdated"`
-	Creator    string
-	Failure    string                        `json:"failureReason"`
-	Command    struct{ Text, Result string } `json:"c8y_Command"`
-	Results    []lineResult                  `json:"dormouse_Results"`
-	Waiting    *platform.Waiting             `json:"dormouse_Waiting"`
+	ID, Status           string
+	DeviceID, DeviceName string
+	Description          string
+	Created              time.Time `json:"creationTime"`
+	Updated              time.Time `json:"lastUpdated"`
+	Creator              string
+	Failure              string                        `json:"failureReason"`
+	Command              struct{ Text, Result string } `json:"c8y_Command"`
+	Results              []lineResult                  `json:"dormouse_Results"`
+	Waiting              *platform.Waiting             `json:"dormouse_Waiting"`
 }
 
 // lineResult is what became of a line of it.

@@ -76,7 +76,7 @@ func showRegister(v *visit) (view, error) {
 		f := &p.Steps[0].Fields[i]
 		f.Marked, f.Hint = f.Optional, ""
 	}
-	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: "Several servers", Kind: "list", Optional: true, Value: said(serversField),
+	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: labels[serversField], Kind: "list", Optional: true, Value: said(serversField),
 		Hint: `In place of the one above: a list as in the API, [{"uri":"coap://…","shortServerId":1},…].`})
 	for i := range p.Steps {
 		for k := range p.Steps[i].Fields {
@@ -114,7 +114,12 @@ func (v *visit) said() func(name string) string {
 		case "endpointId":
 			return v.URL.Query().Get("endpoint")
 		case "securityMode":
+			if mode := v.URL.Query().Get(name); mode == "NO_SEC" || mode == "PSK_GENERATED" {
+				return mode
+			}
 			return "PSK"
+		case "name", "lwm2mPskId", "bootstrapSecurityMode", "bootstrapPskId":
+			return v.URL.Query().Get(name)
 		}
 		return ""
 	}

@@ -42,7 +42,7 @@ const serversField = "servers"
 
 // labels are what people call the fields; a field that has none here is called as in the API.
 var labels = map[string]string{
-	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group",
+	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group", serversField: "Several servers",
 	"securityMode": "Security", "lwm2mPskId": "Key identity", "lwm2mPskKey": "Key",
 	"bootstrapSecurityMode": "Security of the bootstrap", "bootstrapPskId": "Bootstrap identity", "bootstrapPskKey": "Bootstrap key",
 	"lwm2mServerUri": "Server that it is sent to", "generateBootstrapServerConfig": "Write the bootstrap account, too",
@@ -73,7 +73,7 @@ func stepOf(name string) int {
 	switch {
 	case slices.Contains(identityFields, name):
 		return 0
-	case slices.Contains(bootstrapFields, name):
+	case slices.Contains(bootstrapFields, name), name == serversField:
 		return 1
 	}
 	return 2

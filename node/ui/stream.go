@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
 	"dormouse/actors/access"
@@ -45,7 +46,6 @@ type parts struct {
 	pause time.Duration // the least between two looks, see visit.counted
 
 	shown map[string]string // as last was when the stream began: what the browser has
-	began map[string]int64  // figures of that time, see visit.began
 }
 
 type partsKey struct{}
@@ -60,19 +60,16 @@ func (p *parts) visit(r *http.Request) *visit {
 	return &visit{Request: r, site: p.site, by: p.by, proof: signin.Proof(signin.Of(r)), clock: words.Clock{Now: p.site.Now(), Zone: p.zone}}
 }
 
-// began is a figure as it was when the stream of the page began; now in a page that is opened.
+// began is a figure as it was when the browser got the page. It travels in the address of the
+// stream, so a change between the page and the start of its stream is noticed too.
 func (v *visit) began(name string, now int64) int64 {
-	p := partsOf(v.Request)
-	if p == nil {
-		return now
+	q := v.URL.Query()
+	if then, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && partsOf(v.Request) != nil {
+		return then
 	}
-	if _, known := p.began[name]; !known {
-		if p.began == nil {
-			p.began = map[string]int64{}
-		}
-		p.began[name] = now
-	}
-	return p.began[name]
+	q.Set(name, strconv.FormatInt(now, 10))
+	v.URL.RawQuery = q.Encode()
+	return now
 }
 
 // counted says that the page went through so many devices or alarms. Its stream then looks

@@ -1,8 +1,10 @@
 package ui
 
 import (
+	"cmp"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
@@ -20,6 +22,20 @@ type toldOperation struct {
 	Again    string // the command to run again, "" where that makes no sense
 	By       string
 	Lines    []toldLine
+	Unread   bool // its result came since the visitor looked
+}
+
+// Short is the command as lists show it.
+func (t toldOperation) Short() string { return clipText(t.Text, longest) }
+
+// clipText cuts a text after so many characters.
+func clipText(text string, most int) string {
+	for i := range text {
+		if most--; most < 0 {
+			return text[:i] + "…"
+		}
+	}
+	return text
 }
 
 // toldLine is a line of an operation with its result.
@@ -32,7 +48,7 @@ type toldLine struct {
 func tell(o *operation, c words.Clock) toldOperation {
 	t := toldOperation{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: fates[o.fate()], Made: c.Moment(o.Created), By: personOf(o.Creator)}
 	if t.Text == "" {
-		t.Text = "(no command)"
+		t.Text = cmp.Or(o.Description, "(no command)")
 	}
 	switch o.fate() {
 	case "PENDING":
@@ -82,6 +98,8 @@ func waitingFor(w *platform.Waiting, c words.Clock) phrase {
 		return phrase{Before: "Waits for the first check-in of the device."}
 	case platform.WaitsForReturn:
 		return phrase{Before: "Waits until the device registers again."}
+	case platform.WaitsForAgent:
+		return phrase{Before: "Waits until the agent of the device takes it."}
 	case platform.WaitsForResumption:
 		return phrase{Before: "Waits until somebody resumes the device."}
 	}
@@ -187,9 +205,10 @@ func resultText(r *lineResult, shown []string, lines int) string {
 		return strings.Join(shown, "\n")
 	}
 	var out []string
+	values := r.values()
 	for _, line := range shown {
 		path, _, _ := strings.Cut(line, " ")
-		if _, has := r.values()[strings.TrimSuffix(path, ":")]; has {
+		if _, has := values[strings.TrimSuffix(path, ":")]; has {
 			out = append(out, line)
 		}
 	}
@@ -201,5 +220,6 @@ func sentence(s string) string {
 	if s == "" {
 		return "It failed, and nobody said why."
 	}
-	return strings.ToUpper(s[:1]) + strings.TrimSuffix(s[1:], ".") + "."
+	_, first := utf8.DecodeRuneInString(s)
+	return strings.ToUpper(s[:first]) + strings.TrimSuffix(s[first:], ".") + "."
 }

@@ -27,8 +27,12 @@ type Options struct {
 	// Devices are the addresses that devices are to be told by somebody who reaches the
 	// node at a host.
 	Devices func(host string) Addresses
-	Now     func() time.Time
-	Logger  *slog.Logger
+	// NodeSettings are the node's defaults for fields of a registration, by their names.
+	NodeSettings func() map[string]string
+	// AcceptsUnknown reports that a device may register without being known.
+	AcceptsUnknown func() bool
+	Now            func() time.Time
+	Logger         *slog.Logger
 }
 
 // Addresses is where devices speak to the node; "" where it does not listen.

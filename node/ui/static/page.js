@@ -45,11 +45,24 @@
   let heard = 0;
   let over = false;
 
+  /**
+   * The news of logs, which hold still while somebody has scrolled into them.
+   * @type {Record<string, string>}
+   */
+  let held = {};
+
   /** @param {Record<string, string>} parts */
   function put(parts) {
+    parts = { ...held, ...parts };
+    held = {};
     for (const id in parts) {
       const at = byID(id);
-      if (!at || at.contains(document.activeElement) && document.activeElement instanceof HTMLInputElement) continue;
+      if (!at) continue;
+      const typing = at.contains(document.activeElement) && document.activeElement instanceof HTMLInputElement;
+      if (typing || at.hasAttribute("data-log") && at.getBoundingClientRect().top < 0) {
+        held[id] = parts[id];
+        continue;
+      }
       const first = !at.dataset.live;
       at.dataset.live = "yes";
       if (at.dataset.html === parts[id]) continue;
@@ -57,8 +70,10 @@
       if (first && same(at, parts[id])) continue;
       const focus = at.contains(document.activeElement) && document.activeElement ? document.activeElement.id : "";
       at.innerHTML = parts[id];
+      const cookie = at.querySelector("[data-cookie]");
+      if (cookie) document.cookie = cookie.getAttribute("data-cookie") || "";
       const again = focus && byID(focus);
-      if (again) again.focus();
+      if (again) again.focus({ preventScroll: true });
       at.classList.add("fresh");
       setTimeout(() => at.classList.remove("fresh"), 2000);
       const htmx = /** @type {any} */ (window).htmx;
@@ -103,6 +118,7 @@
   function leave() {
     if (stream) stream.close();
     stream = null;
+    held = {};
   }
 
   function state() {

@@ -1,0 +1,82 @@
+package browser
+
+import (
+	"encoding/json"
+	"net/http"
+	"path"
+	"testing"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/app/apptest"
+)
+
+// variants are addresses that show a page of the town in another state, by the name of their
+// picture. It also gives the town what they show: operations, and a device that is refused.
+func variants(t *testing.T, n *node, device string) map[string]string {
+	t.Helper()
+	n.carryOut(t, device, "read /3/0/77")
+	operation := n.carryOut(t, device, "write /3/0/14 \"+01:00\"\nread /3/0")
+	var log struct{ Messages []struct{ ID string } }
+	n.readJSON(t, platform.DeviceAddress(path.Base(device), "messages"), &log)
+	keyed := n.keyedDevice(t, "devkit-07")
+	n.knock(t, "devkit-07")
+	n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": path.Base(keyed), "c8y_Command": fields{"text": "read /3/0"}})
+	return map[string]string{
+		"operation-lines":    "/ui/operations/" + operation,
+		"operations-waiting": keyed + "/operations",
+		"messages-open":      device + "/messages?open=" + log.Messages[0].ID,
+		"messages-refused":   keyed + "/messages",
+		"settings-edit":      keyed + "/settings?edit",
+	}
+}
+
+// carryOut waits for the end of a command to the device of a page, and returns its operation.
+func (n *node) carryOut(t *testing.T, page, text string) string {
+	t.Helper()
+	id, err := ids.ParseObject(path.Base(page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	op, err := n.Submit(id, text, "")
+	if err == nil {
+		_, err = n.Ended(op.ID)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return op.ID.String()
+}
+
+// readJSON asks the API for something.
+func (n *node) readJSON(t *testing.T, path string, into any) {
+	t.Helper()
+	a, err := n.Expect(http.StatusOK, http.MethodGet, path, "")
+	if err == nil {
+		err = json.Unmarshal(a.Body, into)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// keyedDevice registers a device with a pre-shared key, and returns its page.
+func (n *node) keyedDevice(t *testing.T, name string) string {
+	t.Helper()
+	return "/ui/devices/" + n.store(t, http.MethodPost, platform.RegistrationsPath, fields{
+		"endpointId": name, "securityMode": "PSK", "lwm2mPskId": name, "lwm2mPskKey": "000102030405060708090a0b0c0d0e0f",
+	})
+}
+
+// knock sends a Register over plain CoAP that must be refused.
+func (n *node) knock(t *testing.T, name string, queries ...string) {
+	t.Helper()
+	d, err := apptest.NewDevice(n.coap, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	if d.Register(queries...) == nil {
+		t.Fatalf("%s was let in", name)
+	}
+}

@@ -1,0 +1,116 @@
+package ui
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/node/backend"
+)
+
+// changedSettings are the fields that differ from what the form began with, so that a save
+// does not undo what somebody else changed meanwhile. An empty one goes back to its default.
+func changedSettings(form url.Values, fields []provision.Field) map[string]string {
+	changed := map[string]string{}
+	for _, f := range fields {
+		value := strings.TrimSpace(form.Get(f.Name))
+		if f.Kind == provision.KindKey {
+			value = strings.Join(strings.Fields(value), "") // people write keys in groups
+		}
+		if form.Has(f.Name) && value != strings.TrimSpace(form.Get("was."+f.Name)) {
+			changed[f.Name] = value
+		}
+	}
+	// A connection that stops using a pre-shared key loses it: the form cannot empty a key.
+	for connection, mode := range map[string]string{"lwm2m": "securityMode", "bootstrap": "bootstrapSecurityMode"} {
+		identity := connection + "PskId"
+		was := cmp.Or(form.Get("was."+mode), form.Get("was.securityMode"))
+		is := cmp.Or(form.Get(mode), form.Get("securityMode"))
+		if form.Get("was."+identity) != "" && (form.Get(identity) == "" || was != is && is != "PSK") {
+			changed[identity], changed[connection+"PskKey"] = "", ""
+		}
+	}
+	return changed
+}
+
+// settingsChange is the path and the body of the PUT that changes settings.
+func settingsChange(d *device, registered bool, changed map[string]string) (path string, body map[string]any, err error) {
+	body = map[string]any{}
+	for name, value := range changed {
+		body[name] = value
+	}
+	if list := changed[serversField]; json.Valid([]byte(list)) {
+		body[serversField] = json.RawMessage(list)
+	}
+	if registered {
+		return platform.RegistrationAddress(d.ID), body, nil
+	}
+	// A managed object takes any value, so the rules of a registration are applied here.
+	text, _ := json.Marshal(changed) // strings
+	checked, _, err := provision.Device{Endpoint: d.Endpoint, Mode: "NO_SEC"}.Change(text, provision.Rules{})
+	if err != nil {
+		return "", nil, backend.RefuseFaults(err)
+	}
+	fragments := checked.Fragments()
+	for name := range changed {
+		body[name] = fragments.Get(name)
+	}
+	return platform.ObjectsPath + "/" + d.ID, body, nil
+}
+
+// settingsRequest is the API request that makes a change, for people to copy.
+func settingsRequest(d *device, registered bool, changed map[string]string) string {
+	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
+		identity, both := changed[strings.TrimSuffix(key, "Key")+"Id"]
+		if _, found := changed[key]; found && (!both || identity != "") {
+			changed[key] = "THE KEY IN HEX"
+		}
+	}
+	path, body, err := settingsChange(d, registered, changed)
+	if err != nil {
+		return ""
+	}
+	text, _ := json.Marshal(body) // strings and valid JSON
+	return "PUT " + path + "\n" + string(text)
+}
+
+func saveDeviceSettings(v *visit) (string, error) {
+	d, err := v.device(v.PathValue("id"))
+	if err != nil {
+		return "", err
+	}
+	_, registered, err := v.ownSettings(d)
+	if err != nil {
+		return "", err
+	}
+	changed := changedSettings(v.PostForm, settingFields(registered))
+	if len(changed) == 0 {
+		return v.URL.Path, nil
+	}
+	path, body, err := settingsChange(d, registered, changed)
+	if err != nil {
+		return "", err
+	}
+	saved := url.Values{"saved": slices.Sorted(maps.Keys(changed))}
+	return v.URL.Path + "?" + saved.Encode(), v.ask(http.MethodPut, path, body, nil)
+}
+
+// retype puts back what was typed into a form that was refused, with the part of the refusal
+// that is about this field: each part begins with the name of one.
+func (r *settingRow) retype(form url.Values, refusal string) {
+	r.Value, r.Was = form.Get(r.Name), form.Get("was."+r.Name)
+	for i := range r.Choices {
+		r.Choices[i].Chosen = r.Choices[i].Value == r.Value
+	}
+	for part := range strings.SplitSeq(strings.TrimSuffix(refusal, "."), "; ") {
+		if name, reason, _ := strings.Cut(part, " "); strings.TrimSuffix(name, ":") == r.Name {
+			r.Say = sayFault(reason, "", &r.formField)
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package ui
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/trace"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// messageRow is one exchange, or one refused attempt.
+type messageRow struct {
+	ID, Address string // "" for a refusal, whose bytes are not kept
+	Open        bool
+	At          words.Moment
+	FromDevice  bool
+	What, About string
+	State       state // of a failure, or of a missing answer
+	Answer      string
+	Cause       string
+	Bytes, Took string
+
+	order  int64 // Unix µs
+	values []trace.Named
+}
+
+// messageRows merges exchanges and refusals, the newest first.
+func messageRows(exchanges []trace.Explained, refusals []backend.Refusal, c words.Clock) (rows []messageRow) {
+	for i := range exchanges {
+		rows = append(rows, messageRowOf(&exchanges[i], c))
+	}
+	for i := range refusals {
+		r := refusedRowOf(&refusals[i], c)
+		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x messageRow) bool {
+			return x.FromDevice && x.Cause != "" && time.UnixMicro(x.order).Sub(refusals[i].Time).Abs() < sameAttempt
+		})
+		if recorded < 0 {
+			rows = append(rows, r)
+		} else {
+			rows[recorded].Cause += " " + r.Cause
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b messageRow) int { return cmp.Compare(b.order, a.order) })
+	return rows
+}
+
+// sameAttempt is how close in time a refusal and a refused exchange are when they are one.
+const sameAttempt = 20 * time.Millisecond
+
+// messageTime shows a time to the millisecond, with the day where that is not today.
+func messageTime(t time.Time, c words.Clock) words.Moment {
+	m, layout := c.Moment(t), "15:04:05.000"
+	if m.Text != c.TimeOfDay(t) {
+		layout = "2 Jan " + layout
+	}
+	m.Text = t.In(zoneOf(c)).Format(layout)
+	return m
+}
+
+func messageRowOf(e *trace.Explained, c words.Clock) messageRow {
+	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API wrote it
+	r := messageRow{
+		ID: e.ID, At: messageTime(time.UnixMicro(order), c), FromDevice: e.From == "device",
+		What: e.What, About: clipText(strings.TrimSpace(e.Path+" "+e.Detail), longest),
+		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, order: order, values: e.Values,
+	}
+	switch {
+	case e.Code >= "4":
+		r.State = fates["FAILED"]
+	case e.Code == "" && e.Sent > 0 && e.What != "Ping":
+		r.State, r.Answer = fates["PENDING"], "no answer"
+	}
+	if e.Sent > 1 {
+		r.Answer = strings.TrimPrefix(r.Answer+", sent "+howOften(e.Sent), ", ")
+	}
+	if e.Bytes > 0 {
+		r.Bytes = strconv.Itoa(e.Bytes)
+	}
+	if e.Duration != nil {
+		r.Bytes += " + " + strconv.Itoa(e.Answered)
+		if !r.FromDevice { // the server's answer is recorded with the time of its request
+			r.Took = words.Duration(time.Duration(*e.Duration) * time.Millisecond)
+		}
+	}
+	return r
+}
+
+func refusedRowOf(f *backend.Refusal, c words.Clock) messageRow {
+	r := messageRow{
+		At: messageTime(f.Time, c), FromDevice: true, What: listenerNames[f.Listener], About: "from " + f.Address,
+		State: fates["FAILED"], Answer: "refused", Cause: f.Reason, order: f.Time.UnixMicro(),
+	}
+	if f.Identity != "" {
+		r.About = "key " + strconv.Quote(f.Identity) + ", " + r.About
+	}
+	if f.Count > 1 {
+		r.Answer += " " + howOften(f.Count) + " since " + c.At(f.First)
+	}
+	return r
+}
+
+// howOften is "twice", "3 times".
+func howOften(n int) string {
+	if n == 2 {
+		return "twice"
+	}
+	return words.Count(int64(n), "time")
+}
+
+// matches reports that the row has every word of a filter. A path matches itself and what is
+// below it: /3 finds /3/0/9, not /3303.
+func (r *messageRow) matches(filter string) bool {
+	parts := []string{"", r.What, r.About, r.Answer, r.Cause}
+	for _, v := range r.values {
+		parts = append(parts, v.Path, v.Name, v.Value)
+	}
+	text := strings.ToLower(strings.Join(parts, " ")) + " "
+	for word := range strings.FieldsSeq(strings.ToLower(filter)) {
+		found := strings.Contains(text, word)
+		if path := " " + strings.TrimSuffix(word, "/"); word[0] == '/' {
+			found = strings.Contains(text, path+" ") || strings.Contains(text, path+"/")
+		}
+		if !found {
+			return false
+		}
+	}
+	return true
+}
+
+// messageDetail is an exchange with its values, and its bytes option by option.
+type messageDetail struct {
+	messageRow
+	Secure, Blanked bool
+	Operation       *toldOperation // that caused it
+	Values          []trace.Named
+	Datagrams       []messageDatagram
+	Text            string // all datagrams, to copy
+}
+
+type messageDatagram struct {
+	Title string
+	Parts []trace.Part
+}
+
+func messageDetailOf(e *trace.Explained, c words.Clock) *messageDetail {
+	d := &messageDetail{messageRow: messageRowOf(e, c), Secure: e.Secure, Blanked: e.Blanked}
+	for _, v := range e.Values {
+		v.Unit = unitInWords(v.Unit)
+		d.Values = append(d.Values, v)
+	}
+	var text strings.Builder
+	for _, m := range e.Messages {
+		g := messageDatagram{Title: "To the device, "}
+		if m.From == "device" {
+			g.Title = "From the device, "
+		}
+		g.Title += words.Count(int64(m.Bytes), "byte")
+		text.WriteString(m.Time + " " + g.Title + "\n")
+		for _, part := range m.Parts {
+			g.Parts = append(g.Parts, trace.Part{Hex: spacedHex(part.Hex), Text: part.Text})
+			text.WriteString("  " + part.Hex + "  " + part.Text + "\n")
+		}
+		d.Datagrams = append(d.Datagrams, g)
+	}
+	d.Text = text.String()
+	return d
+}
+
+// spacedHex puts a blank between bytes.
+func spacedHex(digits string) string {
+	var b strings.Builder
+	for pair := range slices.Chunk([]byte(digits), 2) {
+		b.Write(pair)
+		b.WriteByte(' ')
+	}
+	return strings.TrimSpace(b.String())
+}

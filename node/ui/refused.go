@@ -1,0 +1,62 @@
+package ui
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"dormouse/node/backend"
+)
+
+func init() {
+	pages["devices/refused"] = page{show: showRefused}
+}
+
+// maxKnocks bounds the rows of the page "Who knocked".
+const maxKnocks = 100
+
+// listenerNames are the ports that a device may come to.
+var listenerNames = map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstrap": "Bootstrap"}
+
+func showRefused(v *visit) (view, error) {
+	list, err := v.knocks(maxKnocks)
+	p := firstPage{Knocks: list.shown, Missing: list.missing}
+	return view{template: "refused", title: "Who knocked", section: "devices", data: p}, err
+}
+
+// registerAddress leads to the wizard, filled in with what a stranger told of itself. It is
+// empty where a registration does not help.
+func registerAddress(r *backend.Refusal) string {
+	if r.Cause != "unknown_endpoint" && r.Cause != "unknown_identity" {
+		return ""
+	}
+	q := url.Values{"endpoint": {cmp.Or(r.Endpoint, r.Identity)}}
+	switch bootstrap := r.Listener == "bootstrap"; {
+	case bootstrap && r.Identity != "":
+		q.Set("securityMode", "PSK_GENERATED")
+		q.Set("bootstrapSecurityMode", "PSK")
+		q.Set("bootstrapPskId", r.Identity)
+	case bootstrap:
+		q.Set("securityMode", "PSK_GENERATED")
+	case r.Identity != "":
+		q.Set("lwm2mPskId", r.Identity)
+	default:
+		q.Set("securityMode", "NO_SEC")
+	}
+	return Root + "devices/new?" + q.Encode()
+}
+
+var (
+	leadingZeros = regexp.MustCompile(`(^|\D)0+(\d)`)
+	decoration   = regexp.MustCompile(`^\s*urn:[a-z-]+:|[^\pL\pN]`)
+)
+
+// nearMiss reports two names that differ only in case, punctuation, leading zeros or a URN
+// prefix. Another digit is no near miss: that is the next device of a series.
+func nearMiss(a, b string) bool {
+	bare := func(name string) string {
+		return decoration.ReplaceAllString(leadingZeros.ReplaceAllString(strings.ToLower(name), "$1$2"), "")
+	}
+	return a != b && bare(a) != "" && bare(a) == bare(b)
+}

@@ -1,0 +1,51 @@
+package ui
+
+import (
+	"strings"
+
+	"dormouse/actors/command"
+)
+
+// shellHelp explains a command.
+type shellHelp struct {
+	command.Usage
+	Does     string
+	Examples []string
+}
+
+// shellManual has, for each command, what it does and two examples.
+var shellManual = map[string][3]string{
+	"read":              {"reads an object, an instance or a resource", "read /3/0", "read /3/0/9"},
+	"cread":             {"reads several paths in one request (LwM2M 1.1)", "cread /3/0/9 /4/0/2", "cread /1/0 /3/0"},
+	"observe":           {"asks the device to report changes", "observe /3303/0/5700", "observe /3/0/9 pmin=60&pmax=3600"},
+	"cobserve":          {"observes several paths together (LwM2M 1.1)", "cobserve /3/0/9 /4/0/2", "cobserve /3303/0 /3304/0"},
+	"cancelobservation": {"ends an observation", "cancelobservation /3303/0/5700", "cancelobservation /3/0/9 /4/0/2"},
+	"execute":           {"runs a resource", "execute /1/0/8", "execute /3/0/4 0='now'"},
+	"executelegacy":     {"runs a resource with any text as its argument", "executelegacy /3/0/4", "executelegacy /3/0/4 in 5 minutes"},
+	"write":             {"writes a resource, or several of an instance", `write /3/0/14 "+01:00"`, `write /1/0 {"1":86400,"2":60}`},
+	"cwrite":            {"writes several paths in one request (LwM2M 1.1)", "cwrite /1/0/2 60 /1/0/3 3600", `cwrite /1/0/1 300 /3/0/14 "Z"`},
+	"writeb":            {"writes bytes, or a stored file", "writeb /19/0/0/0 00ff", "writeb /5/0/0 binary:4711"},
+	"delete":            {"deletes an instance", "delete /3303/1", "delete /19/0/0/1"},
+	"discover":          {"lists resources and their attributes", "discover /3", "discover /3/0/9"},
+	"create":            {"creates an instance", "create /3303", `create /3303 {"id":1,"5750":"cellar"}`},
+	"writeattr":         {"sets when the device notifies", "writeattr /3/0/9 pmin=60&lt=20", "writeattr /3/0/9 lt"},
+	"serialization":     {"chooses the format of values from now on", "serialization SENML_CBOR", "serialization DEFAULT"},
+	"coap":              {"sends a raw CoAP request", `coap {"method":"get","uri":"/3/0"}`, `coap {"method":"get","uri":"/.well-known/core"}`},
+}
+
+// shellHelpFor answers "help COMMAND" with that command, and any other "help" with all. It is
+// nil for a text that does not ask for help.
+func shellHelpFor(text string) (all []shellHelp) {
+	asked := strings.Fields(strings.ToLower(text))
+	if len(asked) == 0 || len(asked) > 2 || asked[0] != "help" && asked[0] != "?" {
+		return nil
+	}
+	for _, usage := range command.Usages() {
+		entry := shellManual[usage.Name]
+		if usage.Name == asked[len(asked)-1] {
+			return []shellHelp{{usage, entry[0], entry[1:]}}
+		}
+		all = append(all, shellHelp{Usage: usage, Does: entry[0]})
+	}
+	return all
+}
