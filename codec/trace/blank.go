@@ -179,25 +179,7 @@ func isSecret(p lwm2m.Path, registry *model.Registry) bool {
 		return true
 	}
 	for _, o := range registry.Versions(p.Object()) {
-		if r := o.Resource(p.Resource()); r != nil && secretName(r) {
-			return true
-		}
-	}
-	return false
-}
-
-// secretWords are those in the names of resources that hold secrets.
-var secretWords = []string{"secret", "password", "passphrase", "key phrase", "shared key", "private key", "group key", "binding key", "wep key", "credential"}
-
-func secretName(r *model.Resource) bool {
-	switch r.Type {
-	case lwm2m.KindString, lwm2m.KindOpaque, lwm2m.KindNone:
-	default:
-		return false
-	}
-	name := strings.ToLower(r.Name)
-	for _, word := range secretWords {
-		if strings.Contains(name, word) {
+		if r := o.Resource(p.Resource()); r != nil && r.Secret() {
 			return true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
+	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
 	"dormouse/node/retention"
 )
@@ -36,6 +37,7 @@ var signed = map[string]string{
 // something: the newest entry of the audit is about it then, and names who asked.
 func TestEveryChangeHasAnAuthor(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Retention: retention.New(nil)}
+	options.Profiles = profiles.New(nil)
 	for _, route := range admin.Routes(options) {
 		if route.Method == http.MethodGet {
 			continue

@@ -22,6 +22,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
+	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
 	"dormouse/node/retention"
 	"dormouse/node/telemetry/telemetrytest"
@@ -78,6 +79,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), retention.New(all.System())
 		o.Bulk = func(string) backend.Bulk { return w.backend.Bulk("") }
 		o.Telemetry, o.Protocols, o.Decoders = reports(&w), protocolstest.New(), new(backendtest.Decoders)
+		o.Profiles = profiles.New(all.System())
 		o.Refusals = func(context.Context, string) (backend.Refusals, error) {
 			return backend.Refusals{
 				List:    []backend.Refusal{{Address: "192.0.2.1:5683", Listener: "coap", Cause: "no_name", Reason: "It has no name.", Count: 1}},
@@ -131,6 +133,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	if page != "POST "+backend.DecodersPath {
 		w.want(201, "POST", backend.DecodersPath, `{"name":"valve","url":"https://decoder.example.com"}`)
 	}
+	w.want(201, "POST", backend.ProfilesPath, `{"name":"meter","values":[{"path":"/3/0/14","type":"String","value":"Z"}]}`)
 	if page != "POST /event/events/{id}/binaries" {
 		w.want(201, "POST", platform.EventFileAddress(event), "bytes", "Content-Type: text/plain")
 	}
@@ -141,7 +144,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	token := member(t, w.want(201, "POST", "/service/lwm2m-agent/tokens", `{}`).body, "id")
 	entry := member(t, string(w.page("/audit/auditRecords", platform.AuditRecordsList).Items[0]), "id")
 	return w, map[string]string{
-		"decoder": "valve", "objectId": "40000", "resourceId": "1",
+		"decoder": "valve", "profile": "meter", "objectId": "40000", "resourceId": "1",
 		"id": device, "child": child, "operation": "1", "type": "k", "externalId...": "x", "endpointId...": "urn:imei:1", "id...": registered, "tenant": "management", "group": "1", "name": "n1", "user": "ann", "category": "system", "key": "version",
 		"/devicecontrol/operations/{id}": w.operation(device, "read /3"), "/inventory/binaries/{id}": binary, "/tenant/tenants/{id}": "acme",
 		"/service/lwm2m-agent/devices/{id}/suspension": registered, "/service/lwm2m-agent/devices/{id}/invalidate": registered, "/service/lwm2m-agent/devices/{id}/release": registered,
@@ -176,6 +179,7 @@ func TestDocument(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Metrics: http.NotFoundHandler(), Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Decoders: new(backendtest.Decoders), Retention: retention.New(nil),
 		Refusals: func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil }}
 	options.Upkeep, options.Processes = untouched{}, calm{}
+	options.Profiles = profiles.New(nil)
 	var routes []string
 	for _, r := range admin.Routes(options) {
 		routes = append(routes, r.Method+" "+r.Pattern)
@@ -273,6 +277,9 @@ func (d *documented) ask(query string) reply {
 	}
 	if d.method == "DELETE" && d.pattern == platform.OperationsPath && query == "" {
 		query = "status=PENDING"
+	}
+	if strings.HasSuffix(d.pattern, "/compare") && !strings.Contains(query, "with=") {
+		query += "&with=profile:meter"
 	}
 	if strings.HasSuffix(d.pattern, "/template") && !strings.Contains(query, "kind=") {
 		query += "&kind=full"

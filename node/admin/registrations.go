@@ -18,7 +18,11 @@ import (
 // where no device has that name, the ID of its managed object. Names of digits are
 // usual, so the name counts first.
 func (s *site) deviceNamed(r *http.Request) (ids.Object, error) {
-	text := r.PathValue("id")
+	return s.deviceCalled(r, r.PathValue("id"))
+}
+
+// deviceCalled is deviceNamed for any text.
+func (s *site) deviceCalled(r *http.Request, text string) (ids.Object, error) {
 	missing := backend.Refuse(backend.ErrNotFound, "There is no device with the name or the ID %q.", text)
 	if text == "" || !utf8.ValidString(text) {
 		return 0, missing

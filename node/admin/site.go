@@ -47,6 +47,8 @@ type Options struct {
 	Upkeep backend.Upkeep
 	// Protocols is the device protocols of all tenants; nil: there are no addresses for them.
 	Protocols backend.Protocols
+	// Profiles are what devices are compared with; nil: there is no comparison.
+	Profiles backend.Profiles
 	// Decoders are the decoder services of all tenants; nil: there are no addresses for them.
 	Decoders backend.Decoders
 	// Retention is how long tenants keep what devices reported; nil: there are no rules.
@@ -107,6 +109,7 @@ type site struct {
 	reported  func(tenant string) backend.Telemetry
 	after     backend.PostOperations
 	protocols backend.Protocols
+	profiles  backend.Profiles
 	decoders  backend.Decoders
 	ages      backend.Retention
 	pages     bool // there is a web interface
@@ -143,6 +146,9 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	s.bulkRoutes(mux)
 	if s.protocols != nil {
 		s.protocolRoutes(mux)
+	}
+	if s.profiles = o.Profiles; s.profiles != nil {
+		s.compareRoutes(mux)
 	}
 	if s.decoders != nil {
 		s.decoderRoutes(mux)

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/certs"
+	"dormouse/node/profiles"
 )
 
 // serveHTTP is the last step of a start: devices do not wait until somebody can log in.
@@ -28,7 +29,8 @@ func (a *App) serveHTTP(ctx context.Context) error {
 		return err
 	}
 	server, err := admin.Start(admin.Options{
-		Pages: a.pages(ctx), Address: a.config.HTTP, TLS: a.speaks(), AnyHost: a.anyHost(), Proxied: a.config.HTTPInsecure && a.config.HTTPLocal(),
+		Profiles: profiles.New(a.access.System()),
+		Pages:    a.pages(ctx), Address: a.config.HTTP, TLS: a.speaks(), AnyHost: a.anyHost(), Proxied: a.config.HTTPInsecure && a.config.HTTPLocal(),
 		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: postOperations{a}, Cluster: a.cluster(), Refusals: a.knocked, Ready: a.ready, Metrics: a.metrics.Handler(),
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a},
 	})

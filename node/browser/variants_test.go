@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
+	"dormouse/node/backend"
 )
 
 // variants are addresses that show a page of the town in another state, by the name of their
@@ -19,6 +20,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 	operation := n.carryOut(t, device, "write /3/0/14 \"+01:00\"\nread /3/0")
 	var log struct{ Messages []struct{ ID string } }
 	n.readJSON(t, platform.DeviceAddress(path.Base(device), "messages"), &log)
+	n.store(t, http.MethodPost, backend.ProfilesPath, fields{"name": "Meter, hardware B", "device": townEndpoint(1)})
 	keyed := n.keyedDevice(t, "devkit-07")
 	n.knock(t, "devkit-07")
 	n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": path.Base(keyed), "c8y_Command": fields{"text": "read /3/0"}})
@@ -27,6 +29,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"operations-waiting": keyed + "/operations",
 		"messages-open":      device + "/messages?open=" + log.Messages[0].ID,
 		"messages-refused":   keyed + "/messages",
+		"compare-devices":    device + "/compare?with=" + townEndpoint(1),
 		"settings-edit":      keyed + "/settings?edit",
 	}
 }

@@ -82,6 +82,7 @@ var deviceTabs = []struct {
 	{"Objects", "", access.InventoryRead}, {"Measurements", "measurements", access.DataRead}, {"Alarms", "alarms", access.DataRead},
 	{"Events", "events", access.DataRead}, {"Operations", "operations", access.OperationRead}, {"Shell", "shell", access.OperationCreate},
 	{"Messages", "messages", access.DataRead}, {"Location", "location", access.InventoryRead}, {"Settings", "settings", access.InventoryRead},
+	{"Compare", "compare", access.DataRead},
 }
 
 // deviceHead reads what stands above the page of a device: tab is the last part of its

@@ -1,0 +1,192 @@
+package admin
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/compare"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+const (
+	comparePath = platform.DevicesPath + "/{id}/compare"
+	profilePath = backend.ProfilesPath + "/{profile}"
+)
+
+// compareRoutes compare devices and keep profiles, whose changes the audit has by themselves.
+func (s *site) compareRoutes(mux *http.ServeMux) {
+	for pattern, all := range map[string]methods{
+		comparePath: {http.MethodGet: need(access.InventoryRead|access.DataRead, s.compareDevice)},
+		backend.ProfilesPath: {
+			http.MethodGet:  need(access.DataRead, s.listProfiles),
+			http.MethodPost: need(access.InventoryWrite|access.DataRead, s.saveProfile),
+		},
+		profilePath: {http.MethodGet: need(access.DataRead, s.getProfile), http.MethodDelete: need(access.InventoryWrite, s.removeProfile)},
+	} {
+		s.mount(mux, pattern, resource{area: "lwm2m", methods: all}, s.bounded)
+	}
+}
+
+var comparePages = map[string]page{
+	"GET " + comparePath:          {does: "Compare the settings of a device with those of another device or a profile", query: "with withReadOnly", answer: "Comparison"},
+	"GET " + backend.ProfilesPath: {does: "List the profiles, without their values", query: paged, answer: "profiles:Profile"},
+	"POST " + backend.ProfilesPath: {does: "Save the settings of a device, or given values, as a profile", body: "NewProfile",
+		example: `{"name":"Meter B","values":[{"path":"/1/0/1","type":"Integer","value":86400}]}`, status: http.StatusCreated, answer: "Profile"},
+	"GET " + profilePath:    {does: "Show a profile", answer: "Profile"},
+	"DELETE " + profilePath: {does: "Remove a profile"},
+}
+
+func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	q.only("with", "withReadOnly")
+	with, readOnly := q.text("with"), q.bool("withReadOnly")
+	if q.err == nil && with == "" {
+		q.fault("with is missing: the endpoint name or the ID of a device, or profile:NAME")
+	}
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	device, _, err := s.deviceSide(r, r.PathValue("id"))
+	if err != nil {
+		return answer{}, err
+	}
+	reference, named, err := s.referenceSide(r, with)
+	if err != nil {
+		return answer{}, err
+	}
+	result := compare.Devices(device, reference, readOnly)
+	result.With.Name, result.With.Device = named.Name, named.Device
+	body, err := json.Marshal(result)
+	return answer{status: http.StatusOK, body: body}, err
+}
+
+func (s *site) referenceSide(r *http.Request, with string) (compare.Side, compare.Reference, error) {
+	name, isProfile := strings.CutPrefix(with, compare.ProfilePrefix)
+	if !isProfile {
+		return s.deviceSide(r, with)
+	}
+	p, err := s.profiles.Get(callerOf(r), name)
+	return p.Side(), compare.Reference{Name: name}, err
+}
+
+// deviceSide reads the objects and all last values of a device, by its endpoint name or its ID.
+func (s *site) deviceSide(r *http.Request, name string) (side compare.Side, named compare.Reference, err error) {
+	id, err := s.deviceCalled(r, name)
+	if err != nil {
+		return side, named, err
+	}
+	b := s.in(r)
+	m, err := b.Object(r.Context(), id)
+	if err != nil {
+		return side, named, err
+	}
+	found, err := b.DeviceObjects(r.Context(), id)
+	if err != nil {
+		return side, named, err
+	}
+	side.Objects, named = found.Objects, compare.Reference{Name: m.Name, Device: id.String()}
+	for p := (backend.Page{Size: platform.MaxPageSize}); len(side.Values) < compare.MaxValues; {
+		list, err := b.Values(r.Context(), id, lwm2m.Path{}, p)
+		side.Values, p.Cursor = append(side.Values, list.Items...), list.Cursor
+		if err != nil || p.Cursor == "" {
+			return side, named, err
+		}
+	}
+	return side, named, backend.Refuse(backend.ErrUnprocessable, "%q has more than the %d values that can be compared.", m.Name, compare.MaxValues)
+}
+
+func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	g, err := pagingOf(r)
+	if err != nil {
+		return answer{}, err
+	}
+	read := func(after string, limit int) ([]compare.Profile, error) {
+		return s.profiles.List(callerOf(r), after, limit)
+	}
+	list, err := cut(g.page(), read, func(p *compare.Profile) string { return p.Name })
+	if err != nil {
+		return answer{}, err
+	}
+	return pageOf(r, "profiles", "", g, list, func(dst []byte, p *compare.Profile, _ string) []byte {
+		text, _ := json.Marshal(compare.Profile{Name: p.Name, Source: p.Source, Time: p.Time}) // it was read from JSON
+		return append(dst, text...)
+	}), nil
+}
+
+func (s *site) getProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	p, err := s.profiles.Get(callerOf(r), r.PathValue("profile"))
+	if err != nil {
+		return answer{}, err
+	}
+	body, err := json.Marshal(p)
+	return answer{status: http.StatusOK, body: body}, err
+}
+
+// newProfile is a profile as it is shown, or a name and the device to take the values from.
+type newProfile struct {
+	compare.Profile
+	Device  string `json:"device"`
+	Replace bool   `json:"replace"`
+}
+
+func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile, err error) {
+	body, err := readBody(w, r)
+	if err != nil {
+		return n, err
+	}
+	if _, err := platform.ParseFragments(body); err != nil {
+		return n, err
+	}
+	strict := json.NewDecoder(bytes.NewReader(body))
+	strict.DisallowUnknownFields()
+	if err := strict.Decode(&n); err != nil {
+		return n, backend.Refuse(backend.ErrUnprocessable, "The profile cannot be read: %v.", err)
+	}
+	if (n.Device == "") == (n.Values == nil) {
+		return n, backend.Refuse(backend.ErrUnprocessable, "A profile is made of a device or of values: give one of the two.")
+	}
+	if n.Device != "" {
+		side, named, err := s.deviceSide(r, n.Device)
+		if err != nil {
+			return n, err
+		}
+		if n.Source, n.Values = named.Name, side.Settings(); n.Values == nil {
+			return n, backend.Refuse(backend.ErrUnprocessable, "No setting of %q is known yet: read its values first.", named.Name)
+		}
+	}
+	n.Name, n.Time = strings.TrimSpace(n.Name), time.Now().UTC().Truncate(time.Millisecond)
+	if err := n.Check(); err != nil {
+		return n, backend.Refuse(backend.ErrUnprocessable, "Nothing was saved: %v.", err)
+	}
+	return n, nil
+}
+
+func (s *site) saveProfile(w http.ResponseWriter, r *http.Request) (answer, error) {
+	n, err := s.readProfile(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	switch _, err := s.profiles.Get(callerOf(r), n.Name); {
+	case err == nil && !n.Replace:
+		return answer{}, backend.Refuse(backend.ErrConflict, "There is a profile %q already: choose another name, or replace it.", n.Name)
+	case err != nil && !errors.Is(err, backend.ErrNotFound):
+		return answer{}, err
+	}
+	if err := s.profiles.Put(r.Context(), callerOf(r), n.Profile); err != nil {
+		return answer{}, err
+	}
+	body, err := json.Marshal(n.Profile)
+	return answer{status: http.StatusCreated, location: baseOf(r) + backend.ProfilesPath + "/" + url.PathEscape(n.Name), body: body}, err
+}
+
+func (s *site) removeProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, s.profiles.Remove(r.Context(), callerOf(r), r.PathValue("profile"))
+}

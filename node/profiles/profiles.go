@@ -1,0 +1,54 @@
+// Package profiles stores the profiles that devices are compared with (compare.Profile).
+//
+// They are records of the system group, so every node has them and the audit has each change.
+package profiles
+
+import (
+	"context"
+
+	"dormouse/actors/access"
+	"dormouse/codec/compare"
+	"dormouse/node/backend"
+	"dormouse/node/system"
+)
+
+// maxProfiles bounds those of a tenant.
+const maxProfiles = 100
+
+var kind = system.NewKind("device profile", access.InventoryWrite, maxProfiles, (*compare.Profile).Check).
+	Showing(func(p *compare.Profile) any { return map[string]any{"source": p.Source, "values": len(p.Values)} })
+
+// Store implements backend.Profiles. Its methods may be called concurrently.
+type Store struct{ group *system.Group }
+
+// New keeps profiles in the system group.
+func New(g *system.Group) Store { return Store{g} }
+
+// List implements backend.Profiles.
+func (s Store) List(by *access.Principal, after string, limit int) (list []compare.Profile, err error) {
+	found, err := kind.List(s.group, by.Tenant, after, limit)
+	for _, d := range found {
+		list = append(list, d.Record)
+	}
+	return list, err
+}
+
+// Get implements backend.Profiles.
+func (s Store) Get(by *access.Principal, name string) (compare.Profile, error) {
+	d, found, err := kind.Get(s.group, by.Tenant, name)
+	if err == nil && !found {
+		err = backend.Refuse(backend.ErrNotFound, "There is no profile %q.", name)
+	}
+	return d.Record, err
+}
+
+// Put implements backend.Profiles.
+func (s Store) Put(ctx context.Context, by *access.Principal, p compare.Profile) error {
+	_, err := kind.Put(ctx, s.group, by, p.Name, p, 0)
+	return err
+}
+
+// Remove implements backend.Profiles.
+func (s Store) Remove(ctx context.Context, by *access.Principal, name string) error {
+	return kind.Remove(ctx, s.group, by, name, 0)
+}

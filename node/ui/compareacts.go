@@ -1,0 +1,67 @@
+package ui
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// syncChosen makes one operation for each chosen value. The form carries the commands, so the
+// device gets the value that the page showed, even if the reference has changed since.
+func syncChosen(v *visit) (string, error) {
+	chosen := v.PostForm["command"]
+	if len(chosen) == 0 || len(chosen) > maxCompareRows {
+		return "", unfit("Choose the values to write first, at most %d.", maxCompareRows)
+	}
+	for i, text := range chosen {
+		if err := v.queueOnce(v.PathValue("id"), strings.ReplaceAll(text, "\r\n", "\n")); err != nil {
+			f := faultOf(err)
+			f.Message = fmt.Sprintf("%d of %d values are on their way. The next one was refused: %s", i, len(chosen), f.Message)
+			return "", f
+		}
+	}
+	return v.addressWith("choose", ""), nil
+}
+
+// queueOnce makes an operation, unless the same form has made it already.
+func (v *visit) queueOnce(device, text string) error {
+	body, _ := json.Marshal(map[string]any{"deviceId": device, "c8y_Command": map[string]string{"text": text}}) // strings
+	key := fmt.Sprintf("ui-%x", sha256.Sum256(append([]byte(v.PostFormValue("once")), body...)))
+	_, err := v.call(http.MethodPost, platform.OperationsPath, "application/json", bytes.NewReader(body), "Idempotency-Key", key)
+	return err
+}
+
+// refreshCompared asks the device, and the reference if that is one, for their values.
+func refreshCompared(v *visit) (string, error) {
+	id := v.PathValue("id")
+	result, _, err := v.comparison(cmp.Or(v.PostFormValue("with"), id))
+	if err != nil {
+		return "", err
+	}
+	if result.Refresh+result.With.Refresh == "" {
+		return "", unfit("There is nothing to read: the device has registered no object with settings.")
+	}
+	for device, text := range map[string]string{id: result.Refresh, result.With.Device: result.With.Refresh} {
+		if text != "" && err == nil {
+			err = v.queueOnce(device, text)
+		}
+	}
+	return "", err
+}
+
+func saveAsProfile(v *visit) (string, error) {
+	body := map[string]any{"name": v.PostFormValue("name"), "device": v.PathValue("id"), "replace": v.PostForm.Has("replace")}
+	return v.URL.Path + "?saved", v.ask(http.MethodPost, backend.ProfilesPath, body, nil)
+}
+
+func deleteProfile(v *visit) (string, error) {
+	return v.URL.Path, v.ask(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(v.PostFormValue("profile")), nil, nil)
+}
