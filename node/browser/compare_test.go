@@ -34,7 +34,7 @@ func TestCopyToASleeper(t *testing.T) {
 	w.press("model-1")
 	listens(600_000)
 	w.press("Read both again")
-	w.within("sum", "2 of 5 values differ")
+	w.within("sum", "2 of 3 values differ")
 	listens(1)
 	w.visit(page + "/compare?with=model-1")
 	w.see("Asleep")
@@ -54,7 +54,7 @@ func TestCopyToASleeper(t *testing.T) {
 	listens(600_000)
 	w.within("own-3-0-15", "Europe/Kyiv")
 	w.within("fate-3-0-15", "written")
-	w.within("sum", "1 of 5 values differs")
+	w.within("sum", "1 of 3 values differs")
 	w.until("the same page", `document.getElementById("main").untouched`)
 	if z, p := sleeper.Value(zone).String(), sleeper.Value(period).String(); z != "Europe/Kyiv" || p != "5" {
 		t.Errorf("the sleeper has %s and %s", z, p)

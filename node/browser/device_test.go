@@ -49,6 +49,14 @@ func TestObjects(t *testing.T) {
 		t.Errorf("the device has %s", v)
 	}
 
+	d.Set(lwm2m.NewPath(3, 0, 0), lwm2m.String("Glis"))
+	w.visit(n.page(t, d) + "?several")
+	w.press("Manufacturer")
+	w.press("UTC Offset")
+	w.press("Send")
+	w.within("trail", "cread /3/0/0 /3/0/14")
+	w.row("0", "Glis")
+
 	w.press("Execute Reboot")
 	w.see("Execute Reboot?")
 	w.fill("Arguments, if it takes any", "0='now'")

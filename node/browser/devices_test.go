@@ -50,11 +50,17 @@ func TestListOfDevices(t *testing.T) {
 
 	w.fill("Find a device", "lamp 3")
 	w.until("a device below the search", `document.querySelector("#hits a b").innerText === "Lamp 3"`)
+	w.fill("Find a device", "wrong key")
+	w.within("hits", "Who knocked")
+	w.fill("Find a device", "locat")
+	w.within("hits", "Location, type 6")
 	w.fill("Find a device", "meter-1")
 	ask[bool](w, `document.querySelector(".side .find").requestSubmit(), true`)
 	w.until("the device of that name", `/^.ui.devices.\d+$/.test(location.pathname)`)
 	w.visit("/ui/e/lamp-5")
 	w.see("Lamp 5")
+	w.visit("/ui/devices?q=lamp&as=json")
+	w.see("GET " + platform.DevicesPath + "?")
 
 	ask[bool](w, `fetch("/ui/devices.csv?q=sort:name").then(r => r.text()).then(t => { window.file = t }), true`)
 	w.until("the file", `window.file`)

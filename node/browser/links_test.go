@@ -24,7 +24,7 @@ func TestLinks(t *testing.T) {
 	n := start(t, acceptUnknown, mayDecode)
 	device := town(t, n)
 	variants(t, n, device)
-	n.knock(t, "stranger", "b=X")
+	n.knock(t, "stranger", "lt=soon")
 	for _, role := range []string{"reader", "operator", "platform-admin"} {
 		const password = "a word that nobody guesses"
 		n.store(t, http.MethodPost, "/user/management/users", fields{"userName": role, "password": password, "accessRoles": []string{role}})
@@ -60,7 +60,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// mayPost reports a page on which a reader changes what is the reader's own.
+// mayPost reports a page on which a reader may post: own settings, and trials that store nothing.
 func mayPost(page *url.URL) bool {
-	return page.Path == "/ui/me" || strings.HasSuffix(page.Path, "/tokens")
+	return page.Path == "/ui/me" || strings.HasSuffix(page.Path, "/tokens") || strings.HasPrefix(page.Path, "/ui/types/3")
 }

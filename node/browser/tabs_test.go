@@ -109,7 +109,7 @@ func TestMessagesOfADevice(t *testing.T) {
 	w.see("Nothing heard yet")
 	n.knock(t, "devkit7")
 	w.see("The unknown endpoint name “devkit7”")
-	n.knock(t, "devkit-07", "b=X")
+	n.knock(t, "devkit-07", "lt=soon")
 	w.within("log", "cannot be taken")
 	n.knock(t, "devkit-07")
 	w.within("log", "came without DTLS")

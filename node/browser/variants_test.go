@@ -30,6 +30,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"messages-open":      device + "/messages?open=" + log.Messages[0].ID,
 		"messages-refused":   keyed + "/messages",
 		"compare-devices":    device + "/compare?with=" + townEndpoint(1),
+		"objects-several":    device + "?several",
 		"settings-edit":      keyed + "/settings?edit",
 	}
 }

@@ -20,6 +20,7 @@ const mostHits = 8
 type hitsPage struct {
 	Typed string
 	Rows  []deviceRow
+	Pages []named
 	More  string // address of the list
 }
 
@@ -38,6 +39,7 @@ func showHits(v *visit) (view, error) {
 	if typed == "" {
 		return view{template: "hits", data: p}, nil
 	}
+	p.Pages = v.findPages(typed)
 	found, err := v.find(typed, "", mostHits)
 	for i := range found.Devices {
 		p.Rows = append(p.Rows, rowOf(&found.Devices[i], v.clock))

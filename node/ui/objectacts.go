@@ -32,7 +32,7 @@ var askingActs = map[string]act{"run": runLine, "back": takeBack}
 
 // objectActs are all of the page of objects.
 var objectActs = joined(deviceActs, askingActs, map[string]act{
-	"write": writeValue, "execute": executeResource, "when": setConditions, "create": createInstance,
+	"write": writeValue, "execute": executeResource, "when": setConditions, "create": createInstance, "composite": sendComposite,
 })
 
 func joined(all ...map[string]act) map[string]act {
@@ -114,8 +114,8 @@ func writeLine(path lwm2m.Path, kind string, typed map[string]string, c words.Cl
 		}
 		members[of] = jsonValue(kind, text)
 	}
-	body, err := json.Marshal(map[string]any{strconv.Itoa(int(path.Resource())): members})
-	return "write " + path.Parent().String() + " " + string(body), err
+	body, err := json.Marshal(members) // written to the resource, they replace all its instances
+	return "write " + path.String() + " " + string(body), err
 }
 
 // typedText checks what was typed into a field for a type, and is what commands have for it.

@@ -20,6 +20,7 @@ type objectForm struct {
 	Type   string // of a value
 	Reads  bool   // the value is read back
 	Fields []formInput
+	Ticks  []choice // paths to choose among
 	Button string
 	Danger bool
 	File   bool // bytes may come from a file
@@ -62,6 +63,8 @@ func (o *shownObject) open(v *visit, of *browsedObject, values []lastValue) {
 		}
 	}
 	switch {
+	case q.Has("several") && o.Instance:
+		o.Form = compositeForm(o)
 	case q.Has("new"):
 		o.Form = createForm(of)
 	case q.Has("delete") && o.Instance:

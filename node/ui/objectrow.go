@@ -23,6 +23,7 @@ type shownObject struct {
 	Rows, More        []objectRow
 	Form              *objectForm // about the whole instance
 	Conditions        string
+	Composites        []string
 }
 
 // objectRow is a resource.
@@ -62,6 +63,7 @@ func objectOf(f *shownFrom) *shownObject {
 	if !o.Instance {
 		return o
 	}
+	o.Composites = f.composites()
 	newest := time.Time{}
 	for _, v := range f.values {
 		if v.Time.After(newest) {

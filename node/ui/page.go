@@ -104,7 +104,7 @@ func (s *site) serve(p page) http.Handler {
 			http.Error(w, "A page is read, or a form posted to it.", http.StatusMethodNotAllowed)
 			return
 		}
-		shown, err := p.show(v)
+		shown, err := p.read(v)
 		if err != nil {
 			shown = sorry(v, err)
 		}

@@ -1,0 +1,40 @@
+package ui
+
+import (
+	"slices"
+	"strings"
+)
+
+// compositeForm reads or observes the ticked resources of an instance in one request.
+func compositeForm(o *shownObject) *objectForm {
+	f := &objectForm{
+		Do: "composite", Title: "Read or observe several resources in one request", Path: o.Path, Button: "Send",
+		Hint:   "The device must support the composite operations of LwM2M 1.1.",
+		Fields: []formInput{{Name: "verb", Label: "What to do", Options: []named{{"cread", "Read"}, {"cobserve", "Observe"}}}},
+	}
+	for _, row := range slices.Concat(o.Rows, o.More) {
+		if row.Read {
+			f.Ticks = append(f.Ticks, choice{Value: row.Path, Name: row.Name})
+		}
+	}
+	return f
+}
+
+func sendComposite(v *visit) (string, error) {
+	if len(v.PostForm["paths"]) == 0 {
+		return "", unfit("Tick at least one resource.")
+	}
+	return submit(v, v.PostFormValue("verb")+" "+strings.Join(v.PostForm["paths"], " "))
+}
+
+// composites are the composite observations that include a part of the instance, each as its
+// paths.
+func (f *shownFrom) composites() (list []string) {
+	inside := func(path string) bool { return strings.HasPrefix(path+"/", f.at.String()+"/") }
+	for _, o := range f.device.Registration.Observations {
+		if o.Composite && slices.ContainsFunc(o.Paths, inside) {
+			list = append(list, strings.Join(o.Paths, " "))
+		}
+	}
+	return list
+}
