@@ -148,6 +148,7 @@ var homes = []home{
 	{module: "github.com/dchest/siphash", home: []string{"codec/ids"}},
 	{module: "github.com/pion/dtls/v2", home: []string{"node/dtlsfront", "bench/device", "codec/dtlsrec"}},
 	{module: "github.com/cockroachdb/pebble/v2", home: []string{"persistence"}, tests: []string{"node"}},
+	{module: "github.com/klauspost/compress", home: []string{"persistence/archive"}},
 	{module: "github.com/asynkron/protoactor-go", home: []string{"actors/shell", "cluster/provider"}},
 	{module: "google.golang.org/grpc", home: []string{"cluster/provider"}},
 	{module: "google.golang.org/protobuf", home: []string{"cluster/provider"}},

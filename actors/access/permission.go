@@ -29,6 +29,7 @@ const (
 	AuditRead
 	PlatformAdmin // all tenants, the cluster, /metrics and /debug
 	MessageExport // what devices and the server said, decrypted
+	Backup        // encrypted backups of all tenants; PlatformAdmin implies it
 
 	permissionsEnd
 )
@@ -41,7 +42,7 @@ var permissionNames = [...]string{
 	"inventory:read", "inventory:write", "operation:read", "operation:create", "device:admin", "credentials:read", "credentials:write",
 	"data:read", "data:write", "protocol:read", "protocol:write", "binary:read", "binary:write", "user:read", "user:admin",
 	"tenant:read", "tenant:admin", "audit:read", "platform:admin",
-	"message:export",
+	"message:export", "backup:create",
 }
 
 // implying have MessageExport with them in the scope of a token. So it is not stored there:
@@ -53,6 +54,9 @@ func (p Permissions) Stored() Permissions {
 	if p.Has(implying) {
 		p &^= MessageExport
 	}
+	if p.Has(PlatformAdmin) {
+		p &^= Backup
+	}
 	return p
 }
 
@@ -60,6 +64,9 @@ func (p Permissions) Stored() Permissions {
 func (p Permissions) Whole() Permissions {
 	if p.Has(implying) {
 		p |= MessageExport
+	}
+	if p.Has(PlatformAdmin) {
+		p |= Backup
 	}
 	return p
 }

@@ -30,7 +30,7 @@ func (p *Principal) Must(what Permissions) error {
 func Act(u *User, tenant string, scope Permissions) (Principal, error) {
 	p := Principal{Tenant: tenant, Home: u.Tenant, User: u.Name, Permissions: u.Roles.Permissions() & scope}
 	if u.Tenant != Management {
-		p.Permissions &^= PlatformAdmin
+		p.Permissions &^= PlatformAdmin | Backup
 	}
 	if tenant != u.Tenant && !p.Permissions.Has(PlatformAdmin) {
 		return Principal{}, Forbid("%s may not act for another tenant", p.Actor())

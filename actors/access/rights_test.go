@@ -29,6 +29,7 @@ var rights = map[string][]string{
 	"tenant:admin":      {"tenant-admin", "platform-admin"},
 	"audit:read":        {"tenant-admin", "platform-admin"},
 	"platform:admin":    {"platform-admin"},
+	"backup:create":     {"platform-admin"},
 	"message:export":    {"device-admin", "tenant-admin", "platform-admin"},
 }
 

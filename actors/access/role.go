@@ -26,7 +26,7 @@ const (
 	operator      = reader | OperationCreate | InventoryWrite | DataWrite
 	deviceAdmin   = operator | DeviceAdmin | CredentialsRead | CredentialsWrite | ProtocolWrite | BinaryWrite | MessageExport
 	tenantAdmin   = deviceAdmin | UserRead | UserAdmin | TenantAdmin | AuditRead
-	platformAdmin = tenantAdmin | PlatformAdmin
+	platformAdmin = tenantAdmin | PlatformAdmin | Backup
 )
 
 var roleTable = [...]Permissions{reader, operator, deviceAdmin, tenantAdmin, platformAdmin}

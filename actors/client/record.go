@@ -78,3 +78,13 @@ func parseRecord(b []byte) (r record, err error) {
 	}
 	return r, nil
 }
+
+// WithoutSession is a stored record without its DTLS session; changed says that it had one.
+func WithoutSession(stored []byte) (without []byte, changed bool, err error) {
+	r, err := parseRecord(stored)
+	if err != nil || r.State == nil {
+		return stored, false, err
+	}
+	r.State = nil
+	return r.append(nil), true, nil
+}

@@ -36,6 +36,7 @@ func (s *site) clusterRoutes(mux *http.ServeMux) {
 	} {
 		s.mount(mux, pattern, resource{area: "cluster", methods: r}, s.bounded)
 	}
+	s.backupRoute(mux)
 }
 
 func clusterAnswer(v any) (answer, error) {

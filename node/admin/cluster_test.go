@@ -28,7 +28,10 @@ func (as) Admit(*access.Principal) error { return nil }
 func (as) Record(context.Context, *access.Principal, access.Record) error { return nil }
 
 // fakeCluster is two nodes, of which n1 is asked.
-type fakeCluster struct{ done []string }
+type fakeCluster struct {
+	backend.Cluster
+	done []string
+}
 
 func (f *fakeCluster) Nodes(context.Context) ([]backend.Node, error) {
 	return []backend.Node{{Name: "n1", ID: "0000000000000001", State: "up", Self: true}, {Name: "n2", ID: "0000000000000002", State: "down"}}, nil

@@ -45,7 +45,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 		if got := ask(options(nil)); got != http.StatusUnauthorized {
 			t.Errorf("%s %s: a stranger is answered %d", r.Method, r.Pattern, got)
 		}
-		for place := range 19 {
+		for place := range len(access.AllPermissions.Names()) {
 			lacks := access.Permissions(1) << place
 			if r.Needs&lacks == 0 {
 				continue

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -44,6 +45,11 @@ func (calm) Recover(context.Context, ids.Shard) error          { return nil }
 func (calm) Reload(context.Context) (map[string]string, error) { return nil, nil }
 func (calm) Format(context.Context) (backend.Format, error)    { return backend.Format{Level: 1}, nil }
 func (calm) Finalize(context.Context) (backend.Format, error)  { return backend.Format{Level: 1}, nil }
+
+func (calm) Backup(_ context.Context, request io.Reader, to io.Writer) error {
+	_, err := io.Copy(to, request)
+	return err
+}
 
 // reports are what the devices of a world reported.
 func reports(w **world) func(tenant string) backend.Telemetry {

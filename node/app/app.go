@@ -19,6 +19,7 @@ import (
 	"dormouse/node/access"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
+	"dormouse/node/backup"
 	"dormouse/node/certs"
 	"dormouse/node/config"
 	"dormouse/node/connector"
@@ -108,6 +109,7 @@ type App struct {
 	protocols   *protocols.Service
 	decoders    *decoders.Service
 	tenants     tenants
+	backups     *backup.Service
 	web         *certs.Web       // nil: HTTP is without TLS
 	front       *dtlsfront.Front // nil: no DTLS listener
 	sockets     *ingress.Sockets // nil: no CoAP listener
@@ -161,7 +163,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 			a = nil
 		}
 	}()
-	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openPeers, a.openEngine, a.openShell, a.openAccess, a.openFleet, a.openFront, a.openSockets} {
+	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openPeers, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets} {
 		if err := open(o); err != nil {
 			return a, err
 		}
@@ -334,6 +336,7 @@ func (a *App) close() error {
 		a.admin.Drain()
 	}
 	a.handOver()
+	a.closeBackups()
 	if a.sockets != nil {
 		faults = append(faults, a.sockets.StopReading())
 	}

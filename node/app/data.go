@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
+	"dormouse/node/backup"
 	"dormouse/node/config"
 	"dormouse/node/tracer"
 	"dormouse/persistence/store"
@@ -34,6 +35,9 @@ func (a *App) openStore(o Options) error {
 	}
 	if a.config.Cluster != "" && len(a.config.Join) > 0 {
 		options.Create = a.join
+	}
+	if err := backup.CheckStart(a.config.Data, options.Create != nil); err != nil {
+		return err
 	}
 	if o.Store != nil {
 		o.Store(&options)

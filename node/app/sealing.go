@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/backup"
 	"dormouse/persistence/seal"
 )
 
@@ -19,7 +20,7 @@ const sealFile = "seal.key"
 // sealCheck names the record of the node (wire.ClassNode) by which a wrong key is
 // noticed at once: a known text for every key that secrets may be sealed under.
 // Before there were replicas it lay in shard 0 (wire.ClassMeta).
-var sealCheck = []byte("seal")
+var sealCheck = []byte(backup.SealCheckKey)
 
 // ErrSealKey says that the data was sealed under a key that is not here.
 var ErrSealKey = errors.New("app: the stored secrets were sealed under another key")

@@ -2,10 +2,14 @@ package backend
 
 import (
 	"context"
+	"io"
 	"strconv"
 
 	"dormouse/codec/ids"
 )
+
+// BackupPath is where the API streams backups.
+const BackupPath = "/cluster/backup"
 
 // Cluster is the node and those beside it. Its methods may be called concurrently.
 type Cluster interface {
@@ -29,6 +33,9 @@ type Cluster interface {
 	// Reload lets all nodes read their settings, keys and certificates anew. Faults are by
 	// the names of the nodes.
 	Reload(ctx context.Context) (faults map[string]string, err error)
+	// Backup reads a request and writes a backup of all shards (docs/formats/backup.md).
+	// A refusal comes before the first byte: ErrBadRequest, ErrTooLarge, ErrBusy, ErrConflict.
+	Backup(ctx context.Context, request io.Reader, to io.Writer) error
 	// Format is the format level of the cluster.
 	Format(ctx context.Context) (Format, error)
 	// Finalize raises it to the highest one that all nodes read, after which older

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -164,7 +165,11 @@ func (a *api) copy(path string, to io.Writer) error {
 }
 
 func (a *api) send(method, path string, body []byte) (*http.Response, error) {
-	request, err := http.NewRequest(method, a.base+path, bytes.NewReader(body))
+	return a.sendWithin(context.Background(), method, path, body)
+}
+
+func (a *api) sendWithin(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, a.base+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("asking %s: %w", a.base, err)
 	}

@@ -19,6 +19,7 @@ const (
 	KindSelect                    // managed objects of a shard, in part
 	KindRefusals                  // devices that the node refused; of no shard
 	KindLook                      // devices that somebody looks for; of the shards that it names
+	KindBackup                    // a step of a backup
 )
 
 // KindProcess asks a node for its status, or to stop; it is of no shard.

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -119,4 +120,10 @@ func (p *Peers) topology() (t ring.Topology, err error) {
 		return ring.Topology{}, err
 	}
 	return ring.ParseTopology(value)
+}
+
+// IsMembership reports that a key of wire.ClassMeta in the system group is that of a node or
+// of the topology.
+func IsMembership(key []byte) bool {
+	return bytes.Equal(key, topologyKey) || len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
 }

@@ -38,6 +38,7 @@ var (
 type Ring struct {
 	first keyID
 	keys  map[keyID]cipher.AEAD
+	sums  []byte // derived from the first key, for Sum
 }
 
 // keyID is the beginning of the key's SHA-256: it tells keys apart and nothing
@@ -65,7 +66,7 @@ func New(keys ...[]byte) (*Ring, error) {
 		sum := sha256.Sum256(key)
 		id := keyID(sum[:idSize])
 		if i == 0 {
-			r.first = id
+			r.first, r.sums = id, mac(key, []byte("sums"))
 		}
 		r.keys[id] = aead
 	}

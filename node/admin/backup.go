@@ -1,0 +1,74 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/backend"
+)
+
+const (
+	mediaBackup = "application/x-tar"
+	// backupPause is how long a client may take for the next bytes of a backup.
+	backupPause = 2 * time.Minute
+)
+
+func (s *site) backupRoute(mux *http.ServeMux) {
+	post := needRaw(access.Backup, http.HandlerFunc(s.sendBackup))
+	s.mount(mux, backend.BackupPath, resource{area: "cluster", methods: methods{http.MethodPost: post}}, s.lasting)
+}
+
+// sendBackup streams a backup for as long as that takes. The audit has an entry before the
+// first byte leaves, and one for the outcome.
+func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
+	control := http.NewResponseController(w)
+	_ = control.SetWriteDeadline(time.Time{}) // a listener without deadlines is a test's
+	out := &backupStream{w: w, control: control, begin: func() { s.auditBackup(r, "backup.started", nil) }}
+	err := s.cluster.Backup(r.Context(), &paced{body: r.Body, control: control}, out)
+	switch {
+	case err == nil:
+		s.auditBackup(r, "backup.finished", map[string]any{"bytes": out.bytes})
+	case !out.begun:
+		s.refuse(w, r, "cluster", err)
+	default:
+		s.logger.Warn("a backup failed", "by", callerOf(r).Actor(), "error", err)
+		s.auditBackup(r, "backup.failed", map[string]any{"bytes": out.bytes, "reason": err.Error()})
+		panic(http.ErrAbortHandler) // status 200 has left: only a broken body tells every client
+	}
+}
+
+func (s *site) auditBackup(r *http.Request, activity string, outcome any) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+	defer cancel()
+	if err := s.access.Record(ctx, callerOf(r), access.Record{Activity: activity, What: r.URL.Path, After: outcome}); err != nil {
+		s.logger.Error("a backup is without its audit entry", "who", callerOf(r).Actor(), "did", activity, "error", err)
+	}
+}
+
+// backupStream bounds each write, but not the time between two: an incremental backup may
+// have nothing to send for minutes.
+type backupStream struct {
+	w       http.ResponseWriter
+	control *http.ResponseController
+	begin   func()
+	begun   bool
+	bytes   int64
+}
+
+func (b *backupStream) Write(p []byte) (int, error) {
+	if !b.begun {
+		b.begun = true
+		b.begin()
+		b.w.Header().Set("Content-Type", mediaBackup)
+	}
+	_ = b.control.SetWriteDeadline(time.Now().Add(backupPause))
+	n, err := b.w.Write(p)
+	b.bytes += int64(n)
+	if err == nil {
+		err = b.control.Flush()
+	}
+	_ = b.control.SetWriteDeadline(time.Time{})
+	return n, err
+}

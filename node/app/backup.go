@@ -1,0 +1,34 @@
+package app
+
+import (
+	"context"
+	"io"
+
+	"dormouse/node/backup"
+)
+
+// openBackups lets clients and other nodes ask for backups.
+func (a *App) openBackups(Options) error {
+	a.backups = backup.New(backup.Options{
+		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck,
+	})
+	a.metrics.Gauge("backup_last_success_timestamp_seconds", "When this node last sent a whole backup; 0 for none since its start.",
+		func() float64 { return float64(a.backups.LastSuccess()) })
+	return backup.Started(a.config.Data)
+}
+
+func (a *App) closeBackups() {
+	if a.backups != nil {
+		a.backups.Close()
+	}
+}
+
+// Backup implements backend.Cluster.
+func (o alone) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
+	return o.a.backups.Take(ctx, request, to)
+}
+
+// Backup implements backend.Cluster.
+func (o among) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
+	return o.a.backups.Take(ctx, request, to)
+}

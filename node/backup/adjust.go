@@ -1,0 +1,177 @@
+package backup
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"dormouse/actors/claim"
+	"dormouse/actors/client"
+	"dormouse/actors/command"
+	"dormouse/actors/endpoint"
+	"dormouse/actors/operations"
+	"dormouse/actors/session"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/peers"
+)
+
+// adjustment changes the restored records of one class.
+type adjustment struct {
+	class wire.Class
+	apply func(r *restore, shard ids.Shard, key, value []byte) error
+}
+
+// adjustments run in this order, each over all shards. Other classes stay as they were.
+var adjustments = []adjustment{
+	{wire.ClassMeta, (*restore).forgetNodes},
+	{wire.ClassActive, (*restore).operation},
+	drop(wire.ClassCID), // contact sets the signposts of the sessions that go on
+	{wire.ClassContact, (*restore).contact},
+	{wire.ClassBootstrap, (*restore).bootstrap},
+	{wire.ClassCredentials, (*restore).credentials},
+	{wire.ClassProvision, (*restore).provision},
+}
+
+// drop removes all records of a class.
+func drop(class wire.Class) adjustment {
+	return adjustment{class, func(r *restore, shard ids.Shard, key, _ []byte) error {
+		r.batch(shard).Delete(class, key)
+		return nil
+	}}
+}
+
+// forgetNodes removes the old cluster's members and topology.
+func (r *restore) forgetNodes(shard ids.Shard, key, _ []byte) error {
+	if shard == ids.System && peers.IsMembership(key) {
+		r.batch(shard).Delete(wire.ClassMeta, key)
+	}
+	return nil
+}
+
+// operation fails a queued operation that must not run twice: the old cluster may have
+// delivered it after the backup.
+func (r *restore) operation(shard ids.Shard, key, _ []byte) error {
+	id := key[len(key)/2:] // behind the endpoint
+	raw, found, err := r.store.Get(shard, wire.ClassOperation, id, nil)
+	if err != nil || !found {
+		return err
+	}
+	op, err := operations.Parse(raw)
+	if err != nil {
+		return err
+	}
+	// Without a contact it is no LwM2M device, and its agent decides.
+	_, ours, err := r.store.Get(shard, wire.ClassContact, wire.EndpointKey(op.Endpoint), nil)
+	if !ours || r.RerunOperations || op.Retry || repeatable(op.Text, op.Line) {
+		r.counts.Operations++
+		return err
+	}
+	op.Status, op.Updated = operations.Failed, r.Now
+	op.Failure = fmt.Sprintf("outcome unknown: the server was restored from its backup of %s, and the command may have run since",
+		r.backup.Time.Format(time.RFC3339))
+	r.batch(shard).Put(wire.ClassOperation, id, op.Append(nil))
+	r.batch(shard).Delete(wire.ClassActive, key)
+	r.counts.OperationsFailed++
+	return nil
+}
+
+// repeatable reports that the lines of a command, behind those that are done, may run twice.
+func repeatable(text string, done int) bool {
+	lines, _ := command.Parse(text) // the endpoint fails what cannot be read
+	return !slices.ContainsFunc(lines[min(done, len(lines)):], func(l command.Line) bool { return !l.Idempotent() })
+}
+
+// contact lets a device go on with the new cluster.
+func (r *restore) contact(shard ids.Shard, key, value []byte) error {
+	var c endpoint.Contact
+	if err := c.Parse(value); err != nil {
+		return err
+	}
+	c.Path.Node, c.Path.Port = 0, 0 // that node is gone: the owner sends from its own socket
+	// The device would take the message IDs that followed the backup for duplicates.
+	c.MessageID += 1<<14 + rand.N[uint16](1<<15)
+	if c.Active > 0 {
+		c.Active = 0
+		count := func(_, _ []byte) bool { c.Active++; return true }
+		if err := r.store.Scan(shard, wire.ClassActive, key, wire.PrefixEnd(key), false, count); err != nil {
+			return err
+		}
+	}
+	if c.Session != nil {
+		r.session(key, &c)
+	}
+	r.batch(shard).Put(wire.ClassContact, key, c.Append(nil))
+	return nil
+}
+
+// session moves a DTLS session past all sequence numbers that it may have used, or drops it.
+// It sets the signpost of the Connection ID, whose shard may be of an earlier moment.
+func (r *restore) session(key []byte, c *endpoint.Contact) {
+	s, err := r.openSession(key, c)
+	if err != nil || r.DropSessions || !s.SkipAhead(r.Now) { // a handshake replaces it
+		c.Session, c.Secret, c.Unproven, c.Asleep = nil, nil, false, true
+		r.counts.SessionsDropped++
+		return
+	}
+	c.Session = s.AppendState(nil)
+	if s.HasLocal {
+		r.batch(s.Local.Shard()).Put(wire.ClassCID, s.Local[:], key)
+	}
+	r.counts.Sessions++
+}
+
+func (r *restore) openSession(key []byte, c *endpoint.Contact) (*session.Session, error) {
+	secret, err := r.Ring.Open(nil, c.Secret, endpoint.SealPlace(wire.ClassContact, key))
+	if err != nil {
+		return nil, err
+	}
+	s, err := session.ParseSecret(secret)
+	if err != nil {
+		return nil, err
+	}
+	return s, s.ParseState(c.Session)
+}
+
+// bootstrap drops the DTLS session of a bootstrap. It lasts for seconds, so it is long over.
+func (r *restore) bootstrap(shard ids.Shard, key, value []byte) error {
+	value, changed, err := client.WithoutSession(value)
+	if changed {
+		r.batch(shard).Put(wire.ClassBootstrap, key, value)
+	}
+	return err
+}
+
+func (r *restore) credentials(_ ids.Shard, _, value []byte) error {
+	c, err := endpoint.ParseCredentials(value)
+	if err != nil {
+		return err
+	}
+	return r.claim(c.Endpoint, c.Identities())
+}
+
+func (r *restore) provision(_ ids.Shard, _, value []byte) error {
+	p, err := endpoint.ParseProvision(value)
+	if err != nil {
+		return err
+	}
+	return r.claim(p.Device.Endpoint, endpoint.Identities(&p.Device))
+}
+
+// claim adds the claims that an endpoint lacks. A device that was registered between the
+// moments of two shards would else have a key that no handshake finds.
+func (r *restore) claim(name string, identities []string) error {
+	for _, identity := range identities {
+		hash := r.store.Key().Identity([]byte(identity))
+		shard, key := r.store.Shards().OfIdentity(hash), wire.ClaimKey(hash)
+		_, found, err := r.store.Get(shard, wire.ClassClaim, key, nil)
+		if err != nil {
+			return err
+		}
+		if !found {
+			r.batch(shard).Put(wire.ClassClaim, key, (&claim.Claim{Identity: identity, Endpoint: name}).Append(nil))
+		}
+	}
+	return nil
+}

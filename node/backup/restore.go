@@ -1,0 +1,194 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/persistence/archive"
+	"dormouse/persistence/seal"
+	"dormouse/persistence/store"
+)
+
+// RestoreOptions say where and how a backup is restored.
+type RestoreOptions struct {
+	Dir  string // of the data; it holds none yet
+	Ring *seal.Ring
+	Now  time.Time
+
+	DropSessions    bool // devices make new DTLS handshakes
+	RerunOperations bool // operations stay queued although they may have run since the backup
+}
+
+// Restored counts what a restore did.
+type Restored struct {
+	Sessions         int `json:"sessions"`
+	SessionsDropped  int `json:"sessionsDropped"`
+	Operations       int `json:"operations"` // that stay queued
+	OperationsFailed int `json:"operationsFailed"`
+}
+
+// SealCheckKey names the record (wire.ClassNode) by which a node notices a wrong seal key.
+const SealCheckKey = "seal"
+
+// clockSlack is how far the clock may be behind the backup: as far as nodes may differ.
+const clockSlack = time.Minute
+
+// admit refuses a backup that this program, key or clock cannot restore.
+func admit(b *archive.Backup, o RestoreOptions) (archive.Secrets, error) {
+	secrets, err := b.Unseal(o.Ring)
+	switch {
+	case err != nil:
+	case !format.Program().Has(b.Level):
+		err = fmt.Errorf("the backup has format level %d, and this program reads %v: restore it with the release that made it", b.Level, format.Program())
+	case o.Now.Add(clockSlack).Before(b.Time):
+		err = fmt.Errorf("this machine's clock (%s) is behind the backup (%s): set it first, because IDs and DTLS sequence numbers follow from the time",
+			o.Now.UTC().Format(time.RFC3339), b.Time.Format(time.RFC3339))
+	}
+	return secrets, err
+}
+
+// DryRun decrypts and reads all that Restore would, and writes nothing.
+func DryRun(ctx context.Context, b *archive.Backup, o RestoreOptions) error {
+	if _, err := admit(b, o); err != nil {
+		return err
+	}
+	return eachChunk(ctx, b, o.Ring, func(ids.Shard, *wire.Batch) error { return nil })
+}
+
+func eachChunk(ctx context.Context, b *archive.Backup, ring *seal.Ring, f func(ids.Shard, *wire.Batch) error) error {
+	for shard, id := range b.Chunks() {
+		records, err := b.Records(ring, id)
+		if err == nil {
+			err = f(shard, records)
+		}
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Restore makes the data of a node that founds a cluster. After an error the directory
+// holds what it held before.
+func Restore(ctx context.Context, b *archive.Backup, o RestoreOptions) (Restored, error) {
+	secrets, err := admit(b, o)
+	if err != nil {
+		return Restored{}, err
+	}
+	target, err := claimTarget(o.Dir)
+	if err != nil {
+		return Restored{}, err
+	}
+	r := &restore{RestoreOptions: o, backup: b, pending: map[ids.Shard]*wire.Batch{}}
+	r.store, err = store.Open(store.Options{
+		Dir: o.Dir, CacheBytes: 64 << 20, BallastBytes: -1,
+		Create: func() (ids.Shards, ids.Key, error) { return b.DeviceShards(), secrets.Key, nil },
+	})
+	if err == nil {
+		err = errors.Join(r.fill(ctx, secrets), r.store.Close())
+	}
+	if err != nil {
+		return Restored{}, errors.Join(err, target.undo())
+	}
+	return r.counts, target.finish()
+}
+
+// restore is one in progress.
+type restore struct {
+	RestoreOptions
+	backup *archive.Backup
+	store  *store.Store
+	counts Restored
+
+	pending map[ids.Shard]*wire.Batch // writes that flush has not stored yet
+	writes  int                       // about how many they are
+}
+
+// fill copies the records, adjusts them, and syncs.
+func (r *restore) fill(ctx context.Context, secrets archive.Secrets) error {
+	if err := eachChunk(ctx, r.backup, r.Ring, r.write); err != nil {
+		return err
+	}
+	for _, a := range adjustments {
+		for _, shard := range r.store.Shards().All() {
+			if err := r.adjust(ctx, shard, a); err != nil {
+				return err
+			}
+		}
+	}
+	var last wire.Batch
+	last.Put(wire.ClassNode, []byte(SealCheckKey), secrets.SealCheck)
+	if err := r.audit(&last); err != nil {
+		return err
+	}
+	return r.store.Apply([]wire.ShardBatch{{Shard: ids.System, Batch: &last}})
+}
+
+// write stores a batch without a sync. It fails on a full disk, where Commit would wait.
+func (r *restore) write(shard ids.Shard, b *wire.Batch) error {
+	if err := r.store.Refuses(shard, b); err != nil {
+		return fmt.Errorf("writing to %s: %w", r.Dir, err)
+	}
+	return r.store.Commit([]wire.ShardBatch{{Shard: shard, Batch: b}}, false)
+}
+
+// batch is where one write to a shard goes.
+func (r *restore) batch(shard ids.Shard) *wire.Batch {
+	if r.writes++; r.pending[shard] == nil {
+		r.pending[shard] = new(wire.Batch)
+	}
+	return r.pending[shard]
+}
+
+// flushEvery so many writes are stored.
+const flushEvery = 4096
+
+func (r *restore) flush() error {
+	for shard, b := range r.pending {
+		if err := r.write(shard, b); err != nil {
+			return err
+		}
+	}
+	clear(r.pending)
+	r.writes = 0
+	return nil
+}
+
+// adjust applies an adjustment to each record of its class in a shard.
+func (r *restore) adjust(ctx context.Context, shard ids.Shard, a adjustment) (err error) {
+	scanErr := r.store.Scan(shard, a.class, nil, nil, false, func(key, value []byte) bool {
+		if err = a.apply(r, shard, key, value); err != nil {
+			err = fmt.Errorf("record %c %x of shard %d: %w", a.class, key, shard, err)
+		} else if r.writes >= flushEvery {
+			err = r.flush()
+		}
+		return err == nil && ctx.Err() == nil
+	})
+	if err = errors.Join(err, scanErr, ctx.Err()); err != nil {
+		return err
+	}
+	return r.flush()
+}
+
+// audit adds an entry to the audit of management, which explains the gap before it.
+func (r *restore) audit(b *wire.Batch) (err error) {
+	var last access.Entry
+	prefix := access.AuditOf(access.Management)
+	scanErr := r.store.Scan(ids.System, wire.ClassAudit, prefix, wire.PrefixEnd(prefix), true, func(key, value []byte) bool {
+		tenant, id, _ := access.AuditOfKey(key)
+		last, err = access.ParseEntry(tenant, id, value)
+		return false
+	})
+	e := access.Entry{
+		Number: last.Number + 1, Actor: "node", Activity: "backup.restored",
+		What: "backup/" + r.backup.Time.Format(time.RFC3339), After: access.Shown(r.counts),
+	}
+	b.Put(wire.ClassAudit, access.AuditKey(access.Management, access.NextAudit(r.Now, last.ID)), e.Append(nil))
+	return errors.Join(err, scanErr)
+}

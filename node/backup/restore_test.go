@@ -1,0 +1,121 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/claim"
+	"dormouse/actors/endpoint"
+	"dormouse/actors/operations"
+	"dormouse/actors/session"
+	"dormouse/codec/dtlsrec"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/persistence/store"
+)
+
+// restored backs the pair up, restores it, and returns a reader of the new data.
+func (p *pair) restored(t *testing.T, o RestoreOptions) (get func(ids.Shard, wire.Class, []byte) []byte, counts Restored) {
+	o.Dir, o.Ring, o.Now = t.TempDir(), ring, time.Now()
+	counts = must(Restore(t.Context(), p.backup(t), o))
+	s := must(store.Open(store.Options{Dir: o.Dir, BallastBytes: -1}))
+	t.Cleanup(func() { check(s.Close()) })
+	return func(shard ids.Shard, class wire.Class, key []byte) []byte {
+		value, _, err := s.Get(shard, class, key, nil)
+		return must(value, err)
+	}, counts
+}
+
+const device ids.Endpoint = 5 // in shard 0
+
+var deviceKey = wire.EndpointKey(device)
+
+func TestRestoredOperations(t *testing.T) {
+	cases := []struct {
+		operations.Operation
+		fails bool
+	}{
+		{operations.Operation{Endpoint: device, Text: "read /3/0\nwrite /1/0/1 60"}, false},
+		{operations.Operation{Endpoint: device, Text: "execute /3/0/5"}, true},
+		{operations.Operation{Endpoint: device, Text: "execute /3/0/4", Retry: true}, false},
+		{operations.Operation{Endpoint: device, Text: "read /3/0\ndelete /19/0"}, true},
+		{operations.Operation{Endpoint: device, Text: "execute /3/0/4\nread /3/0", Line: 1}, false},
+		{operations.Operation{Endpoint: device + 1, Text: "execute /3/0/4"}, false}, // of an agent
+	}
+	p := newPair(t)
+	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Active: 5}).Append(nil))
+	for i, c := range cases {
+		c.ID, c.Status = ids.Operation(i), operations.Pending
+		p.put(0, wire.ClassOperation, wire.OperationKey(c.ID), c.Append(nil))
+		p.put(0, wire.ClassActive, wire.DeviceOperationKey(c.Endpoint, c.ID), nil)
+	}
+	for rerun, active := range map[bool]uint32{false: 3, true: 5} {
+		get, _ := p.restored(t, RestoreOptions{RerunOperations: rerun})
+		for i, c := range cases {
+			op := must(operations.Parse(get(0, wire.ClassOperation, wire.OperationKey(ids.Operation(i)))))
+			if op.Status.Ended() != (c.fails && !rerun) {
+				t.Errorf("rerun %t: %q is %s", rerun, c.Text, op.Status)
+			}
+		}
+		var c endpoint.Contact
+		if check(c.Parse(get(0, wire.ClassContact, deviceKey))); c.Active != active {
+			t.Errorf("rerun %t: the device counts %d operations; want %d", rerun, c.Active, active)
+		}
+	}
+}
+
+// TestDeviceBetweenTwoMoments has a key and a session, but its claim and its signpost were
+// written after the snapshot of their shard.
+func TestDeviceBetweenTwoMoments(t *testing.T) {
+	p := newPair(t)
+	cid, identity := p.store.Key().NewCID(1, 42), p.store.Key().Identity([]byte("identity"))
+	s := session.Session{Secrets: dtlsrec.Secrets{Suite: 0xc0a8, KeyBlock: make([]byte, 40)}, Local: cid, HasLocal: true}
+	before := endpoint.Contact{Secured: true, Session: s.AppendState(nil),
+		Secret: ring.Seal(nil, s.AppendSecret(nil), endpoint.SealPlace(wire.ClassContact, deviceKey))}
+	p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
+	p.put(0, wire.ClassCredentials, deviceKey, (&endpoint.Credentials{Endpoint: "name", Identity: "identity", Key: []byte("k")}).Append(nil))
+
+	for _, dropped := range []bool{false, true} {
+		get, counts := p.restored(t, RestoreOptions{DropSessions: dropped})
+		var c endpoint.Contact
+		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
+		if (c.Session == nil) != dropped || bytes.Equal(c.Session, before.Session) || !c.Secured || c.MessageID < 1<<14 {
+			t.Errorf("dropped %t: %+v, %+v", dropped, c, counts)
+		}
+		if signpost := get(1, wire.ClassCID, cid[:]); bytes.Equal(signpost, deviceKey) == dropped {
+			t.Errorf("dropped %t: the signpost is %x", dropped, signpost)
+		}
+		got, err := claim.Parse(get(p.store.Shards().OfIdentity(identity), wire.ClassClaim, wire.ClaimKey(identity)))
+		if got.Endpoint != "name" {
+			t.Errorf("the claim is %+v, %v", got, err)
+		}
+	}
+}
+
+func TestFailedRestoreLeavesTheDirectory(t *testing.T) {
+	p, dir := newPair(t), t.TempDir()
+	check(os.WriteFile(filepath.Join(dir, "seal.key"), nil, 0o600))
+	fails := func(ctx context.Context, now time.Time, want string) {
+		t.Helper()
+		before := len(must(os.ReadDir(dir)))
+		_, err := Restore(ctx, p.backup(t), RestoreOptions{Dir: dir, Ring: ring, Now: now})
+		if left := must(os.ReadDir(dir)); err == nil || !strings.Contains(err.Error(), want) || len(left) != before {
+			t.Errorf("%v, and left are %v; want %q", err, left, want)
+		}
+	}
+	interrupted, cancel := context.WithCancel(t.Context())
+	cancel()
+	p.put(0, wire.ClassContact, deviceKey, []byte("no contact"))
+	fails(interrupted, time.Now(), "canceled")
+	fails(t.Context(), time.Now(), "record h 0000000000000005 of shard 0")
+	fails(t.Context(), time.Now().Add(-time.Hour), "is behind the backup")
+	must(claimTarget(dir))
+	fails(t.Context(), time.Now(), "is running or was killed")
+	p.level = 200
+	fails(t.Context(), time.Now(), "with the release that made it")
+}

@@ -1,0 +1,133 @@
+package archive
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"dormouse/codec/wire"
+	"dormouse/persistence/seal"
+)
+
+// Backup is one backup that is open for reading.
+type Backup struct {
+	*Manifest
+	file  *os.File // the tar file, or the locked marker of the directory
+	chunk func(ID) ([]byte, error)
+}
+
+// List names the backups at a path, the oldest first and one at least: the manifests of a
+// directory, or else the path itself.
+func List(path string) ([]string, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case info.Mode().IsRegular():
+		return []string{path}, nil
+	case !info.IsDir():
+		return nil, errors.New("a backup is read from a file or a directory, not from a pipe or a device")
+	}
+	if _, err := os.Stat(filepath.Join(path, markerName)); errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: the directory has no file %s", ErrNoBackup, markerName)
+	}
+	list, err := manifestsIn(path)
+	if err == nil && len(list) == 0 {
+		err = fmt.Errorf("%w: the directory has no manifest", ErrIncomplete)
+	}
+	return list, err
+}
+
+// Open opens a tar file, a manifest in a directory, or the newest backup of a directory.
+func Open(path string) (*Backup, error) {
+	list, err := List(path)
+	if err != nil {
+		return nil, err
+	}
+	b, path := new(Backup), list[len(list)-1]
+	if isManifest(filepath.Base(path)) {
+		err = b.openManifest(path)
+	} else {
+		err = b.openTar(path)
+	}
+	if err != nil {
+		b.Close()
+		return nil, err
+	}
+	return b, nil
+}
+
+func (b *Backup) openManifest(path string) (err error) {
+	dir := filepath.Dir(path)
+	if b.file, err = lockMarker(dir, false); err != nil {
+		return err
+	}
+	b.chunk = func(id ID) ([]byte, error) { return readChunk(dir, id) }
+	b.Manifest, err = readManifest(path)
+	return err
+}
+
+func (b *Backup) openTar(path string) (err error) {
+	if b.file, err = os.Open(path); err != nil {
+		return err
+	}
+	s, err := openStream(b.file)
+	if err != nil {
+		return err
+	}
+	type extent struct{ offset, size int64 }
+	index := map[ID]extent{}
+	b.chunk = func(id ID) ([]byte, error) {
+		at, found := index[id]
+		if !found {
+			return nil, missing(id)
+		}
+		packed := make([]byte, at.size)
+		_, err := b.file.ReadAt(packed, at.offset)
+		return packed, explain(err)
+	}
+	b.Manifest, err = s.walk(func(id ID, size int64) error {
+		offset, err := b.file.Seek(0, io.SeekCurrent) // a tar.Reader does not read ahead
+		index[id] = extent{offset, size}
+		return err
+	})
+	return err
+}
+
+// Close lets go of the files.
+func (b *Backup) Close() { unlock(b.file) }
+
+func (b *Backup) sealed(id ID) ([]byte, error) {
+	packed, err := b.chunk(id)
+	if err != nil {
+		return nil, err
+	}
+	return checkChunk(id, packed)
+}
+
+// Verify reads every chunk and compares its checksum. It skips those in good, and adds
+// the others, so that backups of one directory can share the work.
+func (b *Backup) Verify(good map[ID]bool) error {
+	for _, id := range b.Chunks() {
+		if good[id] {
+			continue
+		}
+		if _, err := b.sealed(id); err != nil {
+			return err
+		}
+		good[id] = true
+	}
+	return nil
+}
+
+// Records reads a chunk. It wraps ErrIncomplete, ErrDamaged or ErrKey.
+func (b *Backup) Records(ring *seal.Ring, id ID) (*wire.Batch, error) {
+	sealed, err := b.sealed(id)
+	if err != nil {
+		return nil, err
+	}
+	return unpack(ring, id, sealed)
+}
