@@ -76,6 +76,9 @@ func (a *App) heard() {
 }
 
 func (a *App) yieldedShard(id ids.Shard) {
+	if a.room != nil {
+		a.room.Yielded(id)
+	}
 	if id != ids.System {
 		a.shell.Yield(id, func() {})
 	}

@@ -57,9 +57,10 @@ type Room struct {
 
 	lines atomic.Int32 // of hall, so that nobody locks while nothing waits
 
-	mu     sync.Mutex // guards what follows; never held during a call of Options
-	hall   hall
-	closed bool
+	mu      sync.Mutex // guards what follows; never held during a call of Options
+	hall    hall
+	closed  bool
+	yielded map[ids.Shard]time.Time // when this node last gave up each shard
 
 	held, released, expired, full atomic.Uint64
 }
@@ -76,7 +77,7 @@ func New(o Options) *Room {
 		o.Bytes = DefaultBytes
 	}
 	return &Room{
-		o: o, news: make(chan struct{}, 1),
+		o: o, news: make(chan struct{}, 1), yielded: map[ids.Shard]time.Time{},
 		hall: hall{datagrams: o.Datagrams, bytes: o.Bytes, patience: o.Patience, lines: map[ids.Shard]*line{}},
 	}
 }
@@ -86,6 +87,9 @@ func New(o Options) *Room {
 func (r *Room) Pass(shard ids.Shard, fwd wire.Forward) bool {
 	if !r.occupied(shard) {
 		if to, here, known := r.o.Owner(shard); known && !here {
+			if fwd.Hops >= wire.MaxHops && r.justYielded(shard) {
+				fwd.Hops = 0
+			}
 			return r.o.Forward(to, fwd)
 		}
 	}
@@ -100,6 +104,21 @@ func (r *Room) Pass(shard ids.Shard, fwd wire.Forward) bool {
 	r.held.Add(1)
 	r.News() // also of what changed since Owner was asked
 	return true
+}
+
+// Yielded says that this node has stopped leading a shard. For a moment other nodes still
+// send the shard's datagrams here, and the detour must not use up their links: a Send
+// that follows its signpost and then its endpoint to new leaders crosses four.
+func (r *Room) Yielded(shard ids.Shard) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.yielded[shard] = time.Now()
+}
+
+func (r *Room) justYielded(shard ids.Shard) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return time.Since(r.yielded[shard]) < r.o.Patience
 }
 
 // News says that somebody leads another shard, here or elsewhere. It does not wait.

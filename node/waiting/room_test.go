@@ -102,6 +102,23 @@ func TestWhoHasAnOwnerDoesNotWait(t *testing.T) {
 	})
 }
 
+// TestAHandOverUsesUpNoLinks: the former leader sends a datagram on although it has crossed
+// all its links, but only for that shard and only for a moment.
+func TestAHandOverUsesUpNoLinks(t *testing.T) {
+	in(t, Options{}, func(p *place) {
+		spent := wire.Forward{Hops: wire.MaxHops, Datagram: []byte("a")}
+		p.lead(3, 9)
+		p.lead(4, 8)
+		p.Yielded(3)
+		p.Pass(3, spent)
+		p.Pass(4, spent)
+		p.want("9 a after 0", "8 a after 3")
+		<-time.After(DefaultPatience)
+		p.Pass(3, spent)
+		p.want("9 a after 3")
+	})
+}
+
 // TestTheyLeaveWithTheNews: in their order, here or elsewhere, and their links are
 // counted anew.
 func TestTheyLeaveWithTheNews(t *testing.T) {
