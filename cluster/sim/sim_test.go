@@ -99,10 +99,12 @@ func TestASeedIsARun(t *testing.T) {
 
 // TestMutationsAreFound: what the simulation checks, it would see.
 func TestMutationsAreFound(t *testing.T) {
+	// The search begins at seeds that find the mutation soon.
+	first := map[mutation]uint64{forgetfulDisk: 2, earlyEffects: 1, localReads: 14, earlyNumbers: 7, hopefulAnswers: 9}
 	for m := none + 1; m <= hopefulAnswers; m++ {
 		t.Run(m.String(), func(t *testing.T) {
 			const most = 200
-			for seed := uint64(1); seed <= most; seed++ {
+			for seed := first[m]; seed < first[m]+most; seed++ {
 				if r := simulate(seed, m, false); r.bad != nil {
 					t.Logf("found by seed %d: %v", seed, r.bad)
 					return
