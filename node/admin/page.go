@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"dormouse/codec/platform"
 )
@@ -135,13 +136,12 @@ func schemaOf(answer string) tree {
 
 func refer(kind, name string) tree { return tree{"$ref": "#/components/" + kind + "/" + name} }
 
-// documentRoute serves the document; it is made when all else is registered.
+// documentRoute serves the document; the first request for it makes it.
 func (s *site) documentRoute(mux *http.ServeMux) {
-	var body []byte
+	body := sync.OnceValue(func() []byte { return document(s.table) })
 	get := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		return answer{status: http.StatusOK, media: platform.MediaPlatform, body: body}, nil
+		return answer{status: http.StatusOK, media: platform.MediaPlatform, body: body()}, nil
 	}
 	s.mount(mux, DocumentPath, resource{area: "general", methods: methods{
 		http.MethodGet: anybody(get)}}, s.plain)
-	body = document(s.table)
 }
