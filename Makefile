@@ -20,11 +20,16 @@ export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
 LONGEST  ?= ./node/app ./bench/chaos ./cluster/members ./node/conformance ./node/interop ./bench/nodes
+TESTED    = $(if $(filter ./...,$(PACKAGES)),$(LONGEST) $$($(GO) list ./... | grep -v /node/browser),$(PACKAGES))
 
-# Where goroutines meet. The three that are left out look at nodes from outside, or run them
+# Tests keep their files in memory where there is room. On a disk, the syncs of one test
+# wait behind the linker of the next, and its cluster loses a leader.
+GOTEST = TMPDIR="$$(.ci/tmpdir)" $(GO) test -vet=off
+
+# Where goroutines meet. The four that are left out look at nodes from outside, or run them
 # by a clock of their own: what they run is raced in node/app and cluster/shards. -short
 # makes tests shorter that were run at length before.
-RACE = $$($(GO) list ./actors/... ./node/... ./cluster/... | grep -v -e /node/conformance -e /node/interop -e /cluster/sim)
+RACE = $$($(GO) list ./actors/... ./node/... ./cluster/... | grep -v -e /node/conformance -e /node/interop -e /node/browser -e /cluster/sim)
 
 .PHONY: run cluster build test vet race bench bulk chaos upgrade fuzz soak sim shots lint clean
 
@@ -46,9 +51,14 @@ bin/dormouse:
 bin/dormouse-bench:
 	$(GO) build -trimpath -o $@ ./bench
 
-## test: go vet and all tests, in some minutes; less by PACKAGES="./node/..."
+## test: go vet and all tests but those in a browser; less by PACKAGES="./node/..."
 test: vet
-	$(GO) test -vet=off -timeout 15m $(TOGETHER) $(if $(filter ./...,$(PACKAGES)),$(LONGEST)) $(PACKAGES)
+	$(GOTEST) -timeout 15m $(TOGETHER) $(TESTED)
+
+## browser: the tests of the web interface in Chromium
+.PHONY: browser
+browser:
+	$(GOTEST) -timeout 30m -parallel 2 ./node/browser
 
 vet:
 	$(GO) vet $(PACKAGES)
@@ -57,7 +67,7 @@ vet:
 race:
 	@if command -v gcc >/dev/null 2>&1; then \
 		echo "$(GO) test -race -short -timeout 30m, where goroutines meet"; \
-		CGO_ENABLED=1 $(GO) test -race -short -vet=off -timeout 30m $(RACE); \
+		CGO_ENABLED=1 $(GOTEST) -race -short -timeout 30m $(RACE); \
 	elif [ "$$CI" = true ]; then \
 		echo "race tests: there is no gcc, and CI must run them" >&2; exit 1; \
 	else \
