@@ -79,6 +79,8 @@ type Submit struct {
 	Retry bool
 	Once  *Once // remembered with the operation, nil for none
 
+	Receipt Receipt // of the job that asks, nil for none
+
 	Creator string // who asks, as tenant/name; kept from the second format level on
 	Reply   func(OperationView, error)
 }

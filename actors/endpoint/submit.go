@@ -17,7 +17,11 @@ const maxQueuedText = 4 << 20
 // submit creates an operation at the end of the queue. A command that cannot
 // be read is refused, and nothing is kept of it.
 func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
-	if err := e.admit(now, ev); err != nil {
+	err := e.admit(now, ev)
+	if err == nil && ev.Receipt != nil {
+		err = ev.Receipt.Check()
+	}
+	if err != nil {
 		e.replyOperation(ev.Reply, nil, err, fx)
 		return
 	}
@@ -40,6 +44,9 @@ func (e *Endpoint) newOperation(now time.Time, ev *Submit, fx *Effects) *operati
 	e.owned(e.reg().Tenant, wire.ClassOperation, uint64(op.ID), true, fx)
 	if ev.Once != nil {
 		fx.Batch.Put(wire.ClassOnce, ev.Once.Key, ev.Once.Value(uint64(op.ID)))
+	}
+	if ev.Receipt != nil {
+		ev.Receipt.Write(&fx.Batch, op.ID)
 	}
 	fx.Batch.Put(wire.ClassActive, key, nil)
 	e.putOperation(op, fx)

@@ -32,6 +32,7 @@ const (
 	ClassBootstrap    Class = 'b' // endpoint(8) -> where its bootstrap stands
 	ClassEvent        Class = 'e' // endpoint(8) kind(1) place(1) -> an event in the life of the device
 	ClassJob          Class = 'j' // operation(8) -> what a connector device is to do
+	ClassBulk         Class = 'B' // kind(1) tenant 0 job(8) … -> bulk operations (BulkKind); from format level 2 on
 	ClassPiece        Class = 'u' // operation(8) kind(1) number(4) -> part of the job's file, sealed, or of its results
 	ClassOwned        Class = 'w' // tenant 0 class(1) ID(8) -> empty: records of tenants but for management
 	ClassBinary       Class = 'F' // object(8) -> which bytes a managed object has, and how many
@@ -68,7 +69,7 @@ const (
 // StateClasses are the classes of a shard's state, in their order: what its log
 // changes, and a snapshot carries.
 var StateClasses = []Class{
-	ClassSecure, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
+	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce,
 }
 

@@ -38,6 +38,7 @@ var signed = map[string]string{
 func TestEveryChangeHasAnAuthor(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Retention: retention.New(nil)}
 	options.Profiles = profiles.New(nil)
+	options.BulkOperations = func(string) backend.BulkOperations { return nil }
 	for _, route := range admin.Routes(options) {
 		if route.Method == http.MethodGet {
 			continue

@@ -21,7 +21,7 @@ var platformRoles = []struct {
 	{access.InventoryRead, "ROLE_INVENTORY_READ"}, {access.InventoryWrite, "ROLE_INVENTORY_CREATE"}, {access.InventoryWrite, "ROLE_INVENTORY_ADMIN"},
 	{access.InventoryRead, "ROLE_IDENTITY_READ"}, {access.InventoryWrite, "ROLE_IDENTITY_ADMIN"},
 	{access.OperationRead, "ROLE_DEVICE_CONTROL_READ"}, {access.OperationCreate, "ROLE_DEVICE_CONTROL_ADMIN"},
-	{access.DeviceAdmin, "ROLE_BULK_OPERATION_ADMIN"},
+	{access.OperationRead, "ROLE_BULK_OPERATION_READ"}, {access.OperationCreate, "ROLE_BULK_OPERATION_ADMIN"},
 	{access.DataRead, "ROLE_MEASUREMENT_READ"}, {access.DataWrite, "ROLE_MEASUREMENT_ADMIN"},
 	{access.DataRead, "ROLE_EVENT_READ"}, {access.DataWrite, "ROLE_EVENT_ADMIN"},
 	{access.DataRead, "ROLE_ALARM_READ"}, {access.DataWrite, "ROLE_ALARM_ADMIN"},

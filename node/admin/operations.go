@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"math"
 	"net/http"
 
 	"dormouse/codec/ids"
@@ -32,6 +33,7 @@ func submitted(r *http.Request, status int, p *platform.Operation) answer {
 func (s *site) listOperations(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	filter, g := q.operationFilter(), q.paging(platform.DefaultPageSize)
+	filter.Bulk = q.integer("bulkOperationId", 0, 1, math.MaxInt64)
 	if q.err != nil {
 		return answer{}, q.err
 	}

@@ -92,7 +92,7 @@ func TestOperationFilters(t *testing.T) {
 			t.Errorf("%s lists %q, want %q", query, got, want)
 		}
 	}
-	for _, query := range []string{"status=DONE", "deviceId=x", "deviceId=" + a + "&agentId=" + b, "dateFrom=noon", "revert=yes", "bulkOperationId=1"} {
+	for _, query := range []string{"status=DONE", "deviceId=x", "deviceId=" + a + "&agentId=" + b, "dateFrom=noon", "revert=yes", "bulkOperationId=x"} {
 		w.want(400, "GET", "/devicecontrol/operations?"+query, "")
 	}
 	// Deleting by filter never takes more than was said.

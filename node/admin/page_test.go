@@ -23,6 +23,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
+	"dormouse/node/bulkops/bulkopstest"
 	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
 	"dormouse/node/retention"
@@ -83,6 +84,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	defer func() { w.people = all }()
 	w = newWorld(t, func(o *admin.Options) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), retention.New(all.System())
+		o.BulkOperations = bulkopstest.New(t).Serve()
 		o.Bulk = func(string) backend.Bulk { return w.backend.Bulk("") }
 		o.Telemetry, o.Protocols, o.Decoders = reports(&w), protocolstest.New(), new(backendtest.Decoders)
 		o.Profiles = profiles.New(all.System())
@@ -146,11 +148,14 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	if strings.HasSuffix(page, "/cancelFirmwareUpdate") {
 		w.want(201, "POST", platform.OperationsPath, `{"deviceId":"`+device+`","c8y_Firmware":{"name":"a","version":"1"}}`)
 	}
+	if strings.Contains(page, platform.BulkOperationsPath) {
+		w.want(201, "POST", platform.BulkOperationsPath, `{"filter":"*","startDate":"2100-01-01","operationPrototype":{"c8y_Restart":{}}}`)
+	}
 	rule := member(t, w.want(201, "POST", platform.RetentionPath, `{"maximumAge":30}`).body, "id")
 	token := member(t, w.want(201, "POST", "/service/lwm2m-agent/tokens", `{}`).body, "id")
 	entry := member(t, string(w.page("/audit/auditRecords", platform.AuditRecordsList).Items[0]), "id")
 	return w, map[string]string{
-		"decoder": "valve", "profile": "meter", "objectId": "40000", "resourceId": "1",
+		"bulk": "1", "decoder": "valve", "profile": "meter", "objectId": "40000", "resourceId": "1",
 		"id": device, "child": child, "operation": "1", "type": "k", "externalId...": "x", "endpointId...": "urn:imei:1", "id...": registered, "tenant": "management", "group": "1", "name": "n1", "user": "ann", "category": "system", "key": "version",
 		"/devicecontrol/operations/{id}": w.operation(device, "read /3"), "/inventory/binaries/{id}": binary, "/tenant/tenants/{id}": "acme",
 		"/service/lwm2m-agent/devices/{id}/suspension": registered, "/service/lwm2m-agent/devices/{id}/invalidate": registered, "/service/lwm2m-agent/devices/{id}/release": registered,
@@ -186,6 +191,7 @@ func TestDocument(t *testing.T) {
 		Refusals: func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil }}
 	options.Upkeep, options.Processes = untouched{}, calm{}
 	options.Profiles = profiles.New(nil)
+	options.BulkOperations = func(string) backend.BulkOperations { return nil }
 	var routes []string
 	for _, r := range admin.Routes(options) {
 		routes = append(routes, r.Method+" "+r.Pattern)

@@ -21,7 +21,7 @@ var form = tree{"type": "object", "required": []string{"file"}, "properties": tr
 	"object": tree{"type": "string", "contentMediaType": "application/json", "description": "The managed object: name, type and fragments."},
 }}
 
-var pages = merged(overviewPages, processPages, inventoryPages, devicePages, telemetryPages, protocolPages, decoderPages, comparePages, cancelFirmwarePages, peoplePages, nodePages, relationPages())
+var pages = merged(overviewPages, processPages, inventoryPages, devicePages, bulkOperationPages, telemetryPages, protocolPages, decoderPages, comparePages, cancelFirmwarePages, peoplePages, nodePages, relationPages())
 
 func merged(all ...map[string]page) map[string]page {
 	list := map[string]page{}
@@ -69,7 +69,7 @@ func relationPages() map[string]page {
 
 var devicePages = map[string]page{
 	"GET /devicecontrol":                    {does: "Where operations are", answer: "Object"},
-	"GET /devicecontrol/operations":         {does: "List operations", query: paged + asked, answer: "operations:Operation"},
+	"GET /devicecontrol/operations":         {does: "List operations", query: paged + asked + "bulkOperationId", answer: "operations:Operation"},
 	"POST /devicecontrol/operations":        {does: "Ask something of a device; it is done when the device listens", body: "NewOperation", example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: "Operation"},
 	"DELETE /devicecontrol/operations":      {does: "Delete the operations that match; active ones end first", query: asked},
 	"GET /devicecontrol/operations/{id}":    {does: "Show an operation with its result", answer: "Operation"},

@@ -175,7 +175,6 @@ func (p *parameters) selection() filter.Selection {
 var operationParameters = []string{"deviceId", "agentId", "status", "fragmentType", "dateFrom", "dateTo", "revert"}
 
 func (p *parameters) operationFilter() backend.OperationFilter {
-	p.refuse("bulkOperationId")
 	f := backend.OperationFilter{FragmentType: p.text("fragmentType"), From: p.time("dateFrom"), To: p.time("dateTo"), Revert: p.bool("revert")}
 	for _, s := range p.list("status") {
 		status, err := platform.ParseStatus(strings.ToUpper(s))

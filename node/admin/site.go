@@ -36,6 +36,8 @@ type Options struct {
 	Processes backend.Processes
 	// Bulk is files of registrations, as a tenant sees them; nil: there are none.
 	Bulk func(tenant string) backend.Bulk
+	// BulkOperations are those of a tenant; nil: there are no addresses for them.
+	BulkOperations func(tenant string) backend.BulkOperations
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
 	// devices are all that there is.
 	Telemetry func(tenant string) backend.Telemetry
@@ -144,6 +146,9 @@ func newSite(o Options) (*site, *http.ServeMux) {
 		}
 	}
 	s.bulkRoutes(mux)
+	if o.BulkOperations != nil {
+		s.bulkOperationRoutes(mux, o.BulkOperations)
+	}
 	if s.protocols != nil {
 		s.protocolRoutes(mux)
 	}

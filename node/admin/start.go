@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"net/http"
+	"strconv"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/release"
@@ -24,7 +25,8 @@ func (s *site) startRoutes(version string) map[string]resource {
 	get := func(m *method) methods { return methods{http.MethodGet: m} }
 	none := func(name string) *method { return anybody(listed(name, []option{})) }
 	version = cmp.Or(version, release.Version)
-	system := []option{{"system", "version", version}, {"two-factor-authentication", "enabled", "false"}}
+	system := []option{{"system", "version", version}, {"two-factor-authentication", "enabled", "false"},
+		{"device-control", "bulkoperation.creationramp", "0"}, {"device-control", "bulkoperation.maxcreationramp", strconv.Itoa(platform.MaxCreationRamp)}}
 	return map[string]resource{
 		loginPath:                               {area: "tenant", methods: get(stranger(loginOptions))},
 		optionsPath:                             {area: "tenant", methods: get(none("options"))},

@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -20,6 +19,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/backup"
+	"dormouse/node/bulkops"
 	"dormouse/node/certs"
 	"dormouse/node/config"
 	"dormouse/node/connector"
@@ -106,6 +106,7 @@ type App struct {
 	credentials *credentials.Store
 	access      *access.Service
 	connector   *connector.Service
+	bulkOps     *bulkops.Service
 	protocols   *protocols.Service
 	decoders    *decoders.Service
 	tenants     tenants
@@ -222,28 +223,13 @@ func (a *App) openFleet(Options) error {
 	a.fleet.Govern(fleet.Tenants{Exists: a.hasTenant, Single: a.onlyManagement, Queue: a.tenants.queues.Quota})
 	a.fleet.Limit(a.limits())
 	a.fleet.Connect(a.connector)
+	a.bulkOps = a.newBulkOperations(state)
 	a.roster = a.fleet.Follow(a.nameOf)
 	if a.router != nil {
 		a.router.Join(a.shell, a.fleet)
 	}
 	a.telemetry = a.newTelemetry()
-	a.door.Open(a.shell, a.fleet, a.credentials, a.access, a.connector, a.access.System(), a.telemetry, a.decoders)
-	return nil
-}
-
-// openSockets binds the CoAP and DTLS listeners; nothing is read yet.
-func (a *App) openSockets(Options) (err error) {
-	c := &a.config
-	if len(c.CoAP)+len(c.CoAPS)+len(c.BootstrapCoAP)+len(c.BootstrapCoAPS) == 0 {
-		return nil
-	}
-	a.sockets, err = ingress.Listen(ingress.Options{
-		Addresses: c.CoAP, Secure: c.CoAPS, Bootstrap: c.BootstrapCoAP, SecureBootstrap: c.BootstrapCoAPS,
-		GivesWay: givesWay, Events: a.socketEvents(),
-	})
-	if err != nil {
-		return fmt.Errorf("app: listen for CoAP: %w", err)
-	}
+	a.door.Open(a.shell, a.fleet, a.credentials, a.access, a.connector, a.bulkOps, a.access.System(), a.telemetry, a.decoders)
 	return nil
 }
 
@@ -285,6 +271,7 @@ func (a *App) serve() error {
 	a.sweeping.Go(func() { a.keepVitals(ctx) })
 	a.sweeping.Go(func() { a.keepFormat(ctx) })
 	a.sweeping.Go(func() { a.connector.Run(ctx) })
+	a.sweeping.Go(func() { a.bulkOps.Run(ctx) })
 	a.sweeping.Go(func() { a.decoders.Run(ctx) })
 	a.sweeping.Go(func() { a.access.Keep(ctx) })
 	a.sweeping.Go(func() { a.keepFailures(ctx) })

@@ -64,7 +64,12 @@ func (b bulk) Export(ctx context.Context, keys bool, w io.Writer) error {
 }
 
 // Retire implements backend.Bulk.
-func (b bulk) Retire(ctx context.Context) error { return b.a.connector.Retire(ctx, b.tenant) }
+func (b bulk) Retire(ctx context.Context) error {
+	if err := b.a.bulkOps.In(b.tenant).DropAll(ctx); err != nil {
+		return err
+	}
+	return b.a.connector.Retire(ctx, b.tenant)
+}
 
 // Connector implements backend.Bulk.
 func (b bulk) Connector() ids.Object { return b.a.env.Key.Connector(b.tenant) }

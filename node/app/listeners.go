@@ -1,11 +1,28 @@
 package app
 
 import (
+	"fmt"
 	"net/netip"
 
 	"dormouse/node/config"
 	"dormouse/node/ingress"
 )
+
+// openSockets binds the CoAP and DTLS listeners; nothing is read yet.
+func (a *App) openSockets(Options) (err error) {
+	c := &a.config
+	if len(c.CoAP)+len(c.CoAPS)+len(c.BootstrapCoAP)+len(c.BootstrapCoAPS) == 0 {
+		return nil
+	}
+	a.sockets, err = ingress.Listen(ingress.Options{
+		Addresses: c.CoAP, Secure: c.CoAPS, Bootstrap: c.BootstrapCoAP, SecureBootstrap: c.BootstrapCoAPS,
+		GivesWay: givesWay, Events: a.socketEvents(),
+	})
+	if err != nil {
+		return fmt.Errorf("app: listen for CoAP: %w", err)
+	}
+	return nil
+}
 
 // CoAP are the addresses that are listened on; ports are those of the kernel.
 func (a *App) CoAP() []netip.AddrPort { return a.listeners((*ingress.Sockets).Addresses) }

@@ -58,6 +58,7 @@ func (a *App) ledShard(id ids.Shard, _ uint64) {
 		if err == nil {
 			a.fleet.Led(id)
 			a.connector.Led(id)
+			a.bulkOps.Led(id)
 			a.decoders.Look(id)
 		}
 		a.heard()

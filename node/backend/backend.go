@@ -115,6 +115,7 @@ type OperationFilter struct {
 	FragmentType string             `json:"fragmentType,omitempty"`
 	From         time.Time          `json:"from,omitzero"` // of creation: From ≤ t < To; zero for open
 	To           time.Time          `json:"to,omitzero"`
+	Bulk         int64              `json:"-"`                // the bulk operation that created them; DeleteOperations takes none
 	Revert       bool               `json:"revert,omitempty"` // newest first
 	Also         [3]platform.Status `json:"also,omitzero"`    // further ones beside Status that do; DeleteOperations takes none
 }

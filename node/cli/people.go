@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -83,9 +84,14 @@ func (p *people) ask(method, path string, v, to any) error {
 
 // table prints a list of which each item is a row.
 func table[T any](p *people, path, list, head string, most int, row func(T) []string) error {
+	return filteredTable(p, path, nil, list, head, most, row)
+}
+
+// filteredTable is table for a list with parameters.
+func filteredTable[T any](p *people, path string, query url.Values, list, head string, most int, row func(T) []string) error {
 	out := columns{out: p.Out}
 	err := out.row(strings.Split(head, "\t")...)
-	for item, failed := range listed[T](p.api, path, nil, list, most) {
+	for item, failed := range listed[T](p.api, path, query, list, most) {
 		if err = errors.Join(err, failed); err != nil {
 			break
 		}

@@ -64,7 +64,7 @@ func (f *Fleet) roomAtAgent(device ids.Object) error {
 }
 
 // keepOperation makes an operation for an agent. ended is called once, when its fate is known.
-func (f *Fleet) keepOperation(ctx context.Context, at owner.Here, n platform.NewOperation, once *endpoint.Once, ended func()) (platform.Operation, error) {
+func (f *Fleet) keepOperation(ctx context.Context, at owner.Here, n platform.NewOperation, once *endpoint.Once, receipt endpoint.Receipt, ended func()) (platform.Operation, error) {
 	op := operations.Operation{Endpoint: n.Device.Endpoint(), Device: n.Device, Status: operations.Pending, Text: n.Text, Retry: n.Retry, Creator: n.Creator}
 	if len(n.Fragments) > 0 {
 		op.Extra = string(n.Fragments.Append(nil))
@@ -72,6 +72,14 @@ func (f *Fleet) keepOperation(ctx context.Context, at owner.Here, n platform.New
 	done := make(chan error, 1)
 	err := at.Do(func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
 		op.ID, op.Updated = s.NextOperation(now), now
+		if receipt != nil {
+			if err := receipt.Check(); err != nil {
+				done <- owner.NotRun(err)
+				ended()
+				return
+			}
+			receipt.Write(&fx.Batch, op.ID)
+		}
 		key := wire.DeviceOperationKey(op.Endpoint, op.ID)
 		fx.Batch.Put(wire.ClassOperation, wire.OperationKey(op.ID), op.Append(nil))
 		fx.Batch.Put(wire.ClassByDevice, key, nil)

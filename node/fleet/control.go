@@ -133,6 +133,11 @@ func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOpe
 	if f.isConnector(n.Device) {
 		return f.command(at, n, once(key, time.Now()))
 	}
+	return f.queueOperation(ctx, at, n, key, held, nil)
+}
+
+// queueOperation hands an operation to an LwM2M device, or keeps it for an agent. receipt may be nil.
+func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.NewOperation, key backend.IdempotencyKey, held *keyHold, receipt endpoint.Receipt) (platform.Operation, error) {
 	e, err := f.endpointOf(n.Device)
 	other := errors.Is(err, backend.ErrNotFound)
 	if other {
@@ -161,9 +166,9 @@ func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOpe
 			return platform.Operation{}, err
 		}
 		held.passed = true
-		return f.keepOperation(ctx, at, n, once(key, time.Now()), held.release)
+		return f.keepOperation(ctx, at, n, once(key, time.Now()), receipt, held.release)
 	}
-	submit := &endpoint.Submit{Text: n.Text, Retry: n.Retry, Creator: n.Creator, Once: once(key, time.Now())}
+	submit := &endpoint.Submit{Text: n.Text, Retry: n.Retry, Creator: n.Creator, Once: once(key, time.Now()), Receipt: receipt}
 	if len(n.Fragments) > 0 {
 		submit.Extra = string(n.Fragments.Append(nil))
 	}

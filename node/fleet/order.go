@@ -30,6 +30,9 @@ type operationStream = listing.Stream[ids.Operation]
 
 // streams are what a filter must look through.
 func (v view) streams(filter backend.OperationFilter, behind ids.Operation) ([]*operationStream, error) {
+	if filter.Bulk != 0 {
+		return v.bulkStreams(filter, behind), nil
+	}
 	if filter.HasDevice {
 		e, err := v.askedDevice(filter.Device)
 		if errors.Is(err, backend.ErrNotFound) {
@@ -113,7 +116,7 @@ func (v view) eachOperation(ctx context.Context, filter backend.OperationFilter,
 
 func (v view) visit(ctx context.Context, streams []*operationStream, filter backend.OperationFilter, visit func(*operations.Operation) (bool, error)) error {
 	read := v.stored
-	if filter.HasDevice || v.whose.scattered() { // they are the view's
+	if filter.HasDevice || filter.Bulk != 0 || v.whose.scattered() { // they are the view's
 		read = v.anybodys
 	}
 	for {

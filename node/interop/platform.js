@@ -287,6 +287,7 @@ const tasks = {
 };
 
 Object.assign(tasks, require('./reported.js')({ client, refused, walk }));
+Object.assign(tasks, require('./bulk.js')({ client, refused, walk, device }));
 
 function tell(...what) {
   process.stdout.write(JSON.stringify(what) + '\n');

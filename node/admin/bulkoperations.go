@@ -1,0 +1,174 @@
+package admin
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+const (
+	mediaBulkOperation  = "bulkoperation"
+	mediaBulkOperations = "bulkoperationcollection"
+	bulkOperationPath   = platform.BulkOperationsPath + "/{bulk}"
+)
+
+var bulkOperationPages = map[string]page{
+	"GET " + platform.BulkOperationsPath: {does: "List bulk operations", query: paged + "generalStatus withDeleted dateFrom dateTo revert", answer: "bulkOperations:BulkOperation"},
+	"POST " + platform.BulkOperationsPath: {does: "Create one operation for each device of a group, a filter or a list", body: "BulkRequest",
+		example: `{"filter":"state:late","creationRamp":0.5,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}`, status: http.StatusCreated, answer: "BulkOperation"},
+	"GET " + bulkOperationPath:              {does: "Show a bulk operation with its counts", answer: "BulkOperation"},
+	"PUT " + bulkOperationPath:              {does: "Change a bulk operation; one that has begun is replaced by a new one for the remaining devices", body: "BulkRequest", example: `{"creationRamp":2}`, answer: "BulkOperation"},
+	"DELETE " + bulkOperationPath:           {does: "Cancel a bulk operation, and its operations that are PENDING"},
+	"GET " + bulkOperationPath + "/devices": {does: "List what became of each device of a bulk operation; by cursor, without totals", query: paged + "status", answer: "devices:BulkDevice"},
+}
+
+// bulkOperations serves those of the caller's tenant.
+type bulkOperations func(tenant string) backend.BulkOperations
+
+func (b bulkOperations) of(r *http.Request) backend.BulkOperations { return b(callerOf(r).Tenant) }
+
+func (s *site) bulkOperationRoutes(mux *http.ServeMux, b bulkOperations) {
+	for pattern, m := range map[string]methods{
+		platform.BulkOperationsPath: {
+			http.MethodGet:  need(access.OperationRead, b.list),
+			http.MethodPost: need(access.OperationCreate|access.InventoryRead, b.create).audited("bulkOperation.created", nil),
+		},
+		bulkOperationPath: {
+			http.MethodGet:    need(access.OperationRead, b.get),
+			http.MethodPut:    need(access.OperationCreate, b.update).audited("bulkOperation.changed", b.get),
+			http.MethodDelete: need(access.OperationCreate, b.cancel).audited("bulkOperation.cancelled", b.get),
+		},
+		bulkOperationPath + "/devices": {http.MethodGet: need(access.OperationRead, b.devices)},
+	} {
+		s.mount(mux, pattern, resource{area: "devicecontrol", methods: m}, s.bounded)
+	}
+}
+
+func bulkOperationID(r *http.Request) (int64, error) {
+	id, err := strconv.ParseInt(r.PathValue("bulk"), 10, 64)
+	if err != nil {
+		return 0, backend.Refuse(backend.ErrNotFound, "There is no bulk operation %.40q.", r.PathValue("bulk"))
+	}
+	return id, nil
+}
+
+// appendMarshalled appends a shape of ours that encoding/json cannot fail on.
+func appendMarshalled[T any](dst []byte, v *T, _ string) []byte {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic("admin: " + err.Error())
+	}
+	return append(dst, text...)
+}
+
+func appendBulkOperation(dst []byte, b *platform.BulkOperation, base string) []byte {
+	b.Self = base + platform.BulkOperationAddress(b.ID)
+	return appendMarshalled(dst, b, base)
+}
+
+func bulkOperationAnswer(r *http.Request, status int, b *platform.BulkOperation) answer {
+	return answer{status: status, media: mediaBulkOperation, body: appendBulkOperation(nil, b, baseOf(r))}
+}
+
+// generalStatuses may be asked for. No bulk operation has the last two, which clients know.
+var generalStatuses = []string{
+	platform.BulkScheduled, platform.BulkExecuting, platform.BulkExecutingWithError,
+	platform.BulkSuccessful, platform.BulkFailed, platform.BulkCanceled, "DELETED", "INCORRECT",
+}
+
+func (b bulkOperations) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	g := q.paging(platform.DefaultPageSize)
+	f := backend.BulkFilter{From: q.time("dateFrom"), To: q.time("dateTo"), WithDeleted: q.bool("withDeleted"), Revert: q.bool("revert")}
+	for _, text := range q.list("generalStatus") {
+		status := strings.Replace(strings.ToUpper(text), "_ERRORS", "_ERROR", 1) // the platform has both spellings
+		if !slices.Contains(generalStatuses, status) {
+			q.fault("generalStatus=%s is none of %s", text, strings.Join(generalStatuses, ", "))
+		}
+		f.GeneralStatus = append(f.GeneralStatus, status)
+	}
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	list, err := b.of(r).List(r.Context(), f, g.page())
+	return pageOf(r, platform.BulkOperationsList, mediaBulkOperations, g, list, appendBulkOperation), err
+}
+
+func (b bulkOperations) create(w http.ResponseWriter, r *http.Request) (answer, error) {
+	body, err := readBody(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	key, err := keyOf(r, platform.BulkOperationsPath, body)
+	if err != nil {
+		return answer{}, err
+	}
+	wanted, err := platform.ParseBulkRequest(body)
+	if err == nil {
+		err = wanted.Complete()
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
+	a := bulkOperationAnswer(r, http.StatusCreated, &made)
+	a.location = made.Self
+	return a, err
+}
+
+func (b bulkOperations) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := bulkOperationID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	found, err := b.of(r).Get(r.Context(), id)
+	return bulkOperationAnswer(r, http.StatusOK, &found), err
+}
+
+func (b bulkOperations) update(w http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := bulkOperationID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	body, err := readBody(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	wanted, err := platform.ParseBulkRequest(body)
+	if err != nil {
+		return answer{}, err
+	}
+	changed, err := b.of(r).Update(r.Context(), id, wanted, callerOf(r).Actor())
+	return bulkOperationAnswer(r, http.StatusOK, &changed), err
+}
+
+func (b bulkOperations) cancel(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := bulkOperationID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{}, b.of(r).Cancel(r.Context(), id)
+}
+
+func (b bulkOperations) devices(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := bulkOperationID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	q := parseQuery(r.URL.RawQuery)
+	g, statuses := q.paging(defaultFound), q.list("status")
+	if p := g.page(); p.Total || p.Skip > 0 && p.Cursor == "" {
+		q.fault("this list goes by cursor: follow next; the bulk operation has the totals")
+	}
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	list, err := b.of(r).Devices(r.Context(), id, statuses, g.page())
+	return pageOf(r, "devices", mediaFound, g, list, appendMarshalled), err
+}

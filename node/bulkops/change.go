@@ -1,0 +1,214 @@
+package bulkops
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"dormouse/codec/format"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// maxUnfinished bounds the jobs of a tenant that are scheduled or running.
+const maxUnfinished = 100
+
+// What clients change, in the home shard.
+var (
+	createJob = owner.New("createBulkOperation", owner.Keyed, (*Service).create)
+	updateJob = owner.New("updateBulkOperation", owner.Once, (*Service).update)
+	cancelJob = owner.New("cancelBulkOperation", owner.Again, (*Service).cancel)
+)
+
+type requestArgs struct {
+	address
+	Request platform.BulkRequest   `json:"request"`
+	By      string                 `json:"by,omitempty"`
+	Key     backend.IdempotencyKey `json:"key,omitzero"`
+}
+
+func (a requestArgs) HasKey() bool { return !a.Key.IsZero() }
+
+// Create implements backend.BulkOperations.
+func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string, once backend.IdempotencyKey) (b platform.BulkOperation, err error) {
+	if err := format.Require(s.env.FormatLevel(), format.Second, "run bulk operations"); err != nil {
+		return b, err
+	}
+	if id := r.Selection.FailedParent; id != 0 {
+		parent, err := s.readJob(s.o.State, id)
+		if errors.Is(err, backend.ErrNotFound) {
+			err = backend.Refuse(backend.ErrUnprocessable, "failedParentId %d is no bulk operation.", id)
+		}
+		if err != nil {
+			return b, err
+		}
+		if r.Prototype == nil {
+			r.Prototype = parent.Prototype
+		}
+		if r.Ramp == nil {
+			r.Ramp = &parent.Ramp
+		}
+	}
+	if err := s.checkIDs(ctx, r.Selection.Devices); err != nil {
+		return b, err
+	}
+	if err := s.checkOperation(r.Prototype, func(sample selector) error { return sample.run(ctx, &r.Selection) }); err != nil {
+		return b, err
+	}
+	j, err := createJob.Call(ctx, s, requestArgs{address{In: s.home()}, r, by, once})
+	if err != nil {
+		return b, err
+	}
+	return s.await(ctx, j), nil
+}
+
+func (s *Service) create(ctx context.Context, at owner.Here, a *requestArgs) (j *job, err error) {
+	defer signal(s.news)
+	err = s.writeJobs(ctx, at, func(now time.Time) ([]*job, error) {
+		all, err := s.readJobs(s.env.State)
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(all, func(j *job) bool { return a.HasKey() && j.Key.Name == a.Key.Name }); i >= 0 {
+			if j = all[i]; j.Key != a.Key {
+				return nil, backend.ErrKeyReused
+			}
+			return nil, nil
+		}
+		j = &job{Created: now, Creator: a.By, Key: a.Key, Selection: a.Request.Selection, Start: now}
+		j.apply(&a.Request)
+		j.ID, err = s.nextID(all)
+		return []*job{j}, err
+	})
+	return j, err
+}
+
+// nextID is that of a new job, if there is room for one. The newest job is never dropped, so
+// no ID is used twice.
+func (s *Service) nextID(all []*job) (id int64, err error) {
+	unfinished := 0
+	for _, j := range all {
+		if id = j.ID; j.step() != finished {
+			unfinished++
+		}
+	}
+	switch {
+	case s.env.Full():
+		return 0, backend.ErrFull
+	case unfinished >= maxUnfinished:
+		return 0, backend.Refuse(backend.ErrLimit, "The tenant has %d bulk operations that have not finished, which is the most: cancel one.", unfinished)
+	}
+	return id + 1, nil
+}
+
+// Update implements backend.BulkOperations.
+func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, by string) (b platform.BulkOperation, err error) {
+	j, err := s.readJob(s.o.State, id)
+	if err != nil {
+		return b, err
+	}
+	if changesDevices(&r.Selection, &j.Selection) {
+		return b, backend.Refuse(backend.ErrUnprocessable, "The devices of a bulk operation cannot be changed: cancel it, and create another one.")
+	}
+	if r.Prototype != nil {
+		err = s.checkOperation(r.Prototype, func(sample selector) error { return sample.earlierJob(ctx, id, planned) })
+	}
+	if err == nil {
+		j, err = updateJob.Call(ctx, s, requestArgs{address: address{s.home(), id}, Request: r, By: by})
+	}
+	if err != nil {
+		return b, err
+	}
+	return s.await(ctx, j), nil
+}
+
+func changesDevices(wanted, is *platform.BulkSelection) bool {
+	return len(wanted.Devices) > 0 || wanted.Group != 0 && wanted.Group != is.Group ||
+		wanted.Filter != "" && wanted.Filter != is.Filter || wanted.FailedParent != 0 && wanted.FailedParent != is.FailedParent
+}
+
+func (s *Service) update(ctx context.Context, at owner.Here, a *requestArgs) (j *job, err error) {
+	defer s.wake(a.Job)
+	err = s.writeJobs(ctx, at, func(now time.Time) ([]*job, error) {
+		old, err := s.readJob(s.env.State, a.Job)
+		if err != nil {
+			return nil, err
+		}
+		j = new(*old)
+		j.apply(&a.Request)
+		switch {
+		case j.Start.Equal(old.Start) && j.Ramp == old.Ramp && sameJSON(j.Prototype, old.Prototype): // the note at most
+			return []*job{j}, nil
+		case old.Stop != "" || old.step() >= watching:
+			return nil, backend.Refuse(backend.ErrConflict, "Bulk operation %d creates no more operations: only its note can be changed.", old.ID)
+		case !old.begun():
+			j.Creator = a.By
+			return []*job{j}, nil
+		}
+		old.Stop, old.Deleted = replaced, true
+		j = &job{
+			Created: now, Creator: a.By, Selection: platform.BulkSelection{Replaces: old.ID},
+			Start: j.Start, Ramp: j.Ramp, Prototype: j.Prototype, Note: j.Note,
+		}
+		all, err := s.readJobs(s.env.State)
+		if err == nil {
+			j.ID, err = s.nextID(all)
+		}
+		return []*job{old, j}, err
+	})
+	return j, err
+}
+
+// sameJSON compares values, whatever their order of members and their escapes.
+func sameJSON(a, b []byte) bool {
+	var values [2]any
+	for i, text := range [][]byte{a, b} {
+		d := json.NewDecoder(bytes.NewReader(text))
+		if d.UseNumber(); d.Decode(&values[i]) != nil {
+			return false
+		}
+	}
+	return reflect.DeepEqual(values[0], values[1])
+}
+
+// Cancel implements backend.BulkOperations.
+func (s *Service) Cancel(ctx context.Context, id int64) error {
+	if _, err := s.Get(ctx, id); err != nil { // it may turn out to have finished
+		return err
+	}
+	j, err := cancelJob.Call(ctx, s, address{s.home(), id})
+	if err == nil {
+		s.await(ctx, j)
+	}
+	return err
+}
+
+func (s *Service) cancel(ctx context.Context, at owner.Here, a *address) (*job, error) {
+	defer s.wake(a.Job)
+	return s.changeJob(ctx, at, a.Job, func(_ time.Time, j *job) {
+		if j.Deleted = true; j.step() != finished {
+			j.Stop, j.Stopped = cancelled, false
+		}
+	})
+}
+
+// awaitFor is how long an answer waits for the worker.
+const awaitFor = 3 * time.Second
+
+// await gives the worker a moment to select or to stop, so that the answer about a small job
+// has its counts. The change is committed already, so nothing here is an error.
+func (s *Service) await(ctx context.Context, j *job) platform.BulkOperation {
+	ctx, cancel := context.WithTimeout(ctx, awaitFor)
+	defer cancel()
+	for j.step() < creating && pause(ctx, 20*time.Millisecond, nil) {
+		if now, err := s.readJob(s.o.State, j.ID); err == nil {
+			j = now
+		}
+	}
+	return j.show()
+}

@@ -1,0 +1,62 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+
+	"dormouse/actors/command"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// QueueWithReceipt creates an operation for a device of a shard that is led here, and commits
+// the receipt with it. It returns only when nothing is under way any more, even if ctx ends.
+func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error {
+	if f.isConnector(n.Device) {
+		return backend.Refuse(backend.ErrUnprocessable, "The connector device takes no part in bulk operations.")
+	}
+	var none backend.IdempotencyKey
+	_, err := f.queueOperation(context.WithoutCancel(ctx), at, n, none, f.hold(none), r)
+	return err
+}
+
+// CheckOperation refuses an operation that no device of its device's kind would take.
+func (f *Fleet) CheckOperation(n platform.NewOperation) error {
+	_, err := f.endpointOf(n.Device)
+	if errors.Is(err, backend.ErrNotFound) { // an agent may take anything
+		agent, err := f.hasAgent(n.Device)
+		if err == nil && !agent {
+			err = backend.Refuse(backend.ErrUnprocessable, "deviceId %s is no device.", n.Device)
+		}
+		return err
+	}
+	if err == nil {
+		n, err = n.ForLwM2M()
+	}
+	if err != nil || n.Text == "" {
+		return err
+	}
+	if _, err := command.Parse(n.Text); err != nil {
+		return backend.Refuse(backend.ErrUnprocessable, "%v", err)
+	}
+	return f.checkFiles(n)
+}
+
+// bulkStreams are the operations that a bulk operation created.
+func (v view) bulkStreams(filter backend.OperationFilter, behind ids.Operation) (all []*operationStream) {
+	if v.env.FormatLevel() < format.Second {
+		return nil
+	}
+	prefix := wire.BulkKey(wire.BulkOperation, v.whose.tenant, filter.Bulk)
+	for shard := range ids.Shard(v.env.Shards) {
+		if !filter.HasDevice || shard == v.env.Shards.OfObject(filter.Device) {
+			all = append(all, bound(&operationStream{State: v.state, Shard: shard, Class: wire.ClassBulk, Prefix: prefix}, filter, behind))
+		}
+	}
+	return all
+}
