@@ -80,6 +80,11 @@ bench: build
 	bin/dormouse-bench report --spawn bin/dormouse --nodes 3 $(ARGS)
 	$(GO) test -run '^$$' -bench . -benchmem ./node/ingress
 
+## pulls: 1000 devices download firmware at once by each protocol, or by ONLY=coaps
+.PHONY: pulls
+pulls: build
+	PULLS_BIN=$(abspath bin) $(GO) test -run '^$$' -bench 'Pulls/$(if $(ONLY),^$(ONLY)$$)' -benchtime 1x -timeout 15m ./node/download
+
 ## bulk: 100 000 devices are registered by a file of 10 MB, again, and deleted
 bulk:
 	BULK=100000 $(GO) test -count=1 -v -run '^TestBulkRegistration$$' -timeout 30m ./node/app

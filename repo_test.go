@@ -108,6 +108,10 @@ func TestImportDiamond(t *testing.T) {
 	testsMayImport := map[string][]string{
 		// The node is judged by devices that share nothing with it but codec.
 		"node/conformance": {"bench/device"},
+		// Foreign clients download for a device that has a DTLS session.
+		"node/interop": {"bench/device/secure"},
+		// Its benchmark measures a node as a process, against the echo.
+		"node/download": {"bench/device/secure", "bench/server", "bench/echo"},
 		// So are its DTLS sessions and bootstraps.
 		"node/app": {"bench/device", "bench/load", "bench/provision"},
 		// Pages show simulated devices.
@@ -166,6 +170,7 @@ var homes = []home{
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},
 	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision"}},
+	{module: "golang.org/x/net", home: []string{"node/download"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "persistence/store", "bench"}},
 	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},
 	{module: "github.com/chromedp/cdproto", tests: []string{"node/browser"}},

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
 )
 
 // maxBody bounds what a device may send in blocks: object lists and Sends.
@@ -39,6 +40,10 @@ func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	target, fault := intake.Sort(&d.Message)
 	switch target {
 	case intake.Nothing:
+		if d.Sealed && intake.IsDownload(&d.Message, fault) {
+			e.download(d, wire.Sign{}, fx)
+			return
+		}
 		e.faulty(d, fault, fx)
 	case intake.Response, intake.Empty:
 		e.response(now, d, fx)

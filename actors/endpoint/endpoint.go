@@ -41,6 +41,8 @@ type Endpoint struct {
 	firmware  *firmwareRun      // nil: there is no job, or it is not read yet; see job
 	recording *history.Recorder // nil: nothing was reported since it is in memory
 
+	sides *[]*sideSession // nil: not read yet
+
 	secure secure       // what DTLS needs, nothing for others
 	proof  *Credentials // those that were changed since it is in memory; nil: what is stored counts
 	said   *Provision   // likewise what its operator says of it; nothingSaid: it was deleted

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
 	"dormouse/actors/session"
+	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
@@ -124,6 +125,10 @@ type Env struct {
 	// Decode says that values wait for decoders in a shard. It is called concurrently and
 	// must not block; nil: nobody sends them.
 	Decode func(ids.Shard)
+
+	// Download takes a request for firmware that came over DTLS: a *DownloadAnswer is posted
+	// to the endpoint. It is called concurrently and must not block; nil: nobody answers.
+	Download func(DownloadClient, *coap.Message)
 
 	// Tracer keeps what is said with devices that are recorded; nil: nobody does.
 	Tracer Tracer

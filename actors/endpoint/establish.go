@@ -35,21 +35,27 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		c.Former = nil
 		e.putCredentials(&c, fx)
 	}
+	if !e.establishSide(ev, fx) {
+		e.adopt(now, ev.Session, ev.Path, fx)
+	}
+	replyError(ev.Reply, nil, fx)
+}
+
+// adopt makes a session the main one.
+func (e *Endpoint) adopt(now time.Time, s *session.Session, path wire.ReturnPath, fx *Effects) {
 	e.interrupt(now, fx)
 	e.voidAttempts(fx)
 	e.tellJob(now, firmware.NewSession{}, fx)
 	e.clearSession(fx)
-	s := ev.Session
 	s.Audit = e.shard.Env.Audit
 	e.secure.session = s
 	e.sealSecret()
 	e.at.Session = s.AppendState(nil)
-	e.at.Path, e.at.Unproven = ev.Path, false
+	e.at.Path, e.at.Unproven = path, false
 	e.at.Asleep, e.saveContact = true, true
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: e.sessionSign()})
 	fx.notice(SessionBegun, e.name(), s.Secrets.Suite.String())
 	e.happens(handshake(s.Identity), fx)
-	replyError(ev.Reply, nil, fx)
 }
 
 // mayBegin checks the credentials again: they may have changed while the

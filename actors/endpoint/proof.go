@@ -137,6 +137,7 @@ func (e *Endpoint) putCredentials(c *Credentials, fx *Effects) {
 
 // closeSession ends the session by our will. A device that listens is told.
 func (e *Endpoint) closeSession(now time.Time, why string, fx *Effects) {
+	e.dropSides(fx, func(*sideSession) bool { return true })
 	if e.at.Session == nil {
 		return
 	}

@@ -16,6 +16,9 @@ func (ev *Reseal) refuse(err error)                             { ev.Reply(err) 
 // reseal writes the sealed records from what is in memory: what is stored may be
 // older than a session or credentials whose commit is under way.
 func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
+	if sides := e.sideSessions(); len(sides) > 0 {
+		e.storeSides(sides, fx)
+	}
 	s, err := e.readable()
 	if err == nil && s != nil {
 		e.sealSecret()

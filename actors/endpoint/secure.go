@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"time"
@@ -73,18 +74,30 @@ func (e *Endpoint) readSession() (*session.Session, error) {
 // records opens a datagram of the session. Each record that is accepted is
 // committed as such with this event, before anything that it leads to leaves.
 func (e *Endpoint) records(now time.Time, d *Datagram, fx *Effects) (accepted bool) {
-	s := e.live()
-	if s == nil {
-		fx.notice(RecordRefused, e.name(), "no session")
-		return false
+	var contents []session.Content
+	s, err := e.live(), errNoSession
+	if s != nil {
+		contents, err = s.Open(d.Buffer)
 	}
-	contents, err := s.Open(d.Buffer)
+	if len(contents) == 0 {
+		if side, contents := e.openSide(d); side != nil {
+			return e.sideRecords(now, d, side, contents, fx)
+		}
+	}
 	if err != nil {
 		fx.notice(RecordRefused, e.name(), err.Error())
 	}
 	if len(contents) == 0 {
-		return s.Dirty() // a record of the peer's that means nothing
+		return s != nil && s.Dirty() // a record of the peer's that means nothing
 	}
+	return e.opened(now, d, contents, fx)
+}
+
+var errNoSession = errors.New("no session")
+
+// opened handles the records of a datagram that the main session has accepted.
+func (e *Endpoint) opened(now time.Time, d *Datagram, contents []session.Content, fx *Effects) (accepted bool) {
+	s := e.secure.session
 	proven := e.heardFrom(d, contents, fx)
 	for i := range contents {
 		e.content(now, d, &contents[i], fx)

@@ -12,5 +12,5 @@ func (e *Endpoint) Knows(sign wire.Sign) bool {
 		return !e.at.Secured && e.at.Signposted && sign == wire.AddressSign(e.at.Path.Peer)
 	}
 	s, err := e.readable()
-	return err == nil && s != nil && sign == e.sessionSign()
+	return err == nil && s != nil && sign == e.sessionSign() || e.sideOf(sign) != nil
 }

@@ -96,6 +96,17 @@ func (s *Session) end() {
 	s.ended = true
 }
 
+// Reserve takes n sequence numbers if none is left, and reports that: the state must then be
+// committed before the next record leaves. It is called before each Seal by a caller who
+// does not commit whenever the state is Dirty, because replays can do no harm there.
+func (s *Session) Reserve(n uint64) bool {
+	if s.next < s.reserved {
+		return false
+	}
+	s.reserved, s.dirty = min(s.next+n, dtlsrec.MaxSequence+1), true
+	return true
+}
+
 // reserve takes the next block.
 func (s *Session) reserve() {
 	s.reserved = min(s.next+Block, dtlsrec.MaxSequence+1)

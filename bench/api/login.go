@@ -30,5 +30,6 @@ func Authorize(r *http.Request) {
 // listen on an address of a private network without TLS. It asks devices for nothing that
 // the bench does not; releases that do not know the setting warn of it.
 func ServerEnvironment() []string {
-	return append(os.Environ(), "DORMOUSE_ADMIN_PASSWORD="+environment("DORMOUSE_PASSWORD", ownPassword), "DORMOUSE_HTTP_INSECURE=true", "DORMOUSE_READ_AFTER_REGISTER=off")
+	return append(os.Environ(), "DORMOUSE_ADMIN_PASSWORD="+environment("DORMOUSE_PASSWORD", ownPassword), "DORMOUSE_HTTP_INSECURE=true", "DORMOUSE_READ_AFTER_REGISTER=off",
+		"DORMOUSE_FIRMWARE_HTTP=127.0.0.1:0", "DORMOUSE_FIRMWARE_HTTPS=127.0.0.1:0")
 }

@@ -41,6 +41,8 @@ const (
 	ClassName         Class = 'N' // identity(8) -> which managed object an external ID belongs to
 	ClassFile         Class = 'H' // object(8) upload(8) -> which event of the object has these bytes; from format level 2 on
 	ClassBytes        Class = 'f' // object(8) upload(8) number(4) -> bytes of an upload, in order
+	ClassImage        Class = 'I' // object(8) upload(8) -> digest of an upload, and whether updates hold it; from format level 2 on
+	ClassSideSessions Class = 'Y' // endpoint(8) -> DTLS sessions for downloads, sealed; from format level 2 on
 	ClassMeasurement  Class = 'M' // tenant(2) bucket(2) device(8) rest(4) n(2) -> a measurement (codec/series)
 	ClassChunk        Class = 'W' // likewise, of the first one -> measurements of a device, packed
 	ClassShape        Class = 'S' // tenant(2) device(8) number(4) -> what measurements of a kind have in common
@@ -69,7 +71,7 @@ const (
 // StateClasses are the classes of a shard's state, in their order: what its log
 // changes, and a snapshot carries.
 var StateClasses = []Class{
-	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
+	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassSideSessions, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce,
 }
 

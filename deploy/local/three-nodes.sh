@@ -61,6 +61,7 @@ start() {
 	"$dormouse" --data "$dir/node-$n" --node "node-$n" --accept-unknown \
 		--http "$(http "$n")" --coap "127.0.0.1:$(coap "$n")" --coaps "127.0.0.1:$(($(coap "$n") + 1))" \
 		--bootstrap-coap "127.0.0.1:$(($(coap "$n") + 2))" --bootstrap-coaps "127.0.0.1:$(($(coap "$n") + 3))" --public-host 127.0.0.1 \
+		--firmware-http "127.0.0.1:$((8763 + 10 * n))" --firmware-https "127.0.0.1:$((8764 + 10 * n))" \
 		--cluster "$(cluster "$n")" --cluster-name local \
 		--cluster-key-file "$dir/keys/cluster.key" --seal-key-file "$dir/keys/seal.key" \
 		"$@" >>"$dir/node-$n.log" 2>&1 &
@@ -133,6 +134,7 @@ Three nodes serve. Any of them answers for all:
   CoAP, UDP       127.0.0.1:$(coap 1)  :$(coap 2)  :$(coap 3)
   CoAP, DTLS      127.0.0.1:$(($(coap 1) + 1))  :$(($(coap 2) + 1))  :$(($(coap 3) + 1))
   Bootstrap       127.0.0.1:$(($(coap 1) + 2))  :$(($(coap 2) + 2))  :$(($(coap 3) + 2)), with DTLS on the port behind
+  Firmware, HTTP  127.0.0.1:8773  :8783  :8793, with TLS on the port behind
 
 The administrator is management/admin, his password in $password.
 In another shell, for the commands and for curl -u "management/admin:\$DORMOUSE_PASSWORD":

@@ -169,7 +169,7 @@ func (s *site) replaceBinary(_ http.ResponseWriter, r *http.Request) (answer, er
 	return binaryAnswer(r, &m), nil
 }
 
-func (s *site) deleteBinary(_ http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) deleteBinary(w http.ResponseWriter, r *http.Request) (answer, error) {
 	id, err := objectID(r)
 	if err != nil {
 		return answer{}, err
@@ -177,5 +177,5 @@ func (s *site) deleteBinary(_ http.ResponseWriter, r *http.Request) (answer, err
 	if _, err := s.in(r).Binary(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.in(r).DeleteObject(r.Context(), id, backend.Cascade{})
+	return answer{}, s.deleteAndWarn(w, r, id, backend.Cascade{})
 }

@@ -126,7 +126,7 @@ func (s *site) updateObject(w http.ResponseWriter, r *http.Request) (answer, err
 	return objectAnswer(r, http.StatusOK, &m), nil
 }
 
-func (s *site) deleteObject(_ http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) deleteObject(w http.ResponseWriter, r *http.Request) (answer, error) {
 	id, err := objectID(r)
 	if err != nil {
 		return answer{}, err
@@ -137,5 +137,5 @@ func (s *site) deleteObject(_ http.ResponseWriter, r *http.Request) (answer, err
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	return answer{}, s.in(r).DeleteObject(r.Context(), id, c)
+	return answer{}, s.deleteAndWarn(w, r, id, c)
 }

@@ -140,7 +140,7 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	}
 	mux := http.NewServeMux()
 	s.api(mux)
-	for _, routes := range []map[string]resource{s.deviceRoutes(), s.browseRoutes(), s.messageRoutes(), s.relationRoutes(), s.binaryRoutes(), s.eventRoutes(), s.telemetryRoutes(), s.retentionRoutes(), s.postOperationsRoutes(), s.cancelFirmwareRoutes(), s.userRoutes(), s.tenantRoutes(), s.tokenRoutes(), s.auditRoutes(), s.sessionRoutes(), s.startRoutes(o.Version)} {
+	for _, routes := range []map[string]resource{s.deviceRoutes(), s.browseRoutes(), s.messageRoutes(), s.relationRoutes(), s.binaryRoutes(), s.packageRoutes(), s.eventRoutes(), s.telemetryRoutes(), s.retentionRoutes(), s.postOperationsRoutes(), s.cancelFirmwareRoutes(), s.userRoutes(), s.tenantRoutes(), s.tokenRoutes(), s.auditRoutes(), s.sessionRoutes(), s.startRoutes(o.Version)} {
 		for pattern, r := range routes {
 			s.mount(mux, pattern, r, s.bounded)
 		}

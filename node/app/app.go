@@ -111,6 +111,7 @@ type App struct {
 	decoders    *decoders.Service
 	tenants     tenants
 	backups     *backup.Service
+	downloads   downloads
 	web         *certs.Web       // nil: HTTP is without TLS
 	front       *dtlsfront.Front // nil: no DTLS listener
 	sockets     *ingress.Sockets // nil: no CoAP listener
@@ -164,7 +165,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 			a = nil
 		}
 	}()
-	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openPeers, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets} {
+	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openPeers, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets, a.openDownloads} {
 		if err := open(o); err != nil {
 			return a, err
 		}
@@ -224,12 +225,15 @@ func (a *App) openFleet(Options) error {
 	a.fleet.Limit(a.limits())
 	a.fleet.Connect(a.connector)
 	a.bulkOps = a.newBulkOperations(state)
+	if err := a.newDownloads(state); err != nil {
+		return err
+	}
 	a.roster = a.fleet.Follow(a.nameOf)
 	if a.router != nil {
 		a.router.Join(a.shell, a.fleet)
 	}
 	a.telemetry = a.newTelemetry()
-	a.door.Open(a.shell, a.fleet, a.credentials, a.access, a.connector, a.bulkOps, a.access.System(), a.telemetry, a.decoders)
+	a.door.Open(a.shell, a.fleet, a.downloads.Service, a.credentials, a.access, a.connector, a.bulkOps, a.access.System(), a.telemetry, a.decoders)
 	return nil
 }
 
@@ -266,6 +270,7 @@ func (a *App) serve() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	a.cancel = cancel
 	a.sweeping.Go(func() { a.fleet.Sweep(ctx) })
+	a.sweeping.Go(func() { a.downloads.Run(ctx) })
 	a.sweeping.Go(func() { a.telemetry.Keep(ctx, a.logger) })
 	a.sweeping.Go(func() { a.keepAccess(ctx) })
 	a.sweeping.Go(func() { a.keepVitals(ctx) })
@@ -329,6 +334,9 @@ func (a *App) close() error {
 	}
 	if a.front != nil {
 		a.front.Close()
+	}
+	if a.downloads.Server != nil {
+		a.downloads.Close()
 	}
 	a.cancel()
 	a.sweeping.Wait()

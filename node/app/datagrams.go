@@ -212,7 +212,7 @@ func (l *links) take(f *wire.Forward) {
 }
 
 func (a *App) newRouter() *route.Router {
-	return &route.Router{Shell: a.shell, Key: a.env.Key, Answer: a.answer, Count: a.counts.fault, Refused: a.astray}
+	return &route.Router{Shell: a.shell, Key: a.env.Key, Answer: a.answer, Count: a.counts.fault, Refused: a.astray, Download: a.download}
 }
 
 var outs = sync.Pool{New: func() any { return new([]ingress.Out) }}

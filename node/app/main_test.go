@@ -42,7 +42,8 @@ func settings(data string) config.Config {
 	c.BootstrapCoAP, c.BootstrapCoAPS, c.PublicHost = c.CoAP, c.CoAPS, "127.0.0.1"
 	c.AcceptUnknown, c.AdminPassword = true, apptest.AdminPassword
 	c.DecoderTargets = "127.0.0.1" // where tests have decoders
-	c.ReadAfterRegister = false    // these tests count what a device is asked
+	c.Downloads.HTTP, c.Downloads.HTTPS = "127.0.0.1:0", "127.0.0.1:0"
+	c.ReadAfterRegister = false // these tests count what a device is asked
 	c.Cache = 8 << 20
 	c.LowSpace, c.FullSpace = 2, 1 // how full the disk of the machine is does not matter
 	return c

@@ -40,7 +40,7 @@ func memberMain(args []string) int {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		signals <- os.Interrupt
 	}()
-	loaded, err := config.Load(config.Sources{Args: args})
+	loaded, err := config.Load(config.Sources{Args: append([]string{"--firmware-http", "127.0.0.1:0", "--firmware-https", "off"}, args...)})
 	if err == nil {
 		err = memberServe(loaded.Config, signals)
 	}

@@ -26,7 +26,7 @@ type reloading struct {
 func (a *App) Reload() error {
 	a.again.mu.Lock()
 	defer a.again.mu.Unlock()
-	err := errors.Join(a.reloadSettings(), a.reloadCertificate(), a.reloadWeb(), a.reloadClusterKeys())
+	err := errors.Join(a.reloadSettings(), a.reloadCertificate(), a.reloadWeb(), a.reloadDownloads(), a.reloadClusterKeys())
 	if err != nil {
 		a.logger.Error("not all could be read anew", "error", err)
 		return err

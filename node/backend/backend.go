@@ -24,6 +24,7 @@ type Backend interface {
 	Inventory
 	Relations
 	Binaries
+	Packages
 	Identity
 	Control
 	Devices

@@ -29,6 +29,13 @@ func Stored(ctx context.Context, s endpoint.State, shards ids.Shards, tenant str
 			})
 		}
 		if err == nil {
+			err = EachImage(s, shard, nil, func(i Image) {
+				if i.Detached && i.Tenant == tenant {
+					bytes += i.Length
+				}
+			})
+		}
+		if err == nil {
 			err = ctx.Err()
 		}
 		if err != nil {
@@ -70,10 +77,13 @@ func Abandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.
 	return left, nil
 }
 
-// Owned reports that an object, or one of its events, has the bytes of an upload.
+// Owned reports that an object, one of its events or a firmware update has the bytes of an upload.
 func Owned(s endpoint.State, shard ids.Shard, o ids.Object, u Upload) (bool, error) {
 	b, found, err := Open(s, nil, shard, o)
 	if err != nil || found && b.Upload == u {
+		return found, err
+	}
+	if _, found, err = FindImage(s, shard, o, u); err != nil || found {
 		return found, err
 	}
 	_, found, err = OpenFile(s, nil, shard, o, u)

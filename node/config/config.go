@@ -135,6 +135,8 @@ type Config struct {
 	DecoderTargets string
 	// MaxBinary bounds one file of the inventory's binaries.
 	MaxBinary Size
+	// Downloads is about firmware packages.
+	Downloads Downloads
 	// Shards is the number of units of ownership. It is fixed when the data
 	// directory is made: another number is refused by an existing one.
 	Shards int
@@ -172,7 +174,7 @@ func Default() Config {
 		MaxPendingOperations: 10, MaxQueuedOperations: 1000, StarvedAfter: 48 * time.Hour,
 		FirmwareProbation: 10 * time.Minute,
 		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
-		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 50 << 20, Shards: 32,
+		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Shards: 32,
 		LowSpace: 1 << 30, FullSpace: 256 << 20, ClusterName: "dormouse", ClusterCertNames: true, FinalizeAfter: 24 * time.Hour,
 	}
 }

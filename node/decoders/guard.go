@@ -22,13 +22,18 @@ type Guard struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// refuseTarget is the error for a decoder that may not be at its address.
-func refuseTarget(host string, addr netip.Addr) error {
-	at := "the address is " + addr.String()
-	if host != addr.String() {
-		at = host + " is at " + addr.String()
+// TargetError says that a host is at an address that Targets do not allow.
+type TargetError struct {
+	Host string
+	Addr netip.Addr
+}
+
+func (e *TargetError) Error() string {
+	at := "the address is " + e.Addr.String()
+	if e.Host != e.Addr.String() {
+		at = e.Host + " is at " + e.Addr.String()
 	}
-	return fmt.Errorf("%s, and decoders may not be there: the operator of the node allows it by --decoder-targets", at)
+	return at + ", and decoders may not be there: the operator of the node allows it by --decoder-targets"
 }
 
 // DialContext is for http.Transport.
@@ -54,7 +59,7 @@ func (g *Guard) DialContext(ctx context.Context, network, address string) (net.C
 	for _, addr := range all {
 		addr = addr.Unmap()
 		if !g.Targets.Allow(addr) {
-			err = refuseTarget(host, addr)
+			err = &TargetError{host, addr}
 			continue
 		}
 		conn, failed := dial(ctx, network, net.JoinHostPort(addr.String(), port))
@@ -73,7 +78,7 @@ func (g *Guard) checkHost(address string) error {
 		return err
 	}
 	if addr, err := netip.ParseAddr(u.Hostname()); err == nil && !g.Targets.Allow(addr) {
-		return refuseTarget(addr.String(), addr)
+		return &TargetError{addr.String(), addr}
 	}
 	return nil
 }

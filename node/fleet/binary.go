@@ -2,12 +2,15 @@ package fleet
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"hash"
 	"io"
 	"strconv"
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -51,6 +54,7 @@ type upload struct {
 	object ids.Object
 	fresh  bool // the object is made with it
 	head   binaries.Head
+	digest hash.Hash
 	binaries.Writer
 	quota bool // it is the tenant's quota that bounds it
 	taken bool
@@ -60,7 +64,7 @@ func (f *Fleet) upload(ctx context.Context, o ids.Object, fresh bool) (*upload, 
 	if f.env.Full() {
 		return nil, backend.ErrFull
 	}
-	u := &upload{fleet: f, object: o, fresh: fresh}
+	u := &upload{fleet: f, object: o, fresh: fresh, digest: sha256.New()}
 	u.head = binaries.Head{Upload: binaries.NewUpload(time.Now(), f.env.Random()), Part: binaries.PartSize, Tenant: f.whose.tenant}
 	room, err := f.room(ctx)
 	if err != nil {
@@ -93,6 +97,7 @@ func (f *Fleet) room(ctx context.Context) (int64, error) {
 // Write implements io.Writer.
 func (u *upload) Write(b []byte) (int, error) {
 	n, err := u.Writer.Write(b)
+	u.digest.Write(b[:n])
 	return n, u.refusal(err)
 }
 
@@ -112,7 +117,7 @@ func (u *upload) Finish(ctx context.Context, c platform.ObjectChange) (m platfor
 		return m, u.refusal(err)
 	}
 	// Whatever comes of it: one that is taken is not dropped, and one that may yet be is not either.
-	m, err = takeUpload.Call(ctx, u.fleet, uploadArgs{u.object, u.fresh, u.head, c})
+	m, err = takeUpload.Call(ctx, u.fleet, uploadArgs{u.object, u.fresh, u.head, c, u.digest.Sum(nil)})
 	u.taken = err == nil
 	return m, err
 }
@@ -173,6 +178,7 @@ type uploadArgs struct {
 	Fresh  bool                  `json:"fresh,omitempty"` // the object is made
 	Head   binaries.Head         `json:"head"`
 	Change platform.ObjectChange `json:"change,omitzero"`
+	SHA256 []byte                `json:"sha256,omitempty"`
 }
 
 func (a uploadArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Object) }
@@ -239,12 +245,17 @@ func (f *Fleet) takeUpload(ctx context.Context, at owner.Here, a *uploadArgs) (m
 	if m, err = m.Apply(a.Change, now); err != nil {
 		return m, err
 	}
-	return m, f.writeObject(ctx, at, &m, func(fx *endpoint.Effects) {
-		fx.Batch.Put(wire.ClassBinary, wire.ObjectKey(o), h.Append(nil))
-		if has {
-			binaries.Drop(&fx.Batch, o, before.Upload)
+	var file wire.Batch
+	file.Put(wire.ClassBinary, wire.ObjectKey(o), h.Append(nil))
+	if len(a.SHA256) == sha256.Size && f.env.FormatLevel() >= format.Second {
+		(&binaries.Image{Object: o, Head: h, SHA256: a.SHA256}).Put(&file)
+	}
+	if has {
+		if err := binaries.DropReplaced(f.env.State, at.Shard(), o, before.Upload, &file); err != nil {
+			return m, err
 		}
-	}, func() {})
+	}
+	return m, f.writeObject(ctx, at, &m, func(fx *endpoint.Effects) { fx.Batch.Append(&file) }, func() {})
 }
 
 func objectLock(o ids.Object) (name [16]byte) {

@@ -28,7 +28,7 @@ var full = []any{
 	platform.NewCredentials{Endpoint: "endpoint", Identity: "identity", Key: []byte{0, 255}},
 	platform.Credentials{Endpoint: "endpoint", Identity: "identity", Updated: at(1)},
 	partArgs{1<<64 - 1, 1<<64 - 1, 1<<32 - 1, []byte{0, 255}},
-	uploadArgs{1<<64 - 1, true, binaries.Head{Upload: 1<<64 - 1, Part: 1, Length: 1<<63 - 1, Tenant: "tenant"}, platform.ObjectChange{Name: text("name")}},
+	uploadArgs{1<<64 - 1, true, binaries.Head{Upload: 1<<64 - 1, Part: 1, Length: 1<<63 - 1, Tenant: "tenant"}, platform.ObjectChange{Name: text("name")}, []byte{1}},
 	createObjectArgs{3, platform.ObjectChange{Name: text("name")}, key("name", "body")},
 	createOperationArgs{platform.NewOperation{Device: 1}, key("name", "body")},
 }
@@ -89,7 +89,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"endpoint":"e"}`:                                  releaseArgs{"e"},
 		`{"object":7,"upload":8,"number":1,"bytes":"AP8="}`: partArgs{7, 8, 1, []byte{0, 255}},
 		`{"object":7,"fresh":true,"head":{"upload":8,"part":131072,"length":5,"tenant":"t"},"change":{"name":"n"}}`: uploadArgs{
-			7, true, binaries.Head{Upload: 8, Part: 131072, Length: 5, Tenant: "t"}, platform.ObjectChange{Name: text("n")}},
+			7, true, binaries.Head{Upload: 8, Part: 131072, Length: 5, Tenant: "t"}, platform.ObjectChange{Name: text("n")}, nil},
 		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":18446744073709551615}`: registerArgs{"e", []byte{1}, []byte{2}, 1<<64 - 1, false},
 		`{"id":7,"change":"e30=","call":1}`:                                          changeRegistrationArgs{7, []byte("{}"), 1},
 		`{"id":7,"before":5,"most":50}`:                                              messagesArgs{7, 5, 50},

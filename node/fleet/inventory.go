@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/binaries"
 	"dormouse/node/owner"
 	"dormouse/node/relations"
 )
@@ -237,7 +238,12 @@ func (f *Fleet) removeObject(ctx context.Context, at owner.Here, a *objectArgs) 
 	} else if err := f.forgetAll(ctx, at, id); err != nil {
 		return err
 	}
-	var alarms wire.Batch
+	var alarms, file wire.Batch
+	if _, has := m.Binary(); has {
+		if err := binaries.DropAll(f.env.State, at.Shard(), id, &file); err != nil {
+			return err
+		}
+	}
 	if err := f.dropAlarms(id, &alarms); err != nil {
 		return err
 	}
@@ -248,10 +254,7 @@ func (f *Fleet) removeObject(ctx context.Context, at owner.Here, a *objectArgs) 
 			return
 		}
 		fx.Batch.Delete(wire.ClassObject, wire.ObjectKey(id))
-		if _, has := m.Binary(); has {
-			fx.Batch.Delete(wire.ClassBinary, wire.ObjectKey(id))
-			fx.Batch.DeleteRange(wire.ClassBytes, wire.ObjectKey(id), wire.PrefixEnd(wire.ObjectKey(id)))
-		}
+		fx.Batch.Append(&file)
 		if tenant := f.whose.tenant; tenant != "" {
 			fx.Batch.Delete(wire.ClassOwned, id.Append(wire.OwnedPrefix(tenant, wire.ClassObject)))
 		}

@@ -288,6 +288,7 @@ const tasks = {
 
 Object.assign(tasks, require('./reported.js')({ client, refused, walk }));
 Object.assign(tasks, require('./bulk.js')({ client, refused, walk, device }));
+Object.assign(tasks, require('./repository.js')({ client, refused }));
 
 function tell(...what) {
   process.stdout.write(JSON.stringify(what) + '\n');

@@ -31,6 +31,8 @@ type Router struct {
 	// Refused, where set, is told of a message for which there is no owner, and of a datagram
 	// that is of DTLS: then there is no message. It may keep nothing.
 	Refused func(path wire.ReturnPath, m *coap.Message, fault intake.Fault)
+	// Download, where set, takes requests for firmware. It may keep nothing, and must not block.
+	Download func(path wire.ReturnPath, m *coap.Message)
 
 	spare   *endpoint.Datagram // refused datagrams are read into the same memory
 	scratch []byte
@@ -59,6 +61,10 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 		to = forwarded(d, to, f)
 	}
 	if fault != intake.None {
+		if r.Download != nil && intake.IsDownload(&d.Message, fault) {
+			r.Download(path, &d.Message)
+			return
+		}
 		r.refuse(path, &d.Message, fault)
 		return
 	}

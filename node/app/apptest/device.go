@@ -23,6 +23,7 @@ type Device struct {
 	*Client
 	Name     string
 	Location string // such as rd/abc, "" before Register
+	more     string // links behind Objects
 
 	mu       sync.Mutex // guards all below
 	values   map[lwm2m.Path]lwm2m.Value
@@ -63,7 +64,9 @@ func (d *Device) Register(queries ...string) error {
 	d.mu.Lock()
 	clear(d.observed)
 	d.mu.Unlock()
-	a, err := d.Exchange(d.Registration(d.Name, queries...))
+	m := d.Registration(d.Name, queries...)
+	m.Payload = append(m.Payload, d.more...)
+	a, err := d.Exchange(m)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,53 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// DownloadClient is who asked for a block of firmware.
+type DownloadClient struct {
+	Path wire.ReturnPath
+	// Endpoint has the DTLS session that the request came in; 0 over plain CoAP.
+	Endpoint ids.Endpoint
+	// Side is the sign of that session; zero for the main session.
+	Side wire.Sign
+}
+
+// DownloadAnswer is an encoded answer to a request for firmware. As an event it is sealed
+// and sent, if the session of the request is still there.
+type DownloadAnswer struct {
+	Client  DownloadClient
+	Message []byte
+}
+
+func (ev *DownloadAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
+	if ev.Client.Side == (wire.Sign{}) {
+		if e.at.Secured {
+			e.transmitBytes(e.at.Path, ev.Message, fx)
+		}
+		return
+	}
+	e.strange = true // nothing of the main session changes
+	if side := e.sideOf(ev.Client.Side); side != nil {
+		e.sendSide(side, ev.Client.Path, ev.Message, fx)
+	}
+}
+
+func (*DownloadAnswer) refuse(error) {}
+
+// download hands a request for firmware to Env.Download.
+func (e *Endpoint) download(d *Datagram, side wire.Sign, fx *Effects) {
+	serve := e.shard.Env.Download
+	if serve == nil {
+		return
+	}
+	client, m := DownloadClient{d.Path, e.id, side}, d.Message.Clone()
+	fx.Replies = append(fx.Replies, func(failed error) {
+		if failed == nil {
+			serve(client, m)
+		}
+	})
+}

@@ -1,0 +1,180 @@
+package endpoint
+
+import (
+	"bytes"
+	"encoding/hex"
+	"fmt"
+	"strings"
+	"testing"
+
+	"dormouse/actors/firmware"
+	"dormouse/codec/coap"
+	"dormouse/codec/dtlsrec"
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+)
+
+// pullWorld is a device with a session, whose job is in the stage Pull.
+type pullWorld struct {
+	*world
+	first *clientSession
+	asked []DownloadAnswer
+	mid   int
+}
+
+type clientSession struct {
+	*secured
+	peer string
+}
+
+type noFirmwareHost struct{ FirmwareHost }
+
+func (noFirmwareHost) ResolveImage(firmware.ImageRequest) {}
+
+const (
+	getBlock    = "GET path=f/token"
+	newRegister = "POST path=rd query=lwm2m=1.1 ct=40 payload=</5/0>"
+	unknownPath = "GET path=none"
+)
+
+func newPullWorld(t *testing.T) *pullWorld {
+	w := &pullWorld{world: newWorld(t)}
+	w.env.Level, w.env.Firmware = func() format.Level { return format.Second }, noFirmwareHost{}
+	w.env.Download = func(c DownloadClient, m *coap.Message) {
+		answer, _ := (&coap.Message{Type: coap.Acknowledgement, Code: coap.Content, MessageID: m.MessageID}).Append(nil)
+		w.asked = append(w.asked, DownloadAnswer{c, answer})
+	}
+	w.giveKey(1)
+	w.first = w.connect(1)
+	w.say(w.first, newRegister, "2.01")
+	w.e.firmware = &firmwareRun{job: &firmware.Job{Holder: firmware.Holder{Endpoint: w.e.id}, Stage: firmware.Pull}}
+	w.e.at.Updating, w.e.saveContact = true, true
+	w.handle(Tick{})
+	return w
+}
+
+func (w *pullWorld) giveKey(key byte) {
+	w.handle(&SetCredentials{Endpoint: testName, Identity: "psk-1", Key: []byte{key}, Replace: true, Reply: func([]string, error) {}})
+}
+
+func (w *pullWorld) connect(port int) *clientSession {
+	peer := fmt.Sprintf("[2001:db8::1]:%d", port)
+	w.handshake(peer, true, 0)
+	return &clientSession{w.device, peer}
+}
+
+// say sends a request, expects an answer in the same session or for "" none, and returns what happened.
+func (w *pullWorld) say(s *clientSession, request, want string) string {
+	w.t.Helper()
+	w.out.Reset()
+	w.mid++
+	w.device, w.asked = s.secured, nil
+	plain, _ := w.parseMessage("CON " + strings.Replace(request, " ", fmt.Sprintf(" mid=%d ", w.mid), 1)).Append(nil)
+	w.deliver(s.peer, s.seal(dtlsrec.TypeApplicationData, plain))
+	for _, answer := range w.asked {
+		w.handle(&answer)
+	}
+	got := w.out.String()
+	if strings.Contains(got, "send ACK "+want) != (want != "") || strings.Contains(got, "AUDIT") {
+		w.t.Fatalf("%s from %s, want %q:\n%s", request, s.peer, want, got)
+	}
+	return got
+}
+
+func (w *pullWorld) sidesAreStored() bool {
+	_, found, _ := w.store.Get(w.shard.ID, wire.ClassSideSessions, wire.EndpointKey(w.e.id), nil)
+	return found
+}
+
+func TestSideSessionStoresNoBlock(t *testing.T) {
+	w := newPullWorld(t)
+	second, commits := w.connect(2), 0
+	for block := range 1000 {
+		if block == 500 {
+			w.e = nil // a crash; the audit finds a nonce that is used again
+		}
+		commits += strings.Count(w.say(second, getBlock, "2.05"), "commit")
+	}
+	if commits != 3 {
+		t.Errorf("%d commits, want one for the first request, and a range of numbers before and after the crash", commits)
+	}
+	w.say(w.first, unknownPath, "4.04")
+	if w.deliver(second.peer, second.seal(dtlsrec.TypeAlert, []byte{1, 0})); w.sidesAreStored() {
+		t.Error("the session is kept after its close_notify")
+	}
+	w.say(w.first, unknownPath, "4.04")
+}
+
+func TestWhichSessionStays(t *testing.T) {
+	for name, play := range map[string]func(w *pullWorld, download *clientSession){
+		"a device that registers in a new session has left the first": func(w *pullWorld, download *clientSession) {
+			third := w.connect(3)
+			w.e = nil
+			w.say(third, newRegister, "2.01")
+			w.e = nil
+			w.out.Reset()
+			if w.deliver(third.peer, third.sent[0]); strings.Contains(w.out.String(), "send") {
+				w.t.Errorf("a replay is answered:\n%s", w.out.String())
+			}
+			w.say(third, unknownPath, "4.04")
+			w.say(w.first, unknownPath, "")
+			w.say(download, getBlock, "2.05")
+		},
+		"a session that began with a download may become the main one": func(w *pullWorld, download *clientSession) {
+			w.say(download, newRegister, "2.01")
+			w.say(download, getBlock, "2.05")
+			w.say(w.first, unknownPath, "")
+		},
+		"a handshake from the first address replaces at once": func(w *pullWorld, download *clientSession) {
+			w.connect(1)
+			w.say(w.first, unknownPath, "")
+			w.say(download, getBlock, "2.05")
+		},
+		"there is one of each kind": func(w *pullWorld, download *clientSession) {
+			unused, again := w.connect(3), w.connect(4)
+			w.say(unused, getBlock, "")
+			w.say(again, getBlock, "2.05")
+			w.say(download, getBlock, "")
+			w.say(w.first, unknownPath, "4.04")
+		},
+		"the download outlives the first session": func(w *pullWorld, download *clientSession) {
+			w.deliver(w.first.peer, w.first.seal(dtlsrec.TypeAlert, []byte{1, 0}))
+			w.say(download, getBlock, "2.05")
+		},
+		"another key ends all": func(w *pullWorld, download *clientSession) {
+			w.e = nil
+			w.giveKey(2)
+			w.say(download, getBlock, "")
+		},
+		"after the pull a handshake replaces all": func(w *pullWorld, download *clientSession) {
+			w.e.job().Stage = firmware.Ready
+			w.connect(3)
+			w.say(download, getBlock, "")
+			w.say(w.first, unknownPath, "")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPullWorld(t)
+			download := w.connect(2)
+			w.say(download, getBlock, "2.05")
+			play(w, download)
+		})
+	}
+}
+
+// The bytes are those of docs/formats/session.md.
+func TestSideSessionsAreGolden(t *testing.T) {
+	raw, _ := hex.DecodeString("01" + "0105" + "08" + "0080c00002011634" + "2f" + "0100c0a8" + strings.Repeat("11", 40) + "000161" + "03" + "124100")
+	sides, err := parseSides(raw)
+	if err != nil || len(sides) != 1 || !bytes.Equal(appendSides(nil, sides), raw) {
+		t.Fatalf("%+v, %v", sides, err)
+	}
+	if s := sides[0]; !s.downloads || s.serial != 5 || s.Identity != "a" || s.path.Peer.String() != "192.0.2.1:5684" {
+		t.Errorf("%+v", s)
+	}
+	for cut := range raw {
+		if sides, _ := parseSides(raw[:cut]); len(sides) > 0 {
+			t.Errorf("%d bytes are read as a session", cut)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+)
+
+// packageRoutes read the firmware repository.
+func (s *site) packageRoutes() map[string]resource {
+	return map[string]resource{
+		backend.PackagesPath:           {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.listPackages)}},
+		backend.PackagesPath + "/{id}": {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.getPackage)}},
+	}
+}
+
+var packagePages = map[string]page{
+	"GET " + backend.PackagesPath:           {does: "List firmware packages with their versions", query: "deviceType", answer: "FirmwarePackages"},
+	"GET " + backend.PackagesPath + "/{id}": {does: "Show a firmware package with sizes, digests and updates under way", answer: "FirmwarePackage"},
+}
+
+func (s *site) listPackages(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	deviceType := q.text("deviceType")
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	list, err := s.in(r).FirmwarePackages(r.Context(), deviceType)
+	return jsonAnswer("", list, err)
+}
+
+func (s *site) getPackage(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := objectID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	p, err := s.in(r).FirmwarePackage(r.Context(), id)
+	return jsonAnswer("", p, err)
+}
+
+// countTime bounds the count of updates before a deletion.
+const countTime = 5 * time.Second
+
+// deleteAndWarn deletes an object, and says so where firmware updates use it. The platform's
+// clients expect 204, so the warning is a header. A count that fails does not stop the deletion:
+// the updates keep their bytes in any case.
+func (s *site) deleteAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, c backend.Cascade) error {
+	ctx, cancel := context.WithTimeout(r.Context(), countTime)
+	defer cancel()
+	updates, _ := s.in(r).UpdatesUsing(ctx, id)
+	if err := s.in(r).DeleteObject(r.Context(), id, c); err != nil {
+		return err
+	}
+	if updates > 0 {
+		w.Header().Set("Warning", fmt.Sprintf(`299 - "Firmware updates under way with this package: %d. They go on unless they are cancelled."`, updates))
+		s.logger.Warn("a firmware package in use was deleted", "tenant", callerOf(r).Tenant, "object", id, "updates", updates)
+	}
+	return nil
+}

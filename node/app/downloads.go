@@ -1,0 +1,151 @@
+package app
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/firmware"
+	"dormouse/codec/coap"
+	"dormouse/codec/decoder"
+	"dormouse/codec/wire"
+	"dormouse/node/certs"
+	"dormouse/node/download"
+	"dormouse/node/images"
+	"dormouse/node/ingress"
+)
+
+// downloads is what gives firmware to devices. Its parts together are a firmware.Images.
+type downloads struct {
+	*images.Service
+	*download.Server
+	download.Addresses
+	certificate *certs.Web // nil: no HTTPS
+}
+
+// newDownloads joins images and pull servers to the updates. state reads all shards.
+func (a *App) newDownloads(state endpoint.State) (err error) {
+	c := a.config.Downloads
+	var targets decoder.Targets
+	if c.Targets != "" {
+		if targets, err = decoder.ParseTargets(c.Targets); err != nil {
+			return fmt.Errorf("app: firmware-targets: %w", err)
+		}
+	}
+	a.downloads.Service = images.New(images.Options{
+		Door: a.door, State: state, Fleet: a.fleet, Logger: a.logger, Targets: targets,
+		CacheDir: filepath.Join(a.config.Data, "firmware-cache"), CacheSize: int64(c.Cache),
+	})
+	a.downloads.Server = download.New(download.Options{
+		Images: a.downloads.Service, Report: a.fleet.ReportDownload, Send: a.sendBlocks, Logger: a.logger,
+		Find: func(t firmware.Token) (firmware.Download, bool, error) {
+			return firmware.FindDownload(state, a.env.Shards, t)
+		},
+		BlockRate: int64(c.CoAPRate), ByteRate: int64(c.HTTPRate),
+	})
+	a.env.Download = a.downloads.CoAP
+	a.fleet.SetFirmwareImages(&a.downloads)
+	a.measureDownloads()
+	return nil
+}
+
+// openDownloads binds the HTTP listeners, before any endpoint asks for a URL.
+func (a *App) openDownloads(Options) (err error) {
+	a.downloads.Addresses = download.Addresses{
+		Listeners: map[string][]netip.AddrPort{"coap": a.CoAP(), "coaps": a.CoAPS()},
+		Public:    a.config.Downloads.URLs, PublicHost: a.config.PublicHost,
+	}
+	plain, secure := a.config.DownloadListeners()
+	if plain != "" {
+		a.listenForDownloads("http", plain, nil)
+	}
+	if secure == "" {
+		return nil
+	}
+	if a.downloads.certificate, err = a.downloadCertificate(secure); err != nil {
+		return fmt.Errorf("app: the certificate for firmware over HTTPS: %w", err)
+	}
+	a.listenForDownloads("https", secure, a.downloads.certificate.TLS())
+	return nil
+}
+
+// listenForDownloads goes on without a port that it cannot have: devices get another scheme.
+func (a *App) listenForDownloads(scheme, address string, secure *tls.Config) {
+	at, err := a.downloads.Listen(address, secure)
+	if err != nil {
+		a.logger.Warn("no firmware over "+scheme+" here; --firmware-"+scheme+" names another address, or off", "error", err)
+		return
+	}
+	a.downloads.Listeners[scheme] = []netip.AddrPort{at}
+	a.logger.Info("serving firmware", "scheme", scheme, "address", at.String())
+}
+
+// Downloads are the addresses at which firmware is served by a scheme.
+func (a *App) Downloads(scheme string) []netip.AddrPort { return a.downloads.Listeners[scheme] }
+
+func (a *App) downloadCertificate(address string) (*certs.Web, error) {
+	c := &a.config
+	switch {
+	case (c.Downloads.Cert == "") != (c.Downloads.Key == ""):
+		return nil, errors.New("firmware-cert and firmware-key belong together")
+	case c.Downloads.Cert != "":
+		return certs.LoadWeb(c.Downloads.Cert, c.Downloads.Key)
+	case c.HTTPCert != "" && c.HTTPKey != "":
+		return certs.LoadWeb(c.HTTPCert, c.HTTPKey)
+	}
+	hosts := webHosts(address)
+	if c.PublicHost != "" {
+		hosts = append(hosts, c.PublicHost)
+	}
+	return certs.OwnWeb(filepath.Join(c.Data, "firmware-tls"), hosts)
+}
+
+// reloadDownloads takes a certificate that was replaced.
+func (a *App) reloadDownloads() error {
+	if a.downloads.certificate == nil {
+		return nil
+	}
+	if err := a.downloads.certificate.Reload(); err != nil {
+		return fmt.Errorf("app: firmware over HTTPS goes on with the certificate that it has: %w", err)
+	}
+	return nil
+}
+
+// download takes a request for firmware that came over plain CoAP.
+func (a *App) download(path wire.ReturnPath, m *coap.Message) {
+	a.downloads.CoAP(endpoint.DownloadClient{Path: path}, m)
+}
+
+// sendBlocks sends plain answers, and gives the others to the endpoints that seal them. Where
+// either fails, the device repeats its request.
+func (a *App) sendBlocks(answers []endpoint.DownloadAnswer) {
+	out := outs.Get().(*[]ingress.Out)
+	for _, answer := range answers {
+		if to := answer.Client; to.Endpoint != 0 {
+			_ = a.shell.Post(to.Endpoint, &endpoint.DownloadAnswer{Client: to, Message: bytes.Clone(answer.Message)})
+		} else {
+			*out = append(*out, ingress.Out{Path: to.Path, Payload: answer.Message})
+		}
+	}
+	if len(*out) > 0 && a.sockets != nil {
+		_ = a.sockets.Send(*out)
+	}
+	clear(*out)
+	*out = (*out)[:0]
+	outs.Put(out)
+}
+
+func (a *App) measureDownloads() {
+	const name, help = "firmware_download_bytes_total", "Bytes of firmware that devices pulled."
+	stats := a.downloads.Stats
+	a.metrics.CounterOf(name, help, "protocol", "coap", func() float64 { return float64(stats().CoAPBytes) })
+	a.metrics.CounterOf(name, help, "protocol", "http", func() float64 { return float64(stats().HTTPBytes) })
+	a.metrics.Counter("firmware_download_dropped_total", "Requests for firmware blocks that got no answer; devices repeat them.",
+		func() float64 { return float64(stats().Dropped) })
+	a.metrics.Gauge("firmware_downloads", "Downloads that this node served within the last three minutes.",
+		func() float64 { return float64(stats().Transfers) })
+}

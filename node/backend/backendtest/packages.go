@@ -1,0 +1,23 @@
+package backendtest
+
+import (
+	"context"
+
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+)
+
+// FirmwarePackages implements backend.Packages: there are none.
+func (b *Backend) FirmwarePackages(context.Context, string) (backend.FirmwarePackages, error) {
+	return backend.FirmwarePackages{Packages: []backend.FirmwarePackage{}}, nil
+}
+
+// FirmwarePackage implements backend.Packages: it shows any object as a package of one version.
+func (b *Backend) FirmwarePackage(ctx context.Context, id ids.Object) (backend.FirmwarePackage, error) {
+	m, err := b.Object(ctx, id)
+	version := backend.FirmwareVersion{ID: id.String(), Version: "1.0", Created: m.Created, File: &backend.FirmwareFile{ID: id.String()}}
+	return backend.FirmwarePackage{ID: id.String(), Name: m.Name, Versions: []backend.FirmwareVersion{version}}, err
+}
+
+// UpdatesUsing implements backend.Packages: no update runs here.
+func (b *Backend) UpdatesUsing(context.Context, ids.Object) (int64, error) { return 0, nil }

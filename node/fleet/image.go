@@ -1,0 +1,104 @@
+package fleet
+
+import (
+	"context"
+	"crypto/sha256"
+	"io"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/node/binaries"
+	"dormouse/node/owner"
+)
+
+// renewHold is the age at which a hold is written again: a thousand updates that begin
+// together cost one write.
+const renewHold = time.Minute
+
+var holdFile = owner.New("holdFile", owner.Again, (*Fleet).holdFile)
+
+// HoldFile keeps the bytes that a file of the tenant has now, until EndHold.
+func (f *Fleet) HoldFile(ctx context.Context, o ids.Object) (binaries.Image, error) {
+	if err := format.Require(f.env.FormatLevel(), format.Second, "update firmware"); err != nil {
+		return binaries.Image{}, err
+	}
+	return holdFile.Call(ctx, f, objectArgs{ID: o})
+}
+
+func (f *Fleet) holdFile(ctx context.Context, at owner.Here, a *objectArgs) (image binaries.Image, err error) {
+	defer f.objects.lock(objectLock(a.ID))()
+	b, found, err := f.Bytes(a.ID)
+	if err == nil && !found {
+		err = backend.Refuse(backend.ErrNotFound, "There is no file with ID %s.", a.ID)
+	}
+	if err != nil {
+		return image, err
+	}
+	if image, found, err = binaries.FindImage(f.env.State, at.Shard(), a.ID, b.Upload); err != nil {
+		return image, err
+	}
+	if !found { // it was uploaded at format level 1
+		digest := sha256.New()
+		if _, err := io.Copy(digest, io.NewSectionReader(b, 0, b.Length)); err != nil {
+			return image, err
+		}
+		image = binaries.Image{Object: a.ID, Head: b.Head, SHA256: digest.Sum(nil)}
+	}
+	return f.holdImage(ctx, at, image)
+}
+
+// holdImage writes that an update asks for an image. The caller has the lock of its object.
+func (f *Fleet) holdImage(ctx context.Context, at owner.Here, image binaries.Image) (binaries.Image, error) {
+	if time.Since(image.Held) < renewHold {
+		return image, nil
+	}
+	image.Held = time.Now().Truncate(time.Millisecond)
+	return image, f.write(ctx, at, func(fx *endpoint.Effects) { image.Put(&fx.Batch) })
+}
+
+// StoreCopy stores a stream under an ID that no managed object has, and holds it. The limits
+// are those of a file.
+func (f *Fleet) StoreCopy(ctx context.Context, at owner.Here, o ids.Object, from io.Reader) (image binaries.Image, err error) {
+	u, err := f.upload(ctx, o, true)
+	if err != nil {
+		return image, err
+	}
+	defer u.Drop()
+	if _, err := io.Copy(u, from); err != nil {
+		return image, err
+	}
+	if u.head.Length, err = u.Close(); err != nil {
+		return image, u.refusal(err)
+	}
+	defer f.objects.lock(objectLock(o))()
+	u.taken = true // the write may be committed whatever it answers; else the sweep finds the parts
+	return f.holdImage(ctx, at, binaries.Image{Object: o, Head: u.head, SHA256: u.digest.Sum(nil), Detached: true})
+}
+
+// HoldCopy renews the hold on what StoreCopy stored, if it is still there.
+func (f *Fleet) HoldCopy(ctx context.Context, at owner.Here, o ids.Object) (image binaries.Image, found bool, err error) {
+	defer f.objects.lock(objectLock(o))()
+	err = binaries.EachImage(f.request().state, at.Shard(), wire.ObjectKey(o), func(i binaries.Image) {
+		if f.whose.has(i.Tenant) {
+			image, found = i, true
+		}
+	})
+	if err == nil && found {
+		image, err = f.holdImage(ctx, at, image)
+	}
+	return image, found, err
+}
+
+// EndHold ends a hold, unless it was renewed since the caller read it.
+func (f *Fleet) EndHold(ctx context.Context, at owner.Here, read binaries.Image) error {
+	defer f.objects.lock(objectLock(read.Object))()
+	image, found, err := binaries.FindImage(f.request().state, at.Shard(), read.Object, read.Upload)
+	if err != nil || !found || !image.Held.Equal(read.Held) {
+		return err
+	}
+	return f.write(ctx, at, func(fx *endpoint.Effects) { image.Release(&fx.Batch) })
+}

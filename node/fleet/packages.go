@@ -1,0 +1,197 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/firmware"
+	"dormouse/codec/filter"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/binaries"
+)
+
+var _ backend.Packages = (*Fleet)(nil)
+
+// Bounds of what is shown in one piece. The inventory lists all, page by page.
+const (
+	maxPackages = 500
+	maxVersions = 500 // of a package
+)
+
+// FirmwarePackages implements backend.Packages.
+func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all backend.FirmwarePackages, err error) {
+	s, err := filter.Language{}.Selection(url.Values{"type": {platform.PackageType}})
+	if err != nil {
+		return all, err
+	}
+	w := walk{view: f.request(), what: s, page: backend.Page{Size: maxPackages}, things: true}
+	if err := w.inOrderOfIDs(ctx, 0); err != nil {
+		return all, err
+	}
+	all = backend.FirmwarePackages{Packages: []backend.FirmwarePackage{}, Truncated: w.list.Cursor != ""}
+	for i := range w.list.Items {
+		m := &w.list.Items[i]
+		if deviceType != "" && fitsType(w.list.Items[i:i+1], deviceType) != nil {
+			continue
+		}
+		p, err := f.packageOf(ctx, m)
+		if errors.Is(err, backend.ErrNotFound) {
+			continue // deleted meanwhile
+		}
+		if err != nil {
+			return all, err
+		}
+		all.Packages = append(all.Packages, p)
+	}
+	slices.SortStableFunc(all.Packages, func(a, b backend.FirmwarePackage) int {
+		return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name))
+	})
+	return all, nil
+}
+
+// FirmwarePackage implements backend.Packages.
+func (f *Fleet) FirmwarePackage(ctx context.Context, id ids.Object) (p backend.FirmwarePackage, err error) {
+	v := f.request()
+	m, found, err := v.other(id)
+	if err == nil && (!found || m.Type != platform.PackageType) {
+		err = backend.Refuse(backend.ErrNotFound, "There is no firmware package with ID %s.", id)
+	}
+	if err != nil {
+		return p, err
+	}
+	if p, err = f.packageOf(ctx, &m); err != nil {
+		return p, err
+	}
+	updates, err := v.updatesOf(ctx, p.Versions)
+	for i := 0; i < len(p.Versions) && err == nil; i++ {
+		version := &p.Versions[i]
+		version.Updates = updates[sourceOf(version.URL)]
+		version.File, err = v.fileAt(version.URL)
+	}
+	return p, err
+}
+
+// UpdatesUsing implements backend.Packages.
+func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (count int64, err error) {
+	v := f.request()
+	m, found, err := v.other(id)
+	var p backend.FirmwarePackage
+	switch {
+	case err != nil || !found:
+	case m.Has(platform.IsBinary):
+		p.Versions = []backend.FirmwareVersion{{URL: platform.BinaryAddress(id)}}
+	case m.Type == platform.VersionType:
+		p.Versions = []backend.FirmwareVersion{versionOf(&m)}
+	case m.Type == platform.PackageType:
+		p, err = f.packageOf(ctx, &m)
+	}
+	if err != nil {
+		return 0, err
+	}
+	updates, err := v.updatesOf(ctx, p.Versions)
+	for _, n := range updates {
+		count += n
+	}
+	return count, err
+}
+
+// packageOf reads the versions of a package. Older clients write one on the package itself.
+func (f *Fleet) packageOf(ctx context.Context, m *platform.ManagedObject) (backend.FirmwarePackage, error) {
+	children, err := f.Related(ctx, m.ID, platform.ChildAdditions, backend.Page{Size: maxVersions})
+	p := backend.FirmwarePackage{
+		ID: m.ID.String(), Name: m.Name, Description: memberText(m, "description"), DeviceType: memberText(m, "c8y_Filter", "type"),
+		Versions: []backend.FirmwareVersion{}, Truncated: children.Cursor != "",
+	}
+	if address := memberText(m, "url"); address != "" {
+		p.Versions = append(p.Versions, backend.FirmwareVersion{ID: p.ID, Version: memberText(m, "version"), URL: address, Created: m.Created})
+	}
+	for i := range children.Items {
+		if child := &children.Items[i]; child.Type == platform.VersionType {
+			p.Versions = append(p.Versions, versionOf(child))
+		}
+	}
+	slices.SortStableFunc(p.Versions, func(a, b backend.FirmwareVersion) int { return b.Created.Compare(a.Created) })
+	return p, err
+}
+
+func versionOf(m *platform.ManagedObject) backend.FirmwareVersion {
+	return backend.FirmwareVersion{
+		ID: m.ID.String(), Version: memberText(m, "c8y_Firmware", "version"), URL: memberText(m, "c8y_Firmware", "url"),
+		Dependency: memberText(m, "c8y_Patch", "dependency"), Created: m.Created,
+	}
+}
+
+// memberText is a text or a number in a fragment, "" for anything else: clients write what they like.
+func memberText(m *platform.ManagedObject, fragment string, members ...string) string {
+	raw := m.Fragments.Get(fragment)
+	for _, name := range members {
+		inner, _ := platform.ParseFragments(raw)
+		raw = inner.Get(name)
+	}
+	var text string
+	if json.Unmarshal(raw, &text) != nil {
+		_ = json.Unmarshal(raw, (*json.Number)(&text))
+	}
+	return text
+}
+
+// fileAt describes the file that a URL names; nil where it names none.
+func (v view) fileAt(address string) (*backend.FirmwareFile, error) {
+	o, isFile := platform.BinaryOfURL(address)
+	if !isFile {
+		return nil, nil
+	}
+	shard := v.env.Shards.OfObject(o)
+	b, found, err := binaries.Open(v.state, nil, shard, o)
+	if err != nil || !found || !v.whose.has(b.Tenant) {
+		return &backend.FirmwareFile{ID: o.String(), Missing: true}, err
+	}
+	file := &backend.FirmwareFile{ID: o.String(), Size: b.Length}
+	if v.env.FormatLevel() < format.Second {
+		return file, nil
+	}
+	image, _, err := binaries.FindImage(v.state, shard, o, b.Upload)
+	file.SHA256 = hex.EncodeToString(image.SHA256)
+	return file, err
+}
+
+// sourceOf is the same for all URLs of one file.
+func sourceOf(address string) string {
+	if o, isFile := platform.BinaryOfURL(address); isFile {
+		return platform.BinaryAddress(o)
+	}
+	return address
+}
+
+// updatesOf counts the tenant's updates under way with some versions, by sourceOf their URL.
+func (v view) updatesOf(ctx context.Context, versions []backend.FirmwareVersion) (map[string]int64, error) {
+	if len(versions) == 0 || v.env.FormatLevel() < format.Second {
+		return nil, nil
+	}
+	counts := map[string]int64{}
+	for _, version := range versions {
+		counts[sourceOf(version.URL)] = 0
+	}
+	for shard := range ids.Shard(v.env.Shards) {
+		err := firmware.Each(v.state, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
+			source := sourceOf(job.Package.URL)
+			if _, wanted := counts[source]; wanted && job.NeedsImage() && v.whose.has(job.Tenant) {
+				counts[source]++
+			}
+			return ctx.Err() == nil
+		})
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+	}
+	return counts, nil
+}

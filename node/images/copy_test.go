@@ -1,0 +1,114 @@
+package images
+
+import (
+	"errors"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"dormouse/actors/firmware"
+	"dormouse/codec/decoder"
+	"dormouse/node/owner"
+)
+
+var loopback = decoder.Targets{netip.MustParsePrefix("127.0.0.1/32")}
+
+func TestFetchedOnce(t *testing.T) {
+	var gets atomic.Int32
+	origin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Write(random(byte(gets.Add(1)), 200_000))
+	}))
+	defer origin.Close()
+	r := newRig(t, loopback)
+	if image, err := r.Resolve(t.Context(), firmware.ImageRequest{URL: origin.URL}); err != nil || !image.IsZero() {
+		t.Fatalf("for a device that pulls: %+v, %v", image, err)
+	}
+	var images [20]firmware.Image
+	var updates sync.WaitGroup
+	for i := range images {
+		updates.Go(func() { images[i], _ = r.resolve(origin.URL) })
+	}
+	updates.Wait()
+	later, err := r.resolve(origin.URL)
+	r.check(err)
+	r.has(later, random(1, 200_000))
+	for _, image := range images {
+		if image != later || gets.Load() != 1 {
+			t.Fatalf("%d fetches, images %x and %x", gets.Load(), image.Ref, later.Ref)
+		}
+	}
+
+	r.job(0, &firmware.Job{Stage: firmware.Check, Package: firmware.Package{Version: "another one at the same URL"}})
+	next, err := r.resolve(origin.URL)
+	r.check(err)
+	r.has(next, random(2, 200_000))
+	if r.sweepLater(); r.records() != 0 {
+		t.Errorf("%d records are left", r.records())
+	}
+}
+
+func TestFetchFails(t *testing.T) {
+	// A server of this test at an address that is not allowed.
+	l, err := net.Listen("tcp", "127.0.0.2:0")
+	if err != nil {
+		t.Skipf("this machine has one loopback address only: %v", err)
+	}
+	barred := &httptest.Server{Listener: l, Config: &http.Server{ConnState: func(net.Conn, http.ConnState) { t.Error("a barred address was dialled") }}}
+	barred.Start()
+	defer barred.Close()
+	mux := http.NewServeMux()
+	mux.Handle("/inward", http.RedirectHandler(barred.URL, http.StatusFound))
+	mux.Handle("/loop", http.RedirectHandler("/loop", http.StatusFound))
+	for path, serve := range map[string]func(w http.ResponseWriter){
+		"/busy":  func(w http.ResponseWriter) { w.WriteHeader(http.StatusServiceUnavailable) },
+		"/login": func(w http.ResponseWriter) { w.Write([]byte("<!doctype html><p>Sign in")) },
+		"/empty": func(http.ResponseWriter) {},
+		"/gzip":  func(w http.ResponseWriter) { w.Header().Set("Content-Encoding", "gzip") },
+		"/huge":  func(w http.ResponseWriter) { w.Write(make([]byte, 1<<20+1)) },
+		"/cut": func(w http.ResponseWriter) {
+			w.Header().Set("Content-Length", "300000")
+			w.Write(make([]byte, 200_000))
+		},
+	} {
+		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) { serve(w) })
+	}
+	origin, untrusted := httptest.NewServer(mux), httptest.NewTLSServer(mux)
+	defer origin.Close()
+	defer untrusted.Close()
+	r := newRig(t, loopback)
+	for _, c := range []struct {
+		url, want string
+		final     bool
+	}{
+		{barred.URL, "--firmware-targets", true},
+		{origin.URL + "/inward", "--firmware-targets", true},
+		{origin.URL + "/loop", "more than 5 times", true},
+		{origin.URL + "/none", "404 Not Found", true},
+		{origin.URL + "/login", "web page", true},
+		{origin.URL + "/empty", "empty file", true},
+		{origin.URL + "/gzip", "Content-Encoding", true},
+		{origin.URL + "/huge", "at most 1048576 bytes", true},
+		{untrusted.URL, "certificate", true},
+		{"coap://" + origin.Listener.Addr().String(), "http or https", true},
+		{origin.URL + "/busy", "503 Service Unavailable", false},
+		{origin.URL + "/cut", "unexpected EOF", false},
+	} {
+		_, err := r.resolve(c.url + "?signature=secret")
+		_, final := errors.AsType[*firmware.ImageError](err)
+		if err == nil || final != c.final || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret") || r.records() != 0 {
+			t.Errorf("%s: %v, final %t, %d records; want %s, final %t", c.url, err, final, r.records(), c.want, c.final)
+		}
+	}
+}
+
+// The arguments are a released format (docs/formats/calls.md).
+func TestArgumentsAreGolden(t *testing.T) {
+	if got, err := owner.Encode(nil, copyArgs{7, "u"}); err != nil || string(got) != `{"object":7,"url":"u"}`+"\n" {
+		t.Errorf("%s, %v", got, err)
+	}
+}

@@ -1,0 +1,136 @@
+package images
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"dormouse/codec/decoder"
+	"dormouse/node/backend"
+	"dormouse/node/decoders"
+)
+
+const (
+	maxRedirects = 5
+	// maxSilence is how long the server of a package may send nothing.
+	maxSilence = time.Minute
+)
+
+var errSilent = errors.New("it sent nothing for a minute")
+
+// newClient dials allowed addresses only, also after a redirect. It uses no proxy: the guard
+// would see the proxy's address alone.
+func newClient(targets decoder.Targets) *http.Client {
+	guard := &decoders.Guard{Targets: targets}
+	return &http.Client{
+		Transport: &http.Transport{
+			DialContext: guard.DialContext, DisableCompression: true, DisableKeepAlives: true,
+			TLSHandshakeTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10,
+		},
+		CheckRedirect: func(r *http.Request, via []*http.Request) error {
+			r.Header.Del("Referer") // the query of a signed URL is a secret
+			switch {
+			case len(via) > maxRedirects:
+				return unusable("The URL of the package redirects more than %d times.", maxRedirects)
+			case r.URL.Scheme != "https" && r.URL.Scheme != via[len(via)-1].URL.Scheme:
+				return unusable("The URL of the package redirects from %s to %.20s.", via[len(via)-1].URL.Scheme, r.URL.Scheme)
+			}
+			return nil
+		},
+	}
+}
+
+// unusable is a failure that another try would meet again.
+func unusable(format string, args ...any) error {
+	return backend.Refuse(backend.ErrUnprocessable, format, args...)
+}
+
+// get opens a package. Its errors name the host alone: the rest of a URL may be a secret.
+func get(ctx context.Context, client *http.Client, address string) (io.ReadCloser, error) {
+	request, err := http.NewRequest(http.MethodGet, address, nil)
+	if err != nil || request.URL.Hostname() == "" || request.URL.Scheme != "http" && request.URL.Scheme != "https" {
+		return nil, unusable("The server must fetch the package for this device, and can do that from an http or https URL only. Upload the file instead.")
+	}
+	request.Header.Set("Accept-Encoding", "identity")
+	ctx, cancel := context.WithCancelCause(ctx)
+	b := &body{host: request.URL.Host, cancel: cancel, silence: time.AfterFunc(maxSilence, func() { cancel(errSilent) })}
+	response, err := client.Do(request.WithContext(ctx))
+	b.silence.Stop()
+	if err != nil {
+		cancel(nil)
+		return nil, failure(b.host, err)
+	}
+	b.from = response.Body
+	if err := checkResponse(b.host, response); err != nil {
+		return nil, errors.Join(err, b.Close())
+	}
+	return b, nil
+}
+
+// checkResponse refuses an answer whose body is not the package.
+func checkResponse(host string, r *http.Response) error {
+	switch status, coding := r.StatusCode, r.Header.Get("Content-Encoding"); {
+	case status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout:
+		return backend.Refuse(backend.ErrBusy, "%s answers %d %s for the package.", host, status, http.StatusText(status))
+	case status != http.StatusOK:
+		return unusable("%s answers %d %s for the package.", host, status, http.StatusText(status))
+	case strings.HasPrefix(strings.ToLower(r.Header.Get("Content-Type")), "text/html"):
+		return unusable("%s answers with a web page, not with a package. Use the direct link to the file.", host)
+	case coding != "" && !strings.EqualFold(coding, "identity"):
+		return unusable("%s sends the package with Content-Encoding %.20q, so it is unclear which bytes the device needs. Upload the file instead.", host, coding)
+	}
+	return nil
+}
+
+// failure says why a request or its body failed, and whether that may pass.
+func failure(host string, err error) error {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		err = wrapped.Err
+	}
+	if barred, ok := errors.AsType[*decoders.TargetError](err); ok {
+		return unusable("The package is at %s, which is not a public address. The operator of the node can allow it with --firmware-targets.", barred.Addr)
+	}
+	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return unusable("The certificate of %s is not accepted: %v.", host, untrusted.Err)
+	}
+	if name, ok := errors.AsType[*net.DNSError](err); ok && name.IsNotFound {
+		return unusable("The host of the package, %s, does not exist.", name.Name)
+	}
+	if backend.Refused(err) {
+		return err
+	}
+	return backend.Refuse(backend.ErrBusy, "The package cannot be fetched from %s: %v.", host, err)
+}
+
+// body is a response that fails when its server goes silent, or sends nothing at all.
+type body struct {
+	from    io.ReadCloser
+	host    string
+	silence *time.Timer
+	cancel  context.CancelCauseFunc
+	length  int64
+}
+
+func (b *body) Read(p []byte) (int, error) {
+	b.silence.Reset(maxSilence)
+	n, err := b.from.Read(p)
+	b.silence.Stop()
+	switch b.length += int64(n); {
+	case err == io.EOF && b.length == 0:
+		err = unusable("%s answers with an empty file for the package.", b.host)
+	case err != nil && err != io.EOF:
+		err = failure(b.host, err)
+	}
+	return n, err
+}
+
+func (b *body) Close() error {
+	defer b.cancel(nil)
+	return b.from.Close()
+}

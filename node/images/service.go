@@ -1,0 +1,124 @@
+package images
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/firmware"
+	"dormouse/codec/decoder"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/node/binaries"
+	"dormouse/node/fleet"
+	"dormouse/node/owner"
+)
+
+// Options of a Service. All but Targets are mandatory.
+type Options struct {
+	Door   *owner.Door
+	State  endpoint.State // reads all shards, wherever they are led
+	Fleet  *fleet.Fleet
+	Logger *slog.Logger
+	// Targets are the networks beside the public Internet from which packages are fetched.
+	Targets decoder.Targets
+	// CacheDir is emptied by New, and then holds at most CacheSize bytes.
+	CacheDir  string
+	CacheSize int64
+}
+
+// Service finds and reads images, as one tenant sees them. It may be used concurrently.
+type Service struct {
+	tenant string
+	*shared
+}
+
+type shared struct {
+	*Cache
+	o       Options
+	env     *endpoint.Env
+	client  *http.Client
+	fetches *fetches
+}
+
+// New makes a service. Run does its work in the background.
+func New(o Options) *Service {
+	s := &Service{shared: &shared{o: o, env: o.Door.Env, client: newClient(o.Targets), fetches: newFetches()}}
+	s.Cache = newCache(newDisk(o.CacheDir, o.CacheSize, s.env.Full, o.Logger), s.readPart)
+	return s
+}
+
+// In implements owner.Service.
+func (s *Service) In(tenant string) *Service { return &Service{tenant, s.shared} }
+
+// Door implements owner.Service.
+func (s *Service) Door() (*owner.Door, string) { return s.o.Door, s.tenant }
+
+// Resolve implements firmware.Images.
+func (s *Service) Resolve(ctx context.Context, r firmware.ImageRequest) (firmware.Image, error) {
+	var held binaries.Image
+	var err error
+	switch file, isFile := platform.BinaryOfURL(r.URL); {
+	case isFile:
+		held, err = s.o.Fleet.In(r.Tenant).HoldFile(ctx, file)
+	case r.Fetch:
+		held, err = s.In(r.Tenant).copyOf(ctx, r)
+	default:
+		return firmware.Image{}, nil
+	}
+	switch {
+	case err != nil:
+		return firmware.Image{}, explain(err)
+	case held.Length == 0:
+		return firmware.Image{}, &firmware.ImageError{Reason: "The file of the package is empty."}
+	}
+	return firmware.Image{Size: held.Length, SHA256: [sha256.Size]byte(held.SHA256), Ref: refOf(held)}, nil
+}
+
+// explain makes a firmware.ImageError of a refusal that another try would meet again.
+func explain(err error) error {
+	for _, lasting := range []error{backend.ErrNotFound, backend.ErrUnprocessable, backend.ErrTooLarge, backend.ErrLimit} {
+		if errors.Is(err, lasting) {
+			_, sentence := backend.Judge(err)
+			return &firmware.ImageError{Reason: sentence}
+		}
+	}
+	return err
+}
+
+// refOf is the firmware.Image.Ref of stored bytes: object(8) upload(8).
+func refOf(i binaries.Image) string { return string(binaries.UploadKey(i.Object, i.Upload)) }
+
+func parseRef(ref string) (o ids.Object, u binaries.Upload, ok bool) {
+	if len(ref) != 16 {
+		return 0, 0, false
+	}
+	b := []byte(ref)
+	return ids.Object(binary.BigEndian.Uint64(b)), binaries.Upload(binary.BigEndian.Uint64(b[8:])), true
+}
+
+// errGone is the error for an image that no shard has.
+var errGone = &firmware.ImageError{Reason: "The bytes of the package are no longer stored. Start the update again."}
+
+// readPart reads one part from the leader of its shard.
+func (s *Service) readPart(image firmware.Image, number int64) ([]byte, error) {
+	o, u, ok := parseRef(image.Ref)
+	if !ok {
+		return nil, errGone
+	}
+	part, found, err := s.o.State.Get(s.env.Shards.OfObject(o), wire.ClassBytes, binaries.PartKey(o, u, uint32(number)), nil)
+	if err != nil {
+		return nil, fmt.Errorf("images: read part %d of %s: %w", number, o, err)
+	}
+	if !found || int64(len(part)) != min(binaries.PartSize, image.Size-number*binaries.PartSize) {
+		return nil, errGone
+	}
+	return part, nil
+}
