@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,37 +18,58 @@ import (
 // When nothing is left it says so: then the older keys may go.
 func (a *App) reseal(ctx context.Context) {
 	a.logger.Info("stored secrets are sealed under a new key: the old one is needed until all are sealed again")
-	count := 0
-	for shard := range ids.Shard(a.env.Shards) {
-		for _, class := range client.SealedClasses {
-			n, err := a.resealClass(ctx, shard, class)
-			count += n
-			if err != nil {
-				a.logger.Error("sealing stored secrets again: the next start tries once more", "shard", int(shard), "error", err)
-				return
-			}
+	count, err := a.resealAll(ctx)
+	// In a cluster each leader seals its own shards, and the others wait for that.
+	for pause := resealPause; err != nil && a.peers != nil; pause = min(2*pause, resealLongestPause) {
+		if pause == resealLongestPause {
+			a.logger.Warn("the old seal key is still needed: do all nodes have the new one as their first?", "reason", err)
 		}
-		n, err := a.connector.Reseal(shard)
-		if count += n; err != nil {
-			a.logger.Error("sealing the files of connector devices again: the next start tries once more", "shard", int(shard), "error", err)
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
 			return
 		}
-	}
-	tenants, err := a.allTenants()
-	if err == nil {
 		var n int
-		n, err = a.decoders.Reseal(ctx, tenants)
+		n, err = a.resealAll(ctx)
 		count += n
 	}
 	if err != nil {
-		a.logger.Error("sealing the secrets of decoders again: the next start tries once more", "error", err)
+		a.logger.Error("sealing stored secrets again: the next start tries once more", "error", err)
 		return
 	}
 	if err := a.writeSealCheck([][]byte{a.ring.Seal(nil, nil, sealCheck)}); err != nil {
 		a.logger.Error("sealing stored secrets again", "error", err)
 		return
 	}
-	a.logger.Info("all stored secrets are sealed under the new key: the old one may be removed", "sealed", count)
+	done := "all stored secrets are sealed under the new key: the old one may be removed"
+	if a.peers != nil {
+		done += " when every node has said this"
+	}
+	a.logger.Info(done, "sealed", count)
+}
+
+// resealLongestPause is between two passes while other nodes have secrets under the old key.
+const resealLongestPause = 5 * time.Minute
+
+// resealAll makes one pass over all shards, also behind one that fails. It returns the first
+// error; without one, this node has no secret under an older key.
+func (a *App) resealAll(ctx context.Context) (count int, first error) {
+	add := func(n int, err error) { count, first = count+n, cmp.Or(first, err) }
+	for shard := range ids.Shard(a.env.Shards) {
+		if ctx.Err() != nil {
+			return count, ctx.Err()
+		}
+		for _, class := range client.SealedClasses {
+			add(a.resealClass(ctx, shard, class))
+		}
+		add(a.connector.Reseal(shard))
+	}
+	tenants, err := a.allTenants()
+	if err != nil {
+		return count, err
+	}
+	add(a.decoders.Reseal(ctx, tenants))
+	return count, first
 }
 
 // resealClass asks the owners one after the other: this is no hurry.
