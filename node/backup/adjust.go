@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -14,7 +15,9 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/bulkops"
 	"dormouse/node/peers"
+	"dormouse/persistence/seal"
 )
 
 // adjustment changes the restored records of one class.
@@ -27,6 +30,7 @@ type adjustment struct {
 var adjustments = []adjustment{
 	{wire.ClassMeta, (*restore).forgetNodes},
 	{wire.ClassActive, (*restore).operation},
+	{wire.ClassBulk, (*restore).bulkOperation},
 	drop(wire.ClassCID), // contact sets the signposts of the sessions that go on
 	{wire.ClassContact, (*restore).contact},
 	{wire.ClassBootstrap, (*restore).bootstrap},
@@ -68,13 +72,33 @@ func (r *restore) operation(shard ids.Shard, key, _ []byte) error {
 		r.counts.Operations++
 		return err
 	}
-	op.Status, op.Updated = operations.Failed, r.Now
-	op.Failure = fmt.Sprintf("outcome unknown: the server was restored from its backup of %s, and the command may have run since",
-		r.backup.Time.Format(time.RFC3339))
+	op.Status, op.Updated, op.Failure = operations.Failed, r.Now, r.mayHaveRun()
 	r.batch(shard).Put(wire.ClassOperation, id, op.Append(nil))
 	r.batch(shard).Delete(wire.ClassActive, key)
 	r.counts.OperationsFailed++
 	return nil
+}
+
+func (r *restore) mayHaveRun() string {
+	return fmt.Sprintf("outcome unknown: the server was restored from its backup of %s, and the command may have run since",
+		r.backup.Time.Format(time.RFC3339))
+}
+
+// bulkOperation stops a bulk operation that would send such a command to devices again.
+func (r *restore) bulkOperation(shard ids.Shard, key, value []byte) error {
+	stopped, err := bulkops.StopRestored(key, value, r.Now, r.mayHaveRun(), func(prototype json.RawMessage) bool {
+		var op struct {
+			Retry   bool
+			Command struct{ Text string } `json:"c8y_Command"`
+		}
+		_ = json.Unmarshal(prototype, &op) // what cannot be read is not repeated
+		return r.RerunOperations || op.Retry || op.Command.Text != "" && repeatable(op.Command.Text, 0)
+	})
+	if stopped != nil {
+		r.batch(shard).Put(wire.ClassBulk, key, stopped)
+		r.counts.BulkStopped++
+	}
+	return err
 }
 
 // repeatable reports that the lines of a command, behind those that are done, may run twice.
@@ -147,6 +171,10 @@ func (r *restore) credentials(_ ids.Shard, _, value []byte) error {
 	c, err := endpoint.ParseCredentials(value)
 	if err != nil {
 		return err
+	}
+	// During a rotation, other nodes may have needed a key that the manifest does not name.
+	if key := seal.KeyOf(c.Key); key != "" && !slices.Contains(r.Ring.Keys(), key) {
+		r.counts.MissingKey = key
 	}
 	return r.claim(c.Endpoint, c.Identities())
 }

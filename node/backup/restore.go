@@ -31,6 +31,10 @@ type Restored struct {
 	SessionsDropped  int `json:"sessionsDropped"`
 	Operations       int `json:"operations"` // that stay queued
 	OperationsFailed int `json:"operationsFailed"`
+	BulkStopped      int `json:"bulkOperationsStopped"`
+
+	// MissingKey is the fingerprint of a seal key that some devices need and the ring lacks.
+	MissingKey string `json:"missingSealKey,omitempty"`
 }
 
 // SealCheckKey names the record (wire.ClassNode) by which a node notices a wrong seal key.
@@ -67,7 +71,7 @@ func eachChunk(ctx context.Context, b *archive.Backup, ring *seal.Ring, f func(i
 		if err == nil {
 			err = f(shard, records)
 		}
-		if err = errors.Join(err, ctx.Err()); err != nil {
+		if err = errors.Join(err, context.Cause(ctx)); err != nil {
 			return err
 		}
 	}
@@ -170,7 +174,7 @@ func (r *restore) adjust(ctx context.Context, shard ids.Shard, a adjustment) (er
 		}
 		return err == nil && ctx.Err() == nil
 	})
-	if err = errors.Join(err, scanErr, ctx.Err()); err != nil {
+	if err = errors.Join(err, scanErr, context.Cause(ctx)); err != nil {
 		return err
 	}
 	return r.flush()

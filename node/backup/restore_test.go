@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
 )
 
@@ -118,4 +120,40 @@ func TestFailedRestoreLeavesTheDirectory(t *testing.T) {
 	fails(t.Context(), time.Now(), "is running or was killed")
 	p.level = 200
 	fails(t.Context(), time.Now(), "with the release that made it")
+}
+
+func TestRestoredBulkOperations(t *testing.T) {
+	cases := []struct {
+		start, prototype string
+		planned          int
+		stops            bool
+	}{
+		{"2026", `{"c8y_Command":{"text":"execute /3/0/5"}}`, 3, true},
+		{"2026", `{"c8y_Restart":{}}`, 3, true},
+		{"2026", `{"c8y_Restart":{},"retry":true}`, 3, false},
+		{"2026", `{"c8y_Command":{"text":"read /3/0"}}`, 3, false},
+		{"2026", `{"c8y_Restart":{}}`, 0, false},
+		{"2126", `{"c8y_Restart":{}}`, 3, false},
+	}
+	p := newPair(t)
+	key := func(i int) []byte { return wire.BulkKey(wire.BulkJob, "", int64(i)) }
+	for i, c := range cases {
+		p.put(0, wire.ClassBulk, key(i), fmt.Appendf([]byte{1, 0},
+			`{"start":"%s-01-01T00:00:00Z","prototype":%s,"selected":true,"counts":{"of":[%d,1]}}`, c.start, c.prototype, c.planned))
+	}
+	get, _ := p.restored(t, RestoreOptions{})
+	for i, c := range cases {
+		if got := get(0, wire.ClassBulk, key(i)); bytes.Contains(got, []byte(`"stop":"failed"`)) != c.stops {
+			t.Errorf("%+v is restored as %q", c, got)
+		}
+	}
+}
+
+func TestDeviceKeyUnderAnotherSealKeyIsReported(t *testing.T) {
+	p, old := newPair(t), must(seal.New(bytes.Repeat([]byte{1}, seal.KeySize)))
+	c := endpoint.Credentials{Endpoint: "name", Identity: "identity", Key: old.Seal(nil, []byte("psk"), nil)}
+	p.put(0, wire.ClassCredentials, deviceKey, c.Append(nil))
+	if _, counts := p.restored(t, RestoreOptions{}); counts.MissingKey != old.Keys()[0] {
+		t.Errorf("the restore reports %+v", counts)
+	}
 }

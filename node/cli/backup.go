@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/term"
+
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/backup"
@@ -99,6 +101,9 @@ func (s System) backupToFile(node *api, path string) (err error) {
 }
 
 func (s System) backupToOutput(node *api) (archive.Received, error) {
+	if f, ok := s.Out.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
+		return archive.Received{}, errors.New("it is a terminal: redirect it to a file or a pipe")
+	}
 	from, err := node.fetchBackup(nil)
 	if err != nil {
 		return archive.Received{}, err
@@ -233,7 +238,11 @@ func (d *backupDownload) endOnSignal() {
 
 func (d *backupDownload) Read(p []byte) (int, error) {
 	d.silence.Reset(backupSilence)
-	return d.body.Read(p)
+	n, err := d.body.Read(p)
+	if errors.Is(err, context.Canceled) {
+		err = context.Cause(d.ctx)
+	}
+	return n, err
 }
 
 func (d *backupDownload) Close() error {

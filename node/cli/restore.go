@@ -33,8 +33,9 @@ Of a directory the newest backup is taken; name a .json file in it for an older 
   --dry-run             decrypt and read the whole backup, and write nothing
   --drop-sessions       leave DTLS sessions out, so that devices make new handshakes;
                         use it for a copy beside a cluster that still runs
-  --rerun-operations    keep queued execute, create, delete and coap commands. Without it
-                        they end FAILED, because they may have run after the backup
+  --rerun-operations    keep queued execute, create, delete and coap commands, and all bulk
+                        operations. Without it they fail, because they may have run after
+                        the backup
 `
 
 // Restore runs `dormouse restore` with the arguments behind it.
@@ -116,10 +117,17 @@ func restoreKey(c config.Config, b *archive.Backup) (*seal.Ring, error) {
 
 func (s System) tellRestored(b *archive.Backup, done backup.Restored, l *config.Loaded) {
 	fmt.Fprintf(s.Out, "Restored %s into %s.\n", describeBackup(b.Manifest), l.Config.Data)
+	if done.MissingKey != "" {
+		fmt.Fprintf(s.Err, "Some devices cannot connect: their keys are sealed under the key with fingerprint %s. "+
+			"Add it to the key file, and restore again.\n", done.MissingKey)
+	}
 	fmt.Fprintf(s.Out, "DTLS sessions: %d go on, %d dropped.\n", done.Sessions, done.SessionsDropped)
 	fmt.Fprintf(s.Out, "Queued operations: %d stay queued", done.Operations)
 	if done.OperationsFailed > 0 {
 		fmt.Fprintf(s.Out, ", %d FAILED because they may have run after the backup (--rerun-operations keeps them)", done.OperationsFailed)
+	}
+	if done.BulkStopped > 0 {
+		fmt.Fprintf(s.Out, ".\nBulk operations: %d stopped because they may have gone on after the backup", done.BulkStopped)
 	}
 	start := "dormouse"
 	for _, f := range [][2]string{{"config", l.File}, {"data", l.Config.Data}, {"seal-key-file", l.Config.SealKeyFile}} {

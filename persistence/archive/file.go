@@ -3,6 +3,7 @@ package archive
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -67,7 +68,7 @@ const partialSuffix = ".partial"
 func writeWhole(path string, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*"+partialSuffix)
 	if err != nil {
-		return err
+		return fmt.Errorf("creating a file in %s: %w", filepath.Dir(path), errors.Unwrap(err))
 	}
 	if err = write(f); err == nil {
 		err = f.Sync()

@@ -1,0 +1,23 @@
+package bulkops
+
+import (
+	"encoding/json"
+	"time"
+
+	"dormouse/codec/wire"
+)
+
+// StopRestored takes a record of wire.ClassBulk out of a backup. A job that was due and had
+// devices left may have reached them since. Unless repeatable says that its operation may run
+// twice, the result is the job's record, stopped for the reason. Else it is nil.
+func StopRestored(key, record []byte, now time.Time, reason string, repeatable func(prototype json.RawMessage) bool) ([]byte, error) {
+	if len(key) == 0 || wire.BulkKind(key[0]) != wire.BulkJob {
+		return nil, nil
+	}
+	j, err := parseJob(record)
+	if err != nil || j.Stop != "" || j.step() >= watching || j.Start.After(now) || repeatable(j.Prototype) {
+		return nil, err
+	}
+	j.Stop, j.Failure = selectionFailed, reason
+	return j.record()
+}
