@@ -105,6 +105,9 @@ func (a *account) refuseRecord(why string, fx *endpoint.Effects) {
 }
 
 func (a *account) content(now time.Time, d *endpoint.Datagram, c *session.Content, fx *endpoint.Effects) {
+	if c.Reply != nil {
+		fx.Sends = append(fx.Sends, endpoint.Send{Path: d.Path, Payload: c.Reply})
+	}
 	if c.Type != dtlsrec.TypeApplicationData || coap.Parse(c.Payload, &d.Message) != nil {
 		return
 	}

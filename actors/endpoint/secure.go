@@ -113,10 +113,13 @@ func (e *Endpoint) opened(now time.Time, d *Datagram, contents []session.Content
 	return true
 }
 
-// content handles one record. A handshake message is the client's Finished again,
-// which node/dtlsfront answers as long as that is of use.
+// content handles one record. A repeated Finished is answered by node/dtlsfront, as long
+// as that is of use.
 func (e *Endpoint) content(now time.Time, d *Datagram, c *session.Content, fx *Effects) {
 	if c.Type != dtlsrec.TypeApplicationData {
+		if c.Reply != nil {
+			fx.sendBytes(e.at.Path, c.Reply)
+		}
 		return
 	}
 	d.Path = e.at.Path // also of a record that was overtaken on its way

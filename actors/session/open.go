@@ -10,13 +10,16 @@ import (
 // Content is what one accepted record carried.
 type Content struct {
 	// Type is application_data, handshake or alert. A handshake message is the
-	// client's Finished again: it lacks our last flight, which is repeated.
+	// client's Finished again, or the ClientHello of a renegotiation.
 	Type     dtlsrec.ContentType
 	Payload  []byte // owned by the caller
 	Sequence uint64 // of the record
 	// Newest: the record is newer than every one before it. Only the address
 	// that such a record came from may become the peer's (RFC 9146 section 6).
 	Newest bool
+	// Reply is the sealed alert that answers a close_notify or a renegotiation, else
+	// nil. The caller sends it, under the same rule as a record of Seal.
+	Reply []byte
 }
 
 // Alert is the payload of an alert.
@@ -73,10 +76,10 @@ func (s *Session) open(h dtlsrec.Header, fragment []byte) error {
 		if err != nil {
 			return err
 		}
-		if alert.Ends() {
-			s.end()
-		}
-	case dtlsrec.TypeApplicationData, dtlsrec.TypeHandshake:
+		c.Reply = s.replyToAlert(alert)
+	case dtlsrec.TypeHandshake:
+		c.Reply = s.replyToHandshake(payload)
+	case dtlsrec.TypeApplicationData:
 	default:
 		return dtlsrec.ErrMalformed // the peer's own fault: it has the keys
 	}

@@ -70,7 +70,7 @@ type Refusal uint8
 const (
 	Malformed    Refusal = iota // no DTLS 1.2 record, or no ClientHello in it
 	Stray                       // of no handshake that is under way
-	Fragmented                  // a ClientHello in pieces: nothing is kept to join them
+	Fragmented                  // a ClientHello in fragments that is longer than maxHello
 	BadCookie                   // too old, forged, or of another address: a new one was sent
 	BadVersion                  // not DTLS 1.2: alert protocol_version
 	NoSuite                     // none of the four suites: alert handshake_failure

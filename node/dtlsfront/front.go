@@ -14,9 +14,10 @@ import (
 
 // Front is the handshakes of a node. Its methods are safe for concurrent use.
 type Front struct {
-	o       Options
-	secrets secrets
-	wait    sync.WaitGroup // goroutines of lead
+	o         Options
+	secrets   secrets
+	fragments reassembly
+	wait      sync.WaitGroup // goroutines of lead
 
 	// count is len(handshakes): most datagrams need no lock to see that it is 0.
 	count atomic.Int64
@@ -81,12 +82,13 @@ func (f *Front) Handles(path wire.ReturnPath, datagram []byte) bool {
 	case r.stage != finished:
 		return h.Type != dtlsrec.TypeApplicationData && h.Type != dtlsrec.TypeAlert
 	}
-	_, t, err := r.cipher.Open(nil, h, fragment)
-	if err == nil && t != dtlsrec.TypeHandshake {
+	content, t, err := r.cipher.Open(nil, h, fragment)
+	repeated := err == nil && t == dtlsrec.TypeHandshake && len(content) > 0 && content[0] == byte(dtlsrec.Finished)
+	if err == nil && !repeated {
 		f.drop(r) // the client has its Finished: it uses the session
 		f.trim()
 	}
-	return err == nil && t == dtlsrec.TypeHandshake
+	return repeated
 }
 
 // owns reports that a record of epoch 1 has the Connection ID of r, or none
@@ -103,7 +105,11 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 		return
 	}
 	if h.Epoch == 0 && h.Type == dtlsrec.TypeHandshake && len(fragment) > 0 && fragment[0] == byte(dtlsrec.ClientHello) {
-		f.receiveHello(path, h, fragment)
+		if m, _, _, err := dtlsrec.ParseHandshake(fragment); err == nil && !m.Whole() {
+			f.receiveFragments(path, datagram)
+		} else {
+			f.receiveHello(path, h, fragment)
+		}
 		return
 	}
 	f.mu.Lock()
@@ -123,11 +129,7 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 // receiveHello answers a ClientHello from what is in it, or begins a handshake.
 func (f *Front) receiveHello(path wire.ReturnPath, h dtlsrec.Header, fragment []byte) {
 	c, err := parseHello(h, fragment)
-	switch {
-	case err == errFragmented:
-		f.o.Events.refused(path, Fragmented)
-		return
-	case err != nil:
+	if err != nil {
 		f.o.Events.refused(path, Malformed)
 		return
 	}

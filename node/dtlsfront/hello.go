@@ -10,10 +10,7 @@ import (
 
 const version12 = 0xfefd
 
-var (
-	errNoHello    = errors.New("dtlsfront: no ClientHello")
-	errFragmented = errors.New("dtlsfront: a fragment of a ClientHello")
-)
+var errNoHello = errors.New("dtlsfront: no ClientHello")
 
 // clientHello is what a client asks for (RFC 5246 section 7.4.1.2, RFC 6347
 // section 4.2.1):
@@ -53,11 +50,8 @@ const (
 // parseHello reads the ClientHello of a record, of which it must be the whole.
 func parseHello(h dtlsrec.Header, fragment []byte) (*clientHello, error) {
 	m, body, rest, err := dtlsrec.ParseHandshake(fragment)
-	if err != nil || m.Type != dtlsrec.ClientHello || len(rest) != 0 {
+	if err != nil || m.Type != dtlsrec.ClientHello || len(rest) != 0 || !m.Whole() {
 		return nil, errNoHello
-	}
-	if !m.Whole() {
-		return nil, errFragmented
 	}
 	c := &clientHello{record: h.Sequence, sequence: m.Sequence, message: fragment}
 	r := reader{rest: body}

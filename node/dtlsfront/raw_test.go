@@ -258,7 +258,7 @@ func TestHellosThatAreRefused(t *testing.T) {
 func TestRefusedDatagrams(t *testing.T) {
 	n := newNetwork(t, nil)
 	hello := helloRecord(0, 0, helloBody(1, nil))
-	fragment := dtlsrec.Handshake{Type: dtlsrec.ClientHello, Length: 100, Fragment: 50}.Append(nil)
+	fragment := dtlsrec.Handshake{Type: dtlsrec.ClientHello, Length: maxHello + 1, Fragment: 50}.Append(nil)
 	for _, c := range []struct {
 		datagram []byte
 		want     Refusal
