@@ -166,6 +166,7 @@ var homes = []home{
 	{module: "github.com/HdrHistogram/hdrhistogram-go", home: []string{"bench"}},
 	{module: "github.com/xuri/excelize/v2", home: []string{"node/table"}},
 	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/oidc"}},
+	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/oidc"}},
 	{module: "golang.org/x/term", home: []string{"node/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},

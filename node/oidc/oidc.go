@@ -3,15 +3,14 @@
 // Which tenant and user are meant two of their claims say. It decides nothing of what
 // they may do, and makes no users.
 //
-// The provider is asked for its keys when the first token comes, and again when one is
-// signed by another key. As long as it does not answer, nobody logs in by its tokens;
-// everybody else does.
+// The provider is asked for its keys when the first token comes, when they are five minutes
+// old, and when a token is signed by none of them; but never twice in ten seconds. If it does
+// not answer for an hour, nobody logs in by its tokens; everybody else does.
 package oidc
 
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"sync"
 	"sync/atomic"
@@ -34,58 +33,31 @@ type Options struct {
 	Transport http.RoundTripper
 }
 
-const (
-	// patience bounds a request to the provider.
-	patience = 5 * time.Second
-	// again is how long a provider that did not answer is not asked.
-	again = 5 * time.Second
-)
+// patience bounds a request to the provider.
+const patience = 5 * time.Second
 
 // Verifier may be used concurrently.
 type Verifier struct {
 	o      Options
 	client *http.Client
-	faults atomic.Uint64 // requests to the provider that failed
+	keys   atomic.Pointer[keySet] // nil before the first fetch
 
-	mu       sync.Mutex // guards what follows; held while the provider is looked for
-	verifier *oidc.IDTokenVerifier
-	tried    time.Time
+	mu      sync.Mutex // guards what follows; held during a fetch
+	tried   time.Time
+	failure error // of the last fetch
 }
 
 // New makes one; the provider is asked nothing yet.
 func New(o Options) *Verifier {
-	if o.Transport == nil {
-		o.Transport = http.DefaultTransport
-	}
-	v := &Verifier{o: o}
-	v.client = &http.Client{Timeout: patience, Transport: v}
-	return v
-}
-
-// RoundTrip implements http.RoundTripper: it counts what fails, which the library tells as
-// a bad signature.
-func (v *Verifier) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := v.o.Transport.RoundTrip(r)
-	if err != nil || answer.StatusCode != http.StatusOK {
-		v.faults.Add(1)
-	}
-	return answer, err
+	return &Verifier{o: o, client: &http.Client{Timeout: patience, Transport: o.Transport}}
 }
 
 // Verify is access.Verifier. access.ErrUnauthorized says that the token is none of the
 // provider's for this server, or is over.
 func (v *Verifier) Verify(ctx context.Context, token access.Secret, now time.Time) (tenant, user string, err error) {
-	verifier, err := v.ready(now)
+	known, err := v.check(ctx, string(token), now)
 	if err != nil {
 		return "", "", err
-	}
-	before := v.faults.Load()
-	known, err := verifier.Verify(ctx, string(token))
-	switch {
-	case err != nil && v.faults.Load() != before:
-		return "", "", unreachable()
-	case err != nil, now.After(known.Expiry):
-		return "", "", access.ErrUnauthorized
 	}
 	var claims map[string]json.RawMessage
 	if known.Claims(&claims) != nil {
@@ -115,22 +87,25 @@ func unreachable() error {
 	return backend.Refuse(backend.ErrBusy, "The provider of this token cannot be asked for its keys: try again.")
 }
 
-// ready finds the provider, once.
-func (v *Verifier) ready(now time.Time) (*oidc.IDTokenVerifier, error) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.verifier != nil {
-		return v.verifier, nil
+// check verifies signature, issuer, audience and expiry.
+func (v *Verifier) check(ctx context.Context, token string, now time.Time) (*oidc.IDToken, error) {
+	verify := func(set *keySet) (*oidc.IDToken, error) {
+		config := oidc.Config{ClientID: v.o.Audience, SupportedSigningAlgs: set.algorithms, Now: func() time.Time { return now }}
+		return oidc.NewVerifier(v.o.Issuer, &oidc.StaticKeySet{PublicKeys: set.keys}, &config).Verify(ctx, token)
 	}
-	if now.Sub(v.tried) < again {
-		return nil, unreachable()
-	}
-	v.tried = now
-	ctx := oidc.ClientContext(context.Background(), v.client) // which outlives the request
-	provider, err := oidc.NewProvider(ctx, v.o.Issuer)
+	set, err := v.currentKeys(now)
 	if err != nil {
-		return nil, fmt.Errorf("%w (oidc: looking for %s: %w)", unreachable(), v.o.Issuer, err)
+		return nil, err
 	}
-	v.verifier = provider.VerifierContext(ctx, &oidc.Config{ClientID: v.o.Audience})
-	return v.verifier, nil
+	known, err := verify(set)
+	if err != nil && !set.signed(ctx, token) { // the provider may have a new key
+		if set, err = v.refresh(now); err != nil {
+			return nil, err
+		}
+		known, err = verify(set)
+	}
+	if err != nil {
+		return nil, access.ErrUnauthorized
+	}
+	return known, nil
 }

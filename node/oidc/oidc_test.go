@@ -26,8 +26,10 @@ import (
 // provider is an issuer of tokens on loopback.
 type provider struct {
 	*httptest.Server
-	key  *rsa.PrivateKey
-	down atomic.Bool
+	key       *rsa.PrivateKey
+	down      atomic.Bool
+	withdrawn atomic.Bool // the key is not listed
+	fetches   atomic.Int64
 }
 
 func newProvider(t *testing.T) *provider {
@@ -43,6 +45,10 @@ func newProvider(t *testing.T) *provider {
 		}
 		w.Header().Set("Content-Type", "application/json")
 		if strings.HasSuffix(r.URL.Path, "/keys") {
+			if p.fetches.Add(1); p.withdrawn.Load() {
+				fmt.Fprint(w, `{"keys":[{"kty":"unknown"}]}`)
+				return
+			}
 			fmt.Fprintf(w, `{"keys":[{"kty":"RSA","alg":"RS256","use":"sig","kid":"k","n":%q,"e":%q}]}`,
 				encoded(key.N.Bytes()), encoded(big.NewInt(int64(key.E)).Bytes()))
 			return
@@ -118,16 +124,38 @@ func TestProviderIsDown(t *testing.T) {
 		}
 	}
 	p.down.Store(false)
-	now = now.Add(again)
-	if _, err := v.ready(now); err != nil {
-		t.Fatal(err)
-	}
-	p.down.Store(true) // it was found, and does not show its keys
-	if err := ask(); !errors.Is(err, backend.ErrBusy) {
-		t.Errorf("without its keys: %v", err)
-	}
-	p.down.Store(false)
+	now = now.Add(fetchEvery)
 	if err := ask(); err != nil {
 		t.Errorf("when it is back: %v", err)
+	}
+}
+
+func TestKeysAgeAndFetchesAreLimited(t *testing.T) {
+	p := newProvider(t)
+	v := New(Options{Issuer: p.URL, Audience: "dormouse", TenantClaim: "tenant", UserClaim: "sub"})
+	now := time.Now()
+	token := p.sign(t, p.key, map[string]any{"exp": now.Add(24 * time.Hour).Unix()})
+	for _, step := range []struct {
+		name            string
+		after           time.Duration
+		withdrawn, down bool
+		want            error
+		fetches         int64 // so far
+	}{
+		{"first token", 0, false, false, nil, 1},
+		{"young keys", time.Minute, true, false, nil, 1},
+		{"withdrawn key", refreshAfter, true, false, access.ErrUnauthorized, 2},
+		{"new key", fetchEvery, false, false, nil, 3},
+		{"short outage", refreshAfter, false, true, nil, 3},
+		{"long outage", maxAge, false, true, backend.ErrBusy, 3},
+	} {
+		now = now.Add(step.after)
+		p.withdrawn.Store(step.withdrawn)
+		p.down.Store(step.down)
+		for range 20 {
+			if _, _, err := v.Verify(t.Context(), token, now); !errors.Is(err, step.want) || p.fetches.Load() != step.fetches {
+				t.Fatalf("%s: %v after %d fetches", step.name, err, p.fetches.Load())
+			}
+		}
 	}
 }
