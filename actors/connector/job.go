@@ -18,6 +18,7 @@ const (
 	Shell    Kind = 1 // the commands of the operation's text
 	Register Kind = 2 // the devices of a file
 	Remove   Kind = 3 // those whose names stand in a file
+	Update   Kind = 4 // as Register, and changes those that differ; from format level 2
 )
 
 // Form is the layout of a job's file.
@@ -69,9 +70,10 @@ type Job struct {
 	Done    uint64 // number of the last line whose outcome is kept
 	Read    uint64 // bytes of the file up to there
 
-	Results uint32 // pieces of the file of results
-	Counts  [results]uint64
-	Faults  []Outcome // the first of them
+	Results   uint32 // pieces of the file of results
+	Counts    [results]uint64
+	Differing uint64    // duplicates that differ from their line
+	Faults    []Outcome // the first of them
 
 	// Unknown are the columns of the file that were passed over. The record has none of
 	// them: whoever works the file off reads its header.
@@ -81,6 +83,9 @@ type Job struct {
 // Add takes the outcome of the next line; rows gets it for the file of results.
 func (j *Job) Add(o Outcome, rows []byte) []byte {
 	j.Counts[o.Result]++
+	if o.Differs {
+		j.Differing++
+	}
 	if j.Kind != Shell {
 		j.Done = uint64(o.Line)
 	}
@@ -136,6 +141,9 @@ func (j *Job) Show(op *operations.Operation, now time.Time, address string) {
 	if j.Lines() > 0 || len(j.Unknown) > 0 {
 		op.Output = j.Summary()
 	}
+	if j.Differing > 0 {
+		op.Output += fmt.Sprintf("; the file differs for %d of the duplicates, and an update would change them", j.Differing)
+	}
 	if len(j.Unknown) > 0 {
 		op.Output += "; unknown columns, passed over: " + strings.Join(j.Unknown, ", ")
 	}
@@ -152,6 +160,9 @@ func (j *Job) fragment(address string) []byte {
 		if n := j.Counts[r]; n > 0 {
 			b = strconv.AppendUint(jsontext.AppendMember(b, r.String()), n, 10)
 		}
+	}
+	if j.Differing > 0 {
+		b = strconv.AppendUint(jsontext.AppendMember(b, "differing"), j.Differing, 10)
 	}
 	if len(j.Unknown) > 0 {
 		b = append(jsontext.AppendMember(b, "unknownColumns"), '[')

@@ -17,10 +17,11 @@ const (
 	Migrated                // its records were written again
 	Current                 // they were as they should be
 	Fault                   // nothing was done, for the reason that the outcome names
+	Updated                 // the device is changed by this job; from format level 2
 	results
 )
 
-var resultNames = [results]string{"created", "duplicate", "deleted", "missing", "migrated", "current", "error"}
+var resultNames = [results]string{"created", "duplicate", "deleted", "missing", "migrated", "current", "error", "updated"}
 
 func (r Result) String() string {
 	if r < results {
@@ -31,12 +32,16 @@ func (r Result) String() string {
 
 // Outcome is that of one line of a file, or of one device that a command concerned.
 type Outcome struct {
-	Line   int    // of the file, from 1
-	Name   string // the endpoint, "" where the line has none that can be read
-	Result Result
-	Column string // of the file, "" for a fault of the line as a whole
-	Reason string // a sentence's second half, whose subject is the column; never a value
+	Line    int    // of the file, from 1
+	Name    string // the endpoint, "" where the line has none that can be read
+	Result  Result
+	Column  string // of the file, "" for a fault of the line as a whole
+	Reason  string // a sentence's second half, whose subject is the column; never a value
+	Differs bool   // a Duplicate whose line says something else than the device has
 }
+
+// DiffersIn stands in the reason of such a Duplicate, before the columns.
+const DiffersIn = ", and differs: "
 
 // ResultsHeader is the first line of a file of results; AppendRow appends the others.
 const ResultsHeader = "line;endpoint id;result;column;reason\r\n"

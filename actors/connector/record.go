@@ -21,8 +21,12 @@ func (j *Job) Append(dst []byte) []byte {
 		dst = binary.AppendUvarint(dst, n)
 	}
 	dst = wire.AppendText(dst, string(j.Cursor))
-	dst = binary.AppendUvarint(dst, uint64(len(j.Counts)))
-	for _, n := range j.Counts {
+	counts := j.Counts[:Updated] // all that format level 1 knows
+	if j.Counts[Updated] > 0 || j.Differing > 0 {
+		counts = append(j.Counts[:], j.Differing)
+	}
+	dst = binary.AppendUvarint(dst, uint64(len(counts)))
+	for _, n := range counts {
 		dst = binary.AppendUvarint(dst, n)
 	}
 	for i := range j.Faults {
@@ -46,12 +50,14 @@ func ParseJob(b []byte) (*Job, error) {
 		j.Cursor = append([]byte(nil), cursor...)
 	}
 	counts := f.Uvarint()
-	if counts > uint64(len(j.Counts)) {
+	var all [results + 1]uint64
+	if counts > uint64(len(all)) {
 		return nil, ErrRecord
 	}
 	for r := range counts {
-		j.Counts[r] = f.Uvarint()
+		all[r] = f.Uvarint()
 	}
+	j.Counts, j.Differing = [results]uint64(all[:]), all[results]
 	for f.Len() > 0 {
 		j.Faults = append(j.Faults, Outcome{Line: int(f.Uvarint()), Name: f.Text(), Result: Fault, Column: f.Text(), Reason: f.Text()})
 	}

@@ -33,17 +33,7 @@ func (d Device) AppendCSV(dst []byte) []byte {
 		if c.Need == NeedLater {
 			continue
 		}
-		text, given := c.text(&d)
-		if !given {
-			text = ""
-		}
-		switch c.Name {
-		case "lwm2mPskKey":
-			text = hex.EncodeToString(d.PSKKey.Bytes())
-		case "bootstrapPskKey":
-			text = hex.EncodeToString(d.BootstrapPSKKey.Bytes())
-		}
-		dst = append(AppendCell(dst, text), ';')
+		dst = append(AppendCell(dst, d.cell(c)), ';')
 	}
 	if len(d.Servers) > 0 {
 		dst = append(dst, "has a list of servers: write them by JSON"...)
@@ -51,10 +41,24 @@ func (d Device) AppendCSV(dst []byte) []byte {
 	return append(dst, '\r', '\n')
 }
 
+// cell is the text of a field, "" if it is not given. Keys are in clear.
+func (d *Device) cell(c *column[Device]) string {
+	switch c.Name {
+	case "lwm2mPskKey":
+		return hex.EncodeToString(d.PSKKey.Bytes())
+	case "bootstrapPskKey":
+		return hex.EncodeToString(d.BootstrapPSKKey.Bytes())
+	}
+	if text, given := c.text(d); given {
+		return text
+	}
+	return ""
+}
+
 // AppendCell appends a cell of a CSV file, in quotes where a Reader would take it for
 // something else (RFC 4180).
 func AppendCell(dst []byte, s string) []byte {
-	if s == "" || !strings.ContainsAny(s, ";,\"\r\n\t") && s[0] != ' ' && s[len(s)-1] != ' ' {
+	if s == "" || !strings.ContainsAny(s, ";,\"\r\n\t") && strings.TrimFunc(s, padding) == s {
 		return append(dst, s...)
 	}
 	dst = append(dst, '"')

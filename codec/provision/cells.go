@@ -66,7 +66,7 @@ func (c *cells) read(b []byte, delimiter byte) (n int, reason string, open bool)
 				}
 				n++
 			}
-			c.text = append(c.text, trimBlanks(b[start:n], delimiter)...)
+			c.text = append(c.text, trimBlanks(b[start:n])...)
 		}
 		c.close(b[from:n])
 		if n = skipReturn(b, n); n == len(b) {
@@ -105,12 +105,16 @@ func skipBlanks(b []byte, n int, delimiter byte) int {
 	return n
 }
 
-func trimBlanks(b []byte, delimiter byte) []byte {
-	b = bytes.TrimSuffix(b, []byte{'\r'})
-	for len(b) > 0 && blank(b[len(b)-1], delimiter) {
-		b = b[:len(b)-1]
+func trimBlanks(b []byte) []byte { return bytes.TrimFunc(bytes.TrimRight(b, "\r"), padding) }
+
+// padding are blanks, and what comes unseen with text that was copied from a page or a mail:
+// no-break space, zero-width space, marks of direction and of byte order.
+func padding(r rune) bool {
+	switch r {
+	case ' ', '\t', '\u00a0', '\u200b', '\u200e', '\u200f', '\u202f', '\ufeff':
+		return true
 	}
-	return b
+	return false
 }
 
 // skipReturn passes over the CR of a line break, or of the end of the file.

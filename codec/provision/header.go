@@ -22,12 +22,13 @@ type header struct {
 	delimiter byte
 	fields    []int // index into the table; -1: none; unnamed: none so far
 	unknown   []string
+	known     int // columns that are fields
 }
 
 // unnamed is the field of a column without a name. It is unknown once there is text in it.
 const unnamed = -2
 
-var delimiters = []byte{',', ';', '\t'}
+var delimiters = []byte{',', ';', '\t', '|'}
 
 // columnNames are the fields by what plainName makes of their names in CSV and in JSON.
 var columnNames = func() map[string]int {
@@ -47,20 +48,39 @@ var columnNames = func() map[string]int {
 // letters, blanks, _ and -.
 func plainName(name string) string {
 	return strings.Map(func(r rune) rune {
-		if r == '_' || r == '-' || unicode.IsSpace(r) {
+		if r == '_' || r == '-' || unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) {
 			return -1
 		}
 		return unicode.ToLower(r)
 	}, name)
 }
 
-// parseHeader reads the first line; the delimiter is the one that makes the most
-// names of columns out of it. n is where the line ends. names: all but the endpoint's
-// name is passed over.
-func parseHeader(b []byte, names bool) (h header, n int, err error) {
-	if bytes.HasPrefix(b, []byte("PK\x03\x04")) {
-		return h, 0, fmt.Errorf("%w cannot be read, for the file is a workbook (.xlsx or .ods): save it as CSV", ErrHeader)
+// maxPreamble bounds the lines above the header: a title, empty rows, comments, "sep=;".
+const maxPreamble = 20
+
+// findHeader reads the first line that is a header. n is where it ends. If there is none,
+// the error is about the line that names the most columns.
+func findHeader(b []byte, o Options) (h header, n int, err error) {
+	if what := notText(b); what != "" {
+		return h, 0, fmt.Errorf("%w cannot be read, for the file is %s", ErrHeader, what)
 	}
+	most := -1
+	for range maxPreamble + 1 {
+		candidate, length, fault := parseHeader(b[n:], o)
+		if fault == nil {
+			return candidate, n + length, nil
+		}
+		if candidate.known > most {
+			most, err = candidate.known, fault
+		}
+		n += firstLine(b[n:])
+	}
+	return h, 0, err
+}
+
+// parseHeader reads the first line; the delimiter is the one that makes the most
+// names of columns out of it. n is where the line ends.
+func parseHeader(b []byte, o Options) (h header, n int, err error) {
 	if bytes.IndexByte(b[:firstLine(b)], 0) >= 0 {
 		return h, 0, fmt.Errorf("%w is not UTF-8: save the file as UTF-8", ErrHeader)
 	}
@@ -84,10 +104,10 @@ func parseHeader(b []byte, names bool) (h header, n int, err error) {
 	case best > 0 && slices.ContainsFunc(h.unknown, func(name string) bool { return strings.Contains(name, "\r") }):
 		return h, 0, fmt.Errorf("%w has no end: lines must end with LF or CR LF, not with CR alone", ErrHeader)
 	case best > 0:
-		if names {
+		if h.known = best; o.Names {
 			h.onlyNames()
 		}
-		return h, n, h.check(names)
+		return h, n, h.check(o.Names || o.Partial)
 	case reason != "":
 		return h, 0, fmt.Errorf("%w %s", ErrHeader, reason)
 	}

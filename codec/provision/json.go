@@ -153,7 +153,7 @@ func single[T any](b *builder, t *table[T], v *T, at, group string, m platform.F
 	default:
 		set(b, c, v, at, s)
 	}
-	if c.Kind == KindKey {
+	if c.Name == "lwm2mPskKey" && at == "" {
 		b.generated = false // this one was not made here
 	}
 }

@@ -23,13 +23,18 @@ type Options struct {
 	// Names is for a file of endpoint names alone: all other columns are passed over, and
 	// a Device has no more than its Endpoint.
 	Names bool
+	// Partial is for a file that may change devices: a line needs no more than the
+	// endpoint. What a new device would lack is in Line.Incomplete.
+	Partial bool
 }
 
 // Line is one line of a file behind the header: a device, or what is wrong.
 type Line struct {
-	Number int    // of its first line of text; the header's is 1
+	Number int    // of its first line of text, from 1
 	Device Device // with Faults no more than the Endpoint, where that is good
 	Faults Faults // those without a Column are of the line as a whole
+	// Incomplete are, with Options.Partial, the faults that the line has as a new device.
+	Incomplete Faults
 }
 
 // Reader reads a CSV file of registrations. A line has exactly as many cells as
@@ -39,14 +44,16 @@ type Line struct {
 //
 // It holds 256 KiB of the file, and some 40 bytes for every name.
 type Reader struct {
-	in      input
-	header  header
-	rules   Rules
-	names   bool
-	number  int // of the next line of text
-	cells   cells
-	builder builder
-	earlier earlier
+	in        input
+	header    header
+	rules     Rules
+	names     bool
+	partial   bool
+	headerEnd int
+	number    int // of the next line of text
+	cells     cells
+	builder   builder
+	earlier   earlier
 }
 
 // NewReader reads the header. ErrHeader says in a sentence what is wrong with
@@ -55,12 +62,8 @@ func NewReader(r io.Reader, o Options) (*Reader, error) {
 	if o.MaxFile == 0 {
 		o.MaxFile = MaxFile
 	}
-	reader := &Reader{in: newInput(decoded(r), o.MaxFile), rules: o.Rules, names: o.Names, number: 1, earlier: newEarlier()}
+	reader := &Reader{in: newInput(Decode(r), o.MaxFile), rules: o.Rules, names: o.Names, partial: o.Partial, number: 1, earlier: newEarlier()}
 	window, err := reader.in.peek()
-	if ended(window) && separator.Match(window[:firstLine(window)]) {
-		reader.take(window[:firstLine(window)])
-		window, err = reader.in.peek()
-	}
 	if !ended(window) {
 		switch err {
 		case nil:
@@ -70,14 +73,17 @@ func NewReader(r io.Reader, o Options) (*Reader, error) {
 			return nil, err
 		}
 	}
-	header, n, err := parseHeader(window, o.Names)
+	header, n, err := findHeader(window, o)
 	if err != nil {
 		return nil, err
 	}
-	reader.header = header
+	reader.header, reader.headerEnd = header, n
 	reader.take(window[:n])
 	return reader, nil
 }
+
+// HeaderEnd is where the first line after the header begins, in the bytes that Decode returns.
+func (r *Reader) HeaderEnd() int { return r.headerEnd }
 
 // Unknown are the columns that are no fields, in order. They are passed over, and whoever
 // sent the file should be told. A column without a name is one of them once a line with text in it was read;
@@ -203,6 +209,10 @@ func (r *Reader) read(line *Line) bool {
 		if b.device.Endpoint == "" && len(b.faults) == 0 {
 			b.about("endpointId", "is missing")
 		}
+	} else if r.partial && b.device.Endpoint != "" {
+		asNew := builder{device: b.device, rules: r.rules}
+		asNew.related()
+		line.Incomplete = asNew.faults
 	} else {
 		b.related()
 	}
@@ -237,6 +247,9 @@ func (r *Reader) fill(b *builder) {
 			if isName(c.Name) && rounded.MatchString(s) {
 				b.about(c.Name, "is a number that a spreadsheet has rounded: format the column as text, and enter the names again")
 				continue
+			}
+			if c.Kind == KindBoolean {
+				s = plainBoolean(s)
 			}
 			set(b, c, &b.device, "", s)
 			continue

@@ -85,10 +85,10 @@ func TestHeaders(t *testing.T) {
 		{"endpoint id\ne\n", "has no column securityMode"},
 		{"name;type\n", "has no column endpoint id and no column securityMode"},
 		{"\"endpoint id;securityMode\ne;NO_SEC", "never closed"},
-		{"e\x00n\x00", "not UTF-8"},
+		{"en\x00d", "not UTF-8"},
 		{"\xff\xfee\x00n\x00", "names no known column"},
 		{"PK\x03\x04\x14\x00", "workbook"},
-		{"endpoint id;securityMode;name\re;NO_SEC;x\r", "not with CR alone"},
+		{"title\nendpoint id;securityMode;name\re;NO_SEC;x\r", "not with CR alone"},
 		{long + ";endpoint id\n", "longer than"},
 		{"endpoint id;securityMode" + strings.Repeat(";x", MaxColumns) + "\n", "has 258 columns, at most 256"},
 	} {

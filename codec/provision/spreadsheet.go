@@ -2,24 +2,98 @@ package provision
 
 import (
 	"bufio"
+	"bytes"
 	"io"
 	"regexp"
+	"strings"
 
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// decoded reads a file that begins with a byte-order mark of UTF-16 as UTF-8; others are as
-// they come.
-func decoded(r io.Reader) io.Reader {
-	file := bufio.NewReader(r)
-	if mark, err := file.Peek(2); err == nil && (mark[0] == 0xff && mark[1] == 0xfe || mark[0] == 0xfe && mark[1] == 0xff) {
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(file)
+// Decode reads a file as UTF-8 with LF or CR LF. It converts UTF-16 and UTF-32, and lines
+// that end with CR alone, as Excel writes them for "CSV (Macintosh)". It does not guess
+// code pages: the same byte is another letter in each of them.
+func Decode(r io.Reader) io.Reader {
+	head, r := sniff(r)
+	if wide := wideEncoding(head); wide != nil {
+		head, r = sniff(wide.NewDecoder().Reader(r))
 	}
-	return file
+	if at := bytes.IndexAny(head, "\r\n"); at >= 0 {
+		if rest := bytes.TrimLeft(head[at:], "\r"); len(rest) > 0 && rest[0] != '\n' {
+			return returnsToNewlines{r}
+		}
+	}
+	return r
 }
 
-// separator is a first line that tells a spreadsheet the delimiter. The header tells it here.
-var separator = regexp.MustCompile(`^\x{FEFF}?"?(?i:sep)=.?"?\s*$`)
+// sniff returns the first bytes of r, and a reader that has all of r, its error too.
+func sniff(r io.Reader) (head []byte, all io.Reader) {
+	buffered := bufio.NewReader(r)
+	head, err := buffered.Peek(buffered.Size())
+	if err != nil {
+		return head, io.MultiReader(bytes.NewReader(head), failedReader{err})
+	}
+	return head, buffered
+}
+
+type failedReader struct{ err error }
+
+func (r failedReader) Read([]byte) (int, error) { return 0, r.err }
+
+// wideEncoding goes by the byte-order mark or, without one, by the zeros in ASCII letters.
+func wideEncoding(head []byte) encoding.Encoding {
+	if len(head) < 4 {
+		return nil
+	}
+	switch mark := string(head[:4]); {
+	case mark == "\xff\xfe\x00\x00", mark == "\x00\x00\xfe\xff":
+		return utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)
+	case mark[:2] == "\xff\xfe", mark[1] == 0 && mark[3] == 0:
+		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
+	case mark[:2] == "\xfe\xff", mark[0] == 0 && mark[2] == 0:
+		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
+	}
+	return nil
+}
+
+type returnsToNewlines struct{ io.Reader }
+
+func (r returnsToNewlines) Read(b []byte) (int, error) {
+	n, err := r.Reader.Read(b)
+	for i, c := range b[:n] {
+		if c == '\r' {
+			b[i] = '\n'
+		}
+	}
+	return n, err
+}
+
+// notText says what a file is, if its first bytes show that it is no text, and what helps.
+func notText(head []byte) string {
+	switch {
+	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
+		return "a workbook (.xlsx or .ods): save it as CSV"
+	case bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):
+		return "a workbook (.xls): save it as CSV"
+	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
+		return "compressed with gzip: unpack it"
+	}
+	return ""
+}
+
+// plainBoolean translates what a spreadsheet in another language saves for true and false,
+// and what people type for them.
+func plainBoolean(cell string) string {
+	switch strings.ToLower(cell) {
+	case "1", "yes", "wahr", "vrai", "verdadero", "verdadeiro", "vero", "waar":
+		return "true"
+	case "0", "no", "falsch", "faux", "falso", "onwaar":
+		return "false"
+	}
+	return cell
+}
 
 // rounded is what a spreadsheet makes of a name of many digits, such as an IMEI.
 var rounded = regexp.MustCompile(`^[0-9]([.,][0-9]+)?[eE]\+[0-9]+$`)

@@ -20,7 +20,14 @@ func TestSpreadsheets(t *testing.T) {
 	for name, text := range map[string]string{
 		"plain": file, "mark": "\ufeff" + file, "little": wide(unicode.LittleEndian), "big": wide(unicode.BigEndian),
 		"separator": "sep=;\r\n" + file, "both": "\ufeffsep=;\r\n" + file,
-		"decimals": strings.Replace(file, "86400", "86400.0", 1), "comma": strings.Replace(file, "86400", "86400,00", 1),
+		"title":       "Name;Meters of \"South\";;\r\n;;;\r\n\r\n" + file,
+		"no mark":     wide(unicode.LittleEndian)[2:],
+		"Macintosh":   strings.ReplaceAll(file, "\n", ""),
+		"two returns": strings.ReplaceAll(file, "\r", "\r\r"),
+		"bars":        strings.ReplaceAll(file, ";", "|"),
+		"pasted":      strings.Replace(file, "a;", "\u200ba\u00a0;", 1),
+		"German":      strings.NewReplacer("NAME", "NAME;notificationIfDisabled", "Zähler", "Zähler;WAHR").Replace(file),
+		"decimals":    strings.Replace(file, "86400", "86400.0", 1), "comma": strings.Replace(file, "86400", "86400,00", 1),
 	} {
 		r, err := NewReader(strings.NewReader(text), Options{})
 		if err != nil {

@@ -45,7 +45,7 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 	dry := false
 	if !u.Remove {
 		q := parseQuery(r.URL.RawQuery)
-		if dry = q.bool("dryRun"); q.err != nil {
+		if dry, u.Update = q.bool("dryRun"), q.bool("update"); q.err != nil {
 			return answer{}, q.err
 		}
 		name, known := q.text("format"), false
@@ -58,7 +58,7 @@ func (s *site) uploadDevices(w http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, err
 	}
 	if dry {
-		return s.checkFile(r, u.Form, file)
+		return s.checkFile(r, u, file)
 	}
 	u.File = name
 	id, err := s.bulk(callerOf(r).Tenant).Upload(r.Context(), u, file)

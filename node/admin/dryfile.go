@@ -33,14 +33,14 @@ type faultOfLine struct {
 
 // checkFile reads the beginning of a file and registers nothing. Which names are taken it does
 // not say.
-func (s *site) checkFile(r *http.Request, form connector.Form, file io.Reader) (answer, error) {
-	rules := s.in(r).Rules()
+func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (answer, error) {
+	form, rules := u.Form, s.in(r).Rules()
 	var lines interface {
 		Next() (provision.Line, error)
 	}
 	csv, err := (*provision.Reader)(nil), error(nil)
 	if form == connector.CSV {
-		csv, err = provision.NewReader(file, provision.Options{Rules: rules})
+		csv, err = provision.NewReader(file, provision.Options{Rules: rules, Partial: u.Update})
 		lines = csv
 	} else {
 		var whole []byte

@@ -30,6 +30,7 @@ type Bulk interface {
 // BulkFile says what a file is and what it is for.
 type BulkFile struct {
 	Remove bool           `json:"remove,omitempty"` // its devices are to be deleted
+	Update bool           `json:"update,omitempty"` // registered devices that differ are changed
 	Form   connector.Form `json:"form"`
 	File   string         `json:"file,omitempty"` // its name, "" for none
 

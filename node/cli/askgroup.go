@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/provision"
 )
 
 // askAtOnce is how many requests of a command are under way at a time.
@@ -141,7 +142,13 @@ func (p *people) findGroup(text string) (seenDevice, error) {
 
 // groupsNamed are those of a name; in, where it is not "", is one that they are in.
 func (p *people) groupsNamed(name, in string) (found []seenDevice, err error) {
-	filter := groups + " and name eq " + quoted(name)
+	spellings := []string{"name eq " + quoted(name)}
+	for _, other := range provision.GroupSpellings(name) {
+		if other != name {
+			spellings = append(spellings, "name eq "+quoted(other))
+		}
+	}
+	filter := groups + " and (" + strings.Join(spellings, " or ") + ")"
 	if in != "" {
 		filter += " and bygroupid(" + in + ")"
 	}

@@ -41,6 +41,7 @@ of it with * for any characters; what else narrows the list:
 
   --psk ID    what the device proves itself as over DTLS
   --format    of a file that is imported; csv
+  --update    import changes registered devices, too; an empty cell changes nothing
   --keys      are exported, too: for a platform-admin alone, who leaves a trace
   --generate  random keys of 16 bytes, which are printed once
 ` + apiUsage
@@ -62,6 +63,7 @@ func Devices(args []string, system System) int {
 		p.generateFlag(flags)
 		flags.StringVar(&psk, "psk", "", "")
 		flags.StringVar(&files.form, "format", "csv", "")
+		flags.BoolVar(&files.update, "update", false, "")
 		flags.BoolVar(&files.keys, "keys", false, "")
 		shown.flags(flags)
 	})

@@ -13,13 +13,14 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/connector"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 )
 
 // fleetUsage is what `dormouse devices` says of files.
-const fleetUsage = `  dormouse devices import FILE [--format csv|leshan|wakaama]
+const fleetUsage = `  dormouse devices import FILE [--format csv|leshan|wakaama] [--update]
   dormouse devices export [--keys]
   dormouse devices remove-all FILE
 `
@@ -29,26 +30,27 @@ const bulkPath = platform.RegistrationsPath + "/bulk"
 
 // files are the verbs of `dormouse devices` that take or give many at a time.
 type files struct {
-	form string // of what is imported
-	keys bool   // are exported, too
+	form   string // of what is imported
+	update bool   // registered devices are changed
+	keys   bool   // are exported, too
 }
 
 func (f *files) verbs(verbs map[string]verb) map[string]verb {
-	verbs["import"] = verb{1, 1, "a file, or - for the standard input", func(p *people) error { return p.sendFile(http.MethodPost, f.form) }}
-	verbs["remove-all"] = verb{1, 1, "a file with the endpoint ids, or -", func(p *people) error { return p.sendFile(http.MethodDelete, "csv") }}
+	verbs["import"] = verb{1, 1, "a file, or - for the standard input", func(p *people) error { return p.sendFile(http.MethodPost, *f) }}
+	verbs["remove-all"] = verb{1, 1, "a file with the endpoint ids, or -", func(p *people) error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }}
 	verbs["export"] = verb{0, 0, "no arguments", func(p *people) error { return p.export(f.keys) }}
 	return verbs
 }
 
 // sendFile uploads a file, a CSV in as many parts as it needs, and prints the lines that
 // are not done.
-func (p *people) sendFile(method, form string) error {
+func (p *people) sendFile(method string, f files) error {
 	text, err := p.read(p.arguments[0])
 	if err != nil {
 		return err
 	}
 	list := []part{{text, 0}}
-	if form == "" || form == "csv" {
+	if f.form == "" || f.form == "csv" {
 		list = parts(text, provision.MaxFile)
 	}
 	bad := 0
@@ -56,7 +58,7 @@ func (p *people) sendFile(method, form string) error {
 		if len(list) > 1 {
 			_ = p.say("Part %d of %d.", i+1, len(list))
 		}
-		n, err := p.sendPart(method, form, part)
+		n, err := p.sendPart(method, f, part)
 		if err != nil {
 			return err
 		}
@@ -80,8 +82,12 @@ func (p *people) read(name string) ([]byte, error) {
 }
 
 // sendPart waits for the end of its operation and returns how many lines are not done.
-func (p *people) sendPart(method, form string, sent part) (bad int, err error) {
-	answer, err := p.api.do(method, bulkPath+"?"+url.Values{"format": {form}}.Encode(), sent.text)
+func (p *people) sendPart(method string, f files, sent part) (bad int, err error) {
+	query := url.Values{"format": {f.form}}
+	if f.update {
+		query.Set("update", "true")
+	}
+	answer, err := p.api.do(method, bulkPath+"?"+query.Encode(), sent.text)
 	if err != nil {
 		return 0, err
 	}
@@ -132,13 +138,19 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 		return 0, fmt.Errorf("reading the results: %w", err)
 	}
 	endpoint := provision.Fields()[0].Column
+	hint := false
 	for _, row := range rows[1:] {
-		if result := row[2]; result == "created" || result == "deleted" || result == "duplicate" && row[3] == endpoint {
+		differs := strings.Contains(row[4], connector.DiffersIn)
+		hint = hint || differs
+		if result := row[2]; result == "created" || result == "updated" || result == "deleted" || result == "duplicate" && row[3] == endpoint && !differs {
 			continue // it was done, or has been before
 		}
 		bad++
 		line, _ := strconv.Atoi(row[0])
 		fmt.Fprintf(p.Out, "line %d: %s %s: %s %s\n", line+before, orNone(shown(row[1])), row[2], row[3], row[4])
+	}
+	if hint {
+		_ = p.say("With --update the devices that differ are changed.")
 	}
 	return bad, nil
 }
@@ -158,17 +170,19 @@ func parts(text []byte, most int) (list []part) {
 	if len(text) <= most {
 		return []part{{text, 0}}
 	}
-	var header, body []byte
+	text, _ = io.ReadAll(provision.Decode(bytes.NewReader(text))) // bytes in memory can be read
+	r, err := provision.NewReader(bytes.NewReader(text), provision.Options{Names: true})
+	if err != nil {
+		return []part{{text[:min(len(text), most)], 0}} // the node says what is wrong with the header
+	}
+	header, text := text[:r.HeaderEnd()], text[r.HeaderEnd():]
+	var body []byte
 	lines, before := 0, 0
 	for len(text) > 0 {
 		n := row(text)
 		line := text[:n]
 		text = text[n:]
-		switch {
-		case header == nil:
-			header = line
-			continue
-		case len(header)+len(body)+n > most && len(body) > 0:
+		if len(header)+len(body)+n > most && len(body) > 0 {
 			list = append(list, part{append(header[:len(header):len(header)], body...), before})
 			body, before = nil, lines
 		}

@@ -91,7 +91,7 @@ func (w *worker) begin(ctx context.Context, j *connector.Job, under chan<- slot,
 			if j.Kind == connector.Remove {
 				s.done <- w.remove(ctx, &line)
 			} else {
-				s.done <- w.register(ctx, &line)
+				s.done <- w.importLine(ctx, &line, j.Kind == connector.Update)
 			}
 		})
 	}

@@ -63,7 +63,7 @@ type lines interface {
 // open reads the file of a job by its form. Those that are not CSV are held as a whole.
 func open(j *connector.Job, f *file, rules provision.Rules) (lines, error) {
 	if j.Form == connector.CSV {
-		return provision.NewReader(f, provision.Options{Rules: rules, Names: j.Kind == connector.Remove})
+		return provision.NewReader(f, provision.Options{Rules: rules, Names: j.Kind == connector.Remove, Partial: j.Kind == connector.Update})
 	}
 	whole, err := io.ReadAll(f)
 	if err != nil {

@@ -210,3 +210,9 @@ func (w *world) EnsureGroup(context.Context, string) (ids.Object, error) { retur
 func (w *world) AddChild(context.Context, ids.Object, platform.Relation, ids.Object) error {
 	return nil
 }
+
+func (w *world) Differences(*provision.Device) ([]string, error) { return nil, backend.ErrNotFound }
+
+func (w *world) UpdateFrom(context.Context, provision.Device, ids.Object) error {
+	return backend.ErrNotFound
+}

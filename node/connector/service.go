@@ -21,6 +21,9 @@ type Devices interface {
 	ExternalID(ctx context.Context, kind, id string) (platform.ExternalID, error)
 	// RegisterAs registers a device as one call: made again it does no harm.
 	RegisterAs(ctx context.Context, d provision.Device, call fleet.Call) (ids.Object, error)
+	// Differences and UpdateFrom are for a line whose device is registered already.
+	Differences(line *provision.Device) (columns []string, err error)
+	UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error
 	EnsureGroup(ctx context.Context, path string) (ids.Object, error)
 	AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)

@@ -21,6 +21,11 @@ import (
 // Upload takes a file to its owner in pieces, sealed from here on: it may have keys. The
 // operation is made when its ID is returned.
 func (s *Service) Upload(ctx context.Context, tenant string, u backend.BulkFile, file io.Reader) (ids.Operation, error) {
+	if u.Update {
+		if err := format.Require(s.o.Env.FormatLevel(), format.Second, "update devices from a file"); err != nil {
+			return 0, err
+		}
+	}
 	piece := make([]byte, connector.PieceSize)
 	n, end := io.ReadFull(file, piece)
 	if err := check(u, piece[:n], end); err != nil {
@@ -75,7 +80,7 @@ func check(u backend.BulkFile, head []byte, end error) error {
 		}
 		return nil
 	}
-	_, err := provision.NewReader(strings.NewReader(string(head)), provision.Options{Names: u.Remove})
+	_, err := provision.NewReader(strings.NewReader(string(head)), provision.Options{Names: u.Remove, Partial: u.Update})
 	if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%s.", sentence(err))
 	}
@@ -119,6 +124,8 @@ func (s *Service) begin(_ context.Context, at owner.Here, a *beginArgs) (id ids.
 	j := connector.Job{Kind: connector.Register, Form: u.Form, State: connector.Receiving, Tenant: tenant, File: u.File}
 	if u.Remove {
 		j.Kind = connector.Remove
+	} else if u.Update {
+		j.Kind = connector.Update
 	}
 	if len(j.File) > maxFileName {
 		j.File = strings.ToValidUTF8(j.File[:maxFileName], "")
@@ -173,8 +180,11 @@ func (s *Service) commit(_ context.Context, at owner.Here, a *pieceArgs) error {
 		}
 		device, _ := s.device(j.Tenant)
 		text := "registers the devices of "
-		if j.Kind == connector.Remove {
+		switch j.Kind {
+		case connector.Remove:
 			text = "deletes the devices of "
+		case connector.Update:
+			text = "registers and updates the devices of "
 		}
 		if j.File == "" {
 			text += "a file"

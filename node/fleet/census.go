@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/provision"
 	"dormouse/codec/words"
 	"dormouse/node/roster"
 )
@@ -85,7 +86,7 @@ func (t tree) below(v *words.Value) []ids.Object {
 	for grown := true; grown; {
 		grown = false
 		for id, b := range t {
-			if !in[id] && (v.Like(b.Name) || slices.ContainsFunc(b.Parents, func(p ids.Object) bool { return in[p] })) {
+			if !in[id] && (slices.ContainsFunc(provision.GroupSpellings(b.Name), v.Like) || slices.ContainsFunc(b.Parents, func(p ids.Object) bool { return in[p] })) {
 				in[id], grown = true, true
 			}
 		}

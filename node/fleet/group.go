@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"strings"
 	"time"
 
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/provision"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/node/relations"
@@ -29,12 +29,12 @@ const (
 // that there are not yet it makes. Calls at the same time, at whatever nodes, come to the
 // same groups, for the ID of one follows from where it is.
 func (f *Fleet) EnsureGroup(ctx context.Context, path string) (group ids.Object, err error) {
-	names := strings.FieldsFunc(path, func(r rune) bool { return r == '/' })
+	names := provision.GroupNames(path)
 	if len(names) == 0 || len(names) > MaxGroupDepth {
 		return 0, backend.Refuse(backend.ErrUnprocessable, "The path of a group has 1 to %d names between slashes, and is %.80q.", MaxGroupDepth, path)
 	}
 	for _, name := range names {
-		if group, err = f.groupIn(ctx, group, strings.TrimSpace(name)); err != nil {
+		if group, err = f.groupIn(ctx, group, name); err != nil {
 			return 0, err
 		}
 	}
@@ -69,7 +69,7 @@ func (f *Fleet) groupIn(ctx context.Context, parent ids.Object, name string) (id
 // died in between.
 func (f *Fleet) isIn(m *platform.ManagedObject, parent ids.Object, name string) (bool, error) {
 	above, err := f.request().graph().Parents(m.ID)
-	if err != nil || m.Name != name || !m.Has(isGroup) {
+	if err != nil || provision.GroupName(m.Name) != name || !m.Has(isGroup) {
 		return false, err
 	}
 	for _, l := range above {
@@ -105,6 +105,15 @@ func (f *Fleet) makeGroup(ctx context.Context, parent ids.Object, name string, i
 
 // findGroup looks for one that there is, among all that is no device; 0: there is none.
 func (f *Fleet) findGroup(ctx context.Context, parent ids.Object, name string) (ids.Object, error) {
+	for _, spelling := range provision.GroupSpellings(name) {
+		if id, err := f.findGroupSpelled(ctx, parent, spelling); err != nil || id != 0 {
+			return id, err
+		}
+	}
+	return 0, nil
+}
+
+func (f *Fleet) findGroupSpelled(ctx context.Context, parent ids.Object, name string) (ids.Object, error) {
 	query := url.Values{"fragmentType": {isGroup}, "query": {filter.Equal("name", name).String()}}
 	if parent == 0 {
 		query.Set("onlyRoots", "true")

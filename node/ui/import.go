@@ -27,6 +27,7 @@ func init() {
 // importPage is the form for a file of devices.
 type importPage struct {
 	Format string
+	Update bool
 	Looks  *firstLines // of the file that was chosen; nil: nothing is known of it
 	Wrong  string      // why it cannot be read at all
 }
@@ -58,7 +59,7 @@ func showImport(v *visit) (view, error) {
 	if !v.can(access.DeviceAdmin) {
 		return view{}, &fault{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
 	}
-	p := importPage{Format: v.PostFormValue("format")}
+	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
 	if v.PostFormValue("do") == "check" && v.fault == nil {
 		p.Looks = &firstLines{}
 		if err := v.sendFile("dryRun=true&", p.Looks); err != nil {
@@ -100,6 +101,9 @@ func (v *visit) sendFile(parameters string, into any) error {
 		}
 		write.CloseWithError(err)
 	}()
+	if v.PostFormValue("update") != "" {
+		parameters += "update=true&"
+	}
 	a, err := v.call(http.MethodPost, backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), form.FormDataContentType(), read)
 	if err != nil {
 		return err

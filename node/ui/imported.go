@@ -16,18 +16,19 @@ func init() {
 
 // importedPage is what became of a file of devices, or how far it is.
 type importedPage struct {
-	ID       string
-	Over     bool
-	Sentence string
-	Below    string
-	When     words.Moment
-	Bar      []barPart
-	Reasons  []reason  // why lines failed, the most frequent first
-	Lines    []badLine // the first of them
-	More     string    // how many of how many lines are shown, "" where these are all
-	Unknown  string    // columns that were passed over
-	Results  string    // address of the outcome of each line
-	Failure  string    // why the file as a whole was given up
+	ID        string
+	Over      bool
+	Sentence  string
+	Below     string
+	When      words.Moment
+	Bar       []barPart
+	Reasons   []reason  // why lines failed, the most frequent first
+	Lines     []badLine // the first of them
+	More      string    // how many of how many lines are shown, "" where these are all
+	Unknown   string    // columns that were passed over
+	Differing string    // how many devices differ from their lines, "" for none
+	Results   string    // address of the outcome of each line
+	Failure   string    // why the file as a whole was given up
 }
 
 // barPart is a part of a bar, as a share of its width.
@@ -46,6 +47,7 @@ type importOperation struct {
 	Bulk                               *struct {
 		Progress, Bytes, Lines                      int64
 		Created, Duplicate, Deleted, Missing, Error int64
+		Updated, Differing                          int64
 		UnknownColumns                              []string
 		File, Results                               string
 	} `json:"dormouse_BulkRegistration"`
@@ -86,6 +88,11 @@ func importedOf(op *importOperation, c words.Clock) importedPage {
 		if b.Error > 0 {
 			p.Sentence += ", " + words.Count(b.Error, "error") + " so far"
 		}
+	case b.Updated > 0:
+		p.Sentence = words.Count(b.Updated, "device") + " updated, " + words.Number(b.Created) + " registered"
+		if b.Error > 0 {
+			p.Sentence += ", " + words.Count(b.Error, "line") + " to change"
+		}
 	case b.Error > 0:
 		p.Sentence = words.Number(b.Created) + " of " + lines + " registered, " + words.Count(b.Error, "line") + " to change"
 	case b.Lines == 0:
@@ -107,7 +114,10 @@ func importedOf(op *importOperation, c words.Clock) importedPage {
 	if b.Duplicate > 0 {
 		p.Below += ". " + words.Number(b.Duplicate) + " were there already and stay as they are"
 	}
-	p.Bar = barOf(b.Created, b.Duplicate, b.Error, b.Progress)
+	if b.Differing > 0 {
+		p.Differing = words.Count(b.Differing, "registered device")
+	}
+	p.Bar = barOf(b.Created+b.Updated, b.Duplicate, b.Error, b.Progress)
 	p.Reasons, p.Lines = reasonsOf(op.Results), op.Results
 	if n := int64(len(op.Results)); n < b.Error {
 		p.More = "The first " + words.Number(n) + " of " + words.Number(b.Error)

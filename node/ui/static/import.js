@@ -24,12 +24,13 @@
     chosen.textContent = file.name + ", " + (file.size < 1e6 ? Math.ceil(file.size / 1000) + " kB" : (file.size / 1e6).toFixed(1) + " MB");
     const whole = format.value !== "csv" || file.size <= head;
     const bytes = new Uint8Array(await (whole ? file : file.slice(0, head)).arrayBuffer());
-    const wide = bytes[0] > 0xfd; // UTF-16
-    const end = whole || wide ? bytes.length : bytes.lastIndexOf(10) + 1;
+    const wide = bytes[0] > 0xfd || !bytes[0] || !bytes[1]; // UTF-16
+    const end = whole || wide ? bytes.length : Math.max(bytes.lastIndexOf(10), bytes.lastIndexOf(13)) + 1;
     const data = new FormData();
     data.set("proof", /** @type {HTMLInputElement} */ (form.elements.namedItem("proof")).value);
     data.set("do", "check");
     data.set("format", format.value);
+    if (new FormData(form).has("update")) data.set("update", "on");
     data.set("file", new Blob([bytes.subarray(0, end)]), file.name);
     const answer = await fetch("/ui/devices/import", { method: "POST", body: data });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
@@ -62,7 +63,8 @@
   async function textOf(file) {
     const bytes = await file.arrayBuffer();
     const [a, b] = new Uint8Array(bytes.slice(0, 2));
-    return new TextDecoder(a === 0xff && b === 0xfe ? "utf-16le" : a === 0xfe && b === 0xff ? "utf-16be" : "utf-8").decode(bytes);
+    const text = new TextDecoder(a === 0xff || b === 0 ? "utf-16le" : a === 0xfe || a === 0 ? "utf-16be" : "utf-8").decode(bytes);
+    return /^[^\r\n]*\r+[^\r\n]/.test(text) ? text.replace(/\r/g, "\n") : text; // lines that end with CR alone
   }
 
   /**
@@ -73,9 +75,9 @@
     const outcome = await (await fetch(results)).text();
     const bad = new Set(records(outcome).filter((r) => /^\d+;("([^"]|"")*"|[^;]*);error;/.test(r.text)).map((r) => parseInt(r.text, 10)));
     const all = records(await textOf(file));
-    const begin = all.findIndex((r) => !/^"?sep=/i.test(r.text));
+    const first = parseInt(records(outcome)[1].text, 10); // the header stands above this line
     const a = document.createElement("a");
-    a.href = URL.createObjectURL(new Blob(["\ufeff", ...all.filter((r, i) => i === begin || bad.has(r.line)).map((r) => r.text)], { type: "text/csv" }));
+    a.href = URL.createObjectURL(new Blob(["\ufeff", ...all.filter((r) => r.line < first || bad.has(r.line)).map((r) => r.text)], { type: "text/csv" }));
     a.download = file.name.replace(/(\.[a-z]+)?$/i, "-to-change.csv");
     a.click();
     setTimeout(() => URL.revokeObjectURL(a.href), 10000);

@@ -1,0 +1,61 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"dormouse/actors/connector"
+	"dormouse/codec/format"
+	"dormouse/codec/provision"
+	"dormouse/node/backend"
+)
+
+// importLine registers a device. If it is registered already, the outcome names the columns
+// that differ; with update they are changed.
+func (w *worker) importLine(ctx context.Context, line *provision.Line, update bool) connector.Outcome {
+	var asNew connector.Outcome
+	if len(line.Incomplete) > 0 {
+		asNew = atFault(&provision.Line{Number: line.Number, Device: line.Device, Faults: line.Incomplete})
+	} else if asNew = w.register(ctx, line); asNew.Result != connector.Duplicate {
+		return asNew
+	}
+	var columns []string
+	err := patiently(ctx, func() (err error) {
+		columns, err = w.devices.Differences(&line.Device)
+		return err
+	})
+	switch {
+	case errors.Is(err, backend.ErrNotFound):
+		return asNew
+	case err != nil:
+		return w.outcome(ctx, line, connector.Fault, err)
+	case update && len(columns) > 0:
+		return w.update(ctx, line, columns)
+	}
+	o := w.outcome(ctx, line, connector.Duplicate, nil)
+	o.Column, o.Reason = provision.Fields()[0].Column, "is registered already"
+	if len(columns) > 0 {
+		o.Reason += connector.DiffersIn + strings.Join(columns, ", ")
+		o.Differs = w.o.Env.FormatLevel() >= format.Second // the first has no place for the count
+	}
+	return o
+}
+
+func (w *worker) update(ctx context.Context, line *provision.Line, columns []string) connector.Outcome {
+	err := patiently(ctx, func() error {
+		group, err := w.groups.at(ctx, w.devices, line.Device.Path)
+		if err != nil {
+			return err
+		}
+		return w.devices.UpdateFrom(ctx, line.Device, group)
+	})
+	o := w.outcome(ctx, line, connector.Updated, err)
+	switch o.Result {
+	case connector.Updated:
+		o.Reason = "changed: " + strings.Join(columns, ", ")
+	case connector.Duplicate: // its new identity is taken
+		o.Result = connector.Fault
+	}
+	return o
+}
