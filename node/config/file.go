@@ -36,16 +36,9 @@ func (l *Loaded) parseFile(data []byte) error {
 	if len(data) > maxFile {
 		return fmt.Errorf("%d bytes are more than a configuration has", len(data))
 	}
-	var document yaml.Node
-	if err := yaml.Unmarshal(data, &document); err != nil {
+	root, err := parseYAML(data)
+	if root == nil {
 		return err
-	}
-	if len(document.Content) == 0 {
-		return nil
-	}
-	root := document.Content[0]
-	if isNull(root) {
-		return nil
 	}
 	if root.Kind != yaml.MappingNode {
 		return fmt.Errorf("line %d: expected settings as key: value", root.Line)
@@ -82,17 +75,22 @@ func (l *Loaded) parseKey(key, value *yaml.Node) error {
 	if len(items) == 0 { // an empty list
 		items = []string{off}
 	}
+	for i := range items {
+		if items[i], err = s.fromYAML(items[i]); err != nil {
+			return fmt.Errorf("line %d: %s: %w", key.Line, key.Value, err)
+		}
+	}
 	return l.put(s, strings.Join(items, ","), Origin{byFile, key.Line})
 }
 
 // scalars are the texts of a scalar or of a list of scalars.
 func scalars(n *yaml.Node) (list []string, err error) {
-	switch {
+	switch n = resolved(n); {
 	case n.Kind == yaml.ScalarNode && !isNull(n):
 		return []string{n.Value}, nil
 	case n.Kind == yaml.SequenceNode:
 		for _, item := range n.Content {
-			if item.Kind != yaml.ScalarNode || isNull(item) {
+			if item = resolved(item); item.Kind != yaml.ScalarNode || isNull(item) {
 				return nil, fmt.Errorf("line %d: expected a value", item.Line)
 			}
 			list = append(list, item.Value)

@@ -13,10 +13,10 @@ import (
 func setUnknown(c *Config, s string) error {
 	tenant, err := access.ParseTenantID(s)
 	switch {
-	case s == "true", s == "false":
-		c.AcceptUnknown, c.UnknownTenant = s == "true", ""
+	case tenant == "true", tenant == "false": // in any case of letters
+		c.AcceptUnknown, c.UnknownTenant = tenant == "true", ""
 		return nil
-	case err != nil, slices.Contains([]string{"0", "1", "yes", "no", on, off}, s):
+	case err != nil, slices.Contains([]string{"0", "1", "yes", "no", on, off}, tenant):
 		return fmt.Errorf("%q is neither true nor false, nor the ID of a tenant", s)
 	}
 	c.AcceptUnknown, c.UnknownTenant = true, access.Stored(tenant)

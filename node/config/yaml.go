@@ -1,0 +1,99 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"dormouse/codec/provision"
+)
+
+// parseYAML returns the root of the one document of a file, nil if it is empty.
+func parseYAML(data []byte) (root *yaml.Node, err error) {
+	if data, err = io.ReadAll(provision.Decode(bytes.NewReader(data))); err != nil {
+		return nil, err
+	}
+	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {
+		var document yaml.Node
+		switch err := decoder.Decode(&document); {
+		case errors.Is(err, io.EOF):
+			return root, nil
+		case err != nil:
+			return nil, errors.Join(err, likelyCause(data))
+		case len(document.Content) == 0 || isNull(document.Content[0]):
+		case root != nil:
+			return nil, fmt.Errorf("line %d: a second document begins: remove the ---", document.Line)
+		default:
+			root = document.Content[0]
+		}
+	}
+}
+
+// usualMistakes are those for which the parser's own message names no cause.
+var usualMistakes = []struct {
+	line   *regexp.Regexp
+	advice string
+}{
+	{regexp.MustCompile(`^ *\t\s*\S`), "is indented with a tab: YAML wants spaces"},
+	{regexp.MustCompile(`^[^#]*\x{A0}`), "has a no-break space: type it again"},
+	{regexp.MustCompile(`^[a-z-]+(:\S| *=)`), "must be key: value, with a space after the colon"},
+	{regexp.MustCompile(`^[^#"']*\[[0-9a-fA-F:]*\]:`), "has an IPv6 address: put it in quotes"},
+	{regexp.MustCompile(`^[^#"']*[\[,] *:[0-9]`), "has an address in a [list]: put it in quotes"},
+	{regexp.MustCompile(`^[^#]*"[^"]*\\`), "has a backslash in double quotes: use single quotes"},
+}
+
+// likelyCause looks for one in a file that cannot be parsed.
+func likelyCause(data []byte) error {
+	for i, line := range bytes.Split(data, []byte("\n")) {
+		if !utf8.Valid(line) {
+			return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", i+1)
+		}
+		for _, m := range usualMistakes {
+			if m.line.Match(line) {
+				return fmt.Errorf("line %d %s", i+1, m.advice)
+			}
+		}
+	}
+	return nil
+}
+
+// resolved is what an alias (*name) stands for, or the node itself.
+func resolved(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}
+
+// fromYAML turns a value into the notation of flags. Tools that write YAML 1.1 turn on and
+// off into true and false, and people write Yes.
+func (s *setting) fromYAML(text string) (string, error) {
+	if s.secret != nil {
+		return text, nil
+	}
+	text = strings.TrimSpace(text)
+	if strings.IndexAny(text, "“”„‘’") == 0 {
+		return "", errors.New(`the value stands in typographic quotes: use " or '`)
+	}
+	boolean := s.form == "" || s.form == "on|off"
+	switch strings.ToLower(text) {
+	case "true", "yes", on:
+		if boolean {
+			return "true", nil
+		}
+	case "false", "no", off:
+		if boolean {
+			return "false", nil
+		}
+		if s.form == "ADDR" || s.form == "NETS" {
+			return off, nil
+		}
+	}
+	return text, nil
+}
