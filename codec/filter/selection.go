@@ -42,6 +42,9 @@ type Selection struct {
 	Parents   Relation
 	Child     ids.Object
 	OnlyRoots bool // objects that are no child
+	// RelatedTo, if not 0, asks for the objects at the other end of its relation By.
+	RelatedTo ids.Object
+	By        platform.Relation
 
 	said url.Values // what the query and the text were read from
 }
@@ -63,7 +66,7 @@ func (s *Selection) Conditions() (parameters string, ok bool) {
 	return s.said.Encode(), true
 }
 
-// Match applies the query, the IDs and the text. Parents and OnlyRoots are
+// Match applies the query, the IDs and the text. Parents, OnlyRoots and RelatedTo are
 // relations between objects, and so the caller's.
 func (s *Selection) Match(m *platform.ManagedObject) bool {
 	return (s.IDs == nil || slices.Contains(s.IDs, m.ID)) && s.Query.Match(Managed{m}) &&
@@ -73,9 +76,23 @@ func (s *Selection) Match(m *platform.ManagedObject) bool {
 // View is what of an object is to be shown.
 type View struct {
 	Parents       bool // withParents
+	Groups        bool // withGroups: the asset parents alone
 	Children      bool // withChildren, which is true unless it is said
 	ChildrenCount bool // withChildrenCount
 	Names         bool // of references; skipChildrenNames leaves them out
+}
+
+// Shows reports that the references of a relation are wanted.
+func (v View) Shows(r platform.Relation) bool {
+	if !r.Parents() {
+		return v.Children
+	}
+	return v.Parents || v.Groups && r == platform.AssetParents
+}
+
+// Named reports that they are wanted with names.
+func (v View) Named(r platform.Relation) bool {
+	return v.Names || v.Groups && r == platform.AssetParents
 }
 
 // Selection reads the parameters of a list of managed objects. Others are passed
@@ -126,6 +143,7 @@ func (l Language) Selection(values url.Values) (Selection, error) {
 func ParseView(values url.Values) (View, error) {
 	r := reader{values: values}
 	v := View{
+		Groups:  r.bool("withGroups", false),
 		Parents: r.bool("withParents", false), Children: r.bool("withChildren", true),
 		ChildrenCount: r.bool("withChildrenCount", false), Names: !r.bool("skipChildrenNames", false),
 	}

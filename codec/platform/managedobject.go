@@ -19,6 +19,8 @@ type ManagedObject struct {
 	Updated    time.Time  `json:"updated"`
 	References References `json:"references,omitzero"`
 	Fragments  Fragments  `json:"fragments,omitempty"` // all else, none of reservedObject
+
+	ChildCounts *ChildCounts `json:"-"` // nil: not asked for
 }
 
 // ObjectsPath is where managed objects are found.
@@ -45,7 +47,7 @@ func appendManagedObject(dst []byte, m *ManagedObject, self, base string) []byte
 	o.time("lastUpdated", m.Updated)
 	for r := range relations { // a client expects to find them all
 		o.name(r.String())
-		o.buf = appendReferences(o.buf, base+RelationAddress(m.ID, r), m.References[r], base)
+		o.buf = appendReferences(o.buf, m, r, base)
 	}
 	o.fragments(m.Fragments)
 	return o.close()

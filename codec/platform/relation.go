@@ -3,6 +3,7 @@ package platform
 import (
 	"encoding/json"
 	"fmt"
+	"strconv"
 
 	"dormouse/codec/ids"
 )
@@ -55,6 +56,9 @@ type Reference struct {
 // value has none.
 type References [relations][]Reference
 
+// ChildCounts are the numbers of an object's children, by relation.
+type ChildCounts [DeviceParents]int64
+
 // MaxReferences bounds the references that one body may name.
 const MaxReferences = 200
 
@@ -64,9 +68,14 @@ func RelationAddress(o ids.Object, r Relation) string {
 }
 
 // appendReferences appends {"self","references":[{"managedObject":{"id","name","self"},"self"},…]}.
-func appendReferences(dst []byte, self string, list []Reference, base string) []byte {
+func appendReferences(dst []byte, of *ManagedObject, r Relation, base string) []byte {
+	self, list := base+RelationAddress(of.ID, r), of.References[r]
 	o := newObject(dst)
 	o.text("self", self)
+	if of.ChildCounts != nil && !r.Parents() {
+		o.name("count")
+		o.buf = strconv.AppendInt(o.buf, of.ChildCounts[r], 10)
+	}
 	o.name("references")
 	o.buf = append(o.buf, '[')
 	for i, ref := range list {

@@ -31,8 +31,8 @@ func (s *site) listObjects(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	for i := range list.Items {
-		only(view, &list.Items[i])
+	if err := s.applyView(r, view, list.Items); err != nil {
+		return answer{}, err
 	}
 	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendManagedObject), nil
 }
@@ -95,12 +95,11 @@ func (s *site) getObject(_ http.ResponseWriter, r *http.Request) (answer, error)
 	if err != nil {
 		return answer{}, err
 	}
-	if only(view, &m); view.Names {
-		if err := s.name(r, &m); err != nil {
-			return answer{}, err
-		}
+	one := []platform.ManagedObject{m}
+	if err := s.applyView(r, view, one); err != nil {
+		return answer{}, err
 	}
-	return objectAnswer(r, http.StatusOK, &m), nil
+	return objectAnswer(r, http.StatusOK, &one[0]), nil
 }
 
 func (s *site) updateObject(w http.ResponseWriter, r *http.Request) (answer, error) {

@@ -24,6 +24,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
 	"dormouse/node/bulkops/bulkopstest"
+	tenantoptions "dormouse/node/options"
 	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
 	"dormouse/node/retention"
@@ -96,6 +97,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		}
 		o.PostOperations = new(commands)
 		o.Upkeep, o.Processes = untouched{}, calm{}
+		o.TenantOptions = tenantoptions.New(all.System())
 		ours, theirs := o.Backend, backendtest.For(backendtest.New())
 		o.Backend = func(tenant string) backend.Backend {
 			if tenant == "acme" {
@@ -124,6 +126,9 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 		w.want(201, "POST", platform.CredentialsPath, credentials("urn:imei:1", "one", "00010203"))
 	}
 	registered := member(t, w.want(201, "POST", platform.RegistrationsPath, `{"endpointId":"urn:imei:3","securityMode":"NO_SEC"}`).body, "id")
+	if strings.Contains(page, "/tenant/options") {
+		w.want(200, "PUT", "/tenant/options/system/version", `{"value":"1"}`)
+	}
 	if page != "POST /tenant/tenants" {
 		w.want(201, "POST", "/tenant/tenants", `{"id":"acme"}`)
 	}
@@ -193,6 +198,7 @@ func TestDocument(t *testing.T) {
 	options.Profiles = profiles.New(nil)
 	options.BulkOperations = func(string) backend.BulkOperations { return nil }
 	var routes []string
+	options.TenantOptions = tenantoptions.New(nil)
 	for _, r := range admin.Routes(options) {
 		routes = append(routes, r.Method+" "+r.Pattern)
 	}

@@ -9,7 +9,7 @@ import "net/http"
 const (
 	paged     = "currentPage pageSize cursor withTotalPages withTotalElements "
 	choosing  = "query q type owner fragmentType text ids onlyRoots childAssetId childDeviceId childAdditionId "
-	viewing   = "withParents withChildren withChildrenCount skipChildrenNames "
+	viewing   = "withParents withGroups withChildren withChildrenCount skipChildrenNames "
 	asked     = "deviceId agentId status fragmentType dateFrom dateTo revert "
 	inventory = "/inventory/managedObjects"
 	agent     = "/service/lwm2m-agent"
@@ -58,8 +58,8 @@ func relationPages() map[string]page {
 	list := map[string]page{}
 	for child, parents := range map[string]string{"childAssets": "assetParents", "childDevices": "deviceParents", "childAdditions": "additionParents"} {
 		at := inventory + "/{id}/"
-		list["GET "+at+parents] = page{does: "List the " + parents + " of a managed object", query: paged, answer: "references:Reference"}
-		list["GET "+at+child] = page{does: "List the " + child + " of a managed object", query: paged, answer: "references:Reference"}
+		list["GET "+at+parents] = page{does: "List the " + parents + " of a managed object", query: paged + choosing + viewing, answer: "references:Reference"}
+		list["GET "+at+child] = page{does: "List the " + child + " of a managed object", query: paged + choosing + viewing, answer: "references:Reference"}
 		list["POST "+at+child] = page{does: "Add to the " + child + ": one managed object, several, or a new one", body: "NewChild",
 			example: `{"name":"Hall 3"}`, status: http.StatusCreated, answer: "Object"}
 		list["DELETE "+at+child+"/{child}"] = page{does: "Remove a managed object from the " + child + "; it stays"}
@@ -92,7 +92,7 @@ var devicePages = map[string]page{
 	"GET " + agent + "/deviceRegistration/metadata":                 {does: "The fields of a registration, as a JSON Schema", answer: "Object"},
 	"GET " + agent + "/deviceRegistration/template":                 {does: "A CSV file to fill in", query: "kind", text: "text/csv"},
 	"GET " + agent + "/deviceRegistration/bulk":                     {does: "Export all devices as a file that can be uploaded; with their keys for a platform-admin", query: "keys", text: "text/csv"},
-	"POST " + agent + "/deviceRegistration/bulk":                    {does: "Register the devices of a file of at most 10 MB; the operation tells how far it is. With dryRun the answer is 200 and tells of the first 20 lines", query: "format dryRun", form: tree{"multipart/form-data": form, "text/csv": tree{"type": "string"}}, status: http.StatusAccepted, answer: "Operation"},
+	"POST " + agent + "/deviceRegistration/bulk":                    {does: "Register the devices of a file of at most 10 MB; the operation tells how far it is. With dryRun the answer is 200 and tells of the first 20 lines", query: "format dryRun update", form: tree{"multipart/form-data": form, "text/csv": tree{"type": "string"}}, status: http.StatusAccepted, answer: "Operation"},
 	"DELETE " + agent + "/deviceRegistration/bulk":                  {does: "Delete the devices whose endpoint ids stand in a file", form: tree{"multipart/form-data": form, "text/csv": tree{"type": "string"}}, status: http.StatusAccepted, answer: "Operation"},
 	"GET " + agent + "/deviceRegistration/bulk/{operation}/results": {does: "What became of each line of a file", text: "text/csv"},
 	"GET " + agent + "/deviceRegistration/{id...}":                  {does: "Show the registration of a device, by name or ID", answer: "Registration"},

@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
+	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -34,11 +35,15 @@ func (s *site) listRelated(relation platform.Relation) handler {
 			return answer{}, err
 		}
 		q := parseQuery(r.URL.RawQuery)
-		g := q.paging(platform.DefaultPageSize)
+		selection, view, g := q.selection(), q.view(), q.paging(platform.DefaultPageSize)
 		if q.err != nil {
 			return answer{}, q.err
 		}
-		list, err := s.in(r).Related(r.Context(), id, relation, g.page())
+		view.Parents = view.Parents || !q.values.Has("withParents") // this list has them by default
+		list, err := s.related(r, id, relation, selection, g.page())
+		if err == nil {
+			err = s.applyView(r, view, list.Items)
+		}
 		if err != nil {
 			return answer{}, err
 		}
@@ -47,6 +52,16 @@ func (s *site) listRelated(relation platform.Relation) handler {
 		}
 		return pageOf(r, platform.ReferencesList, platform.MediaReferences, g, list, item), nil
 	}
+}
+
+// related reads a page of the relation itself, unless a parameter narrows or sorts it.
+func (s *site) related(r *http.Request, of ids.Object, by platform.Relation, want filter.Selection, p backend.Page) (backend.List[platform.ManagedObject], error) {
+	narrowed := !want.All() || want.IDs != nil || want.OnlyRoots || want.Parents != filter.NoRelation
+	if of == 0 || !narrowed && len(want.Query.Order()) == 0 {
+		return s.in(r).Related(r.Context(), of, by, p)
+	}
+	want.RelatedTo, want.By = of, by
+	return s.in(r).Objects(r.Context(), want, p)
 }
 
 // addChildren takes three bodies: a reference, several of them, or an object that there is

@@ -62,6 +62,8 @@ type Options struct {
 	Pages func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler
 	// Metrics answers /metrics; nil: 404.
 	Metrics http.Handler
+	// TenantOptions keeps /tenant/options; nil: there is no such address.
+	TenantOptions backend.TenantOptions
 	// Version is shown by /version where the build has none of its own.
 	Version string
 	// Timeout bounds one API request, 0 is 30 s.
@@ -169,6 +171,7 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	}
 	s.overviewRoutes(mux, o.Upkeep)
 	s.operator(mux, o)
+	s.mountOptions(mux, o.TenantOptions)
 	s.documentRoute(mux)
 	if o.Pages != nil {
 		mux.Handle(pagesPath, o.Pages(mux, s.source))

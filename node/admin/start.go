@@ -12,7 +12,7 @@ import (
 )
 
 // What web clients of the platform ask for before they show anything. There are no
-// applications here and no options that a tenant sets, so most answers are empty lists.
+// applications here, so their list is empty.
 
 const (
 	loginPath         = "/tenant/loginOptions"
@@ -29,7 +29,6 @@ func (s *site) startRoutes(version string) map[string]resource {
 		{"device-control", "bulkoperation.creationramp", "0"}, {"device-control", "bulkoperation.maxcreationramp", strconv.Itoa(platform.MaxCreationRamp)}}
 	return map[string]resource{
 		loginPath:                               {area: "tenant", methods: get(stranger(loginOptions))},
-		optionsPath:                             {area: "tenant", methods: get(none("options"))},
 		systemOptionsPath:                       {area: "tenant", methods: get(anybody(listed("options", system)))},
 		systemOptionsPath + "/{category}/{key}": {area: "tenant", methods: get(anybody(oneOption(system)))},
 		applicationsPath:                        {area: "application", methods: get(none("applications"))},
@@ -37,11 +36,7 @@ func (s *site) startRoutes(version string) map[string]resource {
 }
 
 // option is a setting of the platform, always a text.
-type option struct {
-	Category string `json:"category"`
-	Key      string `json:"key"`
-	Value    string `json:"value"`
-}
+type option backend.Option
 
 func shownJSON(v any) (answer, error) {
 	body, err := json.Marshal(v)

@@ -16,7 +16,7 @@ func TestStartOfWebClients(t *testing.T) {
 	w.want(401, "GET", "/tenant/system/options", "")
 	w = newWorld(t, func(o *admin.Options) { o.Version = "1.2.3" })
 	for path, want := range map[string]string{
-		"/tenant/options": `"options":[]`, "/tenant/system/options/system/version": `"value":"1.2.3"`,
+		"/tenant/system/options/system/version":                                      `"value":"1.2.3"`,
 		"/application/applicationsByUser/ann?dropOverwrittenApps=true&noPaging=true": `"applications":[]`,
 	} {
 		if r := w.want(200, "GET", path, ""); !strings.Contains(r.body, want) {
@@ -24,5 +24,4 @@ func TestStartOfWebClients(t *testing.T) {
 		}
 	}
 	w.want(404, "GET", "/tenant/system/options/messaging/provider", "")
-	w.want(404, "GET", "/tenant/options/configuration/x", "")
 }

@@ -1,13 +1,20 @@
 package admin
 
 import (
+	"maps"
 	"net/http"
+	"slices"
 
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/relations"
 )
+
+// maxNamed bounds the objects that are read for one answer, for their names. Further
+// references have no name.
+const maxNamed = 2000
 
 // view is what of an object is to be shown.
 func (p *parameters) view() filter.View {
@@ -18,35 +25,64 @@ func (p *parameters) view() filter.View {
 	return v
 }
 
-// only leaves out the references that nobody asked for.
-func only(v filter.View, m *platform.ManagedObject) {
-	for r := range m.References {
-		if parents := platform.Relation(r).Parents(); parents && !v.Parents || !parents && !v.Children {
-			m.References[r] = nil
+// applyView leaves the objects the references that were asked for, with counts and names.
+func (s *site) applyView(r *http.Request, v filter.View, objects []platform.ManagedObject) error {
+	for i := range objects {
+		m := &objects[i]
+		if v.ChildrenCount {
+			if err := s.countChildren(r, m); err != nil {
+				return err
+			}
+		}
+		for relation := range m.References {
+			if !v.Shows(platform.Relation(relation)) {
+				m.References[relation] = nil
+			}
 		}
 	}
+	return s.nameReferences(r, v, objects)
 }
 
-// name gives the references of an object the names of what they lead to. They are read
-// together, and only for one object at a time.
-func (s *site) name(r *http.Request, m *platform.ManagedObject) error {
-	var others []ids.Object
-	for _, list := range m.References {
-		for _, ref := range list {
-			others = append(others, ref.ID)
+func (s *site) countChildren(r *http.Request, m *platform.ManagedObject) error {
+	m.ChildCounts = new(platform.ChildCounts)
+	for relation := range platform.Relation(len(m.ChildCounts)) {
+		m.ChildCounts[relation] = int64(len(m.References[relation]))
+		if m.ChildCounts[relation] < relations.MaxShown {
+			continue
+		}
+		all, err := s.in(r).Related(r.Context(), m.ID, relation, backend.Page{Size: 1, Total: true})
+		if err != nil {
+			return err
+		}
+		m.ChildCounts[relation] = all.Total
+	}
+	return nil
+}
+
+// nameReferences reads all names in one request, those of parents first.
+func (s *site) nameReferences(r *http.Request, v filter.View, objects []platform.ManagedObject) error {
+	unnamed := map[ids.Object][]*platform.Reference{}
+	for relation := len(platform.References{}) - 1; relation >= 0; relation-- {
+		if !v.Named(platform.Relation(relation)) {
+			continue
+		}
+		for i := range objects {
+			list := objects[i].References[relation]
+			for k, ref := range list {
+				if len(unnamed) < maxNamed || unnamed[ref.ID] != nil {
+					unnamed[ref.ID] = append(unnamed[ref.ID], &list[k])
+				}
+			}
 		}
 	}
-	if len(others) == 0 {
+	if len(unnamed) == 0 {
 		return nil
 	}
-	found, err := s.in(r).Objects(r.Context(), filter.Selection{IDs: others}, backend.Page{Size: len(others)})
-	names := make(map[ids.Object]string, len(others))
+	wanted := filter.Selection{IDs: slices.Sorted(maps.Keys(unnamed))}
+	found, err := s.in(r).Objects(r.Context(), wanted, backend.Page{Size: len(unnamed)})
 	for _, other := range found.Items {
-		names[other.ID] = other.Name
-	}
-	for _, list := range m.References {
-		for i := range list {
-			list[i].Name = names[list[i].ID]
+		for _, ref := range unnamed[other.ID] {
+			ref.Name = other.Name
 		}
 	}
 	return err

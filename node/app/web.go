@@ -14,6 +14,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/certs"
+	"dormouse/node/options"
 	"dormouse/node/profiles"
 )
 
@@ -35,6 +36,7 @@ func (a *App) serveHTTP(ctx context.Context) error {
 
 		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: postOperations{a}, Cluster: a.cluster(), Refusals: a.knocked, Ready: a.ready, Metrics: a.metrics.Handler(),
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a},
+		TenantOptions: options.New(a.access.System()),
 	})
 	if err != nil {
 		return err

@@ -26,7 +26,7 @@ func (f *Fleet) Related(ctx context.Context, of ids.Object, r platform.Relation,
 	}
 	ends := backend.List[Rank]{}
 	pager := listing.Pager[Rank]{Page: p, List: &ends}
-	others := listing.Stream[ids.Object]{State: w.state, Shard: f.env.Shards.OfObject(of), Class: wire.ClassRelation, Prefix: relations.Prefix(of, r)}
+	others := w.others(of, r)
 	if !p.Total {
 		others.From = cursor
 	}
@@ -51,4 +51,34 @@ func (f *Fleet) Related(ctx context.Context, of ids.Object, r platform.Relation,
 	err = w.show(ctx, ends.Items)
 	w.list.Cursor, w.list.Total = ends.Cursor, ends.Total
 	return w.list, err
+}
+
+// maxNarrowed is how many related objects a query reads by their IDs. With more it goes
+// through all shards.
+const maxNarrowed = 2000
+
+// relatedTo narrows a walk to the other end of an object's relation; of is 0 for no such wish.
+func (w *walk) relatedTo(of ids.Object, r platform.Relation) error {
+	if of == 0 {
+		return nil
+	}
+	if _, found, err := w.object(of, time.Now()); err != nil || !found {
+		return missing(err, found, of)
+	}
+	if !r.Parents() {
+		w.parent = &relations.Link{Relation: r.Reverse(), Other: of}
+	}
+	others := w.others(of, r)
+	for list := []ids.Object{}; len(list) <= maxNarrowed; list = append(list, others.Take()) {
+		if _, more, err := others.Head(); err != nil || !more {
+			w.narrow(list)
+			return err
+		}
+	}
+	return nil
+}
+
+// others are the IDs at the other end of a relation, as this end has them.
+func (w *walk) others(of ids.Object, r platform.Relation) listing.Stream[ids.Object] {
+	return listing.Stream[ids.Object]{State: w.state, Shard: w.env.Shards.OfObject(of), Class: wire.ClassRelation, Prefix: relations.Prefix(of, r)}
 }

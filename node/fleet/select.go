@@ -21,6 +21,9 @@ func (f *Fleet) Objects(ctx context.Context, s filter.Selection, p backend.Page)
 	if err := w.parentsOf(s.Parents, s.Child); err != nil {
 		return w.list, err
 	}
+	if err := w.relatedTo(s.RelatedTo, s.By); err != nil {
+		return w.list, err
+	}
 	if len(s.Query.Order()) > 0 {
 		return f.ordered(ctx, w)
 	}

@@ -41,6 +41,9 @@ func (b *Backend) references(of ids.Object) (all platform.References) {
 }
 
 func (b *Backend) parentMatches(id ids.Object, s *filter.Selection) bool {
+	if s.RelatedTo != 0 && !slices.Contains(b.others(s.RelatedTo, s.By), id) {
+		return false
+	}
 	if s.OnlyRoots && slices.ContainsFunc(b.links, func(l link) bool { return l.child == id }) {
 		return false
 	}

@@ -1,0 +1,97 @@
+package admin
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+const (
+	optionPath   = optionsPath + "/{category}/{key}"
+	mediaOption  = "option"
+	mediaOptions = "optioncollection"
+)
+
+// tenantOptions has the handlers. The store writes each change to the audit.
+type tenantOptions struct{ store backend.TenantOptions }
+
+func (s *site) mountOptions(mux *http.ServeMux, store backend.TenantOptions) {
+	if store == nil {
+		return
+	}
+	t := tenantOptions{store}
+	s.mount(mux, optionsPath, resource{area: "tenant", methods: methods{
+		http.MethodGet:  anybody(t.list),
+		http.MethodPost: need(access.TenantAdmin, t.put),
+	}}, s.bounded)
+	s.mount(mux, optionPath, resource{area: "tenant", methods: methods{
+		http.MethodGet:    anybody(t.get),
+		http.MethodPut:    need(access.TenantAdmin, t.put),
+		http.MethodDelete: need(access.TenantAdmin, t.remove),
+	}}, s.bounded)
+}
+
+func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	g, err := pagingOf(r)
+	if err != nil {
+		return answer{}, err
+	}
+	read := func(after string, limit int) ([]backend.Option, error) {
+		return t.store.List(callerOf(r), after, limit)
+	}
+	list, err := cut(g.page(), read, (*backend.Option).Name)
+	if err != nil {
+		return answer{}, err
+	}
+	return pageOf(r, "options", mediaOptions, g, list, appendOption), nil
+}
+
+func (t tenantOptions) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	o, err := t.store.Get(callerOf(r), optionAt(r).Name())
+	return optionAnswer(r, &o), err
+}
+
+// put answers 200 for a new option too, as the platform does.
+func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, error) {
+	body, err := readBody(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	members, err := platform.ParseFragments(body)
+	if err != nil {
+		return answer{}, err
+	}
+	o := optionAt(r)
+	if json.Unmarshal(body, o) != nil || members.Get("value") == nil {
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "An option has the texts category, key and value.")
+	}
+	if r.Method == http.MethodPut && o.Name() != optionAt(r).Name() {
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The body names another option than the address.")
+	}
+	return optionAnswer(r, o), t.store.Put(r.Context(), callerOf(r), *o)
+}
+
+func (t tenantOptions) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, t.store.Remove(r.Context(), callerOf(r), optionAt(r).Name())
+}
+
+// optionAt has the category and the key of a request's address.
+func optionAt(r *http.Request) *backend.Option {
+	return &backend.Option{Category: r.PathValue("category"), Key: r.PathValue("key")}
+}
+
+func optionAnswer(r *http.Request, o *backend.Option) answer {
+	return answer{status: http.StatusOK, media: mediaOption, body: appendOption(nil, o, baseOf(r))}
+}
+
+func appendOption(dst []byte, o *backend.Option, base string) []byte {
+	text, _ := json.Marshal(struct { // texts never fail
+		Self string `json:"self"`
+		*backend.Option
+	}{base + optionsPath + "/" + url.PathEscape(o.Category) + "/" + url.PathEscape(o.Key), o})
+	return append(dst, text...)
+}
