@@ -184,7 +184,7 @@ func TestBucket(t *testing.T) {
 
 func TestThrottled(t *testing.T) {
 	for d, want := range map[time.Duration]int64{0: 1, 1: 1, time.Second: 1, time.Second + 1: 2, time.Minute: 60} {
-		if got := (&Throttled{d}).Seconds(); got != want {
+		if got := (&Throttled{After: d}).Seconds(); got != want {
 			t.Errorf("%v: %d s", d, got)
 		}
 	}
