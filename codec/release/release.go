@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 )
 
-// Version is that of the product. The Makefile reads this line.
+// Version is that of the product. The Helm chart repeats it.
 const Version = "0.1.0"
 
 // commit is set by the linker (-X), for builds in which the go tool does not see git.

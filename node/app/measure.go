@@ -37,22 +37,43 @@ func (a *App) measure() {
 	}
 }
 
+// metric is one number out of the statistics S of a part of the node.
+type metric[S any, N int64 | uint64] struct {
+	name, help string
+	read       func(S) N
+}
+
+// register adds metrics as counters or as gauges.
+func register[S any, N int64 | uint64](as func(name, help string, read func() float64), stats func() S, list []metric[S, N]) {
+	for _, m := range list {
+		as(m.name, m.help, func() float64 { return float64(m.read(stats())) })
+	}
+}
+
 func (a *App) measureShell() {
 	a.metrics.Gauge("awake_endpoints", "Endpoints in memory.", func() float64 { return float64(a.shell.Stats().Awake) })
-	for name, read := range map[string]func(shell.Stats) uint64{
-		"shell_forwarded_total":      func(s shell.Stats) uint64 { return s.Forwarded },
-		"shell_hinted_total":         func(s shell.Stats) uint64 { return s.Hinted },
-		"shell_disowned_total":       func(s shell.Stats) uint64 { return s.Disowned },
-		"shell_dropped_total":        func(s shell.Stats) uint64 { return s.Dropped },
-		"shell_loaded_total":         func(s shell.Stats) uint64 { return s.Loaded },
-		"shell_passivated_total":     func(s shell.Stats) uint64 { return s.Passivated },
-		"shell_panics_total":         func(s shell.Stats) uint64 { return s.Panics },
-		"shell_commits_failed_total": func(s shell.Stats) uint64 { return s.CommitsFailed },
-		"shell_loads_failed_total":   func(s shell.Stats) uint64 { return s.LoadsFailed },
-		"shell_timers_fired_total":   func(s shell.Stats) uint64 { return s.TimersFired },
-	} {
-		a.metrics.Counter(name, "The shell of the endpoints; see actors/shell.", func() float64 { return float64(read(a.shell.Stats())) })
-	}
+	register(a.metrics.Counter, a.shell.Stats, []metric[shell.Stats, uint64]{
+		{"shell_forwarded_total", "Datagrams passed on to the node that leads their shard.",
+			func(s shell.Stats) uint64 { return s.Forwarded }},
+		{"shell_hinted_total", "Datagrams routed by a remembered address or Connection ID.",
+			func(s shell.Stats) uint64 { return s.Hinted }},
+		{"shell_disowned_total", "Datagrams for which that remembered route was wrong.",
+			func(s shell.Stats) uint64 { return s.Disowned }},
+		{"shell_dropped_total", "Datagrams dropped because the node was overloaded or could not pass them on.",
+			func(s shell.Stats) uint64 { return s.Dropped }},
+		{"shell_loaded_total", "Endpoints loaded into memory.",
+			func(s shell.Stats) uint64 { return s.Loaded }},
+		{"shell_passivated_total", "Endpoints that left the memory.",
+			func(s shell.Stats) uint64 { return s.Passivated }},
+		{"shell_panics_total", "Panics in the code of an endpoint.",
+			func(s shell.Stats) uint64 { return s.Panics }},
+		{"shell_commits_failed_total", "Batches of endpoints that were not committed.",
+			func(s shell.Stats) uint64 { return s.CommitsFailed }},
+		{"shell_loads_failed_total", "Endpoints that could not be read from the store.",
+			func(s shell.Stats) uint64 { return s.LoadsFailed }},
+		{"shell_timers_fired_total", "Durable timers that fired.",
+			func(s shell.Stats) uint64 { return s.TimersFired }},
+	})
 }
 
 func (a *App) measureHandshakes() {
@@ -71,41 +92,54 @@ func (a *App) measureHandshakes() {
 }
 
 func (a *App) measureStore() {
-	for name, read := range map[string]func(store.Metrics) int64{
-		"store_disk_bytes":            func(m store.Metrics) int64 { return m.DiskBytes },
-		"store_cache_bytes":           func(m store.Metrics) int64 { return m.CacheBytes },
-		"store_memtable_bytes":        func(m store.Metrics) int64 { return m.MemTableBytes },
-		"store_compaction_debt_bytes": func(m store.Metrics) int64 { return m.CompactionDebt },
-		"store_available_bytes":       func(m store.Metrics) int64 { return m.Available },
-		"store_space":                 func(m store.Metrics) int64 { return int64(m.Space) },
-		"store_disk_hangs":            func(m store.Metrics) int64 { return int64(bit(m.Stuck)) },
-	} {
-		a.metrics.Gauge(name, "The store; see persistence/store.", func() float64 { return float64(read(a.store.Metrics())) })
-	}
+	register(a.metrics.Gauge, a.store.Metrics, []metric[store.Metrics, int64]{
+		{"store_disk_bytes", "Size of the store on disk.",
+			func(m store.Metrics) int64 { return m.DiskBytes }},
+		{"store_cache_bytes", "Memory used by the block cache.",
+			func(m store.Metrics) int64 { return m.CacheBytes }},
+		{"store_memtable_bytes", "Memory used by memtables.",
+			func(m store.Metrics) int64 { return m.MemTableBytes }},
+		{"store_compaction_debt_bytes", "Bytes that wait for compaction.",
+			func(m store.Metrics) int64 { return m.CompactionDebt }},
+		{"store_available_bytes", "Free space on the disk; -1 if unknown.",
+			func(m store.Metrics) int64 { return m.Available }},
+		{"store_space", "0: enough room, 1: below --low-space, 2: full.",
+			func(m store.Metrics) int64 { return int64(m.Space) }},
+		{"store_disk_hangs", "1 while the disk does not answer, else 0.",
+			func(m store.Metrics) int64 { return int64(bit(m.Stuck)) }},
+	})
 	a.metrics.Gauge("commits_pending", "Batches that wait for their commit.", func() float64 { return float64(a.engine.Stats().Pending) })
-	for name, read := range map[string]func(store.Metrics) int64{
-		"store_cache_hits_total":   func(m store.Metrics) int64 { return m.CacheHits },
-		"store_cache_misses_total": func(m store.Metrics) int64 { return m.CacheMisses },
-		"store_stalls_total":       func(m store.Metrics) int64 { return m.Stalls },
-		"store_disk_hangs_total":   func(m store.Metrics) int64 { return m.Hangs },
-		"store_refusals_total":     func(m store.Metrics) int64 { return m.Refusals },
-	} {
-		a.metrics.Counter(name, "The store; see persistence/store.", func() float64 { return float64(read(a.store.Metrics())) })
-	}
+	register(a.metrics.Counter, a.store.Metrics, []metric[store.Metrics, int64]{
+		{"store_cache_hits_total", "Blocks found in the cache.",
+			func(m store.Metrics) int64 { return m.CacheHits }},
+		{"store_cache_misses_total", "Blocks read from disk.",
+			func(m store.Metrics) int64 { return m.CacheMisses }},
+		{"store_stalls_total", "Times that writes waited for a flush or compaction.",
+			func(m store.Metrics) int64 { return m.Stalls }},
+		{"store_disk_hangs_total", "Times that the disk began to hang.",
+			func(m store.Metrics) int64 { return m.Hangs }},
+		{"store_refusals_total", "Writes refused because the disk was full.",
+			func(m store.Metrics) int64 { return m.Refusals }},
+	})
 }
 
 func (a *App) measureSockets() {
-	for name, read := range map[string]func(ingress.Stats) uint64{
-		"datagrams_received_total":       func(s ingress.Stats) uint64 { return s.Received },
-		"datagrams_received_bytes_total": func(s ingress.Stats) uint64 { return s.ReceivedBytes },
-		"datagrams_sent_total":           func(s ingress.Stats) uint64 { return s.Sent },
-		"datagrams_sent_bytes_total":     func(s ingress.Stats) uint64 { return s.SentBytes },
-		"datagrams_kernel_drops_total":   func(s ingress.Stats) uint64 { return s.KernelDrops },
-		"datagrams_send_dropped_total":   func(s ingress.Stats) uint64 { return s.SendDropped + s.SendFailed + s.Unroutable },
-		"datagrams_truncated_total":      func(s ingress.Stats) uint64 { return s.Truncated },
-	} {
-		a.metrics.Counter(name, "The CoAP sockets; see node/ingress.", func() float64 { return float64(read(a.sockets.Stats())) })
-	}
+	register(a.metrics.Counter, a.sockets.Stats, []metric[ingress.Stats, uint64]{
+		{"datagrams_received_total", "Datagrams received from devices.",
+			func(s ingress.Stats) uint64 { return s.Received }},
+		{"datagrams_received_bytes_total", "UDP payload received from devices.",
+			func(s ingress.Stats) uint64 { return s.ReceivedBytes }},
+		{"datagrams_sent_total", "Datagrams sent to devices.",
+			func(s ingress.Stats) uint64 { return s.Sent }},
+		{"datagrams_sent_bytes_total", "UDP payload sent to devices.",
+			func(s ingress.Stats) uint64 { return s.SentBytes }},
+		{"datagrams_kernel_drops_total", "Datagrams lost because the receive buffer was full.",
+			func(s ingress.Stats) uint64 { return s.KernelDrops }},
+		{"datagrams_send_dropped_total", "Datagrams to devices that could not be sent.",
+			func(s ingress.Stats) uint64 { return s.SendDropped + s.SendFailed + s.Unroutable }},
+		{"datagrams_truncated_total", "Datagrams from devices that were too long.",
+			func(s ingress.Stats) uint64 { return s.Truncated }},
+	})
 }
 
 // full says that the disk takes nothing new: it has no room, or hangs.

@@ -30,7 +30,7 @@ func (a *App) join() (ids.Shards, ids.Key, error) {
 	if err != nil {
 		return 0, ids.Key{}, err
 	}
-	ctx, cancel := context.WithTimeout(a.starts, joinTimeout)
+	ctx, cancel := context.WithTimeout(a.starts, a.joinWithin())
 	defer cancel()
 	a.logger.Info("joining a cluster", "node", a.self.ID.String(), "join", a.config.Join)
 	w, err := peers.Ask(ctx, a.config.Join, stream.DialOptions{
@@ -40,6 +40,9 @@ func (a *App) join() (ids.Shards, ids.Key, error) {
 	})
 	if a.interrupted() != nil {
 		return 0, ids.Key{}, fmt.Errorf("%w while it looked for the cluster: %w", ErrInterrupted, err)
+	}
+	if err != nil && ctx.Err() != nil && a.mayFound() {
+		return a.found()
 	}
 	if err != nil {
 		return 0, ids.Key{}, err
@@ -87,7 +90,8 @@ func (a *App) openPeers(Options) error {
 	if err != nil {
 		return err
 	}
-	bind, err := netip.ParseAddrPort(a.config.Cluster)
+	host, port, _ := net.SplitHostPort(a.config.Cluster) // an IPv4 address may stand in brackets, too
+	bind, err := netip.ParseAddrPort(net.JoinHostPort(host, port))
 	if err != nil {
 		return fmt.Errorf("app: cluster: %w", err)
 	}

@@ -24,9 +24,12 @@ func (a *App) serveHTTP(ctx context.Context) error {
 		return err
 	}
 	if a.config.HTTP == "" {
-		return nil
+		return a.serveMetrics(ctx)
 	}
 	if err := a.openWeb(); err != nil {
+		return err
+	}
+	if err := a.serveMetrics(ctx); err != nil {
 		return err
 	}
 	server, err := admin.Start(admin.Options{
@@ -61,7 +64,11 @@ func (a *App) openWeb() (err error) {
 	case c.HTTPCert != "":
 		a.web, err = certs.LoadWeb(c.HTTPCert, c.HTTPKey)
 	default:
-		a.web, err = certs.OwnWeb(c.Data, webHosts(c.HTTP))
+		hosts := webHosts(c.HTTP)
+		if c.PublicHost != "" {
+			hosts = append(hosts, c.PublicHost)
+		}
+		a.web, err = certs.OwnWeb(c.Data, hosts)
 	}
 	if err != nil {
 		return fmt.Errorf("app: the certificate for HTTP: %w", err)

@@ -21,6 +21,8 @@ type Config struct {
 	// HTTPInsecure: no TLS beyond loopback either. Passwords and keys of devices are
 	// read by whoever is on the way: for a proxy that speaks TLS, on a network of its own.
 	HTTPInsecure bool
+	// Metrics is host:port of a listener for /metrics alone, without a login; "" for none.
+	Metrics string
 	// CoAP are the host:port of the LwM2M server's plain CoAP sockets, none
 	// for no listener (§1). An empty host means all addresses, IPv4 and IPv6.
 	CoAP []string
@@ -57,6 +59,9 @@ type Config struct {
 	// empty data and none founds a cluster; with data of a cluster they are a
 	// help only.
 	Join []string
+	// Founder is the name of the node that founds the cluster if its data is empty and
+	// nobody of Join answers; "": with Join a node never founds one.
+	Founder string
 	// ClusterName is told to others: nodes of another name are strangers.
 	ClusterName string
 	// ClusterKeyFile has the keys of gossip and datagrams, 64 hex digits a line:

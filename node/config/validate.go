@@ -25,7 +25,8 @@ func (l *Loaded) validate() error {
 		says string
 	}{
 		{"data", l.Config.checkData()},
-		{"http", l.Config.checkHTTP()},
+		{"http", checkListener(l.Config.HTTP)},
+		{"metrics", checkListener(l.Config.Metrics)},
 		{"http-cert", l.Config.checkHTTPCert()},
 		{"admin-password", l.Config.checkAdminPassword()},
 		{"oidc-issuer", l.Config.checkIssuer()},
@@ -64,11 +65,12 @@ func (c *Config) checkData() string {
 	return ""
 }
 
-func (c *Config) checkHTTP() string {
-	if c.HTTP == "" {
+// checkListener takes "" for none.
+func checkListener(address string) string {
+	if address == "" {
 		return ""
 	}
-	_, says := checkAddress(c.HTTP)
+	_, says := checkAddress(address)
 	return says
 }
 

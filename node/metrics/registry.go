@@ -60,6 +60,14 @@ func (r *Registry) Gauge(name, help string, read func() float64) {
 	r.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: namespace, Name: name, Help: help}, read))
 }
 
+// Labels tell the series of one name apart.
+type Labels = prometheus.Labels
+
+// GaugeOf is Gauge for one of several values of a name.
+func (r *Registry) GaugeOf(name, help string, labels Labels, read func() float64) {
+	r.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: namespace, Name: name, Help: help, ConstLabels: labels}, read))
+}
+
 // Counter registers a total that only grows and that somebody else counts,
 // such as kernel_drops_total. As Gauge.
 func (r *Registry) Counter(name, help string, read func() float64) {

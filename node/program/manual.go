@@ -65,5 +65,6 @@ func roff(usage string) string {
 	return out.String()
 }
 
-// escape keeps characters as they are typed, so that examples can be copied.
-var escape = strings.NewReplacer(`\`, `\e`, `-`, `\-`, `'`, `\(aq`, "`", `\(ga`).Replace
+// escape keeps characters as they are typed, so that examples can be copied. Long JSON may
+// break after a comma.
+var escape = strings.NewReplacer(`",`, `",\:`, `\`, `\e`, `-`, `\-`, `'`, `\(aq`, "`", `\(ga`).Replace

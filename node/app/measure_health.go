@@ -1,0 +1,88 @@
+package app
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/release"
+	"dormouse/node/backend"
+	"dormouse/node/metrics"
+)
+
+// serveMetrics registers what alerts are about, and opens the listener of --metrics. It runs
+// when the node has started and has read its certificates.
+func (a *App) serveMetrics(ctx context.Context) error {
+	a.measureHealth()
+	a.measureMembers()
+	a.measureCertificates()
+	if a.config.Metrics == "" {
+		return nil
+	}
+	server, err := a.metrics.Listen(a.config.Metrics)
+	if err != nil {
+		return err
+	}
+	a.logger.Info("serving metrics", "address", server.Address().String())
+	a.sweeping.Go(func() {
+		if err := server.Serve(ctx); err != nil {
+			a.logger.Error("metrics are not served any more", "error", err)
+		}
+	})
+	return nil
+}
+
+func (a *App) measureHealth() {
+	build := release.Current()
+	a.metrics.GaugeOf("build_info", "Always 1; the labels say which program runs.",
+		metrics.Labels{"version": build.Version, "revision": build.Revision, "goversion": build.Go}, func() float64 { return 1 })
+	a.metrics.Gauge("ready", "1 if /readyz answers 200, else 0.", func() float64 {
+		return float64(bit(!slices.ContainsFunc(a.ready(), func(c backend.Condition) bool { return !c.Ready })))
+	})
+	a.metrics.Gauge("format_level", "Format level at which the cluster writes.", func() float64 { return float64(a.formats.Level()) })
+	a.metrics.Gauge("shards_led", "Shards that this node leads.", func() float64 { return countOf(a.env.Shards.All(), a.shell.Leads) })
+	a.metrics.Gauge("shards_without_leader", "Shards for which this node knows no leader, the system group included.", func() float64 {
+		return countOf(a.env.Shards.All(), a.leaderless)
+	})
+}
+
+func (a *App) leaderless(shard ids.Shard) bool {
+	if a.peers == nil {
+		status, _ := a.engine.Status(shard)
+		return !status.Leads
+	}
+	_, known := a.peers.Owner(shard)
+	return !known
+}
+
+func (a *App) measureMembers() {
+	for _, state := range []string{"alone", "up", "full", "draining", "leaving", "down"} {
+		a.metrics.GaugeOf("cluster_nodes", "Members of the cluster, as this node sees them.", metrics.Labels{"state": state}, func() float64 {
+			nodes, _ := a.cluster().Nodes(context.Background()) // none while they cannot be read
+			return countOf(nodes, func(n backend.Node) bool { return n.State == state })
+		})
+	}
+}
+
+func (a *App) measureCertificates() {
+	expiry := func(name string, until func() time.Time) {
+		a.metrics.GaugeOf("certificate_expiry_timestamp_seconds", "When a certificate of this node expires, in Unix time.",
+			metrics.Labels{"certificate": name}, func() float64 { return float64(until().Unix()) })
+	}
+	if a.web != nil {
+		expiry("http", a.web.Until)
+	}
+	if a.identity != nil {
+		expiry("cluster", a.identity.Until)
+	}
+}
+
+func countOf[T any](list []T, matches func(T) bool) (n float64) {
+	for _, item := range list {
+		if matches(item) {
+			n++
+		}
+	}
+	return n
+}
