@@ -44,12 +44,31 @@ cluster: bin/dormouse
 ## build: bin/dormouse, the server, and bin/dormouse-bench, devices and load
 build: bin/dormouse bin/dormouse-bench
 
+# The commit for --version, also where the go tool does not look for it.
+STAMP = -ldflags=-X=dormouse/codec/release.commit=$(shell git rev-parse HEAD 2>/dev/null)
+
 # Go knows best what is up to date.
 .PHONY: bin/dormouse bin/dormouse-bench
 bin/dormouse:
-	$(GO) build -trimpath -o $@ ./node
+	$(GO) build -trimpath $(STAMP) -o $@ ./node/cmd/dormouse
 bin/dormouse-bench:
-	$(GO) build -trimpath -o $@ ./bench
+	$(GO) build -trimpath $(STAMP) -o $@ ./bench/cmd/dormouse-bench
+
+.PHONY: install uninstall deb
+
+## install: both programs, the systemd unit, manual pages and shell completion, below
+## PREFIX (/usr/local). sudo often has no Go in its path: then it takes what `make build` made
+install: $(if $(shell command -v $(GO)),build)
+	@test -x bin/dormouse-bench || { echo "Go is not in the path: run make build first" >&2; exit 1; }
+	@deploy/install.sh
+
+## uninstall: removes them; settings and data stay
+uninstall:
+	@deploy/install.sh uninstall
+
+## deb: the same as a Debian package, in bin; needs dpkg-deb
+deb: build
+	@deploy/debian/build.sh
 
 ## test: go vet and all tests but those in a browser; less by PACKAGES="./node/..."
 test: vet

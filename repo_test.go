@@ -117,7 +117,7 @@ func TestImportDiamond(t *testing.T) {
 		// Pages show simulated devices.
 		"node/browser": {"bench/device"},
 		// It looks at the program that all tests share.
-		"deploy": {"bench/server/servertest"},
+		"deploy": {"codec/release", "bench/server/servertest"},
 	}
 	each(t, func(s source) {
 		if s.dir() == "." {
@@ -161,7 +161,7 @@ var homes = []home{
 	{module: "github.com/prometheus/client_golang", home: []string{"node"}},
 	{module: "github.com/prometheus/client_model", tests: []string{"node"}},
 	{module: "github.com/prometheus/common", tests: []string{"node"}},
-	{module: "go.yaml.in/yaml/v3", home: []string{"node/config"}},
+	{module: "go.yaml.in/yaml/v3", home: []string{"node/config"}, tests: []string{"deploy"}},
 	{module: "github.com/KimMachineGun/automemlimit", home: []string{"node"}},
 	{module: "github.com/HdrHistogram/hdrhistogram-go", home: []string{"bench"}},
 	{module: "github.com/xuri/excelize/v2", home: []string{"node/table"}},

@@ -1,6 +1,6 @@
 // Package deploy_test checks what the files of deploy promise, as far as the
-// machine allows: their text always, and with systemd-analyze where it is
-// installed.
+// machine allows: their text always, and with systemd-analyze, dpkg-deb, groff, promtool,
+// helm and docker-compose where they are installed. No test needs a container engine.
 package deploy_test
 
 import (
@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"dormouse/bench/server/servertest"
 )
 
 func read(t *testing.T, name string) string {
@@ -27,7 +25,7 @@ func read(t *testing.T, name string) string {
 
 // An empty image has no loader and no libraries.
 func TestServerIsStatic(t *testing.T) {
-	f, err := elf.Open(servertest.Build(t))
+	f, err := elf.Open(dormouse(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,9 +84,9 @@ func TestDockerfile(t *testing.T) {
 		"FROM":       {"scratch"},
 		"USER":       {"65532:65532"},
 		"VOLUME":     {`["/data"]`},
-		"EXPOSE":     {"5783/udp 5784/udp 5683/udp 5684/udp 8080/tcp"},
+		"EXPOSE":     {"5783/udp 5784/udp 5683/udp 5684/udp 8443/tcp 8773/tcp 8774/tcp"},
 		"STOPSIGNAL": {"SIGTERM"},
-		"ENTRYPOINT": {`["/dormouse", "--data", "/data"]`},
+		"ENTRYPOINT": {`["/dormouse"]`},
 		"RUN":        nil, // there is no shell
 		"ADD":        nil,
 	} {
@@ -139,6 +137,7 @@ func TestUnitIsHardened(t *testing.T) {
 		"SystemCallArchitectures": {"native"},
 		"MemoryMax":               {"1G"},
 		"ExecStart":               {"/usr/bin/dormouse --data ${STATE_DIRECTORY}"},
+		"ExecReload":              {"/bin/sh -c 'kill -HUP ${MAINPID}'"},
 		"ReadWritePaths":          nil,
 		"User":                    nil,
 	} {
@@ -156,7 +155,7 @@ func TestUnitBySystemd(t *testing.T) {
 		t.Skip("systemd-analyze is not installed: ", err)
 	}
 	// verify wants the program to exist.
-	text := strings.Replace(read(t, "systemd/dormouse.service"), "ExecStart=/usr/bin/dormouse", "ExecStart="+servertest.Build(t), 1)
+	text := strings.Replace(read(t, "systemd/dormouse.service"), "ExecStart=/usr/bin/dormouse", "ExecStart="+dormouse(t), 1)
 	unit := filepath.Join(t.TempDir(), "dormouse.service")
 	if err := os.WriteFile(unit, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
@@ -189,7 +188,7 @@ func TestThreeNodesScript(t *testing.T) {
 			t.Errorf("bash -n: %v\n%s", err, out)
 		}
 	}
-	help, err := exec.Command(servertest.Build(t), "--help").Output()
+	help, err := exec.Command(dormouse(t), "--help").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,27 +1,38 @@
-# A node in an empty image: one static binary, no shell, no root.
+# A node in an empty image: static binaries, no shell, no root.
 #
-#   docker build -f deploy/docker/Dockerfile -t dormouse .
-#   docker run --rm --network host -v dormouse:/data dormouse --accept-unknown
+#   docker build -f deploy/docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t dormouse .
+#   docker run -d --name dormouse -v dormouse:/data -p 8443:8443 -p 8773-8774:8773-8774 \
+#     -p 5783-5784:5783-5784/udp -p 5683-5684:5683-5684/udp dormouse --accept-unknown
+#   docker logs dormouse                         # shows the password of admin
+#   docker exec dormouse dormouse-bench device   # a simulated device
 #
-# Until there are logins the HTTP API listens on the loopback interface alone:
-# share the host's network as above, or another container's.
+# Then open https://localhost:8443. The node signs its own certificate; docs/install.md
+# says how to give it another one.
 
 FROM golang:1.26-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w" -o /out/dormouse ./node \
+ARG COMMIT
+RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w -X dormouse/codec/release.commit=$COMMIT" \
+      -o /out/root/ ./node/cmd/dormouse ./bench/cmd/dormouse-bench \
+ && mkdir -m 1777 /out/root/tmp \
  && mkdir -m 0700 /out/data
 
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
-COPY --from=build /out/dormouse /dormouse
+COPY --from=build /out/root/ /
 # The volume takes its owner from here.
 COPY --from=build --chown=65532:65532 /out/data /data
 USER 65532:65532
 VOLUME ["/data"]
-# CoAP; CoAP over DTLS; both of the bootstrap server; HTTP API
-EXPOSE 5783/udp 5784/udp 5683/udp 5684/udp 8080/tcp
+# Variables and not flags, so that the health check sees them too.
+ENV DORMOUSE_DATA=/data DORMOUSE_HTTP=:8443
+# For commands: docker exec -it dormouse dormouse devices list
+ENV PATH=/ DORMOUSE_API=https://localhost:8443 DORMOUSE_CA=/data/http.crt
+# LwM2M and bootstrap, each over CoAP and DTLS; HTTPS; firmware downloads over HTTP and HTTPS
+EXPOSE 5783/udp 5784/udp 5683/udp 5684/udp 8443/tcp 8773/tcp 8774/tcp
+HEALTHCHECK --interval=10s --timeout=5s --start-period=1m CMD ["/dormouse", "ready"]
 STOPSIGNAL SIGTERM
-ENTRYPOINT ["/dormouse", "--data", "/data"]
+ENTRYPOINT ["/dormouse"]

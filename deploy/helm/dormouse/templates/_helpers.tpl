@@ -1,0 +1,43 @@
+{{- define "dormouse.name" -}}
+{{ ternary .Release.Name (printf "%s-dormouse" .Release.Name) (contains "dormouse" .Release.Name) | trunc 52 | trimSuffix "-" }}
+{{- end }}
+
+{{- define "dormouse.secret" -}}
+{{ .Values.existingSecret | default (include "dormouse.name" .) }}
+{{- end }}
+
+{{- define "dormouse.selector" -}}
+app.kubernetes.io/name: dormouse
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "dormouse.labels" -}}
+{{ include "dormouse.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* The settings that the chart decides. The first three pods are enough to find the cluster. */}}
+{{- define "dormouse.settings" -}}
+{{- $name := include "dormouse.name" . -}}
+metrics: ":9783"
+cluster-name: {{ $name }}
+join:
+  {{- range until 3 }}
+  - {{ $name }}-{{ . }}.{{ $name }}-nodes:7946
+  {{- end }}
+{{- if .Values.found }}
+founder: {{ $name }}-0
+{{- end }}
+seal-key-file: /secrets/cluster/seal.key
+cluster-key-file: /secrets/cluster/cluster.key
+cluster-ca: /secrets/cluster/ca.crt
+cluster-cert: /secrets/cluster/tls.crt
+cluster-key: /secrets/cluster/tls.key
+# All pods of a StatefulSet mount the same Secret, so they share one certificate.
+cluster-cert-names: "off"
+{{- if .Values.tlsSecret }}
+http-cert: /secrets/https/tls.crt
+http-key: /secrets/https/tls.key
+{{- end }}
+{{- end }}

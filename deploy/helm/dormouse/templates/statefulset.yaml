@@ -1,0 +1,121 @@
+{{- $name := include "dormouse.name" . -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "dormouse.labels" . | nindent 4 }}
+spec:
+  replicas: {{ .Values.replicas }}
+  serviceName: {{ $name }}-nodes
+  # After an outage one pod alone never gets ready: it needs a majority.
+  # Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  # Time for a restarted node to catch up before the next one stops.
+  minReadySeconds: 30
+  selector:
+    matchLabels: {{- include "dormouse.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "dormouse.labels" . | nindent 8 }}
+      annotations:
+        checksum/settings: {{ include (print .Template.BasePath "/configmap.yaml") . | sha256sum | quote }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+    spec:
+      terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
+      automountServiceAccountToken: false
+      # Service links are variables such as DORMOUSE_PORT, which the node would read as settings.
+      enableServiceLinks: false
+      imagePullSecrets: {{- toYaml .Values.imagePullSecrets | nindent 8 }}
+      nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
+      tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
+      {{- with .Values.antiAffinityKey }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: {{ . }}
+              labelSelector:
+                matchLabels: {{- include "dormouse.selector" $ | nindent 18 }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: dormouse
+          image: {{ required "image.repository must say where you pushed the image" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          env:
+            - name: POD_IP
+              valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - name: DORMOUSE_NODE
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: DORMOUSE_CLUSTER
+              value: "[$(POD_IP)]:7946" # the brackets fit IPv4 and IPv6
+            - name: DORMOUSE_CONFIG
+              value: /config/dormouse.yaml
+            - name: DORMOUSE_ADMIN_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ include "dormouse.secret" . }}, key: admin-password}}
+          ports:
+            - {name: coap, containerPort: 5783, protocol: UDP}
+            - {name: coaps, containerPort: 5784, protocol: UDP}
+            - {name: bootstrap-coap, containerPort: 5683, protocol: UDP}
+            - {name: bootstrap-coaps, containerPort: 5684, protocol: UDP}
+            - {name: firmware-http, containerPort: 8773, protocol: TCP}
+            - {name: firmware-https, containerPort: 8774, protocol: TCP}
+            - {name: https, containerPort: 8443, protocol: TCP}
+            - {name: metrics, containerPort: 9783, protocol: TCP}
+          startupProbe:
+            httpGet: {path: /livez, port: https, scheme: HTTPS}
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: {path: /livez, port: https, scheme: HTTPS}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: https, scheme: HTTPS}
+            periodSeconds: 5
+            timeoutSeconds: 3
+          lifecycle:
+            preStop:
+              sleep: {seconds: {{ .Values.drainSeconds }}}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
+            - {name: config, mountPath: /config, readOnly: true}
+            - {name: cluster, mountPath: /secrets/cluster, readOnly: true}
+            {{- if .Values.tlsSecret }}
+            - {name: https, mountPath: /secrets/https, readOnly: true}
+            {{- end }}
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        - name: config
+          configMap: {name: {{ $name }}}
+        - name: cluster
+          secret: {secretName: {{ include "dormouse.secret" . }}, defaultMode: 0440}
+        {{- with .Values.tlsSecret }}
+        - name: https
+          secret: {secretName: {{ . }}, defaultMode: 0440}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage.size }}

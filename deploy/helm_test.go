@@ -1,0 +1,194 @@
+package deploy_test
+
+import (
+	"encoding/base64"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"dormouse/codec/release"
+)
+
+const (
+	podSpec   = "StatefulSet dormouse spec template spec "
+	container = podSpec + "containers 0 "
+)
+
+// manifests are the objects of a rendered chart, by kind and name.
+type manifests map[string]any
+
+// render needs no Kubernetes cluster, and asks none.
+func render(t *testing.T, values string) manifests {
+	text := run(t, []string{"KUBECONFIG=" + os.DevNull}, tool(t, "helm"), "template", "dormouse", "helm/dormouse",
+		"--kube-version=1.30.0", "--set", "image.repository=dormouse,"+values)
+	all := manifests{}
+	for document := range strings.SplitSeq(text, "\n---\n") {
+		var object map[string]any
+		check(t, yaml.Unmarshal([]byte(document), &object))
+		all[fmt.Sprint(object["kind"], " ", dig(object, "metadata name"))] = object
+	}
+	return all
+}
+
+// at follows a path of kind, name, keys and indexes; nil if there is nothing.
+func (m manifests) at(path string) any {
+	steps := strings.SplitN(path+" ", " ", 3)
+	return dig(m[steps[0]+" "+steps[1]], steps[2])
+}
+
+func dig(v any, path string) any {
+	for step := range strings.FieldsSeq(path) {
+		object, _ := v.(map[string]any)
+		list, _ := v.([]any)
+		v = object[step]
+		if i, err := strconv.Atoi(step); err == nil && i < len(list) {
+			v = list[i]
+		}
+	}
+	return v
+}
+
+func (m manifests) expect(t *testing.T, values map[string]any) {
+	t.Helper()
+	for path, want := range values {
+		if got := m.at(path); fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("%s: %v, want %v", path, got, want)
+		}
+	}
+}
+
+func TestChartDefaults(t *testing.T) {
+	t.Parallel()
+	chart := render(t, "")
+	pods := chart.at("StatefulSet dormouse spec selector matchLabels")
+	chart.expect(t, map[string]any{
+		"StatefulSet dormouse spec replicas":                     3,
+		"StatefulSet dormouse spec podManagementPolicy":          "Parallel",
+		"StatefulSet dormouse spec serviceName":                  "dormouse-nodes",
+		"Service dormouse-nodes spec publishNotReadyAddresses":   true,
+		"Service dormouse-devices spec externalTrafficPolicy":    "Local",
+		"Service dormouse-devices spec ports 0 protocol":         "UDP",
+		"Service dormouse-devices spec selector":                 pods,
+		"PodDisruptionBudget dormouse spec maxUnavailable":       1,
+		"PodDisruptionBudget dormouse spec selector matchLabels": pods,
+		"Secret dormouse immutable":                              true,
+		podSpec + "terminationGracePeriodSeconds":                60,
+		podSpec + "volumes 2 secret defaultMode":                 0o440,
+		container + "lifecycle preStop sleep seconds":            30,
+		container + "readinessProbe httpGet path":                "/readyz",
+		container + "image":                                      "dormouse:" + release.Version,
+	})
+}
+
+func TestChartValues(t *testing.T) {
+	t.Parallel()
+	chart := render(t, "existingSecret=keys,tlsSecret=web,found=false,podMonitor.enabled=true,settings.max-awake=2000000")
+	chart.expect(t, map[string]any{
+		"Secret dormouse":                                     nil,
+		podSpec + "volumes 2 secret secretName":               "keys",
+		podSpec + "volumes 3 secret secretName":               "web",
+		"PodMonitor dormouse spec podMetricsEndpoints 0 port": "metrics",
+	})
+	file := t.TempDir() + "/dormouse.yaml"
+	write(t, file, chart.at("ConfigMap dormouse data dormouse.yaml").(string))
+	contains(t, run(t, nil, dormouse(t), "config", "--config", file),
+		"max-awake: 2000000", `founder: ""`, "http-key: /secrets/https/tls.key")
+}
+
+// kubelet runs the pods of a chart as processes, with its variables, settings and secrets.
+// Pods have addresses on loopback, which stand in for their DNS names too.
+type kubelet struct {
+	t             *testing.T
+	chart         manifests
+	program, root string
+	ips           [3]string
+}
+
+// schedule gives all pods new addresses, and mounts their files.
+func (k *kubelet) schedule() {
+	settings := strings.ReplaceAll(k.chart.at("ConfigMap dormouse data dormouse.yaml").(string), "/secrets", k.root+"/secrets")
+	for i := range k.ips {
+		k.ips[i] = fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+i)
+		settings = strings.ReplaceAll(settings, fmt.Sprintf("dormouse-%d.dormouse-nodes", i), k.ips[i])
+	}
+	write(k.t, k.root+"/config/dormouse.yaml", settings)
+	for key := range k.chart.at("Secret dormouse data").(map[string]any) {
+		write(k.t, k.root+"/secrets/cluster/"+key, k.secret(key))
+	}
+}
+
+func (k *kubelet) secret(key string) string {
+	text, err := base64.StdEncoding.DecodeString(k.chart.at("Secret dormouse data " + key).(string))
+	check(k.t, err)
+	return string(text)
+}
+
+func (k *kubelet) volume(pod int) string { return fmt.Sprintf("%s/data-%d", k.root, pod) }
+
+func (k *kubelet) start(pod int, args ...string) node {
+	fields := map[any]string{"status.podIP": k.ips[pod], "metadata.name": fmt.Sprint("dormouse-", pod)}
+	var env []string
+	for _, variable := range k.chart.at(container + "env").([]any) {
+		value := fields[dig(variable, "valueFrom fieldRef fieldPath")]
+		if key, ok := dig(variable, "valueFrom secretKeyRef key").(string); ok {
+			value = k.secret(key)
+		}
+		if text, ok := dig(variable, "value").(string); ok {
+			value = strings.NewReplacer("$(POD_IP)", k.ips[pod], "/config", k.root+"/config").Replace(text)
+		}
+		env = append(env, fmt.Sprint(dig(variable, "name"), "=", value))
+	}
+	return startNode(k.t, k.program, env, append(args, "--data", k.volume(pod), "--http=127.0.0.1:0")...)
+}
+
+// formed waits until all pods are ready, and vote in the system group and both shards.
+func (k *kubelet) formed(pods []node) {
+	k.t.Helper()
+	for _, pod := range pods {
+		pod.await("dormouse_ready 1", `dormouse_cluster_nodes{state="up"} 3`)
+	}
+	login := []string{"DORMOUSE_API=http://127.0.0.1:" + pods[0].httpPort(), "DORMOUSE_PASSWORD=" + k.secret("admin-password")}
+	threeVoters := regexp.MustCompile(`"voters":\s*\[(\s*"dormouse-\d",?){3}\s*\]`)
+	eventually(k.t, func() error {
+		out, err := command(login, k.program, "shards", "--json").CombinedOutput()
+		if len(threeVoters.FindAll(out, -1)) != 3 {
+			return fmt.Errorf("shards: %s, %v", out, err)
+		}
+		return nil
+	})
+}
+
+func TestChartFormsACluster(t *testing.T) {
+	t.Parallel()
+	k := &kubelet{t: t, chart: render(t, ""), program: dormouse(t), root: t.TempDir()}
+	var pods []node
+	for _, step := range []string{"first start", "all pods come back at other addresses"} {
+		t.Log(step)
+		for _, pod := range pods {
+			pod.kill()
+		}
+		k.schedule()
+		pods = []node{k.start(0), k.start(1), k.start(2)}
+		k.formed(pods)
+	}
+
+	t.Log("the founder loses its volume, and founds no second cluster")
+	pods[0].kill()
+	check(t, os.RemoveAll(k.volume(0)))
+	for _, pod := range pods[1:] {
+		pod.await(`dormouse_cluster_nodes{state="down"} 1`, "dormouse_shards_without_leader 0")
+	}
+	pods[0] = k.start(0, "--replace")
+	k.formed(pods)
+
+	t.Log("the last node reports that the majority is lost")
+	pods[0].kill()
+	pods[1].kill()
+	pods[2].await("dormouse_ready 0", "dormouse_shards_without_leader 3")
+}

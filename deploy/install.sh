@@ -1,0 +1,62 @@
+#!/bin/sh
+# Installs or removes the programs and what belongs to them. `make install`, `make
+# uninstall` and the Debian package all use this one list.
+#
+#   PREFIX   where the files are when they are used; /usr/local
+#   DESTDIR  a staging directory that is put before all paths
+#   BIN      where the built programs are; bin
+set -eu
+cd "$(dirname "$0")/.."
+umask 022
+
+action=${1:-install}
+prefix=${PREFIX:-/usr/local}
+bin=${BIN:-bin}
+to=${DESTDIR:-}$prefix
+case $prefix in
+/usr) etc=/etc zsh=vendor-completions ;;
+/usr/local) etc=/etc zsh=site-functions ;;
+*) etc=$prefix/etc zsh=site-functions ;;
+esac
+
+draft=$(mktemp)
+trap 'rm -f "$draft"' EXIT
+
+# put MODE TARGET COMMAND... installs what the command prints.
+put() {
+	mode=$1 target=$2
+	shift 2
+	if [ "$action" = uninstall ]; then
+		rm -f "$target"
+	else
+		"$@" >"$draft"
+		install -D -m "$mode" "$draft" "$target"
+	fi
+}
+
+# setting is put for a file that the operator edits: it is never replaced or removed.
+setting() { [ -e "$2" ] || put "$@"; }
+
+relocate() { sed "s|/usr/bin/dormouse|$prefix/bin/dormouse|; s|/etc/\(d[eo]\)|$etc/\1|" "$1"; }
+
+put 755 "$to/bin/dormouse" cat "$bin/dormouse"
+put 755 "$to/bin/dormouse-bench" cat "$bin/dormouse-bench"
+put 644 "$to/lib/systemd/system/dormouse.service" relocate deploy/systemd/dormouse.service
+put 644 "$to/lib/sysctl.d/60-dormouse.conf" cat deploy/systemd/60-dormouse.conf
+put 644 "$to/share/man/man1/dormouse.1" "$bin/dormouse" manual
+put 644 "$to/share/man/man1/dormouse-bench.1" cat deploy/man/dormouse-bench.1
+put 644 "$to/share/bash-completion/completions/dormouse" "$bin/dormouse" completion bash
+put 644 "$to/share/zsh/$zsh/_dormouse" "$bin/dormouse" completion zsh
+put 644 "$to/share/fish/vendor_completions.d/dormouse.fish" "$bin/dormouse" completion fish
+for file in README.md NOTICE docs/*.md deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json; do
+	put 644 "$to/share/doc/dormouse/$file" cat "$file"
+done
+setting 644 "${DESTDIR:-}$etc/dormouse/dormouse.yaml" relocate deploy/systemd/dormouse.yaml
+setting 600 "${DESTDIR:-}$etc/default/dormouse" relocate deploy/systemd/dormouse.env
+
+if [ "$action" = uninstall ]; then
+	rm -rf "$to/share/doc/dormouse"
+elif [ -z "${DESTDIR:-}" ]; then
+	echo "dormouse and dormouse-bench are in $prefix/bin."
+	[ "$etc" != /etc ] || echo "To run the service: systemctl daemon-reload && systemctl enable --now dormouse"
+fi

@@ -1,0 +1,132 @@
+# Alert rules for Prometheus. docs/monitoring.md says what to do about each.
+# A job is one cluster, and has "dormouse" in its name.
+groups:
+  - name: dormouse
+    rules:
+      - alert: DormouseNodeDown
+        expr: up{job=~".*dormouse.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot reach {{ $labels.instance }}."
+
+      - alert: DormouseNoNodes
+        expr: absent(up{job=~".*dormouse.*"} == 1)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus reaches no node."
+
+      - alert: DormouseNotReady
+        expr: dormouse_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready."
+
+      - alert: DormouseRestarting
+        expr: changes(process_start_time_seconds{job=~".*dormouse.*"}[30m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps restarting."
+
+      - alert: DormouseShardsWithoutLeader
+        expr: dormouse_shards_without_leader > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader for some shards. Their devices get no answer."
+
+      - alert: DormouseMemberDown
+        expr: max by (job) (dormouse_cluster_nodes{state="down"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member of {{ $labels.job }} is down. One more failure can stop shards."
+
+      - alert: DormouseDiskFillingUp
+        expr: |
+          predict_linear(dormouse_store_available_bytes[6h], 24 * 3600) < 0
+          and dormouse_store_available_bytes > 0
+          and dormouse_store_available_bytes < dormouse_store_disk_bytes
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will be full within a day."
+
+      - alert: DormouseDiskLow
+        expr: dormouse_store_space == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has less room than --low-space."
+
+      - alert: DormouseDiskFull
+        expr: dormouse_store_space == 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full."
+
+      - alert: DormouseDiskHangs
+        expr: dormouse_store_disk_hangs == 1 or increase(dormouse_store_disk_hangs_total[15m]) > 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not answer."
+
+      - alert: DormouseSlowCommits
+        expr: histogram_quantile(0.99, rate(dormouse_commit_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes of {{ $labels.instance }} take more than half a second."
+
+      - alert: DormouseDatagramsDropped
+        expr: |
+          rate(dormouse_datagrams_kernel_drops_total[5m]) + rate(dormouse_shell_dropped_total[5m])
+          > 0.01 * rate(dormouse_datagrams_received_total[5m])
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops more than 1 % of its datagrams."
+
+      - alert: DormouseDevicesSilent
+        expr: |
+          sum by (job) (rate(dormouse_datagrams_received_total[15m])) == 0
+          and sum by (job) (rate(dormouse_datagrams_received_total[1d])) > 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No datagram reaches {{ $labels.job }} any more."
+
+      - alert: DormouseHandshakesFailing
+        expr: |
+          sum by (job) (rate(dormouse_dtls_handshakes_failed_total[10m]))
+          > 0.1 + sum by (job) (rate(dormouse_dtls_handshakes_total[10m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most DTLS handshakes with {{ $labels.job }} fail."
+
+      - alert: DormouseAPIErrors
+        expr: |
+          sum by (job, instance) (rate(dormouse_http_requests_total{status=~"5..", route!="/readyz"}[5m]))
+          > 0.05 * sum by (job, instance) (rate(dormouse_http_requests_total{route!~"/readyz|/livez"}[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} fails more than 5 % of HTTP requests."
+
+      - alert: DormouseEndpointPanics
+        expr: increase(dormouse_shell_panics_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The code for a device panicked on {{ $labels.instance }}."
+
+      - alert: DormouseCertificateExpiring
+        expr: min by (job, instance) (dormouse_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within 14 days."

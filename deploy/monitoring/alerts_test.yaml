@@ -1,0 +1,221 @@
+# For `promtool test rules`. In each test the alert is silent at first, and then fires.
+rule_files: [alerts.yaml]
+evaluation_interval: 5m
+tests:
+  - interval: 1m
+    input_series:
+      - series: up{job="dormouse", instance="n1"}
+        values: 1x60 0x60
+    alert_rule_test:
+      - {alertname: DormouseNodeDown, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseNodeDown
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "Prometheus cannot reach n1."}
+
+  - interval: 1m
+    input_series:
+      - series: up{job="dormouse", instance="n1"}
+        values: 1x60 0x60
+    alert_rule_test:
+      - {alertname: DormouseNoNodes, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseNoNodes
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "Prometheus reaches no node."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_ready{job="dormouse", instance="n1"}
+        values: 1x60 0x60
+    alert_rule_test:
+      - {alertname: DormouseNotReady, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseNotReady
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 is not ready."}
+
+  - interval: 1m
+    input_series:
+      - series: process_start_time_seconds{job="dormouse", instance="n1"}
+        values: 1x30 2x29 2+60x60
+    alert_rule_test:
+      - {alertname: DormouseRestarting, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseRestarting
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 keeps restarting."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_shards_without_leader{job="dormouse", instance="n1"}
+        values: 0x59 11 11x60
+    alert_rule_test:
+      - {alertname: DormouseShardsWithoutLeader, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseShardsWithoutLeader
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 knows no leader for some shards. Their devices get no answer."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_cluster_nodes{state="down", job="dormouse", instance="n1"}
+        values: 0x55 1x4 1x60
+    alert_rule_test:
+      - {alertname: DormouseMemberDown, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseMemberDown
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "A member of dormouse is down. One more failure can stop shards."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_store_available_bytes{job="dormouse", instance="n1"}
+        values: 9000x60 9000-100x60
+      - series: dormouse_store_disk_bytes{job="dormouse", instance="n1"}
+        values: 20000x60 20000x60
+    alert_rule_test:
+      - {alertname: DormouseDiskFillingUp, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDiskFillingUp
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "The disk of n1 will be full within a day."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_store_space{job="dormouse", instance="n1"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseDiskLow, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDiskLow
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "The disk of n1 has less room than --low-space."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_store_space{job="dormouse", instance="n1"}
+        values: 1x60 2x60
+    alert_rule_test:
+      - {alertname: DormouseDiskFull, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDiskFull
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, instance: n1}
+            exp_annotations: {summary: "The disk of n1 is full."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_store_disk_hangs{job="dormouse", instance="n1"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseDiskHangs, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDiskHangs
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, instance: n1}
+            exp_annotations: {summary: "The disk of n1 does not answer."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_commit_seconds_bucket{le="0.1024", job="dormouse", instance="n1"}
+        values: 0+100x60 6000+50x60
+      - series: dormouse_commit_seconds_bucket{le="1.6384", job="dormouse", instance="n1"}
+        values: 0+100x60 6000+100x60
+      - series: dormouse_commit_seconds_bucket{le="+Inf", job="dormouse", instance="n1"}
+        values: 0+100x60 6000+100x60
+    alert_rule_test:
+      - {alertname: DormouseSlowCommits, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseSlowCommits
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "Writes of n1 take more than half a second."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_datagrams_kernel_drops_total{job="dormouse", instance="n1"}
+        values: 0+1x60 60+50x60
+      - series: dormouse_shell_dropped_total{job="dormouse", instance="n1"}
+        values: 0x60 0x60
+      - series: dormouse_datagrams_received_total{job="dormouse", instance="n1"}
+        values: 0+1000x60 60000+1000x60
+    alert_rule_test:
+      - {alertname: DormouseDatagramsDropped, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDatagramsDropped
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 drops more than 1 % of its datagrams."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_datagrams_received_total{job="dormouse", instance="n1"}
+        values: 0+6000x60 360000x60
+    alert_rule_test:
+      - {alertname: DormouseDevicesSilent, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDevicesSilent
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse}
+            exp_annotations: {summary: "No datagram reaches dormouse any more."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_dtls_handshakes_failed_total{kind="wrong_key", job="dormouse", instance="n1"}
+        values: 0+5x60 300+100x60
+      - series: dormouse_dtls_handshakes_total{job="dormouse", instance="n1"}
+        values: 0+20x60 1200+20x60
+    alert_rule_test:
+      - {alertname: DormouseHandshakesFailing, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseHandshakesFailing
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "Most DTLS handshakes with dormouse fail."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_http_requests_total{status="503", route="/platform", job="dormouse", instance="n1"}
+        values: 0+1x60 60+20x60
+      - series: dormouse_http_requests_total{status="200", route="/platform", job="dormouse", instance="n1"}
+        values: 0+100x60 6000+100x60
+    alert_rule_test:
+      - {alertname: DormouseAPIErrors, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseAPIErrors
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 fails more than 5 % of HTTP requests."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_shell_panics_total{job="dormouse", instance="n1"}
+        values: 0x60 0x50 1x9
+    alert_rule_test:
+      - {alertname: DormouseEndpointPanics, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseEndpointPanics
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "The code for a device panicked on n1."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_certificate_expiry_timestamp_seconds{certificate="http", job="dormouse", instance="n1"}
+        values: 1214000x60 1214000x60
+    alert_rule_test:
+      - {alertname: DormouseCertificateExpiring, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseCertificateExpiring
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "A certificate of n1 expires within 14 days."}
