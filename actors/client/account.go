@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"dormouse/actors/intake"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
+	"dormouse/codec/trace"
 	"dormouse/codec/wire"
 )
 
@@ -75,14 +77,19 @@ func (a *account) tick(now time.Time, fx *endpoint.Effects) {
 
 // message begins a session with a request, and gives it all that comes.
 func (a *account) message(now time.Time, d *bootstrap.Datagram, fx *endpoint.Effects) {
+	if a.endpoint.Recorded(now) {
+		if raw, err := d.Message.Append(nil); err == nil {
+			a.endpoint.RecordBootstrap(now, &d.Path, trace.Message{Device: true, Raw: raw}, fx)
+		}
+	}
 	if d.Message.Code.IsRequest() && a.endpoint.Suspended() {
-		a.forbid(d, fx)
+		a.forbid(now, d, fx)
 		return
 	}
 	if a.session == nil {
 		target, _ := intake.SortBootstrap(&d.Message)
 		if target != intake.Bootstrap && target != intake.Pack {
-			a.stray(d, fx)
+			a.stray(now, d, fx)
 			return
 		}
 		a.session = bootstrap.New(a.env, a.id, a.nameOf(&d.Message))
@@ -91,11 +98,11 @@ func (a *account) message(now time.Time, d *bootstrap.Datagram, fx *endpoint.Eff
 }
 
 // forbid refuses a device that is suspended. Nothing is kept of it.
-func (a *account) forbid(d *bootstrap.Datagram, fx *endpoint.Effects) {
+func (a *account) forbid(now time.Time, d *bootstrap.Datagram, fx *endpoint.Effects) {
 	fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.SuspendedRefused, Endpoint: a.id, Detail: d.Path.Peer.String(), Refused: a.turned(d, "")})
 	var reply coap.Message
 	intake.Answer(&d.Message, coap.Forbidden, &reply)
-	a.send(bootstrap.Send{Path: d.Path, Payload: encoded(&reply), Sealed: d.Sealed}, fx)
+	a.send(now, bootstrap.Send{Path: d.Path, Payload: encoded(&reply), Sealed: d.Sealed}, fx)
 }
 
 // turned describes who was refused with a request.
@@ -106,7 +113,7 @@ func (a *account) turned(d *bootstrap.Datagram, why string) *endpoint.Refused {
 }
 
 // stray rejects an answer to what nobody asked.
-func (a *account) stray(d *bootstrap.Datagram, fx *endpoint.Effects) {
+func (a *account) stray(now time.Time, d *bootstrap.Datagram, fx *endpoint.Effects) {
 	fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.StrayMessage, Endpoint: a.id, Detail: d.Path.Peer.String()})
 	var reply coap.Message
 	target, fault := intake.SortBootstrap(&d.Message)
@@ -114,7 +121,7 @@ func (a *account) stray(d *bootstrap.Datagram, fx *endpoint.Effects) {
 		fault = intake.StrangeToken
 	}
 	if target != intake.Empty && intake.Refuse(&d.Message, fault, &reply) {
-		a.send(bootstrap.Send{Path: d.Path, Payload: encoded(&reply), Sealed: d.Sealed}, fx)
+		a.send(now, bootstrap.Send{Path: d.Path, Payload: encoded(&reply), Sealed: d.Sealed}, fx)
 	}
 }
 
@@ -136,7 +143,7 @@ func (a *account) hand(now time.Time, ev bootstrap.Event, fx *endpoint.Effects) 
 		a.r.Session, a.save = a.own.Record, true
 	}
 	for _, s := range a.own.Sends {
-		a.send(s, fx)
+		a.send(now, s, fx)
 	}
 	for _, n := range a.own.Notices {
 		at := len(fx.Notices)
@@ -148,7 +155,8 @@ func (a *account) hand(now time.Time, ev bootstrap.Event, fx *endpoint.Effects) 
 	}
 }
 
-func (a *account) send(s bootstrap.Send, fx *endpoint.Effects) {
+func (a *account) send(now time.Time, s bootstrap.Send, fx *endpoint.Effects) {
+	plain := s.Payload
 	if s.Sealed {
 		live := a.live()
 		if live == nil {
@@ -159,6 +167,9 @@ func (a *account) send(s bootstrap.Send, fx *endpoint.Effects) {
 		}
 	}
 	fx.Sends = append(fx.Sends, endpoint.Send{Path: s.Path, Payload: s.Payload})
+	if a.endpoint.Recorded(now) {
+		a.endpoint.RecordBootstrap(now, &s.Path, trace.Message{Raw: bytes.Clone(plain)}, fx)
+	}
 }
 
 // keep writes what has changed: signpost, timer, record.

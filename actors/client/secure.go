@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/trace"
 	"dormouse/codec/wire"
 )
 
@@ -34,6 +35,10 @@ func (a *account) establish(now time.Time, ev *endpoint.Establish, fx *endpoint.
 		a.at = ev.Path
 		a.point(wire.SecureSign(ev.Path.Peer), fx)
 		fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.SessionBegun, Endpoint: a.id, Detail: a.secure.Secrets.Suite.String()})
+		if a.endpoint.Recorded(now) {
+			event := fmt.Sprintf("handshake with the bootstrap server, key %q", a.secure.Identity)
+			a.endpoint.RecordBootstrap(now, &ev.Path, trace.Message{Event: event}, fx)
+		}
 		a.keep(now, fx)
 	}
 	fx.Replies = append(fx.Replies, func(failed error) {

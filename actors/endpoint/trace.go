@@ -121,9 +121,23 @@ func (e *Endpoint) happens(what string, fx *Effects) {
 	}
 }
 
+// Recorded reports that the messages of the device are recorded.
+func (e *Endpoint) Recorded(now time.Time) bool {
+	until, waits := e.at.TracedUntil(now)
+	return waits || !until.IsZero()
+}
+
+// RecordBootstrap adds a message to or from the bootstrap server to the log of a device that
+// is Recorded. m.Raw belongs to the log from then on.
+func (e *Endpoint) RecordBootstrap(now time.Time, path *wire.ReturnPath, m trace.Message, fx *Effects) {
+	m.Bootstrap = true
+	e.note(path, m, fx)
+	e.tellTracer(now, fx)
+}
+
 func (e *Endpoint) note(path *wire.ReturnPath, m trace.Message, fx *Effects) {
 	m.Peer, m.Local, m.Secure = path.Peer, path.Local, path.Secure()
-	if e.known {
+	if e.known && !m.Bootstrap {
 		m.Root = e.reg().Objects.Root
 	}
 	fx.said = append(fx.said, m)

@@ -57,10 +57,10 @@ func (b *Book) Add(of ids.Endpoint, era uint32, m Clean) {
 		b.logs[of] = r
 	}
 	d := Datagram{m.At, m.Device, m.Raw}
-	p := b.taker(r, &d)
+	p := b.taker(r, &d, m.Bootstrap)
 	if p == nil || m.Event != "" {
 		p = &place{of: of, Exchange: Exchange{
-			Number: uint64(m.At.UnixMicro()), At: m.At, Peer: m.Peer, Local: m.Local, Secure: m.Secure,
+			Number: uint64(m.At.UnixMicro()), At: m.At, Peer: m.Peer, Local: m.Local, Secure: m.Secure, Bootstrap: m.Bootstrap,
 			About: pathsText(m.About), Root: m.Root, Operation: m.Operation, Event: m.Event,
 		}}
 		if n := len(r.places); n > 0 {
@@ -84,9 +84,9 @@ func (b *Book) Add(of ids.Endpoint, era uint32, m Clean) {
 }
 
 // taker is the exchange that a datagram belongs to, nil for a new one.
-func (b *Book) taker(r *record, d *Datagram) *place {
+func (b *Book) taker(r *record, d *Datagram, bootstrap bool) *place {
 	for i, n := len(r.places)-1, 0; i >= 0 && n < lookBack; i, n = i-1, n+1 {
-		if p := r.places[i].Value.(*place); p.takes(d) {
+		if p := r.places[i].Value.(*place); p.Bootstrap == bootstrap && p.takes(d) {
 			return p
 		}
 	}

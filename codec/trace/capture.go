@@ -92,6 +92,9 @@ func comment(x *Exchange) string {
 	if x.Secure {
 		texts = append(texts, "Travelled over DTLS, by the server's port for that.")
 	}
+	if x.Bootstrap {
+		texts = append(texts, "The server is the bootstrap server, on a port of its own.")
+	}
 	if port := x.Peer.Port(); port != devicePort(port) {
 		texts = append(texts, "The device's port was "+strconv.Itoa(int(port))+".")
 	}

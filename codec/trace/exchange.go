@@ -21,6 +21,8 @@ type Message struct {
 	Secure bool           // it travelled over DTLS
 	Raw    []byte         // without DTLS
 
+	Bootstrap bool // the server is the bootstrap server
+
 	// About is what the payload of a response may be about: the paths of its request. None:
 	// nobody knows. Of a request it is read from the message.
 	About []lwm2m.Path
@@ -49,6 +51,7 @@ type Exchange struct {
 	Peer      netip.AddrPort `json:"peer"`
 	Local     netip.Addr     `json:"local,omitzero"`
 	Secure    bool           `json:"secure,omitempty"`
+	Bootstrap bool           `json:"bootstrap,omitempty"`
 	About     string         `json:"about,omitempty"` // paths, with blanks between them
 	Root      string         `json:"root,omitempty"`
 	Operation ids.Operation  `json:"operation,omitempty"`

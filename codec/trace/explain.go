@@ -80,6 +80,11 @@ func Explain(x *Exchange, registry *model.Registry) Explained {
 	_ = coap.Parse(x.Said[0].Raw, &first) // what of it can be read is told
 	e.From, e.Bytes, e.Sent = side(x.Said[0].Device), len(x.Said[0].Raw), x.repetitions()
 	e.What, e.Detail = what(&first, x.Said[0].Device), detail(&first)
+	if x.Bootstrap && !x.Said[0].Device {
+		if e.What = "Bootstrap-" + e.What; first.Path() == "bs" {
+			e.What = "Bootstrap-Finish"
+		}
+	}
 	e.Values = values(x, &first, registry)
 	if a := x.answer(); a != nil {
 		_ = coap.Parse(a.Raw, &answer)
@@ -87,6 +92,9 @@ func Explain(x *Exchange, registry *model.Registry) Explained {
 		e.Answered, e.Duration = len(a.Raw), &took
 		e.Code, e.Answer = answer.Code.String(), codeNames[answer.Code]
 		e.Cause = cause(&first, &answer, a.Device)
+		if e.What == "Bootstrap-Finish" && answer.Code == coap.NotAcceptable {
+			e.Cause = "The device finds the configuration inconsistent that bootstrap gave it."
+		}
 		if location := answer.LocationPath(); location != "" {
 			e.Answer += " /" + location
 		}
@@ -196,7 +204,9 @@ func asked(m *coap.Message) string {
 		return "De-register"
 	case to == "dp":
 		return "Send"
-	case to == "bs", to == "bspack":
+	case to == "bspack":
+		return "Bootstrap-Pack-Request"
+	case to == "bs":
 		return "Bootstrap-Request"
 	}
 	return "Request " + m.Code.String() + " /" + m.Path()
