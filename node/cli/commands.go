@@ -16,6 +16,8 @@ var List = []Command{
 	{"operations", "list, show and cancel what devices were asked", Operations},
 	{"post-operations", "set what runs on each device after it registered", PostOperations},
 	{"devices", "list, add, import, export and remove devices", Devices},
+	{"compare", "show and copy the settings in which two devices differ", Compare},
+	{"profiles", "save the settings of a device under a name", Profiles},
 	{"refusals", "show which devices were refused, and why", Refusals},
 	{"overview", "show what is wrong, grouped by what the devices share", Overview},
 	{"types", "define objects, and what becomes of their values", Types},
