@@ -109,8 +109,6 @@ func TestMessagesOfADevice(t *testing.T) {
 	w.see("Nothing heard yet")
 	n.knock(t, "devkit7")
 	w.see("The unknown endpoint name “devkit7”")
-	n.knock(t, "devkit-07", "lt=soon")
-	w.within("log", "cannot be taken")
 	n.knock(t, "devkit-07")
 	w.within("log", "came without DTLS")
 
@@ -119,6 +117,8 @@ func TestMessagesOfADevice(t *testing.T) {
 	w.press("Save")
 	w.within("s-securityMode", "NO_SEC")
 	w.visit(page + "/messages")
+	n.knock(t, "devkit-07", "lt=soon")
+	w.within("log", "4.00 Bad Request")
 	n.device(t, "devkit-07")
 	w.within("log", "2.01 Created")
 	n.carryOut(t, page, `write /3/0/14 "<i>"`)

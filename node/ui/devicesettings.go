@@ -146,6 +146,9 @@ func showDeviceSettings(v *visit) (view, error) {
 
 func settingRowOf(f *provision.Field, own map[string]string, usual settingDefault) settingRow {
 	value := own[f.Name]
+	if f.Name == "type" && value == f.Default { // every managed object shows one
+		value = ""
+	}
 	f.Default = usual.Value
 	row := settingRow{formField: fieldOf(f, value), Was: value, Own: value != "", Fixed: f.Name == "endpointId"}
 	row.Default = cmp.Or(usual.Value, unsetSettings[f.Name], "none")

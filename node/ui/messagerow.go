@@ -36,20 +36,21 @@ func messageRows(exchanges []trace.Explained, refusals []backend.Refusal, c word
 	for i := range refusals {
 		r := refusedRowOf(&refusals[i], c)
 		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x messageRow) bool {
-			return x.FromDevice && x.Cause != "" && time.UnixMicro(x.order).Sub(refusals[i].Time).Abs() < sameAttempt
+			later := refusals[i].Time.Sub(time.UnixMicro(x.order).Truncate(time.Millisecond))
+			return x.FromDevice && x.Cause != "" && later >= 0 && later < sameAttempt
 		})
 		if recorded < 0 {
 			rows = append(rows, r)
 		} else {
-			rows[recorded].Cause += " " + r.Cause
+			rows[recorded].Cause = r.Cause // which also says what helps
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b messageRow) int { return cmp.Compare(b.order, a.order) })
 	return rows
 }
 
-// sameAttempt is how close in time a refusal and a refused exchange are when they are one.
-const sameAttempt = 20 * time.Millisecond
+// sameAttempt is how long after a refused exchange its refusal may be noted.
+const sameAttempt = 500 * time.Millisecond
 
 // messageTime shows a time to the millisecond, with the day where that is not today.
 func messageTime(t time.Time, c words.Clock) words.Moment {

@@ -31,6 +31,16 @@ type lineResult struct {
 	Values            json.RawMessage
 }
 
+// UnmarshalJSON implements json.Unmarshaler. The results of a connector's job have another
+// shape, with numbers for lines: pages read those elsewhere.
+func (r *lineResult) UnmarshalJSON(b []byte) error {
+	type fields lineResult
+	if json.Unmarshal(b, (*fields)(r)) != nil {
+		*r = lineResult{}
+	}
+	return nil
+}
+
 // deviceOperations are the newest of a device, the last one first.
 func (v *visit) deviceOperations(id string, most int) (list []operation, err error) {
 	var found struct{ Operations []operation }

@@ -65,3 +65,17 @@ func TestShellErrorPointsAtItsPlace(t *testing.T) {
 		t.Errorf("%#v", e)
 	}
 }
+
+func TestEachLineHasItsOwnResult(t *testing.T) {
+	o := operation{Results: []lineResult{
+		{Code: "2.05", Values: []byte(`{"/1/0/1":60}`)}, {Code: "2.04"}, {Code: "2.05", Values: []byte(`{"/1/0/1":90}`)},
+		{Code: "2.05", Values: []byte(`{"/3/0/9":{"pmin":"5"}}`)},
+	}}
+	o.Command.Text = "read /1/0/1\nwrite /1/0/1 90\nread /1/0/1\ndiscover /3/0/9"
+	o.Command.Result = "/1/0/1 Lifetime: 60\n2.04 Changed\n/1/0/1 Lifetime: 90\n</3/0/9>;pmin=5"
+	for i, want := range []string{"/1/0/1 Lifetime: 60", "2.04 Changed", "/1/0/1 Lifetime: 90", `/3/0/9 {"pmin":"5"}`} {
+		if got := toldLines(&o)[i].Result; got != want {
+			t.Errorf("line %d: got %q, want %q", i+1, got, want)
+		}
+	}
+}

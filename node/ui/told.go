@@ -2,6 +2,8 @@ package ui
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -204,13 +206,22 @@ func resultText(r *lineResult, shown []string, lines int) string {
 	if lines == 1 {
 		return strings.Join(shown, "\n")
 	}
+	// The same path may be read twice, so only names are taken from the text.
 	var out []string
 	values := r.values()
 	for _, line := range shown {
-		path, _, _ := strings.Cut(line, " ")
-		if _, has := values[strings.TrimSuffix(path, ":")]; has {
-			out = append(out, line)
+		label, _, _ := strings.Cut(line, ": ")
+		first, _, _ := strings.Cut(label, " ")
+		if len(r.Values) == 0 && first == r.Code {
+			return label
 		}
+		if value, has := values[first]; has {
+			out = append(out, label+": "+plain(value))
+			delete(values, first)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		out = append(out, strings.TrimSpace(name+" "+plain(values[name])))
 	}
 	return strings.Join(out, "\n")
 }

@@ -21,8 +21,9 @@
     const svg = figure.querySelector("svg[data-points]");
     const points = svg ? JSON.parse(svg.getAttribute("data-points") || "null") : null;
     if (!points || !points.t.length) return null;
-    if (points.t.length === 1) { // uPlot draws no single one: a short line
-      points.t.unshift(points.t[0] - (points.to - points.from) / 250);
+    const least = (points.to - points.from) / 250;
+    if (points.t[points.t.length - 1] - points.t[0] < least) { // too close together to be seen: a short line
+      points.t.unshift(points.t[0] - least);
       for (const list of [points.v, points.lo, points.hi]) if (list) list.unshift(list[0]);
     }
     return points;

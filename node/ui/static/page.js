@@ -228,7 +228,22 @@
     b.form.append(said);
   }
 
+  /**
+   * dropped hands a file that is dropped anywhere on an upload form to its field.
+   * @param {DragEvent} e
+   */
+  function dropped(e) {
+    const field = e.target instanceof Element && e.target.closest("form.upload")?.querySelector("input[type=file]");
+    if (!(field instanceof HTMLInputElement) || !e.dataTransfer) return;
+    e.preventDefault();
+    if (e.type !== "drop") return;
+    field.files = e.dataTransfer.files;
+    field.dispatchEvent(new Event("change", { bubbles: true }));
+  }
+
   function begin() {
+    const tab = /** @type {HTMLElement | null} */ (document.querySelector(".tabs > [aria-current]"));
+    tab?.parentElement?.scrollTo(tab.offsetLeft - (tab.parentElement.clientWidth - tab.offsetWidth) / 2, 0); // on a phone
     const zone = Intl.DateTimeFormat().resolvedOptions().timeZone || "";
     for (const f of document.querySelectorAll("input[data-zone]")) /** @type {HTMLInputElement} */ (f).value = zone;
     follow();
@@ -237,6 +252,8 @@
 
   document.addEventListener("keydown", key);
   document.addEventListener("click", copied);
+  document.addEventListener("dragover", dropped);
+  document.addEventListener("drop", dropped);
   document.addEventListener("click", outside, true);
   document.addEventListener("visibilitychange", () => (document.hidden ? leave() : follow()));
   // What was swapped in may be older than what the stream sent last: it begins anew.
