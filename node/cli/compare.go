@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dormouse/codec/compare"
@@ -67,7 +68,7 @@ func (p *people) compare(read, write bool) error {
 			}
 			state = "operation " + operation
 		}
-		if err := out.row(d.Path, orNone(d.Name), comparedValue(d.Value), comparedValue(d.Reference), state); err != nil {
+		if err := out.row(d.Path, orNone(shown(d.Name)), comparedValue(d.Value), comparedValue(d.Reference), state); err != nil {
 			return err
 		}
 	}
@@ -79,11 +80,11 @@ func (p *people) compare(read, write bool) error {
 
 // comparedValue is a JSON value for a terminal.
 func comparedValue(raw json.RawMessage) string {
-	text := string(raw)
-	if text != `""` {
-		_ = json.Unmarshal(raw, &text) // what is no string stays as it is
+	var text string
+	if json.Unmarshal(raw, &text) == nil {
+		return strconv.Quote(text)
 	}
-	return orNone(text)
+	return orNone(string(raw))
 }
 
 // differences are the properties that are not as in the reference: all, or those below paths.

@@ -36,7 +36,7 @@ func Profiles(args []string, system System) int {
 
 func (p *people) listProfiles() error {
 	return table(p, backend.ProfilesPath, "profiles", "NAME\tFROM\tSAVED", all, func(f compare.Profile) []string {
-		return []string{shown(f.Name), orNone(f.Source), f.Time.Format(time.RFC3339)}
+		return []string{shown(f.Name), orNone(shown(f.Source)), f.Time.Format(time.RFC3339)}
 	})
 }
 

@@ -70,7 +70,7 @@ func (c shellCompleter) complete(line string) []shellOffer {
 		return offersWithPrefix(c.values(before[arguments]), word)
 	case (verb == "writeattr" || verb == "observe") && arguments == 1:
 		return offersWithPrefix(attributeOffers(), word)
-	case arguments == 0 && verb != "coap", slices.Contains([]string{"cread", "cobserve", "cwrite", "cancelobservation"}, verb):
+	case arguments == 0 && verb != "coap" && verb != "fwupdate", slices.Contains([]string{"cread", "cobserve", "cwrite", "cancelobservation"}, verb):
 		return c.paths(verb, word)
 	}
 	return nil
