@@ -63,3 +63,8 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	return o, nil
 }
+
+// SuiteNames are the cipher suites as flags and scenario files name them.
+var SuiteNames = map[string]dtlsrec.Suite{
+	"ccm8": dtlsrec.CCM8, "ccm": dtlsrec.CCM, "gcm": dtlsrec.GCM, "cbc": dtlsrec.CBCSHA256,
+}
