@@ -104,6 +104,13 @@ bench: build
 pulls: build
 	PULLS_BIN=$(abspath bin) $(GO) test -run '^$$' -bench 'Pulls/$(if $(ONLY),^$(ONLY)$$)' -benchtime 1x -timeout 15m ./node/download
 
+## scenario: a load test of bench/scenario/examples; its reports go to bin/
+SCENARIO ?= mixed
+.PHONY: scenario
+scenario: build
+	bin/dormouse-bench run bench/scenario/examples/$(SCENARIO).yaml --spawn bin/dormouse \
+		--json bin/$(SCENARIO).json --html bin/$(SCENARIO).html $(ARGS)
+
 ## bulk: 100 000 devices are registered by a file of 10 MB, again, and deleted
 bulk:
 	BULK=100000 $(GO) test -count=1 -v -run '^TestBulkRegistration$$' -timeout 30m ./node/app

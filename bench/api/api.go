@@ -24,11 +24,15 @@ var client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleCo
 // Call is one request of the API, whose answer must be a success. body is nil
 // for none.
 func Call(ctx context.Context, method, url string, body []byte) ([]byte, error) {
+	return call(ctx, method, url, "application/json", body)
+}
+
+func call(ctx context.Context, method, url, contentType string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("api: %s %s: %w", method, url, err)
 	}
-	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("Content-Type", contentType)
 	Authorize(r)
 	answer, err := client.Do(r)
 	if err != nil {

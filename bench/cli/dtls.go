@@ -29,16 +29,16 @@ type dtlsFlags struct {
 
 func (f *dtlsFlags) define(flags *flag.FlagSet) {
 	flags.BoolVar(&f.on, "dtls", false, "speak DTLS 1.2 with pre-shared keys")
-	flags.StringVar(&f.identity, "psk-identity", "{endpoint}", "of the devices' keys; {endpoint} is the name of the device")
-	flags.StringVar(&f.key, "psk-key", "", "of all devices, hex digits (default: each has one that is made from --psk-seed and its identity)")
-	flags.StringVar(&f.seed, "psk-seed", "", "what keys are made from: the same seed makes the same keys")
+	f.defineKeys(flags)
 	flags.StringVar(&f.suite, "suite", "ccm8", "cipher suites to offer, best first: ccm8, ccm, gcm, cbc (with --cid=false)")
 	flags.BoolVar(&f.cid, "cid", true, "offer a Connection ID: the session survives a change of address")
 	flags.IntVar(&f.rebind, "rebind-every", 0, "send from another address after so many messages, as behind a NAT that forgets; 0: never")
 }
 
-var suiteNames = map[string]dtlsrec.Suite{
-	"ccm8": dtlsrec.CCM8, "ccm": dtlsrec.CCM, "gcm": dtlsrec.GCM, "cbc": dtlsrec.CBCSHA256,
+func (f *dtlsFlags) defineKeys(flags *flag.FlagSet) {
+	flags.StringVar(&f.identity, "psk-identity", "{endpoint}", "of the devices' keys; {endpoint} is the name of the device")
+	flags.StringVar(&f.key, "psk-key", "", "of all devices, hex digits (default: each has one that is made from --psk-seed and its identity)")
+	flags.StringVar(&f.seed, "psk-seed", "", "what keys are made from: the same seed makes the same keys")
 }
 
 // errNoDTLS is told of flags that would do nothing.
@@ -47,7 +47,7 @@ var errNoDTLS = errors.New("--provision and --rebind-every want --dtls")
 // read is what the flags say. Errors quote no key.
 func (f *dtlsFlags) read() (c secure.Credentials, suites []dtlsrec.Suite, err error) {
 	for _, name := range split(f.suite) {
-		suite, known := suiteNames[strings.ToLower(name)]
+		suite, known := secure.SuiteNames[strings.ToLower(name)]
 		if !known {
 			return c, nil, fmt.Errorf("%q is none of ccm8, ccm, gcm and cbc", name)
 		}

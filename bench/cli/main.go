@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"dormouse/bench/chaos/syncs"
@@ -19,9 +20,10 @@ import (
 
 // command is one sub-command.
 type command struct {
-	name    string
-	summary string // what it does, in one line
-	details string // for its --help: what it measures and how to read the figures
+	name     string
+	operands string // what follows the name beside flags; "": nothing may
+	summary  string // what it does, in one line
+	details  string // for its --help: what it measures and how to read the figures
 
 	// define registers the flags and returns what is run once they are parsed.
 	// Its results go to stdout; an error is printed and ends with status 1.
@@ -32,6 +34,8 @@ type command struct {
 var commands = []command{
 	echoCommand,
 	loadCommand,
+	runCommand,
+	compareCommand,
 	reportCommand,
 	deviceCommand,
 	chaosCommand,
@@ -47,7 +51,7 @@ func Main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// run returns the exit status: 0 done, 1 failed, 2 called wrongly.
+// run returns the exit status: 0 done, 1 failed, 2 called wrongly, 3 a threshold missed.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if len(args) == 0 {
 		printHelp(stderr)
@@ -78,12 +82,12 @@ func (c command) run(ctx context.Context, args []string, stdout, stderr io.Write
 	flags := flag.NewFlagSet(c.name, flag.ContinueOnError)
 	flags.SetOutput(io.Discard) // errors and help are printed here, to where they belong
 	do := c.define(flags)
-	err := flags.Parse(args)
+	err := parseAnywhere(flags, args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		c.printHelp(stdout, flags)
 		return 0
-	case err == nil && flags.NArg() > 0:
+	case err == nil && flags.NArg() > 0 && c.operands == "":
 		err = fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}
 	if err != nil {
@@ -92,9 +96,36 @@ func (c command) run(ctx context.Context, args []string, stdout, stderr io.Write
 	}
 	if err := do(ctx, stdout); err != nil {
 		fmt.Fprintf(stderr, "dormouse-bench %s: %v\n", c.name, err)
-		return 1
+		failure := statusError{status: 1}
+		errors.As(err, &failure)
+		return failure.status
 	}
 	return 0
+}
+
+// statusError ends the program with another status than 1.
+type statusError struct {
+	status int
+	error
+}
+
+const (
+	statusUsage  = 2
+	statusMissed = 3 // a threshold
+)
+
+// parseAnywhere takes flags before and after the operands, and leaves those in flags.Args.
+func parseAnywhere(flags *flag.FlagSet, args []string) error {
+	operands := []string{"--"}
+	for {
+		if err := flags.Parse(args); err != nil {
+			return err
+		}
+		if flags.NArg() == 0 {
+			return flags.Parse(operands)
+		}
+		operands, args = append(operands, flags.Arg(0)), flags.Args()[1:]
+	}
 }
 
 func printHelp(w io.Writer) {
@@ -106,7 +137,7 @@ func printHelp(w io.Writer) {
 }
 
 func (c command) printHelp(w io.Writer, flags *flag.FlagSet) {
-	fmt.Fprintf(w, "usage: dormouse-bench %s [flags]\n\n%s\n\nflags:\n", c.name, c.details)
+	fmt.Fprintf(w, "usage: dormouse-bench %s [flags]\n\n%s\n\nflags:\n", strings.TrimSpace(c.name+" "+c.operands), c.details)
 	flags.SetOutput(w)
 	flags.PrintDefaults()
 }

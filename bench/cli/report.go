@@ -68,19 +68,6 @@ func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 			o.Progress = os.Stderr
 		}
 		r, err := report.Run(ctx, o)
-		return errors.Join(err, r.WriteText(stdout), writeFile(*file, &r))
+		return errors.Join(err, r.WriteText(stdout), writeFile(*file, r.WriteJSON))
 	}
-}
-
-// writeFile writes a report's figures, where a file is named.
-func writeFile(name string, r *report.Report) (err error) {
-	if name == "" {
-		return nil
-	}
-	f, err := os.Create(name)
-	if err != nil {
-		return fmt.Errorf("writing the figures: %w", err)
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	return r.WriteJSON(f)
 }

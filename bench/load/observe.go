@@ -4,24 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"net/http"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"dormouse/bench/api"
-	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 )
 
-const (
-	apiWorkers = 8 // requests at the same time
-
-	// observeFor is how long devices wait after the last operation was taken.
-	observeFor = 60 * time.Second
-)
+// observeFor is how long devices wait after the last operation was taken.
+const observeFor = 60 * time.Second
 
 // Observe has the server observe the first n devices, which must be registered
 // and awake: it orders that through the API at base ("http://127.0.0.1:8080"),
@@ -77,39 +67,5 @@ func (g *Generator) order(ctx context.Context, base string, n int) error {
 	for i := range n {
 		wanted[g.options.endpoint(uint32(i))] = true
 	}
-	found, err := api.Objects(ctx, base, wanted)
-	if err != nil {
-		return err
-	}
-	if len(found) < n {
-		return fmt.Errorf("load: the inventory at %s has %d of %d devices", base, len(found), n)
-	}
-	return postAll(ctx, base, slices.Collect(maps.Values(found)))
-}
-
-// postAll posts the operations, a few at a time; the first error ends it.
-func postAll(ctx context.Context, base string, devices []ids.Object) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	next := make(chan ids.Object)
-	var workers sync.WaitGroup
-	for range apiWorkers {
-		workers.Go(func() {
-			for id := range next {
-				body := platform.NewOperation{Device: id, Text: "observe " + sensor.String()}.Append(nil)
-				if _, err := api.Call(ctx, http.MethodPost, base+"/devicecontrol/operations", body); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	for _, id := range devices {
-		if ctx.Err() != nil {
-			break
-		}
-		next <- id
-	}
-	close(next)
-	workers.Wait()
-	return context.Cause(ctx)
+	return api.Order(ctx, base, wanted, "observe "+sensor.String())
 }

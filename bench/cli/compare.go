@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"strings"
+
+	"dormouse/bench/scenario"
+	"dormouse/bench/scenario/results"
+)
+
+var compareCommand = command{
+	name:     "compare",
+	operands: "BASELINE.json OTHER.json...",
+	summary:  "the results of several runs of a scenario, side by side",
+	details: `Shows up to four files of "run --json" side by side, each figure with its ratio to
+that of the first. One file alone is shown as it is.
+
+  dormouse-bench compare before.json after.json --html both.html --tolerance 20%
+
+Exit status 3: with --tolerance, the rate, the p99 or the share of failures of an
+action is worse than in the first file by more than that.`,
+	define: defineCompare,
+}
+
+func defineCompare(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+	html := flags.String("html", "", "write a report with charts to this `file`")
+	tolerance := -1.0
+	flags.Func("tolerance", "fail if a run is worse than the first by more than this `share`, like 20%", func(s string) (err error) {
+		tolerance, err = scenario.Share.Parse(s)
+		return err
+	})
+	return func(_ context.Context, stdout io.Writer) error {
+		reports, err := readReports(flags.Args())
+		if err = errors.Join(err, checkOutputs(flags.Args(), *html)); err != nil {
+			return statusError{statusUsage, err}
+		}
+		if err := errors.Join(writeHTML(*html, reports...), results.WriteText(stdout, reports...)); err != nil || tolerance < 0 {
+			return err
+		}
+		var worse []string
+		for _, r := range reports[1:] {
+			worse = append(worse, results.Regressions(reports[0], r, tolerance)...)
+		}
+		if len(worse) > 0 {
+			return statusError{statusMissed, errors.New("worse than the baseline:\n  " + strings.Join(worse, "\n  "))}
+		}
+		return nil
+	}
+}
+
+// readReports labels the runs by their files if their own labels do not differ.
+func readReports(files []string) (reports []*results.Report, err error) {
+	if len(files) < 1 || len(files) > results.MaxRuns {
+		return nil, fmt.Errorf("want 1 to %d files of dormouse-bench run --json", results.MaxRuns)
+	}
+	labels := map[string]bool{}
+	for _, name := range files {
+		r, err := readFile(name, results.Read)
+		if err != nil {
+			return nil, err
+		}
+		reports, labels[r.Label] = append(reports, r), true
+	}
+	if len(labels) < len(reports) {
+		for i, r := range reports {
+			r.Label = strings.TrimSuffix(files[i], ".json")
+		}
+	}
+	return reports, nil
+}

@@ -1,0 +1,175 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/csv"
+	"encoding/hex"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/term"
+
+	"dormouse/bench/scenario"
+	"dormouse/bench/scenario/results"
+	"dormouse/bench/scenario/runner"
+	"dormouse/bench/scenario/virtual"
+	"dormouse/bench/server"
+)
+
+var runCommand = command{
+	name:     "run",
+	operands: "SCENARIO.yaml",
+	summary:  "a load test from a scenario file, against any LwM2M server",
+	details: `Runs the groups of devices and the phases of a scenario, shows them while they
+run, and checks the scenario's thresholds. docs/load-tests.md describes the file.
+
+  dormouse-bench run storm.yaml --spawn bin/dormouse --html storm.html
+  dormouse-bench run plain.yaml --server coap://127.0.0.1:5683 --pid 4711 --json other.json
+  dormouse-bench run storm.yaml --check
+
+Exit status: 0 all thresholds are met, 1 the run failed or was interrupted,
+2 a mistake in the command or the file, 3 a threshold is missed.`,
+	define: defineRun,
+}
+
+type runFlags struct {
+	options                  runner.Options
+	dtls                     dtlsFlags
+	spawn, label, json, html string
+	check, keys, quiet       bool
+}
+
+func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
+	var f runFlags
+	o := &f.options
+	flags.Func("server", "`URI` like coap://host:5683 or coaps://host:5684; repeat it for both, and for the nodes of a cluster", f.addServers)
+	flags.StringVar(&f.spawn, "spawn", "", "start a dormouse instead: program and flags, separated by blanks")
+	flags.StringVar(&o.API, "api", "", "`URL` of a dormouse's API: post the keys, and order observations and firmware updates")
+	flags.IntVar(&o.Meter.PID, "pid", 0, "the server's process on this machine, to measure its CPU and memory")
+	flags.StringVar(&o.Meter.Data, "data", "", "the server's data `directory`, to measure its size (default with --spawn: a temporary one)")
+	flags.BoolVar(&o.OwnPorts, "own-ports", false, "a socket for each device on loopback too, as a server in a container needs it")
+	flags.StringVar(&o.Prefix, "prefix", "bench-", "of endpoint names, before group and number")
+	f.dtls.defineKeys(flags)
+	flags.Uint64Var(&o.Seed, "seed", 0, "of arrivals, loss and message IDs (default: another each time)")
+	flags.StringVar(&f.label, "label", "", "name of this run in reports (default: the server)")
+	flags.StringVar(&f.json, "json", "", "write the results to this `file`, for programs and for compare")
+	flags.StringVar(&f.html, "html", "", "write a report with charts to this `file`")
+	flags.BoolVar(&f.check, "check", false, "only check the scenario, and print what it would do")
+	flags.BoolVar(&f.keys, "keys", false, "only print the keys of the DTLS devices as CSV, for another server")
+	flags.BoolVar(&f.quiet, "quiet", false, "no live view")
+	return func(ctx context.Context, stdout io.Writer) error {
+		s, err := f.read(flags.Args())
+		switch {
+		case err != nil:
+			return statusError{statusUsage, err}
+		case f.check:
+			_, err = fmt.Fprint(stdout, s)
+			return err
+		case f.keys:
+			return f.printKeys(stdout, s)
+		}
+		return f.run(ctx, stdout, s)
+	}
+}
+
+func (f *runFlags) addServers(list string) error {
+	for _, uri := range split(list) {
+		u, err := url.Parse(uri)
+		if err != nil || u.Scheme != "coap" && u.Scheme != "coaps" || u.Hostname() == "" || len(u.Path) > 1 {
+			return errors.New("want coap://HOST:PORT or coaps://HOST:PORT")
+		}
+		servers, port := &f.options.CoAP, "5683"
+		if u.Scheme == "coaps" {
+			servers, port = &f.options.CoAPS, "5684"
+		}
+		a, err := net.ResolveUDPAddr("udp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
+		if err != nil {
+			return err
+		}
+		*servers = append(*servers, netip.AddrPortFrom(a.AddrPort().Addr().Unmap(), uint16(a.Port)))
+	}
+	return nil
+}
+
+// read checks the command line and reads the scenario.
+func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
+	o := &f.options
+	f.spawn, o.API = strings.TrimSpace(f.spawn), strings.TrimSuffix(o.API, "/")
+	switch named := len(o.CoAP)+len(o.CoAPS) > 0; {
+	case len(files) != 1:
+		return nil, errors.New("want one scenario file")
+	case f.spawn != "" && (named || o.API != "" || o.Meter.PID != 0):
+		return nil, errors.New("--spawn goes with none of --server, --api and --pid")
+	case f.spawn == "" && !named && !f.check && !f.keys:
+		return nil, errors.New("name the server with --server, or start a dormouse with --spawn")
+	}
+	if o.Credentials, _, err = f.dtls.read(); err != nil {
+		return nil, err
+	}
+	if s, err = readFile(files[0], readScenario); err != nil {
+		return nil, err
+	}
+	s.Name = cmp.Or(s.Name, baseName(files[0]))
+	return s, checkOutputs(files, f.json, f.html)
+}
+
+func readScenario(r io.Reader) (*scenario.Scenario, error) {
+	text, err := io.ReadAll(io.LimitReader(r, scenario.MaxFileSize+1))
+	if err != nil {
+		return nil, err
+	}
+	return scenario.Parse(text)
+}
+
+func (f *runFlags) printKeys(stdout io.Writer, s *scenario.Scenario) error {
+	naming := virtual.Options{Prefix: f.options.Prefix}
+	w := csv.NewWriter(stdout)
+	_ = w.Write([]string{"endpoint", "identity", "key"}) // w.Error tells
+	for _, g := range s.Groups {
+		for n := 0; n < g.Devices && g.Security != scenario.Plain; n++ {
+			c := f.options.Credentials.Of(naming.Endpoint(g, n))
+			_ = w.Write([]string{c.Endpoint, c.Identity, hex.EncodeToString(c.Key)})
+		}
+	}
+	w.Flush()
+	return w.Error()
+}
+
+func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenario) (err error) {
+	o := f.options
+	o.Seed = cmp.Or(o.Seed, rand.Uint64())
+	if !f.quiet {
+		o.Live.To = os.Stderr
+		_, o.Live.Height, _ = term.GetSize(int(os.Stderr.Fd())) // 0 if it is no terminal
+	}
+	if words := strings.Fields(f.spawn); len(words) > 0 {
+		if o.Process, err = server.Start(ctx, server.Options{Program: words[0], Flags: words[1:], Data: o.Meter.Data}); err != nil {
+			return err
+		}
+		p := o.Process
+		defer func() { err = errors.Join(err, p.Close()) }()
+		o.CoAP, o.CoAPS, o.API, o.Meter = []netip.AddrPort{p.CoAP()}, []netip.AddrPort{p.CoAPS()}, p.API(), p.Meter()
+		f.label = cmp.Or(f.label, filepath.Base(words[0]))
+	}
+	report, err := runner.Run(ctx, s, o)
+	if report == nil {
+		return err
+	}
+	report.Label = cmp.Or(f.label, slices.Concat(o.CoAP, o.CoAPS)[0].String())
+	err = errors.Join(err, writeFile(f.json, report.WriteJSON), writeHTML(f.html, report), results.WriteText(stdout, report))
+	if err == nil && report.Missed() > 0 {
+		return statusError{statusMissed, fmt.Errorf("%d of %d thresholds missed", report.Missed(), len(report.Verdicts))}
+	}
+	return err
+}

@@ -1,0 +1,61 @@
+package scenario
+
+import (
+	"fmt"
+	"strings"
+)
+
+// String says what the scenario will do, with the defaults filled in.
+func (s *Scenario) String() string {
+	var b strings.Builder
+	for _, g := range s.Groups {
+		fmt.Fprintf(&b, "group %s: %v\n", g.Name, g)
+	}
+	for _, p := range s.Phases {
+		fmt.Fprintf(&b, "phase %s: at least %v, at most %v\n", p.Name, p.Duration, p.Timeout)
+		if p.KillServer {
+			b.WriteString("  kill the server and start it again\n")
+		}
+		for _, l := range p.Loads {
+			fmt.Fprintf(&b, "  %s.%s: %v\n", l.Group.Name, l.Action, l)
+		}
+		for _, t := range p.Thresholds {
+			fmt.Fprintf(&b, "  expect %s\n", t.Text)
+		}
+	}
+	return b.String()
+}
+
+// clauses are the parts of a description.
+type clauses []string
+
+func (c *clauses) add(applies bool, format string, args ...any) {
+	if applies {
+		*c = append(*c, fmt.Sprintf(format, args...))
+	}
+}
+
+// String describes the devices.
+func (g *Group) String() string {
+	c := clauses{fmt.Sprintf("%s devices, LwM2M %v, lifetime %v", digits(float64(g.Devices)), g.Version, g.Lifetime)}
+	c.add(g.Security != Plain, "%v", g.Suite)
+	c.add(g.Security == DTLSCID, "Connection ID")
+	c.add(g.Awake > 0, "awake for %v", g.Awake)
+	c.add(g.NATTimeout > 0, "NAT timeout %v", g.NATTimeout)
+	c.add(g.Loss > 0, "%s loss", Share.Format(g.Loss))
+	c.add(g.NonConfirm, "Non-confirmable notifications")
+	return strings.Join(c, ", ")
+}
+
+// String describes the pace.
+func (l *Load) String() string {
+	var c clauses
+	c.add(l.Once, "each device once")
+	c.add(l.InFlight > 0 && !l.Action.ByServer(), "%d in flight", l.InFlight)
+	c.add(l.InFlight == 0, "%s", PerSecond.Format(l.Rate))
+	c.add(l.EndRate != l.Rate, "ramp to %s", PerSecond.Format(l.EndRate))
+	c.add(l.Random, "random arrivals")
+	c.add(l.Burst > 0, "a burst every %v", l.Burst)
+	c.add(l.Action == Firmware, "image of %s", Bytes.Format(float64(l.ImageSize)))
+	return strings.Join(c, ", ")
+}

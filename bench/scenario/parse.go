@@ -1,0 +1,224 @@
+package scenario
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"dormouse/bench/device/secure"
+	"dormouse/codec/dtlsrec"
+	"dormouse/codec/lwm2m"
+)
+
+const (
+	defaultInFlight = 256
+	defaultImage    = 64 << 10
+	defaultPatience = 10 * time.Minute // how much longer than planned a phase may take
+)
+
+var (
+	period   = duration(time.Millisecond, maxDuration)
+	versions = map[string]lwm2m.Version{"1.0": lwm2m.V1_0, "1.1": lwm2m.V1_1, "1.2": lwm2m.V1_2}
+)
+
+// Parse reads and checks a scenario. An error names the line and the key.
+func Parse(text []byte) (*Scenario, error) {
+	if len(text) > MaxFileSize {
+		return nil, fmt.Errorf("the file is larger than %s", Bytes.Format(MaxFileSize))
+	}
+	root, err := document(text)
+	if err != nil {
+		return nil, err
+	}
+	s := &Scenario{}
+	_, err = mapping(root, []field{
+		value("name", &s.Name, anyText),
+		value("description", &s.Description, anyText),
+		list("groups", s.readGroup),
+		list("phases", s.readPhase),
+	})
+	if err == nil && (len(s.Groups) == 0 || len(s.Phases) == 0) {
+		err = errors.New("it needs groups and phases")
+	}
+	if err != nil {
+		return nil, at(root, "scenario", err)
+	}
+	return s, nil
+}
+
+func (s *Scenario) readGroup(n *yaml.Node) error {
+	g := &Group{Security: Plain, Suite: dtlsrec.CCM8, Version: lwm2m.V1_1, Lifetime: 24 * time.Hour}
+	given, err := mapping(n, []field{
+		value("name", &g.Name, identifier),
+		value("devices", &g.Devices, whole(Count, 1, MaxDevices)),
+		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID)),
+		value("suite", &g.Suite, choice(secure.SuiteNames)),
+		value("version", &g.Version, choice(versions)),
+		value("lifetime", &g.Lifetime, duration(time.Second, 365*24*time.Hour)),
+		value("awake", &g.Awake, period),
+		value("nat-timeout", &g.NATTimeout, period),
+		value("loss", &g.Loss, Share.between(0, 0.9)),
+		value("notifications", &g.NonConfirm, choice(map[string]bool{"con": false, "non": true})),
+	})
+	switch _, unknown := s.group(g.Name); {
+	case err != nil:
+		return err
+	case !given["name"] || !given["devices"]:
+		return errors.New("a group needs name and devices")
+	case unknown == nil:
+		return fmt.Errorf("two groups have the name %q", g.Name)
+	case s.Devices()+g.Devices > MaxDevices:
+		return fmt.Errorf("the groups have more than %d devices together", MaxDevices)
+	case given["suite"] && g.Security == Plain:
+		return errors.New("suite needs security: dtls or dtls-cid")
+	case g.Suite == dtlsrec.CBCSHA256 && g.Security == DTLSCID:
+		return errors.New("suite: cbc needs security: dtls, without Connection ID")
+	case g.Lifetime%time.Second != 0:
+		return errors.New("lifetime must be whole seconds")
+	}
+	s.Groups = append(s.Groups, g)
+	return nil
+}
+
+func (s *Scenario) group(name string) (*Group, error) {
+	if i := slices.IndexFunc(s.Groups, func(g *Group) bool { return g.Name == name }); i >= 0 {
+		return s.Groups[i], nil
+	}
+	return nil, fmt.Errorf("there is no group %q", name)
+}
+
+func (s *Scenario) hasPhase(name string) bool {
+	return slices.ContainsFunc(s.Phases, func(p *Phase) bool { return p.Name == name })
+}
+
+func (s *Scenario) readPhase(n *yaml.Node) error {
+	p := &Phase{}
+	_, err := mapping(n, []field{
+		value("name", &p.Name, identifier),
+		value("duration", &p.Duration, period),
+		value("timeout", &p.Timeout, period),
+		value("kill-server", &p.KillServer, boolean),
+		list("load", func(n *yaml.Node) error { return s.readLoad(p, n) }),
+		list("expect", func(n *yaml.Node) error {
+			t, err := s.parseThreshold(n.Value)
+			p.Thresholds = append(p.Thresholds, t)
+			return err
+		}),
+	})
+	switch planned := p.plannedSeconds(); {
+	case err != nil:
+		return err
+	case p.Name == "":
+		return errors.New("a phase needs a name")
+	case s.hasPhase(p.Name):
+		return fmt.Errorf("two phases have the name %q", p.Name)
+	case p.Duration == 0 && !slices.ContainsFunc(p.Loads, func(l *Load) bool { return l.Once }):
+		return fmt.Errorf("%q never ends: give it a duration, or a load that runs once", p.Name)
+	case planned > cmp.Or(p.Timeout, maxDuration).Seconds():
+		return fmt.Errorf("%q takes %s, and may take %v", p.Name, Seconds.Format(planned), cmp.Or(p.Timeout, maxDuration))
+	case p.Timeout == 0:
+		p.Timeout = time.Duration(planned)*time.Second + defaultPatience
+	}
+	s.Phases = append(s.Phases, p)
+	return nil
+}
+
+// plannedSeconds is how long the phase takes if the server answers at once.
+func (p *Phase) plannedSeconds() float64 {
+	planned := p.Duration.Seconds()
+	for _, l := range p.Loads {
+		if l.Once && l.Rate > 0 {
+			planned = max(planned, float64(l.Group.Devices-1)/l.Rate)
+		}
+	}
+	return planned
+}
+
+func (s *Scenario) readLoad(p *Phase, n *yaml.Node) error {
+	l := &Load{ImageSize: defaultImage}
+	var round time.Duration // in which each device acts once
+	given, err := mapping(n, []field{
+		value("group", &l.Group, s.group),
+		value("do", &l.Action, oneOf(actions...)),
+		value("rate", &l.Rate, PerSecond.between(0, maxRate)),
+		value("ramp-to", &l.EndRate, PerSecond.between(0, maxRate)),
+		value("every", &round, period),
+		value("within", &round, period),
+		value("in-flight", &l.InFlight, whole(Count, 1, MaxDevices)),
+		value("once", &l.Once, boolean),
+		value("arrivals", &l.Random, choice(map[string]bool{"even": false, "random": true})),
+		value("burst", &l.Burst, period),
+		value("size", &l.ImageSize, whole(Bytes, 64, maxImage)),
+	})
+	if err != nil {
+		return err
+	}
+	if !given["group"] || !given["do"] {
+		return errors.New("a load needs group and do")
+	}
+	l.setPace(given, round)
+	p.Loads = append(p.Loads, l)
+	return cmp.Or(l.checkKeys(given), l.checkRamp(p, given), s.checkAction(l))
+}
+
+// setPace fills in what the file leaves to the defaults.
+func (l *Load) setPace(given map[string]bool, round time.Duration) {
+	switch {
+	case round > 0:
+		l.Rate = float64(l.Group.Devices) / round.Seconds()
+	case l.Action.ByServer():
+		l.InFlight = l.Group.Devices
+	case !given["rate"]:
+		l.InFlight = min(cmp.Or(l.InFlight, defaultInFlight), l.Group.Devices)
+	}
+	if !given["ramp-to"] {
+		l.EndRate = l.Rate
+	}
+	if !given["once"] && !given["every"] && !given["ramp-to"] {
+		l.Once = given["within"] || l.Action == Register || l.Action == Deregister || l.Action.ByServer()
+	}
+}
+
+// checkKeys refuses keys that contradict each other or would have no effect.
+func (l *Load) checkKeys(given map[string]bool) error {
+	paces := slices.DeleteFunc([]string{"rate", "every", "within", "in-flight"}, func(key string) bool { return !given[key] })
+	switch {
+	case len(paces) > 1:
+		return fmt.Errorf("%s and %s both set the pace: keep one", paces[0], paces[1])
+	case l.Action.ByServer() && (len(paces) > 0 || !l.Once):
+		return fmt.Errorf("%s happens once, and the server sets its pace", l.Action)
+	case l.InFlight > 0 && (given["ramp-to"] || given["arrivals"] || given["burst"]):
+		return errors.New("ramp-to, arrivals and burst need rate, every or within")
+	case given["size"] && l.Action != Firmware:
+		return errors.New("size needs do: firmware")
+	}
+	return nil
+}
+
+func (l *Load) checkRamp(p *Phase, given map[string]bool) error {
+	switch {
+	case given["ramp-to"] && (p.Duration == 0 || l.Once || given["within"]):
+		return errors.New("ramp-to needs a phase with a duration, and goes with neither once nor within")
+	case l.InFlight == 0 && l.Rate == 0 && l.EndRate == 0:
+		return errors.New("a rate of 0 needs ramp-to")
+	}
+	return nil
+}
+
+// checkAction refuses what the group cannot do at this point of the scenario.
+func (s *Scenario) checkAction(l *Load) error {
+	registered := slices.ContainsFunc(s.Phases, func(p *Phase) bool {
+		return slices.ContainsFunc(p.Loads, func(earlier *Load) bool { return earlier.Group == l.Group && earlier.Action == Register })
+	})
+	switch {
+	case l.Action != Register && !registered:
+		return fmt.Errorf("group %q must register in an earlier phase", l.Group.Name)
+	case l.Action == Send && l.Group.Version == lwm2m.V1_0:
+		return fmt.Errorf("group %q speaks LwM2M 1.0, which has no Send", l.Group.Name)
+	}
+	return nil
+}

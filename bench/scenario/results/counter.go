@@ -1,0 +1,113 @@
+package results
+
+import (
+	"slices"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+)
+
+// histogram keeps times from a microsecond to a day.
+type histogram struct{ *hdrhistogram.Histogram }
+
+const longest = 24 * time.Hour
+
+func newHistogram(digits int) histogram {
+	return histogram{hdrhistogram.New(1, longest.Microseconds(), digits)}
+}
+
+func (h histogram) add(d time.Duration) {
+	_ = h.RecordValue(min(max(d, 0), longest).Microseconds()) // within its bounds
+}
+
+func (h histogram) seconds(percentile float64) float64 {
+	return float64(h.ValueAtQuantile(percentile)) / 1e6
+}
+
+var percentiles = map[string]float64{"p50": 50, "p90": 90, "p99": 99, "p999": 99.9, "max": 100}
+
+// series counts one action of one group for the next sample of the timeline.
+type series struct {
+	ok, failed int
+	latency    histogram
+}
+
+// Counter counts one action of one group in one phase.
+type Counter struct {
+	series *series
+	start  time.Duration // of the phase
+
+	ok, failed, busy, retransmitted int
+	failures                        map[string]int
+	latency                         histogram
+	inTime                          int           // successes before the end of the phase
+	first                           time.Duration // the first success, since start
+	perSecond                       []int         // successes
+}
+
+// Succeed counts an action that ended well, at a time since the start of the run.
+func (c *Counter) Succeed(at, latency time.Duration) {
+	if at = max(at-c.start, 0); c.latency.TotalCount() == 0 {
+		c.first = at
+	}
+	second := int(at / time.Second)
+	for len(c.perSecond) <= second {
+		c.perSecond = append(c.perSecond, 0)
+	}
+	c.perSecond[second]++
+	c.latency.add(latency)
+	c.series.latency.add(latency)
+	c.Sent()
+}
+
+// Sent counts an action that expects no answer, and so has no latency.
+func (c *Counter) Sent() {
+	c.ok++
+	c.series.ok++
+}
+
+// Fail counts an action that ended badly.
+func (c *Counter) Fail(cause string) {
+	c.failed++
+	c.series.failed++
+	c.failures[cause]++
+}
+
+// Busy counts a 5.03.
+func (c *Counter) Busy() { c.busy++ }
+
+// Retransmit counts a datagram that was sent again.
+func (c *Counter) Retransmit() { c.retransmitted++ }
+
+// figures sums up a phase of that length. The rate leaves out the answers that came
+// after its end: else a server with a growing backlog would seem to keep up.
+func (c *Counter) figures(length time.Duration) Figures {
+	f := Figures{
+		"ok": float64(c.ok), "failed": float64(c.failed), "failed-share": float64(c.failed) / float64(max(c.ok+c.failed, 1)),
+		"busy": float64(c.busy), "retransmitted": float64(c.retransmitted), "rate": float64(c.inTime) / max(length, 1).Seconds(),
+	}
+	if c.latency.TotalCount() == 0 {
+		return f
+	}
+	for name, percentile := range percentiles {
+		f[name] = c.latency.seconds(percentile)
+	}
+	f["first-answer"] = c.first.Seconds()
+	if middle := c.middleSeconds(); len(middle) > 0 {
+		f["goodput-floor"] = float64(slices.Min(middle)) / float64(slices.Max(c.perSecond))
+	}
+	return f
+}
+
+// middleSeconds are the whole seconds between the first 5 % and the last 5 % of the
+// successes. Before and after, too few devices ask to keep a server busy.
+func (c *Counter) middleSeconds() (middle []int) {
+	before := 0
+	for _, n := range c.perSecond {
+		if 20*before >= c.ok && 20*(before+n) <= 19*c.ok {
+			middle = append(middle, n)
+		}
+		before += n
+	}
+	return middle
+}

@@ -1,0 +1,149 @@
+package results
+
+import (
+	"fmt"
+	"slices"
+
+	"dormouse/bench/scenario"
+)
+
+// table is what text and HTML both show. Several runs share each table.
+type table struct {
+	Title  string
+	Head   []string
+	Labels int // so many columns are words, the others numbers
+	Rows   [][]cell
+	Notes  []string
+}
+
+type cell struct {
+	Text   string
+	Change string // against the first run
+	Class  string // "met", "missed" or none
+}
+
+var (
+	actionColumns = []string{"ok", "failed", "busy", "retransmitted", "rate", "p50", "p99", "max"}
+	phaseColumns  = []string{"duration", "server.cpu", "server.memory", "server.disk", "generator.cpu", "generator.memory"}
+)
+
+// runs are reports side by side. The first is the baseline.
+type runs []*Report
+
+// union lists what any of the runs has, in the order of first appearance.
+func union[T any, K comparable](all runs, items func(*Report) []T, name func(T) K) (names []K) {
+	for _, r := range all {
+		for _, item := range items(r) {
+			if !slices.Contains(names, name(item)) {
+				names = append(names, name(item))
+			}
+		}
+	}
+	return names
+}
+
+// tables are one for each phase, and one of what the phases cost.
+func (all runs) tables() (tables []table) {
+	cost := all.newTable("Resources", "phase", phaseColumns)
+	cost.Notes = []string{"CPU is per successful action. Memory and disk are those at the end of the phase."}
+	for _, phase := range union(all, func(r *Report) []Phase { return r.Phases }, func(p Phase) string { return p.Name }) {
+		all.addRows(&cost, phase, scenario.PhaseMetrics, func(r *Report) Figures { return r.phase(phase).Figures })
+		if t := all.phaseTable(phase); len(t.Rows) > 0 {
+			tables = append(tables, t)
+		}
+	}
+	return append(tables, cost)
+}
+
+func (all runs) phaseTable(phase string) table {
+	t := all.newTable("Phase "+phase, "action", actionColumns)
+	for _, name := range union(all, func(r *Report) []Action { return r.phase(phase).Actions }, func(a Action) string { return a.Name }) {
+		all.addRows(&t, name, scenario.ActionMetrics, func(r *Report) Figures { return r.phase(phase).action(name).Figures })
+	}
+	for _, r := range all {
+		for _, note := range r.phase(phase).notes() {
+			t.Notes = append(t.Notes, all.prefix(r)+note)
+		}
+	}
+	return t
+}
+
+// prefix names a run if there are several.
+func (all runs) prefix(r *Report) string {
+	if len(all) == 1 {
+		return ""
+	}
+	return r.Label + ": "
+}
+
+func (all runs) newTable(title, subject string, columns []string) table {
+	labels := []string{subject}
+	if len(all) > 1 {
+		labels = append(labels, "run")
+	}
+	return table{Title: title, Head: append(labels, columns...), Labels: len(labels)}
+}
+
+// addRows adds a row for each run.
+func (all runs) addRows(t *table, subject string, units map[string]scenario.Unit, of func(*Report) Figures) {
+	var base Figures
+	for _, r := range all {
+		row := []cell{{Text: subject}, {Text: r.Label}}[:t.Labels]
+		for _, metric := range t.Head[t.Labels:] {
+			row = append(row, of(r).cell(metric, units[metric], base))
+		}
+		t.Rows, subject, base = append(t.Rows, row), "", of(all[0])
+	}
+}
+
+func (f Figures) cell(metric string, unit scenario.Unit, base Figures) cell {
+	v, measured := f[metric]
+	if !measured {
+		return cell{Text: "-"}
+	}
+	c := cell{Text: unit.Format(v)}
+	if unit != scenario.Count && base[metric] > 0 {
+		c.Change = fmt.Sprintf("×%.2f", v/base[metric])
+	}
+	if metric == "failed" && v > 0 {
+		c.Class = "missed"
+	}
+	return c
+}
+
+// thresholds has a column for each run.
+func (all runs) thresholds() table {
+	t := table{Title: "Thresholds", Head: []string{"phase", "threshold"}, Labels: 2 + len(all)}
+	for _, r := range all {
+		t.Head = append(t.Head, r.Label)
+	}
+	id := func(v Verdict) [2]string { return [2]string{v.Phase, v.Threshold} }
+	for _, wanted := range union(all, func(r *Report) []Verdict { return r.Verdicts }, id) {
+		row := []cell{{Text: wanted[0]}, {Text: wanted[1]}}
+		for _, r := range all {
+			switch i := slices.IndexFunc(r.Verdicts, func(v Verdict) bool { return id(v) == wanted }); {
+			case i < 0:
+				row = append(row, cell{Text: "-"})
+			case r.Verdicts[i].Met:
+				row = append(row, cell{Text: "met: " + r.Verdicts[i].Got, Class: "met"})
+			default:
+				row = append(row, cell{Text: "MISSED: " + r.Verdicts[i].Got, Class: "missed"})
+			}
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
+// warnings say why the figures may mislead.
+func (all runs) warnings() (warnings []string) {
+	for _, r := range all {
+		if r.Aborted != "" {
+			warnings = append(warnings, all.prefix(r)+"The run ended early: "+r.Aborted)
+		}
+		if r.Plan != all[0].Plan {
+			warnings = append(warnings, fmt.Sprintf("%s and %s ran different scenarios.", all[0].Label, r.Label))
+		}
+	}
+	return warnings
+}

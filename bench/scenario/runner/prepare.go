@@ -1,0 +1,133 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"time"
+
+	"dormouse/bench/api"
+	"dormouse/bench/crowd"
+	"dormouse/bench/device/secure"
+	"dormouse/bench/provision"
+	"dormouse/bench/scenario"
+	"dormouse/bench/scenario/virtual"
+)
+
+// network is a crowd.Socket or crowd.Ports.
+type network interface {
+	Send([]crowd.Datagram) error
+	Receive(wait time.Duration, f func(crowd.Server, crowd.Source, []byte)) error
+	Close() error
+}
+
+// maxPrefix leaves room for group and number in a Uri-Query of 255 bytes.
+const maxPrefix = 200
+
+// check refuses at the start what would fail in the middle of a run.
+func (r *run) check() error {
+	for _, g := range r.scenario.Groups {
+		if g.Security == scenario.Plain && len(r.CoAP) == 0 {
+			return fmt.Errorf("group %q needs --server coap://HOST:PORT", g.Name)
+		}
+		if g.Security != scenario.Plain && len(r.CoAPS) == 0 {
+			return fmt.Errorf("group %q needs --server coaps://HOST:PORT", g.Name)
+		}
+	}
+	for _, p := range r.scenario.Phases {
+		if p.KillServer && r.Process == nil {
+			return fmt.Errorf("phase %q has kill-server, which needs --spawn", p.Name)
+		}
+	}
+	if len(r.Prefix) > maxPrefix {
+		return fmt.Errorf("--prefix has %d bytes, at most %d fit", len(r.Prefix), maxPrefix)
+	}
+	if r.Meter.PID == 0 {
+		return nil
+	}
+	_, err := r.Meter.CPU()
+	return err
+}
+
+func (r *run) servers() []netip.AddrPort { return slices.Concat(r.CoAP, r.CoAPS) }
+
+// connect opens one socket for all devices if the servers are on IPv4 loopback.
+func (r *run) connect() (err error) {
+	servers, shared := r.servers(), !r.OwnPorts
+	if len(servers) >= int(crowd.Stranger) {
+		return fmt.Errorf("%d servers, at most %d", len(servers), crowd.Stranger-1)
+	}
+	var places []crowd.Server
+	for i, s := range servers {
+		places = append(places, crowd.Server(i))
+		shared = shared && s.Addr().Is4() && s.Addr().IsLoopback()
+	}
+	r.naming.Plain, r.naming.Secure = places[:len(r.CoAP)], places[len(r.CoAP):]
+	if shared {
+		r.network, err = crowd.Open(servers)
+	} else {
+		r.network, err = crowd.OpenPorts(servers, r.scenario.Devices())
+	}
+	return err
+}
+
+// provision tells a dormouse the keys of the DTLS devices.
+func (r *run) provision(ctx context.Context) error {
+	for _, g := range r.scenario.Groups {
+		if r.API == "" || g.Security == scenario.Plain {
+			continue
+		}
+		fmt.Fprintf(r.Live.To, "posting the %d keys of group %s\n", g.Devices, g.Name)
+		key := func(n int) secure.Credential { return r.Credentials.Of(r.naming.Endpoint(g, n)) }
+		if err := provision.Post(ctx, r.API, g.Devices, key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// order has a dormouse begin the observations and updates that a phase waits for.
+// With another server that is left to the user.
+func (r *run) order(ctx context.Context, p *scenario.Phase) {
+	for _, l := range p.Loads {
+		switch {
+		case !l.Action.ByServer():
+		case r.API == "":
+			r.Live.Clear()
+			fmt.Fprintf(r.Live.To, "%s.%s waits until you begin it at the server\n", l.Group.Name, l.Action)
+		default:
+			r.background.Go(func() {
+				if err := r.orderLoad(ctx, l); err != nil {
+					r.abort(err)
+				}
+			})
+		}
+	}
+}
+
+func (r *run) orderLoad(ctx context.Context, l *scenario.Load) error {
+	command := "observe " + virtual.Sensor.String()
+	if l.Action == scenario.Firmware {
+		version := fmt.Sprintf("2.%d", time.Now().UnixMilli()) // one that no device runs
+		url, err := api.Upload(ctx, r.API, "dormouse-bench.bin", image(version, l.ImageSize))
+		if err != nil {
+			return err
+		}
+		command = "fwupdate dormouse-bench;" + version + ";" + url
+	}
+	names := make(map[string]bool, l.Group.Devices)
+	for n := range l.Group.Devices {
+		names[r.naming.Endpoint(l.Group, n)] = true
+	}
+	return api.Order(ctx, r.API, names, command)
+}
+
+// image is a firmware that names its version and does not compress.
+func image(version string, size int) []byte {
+	b := make([]byte, size)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(b) // never fails
+	copy(b, "version="+version+"\n")
+	return b
+}

@@ -1,0 +1,191 @@
+// Package runner runs a scenario against a server: it gives the virtual devices
+// their sockets and their clock, and leads them through the phases.
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"runtime"
+	"sync"
+	"time"
+
+	"dormouse/bench/crowd"
+	"dormouse/bench/device/secure"
+	"dormouse/bench/scenario"
+	"dormouse/bench/scenario/results"
+	"dormouse/bench/scenario/virtual"
+	"dormouse/bench/server"
+	"dormouse/codec/exchange"
+)
+
+// Options say which server a scenario runs against.
+type Options struct {
+	CoAP, CoAPS []netip.AddrPort
+	OwnPorts    bool // a socket for each device, also where one for all would do
+
+	API     string          // of a dormouse, for keys and operations; "": none is used
+	Meter   server.Meter    // zero: nothing is known of the server's process
+	Process *server.Process // nil: the server cannot be killed
+
+	Prefix      string // of endpoint names
+	Credentials secure.Credentials
+	Seed        uint64
+
+	Live results.Live // a nil To shows nothing
+}
+
+const (
+	// firstAnswerPatience ends a run early whose server has never sent a datagram.
+	firstAnswerPatience = 15 * time.Second
+	// maxReads is how many batches are received before the devices send again.
+	maxReads = 8
+)
+
+type run struct {
+	Options
+	scenario *scenario.Scenario
+	naming   virtual.Options
+	network  network
+	fleet    *virtual.Fleet
+	recorder *results.Recorder
+	usage    usage
+
+	began, nextSample time.Time
+	firstSent         time.Time
+	heard             bool
+
+	background sync.WaitGroup // orders, and the measuring of the disk
+	abort      context.CancelCauseFunc
+}
+
+// Run runs a scenario. If it ends early, the report of what did run comes with
+// the error. Thresholds that were missed are no error.
+func Run(ctx context.Context, s *scenario.Scenario, o Options) (*results.Report, error) {
+	if o.Live.To == nil {
+		o.Live.To = io.Discard
+	}
+	r := &run{Options: o, scenario: s, recorder: results.NewRecorder(s)}
+	r.naming = virtual.Options{Prefix: o.Prefix, Credentials: o.Credentials, Seed: o.Seed}
+	if err := r.check(); err != nil {
+		return nil, err
+	}
+	if err := r.connect(); err != nil {
+		return nil, err
+	}
+	defer r.network.Close()
+	if err := r.provision(ctx); err != nil {
+		return nil, err
+	}
+	err := r.runPhases(ctx)
+	r.Live.Clear()
+	r.fleet.Abandon()
+	report := r.recorder.Report()
+	report.Started, report.Seed = r.began, o.Seed
+	report.Machine = fmt.Sprintf("%s/%s, %d cores", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
+	if err != nil {
+		report.Aborted = err.Error()
+	}
+	return report, err
+}
+
+func (r *run) runPhases(ctx context.Context) error {
+	ctx, r.abort = context.WithCancelCause(ctx)
+	defer r.background.Wait()
+	defer r.abort(nil)
+	r.usage.meter = r.Meter
+	r.usage.readDisk()
+	r.background.Go(func() { r.usage.watchDisk(ctx) })
+	r.began = time.Now()
+	r.nextSample = r.began.Add(time.Second)
+	r.fleet = virtual.New(r.began, r.scenario, r.naming, r.recorder)
+	for _, p := range r.scenario.Phases {
+		if err := r.runPhase(ctx, p); err != nil {
+			return err
+		}
+	}
+	// The slowest answers belong in the figures, too.
+	limit := time.Now().Add(exchange.MaxTransmitWait)
+	return r.loop(ctx, "(last answers)", func(now time.Time) bool { return r.fleet.Pending() == 0 || now.After(limit) })
+}
+
+func (r *run) runPhase(ctx context.Context, p *scenario.Phase) (err error) {
+	start := time.Now()
+	r.recorder.BeginPhase(p.Name, r.usage.read(start.Sub(r.began)))
+	if p.KillServer {
+		err = errors.Join(r.Process.Kill(), r.Process.Launch())
+		r.usage.restarted(r.Process.PID())
+	}
+	if err == nil {
+		r.order(ctx, p)
+		r.fleet.Begin(start, p)
+		err = r.loop(ctx, p.Name, func(now time.Time) bool {
+			return now.Sub(start) >= p.Duration && r.fleet.Done() || now.Sub(start) >= p.Timeout
+		})
+	}
+	r.recorder.EndPhase(r.usage.read(time.Since(r.began)), err == nil && !r.fleet.Done())
+	r.fleet.End()
+	return err
+}
+
+// loop moves datagrams between the devices and the network until done says so.
+func (r *run) loop(ctx context.Context, title string, done func(now time.Time) bool) error {
+	for now := time.Now(); ctx.Err() == nil; now = time.Now() {
+		if done(now) {
+			return nil
+		}
+		idle := r.fleet.Tick(now)
+		if err := errors.Join(r.send(), r.receive(idle-time.Since(now))); err != nil {
+			return err
+		}
+		if now.After(r.nextSample) {
+			r.nextSample = now.Add(time.Second)
+			r.Live.Show(title, r.recorder.Sample(r.usage.read(time.Since(r.began)), r.fleet.Pending()))
+			r.checkServer(now)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+func (r *run) send() error {
+	out := r.fleet.Outgoing()
+	if len(out) > 0 && r.firstSent.IsZero() {
+		r.firstSent = time.Now()
+	}
+	return r.network.Send(out)
+}
+
+// receive waits for datagrams, and sends what the devices answer.
+func (r *run) receive(wait time.Duration) error {
+	for range maxReads {
+		var arrival time.Time // one for a batch
+		err := r.network.Receive(wait, func(_ crowd.Server, to crowd.Source, payload []byte) {
+			if arrival.IsZero() {
+				arrival, r.heard = time.Now(), true
+			}
+			r.fleet.Receive(arrival, to, payload)
+		})
+		if err = errors.Join(err, r.send()); err != nil || arrival.IsZero() {
+			return err
+		}
+		wait = 0
+	}
+	return nil
+}
+
+// checkServer aborts a run that has no server.
+func (r *run) checkServer(now time.Time) {
+	if !r.heard && !r.firstSent.IsZero() && now.Sub(r.firstSent) > firstAnswerPatience {
+		r.abort(fmt.Errorf("no answer from %v in %v: check the address, and coap:// or coaps://", r.servers(), firstAnswerPatience))
+	}
+	if r.Process == nil {
+		return
+	}
+	select {
+	case <-r.Process.Ended():
+		r.abort(fmt.Errorf("the server has ended: %s", r.Process.Said()))
+	default:
+	}
+}

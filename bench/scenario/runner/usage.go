@@ -1,0 +1,50 @@
+package runner
+
+import (
+	"context"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"dormouse/bench/scenario/results"
+	"dormouse/bench/server"
+)
+
+// usage reads what the server and this process use. What cannot be read stays
+// zero, which a report shows as not measured.
+type usage struct {
+	meter   server.Meter
+	cpu     time.Duration // at the last reading
+	earlier time.Duration // CPU time of the processes that were killed
+	disk    atomic.Int64
+}
+
+func (u *usage) read(at time.Duration) results.Usage {
+	if cpu, err := u.meter.CPU(); err == nil {
+		u.cpu = u.earlier + cpu
+	}
+	own := server.Meter{PID: os.Getpid()}
+	now := results.Usage{At: at, CPU: u.cpu, Disk: u.disk.Load()}
+	now.Memory, _ = u.meter.Memory()
+	now.OwnCPU, _ = own.CPU()
+	now.OwnMemory, _ = own.Memory()
+	return now
+}
+
+func (u *usage) restarted(pid int) { u.meter.PID, u.earlier = pid, u.cpu }
+
+// watchDisk runs beside the devices: a walk through a directory would delay them.
+func (u *usage) watchDisk(ctx context.Context) {
+	for ticks := time.Tick(time.Second); ; u.readDisk() {
+		select {
+		case <-ticks:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (u *usage) readDisk() {
+	size, _ := server.Meter{Data: u.meter.Data}.Disk()
+	u.disk.Store(size)
+}

@@ -1,0 +1,108 @@
+// Package scenario reads the YAML files that describe a load test: groups of
+// devices, phases of load, and the thresholds that the server must meet.
+// docs/load-tests.md is the reference of the format.
+//
+//	file ─▶ scenario ─▶ runner ◀─▶ sockets ◀─▶ any LwM2M server
+//	                      ▲▼
+//	                    virtual (devices, no I/O) ─▶ results ─▶ text, JSON, HTML
+package scenario
+
+import (
+	"time"
+
+	"dormouse/codec/dtlsrec"
+	"dormouse/codec/lwm2m"
+)
+
+// Limits of a scenario.
+const (
+	MaxFileSize = 1 << 20
+	MaxDevices  = 4_000_000 // so that each has four addresses in 127.0.0.0/8
+	maxItems    = 64        // of each list
+	maxRate     = 1_000_000 // per second
+	maxDuration = 24 * time.Hour
+	maxImage    = 64 << 20
+)
+
+// Scenario is one load test.
+type Scenario struct {
+	Name, Description string
+	Groups            []*Group
+	Phases            []*Phase
+}
+
+// Devices counts the devices of all groups.
+func (s *Scenario) Devices() (n int) {
+	for _, g := range s.Groups {
+		n += g.Devices
+	}
+	return n
+}
+
+// Group is devices that behave alike.
+type Group struct {
+	Name       string
+	Devices    int
+	Security   Security
+	Suite      dtlsrec.Suite
+	Version    lwm2m.Version
+	Lifetime   time.Duration
+	Awake      time.Duration // after a message, in queue mode; 0: the devices never sleep
+	NATTimeout time.Duration // the silence after which a device has a new address; 0: no NAT
+	Loss       float64       // share of the datagrams, in each direction
+	NonConfirm bool          // notifications are Non-confirmable
+}
+
+// Security is how devices protect their messages.
+type Security string
+
+// The kinds of security. DTLS uses pre-shared keys.
+const (
+	Plain   Security = "none"
+	DTLS    Security = "dtls"
+	DTLSCID Security = "dtls-cid"
+)
+
+// Phase is a part of the test with figures of its own. It ends when Duration is
+// over and all loads that run once are done, or at its Timeout.
+type Phase struct {
+	Name              string
+	Duration, Timeout time.Duration
+	KillServer        bool // at its start, and start the server again
+	Loads             []*Load
+	Thresholds        []Threshold
+}
+
+// Load is one action of one group, and its pace.
+type Load struct {
+	Group  *Group
+	Action Action
+	Once   bool // each device acts once; else they take turns until the phase ends
+
+	InFlight      int           // closed loop; 0: open loop
+	Rate, EndRate float64       // per second, at the start and at the end of the phase's Duration
+	Random        bool          // arrivals are a Poisson process; else evenly spaced
+	Burst         time.Duration // all arrivals of such a period come at its start
+
+	ImageSize int // of Firmware, bytes
+}
+
+// Action is what a device does.
+type Action string
+
+// Actions.
+const (
+	Register   Action = "register" // as after power-on: with a new handshake
+	Update     Action = "update"
+	Send       Action = "send"
+	Notify     Action = "notify"
+	Deregister Action = "deregister"
+	Observe    Action = "observe"   // wait until the server observes the sensor
+	Firmware   Action = "firmware"  // wait for an image, install it, and register again
+	Handshake  Action = "handshake" // only in results: a part of other actions
+)
+
+var actions = []Action{Register, Update, Send, Notify, Deregister, Observe, Firmware}
+
+// ByServer reports an action that the server has to begin.
+func (a Action) ByServer() bool { return a == Observe || a == Firmware }

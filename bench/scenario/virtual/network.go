@@ -1,0 +1,132 @@
+package virtual
+
+import (
+	"time"
+
+	"dormouse/bench/crowd"
+	"dormouse/bench/scenario"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+)
+
+// Devices have addresses from 127.1.0.1 to 127.255.255.254. Those of one device
+// differ by multiples of the size of the fleet.
+const (
+	firstSource crowd.Source = 127<<24 | 1<<16 | 1
+	lastSource  crowd.Source = 128<<24 - 2
+)
+
+// Outgoing returns what is to be sent. It is valid until the fleet's next call.
+func (f *Fleet) Outgoing() []crowd.Datagram {
+	out := f.out
+	f.out, f.arena = f.out[:0], f.arena[:0]
+	return out
+}
+
+// send queues a CoAP message, sealed if the device has a session.
+func (f *Fleet) send(d *device, message []byte) {
+	switch {
+	case d.session != nil:
+		f.emit(d, d.session.Seal(f.arena, message))
+	case d.group.Security == scenario.Plain:
+		f.emit(d, append(f.arena, message...))
+	}
+}
+
+// emit queues the datagram that was appended to the arena.
+func (f *Fleet) emit(d *device, arena []byte) {
+	d.active = f.now
+	if f.lost(d) {
+		return
+	}
+	to := d.group.servers[int(d.index)%len(d.group.servers)]
+	f.out = append(f.out, crowd.Datagram{From: d.source, To: to, Payload: arena[len(f.arena):]})
+	f.arena = arena
+}
+
+func (f *Fleet) lost(d *device) bool { return d.group.Loss > 0 && f.random.Float64() < d.group.Loss }
+
+func (f *Fleet) silentFor(d *device, limit time.Duration) bool {
+	return limit > 0 && f.now-d.active >= limit
+}
+
+// rebind gives a registered device a new address if its NAT has forgotten it. A
+// session without Connection ID is useless then, and the device makes a new one.
+func (f *Fleet) rebind(d *device) {
+	if d.location == "" || !f.silentFor(d, d.group.NATTimeout) {
+		return
+	}
+	if d.source += crowd.Source(len(f.devices)); d.source > lastSource {
+		d.source = firstSource + crowd.Source(d.index)
+	}
+	if d.session != nil && len(d.session.CID()) == 0 {
+		d.session = nil
+	}
+	f.recorder.Rebind()
+}
+
+// hears reports a device that is awake and that its NAT still knows.
+func (f *Fleet) hears(d *device) bool {
+	return d.job != nil || !f.silentFor(d, d.group.Awake) && !f.silentFor(d, d.group.NATTimeout)
+}
+
+// Receive takes a datagram that a server sent to an address.
+func (f *Fleet) Receive(now time.Time, to crowd.Source, datagram []byte) {
+	f.now = now.Sub(f.epoch)
+	d := &f.devices[int(to-firstSource)%len(f.devices)]
+	if d.source != to || !f.hears(d) || f.lost(d) {
+		return
+	}
+	d.active = f.now
+	switch {
+	case d.job != nil && d.job.state == shaking:
+		f.continueHandshake(d, datagram)
+	case d.session != nil:
+		f.receiveRecords(d, datagram)
+	case d.group.Security == scenario.Plain:
+		f.receiveMessage(d, datagram)
+	}
+	d.rest()
+}
+
+// rest frees the 2 kB of cipher state of a device that expects no answer.
+func (d *device) rest() {
+	if d.session != nil && (d.job == nil || d.job.state == pausing) {
+		d.session.Sleep()
+	}
+}
+
+func (f *Fleet) receiveRecords(d *device, datagram []byte) {
+	session := d.session
+	messages, _ := session.Open(datagram) // a bad record is a lost one
+	for _, m := range messages {
+		f.receiveMessage(d, m)
+	}
+	if _, ended := session.Ended(); ended && d.session == session {
+		if d.session = nil; d.job != nil && d.job.state != pausing {
+			f.retry(d, 0, sessionEnded)
+		}
+	}
+}
+
+func (f *Fleet) receiveMessage(d *device, message []byte) {
+	switch m := &f.in; {
+	case coap.Parse(message, m) != nil:
+	case m.Code.IsRequest():
+		f.serve(d, m)
+	case m.Code.IsResponse():
+		f.receiveResponse(d, m)
+	case m.Type == coap.Confirmable: // a ping
+		f.send(d, encode(exchange.Rst(m)))
+	default:
+		f.receiveEmpty(d, m)
+	}
+}
+
+func encode(m *coap.Message) []byte {
+	b, err := m.Append(make([]byte, 0, 64+len(m.Payload)))
+	if err != nil {
+		panic(err) // options are added in order, and tokens have at most eight bytes
+	}
+	return b
+}
