@@ -169,7 +169,15 @@ func (a *api) send(method, path string, body []byte) (*http.Response, error) {
 }
 
 func (a *api) sendWithin(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, method, a.base+path, bytes.NewReader(body))
+	if body == nil {
+		return a.stream(ctx, method, path, nil)
+	}
+	return a.stream(ctx, method, path, bytes.NewReader(body))
+}
+
+// stream sends a body of any length, nil for none.
+func (a *api) stream(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, a.base+path, body)
 	if err != nil {
 		return nil, fmt.Errorf("asking %s: %w", a.base, err)
 	}

@@ -13,6 +13,7 @@ type Command struct {
 var List = []Command{
 	{"ask", "send a command to a device, and print the answer", Ask},
 	{"bulk", "send a command or a firmware update to many devices", Bulk},
+	{"firmware", "keep firmware packages, and update a device with one", Firmware},
 	{"operations", "list, show and cancel what devices were asked", Operations},
 	{"post-operations", "set what runs on each device after it registered", PostOperations},
 	{"devices", "list, add, import, export and remove devices", Devices},

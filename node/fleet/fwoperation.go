@@ -2,16 +2,13 @@ package fleet
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"net/url"
 	"strings"
 	"time"
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
-	"dormouse/codec/filter"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -56,7 +53,7 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 	if err != nil {
 		return err
 	}
-	var packages []platform.ManagedObject
+	var packages []backend.FirmwarePackage
 	if file, isFile := platform.BinaryOfURL(u.URL); isFile {
 		packages, err = f.packagesOfFile(ctx, file)
 	} else if u.URL == "" {
@@ -68,24 +65,27 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 	if own, _ := device.Fragments.Text("fwUpdateURL"); u.URL == "" && own == "" {
 		return backend.Refuse(backend.ErrUnprocessable, "The repository has no version %q of the firmware %q.", u.Version, u.Name)
 	}
-	return fitsType(packages, device.Type)
+	return checkType(packages, device.Type)
 }
 
-// fitsType refuses a device that all of the packages filter out.
-func fitsType(packages []platform.ManagedObject, deviceType string) (err error) {
+// fitsType reports that the filter of a package lets an LwM2M device of a type pass.
+func fitsType(filter, deviceType string) bool {
+	return filter == "" || filter == deviceType || filter == "c8y_lwm2m"
+}
+
+// checkType refuses a device that all of the packages filter out.
+func checkType(packages []backend.FirmwarePackage, deviceType string) (err error) {
 	for _, p := range packages {
-		var only struct{ Type string }
-		_ = json.Unmarshal(p.Fragments.Get("c8y_Filter"), &only) // no filter: all devices
-		if only.Type == "" || only.Type == deviceType || only.Type == "c8y_lwm2m" {
+		if fitsType(p.DeviceType, deviceType) {
 			return nil
 		}
-		err = backend.Refuse(backend.ErrUnprocessable, "The firmware %q is for devices of type %q; this one is of type %q.", p.Name, only.Type, deviceType)
+		err = backend.Refuse(backend.ErrUnprocessable, "The firmware %q is for devices of type %q; this one is of type %q.", p.Name, p.DeviceType, deviceType)
 	}
 	return err
 }
 
 // packagesOfFile follows a file to its versions, and those to their firmware.
-func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages []platform.ManagedObject, err error) {
+func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages []backend.FirmwarePackage, err error) {
 	all := backend.Page{Size: platform.MaxPageSize}
 	versions, err := f.Related(ctx, file, platform.AdditionParents, all)
 	if errors.Is(err, backend.ErrNotFound) {
@@ -96,53 +96,31 @@ func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages [
 		if err != nil {
 			return nil, err
 		}
-		packages = append(packages, parents.Items...)
+		for _, p := range parents.Items {
+			packages = append(packages, backend.FirmwarePackage{Name: p.Name, DeviceType: memberText(&p, "c8y_Filter", "type")})
+		}
 	}
 	return packages, err
 }
 
 // findPackage sets the URL that the repository has for a name and a version.
-func (f *Fleet) findPackage(ctx context.Context, u *platform.FirmwareUpdate) (packages []platform.ManagedObject, err error) {
-	all := backend.Page{Size: platform.MaxPageSize}
-	selection, err := filter.Language{}.Selection(url.Values{"type": {platform.PackageType}, "text": {u.Name}})
-	if err != nil {
-		return nil, err
-	}
-	list, err := f.Objects(ctx, selection, all)
-	for _, p := range list.Items {
-		if p.Name != u.Name {
-			continue
-		}
-		versions, err := f.Related(ctx, p.ID, platform.ChildAdditions, all)
-		if err != nil {
-			return nil, err
-		}
-		for _, address := range urlsOfVersion(p, versions.Items, u.Version) {
-			if u.URL != "" && u.URL != address {
+func (f *Fleet) findPackage(ctx context.Context, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
+	all, err := f.FirmwarePackages(ctx, "")
+	for _, p := range all.Packages {
+		for _, v := range p.Versions {
+			if p.Name != u.Name || v.Version != u.Version {
+				continue
+			}
+			if u.URL != "" && u.URL != v.URL {
 				return nil, backend.Refuse(backend.ErrUnprocessable, "The repository has several files for version %q of %q: give the url.", u.Version, u.Name)
 			}
-			u.URL, packages = address, append(packages, p)
+			u.URL, packages = v.URL, append(packages, p)
 		}
 	}
-	if err == nil && u.Check() != nil {
-		err = backend.Refuse(backend.ErrUnprocessable, "Version %q of %q in the repository: %v.", u.Version, u.Name, u.Check())
+	if fault := u.Check(); fault != nil {
+		err = backend.Refuse(backend.ErrUnprocessable, "Version %q of %q in the repository: %v.", u.Version, u.Name, fault)
 	}
 	return packages, err
-}
-
-// urlsOfVersion looks at the package itself, too: older data has its one version there.
-func urlsOfVersion(p platform.ManagedObject, versions []platform.ManagedObject, wanted string) (urls []string) {
-	described := []json.RawMessage{p.Fragments.Append(nil)}
-	for _, v := range versions {
-		described = append(described, v.Fragments.Get(platform.FirmwareFragment))
-	}
-	for _, raw := range described {
-		var v platform.FirmwareUpdate
-		if json.Unmarshal(raw, &v) == nil && v.Version == wanted && v.URL != "" {
-			urls = append(urls, strings.TrimSpace(v.URL))
-		}
-	}
-	return urls
 }
 
 // showFirmware adds the status of its job to an operation that has not ended.

@@ -40,7 +40,7 @@ func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all ba
 	all = backend.FirmwarePackages{Packages: []backend.FirmwarePackage{}, Truncated: w.list.Cursor != ""}
 	for i := range w.list.Items {
 		m := &w.list.Items[i]
-		if deviceType != "" && fitsType(w.list.Items[i:i+1], deviceType) != nil {
+		if deviceType != "" && !fitsType(memberText(m, "c8y_Filter", "type"), deviceType) {
 			continue
 		}
 		p, err := f.packageOf(ctx, m)

@@ -1,0 +1,103 @@
+package app_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	simulated "dormouse/bench/device"
+	"dormouse/bench/device/fota"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/app"
+	"dormouse/node/app/apptest"
+	"dormouse/node/cli"
+)
+
+// updatable runs the simulated device NAME0 until the end of the test.
+func updatable(t *testing.T, n node, name string, o fota.Options) (id ids.Object) {
+	done := make(chan error)
+	fleet := simulated.FleetOptions{Address: n.CoAP()[0].String(), Prefix: name, Grace: time.Millisecond}
+	fleet.Firmware = o
+	go func() { done <- simulated.RunFleet(t.Context(), fleet, io.Discard) }()
+	t.Cleanup(func() { <-done })
+	if err := apptest.Eventually(func() error {
+		r, err := n.api.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, name+"0"), "")
+		e, _ := platform.ParseExternalID(r.Body)
+		id = e.Object
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return id
+}
+
+func TestFirmwareCommand(t *testing.T) {
+	t.Parallel()
+	c := settings(t.TempDir())
+	c.FirmwareProbation = 0
+	n := start(t, c, app.Options{})
+	run := typed(t, n)
+	says := func(status int, pattern, line string, more ...string) {
+		t.Helper()
+		out, told := run(status, "", append(strings.Fields("firmware "+line), more...)...)
+		if !regexp.MustCompile("(?s)" + pattern).MatchString(out + told) {
+			t.Errorf("dormouse firmware %s:\n%s%s\nwant %s", line, out, told, pattern)
+		}
+	}
+	file := filepath.Join(t.TempDir(), "meter.bin")
+	if err := os.WriteFile(file, []byte("version=2.0\n"+strings.Repeat("x", 19988)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	says(cli.Done, "Added meter 2.0", "add meter 2.0", file)
+	says(cli.Failed, "has a version 2.0 already", "add meter 2.0", file)
+	says(cli.Failed, "no such file", "add meter 2.1", file+"x")
+	says(cli.Done, "Added", "add valve 1 --type valve", file)
+	says(cli.Done, `meter +2.0 +- +20000 +0 +[0-9a-f]{64}\nvalve +1 +valve`, "list")
+
+	devices := map[string]ids.Object{}
+	for name, o := range map[string]fota.Options{
+		"push": {}, "coap": {Pull: []string{"coap"}}, "http": {Pull: []string{"http"}},
+		"full": {Fail: 2}, "stalls": {Fault: fota.Stalls}, "hangs": {Fault: fota.Hangs},
+	} {
+		devices[name] = updatable(t, n, name, o)
+		says(cli.Done, `^\d+\n`, "update "+name+"0 meter 2.0")
+	}
+	for _, name := range []string{"push", "coap", "http"} {
+		says(cli.Done, "Installed. The device runs 2.0.*delivery: +"+name+".*20000 of 20000", "status --wait 2m "+name+"0")
+	}
+	says(cli.Failed, `no room for the package \(result 2\).*advice:`, "status full0 --wait 2m")
+	says(cli.Done, "runs 2.0 already", "update push0 meter 2.0 --wait 2m")
+	says(cli.Done, "already.\n.*Installed", "history push0")
+	says(cli.Failed, `no version "3" of the firmware "meter"`, "update push0 meter 3")
+	says(cli.Failed, `is for devices of type "valve"`, "update push0 valve 1")
+	says(cli.Failed, "no file with ID 7", "update push0 meter 3 /inventory/binaries/7")
+	if m, err := n.api.Object(devices["push"]); !strings.HasPrefix(string(m.Fragments.Get(platform.FirmwareFragment)), `{"name":"meter","version":"2.0","url":"http`) {
+		t.Errorf("c8y_Firmware of the device is %s, %v", m.Fragments.Get(platform.FirmwareFragment), err)
+	}
+
+	if err := apptest.Eventually(func() error {
+		if out, _ := run(cli.Waits, "", "firmware", "status", "hangs0", "--wait", "1ms"); !strings.Contains(out, "Installing.") {
+			return fmt.Errorf("it does not install: %s", out)
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	says(cli.Failed, "too late to cancel", "cancel hangs0")
+	says(cli.Failed, "No firmware update of device", "cancel push0")
+	elsewhere := "/service/lwm2m-agent/shell/acme/" + devices["stalls"].String() + "/cancelFirmwareUpdate"
+	if _, err := n.api.Expect(http.StatusNotFound, http.MethodPut, elsewhere, ""); err != nil {
+		t.Error(err)
+	}
+	says(cli.Done, "Cancelled.", "cancel stalls0")
+	says(cli.Failed, "updates with it are under way", "remove meter 2.0")
+	says(cli.Done, "Removed", "remove meter --force")
+	says(cli.Failed, "no firmware meter", "list meter")
+}

@@ -1,0 +1,244 @@
+package cli
+
+import (
+	"flag"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+)
+
+const firmwareUsage = `Usage:
+  dormouse firmware add NAME VERSION FILE|URL
+  dormouse firmware list [NAME]
+  dormouse firmware remove NAME [VERSION]
+  dormouse firmware update DEVICE NAME VERSION [URL]
+  dormouse firmware status DEVICE
+  dormouse firmware history DEVICE
+  dormouse firmware cancel DEVICE
+
+Keeps firmware packages, and updates a device with one. update prints the ID of its
+operation. The update goes on after this command has ended; status tells where it
+stands. A device is named by its endpoint name or its ID. For many devices, see
+dormouse bulk firmware.
+
+  dormouse firmware add meter 2.4.1 build/meter.bin
+  dormouse firmware update urn:imei:1 meter 2.4.1 --wait 1h
+
+  --type TYPE  add: a new firmware is only for devices of this type
+  --force      update: also where the device runs this version already;
+               remove: also where updates with it are under way
+  --wait DUR   update, status: tell the progress for up to this long; the exit
+               status is 1 if the update failed, and 3 if it has not ended
+  --json       update, status, history: operations as the API tells them
+` + apiUsage
+
+// firmwareCommand is what `dormouse firmware` was asked to do.
+type firmwareCommand struct {
+	*people
+	deviceType  string
+	force, json bool
+	wait        time.Duration
+}
+
+// Firmware runs `dormouse firmware` with the arguments behind it.
+func Firmware(args []string, system System) int {
+	f := new(firmwareCommand)
+	ofDevice := func(do func(target) error) func(*people) error {
+		return func(p *people) error {
+			t, err := p.device(p.arguments[0])
+			if err != nil {
+				return err
+			}
+			return do(t)
+		}
+	}
+	err := system.run("firmware", args, map[string]verb{
+		"add":     {3, 3, "a name, a version, and a file or a URL", f.add},
+		"list":    {0, 1, "a name, or nothing", f.list},
+		"remove":  {1, 2, "a name, and perhaps a version", f.remove},
+		"update":  {3, 4, "a device, a name and a version, and perhaps a URL", ofDevice(f.update)},
+		"status":  {1, 1, "a device", ofDevice(f.showStatus)},
+		"history": {1, 1, "a device", ofDevice(f.history)},
+		"cancel":  {1, 1, "a device", ofDevice(f.cancel)},
+	}, func(p *people, flags *flag.FlagSet) {
+		f.people = p
+		flags.StringVar(&f.deviceType, "type", "", "")
+		flags.BoolVar(&f.force, "force", false, "")
+		flags.BoolVar(&f.json, "json", false, "")
+		flags.DurationVar(&f.wait, "wait", 0, "")
+	})
+	return system.status("firmware", firmwareUsage, err)
+}
+
+func (f *firmwareCommand) update(t target) error {
+	u := platform.FirmwareUpdate{Name: f.arguments[1], Version: f.arguments[2], Force: f.force}
+	if len(f.arguments) > 3 {
+		u.URL = f.arguments[3]
+	}
+	var op listedOperation
+	body := map[string]any{"deviceId": t.id.String(), platform.FirmwareFragment: u}
+	if err := f.ask(http.MethodPost, platform.OperationsPath, body, &op); err != nil {
+		return err
+	}
+	if f.wait > 0 || f.json || op.Status == platform.Failed {
+		err := f.follow(op)
+		if err == nil && op.Status == platform.Failed {
+			err = ending(Failed)
+		}
+		return err
+	}
+	fmt.Fprintln(f.Out, op.ID)
+	return f.say("dormouse firmware status %s tells how far it is.", shown(t.endpoint))
+}
+
+// maxUpdates bounds the history that is read of a device.
+const maxUpdates = 1000
+
+// updates are those of a device, the newest first.
+func (f *firmwareCommand) updates(t target) (list []listedOperation, err error) {
+	query := url.Values{
+		"deviceId": {t.id.String()}, "fragmentType": {platform.FirmwareFragment},
+		"revert": {"true"}, "dateFrom": {"1970-01-01T00:00:00.000Z"},
+	}
+	for op, err := range listed[listedOperation](f.api, platform.OperationsPath, query, platform.Operations, maxUpdates) {
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, op)
+	}
+	return list, nil
+}
+
+func updateEnded(op listedOperation) bool {
+	return op.Status == platform.Successful || op.Status == platform.Failed
+}
+
+// current is the oldest update that has not ended, or else the newest one.
+func (f *firmwareCommand) current(t target) (op listedOperation, err error) {
+	list, err := f.updates(t)
+	if err == nil && len(list) == 0 {
+		err = fmt.Errorf("%s has had no firmware update", shown(t.endpoint))
+	}
+	for i, other := range list {
+		if i == 0 || !updateEnded(other) {
+			op = other
+		}
+	}
+	return op, err
+}
+
+func (f *firmwareCommand) showStatus(t target) error {
+	op, err := f.current(t)
+	if err != nil {
+		return err
+	}
+	return f.follow(op)
+}
+
+// follow tells each change until the update has ended or --wait is over. It goes on
+// while the node restarts.
+func (f *firmwareCommand) follow(op listedOperation) error {
+	told := ""
+	for end := time.Now().Add(f.wait); !updateEnded(op) && time.Now().Before(end); {
+		time.Sleep(min(time.Second, time.Until(end)))
+		err := f.ask(http.MethodGet, platform.OperationsPath+"/"+op.ID.String(), nil, &op)
+		s := updateStatus(op)
+		news := strings.TrimSpace(s.Text + " " + s.Waiting)
+		if status := statusOf(err); status != 0 && status < http.StatusInternalServerError {
+			return err
+		} else if err != nil {
+			news = err.Error()
+		}
+		if news != told && !updateEnded(op) {
+			told = news
+			fmt.Fprintln(f.Err, printable(news))
+		}
+	}
+	switch err := f.print(op); {
+	case err != nil || f.wait <= 0 || op.Status == platform.Successful:
+		return err
+	case op.Status == platform.Failed:
+		return ending(Failed)
+	}
+	return ending(Waits)
+}
+
+// updateStatus makes one up for an update that waits behind another, or was cancelled there.
+func updateStatus(op listedOperation) platform.FirmwareStatus {
+	s, found := op.Fragments.FirmwareStatus()
+	if !found {
+		s.Text = first(op.Failure, "Waits for an older update.")
+	}
+	return s
+}
+
+func packageOf(op listedOperation) string {
+	members, _ := platform.ParseFragments(op.Fragments.Get(platform.FirmwareFragment))
+	name, _ := members.Text("name")
+	version, _ := members.Text("version")
+	return printable(name + " " + version)
+}
+
+func (f *firmwareCommand) print(op listedOperation) error {
+	if f.json {
+		_, err := fmt.Fprintf(f.Out, "%s\n", op.raw)
+		return err
+	}
+	s, out := updateStatus(op), columns{out: f.Out}
+	row := func(name, text string) {
+		if text != "" {
+			_ = out.row(name, printable(text))
+		}
+	}
+	row("operation:", op.ID.String())
+	row("package:", packageOf(op))
+	row("status:", strings.ToLower(string(op.Status))+". "+s.Text)
+	row("phase:", s.Phase)
+	row("waits:", s.Waiting)
+	row("delivery:", s.Delivery)
+	if s.Size > 0 {
+		row("bytes:", fmt.Sprintf("%d of %d, %.0f a second", s.Bytes, s.Size, s.BytesPerSecond))
+	}
+	if !s.EstimatedEnd.IsZero() {
+		row("phase ends:", "about "+s.EstimatedEnd.UTC().Format(time.RFC3339))
+	}
+	if s.Attempt > 1 {
+		row("attempt:", fmt.Sprintf("%d. Before it: %s", s.Attempt, s.LastFailure))
+	}
+	row("advice:", s.Advice)
+	return out.flush()
+}
+
+func (f *firmwareCommand) history(t target) error {
+	list, err := f.updates(t)
+	out := columns{out: f.Out}
+	if err == nil && !f.json {
+		err = out.row("ID", "STATUS", "CREATED", "PACKAGE", "RESULT")
+	}
+	for i := 0; i < len(list) && err == nil; i++ {
+		if op := list[i]; f.json {
+			err = f.print(op)
+		} else {
+			err = out.row(op.ID.String(), strings.ToLower(string(op.Status)), op.Created.UTC().Format(time.RFC3339),
+				packageOf(op), printable(updateStatus(op).Text))
+		}
+	}
+	return out.end(err)
+}
+
+func (f *firmwareCommand) cancel(t target) error {
+	var tenant struct{ Name string }
+	if err := f.ask(http.MethodGet, "/tenant/currentTenant", nil, &tenant); err != nil {
+		return err
+	}
+	var op listedOperation
+	path := fmt.Sprintf("/service/lwm2m-agent/shell/%s/%s/cancelFirmwareUpdate", url.PathEscape(tenant.Name), t.id)
+	if err := f.ask(http.MethodPut, path, nil, &op); err != nil {
+		return err
+	}
+	return f.say("%s", printable(updateStatus(op).Text))
+}

@@ -1,0 +1,221 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// packages are those of a name in full, or all for "".
+func (f *firmwareCommand) packages(name string) ([]backend.FirmwarePackage, error) {
+	var all backend.FirmwarePackages
+	err := f.ask(http.MethodGet, backend.PackagesPath, nil, &all)
+	if all.Truncated {
+		_ = f.say("The repository has more packages than the %d that are looked at.", len(all.Packages))
+	}
+	list := slices.DeleteFunc(all.Packages, func(p backend.FirmwarePackage) bool { return name != "" && p.Name != name })
+	for i := 0; i < len(list) && err == nil; i++ {
+		err = f.ask(http.MethodGet, backend.PackagesPath+"/"+list[i].ID, nil, &list[i])
+	}
+	return list, err
+}
+
+func noPackage(name string) error {
+	return fmt.Errorf("the repository has no firmware %s; dormouse firmware list has those that there are", shown(name))
+}
+
+func (f *firmwareCommand) list(*people) error {
+	name := first(f.arguments...)
+	packages, err := f.packages(name)
+	if err != nil {
+		return err
+	}
+	if name != "" && len(packages) == 0 {
+		return noPackage(name)
+	}
+	out := columns{out: f.Out}
+	_ = out.row("NAME", "VERSION", "DEVICE TYPE", "BYTES", "UPDATES", "SHA-256 OR URL")
+	for _, p := range packages {
+		if len(p.Versions) == 0 {
+			p.Versions = make([]backend.FirmwareVersion, 1)
+		}
+		for _, v := range p.Versions {
+			size, source := "", printable(v.URL)
+			if v.File != nil && v.File.Missing {
+				source = "its file was deleted"
+			} else if v.File != nil {
+				size, source = strconv.FormatInt(v.File.Size, 10), v.File.SHA256
+			}
+			_ = out.row(shown(p.Name), orNone(printable(v.Version)), orNone(printable(p.DeviceType)), orNone(size),
+				strconv.FormatInt(v.Updates, 10), orNone(source))
+		}
+	}
+	return out.flush()
+}
+
+// onePackage has no ID where there is none of the name.
+func (f *firmwareCommand) onePackage(name string) (p backend.FirmwarePackage, err error) {
+	list, err := f.packages(name)
+	switch {
+	case err != nil || len(list) == 0:
+		return p, err
+	case len(list) > 1:
+		return p, fmt.Errorf("%d packages are called %s: use their pages in the web interface", len(list), shown(name))
+	}
+	return list[0], nil
+}
+
+func (f *firmwareCommand) remove(*people) error {
+	p, err := f.onePackage(f.arguments[0])
+	if err != nil {
+		return err
+	}
+	id, versions := p.ID, p.Versions
+	if len(f.arguments) > 1 {
+		id, versions = "", versionsCalled(p, f.arguments[1])
+		if len(versions) > 0 {
+			id = versions[0].ID
+		}
+	}
+	inUse := slices.ContainsFunc(versions, func(v backend.FirmwareVersion) bool { return v.Updates > 0 })
+	switch {
+	case id == "":
+		return noPackage(strings.Join(f.arguments, " "))
+	case id == p.ID && len(versions) < len(p.Versions):
+		return errors.New("this version is a part of the package itself, and can only be removed with all others")
+	case inUse && !f.force:
+		return errors.New("updates with it are under way; --force removes it, and they go on with the bytes that they began with")
+	}
+	if err := f.deleteObject(id); err != nil {
+		return err
+	}
+	return f.say("Removed.")
+}
+
+func versionsCalled(p backend.FirmwarePackage, version string) []backend.FirmwareVersion {
+	return slices.DeleteFunc(slices.Clone(p.Versions), func(v backend.FirmwareVersion) bool { return v.Version != version })
+}
+
+func (f *firmwareCommand) deleteObject(id string) error {
+	return f.ask(http.MethodDelete, platform.ObjectsPath+"/"+id+"?forceCascade=true", nil, nil)
+}
+
+func (f *firmwareCommand) add(*people) error {
+	u := platform.FirmwareUpdate{Name: strings.TrimSpace(f.arguments[0]), Version: strings.TrimSpace(f.arguments[1])}
+	err := u.Check()
+	if source := f.arguments[2]; err == nil && strings.Contains(source, "://") {
+		u.URL = source
+		err = u.Check()
+	}
+	if err != nil {
+		return wrong("%v", err)
+	}
+	p, err := f.onePackage(u.Name)
+	switch {
+	case err != nil:
+		return err
+	case len(versionsCalled(p, u.Version)) > 0:
+		return fmt.Errorf("%s has a version %s already: remove it first", shown(u.Name), shown(u.Version))
+	case p.ID != "" && f.deviceType != "" && f.deviceType != p.DeviceType:
+		return fmt.Errorf("%s is there already, for %s devices: --type is for a new firmware", shown(u.Name), shown(first(p.DeviceType, "all")))
+	}
+	made, err := f.addVersion(p.ID, u)
+	if err == nil {
+		return f.say("Added %s %s.", shown(u.Name), shown(u.Version))
+	}
+	for _, id := range made {
+		_ = f.deleteObject(id) // the first error says enough
+	}
+	return err
+}
+
+// madeObject is what is read of a new managed object.
+type madeObject struct{ ID, Self string }
+
+// addVersion makes the objects as the platform's clients do, and returns their IDs.
+func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate) (made []string, err error) {
+	var file madeObject
+	if u.URL == "" {
+		if file, err = f.upload(f.arguments[2]); err != nil {
+			return nil, err
+		}
+		u.URL, made = file.Self, append(made, file.ID)
+	}
+	create := func(path string, object map[string]any) string {
+		var m madeObject
+		if object["c8y_Global"] = struct{}{}; err == nil {
+			err = f.ask(http.MethodPost, path, object, &m)
+		}
+		if err == nil {
+			made = append(made, m.ID)
+		}
+		return m.ID
+	}
+	if packageID == "" {
+		object := map[string]any{"type": platform.PackageType, "name": u.Name}
+		if f.deviceType != "" {
+			object["c8y_Filter"] = map[string]string{"type": f.deviceType}
+		}
+		packageID = create(platform.ObjectsPath, object)
+	}
+	version := create(additionsOf(packageID), map[string]any{
+		"type": platform.VersionType, platform.FirmwareFragment: map[string]string{"version": u.Version, "url": u.URL},
+	})
+	if err == nil && file.ID != "" {
+		err = f.ask(http.MethodPost, additionsOf(version), map[string]any{"managedObject": map[string]string{"id": file.ID}}, nil)
+	}
+	return made, err
+}
+
+func additionsOf(id string) string { return platform.ObjectsPath + "/" + id + "/childAdditions" }
+
+// upload streams a file into the inventory.
+func (f *firmwareCommand) upload(name string) (made madeObject, err error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return made, err
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err == nil && (info.IsDir() || info.Mode().IsRegular() && info.Size() == 0) {
+		return made, fmt.Errorf("%s is empty, or a directory", shown(name))
+	}
+	long := *f.api
+	body, media := fileForm(filepath.Base(name), file)
+	long.http.Timeout, long.media = 0, media
+	response, err := long.stream(context.Background(), http.MethodPost, platform.BinariesPath, body)
+	if err != nil {
+		return made, err
+	}
+	defer response.Body.Close()
+	answer, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxBody))
+	if err := long.refused(response, answer); err != nil {
+		return made, err
+	}
+	err = json.Unmarshal(answer, &made)
+	return made, err
+}
+
+// fileForm is the multipart body around a file. Writes to a buffer do not fail.
+func fileForm(name string, file io.Reader) (body io.Reader, media string) {
+	var frame bytes.Buffer
+	form := multipart.NewWriter(&frame)
+	object, _ := json.Marshal(map[string]string{"name": name, "type": "application/octet-stream"})
+	_ = form.WriteField("object", string(object))
+	_, _ = form.CreateFormFile("file", name)
+	head := frame.Len()
+	_ = form.Close()
+	return io.MultiReader(io.LimitReader(&frame, int64(head)), file, &frame), form.FormDataContentType()
+}
