@@ -115,6 +115,15 @@ scenario: build
 bulk:
 	BULK=100000 $(GO) test -count=1 -v -run '^TestBulkRegistration$$' -timeout 30m ./node/app
 
+## firmware-walk: every mishap at every datagram of every kind of firmware update, simulated
+.PHONY: firmware-walk firmware-kill
+firmware-walk:
+	WALK=all SEEDS=3000 $(GO) test -count=1 -v -run '^TestWalk$$|^TestManyMishaps$$' ./node/updates
+
+## firmware-kill: 1 MiB by push and by pull with 10 % loss, while nodes are killed; 15 minutes
+firmware-kill:
+	FIRMWARE_KILL=yes $(GO) test -count=1 -v -run '^TestMegabyteInRealTime$$' -timeout 40m ./node/updates
+
 ## chaos: nodes are killed and stopped under load, and the history is judged
 chaos: build
 	bin/dormouse-bench chaos --spawn bin/dormouse --nodes 1 --devices 2000 --for 2m $(ARGS)

@@ -114,6 +114,8 @@ func TestImportDiamond(t *testing.T) {
 		"node/download": {"bench/device/secure", "bench/server", "bench/echo"},
 		// So are its DTLS sessions and bootstraps.
 		"node/app": {"bench/device", "bench/load", "bench/provision"},
+		// And its firmware updates.
+		"node/updates": {"bench/api", "bench/device", "bench/nodes", "bench/server"},
 		// Pages show simulated devices.
 		"node/browser": {"bench/device"},
 		// It looks at the program that all tests share.

@@ -1,0 +1,153 @@
+package updates
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/firmware"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+)
+
+// disk is what the cluster has committed, of the one shard that there is.
+type disk map[wire.Class]map[string][]byte
+
+func (d disk) Get(_ ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
+	value, found := d[c][string(key)]
+	return append(dst, value...), found, nil
+}
+
+func (d disk) keys(c wire.Class, from, to []byte) (keys []string) {
+	for k := range d[c] {
+		if k >= string(from) && (to == nil || k < string(to)) {
+			keys = append(keys, k)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+func (d disk) Scan(_ ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
+	keys := d.keys(c, from, to)
+	if reverse {
+		slices.Reverse(keys)
+	}
+	for i := 0; i < len(keys) && f([]byte(keys[i]), d[c][keys[i]]); i++ {
+	}
+	return nil
+}
+
+func (d disk) write(w wire.Write) error {
+	switch w.Kind {
+	case wire.Put:
+		if d[w.Class] == nil {
+			d[w.Class] = map[string][]byte{}
+		}
+		d[w.Class][string(w.Key)] = bytes.Clone(w.Value)
+	case wire.Delete:
+		delete(d[w.Class], string(w.Key))
+	case wire.DeleteRange:
+		for _, k := range d.keys(w.Class, w.Key, w.Value) {
+			delete(d[w.Class], k)
+		}
+	}
+	return nil
+}
+
+// post gives an event to the endpoint and carries out its effects, as actors/shell does.
+// An endpoint that is not busy often leaves the memory, so the stored job is what counts.
+func (w *world) post(ev endpoint.Event) {
+	if w.now.Before(w.downUntil) {
+		return
+	}
+	if w.endpoint == nil {
+		shard, err := endpoint.NewShard(w.env, 0)
+		w.must(err)
+		w.endpoint, err = endpoint.LoadFrom(shard, w.id)
+		w.must(err)
+	}
+	var fx endpoint.Effects
+	w.endpoint.Handle(w.now, ev, &fx)
+	w.must(fx.Batch.Each(w.disk.write))
+	if w.wake = fx.Wake; !w.endpoint.Busy() && w.random.IntN(2) == 0 {
+		w.endpoint = nil
+	}
+	for _, s := range fx.Sends {
+		w.toDevice(s)
+	}
+	for _, reply := range fx.Replies {
+		reply(nil)
+	}
+}
+
+// kill ends the node. After a while it is back, or another one has the shard: either
+// knows only what was committed.
+func (w *world) kill(outage time.Duration) {
+	w.endpoint, w.wake, w.downUntil = nil, time.Time{}, w.now.Add(outage)
+	w.after(outage, func() { w.post(endpoint.Sweep{}) })
+}
+
+// nextTimer is the earliest durable timer.
+func (w *world) nextTimer() (at time.Time, fire func()) {
+	keys := w.disk.keys(wire.ClassTimer, nil, nil)
+	if len(keys) == 0 || w.now.Before(w.downUntil) {
+		return time.Time{}, nil
+	}
+	at, _, _ = wire.ParseTimerKey([]byte(keys[0]))
+	return at, func() {
+		delete(w.disk[wire.ClassTimer], keys[0])
+		w.post(endpoint.Deadline{At: at.UnixMilli()})
+	}
+}
+
+const repository = "/inventory/binaries/"
+
+func (w *world) ResolveImage(r firmware.ImageRequest) {
+	ev := &endpoint.ImageResolved{Operation: r.Operation, Resolved: firmware.Resolved{Fetch: r.Fetch}}
+	if file := w.files[r.URL]; r.Fetch || strings.HasPrefix(r.URL, repository) {
+		ev.Image, ev.Err = firmware.Image{Size: int64(len(file)), SHA256: sha256.Sum256(file), Ref: r.URL}, w.imageError
+	}
+	w.after(time.Millisecond, func() { w.post(ev) })
+}
+
+func (w *world) ReadImage(c *endpoint.ImageChunk) {
+	copy(c.Bytes, w.files[c.Image.Ref][c.Offset:])
+	c.Err = w.imageError
+	w.after(time.Millisecond, func() { w.post(c) })
+}
+
+func (w *world) ReleaseImage(firmware.Holder, firmware.Image) {}
+
+func (w *world) DownloadURL(scheme string, _ wire.ReturnPath, _ string, t firmware.Token) string {
+	return scheme + "://node.example:5683/f/" + t.String()
+}
+
+// serveBlock stands for the pull server of any node, and for a foreign host.
+func (w *world) serveBlock(url string, m *coap.Message) *coap.Message {
+	b, _, _ := m.Block(coap.OptBlock2)
+	end := b.Offset() + b.Size()
+	file, found := w.files[url]
+	if token, ours := firmware.ParseToken(strings.TrimPrefix(m.Path(), "f/")); ours {
+		d, granted, err := firmware.FindDownload(w.disk, w.env.Shards, token)
+		w.must(err)
+		file, found = w.files[d.Image.Ref], granted
+		if end >= len(file) || w.now.Sub(w.reported) >= 5*time.Second {
+			w.reported = w.now
+			w.post(&endpoint.DownloadProgress{Token: token, Bytes: int64(end), Reply: func(error) {}})
+		}
+	}
+	if !found {
+		return exchange.Reply(m, exchange.Answer{Code: coap.NotFound}, nil)
+	}
+	b.More = end < len(file)
+	answer := exchange.Reply(m, exchange.Answer{Code: coap.Content, Format: lwm2m.FormatOpaque, Payload: file[b.Offset():min(end, len(file))]}, nil)
+	answer.AddBlock(coap.OptBlock2, b)
+	return answer
+}

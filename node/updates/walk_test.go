@@ -1,0 +1,224 @@
+package updates
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/bench/device"
+	"dormouse/bench/device/fota"
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+)
+
+const oldFirmware = "FAILED: The device came back with the old firmware 1.0.0."
+
+// endings are all ways in which the simulated client ends an update.
+var endings = []struct {
+	fail     int
+	fault    fota.Fault
+	pullOnly bool
+	want     string
+}{
+	{want: installed},
+	{fail: 2, want: "FAILED: The device has no room for the package (result 2)."},
+	{fail: 3, want: "FAILED: The device ran out of memory while it downloaded (result 3)."},
+	{fail: 4, want: "FAILED: The connection broke during the download (result 4). Given up after"},
+	{fail: 5, want: "FAILED: The package arrived damaged, or its signature is not accepted (result 5)."},
+	{fail: 6, want: "FAILED: The device does not know this kind of package (result 6)."},
+	{fail: 7, pullOnly: true, want: "FAILED: The device cannot use the download address (result 7)."},
+	{fail: 8, want: "FAILED: The device could not install it and keeps the old firmware (result 8)."},
+	{fail: 9, pullOnly: true, want: "FAILED: The device does not know this protocol (result 9)."},
+	{fail: 10, want: "FAILED: The update was cancelled on the device (result 10)."},
+	{fail: 11, want: "FAILED: The device puts the installation off (result 11)."},
+	{fault: fota.InstallsAlone, want: installed},
+	{fault: fota.BootsOld, want: oldFirmware},
+	{fault: fota.RefusesExecute, want: "FAILED: The device has the package, but refuses to install it: 4.05"},
+	{fault: fota.IgnoresExecute, want: "FAILED: The device has the package and accepted Execute twice"},
+	{fault: fota.NeverFetches, pullOnly: true, want: "FAILED: The device took the coap address, but does not fetch the package."},
+}
+
+// mishap happens at one datagram of an update.
+type mishap struct {
+	name string
+	do   func(w *world, d *datagram)
+}
+
+var mishaps = []mishap{
+	{"loss", func(_ *world, d *datagram) { d.lost = true }},
+	{"reboot", func(w *world, _ *datagram) { w.after(0, func() { w.device.PowerCut(w.now) }) }},
+	{"sleep", func(w *world, _ *datagram) { w.darkUntil = w.now.Add(40 * time.Minute) }},
+	{"kill", func(w *world, d *datagram) { w.after(0, func() { w.kill(3 * time.Second) }) }},
+}
+
+// walksAll asks for every combination (make firmware-walk).
+var walksAll = os.Getenv("WALK") == "all"
+
+// TestWalk lets a mishap happen at each datagram of each ending, by push and by pull.
+// The update that succeeds gets every mishap in every dialect. Those that fail take
+// dialects and mishaps in turn, unless walksAll.
+func TestWalk(t *testing.T) {
+	dialects := append([]fota.Dialect{""}, fota.Dialects...)
+	runs := 0
+	for i, ending := range endings {
+		for j, pull := range [][]string{nil, byCoAP} {
+			for k, dialect := range dialects {
+				inTurn := i == 0 || k == (i+j)%len(dialects) || walksAll
+				if !inTurn || ending.pullOnly && pull == nil {
+					continue
+				}
+				o := fota.Options{Pull: pull, NoPush: pull != nil, Dialect: dialect, Fail: ending.fail, Fault: ending.fault}
+				t.Run(fmt.Sprint(o.Fail, o.Fault, pull, dialect), func(t *testing.T) { runs += walk(t, o, ending.want) })
+			}
+		}
+	}
+	t.Logf("%d runs", runs)
+}
+
+// maxWalked bounds the datagrams of a walk: behind them an update only repeats itself.
+const maxWalked = 48
+
+func walk(t *testing.T, o fota.Options, want string) (runs int) {
+	const size = 1300
+	online := productOf(t, device.Options{Firmware: o, Version: lwm2m.V1_2}) // which defers for an hour at most
+	sleeper := productOf(t, device.Options{Firmware: o, Version: lwm2m.V1_2, Queue: true})
+	calm := newWorld(t, online, 0)
+	calm.update("2.0", size)
+	calm.ends(want)
+	for at := range min(len(calm.sent), maxWalked) {
+		for i, m := range mishaps {
+			if failing := o.Fail != 0 || o.Fault != ""; failing && !walksAll && i != (at+o.Fail)%len(mishaps) {
+				continue
+			}
+			product := online
+			if m.name == "sleep" {
+				product = sleeper
+			}
+			w := newWorld(t, product, uint64(at))
+			w.label += fmt.Sprintf(", %s at datagram %d", m.name, at)
+			w.meddle = func(d *datagram) {
+				if len(w.sent) == at+1 {
+					m.do(w, d)
+				}
+			}
+			w.update("2.0", size)
+			if got := w.verdict(); !strings.HasPrefix(got, want) && !excused(w, m, o, got) {
+				w.fatalf("got  %s\nwant %s", got, want)
+			}
+			w.expectTruth()
+			runs++
+		}
+	}
+	return runs
+}
+
+// excused reports the other verdicts that a reboot makes right, for it wipes the evidence.
+func excused(w *world, m mishap, o fota.Options, got string) bool {
+	zephyr := o.Dialect == fota.Zephyr || o.Dialect == fota.OldZephyr
+	lostAtExecute := zephyr && got == oldFirmware && w.count("POST 5/0/2") > 0
+	inLastAttempt := o.Fail == 4 && strings.Contains(got, "restarted and lost the download. Given up")
+	return m.name == "reboot" && (lostAtExecute || inLastAttempt)
+}
+
+// expectTruth holds the verdict against what the device runs.
+func (w *world) expectTruth() {
+	w.t.Helper()
+	succeeded := strings.HasPrefix(w.verdict(), "SUCCESSFUL")
+	w.expect(succeeded == (w.device.Firmware().Version == "2.0"), "success means that the device runs the package")
+	w.expect(succeeded == strings.Contains(w.fragments(), `"c8y_Firmware":{"name":"meter","version":"2.0"`), "c8y_Firmware follows the verdict")
+	w.expect(w.job() == nil, "the job is deleted")
+}
+
+// TestManyMishaps breaks one update off, and gives the next one loss and several mishaps.
+// It may fail, but it ends, tells the truth and executes no other image. SEEDS sets
+// the number of runs.
+func TestManyMishaps(t *testing.T) {
+	seeds, err := strconv.Atoi(os.Getenv("SEEDS"))
+	if err != nil {
+		seeds = 100
+	}
+	verdicts := map[string]int{}
+	for seed := range uint64(seeds) {
+		w := newWorld(t, productOf(t, anyDevice(rand.New(rand.NewPCG(seed, 1)))), seed)
+		w.update("1.5", 8000)
+		w.run(time.Duration(w.random.IntN(1500)) * time.Millisecond)
+		w.must(w.cancel())
+		w.run(time.Duration(w.random.IntN(3000)) * time.Millisecond)
+		left := 2
+		w.loss = 0.1
+		w.meddle = func(d *datagram) {
+			if left > 0 && w.random.IntN(30) == 0 {
+				left--
+				mishaps[w.random.IntN(len(mishaps))].do(w, d)
+			}
+		}
+		w.update("2.0", 20+w.random.IntN(10000))
+		w.expectTruth()
+		verdicts[w.verdict()]++
+	}
+	if t.Log(verdicts); verdicts[installed] < seeds*95/100 {
+		t.Errorf("only %d of %d updates succeeded", verdicts[installed], seeds)
+	}
+}
+
+func anyDevice(r *rand.Rand) device.Options {
+	o := device.Options{Queue: r.IntN(2) == 0, Confirmable: r.IntN(2) == 0, BlockSize: 128 << r.IntN(4)}
+	o.Version.Major, o.Version.Minor = 1, uint8(r.IntN(3))
+	o.Firmware.Deregister = r.IntN(2) == 0
+	if i := r.IntN(4); i < len(fota.Dialects) {
+		o.Firmware.Dialect = fota.Dialects[i]
+	}
+	if r.IntN(2) == 0 {
+		o.Firmware.Pull, o.Firmware.NoPush = byCoAP, r.IntN(2) == 0
+	}
+	return o
+}
+
+// TestMegabyte loses a tenth of the datagrams in each direction. The node is killed and
+// back twice, then another one takes over.
+func TestMegabyte(t *testing.T) {
+	for name, o := range map[string]fota.Options{"push": {}, "push to Anjay": {Dialect: fota.Anjay}, "pull": {Pull: byCoAP}} {
+		t.Run(name, func(t *testing.T) {
+			w := with(t, o)
+			w.loss = 0.1
+			w.update("2.0", 1<<20)
+			outages := []time.Duration{20 * time.Second, 5 * time.Second, 2 * time.Second}
+			for i, outage := range outages {
+				w.untilPercent(int64(25 * (i + 1)))
+				w.kill(outage)
+			}
+			w.ends(installed)
+			w.expect(w.status().Attempt == 1, "it never began again")
+			if n := needlessBlocks(w.sent); n > len(outages) {
+				t.Errorf("%d blocks were sent again without need, for %d deaths", n, len(outages))
+			}
+		})
+	}
+}
+
+// needlessBlocks counts blocks that were sent again though the network had lost nothing
+// of them: a pulled one had arrived, or a pushed one had its answer.
+func needlessBlocks(sent []*datagram) (n int) {
+	through, pushed := map[int]bool{}, map[uint16]int{}
+	for _, d := range sent {
+		b, carries := d.block()
+		if carries && through[b.Offset()] {
+			n++
+			delete(through, b.Offset()) // what follows are retransmissions of this one
+		}
+		offset, answers := pushed[d.MessageID]
+		switch {
+		case carries && d.Code.IsRequest():
+			pushed[d.MessageID] = b.Offset()
+		case carries && !d.lost:
+			through[b.Offset()] = true
+		case answers && !d.down && !d.lost && d.Type == coap.Acknowledgement:
+			through[offset] = true
+		}
+	}
+	return n
+}
