@@ -57,7 +57,8 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 	if err := s.checkIDs(ctx, r.Selection.Devices); err != nil {
 		return b, err
 	}
-	if err := s.checkOperation(r.Prototype, func(sample selector) error { return sample.run(ctx, &r.Selection) }); err != nil {
+	r.Prototype, err = s.checkOperation(ctx, r.Prototype, func(sample selector) error { return sample.run(ctx, &r.Selection) })
+	if err != nil {
 		return b, err
 	}
 	j, err := createJob.Call(ctx, s, requestArgs{address{In: s.home()}, r, by, once})
@@ -116,7 +117,7 @@ func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, 
 		return b, backend.Refuse(backend.ErrUnprocessable, "The devices of a bulk operation cannot be changed: cancel it, and create another one.")
 	}
 	if r.Prototype != nil {
-		err = s.checkOperation(r.Prototype, func(sample selector) error { return sample.earlierJob(ctx, id, planned) })
+		r.Prototype, err = s.checkOperation(ctx, r.Prototype, func(sample selector) error { return sample.earlierJob(ctx, id, planned) })
 	}
 	if err == nil {
 		j, err = updateJob.Call(ctx, s, requestArgs{address: address{s.home(), id}, Request: r, By: by})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"reflect"
 	"slices"
 	"time"
 
@@ -186,24 +187,29 @@ const sampleSize = 20
 
 // checkOperation refuses a selection that cannot be looked up, and an operation that none of the
 // first devices would take. So a typing error is one refusal, and not a failure for each device.
-func (s *Service) checkOperation(prototype []byte, find func(sample selector) error) error {
+// It returns the prototype with its firmware package looked up, once for all devices.
+func (s *Service) checkOperation(ctx context.Context, prototype []byte, find func(sample selector) error) ([]byte, error) {
 	n, err := platform.ParsePrototype(prototype)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	taken := errors.New("a device takes it")
+	complete, taken := n, errors.New("a device takes it")
 	err = find(selector{s, sampleSize, func(devices []ids.Object) (refusal error) {
 		for _, n.Device = range devices {
-			if refusal = s.fleet().CheckOperation(n); refusal == nil {
+			if complete, refusal = s.fleet().CheckOperation(ctx, n); refusal == nil {
 				return taken
 			}
 		}
 		return refusal
 	}})
-	if errors.Is(err, taken) {
-		return nil
+	if err != nil && !errors.Is(err, taken) {
+		return nil, err
 	}
-	return err
+	if reflect.DeepEqual(complete, n) {
+		return prototype, nil
+	}
+	members, err := platform.ParseFragments(complete.Append(nil))
+	return members.Without("deviceId").Append(nil), err
 }
 
 // checkIDs refuses an ID that names nothing.

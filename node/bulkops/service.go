@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"dormouse/actors/endpoint"
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
@@ -20,7 +22,7 @@ type Fleet interface {
 	Objects(ctx context.Context, s filter.Selection, p backend.Page) (backend.List[platform.ManagedObject], error)
 	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
 
-	CheckOperation(n platform.NewOperation) error
+	CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error)
 	QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error
 	Operation(ctx context.Context, id ids.Operation) (platform.Operation, error)
 	UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error)
@@ -52,7 +54,7 @@ type shared struct {
 	news chan struct{} // one token: Run may have a job to start
 
 	// A turn of a shard reads committed records only. So a change holds the lock of its
-	// shard from its read to its commit. No other node is called meanwhile.
+	// shard from its read to its commit.
 	jobLocks, targetLocks []lock
 
 	mu      sync.Mutex                // guards workers
@@ -104,21 +106,13 @@ func (l lock) hold(ctx context.Context, f func(context.Context) error) error {
 }
 
 // inParallel calls f for each item, some at a time, and returns the first error.
-func inParallel[T any](items []T, atOnce int, f func(i int, item T) error) (first error) {
-	var running sync.WaitGroup
-	var once sync.Once
-	places := make(chan struct{}, atOnce)
+func inParallel[T any](items []T, atOnce int, f func(i int, item T) error) error {
+	var running errgroup.Group
+	running.SetLimit(atOnce)
 	for i, item := range items {
-		places <- struct{}{}
-		running.Go(func() {
-			if err := f(i, item); err != nil {
-				once.Do(func() { first = err })
-			}
-			<-places
-		})
+		running.Go(func() error { return f(i, item) })
 	}
-	running.Wait()
-	return first
+	return running.Wait()
 }
 
 // isRefusal tells an error that will come again from one that may pass.

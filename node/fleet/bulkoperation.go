@@ -25,26 +25,37 @@ func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.
 	return err
 }
 
-// CheckOperation refuses an operation that no device of its device's kind would take.
-func (f *Fleet) CheckOperation(n platform.NewOperation) error {
+// CheckOperation refuses an operation that is malformed for its device, and creates nothing.
+// A firmware update comes back with the URL of its package, any other operation as it is.
+func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error) {
 	_, err := f.endpointOf(n.Device)
 	if errors.Is(err, backend.ErrNotFound) { // an agent may take anything
 		agent, err := f.hasAgent(n.Device)
 		if err == nil && !agent {
 			err = backend.Refuse(backend.ErrUnprocessable, "deviceId %s is no device.", n.Device)
 		}
-		return err
+		return n, err
 	}
-	if err == nil {
-		n, err = n.ForLwM2M()
+	if err != nil {
+		return n, err
 	}
-	if err != nil || n.Text == "" {
-		return err
+	asText, err := n.ForLwM2M()
+	if err != nil {
+		return n, err
 	}
-	if _, err := command.Parse(n.Text); err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "%v", err)
+	if _, err := command.Parse(asText.Text); err != nil {
+		return n, backend.Refuse(backend.ErrUnprocessable, "%v", err)
 	}
-	return f.checkFiles(n)
+	complete, err := f.completeFirmware(ctx, asText)
+	if err != nil {
+		return n, err
+	}
+	if complete.Text != asText.Text {
+		if n.Fragments = complete.Fragments; n.Text != "" {
+			n.Text = complete.Text
+		}
+	}
+	return n, f.checkFiles(asText)
 }
 
 // bulkStreams are the operations that a bulk operation created.
