@@ -11,10 +11,13 @@ import (
 )
 
 // window is the awake time that the device's setting or else its registration
-// gives; 0 means for ever.
-func (r *Registration) window() (awake time.Duration, given bool) {
+// or else its tenant gives; 0 means for ever.
+func (r *Registration) window(d *Defaults) (awake time.Duration, given bool) {
 	if r.Settings.HasAwake {
 		return r.Settings.AwakeTime, true
+	}
+	if !r.HasAwake && d != nil {
+		return d.settings.AwakeTime, d.settings.HasAwake
 	}
 	return r.AwakeTime, r.HasAwake
 }

@@ -289,7 +289,7 @@ func (e *Endpoint) summarize() {
 	}
 	e.at.Registered, e.at.Count, e.at.Lifetime = r.Registered, r.Count, r.Lifetime
 	e.at.Queue = r.Queue
-	e.at.Window, e.at.HasWindow = r.window()
+	e.at.Window, e.at.HasWindow = r.window(e.defaults())
 	e.at.Restore = e.restores()
 	e.at.Verbose = r.Settings.Log == provision.LogVerbose
 }

@@ -14,7 +14,7 @@ func (e *Endpoint) device(now time.Time) *command.Device {
 	r := e.reg()
 	return &command.Device{
 		Version: r.Version, Root: r.Objects.Root, Formats: r.Objects.Formats,
-		Preferred: r.Settings.Format, Binaries: r.Settings.binaries(),
+		Preferred: e.preferredFormat(), Binaries: e.settingsFor("binaryDeliveryEncoding").binaries(),
 		Refused: func(f lwm2m.Format) bool { return slices.Contains(r.Refused, f) },
 		Types:   e.types(), Model: e.shard.Env.ModelOf(r.Tenant), Listed: r.Objects.Objects,
 		Received: now,

@@ -122,6 +122,10 @@ type Env struct {
 	// is asked only when one has starved, and may read the store; nil: no tenant has.
 	KeepsStarved func(tenant string) bool
 
+	// Defaults are those of a tenant, by the name that records have for it. It may be nil and
+	// return nil, for none. It must not block.
+	Defaults func(tenant string) *Defaults
+
 	// Decode says that values wait for decoders in a shard. It is called concurrently and
 	// must not block; nil: nobody sends them.
 	Decode func(ids.Shard)

@@ -35,7 +35,8 @@ type firmwareRun struct {
 	stored []byte // the record as it was last written
 
 	device    firmware.Device
-	fragments string // that device.Settings were read from
+	fragments string    // that device.Settings were read from
+	defaults  *Defaults // likewise
 
 	chunk *ImageChunk // the part of the image that is being pushed
 	asked time.Time   // when the node was asked for what has not come, else zero
@@ -63,10 +64,10 @@ func (e *Endpoint) job() *firmware.Job {
 
 // firmwareDevice is what the job must know of the device.
 func (e *Endpoint) firmwareDevice() *firmware.Device {
-	run, fragments := e.firmware, e.reg().Settings.Fragments
-	if run.device.URL == nil || run.fragments != fragments {
-		run.device = firmware.Device{Settings: firmware.ReadSettings(storedFragments(fragments)), URL: e.downloadURL}
-		run.fragments = fragments
+	run, fragments, defaults := e.firmware, e.reg().Settings.Fragments, e.defaults()
+	if run.device.URL == nil || run.fragments != fragments || run.defaults != defaults {
+		run.device = firmware.Device{Settings: firmware.ReadSettings(defaults.fill(&e.reg().Settings)), URL: e.downloadURL}
+		run.fragments, run.defaults = fragments, defaults
 	}
 	run.device.HasObject, run.device.Probation = e.lists(firmwareObject), e.shard.Env.Settings().FirmwareProbation
 	return &run.device

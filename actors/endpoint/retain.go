@@ -30,7 +30,7 @@ func withdrawn(code coap.Code) bool {
 // refusedValue removes what is shown at a path and below it, after a refusal. One that is
 // for several paths does not say which of them it means.
 func (e *Endpoint) refusedValue(paths []lwm2m.Path, code coap.Code, fx *Effects) {
-	if withdrawn(code) && len(paths) == 1 && !e.reg().Settings.retains() {
+	if withdrawn(code) && len(paths) == 1 && !e.settingsFor(retainOldValues).retains() {
 		e.dropValues(fx, paths[0].Contains)
 	}
 }
@@ -47,7 +47,7 @@ func (e *Endpoint) refusedLine(line *command.Line, code coap.Code, fx *Effects) 
 // discovered removes what a Discover does not list: resources of the instances whose
 // resources it lists, and instances where it lists some, or went so deep that it would.
 func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) {
-	if len(line.Paths) != 1 || line.Depth == 0 || e.at.Values == 0 || e.reg().Settings.retains() {
+	if len(line.Paths) != 1 || line.Depth == 0 || e.at.Values == 0 || e.settingsFor(retainOldValues).retains() {
 		return
 	}
 	found, err := link.ParseDiscover(m.Payload, e.reg().Objects.Root)

@@ -117,7 +117,7 @@ func (e *Endpoint) patience() time.Duration {
 // requestTimeout is the device's own within the node's limits.
 func (e *Endpoint) requestTimeout() time.Duration {
 	c := e.shard.Env.Settings()
-	if own := e.reg().Settings.RequestTimeout; own > 0 {
+	if own := e.settingsFor("lwm2mRequestTimeout").RequestTimeout; own > 0 {
 		return min(max(own, minRequestTimeout), c.MaxRequestTimeout)
 	}
 	return c.RequestTimeout

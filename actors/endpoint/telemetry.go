@@ -40,8 +40,8 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, current bool, fx *E
 	d := mapping.Device{
 		Endpoint: r.Name, Protocols: e.protocols(),
 		Version:    e.versionOf,
-		DeviceTime: r.Settings.flag("enableResourceLevelTimestamp"),
-		BuiltInOff: r.Settings.flag("disableInternalObjectInstanceActions"),
+		DeviceTime: e.flag("enableResourceLevelTimestamp"),
+		BuiltInOff: e.flag("disableInternalObjectInstanceActions"),
 		Last:       e.lastValue,
 		Old: func(p lwm2m.Path, at time.Time) bool {
 			known, ok := e.values[p]

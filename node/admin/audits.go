@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"dormouse/actors/access"
@@ -26,8 +25,7 @@ func (s *site) auditRoutes() map[string]resource {
 func (s *site) listAudit(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
-	from, to := q.time("dateFrom"), q.time("dateTo")
-	kind, user, application, source := q.text("type"), q.text("user"), q.text("application"), q.text("source")
+	filter, to := q.auditFilter(), q.time("dateTo")
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -40,15 +38,7 @@ func (s *site) listAudit(_ http.ResponseWriter, r *http.Request) (answer, error)
 			}
 			before = access.AuditID(n)
 		}
-		if kind != "" || user != "" || application != "" || source != "" {
-			limit = maxWhole
-		}
-		list, err := s.access.Audit(callerOf(r), before, limit)
-		return slices.DeleteFunc(list, func(e access.Entry) bool {
-			_, name, _ := strings.Cut(e.Actor, "/")
-			return !from.IsZero() && e.ID < access.FirstAudit(from) || application != "" || // nothing is done by one
-				source != "" && source != objectOf(e.What) || user != "" && user != e.Actor && user != name || kind != "" && kind != shownEntry(&e).Type
-		}), err
+		return filter.read(s.access, callerOf(r), before, limit)
 	}
 	list, err := cut(g.page(), read, func(e *access.Entry) string { return e.ID.String() })
 	if err != nil {
@@ -86,7 +76,6 @@ func (s *site) getAudit(_ http.ResponseWriter, r *http.Request) (answer, error) 
 
 // shownEntry is an entry in the platform's words: user.changed of user/ann is of type User.
 func shownEntry(e *access.Entry) platform.AuditRecord {
-	kind, _, _ := strings.Cut(e.Activity, ".")
 	text := e.What
 	if e.Source != "" {
 		text += " from " + e.Source
@@ -95,7 +84,7 @@ func shownEntry(e *access.Entry) platform.AuditRecord {
 		text += " by token " + e.Token.String()
 	}
 	return platform.AuditRecord{
-		ID: e.ID.String(), Type: strings.ToUpper(kind[:min(1, len(kind))]) + kind[min(1, len(kind)):], Activity: e.Activity, Text: text,
+		ID: e.ID.String(), Type: auditType(e.Activity), Activity: e.Activity, Text: text,
 		Severity: platform.Information, User: e.Actor, Time: e.ID.Time(), Created: e.ID.Time(), Changes: changesOf(e.Before, e.After), Source: objectOf(e.What),
 	}
 }

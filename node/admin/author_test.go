@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
+	"dormouse/node/defaults"
 	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
 	"dormouse/node/retention"
@@ -38,6 +39,7 @@ var signed = map[string]string{
 func TestEveryChangeHasAnAuthor(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Retention: retention.New(nil)}
 	options.Profiles = profiles.New(nil)
+	options.Defaults = defaults.Store{}
 	options.BulkOperations = func(string) backend.BulkOperations { return nil }
 	for _, route := range admin.Routes(options) {
 		if route.Method == http.MethodGet {

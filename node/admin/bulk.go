@@ -32,6 +32,7 @@ func (noBulk) Connector() ids.Object                                   { return 
 
 // bulkRoutes answer in CSV, and take as long as the client reads.
 func (s *site) bulkRoutes(mux *http.ServeMux) {
+	s.mount(mux, backend.ConnectorPath, resource{area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.getConnector)}}, s.bounded)
 	s.mount(mux, backend.BulkPath, resource{area: "lwm2m", text: true, methods: methods{
 		http.MethodGet: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), http.MethodPost: need(access.DeviceAdmin, s.uploadDevices).audited("devices.imported", nil),
 		http.MethodDelete: need(access.DeviceAdmin, s.uploadDevices).audited("devices.removed", nil)}}, s.lasting)
@@ -180,4 +181,9 @@ func (s *streamed) Write(b []byte) (int, error) {
 	}
 	_ = s.control.SetWriteDeadline(time.Now().Add(readTimeout)) // where it can be set
 	return s.w.Write(b)
+}
+
+func (s *site) getConnector(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	id := s.bulk(callerOf(r).Tenant).Connector().String()
+	return shownJSON(map[string]string{"id": id, "self": baseOf(r) + platform.ObjectsPath + "/" + id})
 }

@@ -24,6 +24,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
 	"dormouse/node/bulkops/bulkopstest"
+	"dormouse/node/defaults"
 	tenantoptions "dormouse/node/options"
 	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
@@ -85,6 +86,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	defer func() { w.people = all }()
 	w = newWorld(t, func(o *admin.Options) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), retention.New(all.System())
+		o.Defaults = defaults.Store{Group: all.System()}
 		o.BulkOperations = bulkopstest.New(t).Serve()
 		o.Bulk = func(string) backend.Bulk { return w.backend.Bulk("") }
 		o.Telemetry, o.Protocols, o.Decoders = reports(&w), protocolstest.New(), new(backendtest.Decoders)
@@ -196,6 +198,7 @@ func TestDocument(t *testing.T) {
 		Refusals: func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil }}
 	options.Upkeep, options.Processes = untouched{}, calm{}
 	options.Profiles = profiles.New(nil)
+	options.Defaults = defaults.Store{}
 	options.BulkOperations = func(string) backend.BulkOperations { return nil }
 	var routes []string
 	options.TenantOptions = tenantoptions.New(nil)

@@ -21,7 +21,7 @@ var form = tree{"type": "object", "required": []string{"file"}, "properties": tr
 	"object": tree{"type": "string", "contentMediaType": "application/json", "description": "The managed object: name, type and fragments."},
 }}
 
-var pages = merged(overviewPages, processPages, inventoryPages, devicePages, bulkOperationPages, telemetryPages, protocolPages, decoderPages, comparePages, cancelFirmwarePages, packagePages, peoplePages, nodePages, relationPages())
+var pages = merged(overviewPages, processPages, inventoryPages, devicePages, bulkOperationPages, defaultsPages, telemetryPages, protocolPages, decoderPages, comparePages, cancelFirmwarePages, packagePages, peoplePages, nodePages, relationPages())
 
 func merged(all ...map[string]page) map[string]page {
 	list := map[string]page{}
@@ -76,6 +76,7 @@ var devicePages = map[string]page{
 	"PUT /devicecontrol/operations/{id}":    {does: "Cancel an operation; of a device that speaks no LwM2M, say what became of it", body: "OperationChange", example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: "Operation"},
 	"DELETE /devicecontrol/operations/{id}": {does: "Delete an operation; an active one ends first"},
 	"GET /event":                            {does: "Where events are", answer: "Object"},
+	"GET " + agent + "/connector":           {does: "Tell the ID of the tenant's connector device", answer: "Object"},
 	"GET " + agent + "/refusals":            {does: "List the last hundred devices that were refused, of all nodes, with the reason; strangers are shown to management", answer: "Refusals"},
 	"GET " + agent + "/devices":             {does: "Find devices by filter words, the next check-in first and late ones before it", query: "q pageSize cursor", answer: "FoundDevices"},
 	"GET " + agent + "/devices/count":       {does: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: "DeviceCount"},

@@ -41,7 +41,7 @@ var peoplePages = map[string]page{
 	"POST " + tokensPath:             {does: "Make a token, whose text is shown this once", body: "NewToken", example: `{"label":"dashboard","permissions":["inventory:read"]}`, status: http.StatusCreated, answer: "Token"},
 	"DELETE " + tokensPath + "/{id}": {does: "Revoke a token"},
 	"GET /audit":                     {does: "Where the audit is", answer: "Object"},
-	"GET /audit/auditRecords":        {does: "List what was changed, by whom, the newest first", query: paged + "dateFrom dateTo type user application source", answer: "auditRecords:AuditRecord"},
+	"GET /audit/auditRecords":        {does: "List what was changed, by whom, the newest first", query: paged + "dateFrom dateTo type user application source activity contains", answer: "auditRecords:AuditRecord"},
 	"GET /audit/auditRecords/{id}":   {does: "Show an audit record", answer: "AuditRecord"},
 }
 

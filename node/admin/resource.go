@@ -188,6 +188,8 @@ func (s *site) do(m *method, w http.ResponseWriter, r *http.Request) (a answer, 
 	}
 	if before, is := record.Before.(json.RawMessage); is && a.body != nil {
 		record.Before, record.After = differing(before, a.body)
+	} else if is {
+		record.Before = identifying(before)
 	}
 	if a.location != "" {
 		record.What = strings.TrimPrefix(a.location, baseOf(r))

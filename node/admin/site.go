@@ -36,6 +36,8 @@ type Options struct {
 	Processes backend.Processes
 	// Bulk is files of registrations, as a tenant sees them; nil: there are none.
 	Bulk func(tenant string) backend.Bulk
+	// Defaults are the device defaults of all tenants; nil: 404.
+	Defaults backend.DeviceDefaults
 	// BulkOperations are those of a tenant; nil: there are no addresses for them.
 	BulkOperations func(tenant string) backend.BulkOperations
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
@@ -148,6 +150,9 @@ func newSite(o Options) (*site, *http.ServeMux) {
 		}
 	}
 	s.bulkRoutes(mux)
+	if o.Defaults != nil {
+		s.mount(mux, backend.DefaultsPath, defaultsResource(o.Defaults), s.bounded)
+	}
 	if o.BulkOperations != nil {
 		s.bulkOperationRoutes(mux, o.BulkOperations)
 	}

@@ -95,7 +95,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Files: func(r endpoint.FileRequest) { a.fleet.Bring(r) },
 		Seal:  a.ring, Level: a.formats.Level, Suspended: a.tenants.Suspended, Quota: a.tenants.rooms.Quota,
 		Decode: func(id ids.Shard) { a.decoders.Look(id) },
-		After:  a.tenants.After, Protocols: func(tenant string) *protocol.Set { return a.protocols.Set(tenant) },
+		After:  a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *protocol.Set { return a.protocols.Set(tenant) },
 		Tracer: tracer.New(),
 	}, nil
 }

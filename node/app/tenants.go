@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/defaults"
 )
 
 // lookEvery is how soon endpoints obey what was changed of a tenant.
@@ -24,6 +25,7 @@ type tenants struct {
 	several   atomic.Bool                     // there are others than management
 	rooms     rooms                           // for devices
 	queues    rooms                           // for operations that have not ended
+	defaults  defaults.Cache
 	after     atomic.Pointer[map[string]string]
 }
 
@@ -86,7 +88,12 @@ func (a *App) lookAtTenants() {
 	a.tenants.rooms.allow(devices)
 	a.tenants.queues.allow(operations)
 	a.followUnknown()
+	if err := a.tenants.defaults.Refresh(a.deviceDefaults(), a.allTenants); err != nil {
+		a.logger.Warn("reading the device defaults of tenants", "error", err)
+	}
 }
+
+func (a *App) deviceDefaults() defaults.Store { return defaults.Store{Group: a.access.System()} }
 
 // keepTenants looks again and again, and counts what those with a quota have.
 func (a *App) keepTenants(ctx context.Context) {

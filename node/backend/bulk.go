@@ -42,3 +42,6 @@ const BulkPath = platform.RegistrationsPath + "/bulk"
 
 // ResultsAddress is where the outcomes of a file's lines are.
 func ResultsAddress(id ids.Operation) string { return BulkPath + "/" + id.String() + "/results" }
+
+// ConnectorPath tells the ID of the connector device, without a search of the inventory.
+const ConnectorPath = "/service/lwm2m-agent/connector"

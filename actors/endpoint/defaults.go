@@ -1,0 +1,87 @@
+package endpoint
+
+import (
+	"strings"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+)
+
+// Defaultable are the settings for which a tenant may have a default.
+var Defaultable = []string{
+	"awakeTimeRegistrationParameter", "lwm2mRequestTimeout", "serializationFormat", "binaryDeliveryEncoding",
+	"enableResourceLevelTimestamp", retainOldValues, "disableInternalObjectInstanceActions",
+	"fwUpdateDeliveryMethod", "fwUpdateSupportedDeviceProtocol", "fwUpdateResetMechanism", "fwResetStateMachineOnStart", "disableFirmwareStateMachine",
+}
+
+// Defaults are the settings that the devices of a tenant take where they have none of their
+// own. They are never written into a device's settings, and do not change once they are made.
+type Defaults struct {
+	values   platform.Fragments
+	settings Settings
+	on       map[string]bool // flags that are true: notifications ask for them
+}
+
+// NewDefaults reads values as those of a managed object.
+func NewDefaults(values platform.Fragments) (d *Defaults, err error) {
+	d = &Defaults{values: values, on: map[string]bool{}}
+	d.settings, err = Settings{Format: lwm2m.FormatNone}.With(values)
+	for _, v := range values {
+		d.on[v.Name] = d.settings.flag(v.Name)
+	}
+	return d, err
+}
+
+// defaults are those of the device's tenant, nil for none.
+func (e *Endpoint) defaults() *Defaults {
+	if e.shard.Env.Defaults == nil {
+		return nil
+	}
+	return e.shard.Env.Defaults(e.reg().Tenant)
+}
+
+// has reports that a setting is given. An empty text gives none.
+func (s *Settings) has(name string) bool {
+	if !strings.Contains(s.Fragments, name) {
+		return false
+	}
+	raw := storedFragments(s.Fragments).Get(name)
+	return raw != nil && string(raw) != `""`
+}
+
+// settingsFor are the settings that decide one of Defaultable: the device's, or its tenant's.
+func (e *Endpoint) settingsFor(name string) *Settings {
+	own := &e.reg().Settings
+	if d := e.defaults(); d != nil && d.values.Get(name) != nil && !own.has(name) {
+		return &d.settings
+	}
+	return own
+}
+
+// flag is a setting that is off unless the device or its tenant says otherwise.
+func (e *Endpoint) flag(name string) bool {
+	own, d := &e.reg().Settings, e.defaults()
+	return own.flag(name) || d != nil && d.on[name] && !own.has(name)
+}
+
+// preferredFormat is the device's, which the command `serialization` sets too, or its tenant's.
+func (e *Endpoint) preferredFormat() lwm2m.Format {
+	if own := e.reg().Settings.Format; own != lwm2m.FormatNone {
+		return own
+	}
+	return e.settingsFor("serializationFormat").Format
+}
+
+// fill returns the fragments of a device with the defaults that it takes. d may be nil.
+func (d *Defaults) fill(own *Settings) platform.Fragments {
+	all := storedFragments(own.Fragments)
+	if d == nil {
+		return all
+	}
+	for _, v := range d.values {
+		if !own.has(v.Name) {
+			all = all.With(v.Name, v.Raw)
+		}
+	}
+	return all
+}

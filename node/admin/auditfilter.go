@@ -1,0 +1,98 @@
+package admin
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// auditFilter chooses entries of the audit; every field that is set must match.
+type auditFilter struct {
+	since                           access.AuditID
+	kind, user, application, source string
+	activities                      []string   // one of them begins the activity
+	texts                           [][]string // all words of one of them occur in the entry
+}
+
+// maxAuditWords bounds the words that each entry is searched for.
+const maxAuditWords = 64
+
+func (p *parameters) auditFilter() auditFilter {
+	f := auditFilter{
+		since: newest(p.time("dateFrom")), kind: p.text("type"), user: p.text("user"),
+		application: p.text("application"), source: p.text("source"), activities: p.list("activity"),
+	}
+	count := len(f.activities)
+	for _, text := range p.list("contains") {
+		words := strings.Fields(strings.ToLower(text))
+		f.texts, count = append(f.texts, words), count+len(words)
+	}
+	if count > maxAuditWords {
+		p.fault("activity and contains have at most %d words together", maxAuditWords)
+	}
+	return f
+}
+
+// jsonEscapes undoes what encoding/json does to texts, so that "R&D" finds itself.
+var jsonEscapes = strings.NewReplacer(`\u0026`, "&", `\u003c`, "<", `\u003e`, ">", `\"`, `"`, `\\`, `\`)
+
+func (f *auditFilter) matches(e *access.Entry) bool {
+	_, name, _ := strings.Cut(e.Actor, "/")
+	switch {
+	case f.application != "", // nothing is done by one
+		f.source != "" && f.source != objectOf(e.What),
+		f.user != "" && f.user != e.Actor && f.user != name,
+		f.kind != "" && f.kind != auditType(e.Activity),
+		len(f.activities) > 0 && !slices.ContainsFunc(f.activities, func(a string) bool { return strings.HasPrefix(e.Activity, a) }):
+		return false
+	case len(f.texts) == 0:
+		return true
+	}
+	whole := strings.ToLower(strings.Join([]string{e.Actor, e.Activity, e.What, e.Source, string(e.Before), string(e.After)}, " "))
+	if strings.Contains(whole, `\`) {
+		whole = jsonEscapes.Replace(whole)
+	}
+	return slices.ContainsFunc(f.texts, func(words []string) bool {
+		return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(whole, word) })
+	})
+}
+
+// read returns up to limit entries that match and are older than before, the newest first.
+func (f *auditFilter) read(from backend.Access, by *access.Principal, before access.AuditID, limit int) (found []access.Entry, err error) {
+	const chunk = 256
+	for {
+		list, err := from.Audit(by, before, chunk)
+		for i := range list {
+			if before = list[i].ID; before < f.since || len(found) == limit {
+				return found, err
+			}
+			if f.matches(&list[i]) {
+				found = append(found, list[i])
+			}
+		}
+		if err != nil || len(list) < chunk {
+			return found, err
+		}
+	}
+}
+
+// auditType is the platform's word for the first half of an activity: User for user.changed.
+func auditType(activity string) string {
+	kind, _, _ := strings.Cut(activity, ".")
+	return strings.ToUpper(kind[:min(1, len(kind))]) + kind[min(1, len(kind)):]
+}
+
+// identifying shortens an object that an entry has no room for to the members that name it.
+// So the audit can tell which device was deleted, however large its fragments were.
+func identifying(object json.RawMessage) json.RawMessage {
+	members, err := platform.ParseFragments(object)
+	if err != nil || access.Shown(object)[0] == '{' {
+		return object
+	}
+	names := []string{"id", "name", "type", "lwm2mEndpoint", "endpointId", "c8y_IsDevice", "c8y_IsDeviceGroup"}
+	return slices.DeleteFunc(members, func(m platform.Fragment) bool { return !slices.Contains(names, m.Name) }).Append(nil)
+}
