@@ -76,6 +76,7 @@ func TestEveryPage(t *testing.T) {
 func example(pattern, device string) (string, error) {
 	for from, to := range map[string]string{
 		"{$}": "", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
+		"{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",
 		"{endpoint...}": townEndpoint(0), "decoders/{name}": "decoders/flow",
 	} {
 		pattern = strings.Replace(pattern, from, to, 1)

@@ -53,6 +53,7 @@ func town(t *testing.T, n *node) string {
 			first = page
 		}
 	}
+	n.administration(t)
 	return first
 }
 

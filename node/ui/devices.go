@@ -40,6 +40,9 @@ type devicesPage struct {
 	File     string      // address of the list as a file
 	Missing  []string    // what the answer has nothing of
 	News     news        // what came since the page was opened
+
+	Selectable string // how many devices the list has, for who may send them commands
+	CanAudit   bool
 }
 
 // news is how many devices came; Again: nobody has a list yet, so it is loaded at once.
@@ -79,6 +82,10 @@ func showDevices(v *visit) (view, error) {
 		CanAdd: v.can(access.DeviceAdmin), Filter: filterFor(typed, search.Unknown), Tabs: tabsOf(search, all),
 		Sentence: sentenceOf(search, found.Count, all.By[filter.State.String()]),
 		File:     devicesAddress(".csv", typed, ""), Missing: missingOf(found.Gaps),
+	}
+	p.CanAudit = v.can(access.AuditRead)
+	if v.can(access.OperationCreate) && found.Count.Total > 1 {
+		p.Selectable = words.Count(found.Count.Total, "device")
 	}
 	p.Filter.Complete = completionsOf(search, all)
 	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && found.Count.Total < fewDevices && after == ""

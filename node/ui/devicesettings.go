@@ -67,7 +67,7 @@ func (v *visit) settingDefaults() (map[string]settingDefault, error) {
 	for name, value := range v.site.NodeSettings() {
 		all[name] = settingDefault{value, "Node setting"}
 	}
-	return all, nil
+	return all, v.addTenantDefaults(all)
 }
 
 // ownSettings reads what is set on a device, as texts by the name of their field.

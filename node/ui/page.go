@@ -62,6 +62,9 @@ type visit struct {
 	proof string
 	fault *fault      // why the form that was posted did nothing
 	out   http.Header // of the answer: for cookies
+
+	command string // the request of the form that was posted, where that was asked for
+	secret  string // what the form made, to be shown this once
 }
 
 // can says whether he may do something: buttons that the API would refuse are not shown.

@@ -43,6 +43,7 @@ type frame struct {
 	Address string // of the page
 	Proof   string // for its forms
 	Fault   *fault
+	Command string // of a changeForm
 	Query   string // in the field of the search
 	Page    any    // what it shows
 
@@ -108,7 +109,9 @@ func menu(v *visit, here string) (list []entry) {
 	}{
 		{entry{Name: "Devices", Icon: "devices", Address: Root + "devices", Low: true}, "devices", access.InventoryRead},
 		{entry{Name: "Device types", Icon: "types", Address: Root + "types", Low: true, Gap: true}, "types", access.ProtocolRead},
-		{entry{Name: "Settings", Icon: "settings", Address: Root + "me", Low: true}, "me", 0},
+		{entry{Name: "People", Icon: "people", Address: Root + "people", Gap: true}, "people", access.UserRead},
+		{entry{Name: "Audit log", Icon: "clock", Address: Root + "people/audit"}, "audit", access.AuditRead},
+		{entry{Name: "Settings", Icon: "settings", Address: Root + "settings", Low: true}, "settings", access.TenantRead},
 	} {
 		if v.by != nil && v.can(e.needs) {
 			e.entry.Here = e.section == here
@@ -122,7 +125,7 @@ func menu(v *visit, here string) (list []entry) {
 func (s *site) write(w http.ResponseWriter, v *visit, shown view) {
 	tastes := tastesOf(v.Request)
 	f := &frame{
-		Title: shown.title, Node: s.Node, Address: v.URL.RequestURI(), Proof: v.proof, Fault: v.fault,
+		Title: shown.title, Node: s.Node, Address: v.URL.RequestURI(), Proof: v.proof, Fault: v.fault, Command: v.command,
 		Theme: tastes.Theme, Keys: !tastes.Keyless, Page: shown.data, parts: map[string]string{}, again: partsOf(v.Request) != nil,
 	}
 	if v.by != nil {

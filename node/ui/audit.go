@@ -1,0 +1,89 @@
+package ui
+
+import (
+	"net/url"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
+)
+
+func init() { pages["people/audit"] = page{show: showAudit} }
+
+// auditTopics are the tabs of the log, with the beginnings of their activities.
+var auditTopics = []struct{ id, name, activities string }{
+	{"", "All", ""},
+	{"deleted", "Deleted devices", "device.removed,devices.removed,object.removed"},
+	{"devices", "Devices and keys", "device.,devices.,object.,child.,externalId.,credentials.,messages."},
+	{"operations", "Operations", "operation.,operations.,bulkOperation.,firmware"},
+	{"people", "People", "user.,token.,session.,tenant."},
+	{"settings", "Settings", "retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option."},
+	{"cluster", "Cluster", "node.,shard.,format.,settings.,backup."},
+}
+
+type auditPage struct {
+	Asked url.Values // q, user, until, topic
+	Tabs  []tab
+	Rows  []auditRow
+	Pager listPager
+}
+
+type auditRow struct {
+	auditLine
+	When words.Moment
+}
+
+func showAudit(v *visit) (view, error) {
+	p := auditPage{Asked: v.URL.Query()}
+	query := url.Values{"user": {strings.ToLower(strings.TrimSpace(p.Asked.Get("user")))}, "contains": auditSearch(v, p.Asked.Get("q"))}
+	if until := p.Asked.Get("until"); until != "" {
+		day, err := time.ParseInLocation(time.DateOnly, until, tastesOf(v.Request).zone())
+		if err != nil {
+			return view{}, unfit("“%s” is no day such as 2027-03-01.", until)
+		}
+		query.Set("dateTo", day.AddDate(0, 0, 1).Format(time.RFC3339))
+	}
+	for _, topic := range auditTopics {
+		to, here := v.URL.Query(), topic.id == p.Asked.Get("topic")
+		to.Del("after")
+		to.Set("topic", topic.id)
+		if p.Tabs = append(p.Tabs, tab{Name: topic.name, Address: "?" + to.Encode(), Here: here}); here {
+			query.Set("activity", topic.activities)
+		}
+	}
+	records, pager, err := listPage[auditRecord](v, platform.AuditPath, query, platform.AuditRecordsList)
+	for _, line := range v.auditSentences(records) {
+		when := v.clock.Moment(line.At)
+		when.Text = v.clock.Stamp(line.At)
+		p.Rows = append(p.Rows, auditRow{line, when})
+	}
+	p.Pager = pager
+	return view{template: "audit", title: "Audit log", section: "audit", data: p}, err
+}
+
+// auditVerbs are the words of the API for those of the sentences.
+var auditVerbs = map[string]string{"deleted": "removed", "delete": "removed", "registered": "created", "started": "created"}
+
+// auditSearch is what entries must contain, as alternatives. Many name a device by its ID
+// alone, so the IDs of the first devices that the words find are among them.
+func auditSearch(v *visit, typed string) []string {
+	var verbs, names string
+	for _, word := range strings.Fields(strings.ReplaceAll(typed, ",", " ")) {
+		if verb := auditVerbs[strings.ToLower(word)]; verb != "" {
+			verbs += verb + " "
+		} else {
+			names += word + " "
+		}
+	}
+	alternatives := []string{verbs + names}
+	if names == "" {
+		return alternatives
+	}
+	if found, err := v.find(names, "", 10); err == nil && len(found.Unknown) == 0 {
+		for _, d := range found.Devices {
+			alternatives = append(alternatives, verbs+d.ID)
+		}
+	}
+	return alternatives
+}

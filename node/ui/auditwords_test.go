@@ -1,0 +1,33 @@
+package ui
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+func TestAuditSentences(t *testing.T) {
+	const agent = "/service/lwm2m-agent"
+	for _, c := range []struct{ activity, text, changes, want string }{
+		{"device.removed", agent + "/deviceRegistration/a/b", `{"attribute":"endpointId","previousValue":"a/b"}`, "deleted the device|a/b||"},
+		{"devices.removed", "/devicecontrol/operations/7", ``, "deleted the devices of|a file||/ui/devices/import/7"},
+		{"node.drained", "/cluster/nodes/n3/drain", ``, "drained the node|n3||"},
+		{"alarms.removed", "/alarm/alarms?type=leak", ``, "deleted alarms||type=leak|"},
+		{"token.created", "user/ann", `{"attribute":"session","newValue":true}`, "signed in|||"},
+		{"token.revoked", "user/ann", `{"attribute":"label","previousValue":"export"}`, "revoked the token|export||"},
+		{"user.changed", "user/ann", `{"attribute":"enabled","previousValue":true,"newValue":false},{"attribute":"revision","newValue":2}`,
+			"changed the user|ann|enabled from true to false|/ui/people/users/ann"},
+		{"bulkOperation.created", "/devicecontrol/bulkoperations/3", `{"attribute":"operationPrototype","newValue":{"c8y_Restart":{}}}`,
+			"started the bulk operation|3|c8y_Restart|/ui/bulk/3"},
+		{"streetLamp.removed", "streetLamp/far from home", ``, "deleted the street lamp|far from home||"},
+	} {
+		r := auditRecord{Activity: c.activity, Text: c.text + " from 192.0.2.1", User: "acme/admin"}
+		if err := json.Unmarshal([]byte("["+c.changes+"]"), &r.Changes); err != nil {
+			t.Fatal(err)
+		}
+		l := r.sentence("acme", &auditedObject{})
+		if got := strings.Join([]string{l.Did, l.What, l.Detail, l.Address}, "|"); got != c.want || l.Who != "admin" || l.From != "192.0.2.1" {
+			t.Errorf("%s: %+v, want %s", c.activity, l, c.want)
+		}
+	}
+}

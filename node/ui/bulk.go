@@ -1,0 +1,189 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["bulk"] = page{show: showBulkList}
+	pages["bulk/{bulk}"] = page{show: showBulk, acts: map[string]act{"cancel": changing(cancelBulk), "retry": changing(retryBulk)}}
+}
+
+func bulkAddress(id int64) string { return fmt.Sprint(Root, "bulk/", id) }
+
+func bulkPath(v *visit) string {
+	return platform.BulkOperationsPath + "/" + url.PathEscape(v.PathValue("bulk"))
+}
+
+// bulkRow is a bulk operation in words.
+type bulkRow struct {
+	*platform.BulkOperation
+	Address, Sentence, Who string
+	Began                  words.Moment
+	Bar                    []bulkSlice
+}
+
+// bulkSlice is a part of the bar; X and Width are percentages.
+type bulkSlice struct{ Kind, X, Width string }
+
+func bulkRowOf(v *visit, b *platform.BulkOperation) bulkRow {
+	r := bulkRow{
+		BulkOperation: b, Address: bulkAddress(b.ID), Sentence: bulkSentence(b, v.clock),
+		Who: strings.TrimPrefix(b.Creator, v.by.Tenant+"/"), Began: v.clock.Moment(b.Start.Time),
+	}
+	p, before := &b.Progress, int64(0)
+	share := func(n int64) string { return fmt.Sprintf("%.2f%%", 100*float64(n)/float64(p.All+b.Details.Skipped)) }
+	for i, n := range []int64{p.Successful, p.Failed, p.Executing + p.Pending - b.Details.Planned} {
+		if n > 0 {
+			r.Bar = append(r.Bar, bulkSlice{[]string{"ok", "bad", "sleep"}[i], share(before), share(n)})
+		}
+		before += n
+	}
+	return r
+}
+
+func bulkSentence(b *platform.BulkOperation, clock words.Clock) string {
+	p := &b.Progress
+	devices := words.Count(p.All+b.Details.Skipped, "device")
+	counts := words.Number(p.Successful) + " of " + devices + " done"
+	if p.Failed > 0 {
+		counts += ", " + words.Number(p.Failed) + " failed"
+	}
+	switch {
+	case b.Details.Failure != "":
+		return "Stopped: " + counts
+	case b.GeneralStatus == platform.BulkCanceled:
+		return "Cancelled: " + counts
+	case b.Details.Selecting:
+		return "Looking up the devices"
+	case p.All == 0:
+		return "No device to send it to"
+	case b.GeneralStatus == platform.BulkScheduled:
+		return "Starts " + clock.Stamp(b.Start.Time) + " for " + devices
+	case !b.Details.Finished:
+		return counts + ", " + words.Number(p.Pending+p.Executing) + " to go"
+	}
+	return counts
+}
+
+type bulkListPage struct {
+	Rows  []bulkRow
+	Pager listPager
+}
+
+func showBulkList(v *visit) (view, error) {
+	list, pager, err := listPage[platform.BulkOperation](v, platform.BulkOperationsPath, url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
+	p := bulkListPage{Pager: pager}
+	for i := range list {
+		p.Rows = append(p.Rows, bulkRowOf(v, &list[i]))
+	}
+	return view{template: "bulk-list", title: "Bulk operations", section: "operations", data: p}, err
+}
+
+// bulkPage is one bulk operation with its devices.
+type bulkPage struct {
+	bulkRow
+	Source        named // of its devices
+	Tabs          []tab
+	Reasons       []bulkReason
+	Devices       []bulkDeviceRow
+	Pager         listPager
+	Cancel, Retry *changeForm
+}
+
+type bulkReason struct{ Count, Text string }
+
+type bulkDeviceRow struct {
+	Device          named
+	State           state
+	Says, Operation string
+}
+
+// bulkStates are those of devices that have no operation.
+var bulkStates = map[string]state{
+	"PLANNED": {"s-never", "idle", "Not begun", "Its turn has not come"},
+	"SKIPPED": {"s-held", "idle", "Skipped", "Cancelled before its turn"},
+	"REMOVED": {"s-left", "idle", "Removed", "The device or its operation was deleted"},
+}
+
+func bulkState(status string) state { return cmp.Or(bulkStates[status], fates[status]) }
+
+func showBulk(v *visit) (view, error) {
+	b, status := new(platform.BulkOperation), v.URL.Query().Get("status")
+	if err := v.get(bulkPath(v), nil, b); err != nil {
+		return view{}, err
+	}
+	devices, pager, err := listPage[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
+	p := &bulkPage{bulkRow: bulkRowOf(v, b), Source: bulkSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}
+	for _, d := range devices {
+		row := bulkDeviceRow{named{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, d.Result, bulkStates[d.Status].Means), d.Operation}
+		if d.Name != "" {
+			row.Device = named{d.Name, deviceAddress(d.ID, "")}
+		}
+		p.Devices = append(p.Devices, row)
+	}
+	reasons := b.Details.Reasons
+	for _, text := range slices.SortedFunc(maps.Keys(reasons), func(a, b string) int { return cmp.Or(cmp.Compare(reasons[b], reasons[a]), cmp.Compare(a, b)) }) {
+		p.Reasons = append(p.Reasons, bulkReason{words.Number(reasons[text]), cmp.Or(text, "No reason was given")})
+	}
+	if v.can(access.OperationCreate) && !b.Details.Finished && b.Status != platform.BulkDeleted {
+		p.Cancel = v.form("cancel", "Cancel the rest", "danger")
+	}
+	if v.can(access.OperationCreate) && b.Progress.Failed > 0 { // the same failures are retried once, however often it is pressed
+		p.Retry = v.form("retry", "Try the failed ones again", "", hiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
+	}
+	return view{template: "bulk", title: p.Sentence, section: "operations", data: p}, err
+}
+
+func bulkSource(v *visit, b *platform.BulkOperation) named {
+	switch {
+	case b.Filter == platform.AllDevices:
+		return named{"all devices", devicesAddress("", "", "")}
+	case b.Filter != "":
+		return named{b.Filter, devicesAddress("", b.Filter, "")}
+	case b.FailedParent != 0:
+		return named{fmt.Sprint("those that failed in bulk operation ", b.FailedParent), bulkAddress(b.FailedParent)}
+	case b.Replaces != 0:
+		return named{fmt.Sprint("the rest of bulk operation ", b.Replaces), bulkAddress(b.Replaces)}
+	case b.Group != "":
+		var group struct{ Name string }
+		_ = v.get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group) // it may be gone
+		return named{Name: "the group " + cmp.Or(group.Name, b.Group)}
+	}
+	return named{Name: "chosen one by one"}
+}
+
+func bulkTabs(b *platform.BulkOperation, chosen string) []tab {
+	p, d := &b.Progress, &b.Details
+	list := []tab{{Name: "All", Address: bulkAddress(b.ID), Count: words.Number(p.All + d.Skipped + d.Removed), Here: chosen == ""}}
+	for _, s := range []struct {
+		status string
+		n      int64
+	}{
+		{"SUCCESSFUL", p.Successful}, {"FAILED", p.Failed}, {"EXECUTING", p.Executing}, {"PENDING", p.Pending - d.Planned},
+		{"PLANNED", d.Planned}, {"SKIPPED", d.Skipped}, {"REMOVED", d.Removed},
+	} {
+		if s.n > 0 || s.status == chosen {
+			list = append(list, tab{Name: bulkState(s.status).Word, Address: bulkAddress(b.ID) + "?status=" + s.status, Count: words.Number(s.n), Here: s.status == chosen})
+		}
+	}
+	return list
+}
+
+func cancelBulk(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodDelete, path: bulkPath(v), next: v.URL.EscapedPath()}, nil
+}
+
+func retryBulk(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodPost, path: platform.BulkOperationsPath, body: map[string]any{"failedParentId": v.PathValue("bulk")}, then: toBulkPage}, nil
+}

@@ -1,0 +1,143 @@
+package ui
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["settings"] = page{show: showDefaults}
+	pages["settings/defaults/{setting}"] = page{show: showDefault, acts: map[string]act{"save": changing(saveDefault)}}
+}
+
+var settingsTabs = []sectionTab{
+	{"Device defaults", "settings", access.TenantRead}, {"Retention", "settings/retention", access.TenantRead},
+	{"Connector device", "connector", access.OperationRead}, {"Your own", "me", 0},
+}
+
+// fromTenant is the origin of a default that the tenant has set.
+const fromTenant = "Tenant default"
+
+// addTenantDefaults puts those of the tenant in place of the others.
+func (v *visit) addTenantDefaults(all map[string]settingDefault) error {
+	var raw json.RawMessage
+	err := v.get(backend.DefaultsPath, nil, &raw)
+	for name, value := range flatSettings(raw) {
+		all[name] = settingDefault{value, fromTenant}
+	}
+	return err
+}
+
+// defaultRows are the settings that a tenant may set, as a device without its own has them.
+func (v *visit) defaultRows() (rows []settingRow, err error) {
+	all, err := v.settingDefaults()
+	for _, f := range provision.Fields() {
+		if slices.Contains(endpoint.Defaultable, f.Name) {
+			row := settingRowOf(&f, nil, all[f.Name])
+			if row.Own = row.From == fromTenant; row.Own {
+				row.Value = all[f.Name].Value
+			}
+			rows = append(rows, row)
+		}
+	}
+	return rows, err
+}
+
+type defaultsPage struct {
+	Sentence string
+	Tabs     []tab
+	Rows     []settingRow
+	Saved    bool
+}
+
+func showDefaults(v *visit) (view, error) {
+	rows, err := v.defaultRows()
+	p := defaultsPage{"Devices take the defaults of the server", v.sectionTabs(settingsTabs), rows, v.saved()}
+	if own := slices.DeleteFunc(slices.Clone(rows), func(r settingRow) bool { return !r.Own }); len(own) > 0 {
+		p.Sentence = "Devices take " + words.Count(int64(len(own)), "default") + " of this tenant"
+	}
+	return view{template: "defaults", title: "Settings", section: "settings", data: p}, err
+}
+
+type defaultPage struct {
+	settingRow
+	Holds    string
+	Concerns string // how many devices take it; "" while that is not counted
+	Keep     string // how many have their own
+	GaveUp   bool   // the count took too long even when it was asked for
+	Form     *changeForm
+}
+
+func showDefault(v *visit) (view, error) {
+	rows, err := v.defaultRows()
+	if err != nil {
+		return view{}, err
+	}
+	at := slices.IndexFunc(rows, func(r settingRow) bool { return r.Name == v.PathValue("setting") })
+	if at < 0 {
+		return nowhere(v)
+	}
+	p := &defaultPage{settingRow: rows[at], Holds: "A change holds within a second or two."}
+	if p.Name == "awakeTimeRegistrationParameter" {
+		p.Holds = "A change holds from a device's next Register at the latest. A device that names a time when it registers keeps that time."
+	}
+	if partsOf(v.Request) == nil {
+		p.count(v)
+	}
+	if v.can(access.TenantAdmin) {
+		p.Form = v.form("save", "Save", "main", p.input())
+	}
+	return view{template: "default", title: p.Label, section: "settings", data: p}, nil
+}
+
+func (p *defaultPage) input() input {
+	in := input{Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number", Hint: "In " + p.Unit + ". Empty: that of the server."}
+	if p.Choices != nil {
+		in.Type, in.Hint, in.Options = "select", "", []inputOption{{Label: "None: that of the server"}}
+		for _, c := range p.Choices[1:] {
+			in.Options = append(in.Options, inputOption{Value: c.Value, Label: c.Name})
+		}
+	}
+	return in
+}
+
+// count finds how many devices take the default. No counter has that, so each device is read.
+// Where that takes long, the page comes without the number and asks for it afterwards.
+func (p *defaultPage) count(v *visit) {
+	limit := 200 * time.Millisecond
+	if p.GaveUp = v.URL.Query().Has("count"); p.GaveUp {
+		limit = patience - time.Second
+	}
+	v, cancel := within(v, limit)
+	defer cancel()
+	var own int64
+	query := "has(lwm2mEndpoint) and has(" + p.Name + ") and not(" + p.Name + " eq '')"
+	all, err := v.find("", "", 1)
+	if err == nil {
+		err = v.get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &own)
+	}
+	if err == nil && !all.Count.Exact {
+		all, err = v.find("", "", 1)
+	}
+	if err == nil && all.Count.Exact {
+		p.Concerns, p.Keep = words.Count(max(all.Count.Total-own, 0), "device"), words.Number(own)
+	}
+}
+
+func saveDefault(v *visit) (apiChange, error) {
+	var value any
+	if typed := v.typed("value"); typed != "" {
+		value = typed
+	}
+	return apiChange{method: http.MethodPut, path: backend.DefaultsPath, body: map[string]any{v.PathValue("setting"): value}, next: Root + "settings?saved"}, nil
+}

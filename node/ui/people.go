@@ -1,0 +1,201 @@
+package ui
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	users := page{show: showPeople, acts: map[string]act{"add": changing(addUser)}}
+	user := page{show: showUser, acts: map[string]act{
+		"save": changing(saveUser), "password": changing(setUserPassword), "unlock": changing(unlockUser),
+		"delete": changing(deleteUser), "revoke": changing(revokeToken),
+	}}
+	pages["people"], pages["people/users/{user}"] = users, user
+	pages["tenants/{tenant}/users"], pages["tenants/{tenant}/users/{user}"] = users, user
+}
+
+// sectionTab is a page of a section of the menu.
+type sectionTab struct {
+	name, address string
+	needs         access.Permissions
+}
+
+var peopleTabs = []sectionTab{
+	{"Users", "people", access.UserRead}, {"Tokens", "people/tokens", 0}, {"Tenants", "tenants", access.PlatformAdmin},
+}
+
+// sectionTabs are those that the visitor may open.
+func (v *visit) sectionTabs(all []sectionTab) (list []tab) {
+	for _, t := range all {
+		if v.can(t.needs) {
+			list = append(list, tab{Name: t.name, Address: Root + t.address, Here: v.URL.Path == Root+t.address})
+		}
+	}
+	return list
+}
+
+// roleOptions are the roles from the least to the highest. Each includes those before it.
+var roleOptions = []inputOption{
+	{"reader", "Reader", "May look at devices and their data"},
+	{"operator", "Operator", "May also send commands and clear alarms"},
+	{"device-admin", "Device admin", "May also register and delete devices, and manage keys, types and firmware"},
+	{"tenant-admin", "Tenant admin", "May also manage users and settings, and read the audit log"},
+	{"platform-admin", "Platform admin", "May also manage tenants and the cluster"},
+}
+
+// grantableRoles are those that the visitor may give in a tenant.
+func (v *visit) grantableRoles(tenant string) []inputOption {
+	return slices.DeleteFunc(slices.Clone(roleOptions), func(o inputOption) bool {
+		role, err := access.ParseRoles(o.Value)
+		return err != nil || role.In(tenant) != nil || !v.can(role.Permissions())
+	})
+}
+
+// user is one as the API shows it.
+type user struct {
+	UserName, FirstName, LastName, DisplayName, Email string
+	Enabled                                           bool
+	LastPasswordChange                                instant
+	Groups                                            struct {
+		References []struct{ Group struct{ Name string } }
+	}
+	Address string `json:"-"` // of the user's page
+}
+
+// Role is the highest that the user has.
+func (u user) Role() inputOption {
+	for _, role := range slices.Backward(roleOptions) {
+		for _, r := range u.Groups.References {
+			if r.Group.Name == role.Value {
+				return role
+			}
+		}
+	}
+	return inputOption{"", "No role", "May sign in, and nothing else"}
+}
+
+// usersTenant is the tenant whose users the address is about.
+func usersTenant(v *visit) string { return cmp.Or(v.PathValue("tenant"), v.by.Tenant) }
+
+func usersPath(v *visit) string { return "/user/" + url.PathEscape(usersTenant(v)) + "/users" }
+
+func userPath(v *visit) string { return usersPath(v) + "/" + url.PathEscape(v.PathValue("user")) }
+
+// usersAddresses are the page of the list, and what those of its users begin with.
+func usersAddresses(v *visit) (list, prefix string) {
+	if tenant := usersTenant(v); tenant != v.by.Tenant {
+		return tenantAddress(tenant) + "/users", tenantAddress(tenant) + "/users/"
+	}
+	return Root + "people", Root + "people/users/"
+}
+
+type peoplePage struct {
+	Sentence string
+	Tabs     []tab
+	Users    []user
+	Pager    listPager
+	Add      *changeForm
+	Saved    bool
+}
+
+func showPeople(v *visit) (_ view, err error) {
+	p := peoplePage{Tabs: v.sectionTabs(peopleTabs), Saved: v.saved(), Sentence: "Users of " + usersTenant(v)}
+	if p.Users, p.Pager, err = listPage[user](v, usersPath(v), nil, platform.UsersList); err != nil {
+		return view{}, err
+	}
+	if p.Pager == (listPager{}) {
+		p.Sentence = words.Count(int64(len(p.Users)), "user") + " in " + usersTenant(v)
+	}
+	_, prefix := usersAddresses(v)
+	for i := range p.Users {
+		p.Users[i].Address = prefix + url.PathEscape(p.Users[i].UserName)
+	}
+	if v.can(access.UserAdmin) {
+		p.Add = v.form("add", "Add the user", "main",
+			input{Name: "name", Label: "User name", Required: true},
+			input{Name: "password", Label: "First password", Type: "password", Required: true, Hint: "Pass it on yourself: this server sends no mail."},
+			input{Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: v.grantableRoles(usersTenant(v))})
+	}
+	return view{template: "people", title: p.Sentence, section: "people", data: p}, nil
+}
+
+func addUser(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodPost, path: usersPath(v), body: map[string]any{
+		"userName": v.typed("name"), "password": password(v.PostFormValue("password")), "accessRoles": []string{v.typed("role")},
+	}}, nil
+}
+
+type userPage struct {
+	user
+	List                           named
+	PasswordSet                    words.Moment
+	Tokens                         []tokenRow
+	Lately                         []auditLine
+	Save, Password, Unlock, Delete *changeForm
+	Saved                          bool
+}
+
+func showUser(v *visit) (_ view, err error) {
+	p := &userPage{Saved: v.saved(), List: named{Name: "Users of " + usersTenant(v)}}
+	if err := v.get(userPath(v), nil, &p.user); err != nil {
+		return view{}, err
+	}
+	p.List.Address, _ = usersAddresses(v)
+	p.PasswordSet = v.clock.Moment(p.LastPasswordChange.Time)
+	roles, ownTenant := v.grantableRoles(usersTenant(v)), usersTenant(v) == v.by.Tenant
+	if v.can(access.UserAdmin) && (p.Role().Value == "" || slices.Contains(roles, p.Role())) {
+		p.addForms(v, roles, ownTenant && p.UserName == v.by.User)
+		if ownTenant {
+			p.Tokens, err = v.tokenRows(p.UserName)
+		}
+	}
+	if err == nil && ownTenant && v.can(access.AuditRead) {
+		p.Lately, err = v.auditLines(url.Values{"user": {v.by.Tenant + "/" + p.UserName}, "pageSize": {"5"}})
+	}
+	return view{template: "user", title: p.UserName, section: "people", data: p}, err
+}
+
+func (p *userPage) addForms(v *visit, roles []inputOption, self bool) {
+	signIn := input{Name: "enabled", Label: "Sign-in", Type: "select", Value: "no", Options: []inputOption{{Value: "yes", Label: "Allowed"}, {Value: "no", Label: "Disabled, with all tokens"}}}
+	if p.Enabled {
+		signIn.Value = "yes"
+	}
+	p.Save = v.form("save", "Save", "main",
+		input{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles}, hiddenInput("was", p.Role().Value), signIn,
+		input{Name: "firstName", Label: "First name", Value: p.FirstName}, input{Name: "lastName", Label: "Last name", Value: p.LastName},
+		input{Name: "email", Label: "Email", Type: "email", Value: p.Email})
+	if self { // who changes their own password must tell the old one, on their own page
+		return
+	}
+	p.Password = v.form("password", "Set the password", "", input{Name: "password", Label: "New password", Type: "password", Required: true})
+	p.Unlock = v.form("unlock", "Unlock", "")
+	p.Delete = v.form("delete", "Delete "+p.UserName, "red")
+}
+
+func saveUser(v *visit) (apiChange, error) {
+	body := map[string]any{"firstName": v.typed("firstName"), "lastName": v.typed("lastName"), "email": v.typed("email"), "enabled": v.typed("enabled") == "yes"}
+	if role := v.typed("role"); role != v.typed("was") {
+		body["accessRoles"] = []string{role}
+	}
+	return apiChange{method: http.MethodPut, path: userPath(v), body: body}, nil
+}
+
+func setUserPassword(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodPut, path: userPath(v) + "/password", body: map[string]any{"newPassword": password(v.PostFormValue("password"))}}, nil
+}
+
+func unlockUser(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodDelete, path: userPath(v) + "/lock"}, nil
+}
+
+func deleteUser(v *visit) (apiChange, error) {
+	list, _ := usersAddresses(v)
+	return apiChange{method: http.MethodDelete, path: userPath(v), next: list}, nil
+}

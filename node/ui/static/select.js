@@ -1,0 +1,29 @@
+// Selecting in the list of devices: the count, the box for a whole page, and the key x.
+(() => {
+  "use strict";
+
+  const boxes = () => /** @type {HTMLInputElement[]} */ ([...document.querySelectorAll("input[name=device]")]);
+
+  function count() {
+    const page = document.getElementById("tick-page");
+    const shown = document.getElementById("ticked");
+    if (!(page instanceof HTMLInputElement) || !shown) return;
+    const ticked = boxes().filter((box) => box.checked).length;
+    shown.textContent = String(ticked);
+    page.checked = ticked === boxes().length;
+    page.indeterminate = ticked > 0 && !page.checked;
+  }
+
+  document.addEventListener("change", ({ target }) => {
+    if (target instanceof HTMLInputElement && target.id === "tick-page") for (const box of boxes()) box.checked = target.checked;
+    count();
+  });
+  document.addEventListener("keydown", (e) => {
+    if (e.key !== "x" || e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
+    const row = e.target instanceof Element ? e.target.closest("tbody tr") : null;
+    const box = row && row.querySelector("input");
+    if (box) box.click();
+  });
+  document.addEventListener("reset", () => setTimeout(count)); // the event comes before the boxes are cleared
+  window.addEventListener("pageshow", count);
+})();

@@ -1,0 +1,136 @@
+package ui
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["tenants"] = page{show: showTenants, acts: map[string]act{"add": changing(addTenant)}}
+	pages["tenants/{tenant}"] = page{show: showTenant, acts: map[string]act{
+		"save": changing(saveTenant), "status": changing(setTenantStatus), "delete": changing(deleteTenant),
+	}}
+}
+
+func tenantAddress(id string) string { return Root + "tenants/" + url.PathEscape(id) }
+
+func tenantPath(v *visit) string { return platform.TenantAddress(v.PathValue("tenant")) }
+
+// tenant is one as the API shows it.
+type tenant struct {
+	ID, Company, Status string
+	CustomProperties    struct{ Quotas map[string]int64 }
+}
+
+var quotas = []struct{ name, label string }{
+	{"devices", "Devices"}, {"operations", "Waiting operations"}, {"storedBytes", "Stored bytes"}, {"requestsPerSecond", "Requests a second"},
+}
+
+// Suspended reports that its users and devices are refused.
+func (t tenant) Suspended() bool { return t.Status == string(platform.TenantSuspended) }
+
+// Limits are its quotas in words.
+func (t tenant) Limits() string {
+	var list []string
+	for _, q := range quotas {
+		if n := t.CustomProperties.Quotas[q.name]; n > 0 {
+			list = append(list, words.Number(n)+" "+strings.ToLower(q.label))
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
+type tenantsPage struct {
+	Sentence string
+	Tabs     []tab
+	Tenants  []tenant
+	Pager    listPager
+	Add      *changeForm
+	Saved    bool
+}
+
+func showTenants(v *visit) (_ view, err error) {
+	p := tenantsPage{Sentence: "Tenants", Tabs: v.sectionTabs(peopleTabs), Saved: v.saved()}
+	if p.Tenants, p.Pager, err = listPage[tenant](v, platform.TenantsPath, nil, platform.TenantsList); p.Pager == (listPager{}) {
+		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
+	}
+	p.Add = v.form("add", "Add the tenant", "main",
+		input{Name: "id", Label: "ID", Required: true, Hint: "It cannot be changed. Users sign in as ID/name."},
+		input{Name: "company", Label: "Company"},
+		input{Name: "admin", Label: "Name of its first admin", Required: true},
+		input{Name: "password", Label: "First password", Type: "password", Required: true})
+	return view{template: "tenants", title: "Tenants", section: "people", data: p}, err
+}
+
+func addTenant(v *visit) (apiChange, error) {
+	if _, err := access.ParseUserName(v.typed("admin")); err != nil { // the API would make the tenant without its user
+		return apiChange{}, unfit("The name of the admin: %s", backend.SentenceOf(err))
+	}
+	return apiChange{method: http.MethodPost, path: platform.TenantsPath, body: map[string]any{
+		"id": v.typed("id"), "company": v.typed("company"), "adminName": v.typed("admin"), "adminPass": password(v.PostFormValue("password")),
+	}}, nil
+}
+
+type tenantPage struct {
+	tenant
+	Save, Suspend, Resume, Delete *changeForm
+	Saved                         bool
+}
+
+func showTenant(v *visit) (view, error) {
+	p := tenantPage{Saved: v.saved()}
+	err := v.get(tenantPath(v), nil, &p.tenant)
+	if err == nil {
+		err = v.by.Must(access.PlatformAdmin)
+	}
+	inputs := []input{{Name: "company", Label: "Company", Value: p.Company}}
+	for _, q := range quotas {
+		in := input{Name: q.name, Label: q.label + ", at most", Type: "number"}
+		if n := p.CustomProperties.Quotas[q.name]; n > 0 {
+			in.Value = strconv.FormatInt(n, 10)
+		}
+		inputs = append(inputs, in)
+	}
+	p.Save = v.form("save", "Save", "main", inputs...)
+	if p.ID != access.Management {
+		p.Suspend = v.form("status", "Suspend "+p.ID, "red", hiddenInput("status", string(platform.TenantSuspended)))
+		p.Resume = v.form("status", "Let it in again", "", hiddenInput("status", string(platform.TenantActive)))
+		p.Delete = v.form("delete", "Delete "+p.ID, "red")
+	}
+	return view{template: "tenant", title: "Tenant " + p.ID, section: "people", data: p}, err
+}
+
+func saveTenant(v *visit) (c apiChange, err error) {
+	limits := map[string]int64{}
+	for _, q := range quotas {
+		if v.typed(q.name) == "" {
+			limits[q.name] = 0
+		} else if limits[q.name], err = v.typedNumber(q.name, q.label); err != nil {
+			return c, err
+		}
+	}
+	var stored struct{ CustomProperties map[string]json.RawMessage }
+	err = v.get(tenantPath(v), nil, &stored)
+	custom := map[string]any{} // a PUT replaces them all
+	for name, value := range stored.CustomProperties {
+		custom[name] = value
+	}
+	custom["quotas"] = limits
+	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"company": v.typed("company"), "customProperties": custom}}, err
+}
+
+func setTenantStatus(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"status": v.typed("status")}}, nil
+}
+
+func deleteTenant(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodDelete, path: tenantPath(v), next: Root + "tenants"}, nil
+}
