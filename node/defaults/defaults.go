@@ -41,7 +41,8 @@ func canonical(name string, value json.RawMessage) (json.RawMessage, error) {
 	}
 	d := provision.Device{}.WithFragments(platform.Fragments{{Name: name, Raw: value}})
 	read := d.Fragments().Get(name)
-	if string(read) == "null" {
+	replaced := read[0] == '"' && !strings.EqualFold(string(read), string(value)) // a registration forgives some wrong choices
+	if string(read) == "null" || replaced {
 		return nil, fmt.Errorf("%s: %.60s is not %s", name, value, allowed(name))
 	}
 	_, err := endpoint.NewDefaults(platform.Fragments{{Name: name, Raw: read}})
