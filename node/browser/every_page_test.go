@@ -74,6 +74,9 @@ func TestEveryPage(t *testing.T) {
 
 // example is an address of a page, for the town.
 func example(pattern, device string) (string, error) {
+	if strings.Contains(pattern, "{package}") {
+		return ui.Root + "firmware", nil // the pages of a package are among the variants
+	}
 	for from, to := range map[string]string{
 		"{$}": "", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
 		"{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",

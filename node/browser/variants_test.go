@@ -26,7 +26,11 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 	n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": path.Base(keyed), "c8y_Command": fields{"text": "read /3/0"}})
 	n.store(t, http.MethodPost, platform.TenantsPath, fields{"id": "harbour", "company": "Harbour works"})
 	n.store(t, http.MethodPost, platform.BulkOperationsPath, fields{"filter": "Deich,School,pool,hall", "creationRamp": 3600, "operationPrototype": fields{"c8y_Command": fields{"text": "read /3/0/77"}}})
+	firmware, updating := firmwareVariants(t, n)
 	return map[string]string{
+		"firmware-package":   firmware,
+		"firmware-delete":    firmware + "/delete",
+		"firmware-update":    updating,
 		"bulk-running":       "/ui/bulk/2",
 		"tenants-other":      "/ui/tenants/harbour",
 		"operation-lines":    "/ui/operations/" + operation,

@@ -82,15 +82,19 @@ func (s *Service) Resolve(ctx context.Context, r firmware.ImageRequest) (firmwar
 	return firmware.Image{Size: held.Length, SHA256: [sha256.Size]byte(held.SHA256), Ref: refOf(held)}, nil
 }
 
-// explain makes a firmware.ImageError of a refusal that another try would meet again.
+// explain reduces a refusal to its sentence, for the status of the update. One that another try
+// would meet again becomes a firmware.ImageError.
 func explain(err error) error {
+	if !backend.Refused(err) {
+		return err
+	}
+	_, sentence := backend.Judge(err)
 	for _, lasting := range []error{backend.ErrNotFound, backend.ErrUnprocessable, backend.ErrTooLarge, backend.ErrLimit} {
 		if errors.Is(err, lasting) {
-			_, sentence := backend.Judge(err)
 			return &firmware.ImageError{Reason: sentence}
 		}
 	}
-	return err
+	return errors.New(sentence)
 }
 
 // refOf is the firmware.Image.Ref of stored bytes: object(8) upload(8).

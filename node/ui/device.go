@@ -81,6 +81,7 @@ var deviceTabs = []struct {
 }{
 	{"Objects", "", access.InventoryRead}, {"Measurements", "measurements", access.DataRead}, {"Alarms", "alarms", access.DataRead},
 	{"Events", "events", access.DataRead}, {"Operations", "operations", access.OperationRead}, {"Shell", "shell", access.OperationCreate},
+	{"Firmware", "firmware", access.InventoryRead | access.OperationRead},
 	{"Messages", "messages", access.DataRead}, {"Location", "location", access.InventoryRead}, {"Settings", "settings", access.InventoryRead},
 	{"Compare", "compare", access.DataRead},
 }

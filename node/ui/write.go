@@ -108,6 +108,7 @@ func menu(v *visit, here string) (list []entry) {
 		needs   access.Permissions
 	}{
 		{entry{Name: "Devices", Icon: "devices", Address: Root + "devices", Low: true}, "devices", access.InventoryRead},
+		{entry{Name: "Firmware", Icon: "firmware", Address: Root + "firmware", Low: true}, "firmware", access.InventoryRead},
 		{entry{Name: "Device types", Icon: "types", Address: Root + "types", Low: true, Gap: true}, "types", access.ProtocolRead},
 		{entry{Name: "People", Icon: "people", Address: Root + "people", Gap: true}, "people", access.UserRead},
 		{entry{Name: "Audit log", Icon: "clock", Address: Root + "people/audit"}, "audit", access.AuditRead},

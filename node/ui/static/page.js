@@ -133,7 +133,7 @@
 
   // ---- keys ----
 
-  const places = { d: "/ui/devices", t: "/ui/types", m: "/ui/me" };
+  const places = { d: "/ui/devices", f: "/ui/firmware", t: "/ui/types", m: "/ui/me" };
   let going = 0;
 
   /** @param {number} by */

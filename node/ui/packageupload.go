@@ -1,0 +1,145 @@
+package ui
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"maps"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+func init() { pages["firmware/new"] = page{send: serveVersionForm} }
+
+// versionForm adds a version, and its package where that is new.
+type versionForm struct {
+	Typed    url.Values
+	Packages []backend.FirmwarePackage
+	Known    bool // the address names a package that exists
+}
+
+// serveVersionForm takes the place of an act: the file goes to the API as it comes.
+func serveVersionForm(v *visit, w http.ResponseWriter) error {
+	if !v.can(mayAddPackages) {
+		return &fault{Status: http.StatusForbidden, Message: "You may look at firmware, not add to it."}
+	}
+	if partsOf(v.Request) != nil {
+		return nil // nothing on the form is live
+	}
+	all, err := v.packagesFor("")
+	if err != nil {
+		return err
+	}
+	form := versionForm{Typed: v.URL.Query(), Packages: all.Packages}
+	form.Known = packageNamed(all.Packages, form.Typed.Get("name")) != nil
+	if v.Method == http.MethodPost {
+		var id string
+		err := v.streamForm(w, func(file *multipart.Part) (err error) {
+			id, err = v.addVersion(all.Packages, file)
+			return err
+		})
+		if err == nil {
+			http.Redirect(w, v.Request, packageAddress(id), http.StatusSeeOther)
+			return nil
+		}
+		form.Typed, v.fault = v.PostForm, faultOf(err)
+	}
+	v.site.write(w, v, view{template: "version-form", title: "Add firmware", section: "firmware", data: form})
+	return nil
+}
+
+func packageNamed(all []backend.FirmwarePackage, name string) *backend.FirmwarePackage {
+	if i := slices.IndexFunc(all, func(p backend.FirmwarePackage) bool { return p.Name == name }); i >= 0 && name != "" {
+		return &all[i]
+	}
+	return nil
+}
+
+// checkVersion says what is wrong with a new version of p, nil for a new package; "" for nothing.
+func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *backend.FirmwarePackage) string {
+	switch err := u.Check(); {
+	case u.Name == "" || u.Version == "":
+		return "A package needs a name and a version."
+	case hasFile && u.URL != "":
+		return "Choose a file or give a URL, not both."
+	case !hasFile && u.URL == "":
+		return "Choose a file, or give the URL at which it lies."
+	case err != nil:
+		return "The version cannot be added: " + err.Error() + "."
+	case p == nil:
+	case slices.ContainsFunc(p.Versions, func(v backend.FirmwareVersion) bool { return v.Version == u.Version }):
+		return u.Name + " has a version " + u.Version + " already. Delete that one first, or choose another version."
+	case deviceType != "" && deviceType != p.DeviceType:
+		return u.Name + " exists with another device type. Change it on the page of the package, or choose another name."
+	}
+	return ""
+}
+
+// addVersion makes the objects that the platform's clients make, and returns the ID of the package.
+func (v *visit) addVersion(all []backend.FirmwarePackage, file *multipart.Part) (id string, err error) {
+	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
+	u := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
+	known := packageNamed(all, u.Name)
+	if wrong := checkVersion(u, file != nil, field("type"), known); wrong != "" {
+		return "", &fault{Status: http.StatusUnprocessableEntity, Message: wrong}
+	}
+	var binary, fresh, version struct{ ID, Self string }
+	defer func() {
+		if err != nil {
+			v.discard(version.ID, fresh.ID, binary.ID)
+		}
+	}()
+	if file != nil {
+		content := bufio.NewReader(file)
+		if _, err := content.Peek(1); err == io.EOF {
+			return "", &fault{Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty."}
+		}
+		if err := v.uploadBinary(file.FileName(), content, &binary); err != nil {
+			return "", err
+		}
+		u.URL = binary.Self
+	}
+	if known == nil {
+		object := map[string]any{"type": platform.PackageType, "name": u.Name, "c8y_Global": struct{}{}}
+		maps.Copy(object, packageFields(v.PostForm))
+		if err := v.ask(http.MethodPost, platform.ObjectsPath, object, &fresh); err != nil {
+			return "", err
+		}
+		known = &backend.FirmwarePackage{ID: fresh.ID}
+	}
+	err = v.ask(http.MethodPost, platform.ObjectsPath, map[string]any{
+		"type": platform.VersionType, "c8y_Global": struct{}{}, platform.FirmwareFragment: map[string]string{"version": u.Version, "url": u.URL},
+	}, &version)
+	if err == nil && file != nil {
+		err = v.addAddition(version.ID, binary.ID)
+	}
+	if err != nil {
+		return "", err
+	}
+	return known.ID, v.addAddition(known.ID, version.ID)
+}
+
+func (v *visit) addAddition(parent, child string) error {
+	reference := map[string]any{"managedObject": map[string]string{"id": child}}
+	return v.ask(http.MethodPost, platform.ObjectsPath+"/"+parent+"/childAdditions", reference, nil)
+}
+
+// discard deletes what a failed upload has made, also where the browser has gone.
+func (v *visit) discard(objects ...string) {
+	after := *v
+	after.Request = v.WithContext(context.WithoutCancel(v.Context()))
+	for _, id := range objects {
+		if id == "" {
+			continue
+		}
+		if err := after.ask(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
+			v.site.Logger.Warn("an object of a failed firmware upload is left", "object", id, "error", err)
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package ui
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
+)
+
+// updateOperation is an operation that updates firmware.
+type updateOperation struct {
+	operation
+	Package  platform.FirmwareUpdate `json:"c8y_Firmware"`
+	Progress platform.FirmwareStatus `json:"dormouse_Firmware"`
+}
+
+// updateView is an update in ready words.
+type updateView struct {
+	ID, Name, By string
+	State        state
+	Began        words.Moment
+	Text, Advice string
+	Waits        string
+	Phases       []phaseView
+	Width        string // of the bar; "": none
+	Bytes, Rate  string
+	Ends         words.Moment
+	Delivery     string
+	Cancellable  bool
+	Progress     platform.FirmwareStatus
+}
+
+// phaseView is one of the five phases.
+type phaseView struct {
+	Name  string
+	State state
+	Began words.Moment
+	Took  string
+	Here  bool
+}
+
+var updatePhases = []string{"Prepare", "Download", "Check", "Install", "Report"}
+
+// What an update or a phase can be beside the fates of any operation.
+var (
+	updateRuns      = state{Icon: "s-sent", Kind: "ok", Word: "Under way"}
+	updateLate      = state{Icon: "s-late", Kind: "late", Word: "Late"}
+	updateCancelled = state{Icon: "s-left", Kind: "idle", Word: "Cancelled"}
+	phaseNotBegun   = state{Icon: "s-never", Kind: "idle", Word: "Not begun"}
+	phaseNotNeeded  = state{Icon: "s-never", Kind: "idle", Word: "Not needed"}
+)
+
+// updateViews takes updates, the newest first. The current one is the oldest that has not ended,
+// or else the newest.
+func updateViews(all []updateOperation, clock words.Clock) (current *updateView, others []updateView) {
+	at := 0
+	for i := range all {
+		if others = append(others, all[i].view(clock)); !all[i].ended() {
+			at = i
+		}
+	}
+	if len(others) == 0 {
+		return nil, nil
+	}
+	shown := others[at]
+	return &shown, slices.Delete(others, at, at+1)
+}
+
+func (o *updateOperation) state() state {
+	switch s := &o.Progress; {
+	case s.State == "CANCELLED" || o.takenBack():
+		return updateCancelled
+	case o.ended():
+		return fates[o.Status]
+	case s.Late:
+		return updateLate
+	case s.Waiting != "" || o.Status == "PENDING":
+		return fates["PENDING"]
+	}
+	return updateRuns
+}
+
+func (o *updateOperation) view(clock words.Clock) updateView {
+	s := &o.Progress
+	u := updateView{
+		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Package.Name+" "+o.Package.Version), withoutSecrets(o.Package.URL)), By: o.Creator,
+		State: o.state(), Began: clock.Moment(o.Created), Text: withLocalTimes(cmp.Or(s.Text, o.Failure), clock), Advice: s.Advice, Phases: o.phases(clock),
+		Cancellable: !o.ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waits(), clock),
+	}
+	switch s.Delivery {
+	case "":
+	case "push":
+		u.Delivery = "sent by the server, in blocks"
+	default:
+		u.Delivery = "fetched by the device over " + s.Delivery
+	}
+	if s.Size > 0 && s.State != "ALREADY" {
+		u.Width, u.Bytes = meterWidth(s.Bytes, s.Size), words.Bytes(s.Bytes)+" of "+words.Bytes(s.Size)
+	}
+	if s.BytesPerSecond >= 1 {
+		u.Rate = words.Bytes(int64(s.BytesPerSecond)) + "/s"
+	}
+	if !o.ended() {
+		u.Ends = clock.Moment(s.EstimatedEnd.Round(time.Minute))
+	}
+	return u
+}
+
+// waits says why nothing happens now.
+func (o *updateOperation) waits() string {
+	if o.Progress.State == "" && o.Waiting != nil {
+		return o.Waiting.Text
+	}
+	return o.Progress.Waiting
+}
+
+var timeInSentence = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d UTC`)
+
+// withLocalTimes rewrites the times in a sentence of the API for the reader's zone.
+func withLocalTimes(sentence string, clock words.Clock) string {
+	return timeInSentence.ReplaceAllStringFunc(sentence, func(text string) string {
+		at, err := time.Parse("2006-01-02 15:04 UTC", text)
+		if err != nil {
+			return text
+		}
+		return clock.Moment(at).Text
+	})
+}
+
+func (o *updateOperation) phases(clock words.Clock) []phaseView {
+	begun, list := o.Progress.Phases, make([]phaseView, len(updatePhases))
+	here := max(0, slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.Progress.Phase) }))
+	for i, name := range updatePhases {
+		p := phaseView{Name: name, State: phaseNotBegun, Here: i == here}
+		k := slices.IndexFunc(begun, func(b platform.FirmwarePhase) bool { return strings.EqualFold(b.Name, name) })
+		if k >= 0 && i <= here {
+			end := o.Progress.Ended
+			if i < here && k+1 < len(begun) {
+				end = begun[k+1].Began
+			}
+			if p.State, p.Began = fates["SUCCESSFUL"], clock.Moment(begun[k].Began); end.After(begun[k].Began) {
+				p.Took = words.Duration(end.Sub(begun[k].Began))
+			}
+		} else if i < here || o.Status == "SUCCESSFUL" {
+			p.State = phaseNotNeeded
+		}
+		if p.Here {
+			p.State = o.state()
+		}
+		list[i] = p
+	}
+	return list
+}

@@ -1,0 +1,61 @@
+package ui
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+func TestUpdateView(t *testing.T) {
+	clock := words.Clock{Now: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Zone: time.FixedZone("", 3600)}
+	const begun = `"phases":[{"name":"prepare","began":"2026-03-01T11:00:00Z"},{"name":"download","began":"2026-03-01T11:00:05Z"}]`
+	for _, c := range []struct{ operation, phases, waits string }{
+		{`"status":"PENDING","dormouse_Waiting":{"text":"Behind another."}`, "Waits, Not begun, Not begun, Not begun, Not begun", "Behind another."},
+		{`"status":"EXECUTING","dormouse_Firmware":{"phase":"download","waiting":"Expected about 2026-03-01 13:30 UTC.",` + begun + `}`,
+			"Done 5 s, Waits, Not begun, Not begun, Not begun", "Expected about 14:30."},
+		{`"status":"EXECUTING","dormouse_Firmware":{"phase":"install","late":true,` + begun + `}`, "Done 5 s, Done, Not needed, Late, Not begun", ""},
+		{`"status":"FAILED","dormouse_Firmware":{"phase":"download","ended":"2026-03-01T11:10:05Z",` + begun + `}`, "Done 5 s, Failed 10 min, Not begun, Not begun, Not begun", ""},
+		{`"status":"SUCCESSFUL","dormouse_Firmware":{"phase":"prepare","state":"ALREADY"}`, "Done, Not needed, Not needed, Not needed, Not needed", ""},
+	} {
+		var o updateOperation
+		if err := json.Unmarshal([]byte("{"+c.operation+"}"), &o); err != nil {
+			t.Fatal(err)
+		}
+		u := o.view(clock)
+		var phases []string
+		for _, p := range u.Phases {
+			phases = append(phases, strings.TrimSpace(p.State.Word+" "+p.Took))
+		}
+		if got := strings.Join(phases, ", "); got != c.phases || u.Waits != c.waits {
+			t.Errorf("%s:\n%s %q, want\n%s %q", c.operation, got, u.Waits, c.phases, c.waits)
+		}
+	}
+}
+
+func TestCheckVersion(t *testing.T) {
+	known := &backend.FirmwarePackage{DeviceType: "meter", Versions: []backend.FirmwareVersion{{Version: "1.1"}}}
+	for _, c := range []struct {
+		version, url, deviceType string
+		file                     bool
+		want                     string
+	}{
+		{"1.10", "", "", true, ""},
+		{"2", "coap://example.com/fw", "meter", false, ""},
+		{"", "", "", true, "a name and a version"},
+		{"2", "", "", false, "Choose a file"},
+		{"2", "https://example.com/fw", "", true, "not both"},
+		{"2", "example.com/fw", "", false, "such as https://"},
+		{"1.1", "", "", true, "has a version 1.1 already"},
+		{"2", "", "valve", true, "another device type"},
+	} {
+		got := checkVersion(platform.FirmwareUpdate{Name: "fw", Version: c.version, URL: c.url}, c.file, c.deviceType, known)
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
