@@ -93,6 +93,10 @@ func (e *Endpoint) openSide(d *Datagram) (*sideSession, []session.Content) {
 // sideRecords handles what a side session opened, and reports that it became the main session.
 func (e *Endpoint) sideRecords(now time.Time, d *Datagram, side *sideSession, contents []session.Content, fx *Effects) bool {
 	for i, c := range contents {
+		if c.Reply != nil {
+			e.storeSides(e.sideSessions(), fx) // Open has used a sequence number
+			fx.sendBytes(d.Path, c.Reply)
+		}
 		if e.Suspended() || c.Type != dtlsrec.TypeApplicationData || coap.Parse(c.Payload, &d.Message) != nil {
 			continue
 		}

@@ -99,8 +99,10 @@ func TestSideSessionStoresNoBlock(t *testing.T) {
 		t.Errorf("%d commits, want one for the first request, and a range of numbers before and after the crash", commits)
 	}
 	w.say(w.first, unknownPath, "4.04")
-	if w.deliver(second.peer, second.seal(dtlsrec.TypeAlert, []byte{1, 0})); w.sidesAreStored() {
-		t.Error("the session is kept after its close_notify")
+	w.device = second.secured
+	w.deliver(second.peer, second.seal(dtlsrec.TypeAlert, []byte{1, 0}))
+	if w.sidesAreStored() || !strings.Contains(w.out.String(), "send alert close_notify") {
+		t.Errorf("the session is kept, or its close_notify is not answered:\n%s", w.out.String())
 	}
 	w.say(w.first, unknownPath, "4.04")
 }
