@@ -31,7 +31,8 @@ var adjustments = []adjustment{
 	{wire.ClassMeta, (*restore).forgetNodes},
 	{wire.ClassActive, (*restore).operation},
 	{wire.ClassBulk, (*restore).bulkOperation},
-	drop(wire.ClassCID), // contact sets the signposts of the sessions that go on
+	drop(wire.ClassSideSessions), // of downloads: their sequence numbers were used since
+	drop(wire.ClassCID),          // contact sets the signposts of the sessions that go on
 	{wire.ClassContact, (*restore).contact},
 	{wire.ClassBootstrap, (*restore).bootstrap},
 	{wire.ClassCredentials, (*restore).credentials},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -81,6 +82,7 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 		Secret: ring.Seal(nil, s.AppendSecret(nil), endpoint.SealPlace(wire.ClassContact, deviceKey))}
 	p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
 	p.put(0, wire.ClassCredentials, deviceKey, (&endpoint.Credentials{Endpoint: "name", Identity: "identity", Key: []byte("k")}).Append(nil))
+	p.put(0, wire.ClassSideSessions, deviceKey, []byte("of a download"))
 
 	for _, dropped := range []bool{false, true} {
 		get, counts := p.restored(t, RestoreOptions{DropSessions: dropped})
@@ -88,6 +90,9 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
 		if (c.Session == nil) != dropped || bytes.Equal(c.Session, before.Session) || !c.Secured || c.MessageID < 1<<14 {
 			t.Errorf("dropped %t: %+v, %+v", dropped, c, counts)
+		}
+		if get(0, wire.ClassSideSessions, deviceKey) != nil {
+			t.Error("the session of a download would repeat its nonces")
 		}
 		if signpost := get(1, wire.ClassCID, cid[:]); bytes.Equal(signpost, deviceKey) == dropped {
 			t.Errorf("dropped %t: the signpost is %x", dropped, signpost)
@@ -155,5 +160,17 @@ func TestDeviceKeyUnderAnotherSealKeyIsReported(t *testing.T) {
 	p.put(0, wire.ClassCredentials, deviceKey, c.Append(nil))
 	if _, counts := p.restored(t, RestoreOptions{}); counts.MissingKey != old.Keys()[0] {
 		t.Errorf("the restore reports %+v", counts)
+	}
+}
+
+// TestEveryClassIsConsidered fails for a new class of records. If these hold a DTLS session,
+// a node's ID, or work that must not be done twice, a restore has to adjust them.
+func TestEveryClassIsConsidered(t *testing.T) {
+	const unchanged = "ADEFGHIJKLMNQRSTUVWZacdefijmotuvwx"
+	for _, class := range wire.StateClasses {
+		adjusted := slices.ContainsFunc(adjustments, func(a adjustment) bool { return a.class == class })
+		if adjusted == strings.ContainsRune(unchanged, rune(class)) {
+			t.Errorf("class %c must be either in adjustments or listed here", class)
+		}
 	}
 }
