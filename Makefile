@@ -124,6 +124,17 @@ firmware-walk:
 firmware-kill:
 	FIRMWARE_KILL=yes $(GO) test -count=1 -v -run '^TestMegabyteInRealTime$$' -timeout 40m ./node/updates
 
+## outage: of 5000 devices on three nodes 400 fall silent and 30 get a wrong key; a browser
+## follows them from the overview (7 minutes)
+.PHONY: outage million
+outage:
+	OUTAGE=full $(GO) test -count=1 -v -run '^TestOutage$$' -timeout 30m ./node/browser
+
+## million: times of the pages with FLEET devices, and what open pages add to an Update
+FLEET ?= 1000000
+million:
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestMillion$$' -timeout 60m ./node/browser
+
 ## chaos: nodes are killed and stopped under load, and the history is judged
 chaos: build
 	bin/dormouse-bench chaos --spawn bin/dormouse --nodes 1 --devices 2000 --for 2m $(ARGS)
@@ -154,7 +165,7 @@ sim:
 ## shots: pictures of every page in the folder SHOTS, desktop and phone, light and dark;
 ## some of them by ONLY=alarms
 shots:
-	SHOTS=$(abspath $(SHOTS)) $(GO) test -count=1 -run '^TestShots$$' -timeout 15m ./node/browser
+	SHOTS=$(abspath $(SHOTS)) $(GO) test -count=1 -run '^Test(Shots$(if $(ONLY),,|Outage|DrainAndStop|FirstDevice|.*OfAllDevices))$$' -timeout 15m ./node/browser
 
 ## picture: docs/web.png, the picture of the README, from simulated devices
 .PHONY: picture

@@ -117,7 +117,7 @@ func TestImportDiamond(t *testing.T) {
 		// And its firmware updates.
 		"node/updates": {"bench/api", "bench/device", "bench/nodes", "bench/server"},
 		// Pages show simulated devices.
-		"node/browser": {"bench/device"},
+		"node/browser": {"bench/device", "bench/load", "bench/server"},
 		// It looks at the program that all tests share.
 		"deploy": {"codec/release", "bench/server/servertest"},
 	}

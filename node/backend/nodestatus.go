@@ -75,9 +75,26 @@ func (l *Layout) Served(s *ShardGroup) bool {
 	return s.Leader != "" && 2*l.running(s, "") > len(s.Voters)
 }
 
-// LacksCopy reports that fewer running nodes vote in a shard than should.
+// Arriving are the nodes that do not have their place in a shard yet. Of an even number of
+// wanted nodes the last one has its copy without a vote.
+func (s *ShardGroup) Arriving() (names []string) {
+	for i, name := range s.Wanted {
+		spare := i == len(s.Wanted)-1 && i%2 == 1
+		if !slices.Contains(s.Voters, name) && !(spare && slices.Contains(s.Learners, name)) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Holders are the nodes that have a copy of a shard, or fetch one.
+func (s *ShardGroup) Holders() []string { return slices.Concat(s.Voters, s.Learners) }
+
+// LacksCopy reports that fewer running nodes have a whole copy of a shard than should.
 func (l *Layout) LacksCopy(s *ShardGroup) bool {
-	return l.running(s, "") < max(len(s.Voters), len(s.Wanted))
+	arriving := s.Arriving()
+	whole := slices.DeleteFunc(s.Holders(), func(name string) bool { return !l.Runs(name) || slices.Contains(arriving, name) })
+	return len(whole) < len(s.Wanted)
 }
 
 // AgainstStop says why a node must not stop now; "" where the others can serve without it.
@@ -91,7 +108,7 @@ func (l *Layout) AgainstStop(name string) string {
 			return fmt.Sprintf("No node says who holds shard %s. It may need node %s.", s.Shard, name)
 		}
 		if left := l.running(s, name); slices.Contains(s.Voters, name) && 2*left <= len(s.Voters) {
-			return fmt.Sprintf("Without node %s, shard %s loses its majority: %d of %d copies would be left.", name, s.Shard, left, len(s.Voters))
+			return fmt.Sprintf("Without node %s, shard %s loses its majority: %d of %d votes would be left.", name, s.Shard, left, len(s.Voters))
 		}
 	}
 	return ""

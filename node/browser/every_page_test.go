@@ -78,7 +78,7 @@ func example(pattern, device string) (string, error) {
 		return ui.Root + "firmware", nil // the pages of a package are among the variants
 	}
 	for from, to := range map[string]string{
-		"{$}": "", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
+		"{$}": "", "{node}": "node-1", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
 		"{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",
 		"{endpoint...}": townEndpoint(0), "decoders/{name}": "decoders/flow",
 	} {

@@ -17,6 +17,7 @@ type node struct {
 	address     string
 	coap, coaps netip.AddrPort
 	cluster     string // what others join, where it has a cluster
+	failed      <-chan error
 	stop        func() // which may be called before the end of the test
 }
 
@@ -26,6 +27,7 @@ func start(t *testing.T, set ...func(*config.Config)) *node {
 	c := config.Default()
 	c.Data, c.HTTP, c.CoAP, c.CoAPS = t.TempDir(), "127.0.0.1:0", []string{"127.0.0.1:0"}, []string{"127.0.0.1:0"}
 	c.BootstrapCoAP, c.BootstrapCoAPS, c.PublicHost = c.CoAP, c.CoAPS, "127.0.0.1"
+	c.Node = "node-1"
 	c.AdminPassword, c.Cache = apptest.AdminPassword, 8<<20
 	c.LowSpace, c.FullSpace = 2, 1 // how full the disk of the machine is does not matter
 	for _, f := range set {
@@ -49,7 +51,7 @@ func start(t *testing.T, set ...func(*config.Config)) *node {
 	}
 	api := apptest.NewAPI(a.HTTP().String())
 	t.Cleanup(api.Close)
-	n := &node{API: api, address: a.HTTP().String(), coap: a.CoAP()[0], cluster: a.ClusterAddress().String(), stop: stop}
+	n := &node{API: api, address: a.HTTP().String(), coap: a.CoAP()[0], cluster: a.ClusterAddress().String(), stop: stop, failed: a.Failed()}
 	if secure := a.CoAPS(); len(secure) > 0 {
 		n.coaps = secure[0]
 	}

@@ -1,6 +1,9 @@
 package ui
 
 import (
+	"encoding/json"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -64,9 +67,19 @@ type alarm struct {
 // listed asks for a page of a list, and returns the cursor of the next one.
 func listed[T any](v *visit, path, name string, q url.Values) (list []T, cursor string, err error) {
 	var found struct{ Next string }
-	raw := map[string]any{name: &list, "next": &found.Next}
+	var items []json.RawMessage
+	raw := map[string]any{name: &items, "next": &found.Next}
 	if err := v.get(path, q, &members{raw}); err != nil {
 		return nil, "", err
+	}
+	list = make([]T, len(items))
+	for i, item := range items {
+		// Clients add fragments of any type, such as a description that is a number. Such a
+		// member stays empty, and does not take the whole list away.
+		err := json.Unmarshal(item, &list[i])
+		if _, otherType := errors.AsType[*json.UnmarshalTypeError](err); err != nil && !otherType {
+			return nil, "", fmt.Errorf("ui: an item of %s: %w", path, err)
+		}
 	}
 	if next, err := url.Parse(found.Next); err == nil {
 		cursor = next.Query().Get("cursor")

@@ -11,7 +11,7 @@ import (
 )
 
 // completed are the keys whose values the filter field offers.
-var completed = []filter.Key{filter.State, filter.Cell, filter.Group, filter.Firmware, filter.Hardware, filter.Type}
+var completed = []filter.Key{filter.State, filter.Refused, filter.Cell, filter.Group, filter.Firmware, filter.Hardware, filter.Type}
 
 // mostValues is how many values of a key are offered: those that most devices have.
 const mostValues = 8

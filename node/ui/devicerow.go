@@ -113,6 +113,9 @@ func rhythmOf(d *backend.FoundDevice, c words.Clock) rhythmCell {
 			r.Says = append(r.Says, p)
 		}
 	}
+	if d.Refused != "" {
+		r.Says = []phrase{{Before: "refused: " + refusalWords[d.Refused].title}}
+	}
 	return r
 }
 

@@ -78,6 +78,7 @@ func showDevices(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
+	v.counted(all.Total)
 	p := devicesPage{
 		CanAdd: v.can(access.DeviceAdmin), Filter: filterFor(typed, search.Unknown), Tabs: tabsOf(search, all),
 		Sentence: sentenceOf(search, found.Count, all.By[filter.State.String()]),

@@ -11,10 +11,6 @@ import (
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["{$}"] = page{show: showBeginning}
-}
-
 // firstPage is what there is to do before there is a device.
 type firstPage struct {
 	Addresses Addresses
@@ -36,18 +32,6 @@ type knock struct {
 	Device string // address of the device that it seems to be
 }
 
-// showBeginning is the list of devices, or what to do while there is none.
-func showBeginning(v *visit) (view, error) {
-	some, err := v.anyDevice()
-	if err != nil {
-		return view{}, err
-	}
-	if some {
-		return pages["devices"].show(v)
-	}
-	return showFirst(v)
-}
-
 // hostOf is the host without its port.
 func hostOf(hostport string) string {
 	if host, _, err := net.SplitHostPort(hostport); err == nil {
@@ -66,7 +50,6 @@ func (v *visit) anyDevice() (bool, error) {
 }
 
 func showFirst(v *visit) (view, error) {
-	v.began(devicesThere, 0) // the list comes by itself when there is one
 	p := firstPage{Addresses: v.site.Devices(hostOf(v.Host)), CanAdd: v.can(access.DeviceAdmin)}
 	p.Simulate = "bin/dormouse-bench device -n 1 --server '" + p.Addresses.CoAP + "'"
 	p.Welcome = v.site.AcceptsUnknown() && v.by.Tenant == access.Management
@@ -75,7 +58,7 @@ func showFirst(v *visit) (view, error) {
 		return view{}, err
 	}
 	p.Knocks, p.Missing = list.shown, list.missing
-	return view{template: "first", title: "Waiting for your first device", section: "devices", data: p}, nil
+	return view{template: "first", title: "Waiting for your first device", section: "overview", data: p}, nil
 }
 
 type knocks struct {

@@ -107,12 +107,16 @@ func menu(v *visit, here string) (list []entry) {
 		section string
 		needs   access.Permissions
 	}{
+		{entry{Name: "Overview", Icon: "overview", Address: Root, Low: true}, "overview", access.InventoryRead},
 		{entry{Name: "Devices", Icon: "devices", Address: Root + "devices", Low: true}, "devices", access.InventoryRead},
+		{entry{Name: "Alarms", Icon: "alarm", Address: Root + "alarms", Low: true}, "alarms", access.DataRead},
+		{entry{Name: "Operations", Icon: "ops", Address: Root + "operations"}, "operations", access.InventoryRead | access.OperationRead},
 		{entry{Name: "Firmware", Icon: "firmware", Address: Root + "firmware", Low: true}, "firmware", access.InventoryRead},
-		{entry{Name: "Device types", Icon: "types", Address: Root + "types", Low: true, Gap: true}, "types", access.ProtocolRead},
+		{entry{Name: "Device types", Icon: "types", Address: Root + "types", Gap: true}, "types", access.ProtocolRead},
 		{entry{Name: "People", Icon: "people", Address: Root + "people", Gap: true}, "people", access.UserRead},
 		{entry{Name: "Audit log", Icon: "clock", Address: Root + "people/audit"}, "audit", access.AuditRead},
-		{entry{Name: "Settings", Icon: "settings", Address: Root + "settings", Low: true}, "settings", access.TenantRead},
+		{entry{Name: "Cluster", Icon: "cluster", Address: Root + "cluster"}, "cluster", access.PlatformAdmin},
+		{entry{Name: "Settings", Icon: "settings", Address: Root + "settings"}, "settings", access.TenantRead},
 	} {
 		if v.by != nil && v.can(e.needs) {
 			e.entry.Here = e.section == here

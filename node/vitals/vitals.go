@@ -96,7 +96,7 @@ func changes(before, now []backend.Node) (list []string) {
 			list = append(list, fmt.Sprintf("Node %s %s", n.Name, becomes[n.State]))
 		case before[at].Incarnation != n.Incarnation:
 			list = append(list, fmt.Sprintf("Node %s was restarted", n.Name))
-		case before[at].Replicas != n.Replicas:
+		case before[at].Replicas != n.Replicas && before[at].Replicas > 0:
 			list = append(list, fmt.Sprintf("Node %s is to hold %d shards instead of %d", n.Name, n.Replicas, before[at].Replicas))
 		}
 	}

@@ -133,7 +133,7 @@
 
   // ---- keys ----
 
-  const places = { d: "/ui/devices", f: "/ui/firmware", t: "/ui/types", m: "/ui/me" };
+  const places = { o: "/ui/", a: "/ui/alarms", p: "/ui/operations", c: "/ui/cluster", d: "/ui/devices", f: "/ui/firmware", t: "/ui/types", m: "/ui/me" };
   let going = 0;
 
   /** @param {number} by */
@@ -174,7 +174,7 @@
     }
     going = e.key === "g" ? Date.now() : 0;
     if (/^[1-9]$/.test(e.key)) {
-      const tab = /** @type {HTMLElement | undefined} */ (document.querySelectorAll("main .tabs a")[+e.key - 1]);
+      const tab = /** @type {HTMLElement | undefined} */ (document.querySelectorAll("main .tabs a, main [data-numbered]")[+e.key - 1]);
       if (tab) tab.click();
       return;
     }

@@ -1,0 +1,91 @@
+package browser
+
+import (
+	"fmt"
+	"net/http"
+	"path"
+	"testing"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/app/apptest"
+	"dormouse/node/backend"
+)
+
+func TestAlarmsOfAllDevices(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	raise := func(device, kind, severity, text string) {
+		id := path.Base(n.page(t, n.device(t, device)))
+		n.store(t, http.MethodPost, platform.AlarmsPath, fields{"source": fields{"id": id}, "type": kind, "severity": severity, "text": text, "time": time.Now()})
+	}
+	for i := range 100 {
+		raise(fmt.Sprint("meter-", i), "leak", "MAJOR", "Water runs for <b>six</b> hours")
+	}
+	raise("boiler", "frost", "CRITICAL", "Below 3 °C")
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.press("Alarms")
+	w.see("101 open alarms, 1 critical")
+	w.see("Water runs for <b>six</b> hours")
+	w.inspect("alarms-many")
+	w.press("See 100")
+	w.see("Acknowledge all 100")
+
+	// An alarm that the person has not seen is not acknowledged with the others.
+	raise("newcomer", "leak", "MAJOR", "Water runs")
+	w.see("1 new")
+	w.press("Acknowledge all 100")
+	w.see("2 are not acknowledged yet.")
+
+	w.press("Clear all 101…")
+	w.fill("Type 101 to confirm", "100")
+	w.press("Clear 101 alarms")
+	w.see("Nothing was changed")
+	w.expected("422")
+	w.fill("Type 101 to confirm", " 101")
+	w.press("Clear 101 alarms")
+	w.see("No alarm fits")
+	w.press("Show all open ones")
+	w.press("Clear")
+	w.see("No open alarm")
+}
+
+func TestOperationsOfAllDevices(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	queue := func(name string, operations int) string {
+		id := n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": name, "securityMode": "NO_SEC"})
+		for range operations {
+			n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": id, "Description": 7, "c8y_Command": fields{"text": "read /3/0/0"}})
+		}
+		return id
+	}
+	queue("comes", 1)
+	queue("stays-away", 25)
+	n.store(t, http.MethodPut, platform.DeviceAddress(queue("held", 2), "suspension"), fields{"suspended": true})
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.press("Operations")
+	w.see("28 operations wait for their devices")
+	w.press("See 26")
+	w.see("22 more in its line")
+	w.inspect("operations-waiting")
+	w.until("the stream", `document.querySelector("tr[data-live]")`)
+	n.device(t, "comes")
+	w.see("Apodemus") // in its row, without a reload
+	w.see("27 operations wait")
+
+	w.press("Take all of these back…")
+	w.press("Take back 25")
+	w.see("2 operations wait")
+	w.see("for suspended devices")
+
+	w.press("Switch the sweep off")
+	w.see("The sweep is off in this tenant")
+	n.store(t, http.MethodPost, "/tenant/tenants", fields{"id": "acme", "adminName": "ann", "adminPass": apptest.AdminPassword})
+	var theirs backend.Sweep
+	if (&node{API: n.As("acme/ann", apptest.AdminPassword)}).readJSON(t, backend.SweepPath, &theirs); !theirs.Enabled {
+		t.Error("the sweep is off in another tenant, too")
+	}
+}

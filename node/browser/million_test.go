@@ -1,0 +1,127 @@
+package browser
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"dormouse/bench/load"
+	"dormouse/bench/server"
+	"dormouse/bench/server/servertest"
+	"dormouse/node/app/apptest"
+	"dormouse/node/backend"
+	"dormouse/node/ui"
+)
+
+// TestMillion prints what the pages cost at a node process with FLEET devices of the load
+// generator: the time of each page that concerns the fleet, and the node's CPU time for an
+// Update in ten pairs of rounds, with pages open and with none. In a round each device
+// updates once; opening the pages counts.
+func TestMillion(t *testing.T) {
+	devices, err := strconv.Atoi(os.Getenv("FLEET"))
+	if err != nil {
+		t.Skip("make million measures this")
+	}
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("DORMOUSE_PASSWORD", apptest.AdminPassword)
+	process, err := server.Start(t.Context(), server.Options{Program: servertest.Build(t), Dir: t.TempDir()})
+	must(err)
+	defer process.Close()
+	fleet, err := load.Open(load.Options{Target: process.CoAP(), Devices: devices, Watch: process.Meter()})
+	must(err)
+	defer fleet.Close()
+	_, err = fleet.Register(t.Context(), 0, devices, 256)
+	must(err)
+
+	address := strings.TrimPrefix(process.API(), "http://")
+	n := &node{API: apptest.NewAPI(address), address: address}
+	r := reader(t, n)
+	timeFleetPages(t, n, r, process.Meter())
+
+	update := func(pages ...string) float64 {
+		before := cpuOf(t, process.Meter())
+		defer r.keepOpen(t, pages...)()
+		_, err := fleet.Once(t.Context(), load.Update, 0, devices, 256)
+		must(err)
+		return (cpuOf(t, process.Meter()) - before) * 1000 / float64(devices)
+	}
+	var ratios []float64
+	for range 10 {
+		closed, opened := update(), update("/ui/", "/ui/devices", "/ui/alarms", "/ui/operations", "/ui/cluster")
+		ratios = append(ratios, opened/closed)
+		fmt.Printf("an Update: %.1f µs with the pages closed, %.1f µs with five open\n", closed, opened)
+	}
+	slices.Sort(ratios)
+	fmt.Printf("open / closed, median: %.3f\n", (ratios[4]+ratios[5])/2)
+}
+
+func timeFleetPages(t *testing.T, n *node, r *plainReader, meter server.Meter) {
+	begun := time.Now()
+	r.text(t, ui.Root)
+	fmt.Printf("the first overview, before the devices are counted: %s\n", time.Since(begun).Round(time.Millisecond))
+	waitFor(t, 4*patience, func() error {
+		var o backend.Overview
+		if n.readJSON(t, backend.OverviewPath, &o); !o.Gaps.None() {
+			return fmt.Errorf("the overview lacks %+v", o.Gaps)
+		}
+		fmt.Printf("%d devices are counted after %s\n", o.Total, time.Since(begun).Round(time.Millisecond))
+		return nil
+	})
+	fmt.Println("   first  median slowest     CPU, in ms")
+	for _, page := range append(ui.Patterns(), "", "e/urn:dev:load-7", "devices?q=state:late", "devices?q=sort:name",
+		"devices?q=load-77", "devices?q=battery:<10", "operations?show=asleep", "operations?show=failed", "alarms?status=CLEARED") {
+		if !strings.ContainsAny(page, "{.") { // pages of one thing, and exports of all devices
+			before := cpuOf(t, meter)
+			first, median, slowest := r.times(t, ui.Root+page)
+			fmt.Printf("%8.0f%8.0f%8.0f%8.0f    %s\n", first, median, slowest, (cpuOf(t, meter)-before)/10, ui.Root+page)
+		}
+	}
+}
+
+// cpuOf is the CPU time of a process so far, in ms.
+func cpuOf(t *testing.T, meter server.Meter) float64 {
+	used, err := meter.CPU()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return used.Seconds() * 1000
+}
+
+// keepOpen reads the event streams of pages as browsers do, until closeAll is called.
+func (r *plainReader) keepOpen(t *testing.T, pages ...string) (closeAll func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var reading sync.WaitGroup
+	for _, page := range pages {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.base+"/ui/events?for="+url.QueryEscape(page), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stream, err := r.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		reading.Go(func() {
+			defer stream.Body.Close()
+			if _, err := io.Copy(io.Discard, stream.Body); ctx.Err() == nil {
+				t.Errorf("the stream of %s ended: %s, %v", page, stream.Status, err)
+			}
+		})
+	}
+	return func() {
+		cancel()
+		reading.Wait()
+	}
+}

@@ -1,0 +1,61 @@
+package ui
+
+import (
+	"fmt"
+	"time"
+
+	"dormouse/codec/triage"
+	"dormouse/node/ui/chart"
+	"dormouse/node/ui/words"
+)
+
+// checkInChart draws the devices of each hour as bars. The drawing is 480 by 100.
+type checkInChart struct {
+	Came, Expected, ToCome string // SVG paths
+	Y, X                   []string
+	Caption                string
+	Rows                   []checkInRow
+}
+
+type checkInRow struct{ Hour, Came, Expected string }
+
+func checkInChartOf(hours []triage.Hour, c words.Clock) (ch checkInChart) {
+	var most int64
+	for _, h := range hours {
+		most = max(most, h.Expected)
+	}
+	if most == 0 {
+		return ch
+	}
+	scale := chart.ScaleOf([]chart.Point{{High: float64(max(most, 2))}})
+	step := int64(scale.Step + 0.5) // devices are whole
+	height := func(n int64) float64 { return 50 * float64(n) / float64(step) }
+	ch.Y = []string{words.Number(2 * step), words.Number(step), "0"}
+	var worst triage.Hour
+	for i, h := range hours {
+		row, x := checkInRow{Hour: c.TimeOfDay(h.From), Expected: words.Number(h.Expected)}, 20*i+2
+		switch past := i < len(hours)/2; {
+		case past && h.Expected > 0:
+			ch.Came += fmt.Sprintf("M%d 100v-%.1fh16V100z", x, height(h.Came))
+			ch.Expected += fmt.Sprintf("M%d %.1fh18", x-1, 100-height(h.Expected))
+			if h.Expected-h.Came > worst.Expected-worst.Came {
+				worst = h
+			}
+			fallthrough
+		case past:
+			row.Came = words.Number(h.Came)
+		case h.Expected > 0:
+			ch.ToCome += fmt.Sprintf("M%d 100v-%.1fh16V100z", x, height(h.Expected))
+		}
+		ch.Rows = append(ch.Rows, row)
+	}
+	for i := range 5 {
+		ch.X = append(ch.X, c.TimeOfDay(hours[0].From.Add(time.Duration(6*i)*time.Hour)))
+	}
+	ch.X[2] = "Now"
+	ch.Caption = "Devices that checked in each hour since " + ch.X[0] + ", and those expected in the next 12 hours."
+	if missed := worst.Expected - worst.Came; missed > 0 {
+		ch.Caption += fmt.Sprintf(" In the hour from %s, %s fewer came than expected.", c.TimeOfDay(worst.From), words.Number(missed))
+	}
+	return ch
+}

@@ -1,0 +1,169 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["cluster"] = page{show: showCluster}
+	pages["cluster/nodes/add"] = page{show: showAddNode}
+}
+
+// clusterPage answers whether all is served, and whether a node may be taken away.
+type clusterPage struct {
+	Sentence, Detail string
+	Upgrade          string // what is left to do of one
+	Nodes, Folded    []nodeRow
+	LastShard, Width int
+	Moves            []string
+	MoreMoves        int
+	Changes          []changeLine
+}
+
+// nodeRow is a node in ready words. Its figures are empty where it did not tell them.
+type nodeRow struct {
+	Name, Address, Where                    string
+	State                                   state
+	Messages, Processor, Memory, Data, Free string
+	Version                                 string
+	Step                                    named // the next one in taking it away
+	Leads, Copies                           int64
+	LeadPath, LackPath, CopyPath            string // SVG; a shard is 4 wide
+}
+
+const (
+	// shownNodes bounds the nodes that are shown unfolded, shownMoves the moves.
+	shownNodes = 40
+	shownMoves = 10
+)
+
+func nodeAddress(name string) string { return Root + "cluster/" + url.PathEscape(name) }
+
+func showCluster(v *visit) (view, error) {
+	c, err := v.clusterState()
+	if err != nil {
+		return view{}, err
+	}
+	p := clusterPageOf(c, v.clock)
+	var level backend.Format
+	if err := v.get("/cluster/format", nil, &level); err == nil && level.Upgrading {
+		p.Upgrade = cmp.Or(level.Waits, "All nodes run the new release. The command dormouse members finalize finishes it.")
+	}
+	return view{template: "cluster", title: "Cluster", section: "cluster", data: p}, nil
+}
+
+func clusterPageOf(c *clusterState, clock words.Clock) *clusterPage {
+	shards, moves := len(c.dataShards()), c.moves()
+	p := &clusterPage{
+		Sentence: c.sentence(), Detail: c.advice(), LastShard: shards - 1, Width: 4 * shards,
+		Moves: moves[:min(len(moves), shownMoves)], MoreMoves: max(0, len(moves)-shownMoves),
+	}
+	var well []nodeRow
+	for i := range c.Nodes {
+		if row := c.rowOf(&c.Nodes[i]); len(c.Nodes) > shownNodes && row.State.Kind == "ok" {
+			well = append(well, row)
+		} else {
+			p.Nodes = append(p.Nodes, row)
+		}
+	}
+	if p.Nodes = append(p.Nodes, well...); len(p.Nodes) > shownNodes {
+		p.Nodes, p.Folded = p.Nodes[:shownNodes], p.Nodes[shownNodes:]
+	}
+	p.Changes = noteLines(c.changes(), clock)
+	return p
+}
+
+func noteLines(notes []backend.Note, c words.Clock) (lines []changeLine) {
+	for _, note := range notes {
+		lines = append(lines, changeLine{At: c.Moment(note.Time), Text: note.Text})
+	}
+	return lines
+}
+
+func (c *clusterState) rowOf(n *backend.Node) nodeRow {
+	status := c.statuses[n.Name]
+	r := nodeRow{Name: n.Name, Address: nodeAddress(n.Name), State: c.stateOf(n), Version: status.Version, Copies: c.copies(n.Name)}
+	where := []string{n.Address, n.Zone}
+	if n.Self {
+		where = append(where, "you are here")
+	}
+	r.Where = strings.Join(slices.DeleteFunc(where, func(s string) bool { return s == "" }), ", ")
+	if load := status.Load; !load.Time.IsZero() {
+		r.Messages, r.Processor = words.Number(int64(math.Round(load.Messages)))+"/s", fmt.Sprintf("%.0f %%", load.Processor)
+		if r.Memory, r.Data = words.Bytes(load.Memory), words.Bytes(load.Data); load.Free >= 0 {
+			r.Free = words.Bytes(load.Free)
+		}
+	}
+	switch {
+	case len(c.Nodes) == 1, n.State == "leaving":
+	case n.State == "down":
+		r.Step = named{"Remove", r.Address + "/remove"}
+	case n.State != "draining":
+		r.Step = named{"Drain", r.Address + "/drain"}
+	case r.State.Word == "Drained":
+		r.Step = named{"Stop", r.Address + "/stop"}
+	}
+	c.drawShards(&r)
+	return r
+}
+
+func (c *clusterState) drawShards(r *nodeRow) {
+	for i, s := range c.dataShards() {
+		switch {
+		case s.Leader == r.Name && c.Runs(r.Name):
+			path := &r.LeadPath
+			if r.Leads++; c.LacksCopy(&s) {
+				path = &r.LackPath
+			}
+			*path += fmt.Sprintf("M%d 0h3v24h-3z", 4*i)
+		case slices.Contains(s.Holders(), r.Name):
+			r.CopyPath += fmt.Sprintf("M%d 15h3v9h-3z", 4*i)
+		}
+	}
+}
+
+// addNodePage says how a further node joins this cluster.
+type addNodePage struct {
+	Alone    bool // this node has no address for other nodes yet
+	Loopback bool // the cluster lies on one machine
+	Self     string
+	Name     string // one that no node has
+	Cluster  string // its name
+	Join     string
+	Nodes    []nodeRow
+}
+
+func showAddNode(v *visit) (view, error) {
+	c, err := v.clusterState()
+	if err != nil {
+		return view{}, err
+	}
+	if len(c.Nodes) == 0 {
+		return view{}, &fault{Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet."}
+	}
+	p := &addNodePage{
+		Alone: c.Nodes[0].State == "alone", Self: shellWord(v.site.Node), Cluster: shellWord(c.statuses[v.site.Node].Cluster),
+		Nodes: clusterPageOf(c, v.clock).Nodes,
+	}
+	var join []string
+	for _, n := range c.Nodes {
+		if at, err := netip.ParseAddrPort(n.Address); err == nil && c.Runs(n.Name) && len(join) < 3 {
+			join, p.Loopback = append(join, n.Address), at.Addr().IsLoopback()
+		}
+	}
+	p.Join = shellWord(cmp.Or(strings.Join(join, ","), "THIS_ADDRESS:7946"))
+	for i := len(c.Nodes) + 1; p.Name == "" || c.statuses[p.Name].Name != ""; i++ {
+		p.Name = fmt.Sprint("node-", i)
+	}
+	return view{template: "add-node", title: "Add a node", section: "cluster", data: p}, nil
+}

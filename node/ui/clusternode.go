@@ -1,0 +1,184 @@
+package ui
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/backend"
+	"dormouse/node/ui/chart"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["cluster/{node}"] = page{show: showNode, acts: map[string]act{"keep": keepNode}}
+	pages["cluster/{node}/drain"] = page{show: askAboutNode("drain", drainQuestion), acts: map[string]act{"confirm": drainNode}}
+	pages["cluster/{node}/stop"] = page{show: showStop, acts: map[string]act{"confirm": stopNode}}
+	pages["cluster/{node}/remove"] = page{show: askAboutNode("remove", removeQuestion), acts: map[string]act{"confirm": removeNode}}
+}
+
+// nodePage is one node.
+type nodePage struct {
+	nodeRow
+	Node      *backend.Node
+	Sentence  string
+	AlsoStop  bool // beside the next step
+	Started   words.Moment
+	Charts    []loadChart
+	Warnings  []changeLine
+	KeepAgain string // the command that takes the drain back, "" where the node is not drained
+}
+
+// loadChart is one figure of a node over the last day.
+type loadChart struct {
+	Name, Line, Caption string
+	Y, X                []string
+}
+
+func nodePath(v *visit, below string) string {
+	return "/cluster/nodes/" + url.PathEscape(v.PathValue("node")) + below
+}
+
+// clusterNode reads the cluster, and finds the node of the address.
+func (v *visit) clusterNode() (*clusterState, *backend.Node, error) {
+	c, err := v.clusterState()
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range c.Nodes {
+		if c.Nodes[i].Name == v.PathValue("node") {
+			return c, &c.Nodes[i], nil
+		}
+	}
+	return nil, nil, &fault{Status: http.StatusNotFound, Message: "The cluster has no node " + v.PathValue("node") + "."}
+}
+
+func showNode(v *visit) (view, error) {
+	c, n, err := v.clusterNode()
+	if err != nil {
+		return view{}, err
+	}
+	var status backend.NodeStatus
+	if err := v.get(nodePath(v, "/status"), nil, &status); err != nil {
+		return view{}, err
+	}
+	p := &nodePage{
+		nodeRow: c.rowOf(n), Node: n, Started: v.clock.Moment(status.Started),
+		Warnings: noteLines(status.Warnings, v.clock), Charts: loadCharts(status.Day, v.clock),
+	}
+	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"
+	if n.State == "draining" {
+		p.KeepAgain = "dormouse members keep " + shellWord(n.Name)
+	}
+	return view{template: "cluster-node", title: p.Sentence, section: "cluster", data: p}, nil
+}
+
+func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
+	if len(day) < 2 {
+		return nil
+	}
+	draw := func(name string, value func(backend.NodeLoad) float64) loadChart {
+		points, most := make([]chart.Point, len(day)), 0.0
+		for i, load := range day {
+			points[i], most = chart.Point{At: load.Time, Value: value(load)}, max(most, value(load))
+		}
+		w := chart.Window{From: day[0].Time, To: day[len(day)-1].Time, Scale: chart.ScaleOf([]chart.Point{{High: max(most, 2)}})}
+		ch := loadChart{Name: name, Line: w.Line(chart.Lines(points)), Caption: fmt.Sprintf("At most %.0f since %s.", most, c.At(w.From))}
+		for i, label := range w.Scale.Labels() {
+			ch.Y = append(ch.Y, strconv.FormatFloat(label, 'f', -1, 64))
+			ch.X = append(ch.X, c.TimeOfDay(w.From.Add(w.To.Sub(w.From)/2*time.Duration(i))))
+		}
+		return ch
+	}
+	return []loadChart{
+		draw("Messages a second", func(l backend.NodeLoad) float64 { return l.Messages }),
+		draw("Processor, %", func(l backend.NodeLoad) float64 { return l.Processor }),
+		draw("Memory, MB", func(l backend.NodeLoad) float64 { return float64(l.Memory) / 1e6 }),
+	}
+}
+
+// askAboutNode makes the page that confirms `dormouse members VERB`.
+func askAboutNode(verb string, question func(c *clusterState, name string) confirmation) func(*visit) (view, error) {
+	return func(v *visit) (view, error) {
+		c, n, err := v.clusterNode()
+		if err != nil {
+			return view{}, err
+		}
+		q, capital := question(c, n.Name), strings.ToUpper(verb[:1])+verb[1:]
+		q.Question, q.Button = capital+" node "+n.Name+"?", capital+" the node"
+		q.Back, q.Command = named{"Node " + n.Name, nodeAddress(n.Name)}, "dormouse members "+verb+" "+shellWord(n.Name)
+		return v.confirm(access.PlatformAdmin, "cluster", q)
+	}
+}
+
+func drainQuestion(c *clusterState, name string) confirmation {
+	heirs, _ := c.Heirs(name)
+	effect := fmt.Sprintf("It gives its %s to %s. Devices notice nothing, and you can take the drain back.",
+		words.Count(c.copies(name), "shard"), words.Count(int64(len(heirs)), "other node"))
+	if len(heirs) < 3 {
+		effect += " Fewer than three nodes hold data then: the next failure stops the service."
+	}
+	return confirmation{Effect: effect, Against: c.AgainstDrain(name)}
+}
+
+func stopQuestion(c *clusterState, name string) confirmation {
+	effect := "It holds no shard."
+	if n := c.copies(name); n > 0 {
+		effect = "It is not drained: the others take over, and " + words.Count(n, "shard") + " will lack a copy until it is back."
+	}
+	effect += " Devices and browsers that know only its address lose the service." +
+		" Its process ends, and no page can start it again. A service manager that always restarts it will do so."
+	if !c.Runs(name) {
+		return confirmation{Against: "The node does not run."}
+	}
+	return confirmation{Effect: effect, Against: c.AgainstStop(name)}
+}
+
+func removeQuestion(c *clusterState, name string) confirmation {
+	q := confirmation{Effect: "The node can never come back with its data directory. This cannot be undone."}
+	if n := c.copies(name); n > 0 && c.Runs(name) {
+		q.Against = "The node runs and holds data. Drain it first."
+	} else if n > 0 {
+		q.Effect = "The other nodes take its place in " + words.Count(n, "shard") + ". " + q.Effect
+	}
+	return q
+}
+
+func drainNode(v *visit) (string, error) {
+	c, n, err := v.clusterNode()
+	if err != nil {
+		return "", err
+	}
+	if against := c.AgainstDrain(n.Name); against != "" { // it may have changed since the question
+		return "", &fault{Status: http.StatusConflict, Message: against}
+	}
+	return nodeAddress(n.Name), v.ask(http.MethodPost, nodePath(v, "/drain"), nil, nil)
+}
+
+func keepNode(v *visit) (string, error) {
+	return "", v.ask(http.MethodDelete, nodePath(v, "/drain"), nil, nil)
+}
+
+func removeNode(v *visit) (string, error) {
+	return Root + "cluster", v.ask(http.MethodPost, nodePath(v, "/remove"), nil, nil)
+}
+
+// stopNode does not redirect where this very node stops: nobody might answer any more.
+func stopNode(v *visit) (string, error) {
+	err := v.ask(http.MethodPost, nodePath(v, "/stop"), nil, nil)
+	if err == nil && v.PathValue("node") == v.site.Node {
+		err = errStay
+	}
+	return nodeAddress(v.PathValue("node")), err
+}
+
+func showStop(v *visit) (view, error) {
+	if v.Method == http.MethodPost && v.fault == nil {
+		return view{template: "node-stops", title: "This node stops", section: "cluster"}, nil
+	}
+	return askAboutNode("stop", stopQuestion)(v)
+}

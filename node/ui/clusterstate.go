@@ -1,0 +1,174 @@
+package ui
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// clusterState is what the API says of the cluster. Its methods put that into words.
+type clusterState struct {
+	backend.Layout
+	statuses map[string]backend.NodeStatus // by name
+}
+
+// readNodes reads all but the shards.
+func (c *clusterState) readNodes(v *visit) error {
+	if err := v.get("/cluster/nodes", nil, &c.Layout); err != nil {
+		return err
+	}
+	var told struct{ Nodes []backend.NodeStatus }
+	err := v.get("/cluster/status", nil, &told)
+	c.statuses = map[string]backend.NodeStatus{}
+	for _, s := range told.Nodes {
+		c.statuses[s.Name] = s
+	}
+	return err
+}
+
+func (v *visit) clusterState() (*clusterState, error) {
+	c := &clusterState{}
+	if err := c.readNodes(v); err != nil {
+		return nil, err
+	}
+	return c, v.get("/cluster/shards", nil, &c.Layout)
+}
+
+// dataShards leaves out the system group, which every node has.
+func (c *clusterState) dataShards() []backend.ShardGroup { return c.Shards[min(1, len(c.Shards)):] }
+
+func (c *clusterState) countShards(is func(*backend.ShardGroup) bool) (n int64) {
+	for _, s := range c.dataShards() {
+		if is(&s) {
+			n++
+		}
+	}
+	return n
+}
+
+// copies counts the shards of which a node has a copy now.
+func (c *clusterState) copies(name string) int64 {
+	return c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Holders(), name) })
+}
+
+// changes are those that the node saw which has run longest.
+func (c *clusterState) changes() []backend.Note {
+	var oldest backend.NodeStatus
+	for _, s := range c.statuses {
+		if !s.Started.IsZero() && (oldest.Started.IsZero() || s.Started.Before(oldest.Started)) {
+			oldest = s
+		}
+	}
+	return oldest.Changes
+}
+
+// stateOf is how a node stands; Means is a sentence where there is more to say.
+func (c *clusterState) stateOf(n *backend.Node) state {
+	status, copies := c.statuses[n.Name], c.copies(n.Name)
+	switch {
+	case n.State == "down" && n.Replicas == 0 && copies == 0:
+		return state{"s-left", "idle", "Stopped", "It holds no data. Remove it, or start it again."}
+	case n.State == "down":
+		return state{"s-lost", "bad", "Down", "Start it again. If it is lost for good, remove it: the others then make its copies anew."}
+	case n.State == "leaving":
+		return state{"s-wait", "sleep", "Stopping", "It hands over the shards that it leads."}
+	case n.State == "draining" && copies > 0:
+		return state{"s-wait", "sleep", "Draining", "It still holds " + words.Count(copies, "shard") + "."}
+	case n.State == "draining" && len(c.Shards) > 0 && slices.Contains(c.Shards[0].Voters, n.Name):
+		return state{"s-wait", "sleep", "Draining", "It still votes on users and settings."}
+	case n.State == "draining":
+		return state{"s-held", "idle", "Drained", "It holds no shard, and can be stopped."}
+	case n.State == "full":
+		return state{"s-failed", "bad", "Out of disk", "Its disk is full or hangs. Nodes that have room lead its shards."}
+	case status.Missing != "":
+		return state{"s-unknown", "late", "Up, without figures", status.Missing}
+	}
+	for _, condition := range status.Conditions {
+		if condition.Detail != "" {
+			return state{"s-late", "late", "Troubled: " + condition.Name, condition.Detail}
+		}
+	}
+	if learns := c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Arriving(), n.Name) }); learns > 0 {
+		return state{"s-wait", "sleep", "Catching up", "It fetches " + words.Count(learns, "shard") + "."}
+	}
+	return state{"s-done", "ok", "Well", ""}
+}
+
+// brief is the cluster in one line, for the overview.
+func (c *clusterState) brief() string {
+	well, messages := 0, 0.0
+	for i, n := range c.Nodes {
+		if c.stateOf(&c.Nodes[i]).Kind == "ok" {
+			well++
+		}
+		messages += c.statuses[n.Name].Load.Messages
+	}
+	nodes := fmt.Sprintf("%d of %d nodes %s well. ", well, len(c.Nodes), oneOrMany(int64(well), "is", "are"))
+	if len(c.Nodes) == 1 {
+		nodes = "One node, and it is " + strings.ToLower(c.stateOf(&c.Nodes[0]).Word) + ". "
+	}
+	return nodes + words.Count(int64(math.Round(messages)), "message") + " a second."
+}
+
+// sentence answers whether everything is served.
+func (c *clusterState) sentence() string {
+	all := int64(len(c.dataShards()))
+	unserved, lacking := all-c.countShards(c.Served), c.countShards(c.LacksCopy)
+	switch {
+	case unserved > 0:
+		return fmt.Sprintf("%d of %d shards %s not served", unserved, all, oneOrMany(unserved, "is", "are"))
+	case len(c.Shards) > 0 && !c.Served(&c.Shards[0]):
+		return "Devices are served, but users and settings cannot be changed"
+	case len(c.Nodes) == 1:
+		return "One node serves all devices"
+	case lacking > 0:
+		return fmt.Sprintf("All %d shards are served, %d of them %s a copy", all, lacking, oneOrMany(lacking, "lacks", "lack"))
+	}
+	return fmt.Sprintf("All %d shards are served", all)
+}
+
+// advice answers whether a node may be taken away now.
+func (c *clusterState) advice() string {
+	if len(c.Nodes) == 1 {
+		return "A second and a third would keep the service up when this one fails."
+	}
+	var down, needed []string
+	for _, n := range c.Nodes {
+		switch runs := c.Runs(n.Name); {
+		case !runs && c.copies(n.Name) > 0:
+			down = append(down, n.Name)
+		case runs && c.AgainstStop(n.Name) != "":
+			needed = append(needed, n.Name)
+		}
+	}
+	switch {
+	case len(down) > 0:
+		return "Down: " + strings.Join(down, ", ") + ". Do not take another node away now."
+	case len(c.moves()) > 0:
+		return "Shards are moving. Wait for that before you take a node away."
+	case len(needed) > 0:
+		return "Do not stop " + strings.Join(needed, " or ") + ": shards would lose their majority. It takes three nodes to bear the loss of one."
+	}
+	return "Any one node may fail or be taken away now."
+}
+
+// moves are sentences on the shards whose copies are not where they should be.
+func (c *clusterState) moves() (list []string) {
+	for _, s := range c.dataShards() {
+		leaving := slices.DeleteFunc(s.Holders(), func(name string) bool { return slices.Contains(s.Wanted, name) })
+		switch to, from := strings.Join(s.Arriving(), ", "), strings.Join(leaving, ", "); {
+		case len(s.Wanted) == 0 || len(s.Voters) == 0:
+		case to != "" && from != "":
+			list = append(list, "Shard "+s.Shard+" moves from "+from+" to "+to)
+		case to != "":
+			list = append(list, "Shard "+s.Shard+" is copied to "+to)
+		case from != "":
+			list = append(list, "Shard "+s.Shard+" leaves "+from)
+		}
+	}
+	return list
+}

@@ -1,0 +1,72 @@
+package ui
+
+import (
+	"strings"
+	"testing"
+
+	"dormouse/codec/triage"
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+func TestOverviewSentence(t *testing.T) {
+	type states = map[string]int64
+	late := func(n int64, aside *backend.Aside) []backend.Problem {
+		return []backend.Problem{{Group: triage.Group{Kind: triage.Late, Count: n}, Aside: aside}}
+	}
+	for want, o := range map[string]backend.Overview{
+		"All 9 devices keep their rhythm":         {Total: 9, States: states{"asleep": 8, "awake": 1}},
+		"9 devices wait for their first check-in": {Total: 9, States: states{"neverSeen": 9}},
+		"1 of 9 devices needs attention":          {Total: 9, Problems: late(1, nil)},
+		"None of 9 devices needs attention":       {Total: 9, States: states{"asleep": 5, "late": 4}, Problems: late(4, &backend.Aside{})},
+		"Your first device needs attention":       {Total: 1, Problems: late(1, nil)},
+		"The devices are being counted":           {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Counting: 1}},
+		"Not all devices can be seen now":         {Total: 9, States: states{"asleep": 9}, Gaps: backend.Gaps{Missing: make([]backend.MissingShards, 1)}},
+	} {
+		if got := overviewSentence(&o); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestEveryCauseAndStateHasWords(t *testing.T) {
+	for _, cause := range filter.Causes {
+		if refusalWords[cause].text == "" {
+			t.Errorf("the overview has no words for the refusal %s", cause)
+		}
+	}
+	for _, name := range filter.States {
+		var n int64
+		for _, r := range waitReasons {
+			n += r.count(&backend.OperationCounts{Open: map[string]int64{name: 1}})
+		}
+		if n != 1 {
+			t.Errorf("an operation for a device that is %s has %d reasons to wait", name, n)
+		}
+	}
+}
+
+// Nodes are a, b, c and d; both shards have the same copies. Those behind a slash have no vote.
+func TestClusterInWords(t *testing.T) {
+	for _, c := range []struct{ states, voters, wanted, says string }{
+		{"alone", "a", "", "One node serves all devices. A second and a third"},
+		{"up up up", "a b c", "a b c", "All 2 shards are served. Any one node may fail"},
+		{"up up down", "a b c", "a b c", "All 2 shards are served, 2 of them lack a copy. Down: c."},
+		{"up down down", "a b c", "a b c", "2 of 2 shards are not served. Down: b, c."},
+		{"up up draining", "a/b", "a b", "All 2 shards are served. Do not stop a:"},
+		{"up up draining up", "a b c/d", "a b d", "All 2 shards are served. Shards are moving."},
+	} {
+		var cluster clusterState
+		for i, state := range strings.Fields(c.states) {
+			cluster.Nodes = append(cluster.Nodes, backend.Node{Name: string(rune('a' + i)), State: state})
+		}
+		for _, name := range []string{"system", "0", "1"} {
+			voters, learners, _ := strings.Cut(c.voters, "/")
+			s := backend.ShardGroup{Shard: name, Leader: "a", Voters: strings.Fields(voters), Learners: strings.Fields(learners), Wanted: strings.Fields(c.wanted)}
+			cluster.Shards = append(cluster.Shards, s)
+		}
+		if got := cluster.sentence() + ". " + cluster.advice(); !strings.HasPrefix(got, c.says) {
+			t.Errorf("%s: %q, want %q", c.states, got, c.says)
+		}
+	}
+}
