@@ -348,6 +348,9 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 		}
 		behind = id
 	}
+	if f.listsByStatus(filter, p) {
+		return f.operationsByStatus(ctx, filter, behind, p.Size)
+	}
 	start := behind
 	if p.Total {
 		start = 0

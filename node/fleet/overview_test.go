@@ -108,7 +108,11 @@ func TestOverviewCallsAreGolden(t *testing.T) {
 	s.addCohort(triage.Cohort{Kind: triage.Late, Count: 2, Traits: []triage.Trait{{Word: "cell", Value: "7"}}, Since: at(0)})
 	const summary = `{"cohorts":[{"kind":"late","traits":[{"word":"cell","value":"7"}],"count":2,"since":"2027-01-15T08:00:00Z"}],` +
 		`"checkIns":{"came":[0],"missed":[0],"toCome":[0]},"sleeps":[0],"waits":[0],"operations":{"open":{},"done":0,"failed":0}}`
-	for want, v := range map[string]any{summary: s, `{"id":7,"cause":"wrong_key"}`: refusalArgs{7, "wrong_key"}} {
+	for want, v := range map[string]any{
+		summary:                        s,
+		`{"id":7,"cause":"wrong_key"}`: refusalArgs{7, "wrong_key"},
+		`{"shard":3,"filter":{"device":0,"status":"FAILED"},"behind":9,"limit":6}`: findOperationsArgs{3, backend.OperationFilter{Status: "FAILED"}, 9, 6},
+	} {
 		raw, err := json.Marshal(v)
 		if got := strings.ReplaceAll(string(raw), ",0", ""); err != nil || got != want {
 			t.Errorf("%s, %v\nwant %s", got, err, want)

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/format"
@@ -17,26 +15,8 @@ import (
 	"dormouse/node/owner"
 )
 
-const (
-	// maxAlarmGroups bounds the groups of each severity; further alarms are only counted.
-	maxAlarmGroups = 250
-	// shardsAtOnce is how many shards one request asks at a time.
-	shardsAtOnce = 8
-)
-
-// askShards collects an answer from each shard.
-func askShards[T any](s *Service, ask func(ids.Shard) (T, error)) ([]T, error) {
-	answers := make([]T, s.Env.Shards)
-	var asking errgroup.Group
-	asking.SetLimit(shardsAtOnce)
-	for i := range answers {
-		asking.Go(func() (err error) {
-			answers[i], err = ask(ids.Shard(i))
-			return err
-		})
-	}
-	return answers, asking.Wait()
-}
+// maxAlarmGroups bounds the groups of each severity; further alarms are only counted.
+const maxAlarmGroups = 250
 
 type alarmGroupArgs struct {
 	In ids.Shard `json:"shard"`
@@ -56,7 +36,7 @@ func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) 
 	if s.Env.FormatLevel() < format.Second {
 		return all.AlarmGroups, nil // no alarm is stored, and older nodes cannot be asked
 	}
-	parts, err := askShards(s, func(shard ids.Shard) (backend.AlarmGroups, error) {
+	parts, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (backend.AlarmGroups, error) {
 		return groupAlarms.Call(ctx, s, alarmGroupArgs{shard})
 	})
 	if err != nil {

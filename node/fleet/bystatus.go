@@ -1,0 +1,114 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// A few failed operations lie among very many that were done. For a page of one status the
+// leader of each shard looks through its own records, and only the IDs that fit travel.
+
+// listsByStatus reports that a page can be found so.
+func (f *Fleet) listsByStatus(filter backend.OperationFilter, p backend.Page) bool {
+	return filter.Status != "" && !filter.HasDevice && filter.Bulk == 0 &&
+		!p.Total && (p.Skip == 0 || p.Cursor != "") && f.level() >= format.Second
+}
+
+func (f *Fleet) operationsByStatus(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, size int) (list backend.List[platform.Operation], err error) {
+	parts, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) ([]ids.Operation, error) {
+		return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, behind, size + 1})
+	})
+	if err != nil {
+		return list, err
+	}
+	found := slices.Concat(parts...)
+	if slices.SortFunc(found, compareOperations); filter.Revert {
+		slices.Reverse(found)
+	}
+	if len(found) > size {
+		found, list.Cursor = found[:size], found[size-1].String()
+	}
+	v := f.request()
+	for _, id := range found {
+		op, err := v.anybodys(id)
+		if errors.Is(err, backend.ErrNotFound) || err == nil && !wantedOperation(op, filter) {
+			continue // it changed meanwhile
+		}
+		if err != nil {
+			return list, err
+		}
+		shown, err := v.show(op)
+		if err != nil {
+			return list, err
+		}
+		list.Items = append(list.Items, shown)
+	}
+	return list, nil
+}
+
+type findOperationsArgs struct {
+	In     ids.Shard               `json:"shard"`
+	Filter backend.OperationFilter `json:"filter"`
+	Behind ids.Operation           `json:"behind,omitempty"`
+	Limit  int                     `json:"limit"`
+}
+
+// Shard implements owner.Args.
+func (a findOperationsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
+
+var findOperations = owner.New("findOperations", owner.Again, (*Fleet).findOperations)
+
+func (f *Fleet) findOperations(ctx context.Context, _ owner.Here, a *findOperationsArgs) (found []ids.Operation, err error) {
+	if !f.barriers(ctx, []ids.Shard{a.In})[0] {
+		return nil, cmp.Or(ctx.Err(), owner.Translate(endpoint.ErrMoved))
+	}
+	v := f.request()
+	v.state = f.env.State
+	stream := v.streamOf(a.In, a.Filter, a.Behind)
+	take := func(op *operations.Operation) (more bool, err error) {
+		found = append(found, op.ID)
+		return len(found) < a.Limit, nil
+	}
+	if v.whose.scattered() { // its index spares the records of other tenants
+		err = v.visit(ctx, []*operationStream{stream}, a.Filter, take)
+	} else {
+		err = v.scanOperations(ctx, stream, a.Filter, take)
+	}
+	return found, err
+}
+
+// scanOperations is visit for one stream of all operations of a shard, in one pass over the
+// records. It finds out whose an operation is only where the filter passes it.
+func (v view) scanOperations(ctx context.Context, s *operationStream, filter backend.OperationFilter, visit func(*operations.Operation) (bool, error)) error {
+	var to []byte
+	if s.To != 0 {
+		to = wire.OperationKey(s.To)
+	}
+	one := func(record []byte) (more bool, err error) {
+		op, err := operations.Parse(record)
+		if err != nil || !wantedOperation(op, filter) {
+			return true, cmp.Or(err, ctx.Err())
+		}
+		if has, err := v.hasOperationsOf(op.Endpoint); err != nil || !has {
+			return true, cmp.Or(err, ctx.Err())
+		}
+		return visit(op)
+	}
+	var failed error
+	err := v.state.Scan(s.Shard, wire.ClassOperation, wire.OperationKey(s.From), to, s.Reverse, func(_, record []byte) (more bool) {
+		more, failed = one(record)
+		return more && failed == nil
+	})
+	return cmp.Or(err, failed)
+}
