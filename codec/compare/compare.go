@@ -101,6 +101,7 @@ type Side struct {
 func Devices(device, reference Side, readOnly bool) Result {
 	known := definitions(slices.Concat(device.Objects, reference.Objects))
 	own, wanted := device.resources(), reference.resources()
+	alignServer(wanted, device)
 	both := maps.Clone(own)
 	maps.Copy(both, wanted)
 	result := Result{With: Reference{Refresh: reference.refresh(readOnly)}, Refresh: device.refresh(readOnly), Instances: []Instance{}}
@@ -121,6 +122,27 @@ func Devices(device, reference Side, readOnly bool) Result {
 		result.append(path.Parent().String(), object, p)
 	}
 	return result
+}
+
+// alignServer gives the Server instance of the reference the ID that the device has for it,
+// where each has just one: factory settings and bootstrap number the same account differently.
+func alignServer(wanted map[lwm2m.Path]resource, device Side) {
+	const server = 1
+	at := slices.IndexFunc(device.Objects, func(o protocol.Listed) bool { return o.Object == server && len(o.Instances) == 1 })
+	paths := slices.DeleteFunc(slices.Collect(maps.Keys(wanted)), func(p lwm2m.Path) bool { return p.Object() != server })
+	if at < 0 || slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.Instance() != paths[0].Instance() }) {
+		return
+	}
+	for _, from := range paths {
+		values, to := wanted[from], lwm2m.NewPath(server, device.Objects[at].Instances[0], from.Resource())
+		for i, v := range values {
+			if values[i].Path = to; v.Path.IsResourceInstance() {
+				values[i].Path = to.Child(v.Path.ResourceInstance())
+			}
+		}
+		delete(wanted, from)
+		wanted[to] = values
+	}
 }
 
 func (r *Result) append(instance, name string, p Property) {

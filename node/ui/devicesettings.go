@@ -159,6 +159,8 @@ func settingRowOf(f *provision.Field, own map[string]string, usual settingDefaul
 	switch {
 	case f.Kind == provision.KindKey && hasKey(f.Name, own):
 		row.Own, row.Shown, row.Default = true, "set, never shown", "stays as it is"
+	case f.Name == "lwm2mPskId" && own["securityMode"] == "PSK_GENERATED":
+		row.Shown = own["endpointId"]
 	case row.Shown == "":
 		row.Shown = row.Default
 	case f.Kind == provision.KindBoolean:
