@@ -30,7 +30,7 @@ const (
 	coapPort = 5683
 )
 
-// Capture is a capture file of exchanges with the device of that name.
+// Capture is a capture file of exchanges, the newest first, with the device of that name.
 func Capture(name string, exchanges []Exchange) []byte {
 	dst := appendBlock(nil, blockSection, func(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint32(b, byteOrder)
@@ -51,7 +51,7 @@ func Capture(name string, exchanges []Exchange) []byte {
 		*Datagram
 	}
 	var packets []packet
-	for i := range exchanges {
+	for i := range slices.Backward(exchanges) { // an answer and the next request share their time
 		for j := range exchanges[i].Said {
 			packets = append(packets, packet{&exchanges[i], &exchanges[i].Said[j]})
 		}
