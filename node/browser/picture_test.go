@@ -21,12 +21,12 @@ func TestPicture(t *testing.T) {
 	if file == "" {
 		t.Skip("the picture is made by make picture")
 	}
-	n := start(t, acceptUnknown, mayDecode, func(c *config.Config) { c.AwakeTime = 20 * time.Second })
+	n := start(t, acceptUnknown, mayDecode, func(c *config.Config) { c.Node, c.AwakeTime = "n1", 20*time.Second })
 	device := town(t, n)
 	for _, text := range []string{"read /3424/0/1", "read /3/0", "observe /3/0/9"} {
 		n.carryOut(t, device, text)
 	}
-	w := open(t, n, size{1360, 760})
+	w := open(t, n, size{1440, 740})
 	w.colours("light")
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit(device)
@@ -37,7 +37,7 @@ func TestPicture(t *testing.T) {
 	w.press("Read Firmware Version")
 	w.row("3", "2nd in line")
 	w.visit(device)
-	w.see("Live, node")
+	w.see("Live, n1")
 	picture, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
 	if err != nil || len(picture) > maxPicture {
 		t.Fatalf("%d bytes, at most %d: %v", len(picture), maxPicture, err)
