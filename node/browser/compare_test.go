@@ -35,6 +35,7 @@ func TestCopyToASleeper(t *testing.T) {
 	listens(600_000)
 	w.press("Read both again")
 	w.within("sum", "2 of 3 values differ")
+	n.carryOut(t, page, "read /3/0/0") // so that nothing is in line before it
 	listens(1)
 	w.visit(page + "/compare?with=model-1")
 	w.see("Asleep")
