@@ -131,6 +131,7 @@ func (e *Endpoint) name() string {
 // Handle takes one event and adds what is to be done to fx.
 func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	e.strange = false
+	heard := e.at.LastContact
 	ev.handle(e, now, fx)
 	if e.strange {
 		if len(fx.said) > 0 {
@@ -140,6 +141,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 		return
 	}
 	e.finds(now, fx)
+	e.followProtocols(now, heard, fx)
 	e.summarize()
 	e.kick(now, fx)
 	if e.at.Updating {

@@ -110,6 +110,9 @@ type Env struct {
 	// have for it; nil: those built in, with the types of Model. It is called concurrently
 	// and must not block.
 	Protocols func(tenant string) *protocol.Set
+	// ProtocolsChanged is the last time at which those of any tenant may have changed; nil:
+	// never. It is called with each message, concurrently, and must not block.
+	ProtocolsChanged func(now time.Time) time.Time
 	// Oldest is how old data of a tenant may be, by the name that records have for it: what
 	// a device says of times before gets the server's time. nil: any age. It must not block.
 	Oldest func(tenant string) time.Time

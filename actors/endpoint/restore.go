@@ -84,7 +84,7 @@ func ending(r *exchange.Result) string {
 // attributesTask are attributes that are set again after a Register.
 type attributesTask struct {
 	outgoing
-	index int // into Registration.Attributes
+	sent Attributes // the registration may have others when the answer comes
 }
 
 // observeTask is an observation that is made again after a Register.
@@ -109,17 +109,18 @@ func (e *Endpoint) restoreNext(now time.Time, fx *Effects) bool {
 
 func (e *Endpoint) restoreAttributes(now time.Time, i int, fx *Effects) {
 	a := &e.reg().Attributes[i]
-	t := &attributesTask{index: i}
+	t := &attributesTask{sent: *a}
 	t.request = command.AttributesRequest(e.device(now), a.Path, attributes(a.Text))
 	t.request.Token = e.newToken()
 	e.ask(now, t, fx)
 }
 
 func (t *attributesTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	if r.Outcome == exchange.NotAcknowledged || t.index >= len(e.reg().Attributes) {
+	i := slices.Index(e.reg().Attributes, t.sent)
+	if r.Outcome == exchange.NotAcknowledged || i < 0 {
 		return // they stay Pending
 	}
-	a := &e.reg().Attributes[t.index]
+	a := &e.reg().Attributes[i]
 	if r.Outcome == exchange.Answered && r.Response.Code.IsSuccess() {
 		a.Pending, e.saveRegistration = false, true
 		return

@@ -35,6 +35,8 @@ func (w *world) protocols(d *datadriven.TestData) {
 	}
 	set := protocol.NewSet(nil, &uploads)
 	w.env.Protocols = func(string) *protocol.Set { return set }
+	changed := w.now
+	w.env.ProtocolsChanged = func(time.Time) time.Time { return changed }
 	w.printf("%d objects", len(uploads.Objects))
 }
 

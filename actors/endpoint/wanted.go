@@ -10,6 +10,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/protocol"
+	"dormouse/codec/query"
 )
 
 // Device protocols may want resources observed (autoObserve). Such an observation is one
@@ -26,29 +28,50 @@ func (e *Endpoint) observeWanted(fx *Effects) {
 	r := e.reg()
 	wanted := e.protocols().Observed(r.Objects, r.Version)
 	if j := e.job(); j != nil && j.Observes() {
-		wanted = append(wanted, firmware.Observed()...)
+		for _, p := range firmware.Observed() {
+			if !wants(wanted, p) {
+				wanted = append(wanted, protocol.Observation{Path: p})
+			}
+		}
 	}
-	wanted = slices.DeleteFunc(wanted, func(p lwm2m.Path) bool {
-		return slices.ContainsFunc(r.Observations, func(o observe.Observation) bool { return !o.Auto && covers(o.Paths, p) })
+	wanted = slices.DeleteFunc(wanted, func(w protocol.Observation) bool {
+		return slices.ContainsFunc(r.Observations, func(o observe.Observation) bool { return !o.Auto && covers(o.Paths, w.Path) })
 	})
 	for i := len(r.Observations) - 1; i >= 0; i-- {
-		if o := &r.Observations[i]; o.Auto && !slices.Contains(wanted, o.Paths[0]) {
+		if o := &r.Observations[i]; o.Auto && !wants(wanted, o.Paths[0]) {
 			e.dropObservation(i)
 		}
 	}
 	kept := len(r.Attributes)
-	r.Attributes = slices.DeleteFunc(r.Attributes, func(a Attributes) bool { return a.Auto && !slices.Contains(wanted, a.Path) })
+	r.Attributes = slices.DeleteFunc(r.Attributes, func(a Attributes) bool { return a.Auto && !wants(wanted, a.Path) })
 	e.saveRegistration = e.saveRegistration || kept != len(r.Attributes)
-	for _, p := range wanted {
-		if r.Observations.ByPaths([]lwm2m.Path{p}, false) >= 0 {
-			continue
-		}
-		if len(r.Observations) >= observe.MaxObservations {
-			fx.notice(ObservationEnded, e.name(), "too many observations: "+p.String()+" is not observed by itself")
-			return
-		}
-		e.observeByItself(p)
+	if len(wanted) == 0 {
+		return
 	}
+	periods := attributes(e.periods())
+	for _, w := range wanted {
+		if r.Observations.ByPaths([]lwm2m.Path{w.Path}, false) < 0 {
+			if len(r.Observations) >= observe.MaxObservations {
+				fx.notice(ObservationEnded, e.name(), "too many observations: "+w.Path.String()+" is not observed by itself")
+				return
+			}
+			e.observeByItself(w.Path)
+		}
+		e.wantAttributes(w.Path, query.MergeAttributes(periods, w.Attributes))
+	}
+}
+
+// followProtocols looks at the protocols at the device's first check-in after they changed.
+// heard is its last contact before the present event.
+func (e *Endpoint) followProtocols(now, heard time.Time, fx *Effects) {
+	changed := e.shard.Env.ProtocolsChanged
+	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {
+		e.observeWanted(fx)
+	}
+}
+
+func wants(wanted []protocol.Observation, p lwm2m.Path) bool {
+	return slices.ContainsFunc(wanted, func(w protocol.Observation) bool { return w.Path == p })
 }
 
 func covers(paths []lwm2m.Path, p lwm2m.Path) bool {
@@ -62,9 +85,26 @@ func (e *Endpoint) observeByItself(p lwm2m.Path) {
 	})
 	e.mark(len(r.Observations)-1, observe.Mark{})
 	e.saveRegistration = true
-	given := slices.ContainsFunc(r.Attributes, func(a Attributes) bool { return a.Path == p })
-	if text := e.periods(); text != "" && !given && len(r.Attributes) < observe.MaxObservations {
-		r.Attributes = append(r.Attributes, Attributes{Path: p, Text: text, Pending: true, Auto: true})
+}
+
+// wantAttributes has the attributes of a path written where they differ from those that the
+// server set by itself before. What a person set for the path stays.
+func (e *Endpoint) wantAttributes(p lwm2m.Path, want []query.Attribute) {
+	r := e.reg()
+	i := slices.IndexFunc(r.Attributes, func(a Attributes) bool { return a.Path == p })
+	if i < 0 {
+		if len(want) == 0 || len(r.Attributes) >= observe.MaxObservations {
+			return
+		}
+		i, r.Attributes = len(r.Attributes), append(r.Attributes, Attributes{Path: p, Auto: true})
+	}
+	a := &r.Attributes[i]
+	var removals []query.Attribute // a device keeps what a write does not name
+	for _, old := range attributes(a.Text) {
+		removals = append(removals, query.Attribute{Name: old.Name, Remove: true})
+	}
+	if text := attributesText(query.MergeAttributes(removals, want)); a.Auto && text != a.Text {
+		a.Text, a.Pending, e.saveRegistration = text, true, true
 	}
 }
 

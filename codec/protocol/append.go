@@ -2,8 +2,10 @@ package protocol
 
 import (
 	"strconv"
+	"strings"
 
 	"dormouse/codec/jsontext"
+	"dormouse/codec/query"
 	"dormouse/codec/rule"
 )
 
@@ -38,6 +40,9 @@ func AppendMapping(dst []byte, m *Mapping) []byte {
 	}
 	if m.AutoObserve {
 		dst = append(jsontext.AppendMember(dst, "autoObserve"), "true"...)
+	}
+	if len(m.Attributes) > 0 {
+		dst = appendTexts(dst, "attributes", strings.Join(query.AppendAttributes(nil, m.Attributes), "&"))
 	}
 	if len(m.Validation) > 0 {
 		dst = appendList(jsontext.AppendMember(dst, "validation"), m.Validation, func(dst []byte, group []*rule.Rule) []byte {

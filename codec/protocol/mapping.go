@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"dormouse/codec/query"
 	"dormouse/codec/rule"
 )
 
@@ -14,8 +15,9 @@ type Mapping struct {
 	Alarm       *Alarm
 	Event       *Event
 	Actions     []Action
-	IgnoreEmpty bool // an empty value does nothing of all this
-	AutoObserve bool // observed at each registration
+	IgnoreEmpty bool              // an empty value does nothing of all this
+	AutoObserve bool              // the server observes the resource by itself
+	Attributes  []query.Attribute // of that observation
 	Validation  rule.Groups
 }
 

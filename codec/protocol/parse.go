@@ -22,7 +22,8 @@ const (
 //
 //	{"measurement":{"type","series","unit"},"alarm":{"severity","type","status","text","when":{rule}},
 //	 "event":{"type","text"},"customActions":["device:updateSerialNumber",{"decoder":"name"}],
-//	 "ignoreEmptyValues":bool,"autoObserve":bool,"validation":[[{"type","rule","value"}]]}
+//	 "ignoreEmptyValues":bool,"autoObserve":bool,"attributes":"pmin=10&st=0.5",
+//	 "validation":[[{"type","rule","value"}]]}
 //
 // Each member may be absent or null. Every error is Faults and has all of them.
 // A nil r is a resource that is not known: what depends on it is not checked.
@@ -84,6 +85,7 @@ func parseMapping(raw []byte, at string, r *model.Resource, faults *Faults) (m M
 	m.Actions = b.actions()
 	m.IgnoreEmpty = b.bool("ignoreEmptyValues")
 	m.AutoObserve = b.bool("autoObserve")
+	m.Attributes = b.attributes()
 	m.Validation = b.validation(kind)
 	b.close()
 	b.suits(&m, r)
@@ -97,6 +99,9 @@ func parseMapping(raw []byte, at string, r *model.Resource, faults *Faults) (m M
 func (b *body) suits(m *Mapping, r *model.Resource) {
 	if m.AutoObserve && !m.Maps() {
 		b.fault("autoObserve", "it needs a measurement, an alarm, an event or a custom action")
+	}
+	if len(m.Attributes) > 0 && !m.AutoObserve {
+		b.fault("attributes", "they need autoObserve")
 	}
 	if r == nil {
 		return

@@ -196,7 +196,7 @@ func TestObserved(t *testing.T) {
 		}
 		var got []string
 		for _, p := range s.Observed(objects, lwm2m.V1_1) {
-			got = append(got, p.String())
+			got = append(got, p.Path.String())
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("%s: %v, want %s", list, got, want)

@@ -96,7 +96,8 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Seal:  a.ring, Level: a.formats.Level, Suspended: a.tenants.Suspended, Quota: a.tenants.rooms.Quota,
 		Decode: func(id ids.Shard) { a.decoders.Look(id) },
 		After:  a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *protocol.Set { return a.protocols.Set(tenant) },
-		Tracer: tracer.New(),
+		ProtocolsChanged: func(now time.Time) time.Time { return a.protocols.LastChange(now) },
+		Tracer:           tracer.New(),
 	}, nil
 }
 

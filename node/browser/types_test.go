@@ -56,7 +56,7 @@ func TestDeviceTypes(t *testing.T) {
 	w.see("is no fragment and series") // told while typing, and nothing is stored
 	w.fill("Series", "c8y_Temperature.T")
 	w.see("c8y_Temperature.T = 21.5 Cel") // of the value that the device said before
-	w.press("Observe it at each registration")
+	w.press("Observe it")
 	w.press("Save")
 	w.see("Saved.")
 	w.see("1 of 4 become something")

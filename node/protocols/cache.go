@@ -17,8 +17,9 @@ const lookEvery = 20 * time.Millisecond
 // view is the sets that were made since the last change, by the name that records have for
 // a tenant.
 type view struct {
-	mark string // system.Group.DefinitionsMark
-	sets sync.Map
+	mark  string    // system.Group.DefinitionsMark
+	since time.Time // when this node first saw the mark; zero while nothing is defined
+	sets  sync.Map
 }
 
 func (v *view) set(tenant string) *protocol.Set {
@@ -51,6 +52,18 @@ func (s *Service) Set(tenant string) *protocol.Set {
 	return set
 }
 
+// LastChange is when this node last saw definitions change, or first read them after its
+// start. It is zero while nobody has defined anything.
+func (s *Service) LastChange(now time.Time) time.Time {
+	if now.UnixNano() >= s.until.Load() {
+		s.Set("") // looks at the mark
+	}
+	if v := s.view.Load(); v != nil {
+		return v.since
+	}
+	return time.Time{}
+}
+
 // changed lets the next Set see what was changed here.
 func (s *Service) changed() {
 	s.mu.Lock()
@@ -68,6 +81,9 @@ func (s *Service) look(tenant string) (*protocol.Set, error) {
 	v := s.view.Load()
 	if v == nil || v.mark != mark {
 		v = &view{mark: mark}
+		if mark != "" {
+			v.since = time.Now()
+		}
 		s.view.Store(v)
 	}
 	s.until.Store(time.Now().Add(lookEvery).UnixNano())

@@ -133,6 +133,7 @@ func formOf(m *valueMap, t *shownType, r *typeResource) url.Values {
 	on("decoding", len(f["decoder"]) > 0)
 	on("ignore", m.IgnoreEmpty)
 	on("observe", m.Observe)
+	f.Set("attributes", m.Attributes)
 	on("validation", len(m.Validation) > 0)
 	for i, group := range m.Validation {
 		for _, one := range group {

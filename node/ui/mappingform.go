@@ -18,6 +18,7 @@ type valueMap struct {
 	Actions     []json.RawMessage `json:"customActions,omitempty"` // a name, or {"decoder":"name"}
 	IgnoreEmpty bool              `json:"ignoreEmptyValues,omitempty"`
 	Observe     bool              `json:"autoObserve,omitempty"`
+	Attributes  string            `json:"attributes,omitempty"`
 	Validation  [][]mappedRule    `json:"validation,omitempty"`
 }
 
@@ -68,6 +69,9 @@ func (r *mappedRule) key() string { return r.Type + " " + r.Rule }
 func mappingOfForm(f url.Values) valueMap {
 	text := func(name string) string { return strings.TrimSpace(f.Get(name)) }
 	m := valueMap{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
+	if m.Observe {
+		m.Attributes = text("attributes")
+	}
 	if f.Has("measurement") {
 		m.Measurement = &mappedSeries{text("m.type"), text("m.series"), text("m.unit")}
 	}

@@ -133,7 +133,7 @@ func (v *visit) devicesWith(object int, known []string) (list []struct{ ID, Name
 func memberInWords(member string) string {
 	for _, m := range []struct{ member, words string }{
 		{"measurement", "Measurement"}, {"alarm.when", "Rule of the alarm"}, {"alarm", "Alarm"}, {"event", "Event"}, {"validation", "Check before writing"},
-		{"customActions", "Kept with the device"}, {"autoObserve", "Observe"},
+		{"customActions", "Kept with the device"}, {"autoObserve", "Observe"}, {"attributes", "Attributes"},
 	} {
 		if rest, ok := strings.CutPrefix(member, m.member); ok {
 			if _, last, ok := strings.Cut(rest, "."); ok && last != "value" {
