@@ -244,8 +244,8 @@ func (r *Reader) fill(b *builder) {
 		c := &devices.columns[field]
 		if given&(1<<field) == 0 {
 			given |= 1 << field
-			if isName(c.Name) && rounded.MatchString(s) {
-				b.about(c.Name, "is a number that a spreadsheet has rounded: format the column as text, and enter the names again")
+			if reason := damaged(&c.Field, s); reason != "" {
+				b.about(c.Name, reason)
 				continue
 			}
 			if c.Kind == KindBoolean {

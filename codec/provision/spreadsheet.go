@@ -98,6 +98,28 @@ func plainBoolean(cell string) string {
 // rounded is what a spreadsheet makes of a name of many digits, such as an IMEI.
 var rounded = regexp.MustCompile(`^[0-9]([.,][0-9]+)?[eE]\+[0-9]+$`)
 
+// formatted is such a name with decimals, or in groups of thousands. Four groups could be an
+// IPv4 address.
+var formatted = regexp.MustCompile(`^([0-9]{8,}[.,]00?|[0-9]{1,3}([.,][0-9]{3}){4,}([.,]00?)?)$`)
+
+// grouped is a number with separators for thousands, which elsewhere are decimal marks.
+var grouped = regexp.MustCompile(`^[0-9]{1,3}([.,' \x{A0}\x{202F}][0-9]{3})+$`)
+
+// damaged says what a spreadsheet has done to a cell, if it cannot be undone; else "".
+func damaged(f *Field, cell string) string {
+	switch {
+	case isName(f.Name) && rounded.MatchString(cell):
+		return "is a number that a spreadsheet has rounded: format the column as text, and enter the names again"
+	case isName(f.Name) && formatted.MatchString(cell):
+		return "was saved as a number with decimals or separators: format the column as text"
+	case f.Kind == KindKey && rounded.MatchString(cell):
+		return "is a number that a spreadsheet has rounded: format the column as text, and enter the keys again"
+	case f.Kind == KindInteger && (rounded.MatchString(cell) || grouped.MatchString(cell)):
+		return "must be plain digits, without an exponent or separators for thousands"
+	}
+	return ""
+}
+
 // isName says that a field tells devices apart.
 func isName(field string) bool {
 	return field == "endpointId" || field == "lwm2mPskId" || field == "bootstrapPskId"

@@ -61,3 +61,38 @@ func TestSpreadsheets(t *testing.T) {
 		t.Errorf("thousands, or one: %+v, %v", line, err)
 	}
 }
+
+func TestDamageIsNamed(t *testing.T) {
+	const header = "ID;securityMode;lwm2m psk_key;registrationLifetime\n"
+	for file, want := range map[string]string{
+		header + "490154203237518.0;NO_SEC;;":   "saved as a number",
+		header + "490,154,203,237,518;NO_SEC;;": "saved as a number",
+		header + "192.168.100.200;NO_SEC;;":     "",
+		header + "a;PSK;1,23457E+31;":           "enter the keys again",
+		header + "a;NO_SEC;;8.64E+04":           "plain digits",
+		header + "a;NO_SEC;;86.400":             "plain digits",
+		header + "Z\xe4hler;NO_SEC;;":           "save the file as UTF-8",
+		"Meters\nID;NAME\na;b":                  "no column securityMode",
+		"\xd0\xcf\x11\xe0\xa1\xb1":              "workbook (.xls)",
+	} {
+		r, err := NewReader(strings.NewReader(file), Options{})
+		if err == nil {
+			line, _ := r.Next()
+			err = line.Faults.AsError()
+		}
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", file, err, want)
+		}
+	}
+}
+
+func TestNewBootstrapKeyKeepsAGeneratedKey(t *testing.T) {
+	stored := Device{Endpoint: "a", Mode: PSKGenerated, PSKKey: NewKey([]byte{1}), ServerURI: "coaps://example.com",
+		BootstrapMode: PSK, BootstrapPSKID: "a", BootstrapPSKKey: NewKey([]byte{2})}
+	line := Device{Endpoint: "a", BootstrapPSKKey: NewKey([]byte{3})}
+	columns, change := stored.Difference(&line)
+	got, _, err := stored.Change(change, Rules{})
+	if err != nil || len(columns) != 1 || !got.PSKKey.Equal(stored.PSKKey) || !got.BootstrapPSKKey.Equal(line.BootstrapPSKKey) {
+		t.Errorf("columns %q, %v", columns, err)
+	}
+}

@@ -30,3 +30,12 @@ func TestParts(t *testing.T) {
 		t.Errorf("together they are %q", all)
 	}
 }
+
+func TestPartsOfAFileInUTF16WithATitle(t *testing.T) {
+	const header = "Meters\nID\n"
+	file := "\xff\xfe" + strings.Join(strings.Split(header+"a\nb\n", ""), "\x00") + "\x00"
+	list := parts([]byte(file), len(header)+2)
+	if len(list) != 2 || string(list[1].text) != header+"b\n" || list[1].before != 1 {
+		t.Errorf("%+v", list)
+	}
+}

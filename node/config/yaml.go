@@ -41,6 +41,7 @@ var usualMistakes = []struct {
 	advice string
 }{
 	{regexp.MustCompile(`^ *\t\s*\S`), "is indented with a tab: YAML wants spaces"},
+	{regexp.MustCompile("^```"), "is a fence of Markdown: remove it"},
 	{regexp.MustCompile(`^[^#]*\x{A0}`), "has a no-break space: type it again"},
 	{regexp.MustCompile(`^[a-z-]+(:\S| *=)`), "must be key: value, with a space after the colon"},
 	{regexp.MustCompile(`^[^#"']*\[[0-9a-fA-F:]*\]:`), "has an IPv6 address: put it in quotes"},
