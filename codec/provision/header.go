@@ -96,6 +96,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 		}
 		if candidate, known := c.header(delimiter); known > best {
 			h, n, best = candidate, mark+end, known
+			h.known = known
 		}
 	}
 	switch {
@@ -104,7 +105,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 	case best > 0 && slices.ContainsFunc(h.unknown, func(name string) bool { return strings.Contains(name, "\r") }):
 		return h, 0, fmt.Errorf("%w has no end: lines must end with LF or CR LF, not with CR alone", ErrHeader)
 	case best > 0:
-		if h.known = best; o.Names {
+		if o.Names {
 			h.onlyNames()
 		}
 		return h, n, h.check(o.Names || o.Partial)

@@ -130,3 +130,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires within 14 days."
+
+      - alert: DormouseBackupOld
+        expr: time() - max by (job) (max_over_time(dormouse_backup_last_success_timestamp_seconds[14d]) != 0) > 2 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of {{ $labels.job }} is older than two days."

@@ -219,3 +219,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse, instance: n1}
             exp_annotations: {summary: "A certificate of n1 expires within 14 days."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_backup_last_success_timestamp_seconds{job="dormouse", instance="n1"}
+        values: -168000x60 -168000x60
+    alert_rule_test:
+      - {alertname: DormouseBackupOld, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseBackupOld
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "The last backup of dormouse is older than two days."}

@@ -36,7 +36,7 @@ func (a *App) openStore(o Options) error {
 	if a.config.Cluster != "" && len(a.config.Join) > 0 {
 		options.Create = a.join
 	}
-	if err := backup.CheckStart(a.config.Data, options.Create != nil); err != nil {
+	if err := backup.CheckStart(a.config.Data, options.Create != nil && !a.mayFound()); err != nil {
 		return err
 	}
 	if o.Store != nil {
