@@ -20,6 +20,8 @@ import (
 // crew is an backend.Cluster in memory. A node that is drained holds one shard less
 // with every look.
 type crew struct {
+	backend.Cluster // for the methods that these commands do not call
+
 	mu     sync.Mutex // guards all below
 	nodes  []backend.Node
 	groups []backend.ShardGroup
