@@ -63,7 +63,7 @@ bob   device-admin  disabled  -
 	list, _ := run(cli.Done, "", "tokens list --user acme/bob") // a name that is said counts more than a token
 	id := regexp.MustCompile(`[0-9a-f]{16}`).FindString(list)
 	says(cli.Done, "", "tokens remove "+id, "Token "+id+" is good for nothing any more.\n")
-	says(cli.Failed, "", "tokens list", "dormouse tokens: the node does not take the token in DORMOUSE_TOKEN\n")
+	says(cli.Failed, "", "tokens list", "dormouse tokens: the node does not take the token in DORMOUSE_TOKEN: it is wrong, expired or removed\n")
 
 	delete(environment, cli.TokenVariable)
 	environment[cli.UserVariable], environment[cli.PasswordVariable] = "acme/ann", annsWord

@@ -117,6 +117,8 @@ var samples = map[string]struct {
 	"cluster-ca":             {"/run/a", "/run/a", func(c Config) bool { return c.ClusterCA == "/run/a" }},
 	"cluster-cert-names":     {"off", "off", func(c Config) bool { return !c.ClusterCertNames }},
 	"zone":                   {"west", "west", func(c Config) bool { return c.Zone == "west" }},
+	"founder":                {"n1", "n1", func(c Config) bool { return c.Founder == "n1" }},
+	"metrics":                {"127.0.0.1:9783", "127.0.0.1:9783", func(c Config) bool { return c.Metrics == "127.0.0.1:9783" }},
 	"replace":                {"true", "true", func(c Config) bool { return c.Replace }},
 	"finalize-after":         {"never", "never", func(c Config) bool { return c.FinalizeAfter == 0 }},
 	"low-space":              {"2GB", "1953125KiB", func(c Config) bool { return c.LowSpace == 2e9 }},
