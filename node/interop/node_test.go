@@ -68,6 +68,7 @@ func start(t *testing.T) node {
 	c.BootstrapCoAP, c.BootstrapCoAPS, c.PublicHost = c.CoAP, c.CoAPS, "127.0.0.1"
 	c.AcceptUnknown, c.AdminPassword = true, apptest.AdminPassword
 	c.ReadAfterRegister = false // these tests count what a device is asked
+	c.FirmwareProbation = 0
 	c.Cache = 8 << 20
 	c.LowSpace, c.FullSpace = 2, 1 // how full the disk of the machine is does not matter
 	log, audit := new(journal), apptest.NewAudit(nil)

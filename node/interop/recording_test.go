@@ -23,6 +23,8 @@ import (
 //	= STATUS JSON    how the oldest command that is open ended, with its results
 //	? PATH JSON      the last value of a path
 //	% JSON           a change of the device's managed object
+//	F HEX            a file is uploaded; later commands and results call its URL FILE
+//	H JSON           an HTTP request of the client, which gets that file
 //	# TEXT           a remark
 //
 // Lines of the client are never edited. Lines of the node are what is expected
@@ -63,7 +65,7 @@ func parseStep(line string) (step, error) {
 	switch s.kind {
 	case '>', '<':
 		return parseDatagram(s)
-	case '!':
+	case '!', 'F', 'H':
 		if text[0] == '"' {
 			return s, json.Unmarshal([]byte(text), &s.text)
 		}

@@ -20,7 +20,7 @@ import (
 // Every recording is said again to a node, which must say what it said then:
 // the same messages in the same order, the same results of commands, the same
 // values. Only what a node draws by chance is replaced: its message IDs, its
-// tokens and the locations of registrations.
+// tokens, the locations of registrations and the addresses of downloads.
 func TestReplay(t *testing.T) {
 	files, err := filepath.Glob("testdata/clients/*/*.hex")
 	if err != nil {
@@ -31,7 +31,7 @@ func TestReplay(t *testing.T) {
 	}
 	for _, name := range files {
 		short := filepath.Base(filepath.Dir(name)) + "/" + strings.TrimSuffix(filepath.Base(name), ".hex")
-		t.Run(short, func(t *testing.T) { replay(t, name) })
+		t.Run(short, func(t *testing.T) { t.Parallel(); replay(t, name) })
 	}
 }
 
@@ -59,6 +59,7 @@ func replay(t *testing.T, name string) {
 // player is the client of a recording, and the operator.
 type player struct {
 	node
+	firmware
 	t      *testing.T
 	conn   *net.UDPConn
 	name   string // endpoint
@@ -97,11 +98,15 @@ func (p *player) play(s step) error {
 	case '<':
 		return p.expect(s.coap)
 	case '!':
-		o, err := p.Submit(p.device, s.text, "")
+		o, err := p.Submit(p.device, p.withFile(s.text), "")
 		p.open = append(p.open, o.ID)
 		return err
 	case '=':
-		return p.ended(s.name, s.text)
+		return p.ended(s.name, p.withFile(s.text))
+	case 'F':
+		return p.upload(s.text)
+	case 'H':
+		return p.download(s.text)
 	case '?':
 		p.value(p.t, p.device, s.name, s.text)
 	case '%':
@@ -147,7 +152,7 @@ func (p *player) say(m *coap.Message) error {
 	}
 	datagram, err := m.Append(nil)
 	if err == nil {
-		_, err = p.conn.Write(datagram)
+		_, err = p.conn.Write(p.readdress(datagram))
 	}
 	return err
 }
@@ -225,6 +230,8 @@ func (p *player) listen() (*coap.Message, error) {
 // whatever the node says.
 func (p *player) same(want, got *coap.Message) error {
 	want = want.Clone()
+	p.learnDownload(want, got)
+	want.Payload = p.readdress(want.Payload)
 	if want.Type == coap.Confirmable || want.Type == coap.NonConfirmable {
 		want.MessageID = got.MessageID
 	}
