@@ -27,7 +27,7 @@ func (s *scanner) firmwareUpdate(l *Line) (err error) {
 			*field, rest, ok = cutField(rest)
 		}
 	}
-	if u.URL = strings.TrimSpace(rest); !ok || u.URL == "" && strings.Contains(u.Version, "://") {
+	if u.URL = strings.TrimSpace(rest); !ok {
 		return s.fail(at, "expected [-f] name;version;url")
 	}
 	if err := u.Check(); err != nil {

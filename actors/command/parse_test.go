@@ -161,7 +161,7 @@ func TestParseErrors(t *testing.T) {
 		{"READ /3", 1, 1, `found "READ"`},
 		{"upgrade a;1;coap://x", 1, 1, `found "upgrade"`},
 		{"fwupdate a 1 coap://x", 1, 10, "name;version;url"},
-		{"fwupdate a;coap://x", 1, 10, "name;version;url"},
+		{"fwupdate a;coap://x", 1, 10, "expected a version, found a url"},
 		{`fwupdate "a"b;1;coap://x`, 1, 10, "name;version;url"},
 		{"fwupdate a;1;x.bin", 1, 10, "expected a url such as"},
 		{"# comment", 1, 1, `found "#"`},

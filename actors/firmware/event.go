@@ -217,6 +217,9 @@ func (ev Reported) apply(m machine) {
 			continue
 		}
 		v, _ := number(n.Value)
+		if n.Path == pathState && v == stateDownloading && m.uriTaken {
+			m.started = true // a download may be over before the next reading
+		}
 		if n.Path == pathState && v != m.last.state || n.Path == pathResult && v != m.last.result {
 			m.readNow()
 		}

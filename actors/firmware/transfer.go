@@ -10,7 +10,7 @@ import (
 
 // retryPauses lie before the retries after a broken connection. A contact of the
 // device ends a pause.
-var retryPauses = [...]time.Duration{5 * time.Second, 30 * time.Second, 5 * time.Minute}
+var retryPauses = [...]time.Duration{5 * time.Second, 30 * time.Second, 2 * time.Minute}
 
 const (
 	maxRetries = len(retryPauses)

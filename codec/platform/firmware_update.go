@@ -37,6 +37,8 @@ func (u FirmwareUpdate) Check() error {
 		return fmt.Errorf("expected a url of at most %d bytes", maxFirmwareURL)
 	case u.URL == "" && (u.Name == "" || u.Version == ""):
 		return errors.New("expected a url, or the name and the version of a package in the repository")
+	case strings.Contains(u.Version, "://"):
+		return errors.New("expected a version, found a url")
 	case u.URL == "" || strings.HasPrefix(u.URL, "/inventory/binaries/"):
 		return nil
 	}

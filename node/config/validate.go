@@ -43,6 +43,7 @@ func (l *Loaded) validate() error {
 		{"lifetime-grace", between(l.Config.LifetimeGrace, 0, 365*24*time.Hour)},
 		{"max-pending-operations", atLeast(l.Config.MaxPendingOperations, 1)},
 		{"max-queued-operations", atLeast(l.Config.MaxQueuedOperations, 1)},
+		{"firmware-probation", between(l.Config.FirmwareProbation, 0, 12*time.Hour)},
 		{"max-awake", atLeast(l.Config.MaxAwake, 100)},
 		{"shards", l.Config.checkShards()},
 		{"cache", l.Config.checkCache()},

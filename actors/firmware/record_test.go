@@ -1,0 +1,85 @@
+package firmware
+
+import (
+	"encoding/hex"
+	"reflect"
+	"testing"
+	"time"
+)
+
+// The machine is tested with its endpoint and the simulated client, in node/updates.
+
+// full has a value in every field that is stored.
+func full() *Job {
+	at := time.UnixMilli
+	return &Job{
+		Holder: Holder{"acme", 1 << 63, 2}, Package: Package{"meter", "2.0", "/u"}, Force: true, Token: Token{1, 15: 2},
+		Stage: Push, Image: Image{4096, [32]byte{3, 31: 4}, "ref"}, Verdict: "verdict",
+		step: WriteBlock, due: at(1), sent: Sent{5, "sent", at(2)}, ended: at(3), waiting: "waiting",
+		began:    [phases]time.Time{at(4), at(5), at(6), at(7), at(8)},
+		resolved: true, fetch: true, imageFailing: at(9),
+		last: reading{state: 1, result: 4}, lastRead: at(10), resultBefore: 6, idle: 7, registers: 8,
+		versionBefore: "1.0", versionNow: "1.1", versionInstalled: "1.2",
+		touched: true, rebooted: true, overdue: true, accepted: true, deferred: at(11),
+		resets: 9, errors: 10, unanswered: 11, executes: 12, attempts: 13, retries: 14,
+		retried: 15, excluded: 16, lastFailure: "failure", result: 17, blockSize: 512,
+		transfer: transfer{byPush, "uri", true, true, 1024, 1536, 1, true, "token", 0x88, rate{18, 19, at(12)}},
+	}
+}
+
+const golden = "0103090688018080808080808080800102ff0701000000000000000000000000000002030000000000000000000000000000" +
+	"000000000000000000000000000000000480208008800c12800401010406110d0e090a0b0c080f1005071302041418121606" +
+	"080a0c0e100461636d65056d6574657203322e30022f75037265660375726905746f6b656e0473656e7403312e3003312e31" +
+	"03312e320777616974696e67076661696c7572650776657264696374"
+
+func TestRecord(t *testing.T) {
+	for field, value := range reflect.ValueOf(*full()).Fields() {
+		if value.IsZero() {
+			t.Errorf("%s has no value here: is it stored?", field.Name)
+		}
+	}
+	record := full().Append(nil)
+	if got := hex.EncodeToString(record); got != golden {
+		t.Errorf("the record is %s", got)
+	}
+	if j, err := Parse(record); err != nil || !reflect.DeepEqual(j, full()) {
+		t.Errorf("read as %+v, %v", j, err)
+	}
+	for n := range record {
+		if _, err := Parse(record[:n]); err == nil {
+			t.Errorf("the first %d bytes were read", n)
+		}
+	}
+}
+
+func FuzzRecord(f *testing.F) {
+	f.Add(full().Append(nil))
+	f.Add(new(Job).Append(nil))
+	f.Fuzz(func(t *testing.T, record []byte) {
+		j, err := Parse(record)
+		if err != nil {
+			return
+		}
+		if again, err := Parse(j.Append(nil)); err != nil || string(again.Append(nil)) != string(j.Append(nil)) {
+			t.Errorf("%+v became %+v, %v", j, again, err)
+		}
+		j.Status(time.UnixMilli(1), nil)
+		j.Awaited()
+	})
+}
+
+func TestToken(t *testing.T) {
+	token := NewToken(0x0102030405060708, func() uint32 { return 0xfbffbf00 })
+	if again, ok := ParseToken(token.String()); !ok || again != token || len(token.String()) != 22 || token.Handle() != 0x01020304 {
+		t.Errorf("%s became %s", token, again)
+	}
+	for _, text := range []string{"", token.String()[1:], token.String() + "A", token.String()[:21] + "B", token.String()[:20] + "\r\n"} {
+		if _, ok := ParseToken(text); ok {
+			t.Errorf("%q is a token", text)
+		}
+	}
+	j := full()
+	if !j.Grants(j.Token) || j.Grants(token) {
+		t.Error("a job grants its own token, and no other")
+	}
+}
