@@ -129,8 +129,14 @@ func (v view) showFirmware(p *platform.Operation, op *operations.Operation, r *r
 		return nil
 	}
 	j, err := firmware.Load(v.state, v.env.Shards, r.id)
-	if err != nil || j == nil || j.Operation != op.ID {
+	if err != nil || j == nil {
 		return err
+	}
+	if j.Operation != op.ID {
+		if w := p.Waiting; w != nil && w.Reason == platform.WaitsForStart && !j.Ended() { // its operation was deleted
+			w.Reason, w.Text = platform.WaitsForTurn, "The device installs an older firmware update."
+		}
+		return nil
 	}
 	away := p.Waiting
 	if away == nil || j.Stage != firmware.Planned {
