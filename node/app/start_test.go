@@ -15,7 +15,7 @@ import (
 // TestAPortThatIsTaken: whichever it is, alone or in a cluster, New or Start names it and
 // gives all back.
 func TestAPortThatIsTaken(t *testing.T) {
-	tcp := must[net.Listener](t)(net.Listen("tcp4", "127.0.0.1:0"))
+	tcp := must[net.Listener](t)(net.Listen("tcp4", standing(t)[0])) // the next ports are free: a cluster binds them first
 	defer tcp.Close()
 	udp := must[net.PacketConn](t)(net.ListenPacket("udp4", "127.0.0.1:0"))
 	defer udp.Close()
