@@ -24,13 +24,16 @@ func TestFileOfDevices(t *testing.T) {
 	const header = "endpoint id;NAME;securityMode;lwm2m psk_id;lwm2m psk_key;installer\n"
 	const bad = "c;;PSK;c;000;\n"
 	file := header + "a;Lamp A;NO_SEC;;;Ann\n" + "b;\"Lamp\nB\";NO_SEC;;;\n" + bad + "a;Again;PKS;;;\n"
-	ask[bool](w, `(() => {
+	choose := func(file string) {
+		ask[bool](w, `(() => {
 		const input = document.getElementById("file"), list = new DataTransfer()
 		list.items.add(new File([`+quoted(file)+`], "hall.csv"))
 		input.files = list.files
 		input.dispatchEvent(new Event("change", {bubbles: true}))
 		return true
 	})()`)
+	}
+	choose(file)
 	w.see("Some of the first 4 lines need a change")
 	w.see("Has an odd number of hex digits")
 	w.see("installer")
@@ -46,6 +49,18 @@ func TestFileOfDevices(t *testing.T) {
 	w.press("See the new devices")
 	w.see("2 devices")
 	w.see("Lamp A")
+
+	w.visit("/ui/devices/import")
+	choose(header + "a;Lamp A2;NO_SEC;;;\n")
+	w.see("lines are good")
+	w.press("Register them")
+	w.see("The file differs for 1 registered device")
+	w.visit("/ui/devices/import")
+	ask[bool](w, `document.querySelector("[name=update]").checked = true`)
+	choose("endpoint id;NAME\na;Lamp A2\n")
+	w.see("lines are good")
+	w.press("Register them")
+	w.see("1 device updated")
 }
 
 // file sends one with a good and a bad line, and is the operation that works it off.
