@@ -9,6 +9,24 @@ import (
 // Begins reports that a word of text begins with what somebody typed, in any case of letters.
 // What was typed may go on over the ends of words: "gw-kiel".
 func Begins(text, typed string) bool {
+	if typed == "" || typed[0] >= utf8.RuneSelf {
+		return beginsRunes(text, typed)
+	}
+	first := typed[0] | ' ' // most places fail at the first byte
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c >= utf8.RuneSelf:
+			return beginsRunes(text, typed)
+		case c|' ' != first:
+		case (i == 0 || isWordRune(rune(c)) && !isWordRune(rune(text[i-1]))) && HasPrefix(text[i:], typed):
+			return true
+		}
+	}
+	return false
+}
+
+// beginsRunes is Begins for any text.
+func beginsRunes(text, typed string) bool {
 	inWord := false
 	for i := 0; i < len(text); {
 		r, n := rune(text[i]), 1

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"path"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,7 +57,7 @@ func TestOperationsOfAllDevices(t *testing.T) {
 	t.Parallel()
 	n := start(t)
 	queue := func(name string, operations int) string {
-		id := n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": name, "securityMode": "NO_SEC"})
+		id := n.absentDevice(t, name)
 		for range operations {
 			n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": id, "Description": 7, "c8y_Command": fields{"text": "read /3/0/0"}})
 		}
@@ -87,5 +89,30 @@ func TestOperationsOfAllDevices(t *testing.T) {
 	var theirs backend.Sweep
 	if (&node{API: n.As("acme/ann", apptest.AdminPassword)}).readJSON(t, backend.SweepPath, &theirs); !theirs.Enabled {
 		t.Error("the sweep is off in another tenant, too")
+	}
+}
+
+func TestFleetPagesOfAReader(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	id := n.absentDevice(t, "meter-1")
+	n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": id, "c8y_Command": fields{"text": "read /3/0/0"}})
+	n.store(t, http.MethodPost, platform.AlarmsPath, fields{"source": fields{"id": id}, "type": "t", "severity": "MAJOR", "text": "x", "time": time.Now()})
+	n.store(t, http.MethodPost, "/user/management/users", fields{"userName": "rita", "password": goodPassword, "accessRoles": []string{"reader"}})
+	r := readerAs(t, n, "rita", goodPassword)
+	unwanted := regexp.MustCompile(`method="post"|Take back|takeback|alarms/clear|/ui/cluster|cannot be read`)
+	for _, page := range []string{"/ui/", "/ui/alarms", "/ui/operations", "/ui/operations?show=neverSeen"} {
+		if html := r.text(t, page); !strings.Contains(html, "meter-1") || unwanted.MatchString(html) {
+			t.Errorf("%s lacks the device, or has %q", page, unwanted.FindString(html))
+		}
+	}
+	for _, page := range []string{"/ui/alarms/clear", "/ui/operations/takeback", "/ui/cluster", "/ui/cluster/node-1/stop"} {
+		a, err := r.Get(r.base + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a.Body.Close(); a.StatusCode != http.StatusForbidden {
+			t.Errorf("%s: %s", page, a.Status)
+		}
 	}
 }

@@ -82,7 +82,7 @@ func timeFleetPages(t *testing.T, n *node, r *plainReader, meter server.Meter) {
 	})
 	fmt.Println("   first  median slowest     CPU, in ms")
 	for _, page := range append(ui.Patterns(), "", "e/urn:dev:load-7", "devices?q=state:late", "devices?q=sort:name",
-		"devices?q=load-77", "devices?q=battery:<10", "operations?show=asleep", "operations?show=failed", "alarms?status=CLEARED") {
+		"devices?q=load-77", "devices?q=load+nobody", "devices?q=battery:<10", "operations?show=asleep", "operations?show=failed", "alarms?status=CLEARED") {
 		if !strings.ContainsAny(page, "{.") { // pages of one thing, and exports of all devices
 			before := cpuOf(t, meter)
 			first, median, slowest := r.times(t, ui.Root+page)

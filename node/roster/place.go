@@ -18,7 +18,10 @@ type Place struct {
 
 // Compare orders places.
 func (p Place) Compare(q Place) int {
-	return cmp.Or(cmp.Compare(p.Key, q.Key), cmp.Compare(p.Name, q.Name), cmp.Compare(p.ID, q.ID))
+	if p.Key != q.Key {
+		return cmp.Compare(p.Key, q.Key)
+	}
+	return cmp.Or(strings.Compare(p.Name, q.Name), cmp.Compare(p.ID, q.ID))
 }
 
 // maxPlaceName bounds the name in a place, so that it fits in a cursor.

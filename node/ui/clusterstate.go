@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"dormouse/node/backend"
 	"dormouse/node/ui/words"
@@ -31,6 +32,7 @@ func (c *clusterState) readNodes(v *visit) error {
 }
 
 func (v *visit) clusterState() (*clusterState, error) {
+	v.pause(2 * time.Second) // nodes take their figures no more often
 	c := &clusterState{}
 	if err := c.readNodes(v); err != nil {
 		return nil, err

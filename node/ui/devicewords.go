@@ -145,26 +145,36 @@ type aloneWord struct {
 // mostAlone bounds the words that are looked at one by one.
 const mostAlone = 6
 
+// aloneBudget bounds the devices that one page goes through for this, in all its searches.
+const aloneBudget = 600_000
+
 func (v *visit) alone(s filter.Search) (list []aloneWord, err error) {
-	for i, w := range s.Words[:min(len(s.Words), mostAlone)] {
+	fleet, err := v.find("", "", 1)
+	if err != nil {
+		return nil, err
+	}
+	some := s.Words[:min(len(s.Words), mostAlone)]
+	count := func(s filter.Search) (text string, finds bool) {
+		if 2*int64(len(some))*fleet.Count.Total > aloneBudget {
+			return "not counted", true
+		}
+		found, failed := v.find(s.String(), "", 1)
+		err = cmp.Or(err, failed)
+		return words.Count(found.Count.Total, "device"), found.Count.Total > 0
+	}
+	for i, w := range some {
 		one, rest := filter.Search{Words: []filter.Word{w}}, s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
-		found, err := v.find(one.String(), "", 1)
-		if err != nil {
-			return nil, err
-		}
-		a := aloneWord{Word: one.String(), Count: words.Count(found.Count.Total, "device"), Address: devicesAddress("", one.String(), "")}
+		a := aloneWord{Word: one.String(), Count: words.Count(0, "device"), Address: devicesAddress("", one.String(), "")}
 		if len(s.Words) > 1 {
-			if found, err = v.find(rest.String(), "", 1); err != nil {
-				return nil, err
-			}
-			if found.Count.Total > 0 {
-				a.Rest, a.RestAddress = words.Count(found.Count.Total, "device"), devicesAddress("", rest.String(), "")
+			a.Count, _ = count(one)
+			if text, finds := count(rest); finds {
+				a.Rest, a.RestAddress = text, devicesAddress("", rest.String(), "")
 			}
 		}
 		list = append(list, a)
 	}
-	return list, nil
+	return list, err
 }
 
 // shared is what most of the late or lost devices have in common, and others have not.

@@ -3,10 +3,12 @@ package ui
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/triage"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/ui/words"
 )
 
 func TestOverviewSentence(t *testing.T) {
@@ -67,6 +69,20 @@ func TestClusterInWords(t *testing.T) {
 		}
 		if got := cluster.sentence() + ". " + cluster.advice(); !strings.HasPrefix(got, c.says) {
 			t.Errorf("%s: %q, want %q", c.states, got, c.says)
+		}
+	}
+}
+
+// No node of a browser test is old enough for these charts.
+func TestLoadOfADayIsDrawn(t *testing.T) {
+	clock := words.Clock{Now: time.Date(2027, 1, 15, 8, 0, 0, 0, time.UTC)}
+	day := []backend.NodeLoad{{Time: clock.Now.Add(-time.Hour)}, {Time: clock.Now, Messages: 200}}
+	p := nodePage{Started: clock.Moment(day[0].Time), Charts: loadCharts(day, clock)}
+	var html strings.Builder
+	err := templates.ExecuteTemplate(&html, "node-day", inPart{&frame{}, p})
+	for _, want := range []string{"M0 100", "L1000 0", "<span>07:30</span>", "At most 200 since 07:00."} {
+		if err != nil || !strings.Contains(html.String(), want) {
+			t.Fatalf("no %q in %s: %v", want, &html, err)
 		}
 	}
 }
