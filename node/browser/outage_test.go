@@ -140,9 +140,10 @@ func TestOutage(t *testing.T) {
 	rounds := time.NewTicker(gap)
 	defer rounds.Stop()
 	o.checkIn(0, rightKey)
+	expected := time.Now().Add(gap)
 	if full {
 		for range 3 {
-			<-rounds.C
+			expected = (<-rounds.C).Add(gap)
 			o.checkIn(0, rightKey)
 		}
 	} else {
@@ -151,7 +152,6 @@ func TestOutage(t *testing.T) {
 			a.store(t, http.MethodPut, object, fields{"c8y_RequiredAvailability": fields{"responseInterval": 1}})
 		}
 	}
-	expected := time.Now().Add(gap)
 
 	w := open(t, o.nodes[1], desktop)
 	w.signIn("admin", apptest.AdminPassword)
@@ -167,7 +167,7 @@ func TestOutage(t *testing.T) {
 		}
 		return nil
 	})
-	t.Logf("the open overview named both groups %s after the last device was expected", time.Since(expected).Round(time.Second))
+	t.Logf("the open overview named both groups %s after the silent cell was expected", time.Since(expected).Round(time.Second))
 	w.see(state + " in one radio cell")
 	w.see("Cell 4711")
 	w.see("refused: wrong key")

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -74,10 +73,7 @@ func listed[T any](v *visit, path, name string, q url.Values) (list []T, cursor 
 	}
 	list = make([]T, len(items))
 	for i, item := range items {
-		// Clients add fragments of any type, such as a description that is a number. Such a
-		// member stays empty, and does not take the whole list away.
-		err := json.Unmarshal(item, &list[i])
-		if _, otherType := errors.AsType[*json.UnmarshalTypeError](err); err != nil && !otherType {
+		if err := json.Unmarshal(item, &loosely{&list[i]}); err != nil {
 			return nil, "", fmt.Errorf("ui: an item of %s: %w", path, err)
 		}
 	}

@@ -94,6 +94,19 @@ func (v *visit) call(method, path, kind string, body io.Reader, header ...string
 	return a, f
 }
 
+// loosely reads an object to which clients add fragments of any type, such as a description
+// that is a number. Such a member stays empty, and does not take the whole page away.
+type loosely struct{ into any }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (l *loosely) UnmarshalJSON(b []byte) error {
+	err := json.Unmarshal(b, l.into)
+	if _, otherType := errors.AsType[*json.UnmarshalTypeError](err); otherType {
+		return nil
+	}
+	return err
+}
+
 // instant is a time of the API, which has "" for none.
 type instant struct{ time.Time }
 

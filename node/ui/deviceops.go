@@ -81,7 +81,7 @@ type oneOperationPage struct {
 
 func (v *visit) oneOperation() (*operation, error) {
 	o := &operation{}
-	return o, v.get(platform.OperationsPath+"/"+url.PathEscape(v.PathValue("operation")), nil, o)
+	return o, v.get(platform.OperationsPath+"/"+url.PathEscape(v.PathValue("operation")), nil, &loosely{o})
 }
 
 func showOneOperation(v *visit) (view, error) {

@@ -244,7 +244,7 @@ func (p *fleetOperationsPage) followShownRows(v *visit) {
 	}
 	for name := range live.shown {
 		var o operation
-		if id, is := strings.CutPrefix(name, "op-"); is && !inList[id] && v.get(platform.OperationsPath+"/"+id, nil, &o) == nil {
+		if id, is := strings.CutPrefix(name, "op-"); is && !inList[id] && v.get(platform.OperationsPath+"/"+id, nil, &loosely{&o}) == nil {
 			p.add(v, &o)
 		}
 	}

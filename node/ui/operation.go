@@ -44,7 +44,7 @@ func (r *lineResult) UnmarshalJSON(b []byte) error {
 // deviceOperations are the newest of a device, the last one first.
 func (v *visit) deviceOperations(id string, most int) (list []operation, err error) {
 	var found struct{ Operations []operation }
-	err = v.get(platform.OperationsPath, url.Values{"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(most)}}, &found)
+	err = v.get(platform.OperationsPath, url.Values{"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(most)}}, &loosely{&found})
 	return found.Operations, err
 }
 
