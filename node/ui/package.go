@@ -22,6 +22,7 @@ func init() {
 type packagePage struct {
 	backend.FirmwarePackage
 	Address                    string
+	Rollout                    string // the form for many devices; "": none
 	Rows                       []versionRow
 	Running                    runningVersions
 	CanAdd, CanChange, CanLoad bool
@@ -52,6 +53,10 @@ func showPackage(v *visit) (view, error) {
 	p := packagePage{
 		FirmwarePackage: one, Address: packageAddress(one.ID), Running: runningOf(census, one.DeviceType),
 		CanAdd: v.can(mayAddPackages), CanChange: v.can(access.InventoryWrite), CanLoad: v.can(access.BinaryRead),
+	}
+	if v.can(access.OperationCreate) && len(one.Versions) > 0 && census.Total > 0 {
+		fitting := runsSearch(one.DeviceType, "")
+		p.Rollout = Root + "bulk/new?" + url.Values{"kind": {"firmware"}, "q": {fitting.String()}}.Encode()
 	}
 	for _, version := range one.Versions {
 		row := versionRow{FirmwareVersion: version, Added: v.clock.Moment(version.Created), Source: withoutSecrets(version.URL)}
