@@ -76,7 +76,7 @@ func (e *Endpoint) readSession() (*session.Session, error) {
 func (e *Endpoint) records(now time.Time, d *Datagram, fx *Effects) (accepted bool) {
 	var contents []session.Content
 	s, err := e.live(), errNoSession
-	if s != nil {
+	if s != nil && !e.fromSide(d) {
 		contents, err = s.Open(d.Buffer)
 	}
 	if len(contents) == 0 {

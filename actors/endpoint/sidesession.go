@@ -79,6 +79,12 @@ func (e *Endpoint) dropSides(fx *Effects, drop func(*sideSession) bool) {
 	}
 }
 
+// fromSide reports a datagram that the main session need not try: that session hangs on its
+// address, and the datagram comes from the address of a side session in memory.
+func (e *Endpoint) fromSide(d *Datagram) bool {
+	return e.sides != nil && d.Path.Peer != e.at.Path.Peer && !e.secure.session.HasLocal && e.sideOf(wire.SecureSign(d.Path.Peer)) != nil
+}
+
 // openSide tries a datagram that the main session did not open. It returns nil where no side
 // session does either.
 func (e *Endpoint) openSide(d *Datagram) (*sideSession, []session.Content) {
@@ -92,6 +98,9 @@ func (e *Endpoint) openSide(d *Datagram) (*sideSession, []session.Content) {
 
 // sideRecords handles what a side session opened, and reports that it became the main session.
 func (e *Endpoint) sideRecords(now time.Time, d *Datagram, side *sideSession, contents []session.Content, fx *Effects) bool {
+	if main := e.secure.session; main != nil {
+		main.Sleep() // a download needs one cipher in memory, not two
+	}
 	for i, c := range contents {
 		if c.Reply != nil {
 			e.storeSides(e.sideSessions(), fx) // Open has used a sequence number

@@ -41,6 +41,8 @@ func (l *loop) handle(c *cell, m *message) {
 		if m.timer != nil {
 			g.timer = ev.At
 		}
+	case *endpoint.DownloadProgress: // comes every few seconds, and would keep the cell awake for hours
+		c.leaving = true
 	default:
 		l.ages.touch(c, l.clock)
 	}
@@ -66,6 +68,15 @@ func (l *loop) handle(c *cell, m *message) {
 		l.wakes.set(c, max(1, l.clockOf(wake)))
 	}
 	l.commit(g)
+	l.leave(c)
+}
+
+// leave passivates a cell that is leaving, once it has nothing in flight. One that is busy stays.
+func (l *loop) leave(c *cell) {
+	if c.leaving && c.state != nil && c.lane.empty() {
+		c.leaving = false
+		l.passivate(c, false)
+	}
 }
 
 // crashed drops a cell whose Handle panicked, with all that it has in flight.

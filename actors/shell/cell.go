@@ -27,6 +27,7 @@ type cell struct {
 	state   Cell
 	waiting []message
 	lane    lane
+	leaving bool // it is passivated as soon as its lane is empty
 
 	sibling      *cell // the next one with the same handle
 	older, newer *cell // by last event

@@ -135,6 +135,8 @@ func (l *loop) settled(g *group, err error) {
 	}
 	if owner != nil && owner.state == nil && n.empty() {
 		l.revive(owner)
+	} else if owner != nil {
+		l.leave(owner)
 	}
 }
 

@@ -49,6 +49,20 @@ func TestBusyCellsAndThoseInFlightStay(t *testing.T) {
 	})
 }
 
+func TestDownloadKeepsNoCellAwake(t *testing.T) {
+	in(t, Options{Idle: time.Hour}, func(r *rig) {
+		idle, busy := device(1), device(2)
+		r.tell(ToEndpoint(busy), "b")
+		if r.shell.Post(idle, &endpoint.DownloadProgress{}) != nil || r.shell.Post(busy, &endpoint.DownloadProgress{}) != nil {
+			t.Error("the progress is refused")
+		}
+		synctest.Wait()
+		r.awake(2)
+		r.commit(nil)
+		r.awake(1)
+	})
+}
+
 // TestRoomChangesWhileItRuns: what is more than a smaller bound goes when there is
 // another event.
 func TestRoomChangesWhileItRuns(t *testing.T) {

@@ -243,6 +243,8 @@ func (c *toy) Handle(now time.Time, ev endpoint.Event, fx *endpoint.Effects) {
 			c.obey(now, command, wire.ReturnPath{}, fx)
 		}
 		fx.Replies = append(fx.Replies, func(err error) { ev.Reply(endpoint.OperationView{}, err) })
+	case *endpoint.DownloadProgress:
+		c.obey(now, "w", wire.ReturnPath{}, fx)
 	case endpoint.Tick:
 		c.say(fx, wire.ReturnPath{}, "tick")
 		c.wake = time.Time{}

@@ -32,7 +32,7 @@ type Downloads struct {
 	HTTPRate Size
 }
 
-var defaultDownloads = Downloads{HTTP: auto, HTTPS: auto, Cache: 1 << 30, CoAPRate: 10_000, HTTPRate: 32 << 20}
+var defaultDownloads = Downloads{HTTP: auto, HTTPS: auto, Cache: 1 << 30, CoAPRate: 10_000, HTTPRate: 8 << 20}
 
 // DownloadListeners are the addresses at which firmware is served over HTTP and HTTPS, "" for
 // none. "auto" follows the LwM2M listeners: a node that devices reach on one address opens no

@@ -84,7 +84,7 @@ var settings = []setting{
 	{name: "firmware-targets", form: "NETS", help: "networks or addresses beside the public Internet from which the node may fetch packages, such as 10.0.0.0/8,127.0.0.1; any; off for none",
 		set: setDownloadTargets, show: func(c *Config) string { return orOff(c.Downloads.Targets) }},
 	sizes("firmware-cache", "disk space for packages that this node serves", func(c *Config) *Size { return &c.Downloads.Cache }),
-	numbers("firmware-coap-rate", "blocks a second that devices pull from this node; 0: no bound", func(c *Config) *int { return &c.Downloads.CoAPRate }),
+	numbers("firmware-coap-rate", "blocks a second that devices pull from this node, one over DTLS counting as three; 0: no bound", func(c *Config) *int { return &c.Downloads.CoAPRate }),
 	sizes("firmware-http-rate", "bytes a second that devices pull from this node over HTTP; 0: no bound", func(c *Config) *Size { return &c.Downloads.HTTPRate }),
 	numbers("shards", "units of ownership, fixed when the data is made", func(c *Config) *int { return &c.Shards }),
 	texts("cluster", "ADDR", "where to speak with other nodes: gossip on the port, streams and datagrams on the next, commands on the one behind; none: the node is alone", func(c *Config) *string { return &c.Cluster }),

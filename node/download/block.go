@@ -77,6 +77,15 @@ func (b *block) fill(from []byte) { b.payload = from[:min(len(from), b.wanted.Si
 
 func (b *block) end() int64 { return b.offset() + int64(len(b.payload)) }
 
+// cost is what a block counts toward the rate. Over DTLS it also takes two turns of an endpoint,
+// on the loops that serve all other devices.
+func (b *block) cost() int {
+	if b.client.Endpoint != 0 {
+		return 3
+	}
+	return 1
+}
+
 var octetStream = []byte{byte(lwm2m.FormatOpaque)}
 
 // answer makes m the response. It is always piggybacked: nRF modems take no other.

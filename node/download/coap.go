@@ -112,17 +112,19 @@ func (s *Server) sendBlocks() {
 		case b = <-s.queue:
 		}
 		n := min(1+len(s.queue), batchSize)
-		s.blocks.wait(s.life, n, maxBlockDelay-time.Since(b.arrived))
+		oldest, cost := b.arrived, 0
 		for i := range n {
 			if i > 0 {
 				b = <-s.queue
 			}
+			cost += b.cost()
 			b.answer(&m)
 			answers[i].Client = b.client
 			answers[i].Message, _ = m.Append(answers[i].Message[:0]) // token and options are in bounds
 			b.transfer.served(b.end())
 			s.coapBytes.Add(uint64(len(b.payload)))
 		}
+		s.blocks.wait(s.life, cost, maxBlockDelay-time.Since(oldest))
 		s.o.Send(answers[:n])
 	}
 }

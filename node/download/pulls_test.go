@@ -8,10 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"net/netip"
-	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -39,6 +39,8 @@ const (
 	blockSize = 16 << blockSZX
 	// span is how long each state is measured. An endpoint leaves memory after 10 s.
 	span = 14 * time.Second
+	// sampleEvery is the rate of the heap profile, in bytes.
+	sampleEvery = 32 << 10
 )
 
 // BenchmarkPulls has 1000 devices download from one node at once, each as fast as it is served
@@ -46,7 +48,7 @@ const (
 //
 //	µs/block     all CPU of the node for 512 bytes, less what it takes when calm
 //	×echo        that against a bare UDP echo of 512 bytes at the same rate, over CoAP
-//	kB/transfer  live heap and stacks above the calm node, in which the same devices sleep
+//	kB/transfer  live heap and stacks without the store's, above the node before the updates
 //	×calm-p99    of another device's Updates
 func BenchmarkPulls(b *testing.B) {
 	bin := os.Getenv("PULLS_BIN")
@@ -54,20 +56,22 @@ func BenchmarkPulls(b *testing.B) {
 		b.Skip("PULLS_BIN does not name the directory of the programs: make pulls does")
 	}
 	b.Setenv("DORMOUSE_PASSWORD", apptest.AdminPassword)
+	b.Setenv("GODEBUG", fmt.Sprint("memprofilerate=", sampleEvery))
 	for _, scheme := range []string{"coap", "coaps", "http", "https"} {
 		b.Run(scheme, func(b *testing.B) { startFleet(b, bin, scheme).measure(bin) })
 	}
 }
 
-// fleet is a node whose devices have all got their URI.
+// fleet is a node with a package, and devices that have registered.
 type fleet struct {
 	*testing.B
 	scheme   string
 	node     *server.Process
 	api      *apptest.API
 	image    []byte
-	uris     []*url.URL
-	other    *apptest.Device
+	command  string
+	devices  []*apptest.Puller
+	other    *apptest.Puller
 	received atomic.Int64 // bytes
 	begun    atomic.Int64 // downloads
 }
@@ -81,28 +85,28 @@ func must[T any](v T, err error) T {
 
 func startFleet(b *testing.B, bin, scheme string) *fleet {
 	f := &fleet{B: b, scheme: scheme, image: make([]byte, imageSize)}
-	f.node = must(server.Start(b.Context(), server.Options{Program: filepath.Join(bin, "dormouse"), Dir: b.TempDir()}))
+	f.node = must(server.Start(b.Context(), server.Options{Program: filepath.Join(bin, "dormouse"), Dir: b.TempDir(), Flags: []string{"--firmware-probation", "0"}}))
 	b.Cleanup(func() { f.node.Close() })
 	f.api = apptest.NewAPI(strings.TrimPrefix(f.node.API(), "http://"))
+	f.api.Client.Timeout = 5 * time.Minute // a heap profile as text takes long
 	rand.Read(f.image)
-	file := must(f.api.UploadFile(f.image))
-	var devices []*apptest.Puller
+	f.command = "fwupdate meter;2.0;" + must(f.api.UploadFile(f.image))
+	f.other = must(apptest.NewPuller(f.node.CoAP(), "other", "coap"))
+	b.Cleanup(func() { f.other.Close() })
+	// The cache is shared, and no part of a transfer: one update fills it.
+	first, uri := must(f.api.Submit(f.other.ID, f.command, "")), must(f.other.URI())
+	for num := uint32(0); num < imageSize/blockSize; num += 32 {
+		must(f.other.GetBlock(uri.Path, coap.Block{Num: num, SZX: blockSZX}))
+	}
+	must(0, f.other.Reboot("2.0", 1))
+	must(f.api.Ended(first.ID))
 	for i := range pulls {
 		if o := keys(i); scheme == "coaps" {
 			must(0, f.api.Provision(o.Identity, o.Identity, o.Key))
 		}
 		d := must(apptest.NewPuller(f.socket(i), keys(i).Identity, scheme))
 		b.Cleanup(func() { d.Close() })
-		must(f.api.Submit(d.ID, "fwupdate meter;2.0;"+file, ""))
-		devices = append(devices, d)
-	}
-	for _, d := range devices {
-		f.uris = append(f.uris, must(d.URI()))
-	}
-	f.other = must(apptest.NewPuller(f.node.CoAP(), "other", "coap")).Device
-	b.Cleanup(func() { f.other.Close() })
-	for num := uint32(0); num < imageSize/blockSize; num += 32 { // the cache is shared, and no part of a transfer
-		must(f.other.GetBlock(f.uris[0].Path, coap.Block{Num: num, SZX: blockSZX}))
+		f.devices = append(f.devices, d)
 	}
 	return f
 }
@@ -122,6 +126,9 @@ func (f *fleet) socket(device int) netip.AddrPort {
 func (f *fleet) measure(bin string) {
 	calmP99, calmCPU := f.updates()
 	calmMemory := f.memory()
+	for _, d := range f.devices {
+		must(f.api.Submit(d.ID, f.command, ""))
+	}
 	downloads := make([]func(context.Context) error, pulls)
 	for i := range downloads {
 		downloads[i] = f.download(i)
@@ -137,6 +144,7 @@ func (f *fleet) measure(bin string) {
 		}
 		return nil
 	}))
+	f.updates() // until the reads that follow the URI are over
 	before := f.received.Load()
 	p99, cpu := f.updates()
 	blocks := float64(f.received.Load()-before) / blockSize
@@ -148,7 +156,7 @@ func (f *fleet) measure(bin string) {
 	f.ReportMetric(0, "ns/op")
 	f.ReportMetric(rate, "blocks/s")
 	f.ReportMetric(perBlock/1000, "µs/block")
-	f.ReportMetric(float64(memory-calmMemory)/pulls/1000, "kB/transfer")
+	f.ReportMetric((memory-calmMemory)/pulls/1000, "kB/transfer")
 	f.ReportMetric(calmP99.Seconds()*1000, "calm-p99-ms")
 	f.ReportMetric(float64(p99)/float64(calmP99), "×calm-p99")
 	if strings.HasPrefix(f.scheme, "coap") {
@@ -172,24 +180,31 @@ func (f *fleet) updates() (p99, cpu time.Duration) {
 	return took[len(took)*99/100], must(f.node.Meter().CPU()) - before
 }
 
-var memoryFigures = regexp.MustCompile(`# (?:HeapAlloc|Stack) = (\d+)`)
+var (
+	heapSample = regexp.MustCompile(`(?m)^([1-9]\d*): (\d+) \[.*\n((?:#\t.*\n)+)`)
+	stackBytes = regexp.MustCompile(`# Stack = (\d+)`)
+	notCounted = regexp.MustCompile(`cockroachdb/|cluster/shards|runtime/pprof`)
+)
 
-// memory is the least of some looks: garbage comes between a collection and its report.
-func (f *fleet) memory() int {
-	var looks [4]int
-	for i := range looks {
-		profile := must(f.api.Expect(http.StatusOK, http.MethodGet, "/debug/pprof/heap?gc=1&debug=1", ""))
-		for _, m := range memoryFigures.FindAllSubmatch(profile.Body, -1) {
-			looks[i] += must(strconv.Atoi(string(m[1])))
+// memory adds up the heap profile and the stacks. It leaves out memtables and raft logs, which
+// have bounds of their own, and come and go by megabytes.
+func (f *fleet) memory() (total float64) {
+	const path = "/debug/pprof/heap?gc=1"
+	must(f.api.Expect(http.StatusOK, http.MethodGet, path, "")) // pools outlast one collection
+	profile := string(must(f.api.Expect(http.StatusOK, http.MethodGet, path+"&debug=1", "")).Body)
+	for _, m := range heapSample.FindAllStringSubmatch(profile, -1) {
+		if !notCounted.MatchString(m[3]) {
+			count, size := must(strconv.ParseFloat(m[1], 64)), must(strconv.ParseFloat(m[2], 64))
+			total += size / (1 - math.Exp(-size/count/sampleEvery)) // as pprof scales a sample
 		}
 	}
-	return slices.Min(looks[:])
+	return total + must(strconv.ParseFloat(stackBytes.FindStringSubmatch(profile)[1], 64))
 }
 
 // download prepares that of a device, which runs until ctx is done and checks every byte.
 func (f *fleet) download(device int) func(ctx context.Context) error {
 	var body io.Reader
-	if uri := f.uris[device]; strings.HasPrefix(f.scheme, "coap") {
+	if uri := must(f.devices[device].URI()); strings.HasPrefix(f.scheme, "coap") {
 		blocks := &blockReader{conn: must(net.Dial("udp", uri.Host)), path: uri.Path}
 		if f.scheme == "coaps" {
 			blocks.link = must(secure.Over(f.Context(), blocks.conn, keys(device)))
