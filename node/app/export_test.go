@@ -1,9 +1,14 @@
 package app
 
 import (
+	"context"
+	"errors"
+	"slices"
+
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/peers"
 	"dormouse/persistence/store"
 )
 
@@ -25,6 +30,16 @@ func (a *App) ID() ids.Node { return a.self.ID }
 
 // Leads reports that the node takes events of a shard.
 func (a *App) Leads(shard ids.Shard) bool { return a.shell.Leads(shard) }
+
+// Planned is an error until the cluster has a topology. A second node that joins before that
+// takes over half of the shards some seconds later; one that joins after it takes none.
+func (a *App) Planned() error {
+	views, err := a.peers.Shards(context.Background())
+	if err == nil && !slices.ContainsFunc(views, func(v peers.ShardView) bool { return len(v.Wanted) > 0 }) {
+		err = errors.New("there is no topology yet")
+	}
+	return err
+}
 
 // Transfer begins to hand a shard over to another node, where this one leads it.
 func (a *App) Transfer(shard ids.Shard, to ids.Node) error {

@@ -52,6 +52,7 @@ func TestMessages(t *testing.T) {
 	c := memberOf(t.TempDir(), "a")
 	c.CoAPS = []string{"127.0.0.1:0"}
 	first := start(t, c, app.Options{})
+	check(t, apptest.Eventually(first.Planned)) // a recording does not move with its shard
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}
 	for _, n := range nodes {
 		n.settled(t)
