@@ -19,7 +19,7 @@ export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 # each, run at a time, however few processors there are. Those that take longest come first.
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
-LONGEST  ?= ./node/app ./bench/chaos ./cluster/members ./node/conformance ./node/interop ./bench/nodes ./deploy
+LONGEST  ?= ./node/app ./bench/chaos ./cluster/members ./node/conformance ./node/interop ./bench/nodes ./deploy ./cluster/sim
 TESTED    = $(if $(filter ./...,$(PACKAGES)),$(LONGEST) $$($(GO) list ./... | grep -v /node/browser),$(PACKAGES))
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test
