@@ -178,6 +178,11 @@ DEVICES ?= 100000
 pages:
 	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^TestPageTimes$$' -timeout 30m ./node/browser
 
+## bulk-operation: times of a bulk operation for DEVICES devices, and of its pages
+.PHONY: bulk-operation
+bulk-operation:
+	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^TestBulkTimes$$' -timeout 60m ./node/browser
+
 ## lint: go vet, gofmt, staticcheck on files that are newer than the first release, and
 ## types of the scripts of pages
 lint: vet

@@ -156,7 +156,7 @@ func TestBulkFirmware(t *testing.T) {
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/devices")
 	w.press("Update firmware")
-	w.see("Who gets it")
+	w.see("Which devices")
 	w.fill("Package", ask[string](w, `document.getElementById("start-package").options[1].value`))
 	w.press("Send to 3 devices")
 	w.see("firmware Meter; A&B 2.0")
@@ -166,4 +166,34 @@ func TestBulkFirmware(t *testing.T) {
 		}
 	}
 	w.see("0 of 3 devices done, 1 failed, 2 to go")
+}
+
+func TestGroupSuspendAndDeleteASelection(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	meter, valve := n.device(t, "meter-1"), n.device(t, "valve")
+	n.absentDevice(t, "meter-2")
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	for range 2 { // the second time changes nothing
+		w.visit("/ui/devices?q=meter")
+		w.press("Group, suspend, delete")
+		w.fill("Name of the group", "Mill's end")
+		w.press("Add 2 devices to a group")
+		w.see("For the whole list, 2 devices")
+	}
+	for _, verb := range []string{"Suspend", "Resume"} {
+		w.press("Group, suspend, delete")
+		w.press(verb)
+		w.press(verb + " 2 devices")
+		w.see("For the whole list")
+		if err := meter.Register(); (err == nil) != (verb == "Resume") || valve.Register() != nil {
+			t.Errorf("after %s the meter gets %v, or the valve is refused", verb, err)
+		}
+	}
+	w.visit("/ui/bulk/change?kind=delete&q=meter")
+	n.absentDevice(t, "meter-3") // it came after the count, and stays
+	w.press("Delete 2 devices")
+	w.see("meter-3")
+	w.lacks("meter-1")
 }

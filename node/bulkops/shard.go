@@ -58,6 +58,9 @@ type listArgs struct {
 	After  ids.Object `json:"after,omitempty"`
 	Limit  int        `json:"limit"`
 	States []state    `json:"states,omitempty"` // none: all
+	// Stored passes over targets that were in another state at the last count, without reading
+	// their operations.
+	Stored bool `json:"stored,omitempty"`
 }
 
 func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (found []target, err error) {
@@ -67,6 +70,9 @@ func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (
 	}
 	err = p.chunks(ctx, a.After, func(list []target) (bool, error) {
 		for _, t := range list {
+			if a.Stored && !slices.Contains(a.States, t.State) {
+				continue
+			}
 			if err := p.refresh(&t); err != nil {
 				return false, err
 			}
@@ -93,7 +99,7 @@ type startArgs struct {
 // A device that refuses its operation has failed.
 func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs) (devices []ids.Object, err error) {
 	p := part{s, at, a.Job}
-	targets, err := s.listTargets(ctx, at, &listArgs{a.address, a.After, a.Limit, []state{planned}})
+	targets, err := s.listTargets(ctx, at, &listArgs{a.address, a.After, a.Limit, []state{planned}, true})
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ var auditTopics = []struct{ id, name, activities string }{
 	{"devices", "Devices and keys", "device.,devices.,object.,child.,externalId.,credentials.,messages."},
 	{"operations", "Operations", "operation.,operations.,bulkOperation.,firmware"},
 	{"people", "People", "user.,token.,session.,tenant."},
-	{"settings", "Settings", "retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option."},
+	{"settings", "Settings", "retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option.,device profile."},
 	{"cluster", "Cluster", "node.,shard.,format.,settings.,backup."},
 }
 

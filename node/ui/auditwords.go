@@ -81,6 +81,7 @@ var auditPhrases = map[string]string{
 	"format.finalized": "finished the upgrade of the cluster.", "settings.reloaded": "reloaded the settings of a node.",
 	"postOperations.created": "set the commands after registration.", "postOperations.changed": "changed the commands after registration.",
 	"retention rule.created": "added a retention rule.", "retention rule.changed": "changed a retention rule.", "retention rule.removed": "deleted a retention rule.",
+	"firmware.cancelled": "cancelled a firmware update.", "backup.restored": "restored a backup.",
 	"deviceDefault.created": "set the device default", "decoder.retried": "sent failed values again to the decoder",
 }
 
@@ -189,8 +190,8 @@ func auditValue(raw json.RawMessage) string {
 	return text
 }
 
-// auditNoise are members that change with every change.
-var auditNoise = []string{"revision", "updated", "changed", "lastUpdated", "progress", "details", "generation"}
+// auditNoise are members that change by themselves.
+var auditNoise = []string{"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration"}
 
 // maxAuditChanges is how many changed members a sentence names.
 const maxAuditChanges = 4

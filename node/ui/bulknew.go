@@ -30,6 +30,8 @@ const (
 // its filter finds.
 type newBulkPage struct {
 	Sentence string
+	Effect   string
+	Most     int // devices that the form takes; 0: any number
 	Tabs     []tab
 	Filter   string
 	List     string // address of the list that the selection came from
@@ -38,6 +40,7 @@ type newBulkPage struct {
 	Missing  []string
 	Form     *changeForm // nil: there is nothing to send, or nobody to send it to
 	count    int64
+	ids      []string // of the first devices
 
 	NoPackages bool
 }
@@ -57,15 +60,12 @@ func showNewBulk(v *visit) (view, error) {
 		return view{}, err
 	}
 	asked := v.URL.Query()
-	p := &newBulkPage{List: devicesAddress("", asked.Get("q"), "")}
-	if err := p.readSelection(v); err != nil {
+	p := &newBulkPage{Effect: "Each device gets one operation. One that sleeps gets it at its next check-in."}
+	if err := p.readSelection(v, namedDevices); err != nil {
 		return view{}, err
 	}
 	firmware, devices := asked.Get("kind") == "firmware", words.Count(p.count, "device")
-	for _, kind := range []string{"Command", "Firmware"} {
-		asked.Set("kind", strings.ToLower(kind))
-		p.Tabs = append(p.Tabs, tab{Name: kind, Address: "?" + asked.Encode(), Here: firmware == (kind == "Firmware")})
-	}
+	p.Tabs = selectionTabs(v, cmp.Or(asked.Get("kind"), "command"))
 	what := input{Name: "text", Label: "Commands, a line each", Type: "textarea", Required: true, Hint: "As in the shell of a device, such as read /3/0/9 or write /1/0/1 3600."}
 	p.Sentence = "Run a command on " + devices
 	if firmware {
@@ -84,45 +84,59 @@ func showNewBulk(v *visit) (view, error) {
 
 func bulkInputs(v *visit, what input, count int64) []input {
 	list := []input{
-		what, onceInput(), hiddenInput("count", strconv.FormatInt(count, 10)),
+		what, onceInput(),
 		{Name: "ramp", Label: "Seconds between two devices", Type: "number", Hint: "A pause spares the network. Empty: up to 1000 devices a second."},
 		{Name: "start", Label: "Start", Type: "datetime-local", Hint: "In the time zone " + tastesOf(v.Request).zone().String() + ". Empty: now."},
 		{Name: "note", Label: "Note", Hint: "Tells others what it is for."},
 	}
-	if count >= confirmFrom {
-		list = append(list, input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: "Type " + words.Number(count) + " to confirm."})
-	}
-	return list
+	return append(list, confirmInputs(count)...)
 }
 
-// readSelection counts the devices, and names the first.
-func (p *newBulkPage) readSelection(v *visit) (err error) {
-	ticked := v.URL.Query()["device"]
-	p.count = int64(len(ticked))
-	for _, id := range ticked[:min(len(ticked), namedDevices)] {
-		d, err := v.device(id)
-		if err != nil {
-			return err
-		}
-		p.Devices = append(p.Devices, named{d.Name, deviceAddress(id, "")})
+// readSelection counts the devices, names the first, and keeps the IDs of up to most.
+func (p *newBulkPage) readSelection(v *visit, most int) (err error) {
+	asked := v.URL.Query()
+	if p.List = devicesAddress("", asked.Get("q"), ""); asked.Has("device") {
+		err = p.readTicked(v, asked["device"])
+	} else {
+		err = p.readFiltered(v, most)
 	}
-	if len(ticked) == 0 {
-		if p.Filter, err = bulkFilter(v); err != nil {
-			return err
-		}
-		found, err := v.find(v.URL.Query().Get("q"), "", namedDevices)
-		if err != nil {
-			return err
-		}
-		p.count, p.Missing = found.Count.Total, missingOf(found.Gaps)
-		for _, d := range found.Devices {
-			p.Devices = append(p.Devices, named{d.Name, deviceAddress(d.ID, "")})
-		}
-	}
+	p.Devices = p.Devices[:min(len(p.Devices), namedDevices)]
 	if more := p.count - int64(len(p.Devices)); more > 0 {
 		p.More = words.Number(more)
 	}
+	return err
+}
+
+// readTicked leaves out those that are gone.
+func (p *newBulkPage) readTicked(v *visit, ticked []string) error {
+	if len(ticked) > maxChanged {
+		return unfit("An address names up to %d devices. Use a filter for more.", maxChanged)
+	}
+	for _, id := range ticked {
+		if d, err := v.device(id); err == nil {
+			p.add(id, d.Name)
+		} else if !missing(err) {
+			return err
+		}
+	}
+	p.count = int64(len(p.ids))
 	return nil
+}
+
+func (p *newBulkPage) readFiltered(v *visit, most int) (err error) {
+	if p.Filter, err = bulkFilter(v); err != nil {
+		return err
+	}
+	found, err := v.find(v.URL.Query().Get("q"), "", most)
+	p.count, p.Missing = found.Count.Total, missingOf(found.Gaps)
+	for _, d := range found.Devices {
+		p.add(d.ID, d.Name)
+	}
+	return err
+}
+
+func (p *newBulkPage) add(id, name string) {
+	p.ids, p.Devices = append(p.ids, id), append(p.Devices, named{name, deviceAddress(id, "")})
 }
 
 func startBulk(v *visit) (c apiChange, err error) {

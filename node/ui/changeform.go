@@ -72,15 +72,11 @@ func changing(build func(*visit) (apiChange, error)) act {
 			v.command = c.curl(v)
 			return "", errStay
 		}
-		var body io.Reader
-		if c.body != nil {
-			body = strings.NewReader(readableJSON(c.body))
-		}
 		var header []string
 		if once := v.PostFormValue("once"); once != "" {
 			header = []string{"Idempotency-Key", "ui-" + once}
 		}
-		switch a, err := v.call(c.method, c.path, "application/json", body, header...); {
+		switch a, err := c.send(v, header...); {
 		case err != nil:
 			return "", err
 		case c.then != nil:
@@ -90,6 +86,14 @@ func changing(build func(*visit) (apiChange, error)) act {
 		}
 		return v.URL.EscapedPath() + "?saved", nil
 	}
+}
+
+func (c *apiChange) send(v *visit, header ...string) (*answer, error) {
+	var body io.Reader
+	if c.body != nil {
+		body = strings.NewReader(readableJSON(c.body))
+	}
+	return v.call(c.method, c.path, "application/json", body, header...)
 }
 
 func (v *visit) wantsCommand() bool { return v.PostForm.Has("as-command") }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"dormouse/actors/access"
@@ -19,11 +20,12 @@ func init() {
 
 // connectorPage is the device that stands for the server in a tenant: its shell and its operations.
 type connectorPage struct {
-	Sentence, ID, Help string
-	Tabs               []tab
-	Rows               []connectorRow
-	Pager              listPager
-	Run                *changeForm
+	Sentence, ID string
+	Help         [][]string // a command, and what it does
+	Tabs         []tab
+	Rows         []connectorRow
+	Pager        listPager
+	Run          *changeForm
 }
 
 type connectorRow struct {
@@ -40,7 +42,8 @@ func (v *visit) connectorID() (string, error) {
 }
 
 func showConnector(v *visit) (_ view, err error) {
-	p := &connectorPage{Sentence: "The connector device has nothing to do", Tabs: v.sectionTabs(settingsTabs), Help: connector.HelpText()}
+	p := &connectorPage{Sentence: "The connector device has nothing to do", Tabs: v.sectionTabs(settingsTabs)}
+	p.Help = slices.Collect(slices.Chunk(commandLines(connector.HelpText()), 2))
 	if p.ID, err = v.connectorID(); err != nil {
 		return view{}, err
 	}

@@ -1,0 +1,186 @@
+package ui
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["bulk/change"] = page{show: showSelectionChange, acts: map[string]act{"change": changeSelection}}
+}
+
+// maxChanged is how many devices one form changes. It sends a request for each, so that each
+// has its entry in the audit log.
+const maxChanged = 500
+
+// selectionChange is something that is done to selected devices without asking them.
+type selectionChange struct {
+	kind, tab string
+	sentence  string // with the devices for %s
+	effect    string
+	style     string // of its button
+	needs     access.Permissions
+	request   func(device, group string) apiChange
+}
+
+var selectionChanges = []selectionChange{
+	{"group", "Add to a group", "Add %s to a group", "They stay in the groups that they are in.", "main", access.InventoryWrite, joinGroup},
+	{"suspend", "Suspend", "Suspend %s", "They are refused until you resume them. Their data stay.", "red", access.DeviceAdmin, suspension(true)},
+	{"resume", "Resume", "Resume %s", "Those that are suspended may check in again.", "main", access.DeviceAdmin, suspension(false)},
+	{"delete", "Delete", "Delete %s", "This deletes them with their history and their keys. It cannot be undone.", "red", access.DeviceAdmin,
+		func(device, _ string) apiChange {
+			return apiChange{method: http.MethodDelete, path: platform.ObjectsPath + "/" + device}
+		}},
+}
+
+func joinGroup(device, group string) apiChange {
+	path := platform.ObjectsPath + "/" + group + "/childAssets"
+	return apiChange{method: http.MethodPost, path: path, body: map[string]any{"managedObject": map[string]string{"id": device}}}
+}
+
+func suspension(on bool) func(device, _ string) apiChange {
+	return func(device, _ string) apiChange {
+		return apiChange{method: http.MethodPut, path: platform.DeviceAddress(device, "suspension"), body: map[string]any{"suspended": on}}
+	}
+}
+
+// chosenChange is the one that the address names, or else the first.
+func chosenChange(v *visit) *selectionChange {
+	at := slices.IndexFunc(selectionChanges, func(c selectionChange) bool { return c.kind == v.URL.Query().Get("kind") })
+	return &selectionChanges[max(at, 0)]
+}
+
+// selectionTabs lead to all that the visitor may do with the selection of the address.
+func selectionTabs(v *visit, here string) (list []tab) {
+	asked := v.URL.Query()
+	add := func(page, kind, name string, needs access.Permissions) {
+		if asked.Set("kind", kind); v.can(needs) {
+			list = append(list, tab{Name: name, Address: Root + page + "?" + asked.Encode(), Here: kind == here})
+		}
+	}
+	add("bulk/new", "command", "Command", access.OperationCreate)
+	add("bulk/new", "firmware", "Firmware", access.OperationCreate)
+	for _, c := range selectionChanges {
+		add("bulk/change", c.kind, c.tab, c.needs)
+	}
+	return list
+}
+
+// showSelectionChange puts the IDs into the form: just the devices that were counted are changed.
+func showSelectionChange(v *visit) (view, error) {
+	c := chosenChange(v)
+	if err := v.by.Must(c.needs); err != nil {
+		return view{}, err
+	}
+	p := &newBulkPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), Most: maxChanged}
+	if err := p.readSelection(v, maxChanged); err != nil {
+		return view{}, err
+	}
+	if p.count <= maxChanged {
+		p.count = int64(len(p.ids))
+	}
+	p.Sentence = fmt.Sprintf(c.sentence, words.Count(p.count, "device"))
+	inputs := []input{hiddenInput("devices", strings.Join(p.ids, " "))}
+	if c.kind == "group" {
+		inputs = append(inputs, input{Name: "group", Label: "Name of the group", Required: true, Hint: "It is made if there is none of that name."})
+	}
+	if p.count > 0 && p.count <= maxChanged && len(p.Missing) == 0 {
+		p.Form = v.form("change", p.Sentence, c.style, append(inputs, confirmInputs(p.count)...)...)
+	}
+	return view{template: "bulk-new", title: p.Sentence, section: "devices", data: p}, nil
+}
+
+// changeSelection stops at the first failure. Each request may be sent again.
+func changeSelection(v *visit) (next string, err error) {
+	c, devices := chosenChange(v), strings.Fields(v.typed("devices"))
+	if len(devices) > maxChanged || slices.ContainsFunc(devices, func(id string) bool { _, err := ids.ParseObject(id); return err != nil }) {
+		return "", unfit("The form does not name up to %d devices by their IDs.", maxChanged)
+	}
+	if err := confirmCount(v); err != nil {
+		return "", err
+	}
+	group, next := "", devicesAddress("", v.URL.Query().Get("q"), "")
+	if c.kind == "group" {
+		if group, err = v.groupNamed(v.typed("group")); err != nil {
+			return "", err
+		}
+		next = linkOf(v.typed("group")).Address
+	}
+	requests := make([]apiChange, len(devices))
+	for i, device := range devices {
+		requests[i] = c.request(device, group)
+	}
+	if !v.wantsCommand() {
+		return next, v.sendAll(requests)
+	}
+	for _, r := range requests {
+		v.command += r.curl(v) + "\n"
+	}
+	return "", errStay
+}
+
+func (v *visit) sendAll(requests []apiChange) error {
+	var done atomic.Int64
+	running, ctx := errgroup.WithContext(v.Context())
+	running.SetLimit(16)
+	for _, r := range requests {
+		running.Go(func() error {
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			if _, err := r.send(v); err != nil && (r.method != http.MethodDelete || !missing(err)) {
+				return err
+			}
+			done.Add(1)
+			return nil
+		})
+	}
+	if err := running.Wait(); err != nil {
+		const text = "It stopped after %d of %d devices. %s You can send the form again."
+		return &fault{Status: http.StatusConflict, Message: fmt.Sprintf(text, done.Load(), len(requests), faultOf(err).Message)}
+	}
+	return nil
+}
+
+// groupNamed is the ID of a group, which it makes if there is none.
+func (v *visit) groupNamed(name string) (id string, err error) {
+	if name == "" || strings.Contains(name, "*") {
+		return "", unfit("Name the group, without a star.")
+	}
+	switch list, err := v.groupList(isGroup + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'"); {
+	case err != nil:
+		return "", err
+	case len(list) > 1:
+		return "", unfit("%d groups are called “%s”. Rename one of them first.", len(list), name)
+	case len(list) == 1:
+		return list[0].ID, nil
+	}
+	create := apiChange{method: http.MethodPost, path: platform.ObjectsPath, body: map[string]any{"name": name, "type": "c8y_DeviceGroup", "c8y_IsDeviceGroup": struct{}{}}}
+	if v.wantsCommand() {
+		v.command = create.curl(v) + "\n"
+		return "ID_OF_THE_NEW_GROUP", nil
+	}
+	var made struct{ ID string }
+	err = v.ask(create.method, create.path, create.body, &made)
+	return made.ID, err
+}
+
+// confirmInputs are the fields that confirmCount reads.
+func confirmInputs(count int64) []input {
+	list := []input{hiddenInput("count", strconv.FormatInt(count, 10))}
+	if count >= confirmFrom {
+		list = append(list, input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: "Type " + words.Number(count) + " to confirm."})
+	}
+	return list
+}
