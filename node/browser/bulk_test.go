@@ -32,6 +32,20 @@ func (n *node) absentDevice(t *testing.T, name string) string {
 	return n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": name, "securityMode": "NO_SEC"})
 }
 
+// searchable waits until the node has read all devices for a filter, so that pages have whole counts.
+func (n *node) searchable(t *testing.T, filter string) {
+	t.Helper()
+	if err := apptest.Eventually(func() error {
+		var found struct{ Counting int }
+		if n.readJSON(t, platform.DevicesPath+"?q="+filter, &found); found.Counting > 0 {
+			return fmt.Errorf("%d shards are being read", found.Counting)
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // choose clicks the radio button or the box whose label begins with a text.
 func (w *window) choose(label string) {
 	w.t.Helper()
@@ -67,6 +81,7 @@ func TestBulkCommand(t *testing.T) {
 	lacking := n.device(t, "meter-2")
 	n.absentDevice(t, "meter-3")
 	n.device(t, "valve-1")
+	n.searchable(t, "group:any")
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/devices?q=meter")
@@ -115,6 +130,7 @@ func TestBulkBeyondOnePage(t *testing.T) {
 	for i := range 101 {
 		n.absentDevice(t, fmt.Sprint("meter-", i))
 	}
+	n.searchable(t, "group:any")
 	w := open(t, n, phone)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/bulk/new?q=batery:5")
@@ -152,6 +168,7 @@ func TestBulkFirmware(t *testing.T) {
 		meters = append(meters, d)
 	}
 	n.device(t, "without-object-5")
+	n.searchable(t, "group:any")
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/devices")
@@ -173,6 +190,7 @@ func TestGroupSuspendAndDeleteASelection(t *testing.T) {
 	n := start(t, acceptUnknown)
 	meter, valve := n.device(t, "meter-1"), n.device(t, "valve")
 	n.absentDevice(t, "meter-2")
+	n.searchable(t, "group:any")
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	for range 2 { // the second time changes nothing

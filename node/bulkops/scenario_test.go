@@ -195,6 +195,7 @@ func TestExactlyOnceUnderFaults(t *testing.T) {
 				devices := append(w.meters("meter", 30), w.relays(10)...)
 				w.stop()
 				id := w.create(byID(devices...), read, `"creationRamp":0.02`)
+				w.Latency = 250 * time.Millisecond // so that both services read the same targets
 				random := rand.New(rand.NewPCG(seed, 1))
 				w.Inject(func() bulkopstest.Fault { return bulkopstest.Fault(max(0, random.IntN(12)-9)) })
 				w.Start()

@@ -126,7 +126,7 @@ func (p *defaultPage) count(v *visit) {
 	if err == nil {
 		err = v.get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &own)
 	}
-	if err == nil && !all.Count.Exact {
+	for err == nil && all.Counting > 0 && v.Context().Err() == nil { // each request waits a moment
 		all, err = v.find("", "", 1)
 	}
 	if err == nil && all.Count.Exact {

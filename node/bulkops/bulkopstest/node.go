@@ -25,6 +25,8 @@ import (
 type Node struct {
 	Env   *endpoint.Env
 	Fleet *fleet.Fleet
+	// Latency is how long an event waits for its turn. It is set while no service runs.
+	Latency time.Duration
 
 	t       testing.TB
 	door    *owner.Door
@@ -107,6 +109,7 @@ func (n *Node) Leads(ids.Shard) bool { return true }
 
 // Post implements owner.Gate.
 func (n *Node) Post(id ids.Endpoint, ev endpoint.Event) error {
+	time.Sleep(n.Latency)
 	return n.Do(n.Env.Shards.Of(id), func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
 		e, err := endpoint.LoadFrom(s, id)
 		if err != nil {
