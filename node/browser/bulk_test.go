@@ -198,8 +198,15 @@ func TestGroupSuspendAndDeleteASelection(t *testing.T) {
 		w.press("Group, suspend, delete")
 		w.fill("Name of the group", "Mill's end")
 		w.press("Add 2 devices to a group")
-		w.see("For the whole list, 2 devices")
+		w.see("The devices are in the group Mill's end")
 	}
+	var groups, members struct{ ManagedObjects []struct{ ID string } }
+	n.readJSON(t, platform.ObjectsPath+"?type=c8y_DeviceGroup", &groups)
+	n.readJSON(t, platform.ObjectsPath+"?query=bygroupid("+groups.ManagedObjects[0].ID+")", &members)
+	if len(groups.ManagedObjects) != 1 || len(members.ManagedObjects) != 2 {
+		t.Errorf("groups %v with members %v", groups, members)
+	}
+	w.visit("/ui/devices?q=meter")
 	for _, verb := range []string{"Suspend", "Resume"} {
 		w.press("Group, suspend, delete")
 		w.press(verb)

@@ -3,6 +3,7 @@ package ui
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -83,6 +84,9 @@ func showSelectionChange(v *visit) (view, error) {
 	if err := v.by.Must(c.needs); err != nil {
 		return view{}, err
 	}
+	if group := v.URL.Query().Get("added"); group != "" { // its list may not have them yet
+		return view{template: "selection-grouped", title: "Added to a group", section: "devices", data: linkOf(group)}, nil
+	}
 	p := &newBulkPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), Most: maxChanged}
 	if err := p.readSelection(v, maxChanged); err != nil {
 		return view{}, err
@@ -115,7 +119,7 @@ func changeSelection(v *visit) (next string, err error) {
 		if group, err = v.groupNamed(v.typed("group")); err != nil {
 			return "", err
 		}
-		next = linkOf(v.typed("group")).Address
+		next = Root + "bulk/change?added=" + url.QueryEscape(v.typed("group"))
 	}
 	requests := make([]apiChange, len(devices))
 	for i, device := range devices {
