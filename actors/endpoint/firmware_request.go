@@ -26,6 +26,10 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 	if !e.at.Updating {
 		return false
 	}
+	if j := e.job(); j.Cancellable() && e.readQueue() && e.active(j.Operation) == nil {
+		e.tellJob(now, firmware.Cancel{}, fx) // the restore of a backup has ended its operation
+		return true
+	}
 	t := &firmwareTask{outgoing: outgoing{patient: true}, job: e.job()}
 	e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) { t.asked = j.Next(now, d) })
 	if t.asked.Step == firmware.None {

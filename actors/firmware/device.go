@@ -53,6 +53,10 @@ type reading struct {
 	pushes, pulls bool
 	protocols     uint16 // a bit for each delivery
 	maxDefer      time.Duration
+
+	// settled: the reading before said the same, so the version that was read between
+	// the two belongs to this state. Else the device may have installed since.
+	settled bool
 }
 
 // parseReading needs the state. A device that names no delivery method takes a

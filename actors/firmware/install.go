@@ -80,7 +80,7 @@ func (m machine) verify(r reading) {
 	case m.ChangedVersion():
 		m.installed()
 	case result == resultInstalled:
-		m.verifySameVersion()
+		m.verifySameVersion(r)
 	case r.state == stateDownloaded && m.overdue:
 		m.fail("The device is back, and has not installed the package.")
 	case r.state == stateDownloaded && result == resultDeferred:
@@ -88,7 +88,7 @@ func (m machine) verify(r reading) {
 	case r.state == stateDownloaded:
 		m.notInstalled(r)
 	default:
-		m.verifyWithoutResult()
+		m.verifyWithoutResult(r)
 	}
 }
 
@@ -107,11 +107,13 @@ func (m machine) awaitInstallation() {
 
 // verifySameVersion handles result 1 with the version of before. Some clients say so
 // before they reboot, and some report a fixed text as their version.
-func (m machine) verifySameVersion() {
+func (m machine) verifySameVersion(r reading) {
 	mustChange := m.device.verifyVersion && m.versionNow != "" && m.Package.Version != "" && !m.runsPackage()
 	switch {
 	case m.mayReboot(resultPatience), mustChange && m.mayReboot(rebootWithin):
 		m.awaitInstallation()
+	case mustChange && !r.settled:
+		m.read(settleTime)
 	case mustChange:
 		m.fail("The device reports success, but still runs %s.", m.versionNow)
 	default:
@@ -121,12 +123,14 @@ func (m machine) verifySameVersion() {
 
 // verifyWithoutResult handles a device that has neither the package, nor a result, nor
 // another version.
-func (m machine) verifyWithoutResult() {
+func (m machine) verifyWithoutResult(r reading) {
 	switch {
 	case m.mayReboot(rebootWithin):
 		m.awaitInstallation()
 	case m.runsPackage():
 		m.installed()
+	case !r.settled:
+		m.read(settleTime)
 	case m.versionNow == "":
 		m.fail("The device reports neither a result nor a version (/3/0/3). It is not known whether it installed the package.")
 	default:

@@ -104,6 +104,7 @@ func (m machine) objectRead(a Answer) {
 	if !m.lastRead.IsZero() {
 		m.idle += min(max(m.now.Sub(m.lastRead), 0), pollEvery)
 	}
+	r.settled = r.state == m.last.state && r.result == m.last.result
 	m.last, m.lastRead, m.errors = reading{state: r.state, result: r.result}, m.now, 0
 	switch {
 	case r.state > stateUpdating:

@@ -34,6 +34,7 @@ func (m machine) watchTransfer(r reading) {
 	case r.state == stateUpdating:
 		m.fail("The device installs (state 3) though it does not have the whole package.")
 	case r.state == stateDownloaded && m.mayHoldPackage(r):
+		m.served(m.Image.Size) // the last report of a node may be still to come
 		m.Stage, m.bytes = Ready, m.Image.Size
 		m.enter(checkPhase)
 		m.execute(r)

@@ -191,6 +191,19 @@ func TestDeleteOperation(t *testing.T) {
 	}
 }
 
+// The restore of a backup ends operations without asking their endpoint.
+func TestJobWithoutOperation(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.update("1.5", 20000)
+	w.untilPercent(20)
+	w.kill(time.Second)
+	clear(w.disk[wire.ClassActive])
+	w.run(time.Minute)
+	w.update("2.0", 600)
+	w.ends(installed)
+	w.expect(w.count("POST 5/0/2") == 1, "only the new package is installed")
+}
+
 func TestDeleteDevice(t *testing.T) {
 	w := with(t, fota.Options{})
 	w.update("2.0", 20000)

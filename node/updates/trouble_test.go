@@ -169,6 +169,21 @@ func TestVerdictAfterReboot(t *testing.T) {
 	}
 }
 
+// The device installs between the Read of its version and that of /5/0, and its Register is lost.
+func TestVersionReadBeforeTheReboot(t *testing.T) {
+	w := with(t, fota.Options{Dialect: fota.Zephyr, Fault: fota.Hangs})
+	w.update("2.0", 2000)
+	w.run(10 * time.Minute)
+	w.meddle = func(d *datagram) {
+		if d.is("GET 5/0") {
+			w.meddle = nil
+			w.device.Firmware().Reboot(w.now)
+			w.device.Tick(w.now)
+		}
+	}
+	w.ends(installed)
+}
+
 func TestResultIsReadWithoutNotifications(t *testing.T) {
 	w := with(t, fota.Options{Pull: byCoAP, Fail: 5})
 	w.meddle = func(d *datagram) { d.lost = d.Type == coap.NonConfirmable }

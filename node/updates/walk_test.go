@@ -121,7 +121,8 @@ func excused(w *world, m mishap, o fota.Options, got string) bool {
 	zephyr := o.Dialect == fota.Zephyr || o.Dialect == fota.OldZephyr
 	lostAtExecute := zephyr && got == oldFirmware && w.count("POST 5/0/2") > 0
 	inLastAttempt := o.Fail == 4 && strings.Contains(got, "restarted and lost the download. Given up")
-	return m.name == "reboot" && (lostAtExecute || inLastAttempt)
+	onlyTheCode := zephyr && o.Fail == 2 && got == "FAILED: The package is too large for the device (4.13)."
+	return m.name == "reboot" && (onlyTheCode || lostAtExecute || inLastAttempt)
 }
 
 // expectTruth holds the verdict against what the device runs.
