@@ -81,7 +81,7 @@ func TestProfiles(t *testing.T) {
 	w.expected("409")
 	w.press("Replace the one of this name")
 	w.press("Save as profile")
-	w.until("no refusal", `!document.querySelector("[role=alert]")`)
+	w.until("no refusal", `!document.querySelector("[name=replace]")`)
 
 	w.visit(n.page(t, other) + "/compare")
 	w.press(name)

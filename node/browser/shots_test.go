@@ -79,7 +79,7 @@ func (w *window) shoot(page, file string) {
 			if w.colours(scheme); ask[bool](w, `!!document.querySelector("canvas")`) {
 				w.visit(page) // a chart takes its colours when it is drawn
 			}
-			w.until("live parts", `document.getElementById("live").dataset.node && performance.getEntriesByType("resource").length`)
+			w.until("the page", `document.querySelector("h1")`)
 			b, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
 			if err != nil {
 				w.t.Fatalf("%s: %v", page, err)

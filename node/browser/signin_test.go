@@ -29,3 +29,42 @@ func TestSigningIn(t *testing.T) {
 	w.visit("/ui/parts")
 	w.see("Sign in")
 }
+
+// A new password ends the other sessions. A click in one of them leads to the sign-in, and back.
+func TestNewPassword(t *testing.T) {
+	t.Parallel()
+	const password = "another word that nobody guesses"
+	n := start(t, acceptUnknown)
+	page := n.page(t, n.device(t, "meter"))
+	other := open(t, n, desktop)
+	other.signIn("admin", apptest.AdminPassword)
+	other.visit(page + "/shell")
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/me")
+	w.fill("The one you have", apptest.AdminPassword)
+	w.fill("The new one", password)
+	w.fill("The new one again", password)
+	w.press("Change")
+	w.see("It is changed.")
+
+	other.press("Run")
+	other.fill("Name", "admin")
+	other.fill("Password", password)
+	other.press("Sign in")
+	other.see("lists the commands")
+}
+
+// A click that reaches no node says so, and keeps what was typed.
+func TestNodeDoesNotAnswer(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit(n.page(t, n.device(t, "meter")) + "/shell")
+	w.fill("Command", "read /3")
+	ask[bool](w, `document.addEventListener("htmx:beforeSend", e => { e.detail.xhr.send = () => e.detail.xhr.onerror() }), true`)
+	w.press("Run")
+	w.see("The node did not answer.")
+	w.until("the command", `document.getElementById("command").value === "read /3"`)
+}

@@ -140,7 +140,7 @@ func showDeviceSettings(v *visit) (view, error) {
 		group := &p.Groups[stepOf(f.Name)]
 		group.Rows = append(group.Rows, row)
 	}
-	p.Saved, p.Request = len(saved), settingsRequest(top.Device, registered, saved)
+	p.Saved, p.Request = len(saved), v.settingsRequest(top.Device, registered, saved)
 	return view{template: "device-settings", title: "Settings, " + top.Device.Name, section: "devices", data: p}, nil
 }
 

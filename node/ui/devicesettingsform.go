@@ -65,7 +65,7 @@ func settingsChange(d *device, registered bool, changed map[string]string) (path
 }
 
 // settingsRequest is the API request that makes a change, for people to copy.
-func settingsRequest(d *device, registered bool, changed map[string]string) string {
+func (v *visit) settingsRequest(d *device, registered bool, changed map[string]string) string {
 	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
 		identity, both := changed[strings.TrimSuffix(key, "Key")+"Id"]
 		if _, found := changed[key]; found && (!both || identity != "") {
@@ -76,8 +76,7 @@ func settingsRequest(d *device, registered bool, changed map[string]string) stri
 	if err != nil {
 		return ""
 	}
-	text, _ := json.Marshal(body) // strings and valid JSON
-	return "PUT " + path + "\n" + string(text)
+	return (&apiChange{method: http.MethodPut, path: path, body: body}).curl(v)
 }
 
 func saveDeviceSettings(v *visit) (string, error) {

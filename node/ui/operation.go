@@ -19,10 +19,12 @@ type operation struct {
 	Created              time.Time `json:"creationTime"`
 	Updated              time.Time `json:"lastUpdated"`
 	Creator              string
-	Failure              string                        `json:"failureReason"`
-	Command              struct{ Text, Result string } `json:"c8y_Command"`
-	Results              []lineResult                  `json:"dormouse_Results"`
-	Waiting              *platform.Waiting             `json:"dormouse_Waiting"`
+	Failure              string                         `json:"failureReason"`
+	Command              struct{ Text, Result string }  `json:"c8y_Command"`
+	Results              []lineResult                   `json:"dormouse_Results"`
+	Waiting              *platform.Waiting              `json:"dormouse_Waiting"`
+	Package              struct{ Name, Version string } `json:"c8y_Firmware"`
+	Update               *platform.FirmwareStatus       `json:"dormouse_Firmware"`
 }
 
 // lineResult is what became of a line of it.

@@ -214,7 +214,7 @@ func (s *site) outside(w http.ResponseWriter, r *http.Request, err error) {
 		return
 	}
 	to := Root + "signin"
-	if r.Method == http.MethodGet && r.URL.Path != Root {
+	if r.URL.Path != Root && r.URL.Path != Root+"signout" {
 		to += "?to=" + url.QueryEscape(r.URL.RequestURI())
 	}
 	if r.Header.Get("HX-Request") != "" {

@@ -29,10 +29,11 @@ func init() {
 
 // registerPage is the form for a new device.
 type registerPage struct {
-	Steps []registerStep
-	Modes []choice
-	Slip  []fact // what the device must know
-	Once  string // makes two clicks one device
+	Steps   []registerStep
+	Modes   []choice
+	Slip    []fact // what the device must know
+	Command string // that registers the same, without its keys
+	Once    string // makes two clicks one device
 }
 
 type registerStep struct {
@@ -100,8 +101,18 @@ func showRegister(v *visit) (view, error) {
 			v.fault.Message = "Nothing was registered: " + words.Count(int64(wrong), "field") + " to change."
 		}
 	}
-	p.Slip = slipOf(said, fields, here)
+	p.Slip, p.Command = slipOf(said, fields, here), v.registerCommand(registrationOf(said, here.CoAPS))
 	return view{template: "register", title: "Register a device", section: "devices", data: p}, nil
+}
+
+// registerCommand is a registration as a line for a shell.
+func (v *visit) registerCommand(body map[string]any) string {
+	for name := range body {
+		if strings.HasSuffix(name, "PskKey") {
+			body[name] = password("")
+		}
+	}
+	return (&apiChange{method: http.MethodPost, path: platform.RegistrationsPath, body: body}).curl(v)
 }
 
 // said is what was typed, or what the address brings along.

@@ -6,6 +6,8 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
 )
 
 func TestEveryCommandHasExamplesThatParse(t *testing.T) {
@@ -77,5 +79,13 @@ func TestEachLineHasItsOwnResult(t *testing.T) {
 		if got := toldLines(&o)[i].Result; got != want {
 			t.Errorf("line %d: got %q, want %q", i+1, got, want)
 		}
+	}
+}
+
+func TestAnUpdateTellsItsProgress(t *testing.T) {
+	o := operation{Status: "EXECUTING", Update: &platform.FirmwareStatus{Text: "Installing."}}
+	o.Package.Name, o.Package.Version = "meter", "2.0"
+	if told := tell(&o, words.Clock{}); told.Text != "firmware meter 2.0" || told.Says.Before != "Installing." || told.Back {
+		t.Errorf("%+v", told)
 	}
 }

@@ -49,6 +49,9 @@ type toldLine struct {
 // tell puts an operation into words.
 func tell(o *operation, c words.Clock) toldOperation {
 	t := toldOperation{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: fates[o.fate()], Made: c.Moment(o.Created), By: personOf(o.Creator)}
+	if t.Text == "" && o.Package.Version != "" {
+		t.Text = "firmware " + o.Package.Name + " " + o.Package.Version
+	}
 	if t.Text == "" {
 		t.Text = cmp.Or(o.Description, "(no command)")
 	}
@@ -69,6 +72,9 @@ func tell(o *operation, c words.Clock) toldOperation {
 		if o.takenBack() {
 			t.State.Icon, t.State.Kind, t.State.Word = "s-left", "idle", "Taken back"
 		}
+	}
+	if u := o.Update; u != nil && !o.takenBack() { // an update has its own progress, and a point of no return
+		t.Says, t.More, t.Back = phrase{Before: strings.TrimSpace(u.Text + " " + u.Waiting)}, "", t.Back && u.Cancellable
 	}
 	t.Lines = toldLines(o)
 	return t

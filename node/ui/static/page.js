@@ -258,6 +258,14 @@
   document.addEventListener("visibilitychange", () => (document.hidden ? leave() : follow()));
   // What was swapped in may be older than what the stream sent last: it begins anew.
   document.addEventListener("htmx:afterSettle", () => { leave(); begin(); });
+  document.addEventListener("htmx:sendError", () => byID("unreached")?.removeAttribute("hidden"));
+  // The error page of a proxy has no #main: in place of ours it would leave the window empty.
+  document.addEventListener("htmx:beforeSwap", (e) => {
+    const answer = /** @type {CustomEvent} */ (e).detail;
+    const foreign = answer.xhr.status >= 500 && !answer.serverResponse.includes('id="main"');
+    if (foreign) answer.shouldSwap = false;
+    byID("unreached")?.toggleAttribute("hidden", !foreign);
+  });
   window.addEventListener("pagehide", leave);
   setInterval(() => { tick(); state(); follow(); }, 1000);
   if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", begin);
