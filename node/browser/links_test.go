@@ -5,9 +5,13 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
+
+	"dormouse/codec/platform"
+	"dormouse/node/ui"
 )
 
 var (
@@ -63,4 +67,22 @@ func TestLinks(t *testing.T) {
 // mayPost reports a page on which a reader may post: own settings, and trials that store nothing.
 func mayPost(page *url.URL) bool {
 	return page.Path == "/ui/me" || strings.HasSuffix(page.Path, "/tokens") || strings.HasPrefix(page.Path, "/ui/types/3")
+}
+
+// Fragments of unexpected types, as programs may write them, break no page of a device.
+func TestOddFragments(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	page := n.page(t, n.device(t, "meter"))
+	id := path.Base(page)
+	n.store(t, http.MethodPut, platform.ObjectsPath+"/"+id, fields{
+		"c8y_Hardware": fields{"revision": 2}, "c8y_Firmware": "1.0", "c8y_Position": fields{"lat": []int{1}}, "logLevel": fields{},
+	})
+	n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": id, "c8y_Command": fields{"text": "read /3"}, "description": 7})
+	r := reader(t, n)
+	for _, pattern := range ui.Patterns() {
+		if tab, is := strings.CutPrefix(pattern, "devices/{id}"); is && !strings.Contains(tab, "{") {
+			r.whole(t, page+tab)
+		}
+	}
 }

@@ -61,10 +61,20 @@ func (v *visit) ask(method, path string, body, into any) error {
 	if err != nil || into == nil {
 		return err
 	}
-	if err := json.Unmarshal(a.body.Bytes(), into); err != nil {
+	if err := decodeAnswer(a.body.Bytes(), into); err != nil {
 		return fmt.Errorf("ui: the answer to %s %s: %w", method, path, err)
 	}
 	return nil
+}
+
+// decodeAnswer reads JSON, and leaves a member empty that has another type than pages expect.
+// The API lets anybody put anything into a fragment such as c8y_Hardware.
+func decodeAnswer(text []byte, into any) error {
+	err := json.Unmarshal(text, into)
+	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is && wrong.Field != "" {
+		return nil // the other members are read
+	}
+	return err
 }
 
 // call sends a body as it is; header are names and values in turn.

@@ -13,7 +13,7 @@ func (m *members) UnmarshalJSON(b []byte) error {
 	}
 	for name, to := range m.into {
 		if raw, is := all[name]; is {
-			if err := json.Unmarshal(raw, to); err != nil {
+			if err := decodeAnswer(raw, to); err != nil {
 				return err
 			}
 		}
