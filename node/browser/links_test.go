@@ -82,7 +82,9 @@ func TestOddFragments(t *testing.T) {
 	r := reader(t, n)
 	for _, pattern := range ui.Patterns() {
 		if tab, is := strings.CutPrefix(pattern, "devices/{id}"); is && !strings.Contains(tab, "{") {
-			r.whole(t, page+tab)
+			if strings.Contains(r.text(t, page+tab), "0.00000") {
+				t.Errorf("%s invents a position", tab)
+			}
 		}
 	}
 }

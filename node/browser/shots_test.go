@@ -66,7 +66,7 @@ func TestShots(t *testing.T) {
 // nameOf is a pattern as the name of a file.
 func nameOf(pattern string) string {
 	name := strings.NewReplacer("{$}", "first", "/", "-", "{", "", "}", "", ".", "").Replace(pattern)
-	return strings.TrimPrefix(name, "devices-id-")
+	return strings.Replace(name, "devices-id", "device", 1)
 }
 
 // shoot takes the pictures of one page.

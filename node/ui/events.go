@@ -107,7 +107,7 @@ func eventRowOf(e *event, c words.Clock) eventRow {
 	if life := lifeOf(e.Type); life != "" {
 		r.What, r.More, r.Type = life, e.Text, ""
 	}
-	if e.Position != nil {
+	if e.Position.known() {
 		r.More = e.Position.text()
 	}
 	if f := e.File; f != nil {

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"encoding/json"
 	"html/template"
 	"net/url"
 	"slices"
@@ -44,7 +45,25 @@ type placeRow struct {
 type position struct {
 	Lat, Lng float64
 	Alt      *float64
+
+	read bool // both coordinates were numbers
 }
+
+// UnmarshalJSON implements json.Unmarshaler. It takes numbers in quotes too, as some programs
+// send them. Anything else is a position that is not known, and never 0, 0.
+func (p *position) UnmarshalJSON(b []byte) error {
+	var said struct{ Lat, Lng, Alt json.Number }
+	_ = json.Unmarshal(b, &said) // what is no number stays empty
+	lat, noLat := said.Lat.Float64()
+	lng, noLng := said.Lng.Float64()
+	*p = position{Lat: lat, Lng: lng, read: noLat == nil && noLng == nil}
+	if alt, err := said.Alt.Float64(); err == nil {
+		p.Alt = &alt
+	}
+	return nil
+}
+
+func (p *position) known() bool { return p != nil && p.read }
 
 // text has five digits: a metre.
 func (p *position) text() string { return degrees(p.Lat) + ", " + degrees(p.Lng) }
@@ -74,12 +93,12 @@ func showLocation(v *visit) (view, error) {
 	}
 	var places []chart.Place
 	for _, e := range events {
-		if e.Position != nil {
+		if e.Position.known() {
 			p.Rows = append(p.Rows, e.Position.row(e.Time, v.clock))
 			places = append(places, chart.Place{Lat: e.Position.Lat, Lng: e.Position.Lng})
 		}
 	}
-	if now := top.Device.Position; len(places) == 0 && now != nil { // the events are older than what is kept
+	if now := top.Device.Position; len(places) == 0 && now.known() { // the events are older than what is kept
 		p.Rows = append(p.Rows, now.row(time.Time{}, v.clock))
 		places = append(places, chart.Place{Lat: now.Lat, Lng: now.Lng})
 	}
