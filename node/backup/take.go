@@ -172,8 +172,12 @@ func (r *run) openShard(ctx context.Context, shard ids.Shard) error {
 		Repeat: true, There: at,
 		Here: func(ctx context.Context) error { return at(ctx, thisNode) },
 	})
-	if errors.Is(err, backend.ErrUnknown) { // which speaks of a change, and here is none
-		return backend.Refuse(backend.ErrBusy, "The leader of shard %s does not answer: try again.", backend.ShardName(shard))
+	switch name := backend.ShardName(shard); {
+	case errors.Is(err, backend.ErrUnknown): // which speaks of a change, and here is none
+		return backend.Refuse(backend.ErrBusy, "The leader of shard %s does not answer: try again.", name)
+	case errors.Is(err, backend.ErrBusy):
+		_, why := backend.Describe(err)
+		return backend.Refuse(backend.ErrBusy, "Shard %s cannot be saved. %s", name, why)
 	}
 	return err
 }
