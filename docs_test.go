@@ -1,0 +1,88 @@
+package dormouse_test
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	codeBlock   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	codeSpan    = regexp.MustCompile("`[^`]*`")
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInAnchor = regexp.MustCompile(`[^\pL\pN_ -]`)
+	pageInCode  = regexp.MustCompile(`\bdocs/[\w/-]+\.md\b`)
+)
+
+// prose is a page without its code blocks.
+func prose(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return codeBlock.ReplaceAllString(string(text), "")
+}
+
+// anchors are those that GitHub gives the headings of a page.
+func anchors(text string) (list []string) {
+	for _, h := range heading.FindAllStringSubmatch(text, -1) {
+		list = append(list, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
+	}
+	return list
+}
+
+func allPages() (list []string) {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+		found, _ := filepath.Glob(pattern) // the patterns are well formed
+		list = append(list, found...)
+	}
+	return list
+}
+
+// Every link leads to a file, and to a heading if it names one. Every page of docs has a
+// link that leads to it.
+func TestLinksInDocs(t *testing.T) {
+	linked := map[string]bool{}
+	for _, page := range allPages() {
+		for _, l := range link.FindAllStringSubmatch(codeSpan.ReplaceAllString(prose(t, page), ""), -1) {
+			file, anchor, _ := strings.Cut(l[1], "#")
+			if strings.Contains(file, "://") {
+				continue
+			}
+			target := page
+			if file != "" {
+				target = path.Join(path.Dir(page), file)
+				linked[target] = true
+			}
+			if _, err := os.Stat(target); err != nil {
+				t.Errorf("%s links to %s, which does not exist", page, l[1])
+			} else if anchor != "" && !slices.Contains(anchors(prose(t, target)), anchor) {
+				t.Errorf("%s links to %s, which has no such heading", page, l[1])
+			}
+		}
+	}
+	for _, page := range allPages() {
+		if inside(page, "docs") && !linked[page] {
+			t.Errorf("no page links to %s: add it to a README", page)
+		}
+	}
+}
+
+func TestPagesNamedInComments(t *testing.T) {
+	pages := allPages()
+	each(t, func(s source) {
+		for _, comment := range s.file.Comments {
+			for _, page := range pageInCode.FindAllString(comment.Text(), -1) {
+				if !slices.Contains(pages, page) {
+					t.Errorf("%s names %s, which does not exist", positions.Position(comment.Pos()), page)
+				}
+			}
+		}
+	})
+}
