@@ -128,7 +128,7 @@ func TestPage(t *testing.T) {
 
 func checkRow(t *testing.T, read map[string][]string, section string, r row) {
 	t.Helper()
-	known := regexp.MustCompile(`^(passes|step D|no procedure|out of scope)\b`)
+	known := regexp.MustCompile(`^(passes|no procedure|out of scope)\b`)
 	at := fmt.Sprintf("%s, %d", section, r.number)
 	if !known.MatchString(r.status) {
 		t.Errorf("%s: status %q", at, r.status)
