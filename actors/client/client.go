@@ -98,6 +98,9 @@ func (c *Client) Owns(token []byte) bool {
 	return c.endpoint.Owns(token) || c.bootstrap != nil && c.bootstrap.owns(token)
 }
 
+// WantsStrays is that of the endpoint.
+func (c *Client) WantsStrays(from wire.ReturnPath) bool { return c.endpoint.WantsStrays(from) }
+
 // Busy reports state that lives in memory alone and is worth keeping.
 func (c *Client) Busy() bool {
 	return c.endpoint.Busy() || c.bootstrap != nil && c.bootstrap.busy()

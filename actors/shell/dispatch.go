@@ -102,6 +102,7 @@ func (l *loop) toHandle(m *message) {
 			return
 		}
 	}
+	l.logStray(s.cells.first(handle), m)
 	l.stray(m)
 }
 
