@@ -37,10 +37,8 @@ func document(text []byte) (root *yaml.Node, err error) {
 			return nil, errors.New("the file is empty: a scenario needs groups and phases")
 		case err == io.EOF:
 			return root, nil
-		case err != nil && bytes.Contains(text, []byte("\n\t")):
-			return nil, fmt.Errorf("%w (indent with spaces, not tabs)", err)
 		case err != nil:
-			return nil, err
+			return nil, explain(text, err)
 		case doc.Content[0].Tag == "!!null":
 		case root != nil:
 			return nil, lineError{doc.Line, errors.New("a second document begins: a file holds one scenario")}
@@ -48,6 +46,21 @@ func document(text []byte) (root *yaml.Node, err error) {
 			root = doc.Content[0]
 		}
 	}
+}
+
+// explain adds the likely cause to a syntax error: what comes along with pasted text.
+func explain(text []byte, err error) error {
+	for i, line := range strings.Split(string(text), "\n") {
+		switch line = strings.TrimLeft(line, " "); {
+		case strings.HasPrefix(line, "\t"):
+			return fmt.Errorf("%w (line %d: indent with spaces, not tabs)", err, i+1)
+		case strings.HasPrefix(line, "```"):
+			return fmt.Errorf("%w (line %d: remove the Markdown fence)", err, i+1)
+		case strings.Contains(line, "\u00a0"):
+			return fmt.Errorf("%w (line %d: replace the no-break space with a plain one)", err, i+1)
+		}
+	}
+	return err
 }
 
 // field is a key of a mapping, and what reads its value.

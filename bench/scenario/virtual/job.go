@@ -110,11 +110,12 @@ func (f *Fleet) attempt(d *device) {
 	}
 }
 
-// powerOff forgets what a device keeps in RAM.
+// powerOff forgets what a device keeps in RAM. It keeps its answers: it is back at
+// once, and must not reboot again for a repeated Execute.
 func (d *device) powerOff() {
 	d.location, d.session = "", nil
 	if d.managed != nil {
-		d.managed.observations, d.managed.answers = nil, nil
+		d.managed.observations = nil
 	}
 }
 

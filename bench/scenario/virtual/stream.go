@@ -77,20 +77,20 @@ func (f *Fleet) feed(s *stream) time.Duration {
 
 // nextDevice takes the devices in turn. It passes over a few busy ones, so that
 // one lost datagram delays one action.
-func (s *stream) nextDevice() (d *device) {
+func (s *stream) nextDevice() *device {
 	g := s.group
 	if s.Once {
 		return &g.devices[s.begun]
 	}
 	turn := g.turn[s.Action]
-	for range max(s.InFlight, maxQueue) {
-		d, turn = &g.devices[turn], (turn+1)%g.Devices
-		if d.job == nil {
+	for ahead := range max(s.InFlight, maxQueue) {
+		if i := (turn + ahead) % g.Devices; g.devices[i].job == nil {
+			turn = i
 			break
 		}
 	}
-	g.turn[s.Action] = turn
-	return d
+	g.turn[s.Action] = (turn + 1) % g.Devices
+	return &g.devices[turn]
 }
 
 // due is when the next job is to begin.

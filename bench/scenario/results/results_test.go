@@ -1,0 +1,112 @@
+package results
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/bench/scenario"
+)
+
+// recorded has a latency of 1 ms in its first phase, and the given one in its second.
+func recorded(t *testing.T, label string, latency time.Duration) *Report {
+	s, err := scenario.Parse([]byte(`
+name: <script>
+groups: [{name: a, devices: 1}]
+phases:
+  - {name: usual, duration: 5s}
+  - name: storm
+    duration: 5s
+    expect: [a.update.p99 <= 1.5x usual, a.update.goodput-floor >= 60%, server.cpu < 20ms, server.disk < 1GiB, a.send.failed = 0]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, u := NewRecorder(s), Usage{Memory: 1 << 20}
+	for i, latency := range []time.Duration{time.Millisecond, latency} {
+		r.BeginPhase(s.Phases[i].Name, u)
+		for _, n := range []int{20, 100, 60, 100, 20} {
+			for range n {
+				r.Counter("a", scenario.Update).Succeed(u.At, latency)
+			}
+			u.At, u.CPU = u.At+time.Second, u.CPU+600*time.Millisecond
+			r.Sample(u, 0)
+		}
+		r.Counter("a", scenario.Update).Fail("4.04")
+		r.EndPhase(u, false)
+	}
+	report := r.Report()
+	report.Label = label
+	return report
+}
+
+func TestVerdicts(t *testing.T) {
+	want := []Verdict{
+		{"storm", "a.update.p99 <= 1.5x usual", "2 ms (usual: 1 ms)", false},
+		{"storm", "a.update.goodput-floor >= 60%", "60 %", true},
+		{"storm", "server.cpu < 20ms", "10 ms", true},
+		{"storm", "server.disk < 1GiB", "not measured", false},
+		{"storm", "a.send.failed = 0", "not measured", false},
+	}
+	if got := recorded(t, "", 2*time.Millisecond).Verdicts; !slices.Equal(got, want) {
+		t.Errorf("got %v\nwant %v", got, want)
+	}
+}
+
+func TestJSONRoundTrip(t *testing.T) {
+	var b bytes.Buffer
+	r := recorded(t, "old", time.Second)
+	_ = r.WriteJSON(&b)
+	if back, err := Read(&b); err != nil || !reflect.DeepEqual(back, r) {
+		t.Errorf("%v\ngot  %+v\nwant %+v", err, back, r)
+	}
+	if _, err := Read(strings.NewReader("{}")); err == nil {
+		t.Error("other JSON passes for a report")
+	}
+}
+
+func TestComparison(t *testing.T) {
+	fast, slow := recorded(t, "fast", time.Millisecond), recorded(t, "slow", 2*time.Millisecond)
+	if got := Regressions(fast, slow, 0.5); !slices.Equal(got, []string{"storm: a.update.p99 is 2 ms in slow, and 1 ms in fast"}) {
+		t.Error(got)
+	}
+	if got := append(Regressions(fast, slow, 1.5), Regressions(slow, fast, 0)...); got != nil {
+		t.Error(got)
+	}
+	var page strings.Builder
+	if err := WriteHTML(&page, fast, slow, &Report{Label: "empty"}); err != nil {
+		t.Fatal(err)
+	}
+	for part, want := range map[string]bool{
+		"2 ms<small>×2.00": true, "slow: 1 of a.update failed: 4.04": true, `<path class="run1" d="M`: true, "ran different scenarios": true,
+		"<script": false, "://": false, "NaN": false, "Inf": false, "Server disk": false,
+	} {
+		if strings.Contains(page.String(), part) != want {
+			t.Errorf("%q in the page: want %t", part, want)
+		}
+	}
+}
+
+func TestLongLinesKeepPeaksAndDips(t *testing.T) {
+	points := make([]point, 86400)
+	for i := range points {
+		points[i] = point{float64(i), 5}
+	}
+	points[777].value, points[778].value = 9, 1
+	if kept := thin(points); len(kept) > 2*maxColumns || !slices.Contains(kept, points[777]) || !slices.Contains(kept, points[778]) {
+		t.Errorf("%d points, or an extreme is lost", len(kept))
+	}
+}
+
+func TestLiveViewRedraws(t *testing.T) {
+	var screen strings.Builder
+	l := Live{To: &screen, Height: 24}
+	for _, s := range recorded(t, "", time.Second).Timeline[:3] {
+		l.Show("usual", s)
+	}
+	if frames := strings.Split(screen.String(), "\x1b[3F\x1b[J"); len(frames) != 3 || !strings.Contains(frames[2], "▂█▅  60/s") {
+		t.Errorf("%q", frames)
+	}
+}

@@ -1,0 +1,96 @@
+package scenario
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const sample = `groups:
+  - {name: a, devices: 100}
+phases:
+  - name: join
+    load: [{group: a, do: register}]
+  - name: run
+    duration: 10s
+    load: [{group: a, do: update, rate: 5/s}]
+    expect: [failed = 0]
+`
+
+// Each row changes the sample, and names a part of the plan or of the error.
+func TestParse(t *testing.T) {
+	for _, tt := range []struct{ old, new, want string }{
+		{"", "\ufeff---\n", "a.register: each device once, 100 in flight"},
+		{"100", "100 000", "100 000 devices"},
+		{"100", "010", ": 10 devices"},
+		{"100", "1, version: 1.0, security: DTLS-CID, loss: 0.5 %", "LwM2M 1.0, lifetime 24h0m0s, TLS_PSK_WITH_AES_128_CCM_8, Connection ID, 0.5 % loss"},
+		{"{name: a, devices: 100}", "&a {name: a, devices: 7}\n  - {<<: *a, name: b}", "group b: 7 devices"},
+		{"10s", "1h30m", "at least 1h30m0s, at most 1h40m0s"},
+		{"5/s", "30/min", "a.update: 0.5/s"},
+		{"rate: 5/s", "every: 50s", "a.update: 2/s"},
+		{"rate: 5/s", "within: 50s", "a.update: each device once, 2/s"},
+		{"5/s", "0, ramp-to: 9", "a.update: 0/s, ramp to 9/s"},
+
+		{"100", "100.000", `line 2: devices: "100.000" is ambiguous`},
+		{"100", "'100,000'", "is not a number like"},
+		{"100", "1.5", "not a whole number"},
+		{"100", "5000000", "not between 1 and 4 000 000"},
+		{"100", "1, loss: 0.1", "is not a share like 0.5%"},
+		{"100", "1, devices: 2", "already defined"},
+		{"100", "1, suite: gcm", "suite needs security"},
+		{"devices", "devises", `line 2: unknown key "devises"`},
+		{"10s", "10", `line 7: duration: "10" is not a time`},
+		{"duration", "timeout", `"run" never ends`},
+		{"10s", "10s\n    timeout: 5s", "takes 10 s, and may take 5s"},
+		{"name: run", "name: join", "two phases"},
+		{"do: register", "do: update", "must register in an earlier phase"},
+		{"a, do: update", "b, do: update", `line 8: group: there is no group "b"`},
+		{"5/s", "5/s, in-flight: 3", "rate and in-flight both set the pace"},
+		{"5/s", "0", "needs ramp-to"},
+		{"do: update", "do: observe", "the server sets its pace"},
+		{"failed = 0", "a.update.p99 < 50", `line 9: expect: "50" is not a time`},
+		{"failed = 0", "a.update.p98 < 1s", `"p98" is not one of`},
+		{"failed = 0", "ok > 2x run", `no earlier phase "run"`},
+		{"phases:", "---\nphases:", "a second document"},
+		{"  - {", "\t- {", "line 2: indent with spaces"},
+		{"", "```yaml\n", "line 1: remove the Markdown fence"},
+		{"duration: ", "duration:\u00a0", "line 7: replace the no-break space"},
+		{sample, "# nothing", "the file is empty"},
+	} {
+		var got string
+		if s, err := Parse([]byte(strings.Replace(sample, tt.old, tt.new, 1))); err != nil {
+			got = err.Error()
+		} else {
+			got = s.String()
+		}
+		if !strings.Contains(got, tt.want) {
+			t.Errorf("%q: got %q, want %q", tt.new, got, tt.want)
+		}
+	}
+}
+
+func TestExamplesAndManual(t *testing.T) {
+	files, _ := filepath.Glob("examples/*.yaml")
+	for _, name := range append(files, "../../docs/load-tests.md") {
+		text, err := os.ReadFile(name)
+		if _, block, found := strings.Cut(string(text), "```yaml\n"); found {
+			text = []byte(block[:strings.Index(block, "```")])
+		}
+		if err == nil {
+			_, err = Parse(text)
+		}
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add([]byte(sample))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if s, err := Parse(text); err == nil && (s.Devices() < 1 || s.Devices() > MaxDevices || s.String() == "") {
+			t.Errorf("accepted:\n%v", s)
+		}
+	})
+}
