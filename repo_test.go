@@ -116,6 +116,8 @@ func TestImportDiamond(t *testing.T) {
 		"node/app": {"bench/device", "bench/load", "bench/provision"},
 		// And its firmware updates.
 		"node/updates": {"bench/api", "bench/device", "bench/nodes", "bench/server"},
+		// Its cases must find the faults of simulated devices.
+		"node/devicecheck": {"bench/device"},
 		// Pages show simulated devices.
 		"node/browser": {"bench/device", "bench/load", "bench/server"},
 		// It looks at the program that all tests share.

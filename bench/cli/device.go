@@ -67,6 +67,7 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.StringVar(&f.send, "send", "", "paths to send by themselves, like /3/0/9,/3303/0/5700")
 	flags.DurationVar(&o.Send.Every, "send-every", time.Minute, "time between two of these")
 	flags.IntVar(&o.Send.History, "send-samples", 1, "samples in each of these, with their times")
+	flags.StringVar((*string)(&o.Fault), "fault", "", fmt.Sprintf("break the specification in one way, for dormouse test-device to find: %v", device.Faults))
 	defineFirmware(flags, &o.Firmware)
 	flags.DurationVar(&o.Ramp, "ramp", 0, "time over which the devices start (default: 2ms each)")
 	flags.Uint64Var(&o.Seed, "seed", 0, "repeat the random choices of this seed (default: others each time)")

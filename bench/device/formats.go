@@ -62,7 +62,7 @@ func (c *Client) carries(f lwm2m.Format, base lwm2m.Path) bool {
 
 // encode is the answer that carries values at base.
 func (c *Client) encode(f lwm2m.Format, base lwm2m.Path, nodes []lwm2m.Node) exchange.Answer {
-	payload, err := content.Append(nil, f, base, nodes, c.content())
+	payload, err := content.Append(nil, f, base, c.product.options.Fault.omit(nodes), c.content())
 	if err != nil {
 		return exchange.Answer{Code: coap.InternalServerError}
 	}

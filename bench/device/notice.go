@@ -56,7 +56,7 @@ func (c *Client) acknowledged(id uint16) {
 // passive cancellation.
 func (c *Client) rejected(id uint16) {
 	for _, w := range c.watches {
-		if w.MessageID == id && w.Sequence > 1 {
+		if w.MessageID == id && w.Sequence > 1 && !c.has(IgnoresReset) {
 			c.drop(w)
 			return
 		}

@@ -30,7 +30,7 @@ func (c *Client) notify(now time.Time) {
 
 // check looks at one observation.
 func (c *Client) check(now time.Time, w *watch) {
-	set := w.Settings(&c.attributes, c.periods(now))
+	set := c.settings(w, now)
 	if state := c.stateOf(w, now); w.Looks(now, set, state) {
 		c.remeasure(w)
 		nodes, code := c.observed(w, now)
@@ -83,6 +83,15 @@ func (c *Client) remeasure(w *watch) {
 	w.measured = slices.ContainsFunc(w.Paths, c.tree.Measured)
 }
 
+// settings say when an observation is notified.
+func (c *Client) settings(w *watch, now time.Time) report.Settings {
+	set := w.Settings(&c.attributes, c.periods(now))
+	if c.has(IgnoresPmax) {
+		set.MaxPeriod = 0
+	}
+	return set
+}
+
 // periods are the defaults of the server object.
 func (c *Client) periods(now time.Time) report.Default {
 	return report.Default{
@@ -116,6 +125,9 @@ func (c *Client) sendNotification(now time.Time, w *watch, con bool, r report.Re
 	}
 	c.keep(now, w.key, a, c.product.options.BlockSize)
 	m := c.notification(w, con, exchange.Slice(&coap.Message{}, a, c.product.options.BlockSize))
+	if c.has(StuckSequence) {
+		w.Sequence = 1
+	}
 	m.AddUint(coap.OptObserve, w.Next())
 	w.MessageID = m.MessageID
 	c.send(now, m)
@@ -165,7 +177,7 @@ func (c *Client) watchDeadline() time.Time {
 	}
 	for _, w := range c.watches {
 		now := w.LookedAt()
-		set := w.Settings(&c.attributes, c.periods(now))
+		set := c.settings(w, now)
 		if w.measured {
 			sensors := c.tree.Sensors()
 			next = earlier(next, w.LooksAt(set, sensors.SampledAt(w.Seen().Sample+1)))

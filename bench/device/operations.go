@@ -150,6 +150,9 @@ func (c *Client) discover(r request) exchange.Answer {
 
 // attached are the attributes that Discover shows.
 func (c *Client) attached(p lwm2m.Path, inherited bool) []query.Attribute {
+	if c.has(HidesAttributes) {
+		return nil
+	}
 	if inherited {
 		return c.attributes.Effective(p)
 	}

@@ -61,6 +61,8 @@ type Options struct {
 	MaxBody int
 	// Firmware is how object 5 behaves.
 	Firmware fota.Options
+	// Fault is how the device breaks the specification; "": it does not.
+	Fault Fault
 	// Params are those of the device's own requests.
 	Params exchange.Params
 	// Listen is told what happens, from the goroutine that drives the device; nil
@@ -131,6 +133,8 @@ func (o Options) validate() error {
 		return fmt.Errorf("device: %q is no binding of LwM2M %s", o.Binding, o.Version)
 	case o.Awake < 0 || o.Every < time.Millisecond:
 		return fmt.Errorf("device: times must be positive, samples a millisecond apart")
+	case o.Fault != "" && !slices.Contains(Faults, o.Fault):
+		return fmt.Errorf("device: fault %q, want one of %v", o.Fault, Faults)
 	case o.BlockSize < 16 || o.BlockSize > 1024:
 		return fmt.Errorf("device: blocks of %d bytes, want 16 to 1024", o.BlockSize)
 	case o.Root != "" && (o.Root[0] != '/' || strings.HasSuffix(o.Root, "/")):

@@ -97,7 +97,7 @@ func (c *Client) update(now time.Time) {
 	c.mustUpdate = false
 	c.offered = c.terms(now)
 	r := query.Registration{
-		Lifetime: c.offered.lifetime, HasLifetime: c.offered.lifetime != c.agreed.lifetime,
+		Lifetime: c.offered.lifetime, HasLifetime: c.offered.lifetime != c.agreed.lifetime && !c.has(SilentLifetime),
 		Binding: c.offered.binding, HasBinding: c.offered.binding != c.agreed.binding,
 	}
 	req := &exchange.Request{Method: coap.POST, Path: c.location, Queries: r.Queries(), Format: lwm2m.FormatNone}
@@ -119,7 +119,7 @@ func (c *Client) objectList() []byte {
 	list := link.ObjectList{Root: c.product.options.Root, Formats: c.product.options.Formats}
 	for _, o := range c.tree.Objects() {
 		p, v := lwm2m.NewPath(o.Definition.ID), c.model.profile.Listed(o.Definition.ID)
-		if o.Definition.ID == 0 {
+		if o.Definition.ID == 0 && !c.has(ListsSecurity) {
 			continue
 		}
 		if !v.IsZero() || len(o.Instances) == 0 {

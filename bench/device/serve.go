@@ -71,7 +71,7 @@ func (c *Client) answer(now time.Time, m *coap.Message) exchange.Answer {
 	if path.IsRoot() && m.Code != coap.FETCH && m.Code != coap.IPATCH {
 		return exchange.Answer{Code: coap.MethodNotAllowed}
 	}
-	return c.do(request{m, path, body, now})
+	return c.doWithFault(request{m, path, body, now})
 }
 
 // do calls the operation that the method means.

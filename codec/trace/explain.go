@@ -231,7 +231,7 @@ func shown(d *Datagram) Shown {
 		s.Parts = []Part{{hex.EncodeToString(d.Raw), "This is no CoAP."}}
 		return s
 	}
-	text := h.kind.String() + " " + cmp.Or(methodNames[h.code], strings.TrimSpace(h.code.String()+" "+codeNames[h.code])) + ", message " + strconv.Itoa(int(h.id))
+	text := h.kind.String() + " " + cmp.Or(methodNames[h.code], CodeText(h.code)) + ", message " + strconv.Itoa(int(h.id))
 	if len(h.token) > 0 {
 		text += ", token " + hex.EncodeToString(h.token)
 	}

@@ -128,3 +128,6 @@ func option(b []byte, before int) (id int, value []byte, n int, ok bool) {
 	}
 	return before + delta, b[n : n+length], n + length, true
 }
+
+// CodeText is a response code with its name, like "4.04 Not Found".
+func CodeText(c coap.Code) string { return strings.TrimSpace(c.String() + " " + codeNames[c]) }

@@ -20,6 +20,7 @@ var List = []Command{
 	{"compare", "show and copy the settings in which two devices differ", Compare},
 	{"profiles", "save the settings of a device under a name", Profiles},
 	{"refusals", "show which devices were refused, and why", Refusals},
+	{"test-device", "run the OMA conformance cases against a device", TestDevice},
 	{"overview", "show what is wrong, grouped by what the devices share", Overview},
 	{"types", "define objects, and what becomes of their values", Types},
 	{"decoders", "manage the services that decode values", Decoders},

@@ -1,0 +1,75 @@
+package devicecheck
+
+import (
+	"fmt"
+	"strings"
+
+	"dormouse/codec/coap"
+)
+
+// attach writes attributes, given like "pmin=10", until the end of the test.
+//
+// Discover does not tell attached attributes from inherited ones. So the undo
+// removes ours, and writes again only those that then differ from before.
+func (t *test) attach(p string, attributes ...string) {
+	before := t.savedAttributes(p)
+	var names, old []string
+	for _, a := range attributes {
+		name, _, _ := strings.Cut(a, "=")
+		if names = append(names, name); before[name] != "" {
+			old = append(old, name+"="+before[name])
+		}
+	}
+	t.onExit(fmt.Sprintf("%s had the attributes %v instead of %v", p, old, attributes), func(t *test) {
+		t.writeAttributes(p, names)
+		after := t.discover(p)[p]
+		var lost []string
+		for _, name := range names {
+			if after[name] != before[name] {
+				lost = append(lost, name+"="+before[name])
+			}
+		}
+		t.writeAttributes(p, lost)
+	})
+	t.writeAttributes(p, attributes)
+}
+
+// savedAttributes skips the test if Discover fails: that is the subject of case 260.
+func (t *test) savedAttributes(p string) map[string]string {
+	if !t.running() {
+		return nil
+	}
+	saving := t.newTest(t.ctx)
+	found := saving.discover(p)
+	if t.abort(saving.err); !saving.running() {
+		t.skip("Discover of %s fails (%s), so its attributes cannot be saved", p, saving.result.Got)
+	}
+	return found[p]
+}
+
+func (t *test) writeAttributes(p string, attributes []string) {
+	if len(attributes) > 0 {
+		t.call("PUT", p+"?"+strings.Join(attributes, "&"), coap.Changed)
+	}
+}
+
+func discoverAttributes(t *test) {
+	t.expectLink(t.discover("/3"), "/3")
+	t.attach("/3", "pmin=10", "pmax=200")
+	found := t.discover("/3")
+	t.expectLink(found, "/3", "pmin=10", "pmax=200")
+	for _, n := range t.known.below("/3") {
+		t.expectLink(found, n.Path.Prefix(3).String())
+	}
+	dim := fmt.Sprintf("dim=%d", len(t.read(errorCodes)))
+	t.expectLink(t.discover(errorCodes), errorCodes, dim)
+}
+
+func inheritedAttributes(t *test) {
+	if found := t.discover(errorCodes)[errorCodes]; found["pmin"]+found["pmax"] != "" {
+		t.skip("%s has attributes already", errorCodes)
+	}
+	t.attach("/3", "pmin=10", "pmax=200")
+	t.attach("/3/0", "pmax=320")
+	t.expectLink(t.discover(errorCodes), errorCodes, "pmin=10", "pmax=320")
+}

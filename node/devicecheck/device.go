@@ -1,0 +1,135 @@
+package devicecheck
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"dormouse/codec/content"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
+)
+
+// device is what is known of the device before the first case. The ETS prescribes
+// configurations; a real device has its own, so cases work with what is there.
+type device struct {
+	server       Server
+	options      Options
+	registration Registration
+	version      lwm2m.Version
+
+	account  string       // its instance of the Server object, like "/1/0"
+	format   lwm2m.Format // for several values: one that works, so that a broken one fails only its own case
+	senml    lwm2m.Format // the same for composite operations
+	known    values       // of /3/0 and the account
+	silences int          // requests in a row without an answer
+}
+
+func (d *device) survey(ctx context.Context) (err error) {
+	if d.registration, err = d.server.Registration(); err != nil {
+		return err
+	}
+	if !d.registration.Registered {
+		return fmt.Errorf("%w: it is not registered", ErrAbsent)
+	}
+	if d.version, err = lwm2m.ParseVersion(d.registration.Version); err != nil {
+		return err
+	}
+	for i, listed := range d.registration.Objects {
+		d.registration.Objects[i], _, _ = strings.Cut(listed, ";ver=")
+	}
+	if err := d.findFormats(ctx); err != nil {
+		return err
+	}
+	d.account = "/1/0"
+	for _, instance := range slices.Backward(d.instances("/1")) { // the first that we may read wins
+		t := d.newTest(ctx)
+		if found := t.read(instance); t.running() {
+			d.account, d.known = instance, append(d.known, found...)
+		} else if t.err != nil {
+			return t.err
+		}
+	}
+	return nil
+}
+
+// findFormats tries the formats, the most preferred last.
+func (d *device) findFormats(ctx context.Context) error {
+	d.format, d.senml = lwm2m.FormatTLV, lwm2m.FormatSenMLCBOR
+	formats := []lwm2m.Format{lwm2m.FormatLwM2MCBOR, lwm2m.FormatTLV, lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLCBOR}
+	if d.version == lwm2m.V1_0 {
+		formats = []lwm2m.Format{lwm2m.FormatJSON, lwm2m.FormatTLV}
+	}
+	for _, f := range formats {
+		t := d.newTest(ctx)
+		found := t.readAs(f, "/3/0")
+		if t.err != nil {
+			return t.err
+		}
+		if !t.running() {
+			continue
+		}
+		if d.format, d.known = f, found; f == lwm2m.FormatSenMLJSON || f == lwm2m.FormatSenMLCBOR {
+			d.senml = f
+		}
+	}
+	return nil
+}
+
+// instances are those of an object that the device has registered.
+func (d *device) instances(object string) []string {
+	return slices.DeleteFunc(slices.Clone(d.registration.Objects), func(p string) bool { return !strings.HasPrefix(p, object+"/") })
+}
+
+// mustSpeak reports a format that the device listed, or that its version demands.
+func (d *device) mustSpeak(f lwm2m.Format) bool {
+	demanded := lwm2m.FormatText
+	if d.version == lwm2m.V1_0 {
+		demanded = lwm2m.FormatTLV
+	}
+	return f == demanded || f == d.format || f == lwm2m.FormatNone || slices.Contains(d.registration.Formats, f)
+}
+
+func (d *device) content() content.Options {
+	return content.Options{Types: model.Core().Types(nil), Root: strings.TrimSuffix(d.registration.RootPath, "/"), Answer: true}
+}
+
+func (d *device) text(p string) string { return d.known.at(p).Text() }
+
+// constants are the values that must be the same in every answer.
+func (d *device) constants() values {
+	return d.known.below(d.account+"/0", d.account+"/7", "/3/0/0", "/3/0/1", "/3/0/2", "/3/0/3", "/3/0/16")
+}
+
+// values are resources with their values.
+type values []lwm2m.Node
+
+// path reads a path that a case or the server wrote. That of a stopped test may be
+// nonsense, and is never sent.
+func path(s string) lwm2m.Path {
+	p, _ := lwm2m.ParsePath(s)
+	return p
+}
+
+func node(p string, v lwm2m.Value) lwm2m.Node { return lwm2m.Node{Path: path(p), Value: v} }
+
+// below are the values at or below any of the paths.
+func (v values) below(paths ...string) (found values) {
+	for _, n := range v {
+		if slices.ContainsFunc(paths, func(p string) bool { return path(p).Contains(n.Path) }) {
+			found = append(found, n)
+		}
+	}
+	return found
+}
+
+func (v values) has(p string) bool { return len(v.below(p)) > 0 }
+
+// at is the zero Value if there is none.
+func (v values) at(p string) lwm2m.Value {
+	if found := v.below(p); len(found) > 0 {
+		return found[0].Value
+	}
+	return lwm2m.Value{}
+}

@@ -1,0 +1,88 @@
+package devicecheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/trace"
+)
+
+// initialRegistration judges the object list that the server keeps and, if the log
+// still has it, the Register itself.
+func initialRegistration(t *test) {
+	t.step = "Register"
+	for _, object := range []string{"/1", "/3"} {
+		t.expect(len(t.instances(object)) > 0, "an instance of "+object+" in the object list", strings.Join(t.registration.Objects, " "))
+	}
+	log, err := t.server.Messages(trace.Kept)
+	t.abort(err)
+	i := slices.IndexFunc(log, func(x trace.Explained) bool { return x.What == "Register" && x.Code == coap.Created.String() })
+	if i < 0 {
+		t.skip("its Register was not recorded")
+		return
+	}
+	t.result.Exchanges = log[i : i+1]
+	m := parse(log[i].Messages[0])
+	if _, inBlocks := m.Option(coap.OptBlock1); inBlocks || len(m.Payload) == 0 {
+		return
+	}
+	t.expect(m.ContentFormat() == lwm2m.FormatLink, "Content-Format 40", m.ContentFormat().String())
+	list, err := link.ParseDiscover(m.Payload, t.content().Root)
+	t.expect(err == nil, "a list of links", fmt.Sprint(err))
+	for _, l := range list {
+		t.expectPublic(l.Path)
+	}
+}
+
+// expectPublic refuses the objects that hold keys (OMA Core 6.2.1).
+func (t *test) expectPublic(p lwm2m.Path) {
+	t.expect(p.IsRoot() || !slices.Contains([]uint16{0, 21, 23}, p.Object()), "nothing of the objects 0, 21 and 23", p.String())
+}
+
+// promptly is how long a device may take for what it is to do at once.
+func (t *test) promptly() time.Duration { return 10 * t.options.Tolerance }
+
+func updateTrigger(t *test) {
+	t.call("POST", t.account+"/8", coap.Changed)
+	t.await("Update", "", t.promptly())
+}
+
+// newLifetime extends the lifetime. A shorter one could end the registration.
+func newLifetime(t *test) {
+	p := t.account + "/1"
+	lifetime := t.read(p).at(p).Int() + 3600
+	change := node(p, lwm2m.Integer(lifetime))
+	t.restoreOnExit(change)
+	t.put(t.format, change)
+	t.await("Update", fmt.Sprintf("lt=%d", lifetime), t.promptly())
+}
+
+// disable first makes sure that the device comes back soon: the default is a day.
+func disable(t *test) {
+	const away = 5 // seconds
+	timeout := node(t.account+"/5", lwm2m.Integer(away))
+	t.need(t.known.has(t.account+"/5") && t.discover(t.account)[t.account+"/4"] != nil, "Disable with a Disable Timeout")
+	t.restoreOnExit(timeout)
+	t.sendValues("PUT", t.account+"/5", t.format, timeout)
+	if t.read(t.account+"/5").at(t.account+"/5").Int() != away {
+		t.skip("the Disable Timeout cannot be shortened")
+	}
+	t.call("POST", t.account+"/4", coap.Changed)
+	t.await("De-register", "", t.promptly())
+	t.await("Register", "", t.options.Timeout+away*time.Second)
+}
+
+func reboot(t *test) {
+	t.call("POST", "/3/0/4", coap.Changed)
+	t.await("Register", "", t.options.Timeout)
+}
+
+func presharedKey(t *test) {
+	t.need(t.registration.SecurityMode == "PSK", "DTLS session")
+	t.read("/3/0")
+}

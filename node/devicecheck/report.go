@@ -1,0 +1,142 @@
+package devicecheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"dormouse/codec/trace"
+)
+
+// Report is one run against one device.
+type Report struct {
+	Endpoint     string    `json:"endpoint"`
+	Version      string    `json:"lwm2mVersion"`
+	Manufacturer string    `json:"manufacturer,omitempty"`
+	Model        string    `json:"model,omitempty"`
+	Firmware     string    `json:"firmware,omitempty"`
+	Started      time.Time `json:"started"`
+	Aborted      string    `json:"aborted,omitempty"` // why the run ended early
+	Results      []Result  `json:"results"`
+}
+
+// Outcome is how a case ended.
+type Outcome string
+
+// Outcomes.
+const (
+	Passed  Outcome = "passed"
+	Failed  Outcome = "failed"
+	Skipped Outcome = "skipped"
+)
+
+// Result is that of one case.
+type Result struct {
+	Case      int               `json:"case"`
+	Title     string            `json:"title"`
+	Outcome   Outcome           `json:"outcome"`
+	Reason    string            `json:"reason,omitempty"` // why it was skipped
+	Step      string            `json:"step,omitempty"`   // at which it failed
+	Expected  string            `json:"expected,omitempty"`
+	Got       string            `json:"got,omitempty"`
+	NotUndone []string          `json:"notUndone,omitempty"` // how things were before
+	Exchanges []trace.Explained `json:"exchanges,omitempty"`
+}
+
+// With lists the cases that had an outcome.
+func (r *Report) With(o Outcome) (cases []int) {
+	for _, result := range r.Results {
+		if result.Outcome == o {
+			cases = append(cases, result.Case)
+		}
+	}
+	return cases
+}
+
+// Clean reports that no case failed, and that all changes were undone.
+func (r *Report) Clean() bool {
+	return !slices.ContainsFunc(r.Results, func(r Result) bool { return r.Outcome == Failed || len(r.NotUndone) > 0 })
+}
+
+// Line is the result in one line.
+func (r Result) Line() string {
+	word := map[Outcome]string{Passed: "pass", Failed: "FAIL", Skipped: "skip"}[r.Outcome]
+	line := fmt.Sprintf("%s  %4d  %s", word, r.Case, r.Title)
+	if r.Reason != "" {
+		line = fmt.Sprintf("%-58s %s", line, r.Reason)
+	}
+	return printable(line)
+}
+
+// page is text for a terminal. What a device says cannot send it control codes.
+type page struct{ strings.Builder }
+
+func (p *page) line(format string, args ...any) {
+	p.WriteString(strings.TrimRight(printable(fmt.Sprintf(format, args...)), " ") + "\n")
+}
+
+func printable(s string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsGraphic(r) {
+			return r
+		}
+		return unicode.ReplacementChar
+	}, s)
+}
+
+// Details is what follows the lines of the cases: each failure with its messages,
+// and the sum. verbose shows the messages of the other cases, too.
+func (r *Report) Details(verbose bool) string {
+	var p page
+	for _, result := range r.Results {
+		if result.Outcome == Failed || verbose && len(result.Exchanges) > 0 {
+			p.result(result, verbose)
+		}
+	}
+	p.line("")
+	for _, result := range r.Results {
+		for _, what := range result.NotUndone {
+			p.line("NOT UNDONE: before case %d, %s", result.Case, what)
+		}
+	}
+	p.line("%s: LwM2M %s, manufacturer %q, model %q, firmware %q", r.Endpoint, r.Version, r.Manufacturer, r.Model, r.Firmware)
+	p.line("%s: %d passed, %d failed, %d skipped", r.Started.Format("2006-01-02 15:04 UTC"),
+		len(r.With(Passed)), len(r.With(Failed)), len(r.With(Skipped)))
+	return p.String()
+}
+
+// detailed is how many exchanges before a failure are shown byte by byte.
+const detailed = 2
+
+func (p *page) result(r Result, verbose bool) {
+	p.line("")
+	p.line("%s", r.Line())
+	if r.Outcome == Failed {
+		p.line("  step      %s", r.Step)
+		p.line("  expected  %s", r.Expected)
+		p.line("  got       %s", r.Got)
+	}
+	for i, x := range r.Exchanges {
+		_, clock, _ := strings.Cut(x.Time, "T")
+		p.line("  %s %s", clock, strings.Join(strings.Fields(fmt.Sprintln(x.What, x.Path, x.Detail, x.Code, x.Answer)), " "))
+		if verbose || i >= len(r.Exchanges)-detailed {
+			for _, m := range x.Messages {
+				p.message(m)
+			}
+		}
+	}
+}
+
+// message shows bytes beside their meaning.
+func (p *page) message(m trace.Shown) {
+	const width = 32 // hex digits
+	from := m.From
+	for _, part := range m.Parts {
+		for digits, text := part.Hex, part.Text; digits != ""; digits = digits[min(width, len(digits)):] {
+			p.line("    %-6s  %-*.*s  %s", from, width, width, digits, text)
+			from, text = "", ""
+		}
+	}
+}

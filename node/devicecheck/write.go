@@ -1,0 +1,192 @@
+package devicecheck
+
+import (
+	"fmt"
+	"slices"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+)
+
+// settings are new values for those of the Server object that the device has: the
+// default periods, the Disable Timeout, and Notification Storing.
+func (t *test) settings() values {
+	return slices.Concat(
+		t.another(t.account+"/2", lwm2m.Integer(101), lwm2m.Integer(102)),
+		t.another(t.account+"/3", lwm2m.Integer(1010), lwm2m.Integer(1020)),
+		t.another(t.account+"/5", lwm2m.Integer(2000), lwm2m.Integer(2001)),
+		t.another(t.account+"/6", lwm2m.Boolean(true), lwm2m.Boolean(false)),
+	)
+}
+
+func (t *test) timeZone() values {
+	changes := slices.Concat(
+		t.another("/3/0/14", lwm2m.String("+02:00"), lwm2m.String("+03:00")),
+		t.another("/3/0/15", lwm2m.String("Europe/Paris"), lwm2m.String("Europe/Rome")),
+	)
+	t.need(len(changes) > 0, "/3/0/14 or /3/0/15")
+	return changes
+}
+
+// another is the one of two values that a resource does not have, if it exists.
+func (t *test) another(p string, a, b lwm2m.Value) values {
+	switch {
+	case !t.known.has(p):
+		return nil
+	case t.known.at(p).Equal(a):
+		return values{node(p, b)}
+	}
+	return values{node(p, a)}
+}
+
+// current reads the instances that some values belong to.
+func (t *test) current(of values) (found values) {
+	for _, n := range of {
+		if instance := n.Path.Prefix(2).String(); !found.has(instance) {
+			found = append(found, t.read(instance)...)
+		}
+	}
+	return found
+}
+
+// restoreOnExit saves the resources that are about to change.
+func (t *test) restoreOnExit(changes ...lwm2m.Node) {
+	t.need(len(changes) > 0, "writable resource for this case")
+	before := t.current(changes)
+	for _, n := range slices.Backward(changes) {
+		p := n.Path.String()
+		t.need(before.has(p), p)
+		old := values{node(p, before.at(p))}
+		t.onExit(fmt.Sprintf("%s had the value %q", p, before.at(p)), func(t *test) {
+			if !t.current(old).at(p).Equal(before.at(p)) {
+				t.put(t.format, old...)
+				t.expectValues(t.current(old), old)
+			}
+		})
+	}
+}
+
+// change has write send new values, and reads them back.
+func (t *test) change(changes values, write func()) {
+	t.restoreOnExit(changes...)
+	write()
+	t.expectValues(t.current(changes), changes)
+}
+
+func (t *test) put(f lwm2m.Format, changes ...lwm2m.Node) {
+	for _, n := range changes {
+		t.expectCode(t.sendValues("PUT", n.Path.String(), f, n), coap.Changed)
+	}
+}
+
+// replace tests a Write of each resource.
+func (t *test) replace(f lwm2m.Format, changes ...lwm2m.Node) {
+	t.change(changes, func() { t.put(f, changes...) })
+}
+
+// update tests one request with all changes.
+func (t *test) update(method, base string, f lwm2m.Format, changes values) {
+	t.change(changes, func() { t.expectCode(t.sendValues(method, base, f, changes...), coap.Changed) })
+}
+
+func setResources(f lwm2m.Format) func(*test) {
+	return func(t *test) { t.replace(f, t.settings()...) }
+}
+
+func setInstance(f lwm2m.Format) func(*test) {
+	return func(t *test) { t.update("POST", t.account, f, t.settings()) }
+}
+
+func writeResource(t *test) { t.replace(t.format, t.settings().below(t.account+"/6")...) }
+
+func partialUpdate(t *test) {
+	t.update("POST", t.account, t.format, t.settings())
+	t.expectValues(t.read(t.account), t.known.below(t.account+"/0", t.account+"/1", t.account+"/7"))
+}
+
+func writeTimeZone(t *test) { t.update("POST", "/3/0", t.format, t.timeZone()) }
+
+func writeComposite(t *test) {
+	t.change(t.settings(), func() {
+		a := t.sendValues("iPATCH", "/", t.senml, t.settings()...)
+		t.optionalOperation(a, "Write-Composite")
+		t.expectCode(a, coap.Changed)
+	})
+}
+
+func writeCompositeObjects(t *test) {
+	t.update("iPATCH", "/", t.senml, slices.Concat(t.settings(), t.timeZone()))
+}
+
+func writeResourceInstance(t *test) {
+	instance := t.instanceOf("/16")
+	identities := t.read(instance).below(instance + "/0")
+	if t.need(len(identities) > 0 && identities[0].Path.IsResourceInstance(), "identity in "+instance); !t.running() {
+		return
+	}
+	identities[0].Value = lwm2m.String("test")
+	t.replace(t.format, identities[0])
+	t.expectValues(t.read(instance), identities)
+}
+
+func writeCollectionPeriod(t *test) {
+	instance := t.instanceOf("/7")
+	t.replace(t.format, node(instance+"/8", lwm2m.Integer(t.read(instance).at(instance+"/8").Int()+60)))
+}
+
+// writeReadOnly writes the Short Server ID that the device has already. Another one
+// would cut off a device that accepts it.
+func writeReadOnly(t *test) {
+	p := t.account + "/0"
+	t.expectCode(t.sendValues("PUT", p, t.format, t.known.below(p)...), coap.MethodNotAllowed)
+}
+
+// deleteOnExit removes an instance that the test may create.
+func (t *test) deleteOnExit(instance string) {
+	t.onExit(instance+" did not exist", func(t *test) {
+		if t.send(request{Method: "GET", URI: instance, Accept: &t.format}).is(coap.Content) {
+			t.call("DELETE", instance, coap.Deleted)
+		}
+	})
+}
+
+func createDevice(t *test) {
+	t.deleteOnExit("/3/1")
+	t.expectCode(t.sendValues("POST", "/3", t.format, node("/3/1/14", lwm2m.String("+02:00"))), coap.MethodNotAllowed)
+}
+
+func deleteDevice(t *test) { t.call("DELETE", "/3/0", coap.MethodNotAllowed) }
+
+// newPortfolio creates an instance under the first free ID.
+func (t *test) newPortfolio() (instance string, identities values) {
+	t.need(len(t.instances("/16")) > 0 || slices.Contains(t.registration.Objects, "/16"), "object /16")
+	taken := t.discover("/16")
+	for id := 0; instance == "" || taken[instance] != nil || taken[instance+"/0"] != nil; id++ {
+		instance = fmt.Sprintf("/16/%d", id)
+	}
+	identities = values{node(instance+"/0/0", lwm2m.String("test device")), node(instance+"/0/1", lwm2m.String("test maker"))}
+	t.call("GET", instance, coap.NotFound) // so that no instance of the device's own is deleted
+	t.deleteOnExit(instance)
+	t.expectCode(t.sendValues("POST", "/16", t.format, identities...), coap.Created)
+	return instance, identities
+}
+
+func createPortfolio(t *test) {
+	instance, identities := t.newPortfolio()
+	t.expectValues(t.read(instance), identities)
+}
+
+func deletePortfolio(t *test) {
+	instance, _ := t.newPortfolio()
+	t.call("DELETE", instance, coap.Deleted)
+	t.call("GET", instance, coap.NotFound)
+}
+
+func installNothing(t *test) {
+	before := t.read("/5/0")
+	if before.at("/5/0/3").Int() != 0 {
+		t.skip("a firmware update is under way")
+	}
+	t.call("POST", "/5/0/2", coap.MethodNotAllowed)
+	t.expectValues(t.read("/5/0"), before.below("/5/0/3", "/5/0/5"))
+}
