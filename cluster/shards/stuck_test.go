@@ -36,16 +36,16 @@ func (w *net) startOn(id ids.Node, h *hanging, found bool) *member {
 }
 
 // answered is the answer to a proposal or a read, and how long it took.
-func answered(t *testing.T, ask func(done func(error))) (error, time.Duration) {
+func answered(t *testing.T, ask func(done func(error))) (time.Duration, error) {
 	t.Helper()
 	begun, done := time.Now(), make(chan error, 1)
 	ask(func(err error) { done <- err })
 	select {
 	case err := <-done:
-		return err, time.Since(begun)
+		return time.Since(begun), err
 	case <-time.After(time.Minute):
 		t.Fatal("nobody answers")
-		return nil, 0
+		return 0, nil
 	}
 }
 
@@ -68,7 +68,7 @@ func TestALeaderWhoseDiskHangsStandsDown(t *testing.T) {
 				func(done func(error)) { was.engine.Read(0, done) },
 				func(done func(error)) { was.engine.Read(ids.System, done) },
 			} {
-				if err, took := answered(t, ask); !errors.Is(err, shards.ErrNotLeader) && !errors.Is(err, shards.ErrLeadershipLost) || took > stuck+time.Second {
+				if took, err := answered(t, ask); !errors.Is(err, shards.ErrNotLeader) && !errors.Is(err, shards.ErrLeadershipLost) || took > stuck+time.Second {
 					t.Errorf("round %d: %v after %v", round, err, took)
 				}
 			}
@@ -77,7 +77,7 @@ func TestALeaderWhoseDiskHangsStandsDown(t *testing.T) {
 				l := w.leader(0)
 				return !st.Leads && l != nil && l != was
 			})
-			if err, _ := answered(t, func(done func(error)) { w.leader(0).engine.Propose(0, put("a", string(rune('a'+round))), done) }); err != nil {
+			if _, err := answered(t, func(done func(error)) { w.leader(0).engine.Propose(0, put("a", string(rune('a'+round))), done) }); err != nil {
 				t.Fatal(err)
 			}
 			if round%2 == 0 {
@@ -104,8 +104,8 @@ func TestANodeThatIsAloneAndHangs(t *testing.T) {
 		for range 3 {
 			before, _ := m.engine.Status(0)
 			h.hang()
-			doubt, _ := answered(t, func(done func(error)) { m.engine.Propose(0, put("a", "doubt"), done) })
-			later, took := answered(t, func(done func(error)) { m.engine.Propose(0, put("b", "never"), done) })
+			_, doubt := answered(t, func(done func(error)) { m.engine.Propose(0, put("a", "doubt"), done) })
+			took, later := answered(t, func(done func(error)) { m.engine.Propose(0, put("b", "never"), done) })
 			if !errors.Is(doubt, shards.ErrLeadershipLost) || !errors.Is(later, shards.ErrNotLeader) || took > time.Second {
 				t.Errorf("%v, %v after %v", doubt, later, took)
 			}

@@ -50,7 +50,7 @@ func TestArgumentsBothWays(t *testing.T) {
 	for _, v := range full {
 		fields := reflect.ValueOf(v)
 		for i := range fields.NumField() {
-			if fields.Field(i).IsZero() {
+			if fields.Field(i).IsZero() && fields.Type().Field(i).Tag.Get("json") != "-" { // "-" stays in the node
 				t.Errorf("%T: %s is not set", v, fields.Type().Field(i).Name)
 			}
 		}

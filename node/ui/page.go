@@ -70,9 +70,6 @@ type visit struct {
 // can says whether he may do something: buttons that the API would refuse are not shown.
 func (v *visit) can(p access.Permissions) bool { return v.by.Permissions.Has(p) }
 
-// words is the present in his zone.
-func (v *visit) words() words.Clock { return v.clock }
-
 // serve lets in who is signed in, carries a form out, and writes the page.
 func (s *site) serve(p page) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
