@@ -48,7 +48,7 @@ func (all runs) charts() (rows [][]chart) {
 		}
 		return actions
 	}
-	for _, name := range slices.Sorted(slices.Values(union(all, actions, func(a Action) string { return a.Name }))) {
+	for _, name := range union(all, actions, func(a Action) string { return a.Name }) {
 		rows = append(rows, slices.Concat(
 			all.chart(name+": goodput", scenario.PerSecond, measure{"successes", func(s Sample) float64 { return s.Actions[name].Rate }}),
 			all.chart(name+": latency", scenario.Seconds,

@@ -3,6 +3,7 @@ package virtual
 import (
 	"bytes"
 	"fmt"
+	"runtime"
 	"testing"
 	"time"
 
@@ -162,5 +163,31 @@ func TestSleepersHearNothing(t *testing.T) {
 		if got := len(f.Outgoing()); got != step.answers {
 			t.Errorf("a ping at %d s got %d answers", step.second, got)
 		}
+	}
+}
+
+// BenchmarkMillion registers a million plain devices, and reports what each then takes.
+func BenchmarkMillion(b *testing.B) {
+	s, err := scenario.Parse([]byte(`
+groups: [{name: a, devices: 1_000_000}]
+phases: [{name: join, load: [{group: a, do: register, within: 100s}], expect: [ok = 1_000_000]}]`))
+	if err != nil {
+		b.Fatal(err)
+	}
+	for b.Loop() {
+		now, r := time.Unix(0, 0), results.NewRecorder(s)
+		f := New(now, s, Options{Plain: []crowd.Server{0}}, r)
+		r.BeginPhase("join", results.Usage{})
+		for f.Begin(now, s.Phases[0]); !f.Done(); {
+			now = now.Add(f.Tick(now))
+			exchangeAll(f, func(m *coap.Message) []*coap.Message { return []*coap.Message{usualReply(m)} })
+		}
+		if report := r.Report(); report.Missed() > 0 {
+			b.Fatal(report.Verdicts)
+		}
+		var memory runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&memory)
+		b.ReportMetric(float64(memory.HeapAlloc)/float64(len(f.devices)), "B/device")
 	}
 }
