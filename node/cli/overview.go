@@ -16,7 +16,8 @@ const overviewUsage = `Usage:
   dormouse overview
 
 Counts the devices by state, and lists those that are late, lost or refused, grouped by
-what they share. FILTER has the words that find the devices of a group.
+what they share. FILTER has the words that find the devices of a group. "unlisted" are
+refused endpoints that have a key and never registered: dormouse refusals names them.
 
 ` + apiUsage
 
@@ -44,10 +45,10 @@ func (p *people) overview() error {
 		return err
 	}
 	out := columns{out: p.Out}
-	err = out.row("DEVICES", "PROBLEM", "PUT ASIDE BY", "FILTER")
+	err = out.row("DEVICES", "PROBLEM", "SHARED", "PUT ASIDE BY", "FILTER")
 	for _, g := range o.Problems {
 		by := cmp.Or(g.Aside, &backend.Aside{}).By
-		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), shown(g.ID), orNone(by), orNone(g.Filter)))
+		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), string(g.Kind), orNone(cmp.Or(g.Cause, g.Shared.Value)), orNone(by), orNone(g.Filter)))
 	}
 	return out.end(err)
 }

@@ -10,7 +10,7 @@ const (
 	// freshUpTo is the number of items up to which each question counts anew.
 	freshUpTo = 10_000
 	// A count is kept for keptPerItem for each item, and for keptAtMost.
-	keptPerItem = 100 * time.Microsecond
+	keptPerItem = 200 * time.Microsecond
 	keptAtMost  = 30 * time.Second
 	// maxCounts bounds the counts that are kept.
 	maxCounts = 64

@@ -10,7 +10,7 @@ func TestCountsAreKeptByTheirSize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c Counts[string]
 		c.Put("small", "s", 10_000)
-		c.Put("middle", "m", 100_000)
+		c.Put("middle", "m", 50_000)
 		c.Put("big", "b", 1_000_000)
 		for _, want := range []string{"mb", "b", "b", ""} {
 			got := ""

@@ -13,9 +13,9 @@ import (
 const Every = time.Minute
 
 // every is how long the statuses of a table are good. It grows with the fleet, from a
-// second to Every at a million devices, so that passes take a small, fixed share of a core.
+// second to Every at 300 000 devices, so that passes take a small share of a core.
 func (r *Roster) every(t *Table) time.Duration {
-	perDevice := Every / 1_000_000
+	perDevice := Every / 300_000
 	if t.columns&(Batteries|Alarms) != 0 { // these cost a look-up for each device
 		perDevice *= 10
 	}

@@ -126,7 +126,7 @@ func showFleetAlarms(v *visit) (view, error) {
 	if err := v.get(backend.AlarmGroupsPath, nil, &all); err != nil {
 		return view{}, err
 	}
-	v.counted(100 * all.Total) // an alarm is read from the store, a device from memory
+	v.pause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each look reads all open alarms
 	p := fleetAlarmsOf(choice, &all, v.clock)
 	p.CanChange = v.can(access.DataWrite)
 	p.AckRequest = v.asRequest(http.MethodPut, choice.changePath("ACKNOWLEDGED"), map[string]any{"status": "ACKNOWLEDGED"})

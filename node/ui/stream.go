@@ -72,9 +72,9 @@ func (v *visit) began(name string, now int64) int64 {
 	return now
 }
 
-// counted says that the page went through so many devices or alarms. Its stream then looks
-// less often: every 10 s for a million.
-func (v *visit) counted(items int64) { v.pause(time.Duration(items) * 10 * time.Microsecond) }
+// counted says that the page went through so many devices. Its stream then looks
+// less often: every 10 s from 100 000 on.
+func (v *visit) counted(items int64) { v.pause(time.Duration(items) * 100 * time.Microsecond) }
 
 // pause sets the least time between two looks of the stream of the page.
 func (v *visit) pause(least time.Duration) {
