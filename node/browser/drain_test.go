@@ -142,6 +142,13 @@ func TestDrainAndStop(t *testing.T) {
 	if _, err := a.Expect(http.StatusConflict, http.MethodPost, "/cluster/nodes/b/stop", ""); err != nil {
 		t.Error(err)
 	}
+
+	// It fails all the same: the overview still comes, and says what it cannot see.
+	nodes[1].stop()
+	operator.visit("/ui/cluster")
+	operator.see("not served")
+	operator.visit("/ui/")
+	operator.see("Not all devices can be seen now")
 	owner.expected("/ui/events") // the streams broke
 	operator.expected("/ui/events")
 }

@@ -53,6 +53,18 @@ func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
 	return o, nil
 }
 
+// treeIfReadable is the groups, or none. They lie in all shards, and an overview must come
+// also while a shard has no leader.
+func (f *Fleet) treeIfReadable(ctx context.Context) tree {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	groups, err := f.tree(ctx)
+	if err != nil {
+		f.logger.Debug("the overview does without groups", "error", err)
+	}
+	return groups
+}
+
 // summary is one node's part of an overview (docs/formats/calls.md).
 type summary struct {
 	Cohorts    []triage.Cohort         `json:"cohorts,omitempty"`

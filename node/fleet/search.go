@@ -82,7 +82,9 @@ func (f *Fleet) lookAll(ctx context.Context, s words.Search, a lookArgs) (all lo
 		return all, gaps, errors.New("fleet: there is no table of devices")
 	}
 	a.Tenant, a.Words, a.Wait = f.whose.tenant, s.String(), lookFor
-	if a.Groups, a.Tree, err = f.groupsOf(ctx, &s, a.Count); err != nil {
+	if a.Summary {
+		a.Tree = f.treeIfReadable(ctx)
+	} else if a.Groups, a.Tree, err = f.groupsOf(ctx, &s, a.Count); err != nil {
 		return all, gaps, err
 	}
 	all.Census = census{}

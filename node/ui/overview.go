@@ -80,8 +80,8 @@ func showOverview(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	known := o.Total
-	if !o.Gaps.None() && known == 0 {
+	known := o.Total + int64(len(o.Missing)) // shards that do not answer may have devices
+	if o.Counting > 0 && known == 0 {
 		if some, err := v.anyDevice(); some || err != nil {
 			known = 1
 		}
