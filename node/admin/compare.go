@@ -3,7 +3,6 @@ package admin
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -174,13 +173,11 @@ func (s *site) saveProfile(w http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	switch _, err := s.profiles.Get(callerOf(r), n.Name); {
-	case err == nil && !n.Replace:
-		return answer{}, backend.Refuse(backend.ErrConflict, "There is a profile %q already: choose another name, or replace it.", n.Name)
-	case err != nil && !errors.Is(err, backend.ErrNotFound):
-		return answer{}, err
+	save := s.profiles.Create
+	if n.Replace {
+		save = s.profiles.Put
 	}
-	if err := s.profiles.Put(r.Context(), callerOf(r), n.Profile); err != nil {
+	if err := save(r.Context(), callerOf(r), n.Profile); err != nil {
 		return answer{}, err
 	}
 	body, err := json.Marshal(n.Profile)

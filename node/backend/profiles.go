@@ -17,6 +17,8 @@ type Profiles interface {
 	List(by *access.Principal, after string, limit int) ([]compare.Profile, error)
 	// Get returns ErrNotFound where there is none of that name.
 	Get(by *access.Principal, name string) (compare.Profile, error)
+	// Create stores one, or returns ErrConflict where its name is taken.
+	Create(ctx context.Context, by *access.Principal, p compare.Profile) error
 	// Put stores one, in place of any that has its name.
 	Put(ctx context.Context, by *access.Principal, p compare.Profile) error
 	Remove(ctx context.Context, by *access.Principal, name string) error

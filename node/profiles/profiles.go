@@ -42,6 +42,12 @@ func (s Store) Get(by *access.Principal, name string) (compare.Profile, error) {
 	return d.Record, err
 }
 
+// Create implements backend.Profiles.
+func (s Store) Create(ctx context.Context, by *access.Principal, p compare.Profile) error {
+	_, err := s.group.Define(ctx, by, kind.Creating(p.Name, p))
+	return err
+}
+
 // Put implements backend.Profiles.
 func (s Store) Put(ctx context.Context, by *access.Principal, p compare.Profile) error {
 	_, err := kind.Put(ctx, s.group, by, p.Name, p, 0)

@@ -25,12 +25,19 @@ func (k *Kind[T]) Storing(name string, record T, revision uint64) Edit {
 	if err != nil {
 		err = fmt.Errorf("system: a record of %s: %w", k.name, err)
 	}
-	return Edit{definitionShape{k.name, name, revision, raw}, err}
+	return Edit{definitionShape{Kind: k.name, Name: name, Revision: revision, Record: raw}, err}
+}
+
+// Creating is the step that stores a definition unless its name is taken (backend.ErrConflict).
+func (k *Kind[T]) Creating(name string, record T) Edit {
+	e := k.Storing(name, record, 0)
+	e.shape.New = true
+	return e
 }
 
 // Removing is the step that removes one; revision as of Storing.
 func (k *Kind[T]) Removing(name string, revision uint64) Edit {
-	return Edit{shape: definitionShape{k.name, name, revision, nil}}
+	return Edit{shape: definitionShape{Kind: k.name, Name: name, Revision: revision}}
 }
 
 // Put stores one in the tenant that he acts in, and returns its revision when this node has
@@ -64,6 +71,7 @@ type definitionShape struct {
 	Name     string          `json:"name"`
 	Revision uint64          `json:"revision,omitempty"`
 	Record   json.RawMessage `json:"record,omitempty"`
+	New      bool            `json:"new,omitempty"` // the name must be free
 }
 
 var define = NewMethod("define", owner.Once, (*Group).define)
@@ -105,6 +113,9 @@ func (c *Change) define(d *definitionShape, revision uint64, have map[*rules]int
 	value, found, err := c.Get(wire.ClassDefinition, key)
 	if err != nil {
 		return err
+	}
+	if found && d.New {
+		return backend.Refuse(backend.ErrConflict, "There is a %s %q already: choose another name, or replace it.", k.name, d.Name)
 	}
 	var before json.RawMessage
 	if found {

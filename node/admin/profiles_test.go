@@ -1,0 +1,25 @@
+package admin_test
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	"dormouse/node/backend"
+)
+
+func TestSimultaneousSavesOfAProfile(t *testing.T) {
+	w, _ := inhabited(t, "POST "+backend.ProfilesPath)
+	const body = `{"name":"pump","replace":%t,"values":[{"path":"/1/0/1","type":"Integer","value":60}]}`
+	statuses := make([]int, 4)
+	var saving sync.WaitGroup
+	for i := range statuses {
+		saving.Go(func() { statuses[i] = w.do("POST", backend.ProfilesPath, fmt.Sprintf(body, false)).status })
+	}
+	saving.Wait()
+	if slices.Sort(statuses); !slices.Equal(statuses, []int{201, 409, 409, 409}) {
+		t.Errorf("answered %v, want one success", statuses)
+	}
+	w.want(201, "POST", backend.ProfilesPath, fmt.Sprintf(body, true))
+}
