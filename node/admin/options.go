@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -66,7 +67,7 @@ func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	o := optionAt(r)
-	if json.Unmarshal(body, o) != nil || members.Get("value") == nil {
+	if json.Unmarshal(body, o) != nil || !bytes.HasPrefix(members.Get("value"), []byte(`"`)) {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "An option has the texts category, key and value.")
 	}
 	if r.Method == http.MethodPut && o.Name() != optionAt(r).Name() {

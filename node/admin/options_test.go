@@ -21,6 +21,8 @@ func TestTenantOptions(t *testing.T) {
 	for _, body := range []string{`{}`, `{"value":1}`, `{"key":"other","value":"x"}`, `{"value":"` + strings.Repeat("x", 20000) + `"}`} {
 		w.want(422, "PUT", one, body)
 	}
+	w.want(422, "PUT", one, `{"value":null}`)
+	w.want(200, "PUT", one, `{"value": ""}`)
 	w.want(422, "POST", all, `{"key":"theme","value":"x"}`)
 	w.want(422, "PUT", all+"/mail/credentials.password", `{"value":"x"}`)
 	w.want(204, "DELETE", one, "")
