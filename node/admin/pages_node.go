@@ -26,6 +26,7 @@ var peoplePages = map[string]page{
 	"DELETE " + optionPath:                            {does: "Remove an option"},
 	"GET " + systemOptionsPath:                        {does: "List what clients ask of a platform before they begin", answer: "Object"},
 	"GET " + systemOptionsPath + "/{category}/{key}":  {does: "Show one of them", answer: "Object"},
+	"GET " + applicationPath:                          {does: "Always 403: only a microservice has a current application", status: http.StatusForbidden, answer: "Error"},
 	"GET " + applicationsPath:                         {does: "List applications: there are none", answer: "Object"},
 	"POST " + oauthPath: {does: "Sign a browser in: its session is the cookie authorization, and each change needs the value of the cookie XSRF-TOKEN as the header X-XSRF-TOKEN", query: "tenant_id",
 		form: tree{"application/x-www-form-urlencoded": tree{"type": "object", "required": []string{"grant_type", "username", "password"}, "properties": tree{

@@ -19,6 +19,7 @@ const (
 	optionsPath       = "/tenant/options"
 	systemOptionsPath = "/tenant/system/options"
 	applicationsPath  = "/application/applicationsByUser/{user}"
+	applicationPath   = "/application/currentApplication"
 )
 
 func (s *site) startRoutes(version string) map[string]resource {
@@ -32,6 +33,7 @@ func (s *site) startRoutes(version string) map[string]resource {
 		systemOptionsPath:                       {area: "tenant", methods: get(anybody(listed("options", system)))},
 		systemOptionsPath + "/{category}/{key}": {area: "tenant", methods: get(anybody(oneOption(system)))},
 		applicationsPath:                        {area: "application", methods: get(none("applications"))},
+		applicationPath:                         {area: "application", methods: get(anybody(currentApplication))},
 	}
 }
 
@@ -49,6 +51,11 @@ func loginOptions(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	return shownJSON(map[string]any{"self": self, "loginOptions": []map[string]any{{
 		"id": "basic", "self": self + "/basic", "type": "BASIC", "userManagementSource": "INTERNAL", "visibleOnLoginPage": true,
 	}}})
+}
+
+// currentApplication refuses, as the platform does for all but the bootstrap user of a microservice.
+func currentApplication(http.ResponseWriter, *http.Request) (answer, error) {
+	return answer{}, backend.Refuse(backend.ErrForbidden, "Only a microservice has a current application, and this server hosts none.")
 }
 
 // listed is a whole list in one page.

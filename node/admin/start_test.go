@@ -23,5 +23,6 @@ func TestStartOfWebClients(t *testing.T) {
 			t.Errorf("%s: %s", path, r.body)
 		}
 	}
+	w.want(403, "GET", "/application/currentApplication", "")
 	w.want(404, "GET", "/tenant/system/options/messaging/provider", "")
 }
