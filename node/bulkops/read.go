@@ -121,7 +121,7 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 
 // targets lists those behind a device that are in one of the states, over all shards.
 func (s *Service) targets(ctx context.Context, j *job, after ids.Object, limit int, in []state) (list []target, err error) {
-	stored := j.Counts.total() > countNow && len(in) > 0 && !slices.Contains(in, executing)
+	stored := j.Counts.total() > countNow && len(in) > 0
 	for _, shard := range s.shardsBehind(j, after) {
 		some, err := listTargets.Call(ctx, s, listArgs{address{shard, j.ID}, after, limit - len(list), in, stored})
 		if list = append(list, some...); err != nil || len(list) == limit {

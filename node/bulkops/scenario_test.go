@@ -186,6 +186,27 @@ func TestFromScheduleToRetry(t *testing.T) {
 	})
 }
 
+// A large job lists its devices by their stored states, so a count must store each change.
+func TestCountStoresStates(t *testing.T) {
+	scenario(t, func(w *world) {
+		relay := w.relays(1)[0]
+		id := w.create(byID(relay), read)
+		pass(time.Second)
+		key := relay.Append(wire.BulkKey(wire.BulkTarget, "", id))
+		for _, step := range []struct {
+			status platform.Status
+			stored byte
+		}{{platform.Executing, 2}, {platform.Successful, 3}} {
+			w.report(w.operations(id)[0], step.status, "")
+			pass(2 * time.Minute)
+			record, found, err := w.Env.State.Get(w.Env.Shards.OfObject(relay), wire.ClassBulk, key, nil)
+			if !found || record[1] != step.stored {
+				w.Fatalf("%s is stored as %x, %v", step.status, record, err)
+			}
+		}
+	})
+}
+
 // Writes and answers are lost, the service restarts, and a second one works on the same job
 // as a deposed leader would.
 func TestExactlyOnceUnderFaults(t *testing.T) {

@@ -132,25 +132,25 @@ func (p part) start(ctx context.Context, t *target, n platform.NewOperation) err
 	return nil
 }
 
-// countTargets also stores the outcome of operations that have ended. They need not be read
-// again then, and may be deleted.
+// countTargets also stores the states that it finds. So a list by state reads few operations,
+// and those that have ended may be deleted.
 func (s *Service) countTargets(ctx context.Context, at owner.Here, a *address) (c counts, err error) {
 	p, err := s.current(ctx, at, a.Job)
 	if err != nil {
 		return c, err
 	}
 	err = p.chunks(ctx, 0, func(list []target) (bool, error) {
-		var ended []target
+		var changed []target
 		for _, t := range list {
 			stored := t.State
 			if err := p.refresh(&t); err != nil {
 				return false, err
 			}
-			if c.add(&t); stored == pending && t.State > executing {
-				ended = append(ended, t)
+			if c.add(&t); t.State != stored {
+				changed = append(changed, t)
 			}
 		}
-		return true, p.move(ctx, pending, ended)
+		return true, p.move(ctx, pending, changed)
 	})
 	c.trim()
 	return c, err

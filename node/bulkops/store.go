@@ -126,9 +126,9 @@ func (p part) chunks(ctx context.Context, after ids.Object, visit func([]target)
 	}
 }
 
-// refresh gives a pending target the state that its operation has now.
+// refresh gives an open target the state that its operation has now.
 func (p part) refresh(t *target) error {
-	if t.State != pending {
+	if !t.State.open() {
 		return nil
 	}
 	record, found, err := p.env.State.Get(p.at.Shard(), wire.ClassOperation, wire.OperationKey(t.Operation), nil)
@@ -149,7 +149,7 @@ func (p part) refresh(t *target) error {
 	return nil
 }
 
-// move commits those of the targets whose stored state is still from.
+// move commits those of the targets whose stored state is still from. The open states count as one.
 func (p part) move(ctx context.Context, from state, targets []target) error {
 	if len(targets) == 0 {
 		return nil
@@ -161,7 +161,7 @@ func (p part) move(ctx context.Context, from state, targets []target) error {
 				if err != nil {
 					return err
 				}
-				if stored == from {
+				if stored == from || stored.open() && from.open() {
 					fx.Batch.Put(wire.ClassBulk, p.key(t.Device), t.record())
 				}
 			}

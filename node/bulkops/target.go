@@ -18,13 +18,16 @@ type state int
 const (
 	planned state = iota
 	pending
-	executing // never stored: a target stays pending until its operation has ended
+	executing // stored by a count; the operation may become pending again
 	successful
 	failed
 	skipped // the job was stopped before the device got its operation
 	removed // the device or its operation was deleted
 	states
 )
+
+// open reports that the target has an operation which has not ended.
+func (s state) open() bool { return s == pending || s == executing }
 
 var stateNames = [states]string{"PLANNED", "PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "SKIPPED", "REMOVED"}
 
