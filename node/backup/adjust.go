@@ -93,7 +93,9 @@ func (r *restore) bulkOperation(shard ids.Shard, key, value []byte) error {
 			Command struct{ Text string } `json:"c8y_Command"`
 		}
 		_ = json.Unmarshal(prototype, &op) // what cannot be read is not repeated
-		return r.RerunOperations || op.Retry || op.Command.Text != "" && repeatable(op.Command.Text, 0)
+		lines, _ := command.Parse(op.Command.Text)
+		rollout := slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil })
+		return r.RerunOperations || op.Retry || op.Command.Text != "" && !rollout && repeatable(op.Command.Text, 0)
 	})
 	if stopped != nil {
 		r.batch(shard).Put(wire.ClassBulk, key, stopped)

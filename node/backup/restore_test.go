@@ -134,6 +134,7 @@ func TestRestoredBulkOperations(t *testing.T) {
 		stops            bool
 	}{
 		{"2026", `{"c8y_Command":{"text":"execute /3/0/5"}}`, 3, true},
+		{"2026", `{"c8y_Command":{"text":"fwupdate meter;2.0;/inventory/binaries/7"}}`, 3, true},
 		{"2026", `{"c8y_Restart":{}}`, 3, true},
 		{"2026", `{"c8y_Restart":{},"retry":true}`, 3, false},
 		{"2026", `{"c8y_Command":{"text":"read /3/0"}}`, 3, false},
