@@ -402,9 +402,12 @@ func TestFirmwareIsLookedUpOnce(t *testing.T) {
 	scenario(t, func(w *world) {
 		w.meters("meter", 1)
 		w.Object(`{"name":"meter","type":"c8y_Firmware","version":"2.0","url":"https://firmware.example.com/2"}`)
+		w.Object(`{"name":"valve","type":"c8y_Firmware","version":"1","url":"https://firmware.example.com/v","c8y_Filter":{"type":"valve"}}`)
 		for prototype, want := range map[string]string{
 			`{"c8y_Firmware":{"name":"meter","version":"2.0"}}`: `{"c8y_Firmware":{"name":"meter","version":"2.0","url":"https://firmware.example.com/2"}}`,
 			`{"c8y_Firmware":{"name":"meter","version":"2.1"}}`: `no version "2.1"`,
+
+			`{"c8y_Firmware":{"name":"valve","version":"1","url":"https://firmware.example.com/v"}}`: `is for devices of type "valve"`,
 		} {
 			b, err := w.jobs.Create(w.Context(), w.request(`"filter":"*","startDate":"2027-01-01","operationPrototype":`+prototype), "", noKey)
 			if got := fmt.Sprint(string(b.Prototype), err); !strings.Contains(got, want) {

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
 	"dormouse/codec/ids"
@@ -23,6 +25,7 @@ const (
 type firmwareHost struct {
 	images             firmware.Images
 	resolving, reading imageWork
+	repositoryReads    singleflight.Group // by tenant
 }
 
 // imageWork are the jobs for which a goroutine runs.

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,6 +59,8 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 		packages, err = f.packagesOfFile(ctx, file)
 	} else if u.URL == "" {
 		packages, err = f.findPackage(ctx, u)
+	} else {
+		packages, err = f.packagesOfURL(ctx, u.URL)
 	}
 	if err != nil {
 		return err
@@ -98,6 +101,20 @@ func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages [
 		}
 		for _, p := range parents.Items {
 			packages = append(packages, backend.FirmwarePackage{Name: p.Name, DeviceType: memberText(&p, "c8y_Filter", "type")})
+		}
+	}
+	return packages, err
+}
+
+// packagesOfURL finds those that have a version at a foreign URL. The devices of a bulk operation
+// come a hundred at a time, and share one read of the repository.
+func (f *Fleet) packagesOfURL(ctx context.Context, address string) (packages []backend.FirmwarePackage, err error) {
+	all, err, _ := f.updates.repositoryReads.Do(f.whose.tenant, func() (any, error) {
+		return f.FirmwarePackages(context.WithoutCancel(ctx), "")
+	})
+	for _, p := range all.(backend.FirmwarePackages).Packages {
+		if slices.ContainsFunc(p.Versions, func(v backend.FirmwareVersion) bool { return v.URL == address }) {
+			packages = append(packages, p)
 		}
 	}
 	return packages, err
