@@ -16,7 +16,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassClaim: "settled by who asked", wire.ClassName: "settled by who asked",
 		wire.ClassObject: "of no device", wire.ClassBinary: "of no device", wire.ClassBytes: "of no device",
 		wire.ClassJob: "of the connector device", wire.ClassPiece: "of the connector device",
-		wire.ClassImage: "of no device", wire.ClassSideSessions: "closed with the main session",
+		wire.ClassImage: "of no device", wire.ClassBulk: "goes with its bulk operation", wire.ClassSideSessions: "closed with the main session",
 		wire.ClassOnce: "ends by itself", wire.ClassMeta: "of the shard",
 		wire.ClassMeasurement: "goes by its age", wire.ClassChunk: "goes by its age", wire.ClassReport: "goes by its age", wire.ClassFile: "goes with its event",
 		wire.ClassFirmware: "where the contact says that there is a job",

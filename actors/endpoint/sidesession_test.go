@@ -47,8 +47,8 @@ func newPullWorld(t *testing.T) *pullWorld {
 	w.giveKey(1)
 	w.first = w.connect(1)
 	w.say(w.first, newRegister, "2.01")
-	w.e.firmware = &firmwareRun{job: &firmware.Job{Holder: firmware.Holder{Endpoint: w.e.id}, Stage: firmware.Pull}}
-	w.e.at.Updating, w.e.saveContact = true, true
+	w.handle(&Submit{Text: "fwupdate meter;2;coaps://localhost/image", Reply: func(OperationView, error) {}})
+	w.e.job().Stage = firmware.Pull
 	w.handle(Tick{})
 	return w
 }
