@@ -90,7 +90,16 @@
   function same(at, html) {
     const t = document.createElement(at.tagName);
     t.innerHTML = html;
-    return still(t) === still(at) && t.querySelectorAll("*").length === at.querySelectorAll("*").length;
+    return still(t) === still(at) && wordless(t) === wordless(at);
+  }
+
+  /**
+   * wordless is what the elements show or do without a text: states of buttons, links, drawings.
+   * @param {Element} of
+   */
+  function wordless(of) {
+    const names = ["aria-pressed", "value", "href", "d", "width"];
+    return JSON.stringify([...of.querySelectorAll("*")].map((e) => names.map((name) => e.getAttribute(name))));
   }
 
   /**
