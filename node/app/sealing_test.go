@@ -29,13 +29,19 @@ func sealed(t *testing.T, data string, file ...string) config.Config {
 func keyOf(b byte) string { return hex.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 
 // once starts and stops a node; the log is returned.
-func once(c config.Config) (log string, err error) {
-	var words bytes.Buffer
+func once(c config.Config) (log string, err error) { return runUntil(c, "") }
+
+// runUntil runs a node until its log has a text.
+func runUntil(c config.Config, text string) (log string, err error) {
+	var words words
 	a, err := app.New(c, app.Options{Store: small, Logger: slog.New(slog.NewTextHandler(&words, nil))})
 	if err != nil {
 		return words.String(), err
 	}
-	err = errors.Join(a.Start(), a.Stop())
+	if err = a.Start(); err == nil {
+		pollFor(func() bool { return strings.Contains(words.String(), text) })
+	}
+	err = errors.Join(err, a.Stop())
 	return words.String(), err
 }
 
@@ -94,7 +100,7 @@ func TestSealKeyRotation(t *testing.T) {
 		{[]string{keyOf(1)}, false, ""},
 		{[]string{keyOf(2)}, true, ""},
 	} {
-		log, err := once(sealed(t, data, c.keys...))
+		log, err := runUntil(sealed(t, data, c.keys...), c.says)
 		if (err == nil) != c.ok || err != nil && !errors.Is(err, app.ErrSealKey) || !strings.Contains(log, c.says) {
 			t.Errorf("with %.4s: %v; %s", c.keys, err, log)
 		}

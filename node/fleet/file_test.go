@@ -46,9 +46,12 @@ func TestFilesOfCommands(t *testing.T) {
 		if err != nil || &again[0] != &got[0] {
 			t.Errorf("the next device gets a copy, %v", err)
 		}
-		if pass(3 * wholeFileAge); len(n.files.last) > 0 {
+		pass(3 * wholeFileAge)
+		n.files.mu.Lock()
+		if len(n.files.last) > 0 {
 			t.Errorf("%d files are kept although nobody reads them", len(n.files.last))
 		}
+		n.files.mu.Unlock()
 		for _, id := range []ids.Object{others.ID, long.ID, 77} {
 			if _, err := n.In("t1").file(id.String()); !errors.Is(err, endpoint.ErrNoFile) {
 				t.Errorf("file %s: %v", id, err)
