@@ -134,6 +134,7 @@ func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventL
 		CacheSize:                   o.CacheBytes + 2*o.MemTableBytes,
 		MemTableSize:                uint64(o.MemTableBytes),
 		MemTableStopWritesThreshold: memTables,
+		L0CompactionThreshold:       8,
 		L0StopWritesThreshold:       24,
 		FormatMajorVersion:          formatMajor,
 		CompactionConcurrencyRange:  func() (int, int) { return 1, 2 },
