@@ -186,6 +186,8 @@ type Shard struct {
 	ID  ids.Shard
 	Era uint32 // of this leadership, and of no other in the life of the process
 
+	lastList listCache
+
 	// Served is kept by whoever runs the shard: Resume, Note and Mark.
 	Served Served
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -56,7 +57,7 @@ func (e *Endpoint) tell(now time.Time, t lifecycle.Type, text string, fx *Effect
 // registeredText is what is new with a Register.
 func (e *Endpoint) registeredText(peer netip.AddrPort) string {
 	r := e.reg()
-	return fmt.Sprintf("from %s, LwM2M %s, lifetime %d s", peer, r.Version, r.Lifetime)
+	return "from " + peer.String() + ", LwM2M " + r.Version.String() + ", lifetime " + strconv.FormatInt(r.Lifetime, 10) + " s"
 }
 
 // outline is what of a registration an Update tells of when it changes it.

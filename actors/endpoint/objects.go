@@ -22,17 +22,17 @@ func (e *Endpoint) registeredList(m *coap.Message, q *query.Registration, body [
 	case len(body) == 0:
 		return profile, 0, ""
 	}
-	list, code, reason = objectList(m, body, "")
+	list, code, reason = e.objectList(m, body, "")
 	return mergeLists(list, profile), code, reason
 }
 
 // objectList reads the list of a Register or an Update. root is the one that an
 // Update's list may leave out.
-func objectList(m *coap.Message, body []byte, root string) (list link.ObjectList, code coap.Code, reason string) {
+func (e *Endpoint) objectList(m *coap.Message, body []byte, root string) (list link.ObjectList, code coap.Code, reason string) {
 	if f := m.ContentFormat(); f != lwm2m.FormatLink && f != lwm2m.FormatNone {
 		return list, coap.BadRequest, "the object list is no application/link-format"
 	}
-	list, err := link.ParseUpdate(body, root)
+	list, err := e.shard.lastList.parse(body, root)
 	if err != nil {
 		return list, coap.BadRequest, err.Error()
 	}
@@ -54,6 +54,31 @@ func mergeLists(list, profile link.ObjectList) link.ObjectList {
 			list.Objects = append(list.Objects, o)
 		}
 	}
-	slices.SortFunc(list.Objects, func(a, b link.Object) int { return a.Path.Compare(b.Path) })
+	if len(list.Objects) > listed {
+		slices.SortFunc(list.Objects, func(a, b link.Object) int { return a.Path.Compare(b.Path) })
+	}
 	return list
+}
+
+// listCache is the object list that a shard parsed last. Devices of one model send the same
+// bytes, so their registrations share one list. Nobody changes a list in place.
+type listCache struct {
+	body, root string
+	list       link.ObjectList
+}
+
+// maxCachedList is in bytes of link format.
+const maxCachedList = 4096
+
+// parse is link.ParseUpdate.
+func (c *listCache) parse(body []byte, root string) (link.ObjectList, error) {
+	if len(body) > 0 && c.body == string(body) && c.root == root {
+		return c.list, nil
+	}
+	list, err := link.ParseUpdate(body, root)
+	if err == nil && len(body) <= maxCachedList {
+		list.Objects = slices.Clip(list.Objects) // an append makes a copy
+		*c = listCache{string(body), root, list}
+	}
+	return list, err
 }

@@ -97,7 +97,7 @@ func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
 		return false
 	}
 	if len(body) > 0 {
-		list, code, reason := objectList(&d.Message, body, e.reg().Objects.Root)
+		list, code, reason := e.objectList(&d.Message, body, e.reg().Objects.Root)
 		if reason != "" {
 			e.refuse(now, d, code, UpdateRefused, reason, fx)
 			return false
