@@ -30,6 +30,21 @@ type record struct {
 	era    uint32
 	since  time.Time // it is whole from here on
 	places []*list.Element
+
+	requests [lookBack]uint16 // message IDs of the newest requests
+}
+
+// newRequest takes note of a request, and reports that it repeats no recent one. That spares
+// most messages the search through the exchanges.
+func (r *record) newRequest(d *Datagram) bool {
+	h, ok := headerOf(d.Raw)
+	if !ok || !h.code.IsRequest() {
+		return false
+	}
+	seen := slices.Contains(r.requests[:], h.id)
+	copy(r.requests[1:], r.requests[:])
+	r.requests[0] = h.id
+	return !seen
 }
 
 type place struct {
@@ -85,6 +100,9 @@ func (b *Book) Add(of ids.Endpoint, era uint32, m Clean) {
 
 // taker is the exchange that a datagram belongs to, nil for a new one.
 func (b *Book) taker(r *record, d *Datagram, bootstrap bool) *place {
+	if r.newRequest(d) {
+		return nil
+	}
 	for i, n := len(r.places)-1, 0; i >= 0 && n < lookBack; i, n = i-1, n+1 {
 		if p := r.places[i].Value.(*place); p.Bootstrap == bootstrap && p.takes(d) {
 			return p
