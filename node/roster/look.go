@@ -10,12 +10,12 @@ import (
 )
 
 // Every is how often the contact records of a big fleet are read while somebody asks.
-const Every = time.Minute
+const Every = 3 * time.Minute
 
 // every is how long the statuses of a table are good. It grows with the fleet, from a
-// second to Every at 300 000 devices, so that passes take a small share of a core.
+// second to Every at 900 000 devices, so that passes take a small share of a core.
 func (r *Roster) every(t *Table) time.Duration {
-	perDevice := Every / 300_000
+	perDevice := Every / 900_000
 	if t.columns&(Batteries|Alarms) != 0 { // these cost a look-up for each device
 		perDevice *= 10
 	}
