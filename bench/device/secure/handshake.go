@@ -31,6 +31,7 @@ func Handshake(ctx context.Context, send func(datagram []byte), received <-chan 
 		return nil, err
 	}
 	p := newPipe(send, received, o.CIDLength)
+	p.early = true
 	conn, err := dtls.ClientWithContext(ctx, p, nowhere, o.config())
 	state, err := take(p, conn, err)
 	if err != nil {

@@ -24,6 +24,7 @@ type pipe struct {
 	closeOnce sync.Once
 
 	mu        sync.Mutex // guards what follows; send is called under it
+	early     bool       // a client has not sent its hello: what comes belongs to an older session
 	over      bool       // nothing more is sent
 	holds     bool       // the flight that begins with ChangeCipherSpec is not sent
 	held      []byte     // that flight
@@ -49,6 +50,9 @@ func (p *pipe) ReadFrom(b []byte) (int, net.Addr, error) {
 		if !more {
 			return 0, nil, net.ErrClosed
 		}
+		if p.tooEarly() {
+			return p.ReadFrom(b)
+		}
 		p.look(datagram)
 		return copy(b, datagram), nowhere, nil
 	case <-interrupt:
@@ -56,6 +60,13 @@ func (p *pipe) ReadFrom(b []byte) (int, net.Addr, error) {
 	case <-p.closed:
 		return 0, nil, net.ErrClosed
 	}
+}
+
+// tooEarly says that pion is still making its first flight, and must not read beside that.
+func (p *pipe) tooEarly() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.early
 }
 
 // look keeps sealed records, and the alert that says why the peer gave up.
@@ -84,6 +95,7 @@ func (p *pipe) look(datagram []byte) {
 func (p *pipe) WriteTo(b []byte, _ net.Addr) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.early = false
 	switch {
 	case p.over:
 	case p.holds && dtlsrec.ContentType(b[0]) == dtlsrec.TypeChangeCipherSpec:
