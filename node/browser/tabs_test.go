@@ -42,7 +42,8 @@ func TestShell(t *testing.T) {
 	w.see("Manufacturer, Device")
 	w.keys(kb.Tab)
 	typed("read /3/0/0")
-	w.keys(kb.Enter)
+	// keys would send the line break as an event of its own, which can land in the next field.
+	ask[bool](w, `document.activeElement.dispatchEvent(new KeyboardEvent("keydown", {key: "Enter", bubbles: true, cancelable: true}))`)
 	w.within("results", "Apodemus")
 	typed("")
 	w.keys(kb.ArrowUp)
