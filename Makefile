@@ -93,9 +93,22 @@ race:
 		echo "race tests skipped: there is no gcc on this machine"; \
 	fi
 
-## bench: what an exchange costs as multiples of a bare echo of the same minute;
-## more of it by ARGS="--million --long" (15 minutes)
+## bench: the goals of CPU per exchange, in turns with the commit AGAINST, which is built from
+## the history of git (8 minutes). With ARGS it is `make report`
+AGAINST ?= 7c5ddad81311
+ifeq ($(ARGS),)
 bench: build
+	rm -rf bin/_against && mkdir bin/_against && git archive $(AGAINST) | tar -x -C bin/_against
+	cd bin/_against && $(GO) build -buildvcs=false -o ../dormouse-against ./node
+	rm -rf bin/_against
+	bin/dormouse-bench speed --spawn bin/dormouse --against bin/dormouse-against --json bin/speed.json
+else
+bench: report
+endif
+
+## report: more kinds of exchanges, of this build alone; large fleets by ARGS="--million --long"
+.PHONY: report
+report: build
 	bin/dormouse-bench report --spawn bin/dormouse --nodes 3 $(ARGS)
 	$(GO) test -run '^$$' -bench . -benchmem ./node/ingress
 

@@ -44,9 +44,15 @@ func call(ctx context.Context, method, url, contentType string, body []byte) ([]
 		return nil, fmt.Errorf("api: %s %s: %w", method, url, err)
 	}
 	if answer.StatusCode/100 != 2 {
-		return nil, fmt.Errorf("api: %s %s: %s %.200s", method, url, answer.Status, b)
+		return nil, statusError{answer.StatusCode, fmt.Errorf("api: %s %s: %s %.200s", method, url, answer.Status, b)}
 	}
 	return b, nil
+}
+
+// statusError is an answer that is no success.
+type statusError struct {
+	status int
+	error
 }
 
 // Objects pages through the inventory of the API at base

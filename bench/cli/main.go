@@ -36,6 +36,7 @@ var commands = []command{
 	loadCommand,
 	runCommand,
 	compareCommand,
+	speedCommand,
 	reportCommand,
 	deviceCommand,
 	chaosCommand,

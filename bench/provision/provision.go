@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	workers    = 32 // requests at the same time: a server commits together what comes together
+	workers    = 128 // requests at the same time: a server commits together what comes together
 	timeout    = 30 * time.Second
 	maxRefusal = 200 // bytes of an answer that are shown
 )

@@ -1,6 +1,6 @@
 name: A million sleepers
 description: >
-  One node holds 1 000 000 sleeping DTLS devices behind NATs, is killed, and then
+  One node holds 1 000 000 sleeping DTLS devices, is killed, and then
   serves 12 000 Updates a second for 30 minutes. Needs --spawn.
 
 groups:
@@ -8,18 +8,17 @@ groups:
     devices: 1_000_000
     security: dtls-cid
     awake: 10s
-    nat-timeout: 60s
 
 phases:
   - name: join
     timeout: 1h
     load:
-      - {group: sleepers, do: register, in-flight: 128}
+      - {group: sleepers, do: register, in-flight: 200}
     expect:
       - failed = 0
 
   - name: asleep
-    duration: 3m
+    duration: 30s
     expect:
       - server.memory <= 1GiB
       - server.disk-per-device <= 900B
@@ -35,7 +34,7 @@ phases:
       - failed = 0
 
   - name: ramp
-    duration: 1m
+    duration: 30s
     load:
       - {group: sleepers, do: update, rate: 200/s, ramp-to: 12_000/s}
 

@@ -1,0 +1,44 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net/http"
+
+	"dormouse/codec/platform"
+)
+
+// ErrNoDeviceTypes says that the server is of a release that cannot map values.
+var ErrNoDeviceTypes = errors.New("api: the server has no device types")
+
+const (
+	deviceTypes = "/service/lwm2m-agent/deviceProtocols"
+
+	temperatureDefinition = `<LWM2M><Object ObjectType="MODefinition"><Name>Temperature</Name><ObjectID>3303</ObjectID>
+<MultipleInstances>Multiple</MultipleInstances><Mandatory>Optional</Mandatory><Resources>
+<Item ID="5700"><Name>Sensor Value</Name><Operations>R</Operations><MultipleInstances>Single</MultipleInstances>
+<Mandatory>Mandatory</Mandatory><Type>Float</Type></Item></Resources></Object></LWM2M>`
+	temperatureMapping = `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}}`
+)
+
+// MapTemperature has the server store each value of /3303/*/5700 as a measurement.
+func MapTemperature(ctx context.Context, base string) error {
+	_, err := call(ctx, http.MethodPost, base+deviceTypes, "application/xml", []byte(temperatureDefinition))
+	if refused, ok := errors.AsType[statusError](err); ok && refused.status == http.StatusNotFound {
+		return ErrNoDeviceTypes
+	}
+	if err == nil {
+		_, err = Call(ctx, http.MethodPut, base+deviceTypes+"/3303/resources/5700", []byte(temperatureMapping))
+	}
+	return err
+}
+
+// ExpectTemperatures fails unless the server has such a measurement.
+func ExpectTemperatures(ctx context.Context, base string) error {
+	body, err := Call(ctx, http.MethodGet, base+platform.MeasurementsPath+"?pageSize=1&type=c8y_Temperature", nil)
+	if err == nil && !bytes.Contains(body, []byte(`"c8y_Temperature":`)) {
+		return errors.New("api: the server has stored no temperature")
+	}
+	return err
+}
