@@ -3,10 +3,14 @@ package app
 import (
 	"fmt"
 	"net/netip"
+	"time"
 
 	"dormouse/node/config"
 	"dormouse/node/ingress"
 )
+
+// gatherFor is what a datagram may wait under steady load. A radio link takes ten times as long.
+const gatherFor = 6 * time.Millisecond
 
 // openSockets binds the CoAP and DTLS listeners; nothing is read yet.
 func (a *App) openSockets(Options) (err error) {
@@ -16,7 +20,7 @@ func (a *App) openSockets(Options) (err error) {
 	}
 	a.sockets, err = ingress.Listen(ingress.Options{
 		Addresses: c.CoAP, Secure: c.CoAPS, Bootstrap: c.BootstrapCoAP, SecureBootstrap: c.BootstrapCoAPS,
-		GivesWay: givesWay, Events: a.socketEvents(),
+		Gather: gatherFor, GivesWay: givesWay, Events: a.socketEvents(),
 	})
 	if err != nil {
 		return fmt.Errorf("app: listen for CoAP: %w", err)

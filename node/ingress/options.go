@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"net/netip"
+	"time"
 
 	"dormouse/codec/wire"
 )
@@ -66,6 +67,10 @@ type Options struct {
 	// Batch is the most datagrams moved by one system call, default 64, at most
 	// 1024. A reader holds Batch * MaxDatagram bytes.
 	Batch int
+
+	// Gather is the longest time for which datagrams wait in the kernel under steady load,
+	// to be read together; default: not at all.
+	Gather time.Duration
 
 	// Readers per socket, default 1. With more, datagrams of one socket are
 	// handled concurrently and may overtake one another.

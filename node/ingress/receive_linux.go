@@ -2,8 +2,8 @@ package ingress
 
 import (
 	"errors"
-	"net"
 	"net/netip"
+	"os"
 	"time"
 	"unsafe"
 
@@ -27,7 +27,9 @@ type reader struct {
 	local   netip.Addr // of a socket bound to one address; else told with each datagram
 
 	messages
-	in []In
+	in        []In
+	gathering gathering
+	connected bool // the doorbell
 
 	recv    func(fd uintptr, hdrs []mmsghdr) (int, unix.Errno) // recvmmsg, or a test's
 	attempt func(fd uintptr) bool                              // made once: a closure per read would be garbage
@@ -39,6 +41,7 @@ func newReader(sock *socket, o Options, closing <-chan struct{}) *reader {
 	r := &reader{
 		sock: sock, events: o.Events, closing: closing,
 		messages: newMessages(o.Batch), in: make([]In, o.Batch), recv: recvmmsg,
+		gathering: gathering{longest: o.Gather},
 	}
 	if !sock.wildcard {
 		r.local = sock.address.Addr().WithZone("")
@@ -67,7 +70,7 @@ func (r *reader) rearm(i int) {
 func (r *reader) run(receive func([]In)) {
 	failures := 0
 	for {
-		if err := r.sock.raw.Read(r.attempt); err != nil && r.closed(err) {
+		if err := r.sock.bell.raw.Read(r.attempt); err != nil && r.closed(err) {
 			return
 		}
 		if r.errno != 0 {
@@ -80,6 +83,7 @@ func (r *reader) run(receive func([]In)) {
 		for i := range r.n {
 			r.rearm(i)
 		}
+		time.Sleep(r.gathering.after(time.Now(), r.n, r.n < len(r.hdrs)))
 	}
 }
 
@@ -88,22 +92,24 @@ func (r *reader) closed(err error) bool {
 	case <-r.closing:
 		return true
 	default:
-		return errors.Is(err, net.ErrClosed)
+		return errors.Is(err, os.ErrClosed)
 	}
 }
 
 // tryRead is false where there is nothing to read: the poller then waits.
-func (r *reader) tryRead(fd uintptr) bool {
-	for {
-		r.n, r.errno = r.recv(fd, r.hdrs)
-		switch r.errno {
-		case unix.EINTR:
-		case unix.EAGAIN:
-			return false
-		default:
-			return true
-		}
+func (r *reader) tryRead(bell uintptr) bool {
+	if r.connected {
+		disconnect(bell, r.sock.fd)
 	}
+	for r.errno = unix.EINTR; r.errno == unix.EINTR; {
+		r.n, r.errno = r.recv(r.sock.fd, r.hdrs)
+	}
+	r.connected = false
+	if r.errno == unix.EAGAIN {
+		r.errno = connect(bell, r.sock.fd)
+		r.connected = r.errno == 0
+	}
+	return !r.connected
 }
 
 // failed counts an error. Those that an ICMP message left on the socket
@@ -178,8 +184,10 @@ func (r *reader) dropped(count uint32) {
 	}
 }
 
+// recvmmsg and sendmmsg never block, so the scheduler is not told of them: it would hand
+// the processor to another thread during each long batch.
 func recvmmsg(fd uintptr, hdrs []mmsghdr) (int, unix.Errno) {
-	n, _, errno := unix.Syscall6(unix.SYS_RECVMMSG, fd,
+	n, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, fd,
 		uintptr(unsafe.Pointer(&hdrs[0])), uintptr(len(hdrs)), unix.MSG_DONTWAIT, 0, 0)
 	return int(n), errno
 }

@@ -40,16 +40,22 @@ func bind(index uint8, b binding, o Options) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
-	udp := conn.(*net.UDPConn)
-	raw, err := udp.SyscallConn()
+	bound := conn.LocalAddr().(*net.UDPAddr).AddrPort()
+	file, err := detach(conn.(*net.UDPConn))
 	if err != nil {
-		return nil, errors.Join(err, udp.Close())
+		return nil, err
+	}
+	raw, err := file.SyscallConn()
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
 	}
 	sock := &socket{
-		index: index, conn: udp, raw: raw, wildcard: b.wildcard,
+		index: index, file: file, fd: file.Fd(), raw: raw, wildcard: b.wildcard,
 		family: map[string]family{"udp4": ipv4Only, "udp6": ipv6Only, "udp": bothIP}[b.network],
 	}
-	bound := udp.LocalAddr().(*net.UDPAddr).AddrPort()
+	if sock.bell, err = newDoorbell(); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
 	sock.address = netip.AddrPortFrom(bound.Addr().Unmap(), bound.Port())
 	if granted < o.ReadBuffer && o.Events.BufferShort != nil {
 		o.Events.BufferShort(BufferShort{Address: sock.address, Asked: o.ReadBuffer, Granted: granted})

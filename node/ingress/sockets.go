@@ -2,8 +2,8 @@ package ingress
 
 import (
 	"errors"
-	"net"
 	"net/netip"
+	"os"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -34,7 +34,9 @@ type Sockets struct {
 // socket is one listener.
 type socket struct {
 	index    uint8
-	conn     *net.UDPConn
+	file     *os.File
+	fd       uintptr   // for readers, which end before the file is closed
+	bell     *doorbell // its readers take turns at it
 	raw      syscall.RawConn
 	address  netip.AddrPort // as bound
 	family   family
@@ -181,7 +183,7 @@ func (s *Sockets) StopReading() error {
 	if first {
 		close(s.closing)
 		for _, sock := range s.sockets {
-			err = errors.Join(err, sock.conn.SetReadDeadline(time.Unix(1, 0)))
+			err = errors.Join(err, sock.bell.file.SetReadDeadline(time.Unix(1, 0)))
 		}
 	}
 	s.readers.Wait()
@@ -200,7 +202,7 @@ func (s *Sockets) Close() error {
 	}
 	err := s.StopReading()
 	for _, sock := range s.sockets {
-		err = errors.Join(err, sock.conn.Close())
+		err = errors.Join(err, sock.bell.file.Close(), sock.file.Close())
 	}
 	return err
 }
