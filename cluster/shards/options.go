@@ -109,12 +109,9 @@ type Options struct {
 	// shard in one turn is one entry up to this.
 	EntryBytes int
 
-	// Linger is how long a turn may wait for company when the one before has
-	// just ended: at some thousand proposals a second it halves the cost of
-	// each for this much latency. A proposal after a pause goes at once, and so
-	// do EnoughToGo of them, and whatever other nodes send. Default 5 ms: at
-	// 2000 Updates a second a node that is alone took 104 µs each with it, 141 µs
-	// with 2 ms; negative: never.
+	// Linger is the least time from the start of one turn to that of the next while the
+	// node writes: what comes meanwhile shares one sync. A proposal after a pause goes at
+	// once, and so do EnoughToGo of them. Default 5 ms; negative: none.
 	Linger time.Duration
 
 	// EnoughToGo proposals wait for no more; default 64.

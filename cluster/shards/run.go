@@ -21,23 +21,24 @@ func (e *Engine) run() {
 	if !e.Begin() {
 		return
 	}
-	var last time.Time // end of the last turn that wrote
+	var began, synced time.Time // the last turn, and the last one that wrote
 	for {
 		ticks := 0
 		select {
 		case <-e.inbox.wake:
-			if e.o.Linger > 0 && !last.IsZero() && time.Since(last) < pauseAfter*e.o.Linger {
-				e.linger()
+			if time.Since(synced) < pauseAfter*e.o.Linger {
+				e.linger(e.o.Linger - time.Since(began))
 			}
 		case <-ticker.C:
 			ticks = 1
 		}
+		began = time.Now()
 		wrote, open := e.Turn(ticks)
 		if !open {
 			return
 		}
 		if wrote {
-			last = time.Now()
+			synced = time.Now()
 		}
 	}
 }
@@ -75,17 +76,17 @@ func (e *Engine) well(f func() error) bool {
 // pauseAfter times Linger without a round, the next proposal counts as alone.
 const pauseAfter = 4
 
-// linger waits for company, for at most Linger.
-func (e *Engine) linger() {
+// linger waits for company, at most so long.
+func (e *Engine) linger(wait time.Duration) {
 	// A signal of the turn before may still lie there.
 	select {
 	case <-e.inbox.enough:
 	default:
 	}
-	if !e.inbox.canLinger() {
+	if wait <= 0 || !e.inbox.canLinger() {
 		return
 	}
-	t := time.NewTimer(e.o.Linger)
+	t := time.NewTimer(wait)
 	defer t.Stop()
 	select {
 	case <-t.C:

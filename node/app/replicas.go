@@ -26,6 +26,8 @@ func (a *App) openEngine(Options) (err error) {
 	if a.peers != nil {
 		o.Send, o.Fetch, o.Others = a.peers.SendFrame, a.peers.Fetch, a.peers.Others
 		o.Linger = clusterLinger
+	} else {
+		o.EnoughToGo = gathered
 	}
 	a.engine, err = shards.Open(o)
 	return err
@@ -35,9 +37,12 @@ func (a *App) openEngine(Options) (err error) {
 // leaders of their own after 2.4 s without a heartbeat, and it should say so within 5 s.
 const stuckAfter = 3 * time.Second
 
+// gathered proposals at once have waited at the socket already (gatherFor).
+const gathered = 8
+
 // clusterLinger is less than that of a node that is alone: an answer waits for the
 // others, too.
-const clusterLinger = 2 * time.Millisecond
+const clusterLinger = 4 * time.Millisecond
 
 // ledShard lets the shell take what is for a shard.
 func (a *App) ledShard(id ids.Shard, _ uint64) {

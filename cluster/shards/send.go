@@ -1,0 +1,66 @@
+package shards
+
+import (
+	"slices"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"dormouse/codec/ids"
+)
+
+// sendAll puts a group's messages into the frames of their receivers.
+func (e *Engine) sendAll(w *ready) error {
+	g := w.group
+	for i := range w.Messages {
+		m := &w.Messages[i]
+		if w.onlyTellsCommit(m) {
+			continue
+		}
+		to := ids.Node(m.To)
+		if m.Type == pb.MsgSnap {
+			g.asked[to] = 0
+		}
+		frame, err := appendMessage(e.frames[to], g.shard, m)
+		if err != nil {
+			return err
+		}
+		e.frames[to] = frame
+		if len(frame) >= frameBytes {
+			e.sendFrame(to)
+		}
+	}
+	return nil
+}
+
+// onlyTellsCommit reports a message that is not worth a turn of its receiver and an answer:
+// the next entry or heartbeat says the same. Nobody reads a follower's copy of a shard. The
+// system group, a new leader and a change of members are told at once.
+func (w *ready) onlyTellsCommit(m *pb.Message) bool {
+	urgent := func(e pb.Entry) bool { return e.Type != pb.EntryNormal || len(e.Data) == 0 }
+	return m.Type == pb.MsgApp && len(m.Entries) == 0 && w.group.shard != ids.System &&
+		len(w.CommittedEntries) > 0 && !slices.ContainsFunc(w.CommittedEntries, urgent)
+}
+
+// frameBytes ends a frame.
+const frameBytes = 1 << 20
+
+func (e *Engine) sendFrame(to ids.Node) {
+	frame := e.frames[to]
+	delete(e.frames, to)
+	e.sentBytes.Add(int64(len(frame)))
+	e.o.Send(to, frame)
+}
+
+func (e *Engine) flushFrames() {
+	if len(e.frames) == 0 {
+		return
+	}
+	list := make([]ids.Node, 0, len(e.frames))
+	for to := range e.frames {
+		list = append(list, to)
+	}
+	slices.Sort(list)
+	for _, to := range list {
+		e.sendFrame(to)
+	}
+}
