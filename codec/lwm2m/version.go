@@ -39,4 +39,6 @@ func (v Version) Less(w Version) bool {
 // IsZero reports a version that was not given.
 func (v Version) IsZero() bool { return v == Version{} }
 
-func (v Version) String() string { return fmt.Sprintf("%d.%d", v.Major, v.Minor) }
+func (v Version) String() string {
+	return strconv.Itoa(int(v.Major)) + "." + strconv.Itoa(int(v.Minor))
+}

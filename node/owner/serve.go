@@ -20,6 +20,7 @@ const (
 	KindRefusals                  // devices that the node refused; of no shard
 	KindLook                      // devices that somebody looks for; of the shards that it names
 	KindBackup                    // a step of a backup
+	KindSigns                     // several signposts; from format level 2 on
 )
 
 // KindProcess asks a node for its status, or to stop; it is of no shard.

@@ -34,6 +34,7 @@ const maxErrands = 4096
 type Router struct {
 	*owner.Door
 	parts atomic.Pointer[parts]
+	signs signBatches
 
 	life    context.Context // ends with Close
 	end     context.CancelFunc
@@ -46,11 +47,11 @@ type Router struct {
 
 // New makes a router that reads, and answers others who do. All else needs Join.
 func New(d *owner.Door) *Router {
-	r := &Router{Door: d, most: maxErrands}
+	r := &Router{Door: d, most: maxErrands, signs: signBatches{open: map[ids.Node]*[]signChange{}}}
 	r.life, r.end = context.WithCancel(context.Background())
 	for kind, serve := range map[byte]owner.Server{
 		owner.KindGet: r.serveGet, owner.KindFind: r.serveFind, owner.KindScan: r.serveScan,
-		owner.KindEstablish: r.serveEstablish, owner.KindSign: r.serveSign, owner.KindSelect: r.serveSelect,
+		owner.KindEstablish: r.serveEstablish, owner.KindSign: r.serveSign, owner.KindSigns: r.serveSigns, owner.KindSelect: r.serveSelect,
 	} {
 		d.Handle(kind, serve)
 	}

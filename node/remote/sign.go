@@ -13,19 +13,25 @@ import (
 // late leaves a signpost that leads to an endpoint which knows the peer for a
 // stranger, or none (actors/shell, remote.go).
 func (r *Router) RemoteSign(shard ids.Shard, sign wire.Sign, id ids.Endpoint, clear bool, done func(error)) {
+	if c := (signChange{shard, sign, id, clear, done}); !r.join(c) {
+		r.signAlone(c)
+	}
+}
+
+func (r *Router) signAlone(c signChange) {
 	err := r.errand(func(ctx context.Context) {
-		_, err := r.Route(ctx, shard, owner.Trip{
+		_, err := r.Route(ctx, c.shard, owner.Trip{
 			Repeat: true,
-			Here:   func(ctx context.Context) error { return r.sign(ctx, sign, id, clear) },
+			Here:   func(ctx context.Context) error { return r.sign(ctx, c.sign, c.id, c.clear) },
 			There: func(ctx context.Context, to ids.Node) error {
-				_, err := r.Ask(ctx, to, owner.KindSign, appendSign(nil, sign, id, clear))
+				_, err := r.Ask(ctx, to, owner.KindSign, appendSign(nil, c.sign, c.id, c.clear))
 				return err
 			},
 		})
-		done(err)
+		c.done(err)
 	})
 	if err != nil {
-		done(err)
+		c.done(err)
 	}
 }
 
