@@ -60,11 +60,13 @@ func (s *Store) listener() *pebble.EventListener {
 		},
 		WriteStallBegin: func(info pebble.WriteStallBeginInfo) {
 			s.stalls.Add(1)
+			s.stalled.Store(true)
 			if s.events.Stalled != nil {
 				s.events.Stalled(info.Reason)
 			}
 		},
 		WriteStallEnd: func() {
+			s.stalled.Store(false)
 			if s.events.Resumed != nil {
 				s.events.Resumed()
 			}

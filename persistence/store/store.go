@@ -32,6 +32,7 @@ type Store struct {
 	events   Events
 
 	commits, writes, refusals, stalls atomic.Int64
+	stalled                           atomic.Bool // writers wait now
 
 	failOnce sync.Once
 	failure  error         // read after failed is closed
@@ -53,7 +54,8 @@ func Open(o Options) (*Store, error) {
 		return nil, fmt.Errorf("opening the store in %s: %w", o.Dir, err)
 	}
 	go s.watch(measureEvery)
-	go s.feel() // Close ends it, and does not wait
+	go s.feel()        // Close ends it, and does not wait
+	go s.watchTables() // likewise
 	return s, nil
 }
 
@@ -97,7 +99,7 @@ func newStore(o Options) *Store {
 	}
 	s.space = newMeter(marks{o.LowSpace, o.FullSpace}, usage, s.ballast, s.spaceChanged)
 	s.pulse = newPulse()
-	s.guard = &guard{FS: vfs.OnDiskFull(felt{o.FS, s.pulse}, s.space.exhaust), space: s.space, fatal: s.fail}
+	s.guard = &guard{FS: vfs.OnDiskFull(paced{felt{o.FS, s.pulse}, s.hurries}, s.space.exhaust), space: s.space, fatal: s.fail}
 	return s
 }
 
