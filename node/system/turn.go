@@ -104,17 +104,12 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 			e.Source = c.By.Source.String()
 		}
 	}
-	first, _, err := c.Edge(tenant, false)
-	if err != nil {
-		return err
-	}
-	last, found, err := c.Edge(tenant, true)
-	if err != nil {
-		return err
-	}
-	own, again := c.tails[tenant]
-	if again {
-		last = own
+	last, again := c.tails[tenant]
+	if !again { // once a turn: what it adds beyond the bound goes with the next one
+		var err error
+		if last, err = c.makeRoom(tenant); err != nil {
+			return err
+		}
 	}
 	e.ID, e.Number = access.NextAudit(c.Now, last.ID), last.Number+1
 	if c.tails == nil {
@@ -122,11 +117,22 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 	}
 	c.tails[tenant] = e
 	c.Batch.Put(wire.ClassAudit, access.AuditKey(tenant, e.ID), e.Append(nil))
-	// Once a turn: what it adds beyond the bound goes with the next one.
-	if over := int(last.Number-first.Number) + 1 - c.o.AuditMost; found && !again && over >= 0 {
-		return c.prune(tenant, over)
-	}
 	return nil
+}
+
+// makeRoom keeps the audit of a tenant within its bound, and returns its newest entry.
+func (c *Change) makeRoom(tenant string) (last access.Entry, err error) {
+	first, found, err := c.Edge(tenant, false)
+	if err != nil || !found {
+		return last, err
+	}
+	if last, _, err = c.Edge(tenant, true); err != nil {
+		return last, err
+	}
+	if over := int(last.Number-first.Number) + 1 - c.o.AuditMost; over >= 0 {
+		err = c.prune(tenant, access.AuditKey(tenant, first.ID), over)
+	}
+	return last, err
 }
 
 // Edge is the oldest entry of a tenant, or the newest; false: there is none.
@@ -147,7 +153,8 @@ func (g *Group) Edge(tenant string, newest bool) (e access.Entry, found bool, er
 // too many.
 const pruned = 64
 
-func (c *Change) prune(tenant string, over int) error {
+// prune deletes from the oldest key on. Deleted ranges that overlap would slow every read.
+func (c *Change) prune(tenant string, oldest []byte, over int) error {
 	left := over + min(pruned, c.o.AuditMost)
 	var end []byte
 	err := c.Scan(wire.ClassAudit, access.AuditOf(tenant), nil, false, func(key, _ []byte) (bool, error) {
@@ -156,7 +163,7 @@ func (c *Change) prune(tenant string, over int) error {
 		return left >= 0, nil
 	})
 	if err == nil && left < 0 {
-		c.Batch.DeleteRange(wire.ClassAudit, access.AuditOf(tenant), end)
+		c.Batch.DeleteRange(wire.ClassAudit, oldest, end)
 	}
 	return err
 }
