@@ -182,6 +182,9 @@ func TestOutage(t *testing.T) {
 	w.press(fmt.Sprint("See ", o.locks))
 	w.see("lock-2")
 	w.lacks("meter-")
+	w.press("lock-2")
+	w.see("Refused ")
+	w.inspect("device-refused")
 
 	w.press("Overview")
 	w.press(fmt.Sprint("See ", o.perCell))

@@ -161,7 +161,7 @@ func showAddNode(v *visit) (view, error) {
 			join, p.Loopback = append(join, n.Address), at.Addr().IsLoopback()
 		}
 	}
-	p.Join = shellWord(cmp.Or(strings.Join(join, ","), "THIS_ADDRESS:7946"))
+	p.Join = shellWord(cmp.Or(strings.Join(join, ","), "FIRST_ADDRESS:7946"))
 	for i := len(c.Nodes) + 1; p.Name == "" || c.statuses[p.Name].Name != ""; i++ {
 		p.Name = fmt.Sprint("node-", i)
 	}

@@ -105,6 +105,10 @@ func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
 		if top.Stands.First, err = v.firstCall(d); err != nil {
 			return nil, err
 		}
+	} else if r.State != "awake" && r.State != "suspended" {
+		if why, refused := v.refusedSince(d, r.LastContact); refused {
+			top.Stands.Below = why
+		}
 	}
 	for _, p := range d.AssetParents.References {
 		top.Groups = append(top.Groups, named{p.ManagedObject.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.ManagedObject.Name+`"`)})

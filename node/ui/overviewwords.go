@@ -120,7 +120,7 @@ var traitWords = map[string]struct{ title, name string }{
 
 // refusalWords say why a known device is refused, and what helps.
 var refusalWords = map[string]struct{ title, text string }{
-	"wrong_key":        {"wrong key", "The key in the device is not the one that is registered here. Correct one of the two."},
+	"wrong_key":        {"wrong key", "The key in the device is not the one that is registered here. Correct it in the device, or here in the device's settings."},
 	"no_key":           {"key was taken away", "The key was removed or replaced here. The device needs the present one."},
 	"plain_coap":       {"came without DTLS", "A key is registered here, but the device speaks plain CoAP."},
 	"bootstrap_plain":  {"bootstrap without DTLS", "The registration wants DTLS for the bootstrap."},

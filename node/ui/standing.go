@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/backend"
 	"dormouse/node/ui/words"
 )
 
@@ -63,7 +64,7 @@ func standingOf(r *rhythm, c words.Clock) standing {
 		s.Below = phrase{"Heard ", heard, asSince, "." + waits}
 	case "lost":
 		s.Says = phrase{"Lost since ", c.Moment(r.Since), asTime, ""}
-		s.Below = phrase{"Its registration ran out. Heard ", heard, asSince, "." + waits}
+		s.Below = phrase{"Last heard ", heard, asSince, ". It is back with its next message." + waits}
 	case "neverSeen":
 		s.Says = phrase{Before: "Waiting for its first check-in"}
 		s.Below = phrase{After: trimmed(waits)}
@@ -77,6 +78,18 @@ func standingOf(r *rhythm, c words.Clock) standing {
 		s.Below = phrase{Before: "It is back as soon as it registers.", After: waits}
 	}
 	return s
+}
+
+// refusedSince tells of an attempt of the device that failed after it was last heard.
+func (v *visit) refusedSince(d *device, heard time.Time) (why phrase, refused bool) {
+	var all backend.Refusals
+	_ = v.get(platform.RefusalsPath, nil, &all) // the page is of use without them
+	for _, r := range all.List {
+		if r.Device == d.ID && r.Time.After(heard) {
+			return phrase{"Refused ", v.clock.Moment(r.Time), asSince, ". " + r.Reason}, true
+		}
+	}
+	return why, false
 }
 
 // waitFor is how many operations have not ended, behind a sentence.

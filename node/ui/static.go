@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -21,7 +22,7 @@ type file struct {
 	address string
 	kind    string
 	plain   []byte
-	zipped  []byte // nil where that saves nothing
+	zipped  func() []byte // made for the first request, so that the program starts fast
 }
 
 // assets are the static files by name, named by address.
@@ -42,14 +43,13 @@ func load() (assets, byAddress map[string]*file) {
 		sum := sha256.Sum256(b)
 		ext := path.Ext(name)
 		f := &file{plain: b, kind: kindOf(ext), address: Root + "static/" + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
-		var z bytes.Buffer
-		if w, _ := gzip.NewWriterLevel(&z, gzip.BestCompression); w != nil {
-			w.Write(b) // to memory
+		f.zipped = sync.OnceValue(func() []byte {
+			var z bytes.Buffer
+			w, _ := gzip.NewWriterLevel(&z, gzip.BestCompression) // the level is valid
+			w.Write(b)                                            // to memory
 			w.Close()
-		}
-		if z.Len() < len(b) {
-			f.zipped = z.Bytes()
-		}
+			return z.Bytes()
+		})
 		assets[name], byAddress[f.address] = f, f
 	}
 	return assets, byAddress
@@ -87,9 +87,9 @@ func static(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	h.Set("Vary", "Accept-Encoding")
 	body := f.plain
-	if f.zipped != nil && strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && len(f.zipped()) < len(f.plain) {
 		h.Set("Content-Encoding", "gzip")
-		body = f.zipped
+		body = f.zipped()
 	}
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))
 }
