@@ -51,6 +51,11 @@ func ParseHandshake(b []byte) (h Handshake, body, rest []byte, err error) {
 	return h, b[:h.Fragment:h.Fragment], b[h.Fragment:], nil
 }
 
+// IsClientHello reports that the record begins with a ClientHello in the clear, or a fragment of one.
+func (h Header) IsClientHello(fragment []byte) bool {
+	return h.Epoch == 0 && h.Type == TypeHandshake && len(fragment) > 0 && fragment[0] == byte(ClientHello)
+}
+
 // Whole reports that the fragment is the message.
 func (h Handshake) Whole() bool { return h.Fragment == h.Length }
 

@@ -32,9 +32,9 @@ func newAdmission(o Options) *admission {
 func (a *admission) admit(p netip.Prefix, now time.Time) (Refusal, bool) {
 	s := a.prefixes[p]
 	switch {
-	case a.halfOpen >= a.maxHalfOpen:
+	case a.full():
 		return HalfOpenFull, false
-	case s != nil && s.halfOpen >= a.perPrefix:
+	case a.prefixFull(p):
 		return PrefixFull, false
 	case s != nil && a.level(s, now)+1 > float64(a.failuresPerMinute):
 		return TooManyFails, false
@@ -42,6 +42,19 @@ func (a *admission) admit(p netip.Prefix, now time.Time) (Refusal, bool) {
 	a.halfOpen++
 	a.source(p, now).halfOpen++
 	return 0, true
+}
+
+func (a *admission) full() bool { return a.halfOpen >= a.maxHalfOpen }
+
+func (a *admission) prefixFull(p netip.Prefix) bool {
+	s := a.prefixes[p]
+	return s != nil && s.halfOpen >= a.perPrefix
+}
+
+// roomy reports that more than half of the places are free, in all and for the prefix.
+func (a *admission) roomy(p netip.Prefix) bool {
+	s := a.prefixes[p]
+	return a.halfOpen < a.maxHalfOpen/2 && (s == nil || s.halfOpen < a.perPrefix/2)
 }
 
 // end counts a handshake that was admitted as over.

@@ -87,7 +87,7 @@ func (n *network) flights() (count int) {
 	n.front.mu.Lock()
 	defer n.front.mu.Unlock()
 	for _, r := range n.front.handshakes {
-		if r.flight != nil {
+		if r.hellos != nil {
 			count++
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
+	"hash"
+	"sync"
 	"time"
 
 	"dormouse/codec/dtlsrec"
@@ -19,18 +21,22 @@ const (
 )
 
 // secrets are the keys that stand for state that is not kept.
-type secrets struct{ key []byte }
+type secrets struct{ macs *sync.Pool } // of hash.Hash: a storm needs one for each datagram
+
+func newSecrets(key []byte) secrets {
+	return secrets{&sync.Pool{New: func() any { return hmac.New(sha256.New, key) }}}
+}
 
 func (s secrets) mac(label string, parts ...[]byte) []byte {
-	m := hmac.New(sha256.New, s.key)
-	m.Write([]byte(label))
+	text := append(make([]byte, 0, 128), label...)
 	for _, p := range parts {
-		var length [4]byte
-		binary.BigEndian.PutUint32(length[:], uint32(len(p)))
-		m.Write(length[:])
-		m.Write(p)
+		text = append(binary.BigEndian.AppendUint32(text, uint32(len(p))), p...)
 	}
-	return m.Sum(nil)
+	m := s.macs.Get().(hash.Hash)
+	defer s.macs.Put(m)
+	m.Reset()
+	m.Write(text)
+	return m.Sum(text[:0])
 }
 
 // cookie binds a hello to the address that it came from (RFC 6347 section

@@ -6,23 +6,19 @@
 // session that outlives this process. Records of established sessions, and what
 // sessions there are, it does not know.
 //
-//	client                  dtlsfront                        pion       caller
+//	client                  dtlsfront                         caller
 //	ClientHello       ──▶   cookie by HMAC, nothing kept
 //	                  ◀──   HelloVerifyRequest
-//	ClientHello       ──▶   cookie good, admitted      ──▶   goroutines
-//	                  ◀──   ServerHello, ...Done       ◀──
-//	ClientKeyExchange ──▶   in order, once             ──▶   ─────────▶ PSK
-//	[CCS] Finished    ──▶   checked against the key    ──▶
-//	                        held: [CCS] Finished       ◀──   (pion ends)
-//	                        Commit ───────────────────────────────────▶ stored
-//	                  ◀──   [CCS] Finished             ◀─────────────── done(nil)
+//	ClientHello       ──▶   cookie good; waits in a storm
+//	                  ◀──   ServerHello, ServerHelloDone
+//	ClientKeyExchange ──▶
+//	[CCS] Finished    ──▶   checked against the key      ◀──  PSK
+//	                        Commit                       ──▶  stored
+//	                  ◀──   [CCS] Finished               ◀──  done(nil)
 //	Finished again    ──▶   the same bytes, for Timeout
 //
-// Pion leads the handshake, but it does not meet the client: it gets a
-// ClientHello that stands in for the client's, with a cookie of pion's and one
-// cipher suite, and puts the true one into the hashes where that counts. See
-// docs/decisions/dtls-cookie.md. It never repeats a flight by itself;
-// whatever the client repeats is answered by what was sent before.
+// It never repeats a flight by itself: whatever the client repeats is answered by
+// what was sent before. See docs/decisions/dtls-cookie.md.
 //
 // An identity that nobody knows goes on with a key that nobody has, so that it
 // fails as a wrong key does: by the same alert, at the same message.

@@ -75,7 +75,7 @@ func TestUnknownIdentityLooksLikeWrongKey(t *testing.T) {
 
 // The same identity gets the same nobody's key, another one another.
 func TestNobodysKey(t *testing.T) {
-	s := secrets{[]byte("sixteen byte key")}
+	s := newSecrets([]byte("sixteen byte key"))
 	a, b := s.nobodysKey([]byte("a")), s.nobodysKey([]byte("b"))
 	if !bytes.Equal(a, s.nobodysKey([]byte("a"))) || bytes.Equal(a, b) || len(a) != 16 {
 		t.Errorf("% x, % x", a, b)

@@ -13,6 +13,8 @@ type Events struct {
 	HandshakeDone   func(Done)
 	HandshakeFailed func(Failed)
 	Refused         func(Refused)
+	// Storm is told when many hellos wait, and when none does any more.
+	Storm func(begins bool)
 }
 
 // Done says that the last flight has left.
@@ -77,11 +79,14 @@ const (
 	HalfOpenFull                // MaxHalfOpen handshakes are under way
 	PrefixFull                  // PerPrefix of them from this prefix
 	TooManyFails                // FailuresPerPrefix
+	QueueFull                   // it has to wait, and QueueBytes are taken
+	Abandoned                   // the client fell silent while its hello waited
 	refusals
 )
 
 var refusalNames = [refusals]string{
 	"malformed", "stray", "fragmented", "bad_cookie", "bad_version", "no_suite", "half_open_full", "prefix_full", "too_many_failures",
+	"queue_full", "abandoned",
 }
 
 // Refusals is the number of kinds, for tables of counters.

@@ -1,8 +1,6 @@
 package dtlsfront
 
 import (
-	"context"
-	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,7 +15,7 @@ type Front struct {
 	o         Options
 	secrets   secrets
 	fragments reassembly
-	wait      sync.WaitGroup // goroutines of lead
+	wait      sync.WaitGroup // goroutines that call functions of Options
 
 	// count is len(handshakes): most datagrams need no lock to see that it is 0.
 	count atomic.Int64
@@ -26,6 +24,9 @@ type Front struct {
 	mu         sync.Mutex
 	closed     bool
 	admission  *admission
+	pace       pace
+	queue      queue
+	draining   bool // a goroutine works through the queue
 	handshakes map[wire.ReturnPath]*running
 	finals     []*running // finished ones in the order of time, some dropped
 }
@@ -37,7 +38,8 @@ func New(o Options) (*Front, error) {
 		return nil, err
 	}
 	return &Front{
-		o: o, secrets: secrets{o.CookieKey}, admission: newAdmission(o),
+		o: o, secrets: newSecrets(o.CookieKey), admission: newAdmission(o),
+		pace: pace{rate: o.Rate}, queue: queue{limit: o.QueueBytes},
 		handshakes: map[wire.ReturnPath]*running{},
 	}, nil
 }
@@ -104,7 +106,7 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 		f.o.Events.refused(path, Malformed)
 		return
 	}
-	if h.Epoch == 0 && h.Type == dtlsrec.TypeHandshake && len(fragment) > 0 && fragment[0] == byte(dtlsrec.ClientHello) {
+	if h.IsClientHello(fragment) {
 		if m, _, _, err := dtlsrec.ParseHandshake(fragment); err == nil && !m.Whole() {
 			f.receiveFragments(path, datagram)
 		} else {
@@ -119,8 +121,15 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 		f.o.Events.refused(path, Stray)
 		return
 	}
-	answer := r.receive(datagram)
+	answer, err := r.receive(datagram)
+	if err == nil && r.stage == talking && r.keyMessage != nil && r.sealed != nil {
+		r.stage = verifying
+		f.wait.Go(func() { f.verify(r) }) // looking up the key may block
+	}
 	f.mu.Unlock()
+	if err != nil {
+		f.fail(r, err)
+	}
 	if answer != nil {
 		f.o.Send(path, answer)
 	}
@@ -159,9 +168,10 @@ func (f *Front) refuse(path wire.ReturnPath, c *clientHello, kind Refusal, d dtl
 	f.o.Send(path, (&running{next: c.record}).alert(d))
 }
 
-// begin starts a handshake, unless it is under way: then the client has not
+// begin starts a handshake or lets it wait, unless it is under way: then the client has not
 // heard us.
 func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
+	busy := f.o.Busy()
 	f.mu.Lock()
 	old := f.handshakes[path]
 	if old != nil && string(old.hello) == string(c.message) {
@@ -176,40 +186,40 @@ func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
 		f.mu.Unlock()
 		return
 	}
-	refusal, admitted := f.admission.admit(prefixOf(path.Peer.Addr()), now)
-	if !admitted {
-		f.mu.Unlock()
-		f.o.Events.refused(path, refusal)
-		return
+	refusal, taken := QueueFull, false
+	if !f.draining && f.pace.allows(now) {
+		refusal, taken = f.admission.admit(prefixOf(path.Peer.Addr()), now)
 	}
-	var over *Failed
-	if old != nil {
-		over = f.giveUp(old, Replaced, errReplaced)
+	if taken {
+		f.pace.take(now, 0, busy)
+		f.wait.Go(f.start(path, c.clone(), now))
+	} else if taken = refusal != TooManyFails && f.queue.add(now, path, c); taken && !f.draining {
+		f.draining = true
+		f.wait.Go(f.drain)
 	}
-	f.start(path, c, now)
 	f.mu.Unlock()
-	if over != nil {
-		f.o.Events.failed(*over)
+	if !taken {
+		f.o.Events.refused(path, refusal)
 	}
 }
 
-// start makes the goroutine of an admitted handshake. mu is held.
-func (f *Front) start(path wire.ReturnPath, c *clientHello, now time.Time) {
-	c = c.clone()
-	r := &running{path: path, prefix: prefixOf(path.Peer.Addr()), since: now, hello: c.message, next: c.record}
-	t := newTalk(net.UDPAddrFromAddrPort(path.Peer), c)
-	if t.audit = f.o.Audit; f.o.Stays == nil || !f.o.Stays(path) {
-		t.newCID = f.o.NewCID
+// start puts an admitted handshake in the place of the one before it. mu is held. What it
+// returns is called without mu, and may block.
+func (f *Front) start(path wire.ReturnPath, c *clientHello, now time.Time) (greet func()) {
+	var over *Failed
+	if old := f.handshakes[path]; old != nil {
+		over = f.giveUp(old, Replaced, errReplaced)
 	}
-	t.psk = func(identity []byte) []byte { return f.key(r, identity) }
-	t.flight = func(cid, datagram []byte) { f.sendFlight(r, cid, datagram) }
-	var ctx context.Context
-	ctx, t.stop = context.WithCancelCause(context.Background())
-	r.talk = t
+	r := &running{path: path, prefix: prefixOf(path.Peer.Addr()), since: now, hello: c.message, next: c.record}
 	r.timer = time.AfterFunc(f.o.Timeout, func() { f.expire(r) })
 	f.handshakes[path] = r
 	f.count.Store(int64(len(f.handshakes)))
-	f.wait.Go(func() { f.lead(ctx, r, t) })
+	return func() {
+		if over != nil {
+			f.o.Events.failed(*over)
+		}
+		f.greet(r, c)
+	}
 }
 
 // Close ends all handshakes and waits until PSK is not called any more. What

@@ -79,10 +79,6 @@ func testHandshake(t *testing.T, c *dtls.Config, suite dtlsrec.Suite, peerCID in
 			string(s.Identity) != "device-1" || s.Endpoint != "ep-device-1" || s.Serial != 7 || s.Path != path {
 			t.Errorf("established %+v", s.Established)
 		}
-		client := conn.ConnectionState()
-		if random := client.RemoteRandomBytes(); !bytes.Equal(s.Secrets.ServerRandom[4:], random[:]) {
-			t.Error("the server's random is another")
-		}
 	})
 }
 

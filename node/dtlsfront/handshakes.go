@@ -13,7 +13,9 @@ import (
 type stage uint8
 
 const (
-	talking    stage = iota // pion leads it
+	greeting   stage = iota // our hello is being made
+	talking                 // it has left
+	verifying               // the client's last flight is here
 	committing              // the last flight is held
 	finished                // it has left, and is kept
 )
@@ -28,27 +30,26 @@ type running struct {
 	stage stage
 	timer *time.Timer // expire
 
-	talk       *talk  // while talking and committing
-	hello      []byte // the message that began it
+	hellos     *hellos // from talking until it is finished
+	hello      []byte  // the message that began it
 	identity   []byte
 	credential Credential // without its key
 	unknown    bool
 
-	next   uint64 // number of our next record in epoch 0
-	flight []byte // ServerHello and what follows, as pion numbered it; nil: not yet
-	cid    []byte // the client's records carry it, if there is one
+	next uint64 // number of our next record in epoch 0
+	cid  []byte // the client's records carry it, if there is one
 
-	key     keyExchange
-	early   []byte // a record of epoch 1 that overtook the ClientKeyExchange
-	tried   bool   // pion has a Finished
-	cipher  *dtlsrec.Cipher
-	final   []byte
-	dropped bool // not in Front.handshakes any more
+	key        keyExchange
+	keyMessage []byte // the ClientKeyExchange, once it is whole
+	sealed     []byte // the record with the client's Finished, which may come first
+	cipher     *dtlsrec.Cipher
+	final      []byte
+	dropped    bool // not in Front.handshakes any more
 }
 
 // stamp gives the records of epoch 0 in a datagram of ours their numbers. The
 // first is that of the client's ClientHello: it may have seen all lower ones in
-// HelloVerifyRequests (RFC 6347 section 4.2.1), and pion knows of one alone.
+// HelloVerifyRequests (RFC 6347 section 4.2.1).
 // What is repeated gets new numbers, or it would be taken for a replay.
 func (r *running) stamp(datagram []byte) []byte {
 	out := append([]byte(nil), datagram...)
@@ -82,10 +83,6 @@ type keyExchange struct {
 // maxKeyExchange is for identities of up to 1 kB; 128 bytes must be possible
 // (RFC 4279 section 5.3).
 const maxKeyExchange = 2 + 1024
-
-// clientKeySequence is what the ClientKeyExchange is numbered: there are two
-// hellos before it.
-const clientKeySequence = 2
 
 // add returns the whole message when it is there for the first time.
 func (k *keyExchange) add(h dtlsrec.Handshake, fragment []byte) (message []byte) {

@@ -74,7 +74,7 @@ func parseHello(h dtlsrec.Header, fragment []byte) (*clientHello, error) {
 	return c, nil
 }
 
-// chooseSuite takes the client's first, as pion does.
+// chooseSuite takes the client's first.
 func (c *clientHello) chooseSuite(suites []byte) {
 	for ; len(suites) > 0; suites = suites[2:] {
 		id := binary.BigEndian.Uint16(suites)

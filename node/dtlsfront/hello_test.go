@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"dormouse/codec/dtlsrec"
+
+	"github.com/pion/dtls/v2/pkg/protocol/handshake"
 )
 
 func parsed(t *testing.T, body []byte) (*clientHello, error) {
@@ -88,13 +90,17 @@ func FuzzHello(f *testing.F) {
 		if err != nil {
 			return
 		}
-		m := c.standIn(1, []byte("pion's"))
-		s, err := parseHello(dtlsrec.Header{}, m)
-		if err != nil {
-			t.Fatalf("% x: %v", m, err)
+		// Pion reads our answer, and finds no extension in it that was not offered.
+		var answer handshake.Handshake
+		if err := answer.Unmarshal((&hellos{client: c}).serverHello()); err != nil {
+			t.Fatal(err)
 		}
-		if s.random != c.random || string(s.cookie) != "pion's" || s.extendedMaster != c.extendedMaster || s.hasCID != c.hasCID || !bytes.Equal(s.cid, c.cid) || s.sequence != 1 {
-			t.Errorf("%+v stands for %+v", s, c)
+		answered := map[uint16]bool{}
+		for _, e := range answer.Message.(*handshake.MessageServerHello).Extensions {
+			answered[uint16(e.TypeValue())] = true
+		}
+		if answered[extExtendedMaster] != c.extendedMaster || answered[extRenegotiation] != c.renegotiation || answered[extConnectionID] {
+			t.Errorf("extensions %v answer %+v", answered, c)
 		}
 	})
 }

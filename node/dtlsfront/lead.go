@@ -2,7 +2,7 @@ package dtlsfront
 
 import (
 	"bytes"
-	"context"
+	"crypto/rand"
 	"errors"
 	"time"
 
@@ -16,29 +16,47 @@ var (
 	errAlert    = errors.New("dtlsfront: the client gave up")
 )
 
-// lead is the goroutine of one handshake, until it is committed or has failed.
-func (f *Front) lead(ctx context.Context, r *running, t *talk) {
-	err := t.run(ctx)
-	t.stop(nil)
-	if err != nil {
-		f.fail(r, err)
-		return
+// greet answers the ClientHello.
+func (f *Front) greet(r *running, c *clientHello) {
+	h := &hellos{client: c}
+	rand.Read(h.random[:]) // never fails
+	if c.hasCID && f.o.NewCID != nil && (f.o.Stays == nil || !f.o.Stays(r.path)) {
+		cid := f.o.NewCID()
+		h.cid = cid[:]
 	}
 	f.mu.Lock()
 	if r.dropped {
 		f.mu.Unlock()
 		return
 	}
-	r.stage, r.cipher = committing, t.cipher
-	r.final = r.stamp(t.final)
+	r.stage, r.hellos, r.cid = talking, h, h.cid
+	flight := r.stamp(h.flight())
+	f.mu.Unlock()
+	f.o.Send(r.path, flight)
+}
+
+// verify checks the client's last flight, and has the session stored. Nobody changes what
+// it reads of r while r is verifying.
+func (f *Front) verify(r *running) {
+	a, err := r.hellos.agree(f.key(r, r.identity), r.keyMessage, r.sealed)
+	if err != nil {
+		f.fail(r, err)
+		return
+	}
+	if f.o.Audit != nil {
+		f.o.Audit(a.secrets.KeyBlock, 1, 0, a.finished)
+	}
+	f.mu.Lock()
+	if r.dropped {
+		f.mu.Unlock()
+		return
+	}
+	r.stage, r.cipher, r.final = committing, a.cipher, r.stamp(a.flight())
 	e := Established{
-		Path: r.path, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Secrets: t.secrets,
-		LocalCID: t.cid, HasCID: t.localCID != nil,
-		NextSequence: t.sent + 1, ReceivedSequence: t.received,
+		Path: r.path, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Secrets: a.secrets,
+		HasCID: r.cid != nil, PeerCID: r.hellos.peerCID(), NextSequence: 1, ReceivedSequence: a.received,
 	}
-	if e.HasCID {
-		e.PeerCID = t.hello.cid
-	}
+	copy(e.LocalCID[:], r.cid)
 	f.mu.Unlock()
 	f.o.Commit(e, func(err error) { f.committed(r, err) })
 }
@@ -52,40 +70,31 @@ func (f *Front) key(r *running, identity []byte) []byte {
 		c, known = Credential{Key: nobodys}, false
 	}
 	key := c.Key
-	c.Key = nil // pion has it; a handshake that waits for its commit need not
+	c.Key = nil // a handshake that waits for its commit need not keep it
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	r.identity, r.credential, r.unknown = bytes.Clone(identity), c, !known
+	r.credential, r.unknown = c, !known
 	return key
-}
-
-// sendFlight sends what pion wrote, and keeps it for a client that asks again.
-func (f *Front) sendFlight(r *running, cid, datagram []byte) {
-	f.mu.Lock()
-	r.cid = bytes.Clone(cid) // not a part of the talk, which may go before r
-	r.flight = append(r.flight, datagram...)
-	out := r.stamp(datagram)
-	f.mu.Unlock()
-	f.o.Send(r.path, out)
 }
 
 // repeat answers the same ClientHello again; record is its number. If the
 // session is there already, the client has moved on: nothing.
 func (r *running) repeat(record uint64) []byte {
-	if r.stage != talking || r.flight == nil {
+	if r.stage != talking {
 		return nil
 	}
 	r.next = max(r.next, record)
-	return r.stamp(r.flight)
+	return r.stamp(r.hellos.flight())
 }
 
 // receive takes what a client sends after its ClientHello, and returns what is
-// to be sent.
-func (r *running) receive(datagram []byte) (answer []byte) {
-	for len(datagram) > 0 {
-		h, fragment, rest, err := dtlsrec.ParseHeader(datagram, len(r.cid))
-		if err != nil {
-			return answer
+// to be sent. An error ends the handshake. The client's ChangeCipherSpec is not waited
+// for: it tells nothing that a record of the next epoch does not.
+func (r *running) receive(datagram []byte) (answer []byte, err error) {
+	for len(datagram) > 0 && err == nil {
+		h, fragment, rest, malformed := dtlsrec.ParseHeader(datagram, len(r.cid))
+		if malformed != nil {
+			break
 		}
 		record := datagram[:len(datagram)-len(rest)]
 		datagram = rest
@@ -94,49 +103,32 @@ func (r *running) receive(datagram []byte) (answer []byte) {
 			if again := r.receiveSealed(h, fragment, record); again != nil {
 				answer = again
 			}
-		case h.Epoch == 0 && r.stage == talking:
-			r.receivePlain(h, fragment)
-		}
-	}
-	return answer
-}
-
-func (r *running) receivePlain(h dtlsrec.Header, fragment []byte) {
-	switch h.Type {
-	case dtlsrec.TypeAlert:
-		if a, err := dtlsrec.ParseAlert(fragment); err == nil && a.Ends() {
-			r.talk.stop(errAlert)
-		}
-	case dtlsrec.TypeHandshake:
-		for len(fragment) > 0 {
-			m, body, rest, err := dtlsrec.ParseHandshake(fragment)
-			if err != nil {
-				return
+		case h.Epoch == 0 && h.Type == dtlsrec.TypeAlert:
+			if a, malformed := dtlsrec.ParseAlert(fragment); malformed == nil && a.Ends() {
+				err = errAlert
 			}
-			fragment = rest
-			r.receiveKey(m, body)
+		case h.Epoch == 0 && h.Type == dtlsrec.TypeHandshake && r.stage == talking:
+			err = r.receiveKey(fragment)
 		}
 	}
+	return answer, err
 }
 
-// receiveKey gives pion the ClientKeyExchange when it is whole, and then the
-// Finished that came before it.
-func (r *running) receiveKey(m dtlsrec.Handshake, body []byte) {
-	if r.flight == nil {
-		return // it answers nothing of ours
+// receiveKey takes the fragments of a ClientKeyExchange that a record has.
+func (r *running) receiveKey(record []byte) (err error) {
+	for len(record) > 0 && r.keyMessage == nil {
+		m, body, rest, malformed := dtlsrec.ParseHandshake(record)
+		if malformed != nil {
+			break
+		}
+		if record, r.keyMessage = rest, r.key.add(m, body); r.keyMessage != nil {
+			r.identity, err = identityOf(r.keyMessage)
+		}
 	}
-	message := r.key.add(m, body)
-	if message == nil {
-		return
-	}
-	r.talk.pushKey(message)
-	if r.early != nil {
-		r.pushFinished(r.early)
-		r.early = nil
-	}
+	return err
 }
 
-// receiveSealed takes a record of epoch 1: the first is pion's, and when the
+// receiveSealed takes a record of epoch 1: one is kept to be verified, and when the
 // last flight has left, each that is a Finished is answered by it.
 func (r *running) receiveSealed(h dtlsrec.Header, fragment, record []byte) (answer []byte) {
 	if h.Type != dtlsrec.TypeHandshake && h.Type != dtlsrec.TypeCID {
@@ -147,18 +139,10 @@ func (r *running) receiveSealed(h dtlsrec.Header, fragment, record []byte) (answ
 		if _, t, err := r.cipher.Open(nil, h, fragment); err == nil && t == dtlsrec.TypeHandshake {
 			return r.final
 		}
-	case r.stage != talking || r.tried || r.flight == nil:
-	case r.key.done:
-		r.pushFinished(record)
-	default:
-		r.early = bytes.Clone(record)
+	case r.stage == talking && (r.sealed == nil || r.keyMessage == nil):
+		r.sealed = bytes.Clone(record)
 	}
 	return nil
-}
-
-func (r *running) pushFinished(record []byte) {
-	r.tried = true
-	r.talk.pipe.push(bytes.Clone(record))
 }
 
 // committed releases the last flight, unless it is too late.
@@ -177,7 +161,7 @@ func (f *Front) committed(r *running, err error) {
 		f.o.Events.failed(*failed)
 		return
 	}
-	done := Done{Path: r.path, Endpoint: r.credential.Endpoint, Suite: r.talk.hello.suite, CID: r.cid != nil, Took: now.Sub(r.since)}
+	done := Done{Path: r.path, Endpoint: r.credential.Endpoint, Suite: r.hellos.client.suite, CID: r.cid != nil, Took: now.Sub(r.since)}
 	f.admission.end(r.prefix, now)
 	f.keep(r)
 	final := r.final

@@ -190,7 +190,6 @@ func pathOf(i int) wire.ReturnPath {
 // socket makes the client's end at a path.
 func (n *network) socket(path wire.ReturnPath) *pipe {
 	p := newPipe(net.UDPAddrFromAddrPort(path.Peer), func(b []byte) { n.receive(path, bytes.Clone(b)) })
-	p.in = make(chan []byte, 64)
 	n.mu.Lock()
 	n.clients[path] = p
 	n.mu.Unlock()

@@ -42,10 +42,21 @@ type Options struct {
 	Commit func(e Established, done func(error))
 
 	// MaxHalfOpen is the most handshakes under way, default 4096. Each takes
-	// about 26 kB, nearly all of it pion's.
+	// about 1 kB, and 8 kB with the longest messages.
 	MaxHalfOpen int
 
-	// PerPrefix is the most of them from one source prefix (/24 of IPv4, /64 of
+	// Rate is how many handshakes begin in a second of a storm, and twice as many may
+	// while few wait; default: any number.
+	Rate int
+
+	// Busy reports that a tenth of Rate should do. It must be quick. Default: never.
+	Busy func() bool
+
+	// QueueBytes is the memory for hellos that wait because of Rate, MaxHalfOpen or
+	// PerPrefix. Default: they are passed over.
+	QueueBytes int
+
+	// PerPrefix is the most under way from one source prefix (/24 of IPv4, /64 of
 	// IPv6), default a quarter of MaxHalfOpen. Mobile operators have thousands of
 	// devices behind one prefix.
 	PerPrefix int
@@ -119,6 +130,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if len(o.CookieKey) < 16 {
 		return o, fmt.Errorf("a cookie key of %d bytes: %w", len(o.CookieKey), ErrOptions)
+	}
+	if o.Busy == nil {
+		o.Busy = func() bool { return false }
 	}
 	o.MaxHalfOpen = orDefault(o.MaxHalfOpen, 4096)
 	o.PerPrefix = orDefault(o.PerPrefix, max(1, o.MaxHalfOpen/4))

@@ -10,7 +10,7 @@ import (
 // keep makes r one whose last flight is kept, and nothing else. mu is held.
 func (f *Front) keep(r *running) {
 	r.stage = finished
-	r.talk, r.flight, r.identity, r.early = nil, nil, nil, nil
+	r.hellos, r.keyMessage, r.identity, r.sealed = nil, nil, nil, nil
 	r.timer.Reset(f.o.Timeout)
 	f.finals = append(f.finals, r)
 	f.trim()
@@ -58,14 +58,17 @@ func (f *Front) giveUp(r *running, kind Failure, err error) *Failed {
 		f.admission.fail(r.prefix, now)
 	}
 	f.admission.end(r.prefix, now)
-	r.talk.stop(err)
 	return &Failed{Path: r.path, Kind: kind, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Err: err}
 }
 
-// fail is how lead ends without success. Whoever gave the handshake up has told
+// fail ends a handshake without success. Whoever gave the handshake up has told
 // of it.
 func (f *Front) fail(r *running, err error) {
 	f.mu.Lock()
+	if r.stage >= committing { // an alert came too late
+		f.mu.Unlock()
+		return
+	}
 	kind := failureOf(err, r.unknown)
 	failed := f.giveUp(r, kind, err)
 	if failed == nil {
@@ -86,7 +89,7 @@ func (f *Front) fail(r *running, err error) {
 	}
 }
 
-// failureOf names the cause of a talk's end. A Finished that can be opened but
+// failureOf names the cause of a handshake's end. A Finished that can be opened but
 // is wrong was sealed under the right key.
 func failureOf(err error, unknown bool) Failure {
 	switch {

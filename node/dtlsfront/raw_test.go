@@ -222,7 +222,7 @@ func TestFloodOfOneHandshakeKeepsLittle(t *testing.T) {
 			n.front.Receive(path, plain(dtlsrec.TypeChangeCipherSpec, uint64(i), []byte{1}))
 		}
 		r := n.front.handshakes[path]
-		if r == nil || len(r.key.body) > maxKeyExchange || len(r.early) > 100 || len(r.talk.pipe.in) != 0 {
+		if r == nil || len(r.key.body) > maxKeyExchange || len(r.sealed) > 100 {
 			t.Errorf("kept %+v", r)
 		}
 	})
@@ -301,4 +301,11 @@ func TestKeyExchangeInPieces(t *testing.T) {
 	if k.add(dtlsrec.Handshake{Type: dtlsrec.ClientKeyExchange, Length: maxKeyExchange + 1, Sequence: 2, Fragment: 10}, body[:10]) != nil || k.body != nil {
 		t.Error("an identity of more than a kilobyte is begun")
 	}
+}
+
+// cookieOf reads the body of a HelloVerifyRequest: version(2) cookie<0..255>.
+func cookieOf(body []byte) []byte {
+	r := reader{rest: body}
+	r.take(2)
+	return r.vector(1)
 }

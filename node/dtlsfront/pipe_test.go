@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// pipe is the socket that pion believes to have: what is pushed it reads, what
+// pipe is the socket of pion's client: what comes in it reads, what
 // it writes goes to a function.
 type pipe struct {
 	peer  net.Addr
@@ -21,23 +21,10 @@ type pipe struct {
 	interrupt chan struct{} // closed while the read deadline is in the past
 }
 
-// pipeDepth is more than a handshake pushes: two hellos, a ClientKeyExchange, a
-// ChangeCipherSpec and a Finished.
-const pipeDepth = 8
-
 func newPipe(peer net.Addr, wrote func([]byte)) *pipe {
 	return &pipe{
-		peer: peer, wrote: wrote, in: make(chan []byte, pipeDepth),
+		peer: peer, wrote: wrote, in: make(chan []byte, 64),
 		closed: make(chan struct{}), interrupt: make(chan struct{}),
-	}
-}
-
-// push hands a datagram to pion, which owns it from now on. It never blocks.
-func (p *pipe) push(datagram []byte) {
-	select {
-	case p.in <- datagram:
-	default:
-		panic("dtlsfront: more datagrams than a handshake has")
 	}
 }
 
