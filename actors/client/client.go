@@ -114,6 +114,9 @@ func (c *Client) Knows(sign wire.Sign) bool {
 // Waiting is that of the endpoint.
 func (c *Client) Waiting() bool { return c.endpoint.Waiting() }
 
+// LastHeard is that of the endpoint.
+func (c *Client) LastHeard() time.Time { return c.endpoint.LastHeard() }
+
 // Left is that of the endpoint.
 func (c *Client) Left() { c.endpoint.Left() }
 

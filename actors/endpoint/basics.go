@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/overload"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/link"
@@ -89,6 +90,9 @@ const (
 
 // spare takes a place for such a request, if there is one.
 func (s *Shard) spare(now time.Time) bool {
+	if s.Env.behind(overload.PostponeReads) {
+		return false
+	}
 	if full := now.Add(-spareBurst * spareEvery); s.spared.Before(full) {
 		s.spared = full
 	}

@@ -132,6 +132,7 @@ const (
 	ObservationEnded // by an error notification, or refused when re-made
 	Sent             // a Send was taken
 	SendRefused
+	SendPostponed // 5.03: its tenant has had its share of an overloaded node
 	RequestSent
 	RequestTimedOut
 	OperationSuccessful
@@ -164,7 +165,7 @@ var noticeNames = [noticeKinds]string{
 	Expired: "expired", RegisterRefused: "register_refused", UpdateRefused: "update_refused",
 	Duplicate: "duplicate", Notified: "notified", NotificationOld: "notification_old",
 	NotificationBad: "notification_bad", ObservationEnded: "observation_ended", Sent: "sent",
-	SendRefused: "send_refused", RequestSent: "request_sent", RequestTimedOut: "request_timed_out",
+	SendRefused: "send_refused", SendPostponed: "send_postponed", RequestSent: "request_sent", RequestTimedOut: "request_timed_out",
 	OperationSuccessful: "operation_successful", OperationFailed: "operation_failed",
 	OperationPending: "operation_pending", StrayMessage: "stray_message", ValuesFull: "values_full", ReportFailed: "report_failed",
 	Removed: "removed", SessionBegun: "session_begun", SessionEnded: "session_ended",

@@ -44,7 +44,7 @@ type Endpoint struct {
 	sides *[]*sideSession // nil: not read yet
 
 	secure secure       // what DTLS needs, nothing for others
-	proof  *Credentials // those that were changed since it is in memory; nil: what is stored counts
+	proof  *Credentials // as changed, or read by a handshake, since it is in memory; nil: what is stored counts
 	said   *Provision   // likewise what its operator says of it; nothingSaid: it was deleted
 
 	unread   unread // of basics
@@ -158,6 +158,9 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 
 // Wake is Effects.Wake as the endpoint stands.
 func (e *Endpoint) Wake() time.Time { return e.wake() }
+
+// LastHeard is the time of the device's last message, zero for none.
+func (e *Endpoint) LastHeard() time.Time { return e.at.LastContact }
 
 // Timer is the key of its durable timer, as Deadline has it; 0 for none.
 func (e *Endpoint) Timer() int64 { return e.at.Timer }

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
 	"dormouse/actors/operations"
+	"dormouse/actors/overload"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
@@ -140,6 +141,10 @@ type Env struct {
 	// Tracer keeps what is said with devices that are recorded; nil: nobody does.
 	Tracer Tracer
 
+	// Backlog is the measure of package overload. It is called concurrently and must not
+	// block; nil: there is none.
+	Backlog func() int
+
 	// Level is the format level to write at, which may rise; nil: the first one.
 	Level func() format.Level
 
@@ -195,6 +200,9 @@ type Shard struct {
 	data   *history.Keeper
 	room   *decoding.Room
 	mapped mapping.Result // scratch
+
+	allowance overload.Allowance
+	spread    overload.Spread
 
 	lastOperation ids.Operation
 	scratch       []byte // of save

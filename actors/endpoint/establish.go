@@ -31,6 +31,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		replyError(ev.Reply, err, fx)
 		return
 	}
+	e.proof = &c                                  // the Register that follows needs them
 	if c.Former != nil && ev.Serial == c.Serial { // the new ones have reached the device
 		c.Former = nil
 		e.putCredentials(&c, fx)

@@ -148,7 +148,7 @@ func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byt
 		e.upload = new(exchange.Upload)
 	}
 	if e.shard.uploads+len(d.Message.Payload) > maxUploads {
-		e.reply(now, d, exchange.Answer{Code: coap.ServiceUnavailable, Format: lwm2m.FormatNone}, fx)
+		e.reply(now, d, e.unavailable(now), fx)
 		return nil, false
 	}
 	var a *exchange.Answer

@@ -16,6 +16,9 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, coap.NotFound, SendRefused, "not registered", fx)
 		return
 	}
+	if e.shed(now, d, fx) {
+		return
+	}
 	body, done := e.uploaded(now, d, fx)
 	if !done {
 		return

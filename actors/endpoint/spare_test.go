@@ -3,11 +3,14 @@ package endpoint
 import (
 	"testing"
 	"time"
+
+	"dormouse/actors/overload"
 )
 
 // A storm of registrations gets few requests that nobody waits for; a shard that is calm all.
 func TestSpare(t *testing.T) {
-	var s Shard
+	backlog := 0
+	s := Shard{Env: &Env{Backlog: func() int { return backlog }}}
 	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 	count := func(times int, every time.Duration) (taken int) {
 		for range times {
@@ -22,5 +25,9 @@ func TestSpare(t *testing.T) {
 	}
 	if got := count(100, spareEvery); got != 100 {
 		t.Errorf("%d of 100 in a calm minute", got)
+	}
+	backlog = overload.PostponeReads
+	if got := count(100, spareEvery); got != 0 {
+		t.Errorf("%d while the node is behind", got)
 	}
 }

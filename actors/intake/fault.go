@@ -23,13 +23,14 @@ const (
 	NotDTLS              // no record of DTLS 1.2
 	ForgedCID            // a Connection ID that we never gave
 	NoBootstrap          // 4.04 of the bootstrap server
+	TryLater             // 5.03 to a Register in a storm
 	faults
 )
 
 var faultNames = [faults]string{
 	"none", "not_coap", "malformed", "bad_option", "proxy", "unknown_path", "unknown_method",
 	"no_endpoint_name", "bad_location", "strange_token", "ping", "overload", "truncated", "stray",
-	"not_dtls", "forged_cid", "no_bootstrap",
+	"not_dtls", "forged_cid", "no_bootstrap", "try_later",
 }
 
 // Faults is the number of kinds, for tables of counters.

@@ -16,7 +16,7 @@ func (l *loop) load(s *shard, id ids.Endpoint) (*cell, error) {
 	}
 	c := &cell{mailbox: mailbox{loop: l}, id: id, shard: s, index: -1}
 	err := error(ErrPanic)
-	l.guard(id, func() { c.state, err = l.options.Load(s.Shard, id) })
+	l.guard(id, func() { c.state, err = l.read(s, id) })
 	if err == nil {
 		err = l.spawn(c)
 	}
@@ -26,7 +26,8 @@ func (l *loop) load(s *shard, id ids.Endpoint) (*cell, error) {
 		return nil, err
 	}
 	s.cells.add(c)
-	l.ages.enlist(c, l.clock)
+	c.ages = l.agesOf(c)
+	c.ages.enlist(c, l.clock)
 	l.stats.awake.Add(1)
 	l.stats.loaded.Add(1)
 	return c, nil
@@ -44,7 +45,7 @@ func (l *loop) handle(c *cell, m *message) {
 	case *endpoint.DownloadProgress: // comes every few seconds, and would keep the cell awake for hours
 		c.leaving = true
 	default:
-		l.ages.touch(c, l.clock)
+		c.ages.touch(c, l.clock)
 	}
 	g.news = learned(c, m)
 	d, _ := m.event.(*endpoint.Datagram)
@@ -103,7 +104,7 @@ func (l *loop) drop(c *cell) {
 	c.state.Left()
 	c.state = nil
 	l.wakes.remove(c)
-	l.ages.delist(c)
+	c.ages.delist(c)
 	l.stats.awake.Add(-1)
 	c.stopActor()
 	if c.lane.empty() {
@@ -117,52 +118,6 @@ func (l *loop) revive(c *cell) {
 	c.shard.cells.remove(c)
 	l.again = append(l.again, c.waiting...)
 	c.waiting = nil
-}
-
-// sleepy reports that the cell may be passivated, if need be at the cost of
-// what it waits for.
-func (c *cell) sleepy(need bool) bool {
-	return c.lane.empty() && !c.state.Busy() && (need || !c.state.Waiting())
-}
-
-// sweep passivates cells that had no event for long, a few a turn. One that
-// cannot sleep is asked again as much later.
-func (l *loop) sweep() {
-	for range 64 {
-		c := l.ages.oldest
-		if c == nil || l.clock < c.last+int64(l.options.Idle) {
-			return
-		}
-		l.passivate(c, false)
-	}
-}
-
-// makeRoom keeps the cells below the bound, at the cost of the oldest. If those
-// that it looks at are all busy, the answer is no.
-func (l *loop) makeRoom() bool {
-	for range 32 {
-		if l.ages.awake < l.quota() {
-			return true
-		}
-		l.passivate(l.ages.oldest, true)
-	}
-	return l.ages.awake < l.quota()
-}
-
-// quota is the loop's part of the cells in memory.
-func (l *loop) quota() int { return max(1, int(l.shell.maxAwake.Load())/l.options.Loops) }
-
-// SetMaxAwake changes Options.MaxAwake, at least 1, at any time. What is more than
-// that already goes with the next events of other endpoints, or of itself.
-func (s *Shell) SetMaxAwake(n int) { s.maxAwake.Store(int64(n)) }
-
-func (l *loop) passivate(c *cell, need bool) {
-	if !c.sleepy(need) {
-		l.ages.touch(c, l.clock)
-		return
-	}
-	l.stats.passivated.Add(1)
-	l.drop(c)
 }
 
 // tick wakes cells whose time has come; it reports that it left some.

@@ -34,6 +34,7 @@ func (w *weight) Owns([]byte) bool { return false }
 func (w *weight) Knows(wire.Sign) bool { return true }
 func (w *weight) Busy() bool           { return false }
 func (w *weight) Waiting() bool        { return false }
+func (w *weight) LastHeard() time.Time { return time.Now() }
 func (w *weight) Left()                {}
 
 // cpu is the CPU time of the process so far, user and system.
@@ -186,6 +187,7 @@ func (idleCell) Owns([]byte) bool                                    { return fa
 func (idleCell) Knows(wire.Sign) bool                                { return true }
 func (idleCell) Busy() bool                                          { return false }
 func (idleCell) Waiting() bool                                       { return false }
+func (idleCell) LastHeard() time.Time                                { return time.Time{} }
 func (idleCell) Left()                                               {}
 
 func plainActors(b *testing.B, system *actor.ActorSystem) {

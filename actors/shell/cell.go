@@ -30,6 +30,7 @@ type cell struct {
 	leaving bool // it is passivated as soon as its lane is empty
 
 	sibling      *cell // the next one with the same handle
+	ages         *ages // the list that it is in
 	older, newer *cell // by last event
 	last         int64 // of the loop's clock
 	wake         int64 // when the cell wants a Tick, 0 never

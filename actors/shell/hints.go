@@ -30,11 +30,11 @@ type hint struct {
 const (
 	hintWays   = 4
 	leastHints = 1 << 10
-	maxHints   = 1 << 20 // 32 MiB a loop, whose shards share them
+	maxHints   = 1 << 21 // 64 MiB a loop, whose shards share them
 )
 
 // hintsOfShard is the limit of each shard of a loop, at least leastHints: more than
-// a thousand shards a loop have more than maxHints together.
+// two thousand shards a loop have more than maxHints together.
 func (l *loop) hintsOfShard() int {
 	shards := (len(l.shards) + l.options.Loops - 1) / l.options.Loops
 	limit := maxHints

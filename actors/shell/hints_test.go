@@ -1,7 +1,9 @@
 package shell
 
 import (
+	"errors"
 	"testing"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -101,5 +103,31 @@ func TestHintsFollowTheStore(t *testing.T) {
 		r.automatic()
 		r.tell(ToSign(signOf(peer(9))), "odd")
 		r.wantSent("stray odd")
+	})
+}
+
+func TestConnectionIDsAreReadAhead(t *testing.T) {
+	in(t, Options{Loops: 1}, func(r *rig) {
+		a, key := device(1), r.shell.options.Env.Key
+		sign := func(i uint32) wire.Sign { return wire.CIDSign(key.NewCID(0, i)) }
+		var stored wire.Batch
+		for i := range uint32(3) {
+			stored.Put(wire.ClassCID, keyOf(sign(i)), a.Append(nil))
+		}
+		r.desk.apply(0, &stored)
+		r.tell(ToSign(sign(0)), "r")
+		if err := errors.Join(r.shell.SetSign(sign(9), a, func(error) {}), r.shell.ClearSign(sign(2), a)); err != nil {
+			t.Fatal(err)
+		}
+		pass(time.Millisecond)
+		r.commit(nil)
+		r.desk.breakReads(errors.New("the store is not asked"))
+		for _, i := range []uint32{1, 9, 2} { // read ahead, just set, and cleared
+			r.tell(ToSign(sign(i)), "r")
+		}
+		r.wantSent(said("read", 0, a), said("read", 0, a), said("read", 0, a))
+		if failed := r.shell.Stats().LoadsFailed; failed != 1 {
+			t.Errorf("the store was asked %d times", failed)
+		}
 	})
 }

@@ -2,6 +2,7 @@ package shell
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"dormouse/actors/endpoint"
 )
@@ -22,8 +23,9 @@ type order struct{ run, ended func() }
 // bounded, and refused beyond; what the shell tells itself (commits, signposts)
 // is bounded by what is in flight, which is bounded by the loop.
 type inbox struct {
-	limit int
-	wake  chan struct{} // one token: the loop sleeps and has work
+	limit   int
+	wake    chan struct{} // one token: the loop sleeps and has work
+	waiting atomic.Int64  // len(outside) + held, for those without the lock
 
 	mu      sync.Mutex // never held while a function of others runs
 	outside []message
@@ -51,8 +53,15 @@ func (in *inbox) put(m message) error {
 		return endpoint.ErrBusy
 	}
 	in.outside = append(in.outside, m)
+	in.hold(in.held)
 	in.unlock()
 	return nil
+}
+
+// hold sets how many messages the loop holds. mu is held.
+func (in *inbox) hold(n int) {
+	in.held = n
+	in.waiting.Store(int64(len(in.outside) + n))
 }
 
 // post hands f to the loop. After its end f is forgotten.
@@ -115,7 +124,7 @@ func (in *inbox) take(orders []order, inside []func(), outside []message, held i
 		outside, in.outside = in.outside, outside
 		held = len(outside)
 	}
-	in.held = held
+	in.hold(held)
 	return orders, inside, outside, fresh
 }
 
@@ -124,7 +133,7 @@ func (in *inbox) take(orders []order, inside []func(), outside []message, held i
 func (in *inbox) sleep(held int) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.held = held
+	in.hold(held)
 	in.asleep = len(in.inside)+len(in.orders) == 0 && (held > 0 || len(in.outside) == 0)
 	return in.asleep
 }

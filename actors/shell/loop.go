@@ -6,11 +6,15 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
 // maxTurn is how many messages a loop handles before it proposes and sends.
-const maxTurn = 1024
+const maxTurn = 256
+
+// sweepSlack is how late a cell may be passivated, so that the loop need not wake for each.
+const sweepSlack = 20 * time.Millisecond
 
 // loop owns some shards with all their cells, while the node leads them. Its goroutine alone touches the
 // fields below inbox; others reach it through the inbox.
@@ -22,8 +26,10 @@ type loop struct {
 
 	shards []*shard // by ID; nil: not led here, or another loop's
 	led    []*shard // those of them that are led, in no order
-	ages   ages
 	wakes  wakes
+
+	regulars, visitors ages // see passivation.go
+	preloads           preloads
 
 	root     *actor.RootContext
 	props    *actor.Props
@@ -69,6 +75,8 @@ func newLoop(s *Shell) *loop {
 		shell: s, options: &s.options, inbox: newInbox(s.options.Inbox),
 		shards: make([]*shard, s.options.Env.Shards), clears: make(map[wire.Sign][]func()), epoch: time.Now().Add(-1), nextMarks: math.MaxInt64,
 	}
+	l.regulars.idle, l.visitors.idle = s.options.Idle, s.options.Idle/visitShare
+	l.preloads.byID = map[ids.Endpoint]func() (Cell, error){}
 	l.props = actor.PropsFromProducer(
 		func() actor.Actor { return l.spawning },
 		actor.WithMailbox(func() actor.Mailbox { return l.spawning }),
@@ -115,6 +123,7 @@ func (l *loop) turn() (more bool) {
 		f()
 		l.inside[i] = nil
 	}
+	l.flush() // answers that are committed do not wait for the work of this turn
 	l.handleAgain()
 	l.handleRest()
 	if !l.closing {
@@ -130,6 +139,7 @@ func (l *loop) turn() (more bool) {
 		l.left[i] = nil
 	}
 	l.left = l.left[:0]
+	l.stats.inFlight.Store(int64(l.inFlight))
 	stalled := len(l.rest) > 0 && l.inFlight >= l.options.Inbox
 	if more || len(l.again) > 0 || len(l.rest) > 0 && !stalled || !l.inbox.sleep(len(l.rest)) {
 		return true
@@ -163,7 +173,10 @@ func (l *loop) handleAgain() {
 // handleRest handles a bounded number of messages, none while too many groups
 // are in flight: then the inbox fills up, and refuses.
 func (l *loop) handleRest() {
-	for n := min(maxTurn, len(l.rest)); n > 0 && l.inFlight < l.options.Inbox; n-- {
+	n := min(maxTurn, len(l.rest))
+	l.preload(l.rest[:max(0, min(n, l.options.Inbox-l.inFlight))])
+	defer l.preloads.end()
+	for ; n > 0 && l.inFlight < l.options.Inbox; n-- {
 		l.dispatch(&l.rest[0])
 		l.rest[0] = message{}
 		l.rest = l.rest[1:]
@@ -179,8 +192,8 @@ func (l *loop) pause() time.Duration {
 	if at := l.wakes.next(); at != 0 {
 		next = at
 	}
-	if c := l.ages.oldest; c != nil {
-		next = min(next, c.last+int64(l.options.Idle))
+	if c := l.nextToSleep(); c != nil {
+		next = min(next, c.bedtime()+int64(sweepSlack))
 	}
 	next = min(next, l.nextMarks)
 	if l.options.Timers != nil {

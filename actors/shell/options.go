@@ -30,6 +30,8 @@ type Cell interface {
 	// Waiting reports something in memory that may be lost, but should not: the
 	// cell is passivated only for want of room.
 	Waiting() bool
+	// LastHeard is the time of the device's last message, zero for none.
+	LastHeard() time.Time
 	// Left is called once, when the cell has left the memory.
 	Left()
 }
@@ -69,7 +71,8 @@ type Options struct {
 	Env *endpoint.Env
 
 	// Load reads an endpoint; one that the store does not know is a cell
-	// too. It is called by the loop and may read, not wait for anything else.
+	// too. It is called concurrently, also for one shard, and may read the store. It
+	// must not wait for anything else, nor use what may change in s.
 	Load func(s *endpoint.Shard, id ids.Endpoint) (Cell, error)
 
 	// Propose commits a batch: it returns at once, keeps the order of each

@@ -183,3 +183,19 @@ func TestHalfABodyStaysUntilRoomIsNeeded(t *testing.T) {
 		r.wantSent(said("read", 0, c))
 	})
 }
+
+func TestVisitorsOfACrowdedLoopLeaveEarly(t *testing.T) {
+	in(t, Options{Idle: 8 * time.Second, Loops: 1}, func(r *rig) {
+		for i := range crowded + 10 {
+			r.tell(ToEndpoint(device(i)), "r")
+		}
+		r.tell(ToEndpoint(device(crowded+10)), "b") // a visitor that is busy
+		r.heard = time.Now().Add(-5 * time.Second)
+		r.tell(ToEndpoint(device(crowded+11)), "r") // a regular
+		r.awake(crowded + 12)
+		pass(2 * time.Second)
+		r.awake(crowded + 2)
+		pass(8 * time.Second)
+		r.awake(1)
+	})
+}

@@ -85,7 +85,7 @@ func (l *loop) settle(p *proposal) {
 		}
 	}
 	for _, sign := range p.posts {
-		s.posts.done(sign)
+		s.posted(sign, p.err)
 	}
 	for _, sign := range p.wiped {
 		s.hints.forget(sign)

@@ -74,7 +74,8 @@ func (d *desk) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse 
 		slices.Reverse(keys)
 	}
 	for _, k := range keys {
-		if err != nil || !f([]byte(k), nil) {
+		value, _, _ := d.Get(shard, class, []byte(k), nil)
+		if err != nil || !f([]byte(k), value) {
 			break
 		}
 	}
@@ -219,9 +220,10 @@ func (r *rig) is(how map[ids.Endpoint]bool, id ids.Endpoint) bool {
 	return how[id]
 }
 
-func (c *toy) Busy() bool    { return c.busy }
-func (c *toy) Waiting() bool { return c.waits }
-func (c *toy) Left()         {}
+func (c *toy) Busy() bool           { return c.busy }
+func (c *toy) Waiting() bool        { return c.waits }
+func (c *toy) LastHeard() time.Time { return c.r.heard }
+func (c *toy) Left()                {}
 
 func (c *toy) Knows(sign wire.Sign) bool {
 	c.r.mu.Lock()
@@ -321,7 +323,8 @@ type rig struct {
 
 	poison, panicOnDeadline map[ids.Endpoint]bool
 
-	onDeadline func() // nil: nothing
+	heard      time.Time // of all toys
+	onDeadline func()    // nil: nothing
 
 	mu      sync.Mutex
 	foreign []string           // datagrams for other nodes, with their shard

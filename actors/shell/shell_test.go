@@ -340,3 +340,15 @@ func TestConcurrentUse(t *testing.T) {
 		close(r.desk.end)
 	})
 }
+
+func TestBacklogCountsUntilTheCommit(t *testing.T) {
+	in(t, Options{Loops: 1}, func(r *rig) {
+		for i := range 5 {
+			r.tell(ToEndpoint(device(i)), "w")
+		}
+		before := r.shell.Backlog()
+		if r.commit(nil); before != 5 || r.shell.Backlog() != 0 {
+			t.Errorf("%d before the commit, %d after it", before, r.shell.Backlog())
+		}
+	})
+}

@@ -22,7 +22,7 @@ type Stats struct {
 
 // counters are written by one loop, dropped, forwarded and hinted by those who deliver too.
 type counters struct {
-	awake                                                                     atomic.Int64
+	awake, inFlight                                                           atomic.Int64
 	forwarded, dropped, hinted, disowned, refused, loaded, passivated, panics atomic.Uint64
 	commitsFailed, loadsFailed, timers, strays                                atomic.Uint64
 }
@@ -47,4 +47,13 @@ func (s *Shell) Stats() Stats {
 		sum.Strays += c.strays.Load()
 	}
 	return sum
+}
+
+// Backlog is that of the loop that is furthest behind: events that wait, and those whose
+// writes are not committed yet. It takes no lock.
+func (s *Shell) Backlog() (most int) {
+	for _, l := range s.loops {
+		most = max(most, int(l.inbox.waiting.Load()+l.stats.inFlight.Load()))
+	}
+	return most
 }

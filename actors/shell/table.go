@@ -1,6 +1,10 @@
 package shell
 
-import "dormouse/codec/ids"
+import (
+	"time"
+
+	"dormouse/codec/ids"
+)
 
 // places are the cells of a shard by handle. Two endpoints seldom share a handle
 // (2^-32 a pair).
@@ -51,10 +55,11 @@ func (p places) each(f func(c *cell)) {
 	}
 }
 
-// ages are the cells of a loop that are awake, by their last event.
+// ages are cells of a loop that are awake, by their last event.
 type ages struct {
 	oldest, newest *cell
 	awake          int
+	idle           time.Duration // after which they sleep
 }
 
 // enlist makes c the newest of those awake.
