@@ -35,6 +35,7 @@ import (
 	"dormouse/node/protocols"
 	"dormouse/node/remote"
 	"dormouse/node/roster"
+	"dormouse/node/route"
 	"dormouse/node/telemetry"
 	"dormouse/node/vitals"
 	"dormouse/node/waiting"
@@ -57,6 +58,9 @@ type Options struct {
 	Context context.Context
 
 	Idle time.Duration // a cell without events leaves the memory after it; 0 is 10 s
+
+	// HugePages asks the kernel for them. That concerns the whole process.
+	HugePages bool
 
 	// Store, where set, may change what the store is opened with.
 	Store func(*store.Options)
@@ -114,9 +118,11 @@ type App struct {
 	downloads   downloads
 	web         *certs.Web       // nil: HTTP is without TLS
 	front       *dtlsfront.Front // nil: no DTLS listener
+	hellos      route.Hellos     // likewise
 	sockets     *ingress.Sockets // nil: no CoAP listener
-	links       *links           // of forwarded
-	admin       *admin.Server    // nil: no HTTP listener
+	registers   *route.RegisterQueue
+	links       *links        // of forwarded
+	admin       *admin.Server // nil: no HTTP listener
 
 	announce     func(user, password string)
 	governs      chan struct{} // this node leads the system group since just now
@@ -209,6 +215,7 @@ func (a *App) openShell(o Options) (err error) {
 		options.System, options.Gate = a.peers.System(), a.peers.Gate()
 	}
 	a.shell, err = shell.New(options)
+	a.registers = a.newRegisterQueue()
 	return err
 }
 
@@ -269,6 +276,8 @@ func (a *App) serve() error {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	a.cancel = cancel
+	a.sweeping.Go(func() { a.registers.Run(ctx) })
+	a.sweeping.Go(func() { a.hellos.Run(ctx, a.front) })
 	a.sweeping.Go(func() { a.fleet.Sweep(ctx) })
 	a.sweeping.Go(func() { a.downloads.Run(ctx) })
 	a.sweeping.Go(func() { a.telemetry.Keep(ctx, a.logger) })
@@ -308,62 +317,4 @@ func (a *App) HTTP() net.Addr {
 		return nil
 	}
 	return a.admin.Address()
-}
-
-// stopTimeout bounds what Stop waits for HTTP requests.
-const stopTimeout = 10 * time.Second
-
-// Stop takes no more work, commits what was taken, and closes the store.
-func (a *App) Stop() error {
-	a.stopping.Do(func() {
-		a.starting.Do(func() { a.started = ErrStopped })
-		a.stopped = a.close()
-	})
-	return a.stopped
-}
-
-func (a *App) close() error {
-	var faults []error
-	if a.admin != nil {
-		a.admin.Drain()
-	}
-	a.handOver()
-	a.closeBackups()
-	if a.sockets != nil {
-		faults = append(faults, a.sockets.StopReading())
-	}
-	if a.front != nil {
-		a.front.Close()
-	}
-	if a.downloads.Server != nil {
-		a.downloads.Close()
-	}
-	a.cancel()
-	a.sweeping.Wait()
-	a.refused.Close()
-	if a.admin != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
-		faults = append(faults, a.admin.Shutdown(ctx))
-		cancel()
-	}
-	if a.shell != nil {
-		a.shell.Stop()
-	}
-	if a.router != nil {
-		a.room.Close()
-		a.router.Close()
-	}
-	if a.engine != nil {
-		a.engine.Close()
-	}
-	if a.peers != nil {
-		faults = append(faults, a.peers.Close())
-	}
-	if a.sockets != nil {
-		faults = append(faults, a.sockets.Close())
-	}
-	if a.store != nil {
-		faults = append(faults, a.store.Close())
-	}
-	return errors.Join(faults...)
 }

@@ -28,6 +28,9 @@ func (a *App) openStore(o Options) error {
 	if err != nil {
 		return err
 	}
+	if o.HugePages {
+		config.UseHugePages()
+	}
 	options := store.Options{
 		Dir: a.config.Data, CacheBytes: memory.Cache, MemTableBytes: memory.MemTable,
 		Shards: ids.Shards(a.config.Shards), LowSpace: int64(a.config.LowSpace), FullSpace: int64(a.config.FullSpace),
@@ -97,6 +100,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Decode: func(id ids.Shard) { a.decoders.Look(id) },
 		After:  a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *protocol.Set { return a.protocols.Set(tenant) },
 		ProtocolsChanged: func(now time.Time) time.Time { return a.protocols.LastChange(now) },
+		Backlog:          func() int { return a.shell.Backlog() },
 		Tracer:           tracer.New(),
 	}, nil
 }

@@ -41,7 +41,7 @@ func (a *App) receiver() func([]ingress.In) {
 }
 
 func (a *App) guard() *route.Guard {
-	return &route.Guard{Shell: a.shell, Key: a.env.Key, Shards: a.env.Shards, Front: a.front, Count: a.counts.fault, Refused: a.astray}
+	return &route.Guard{Shell: a.shell, Key: a.env.Key, Shards: a.env.Shards, Front: a.front, Hellos: a.hellos, Count: a.counts.fault, Refused: a.astray}
 }
 
 // pathNode is the node in the return paths of what comes in here.
@@ -212,7 +212,7 @@ func (l *links) take(f *wire.Forward) {
 }
 
 func (a *App) newRouter() *route.Router {
-	return &route.Router{Shell: a.shell, Key: a.env.Key, Answer: a.answer, Count: a.counts.fault, Refused: a.astray, Download: a.download}
+	return &route.Router{Shell: a.shell, Key: a.env.Key, Answer: a.answer, Count: a.counts.fault, Refused: a.astray, Download: a.download, Registers: a.registers}
 }
 
 var outs = sync.Pool{New: func() any { return new([]ingress.Out) }}

@@ -52,6 +52,8 @@ func register[S any, N int64 | uint64](as func(name, help string, read func() fl
 
 func (a *App) measureShell() {
 	a.metrics.Gauge("awake_endpoints", "Endpoints in memory.", func() float64 { return float64(a.shell.Stats().Awake) })
+	a.metrics.Gauge("shell_backlog", "Events that wait for the busiest loop, or for their commit.", func() float64 { return float64(a.shell.Backlog()) })
+	a.metrics.Gauge("registers_waiting", "Plain Registers that wait for their turn.", func() float64 { return float64(a.registers.Len()) })
 	register(a.metrics.Counter, a.shell.Stats, []metric[shell.Stats, uint64]{
 		{"shell_forwarded_total", "Datagrams passed on to the node that leads their shard.",
 			func(s shell.Stats) uint64 { return s.Forwarded }},
@@ -78,6 +80,7 @@ func (a *App) measureShell() {
 
 func (a *App) measureHandshakes() {
 	a.metrics.Gauge("dtls_handshakes_half_open", "DTLS handshakes under way.", func() float64 { return float64(a.front.HalfOpen()) })
+	a.metrics.Gauge("dtls_handshakes_waiting", "ClientHellos that wait for their turn.", func() float64 { return float64(a.front.Waiting()) })
 	a.metrics.Counter("dtls_handshakes_total", "DTLS handshakes done.", func() float64 { return float64(a.counts.handshakes.Load()) })
 	a.metrics.Counter("dtls_handshakes_seconds_total", "Time that those took, from the ClientHello with a cookie.",
 		func() float64 { return time.Duration(a.counts.handshaking.Load()).Seconds() })

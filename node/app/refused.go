@@ -105,6 +105,7 @@ var handshakeCauses = map[dtlsfront.Failure]refusals.Cause{
 var helloCauses = map[dtlsfront.Refusal]refusals.Cause{
 	dtlsfront.BadVersion: refusals.OldDTLS, dtlsfront.NoSuite: refusals.NoSuite, dtlsfront.HalfOpenFull: refusals.TooManyHandshakes,
 	dtlsfront.PrefixFull: refusals.TooManyHandshakes, dtlsfront.TooManyFails: refusals.TooManyHandshakes,
+	dtlsfront.QueueFull: refusals.TooManyHandshakes,
 }
 
 // causeOf is why a handshake came to nothing; false where the device may not be told of it.

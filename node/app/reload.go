@@ -74,6 +74,7 @@ func (a *App) obey(c config.Config) error {
 	a.shell.SetMaxAwake(c.MaxAwake)
 	if a.front != nil {
 		a.front.SetMaxHalfOpen(c.MaxHandshakes)
+		a.front.SetRate(handshakeRate(c))
 	}
 	if a.level != nil {
 		a.level.Set(c.LogLevel)

@@ -68,7 +68,7 @@ func TestReloadSettings(t *testing.T) {
 	for _, says := range []string{
 		`msg="a setting was changed" setting=max-queued-operations from=1 to=50`,
 		`msg="a setting was changed" setting=max-awake from=50000 to=100`,
-		`msg="a setting was changed" setting=max-handshakes from=4096 to=7`,
+		`msg="a setting was changed" setting=max-handshakes from=16384 to=7`,
 		`msg="a setting was changed" setting=log-level from=info to=debug`,
 		`msg="a setting differs from the one in force, and needs a restart" setting=http "in force"=127.0.0.1:0 configured=127.0.0.1:1`,
 		`needs a restart" setting=seal-key "in force"="" configured=(redacted)`,

@@ -5,12 +5,14 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/overload"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/refusals"
+	"dormouse/node/route"
 )
 
 // openFront makes handshakes possible, where there is a DTLS listener.
@@ -18,8 +20,11 @@ func (a *App) openFront(o Options) (err error) {
 	if len(a.config.CoAPS)+len(a.config.BootstrapCoAPS) == 0 {
 		return nil
 	}
+	a.hellos = route.NewHellos()
 	options := dtlsfront.Options{
 		PSK: a.psk, Send: a.answer, Commit: a.establish, MaxHalfOpen: a.config.MaxHandshakes,
+		Rate: handshakeRate(a.config), QueueBytes: helloQueueBytes(),
+		Busy:   func() bool { return a.shell.Backlog() >= overload.SlowHandshakes },
 		Events: a.frontEvents(), Audit: o.Audit,
 	}
 	if a.config.ConnectionIDs {
@@ -92,6 +97,7 @@ func (a *App) establish(e dtlsfront.Established, done func(error)) {
 // frontEvents count, and log at debug level: strangers make as many as they like.
 func (a *App) frontEvents() dtlsfront.Events {
 	return dtlsfront.Events{
+		Storm: a.logStorm,
 		HandshakeDone: func(d dtlsfront.Done) {
 			a.counts.handshakes.Add(1)
 			a.counts.handshaking.Add(int64(d.Took))

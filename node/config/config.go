@@ -44,8 +44,10 @@ type Config struct {
 	// SealKey is the same without a file, its lines separated by commas; it is
 	// for the environment. Not both.
 	SealKey Secret
-	// MaxHandshakes bounds the DTLS handshakes under way; each takes about 26 kB.
+	// MaxHandshakes bounds the DTLS handshakes under way; each takes about 1 kB.
 	MaxHandshakes int
+	// HandshakeRate is how many begin in a second of a storm; 0: by the number of processors.
+	HandshakeRate int
 	// Cluster is where the node speaks with others: gossip on the port, UDP and
 	// TCP; streams and datagrams on the next one, TCP and UDP; commands on the
 	// one behind that, TCP. "": the node is alone.
@@ -172,7 +174,7 @@ func Default() Config {
 	return Config{
 		Data: "./data", HTTP: "127.0.0.1:8080", CoAP: []string{":5783"}, CoAPS: []string{":5784"},
 		BootstrapCoAP: []string{DefaultBootstrapCoAP}, BootstrapCoAPS: []string{DefaultBootstrapCoAPS},
-		ConnectionIDs: true, MaxHandshakes: 4096,
+		ConnectionIDs: true, MaxHandshakes: 16384,
 		AwakeTime: AwakeByBinding, ReadAfterRegister: true,
 		RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,
 		LifetimeGrace:        14400 * time.Second,

@@ -74,6 +74,7 @@ var samples = map[string]struct {
 	"egress":                 {"direct", "direct", func(c Config) bool { return c.DirectEgress }},
 	"seal-key-file":          {"/run/key", "/run/key", func(c Config) bool { return c.SealKeyFile == "/run/key" }},
 	"seal-key":               {"00ff", redacted, func(c Config) bool { return c.SealKey.Reveal() == "00ff" }},
+	"handshake-rate":         {"7", "7", func(c Config) bool { return c.HandshakeRate == 7 }},
 	"max-handshakes":         {"7", "7", func(c Config) bool { return c.MaxHandshakes == 7 }},
 	"reset-admin":            {"true", "true", func(c Config) bool { return c.ResetAdmin }},
 	"accept-unknown":         {"true", "true", func(c Config) bool { return c.AcceptUnknown }},

@@ -68,3 +68,15 @@ func TestApplyMemoryOnThisMachine(t *testing.T) {
 		t.Errorf("%+v, %v", m, err)
 	}
 }
+
+func TestHugeHeap(t *testing.T) {
+	const asked, limit = "always [madvise] never", 128 << 20
+	for _, c := range []struct {
+		mode, godebug string
+		want          int64
+	}{{asked, "", limit / 2}, {asked, "gctrace=1,disablethp=1", 0}, {"[always] madvise never", "", 0}, {"always madvise [never]", "", 0}, {"", "", 0}} {
+		if got := hugeHeap(c.mode, c.godebug, limit); got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
+}

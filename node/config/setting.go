@@ -47,6 +47,7 @@ var settings = []setting{
 		set: func(c *Config, s string) error { return parseSwitch(&c.ConnectionIDs, s) }, show: func(c *Config) string { return showSwitch(c.ConnectionIDs) }},
 	texts("seal-key-file", "FILE", "keys that stored secrets are sealed under, 64 hex digits a line, the first one seals; none: seal.key in the data directory", func(c *Config) *string { return &c.SealKeyFile }),
 	secrets("seal-key", "the same keys without a file, between commas; better by the variable", func(c *Config) *Secret { return &c.SealKey }),
+	numbers("handshake-rate", "DTLS handshakes that begin in a second of a storm, twice as many while few wait; 0 is 1000 for each processor", func(c *Config) *int { return &c.HandshakeRate }),
 	numbers("max-handshakes", "DTLS handshakes under way at the same time", func(c *Config) *int { return &c.MaxHandshakes }),
 	{name: "accept-unknown", help: "let devices register that nobody announced, into tenant management or, with =TENANT, into another one",
 		set: setUnknown, show: showUnknown},

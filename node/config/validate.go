@@ -36,6 +36,7 @@ func (l *Loaded) validate() error {
 		{"bootstrap-coaps", checkListeners(l.Config.BootstrapCoAPS, slices.Concat(l.Config.CoAP, l.Config.CoAPS, l.Config.BootstrapCoAP))},
 		{"public-host", l.Config.checkPublicHost()},
 		{"seal-key", l.Config.checkSealKey()},
+		{"handshake-rate", atLeast(l.Config.HandshakeRate, 0)},
 		{"max-handshakes", atLeast(l.Config.MaxHandshakes, 1)},
 		{"max-request-timeout", between(l.Config.MaxRequestTimeout, MinRequestTimeout, 24*time.Hour)},
 		{"request-timeout", between(l.Config.RequestTimeout, MinRequestTimeout, max(l.Config.MaxRequestTimeout, MinRequestTimeout))},

@@ -22,6 +22,7 @@ type Front interface {
 type Guard struct {
 	Shell  Shell
 	Front  Front
+	Hellos Hellos // nil: they go to Front at once
 	Key    ids.Key
 	Shards ids.Shards
 	// Count is told of every fault.
@@ -40,7 +41,7 @@ func (g *Guard) Forwarded(f *wire.Forward) { g.take(f.Path, f.Datagram, f) }
 
 // take is told of the forwarded datagram, nil for one that came in here.
 func (g *Guard) take(path wire.ReturnPath, datagram []byte, f *wire.Forward) {
-	h, _, _, err := dtlsrec.ParseHeader(datagram, ids.CIDLen)
+	h, fragment, _, err := dtlsrec.ParseHeader(datagram, ids.CIDLen)
 	if err != nil {
 		g.Count(intake.NotDTLS)
 		var m coap.Message
@@ -57,6 +58,12 @@ func (g *Guard) take(path wire.ReturnPath, datagram []byte, f *wire.Forward) {
 			return
 		}
 		sign = wire.CIDSign(cid)
+	}
+	if f == nil && g.Hellos != nil && h.IsClientHello(fragment) {
+		if !g.Hellos.add(path, datagram) {
+			g.Count(intake.Overload)
+		}
+		return
 	}
 	if f == nil && (h.Epoch == 0 || g.Front.Handles(path, datagram)) {
 		g.Front.Receive(path, datagram)

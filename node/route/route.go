@@ -34,6 +34,9 @@ type Router struct {
 	// Download, where set, takes requests for firmware. It may keep nothing, and must not block.
 	Download func(path wire.ReturnPath, m *coap.Message)
 
+	// Registers, where set, takes them while the node is behind.
+	Registers *RegisterQueue
+
 	spare   *endpoint.Datagram // refused datagrams are read into the same memory
 	scratch []byte
 	reply   coap.Message
@@ -69,7 +72,7 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 		return
 	}
 	r.spare = nil
-	if !r.Shell.Deliver(to, d) {
+	if !r.Registers.hold(r.Key, d) && !r.Shell.Deliver(to, d) {
 		r.Count(intake.Overload)
 	}
 }
@@ -116,14 +119,11 @@ func (r *Router) malformed(d *endpoint.Datagram, err error) {
 
 // destination is the owner of a message, or why it has none.
 func (r *Router) destination(m *coap.Message, path wire.ReturnPath) (shell.Destination, intake.Fault) {
-	sort := intake.Sort
-	if path.Bootstrap() {
-		sort = intake.SortBootstrap
-	}
-	target, fault := sort(m)
+	target, fault := sort(m, path)
 	switch target {
 	case intake.Register, intake.Bootstrap, intake.Pack:
-		return r.namedOwner(m)
+		id, fault := named(r.Key, m)
+		return shell.ToEndpoint(id), fault
 	case intake.Update, intake.Deregister:
 		return shell.ToEndpoint(intake.Location(m).Endpoint), intake.None
 	case intake.Send, intake.Empty:
@@ -134,6 +134,13 @@ func (r *Router) destination(m *coap.Message, path wire.ReturnPath) (shell.Desti
 	return shell.Destination{}, fault
 }
 
+func sort(m *coap.Message, path wire.ReturnPath) (intake.Target, intake.Fault) {
+	if path.Bootstrap() {
+		return intake.SortBootstrap(m)
+	}
+	return intake.Sort(m)
+}
+
 func responseOwner(m *coap.Message) (shell.Destination, intake.Fault) {
 	token, err := ids.ParseToken(m.Token)
 	if err != nil {
@@ -142,14 +149,14 @@ func responseOwner(m *coap.Message) (shell.Destination, intake.Fault) {
 	return shell.ToHandle(token), intake.None
 }
 
-// namedOwner goes by the endpoint's name.
-func (r *Router) namedOwner(m *coap.Message) (shell.Destination, intake.Fault) {
+// named is the endpoint whose name a request gives.
+func named(key ids.Key, m *coap.Message) (ids.Endpoint, intake.Fault) {
 	for i := range m.Options {
 		if o := &m.Options[i]; o.ID == coap.OptUriQuery && len(o.Value) > 3 && string(o.Value[:3]) == "ep=" {
-			return shell.ToEndpoint(r.Key.Endpoint(string(o.Value[3:]))), intake.None
+			return key.Endpoint(string(o.Value[3:])), intake.None
 		}
 	}
-	return shell.Destination{}, intake.NoEndpointName
+	return 0, intake.NoEndpointName
 }
 
 // refuse answers a message without owner.

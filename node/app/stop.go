@@ -1,0 +1,65 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// stopTimeout bounds what Stop waits for HTTP requests.
+const stopTimeout = 10 * time.Second
+
+// Stop takes no more work, commits what was taken, and closes the store.
+func (a *App) Stop() error {
+	a.stopping.Do(func() {
+		a.starting.Do(func() { a.started = ErrStopped })
+		a.stopped = a.close()
+	})
+	return a.stopped
+}
+
+func (a *App) close() error {
+	var faults []error
+	if a.admin != nil {
+		a.admin.Drain()
+	}
+	a.handOver()
+	a.closeBackups()
+	if a.sockets != nil {
+		faults = append(faults, a.sockets.StopReading())
+	}
+	if a.front != nil {
+		a.front.Close()
+	}
+	if a.downloads.Server != nil {
+		a.downloads.Close()
+	}
+	a.cancel()
+	a.sweeping.Wait()
+	a.refused.Close()
+	if a.admin != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
+		faults = append(faults, a.admin.Shutdown(ctx))
+		cancel()
+	}
+	if a.shell != nil {
+		a.shell.Stop()
+	}
+	if a.router != nil {
+		a.room.Close()
+		a.router.Close()
+	}
+	if a.engine != nil {
+		a.engine.Close()
+	}
+	if a.peers != nil {
+		faults = append(faults, a.peers.Close())
+	}
+	if a.sockets != nil {
+		faults = append(faults, a.sockets.Close())
+	}
+	if a.store != nil {
+		faults = append(faults, a.store.Close())
+	}
+	return errors.Join(faults...)
+}
