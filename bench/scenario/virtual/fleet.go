@@ -4,7 +4,7 @@
 //	stream (when, who) ─▶ job ─▶ handshake, if needed ─▶ request ─▶ results
 //	                       ▲──── 5.03: wait for Max-Age ────┘
 //
-// An idle device takes about 100 bytes, and 400 more with a DTLS session. It has
+// An idle device takes about 100 bytes, and 130 more with a DTLS session. It has
 // one job under way at a time (NSTART, RFC 7252 section 4.7). Devices answer the
 // server from a small set of resources; package device has complete clients.
 package virtual
@@ -46,6 +46,7 @@ type Fleet struct {
 	now      time.Duration // since epoch, like all times in this package
 
 	devices  []device
+	packed   []secure.Packed // by device; nil until one has a session
 	groups   []*group
 	streams  []*stream
 	updating map[*device]bool // with a reboot ahead

@@ -135,7 +135,7 @@ func (f *Fleet) finish(d *device, failure string) {
 	if d.job = d.job.next; d.job != nil {
 		f.attempt(d)
 	}
-	d.rest()
+	f.rest(d)
 }
 
 // failAndRegister ends a job that showed the registration to be gone.

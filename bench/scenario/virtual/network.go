@@ -27,7 +27,7 @@ func (f *Fleet) Outgoing() []crowd.Datagram {
 func (f *Fleet) send(d *device, message []byte) {
 	switch {
 	case d.session != nil:
-		f.emit(d, d.session.Seal(f.arena, message))
+		f.emit(d, f.sessionOf(d).Seal(f.arena, message))
 	case d.group.Security == scenario.Plain:
 		f.emit(d, append(f.arena, message...))
 	}
@@ -59,7 +59,7 @@ func (f *Fleet) rebind(d *device) {
 	if d.source += crowd.Source(len(f.devices)); d.source > lastSource {
 		d.source = firstSource + crowd.Source(d.index)
 	}
-	if d.session != nil && len(d.session.CID()) == 0 {
+	if d.session != nil && len(f.sessionOf(d).CID()) == 0 {
 		d.session = nil
 	}
 	f.recorder.Rebind()
@@ -86,18 +86,18 @@ func (f *Fleet) Receive(now time.Time, to crowd.Source, datagram []byte) {
 	case d.group.Security == scenario.Plain:
 		f.receiveMessage(d, datagram)
 	}
-	d.rest()
+	f.rest(d)
 }
 
 // rest frees the 2 kB of cipher state of a device that expects no answer.
-func (d *device) rest() {
+func (f *Fleet) rest(d *device) {
 	if d.session != nil && (d.job == nil || d.job.state == pausing) {
-		d.session.Sleep()
+		f.packSession(d)
 	}
 }
 
 func (f *Fleet) receiveRecords(d *device, datagram []byte) {
-	session := d.session
+	session := f.sessionOf(d)
 	messages, _ := session.Open(datagram) // a bad record is a lost one
 	for _, m := range messages {
 		f.receiveMessage(d, m)
