@@ -16,7 +16,7 @@ func (l *loop) load(s *shard, id ids.Endpoint) (*cell, error) {
 	}
 	c := &cell{mailbox: mailbox{loop: l}, id: id, shard: s, index: -1}
 	err := error(ErrPanic)
-	l.guard(id, func() { c.state, err = l.read(s, id) })
+	l.guard(id, func() { c.state, err = l.options.Load(s.Shard, id) })
 	if err == nil {
 		err = l.spawn(c)
 	}

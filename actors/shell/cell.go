@@ -3,6 +3,7 @@ package shell
 import (
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -120,6 +121,17 @@ func CellName(id ids.Endpoint) string {
 		id >>= 4
 	}
 	return string(name[:])
+}
+
+// CompactRegistry merges the 1024 buckets of a system's registry into one, which has 32 locks
+// of its own. Few loops spawn cells, and 32 768 maps would cost each spawn cache misses and
+// each garbage collection a quarter of its objects. Nobody else may use the system yet.
+func CompactRegistry(system *actor.ActorSystem) {
+	registry := system.ProcessRegistry.LocalPIDs
+	for _, bucket := range registry.LocalPIDs[1:] {
+		bucket.IterCb(registry.LocalPIDs[0].Set)
+	}
+	registry.LocalPIDs = slices.Clone(registry.LocalPIDs[:1])
 }
 
 var stopMessage = &actor.Stop{}

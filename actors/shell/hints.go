@@ -28,7 +28,7 @@ type hint struct {
 }
 
 const (
-	hintWays   = 4
+	hintWays   = 8
 	leastHints = 1 << 10
 	maxHints   = 1 << 21 // 64 MiB a loop, whose shards share them
 )

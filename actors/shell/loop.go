@@ -6,7 +6,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
@@ -29,7 +28,6 @@ type loop struct {
 	wakes  wakes
 
 	regulars, visitors ages // see passivation.go
-	preloads           preloads
 
 	root     *actor.RootContext
 	props    *actor.Props
@@ -76,7 +74,6 @@ func newLoop(s *Shell) *loop {
 		shards: make([]*shard, s.options.Env.Shards), clears: make(map[wire.Sign][]func()), epoch: time.Now().Add(-1), nextMarks: math.MaxInt64,
 	}
 	l.regulars.idle, l.visitors.idle = s.options.Idle, s.options.Idle/visitShare
-	l.preloads.byID = map[ids.Endpoint]func() (Cell, error){}
 	l.props = actor.PropsFromProducer(
 		func() actor.Actor { return l.spawning },
 		actor.WithMailbox(func() actor.Mailbox { return l.spawning }),
@@ -173,10 +170,7 @@ func (l *loop) handleAgain() {
 // handleRest handles a bounded number of messages, none while too many groups
 // are in flight: then the inbox fills up, and refuses.
 func (l *loop) handleRest() {
-	n := min(maxTurn, len(l.rest))
-	l.preload(l.rest[:max(0, min(n, l.options.Inbox-l.inFlight))])
-	defer l.preloads.end()
-	for ; n > 0 && l.inFlight < l.options.Inbox; n-- {
+	for n := min(maxTurn, len(l.rest)); n > 0 && l.inFlight < l.options.Inbox; n-- {
 		l.dispatch(&l.rest[0])
 		l.rest[0] = message{}
 		l.rest = l.rest[1:]

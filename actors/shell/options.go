@@ -71,8 +71,7 @@ type Options struct {
 	Env *endpoint.Env
 
 	// Load reads an endpoint; one that the store does not know is a cell
-	// too. It is called concurrently, also for one shard, and may read the store. It
-	// must not wait for anything else, nor use what may change in s.
+	// too. It is called by the loop and may read, not wait for anything else.
 	Load func(s *endpoint.Shard, id ids.Endpoint) (Cell, error)
 
 	// Propose commits a batch: it returns at once, keeps the order of each

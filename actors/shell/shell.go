@@ -42,6 +42,7 @@ func New(o Options) (*Shell, error) {
 		s.system = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
 			return slog.New(slog.DiscardHandler)
 		}))
+		CompactRegistry(s.system)
 	}
 	for range o.Loops {
 		s.loops = append(s.loops, newLoop(s))

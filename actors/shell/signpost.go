@@ -157,7 +157,7 @@ const signsAhead = 64
 // readAhead learns the Connection IDs that follow one, while there is room. Each device needs
 // its signpost for each message, so a new leader would otherwise look up a whole fleet singly.
 func (l *loop) readAhead(s *shard, from wire.Sign) {
-	if from.Class != wire.ClassCID || s.hints.taken >= s.hints.limit/2 {
+	if from.Class != wire.ClassCID || s.hints.taken >= s.hints.limit*3/8 {
 		return
 	}
 	left := signsAhead

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/shell"
 	"dormouse/cluster/provider"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -22,6 +23,7 @@ const actorPatience = time.Second
 // refused before Start.
 func (p *Peers) openActors() (err error) {
 	p.system = provider.NewSystem(p.o.Self.ID, p.o.Self.Incarnation)
+	shell.CompactRegistry(p.system)
 	o := provider.Options{
 		System: p.system, Cluster: p.o.Cluster, Node: p.o.Self.ID, Incarnation: p.o.Self.Incarnation,
 		Listen: p.at(actorPort), Advertise: netip.AddrPortFrom(p.o.Advertise.Addr().Unmap(), p.ports.Actors).String(),
