@@ -183,7 +183,7 @@ func TestOutage(t *testing.T) {
 	w.see("lock-2")
 	w.lacks("meter-")
 	w.press("lock-2")
-	w.see("Refused ")
+	w.see("It was refused")
 	w.inspect("device-refused")
 
 	w.press("Overview")

@@ -112,8 +112,8 @@ func TestFailuresAreLimited(t *testing.T) {
 	}
 }
 
-// Someone between us takes the extended master secret out of the hello. Pion
-// alone would not notice; the session must not be made.
+// Someone between us takes the extended master secret out of the hello.
+// The session must not be made.
 func TestChangedHelloIsNoticed(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, n *network) {
 		path := pathOf(1)

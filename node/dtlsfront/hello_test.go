@@ -78,7 +78,7 @@ func TestHelloCutAtEveryByte(t *testing.T) {
 	}
 }
 
-// What pion gets is itself a hello that says the same, whatever the client's.
+// Whatever hello is accepted gets a ServerHello that fits it.
 func FuzzHello(f *testing.F) {
 	f.Add(helloBody(1, []byte("cookie"), 0, 54, 0, 4, 3, 'c', 'i', 'd'))
 	f.Add(helloBody(2, nil, 0xff, 1, 0, 1, 0))

@@ -106,9 +106,7 @@ func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
 			return nil, err
 		}
 	} else if r.State != "awake" && r.State != "suspended" {
-		if why, refused := v.refusedSince(d, r.LastContact); refused {
-			top.Stands.Below = why
-		}
+		top.Stands.Refused = v.refusedSince(d, r.LastContact)
 	}
 	for _, p := range d.AssetParents.References {
 		top.Groups = append(top.Groups, named{p.ManagedObject.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.ManagedObject.Name+`"`)})

@@ -23,12 +23,13 @@ type rhythm struct {
 
 // standing is the state of a device in words, with the strip of its check-ins.
 type standing struct {
-	Rhythm string // the state's name in the API
-	State  state
-	Says   phrase
-	Below  phrase
-	Beat   *heardDay  // nil where nothing is known
-	First  *firstCall // what a device that was never seen must be told, else nil
+	Rhythm  string // the state's name in the API
+	State   state
+	Says    phrase
+	Below   phrase
+	Beat    *heardDay  // nil where nothing is known
+	First   *firstCall // what a device that was never seen must be told, else nil
+	Refused *knock     // its last attempt, if that failed
 }
 
 // rhythm asks for that of a device.
@@ -64,7 +65,7 @@ func standingOf(r *rhythm, c words.Clock) standing {
 		s.Below = phrase{"Heard ", heard, asSince, "." + waits}
 	case "lost":
 		s.Says = phrase{"Lost since ", c.Moment(r.Since), asTime, ""}
-		s.Below = phrase{"Last heard ", heard, asSince, ". It is back with its next message." + waits}
+		s.Below = phrase{"Last heard ", heard, asSince, "." + waits}
 	case "neverSeen":
 		s.Says = phrase{Before: "Waiting for its first check-in"}
 		s.Below = phrase{After: trimmed(waits)}
@@ -81,15 +82,15 @@ func standingOf(r *rhythm, c words.Clock) standing {
 }
 
 // refusedSince tells of an attempt of the device that failed after it was last heard.
-func (v *visit) refusedSince(d *device, heard time.Time) (why phrase, refused bool) {
+func (v *visit) refusedSince(d *device, heard time.Time) *knock {
 	var all backend.Refusals
 	_ = v.get(platform.RefusalsPath, nil, &all) // the page is of use without them
 	for _, r := range all.List {
 		if r.Device == d.ID && r.Time.After(heard) {
-			return phrase{"Refused ", v.clock.Moment(r.Time), asSince, ". " + r.Reason}, true
+			return new(v.knock(&r))
 		}
 	}
-	return why, false
+	return nil
 }
 
 // waitFor is how many operations have not ended, behind a sentence.
