@@ -58,9 +58,15 @@ func TestMillion(t *testing.T) {
 		must(err)
 		return (cpuOf(t, process.Meter()) - before) * 1000 / float64(devices)
 	}
+	pages := []string{"/ui/", "/ui/devices", "/ui/alarms", "/ui/operations", "/ui/cluster"}
 	var ratios []float64
-	for range 10 {
-		closed, opened := update(), update("/ui/", "/ui/devices", "/ui/alarms", "/ui/operations", "/ui/cluster")
+	for round := range 10 {
+		var closed, opened float64
+		if round%2 == 0 { // the order alternates, so that a drift of the machine favours neither
+			closed, opened = update(), update(pages...)
+		} else {
+			opened, closed = update(pages...), update()
+		}
 		ratios = append(ratios, opened/closed)
 		fmt.Printf("an Update: %.1f µs with the pages closed, %.1f µs with five open\n", closed, opened)
 	}
