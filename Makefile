@@ -94,7 +94,7 @@ race:
 	fi
 
 ## bench: the goals of CPU per exchange, in turns with the commit AGAINST, which is built from
-## the history of git (8 minutes). With ARGS it is `make report`
+## the history of git (7 minutes). With ARGS it is `make report`
 AGAINST ?= 7c5ddad81311
 ifeq ($(ARGS),)
 bench: build

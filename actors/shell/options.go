@@ -125,7 +125,7 @@ type Options struct {
 
 	Loops     int           // goroutines that run cells; default half the processors, at least 1
 	MaxAwake  int           // cells in memory over all loops; default 100 000
-	Idle      time.Duration // without events for so long a cell is passivated; default 10 s
+	Idle      time.Duration // without events for so long a cell is passivated, a visitor sooner; default 10 s
 	Inbox     int           // events that wait, and groups in flight, per loop; default 8192
 	TimerStep time.Duration // durable timers fire at most so late; default 1 s
 	MarkEvery time.Duration // a shard with devices stores at least so often that it is served; default 10 s

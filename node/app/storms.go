@@ -15,7 +15,7 @@ import (
 // helloQueueBytes hold about 200 000 ClientHellos, but are at most an eighth of the memory limit.
 func helloQueueBytes() int { return int(min(128<<20, debug.SetMemoryLimit(-1)/8)) }
 
-// handshakesPerProcessor and their Registers take about a third of it.
+// handshakesPerProcessor and their Registers take a third to a half of it.
 const handshakesPerProcessor = 1000
 
 func handshakeRate(c config.Config) int {
