@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/shell"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
@@ -105,7 +106,7 @@ func (a *App) openPeers(Options) error {
 		Self: a.self, Name: a.name(), Zone: a.config.Zone, Replace: a.config.Replace, Cluster: a.config.ClusterName,
 		Bind: bind, Advertise: advertise, Join: a.config.Join, Keys: keys, Identity: identity, AnyName: !a.config.ClusterCertNames,
 		HTTP: httpPort(a.config.HTTP), Shards: a.store.Shards(), State: a.store,
-		Formats: a.formats, Unfit: a.fail,
+		Formats: a.formats, Unfit: a.fail, PrepareSystem: shell.CompactRegistry,
 		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: a.forwarded, Heard: a.heard, Full: a.full, Log: a.logger,
 	})
 	return err

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/shell"
 	"dormouse/cluster/provider"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -23,7 +22,9 @@ const actorPatience = time.Second
 // refused before Start.
 func (p *Peers) openActors() (err error) {
 	p.system = provider.NewSystem(p.o.Self.ID, p.o.Self.Incarnation)
-	shell.CompactRegistry(p.system)
+	if p.o.PrepareSystem != nil {
+		p.o.PrepareSystem(p.system)
+	}
 	o := provider.Options{
 		System: p.system, Cluster: p.o.Cluster, Node: p.o.Self.ID, Incarnation: p.o.Self.Incarnation,
 		Listen: p.at(actorPort), Advertise: netip.AddrPortFrom(p.o.Advertise.Addr().Unmap(), p.ports.Actors).String(),

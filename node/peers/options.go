@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"dormouse/cluster/provider"
 	"dormouse/cluster/shards"
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
@@ -81,6 +82,9 @@ type Options struct {
 	Datagrams func(from wire.Node, batch []wire.Forward)
 
 	Log *slog.Logger
+
+	// PrepareSystem, where set, gets the actor system before anybody uses it.
+	PrepareSystem func(*provider.System)
 }
 
 // FirstKind of call is the first that is not of this package.
