@@ -87,8 +87,7 @@ func Load(s *Shard, id ids.Endpoint, contact []byte) (e *Endpoint, err error) {
 // LoadFrom reads the contact of an endpoint and builds it; one that has none
 // is New.
 func LoadFrom(s *Shard, id ids.Endpoint) (*Endpoint, error) {
-	key := wire.EndpointKey(id)
-	contact, found, err := s.Env.State.Get(s.ID, wire.ClassContact, key, nil)
+	contact, found, err := s.Contact(id)
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %016x: read contact: %w", uint64(id), err)
 	}

@@ -193,6 +193,9 @@ type Shard struct {
 
 	lastList listCache
 
+	// Contact reads the contact record of an endpoint. Whoever runs the shard may put a cache here.
+	Contact func(ids.Endpoint) (record []byte, found bool, err error)
+
 	// Served is kept by whoever runs the shard: Resume, Note and Mark.
 	Served Served
 
@@ -213,6 +216,9 @@ type Shard struct {
 // NewShard reads the highest operation ID of the shard.
 func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 	s := &Shard{Env: env, ID: id, Era: env.eras.Add(1)}
+	s.Contact = func(e ids.Endpoint) ([]byte, bool, error) {
+		return s.Env.State.Get(id, wire.ClassContact, wire.EndpointKey(e), nil)
+	}
 	err := env.State.Scan(id, wire.ClassOperation, nil, nil, true, func(key, _ []byte) bool {
 		if len(key) == 8 {
 			s.lastOperation = ids.Operation(binary.BigEndian.Uint64(key))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/contactcache"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 )
@@ -15,13 +16,14 @@ type shard struct {
 	*endpoint.Shard
 	clockwork
 	marks
-	cells  places
-	hints  hints
-	posts  posts
-	writes *proposal   // of this turn, nil for none
-	flying []*proposal // proposed and not settled, oldest first
-	lane   lane        // of turns
-	gone   bool        // the leadership is lost
+	cells    places
+	hints    hints
+	contacts *contactcache.Cache
+	posts    posts
+	writes   *proposal   // of this turn, nil for none
+	flying   []*proposal // proposed and not settled, oldest first
+	lane     lane        // of turns
+	gone     bool        // the leadership is lost
 }
 
 // Lead says that the node leads the shard from now on: events for it are taken
@@ -94,6 +96,8 @@ func (l *loop) open(id ids.Shard) error {
 	if gap > 0 {
 		l.unserved(s, gap)
 	}
+	s.contacts = contactcache.New(l.contacts, l.options.Env.State, id)
+	s.Contact = s.contacts.Get
 	s.clean = l.clock + int64(cleanupEvery)
 	l.nextTimers = min(l.nextTimers, s.next())
 	l.shards[id] = s
@@ -122,6 +126,7 @@ func (l *loop) close(id ids.Shard) {
 		l.drop(c)
 	})
 	l.loseLane(&s.lane)
+	s.contacts.Close()
 	for i := range waiting {
 		l.dispatch(&waiting[i]) // the shard is not led: they go elsewhere
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"dormouse/actors/contactcache"
 	"dormouse/codec/wire"
 )
 
@@ -26,6 +27,8 @@ type loop struct {
 	shards []*shard // by ID; nil: not led here, or another loop's
 	led    []*shard // those of them that are led, in no order
 	wakes  wakes
+
+	contacts *contactcache.Pool
 
 	regulars, visitors ages // see passivation.go
 
@@ -68,9 +71,9 @@ type loop struct {
 	closing        bool
 }
 
-func newLoop(s *Shell) *loop {
+func newLoop(s *Shell, contacts *contactcache.Pool) *loop {
 	l := &loop{
-		shell: s, options: &s.options, inbox: newInbox(s.options.Inbox),
+		shell: s, options: &s.options, inbox: newInbox(s.options.Inbox), contacts: contacts,
 		shards: make([]*shard, s.options.Env.Shards), clears: make(map[wire.Sign][]func()), epoch: time.Now().Add(-1), nextMarks: math.MaxInt64,
 	}
 	l.regulars.idle, l.visitors.idle = s.options.Idle, s.options.Idle/visitShare

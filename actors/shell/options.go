@@ -123,6 +123,9 @@ type Options struct {
 	// other nodes. nil: it is a dead letter.
 	Gate actor.Process
 
+	// ContactBytes is the memory for the contact records of sleeping devices; default none.
+	ContactBytes int
+
 	Loops     int           // goroutines that run cells; default half the processors, at least 1
 	MaxAwake  int           // cells in memory over all loops; default 100 000
 	Idle      time.Duration // without events for so long a cell is passivated, a visitor sooner; default 10 s

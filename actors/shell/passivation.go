@@ -37,7 +37,7 @@ func (c *cell) sleepy(need bool) bool {
 }
 
 // sweep passivates cells that had no event for long, a few a turn. One that
-// cannot sleep is asked again as much later.
+// cannot sleep is asked again after Options.Idle.
 func (l *loop) sweep() {
 	for range maxTurn {
 		c := l.nextToSleep()

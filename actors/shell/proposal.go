@@ -77,6 +77,7 @@ func (l *loop) settle(p *proposal) {
 		l.markSettled(s, p)
 	}
 	if p.err == nil {
+		s.contacts.Committed(&p.batch)
 		l.armed(p)
 	} else {
 		l.stats.commitsFailed.Add(1)

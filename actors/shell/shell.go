@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"dormouse/actors/contactcache"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 )
@@ -45,15 +46,28 @@ func New(o Options) (*Shell, error) {
 		CompactRegistry(s.system)
 	}
 	for range o.Loops {
-		s.loops = append(s.loops, newLoop(s))
+		contacts, err := contactcache.NewPool(o.ContactBytes / o.Loops)
+		if err != nil {
+			s.free()
+			return nil, err
+		}
+		s.loops = append(s.loops, newLoop(s, contacts))
 	}
 	for id := range ids.Shard(o.Env.Shards) {
 		if err := s.addGate(id); err != nil {
-			s.removeGates()
+			s.free()
 			return nil, err
 		}
 	}
 	return s, nil
+}
+
+// free gives back what New has taken. No loop runs.
+func (s *Shell) free() {
+	s.removeGates()
+	for _, l := range s.loops {
+		l.contacts.Close()
+	}
 }
 
 // Start starts the loops. What is admitted before waits for it.

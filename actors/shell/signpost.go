@@ -117,7 +117,7 @@ func (l *loop) wipeSignpost(id ids.Endpoint, sign wire.Sign) {
 	if _, found := s.posts[sign]; found {
 		return
 	}
-	if named, found, err := l.readSignpost(s, sign); err != nil || !found || named != id {
+	if named, found, err := l.signpost(s, sign); err != nil || !found || named != id {
 		return
 	}
 	s.hints.forget(sign)

@@ -6,6 +6,9 @@ import "sync/atomic"
 type Stats struct {
 	Awake int // cells in memory now
 
+	ContactBytes  int64 // of cached contact records
+	ContactMisses int64 // loads that asked the store
+
 	Dropped       uint64 // datagrams: inbox full, no memory, endpoint not loadable, not taken elsewhere
 	Forwarded     uint64 // datagrams that Options.Elsewhere took
 	Hinted        uint64 // datagrams that went by what was remembered of their sign
@@ -33,6 +36,9 @@ func (s *Shell) Stats() Stats {
 	for _, l := range s.loops {
 		c := &l.stats
 		sum.Awake += int(c.awake.Load())
+		bytes, misses := l.contacts.Stats()
+		sum.ContactBytes += bytes
+		sum.ContactMisses += misses
 		sum.Forwarded += c.forwarded.Load()
 		sum.Dropped += c.dropped.Load()
 		sum.Hinted += c.hinted.Load()

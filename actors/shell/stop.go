@@ -22,7 +22,7 @@ func (s *Shell) Stop() {
 		s.drain()
 		close(s.stop)
 		s.goroutine.Wait()
-		s.removeGates()
+		s.free()
 	})
 }
 

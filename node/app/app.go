@@ -80,6 +80,7 @@ type Options struct {
 // Stop gives all back and may be called again.
 type App struct {
 	config  config.Config // as it was at the start
+	memory  config.Memory
 	logger  *slog.Logger
 	metrics *metrics.Registry
 	listen  metrics.Listener
@@ -200,6 +201,8 @@ func (a *App) openShell(o Options) (err error) {
 		Events:   a.shellEvents(),
 		MaxAwake: a.config.MaxAwake,
 		Idle:     o.Idle,
+
+		ContactBytes: int(a.memory.Contacts),
 	}
 	door := owner.Options{Env: a.env, Logger: a.logger}
 	if a.peers != nil {

@@ -28,6 +28,7 @@ func (a *App) openStore(o Options) error {
 	if err != nil {
 		return err
 	}
+	a.memory = memory
 	if o.HugePages {
 		config.UseHugePages()
 	}
@@ -48,7 +49,8 @@ func (a *App) openStore(o Options) error {
 	if a.store, err = store.Open(options); err != nil {
 		return err
 	}
-	a.logger.Info("data is open", "dir", a.config.Data, "shards", int(a.store.Shards()), "cache", memory.Cache, "memtable", memory.MemTable)
+	a.logger.Info("data is open", "dir", a.config.Data, "shards", int(a.store.Shards()), "cache", memory.Cache, "memtable", memory.MemTable,
+		"contacts", memory.Contacts)
 	return nil
 }
 

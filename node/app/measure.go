@@ -52,6 +52,7 @@ func register[S any, N int64 | uint64](as func(name, help string, read func() fl
 
 func (a *App) measureShell() {
 	a.metrics.Gauge("awake_endpoints", "Endpoints in memory.", func() float64 { return float64(a.shell.Stats().Awake) })
+	a.metrics.Gauge("shell_contact_cache_bytes", "Memory that holds contact records of devices.", func() float64 { return float64(a.shell.Stats().ContactBytes) })
 	a.metrics.Gauge("shell_backlog", "Events that wait for the busiest loop, or for their commit.", func() float64 { return float64(a.shell.Backlog()) })
 	a.metrics.Gauge("registers_waiting", "Plain Registers that wait for their turn.", func() float64 { return float64(a.registers.Len()) })
 	register(a.metrics.Counter, a.shell.Stats, []metric[shell.Stats, uint64]{
@@ -67,6 +68,8 @@ func (a *App) measureShell() {
 			func(s shell.Stats) uint64 { return s.Loaded }},
 		{"shell_passivated_total", "Endpoints that left the memory.",
 			func(s shell.Stats) uint64 { return s.Passivated }},
+		{"shell_contact_cache_misses_total", "Endpoints whose contact record had to be looked up in the store.",
+			func(s shell.Stats) uint64 { return uint64(s.ContactMisses) }},
 		{"shell_panics_total", "Panics in the code of an endpoint.",
 			func(s shell.Stats) uint64 { return s.Panics }},
 		{"shell_commits_failed_total", "Batches of endpoints that were not committed.",

@@ -13,6 +13,7 @@ type Memory struct {
 	Limit    int64 // of the control group in bytes, 0 for none
 	GoLimit  int64 // GOMEMLIMIT, 0 for none
 	Cache    int64 // blocks of the store
+	Contacts int64 // contact records of sleeping devices, outside of Go's heap
 	MemTable int64 // one memtable of the store; it keeps up to three
 }
 
@@ -20,10 +21,12 @@ type Memory struct {
 const (
 	minCache, maxCache       = 8 << 20, 16 << 30
 	minMemTable, maxMemTable = 4 << 20, 64 << 20
-	freeCache                = 128 << 20 // where there is no limit
+	freeCache                = 96 << 20 // where there is no limit
 	freeMemTable             = 16 << 20
-	cacheShare               = 4  // of the limit: one in four
+	cacheShare               = 8  // of the limit: one in eight
 	memTableShare            = 32 // likewise, each
+	contactShare             = 4  // likewise, at most
+	contactsPerCache         = 3
 )
 
 // Plan divides limit bytes, 0 for no limit, around a cache of that size, 0 to
@@ -37,14 +40,15 @@ func Plan(limit int64, cache Size) Memory {
 		m.Cache = freeCache
 	}
 	if limit <= 0 {
-		m.Limit = 0
+		m.Limit, m.Contacts = 0, contactsPerCache*m.Cache
 		return m
 	}
 	if cache == 0 {
 		m.Cache = min(max(limit/cacheShare, minCache), maxCache)
 	}
 	m.MemTable = min(max(limit/memTableShare, minMemTable), maxMemTable)
-	m.GoLimit = limit - limit/10
+	m.Contacts = min(contactsPerCache*m.Cache, limit/contactShare)
+	m.GoLimit = limit - limit/10 - m.Contacts
 	if storeOutsideHeap {
 		m.GoLimit -= m.Cache + 3*m.MemTable
 	}

@@ -32,7 +32,7 @@ func TestPlan(t *testing.T) {
 			t.Errorf("%+v: %+v is more than there is", c, m)
 		}
 	}
-	if m := Plan(512<<20, 0); m.Cache != 128<<20 || m.MemTable != 16<<20 {
+	if m := Plan(512<<20, 0); m.Cache != 64<<20 || m.Contacts != 128<<20 || m.GoLimit+m.Contacts > m.Limit || m.MemTable != 16<<20 {
 		t.Errorf("of 512 MiB: %+v", m)
 	}
 }

@@ -73,7 +73,7 @@ var settings = []setting{
 	texts("oidc-user-claim", "NAME", "claim that has the name of the user, who must exist; people must not be able to choose it", func(c *Config) *string { return &c.OIDCUserClaim }),
 	{name: "log-level", form: "L", help: "debug, info, warn or error", set: setLevel,
 		show: func(c *Config) string { return strings.ToLower(c.LogLevel.String()) }},
-	{name: "cache", form: "SIZE", help: "memory for stored blocks; auto: from the memory limit", set: setCache, show: showCache},
+	{name: "cache", form: "SIZE", help: "memory for stored blocks, and up to 3 times that for sleeping devices; auto: from the memory limit", set: setCache, show: showCache},
 	numbers("max-awake", "endpoints in memory at the same time", func(c *Config) *int { return &c.MaxAwake }),
 	sizes("max-binary", "length of one file in /inventory/binaries", func(c *Config) *Size { return &c.MaxBinary }),
 	downloadListener("firmware-http", "listener from which devices pull firmware; auto: port 8773 at the address of the first CoAP listener; off for none", func(c *Config) *string { return &c.Downloads.HTTP }),
