@@ -21,12 +21,13 @@ type Engine struct {
 	o     Options
 	inbox inbox
 
-	groups map[ids.Shard]*group // touched by the engine's goroutine alone
-	list   []*group             // the same, in the order of their shards
-	dirty  []*group
-	frames map[ids.Node][]byte // of this turn
-	events []func(*Events)     // of this pass
-	round  round
+	groups  map[ids.Shard]*group // touched by the engine's goroutine alone
+	list    []*group             // the same, in the order of their shards
+	dirty   []*group
+	frames  map[ids.Node][]byte // of this turn; their memory is used again
+	events  []func(*Events)     // of this pass
+	round   round
+	entries int // made of proposals, since the start
 
 	writing writing
 

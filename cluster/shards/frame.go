@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
@@ -30,10 +31,11 @@ const (
 )
 
 func appendMessage(dst []byte, shard ids.Shard, m *pb.Message) ([]byte, error) {
-	dst = frameHead(dst, kindMessage, shard, m.Size())
+	size := m.Size()
+	dst = slices.Grow(frameHead(dst, kindMessage, shard, size), size)
 	at := len(dst)
-	dst = append(dst, make([]byte, m.Size())...)
-	if _, err := m.MarshalTo(dst[at:]); err != nil {
+	dst = dst[:at+size]
+	if _, err := m.MarshalToSizedBuffer(dst[at:]); err != nil {
 		return dst, fmt.Errorf("shards: write a message of shard %d: %w", shard, err)
 	}
 	return dst, nil
@@ -60,6 +62,9 @@ func frameHead(dst []byte, kind byte, shard ids.Shard, length int) []byte {
 	return binary.AppendUvarint(dst, uint64(length))
 }
 
+// usualMessages are in a frame: one for each group that one of three nodes leads.
+const usualMessages = 12
+
 // parseFrame reads a frame of a node. Messages that claim another sender are not
 // its own to say: the frame is malformed. Kinds that are not known are passed
 // over: nodes of two releases run together.
@@ -68,6 +73,7 @@ func parseFrame(from ids.Node, frame []byte) (list []received, err error) {
 	if v := f.Byte(); v != frameVersion {
 		return nil, fmt.Errorf("%w: version %d, this node knows %d", ErrFrame, v, frameVersion)
 	}
+	list = make([]received, 0, usualMessages)
 	for f.Len() > 0 {
 		kind, shard, body := f.Byte(), ids.Shard(f.Uint16()), f.Bytes()
 		if f.CutOff() {

@@ -176,6 +176,7 @@ func (g *group) send(list []proposal, size int) bool {
 	if g.node.Propose(data) != nil {
 		return false
 	}
+	g.engine.entries++
 	g.sent = append(g.sent, flight{proposals: append([]proposal(nil), list...)})
 	return true
 }

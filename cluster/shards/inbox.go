@@ -48,12 +48,12 @@ type inbox struct {
 	closed   bool
 	dead     bool          // a fatal error: what comes is dropped, without a callback
 	wake     chan struct{} // there is something
-	enough   chan struct{} // do not linger: EnoughToGo proposals, or anything else
+	lingers  bool          // proposals wait, unless there are enoughAt
 	enoughAt int
 }
 
 func newInbox(enough int) inbox {
-	return inbox{wake: make(chan struct{}, 1), enough: make(chan struct{}, 1), enoughAt: enough}
+	return inbox{wake: make(chan struct{}, 1), enoughAt: enough}
 }
 
 // propose puts p into the list. It answers false where nobody will ever take it.
@@ -72,9 +72,8 @@ func (q *inbox) propose(p proposal, o *Options) bool {
 		q.bytes += p.size
 	}
 	q.proposals = append(q.proposals, p)
-	signal(q.wake)
-	if len(q.proposals) == q.enoughAt {
-		signal(q.enough)
+	if q.due() {
+		signal(q.wake)
 	}
 	return true
 }
@@ -89,9 +88,6 @@ func (q *inbox) receive(list []received, bytes, most int) bool {
 	q.waiting += bytes
 	q.messages = append(q.messages, list...)
 	signal(q.wake)
-	if q.waiting >= enoughBytes {
-		signal(q.enough)
-	}
 	return true
 }
 
@@ -115,7 +111,6 @@ func (q *inbox) put(c call) bool {
 	}
 	q.calls = append(q.calls, c)
 	signal(q.wake)
-	signal(q.enough)
 	return true
 }
 
@@ -147,9 +142,13 @@ func (q *inbox) takeAsked() (proposals []proposal, asks []func()) {
 func (q *inbox) take() (t taken) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	t = taken{q.proposals, q.messages, q.calls, q.closed}
-	q.proposals, q.messages, q.calls = q.spare.proposals[:0], q.spare.messages[:0], q.spare.calls[:0]
-	q.spare.proposals, q.spare.messages, q.spare.calls = t.proposals, t.messages, t.calls
+	t = taken{nil, q.messages, q.calls, q.closed}
+	q.messages, q.calls = q.spare.messages[:0], q.spare.calls[:0]
+	q.spare.messages, q.spare.calls = t.messages, t.calls
+	if q.due() {
+		t.proposals, q.lingers = q.proposals, false
+		q.proposals, q.spare.proposals = q.spare.proposals[:0], t.proposals
+	}
 	q.waiting = 0
 	return t
 }
@@ -162,23 +161,21 @@ func (q *inbox) answered(count, bytes int) {
 	q.bytes -= bytes
 }
 
-// enoughBytes of messages wait for no more.
-const enoughBytes = 64 << 10
-
-// canLinger says that there are proposals and messages and nothing else, and not
-// enough of them.
-func (q *inbox) canLinger() bool {
+// linger begins or ends the time in which proposals wait for company.
+func (q *inbox) linger(on bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.calls) == 0 && q.waiting < enoughBytes && len(q.proposals) < q.enoughAt && !q.closed
+	q.lingers = on
 }
+
+// due reports that the next turn takes the proposals. mu is held.
+func (q *inbox) due() bool { return !q.lingers || len(q.proposals) >= q.enoughAt || q.closed }
 
 func (q *inbox) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
 	signal(q.wake)
-	signal(q.enough)
 }
 
 // kill drops what waits and what will come.

@@ -109,12 +109,13 @@ type Options struct {
 	// shard in one turn is one entry up to this.
 	EntryBytes int
 
-	// Linger is the least time from the start of one turn to that of the next while the
-	// node writes: what comes meanwhile shares one sync. A proposal after a pause goes at
-	// once, and so do EnoughToGo of them. Default 5 ms; negative: none.
+	// Linger is how long proposals wait from the start of a turn that made entries, so that
+	// they share the next entries and one sync. A proposal after a pause goes at once.
+	// Messages and reads never wait. Default 5 ms; negative: none.
 	Linger time.Duration
-
-	// EnoughToGo proposals wait for no more; default 64.
+	// LingerPerEntry shortens that after a turn with few entries. Default: Linger.
+	LingerPerEntry time.Duration
+	// EnoughToGo proposals wait for no more; default 1024.
 	EnoughToGo int
 
 	// Tick is the unit of time of the groups: heartbeats leave every second
@@ -173,7 +174,7 @@ func (o Options) withDefaults() (Options, error) {
 	o.MaxPendingBytes = orDefault(o.MaxPendingBytes, 64<<20)
 	o.MaxReceived = orDefault(o.MaxReceived, 32<<20)
 	o.EntryBytes = orDefault(o.EntryBytes, 1<<20)
-	o.EnoughToGo = orDefault(o.EnoughToGo, 64)
+	o.EnoughToGo = orDefault(o.EnoughToGo, 1024)
 	o.LogBytes = orDefault(o.LogBytes, 4<<20)
 	o.HoldBytes = max(orDefault(o.HoldBytes, 256<<20), o.LogBytes)
 	o.PartBytes = orDefault(o.PartBytes, 1<<20)

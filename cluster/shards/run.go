@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -21,26 +22,30 @@ func (e *Engine) run() {
 	if !e.Begin() {
 		return
 	}
-	var began, synced time.Time // the last turn, and the last one that wrote
+	var lingered <-chan time.Time
 	for {
 		ticks := 0
 		select {
 		case <-e.inbox.wake:
-			if time.Since(synced) < pauseAfter*e.o.Linger {
-				e.linger(e.o.Linger - time.Since(began))
-			}
+		case <-lingered:
+			e.inbox.linger(false)
 		case <-ticker.C:
 			ticks = 1
 		}
-		began = time.Now()
-		wrote, open := e.Turn(ticks)
-		if !open {
+		began, before := time.Now(), e.entries
+		if _, open := e.Turn(ticks); !open {
 			return
 		}
-		if wrote {
-			synced = time.Now()
+		if wait := e.o.lingerAfter(e.entries-before) - time.Since(began); wait > 0 {
+			e.inbox.linger(true)
+			lingered = time.After(wait)
 		}
 	}
+}
+
+// lingerAfter is the time from the start of a turn that made so many entries to the next entries.
+func (o *Options) lingerAfter(entries int) time.Duration {
+	return min(o.Linger, time.Duration(entries)*cmp.Or(o.LingerPerEntry, o.Linger))
 }
 
 // Begin and Turn are what Start calls on a goroutine of the engine's: who has
@@ -71,27 +76,6 @@ func (e *Engine) well(f func() error) bool {
 		return false
 	}
 	return true
-}
-
-// pauseAfter times Linger without a round, the next proposal counts as alone.
-const pauseAfter = 4
-
-// linger waits for company, at most so long.
-func (e *Engine) linger(wait time.Duration) {
-	// A signal of the turn before may still lie there.
-	select {
-	case <-e.inbox.enough:
-	default:
-	}
-	if wait <= 0 || !e.inbox.canLinger() {
-		return
-	}
-	t := time.NewTimer(wait)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-e.inbox.enough:
-	}
 }
 
 // guarded turns a panic of raft into an error: its state is not to be trusted

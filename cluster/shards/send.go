@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"bytes"
 	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -46,18 +47,19 @@ const frameBytes = 1 << 20
 
 func (e *Engine) sendFrame(to ids.Node) {
 	frame := e.frames[to]
-	delete(e.frames, to)
 	e.sentBytes.Add(int64(len(frame)))
-	e.o.Send(to, frame)
+	e.o.Send(to, bytes.Clone(frame))
+	if e.frames[to] = frame[:0]; cap(frame) > maxSpare {
+		delete(e.frames, to)
+	}
 }
 
 func (e *Engine) flushFrames() {
-	if len(e.frames) == 0 {
-		return
-	}
-	list := make([]ids.Node, 0, len(e.frames))
-	for to := range e.frames {
-		list = append(list, to)
+	list := make([]ids.Node, 0, 8)
+	for to, frame := range e.frames {
+		if len(frame) > 0 {
+			list = append(list, to)
+		}
 	}
 	slices.Sort(list)
 	for _, to := range list {

@@ -25,7 +25,7 @@ func (a *App) openEngine(Options) (err error) {
 	}
 	if a.peers != nil {
 		o.Send, o.Fetch, o.Others = a.peers.SendFrame, a.peers.Fetch, a.peers.Others
-		o.Linger = clusterLinger
+		o.Linger, o.LingerPerEntry = clusterLinger, lingerPerEntry
 	} else {
 		o.EnoughToGo = gathered
 	}
@@ -40,9 +40,12 @@ const stuckAfter = 3 * time.Second
 // gathered proposals at once have waited at the socket already (gatherFor).
 const gathered = 8
 
-// clusterLinger is less than that of a node that is alone: an answer waits for the
-// others, too.
-const clusterLinger = 4 * time.Millisecond
+// In a cluster an entry costs four messages and three writes, however little it holds. So a
+// busy node makes fewer and larger ones.
+const (
+	lingerPerEntry = 1500 * time.Microsecond
+	clusterLinger  = 16 * time.Millisecond
+)
 
 // ledShard lets the shell take what is for a shard.
 func (a *App) ledShard(id ids.Shard, _ uint64) {

@@ -1,0 +1,59 @@
+package shards_test
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/cluster/shards"
+	"dormouse/cluster/sim/disk"
+	"dormouse/codec/ids"
+)
+
+func TestOnlyProposalsLinger(t *testing.T) {
+	in(t, 8, func(w *net) {
+		const ms = time.Millisecond
+		m := w.start(1, disk.New(), true, func(o *shards.Options) { o.Linger, o.LingerPerEntry, o.EnoughToGo = 10*ms, 2*ms, 20 })
+		for id := ids.Node(2); id <= 3; id++ {
+			w.start(id, disk.New(), false)
+			w.grow(id)
+		}
+		<-time.After(time.Second)
+		for _, step := range []struct {
+			what      string
+			proposals int
+			want      time.Duration
+		}{
+			{"after a pause", 1, 0},
+			{"after one entry", 3, 2 * ms},
+			{"after three", 8, 6 * ms},
+			{"after many", 8, 10 * ms},
+			{"enough", 20, 0},
+		} {
+			var answers sync.WaitGroup
+			done := func(err error) {
+				if err != nil {
+					w.t.Error(err)
+				}
+				answers.Done()
+			}
+			start := time.Now()
+			answers.Add(step.proposals + 1)
+			for i := range step.proposals {
+				m.engine.Propose(ids.Shard(i%8), put("k", step.what), done)
+			}
+			m.engine.Read(0, func(err error) {
+				if took := time.Since(start); took != 0 {
+					w.t.Errorf("%s: a read waited %v", step.what, took)
+				}
+				done(err)
+			})
+			answers.Wait()
+			if took := time.Since(start); took != step.want {
+				w.t.Errorf("%s: committed after %v, want %v", step.what, took, step.want)
+			}
+			synctest.Wait()
+		}
+	})
+}
