@@ -1,11 +1,6 @@
 package dtlsrec
 
-import (
-	"crypto/sha256"
-	"fmt"
-
-	"github.com/pion/dtls/v2/pkg/crypto/prf"
-)
+import "fmt"
 
 // Suite is a cipher suite as ServerHello names it.
 type Suite uint16
@@ -77,12 +72,7 @@ func (s Secrets) Derive() (Secrets, error) {
 	if len(s.Master) != masterLen {
 		return Secrets{}, fmt.Errorf("master secret of %d bytes: %w", len(s.Master), ErrSuite)
 	}
-	seed := append([]byte("key expansion"), s.ServerRandom[:]...)
-	seed = append(seed, s.ClientRandom[:]...)
-	block, err := prf.PHash(s.Master, seed, s.Suite.KeyBlockLen(), sha256.New)
-	if err != nil {
-		return Secrets{}, fmt.Errorf("deriving keys of %v: %w", s.Suite, err)
-	}
+	block := NewPRF(s.Master).Expand(s.Suite.KeyBlockLen(), "key expansion", s.ServerRandom[:], s.ClientRandom[:])
 	return Secrets{Suite: s.Suite, KeyBlock: block}, nil
 }
 

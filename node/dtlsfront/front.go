@@ -137,12 +137,12 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 
 // receiveHello answers a ClientHello from what is in it, or begins a handshake.
 func (f *Front) receiveHello(path wire.ReturnPath, h dtlsrec.Header, fragment []byte) {
-	c, err := parseHello(h, fragment)
+	hello, err := parseHello(h, fragment)
 	if err != nil {
 		f.o.Events.refused(path, Malformed)
 		return
 	}
-	now := time.Now()
+	c, now := &hello, time.Now()
 	// Whoever numbers its hello otherwise has had another HelloVerifyRequest
 	// than ours, and its later messages would not fit.
 	if c.sequence != 1 || !f.secrets.cookieGood(path, c, now) {

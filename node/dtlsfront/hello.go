@@ -48,12 +48,12 @@ const (
 )
 
 // parseHello reads the ClientHello of a record, of which it must be the whole.
-func parseHello(h dtlsrec.Header, fragment []byte) (*clientHello, error) {
+func parseHello(h dtlsrec.Header, fragment []byte) (c clientHello, err error) {
 	m, body, rest, err := dtlsrec.ParseHandshake(fragment)
 	if err != nil || m.Type != dtlsrec.ClientHello || len(rest) != 0 || !m.Whole() {
-		return nil, errNoHello
+		return c, errNoHello
 	}
-	c := &clientHello{record: h.Sequence, sequence: m.Sequence, message: fragment}
+	c = clientHello{record: h.Sequence, sequence: m.Sequence, message: fragment}
 	r := reader{rest: body}
 	c.version = uint16(r.uint(2))
 	copy(c.random[:], r.take(32))
@@ -64,12 +64,12 @@ func parseHello(h dtlsrec.Header, fragment []byte) (*clientHello, error) {
 	suites, methods := r.vector(2), r.vector(1)
 	c.afterCookie = after[:len(after)-len(r.rest)]
 	if r.bad || len(suites) < 2 || len(suites)%2 != 0 {
-		return nil, errNoHello
+		return c, errNoHello
 	}
 	c.uncompressed = bytes.IndexByte(methods, 0) >= 0
 	c.chooseSuite(suites)
 	if len(r.rest) > 0 && !c.parseExtensions(&r) {
-		return nil, errNoHello
+		return c, errNoHello
 	}
 	return c, nil
 }

@@ -15,7 +15,8 @@ func parsed(t *testing.T, body []byte) (*clientHello, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return parseHello(h, fragment)
+	c, err := parseHello(h, fragment)
+	return &c, err
 }
 
 func TestParseHello(t *testing.T) {

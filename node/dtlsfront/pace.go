@@ -103,5 +103,5 @@ func (f *Front) dequeue(now time.Time, busy bool) (do func(), empty bool) {
 		return func() { f.o.Events.refused(w.path, refusal) }, false
 	}
 	f.pace.take(now, len(f.queue.byPath), busy)
-	return f.start(w.path, w.hello, now), false
+	return f.start(w.path, w.hello(), now), false
 }

@@ -108,10 +108,7 @@ type agreement struct {
 // before it. Whoever changed one of them on its way is noticed here.
 func (h *hellos) agree(psk, keyExchange, record []byte) (*agreement, error) {
 	transcript := slices.Concat(h.client.message, h.serverHello(), serverHelloDone, keyExchange)
-	master, err := h.masterSecret(psk, transcript)
-	if err != nil {
-		return nil, err
-	}
+	master := h.masterSecret(psk, transcript)
 	secrets, err := dtlsrec.Secrets{Suite: h.client.suite, Master: master, ClientRandom: h.client.random, ServerRandom: h.random}.Derive()
 	if err != nil {
 		return nil, err
@@ -128,26 +125,30 @@ func (h *hellos) agree(psk, keyExchange, record []byte) (*agreement, error) {
 	if err != nil {
 		return nil, errWrongKey
 	}
-	want, err := prf.VerifyDataClient(master, transcript, sha256.New)
-	if err != nil || contentType != dtlsrec.TypeHandshake || !hmac.Equal(theirs, message(dtlsrec.Finished, finishedSequence, want)) {
+	proofs := dtlsrec.NewPRF(master)
+	if contentType != dtlsrec.TypeHandshake || !hmac.Equal(theirs, finishedMessage(proofs, "client finished", transcript)) {
 		return nil, errWrongFinished
 	}
-	ours, err := prf.VerifyDataServer(master, append(transcript, theirs...), sha256.New)
-	if err != nil {
-		return nil, err
-	}
-	finished := cipher.Seal(nil, dtlsrec.TypeHandshake, 1, 0, h.peerCID(), message(dtlsrec.Finished, finishedSequence, ours))
-	return &agreement{secrets, cipher, header.Sequence, finished}, nil
+	ours := finishedMessage(proofs, "server finished", append(transcript, theirs...))
+	return &agreement{secrets, cipher, header.Sequence, cipher.Seal(nil, dtlsrec.TypeHandshake, 1, 0, h.peerCID(), ours)}, nil
+}
+
+// Bytes of the master secret, and of a Finished (RFC 5246 section 7.4.9).
+const masterLen, verifyLen = 48, 12
+
+func finishedMessage(master dtlsrec.PRF, label string, transcript []byte) []byte {
+	sum := sha256.Sum256(transcript)
+	return message(dtlsrec.Finished, finishedSequence, master.Expand(verifyLen, label, sum[:]))
 }
 
 // masterSecret is that of RFC 7627 section 4, or else of RFC 5246 section 8.1.
-func (h *hellos) masterSecret(psk, transcript []byte) ([]byte, error) {
-	premaster := prf.PSKPreMasterSecret(psk)
+func (h *hellos) masterSecret(psk, transcript []byte) []byte {
+	premaster := dtlsrec.NewPRF(prf.PSKPreMasterSecret(psk))
 	if !h.client.extendedMaster {
-		return prf.MasterSecret(premaster, h.client.random[:], h.random[:], sha256.New)
+		return premaster.Expand(masterLen, "master secret", h.client.random[:], h.random[:])
 	}
 	sum := sha256.Sum256(transcript)
-	return prf.ExtendedMasterSecret(premaster, sum[:], sha256.New)
+	return premaster.Expand(masterLen, "extended master secret", sum[:])
 }
 
 // flight is the last one. Its ChangeCipherSpec is not numbered yet.

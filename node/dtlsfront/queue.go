@@ -1,10 +1,12 @@
 package dtlsfront
 
 import (
+	"bytes"
 	"net/netip"
 	"time"
 
 	"dormouse/actors/overload"
+	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
 )
 
@@ -18,10 +20,17 @@ type queue struct {
 	byPrefix     overload.FairQueue[netip.Prefix, *queued]
 }
 
+// queued has a hello as bytes: parsed ones would be much work for the garbage collector.
 type queued struct {
 	path         wire.ReturnPath
-	hello        *clientHello
+	message      []byte
+	record       uint64
 	since, heard time.Time
+}
+
+func (w *queued) hello() *clientHello {
+	c, _ := parseHello(dtlsrec.Header{Sequence: w.record}, w.message) // it was parsed before
+	return &c
 }
 
 // queuedBytes is the memory of an entry beside its message.
@@ -40,15 +49,15 @@ func (w *queued) abandoned(now time.Time) bool {
 // The last eighth of the room is for prefixes of which nobody waits.
 func (q *queue) add(now time.Time, path wire.ReturnPath, c *clientHello) bool {
 	if w := q.byPath[path]; w != nil {
-		if string(w.hello.message) != string(c.message) { // the client began anew
-			more := len(c.message) - len(w.hello.message)
+		if string(w.message) != string(c.message) { // the client began anew
+			more := len(c.message) - len(w.message)
 			if q.bytes+more > q.limit {
 				return false
 			}
 			q.bytes += more
-			w.hello, w.since = c.clone(), now
+			w.message, w.record, w.since = bytes.Clone(c.message), c.record, now
 		}
-		w.hello.record, w.heard = max(w.hello.record, c.record), now
+		w.record, w.heard = max(w.record, c.record), now
 		return true
 	}
 	prefix, size, room := prefixOf(path.Peer.Addr()), queuedBytes+len(c.message), q.limit
@@ -61,7 +70,7 @@ func (q *queue) add(now time.Time, path wire.ReturnPath, c *clientHello) bool {
 	if q.byPath == nil {
 		q.byPath = map[wire.ReturnPath]*queued{}
 	}
-	q.byPath[path] = &queued{path, c.clone(), now, now}
+	q.byPath[path] = &queued{path, bytes.Clone(c.message), c.record, now, now}
 	q.byPrefix.Push(prefix, q.byPath[path])
 	q.bytes += size
 	return true
@@ -74,7 +83,7 @@ func (q *queue) next(full func(netip.Prefix) bool) *queued {
 		return nil
 	}
 	delete(q.byPath, w.path)
-	if q.bytes -= queuedBytes + len(w.hello.message); q.bytes == 0 {
+	if q.bytes -= queuedBytes + len(w.message); q.bytes == 0 {
 		*q = queue{limit: q.limit} // maps never shrink
 	}
 	return w
