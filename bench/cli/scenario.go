@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -162,6 +163,9 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 		o.CoAP, o.CoAPS, o.API, o.Meter = []netip.AddrPort{p.CoAP()}, []netip.AddrPort{p.CoAPS()}, p.API(), p.Meter()
 		f.label = cmp.Or(f.label, filepath.Base(words[0]))
 	}
+	// The generator's own garbage collections show as the server's latency. A block that is
+	// never touched makes them rare.
+	defer runtime.KeepAlive(make([]byte, 256<<20))
 	report, err := runner.Run(ctx, s, o)
 	if report == nil {
 		return err
