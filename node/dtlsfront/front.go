@@ -12,10 +12,11 @@ import (
 
 // Front is the handshakes of a node. Its methods are safe for concurrent use.
 type Front struct {
-	o         Options
-	secrets   secrets
-	fragments reassembly
-	wait      sync.WaitGroup // goroutines that call functions of Options
+	o          Options
+	secrets    secrets
+	fragments  reassembly
+	unverified chan *running  // to an idle verifier
+	wait       sync.WaitGroup // goroutines that call functions of Options
 
 	// count is len(handshakes): most datagrams need no lock to see that it is 0.
 	count atomic.Int64
@@ -40,7 +41,7 @@ func New(o Options) (*Front, error) {
 	return &Front{
 		o: o, secrets: newSecrets(o.CookieKey), admission: newAdmission(o),
 		pace: pace{rate: o.Rate}, queue: queue{limit: o.QueueBytes},
-		handshakes: map[wire.ReturnPath]*running{},
+		handshakes: map[wire.ReturnPath]*running{}, unverified: make(chan *running),
 	}, nil
 }
 
@@ -124,7 +125,7 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 	answer, err := r.receive(datagram)
 	if err == nil && r.stage == talking && r.keyMessage != nil && r.sealed != nil {
 		r.stage = verifying
-		f.wait.Go(func() { f.verify(r) }) // looking up the key may block
+		f.verifyAside(r)
 	}
 	f.mu.Unlock()
 	if err != nil {
