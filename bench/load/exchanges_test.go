@@ -122,7 +122,7 @@ func TestRepetition(t *testing.T) {
 		first := r.start(0)
 		var at []time.Duration
 		for r.inFlight() > 0 && r.now.Before(zero.Add(2*time.Minute)) {
-			r.now = r.now.Add(10 * time.Millisecond)
+			r.now = r.now.Add(wheel.Step)
 			r.tick(r.now)
 			for _, m := range r.sent() {
 				if m.MessageID != first.MessageID || !m.Is(first.Token) || m.Path() != first.Path() {

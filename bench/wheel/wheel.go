@@ -4,12 +4,12 @@ package wheel
 import "time"
 
 // Step is how exactly alarms are timed, Span the longest wait: more than the
-// 48 s of a last repetition of CoAP.
+// 48 s of a last repetition of CoAP. The repetitions of one step leave as a burst.
 const (
-	Step = 50 * time.Millisecond
+	Step = 4 * time.Millisecond
 	Span = steps * Step
 
-	steps = 1024
+	steps = 12_800
 )
 
 // Alarm is the exchange that something is due for. One whose number has moved
