@@ -53,7 +53,7 @@ func TestTheRuleHolds(t *testing.T) {
 func newWorld(t *testing.T, seed uint64, harm bool) *world {
 	r := rand.New(rand.NewPCG(seed, 7))
 	w := &world{
-		rig:  newRig(t, Options{Loops: 1 + r.IntN(3), MaxAwake: 6 + r.IntN(10), Idle: 5 * time.Second, Inbox: 8 + r.IntN(40)}),
+		rig:  newRig(t, Options{Loops: 1 + r.IntN(3), MaxAwake: 6 + r.IntN(10), Idle: 5 * time.Second, Inbox: 8 + r.IntN(40), ContactBytes: 1 << 20}),
 		rand: r, harm: harm,
 		told: make(map[ids.Endpoint]int), last: make(map[ids.Endpoint]int),
 		at: make(map[ids.Endpoint]int), posts: make(map[int]ids.Endpoint),

@@ -195,7 +195,7 @@ func (r *rig) load(s *endpoint.Shard, id ids.Endpoint) (Cell, error) {
 	if r.is(r.poison, id) {
 		panic("poisoned record")
 	}
-	value, found, err := r.desk.Get(s.ID, wire.ClassContact, wire.EndpointKey(id), nil)
+	value, found, err := s.Contact(id)
 	if err != nil {
 		return nil, err
 	}
