@@ -59,8 +59,8 @@ type Options struct {
 
 	Idle time.Duration // a cell without events leaves the memory after it; 0 is 10 s
 
-	// HugePages asks the kernel for them. That concerns the whole process.
-	HugePages bool
+	// OwnsProcess lets the node change what concerns the whole process: huge pages and timer slack.
+	OwnsProcess bool
 
 	// Store, where set, may change what the store is opened with.
 	Store func(*store.Options)

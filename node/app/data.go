@@ -29,8 +29,9 @@ func (a *App) openStore(o Options) error {
 		return err
 	}
 	a.memory = memory
-	if o.HugePages {
+	if o.OwnsProcess {
 		config.UseHugePages()
+		config.RelaxTimers()
 	}
 	options := store.Options{
 		Dir: a.config.Data, CacheBytes: memory.Cache, MemTableBytes: memory.MemTable,

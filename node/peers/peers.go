@@ -129,7 +129,7 @@ func (p *Peers) openLink() error {
 	}
 	ring, err := p.ring(p.o.Keys)
 	if err == nil {
-		p.link, err = link.New(socket, link.Options{Self: p.o.Self, Ring: ring, Receive: link.Receive(p.o.Datagrams), Linger: time.Millisecond})
+		p.link, err = link.New(socket, link.Options{Self: p.o.Self, Ring: ring, Receive: link.Receive(p.o.Datagrams), Linger: 2 * time.Millisecond})
 	}
 	if err != nil {
 		return errors.Join(err, socket.Close())

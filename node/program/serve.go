@@ -30,7 +30,7 @@ func runNode(args []string, system cli.System) error {
 	}
 	level.Set(c.LogLevel)
 	return serve(c, app.Options{
-		Logger: logger, Level: level, Version: release.Version, Announce: announce, HugePages: true,
+		Logger: logger, Level: level, Version: release.Version, Announce: announce, OwnsProcess: true,
 		Settings: func() (config.Config, error) { return readSettings(args, logger) },
 	})
 }

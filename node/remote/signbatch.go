@@ -18,7 +18,7 @@ import (
 
 const (
 	// signLinger is how long the first signpost waits for others.
-	signLinger = time.Millisecond
+	signLinger = 3 * time.Millisecond
 	maxSigns   = 256 // in a call
 	// signPatience bounds the first try.
 	signPatience = time.Second
