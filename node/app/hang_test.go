@@ -53,6 +53,20 @@ func (n node) says(t *testing.T, status int, word string) (took time.Duration) {
 // tripled waits until every shard has three voters: no fewer can do without one.
 func (n node) tripled(t *testing.T) {
 	t.Helper()
+	n.allGroups(t, func(g backend.ShardGroup) bool { return len(g.Voters) == 3 && len(g.Learners) == 0 })
+}
+
+// balanced waits until no leadership of three nodes will move any more.
+func (n node) balanced(t *testing.T) {
+	t.Helper()
+	n.tripled(t)
+	n.allGroups(t, func(g backend.ShardGroup) bool {
+		return g.Shard == "system" || len(g.Wanted) == 3 && g.Leader == g.Wanted[0]
+	})
+}
+
+func (n node) allGroups(t *testing.T, ready func(backend.ShardGroup) bool) {
+	t.Helper()
 	check(t, apptest.Eventually(func() error {
 		var groups struct{ Shards []backend.ShardGroup }
 		r, err := n.api.Expect(http.StatusOK, http.MethodGet, "/cluster/shards", "")
@@ -60,7 +74,7 @@ func (n node) tripled(t *testing.T) {
 			err = json.Unmarshal(r.Body, &groups)
 		}
 		for _, g := range groups.Shards {
-			if len(g.Voters) != 3 || len(g.Learners) > 0 {
+			if !ready(g) {
 				err = fmt.Errorf("%+v", g)
 			}
 		}
