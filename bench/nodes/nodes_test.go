@@ -70,7 +70,8 @@ func TestAimedUpdates(t *testing.T) {
 			t.Fatal(err)
 		}
 		crossed := after - before
-		if tc.each == 0 && crossed != 0 || crossed < tc.each*float64(result.Exchanges) {
+		const late = 10 // in flight: a link counts after it has sent, so the answer may be here first
+		if tc.each == 0 && crossed > late || crossed+late < tc.each*float64(result.Exchanges) {
 			t.Errorf("aim %d: %v datagrams crossed links in %d updates", tc.aim, crossed, result.Exchanges)
 		}
 	}
