@@ -47,7 +47,8 @@ func Plan(limit int64, cache Size) Memory {
 		m.Cache = min(max(limit/cacheShare, minCache), maxCache)
 	}
 	m.MemTable = min(max(limit/memTableShare, minMemTable), maxMemTable)
-	m.Contacts = min(contactsPerCache*m.Cache, limit/contactShare)
+	excess := max(m.Cache-limit/cacheShare, 0) // of a cache that was set
+	m.Contacts = max(min(contactsPerCache*m.Cache, limit/contactShare-excess), 0)
 	m.GoLimit = limit - limit/10 - m.Contacts
 	if storeOutsideHeap {
 		m.GoLimit -= m.Cache + 3*m.MemTable

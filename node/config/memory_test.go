@@ -32,6 +32,11 @@ func TestPlan(t *testing.T) {
 			t.Errorf("%+v: %+v is more than there is", c, m)
 		}
 	}
+	for cache, want := range map[Size]int64{32 << 20: 96 << 20, 256 << 20: 128 << 20, 512 << 20: 0} {
+		if m := Plan(GiB, cache); m.Contacts != want {
+			t.Errorf("of 1 GiB: %+v", m)
+		}
+	}
 	if m := Plan(512<<20, 0); m.Cache != 64<<20 || m.Contacts != 128<<20 || m.GoLimit+m.Contacts > m.Limit || m.MemTable != 16<<20 {
 		t.Errorf("of 512 MiB: %+v", m)
 	}
