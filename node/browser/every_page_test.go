@@ -165,7 +165,7 @@ func (w *window) suits(axe string) {
 	ask[bool](w, axe+"; true")
 	for _, s := range sizes {
 		w.resize(s)
-		if wide := ask[string](w, fmt.Sprintf(tooWide, s.width)); wide != "" {
+		if wide := w.overflow(s); wide != "" {
 			w.t.Errorf("%s scrolls sideways at %d px: %s", page, s.width, wide)
 		}
 		switch s { // colours are the same in every size, and the order of things has two forms
@@ -176,6 +176,19 @@ func (w *window) suits(axe string) {
 			w.judge(page + ", phone, dark")
 		}
 	}
+}
+
+// overflow names what a user sees stand out of a window that has just got its size. Charts take
+// the new size right before the browser paints, so what is too wide counts only after a frame.
+func (w *window) overflow(s size) string {
+	w.t.Helper()
+	measure := fmt.Sprintf(tooWide, s.width)
+	if ask[string](w, measure) == "" {
+		return ""
+	}
+	ask[bool](w, `window.painted = false, requestAnimationFrame(() => requestAnimationFrame(() => window.painted = true)), true`)
+	w.until("the next frame", "window.painted")
+	return ask[string](w, measure)
 }
 
 // tooWide names what stands out at the right, "" where nothing does.
