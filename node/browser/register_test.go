@@ -42,6 +42,33 @@ func TestRegisteringADevice(t *testing.T) {
 	w.until("the device that came", `/Awake|Always on/.test(document.querySelector("main").innerText)`)
 }
 
+// The key that is offered for copying is the one in the form, also if another field is changed
+// while the node makes it.
+func TestKeyIsMadeWhileAFieldChanges(t *testing.T) {
+	t.Parallel()
+	w := open(t, start(t), desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/devices/new")
+	const field = `document.getElementById("lwm2mPskKey")`
+	for _, name := range []string{"meter-1", "meter-2"} {
+		w.until("the form", field)
+		before := ask[string](w, field+".value")
+		ask[bool](w, `(() => {
+			const button = document.querySelector("#f-lwm2mPskKey button"), name = document.getElementById("endpointId");
+			button.click();
+			button.click();
+			name.value = `+quoted(name)+`;
+			name.dispatchEvent(new Event("change", {bubbles: true}));
+			return true;
+		})()`)
+		w.until("a new key", field+".value !== "+quoted(before))
+		key, offered := ask[string](w, field+".value"), ask[string](w, `document.getElementById("slip").innerText`)
+		if !strings.Contains(offered, key) || !strings.Contains(offered, name) {
+			t.Errorf("the form has %s with the key %s, but the page offers:\n%s", name, key, offered)
+		}
+	}
+}
+
 // TestWhoKnocked: a device that nobody registered is seen on the first page, and let in from there.
 func TestWhoKnocked(t *testing.T) {
 	t.Parallel()

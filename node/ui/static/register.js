@@ -56,6 +56,8 @@
     typing = setTimeout(() => /** @type {Element} */ (e.target).dispatchEvent(new Event("recheck")), rest);
   });
 
+  document.addEventListener("change", () => clearTimeout(typing)); // the field is checked now
+
   document.addEventListener("keydown", (e) => {
     const form = e.target instanceof Element ? e.target.closest("form.wizard") : null;
     if (form instanceof HTMLFormElement && e.key === "Enter" && (e.ctrlKey || e.metaKey)) {
