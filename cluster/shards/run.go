@@ -33,7 +33,7 @@ func (e *Engine) run() {
 			ticks = 1
 		}
 		began, before := time.Now(), e.entries
-		if _, open := e.Turn(ticks); !open {
+		if !e.Turn(ticks) {
 			return
 		}
 		if wait := e.o.lingerAfter(e.entries-before) - time.Since(began); wait > 0 {
@@ -57,16 +57,15 @@ func (e *Engine) Begin() (open bool) {
 }
 
 // Turn takes what has come, lets so many ticks pass, and does all that follows.
-// wrote: something was synced.
-func (e *Engine) Turn(ticks int) (wrote, open bool) {
+func (e *Engine) Turn(ticks int) (open bool) {
 	well := e.well(func() (err error) {
-		wrote, open, err = e.turn(ticks)
+		open, err = e.turn(ticks)
 		return err
 	})
 	if well && !open {
 		close(e.ended)
 	}
-	return wrote, well && open
+	return well && open
 }
 
 // well runs f, and ends the engine where it does not go well.
@@ -99,6 +98,5 @@ func (e *Engine) begin() error {
 		}
 		g.touch()
 	}
-	_, err := e.advance()
-	return err
+	return e.advance()
 }

@@ -29,13 +29,12 @@ type ready struct {
 	early bool // it led before: entries may go to others while they are written here
 }
 
-// turn takes what has come and does all that follows from it. wrote: something
-// was synced; open: there will be another turn.
-func (e *Engine) turn(ticks int) (wrote, open bool, err error) {
+// turn takes what has come and does all that follows from it. open: there will be another turn.
+func (e *Engine) turn(ticks int) (open bool, err error) {
 	t := e.inbox.take()
 	for i := range t.messages {
 		if err := e.step(&t.messages[i]); err != nil {
-			return false, false, err
+			return false, err
 		}
 		t.messages[i] = received{}
 	}
@@ -59,18 +58,18 @@ func (e *Engine) turn(ticks int) (wrote, open bool, err error) {
 		for _, g := range e.list {
 			g.tick()
 			if err := e.idle(g); err != nil {
-				return false, false, err
+				return false, err
 			}
 		}
 	}
-	if wrote, err = e.advance(); err != nil {
-		return wrote, false, err
+	if err := e.advance(); err != nil {
+		return false, err
 	}
 	if t.closed {
 		e.closeGroups()
-		return wrote, false, nil
+		return false, nil
 	}
-	return wrote, true, nil
+	return true, nil
 }
 
 // closeGroups answers all that is left.
@@ -155,10 +154,10 @@ func (e *Engine) addReplica(shard ids.Shard) error {
 
 // advance makes passes until no group wants anything. Each is one write: what
 // raft wants stored of all groups, and what they have committed.
-func (e *Engine) advance() (wrote bool, err error) {
+func (e *Engine) advance() error {
 	for {
 		if err := e.resign(); err != nil {
-			return wrote, err
+			return err
 		}
 		for _, g := range e.dirty {
 			g.feed()
@@ -168,13 +167,11 @@ func (e *Engine) advance() (wrote bool, err error) {
 		if !e.collect() {
 			e.flushFrames()
 			e.tellAll()
-			return wrote, nil
+			return nil
 		}
-		synced, err := e.pass()
-		if err != nil {
-			return wrote, err
+		if err := e.pass(); err != nil {
+			return err
 		}
-		wrote = wrote || synced
 	}
 }
 
@@ -202,15 +199,15 @@ func (e *Engine) collect() bool {
 }
 
 // pass stores what the groups want, in one write, then does what had to wait for it.
-func (e *Engine) pass() (synced bool, err error) {
+func (e *Engine) pass() error {
 	rd := &e.round
 	rd.batches = rd.batches[:0]
-	used := 0
+	used, synced := 0, false
 	for i := range rd.work {
 		w := &rd.work[i]
 		if w.early { // Raft, section 10.2.1: the leader may write while others do
 			if err := e.sendAll(w); err != nil {
-				return false, err
+				return err
 			}
 		}
 		if !raft.IsEmptySnap(w.Snapshot) {
@@ -225,7 +222,7 @@ func (e *Engine) pass() (synced bool, err error) {
 		rd.scratch = w.group.write(&w.Ready, b, rd.scratch)
 		sync, err := w.group.apply(w.CommittedEntries, b)
 		if err != nil {
-			return false, err
+			return err
 		}
 		synced = synced || sync || w.MustSync
 		if b.Len() > 0 {
@@ -236,7 +233,7 @@ func (e *Engine) pass() (synced bool, err error) {
 	e.flushFrames()
 	if len(rd.batches) > 0 {
 		if err := e.commit(rd.batches, synced); err != nil {
-			return false, fmt.Errorf("shards: write what %d groups have: %w", len(rd.batches), err)
+			return fmt.Errorf("shards: write what %d groups have: %w", len(rd.batches), err)
 		}
 		if synced {
 			e.rounds.Add(1)
@@ -245,11 +242,11 @@ func (e *Engine) pass() (synced bool, err error) {
 	e.trimSpare()
 	for i := range rd.work {
 		if err := e.after(&rd.work[i]); err != nil {
-			return synced, err
+			return err
 		}
 		rd.work[i] = ready{}
 	}
-	return synced, nil
+	return nil
 }
 
 // maxSpare is the memory of a batch that is kept for the next use.

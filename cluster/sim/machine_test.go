@@ -124,7 +124,7 @@ func (l *life) wake() {
 
 func (l *life) turn(ticks int) {
 	l.w.note("turn", nil, uint64(l.m.id), uint64(ticks))
-	if _, open := l.engine.Turn(ticks); !open {
+	if !l.engine.Turn(ticks) {
 		l.ended()
 	}
 	if !l.dead {
