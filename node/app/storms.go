@@ -5,9 +5,7 @@ import (
 	"runtime"
 	"runtime/debug"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/codec/wire"
 	"dormouse/node/config"
 	"dormouse/node/route"
 )
@@ -31,24 +29,9 @@ func (a *App) logStorm(begins bool) {
 }
 
 func (a *App) newRegisterQueue() *route.RegisterQueue {
+	tenants := &route.TenantCache{State: a.store, Shards: a.env.Shards}
 	return route.NewRegisterQueue(route.RegisterOptions{
-		Shell: a.shell, Backlog: a.shell.Backlog, Tenant: a.tenantInQueue, Answer: a.answer, Count: a.counts.fault,
+		Shell: a.shell, Backlog: a.shell.Backlog, Tenant: tenants.Tenant, Answer: a.answer, Count: a.counts.fault,
 		Leads: func(id ids.Endpoint) bool { return a.shell.Leads(a.env.Shards.Of(id)) },
 	})
-}
-
-// strangers is the line of devices that nobody knows. No tenant has this name.
-const strangers = "?"
-
-// tenantInQueue reads this node's own replica: a wrong answer only costs a place in a queue.
-func (a *App) tenantInQueue(id ids.Endpoint) string {
-	raw, found, err := a.store.Get(a.env.Shards.Of(id), wire.ClassRegistration, wire.EndpointKey(id), nil)
-	if err != nil || !found {
-		return strangers
-	}
-	r, err := endpoint.ParseRegistration(raw)
-	if err != nil {
-		return strangers
-	}
-	return r.Tenant
 }

@@ -13,5 +13,6 @@
 //	tls12_cid record                               whose signpost the Connection ID is
 //	any other record                               whose signpost the peer's address is
 //
-// It keeps nothing of a peer, but for the Registers that wait in a storm (RegisterQueue).
+// It keeps nothing of a peer, but for the Registers that wait in a storm (RegisterQueue)
+// and their tenants (TenantCache).
 package route

@@ -21,9 +21,11 @@ const (
 	registerPatience = 1500 * time.Millisecond
 	// maxUnsorted Registers may wait for the look-up of their tenant, and maxRegisters in
 	// all. Beyond that, each tenant still has tenantPlaces.
-	maxUnsorted  = 8192
+	maxUnsorted  = 16384
 	maxRegisters = 16384
 	tenantPlaces = 64
+	// maxRefusals may wait to be sent. Beyond that a request gets no answer, and its device repeats it.
+	maxRefusals = maxUnsorted + maxRegisters
 	// returnGap is the time between two devices that were told to come again.
 	returnGap = 200 * time.Microsecond
 	// registerStep is the time between two looks at the backlog.
@@ -49,6 +51,7 @@ type RegisterQueue struct {
 	unsorted chan heldRegister
 	held     atomic.Int64                             // unsorted, or in tenants
 	tenants  overload.FairQueue[string, heldRegister] // of Run
+	refusals chan *shell.Out
 
 	mu     sync.Mutex // guards spread
 	spread overload.Spread
@@ -62,7 +65,7 @@ type heldRegister struct {
 
 // NewRegisterQueue makes a queue that needs Run.
 func NewRegisterQueue(o RegisterOptions) *RegisterQueue {
-	return &RegisterQueue{o: o, unsorted: make(chan heldRegister, maxUnsorted)}
+	return &RegisterQueue{o: o, unsorted: make(chan heldRegister, maxUnsorted), refusals: make(chan *shell.Out, maxRefusals)}
 }
 
 // Len is how many requests wait.
@@ -95,6 +98,9 @@ func introduces(d *endpoint.Datagram) bool {
 
 // Run passes requests on until ctx ends. Those that wait then are repeated by their devices.
 func (q *RegisterQueue) Run(ctx context.Context) {
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	sending.Go(func() { q.sendRefusals(ctx) })
 	step := time.NewTimer(registerStep)
 	defer step.Stop()
 	for {
@@ -140,13 +146,32 @@ func (q *RegisterQueue) release(now time.Time) {
 
 func (q *RegisterQueue) refuse(d *endpoint.Datagram) {
 	q.held.Add(-1)
-	q.o.Count(intake.TryLater)
 	var reply coap.Message
 	intake.Answer(&d.Message, coap.ServiceUnavailable, &reply)
 	q.mu.Lock()
 	reply.Options = append(reply.Options, q.spread.MaxAge(time.Now(), returnGap, rand.Uint32()))
 	q.mu.Unlock()
-	if out, err := reply.Append(nil); err == nil {
-		q.o.Answer(d.Path, out)
+	payload, err := reply.Append(nil)
+	if err != nil {
+		return
+	}
+	select {
+	case q.refusals <- &shell.Out{Path: d.Path, Payload: payload}:
+		q.o.Count(intake.TryLater)
+	default:
+		q.o.Count(intake.Overload)
+	}
+}
+
+// sendRefusals has a goroutine of its own. Sending costs far more than sorting, and when the
+// sorting falls behind, the Registers of all tenants are refused alike.
+func (q *RegisterQueue) sendRefusals(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case out := <-q.refusals:
+			q.o.Answer(out.Path, out.Payload)
+		}
 	}
 }

@@ -26,16 +26,25 @@ type busyNode struct {
 	backlog   int
 	delivered []string
 	refused   map[uint32]int // by Max-Age
+	dropped   int
+
+	stalled sync.WaitGroup // answers wait for it
 }
 
 func newBusyNode(t *testing.T) *busyNode {
 	n := &busyNode{backlog: overload.QueueRegisters, refused: map[uint32]int{}}
 	q := NewRegisterQueue(RegisterOptions{
-		Shell: n, Count: func(intake.Fault) {},
+		Shell: n,
+		Count: func(f intake.Fault) {
+			if f == intake.Overload {
+				n.with(func() { n.dropped++ })
+			}
+		},
 		Backlog: func() (b int) { n.with(func() { b = n.backlog }); return b },
 		Leads:   func(id ids.Endpoint) bool { return id != key.Endpoint("elsewhere") },
 		Tenant:  func(id ids.Endpoint) string { return fmt.Sprint(id) },
 		Answer: func(_ wire.ReturnPath, payload []byte) {
+			n.stalled.Wait()
 			var m coap.Message
 			if coap.Parse(payload, &m) != nil || describe(payload) != "ACK 5.03 mid=7 token=ab" {
 				t.Errorf("answered %s", describe(payload))
@@ -109,6 +118,25 @@ func TestRegistersOfAStorm(t *testing.T) {
 		n.with(func() { n.backlog = 0 })
 		n.register("loud", 1)
 		n.want(t, maxRegisters+2, "rd loud")
+	})
+}
+
+func TestRefusalsDoNotHoldUpOtherTenants(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newBusyNode(t)
+		n.stalled.Add(1)
+		const answered, dropped = 1 + maxRefusals, 3 // one is being sent
+		n.register("loud", maxRegisters+answered+dropped)
+		n.with(func() { n.backlog = overload.QueueRegisters - 2 })
+		n.register("quiet", 1)
+		n.want(t, 0, "rd loud", "rd quiet")
+
+		n.stalled.Done()
+		synctest.Wait()
+		n.want(t, answered)
+		if n.dropped != dropped {
+			t.Errorf("%d were counted as dropped, want %d", n.dropped, dropped)
+		}
 	})
 }
 

@@ -1,0 +1,76 @@
+package route
+
+import (
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+	"unique"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+const (
+	// strangers is the line of devices that nobody has added. No tenant has this name.
+	strangers = "?"
+	// rangeMask has the bits in which the IDs of a range differ. IDs are hashes, so each of the
+	// 4096 ranges has about 250 of a million endpoints.
+	rangeMask ids.Endpoint = 1<<52 - 1
+	// A range is kept for one to two times rangeLife, so that not all are read again at once.
+	rangeLife = time.Minute
+)
+
+// TenantCache tells a RegisterQueue whose the endpoints are. One look-up in the store for each
+// Register is too slow for a storm: the queue would overflow before it knows whom to refuse.
+// So the cache reads a whole range of IDs at once, from this node's own replica. It does not
+// follow changes, because a wrong answer only costs a place in a queue.
+type TenantCache struct {
+	State  endpoint.State
+	Shards ids.Shards
+
+	ranges sync.Map // idRange to *owners
+}
+
+type idRange struct {
+	shard ids.Shard
+	first ids.Endpoint
+}
+
+// owners has the endpoints of a range in order, and the tenant of each.
+type owners struct {
+	endpoints []ids.Endpoint
+	tenants   []unique.Handle[string]
+}
+
+// Tenant names the line in which an endpoint waits.
+func (c *TenantCache) Tenant(id ids.Endpoint) string {
+	o := c.owners(idRange{c.Shards.Of(id), id &^ rangeMask})
+	if i, found := slices.BinarySearch(o.endpoints, id); found {
+		return o.tenants[i].Value()
+	}
+	return strangers
+}
+
+func (c *TenantCache) owners(r idRange) *owners {
+	if o, found := c.ranges.Load(r); found {
+		return o.(*owners)
+	}
+	o := new(owners)
+	from, to := wire.EndpointKey(r.first), wire.PrefixEnd(wire.EndpointKey(r.first|rangeMask))
+	if err := c.State.Scan(r.shard, wire.ClassRegistration, from, to, false, o.add); err == nil {
+		c.ranges.Store(r, o)
+		time.AfterFunc(rangeLife+rand.N(rangeLife), func() { c.ranges.Delete(r) })
+	}
+	return o
+}
+
+// add passes over a damaged record: its endpoint reports that when it is loaded.
+func (o *owners) add(key, record []byte) (more bool) {
+	var g endpoint.Glimpse
+	if id, err := ids.ParseEndpoint(key); err == nil && g.Parse(record) == nil {
+		o.endpoints, o.tenants = append(o.endpoints, id), append(o.tenants, unique.Make(string(g.Tenant)))
+	}
+	return true
+}
