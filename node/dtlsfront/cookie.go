@@ -21,22 +21,27 @@ const (
 )
 
 // secrets are the keys that stand for state that is not kept.
-type secrets struct{ macs *sync.Pool } // of hash.Hash: a storm needs one for each datagram
+type secrets struct{ macs *sync.Pool } // of *keyedHash: a storm needs one for each datagram
+
+type keyedHash struct {
+	hash.Hash
+	text []byte // scratch
+}
 
 func newSecrets(key []byte) secrets {
-	return secrets{&sync.Pool{New: func() any { return hmac.New(sha256.New, key) }}}
+	return secrets{&sync.Pool{New: func() any { return &keyedHash{Hash: hmac.New(sha256.New, key)} }}}
 }
 
 func (s secrets) mac(label string, parts ...[]byte) []byte {
-	text := append(make([]byte, 0, 128), label...)
-	for _, p := range parts {
-		text = append(binary.BigEndian.AppendUint32(text, uint32(len(p))), p...)
-	}
-	m := s.macs.Get().(hash.Hash)
+	m := s.macs.Get().(*keyedHash)
 	defer s.macs.Put(m)
+	m.text = append(m.text[:0], label...)
+	for _, p := range parts {
+		m.text = append(binary.BigEndian.AppendUint32(m.text, uint32(len(p))), p...)
+	}
 	m.Reset()
-	m.Write(text)
-	return m.Sum(text[:0])
+	m.Write(m.text)
+	return m.Sum(nil)
 }
 
 // cookie binds a hello to the address that it came from (RFC 6347 section
@@ -44,7 +49,7 @@ func (s secrets) mac(label string, parts ...[]byte) []byte {
 func (s secrets) cookie(path wire.ReturnPath, c *clientHello, turn int64) []byte {
 	var when [8]byte
 	binary.BigEndian.PutUint64(when[:], uint64(turn))
-	return s.mac("cookie", when[:], path.Append(nil), c.beforeCookie, c.afterCookie)[:cookieLen]
+	return s.mac("cookie", when[:], path.Append(make([]byte, 0, 64)), c.beforeCookie, c.afterCookie)[:cookieLen]
 }
 
 func (s secrets) cookieGood(path wire.ReturnPath, c *clientHello, now time.Time) bool {
