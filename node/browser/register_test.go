@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -50,15 +51,15 @@ func TestKeyIsMadeWhileAFieldChanges(t *testing.T) {
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/devices/new")
 	const field = `document.getElementById("lwm2mPskKey")`
-	for _, name := range []string{"meter-1", "meter-2"} {
+	for i, steps := range []string{"make(); change()", "change(); make()", "make(); make(); change()"} {
+		name := fmt.Sprint("meter-", i)
 		w.until("the form", field)
 		before := ask[string](w, field+".value")
 		ask[bool](w, `(() => {
 			const button = document.querySelector("#f-lwm2mPskKey button"), name = document.getElementById("endpointId");
-			button.click();
-			button.click();
-			name.value = `+quoted(name)+`;
-			name.dispatchEvent(new Event("change", {bubbles: true}));
+			const make = () => button.click();
+			const change = () => { name.value = `+quoted(name)+`; name.dispatchEvent(new Event("change", {bubbles: true})) };
+			`+steps+`;
 			return true;
 		})()`)
 		w.until("a new key", field+".value !== "+quoted(before))
