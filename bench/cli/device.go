@@ -54,12 +54,13 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		return err
 	})
 	flags.StringVar(&o.Prefix, "prefix", "device-", "names of the devices, before their numbers")
-	flags.StringVar(&f.version, "version", "1.1", "LwM2M version, 1.0 to 1.2")
+	flags.StringVar((*string)(&o.Like), "like", "", fmt.Sprintf("have the formats, bounds and habits of a real client, one of %v (default: as specified)", device.Likes))
+	flags.StringVar(&f.version, "version", "", "LwM2M version, 1.0 to 1.2 (default 1.1, or that of --like)")
 	flags.Int64Var(&f.lifetime, "lifetime", device.DefaultLifetime, "lifetime of the registrations in seconds, 0: for ever")
 	flags.BoolVar(&o.Queue, "queue", false, "queue mode: the devices sleep between their updates")
 	flags.DurationVar(&o.Awake, "awake", device.DefaultAwake, "how long a device in queue mode stays awake after a message")
 	flags.StringVar(&o.Root, "root", "", `alternate path before all objects, like "/lwm2m"`)
-	flags.StringVar(&f.formats, "formats", "", "content formats to support and list, best first, like 112,11542 (default: those of the version, unlisted)")
+	flags.StringVar(&f.formats, "formats", "", "content formats to support and list, best first, like 112,11542 (default: those of --like, else those of the version, unlisted)")
 	flags.StringVar(&o.Binding, "binding", "U", "transport binding, without Q")
 	flags.StringVar(&f.objects, "objects", "", "objects beside 1 and 3, like 4,3303 (default: all that are simulated)")
 	flags.DurationVar(&o.Every, "notify-every", device.DefaultEvery, "time between two samples of what the devices measure")
@@ -81,8 +82,10 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 
 func (f *deviceFlags) apply(o *device.FleetOptions) (err error) {
 	const talkative = 20 // devices of which each event is told
-	if o.Version, err = lwm2m.ParseVersion(f.version); err != nil {
-		return err
+	if f.version != "" {
+		if o.Version, err = lwm2m.ParseVersion(f.version); err != nil {
+			return err
+		}
 	}
 	if o.Lifetime = f.lifetime; o.Lifetime == 0 {
 		o.Lifetime = -1

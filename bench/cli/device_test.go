@@ -22,6 +22,7 @@ func TestDeviceCommand(t *testing.T) {
 		{"device --formats 112,tlv", 1, `"tlv" is no format`},
 		{"device --objects 3,70000", 1, `"70000" is no object`},
 		{"device --send /x", 1, "malformed path"},
+		{"device --like leshan", 1, `like "leshan", want one of [zephyr anjay-lite anjay wakaama]`},
 		{"device --root lwm2m", 1, "root"},
 		{"device --server nowhere", 1, "find server nowhere"},
 		{"device --rebind-every 1", 1, "want --dtls"},

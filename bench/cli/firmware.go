@@ -24,7 +24,7 @@ func defineFirmware(flags *flag.FlagSet, o *fota.Options) {
 		return nil
 	})
 	flags.IntVar(&o.Times, "firmware-fail-times", 0, "how often it fails so (default: always)")
-	flags.StringVar((*string)(&o.Dialect), "firmware-like", "", fmt.Sprintf("habits of a real client, one of %v (default: as specified)", fota.Dialects))
+	flags.StringVar((*string)(&o.Dialect), "firmware-like", "", fmt.Sprintf("habits of a real client in an update, one of %v (default: that of --like, else as specified)", fota.Dialects))
 	flags.DurationVar(&o.EraseTime, "firmware-erase", 0, "how long the answer to the first block of a push takes")
 	flags.DurationVar(&o.InstallTime, "firmware-install", 0, "how long a device is silent while it installs")
 }

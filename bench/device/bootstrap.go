@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 
 	"dormouse/bench/device/access"
+	"dormouse/bench/device/internal/manner"
 	"dormouse/bench/device/objects"
 )
 
@@ -98,7 +99,7 @@ func (c *Client) approach(now time.Time) {
 	c.phase, c.at, c.enrolled = bootstrapping, now.Add(exchange.ExchangeLifetime), false
 	req := &exchange.Request{Method: coap.POST, Path: "bs", Queries: []string{"ep=" + c.endpoint}, Format: lwm2m.FormatNone}
 	if c.Version() != lwm2m.V1_0 {
-		req.Queries = append(req.Queries, "pct="+strconv.Itoa(int(c.model.formats[0])))
+		req.Queries = append(req.Queries, "pct="+strconv.Itoa(int(c.model.prefers)))
 	}
 	c.ask(now, toBootstrap, req)
 }
@@ -132,6 +133,7 @@ func (c *Client) enrol(r request) exchange.Answer {
 			code = access.Provide(c.tree, path, nodes)
 		}
 		return exchange.Answer{Code: code}
+	case r.Code == coap.DELETE && path.IsRoot() && c.product.manner.RefusesDeleteAll && c.tree.Exists(pathFirmware):
 	case r.Code == coap.DELETE:
 		return exchange.Answer{Code: access.Withdraw(c.tree, path)}
 	}
@@ -141,7 +143,8 @@ func (c *Client) enrol(r request) exchange.Answer {
 // finishBootstrap looks whether there is a server to register at (OMA Core 6.1.7.3). The
 // device stays for a while: its answer may be lost.
 func (c *Client) finishBootstrap(now time.Time) exchange.Answer {
-	if _, found := c.server(now); !found {
+	_, found := c.server(now)
+	if !found || c.product.manner.QueueBinding == manner.RefusesQ && c.hasQueueBinding(now) {
 		return exchange.Answer{Code: coap.NotAcceptable}
 	}
 	if !c.enrolled {

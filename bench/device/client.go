@@ -87,6 +87,7 @@ func (c *Client) become(v lwm2m.Version) {
 	if o.Every != DefaultEvery { // notify as often as there is something new
 		c.tree.Set(pathMaxPeriod, lwm2m.Integer(int64(max(o.Every, time.Second)/time.Second)))
 	}
+	c.zeroUnset()
 	c.announceFirmware()
 	if o.Bootstrap != "" {
 		c.becomeBare()

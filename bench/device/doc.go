@@ -15,5 +15,5 @@
 // Here is what lies between them and the wire: registration, requests and their answers, notifications,
 // Send, block-wise transfer, queue mode.
 //
-// A device of this package does not bootstrap, and has one server.
+// Options.Like gives a device the manners of a real client. A device has one server.
 package device

@@ -106,13 +106,15 @@ func (c *Client) serveBlock(now time.Time, m *coap.Message) (reply *coap.Message
 	return reply, code
 }
 
-// forgetsAnswer reports a request that the device's dialect handles again when it is repeated.
+// forgetsAnswer reports a request that the device handles again when it is repeated.
+// The dialect decides for object 5, and the manner for the rest.
 func (c *Client) forgetsAnswer(m *coap.Message) bool {
-	if d := c.product.options.Firmware.Dialect; d == "" || d == fota.AnjayLite {
-		return false
+	if d := c.product.options.Firmware.Dialect; d != "" {
+		if path, _ := c.localPath(m.Path()); pathFirmware.Contains(path) {
+			return d != fota.AnjayLite
+		}
 	}
-	path, _ := c.localPath(m.Path())
-	return pathFirmware.Contains(path)
+	return c.product.manner.ForgetsAnswers
 }
 
 // firmwareWritten hands a package or its URI to the object.

@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"slices"
 
 	"dormouse/codec/coap"
@@ -26,7 +27,7 @@ func (c *Client) supports(f lwm2m.Format) bool {
 			f = lwm2m.FormatSenMLCBOR
 		}
 	}
-	return slices.Contains(c.model.formats, f)
+	return slices.Contains(c.model.takes, f)
 }
 
 // choose is the format for values at base: the one that was asked for, else the
@@ -41,6 +42,14 @@ func (c *Client) choose(accept lwm2m.Format, base lwm2m.Path) (f lwm2m.Format, o
 		}
 	}
 	return 0, false
+}
+
+// refuseAccept is the answer where choose finds no format.
+func (c *Client) refuseAccept(accept lwm2m.Format) exchange.Answer {
+	if slices.Contains(c.model.formats, accept.Canonical()) {
+		return exchange.Answer{Code: cmp.Or(c.product.manner.UnfitAccept, coap.NotAcceptable)}
+	}
+	return exchange.Answer{Code: coap.NotAcceptable}
 }
 
 // carries reports whether a format can hold what is at base.
@@ -63,7 +72,7 @@ func (c *Client) carries(f lwm2m.Format, base lwm2m.Path) bool {
 // encode is the answer that carries values at base.
 func (c *Client) encode(f lwm2m.Format, base lwm2m.Path, nodes []lwm2m.Node) exchange.Answer {
 	payload, err := content.Append(nil, f, base, c.product.options.Fault.omit(nodes), c.content())
-	if err != nil {
+	if err != nil || c.tooManyRecords(f, nodes) {
 		return exchange.Answer{Code: coap.InternalServerError}
 	}
 	return exchange.Answer{Code: coap.Content, Format: f, Payload: payload}

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/content"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/query"
 
 	"dormouse/bench/device/access"
 	"dormouse/bench/device/report"
@@ -32,9 +31,16 @@ func (c *Client) read(r request) exchange.Answer {
 	if code != coap.Content {
 		return exchange.Answer{Code: code}
 	}
-	f, ok := c.choose(r.Accept(), r.path)
+	accept := r.Accept()
+	switch value, observe := r.Observe(); {
+	case observe && value == exchange.RegisterObserve && r.path.Len() < 3 && c.product.options.ObservesOnlyResources:
+		return exchange.Answer{Code: coap.MethodNotAllowed}
+	case observe && c.product.manner.ObserveIgnoresAccept:
+		accept = lwm2m.FormatNone
+	}
+	f, ok := c.choose(accept, r.path)
 	if !ok {
-		return exchange.Answer{Code: coap.NotAcceptable}
+		return c.refuseAccept(accept)
 	}
 	a := c.encode(f, r.path, nodes)
 	w := &watch{key: r.key()}
@@ -44,6 +50,10 @@ func (c *Client) read(r request) exchange.Answer {
 
 // readComposite is Read-Composite, Observe-Composite and its cancellation.
 func (c *Client) readComposite(r request) exchange.Answer {
+	m := c.product.manner
+	if _, observe := r.Observe(); observe && (m.NoObserveComposite || c.product.options.ObservesOnlyResources) {
+		return exchange.Answer{Code: coap.MethodNotAllowed}
+	}
 	if !c.supports(r.ContentFormat()) {
 		return exchange.Answer{Code: coap.UnsupportedContentFormat}
 	}
@@ -53,10 +63,14 @@ func (c *Client) readComposite(r request) exchange.Answer {
 		return exchange.Answer{Code: coap.UnsupportedContentFormat}
 	case err != nil:
 		return exchange.Answer{Code: coap.BadRequest}
+	case exceeds(len(paths), m.MaxCompositePaths) && m.DropsExtraPaths:
+		paths = paths[:m.MaxCompositePaths]
+	case exceeds(len(paths), m.MaxCompositePaths):
+		return exchange.Answer{Code: coap.InternalServerError}
 	}
 	f, ok := c.choose(r.Accept(), lwm2m.Path{})
 	if !ok {
-		return exchange.Answer{Code: coap.NotAcceptable}
+		return c.refuseAccept(r.Accept())
 	}
 	nodes := access.ReadComposite(c.tree, paths, r.now)
 	a := c.encode(f, lwm2m.Path{}, nodes)
@@ -72,24 +86,11 @@ func (c *Client) readOrObserve(r request, w *watch, nodes []lwm2m.Node, a exchan
 	if !observe || a.Code != coap.Content {
 		return a
 	}
-	var err error
-	if w.Overrides, err = c.overrides(r); err != nil {
+	var ok bool
+	if w.Overrides, ok = c.overrides(r); !ok {
 		return exchange.Answer{Code: coap.BadRequest}
 	}
 	return c.observe(r, value, w, nodes, a)
-}
-
-// overrides are the attributes in the query of an Observe (LwM2M 1.2); before,
-// such a query means nothing. Thresholds belong to one resource.
-func (c *Client) overrides(r request) ([]query.Attribute, error) {
-	if c.Version().Less(lwm2m.V1_2) || len(r.Queries()) == 0 {
-		return nil, nil
-	}
-	set, err := query.ParseAttributes(r.Queries())
-	if err != nil {
-		return nil, err
-	}
-	return set, report.Check(r.path, set, c.kindOf(r.path))
 }
 
 // observe begins or ends an observation, and answers with the values and, where
@@ -105,6 +106,9 @@ func (c *Client) observe(r request, value uint32, w *watch, nodes []lwm2m.Node, 
 	}
 	if value != exchange.RegisterObserve || len(c.watches) == maxWatches {
 		return a
+	}
+	if exceeds(len(c.watches)+1, c.product.manner.MaxObservations) {
+		return exchange.Answer{Code: coap.InternalServerError}
 	}
 	w.Confirmed = r.now
 	c.remeasure(w)

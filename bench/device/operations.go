@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"strings"
@@ -56,7 +57,7 @@ func (c *Client) decode(r request) ([]lwm2m.Node, coap.Code) {
 func (c *Client) decodeBody(r request) ([]lwm2m.Node, coap.Code) {
 	f := r.ContentFormat()
 	if f != lwm2m.FormatNone && (!c.supports(f) || r.path.Len() < 3 && !structured(f)) {
-		return nil, coap.UnsupportedContentFormat
+		return nil, cmp.Or(c.product.manner.UnknownFormat, coap.UnsupportedContentFormat)
 	}
 	nodes, err := content.Decode(f, r.path, r.body, c.content())
 	switch {
@@ -66,26 +67,10 @@ func (c *Client) decodeBody(r request) ([]lwm2m.Node, coap.Code) {
 		return nil, coap.UnsupportedContentFormat
 	case err != nil:
 		return nil, coap.BadRequest
+	case c.tooManyRecords(f, nodes):
+		return nil, coap.InternalServerError
 	}
-	return nodes, coap.Empty
-}
-
-// create is Create. It answers with the location of the first new instance.
-func (c *Client) create(r request) exchange.Answer {
-	var nodes []lwm2m.Node
-	if len(r.body) > 0 || r.ContentFormat() != lwm2m.FormatNone {
-		var code coap.Code
-		if nodes, code = c.decode(r); code != coap.Empty {
-			return exchange.Answer{Code: code}
-		}
-	}
-	ids, code := access.Create(c.tree, r.path, nodes, r.now)
-	if code != coap.Created {
-		return exchange.Answer{Code: code}
-	}
-	var m coap.Message
-	m.AddLocation(c.product.options.Root + r.path.Child(ids[0]).String())
-	return exchange.Answer{Code: code, Options: m.Options}
+	return nodes, c.checkTimeTags(r, nodes)
 }
 
 // remove is Delete. What was attached to an instance goes with it.
@@ -157,21 +142,6 @@ func (c *Client) attached(p lwm2m.Path, inherited bool) []query.Attribute {
 		return c.attributes.Effective(p)
 	}
 	return c.attributes.At(p)
-}
-
-// writeAttributes is Write-Attributes.
-func (c *Client) writeAttributes(r request) exchange.Answer {
-	if _, code := access.Discover(c.tree, r.path, 0, c.attached); code != coap.Content {
-		return exchange.Answer{Code: code}
-	}
-	write, err := query.ParseAttributes(r.Queries())
-	if err == nil {
-		err = c.attributes.Write(r.path, write, c.kindOf(r.path), c.Version())
-	}
-	if err != nil {
-		return exchange.Answer{Code: coap.BadRequest}
-	}
-	return exchange.Answer{Code: coap.Changed}
 }
 
 func (c *Client) kindOf(p lwm2m.Path) lwm2m.Kind {

@@ -19,6 +19,9 @@ import (
 // Options say what the devices of a Product are like. The zero value is a device
 // of LwM2M 1.1 with all objects that never sleeps.
 type Options struct {
+	// Like is a real client whose formats, bounds and habits the device has; "": it follows
+	// the specification. Version, Formats, BlockSize and Firmware.Dialect override it.
+	Like Like
 	// Version of the enabler, 1.0 to 1.2; zero: 1.1. A server that answers 4.12
 	// is tried with the next lower one.
 	Version lwm2m.Version
@@ -53,6 +56,9 @@ type Options struct {
 	Every time.Duration
 	// Confirmable: notifications are CON where no attribute says otherwise.
 	Confirmable bool
+	// ObservesOnlyResources: an Observe of an object or an instance gets 4.05, and so does
+	// an Observe-Composite.
+	ObservesOnlyResources bool
 	// Send is sent by itself again and again; a zero Every: never.
 	Send Report
 	// BlockSize is the largest payload of a datagram, 16 to 1024; 0: 1024.

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 
+	"dormouse/bench/device/internal/manner"
 	"dormouse/bench/device/objects"
 )
 
@@ -16,33 +17,64 @@ import (
 // may run on several goroutines.
 type Product struct {
 	options Options
+	manner  *manner.Manner
 	models  map[lwm2m.Version]*generation
 }
 
 // generation is the product as it is in one enabler version.
 type generation struct {
 	profile *objects.Profile
-	formats []lwm2m.Format // the best first
+	formats []lwm2m.Format // of answers, the best first
+	takes   []lwm2m.Format // of requests
+	prefers lwm2m.Format   // it asks a bootstrap server for this one
+	lists   []lwm2m.Format // in its root link
 }
 
 // NewProduct prepares devices. The error is a sentence about an option.
 func NewProduct(o Options) (*Product, error) {
-	o = o.withDefaults()
+	m, found := manner.Find(string(o.Like))
+	if !found {
+		return nil, fmt.Errorf("device: like %q, want one of %v", o.Like, Likes)
+	}
+	o = o.withManner(m).withDefaults()
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	p := &Product{options: o, models: map[lwm2m.Version]*generation{}}
+	p := &Product{options: o, manner: m, models: map[lwm2m.Version]*generation{}}
 	for _, v := range []lwm2m.Version{lwm2m.V1_0, lwm2m.V1_1, lwm2m.V1_2} {
 		if o.Version.Less(v) {
 			break
 		}
-		profile, err := objects.NewProfile(v, o.Objects)
+		profile, err := objects.NewProfileWithVersions(v, o.Objects, m.ObjectVersions)
 		if err != nil {
 			return nil, fmt.Errorf("device: version %s: %w", v, err)
 		}
-		p.models[v] = &generation{profile, supported(v, o.Formats)}
+		p.models[v] = newGeneration(profile, o.Formats, m)
 	}
 	return p, nil
+}
+
+// newGeneration finds the formats of a device: those that were given, else those of its manner,
+// else those of its version.
+func newGeneration(profile *objects.Profile, given []lwm2m.Format, m *manner.Manner) *generation {
+	v := profile.Version()
+	if given != nil || m.Formats == nil {
+		formats := supported(v, given)
+		return &generation{profile: profile, formats: formats, takes: formats, prefers: formats[0], lists: given}
+	}
+	g := &generation{profile: profile, prefers: m.Preferred}
+	for _, f := range m.FormatsIn(v) {
+		if m.WriteOnly == 0 || f != m.WriteOnly || v == lwm2m.V1_0 {
+			g.formats = append(g.formats, f)
+		}
+		if m.ReadOnly == 0 || f != m.ReadOnly {
+			g.takes = append(g.takes, f)
+		}
+	}
+	if m.ListsFormat && v != lwm2m.V1_0 {
+		g.lists = []lwm2m.Format{m.Preferred}
+	}
+	return g
 }
 
 // supported are the formats of a device, the best first. Text and octet-stream

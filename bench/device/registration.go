@@ -1,6 +1,10 @@
 package device
 
 import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/coap"
@@ -8,6 +12,8 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
+
+	"dormouse/bench/device/internal/manner"
 )
 
 // phase is where a device is with its registration.
@@ -42,7 +48,29 @@ type terms struct {
 }
 
 func (c *Client) terms(now time.Time) terms {
-	return terms{c.tree.Value(pathLifetime, now).Int(), c.tree.Value(pathBinding, now).Text(), c.tree.Structure()}
+	m := c.product.manner
+	t := terms{c.tree.Value(pathLifetime, now).Int(), c.tree.Value(pathBinding, now).Text(), c.tree.Structure()}
+	if m.RaisesLifetime && t.lifetime != 0 {
+		t.lifetime = max(t.lifetime, c.product.options.Lifetime)
+	}
+	if m.QueueBinding != manner.KeepsQ && c.hasQueueBinding(now) {
+		t.binding = strings.ReplaceAll(t.binding, "Q", "")
+	}
+	return t
+}
+
+// termsChanged reports that the device has something to tell in an Update at once.
+func (c *Client) termsChanged(now time.Time) bool {
+	t := c.terms(now)
+	if c.product.manner.NewList != manner.AtOnce {
+		t.structure = c.agreed.structure
+	}
+	return t != c.agreed
+}
+
+// hasQueueBinding reports a binding with Q in a version that has no such binding.
+func (c *Client) hasQueueBinding(now time.Time) bool {
+	return c.Version() != lwm2m.V1_0 && strings.Contains(c.tree.Value(pathBinding, now).Text(), "Q")
 }
 
 // Version is the enabler version that the device speaks.
@@ -79,11 +107,13 @@ func (c *Client) depart(d time.Duration) {
 func (c *Client) register(now time.Time) {
 	c.watches, c.notice, c.location, c.offline = nil, nil, "", false
 	c.offered = c.terms(now)
+	m := c.product.manner
 	r := query.Registration{
 		Endpoint: c.endpoint, HasEndpoint: true,
 		Lifetime: c.offered.lifetime, HasLifetime: true,
-		Version: c.Version(), Binding: c.offered.binding, HasBinding: true,
-		Queue: c.Version() != lwm2m.V1_0 && c.product.options.Queue,
+		Version: c.Version(), Binding: c.offered.binding,
+		HasBinding: c.offered.binding != "U" || !slices.Contains(m.OmitsBindingIn, c.Version()),
+		Queue:      c.Version() != lwm2m.V1_0 && c.product.options.Queue || m.QueueBinding == manner.TurnsQIntoFlag && c.hasQueueBinding(now),
 	}
 	c.phase = registering
 	c.ask(now, toRegister, &exchange.Request{
@@ -101,7 +131,7 @@ func (c *Client) update(now time.Time) {
 		Binding: c.offered.binding, HasBinding: c.offered.binding != c.agreed.binding,
 	}
 	req := &exchange.Request{Method: coap.POST, Path: c.location, Queries: r.Queries(), Format: lwm2m.FormatNone}
-	if c.offered.structure != c.agreed.structure {
+	if c.offered.structure != c.agreed.structure && c.product.manner.NewList != manner.WithNextRegister {
 		req.Format, req.Payload = lwm2m.FormatLink, c.objectList()
 	}
 	c.ask(now, toUpdate, req)
@@ -116,11 +146,15 @@ func (c *Client) deregister(now time.Time) {
 // objectList is the payload of a Register: objects without instances by
 // themselves, the others by each instance.
 func (c *Client) objectList() []byte {
-	list := link.ObjectList{Root: c.product.options.Root, Formats: c.product.options.Formats}
+	m := c.product.manner
+	list := link.ObjectList{Root: c.product.options.Root, Formats: c.model.lists}
 	for _, o := range c.tree.Objects() {
 		p, v := lwm2m.NewPath(o.Definition.ID), c.model.profile.Listed(o.Definition.ID)
 		if o.Definition.ID == 0 && !c.has(ListsSecurity) {
 			continue
+		}
+		if m.ListsAllVersions {
+			v = c.model.profile.VersionOf(o.Definition.ID)
 		}
 		if !v.IsZero() || len(o.Instances) == 0 {
 			list.Objects = append(list.Objects, link.Object{Path: p, Version: v})
@@ -128,6 +162,12 @@ func (c *Client) objectList() []byte {
 		for _, instance := range o.Instances {
 			list.Objects = append(list.Objects, link.Object{Path: p.Child(instance.ID)})
 		}
+	}
+	if m.UnsortedObjects {
+		slices.SortStableFunc(list.Objects, func(a, b link.Object) int { return cmp.Compare(b.Path.Object(), a.Path.Object()) })
+	}
+	if m.OmitsResourceType && list.Root == "" {
+		return bytes.Replace(list.Append(nil), []byte(`;rt="oma.lwm2m"`), nil, 1)
 	}
 	return list.Append(nil)
 }

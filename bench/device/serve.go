@@ -24,6 +24,11 @@ func (c *Client) serve(now time.Time, m *coap.Message) {
 	if m.BadOption != 0 && m.Type != coap.Confirmable {
 		return
 	}
+	if (m.Code == coap.FETCH || m.Code == coap.IPATCH) && c.product.manner.IgnoresComposite {
+		c.counters.Requests++
+		c.send(now, exchange.Ack(m))
+		return
+	}
 	reply, code := c.serveBlock(now, m)
 	if reply == nil {
 		a := c.answer(now, m)

@@ -39,7 +39,7 @@ func (c *Client) proceed(now time.Time) {
 	case c.phase != registered:
 	case c.leave:
 		c.deregister(now)
-	case due || c.mustUpdate || c.terms(now) != c.agreed:
+	case due || c.mustUpdate || c.termsChanged(now):
 		c.update(now)
 	default:
 		c.sendNext(now)

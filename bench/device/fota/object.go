@@ -55,6 +55,8 @@ type Object struct {
 	appending bool      // Anjay Lite: the next bytes go behind those that it has
 	lastBlock time.Time // of that push
 	download  *Download
+	body      []byte // Wakaama: the blocks of a push so far, nil for none
+	bodyBlock uint32 // the number of the last of them
 
 	rebootAt   time.Time
 	rollBackTo string
@@ -123,7 +125,7 @@ func (o *Object) Installing() bool { return o.State == stateUpdating }
 
 // Reboot loses a download under way, and installs what was executed.
 func (o *Object) Reboot(now time.Time) {
-	o.rebootAt, o.nextBlock, o.appending = time.Time{}, 0, false
+	o.rebootAt, o.nextBlock, o.appending, o.body = time.Time{}, 0, false, nil
 	switch {
 	case o.Installing():
 		o.install()

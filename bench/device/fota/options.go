@@ -47,10 +47,13 @@ const (
 	Zephyr Dialect = "zephyr"
 	// OldZephyr also takes the blocks of a new push for repetitions of one that broke off.
 	OldZephyr Dialect = "old-zephyr"
+	// Wakaama collects a push in memory and stays in state 0 meanwhile. It acknowledges and drops
+	// the blocks behind a gap, and takes what it has for the image when a last block comes.
+	Wakaama Dialect = "wakaama"
 )
 
 // Dialects are all of them.
-var Dialects = []Dialect{Anjay, Zephyr, OldZephyr, AnjayLite, AnjayLiteNoCache}
+var Dialects = []Dialect{Anjay, Zephyr, OldZephyr, AnjayLite, AnjayLiteNoCache, Wakaama}
 
 // Fault is a way to go wrong that has no result code.
 type Fault string

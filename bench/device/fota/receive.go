@@ -53,6 +53,9 @@ func (o *Object) WriteBlock(now time.Time, b coap.Block, data []byte) coap.Code 
 	if o.lite() {
 		return o.appendBlock(now, b, data)
 	}
+	if o.options.Dialect == Wakaama {
+		return o.collectBlock(now, b, data)
+	}
 	if code := o.outOfOrder(b.Offset()); code != coap.Empty {
 		return code
 	}

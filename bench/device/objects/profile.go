@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -27,6 +28,12 @@ type Profile struct {
 // NewProfile makes the profile of an enabler version with some of All; 0, 1 and
 // 3 are mandatory and come by themselves.
 func NewProfile(version lwm2m.Version, ids []uint16) (*Profile, error) {
+	return NewProfileWithVersions(version, ids, nil)
+}
+
+// NewProfileWithVersions is NewProfile for a device that, from LwM2M 1.1 on, has and lists
+// some objects in versions of its own.
+func NewProfileWithVersions(version lwm2m.Version, ids []uint16, own map[uint16]lwm2m.Version) (*Profile, error) {
 	p := &Profile{version: version, listed: map[uint16]lwm2m.Version{}}
 	ids = append([]uint16{0, 1, 3}, ids...)
 	slices.Sort(ids)
@@ -34,7 +41,7 @@ func NewProfile(version lwm2m.Version, ids []uint16) (*Profile, error) {
 		if !slices.Contains(All, id) {
 			return nil, fmt.Errorf("objects: a device has no object %d", id)
 		}
-		if v, ok := newer[id]; ok && lwm2m.V1_0.Less(version) {
+		if v := cmp.Or(own[id], newer[id]); !v.IsZero() && lwm2m.V1_0.Less(version) {
 			p.listed[id] = v
 		}
 		definition := model.Core().Object(id, p.VersionOf(id))

@@ -64,8 +64,14 @@ var since = map[string]lwm2m.Version{
 	"edge": lwm2m.V1_2, "con": lwm2m.V1_2, "hqmax": lwm2m.V1_2,
 }
 
+// Known reports whether an enabler version has an attribute.
+func Known(name string, version lwm2m.Version) bool {
+	v, ok := since[name]
+	return ok && !version.Less(v)
+}
+
 func known(name string, version lwm2m.Version) error {
-	if v, ok := since[name]; !ok || version.Less(v) {
+	if !Known(name, version) {
 		return fmt.Errorf("%w: there is no attribute %s in LwM2M %s", query.ErrMalformed, name, version)
 	}
 	return nil
@@ -103,6 +109,14 @@ func (a *Attributes) At(p lwm2m.Path) []query.Attribute {
 		return a.entries[i].set
 	}
 	return nil
+}
+
+// Count returns how many paths have attributes, and how many they have together.
+func (a *Attributes) Count() (paths, attributes int) {
+	for _, e := range a.entries {
+		attributes += len(e.set)
+	}
+	return len(a.entries), attributes
 }
 
 // Effective is what holds at p: of each attribute the nearest one, from p

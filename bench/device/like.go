@@ -1,0 +1,81 @@
+package device
+
+import (
+	"cmp"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/content"
+	"dormouse/codec/lwm2m"
+
+	"dormouse/bench/device/internal/manner"
+	"dormouse/bench/device/objects"
+)
+
+// Like names a real client whose formats, bounds and habits a device has.
+// docs/simulated-devices.md says what each does.
+type Like string
+
+// Clients that a device can be like.
+const (
+	Zephyr    Like = "zephyr"
+	AnjayLite Like = "anjay-lite"
+	Anjay     Like = "anjay"
+	Wakaama   Like = "wakaama"
+)
+
+// Likes are all of them.
+var Likes = []Like{Zephyr, AnjayLite, Anjay, Wakaama}
+
+// withManner gives the options that are not set the values of a client.
+func (o Options) withManner(m *manner.Manner) Options {
+	o.Version = cmp.Or(o.Version, m.Version)
+	o.BlockSize = cmp.Or(o.BlockSize, m.BlockSize)
+	o.Firmware.Dialect = cmp.Or(o.Firmware.Dialect, m.Firmware)
+	o.Confirmable = o.Confirmable || m.Confirmable
+	return o
+}
+
+// zeroUnset turns the resources that the client's application has not set into a constant 0.
+func (c *Client) zeroUnset() {
+	for _, p := range c.product.manner.Unset {
+		if c.tree.Exists(p) {
+			zero := objects.Resource{ID: p.Resource(), Items: []objects.Item{{Value: objects.Zero(c.kindOf(p))}}}
+			c.tree.Put(p.Object(), c.tree.Instance(p).With(zero))
+		}
+	}
+}
+
+// tooManyRecords reports a payload that the client's SenML CBOR has no room for.
+func (c *Client) tooManyRecords(f lwm2m.Format, nodes []lwm2m.Node) bool {
+	return f == lwm2m.FormatSenMLCBOR && exceeds(len(nodes), c.product.manner.MaxRecords)
+}
+
+// exceeds reports a count above a bound. A bound of 0 is none.
+func exceeds(n, bound int) bool { return bound > 0 && n > bound }
+
+// checkTimeTags returns the client's refusal of the Times among nodes, the values of r, or coap.Empty.
+func (c *Client) checkTimeTags(r request, nodes []lwm2m.Node) coap.Code {
+	m, f := c.product.manner, r.ContentFormat()
+	inSenML := f == lwm2m.FormatSenMLCBOR || f == lwm2m.FormatSenMLEtchCBOR
+	if !m.NeedsTimeTag && !m.RefusesTag || !inSenML && f != lwm2m.FormatCBOR && f != lwm2m.FormatLwM2MCBOR {
+		return coap.Empty
+	}
+	// Without the types of the resources, only a tag makes a number a Time.
+	untyped, _ := content.Decode(f, r.path, r.body, content.Options{Root: c.product.options.Root})
+	switch tagged := countTimes(untyped); {
+	case m.NeedsTimeTag && tagged < countTimes(nodes):
+		return coap.BadRequest
+	case m.RefusesTag && inSenML && tagged > 0:
+		return coap.InternalServerError
+	}
+	return coap.Empty
+}
+
+func countTimes(nodes []lwm2m.Node) (n int) {
+	for _, node := range nodes {
+		if node.Value.Kind() == lwm2m.KindTime {
+			n++
+		}
+	}
+	return n
+}
