@@ -115,6 +115,16 @@ func (e *Endpoint) firmwareWritten(now time.Time, asked firmware.Request, m *coa
 	e.tellJob(now, a, fx)
 }
 
+// noteFirstBlock tells the job of each 2.31 for block 0, also of one that no request waits for.
+func (e *Endpoint) noteFirstBlock(now time.Time, m *coap.Message, fx *Effects) {
+	if m.Code != coap.Continue {
+		return
+	}
+	if b, has, _ := m.Block(coap.OptBlock1); has && b.Num == 0 {
+		e.tellJob(now, firmware.FirstBlockAnswered{}, fx)
+	}
+}
+
 // awaitedByJob is the job's write with that token, if it has no answer yet.
 func (e *Endpoint) awaitedByJob(token []byte) (firmware.Request, bool) {
 	if !e.at.Updating {

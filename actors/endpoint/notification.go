@@ -25,6 +25,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 		fx.notice(StrayMessage, e.name(), "not from the registered address")
 		return
 	}
+	e.noteFirstBlock(now, m, fx)
 	resumed := e.resume(now, m)
 	if e.client != nil { // it claims only what belongs to its request
 		if out, mine := e.client.Handle(now, m, &e.mids); mine {

@@ -73,6 +73,17 @@ func (m machine) updateDoubt(repeated bool) (raised bool) {
 	return raised
 }
 
+// FirstBlockAnswered says that a 2.31 for block 0 came. If later blocks were
+// answered before, a copy of block 0 was overtaken by them. Wakaama then begins again,
+// acknowledges and drops the blocks that follow, and takes block 0 alone for the image.
+type FirstBlockAnswered struct{}
+
+func (FirstBlockAnswered) apply(m machine) {
+	if m.Exclusive() && !m.started && m.bytes > int64(m.blockSize) {
+		m.doubt = needsState
+	}
+}
+
 // pushIsIntact reports that a device which has all blocks has each of them once.
 func (m machine) pushIsIntact() bool {
 	return m.offered == m.Image.Size && (m.started || m.doubt == noDoubt && !m.maySkipBlock())

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -37,14 +38,27 @@ func TestAnjayLiteAppends(t *testing.T) {
 	}
 }
 
+func TestWakaamaDropsBlocks(t *testing.T) {
+	now, block := time.Unix(0, 0), make([]byte, 16)
+	o := fota.New(&fota.Options{Dialect: fota.Wakaama}, "1")
+	write := func(num uint32, more bool) coap.Code {
+		return o.WriteBlock(now, coap.Block{Num: num, More: more}, block)
+	}
+	got := []coap.Code{write(1, true), write(0, true), write(1, true), write(1, true), write(3, true), write(4, false), o.Execute(now)}
+	want := []coap.Code{coap.RequestEntityIncomplete, coap.Continue, coap.Continue, coap.Continue, coap.Continue, coap.Changed, coap.Changed}
+	if !slices.Equal(got, want) || o.Executed[0] != sha256.Sum256(make([]byte, 2*16)) {
+		t.Errorf("it answered %v, and executed %x", got, o.Executed)
+	}
+}
+
 // TestWalkWithCancel cancels an update at each datagram. Another one follows at once, or later.
 func TestWalkWithCancel(t *testing.T) {
-	for _, dialect := range append([]fota.Dialect{""}, fota.Dialects...) {
+	for _, c := range clients {
 		for _, pull := range [][]string{nil, byCoAP} {
 			for _, pause := range []time.Duration{0, time.Minute, time.Hour} {
 				for at := 1; at < 18; at++ {
-					w := with(t, fota.Options{Dialect: dialect, Pull: pull})
-					w.label = fmt.Sprint(dialect, pull, ", cancelled at datagram ", at, ", pause of ", pause)
+					w := withClient(t, c, fota.Options{Pull: pull})
+					w.label = fmt.Sprint(c, pull, ", cancelled at datagram ", at, ", pause of ", pause)
 					w.set(`"fwUpdateDeliveryMethod":"PUSH"`)
 					w.update("1.5", 3000)
 					w.until("it goes on", func() bool { return len(w.sent) >= at })
@@ -62,14 +76,22 @@ func TestWalkWithCancel(t *testing.T) {
 	}
 }
 
+// clientsToStress are the given ones, or all if walksAll.
+func clientsToStress(some ...client) []client {
+	if walksAll {
+		return clients
+	}
+	return some
+}
+
 // TestTwoGaps takes the link away at each pair of datagrams of a push.
 func TestTwoGaps(t *testing.T) {
-	for _, dialect := range []fota.Dialect{fota.AnjayLite, fota.AnjayLiteNoCache} {
+	for _, c := range clientsToStress(client{like: device.AnjayLite}, client{dialect: fota.AnjayLiteNoCache}) {
 		for _, gap := range []time.Duration{time.Second, 70 * time.Second, 270 * time.Second} {
 			for first := 8; first < 18; first++ {
 				for second := first + 1; second < first+12; second++ {
-					w := with(t, fota.Options{Dialect: dialect})
-					w.label = fmt.Sprint(dialect, ", gaps of ", gap, " at datagrams ", first, " and ", second)
+					w := withClient(t, c, fota.Options{})
+					w.label = fmt.Sprint(c, ", gaps of ", gap, " at datagrams ", first, " and ", second)
 					arrived := 0
 					w.meddle = func(*datagram) {
 						if w.now.Before(w.darkUntil) {
@@ -101,6 +123,16 @@ func TestGapInMidPush(t *testing.T) {
 			w.expect(w.status().Attempt == attempts, "it begins again only where it must, not with "+string(dialect))
 			w.ends(installed)
 		}
+	}
+}
+
+func TestDeviceAsksForSmallerBlocks(t *testing.T) {
+	for like, attempts := range map[device.Like]int{"": 1, device.Zephyr: 1, device.Anjay: 1, device.AnjayLite: 2, device.Wakaama: 2} {
+		w := newWorld(t, productOf(t, device.Options{Like: like, BlockSize: 128}), 1)
+		w.label = string(like)
+		w.update("2.0", 3000)
+		w.ends(installed)
+		w.expect(w.status().Attempt == attempts, "it begins again only where it must")
 	}
 }
 
@@ -141,10 +173,10 @@ func TestNoResetWithoutBrokenPush(t *testing.T) {
 
 // TestRestoreInMidPush makes a backup at each datagram, and restores it when the push has gone further.
 func TestRestoreInMidPush(t *testing.T) {
-	for _, dialect := range []fota.Dialect{"", fota.Zephyr, fota.AnjayLite} {
+	for _, c := range clientsToStress(client{}, client{like: device.Zephyr}, client{like: device.AnjayLite}, client{like: device.Anjay}, client{like: device.Wakaama}) {
 		for at := range 16 {
-			w := with(t, fota.Options{Dialect: dialect})
-			w.label = fmt.Sprint(dialect, ", backup at datagram ", at)
+			w := withClient(t, c, fota.Options{})
+			w.label = fmt.Sprint(c, ", backup at datagram ", at)
 			w.update("2.0", 20000)
 			w.until("it goes on", func() bool { return len(w.sent) >= at })
 			backup := disk{}

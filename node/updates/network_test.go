@@ -17,6 +17,8 @@ type datagram struct {
 	at   time.Time
 	down bool // to the device
 	lost bool
+
+	repeatAfter time.Duration // it arrives once more, that much later; 0: it does not
 }
 
 // is reports a request of the server, such as "PUT 5/0/0".
@@ -53,6 +55,9 @@ func (w *world) transmit(raw []byte, down bool, deliver func(*datagram)) {
 			deliver(d)
 		}
 	})
+	if d.repeatAfter > 0 {
+		w.after(w.latency+d.repeatAfter, func() { deliver(d) })
+	}
 }
 
 func (w *world) encode(m *coap.Message) []byte {

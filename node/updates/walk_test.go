@@ -51,9 +51,19 @@ type mishap struct {
 
 var mishaps = []mishap{
 	{"loss", func(_ *world, d *datagram) { d.lost = true }},
+	{"repetition", func(_ *world, d *datagram) { d.repeatAfter = time.Millisecond }},
+	{"late repetition", repeatLate},
 	{"reboot", func(w *world, _ *datagram) { w.after(0, func() { w.device.PowerCut(w.now) }) }},
 	{"sleep", func(w *world, _ *datagram) { w.darkUntil = w.now.Add(40 * time.Minute) }},
 	{"kill", func(w *world, d *datagram) { w.after(0, func() { w.kill(3 * time.Second) }) }},
+}
+
+// repeatLate lets a copy of the datagram arrive behind the next one. On a lossy link it spares the
+// first block: if Wakaama's answer to that copy is lost too, no server can know that it began again.
+func repeatLate(w *world, d *datagram) {
+	if b, carries := d.block(); !carries || b.Num > 0 || w.loss == 0 {
+		d.repeatAfter = 150 * time.Millisecond
+	}
 }
 
 // gaps are mishaps after which a device may have forgotten a push, or its answers too.
@@ -66,21 +76,53 @@ var gaps = []mishap{
 // walksAll asks for every combination (make firmware-walk).
 var walksAll = os.Getenv("WALK") == "all"
 
+// A client is the plain device with a dialect of object 5, or a device with all manners of a real client.
+type client struct {
+	like    device.Like
+	dialect fota.Dialect
+}
+
+// clients are all of them. The dialects that a whole client has are left to it, unless walksAll.
+var clients = func() []client {
+	all := []client{{}}
+	for _, dialect := range fota.Dialects {
+		if walksAll || !slices.Contains(device.Likes, device.Like(dialect)) {
+			all = append(all, client{dialect: dialect})
+		}
+	}
+	for _, like := range device.Likes {
+		all = append(all, client{like: like})
+	}
+	return all
+}()
+
+func (c client) String() string {
+	if c.like != "" {
+		return "like " + string(c.like)
+	}
+	return string(c.dialect)
+}
+
+// options are those of the client with that object 5.
+func (c client) options(o fota.Options) device.Options {
+	o.Dialect = c.dialect
+	return device.Options{Like: c.like, Firmware: o}
+}
+
 // TestWalk lets a mishap happen at each datagram of each ending, by push and by pull.
-// The update that succeeds gets every mishap in every dialect. Those that fail take
-// dialects and mishaps in turn, unless walksAll.
+// The update that succeeds gets every mishap with every client. Those that fail take
+// clients and mishaps in turn, unless walksAll.
 func TestWalk(t *testing.T) {
-	dialects := append([]fota.Dialect{""}, fota.Dialects...)
 	runs := 0
 	for i, ending := range endings {
 		for j, pull := range [][]string{nil, byCoAP} {
-			for k, dialect := range dialects {
-				inTurn := i == 0 || k == (i+j)%len(dialects) || walksAll
+			for k, c := range clients {
+				inTurn := i == 0 || k == (2*i+j)%len(clients) || walksAll
 				if !inTurn || ending.pullOnly && pull == nil {
 					continue
 				}
-				o := fota.Options{Pull: pull, NoPush: pull != nil, Dialect: dialect, Fail: ending.fail, Fault: ending.fault}
-				t.Run(fmt.Sprint(o.Fail, o.Fault, pull, dialect), func(t *testing.T) { runs += walk(t, o, ending.want) })
+				o := fota.Options{Pull: pull, NoPush: pull != nil, Fail: ending.fail, Fault: ending.fault}
+				t.Run(fmt.Sprint(o.Fail, o.Fault, pull, c), func(t *testing.T) { runs += walk(t, c, o, ending.want) })
 			}
 		}
 	}
@@ -90,10 +132,15 @@ func TestWalk(t *testing.T) {
 // maxWalked bounds the datagrams of a walk: behind them an update only repeats itself.
 const maxWalked = 48
 
-func walk(t *testing.T, o fota.Options, want string) (runs int) {
+func walk(t *testing.T, c client, o fota.Options, want string) (runs int) {
 	const size = 1300
-	online := productOf(t, device.Options{Firmware: o, Version: lwm2m.V1_2}) // which defers for an hour at most
-	sleeper := productOf(t, device.Options{Firmware: o, Version: lwm2m.V1_2, Queue: true})
+	options := c.options(o)
+	if c.like == "" {
+		options.Version = lwm2m.V1_2 // which defers for an hour at most
+	}
+	online := productOf(t, options)
+	options.Queue = true
+	sleeper := productOf(t, options)
 	calm := newWorld(t, online, 0)
 	calm.update("2.0", size)
 	calm.ends(want)
@@ -118,7 +165,7 @@ func walk(t *testing.T, o fota.Options, want string) (runs int) {
 				}
 			}
 			w.update("2.0", size)
-			if got := w.verdict(); !strings.HasPrefix(got, want) && !excused(w, m, o, got) {
+			if got := w.verdict(); !strings.HasPrefix(got, want) && !excused(w, m, c, o, got) {
 				w.fatalf("got  %s\nwant %s", got, want)
 			}
 			w.expectTruth()
@@ -129,8 +176,8 @@ func walk(t *testing.T, o fota.Options, want string) (runs int) {
 }
 
 // excused reports the other verdicts that a reboot or a gap makes right, for it wipes the evidence.
-func excused(w *world, m mishap, o fota.Options, got string) bool {
-	zephyr := o.Dialect == fota.Zephyr || o.Dialect == fota.OldZephyr
+func excused(w *world, m mishap, c client, o fota.Options, got string) bool {
+	zephyr := c.like == device.Zephyr || c.dialect == fota.Zephyr || c.dialect == fota.OldZephyr
 	lostAtExecute := zephyr && got == oldFirmware && w.count("POST 5/0/2") > 0
 	inLastAttempt := o.Fail == 4 && strings.Contains(got, "restarted and lost the download. Given up")
 	onlyTheCode := zephyr && o.Fail == 2 && got == "FAILED: The package is too large for the device (4.13)."
@@ -160,7 +207,9 @@ func TestManyMishaps(t *testing.T) {
 	}
 	verdicts := map[string]int{}
 	for seed := range uint64(seeds) {
-		w := newWorld(t, productOf(t, anyDevice(rand.New(rand.NewPCG(seed, 1)))), seed)
+		o := anyDevice(rand.New(rand.NewPCG(seed, 1)))
+		w := newWorld(t, productOf(t, o), seed)
+		w.label += fmt.Sprint(", ", client{o.Like, o.Firmware.Dialect})
 		w.update("1.5", 8000)
 		w.run(time.Duration(w.random.IntN(1500)) * time.Millisecond)
 		w.must(w.cancel())
@@ -183,11 +232,10 @@ func TestManyMishaps(t *testing.T) {
 }
 
 func anyDevice(r *rand.Rand) device.Options {
-	o := device.Options{Queue: r.IntN(2) == 0, Confirmable: r.IntN(2) == 0, BlockSize: 128 << r.IntN(4)}
-	o.Version.Major, o.Version.Minor = 1, uint8(r.IntN(3))
-	o.Firmware.Deregister = r.IntN(2) == 0
-	if i := r.IntN(len(fota.Dialects) + 1); i < len(fota.Dialects) {
-		o.Firmware.Dialect = fota.Dialects[i]
+	o := clients[r.IntN(len(clients))].options(fota.Options{Deregister: r.IntN(2) == 0})
+	o.Queue, o.Confirmable, o.BlockSize = r.IntN(2) == 0, r.IntN(2) == 0, 128<<r.IntN(4)
+	if o.Like == "" || r.IntN(2) == 0 {
+		o.Version.Major, o.Version.Minor = 1, uint8(r.IntN(3))
 	}
 	if r.IntN(2) == 0 {
 		o.Firmware.Pull, o.Firmware.NoPush = byCoAP, r.IntN(2) == 0

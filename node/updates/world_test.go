@@ -99,6 +99,11 @@ func with(t *testing.T, o fota.Options) *world {
 	return newWorld(t, productOf(t, device.Options{Firmware: o}), 1)
 }
 
+// withClient is with for a client.
+func withClient(t *testing.T, c client, o fota.Options) *world {
+	return newWorld(t, productOf(t, c.options(o)), 1)
+}
+
 func (w *world) must(err error) {
 	if err != nil {
 		w.fatalf("%v", err)
