@@ -86,7 +86,8 @@ type Server struct {
 	// StoreNotifications nil is written as true, which is what a device takes an
 	// absent resource for: it is mandatory, and some refuse an instance without.
 	StoreNotifications *bool
-	// Binding "" is U, or UQ where the device says that it is of version 1.0.
+	// Binding "" is U, or UQ where the device says that it is of version 1.0. A device of a
+	// later version gets no Q.
 	Binding string
 }
 

@@ -50,7 +50,7 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 		at := lwm2m.NewPath(objectAccess, uint16(i))
 		p.add(coap.PUT, at, r.nodes(at))
 	}
-	if c.ReadBack {
+	if c.ReadBack && f.version != lwm2m.V1_0 { // Bootstrap-Read came with 1.1
 		p.add(coap.GET, lwm2m.NewPath(objectServer), nil)
 		if len(access) > 0 {
 			p.add(coap.GET, lwm2m.NewPath(objectAccess), nil)

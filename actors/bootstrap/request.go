@@ -185,6 +185,9 @@ func (s *Session) requested(now time.Time, d *Datagram, fx *Effects) {
 		s.fail(now, "the device began anew", fx)
 	}
 	s.begin(now, d, c, format)
+	if q.format != lwm2m.FormatNone {
+		s.r.Found.version = lwm2m.V1_1 // pct came with 1.1; the Discover may tell more
+	}
 	s.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	s.notice(Start, d.Path.Peer.String(), fx)
 }

@@ -1,7 +1,9 @@
 package bootstrap
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"dormouse/codec/lwm2m"
 )
@@ -48,9 +50,12 @@ func serverNodes(at lwm2m.Path, s *Server, version lwm2m.Version) []lwm2m.Node {
 }
 
 // binding is what is configured; else U, with queue mode where that is a binding of the
-// device's version (1.0): operations are queued whatever it says.
+// device's version (1.0): operations are queued whatever it says. From 1.1 on Q is no
+// binding, and clients refuse the configuration for it.
 func binding(configured string, version lwm2m.Version) string {
 	switch {
+	case !version.Less(lwm2m.V1_1):
+		return cmp.Or(strings.ReplaceAll(configured, "Q", ""), "U")
 	case configured != "":
 		return configured
 	case version == lwm2m.V1_0:

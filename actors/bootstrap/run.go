@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -59,7 +60,7 @@ func (s *Session) makePlan() {
 	changed := s.r.Serial != s.config.Serial || s.r.Digest != p.digest() || s.r.Step >= len(p.steps)
 	if s.r.Step > 0 && changed {
 		s.r.Step, s.r.Resets, s.r.Token = 0, 0, ""
-		s.r.Found, s.r.Taken, s.r.Refused = found{}, nil, nil
+		s.r.Found, s.r.Taken, s.r.Refused = found{version: s.r.Found.version}, nil, nil
 		p = newPlan(s.config, &s.r.Found, s.r.Known)
 	}
 	s.r.Serial, s.r.Digest, s.r.Account = s.config.Serial, p.digest(), p.account
@@ -116,8 +117,8 @@ func (s *Session) newToken() []byte {
 	return append([]byte(nil), t[:]...)
 }
 
-// response takes an answer of the device that the session is with. A Confirmable one to
-// nothing is rejected; what others send is passed over.
+// response takes an answer of the device that the session is with. A Confirmable one to a
+// request that is over gets its ACK again, one to nothing is rejected; what others send is passed over.
 func (s *Session) response(now time.Time, d *Datagram, fx *Effects) {
 	if s.r.Phase == Idle || d.Sealed != s.r.Sealed || !d.Sealed && d.Path.Peer != s.r.Path.Peer {
 		s.notice(Stray, d.Path.Peer.String(), fx)
@@ -135,9 +136,21 @@ func (s *Session) response(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	s.notice(Stray, "", fx)
-	if d.Message.Type == coap.Confirmable {
-		fx.send(d.Path, d.Sealed, exchange.Rst(&d.Message))
+	switch m := &d.Message; {
+	case m.Type != coap.Confirmable:
+	case s.answersUs(d):
+		fx.send(d.Path, d.Sealed, exchange.Ack(m))
+	default:
+		fx.send(d.Path, d.Sealed, exchange.Rst(m))
 	}
+}
+
+// answersUs reports whether a response can be that to a request of this session.
+func (s *Session) answersUs(d *Datagram) bool {
+	token, err := ids.ParseToken(d.Message.Token)
+	ours := err == nil && token.Handle() == s.id.Handle() || d.Sealed && len(d.Message.Token) == ids.ShortTokenLen
+	_, notifies := d.Message.Observe()
+	return ours && !notifies && d.Message.BadOption == 0
 }
 
 // exchanged does what the client asks for.
@@ -208,6 +221,7 @@ func (s *Session) discovered(now time.Time, r *exchange.Result, fx *Effects) {
 		s.fail(now, "Discover: "+why+"; without it or an offset of /0 the account might be overwritten", fx)
 		return
 	}
+	f.version = cmp.Or(f.version, s.r.Found.version)
 	s.r.Found = f
 	if len(f.accounts) > 0 {
 		s.r.Known = f.accounts
@@ -249,6 +263,9 @@ func (s *Session) done(t *step, r *exchange.Result, fx *Effects) {
 		return // the same again: 4.00 is what clients say of a format that they read wrongly, too
 	case t.method == coap.PUT && ok:
 		s.r.Taken = append(s.r.Taken, t.path)
+		if s.r.Found.version.IsZero() && s.r.Format != lwm2m.FormatTLV { // the other fallbacks came with 1.1
+			s.r.Found.version, s.plan = lwm2m.V1_1, nil
+		}
 	case t.method == coap.GET && ok:
 		if ok = s.readBack(t, &r.Response); !ok {
 			code = 0

@@ -94,7 +94,7 @@ var devices = newTable(
 		Description: "Number of the first Security instance, /0/x, that bootstrap writes."},
 		number(func(d *Device) *Optional[uint16] { return &d.SecurityInstanceOffset })},
 	column[Device]{Field{Column: "bindingMode", Name: "bindingMode", Kind: KindChoice, Values: bindings, tag: 18, Example: "U",
-		Description: "Binding, /1/x/7, that bootstrap writes; where none is given U, or UQ to a device of LwM2M 1.0; operations are queued whatever it says."},
+		Description: "Binding, /1/x/7, that bootstrap writes; where none is given U, or UQ to a device of LwM2M 1.0; a device of 1.1 or later always gets U; operations are queued whatever it says."},
 		choice(func(d *Device) *Binding { return &d.Binding })},
 	column[Device]{Field{Column: "awakeTimeRegistrationParameter", Name: "awakeTimeRegistrationParameter", Object: true, Kind: KindInteger, Unit: "ms", Max: maxPeriod, tag: 19, Example: "93000",
 		Description: "Time that the device listens for after a message; 0: always online; where none is given the registration or the node's setting says."},
