@@ -101,8 +101,19 @@ func (c *Client) Owns(token []byte) bool {
 	return c.endpoint.Owns(token) || c.bootstrap != nil && c.bootstrap.owns(token)
 }
 
-// WantsStrays is that of the endpoint.
-func (c *Client) WantsStrays(from wire.ReturnPath) bool { return c.endpoint.WantsStrays(from) }
+// WantsStrays reports whether the client speaks plain CoAP from that address, to the LwM2M
+// server or in its last bootstrap.
+func (c *Client) WantsStrays(from wire.ReturnPath) bool {
+	if !from.Bootstrap() {
+		return c.endpoint.WantsStrays(from)
+	}
+	s := c.account().session
+	if s == nil {
+		return false
+	}
+	path := s.Path()
+	return !path.Secure() && path.Peer == from.Peer
+}
 
 // Busy reports state that lives in memory alone and is worth keeping.
 func (c *Client) Busy() bool {

@@ -22,6 +22,11 @@ func (d *Device) Decode(asked []lwm2m.Path, m *coap.Message) (nodes []lwm2m.Node
 	if len(asked) == 1 {
 		base = asked[0]
 	}
+	if len(m.Payload) == 0 && m.Code == coap.Content {
+		nodes = []lwm2m.Node{{Path: base, Value: d.emptyValue(base, m.ContentFormat())}}
+		absent, err = match(asked, nodes)
+		return nodes, absent, err
+	}
 	formats := d.formats(base, m)
 	if formats == nil {
 		return nil, PathSet(asked), nil
@@ -44,6 +49,22 @@ func (d *Device) Decode(asked []lwm2m.Path, m *coap.Message) (nodes []lwm2m.Node
 		err = blankError(err)
 	}
 	return nil, nil, err
+}
+
+// emptyValue is what a 2.05 without payload says of a path. Text and bytes have no length then.
+// Everything else has no value, and so has a resource that a format of several values leaves out.
+func (d *Device) emptyValue(p lwm2m.Path, f lwm2m.Format) lwm2m.Value {
+	holds, f := d.payload(p), f.Canonical()
+	switch unknown := holds.kind == lwm2m.KindNone; {
+	case holds.need != single, f != lwm2m.FormatNone && f != lwm2m.FormatText && f != lwm2m.FormatOpaque:
+	case holds.kind == lwm2m.KindString, unknown && f == lwm2m.FormatText:
+		return lwm2m.String("")
+	case holds.kind == lwm2m.KindCorelnk:
+		return lwm2m.Corelnk("")
+	case holds.kind == lwm2m.KindOpaque, unknown && f == lwm2m.FormatOpaque:
+		return lwm2m.Opaque(nil)
+	}
+	return lwm2m.Value{}
 }
 
 // formats are those that the payload may have, the likeliest first: the one that the

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -25,6 +26,8 @@ type Device struct {
 	// Refused reports formats that the client answered with 4.06 or 4.15
 	// since it registered; nil: none.
 	Refused func(lwm2m.Format) bool
+	// Dialect is how values are written first.
+	Dialect Dialect
 
 	Types  lwm2m.Types     // nil: Untyped
 	Model  *model.Registry // names of resources; nil: no names
@@ -54,7 +57,7 @@ func (d *Device) types() lwm2m.Types {
 
 // options are what the content formats must know of the device.
 func (d *Device) options() content.Options {
-	return content.Options{Types: d.types(), Root: d.Root, Answer: true}
+	return content.Options{Types: d.types(), Root: d.Root, Answer: true, TagTimes: d.Dialect&TaggedTimes != 0}
 }
 
 // uri is a path below the device's root, as exchange.Request has it.
@@ -76,6 +79,11 @@ func (d *Device) name(p lwm2m.Path) string {
 		return r.Name
 	}
 	return ""
+}
+
+// lists reports whether the object list has the path.
+func (d *Device) lists(p lwm2m.Path) bool {
+	return slices.ContainsFunc(d.Listed, func(o link.Object) bool { return o.Path == p })
 }
 
 // listed is the version that the registration gave the object, on its own

@@ -1,16 +1,14 @@
 package command
 
 import (
-	"bytes"
-
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 )
 
 // Fallback is the request to try instead, after the client refused one of this line
-// for its form: the next format after 4.06 or 4.15, another notation of values whose type
-// no definition tells after 4.00. refused is the format that the client does not know,
+// for its form: the next format after 4.06 or 4.15, the next spelling of its values after
+// 4.00. refused is the format that the client does not know,
 // FormatNone where it is not to blame: the caller remembers it for this registration
 // (Device.Refused), whatever ok says. ok is false where the code has another cause or
 // nothing else is left. The new request has the token of the sent one only where that
@@ -20,22 +18,9 @@ func (l *Line) Fallback(d *Device, sent exchange.Request, code coap.Code) (req e
 	case coap.NotAcceptable, coap.UnsupportedContentFormat:
 		return l.otherFormat(d, sent)
 	case coap.BadRequest:
-		req, ok = l.otherNotation(d, sent)
+		req, ok = l.nextSpelling(d, sent)
 	}
 	return req, lwm2m.FormatNone, ok
-}
-
-// otherNotation is the request with the second notation of its values, in the same format.
-// ok is false where that is what was sent.
-func (l *Line) otherNotation(d *Device, sent exchange.Request) (req exchange.Request, ok bool) {
-	switch l.Verb {
-	case Write, WriteComposite, Create:
-		line := *l
-		line.Format = sent.Format
-		req, err := line.request(d, true)
-		return req, err == nil && !bytes.Equal(req.Payload, sent.Payload)
-	}
-	return exchange.Request{}, false
 }
 
 // otherFormat is the request in the next format that the client has not refused.

@@ -144,7 +144,7 @@ func (l *Line) created(d *Device, f lwm2m.Format, nodes []lwm2m.Node) (base lwm2
 	instance := l.Instance
 	switch {
 	case instance.Instance() != anyInstance:
-	case f.Canonical() == lwm2m.FormatTLV:
+	case d.leavesInstanceOpen(f):
 		return instance, nodes
 	default:
 		instance = d.free(l.Paths[0])
@@ -161,6 +161,11 @@ func (l *Line) created(d *Device, f lwm2m.Format, nodes []lwm2m.Node) (base lwm2
 		}
 	}
 	return l.Paths[0], out
+}
+
+// leavesInstanceOpen reports whether a Create in that format lets the client choose the instance.
+func (d *Device) leavesInstanceOpen(f lwm2m.Format) bool {
+	return f.Canonical() == lwm2m.FormatTLV && d.Dialect&NamedInstances == 0
 }
 
 // free is the first instance of an object that the client has not listed.

@@ -2,10 +2,13 @@ package endpoint
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
 	"dormouse/actors/operations"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 )
 
@@ -56,9 +59,34 @@ func (e *Endpoint) waitsAfter() *operations.Operation {
 		return nil
 	}
 	for _, op := range e.queue {
-		if strings.Contains(op.Extra, `"`+afterMark+`"`) {
+		if isAfter(op) {
 			return op
 		}
 	}
 	return nil
+}
+
+// isAfter reports whether a Register has made the operation.
+func isAfter(op *operations.Operation) bool { return strings.Contains(op.Extra, `"`+afterMark+`"`) }
+
+// countAfterRefusal counts a request of such an operation that has failed. retryFormats counts
+// those for which another format is left.
+func (e *Endpoint) countAfterRefusal(now time.Time, t *lineTask, r *exchange.Result) {
+	code := r.Response.Code
+	if !isAfter(t.op) || r.Outcome == exchange.NotAcknowledged || r.Outcome == exchange.Answered && code.IsSuccess() {
+		return
+	}
+	switch _, _, goesOn := t.line.Fallback(t.device, t.request, code); {
+	case goesOn:
+	case t.respelt, code == coap.NotAcceptable, code == coap.UnsupportedContentFormat:
+		e.countRefusals(now, t.line.Text, maxRefusals) // it took several requests, and would again
+	default:
+		e.countRefusals(now, t.line.Text, 1)
+	}
+}
+
+// pausedText says why a line of such an operation was not sent.
+func (e *Endpoint) pausedText(now time.Time, line string) string {
+	until := e.refusalsOf(now, line).last.Add(refusalPause).UTC().Format(time.RFC3339)
+	return fmt.Sprintf("not sent: the device has refused this line again and again; the first Register after %s sends it", until)
 }

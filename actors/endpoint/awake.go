@@ -75,6 +75,15 @@ func (e *Endpoint) contacted(now time.Time) {
 	e.saveContact = true
 }
 
+// wakeBy begins a wake-up with a message that changes nothing else: a ping, a duplicate, a request
+// that is refused. It costs no write while the device counts as awake. The blocks of a body wake
+// nothing, because the device is busy with them.
+func (e *Endpoint) wakeBy(now time.Time, d *Datagram) {
+	if e.known && e.at.Registered && d.Path.Peer == e.at.Path.Peer && !e.awake(now) && !e.Waiting() {
+		e.contacted(now)
+	}
+}
+
 // Expiry is when the registration ends unless it is updated; zero for never.
 // Outages of its shard put it off: Outages.Defer, from LastUpdate.
 func Expiry(c *Contact, grace time.Duration) time.Time {

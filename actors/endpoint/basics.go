@@ -6,10 +6,12 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/overload"
+	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/nodes"
 )
 
 // basics is what a device says of itself: manufacturer, serial number, firmware and
@@ -20,6 +22,10 @@ import (
 // when they are to be read, and values that came since then are there. Each is asked for
 // once: a device that refuses, or never answers, is not pressed.
 var basics = [...]lwm2m.Path{lwm2m.NewPath(3, 0), lwm2m.NewPath(4, 0), lwm2m.NewPath(6, 0)}
+
+// basicParts are the resources of each that the server has a use for. It reads them one by one if
+// the whole gets 5.00: Zephyr encodes at most 30 values, and many clients fail for one bad value.
+var basicParts = [len(basics)][]uint16{{0, 1, 2, 3, 9}, {2, 8, 9, 10}, {0, 1, 2, 5}}
 
 // basicsFor is how long they hold for a device that registers again and again with the same
 // objects.
@@ -73,7 +79,8 @@ func (e *Endpoint) unreadBasics() uint8 {
 		for value, at := range e.values {
 			came = came || p.Contains(value) && at.nanoseconds() >= since&^1
 		}
-		if !came && listed(&e.reg().Objects, p) {
+		refused := !e.refusalsOf(e.reg().Looked, readText(p)).last.Before(e.reg().Looked.Truncate(time.Millisecond))
+		if !came && !refused && listed(&e.reg().Objects, p) {
 			e.unread.set |= 1 << i
 		}
 	}
@@ -108,6 +115,9 @@ type basicTask struct {
 	outgoing
 	index int
 	stays bool // it gives way to nothing any more
+
+	parts []uint16     // the resources that are left, if they are read one by one
+	nodes []lwm2m.Node // of the parts so far
 }
 
 // basicNext asks for the next one.
@@ -121,20 +131,34 @@ func (e *Endpoint) basicNext(now time.Time, fx *Effects) bool {
 			continue
 		}
 		e.plan(i, false)
-		line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{p}, Format: lwm2m.FormatNone, Depth: -1}
-		request, err := line.Request(e.device(now))
-		if err != nil {
-			continue // it takes no format that we speak
+		if !e.paused(now, readText(p)) && e.readBasic(now, &basicTask{index: i}, p, fx) {
+			return true
 		}
-		t := &basicTask{outgoing: outgoing{request: request, idle: true}, index: i}
-		t.request.Token = e.newToken()
-		e.ask(now, t, fx)
-		return true
 	}
 	if e.unread.known {
 		e.at.Unread, e.saveContact = false, true
 	}
 	return false
+}
+
+// readText names a Read among the refusals.
+func readText(p lwm2m.Path) string { return "read " + p.String() }
+
+// readBasic sends a Read of p, unless the device has refused all formats.
+func (e *Endpoint) readBasic(now time.Time, t *basicTask, p lwm2m.Path, fx *Effects) (sent bool) {
+	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{p}, Format: lwm2m.FormatNone, Depth: -1}
+	request, err := line.Request(e.device(now))
+	if err != nil || slices.Contains(e.reg().Refused, request.Accept) {
+		e.countRefusals(now, readText(basics[t.index]), maxRefusals)
+		return false
+	}
+	began := t.since
+	t.outgoing = outgoing{request: request, idle: true}
+	t.request.Token = e.newToken()
+	if e.ask(now, t, fx); !began.IsZero() {
+		t.since = began // an operation waits no longer for the parts than for the whole
+	}
+	return true
 }
 
 // plan takes one into the plan, or out of it.
@@ -182,23 +206,54 @@ func (e *Endpoint) givesWay() (at time.Time) {
 }
 
 func (t *basicTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	path := basics[t.index]
-	m := &r.Response
-	switch {
-	case r.Outcome != exchange.Answered:
-		e.unread.silent = lost(r.Outcome)
-		return
-	case e.refusedFormat(t.request.Accept, m.Code):
+	path, m := basics[t.index], &r.Response
+	e.unread.silent = lost(r.Outcome)
+	switch answered := r.Outcome == exchange.Answered; {
+	case t.parts != nil:
+		t.partAnswered(e, now, r, fx)
+	case answered && e.refusedFormat(t.request.Accept, m.Code):
 		e.plan(t.index, true) // with the next one
-		return
-	case !m.Code.IsSuccess():
+	case answered && m.Code.IsSuccess():
+		e.store(now, e.readableValues(path, t.request.Accept, m, fx), readOf(path), fx)
+	case answered && m.Code == coap.InternalServerError:
+		e.countRefusals(now, readText(path), 1)
+		t.parts = basicParts[t.index]
+		e.readBasic(now, t, path.Child(t.parts[0]), fx)
+	default:
+		e.countRefusals(now, readText(path), 1)
 		e.refusedValue([]lwm2m.Path{path}, m.Code, fx)
-		return
 	}
-	nodes, _, err := e.reader(t.request.Accept).Decode([]lwm2m.Path{path}, m)
+}
+
+// partAnswered reads the next part. It stores all parts at the end, because those of a position
+// belong together. A device that fails for its first value, too, gets no more requests.
+func (t *basicTask) partAnswered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+	path, m, answered := basics[t.index], &r.Response, r.Outcome == exchange.Answered
+	if answered && m.Code.IsSuccess() {
+		t.nodes = append(t.nodes, e.readableValues(path.Child(t.parts[0]), t.request.Accept, m, fx)...)
+	}
+	t.parts = t.parts[1:]
+	goesOn := answered && (len(t.nodes) > 0 || m.Code == coap.NotFound)
+	switch {
+	case goesOn && len(t.parts) > 0 && e.readBasic(now, t, path.Child(t.parts[0]), fx):
+	case len(t.nodes) == 0:
+		e.countRefusals(now, readText(path), maxRefusals)
+		e.refusedValue([]lwm2m.Path{path}, coap.InternalServerError, fx)
+	default:
+		from := readOf(path)
+		from.paths = nil // the other resources were not read
+		e.store(now, t.nodes, from, fx)
+	}
+}
+
+// readableValues decodes the answer to a Read, and leaves out values that are not of their type.
+func (e *Endpoint) readableValues(path lwm2m.Path, accept lwm2m.Format, m *coap.Message, fx *Effects) []lwm2m.Node {
+	reader := e.reader(accept)
+	values, _, err := reader.Decode([]lwm2m.Path{path}, m)
 	if err != nil {
 		fx.notice(ReportFailed, e.name(), path.String()+": "+err.Error())
-		return
+		reader.Types = nodes.Lenient{Types: reader.Types}
+		values, _, _ = reader.Decode([]lwm2m.Path{path}, m) // an error gives no values
 	}
-	e.store(now, nodes, readOf(path), fx)
+	return slices.DeleteFunc(values, isUnreadable)
 }

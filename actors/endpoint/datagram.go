@@ -40,6 +40,12 @@ func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	target, fault := intake.Sort(&d.Message)
 	switch target {
 	case intake.Nothing:
+		if fault != intake.BadLocation { // that makes it register
+			e.wakeBy(now, d)
+		}
+		if fault == intake.Ping && !d.Sealed {
+			return // the router has answered it
+		}
 		if d.Sealed && intake.IsDownload(&d.Message, fault) {
 			e.download(d, wire.Sign{}, fx)
 			return
@@ -71,6 +77,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 				e.signpostAgain(d, fx)
 			}
 		}
+		e.wakeBy(now, d)
 		fx.notice(Duplicate, e.name(), "")
 		return
 	}
@@ -83,6 +90,9 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		e.deregister(now, d, fx)
 	case intake.Send:
 		e.send(now, d, fx)
+	}
+	if !e.awake(now) && (target == intake.Send || e.located(m)) {
+		e.wakeBy(now, d) // it may have been refused
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 func (e *Endpoint) device(now time.Time) *command.Device {
 	r := e.reg()
 	return &command.Device{
-		Version: r.Version, Root: r.Objects.Root, Formats: r.Objects.Formats,
+		Version: r.Version, Root: r.Objects.Root, Formats: r.Objects.Formats, Dialect: r.Dialect,
 		Preferred: e.preferredFormat(), Binaries: e.settingsFor("binaryDeliveryEncoding").binaries(),
 		Refused: func(f lwm2m.Format) bool { return slices.Contains(r.Refused, f) },
 		Types:   e.types(), Model: e.shard.Env.ModelOf(r.Tenant), Listed: r.Objects.Objects, BlankSecrets: true,

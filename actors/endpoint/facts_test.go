@@ -20,7 +20,7 @@ func TestSeriesNamesHoldWhenTheLevelRises(t *testing.T) {
 		r.register(`</40000/0>,</40000/1>`)
 		r.command("restart", "")
 	}
-	if r.e.reg().Owners != nil {
+	if r.e.reg().learned != nil {
 		t.Error("owners are stored at the second level")
 	}
 	r.level = format.Third

@@ -34,6 +34,10 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 	if t.asked.Step == firmware.None {
 		return !e.at.Updating // what waited for it goes on
 	}
+	if e.skipsVersion(now, t) {
+		e.tellJob(now, firmware.Answer{Code: coap.NotFound}, fx)
+		return true
+	}
 	var err error
 	if t.request, err = firmwareLine(t.asked).Request(e.device(now)); err != nil {
 		e.tellJob(now, firmware.Answer{Code: coap.UnsupportedContentFormat}, fx)
@@ -49,6 +53,16 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 	e.ask(now, t, fx)
 	e.tellJob(now, firmware.Sent{MessageID: e.client.MessageID(), Token: string(t.request.Token)}, fx)
 	return true
+}
+
+// skipsVersion reports a poll of a version that the device has never shown, and has refused too
+// often. The last try of an hour is kept for after a Register, because new firmware may show it.
+func (e *Endpoint) skipsVersion(now time.Time, t *firmwareTask) bool {
+	if t.asked.Step != firmware.ReadVersion || t.job.KnowsVersion() || !t.job.Begun() {
+		return false
+	}
+	c := e.refusalsOf(now, readText(t.asked.Path))
+	return c.count == maxRefusals || c.count == maxRefusals-1 && !e.reg().Since.After(c.last)
 }
 
 // firmwareLine is the command that makes a request, so that formats are chosen as for any other.
@@ -97,6 +111,8 @@ func (t *firmwareTask) read(e *Endpoint, now time.Time, m *coap.Message, fx *Eff
 		if a.Nodes, _, err = e.reader(t.request.Accept).Decode([]lwm2m.Path{t.asked.Path}, m); err != nil {
 			a.Fault = err.Error()
 		}
+	} else if t.asked.Step == firmware.ReadVersion && m.Code != coap.ServiceUnavailable {
+		e.countRefusals(now, readText(t.asked.Path), 1)
 	}
 	e.store(now, a.Nodes, readOf(), fx)
 	e.tellJob(now, a, fx)

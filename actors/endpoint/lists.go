@@ -24,8 +24,9 @@ type lists struct {
 	resources map[lwm2m.Path]list
 	named     map[lwm2m.Path]lwm2m.Stamp // the paths of the message, with their newest times
 	instances map[lwm2m.Path]bool
-	whole     list // the times of the whole message
-	partial   bool // it is a notification that leaves out what has not changed
+	empty     map[lwm2m.Path]bool // objects and instances that were read, and hold nothing
+	whole     list                // the times of the whole message
+	partial   bool                // it is a notification that leaves out what has not changed
 }
 
 // list is what a message has of one resource.
@@ -57,11 +58,12 @@ func (e *Endpoint) readLists(now time.Time, nodes []lwm2m.Node, from *origin) *l
 	}
 	l := &lists{
 		e: e, now: now, current: from.current, paths: from.paths, whole: list{at: nodes[0].At},
-		resources: map[lwm2m.Path]list{}, named: map[lwm2m.Path]lwm2m.Stamp{}, instances: map[lwm2m.Path]bool{},
+		resources: map[lwm2m.Path]list{}, named: map[lwm2m.Path]lwm2m.Stamp{}, instances: map[lwm2m.Path]bool{}, empty: map[lwm2m.Path]bool{},
 	}
 	for _, n := range nodes {
 		l.whole.add(now, n.At)
 		if l.instances[n.Path.Prefix(2)] = true; n.Path.Len() < 3 {
+			l.empty[n.Path] = len(nodes) == 1 && !from.unprompted && l.covers(n.Path)
 			continue
 		}
 		r, seen := l.resources[n.Path.Prefix(3)]
@@ -158,13 +160,13 @@ func (l *lists) covers(p lwm2m.Path) bool {
 	return slices.ContainsFunc(l.paths, func(q lwm2m.Path) bool { return !q.IsRoot() && q.Contains(p) })
 }
 
-// ended reports whether the message shows that a multiple resource has lost the value at p.
-// SenML and TLV can leave an empty one out.
+// ended reports whether the message shows that the value at p is gone: a multiple resource has lost
+// it, or the answer to a Read is empty. SenML and TLV can leave an empty multiple resource out.
 func (l *lists) ended(p lwm2m.Path) bool {
 	if r, named := l.resources[p.Prefix(3)]; named {
 		return r.complete && !l.has(p, r.at) && !l.isNewer(p, r.at)
 	}
-	return p.Len() == 4 && l.omits(p)
+	return (p.Len() == 4 || l.empty[p.Prefix(1)] || l.empty[p.Prefix(2)]) && l.omits(p)
 }
 
 // omits reports whether the resource of p is missing from a message that has all resources.

@@ -43,6 +43,8 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 	ours := e.proves(d)
 	if ours || e.pinged(d) {
 		e.contacted(now) // whatever becomes of the message
+	} else if m.Code == coap.Empty && m.MessageID == e.mids.Last {
+		e.wakeBy(now, d) // a late ACK or Reset
 	}
 	if !m.Code.IsResponse() || e.late(now, d, fx) || e.lateForJob(now, d, fx) {
 		return

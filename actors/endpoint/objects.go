@@ -1,12 +1,14 @@
 package endpoint
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"dormouse/codec/coap"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
+	"dormouse/codec/wire"
 )
 
 // registeredList is the object list of a Register: its payload, the list of the
@@ -81,4 +83,38 @@ func (c *listCache) parse(body []byte, root string) (link.ObjectList, error) {
 		*c = listCache{string(body), root, list}
 	}
 	return list, err
+}
+
+// appendObjects keeps the object list compact: 2 to 5 bytes an object instead
+// of the link's text.
+func (r *Registration) appendObjects(b []byte) []byte {
+	if r.Objects.Root == "" && len(r.Objects.Formats) == 0 && len(r.Objects.Objects) == 0 {
+		return b
+	}
+	b = wire.AppendText(b, r.Objects.Root)
+	b = binary.AppendUvarint(b, uint64(len(r.Objects.Formats)))
+	for _, f := range r.Objects.Formats {
+		b = binary.BigEndian.AppendUint16(b, uint16(f))
+	}
+	for _, o := range r.Objects.Objects {
+		b = lwm2m.AppendPath(b, o.Path)
+		b = append(b, o.Version.Major, o.Version.Minor)
+	}
+	return b
+}
+
+func (r *Registration) parseObjects(f *wire.Fields) {
+	r.Objects.Root = f.Text()
+	n := f.Uvarint()
+	if n > uint64(f.Len()) {
+		f.Fail()
+		return
+	}
+	for range n {
+		r.Objects.Formats = append(r.Objects.Formats, lwm2m.Format(f.Uint16()))
+	}
+	for f.Len() > 0 {
+		p := f.Path()
+		r.Objects.Objects = append(r.Objects.Objects, link.Object{Path: p, Version: lwm2m.Version{Major: f.Byte(), Minor: f.Byte()}})
+	}
 }

@@ -19,9 +19,6 @@ type mappedDevice struct {
 // mappedDevice describes the device to codec/mapping.
 func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	r := e.reg()
-	if r.Owners == nil {
-		r.Owners = &mapping.Owners{}
-	}
 	d := &mappedDevice{e: e, fx: fx}
 	d.Device = mapping.Device{
 		Endpoint: r.Name, Protocols: e.protocols(),
@@ -31,7 +28,7 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 		NoPosition: !strings.Contains(r.Settings.Fragments, `"c8y_Position":`),
 		Last:       func(p lwm2m.Path) (lwm2m.Value, bool) { return e.readLastValue(p, fx.fail) },
 		Objects:    r.Objects.Objects,
-		Owners:     r.Owners,
+		Owners:     &r.learn().owners,
 		Past:       d,
 	}
 	if e.shard.Env.Oldest != nil {

@@ -217,7 +217,9 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	relisted := r.Version != q.EnablerVersion() || !slices.Equal(r.Objects.Objects, list.Objects)
 	if relisted {
 		e.settleUnlisted(now, list, fx)
+		r.Dialect = 0
 	}
+	e.retryFormats(now, relisted || !slices.Equal(r.Objects.Formats, list.Formats))
 	r.Registered, r.Since = true, now
 	r.Count++
 	r.Version = q.EnablerVersion()
@@ -231,7 +233,7 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	}
 	r.Queue, r.SMS, r.Profile = q.Queue, q.SMS, q.ProfileID
 	r.AwakeTime, r.HasAwake = q.AwakeTime, q.HasAwakeTime
-	r.Extra, r.Objects, r.Refused, r.Restless = q.Extra, list, nil, false
+	r.Extra, r.Objects, r.Restless = q.Extra, list, false
 	for i := range r.Observations {
 		r.Observations[i].Pending = true
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -33,8 +34,9 @@ type Registration struct {
 	Registered bool
 	Queue      bool
 	HasAwake   bool
-	Restless   bool   // it does not serve the rest of a notification
-	Count      uint16 // of Registers; part of the location
+	Restless   bool            // it does not serve the rest of a notification
+	Dialect    command.Dialect // in which it last took values that it had refused
+	Count      uint16          // of Registers; part of the location
 	Version    lwm2m.Version
 
 	Since     time.Time
@@ -53,9 +55,10 @@ type Registration struct {
 
 	Looked time.Time // of the Register after which basics were last to be read
 
-	Events uint64          // in the life of the device so far, but for its bootstraps
-	Mapped mapping.State   // which alarms its values have raised
-	Owners *mapping.Owners // which instances keep the plain series names; nil: none is known
+	Events uint64        // in the life of the device so far, but for its bootstraps
+	Mapped mapping.State // which alarms its values have raised
+
+	learned *learned // nil: nothing
 }
 
 // Settings are what a platform client set on the device.
@@ -104,6 +107,8 @@ const (
 	tagMapped       = 19 // from the second format level on
 	tagLooked       = 20 // likewise
 	tagOwners       = 21 // from the third format level on
+	tagRefusals     = 22 // likewise
+	tagDialect      = 23 // likewise
 )
 
 const (
@@ -132,7 +137,10 @@ func (r *Registration) AppendAt(level format.Level, dst []byte) []byte {
 		dst = section(dst, tagLooked, func(b []byte) []byte { return wire.AppendTime(b, r.Looked) })
 	}
 	if level >= format.Third {
-		dst = section(dst, tagOwners, r.Owners.Append)
+		dst = r.learned.appendSections(dst)
+		if r.Dialect != 0 {
+			dst = append(dst, tagDialect, 1, byte(r.Dialect))
+		}
 	}
 	return dst
 }
@@ -204,24 +212,6 @@ func (r *Registration) appendExtra(b []byte) []byte {
 			flag = 1
 		}
 		b = wire.AppendText(wire.AppendText(append(b, flag), p.Name), p.Value)
-	}
-	return b
-}
-
-// appendObjects keeps the object list compact: 2 to 5 bytes an object instead
-// of the link's text.
-func (r *Registration) appendObjects(b []byte) []byte {
-	if r.Objects.Root == "" && len(r.Objects.Formats) == 0 && len(r.Objects.Objects) == 0 {
-		return b
-	}
-	b = wire.AppendText(b, r.Objects.Root)
-	b = binary.AppendUvarint(b, uint64(len(r.Objects.Formats)))
-	for _, f := range r.Objects.Formats {
-		b = binary.BigEndian.AppendUint16(b, uint16(f))
-	}
-	for _, o := range r.Objects.Objects {
-		b = lwm2m.AppendPath(b, o.Path)
-		b = append(b, o.Version.Major, o.Version.Minor)
 	}
 	return b
 }
@@ -327,11 +317,10 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 		r.Settings.Changed = f.Time()
 	case tagLooked:
 		r.Looked = f.Time()
-	case tagOwners:
-		var err error
-		if r.Owners, err = mapping.ParseOwners(f.Rest()); err != nil {
-			f.Fail()
-		}
+	case tagOwners, tagRefusals:
+		r.learn().parseSection(tag, f)
+	case tagDialect:
+		r.Dialect = command.Dialect(f.Byte())
 	case tagMapped:
 		var err error
 		if r.Mapped, err = mapping.ParseState(f.Rest()); err != nil {
@@ -349,22 +338,6 @@ func (r *Registration) parseTerms(f *wire.Fields) {
 	r.Version = lwm2m.Version{Major: f.Byte(), Minor: f.Byte()}
 	r.Lifetime, r.AwakeTime = f.Varint(), time.Duration(f.Varint())
 	r.Binding, r.SMS, r.Profile = f.Text(), f.Text(), f.Text()
-}
-
-func (r *Registration) parseObjects(f *wire.Fields) {
-	r.Objects.Root = f.Text()
-	n := f.Uvarint()
-	if n > uint64(f.Len()) {
-		f.Fail()
-		return
-	}
-	for range n {
-		r.Objects.Formats = append(r.Objects.Formats, lwm2m.Format(f.Uint16()))
-	}
-	for f.Len() > 0 {
-		p := f.Path()
-		r.Objects.Objects = append(r.Objects.Objects, link.Object{Path: p, Version: lwm2m.Version{Major: f.Byte(), Minor: f.Byte()}})
-	}
 }
 
 func (s *Settings) parse(f *wire.Fields) {

@@ -15,9 +15,10 @@ import (
 // lineTask is a line of an operation.
 type lineTask struct {
 	outgoing
-	op     *operations.Operation
-	line   command.Line
-	device *command.Device
+	op      *operations.Operation
+	line    command.Line
+	device  *command.Device
+	respelt bool // the device has found an earlier payload malformed
 }
 
 func (t *lineTask) operation() *operations.Operation { return t.op }
@@ -85,6 +86,9 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 	}
 	t.request = request
 	switch {
+	case op.Attempt.Sent.IsZero() && isAfter(op) && e.paused(now, line.Text):
+		e.answerLine(now, t, line.Failed(e.pausedText(now, line.Text)), fx)
+		return
 	case op.Attempt.Repeats(now, e.reg().Count):
 		t.repeat()
 	case op.Attempt.Sent.IsZero() || op.Retry || line.Idempotent():
@@ -114,6 +118,7 @@ func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 
 // answered takes the end of a line's request.
 func (t *lineTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+	e.countAfterRefusal(now, t, r)
 	switch {
 	case r.Outcome == exchange.NotAnswered && t.op.Attempt.Silences+1 >= operations.MaxSilences:
 		e.answerLine(now, t, t.line.Failed(errSilent.Error()), fx)
@@ -137,7 +142,7 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *
 	if ok {
 		again.Token = e.lineToken(&t.line)
 		t.outgoing = outgoing{request: again}
-		t.device = e.device(now)
+		t.device, t.respelt = e.device(now), t.respelt || r.Response.Code == coap.BadRequest
 		e.attempt(now, t, fx)
 		return
 	}
@@ -148,6 +153,9 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *
 func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effects) {
 	t.device.Accepted = t.request.Accept
 	result := t.line.Result(t.device, m)
+	if result.OK && t.respelt {
+		set(e, &e.reg().Dialect, t.line.DialectOf(t.device, t.request), true)
+	}
 	if result.OK && t.line.CancelAfter {
 		if e.task == nil && e.cancelAfter(now, t, result, fx) {
 			return
@@ -159,7 +167,9 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 		e.answerLineWhenStored(t, result)
 		return
 	}
-	e.answerLine(now, t, result, fx)
+	if !e.followInstances(now, t, m, result, fx) {
+		e.answerLine(now, t, result, fx)
+	}
 }
 
 // unknown says why an operation ends whose request may have arrived. A device that sleeps
@@ -189,7 +199,7 @@ func (e *Endpoint) runLocal(now time.Time, op *operations.Operation, line *comma
 		if e.reg().Settings.Format = line.Format; line.Format == lwm2m.FormatNone {
 			e.reg().Settings.restoreFormat()
 		}
-		e.reg().Refused = nil
+		e.reg().Refused, e.reg().Dialect = nil, 0
 		e.saveRegistration = true
 	case command.CancelObservation:
 		e.ended(line)

@@ -10,6 +10,8 @@ import (
 // Stray is a plain response with a token that no endpoint owns, such as a notification of
 // a cancelled observation. The shell has answered it. It goes into the message log, and
 // changes nothing else.
+//
+// Deprecated: The shell hands such a response to its endpoint as a Datagram.
 type Stray struct {
 	Path            wire.ReturnPath
 	Message, Answer []byte // the log's from then on; Answer is nil for none
@@ -28,7 +30,8 @@ func (ev *Stray) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 }
 
-// WantsStrays reports a recorded device that speaks plain CoAP from that address.
+// WantsStrays reports a device that speaks plain CoAP from that address. Its endpoint takes all
+// responses that have its handle in their token, whether it waits for them or not.
 func (e *Endpoint) WantsStrays(from wire.ReturnPath) bool {
-	return e.at.Traced != 0 && !e.at.Secured && !from.Bootstrap() && from.Peer == e.at.Path.Peer
+	return e.known && !e.at.Secured && !from.Bootstrap() && from.Peer == e.at.Path.Peer
 }

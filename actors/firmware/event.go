@@ -202,7 +202,7 @@ func (Registered) apply(m machine) {
 	if m.sent.Token != "" {
 		m.giveUpWrite()
 	}
-	if m.step != None {
+	if refuses := m.errors > 0 && m.registers > 1 && !m.silenceLimit().IsZero(); m.step != None && !refuses {
 		m.read(0)
 	}
 }

@@ -28,6 +28,10 @@ const (
 // The last one outlasts the 300 s for which Anjay waits for a push that broke off.
 var errorPauses = [...]time.Duration{5 * time.Second, 15 * time.Second, time.Minute, 310 * time.Second}
 
+// installErrorPauses take their place after Execute, when the job waits for a day. They leave room
+// for one Read after a Register among the five of an hour.
+var installErrorPauses = [len(errorPauses)]time.Duration{10 * time.Second, time.Minute, 10 * time.Minute, 50 * time.Minute}
+
 // plan sets the next request.
 func (m machine) plan(s Step, after time.Duration) {
 	m.step, m.sent, m.due, m.waiting = s, Sent{}, time.Time{}, ""
@@ -148,12 +152,14 @@ func (m machine) objectUnreadable(a Answer) {
 
 // readFailed reads again after a pause. A device that installs may take its time.
 func (m machine) readFailed(why string) {
-	path := m.request().Path
-	if m.errors >= len(errorPauses) && m.silenceLimit().IsZero() {
+	path, pauses := m.request().Path, errorPauses
+	if !m.silenceLimit().IsZero() {
+		pauses = installErrorPauses
+	} else if m.errors >= len(pauses) {
 		m.fail("The device does not let %s be read: %s.", path, why)
 		return
 	}
-	m.read(errorPauses[min(m.errors, len(errorPauses)-1)])
+	m.read(pauses[min(m.errors, len(pauses)-1)])
 	m.errors++
 	m.waitFor("The device is busy: %s to a Read of %s.", why, path)
 }

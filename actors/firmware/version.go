@@ -13,6 +13,9 @@ import (
 // VersionText is a version as jobs compare it.
 func VersionText(v lwm2m.Value) string { return text(v) }
 
+// KnowsVersion reports whether the device showed a version before the update.
+func (j *Job) KnowsVersion() bool { return j.versionBefore != "" }
+
 func (j *Job) versionPath() lwm2m.Path { return cmp.Or(j.VersionResource, pathVersion) }
 
 // isOtherPackage reports that the job reads /3/0/3, which is known to tell of another package.

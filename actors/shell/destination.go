@@ -31,7 +31,7 @@ func ToEndpoint(id ids.Endpoint) Destination {
 
 // ToHandle is the endpoint that gave out the token: an awake one or one of
 // those in the store that share its handle. If none says that it owns the
-// token, the datagram is a stray.
+// token, it is the one that has the sender's address. Else the datagram is a stray.
 func ToHandle(token ids.Token) Destination {
 	return Destination{kind: toHandle, value: binary.BigEndian.Uint64(token[:])}
 }

@@ -105,7 +105,10 @@ func (l *loop) toHandle(m *message) {
 			return
 		}
 	}
-	l.logStray(s.cells.first(handle), m)
+	if c := l.senderOf(s.cells.first(handle), m); c != nil {
+		l.toCell(c, m)
+		return
+	}
 	l.stray(m)
 }
 

@@ -99,3 +99,14 @@ func AppendValue(dst []byte, v lwm2m.Value) []byte {
 	}
 	return AppendNull(dst)
 }
+
+// AppendTaggedValue is AppendValue with tag 1 on a Time (RFC 8949 section 3.4.2).
+func AppendTaggedValue(dst []byte, v lwm2m.Value) []byte {
+	if v.Kind() == lwm2m.KindTime {
+		dst = appendHead(dst, majorTag, TagEpoch)
+	}
+	return AppendValue(dst, v)
+}
+
+// A ValueAppender is AppendValue or AppendTaggedValue.
+type ValueAppender func(dst []byte, v lwm2m.Value) []byte

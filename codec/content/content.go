@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"dormouse/codec/cbor"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/lwm2mcbor"
 	"dormouse/codec/nodes"
@@ -33,6 +34,9 @@ type Options struct {
 	// notifications, Send. An object instance that it left out is then 0,
 	// where in a Create it stays 65535, "choose one".
 	Answer bool
+	// TagTimes has Append write a Time with tag 1 in the formats of CBOR. Some
+	// clients need the tag, and others cannot read it.
+	TagTimes bool
 }
 
 // Decode reads the values of a payload at or below base, in its order. A
@@ -131,23 +135,27 @@ func Append(dst []byte, f lwm2m.Format, base lwm2m.Path, list []lwm2m.Node, o Op
 }
 
 func appendTyped(dst []byte, f lwm2m.Format, base lwm2m.Path, list []lwm2m.Node, o Options) ([]byte, error) {
+	cborValue := cbor.AppendValue
+	if o.TagTimes {
+		cborValue = cbor.AppendTaggedValue
+	}
 	switch f.Canonical() {
 	case lwm2m.FormatText:
 		return appendSingle(dst, base, list, text.AppendText)
 	case lwm2m.FormatOpaque:
 		return appendSingle(dst, base, list, text.AppendOpaque)
 	case lwm2m.FormatCBOR:
-		return appendSingle(dst, base, list, text.AppendCBOR)
+		return appendSingle(dst, base, list, func(dst []byte, n lwm2m.Node) ([]byte, error) { return cborValue(dst, n.Value), nil })
 	case lwm2m.FormatTLV:
 		return tlv.Append(dst, base, list, o.Types)
 	case lwm2m.FormatLwM2MCBOR:
-		return lwm2mcbor.Append(dst, base, list)
+		return lwm2mcbor.AppendFunc(dst, base, list, cborValue)
 	case lwm2m.FormatJSON:
 		return omajson.AppendUnder(o.Root, dst, base, list)
 	case lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLEtchJSON:
 		return senml.AppendJSON(dst, base, list, o.Root)
 	case lwm2m.FormatSenMLCBOR, lwm2m.FormatSenMLEtchCBOR:
-		return senml.AppendCBOR(dst, base, list, o.Root)
+		return senml.AppendCBORFunc(dst, base, list, o.Root, cborValue)
 	}
 	return dst, fmt.Errorf("%w: writing %s as %s", ErrFormat, base, f)
 }

@@ -115,6 +115,11 @@ func readPair(r *cbor.Reader, rec *record, l label) error {
 // AppendCBOR is AppendJSON for the CBOR form, with definite lengths and the
 // base name in front.
 func AppendCBOR(dst []byte, base lwm2m.Path, list []lwm2m.Node, root string) ([]byte, error) {
+	return AppendCBORFunc(dst, base, list, root, cbor.AppendValue)
+}
+
+// AppendCBORFunc is AppendCBOR with a function that writes the values.
+func AppendCBORFunc(dst []byte, base lwm2m.Path, list []lwm2m.Node, root string, appendValue cbor.ValueAppender) ([]byte, error) {
 	empty, err := writable(base, list)
 	if err != nil {
 		return dst, err
@@ -126,14 +131,14 @@ func AppendCBOR(dst []byte, base lwm2m.Path, list []lwm2m.Node, root string) ([]
 	dst = cbor.AppendArray(dst, len(list))
 	for _, n := range list {
 		baseName, name := names.next(n.Path)
-		dst = appendRecord(dst, name, baseName, n)
+		dst = appendRecord(dst, name, baseName, n, appendValue)
 	}
 	return dst, nil
 }
 
 // appendRecord writes one record; an empty base name and, beside a value, an
 // empty name are left out.
-func appendRecord(dst []byte, name, baseName string, n lwm2m.Node) []byte {
+func appendRecord(dst []byte, name, baseName string, n lwm2m.Node, appendValue cbor.ValueAppender) []byte {
 	l, hasValue := valueLabel(n.Value.Kind())
 	hasName := name != "" || !hasValue
 	dst = cbor.AppendMap(dst, count(baseName != "", hasName, hasValue, n.At != 0))
@@ -144,7 +149,7 @@ func appendRecord(dst []byte, name, baseName string, n lwm2m.Node) []byte {
 		dst = cbor.AppendText(cbor.AppendInt(dst, int64(labelName)), name)
 	}
 	if hasValue {
-		dst = cbor.AppendValue(appendLabel(dst, l), n.Value)
+		dst = appendValue(appendLabel(dst, l), n.Value)
 	}
 	if n.At != 0 {
 		dst = appendStamp(cbor.AppendInt(dst, int64(labelTime)), n.At)

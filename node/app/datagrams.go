@@ -225,6 +225,8 @@ func (a *App) audit(path wire.ReturnPath, payload []byte) {
 }
 
 func (a *App) stray(d *endpoint.Datagram) []byte {
-	a.counts.fault(intake.Nobodys)
+	if _, fault := intake.Sort(&d.Message); d.Sealed || fault != intake.Ping { // the router has counted a ping
+		a.counts.fault(intake.Nobodys)
+	}
 	return route.Stray(d)
 }

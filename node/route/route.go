@@ -60,6 +60,12 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 		return
 	}
 	to, fault := r.destination(&d.Message, path)
+	if fault == intake.Ping && !path.Bootstrap() { // it is answered here, and then wakes its device's queue
+		if f == nil {
+			r.refuse(path, &d.Message, fault)
+		}
+		to, fault = shell.ToSign(wire.AddressSign(path.Peer)), intake.None
+	}
 	if fault == intake.None && f != nil {
 		to = forwarded(d, to, f)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
@@ -182,7 +183,7 @@ var datagrams = []struct {
 	// Empty messages (RFC 7252 section 4.1 to 4.3).
 	{"empty ACK", raw("60 00 0007"), "address", intake.None, ""},
 	{"RST", raw("70 00 0007"), "address", intake.None, ""},
-	{"ping", raw("40 00 0007"), "", intake.Ping, rejected},
+	{"ping", raw("40 00 0007"), "address", intake.Ping, rejected},
 	{"empty NON", raw("50 00 0007"), "", intake.Malformed, ""},
 	{"RST with a code", build(rst, coap.Content, "", ours), "", intake.Malformed, ""},
 	{"ACK with a request", build(ack, coap.POST, "rd", query("ep=urn:dev:1")), "", intake.Malformed, ""},
@@ -295,7 +296,7 @@ func TestEveryCut(t *testing.T) {
 func TestMemory(t *testing.T) {
 	r, n := newRouter()
 	for range 3 {
-		r.Receive(path, raw("40 00 0007"))
+		r.Receive(path, raw("50 00 0007"))
 		r.Receive(path, raw("80"))
 	}
 	if n.taken != 1 {
@@ -385,6 +386,9 @@ func FuzzReceive(f *testing.F) {
 			}
 		}
 		r.Receive(path, data)
+		if slices.Equal(n.faults, []intake.Fault{intake.Ping}) {
+			n.faults = nil // a ping is counted, and delivered too
+		}
 		if len(n.delivered)+len(n.faults) > 1 || len(n.delivered)+len(n.faults)+len(n.answers) == 0 || len(n.answers) > 1 {
 			t.Fatalf("%x: delivered %v, counted %v, answered %v", data, n.delivered, n.faults, n.answers)
 		}

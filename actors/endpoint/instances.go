@@ -1,0 +1,82 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/operations"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+)
+
+// followInstances changes the object list as the answer to a line has changed the device. If the
+// effect of a Create is unknown, it asks the device. It reports whether the line waits for that.
+func (e *Endpoint) followInstances(now time.Time, t *lineTask, m *coap.Message, result command.Result, fx *Effects) (waits bool) {
+	change := t.line.InstanceChange(t.device, t.request, m)
+	e.changeInstances(now, change, fx)
+	if change.Unsure.IsRoot() || !e.lists(change.Unsure.Object()) || e.task != nil {
+		return false
+	}
+	discover := command.Line{Verb: command.Discover, Paths: []lwm2m.Path{change.Unsure}, Depth: -1}
+	check := &instancesTask{path: change.Unsure}
+	check.request, _ = discover.Request(t.device) // a Discover has no values that could be wrong
+	check.request.Token = e.newToken()
+	if !result.OK {
+		check.line, check.refusal = t, result
+	}
+	e.ask(now, check, fx)
+	return !result.OK
+}
+
+// changeInstances has the same effects as a new list in an Update.
+func (e *Endpoint) changeInstances(now time.Time, change command.InstanceChange, fx *Effects) {
+	if len(change.Present)+len(change.Deleted) == 0 {
+		return
+	}
+	list := e.reg().Objects
+	for _, p := range change.Present {
+		list = list.WithInstance(p)
+	}
+	for _, p := range change.Deleted {
+		list = list.WithoutInstance(p)
+	}
+	e.setObjects(now, list, fx)
+}
+
+// instancesTask is the Discover that shows what a Create has made.
+type instancesTask struct {
+	outgoing
+	path    lwm2m.Path
+	line    *lineTask // nil unless the device has refused the Create
+	refusal command.Result
+}
+
+func (t *instancesTask) operation() *operations.Operation {
+	if t.line == nil {
+		return nil
+	}
+	return t.line.op
+}
+
+func (t *instancesTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+	var present []lwm2m.Path
+	if r.Outcome == exchange.Answered && r.Response.Code.IsSuccess() {
+		links, _ := link.ParseDiscover(r.Response.Payload, e.reg().Objects.Root) // an error gives no links
+		for _, l := range links {
+			if l.Path.Len() >= 2 && t.path.Contains(l.Path) {
+				present = append(present, l.Path.Prefix(2))
+			}
+		}
+	}
+	e.changeInstances(now, command.InstanceChange{Present: slices.Compact(present)}, fx)
+	switch {
+	case t.line == nil:
+	case len(present) > 0:
+		e.answerLine(now, t.line, t.line.line.CreatedAnyway(t.refusal, t.path), fx)
+	default:
+		e.answerLine(now, t.line, t.refusal, fx)
+	}
+}

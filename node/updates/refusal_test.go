@@ -1,0 +1,65 @@
+package updates
+
+import (
+	"testing"
+	"time"
+
+	"dormouse/bench/device"
+	"dormouse/bench/device/fota"
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+)
+
+// refuse changes the answers to a request. With registers, the device has to register anew
+// after each Update.
+func (w *world) refuse(request string, code coap.Code, registers bool) {
+	var token string
+	w.meddle = func(d *datagram) {
+		switch {
+		case d.is(request):
+			token = string(d.Token)
+		case !d.down && d.Code.IsResponse() && string(d.Token) == token:
+			d.Code, d.Options, d.Payload = code, nil, nil
+		case d.down && d.Code == coap.Changed && registers:
+			d.Code = coap.NotFound
+		}
+	}
+}
+
+func TestRefusedPollsAreRare(t *testing.T) {
+	for _, registers := range []bool{false, true} {
+		w := newWorld(t, productOf(t, device.Options{Lifetime: 180, Firmware: fota.Options{InstallTime: 20 * time.Second}}), 1)
+		w.update("2.0", 2000)
+		w.until("Execute", func() bool { return w.count("POST 5/0/2") > 0 })
+		w.refuse("GET 5/0", coap.InternalServerError, registers)
+		for hour := range 3 {
+			w.sent = nil
+			w.run(time.Hour)
+			if n := w.count("GET 5/0"); n == 0 || n > 5 {
+				w.fatalf("it registers: %v; %d reads of /5/0 in hour %d", registers, n, hour)
+			}
+		}
+		w.meddle = nil
+		w.run(2 * time.Hour)
+		w.ends(installed)
+	}
+}
+
+func TestMissingVersionIsNotPolled(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.env.Level = func() format.Level { return format.Third }
+	w.refuse("GET 3/0/3", coap.NotFound, false)
+	refuse := w.meddle
+	w.meddle = func(d *datagram) {
+		if refuse(d); d.is("POST 5/0/2") {
+			d.Options[len(d.Options)-1].Value = []byte("9") // the device does not install
+		} else if !d.down && d.Code.Class() == 4 && w.sent[len(w.sent)-2].is("POST 5/0/9") {
+			d.Code = coap.Changed
+		}
+	}
+	w.update("2.0", 2000)
+	w.run(time.Hour)
+	if versions, polls := w.count("GET 3/0/3"), w.count("GET 5/0"); versions > 5 || polls < 10 {
+		w.fatalf("%d reads of the version, %d of /5/0", versions, polls)
+	}
+}
