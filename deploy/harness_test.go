@@ -23,9 +23,6 @@ var built struct {
 }
 
 func TestMain(m *testing.M) {
-	if address := os.Getenv(controllerVariable); address != "" {
-		os.Exit(actAsKubectl(address))
-	}
 	m.Run()
 	os.RemoveAll(built.dir)
 }
@@ -124,11 +121,16 @@ type node struct {
 
 func startNode(t *testing.T, program string, env []string, args ...string) node {
 	t.Helper()
+	return startProcess(t, command(env, program, append(args, "--shards=2", "--low-space=2MiB", "--full-space=1MiB", "--metrics=127.0.0.1:0",
+		"--coap=127.0.0.1:0", "--coaps=127.0.0.1:0", "--bootstrap-coap=off", "--bootstrap-coaps=off")...))
+}
+
+// startProcess runs a command until the test ends, and shows its log if the test fails.
+func startProcess(t *testing.T, c *exec.Cmd) node {
+	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	check(t, err)
 	defer log.Close()
-	c := command(env, program, append(args, "--shards=2", "--low-space=2MiB", "--full-space=1MiB", "--metrics=127.0.0.1:0",
-		"--coap=127.0.0.1:0", "--coaps=127.0.0.1:0", "--bootstrap-coap=off", "--bootstrap-coaps=off")...)
 	c.Dir, c.Stderr = t.TempDir(), log
 	check(t, c.Start())
 	n := node{t, log.Name(), sync.OnceFunc(func() {

@@ -118,7 +118,7 @@ func TestChartSecurityContext(t *testing.T) {
 	const context = podSpec + "securityContext "
 	// An upgrade with --reuse-values lacks the values that its release did not have.
 	render(t, "podSecurityContext=null,restore=null,updateStrategy=null").expect(t, map[string]any{
-		context + "runAsUser": 65532, context + "fsGroup": 65532, "StatefulSet dormouse spec updateStrategy type": "RollingUpdate",
+		context + "runAsUser": 65532, context + "fsGroup": 65532, "StatefulSet dormouse spec updateStrategy type": "OnDelete",
 	})
 	render(t, "podSecurityContext.runAsUser=,podSecurityContext.fsGroup=null,podSecurityContext.runAsGroup=1000650000").expect(t, map[string]any{
 		context + "runAsUser": nil, context + "fsGroup": nil, context + "runAsGroup": 1000650000, context + "runAsNonRoot": true,

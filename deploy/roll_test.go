@@ -2,12 +2,12 @@ package deploy_test
 
 import (
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
-	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,26 +15,10 @@ import (
 	"testing"
 )
 
-// controllerVariable tells the test program that it runs as kubectl, and where the controller is.
-const controllerVariable = "TEST_CONTROLLER"
+const rollerPod = "Deployment dormouse-roller spec template "
 
-// actAsKubectl sends the arguments to the controller, prints its answer, and returns the exit status.
-func actAsKubectl(address string) int {
-	args, _ := json.Marshal(os.Args[1:])
-	_, _ = io.Copy(io.Discard, os.Stdin)
-	response, err := http.Post(address, "", strings.NewReader(string(args)))
-	if err != nil {
-		return 1
-	}
-	defer response.Body.Close()
-	if _, err := io.Copy(os.Stdout, response.Body); err != nil || response.StatusCode != http.StatusOK {
-		return 1
-	}
-	return 0
-}
-
-// controller plays Kubernetes for a rendered chart: the StatefulSet controller, the Eviction API
-// and the probes. It follows updateStatefulSet of pkg/controller/statefulset for Parallel pods.
+// controller plays Kubernetes for a rendered chart: the StatefulSet controller, the Eviction API,
+// the roller's Role and the probes. It follows updateStatefulSet of pkg/controller/statefulset for Parallel pods.
 type controller struct {
 	*kubelet
 	mu        sync.Mutex // guards what follows, and the chart
@@ -43,21 +27,21 @@ type controller struct {
 	dead      int   // the pod whose machine is down; -1: none
 	unnoticed bool  // that pod still counts as Ready
 	deleted   []int // the pods that were stopped for the upgrade, in order
-	rounds    int   // how often the StatefulSet was read
 }
 
 func (c *controller) revision() string { return fmt.Sprint(c.chart.at(container + "image")) }
 
-func (c *controller) answers(pod int) bool {
-	if pod == c.dead {
-		return false
-	}
-	response, err := http.Get("http://127.0.0.1:" + c.pods[pod].httpPort() + "/readyz")
+func answersOK(url string) bool {
+	response, err := http.Get(url)
 	if err != nil {
 		return false
 	}
 	defer response.Body.Close()
 	return response.StatusCode == http.StatusOK
+}
+
+func (c *controller) answers(pod int) bool {
+	return pod != c.dead && answersOK("http://127.0.0.1:"+c.pods[pod].httpPort()+"/readyz")
 }
 
 func (c *controller) ready(pod int) bool { return pod == c.dead && c.unnoticed || c.answers(pod) }
@@ -102,54 +86,64 @@ func (c *controller) reconcile() {
 	}
 }
 
-// ServeHTTP answers the commands of kubectl that roll.sh uses.
+// allows looks a request up in the roller's Role.
+func (c *controller) allows(verb, resource, name string) bool {
+	return slices.ContainsFunc(c.chart.at("Role dormouse-roller rules").([]any), func(rule any) bool {
+		has := func(key, value string) bool { return slices.Contains(dig(rule, key).([]any), any(value)) }
+		return has("verbs", verb) && has("resources", resource) && has("resourceNames", name)
+	})
+}
+
+// ServeHTTP is the API server.
 func (c *controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.reconcile()
-	var args []string
-	_ = json.NewDecoder(r.Body).Decode(&args)
-	ordinal := func(name string) int { n, _ := strconv.Atoi(strings.TrimPrefix(name, "dormouse-")); return n }
-	show := func(fields ...string) {
-		fmt.Fprint(w, strings.NewReplacer(fields...).Replace(strings.TrimPrefix(args[len(args)-1], "jsonpath=")))
-	}
+	_, path, _ := strings.Cut(r.URL.Path, "/namespaces/iot/")
+	steps := strings.Split(path, "/")
+	name, resource := steps[1], strings.Join(slices.Delete(slices.Clone(steps), 1, 2), "/")
+	pod, _ := strconv.Atoi(strings.TrimPrefix(name, "dormouse-"))
 	switch {
-	case args[1] == "statefulset":
-		c.rounds++
-		show("{.metadata.namespace}", "iot", "{.metadata.generation}", "2", "{.status.observedGeneration}", "2", "{.status.updateRevision}", c.revision(),
-			"{.spec.replicas}", "3", "{.status.availableReplicas}", strconv.Itoa(c.countReady()))
-	case args[1] == "pod":
-		pod := ordinal(args[2])
-		show("{.metadata.labels.controller-revision-hash}", c.revisions[pod], "{.metadata.deletionTimestamp}", "",
-			`{.status.conditions[?(@.type=="Ready")].status}`, map[bool]string{true: "True", false: "False"}[c.ready(pod)])
-	case args[0] == "exec" && c.answers(ordinal(args[1])):
-	case args[0] == "create" && path.Base(args[2]) == "eviction":
-		pod, healthy := ordinal(path.Base(path.Dir(args[2]))), c.countReady()
+	case !c.allows(map[string]string{"GET": "get", "POST": "create"}[r.Method], resource, name):
+		c.t.Errorf("the Role forbids %s %s", r.Method, r.URL)
+		w.WriteHeader(http.StatusForbidden)
+	case resource == "statefulsets":
+		_ = json.NewEncoder(w).Encode(map[string]any{
+			"spec":   c.chart.at("StatefulSet dormouse spec"),
+			"status": map[string]any{"updateRevision": c.revision(), "replicas": len(c.pods), "availableReplicas": c.countReady()},
+		})
+	case resource == "pods":
+		fmt.Fprintf(w, `{"metadata":{"name":%q,"uid":"1","labels":{"controller-revision-hash":%q}},
+			"spec":{"containers":[{"readinessProbe":{"httpGet":{"scheme":"HTTP","port":%s,"path":%q}}}]},
+			"status":{"podIP":"127.0.0.1","conditions":[{"type":"Ready","status":%q}]}}`,
+			name, c.revisions[pod], c.pods[pod].httpPort(), c.chart.at(container+"readinessProbe httpGet path"),
+			map[bool]string{true: "True", false: "False"}[c.ready(pod)])
+	case resource == "pods/eviction":
+		healthy := c.countReady()
 		if c.ready(pod) {
 			healthy--
 		}
 		if healthy < len(c.pods)-c.chart.at("PodDisruptionBudget dormouse spec maxUnavailable").(int) {
-			http.Error(w, "the disruption budget forbids it", http.StatusTooManyRequests)
+			w.WriteHeader(http.StatusTooManyRequests)
 			return
 		}
 		c.replace(pod)
-	default:
-		http.Error(w, "failed", http.StatusInternalServerError)
 	}
 }
 
-// afterRounds waits until roll.sh has looked a few times more, and then changes the world.
-func (c *controller) afterRounds(change func()) {
-	eventually(c.t, func() error {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.rounds < 3 || c.countReady() < 2 {
-			return fmt.Errorf("%d rounds", c.rounds)
-		}
-		c.rounds = 0
-		change()
-		return nil
-	})
+// startRoller runs the pod of the chart's Deployment against the controller.
+func (c *controller) startRoller() node {
+	server, account := httptest.NewTLSServer(c), c.t.TempDir()
+	c.t.Cleanup(server.Close)
+	write(c.t, account+"/ca.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	write(c.t, account+"/namespace", "iot")
+	write(c.t, account+"/token", "token")
+	var args []string
+	for _, arg := range c.chart.at(rollerPod + "spec containers 0 args").([]any) {
+		args = append(args, strings.Replace(arg.(string), fmt.Sprint(":", c.chart.at(rollerPod+"spec containers 0 readinessProbe httpGet port")), "127.0.0.1:0", 1))
+	}
+	host, port, _ := net.SplitHostPort(server.Listener.Addr().String())
+	return startProcess(c.t, command([]string{"KUBERNETES_SERVICE_HOST=" + host, "KUBERNETES_SERVICE_PORT=" + port}, c.program, append(args, "--account", account)...))
 }
 
 func TestChartUpgradeTakesNoSecondNode(t *testing.T) {
@@ -165,37 +159,104 @@ func TestChartUpgradeTakesNoSecondNode(t *testing.T) {
 	for _, pod := range c.pods[1:] {
 		pod.await(`dormouse_cluster_nodes{state="down"} 1`, "dormouse_ready 1")
 	}
-	upgraded := render(t, "image.tag=new,updateStrategy=OnDelete")
+	upgraded := render(t, "image.tag=new")
 	upgraded["Secret dormouse"] = c.chart["Secret dormouse"]
 	c.chart, c.dead, c.unnoticed = upgraded, 0, true
+	roller := c.startRoller()
+	probe := "http://127.0.0.1:" + roller.httpPort() + "/readyz"
+	roller.logged(`(probing dormouse-0)`)
 
-	server, tools := httptest.NewServer(c), t.TempDir()
-	defer server.Close()
-	self, err := os.Executable()
-	check(t, err)
-	check(t, os.Symlink(self, tools+"/kubectl"))
-	check(t, os.WriteFile(tools+"/sleep", []byte("#!/bin/sh\nexec "+tool(t, "sleep")+" 0.2\n"), 0o700))
-	roll := command([]string{"PATH=" + tools, controllerVariable + "=" + server.URL}, "helm/dormouse/roll.sh", "dormouse")
-	log := tools + "/log"
-	output, err := os.Create(log)
-	check(t, err)
-	defer output.Close()
-	roll.Stdout, roll.Stderr = output, output
-	check(t, roll.Start())
-	defer func() { _ = roll.Process.Kill(); _ = roll.Wait() }()
+	t.Log("Kubernetes notices it")
+	c.mu.Lock()
+	c.unnoticed = false
+	c.mu.Unlock()
+	roller.logged(`(waiting for dormouse-0)`)
+	if answersOK(probe) {
+		t.Error("helm --wait would end before the upgrade")
+	}
 
-	c.afterRounds(func() { c.unnoticed = false })
-	c.afterRounds(func() {
-		if len(c.deleted) > 0 {
-			t.Errorf("the pods %v were stopped", c.deleted)
-		}
-		t.Log("the machine is back, and the upgrade goes on")
-		c.pods[0], c.dead = c.start(0), -1
-	})
-	node{t: t, log: log}.logged(`(all 3 pods are current and ready)`)
+	t.Log("the machine is back, and the upgrade goes on")
+	c.mu.Lock()
+	c.pods[0], c.dead = c.start(0), -1
+	c.mu.Unlock()
+	roller.logged(`(all 3 pods are current and ready)`)
+	if !answersOK(probe) {
+		t.Error("helm --wait would not end")
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !slices.Equal(c.deleted, []int{2, 1}) || c.revisions != [3]string{"dormouse:new", "dormouse:new", "dormouse:new"} {
-		t.Errorf("stopped %v, and the pods run %v:\n%s", c.deleted, c.revisions, read(t, log))
+		t.Errorf("stopped %v, and the pods run %v", c.deleted, c.revisions)
+	}
+}
+
+func TestChartRoller(t *testing.T) {
+	t.Parallel()
+	chart := render(t, "")
+	chart.expect(t, map[string]any{
+		rollerPod + "metadata labels app.kubernetes.io/name": "dormouse-roller", // the Services select dormouse
+		rollerPod + "spec serviceAccountName":                chart.at("RoleBinding dormouse-roller subjects 0 name"),
+		"StatefulSet dormouse spec updateStrategy":           map[string]any{"type": "OnDelete", "rollingUpdate": nil},
+	})
+	const checksum = rollerPod + "metadata annotations checksum/nodes"
+	if render(t, "settings.max-awake=5").at(checksum) == chart.at(checksum) {
+		t.Error("a new setting starts no new roller, so helm --wait does not wait")
+	}
+	render(t, "replicas=4").expect(t, map[string]any{"Role dormouse-roller rules 2 resourceNames 3": "dormouse-3"})
+	for _, values := range []string{"updateStrategy=RollingUpdate", "restore.enabled=true"} {
+		render(t, values).expect(t, map[string]any{
+			"StatefulSet dormouse spec updateStrategy": nil, "Deployment dormouse-roller": nil, "Role dormouse-roller": nil,
+		})
+	}
+}
+
+// The chart looks up how the StatefulSet was applied. This API server knows nothing else.
+func TestChartLeavesTheDefaultStrategy(t *testing.T) {
+	t.Parallel()
+	const byDefault, once = `{"type":"RollingUpdate","rollingUpdate":{"partition":0}}`, "rollingUpdate: null type: OnDelete"
+	for _, c := range []struct{ operation, strategy, want string }{
+		{"Apply", byDefault, "rollingUpdate: partition: 3 type: RollingUpdate type: OnDelete"},
+		{"Apply", `{"type":"OnDelete"}`, once},
+		{"Update", byDefault, once},
+	} {
+		kinds := map[string]string{
+			"v1": "ConfigMap Secret Service ServiceAccount", "apps/v1": "StatefulSet Deployment",
+			"policy/v1": "PodDisruptionBudget", "rbac.authorization.k8s.io/v1": "Role RoleBinding",
+		}
+		answers := map[string]string{
+			"/version": `{"major":"1","minor":"30","gitVersion":"v1.30.0"}`, "/api": `{"versions":["v1"]}`,
+			"/apis/apps/v1/namespaces/default/statefulsets/dormouse": fmt.Sprintf(`{"apiVersion":"apps/v1","kind":"StatefulSet",
+				"metadata":{"managedFields":[{"operation":%q}]},"spec":{"updateStrategy":%s}}`, c.operation, c.strategy),
+		}
+		var groups []string
+		for version, names := range kinds {
+			path := "/api/v1"
+			if group, _, ok := strings.Cut(version, "/"); ok {
+				path, groups = "/apis/"+version, append(groups, fmt.Sprintf(`{"name":%q,"versions":[{"groupVersion":%q,"version":"v1"}]}`, group, version))
+			}
+			var resources []string
+			for kind := range strings.FieldsSeq(names) {
+				resources = append(resources, fmt.Sprintf(`{"name":"%ss","kind":%q,"namespaced":true}`, strings.ToLower(kind), kind))
+			}
+			answers[path] = fmt.Sprintf(`{"groupVersion":%q,"resources":[%s]}`, version, strings.Join(resources, ","))
+		}
+		answers["/apis"] = `{"groups":[` + strings.Join(groups, ",") + `]}`
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			if answers[r.URL.Path] == "" {
+				w.WriteHeader(http.StatusNotFound)
+			}
+			fmt.Fprint(w, answers[r.URL.Path])
+		}))
+		defer server.Close()
+		text := run(t, []string{"KUBECONFIG=/dev/null", "KUBECACHEDIR=" + t.TempDir()}, tool(t, "helm"), "template", "dormouse", "helm/dormouse", "--namespace=default",
+			"--kube-apiserver="+server.URL, "--dry-run=server", "--take-ownership", "--disable-openapi-validation", "--set=image.repository=dormouse")
+		var got []string
+		for _, match := range regexp.MustCompile(`updateStrategy:((?:\n    .*)+)`).FindAllStringSubmatch(text, -1) {
+			got = append(got, strings.Fields(match[1])...)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("after an %s of %s: %q, want %q", c.operation, c.strategy, got, c.want)
+		}
 	}
 }

@@ -34,6 +34,7 @@ var List = escapeOutput([]Command{
 	{"drain", "move all data off a node", Drain},
 	{"shards", "show who leads each shard, and who has copies", Shards},
 	{"reload", "let all nodes read their settings, keys and certificates again", Reload},
+	{"roll", "in Kubernetes, replace outdated pods one at a time", roll},
 	{"backup", "save an encrypted backup while the cluster serves", Backup},
 	{"restore", "make the data of a new cluster from a backup", Restore},
 	{"unsafe-recover", "go on with a shard whose majority is lost", UnsafeRecover},

@@ -13,9 +13,10 @@ replicas: 3
 # Set this to false once the cluster runs.
 found: true
 
-# RollingUpdate: helm upgrade restarts the pods, even while a node is down, which stops the cluster.
-# OnDelete: helm upgrade restarts no pod; roll.sh does that, and never takes a second node.
-updateStrategy: RollingUpdate
+# Who restarts the pods after helm upgrade (docs/kubernetes.md).
+# OnDelete: the chart's roller, a small pod with a Role. It never takes a second node.
+# RollingUpdate: Kubernetes, even while a node is down, which stops the cluster. It needs no Role.
+updateStrategy: OnDelete
 
 # helm install with enabled=true starts no node, but a Job that restores a backup into the
 # volume of pod 0 (docs/kubernetes.md).

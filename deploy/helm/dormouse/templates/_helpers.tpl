@@ -21,6 +21,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ required "image.repository must say where you pushed the image" .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end }}
 
+{{/* "true" or nothing. helm upgrade --reuse-values may lack the value. */}}
+{{- define "dormouse.hasRoller" -}}
+{{ if ne (toString .Values.updateStrategy) "RollingUpdate" }}true{{ end }}
+{{- end }}
+
 {{/* The defaults are here and not in values.yaml, which helm upgrade --reuse-values does not read. */}}
 {{- define "dormouse.podSecurityContext" -}}
 {{- $context := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}

@@ -1,11 +1,30 @@
 {{- $name := include "dormouse.name" . -}}
-{{- /* helm install --wait of Helm 3 does not wait for a StatefulSet with OnDelete. */}}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $founding := lookup "v1" "ConfigMap" .Release.Namespace $name | dig "data" "dormouse.yaml" "" | contains "founder:" }}
 {{- if and $running $founding (not .Values.found) (not (dig "status" "readyReplicas" 0 $running)) }}
 {{- fail "no pod is ready, so the cluster may not be founded yet: set found=false later" }}
 {{- end }}
+{{- /*
+With Parallel pods, Kubernetes' default strategy deletes the highest pod even while another is down,
+and ignores the disruption budget. With OnDelete, the roller replaces the pods.
+
+Kubernetes fills in rollingUpdate for its default, and refuses that field beside OnDelete. A null
+removes it, but not in Helm 4's server-side apply, which removes only fields that it has set itself.
+So there the upgrade to OnDelete applies the StatefulSet twice: first with a partition that restarts no pod.
+*/}}
+{{- $strategies := list (dict) }}
+{{- if include "dormouse.hasRoller" . }}
+{{- $strategies = list (dict "type" "OnDelete" "rollingUpdate" nil) }}
+{{- range dig "metadata" "managedFields" list $running }}
+{{- if and (eq .operation "Apply") $running.spec.updateStrategy.rollingUpdate }}
+{{- $strategies = list (dict "type" "RollingUpdate" "rollingUpdate" (dict "partition" $.Values.replicas)) (dict "type" "OnDelete") }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if not (.Values.restore).enabled }}
+{{- range $strategy := $strategies }}
+{{- with $ }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -16,13 +35,9 @@ spec:
   serviceName: {{ $name }}-nodes
   # After an outage one pod alone never gets ready: it needs a majority.
   podManagementPolicy: Parallel
-  # With Parallel, a RollingUpdate deletes the highest pod even while another is down, and
-  # ignores the disruption budget. With OnDelete, roll.sh replaces the pods, by evictions.
-  updateStrategy:
-    type: {{ .Values.updateStrategy | default "RollingUpdate" }}
-    {{- if eq (toString .Values.updateStrategy) "OnDelete" }}
-    rollingUpdate: null # removes what Kubernetes filled in for a RollingUpdate
-    {{- end }}
+  {{- with $strategy }}
+  updateStrategy: {{- toYaml . | nindent 4 }}
+  {{- end }}
   # How long an upgrade waits after a pod got ready, so that load balancers use it again.
   minReadySeconds: 30
   selector:
@@ -116,4 +131,6 @@ spec:
     - metadata:
         name: data
       spec: {{- include "dormouse.claim" . | nindent 8 }}
+{{- end }}
+{{- end }}
 {{- end }}

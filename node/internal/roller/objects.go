@@ -1,0 +1,102 @@
+package roller
+
+import (
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+)
+
+// revisionLabel names the revision of the template from which a pod was made.
+const revisionLabel = "controller-revision-hash"
+
+// These types have the fields of Kubernetes' objects that the roller reads.
+
+type metadata struct {
+	Name, UID, ResourceVersion, DeletionTimestamp string
+	Generation                                    int64
+	Labels                                        map[string]string
+}
+
+type statefulSet struct {
+	Metadata metadata
+	Spec     struct {
+		Replicas       int
+		UpdateStrategy struct{ Type string }
+	}
+	Status struct {
+		ObservedGeneration          int64
+		UpdateRevision              string
+		Replicas, AvailableReplicas int
+	}
+}
+
+type pod struct {
+	Metadata metadata
+	Spec     struct{ Containers []container }
+	Status   struct {
+		Phase, PodIP      string
+		Conditions        []condition
+		ContainerStatuses []containerStatus
+	}
+}
+
+type condition struct{ Type, Status string }
+
+type containerStatus struct {
+	State struct {
+		Running *struct{}
+		Waiting struct{ Reason string }
+	}
+}
+
+type container struct {
+	Ports []struct {
+		Name          string
+		ContainerPort int
+	}
+	ReadinessProbe struct {
+		HTTPGet *struct {
+			Scheme, Path string
+			Port         any // a number, or the name of a port
+		}
+	}
+}
+
+// exists is false for a pod that is missing or terminating.
+func (p pod) exists() bool { return p.Metadata.UID != "" && p.Metadata.DeletionTimestamp == "" }
+
+func (p pod) ready() bool {
+	return p.exists() && slices.Contains(p.Status.Conditions, condition{"Ready", "True"})
+}
+
+// stuck says that nothing runs in the pod, and that it has never started or keeps crashing.
+// A pod whose machine restarts is not stuck: it will work again with the template that it has.
+func (p pod) stuck() bool {
+	stuck := p.Status.Phase == "Pending"
+	for _, c := range p.Status.ContainerStatuses {
+		if c.State.Running != nil {
+			return false
+		}
+		stuck = stuck || c.State.Waiting.Reason == "CrashLoopBackOff"
+	}
+	return stuck
+}
+
+// probeURLs are the addresses of the pod's readiness probes.
+func (p pod) probeURLs() (urls []string) {
+	for _, c := range p.Spec.Containers {
+		probe := c.ReadinessProbe.HTTPGet
+		if probe == nil {
+			continue
+		}
+		port := probe.Port
+		for _, named := range c.Ports {
+			if named.Name == probe.Port {
+				port = named.ContainerPort
+			}
+		}
+		urls = append(urls, strings.ToLower(probe.Scheme)+"://"+net.JoinHostPort(p.Status.PodIP, fmt.Sprint(port))+probe.Path)
+	}
+	return urls
+}

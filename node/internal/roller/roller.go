@@ -1,0 +1,131 @@
+// Package roller replaces the outdated pods of a Kubernetes StatefulSet, one at a time.
+//
+// Kubernetes' own rolling update of Parallel pods deletes a pod even while another is down.
+// The roller stops a running pod only while all others are ready, and only by an eviction,
+// which the disruption budget must allow. It keeps no state, so it may restart at any time,
+// and two rollers together stop no more pods than one. It never changes the StatefulSet.
+package roller
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	pollInterval = 2 * time.Second
+	probeTimeout = 3 * time.Second
+)
+
+// A Roller looks after one StatefulSet whose update strategy is OnDelete.
+type Roller struct {
+	name   string
+	api    *client
+	probes *http.Client
+	done   atomic.Bool
+}
+
+// New makes a Roller for the StatefulSet name. address is the host and port of the API server,
+// and account the directory with the service account's token, ca.crt and namespace.
+func New(name, address, account string) (*Roller, error) {
+	api, err := newClient(address, account)
+	if err != nil {
+		return nil, fmt.Errorf("reading the service account: %w", err)
+	}
+	// Like the kubelet, a probe checks no certificate. It carries no secret.
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
+	return &Roller{name: name, api: api, probes: &http.Client{Transport: transport, Timeout: probeTimeout}}, nil
+}
+
+// Run replaces outdated pods until ctx ends. It logs each change of its state, and retries after errors.
+func (r *Roller) Run(ctx context.Context, log *slog.Logger) {
+	var last string
+	for {
+		state, done, err := r.advance(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		r.done.Store(done)
+		level := slog.LevelInfo
+		if err != nil {
+			state, level = err.Error(), slog.LevelWarn
+		}
+		if state != last {
+			log.Log(ctx, level, state)
+			last = state
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// ServeHTTP answers 200 while all pods are current and ready, and else 503.
+// Helm does not wait for a StatefulSet with OnDelete, but it waits for the roller to be ready.
+func (r *Roller) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	if !r.done.Load() {
+		http.Error(w, "not all pods are current and ready", http.StatusServiceUnavailable)
+	}
+}
+
+// advance replaces at most one pod. state says what it did or waits for.
+func (r *Roller) advance(ctx context.Context) (state string, done bool, err error) {
+	set, pods, err := r.api.readWorkload(ctx, r.name)
+	if err != nil {
+		return "", false, err
+	}
+	next := planStep(set, pods)
+	switch {
+	case next.pod == nil:
+		return next.reason, next.done, nil
+	case next.stuck:
+		// The budget would refuse an eviction while most pods are down.
+		err = r.api.deletePod(ctx, *next.pod)
+	default:
+		if err = r.probeOthers(ctx, pods, *next.pod); err == nil {
+			err = r.api.evictPod(ctx, *next.pod)
+		}
+	}
+	if err != nil {
+		return "", false, fmt.Errorf("cannot replace %s yet: %w", next.pod.Metadata.Name, err)
+	}
+	return "replacing " + next.pod.Metadata.Name, false, nil
+}
+
+// probeOthers repeats the readiness probes of all pods but one, because Kubernetes lists the
+// pods of a dead machine as ready for most of a minute.
+func (r *Roller) probeOthers(ctx context.Context, pods []pod, except pod) error {
+	for _, p := range pods {
+		if p.Metadata.Name == except.Metadata.Name {
+			continue
+		}
+		for _, url := range p.probeURLs() {
+			if err := r.probe(ctx, url); err != nil {
+				return fmt.Errorf("probing %s: %w", p.Metadata.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Roller) probe(ctx context.Context, url string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return err
+	}
+	response, err := r.probes.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s answers %s", url, response.Status)
+	}
+	return nil
+}
