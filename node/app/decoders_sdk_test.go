@@ -15,6 +15,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
+	"dormouse/node/config"
 )
 
 // TestDecoderOfTheSDK: the service wants a login, rejects bad values with 400, and updates alarms by their types.
@@ -67,4 +68,36 @@ func TestDecoderOfTheSDK(t *testing.T) {
 			return err
 		}))
 	}
+}
+
+// TestDecoderAuthorizationSurvivesAKeyChange: the decoder gets its header after the old seal key is gone.
+func TestDecoderAuthorizationSurvivesAKeyChange(t *testing.T) {
+	t.Parallel()
+	const login = "Bearer token"
+	var got atomic.Value
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		got.Store(r.Header.Get("Authorization"))
+		_, _ = io.WriteString(w, `{}`)
+	}))
+	defer server.Close()
+	c := settings(t.TempDir())
+	c.SealKey = config.Secret(keyOf(1))
+	n := start(t, c, app.Options{})
+	decode(t, n.api, server.URL, map[int]string{5700: "sdk"})
+	// Without a secret, only the header has the old seal.
+	must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodPut, backend.DecodersPath+"/sdk", `{"secret":"","authorization":"`+login+`"}`))
+	check(t, n.Stop())
+
+	c.SealKey = config.Secret(keyOf(2) + "," + keyOf(1))
+	must[string](t)(runUntil(c, "the old one may be removed"))
+
+	c.SealKey = config.Secret(keyOf(2))
+	n = start(t, c, app.Options{})
+	must[coap.Code](t)(n.device(t, "valve").Send(lwm2m.Node{Path: temperature, Value: lwm2m.Float(21)}))
+	check(t, apptest.Eventually(func() error {
+		if header := got.Load(); header != login {
+			return fmt.Errorf("the decoder got the header %v", header)
+		}
+		return nil
+	}))
 }
