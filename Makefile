@@ -128,7 +128,7 @@ bulk:
 ## firmware-walk: every mishap at every datagram of every kind of firmware update, simulated
 .PHONY: firmware-walk firmware-kill
 firmware-walk:
-	WALK=all SEEDS=3000 $(GO) test -count=1 -v -run '^TestWalk|^TestManyMishaps$$|^TestTwoGaps$$|^TestRestoreInMidPush$$' -timeout 30m ./node/updates
+	WALK=all SEEDS=3000 $(GO) test -count=1 -v -run '^TestWalk|^TestManyMishaps$$' -timeout 30m ./node/updates
 
 ## firmware-kill: 1 MiB by push and by pull with 10 % loss, while nodes are killed; 15 minutes
 firmware-kill:

@@ -72,10 +72,8 @@ func (m machine) blockTaken(a Answer, repeated bool) {
 		m.read(0)
 		return
 	}
-	// Smaller blocks make the block number jump. Wakaama then acknowledges all further blocks and
-	// drops them. It shows state 0 meanwhile, so a reading makes the push begin again with that size.
-	if a.Block != nil && a.Block.Size() < m.blockSize {
-		m.blockSize, doubted = a.Block.Size(), doubted || !m.started
+	if a.Block != nil {
+		m.blockSize = min(m.blockSize, a.Block.Size())
 	}
 	if doubted {
 		m.read(0)

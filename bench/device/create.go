@@ -44,6 +44,8 @@ func (c *Client) createInstance(r request, nodes []lwm2m.Node, named bool) (id u
 			access.Create(c.tree, r.path, nodes, r.now)
 		}
 		return 0, m.CreateWithoutValues
+	case !empty && !named && inTLV && m.CreateWithoutID == manner.NeedsID:
+		return 0, coap.NotImplemented
 	case !empty && !named && m.CreateWithoutID == manner.TakesZero:
 		if !inTLV {
 			return 0, coap.BadRequest

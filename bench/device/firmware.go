@@ -90,6 +90,12 @@ func (c *Client) serveBlock(now time.Time, m *coap.Message) (reply *coap.Message
 		code = coap.ServiceUnavailable // it has one exchange at a time, and that is its Register
 		return exchange.Reply(m, exchange.Answer{Code: code}, &c.mids), code
 	}
+	if o.Firmware.Dialect == fota.Wakaama && len(m.Payload) > o.BlockSize {
+		reply = exchange.Reply(m, exchange.Answer{Code: coap.RequestEntityTooLarge}, &c.mids)
+		reply.Remove(coap.OptBlock1)
+		reply.AddBlock(coap.OptBlock1, coap.Block{Num: b.Num, More: b.More, SZX: coap.SZXFor(o.BlockSize)})
+		return reply, reply.Code
+	}
 	code = c.Firmware().WriteBlock(now, b, m.Payload)
 	reply = exchange.Reply(m, exchange.Answer{Code: code}, &c.mids)
 	if b.More {

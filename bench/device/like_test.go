@@ -204,6 +204,11 @@ func TestZephyrKeepsLessThanItSays(t *testing.T) {
 	w.expect(w.get("3303/7", lwm2m.FormatNone), coap.Content)
 }
 
+func TestZephyrNeedsAnIDInTLV(t *testing.T) {
+	w := meet(t, Options{Like: Zephyr, Version: lwm2m.V1_0})
+	w.expect(w.do(coap.POST, "19", lwm2m.FormatTLV, "\xc1\x03x"), coap.NotImplemented)
+}
+
 func TestLikesTakeBindingUQ(t *testing.T) {
 	const security = `[{"bn":"/0/1/","n":"0","vs":"coap://s"},{"n":"1","vb":false},{"n":"2","v":3},{"n":"3","vd":""},{"n":"4","vd":""},{"n":"5","vd":""},{"n":"10","v":7}]`
 	const server = `[{"bn":"/1/0/","n":"0","v":7},{"n":"1","v":86400},{"n":"6","vb":false},{"n":"7","vs":"UQ"}]`

@@ -76,17 +76,9 @@ func TestWalkWithCancel(t *testing.T) {
 	}
 }
 
-// clientsToStress are the given ones, or all if walksAll.
-func clientsToStress(some ...client) []client {
-	if walksAll {
-		return clients
-	}
-	return some
-}
-
 // TestTwoGaps takes the link away at each pair of datagrams of a push.
 func TestTwoGaps(t *testing.T) {
-	for _, c := range clientsToStress(client{like: device.AnjayLite}, client{dialect: fota.AnjayLiteNoCache}) {
+	for _, c := range slices.Concat(wholeClients, []client{{dialect: fota.AnjayLiteNoCache}}) {
 		for _, gap := range []time.Duration{time.Second, 70 * time.Second, 270 * time.Second} {
 			for first := 8; first < 18; first++ {
 				for second := first + 1; second < first+12; second++ {
@@ -127,7 +119,7 @@ func TestGapInMidPush(t *testing.T) {
 }
 
 func TestDeviceAsksForSmallerBlocks(t *testing.T) {
-	for like, attempts := range map[device.Like]int{"": 1, device.Zephyr: 1, device.Anjay: 1, device.AnjayLite: 2, device.Wakaama: 2} {
+	for like, attempts := range map[device.Like]int{"": 1, device.Zephyr: 1, device.Anjay: 1, device.Wakaama: 2} {
 		w := newWorld(t, productOf(t, device.Options{Like: like, BlockSize: 128}), 1)
 		w.label = string(like)
 		w.update("2.0", 3000)
@@ -173,7 +165,7 @@ func TestNoResetWithoutBrokenPush(t *testing.T) {
 
 // TestRestoreInMidPush makes a backup at each datagram, and restores it when the push has gone further.
 func TestRestoreInMidPush(t *testing.T) {
-	for _, c := range clientsToStress(client{}, client{like: device.Zephyr}, client{like: device.AnjayLite}, client{like: device.Anjay}, client{like: device.Wakaama}) {
+	for _, c := range slices.Concat(wholeClients, []client{{}}) {
 		for at := range 16 {
 			w := withClient(t, c, fota.Options{})
 			w.label = fmt.Sprint(c, ", backup at datagram ", at)

@@ -16,7 +16,10 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-const oldFirmware = "FAILED: The device came back with the old firmware 1.0.0."
+const (
+	oldFirmware = "FAILED: The device came back with the old firmware 1.0.0."
+	tooLarge    = "FAILED: The package is too large for the device (4.13)."
+)
 
 // endings are all ways in which the simulated client ends an update.
 var endings = []struct {
@@ -82,6 +85,9 @@ type client struct {
 	dialect fota.Dialect
 }
 
+// wholeClients have all manners of a real client.
+var wholeClients = []client{{like: device.Zephyr}, {like: device.AnjayLite}, {like: device.Anjay}, {like: device.Wakaama}}
+
 // clients are all of them. The dialects that a whole client has are left to it, unless walksAll.
 var clients = func() []client {
 	all := []client{{}}
@@ -90,10 +96,7 @@ var clients = func() []client {
 			all = append(all, client{dialect: dialect})
 		}
 	}
-	for _, like := range device.Likes {
-		all = append(all, client{like: like})
-	}
-	return all
+	return append(all, wholeClients...)
 }()
 
 func (c client) String() string {
@@ -180,7 +183,10 @@ func excused(w *world, m mishap, c client, o fota.Options, got string) bool {
 	zephyr := c.like == device.Zephyr || c.dialect == fota.Zephyr || c.dialect == fota.OldZephyr
 	lostAtExecute := zephyr && got == oldFirmware && w.count("POST 5/0/2") > 0
 	inLastAttempt := o.Fail == 4 && strings.Contains(got, "restarted and lost the download. Given up")
-	onlyTheCode := zephyr && o.Fail == 2 && got == "FAILED: The package is too large for the device (4.13)."
+	onlyTheCode := zephyr && o.Fail == 2 && got == tooLarge
+	if m.name == "late repetition" { // a copy of block 0 begins another push, which clears the result
+		return o.Fail == 2 && got == tooLarge || o.Fail == 4 && strings.Contains(got, "answered a block with 5.00. Given up")
+	}
 	if m.name == "sleep" || slices.ContainsFunc(gaps, func(gap mishap) bool { return gap.name == m.name }) {
 		installedUnseen := o.Fault == fota.InstallsAlone && got == "SUCCESSFUL: The device runs 2.0 already."
 		return installedUnseen || o.Fail == 4 && strings.Contains(got, "lost its place in the package. Given up")

@@ -49,6 +49,7 @@ const (
 	OldZephyr Dialect = "old-zephyr"
 	// Wakaama collects a push in memory and stays in state 0 meanwhile. It acknowledges and drops
 	// the blocks behind a gap, and takes what it has for the image when a last block comes.
+	// A block above its size gets 4.13.
 	Wakaama Dialect = "wakaama"
 )
 

@@ -24,7 +24,7 @@ var All = []Manner{
 
 		ForgetsAnswers: true, MaxCompositePaths: 6, DropsExtraPaths: true,
 
-		CreateWithoutID: TakesZero, CreateWithoutValues: coap.NotFound, CreatesDespiteError: true,
+		CreateWithoutID: NeedsID, CreateWithoutValues: coap.NotFound, CreatesDespiteError: true,
 		CreateExisting: coap.Created, CreateSingle: coap.InternalServerError,
 
 		MaxObservations: 10, Confirmable: true,

@@ -102,6 +102,7 @@ type CreateWithoutID uint8
 const (
 	ChoosesID CreateWithoutID = iota
 	TakesZero                 // in TLV it takes them for instance 0; other formats get 4.00
+	NeedsID                   // TLV gets 5.01
 )
 
 // Find returns the manner of that name. The empty name has the zero Manner.
