@@ -153,7 +153,7 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 	e.tellJob(now, firmware.Tick{}, fx)
 	if end.IsZero() || end.After(now) {
 		if e.at.Registered {
-			e.observeWanted(fx) // protocols may have changed
+			e.replan(now, fx) // protocols may have changed, or a pause is over
 		}
 		e.knock(now)
 		e.arm(now, fx)

@@ -109,7 +109,7 @@ func (e *Endpoint) changeJob(now time.Time, fx *Effects, change func(*firmware.J
 		e.logJob(now, j, fx)
 	}
 	if j.Observes() != before.Observes() {
-		e.observeWanted(fx)
+		e.replan(now, fx)
 	}
 	if before.NeedsImage() && !j.NeedsImage() {
 		e.releaseImage(j, fx)

@@ -125,6 +125,7 @@ func (e *Endpoint) changesFirmware(line *command.Line) bool {
 func (e *Endpoint) reportVerdict(now time.Time, j *firmware.Job, fx *Effects) {
 	if j.Succeeded() {
 		e.noteInstalled(now, j)
+		e.forgetRefusals(now, fx)
 	}
 	op := e.active(j.Operation)
 	if op == nil {

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"dormouse/actors/internal/autoobserve"
 	"dormouse/codec/mapping"
 	"dormouse/codec/wire"
 )
@@ -10,6 +11,7 @@ import (
 type learned struct {
 	owners   mapping.Owners // which instances keep the plain series names
 	refusals refusalCounts
+	observe  autoobserve.History // what it has refused of observations and attributes
 }
 
 // learn returns that part for a change, and makes it if there is none.
@@ -25,7 +27,9 @@ func (l *learned) appendSections(dst []byte) []byte {
 	if l == nil {
 		return dst
 	}
-	return section(section(dst, tagOwners, l.owners.Append), tagRefusals, l.refusals.append)
+	dst = section(dst, tagOwners, l.owners.Append)
+	dst = section(dst, tagRefusals, l.refusals.append)
+	return section(dst, tagHistory, l.observe.Append)
 }
 
 func (l *learned) parseSection(tag byte, f *wire.Fields) {
@@ -38,5 +42,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 		}
 	case tagRefusals:
 		l.refusals = parseRefusalCounts(f)
+	case tagHistory:
+		l.observe = autoobserve.Parse(f)
 	}
 }

@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"dormouse/actors/command"
+	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
@@ -11,8 +12,9 @@ import (
 // lineToken is a new one, but that of the observation which the line makes
 // again or ends (RFC 7641 section 3.1, 3.6).
 func (e *Endpoint) lineToken(line *command.Line) []byte {
-	if _, _, ok := line.Observation(); ok && line.Verb != command.WriteAttributes {
-		if i := e.observationOf(line); i >= 0 && !e.reg().Observations[i].Pending {
+	_, writes := e.unwrittenPath(line)
+	if _, _, ok := line.Observation(); ok && line.Verb != command.WriteAttributes && !writes {
+		if i := e.observationOf(line); i >= 0 && !e.reg().Observations[i].Pending && !e.changesQuery(line, i) {
 			return e.onWire(e.reg().Observations[i].Token)
 		}
 	}
@@ -25,6 +27,11 @@ func (e *Endpoint) requestOf(line *command.Line, d *command.Device) (exchange.Re
 		if i := e.observationOf(line); i >= 0 {
 			return cancellation(&e.reg().Observations[i], d)
 		}
+	}
+	if p, writes := e.unwrittenPath(line); writes && p.IsRoot() {
+		return exchange.Request{}, errRootAttributes
+	} else if writes {
+		return command.AttributesRequest(d, p, autoobserve.Values(line.Attributes)), nil
 	}
 	return line.Request(d)
 }

@@ -190,3 +190,7 @@ func (l *lists) isNewer(p lwm2m.Path, than lwm2m.Stamp) bool {
 // isOld reports whether p belongs to a complete list that is older than the known one. It must
 // not bring back an instance that has ended since.
 func (l *lists) isOld(p lwm2m.Path) bool { return l != nil && l.resources[p.Prefix(3)].old }
+
+func covers(paths []lwm2m.Path, p lwm2m.Path) bool {
+	return slices.ContainsFunc(paths, func(q lwm2m.Path) bool { return q.Contains(p) })
+}

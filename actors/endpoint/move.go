@@ -92,8 +92,8 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.adoptKeptAlarms(ev.Tenant, now)
 	e.endRequests(now, oldModel, fx)
 	e.forgetMessages(fx)
-	if e.at.Registered {
-		e.observeWanted(fx)
+	if e.followPlan(now, fx); !e.reg().history().IsEmpty() {
+		e.armFor(now, now, fx) // its alarms follow the plan when they have moved
 	}
 	return nil
 }

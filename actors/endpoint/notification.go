@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -92,11 +93,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		e.acknowledge(d, fx)
 		fx.notice(ObservationEnded, e.name(), m.Code.String())
 		e.refusedValue(e.reg().Observations[i].Paths, m.Code, fx)
-		if againAfter(now, m).Equal(nextRegister) {
-			e.dropObservation(i)
-		} else {
-			e.postpone(now, i, m)
-		}
+		e.endedByDevice(now, i, m, fx)
 		return
 	case m.BadOption != 0:
 		e.transmit(d.Path, exchange.Rst(m), fx)
@@ -111,6 +108,8 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	e.dropFetch(i)
 	if o := &e.reg().Observations[i]; o.Pending && e.markOf(i).At.After(now) { // postponed: it observes after all
 		o.Pending, e.saveRegistration = false, true
+		e.reg().history().Accepted(now, autoobserve.KeyOf(o), e.held())
+		defer e.replan(now, fx)
 	}
 	e.mark(i, observe.Mark{Sequence: sequence, At: now})
 	if b, ok, err := m.Block(coap.OptBlock2); err == nil && ok && b.More {
@@ -122,6 +121,22 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		return
 	}
 	e.notified(now, i, m, true, fx)
+}
+
+// endedByDevice takes the notification that ends an observation. One that a person made is over,
+// unless the cause is temporary.
+func (e *Endpoint) endedByDevice(now time.Time, i int, m *coap.Message, fx *Effects) {
+	auto, forGood := e.reg().Observations[i].Auto, againAfter(now, m).Equal(nextRegister)
+	switch {
+	case forGood && !auto:
+		e.dropObservation(i)
+	case !e.keepsRefusals():
+		e.postpone(now, i, m)
+	case !e.reg().Observations[i].Pending: // else it is a repetition
+		// The answer to the next Observe will tell the true reason.
+		e.refusedObservation(i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
+	}
+	e.replan(now, fx)
 }
 
 func (e *Endpoint) acknowledge(d *Datagram, fx *Effects) {

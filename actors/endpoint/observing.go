@@ -1,16 +1,15 @@
 package endpoint
 
 import (
-	"slices"
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/mapping"
-	"dormouse/codec/query"
 )
 
 // effectOf keeps what a line's success changes of the endpoint: values,
@@ -18,7 +17,7 @@ import (
 func (e *Endpoint) effectOf(now time.Time, t *lineTask, m *coap.Message, result *command.Result, fx *Effects) {
 	switch {
 	case t.line.Verb == command.CancelObservation:
-		e.ended(&t.line) // also where the device says that it knows of none
+		e.ended(now, &t.line, fx) // also where the device says that it knows of none
 	case !result.OK:
 		e.refusedLine(&t.line, m.Code, fx)
 		return
@@ -27,7 +26,8 @@ func (e *Endpoint) effectOf(now time.Time, t *lineTask, m *coap.Message, result 
 	case t.line.Verb == command.Observe || t.line.Verb == command.ObserveComposite:
 		e.observing(now, t, m, fx)
 	case t.line.Verb == command.WriteAttributes:
-		e.attributed(&t.line)
+		e.wroteAttributes(&t.line)
+		e.replan(now, fx)
 	}
 	if !result.OK {
 		return
@@ -50,6 +50,7 @@ func (e *Endpoint) observing(now time.Time, t *lineTask, m *coap.Message, fx *Ef
 	if !observed {
 		if i >= 0 {
 			e.dropObservation(i)
+			e.replan(now, fx)
 		}
 		return
 	}
@@ -64,38 +65,35 @@ func (e *Endpoint) observing(now time.Time, t *lineTask, m *coap.Message, fx *Ef
 		i = len(e.reg().Observations) - 1
 	}
 	o := &e.reg().Observations[i]
+	e.detachQuery(o, t.line.Attributes)
 	o.Token = e.token(t.request.Token)
 	o.Format, o.Query = t.request.Accept, attributesText(t.line.Attributes)
 	o.Since, o.Pending, o.Auto = now, false, false // somebody asked for it
 	e.saveRegistration = true
 	e.mark(i, observe.Mark{Sequence: sequence, At: now})
-	e.observeWanted(fx) // one that has the same values is over
+	e.reg().history().Accepted(now, autoobserve.KeyOf(o), e.held())
+	e.replan(now, fx) // one that has the same values is over
 }
 
-func (e *Endpoint) ended(line *command.Line) {
+func (e *Endpoint) ended(now time.Time, line *command.Line, fx *Effects) {
 	if i := e.observationOf(line); i >= 0 {
-		e.dropObservation(i)
+		e.endByCommand(now, i, fx)
 	}
 }
 
-// attributed merges what was set on the path with what was set before.
-func (e *Endpoint) attributed(line *command.Line) {
-	path := line.Paths[0]
-	i := slices.IndexFunc(e.reg().Attributes, func(a Attributes) bool { return a.Path == path })
-	var before []query.Attribute
-	if i >= 0 {
-		before = attributes(e.reg().Attributes[i].Text)
+// endByCommand drops an observation that a person has cancelled. The plan makes up for one that
+// a person made. One of its own stays cancelled for a while.
+func (e *Endpoint) endByCommand(now time.Time, i int, fx *Effects) {
+	o := e.reg().Observations[i]
+	e.detachQuery(&o, nil)
+	e.dropObservation(i)
+	if o.Auto && !e.keepsRefusals() {
+		return
 	}
-	text := attributesText(query.MergeAttributes(before, line.Attributes))
-	switch {
-	case i >= 0 && text == "":
-		e.reg().Attributes = slices.Delete(e.reg().Attributes, i, i+1)
-	case i >= 0:
-		e.reg().Attributes[i].Text, e.reg().Attributes[i].Auto = text, false
-	case text != "" && len(e.reg().Attributes) < observe.MaxObservations:
-		e.reg().Attributes = append(e.reg().Attributes, Attributes{Path: path, Text: text})
+	if o.Auto {
+		e.changeHistory().Add(autoobserve.Refusal{Key: autoobserve.KeyOf(&o), Reason: autoobserve.Canceled, At: now}, 0)
 	}
-	e.saveRegistration = true
+	e.replan(now, fx)
 }
 
 // cancelAfter ends our observation of the path after a Write-Attributes with
@@ -114,8 +112,8 @@ func (e *Endpoint) cancelAfter(now time.Time, t *lineTask, result command.Result
 	}
 	cancel.request = request
 	cancel.request.Token = e.onWire(o.Token)
-	e.attributed(&t.line)
-	e.dropObservation(i) // from here on its notifications are reset
+	e.wroteAttributes(&t.line)
+	e.endByCommand(now, i, fx) // from here on its notifications are reset
 	e.ask(now, cancel, fx)
 	return true
 }

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -10,7 +11,8 @@ import (
 
 // What the device refuses to make again stays what people asked for: it is Pending, and
 // its mark says from when on it is tried. A refusal that is said to be temporary holds
-// for its Max-Age, any other until the device registers.
+// for its Max-Age, any other until the device registers. From the third format level on
+// the pauses grow, and observe_refusals.go sets the marks.
 
 // nextRegister stands for the next Register, which forgets the marks.
 var nextRegister = time.Date(2200, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -40,11 +42,16 @@ func againAfter(now time.Time, m *coap.Message) time.Time {
 	default:
 		return nextRegister
 	}
+	return now.Add(maxAge(m))
+}
+
+// maxAge is the pause that an answer asks for, within bounds.
+func maxAge(m *coap.Message) time.Duration {
 	wait := defaultMaxAge
 	if seconds, ok := m.Uint(coap.OptMaxAge); ok {
 		wait = min(time.Duration(seconds)*time.Second, longestMaxAge)
 	}
-	return now.Add(max(wait, time.Second))
+	return max(wait, time.Second)
 }
 
 // postpone takes note that the device ended an observation.
@@ -64,6 +71,18 @@ func (e *Endpoint) due(now time.Time) int {
 	return -1
 }
 
+// retries reports that the next thing to restore is one that the device has refused before.
+func (e *Endpoint) retries(now time.Time) bool {
+	if i := e.dueAttributes(now); i >= 0 {
+		a := &e.reg().Attributes[i]
+		if e.attributesAt != 0 || e.reg().history().Refused(autoobserve.AttributesKey(a.Path, attributes(a.Text))) != nil {
+			return true
+		}
+	}
+	i := e.due(now)
+	return i >= 0 && !e.markOf(i).At.IsZero()
+}
+
 func (e *Endpoint) markOf(i int) (m observe.Mark) {
 	if i < len(e.at.Marks) {
 		m = e.at.Marks[i]
@@ -77,8 +96,11 @@ func (e *Endpoint) restores() bool { return !e.restoreAt().Equal(nextRegister) }
 // restoreAt is when the first thing is to be made again, nextRegister for none.
 func (e *Endpoint) restoreAt() time.Time {
 	first := nextRegister
-	for _, a := range e.reg().Attributes {
-		if a.Pending {
+	if e.hasCancels() {
+		return time.Time{}
+	}
+	for i := range e.reg().Attributes {
+		if e.waitsToBeWritten(&e.reg().Attributes[i]) {
 			first = time.Unix(0, e.attributesAt)
 		}
 	}

@@ -238,12 +238,14 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 		r.Observations[i].Pending = true
 	}
 	for i := range r.Attributes {
-		r.Attributes[i].Pending = true
+		r.Attributes[i].Pending = r.Attributes[i].Text != ""
 	}
 	e.at.Marks, e.attributesAt = make([]observe.Mark, len(r.Observations)), 0
 	e.saveRegistration = true
 	e.client, e.fetches = nil, nil
-	e.observeWanted(fx)
+	r.history().Registered(now)
+	e.attachQueries()
+	e.replan(now, fx)
 	e.readBasics(now, relisted)
 	e.at.LastUpdate, e.at.SignedOff = now, false
 	e.wakesUp()

@@ -80,6 +80,8 @@ type Attributes struct {
 	Text    string // as in the query: "pmin=5&pmax=10"
 	Pending bool
 	Auto    bool // nobody asked for them: they are those of an observation that is Auto
+
+	byHand string // what people have set; "" where that is all of Text, or nothing
 }
 
 // Location is the current one.
@@ -109,6 +111,8 @@ const (
 	tagOwners       = 21 // from the third format level on
 	tagRefusals     = 22 // likewise
 	tagDialect      = 23 // likewise
+	tagHistory      = 24 // likewise
+	tagByHand       = 25 // likewise
 )
 
 const (
@@ -141,6 +145,7 @@ func (r *Registration) AppendAt(level format.Level, dst []byte) []byte {
 		if r.Dialect != 0 {
 			dst = append(dst, tagDialect, 1, byte(r.Dialect))
 		}
+		dst = section(dst, tagByHand, r.appendByHand)
 	}
 	return dst
 }
@@ -231,26 +236,6 @@ func (s *Settings) append(b []byte) []byte {
 	return binary.AppendVarint(b, s.Interval)
 }
 
-const (
-	attributesPending byte = 1 << iota
-	attributesAuto         // from the second format level on
-)
-
-func (r *Registration) appendAttributes(b []byte) []byte {
-	for _, a := range r.Attributes {
-		flags := byte(0)
-		if a.Pending {
-			flags = attributesPending
-		}
-		if a.Auto {
-			flags |= attributesAuto
-		}
-		b = append(b, flags)
-		b = wire.AppendText(lwm2m.AppendPath(b, a.Path), a.Text)
-	}
-	return b
-}
-
 // ParseRegistration reads what AppendAt wrote at any level that this program reads;
 // it copies what it keeps.
 func ParseRegistration(b []byte) (*Registration, error) {
@@ -299,10 +284,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 	case tagObservations:
 		r.Observations = observe.Parse(f)
 	case tagAttributes:
-		for f.Len() > 0 {
-			flags := f.Byte()
-			r.Attributes = append(r.Attributes, Attributes{Pending: flags&attributesPending != 0, Auto: flags&attributesAuto != 0, Path: f.Path(), Text: f.Text()})
-		}
+		r.parseAttributes(f)
 	case tagRefused:
 		for f.Len() > 0 {
 			r.Refused = append(r.Refused, lwm2m.Format(f.Uint16()))
@@ -317,10 +299,12 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 		r.Settings.Changed = f.Time()
 	case tagLooked:
 		r.Looked = f.Time()
-	case tagOwners, tagRefusals:
+	case tagOwners, tagRefusals, tagHistory:
 		r.learn().parseSection(tag, f)
 	case tagDialect:
 		r.Dialect = command.Dialect(f.Byte())
+	case tagByHand:
+		r.parseByHand(f)
 	case tagMapped:
 		var err error
 		if r.Mapped, err = mapping.ParseState(f.Rest()); err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -41,6 +42,9 @@ func (e *Endpoint) fetchNext(now time.Time, fx *Effects) bool {
 		return true
 	}
 	t.request = request
+	if !e.takesObserveAttributes() {
+		t.request.Queries = nil
+	}
 	t.request.Observe, t.request.Once = exchange.NoObserve, f.first != nil
 	t.request.Token = e.newToken()
 	e.ask(now, t, fx)
@@ -81,12 +85,6 @@ func ending(r *exchange.Result) string {
 	return "answered " + r.Response.Code.String()
 }
 
-// attributesTask are attributes that are set again after a Register.
-type attributesTask struct {
-	outgoing
-	sent Attributes // the registration may have others when the answer comes
-}
-
 // observeTask is an observation that is made again after a Register.
 type observeTask struct {
 	outgoing
@@ -96,7 +94,15 @@ type observeTask struct {
 // restoreNext sets again what the device may have forgotten when it
 // registered: attributes first, that the observation starts under them.
 func (e *Endpoint) restoreNext(now time.Time, fx *Effects) bool {
-	if i := slices.IndexFunc(e.reg().Attributes, func(a Attributes) bool { return a.Pending }); i >= 0 && now.UnixNano() >= e.attributesAt {
+	// The answer would keep a device awake that is about to sleep, so it is asked only as it speaks.
+	if !e.at.Restore || !e.at.LastContact.Equal(now) && !e.at.online(e.shard.Env.Settings()) && e.retries(now) {
+		return false
+	}
+	if e.hasCancels() {
+		e.cancelNext(now, fx)
+		return true
+	}
+	if i := e.dueAttributes(now); i >= 0 {
 		e.restoreAttributes(now, i, fx)
 		return true
 	}
@@ -105,30 +111,6 @@ func (e *Endpoint) restoreNext(now time.Time, fx *Effects) bool {
 		return true
 	}
 	return false
-}
-
-func (e *Endpoint) restoreAttributes(now time.Time, i int, fx *Effects) {
-	a := &e.reg().Attributes[i]
-	t := &attributesTask{sent: *a}
-	t.request = command.AttributesRequest(e.device(now), a.Path, attributes(a.Text))
-	t.request.Token = e.newToken()
-	e.ask(now, t, fx)
-}
-
-func (t *attributesTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	i := slices.Index(e.reg().Attributes, t.sent)
-	if r.Outcome == exchange.NotAcknowledged || i < 0 {
-		return // they stay Pending
-	}
-	a := &e.reg().Attributes[i]
-	if r.Outcome == exchange.Answered && r.Response.Code.IsSuccess() {
-		a.Pending, e.saveRegistration = false, true
-		return
-	}
-	fx.notice(ObservationEnded, e.name(), "attributes of "+a.Path.String()+" were not set again: "+ending(r))
-	if e.attributesAt = again(now, r).UnixNano(); e.attributesAt == nextRegister.UnixNano() {
-		e.attributesAt, a.Pending, e.saveRegistration = 0, false, true
-	}
 }
 
 // restoreObservation makes one again under a new token: the device forgot the
@@ -140,7 +122,12 @@ func (e *Endpoint) restoreObservation(now time.Time, i int, fx *Effects) {
 	request, err := lineOf(o, o.Format).Request(e.device(now))
 	if err != nil {
 		fx.notice(ObservationEnded, e.name(), err.Error())
-		e.dropObservation(i)
+		if o.Auto && e.keepsRefusals() {
+			e.refusedObservation(i, autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}, 0)
+			e.replan(now, fx)
+		} else {
+			e.dropObservation(i)
+		}
 		return
 	}
 	t := &observeTask{outgoing: outgoing{request: request}}
@@ -153,31 +140,58 @@ func (e *Endpoint) restoreObservation(now time.Time, i int, fx *Effects) {
 
 func (t *observeTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
 	i := e.reg().Observations.ByToken(t.token[:])
-	if i < 0 || r.Outcome == exchange.NotAcknowledged {
+	if i < 0 || !e.counts(&t.outgoing, r) {
 		return // stays Pending: made again when the device is heard of
 	}
 	o := &e.reg().Observations[i]
-	m := &r.Response
-	if r.Outcome == exchange.Answered && e.refusedFormat(t.request.Accept, m.Code) {
+	m, key := &r.Response, autoobserve.KeyOf(o)
+	if r.Outcome == exchange.Answered && e.hasOtherFormat(now, o, t.request.Accept, m.Code) {
 		return // Pending still: with the next format
 	}
 	sequence, observed := m.Observe()
 	if r.Outcome != exchange.Answered || !m.Code.IsSuccess() || !observed {
-		fx.notice(ObservationEnded, e.name(), "was not made again: "+ending(r))
-		e.mark(i, observe.Mark{At: again(now, r)})
-		switch {
-		case r.Outcome != exchange.Answered:
-		case m.Code.IsSuccess():
-			e.notified(now, i, m, false, fx)
-		default:
-			e.refusedValue(o.Paths, m.Code, fx)
-		}
+		t.refused(e, now, i, r, fx)
 		return
 	}
 	o.Pending, o.Since, o.Format = false, now, t.request.Accept
 	e.saveRegistration = true
 	e.mark(i, observe.Mark{Sequence: sequence, At: now})
 	e.notified(now, i, m, false, fx)
+	e.reg().history().Accepted(now, key, e.held())
+	if e.reg().history() != nil || e.due(now) < 0 {
+		e.replan(now, fx)
+	}
+}
+
+// refused takes an end of the request that has made no observation.
+func (t *observeTask) refused(e *Endpoint, now time.Time, i int, r *exchange.Result, fx *Effects) {
+	fx.notice(ObservationEnded, e.name(), "was not made again: "+ending(r))
+	switch m := &r.Response; {
+	case r.Outcome != exchange.Answered:
+	case m.Code.IsSuccess():
+		e.notified(now, i, m, false, fx)
+	default:
+		e.refusedValue(e.reg().Observations[i].Paths, m.Code, fx)
+	}
+	if !e.keepsRefusals() {
+		e.mark(i, observe.Mark{At: again(now, r)})
+		return
+	}
+	refusal := judgeRefusal(now, r)
+	if refusal.Code == coap.NotAcceptable || refusal.Code == coap.UnsupportedContentFormat {
+		refusal.Tries = len(e.reg().Refused) // it was asked in each of them
+	}
+	refusal = e.refusedObservation(i, refusal, pauseAfter(r))
+	if mayStillObserve(&refusal) {
+		e.cancelLater(e.reg().Observations[i])
+	}
+	if e.reg().history().NeedsRead(refusal.Key) {
+		e.followPlan(now, fx)
+		if e.readRefused(now, refusal.Key, fx) {
+			return
+		}
+	}
+	e.replan(now, fx)
 }
 
 // refusedFormat takes note of a format that the device answered with 4.06 or
@@ -216,6 +230,4 @@ func attributes(text string) []query.Attribute {
 	return list
 }
 
-func attributesText(list []query.Attribute) string {
-	return strings.Join(query.AppendAttributes(nil, list), "&")
-}
+func attributesText(list []query.Attribute) string { return autoobserve.Text(list) }

@@ -151,6 +151,10 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *
 
 // settle keeps what an answer says, and goes on to the next line.
 func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effects) {
+	if observes(&t.line) && t.request.Method == coap.PUT && m.Code.IsSuccess() {
+		e.wroteObserveAttributes(now, t, fx)
+		return
+	}
 	t.device.Accepted = t.request.Accept
 	result := t.line.Result(t.device, m)
 	if result.OK && t.respelt {
@@ -160,7 +164,7 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 		if e.task == nil && e.cancelAfter(now, t, result, fx) {
 			return
 		}
-		e.ended(&t.line) // its next notification is reset
+		e.ended(now, &t.line, fx) // its next notification is reset
 	}
 	backlogs := e.shard.backlogs
 	if e.effectOf(now, t, m, &result, fx); e.shard.backlogs > backlogs {
@@ -202,7 +206,7 @@ func (e *Endpoint) runLocal(now time.Time, op *operations.Operation, line *comma
 		e.reg().Refused, e.reg().Dialect = nil, 0
 		e.saveRegistration = true
 	case command.CancelObservation:
-		e.ended(line)
+		e.ended(now, line, fx)
 	}
 	e.answerLine(now, &lineTask{op: op, line: *line}, line.LocalResult(), fx)
 }

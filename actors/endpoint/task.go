@@ -37,6 +37,7 @@ type outgoing struct {
 	deadline time.Time // of the answer as a whole; the client's own is never before it
 	idle     bool      // nobody waits for it: silence says nothing of the device
 	patient  bool      // it waits for the whole time-out, also in queue mode: the device may erase flash
+	prompt   bool      // it began as the device spoke
 	once     time.Time // when the request must not be repeated any more, zero: it may always
 }
 
@@ -98,8 +99,11 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 // begun makes t what is under way.
 func (e *Endpoint) begun(now time.Time, t task) {
 	a := t.out()
-	e.task, a.since = t, now
+	e.task, a.since, a.prompt = t, now, e.at.LastContact.Equal(now)
 	a.deadline = now.Add(e.requestTimeout())
+	if a.request.Observe != exchange.NoObserve && !e.takesObserveAttributes() {
+		a.request.Queries = nil
+	}
 	if a.request.Observe == exchange.RegisterObserve {
 		a.request.RestToken = e.newToken()
 	}

@@ -22,11 +22,14 @@ import (
 var builtIn = protocol.NewSet(nil, nil)
 
 // protocols are those in force for the device's tenant.
-func (e *Endpoint) protocols() *protocol.Set {
-	if e.shard.Env.Protocols == nil {
+func (e *Endpoint) protocols() *protocol.Set { return e.shard.Env.ProtocolsOf(e.reg().Tenant) }
+
+// ProtocolsOf returns the protocols in force for a tenant.
+func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
+	if e.Protocols == nil {
 		return builtIn
 	}
-	return e.shard.Env.Protocols(e.reg().Tenant)
+	return e.Protocols(tenant)
 }
 
 // report makes measurements, events, alarms and fragments of the values of one message, in

@@ -122,7 +122,8 @@ func (e *Endpoint) setObjects(now time.Time, list link.ObjectList, fx *Effects) 
 	e.reg().Objects = list
 	e.saveRegistration = true
 	e.relisted++
-	e.observeWanted(fx)
+	e.reg().history().Hasten()
+	e.replan(now, fx)
 }
 
 // merge sets the parameters that are given.
@@ -163,7 +164,8 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	e.contacted(now)
 	e.unregister(now, fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
-	e.reg().Observations, e.reg().Attributes, e.at.Marks = nil, nil, nil
+	e.reg().Observations, e.at.Marks = nil, nil
+	e.forgetAttributesByHand()
 	e.reply(now, d, exchange.Answer{Code: coap.Deleted, Format: lwm2m.FormatNone}, fx)
 	fx.notice(Deregistered, e.name(), "")
 	e.tell(now, lifecycle.DeRegistration, "by the device", fx)

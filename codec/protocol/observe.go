@@ -8,57 +8,45 @@ import (
 	"dormouse/codec/query"
 )
 
-// Observation is a path that the server observes by itself, with the notification
-// attributes of its mapping.
-type Observation struct {
-	Path       lwm2m.Path
-	Attributes []query.Attribute
+// Marked is an object of a device that has instances, and resources that are marked autoObserve.
+type Marked struct {
+	Object    uint16
+	Instances []uint16
+	Resources []MarkedResource
 }
 
-// Observed are the paths to observe on a device that registered with this list, ascending:
-// what is marked autoObserve, each at the coarsest path that it takes. One resource of one
-// instance is observed itself, several of an instance with the instance, and those of
-// several instances with the object. Where one has attributes, each resource of that object
-// is observed itself: thresholds hold for resources alone, and no value must come twice.
-func (s *Set) Observed(list link.ObjectList, enabler lwm2m.Version) (out []Observation) {
+// MarkedResource is a resource that the server observes by itself in each instance.
+type MarkedResource struct {
+	ID         uint16
+	Attributes []query.Attribute // of its mapping
+	Unit       bool              // it is not marked itself: marked resources take their unit from it
+}
+
+// Marked returns what to observe on a device that registered with this list, ascending.
+func (s *Set) Marked(list link.ObjectList, enabler lwm2m.Version) (out []Marked) {
 	if len(s.observes) == 0 {
 		return nil // most devices register under such a set
 	}
 	for i := 0; i < len(list.Objects); {
-		object := list.Objects[i].Path.Object()
-		if !s.observes[object] {
+		m := Marked{Object: list.Objects[i].Path.Object()}
+		if !s.observes[m.Object] {
 			i++
 			continue
 		}
-		var instances []lwm2m.Path
-		for ; i < len(list.Objects) && list.Objects[i].Path.Object() == object; i++ {
+		for ; i < len(list.Objects) && list.Objects[i].Path.Object() == m.Object; i++ {
 			if list.Objects[i].Path.Len() == 2 {
-				instances = append(instances, list.Objects[i].Path)
+				m.Instances = append(m.Instances, list.Objects[i].Path.Instance())
 			}
 		}
-		wanted := s.wanted(object, link.VersionOf(object, list.Version(object), enabler))
-		switch {
-		case len(wanted) == 0 || len(instances) == 0:
-		case len(instances)*len(wanted) == 1 || slices.ContainsFunc(wanted, hasAttributes):
-			for _, instance := range instances {
-				for _, r := range wanted {
-					out = append(out, Observation{instance.Child(r.ID), r.Mapping.Attributes})
-				}
-			}
-		case len(instances) > 1:
-			out = append(out, Observation{Path: lwm2m.NewPath(object)})
-		default:
-			out = append(out, Observation{Path: instances[0]})
+		m.Resources = s.markedResources(m.Object, link.VersionOf(m.Object, list.Version(m.Object), enabler))
+		if len(m.Instances) > 0 && len(m.Resources) > 0 {
+			out = append(out, m)
 		}
 	}
 	return out
 }
 
-func hasAttributes(r Resource) bool { return len(r.Mapping.Attributes) > 0 }
-
-// wanted are the resources of an object that are marked autoObserve, and the one from which
-// they take their unit.
-func (s *Set) wanted(object uint16, v lwm2m.Version) (list []Resource) {
+func (s *Set) markedResources(object uint16, v lwm2m.Version) (list []MarkedResource) {
 	p := s.Protocol(object, v)
 	if p == nil {
 		return nil
@@ -66,10 +54,40 @@ func (s *Set) wanted(object uint16, v lwm2m.Version) (list []Resource) {
 	units := slices.ContainsFunc(p.list, func(r Resource) bool { return r.Mapping != nil && r.Mapping.AutoObserve && r.Mapping.UnitFromDevice })
 	for _, r := range p.list {
 		if r.Mapping != nil && r.Mapping.AutoObserve {
-			list = append(list, r)
+			list = append(list, MarkedResource{ID: r.ID, Attributes: r.Mapping.Attributes})
 		} else if units && r.ID == SensorUnits {
-			list = append(list, Resource{Resource: r.Resource, Mapping: &Mapping{}})
+			list = append(list, MarkedResource{ID: r.ID, Unit: true})
 		}
 	}
 	return list
 }
+
+// Observation is a path that the server observes by itself, with the notification
+// attributes of its mapping.
+type Observation struct {
+	Path       lwm2m.Path
+	Attributes []query.Attribute
+}
+
+// Observed are the paths to observe on a device that refuses nothing, ascending: the object for
+// several instances, the instance for several resources, and each resource of an object in which
+// one has attributes. The server itself plans from Marked, and heeds what the device refuses.
+func (s *Set) Observed(list link.ObjectList, enabler lwm2m.Version) (out []Observation) {
+	for _, m := range s.Marked(list, enabler) {
+		switch {
+		case len(m.Instances)*len(m.Resources) == 1 || slices.ContainsFunc(m.Resources, hasAttributes):
+			for _, instance := range m.Instances {
+				for _, r := range m.Resources {
+					out = append(out, Observation{lwm2m.NewPath(m.Object, instance, r.ID), r.Attributes})
+				}
+			}
+		case len(m.Instances) > 1:
+			out = append(out, Observation{Path: lwm2m.NewPath(m.Object)})
+		default:
+			out = append(out, Observation{Path: lwm2m.NewPath(m.Object, m.Instances[0])})
+		}
+	}
+	return out
+}
+
+func hasAttributes(r MarkedResource) bool { return len(r.Attributes) > 0 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strconv"
 
 	"dormouse/actors/access"
 	"dormouse/actors/command"
@@ -53,7 +54,10 @@ func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer
 	for _, a := range found.Attributes {
 		body = jsontext.AppendString(jsontext.AppendMember(body, a.Path.String()), a.Text)
 	}
-	return answer{status: http.StatusOK, media: mediaDeviceObjects, body: append(body, '}', '}')}, nil
+	observed, err := json.Marshal(append([]backend.AutoObserved{}, found.AutoObserved...))
+	body = append(jsontext.AppendMember(append(body, '}'), "autoObserved"), observed...)
+	body = strconv.AppendInt(jsontext.AppendMember(body, "markedResources"), int64(found.Marked), 10)
+	return answer{status: http.StatusOK, media: mediaDeviceObjects, body: append(body, '}')}, err
 }
 
 func (s *site) listCommands(http.ResponseWriter, *http.Request) (answer, error) {

@@ -101,7 +101,7 @@ var devicePages = map[string]page{
 	"DELETE " + agent + "/deviceRegistration/{id...}":               {does: "Delete a device with its keys, measurements, events, alarms and operations"},
 	"GET " + agent + "/postOperations":                              {does: "Show the commands that run on each device after a full registration", answer: "PostOperations"},
 	"PUT " + agent + "/postOperations":                              {does: "Have commands run on each device after a full registration, a line each; an empty text is none. A dry run lists what is wrong with which line", query: "dryRun", body: "PostOperations", example: `{"text":"write /1/0/3 60\nread /3/0"}`, answer: "PostOperations"},
-	"GET " + agent + "/devices/{id}/objects":                        {does: "List the objects that a device registered, with their definitions", query: "objectId withResources", answer: "DeviceObjects"},
+	"GET " + agent + "/devices/{id}/objects":                        {does: "List the objects that a device registered, with their definitions, and how each resource that is marked autoObserve is observed", query: "objectId withResources", answer: "DeviceObjects"},
 	"GET " + agent + "/commands":                                    {does: "List the commands that devices can be sent", answer: "Commands"},
 	"POST " + agent + "/commands":                                   {does: "Check a text of commands; nothing is sent", body: "PostOperations", example: `{"text":"read /3/0\nwrite /1/0/3"}`, status: http.StatusOK, answer: "CheckedCommands"},
 	"GET " + agent + "/devices/{id}/rhythm":                         {does: "When a device was heard, and when it checks in next", answer: "Rhythm"},

@@ -68,6 +68,26 @@ type Devices interface {
 type DeviceObjects struct {
 	Objects    []protocol.Listed
 	Attributes []PathAttributes
+	// AutoObserved are the resources that the device's types mark autoObserve, in the order of
+	// their paths: the first MaxAutoObserved of Marked.
+	AutoObserved []AutoObserved
+	Marked       int
+}
+
+// MaxAutoObserved bounds DeviceObjects.AutoObserved.
+const MaxAutoObserved = 4096
+
+// AutoObserved says how a marked resource is observed, or why it is not.
+type AutoObserved struct {
+	Path  string `json:"path"`
+	State string `json:"state"` // OBSERVED, WAITING, REFUSED, NO_ROOM or CANCELED
+	Via   string `json:"via"`   // the path that is observed, or asked for
+	Text  string `json:"text"`  // all of it in sentences
+
+	Attributes         string `json:"attributes,omitempty"`         // in force on Via
+	UnsharedAttributes string `json:"unsharedAttributes,omitempty"` // not in force, because Via has other resources too
+	RefusedAttributes  string `json:"refusedAttributes,omitempty"`
+	NextTry            string `json:"nextTry,omitempty"` // the end of the pause after a refusal
 }
 
 // PathAttributes are those of a path, as pmin=60&pmax=600.

@@ -80,6 +80,23 @@ func TestObjects(t *testing.T) {
 	w.until("the end of the observation", `document.getElementById("b-5700").getAttribute("aria-pressed") === "false"`)
 }
 
+func TestMarkedResources(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	n.types(t, definition(3303, "Temperature", "5700 Sensor Value|R|Float|", "5601 Min Measured Value|R|Float|"))
+	n.becomes(t, "3303/resources/5700", `{"measurement":{"type":"t","series":"t.T"},"autoObserve":true,"attributes":"pmin=5"}`)
+	n.becomes(t, "3303/resources/5601", `{"measurement":{"type":"t","series":"t.Min"},"autoObserve":true}`)
+	d := n.device(t, "meter")
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit(n.page(t, d))
+	w.within("unobserved", "/3303/0/5601")
+	w.press("/3303/0/5601")
+	w.row("5700", "Observed alone.")
+	w.row("5601", "Not observed: the device answers 4.04 Not Found.")
+	w.until("a button that does not say observed", `document.getElementById("b-5601").getAttribute("aria-pressed") === "false"`)
+}
+
 // A command waits while the device sleeps, and is done when it wakes; one is taken back.
 func TestAsleep(t *testing.T) {
 	t.Parallel()

@@ -206,6 +206,13 @@ func (p *people) showDevice() error {
 	for _, member := range said {
 		fmt.Fprintf(p.Out, "%s: %s\n", member.Name, member.Raw)
 	}
+	var objects struct{ AutoObserved []struct{ Path, Text string } }
+	if err := p.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), "objects"), nil, &objects); err != nil && statusOf(err) != http.StatusNotFound {
+		return err
+	}
+	for _, marked := range objects.AutoObserved {
+		fmt.Fprintf(p.Out, "%s: %q\n", marked.Path, marked.Text)
+	}
 	return nil
 }
 

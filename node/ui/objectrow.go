@@ -36,7 +36,8 @@ type objectRow struct {
 	Observe, Observed     bool
 	Since                 words.Moment
 	Conditions            string
-	Says                  string // the conditions in words
+	Says                  string     // the conditions in words
+	Marked                *shownFate // how it is observed, if its type marks it
 	Form                  *objectForm
 	definition            objectResource
 }
@@ -49,6 +50,7 @@ type shownFrom struct {
 	values     []lastValue
 	asked      []operation
 	attributes map[string]string
+	marked     []autoObserved
 	clock      words.Clock
 }
 
@@ -75,7 +77,7 @@ func objectOf(f *shownFrom) *shownObject {
 	}
 	for _, r := range f.resources() {
 		row := f.row(&r, newest)
-		if len(f.values) > 0 && len(row.Values) == 0 && row.Fate == nil && !row.Run && !row.Observed {
+		if len(f.values) > 0 && len(row.Values) == 0 && row.Fate == nil && !row.Run && !row.Observed && row.Marked == nil {
 			o.More = append(o.More, row)
 		} else {
 			o.Rows = append(o.Rows, row)
@@ -111,8 +113,8 @@ func (f *shownFrom) row(r *objectResource, newest time.Time) objectRow {
 		Read: r.does("R"), Write: r.does("W"), Run: r.does("E"), Observe: r.does("R"),
 		Fate: fateAt(f.asked, path, f.clock), Conditions: f.attributes[path.String()],
 	}
-	row.Says = conditionsInWords(row.Conditions)
-	if since := f.observed(path); since != nil {
+	row.Says, row.Marked = conditionsInWords(row.Conditions), markedAt(f.marked, path, f.clock)
+	if since := f.observed(path); since != nil && (row.Marked == nil || row.Marked.Kind == "") {
 		row.Observed, row.Since = true, f.clock.Moment(*since)
 	}
 	for _, v := range f.values {
@@ -135,7 +137,7 @@ func (f *shownFrom) row(r *objectResource, newest time.Time) objectRow {
 // observed says since when a path is observed by itself, nil where it is not.
 func (f *shownFrom) observed(at lwm2m.Path) *time.Time {
 	for i := range f.device.Registration.Observations {
-		if o := &f.device.Registration.Observations[i]; !o.Composite && len(o.Paths) == 1 && o.Paths[0] == at.String() {
+		if o := &f.device.Registration.Observations[i]; !o.Composite && len(o.Paths) == 1 && o.Paths[0] == at.String() && !o.Since.IsZero() {
 			return &o.Since
 		}
 	}

@@ -28,6 +28,7 @@ const besideObjects = 25
 type objectsPage struct {
 	Top        *deviceTop
 	Tree       []treeItem
+	Unobserved []unobserved // of all its objects
 	Object     *shownObject // nil for a device without objects
 	Operations []toldOperation
 	CanAsk     bool
@@ -44,8 +45,9 @@ type treeItem struct {
 
 // browsed are the objects of a device, as the API lists them.
 type browsed struct {
-	Objects    []browsedObject
-	Attributes map[string]string
+	Objects      []browsedObject
+	Attributes   map[string]string
+	AutoObserved []autoObserved
 }
 
 type browsedObject struct {
@@ -91,14 +93,15 @@ func showObjects(v *visit) (view, error) {
 			p.Operations = append(p.Operations, tell(&asked[i], v.clock))
 		}
 	}
-	p.Tree = treeOf(found.Objects, top.Device.ID, at)
+	p.Tree, p.Unobserved = treeOf(found.Objects, top.Device.ID, at), unobservedOf(found.AutoObserved, top.Device.ID, v.clock)
 	if here := slices.IndexFunc(found.Objects, func(o browsedObject) bool { return o.ObjectID == int(at.Object()) }); here >= 0 && !at.IsRoot() {
 		values, err := v.valuesBelow(top.Device.ID, at)
 		if err != nil {
 			return view{}, err
 		}
 		p.Object = objectOf(&shownFrom{
-			device: top.Device, object: &found.Objects[here], at: at, values: values, asked: asked, attributes: found.Attributes, clock: v.clock,
+			device: top.Device, object: &found.Objects[here], at: at, values: values, asked: asked, attributes: found.Attributes,
+			marked: found.AutoObserved, clock: v.clock,
 		})
 		if p.CanAsk {
 			p.Object.open(v, &found.Objects[here], values)

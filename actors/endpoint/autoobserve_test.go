@@ -11,6 +11,26 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
+// What people have set of a path's attributes, and the device's refusals, are stored from the third level on.
+func TestPlanInTheRecord(t *testing.T) {
+	r := Registration{
+		Name: "a", Created: at, Settings: Settings{Format: lwm2m.FormatNone},
+		Attributes: []Attributes{{Path: path(t, "/3/0/9"), Text: "pmin=5&pmax=9", byHand: "pmax=9&st"}},
+	}
+	second := hex.EncodeToString(r.AppendAt(format.Second, nil))
+	r.learn().observe.Alarms[0] = 7
+	third := r.AppendAt(format.Third, nil)
+	if got, want := hex.EncodeToString(third), second+"1803070000"+"19110300030000000909706d61783d39267374"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+	if got, err := ParseRegistration(third); err != nil || !reflect.DeepEqual(got, &r) {
+		t.Errorf("%+v, %v", got, err)
+	}
+	if got := hex.EncodeToString(r.AppendAt(format.Second, nil)); got != second {
+		t.Errorf("at the second level %s, want %s", got, second)
+	}
+}
+
 // TestByItself: what the server does by itself is marked, from the second level on.
 func TestByItself(t *testing.T) {
 	r := Registration{

@@ -1,0 +1,62 @@
+package autoobserve
+
+import (
+	"encoding/binary"
+
+	"dormouse/actors/observe"
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+)
+
+const (
+	flagResolved byte = 1 << iota
+	flagRead
+)
+
+// Append appends the stored form (docs/formats/endpoint.md), nothing for an empty History.
+func (h *History) Append(dst []byte) []byte {
+	if h.IsEmpty() {
+		return dst
+	}
+	for _, sum := range h.Alarms {
+		dst = binary.AppendUvarint(dst, uint64(sum))
+	}
+	dst = binary.AppendUvarint(dst, uint64(len(h.Refusals)))
+	for i := range h.Refusals {
+		r := &h.Refusals[i]
+		var flags byte
+		if r.Resolved {
+			flags |= flagResolved
+		}
+		if r.Read {
+			flags |= flagRead
+		}
+		dst = append(dst, byte(r.Kind), byte(r.Reason), byte(r.Code), flags, byte(min(r.Tries, 255)))
+		dst = binary.AppendUvarint(dst, uint64(r.Held))
+		dst = wire.AppendTime(wire.AppendTime(dst, r.At), r.Next)
+		dst = wire.AppendText(lwm2m.AppendPath(dst, r.Path), r.Text)
+	}
+	return h.Cancels.Append(dst)
+}
+
+// Parse reads what Append wrote, to the end of f.
+func Parse(f *wire.Fields) History {
+	h := History{Alarms: [2]uint32{uint32(f.Uvarint()), uint32(f.Uvarint())}}
+	n := f.Uvarint()
+	if n > uint64(f.Len()) {
+		f.Fail()
+		return History{}
+	}
+	for range n {
+		r := Refusal{Key: Key{Kind: Kind(f.Byte())}, Reason: Reason(f.Byte()), Code: coap.Code(f.Byte())}
+		flags := f.Byte()
+		r.Resolved, r.Read = flags&flagResolved != 0, flags&flagRead != 0
+		r.Tries, r.Held = int(f.Byte()), int(min(f.Uvarint(), observe.MaxObservations))
+		r.At, r.Next = f.Time(), f.Time()
+		r.Path, r.Text = f.Path(), f.Text()
+		h.Refusals = append(h.Refusals, r)
+	}
+	h.Cancels = observe.Parse(f)
+	return h
+}
