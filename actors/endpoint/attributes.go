@@ -122,6 +122,7 @@ func (e *Endpoint) wantAttributes(now time.Time, a *Attributes, planned []query.
 	history, byHand, held := e.reg().history(), a.setByHand(), attributes(a.Text)
 	want := history.Offer(a.Path, autoobserve.Combine(planned, byHand))
 	if write := history.Replace(a.Path, held, want); !autoobserve.Same(write, held) {
+		a.onDevice = !a.Pending && len(held) > 0 && history.Refused(autoobserve.AttributesKey(a.Path, held)) == nil
 		a.set(write, byHand)
 		a.Pending = true
 	}
@@ -173,17 +174,28 @@ func (e *Endpoint) forgetAttributesByHand() {
 
 // attributesTask sets the attributes of a path. Those to remove get a request of their own first,
 // so that they go also if the device refuses the new ones.
+//
+// Anjay Lite takes a removal for a path without attributes as the largest value: after a bare pmin
+// it never notifies. So if the path may have none, the server first sets pmin=0 there.
 type attributesTask struct {
 	outgoing
-	sent Attributes // the registration may have others when the answer comes
+	sent     Attributes // the registration may have others when the answer comes
+	prepares bool       // it sets pmin=0
 }
 
 func (e *Endpoint) restoreAttributes(now time.Time, i int, fx *Effects) {
 	a := &e.reg().Attributes[i]
-	t, write := &attributesTask{sent: *a}, a.removals()
-	if len(write) == 0 {
+	t, write := &attributesTask{}, a.removals()
+	switch {
+	case len(write) == 0:
 		write = attributes(a.Text)
+	case !a.onDevice:
+		t.prepares, write = true, []query.Attribute{{Name: "pmin", Value: "0"}}
+		a.set(autoobserve.WithRemoval(attributes(a.Text), "pmin"), a.setByHand())
+		e.saveRegistration = true
 	}
+	a.onDevice = false
+	t.sent = *a
 	t.request = command.AttributesRequest(e.device(now), a.Path, write)
 	t.request.Token = e.newToken()
 	e.ask(now, t, fx)
@@ -197,12 +209,17 @@ func (t *attributesTask) answered(e *Endpoint, now time.Time, r *exchange.Result
 	a, values, refusal := &e.reg().Attributes[i], attributes(t.sent.Values()), judgeRefusal(now, r)
 	refusal.Key = autoobserve.AttributesKey(a.Path, values)
 	e.saveRegistration = true
-	switch {
-	case len(a.removals()) > 0: // they are tried once
+	accepted := r.Outcome == exchange.Answered && r.Response.Code.IsSuccess()
+	switch periods := autoobserve.Periods(a.removals()); {
+	case t.prepares && accepted:
+		a.onDevice = true
+	case !t.prepares && !accepted && len(periods) > 0 && len(periods) < len(a.removals()): // it may not know the others
+		a.set(append(periods, values...), a.setByHand())
+	case len(a.removals()) > 0: // whatever the answer is
 		a.set(values, a.setByHand())
 		a.Pending = len(values) > 0
 		e.reg().Attributes = slices.DeleteFunc(e.reg().Attributes, Attributes.isEmpty)
-	case r.Outcome == exchange.Answered && r.Response.Code.IsSuccess():
+	case accepted:
 		a.Pending = false
 		e.reg().history().Accepted(now, refusal.Key, 0)
 	default:

@@ -210,6 +210,16 @@ func TestOldObservationGoesOnUntilItIsReplaced(t *testing.T) {
 	c.expectRequests("observe /o/0 2.05", "cancel /o/0/1 2.05", "writeattr /o/0/1 pmin 2.04")
 }
 
+func TestRemovalAfterAReboot(t *testing.T) {
+	c := newSmallClient(t, bounds{}, 1, "1:st=5")
+	c.register()
+	c.log = nil
+	c.define(marks("1"))
+	c.reboot()
+	c.expectRequests("writeattr /o/0/1 pmin=0 2.04", "writeattr /o/0/1 pmin&st 2.04", "observe /o/0/1 2.05")
+	c.expect("/o/0/1", "")
+}
+
 func TestAttributesByHandAndByType(t *testing.T) {
 	c := newSmallClient(t, bounds{}, 1, "1:pmin=2&st=0.5")
 	c.register()
@@ -332,9 +342,11 @@ func playRandomDevice(t *testing.T, seed uint64) {
 	for step := 0; step < 20 && !t.Failed(); step++ {
 		switch random.IntN(8) {
 		case 0:
-			c.register()
+			[]func(){c.register, c.reboot}[random.IntN(2)]()
 		case 1:
-			c.define(marks(marked()))
+			if c.define(marks(marked())); random.IntN(3) == 0 {
+				c.reboot()
+			}
 		case 2:
 			c.instances = min(c.instances+1, 6)
 		case 3:

@@ -238,7 +238,7 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 		r.Observations[i].Pending = true
 	}
 	for i := range r.Attributes {
-		r.Attributes[i].Pending = r.Attributes[i].Text != ""
+		r.Attributes[i].Pending, r.Attributes[i].onDevice = r.Attributes[i].Text != "", false
 	}
 	e.at.Marks, e.attributesAt = make([]observe.Mark, len(r.Observations)), 0
 	e.saveRegistration = true

@@ -82,6 +82,8 @@ type Attributes struct {
 	Auto    bool // nobody asked for them: they are those of an observation that is Auto
 
 	byHand string // what people have set; "" where that is all of Text, or nothing
+	// onDevice says that the device surely has attributes on the path. It is not stored.
+	onDevice bool
 }
 
 // Location is the current one.

@@ -29,7 +29,7 @@ type bounds struct {
 }
 
 // smallClient has instances of the reporter's object with the resources 1 to 3. It answers each
-// request at once, and keeps its attributes when it registers.
+// request at once, and keeps its attributes when it registers, unless it has rebooted.
 type smallClient struct {
 	*reporter
 	bounds
@@ -37,6 +37,7 @@ type smallClient struct {
 	observers  map[string]lwm2m.Path // by token
 	attributes map[lwm2m.Path]map[string]string
 	served     int
+	commanded  bool // the next request is a person's
 	log        []served
 }
 
@@ -85,6 +86,11 @@ func (c *smallClient) register() {
 	c.serve()
 }
 
+func (c *smallClient) reboot() {
+	clear(c.attributes)
+	c.register()
+}
+
 func (c *smallClient) update() {
 	c.message(`CON POST mid=# token=a1 path=rd/$loc payload=%s`, c.links())
 	c.serve()
@@ -92,6 +98,7 @@ func (c *smallClient) update() {
 
 func (c *smallClient) do(text string) {
 	c.command("submit", text)
+	c.commanded = true
 	c.serve()
 }
 
@@ -119,6 +126,7 @@ func (c *smallClient) serve() {
 		}
 		p, _ := lwm2m.ParsePath("/" + fields["path"])
 		verb, answer := c.handleRequest(request, p, fields)
+		c.commanded = false
 		code, _, _ := strings.Cut(answer, " ")
 		text := strings.Join(strings.Fields(fmt.Sprint(verb, " ", p, " ", fields["query"], " ", code)), " ")
 		c.log = append(c.log, served{c.now, p, text, code[0] != '2' || verb == "observe" && !strings.Contains(answer, "observe=")})
@@ -194,6 +202,9 @@ func (c *smallClient) writeAttributes(p lwm2m.Path, query string) string {
 		}
 		if held[name] = value; !assigned {
 			delete(held, name)
+		}
+		if !assigned && c.attributes[p] == nil && !c.commanded { // as Anjay Lite
+			held[name] = "4294967295"
 		}
 	}
 	pmin, _ := strconv.Atoi(held["pmin"])

@@ -35,6 +35,9 @@ func Values(list []query.Attribute) []query.Attribute {
 	return filter(list, func(a query.Attribute) bool { return !a.Remove })
 }
 
+// Periods returns pmin and pmax of a list.
+func Periods(list []query.Attribute) []query.Attribute { return only(list, periodNames) }
+
 func filter(list []query.Attribute, keep func(query.Attribute) bool) (kept []query.Attribute) {
 	for _, a := range list {
 		if keep(a) {
@@ -68,7 +71,7 @@ func period(list []query.Attribute, name string) (seconds uint64) {
 func Combine(weaker, stronger []query.Attribute) []query.Attribute {
 	list, resource := query.MergeAttributes(weaker, stronger), lwm2m.NewPath(0, 0, 0)
 	if len(weaker) > 0 && len(stronger) > 0 && query.CheckAttributes(resource, list) != nil {
-		list = query.MergeAttributes(only(weaker, periodNames), stronger)
+		list = query.MergeAttributes(Periods(weaker), stronger)
 	}
 	if most := period(list, "pmax"); most == 0 || most >= period(list, "pmin") {
 		return list
@@ -149,7 +152,7 @@ func (h *History) Replace(p lwm2m.Path, earlier, want []query.Attribute) (write 
 	held := earlier
 	if r := h.Refused(AttributesKey(p, earlier)); r != nil && r.Reason == Rejected {
 		// The device would refuse to remove what it does not know.
-		held = append(Except(earlier, Values(earlier)), only(Values(earlier), periodNames)...)
+		held = append(Except(earlier, Values(earlier)), Periods(Values(earlier))...)
 	}
 	for _, a := range held {
 		if index(want, a.Name) < 0 {
@@ -159,6 +162,14 @@ func (h *History) Replace(p lwm2m.Path, earlier, want []query.Attribute) (write 
 	write = append(write, want...)
 	first := only(write, firstAttributes)
 	return append(first, Except(write, first)...)
+}
+
+// WithRemoval returns a write that removes an attribute, unless it names that already.
+func WithRemoval(write []query.Attribute, name string) []query.Attribute {
+	if index(write, name) >= 0 {
+		return write
+	}
+	return append([]query.Attribute{{Name: name, Remove: true}}, write...)
 }
 
 // SetByHand applies a person's Write-Attributes to what people have set on a path before. A bare
