@@ -201,6 +201,7 @@ func (s *Session) begin(now time.Time, d *Datagram, c *Config, format lwm2m.Form
 		Name: s.r.Name, Phase: Running, Started: now, Path: d.Path, Sealed: d.Sealed,
 		Format: format, Serial: c.Serial, Message: s.mids.Last, Known: s.r.Known,
 	}
+	s.keyless = false
 	s.config, s.plan, s.read, s.tried, s.pause, s.again, s.save = c, nil, nil, nil, time.Time{}, false, true
 }
 

@@ -92,8 +92,12 @@ func (s *Session) compose(t *step) (exchange.Request, error) {
 	var err error
 	switch {
 	case t.method == coap.PUT:
+		nodes := t.nodes
+		if s.keyless {
+			nodes = withoutKeys(nodes)
+		}
 		q.Format = s.r.Format
-		q.Payload, err = content.Append(nil, s.r.Format, t.path, t.nodes, options(false))
+		q.Payload, err = content.Append(nil, s.r.Format, t.path, nodes, options(false))
 	case t.method == coap.GET && t.path.IsRoot():
 		q.Accept = lwm2m.FormatLink
 	case t.method == coap.GET:
@@ -261,6 +265,9 @@ func (s *Session) done(t *step, r *exchange.Result, fx *Effects) {
 		ok = true // it is not there
 	case t.method == coap.PUT && (code == coap.UnsupportedContentFormat || code == coap.BadRequest) && s.nextFormat():
 		return // the same again: 4.00 is what clients say of a format that they read wrongly, too
+	case (code.Class() == 5 || code == coap.NotFound) && !s.keyless && len(withoutKeys(t.nodes)) < len(t.nodes):
+		s.keyless = true
+		return
 	case t.method == coap.PUT && ok:
 		s.r.Taken = append(s.r.Taken, t.path)
 		if s.r.Found.version.IsZero() && s.r.Format != lwm2m.FormatTLV { // the other fallbacks came with 1.1
@@ -277,7 +284,7 @@ func (s *Session) done(t *step, r *exchange.Result, fx *Effects) {
 		s.notice(Refused, refused.String(), fx)
 	}
 	s.r.Step++
-	s.r.Resets = 0
+	s.r.Resets, s.keyless = 0, false
 }
 
 func (s *Session) readBack(t *step, m *coap.Message) bool {

@@ -48,6 +48,7 @@ type Session struct {
 	tried   []lwm2m.Format // of writes, that the device refused
 	pause   time.Time      // nothing is asked before
 	again   bool           // the request under way in the record may have left: it was loaded
+	keyless bool           // the step is tried again without its empty keys
 	packed  packMark
 	save    bool
 }

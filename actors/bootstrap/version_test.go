@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"strings"
 	"testing"
 
 	"dormouse/codec/coap"
@@ -68,5 +69,22 @@ func TestRepeatedAnswerIsAcknowledgedAfterARestart(t *testing.T) {
 			t.Errorf("answer %d gets %x", i, h.fx.Sends[0].Payload)
 		}
 		h.restart()
+	}
+}
+
+func TestClientWithoutSecurityGetsNoKeys(t *testing.T) {
+	for mode, want := range map[Mode]string{NoSec: "PUT /0/1", PSK: "PUT /1/0"} {
+		c := queueConfig()
+		c.Servers[0].Security = Security{Mode: mode, Identity: "id", Key: NewSecret([]byte("key"))}
+		h := newHand(t, c)
+		h.begin(1, "pct=110")
+		h.answer(coap.Content, "</0/0>")
+		h.want("after 5.00", h.answer(coap.InternalServerError, ""), want)
+		if mode == NoSec {
+			if payload := string(h.last.Payload); strings.Contains(payload, `"vd"`) || !strings.Contains(payload, "coap://a") {
+				t.Errorf("the second try has %s", payload)
+			}
+			h.want("after another 5.00", h.answer(coap.InternalServerError, ""), "PUT /1/0")
+		}
 	}
 }
