@@ -185,7 +185,7 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 func additionsOf(id string) string { return platform.ObjectsPath + "/" + id + "/childAdditions" }
 
 // upload streams a file into the inventory.
-func (f *firmwareCommand) upload(name string) (made madeObject, err error) {
+func (p *people) upload(name string) (made madeObject, err error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return made, err
@@ -194,7 +194,7 @@ func (f *firmwareCommand) upload(name string) (made madeObject, err error) {
 	if info, err := file.Stat(); err == nil && (info.IsDir() || info.Mode().IsRegular() && info.Size() == 0) {
 		return made, fmt.Errorf("%s is empty, or a directory", shown(name))
 	}
-	long := *f.api
+	long := *p.api
 	body, media := fileForm(filepath.Base(name), file)
 	long.http.Timeout, long.media = 0, media
 	response, err := long.stream(context.Background(), http.MethodPost, platform.BinariesPath, body)

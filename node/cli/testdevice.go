@@ -26,11 +26,17 @@ failure it prints what was expected, what came, and the messages byte by byte.
   dormouse test-device meter-1
   dormouse test-device meter-1 --write --reboot > report.txt
 
-DEVICE is the name of an endpoint, or an ID. Without --write and --reboot, no case changes
-the device. docs/test-device.md has the details.
+DEVICE is the name of an endpoint, or an ID. Without one of the first five flags, no case
+changes the device. docs/test-device.md has the details.
 
   --write         also run the cases that write and observe; they undo their changes
   --reboot        also run the cases that restart the device or take it offline
+  --firmware FILE also push this package to the device, and install it for good
+  --firmware-uri URI
+                  also have the device download a package, and install it for good
+  --bootstrap     also have the device bootstrap anew; this server must be its bootstrap server
+  --firmware-version TEXT
+                  what the device must show in /3/0/3 after an installation
   --case N,N      run only these cases, and those that they build on
   --list          list the cases
   --timeout DUR   how long to wait for an answer or a restart (2m)
@@ -46,6 +52,7 @@ the command line is wrong, 3 when the device does not answer, and 130 after Ctrl
 type deviceTest struct {
 	options             devicecheck.Options
 	list, verbose, json bool
+	firmware            string // the name of a file
 }
 
 // TestDevice runs `dormouse test-device` with the arguments behind it.
@@ -56,6 +63,10 @@ func TestDevice(args []string, system System) int {
 	err := system.run(name, append([]string{name}, args...), verbs, func(_ *people, flags *flag.FlagSet) {
 		flags.BoolVar(&t.options.Write, "write", false, "")
 		flags.BoolVar(&t.options.Reboot, "reboot", false, "")
+		flags.BoolVar(&t.options.Bootstrap, "bootstrap", false, "")
+		flags.StringVar(&t.firmware, "firmware", "", "")
+		flags.StringVar(&t.options.PackageURI, "firmware-uri", "", "")
+		flags.StringVar(&t.options.PackageVersion, "firmware-version", "", "")
 		flags.Func("case", "", t.addCases)
 		flags.DurationVar(&t.options.Timeout, "timeout", 2*time.Minute, "")
 		flags.DurationVar(&t.options.Tolerance, "tolerance", 2*time.Second, "")
@@ -79,16 +90,19 @@ func (t *deviceTest) addCases(list string) error {
 
 func (t *deviceTest) run(p *people) error {
 	o := &t.options
+	o.Package = t.firmware // it allows its cases, and gets its ID below
 	switch _, err := o.Select(); {
 	case t.list:
 		for _, c := range devicecheck.Cases {
-			fmt.Fprintf(p.Out, "%4d  LwM2M %v  %-8s  %s\n", c.ID, c.Since, c.Effect, c.Title)
+			fmt.Fprintf(p.Out, "%4d  LwM2M %v  %-14s  %s\n", c.ID, c.Since, c.Effect, c.Title)
 		}
 		return nil
 	case err != nil:
 		return wrong("%v", err)
 	case len(p.arguments) == 0:
 		return wrong("the device is missing")
+	case o.PackageVersion != "" && o.Package == "" && o.PackageURI == "":
+		return wrong("--firmware-version needs --firmware or --firmware-uri")
 	case o.Timeout <= 0:
 		return wrong("--timeout must be more than 0")
 	case o.Tolerance < time.Second || o.Tolerance > time.Minute || o.Tolerance%time.Second != 0:
@@ -106,6 +120,14 @@ func (t *deviceTest) test(d *testedDevice) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process
+	if t.firmware != "" {
+		file, err := d.upload(t.firmware)
+		if err != nil {
+			return err
+		}
+		t.options.Package = file.ID
+		defer d.removeFile(file.ID)
+	}
 	endRecording, err := d.record()
 	if err != nil {
 		return err

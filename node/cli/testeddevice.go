@@ -38,6 +38,13 @@ func (d *testedDevice) record() (end func() error, err error) {
 	return func() error { return set(false) }, set(true)
 }
 
+// removeFile deletes the package that the test has uploaded. A failure changes no verdict.
+func (d *testedDevice) removeFile(id string) {
+	if err := d.people.ask(http.MethodDelete, platform.BinariesPath+"/"+id, nil, nil); err != nil {
+		_ = d.say("dormouse test-device: the package stays on the server as file %s: %v", id, err)
+	}
+}
+
 // Messages reads the message log.
 func (d *testedDevice) Messages(n int) ([]trace.Explained, error) {
 	var page struct{ Messages []trace.Explained }

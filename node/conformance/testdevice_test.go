@@ -3,6 +3,8 @@ package conformance
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -55,7 +57,13 @@ func TestTestDeviceCommand(t *testing.T) {
 	expect(c.name+" --tolerance 10ms", cli.Usage, "whole seconds")
 	expect("", cli.Usage, "the device is missing")
 	expect("nobody", cli.Failed, "no device has")
-	expect("--list", cli.Done, "--reboot  Rebooting the device")
+	expect("--list", cli.Done, "--reboot        Rebooting the device")
+	expect(c.name+" --case 770", cli.Usage, "case 770 needs --firmware")
+	expect(c.name+" --firmware-version 2.0", cli.Usage, "needs --firmware or --firmware-uri")
+	image := filepath.Join(t.TempDir(), "image.bin")
+	expect(c.name+" --case 755 --firmware "+image, cli.Failed, "no such file")
+	check(t, os.WriteFile(image, make([]byte, 3000), 0o600))
+	expect(c.name+" --case 755 --firmware "+image, cli.Done, "2 passed, 0 failed, 0 skipped")
 	c.switchOff()
 	expect(c.name+" --timeout 100ms", cli.Waits, "does not answer within 100ms")
 	check(t, c.logHas(`"recording":false`))

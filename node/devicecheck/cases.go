@@ -21,11 +21,17 @@ const (
 	Reads   Effect = ""
 	Writes  Effect = "--write"  // values, attributes or observations, which it undoes
 	Reboots Effect = "--reboot" // or could take a faulty device out of service
+
+	// These change the device for good.
+	Pushes     Effect = "--firmware"
+	Pulls      Effect = "--firmware-uri"
+	Bootstraps Effect = "--bootstrap"
 )
 
 var v10, v11, v12 = lwm2m.V1_0, lwm2m.V1_1, lwm2m.V1_2
 
-// Cases are all cases in the order in which they run, the harmless ones first.
+// Cases are all cases in the order in which they run, the harmless ones first. The last
+// ones only judge the bootstrap that case 5 causes, or an earlier one.
 var Cases = []Case{
 	{101, "Initial registration", v10, Reads, 0, initialRegistration},
 	{104, "Registration update trigger", v10, Reads, 0, updateTrigger},
@@ -54,6 +60,10 @@ var Cases = []Case{
 	{801, "Location: query", v10, Reads, 0, queryObject("/6")},
 	{1200, "Cellular Connectivity: query", v10, Reads, 0, queryObject("/10")},
 	{2001, "Event Log: query", v11, Reads, 0, queryObject("/20")},
+	{306, "Send", v11, Reads, 0, sendOperation},
+	{311, "Send of what was asked for", v11, Reads, 306, sentValues},
+	{108, "Queue mode turned on", v11, Reads, 0, queueModeOn},
+	{109, "Behaviour in queue mode", v11, Reads, 0, queuedRead},
 
 	{227, "Write (replace) a resource", v10, Writes, 224, writeResource},
 	{102, "Registration update", v10, Writes, 227, newLifetime},
@@ -77,6 +87,7 @@ var Cases = []Case{
 	{305, "Cancel Observe-Composite", v11, Writes, 304, cancelComposite},
 	{312, "Observe with attributes", v12, Writes, 301, observeWithAttributes},
 	{313, "Attributes of an Observe before attached ones", v12, Writes, 312, overrideAttributes},
+	{307, "Muting Send", v11, Writes, 306, muteSend},
 	{651, "Device: access to resources", v10, Writes, 226, writeTimeZone},
 	{680, "Device: create an instance", v10, Writes, 0, createDevice},
 	{710, "Connectivity Monitoring: observe", v10, Writes, 301, observeObject("/4")},
@@ -89,4 +100,16 @@ var Cases = []Case{
 	{772, "Firmware error: nothing downloaded", v10, Reboots, 751, installNothing},
 	{103, "De-registration", v10, Reboots, 0, disable},
 	{241, "Rebooting the device", v10, Reboots, 0, reboot},
+
+	{755, "Firmware Update: set Package", v10, Pushes, 751, setPackage(push)},
+	{760, "Firmware Update: observe State", v10, Pushes, 755, observeFirmwareState},
+	{756, "Firmware Update: set Package URI", v10, Pulls, 751, setPackage(pull)},
+	{778, "Firmware error: result 7, invalid URI", v10, Pulls, 756, invalidURI},
+	{770, "Firmware update by push", v10, Pushes, 755, install(push)},
+	{771, "Firmware update by pull", v10, Pulls, 756, install(pull)},
+
+	{5, "Server-initiated bootstrap", v11, Bootstraps, 0, triggerBootstrap},
+	{0, "Client-initiated bootstrap", v10, Reads, 0, clientBootstrap},
+	{1, "Client-initiated bootstrap, full, PSK", v10, Reads, 0, securedBootstrap},
+	{4, "Bootstrap Delete", v10, Reads, 0, bootstrapDelete},
 }

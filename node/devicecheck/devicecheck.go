@@ -4,7 +4,8 @@
 //
 // It sends raw CoAP requests as operations, so the server's fallbacks hide no
 // fault. What a device says by itself is read from the server's message log. A
-// case undoes its changes, also when it fails or the run is interrupted.
+// case undoes its changes, also when it fails or the run is interrupted. Only an
+// installation of firmware and a bootstrap are for good.
 package devicecheck
 
 import (
@@ -33,6 +34,7 @@ type Registration struct {
 	Registered   bool
 	Version      string `json:"lwm2mVersion"`
 	SecurityMode string
+	QueueMode    bool
 	RootPath     string
 	Formats      []lwm2m.Format `json:"contentFormats"`
 	Objects      []string
@@ -55,6 +57,12 @@ type Answer struct {
 type Options struct {
 	Cases         []int // nil: all
 	Write, Reboot bool  // allow the cases with these effects
+	Bootstrap     bool  // likewise
+
+	// Package is the ID of a file of the server with firmware for the device, and PackageURI is
+	// where the device can download such firmware. Each allows the cases that install it.
+	Package, PackageURI string
+	PackageVersion      string // what /3/0/3 shows after the installation; "": it is not checked
 
 	Timeout time.Duration // for an answer, and for a device that restarts
 	// Tolerance is how early or late a notification may be, in whole seconds. The
@@ -65,7 +73,8 @@ type Options struct {
 }
 
 func (o *Options) allows(e Effect) bool {
-	return e == Reads || e == Writes && o.Write || e == Reboots && o.Reboot
+	return e == Reads || e == Writes && o.Write || e == Reboots && o.Reboot || e == Bootstraps && o.Bootstrap ||
+		e == Pushes && o.Package != "" || e == Pulls && o.PackageURI != ""
 }
 
 // Select returns the chosen cases and those that they build on, in their order.

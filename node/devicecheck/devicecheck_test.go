@@ -166,12 +166,12 @@ func TestCasesAreThoseOfTheConformancePage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen := map[int]bool{0: true}
+	seen := map[int]bool{}
 	for _, c := range Cases {
 		if row := fmt.Sprintf("| %d | %s | %v |", c.ID, c.Title, c.Since); !strings.Contains(string(page), row) {
 			t.Errorf("the page has no row %s", row)
 		}
-		if seen[c.ID] || !seen[c.after] {
+		if seen[c.ID] || c.after != 0 && !seen[c.after] {
 			t.Errorf("case %d stands twice, or before case %d", c.ID, c.after)
 		}
 		seen[c.ID] = true

@@ -43,11 +43,7 @@ func (t *test) watch(operation string, patience time.Duration, enough func([]tra
 		if log = t.logFrom(operation); over || len(log) > 0 && enough(log) {
 			break
 		}
-		select {
-		case <-time.After(pause):
-		case <-t.ctx.Done():
-			t.abort(t.ctx.Err())
-		}
+		t.pause(pause)
 	}
 	if len(log) == 0 && t.running() {
 		t.abort(errLogLost)

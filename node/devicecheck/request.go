@@ -29,10 +29,14 @@ func (t *test) send(r request) Answer {
 	if f := cmp.Or(r.Format, r.Accept); f != nil {
 		step += " as " + f.String()
 	}
+	return t.command(step, t.coapCommand(r))
+}
+
+func (t *test) coapCommand(r request) string {
 	r.URI = t.content().Root + r.URI
 	text, err := json.Marshal(r)
 	t.abort(err)
-	return t.command(step, "coap "+string(text))
+	return "coap " + string(text)
 }
 
 func (a Answer) is(codes ...coap.Code) bool {

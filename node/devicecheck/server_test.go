@@ -5,11 +5,15 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
+	"dormouse/actors/bootstrap"
 	"dormouse/actors/command"
 	simulated "dormouse/bench/device"
+	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
 	"dormouse/codec/content"
 	"dormouse/codec/exchange"
@@ -34,7 +38,34 @@ type memoryServer struct {
 	tokens       map[string][]byte // of observations, by their paths
 
 	commands []string
-	ignores  func(command string) bool // the device does not hear it
+	ignores  func(command string) bool       // the device does not hear it
+	spoils   func(*coap.Message) (lost bool) // changes each message of the device
+
+	session  *bootstrap.Session
+	secure   bool           // the log and the registration say that the device uses DTLS
+	woke     bool           // the device has sent a request since this was cleared
+	download *fota.Download // the last one that was served
+}
+
+// image is the package that devices get, by push and by pull.
+var image = append([]byte("version=2.0\n"), make([]byte, 3000)...)
+
+// Config makes the memoryServer the device's bootstrap server.
+func (s *memoryServer) Config(string) (*bootstrap.Config, error) {
+	plain := bootstrap.Security{Mode: bootstrap.NoSec}
+	return &bootstrap.Config{
+		Account: bootstrap.Account{Security: plain},
+		Servers: []bootstrap.Server{{URI: "coap://server.example", ShortID: 1, Lifetime: 86400, Security: plain}},
+	}, nil
+}
+
+func (s *memoryServer) toSession(m *coap.Message) {
+	var fx bootstrap.Effects
+	s.session.Handle(time.Now(), &bootstrap.Datagram{Message: *m}, &fx)
+	for _, send := range fx.Sends {
+		s.book.Add(1, 0, trace.Clean{Message: trace.Message{At: time.Now(), Bootstrap: true, Secure: s.secure, Raw: send.Payload}})
+		s.receive(s.device.Handle(time.Now(), send.Payload))
+	}
 }
 
 func newMemoryServer(t *testing.T, o simulated.Options) *memoryServer {
@@ -46,7 +77,11 @@ func newMemoryServer(t *testing.T, o simulated.Options) *memoryServer {
 		t: t, device: product.Client("sensor", 1, time.Now()), book: trace.NewBook(trace.MaxBytes),
 		tokens: map[string][]byte{}, ignores: func(string) bool { return false }, client: exchange.NewClient(exchange.Params{}),
 	}
-	s.catchUp()
+	s.session = bootstrap.New(&bootstrap.Env{Configs: s, Random: rand.Uint32}, 1, "sensor")
+	s.spoils = func(*coap.Message) bool { return false }
+	if s.catchUp(); o.Bootstrap != "" {
+		s.receive(s.device.Tick(s.device.Deadline())) // it registers a moment after its bootstrap
+	}
 	return s
 }
 
@@ -67,7 +102,13 @@ func (s *memoryServer) Messages(n int) (log []trace.Explained, err error) {
 	return log, nil
 }
 
-func (s *memoryServer) catchUp() { s.receive(s.device.Tick(time.Now())) }
+func (s *memoryServer) catchUp() {
+	s.receive(s.device.Tick(time.Now()))
+	if d := s.device.Download(); d != nil && d != s.download {
+		s.download = d
+		s.receive(s.device.Downloaded(time.Now(), fota.Piece{Of: d, Bytes: image, Last: true}))
+	}
+}
 
 func (s *memoryServer) Run(ctx context.Context, text string) (Answer, error) {
 	s.catchUp()
@@ -82,9 +123,16 @@ func (s *memoryServer) Run(ctx context.Context, text string) (Answer, error) {
 	}
 	s.result, s.client = nil, exchange.NewClient(exchange.Params{})
 	s.follow(s.client.Start(time.Now(), r, &s.mids, 0))
-	if s.result == nil {
-		<-ctx.Done()
-		return Answer{Operation: a.Operation}, nil
+	for s.result == nil { // the request waits for the device's next one
+		select {
+		case <-ctx.Done():
+			return Answer{Operation: a.Operation}, nil
+		case <-time.After(time.Second):
+		}
+		s.woke = false
+		if s.catchUp(); s.woke && s.client.Repeat() != nil {
+			s.send(s.client.Repeat())
+		}
 	}
 	m := s.result.Response
 	a.Code, a.Values.PayloadHex = m.Code.String(), hex.EncodeToString(m.Payload)
@@ -105,6 +153,10 @@ func (s *memoryServer) request(l command.Line) *exchange.Request {
 		return r
 	}
 	root, paths := s.registration.RootPath, fmt.Sprint(l.Paths)
+	if l.Verb == command.WriteBinary {
+		r.Method, r.Path, r.Format, r.Payload = coap.PUT, root+l.Paths[0].String(), lwm2m.FormatOpaque, image
+		return r
+	}
 	if r.Path = root + l.Paths[0].String(); len(l.Paths) > 1 {
 		r.Method, r.Path, r.Format = coap.FETCH, root, lwm2m.FormatSenMLCBOR
 		r.Payload, _ = content.AppendPaths(nil, r.Format, l.Paths, content.Options{Root: root})
@@ -139,10 +191,16 @@ func (s *memoryServer) send(m *coap.Message) {
 
 func (s *memoryServer) receive(datagrams [][]byte) {
 	for _, raw := range datagrams {
-		s.book.Add(1, 0, trace.Clean{Message: trace.Message{At: time.Now(), Device: true, Raw: raw}})
 		m := &coap.Message{}
-		s.must(coap.Parse(raw, m))
-		if m.Code.IsRequest() {
+		if s.must(coap.Parse(raw, m)); s.spoils(m) {
+			continue
+		}
+		raw, _ = m.Append(nil)
+		bootstraps := m.Path() == "bs" || s.session.Owns(m.Token)
+		s.book.Add(1, 0, trace.Clean{Message: trace.Message{At: time.Now(), Device: true, Bootstrap: bootstraps, Secure: s.secure, Raw: raw}})
+		if bootstraps {
+			s.toSession(m)
+		} else if m.Code.IsRequest() {
 			s.serve(m)
 		} else if out, mine := s.client.Handle(time.Now(), m, &s.mids); mine {
 			s.follow(out)
@@ -163,10 +221,14 @@ func (s *memoryServer) observes(token []byte) bool {
 
 func (s *memoryServer) serve(m *coap.Message) {
 	reply := exchange.Reply(m, exchange.Answer{Code: coap.Changed}, &s.mids)
+	s.woke = true
 	if m.Path() == "rd" {
 		list, err := link.ParseObjects(m.Payload)
 		s.must(err)
 		s.registration = Registration{Registered: true, Version: s.device.Version().String(), RootPath: list.Root, Formats: list.Formats}
+		if s.registration.QueueMode = slices.Contains(m.Queries(), "Q"); s.secure {
+			s.registration.SecurityMode = "PSK"
+		}
 		for _, o := range list.Objects {
 			s.registration.Objects = append(s.registration.Objects, o.Path.String())
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // maxSilences ends a run whose device has gone.
@@ -64,22 +65,39 @@ func (t *test) abort(err error) {
 	}
 }
 
-// command has the server carry out a command.
+// pause lets time pass.
+func (t *test) pause(d time.Duration) {
+	if !t.running() {
+		return
+	}
+	select {
+	case <-time.After(d):
+	case <-t.ctx.Done():
+		t.abort(t.ctx.Err())
+	}
+}
+
+// command has the server carry out a command. The device must answer it.
 func (t *test) command(step, command string) Answer {
+	a := t.try(step, command, t.options.Timeout)
+	if t.running() && a.Code == "" && (!a.Ended || a.Error != "") {
+		t.unanswered(a)
+	}
+	return a
+}
+
+// try is command for a device that may have a reason to be silent.
+func (t *test) try(step, command string, patience time.Duration) Answer {
 	if t.abort(t.ctx.Err()); !t.running() {
 		return Answer{}
 	}
-	ctx, cancel := context.WithTimeout(t.ctx, t.options.Timeout)
+	ctx, cancel := context.WithTimeout(t.ctx, patience)
 	defer cancel()
 	t.step = step
 	a, err := t.server.Run(ctx, command)
 	t.abort(errors.Join(err, t.ctx.Err()))
-	switch {
-	case !t.running():
-	case a.Code != "":
+	if t.running() && a.Code != "" {
 		t.first, t.last, t.silences = cmp.Or(t.first, a.Operation), a.Operation, 0
-	case !a.Ended || a.Error != "":
-		t.unanswered(a)
 	}
 	return a
 }

@@ -1,0 +1,49 @@
+package devicecheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/trace"
+)
+
+// queueModeOn judges how the device says that it sleeps. From LwM2M 1.1 on that is the
+// parameter Q of the Register, and no binding (OMA Core 6.2.1).
+func queueModeOn(t *test) {
+	t.need(t.registration.QueueMode, "queue mode")
+	p := t.account + "/7"
+	binding := t.read(p).at(p).Text()
+	t.expect(!strings.Contains(binding, "Q"), p+" without Q", fmt.Sprintf("%q", binding))
+}
+
+// queuedRead lets the device fall asleep and queues a Read. The device must send an Update
+// within its lifetime, and must answer the Read.
+func queuedRead(t *test) {
+	t.need(t.registration.QueueMode, "queue mode")
+	p := t.account + "/1"
+	lifetime := time.Duration(t.read(p).at(p).Int()) * time.Second
+	if lifetime <= 0 || lifetime > t.options.Timeout {
+		t.skip("needs a --timeout of at least its lifetime, %v", lifetime)
+	}
+	since := t.last
+	t.pause(exchange.MaxTransmitWait + t.options.Tolerance)
+	patience := lifetime + t.promptly()
+	a := t.try("GET "+p+" while it sleeps", t.coapCommand(request{Method: "GET", URI: p, Accept: &t.format}), patience)
+	updated := func(log []trace.Explained) bool {
+		return slices.ContainsFunc(log, func(x trace.Explained) bool { return x.What == "Update" })
+	}
+	if a.Code == "" {
+		patience = 0 // it has passed
+	}
+	t.expect(updated(t.watch(since, patience, updated)), "an Update", fmt.Sprintf("none within its lifetime, %v", lifetime))
+	t.expect(a.Code != "", "a response after its Update", "none")
+	if a.is(coap.ServiceUnavailable) { // the Read came before its Update was answered
+		t.read(p)
+		return
+	}
+	t.decode(a, t.format, p)
+}

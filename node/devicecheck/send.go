@@ -1,0 +1,103 @@
+package devicecheck
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/trace"
+)
+
+// No request makes a device send. These cases judge what it sends by itself.
+
+// sendsIn are the Sends of a log that the server has answered. Of one in blocks that is the last block.
+func sendsIn(log []trace.Explained) []trace.Explained {
+	return slices.DeleteFunc(slices.Clone(log), func(x trace.Explained) bool {
+		return x.What != "Send" || x.Code == "" || x.Code == coap.Continue.String()
+	})
+}
+
+// awaitSends returns the Sends since the last request, as soon as there are n.
+func (t *test) awaitSends(n int, patience time.Duration) []trace.Explained {
+	return sendsIn(t.watch(t.last, patience, func(log []trace.Explained) bool { return len(sendsIn(log)) >= n }))
+}
+
+// recordedSends returns those of the whole log, the newest first.
+func (t *test) recordedSends() []trace.Explained {
+	log, err := t.server.Messages(trace.Kept)
+	t.abort(err)
+	return sendsIn(log)
+}
+
+// sendOperation judges the newest Send. It waits long for one only if the case was asked for.
+func sendOperation(t *test) {
+	sends := t.recordedSends()
+	if len(sends) == 0 {
+		mute := t.account + "/23"
+		t.need(t.known.has(mute), "Mute Send, "+mute)
+		if t.read(mute).at(mute).Bool() {
+			t.skip("%s mutes its Send", mute)
+		}
+		patience := t.promptly()
+		if t.options.Cases != nil {
+			patience = t.options.Timeout
+		}
+		if sends = t.awaitSends(1, patience); len(sends) == 0 {
+			t.skip("no Send within %v; --case 306 waits for --timeout", patience)
+			return
+		}
+	}
+	x := sends[0]
+	t.step, t.first, t.result.Exchanges = "Send", "", sends[:1]
+	m := parse(x.Messages[0])
+	formats := []lwm2m.Format{lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLCBOR}
+	if !t.version.Less(v12) {
+		formats = append(formats, lwm2m.FormatLwM2MCBOR)
+	}
+	t.expect(m.Type == coap.Confirmable, "a Confirmable request", m.Type.String())
+	t.expect(slices.Contains(formats, m.ContentFormat()), fmt.Sprintf("a Content-Format of %v", formats), m.ContentFormat().String())
+	if x.Code == coap.ServiceUnavailable.String() {
+		t.skip("the server was too busy for its Send")
+	}
+	t.expect(x.Code == coap.Changed.String(), "values of registered objects, which get 2.04", x.Code+" "+x.Cause)
+}
+
+// sentValues compares a Send with what a Read gives, as far as it has values that never change.
+func sentValues(t *test) {
+	constants := t.constants()
+	for _, x := range t.recordedSends() {
+		m := parse(x.Messages[0])
+		if _, inBlocks := m.Option(coap.OptBlock1); inBlocks || x.Blanked || x.Code != coap.Changed.String() {
+			continue
+		}
+		sent := t.decodePayload(m.Payload, m.ContentFormat(), "/")
+		if want := slices.DeleteFunc(slices.Clone(constants), func(n lwm2m.Node) bool { return !sent.has(n.Path.String()) }); len(want) > 0 {
+			t.step, t.result.Exchanges = "Send", []trace.Explained{x}
+			t.expectValues(sent, want)
+			return
+		}
+	}
+	t.skip("its Sends have no constant, such as /3/0/0")
+}
+
+// muteSend needs a device that sends regularly: only then does silence mean something.
+func muteSend(t *test) {
+	mute := t.account + "/23"
+	t.need(t.known.has(mute), "Mute Send, "+mute)
+	t.restoreOnExit(node(mute, lwm2m.Boolean(true)))
+	sends := t.awaitSends(2, t.options.Timeout)
+	if len(sends) < 2 {
+		t.skip("needs a --timeout in which it sends twice")
+		return
+	}
+	silence := 2*parse(sends[1].Messages[0]).at.Sub(parse(sends[0].Messages[0]).at) + t.options.Tolerance
+	t.put(t.format, node(mute, lwm2m.Boolean(true)))
+	t.pause(t.options.Tolerance) // one may be on its way
+	t.read(mute)
+	t.step = "Mute Send is true"
+	t.expect(len(t.awaitSends(1, silence)) == 0, "no Send", "another one")
+	t.put(t.format, node(mute, lwm2m.Boolean(false)))
+	t.await("Send", "", max(silence, t.options.Timeout))
+}
