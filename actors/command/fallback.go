@@ -19,6 +19,10 @@ func (l *Line) Fallback(d *Device, sent exchange.Request, code coap.Code) (req e
 		return l.otherFormat(d, sent)
 	case coap.BadRequest:
 		req, ok = l.nextSpelling(d, sent)
+	case coap.NotImplemented: // Zephyr's answer to a Create in TLV without an instance
+		if l.Verb == Create && d.leavesInstanceOpen(sent.Format) {
+			req, ok = l.nextSpelling(d, sent)
+		}
 	}
 	return req, lwm2m.FormatNone, ok
 }

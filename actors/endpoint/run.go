@@ -18,7 +18,7 @@ type lineTask struct {
 	op      *operations.Operation
 	line    command.Line
 	device  *command.Device
-	respelt bool // the device has found an earlier payload malformed
+	respelt bool // the device has refused an earlier payload in this format
 }
 
 func (t *lineTask) operation() *operations.Operation { return t.op }
@@ -142,7 +142,7 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *
 	if ok {
 		again.Token = e.lineToken(&t.line)
 		t.outgoing = outgoing{request: again}
-		t.device, t.respelt = e.device(now), t.respelt || r.Response.Code == coap.BadRequest
+		t.device, t.respelt = e.device(now), t.respelt || refused == lwm2m.FormatNone
 		e.attempt(now, t, fx)
 		return
 	}

@@ -107,6 +107,7 @@ func TestObjectListFollowsCommands(t *testing.T) {
 		{`create /40000 {"1":5}`, answers{"POST": "2.01"}, operations.Successful, before},
 		{`create /40000 {"1":5}`, answers{"POST": "2.01", "GET path=40000": "2.05 ct=40 payload=</40000>,</40000/0/1>,</40000/1>,</40000/1/1>"}, operations.Successful, withOne},
 		{`create /40000 {"1":5}`, answers{"POST path=40000 ct=11542": "4.15", "POST path=40000 ct=110": "2.01"}, operations.Successful, withOne},
+		{`create /40000 {"1":5}`, answers{"POST path=40000 ct=11542 payload=hex:c40140a00000": "5.01", "POST path=40000 ct=11542 payload=hex:0601c40140a00000": "2.01"}, operations.Successful, withOne},
 		{`create /40000 {"id":1,"1":5}`, answers{"POST": "4.05"}, operations.Failed, before},
 		{`create /40000 {"id":1}`, answers{}, operations.Failed, before},
 		{`create /40000 {"id":1}`, answers{"GET path=40000/1": "2.05 ct=40 payload=</40000/1>"}, operations.Successful, withOne},
