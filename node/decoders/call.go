@@ -15,6 +15,7 @@ import (
 
 	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
+	"dormouse/node/internal/outbound"
 )
 
 // MaxAnswer bounds what is read of an answer, in bytes.
@@ -89,16 +90,12 @@ func (s *service) exchange(ctx context.Context, client *http.Client, id string, 
 	if err != nil {
 		return err
 	}
-	now := time.Now()
 	for name, value := range map[string]string{
-		"Content-Type": "application/json", "Accept": "application/json", "User-Agent": "dormouse",
-		"Idempotency-Key": id, decoder.HeaderID: id, decoder.HeaderTime: strconv.FormatInt(now.Unix(), 10),
+		"Content-Type": "application/json", "Accept": "application/json", "User-Agent": "dormouse", "Idempotency-Key": id,
 	} {
 		request.Header.Set(name, value)
 	}
-	if s.key != nil {
-		request.Header.Set(decoder.HeaderSignature, decoder.Sign(s.key, id, now, body))
-	}
+	outbound.Sign(request.Header, s.key, id, time.Now(), body)
 	if s.authorization != "" {
 		request.Header.Set("Authorization", s.authorization)
 	}
@@ -127,7 +124,7 @@ func (s *service) sentence(err error) string {
 		return fmt.Sprintf("There is no whole answer within %s.", s.timeout)
 	}
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
-		err = fmt.Errorf("there is no answer: %w", wrapped.Err)
+		err = fmt.Errorf("there is no answer: %w", explainTarget(wrapped.Err))
 	}
 	text := strings.TrimSuffix(strings.ReplaceAll(strings.TrimPrefix(err.Error(), "decoder: "), "platform: ", ""), ".")
 	return strings.ToUpper(text[:1]) + text[1:] + "."

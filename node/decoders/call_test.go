@@ -43,7 +43,7 @@ func TestCalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	allowed, barred := (&Guard{Targets: targets}).client(), (&Guard{}).client()
+	allowed, barred := newClient(&Guard{Targets: targets}), newClient(&Guard{})
 	for _, c := range []struct {
 		path   string
 		client *http.Client

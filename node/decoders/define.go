@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/internal/outbound"
 	"dormouse/node/system"
 )
 
@@ -197,7 +198,7 @@ func (s *Service) change(r *record, tenant, name string, c *backend.DecoderChang
 	}
 	address, err := decoder.Address(r.URL)
 	if err == nil {
-		err = s.o.Guard.checkHost(address)
+		err = explainTarget(outbound.CheckURL(&s.o.Guard, address))
 	}
 	if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "url: %v.", err)

@@ -55,7 +55,7 @@ var _ backend.Decoders = (*Service)(nil)
 
 // New makes the service; Run sends values.
 func New(o Options) *Service {
-	s := &shared{o: o, client: o.Guard.client(), tries: make(chan struct{}, maxTries)}
+	s := &shared{o: o, client: newClient(&o.Guard), tries: make(chan struct{}, maxTries)}
 	s.work.reset()
 	service := &Service{shared: s}
 	s.runner = o.Door.NewRunner("values for decoders wait", service.look)

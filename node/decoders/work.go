@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/internal/outbound"
 )
 
 // work is what a node knows of the calls that it makes. Its methods may be called
@@ -51,16 +52,11 @@ func (w *work) count(r *result) {
 // line is the calls to a decoder for a tenant.
 type line struct {
 	under   map[ids.Operation]ids.Object // the devices whose values are under way
-	failed  int                          // calls in a row
-	crashed []string                     // the devices whose values got 500 in that row
-	until   time.Time                    // no other call before
-	last    []backend.DecoderCall        // the newest at the end
-	orphan  time.Time                    // since when there has been no such decoder; zero: there is one
+	breaker outbound.Breaker
+	crashed []string              // the devices whose values got 500 since the last success
+	last    []backend.DecoderCall // the newest at the end
+	orphan  time.Time             // since when there has been no such decoder; zero: there is one
 }
-
-// A decoder whose calls fail, one after the other, is asked with one value at a time and
-// pauses between, so that the others do not use up their tries.
-const brokenAfter = 5
 
 func (w *work) reset() {
 	w.hungry, w.lines = map[ids.Shard]bool{}, map[decoding.Queue]*line{}
@@ -93,7 +89,7 @@ func (w *work) enter(q decoding.Queue, id ids.Operation, device ids.Object) verd
 		return later
 	}
 	places := decoderCalls
-	if l.failed >= brokenAfter {
+	if l.breaker.IsOpen() {
 		places = 1
 	}
 	if len(l.under) >= places || w.busy >= maxCalls {
@@ -134,20 +130,19 @@ func (w *work) leave(now time.Time, q decoding.Queue, id ids.Operation, call *en
 		l.last = append([]backend.DecoderCall(nil), l.last[len(l.last)-keptCalls:]...)
 	}
 	if call.Failure == "" || call.badValue {
-		l.failed, l.crashed = 0, nil
+		l.breaker.RecordSuccess()
+		l.crashed = nil
 		return hungry
 	}
 	// A decoder that throws an exception at a bad value answers 500. So that one device
 	// cannot pause it for all, each device counts once.
-	if call.Status == http.StatusInternalServerError && l.failed < brokenAfter {
+	if call.Status == http.StatusInternalServerError && !l.breaker.IsOpen() {
 		if slices.Contains(l.crashed, call.Device) {
 			return hungry
 		}
 		l.crashed = append(l.crashed, call.Device)
 	}
-	if l.failed++; l.failed >= brokenAfter {
-		l.until = now.Add(decoding.Pauses[min(l.failed-brokenAfter, len(decoding.Pauses)-1)])
-	}
+	l.breaker.RecordFailure(now, decoding.Pauses[:])
 	return hungry
 }
 
@@ -156,7 +151,7 @@ func (w *work) pause(q decoding.Queue) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if l := w.lines[q]; l != nil {
-		return l.until
+		return l.breaker.PausedUntil()
 	}
 	return time.Time{}
 }
@@ -166,7 +161,7 @@ func (w *work) heal(q decoding.Queue) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if l := w.lines[q]; l != nil {
-		l.until, l.failed, l.crashed = time.Time{}, 0, nil
+		l.breaker, l.crashed = outbound.Breaker{}, nil
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/internal/outbound"
 	"dormouse/node/owner"
 )
 
@@ -60,8 +61,8 @@ func TestPausesOfADecoder(t *testing.T) {
 	}
 	for i := range 12 {
 		want := time.Duration(0)
-		if i >= brokenAfter-1 {
-			want = decoding.Pauses[min(i-brokenAfter+1, len(decoding.Pauses)-1)]
+		if i >= outbound.BreakerThreshold-1 {
+			want = decoding.Pauses[min(i-outbound.BreakerThreshold+1, len(decoding.Pauses)-1)]
 		}
 		if got := fail(ids.Operation(i), "no"); got != want {
 			t.Errorf("failure %d: a pause of %s, want %s", i+1, got, want)
@@ -89,8 +90,8 @@ func TestBadValuesPauseNoDecoder(t *testing.T) {
 		badValue, paused bool
 	}{
 		"400 for many devices": {400, 20, true, false},
-		"500 for few devices":  {500, brokenAfter - 1, false, false},
-		"500 for many devices": {500, brokenAfter, false, true},
+		"500 for few devices":  {500, outbound.BreakerThreshold - 1, false, false},
+		"500 for many devices": {500, outbound.BreakerThreshold, false, true},
 		"503 for one device":   {503, 1, false, true},
 	} {
 		var w work

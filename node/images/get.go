@@ -13,7 +13,7 @@ import (
 
 	"dormouse/codec/decoder"
 	"dormouse/node/backend"
-	"dormouse/node/decoders"
+	"dormouse/node/internal/outbound"
 )
 
 const (
@@ -24,15 +24,11 @@ const (
 
 var errSilent = errors.New("it sent nothing for a minute")
 
-// newClient dials allowed addresses only, also after a redirect. It uses no proxy: the guard
-// would see the proxy's address alone.
+// newClient returns the client that fetches packages. It follows a few redirects, but none
+// from https to http.
 func newClient(targets decoder.Targets) *http.Client {
-	guard := &decoders.Guard{Targets: targets}
-	return &http.Client{
-		Transport: &http.Transport{
-			DialContext: guard.DialContext, DisableCompression: true, DisableKeepAlives: true,
-			TLSHandshakeTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10,
-		},
+	return outbound.NewClient(&outbound.Guard{Targets: targets}, outbound.ClientOptions{
+		MaxHeaderBytes: 64 << 10,
 		CheckRedirect: func(r *http.Request, via []*http.Request) error {
 			r.Header.Del("Referer") // the query of a signed URL is a secret
 			switch {
@@ -43,7 +39,7 @@ func newClient(targets decoder.Targets) *http.Client {
 			}
 			return nil
 		},
-	}
+	})
 }
 
 // unusable is a failure that another try would meet again.
@@ -93,7 +89,7 @@ func failure(host string, err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
-	if barred, ok := errors.AsType[*decoders.TargetError](err); ok {
+	if barred, ok := errors.AsType[*outbound.TargetError](err); ok {
 		return unusable("The package is at %s, which is not a public address. The operator of the node can allow it with --firmware-targets.", barred.Addr)
 	}
 	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {

@@ -1,4 +1,4 @@
-package decoders
+package outbound
 
 import (
 	"context"
@@ -22,8 +22,8 @@ func TestGuard(t *testing.T) {
 		why                string
 	}{
 		{"1.1.1.1", "", []string{"1.1.1.1:443"}, "nobody dials"},
-		{"127.0.0.1", "", nil, "--decoder-targets"},
-		{"10.0.0.1 169.254.169.254 ::ffff:127.0.0.1 ::1", "", nil, "--decoder-targets"},
+		{"127.0.0.1", "", nil, "not a public address"},
+		{"10.0.0.1 169.254.0.1 ::ffff:127.0.0.1 ::1", "", nil, "not a public address"},
 		{"10.0.0.1 2606:4700::1111", "", []string{"[2606:4700::1111]:443"}, "nobody dials"},
 		{"::ffff:10.0.0.1", "10.0.0.0/8", []string{"10.0.0.1:443"}, "nobody dials"},
 		{"", "", nil, "no address"},
