@@ -120,6 +120,9 @@ func TestSameName(t *testing.T) {
 	if got := a.conflicts[0]; got.Same() != "name" || got.Existing.Addr != c.Addr() || got.Other.Addr != other.Addr() || got.Other.ID != 99 {
 		t.Errorf("a has %+v", got)
 	}
+	if got := a.Doubles(); len(got) != 1 || got[0].Addr != other.Addr() {
+		t.Errorf("a has the doubles %+v", got)
+	}
 	if got := other.conflicts[0]; got.Existing.ID != 99 || got.Other.Addr != c.Addr() {
 		t.Errorf("the second c has %+v", got)
 	}

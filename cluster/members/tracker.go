@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 )
@@ -26,6 +27,7 @@ type tracker struct {
 	dirty   []string            // names to take, each once, in order of their first change
 	queued  map[string]bool     // the same names
 	clashes map[string]Conflict // by name, the newest
+	doubles map[string]double   // by name, the newest; until its member is gone
 	hasMet  bool
 	taken   bool // a peer has our name at another address
 }
@@ -33,7 +35,7 @@ type tracker struct {
 func newTracker(self string) *tracker {
 	return &tracker{
 		self: self, wake: make(chan struct{}, 1), met: make(chan struct{}),
-		latest: map[string]sighting{}, queued: map[string]bool{}, clashes: map[string]Conflict{},
+		latest: map[string]sighting{}, queued: map[string]bool{}, clashes: map[string]Conflict{}, doubles: map[string]double{},
 	}
 }
 
@@ -101,6 +103,7 @@ func (t *tracker) NotifyConflict(existing, other *memberlist.Node) {
 	}
 	t.mu.Lock()
 	t.clashes[o.Name] = Conflict{Existing: e, Other: o}
+	t.doubles[o.Name] = double{o, time.Now()}
 	t.taken = t.taken || o.Name == t.self
 	t.mu.Unlock()
 	t.ring()
@@ -127,6 +130,7 @@ func (t *tracker) take(v *view) (n news) {
 		s := t.latest[name]
 		if !s.present {
 			delete(t.latest, name)
+			delete(t.doubles, name)
 		}
 		delete(t.queued, name)
 		for _, e := range v.take(name, s) {

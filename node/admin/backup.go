@@ -23,19 +23,39 @@ func (s *site) backupRoute(mux *http.ServeMux) {
 // sendBackup streams a backup for as long as that takes. The audit has an entry before the
 // first byte leaves, and one for the outcome.
 func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
+	q := parseQuery(r.URL.RawQuery)
+	confirms := q.bool("confirm")
+	if q.err != nil {
+		s.refuse(w, r, "cluster", q.err)
+		return
+	}
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Time{}) // a listener without deadlines is a test's
 	out := &backupStream{w: w, control: control, begin: func() { s.auditBackup(r, "backup.started", nil) }}
 	err := s.cluster.Backup(r.Context(), &paced{body: r.Body, control: control}, out)
 	switch {
+	case err == nil && confirms: // the client may still refuse the backup, or fail to store it
+		s.auditBackup(r, "backup.finished", map[string]any{"bytes": out.bytes, "confirm": true})
 	case err == nil:
 		s.auditBackup(r, "backup.finished", map[string]any{"bytes": out.bytes})
+		s.noteBackup(r)
 	case !out.begun:
 		s.refuse(w, r, "cluster", err)
 	default:
 		s.logger.Warn("a backup failed", "by", callerOf(r).Actor(), "error", err)
 		s.auditBackup(r, "backup.failed", map[string]any{"bytes": out.bytes, "reason": err.Error()})
 		panic(http.ErrAbortHandler) // status 200 has left: only a broken body tells every client
+	}
+}
+
+func (s *site) noteBackup(r *http.Request) {
+	if s.doctor == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+	defer cancel()
+	if err := s.doctor.NoteBackup(ctx); err != nil {
+		s.logger.Warn("the time of a backup was not recorded", "error", err)
 	}
 }
 

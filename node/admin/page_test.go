@@ -25,6 +25,7 @@ import (
 	"dormouse/node/backend/backendtest"
 	"dormouse/node/bulkops/bulkopstest"
 	"dormouse/node/defaults"
+	"dormouse/node/internal/doctor"
 	tenantoptions "dormouse/node/options"
 	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"
@@ -48,6 +49,11 @@ func (calm) Recover(context.Context, ids.Shard) error          { return nil }
 func (calm) Reload(context.Context) (map[string]string, error) { return nil, nil }
 func (calm) Format(context.Context) (backend.Format, error)    { return backend.Format{Level: 1}, nil }
 func (calm) Finalize(context.Context) (backend.Format, error)  { return backend.Format{Level: 1}, nil }
+
+func (calm) NoteBackup(context.Context) error { return nil }
+func (calm) Diagnose(context.Context) (backend.Diagnosis, error) {
+	return doctor.Diagnose(doctor.Facts{Nodes: []doctor.Node{{Node: self, Report: new(doctor.Report)}}}), nil
+}
 
 func (calm) Backup(_ context.Context, request io.Reader, to io.Writer) error {
 	_, err := io.Copy(to, request)
@@ -99,7 +105,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 			}, nil
 		}
 		o.PostOperations, o.Storage = new(commands), room
-		o.Upkeep, o.Processes = untouched{}, calm{}
+		o.Upkeep, o.Processes, o.Doctor = untouched{}, calm{}, calm{}
 		o.TenantOptions = tenantoptions.New(all.System())
 		ours, theirs := o.Backend, backendtest.For(backendtest.New())
 		o.Backend = func(tenant string) backend.Backend {
@@ -197,7 +203,7 @@ type described struct {
 func TestDocument(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Metrics: http.NotFoundHandler(), Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Decoders: new(backendtest.Decoders), Retention: retention.New(nil),
 		Refusals: func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil }}
-	options.Upkeep, options.Processes = untouched{}, calm{}
+	options.Upkeep, options.Processes, options.Doctor = untouched{}, calm{}, calm{}
 	options.Profiles, options.Storage = profiles.New(nil), new(storage)
 	options.Defaults = defaults.Store{}
 	options.BulkOperations = func(string) backend.BulkOperations { return nil }

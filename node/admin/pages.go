@@ -21,7 +21,7 @@ var form = tree{"type": "object", "required": []string{"file"}, "properties": tr
 	"object": tree{"type": "string", "contentMediaType": "application/json", "description": "The managed object: name, type and fragments."},
 }}
 
-var pages = merged(overviewPages, processPages, inventoryPages, devicePages, bulkOperationPages, defaultsPages, telemetryPages, protocolPages, decoderPages, comparePages, cancelFirmwarePages, packagePages, peoplePages, nodePages, relationPages())
+var pages = merged(overviewPages, processPages, doctorPages, inventoryPages, devicePages, bulkOperationPages, defaultsPages, telemetryPages, protocolPages, decoderPages, comparePages, cancelFirmwarePages, packagePages, peoplePages, nodePages, relationPages())
 
 func merged(all ...map[string]page) map[string]page {
 	list := map[string]page{}

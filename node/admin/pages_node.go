@@ -69,7 +69,7 @@ var nodePages = map[string]page{
 	"GET /cluster/self":                        {does: "Show the node that answers", answer: "Node"},
 	"GET /cluster/shards":                      {does: "List who holds and leads which part of the data", answer: "Shards"},
 	"POST /cluster/shards/{id}/unsafe-recover": {does: "Go on with what this node has of a shard whose majority is lost for good", body: "Confirmation", example: `{"confirm":"` + confirmLoss + `"}`},
-	"POST /cluster/backup":                     {does: "Stream an encrypted backup of all tenants; the chunks that the body names are left out", body: "Object", example: `{"have":[]}`, status: http.StatusOK, text: mediaBackup},
+	"POST /cluster/backup":                     {does: "Stream an encrypted backup of all tenants; the chunks that the body names are left out. With confirm=true it counts as the last backup only after POST /cluster/backup/saved", query: "confirm", body: "Object", example: `{"have":[]}`, status: http.StatusOK, text: mediaBackup},
 	"POST /cluster/keys":                       {does: "Let all nodes read their settings, keys and certificates anew"},
 	"GET /cluster/format":                      {does: "Show at which level the cluster writes", answer: "Format"},
 	"POST /cluster/format/finalize":            {does: "Raise it to what all nodes read: older programs cannot come back", status: http.StatusOK, answer: "Format"},

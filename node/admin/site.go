@@ -35,6 +35,8 @@ type Options struct {
 	Cluster backend.Cluster
 	// Processes are the running nodes; nil: 404.
 	Processes backend.Processes
+	// Doctor examines the cluster; nil: 404.
+	Doctor backend.Doctor
 	// Bulk is files of registrations, as a tenant sees them; nil: there are none.
 	Bulk func(tenant string) backend.Bulk
 	// Defaults are the device defaults of all tenants; nil: 404.
@@ -116,6 +118,7 @@ type site struct {
 	backend   func(tenant string) backend.Backend
 	access    backend.Access
 	cluster   backend.Cluster
+	doctor    backend.Doctor
 	bulk      func(tenant string) backend.Bulk
 	reported  func(tenant string) backend.Telemetry
 	after     backend.PostOperations
@@ -177,6 +180,9 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	}
 	if o.Processes != nil {
 		s.processRoutes(mux, o.Processes)
+	}
+	if s.doctor = o.Doctor; s.doctor != nil {
+		s.doctorRoutes(mux)
 	}
 	if o.Refusals != nil {
 		s.mount(mux, platform.RefusalsPath, refusalResource(o.Refusals), s.bounded)

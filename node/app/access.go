@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/access"
 	"dormouse/node/backend"
+	"dormouse/node/internal/lastbackup"
 	"dormouse/node/oidc"
 	"dormouse/node/protocols"
 	"dormouse/node/system"
@@ -21,6 +22,7 @@ import (
 // openAccess joins logins, and what tenants define, to the system group.
 func (a *App) openAccess(Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
+	a.lastBackup = lastbackup.New(group)
 	a.protocols = protocols.New(group, a.formats.Level, a.logger)
 	if err := a.newDecoders(group); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -28,6 +29,7 @@ import (
 	"dormouse/node/fleet"
 	"dormouse/node/formats"
 	"dormouse/node/ingress"
+	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/quota"
 	"dormouse/node/internal/services"
 	"dormouse/node/metrics"
@@ -121,6 +123,7 @@ type App struct {
 	meter       *quota.Meter // set before the engine opens
 	storage     *quota.Service
 	backups     *backup.Service
+	lastBackup  *lastbackup.Service
 	downloads   downloads
 	web         *certs.Web       // nil: HTTP is without TLS
 	front       *dtlsfront.Front // nil: no DTLS listener
@@ -136,6 +139,7 @@ type App struct {
 	administered sync.Once     // it is
 	adminReset   bool          // he was given his password; of keepAccess alone
 
+	serves   atomic.Bool     // Start has read the certificates
 	starts   context.Context // of Options, for New and Start
 	version  string
 	level    *slog.LevelVar

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
@@ -175,6 +176,22 @@ func (o among) Drain(ctx context.Context, name string, keep bool) error {
 }
 
 func (o among) Remove(ctx context.Context, name string) error {
+	var layout backend.Layout
+	var err error
+	if layout.Nodes, err = o.Nodes(ctx); err != nil {
+		return err
+	}
+	if layout.Shards, err = o.Shards(ctx); err != nil {
+		return err
+	}
+	// The leader of the system group refuses a node that runs and is not drained. If that
+	// group has no majority, the refusal is a 503 which names the cause.
+	at := slices.IndexFunc(layout.Nodes, func(n backend.Node) bool { return n.Name == name || n.ID == name })
+	if at >= 0 && (layout.Nodes[at].State == "down" || layout.Nodes[at].State == "draining") && layout.HasMajority(&layout.Shards[0]) {
+		if against := layout.AgainstRemove(layout.Nodes[at].Name); against != "" {
+			return backend.Refuse(backend.ErrConflict, "%s", against)
+		}
+	}
 	return acted(name, o.a.peers.Remove(ctx, name))
 }
 

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/node/backup"
 	"dormouse/node/config"
+	"dormouse/node/internal/datadir"
 	"dormouse/node/tracer"
 	"dormouse/persistence/store"
 	"dormouse/persistence/timers"
@@ -44,8 +45,8 @@ func (a *App) openStore(o Options) error {
 	if err := backup.CheckStart(a.config.Data, options.Create != nil && !a.mayFound()); err != nil {
 		return err
 	}
-	if err := checkRefused(a.config.Data); err != nil {
-		return err
+	if why, refused := datadir.Refusal(a.config.Data); refused {
+		return why
 	}
 	if a.config.Replace && options.Create == nil {
 		options.Create = func() (ids.Shards, ids.Key, error) { return 0, ids.Key{}, errReplaceAlone }

@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"os"
@@ -15,7 +16,7 @@ import (
 	"dormouse/node/cli"
 )
 
-// These tests play the sections of docs/disasters.md, with its commands.
+// These tests play the sections of docs/disasters.md, with its commands, and check what doctor says.
 
 // threeWithDevice starts a cluster whose first node has no --join, and registers the device "kept".
 func threeWithDevice(t *testing.T) (a, b, c *mate) {
@@ -80,7 +81,11 @@ func (m *mate) replace(join *mate) {
 		}
 	}
 	m.hasDevice()
+	m.isWell()
 }
+
+// oneDown are the findings on a cluster of three that lacks a node.
+const oneDown = "node_down not_asked short_of_copies"
 
 func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
 	t.Parallel() // it waits more than it works
@@ -96,6 +101,8 @@ func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
 	a.gaveUp("belongs to a second cluster")
 	a.start(b) // the right flags do not make the data right
 	a.gaveUp("To go on with this data instead")
+	a.diagnosed(4, "no_answer")
+	mentions(t, a.diagnosed(cli.Failed, "refused_data", "--data", a.data), "belongs to a second cluster", "--replace")
 
 	a.wipe() // a restore is no way into a cluster that works, either
 	a.tell(slices.Concat([]string{"restore", backup, "--data", a.data}, a.flags)...)
@@ -103,7 +110,32 @@ func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
 	a.gaveUp("belongs to a second cluster")
 
 	b.hasDevice()
+	mentions(t, b.diagnosed(cli.Failed, oneDown), "Node a is down", "--join "+b.gossip()+" --replace", "9 of 9 shards lack their copy on node a")
 	a.replace(b)
+}
+
+func TestDisasterTwoNodesOfOneName(t *testing.T) {
+	t.Parallel() // it waits more than it works
+	a, b, c := threeWithDevice(t)
+	double := newMate(t, "c", c.flags...)
+	double.start(a)
+	mentions(t, b.diagnosed(cli.Failed, "doubled_name"), "Stop the one at "+double.gossip())
+	mentions(t, double.diagnosed(cli.Failed, "not_ready not_asked"), "belongs to node")
+
+	var old backend.Node // it loses its disk, and the other one is to take its place
+	check(t, a.get("/cluster/nodes/c", &old))
+	c.terminate()
+	check(t, apptest.Eventually(func() error {
+		<-time.After(lookEvery)
+		var d backend.Diagnosis
+		if err := a.get(backend.DoctorPath, &d); err != nil || !strings.Contains(fmt.Sprint(d), "dormouse members remove "+old.ID) {
+			return fmt.Errorf("%+v, %v", d, err)
+		}
+		return nil
+	}))
+	a.tell("members", "remove", old.ID)
+	double.isWell()
+	double.hasDevice()
 }
 
 func TestDisasterDiskSetBack(t *testing.T) {
@@ -124,10 +156,12 @@ func TestDisasterDiskSetBack(t *testing.T) {
 		c.gaveUp("its disk was set back")
 		c.start(a)
 		c.gaveUp("To go on with this data instead")
+		mentions(t, c.diagnosed(cli.Failed, "refused_data", "--data", c.data), "its disk was set back")
 		c.words = &words{}
 		check(t, os.Remove(filepath.Join(c.data, "REFUSED")))
 	}
 	a.answers("/cluster/nodes/c", http.StatusOK, `"state":"down"`)
+	mentions(t, a.diagnosed(cli.Failed, "outdated_data not_asked short_of_copies"), "its disk was set back", "--replace")
 	a.refuses("members stop b", "loses its majority")
 	c.replace(a)
 }
@@ -142,8 +176,11 @@ func TestDisasterMajorityLost(t *testing.T) {
 	const cause = "9 of 9 shards have lost their majority, because these nodes are down or cut off: b, c."
 	a.answers("/readyz", http.StatusServiceUnavailable, cause)
 	a.refuses("members remove b", cause, "unsafe-recover all")
+	mentions(t, a.diagnosed(cli.Failed, "no_majority node_down not_asked"), "9 of 9 shards", "nodes b and c", "dormouse "+recoverAll)
+	a.diagnosed(cli.Failed, "no_majority not_asked", "--user", "management/nobody")
 	a.tell(strings.Fields(recoverAll)...)
 	a.hasDevice()
+	mentions(t, a.diagnosed(cli.Failed, oneDown), "never start each with its old data")
 	a.tell("members", "remove", "b")
 	a.tell("members", "remove", "c")
 	for _, m := range []*mate{b, c} {
@@ -152,9 +189,26 @@ func TestDisasterMajorityLost(t *testing.T) {
 	}
 	formed(t, 3, a, b, c)
 	c.hasDevice()
+	c.isWell()
 }
 
-// A single node loses its log, then its disk. The backup survives that, and brings all back.
+// The shards of two nodes have one vote each, so the removal of a node could lose them.
+func TestRemoveKeepsTheOnlyVoter(t *testing.T) {
+	t.Parallel() // it waits more than it works
+	a, b := newMate(t, "a"), newMate(t, "b")
+	shareSeal(t, a, b)
+	a.start()
+	b.start(a)
+	formed(t, 1, a, b)
+	a.settled()
+	b.terminate()
+	a.answers("/cluster/nodes/b", http.StatusOK, `"state":"down"`)
+	a.refuses("members remove b", "has no majority without node b")
+	b.start(a)
+	a.isWell()
+}
+
+// A single node gets a damaged table, loses its log, then its disk. The backup survives that, and brings all back.
 func TestDisasterSingleNode(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	m := newMate(t, "single")
@@ -165,21 +219,44 @@ func TestDisasterSingleNode(t *testing.T) {
 	backup := filepath.Join(t.TempDir(), "backup.tar")
 	m.tell("backup", backup)
 	m.terminate()
+	m.startWith() // it writes the log into a table
+	m.serves()
+	m.diagnosed(4, "in_use", "--data", m.data)
+	m.terminate()
+
+	table := must[[]string](t)(filepath.Glob(filepath.Join(m.data, "*.sst")))[0]
+	whole := must[[]byte](t)(os.ReadFile(table))
+	check(t, os.WriteFile(table, bytes.Repeat([]byte{'x'}, len(whole)), 0o600))
+	m.startWith()
+	m.gaveUp("the data is damaged")
+	mentions(t, m.diagnosed(cli.Failed, "damaged_data", "--data", m.data), "dormouse restore")
+	check(t, os.WriteFile(table, whole, 0o600))
+	m.startWith()
+	m.hasDevice()
+	m.terminate()
 
 	for _, log := range must[[]string](t)(filepath.Glob(filepath.Join(m.data, "*.log"))) {
 		check(t, os.Remove(log))
 	}
 	m.startWith()
 	m.gaveUp("acknowledged writes are missing")
+	mentions(t, m.diagnosed(cli.Failed, "damaged_data", "--data", m.data), "writes are missing", "WRITTEN")
+	check(t, os.Remove(filepath.Join(m.data, "WRITTEN")))
+	m.startWith()
+	m.hasDevice()
+	m.terminate()
 
 	m.wipe()
+	m.diagnosed(4, "no_data", "--data", m.data)
 	m.startWith()
 	m.serves()
 	m.refuses("backup "+backup, "the file is a backup of cluster")
+	mentions(t, m.isWell(), "None yet") // a refused backup does not count
 	m.terminate()
 
 	m.wipe()
 	m.tell(slices.Concat([]string{"restore", backup, "--data", m.data}, m.flags)...)
 	m.startWith()
 	m.hasDevice()
+	mentions(t, m.isWell(), "The last one was saved on")
 }

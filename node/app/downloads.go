@@ -24,7 +24,9 @@ type downloads struct {
 	*images.Service
 	*download.Server
 	download.Addresses
-	certificate *certs.Web // nil: no HTTPS
+	certificate  *certs.Web        // nil: no HTTPS
+	listenErrors map[string]string // by scheme
+	probes       probes
 }
 
 // newDownloads joins images and pull servers to the updates. state reads all shards.
@@ -59,6 +61,7 @@ func (a *App) openDownloads(Options) (err error) {
 		Listeners: map[string][]netip.AddrPort{"coap": a.CoAP(), "coaps": a.CoAPS()},
 		Public:    a.config.Downloads.URLs, PublicHost: a.config.PublicHost,
 	}
+	a.downloads.listenErrors = map[string]string{}
 	plain, secure := a.config.DownloadListeners()
 	if plain != "" {
 		a.listenForDownloads("http", plain, nil)
@@ -78,6 +81,7 @@ func (a *App) listenForDownloads(scheme, address string, secure *tls.Config) {
 	at, err := a.downloads.Listen(address, secure)
 	if err != nil {
 		a.logger.Warn("no firmware over "+scheme+" here; --firmware-"+scheme+" names another address, or off", "error", err)
+		a.downloads.listenErrors[scheme] = rootCause(err)
 		return
 	}
 	a.downloads.Listeners[scheme] = []netip.AddrPort{at}

@@ -120,6 +120,9 @@ func TestADiskThatHangs(t *testing.T) {
 	if metric(values, "store_disk_hangs") != 1 || metric(values, "store_disk_hangs_total") != 1 {
 		t.Errorf("the metrics do not tell")
 	}
+	for _, n := range nodes[:2] {
+		mentions(t, string(must[apptest.Reply](t)(n.api.Expect(http.StatusOK, http.MethodGet, "/cluster/doctor", "")).Body), "The disk of node a hangs")
+	}
 	answers()
 	a.says(t, http.StatusOK, "")
 	for _, d := range devices {

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/internal/doctor"
 	"dormouse/node/owner"
 	"dormouse/node/vitals"
 )
@@ -52,6 +53,17 @@ func (a *App) keepVitals(ctx context.Context) {
 type processRequest struct {
 	Details bool `json:"details,omitempty"`
 	Stop    bool `json:"stop,omitempty"`
+	Report  bool `json:"report,omitempty"`
+}
+
+// processAnswer answers a processRequest. Earlier releases send no report.
+type processAnswer struct {
+	backend.NodeStatus
+	Report *doctor.Report `json:"report,omitempty"`
+}
+
+func noAnswer(n backend.Node, why string) processAnswer {
+	return processAnswer{NodeStatus: backend.NodeStatus{Name: n.Name, Missing: why}}
 }
 
 // processes implements backend.Processes.
@@ -62,7 +74,7 @@ func (p processes) Statuses(ctx context.Context) ([]backend.NodeStatus, error) {
 	list := make([]backend.NodeStatus, len(nodes))
 	var asking sync.WaitGroup
 	for i, n := range nodes {
-		asking.Go(func() { list[i] = p.ask(ctx, n, processRequest{}) })
+		asking.Go(func() { list[i] = p.ask(ctx, n, processRequest{}).NodeStatus })
 	}
 	asking.Wait()
 	return list, err
@@ -73,7 +85,7 @@ func (p processes) Status(ctx context.Context, name string) (backend.NodeStatus,
 	if err != nil {
 		return backend.NodeStatus{}, err
 	}
-	return p.ask(ctx, n, processRequest{Details: true}), nil
+	return p.ask(ctx, n, processRequest{Details: true}).NodeStatus, nil
 }
 
 func (p processes) Stop(ctx context.Context, name string) error {
@@ -110,24 +122,24 @@ func (p processes) find(ctx context.Context, name string) (backend.Node, []backe
 }
 
 // ask takes a request to a node. Where that fails, Missing says why.
-func (p processes) ask(ctx context.Context, n backend.Node, r processRequest) backend.NodeStatus {
+func (p processes) ask(ctx context.Context, n backend.Node, r processRequest) processAnswer {
 	switch {
 	case n.Self:
 		return p.answer(r)
 	case n.State == "down":
-		return backend.NodeStatus{Name: n.Name, Missing: "The node is down."}
+		return noAnswer(n, "The node is down.")
 	case n.Formats == "1":
-		return backend.NodeStatus{Name: n.Name, Missing: "The node runs an older release, which cannot be asked this."}
+		return noAnswer(n, "The node runs an older release, which cannot be asked this.")
 	}
 	status, err := p.call(ctx, n, r)
 	if err != nil {
 		p.a.logger.Debug("a node does not tell its status", "node", n.Name, "error", err)
-		return backend.NodeStatus{Name: n.Name, Missing: "The node does not answer."}
+		return noAnswer(n, "The node does not answer.")
 	}
 	return status
 }
 
-func (p processes) call(ctx context.Context, n backend.Node, r processRequest) (status backend.NodeStatus, err error) {
+func (p processes) call(ctx context.Context, n backend.Node, r processRequest) (status processAnswer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askProcess)
 	defer cancel()
 	id, err := strconv.ParseUint(n.ID, 16, 64)
@@ -155,7 +167,7 @@ func (p processes) serve(_ context.Context, request, dst []byte) (ids.Shard, []b
 	return 0, answer, err
 }
 
-func (p processes) answer(r processRequest) backend.NodeStatus {
+func (p processes) answer(r processRequest) processAnswer {
 	if r.Stop {
 		time.AfterFunc(stopDelay, func() { p.a.fail(ErrStopAsked) })
 	}
@@ -165,5 +177,12 @@ func (p processes) answer(r processRequest) backend.NodeStatus {
 	if !r.Details {
 		status.Day, status.Warnings = nil, nil
 	}
-	return status
+	answer := processAnswer{NodeStatus: status}
+	switch {
+	case r.Report && p.a.serves.Load():
+		answer.Report = p.a.report()
+	case r.Report:
+		answer.Missing = "The node is starting."
+	}
+	return answer
 }

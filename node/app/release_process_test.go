@@ -131,6 +131,9 @@ func upgradeFrom(t *testing.T, r release) {
 	two.become(two.binary, all...)
 	h.progress("the second one went back")
 	data.compare("the second one went back", two)
+	for _, m := range []*mate{one, two} {
+		m.refuses("doctor", "NOT CHECKED", "An upgrade is not finished")
+	}
 	refusal := must[apptest.Reply](t)(one.api.Expect(http.StatusConflict, http.MethodPost, "/cluster/format/finalize", ""))
 	if !strings.Contains(string(refusal.Body), "the program of node two "+r.reads()) {
 		t.Errorf("finalize: %s", refusal.Body)

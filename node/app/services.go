@@ -125,6 +125,7 @@ func (a *App) listServices() services.List {
 		{Name: "tenants", Run: a.keepTenants, Caches: caches{"device defaults": ofTenant, "counts for quotas": ofHint}},
 		{Name: "quota of stored bytes", Methods: a.storage, Run: a.storage.Run, Caches: caches{"counts of stored bytes": ofHint}},
 		{Name: "format level", Run: a.keepFormat, Records: records{wire.ClassMeta: ofNode}},
+		{Name: "time of the last backup", Methods: a.lastBackup},
 		{Name: "figures of the node", Run: a.keepVitals},
 		{Name: "keys at rest", Run: a.reseal},
 	}

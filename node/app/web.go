@@ -24,11 +24,13 @@ func (a *App) serveHTTP(ctx context.Context) error {
 		return err
 	}
 	if a.config.HTTP == "" {
+		a.serves.Store(true)
 		return a.serveMetrics(ctx)
 	}
 	if err := a.openWeb(); err != nil {
 		return err
 	}
+	a.serves.Store(true)
 	if err := a.serveMetrics(ctx); err != nil {
 		return err
 	}
@@ -38,7 +40,7 @@ func (a *App) serveHTTP(ctx context.Context) error {
 		BulkOperations: a.bulkOperationsOf, Defaults: a.deviceDefaults(), Model: a.modelOf,
 
 		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: postOperations{a}, Cluster: a.cluster(), Refusals: a.knocked, Ready: a.ready, Metrics: a.metrics.Handler(),
-		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a},
+		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
 		TenantOptions: options.New(a.access.System()), Storage: a.storage,
 	})
 	if err != nil {

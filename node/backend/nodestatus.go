@@ -138,6 +138,25 @@ func (l *Layout) shardAgainstStop(name string) string {
 	return ""
 }
 
+// AgainstRemove names the first shard that needs the vote or the copy of a node; "" where none
+// does. A removed node can never bring them back.
+func (l *Layout) AgainstRemove(name string) string {
+	for _, s := range l.Shards {
+		if len(s.Voters) == 0 { // no leader and no copy here says who votes
+			s.Voters = s.Wanted
+		}
+		if left := l.running(&s, name); !slices.Contains(s.Voters, name) || 2*left > len(s.Voters) {
+			continue
+		}
+		if l.Runs(name) {
+			return fmt.Sprintf("Shard %s still needs the vote of node %s. Run first: dormouse drain %[2]s --wait", s.Shard, name)
+		}
+		return fmt.Sprintf("Shard %s has no majority without node %s, and that node may have its last copy. Start the nodes that are down. "+
+			"Only if their data is lost for good, run first: dormouse unsafe-recover all --i-accept-data-loss", s.Shard, name)
+	}
+	return ""
+}
+
 // Heirs are the nodes that hold the data once a node is drained.
 func (l *Layout) Heirs(name string) (running, down []string) {
 	for _, n := range l.Nodes {

@@ -26,3 +26,25 @@ func TestStopNeedsAWorkingMajority(t *testing.T) {
 		}
 	}
 }
+
+// Node c may be removed only while its shards have a majority without it.
+func TestRemoveKeepsNeededVotes(t *testing.T) {
+	all := []string{"a", "b", "c"}
+	for _, tc := range []struct {
+		b, c  string
+		shard ShardGroup
+		want  string
+	}{
+		{"up", "down", ShardGroup{Voters: all}, ""},
+		{"down", "down", ShardGroup{Voters: all}, "unsafe-recover"},
+		{"down", "down", ShardGroup{Wanted: all}, "unsafe-recover"},
+		{"down", "down", ShardGroup{Voters: []string{"a"}, Wanted: all}, ""}, // it was recovered
+		{"up", "down", ShardGroup{Voters: []string{"c"}, Learners: []string{"a"}}, "its last copy"},
+		{"up", "draining", ShardGroup{Voters: []string{"c"}, Learners: []string{"a"}}, "dormouse drain c --wait"},
+	} {
+		l := Layout{Nodes: []Node{{Name: "a", State: "up"}, {Name: "b", State: tc.b}, {Name: "c", State: tc.c}}, Shards: []ShardGroup{tc.shard}}
+		if got := l.AgainstRemove("c"); !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
+			t.Errorf("%+v: got %q", tc, got)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/lastbackup"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -128,6 +129,9 @@ func (r *restore) fill(ctx context.Context, secrets archive.Secrets) error {
 	}
 	var last wire.Batch
 	last.Put(wire.ClassNode, []byte(SealCheckKey), secrets.SealCheck)
+	if r.backup.Level >= format.Third {
+		lastbackup.Put(&last, r.backup.Time)
+	}
 	if err := r.audit(&last); err != nil {
 		return err
 	}

@@ -102,6 +102,7 @@ func TestDrainAndStop(t *testing.T) {
 
 	owner.press("Cluster")
 	owner.see("Any one node may fail or be taken away now.")
+	owner.see("All that was checked is well.")
 	owner.inspect("cluster-three")
 	owner.press("Add a node")
 	owner.see("--join " + a.cluster)
@@ -134,6 +135,7 @@ func TestDrainAndStop(t *testing.T) {
 
 	owner.press("Go on to the cluster")
 	owner.see("Do not stop a or b")
+	owner.see("Node c is drained and stopped")
 	owner.press("Remove c")
 	owner.press("Remove the node")
 	owner.see("Node c was removed")
@@ -147,6 +149,8 @@ func TestDrainAndStop(t *testing.T) {
 	nodes[1].stop()
 	operator.visit("/ui/cluster")
 	operator.see("not served")
+	operator.see("shards have lost their majority and serve nothing")
+	operator.inspect("cluster-findings")
 	operator.visit("/ui/")
 	operator.see("Not all devices can be seen now")
 	owner.expected("/ui/events") // the streams broke

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +17,8 @@ import (
 type Identity struct {
 	certificate, key, ca string // paths
 	now                  atomic.Pointer[stream.Credentials]
-	node                 atomic.Pointer[string] // that it must name; nil: any
+	chain                atomic.Pointer[[]*x509.Certificate] // of now
+	node                 atomic.Pointer[string]              // that it must name; nil: any
 }
 
 // LoadIdentity reads an identity from three files of PEM. The CA's may hold
@@ -40,8 +42,32 @@ func (i *Identity) Reload() error {
 	if err := i.check(c); err != nil {
 		return err
 	}
+	chain := lastingChain(c)
 	i.now.Store(c)
+	i.chain.Store(&chain)
 	return nil
+}
+
+// Chain is the certificate in force, and the CAs that it rests on.
+func (i *Identity) Chain() []*x509.Certificate { return *i.chain.Load() }
+
+// lastingChain returns the chain of verified credentials that ends last. While a CA is
+// replaced, its file also has one that does not matter any more.
+func lastingChain(c *stream.Credentials) []*x509.Certificate {
+	between := x509.NewCertPool()
+	for _, der := range c.Certificate.Certificate[1:] {
+		if ca, err := x509.ParseCertificate(der); err == nil {
+			between.AddCert(ca)
+		}
+	}
+	chains, err := c.Certificate.Leaf.Verify(x509.VerifyOptions{Roots: c.Roots, Intermediates: between})
+	if err != nil { // it has expired this moment
+		return []*x509.Certificate{c.Certificate.Leaf}
+	}
+	byEnd := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+	return slices.MaxFunc(chains, func(a, b []*x509.Certificate) int {
+		return byEnd(slices.MinFunc(a[min(1, len(a)-1):], byEnd), slices.MinFunc(b[min(1, len(b)-1):], byEnd))
+	})
 }
 
 // Bind holds the certificate to the name of the node, now and whenever it is read

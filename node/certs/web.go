@@ -107,5 +107,18 @@ func (w *Web) Fingerprint() string {
 	return fmt.Sprintf("%x", sha256.Sum256(w.now.Load().Certificate[0]))
 }
 
+// Chain is the certificate in force, and those of its CAs that its file has.
+func (w *Web) Chain() (chain []*x509.Certificate) {
+	for _, der := range w.now.Load().Certificate {
+		if c, err := x509.ParseCertificate(der); err == nil { // only clients judge the others
+			chain = append(chain, c)
+		}
+	}
+	return chain
+}
+
+// IsOwn reports that the node made the certificate, so that Reload renews it.
+func (w *Web) IsOwn() bool { return w.hosts != nil }
+
 // Until is when the certificate in force expires.
 func (w *Web) Until() time.Time { return w.now.Load().Leaf.NotAfter }

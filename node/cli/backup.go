@@ -94,7 +94,7 @@ func (s System) backupToFile(node *api, path string) (err error) {
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
-	s.tellSaved(saved, path)
+	s.tellSaved(node, saved, path)
 	return nil
 }
 
@@ -121,7 +121,7 @@ func (s System) backupToDirectory(node *api, path string, keep int) error {
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
-	s.tellSaved(saved, "the directory "+path)
+	s.tellSaved(node, saved, "the directory "+path)
 	removed, err := dir.Prune(keep)
 	if err != nil {
 		return fmt.Errorf("the new backup is good, but tidying up the older ones failed: %w", err)
@@ -132,9 +132,14 @@ func (s System) backupToDirectory(node *api, path string, keep int) error {
 	return nil
 }
 
-func (s System) tellSaved(saved archive.Received, to string) {
+// tellSaved tells the person, and the cluster, which only now counts the backup as its last.
+func (s System) tellSaved(node *api, saved archive.Received, to string) {
 	fmt.Fprintf(s.Err, "Saved %s to %s; %s written.\n", describeBackup(saved.Manifest), to, backupSize(saved.Bytes))
 	fmt.Fprintf(s.Err, "A restore needs the seal key (fingerprint %s), which is not in the backup.\n", strings.Join(saved.Keys, ", "))
+	// Earlier releases answer 404, and count the backup by their audit.
+	if _, err := node.do(http.MethodPost, backend.BackupSavedPath, nil); err != nil && statusOf(err) != http.StatusNotFound {
+		fmt.Fprintf(s.Err, "The backup is good, but dormouse doctor will not know of it: %v\n", err)
+	}
 }
 
 func describeBackup(m *archive.Manifest) string {
@@ -193,7 +198,7 @@ func (a *api) fetchBackup(have []archive.ID) (io.ReadCloser, error) {
 	d := newBackupDownload()
 	long := *a
 	long.http.Timeout = 0
-	response, err := long.sendWithin(d.ctx, http.MethodPost, backend.BackupPath, body)
+	response, err := long.sendWithin(d.ctx, http.MethodPost, backend.BackupPath+"?confirm=true", body)
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
 	}

@@ -27,9 +27,10 @@ The nodes of a cluster, asked of any one of them. NODE is a name or an ID. drain
 moves all data off a node that is to go, keep takes that back. stop ends its
 process, unless a shard would lose its majority. remove says that a
 node is gone for good, drained or lost: its replicas are made anew on others, and
-its data directory is of no use any more. finalize ends an upgrade, when all nodes
-run the new release: the cluster writes the formats of that from then on, and the
-release before cannot come back.
+its data directory is of no use any more. It is refused while a shard needs the
+vote of that node. finalize ends an upgrade, when all nodes run the new release:
+the cluster writes the formats of that from then on, and the release before
+cannot come back.
 
   --json      what the API answered
 ` + apiUsage

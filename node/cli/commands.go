@@ -30,6 +30,7 @@ var List = escapeOutput([]Command{
 	{"tokens", "manage the tokens that programs log in with", Tokens},
 	{"audit", "show who changed what", Audit},
 	{"certs", "make a private CA, and certificates for the nodes of a cluster", Certs},
+	{"doctor", "say what is wrong with a node or a cluster, and what to do", Doctor},
 	{"members", "list, drain and remove the nodes of a cluster", Members},
 	{"drain", "move all data off a node", Drain},
 	{"shards", "show who leads each shard, and who has copies", Shards},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"dormouse/cluster/ring"
@@ -91,6 +92,15 @@ func (p *Peers) Nodes() ([]NodeView, error) {
 	return list, nil
 }
 
+// Doubles are the nodes that ask this one to join under the name of a member. Nodes does not
+// have them. It must not be called before Start has returned.
+func (p *Peers) Doubles() (list []backend.Node) {
+	for _, m := range p.members.Doubles() {
+		list = append(list, backend.Node{Name: m.Name, ID: m.ID.String(), Address: m.Addr.String(), State: "joining"})
+	}
+	return list
+}
+
 // ShardView is a shard with who should hold it.
 type ShardView struct {
 	shards.Status
@@ -112,14 +122,19 @@ func (p *Peers) Shards(ctx context.Context) ([]ShardView, error) {
 		}
 	}
 	take(p.statuses(false))
-	for _, n := range p.Others() {
-		list, err := p.askLed(ctx, n)
-		if err != nil {
-			p.o.Log.Debug("a node does not say what it leads", "node", n.String(), "error", err)
-			continue
-		}
-		take(list)
+	others := p.Others()
+	led := make([][]shards.Status, len(others))
+	var asking sync.WaitGroup // all at once, so that nodes which hang cost askEach together
+	for i, n := range others {
+		asking.Go(func() {
+			var err error
+			if led[i], err = p.askLed(ctx, n); err != nil {
+				p.o.Log.Debug("a node does not say what it leads", "node", n.String(), "error", err)
+			}
+		})
 	}
+	asking.Wait()
+	take(slices.Concat(led...))
 	var topology ring.Topology
 	if t := p.place.topology.Load(); t != nil {
 		topology = *t

@@ -7,6 +7,7 @@ import (
 
 	_ "dormouse/node/access"
 	_ "dormouse/node/connector"
+	_ "dormouse/node/internal/lastbackup"
 	_ "dormouse/node/internal/quota"
 	"dormouse/node/owner"
 	_ "dormouse/node/telemetry"

@@ -82,7 +82,7 @@ var auditPhrases = map[string]string{
 	"format.finalized": "finished the upgrade of the cluster.", "settings.reloaded": "reloaded the settings of a node.",
 	"postOperations.created": "set the commands after registration.", "postOperations.changed": "changed the commands after registration.",
 	"retention rule.created": "added a retention rule.", "retention rule.changed": "changed a retention rule.", "retention rule.removed": "deleted a retention rule.",
-	"firmware.cancelled": "cancelled a firmware update.", "backup.restored": "restored a backup.",
+	"firmware.cancelled": "cancelled a firmware update.", "backup.restored": "restored a backup.", "backup.saved": "saved a backup.",
 	"deviceDefault.created": "set the device default", "decoder.retried": "sent failed values again to the decoder",
 }
 

@@ -22,7 +22,7 @@ func init() {
 // clusterPage answers whether all is served, and whether a node may be taken away.
 type clusterPage struct {
 	Sentence, Detail string
-	Upgrade          string // what is left to do of one
+	Diagnosis        backend.Diagnosis
 	Nodes, Folded    []nodeRow
 	LastShard, Width int
 	Moves            []string
@@ -55,9 +55,8 @@ func showCluster(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := clusterPageOf(c, v.clock)
-	var level backend.Format
-	if err := v.get("/cluster/format", nil, &level); err == nil && level.Upgrading {
-		p.Upgrade = cmp.Or(level.Waits, "All nodes run the new release. The command dormouse members finalize finishes it.")
+	if err := v.get(backend.DoctorPath, nil, &p.Diagnosis); err != nil {
+		return view{}, err
 	}
 	return view{template: "cluster", title: "Cluster", section: "cluster", data: p}, nil
 }

@@ -142,7 +142,7 @@ func removeQuestion(c *clusterState, name string) confirmation {
 	q := confirmation{Effect: "The node can never come back with its data directory. This cannot be undone."}
 	if n := c.copies(name); n > 0 && c.Runs(name) {
 		q.Against = "The node runs and holds data. Drain it first."
-	} else if n > 0 {
+	} else if q.Against = c.AgainstRemove(name); n > 0 {
 		q.Effect = "The other nodes take its place in " + words.Count(n, "shard") + ". " + q.Effect
 	}
 	return q

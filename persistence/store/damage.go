@@ -13,9 +13,21 @@ import (
 // and Events.Fatal gets it for damage that is found later. The text names the cure.
 var ErrDamaged = errors.New("the data is damaged")
 
-func damaged(what string) error {
-	return fmt.Errorf("%w: %s. Move the data directory away; then start a node of a cluster empty with --join and --replace, "+
-		"or bring a single node back with dormouse restore", ErrDamaged, what)
+// DamageError is an ErrDamaged in parts. Neither ends with a full stop.
+type DamageError struct{ What, Cure string }
+
+func (e *DamageError) Error() string { return fmt.Sprintf("%v: %s. %s", ErrDamaged, e.What, e.Cure) }
+
+// Unwrap returns ErrDamaged.
+func (e *DamageError) Unwrap() error { return ErrDamaged }
+
+func damaged(what string) *DamageError {
+	return &DamageError{what, "Move the data directory away; then start a node of a cluster empty with --join and --replace, " +
+		"or bring a single node back with dormouse restore"}
+}
+
+func damagedFile(path string) error {
+	return damaged(fmt.Sprintf("the file %s is missing or cannot be read", path))
 }
 
 // explainDamage turns what Pebble says of damaged files into ErrDamaged, and passes other errors on.

@@ -77,6 +77,7 @@ func TestOpenRefusesDamage(t *testing.T) {
 				o := stoppedStore(t)
 				path, content := newestFile(t, o, pattern)
 				noError(t, harm(path, content))
+				wantDamage(t, verify(o.Dir))
 				for range 2 {
 					_, err := Open(o)
 					wantDamage(t, err)

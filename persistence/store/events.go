@@ -60,7 +60,7 @@ func (s *Store) listener() *pebble.EventListener {
 		},
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
 			if s.guard.armed.Load() { // until then Open returns the error
-				s.fail(damaged(fmt.Sprintf("the file %s is missing or cannot be read", info.Path)))
+				s.fail(damagedFile(info.Path))
 			}
 		},
 		WriteStallBegin: func(info pebble.WriteStallBeginInfo) {

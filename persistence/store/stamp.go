@@ -161,19 +161,32 @@ func (s *Store) checkStamp(o Options) error {
 	if want.stamp == 0 {
 		return nil
 	}
+	db, err := s.openReadOnly(o, want)
+	if err != nil {
+		return err
+	}
+	return db.Close()
+}
+
+// openReadOnly opens the database, unless it has less than want proves.
+func (s *Store) openReadOnly(o Options, want proof) (*pebble.DB, error) {
 	if info, err := o.FS.Stat(o.FS.PathJoin(o.Dir, want.manifest)); err == nil && info.Size() < want.size {
-		return damaged(fmt.Sprintf("the file %s is cut off", want.manifest))
+		return nil, damaged(fmt.Sprintf("the file %s is cut off", want.manifest))
 	}
 	p := o.pebble(o.FS, pebbleLogger{o.Logger, s.fail}, s.listener())
 	p.Lock, p.ReadOnly, p.DisableTableStats = s.lock, true, true
 	db, err := pebble.Open(o.Dir, p)
 	if err != nil {
-		return markMissingFile(err)
+		return nil, markMissingFile(err)
 	}
 	have, err := readStamp(db)
-	if err = errors.Join(err, db.Close()); err != nil || have >= want.stamp {
-		return err
+	if err == nil && have < want.stamp {
+		damage := damaged("acknowledged writes are missing, because a file *.log was cut off or deleted")
+		damage.Cure += ". A single node can also go on without those writes: delete " + s.stamps.path
+		err = damage
 	}
-	return fmt.Errorf("%w. A single node can also go on without those writes: delete %s",
-		damaged("acknowledged writes are missing, because a file *.log was cut off or deleted"), s.stamps.path)
+	if err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	return db, nil
 }

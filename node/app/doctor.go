@@ -1,0 +1,92 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"sync"
+	"time"
+
+	actors "dormouse/actors/access"
+	"dormouse/codec/release"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/node/certs"
+	"dormouse/node/internal/doctor"
+)
+
+// examiner implements backend.Doctor. It gathers the facts that package doctor judges.
+type examiner struct{ a *App }
+
+func (e examiner) NoteBackup(ctx context.Context) error { return e.a.lastBackup.Note(ctx) }
+
+// Diagnose asks all nodes at once, so those that hang cost askProcess together.
+func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
+	cluster := e.a.cluster()
+	nodes, err := cluster.Nodes(ctx)
+	if err != nil {
+		return backend.Diagnosis{}, err
+	}
+	facts := doctor.Facts{Nodes: make([]doctor.Node, len(nodes))}
+	var asking sync.WaitGroup
+	for i, n := range nodes {
+		asking.Go(func() {
+			asked := time.Now()
+			answer := processes(e).ask(ctx, n, processRequest{Report: true})
+			facts.Nodes[i] = doctor.Node{Node: n, Status: answer.NodeStatus, Report: answer.Report, Asked: asked, Answered: time.Now()}
+		})
+	}
+	// What cannot be read stays zero, and the diagnosis says that it was not checked.
+	if shards, err := cluster.Shards(ctx); err == nil {
+		facts.Shards = shards
+	}
+	if format, err := cluster.Format(ctx); err == nil {
+		facts.Format = format
+	}
+	if last, err := e.a.lastBackup.Time(); err == nil {
+		facts.Backup = &doctor.Backup{Last: last, Founded: e.founded()}
+	}
+	asking.Wait()
+	facts.Now = time.Now()
+	return doctor.Diagnose(facts), nil
+}
+
+// founded is when the cluster made its first tenant; zero if that cannot be read.
+func (e examiner) founded() time.Time {
+	value, _, _ := e.a.access.System().Get(wire.ClassTenant, actors.TenantKey(actors.Management))
+	tenant, _ := actors.ParseTenant(actors.Management, value)
+	return tenant.Created
+}
+
+// report is this node's part of a diagnosis.
+func (a *App) report() *doctor.Report {
+	build := release.Current()
+	r := &doctor.Report{
+		Received: time.Now(),
+		Program:  fmt.Sprintf("%s (commit %.12s, formats %s)", build.Version, cmp.Or(build.Revision, "unknown"), levels(a.formats.Program())),
+	}
+	add := func(use string, chain []*x509.Certificate, own bool) {
+		for i, c := range chain {
+			r.Certificates = append(r.Certificates, doctor.Certificate{Use: use, CA: i > 0, Own: own, Until: c.NotAfter})
+		}
+	}
+	addWeb := func(use string, w *certs.Web) {
+		if w != nil {
+			add(use, w.Chain(), w.IsOwn())
+		}
+	}
+	addWeb(doctor.UseHTTP, a.web)
+	if c := &a.config; a.web == nil || c.HTTPCert == "" || cmp.Or(c.Downloads.Cert, c.HTTPCert) != c.HTTPCert { // else it is the same file
+		addWeb(doctor.UseDownloads, a.downloads.certificate)
+	}
+	if a.identity != nil {
+		add(doctor.UseCluster, a.identity.Chain(), false)
+	}
+	if a.peers != nil {
+		r.Doubles = a.peers.Doubles()
+	}
+	r.Downloads = a.probeDownloads()
+	r.Sent = time.Now()
+	return r
+}

@@ -1,0 +1,202 @@
+package cli
+
+import (
+	"cmp"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/config"
+	"dormouse/node/internal/datadir"
+	"dormouse/node/internal/doctor"
+)
+
+const doctorUsage = `Usage:
+  dormouse doctor [--json]
+  dormouse doctor --data DIR [--json]
+
+Says what is wrong with a node or a cluster, and what to do. It checks nodes,
+shards, disks, clocks, certificates, upgrades, the addresses for firmware downloads
+and the age of the last backup. It changes nothing. It needs platform:admin;
+without a login it still says why the node is not ready.
+
+Exit status: 0 all is well, 1 a fault, 3 only warnings, 4 no fault was found but
+not all could be checked.
+
+  --data DIR  read all the data of a node that does not run, and ask no node
+  --json      the findings as JSON
+` + apiUsage
+
+// doctorStatuses are the exit statuses. A diagnosis of any other kind ends with statusUnchecked.
+var doctorStatuses = map[backend.Severity]int{backend.SeverityWell: Done, backend.SeverityFault: Failed, backend.SeverityWarning: 3}
+
+const (
+	statusUnchecked = 4
+	// readyWithin bounds the wait for /readyz, and diagnosisWithin that for any other answer.
+	readyWithin     = 5 * time.Second
+	diagnosisWithin = 10 * time.Second
+)
+
+// Doctor runs `dormouse doctor` with the arguments behind it.
+func Doctor(args []string, system System) int {
+	c := clusterCommand{System: system}
+	return system.status("doctor", doctorUsage, c.doctor(args))
+}
+
+func (c *clusterCommand) doctor(args []string) error {
+	flags := flag.NewFlagSet("doctor", flag.ContinueOnError)
+	open, dir := c.apiFlags(flags), flags.String("data", "", "")
+	c.jsonFlag(flags)
+	arguments, err := parse(flags, args)
+	given := map[string]bool{}
+	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	switch {
+	case err != nil:
+		return err
+	case len(arguments) > 0:
+		return wrong("no arguments are wanted")
+	case given["data"] && (*dir == "" || given["api"] || given["user"]):
+		return wrong("--data takes a directory, and goes without --api and --user")
+	case given["data"]:
+		return c.diagnoseData(*dir)
+	}
+	if c.api, err = open(); errors.Is(err, errUsage) {
+		return err
+	} else if err != nil {
+		return c.printDiagnosis(noAnswer(err))
+	}
+	return c.printDiagnosis(c.diagnose())
+}
+
+// diagnoseData goes by the marks for free space that the node's variables and file set.
+func (c *clusterCommand) diagnoseData(dir string) error {
+	settings := config.Default()
+	if loaded, err := config.Load(config.System(nil)); err == nil {
+		settings = loaded.Config
+	}
+	return c.printDiagnosis(datadir.Diagnose(dir, int64(settings.LowSpace), int64(settings.FullSpace)))
+}
+
+// diagnose gets as much as the node can tell: its diagnosis, else the facts that an earlier
+// release has, else its readiness.
+func (c *clusterCommand) diagnose() backend.Diagnosis {
+	conditions, err := c.readiness()
+	if err != nil {
+		return noAnswer(err)
+	}
+	c.api.http.Timeout = diagnosisWithin
+	var d backend.Diagnosis
+	if _, err = c.get(backend.DoctorPath, &d); statusOf(err) == http.StatusNotFound {
+		d, err = c.diagnoseEarlierRelease()
+	}
+	if err == nil && d.Status == "" {
+		err = fmt.Errorf("the answer of %s is no diagnosis", c.api.base)
+	}
+	if err == nil {
+		return d
+	}
+	if conditions == nil {
+		return noAnswer(err)
+	}
+	return doctor.DiagnoseReadiness(c.api.base, conditions, backend.Finding{
+		Code: "not_asked", Sentence: "Only the node's readiness was checked: " + sentenceOf(err),
+		Cure: "All else needs a login with platform:admin. If this node cannot answer, ask another one with --api.",
+	})
+}
+
+// readiness asks /readyz without a login. It fails only if nothing answers: a proxy may hide the route.
+func (c *clusterCommand) readiness() ([]backend.Condition, error) {
+	client := c.api.http
+	client.Timeout = readyWithin
+	response, err := client.Get(c.api.base + "/readyz")
+	if os.IsTimeout(err) {
+		return nil, fmt.Errorf("the node at %s does not answer within %v, so it hangs or is cut off", c.api.base, readyWithin)
+	} else if err != nil {
+		return nil, c.api.unreachable(err)
+	}
+	defer response.Body.Close()
+	var answer struct{ Conditions []backend.Condition }
+	_ = json.NewDecoder(response.Body).Decode(&answer) // the next request tells what else answered
+	return answer.Conditions, nil
+}
+
+// noAnswer is the diagnosis of a node that cannot be asked at all.
+func noAnswer(err error) backend.Diagnosis {
+	findings := []backend.RatedFinding{{Severity: backend.SeverityUnchecked, Topic: "nodes", Finding: backend.Finding{
+		Code: "no_answer", Sentence: "Nothing was checked: " + sentenceOf(err),
+		Cure: "Ask another node with --api. If the node does not start, run on its machine: dormouse doctor --data DIR",
+	}}}
+	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+		findings = append(findings, backend.RatedFinding{Severity: backend.SeverityFault, Topic: "certificates", Finding: backend.Finding{
+			Code: "certificate_expired", Sentence: "The node's HTTPS certificate or its CA is not valid now: " + invalid.Detail + ".",
+			Cure: "Check the clock of this machine. Put a new certificate in the files of --http-cert and --http-key, and send SIGHUP to the node. That also renews one which the node made itself.",
+		}})
+	}
+	return backend.NewDiagnosis(findings, nil)
+}
+
+func sentenceOf(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
+
+// diagnoseEarlierRelease judges here what a node without the route can tell.
+func (c *clusterCommand) diagnoseEarlierRelease() (backend.Diagnosis, error) {
+	nodes, _, err := c.nodes()
+	if err != nil {
+		return backend.Diagnosis{}, err
+	}
+	// What cannot be read stays zero, and the diagnosis says that it was not checked.
+	facts := doctor.Facts{Now: time.Now()}
+	facts.Shards, _, _ = c.groups()
+	_, _ = c.get("/cluster/format", &facts.Format)
+	var told struct{ Nodes []backend.NodeStatus }
+	_, _ = c.get("/cluster/status", &told)
+	for _, n := range nodes {
+		node := doctor.Node{Node: n}
+		for _, status := range told.Nodes {
+			if status.Name == n.Name {
+				node.Status = status
+			}
+		}
+		facts.Nodes = append(facts.Nodes, node)
+	}
+	return doctor.Diagnose(facts), nil
+}
+
+// printDiagnosis returns the exit status as an ending.
+func (c *clusterCommand) printDiagnosis(d backend.Diagnosis) error {
+	var text strings.Builder
+	if c.json {
+		encoder := json.NewEncoder(&text)
+		encoder.SetEscapeHTML(false)
+		_ = encoder.Encode(d) // it has only strings
+	} else {
+		writeDiagnosis(&text, d)
+	}
+	if _, err := fmt.Fprint(c.Out, text.String()); err != nil {
+		return fmt.Errorf("writing the findings: %w", err)
+	}
+	if status, known := doctorStatuses[d.Status]; known {
+		return ending(status)
+	}
+	return ending(statusUnchecked)
+}
+
+func writeDiagnosis(to *strings.Builder, d backend.Diagnosis) {
+	labels := map[backend.Severity]string{backend.SeverityFault: "FAULT", backend.SeverityUnchecked: "NOT CHECKED", backend.SeverityWarning: "WARNING"}
+	for _, f := range d.Findings {
+		fmt.Fprintf(to, "%s: %s\n  %s\n\n", cmp.Or(labels[f.Severity], string(f.Severity)), f.Sentence, f.Cure)
+	}
+	for _, c := range d.Checked {
+		fmt.Fprintf(to, "ok  %-13s %s\n", c.Topic, c.Sentence)
+	}
+	if len(d.Checked) > 0 {
+		to.WriteByte('\n')
+	}
+	fmt.Fprintln(to, d.Summary())
+}

@@ -1,0 +1,82 @@
+package doctor
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// Downloads are the ways by which a node lets devices pull firmware.
+type Downloads struct {
+	// LocalDevices: all LwM2M listeners are on loopback, so devices are on this machine too.
+	LocalDevices bool    `json:"localDevices,omitempty"`
+	Offers       []Offer `json:"offers,omitempty"`
+}
+
+// Offer is one scheme of downloads.
+type Offer struct {
+	Scheme string `json:"scheme"`
+	// Address is the host and port in URLs. It is "" if each device gets the address that it spoke to.
+	Address string `json:"address,omitempty"`
+	// Setting is the flag that Address comes from.
+	Setting string `json:"setting,omitempty"`
+	// ListenError says why the node could not open its listener.
+	ListenError string `json:"listenError,omitempty"`
+	// ProbeError says why the node did not reach Address.
+	ProbeError string `json:"probeError,omitempty"`
+}
+
+// ShouldProbe reports that only a try can tell whether the address of an offer is good.
+func (d Downloads) ShouldProbe(o Offer) bool { return o.Address != "" && d.unusableHost(o) == "" }
+
+// unusableHost says why no device can reach the host of an offer; "" if one may.
+func (d Downloads) unusableHost(o Offer) string {
+	host, _, _ := net.SplitHostPort(o.Address)
+	ip, _ := netip.ParseAddr(host) // a name is neither kind of address
+	switch {
+	case ip.Unmap().IsUnspecified():
+		return "a wildcard"
+	case !d.LocalDevices && (ip.IsLoopback() || strings.EqualFold(strings.TrimSuffix(host, "."), "localhost")):
+		return "a loopback address"
+	}
+	return ""
+}
+
+func (e *exam) checkDownloads() string {
+	var offered []string
+	tried := true
+	for _, n := range e.reported {
+		d := n.Report.Downloads
+		if len(d.Offers) == 0 {
+			e.add(warning, "no_downloads", "{Nodes} offer{s} no firmware download, so only devices that take a push can be updated.",
+				"Restart {it} with --coap, --coaps or --firmware-http, or name an address with --firmware-url.", n.Name)
+		}
+		for _, o := range d.Offers {
+			e.checkOffer(n.Name, d, o)
+			if tried = tried && o.Address != ""; !slices.Contains(offered, o.Scheme) {
+				offered = append(offered, o.Scheme)
+			}
+		}
+	}
+	if !tried {
+		return "Firmware is offered over " + list(offered) + ". No firewall or NAT on the way of devices was tested."
+	}
+	return "Firmware is offered over " + list(offered) + ", at addresses that the nodes themselves can reach."
+}
+
+func (e *exam) checkOffer(node string, d Downloads, o Offer) {
+	host, _, _ := net.SplitHostPort(o.Address)
+	cure := "Restart {it} with a --" + o.Setting + " that devices can reach."
+	switch kind := d.unusableHost(o); {
+	case o.ListenError != "":
+		e.add(warning, "download_port", fmt.Sprintf("{Nodes} could not open the port for firmware over %s (%s).", o.Scheme, o.ListenError),
+			fmt.Sprintf("Free the port and restart {it}, or name another with --firmware-%s ADDR. --firmware-%[1]s off does without it.", o.Scheme), node)
+	case kind != "":
+		e.add(fault, "download_address", fmt.Sprintf("{Nodes} offer{s} firmware at %s, because of --%s. That is %s, which devices cannot reach.", host, o.Setting, kind), cure, node)
+	case o.ProbeError != "":
+		e.add(warning, "download_unreachable", fmt.Sprintf("{Nodes} offer{s} firmware at %s://%s, and cannot reach that address (%s).", o.Scheme, o.Address, o.ProbeError),
+			"Check its DNS name, and open or forward its port. If it is wrong, restart {it} with another --"+o.Setting+". If only devices can reach it, nothing is wrong.", node)
+	}
+}

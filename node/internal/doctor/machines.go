@@ -1,0 +1,82 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"dormouse/node/backend"
+)
+
+// CureOfDisk says what to do about a disk that fills up.
+const CureOfDisk = "Make the disk larger, or remove other files from it; the node needs no restart. Never delete files in the data directory."
+
+func (e *exam) checkDisks() string {
+	told, least := 0, int64(-1)
+	for _, n := range e.members {
+		for _, c := range n.Status.Conditions {
+			if c.Name == "disk" {
+				told++
+				e.checkDisk(n.Name, c)
+			}
+		}
+		if n.State == "full" && n.Status.Missing != "" {
+			e.add(fault, "disk_full", "The disk of {nodes} is full or hangs.", CureOfDisk, n.Name)
+		}
+		if load := n.Status.Load; !load.Time.IsZero() && load.Free >= 0 && (least < 0 || load.Free < least) {
+			least = load.Free
+		}
+	}
+	switch {
+	case told == 0 || told < len(e.members):
+		return ""
+	case least < 0:
+		return "No disk is full."
+	}
+	return fmt.Sprintf("Each disk has at least %.1f GB free.", float64(least/1e8)/10)
+}
+
+// checkDisk goes by the condition "disk", which earlier releases have too. Only its text tells
+// a disk that hangs from a full one.
+func (e *exam) checkDisk(node string, c backend.Condition) {
+	switch {
+	case strings.Contains(c.Detail, "hangs"):
+		e.add(fault, "disk_hangs", "The disk of {nodes} hangs, so nothing is served there.", "Check the disk. If it is broken, replace the node.", node)
+	case !c.Ready:
+		e.add(fault, "disk_full", "The disk of {nodes} is full: it has less room than --full-space, and takes no new data.", CureOfDisk, node)
+	case c.Detail != "":
+		e.add(warning, "disk_low", "The disk of {nodes} is nearly full: it has less room than --low-space.", CureOfDisk, node)
+	}
+}
+
+const (
+	// skewNoticed is far more than clocks differ that a time service sets.
+	skewNoticed = 2 * time.Second
+	// skewRefused is stream.DefaultMaxSkew: beyond it, nodes refuse new connections.
+	skewRefused = time.Minute
+)
+
+// checkClocks counts only the difference that the delay of the answers cannot explain.
+func (e *exam) checkClocks() string {
+	var skew time.Duration
+	var ahead, behind string
+	for _, a := range e.reported {
+		for _, b := range e.reported {
+			leastOfA, mostOfB := a.Report.Sent.Sub(a.Answered), b.Report.Received.Sub(b.Asked)
+			if leastOfA-mostOfB > skew && a.Name != b.Name {
+				skew, ahead, behind = leastOfA-mostOfB, a.Name, b.Name
+			}
+		}
+	}
+	sentence := fmt.Sprintf("The clock of node %s is %s ahead of that of node %s.", ahead, span(skew), behind)
+	const cure = "Let a time service set the clocks of all machines. With systemd, run: timedatectl set-ntp true"
+	switch {
+	case skew >= skewRefused:
+		e.add(fault, "clock_skew", sentence+" They refuse each new connection between them.", cure, ahead, behind)
+	case skew >= skewNoticed:
+		e.add(warning, "clock_skew", sentence+" From a minute on, nodes refuse each other.", cure, ahead, behind)
+	case len(e.reported) == 1:
+		return "It is " + moment(e.Now) + " at the node, and there is no other clock to compare."
+	}
+	return "The clocks agree within " + span(skewNoticed) + "."
+}

@@ -1,0 +1,167 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"dormouse/node/backend"
+)
+
+// isRetired reports that a node was drained and has stopped.
+func (e *exam) isRetired(n Node) bool {
+	return n.State == "down" && n.Replicas == 0 && n.Finding.Code == "" && len(e.Shards) > 0 && !e.holdsShards(n.Name)
+}
+
+// holdsShards leaves out a copy of the system group without a vote, which every node has.
+func (e *exam) holdsShards(name string) bool {
+	return slices.ContainsFunc(e.Shards, func(s backend.ShardGroup) bool {
+		return slices.Contains(s.Voters, name) || s.Shard != "system" && slices.Contains(s.Learners, name)
+	})
+}
+
+func (e *exam) checkNodes() string {
+	for _, n := range e.Nodes {
+		e.checkState(n)
+	}
+	for _, n := range e.members {
+		e.checkAnswer(n)
+	}
+	for _, n := range e.reported {
+		for _, d := range n.Report.Doubles {
+			// A member that has moved to another address is its own double for a moment.
+			if !slices.ContainsFunc(e.Nodes, func(m Node) bool { return m.ID == d.ID }) {
+				e.checkJoining(Node{Node: d})
+			}
+		}
+	}
+	switch len(e.Nodes) {
+	case 0:
+		e.add(fault, "not_ready", "The node has not joined its cluster yet.", "Read its log, or ask another node with --api.")
+		return ""
+	case 1:
+		return "The only node is up and ready."
+	case 2:
+		return "Both nodes are up and ready. It takes three to bear the loss of one."
+	}
+	return fmt.Sprintf("All %d nodes are up and ready.", len(e.Nodes))
+}
+
+func (e *exam) checkState(n Node) {
+	switch {
+	case n.Finding.Code != "":
+		e.addRefused(n)
+	case n.State == "joining":
+		e.checkJoining(n)
+	case e.isRetired(n):
+		e.add(warning, "drained", "{Nodes} {is} drained and stopped, and still in the cluster.", "Run: dormouse members remove {NODE}", n.Name)
+	case n.State == "down" && len(e.Shards) > 0 && !e.holdsShards(n.Name) && !e.has(backend.FindingNoMajority):
+		e.add(fault, "node_down", "{Nodes} {is} down, and no shard has a copy there.",
+			"After unsafe-recover, never start {it} with its old data. Run dormouse members remove {NODE}, then let an empty node join.", n.Name)
+	case n.State == "down":
+		e.add(fault, "node_down", "{Nodes} {is} down or cut off.", e.cureOfDown(), n.Name)
+	case n.State == "leaving":
+		e.add(warning, "stopping", "{Nodes} {is} stopping.", "Stop no other node meanwhile.", n.Name)
+	case n.State == "draining":
+		e.add(warning, "draining", "{Nodes} {is} drained, or being drained.",
+			"Finish with dormouse drain {NODE} --wait, dormouse members stop {NODE} and dormouse members remove {NODE}. Or run: dormouse members keep {NODE}", n.Name)
+	}
+}
+
+// addRefused adds why a node takes no part. If that holds for several nodes, the first stands for all.
+func (e *exam) addRefused(n Node) {
+	alike := slices.DeleteFunc(slices.Clone(e.Nodes), func(m Node) bool { return m.Finding.Code != n.Finding.Code })
+	f := alike[0].Finding
+	if len(alike) > 1 {
+		f.Sentence = "{Nodes} take no part, for the same kind of reason. " + f.Sentence
+		f.Cure += " Do likewise for the others."
+	}
+	if len(alike) > 1 && f.Code == backend.FindingUnreachable {
+		f.Cure += " The cause may also lie with the node that was asked: ask another one with --api."
+	}
+	e.add(fault, f.Code, f.Sentence, f.Cure, n.Name)
+}
+
+func (e *exam) cureOfDown() string {
+	const start = "Start or reconnect {it}. If a node does not start, dormouse doctor --data DIR on its machine says why."
+	at := slices.IndexFunc(e.members, func(n Node) bool { return n.Self })
+	if at < 0 || e.has(backend.FindingNoMajority) { // no node can be replaced now
+		return start
+	}
+	return start + " If its data is lost, start it empty with --join " + e.members[at].Address + " --replace, or give it up with dormouse members remove {NODE}."
+}
+
+// checkJoining looks at a node that the cluster has not taken. Most often a member has its name.
+func (e *exam) checkJoining(n Node) {
+	at := slices.IndexFunc(e.Nodes, func(m Node) bool { return m.Name == n.Name && m.State != "joining" && m.State != "foreign" })
+	switch {
+	case at < 0:
+		e.add(warning, "joining", "The cluster has not taken {nodes} yet.", "If that lasts, run dormouse doctor against {nodes} to see why.", n.Name)
+	case e.Nodes[at].State == "down":
+		e.add(fault, "doubled_name", fmt.Sprintf("A new node at %s is refused, because its name belongs to node %s, which is down.", n.Address, n.Name),
+			"If the old node's data is lost for good, run: dormouse members remove "+e.Nodes[at].ID, n.Name)
+	default:
+		e.add(fault, "doubled_name", fmt.Sprintf("Two nodes have the name %s. The one at %s is a member, the one at %s is refused.", n.Name, e.Nodes[at].Address, n.Address),
+			fmt.Sprintf("Stop the one at %s, or start it with another --node.", n.Address), n.Name)
+	}
+}
+
+// checkAnswer says what a member did not tell, and why it is not ready.
+func (e *exam) checkAnswer(n Node) {
+	const nothing = "Disk, clock, certificates and downloads of {nodes} were not checked."
+	switch {
+	case n.State == "down" || n.State == "leaving" && n.Status.Missing != "":
+		e.add(unchecked, "not_asked", nothing, "Run doctor again when all nodes answer.", n.Name)
+	case n.Formats == "1":
+		e.add(unchecked, "old_release", nothing+" The first release cannot tell them.", "Upgrade {it}.", n.Name)
+	case n.Status.Missing != "":
+		e.add(fault, "node_silent", "{Nodes} seem{s} to run, but {does} not answer.", "If that lasts, check the load, the disk and the network there, and restart {it}.", n.Name)
+		e.add(unchecked, "not_asked", nothing, "Run doctor again when all nodes answer.", n.Name)
+	case n.Report == nil:
+		e.add(unchecked, "old_release", "Clock, certificates and downloads of {nodes} were not checked: an earlier release cannot tell them, or ask for them.",
+			"Upgrade all nodes.", n.Name)
+	}
+	explained := e.has(backend.FindingNoMajority) || e.has("no_leader")
+	for _, c := range n.Status.Conditions {
+		if c.Name != "disk" && !explained {
+			e.checkCondition(n.Name, c)
+		}
+	}
+}
+
+func (e *exam) checkCondition(node string, c backend.Condition) {
+	switch {
+	case c.Ready:
+	case c.Finding.Code == backend.FindingCopying:
+		e.add(warning, c.Finding.Code, "{Nodes} {is} catching up, and not ready yet.", c.Finding.Cure, node)
+	default:
+		cause := strings.TrimSuffix(cmp.Or(c.Finding.Sentence, c.Detail, c.Name), ".")
+		cause = strings.NewReplacer("stream: the peer answered: ", "", "peers: ", "").Replace(cause)
+		e.add(fault, "not_ready", "{Nodes} {is} not ready: "+cause+".", "If that lasts, read the log there, and run dormouse doctor against another node.", node)
+	}
+}
+
+// DiagnoseReadiness judges the node at an address by its /readyz, which needs no login. failure
+// says why there is no more to go by.
+func DiagnoseReadiness(address string, conditions []backend.Condition, failure backend.Finding) backend.Diagnosis {
+	e, node := &exam{}, "at "+address
+	for _, c := range conditions {
+		switch {
+		case c.Name == "disk":
+			e.topic = topicDisks
+			e.checkDisk(node, c)
+		case c.Finding.Code == backend.FindingNoMajority:
+			e.topic = topicShards
+			e.add(fault, c.Finding.Code, c.Finding.Sentence, cureOfMajority)
+		default:
+			e.topic = topicNodes
+			e.checkCondition(node, c)
+		}
+	}
+	findings := e.worded()
+	for i := range findings {
+		findings[i].Nodes = nil // its name is not known
+	}
+	return backend.NewDiagnosis(append(findings, backend.RatedFinding{Severity: unchecked, Topic: topicNodes, Finding: failure}), nil)
+}

@@ -1,0 +1,64 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+
+	"dormouse/node/backend"
+)
+
+const cureOfMajority = "Start or reconnect the missing nodes: then nothing is lost. Only if their data is gone for good, run: dormouse unsafe-recover all --i-accept-data-loss"
+
+// shardCount counts shards with the same trouble, and collects the nodes that cause it.
+type shardCount struct {
+	shards int
+	nodes  []string
+}
+
+func (c *shardCount) count(nodes []string) { c.shards, c.nodes = c.shards+1, append(c.nodes, nodes...) }
+
+// checkShards counts the system group as a shard, as /readyz does.
+func (e *exam) checkShards() string {
+	all := len(e.Shards)
+	if all == 0 {
+		e.add(unchecked, "not_asked", "The shards were not checked: the node could not list them in time.", "Run doctor again, or ask another node with --api.")
+		return ""
+	}
+	var lost, leaderless, short, behind shardCount
+	for _, s := range e.Shards {
+		if len(s.Voters) == 0 { // the node has no copy, and no leader told it
+			s.Voters = s.Wanted
+		}
+		down := slices.DeleteFunc(slices.Concat(s.Holders(), s.Wanted), func(name string) bool {
+			return e.layout.Runs(name) || !slices.Contains(s.Voters, name) && !slices.Contains(s.Wanted, name)
+		})
+		lagging := slices.DeleteFunc(slices.Concat(s.Arriving(), s.Behind), func(name string) bool {
+			return !e.layout.Runs(name) || len(s.Wanted) > 0 && !slices.Contains(s.Wanted, name)
+		})
+		switch {
+		case len(down) > 0 && !e.layout.HasMajority(&s):
+			lost.count(down)
+		case !e.layout.Runs(s.Leader):
+			leaderless.count(nil)
+		case len(down) > 0:
+			short.count(down)
+		case len(lagging) > 0:
+			behind.count(lagging)
+		}
+	}
+	add := func(c shardCount, severity backend.Severity, code, sentence, cure string) {
+		if c.shards > 0 {
+			e.add(severity, code, fmt.Sprintf(sentence, c.shards, all), cure, c.nodes...)
+		}
+	}
+	add(lost, fault, backend.FindingNoMajority, "%d of %d shards have lost their majority and serve nothing, because {nodes} {is} missing.", cureOfMajority)
+	add(leaderless, fault, "no_leader", "%d of %d shards have no leader and serve nothing.",
+		"An election takes seconds. If it lasts, check the network between the nodes. dormouse shards lists the shards.")
+	add(short, warning, "short_of_copies", "%d of %d shards lack their copy on {nodes}.", "Stop no other node until the copies are back.")
+	add(behind, warning, "copies_behind", "In %d of %d shards the copy on {nodes} is not up to date.",
+		"Wait, and stop no node meanwhile. dormouse shards shows the progress.")
+	if slices.ContainsFunc(e.members, func(n Node) bool { return n.Status.Missing != "" && n.Formats != "1" }) {
+		return "" // the shards may not have noticed yet that this node is gone
+	}
+	return fmt.Sprintf("All %d shards and the system group have a leader and all their copies.", all-1)
+}

@@ -1,0 +1,74 @@
+package doctor
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// checkUpgrade tells programs apart by their commit, and those of earlier releases by their format levels.
+func (e *exam) checkUpgrade() string {
+	programs := map[string][]string{}
+	for _, n := range e.members {
+		program := "a release with format levels " + n.Formats
+		if len(e.reported) == len(e.members) {
+			program = n.Report.Program
+		}
+		programs[program] = append(programs[program], n.Name)
+	}
+	switch f := e.Format; {
+	case len(programs) > 1:
+		var parts []string
+		for _, program := range slices.Sorted(maps.Keys(programs)) {
+			parts = append(parts, fillIn("{nodes} run{s} "+program, programs[program]))
+		}
+		e.add(warning, "mixed_programs", "An upgrade is not finished: "+strings.Join(parts, "; ")+".",
+			"Restart the nodes that have the older program with the newer one, one at a time.")
+	case f.Level == 0:
+		e.add(unchecked, "not_asked", "The format level was not checked: the node could not read it.", "Read its log, or ask another node with --api.")
+	case f.Upgrading || f.Next > 0:
+		cure := "Make a backup, then run dormouse members finalize. The earlier release cannot come back after that."
+		if f.Next == 0 {
+			cure = "First: " + strings.TrimSuffix(f.Waits, ".") + ". " + cure
+		}
+		if at, err := time.Parse(time.RFC3339, f.RisesAt); err == nil {
+			cure += " Otherwise the cluster does it by itself on " + moment(at) + "."
+		}
+		e.add(warning, "not_finalized", fmt.Sprintf("An upgrade is not finished: the cluster still writes format level %d, and new features wait.", f.Level), cure)
+	case len(e.members) > 0 && len(e.reported) == len(e.members):
+		return fmt.Sprintf("None is under way. The program is %s, the format level %d.", e.members[0].Report.Program, f.Level)
+	}
+	return ""
+}
+
+// Backup says when the last one was saved.
+type Backup struct {
+	Last    time.Time // zero: none is known
+	Founded time.Time // the cluster; zero: not known
+}
+
+const (
+	// maxBackupAge lets one nightly backup fail.
+	maxBackupAge = 48 * time.Hour
+	// firstBackupDue spares a cluster that somebody is setting up or trying out.
+	firstBackupDue = 24 * time.Hour
+)
+
+func (e *exam) checkBackup() string {
+	const cure = "Run dormouse backup DIR/ --keep 14 every day, and keep a copy of the seal key in another place."
+	switch b := e.Backup; {
+	case b == nil:
+		e.add(unchecked, "not_asked", "The age of the last backup was not checked: the node cannot tell it.", "Look at the backups themselves: dormouse backup --list DIR")
+	case b.Last.IsZero() && e.Now.Sub(b.Founded) < firstBackupDue:
+		return "None yet, and the data is less than a day old. Set up: dormouse backup DIR/"
+	case b.Last.IsZero():
+		e.add(warning, "no_backup", "No backup of this cluster is known.", cure)
+	case e.Now.Sub(b.Last) > maxBackupAge:
+		e.add(warning, "old_backup", fmt.Sprintf("The last backup is %s old, of %s.", span(e.Now.Sub(b.Last)), moment(b.Last)), cure)
+	default:
+		return "The last one was saved on " + moment(b.Last) + "."
+	}
+	return ""
+}

@@ -1,0 +1,61 @@
+package lastbackup
+
+import (
+	"encoding/hex"
+	"testing"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/owner"
+	"dormouse/node/system"
+	"dormouse/node/system/systemtest"
+)
+
+func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
+	level, now := format.Second, time.UnixMilli(1_800_000_000_000)
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1, Level: func() format.Level { return level }}})
+	group := system.New(system.Options{Store: systemtest.New(), Door: door, Now: func() time.Time { return now }})
+	s := New(group)
+	door.Open(nil, s)
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	audit := func(activity string, after any) time.Time {
+		now = now.Add(time.Hour)
+		at, _ := door.Led(ids.System)
+		check(group.Turn(t.Context(), at, nil, func(c *system.Change) error { return c.Note(access.Management, activity, "", nil, after) }))
+		return now
+	}
+	expect := func(want time.Time) {
+		t.Helper()
+		for _, s := range []*Service{s, New(group)} { // the second is that of a restarted node
+			if got, err := s.Time(); err != nil || !got.Equal(want) {
+				t.Fatalf("got %v, %v; want %v", got, err, want)
+			}
+		}
+	}
+	audit("backup.started", nil)
+	audit("backup.failed", nil)
+	audit("backup.finished", map[string]any{"bytes": 1, "confirm": true})
+	check(s.Note(t.Context()))
+	expect(time.Time{})
+	finished := audit("backup.finished", map[string]any{"bytes": 1})
+	expect(finished)
+	audit("user.created", nil)
+	expect(finished)
+	expect(audit("backup.saved", nil))
+
+	level, now = format.Third, time.UnixMilli(1_900_000_000_000)
+	check(s.Note(t.Context()))
+	expect(now)
+	if value, _, _ := group.Get(wire.ClassMeta, []byte("backup")); hex.EncodeToString(value) != "0180e0998dcc6e" {
+		t.Errorf("the record is %x", value)
+	}
+}
