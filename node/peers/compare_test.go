@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"dormouse/cluster/members"
 	"dormouse/cluster/shards"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -123,5 +124,23 @@ func TestUnreachableNodeIsDown(t *testing.T) {
 	until(t, "the finding", func() bool {
 		nodes, _ := witness.Nodes()
 		return len(nodes) == 1 && !nodes[0].Alive && nodes[0].Finding.Code == backend.FindingUnreachable
+	})
+}
+
+// Gossip goes by names, so it may tell of the end of a run after the next began under another name.
+func TestRenamedNodeStaysUp(t *testing.T) {
+	t.Parallel()
+	p := start(t, options(1, nil))
+	run := func(name string, incarnation uint64) members.Member {
+		return members.Member{Name: name, Addr: p.Addr(), Meta: members.Meta{ID: 2, Incarnation: incarnation, Ports: p.ports}}
+	}
+	p.gossip([]members.Event{
+		{Kind: members.Joined, Member: run("old", 1)}, {Kind: members.Joined, Member: run("new", 2)},
+		{Kind: members.Updated, Member: run("old", 1)}, {Kind: members.Left, Member: run("old", 1)},
+	}, nil)
+	p.update(2, func(n *node) {
+		if !n.alive || n.Name != "new" {
+			t.Errorf("node %s is alive: %v", n.Name, n.alive)
+		}
 	})
 }

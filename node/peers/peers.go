@@ -239,6 +239,10 @@ func (p *Peers) gossip(events []members.Event, _ []members.Member) {
 			p.nodes[e.Member.ID] = n
 		}
 		alive := e.Kind == members.Joined || e.Kind == members.Updated
+		if n.alive && n.Name != e.Member.Name && e.Member.Incarnation < n.Incarnation {
+			p.mu.Unlock() // the event is of an earlier run under another name
+			continue
+		}
 		if alive && (!n.alive || n.Incarnation != e.Member.Incarnation) {
 			n.since, n.compared, n.failedDials = time.Now(), false, 0
 		}
