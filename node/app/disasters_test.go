@@ -110,7 +110,7 @@ func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
 	a.gaveUp("belongs to a second cluster")
 
 	b.hasDevice()
-	mentions(t, b.diagnosed(cli.Failed, oneDown), "Node a is down", "--join "+b.gossip()+" --replace", "9 of 9 shards lack their copy on node a")
+	mentions(t, b.diagnosed(cli.Failed, oneDown), "Node a is down", "--join "+b.gossip()+" --replace", "8 of 8 shards and the system group lack their copy on node a")
 	a.replace(b)
 }
 
@@ -176,7 +176,7 @@ func TestDisasterMajorityLost(t *testing.T) {
 	const cause = "9 of 9 shards have lost their majority, because these nodes are down or cut off: b, c."
 	a.answers("/readyz", http.StatusServiceUnavailable, cause)
 	a.refuses("members remove b", cause, "unsafe-recover all")
-	mentions(t, a.diagnosed(cli.Failed, "no_majority node_down not_asked"), "9 of 9 shards", "nodes b and c", "dormouse "+recoverAll)
+	mentions(t, a.diagnosed(cli.Failed, "no_majority node_down not_asked"), "8 of 8 shards and the system group", "nodes b and c", "dormouse "+recoverAll)
 	a.diagnosed(cli.Failed, "no_majority not_asked", "--user", "management/nobody")
 	a.tell(strings.Fields(recoverAll)...)
 	a.hasDevice()

@@ -149,7 +149,7 @@ func TestDrainAndStop(t *testing.T) {
 	nodes[1].stop()
 	operator.visit("/ui/cluster")
 	operator.see("not served")
-	operator.see("shards have lost their majority and serve nothing")
+	operator.see("because node b is missing")
 	operator.inspect("cluster-findings")
 	operator.visit("/ui/")
 	operator.see("Not all devices can be seen now")

@@ -71,33 +71,33 @@ func TestDiagnose(t *testing.T) {
 		}},
 		"one down": {func(f *Facts) { stop(&f.Nodes[2]) }, []string{
 			"fault node_down|Node c is down|--join 192.0.2.1:7946 --replace|members remove c", "unchecked not_asked|of node c",
-			"warning short_of_copies|4 of 4 shards lack their copy on node c."}, ofDown},
+			"warning short_of_copies|3 of 3 shards and the system group lack their copy on node c."}, ofDown},
 		"two down": {func(f *Facts) { stop(&f.Nodes[1]); stop(&f.Nodes[2]); f.Nodes[0].Status.Conditions[1].Ready = false }, []string{
-			"fault no_majority|4 of 4 shards|nodes b and c are missing|unsafe-recover all --i-accept-data-loss",
+			"fault no_majority|3 of 3 shards and the system group have|nodes b and c are missing|unsafe-recover all --i-accept-data-loss",
 			"fault node_down|Nodes b and c are down", "unchecked not_asked|nodes b and c"}, ofDown},
 		"a lost shard of which the asking node has no copy": {func(f *Facts) {
 			*f = healthy("a", "b", "c", "d", "e")
 			stop(&f.Nodes[3])
 			stop(&f.Nodes[4])
 			f.Shards[1] = backend.ShardGroup{Shard: "0", Wanted: []string{"c", "d", "e"}}
-		}, []string{"fault no_majority|1 of 4 shards|d and e", "fault node_down|Start or reconnect each", "unchecked not_asked"}, ofDown},
+		}, []string{"fault no_majority|1 of 3 shards has lost its majority|d and e", "fault node_down|Start or reconnect each", "unchecked not_asked"}, ofDown},
 		"after unsafe-recover": {func(f *Facts) {
 			stop(&f.Nodes[1])
 			stop(&f.Nodes[2])
 			for i := range f.Shards {
 				f.Shards[i].Voters = []string{"a"}
 			}
-		}, []string{"fault node_down|never start each with its old data|members remove NODE", "unchecked not_asked", "warning short_of_copies|3 of 4"}, ofDown},
+		}, []string{"fault node_down|never start each with its old data|members remove NODE", "unchecked not_asked", "warning short_of_copies|3 of 3 shards lack"}, ofDown},
 		"one hangs": {func(f *Facts) { silence(&f.Nodes[1]) }, []string{"fault node_silent|Node b seems to run, but does not answer", "unchecked not_asked"}, ofDown},
-		"an election": {func(f *Facts) { f.Shards[1].Leader, f.Nodes[1].Status.Conditions[1].Ready = "", false },
-			[]string{"fault no_leader|1 of 4"}, "shards"},
+		"an election": {func(f *Facts) { f.Shards[0].Leader, f.Nodes[1].Status.Conditions[1].Ready = "", false },
+			[]string{"fault no_leader|The system group, which has users and settings, has no leader and serves"}, "shards"},
 		"a node sees what the others do not": {func(f *Facts) {
 			f.Nodes[1].Status.Conditions[1] = backend.Condition{Name: "cluster", Detail: "nobody is known to lead shard 1"}
 		}, []string{"fault not_ready|Node b is not ready: nobody is known to lead shard 1."}, "nodes"},
 		"catching up": {func(f *Facts) {
 			f.Shards[1].Behind, f.Shards[2].Voters = []string{"c"}, []string{"a", "b"}
 			f.Nodes[2].Status.Conditions[1] = backend.Condition{Name: "cluster", Finding: backend.Finding{Code: backend.FindingCopying, Cure: "Wait."}}
-		}, []string{"warning copies_behind|2 of 4|node c", "warning copying|Node c is catching up"}, "shards nodes"},
+		}, []string{"warning copies_behind|2 of 3 shards wait for node c", "warning copying|Node c is catching up"}, "shards nodes"},
 		"shards unknown": {func(f *Facts) { f.Shards = nil }, []string{"unchecked not_asked|The shards were not checked"}, "shards"},
 		"drained and stopped": {func(f *Facts) { *f = healthy("a", "b", "c", "d"); stop(&f.Nodes[3]); f.Nodes[3].Replicas = 0 },
 			[]string{"warning drained|members remove d"}, "nodes"},
@@ -108,6 +108,7 @@ func TestDiagnose(t *testing.T) {
 				f.Nodes = append(f.Nodes, Node{Node: backend.Node{Name: name, State: "foreign", Finding: finding}})
 			}
 		}, []string{"fault foreign_node|Nodes x and y take no part|Node x is foreign.|Stop it."}, "nodes"},
+		"asked at a removed node": {func(f *Facts) { f.Nodes[0].Self = false }, []string{"fault removed_node|is no member"}, "nodes"},
 		"a name twice": {func(f *Facts) {
 			for _, n := range f.Nodes[1:] {
 				n.Report.Doubles = []backend.Node{{Name: "b", ID: "other", Address: "192.0.2.9:7946", State: "joining"}}

@@ -36,10 +36,11 @@ func (e *exam) checkNodes() string {
 			}
 		}
 	}
+	if !slices.ContainsFunc(e.Nodes, func(n Node) bool { return n.Self }) {
+		e.add(fault, backend.FindingRemovedNode, "The node that was asked is no member: it was removed, or has not joined yet. What it knows may be out of date.",
+			"Ask another node with --api. Stop a removed node; to make it a member, start it empty with --join.")
+	}
 	switch len(e.Nodes) {
-	case 0:
-		e.add(fault, "not_ready", "The node has not joined its cluster yet.", "Read its log, or ask another node with --api.")
-		return ""
 	case 1:
 		return "The only node is up and ready."
 	case 2:

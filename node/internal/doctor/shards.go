@@ -3,6 +3,7 @@ package doctor
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"dormouse/node/backend"
 )
@@ -11,16 +12,36 @@ const cureOfMajority = "Start or reconnect the missing nodes: then nothing is lo
 
 // shardCount counts shards with the same trouble, and collects the nodes that cause it.
 type shardCount struct {
-	shards int
+	shards int // of devices
+	system bool
 	nodes  []string
 }
 
-func (c *shardCount) count(nodes []string) { c.shards, c.nodes = c.shards+1, append(c.nodes, nodes...) }
+func (c *shardCount) count(shard string, nodes []string) {
+	if c.nodes = append(c.nodes, nodes...); shard == "system" {
+		c.system = true
+	} else {
+		c.shards++
+	}
+}
 
-// checkShards counts the system group as a shard, as /readyz does.
+// sentence puts the counted shards, of all, before a predicate in the plural.
+func (c *shardCount) sentence(all int, predicate string) string {
+	singular := strings.NewReplacer("have ", "has ", "their ", "its ", "serve ", "serves ", "lack ", "lacks ", "wait ", "waits ").Replace(predicate)
+	switch {
+	case c.shards == 0:
+		return "The system group, which has users and settings, " + singular
+	case c.system:
+		return fmt.Sprintf("%d of %d shards and the system group %s", c.shards, all, predicate)
+	case c.shards == 1:
+		predicate = singular
+	}
+	return fmt.Sprintf("%d of %d shards %s", c.shards, all, predicate)
+}
+
 func (e *exam) checkShards() string {
-	all := len(e.Shards)
-	if all == 0 {
+	all := len(e.Shards) - 1 // without the system group
+	if all < 0 {
 		e.add(unchecked, "not_asked", "The shards were not checked: the node could not list them in time.", "Run doctor again, or ask another node with --api.")
 		return ""
 	}
@@ -37,28 +58,28 @@ func (e *exam) checkShards() string {
 		})
 		switch {
 		case len(down) > 0 && !e.layout.HasMajority(&s):
-			lost.count(down)
+			lost.count(s.Shard, down)
 		case !e.layout.Runs(s.Leader):
-			leaderless.count(nil)
+			leaderless.count(s.Shard, nil)
 		case len(down) > 0:
-			short.count(down)
+			short.count(s.Shard, down)
 		case len(lagging) > 0:
-			behind.count(lagging)
+			behind.count(s.Shard, lagging)
 		}
 	}
-	add := func(c shardCount, severity backend.Severity, code, sentence, cure string) {
-		if c.shards > 0 {
-			e.add(severity, code, fmt.Sprintf(sentence, c.shards, all), cure, c.nodes...)
+	add := func(c shardCount, severity backend.Severity, code, predicate, cure string) {
+		if c.shards > 0 || c.system {
+			e.add(severity, code, c.sentence(all, predicate), cure, c.nodes...)
 		}
 	}
-	add(lost, fault, backend.FindingNoMajority, "%d of %d shards have lost their majority and serve nothing, because {nodes} {is} missing.", cureOfMajority)
-	add(leaderless, fault, "no_leader", "%d of %d shards have no leader and serve nothing.",
+	add(lost, fault, backend.FindingNoMajority, "have lost their majority and serve nothing, because {nodes} {is} missing.", cureOfMajority)
+	add(leaderless, fault, "no_leader", "have no leader and serve nothing.",
 		"An election takes seconds. If it lasts, check the network between the nodes. dormouse shards lists the shards.")
-	add(short, warning, "short_of_copies", "%d of %d shards lack their copy on {nodes}.", "Stop no other node until the copies are back.")
-	add(behind, warning, "copies_behind", "In %d of %d shards the copy on {nodes} is not up to date.",
+	add(short, warning, "short_of_copies", "lack their copy on {nodes}.", "Stop no other node until the copies are back.")
+	add(behind, warning, "copies_behind", "wait for {nodes} to catch up.",
 		"Wait, and stop no node meanwhile. dormouse shards shows the progress.")
 	if slices.ContainsFunc(e.members, func(n Node) bool { return n.Status.Missing != "" && n.Formats != "1" }) {
 		return "" // the shards may not have noticed yet that this node is gone
 	}
-	return fmt.Sprintf("All %d shards and the system group have a leader and all their copies.", all-1)
+	return fmt.Sprintf("All %d shards and the system group have a leader and all their copies.", all)
 }
