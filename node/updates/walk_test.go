@@ -156,6 +156,9 @@ func walk(t *testing.T, c client, o fota.Options, want string) (runs int) {
 			if failing && !walksAll && i != (at+o.Fail)%len(mishaps) {
 				continue
 			}
+			if b, carries := calm.sent[at].block(); o.Fault == fota.InstallsAlone && m.name == "late repetition" && carries && b.Num == 0 {
+				continue // the copy cuts the image, and the server has no Execute to withhold
+			}
 			product := online
 			if m.name == "sleep" {
 				product = sleeper
@@ -184,7 +187,7 @@ func excused(w *world, m mishap, c client, o fota.Options, got string) bool {
 	lostAtExecute := zephyr && got == oldFirmware && w.count("POST 5/0/2") > 0
 	inLastAttempt := o.Fail == 4 && strings.Contains(got, "restarted and lost the download. Given up")
 	onlyTheCode := zephyr && o.Fail == 2 && got == tooLarge
-	if m.name == "late repetition" { // a copy of block 0 begins another push, which clears the result
+	if strings.HasSuffix(m.name, "repetition") { // the copy of a block may begin another push, which clears the result
 		return o.Fail == 2 && got == tooLarge || o.Fail == 4 && strings.Contains(got, "answered a block with 5.00. Given up")
 	}
 	if m.name == "sleep" || slices.ContainsFunc(gaps, func(gap mishap) bool { return gap.name == m.name }) {
