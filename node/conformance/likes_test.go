@@ -103,9 +103,6 @@ func TestLikesCreateAndDelete(t *testing.T) {
 	eachLike(t, likes, func(t *testing.T, o device.Options) {
 		c := meet(t, common, o)
 		first, second := `create /19 {"0":{"0":"00"},"3":"first"}`, `create /19 {"0":{"0":"00"},"3":"second"}`
-		if o.Like == device.Zephyr && o.Version == lwm2m.V1_0 { // it answers 5.01 to TLV without an ID
-			first, second = strings.Replace(first, "{", `{"id":2,`, 1), strings.Replace(second, "{", `{"id":3,`, 1)
-		}
 		c.succeeds(first)
 		c.succeeds(second)
 		c.succeeds(`create /19 {"id":7,"0":{"0":"00"},"3":"named"}`)
