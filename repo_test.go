@@ -200,6 +200,8 @@ func TestRoomsOfNode(t *testing.T) {
 				t.Errorf("%s imports a face: what faces share is node/backend", s.path)
 			case s.dir() == "node/backend":
 				t.Errorf("%s imports node/%s: node/backend knows nobody who does the work", s.path, pkg)
+			case s.dir() == "node/client":
+				t.Errorf("%s imports node/%s: programs that use the client must not get the server", s.path, pkg)
 			case s.dir() == "node/owner" && pkg != "backend":
 				t.Errorf("%s imports node/%s: node/owner serves all, and knows none", s.path, pkg)
 			}

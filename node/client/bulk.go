@@ -1,0 +1,71 @@
+package client
+
+import (
+	"context"
+	"iter"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+)
+
+// BulkOptions says which devices a bulk operation reaches, and when. Set exactly one of Filter,
+// GroupID, DeviceIDs and FailedIn.
+type BulkOptions struct {
+	Filter    string // search words such as "type:meter state:late", or "*" for all devices
+	GroupID   string
+	DeviceIDs []string
+	FailedIn  int64 // the devices that failed in the bulk operation with this ID
+
+	Start time.Time     // the zero time means now
+	Pause time.Duration // between the operations of two devices
+	Note  string
+}
+
+// CreateBulkOperation creates one operation for each selected device, in the background. With
+// FailedIn, an empty Request repeats that of the earlier bulk operation.
+func (c *Client) CreateBulkOperation(ctx context.Context, o BulkOptions, r Request) (*platform.BulkOperation, error) {
+	body := struct {
+		Filter    string         `json:"filter,omitempty"`
+		GroupID   string         `json:"groupId,omitempty"`
+		DeviceIDs []string       `json:"deviceIds,omitempty"`
+		FailedIn  int64          `json:"failedParentId,omitempty"`
+		Start     string         `json:"startDate,omitempty"`
+		Pause     float64        `json:"creationRamp,omitempty"`
+		Note      string         `json:"note,omitempty"`
+		Prototype map[string]any `json:"operationPrototype,omitempty"`
+	}{o.Filter, o.GroupID, o.DeviceIDs, o.FailedIn, formatTime(o.Start), o.Pause.Seconds(), o.Note, r.members()}
+	return call[platform.BulkOperation](ctx, c, http.MethodPost, platform.BulkOperationsPath, r.IdempotencyKey, body)
+}
+
+// BulkOperation reads a bulk operation with its counts. They are final once Details.Finished is set.
+func (c *Client) BulkOperation(ctx context.Context, id int64) (*platform.BulkOperation, error) {
+	return call[platform.BulkOperation](ctx, c, http.MethodGet, platform.BulkOperationAddress(id), "", nil)
+}
+
+// CancelBulkOperation stops a bulk operation, and cancels those of its operations that are pending.
+func (c *Client) CancelBulkOperation(ctx context.Context, id int64) error {
+	return c.Do(ctx, http.MethodDelete, platform.BulkOperationAddress(id), nil, nil)
+}
+
+// BulkFilter selects bulk operations. The zero value selects all that were not cancelled.
+type BulkFilter struct {
+	WithCancelled bool
+	NewestFirst   bool
+}
+
+// BulkOperations lists the bulk operations that match the filter, by default the oldest first.
+func (c *Client) BulkOperations(ctx context.Context, f BulkFilter) iter.Seq2[*platform.BulkOperation, error] {
+	return List[*platform.BulkOperation](ctx, c, platform.BulkOperationsPath, platform.BulkOperationsList, queryOf(map[string]string{
+		"withDeleted": strconv.FormatBool(f.WithCancelled), "revert": strconv.FormatBool(f.NewestFirst),
+	}))
+}
+
+// BulkDevices lists the outcome for each device of a bulk operation. If statuses are given, it
+// lists only the devices that have one of them.
+func (c *Client) BulkDevices(ctx context.Context, id int64, statuses ...string) iter.Seq2[*platform.BulkDevice, error] {
+	query := queryOf(map[string]string{"status": strings.Join(statuses, ",")})
+	return List[*platform.BulkDevice](ctx, c, platform.BulkOperationAddress(id)+"/devices", "devices", query)
+}

@@ -1,0 +1,171 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/platform"
+)
+
+// Config says which node a Client calls, and as whom.
+type Config struct {
+	// URL is the address of any node of the cluster, such as http://127.0.0.1:8080.
+	URL string
+	// User is "tenant/name". It is sent with Password by basic authentication.
+	User, Password string
+	// Token is an API token. It takes precedence over User. With neither, the client sends no
+	// login, and Transport may add one.
+	Token string
+	// Transport carries the requests. The default is http.DefaultTransport.
+	Transport http.RoundTripper
+}
+
+// A Client calls the API of one node. It is safe for concurrent use.
+type Client struct{ config Config }
+
+// New returns a client. It checks the URL, but does not contact the node.
+func New(c Config) (*Client, error) {
+	u, err := url.Parse(c.URL)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(c.URL, "?#") {
+		return nil, errors.New("client: the URL must look like http://127.0.0.1:8080, without a login or a query")
+	}
+	c.URL = strings.TrimRight(c.URL, "/")
+	if c.Transport == nil {
+		c.Transport = http.DefaultTransport
+	}
+	return &Client{c}, nil
+}
+
+// Send sends a request and returns the response, whose body the caller must close. The path
+// begins with a slash, is already escaped, and may have a query. Header and body may be nil.
+// Accept and Content-Type default to JSON.
+//
+// If the status is 300 or more, Send returns an [*Error] and no response.
+func (c *Client) Send(ctx context.Context, method, path string, header http.Header, body io.Reader) (*http.Response, error) {
+	if !strings.HasPrefix(path, "/") {
+		return nil, fmt.Errorf("client: the path %q does not begin with a slash", path)
+	}
+	r, err := http.NewRequestWithContext(ctx, method, c.config.URL+path, body)
+	if err != nil {
+		return nil, fmt.Errorf("client: %s %s: %w", method, path, err)
+	}
+	r.Header.Set("Accept", "application/json")
+	if body != nil {
+		r.Header.Set("Content-Type", "application/json")
+	}
+	if c.config.Token != "" {
+		r.Header.Set("Authorization", "Bearer "+c.config.Token)
+	} else if c.config.User != "" {
+		r.SetBasicAuth(c.config.User, c.config.Password)
+	}
+	for name, values := range header {
+		r.Header[http.CanonicalHeaderKey(name)] = values
+	}
+	response, err := c.config.Transport.RoundTrip(r)
+	if err != nil {
+		return nil, fmt.Errorf("client: %s %s: %w", method, path, err)
+	}
+	if response.StatusCode >= http.StatusMultipleChoices {
+		defer response.Body.Close()
+		return nil, readError(response)
+	}
+	return response, nil
+}
+
+// Do sends body as JSON and decodes the answer into result. Either may be nil. The path is as for
+// [Client.Send]. An answer of more than 64 MiB is an error.
+func (c *Client) Do(ctx context.Context, method, path string, body, result any) error {
+	return c.do(ctx, method, path, nil, body, result)
+}
+
+// do is Do with request headers.
+func (c *Client) do(ctx context.Context, method, path string, header http.Header, body, result any) error {
+	var content io.Reader
+	if body != nil {
+		text, err := json.Marshal(body)
+		if err != nil {
+			return fmt.Errorf("client: %s %s: %w", method, path, err)
+		}
+		content = bytes.NewReader(text)
+	}
+	response, err := c.Send(ctx, method, path, header, content)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(http.MaxBytesReader(nil, response.Body, platform.MaxCollection))
+	if err == nil && result != nil && response.StatusCode != http.StatusNoContent {
+		err = json.Unmarshal(text, result)
+	}
+	if err != nil {
+		return fmt.Errorf("client: reading the answer to %s %s: %w", method, path, err)
+	}
+	return nil
+}
+
+// Get decodes the answer to a GET into result. The path has no query, and query may be nil.
+//
+// If the node refuses a page as too large, Get asks again with the pageSize that the node names.
+// It does not do so for a page chosen by number alone, because that would select other items.
+func (c *Client) Get(ctx context.Context, path string, query url.Values, result any) error {
+	if len(query) == 0 {
+		return c.Do(ctx, http.MethodGet, path, nil, result)
+	}
+	err := c.Do(ctx, http.MethodGet, path+"?"+query.Encode(), nil, result)
+	refusal, refused := errors.AsType[*Error](err)
+	size, _ := strconv.Atoi(query.Get("pageSize"))
+	byNumber := query.Has("currentPage") && query.Get("cursor") == ""
+	if !refused || refusal.MaxPageSize <= 0 || refusal.MaxPageSize >= size || byNumber {
+		return err
+	}
+	smaller := maps.Clone(query)
+	smaller.Set("pageSize", strconv.Itoa(refusal.MaxPageSize))
+	return c.Get(ctx, path, smaller, result)
+}
+
+// call sends a request and returns the decoded answer. An empty idempotencyKey is not sent.
+func call[T any](ctx context.Context, c *Client, method, path, idempotencyKey string, body any) (*T, error) {
+	header := http.Header{}
+	if idempotencyKey != "" {
+		header.Set("Idempotency-Key", idempotencyKey)
+	}
+	result := new(T)
+	if err := c.do(ctx, method, path, header, body, result); err != nil {
+		return nil, err
+	}
+	return result, nil
+}
+
+// itemPath returns the path of one item of a collection. It escapes the ID, also "." and "..",
+// which a server would resolve to another path.
+func itemPath(collection, id string) string {
+	return collection + "/" + strings.ReplaceAll(url.PathEscape(id), ".", "%2E")
+}
+
+// decodeObject decodes a JSON object into a map of its members, and from there into the fields of
+// the struct that object points to. The API lets its users store any JSON under any name. So a
+// member of an unexpected type is no error, and names must match exactly: encoding/json alone
+// would take a fragment "Status" for the status.
+func decodeObject(text []byte, object any, members *map[string]json.RawMessage) error {
+	fields := reflect.ValueOf(object).Elem()
+	fields.SetZero()
+	if err := json.Unmarshal(text, members); err != nil {
+		return err
+	}
+	for field, value := range fields.Fields() {
+		if name := field.Tag.Get("json"); name != "-" && (*members)[name] != nil {
+			_ = json.Unmarshal((*members)[name], value.Addr().Interface()) // what does not fit stays empty
+		}
+	}
+	return nil
+}

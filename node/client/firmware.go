@@ -1,0 +1,23 @@
+package client
+
+import (
+	"context"
+	"net/http"
+
+	"dormouse/codec/platform"
+)
+
+// FirmwarePackages lists the packages that fit a type of device, or all packages for "". The
+// versions lack File and Updates. To install one, set Firmware in a [Request].
+func (c *Client) FirmwarePackages(ctx context.Context, deviceType string) (*platform.FirmwarePackages, error) {
+	list := new(platform.FirmwarePackages)
+	if err := c.Get(ctx, platform.PackagesPath, queryOf(map[string]string{"deviceType": deviceType}), list); err != nil {
+		return nil, err
+	}
+	return list, nil
+}
+
+// FirmwarePackage reads a package by its ID, with the file and the running updates of each version.
+func (c *Client) FirmwarePackage(ctx context.Context, id string) (*platform.FirmwarePackage, error) {
+	return call[platform.FirmwarePackage](ctx, c, http.MethodGet, itemPath(platform.PackagesPath, id), "", nil)
+}

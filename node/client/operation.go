@@ -1,0 +1,148 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"maps"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+)
+
+// The statuses of an operation.
+const (
+	Pending    = "PENDING"
+	Executing  = "EXECUTING"
+	Successful = "SUCCESSFUL"
+	Failed     = "FAILED"
+)
+
+// An Operation is a request to a device, with its status and results. If a user has stored a
+// fragment of an unexpected type, its field is empty, and Members has the fragment as it is.
+type Operation struct {
+	ID            string    `json:"id"`
+	DeviceID      string    `json:"deviceId"`
+	DeviceName    string    `json:"deviceName"`
+	Description   string    `json:"description"`
+	Status        string    `json:"status"` // Pending, Executing, Successful or Failed
+	FailureReason string    `json:"failureReason"`
+	Creator       string    `json:"creator"` // "tenant/name"
+	Created       time.Time `json:"creationTime"`
+	Updated       time.Time `json:"lastUpdated"`
+
+	Command Command           `json:"c8y_Command"`
+	Results []LineResult      `json:"dormouse_Results"` // one for each line of Command.Text that has run
+	Waiting *platform.Waiting `json:"dormouse_Waiting"` // why the operation is pending, or nil
+
+	Firmware       platform.FirmwareUpdate  `json:"c8y_Firmware"`      // what a firmware update installs
+	FirmwareStatus *platform.FirmwareStatus `json:"dormouse_Firmware"` // how far that update is, or nil
+
+	// Members holds all members of the JSON object, also those that have no field above.
+	Members map[string]json.RawMessage `json:"-"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (o *Operation) UnmarshalJSON(text []byte) error {
+	return decodeObject(text, o, &o.Members)
+}
+
+// Ended reports whether the operation has succeeded or failed.
+func (o *Operation) Ended() bool { return o.Status == Successful || o.Status == Failed }
+
+// Command is the command text of an operation, and all its results as one text.
+type Command struct {
+	Text   string `json:"text"`
+	Result string `json:"result"`
+}
+
+// A LineResult is the outcome of one line of a command text.
+type LineResult struct {
+	Line   string          `json:"line"`   // such as "read /3/0/0"
+	Code   string          `json:"code"`   // the device's CoAP code, such as "2.05"
+	Error  string          `json:"error"`  // why the line failed, or ""
+	Values json.RawMessage `json:"values"` // by path, such as {"/3/0/0":"Acme"}
+}
+
+// A Request says what a device shall do. Set Command or Firmware, or name a fragment such as
+// c8y_Restart in Fragments.
+type Request struct {
+	Command     string                   // one command a line, as in docs/commands.md
+	Firmware    *platform.FirmwareUpdate // name and version of a package in the repository, or a URL
+	Description string
+	// Fragments holds further members of the operation. They take precedence over the fields above.
+	Fragments map[string]any
+	// IdempotencyKey, if set, makes it safe to repeat the call: the node creates nothing twice.
+	IdempotencyKey string
+}
+
+// members returns the JSON members of the requested operation, without a device.
+func (r *Request) members() map[string]any {
+	members := map[string]any{}
+	if r.Command != "" {
+		members["c8y_Command"] = map[string]string{"text": r.Command}
+	}
+	if r.Firmware != nil {
+		members[platform.FirmwareFragment] = r.Firmware
+	}
+	if r.Description != "" {
+		members["description"] = r.Description
+	}
+	maps.Copy(members, r.Fragments)
+	return members
+}
+
+// CreateOperation queues an operation for a device. It does not wait for the device.
+func (c *Client) CreateOperation(ctx context.Context, deviceID string, r Request) (*Operation, error) {
+	body := r.members()
+	body["deviceId"] = deviceID
+	return call[Operation](ctx, c, http.MethodPost, platform.OperationsPath, r.IdempotencyKey, body)
+}
+
+// Operation reads an operation by its ID.
+func (c *Client) Operation(ctx context.Context, id string) (*Operation, error) {
+	return call[Operation](ctx, c, http.MethodGet, itemPath(platform.OperationsPath, id), "", nil)
+}
+
+// WaitForOperation polls an operation until it has ended, and returns it. An operation that
+// failed is no error: look at its Status. A sleeping device may take days, so give ctx a deadline.
+// The operation goes on when ctx ends.
+func (c *Client) WaitForOperation(ctx context.Context, id string) (*Operation, error) {
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		o, err := c.Operation(ctx, id)
+		if err != nil || o.Ended() {
+			return o, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+// CancelOperation ends an operation as Failed. The node refuses that if it is too late, as for a
+// firmware update that the device is installing.
+func (c *Client) CancelOperation(ctx context.Context, id string) error {
+	return c.Do(ctx, http.MethodPut, itemPath(platform.OperationsPath, id), map[string]string{"status": Failed}, nil)
+}
+
+// OperationFilter selects operations. A field that is empty selects all.
+type OperationFilter struct {
+	DeviceID    string
+	Statuses    []string  // any of these
+	Fragment    string    // operations that have this fragment, such as c8y_Firmware
+	From, To    time.Time // of the creation; To is excluded
+	NewestFirst bool
+}
+
+// Operations lists the operations that match the filter, by default the oldest first.
+func (c *Client) Operations(ctx context.Context, f OperationFilter) iter.Seq2[*Operation, error] {
+	return List[*Operation](ctx, c, platform.OperationsPath, platform.Operations, queryOf(map[string]string{
+		"deviceId": f.DeviceID, "status": strings.Join(f.Statuses, ","), "fragmentType": f.Fragment,
+		"dateFrom": formatTime(f.From), "dateTo": formatTime(f.To), "revert": strconv.FormatBool(f.NewestFirst),
+	}))
+}
