@@ -36,14 +36,14 @@ func TestCompatibleWithRelease(t *testing.T) {
 	release, current := build{filepath.Join(dir, "src"), dir}, build{".", bin}
 
 	t.Run("Go", func(t *testing.T) {
-		names := filepath.Join(t.TempDir(), "names")
-		mustRun(t, release.source, "go", "run", apidiff, "-m", "-w", names, "dormouse")
-		for change := range strings.Lines(mustRun(t, current.source, "go", "run", apidiff, "-m", "-incompatible", names, "dormouse")) {
-			if change = strings.TrimSpace(change); !isAllowedRise(change) {
+		for _, change := range listGoChanges(t, release.source) {
+			if !isAllowedRise(change) && !isOnlyMoved(change, movedSinceLast) {
 				t.Error(change)
 			}
 		}
 	})
+	t.Run("Go of the first release", checkFirstRelease)
+	t.Run("old program", checkOldProgram)
 	for name, list := range map[string]func(*testing.T, build) surface{
 		"API":      listAPI,
 		"headers":  listHeaders,

@@ -7,17 +7,7 @@ type Metrics struct {
 	Refusals int64 // calls of Apply answered ErrFull
 	Stalls   int64 // times that Pebble made writers wait
 
-	ofPebble
-
-	Space     Space
-	Stuck     bool  // the disk hangs
-	Hangs     int64 // how often it began to
-	Available int64 // bytes on the disk at the last measurement; -1: unknown
-	Ballast   int64 // bytes of ballast in place
-}
-
-// ofPebble is what Pebble knows, as of before the disk began to hang.
-type ofPebble struct {
+	// While the disk hangs, these are the last figures that Pebble gave.
 	DiskBytes      int64 // all files of the store, without the ballast
 	WALBytes       int64 // what a restart would replay
 	MemTableBytes  int64
@@ -30,19 +20,24 @@ type ofPebble struct {
 	ReadAmp        int   // tables that a read may have to ask, at most
 	FilterHits     int64 // look-ups in tables saved by bloom filters
 	FilterMisses   int64
+
+	Space     Space
+	Stuck     bool  // the disk hangs
+	Hangs     int64 // how often it began to
+	Available int64 // bytes on the disk at the last measurement; -1: unknown
+	Ballast   int64 // bytes of ballast in place
 }
 
 // Metrics takes some microseconds; a scrape is a good time for it.
 func (s *Store) Metrics() Metrics {
-	m := Metrics{
-		Commits: s.commits.Load(), Writes: s.writes.Load(),
-		Refusals: s.refusals.Load(), Stalls: s.stalls.Load(),
-		Space: s.space.current(), Available: s.space.available.Load(), Ballast: s.ballast.held(),
-	}
-	m.Stuck, m.Hangs = s.pulse.stuck.Load(), s.pulse.hangs.Load()
+	var m Metrics
 	if last := s.measured.Load(); last != nil {
-		m.ofPebble = *last
+		m = *last
 	}
+	m.Commits, m.Writes = s.commits.Load(), s.writes.Load()
+	m.Refusals, m.Stalls = s.refusals.Load(), s.stalls.Load()
+	m.Space, m.Available, m.Ballast = s.space.current(), s.space.available.Load(), s.ballast.held()
+	m.Stuck, m.Hangs = s.pulse.stuck.Load(), s.pulse.hangs.Load()
 	if m.Stuck || s.gate.enter() != nil { // Pebble may wait for the disk with its lock held
 		return m
 	}
@@ -54,6 +49,6 @@ func (s *Store) Metrics() Metrics {
 	m.Flushes, m.Compactions = p.Flush.Count, p.Compact.Count
 	m.CompactionDebt, m.ReadAmp = int64(p.Compact.EstimatedDebt), p.ReadAmp()
 	m.FilterHits, m.FilterMisses = p.Filter.Hits, p.Filter.Misses
-	s.measured.Store(&m.ofPebble)
+	s.measured.Store(&m)
 	return m
 }

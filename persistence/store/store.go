@@ -23,7 +23,7 @@ type Store struct {
 	guard    *guard
 	space    *meter
 	pulse    *pulse
-	measured atomic.Pointer[ofPebble]
+	measured atomic.Pointer[Metrics]
 	ballast  *ballast
 	gate     gate
 	stamps   *stamps
