@@ -1,6 +1,7 @@
 package client
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,8 @@ type Error struct {
 	RetryAfter time.Duration
 	// MaxPageSize is a page size that would fit, if the node refused a page as too large.
 	MaxPageSize int
+	// Body is the whole answer. Some routes list each fault of the request there.
+	Body string
 }
 
 // Error returns the status and the message.
@@ -44,8 +47,10 @@ func readError(response *http.Response) *Error {
 	seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
 	e.RetryAfter = time.Duration(seconds) * time.Second
 	e.MaxPageSize, _ = strconv.Atoi(response.Header.Get("X-Max-Page-Size"))
-	text, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxBody)) // the status is enough if this fails
-	if fault, err := platform.ParseFault(text); err == nil && fault.Message != "" {
+	text, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxCollection)) // the status is enough if this fails
+	e.Body = string(text)
+	var fault struct{ Error, Message string }
+	if json.Unmarshal(text, &fault) == nil && fault.Message != "" {
 		e.Kind, e.Message = fault.Error, fault.Message
 	} else {
 		e.Message = strings.TrimSpace(fmt.Sprintf("%s. %.200s", http.StatusText(e.Status), text))

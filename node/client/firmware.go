@@ -3,21 +3,58 @@ package client
 import (
 	"context"
 	"net/http"
-
-	"dormouse/codec/platform"
+	"time"
 )
+
+const packagesPath = "/service/lwm2m-agent/firmware"
+
+// FirmwarePackages is the repository. Truncated says that it has more than are listed.
+type FirmwarePackages struct {
+	Packages  []FirmwarePackage `json:"packages"`
+	Truncated bool              `json:"truncated,omitempty"`
+}
+
+// FirmwarePackage is a firmware with its versions, newest first.
+type FirmwarePackage struct {
+	ID          string            `json:"id"`
+	Name        string            `json:"name"`
+	Description string            `json:"description,omitempty"`
+	DeviceType  string            `json:"deviceType,omitempty"` // "" and c8y_lwm2m fit all
+	Versions    []FirmwareVersion `json:"versions"`
+	Truncated   bool              `json:"truncated,omitempty"`
+}
+
+// FirmwareVersion is what an update installs.
+type FirmwareVersion struct {
+	ID              string        `json:"id"` // that of the package where it carries the version itself
+	Version         string        `json:"version"`
+	URL             string        `json:"url"`
+	Dependency      string        `json:"dependency,omitempty"`      // of a patch: the version that it applies to
+	VersionResource string        `json:"versionResource,omitempty"` // that shows this version on a device; "": /3/0/3
+	Created         time.Time     `json:"creationTime"`
+	File            *FirmwareFile `json:"file,omitempty"`    // nil: the URL leads elsewhere
+	Updates         int64         `json:"updates,omitempty"` // under way, or planned by a bulk operation
+}
+
+// FirmwareFile is the file of a version.
+type FirmwareFile struct {
+	ID      string `json:"id"`
+	Size    int64  `json:"size"`
+	SHA256  string `json:"sha256,omitempty"` // hex; a file of format level 1 gets it with its first update
+	Missing bool   `json:"missing,omitempty"`
+}
 
 // FirmwarePackages lists the packages that fit a type of device, or all packages for "". The
 // versions lack File and Updates. To install one, set Firmware in a [Request].
-func (c *Client) FirmwarePackages(ctx context.Context, deviceType string) (*platform.FirmwarePackages, error) {
-	list := new(platform.FirmwarePackages)
-	if err := c.Get(ctx, platform.PackagesPath, queryOf(map[string]string{"deviceType": deviceType}), list); err != nil {
+func (c *Client) FirmwarePackages(ctx context.Context, deviceType string) (*FirmwarePackages, error) {
+	list := new(FirmwarePackages)
+	if err := c.Get(ctx, packagesPath, queryOf(map[string]string{"deviceType": deviceType}), list); err != nil {
 		return nil, err
 	}
 	return list, nil
 }
 
 // FirmwarePackage reads a package by its ID, with the file and the running updates of each version.
-func (c *Client) FirmwarePackage(ctx context.Context, id string) (*platform.FirmwarePackage, error) {
-	return call[platform.FirmwarePackage](ctx, c, http.MethodGet, itemPath(platform.PackagesPath, id), "", nil)
+func (c *Client) FirmwarePackage(ctx context.Context, id string) (*FirmwarePackage, error) {
+	return call[FirmwarePackage](ctx, c, http.MethodGet, itemPath(packagesPath, id), "", nil)
 }
