@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"dormouse/codec/release"
 )
 
 var (
@@ -85,4 +87,11 @@ func TestPagesNamedInComments(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestChangelogBeginsWithThisVersion(t *testing.T) {
+	_, sections, _ := strings.Cut(prose(t, "CHANGELOG.md"), "\n## ")
+	if first, _, _ := strings.Cut(sections, "\n"); first != release.Version {
+		t.Errorf("the first section of CHANGELOG.md is %q, but the program says %s", first, release.Version)
+	}
 }
