@@ -75,7 +75,9 @@ func (w *world) do(method, path, body string, headers ...string) reply {
 	if err != nil {
 		w.Fatal(err)
 	}
-	return reply{resp.StatusCode, resp.Header, string(text)}
+	r := reply{resp.StatusCode, resp.Header, string(text)}
+	checkAnswer(w.T, req, r)
+	return r
 }
 
 // want does a request and checks its status.

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"encoding/json"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -32,32 +31,31 @@ func (s *site) telemetry(r *http.Request) backend.Telemetry {
 	return s.reported(callerOf(r).Tenant)
 }
 
-// telemetryRoutes are the addresses of what devices reported, none where nothing is kept.
-func (s *site) telemetryRoutes() map[string]resource {
+// alarmRoutes read and change alarms.
+func (s *site) alarmRoutes() []route {
 	if s.reported == nil {
 		return nil
 	}
-	all := s.measurementRoutes()
-	maps.Copy(all, s.alarmRoutes())
-	maps.Copy(all, s.reportRoutes())
-	return all
-}
-
-// alarmRoutes are the addresses of alarms.
-func (s *site) alarmRoutes() map[string]resource {
-	return map[string]resource{
-		platform.AlarmsPath: {area: "alarm", methods: methods{
-			http.MethodGet:    need(access.DataRead, s.listAlarms),
-			http.MethodPost:   need(access.DataWrite, s.createAlarm),
-			http.MethodPut:    need(access.DataWrite, s.updateAlarms).audited("alarms.changed", nil),
-			http.MethodDelete: need(access.DataWrite, s.deleteAlarms).audited("alarms.removed", nil),
-		}},
-		platform.AlarmsPath + "/count": {area: "alarm", text: true, methods: methods{http.MethodGet: need(access.DataRead, s.countAlarms)}},
-		platform.AlarmsPath + "/{id}": {area: "alarm", methods: methods{
-			http.MethodGet: need(access.DataRead, s.getAlarm),
-			http.MethodPut: need(access.DataWrite, s.updateAlarm).audited("alarm.changed", s.getAlarm),
-		}},
-	}
+	return inArea("alarm", []route{
+		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms),
+			summary: "List alarms, the newest first", query: pagingParams + alarmParams, answer: pageSchema("alarms", shared("Alarm"))},
+		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, s.createAlarm),
+			summary: "Raise an alarm; one of the same source and type that is not cleared counts up", body: shared("NewAlarm"),
+			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,
+			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
+		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, s.updateAlarms),
+			summary: "Give all alarms that match another status", query: alarmParams, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
+			answer: shared("Empty"), audit: "alarms.changed", quotaFree: true},
+		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms),
+			summary: "Delete the alarms of a source or a time", query: alarmParams, audit: "alarms.removed"},
+		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms),
+			summary: "Count alarms", query: alarmParams, answer: shared("Count"), anyAccept: true},
+		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm),
+			summary: "Show an alarm", answer: shared("Alarm")},
+		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, s.updateAlarm),
+			summary: "Change an alarm", body: shared("AlarmChange"), example: `{"status":"CLEARED"}`, answer: shared("Alarm"),
+			audit: "alarm.changed", before: s.getAlarm, freeMembers: "status severity"},
+	})
 }
 
 // reportFilter is what events and alarms are asked by.

@@ -17,11 +17,16 @@ import (
 	"dormouse/node/listing"
 )
 
-func (s *site) auditRoutes() map[string]resource {
-	return map[string]resource{
-		platform.AuditPath:           {area: "audit", methods: methods{http.MethodGet: need(access.AuditRead, s.listAudit)}},
-		platform.AuditPath + "/{id}": {area: "audit", methods: methods{http.MethodGet: need(access.AuditRead, s.getAudit)}},
-	}
+// auditRoutes read the audit.
+func (s *site) auditRoutes() []route {
+	return inArea("audit", []route{
+		{id: "listAuditRecords", method: "GET", path: platform.AuditPath, serve: need(access.AuditRead, s.listAudit),
+			summary: "List what was changed, by whom, the newest first",
+			query:   pagingParams + "dateFrom dateTo type user application source activity contains",
+			answer:  pageSchema("auditRecords", shared("AuditRecord"))},
+		{id: "getAuditRecord", method: "GET", path: platform.AuditPath + "/{id}", serve: need(access.AuditRead, s.getAudit),
+			summary: "Show an audit record", answer: shared("AuditRecord")},
+	})
 }
 
 // listAudit shows the newest records first.

@@ -15,9 +15,16 @@ const (
 	backupPause = 2 * time.Minute
 )
 
-func (s *site) backupRoute(mux *http.ServeMux) {
-	post := needRaw(access.Backup, http.HandlerFunc(s.sendBackup))
-	s.mount(mux, backend.BackupPath, resource{area: "cluster", methods: methods{http.MethodPost: post}}, s.lasting)
+// backupRoutes stream backups.
+func (s *site) backupRoutes() []route {
+	if s.cluster == nil {
+		return nil
+	}
+	return inArea("cluster", []route{
+		{id: "createBackup", method: "POST", path: backend.BackupPath, serve: needRaw(access.Backup, http.HandlerFunc(s.sendBackup)),
+			summary: "Stream an encrypted backup of all tenants; the chunks that the body names are left out. With confirm=true it counts as the last backup only after POST /cluster/backup/saved",
+			query:   "confirm", body: shared("BackupRequest"), example: `{"have":[]}`, text: mediaBackup, limit: noTimeout},
+	})
 }
 
 // sendBackup streams a backup for as long as that takes. The audit has an entry before the

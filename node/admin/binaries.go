@@ -13,17 +13,29 @@ import (
 )
 
 // binaryRoutes are those of managed objects with bytes.
-func (s *site) binaryRoutes() map[string]resource {
-	return map[string]resource{
-		platform.BinariesPath: {area: "inventory", files: true, methods: methods{
-			http.MethodGet: need(access.BinaryRead, s.listBinaries), http.MethodPost: need(access.BinaryWrite, s.createBinary).audited("binary.created", nil)}},
-		platform.BinariesPath + "/{id}": {area: "inventory", files: true, methods: methods{
-			http.MethodGet:    need(access.BinaryRead, s.getBinary),
-			http.MethodPut:    need(access.BinaryWrite, s.replaceBinary).audited("binary.changed", s.getObject),
-			http.MethodDelete: need(access.BinaryWrite, s.deleteBinary).audited("binary.removed", s.getObject),
-		}},
-	}
+func (s *site) binaryRoutes() []route {
+	return inArea("inventory", []route{
+		{id: "listBinaries", method: "GET", path: platform.BinariesPath, serve: need(access.BinaryRead, s.listBinaries),
+			summary: "List managed objects with files", query: pagingParams + "type owner text ids onlyRoots childAssetId childDeviceId childAdditionId",
+			answer: pageSchema("managedObjects", shared("ManagedObject")), anyAccept: true, limit: fileTransfer},
+		{id: "createBinary", method: "POST", path: platform.BinariesPath, serve: need(access.BinaryWrite, s.createBinary),
+			summary: "Store a file", form: tree{"multipart/form-data": uploadForm}, status: http.StatusCreated, answer: shared("ManagedObject"),
+			audit: "binary.created", limit: fileTransfer},
+		{id: "getBinary", method: "GET", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryRead, s.getBinary),
+			summary: "Load a file, or a range of it", text: "*/*", anyAccept: true, limit: fileTransfer},
+		{id: "replaceBinary", method: "PUT", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, s.replaceBinary),
+			summary: "Store another file in its place", form: tree{"*/*": tree{}}, status: http.StatusCreated, answer: shared("ManagedObject"),
+			audit: "binary.changed", before: s.getObject, limit: fileTransfer},
+		{id: "deleteBinary", method: "DELETE", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, s.deleteBinary),
+			summary: "Delete a file with its managed object", audit: "binary.removed", before: s.getObject, limit: fileTransfer},
+	})
 }
+
+// uploadForm is the schema of a form with a file.
+var uploadForm = tree{"type": "object", "required": []string{"file"}, "properties": tree{
+	"file":   tree{"type": "string", "contentMediaType": "application/octet-stream", "description": "The bytes. This part may come first."},
+	"object": tree{"type": "string", "contentMediaType": "application/json", "description": "The managed object: name, type and fragments."},
+}}
 
 // listBinaries is a list of managed objects, of which the fragment is given.
 func (s *site) listBinaries(_ http.ResponseWriter, r *http.Request) (answer, error) {

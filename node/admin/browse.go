@@ -14,17 +14,25 @@ import (
 	"dormouse/node/backend"
 )
 
-// browseRoutes are what somebody needs who talks to a device: which objects it has, and how
-// a command is written.
-func (s *site) browseRoutes() map[string]resource {
-	return map[string]resource{
-		platform.DevicesPath + "/{id}/objects": {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.listDeviceObjects)}},
-		platform.CommandsPath: {area: "lwm2m", methods: methods{
-			http.MethodGet:  need(access.OperationRead, s.listCommands),
-			http.MethodPost: need(access.OperationRead, s.checkCommands),
-		}},
-	}
+// browseRoutes show which objects a device has, and how a command is written.
+func (s *site) browseRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "listCommands", method: "GET", path: platform.CommandsPath, serve: need(access.OperationRead, s.listCommands),
+			summary: "List the commands that devices can be sent",
+			answer:  listSchema("Commands", "commands", schemaOf[command.Usage]("CommandUsage", nil))},
+		{id: "checkCommands", method: "POST", path: platform.CommandsPath, serve: need(access.OperationRead, s.checkCommands),
+			summary: "Check a text of commands; nothing is sent", body: postOperationsSchema, example: `{"text":"read /3/0\nwrite /1/0/3"}`,
+			answer: checkedCommandsSchema, quotaFree: true},
+		{id: "listDeviceObjects", method: "GET", path: platform.DevicesPath + "/{id}/objects", serve: need(access.InventoryRead, s.listDeviceObjects),
+			summary: "List the objects that a device registered, with their definitions, and how each resource that is marked autoObserve is observed",
+			query:   "objectId withResources", answer: shared("DeviceObjects")},
+	})
 }
+
+var checkedCommandsSchema = schemaOf[checkedText]("CheckedCommands", notes{
+	"lines": "Empty where there is a fault.",
+	"fault": "The first one.",
+})
 
 // listDeviceObjects lists what a device registered; the resources of one object, by objectId,
 // or of all, by withResources.

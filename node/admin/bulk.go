@@ -31,13 +31,24 @@ func (noBulk) Retire(context.Context) error                            { return 
 func (noBulk) Connector() ids.Object                                   { return 0 }
 
 // bulkRoutes answer in CSV, and take as long as the client reads.
-func (s *site) bulkRoutes(mux *http.ServeMux) {
-	s.mount(mux, backend.ConnectorPath, resource{area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.getConnector)}}, s.bounded)
-	s.mount(mux, backend.BulkPath, resource{area: "lwm2m", text: true, methods: methods{
-		http.MethodGet: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), http.MethodPost: need(access.DeviceAdmin, s.uploadDevices).audited("devices.imported", nil),
-		http.MethodDelete: need(access.DeviceAdmin, s.uploadDevices).audited("devices.removed", nil)}}, s.lasting)
-	s.mount(mux, backend.BulkPath+"/{operation}/results", resource{area: "lwm2m", methods: methods{
-		http.MethodGet: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults))}}, s.lasting)
+func (s *site) bulkRoutes() []route {
+	file := tree{"multipart/form-data": uploadForm, mediaCSV: tree{"type": "string"}}
+	return inArea("lwm2m", []route{
+		{id: "getConnector", method: "GET", path: backend.ConnectorPath, serve: need(access.InventoryRead, s.getConnector),
+			summary: "Show the ID of the tenant's connector device", answer: shared("ObjectLink")},
+		{id: "exportDevices", method: "GET", path: backend.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)),
+			summary: "Export all devices as a file that can be uploaded; with their keys for a platform-admin", query: "keys", text: mediaCSV,
+			limit: noTimeout},
+		{id: "importDevices", method: "POST", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices),
+			summary: "Register the devices of a file of at most 10 MB; the operation shows the progress. With dryRun the answer is 200 and lists the faults of the first 20 lines",
+			query:   "format dryRun update", form: file, status: http.StatusAccepted, answer: shared("Operation"),
+			otherAnswers: answers{http.StatusOK: schemaOf[checkedFile]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
+		{id: "deleteDevices", method: "DELETE", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices),
+			summary: "Delete the devices whose endpoint ids stand in a file", form: file, status: http.StatusAccepted, answer: shared("Operation"),
+			audit: "devices.removed", anyAccept: true, limit: noTimeout},
+		{id: "getDeviceFileResults", method: "GET", path: backend.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)),
+			summary: "List the result of each line of a file", text: mediaCSV, limit: noTimeout},
+	})
 }
 
 // uploadDevices answers 202: the file is safe, and its operation tells the rest.

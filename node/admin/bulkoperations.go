@@ -15,40 +15,64 @@ import (
 const (
 	mediaBulkOperation  = "bulkoperation"
 	mediaBulkOperations = "bulkoperationcollection"
-	bulkOperationPath   = platform.BulkOperationsPath + "/{bulk}"
 )
-
-var bulkOperationPages = map[string]page{
-	"GET " + platform.BulkOperationsPath: {does: "List bulk operations", query: paged + "generalStatus withDeleted dateFrom dateTo revert", answer: "bulkOperations:BulkOperation"},
-	"POST " + platform.BulkOperationsPath: {does: "Create one operation for each device of a group, a filter or a list", body: "BulkRequest",
-		example: `{"filter":"state:late","creationRamp":0.5,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}`, status: http.StatusCreated, answer: "BulkOperation"},
-	"GET " + bulkOperationPath:              {does: "Show a bulk operation with its counts", answer: "BulkOperation"},
-	"PUT " + bulkOperationPath:              {does: "Change a bulk operation; one that has begun is replaced by a new one for the remaining devices", body: "BulkRequest", example: `{"creationRamp":2}`, answer: "BulkOperation"},
-	"DELETE " + bulkOperationPath:           {does: "Cancel a bulk operation, and its operations that are PENDING"},
-	"GET " + bulkOperationPath + "/devices": {does: "List what became of each device of a bulk operation; by cursor, without totals", query: paged + "status", answer: "devices:BulkDevice"},
-}
 
 // bulkOperations serves those of the caller's tenant.
 type bulkOperations func(tenant string) backend.BulkOperations
 
 func (b bulkOperations) of(r *http.Request) backend.BulkOperations { return b(callerOf(r).Tenant) }
 
-func (s *site) bulkOperationRoutes(mux *http.ServeMux, b bulkOperations) {
-	for pattern, m := range map[string]methods{
-		platform.BulkOperationsPath: {
-			http.MethodGet:  need(access.OperationRead, b.list),
-			http.MethodPost: need(access.OperationCreate|access.InventoryRead, b.create).audited("bulkOperation.created", nil),
-		},
-		bulkOperationPath: {
-			http.MethodGet:    need(access.OperationRead, b.get),
-			http.MethodPut:    need(access.OperationCreate, b.update).audited("bulkOperation.changed", b.get),
-			http.MethodDelete: need(access.OperationCreate, b.cancel).audited("bulkOperation.cancelled", b.get),
-		},
-		bulkOperationPath + "/devices": {http.MethodGet: need(access.OperationRead, b.devices)},
-	} {
-		s.mount(mux, pattern, resource{area: "devicecontrol", methods: m}, s.bounded)
-	}
+// BulkOperationRoutes serves the bulk operations that of returns for the caller's tenant.
+func BulkOperationRoutes(of func(tenant string) backend.BulkOperations) RouteSet {
+	return RouteSet{bulkOperations(of).routes}
 }
+
+func (b bulkOperations) routes(*site) []route {
+	return inArea("devicecontrol", []route{
+		{id: "listBulkOperations", method: "GET", path: platform.BulkOperationsPath, serve: need(access.OperationRead, b.list),
+			summary: "List bulk operations", query: pagingParams + "dateFrom dateTo revert", answer: pageSchema("bulkOperations", bulkOperationSchema),
+			parameters: bulkParameters},
+		{id: "createBulkOperation", method: "POST", path: platform.BulkOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, b.create),
+			summary: "Create one operation for each device of a group, a filter or a list", body: bulkRequestSchema,
+			example: `{"filter":"state:late","creationRamp":0.5,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}`, status: http.StatusCreated,
+			answer: bulkOperationSchema, audit: "bulkOperation.created"},
+		{id: "getBulkOperation", method: "GET", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationRead, b.get),
+			summary: "Show a bulk operation with its counts", answer: bulkOperationSchema},
+		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, b.update),
+			summary: "Change a bulk operation; one that has begun is replaced by a new one for the remaining devices", body: bulkRequestSchema,
+			example: `{"creationRamp":2}`, answer: bulkOperationSchema, audit: "bulkOperation.changed", before: b.get},
+		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, b.cancel),
+			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: b.get},
+		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, b.devices),
+			summary: "List what became of each device of a bulk operation; by cursor, without totals", query: pagingParams + "status",
+			answer: pageSchema("devices", bulkDeviceSchema)},
+	})
+}
+
+var bulkParameters = []parameter{
+	{name: "generalStatus", schema: tree{"type": "array", "items": tree{"type": "string", "enum": generalStatuses}}, filter: true,
+		description: "One or more, between commas or each as a parameter."},
+	{name: "withDeleted", schema: tree{"type": "boolean"}, description: "Also list those that were cancelled or replaced."},
+}
+
+var bulkRequestSchema = schemaFromJSON("BulkRequest", `{"type": "object", "properties": {
+	"groupId": {"type": ["string", "integer"]},
+	"failedParentId": {"type": ["string", "integer"]},
+	"deviceIds": {"type": "array", "maxItems": 10000, "items": {"type": ["string", "integer"]}},
+	"filter": {"type": "string", "description": "Filter words, or * for all devices."},
+	"startDate": {"type": "string", "format": "date-time"},
+	"creationRamp": {"type": "number", "minimum": 0, "maximum": 86400, "description": "Seconds between two operations."},
+	"operationPrototype": {"type": "object"},
+	"note": {"type": "string"}}}`)
+
+var (
+	bulkOperationSchema = schemaOf[platform.BulkOperation]("BulkOperation", notes{
+		"filter":       "Filter words, or * for all devices.",
+		"creationRamp": "Seconds between two operations.",
+	}).enum("status", "ACTIVE IN_PROGRESS COMPLETED DELETED").
+		enum("generalStatus", "SCHEDULED EXECUTING EXECUTING_WITH_ERROR SUCCESSFUL FAILED CANCELED")
+	bulkDeviceSchema = schemaOf[platform.BulkDevice]("BulkDevice", nil).enum("status", "PLANNED PENDING EXECUTING SUCCESSFUL FAILED SKIPPED REMOVED")
+)
 
 func bulkOperationID(r *http.Request) (int64, error) {
 	id, err := strconv.ParseInt(r.PathValue("bulk"), 10, 64)

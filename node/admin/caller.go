@@ -21,14 +21,14 @@ const (
 func callerOf(r *http.Request) *access.Principal { return backend.Caller(r.Context()) }
 
 // login lets in who may do what the method needs, and returns the request with him.
-func (s *site) login(r *http.Request, m *method) (*http.Request, error) {
+func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 	if p := callerOf(r); p != nil { // by way of the pages, which have let him in
 		if m == nil {
 			return r, nil
 		}
-		return r, p.Must(m.needs)
+		return r, p.Must(m.serve.needs)
 	}
-	if m != nil && m.open {
+	if m != nil && m.serve.open {
 		return r, nil
 	}
 	if s.access == nil {
@@ -48,7 +48,7 @@ func (s *site) login(r *http.Request, m *method) (*http.Request, error) {
 		return r, err
 	}
 	if m != nil {
-		err = p.Must(m.needs)
+		err = p.Must(m.serve.needs)
 	}
 	return r.WithContext(backend.As(r.Context(), &p)), err
 }

@@ -19,25 +19,45 @@ const (
 )
 
 // operate is for who runs the cluster.
-func operate(h handler) *method { return need(access.PlatformAdmin, h) }
+func operate(h handler) guarded { return need(access.PlatformAdmin, h) }
 
-func (s *site) clusterRoutes(mux *http.ServeMux) {
-	for pattern, r := range map[string]methods{
-		nodesPath:                             {http.MethodGet: operate(s.listNodes)},
-		nodesPath + "/{name}":                 {http.MethodGet: operate(s.getNode)},
-		nodesPath + "/{name}/drain":           {http.MethodPost: operate(s.drainNode(false)).audited("node.drained", nil), http.MethodDelete: operate(s.drainNode(true)).audited("node.kept", nil)},
-		nodesPath + "/{name}/remove":          {http.MethodPost: operate(s.removeNode).audited("node.removed", nil)},
-		"/cluster/shards":                     {http.MethodGet: operate(s.listShards)},
-		"/cluster/shards/{id}/unsafe-recover": {http.MethodPost: operate(s.recoverShard).audited("shard.recovered", nil)},
-		"/cluster/keys":                       {http.MethodPost: operate(s.reloadKeys).audited("settings.reloaded", nil)},
-		"/cluster/self":                       {http.MethodGet: operate(s.getSelf)},
-		"/cluster/format":                     {http.MethodGet: operate(s.getFormat)},
-		"/cluster/format/finalize":            {http.MethodPost: operate(s.finalize).audited("format.finalized", nil)},
-	} {
-		s.mount(mux, pattern, resource{area: "cluster", methods: r}, s.bounded)
+// clusterRoutes show and change the nodes, the shards and the format level.
+func (s *site) clusterRoutes() []route {
+	if s.cluster == nil {
+		return nil
 	}
-	s.backupRoute(mux)
+	return inArea("cluster", []route{
+		{id: "getFormat", method: "GET", path: "/cluster/format", serve: operate(s.getFormat),
+			summary: "Show at which level the cluster writes", answer: formatSchema},
+		{id: "finalizeFormat", method: "POST", path: "/cluster/format/finalize", serve: operate(s.finalize),
+			summary: "Raise the format level to what all nodes read; older programs cannot join afterwards", answer: formatSchema,
+			audit: "format.finalized"},
+		{id: "reloadSettings", method: "POST", path: "/cluster/keys", serve: operate(s.reloadKeys),
+			summary: "Let all nodes read their settings, keys and certificates anew", audit: "settings.reloaded"},
+		{id: "listNodes", method: "GET", path: nodesPath, serve: operate(s.listNodes),
+			summary: "List the nodes of the cluster", answer: listSchema("Nodes", "nodes", nodeSchema)},
+		{id: "getNode", method: "GET", path: nodesPath + "/{name}", serve: operate(s.getNode),
+			summary: "Show a node", answer: nodeSchema},
+		{id: "drainNode", method: "POST", path: nodesPath + "/{name}/drain", serve: operate(s.drainNode(false)),
+			summary: "Move all data off a node", audit: "node.drained"},
+		{id: "undrainNode", method: "DELETE", path: nodesPath + "/{name}/drain", serve: operate(s.drainNode(true)),
+			summary: "Let a node have data again", audit: "node.kept"},
+		{id: "removeNode", method: "POST", path: nodesPath + "/{name}/remove", serve: operate(s.removeNode),
+			summary: "Say that a node is gone for good", audit: "node.removed"},
+		{id: "getCurrentNode", method: "GET", path: "/cluster/self", serve: operate(s.getSelf),
+			summary: "Show the node that answers", answer: nodeSchema},
+		{id: "listShards", method: "GET", path: "/cluster/shards", serve: operate(s.listShards),
+			summary: "List who holds and leads which part of the data", answer: listSchema("Shards", "shards", schemaOf[backend.ShardGroup]("Shard", nil))},
+		{id: "recoverShard", method: "POST", path: "/cluster/shards/{id}/unsafe-recover", serve: operate(s.recoverShard),
+			summary: "Go on with what this node has of a shard whose majority is lost for good", body: shared("Confirmation"),
+			example: `{"confirm":"data may be lost"}`, audit: "shard.recovered"},
+	})
 }
+
+var (
+	nodeSchema   = schemaOf[backend.Node]("Node", nil).enum("state", "up full down draining leaving alone joining foreign")
+	formatSchema = schemaOf[backend.Format]("Format", nil)
+)
 
 func clusterAnswer(v any) (answer, error) {
 	body, err := json.Marshal(v)

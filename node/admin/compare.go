@@ -15,33 +15,41 @@ import (
 	"dormouse/node/backend"
 )
 
-const (
-	comparePath = platform.DevicesPath + "/{id}/compare"
-	profilePath = backend.ProfilesPath + "/{profile}"
-)
-
-// compareRoutes compare devices and keep profiles, whose changes the audit has by themselves.
-func (s *site) compareRoutes(mux *http.ServeMux) {
-	for pattern, all := range map[string]methods{
-		comparePath: {http.MethodGet: need(access.InventoryRead|access.DataRead, s.compareDevice)},
-		backend.ProfilesPath: {
-			http.MethodGet:  need(access.DataRead, s.listProfiles),
-			http.MethodPost: need(access.InventoryWrite|access.DataRead, s.saveProfile),
-		},
-		profilePath: {http.MethodGet: need(access.DataRead, s.getProfile), http.MethodDelete: need(access.InventoryWrite, s.removeProfile)},
-	} {
-		s.mount(mux, pattern, resource{area: "lwm2m", methods: all}, s.bounded)
+// compareRoutes compare devices and keep profiles. The store of profiles writes the audit entries.
+func (s *site) compareRoutes() []route {
+	if s.profiles == nil {
+		return nil
 	}
+	return inArea("lwm2m", []route{
+		{id: "compareDevice", method: "GET", path: platform.DevicesPath + "/{id}/compare", serve: need(access.InventoryRead|access.DataRead, s.compareDevice),
+			summary: "Compare the settings of a device with those of another device or a profile", query: "with withReadOnly", answer: comparisonSchema},
+		{id: "listProfiles", method: "GET", path: backend.ProfilesPath, serve: need(access.DataRead, s.listProfiles),
+			summary: "List the profiles, without their values", query: pagingParams, answer: pageSchema("profiles", profileSchema)},
+		{id: "saveProfile", method: "POST", path: backend.ProfilesPath, serve: need(access.InventoryWrite|access.DataRead, s.saveProfile),
+			summary: "Save the settings of a device, or given values, as a profile", body: shared("NewProfile"),
+			example: `{"name":"Meter B","values":[{"path":"/1/0/1","type":"Integer","value":86400}]}`, status: http.StatusCreated, answer: profileSchema},
+		{id: "getProfile", method: "GET", path: backend.ProfilesPath + "/{profile}", serve: need(access.DataRead, s.getProfile),
+			summary: "Show a profile", answer: profileSchema},
+		{id: "deleteProfile", method: "DELETE", path: backend.ProfilesPath + "/{profile}", serve: need(access.InventoryWrite, s.removeProfile),
+			summary: "Remove a profile"},
+	})
 }
 
-var comparePages = map[string]page{
-	"GET " + comparePath:          {does: "Compare the settings of a device with those of another device or a profile", query: "with withReadOnly", answer: "Comparison"},
-	"GET " + backend.ProfilesPath: {does: "List the profiles, without their values", query: paged, answer: "profiles:Profile"},
-	"POST " + backend.ProfilesPath: {does: "Save the settings of a device, or given values, as a profile", body: "NewProfile",
-		example: `{"name":"Meter B","values":[{"path":"/1/0/1","type":"Integer","value":86400}]}`, status: http.StatusCreated, answer: "Profile"},
-	"GET " + profilePath:    {does: "Show a profile", answer: "Profile"},
-	"DELETE " + profilePath: {does: "Remove a profile"},
-}
+var (
+	comparisonSchema = schemaOf[compare.Result]("Comparison", notes{
+		"with.deviceId": "Absent for a profile.",
+		"with.refresh":  "Commands that read the compared values anew.",
+		"refresh":       "Commands that read the compared values anew.",
+	}).member("instances", comparedInstanceSchema)
+	profileSchema = schemaOf[compare.Profile]("Profile", notes{"source": "The name of the device that it was saved from."}).
+			member("values", shared("ProfileValue"))
+	comparedPropertySchema = schemaOf[compare.Property]("ComparedProperty", notes{
+		"state":   "unknown: the device has not reported the value. missing: it lacks the instance. noReference: only the device has a value.",
+		"value":   "Of a multiple resource, an object by instance ID.",
+		"command": "The text of an operation that writes the reference value and reads it back.",
+	}).enum("state", "same different unknown missing noReference")
+	comparedInstanceSchema = schemaOf[compare.Instance]("ComparedInstance", nil).member("properties", comparedPropertySchema)
+)
 
 func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)

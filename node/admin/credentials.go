@@ -4,9 +4,35 @@ import (
 	"net/http"
 	"unicode/utf8"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
+
+// credentialsRoutes keep the pre-shared keys of endpoints.
+func (s *site) credentialsRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "listCredentials", method: "GET", path: platform.CredentialsPath, serve: need(access.CredentialsRead, s.listCredentials),
+			summary: "List pre-shared keys, without the keys", query: pagingParams, answer: pageSchema("credentials", shared("Credentials"))},
+		{id: "createCredentials", method: "POST", path: platform.CredentialsPath, serve: need(access.CredentialsWrite, s.createCredentials),
+			summary: "Give an endpoint a pre-shared key", body: shared("NewCredentials"),
+			example: `{"endpointId":"urn:imei:1","lwm2mPskId":"one","lwm2mPskKey":"000102030405060708090a0b0c0d0e0f"}`, status: http.StatusCreated,
+			answer: shared("Credentials"), otherAnswers: answers{http.StatusOK: shared("Credentials")}, audit: "credentials.created"},
+		{id: "rotateCredentials", method: "POST", path: platform.CredentialsPath + "/rotate", serve: need(access.CredentialsWrite, s.rotateCredentials),
+			summary: "Give a new key to the endpoint in the body, or to each device that the parameters choose; the old key works until the new one is used",
+			query:   pagingParams + selectionParams, body: shared("NewCredentials"),
+			example: `{"endpointId":"urn:imei:1","lwm2mPskKey":"0f0102030405060708090a0b0c0d0e0f"}`, answer: shared("Rotation"),
+			audit: "credentials.rotated", quotaFree: true},
+		{id: "getCredentials", method: "GET", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsRead, s.getCredentials),
+			summary: "Show the identity of an endpoint", answer: shared("Credentials")},
+		{id: "replaceCredentials", method: "PUT", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, s.replaceCredentials),
+			summary: "Replace the key of an endpoint", body: shared("NewCredentials"),
+			example: `{"lwm2mPskId":"one","lwm2mPskKey":"ff0102030405060708090a0b0c0d0e0f"}`, answer: shared("Credentials"),
+			otherAnswers: answers{http.StatusCreated: shared("Credentials")}, audit: "credentials.changed", before: s.getCredentials},
+		{id: "deleteCredentials", method: "DELETE", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, s.removeCredentials),
+			summary: "Take the key of an endpoint away, and end its session", audit: "credentials.removed", before: s.getCredentials},
+	})
+}
 
 // credentialsEndpoint is the endpoint of the address. A name that no device can
 // have names nothing. The pattern takes the rest of the address rather than a

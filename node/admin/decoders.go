@@ -16,20 +16,60 @@ const (
 	mediaDecoders = "lwm2mdecodercollection"
 )
 
-// decoderRoutes are the services that decode values of devices. Changes of them write their
-// own entries in the audit. Calls and dead letters show what devices report.
-func (s *site) decoderRoutes(mux *http.ServeMux) {
-	const seen = access.ProtocolRead | access.DataRead
-	for pattern, all := range map[string]methods{
-		backend.DecodersPath:   {http.MethodGet: need(access.ProtocolRead, s.listDecoders), http.MethodPost: need(access.ProtocolWrite, s.addDecoder)},
-		decoderPath:            {http.MethodGet: need(access.ProtocolRead, s.getDecoder), http.MethodPut: need(access.ProtocolWrite, s.changeDecoder), http.MethodDelete: need(access.ProtocolWrite, s.removeDecoder)},
-		decoderPath + "/calls": {http.MethodGet: need(seen, s.listDecoderCalls)},
-		decoderPath + "/dead":  {http.MethodGet: need(seen, s.listDeadValues), http.MethodPost: need(access.ProtocolWrite, s.retryDecoder).audited("decoder.retried", nil)},
-	} {
-		s.mount(mux, pattern, resource{area: "lwm2m", methods: all}, s.bounded)
+// decoderRoutes keep the services that decode values of devices. Their store writes the audit
+// entries. Calls and dead letters show what devices report, so they need DataRead too.
+func (s *site) decoderRoutes() []route {
+	if s.decoders == nil {
+		return nil
 	}
-	// It lasts as long as the decoder may take.
-	s.mount(mux, decoderPath+"/try", resource{area: "lwm2m", methods: methods{http.MethodPost: need(access.ProtocolWrite, s.tryDecoder)}}, s.lasting)
+	return inArea("lwm2m", []route{
+		{id: "listDecoders", method: "GET", path: backend.DecodersPath, serve: need(access.ProtocolRead, s.listDecoders),
+			summary: "List the decoder services, own and inherited ones", query: pagingParams, answer: pageSchema("decoders", decoderSchema)},
+		{id: "createDecoder", method: "POST", path: backend.DecodersPath, serve: need(access.ProtocolWrite, s.addDecoder),
+			summary: "Add a decoder service", body: shared("DecoderChange"),
+			example: `{"name":"valve","url":"https://decoder.example.com","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw","timeout":10}`,
+			status:  http.StatusCreated, answer: decoderSchema},
+		{id: "getDecoder", method: "GET", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolRead, s.getDecoder),
+			summary: "Show a decoder, with how many values wait for it", answer: decoderSchema},
+		{id: "updateDecoder", method: "PUT", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.changeDecoder),
+			summary: "Change a decoder; what is absent stays", body: shared("DecoderChange"), example: `{"timeout":"500ms"}`, answer: decoderSchema},
+		{id: "deleteDecoder", method: "DELETE", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.removeDecoder),
+			summary: "Remove a decoder that no mapping names, with what waits for it"},
+		{id: "listDecoderCalls", method: "GET", path: backend.DecodersPath + "/{decoder}/calls", serve: need(access.DataRead|access.ProtocolRead, s.listDecoderCalls),
+			summary: "List the last 20 calls, the newest first", answer: listSchema("DecoderCalls", "calls", decoderCallSchema)},
+		{id: "listDeadValues", method: "GET", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.DataRead|access.ProtocolRead, s.listDeadValues),
+			summary: "List the values that were not decoded", query: pagingParams, answer: pageSchema("dead", deadValueSchema)},
+		{id: "retryDeadValues", method: "POST", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDecoder),
+			summary: "Send the values again that were not decoded, or one of them", body: shared("Retry"), example: `{}`,
+			answer: schemaOf[retried]("Retried", nil), audit: "decoder.retried", quotaFree: true},
+		{id: "tryDecoder", method: "POST", path: backend.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder),
+			summary: "Have a value decoded, and store nothing", body: shared("TryValue"), example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
+			answer: decoderTriedSchema, quotaFree: true, limit: noTimeout},
+	})
+}
+
+var (
+	decoderSchema = schemaOf[backend.Decoder]("Decoder", notes{
+		"timeout":          "seconds",
+		"signed":           "Requests are signed with a secret, which is not shown.",
+		"hasAuthorization": "Requests have an Authorization header, which is not shown.",
+		"inherited":        "It is a decoder of the tenant management.",
+	})
+	deadValueSchema    = schemaOf[backend.DeadValue]("DeadValue", notes{"value": "in hex, up to 1024 bytes"})
+	decoderTriedSchema = schemaOf[backend.Tried]("DecoderTried", notes{
+		"duration": "ms",
+		"failure":  "Why the answer would not be stored.",
+	})
+	decoderCallSchema = schemaOf[backend.DecoderCall]("DecoderCall", notes{
+		"status":   "of HTTP; absent where there was no answer",
+		"duration": "ms",
+		"answer":   "how it begins",
+	})
+)
+
+// retried counts the values that were sent to a decoder again.
+type retried struct {
+	Count int `json:"retried"`
 }
 
 // shownAs is an answer of a struct.
@@ -164,7 +204,7 @@ func (s *site) retryDecoder(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	return shownAs(http.StatusOK, "", map[string]int{"retried": n})
+	return shownAs(http.StatusOK, "", retried{n})
 }
 
 func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {

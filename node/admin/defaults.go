@@ -8,13 +8,11 @@ import (
 	"dormouse/node/backend"
 )
 
-var defaultsPages = map[string]page{
-	"GET " + backend.DefaultsPath: {does: "Show the settings that a device of the tenant takes where it has none of its own", answer: "Object"},
-	"PUT " + backend.DefaultsPath: {does: "Change device defaults; what is absent stays, null removes one", body: "Object", example: `{"lwm2mRequestTimeout":30000,"serializationFormat":null}`, answer: "Object"},
-}
-
-// defaultsResource needs no audit of its own: node/system writes an entry for each default.
-func defaultsResource(store backend.DeviceDefaults) resource {
+// defaultsRoutes keep the device defaults. node/system writes an audit entry for each default.
+func (s *site) defaultsRoutes(store backend.DeviceDefaults) []route {
+	if store == nil {
+		return nil
+	}
 	get := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		values, err := store.Defaults(callerOf(r).Tenant)
 		return answer{status: http.StatusOK, media: platform.MediaPlatform, body: values.Append(nil)}, err
@@ -33,5 +31,12 @@ func defaultsResource(store backend.DeviceDefaults) resource {
 		}
 		return get(w, r)
 	}
-	return resource{area: "lwm2m", methods: methods{http.MethodGet: need(access.TenantRead, get), http.MethodPut: need(access.TenantAdmin, put)}}
+	settings := defaultsSchema()
+	return inArea("lwm2m", []route{
+		{id: "getDeviceDefaults", method: "GET", path: backend.DefaultsPath, serve: need(access.TenantRead, get),
+			summary: "Show the settings that a device of the tenant takes where it has none of its own", answer: settings},
+		{id: "updateDeviceDefaults", method: "PUT", path: backend.DefaultsPath, serve: need(access.TenantAdmin, put),
+			summary: "Change device defaults; what is absent stays, null removes one", body: settings,
+			example: `{"lwm2mRequestTimeout":30000,"serializationFormat":null}`, answer: settings},
+	})
 }

@@ -10,33 +10,25 @@ import (
 	"dormouse/node/backend"
 )
 
-// deviceRoutes are the addresses of what operators do with devices. A name that begins as
-// one of the first three is found by the ID of its managed object.
-func (s *site) deviceRoutes() map[string]resource {
-	const registrations, device = platform.RegistrationsPath, platform.DevicesPath + "/{id}"
-	return map[string]resource{
-		registrations + "/metadata": {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.registrationSchema)}},
-		registrations + "/template": {area: "lwm2m", text: true, methods: methods{http.MethodGet: need(access.InventoryRead, s.registrationTemplate)}},
-		registrations: {area: "lwm2m", methods: methods{
-			http.MethodGet:  need(access.InventoryRead, s.listRegistrations),
-			http.MethodPost: need(access.DeviceAdmin, s.registerDevice).audited("device.created", nil),
-		}},
-		registrations + "/{id...}": {area: "lwm2m", methods: methods{
-			http.MethodGet:    need(access.InventoryRead, s.getRegistration),
-			http.MethodPut:    need(access.DeviceAdmin, s.changeRegistration).audited("device.changed", s.getRegistration),
-			http.MethodDelete: need(access.DeviceAdmin, s.removeRegistration).audited("device.removed", s.getRegistration),
-		}},
-		device + "/rhythm":              {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.getRhythm)}},
-		platform.DevicesPath:            {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.findDevices)}},
-		platform.DevicesPath + "/count": {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.countDevices)}},
-		device + "/suspension":          {area: "lwm2m", methods: methods{http.MethodPut: need(access.DeviceAdmin, s.suspendDevice).audited("device.suspension", nil)}},
-		device + "/invalidate":          {area: "lwm2m", methods: methods{http.MethodPost: need(access.DeviceAdmin, s.invalidateRegistration).audited("device.invalidated", nil)}},
-		device + "/release":             {area: "lwm2m", methods: methods{http.MethodPost: need(access.DeviceAdmin, s.releaseEndpoint).audited("device.released", nil)}},
-		device + "/move":                {area: "lwm2m", methods: methods{http.MethodPost: need(access.PlatformAdmin, s.moveDevice).audited("device.moved", nil)}},
-		platform.CredentialsPath + "/rotate": {area: "lwm2m", methods: methods{
-			http.MethodPost: need(access.CredentialsWrite, s.rotateCredentials).audited("credentials.rotated", nil),
-		}},
-	}
+// deviceRoutes are the addresses of what operators do with devices.
+func (s *site) deviceRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "invalidateRegistration", method: "POST", path: platform.DevicesPath + "/{id}/invalidate", serve: need(access.DeviceAdmin, s.invalidateRegistration),
+			summary: "End the registration that a device made: it has to register anew", audit: "device.invalidated", quotaFree: true},
+		{id: "moveDevice", method: "POST", path: platform.DevicesPath + "/{id}/move", serve: need(access.PlatformAdmin, s.moveDevice),
+			summary: "Give a device to another tenant, with its measurements, events and alarms", body: shared("Move"), example: `{"tenant":"management"}`,
+			answer: shared("Move"), audit: "device.moved", quotaFree: true},
+		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint),
+			summary: "Set the name of an endpoint free; its measurements, events and alarms stay with the tenant", audit: "device.released",
+			quotaFree: true},
+		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, s.getRhythm),
+			summary: "Show when a device was heard, and when it checks in next", answer: shared("Rhythm")},
+		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, s.suspendDevice),
+			summary: "Suspend a device, or let it in again", body: shared("Suspension"), example: `{"suspended":true}`, answer: shared("Suspension"),
+			audit: "device.suspension", quotaFree: true},
+		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, s.listValues),
+			summary: "List the last values of a device", query: pagingParams + "path", answer: pageSchema("values", shared("Value"))},
+	})
 }
 
 func (s *site) suspendDevice(w http.ResponseWriter, r *http.Request) (answer, error) {

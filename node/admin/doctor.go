@@ -7,12 +7,11 @@ import (
 	"dormouse/node/backend"
 )
 
-var doctorPages = map[string]page{
-	"GET " + backend.DoctorPath:       {does: "Say what is wrong with the cluster, what to do about it, and what was checked", answer: "Diagnosis"},
-	"POST " + backend.BackupSavedPath: {does: "Confirm that a backup which was fetched with confirm=true is stored"},
-}
-
-func (s *site) doctorRoutes(mux *http.ServeMux) {
+// doctorRoutes examine the cluster, and tell it of stored backups.
+func (s *site) doctorRoutes() []route {
+	if s.doctor == nil {
+		return nil
+	}
 	diagnose := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		d, err := s.doctor.Diagnose(r.Context())
 		return jsonAnswer(mediaNodes, d, err)
@@ -20,10 +19,18 @@ func (s *site) doctorRoutes(mux *http.ServeMux) {
 	saved := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		return answer{}, s.doctor.NoteBackup(r.Context())
 	}
-	for pattern, m := range map[string]methods{
-		backend.DoctorPath:      {http.MethodGet: operate(diagnose)},
-		backend.BackupSavedPath: {http.MethodPost: need(access.Backup, saved).audited("backup.saved", nil)},
-	} {
-		s.mount(mux, pattern, resource{area: "cluster", methods: m}, s.bounded)
-	}
+	return inArea("cluster", []route{
+		{id: "confirmBackup", method: "POST", path: backend.BackupSavedPath, serve: need(access.Backup, saved),
+			summary: "Confirm that a backup which was fetched with confirm=true is stored", audit: "backup.saved"},
+		{id: "diagnoseCluster", method: "GET", path: backend.DoctorPath, serve: operate(diagnose),
+			summary: "Say what is wrong with the cluster, what to do about it, and what was checked", answer: diagnosisSchema},
+	})
 }
+
+var diagnosisSchema = schemaOf[backend.Diagnosis]("Diagnosis", notes{
+	"status":        "The gravest of the findings.",
+	"findings":      "The gravest first.",
+	"findings.code": "For programs, such as node_down.",
+	"checked":       "Topics that were looked at in full, and have no finding.",
+}).enum("status", "well warning unchecked fault").
+	enum("findings.severity", "warning unchecked fault")

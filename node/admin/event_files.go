@@ -9,14 +9,24 @@ import (
 	"dormouse/node/backend"
 )
 
-// eventFiles is the address of the one file that an event may have.
-func (s *site) eventFiles() resource {
-	return resource{area: "event", files: true, methods: methods{
-		http.MethodGet:    need(access.DataRead, s.getEventFile),
-		http.MethodPost:   need(access.DataWrite, s.storeEventFile(false)).audited("eventFile.created", nil),
-		http.MethodPut:    need(access.DataWrite, s.storeEventFile(true)).audited("eventFile.changed", s.getReport),
-		http.MethodDelete: need(access.DataWrite, s.deleteEventFile).audited("eventFile.removed", s.getReport),
-	}}
+// eventFileRoutes keep the one file that an event may have.
+func (s *site) eventFileRoutes() []route {
+	if s.reported == nil {
+		return nil
+	}
+	file := tree{"*/*": tree{}, "multipart/form-data": uploadForm}
+	return inArea("event", []route{
+		{id: "getEventFile", method: "GET", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataRead, s.getEventFile),
+			summary: "Load the file of an event, or a range of it", text: "*/*", anyAccept: true, limit: fileTransfer},
+		{id: "createEventFile", method: "POST", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(false)),
+			summary: "Give an event a file", form: file, status: http.StatusCreated, answer: shared("EventFile"), audit: "eventFile.created",
+			limit: fileTransfer},
+		{id: "replaceEventFile", method: "PUT", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(true)),
+			summary: "Give an event another file", form: file, status: http.StatusCreated, answer: shared("EventFile"),
+			audit: "eventFile.changed", before: s.getReport, limit: fileTransfer},
+		{id: "deleteEventFile", method: "DELETE", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.deleteEventFile),
+			summary: "Delete the file of an event", audit: "eventFile.removed", before: s.getReport, limit: fileTransfer},
+	})
 }
 
 func (s *site) getEventFile(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -10,18 +10,14 @@ import (
 	"dormouse/node/backend"
 )
 
-// eventRoutes are the addresses of what happened to devices, and of what lets them speak.
-func (s *site) eventRoutes() map[string]resource {
-	const device = platform.DevicesPath + "/{id}"
-	all := map[string]resource{
-		device + "/bootstrap": {area: "lwm2m", methods: methods{http.MethodPost: need(access.OperationCreate, s.trigger(bootstrapTrigger, "Bootstrap")).audited("operation.created", nil)}},
-		device + "/update":    {area: "lwm2m", methods: methods{http.MethodPost: need(access.OperationCreate, s.trigger(updateTrigger, "Registration update")).audited("operation.created", nil)}},
-	}
-	if s.reported == nil {
-		all[platform.EventsPath] = resource{area: "event", methods: methods{http.MethodGet: need(access.DataRead, s.listEvents)}}
-		all[platform.EventsPath+"/{id}"] = resource{area: "event", methods: methods{http.MethodGet: need(access.DataRead, s.getEvent)}}
-	}
-	return all
+// triggerRoutes ask a device to bootstrap, or to send an Update.
+func (s *site) triggerRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "triggerBootstrap", method: "POST", path: platform.DevicesPath + "/{id}/bootstrap", serve: need(access.OperationCreate, s.trigger(bootstrapTrigger, "Bootstrap")),
+			summary: "Ask a device to bootstrap", status: http.StatusCreated, answer: shared("Operation"), audit: "operation.created"},
+		{id: "triggerUpdate", method: "POST", path: platform.DevicesPath + "/{id}/update", serve: need(access.OperationCreate, s.trigger(updateTrigger, "Registration update")),
+			summary: "Ask a device to update its registration", status: http.StatusCreated, answer: shared("Operation"), audit: "operation.created"},
+	})
 }
 
 func (s *site) listEvents(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -16,43 +16,58 @@ const ignoredHeader = "X-Ignored-Parameters"
 // maxIgnoredName bounds each name in that header, in bytes.
 const maxIgnoredName = 64
 
-// filters are the parameters that narrow what some route reads or changes, in lower case.
-// A request would reach more than was meant if one of them were passed over.
-var filters = strings.Fields(strings.ToLower(choosing + alarming + happening + measuring + `
-	deviceId agentId bulkOperationId generalStatus series path objectId deviceType version endpointId lwm2mPskId
-	username groups onlyDevices company domain parent user application activity contains dryRun timeZone`))
+// Names of query parameters that go together. openapi.json describes each.
+const (
+	pagingParams      = "currentPage pageSize cursor withTotalPages withTotalElements "
+	selectionParams   = "query q type owner fragmentType text ids onlyRoots childAssetId childDeviceId childAdditionId "
+	viewParams        = "withParents withGroups withChildren withChildrenCount skipChildrenNames "
+	operationParams   = "deviceId agentId status fragmentType dateFrom dateTo revert "
+	alarmParams       = reportParams + "severity status resolved "
+	eventParams       = reportParams + "fragmentType fragmentValue "
+	measurementParams = "source type valueFragmentType valueFragmentSeries fragmentType dateFrom dateTo revert "
+	reportParams      = "source type dateFrom dateTo createdFrom createdTo lastUpdatedFrom lastUpdatedTo revert withSourceAssets withSourceDevices "
+)
+
+// sharedFilters are the filters among the parameters of openapi.json.
+const sharedFilters = selectionParams + alarmParams + eventParams + measurementParams + `
+	deviceId agentId bulkOperationId series path objectId deviceType version endpointId lwm2mPskId
+	username groups onlyDevices company domain parent user application activity contains dryRun timeZone`
+
+// filterNames are the parameters that narrow what some route reads or changes. A request would
+// reach more than was meant if one of them were ignored.
+type filterNames []string
 
 // listFilters take several values, with commas between them.
 var listFilters = []string{"type", "status", "severity", "ids"}
 
-func isFilter(name string) bool {
+// has reports whether a parameter is a filter, however a client spells it.
+func (f filterNames) has(name string) bool {
 	name = strings.ToLower(strings.TrimSuffix(strings.TrimSpace(name), "[]"))
-	return name != "revert" && slices.Contains(filters, name)
+	return name != "revert" && slices.ContainsFunc(f, func(filter string) bool { return strings.EqualFold(filter, name) })
 }
 
-// checkParameters holds the query of a request against the parameters that the page of its
-// route declares. It refuses what would widen the request, and names in ignoredHeader all else
-// that has no effect. method is GET for a HEAD.
-func checkParameters(w http.ResponseWriter, r *http.Request, method string) error {
+// check compares the query of a request with the parameters that its route declares. It refuses
+// what would widen the request, and names in ignoredHeader all else that has no effect.
+func (f filterNames) check(m *route, w http.ResponseWriter, r *http.Request) error {
 	if r.URL.RawQuery == "" {
 		return nil
 	}
-	q, declared := parseQuery(r.URL.RawQuery), strings.Fields(pages[method+" "+r.Pattern].query)
-	reads := method == http.MethodGet
-	changesMany := !reads && slices.ContainsFunc(declared, func(name string) bool { return isFilter(name) && name != "dryRun" && name != "version" })
-	selects := changesMany || method == http.MethodDelete || reads && !strings.HasSuffix(r.Pattern, "}")
+	q, declared := parseQuery(r.URL.RawQuery), m.parameterNames()
+	reads := m.method == http.MethodGet
+	changesMany := !reads && slices.ContainsFunc(declared, func(name string) bool { return f.has(name) && name != "dryRun" && name != "version" })
+	selects := changesMany || m.method == http.MethodDelete || reads && !strings.HasSuffix(r.Pattern, "}")
 	var ignored []string
 	for _, name := range slices.Sorted(maps.Keys(q.values)) {
 		values, known := q.values[name], slices.Contains(declared, name)
 		switch {
-		case known && !reads && isFilter(name) && hasBlank(name, values):
+		case known && !reads && f.has(name) && hasBlank(name, values):
 			q.fault("the parameter %s has an empty value: the request would touch more than was meant", name)
-		case known && !(reads && isFilter(name) && allBlank(values)) && !q.overridden(r.Pattern, name, reads):
+		case known && !(reads && f.has(name) && allBlank(values)) && !q.overridden(r.Pattern, name, reads):
 			// The handler applies it.
 		case !known && changesMany:
 			q.fault("the parameter %.64s is not known here: the request would touch more than was meant", name)
-		case !known && isFilter(name) && (selects || spelling(name, declared) != "" || !reads && strings.EqualFold(name, "dryRun")) && !(reads && allBlank(values)):
-			q.fault("the parameter %.64s is not supported here%s", name, suggestParameters(name, declared))
+		case !known && f.has(name) && (selects || spelling(name, declared) != "" || !reads && strings.EqualFold(name, "dryRun")) && !(reads && allBlank(values)):
+			q.fault("the parameter %.64s is not supported here%s", name, f.suggest(name, declared))
 		default:
 			ignored = append(ignored, url.QueryEscape(name[:min(len(name), maxIgnoredName)]))
 		}
@@ -100,13 +115,13 @@ func spelling(name string, declared []string) string {
 	return ""
 }
 
-// suggestParameters ends the refusal of a filter with its right spelling, or with the filters
+// suggest ends the refusal of a filter with its right spelling, or with the filters
 // that the route has.
-func suggestParameters(name string, declared []string) string {
+func (f filterNames) suggest(name string, declared []string) string {
 	if right := spelling(name, declared); right != "" {
 		return ": write " + right
 	}
-	if own := slices.DeleteFunc(declared, func(other string) bool { return !isFilter(other) }); len(own) > 0 {
+	if own := slices.DeleteFunc(declared, func(other string) bool { return !f.has(other) }); len(own) > 0 {
 		return ": the filters are " + strings.Join(own, ", ")
 	}
 	return ""

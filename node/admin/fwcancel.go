@@ -8,16 +8,13 @@ import (
 	"dormouse/node/backend"
 )
 
-const cancelFirmwarePath = agent + "/shell/{tenant}/{id}/cancelFirmwareUpdate"
-
-var cancelFirmwarePages = map[string]page{
-	"PUT " + cancelFirmwarePath: {does: "Cancel the firmware update of a device; 409 once it was told to install", answer: "Operation"},
-}
-
-func (s *site) cancelFirmwareRoutes() map[string]resource {
-	return map[string]resource{cancelFirmwarePath: {area: "lwm2m", methods: methods{
-		http.MethodPut: need(access.OperationCreate, s.cancelFirmware).audited("firmware.cancelled", nil),
-	}}}
+// cancelFirmwareRoutes cancel a firmware update at the address of the platform's LwM2M agent.
+func (s *site) cancelFirmwareRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "cancelFirmwareUpdate", method: "PUT", path: "/service/lwm2m-agent/shell/{tenant}/{id}/cancelFirmwareUpdate", serve: need(access.OperationCreate, s.cancelFirmware),
+			summary: "Cancel the firmware update of a device; 409 once it was told to install", answer: shared("Operation"), audit: "firmware.cancelled",
+			quotaFree: true},
+	})
 }
 
 // cancelFirmware ends the operation whose update is under way, or is the next.

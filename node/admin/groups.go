@@ -30,6 +30,19 @@ var platformRoles = []struct {
 	{access.PlatformAdmin, "ROLE_TENANT_MANAGEMENT_READ"}, {access.PlatformAdmin, "ROLE_TENANT_MANAGEMENT_ADMIN"},
 }
 
+// groupRoutes list the roles, and give them to users.
+func (s *site) groupRoutes() []route {
+	return inArea("user", []route{
+		{id: "listGroups", method: "GET", path: "/user/{tenant}/groups", serve: need(access.UserRead, s.listGroups),
+			summary: "List the roles, which are groups on the platform", query: pagingParams, answer: pageSchema("groups", shared("Group"))},
+		{id: "addUserToGroup", method: "POST", path: "/user/{tenant}/groups/{group}/users", serve: need(access.UserAdmin, s.joinGroup),
+			summary: "Give a user a role", body: shared("UserReference"), example: `{"user":{"self":"/user/management/users/ann"}}`,
+			status: http.StatusCreated, answer: shared("GroupMember"), quotaFree: true},
+		{id: "removeUserFromGroup", method: "DELETE", path: "/user/{tenant}/groups/{group}/users/{id}", serve: need(access.UserAdmin, s.leaveGroup),
+			summary: "Take a role from a user"},
+	})
+}
+
 func groupsOf(roles access.Roles) (list []platform.Group) {
 	for ; roles != 0; roles &= roles - 1 {
 		one := roles & -roles

@@ -4,9 +4,44 @@ import (
 	"cmp"
 	"encoding/json"
 	"net/http"
+	"net/http/pprof"
 
+	"dormouse/actors/access"
 	"dormouse/codec/release"
 	"dormouse/node/backend"
+)
+
+// operatorRoutes are what an operator looks at: health, version, profiles and metrics.
+func (s *site) operatorRoutes(o Options) []route {
+	routes := inArea("general", []route{
+		{id: "checkLiveness", method: "GET", path: "/livez", serve: public(s.live),
+			summary: "Check that the process runs", answer: healthSchema, limit: unlimited},
+		{id: "checkReadiness", method: "GET", path: "/readyz", serve: public(s.readiness),
+			summary: "Check that the node serves; the answer 503 says what is wrong", answer: healthSchema,
+			otherAnswers: answers{http.StatusServiceUnavailable: healthSchema}, limit: unlimited},
+		{id: "getVersion", method: "GET", path: "/version", serve: public(versionOf(o.Version)),
+			summary: "Show the version of the program", answer: versionSchema, limit: unlimited},
+		{id: "listGoProfiles", method: "GET", path: "/debug/pprof/", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Index)),
+			summary: "List the profiles of the Go runtime", text: "text/html", limit: unlimited},
+		{id: "getCommandLine", method: "GET", path: "/debug/pprof/cmdline", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Cmdline)),
+			summary: "Show how the program was started", text: "text/plain", limit: unlimited},
+		{id: "getCPUProfile", method: "GET", path: "/debug/pprof/profile", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Profile)),
+			summary: "Record a CPU profile", text: "application/octet-stream", limit: unlimited},
+		{id: "getSymbols", method: "GET", path: "/debug/pprof/symbol", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Symbol)),
+			summary: "Look up names of functions for a profile", text: "text/plain", limit: unlimited},
+		{id: "getExecutionTrace", method: "GET", path: "/debug/pprof/trace", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Trace)),
+			summary: "Record an execution trace", text: "application/octet-stream", limit: unlimited},
+	})
+	if o.Metrics == nil {
+		return routes
+	}
+	return append(routes, route{id: "getMetrics", method: "GET", path: "/metrics", serve: needRaw(access.PlatformAdmin, o.Metrics),
+		summary: "Show the metrics of the node for Prometheus", text: "text/plain", limit: unlimited, area: "general"})
+}
+
+var (
+	versionSchema = schemaOf[release.Build]("Version", nil)
+	healthSchema  = schemaOf[status]("Health", nil)
 )
 
 // status is the body of /livez and /readyz.

@@ -3,8 +3,25 @@ package admin
 import (
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
 )
+
+// identityRoutes keep external IDs. The platform's client leaves a slash in an ID as it is, so
+// the last wildcard takes the rest of the path.
+func (s *site) identityRoutes() []route {
+	return inArea("identity", []route{
+		{id: "getExternalID", method: "GET", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryRead, s.getExternalID),
+			summary: "Find a managed object by an external ID; a device has its endpoint name as c8y_Serial", answer: shared("ExternalID")},
+		{id: "deleteExternalID", method: "DELETE", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryWrite, s.deleteExternalID),
+			summary: "Take an external ID away", audit: "externalId.removed", before: s.getExternalID},
+		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, s.listExternalIDs),
+			summary: "List the external IDs of a managed object", answer: shared("ExternalIDs")},
+		{id: "createExternalID", method: "POST", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryWrite, s.createExternalID),
+			summary: "Give a managed object an external ID", body: shared("NewExternalID"), example: `{"externalId":"4711","type":"inventory_number"}`,
+			status: http.StatusCreated, answer: shared("ExternalID"), audit: "externalId.created"},
+	})
+}
 
 func (s *site) getExternalID(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	e, err := s.externalID(r)

@@ -15,26 +15,38 @@ import (
 	"dormouse/node/backend"
 )
 
-// measurementRoutes are the addresses of what devices measured.
-func (s *site) measurementRoutes() map[string]resource {
-	return map[string]resource{
-		platform.MeasurementsPath: {area: "measurement", tables: true, methods: methods{
-			http.MethodGet:    need(access.DataRead, s.listMeasurements),
-			http.MethodPost:   need(access.DataWrite, s.createMeasurement),
-			http.MethodDelete: need(access.DataWrite, s.deleteMeasurements).audited("measurements.removed", nil),
-		}},
-		platform.MeasurementsPath + "/{id}": {area: "measurement", methods: methods{
-			http.MethodGet:    need(access.DataRead, s.getMeasurement),
-			http.MethodDelete: need(access.DataWrite, s.deleteMeasurement).audited("measurement.removed", s.getMeasurement),
-		}},
-		platform.MeasurementsPath + "/series": {area: "measurement", methods: methods{http.MethodGet: need(access.DataRead, s.seriesTable)}},
-		platform.ObjectsPath + "/{id}/supportedMeasurements": {area: "inventory", methods: methods{
-			http.MethodGet: need(access.InventoryRead|access.DataRead, s.supported("c8y_SupportedMeasurements", func(one series.Series) string { return one.Fragment })),
-		}},
-		platform.ObjectsPath + "/{id}/supportedSeries": {area: "inventory", methods: methods{
-			http.MethodGet: need(access.InventoryRead|access.DataRead, s.supported("c8y_SupportedSeries", func(one series.Series) string { return one.Fragment + "." + one.Name })),
-		}},
+// measurementRoutes read, store and delete measurements.
+func (s *site) measurementRoutes() []route {
+	if s.reported == nil {
+		return nil
 	}
+	fragments := s.supported("c8y_SupportedMeasurements", func(one series.Series) string { return one.Fragment })
+	names := s.supported("c8y_SupportedSeries", func(one series.Series) string { return one.Fragment + "." + one.Name })
+	text := schemaOf[string]("", nil)
+	return inArea("measurement", []route{
+		{id: "listSupportedMeasurements", method: "GET", path: platform.ObjectsPath + "/{id}/supportedMeasurements", serve: need(access.InventoryRead|access.DataRead, fragments),
+			summary: "List the fragments that a source has measured", answer: listSchema("SupportedMeasurements", "c8y_SupportedMeasurements", text),
+			area: "inventory"},
+		{id: "listSupportedSeries", method: "GET", path: platform.ObjectsPath + "/{id}/supportedSeries", serve: need(access.InventoryRead|access.DataRead, names),
+			summary: "List the series that a source has measured", answer: listSchema("SupportedSeries", "c8y_SupportedSeries", text), area: "inventory"},
+		{id: "listMeasurements", method: "GET", path: platform.MeasurementsPath, serve: need(access.DataRead, s.listMeasurements),
+			summary: "List measurements, the oldest first; with Accept: text/csv or application/xlsx, or by format, as a table",
+			query:   pagingParams + measurementParams + "format timeZone", answer: pageSchema("measurements", shared("Measurement")),
+			text: mediaCSV + " " + mediaExcel, tables: true},
+		{id: "createMeasurement", method: "POST", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.createMeasurement),
+			summary: "Store a measurement, or {\"measurements\":[...]}", body: shared("NewMeasurements"),
+			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_Temperature","c8y_Temperature":{"T":{"value":21.7,"unit":"C"}}}`,
+			status:  http.StatusCreated, answer: shared("StoredMeasurements"), transient: true},
+		{id: "deleteMeasurements", method: "DELETE", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.deleteMeasurements),
+			summary: "Delete the measurements of a source or a time", query: measurementParams, audit: "measurements.removed"},
+		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.seriesTable),
+			summary: "Show some series side by side: at most 5000 times, or aggregated",
+			query:   "source dateFrom dateTo series aggregationType aggregationInterval aggregationFunction timeZone revert", answer: shared("SeriesTable")},
+		{id: "getMeasurement", method: "GET", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataRead, s.getMeasurement),
+			summary: "Show a measurement", answer: shared("Measurement")},
+		{id: "deleteMeasurement", method: "DELETE", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataWrite, s.deleteMeasurement),
+			summary: "Delete a measurement", audit: "measurement.removed", before: s.getMeasurement},
+	})
 }
 
 // source is the managed object that data is asked of; 0: all.

@@ -13,17 +13,43 @@ import (
 	"dormouse/node/backend"
 )
 
-// messageRoutes are the addresses of what devices and the server said.
-func (s *site) messageRoutes() map[string]resource {
-	const messages = platform.DevicesPath + "/{id}/messages"
-	return map[string]resource{
-		messages: {area: "lwm2m", methods: methods{
-			http.MethodGet: need(access.DataRead, s.listMessages),
-			http.MethodPut: need(access.DeviceAdmin, s.recordMessages).audited("messages.recording", nil),
-		}},
-		messages + ".pcapng": {area: "lwm2m", text: true, methods: methods{http.MethodGet: need(access.MessageExport, s.exportMessages)}},
-	}
+// messageRoutes record and show the messages between a device and the server.
+func (s *site) messageRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "listMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DataRead, s.listMessages),
+			summary: "List what a device and the server said, the newest first, with the likely cause of refusals; keys are blanked",
+			query:   "after pageSize", answer: messagesSchema},
+		{id: "setMessageRecording", method: "PUT", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DeviceAdmin, s.recordMessages),
+			summary: "Have the messages of a device recorded for a day, or not any more", body: shared("NewRecording"), example: `{"recording":true}`,
+			answer: recordingSchema, audit: "messages.recording", quotaFree: true},
+		{id: "exportMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages.pcapng", serve: need(access.MessageExport, s.exportMessages),
+			summary: "Export the messages of a device, decrypted, for programs such as Wireshark", text: mediaCapture, anyAccept: true},
+	})
 }
+
+var (
+	messagesSchema = schemaOf[messagePage]("Messages", notes{
+		"waits": "It begins with the first message of the device.",
+		"since": "All messages from then on are kept.",
+		"next":  "Older ones.",
+	}).member("messages", exchangeSchema)
+	recordingSchema = schemaOf[recording]("Recording", notes{"waits": "It begins with the first message of the device."})
+	exchangeSchema  = schemaOf[trace.Explained]("Exchange", notes{
+		"":               "A request with its repetitions and answer, a notification, or a DTLS handshake.",
+		"from":           "Who began.",
+		"secure":         "Over DTLS.",
+		"what":           "Register, Update, Read, Write, Observe, Notify, Send, DTLS and others.",
+		"path":           "Of an object, instance or resource; several with blanks between them.",
+		"code":           "Of the answer, such as 2.05.",
+		"answer":         "What the code means.",
+		"cause":          "The likely one of a refusal.",
+		"sent":           "How often the first message was sent.",
+		"duration":       "Milliseconds to the answer; absent: there is none.",
+		"operationId":    "The operation that it was sent for.",
+		"blanked":        "There were secrets in it, which are not kept.",
+		"messages.parts": "The bytes, in hexadecimal digits, with their meaning.",
+	}).enum("from", "device server")
+)
 
 // defaultMessages is how many exchanges a page has where nobody says.
 const defaultMessages = 50

@@ -3,10 +3,34 @@ package admin
 import (
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
+
+// objectRoutes keep the managed objects.
+func (s *site) objectRoutes() []route {
+	return inArea("inventory", []route{
+		{id: "listManagedObjects", method: "GET", path: platform.ObjectsPath, serve: need(access.InventoryRead, s.listObjects),
+			summary: "List managed objects: devices and others", query: pagingParams + selectionParams + viewParams,
+			answer: pageSchema("managedObjects", shared("ManagedObject"))},
+		{id: "createManagedObject", method: "POST", path: platform.ObjectsPath, serve: need(access.InventoryWrite, s.createObject),
+			summary: "Make a managed object that is no device", body: shared("ObjectChange"),
+			example: `{"name":"Plant","type":"c8y_DeviceGroup","c8y_IsDeviceGroup":{}}`, status: http.StatusCreated, answer: shared("ManagedObject"),
+			audit: "object.created"},
+		{id: "countManagedObjects", method: "GET", path: platform.ObjectsPath + "/count", serve: need(access.InventoryRead, s.countObjects),
+			summary: "Count managed objects", query: selectionParams, answer: shared("Count"), anyAccept: true},
+		{id: "getManagedObject", method: "GET", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryRead, s.getObject),
+			summary: "Show a managed object", query: viewParams, answer: shared("ManagedObject")},
+		{id: "updateManagedObject", method: "PUT", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryWrite, s.updateObject),
+			summary: "Merge fragments into a managed object; null removes one", body: shared("ObjectChange"),
+			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: s.getObject},
+		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, s.deleteObject),
+			summary: "Delete a managed object; a device with all that it has", query: "cascade forceCascade withDeviceUser",
+			audit: "object.removed", before: s.getObject},
+	})
+}
 
 // objectID is the {id} of the address. Text that is no ID names nothing.
 func objectID(r *http.Request) (ids.Object, error) {

@@ -4,10 +4,33 @@ import (
 	"math"
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
+
+// operationRoutes keep the operations.
+func (s *site) operationRoutes() []route {
+	return inArea("devicecontrol", []route{
+		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations),
+			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId", answer: pageSchema("operations", shared("Operation"))},
+		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, s.createOperation),
+			summary: "Ask something of a device; it is done when the device listens", body: shared("NewOperation"),
+			example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: shared("Operation"),
+			audit: "operation.created"},
+		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations),
+			summary: "Delete the operations that match; active ones end first", query: operationParams, audit: "operations.removed"},
+		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, s.getOperation),
+			summary: "Show an operation with its result", answer: shared("Operation")},
+		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, s.updateOperation),
+			summary: "Cancel an operation; of a device that speaks no LwM2M, say what became of it", body: shared("OperationChange"),
+			example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: shared("Operation"), audit: "operation.changed", before: s.getOperation,
+			freeMembers: "status failureReason"},
+		{id: "deleteOperation", method: "DELETE", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, s.deleteOperation),
+			summary: "Delete an operation; an active one ends first", audit: "operation.removed", before: s.getOperation},
+	})
+}
 
 // operationID is the {id} of the address. Text that is no ID names nothing.
 func operationID(r *http.Request) (ids.Operation, error) {

@@ -12,7 +12,6 @@ import (
 )
 
 const (
-	optionPath   = optionsPath + "/{category}/{key}"
 	mediaOption  = "option"
 	mediaOptions = "optioncollection"
 )
@@ -20,20 +19,24 @@ const (
 // tenantOptions has the handlers. The store writes each change to the audit.
 type tenantOptions struct{ store backend.TenantOptions }
 
-func (s *site) mountOptions(mux *http.ServeMux, store backend.TenantOptions) {
+// optionRoutes keep the options that clients store for a tenant.
+func (s *site) optionRoutes(store backend.TenantOptions) []route {
 	if store == nil {
-		return
+		return nil
 	}
 	t := tenantOptions{store}
-	s.mount(mux, optionsPath, resource{area: "tenant", methods: methods{
-		http.MethodGet:  anybody(t.list),
-		http.MethodPost: need(access.TenantAdmin, t.put),
-	}}, s.bounded)
-	s.mount(mux, optionPath, resource{area: "tenant", methods: methods{
-		http.MethodGet:    anybody(t.get),
-		http.MethodPut:    need(access.TenantAdmin, t.put),
-		http.MethodDelete: need(access.TenantAdmin, t.remove),
-	}}, s.bounded)
+	return inArea("tenant", []route{
+		{id: "listOptions", method: "GET", path: optionsPath, serve: authenticated(t.list),
+			summary: "List the options that clients have stored for the tenant", query: pagingParams, answer: pageSchema("options", shared("Option"))},
+		{id: "createOption", method: "POST", path: optionsPath, serve: need(access.TenantAdmin, t.put),
+			summary: "Store an option", body: shared("Option"), example: `{"category":"ui","key":"theme","value":"dark"}`, answer: shared("Option")},
+		{id: "getOption", method: "GET", path: optionsPath + "/{category}/{key}", serve: authenticated(t.get),
+			summary: "Show an option", answer: shared("Option")},
+		{id: "setOption", method: "PUT", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.put),
+			summary: "Store the value of an option", body: shared("Option"), example: `{"value":"dark"}`, answer: shared("Option")},
+		{id: "deleteOption", method: "DELETE", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.remove),
+			summary: "Remove an option"},
+	})
 }
 
 func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request) (answer, error) {

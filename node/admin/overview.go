@@ -11,56 +11,64 @@ import (
 	"dormouse/node/backend"
 )
 
-// overviewRoutes serves what concerns a whole fleet. upkeep writes its own audit entries;
-// where it is nil, its addresses are missing.
-func (s *site) overviewRoutes(mux *http.ServeMux, upkeep backend.Upkeep) {
+// overviewRoutes serve what concerns a whole fleet. upkeep writes its own audit entries; without
+// it, its routes are missing.
+func (s *site) overviewRoutes(upkeep backend.Upkeep) []route {
 	o := overview{s, upkeep}
-	routes := map[string]methods{
-		backend.OverviewPath: {http.MethodGet: need(access.InventoryRead, o.get)},
-		backend.CancelOperationsPath: {
-			http.MethodPost: need(access.InventoryRead|access.OperationCreate, s.cancelOperations).audited("operations.cancelled", nil),
-		},
+	routes := []route{
+		{id: "cancelOperations", method: "POST", path: backend.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, s.cancelOperations),
+			summary: "Cancel the PENDING operations of all devices that filter words find; repeat it while the answer says more",
+			body:    shared("CancelOperations"), example: cancelExample, answer: cancelledSchema, audit: "operations.cancelled", quotaFree: true},
+		{id: "getOverview", method: "GET", path: backend.OverviewPath, serve: need(access.InventoryRead, o.get),
+			summary: "Show the problems of the fleet, grouped by what the devices share; check-ins by the hour; counts of states and operations",
+			answer:  overviewSchema},
 	}
 	if upkeep != nil {
-		routes[backend.AsidePath] = methods{http.MethodPut: need(access.InventoryWrite, o.putAside)}
-		routes[backend.SweepPath] = methods{
-			http.MethodGet: need(access.OperationRead, o.getSweep),
-			http.MethodPut: need(access.DeviceAdmin, o.putSweep),
-		}
+		routes = append(routes, []route{
+			{id: "getSweep", method: "GET", path: backend.SweepPath, serve: need(access.OperationRead, o.getSweep),
+				summary: "Show whether operations are failed that are EXECUTING for too long", answer: sweepSchema},
+			{id: "setSweep", method: "PUT", path: backend.SweepPath, serve: need(access.DeviceAdmin, o.putSweep),
+				summary: "Switch the sweep of starved operations on or off for the tenant", body: sweepSchema, example: sweepExample, answer: sweepSchema,
+				quotaFree: true},
+			{id: "putProblemAside", method: "PUT", path: backend.AsidePath, serve: need(access.InventoryWrite, o.putAside),
+				summary: "Put a problem of the overview aside, until a time or for good, or bring it back", body: shared("AsideChange"), example: asideExample,
+				quotaFree: true},
+		}...)
 	}
 	if s.reported != nil {
-		routes[backend.AlarmGroupsPath] = methods{http.MethodGet: need(access.DataRead, o.getAlarmGroups)}
+		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: backend.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups),
+			summary: "Count the alarms that are not cleared, by severity and type", answer: alarmGroupsSchema})
 	}
-	for pattern, m := range routes {
-		s.mount(mux, pattern, resource{area: "lwm2m", methods: m}, s.bounded)
-	}
+	return inArea("lwm2m", routes)
 }
+
+var (
+	overviewSchema = schemaOf[backend.Overview]("Overview", notes{
+		"approximate":          "A problem may have more devices than it says.",
+		"checkIns":             "Devices for each hour: 12 up to the present one, and 12 to come.",
+		"halfAwakeBy":          "Half of the sleeping devices will have checked in.",
+		"operations":           "For who may read operations.",
+		"operations.open":      "Not ended, by the state of their device.",
+		"operations.halfOutBy": "Of those whose device sleeps.",
+		"operations.done":      "Of those made in the last 24 hours.",
+		"operations.more":      "There are more done and failed ones than were counted.",
+	}).member("problems", problemSchema)
+	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{"groups.active": "Not acknowledged."})
+	sweepSchema       = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "Seconds; 0 is never."}).
+				require("enabled")
+	cancelledSchema = schemaOf[backend.Cancelled]("Cancelled", nil)
+	problemSchema   = schemaOf[backend.Problem]("Problem", notes{
+		"kind":   "unlisted: refused, and never registered.",
+		"cause":  "Of a refusal.",
+		"among":  "All devices that have what these share.",
+		"filter": "Filter words that find these devices.",
+	}).enum("kind", "late lost refused unlisted")
+)
 
 const (
 	asideExample = `{"id":"late cell:262-01-4711","aside":true,"until":"2099-01-01T06:00:00Z"}`
 	sweepExample = `{"enabled":false}`
 )
-
-var overviewPages = map[string]page{
-	"GET " + backend.OverviewPath: {
-		does:   "What is wrong, grouped by what the devices share; check-ins by the hour; counts of states and operations",
-		answer: "Overview",
-	},
-	"PUT " + backend.AsidePath: {
-		does: "Put a problem of the overview aside, until a time or for good, or bring it back",
-		body: "AsideChange", example: asideExample,
-	},
-	"GET " + backend.AlarmGroupsPath: {does: "Count the alarms that are not cleared, by severity and type", answer: "AlarmGroups"},
-	"GET " + backend.SweepPath:       {does: "Show whether operations are failed that are EXECUTING for too long", answer: "Sweep"},
-	"PUT " + backend.SweepPath: {
-		does: "Switch the sweep of starved operations on or off for the tenant",
-		body: "Sweep", example: sweepExample, answer: "Sweep",
-	},
-	"POST " + backend.CancelOperationsPath: {
-		does: "Cancel the PENDING operations of all devices that filter words find; repeat it while the answer says more",
-		body: "CancelOperations", example: cancelExample, answer: "Cancelled",
-	},
-}
 
 type overview struct {
 	*site

@@ -12,17 +12,25 @@ import (
 )
 
 // packageRoutes read the firmware repository.
-func (s *site) packageRoutes() map[string]resource {
-	return map[string]resource{
-		backend.PackagesPath:           {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.listPackages)}},
-		backend.PackagesPath + "/{id}": {area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, s.getPackage)}},
-	}
+func (s *site) packageRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "listFirmwarePackages", method: "GET", path: backend.PackagesPath, serve: need(access.InventoryRead, s.listPackages),
+			summary: "List firmware packages with their versions", query: "deviceType", answer: firmwarePackagesSchema},
+		{id: "getFirmwarePackage", method: "GET", path: backend.PackagesPath + "/{id}", serve: need(access.InventoryRead, s.getPackage),
+			summary: "Show a firmware package with sizes, digests and updates under way", answer: firmwarePackageSchema},
+	})
 }
 
-var packagePages = map[string]page{
-	"GET " + backend.PackagesPath:           {does: "List firmware packages with their versions", query: "deviceType", answer: "FirmwarePackages"},
-	"GET " + backend.PackagesPath + "/{id}": {does: "Show a firmware package with sizes, digests and updates under way", answer: "FirmwarePackage"},
-}
+var (
+	firmwarePackageSchema  = schemaOf[backend.FirmwarePackage]("FirmwarePackage", nil).member("versions", firmwareVersionSchema)
+	firmwarePackagesSchema = schemaOf[backend.FirmwarePackages]("FirmwarePackages", nil).member("packages", firmwarePackageSchema)
+	firmwareVersionSchema  = schemaOf[backend.FirmwareVersion]("FirmwareVersion", notes{
+		"versionResource": "The resource that shows this version on a device, if that is not /3/0/3.",
+		"dependency":      "Of a patch: the version that it applies to.",
+		"updates":         "Under way. Not in the list.",
+		"file":            "Where the URL names a file of the inventory. Not in the list.",
+	})
+)
 
 func (s *site) listPackages(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)

@@ -9,14 +9,19 @@ import (
 	"dormouse/node/backend"
 )
 
-// postOperationsRoutes are those of what runs on devices after they registered. The audit has
-// each change from who stores it.
-func (s *site) postOperationsRoutes() map[string]resource {
-	return map[string]resource{platform.PostOperationsPath: {area: "lwm2m", methods: methods{
-		http.MethodGet: need(access.OperationRead, s.getPostOperations),
-		http.MethodPut: need(access.DeviceAdmin|access.OperationCreate, s.putPostOperations),
-	}}}
+// postOperationsRoutes keep the commands that run on each device after it registered. Their
+// store writes the audit entries.
+func (s *site) postOperationsRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "getPostOperations", method: "GET", path: platform.PostOperationsPath, serve: need(access.OperationRead, s.getPostOperations),
+			summary: "Show the commands that run on each device after a full registration", answer: postOperationsSchema},
+		{id: "setPostOperations", method: "PUT", path: platform.PostOperationsPath, serve: need(access.OperationCreate|access.DeviceAdmin, s.putPostOperations),
+			summary: "Have commands run on each device after a full registration, a line each; an empty text is none. A dry run lists what is wrong with which line",
+			query:   "dryRun", body: postOperationsSchema, example: `{"text":"write /1/0/3 60\nread /3/0"}`, answer: postOperationsSchema},
+	})
 }
+
+var postOperationsSchema = schemaOf[postOperations]("PostOperations", notes{"faults": "Of a dry run."})
 
 type postOperations struct {
 	Text   *string             `json:"text"`

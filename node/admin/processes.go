@@ -6,14 +6,11 @@ import (
 	"dormouse/node/backend"
 )
 
-var processPages = map[string]page{
-	"GET /cluster/status":              {does: "List the load and the version of all nodes", answer: "NodeStatuses"},
-	"GET /cluster/nodes/{name}/status": {does: "Show the load of a node over a day, and its last warnings", answer: "NodeStatus"},
-	"POST /cluster/nodes/{name}/stop":  {does: "End the process of a node; refused where a shard would lose its majority"},
-}
-
-// processRoutes serves what the running nodes say of themselves.
-func (s *site) processRoutes(mux *http.ServeMux, p backend.Processes) {
+// processRoutes serve what the running nodes say of themselves.
+func (s *site) processRoutes(p backend.Processes) []route {
+	if p == nil {
+		return nil
+	}
 	list := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		all, err := p.Statuses(r.Context())
 		return jsonAnswer(mediaNodes, map[string][]backend.NodeStatus{"nodes": all}, err)
@@ -25,11 +22,25 @@ func (s *site) processRoutes(mux *http.ServeMux, p backend.Processes) {
 	stop := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		return answer{}, p.Stop(r.Context(), r.PathValue("name"))
 	}
-	for pattern, m := range map[string]methods{
-		"/cluster/status":            {http.MethodGet: operate(list)},
-		nodesPath + "/{name}/status": {http.MethodGet: operate(get)},
-		nodesPath + "/{name}/stop":   {http.MethodPost: operate(stop).audited("node.stopped", nil)},
-	} {
-		s.mount(mux, pattern, resource{area: "cluster", methods: m}, s.bounded)
-	}
+	return inArea("cluster", []route{
+		{id: "getNodeStatus", method: "GET", path: nodesPath + "/{name}/status", serve: operate(get),
+			summary: "Show the load of a node over a day, and its last warnings", answer: nodeStatusSchema},
+		{id: "stopNode", method: "POST", path: nodesPath + "/{name}/stop", serve: operate(stop),
+			summary: "End the process of a node; refused where a shard would lose its majority", audit: "node.stopped"},
+		{id: "listNodeStatuses", method: "GET", path: "/cluster/status", serve: operate(list),
+			summary: "List the load and the version of all nodes", answer: listSchema("NodeStatuses", "nodes", nodeStatusSchema)},
+	})
 }
+
+var (
+	nodeLoadSchema = schemaOf[backend.NodeLoad]("NodeLoad", notes{
+		"messages":  "Datagrams received a second.",
+		"processor": "Percent of the cores that the node may use.",
+		"memory":    "Bytes.",
+		"data":      "Bytes on the disk.",
+		"free":      "Bytes that the disk has left; -1: not known.",
+	})
+	nodeStatusSchema = schemaOf[backend.NodeStatus]("NodeStatus", notes{"missing": "Why the node did not tell."}).
+				member("load", nodeLoadSchema).
+				member("day", nodeLoadSchema)
+)

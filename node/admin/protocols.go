@@ -24,17 +24,37 @@ const (
 	protocolsList  = "deviceProtocols"
 )
 
-// protocolRoutes are the definitions of objects, and what becomes of their values. Changes
-// write their own entries in the audit.
-func (s *site) protocolRoutes(mux *http.ServeMux) {
-	const one = backend.ProtocolsPath + "/{objectId}"
-	s.mount(mux, backend.ProtocolsPath, resource{area: "lwm2m", methods: methods{
-		http.MethodGet: need(access.ProtocolRead, s.listProtocols), http.MethodPost: need(access.ProtocolWrite, s.uploadProtocols)}}, s.lasting)
-	s.mount(mux, one, resource{area: "lwm2m", methods: methods{
-		http.MethodGet: need(access.ProtocolRead, s.getProtocol), http.MethodDelete: need(access.ProtocolWrite, s.removeProtocol)}}, s.bounded)
-	s.mount(mux, one+"/resources/{resourceId}", resource{area: "lwm2m", methods: methods{
-		http.MethodPut: need(access.ProtocolWrite, s.mapResource), http.MethodDelete: need(access.ProtocolWrite, s.unmapResource)}}, s.bounded)
-	s.mount(mux, one+"/resources/{resourceId}/trial", resource{area: "lwm2m", methods: methods{http.MethodPost: need(access.ProtocolRead, s.tryMapping)}}, s.bounded)
+// protocolRoutes keep the definitions of objects and the mappings of their values. Their store
+// writes the audit entries.
+func (s *site) protocolRoutes() []route {
+	if s.protocols == nil {
+		return nil
+	}
+	const mappingPath = backend.ProtocolsPath + "/{objectId}/resources/{resourceId}"
+	file := tree{"application/xml": tree{}, "multipart/form-data": tree{"type": "object", "required": []string{"file"},
+		"properties": tree{"file": tree{"type": "string", "contentMediaType": "application/xml"}}}}
+	return inArea("lwm2m", []route{
+		{id: "listProtocols", method: "GET", path: backend.ProtocolsPath, serve: need(access.ProtocolRead, s.listProtocols),
+			summary: "List the device protocols in force: own, inherited and built-in definitions of objects", query: pagingParams,
+			answer: pageSchema("deviceProtocols", shared("ProtocolSummary")), limit: noTimeout},
+		{id: "uploadProtocols", method: "POST", path: backend.ProtocolsPath, serve: need(access.ProtocolWrite, s.uploadProtocols),
+			summary: "Upload an object definition file (DDF) of at most 4 MiB, all of it or nothing", query: "dryRun replace", form: file,
+			status: http.StatusCreated, answer: shared("UploadedProtocols"), otherAnswers: answers{http.StatusOK: shared("UploadedProtocols")},
+			limit: noTimeout},
+		{id: "getProtocol", method: "GET", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolRead, s.getProtocol),
+			summary: "Show the definition of an object, and what becomes of the values of its resources", query: "version", answer: shared("Protocol")},
+		{id: "deleteProtocol", method: "DELETE", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolWrite, s.removeProtocol),
+			summary: "Delete the tenant's own definition of an object and its mappings; inherited ones hold again", query: "version"},
+		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, s.mapResource),
+			summary: "Say what becomes of the values of a resource", query: "version", body: shared("Mapping"),
+			example: `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},"autoObserve":true}`, answer: shared("Mapping")},
+		{id: "deleteMapping", method: "DELETE", path: mappingPath, serve: need(access.ProtocolWrite, s.unmapResource),
+			summary: "Delete the tenant's own mapping of a resource; an inherited one holds again", query: "version"},
+		{id: "tryMapping", method: "POST", path: mappingPath + "/trial", serve: need(access.ProtocolRead, s.tryMapping),
+			summary: "Try what a value, and the last values of devices, would become by a mapping that need not be stored; it changes nothing",
+			query:   "version", body: shared("MappingTrial"), example: `{"mapping":{"event":{"type":"a","text":"b"}},"value":"21.5"}`,
+			answer: shared("MappingTried"), quotaFree: true},
+	})
 }
 
 // version is that of an object, the zero version where nobody asks for one.

@@ -25,38 +25,21 @@ const (
 	maxDrained = 16 << 20
 )
 
-// Every POST and PUT needs room in the tenant's quota of stored bytes, except for quotaFree and
-// the cluster's routes. These store nothing, or replace something small, or help to get room.
-var quotaFree = []string{
-	"POST " + oauthPath, "POST " + logoutPath, "POST " + tokensPath,
-	"PUT " + platform.CurrentUserPath + "/password", "PUT /user/{tenant}/users/{id}/password", "POST /user/{tenant}/groups/{group}/users",
-	"POST " + platform.TenantsPath, "PUT " + platform.TenantsPath + "/{id}",
-	"PUT " + platform.AlarmsPath, "PUT " + backend.AsidePath, "PUT " + backend.SweepPath,
-	"POST " + backend.CancelOperationsPath, "PUT " + cancelFirmwarePath,
-	"POST " + platform.CredentialsPath + "/rotate",
-	"PUT " + platform.DevicesPath + "/{id}/suspension", "POST " + platform.DevicesPath + "/{id}/invalidate",
-	"POST " + platform.DevicesPath + "/{id}/release", "POST " + platform.DevicesPath + "/{id}/move",
-	"PUT " + platform.DevicesPath + "/{id}/messages", "POST " + platform.CommandsPath,
-	"POST " + decoderPath + "/try", "POST " + decoderPath + "/dead", "POST " + backend.ProtocolsPath + "/{objectId}/resources/{resourceId}/trial",
-}
-
-// freeMembers are the members that a PUT may lengthen when the quota is used up, by pattern.
-var freeMembers = map[string][]string{
-	platform.AlarmsPath + "/{id}":     {"status", "severity"},
-	platform.OperationsPath + "/{id}": {"status", "failureReason"},
-	platform.CurrentUserPath:          {"password"},
-	"/user/{tenant}/users/{id}":       {"enabled", "password", "accessRoles"},
-}
-
 // storageRoutes show what tenants store.
-func (s *site) storageRoutes() map[string]resource {
+func (s *site) storageRoutes() []route {
 	if s.storage == nil {
 		return nil
 	}
-	return map[string]resource{
-		platform.TenantsPath + "/{id}" + backend.StoragePath: {area: "tenant", methods: methods{http.MethodGet: need(access.TenantRead, s.getStorage)}},
-	}
+	return inArea("tenant", []route{
+		{id: "getTenantStorage", method: "GET", path: platform.TenantsPath + "/{id}/storage", serve: need(access.TenantRead, s.getStorage),
+			summary: "Count the bytes that a tenant stores", answer: storageUseSchema},
+	})
 }
+
+var storageUseSchema = schemaOf[backend.StorageUse]("StorageUse", notes{
+	"quota":    "0: none",
+	"complete": "false while a shard is being counted for the first time, or cannot be asked",
+})
 
 func (s *site) getStorage(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	t, err := s.access.Tenant(callerOf(r), r.PathValue("id"))
@@ -71,24 +54,24 @@ func (s *site) getStorage(_ http.ResponseWriter, r *http.Request) (answer, error
 	return answer{status: http.StatusOK, media: "tenantstorage", body: body}, err
 }
 
-// needsRoom reports whether a request can store more for a tenant that has a quota.
-func (s *site) needsRoom(res resource, r *http.Request) bool {
-	if r.Method != http.MethodPost && r.Method != http.MethodPut || s.storage == nil || res.area == "cluster" {
+// needsRoom reports whether a request can store more for a tenant that has a quota. Every POST
+// and PUT can, except those of the cluster and those that their route declares quotaFree.
+func (s *site) needsRoom(m *route, r *http.Request) bool {
+	if r.Method != http.MethodPost && r.Method != http.MethodPut || s.storage == nil || m.area == "cluster" {
 		return false
 	}
-	route := r.Method + " " + r.Pattern
-	if slices.Contains(quotaFree, route) || isTransient(r) || callerOf(r) == nil || !s.storage.Limited(callerOf(r).Tenant) {
+	if m.quotaFree || isTransient(r) || callerOf(r) == nil || !s.storage.Limited(callerOf(r).Tenant) {
 		return false
 	}
-	return !slices.Contains(strings.Fields(pages[route].query), "dryRun") || !parseQuery(r.URL.RawQuery).bool("dryRun")
+	return !slices.Contains(m.parameterNames(), "dryRun") || !parseQuery(r.URL.RawQuery).bool("dryRun")
 }
 
 // doWithinQuota is do, unless the request would store more than the tenant's quota allows.
-func (s *site) doWithinQuota(res resource, m *method, w http.ResponseWriter, r *http.Request) (a answer, err error) {
+func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
 	switch {
-	case !s.needsRoom(res, r):
+	case !s.needsRoom(m, r):
 		return s.do(m, w, r)
-	case res.files || r.Pattern == backend.BulkPath || r.Pattern == backend.ProtocolsPath:
+	case m.form != nil:
 		return s.uploadWithinQuota(m, w, r)
 	}
 	body, err := readBody(w, r)
@@ -116,7 +99,7 @@ func allowedWhenFull(res resource, body []byte, w http.ResponseWriter, r *http.R
 			return true
 		}
 	case platform.CredentialsPath + "/{endpointId...}": // it may replace keys, but not add any
-		_, err := res.methods[http.MethodGet].do(w, r)
+		_, err := res.methods[http.MethodGet].serve.do(w, r)
 		return err == nil
 	}
 	return r.Method == http.MethodPut && !lengthens(res, body, w, r)
@@ -127,7 +110,7 @@ func allowedWhenFull(res resource, body []byte, w http.ResponseWriter, r *http.R
 func lengthens(res resource, body []byte, w http.ResponseWriter, r *http.Request) bool {
 	get := res.methods[http.MethodGet]
 	var compact bytes.Buffer
-	if get == nil || get.do == nil || json.Compact(&compact, body) != nil {
+	if get == nil || get.serve.do == nil || json.Compact(&compact, body) != nil {
 		return true
 	}
 	members, err := platform.ParseFragments(compact.Bytes())
@@ -135,11 +118,11 @@ func lengthens(res resource, body []byte, w http.ResponseWriter, r *http.Request
 		return true
 	}
 	var shown map[string]json.RawMessage
-	if now, err := get.do(w, r); err == nil {
+	if now, err := get.serve.do(w, r); err == nil {
 		_ = json.Unmarshal(now.body, &shown) // what is no object has no members
 	}
 	return slices.ContainsFunc(members, func(m platform.Fragment) bool {
-		free := string(m.Raw) == "null" || len(m.Raw) <= maxFreeMember && slices.Contains(freeMembers[r.Pattern], m.Name)
+		free := string(m.Raw) == "null" || len(m.Raw) <= maxFreeMember && slices.Contains(strings.Fields(res.methods[http.MethodPut].freeMembers), m.Name)
 		return !free && len(m.Raw) > len(shown[m.Name]) && !sameJSON(m.Raw, shown[m.Name])
 	})
 }
@@ -152,7 +135,7 @@ func sameJSON(a, b json.RawMessage) bool {
 }
 
 // uploadWithinQuota is do for a file, which must fit into the quota as a whole.
-func (s *site) uploadWithinQuota(m *method, w http.ResponseWriter, r *http.Request) (a answer, err error) {
+func (s *site) uploadWithinQuota(m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
 	body := &meteredBody{ReadCloser: r.Body, ctx: r.Context(), reserved: max(0, r.ContentLength)}
 	if body.room, err = s.storage.Reserve(r.Context(), callerOf(r).Tenant, 0); err == nil {
 		defer func() { body.room.End(err) }()

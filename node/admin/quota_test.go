@@ -45,8 +45,8 @@ func TestRoutesOfAFullTenant(t *testing.T) {
 	}
 	w, fill := inhabited(t, whenFull)
 	refused := 0
-	for _, route := range admin.Pages() {
-		method, pattern, _ := strings.Cut(route, " ")
+	for _, route := range admin.Routes(allFeatures()) {
+		method, pattern := route.Method, route.Pattern
 		if method != "POST" && method != "PUT" || strings.HasPrefix(pattern, "/cluster/") {
 			continue
 		}
@@ -56,7 +56,7 @@ func TestRoutesOfAFullTenant(t *testing.T) {
 		})
 		r := w.do(method, address(pattern, fill), `{"more":"text"}`)
 		if isRefused := r.status == 429 && strings.Contains(r.body, noRoom); isRefused == isOpen {
-			t.Errorf("%s: %d %s", route, r.status, r.body)
+			t.Errorf("%s %s: %d %s", method, pattern, r.status, r.body)
 		} else if isRefused {
 			refused++
 		}

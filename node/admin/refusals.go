@@ -6,11 +6,15 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
+	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
 
-// refusalResource is the devices that were refused: those of the tenant that is acted in.
-func refusalResource(refusals func(ctx context.Context, tenant string) (backend.Refusals, error)) resource {
+// refusalRoutes list the refused devices of the caller's tenant.
+func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (backend.Refusals, error)) []route {
+	if refusals == nil {
+		return nil
+	}
 	list := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		all, err := refusals(r.Context(), callerOf(r).Tenant)
 		if err != nil {
@@ -22,5 +26,11 @@ func refusalResource(refusals func(ctx context.Context, tenant string) (backend.
 		body, err := json.Marshal(all)
 		return answer{status: http.StatusOK, media: mediaRefusals, body: body}, err
 	}
-	return resource{area: "lwm2m", methods: methods{http.MethodGet: need(access.InventoryRead, list)}}
+	return inArea("lwm2m", []route{
+		{id: "listRefusals", method: "GET", path: platform.RefusalsPath, serve: need(access.InventoryRead, list),
+			summary: "List the last hundred devices that any node refused, with the reason; the tenant management also sees unknown devices",
+			answer:  refusalsSchema},
+	})
 }
+
+var refusalsSchema = schemaOf[backend.Refusals]("Refusals", nil).enum("refusals.listener", "coap coaps bootstrap")

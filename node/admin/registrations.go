@@ -7,12 +7,38 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 )
+
+// registrationRoutes keep what operators enter about devices. A device whose name begins with
+// metadata, template or bulk is found by the ID of its managed object.
+func (s *site) registrationRoutes() []route {
+	newRegistration, change, registration := registrationSchemas()
+	return inArea("lwm2m", []route{
+		{id: "listRegistrations", method: "GET", path: platform.RegistrationsPath, serve: need(access.InventoryRead, s.listRegistrations),
+			summary: "List the registrations of devices", query: pagingParams, answer: pageSchema("deviceRegistrations", registration)},
+		{id: "registerDevice", method: "POST", path: platform.RegistrationsPath, serve: need(access.DeviceAdmin, s.registerDevice),
+			summary: "Register a device. With dryRun the answer is 200 and lists all faults", query: "dryRun", body: newRegistration,
+			example: `{"endpointId":"urn:imei:2","securityMode":"NO_SEC"}`, status: http.StatusCreated, answer: registration,
+			otherAnswers: answers{http.StatusOK: schemaOf[checked]("RegistrationCheck", nil)}, audit: "device.created"},
+		{id: "getRegistrationSchema", method: "GET", path: platform.RegistrationsPath + "/metadata", serve: need(access.InventoryRead, s.registrationSchema),
+			summary: "Show the fields of a registration as a JSON Schema", answer: shared("JSONSchema")},
+		{id: "getRegistrationTemplate", method: "GET", path: platform.RegistrationsPath + "/template", serve: need(access.InventoryRead, s.registrationTemplate),
+			summary: "Download a CSV file to fill in", query: "kind", text: mediaCSV, anyAccept: true},
+		{id: "getRegistration", method: "GET", path: platform.RegistrationsPath + "/{id...}", serve: need(access.InventoryRead, s.getRegistration),
+			summary: "Show the registration of a device, by name or ID", answer: registration},
+		{id: "updateRegistration", method: "PUT", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, s.changeRegistration),
+			summary: "Change fields of a registration", body: change, example: `{"name":"Meter 7"}`, answer: registration,
+			audit: "device.changed", before: s.getRegistration},
+		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, s.removeRegistration),
+			summary: "Delete a device with its keys, measurements, events, alarms and operations", audit: "device.removed", before: s.getRegistration},
+	})
+}
 
 // deviceNamed finds a device by the {id} of the address: the name of its endpoint or,
 // where no device has that name, the ID of its managed object. Names of digits are

@@ -7,6 +7,7 @@ import (
 	"mime"
 	"net/http"
 	"slices"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/codec/filter"
@@ -16,18 +17,23 @@ import (
 )
 
 // relationRoutes are those of children, and of parents, which are read alone.
-func (s *site) relationRoutes() map[string]resource {
-	routes := map[string]resource{}
+func (s *site) relationRoutes() (routes []route) {
 	for r := platform.ChildDevices; r <= platform.AdditionParents; r++ {
-		path := platform.ObjectsPath + "/{id}/" + r.String()
-		list := methods{http.MethodGet: need(access.InventoryRead, s.listRelated(r))}
-		if !r.Parents() {
-			list[http.MethodPost] = need(access.InventoryWrite, s.addChildren(r)).audited("child.added", nil)
-			routes[path+"/{child}"] = resource{area: "inventory", methods: methods{http.MethodDelete: need(access.InventoryWrite, s.removeChild(r)).audited("child.removed", nil)}}
+		path, name := platform.ObjectsPath+"/{id}/"+r.String(), upperFirst(r.String())
+		routes = append(routes, route{id: "list" + name, method: "GET", path: path, serve: need(access.InventoryRead, s.listRelated(r)),
+			summary: "List the " + r.String() + " of a managed object", query: pagingParams + selectionParams + viewParams, answer: pageSchema("references", shared("Reference"))})
+		if r.Parents() {
+			continue
 		}
-		routes[path] = resource{area: "inventory", methods: list}
+		routes = append(routes, []route{
+			{id: "add" + name, method: "POST", path: path, serve: need(access.InventoryWrite, s.addChildren(r)),
+				summary: "Add to the " + r.String() + ": one managed object, several, or a new one",
+				body:    shared("NewChild"), example: `{"name":"Hall 3"}`, status: http.StatusCreated, answer: shared("AddedChild"), audit: "child.added"},
+			{id: "remove" + strings.TrimSuffix(name, "s"), method: "DELETE", path: path + "/{child}", serve: need(access.InventoryWrite, s.removeChild(r)),
+				summary: "Remove a managed object from the " + r.String() + "; it stays", audit: "child.removed"},
+		}...)
 	}
-	return routes
+	return inArea("inventory", routes)
 }
 
 func (s *site) listRelated(relation platform.Relation) handler {

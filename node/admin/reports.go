@@ -2,28 +2,39 @@ package admin
 
 import (
 	"net/http"
+	"slices"
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
 
-// reportRoutes are the addresses of events: what happened to devices, and what they and
-// others reported.
-func (s *site) reportRoutes() map[string]resource {
-	return map[string]resource{
-		platform.EventsPath: {area: "event", methods: methods{
-			http.MethodGet:    need(access.DataRead, s.listReports),
-			http.MethodPost:   need(access.DataWrite, s.createEvent),
-			http.MethodDelete: need(access.DataWrite, s.deleteEvents).audited("events.removed", nil),
-		}},
-		platform.EventsPath + "/{id}/binaries": s.eventFiles(),
-		platform.EventsPath + "/{id}": {area: "event", methods: methods{
-			http.MethodGet:    need(access.DataRead, s.getReport),
-			http.MethodPut:    need(access.DataWrite, s.updateEvent).audited("event.changed", s.getReport),
-			http.MethodDelete: need(access.DataWrite, s.deleteEvent).audited("event.removed", s.getReport),
-		}},
+// eventRoutes read, store and delete events. Without telemetry, there are only the events in the
+// lives of devices, which can only be read.
+func (s *site) eventRoutes() []route {
+	list, get := s.listReports, s.getReport
+	if s.reported == nil {
+		list, get = s.listEvents, s.getEvent
 	}
+	routes := inArea("event", []route{
+		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list),
+			summary: "List what happened to devices and what they reported, the newest first", query: pagingParams + eventParams,
+			answer: pageSchema("events", shared("Event"))},
+		{id: "createEvent", method: "POST", path: platform.EventsPath, serve: need(access.DataWrite, s.createEvent),
+			summary: "Store an event", body: shared("NewEvent"),
+			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_DoorEvent","text":"The door was opened"}`,
+			status:  http.StatusCreated, answer: shared("Event"), transient: true},
+		{id: "deleteEvents", method: "DELETE", path: platform.EventsPath, serve: need(access.DataWrite, s.deleteEvents),
+			summary: "Delete the events of a source or a time", query: eventParams, audit: "events.removed"},
+		{id: "getEvent", method: "GET", path: platform.EventsPath + "/{id}", serve: need(access.DataRead, get),
+			summary: "Show an event", answer: shared("Event")},
+		{id: "updateEvent", method: "PUT", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.updateEvent),
+			summary: "Change the text and fragments of an event", body: shared("EventChange"), example: `{"text":"The door was shut"}`,
+			answer: shared("Event"), audit: "event.changed", before: s.getReport},
+		{id: "deleteEvent", method: "DELETE", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.deleteEvent),
+			summary: "Delete an event", audit: "event.removed", before: s.getReport},
+	})
+	return slices.DeleteFunc(routes, func(r route) bool { return s.reported == nil && r.method != "GET" })
 }
 
 func (s *site) eventFilter(r *http.Request, q *parameters) backend.ReportFilter {

@@ -15,50 +15,32 @@ import (
 // handler answers one method of a resource. w serves only to bound the body.
 type handler func(w http.ResponseWriter, r *http.Request) (answer, error)
 
-// method is a handler with who may ask for it. It is made by need, anybody or stranger: a
-// handler alone is none, so that nothing is served to whom nobody thought of.
-type method struct {
+// guarded is a handler with who may call it. Only need, needRaw, authenticated and public make
+// one, so no route is served without a decision about that.
+type guarded struct {
 	do    handler
-	needs access.Permissions
-	open  bool         // without a login
 	raw   http.Handler // in place of do: it answers by itself, in formats of its own
-
-	did  string  // what the audit says of it; "": it changes nothing, or writes its own entry
-	look handler // what there was before, nil for nothing
-}
-
-// audited has an entry written for each change that was made: who asked, what of, and the
-// answers before and after, which have no secrets. look answers what there was before; nil
-// for what is new.
-func (m *method) audited(did string, look handler) *method {
-	m.did, m.look = did, look
-	return m
+	needs access.Permissions
+	open  bool // without a login
 }
 
 // need is for who has all the permissions.
-func need(p access.Permissions, h handler) *method { return &method{do: h, needs: p} }
+func need(p access.Permissions, h handler) guarded { return guarded{do: h, needs: p} }
 
-// anybody is for whoever is logged in.
-func anybody(h handler) *method { return &method{do: h} }
+// authenticated is for whoever is logged in.
+func authenticated(h handler) guarded { return guarded{do: h} }
 
-// stranger is for all, and says nothing that they may not know.
-func stranger(h handler) *method { return &method{do: h, open: true} }
+// public needs no login, so its answer must hold no secret.
+func public(h handler) guarded { return guarded{do: h, open: true} }
 
 // needRaw is need for what does not answer in JSON.
-func needRaw(p access.Permissions, h http.Handler) *method { return &method{raw: h, needs: p} }
+func needRaw(p access.Permissions, h http.Handler) guarded { return guarded{raw: h, needs: p} }
 
-// methods of a resource; GET stands for HEAD too.
-type methods map[string]*method
-
-// resource is one address or a family of them.
+// resource is the routes of one path.
 type resource struct {
-	area    string // the first half of "error" in its refusals
-	methods methods
-	// files: bytes come or go here as they are, at the pace of the client.
-	files bool
-	text  bool // answers are text, whatever the client accepts
-	// tables: GET answers in the forms of formOf, too.
-	tables bool
+	area    string
+	limit   limit
+	methods map[string]*route // GET stands for HEAD too
 }
 
 // allow is the Allow header.
@@ -74,27 +56,32 @@ func (r resource) allow() string {
 	return strings.Join(names, ", ")
 }
 
-// plain serves a resource without admission.
-func (s *site) plain(res resource) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serve(res, w, r) })
-}
+// limit is how the requests of a route are bounded.
+type limit uint8
 
-// bounded serves a resource within the bounds on time and on requests at work.
-func (s *site) bounded(res resource) http.Handler {
-	if res.files {
+const (
+	standard     limit = iota // by Options.InFlight and Options.Timeout
+	noTimeout                 // by Options.InFlight, for as long as bytes come or go
+	fileTransfer              // by maxFiles, at the pace of the client
+	unlimited                 // not at all: a busy node must still answer
+)
+
+// limited serves a resource within its limit.
+func (s *site) limited(res resource) http.Handler {
+	serve := func(w http.ResponseWriter, r *http.Request) { s.serve(res, w, r) }
+	switch res.limit {
+	case unlimited:
+		return http.HandlerFunc(serve)
+	case fileTransfer:
 		return s.transfer(res)
+	case noTimeout:
+		return s.placed(res, s.inFlight, "requests at work", serve)
 	}
 	return s.placed(res, s.inFlight, "requests at work", func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), s.timeout)
 		defer cancel()
-		s.serve(res, w, r.WithContext(ctx))
+		serve(w, r.WithContext(ctx))
 	})
-}
-
-// lasting serves a resource within the bound on requests at work, for as long as bytes
-// come or go.
-func (s *site) lasting(res resource) http.Handler {
-	return s.placed(res, s.inFlight, "requests at work", func(w http.ResponseWriter, r *http.Request) { s.serve(res, w, r) })
 }
 
 // placed serves as many requests as there are places, and refuses others at once; of are
@@ -121,7 +108,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 	}
 	m := res.methods[name]
 	if m == nil && res.open() {
-		m = &method{open: true}
+		m = &route{serve: public(nil)}
 	}
 	caller, err := s.login(r, m)
 	if err != nil {
@@ -130,7 +117,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	r = caller
-	if err := checkRequest(res, m, w, r, name); err != nil {
+	if err := s.checkRequest(res, m, w, r, name); err != nil {
 		s.refuse(w, r, res.area, err)
 		return
 	}
@@ -139,15 +126,15 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", res.allow())
 		answer{}.write(w, r)
 		return
-	case m == nil || m.do == nil && m.raw == nil:
+	case m == nil || m.serve.do == nil && m.serve.raw == nil:
 		w.Header().Set("Allow", res.allow())
 		s.refuse(w, r, res.area, backend.Refuse(backend.ErrMethod, "%s is not allowed here; %s are.", r.Method, res.allow()))
 		return
-	case m.raw != nil:
-		m.raw.ServeHTTP(w, r)
+	case m.serve.raw != nil:
+		m.serve.raw.ServeHTTP(w, r)
 		return
 	}
-	if ok, _ := acceptable(r.Header.Values("Accept")); !ok && !res.text && !(name == http.MethodGet && (res.files || res.tables && formOf(r) != "")) {
+	if ok, _ := acceptable(r.Header.Values("Accept")); !ok && !m.anyAccept && !(m.tables && formOf(r) != "") {
 		s.refuse(w, r, res.area, backend.ErrNotAcceptable)
 		return
 	}
@@ -161,14 +148,14 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 
 // checkRequest checks the parameters and the processing mode of a request that a handler is
 // about to get. The routes of operators, such as profiles and health, read their own.
-func checkRequest(res resource, m *method, w http.ResponseWriter, r *http.Request, name string) error {
-	if m == nil || m.open || res.area == "general" {
+func (s *site) checkRequest(res resource, m *route, w http.ResponseWriter, r *http.Request, name string) error {
+	if m == nil || m.serve.open || res.area == "general" {
 		return nil
 	}
-	if err := checkParameters(w, r, name); err != nil || name == http.MethodGet {
+	if err := s.filters.check(m, w, r); err != nil || name == http.MethodGet {
 		return err
 	}
-	return checkMode(r)
+	return checkMode(m, r)
 }
 
 // maxSaid bounds what an entry of the audit has of a query, in bytes.
@@ -178,23 +165,23 @@ const maxSaid = 500
 const created = ".created"
 
 // do carries a method out, and has the audit know of it.
-func (s *site) do(m *method, w http.ResponseWriter, r *http.Request) (a answer, err error) {
-	if m.did == "" {
-		return m.do(w, r)
+func (s *site) do(m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
+	if m.audit == "" {
+		return m.serve.do(w, r)
 	}
-	record := access.Record{Activity: m.did, What: r.URL.Path}
-	if m.look == nil && r.Method == http.MethodDelete && r.URL.RawQuery != "" { // it says what was deleted
+	record := access.Record{Activity: m.audit, What: r.URL.Path}
+	if m.before == nil && r.Method == http.MethodDelete && r.URL.RawQuery != "" { // it says what was deleted
 		record.What += "?" + r.URL.RawQuery[:min(len(r.URL.RawQuery), maxSaid)]
 	}
-	if m.look != nil {
-		if before, err := m.look(w, r); err == nil && before.body != nil {
+	if m.before != nil {
+		if before, err := m.before(w, r); err == nil && before.body != nil {
 			record.Before = json.RawMessage(before.body)
 		}
 	}
-	if a, err = m.do(w, r); err != nil {
+	if a, err = m.serve.do(w, r); err != nil {
 		return a, err
 	}
-	if strings.HasSuffix(m.did, created) && a.status != http.StatusCreated {
+	if strings.HasSuffix(m.audit, created) && a.status != http.StatusCreated {
 		return a, nil // it was there already
 	}
 	if a.signed {
@@ -218,7 +205,7 @@ func (s *site) do(m *method, w http.ResponseWriter, r *http.Request) (a answer, 
 // open says that a stranger may ask for something of the resource.
 func (r resource) open() bool {
 	for _, m := range r.methods {
-		if m.open {
+		if m.serve.open {
 			return true
 		}
 	}

@@ -16,19 +16,25 @@ const (
 	mediaRetentions = "retentionrulecollection"
 )
 
-// retentionRoutes are the addresses of rules, whose changes the audit has by themselves.
-func (s *site) retentionRoutes() map[string]resource {
+// retentionRoutes keep the retention rules. Their store writes the audit entries.
+func (s *site) retentionRoutes() []route {
 	if s.ages == nil {
 		return nil
 	}
-	return map[string]resource{
-		platform.RetentionPath: {area: "retention", methods: methods{
-			http.MethodGet: need(access.TenantRead, s.listRetention), http.MethodPost: need(access.TenantAdmin, s.createRetention),
-		}},
-		platform.RetentionPath + "/{id}": {area: "retention", methods: methods{
-			http.MethodGet: need(access.TenantRead, s.getRetention), http.MethodPut: need(access.TenantAdmin, s.updateRetention), http.MethodDelete: need(access.TenantAdmin, s.deleteRetention),
-		}},
-	}
+	return inArea("retention", []route{
+		{id: "listRetentionRules", method: "GET", path: platform.RetentionPath, serve: need(access.TenantRead, s.listRetention),
+			summary: "List how long the tenant keeps which data", query: pagingParams, answer: pageSchema("retentionRules", shared("RetentionRule"))},
+		{id: "createRetentionRule", method: "POST", path: platform.RetentionPath, serve: need(access.TenantAdmin, s.createRetention),
+			summary: "Keep some data, or all, for a number of days", body: shared("NewRetentionRule"),
+			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, status: http.StatusCreated, answer: shared("RetentionRule")},
+		{id: "getRetentionRule", method: "GET", path: platform.RetentionPath + "/{id}", serve: need(access.TenantRead, s.getRetention),
+			summary: "Show a retention rule", answer: shared("RetentionRule")},
+		{id: "updateRetentionRule", method: "PUT", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.updateRetention),
+			summary: "Change a retention rule", body: shared("NewRetentionRule"),
+			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, answer: shared("RetentionRule")},
+		{id: "deleteRetentionRule", method: "DELETE", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.deleteRetention),
+			summary: "Delete a retention rule"},
+	})
 }
 
 func (s *site) listRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -16,20 +16,27 @@ func (s *site) offers(part string) bool {
 	return offered[part] != "" && (s.reported != nil || part != "measurement" && part != "alarm")
 }
 
-// rootRoutes registers the documents that lead to all others.
-func (s *site) rootRoutes(mux *http.ServeMux) {
+// rootRoutes are the documents that lead to all others.
+func (s *site) rootRoutes() []route {
 	root := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		body := platform.AppendPlatform(nil, baseOf(r), s.offers)
 		return answer{status: http.StatusOK, media: platform.MediaPlatform, body: body}, nil
 	}
-	s.mount(mux, "/", resource{area: "general", methods: methods{http.MethodGet: stranger(s.begin)}}, s.orNothing)
-	s.mount(mux, platform.PlatformPath, resource{area: "platform", methods: methods{http.MethodGet: anybody(root)}}, s.plain)
-	for part, path := range offered {
-		if !s.offers(part) {
-			continue
-		}
-		s.mount(mux, path, resource{area: part, methods: methods{http.MethodGet: anybody(s.part)}}, s.plain)
+	all := linksSchema("PlatformAPI", platform.AppendPlatform(nil, "", s.offers)).require("self") // a node may lack a part
+	routes := []route{
+		{id: "getRoot", method: "GET", path: "/", serve: public(s.begin),
+			summary: "Show where the API and its OpenAPI document are", answer: shared("Root"), limit: unlimited, area: "general"},
+		{id: "getPlatform", method: "GET", path: platform.PlatformPath, serve: authenticated(root),
+			summary: "Show the links of all parts of the API", answer: all, limit: unlimited, area: "platform"},
 	}
+	for part, path := range offered {
+		if links, _ := platform.AppendAPI(nil, path, ""); s.offers(part) {
+			name := upperFirst(part) + "API"
+			routes = append(routes, route{id: "get" + name, method: "GET", path: path, serve: authenticated(s.part),
+				summary: "Show the links below " + path, answer: linksSchema(name, links), limit: unlimited, area: part})
+		}
+	}
+	return routes
 }
 
 // part is one part of the API at its own address.
@@ -57,7 +64,7 @@ func (s *site) begin(w http.ResponseWriter, r *http.Request) (answer, error) {
 // orNothing serves the root alone: its pattern takes every address that no resource has,
 // and these are not found, whatever the method.
 func (s *site) orNothing(root resource) http.Handler {
-	plain := s.plain(root)
+	plain := s.limited(root)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/" {
 			s.refuse(w, r, root.area, backend.Refuse(backend.ErrNotFound, "There is nothing at %s.", r.URL.Path))

@@ -4,14 +4,117 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 
 	"dormouse/actors/access"
 )
 
-// mount serves a resource, and takes it into the table.
-func (s *site) mount(mux *http.ServeMux, pattern string, r resource, serve func(resource) http.Handler) {
-	s.table[pattern] = r
-	mux.Handle(pattern, serve(r))
+// RouteSet is the routes of one feature, for Options.Routes. The file of the feature has a
+// function that returns it, such as BulkOperationRoutes.
+type RouteSet struct {
+	routes func(*site) []route
+}
+
+// route is the one declaration of a method of a path. The server, the checks of parameters and
+// quotas, the audit and the OpenAPI document all follow from it.
+type route struct {
+	id     string // the operationId, a verb with its object; generated clients name a function after it
+	method string
+	path   string // a pattern of http.ServeMux
+	serve  guarded
+
+	summary      string      // a sentence without its full stop
+	query        string      // names of parameters of openapi.json, with blanks between them
+	parameters   []parameter // query parameters that openapi.json does not have
+	body         *schema     // of a JSON body
+	example      string      // of that body; tests send it
+	form         tree        // schemas of a body that is no JSON, by media type
+	status       int         // of success; 0 is 200, or 204 if there is no answer
+	answer       *schema     // of a JSON answer
+	text         string      // media types of an answer that is no JSON, with blanks between them
+	otherAnswers answers     // JSON answers with another status, such as that of a dry run
+
+	// audit is the activity of the entry that each success adds to the audit, with the caller and
+	// the answer. It is "" if the route changes nothing, or if its store writes the entry.
+	audit  string
+	before handler // answers the state before the change, for that entry; nil for something new
+
+	quotaFree   bool   // a POST or PUT that a tenant may send when its quota of stored bytes is used up
+	freeMembers string // members that a PUT may lengthen then, with blanks between them
+	transient   bool   // the handler obeys the processing mode TRANSIENT
+	anyAccept   bool   // the handler answers a client that accepts no JSON too
+	tables      bool   // the handler answers a client that accepts CSV or Excel too
+
+	// All routes of a path have the same area and limit.
+	area  string // the tag in the document, and the first half of "error" in a refusal
+	limit limit
+}
+
+// answers are schemas by HTTP status.
+type answers map[int]*schema
+
+// parameter is a query parameter that a feature declares itself.
+type parameter struct {
+	name, description string
+	schema            tree
+	filter            bool // it narrows what the request reads or changes; see filterNames
+}
+
+// parameterNames lists all query parameters of the route.
+func (r *route) parameterNames() []string {
+	names := strings.Fields(r.query)
+	for _, p := range r.parameters {
+		names = append(names, p.name)
+	}
+	return names
+}
+
+// inArea sets the area of the routes that name none.
+func inArea(area string, routes []route) []route {
+	for i := range routes {
+		routes[i].area = cmp.Or(routes[i].area, area)
+	}
+	return routes
+}
+
+// mount serves the routes of all sets.
+func (s *site) mount(mux *http.ServeMux, sets []RouteSet) {
+	s.filters = strings.Fields(sharedFilters)
+	for _, set := range sets {
+		for _, r := range set.routes(s) {
+			s.add(&r)
+		}
+	}
+	for path, res := range s.table {
+		if path == "/" {
+			mux.Handle(path, s.orNothing(res))
+		} else {
+			mux.Handle(path, s.limited(res))
+		}
+	}
+}
+
+// add takes a route into the table. A faulty declaration is a programming error, so it panics.
+func (s *site) add(r *route) {
+	res, found := s.table[r.path]
+	if !found {
+		res = resource{area: r.area, limit: r.limit, methods: map[string]*route{}}
+		s.table[r.path] = res
+	}
+	switch name := "admin: " + r.method + " " + r.path; {
+	case r.id == "" || r.summary == "" || r.area == "" || r.serve.do == nil && r.serve.raw == nil:
+		panic(name + " needs an id, a summary, an area and a handler")
+	case res.methods[r.method] != nil:
+		panic(name + " is declared twice")
+	case res.area != r.area || res.limit != r.limit:
+		panic(name + " differs from another route of its path in area or limit")
+	}
+	res.methods[r.method] = r
+	for _, p := range r.parameters {
+		if p.filter {
+			s.filters = append(s.filters, p.name)
+		}
+	}
 }
 
 // Route is a method of a resource, with who may ask for it.
@@ -27,7 +130,7 @@ func Routes(o Options) (list []Route) {
 	s, _ := newSite(o)
 	for pattern, r := range s.table {
 		for name, m := range r.methods {
-			list = append(list, Route{pattern, name, m.needs, m.open})
+			list = append(list, Route{pattern, name, m.serve.needs, m.serve.open})
 		}
 	}
 	slices.SortFunc(list, func(a, b Route) int {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/codec/filter"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
@@ -13,6 +14,46 @@ import (
 
 // defaultFound is the size of a page where nobody says one.
 const defaultFound = 50
+
+// searchRoutes find and count devices by filter words.
+func (s *site) searchRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices),
+			summary: "Find devices by filter words, the next check-in first and late ones before it", query: "q pageSize cursor",
+			answer: foundDevicesSchema},
+		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices),
+			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
+	})
+}
+
+var (
+	foundDevicesSchema = schemaOf[backend.Found]("FoundDevices", notes{
+		"":                "What is not known is absent.",
+		"devices.since":   "Of the state. Late is a device since it should have come.",
+		"devices.next":    "The next check-in, by estimate.",
+		"devices.usual":   "Seconds between check-ins.",
+		"devices.hours":   "The last 24 hours of the clock, the oldest first: 1 where the device was heard.",
+		"devices.waiting": "Operations that have not ended.",
+		"devices.refused": "Why its last attempt to connect failed.",
+		"devices.battery": "Percent.",
+		"devices.signal":  "dBm.",
+		"devices.alarms":  "How many are not cleared, by severity.",
+		"cursor":          "Where the next page begins; absent behind the last one. A page may be short with others behind it.",
+		"count.exact":     "Else there are more: see counting and missing.",
+		"asOf":            "Of states and counts, at most a minute or two ago. Names are those of now.",
+		"unknown":         "Words that mean nothing here, and were left out.",
+		"counting":        "Parts of the data that are read for the first time: ask again in a moment.",
+		"missing":         "Parts of the data that nobody answered for.",
+	}).enum("devices.state", "awake alwaysOn asleep late lost neverSeen suspended signedOff")
+	deviceCountSchema = schemaOf[backend.Census]("DeviceCount", notes{
+		"by":       "For each filter word its values, and how many devices have them.",
+		"others":   "How many devices have a value of the word that is not listed.",
+		"asOf":     "Of states and counts.",
+		"unknown":  "Words that mean nothing here, and were left out.",
+		"counting": "Parts of the data that are read for the first time: ask again in a moment.",
+		"missing":  "Parts of the data that nobody answered for.",
+	})
+)
 
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)

@@ -14,11 +14,17 @@ const (
 	logoutPath = "/user/logout"
 )
 
-func (s *site) sessionRoutes() map[string]resource {
-	return map[string]resource{
-		oauthPath:  {area: "tenant", methods: methods{http.MethodPost: stranger(s.signIn)}},
-		logoutPath: {area: "user", methods: methods{http.MethodPost: anybody(s.signOut)}},
-	}
+// sessionRoutes sign a browser in and out.
+func (s *site) sessionRoutes() []route {
+	form := tree{"type": "object", "required": []string{"grant_type", "username", "password"}, "properties": tree{
+		"grant_type": tree{"const": "PASSWORD"}, "username": tree{"type": "string"}, "password": tree{"type": "string"}}}
+	return inArea("tenant", []route{
+		{id: "signIn", method: "POST", path: oauthPath, serve: public(s.signIn),
+			summary: "Sign a browser in: its session is the cookie authorization, and each change needs the value of the cookie XSRF-TOKEN as the header X-XSRF-TOKEN",
+			query:   "tenant_id", form: tree{"application/x-www-form-urlencoded": form}, status: http.StatusOK, quotaFree: true},
+		{id: "signOut", method: "POST", path: logoutPath, serve: authenticated(s.signOut),
+			summary: "End the session of a browser", status: http.StatusOK, quotaFree: true, area: "user"},
+	})
 }
 
 // authorizationOf is the header of a request, or what stands for the session of a browser,

@@ -5,13 +5,11 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net/http"
-	"net/http/pprof"
 	"net/netip"
+	"slices"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/model"
-	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
 
@@ -41,7 +39,7 @@ type Options struct {
 	Bulk func(tenant string) backend.Bulk
 	// Defaults are the device defaults of all tenants; nil: 404.
 	Defaults backend.DeviceDefaults
-	// BulkOperations are those of a tenant; nil: there are no addresses for them.
+	// BulkOperations are those of a tenant; setting it adds BulkOperationRoutes to Routes.
 	BulkOperations func(tenant string) backend.BulkOperations
 	// Telemetry is what devices reported, as a tenant sees it; nil: events in the lives of
 	// devices are all that there is.
@@ -64,6 +62,8 @@ type Options struct {
 	Retention backend.Retention
 	// Storage holds tenants to their quota of stored bytes; nil: nothing is counted.
 	Storage backend.Storage
+	// Routes are the routes of further features, such as BulkOperationRoutes.
+	Routes []RouteSet
 	// Ready lists what must be well for the node to serve; nil: nothing. It
 	// is called by every /readyz, concurrently, and must not block.
 	Ready func() []backend.Condition
@@ -137,6 +137,7 @@ type site struct {
 	inFlight  chan struct{}
 	files     chan struct{}       // a place for each file that comes or goes
 	table     map[string]resource // by pattern: all that there is
+	filters   filterNames
 }
 
 // NewHandler is the whole face without a listener.
@@ -150,47 +151,13 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	s := &site{
 		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, ages: o.Retention, after: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
 		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, inFlight: make(chan struct{}, o.InFlight),
-		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage,
+		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
 	}
 	mux := http.NewServeMux()
-	s.api(mux)
-	for _, routes := range []map[string]resource{s.deviceRoutes(), s.browseRoutes(), s.messageRoutes(), s.relationRoutes(), s.binaryRoutes(), s.packageRoutes(), s.eventRoutes(), s.telemetryRoutes(), s.retentionRoutes(), s.postOperationsRoutes(), s.cancelFirmwareRoutes(), s.userRoutes(), s.tenantRoutes(), s.storageRoutes(), s.tokenRoutes(), s.auditRoutes(), s.sessionRoutes(), s.startRoutes(o.Version)} {
-		for pattern, r := range routes {
-			s.mount(mux, pattern, r, s.bounded)
-		}
-	}
-	s.bulkRoutes(mux)
-	if o.Defaults != nil {
-		s.mount(mux, backend.DefaultsPath, defaultsResource(o.Defaults), s.bounded)
-	}
 	if o.BulkOperations != nil {
-		s.bulkOperationRoutes(mux, o.BulkOperations)
+		o.Routes = append(slices.Clone(o.Routes), BulkOperationRoutes(o.BulkOperations))
 	}
-	if s.protocols != nil {
-		s.protocolRoutes(mux)
-	}
-	if s.profiles = o.Profiles; s.profiles != nil {
-		s.compareRoutes(mux)
-	}
-	if s.decoders != nil {
-		s.decoderRoutes(mux)
-	}
-	if s.cluster != nil {
-		s.clusterRoutes(mux)
-	}
-	if o.Processes != nil {
-		s.processRoutes(mux, o.Processes)
-	}
-	if s.doctor = o.Doctor; s.doctor != nil {
-		s.doctorRoutes(mux)
-	}
-	if o.Refusals != nil {
-		s.mount(mux, platform.RefusalsPath, refusalResource(o.Refusals), s.bounded)
-	}
-	s.overviewRoutes(mux, o.Upkeep)
-	s.operator(mux, o)
-	s.mountOptions(mux, o.TenantOptions)
-	s.documentRoute(mux)
+	s.mount(mux, append([]RouteSet{standardRoutes(o)}, o.Routes...))
 	if o.Pages != nil {
 		mux.Handle(pagesPath, o.Pages(mux, s.source))
 		s.pages = true
@@ -198,68 +165,19 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	return s, mux
 }
 
-// api registers the platform's resources.
-func (s *site) api(mux *http.ServeMux) {
-	const values = platform.DevicesPath + "/{id}/values"
-	for pattern, r := range map[string]resource{
-		platform.ObjectsPath: {area: "inventory", methods: methods{
-			http.MethodGet:  need(access.InventoryRead, s.listObjects),
-			http.MethodPost: need(access.InventoryWrite, s.createObject).audited("object.created", nil),
-		}},
-		platform.ObjectsPath + "/count": {area: "inventory", text: true, methods: methods{http.MethodGet: need(access.InventoryRead, s.countObjects)}},
-		// The platform's client leaves a slash in an ID as it is.
-		platform.ExternalIDsPath + "/{type}/{externalId...}": {area: "identity", methods: methods{
-			http.MethodGet:    need(access.InventoryRead, s.getExternalID),
-			http.MethodDelete: need(access.InventoryWrite, s.deleteExternalID).audited("externalId.removed", s.getExternalID),
-		}},
-		platform.GlobalIDsPath + "/{id}/externalIds": {area: "identity", methods: methods{
-			http.MethodGet:  need(access.InventoryRead, s.listExternalIDs),
-			http.MethodPost: need(access.InventoryWrite, s.createExternalID).audited("externalId.created", nil),
-		}},
-		platform.ObjectsPath + "/{id}": {area: "inventory", methods: methods{
-			http.MethodGet:    need(access.InventoryRead, s.getObject),
-			http.MethodPut:    need(access.InventoryWrite, s.updateObject).audited("object.changed", s.getObject),
-			http.MethodDelete: need(access.DeviceAdmin, s.deleteObject).audited("object.removed", s.getObject),
-		}},
-		platform.OperationsPath: {area: "devicecontrol", methods: methods{
-			http.MethodGet:    need(access.OperationRead, s.listOperations),
-			http.MethodPost:   need(access.OperationCreate, s.createOperation).audited("operation.created", nil),
-			http.MethodDelete: need(access.OperationCreate, s.deleteOperations).audited("operations.removed", nil),
-		}},
-		platform.OperationsPath + "/{id}": {area: "devicecontrol", methods: methods{
-			http.MethodGet:    need(access.OperationRead, s.getOperation),
-			http.MethodPut:    need(access.OperationCreate, s.updateOperation).audited("operation.changed", s.getOperation),
-			http.MethodDelete: need(access.OperationCreate, s.deleteOperation).audited("operation.removed", s.getOperation),
-		}},
-		platform.CredentialsPath: {area: "lwm2m", methods: methods{
-			http.MethodGet:  need(access.CredentialsRead, s.listCredentials),
-			http.MethodPost: need(access.CredentialsWrite, s.createCredentials).audited("credentials.created", nil),
-		}},
-		platform.CredentialsPath + "/{endpointId...}": {area: "lwm2m", methods: methods{
-			http.MethodGet:    need(access.CredentialsRead, s.getCredentials),
-			http.MethodPut:    need(access.CredentialsWrite, s.replaceCredentials).audited("credentials.changed", s.getCredentials),
-			http.MethodDelete: need(access.CredentialsWrite, s.removeCredentials).audited("credentials.removed", s.getCredentials),
-		}},
-		values: {area: "lwm2m", methods: methods{http.MethodGet: need(access.DataRead, s.listValues)}},
-	} {
-		s.mount(mux, pattern, r, s.bounded)
-	}
-}
-
-// operator registers what is looked at rather than used.
-func (s *site) operator(mux *http.ServeMux, o Options) {
-	for pattern, get := range map[string]*method{
-		"/livez": stranger(s.live), "/readyz": stranger(s.readiness), "/version": stranger(versionOf(o.Version)),
-		"/debug/pprof/":        needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Index)),
-		"/debug/pprof/cmdline": needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Cmdline)),
-		"/debug/pprof/profile": needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Profile)),
-		"/debug/pprof/symbol":  needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Symbol)),
-		"/debug/pprof/trace":   needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Trace)),
-	} {
-		s.mount(mux, pattern, resource{area: "general", methods: methods{http.MethodGet: get}}, s.plain)
-	}
-	s.rootRoutes(mux)
-	if o.Metrics != nil {
-		s.mount(mux, "/metrics", resource{area: "general", methods: methods{http.MethodGet: needRaw(access.PlatformAdmin, o.Metrics)}}, s.plain)
-	}
+// standardRoutes are the routes that the fields of Options serve. A new feature is not listed
+// here: it brings a RouteSet of its own.
+func standardRoutes(o Options) RouteSet {
+	return RouteSet{func(s *site) []route {
+		return slices.Concat(
+			s.rootRoutes(), s.documentRoutes(), s.operatorRoutes(o), s.startRoutes(o.Version),
+			s.objectRoutes(), s.identityRoutes(), s.relationRoutes(), s.binaryRoutes(), s.packageRoutes(),
+			s.registrationRoutes(), s.bulkRoutes(), s.credentialsRoutes(), s.defaultsRoutes(o.Defaults), s.refusalRoutes(o.Refusals),
+			s.deviceRoutes(), s.searchRoutes(), s.browseRoutes(), s.messageRoutes(), s.compareRoutes(), s.overviewRoutes(o.Upkeep),
+			s.operationRoutes(), s.triggerRoutes(), s.postOperationsRoutes(), s.cancelFirmwareRoutes(),
+			s.measurementRoutes(), s.eventRoutes(), s.eventFileRoutes(), s.alarmRoutes(), s.retentionRoutes(), s.protocolRoutes(), s.decoderRoutes(),
+			s.userRoutes(), s.groupRoutes(), s.tenantRoutes(), s.optionRoutes(o.TenantOptions), s.storageRoutes(), s.tokenRoutes(), s.sessionRoutes(), s.auditRoutes(),
+			s.clusterRoutes(), s.processRoutes(o.Processes), s.backupRoutes(), s.doctorRoutes(),
+		)
+	}}
 }

@@ -18,23 +18,26 @@ const (
 	loginPath         = "/tenant/loginOptions"
 	optionsPath       = "/tenant/options"
 	systemOptionsPath = "/tenant/system/options"
-	applicationsPath  = "/application/applicationsByUser/{user}"
-	applicationPath   = "/application/currentApplication"
 )
 
-func (s *site) startRoutes(version string) map[string]resource {
-	get := func(m *method) methods { return methods{http.MethodGet: m} }
-	none := func(name string) *method { return anybody(listed(name, []option{})) }
+// startRoutes answer what the platform's web clients ask before they show anything.
+func (s *site) startRoutes(version string) []route {
 	version = cmp.Or(version, release.Version)
 	system := []option{{"system", "version", version}, {"two-factor-authentication", "enabled", "false"},
 		{"device-control", "bulkoperation.creationramp", "0"}, {"device-control", "bulkoperation.maxcreationramp", strconv.Itoa(platform.MaxCreationRamp)}}
-	return map[string]resource{
-		loginPath:                               {area: "tenant", methods: get(stranger(loginOptions))},
-		systemOptionsPath:                       {area: "tenant", methods: get(anybody(listed("options", system)))},
-		systemOptionsPath + "/{category}/{key}": {area: "tenant", methods: get(anybody(oneOption(system)))},
-		applicationsPath:                        {area: "application", methods: get(none("applications"))},
-		applicationPath:                         {area: "application", methods: get(anybody(currentApplication))},
-	}
+	return inArea("tenant", []route{
+		{id: "listApplications", method: "GET", path: "/application/applicationsByUser/{user}", serve: authenticated(listed("applications", []option{})),
+			summary: "List applications: there are none", answer: pageSchema("applications", shared("Application")), area: "application"},
+		{id: "getCurrentApplication", method: "GET", path: "/application/currentApplication", serve: authenticated(currentApplication),
+			summary: "Always 403: only a microservice has a current application", status: http.StatusForbidden, answer: shared("Error"),
+			area: "application"},
+		{id: "getLoginOptions", method: "GET", path: loginPath, serve: public(loginOptions),
+			summary: "List the ways to log in", answer: shared("LoginOptions")},
+		{id: "listSystemOptions", method: "GET", path: systemOptionsPath, serve: authenticated(listed("options", system)),
+			summary: "List the system options that the platform's clients read when they start", answer: pageSchema("options", shared("Option"))},
+		{id: "getSystemOption", method: "GET", path: systemOptionsPath + "/{category}/{key}", serve: authenticated(oneOption(system)),
+			summary: "Show a system option", answer: shared("Option")},
+	})
 }
 
 // option is a setting of the platform, always a text.

@@ -16,15 +16,24 @@ import (
 )
 
 // tenantRoutes are those of tenants.
-func (s *site) tenantRoutes() map[string]resource {
-	return map[string]resource{
-		platform.CurrentTenantPath: {area: "tenant", methods: methods{http.MethodGet: anybody(s.currentTenant)}},
-		platform.TenantsPath: {area: "tenant", methods: methods{
-			http.MethodGet: need(access.PlatformAdmin, s.listTenants), http.MethodPost: need(access.PlatformAdmin, s.createTenant)}},
-		platform.TenantsPath + "/{id}": {area: "tenant", methods: methods{
-			http.MethodGet: need(access.TenantRead, s.getTenant), http.MethodPut: need(access.TenantAdmin, s.updateTenant),
-			http.MethodDelete: need(access.PlatformAdmin, s.deleteTenant)}},
-	}
+func (s *site) tenantRoutes() []route {
+	return inArea("tenant", []route{
+		{id: "getCurrentTenant", method: "GET", path: platform.CurrentTenantPath, serve: authenticated(s.currentTenant),
+			summary: "Show the tenant in which the caller acts", answer: shared("CurrentTenant")},
+		{id: "listTenants", method: "GET", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.listTenants),
+			summary: "List tenants", query: pagingParams + "company domain parent", answer: pageSchema("tenants", shared("Tenant"))},
+		{id: "createTenant", method: "POST", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.createTenant),
+			summary: "Make a tenant, and its first user", body: shared("TenantChange"),
+			example: `{"id":"acme","company":"Acme","adminName":"ann","adminPass":"a word that nobody guesses"}`, status: http.StatusCreated,
+			answer: shared("Tenant"), quotaFree: true},
+		{id: "getTenant", method: "GET", path: platform.TenantsPath + "/{id}", serve: need(access.TenantRead, s.getTenant),
+			summary: "Show a tenant", answer: shared("Tenant")},
+		{id: "updateTenant", method: "PUT", path: platform.TenantsPath + "/{id}", serve: need(access.TenantAdmin, s.updateTenant),
+			summary: "Change a tenant: quotas are customProperties", body: shared("TenantChange"),
+			example: `{"company":"Acme","customProperties":{"quotas":{"devices":1000}}}`, answer: shared("Tenant"), quotaFree: true},
+		{id: "deleteTenant", method: "DELETE", path: platform.TenantsPath + "/{id}", serve: need(access.PlatformAdmin, s.deleteTenant),
+			summary: "Delete a tenant that has no managed objects any more, with all its data"},
+	})
 }
 
 // custom are the customProperties of a tenant: what the platform has no member for.

@@ -21,11 +21,18 @@ const (
 	tokenLife = 90 * 24 * time.Hour
 )
 
-func (s *site) tokenRoutes() map[string]resource {
-	return map[string]resource{
-		tokensPath:           {area: "lwm2m", methods: methods{http.MethodGet: anybody(s.listTokens), http.MethodPost: anybody(s.createToken)}},
-		tokensPath + "/{id}": {area: "lwm2m", methods: methods{http.MethodDelete: anybody(s.revokeToken)}},
-	}
+// tokenRoutes keep the tokens with which programs log in.
+func (s *site) tokenRoutes() []route {
+	return inArea("lwm2m", []route{
+		{id: "listTokens", method: "GET", path: tokensPath, serve: authenticated(s.listTokens),
+			summary: "List tokens for programs: one's own, or those of a user", query: pagingParams + "userName",
+			answer: pageSchema("tokens", shared("Token"))},
+		{id: "createToken", method: "POST", path: tokensPath, serve: authenticated(s.createToken),
+			summary: "Make a token, whose text is shown this once", body: shared("NewToken"),
+			example: `{"label":"dashboard","permissions":["inventory:read"]}`, status: http.StatusCreated, answer: shared("Token"), quotaFree: true},
+		{id: "revokeToken", method: "DELETE", path: tokensPath + "/{id}", serve: authenticated(s.revokeToken),
+			summary: "Revoke a token"},
+	})
 }
 
 // listTokens shows one's own, or those of userName.

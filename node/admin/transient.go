@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 
 	"dormouse/codec/ids"
@@ -14,9 +13,6 @@ import (
 
 // modeHeader says whether the platform stores a change, passes it to real-time processing, or both.
 const modeHeader = "X-Cumulocity-Processing-Mode"
-
-// transientPaths take a POST that is not to be stored.
-var transientPaths = []string{platform.MeasurementsPath, platform.EventsPath, platform.AlarmsPath}
 
 func modeOf(r *http.Request) string {
 	return strings.ToUpper(strings.TrimSpace(strings.Join(r.Header.Values(modeHeader), ",")))
@@ -29,13 +25,13 @@ func isTransient(r *http.Request) bool {
 }
 
 // checkMode refuses a change whose processing mode is unknown, or cannot be followed.
-func checkMode(r *http.Request) error {
+func checkMode(m *route, r *http.Request) error {
 	switch mode := modeOf(r); {
 	case mode == "", mode == "PERSISTENT", mode == "QUIESCENT":
 		return nil
 	case !isTransient(r):
 		return backend.Refuse(backend.ErrBadRequest, "%s %.40q is none of PERSISTENT, QUIESCENT, TRANSIENT and CEP.", modeHeader, mode)
-	case r.Method != http.MethodPost || !slices.Contains(transientPaths, r.Pattern):
+	case !m.transient:
 		return backend.Refuse(backend.ErrUnprocessable, "Nothing is changed: %s %s is only for new measurements, events and alarms.", modeHeader, mode)
 	}
 	return nil

@@ -13,22 +13,38 @@ import (
 )
 
 // userRoutes are those of people.
-func (s *site) userRoutes() map[string]resource {
-	const users, groups = "/user/{tenant}/users", "/user/{tenant}/groups"
-	return map[string]resource{
-		platform.CurrentUserPath:               {area: "user", methods: methods{http.MethodGet: anybody(s.currentUser), http.MethodPut: anybody(s.updateCurrentUser)}},
-		platform.CurrentUserPath + "/password": {area: "user", methods: methods{http.MethodPut: anybody(s.changePassword)}},
-		users: {area: "user", methods: methods{
-			http.MethodGet: need(access.UserRead, s.listUsers), http.MethodPost: need(access.UserAdmin, s.createUser)}},
-		users + "/{id}": {area: "user", methods: methods{
-			http.MethodGet: need(access.UserRead, s.getUser), http.MethodPut: need(access.UserAdmin, s.updateUser), http.MethodDelete: need(access.UserAdmin, s.deleteUser)}},
-		"/user/{tenant}/userByName/{id}": {area: "user", methods: methods{http.MethodGet: need(access.UserRead, s.getUser)}},
-		users + "/{id}/password":         {area: "user", methods: methods{http.MethodPut: anybody(s.setPassword)}},
-		users + "/{id}/lock":             {area: "user", methods: methods{http.MethodDelete: need(access.UserAdmin, s.unlockUser)}},
-		groups:                           {area: "user", methods: methods{http.MethodGet: need(access.UserRead, s.listGroups)}},
-		groups + "/{group}/users":        {area: "user", methods: methods{http.MethodPost: need(access.UserAdmin, s.joinGroup)}},
-		groups + "/{group}/users/{id}":   {area: "user", methods: methods{http.MethodDelete: need(access.UserAdmin, s.leaveGroup)}},
-	}
+func (s *site) userRoutes() []route {
+	return inArea("user", []route{
+		{id: "getCurrentUser", method: "GET", path: platform.CurrentUserPath, serve: authenticated(s.currentUser),
+			summary: "Show the user who is logged in; Accept: application/vnd.com.nsn.cumulocity.currentuser+json adds the effective roles",
+			answer:  shared("User")},
+		{id: "updateCurrentUser", method: "PUT", path: platform.CurrentUserPath, serve: authenticated(s.updateCurrentUser),
+			summary: "Change the user who is logged in; all but customProperties needs user:admin", body: shared("UserChange"),
+			example: `{"firstName":"Ann"}`, answer: shared("User"), freeMembers: "password"},
+		{id: "changePassword", method: "PUT", path: platform.CurrentUserPath + "/password", serve: authenticated(s.changePassword),
+			summary: "Change one's own password", body: shared("PasswordChange"),
+			example: `{"currentUserPassword":"the password of admin","newPassword":"the password of admin"}`, answer: shared("User"), quotaFree: true},
+		{id: "getUserByName", method: "GET", path: "/user/{tenant}/userByName/{id}", serve: need(access.UserRead, s.getUser),
+			summary: "Show a user by name", answer: shared("User")},
+		{id: "listUsers", method: "GET", path: "/user/{tenant}/users", serve: need(access.UserRead, s.listUsers),
+			summary: "List users", query: pagingParams + "username groups owner onlyDevices", answer: pageSchema("users", shared("User"))},
+		{id: "createUser", method: "POST", path: "/user/{tenant}/users", serve: need(access.UserAdmin, s.createUser),
+			summary: "Create a user; accessRoles lists the roles", body: shared("UserChange"),
+			example: `{"userName":"ann","password":"a word that nobody guesses","accessRoles":["reader"]}`, status: http.StatusCreated,
+			answer: shared("User")},
+		{id: "getUser", method: "GET", path: "/user/{tenant}/users/{id}", serve: need(access.UserRead, s.getUser),
+			summary: "Show a user", answer: shared("User")},
+		{id: "updateUser", method: "PUT", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, s.updateUser),
+			summary: "Change a user", body: shared("UserChange"), example: `{"email":"ann@example.com","enabled":true}`, answer: shared("User"),
+			freeMembers: "enabled password accessRoles"},
+		{id: "deleteUser", method: "DELETE", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, s.deleteUser),
+			summary: "Delete a user"},
+		{id: "unlockUser", method: "DELETE", path: "/user/{tenant}/users/{id}/lock", serve: need(access.UserAdmin, s.unlockUser),
+			summary: "Let a user log in again who failed too often"},
+		{id: "setUserPassword", method: "PUT", path: "/user/{tenant}/users/{id}/password", serve: authenticated(s.setPassword),
+			summary: "Set the password of a user", body: shared("PasswordChange"), example: `{"newPassword":"another word that nobody guesses"}`,
+			answer: shared("User"), quotaFree: true},
+	})
 }
 
 // actingFor is the caller as he acts in the tenant of the address: his own, or any for a

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"dormouse/codec/wire"
+	"dormouse/node/admin"
 	"dormouse/node/internal/services"
 )
 
@@ -79,7 +80,7 @@ func (a *App) listServices() services.List {
 			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint},
 		},
 		{
-			Name: "bulk operations", Methods: a.bulkOps, Run: a.bulkOps.Run,
+			Name: "bulk operations", Methods: a.bulkOps, Run: a.bulkOps.Run, Routes: admin.BulkOperationRoutes(a.bulkOperationsOf),
 			RemoveTenant: func(ctx context.Context, tenant string) error { return a.bulkOps.In(tenant).DropAll(ctx) },
 			Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 		},

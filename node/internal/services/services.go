@@ -20,6 +20,9 @@ type Service struct {
 	Name string
 	// Methods is the value whose methods other nodes may call (owner.Door.Open), nil for none.
 	Methods any
+	// Routes is its admin.RouteSet, nil for none. The type is any because services must not
+	// depend on the API.
+	Routes any
 	// Run works until ctx is done. Work in led shards uses an owner.Runner.
 	Run func(ctx context.Context)
 

@@ -14,8 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/santhosh-tekuri/jsonschema/v6"
-
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
@@ -192,68 +190,36 @@ func address(pattern string, fill map[string]string) string {
 // described is what a test reads of the document.
 type described struct {
 	Parameters []struct {
-		Ref string `json:"$ref"`
+		Name, In string
+		Ref      string `json:"$ref"`
 	}
-	RequestBody json.RawMessage
-	Responses   map[string]struct{ Content map[string]json.RawMessage }
+	RequestBody struct {
+		Content map[string]struct{ Example json.RawMessage }
+	}
+	Responses map[string]struct{ Content map[string]json.RawMessage }
 }
 
 // TestDocument sends what the OpenAPI document shows to the handlers, and holds their
-// answers, statuses and parameters against it; every resource has a page, and each page one.
+// answers, statuses and parameters against it.
 func TestDocument(t *testing.T) {
-	options := admin.Options{Cluster: calm{}, Metrics: http.NotFoundHandler(), Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Decoders: new(backendtest.Decoders), Retention: retention.New(nil),
-		Refusals: func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil }}
-	options.Upkeep, options.Processes, options.Doctor = untouched{}, calm{}, calm{}
-	options.Profiles, options.Storage = profiles.New(nil), new(storage)
-	options.Defaults = defaults.Store{}
-	options.BulkOperations = func(string) backend.BulkOperations { return nil }
-	var routes []string
-	options.TenantOptions = tenantoptions.New(nil)
-	for _, r := range admin.Routes(options) {
-		routes = append(routes, r.Method+" "+r.Pattern)
-	}
-	slices.Sort(routes)
-	for _, name := range admin.Pages() {
-		if !slices.Contains(routes, name) {
-			t.Errorf("the page %s has no resource", name)
-		}
-	}
 	w, _ := inhabited(t, "")
-	raw := w.want(200, "GET", strings.TrimPrefix(member(t, w.want(200, "GET", "/", "").body, "openapi"), w.url), "").body
-	var document struct {
-		Paths      map[string]map[string]described
-		Components struct{ Parameters map[string]json.RawMessage }
+	w.want(200, "GET", strings.TrimPrefix(member(t, w.want(200, "GET", "/", "").body, "openapi"), w.url), "")
+	var known []string
+	for _, p := range theDocument().Components.Parameters {
+		known = append(known, p.Name)
 	}
-	if err := json.Unmarshal([]byte(raw), &document); err != nil {
-		t.Fatal(err)
-	}
-	whole, err := jsonschema.UnmarshalJSON(strings.NewReader(raw))
-	if err != nil {
-		t.Fatal(err)
-	}
-	schemas := jsonschema.NewCompiler()
-	schemas.DefaultDraft(jsonschema.Draft2020)
-	if err := schemas.AddResource("openapi.json", whole); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range routes {
-		method, pattern, _ := strings.Cut(name, " ")
-		path := strings.ReplaceAll(pattern, "...}", "}")
-		op, found := document.Paths[path][strings.ToLower(method)]
-		if !found {
-			t.Errorf("the resource %s has no page", name)
+	for _, r := range admin.Routes(allFeatures()) {
+		name := r.Method + " " + r.Pattern
+		if _, found := theDocument().operation(r.Method, r.Pattern); !found {
+			t.Errorf("the document lacks %s", name)
 			continue
 		}
-		if strings.HasPrefix(pattern, "/debug/") || pattern == "/metrics" {
+		if strings.HasPrefix(r.Pattern, "/debug/") || r.Pattern == "/metrics" {
 			continue // made by others, who are not at work here
 		}
 		t.Run(name, func(t *testing.T) {
-			d := documented{T: t, name: name, method: method, pattern: pattern, path: path, op: op, schemas: schemas}
+			d := documented{T: t, name: name, method: r.Method, pattern: r.Pattern}
 			d.success()
-			var known []string
-			for parameter := range document.Components.Parameters {
-				known = append(known, parameter)
-			}
 			d.parameters(known)
 		})
 	}
@@ -262,12 +228,22 @@ func TestDocument(t *testing.T) {
 // documented is one method with its page.
 type documented struct {
 	*testing.T
-	name, method, pattern, path string
-	op                          described
-	schemas                     *jsonschema.Compiler
-	world                       *world
-	fill                        map[string]string
-	asked                       map[string]bool // parameters, by the last request
+	name, method, pattern string
+	world                 *world
+	fill                  map[string]string
+	asked                 map[string]bool // parameters, by the last request
+}
+
+func (d *documented) op() described {
+	op, _ := theDocument().operation(d.method, d.pattern)
+	return op
+}
+
+// example is the JSON body that the document shows, and whether the route takes a form instead.
+func (d *documented) example() (body string, isForm bool) {
+	content := d.op().RequestBody.Content
+	body = string(content["application/json"].Example)
+	return body, body == "" && len(content) > 0
 }
 
 // send makes the request of the page.
@@ -281,7 +257,7 @@ func (d *documented) send(query string) reply {
 // ask sends the request to the world as it is.
 func (d *documented) ask(query string) reply {
 	fill := d.fill
-	body, isForm := admin.Shown(d.name)
+	body, isForm := d.example()
 	var headers []string
 	if isForm {
 		file := "content"
@@ -320,44 +296,25 @@ func (d *documented) ask(query string) reply {
 	return d.world.do(d.method, address(d.pattern, fill)+query, body, headers...)
 }
 
-// success holds the answer against the status, media type and schema of the page.
+// success holds the answer against the status and media type of the document, and
+// the example against its schema. world.do checks the schema of the answer.
 func (d *documented) success() {
 	r := d.send("")
-	said, found := d.op.Responses[fmt.Sprint(r.status)]
+	said, found := d.op().Responses[fmt.Sprint(r.status)]
 	if !found {
 		d.Fatalf("answered %d %s, which the document does not have", r.status, r.body)
 	}
 	if (said.Content == nil) != (r.body == "") {
 		d.Fatalf("answered %q, the document says %v", r.body, said.Content)
 	}
-	for media := range said.Content {
-		got, _, _ := strings.Cut(r.header.Get("Content-Type"), ";")
-		if media != "*/*" && got != media {
-			d.Errorf("answers %s, the document says %s", got, media)
+	got, _, _ := strings.Cut(r.header.Get("Content-Type"), ";")
+	if said.Content != nil && said.Content["*/*"] == nil && said.Content[got] == nil {
+		d.Errorf("answers %s, which the document does not have", got)
+	}
+	if example, _ := d.example(); example != "" {
+		if err := theDocument().validate(d.method, d.pattern, "requestBody", example); err != nil {
+			d.Errorf("the example %s: %v", example, err)
 		}
-		if media != "application/json" {
-			continue
-		}
-		d.valid(r.body, fmt.Sprintf("responses/%d", r.status))
-	}
-	if example, _ := admin.Shown(d.name); example != "" {
-		d.valid(example, "requestBody")
-	}
-}
-
-// valid holds a body against the schema that stands at a place of the page.
-func (d *documented) valid(body, place string) {
-	escape := strings.NewReplacer("~", "~0", "/", "~1", "{", "%7B", "}", "%7D").Replace
-	schema, err := d.schemas.Compile(fmt.Sprintf("openapi.json#/paths/%s/%s/%s/content/application~1json/schema", escape(d.path), strings.ToLower(d.method), place))
-	if err != nil {
-		d.Fatal(err)
-	}
-	instance, err := jsonschema.UnmarshalJSON(strings.NewReader(body))
-	if err == nil {
-		err = schema.Validate(instance)
-	}
-	if err != nil {
-		d.Errorf("%s: %s\n%v", place, body, err)
 	}
 }
 
@@ -365,9 +322,11 @@ func (d *documented) valid(body, place string) {
 // the page. Where a request changes something, only the parameters of the page are tried.
 func (d *documented) parameters(known []string) {
 	var said []string
-	for _, p := range d.op.Parameters {
+	for _, p := range d.op().Parameters {
 		if at := strings.LastIndexByte(p.Ref, '/'); at >= 0 {
-			said = append(said, p.Ref[at+1:])
+			said = append(said, strings.TrimSuffix(p.Ref[at+1:], "Param"))
+		} else if p.In == "query" {
+			said, known = append(said, p.Name), append(slices.Clone(known), p.Name)
 		}
 	}
 	d.send("")

@@ -1,0 +1,152 @@
+package admin
+
+import (
+	_ "embed"
+	"encoding/json"
+	"net/http"
+	"reflect"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+
+	"dormouse/codec/platform"
+)
+
+// DocumentPath is where the OpenAPI document of the whole API is.
+const DocumentPath = "/service/lwm2m-agent/openapi.json"
+
+// documentRoutes serve the OpenAPI document. The first request for it makes it.
+func (s *site) documentRoutes() []route {
+	body := sync.OnceValue(func() []byte { return document(s.table) })
+	get := func(http.ResponseWriter, *http.Request) (answer, error) {
+		return answer{status: http.StatusOK, media: platform.MediaPlatform, body: body()}, nil
+	}
+	return []route{{id: "getOpenAPIDocument", method: "GET", path: DocumentPath, serve: authenticated(get),
+		summary: "Show this document", answer: shared("OpenAPIDocument"), limit: unlimited, area: "general"}}
+}
+
+// openapi is the document without its paths. It has the parameters that many routes share, and
+// the schemas of JSON that codec writes and parses without encoding/json.
+//
+//go:embed openapi.json
+var openapi []byte
+
+// document returns the OpenAPI 3.1 document of all routes.
+func document(table map[string]resource) []byte {
+	all := parseTree(openapi)
+	schemas := components(all["components"].(tree)["schemas"].(tree))
+	paths := tree{}
+	for pattern, res := range table {
+		item := tree{}
+		for name, r := range res.methods {
+			item[strings.ToLower(name)] = r.operation(schemas)
+		}
+		paths[strings.ReplaceAll(pattern, "...}", "}")] = item
+	}
+	all["paths"] = paths
+	b, err := json.Marshal(all)
+	if err != nil {
+		panic("admin: the OpenAPI document: " + err.Error()) // an example is no JSON
+	}
+	return b
+}
+
+// components are the named schemas of a document.
+type components tree
+
+// use adds a schema and those that it refers to, and returns a reference to it.
+func (c components) use(s *schema) tree {
+	for _, part := range s.parts {
+		c.use(part)
+	}
+	switch known := c[s.name]; {
+	case s.name == "":
+	case known == nil && s.tree == nil:
+		panic("admin: openapi.json has no schema " + s.name)
+	case known == nil:
+		c[s.name] = s.tree
+	case s.tree != nil && !reflect.DeepEqual(known, s.tree):
+		panic("admin: two schemas are called " + s.name)
+	}
+	return s.reference()
+}
+
+// operation describes a route as an OpenAPI operation, and adds its schemas to c.
+func (r *route) operation(c components) tree {
+	o := tree{"operationId": r.id, "summary": r.summary, "tags": []string{r.area}, "responses": r.responses(c)}
+	if r.serve.open {
+		o["security"] = []tree{}
+	}
+	if r.serve.needs != 0 {
+		o["description"] = "Needs " + r.serve.needs.String() + "."
+	}
+	if parameters := r.describeParameters(); len(parameters) > 0 {
+		o["parameters"] = parameters
+	}
+	content := tree{}
+	for media, form := range r.form {
+		content[media] = tree{"schema": form}
+	}
+	if r.body != nil {
+		body := tree{"schema": c.use(r.body)}
+		if r.example != "" {
+			body["example"] = json.RawMessage(r.example)
+		}
+		content["application/json"] = body
+	}
+	if len(content) > 0 {
+		o["requestBody"] = tree{"required": true, "content": content}
+	}
+	return o
+}
+
+var placeholders = regexp.MustCompile(`\{([^}.]+)`)
+
+func (r *route) describeParameters() (list []tree) {
+	for _, found := range placeholders.FindAllStringSubmatch(r.path, -1) {
+		list = append(list, tree{"name": found[1], "in": "path", "required": true, "schema": tree{"type": "string"}})
+	}
+	for name := range strings.FieldsSeq(r.query) {
+		list = append(list, refer("parameters", name+"Param")) // generators give schemas and parameters one namespace
+	}
+	for _, p := range r.parameters {
+		list = append(list, tree{"name": p.name, "in": "query", "description": p.description, "schema": p.schema})
+	}
+	return list
+}
+
+// responses describes the answers of a route by status.
+func (r *route) responses(c components) tree {
+	all := tree{"4XX": refer("responses", "Refused"), "5XX": refer("responses", "Failed")}
+	add := func(status int, answer *schema, text string) {
+		response, content := tree{"description": http.StatusText(status)}, tree{}
+		if answer != nil {
+			content["application/json"] = tree{"schema": c.use(answer)}
+		}
+		for media := range strings.FieldsSeq(text) {
+			content[media] = tree{}
+		}
+		if len(content) > 0 {
+			response["content"] = content
+		}
+		all[strconv.Itoa(status)] = response
+	}
+	add(r.successStatus(), r.answer, r.text)
+	for status, answer := range r.otherAnswers {
+		add(status, answer, "")
+	}
+	return all
+}
+
+func (r *route) successStatus() int {
+	switch {
+	case r.status != 0:
+		return r.status
+	case r.answer == nil && r.text == "":
+		return http.StatusNoContent
+	}
+	return http.StatusOK
+}
+
+func refer(kind, name string) tree { return tree{"$ref": "#/components/" + kind + "/" + name} }
