@@ -7,11 +7,13 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
 func init() {
 	pages["types/after"] = page{show: showAfter, acts: map[string]act{"save": saveAfter, "check": stay, "try": tryAfter}}
+	searchItems.add(menuItem{order: 70, name: "Commands after each registration", address: "types/after", needs: access.ProtocolRead, keywords: "post-operations"})
 }
 
 // afterPage is the commands that run on each device after it registered.
@@ -103,17 +105,15 @@ func tryAfter(v *visit) (string, error) {
 	if name == "" {
 		return "", &fault{Status: http.StatusUnprocessableEntity, Message: "Name the device to try it on, by its endpoint."}
 	}
-	var found struct{ ManagedObject struct{ ID string } }
-	if err := v.get(platform.ExternalIDAddress(platform.Serial, name), nil, &found); err != nil {
-		if missing(err) {
-			err = &fault{Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”."}
-		}
+	device, err := v.api().DeviceID(v.Context(), name)
+	if missing(err) {
+		err = &fault{Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”."}
+	}
+	if err != nil {
 		return "", err
 	}
-	var made struct{ ID string }
-	if err := v.ask(http.MethodPost, platform.OperationsPath, map[string]any{
-		"deviceId": found.ManagedObject.ID, "description": "Trial of what runs after registration", "c8y_Command": map[string]string{"text": v.PostFormValue("text")},
-	}, &made); err != nil {
+	made, err := v.api().CreateOperation(v.Context(), device, client.Request{Command: v.PostFormValue("text"), Description: "Trial of what runs after registration"})
+	if err != nil {
 		return "", err
 	}
 	v.PostForm.Set("operation", made.ID)
@@ -122,19 +122,17 @@ func tryAfter(v *visit) (string, error) {
 
 // fate reads how far an operation is.
 func (v *visit) fate(id string) (*fate, error) {
-	var op struct {
-		DeviceID, DeviceName, Status, FailureReason string
-		Command                                     struct{ Result string } `json:"c8y_Command"`
-		Waiting                                     struct{ Text string }   `json:"dormouse_Waiting"`
-	}
-	if err := v.get(platform.OperationsPath+"/"+url.PathEscape(id), nil, &op); err != nil {
+	op, err := v.operation(id)
+	if err != nil {
 		return nil, err
 	}
 	f := &fate{State: fates[op.Status], Device: named{op.DeviceName, deviceAddress(op.DeviceID, "")}, Says: op.Command.Result}
 	if f.Says == "" {
-		f.Says = op.FailureReason + op.Waiting.Text
+		if f.Says = op.FailureReason; op.Waiting != nil {
+			f.Says += op.Waiting.Text
+		}
 	}
-	if op.Status == "PENDING" || op.Status == "EXECUTING" {
+	if !op.Ended() {
 		f.Address = Root + "types/after?operation=" + url.QueryEscape(id)
 	}
 	return f, nil

@@ -1,8 +1,6 @@
 package ui
 
 import (
-	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -20,6 +18,7 @@ func init() {
 	pages["devices/{id}/alarms"] = page{show: showAlarms, acts: map[string]act{
 		"ack": alarmTo("ACKNOWLEDGED"), "reopen": alarmTo("ACTIVE"), "clear": alarmTo("CLEARED"), "ackall": acknowledgeAll,
 	}}
+	deviceTabs.add(menuItem{order: 30, name: "Alarms", address: "alarms", needs: access.DataRead})
 }
 
 // perList is how many rows the lists of a device have at first.
@@ -62,26 +61,6 @@ type alarm struct {
 	Time, FirstOccurrenceTime, CreationTime time.Time
 	LastUpdated                             time.Time
 	ResourcePath                            string
-}
-
-// listed asks for a page of a list, and returns the cursor of the next one.
-func listed[T any](v *visit, path, name string, q url.Values) (list []T, cursor string, err error) {
-	var found struct{ Next string }
-	var items []json.RawMessage
-	raw := map[string]any{name: &items, "next": &found.Next}
-	if err := v.get(path, q, &members{raw}); err != nil {
-		return nil, "", err
-	}
-	list = make([]T, len(items))
-	for i, item := range items {
-		if err := json.Unmarshal(item, &loosely{&list[i]}); err != nil {
-			return nil, "", fmt.Errorf("ui: an item of %s: %w", path, err)
-		}
-	}
-	if next, err := url.Parse(found.Next); err == nil {
-		cursor = next.Query().Get("cursor")
-	}
-	return list, cursor, nil
 }
 
 // loaded is when the page was written that a stream keeps fresh: rows that came later are

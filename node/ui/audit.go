@@ -5,11 +5,16 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/ui/words"
 )
 
-func init() { pages["people/audit"] = page{show: showAudit} }
+func init() {
+	pages["people/audit"] = page{show: showAudit}
+	mainMenu.add(menuItem{order: 80, name: "Audit log", address: "people/audit", needs: access.AuditRead, icon: "clock", section: "audit"})
+	searchItems.add(menuItem{order: 100, name: "Who deleted a device", address: "people/audit?topic=deleted", needs: access.AuditRead, keywords: "removed audit history"})
+}
 
 // auditTopics are the tabs of the log, with the beginnings of their activities.
 var auditTopics = []struct{ id, name, activities string }{

@@ -17,6 +17,7 @@ import (
 func init() {
 	pages["bulk"] = page{show: showBulkList}
 	pages["bulk/{bulk}"] = page{show: showBulk, acts: map[string]act{"cancel": changing(cancelBulk), "retry": changing(retryBulk)}}
+	searchItems.add(menuItem{order: 90, name: "Bulk operations", address: "bulk", needs: access.OperationRead, keywords: "many jobs campaigns"})
 }
 
 func bulkAddress(id int64) string { return fmt.Sprint(Root, "bulk/", id) }

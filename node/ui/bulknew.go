@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -11,7 +12,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
-	"dormouse/node/backend"
 	"dormouse/node/ui/words"
 )
 
@@ -186,16 +186,18 @@ func bulkPrototype(v *visit) map[string]any {
 	return map[string]any{"c8y_Command": map[string]string{"text": strings.Join(commandLines(v.typed("text")), "\n")}}
 }
 
-func toBulkPage(a *answer) (string, error) {
+func toBulkPage(answer []byte) (string, error) {
 	var made platform.BulkOperation
-	err := a.into(&made)
+	err := json.Unmarshal(answer, &made)
 	return bulkAddress(made.ID), err
 }
 
 // packageOptions are the versions in the firmware repository.
 func (v *visit) packageOptions() (list []inputOption, err error) {
-	var repository backend.FirmwarePackages
-	err = v.get(backend.PackagesPath, nil, &repository)
+	repository, err := v.api().FirmwarePackages(v.Context(), "")
+	if err != nil {
+		return nil, err
+	}
 	for _, p := range repository.Packages {
 		for _, version := range p.Versions {
 			o := inputOption{Value: url.Values{"name": {p.Name}, "version": {version.Version}, "url": {version.URL}}.Encode(), Label: p.Name + " " + version.Version}
@@ -208,5 +210,5 @@ func (v *visit) packageOptions() (list []inputOption, err error) {
 			list = append(list, o)
 		}
 	}
-	return list, err
+	return list, nil
 }

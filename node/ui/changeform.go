@@ -55,7 +55,7 @@ type apiChange struct {
 	// next is the page to go on at; the default is the same one, with a note.
 	next string
 	// then, where it is set, reads the answer and decides in place of next.
-	then func(*answer) (string, error)
+	then func(answer []byte) (string, error)
 }
 
 // password is a member of a body that a command line does not show.
@@ -72,15 +72,11 @@ func changing(build func(*visit) (apiChange, error)) act {
 			v.command = c.curl(v)
 			return "", errStay
 		}
-		var header []string
-		if once := v.PostFormValue("once"); once != "" {
-			header = []string{"Idempotency-Key", "ui-" + once}
-		}
-		switch a, err := c.send(v, header...); {
+		switch answer, err := c.send(v, v.PostFormValue("once")); {
 		case err != nil:
 			return "", err
 		case c.then != nil:
-			return c.then(a)
+			return c.then(answer)
 		case c.next != "":
 			return c.next, nil
 		}
@@ -88,12 +84,23 @@ func changing(build func(*visit) (apiChange, error)) act {
 	}
 }
 
-func (c *apiChange) send(v *visit, header ...string) (*answer, error) {
+// send makes the request and returns the body of the answer. If once is not empty, the API
+// carries out a repetition of the request only once.
+func (c *apiChange) send(v *visit, once string) ([]byte, error) {
 	var body io.Reader
 	if c.body != nil {
 		body = strings.NewReader(readableJSON(c.body))
 	}
-	return v.call(c.method, c.path, "application/json", body, header...)
+	header := http.Header{}
+	if once != "" {
+		header.Set("Idempotency-Key", "ui-"+once)
+	}
+	response, err := v.api().Send(v.Context(), c.method, c.path, header, body)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	return io.ReadAll(response.Body)
 }
 
 func (v *visit) wantsCommand() bool { return v.PostForm.Has("as-command") }

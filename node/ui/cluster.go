@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/actors/access"
 	"dormouse/node/backend"
 	"dormouse/node/ui/words"
 )
@@ -17,6 +18,9 @@ import (
 func init() {
 	pages["cluster"] = page{show: showCluster}
 	pages["cluster/nodes/add"] = page{show: showAddNode}
+	mainMenu.add(menuItem{order: 90, name: "Cluster", address: "cluster", needs: access.PlatformAdmin, icon: "cluster", section: "cluster"})
+	searchItems.add(menuItem{order: 50, name: "Add a node", address: "cluster/nodes/add", needs: access.PlatformAdmin, keywords: "new join server"})
+	searchItems.add(menuItem{order: 60, name: "Drain, stop or remove a node", address: "cluster", needs: access.PlatformAdmin, keywords: "shards"})
 }
 
 // clusterPage answers whether all is served, and whether a node may be taken away.

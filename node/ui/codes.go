@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"dormouse/actors/command"
+	"dormouse/node/client"
 )
 
 // codes are the answers of devices by which they refuse, in words that say what they mean.
@@ -43,7 +44,7 @@ func meaningOf(code string, line *command.Line) string {
 
 // failureInWords is "4.04 Not Found. The device has no such resource." with the device's own
 // text, where it has one.
-func failureInWords(r *lineResult, line *command.Line) string {
+func failureInWords(r *client.LineResult, line *command.Line) string {
 	if r.Code == "" || !strings.HasPrefix(r.Error, r.Code) {
 		return sentence(r.Error)
 	}

@@ -17,6 +17,7 @@ func init() {
 	pages["devices/{id}/compare"] = page{show: showCompare, acts: map[string]act{
 		"sync": syncChosen, "refresh": refreshCompared, "back": takeBack, "profile": saveAsProfile, "forget": deleteProfile,
 	}}
+	deviceTabs.add(menuItem{order: 110, name: "Compare", address: "compare", needs: access.DataRead})
 }
 
 // comparePage shows a device beside a reference, or the references to choose from.
@@ -102,7 +103,7 @@ func (p *comparePage) operations(v *visit, device, name, refresh string) ([]oper
 	}
 	list, err := v.deviceOperations(device, maxCompareRows)
 	for i := range list {
-		if o := &list[i]; !o.ended() && refresh != "" && o.Command.Text == refresh {
+		if o := &list[i]; !o.Ended() && refresh != "" && o.Command.Text == refresh {
 			p.Reading = append(p.Reading, compareRead{name, tell(o, v.clock)})
 			break
 		}

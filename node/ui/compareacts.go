@@ -1,17 +1,15 @@
 package ui
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
 
-	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/client"
 )
 
 // syncChosen makes one operation for each chosen value. The form carries the commands, so the
@@ -33,9 +31,8 @@ func syncChosen(v *visit) (string, error) {
 
 // queueOnce makes an operation, unless the same form has made it already.
 func (v *visit) queueOnce(device, text string) error {
-	body, _ := json.Marshal(map[string]any{"deviceId": device, "c8y_Command": map[string]string{"text": text}}) // strings
-	key := fmt.Sprintf("ui-%x", sha256.Sum256(append([]byte(v.PostFormValue("once")), body...)))
-	_, err := v.call(http.MethodPost, platform.OperationsPath, "application/json", bytes.NewReader(body), "Idempotency-Key", key)
+	key := fmt.Sprintf("ui-%x", sha256.Sum256([]byte(v.PostFormValue("once")+"\n"+device+"\n"+text)))
+	_, err := v.api().CreateOperation(v.Context(), device, client.Request{Command: text, IdempotencyKey: key})
 	return err
 }
 

@@ -133,7 +133,7 @@ func compareRowOf(p *compare.Property, write *operation, c words.Clock) compareR
 	}
 	switch {
 	case write == nil:
-	case !write.ended():
+	case !write.Ended():
 		row.Fate, row.Waiting, row.Command = fateOf(write, 0, c), write.ID, ""
 	case write.Command.Text == p.Command, p.State == compare.Same && c.Now.Sub(write.Updated) < syncShownFor:
 		if row.Fate = fateOf(write, 0, c); row.Fate != nil && row.Differs && write.Status == "SUCCESSFUL" {

@@ -16,6 +16,8 @@ import (
 
 func init() {
 	pages["connector"] = page{show: showConnector, acts: map[string]act{"run": changing(askConnector), "cancel": changing(cancelAtConnector)}}
+	settingsTabs.add(menuItem{order: 30, name: "Connector device", address: "connector", needs: access.OperationRead})
+	searchItems.add(menuItem{order: 160, name: "Connector device", address: "connector", needs: access.OperationRead, keywords: "migrate invalidate cleanup"})
 }
 
 // connectorPage is the device that stands for the server in a tenant: its shell and its operations.
@@ -52,7 +54,7 @@ func showConnector(v *visit) (_ view, err error) {
 		p.Sentence = "Older operations of the connector device"
 	}
 	for i := range list {
-		if p.Rows = append(p.Rows, connectorRowOf(v, &list[i])); !list[i].ended() {
+		if p.Rows = append(p.Rows, connectorRowOf(v, &list[i])); !list[i].Ended() {
 			p.Sentence = "The connector device is at work"
 		}
 	}
@@ -65,7 +67,7 @@ func showConnector(v *visit) (_ view, err error) {
 func connectorRowOf(v *visit, o *operation) connectorRow {
 	r := connectorRow{
 		State: fates[o.Status], Text: clipped(o.Command.Text), Address: Root + "operations/" + o.ID, Made: v.clock.Moment(o.Created),
-		Says: clipText(cmp.Or(o.Failure, o.Command.Result), 300), Who: strings.TrimPrefix(o.Creator, v.by.Tenant+"/"),
+		Says: clipText(cmp.Or(o.FailureReason, o.Command.Result), 300), Who: strings.TrimPrefix(o.Creator, v.by.Tenant+"/"),
 	}
 	if _, err := connector.Parse(o.Command.Text); err != nil { // what is no command is a file
 		r.Address = Root + filesOf + o.ID
@@ -73,7 +75,7 @@ func connectorRowOf(v *visit, o *operation) connectorRow {
 	if o.Status == "EXECUTING" {
 		r.State.Word = "Runs"
 	}
-	if !o.ended() && v.can(access.OperationCreate) {
+	if !o.Ended() && v.can(access.OperationCreate) {
 		r.Cancel = v.form("cancel", "Cancel", "mini", hiddenInput("operation", o.ID))
 	}
 	return r

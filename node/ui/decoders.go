@@ -18,6 +18,7 @@ func init() {
 	pages["types/decoders/{name}"] = page{show: showDecoder, acts: map[string]act{
 		"change": changeDecoder, "remove": removeDecoder, "again": sendAgain, "try": tryDecoder,
 	}}
+	searchItems.add(menuItem{order: 80, name: "Decoders", address: "types/decoders", needs: access.ProtocolRead})
 }
 
 // decodersPage is the services that decode values.

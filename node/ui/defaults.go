@@ -18,11 +18,9 @@ import (
 func init() {
 	pages["settings"] = page{show: showDefaults}
 	pages["settings/defaults/{setting}"] = page{show: showDefault, acts: map[string]act{"save": changing(saveDefault)}}
-}
-
-var settingsTabs = []sectionTab{
-	{"Device defaults", "settings", access.TenantRead}, {"Retention", "settings/retention", access.TenantRead},
-	{"Connector device", "connector", access.OperationRead}, {"Your own", "me", 0},
+	mainMenu.add(menuItem{order: 100, name: "Settings", address: "settings", needs: access.TenantRead, icon: "settings", section: "settings"})
+	settingsTabs.add(menuItem{order: 10, name: "Device defaults", address: "settings", needs: access.TenantRead})
+	searchItems.add(menuItem{order: 140, name: "Device defaults", address: "settings", needs: access.TenantRead})
 }
 
 // fromTenant is the origin of a default that the tenant has set.

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"encoding/json"
 	"net/url"
 	"strings"
 	"time"
@@ -8,45 +9,16 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
-// device is the managed object of one, as the API shows it.
+// device is a device of the API, with the further fragments that pages show.
 type device struct {
-	ID, Name, Type string
-	Endpoint       string                                         `json:"lwm2mEndpoint"`
-	Created        time.Time                                      `json:"creationTime"`
-	Registration   registration                                   `json:"c8y_LwM2MRegistration"`
-	Hardware       struct{ Manufacturer, Model, Revision string } `json:"c8y_Hardware"`
-	Firmware       struct{ Name, Version string }                 `json:"c8y_Firmware"`
-	Alarms         map[string]int64                               `json:"c8y_ActiveAlarmsStatus"`
-	Position       *position                                      `json:"c8y_Position"`
-	AssetParents   parents
-	Availability   struct {
-		Status      string
-		LastMessage instant
-	} `json:"c8y_Availability"`
-	Connection struct{ Status string } `json:"c8y_Connection"`
-}
-
-// registration is what a device said of itself when it registered.
-type registration struct {
-	Registered, Suspended, QueueMode bool
-	Version                          string `json:"lwm2mVersion"`
-	Lifetime                         int64
-	Address, SecurityMode            string
-	NextContactExpected              time.Time
-	Objects                          []string
-	Observations                     []struct {
-		Paths     []string
-		Composite bool
-		Since     time.Time
-		Pending   bool
-	}
-}
-
-type parents struct {
-	References []struct{ ManagedObject struct{ ID, Name string } }
+	client.Device
+	Position     *position
+	AssetParents struct{ References []groupReference }
+	Availability struct{ LastMessage instant }
 }
 
 // deviceTop is the head of a device and its tabs: what every page of a device begins with.
@@ -74,18 +46,6 @@ type deviceTab struct {
 	Count, Means        string // what is new there
 }
 
-// deviceTabs are all; needs are what one must be allowed to.
-var deviceTabs = []struct {
-	name, part string
-	needs      access.Permissions
-}{
-	{"Objects", "", access.InventoryRead}, {"Measurements", "measurements", access.DataRead}, {"Alarms", "alarms", access.DataRead},
-	{"Events", "events", access.DataRead}, {"Operations", "operations", access.OperationRead}, {"Shell", "shell", access.OperationCreate},
-	{"Firmware", "firmware", access.InventoryRead | access.OperationRead},
-	{"Messages", "messages", access.DataRead}, {"Location", "location", access.InventoryRead}, {"Settings", "settings", access.InventoryRead},
-	{"Compare", "compare", access.DataRead},
-}
-
 // deviceHead reads what stands above the page of a device: tab is the last part of its
 // address, "" for its objects.
 func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
@@ -109,17 +69,17 @@ func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
 		top.Stands.Refused = v.refusedSince(d, r.LastContact)
 	}
 	for _, p := range d.AssetParents.References {
-		top.Groups = append(top.Groups, named{p.ManagedObject.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.ManagedObject.Name+`"`)})
+		top.Groups = append(top.Groups, named{p.Object.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
 	}
 	for _, t := range deviceTabs {
-		if !v.can(t.needs) || t.part == "location" && !d.has("6") {
+		if !v.can(t.needs) || t.address == "location" && !d.has("6") {
 			continue
 		}
-		shown := deviceTab{Name: t.name, Part: t.part, Address: deviceAddress(d.ID, t.part), Here: t.part == tab}
-		if t.part == "alarms" {
+		shown := deviceTab{Name: t.name, Part: t.address, Address: deviceAddress(d.ID, t.address), Here: t.address == tab}
+		if t.address == "alarms" {
 			shown.Count, shown.Means = openAlarms(d)
 		}
-		if t.part == "operations" && tab != "operations" && tab != "shell" { // those two show the results
+		if t.address == "operations" && tab != "operations" && tab != "shell" { // those two show the results
 			shown.Count, shown.Means = v.unreadResults(d.ID)
 		}
 		top.Tabs = append(top.Tabs, shown)
@@ -133,11 +93,14 @@ func (v *visit) device(id string) (*device, error) {
 		return nil, &fault{Status: 404, Message: "There is no device with the ID " + id + "."}
 	}
 	d := &device{}
-	if err := v.get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, d); err != nil {
+	if err := v.get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &d.Device); err != nil {
 		return nil, err
 	}
 	if d.Endpoint == "" {
 		return nil, &fault{Status: 404, Message: "“" + d.Name + "” is no device that speaks LwM2M."}
+	}
+	for name, field := range map[string]any{"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "c8y_Availability": &d.Availability} {
+		_ = json.Unmarshal(d.Members[name], field) // a fragment that is absent or malformed stays empty
 	}
 	return d, nil
 }

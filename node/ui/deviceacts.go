@@ -50,5 +50,5 @@ func showDeletion(v *visit) (view, error) {
 }
 
 func deleteDevice(v *visit) (string, error) {
-	return Root + "devices", v.ask(http.MethodDelete, platform.ObjectsPath+"/"+v.PathValue("id"), nil, nil)
+	return Root + "devices", v.api().DeleteDevice(v.Context(), v.PathValue("id"))
 }

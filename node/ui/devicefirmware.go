@@ -9,11 +9,12 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/client"
 )
 
 func init() {
 	pages["devices/{id}/firmware"] = page{show: showDeviceFirmware, acts: map[string]act{"start": startUpdate, "cancel": cancelUpdate}}
+	deviceTabs.add(menuItem{order: 70, name: "Firmware", address: "firmware", needs: access.InventoryRead | access.OperationRead})
 }
 
 // deviceFirmwarePage is the updates of a device, and the packages that fit it.
@@ -22,7 +23,7 @@ type deviceFirmwarePage struct {
 	Current  currentUpdate
 	History  []updateView
 	More     bool // older updates than those of History
-	Packages []backend.FirmwarePackage
+	Packages []client.FirmwarePackage
 	Chosen   string // ID of a version
 	NoObject bool   // it has registered without object 5
 
@@ -44,23 +45,23 @@ func showDeviceFirmware(v *visit) (view, error) {
 		return view{}, err
 	}
 	d := top.Device
-	var found struct{ Operations []updateOperation }
 	query := url.Values{"deviceId": {d.ID}, "fragmentType": {platform.FirmwareFragment}, "revert": {"true"}, "pageSize": {strconv.Itoa(maxUpdatesShown + 1)}}
-	if err := v.get(platform.OperationsPath, query, &found); err != nil {
+	updates, _, err := listed[updateOperation](v, platform.OperationsPath, platform.Operations, query)
+	if err != nil {
 		return view{}, err
 	}
 	p := deviceFirmwarePage{
-		Top: top, Current: currentUpdate{Runs: cmp.Or(d.Firmware.Version, d.Hardware.Revision)}, More: len(found.Operations) > maxUpdatesShown,
+		Top: top, Current: currentUpdate{Runs: cmp.Or(d.Firmware.Version, d.Hardware.Revision)}, More: len(updates) > maxUpdatesShown,
 		Chosen: v.PostForm.Get("version"), NoObject: len(d.Registration.Objects) > 0 && !d.has("5"),
 		CanStart: v.can(access.OperationCreate), CanAdd: v.can(mayAddPackages),
 	}
-	p.Current.Update, p.History = updateViews(found.Operations[:min(len(found.Operations), maxUpdatesShown)], v.clock)
+	p.Current.Update, p.History = updateViews(updates[:min(len(updates), maxUpdatesShown)], v.clock)
 	if partsOf(v.Request) == nil { // the form is not live
-		fitting, err := v.packagesFor(d.Type)
+		fitting, err := v.api().FirmwarePackages(v.Context(), d.Type)
 		if err != nil {
 			return view{}, err
 		}
-		p.Packages = slices.DeleteFunc(fitting.Packages, func(p backend.FirmwarePackage) bool { return len(p.Versions) == 0 })
+		p.Packages = slices.DeleteFunc(fitting.Packages, func(p client.FirmwarePackage) bool { return len(p.Versions) == 0 })
 	}
 	return view{template: "device-firmware", title: "Firmware of " + d.Name, section: "devices", data: p}, nil
 }
@@ -70,7 +71,7 @@ func startUpdate(v *visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	fitting, err := v.packagesFor(d.Type)
+	fitting, err := v.api().FirmwarePackages(v.Context(), d.Type)
 	if err != nil {
 		return "", err
 	}
@@ -83,7 +84,8 @@ func startUpdate(v *visit) (string, error) {
 				return "", &fault{Status: http.StatusConflict, Message: "This is a patch for " + version.Dependency + ", and the device runs " + cmp.Or(runs, "an unknown version") + "."}
 			}
 			update := platform.FirmwareUpdate{Name: p.Name, Version: version.Version, URL: version.URL, Force: v.PostForm.Has("force")}
-			return "", v.ask(http.MethodPost, platform.OperationsPath, map[string]any{"deviceId": d.ID, platform.FirmwareFragment: update}, nil)
+			_, err := v.api().CreateOperation(v.Context(), d.ID, client.Request{Firmware: &update})
+			return "", err
 		}
 	}
 	return "", &fault{Status: http.StatusUnprocessableEntity, Message: "That version is no longer in the repository, or does not fit this device. Choose another."}
@@ -91,6 +93,5 @@ func startUpdate(v *visit) (string, error) {
 
 // cancelUpdate names the operation: the one that runs by now may be another than was shown.
 func cancelUpdate(v *visit) (string, error) {
-	path := platform.OperationsPath + "/" + url.PathEscape(v.PostForm.Get("operation"))
-	return "", v.ask(http.MethodPut, path, map[string]string{"status": string(platform.Failed)}, nil)
+	return "", v.api().CancelOperation(v.Context(), v.PostForm.Get("operation"))
 }

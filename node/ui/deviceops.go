@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"net/url"
 	"strconv"
 
@@ -13,6 +12,7 @@ import (
 func init() {
 	pages["devices/{id}/operations"] = page{show: showDeviceOperations, acts: askingActs}
 	pages["operations/{operation}"] = page{show: showOneOperation, acts: map[string]act{"back": takeBack, "run": runAgain}}
+	deviceTabs.add(menuItem{order: 50, name: "Operations", address: "operations", needs: access.OperationRead})
 }
 
 // deviceOpsPage lists the queue of a device and the operations that have ended.
@@ -79,13 +79,8 @@ type oneOperationPage struct {
 	CanAsk bool
 }
 
-func (v *visit) oneOperation() (*operation, error) {
-	o := &operation{}
-	return o, v.get(platform.OperationsPath+"/"+url.PathEscape(v.PathValue("operation")), nil, &loosely{o})
-}
-
 func showOneOperation(v *visit) (view, error) {
-	o, err := v.oneOperation()
+	o, err := v.operation(v.PathValue("operation"))
 	if err != nil {
 		return view{}, err
 	}
@@ -93,7 +88,7 @@ func showOneOperation(v *visit) (view, error) {
 	if d, err := v.device(o.DeviceID); err == nil {
 		p.Device = named{d.Name, deviceAddress(d.ID, "")}
 	}
-	if o.ended() {
+	if o.Ended() {
 		p.Ended, p.Took = v.clock.Moment(o.Updated), words.Duration(o.Updated.Sub(o.Created))
 		if len(p.Lines) > 0 {
 			p.Again = o.textToRepeat()
@@ -107,18 +102,10 @@ func showOneOperation(v *visit) (view, error) {
 
 // runAgain queues the commands of an operation once more, and leads to the new operation.
 func runAgain(v *visit) (string, error) {
-	o, err := v.oneOperation()
+	o, err := v.operation(v.PathValue("operation"))
 	if err != nil {
 		return "", err
 	}
 	id, err := v.queueCommand(o.DeviceID, o.Command.Text)
 	return Root + "operations/" + id, err
-}
-
-// queueCommand makes an operation of a text of commands, and returns its ID.
-func (v *visit) queueCommand(device, text string) (string, error) {
-	var made struct{ ID string }
-	body := map[string]any{"deviceId": device, "c8y_Command": map[string]string{"text": text}}
-	err := v.ask(http.MethodPost, platform.OperationsPath, body, &made)
-	return made.ID, err
 }

@@ -14,6 +14,8 @@ import (
 
 func init() {
 	pages["devices"] = page{show: showDevices}
+	mainMenu.add(menuItem{order: 20, name: "Devices", address: "devices", needs: access.InventoryRead, icon: "devices", section: "devices", onPhone: true})
+	searchItems.add(menuItem{order: 40, name: "Silent devices", address: "devices?q=state:late,lost", needs: access.InventoryRead, keywords: "late lost offline missing"})
 }
 
 const (

@@ -15,6 +15,7 @@ import (
 
 func init() {
 	pages["devices/{id}/settings"] = page{show: showDeviceSettings, acts: map[string]act{"save": saveDeviceSettings, "bootstrap": askForBootstrap}}
+	deviceTabs.add(menuItem{order: 100, name: "Settings", address: "settings", needs: access.InventoryRead})
 }
 
 // deviceSettingsPage shows the fields of a registration in the groups of the wizard.

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/ui/words"
 )
 
 func init() {
 	pages["devices/{id}/events"] = page{show: showEvents}
+	deviceTabs.add(menuItem{order: 40, name: "Events", address: "events", needs: access.DataRead})
 }
 
 // eventsPage is what happened to a device, the newest first.

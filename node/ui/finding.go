@@ -2,10 +2,7 @@ package ui
 
 import (
 	"net/http"
-	"net/url"
 	"strings"
-
-	"dormouse/codec/platform"
 )
 
 func init() {
@@ -52,14 +49,11 @@ func (v *visit) deviceOf(endpoint string) (string, error) {
 	if endpoint == "" {
 		return "", nil
 	}
-	var name struct {
-		Object struct{ ID string } `json:"managedObject"`
-	}
-	err := v.get("/identity/externalIds/"+platform.Serial+"/"+url.PathEscape(endpoint), nil, &name)
+	id, err := v.api().DeviceID(v.Context(), endpoint)
 	if missing(err) {
 		return "", nil
 	}
-	return name.Object.ID, err
+	return id, err
 }
 
 // showEndpoint is for links out of other systems, which know the endpoint name alone.

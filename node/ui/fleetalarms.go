@@ -23,6 +23,7 @@ func init() {
 	pages["alarms/clear"] = page{show: askToClearAlarms, acts: map[string]act{
 		"confirm": afterTypedCount(changeFoundAlarms("CLEARED")),
 	}}
+	mainMenu.add(menuItem{order: 30, name: "Alarms", address: "alarms", needs: access.DataRead, icon: "alarm", section: "alarms", onPhone: true})
 }
 
 var severityOrder = []string{"CRITICAL", "MAJOR", "MINOR", "WARNING"}

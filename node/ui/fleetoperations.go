@@ -16,6 +16,7 @@ import (
 func init() {
 	pages["operations"] = page{show: showFleetOperations, acts: map[string]act{"back": takeBack, "sweep": switchSweep}}
 	pages["operations/takeback"] = page{show: askToTakeBack, acts: map[string]act{"confirm": afterTypedCount(takeBackAll)}}
+	mainMenu.add(menuItem{order: 40, name: "Operations", address: "operations", needs: access.InventoryRead | access.OperationRead, icon: "ops", section: "operations"})
 }
 
 // waitReason is why operations have not ended: the state of their devices.
@@ -243,9 +244,10 @@ func (p *fleetOperationsPage) followShownRows(v *visit) {
 		inList[p.Rows[i].ID] = true
 	}
 	for name := range live.shown {
-		var o operation
-		if id, is := strings.CutPrefix(name, "op-"); is && !inList[id] && v.get(platform.OperationsPath+"/"+id, nil, &loosely{&o}) == nil {
-			p.add(v, &o)
+		if id, is := strings.CutPrefix(name, "op-"); is && !inList[id] {
+			if o, err := v.operation(id); err == nil {
+				p.add(v, o)
+			}
 		}
 	}
 }

@@ -5,6 +5,7 @@ func init() {
 		return view{template: "keys", title: "Keys", section: "me"}, nil
 	}}
 	pages["parts"] = page{show: showParts}
+	searchItems.add(menuItem{order: 180, name: "Keys", address: "keys", keywords: "keyboard shortcuts"})
 }
 
 // partsPage is every part in every state, for those who build pages.

@@ -22,6 +22,7 @@ func init() {
 		// check changes nothing: the page says what the first lines are taken for.
 		"check": func(*visit) (string, error) { return "", errStay },
 	}}
+	searchItems.add(menuItem{order: 20, name: "Register a file of devices", address: "devices/import", needs: access.DeviceAdmin, keywords: "import upload csv"})
 }
 
 // importPage is the form for a file of devices.
@@ -104,9 +105,5 @@ func (v *visit) sendFile(parameters string, into any) error {
 	if v.PostFormValue("update") != "" {
 		parameters += "update=true&"
 	}
-	a, err := v.call(http.MethodPost, backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), form.FormDataContentType(), read)
-	if err != nil {
-		return err
-	}
-	return a.into(into)
+	return v.post(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), form.FormDataContentType(), read, into)
 }

@@ -1,12 +1,10 @@
 package ui
 
 import (
-	"net/url"
+	"encoding/json"
 	"strconv"
 	"strings"
-	"time"
 
-	"dormouse/codec/platform"
 	"dormouse/node/ui/words"
 )
 
@@ -39,37 +37,35 @@ type reason struct {
 	Count, Column, Says string
 }
 
-// importOperation is the operation that works a file off.
-type importOperation struct {
-	ID, Status, Creator, FailureReason string
-	CreationTime, LastUpdated          time.Time
-	Results                            []badLine `json:"dormouse_Results"`
-	Bulk                               *struct {
-		Progress, Bytes, Lines                      int64
-		Created, Duplicate, Deleted, Missing, Error int64
-		Updated, Differing                          int64
-		UnknownColumns                              []string
-		File, Results                               string
-	} `json:"dormouse_BulkRegistration"`
+// importProgress is the fragment dormouse_BulkRegistration of the operation that imports a file.
+type importProgress struct {
+	Progress, Bytes, Lines                      int64
+	Created, Duplicate, Deleted, Missing, Error int64
+	Updated, Differing                          int64
+	UnknownColumns                              []string
+	File, Results                               string
 }
 
 func showImported(v *visit) (view, error) {
 	id := v.PathValue("operation")
-	var op importOperation
-	if err := v.get(platform.OperationsPath+"/"+url.PathEscape(id), nil, &op); err != nil {
+	op, err := v.operation(id)
+	if err != nil {
 		return view{}, err
 	}
-	if op.Bulk == nil {
+	var progress *importProgress
+	var failed []badLine
+	_ = json.Unmarshal(op.Members["dormouse_BulkRegistration"], &progress) // it stays nil for other operations
+	_ = json.Unmarshal(op.Members["dormouse_Results"], &failed)            // absent if no line failed
+	if progress == nil {
 		return view{}, &fault{Status: 404, Message: "Operation " + id + " is not about a file of devices."}
 	}
-	p := importedOf(&op, v.clock)
+	p := importedOf(op, progress, failed, v.clock)
 	return view{template: "imported", title: p.Sentence, section: "devices", data: p}, nil
 }
 
 // importedOf puts it into words.
-func importedOf(op *importOperation, c words.Clock) importedPage {
-	b := op.Bulk
-	p := importedPage{ID: op.ID, When: c.Moment(op.CreationTime), Results: b.Results, Over: op.Status == "SUCCESSFUL" || op.Status == "FAILED", Unknown: strings.Join(b.UnknownColumns, ", ")}
+func importedOf(op *operation, b *importProgress, failed []badLine, c words.Clock) importedPage {
+	p := importedPage{ID: op.ID, When: c.Moment(op.Created), Results: b.Results, Over: op.Ended(), Unknown: strings.Join(b.UnknownColumns, ", ")}
 	name := b.File
 	if name == "" {
 		name = "The file"
@@ -106,8 +102,8 @@ func importedOf(op *importOperation, c words.Clock) importedPage {
 		p.Sentence = words.Number(b.Created) + " of " + lines + " registered"
 	}
 	if p.Over {
-		p.Below += ", took " + words.Duration(op.LastUpdated.Sub(op.CreationTime))
-		if len(op.Results) == 0 {
+		p.Below += ", took " + words.Duration(op.Updated.Sub(op.Created))
+		if len(failed) == 0 {
 			p.Failure = op.FailureReason
 		}
 	}
@@ -118,8 +114,8 @@ func importedOf(op *importOperation, c words.Clock) importedPage {
 		p.Differing = words.Count(b.Differing, "registered device")
 	}
 	p.Bar = barOf(b.Created+b.Updated, b.Duplicate, b.Error, b.Progress)
-	p.Reasons, p.Lines = reasonsOf(op.Results), op.Results
-	if n := int64(len(op.Results)); n < b.Error {
+	p.Reasons, p.Lines = reasonsOf(failed), failed
+	if n := int64(len(failed)); n < b.Error {
 		p.More = "The first " + words.Number(n) + " of " + words.Number(b.Error)
 	}
 	return p

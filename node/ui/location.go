@@ -16,6 +16,7 @@ import (
 
 func init() {
 	pages["devices/{id}/location"] = page{show: showLocation}
+	deviceTabs.add(menuItem{order: 90, name: "Location", address: "location", needs: access.InventoryRead})
 }
 
 // locationUpdate is the type of events that object 6 makes.

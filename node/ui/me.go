@@ -11,6 +11,8 @@ import (
 
 func init() {
 	pages["me"] = page{show: showMe, acts: map[string]act{"password": changePassword, "taste": keepTastes}}
+	settingsTabs.add(menuItem{order: 40, name: "Your own", address: "me"})
+	searchItems.add(menuItem{order: 170, name: "Your password and sessions", address: "me", keywords: "sign out logout theme time zone"})
 }
 
 // mePage is who is signed in, and how he wants the pages.

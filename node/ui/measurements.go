@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/words"
@@ -14,6 +15,7 @@ import (
 
 func init() {
 	pages["devices/{id}/measurements"] = page{show: showMeasurements}
+	deviceTabs.add(menuItem{order: 20, name: "Measurements", address: "measurements", needs: access.DataRead})
 }
 
 const (

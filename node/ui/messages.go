@@ -16,6 +16,7 @@ import (
 
 func init() {
 	pages["devices/{id}/messages"] = page{show: showMessages, acts: map[string]act{"record": recordMessages}}
+	deviceTabs.add(menuItem{order: 80, name: "Messages", address: "messages", needs: access.DataRead})
 }
 
 // messagesPage is the message log of a device, the newest exchange first.
@@ -132,10 +133,10 @@ func (p *messagesPage) open(v *visit, id string) error {
 		return err
 	}
 	p.Open = messageDetailOf(&log.Messages[0], v.clock)
-	var o operation // which may be deleted, or not for this visitor to see
-	if of := log.Messages[0].Operation; of != "" && v.get(platform.OperationsPath+"/"+of, nil, &o) == nil {
-		told := tell(&o, v.clock)
-		p.Open.Operation = &told
+	if id := log.Messages[0].Operation; id != "" {
+		if o, err := v.operation(id); err == nil { // it may be deleted, or hidden from this user
+			p.Open.Operation = new(tell(o, v.clock))
+		}
 	}
 	return nil
 }

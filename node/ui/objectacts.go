@@ -52,7 +52,7 @@ func submit(v *visit, text string) (string, error) {
 func runLine(v *visit) (string, error) { return submit(v, v.PostFormValue("line")) }
 
 func takeBack(v *visit) (string, error) {
-	return v.URL.RequestURI(), v.ask(http.MethodPut, platform.OperationsPath+"/"+v.PostFormValue("operation"), map[string]string{"status": "FAILED"}, nil)
+	return v.URL.RequestURI(), v.api().CancelOperation(v.Context(), v.PostFormValue("operation"))
 }
 
 func executeResource(v *visit) (string, error) {
@@ -192,12 +192,8 @@ func writeFile(v *visit, path lwm2m.Path, name string, file io.Reader) (string, 
 		return "", unfit("The file cannot be read: %v.", err)
 	}
 	_ = form.Close()
-	a, err := v.call(http.MethodPost, platform.BinariesPath, form.FormDataContentType(), &b)
-	if err != nil {
-		return "", err
-	}
 	var stored struct{ ID string }
-	if err := json.Unmarshal(a.body.Bytes(), &stored); err != nil {
+	if err := v.post(platform.BinariesPath, form.FormDataContentType(), &b, &stored); err != nil {
 		return "", err
 	}
 	return "writeb " + path.String() + " binary:" + stored.ID, nil

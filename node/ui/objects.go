@@ -19,6 +19,7 @@ func init() {
 	pages["devices/{id}"] = objects
 	pages["devices/{id}/o/{object}"] = objects
 	pages["devices/{id}/o/{object}/{instance}"] = objects
+	deviceTabs.add(menuItem{order: 10, name: "Objects", needs: access.InventoryRead})
 }
 
 // besideObjects is how many operations stand beside the objects.
@@ -139,12 +140,12 @@ func (v *visit) browse(device string, object int) (found browsed, err error) {
 func inOrder(list []operation) []operation {
 	slices.SortStableFunc(list, func(a, b operation) int {
 		switch {
-		case a.ended() != b.ended():
-			if b.ended() {
+		case a.Ended() != b.Ended():
+			if b.Ended() {
 				return -1
 			}
 			return 1
-		case a.ended():
+		case a.Ended():
 			return b.Updated.Compare(a.Updated)
 		}
 		return a.Created.Compare(b.Created)

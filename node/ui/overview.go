@@ -19,6 +19,7 @@ func init() {
 	pages["menu"] = page{show: func(*visit) (view, error) {
 		return view{template: "more-menu", title: "More", section: "menu"}, nil
 	}}
+	mainMenu.add(menuItem{order: 10, name: "Overview", needs: access.InventoryRead, icon: "overview", section: "overview", onPhone: true})
 }
 
 // overviewPage answers what is wrong today.

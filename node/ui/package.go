@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
-	"dormouse/node/backend"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -20,7 +20,7 @@ func init() {
 
 // packagePage is one package with its versions.
 type packagePage struct {
-	backend.FirmwarePackage
+	client.FirmwarePackage
 	Address                    string
 	Rollout                    string // the form for many devices; "": none
 	Rows                       []versionRow
@@ -29,7 +29,7 @@ type packagePage struct {
 }
 
 type versionRow struct {
-	backend.FirmwareVersion
+	client.FirmwareVersion
 	Added    words.Moment
 	Size     string
 	Source   string // of a version without a file
@@ -37,12 +37,8 @@ type versionRow struct {
 	UnderWay string
 }
 
-func (v *visit) firmwarePackage(id string) (p backend.FirmwarePackage, err error) {
-	return p, v.get(backend.PackagesPath+"/"+url.PathEscape(id), nil, &p)
-}
-
 func showPackage(v *visit) (view, error) {
-	one, err := v.firmwarePackage(v.PathValue("package"))
+	one, err := v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
 	if err != nil {
 		return view{}, err
 	}
@@ -51,7 +47,7 @@ func showPackage(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := packagePage{
-		FirmwarePackage: one, Address: packageAddress(one.ID), Running: runningOf(census, one.DeviceType),
+		FirmwarePackage: *one, Address: packageAddress(one.ID), Running: runningOf(census, one.DeviceType),
 		CanAdd: v.can(mayAddPackages), CanChange: v.can(access.InventoryWrite), CanLoad: v.can(access.BinaryRead),
 	}
 	if v.can(access.OperationCreate) && len(one.Versions) > 0 && census.Total > 0 {
@@ -95,7 +91,7 @@ func packageFields(form url.Values) map[string]any {
 }
 
 func changePackage(v *visit) (string, error) {
-	p, err := v.firmwarePackage(v.PathValue("package"))
+	p, err := v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
 	if err != nil {
 		return "", err
 	}
@@ -112,13 +108,13 @@ type packageDeletion struct {
 }
 
 func (v *visit) packageDeletion() (d packageDeletion, err error) {
-	p, err := v.firmwarePackage(v.PathValue("package"))
+	p, err := v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
 	if err != nil {
 		return d, err
 	}
 	d = packageDeletion{Package: named{p.Name, packageAddress(p.ID)}, Name: p.Name, What: "package", object: p.ID, then: Root + "firmware"}
 	if id := v.URL.Query().Get("version"); id != "" && id != p.ID {
-		p.Versions = slices.DeleteFunc(p.Versions, func(version backend.FirmwareVersion) bool { return version.ID != id })
+		p.Versions = slices.DeleteFunc(p.Versions, func(version client.FirmwareVersion) bool { return version.ID != id })
 		if len(p.Versions) == 0 {
 			return d, &fault{Status: http.StatusNotFound, Message: p.Name + " has no such version any more."}
 		}

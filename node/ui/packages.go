@@ -3,17 +3,20 @@ package ui
 import (
 	"cmp"
 	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
-func init() { pages["firmware"] = page{show: showPackages} }
+func init() {
+	pages["firmware"] = page{show: showPackages}
+	mainMenu.add(menuItem{order: 50, name: "Firmware", address: "firmware", needs: access.InventoryRead, icon: "firmware", section: "firmware", onPhone: true})
+}
 
 // packagesPage is the firmware repository, and which versions the devices run.
 type packagesPage struct {
@@ -25,7 +28,7 @@ type packagesPage struct {
 }
 
 type packageRow struct {
-	backend.FirmwarePackage
+	client.FirmwarePackage
 	Address string
 	Latest  string
 	Added   words.Moment
@@ -50,17 +53,8 @@ const mayAddPackages = access.InventoryWrite | access.BinaryWrite
 
 func packageAddress(id string) string { return Root + "firmware/packages/" + id }
 
-// packagesFor are those that fit a type of device, or for "" all.
-func (v *visit) packagesFor(deviceType string) (all backend.FirmwarePackages, err error) {
-	query := url.Values{}
-	if deviceType != "" {
-		query.Set("deviceType", deviceType)
-	}
-	return all, v.get(backend.PackagesPath, query, &all)
-}
-
 func showPackages(v *visit) (view, error) {
-	all, err := v.packagesFor("")
+	all, err := v.api().FirmwarePackages(v.Context(), "")
 	if err != nil {
 		return view{}, err
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/client"
 )
 
 func init() { pages["firmware/new"] = page{send: serveVersionForm} }
@@ -20,7 +20,7 @@ func init() { pages["firmware/new"] = page{send: serveVersionForm} }
 // versionForm adds a version, and its package where that is new.
 type versionForm struct {
 	Typed    url.Values
-	Packages []backend.FirmwarePackage
+	Packages []client.FirmwarePackage
 	Known    bool // the address names a package that exists
 }
 
@@ -32,7 +32,7 @@ func serveVersionForm(v *visit, w http.ResponseWriter) error {
 	if partsOf(v.Request) != nil {
 		return nil // nothing on the form is live
 	}
-	all, err := v.packagesFor("")
+	all, err := v.api().FirmwarePackages(v.Context(), "")
 	if err != nil {
 		return err
 	}
@@ -54,15 +54,15 @@ func serveVersionForm(v *visit, w http.ResponseWriter) error {
 	return nil
 }
 
-func packageNamed(all []backend.FirmwarePackage, name string) *backend.FirmwarePackage {
-	if i := slices.IndexFunc(all, func(p backend.FirmwarePackage) bool { return p.Name == name }); i >= 0 && name != "" {
+func packageNamed(all []client.FirmwarePackage, name string) *client.FirmwarePackage {
+	if i := slices.IndexFunc(all, func(p client.FirmwarePackage) bool { return p.Name == name }); i >= 0 && name != "" {
 		return &all[i]
 	}
 	return nil
 }
 
 // checkVersion says what is wrong with a new version of p, nil for a new package; "" for nothing.
-func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *backend.FirmwarePackage) string {
+func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *client.FirmwarePackage) string {
 	switch err := u.Check(); {
 	case u.Name == "" || u.Version == "":
 		return "A package needs a name and a version."
@@ -73,7 +73,7 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 	case err != nil:
 		return "The version cannot be added: " + err.Error() + "."
 	case p == nil:
-	case slices.ContainsFunc(p.Versions, func(v backend.FirmwareVersion) bool { return v.Version == u.Version }):
+	case slices.ContainsFunc(p.Versions, func(v client.FirmwareVersion) bool { return v.Version == u.Version }):
 		return u.Name + " has a version " + u.Version + " already. Delete that one first, or choose another version."
 	case deviceType != "" && deviceType != p.DeviceType:
 		return u.Name + " exists with another device type. Change it on the page of the package, or choose another name."
@@ -82,7 +82,7 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 }
 
 // addVersion makes the objects that the platform's clients make, and returns the ID of the package.
-func (v *visit) addVersion(all []backend.FirmwarePackage, file *multipart.Part) (id string, err error) {
+func (v *visit) addVersion(all []client.FirmwarePackage, file *multipart.Part) (id string, err error) {
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
 	u := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
 	known := packageNamed(all, u.Name)
@@ -111,7 +111,7 @@ func (v *visit) addVersion(all []backend.FirmwarePackage, file *multipart.Part) 
 		if err := v.ask(http.MethodPost, platform.ObjectsPath, object, &fresh); err != nil {
 			return "", err
 		}
-		known = &backend.FirmwarePackage{ID: fresh.ID}
+		known = &client.FirmwarePackage{ID: fresh.ID}
 	}
 	err = v.ask(http.MethodPost, platform.ObjectsPath, map[string]any{
 		"type": platform.VersionType, "c8y_Global": struct{}{}, platform.FirmwareFragment: map[string]string{"version": u.Version, "url": u.URL},

@@ -19,26 +19,9 @@ func init() {
 	}}
 	pages["people"], pages["people/users/{user}"] = users, user
 	pages["tenants/{tenant}/users"], pages["tenants/{tenant}/users/{user}"] = users, user
-}
-
-// sectionTab is a page of a section of the menu.
-type sectionTab struct {
-	name, address string
-	needs         access.Permissions
-}
-
-var peopleTabs = []sectionTab{
-	{"Users", "people", access.UserRead}, {"Tokens", "people/tokens", 0}, {"Tenants", "tenants", access.PlatformAdmin},
-}
-
-// sectionTabs are those that the visitor may open.
-func (v *visit) sectionTabs(all []sectionTab) (list []tab) {
-	for _, t := range all {
-		if v.can(t.needs) {
-			list = append(list, tab{Name: t.name, Address: Root + t.address, Here: v.URL.Path == Root+t.address})
-		}
-	}
-	return list
+	mainMenu.add(menuItem{order: 70, name: "People", address: "people", needs: access.UserRead, icon: "people", section: "people", gap: true})
+	peopleTabs.add(menuItem{order: 10, name: "Users", address: "people", needs: access.UserRead})
+	searchItems.add(menuItem{order: 110, name: "Users and roles", address: "people", needs: access.UserRead, keywords: "accounts rights permissions"})
 }
 
 // roleOptions are the roles from the least to the highest. Each includes those before it.

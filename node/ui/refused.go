@@ -6,11 +6,13 @@ import (
 	"regexp"
 	"strings"
 
+	"dormouse/actors/access"
 	"dormouse/node/backend"
 )
 
 func init() {
 	pages["devices/refused"] = page{show: showRefused}
+	searchItems.add(menuItem{order: 30, name: "Who knocked", address: "devices/refused", needs: access.InventoryRead, keywords: "refused rejected unknown wrong key"})
 }
 
 // maxKnocks bounds the rows of the page "Who knocked".

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"bytes"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
@@ -25,6 +24,7 @@ func init() {
 		"makeKey":          func(v *visit) (string, error) { return makeKey(v, "lwm2mPskKey") },
 		"makeBootstrapKey": func(v *visit) (string, error) { return makeKey(v, "bootstrapPskKey") },
 	}}
+	searchItems.add(menuItem{order: 10, name: "Register a device", address: "devices/new", needs: access.DeviceAdmin, keywords: "add new"})
 }
 
 // registerPage is the form for a new device.
@@ -243,16 +243,13 @@ func makeKey(v *visit, field string) (string, error) {
 
 // registerDevice leads to the page of the new device.
 func registerDevice(v *visit) (string, error) {
-	body, err := json.Marshal(registrationOf(v.PostFormValue, v.site.Devices(hostOf(v.Host)).CoAPS))
-	if err != nil {
-		return "", fmt.Errorf("ui: a registration: %w", err)
-	}
-	a, err := v.call(http.MethodPost, platform.RegistrationsPath, "application/json", bytes.NewReader(body), "Idempotency-Key", "ui-"+v.PostFormValue("once"))
+	request := apiChange{method: http.MethodPost, path: platform.RegistrationsPath, body: registrationOf(v.PostFormValue, v.site.Devices(hostOf(v.Host)).CoAPS)}
+	answer, err := request.send(v, v.PostFormValue("once"))
 	if err != nil {
 		return "", err
 	}
 	var made struct{ ID string }
-	if err := json.Unmarshal(a.body.Bytes(), &made); err != nil {
+	if err := json.Unmarshal(answer, &made); err != nil {
 		return "", fmt.Errorf("ui: the answer to a registration: %w", err)
 	}
 	return Root + "devices/" + made.ID, nil

@@ -15,6 +15,8 @@ import (
 
 func init() {
 	pages["settings/retention"] = page{show: showRetention, acts: map[string]act{"save": changing(saveRetention), "remove": changing(removeRetention)}}
+	settingsTabs.add(menuItem{order: 20, name: "Retention", address: "settings/retention", needs: access.TenantRead})
+	searchItems.add(menuItem{order: 150, name: "Retention", address: "settings/retention", needs: access.TenantRead, keywords: "keep data days"})
 }
 
 var retainedData = []inputOption{

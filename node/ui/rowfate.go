@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -94,7 +95,7 @@ func fateOf(o *operation, line int, c words.Clock) *shownFate {
 		if o.takenBack() {
 			return nil
 		}
-		f.Says.Before = sentence(o.Failure)
+		f.Says.Before = sentence(o.FailureReason)
 	default:
 		return nil
 	}
@@ -133,7 +134,7 @@ func willBe(what string, w *platform.Waiting, c words.Clock) phrase {
 }
 
 // shortFailure is "4.04: the device has no such resource".
-func shortFailure(r *lineResult, l *command.Line) string {
+func shortFailure(r *client.LineResult, l *command.Line) string {
 	means := meaningOf(r.Code, l)
 	if r.Code == "" || means == "" {
 		return r.Error

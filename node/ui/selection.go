@@ -143,7 +143,7 @@ func (v *visit) sendAll(requests []apiChange) error {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if _, err := r.send(v); err != nil && (r.method != http.MethodDelete || !missing(err)) {
+			if _, err := r.send(v, ""); err != nil && (r.method != http.MethodDelete || !missing(err)) {
 				return err
 			}
 			done.Add(1)

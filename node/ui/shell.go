@@ -12,6 +12,7 @@ import (
 
 func init() {
 	pages["devices/{id}/shell"] = page{show: showShell, acts: joined(askingActs, map[string]act{"enter": enterCommand})}
+	deviceTabs.add(menuItem{order: 60, name: "Shell", address: "shell", needs: access.OperationCreate})
 }
 
 // The shell shows so many operations, lines of each, and characters of a line or its result.

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -69,10 +70,10 @@ func TestShellErrorPointsAtItsPlace(t *testing.T) {
 }
 
 func TestEachLineHasItsOwnResult(t *testing.T) {
-	o := operation{Results: []lineResult{
+	o := operation{client.Operation{Results: []client.LineResult{
 		{Code: "2.05", Values: []byte(`{"/1/0/1":60}`)}, {Code: "2.04"}, {Code: "2.05", Values: []byte(`{"/1/0/1":90}`)},
 		{Code: "2.05", Values: []byte(`{"/3/0/9":{"pmin":"5"}}`)},
-	}}
+	}}}
 	o.Command.Text = "read /1/0/1\nwrite /1/0/1 90\nread /1/0/1\ndiscover /3/0/9"
 	o.Command.Result = "/1/0/1 Lifetime: 60\n2.04 Changed\n/1/0/1 Lifetime: 90\n</3/0/9>;pmin=5"
 	for i, want := range []string{"/1/0/1 Lifetime: 60", "2.04 Changed", "/1/0/1 Lifetime: 90", `/3/0/9 {"pmin":"5"}`} {
@@ -83,8 +84,8 @@ func TestEachLineHasItsOwnResult(t *testing.T) {
 }
 
 func TestAnUpdateTellsItsProgress(t *testing.T) {
-	o := operation{Status: "EXECUTING", Update: &platform.FirmwareStatus{Text: "Installing."}}
-	o.Package.Name, o.Package.Version = "meter", "2.0"
+	o := operation{client.Operation{Status: "EXECUTING", FirmwareStatus: &platform.FirmwareStatus{Text: "Installing."}}}
+	o.Firmware.Name, o.Firmware.Version = "meter", "2.0"
 	if told := tell(&o, words.Clock{}); told.Text != "firmware meter 2.0" || told.Says.Before != "Installing." || told.Back {
 		t.Errorf("%+v", told)
 	}

@@ -163,7 +163,7 @@ func (p *parts) look(ctx context.Context, r *http.Request, address string) error
 	if again.URL, err = url.ParseRequestURI(address); err != nil {
 		return fmt.Errorf("ui: the page of a stream: %w", err)
 	}
-	p.site.mux.ServeHTTP(&answer{header: http.Header{}}, again)
+	p.site.mux.ServeHTTP(&responseBuffer{header: http.Header{}}, again)
 	return nil
 }
 

@@ -89,9 +89,5 @@ func (v *visit) uploadBinary(name string, content io.Reader, into any) error {
 	if err := form.Close(); err != nil {
 		return err
 	}
-	a, err := v.call(http.MethodPost, platform.BinariesPath, form.FormDataContentType(), io.MultiReader(io.LimitReader(&frame, head), content, &frame))
-	if err != nil {
-		return err
-	}
-	return a.into(into)
+	return v.post(platform.BinariesPath, form.FormDataContentType(), io.MultiReader(io.LimitReader(&frame, head), content, &frame), into)
 }

@@ -21,6 +21,8 @@ func init() {
 	pages["tenants/{tenant}"] = page{show: showTenant, acts: map[string]act{
 		"save": changing(saveTenant), "status": changing(setTenantStatus), "delete": changing(deleteTenant),
 	}}
+	peopleTabs.add(menuItem{order: 30, name: "Tenants", address: "tenants", needs: access.PlatformAdmin})
+	searchItems.add(menuItem{order: 130, name: "Tenants", address: "tenants", needs: access.PlatformAdmin, keywords: "quotas limits"})
 }
 
 func tenantAddress(id string) string { return Root + "tenants/" + url.PathEscape(id) }

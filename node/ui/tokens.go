@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,6 +15,8 @@ import (
 
 func init() {
 	pages["people/tokens"] = page{show: showTokens, acts: map[string]act{"add": changing(addToken), "revoke": changing(revokeToken)}}
+	peopleTabs.add(menuItem{order: 20, name: "Tokens", address: "people/tokens"})
+	searchItems.add(menuItem{order: 120, name: "Tokens", address: "people/tokens", keywords: "api keys"})
 }
 
 const (
@@ -95,9 +98,9 @@ func addToken(v *visit) (c apiChange, err error) {
 	return apiChange{
 		method: http.MethodPost, path: tokensPath,
 		body: map[string]any{"label": v.typed("label"), "permissions": role.Permissions().Names(), "expires": expires},
-		then: func(a *answer) (string, error) { // no redirect: the text must not get into an address
+		then: func(answer []byte) (string, error) { // no redirect: the text must not get into an address
 			var made struct{ Token string }
-			err := a.into(&made)
+			err := json.Unmarshal(answer, &made)
 			v.secret, v.PostForm = made.Token, url.Values{}
 			return "", cmp.Or(err, errStay)
 		},

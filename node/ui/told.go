@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -49,8 +50,8 @@ type toldLine struct {
 // tell puts an operation into words.
 func tell(o *operation, c words.Clock) toldOperation {
 	t := toldOperation{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: fates[o.fate()], Made: c.Moment(o.Created), By: personOf(o.Creator)}
-	if t.Text == "" && o.Package.Version != "" {
-		t.Text = "firmware " + o.Package.Name + " " + o.Package.Version
+	if t.Text == "" && o.Firmware.Version != "" {
+		t.Text = "firmware " + o.Firmware.Name + " " + o.Firmware.Version
 	}
 	if t.Text == "" {
 		t.Text = cmp.Or(o.Description, "(no command)")
@@ -73,7 +74,7 @@ func tell(o *operation, c words.Clock) toldOperation {
 			t.State.Icon, t.State.Kind, t.State.Word = "s-left", "idle", "Taken back"
 		}
 	}
-	if u := o.Update; u != nil && !o.takenBack() { // an update has its own progress, and a point of no return
+	if u := o.FirmwareStatus; u != nil && !o.takenBack() { // an update has its own progress, and a point of no return
 		t.Says, t.More, t.Back = phrase{Before: strings.TrimSpace(u.Text + " " + u.Waiting)}, "", t.Back && u.Cancellable
 	}
 	t.Lines = toldLines(o)
@@ -149,7 +150,7 @@ func answerOf(o *operation) string {
 	text := "Done"
 	count, one := 0, ""
 	for i := range o.Results {
-		for _, raw := range o.Results[i].values() {
+		for _, raw := range resultValues(&o.Results[i]) {
 			count++
 			one = plain(raw)
 		}
@@ -184,7 +185,7 @@ func whyFailed(o *operation) string {
 			}
 		}
 	}
-	return sentence(o.Failure)
+	return sentence(o.FailureReason)
 }
 
 // toldLines are the results of an operation, one by one.
@@ -208,13 +209,13 @@ func toldLines(o *operation) (list []toldLine) {
 
 // resultText is what a line answered. The text of an operation has all lines together: of
 // one alone it is that; else the values say it.
-func resultText(r *lineResult, shown []string, lines int) string {
+func resultText(r *client.LineResult, shown []string, lines int) string {
 	if lines == 1 {
 		return strings.Join(shown, "\n")
 	}
 	// The same path may be read twice, so only names are taken from the text.
 	var out []string
-	values := r.values()
+	values := resultValues(r)
 	for _, line := range shown {
 		label, _, _ := strings.Cut(line, ": ")
 		first, _, _ := strings.Cut(label, " ")

@@ -70,19 +70,13 @@ func (v *visit) try(t *shownType, resource int, m *valueMap, fields url.Values) 
 		}
 		tried.Devices = asked.Devices
 	}
-	b, err := json.Marshal(asked)
-	if err != nil {
-		return tried, err
-	}
-	a, err := v.call(http.MethodPost, t.path(resource)+"/trial?version="+url.QueryEscape(t.Version), "application/json", strings.NewReader(string(b)))
 	var said struct {
 		Values []triedValue
 		Faults []struct{ Member, Text string }
 	}
-	if a != nil {
-		if broken := json.Unmarshal(a.body.Bytes(), &said); broken != nil && err == nil {
-			return tried, broken
-		}
+	err := v.ask(http.MethodPost, t.path(resource)+"/trial?version="+url.QueryEscape(t.Version), asked, &said)
+	if err != nil {
+		_ = json.Unmarshal([]byte(faultOf(err).Body), &said) // a refusal may list the faults
 	}
 	for _, f := range said.Faults {
 		tried.Cannot = append(tried.Cannot, memberInWords(f.Member)+f.Text)

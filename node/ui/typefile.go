@@ -83,12 +83,11 @@ func createTypes(v *visit) (string, error) {
 	if v.PostFormValue("replace") != "" {
 		path += "?replace=true"
 	}
-	a, err := v.call(http.MethodPost, path, "application/xml", bytes.NewReader(b))
-	if err != nil {
+	var stored struct{ DeviceProtocols []plannedObject }
+	if err := ignoreWrongTypes(v.post(path, "application/xml", bytes.NewReader(b), &stored)); err != nil {
 		return "", err
 	}
-	var stored struct{ DeviceProtocols []plannedObject }
-	if err := json.Unmarshal(a.body.Bytes(), &stored); err == nil && len(stored.DeviceProtocols) == 1 {
+	if len(stored.DeviceProtocols) == 1 {
 		o := stored.DeviceProtocols[0]
 		return typeAddress(o.ObjectID, o.Version), nil
 	}
@@ -102,12 +101,12 @@ func (v *visit) lookedAt() (*lookedAt, error) {
 		return nil, err
 	}
 	file := &lookedAt{Name: v.PostFormValue("name"), Packed: v.PostFormValue("packed")}
-	a, err := v.call(http.MethodPost, backend.ProtocolsPath+"?dryRun=true", "application/xml", bytes.NewReader(b))
 	var said struct {
 		DeviceProtocols []plannedObject
 		Remarks, Faults []noteRow
 	}
-	if a == nil || json.Unmarshal(a.body.Bytes(), &said) != nil || err != nil && len(said.Faults) == 0 {
+	err = v.post(backend.ProtocolsPath+"?dryRun=true", "application/xml", bytes.NewReader(b), &said)
+	if err != nil && (json.Unmarshal([]byte(faultOf(err).Body), &said) != nil || len(said.Faults) == 0) {
 		return nil, err
 	}
 	file.Faults, file.Remarks = said.Faults, said.Remarks

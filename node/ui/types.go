@@ -13,6 +13,7 @@ import (
 
 func init() {
 	pages["types"] = page{show: showTypes, acts: map[string]act{"look": lookAtFile, "create": createTypes}, upload: 2 * model.MaxDDFBytes}
+	mainMenu.add(menuItem{order: 60, name: "Device types", address: "types", needs: access.ProtocolRead, icon: "types", section: "types", gap: true})
 }
 
 // typesPerPage is how many types a page of the list has.

@@ -46,7 +46,7 @@ func (v *visit) lastSeen(device string) int64 {
 func (v *visit) markSeen(device string, shown []operation) string {
 	newest := v.lastSeen(device)
 	for i := range shown {
-		if shown[i].ended() {
+		if shown[i].Ended() {
 			newest = max(newest, shown[i].Updated.UnixMilli())
 		}
 	}
@@ -62,7 +62,7 @@ func (v *visit) markSeen(device string, shown []operation) string {
 
 // unread reports a result that came after seen. An operation that was taken back has none.
 func (o *operation) unread(seen int64) bool {
-	return o.ended() && !o.takenBack() && o.Updated.UnixMilli() > seen
+	return o.Ended() && !o.takenBack() && o.Updated.UnixMilli() > seen
 }
 
 // unreadResults is the count on the tab Operations. A page does without it where the

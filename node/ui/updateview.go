@@ -12,10 +12,11 @@ import (
 )
 
 // updateOperation is an operation that updates firmware.
-type updateOperation struct {
-	operation
-	Package  platform.FirmwareUpdate `json:"c8y_Firmware"`
-	Progress platform.FirmwareStatus `json:"dormouse_Firmware"`
+type updateOperation struct{ operation }
+
+// progress returns how far the update is. It is empty before the update has begun.
+func (o *updateOperation) progress() *platform.FirmwareStatus {
+	return cmp.Or(o.FirmwareStatus, &platform.FirmwareStatus{})
 }
 
 // updateView is an update in ready words.
@@ -59,7 +60,7 @@ var (
 func updateViews(all []updateOperation, clock words.Clock) (current *updateView, others []updateView) {
 	at := 0
 	for i := range all {
-		if others = append(others, all[i].view(clock)); !all[i].ended() {
+		if others = append(others, all[i].view(clock)); !all[i].Ended() {
 			at = i
 		}
 	}
@@ -71,10 +72,10 @@ func updateViews(all []updateOperation, clock words.Clock) (current *updateView,
 }
 
 func (o *updateOperation) state() state {
-	switch s := &o.Progress; {
+	switch s := o.progress(); {
 	case s.State == "CANCELLED" || o.takenBack():
 		return updateCancelled
-	case o.ended():
+	case o.Ended():
 		return fates[o.Status]
 	case s.Late:
 		return updateLate
@@ -85,11 +86,11 @@ func (o *updateOperation) state() state {
 }
 
 func (o *updateOperation) view(clock words.Clock) updateView {
-	s := &o.Progress
+	s := o.progress()
 	u := updateView{
-		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Package.Name+" "+o.Package.Version), withoutSecrets(o.Package.URL)), By: o.Creator,
-		State: o.state(), Began: clock.Moment(o.Created), Text: withLocalTimes(cmp.Or(s.Text, o.Failure), clock), Advice: s.Advice, Phases: o.phases(clock),
-		Cancellable: !o.ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waits(), clock),
+		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version), withoutSecrets(o.Firmware.URL)), By: o.Creator,
+		State: o.state(), Began: clock.Moment(o.Created), Text: withLocalTimes(cmp.Or(s.Text, o.FailureReason), clock), Advice: s.Advice, Phases: o.phases(clock),
+		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waits(), clock),
 	}
 	switch s.Delivery {
 	case "":
@@ -104,7 +105,7 @@ func (o *updateOperation) view(clock words.Clock) updateView {
 	if s.BytesPerSecond >= 1 {
 		u.Rate = words.Bytes(int64(s.BytesPerSecond)) + "/s"
 	}
-	if !o.ended() {
+	if !o.Ended() {
 		u.Ends = clock.Moment(s.EstimatedEnd.Round(time.Minute))
 	}
 	return u
@@ -112,10 +113,10 @@ func (o *updateOperation) view(clock words.Clock) updateView {
 
 // waits says why nothing happens now.
 func (o *updateOperation) waits() string {
-	if o.Progress.State == "" && o.Waiting != nil {
+	if o.progress().State == "" && o.Waiting != nil {
 		return o.Waiting.Text
 	}
-	return o.Progress.Waiting
+	return o.progress().Waiting
 }
 
 var timeInSentence = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d UTC`)
@@ -132,13 +133,13 @@ func withLocalTimes(sentence string, clock words.Clock) string {
 }
 
 func (o *updateOperation) phases(clock words.Clock) []phaseView {
-	begun, list := o.Progress.Phases, make([]phaseView, len(updatePhases))
-	here := max(0, slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.Progress.Phase) }))
+	begun, list := o.progress().Phases, make([]phaseView, len(updatePhases))
+	here := max(0, slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.progress().Phase) }))
 	for i, name := range updatePhases {
 		p := phaseView{Name: name, State: phaseNotBegun, Here: i == here}
 		k := slices.IndexFunc(begun, func(b platform.FirmwarePhase) bool { return strings.EqualFold(b.Name, name) })
 		if k >= 0 && i <= here {
-			end := o.Progress.Ended
+			end := o.progress().Ended
 			if i < here && k+1 < len(begun) {
 				end = begun[k+1].Began
 			}

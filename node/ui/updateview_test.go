@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -38,7 +38,7 @@ func TestUpdateView(t *testing.T) {
 }
 
 func TestCheckVersion(t *testing.T) {
-	known := &backend.FirmwarePackage{DeviceType: "meter", Versions: []backend.FirmwareVersion{{Version: "1.1"}}}
+	known := &client.FirmwarePackage{DeviceType: "meter", Versions: []client.FirmwareVersion{{Version: "1.1"}}}
 	for _, c := range []struct {
 		version, url, deviceType string
 		file                     bool

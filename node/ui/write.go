@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/node/ui/words"
 )
 
@@ -92,40 +91,6 @@ type inPart struct {
 	Of any
 }
 
-// entry is one of the menu.
-type entry struct {
-	Name, Icon, Address string
-	Here                bool
-	Low                 bool // on the phone, under the thumb
-	Gap                 bool
-}
-
-// menu are the sections that somebody may see.
-func menu(v *visit, here string) (list []entry) {
-	for _, e := range []struct {
-		entry
-		section string
-		needs   access.Permissions
-	}{
-		{entry{Name: "Overview", Icon: "overview", Address: Root, Low: true}, "overview", access.InventoryRead},
-		{entry{Name: "Devices", Icon: "devices", Address: Root + "devices", Low: true}, "devices", access.InventoryRead},
-		{entry{Name: "Alarms", Icon: "alarm", Address: Root + "alarms", Low: true}, "alarms", access.DataRead},
-		{entry{Name: "Operations", Icon: "ops", Address: Root + "operations"}, "operations", access.InventoryRead | access.OperationRead},
-		{entry{Name: "Firmware", Icon: "firmware", Address: Root + "firmware", Low: true}, "firmware", access.InventoryRead},
-		{entry{Name: "Device types", Icon: "types", Address: Root + "types", Gap: true}, "types", access.ProtocolRead},
-		{entry{Name: "People", Icon: "people", Address: Root + "people", Gap: true}, "people", access.UserRead},
-		{entry{Name: "Audit log", Icon: "clock", Address: Root + "people/audit"}, "audit", access.AuditRead},
-		{entry{Name: "Cluster", Icon: "cluster", Address: Root + "cluster"}, "cluster", access.PlatformAdmin},
-		{entry{Name: "Settings", Icon: "settings", Address: Root + "settings"}, "settings", access.TenantRead},
-	} {
-		if v.by != nil && v.can(e.needs) {
-			e.entry.Here = e.section == here
-			list = append(list, e.entry)
-		}
-	}
-	return list
-}
-
 // write sends a page.
 func (s *site) write(w http.ResponseWriter, v *visit, shown view) {
 	tastes := tastesOf(v.Request)
@@ -157,8 +122,8 @@ func (s *site) write(w http.ResponseWriter, v *visit, shown view) {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Length", strconv.Itoa(b.Len()))
 	h.Set("Vary", "HX-Request")
-	if v.fault != nil && v.fault.Retry != "" {
-		h.Set("Retry-After", v.fault.Retry)
+	if v.fault != nil && v.fault.RetryAfter > 0 {
+		h.Set("Retry-After", strconv.Itoa(int(v.fault.RetryAfter.Seconds())))
 	}
 	w.WriteHeader(status)
 	if v.Method != http.MethodHead {

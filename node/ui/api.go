@@ -1,0 +1,134 @@
+package ui
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/client"
+)
+
+// A fault is an error that a page shows to the user. It comes from the API or from the page itself.
+type fault = client.Error
+
+// faultOf converts any error into one with an HTTP status and a message for the user.
+func faultOf(err error) *fault {
+	if f, ok := errors.AsType[*fault](err); ok {
+		return f
+	}
+	judged, message := backend.Judge(err)
+	seconds, _ := strconv.Atoi(judged.Retry)
+	return &fault{Status: judged.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
+}
+
+// missing reports whether err has the status 404.
+func missing(err error) bool { return client.StatusCode(err) == http.StatusNotFound }
+
+// api returns a client that calls the API inside the process. Its calls need v.Context(), which
+// carries the signed-in user.
+func (v *visit) api() *client.Client {
+	c, err := client.New(client.Config{URL: "http://in-process", Transport: inProcessTransport{v.site.API, v.Request}})
+	if err != nil {
+		panic(err) // the URL is valid
+	}
+	return c
+}
+
+// get decodes the API's answer to a GET into result, which may be nil.
+func (v *visit) get(path string, query url.Values, result any) error {
+	return ignoreWrongTypes(v.api().Get(v.Context(), path, query, result))
+}
+
+// ask sends body to the API as JSON, and decodes the answer into result. Either may be nil.
+func (v *visit) ask(method, path string, body, result any) error {
+	return ignoreWrongTypes(v.api().Do(v.Context(), method, path, body, result))
+}
+
+// post streams a body of the given content type to the API, and decodes the answer into result.
+func (v *visit) post(path, contentType string, body io.Reader, result any) error {
+	response, err := v.api().Send(v.Context(), http.MethodPost, path, http.Header{"Content-Type": {contentType}}, body)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if err := json.NewDecoder(response.Body).Decode(result); err != nil {
+		return fmt.Errorf("ui: the answer to POST %s: %w", path, err)
+	}
+	return nil
+}
+
+// listed reads one page of a list from the API. The cursor leads to the next page, and is "" on
+// the last one.
+func listed[T any](v *visit, path, member string, query url.Values) (items []T, cursor string, err error) {
+	page, err := client.GetPage[json.RawMessage](v.Context(), v.api(), path, member, query)
+	if err != nil {
+		return nil, "", err
+	}
+	items = make([]T, len(page.Items))
+	for i, item := range page.Items {
+		if err := ignoreWrongTypes(json.Unmarshal(item, &items[i])); err != nil {
+			return nil, "", fmt.Errorf("ui: an item of %s: %w", path, err)
+		}
+	}
+	return items, page.Next.Get("cursor"), nil
+}
+
+// ignoreWrongTypes drops the error about a JSON member of an unexpected type; encoding/json has
+// decoded the other members by then. Users can store anything in a fragment such as c8y_Hardware,
+// and that must not break a page.
+func ignoreWrongTypes(err error) error {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
+		return nil
+	}
+	return err
+}
+
+// inProcessTransport hands requests directly to the API's handler. They appear to come over the
+// browser's connection, so links and audit entries get the right addresses.
+type inProcessTransport struct {
+	api     http.Handler
+	browser *http.Request
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t inProcessTransport) RoundTrip(sent *http.Request) (*http.Response, error) {
+	r := sent.Clone(sent.Context())
+	r.URL.Scheme, r.URL.Host, r.RequestURI = "", "", r.URL.RequestURI()
+	r.Host, r.RemoteAddr, r.TLS = t.browser.Host, t.browser.RemoteAddr, t.browser.TLS
+	w := &responseBuffer{header: http.Header{}, status: http.StatusOK}
+	t.api.ServeHTTP(w, r)
+	if sent.Body != nil {
+		sent.Body.Close()
+	}
+	return &http.Response{StatusCode: w.status, Header: w.header, Body: io.NopCloser(&w.body)}, nil
+}
+
+// responseBuffer is an http.ResponseWriter that keeps the response in memory.
+type responseBuffer struct {
+	header http.Header
+	status int
+	body   bytes.Buffer
+}
+
+func (w *responseBuffer) Header() http.Header         { return w.header }
+func (w *responseBuffer) Write(b []byte) (int, error) { return w.body.Write(b) }
+func (w *responseBuffer) WriteHeader(status int)      { w.status = status }
+
+// instant is a time in an answer of the API, which writes "" for none.
+type instant struct{ time.Time }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (i *instant) UnmarshalJSON(b []byte) error {
+	if string(b) == `""` {
+		i.Time = time.Time{}
+		return nil
+	}
+	return i.Time.UnmarshalJSON(b)
+}

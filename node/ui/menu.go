@@ -1,0 +1,67 @@
+package ui
+
+import (
+	"slices"
+
+	"dormouse/actors/access"
+)
+
+// A menuItem offers a page in a menu. The file that declares the page adds the item in its init.
+type menuItem struct {
+	order   int // lower ones come first
+	name    string
+	address string             // below Root; for a tab of a device, below the device's page
+	needs   access.Permissions // the item is hidden from users who lack these
+
+	// These are for the main menu.
+	icon    string // of static/icons.svg
+	section string // the item is highlighted on views of this section
+	onPhone bool   // the bar at the bottom of a phone has it
+	gap     bool   // it begins a new group
+
+	keywords string // for searchItems: further words that find the page
+}
+
+// menuItems is a menu, sorted by order.
+type menuItems []menuItem
+
+var (
+	mainMenu     menuItems
+	searchItems  menuItems // pages that the search field finds, besides those of the main menu
+	deviceTabs   menuItems
+	settingsTabs menuItems
+	peopleTabs   menuItems
+)
+
+func (m *menuItems) add(item menuItem) {
+	*m = append(*m, item)
+	slices.SortStableFunc(*m, func(a, b menuItem) int { return a.order - b.order })
+}
+
+// entry is an item of the main menu as the template shows it.
+type entry struct {
+	Name, Icon, Address string
+	Here                bool // the page belongs to its section
+	Low                 bool // the bar at the bottom of a phone has it
+	Gap                 bool
+}
+
+// menu returns the items of the main menu that the user may open, and highlights one section.
+func menu(v *visit, section string) (list []entry) {
+	for _, m := range mainMenu {
+		if v.by != nil && v.can(m.needs) {
+			list = append(list, entry{m.name, m.icon, Root + m.address, m.section == section, m.onPhone, m.gap})
+		}
+	}
+	return list
+}
+
+// sectionTabs returns the tabs that the user may open, and highlights that of the current page.
+func (v *visit) sectionTabs(all menuItems) (list []tab) {
+	for _, t := range all {
+		if v.can(t.needs) {
+			list = append(list, tab{Name: t.name, Address: Root + t.address, Here: v.URL.Path == Root+t.address})
+		}
+	}
+	return list
+}
