@@ -81,5 +81,5 @@ func (f *Field) value() string {
 
 // String is a word or two for documentation.
 func (n Need) String() string {
-	return [...]string{"", "always", "for PSK; refused for NO_SEC", "for a bootstrap with PSK; refused for one with NO_SEC", "for a bootstrap", "refused: X.509 comes later"}[n]
+	return [...]string{"", "always", "for PSK; refused for NO_SEC", "for a bootstrap with PSK; refused for one with NO_SEC", "for a bootstrap, unless the nodes have --public-host", "refused: X.509 is not supported"}[n]
 }

@@ -35,7 +35,7 @@ var (
 // devices is the table. Its order is that of templates and documentation.
 var devices = newTable(
 	column[Device]{Field{Column: "endpoint id", Also: "ID", Name: "endpointId", Kind: KindText, Max: query.MaxEndpoint, Need: NeedAlways, tag: 1, Example: "urn:imei:490154203237518",
-		Description: "Endpoint client name that the device registers with, unique over all tenants; equal to ID where both are given."},
+		Description: "Endpoint client name that the device registers with, unique over all tenants; equal to ID where both are given. A Register carries at most 252 bytes of it, so a longer one is refused for NO_SEC."},
 		text(func(d *Device) *string { return &d.Endpoint })},
 	column[Device]{Field{Column: "NAME", Name: "name", Object: true, Kind: KindText, Max: maxName, tag: 2, Example: "Meter 1",
 		Description: "Name of the device's managed object; the endpoint name where none is given."},
@@ -67,7 +67,7 @@ var devices = newTable(
 		key(func(d *Device) *Key { return &d.BootstrapPSKKey })},
 
 	column[Device]{Field{Column: "lwm2m server uri", Name: "lwm2mServerUri", Kind: KindURI, Max: maxURI, Schemes: coapSchemes, Need: NeedBootstrap, tag: 9, Example: "coaps://lwm2m.example.com:5784",
-		Description: "LwM2M server that bootstrap tells the device of: coap:// for NO_SEC, coaps:// for PSK."},
+		Description: "LwM2M server that bootstrap tells the device of: coap:// for NO_SEC, coaps:// for PSK; this server, by the name in --public-host, where none is given."},
 		address(func(d *Device) *string { return &d.ServerURI })},
 	column[Device]{Field{Column: "generateBootstrapServerConfig", Name: "generateBootstrapServerConfig", Kind: KindBoolean, Default: "false", tag: 10, Example: "false",
 		Description: "Bootstrap writes the bootstrap server's own Security instance too."},
