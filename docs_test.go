@@ -13,12 +13,13 @@ import (
 )
 
 var (
-	codeBlock   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
-	codeSpan    = regexp.MustCompile("`[^`]*`")
-	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
-	notInAnchor = regexp.MustCompile(`[^\pL\pN_ -]`)
-	pageInCode  = regexp.MustCompile(`\bdocs/[\w/-]+\.md\b`)
+	codeBlock    = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	codeSpan     = regexp.MustCompile("`[^`]*`")
+	link         = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	notInAnchor  = regexp.MustCompile(`[^\pL\pN_ -]`)
+	microseconds = regexp.MustCompile(`[\d.]+ µs`)
+	pageInCode   = regexp.MustCompile(`\bdocs/[\w/-]+\.md\b`)
 )
 
 // prose is a page without its code blocks.
@@ -47,10 +48,20 @@ func allPages() (list []string) {
 	return list
 }
 
-// Every link leads to a file, and to a heading if it names one. Every page of docs has a
-// link that leads to it.
+// indexOf is the README that must link to a page of docs: that of its folder, or else that of docs.
+func indexOf(page string) string {
+	if page == "docs/README.md" {
+		return "README.md"
+	}
+	if index := path.Join(path.Dir(page), "README.md"); index != page && slices.Contains(allPages(), index) {
+		return index
+	}
+	return "docs/README.md"
+}
+
+// Every link leads to a file, and to a heading if it names one. Every page of docs is in its index.
 func TestLinksInDocs(t *testing.T) {
-	linked := map[string]bool{}
+	linked := map[[2]string]bool{} // from, to
 	for _, page := range allPages() {
 		for _, l := range link.FindAllStringSubmatch(codeSpan.ReplaceAllString(prose(t, page), ""), -1) {
 			file, anchor, _ := strings.Cut(l[1], "#")
@@ -60,7 +71,7 @@ func TestLinksInDocs(t *testing.T) {
 			target := page
 			if file != "" {
 				target = path.Join(path.Dir(page), file)
-				linked[target] = true
+				linked[[2]string{page, target}] = true
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", page, l[1])
@@ -70,8 +81,17 @@ func TestLinksInDocs(t *testing.T) {
 		}
 	}
 	for _, page := range allPages() {
-		if inside(page, "docs") && !linked[page] {
-			t.Errorf("no page links to %s: add it to a README", page)
+		if inside(page, "docs") && !linked[[2]string{indexOf(page), page}] {
+			t.Errorf("%s does not link to %s", indexOf(page), page)
+		}
+	}
+}
+
+// A figure that stands twice soon differs. Times in microseconds are always measured ones.
+func TestFiguresStandOnOnePage(t *testing.T) {
+	for _, page := range allPages() {
+		if figure := microseconds.FindString(prose(t, page)); figure != "" && page != "docs/figures.md" {
+			t.Errorf("%s has the figure %s: it belongs in docs/figures.md", page, figure)
 		}
 	}
 }
