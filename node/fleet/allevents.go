@@ -15,26 +15,26 @@ import (
 	"dormouse/node/backend"
 )
 
-// happened is an event with whose it is.
-type happened struct {
+// deviceEvent is a lifecycle event together with its device.
+type deviceEvent struct {
 	lifecycle.Event
 	device ids.Object
 	ring   lifecycle.Ring
 }
 
-// compare has the newest first, as of one device; what happened in the same millisecond is
-// told apart by its device.
-func (a happened) compare(b happened) int {
+// compare orders events newest first. Device, ring and number break ties, so that the order is
+// total and a cursor can resume it.
+func (a deviceEvent) compare(b deviceEvent) int {
 	return cmp.Or(b.At.Compare(a.At), cmp.Compare(b.device, a.device), cmp.Compare(b.ring, a.ring), cmp.Compare(b.Number, a.Number))
 }
 
-// cursor is where a list goes on behind the event.
-func (a happened) cursor() string {
+// cursor returns the cursor of a list that continues after this event.
+func (a deviceEvent) cursor() string {
 	return fmt.Sprintf("%d-%s", a.At.UnixMilli(), eventID(a.device, &a.Event))
 }
 
-// eventCursor reads what cursor made; nil for the beginning of a list.
-func eventCursor(text string) (*happened, error) {
+// parseEventCursor returns the event after which a list continues, or nil for an empty cursor.
+func parseEventCursor(text string) (*deviceEvent, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -42,22 +42,22 @@ func eventCursor(text string) (*happened, error) {
 	var id string
 	if n, err := fmt.Sscanf(text, "%d-%s", &ms, &id); err == nil && n == 2 {
 		if device, ring, number, err := parseEventID(id); err == nil {
-			return &happened{lifecycle.Event{At: time.UnixMilli(ms), Number: number}, device, ring}, nil
+			return &deviceEvent{lifecycle.Event{At: time.UnixMilli(ms), Number: number}, device, ring}, nil
 		}
 	}
 	return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", text)
 }
 
-// allEvents lists those of all devices of the view. It looks at each that is kept, and
-// remembers as many as there are up to the end of the page: a list that is as dear as one that
-// is sorted, with its bounds.
-func (f *Fleet) allEvents(ctx context.Context, filter backend.EventFilter, p backend.Page) (list backend.List[platform.Event], err error) {
-	behind, err := eventCursor(p.Cursor)
+// listAllEvents returns a page of the lifecycle events of all the tenant's devices. No index
+// orders them by time, so it scans them all and keeps those up to the end of the page. That costs
+// as much as a sorted list of objects, and has the same limits.
+func (f *Fleet) listAllEvents(ctx context.Context, filter backend.EventFilter, p backend.Page) (list backend.List[platform.Event], err error) {
+	after, err := parseEventCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
 	skip := p.Skip
-	if behind != nil {
+	if after != nil {
 		skip = 0
 	}
 	if skip > maxPlaces-int64(p.Size) {
@@ -70,36 +70,36 @@ func (f *Fleet) allEvents(ctx context.Context, filter backend.EventFilter, p bac
 	default:
 		return list, backend.Refuse(backend.ErrBusy, "The node sorts %d lists at the moment: try again.", maxOrdered)
 	}
-	compare := happened.compare
+	compare := deviceEvent.compare
 	if filter.Revert {
-		compare = func(a, b happened) int { return b.compare(a) }
+		compare = func(a, b deviceEvent) int { return b.compare(a) }
 	}
-	most := int(skip) + p.Size + 1 // one more tells that the list goes on
-	var best []happened
+	keep := int(skip) + p.Size + 1 // one extra shows that there is a next page
+	var first []deviceEvent
 	v := f.request()
 	for shard := range ids.Shard(v.env.Shards) {
-		err := v.eventsIn(ctx, shard, filter, func(e happened) {
+		err := v.scanEvents(ctx, shard, filter, func(e deviceEvent) {
 			list.Total++
-			if behind != nil && compare(e, *behind) <= 0 {
+			if after != nil && compare(e, *after) <= 0 {
 				return
 			}
-			if best = append(best, e); len(best) >= 2*most {
-				slices.SortFunc(best, compare)
-				best = best[:most]
+			if first = append(first, e); len(first) >= 2*keep {
+				slices.SortFunc(first, compare)
+				first = first[:keep]
 			}
 		})
 		if err != nil {
 			return backend.List[platform.Event]{}, err
 		}
 	}
-	slices.SortFunc(best, compare)
-	best = best[min(int(skip), len(best)):]
-	if len(best) > p.Size {
-		best = best[:p.Size]
-		list.Cursor = best[p.Size-1].cursor()
+	slices.SortFunc(first, compare)
+	first = first[min(int(skip), len(first)):]
+	if len(first) > p.Size {
+		first = first[:p.Size]
+		list.Cursor = first[p.Size-1].cursor()
 	}
 	names := map[ids.Object]string{}
-	for _, e := range best {
+	for _, e := range first {
 		name, known := names[e.device]
 		if !known {
 			m, _, err := v.object(e.device, time.Now())
@@ -113,35 +113,35 @@ func (f *Fleet) allEvents(ctx context.Context, filter backend.EventFilter, p bac
 	return list, nil
 }
 
-// eventsIn visits those of a shard that match and are the view's. The events of a device lie
-// together.
-func (v view) eventsIn(ctx context.Context, shard ids.Shard, f backend.EventFilter, visit func(happened)) error {
+// scanEvents visits the tenant's events in a shard that match the filter. A device's events are
+// stored next to each other, so it looks up each device's tenant only once.
+func (v view) scanEvents(ctx context.Context, shard ids.Shard, f backend.EventFilter, visit func(deviceEvent)) error {
 	var failed error
-	var whose ids.Endpoint
-	var ours, known bool
+	var device ids.Endpoint
+	var owned, known bool
 	err := v.state.Scan(shard, wire.ClassEvent, nil, nil, false, func(key, value []byte) bool {
 		e, err := lifecycle.Parse(value)
 		id, err2 := ids.ParseEndpoint(key)
 		if failed = errors.Join(err, err2, ctx.Err()); failed != nil {
 			return false
 		}
-		if !wantedEvent(&e, f) {
+		if !matchesEventFilter(&e, f) {
 			return true
 		}
-		if !known || id != whose {
-			whose, known = id, true
-			if _, ours, failed = v.records(id); failed != nil {
+		if !known || id != device {
+			device, known = id, true
+			if _, owned, failed = v.records(id); failed != nil {
 				return false
 			}
 		}
-		if ours {
-			visit(happened{e, id.Object(), e.Type.Ring()})
+		if owned {
+			visit(deviceEvent{e, id.Object(), e.Type.Ring()})
 		}
 		return true
 	})
 	return errors.Join(err, failed)
 }
 
-func wantedEvent(e *lifecycle.Event, f backend.EventFilter) bool {
+func matchesEventFilter(e *lifecycle.Event, f backend.EventFilter) bool {
 	return (f.Type == "" || f.Type == e.Type.String()) && !e.At.Before(f.From) && (f.To.IsZero() || e.At.Before(f.To))
 }

@@ -14,8 +14,8 @@ import (
 	"dormouse/node/owner"
 )
 
-// QueueWithReceipt creates an operation for a device of a shard that is led here, and commits
-// the receipt with it. It returns only when nothing is under way any more, even if ctx ends.
+// QueueWithReceipt creates an operation for a device of a shard that is led here, and commits the
+// receipt in the same batch. It waits for the outcome even if ctx ends.
 func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error {
 	if f.isConnector(n.Device) {
 		return backend.Refuse(backend.ErrUnprocessable, "The connector device takes no part in bulk operations.")
@@ -25,12 +25,12 @@ func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.
 	return err
 }
 
-// CheckOperation refuses an operation that is malformed for its device, and creates nothing.
-// A firmware update comes back with the URL of its package, pinned to the bytes that a file has
-// now; any other operation as it is.
+// CheckOperation validates an operation for its device without creating it. For a firmware
+// update, the result has the package's URL, pinned to the file's present content. Any other
+// operation is returned unchanged.
 func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error) {
 	_, err := f.endpointOf(n.Device)
-	if errors.Is(err, backend.ErrNotFound) { // an agent may take anything
+	if errors.Is(err, backend.ErrNotFound) { // no LwM2M device: an agent's commands are not checked
 		agent, err := f.hasAgent(n.Device)
 		if err == nil && !agent {
 			err = backend.Refuse(backend.ErrUnprocessable, "deviceId %s is no device.", n.Device)
@@ -56,10 +56,10 @@ func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (pl
 			n.Text = complete.Text
 		}
 	}
-	return n, f.checkFiles(asText)
+	return n, f.checkCommandFiles(asText)
 }
 
-// bulkStreams are the operations that a bulk operation created.
+// bulkStreams returns, for each shard, a stream of the operations that filter.Bulk created.
 func (v view) bulkStreams(filter backend.OperationFilter, behind ids.Operation) (all []*operationStream) {
 	if v.env.FormatLevel() < format.Second {
 		return nil

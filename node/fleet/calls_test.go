@@ -16,28 +16,28 @@ import (
 
 // full has a value in every field; a field that is new is set here too.
 var full = []any{
-	platform.Operation{ID: 1<<63 - 1, Device: 1<<64 - 1, DeviceName: "name", Status: platform.Failed, Created: at(1), Updated: at(2), Creator: "t/u", Text: "read <&> \u2028", Result: "result \x00", Results: json.RawMessage(`[{"a":1.50e400}]`),
-		Failure: "failure", Retry: true, Fragments: parsed(`{"c8y_X":{"<&>":18446744073709551615},"b":[null,1.0]}`), Waiting: &platform.Waiting{Reason: platform.WaitsForDevice, Text: "It sleeps.", Until: at(3)}},
-	platform.ManagedObject{ID: 1<<64 - 1, Type: "type", Name: "name", Owner: "owner", Created: at(1), Updated: at(2), References: platform.References{platform.ChildAssets: {{ID: 1<<64 - 1, Name: "<child>"}}}, Fragments: parsed(`{"a":"<>"}`)},
-	platform.ObjectChange{Type: text("type"), Name: text(""), Owner: text("owner"), Fragments: parsed(`{"a":null}`)},
-	platform.NewOperation{Device: 1<<64 - 1, Text: "text", Retry: true, Fragments: parsed(`{"a":null}`), Creator: "t/u"},
-	platform.OperationChange{Status: platform.Failed, Reason: "reason", Fragments: parsed(`{"a":null}`)},
-	backend.OperationFilter{Device: 1<<64 - 1, HasDevice: true, Status: platform.Failed, FragmentType: "fragment", From: at(1), To: at(2), Revert: true, Also: [3]platform.Status{platform.Pending}},
+	platform.Operation{ID: 1<<63 - 1, Device: 1<<64 - 1, DeviceName: "name", Status: platform.Failed, Created: timeAt(1), Updated: timeAt(2), Creator: "t/u", Text: "read <&> \u2028", Result: "result \x00", Results: json.RawMessage(`[{"a":1.50e400}]`),
+		Failure: "failure", Retry: true, Fragments: mustParseFragments(`{"c8y_X":{"<&>":18446744073709551615},"b":[null,1.0]}`), Waiting: &platform.Waiting{Reason: platform.WaitsForDevice, Text: "It sleeps.", Until: timeAt(3)}},
+	platform.ManagedObject{ID: 1<<64 - 1, Type: "type", Name: "name", Owner: "owner", Created: timeAt(1), Updated: timeAt(2), References: platform.References{platform.ChildAssets: {{ID: 1<<64 - 1, Name: "<child>"}}}, Fragments: mustParseFragments(`{"a":"<>"}`)},
+	platform.ObjectChange{Type: pointerTo("type"), Name: pointerTo(""), Owner: pointerTo("owner"), Fragments: mustParseFragments(`{"a":null}`)},
+	platform.NewOperation{Device: 1<<64 - 1, Text: "text", Retry: true, Fragments: mustParseFragments(`{"a":null}`), Creator: "t/u"},
+	platform.OperationChange{Status: platform.Failed, Reason: "reason", Fragments: mustParseFragments(`{"a":null}`)},
+	backend.OperationFilter{Device: 1<<64 - 1, HasDevice: true, Status: platform.Failed, FragmentType: "fragment", From: timeAt(1), To: timeAt(2), Revert: true, Also: [3]platform.Status{platform.Pending}},
 	names.Name{Tenant: "tenant", ExternalID: platform.ExternalID{Type: "type", ID: "id", Object: 1<<64 - 1}, Stamp: 1<<64 - 1},
 	linkArgs{relations.Link{Object: 1<<64 - 1, Relation: platform.AdditionParents, Other: 1<<64 - 1}, 1<<64 - 1},
 	platform.NewCredentials{Endpoint: "endpoint", Identity: "identity", Key: []byte{0, 255}},
-	platform.Credentials{Endpoint: "endpoint", Identity: "identity", Updated: at(1)},
+	platform.Credentials{Endpoint: "endpoint", Identity: "identity", Updated: timeAt(1)},
 	partArgs{1<<64 - 1, 1<<64 - 1, 1<<32 - 1, []byte{0, 255}},
-	uploadArgs{1<<64 - 1, true, binaries.Head{Upload: 1<<64 - 1, Part: 1, Length: 1<<63 - 1, Tenant: "tenant"}, platform.ObjectChange{Name: text("name")}, []byte{1}},
-	createObjectArgs{3, platform.ObjectChange{Name: text("name")}, key("name", "body")},
+	uploadArgs{1<<64 - 1, true, binaries.Head{Upload: 1<<64 - 1, Part: 1, Length: 1<<63 - 1, Tenant: "tenant"}, platform.ObjectChange{Name: pointerTo("name")}, []byte{1}},
+	createObjectArgs{3, platform.ObjectChange{Name: pointerTo("name")}, key("name", "body")},
 	createOperationArgs{platform.NewOperation{Device: 1}, key("name", "body")},
 }
 
-func at(ms int64) time.Time { return time.UnixMilli(1_800_000_000_000 + ms).UTC() }
+func timeAt(ms int64) time.Time { return time.UnixMilli(1_800_000_000_000 + ms).UTC() }
 
-func text(s string) *string { return &s }
+func pointerTo(s string) *string { return &s }
 
-func parsed(body string) platform.Fragments {
+func mustParseFragments(body string) platform.Fragments {
 	f, err := platform.ParseFragments([]byte(body))
 	if err != nil {
 		panic(err)
@@ -45,7 +45,7 @@ func parsed(body string) platform.Fragments {
 	return f
 }
 
-// TestArgumentsBothWays: full ones and empty ones.
+// Arguments survive encoding and decoding, both filled and empty.
 func TestArgumentsBothWays(t *testing.T) {
 	for _, v := range full {
 		fields := reflect.ValueOf(v)
@@ -67,11 +67,11 @@ func TestArgumentsBothWays(t *testing.T) {
 	}
 }
 
-// TestArgumentsAreGolden: they are a released format (docs/formats/calls.md).
+// The JSON of the arguments is a released format (docs/formats/calls.md).
 func TestArgumentsAreGolden(t *testing.T) {
 	for want, args := range map[string]any{
 		`{"id":18446744073709551615,"change":{"name":"","fragments":[{"Name":"a","Raw":null}]}}`: objectArgs{
-			ID: 1<<64 - 1, Change: platform.ObjectChange{Name: text(""), Fragments: parsed(`{"a":null}`)}},
+			ID: 1<<64 - 1, Change: platform.ObjectChange{Name: pointerTo(""), Fragments: mustParseFragments(`{"a":null}`)}},
 		`{"id":5}`:            objectArgs{ID: 5},
 		`{"id":5,"by":"t/u"}`: objectArgs{ID: 5, By: "t/u"},
 		`{"operation":{"device":7,"text":"read /3","creator":"t/u"}}`: createOperationArgs{Operation: platform.NewOperation{Device: 7, Text: "read /3", Creator: "t/u"}},
@@ -79,17 +79,17 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"type":"k","id":"x","object":5,"stamp":0}`:                  namedArgs{names.Name{Tenant: "", ExternalID: platform.ExternalID{Type: "k", ID: "x", Object: 5}, Stamp: 0}},
 		`{"link":{"object":5,"relation":4,"other":6},"stamp":7}`:      linkArgs{relations.Link{Object: 5, Relation: platform.AssetParents, Other: 6}, 7},
 		`{"shard":3,"change":{"type":"t"},"key":{"name":"AQAAAAAAAAAAAAAAAAAAAA==","body":"AgAAAAAAAAAAAAAAAAAAAA=="}}`: createObjectArgs{
-			3, platform.ObjectChange{Type: text("t")}, backend.IdempotencyKey{Name: [16]byte{1}, Body: [16]byte{2}}},
+			3, platform.ObjectChange{Type: pointerTo("t")}, backend.IdempotencyKey{Name: [16]byte{1}, Body: [16]byte{2}}},
 		`{"operation":{"device":7,"text":"read /3","retry":true}}`: createOperationArgs{Operation: platform.NewOperation{Device: 7, Text: "read /3", Retry: true}},
 		`{"id":7,"change":{"status":"FAILED","reason":"no"}}`:      operationArgs{7, platform.OperationChange{Status: platform.Failed, Reason: "no", Fragments: nil}},
 		`{"id":7}`: operationArgs{ID: 7},
 		`{"shard":3,"filter":{"device":0,"status":"PENDING","from":"2027-01-15T08:00:00.001Z"}}`: deleteOperationsArgs{
-			3, backend.OperationFilter{Status: platform.Pending, From: at(1)}},
+			3, backend.OperationFilter{Status: platform.Pending, From: timeAt(1)}},
 		`{"device":7,"token":"t","bytes":512}`:              reportDownloadArgs{7, "t", 512},
 		`{"endpoint":"e"}`:                                  releaseArgs{"e"},
 		`{"object":7,"upload":8,"number":1,"bytes":"AP8="}`: partArgs{7, 8, 1, []byte{0, 255}},
 		`{"object":7,"fresh":true,"head":{"upload":8,"part":131072,"length":5,"tenant":"t"},"change":{"name":"n"}}`: uploadArgs{
-			7, true, binaries.Head{Upload: 8, Part: 131072, Length: 5, Tenant: "t"}, platform.ObjectChange{Name: text("n")}, nil},
+			7, true, binaries.Head{Upload: 8, Part: 131072, Length: 5, Tenant: "t"}, platform.ObjectChange{Name: pointerTo("n")}, nil},
 		`{"endpoint":"e","record":"AQ==","keys":"Ag==","call":18446744073709551615}`: registerArgs{"e", []byte{1}, []byte{2}, 1<<64 - 1, false},
 		`{"id":7,"change":"e30=","call":1}`:                                          changeRegistrationArgs{7, []byte("{}"), 1},
 		`{"id":7,"before":5,"most":50}`:                                              messagesArgs{7, 5, 50},

@@ -78,14 +78,14 @@ func (f *Fleet) command(at owner.Here, n platform.NewOperation, once *endpoint.O
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	return f.show(&op)
+	return f.presentOperation(&op)
 }
 
 // cancelCommand obeys the rules of operations of devices.
 func (f *Fleet) cancelCommand(at owner.Here, op *operations.Operation, c platform.OperationChange) (platform.Operation, error) {
 	switch status, _ := operations.ParseStatus(string(c.Status)); {
 	case status == op.Status:
-		return f.show(op)
+		return f.presentOperation(op)
 	case op.Status.Ended():
 		return platform.Operation{}, owner.Translate(fmt.Errorf("%w: it ended %s", endpoint.ErrStatus, op.Status))
 	case status != operations.Failed:
@@ -95,5 +95,5 @@ func (f *Fleet) cancelCommand(at owner.Here, op *operations.Operation, c platfor
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	return f.show(&ended)
+	return f.presentOperation(&ended)
 }

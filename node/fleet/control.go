@@ -23,7 +23,7 @@ func (f *Fleet) Operation(_ context.Context, id ids.Operation) (platform.Operati
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	return f.show(op)
+	return f.presentOperation(op)
 }
 
 // stored is an operation of a device of the view.
@@ -109,7 +109,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		}
 	} else if err == nil {
 		if n, err = n.ForLwM2M(); err == nil {
-			err = f.checkFiles(n)
+			err = f.checkCommandFiles(n)
 		}
 		if err == nil {
 			n, err = f.completeFirmware(ctx, n, false)
@@ -125,11 +125,11 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		if err := format.Require(f.level(), format.Second, "keep operations for agents"); err != nil {
 			return platform.Operation{}, err
 		}
-		if err := f.roomAtAgent(n.Device); err != nil {
+		if err := f.checkAgentQueue(n.Device); err != nil {
 			return platform.Operation{}, err
 		}
 		held.passed = true
-		return f.keepOperation(ctx, at, n, once(key, time.Now()), receipt, held.release)
+		return f.createAgentOperation(ctx, at, n, once(key, time.Now()), receipt, held.release)
 	}
 	submit := &endpoint.Submit{Text: n.Text, Retry: n.Retry, Creator: n.Creator, Once: once(key, time.Now()), Receipt: receipt}
 	if len(n.Fragments) > 0 {
@@ -143,7 +143,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		answer <- operationAnswer{op, err}
 		held.release()
 	}
-	err = at.Post(e, f.forTenant(submit))
+	err = at.Post(e, f.restrictToTenant(submit))
 	held.passed = err == nil
 	return f.awaitOperation(ctx, answer, err)
 }
@@ -164,7 +164,7 @@ func (f *Fleet) awaitOperation(ctx context.Context, answer <-chan operationAnswe
 	if a.err != nil {
 		return platform.Operation{}, owner.Answered(a.err)
 	}
-	return f.show(&a.op)
+	return f.presentOperation(&a.op)
 }
 
 type operationArgs struct {
@@ -196,13 +196,13 @@ func (f *Fleet) updateOperation(ctx context.Context, at owner.Here, a *operation
 	if f.isConnector(op.Device) {
 		return f.cancelCommand(at, op, a.Change)
 	}
-	switch kept, err := f.isAgents(op); {
+	switch kept, err := f.isAgentOperation(op); {
 	case err != nil:
 		return platform.Operation{}, err
 	case kept:
-		return f.report(ctx, at, a.ID, op.Device, a.Change)
+		return f.updateAgentOperation(ctx, at, a.ID, op.Device, a.Change)
 	}
-	shown, err := platformOf(op)
+	shown, err := toPlatformOperation(op)
 	if err == nil {
 		command.BlankOperation(&shown, f.env.ModelOf(f.whose.tenant))
 		err = a.Change.Ends(&shown)
@@ -211,7 +211,7 @@ func (f *Fleet) updateOperation(ctx context.Context, at owner.Here, a *operation
 		return platform.Operation{}, err
 	}
 	answer := make(chan operationAnswer, 1)
-	return f.awaitOperation(ctx, answer, at.Post(op.Endpoint, f.forTenant(&endpoint.SetOperation{
+	return f.awaitOperation(ctx, answer, at.Post(op.Endpoint, f.restrictToTenant(&endpoint.SetOperation{
 		ID: a.ID, Status: string(a.Change.Status), Reason: a.Change.Reason,
 		Reply: func(op operations.Operation, err error) { answer <- operationAnswer{op, err} },
 	})))
@@ -233,14 +233,14 @@ func (f *Fleet) deleteOperation(ctx context.Context, at owner.Here, a *operation
 	if f.isConnector(op.Device) {
 		return f.connector.Drop(at, f.whose.tenant, a.ID)
 	}
-	if kept, err := f.isAgents(op); err != nil || kept {
+	if kept, err := f.isAgentOperation(op); err != nil || kept {
 		if err == nil {
-			err = f.forget(ctx, at, op)
+			err = f.deleteAgentOperation(ctx, at, op)
 		}
 		return err
 	}
 	done := make(chan error, 1)
-	err = at.Post(op.Endpoint, f.forTenant(&endpoint.DropOperation{ID: a.ID, Reply: func(err error) { done <- err }}))
+	err = at.Post(op.Endpoint, f.restrictToTenant(&endpoint.DropOperation{ID: a.ID, Reply: func(err error) { done <- err }}))
 	return owner.Settled(ctx, done, err)
 }
 
@@ -312,8 +312,8 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 		}
 		behind = id
 	}
-	if f.listsByStatus(filter, p) {
-		return f.operationsByStatus(ctx, filter, behind, p)
+	if f.canListByStatus(filter, p) {
+		return f.listByStatus(ctx, filter, behind, p)
 	}
 	start := behind
 	if p.Total {
@@ -328,7 +328,7 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 		if !pager.Wanted() {
 			return pager.Pass(), nil
 		}
-		shown, err := v.show(op)
+		shown, err := v.presentOperation(op)
 		if err != nil {
 			return false, err
 		}

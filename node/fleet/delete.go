@@ -43,14 +43,14 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c backend.Cascade
 			return err
 		}
 	}
-	lost, err := f.tiesOf(id)
+	lost, err := f.readReferences(id)
 	if err != nil {
 		return err
 	}
 	if err := removeObject.Do(ctx, f, objectArgs{ID: id}); err != nil {
 		return err
 	}
-	f.untie(ctx, lost)
+	f.removeReferences(ctx, lost)
 	return nil
 }
 
@@ -101,7 +101,7 @@ func (f *Fleet) removeLocked(ctx context.Context, at owner.Here, id ids.Object) 
 		return err
 	}
 	if found {
-		if err := f.forgetAll(ctx, at, id); err != nil {
+		if err := f.deleteAgentOperations(ctx, at, id); err != nil {
 			return err
 		}
 		return f.changeOwner(ctx, at, c, func(ctx context.Context, also services.Write) error { return f.removeOther(ctx, at, &m, also) })

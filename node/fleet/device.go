@@ -81,7 +81,7 @@ func (v view) managedObject(r records, now time.Time) platform.ManagedObject {
 		}
 	}
 	m.Fragments = v.ownFragments(r, now).Merge(kept.Without("type", "name", "owner"))
-	v.alarmed(&m, reg.Tenant, r.contact.Data, true)
+	v.addAlarmCounts(&m, reg.Tenant, r.contact.Data, true)
 	return m
 }
 

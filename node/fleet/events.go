@@ -74,7 +74,7 @@ func (r *records) name() string {
 // places: all are read and put in order.
 func (f *Fleet) Events(ctx context.Context, filter backend.EventFilter, p backend.Page) (list backend.List[platform.Event], err error) {
 	if filter.Source == 0 {
-		return f.allEvents(ctx, filter, p)
+		return f.listAllEvents(ctx, filter, p)
 	}
 	v := f.request()
 	r, found, err := v.records(filter.Source.Endpoint())
@@ -115,7 +115,7 @@ func (v view) eventsOf(ctx context.Context, id ids.Endpoint, f backend.EventFilt
 		if failed = errors.Join(err, ctx.Err()); failed != nil {
 			return false
 		}
-		if wantedEvent(&e, f) {
+		if matchesEventFilter(&e, f) {
 			all = append(all, e)
 		}
 		return true

@@ -57,7 +57,7 @@ type common struct {
 
 	limits BinaryLimits
 	parts  binaries.Cache
-	files  wholeFiles
+	files  fileCache
 
 	updates firmwareHost
 

@@ -53,7 +53,7 @@ func (v view) other(id ids.Object) (m platform.ManagedObject, found bool, err er
 		return platform.ManagedObject{}, false, err
 	}
 	if m.Has("c8y_IsDevice") {
-		v.alarmed(&m, tenant, nil, false)
+		v.addAlarmCounts(&m, tenant, nil, false)
 	}
 	return m, err == nil, err
 }

@@ -12,7 +12,8 @@ import (
 	"dormouse/node/owner"
 )
 
-// messagesArgs ask for exchanges older than the one of a number, 0: for the newest.
+// messagesArgs ask for up to Most exchanges older than number Before, or for the newest if it is
+// 0.
 type messagesArgs struct {
 	ID     ids.Object `json:"id"`
 	Before uint64     `json:"before,omitempty"`
@@ -21,8 +22,8 @@ type messagesArgs struct {
 
 func (a messagesArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
 
-// tracedShape is what the owner of a device has recorded of it.
-type tracedShape struct {
+// messagesResult holds the recorded exchanges of a device, as its shard's leader returns them.
+type messagesResult struct {
 	Endpoint  string           `json:"endpoint"`
 	Until     time.Time        `json:"until,omitzero"`
 	Waits     bool             `json:"waits,omitempty"`
@@ -31,7 +32,7 @@ type tracedShape struct {
 	More      bool             `json:"more,omitempty"`
 }
 
-// A read: what is recorded lies with the owner alone.
+// readMessages changes nothing, but must run at the leader: only that node has the recording.
 var readMessages = owner.New("readMessages", owner.Again, (*Fleet).readMessages)
 
 // Messages implements backend.Devices.
@@ -46,7 +47,9 @@ func (f *Fleet) Messages(ctx context.Context, id ids.Object, before uint64, most
 	}, err
 }
 
-func (f *Fleet) readMessages(ctx context.Context, at owner.Here, a *messagesArgs) (got tracedShape, err error) {
+// readMessages takes the exchanges from the tracer. It asks on the shard's goroutine, which knows
+// the era of the present leadership.
+func (f *Fleet) readMessages(ctx context.Context, at owner.Here, a *messagesArgs) (got messagesResult, err error) {
 	e := a.ID.Endpoint()
 	r, found, err := f.records(e)
 	if err == nil && !found {
@@ -65,7 +68,7 @@ func (f *Fleet) readMessages(ctx context.Context, at owner.Here, a *messagesArgs
 	return got, err
 }
 
-// recordArgs are for Record.
+// recordArgs turn the recording of a device's messages on or off.
 type recordArgs struct {
 	ID ids.Object `json:"id"`
 	On bool       `json:"on"`
@@ -93,8 +96,8 @@ func (f *Fleet) recordMessages(ctx context.Context, at owner.Here, a *recordArgs
 	return until, nil
 }
 
-// recordFirst has the messages of a device that somebody has registered by hand recorded from
-// the first one on. Without that it is registered all the same.
-func (f *Fleet) recordFirst(at owner.Here, id ids.Endpoint) {
+// startFirstRecording records the first messages of a device that a user has just added by hand.
+// A failure is ignored, because the device is registered all the same.
+func (f *Fleet) startFirstRecording(at owner.Here, id ids.Endpoint) {
 	_ = at.Post(id, &endpoint.Trace{On: true, First: true, Reply: func(time.Time, error) {}})
 }

@@ -30,7 +30,7 @@ func appendObject(dst []byte, m *platform.ManagedObject, tenant string) []byte {
 	for _, s := range []string{m.Type, m.Name, m.Owner} {
 		dst = wire.AppendText(dst, s)
 	}
-	return m.Fragments.Without(activeAlarms).Append(dst)
+	return m.Fragments.Without(activeAlarmsFragment).Append(dst)
 }
 
 func parseObject(id ids.Object, value []byte) (m platform.ManagedObject, tenant string, err error) {

@@ -9,10 +9,10 @@ import (
 	"dormouse/codec/platform"
 )
 
-// show turns an operation into the platform's shape, with the name of its device and, where
-// it has not begun, with the reason. Its secrets are blanked.
-func (v view) show(op *operations.Operation) (platform.Operation, error) {
-	p, err := platformOf(op)
+// presentOperation converts an operation for the API. It adds the device's name, the reason why a
+// pending operation waits and the progress of a firmware update, and blanks secrets.
+func (v view) presentOperation(op *operations.Operation) (platform.Operation, error) {
+	p, err := toPlatformOperation(op)
 	if err != nil {
 		return p, err
 	}
@@ -24,8 +24,8 @@ func (v view) show(op *operations.Operation) (platform.Operation, error) {
 	if found {
 		command.BlankOperation(&p, v.env.ModelOf(r.registration.Tenant))
 		p.DeviceName = v.managedObject(r, now).Name
-		if p.Waiting, err = v.waiting(op, &r, now); err == nil {
-			err = v.showFirmware(&p, op, &r, now)
+		if p.Waiting, err = v.explainWait(op, &r, now); err == nil {
+			err = v.addFirmwareStatus(&p, op, &r, now)
 		}
 		return p, err
 	}
@@ -34,13 +34,13 @@ func (v view) show(op *operations.Operation) (platform.Operation, error) {
 	if !found { // an agent needs the text as it is
 		command.BlankOperation(&p, v.env.ModelOf(v.whose.tenant))
 	} else if op.Status == operations.Pending {
-		p.Waiting = v.waitingAtAgent(op)
+		p.Waiting = v.explainAgentWait(op)
 	}
 	return p, err
 }
 
-// platformOf is what the record of an operation says.
-func platformOf(op *operations.Operation) (p platform.Operation, err error) {
+// toPlatformOperation converts the stored fields of an operation, and adds nothing.
+func toPlatformOperation(op *operations.Operation) (p platform.Operation, err error) {
 	p = platform.Operation{
 		ID: op.ID, Device: op.Device, Status: platform.Status(op.Status.String()),
 		Created: op.Created(), Updated: op.Updated, Creator: op.Creator, Text: op.Text, Result: op.Output,

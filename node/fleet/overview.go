@@ -21,16 +21,18 @@ const (
 	// maxCohorts bounds the cohorts that a node reports with their traits. It collects ten
 	// times as many, and keeps the biggest.
 	maxCohorts = 5000
-	// maxEnded bounds the operations that are read to count those that ended, in all shards.
-	maxEnded = 20_000
+	// maxEndedScan limits how many operations an overview reads, in all shards together, to count
+	// the ended ones.
+	maxEndedScan = 20_000
 )
 
-// Overview implements backend.Search.
+// Overview implements backend.Search. It merges the summaries of all nodes, and groups the
+// devices with problems by what they share. Only a result without gaps is cached.
 func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
 	if o, found := f.overviews.Get(f.whose.tenant); found {
 		return o, nil
 	}
-	all, gaps, err := f.lookAll(ctx, words.Search{}, lookArgs{Count: true, Summary: true})
+	all, gaps, err := f.searchCluster(ctx, words.Search{}, searchRequest{Count: true, Summary: true})
 	if err != nil {
 		return backend.Overview{}, err
 	}
@@ -38,7 +40,7 @@ func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
 	o := backend.Overview{
 		Total: all.Total, States: map[string]int64{}, Problems: []backend.Problem{}, Approximate: s.Cut,
 		CheckIns: s.CheckIns.Hours(cmp.Or(all.AsOf, now)), HalfAwakeBy: s.Sleeps.HalfBy(now),
-		Operations: &s.Operations, AsOf: shown(all.AsOf), Gaps: gaps,
+		Operations: &s.Operations, AsOf: apiTime(all.AsOf), Gaps: gaps,
 	}
 	o.Operations.HalfOutBy = s.Waits.HalfBy(now)
 	for _, state := range words.States {
@@ -53,36 +55,36 @@ func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
 	return o, nil
 }
 
-// treeIfReadable is the groups, or none. They lie in all shards, and an overview must come
-// also while a shard has no leader.
-func (f *Fleet) treeIfReadable(ctx context.Context) tree {
+// tryLoadGroupTree returns the tenant's groups, or nil if they cannot be read in two seconds.
+// Groups are spread over all shards, and the overview must work while one has no leader.
+func (f *Fleet) tryLoadGroupTree(ctx context.Context) groupTree {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	groups, err := f.tree(ctx)
+	groups, err := f.loadGroupTree(ctx)
 	if err != nil {
 		f.logger.Debug("the overview does without groups", "error", err)
 	}
 	return groups
 }
 
-// summary is one node's part of an overview (docs/formats/calls.md).
-type summary struct {
+// overviewPart is one node's part of an overview (docs/formats/calls.md).
+type overviewPart struct {
 	Cohorts    []triage.Cohort         `json:"cohorts,omitempty"`
 	Cut        bool                    `json:"cut,omitempty"` // some cohorts lost their traits
 	CheckIns   triage.CheckIns         `json:"checkIns"`
-	Sleeps     triage.Waits            `json:"sleeps"` // until sleeping devices check in
+	Sleeps     triage.Waits            `json:"sleeps"` // the times until sleeping devices check in
 	Waits      triage.Waits            `json:"waits"`  // the same for each of their operations
 	Operations backend.OperationCounts `json:"operations"`
 
-	places map[string]int // in Cohorts
+	cohortIndex map[string]int // the index in Cohorts, by kind, cause and traits
 }
 
-func newSummary() *summary {
-	return &summary{Operations: backend.OperationCounts{Open: map[string]int64{}}, places: map[string]int{}}
+func newOverviewPart() *overviewPart {
+	return &overviewPart{Operations: backend.OperationCounts{Open: map[string]int64{}}, cohortIndex: map[string]int{}}
 }
 
 // addDevice counts the check-ins of a device and its open operations.
-func (s *summary) addDevice(e *roster.Entry, now time.Time) {
+func (s *overviewPart) addDevice(e *roster.Entry, now time.Time) {
 	s.CheckIns.Add(e.Outlook())
 	asleep := e.State() == rhythm.Asleep
 	if asleep {
@@ -95,8 +97,9 @@ func (s *summary) addDevice(e *roster.Entry, now time.Time) {
 	}
 }
 
-// addClass takes note of devices if they have a problem. node leads them.
-func (s *summary) addClass(class *roster.Class, groups []string, node string) {
+// addClass adds a class of devices as a cohort if they are refused, late or lost. node is the
+// name of the node that leads their shard.
+func (s *overviewPart) addClass(class *roster.Class, groups []string, node string) {
 	if cause := class.Refused(); cause != "" {
 		s.addCohort(triage.Cohort{Kind: triage.Refused, Cause: cause, Count: class.Count})
 		return
@@ -104,27 +107,29 @@ func (s *summary) addClass(class *roster.Class, groups []string, node string) {
 	if class.State() != rhythm.Late && class.State() != rhythm.Lost {
 		return
 	}
-	c := triage.Cohort{Kind: triage.Kind(class.State()), Count: class.Count, Since: shown(class.Since())}
-	has := func(key words.Key, value string) {
+	c := triage.Cohort{Kind: triage.Kind(class.State()), Count: class.Count, Since: apiTime(class.Since())}
+	addTrait := func(key words.Key, value string) {
 		if key != words.State {
 			c.Traits = append(c.Traits, triage.Trait{Word: key.String(), Value: value})
 		}
 	}
-	class.Each(has)
-	has(words.Node, node)
+	class.Each(addTrait)
+	addTrait(words.Node, node)
 	for _, name := range groups {
-		has(words.Group, name)
+		addTrait(words.Group, name)
 	}
 	s.addCohort(c)
 }
 
-func (s *summary) addCohort(c triage.Cohort) {
+// addCohort merges c into the cohort with the same kind, cause and traits, or appends it. Once
+// there are too many cohorts, a new one loses its traits.
+func (s *overviewPart) addCohort(c triage.Cohort) {
 	parts := []string{string(c.Kind), c.Cause}
 	for _, t := range c.Traits {
 		parts = append(parts, t.Word, t.Value)
 	}
 	key := strings.Join(parts, "\x00")
-	switch at, found := s.places[key]; {
+	switch at, found := s.cohortIndex[key]; {
 	case found:
 		s.Cohorts[at].Count += c.Count
 		s.Cohorts[at].Since = triage.Earlier(s.Cohorts[at].Since, c.Since)
@@ -132,19 +137,20 @@ func (s *summary) addCohort(c triage.Cohort) {
 		c.Traits = nil
 		s.addCohort(c)
 	default:
-		s.places[key], s.Cohorts = len(s.Cohorts), append(s.Cohorts, c)
+		s.cohortIndex[key], s.Cohorts = len(s.Cohorts), append(s.Cohorts, c)
 	}
 }
 
-// trim joins the smallest cohorts where there are too many. Their devices still count.
-func (s *summary) trim() {
+// trim keeps the maxCohorts biggest cohorts, and merges the others without their traits, so that
+// their devices are still counted.
+func (s *overviewPart) trim() {
 	if len(s.Cohorts) <= maxCohorts {
 		return
 	}
 	all := s.Cohorts
 	slices.SortFunc(all, func(a, b triage.Cohort) int { return cmp.Compare(b.Count, a.Count) })
 	s.Cohorts, s.Cut = slices.Clone(all[:maxCohorts]), true
-	clear(s.places)
+	clear(s.cohortIndex)
 	for _, c := range all[maxCohorts:] {
 		c.Traits = nil
 		s.addCohort(c)
@@ -152,7 +158,7 @@ func (s *summary) trim() {
 }
 
 // merge adds the part of another node.
-func (s *summary) merge(other *summary) {
+func (s *overviewPart) merge(other *overviewPart) {
 	s.Cohorts, s.Cut = append(s.Cohorts, other.Cohorts...), s.Cut || other.Cut
 	s.CheckIns.Merge(&other.CheckIns)
 	s.Sleeps.Merge(&other.Sleeps)
@@ -165,22 +171,24 @@ func (s *summary) merge(other *summary) {
 	s.Operations.More = s.Operations.More || other.Operations.More
 }
 
-// finishSummary adds what the rows of the tables do not say.
-func (l *lookout) finishSummary() error {
+// finishSummary adds the counts that the tables lack: refused endpoints that never registered,
+// and ended operations.
+func (l *searcher) finishSummary() error {
 	for shard, t := range l.tables {
-		if err := cmp.Or(l.countUnlisted(shard, t), l.countEnded(shard, t)); err != nil {
+		if err := cmp.Or(l.countUnlisted(shard, t), l.countEndedOperations(shard, t)); err != nil {
 			return err
 		}
 	}
-	l.part.Census.count(words.Node.String(), l.part.Node, l.part.Total)
-	l.part.Summary.trim()
+	l.result.Census.addCount(words.Node.String(), l.result.Node, l.result.Total)
+	l.result.Summary.trim()
 	return nil
 }
 
-// countEnded counts the operations of the last 24 hours that are done or failed.
-func (l *lookout) countEnded(shard ids.Shard, t *roster.Table) error {
-	counts, devices := &l.part.Summary.Operations, roster.Cursor{Table: t}
-	left := maxEnded / int(l.env.Shards)
+// countEndedOperations counts a shard's successful and failed operations among those created in
+// the last 24 hours. It sets More if it stops at the shard's share of maxEndedScan.
+func (l *searcher) countEndedOperations(shard ids.Shard, t *roster.Table) error {
+	counts, devices := &l.result.Summary.Operations, roster.Cursor{Table: t}
+	left := maxEndedScan / int(l.env.Shards)
 	from := wire.OperationKey(ids.NextOperation(shard, l.now.Add(-24*time.Hour), 0))
 	var malformed error
 	err := l.state.Scan(shard, wire.ClassOperation, from, nil, true, func(_, record []byte) bool {

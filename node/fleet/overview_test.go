@@ -15,8 +15,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// meter stores a device that checked in four times, every 10 minutes, the last time now.
-func (n *node) meter(i int) ids.Endpoint {
+// addMeter stores a device that checked in four times, every 10 minutes, the last time now.
+func (n *node) addMeter(i int) ids.Endpoint {
 	return n.device(fmt.Sprint("meter-", i), func(r *endpoint.Registration, c *endpoint.Contact) {
 		r.Settings.Fragments = fmt.Sprintf(`{"c8y_Mobile":{"cellId":"%d"}}`, i/20)
 		r.Lifetime, c.Lifetime, r.Queue, c.Queue, c.Active = 86400, 86400, true, true, uint32(i%2)
@@ -29,14 +29,15 @@ func (n *node) meter(i int) ids.Endpoint {
 	})
 }
 
-// wantProblems also checks that the list shows what a group counts.
+// wantProblems compares the overview's problems, and checks that the search of each finds as many
+// devices as it counts.
 func (n *node) wantProblems(t *testing.T, want string) backend.Overview {
 	t.Helper()
 	o, err := n.Overview(t.Context())
 	var got []string
 	for _, p := range o.Problems {
 		got = append(got, fmt.Sprint(p.Count, " ", p.ID))
-		if listed := len(n.names(t, p.Filter, 7)); p.Kind != triage.Unlisted && int64(listed) != p.Count {
+		if listed := len(n.findNames(t, p.Filter, 7)); p.Kind != triage.Unlisted && int64(listed) != p.Count {
 			t.Errorf("%s lists %d of %d", p.Filter, listed, p.Count)
 		}
 	}
@@ -48,10 +49,10 @@ func (n *node) wantProblems(t *testing.T, want string) backend.Overview {
 
 func TestOverviewFollowsAnOutage(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.follow()
+		n.useTables()
 		var all []ids.Endpoint
 		for i := range 100 {
-			all = append(all, n.meter(i))
+			all = append(all, n.addMeter(i))
 		}
 		n.operation(ids.NextOperation(n.env.Shards.Of(all[0]), time.Now(), 0), all[0], operations.Failed)
 		n.wantProblems(t, "")
@@ -59,7 +60,7 @@ func TestOverviewFollowsAnOutage(t *testing.T) {
 		// Cell 0 is silent. Three devices have a wrong key, and so has one that never came.
 		pass(10 * time.Minute)
 		for i := 23; i < 100; i++ {
-			n.meter(i)
+			n.addMeter(i)
 		}
 		keyOnly, deleted := n.env.Key.Endpoint("key only"), n.env.Key.Endpoint("deleted")
 		n.put(n.env.Shards.Of(keyOnly), wire.ClassCredentials, wire.EndpointKey(keyOnly), []byte{1})
@@ -81,7 +82,7 @@ func TestOverviewFollowsAnOutage(t *testing.T) {
 		}
 
 		for i := range 22 {
-			n.meter(i)
+			n.addMeter(i)
 		}
 		pass(3 * time.Second)
 		n.wantProblems(t, "1 refused wrong_key; 1 unlisted wrong_key")
@@ -91,7 +92,7 @@ func TestOverviewFollowsAnOutage(t *testing.T) {
 }
 
 func TestTrimKeepsTheBiggestCohortsAndAllDevices(t *testing.T) {
-	s := newSummary()
+	s := newOverviewPart()
 	for i := range maxCohorts + 100 {
 		s.addCohort(triage.Cohort{Kind: triage.Late, Count: 1, Traits: []triage.Trait{{Word: "cell", Value: fmt.Sprint(i)}}})
 	}
@@ -104,8 +105,8 @@ func TestTrimKeepsTheBiggestCohortsAndAllDevices(t *testing.T) {
 
 // Nodes of two releases exchange these.
 func TestOverviewCallsAreGolden(t *testing.T) {
-	s := newSummary()
-	s.addCohort(triage.Cohort{Kind: triage.Late, Count: 2, Traits: []triage.Trait{{Word: "cell", Value: "7"}}, Since: at(0)})
+	s := newOverviewPart()
+	s.addCohort(triage.Cohort{Kind: triage.Late, Count: 2, Traits: []triage.Trait{{Word: "cell", Value: "7"}}, Since: timeAt(0)})
 	const summary = `{"cohorts":[{"kind":"late","traits":[{"word":"cell","value":"7"}],"count":2,"since":"2027-01-15T08:00:00Z"}],` +
 		`"checkIns":{"came":[0],"missed":[0],"toCome":[0]},"sleeps":[0],"waits":[0],"operations":{"open":{},"done":0,"failed":0}}`
 	for want, v := range map[string]any{

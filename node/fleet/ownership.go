@@ -22,7 +22,8 @@ import (
 // up. It is called before the first request.
 func (f *Fleet) OnOwnerChange(h services.Hook) { f.ownerHook = h }
 
-// dropHistory is the hook of a fleet without other services.
+// dropHistory is the default of OnOwnerChange. It deletes the measurements, events and alarms of
+// a removed object.
 func dropHistory(_ context.Context, _ owner.Here, c services.Change, commit func(services.Write) error) error {
 	if c.Kind != services.Remove {
 		return commit(nil)
@@ -30,8 +31,8 @@ func dropHistory(_ context.Context, _ owner.Here, c services.Change, commit func
 	return commit(func(_ time.Time, r *history.Recorder, b *wire.Batch) error { return r.DropAll(b) })
 }
 
-// withObjectLocked runs change under the lock of an object. A caller whose ctx ends does not
-// wait any more, but the lock holds until change has returned.
+// withObjectLocked runs change under the lock of an object. If ctx ends, it returns early, but
+// the lock stays held until change has returned.
 func (f *Fleet) withObjectLocked(ctx context.Context, id ids.Object, change func() error) error {
 	done := make(chan error, 1)
 	go func() {
@@ -42,15 +43,16 @@ func (f *Fleet) withObjectLocked(ctx context.Context, id ids.Object, change func
 	return cmp.Or(gaveUp, err)
 }
 
-// changeOwner lets all services take part in a change, within withObjectLocked. commit gets a
-// context that does not end, so that all locks hold until the fate of its batch is known.
+// changeOwner lets every service add its writes to a move, removal or clean-up, and then calls
+// commit. Call it inside withObjectLocked. commit gets a context that never ends, so that all
+// locks stay held until the batch has committed or failed.
 func (f *Fleet) changeOwner(ctx context.Context, at owner.Here, c services.Change, commit func(context.Context, services.Write) error) error {
 	return f.ownerHook(ctx, at, c, func(w services.Write) error { return commit(context.WithoutCancel(ctx), w) })
 }
 
-// forTenant has an endpoint refuse an event if the device has left the view's tenant since
-// the caller looked.
-func (f *Fleet) forTenant(ev endpoint.Event) endpoint.Event {
+// restrictToTenant wraps an event so that the endpoint refuses it if the device has moved to
+// another tenant since the caller checked.
+func (f *Fleet) restrictToTenant(ev endpoint.Event) endpoint.Event {
 	if f.whose.all {
 		return ev
 	}
@@ -71,29 +73,31 @@ func (f *Fleet) MoveDevice(ctx context.Context, id ids.Object, tenant string) er
 	return moveDevice.Do(ctx, f, moveArgs{id, tenant})
 }
 
+// moveDevice is MoveDevice at the shard's leader. After the move it removes what other shards
+// hold of the device's relations and external IDs in the old tenant.
 func (f *Fleet) moveDevice(ctx context.Context, at owner.Here, a *moveArgs) error {
 	if !f.tenants.Exists(a.Tenant) {
 		return backend.Refuse(backend.ErrUnprocessable, "There is no tenant %q.", a.Tenant)
 	}
-	var old ties
+	var old references
 	err := f.withObjectLocked(ctx, a.ID, func() (err error) {
 		old, err = f.moveLocked(ctx, at, a.ID, access.Stored(a.Tenant))
 		return err
 	})
 	if err == nil {
-		f.untie(ctx, old)
+		f.removeReferences(ctx, old)
 	}
 	return err
 }
 
-// moveLocked commits a move, and returns the ties that the device had in its old tenant.
-func (f *Fleet) moveLocked(ctx context.Context, at owner.Here, id ids.Object, to string) (old ties, err error) {
+// moveLocked commits a move, and returns the references that the device had in its old tenant.
+func (f *Fleet) moveLocked(ctx context.Context, at owner.Here, id ids.Object, to string) (old references, err error) {
 	from, found, err := f.TenantOf(id.Endpoint())
 	if err != nil || !found || from == to {
 		return old, missing(err, found, id)
 	}
 	former := f.In(from)
-	if old, err = former.tiesOf(id); err != nil {
+	if old, err = former.readReferences(id); err != nil {
 		return old, err
 	}
 	c := services.Change{Kind: services.Move, Object: id, From: from, To: to}
@@ -102,26 +106,27 @@ func (f *Fleet) moveLocked(ctx context.Context, at owner.Here, id ids.Object, to
 	})
 }
 
-// ties are an object's ends of relations, and its external IDs. Their other ends lie in other
-// shards.
-type ties struct {
+// references are the relations and external IDs of an object. Each also has a record in another
+// shard, which must be removed when the object leaves its tenant.
+type references struct {
 	tenant string
 	links  []relations.Link
 	stamps []relations.Stamp
 	names  []names.Name
 }
 
-// maxTies bounds the relations whose other ends a request removes. The sweep does the rest.
-const maxTies = 10_000
+// maxReferences limits the relations that one request cleans up. The daily sweep does the rest.
+const maxReferences = 10_000
 
-func (f *Fleet) tiesOf(id ids.Object) (t ties, err error) {
+// readReferences returns an object's external IDs, and up to maxReferences of its relations.
+func (f *Fleet) readReferences(id ids.Object) (t references, err error) {
 	v, key := f.request(), wire.ObjectKey(id)
 	t.tenant = f.whose.tenant
 	err = v.state.Scan(f.env.Shards.OfObject(id), wire.ClassRelation, key, wire.PrefixEnd(key), true, func(key, value []byte) bool {
 		if l, ok := relations.ParseKey(key); ok {
 			t.links, t.stamps = append(t.links, l), append(t.stamps, relations.ParseStamp(value))
 		}
-		return len(t.links) < maxTies
+		return len(t.links) < maxReferences
 	})
 	if err == nil {
 		t.names, err = v.namesOf(id)
@@ -129,31 +134,32 @@ func (f *Fleet) tiesOf(id ids.Object) (t ties, err error) {
 	return t, err
 }
 
-// formerTies are those of a name that another tenant has given back. It loses them when this
-// tenant takes the name.
-func (f *Fleet) formerTies(id ids.Endpoint) (ties, error) {
+// readFormerReferences returns the references of an endpoint that another tenant has released,
+// and none for any other endpoint. They must go when this tenant registers the name.
+func (f *Fleet) readFormerReferences(id ids.Endpoint) (references, error) {
 	here := f.everybodys()
 	here.state = f.env.State // the shard is led here
 	r, found, err := here.records(id)
 	if err != nil || !found || !r.registration.Released || r.registration.Tenant == f.whose.tenant {
-		return ties{}, err
+		return references{}, err
 	}
-	return f.In(r.registration.Tenant).tiesOf(id.Object())
+	return f.In(r.registration.Tenant).readReferences(id.Object())
 }
 
-// OwnedSince is when the tenant's device of an ID was created, or the zero time for one that has
-// keys alone. found: the tenant has such a device.
+// OwnedSince returns when the tenant's device was created, or the zero time if only its
+// credentials exist. found is false if the tenant has neither.
 func (f *Fleet) OwnedSince(id ids.Object) (since time.Time, found bool, err error) {
 	r, found, err := f.records(id.Endpoint())
 	if err == nil && found {
 		return r.registration.Created, true, nil
 	}
-	_, found, unread := f.credentialsOf(id.Endpoint())
-	return time.Time{}, found, cmp.Or(err, unread)
+	_, found, credentialsErr := f.credentialsOf(id.Endpoint())
+	return time.Time{}, found, cmp.Or(err, credentialsErr)
 }
 
-// untie removes the other ends of ties that an object has lost. What fails is left to the sweep.
-func (f *Fleet) untie(ctx context.Context, t ties) {
+// removeReferences removes the records in other shards that belong to references that an object
+// has lost. It ignores failures, because the daily sweep removes what remains.
+func (f *Fleet) removeReferences(ctx context.Context, t references) {
 	in := f.In(t.tenant)
 	for i, l := range t.links {
 		in.tidy(ctx, l.Reverse(), t.stamps[i])
@@ -178,15 +184,18 @@ func (f *Fleet) Release(ctx context.Context, name string) error {
 	return releaseEndpoint.Do(ctx, f, releaseArgs{name})
 }
 
+// release is Release at the shard's leader.
 func (f *Fleet) release(ctx context.Context, at owner.Here, a *releaseArgs) error {
 	name, id := a.Endpoint, f.env.Key.Endpoint(a.Endpoint)
 	return f.withObjectLocked(ctx, id.Object(), func() error { return f.releaseLocked(ctx, at, name, id) })
 }
 
+// releaseLocked gives up the tenant's claim to an endpoint name, and lets the other services
+// clean up. The tenant must have a device or credentials of that name.
 func (f *Fleet) releaseLocked(ctx context.Context, at owner.Here, name string, id ids.Endpoint) error {
 	r, found, err := f.records(id)
 	if err == nil && (!found || r.registration.Name != name) {
-		_, err = f.Credentials().Get(ctx, name) // which may be all that there is
+		_, err = f.Credentials().Get(ctx, name) // the tenant may have only credentials of that name
 	}
 	if err != nil {
 		return err
@@ -197,7 +206,8 @@ func (f *Fleet) releaseLocked(ctx context.Context, at owner.Here, name string, i
 	})
 }
 
-// ReleaseAll gives back the names of a tenant without devices, of which it has keys alone.
+// ReleaseAll releases every endpoint name for which a tenant has credentials. Call it once the
+// tenant has no devices left.
 func (f *Fleet) ReleaseAll(ctx context.Context, tenant string) error {
 	in := f.In(tenant)
 	for p := (backend.Page{Size: deleteChunk}); ; {

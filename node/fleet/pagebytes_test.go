@@ -10,7 +10,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// checkCutPages reads a list of ten items of 10 kB in pages that are bounded in bytes.
+// checkCutPages reads a list of ten items of 10 kB each, in pages that are limited by their
+// bytes.
 func checkCutPages[T any](t *testing.T, what string, read func(backend.Page) (backend.List[T], error), id func(T) string) {
 	t.Helper()
 	whole, err := read(backend.Page{Size: 100})

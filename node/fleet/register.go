@@ -76,7 +76,7 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 		return fmt.Errorf("fleet: read a registration: %w", err)
 	}
 	id := f.env.Key.Endpoint(a.Endpoint)
-	former, err := f.formerTies(id)
+	former, err := f.readFormerReferences(id)
 	if err == nil {
 		err = f.credentials.In(f.whose.tenant).Register(ctx, at, d, uint64(a.Call), 0)
 	}
@@ -84,9 +84,9 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 		return err
 	}
 	if a.Watch {
-		f.recordFirst(at, id)
+		f.startFirstRecording(at, id)
 	}
-	f.untie(ctx, former)
+	f.removeReferences(ctx, former)
 	return nil
 }
 
@@ -245,7 +245,7 @@ func (f *Fleet) tell(ctx context.Context, at owner.Here, id ids.Object, event fu
 		return err
 	}
 	done := make(chan error, 1)
-	return owner.Settled(ctx, done, at.Post(id.Endpoint(), f.forTenant(event(func(err error) { done <- err }))))
+	return owner.Settled(ctx, done, at.Post(id.Endpoint(), f.restrictToTenant(event(func(err error) { done <- err }))))
 }
 
 type suspendArgs struct {

@@ -12,21 +12,22 @@ import (
 	"dormouse/node/backend"
 )
 
-// Differences names the columns in which a line of a file differs from the registered
-// device. backend.ErrNotFound says that the tenant has none of that name.
+// Differences returns the columns in which a line of an import file differs from the registered
+// device. It returns backend.ErrNotFound if the tenant has no device of that name.
 func (f *Fleet) Differences(line *provision.Device) (columns []string, err error) {
-	stored, err := f.withKeys(f.env.Key.Endpoint(line.Endpoint).Object())
+	stored, err := f.readDeviceWithKeys(f.env.Key.Endpoint(line.Endpoint).Object())
 	if err == nil {
 		columns, _ = stored.Difference(line)
 	}
 	return columns, err
 }
 
-// UpdateFrom changes a registered device to what a line says. group is the one at the
-// line's path. The path is stored last, so that an interrupted move is made again.
+// UpdateFrom changes a registered device to match a line of an import file. group is the ID of
+// the group at the line's path. The path is stored last, so that the next import repeats a move
+// between groups that was interrupted.
 func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error {
 	id := f.env.Key.Endpoint(line.Endpoint).Object()
-	stored, err := f.withKeys(id)
+	stored, err := f.readDeviceWithKeys(id)
 	if err != nil {
 		return err
 	}
@@ -43,12 +44,13 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 	if err := f.moveToGroup(ctx, id, stored.Path, group); err != nil {
 		return err
 	}
-	change, _ := json.Marshal(map[string]string{"path": path}) // texts never fail
+	change, _ := json.Marshal(map[string]string{"path": path}) // a map of strings cannot fail
 	_, err = f.ChangeRegistration(ctx, id, change)
 	return err
 }
 
-func (f *Fleet) withKeys(id ids.Object) (provision.Device, error) {
+// readDeviceWithKeys returns what the operator has entered for a device, with its keys decrypted.
+func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
 	p, r, found, err := f.request().provisioned(id)
 	if err == nil && !found {
 		err = notRegistered(id)
@@ -60,9 +62,10 @@ func (f *Fleet) withKeys(id ids.Object) (provision.Device, error) {
 	return asObject(d, &r), err
 }
 
-// moveToGroup takes a device out of the group at its old path. It stays in its other groups.
+// moveToGroup adds a device to the group to, and removes it from the group at oldPath. The device
+// stays in its other groups.
 func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, oldPath string, to ids.Object) error {
-	from, err := f.parentAt(ctx, device, provision.GroupNames(oldPath))
+	from, err := f.findParentByPath(ctx, device, provision.GroupNames(oldPath))
 	if err == nil {
 		err = f.AddChild(ctx, to, platform.ChildAssets, device)
 	}
@@ -75,8 +78,9 @@ func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, oldPath stri
 	return nil
 }
 
-// parentAt is the group of an object that has this path from the root, 0 for none.
-func (f *Fleet) parentAt(ctx context.Context, child ids.Object, path []string) (ids.Object, error) {
+// findParentByPath returns the parent group of child whose names from the root down are path, or
+// 0.
+func (f *Fleet) findParentByPath(ctx context.Context, child ids.Object, path []string) (ids.Object, error) {
 	if len(path) == 0 {
 		return 0, nil
 	}
@@ -89,10 +93,10 @@ func (f *Fleet) parentAt(ctx context.Context, child ids.Object, path []string) (
 		if provision.GroupName(group.Name) != name {
 			continue
 		}
-		if len(above) == 0 && len(parentsIn(&group)) == 0 {
+		if len(above) == 0 && len(parentGroupIDs(&group)) == 0 {
 			return group.ID, nil
 		}
-		if next, err := f.parentAt(ctx, group.ID, above); err != nil || next != 0 {
+		if next, err := f.findParentByPath(ctx, group.ID, above); err != nil || next != 0 {
 			return group.ID, err
 		}
 	}

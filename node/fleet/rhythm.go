@@ -20,7 +20,7 @@ func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm,
 	if err != nil {
 		return shown, err
 	}
-	facts := v.rhythmOf(&r, now)
+	facts := v.rhythmFacts(&r, now)
 	shown = platform.Rhythm{View: rhythm.At(&facts, now), LastContact: facts.Last, Hours: facts.Hours(now), Waiting: int(r.contact.Active)}
 	if shown.State == rhythm.NeverSeen {
 		shown.Since = r.registration.Created
@@ -28,8 +28,8 @@ func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm,
 	return shown, nil
 }
 
-// rhythmOf are the facts of a device for rhythm.At.
-func (v view) rhythmOf(r *records, now time.Time) rhythm.Facts {
+// rhythmFacts collects what rhythm.At needs to tell whether a device is asleep, late or lost.
+func (v view) rhythmFacts(r *records, now time.Time) rhythm.Facts {
 	facts := r.contact.Rhythm(v.env.Settings(), v.outagesOf(v.env.Shards.Of(r.id), now))
 	facts.Silence = time.Duration(max(r.registration.RequiredMinutes(), 0)) * time.Minute
 	facts.Suspended = facts.Suspended || v.env.Suspended != nil && v.env.Suspended()[r.registration.Tenant]

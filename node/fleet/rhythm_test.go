@@ -13,8 +13,9 @@ import (
 	"dormouse/node/backend"
 )
 
-// called is a device that sleeps, and came every 4 h, half an hour ago for the last time.
-func called(r *endpoint.Registration, c *endpoint.Contact) {
+// makeRegularSleeper sets up a sleeping device that checked in every 4 h, the last time half an
+// hour ago.
+func makeRegularSleeper(r *endpoint.Registration, c *endpoint.Contact) {
 	r.Queue, c.Queue, r.Lifetime, c.Lifetime = true, true, 86400, 86400
 	last := c.LastContact.Add(-30*time.Minute - 20*time.Hour)
 	for range 5 {
@@ -28,7 +29,7 @@ func called(r *endpoint.Registration, c *endpoint.Contact) {
 func TestRhythm(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		ctx := context.Background()
-		sleeper := n.device("sleeper", called).Object()
+		sleeper := n.device("sleeper", makeRegularSleeper).Object()
 		for range 2 {
 			if _, err := n.CreateOperation(ctx, platform.NewOperation{Device: sleeper, Text: "read /3"}, backend.IdempotencyKey{}); err != nil {
 				t.Fatal(err)
@@ -61,7 +62,7 @@ func TestRhythm(t *testing.T) {
 			"suspended": {func(_ *endpoint.Registration, c *endpoint.Contact) { c.Suspended = true }, rhythm.Suspended},
 			// Its settings say how long it may be silent.
 			"own interval": {func(r *endpoint.Registration, c *endpoint.Contact) {
-				called(r, c)
+				makeRegularSleeper(r, c)
 				r.Settings.Interval = 20
 			}, rhythm.Lost},
 		} {

@@ -18,47 +18,48 @@ import (
 )
 
 const (
-	// lookFor is how long a list waits for devices that are counted for the first time.
-	lookFor = 150 * time.Millisecond
-	// askLook is what another node is given for its part.
-	askLook = 3 * time.Second
+	// tableWait is how long a search waits for tables that are still being built.
+	tableWait = 150 * time.Millisecond
+	// remoteSearchTimeout is how long another node has for its part of a search.
+	remoteSearchTimeout = 3 * time.Second
 )
 
-// Find implements backend.Search.
+// Find implements backend.Search. It returns one page of the matching devices of all nodes.
 func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backend.Found, error) {
 	found := backend.Found{Devices: []backend.FoundDevice{}, Unknown: s.Unknown}
-	after, err := placeCursor(p.Cursor, s.Order)
+	after, err := parseSearchCursor(p.Cursor, s.Order)
 	if err != nil {
 		return found, err
 	}
-	part, gaps, err := f.lookAll(ctx, s, lookArgs{Limit: p.Size, After: after})
+	part, gaps, err := f.searchCluster(ctx, s, searchRequest{Limit: p.Size, After: after})
 	if err != nil {
 		return found, err
 	}
-	found.Gaps, found.AsOf = gaps, shown(part.AsOf)
+	found.Gaps, found.AsOf = gaps, apiTime(part.AsOf)
 	found.Count = backend.FoundCount{Total: part.Total, Exact: gaps.None()}
 	for _, d := range part.Devices {
 		found.Devices = append(found.Devices, d.Device)
 	}
 	if part.Upto != nil {
-		found.Cursor = cursorOf(*part.Upto, s.Order)
+		found.Cursor = encodeSearchCursor(*part.Upto, s.Order)
 	}
 	return found, nil
 }
 
-// Census implements backend.Search.
+// Census implements backend.Search. It counts the matching devices by each filter word. Only a
+// result without gaps is cached.
 func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, error) {
 	key := f.whose.tenant + " " + s.String()
-	if kept, found := f.censuses.Get(key); found {
-		kept.Unknown = s.Unknown
-		return kept, nil
+	if cached, found := f.censuses.Get(key); found {
+		cached.Unknown = s.Unknown
+		return cached, nil
 	}
 	all := backend.Census{By: map[string]map[string]int64{}, Unknown: s.Unknown}
-	part, gaps, err := f.lookAll(ctx, s, lookArgs{Count: true})
+	part, gaps, err := f.searchCluster(ctx, s, searchRequest{Count: true})
 	if err != nil {
 		return all, err
 	}
-	all.Gaps, all.AsOf, all.Total = gaps, shown(part.AsOf), part.Total
+	all.Gaps, all.AsOf, all.Total = gaps, apiTime(part.AsOf), part.Total
 	for word, values := range part.Census {
 		if n := values[""]; n > 0 {
 			if all.Others == nil {
@@ -75,70 +76,71 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 	return all, nil
 }
 
-// lookAll asks all nodes, each for the shards that it leads. Those that moved meanwhile are
-// asked for once more.
-func (f *Fleet) lookAll(ctx context.Context, s words.Search, a lookArgs) (all lookPart, gaps backend.Gaps, err error) {
+// searchCluster has each node search the shards that it leads, and merges the results. It asks
+// once more for shards whose leader moved or did not answer. gaps names those that are still
+// missing then, and counts those whose tables are not ready.
+func (f *Fleet) searchCluster(ctx context.Context, s words.Search, a searchRequest) (all searchResult, gaps backend.Gaps, err error) {
 	if f.roster == nil {
 		return all, gaps, errors.New("fleet: there is no table of devices")
 	}
-	a.Tenant, a.Words, a.Wait = f.whose.tenant, s.String(), lookFor
+	a.Tenant, a.Words, a.Wait = f.whose.tenant, s.String(), tableWait
 	if a.Summary {
-		a.Tree = f.treeIfReadable(ctx)
-	} else if a.Groups, a.Tree, err = f.groupsOf(ctx, &s, a.Count); err != nil {
+		a.Tree = f.tryLoadGroupTree(ctx)
+	} else if a.Groups, a.Tree, err = f.resolveGroups(ctx, &s, a.Count); err != nil {
 		return all, gaps, err
 	}
 	all.Census = census{}
 	if a.Summary {
-		all.Summary = newSummary()
+		all.Summary = newOverviewPart()
 	}
-	left := make([]ids.Shard, f.env.Shards)
-	for i := range left {
-		left[i] = ids.Shard(i)
+	remaining := make([]ids.Shard, f.env.Shards)
+	for i := range remaining {
+		remaining[i] = ids.Shard(i)
 	}
 	for try := range 2 {
 		last := try == 1
-		parts, silent := f.ask(ctx, a, left)
-		left = nil
+		parts, silent := f.searchLeaders(ctx, a, remaining)
+		remaining = nil
 		for _, p := range parts {
 			if p.err != nil {
 				return all, gaps, p.err
 			}
-			all.join(&p.lookPart)
+			all.merge(&p.searchResult)
 			gaps.Counting += len(p.Counting)
-			left = append(left, p.Away...)
+			remaining = append(remaining, p.Away...)
 		}
 		for _, m := range silent {
 			if last {
 				gaps.Missing = append(gaps.Missing, m.MissingShards)
 			} else {
-				left = append(left, m.shards...)
+				remaining = append(remaining, m.shards...)
 			}
 		}
-		if len(left) == 0 {
+		if len(remaining) == 0 {
 			break
 		}
 		if last {
-			gaps.Missing = append(gaps.Missing, nobodyFor(left, "", "The shards are moving to another node.").MissingShards)
+			gaps.Missing = append(gaps.Missing, newUnansweredShards(remaining, "", "The shards are moving to another node.").MissingShards)
 		}
 	}
-	all.cut(a.Limit)
+	all.trimToPage(a.Limit)
 	return all, gaps, nil
 }
 
-// answered is the part of a node, or why there is none at all.
-type answered struct {
-	lookPart
+// nodeResult is a node's result, or an error that fails the whole search.
+type nodeResult struct {
+	searchResult
 	err error
 }
 
-// unanswered is shards for which nobody answered.
-type unanswered struct {
+// unansweredShards are shards for which no node answered, with the reason.
+type unansweredShards struct {
 	backend.MissingShards
 	shards []ids.Shard
 }
 
-func nobodyFor(shards []ids.Shard, node, reason string) unanswered {
-	m := unanswered{backend.MissingShards{Node: node, Reason: reason}, shards}
+func newUnansweredShards(shards []ids.Shard, node, reason string) unansweredShards {
+	m := unansweredShards{backend.MissingShards{Node: node, Reason: reason}, shards}
 	slices.Sort(shards)
 	for _, s := range shards {
 		m.Shards = append(m.Shards, int(s))
@@ -146,54 +148,56 @@ func nobodyFor(shards []ids.Shard, node, reason string) unanswered {
 	return m
 }
 
-// ask asks those who lead the shards, all at once.
-func (f *Fleet) ask(ctx context.Context, a lookArgs, shards []ids.Shard) (parts []answered, none []unanswered) {
-	by := map[ids.Node][]ids.Shard{}
-	var mine, nobodys []ids.Shard
+// searchLeaders sends the search to the leaders of the shards in parallel. It returns their
+// results, and the shards that have no known leader or whose leader did not answer.
+func (f *Fleet) searchLeaders(ctx context.Context, a searchRequest, shards []ids.Shard) (parts []nodeResult, missing []unansweredShards) {
+	byNode := map[ids.Node][]ids.Shard{}
+	var local, leaderless []ids.Shard
 	for _, shard := range shards {
 		switch node, self, known := f.door.Cluster.Owner(shard); {
 		case self:
-			mine = append(mine, shard)
+			local = append(local, shard)
 		case known:
-			by[node] = append(by[node], shard)
+			byNode[node] = append(byNode[node], shard)
 		default:
-			nobodys = append(nobodys, shard)
+			leaderless = append(leaderless, shard)
 		}
 	}
-	if len(nobodys) > 0 {
-		none = append(none, nobodyFor(nobodys, "", "No node is known to lead the shards."))
+	if len(leaderless) > 0 {
+		missing = append(missing, newUnansweredShards(leaderless, "", "No node is known to lead the shards."))
 	}
-	type told struct {
+	type reply struct {
 		node ids.Node
-		part lookPart
+		part searchResult
 		err  error
 	}
-	answers := make(chan told, len(by))
-	for node, shards := range by {
+	answers := make(chan reply, len(byNode))
+	for node, shards := range byNode {
 		a.Shards = shards
-		go func(a lookArgs) {
-			part, err := f.askNode(ctx, node, &a)
-			answers <- told{node, part, err}
+		go func(a searchRequest) {
+			part, err := f.searchRemote(ctx, node, &a)
+			answers <- reply{node, part, err}
 		}(a)
 	}
-	if len(mine) > 0 {
-		a.Shards = mine
-		part, err := f.lookHere(ctx, &a)
-		parts = append(parts, answered{part, err})
+	if len(local) > 0 {
+		a.Shards = local
+		part, err := f.searchLocal(ctx, &a)
+		parts = append(parts, nodeResult{part, err})
 	}
-	for range by {
+	for range byNode {
 		t := <-answers
 		if t.err != nil {
 			f.logger.Debug("a node does not look for devices", "node", t.node, "error", t.err)
-			none = append(none, nobodyFor(by[t.node], f.nodeName(t.node), whyNot(t.err)))
+			missing = append(missing, newUnansweredShards(byNode[t.node], f.nodeName(t.node), explainNoAnswer(t.err)))
 			continue
 		}
-		parts = append(parts, answered{lookPart: t.part})
+		parts = append(parts, nodeResult{searchResult: t.part})
 	}
-	return parts, none
+	return parts, missing
 }
 
-func whyNot(err error) string {
+// explainNoAnswer says in a sentence for users why a node's part of a search is missing.
+func explainNoAnswer(err error) string {
 	var refused interface{ Code() uint16 }
 	if errors.As(err, &refused) {
 		return "The program of the node is older, and does not look for devices."
@@ -201,8 +205,9 @@ func whyNot(err error) string {
 	return "The node does not answer."
 }
 
-func (f *Fleet) askNode(ctx context.Context, node ids.Node, a *lookArgs) (part lookPart, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askLook)
+// searchRemote sends the search to one other node.
+func (f *Fleet) searchRemote(ctx context.Context, node ids.Node, a *searchRequest) (part searchResult, err error) {
+	ctx, cancel := context.WithTimeout(ctx, remoteSearchTimeout)
 	defer cancel()
 	request, err := owner.Encode([]byte{owner.Version}, a)
 	if err != nil {
@@ -215,13 +220,13 @@ func (f *Fleet) askNode(ctx context.Context, node ids.Node, a *lookArgs) (part l
 	return part, err
 }
 
-// serveLook answers another node.
-func (f *Fleet) serveLook(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {
-	var a lookArgs
+// serveSearch answers the searchRemote of another node.
+func (f *Fleet) serveSearch(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {
+	var a searchRequest
 	if err := json.Unmarshal(request, &a); err != nil || slices.ContainsFunc(a.Shards, func(s ids.Shard) bool { return !f.door.Exists(s) }) {
 		return 0, nil, owner.RequestError("a malformed look for devices")
 	}
-	part, err := f.lookHere(ctx, &a)
+	part, err := f.searchLocal(ctx, &a)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -229,8 +234,8 @@ func (f *Fleet) serveLook(ctx context.Context, request, dst []byte) (ids.Shard, 
 	return 0, answer, err
 }
 
-// join adds the part of another node.
-func (p *lookPart) join(other *lookPart) {
+// merge adds the result of another node. Of AsOf and Upto it keeps the earlier one.
+func (p *searchResult) merge(other *searchResult) {
 	if p.AsOf.IsZero() || !other.AsOf.IsZero() && other.AsOf.Before(p.AsOf) {
 		p.AsOf = other.AsOf
 	}
@@ -241,15 +246,16 @@ func (p *lookPart) join(other *lookPart) {
 		p.Summary.merge(other.Summary)
 	}
 	p.Total += other.Total
-	p.Census.sum(other.Census)
+	p.Census.merge(other.Census)
 	p.Devices = append(p.Devices, other.Devices...)
 }
 
-// cut leaves the devices of one page: those before the place up to which all have looked.
-func (p *lookPart) cut(limit int) {
-	slices.SortFunc(p.Devices, func(a, b placed) int { return a.Place.Compare(b.Place) })
+// trimToPage sorts the merged devices and keeps one page. It drops those after Upto, because a
+// node that stopped there may have further devices that come before them.
+func (p *searchResult) trimToPage(limit int) {
+	slices.SortFunc(p.Devices, func(a, b rankedDevice) int { return a.Place.Compare(b.Place) })
 	if p.Upto != nil {
-		at, found := slices.BinarySearchFunc(p.Devices, *p.Upto, func(d placed, upto roster.Place) int { return cmp.Compare(d.Place.Compare(upto), 0) })
+		at, found := slices.BinarySearchFunc(p.Devices, *p.Upto, func(d rankedDevice, upto roster.Place) int { return cmp.Compare(d.Place.Compare(upto), 0) })
 		if found {
 			at++
 		}
@@ -261,23 +267,25 @@ func (p *lookPart) cut(limit int) {
 	}
 }
 
-// cursorOf is the order and a place in it.
-func cursorOf(p roster.Place, o words.Order) string {
+// encodeSearchCursor returns the cursor for a position. It includes the sort order, so that a
+// list with another order can refuse it.
+func encodeSearchCursor(p roster.Place, o words.Order) string {
 	raw, err := json.Marshal(p)
 	if err != nil {
-		panic("fleet: " + err.Error()) // numbers and a text
+		panic("fleet: " + err.Error()) // a Place has only numbers and a string
 	}
 	return base64.RawURLEncoding.EncodeToString(append([]byte{byte(o)}, raw...))
 }
 
-func placeCursor(cursor string, o words.Order) (*roster.Place, error) {
+// parseSearchCursor returns the position in a cursor, or nil for an empty cursor.
+func parseSearchCursor(cursor string, o words.Order) (*roster.Place, error) {
 	if cursor == "" {
 		return nil, nil
 	}
 	raw, err := base64.RawURLEncoding.DecodeString(cursor)
 	var p roster.Place
 	if err != nil || len(cursor) > filter.MaxCursor || len(raw) == 0 || raw[0] != byte(o) || json.Unmarshal(raw[1:], &p) != nil {
-		return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
+		return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is missing of this list.", cursor)
 	}
 	return &p, nil
 }

@@ -14,9 +14,9 @@ import (
 	"dormouse/persistence/store"
 )
 
-// settle stores so many devices as fleets have them: of ten one has a name, and all say what
-// they are.
-func (n *node) settle(b *testing.B, devices int) {
+// addManyDevices stores devices like those of a real fleet: one in ten has a name, and all report
+// their model.
+func (n *node) addManyDevices(b *testing.B, devices int) {
 	s, err := store.Open(store.Options{Dir: b.TempDir(), Shards: shards, CacheBytes: 64 << 20})
 	if err != nil {
 		b.Fatal(err)
@@ -54,15 +54,15 @@ func (n *node) settle(b *testing.B, devices int) {
 	n.view.state, n.view.whole = s, s
 }
 
-// timed runs a question again and again, and tells the CPU time beside the time: the machine
-// may be busy otherwise.
-func timed(b *testing.B, name string, question func(b *testing.B)) {
+// runWithCPUTime runs a sub-benchmark, and reports its CPU time too, because the machine may be
+// busy.
+func runWithCPUTime(b *testing.B, name string, question func(b *testing.B)) {
 	b.Run(name, func(b *testing.B) {
 		var spent time.Duration
 		for b.Loop() {
-			begun := processor(b)
+			begun := cpuTime(b)
 			question(b)
-			spent += processor(b) - begun
+			spent += cpuTime(b) - begun
 		}
 		b.ReportMetric(float64(b.Elapsed().Microseconds())/1000/float64(b.N), "ms")
 		b.ReportMetric(float64(spent.Microseconds())/1000/float64(b.N), "CPU-ms")
@@ -70,8 +70,8 @@ func timed(b *testing.B, name string, question func(b *testing.B)) {
 	})
 }
 
-// processor is the CPU time of this process.
-func processor(b *testing.B) time.Duration {
+// cpuTime returns the CPU time that this process has used.
+func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		b.Fatal(err)
@@ -79,13 +79,12 @@ func processor(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkSearch is how long people and programs wait who look for devices: the first
-// question, which fills the tables, and those that follow.
+// BenchmarkSearch measures the first search, which builds the tables, and the searches after it.
 func BenchmarkSearch(b *testing.B) {
 	for _, devices := range []int{100_000, 300_000} {
 		b.Run(fmt.Sprint(devices), func(b *testing.B) {
 			n := newNode()
-			n.settle(b, devices)
+			n.addManyDevices(b, devices)
 			anew := func() { n.Follow(func(ids.Node) string { return "n1" }) }
 			ctx := context.Background()
 			list := func(parameters string) func(b *testing.B) {
@@ -97,38 +96,38 @@ func BenchmarkSearch(b *testing.B) {
 			}
 			find := func(typed string) func(b *testing.B) {
 				return func(b *testing.B) {
-					if _, err := n.Find(ctx, searched(b, typed), backend.Page{Size: 50}); err != nil {
+					if _, err := n.Find(ctx, mustParseSearch(b, typed), backend.Page{Size: 50}); err != nil {
 						b.Fatal(err)
 					}
 				}
 			}
 			for _, parameters := range []string{"query=name+eq+'Lindenallee+77*'", "text=nobody"} {
-				timed(b, "without-tables-"+parameters, list(parameters))
+				runWithCPUTime(b, "without-tables-"+parameters, list(parameters))
 			}
-			timed(b, "first-list", func(b *testing.B) { anew(); list("query=name+eq+'Lindenallee+77*'")(b) })
+			runWithCPUTime(b, "first-list", func(b *testing.B) { anew(); list("query=name+eq+'Lindenallee+77*'")(b) })
 			for _, parameters := range []string{"query=name+eq+'Lindenallee+77*'", "text=lindenallee+77", "text=nobody", "query=$orderby%3Dname"} {
-				timed(b, "list-"+parameters, list(parameters))
+				runWithCPUTime(b, "list-"+parameters, list(parameters))
 			}
-			timed(b, "first-page", func(b *testing.B) { anew(); find("")(b) })
+			runWithCPUTime(b, "first-page", func(b *testing.B) { anew(); find("")(b) })
 			anew()
 			for found := (backend.Found{}); !found.Count.Exact; { // until all are counted
 				var err error
-				if found, err = n.Find(ctx, searched(b, ""), backend.Page{Size: 50}); err != nil {
+				if found, err = n.Find(ctx, mustParseSearch(b, ""), backend.Page{Size: 50}); err != nil {
 					b.Fatal(err)
 				}
 			}
 			for _, typed := range []string{"", "state:late", "linden 77", "fw:<4.2.3 cell:262-01-47* sort:name", "seen:>1h sort:new"} {
-				timed(b, "page-"+typed, find(typed))
+				runWithCPUTime(b, "page-"+typed, find(typed))
 			}
-			timed(b, "overview", func(b *testing.B) {
+			runWithCPUTime(b, "overview", func(b *testing.B) {
 				n.overviews.Forget("")
 				if _, err := n.Overview(ctx); err != nil {
 					b.Fatal(err)
 				}
 			})
-			timed(b, "count", func(b *testing.B) {
+			runWithCPUTime(b, "count", func(b *testing.B) {
 				n.censuses.Forget(" ")
-				if _, err := n.Census(ctx, searched(b, "")); err != nil {
+				if _, err := n.Census(ctx, mustParseSearch(b, "")); err != nil {
 					b.Fatal(err)
 				}
 				all, bytes := n.roster.Size()

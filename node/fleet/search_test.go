@@ -19,13 +19,13 @@ import (
 	"dormouse/node/roster"
 )
 
-// follow has the node look devices up in tables.
-func (n *node) follow() {
+// useTables makes the node look devices up in the roster's tables.
+func (n *node) useTables() {
 	n.Fleet.Follow(func(ids.Node) string { return "n1" })
 }
 
-// town registers devices with all kinds of names and fragments.
-func (n *node) town() (all []ids.Endpoint) {
+// addVariedDevices registers devices with all kinds of names and fragments.
+func (n *node) addVariedDevices() (all []ids.Endpoint) {
 	for i := range 60 {
 		all = append(all, n.device(fmt.Sprintf("urn:imei:%03d", i), func(r *endpoint.Registration, c *endpoint.Contact) {
 			switch i % 6 {
@@ -61,10 +61,10 @@ var queries = []string{
 // TestTablesChangeNoList: a list is the same with tables and without.
 func TestTablesChangeNoList(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.town()
+		n.addVariedDevices()
 		for _, tenant := range []string{"", "acme"} {
 			plain := n.In(tenant)
-			n.follow()
+			n.useTables()
 			quick := n.In(tenant)
 			for _, parameters := range queries {
 				for _, page := range []backend.Page{{Size: 3}, {Size: 4, Skip: 5, Total: true}, {Size: 100, Total: true}} {
@@ -85,13 +85,13 @@ func TestTablesChangeNoList(t *testing.T) {
 	})
 }
 
-// TestTablesShowWhatWasAcknowledged: names that change, devices that come and go.
+// The tables follow each acknowledged change: renamed, added and removed devices.
 func TestTablesShowWhatWasAcknowledged(t *testing.T) {
 	const seed = 11
 	inTime(t, func(t *testing.T, n *node) {
-		n.follow()
+		n.useTables()
 		r := rand.New(rand.NewPCG(seed, 0))
-		all := n.town()
+		all := n.addVariedDevices()
 		named := map[ids.Endpoint]bool{}
 		for i := range 300 {
 			id := all[r.IntN(len(all))]
@@ -121,7 +121,7 @@ func TestTablesShowWhatWasAcknowledged(t *testing.T) {
 			if err != nil || len(list.Items) != want || list.Total != int64(want) {
 				t.Fatalf("seed %d, step %d: %d devices, total %d, want %d: %v", seed, i, len(list.Items), list.Total, want, err)
 			}
-			found, err := n.Find(context.Background(), searched(t, "hafen"), backend.Page{Size: 100})
+			found, err := n.Find(context.Background(), mustParseSearch(t, "hafen"), backend.Page{Size: 100})
 			if err != nil || len(found.Devices) != want || found.Count.Total != int64(want) {
 				t.Fatalf("seed %d, step %d: found %d devices of %d, want %d: %v", seed, i, len(found.Devices), found.Count.Total, want, err)
 			}
@@ -129,7 +129,7 @@ func TestTablesShowWhatWasAcknowledged(t *testing.T) {
 	})
 }
 
-func searched(t testing.TB, typed string) words.Search {
+func mustParseSearch(t testing.TB, typed string) words.Search {
 	s, err := words.Parse(typed)
 	if err != nil || len(s.Unknown) > 0 {
 		t.Fatal(typed, err, s.Unknown)
@@ -137,11 +137,12 @@ func searched(t testing.TB, typed string) words.Search {
 	return s
 }
 
-// names are the devices of a search, page by page.
-func (n *node) names(t *testing.T, typed string, size int) (names []string) {
+// findNames returns the names of the devices that a search finds, reading pages of the given
+// size.
+func (n *node) findNames(t *testing.T, typed string, size int) (names []string) {
 	page := backend.Page{Size: size}
 	for {
-		found, err := n.Find(context.Background(), searched(t, typed), page)
+		found, err := n.Find(context.Background(), mustParseSearch(t, typed), page)
 		if err != nil || len(found.Devices) > size || !found.Count.Exact {
 			t.Fatalf("%s: %d devices, %+v, %v", typed, len(found.Devices), found.Gaps, err)
 		}
@@ -154,10 +155,10 @@ func (n *node) names(t *testing.T, typed string, size int) (names []string) {
 	}
 }
 
-// TestFind goes through states, orders and pages.
+// Find filters by state, sorts in each order, and pages.
 func TestFind(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.follow()
+		n.useTables()
 		begun := time.Now()
 		ago := func(d time.Duration) func(*endpoint.Registration, *endpoint.Contact) {
 			return func(r *endpoint.Registration, c *endpoint.Contact) {
@@ -182,7 +183,7 @@ func TestFind(t *testing.T) {
 			"sort:new state:asleep,lost,awake": "awake Sleeper early lost", "group:none": "", "alarm:major": "", "battery:<50": "",
 		} {
 			for _, size := range []int{1, 2, 50} {
-				if got := strings.Join(n.names(t, typed, size), " "); got != want {
+				if got := strings.Join(n.findNames(t, typed, size), " "); got != want {
 					t.Errorf("%q by %d: %s, want %s", typed, size, got, want)
 				}
 			}
@@ -190,11 +191,11 @@ func TestFind(t *testing.T) {
 	})
 }
 
-// TestCensus counts what there is, in groups, too, and finds by them.
+// Census counts devices by each word and by group, and a search by group finds them.
 func TestCensus(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.follow()
-		all := n.town()
+		n.useTables()
+		all := n.addVariedDevices()
 		ctx := context.Background()
 		hall, err := n.EnsureGroup(ctx, "Plant/Hall 3")
 		if err != nil {
@@ -205,7 +206,7 @@ func TestCensus(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c, err := n.Census(ctx, searched(t, ""))
+		c, err := n.Census(ctx, mustParseSearch(t, ""))
 		want := map[string]map[string]int64{
 			"state": {"alwaysOn": 50}, "type": {"c8y_lwm2m": 40, "meter": 10}, "cell": {"262-01-4711": 10}, "fw": {"4.1": 10, "4.2.1": 10}, "hw": {"M200": 10}, "group": {"Plant": 2, "Hall 3": 2},
 		}
@@ -213,27 +214,27 @@ func TestCensus(t *testing.T) {
 			t.Errorf("%+v, %v", c, err)
 		}
 		for typed, want := range map[string]int{"group:plant": 2, `group:"Hall 3"`: 2, "group:Hall*": 2, "group:hall": 0, "-group:Plant": 48, "group:Plant,x lin": 1} {
-			if got := len(n.names(t, typed, 50)); got != want {
+			if got := len(n.findNames(t, typed, 50)); got != want {
 				t.Errorf("%s: %d devices, want %d", typed, got, want)
 			}
 		}
 	})
 }
 
-// TestTablesAreForgotten when nobody asks.
+// Tables leave memory when nobody searches.
 func TestTablesAreForgotten(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		n.follow()
-		n.town()
+		n.useTables()
+		n.addVariedDevices()
 		if got, _ := n.roster.Size(); got != 0 {
 			t.Errorf("%d devices before the first question", got)
 		}
-		n.names(t, "", 50)
+		n.findNames(t, "", 50)
 		pass(roster.Idle - time.Second)
 		if got, _ := n.roster.Size(); got != 60 {
 			t.Errorf("%d devices", got)
 		}
-		n.names(t, "", 50)
+		n.findNames(t, "", 50)
 		pass(roster.Idle - time.Second)
 		if got, _ := n.roster.Size(); got != 60 {
 			t.Errorf("%d devices after another question", got)
@@ -245,17 +246,17 @@ func TestTablesAreForgotten(t *testing.T) {
 	})
 }
 
-// TestLookIsGolden: nodes of two releases ask each other.
+// The JSON of a search is a released format: nodes of different releases exchange it.
 func TestLookIsGolden(t *testing.T) {
 	place := &roster.Place{Key: 3<<32 | 7, Name: "hall", ID: 1<<63 + 1}
-	request := lookArgs{
+	request := searchRequest{
 		Tenant: "acme", Words: "state:late", Groups: words.Groups{"Kiel": {5}}, Shards: []ids.Shard{0, 7}, Limit: 50, After: place, Count: true,
-		Tree: tree{5: {"Kiel", []ids.Object{6}}}, Wait: time.Millisecond,
+		Tree: groupTree{5: {"Kiel", []ids.Object{6}}}, Wait: time.Millisecond,
 	}
 	const asked = `{"tenant":"acme","words":"state:late","groups":{"Kiel":[5]},"shards":[0,7],"limit":50,"after":{"key":12884901895,"name":"hall","id":9223372036854775809},"count":true,"tree":{"5":{"name":"Kiel","parents":[6]}},"wait":1000000}`
 	at := time.UnixMilli(1_800_000_000_123).UTC()
-	answer := lookPart{
-		Node: "n1", Devices: []placed{{*place, backend.FoundDevice{ID: "1", Name: "Hall", Endpoint: "e", State: "late", Since: at, Type: "c8y_lwm2m", Hours: "01"}}}, Upto: place, Total: 3, AsOf: at,
+	answer := searchResult{
+		Node: "n1", Devices: []rankedDevice{{*place, backend.FoundDevice{ID: "1", Name: "Hall", Endpoint: "e", State: "late", Since: at, Type: "c8y_lwm2m", Hours: "01"}}}, Upto: place, Total: 3, AsOf: at,
 		Census: census{"state": {"late": 3}}, Counting: []ids.Shard{1}, Away: []ids.Shard{2},
 	}
 	const told = `{"node":"n1","devices":[{"place":{"key":12884901895,"name":"hall","id":9223372036854775809},"device":{"id":"1","name":"Hall","endpoint":"e","state":"late","since":"2027-01-15T08:00:00.123Z","hours":"01","waiting":0,"type":"c8y_lwm2m"}}],` +

@@ -98,7 +98,7 @@ func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 		climb:  relations.Climb{Graph: relations.Graph{State: v.whole, Shards: v.env.Shards}, Through: down},
 		counts: q.What.IDs == nil && q.What.All() && !q.What.OnlyRoots && q.Parent == nil && q.Best == 0 && v.counts()}
 	t.files = q.What.IDs == nil && slices.Contains(q.What.Query.Plan().Has, platform.IsBinary)
-	if err := t.lookAhead(ctx); err != nil {
+	if err := t.loadTableIfUseful(ctx); err != nil {
 		return Selected{}, err
 	}
 	err := t.each(ctx, func(id ids.Object) (more bool, err error) {
@@ -158,7 +158,7 @@ func (t *turn) take(id ids.Object) (more bool, err error) {
 		t.cost++
 		return t.note(behind, full), nil
 	}
-	if more, done := t.glimpse(id, behind, full); done {
+	if more, done := t.matchFromTable(id, behind, full); done {
 		t.cost++
 		return more, nil
 	}

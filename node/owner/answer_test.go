@@ -12,11 +12,11 @@ import (
 	"dormouse/node/backend"
 )
 
-// TestRefusalsTravel: whatever a node refuses with, the other one answers so.
+// A refusal of one node reaches the caller on another as the same error.
 func TestRefusalsTravel(t *testing.T) {
 	d := NewDoor(Options{Logger: slog.New(slog.DiscardHandler)})
 	travel := func(err error) error {
-		_, got := parseAnswer(7, d.appendFault(nil, 3, err))
+		_, got := parseAnswer(7, d.appendErrorAnswer(nil, 3, err))
 		return got
 	}
 	for _, sentinel := range []error{

@@ -1,23 +1,22 @@
-// Package owner is the door to the shards: what changes something finds the node that
-// leads its shard, and is carried out there, or not at all.
+// Package owner runs each change on the node that leads its shard, the shard's owner.
 //
-//	(*Fleet).Suspend ─▶ Method.Do ─▶ here: run with a Here, which alone can write
-//	                              └▶ at another node: the same, behind Door.Serve
+//	(*Fleet).Suspend ─▶ Method.Do ─▶ this node leads: run with a Here, which permits writes
+//	                              └▶ another node leads: the same there, through Door.Serve
 //
-// A package declares a method as a function of its service that takes a Here and the
-// arguments, which are the request on the wire, too. A node that is alone takes the same
-// way, and finds that it leads all.
+// A package declares a Method as a function of its service that takes a Here and a struct of
+// arguments. That struct is also the request on the wire. A single node runs the same code,
+// and leads all shards. Background work, such as a sweep, is a Job: a Runner calls it for each
+// shard that this node leads.
 //
-// Work that nobody asks for, such as a sweep, is a Job. A Runner calls it for each shard
-// that this node leads.
+// The package promises:
+//   - A refusal by another node reaches the caller as the same error as a local one.
+//   - A call with an unknown outcome is repeated only if its Tries allow that. Otherwise the
+//     caller gets backend.ErrUnknown.
+//   - While a shard has no leader, a call is retried for Patience. Then the caller gets
+//     backend.ErrBusy.
+//   - A node never forwards another node's request. It answers who it thinks the leader is.
 //
-// It promises that a refusal of another node is answered as one of this node would be,
-// and that what may have been done is repeated only where that does no harm; else the
-// answer is backend.ErrUnknown.
-//
-// Who has no owner to go to, or meets one that leads no more, tries again for patience,
-// and answers backend.ErrBusy then. A request that came from another node is never sent
-// on: the answer is who is taken for the owner. While it carries one out a node may ask
-// others in turn, but only for less: a change of credentials asks for a claim, a claim
-// for a read, and a read for nothing. Two methods that ask for each other do not compile.
+// A method may call other methods, but never in a cycle: a change of credentials asks for a
+// claim, and a claim only reads. Two methods that call each other do not compile, because
+// their variables form an initialization cycle.
 package owner

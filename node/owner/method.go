@@ -14,41 +14,43 @@ import (
 	"dormouse/node/backend"
 )
 
-// Method is a change of one shard, with its arguments A and its result R. Both travel as
-// JSON, and so does its name: they are released formats (docs/formats/calls.md).
+// Method is a remote procedure that runs at the leader of one shard. Its name, its arguments A
+// and its result R travel as JSON, so they are released formats (docs/formats/calls.md).
 type Method[S Service[S], A Args, R any] struct {
 	name  string
 	tries Tries
 	run   func(s S, ctx context.Context, at Here, a *A) (R, error)
 }
 
-// Service is what has methods, as a tenant sees it.
+// Service is the receiver of Methods. Each value of it acts for one tenant.
 type Service[S any] interface {
-	// Door is the way of its methods, and the tenant by the name that records have for it.
+	// Door returns the door that routes the methods, and the tenant's stored name.
 	Door() (d *Door, tenant string)
-	// In is the service as another tenant sees it.
+	// In returns the same service, acting for another tenant.
 	In(tenant string) S
 }
 
-// Args are arguments that tell the shard that they are for.
+// Args are the arguments of a Method. They say in which shard it must run.
 type Args interface {
 	Shard(env *endpoint.Env) ids.Shard
 }
 
-// Tries says whether a method may be carried out again when nobody knows whether it was.
+// Tries says whether a call is repeated when its outcome is unknown.
 type Tries byte
 
 const (
-	Once  Tries = iota // never
-	Keyed              // where the arguments have a key: see Key
-	Again              // it does no harm
-	Gone               // likewise, and that there is nothing any more is what was wanted
+	Once  Tries = iota // never repeat it
+	Keyed              // repeat it if the arguments have an idempotency key: see Key
+	Again              // always repeat it: the method is idempotent
+	Gone               // like Again, for a deletion: ErrNotFound from a repeat counts as success
 )
 
-// Key is what the arguments of a method that is Keyed have.
+// Key is implemented by the arguments of a Keyed method. HasKey reports that they carry an
+// idempotency key.
 type Key interface{ HasKey() bool }
 
-func (t Tries) again(a any) bool {
+// allowsRepeat reports whether a call with these arguments may run a second time.
+func (t Tries) allowsRepeat(a any) bool {
 	if t == Keyed {
 		k, ok := a.(Key)
 		return ok && k.HasKey()
@@ -59,14 +61,14 @@ func (t Tries) again(a any) bool {
 // Nothing is the result of a method that has none.
 type Nothing struct{}
 
-// methods are what other nodes may ask for. They are declared before main begins.
-var methods = map[string]served{}
+// methods holds all declared methods by name. It is filled before main begins.
+var methods = map[string]anyMethod{}
 
-// Methods are the names of all methods that the program has.
+// Methods returns the sorted names of all declared methods.
 func Methods() []string { return slices.Sorted(maps.Keys(methods)) }
 
-// New declares a method, as a variable of its package. run is called where the shard of
-// the arguments is led.
+// New declares a method; assign it to a package-level variable. run is called on the node that
+// leads the shard of the arguments.
 func New[S Service[S], A Args, R any](name string, tries Tries, run func(s S, ctx context.Context, at Here, a *A) (R, error)) *Method[S, A, R] {
 	if methods[name] != nil {
 		panic("owner: there are two methods " + name)
@@ -81,14 +83,14 @@ func NewVoid[S Service[S], A Args](name string, tries Tries, run func(s S, ctx c
 	return New(name, tries, func(s S, ctx context.Context, at Here, a *A) (Nothing, error) { return Nothing{}, run(s, ctx, at, a) })
 }
 
-// callShape is a request of KindMethod behind its version.
-type callShape struct {
+// methodRequest is the JSON that follows the version byte in a request of KindMethod.
+type methodRequest struct {
 	Method string          `json:"method"`
-	Tenant string          `json:"tenant,omitempty"` // by the name that records have for it
+	Tenant string          `json:"tenant,omitempty"` // its stored name
 	Args   json.RawMessage `json:"args"`
 }
 
-// Encode appends JSON that leaves members of objects as they are, to the letter.
+// Encode appends v as JSON. It does not escape HTML, so raw members arrive byte for byte.
 func Encode(dst []byte, v any) ([]byte, error) {
 	b := bytes.NewBuffer(dst)
 	e := json.NewEncoder(b)
@@ -99,8 +101,8 @@ func Encode(dst []byte, v any) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// at is the key of the Here of the method that is carried out in a context.
-type at struct{}
+// hereKey is the context key under which a running method keeps its Here.
+type hereKey struct{}
 
 // Do is Call without the result.
 func (m *Method[S, A, R]) Do(ctx context.Context, s S, a A) error {
@@ -108,25 +110,25 @@ func (m *Method[S, A, R]) Do(ctx context.Context, s S, a A) error {
 	return err
 }
 
-// Call carries the method out where its shard is led. What a method asks of its own shard
-// in turn is carried out where it is.
+// Call runs the method at the leader of its shard, and returns the result. If a running method
+// calls another one for the same shard, that one runs directly, without routing.
 func (m *Method[S, A, R]) Call(ctx context.Context, s S, a A) (result R, err error) {
 	d, tenant := s.Door()
 	shard := a.Shard(d.Env)
-	if here, ok := ctx.Value(at{}).(Here); ok && here.door == d && here.shard == shard {
+	if here, ok := ctx.Value(hereKey{}).(Here); ok && here.door == d && here.shard == shard {
 		return m.run(s, ctx, here, &a)
 	}
-	if !d.has(shard) {
+	if !d.isShardOrSystem(shard) {
 		return result, backend.Refuse(backend.ErrNotFound, "There is nothing with such an ID.")
 	}
 	doubtful, err := d.Route(ctx, shard, Trip{
-		Repeat: m.tries.again(a),
+		Repeat: m.tries.allowsRepeat(a),
 		Here: func(ctx context.Context) (err error) {
-			result, err = m.carry(ctx, d, s, shard, &a)
+			result, err = m.runLocally(ctx, d, s, shard, &a)
 			return err
 		},
 		There: func(ctx context.Context, to ids.Node) error {
-			request, err := m.request(tenant, a)
+			request, err := m.encodeRequest(tenant, a)
 			if err != nil {
 				return err
 			}
@@ -147,47 +149,48 @@ func (m *Method[S, A, R]) Call(ctx context.Context, s S, a A) (result R, err err
 	return result, err
 }
 
-func (m *Method[S, A, R]) request(tenant string, a A) ([]byte, error) {
+func (m *Method[S, A, R]) encodeRequest(tenant string, a A) ([]byte, error) {
 	args, err := Encode(nil, a)
 	if err != nil {
 		return nil, err
 	}
-	return Encode([]byte{Version}, callShape{m.name, tenant, args})
+	return Encode([]byte{Version}, methodRequest{m.name, tenant, args})
 }
 
-// carry runs the method here.
-func (m *Method[S, A, R]) carry(ctx context.Context, d *Door, s S, shard ids.Shard, a *A) (result R, err error) {
-	r := d.rooms.Load()
+// runLocally runs the method on this node, and puts its Here into the context for nested calls.
+func (m *Method[S, A, R]) runLocally(ctx context.Context, d *Door, s S, shard ids.Shard, a *A) (result R, err error) {
+	r := d.targets.Load()
 	if r == nil {
 		return result, &Elsewhere{By: "this node, which is starting,"}
 	}
 	here := Here{d, shard, r.gate}
-	return m.run(s, context.WithValue(ctx, at{}, here), here, a)
+	return m.run(s, context.WithValue(ctx, hereKey{}, here), here, a)
 }
 
-// served is a method whatever its types.
-type served interface {
+// anyMethod is a Method without its type parameters, so that one map can hold them all.
+type anyMethod interface {
 	serve(ctx context.Context, d *Door, tenant string, args, dst []byte) (ids.Shard, []byte, error)
 }
 
-// serve carries the method out for another node.
+// serve runs the method for another node, and appends the result to dst. It also returns the
+// shard, so that an error answer can name that shard's leader.
 func (m *Method[S, A, R]) serve(ctx context.Context, d *Door, tenant string, args, dst []byte) (ids.Shard, []byte, error) {
 	var a A
 	if err := json.Unmarshal(args, &a); err != nil {
-		return 0, nil, RequestError("malformed arguments of " + m.name) // which may hold a key
+		return 0, nil, RequestError("malformed arguments of " + m.name) // without the cause, which might quote a secret
 	}
 	shard := a.Shard(d.Env)
-	if !d.has(shard) {
+	if !d.isShardOrSystem(shard) {
 		return 0, nil, RequestError(m.name + " in no shard")
 	}
 	if err := d.Leads(shard); err != nil {
 		return shard, nil, err
 	}
-	s, found := serviceOf[S](d)
+	s, found := findService[S](d)
 	if !found {
 		return shard, nil, fmt.Errorf("owner: nobody here carries out %s", m.name)
 	}
-	result, err := m.carry(ctx, d, s.In(tenant), shard, &a)
+	result, err := m.runLocally(ctx, d, s.In(tenant), shard, &a)
 	if err != nil {
 		return shard, nil, err
 	}
@@ -195,9 +198,9 @@ func (m *Method[S, A, R]) serve(ctx context.Context, d *Door, tenant string, arg
 	return shard, answer, err
 }
 
-// serviceOf is the service of a type behind the door.
-func serviceOf[S any](d *Door) (s S, found bool) {
-	for _, service := range d.rooms.Load().services {
+// findService returns the service of type S among those given to Open.
+func findService[S any](d *Door) (s S, found bool) {
+	for _, service := range d.targets.Load().services {
 		if s, found = service.(S); found {
 			break
 		}
@@ -205,8 +208,9 @@ func serviceOf[S any](d *Door) (s S, found bool) {
 	return s, found
 }
 
+// serveMethod answers a request of KindMethod with the method that it names.
 func (d *Door) serveMethod(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {
-	var c callShape
+	var c methodRequest
 	if err := json.Unmarshal(request, &c); err != nil {
 		return 0, nil, RequestError("a malformed call")
 	}

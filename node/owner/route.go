@@ -12,43 +12,47 @@ import (
 )
 
 const (
-	// Patience is how long an owner is looked for: a failover takes 1 to 2 s.
+	// Patience is how long Route looks for a leader. A failover takes 1 to 2 s.
 	Patience = 5 * time.Second
-	// The pause between two tries begins with firstPause and doubles up to lastPause.
+	// The pause between two tries begins with firstPause and doubles up to maxPause.
 	firstPause = 10 * time.Millisecond
-	lastPause  = 200 * time.Millisecond
+	maxPause   = 200 * time.Millisecond
 )
 
-// errNoOwner: nobody is known to lead the shard.
-var errNoOwner = errors.New("owner: no leader is known")
+// errNoLeader says that no node is known to lead the shard.
+var errNoLeader = errors.New("owner: no leader is known")
 
-// Elsewhere says that whoever was asked does not lead the shard, and did nothing.
+// Elsewhere says that the node that was asked does not lead the shard, and did nothing.
 type Elsewhere struct {
-	By   string   // who says so
-	Hint ids.Node // whom they take for the leader, 0 for none
+	By   string   // the node that answered, in words
+	Hint ids.Node // the leader as far as that node knows, or 0
 }
 
 func (e *Elsewhere) Error() string { return "owner: " + e.By + " does not lead the shard" }
 func (e *Elsewhere) Unwrap() error { return endpoint.ErrElsewhere }
 
-// notSent is the error of a call that was not begun.
-type notSent struct{ error }
+// notSentError wraps the error of a request that the other node never began.
+type notSentError struct{ error }
 
-func (e notSent) Unwrap() error { return e.error }
+func (e notSentError) Unwrap() error { return e.error }
 
-// Trip is a request on its way to the owner of a shard.
+// Trip is a request that Route delivers to the leader of a shard.
 type Trip struct {
-	Here   func(ctx context.Context) error
-	There  func(ctx context.Context, to ids.Node) error
-	Repeat bool // it does no harm to be carried out twice
+	Here   func(ctx context.Context) error              // runs it on this node
+	There  func(ctx context.Context, to ids.Node) error // sends it to another node
+	Repeat bool                                         // running it twice does no harm
 }
 
-// Route makes a trip. doubtful: an earlier try may have been carried out already.
+// Route delivers a request to the leader of a shard. While the lead moves it tries again, for up
+// to Patience, and then returns backend.ErrBusy. If an attempt has an unknown outcome and
+// t.Repeat is false, it returns backend.ErrUnknown at once.
+//
+// If doubtful is true, an attempt may have been carried out although its answer was lost.
 func (d *Door) Route(ctx context.Context, shard ids.Shard, t Trip) (doubtful bool, err error) {
 	end := time.Now().Add(Patience)
 	var hint ids.Node
 	for pause := firstPause; ; {
-		err = d.try(ctx, shard, t, hint)
+		err = d.tryLeader(ctx, shard, t, hint)
 		followed := hint != 0
 		hint = 0
 		var away *Elsewhere
@@ -61,28 +65,30 @@ func (d *Door) Route(ctx context.Context, shard ids.Shard, t Trip) (doubtful boo
 			}
 			doubtful = true
 		case errors.As(err, &away):
-			if !followed { // else two nodes that point at each other are asked without end
+			if !followed { // pause between hints: two nodes may name each other
 				hint = away.Hint
 			}
-		case !passing(err):
-			if doubtful && errors.Is(err, backend.ErrBusy) { // which says that nothing was done
-				err = gaveUp(shard, doubtful, err)
+		case !isRetryable(err):
+			if doubtful && errors.Is(err, backend.ErrBusy) { // ErrBusy would claim that nothing was done
+				err = giveUpError(shard, doubtful, err)
 			}
 			return doubtful, err
 		}
-		if _, alone := d.Cluster.(alone); alone {
-			return doubtful, gaveUp(shard, doubtful, err) // nobody else will lead it
+		if _, single := d.Cluster.(singleNode); single {
+			return doubtful, giveUpError(shard, doubtful, err) // no other node can take the lead
 		}
 		if hint == 0 {
 			if !time.Now().Add(pause).Before(end) || !sleep(ctx, pause) {
-				return doubtful, gaveUp(shard, doubtful, err)
+				return doubtful, giveUpError(shard, doubtful, err)
 			}
-			pause = min(2*pause, lastPause)
+			pause = min(2*pause, maxPause)
 		}
 	}
 }
 
-func (d *Door) try(ctx context.Context, shard ids.Shard, t Trip, hint ids.Node) error {
+// tryLeader makes one attempt. It prefers this node if it leads, then the node that the last
+// answer named as hint, then the leader that the cluster knows.
+func (d *Door) tryLeader(ctx context.Context, shard ids.Shard, t Trip, hint ids.Node) error {
 	owner, self, known := d.Cluster.Owner(shard)
 	switch {
 	case self:
@@ -92,26 +98,26 @@ func (d *Door) try(ctx context.Context, shard ids.Shard, t Trip, hint ids.Node) 
 	case known:
 		return t.There(ctx, owner)
 	}
-	return errNoOwner
+	return errNoLeader
 }
 
-// passing reports an error after which the next try may fare better, and that
-// nothing was done.
-func passing(err error) bool {
-	var unsent notSent
-	return errors.Is(err, errNoOwner) || errors.Is(err, endpoint.ErrElsewhere) || errors.As(err, &unsent)
+// isRetryable reports that nothing was done, and that another attempt may succeed.
+func isRetryable(err error) bool {
+	var unsent notSentError
+	return errors.Is(err, errNoLeader) || errors.Is(err, endpoint.ErrElsewhere) || errors.As(err, &unsent)
 }
 
-// gaveUp is the answer to the client. It wraps none of what led to it: that is of
-// one shard, and who asked may be at work for another.
-func gaveUp(shard ids.Shard, doubtful bool, last error) error {
+// giveUpError returns the error for a request that Route stops trying. It does not wrap the last
+// error: a caller that works for another shard would take an ErrElsewhere in it for the loss of
+// its own lead.
+func giveUpError(shard ids.Shard, doubtful bool, last error) error {
 	if doubtful {
 		return fmt.Errorf("%w: shard %d: %v", backend.ErrUnknown, shard, last)
 	}
 	return fmt.Errorf("%w (shard %d: %v)", backend.Refuse(backend.ErrBusy, "No node that answers leads the shard of this at the moment: try again."), shard, last)
 }
 
-// sleep reports false when ctx is done.
+// sleep waits for d. It returns false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -123,7 +129,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Barrier waits until the local store has all that was committed of a shard.
+// Barrier waits until the local store holds everything that was committed to a shard. It returns
+// an *Elsewhere if this node does not lead the shard.
 func (d *Door) Barrier(ctx context.Context, shard ids.Shard) error {
 	done := make(chan error, 1)
 	d.Cluster.Read(shard, func(err error) { done <- err })
@@ -134,11 +141,11 @@ func (d *Door) Barrier(ctx context.Context, shard ids.Shard) error {
 		}
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", errNoOwner, ctx.Err())
+		return fmt.Errorf("%w: %w", errNoLeader, ctx.Err())
 	}
 }
 
-// Leads is nil where this node leads the shard, as far as it knows.
+// Leads returns nil if this node believes that it leads the shard, and an *Elsewhere otherwise.
 func (d *Door) Leads(shard ids.Shard) error {
 	owner, self, known := d.Cluster.Owner(shard)
 	if self {

@@ -11,13 +11,14 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Job is the work that a service does unasked in a shard that this node leads. It returns
-// when it wants to be called again. Its ctx ends when the node loses the lead or stops, so
-// a job may pass ctx to goroutines that outlive the call.
+// Job is background work of a service in a shard that this node leads. It returns the time at
+// which it wants to be called again. Its ctx ends when the node loses the lead or stops, so a job
+// may pass ctx to goroutines that outlive the call.
 type Job func(ctx context.Context, at Here) (next time.Time, err error)
 
 const (
-	// pollEvery is how often a runner asks which shards are led here, in case nobody told it.
+	// pollEvery is how often a runner checks which shards are led here, in case it missed a
+	// change.
 	pollEvery = 10 * time.Second
 	// retryAfter is the longest that a job waits after a failure.
 	retryAfter = 10 * time.Minute
@@ -30,28 +31,29 @@ type Runner struct {
 	// Delay puts off the first call after a lead begins. It is set before Run.
 	Delay time.Duration
 
-	door *Door
-	name string // of the work, for the log
-	job  Job
-	news chan struct{} // one token: a lead or a due time has changed
+	door    *Door
+	name    string // the log message for a failure of the job
+	job     Job
+	changed chan struct{} // signals that a lead or a due time has changed
 
 	mu    sync.Mutex // guards leads and their due times; never held while the job runs
-	leads map[ids.Shard]*lead
+	leads map[ids.Shard]*leadership
 }
 
-// lead is one leadership of a shard.
-type lead struct {
+// leadership is one period in which this node leads a shard. Its ctx ends with it.
+type leadership struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	due    time.Time
 }
 
-// never is the due time of a lead whose job is running.
+// never is the due time while the job is running, and for a shard that is not led here.
 var never = time.Unix(1<<40, 0)
 
-// NewRunner makes a runner that the door tells of each change of a lead. Run starts it.
+// NewRunner returns a runner that the door notifies when this node gains or loses a lead. name is
+// the log message for a failure of the job. Run starts the runner.
 func (d *Door) NewRunner(name string, job Job) *Runner {
-	r := &Runner{door: d, name: name, job: job, news: make(chan struct{}, 1), leads: map[ids.Shard]*lead{}}
+	r := &Runner{door: d, name: name, job: job, changed: make(chan struct{}, 1), leads: map[ids.Shard]*leadership{}}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.runners = append(d.runners, r)
@@ -61,7 +63,7 @@ func (d *Door) NewRunner(name string, job Job) *Runner {
 // LeadGained tells all runners that this node leads the shard from now on. It does not wait.
 func (d *Door) LeadGained(ids.Shard) {
 	for _, r := range d.allRunners() {
-		r.signal()
+		r.wakeLoop()
 	}
 }
 
@@ -78,14 +80,15 @@ func (d *Door) allRunners() []*Runner {
 	return slices.Clone(d.runners)
 }
 
-// Wake has the job called for the shard soon, also if it is running now. It does not wait.
+// Wake asks for a call of the job in the shard soon. If the job is running there now, it is
+// called again afterwards. Wake does not wait.
 func (r *Runner) Wake(shard ids.Shard) {
 	r.mu.Lock()
 	if l := r.leads[shard]; l != nil {
 		l.due = time.Time{}
 	}
 	r.mu.Unlock()
-	r.signal()
+	r.wakeLoop()
 }
 
 // WakeAll is Wake for all shards.
@@ -95,9 +98,10 @@ func (r *Runner) WakeAll() {
 	}
 }
 
-func (r *Runner) signal() {
+// wakeLoop makes Run look at all shards again. It does not block.
+func (r *Runner) wakeLoop() {
 	select {
-	case r.news <- struct{}{}:
+	case r.changed <- struct{}{}:
 	default:
 	}
 }
@@ -109,14 +113,14 @@ func (r *Runner) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		soonest := time.Now().Add(pollEvery)
 		for shard := range ids.Shard(r.door.Env.Shards) {
-			if due := r.visit(ctx, shard); due.Before(soonest) {
+			if due := r.runIfDue(ctx, shard); due.Before(soonest) {
 				soonest = due
 			}
 		}
 		timer.Reset(time.Until(soonest))
 		select {
 		case <-ctx.Done():
-		case <-r.news:
+		case <-r.changed:
 		case <-timer.C:
 		}
 	}
@@ -125,14 +129,14 @@ func (r *Runner) Run(ctx context.Context) {
 	}
 }
 
-// visit calls the job if it is due in the shard, and returns when it is due next.
-func (r *Runner) visit(ctx context.Context, shard ids.Shard) time.Time {
+// runIfDue calls the job if it is due in the shard, and returns when it is due next.
+func (r *Runner) runIfDue(ctx context.Context, shard ids.Shard) time.Time {
 	at, led := r.door.Led(shard)
 	if !led || ctx.Err() != nil {
 		r.endLead(shard)
 		return never
 	}
-	l, due := r.begin(ctx, shard)
+	l, due := r.claimIfDue(ctx, shard)
 	if !due.IsZero() {
 		return due
 	}
@@ -153,14 +157,14 @@ func (r *Runner) visit(ctx context.Context, shard ids.Shard) time.Time {
 	return l.due
 }
 
-// begin finds or starts the lead of a shard and returns its due time. If that has come, it
-// returns the zero time, and the lead counts as running.
-func (r *Runner) begin(ctx context.Context, shard ids.Shard) (l *lead, due time.Time) {
+// claimIfDue returns the leadership of a shard, which it creates on first use. If the job is due,
+// it marks the job as running and returns the zero time. Otherwise it returns the due time.
+func (r *Runner) claimIfDue(ctx context.Context, shard ids.Shard) (l *leadership, due time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
 	if l = r.leads[shard]; l == nil {
-		l = &lead{due: now.Add(r.Delay)}
+		l = &leadership{due: now.Add(r.Delay)}
 		l.ctx, l.cancel = context.WithCancel(ctx)
 		r.leads[shard] = l
 	}
@@ -171,6 +175,7 @@ func (r *Runner) begin(ctx context.Context, shard ids.Shard) (l *lead, due time.
 	return l, time.Time{}
 }
 
+// endLead cancels the job's context in the shard, and forgets its due time.
 func (r *Runner) endLead(shard ids.Shard) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

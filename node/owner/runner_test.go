@@ -57,7 +57,7 @@ func (r *runnerRig) setLed(shard ids.Shard, led bool) {
 	r.led[shard] = led
 }
 
-// after lets time pass, and compares the calls since the last look.
+// after lets time pass, and checks for which shards the job was called since the last check.
 func (r *runnerRig) after(d time.Duration, want ...ids.Shard) {
 	r.t.Helper()
 	<-time.After(d)

@@ -10,69 +10,69 @@ import (
 
 // The kinds of requests.
 const (
-	KindGet       byte = iota + 1 // a record
-	KindFind                      // a key in several shards
-	KindScan                      // a range of records, in part
-	KindMethod                    // a change that the API or a change of credentials wants
-	KindEstablish                 // a session that was made
-	KindSign                      // a signpost
-	KindSelect                    // managed objects of a shard, in part
-	KindRefusals                  // devices that the node refused; of no shard
-	KindLook                      // devices that somebody looks for; of the shards that it names
-	KindBackup                    // a step of a backup
-	KindSigns                     // several signposts; from format level 2 on
+	KindGet       byte = iota + 1 // read one record
+	KindFind                      // look for a key in several shards
+	KindScan                      // read a part of a range of records
+	KindMethod                    // run a Method
+	KindEstablish                 // hand a new DTLS session to its endpoint
+	KindSign                      // write a signpost, which maps an address or Connection ID to an endpoint
+	KindSelect                    // filter a part of a shard's managed objects
+	KindRefusals                  // list the devices that the node refused; it concerns no shard
+	KindLook                      // search for devices in the shards that the request names
+	KindBackup                    // do one step of a backup
+	KindSigns                     // write several signposts; from format level 2 on
 )
 
-// KindProcess asks a node for its status, or to stop; it is of no shard.
+// KindProcess asks a node for its status, or to stop. It concerns no shard.
 const KindProcess byte = 15
 
-// Command says of a kind that it changes something and should not be carried out
-// twice. The others are asked more often, and may.
+// Command reports that requests of a kind change something and must not be carried out twice.
+// Requests of other kinds are more frequent, and may be repeated.
 func Command(kind byte) bool { return kind == KindMethod || kind == KindEstablish }
 
-// Serve carries out a request of another node, where this node leads the shard,
-// and never passes it on. An error is a RequestError: the bytes are no request.
+// Serve answers a request of another node, and never forwards it. A refusal or failure is encoded
+// in the answer. The error is only ever a RequestError.
 func (d *Door) Serve(ctx context.Context, _ ids.Node, kind byte, request []byte) ([]byte, error) {
 	f := wire.NewFields(request)
 	if v := f.Byte(); v != Version {
 		return nil, RequestError(fmt.Sprintf("a request of kind %d and %d bytes, version %d: only version %d is known", kind, len(request), v, Version))
 	}
-	serve := d.server(kind)
+	serve := d.serverFor(kind)
 	if serve == nil {
 		return nil, RequestError(fmt.Sprintf("a request of the unknown kind %d", kind))
 	}
 	if kind > KindScan && !d.IsOpen() {
-		return d.appendFault(nil, 0, &Elsewhere{By: "this node, which is starting,"}), nil
+		return d.appendErrorAnswer(nil, 0, &Elsewhere{By: "this node, which is starting,"}), nil
 	}
 	shard, answer, err := serve(ctx, f.Rest(), []byte{statusDone})
 	if malformed, ok := err.(RequestError); ok {
 		return nil, malformed
 	}
 	if err != nil {
-		return d.appendFault(nil, shard, err), nil
+		return d.appendErrorAnswer(nil, shard, err), nil
 	}
 	return answer, nil
 }
 
-// Server answers one kind: it appends to dst. An error is told with the shard
-// that was asked for.
+// Server answers requests of one kind by appending to dst. It also returns the shard that was
+// asked for, so that an error answer can name that shard's leader.
 type Server func(ctx context.Context, request, dst []byte) (shard ids.Shard, answer []byte, err error)
 
-// Handle sets who answers a kind that is no method. It is called before the first request.
-func (d *Door) Handle(kind byte, serve Server) { d.kinds[kind] = serve }
+// Handle sets the server for a kind other than KindMethod. Call it before the first request.
+func (d *Door) Handle(kind byte, serve Server) { d.servers[kind] = serve }
 
-func (d *Door) server(kind byte) Server {
+func (d *Door) serverFor(kind byte) Server {
 	switch {
 	case kind == KindMethod:
 		return d.serveMethod
-	case int(kind) < len(d.kinds):
-		return d.kinds[kind]
+	case int(kind) < len(d.servers):
+		return d.servers[kind]
 	}
 	return nil
 }
 
-// has says that there is such a shard.
-func (d *Door) has(shard ids.Shard) bool { return shard == ids.System || d.Exists(shard) }
+// isShardOrSystem reports that the number is that of a shard or of the system group.
+func (d *Door) isShardOrSystem(shard ids.Shard) bool { return shard == ids.System || d.Exists(shard) }
 
-// Exists says that there is such a shard of endpoints.
+// Exists reports that the number is that of a shard of devices. The system group is none.
 func (d *Door) Exists(shard ids.Shard) bool { return shard < ids.Shard(d.Env.Shards) }

@@ -12,36 +12,39 @@ import (
 	"dormouse/node/backend"
 )
 
-// Tell takes an event to an endpoint of the shard and waits until what it did is committed.
+// Tell posts an event to an endpoint of the shard, and waits until the endpoint's changes are
+// committed. event builds the event around the function with which the endpoint replies.
 func (h Here) Tell(ctx context.Context, id ids.Endpoint, event func(reply func(error)) endpoint.Event) error {
 	done := make(chan error, 1)
 	return Settled(ctx, done, h.Post(id, event(func(err error) { done <- err })))
 }
 
-// notRun marks the error of a turn that was taken and not run: nothing was done.
-type notRun struct{ error }
+// notRunError wraps the error of a change that the shard accepted but did not make.
+type notRunError struct{ error }
 
-func (e notRun) Unwrap() error { return e.error }
+func (e notRunError) Unwrap() error { return e.error }
 
-// NotRun is the fate of a turn that was taken and not run.
-func NotRun(err error) error { return notRun{err} }
+// NotRun marks an error as that of a change that was certainly not made. Settled then does not
+// turn it into backend.ErrUnknown.
+func NotRun(err error) error { return notRunError{err} }
 
-// Write commits what a turn of the shard puts into the batch of its effects; nothing, where
-// put fails.
+// Write runs put on the shard's goroutine, and waits until the batch in fx is committed. If put
+// fails, nothing is written.
 func (h Here) Write(ctx context.Context, put func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) error) error {
 	done := make(chan error, 1)
 	err := h.Do(func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
 		if err := put(now, s, fx); err != nil {
 			fx.Reset()
-			done <- notRun{err}
+			done <- notRunError{err}
 			return
 		}
 		fx.Replies = append(fx.Replies, func(err error) { done <- err })
-	}, func(err error) { done <- notRun{err} })
+	}, func(err error) { done <- notRunError{err} })
 	return Settled(ctx, done, err)
 }
 
-// Settled waits for the fate of what was posted, unless that was refused.
+// Settled waits for the result of a Post or Do on done, and translates it for the API. posted is
+// the error that Post or Do returned; if it is not nil, Settled does not wait.
 func Settled(ctx context.Context, done <-chan error, posted error) error {
 	if posted != nil {
 		return Translate(posted)
@@ -52,14 +55,14 @@ func Settled(ctx context.Context, done <-chan error, posted error) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if refused := (notRun{}); errors.As(err, &refused) {
+	if refused := (notRunError{}); errors.As(err, &refused) {
 		return Translate(refused.error)
 	}
 	return Answered(err)
 }
 
-// Answered translates the error of what was taken: where the shard was lost, or the node
-// stops, it may still be done.
+// Answered translates the error of a change that the shard had accepted. If the lead was lost or
+// the node stops, the change may still commit, so the result is backend.ErrUnknown.
 func Answered(err error) error {
 	if errors.Is(err, endpoint.ErrElsewhere) || errors.Is(err, endpoint.ErrClosed) {
 		return fmt.Errorf("%w: %v", backend.ErrUnknown, err)
@@ -67,9 +70,9 @@ func Answered(err error) error {
 	return Translate(err)
 }
 
-// Translate turns the errors of endpoints into those of the API. That nothing was done
-// because the shard is another node's, or will be as this one stops, can be told from the
-// error.
+// Translate turns the errors of endpoints into those of the API. If nothing was done because
+// another node leads the shard or this one stops, the result is backend.ErrBusy, and IsElsewhere
+// still recognises it.
 func Translate(err error) error {
 	for _, t := range []struct{ from, to error }{
 		{endpoint.ErrNotFound, backend.ErrNotFound}, {endpoint.ErrQueue, backend.ErrLimit},
@@ -78,21 +81,21 @@ func Translate(err error) error {
 		{endpoint.ErrStatus, backend.ErrConflict},
 	} {
 		if errors.Is(err, t.from) {
-			return backend.Refuse(t.to, "%s", sentence(err, t.from))
+			return backend.Refuse(t.to, "%s", clientMessage(err, t.from))
 		}
 	}
 	for _, t := range []struct{ from, to error }{
 		{endpoint.ErrElsewhere, endpoint.ErrElsewhere}, {endpoint.ErrMoved, endpoint.ErrElsewhere}, {endpoint.ErrClosed, endpoint.ErrClosed},
 	} {
 		if errors.Is(err, t.from) {
-			return fmt.Errorf("%w (%w)", backend.Refuse(backend.ErrBusy, "%s", sentence(err, t.from)), t.to)
+			return fmt.Errorf("%w (%w)", backend.Refuse(backend.ErrBusy, "%s", clientMessage(err, t.from)), t.to)
 		}
 	}
 	return err
 }
 
-// sentence leaves the package's name out of what a client reads.
-func sentence(err, kind error) string {
+// clientMessage returns the text of an error without the prefix of its sentinel or package.
+func clientMessage(err, kind error) string {
 	text := err.Error()
 	if rest, ok := strings.CutPrefix(text, kind.Error()+": "); ok && rest != "" {
 		return rest

@@ -15,10 +15,11 @@ import (
 	"dormouse/node/roster"
 )
 
-// found is a device as its records are now. fits: its state and what waits for it are still
-// what is looked for.
-func (l *lookout) found(r *records) (d backend.FoundDevice, fits bool, err error) {
-	facts := l.rhythmOf(r, l.now)
+// buildResult makes the search result for a device from its current records. The table that found
+// the device may be out of date, so it checks the search again: if fits is false, the device no
+// longer matches.
+func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, err error) {
+	facts := l.rhythmFacts(r, l.now)
 	v := rhythm.At(&facts, l.now)
 	if v.State == rhythm.NeverSeen {
 		v.Since = r.registration.Created
@@ -26,24 +27,24 @@ func (l *lookout) found(r *records) (d backend.FoundDevice, fits bool, err error
 	c := &r.contact
 	d = backend.FoundDevice{
 		ID: r.id.Object().String(), Endpoint: r.registration.Name, State: string(v.State),
-		Since: shown(v.Since), AwakeUntil: shown(v.AwakeUntil), Next: shown(v.Next), LastContact: shown(c.LastContact),
-		Usual: int64(v.Usual / time.Second), Hours: hours(&facts, l.now), Waiting: int64(c.Active),
+		Since: apiTime(v.Since), AwakeUntil: apiTime(v.AwakeUntil), Next: apiTime(v.Next), LastContact: apiTime(c.LastContact),
+		Usual: int64(v.Usual / time.Second), Hours: formatHours(&facts, l.now), Waiting: int64(c.Active),
 	}
 	if c.Values > 0 {
-		if d.Battery, err = l.number(r.id, lwm2m.NewPath(3, 0, 9)); err == nil {
-			d.Signal, err = l.number(r.id, lwm2m.NewPath(4, 0, 2))
+		if d.Battery, err = l.readInteger(r.id, lwm2m.NewPath(3, 0, 9)); err == nil {
+			d.Signal, err = l.readInteger(r.id, lwm2m.NewPath(4, 0, 2))
 		}
 		if err != nil {
 			return d, false, err
 		}
 	}
-	if mark, unread := history.ParseMark(c.Data); unread == nil && mark.Alarms > 0 {
-		d.Alarms = l.alarmsOf(r.id.Object(), r.registration.Tenant)
+	if mark, malformed := history.ParseMark(c.Data); malformed == nil && mark.Alarms > 0 {
+		d.Alarms = l.alarmsBySeverity(r.id.Object(), r.registration.Tenant)
 	}
 	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.Of(r.id)]}
 	e := l.cursor.Find(r.id.Object())
 	e.Device(^words.Needs(0), &l.device)
-	l.device.State, l.device.Waiting, l.device.Heard, l.device.Battery, l.device.Alarms = placeOf(v.State), d.Waiting, c.LastContact, -1, 0
+	l.device.State, l.device.Waiting, l.device.Heard, l.device.Battery, l.device.Alarms = stateIndex(v.State), d.Waiting, c.LastContact, -1, 0
 	if d.Battery != nil {
 		l.device.Battery = *d.Battery
 	}
@@ -57,7 +58,8 @@ func (l *lookout) found(r *records) (d backend.FoundDevice, fits bool, err error
 	return d, l.search.Match(&l.device, l.args.Groups, l.now), nil
 }
 
-func placeOf(s rhythm.State) int {
+// stateIndex returns the index of a state in rhythm.States, or -1.
+func stateIndex(s rhythm.State) int {
 	for i, other := range rhythm.States {
 		if other == s {
 			return i
@@ -66,29 +68,30 @@ func placeOf(s rhythm.State) int {
 	return -1
 }
 
-// shown is a time as JSON has it.
-func shown(t time.Time) time.Time {
+// apiTime returns a time as the API shows it: in UTC, in whole milliseconds.
+func apiTime(t time.Time) time.Time {
 	if t.IsZero() {
 		return t
 	}
 	return t.UTC().Truncate(time.Millisecond)
 }
 
-// hours are 24 signs, "" where nothing was noted.
-func hours(f *rhythm.Facts, now time.Time) string {
-	var signs []byte
+// formatHours returns one digit for each of the last 24 hours: 1 if the device was heard in it,
+// otherwise 0. It returns "" if nothing was recorded.
+func formatHours(f *rhythm.Facts, now time.Time) string {
+	var digits []byte
 	for _, h := range f.Hours(now) {
 		if h.Heard {
-			signs = append(signs, '1')
+			digits = append(digits, '1')
 		} else {
-			signs = append(signs, '0')
+			digits = append(digits, '0')
 		}
 	}
-	return string(signs)
+	return string(digits)
 }
 
-// number is a last value that is an integer, nil for none.
-func (v view) number(id ids.Endpoint, path lwm2m.Path) (*int64, error) {
+// readInteger returns the last value of a resource, or nil if there is none or it is no integer.
+func (v view) readInteger(id ids.Endpoint, path lwm2m.Path) (*int64, error) {
 	record, found, err := v.get(v.env.Shards.Of(id), wire.ClassValue, wire.ValueKey(id, path))
 	if err != nil || !found {
 		return nil, err
@@ -99,13 +102,13 @@ func (v view) number(id ids.Endpoint, path lwm2m.Path) (*int64, error) {
 	}
 	n, err := strconv.ParseInt(last.Value.String(), 10, 64)
 	if err != nil {
-		return nil, nil // likewise
+		return nil, nil // shown as unknown too
 	}
 	return &n, nil
 }
 
-// alarmsOf counts by the names that filter words have.
-func (v view) alarmsOf(id ids.Object, tenant string) map[string]int {
+// alarmsBySeverity counts an object's uncleared alarms, keyed by the names in words.Severities.
+func (v view) alarmsBySeverity(id ids.Object, tenant string) map[string]int {
 	count, found := v.countAlarms(id, tenant)
 	if !found {
 		return nil
@@ -119,8 +122,9 @@ func (v view) alarmsOf(id ids.Object, tenant string) map[string]int {
 	return all
 }
 
-// pace is how the table of a shard sees a device: as rhythmOf does.
-func (v view) pace(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int64, now time.Time) (rhythm.View, rhythm.Outlook) {
+// judgeContact tells the roster whether a device is asleep, late or lost, and what to expect of
+// it next. It uses the same facts as rhythmFacts, but needs only the contact record.
+func (v view) judgeContact(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int64, now time.Time) (rhythm.View, rhythm.Outlook) {
 	facts := c.Rhythm(v.env.Settings(), v.outagesOf(v.env.Shards.Of(id), now))
 	if interval != 0 {
 		r := endpoint.Registration{Settings: endpoint.Settings{Interval: interval}}

@@ -14,30 +14,32 @@ import (
 	"dormouse/node/owner"
 )
 
-// Bounds of the work for firmware jobs. A job whose request is dropped asks again.
+// Limits of the background tasks for firmware jobs.
 const (
-	maxImageWork   = 4096 // resolutions under way, and as many reads
+	maxImageTasks  = 4096 // at a time, for resolving and for reading each
 	resolveTimeout = 30 * time.Minute
 	readTimeout    = 5 * time.Minute
 )
 
-// firmwareHost is the fleet's state as an endpoint.FirmwareHost.
+// firmwareHost is the state that the fleet needs to implement endpoint.FirmwareHost.
 type firmwareHost struct {
 	images             firmware.Images
-	resolving, reading imageWork
+	resolving, reading imageTasks
 	repositoryReads    singleflight.Group // by tenant
 }
 
-// imageWork are the jobs for which a goroutine runs.
-type imageWork struct {
+// imageTasks is the set of firmware jobs for which a background task is running.
+type imageTasks struct {
 	mu      sync.Mutex
 	running map[ids.Operation]bool
 }
 
-func (w *imageWork) begin(op ids.Operation) bool {
+// tryStart adds a job to the set. It returns false if the job is in it already or the set is
+// full.
+func (w *imageTasks) tryStart(op ids.Operation) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.running[op] || len(w.running) >= maxImageWork {
+	if w.running[op] || len(w.running) >= maxImageTasks {
 		return false
 	}
 	if w.running == nil {
@@ -47,37 +49,39 @@ func (w *imageWork) begin(op ids.Operation) bool {
 	return true
 }
 
-func (w *imageWork) end(op ids.Operation) {
+func (w *imageTasks) finish(op ids.Operation) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.running, op)
 }
 
-// SetFirmwareImages makes the fleet the host of firmware jobs, which get their images
-// there. It is called before endpoints run.
+// SetFirmwareImages sets where firmware jobs get their images, and makes the fleet their
+// endpoint.FirmwareHost. Call it before endpoints run.
 func (f *Fleet) SetFirmwareImages(images firmware.Images) {
 	f.updates.images, f.env.Firmware = images, f
 }
 
-// workFor runs work in the background, and posts its event to the job's endpoint.
-func (f *Fleet) workFor(h firmware.Holder, w *imageWork, timeout time.Duration, work func(context.Context) endpoint.Event) {
-	if !w.begin(h.Operation) {
+// startImageTask runs work in the background, and posts the resulting event to the job's
+// endpoint. It drops the request if the job has a task running or there are too many; the job
+// then asks again.
+func (f *Fleet) startImageTask(h firmware.Holder, w *imageTasks, timeout time.Duration, work func(context.Context) endpoint.Event) {
+	if !w.tryStart(h.Operation) {
 		return
 	}
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		ev := work(ctx)
-		w.end(h.Operation)
+		w.finish(h.Operation)
 		if at, led := f.door.Led(f.env.Shards.Of(h.Endpoint)); led {
-			_ = at.Post(h.Endpoint, ev) // else the job asks again
+			_ = at.Post(h.Endpoint, ev) // if that fails, the job asks again
 		}
 	}()
 }
 
 // ResolveImage implements endpoint.FirmwareHost.
 func (f *Fleet) ResolveImage(r firmware.ImageRequest) {
-	f.workFor(r.Holder, &f.updates.resolving, resolveTimeout, func(ctx context.Context) endpoint.Event {
+	f.startImageTask(r.Holder, &f.updates.resolving, resolveTimeout, func(ctx context.Context) endpoint.Event {
 		image, err := f.updates.images.Resolve(ctx, r)
 		return &endpoint.ImageResolved{Operation: r.Operation, Resolved: firmware.Resolved{Fetch: r.Fetch, Image: image, Err: err}}
 	})
@@ -85,7 +89,7 @@ func (f *Fleet) ResolveImage(r firmware.ImageRequest) {
 
 // ReadImage implements endpoint.FirmwareHost.
 func (f *Fleet) ReadImage(c *endpoint.ImageChunk) {
-	f.workFor(c.Holder, &f.updates.reading, readTimeout, func(ctx context.Context) endpoint.Event {
+	f.startImageTask(c.Holder, &f.updates.reading, readTimeout, func(ctx context.Context) endpoint.Event {
 		c.Err = f.updates.images.ReadAt(ctx, c.Tenant, c.Image, c.Bytes, c.Offset)
 		return c
 	})
@@ -111,14 +115,14 @@ func (a reportDownloadArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shar
 
 var reportDownload = owner.NewVoid("reportDownload", owner.Again, (*Fleet).reportDownload)
 
-// ReportDownload tells a job up to which byte its image was served. The error is
-// backend.ErrNotFound where the token has ended.
+// ReportDownload tells a firmware job how many bytes of its image the device has downloaded. It
+// returns backend.ErrNotFound if the token is no longer valid.
 func (f *Fleet) ReportDownload(ctx context.Context, e ids.Endpoint, t firmware.Token, bytes int64) error {
 	return reportDownload.Do(ctx, f, reportDownloadArgs{e.Object(), t.String(), bytes})
 }
 
 func (f *Fleet) reportDownload(ctx context.Context, at owner.Here, a *reportDownloadArgs) error {
-	token, _ := firmware.ParseToken(a.Token) // a malformed one is no job's
+	token, _ := firmware.ParseToken(a.Token) // a malformed token matches no job
 	done := make(chan error, 1)
 	err := at.Post(a.Device.Endpoint(), &endpoint.DownloadProgress{Token: token, Bytes: a.Bytes, Reply: func(err error) { done <- err }})
 	return owner.Settled(ctx, done, err)

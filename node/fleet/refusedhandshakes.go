@@ -22,8 +22,8 @@ func (a refusalArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.Of(a
 
 var noteRefusal = owner.NewVoid("noteRefusal", owner.Again, (*Fleet).noteRefusal)
 
-// NoteRefusal tells the node that leads an endpoint of the tenant that its handshake failed
-// here, so that lists and the overview show it. cause is one of words.Causes.
+// NoteRefusal reports a failed handshake of an endpoint to the leader of its shard, so that lists
+// and the overview show it. cause is one of words.Causes.
 func (f *Fleet) NoteRefusal(ctx context.Context, id ids.Endpoint, cause string) error {
 	return noteRefusal.Do(ctx, f, refusalArgs{id, cause})
 }
@@ -34,7 +34,7 @@ func (f *Fleet) noteRefusal(_ context.Context, _ owner.Here, a *refusalArgs) err
 }
 
 // countUnlisted counts the refused endpoints that have a key and have never registered.
-func (l *lookout) countUnlisted(shard ids.Shard, t *roster.Table) error {
+func (l *searcher) countUnlisted(shard ids.Shard, t *roster.Table) error {
 	for id, r := range l.roster.Unlisted(shard, t) {
 		if !l.whose.has(r.Tenant) {
 			continue
@@ -43,8 +43,8 @@ func (l *lookout) countUnlisted(shard ids.Shard, t *roster.Table) error {
 		if err != nil {
 			return err
 		}
-		if hasKey { // else it was deleted since
-			l.part.Summary.addCohort(triage.Cohort{Kind: triage.Unlisted, Cause: r.Cause, Count: 1})
+		if hasKey { // otherwise the key has been deleted since
+			l.result.Summary.addCohort(triage.Cohort{Kind: triage.Unlisted, Cause: r.Cause, Count: 1})
 		}
 	}
 	return nil

@@ -14,8 +14,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// What a device shows is what it is searched by, also where a turn looks at its records
-// alone: of each name, and of devices that never came, were changed since or have little to say.
+// A query matches every property exactly as the API shows it, also when it is checked against the
+// raw records. That holds for devices that never connected, were changed, or reported little.
 func TestWhatIsShownIsSearched(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		random := rand.New(rand.NewPCG(5, 7))

@@ -8,7 +8,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// Taken implements backend.Devices.
+// Taken implements backend.Devices. It reports which of the endpoint name and PSK identities of a
+// new device are already in use, in any tenant.
 func (f *Fleet) Taken(_ context.Context, d provision.Device) (list []backend.Taken, err error) {
 	all := f.everybodys().request()
 	if d.Endpoint != "" {
@@ -17,20 +18,20 @@ func (f *Fleet) Taken(_ context.Context, d provision.Device) (list []backend.Tak
 		if err != nil {
 			return nil, err
 		}
-		_, _, said, err := all.provisioned(e.Object())
+		_, _, provisioned, err := all.provisioned(e.Object())
 		if err != nil {
 			return nil, err
 		}
 		foreign := found && !f.whose.has(r.registration.Tenant) && !r.registration.Released
-		if found && r.registration.Name == d.Endpoint && (said || foreign) {
-			list = append(list, f.holder("endpointId", &r))
+		if found && r.registration.Name == d.Endpoint && (provisioned || foreign) {
+			list = append(list, f.describeConflict("endpointId", &r))
 		}
 	}
-	for _, has := range []struct{ field, identity string }{{"lwm2mPskId", d.Identity()}, {"bootstrapPskId", d.BootstrapIdentity()}} {
-		if has.identity == "" {
+	for _, psk := range []struct{ field, identity string }{{"lwm2mPskId", d.Identity()}, {"bootstrapPskId", d.BootstrapIdentity()}} {
+		if psk.identity == "" {
 			continue
 		}
-		name, err := f.credentials.Holder(has.identity)
+		name, err := f.credentials.Holder(psk.identity)
 		if err != nil {
 			return nil, err
 		}
@@ -41,13 +42,14 @@ func (f *Fleet) Taken(_ context.Context, d provision.Device) (list []backend.Tak
 		if err != nil {
 			return nil, err
 		}
-		list = append(list, f.holder(has.field, &r))
+		list = append(list, f.describeConflict(psk.field, &r))
 	}
 	return list, nil
 }
 
-// holder tells of a device what the view may show of it.
-func (f *Fleet) holder(field string, r *records) backend.Taken {
+// describeConflict reports that a field's value is used by the device in r. It names that device
+// only if it belongs to the caller's tenant.
+func (f *Fleet) describeConflict(field string, r *records) backend.Taken {
 	t := backend.Taken{Field: field}
 	if r.registration == nil || !f.whose.has(r.registration.Tenant) {
 		return t

@@ -23,13 +23,14 @@ import (
 
 var _ backend.Packages = (*Fleet)(nil)
 
-// Bounds of what is shown in one piece. The inventory lists all, page by page.
+// Limits of one answer. Beyond them it is marked as truncated; the inventory lists the rest.
 const (
 	maxPackages = 500
 	maxVersions = 500 // of a package
 )
 
-// FirmwarePackages implements backend.Packages.
+// FirmwarePackages implements backend.Packages. The packages are sorted by name. If deviceType is
+// not empty, it leaves out those for other types.
 func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all backend.FirmwarePackages, err error) {
 	s, err := filter.Language{}.Selection(url.Values{"type": {platform.PackageType}})
 	if err != nil {
@@ -45,7 +46,7 @@ func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all ba
 		if deviceType != "" && !fitsType(memberText(m, "c8y_Filter", "type"), deviceType) {
 			continue
 		}
-		p, err := f.packageOf(ctx, m)
+		p, err := f.readPackage(ctx, m)
 		if errors.Is(err, backend.ErrNotFound) {
 			continue // deleted meanwhile
 		}
@@ -60,7 +61,8 @@ func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all ba
 	return all, nil
 }
 
-// FirmwarePackage implements backend.Packages.
+// FirmwarePackage implements backend.Packages. Each version comes with its file, and with the
+// number of updates that use it.
 func (f *Fleet) FirmwarePackage(ctx context.Context, id ids.Object) (p backend.FirmwarePackage, err error) {
 	v := f.request()
 	m, found, err := v.other(id)
@@ -70,19 +72,20 @@ func (f *Fleet) FirmwarePackage(ctx context.Context, id ids.Object) (p backend.F
 	if err != nil {
 		return p, err
 	}
-	if p, err = f.packageOf(ctx, &m); err != nil {
+	if p, err = f.readPackage(ctx, &m); err != nil {
 		return p, err
 	}
-	updates, err := v.updatesOf(ctx, p.Versions)
+	updates, err := v.countUpdates(ctx, p.Versions)
 	for i := 0; i < len(p.Versions) && err == nil; i++ {
 		version := &p.Versions[i]
-		version.Updates = updates[sourceOf(version.URL)]
-		version.File, err = v.fileAt(version.URL)
+		version.Updates = updates[canonicalURL(version.URL)]
+		version.File, err = v.describeFile(version.URL)
 	}
 	return p, err
 }
 
-// UpdatesUsing implements backend.Packages.
+// UpdatesUsing implements backend.Packages. The ID may be that of a file, a version or a whole
+// package.
 func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (count int64, err error) {
 	v := f.request()
 	m, found, err := v.other(id)
@@ -92,22 +95,23 @@ func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (count int64, e
 	case m.Has(platform.IsBinary):
 		p.Versions = []backend.FirmwareVersion{{URL: platform.BinaryAddress(id)}}
 	case m.Type == platform.VersionType:
-		p.Versions = []backend.FirmwareVersion{versionOf(&m)}
+		p.Versions = []backend.FirmwareVersion{toFirmwareVersion(&m)}
 	case m.Type == platform.PackageType:
-		p, err = f.packageOf(ctx, &m)
+		p, err = f.readPackage(ctx, &m)
 	}
 	if err != nil {
 		return 0, err
 	}
-	updates, err := v.updatesOf(ctx, p.Versions)
+	updates, err := v.countUpdates(ctx, p.Versions)
 	for _, n := range updates {
 		count += n
 	}
 	return count, err
 }
 
-// packageOf reads the versions of a package. Older clients write one on the package itself.
-func (f *Fleet) packageOf(ctx context.Context, m *platform.ManagedObject) (backend.FirmwarePackage, error) {
+// readPackage returns a package with its versions, newest first. Versions are child objects, but
+// older clients store one in the package's own object.
+func (f *Fleet) readPackage(ctx context.Context, m *platform.ManagedObject) (backend.FirmwarePackage, error) {
 	children, err := f.Related(ctx, m.ID, platform.ChildAdditions, backend.Page{Size: maxVersions})
 	p := backend.FirmwarePackage{
 		ID: m.ID.String(), Name: m.Name, Description: memberText(m, "description"), DeviceType: memberText(m, "c8y_Filter", "type"),
@@ -118,14 +122,14 @@ func (f *Fleet) packageOf(ctx context.Context, m *platform.ManagedObject) (backe
 	}
 	for i := range children.Items {
 		if child := &children.Items[i]; child.Type == platform.VersionType {
-			p.Versions = append(p.Versions, versionOf(child))
+			p.Versions = append(p.Versions, toFirmwareVersion(child))
 		}
 	}
 	slices.SortStableFunc(p.Versions, func(a, b backend.FirmwareVersion) int { return b.Created.Compare(a.Created) })
 	return p, err
 }
 
-func versionOf(m *platform.ManagedObject) backend.FirmwareVersion {
+func toFirmwareVersion(m *platform.ManagedObject) backend.FirmwareVersion {
 	return backend.FirmwareVersion{
 		ID: m.ID.String(), Version: memberText(m, "c8y_Firmware", "version"), URL: memberText(m, "c8y_Firmware", "url"),
 		Dependency: memberText(m, "c8y_Patch", "dependency"), Created: m.Created,
@@ -133,7 +137,8 @@ func versionOf(m *platform.ManagedObject) backend.FirmwareVersion {
 	}
 }
 
-// memberText is a text or a number in a fragment, "" for anything else: clients write what they like.
+// memberText returns the string or number at a path inside a fragment, as text. It returns "" for
+// any other value, because clients may store any JSON there.
 func memberText(m *platform.ManagedObject, fragment string, members ...string) string {
 	raw := m.Fragments.Get(fragment)
 	for _, name := range members {
@@ -147,8 +152,9 @@ func memberText(m *platform.ManagedObject, fragment string, members ...string) s
 	return text
 }
 
-// fileAt describes the file that a URL names; nil where it names none.
-func (v view) fileAt(address string) (*backend.FirmwareFile, error) {
+// describeFile returns the size and digest of the uploaded file at a URL, or marks it as missing.
+// It returns nil for an external URL.
+func (v view) describeFile(address string) (*backend.FirmwareFile, error) {
 	o, isFile := platform.BinaryOfURL(address)
 	if !isFile {
 		return nil, nil
@@ -167,34 +173,35 @@ func (v view) fileAt(address string) (*backend.FirmwareFile, error) {
 	return file, err
 }
 
-// sourceOf is the same for all URLs of one file.
-func sourceOf(address string) string {
+// canonicalURL returns one spelling for all URLs of an uploaded file, and any other URL
+// unchanged.
+func canonicalURL(address string) string {
 	if o, isFile := platform.BinaryOfURL(address); isFile {
 		return platform.BinaryAddress(o)
 	}
 	return address
 }
 
-// updatesOf counts the tenant's updates with some versions, under way or planned by a bulk
-// operation, by sourceOf their URL.
-func (v view) updatesOf(ctx context.Context, versions []backend.FirmwareVersion) (map[string]int64, error) {
+// countUpdates counts the tenant's updates that use one of the versions, running or planned by a
+// bulk operation. The keys of the result are the versions' canonicalURL.
+func (v view) countUpdates(ctx context.Context, versions []backend.FirmwareVersion) (map[string]int64, error) {
 	if len(versions) == 0 || v.env.FormatLevel() < format.Second {
 		return nil, nil
 	}
 	counts := map[string]int64{}
 	for _, version := range versions {
-		counts[sourceOf(version.URL)] = 0
+		counts[canonicalURL(version.URL)] = 0
 	}
 	for shard := range ids.Shard(v.env.Shards) {
 		err := firmware.Each(v.state, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
-			source := sourceOf(job.Package.URL)
+			source := canonicalURL(job.Package.URL)
 			if _, wanted := counts[source]; wanted && job.NeedsImage() && v.whose.has(job.Tenant) {
 				counts[source]++
 			}
 			return ctx.Err() == nil
 		})
 		planned := bulkops.EachRollout(v.state, shard, time.Now(), func(r bulkops.Rollout) {
-			source := sourceOf(r.Package.URL)
+			source := canonicalURL(r.Package.URL)
 			if _, wanted := counts[source]; wanted && v.whose.has(r.Tenant) {
 				counts[source] += r.Planned
 			}

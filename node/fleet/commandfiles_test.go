@@ -13,8 +13,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// TestFilesOfCommands: a command that writes a file is refused where there is none, where it
-// is another tenant's, and where it is too long.
+// A command that writes a file is refused if the file is missing, belongs to another tenant, or
+// is too long.
 func TestFilesOfCommands(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		content := bytes.Repeat([]byte("x"), 300_000)
@@ -33,32 +33,32 @@ func TestFilesOfCommands(t *testing.T) {
 			"writeb /5/0/0 00":                                         "",
 			"binary: is no command, which the endpoint says of itself": "",
 		} {
-			err := n.In("t1").checkFiles(platform.NewOperation{Text: text})
+			err := n.In("t1").checkCommandFiles(platform.NewOperation{Text: text})
 			if want == "" && err != nil || want != "" && (!errors.Is(err, backend.ErrUnprocessable) || !strings.Contains(err.Error(), want)) {
 				t.Errorf("%s: %v, want %q", text, err, want)
 			}
 		}
-		got, err := n.In("t1").file(own.ID.String())
+		got, err := n.In("t1").readCommandFile(own.ID.String())
 		if err != nil || !bytes.Equal(got, content) {
 			t.Errorf("read %d bytes, %v", len(got), err)
 		}
-		again, err := n.In("t1").file(own.ID.String())
+		again, err := n.In("t1").readCommandFile(own.ID.String())
 		if err != nil || &again[0] != &got[0] {
 			t.Errorf("the next device gets a copy, %v", err)
 		}
-		pass(3 * wholeFileAge)
+		pass(3 * cachedFileAge)
 		n.files.mu.Lock()
-		if len(n.files.last) > 0 {
-			t.Errorf("%d files are kept although nobody reads them", len(n.files.last))
+		if len(n.files.entries) > 0 {
+			t.Errorf("%d files are kept although nobody reads them", len(n.files.entries))
 		}
 		n.files.mu.Unlock()
 		for _, id := range []ids.Object{others.ID, long.ID, 77} {
-			if _, err := n.In("t1").file(id.String()); !errors.Is(err, endpoint.ErrNoFile) {
+			if _, err := n.In("t1").readCommandFile(id.String()); !errors.Is(err, endpoint.ErrNoFile) {
 				t.Errorf("file %s: %v", id, err)
 			}
 		}
 		noFault(t, n.In("t1").DeleteObject(t.Context(), own.ID, backend.Cascade{}))
-		if _, err := n.In("t1").file(own.ID.String()); !errors.Is(err, endpoint.ErrNoFile) {
+		if _, err := n.In("t1").readCommandFile(own.ID.String()); !errors.Is(err, endpoint.ErrNoFile) {
 			t.Errorf("a file that was deleted: %v", err)
 		}
 	})

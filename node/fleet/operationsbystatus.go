@@ -16,16 +16,18 @@ import (
 	"dormouse/node/owner"
 )
 
-// A few failed operations lie among very many that were done. For a page of one status the
-// leader of each shard looks through its own records, and only the IDs that fit travel.
+// A few failed operations may lie among very many successful ones. So for a page of one status,
+// the leader of each shard scans its own records, and sends only the matching IDs.
 
-// listsByStatus reports that a page can be found so.
-func (f *Fleet) listsByStatus(filter backend.OperationFilter, p backend.Page) bool {
+// canListByStatus reports that listByStatus can serve this filter and page.
+func (f *Fleet) canListByStatus(filter backend.OperationFilter, p backend.Page) bool {
 	return filter.Status != "" && !filter.HasDevice && filter.Bulk == 0 &&
 		!p.Total && (p.Skip == 0 || p.Cursor != "") && f.level() >= format.Second
 }
 
-func (f *Fleet) operationsByStatus(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, p backend.Page) (list backend.List[platform.Operation], err error) {
+// listByStatus returns a page of the operations that have the filter's status and come after
+// behind. It collects the matching IDs from all shards, and reads only the page's records.
+func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, p backend.Page) (list backend.List[platform.Operation], err error) {
 	size, bytes := p.Size, 0
 	parts, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) ([]ids.Operation, error) {
 		return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, behind, size + 1})
@@ -53,7 +55,7 @@ func (f *Fleet) operationsByStatus(ctx context.Context, filter backend.Operation
 		if err != nil {
 			return list, err
 		}
-		shown, err := v.show(op)
+		shown, err := v.presentOperation(op)
 		if err != nil {
 			return list, err
 		}
@@ -62,7 +64,7 @@ func (f *Fleet) operationsByStatus(ctx context.Context, filter backend.Operation
 	return list, nil
 }
 
-// operationSize is about what an operation takes.
+// operationSize estimates the bytes that an operation adds to a page.
 func operationSize(op *platform.Operation) int {
 	n := 128 + len(op.DeviceName) + len(op.Text) + len(op.Result) + len(op.Failure)
 	for _, f := range op.Fragments {
@@ -83,33 +85,35 @@ func (a findOperationsArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
 var findOperations = owner.New("findOperations", owner.Again, (*Fleet).findOperations)
 
+// findOperations returns the IDs of up to a.Limit matching operations. It runs at the shard's
+// leader and reads the local store.
 func (f *Fleet) findOperations(ctx context.Context, _ owner.Here, a *findOperationsArgs) (found []ids.Operation, err error) {
-	if !f.barriers(ctx, []ids.Shard{a.In})[0] {
+	if !f.awaitBarriers(ctx, []ids.Shard{a.In})[0] {
 		return nil, cmp.Or(ctx.Err(), owner.Translate(endpoint.ErrMoved))
 	}
 	v := f.request()
 	v.state = f.env.State
 	stream := v.streamOf(a.In, a.Filter, a.Behind)
-	take := func(op *operations.Operation) (more bool, err error) {
+	collect := func(op *operations.Operation) (more bool, err error) {
 		found = append(found, op.ID)
 		return len(found) < a.Limit, nil
 	}
-	if v.whose.scattered() { // its index spares the records of other tenants
-		err = v.visit(ctx, []*operationStream{stream}, a.Filter, take)
+	if v.whose.scattered() { // the tenant's index skips the records of other tenants
+		err = v.visit(ctx, []*operationStream{stream}, a.Filter, collect)
 	} else {
-		err = v.scanOperations(ctx, stream, a.Filter, take)
+		err = v.scanOperations(ctx, stream, a.Filter, collect)
 	}
 	return found, err
 }
 
-// scanOperations is visit for one stream of all operations of a shard, in one pass over the
-// records. It finds out whose an operation is only where the filter passes it.
+// scanOperations visits the matching operations in the range of s, like view.visit, but in one
+// pass over the shard's records. It checks the tenant only of those that match the filter.
 func (v view) scanOperations(ctx context.Context, s *operationStream, filter backend.OperationFilter, visit func(*operations.Operation) (bool, error)) error {
 	var to []byte
 	if s.To != 0 {
 		to = wire.OperationKey(s.To)
 	}
-	one := func(record []byte) (more bool, err error) {
+	visitRecord := func(record []byte) (more bool, err error) {
 		op, err := operations.Parse(record)
 		if err != nil || !wantedOperation(op, filter) {
 			return true, cmp.Or(err, ctx.Err())
@@ -121,7 +125,7 @@ func (v view) scanOperations(ctx context.Context, s *operationStream, filter bac
 	}
 	var failed error
 	err := v.state.Scan(s.Shard, wire.ClassOperation, wire.OperationKey(s.From), to, s.Reverse, func(_, record []byte) (more bool) {
-		more, failed = one(record)
+		more, failed = visitRecord(record)
 		return more && failed == nil
 	})
 	return cmp.Or(err, failed)

@@ -10,8 +10,8 @@ import (
 	"dormouse/node/telemetry"
 )
 
-// TenantOf tells whose an endpoint is, by the name that records have for the tenant; known is
-// false where it has no registration record.
+// TenantOf returns the stored name of the tenant that owns an endpoint. known is false if the
+// endpoint has no registration record.
 func (f *Fleet) TenantOf(id ids.Endpoint) (tenant string, known bool, err error) {
 	r, known, err := f.everybodys().records(id)
 	if err != nil || !known {
@@ -20,10 +20,10 @@ func (f *Fleet) TenantOf(id ids.Endpoint) (tenant string, known bool, err error)
 	return r.registration.Tenant, true, nil
 }
 
-// Source tells whose the data of a managed object is (telemetry.Sources): its name, and
-// whether it is an endpoint. found: the tenant, by the name that records have for it, has it.
+// Source implements telemetry.Sources. It returns the name of a managed object, and whether it is
+// an LwM2M device. found is false if the tenant, given by its stored name, does not own it.
 func (f *Fleet) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {
-	v := f.sourcesOf(tenant)
+	v := f.viewWithoutAlarms(tenant)
 	if _, device, err = v.records(id.Endpoint()); err != nil {
 		return "", false, false, err
 	}
@@ -31,17 +31,18 @@ func (f *Fleet) Source(tenant string, id ids.Object) (name string, device, found
 	return m.Name, device, found, err
 }
 
-// sourcesOf is a tenant's view for a look at a source, which each alarm of a list or a change asks for.
-func (f *Fleet) sourcesOf(tenant string) view {
+// viewWithoutAlarms returns a tenant's view that does not count alarms. Telemetry looks up the
+// source of every alarm that it lists or changes, and counting would read all alarms each time.
+func (f *Fleet) viewWithoutAlarms(tenant string) view {
 	v := f.In(tenant).view
 	v.skipsAlarms = true
 	return v
 }
 
-// Maintained implements telemetry.Sources: the interval in which the object must speak is
-// below zero, or it says so itself.
+// Maintained implements telemetry.Sources. An object is in maintenance if its required response
+// interval is negative, or if its availability status says so.
 func (f *Fleet) Maintained(tenant string, id ids.Object) (bool, error) {
-	m, found, err := f.sourcesOf(tenant).object(id, time.Now())
+	m, found, err := f.viewWithoutAlarms(tenant).object(id, time.Now())
 	if err != nil || !found {
 		return false, err
 	}
@@ -55,20 +56,21 @@ func (f *Fleet) Maintained(tenant string, id ids.Object) (bool, error) {
 	return wanted.ResponseInterval < 0 || state.Status == "MAINTENANCE", nil
 }
 
-// Stage begins the file of an event (telemetry.Files). The source has the bytes, with no
-// word of it in its own record.
+// Stage implements telemetry.Files. It begins the upload of a file for an event. The bytes are
+// stored under the source's ID, but the source's own record does not change.
 func (f *Fleet) Stage(ctx context.Context, tenant string, source ids.Object) (telemetry.Staged, error) {
 	u, err := f.In(tenant).upload(ctx, source, false)
 	if err != nil {
 		return nil, err
 	}
-	return staged{u}, nil
+	return eventUpload{u}, nil
 }
 
-type staged struct{ *upload }
+// eventUpload adapts an upload to telemetry.Staged.
+type eventUpload struct{ *upload }
 
 // Whole implements telemetry.Staged.
-func (s staged) Whole() (h binaries.Head, err error) {
+func (s eventUpload) Whole() (h binaries.Head, err error) {
 	s.head.Length, err = s.Close()
 	return s.head, s.refusal(err)
 }

@@ -14,8 +14,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// The operations of a device that speaks no LwM2M are kept for its agent, which says what
-// became of them.
+// A device that speaks no LwM2M has its operations stored for its agent, which reports their
+// results.
 func TestOperationsOfAnAgent(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		ctx := context.Background()
@@ -79,7 +79,8 @@ func TestOperationsOfAnAgent(t *testing.T) {
 	})
 }
 
-// What an LwM2M device is asked by a fragment is a command; what means nothing is refused.
+// For an LwM2M device, a fragment of an operation becomes a command. A fragment that stands for
+// no command is refused.
 func TestFragmentsOfDevices(t *testing.T) {
 	n := newNode()
 	e := n.device("d", sleeper)
@@ -95,7 +96,7 @@ func TestFragmentsOfDevices(t *testing.T) {
 	}
 }
 
-// An operation that waits says why, and until when where that is known.
+// A pending operation says why it waits, and until when if that is known.
 func TestWaiting(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		now := time.Now()

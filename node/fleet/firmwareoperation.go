@@ -17,16 +17,16 @@ import (
 	"dormouse/node/backend"
 )
 
-// completeFirmware checks the packages that a new operation names, and puts in the URLs
-// that it leaves to the repository. One that is a single update gets c8y_Firmware. With pin,
-// the URL of a file is fixed to the bytes that it has now.
+// completeFirmware checks each firmware update in a new operation, and fills in a missing URL
+// from the firmware repository. If the operation is a single update, it also gets the fragment
+// c8y_Firmware. If pin is true, the URL of a file is pinned to the file's present content.
 func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, pin bool) (platform.NewOperation, error) {
 	if !strings.Contains(n.Text, command.FirmwareUpdate.String()) {
 		return n, nil
 	}
 	lines, err := command.Parse(n.Text)
 	if err != nil {
-		return n, nil // the endpoint says what is wrong
+		return n, nil // the endpoint reports the syntax error
 	}
 	texts := strings.Split(n.Text, "\n")
 	for _, line := range lines {
@@ -44,7 +44,7 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 			return n, err
 		}
 		texts[line.Number-1] = line.Firmware.Command()
-		n.Fragments = n.Fragments.Without(platform.FirmwareStatusFragment) // of an operation that is made again
+		n.Fragments = n.Fragments.Without(platform.FirmwareStatusFragment) // a copy of an earlier operation has its old status
 	}
 	if n.Text = strings.Join(texts, "\n"); len(lines) == 1 && lines[0].Firmware != nil {
 		given, _ := platform.ParseFragments(n.Fragments.Get(platform.FirmwareFragment))
@@ -54,8 +54,8 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 	return n, nil
 }
 
-// checkPackage refuses a package that is not there, or that is for other devices. It completes
-// the update, and returns the packages that have its URL.
+// checkPackage refuses an update whose package does not exist or is for another device type. It
+// fills in the update's URL and version resource, and returns the packages with that URL.
 func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
 	if err := format.Require(f.level(), format.Second, "update firmware"); err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 	case isFile:
 		packages, err = f.packagesOfFile(ctx, file)
 	case u.URL == "":
-		packages, err = f.findPackage(ctx, u)
+		packages, err = f.resolveVersionURL(ctx, u)
 	default:
 		packages, err = f.packagesOfURL(ctx, u.URL)
 	}
@@ -87,15 +87,15 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 	if err := f.completeVersionResource(u, packages); err != nil {
 		return nil, err
 	}
-	return packages, checkType(packages, device.Type)
+	return packages, checkDeviceType(packages, device.Type)
 }
 
-// completeVersionResource takes the resource that proves an update from its package, unless
-// the operation names one, and checks it.
+// completeVersionResource sets and checks the resource from which the installed version is read
+// after an update. If the operation names none, it takes the one of the package's version.
 func (f *Fleet) completeVersionResource(u *platform.FirmwareUpdate, packages []backend.FirmwarePackage) error {
 	for _, p := range packages {
 		for _, v := range p.Versions {
-			if u.VersionResource == "" && sourceOf(v.URL) == sourceOf(u.URL) {
+			if u.VersionResource == "" && canonicalURL(v.URL) == canonicalURL(u.URL) {
 				u.VersionResource = v.VersionResource
 			}
 		}
@@ -112,8 +112,9 @@ func (f *Fleet) completeVersionResource(u *platform.FirmwareUpdate, packages []b
 	return format.Require(f.level(), format.Third, "verify firmware by a versionResource")
 }
 
-// pinFile holds the bytes of an update's file, and names them in its URL. The pin also has the
-// types of devices that the packages are for, because those may be deleted.
+// pinFile keeps the present content of an update's file from being deleted, and adds its digest
+// to the URL. It also adds the packages' device types, because the packages may be deleted before
+// the update runs.
 func (f *Fleet) pinFile(ctx context.Context, u *platform.FirmwareUpdate, packages []backend.FirmwarePackage) error {
 	file, isFile := platform.BinaryOfURL(u.URL)
 	if _, _, pinned := platform.CutPin(u.URL); pinned || !isFile {
@@ -124,7 +125,7 @@ func (f *Fleet) pinFile(ctx context.Context, u *platform.FirmwareUpdate, package
 		return backend.Refuse(backend.ErrUnprocessable, "There is no file with ID %s.", file)
 	}
 	pin := platform.Pin{SHA256: image.SHA256}
-	if checkType(packages, "") != nil {
+	if checkDeviceType(packages, "") != nil {
 		for _, p := range packages {
 			pin.DeviceTypes = append(pin.DeviceTypes, p.DeviceType)
 		}
@@ -133,13 +134,15 @@ func (f *Fleet) pinFile(ctx context.Context, u *platform.FirmwareUpdate, package
 	return err
 }
 
-// fitsType reports that the filter of a package lets an LwM2M device of a type pass.
+// fitsType reports that a package with this device type filter may go to an LwM2M device of
+// deviceType.
 func fitsType(filter, deviceType string) bool {
 	return filter == "" || filter == deviceType || filter == "c8y_lwm2m"
 }
 
-// checkType refuses a device that all of the packages filter out.
-func checkType(packages []backend.FirmwarePackage, deviceType string) (err error) {
+// checkDeviceType returns an error if there are packages and none of them is for this device
+// type.
+func checkDeviceType(packages []backend.FirmwarePackage, deviceType string) (err error) {
 	for _, p := range packages {
 		if fitsType(p.DeviceType, deviceType) {
 			return nil
@@ -149,7 +152,7 @@ func checkType(packages []backend.FirmwarePackage, deviceType string) (err error
 	return err
 }
 
-// packagesOfFile follows a file to its versions, and those to their firmware.
+// packagesOfFile returns the firmware packages that have a version with this uploaded file.
 func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages []backend.FirmwarePackage, err error) {
 	all := backend.Page{Size: platform.MaxPageSize}
 	versions, err := f.Related(ctx, file, platform.AdditionParents, all)
@@ -163,15 +166,16 @@ func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages [
 		}
 		for _, p := range parents.Items {
 			packages = append(packages, backend.FirmwarePackage{
-				Name: p.Name, DeviceType: memberText(&p, "c8y_Filter", "type"), Versions: []backend.FirmwareVersion{versionOf(&version)},
+				Name: p.Name, DeviceType: memberText(&p, "c8y_Filter", "type"), Versions: []backend.FirmwareVersion{toFirmwareVersion(&version)},
 			})
 		}
 	}
 	return packages, err
 }
 
-// packagesOfURL finds those that have a version at a foreign URL. The devices of a bulk operation
-// come a hundred at a time, and share one read of the repository.
+// packagesOfURL returns the firmware packages that have a version at this external URL. A bulk
+// operation checks a hundred devices at a time, so concurrent calls share one read of the
+// repository.
 func (f *Fleet) packagesOfURL(ctx context.Context, address string) (packages []backend.FirmwarePackage, err error) {
 	all, err, _ := f.updates.repositoryReads.Do(f.whose.tenant, func() (any, error) {
 		return f.FirmwarePackages(context.WithoutCancel(ctx), "")
@@ -184,8 +188,9 @@ func (f *Fleet) packagesOfURL(ctx context.Context, address string) (packages []b
 	return packages, err
 }
 
-// findPackage sets the URL that the repository has for a name and a version.
-func (f *Fleet) findPackage(ctx context.Context, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
+// resolveVersionURL sets u.URL to that of the repository's version with the update's name and
+// version, and returns the packages that have it. It refuses if they have different URLs.
+func (f *Fleet) resolveVersionURL(ctx context.Context, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
 	all, err := f.FirmwarePackages(ctx, "")
 	for _, p := range all.Packages {
 		for _, v := range p.Versions {
@@ -204,8 +209,9 @@ func (f *Fleet) findPackage(ctx context.Context, u *platform.FirmwareUpdate) (pa
 	return packages, err
 }
 
-// showFirmware adds the status of its job to an operation that has not ended.
-func (v view) showFirmware(p *platform.Operation, op *operations.Operation, r *records, now time.Time) error {
+// addFirmwareStatus adds the progress of the firmware job to an update that has not ended. If the
+// device is still busy with the job of another operation, it gives that as the reason to wait.
+func (v view) addFirmwareStatus(p *platform.Operation, op *operations.Operation, r *records, now time.Time) error {
 	if !r.contact.Updating || op.Status.Ended() || !strings.Contains(op.Text, command.FirmwareUpdate.String()) {
 		return nil
 	}
@@ -221,7 +227,7 @@ func (v view) showFirmware(p *platform.Operation, op *operations.Operation, r *r
 	}
 	away := p.Waiting
 	if away == nil || j.Stage != firmware.Planned {
-		away = v.waitingBehind(0, op, r, now)
+		away = v.findWaitReason(0, op, r, now)
 	}
 	if away.Reason == platform.WaitsForStart {
 		away = nil

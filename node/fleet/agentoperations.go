@@ -15,22 +15,23 @@ import (
 	"dormouse/node/owner"
 )
 
-// Devices that speak no LwM2M are managed objects that a client made. What they are asked is
-// kept for their agent: a program that lists the operations, carries them out and says what
-// became of them. The records are those of other operations, with the object's ID for an
-// endpoint that there is not (docs/formats/operation.md).
+// A device that speaks no LwM2M is a managed object that an API client created. Its operations
+// wait for its agent: a program that lists them, carries them out and reports the results.
+// They are stored like other operations, with the object's ID in place of an endpoint's
+// (docs/formats/operation.md).
 
-// agentFragments are those by which a managed object is a device, or speaks for some.
+// agentFragments are the fragments that mark a managed object as a device or as an agent.
 var agentFragments = []string{"c8y_IsDevice", "com_cumulocity_model_Agent"}
 
-// hasAgent says that operations may be made for an object of the view that is no LwM2M device.
+// hasAgent reports that an object that is no LwM2M device accepts operations, which its agent
+// then carries out.
 func (v view) hasAgent(id ids.Object) (bool, error) {
 	m, found, err := v.other(id)
 	return found && slices.ContainsFunc(agentFragments, m.Has), err
 }
 
-// isAgents says that an operation is an agent's, not an LwM2M device's.
-func (v view) isAgents(op *operations.Operation) (bool, error) {
+// isAgentOperation reports that an operation is for an agent, not for an LwM2M device.
+func (v view) isAgentOperation(op *operations.Operation) (bool, error) {
 	if _, found, err := v.records(op.Endpoint); err != nil || found {
 		return false, err
 	}
@@ -38,16 +39,17 @@ func (v view) isAgents(op *operations.Operation) (bool, error) {
 	return found, err
 }
 
-// waitingAtAgent says why an operation has not begun that no LwM2M device carries out.
-func (v view) waitingAtAgent(op *operations.Operation) *platform.Waiting {
+// explainAgentWait says why an operation of an agent or of the connector device is still pending.
+func (v view) explainAgentWait(op *operations.Operation) *platform.Waiting {
 	if v.isConnector(op.Device) {
 		return &platform.Waiting{Reason: platform.WaitsForStart, Text: "It begins when the operations of the connector device before it have ended."}
 	}
 	return &platform.Waiting{Reason: platform.WaitsForAgent, Text: "The device speaks no LwM2M: its agent has not taken the operation yet."}
 }
 
-// roomAtAgent refuses what would be one too many that its agent has not finished.
-func (f *Fleet) roomAtAgent(device ids.Object) error {
+// checkAgentQueue refuses a new operation if the disk is full, or if the device already has the
+// most unfinished operations that are allowed.
+func (f *Fleet) checkAgentQueue(device ids.Object) error {
 	if f.env.Full() {
 		return backend.ErrFull
 	}
@@ -63,8 +65,10 @@ func (f *Fleet) roomAtAgent(device ids.Object) error {
 	return err
 }
 
-// keepOperation makes an operation for an agent. ended is called once, when its fate is known.
-func (f *Fleet) keepOperation(ctx context.Context, at owner.Here, n platform.NewOperation, once *endpoint.Once, receipt endpoint.Receipt, ended func()) (platform.Operation, error) {
+// createAgentOperation stores a pending operation for an agent. The idempotency key once and the
+// receipt, which may both be nil, go into the same batch. It calls ended exactly once, when the
+// batch has committed or failed, which may be after ctx has ended.
+func (f *Fleet) createAgentOperation(ctx context.Context, at owner.Here, n platform.NewOperation, once *endpoint.Once, receipt endpoint.Receipt, ended func()) (platform.Operation, error) {
 	op := operations.Operation{Endpoint: n.Device.Endpoint(), Device: n.Device, Status: operations.Pending, Text: n.Text, Retry: n.Retry, Creator: n.Creator}
 	if len(n.Fragments) > 0 {
 		op.Extra = string(n.Fragments.Append(nil))
@@ -93,17 +97,17 @@ func (f *Fleet) keepOperation(ctx context.Context, at owner.Here, n platform.New
 		return platform.Operation{}, err
 	}
 	f.tenants.Queue(f.whose.tenant, true)
-	return f.show(&op)
+	return f.presentOperation(&op)
 }
 
-// report takes an agent's word on an operation: its status, and what it says beside it.
-func (f *Fleet) report(ctx context.Context, at owner.Here, id ids.Operation, device ids.Object, c platform.OperationChange) (platform.Operation, error) {
+// updateAgentOperation stores the status and the results that an agent reports for an operation.
+func (f *Fleet) updateAgentOperation(ctx context.Context, at owner.Here, id ids.Operation, device ids.Object, c platform.OperationChange) (platform.Operation, error) {
 	defer f.objects.lock(objectLock(device))()
 	op, err := f.stored(id)
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	if err := take(op, c); err != nil {
+	if err := applyAgentReport(op, c); err != nil {
 		return platform.Operation{}, err
 	}
 	op.Updated = time.Now().Truncate(time.Millisecond)
@@ -111,12 +115,12 @@ func (f *Fleet) report(ctx context.Context, at owner.Here, id ids.Operation, dev
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	return f.show(op)
+	return f.presentOperation(op)
 }
 
-// take changes an operation. One that has ended stays as it ended, and one that was begun
-// does not wait again.
-func take(op *operations.Operation, c platform.OperationChange) error {
+// applyAgentReport applies a change to an operation in memory. The status may only move forward:
+// a started operation cannot become pending again, and an ended one keeps its status.
+func applyAgentReport(op *operations.Operation, c platform.OperationChange) error {
 	if c.Status != "" {
 		status, known := operations.ParseStatus(string(c.Status))
 		if !known || status < op.Status || op.Status.Ended() && status != op.Status {
@@ -127,7 +131,7 @@ func take(op *operations.Operation, c platform.OperationChange) error {
 	if c.Reason != "" {
 		op.Failure = c.Reason
 	}
-	was, err := platformOf(op)
+	was, err := toPlatformOperation(op)
 	if err != nil {
 		return err
 	}
@@ -148,13 +152,14 @@ func take(op *operations.Operation, c platform.OperationChange) error {
 	return nil
 }
 
-// forget deletes an operation of an agent.
-func (f *Fleet) forget(ctx context.Context, at owner.Here, op *operations.Operation) error {
+// deleteAgentOperation deletes an operation of an agent, with its index entries.
+func (f *Fleet) deleteAgentOperation(ctx context.Context, at owner.Here, op *operations.Operation) error {
 	return f.write(ctx, at, func(fx *endpoint.Effects) { operations.Delete(&fx.Batch, f.whose.tenant, op.Endpoint, op.ID) })
 }
 
-// forgetAll deletes those of an object that goes, a part of them at a time.
-func (f *Fleet) forgetAll(ctx context.Context, at owner.Here, id ids.Object) error {
+// deleteAgentOperations deletes all operations of an object that is being removed, in batches of
+// deleteChunk.
+func (f *Fleet) deleteAgentOperations(ctx context.Context, at owner.Here, id ids.Object) error {
 	e, shard := id.Endpoint(), f.env.Shards.OfObject(id)
 	prefix := wire.EndpointKey(e)
 	for {

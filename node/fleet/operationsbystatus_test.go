@@ -14,8 +14,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// A page that the shards select is the page that a merge of all operations gives. A list
-// with its total is always made the second way.
+// listByStatus returns the same pages as a merge of all operations, which is how a list with a
+// total is always made.
 func TestPagesByStatus(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		r, begun, tenants := rand.New(rand.NewPCG(1, 0)), time.Now(), []string{"", "acme"}

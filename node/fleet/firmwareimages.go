@@ -17,13 +17,14 @@ import (
 	"dormouse/node/owner"
 )
 
-// renewHold is the age at which a hold is written again: a thousand updates that begin
-// together cost one write.
-const renewHold = time.Minute
+// renewHoldAfter is the age at which a hold is written again, so that a thousand updates that
+// begin together cost one write.
+const renewHoldAfter = time.Minute
 
 var holdFile = owner.New("holdFile", owner.Again, (*Fleet).holdFile)
 
-// HoldFile keeps the bytes that a file of the tenant has now, until EndHold.
+// HoldFile keeps the present content of a file for firmware updates until EndHold, even if the
+// file is replaced or deleted.
 func (f *Fleet) HoldFile(ctx context.Context, o ids.Object) (binaries.Image, error) {
 	if err := format.Require(f.env.FormatLevel(), format.Second, "update firmware"); err != nil {
 		return binaries.Image{}, err
@@ -31,8 +32,8 @@ func (f *Fleet) HoldFile(ctx context.Context, o ids.Object) (binaries.Image, err
 	return holdFile.Call(ctx, f, objectArgs{ID: o})
 }
 
-// HoldPinned is HoldFile for the bytes with a digest. The file may have been replaced or
-// deleted since, as long as they are held.
+// HoldPinned is HoldFile for the content with this SHA-256 digest. It also succeeds if the file
+// was replaced or deleted, as long as that content is still held.
 func (f *Fleet) HoldPinned(ctx context.Context, o ids.Object, digest []byte) (binaries.Image, error) {
 	image, err := f.findPinned(o, digest)
 	if err != nil || image.Detached {
@@ -44,7 +45,7 @@ func (f *Fleet) HoldPinned(ctx context.Context, o ids.Object, digest []byte) (bi
 	return f.findPinned(o, digest) // the file was changed meanwhile
 }
 
-// findPinned finds the newest image of a file that has a digest.
+// findPinned returns the newest stored image of a file with this digest, or a refusal.
 func (f *Fleet) findPinned(o ids.Object, digest []byte) (image binaries.Image, err error) {
 	err = binaries.EachImage(f.request().state, f.env.Shards.OfObject(o), wire.ObjectKey(o), func(i binaries.Image) {
 		if f.whose.has(i.Tenant) && bytes.Equal(i.SHA256, digest) {
@@ -57,6 +58,7 @@ func (f *Fleet) findPinned(o ids.Object, digest []byte) (image binaries.Image, e
 	return image, err
 }
 
+// holdFile is HoldFile at the shard's leader. It computes the digest of a file that has none.
 func (f *Fleet) holdFile(ctx context.Context, at owner.Here, a *objectArgs) (image binaries.Image, err error) {
 	defer f.objects.lock(objectLock(a.ID))()
 	b, found, err := f.Bytes(a.ID)
@@ -79,17 +81,18 @@ func (f *Fleet) holdFile(ctx context.Context, at owner.Here, a *objectArgs) (ima
 	return f.holdImage(ctx, at, image)
 }
 
-// holdImage writes that an update asks for an image. The caller has the lock of its object.
+// holdImage stores the time at which an update last needed an image, unless that was less than
+// renewHoldAfter ago. The caller holds the lock of the image's object.
 func (f *Fleet) holdImage(ctx context.Context, at owner.Here, image binaries.Image) (binaries.Image, error) {
-	if time.Since(image.Held) < renewHold {
+	if time.Since(image.Held) < renewHoldAfter {
 		return image, nil
 	}
 	image.Held = time.Now().Truncate(time.Millisecond)
 	return image, f.write(ctx, at, func(fx *endpoint.Effects) { image.Put(&fx.Batch) })
 }
 
-// StoreCopy stores a stream under an ID that no managed object has, and holds it. The limits
-// are those of a file.
+// StoreCopy stores a fetched package as a held image. No managed object may have the ID o. The
+// size limit and the quota of uploaded files apply.
 func (f *Fleet) StoreCopy(ctx context.Context, at owner.Here, o ids.Object, from io.Reader) (image binaries.Image, err error) {
 	u, err := f.upload(ctx, o, true)
 	if err != nil {
@@ -103,11 +106,11 @@ func (f *Fleet) StoreCopy(ctx context.Context, at owner.Here, o ids.Object, from
 		return image, u.refusal(err)
 	}
 	defer f.objects.lock(objectLock(o))()
-	u.taken = true // the write may be committed whatever it answers; else the sweep finds the parts
+	u.taken = true // even a failed write may have committed; if not, the sweep removes the parts
 	return f.holdImage(ctx, at, binaries.Image{Object: o, Head: u.head, SHA256: u.digest.Sum(nil), Detached: true})
 }
 
-// HoldCopy renews the hold on what StoreCopy stored, if it is still there.
+// HoldCopy renews the hold on an image from StoreCopy. found is false if the image is gone.
 func (f *Fleet) HoldCopy(ctx context.Context, at owner.Here, o ids.Object) (image binaries.Image, found bool, err error) {
 	defer f.objects.lock(objectLock(o))()
 	err = binaries.EachImage(f.request().state, at.Shard(), wire.ObjectKey(o), func(i binaries.Image) {

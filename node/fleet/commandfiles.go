@@ -1,0 +1,161 @@
+package fleet
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// checkCommandFiles refuses a command that writes a file to a device if the tenant has no such
+// file, or if the file is too long to send.
+func (f *Fleet) checkCommandFiles(n platform.NewOperation) error {
+	if !strings.Contains(n.Text, "binary:") {
+		return nil
+	}
+	lines, err := command.Parse(n.Text)
+	if err != nil {
+		return nil // the endpoint reports the syntax error
+	}
+	for _, line := range lines {
+		if line.File == "" {
+			continue
+		}
+		length, err := f.fileLength(line.File)
+		switch {
+		case errors.Is(err, endpoint.ErrNoFile):
+			return backend.Refuse(backend.ErrUnprocessable, "Line %d: there is no file with ID %s.", line.Number, line.File)
+		case err != nil:
+			return err
+		case length > command.MaxFile:
+			return backend.Refuse(backend.ErrUnprocessable, "Line %d: the file %s has %d bytes, and a command writes at most %d.", line.Number, line.File, length, command.MaxFile)
+		}
+	}
+	return nil
+}
+
+// fileLength returns the size of the tenant's file with this ID, or endpoint.ErrNoFile.
+func (f *Fleet) fileLength(file string) (int64, error) {
+	o, err := ids.ParseObject(file)
+	if err != nil {
+		return 0, endpoint.ErrNoFile
+	}
+	b, found, err := f.Bytes(o)
+	if err == nil && !found {
+		err = endpoint.ErrNoFile
+	}
+	if err != nil {
+		return 0, err
+	}
+	return b.Length, nil
+}
+
+// Bring implements endpoint.Env.Files. It reads a file in the background, and posts the bytes or
+// the error to the endpoint that asked.
+func (f *Fleet) Bring(r endpoint.FileRequest) {
+	go func() {
+		ev := &endpoint.File{Operation: r.Operation, Name: r.File}
+		ev.Bytes, ev.Err = f.In(r.Tenant).readCommandFile(r.File)
+		for range postFileTries {
+			at, led := f.door.Led(f.env.Shards.Of(r.Endpoint))
+			if !led || !errors.Is(at.Post(r.Endpoint, ev), endpoint.ErrBusy) {
+				return // delivered, or the new leader will ask for the file itself
+			}
+			time.Sleep(postFilePause)
+		}
+	}()
+}
+
+// Bring tries again while the endpoint is busy. If it gives up, the endpoint asks again.
+const (
+	postFileTries = 5
+	postFilePause = time.Second
+)
+
+// readCommandFile returns the whole content of the file with this ID, from the cache if possible.
+func (f *Fleet) readCommandFile(name string) ([]byte, error) {
+	o, err := ids.ParseObject(name)
+	if err != nil {
+		return nil, endpoint.ErrNoFile
+	}
+	b, found, err := f.Bytes(o)
+	switch {
+	case err != nil:
+		return nil, err
+	case !found || b.Length > command.MaxFile: // it was deleted or has grown since the command was checked
+		return nil, endpoint.ErrNoFile
+	}
+	return f.files.getOrLoad(fileKey{o, uint64(b.Upload)}, func() ([]byte, error) {
+		out := make([]byte, b.Length)
+		if n, err := b.ReadAt(out, 0); err != nil && !(errors.Is(err, io.EOF) && n == len(out)) {
+			return nil, err
+		}
+		return out, nil
+	})
+}
+
+type fileKey struct {
+	object ids.Object
+	upload uint64
+}
+
+// fileCache holds the files that commands wrote last, because many devices often get the same
+// file at once. It loads one file at a time, so that memory does not fill with copies.
+type fileCache struct {
+	mu      sync.Mutex // guards what follows, also while a file is read
+	entries []cachedFile
+}
+
+type cachedFile struct {
+	key   fileKey
+	bytes []byte
+	used  time.Time
+}
+
+// Limits of a fileCache.
+const (
+	maxCachedFiles = 4
+	cachedFileAge  = time.Minute
+)
+
+// getOrLoad returns a cached file, or calls load and caches the result in place of the oldest.
+func (w *fileCache) getOrLoad(key fileKey, load func() ([]byte, error)) ([]byte, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := time.Now()
+	if i := slices.IndexFunc(w.entries, func(f cachedFile) bool { return f.key == key }); i >= 0 {
+		w.entries[i].used = now
+		return w.entries[i].bytes, nil
+	}
+	b, err := load()
+	if err != nil {
+		return nil, err
+	}
+	if len(w.entries) == maxCachedFiles {
+		w.entries = slices.Delete(w.entries, 0, 1)
+	}
+	w.entries = append(w.entries, cachedFile{key, b, now})
+	if len(w.entries) == 1 { // otherwise expire is scheduled already
+		time.AfterFunc(cachedFileAge, w.expire)
+	}
+	return b, nil
+}
+
+// expire drops the files that nobody has read for cachedFileAge. It schedules itself again while
+// any remain.
+func (w *fileCache) expire() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.entries = slices.DeleteFunc(w.entries, func(f cachedFile) bool { return time.Since(f.used) >= cachedFileAge })
+	if len(w.entries) > 0 {
+		time.AfterFunc(cachedFileAge, w.expire)
+	}
+}

@@ -1,0 +1,252 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/roster"
+)
+
+// searchRequest asks a node to search the shards that it leads (docs/formats/calls.md).
+type searchRequest struct {
+	Tenant string        `json:"tenant,omitempty"`
+	Words  string        `json:"words,omitempty"`  // the search, as words.Parse reads it
+	Groups words.Groups  `json:"groups,omitempty"` // the IDs of the groups that it names
+	Shards []ids.Shard   `json:"shards"`
+	Limit  int           `json:"limit,omitempty"` // how many devices to return
+	After  *roster.Place `json:"after,omitempty"` // where the page begins; nil for the first page
+	Count  bool          `json:"count,omitempty"` // also take a census
+	Tree   groupTree     `json:"tree,omitempty"`  // all groups, for the census by group
+	Wait   time.Duration `json:"wait,omitempty"`  // how long to wait for tables that are being built
+
+	Summary bool `json:"summary,omitempty"` // also collect an overview; it needs Count
+}
+
+// searchResult is one node's answer to a searchRequest, or several answers merged.
+type searchResult struct {
+	Node     string         `json:"node"`
+	Devices  []rankedDevice `json:"devices,omitempty"`
+	Upto     *roster.Place  `json:"upto,omitempty"` // where the search stopped; nil if no more devices match
+	Total    int64          `json:"total"`
+	AsOf     time.Time      `json:"asOf,omitzero"`
+	Census   census         `json:"census,omitempty"`
+	Counting []ids.Shard    `json:"counting,omitempty"` // shards whose table is not ready
+	Away     []ids.Shard    `json:"away,omitempty"`     // shards that this node does not lead
+	Summary  *overviewPart  `json:"summary,omitempty"`
+}
+
+// rankedDevice is a found device with its position in the sort order.
+type rankedDevice struct {
+	Place  roster.Place        `json:"place"`
+	Device backend.FoundDevice `json:"device"`
+}
+
+// spareCandidates is how many devices a search keeps beyond the page, to replace those that no
+// longer match when their records are read.
+const spareCandidates = 25
+
+// searchLocal searches the tables of the requested shards on this node. It leaves out shards that
+// it does not lead, and those whose table is not ready within a.Wait; the result lists them in
+// Away and Counting.
+func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (p searchResult, err error) {
+	s, err := words.Parse(a.Words)
+	if err != nil {
+		return p, err
+	}
+	v := f.In(a.Tenant).view
+	v.state = f.env.State
+	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &p, tables: map[ids.Shard]*roster.Table{}}
+	p.Node = f.nodeName(0)
+	l.device.Node = p.Node
+	columns := roster.ColumnsOf(l.needs)
+	if a.Count {
+		p.Census = census{}
+		if a.Summary {
+			p.Summary = newOverviewPart()
+		}
+		if len(a.Tree) > 0 {
+			columns |= roster.Groups
+		}
+	}
+	wait, cancel := context.WithTimeout(ctx, a.Wait)
+	defer cancel()
+	loadTable := func(ctx context.Context, shard ids.Shard) (*roster.Table, error) {
+		return f.roster.Seen(ctx, shard, columns)
+	}
+	f.roster.Ahead(context.WithoutCancel(ctx), true, loadTable)
+	for i, ready := range f.awaitBarriers(ctx, a.Shards) {
+		shard := a.Shards[i]
+		if !ready {
+			p.Away = append(p.Away, shard)
+			continue
+		}
+		t, err := loadTable(wait, shard)
+		switch {
+		case errors.Is(err, roster.ErrCounting):
+			p.Counting = append(p.Counting, shard)
+			continue
+		case err != nil:
+			return p, err
+		case f.door.Leads(shard) != nil:
+			p.Away = append(p.Away, shard)
+			continue
+		}
+		l.tables[shard] = t
+	}
+	for _, shard := range a.Shards {
+		if t := l.tables[shard]; t != nil {
+			l.scanTable(t)
+			l.countClasses()
+		}
+	}
+	if p.Summary != nil {
+		return p, l.finishSummary()
+	}
+	return p, l.fillPage()
+}
+
+// awaitBarriers waits until the local store holds everything that was committed to the shards.
+// The result is false for each shard that this node does not lead, or that was not ready when ctx
+// ended.
+func (f *Fleet) awaitBarriers(ctx context.Context, shards []ids.Shard) []bool {
+	ready := make([]bool, len(shards))
+	answers := make(chan int, len(shards))
+	for i, shard := range shards {
+		f.door.Cluster.Read(shard, func(err error) {
+			if err != nil {
+				i = -1
+			}
+			answers <- i
+		})
+	}
+	for range shards {
+		select {
+		case i := <-answers:
+			if i >= 0 {
+				ready[i] = true
+			}
+		case <-ctx.Done():
+			return ready
+		}
+	}
+	return ready
+}
+
+// searcher is the state of one search on one node.
+type searcher struct {
+	view
+	args       *searchRequest
+	search     words.Search
+	needs      words.Needs
+	now        time.Time
+	device     words.Device
+	tables     map[ids.Shard]*roster.Table
+	cursor     roster.Cursor
+	candidates firstPlaces
+	more       bool // more devices match than candidates holds
+	result     *searchResult
+
+	classes roster.Classes // of the current table, for a census
+}
+
+// scanTable counts the matching devices of a table, and keeps the first ones after the cursor as
+// candidates for the page.
+func (l *searcher) scanTable(t *roster.Table) {
+	if l.result.AsOf.IsZero() || t.AsOf.Before(l.result.AsOf) {
+		l.result.AsOf = t.AsOf
+	}
+	most := 0
+	if l.args.Limit > 0 {
+		most = l.args.Limit + spareCandidates
+	}
+	for e := range t.All() {
+		if !l.whose.has(e.Tenant()) {
+			continue
+		}
+		e.Device(l.needs, &l.device)
+		if !l.search.Match(&l.device, l.args.Groups, l.now) {
+			continue
+		}
+		l.result.Total++
+		if l.result.Census != nil {
+			l.classes.Add(e)
+		}
+		if l.result.Summary != nil {
+			l.result.Summary.addDevice(e, l.now)
+		}
+		if most == 0 {
+			continue
+		}
+		place := e.Place(l.search.Order)
+		if l.args.After != nil && place.Compare(*l.args.After) <= 0 {
+			continue
+		}
+		l.more = l.candidates.insert(place, most) || l.more
+	}
+}
+
+// countClasses adds the classes that scanTable collected to the census and the summary, and
+// resets them for the next table.
+func (l *searcher) countClasses() {
+	for i := range l.classes.List {
+		class := &l.classes.List[i]
+		groups := l.args.Tree.namesWithAncestors(class.Groups())
+		l.result.Census.addClass(class, groups)
+		if l.result.Summary != nil {
+			l.result.Summary.addClass(class, groups, l.result.Node)
+		}
+	}
+	l.classes.Reset()
+}
+
+// fillPage reads the records of the candidates until the page is full, and skips those that no
+// longer match. If more devices may follow, it sets Upto to where the next page continues.
+func (l *searcher) fillPage() error {
+	all := l.candidates
+	for i, place := range all {
+		if len(l.result.Devices) == l.args.Limit {
+			l.result.Upto = &all[i-1]
+			return nil
+		}
+		r, found, err := l.records(place.ID.Endpoint())
+		if err != nil {
+			return err
+		}
+		if !found {
+			continue
+		}
+		d, fits, err := l.buildResult(&r)
+		if err != nil {
+			return err
+		}
+		if fits {
+			l.result.Devices = append(l.result.Devices, rankedDevice{place, d})
+		}
+	}
+	if l.more && len(all) > 0 {
+		l.result.Upto = &all[len(all)-1]
+	}
+	return nil
+}
+
+// firstPlaces is a sorted list that keeps only the lowest positions.
+type firstPlaces []roster.Place
+
+// insert adds a position, and keeps at most most of them. full reports that one was dropped.
+func (p *firstPlaces) insert(place roster.Place, most int) (full bool) {
+	list := *p
+	if len(list) == most && place.Compare(list[most-1]) > 0 {
+		return true
+	}
+	at, _ := slices.BinarySearchFunc(list, place, roster.Place.Compare)
+	if full = len(list) == most; full {
+		list = list[:most-1]
+	}
+	*p = slices.Insert(list, at, place)
+	return full
+}

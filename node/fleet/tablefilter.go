@@ -1,0 +1,85 @@
+package fleet
+
+import (
+	"context"
+
+	"dormouse/codec/filter"
+	"dormouse/codec/ids"
+	"dormouse/node/owner"
+	"dormouse/node/roster"
+)
+
+// Follow creates the roster: tables in memory of the devices in the shards that this node leads.
+// Lists and searches use them, also for other nodes. The caller must pass each commit to the
+// roster's Wrote before anybody else learns of it. name returns the name of a node, where 0 is
+// this node. Call Follow before the first request.
+func (f *Fleet) Follow(name func(ids.Node) string) *roster.Roster {
+	f.roster = roster.New(roster.Options{State: f.env.State, Shards: f.env.Shards, Leads: f.leads, Pace: f.judgeContact})
+	f.nodeName = name
+	f.door.Handle(owner.KindLook, f.serveSearch)
+	return f.roster
+}
+
+// tableProperties are the properties of a managed object that the roster's table holds.
+var tableProperties = [...]string{"name", "type", "lwm2mEndpoint"}
+
+// loadTableIfUseful loads the shard's table if the query can be checked against it, so that
+// devices that do not match need not be read. It also starts to load the tables of the other
+// shards.
+func (t *turn) loadTableIfUseful(ctx context.Context) (err error) {
+	if t.roster == nil || t.q.What.IDs != nil || t.files || t.q.Things || t.state != t.env.State {
+		return nil // the last condition: the shard's records come from another node
+	}
+	helps := t.q.What.Text != ""
+	for _, name := range tableProperties {
+		helps = helps || t.q.What.Query.Reads(name)
+	}
+	if helps {
+		t.roster.Ahead(context.WithoutCancel(ctx), false, t.roster.Table)
+		t.glance.Table, err = t.roster.Table(ctx, t.q.Shard)
+	}
+	return err
+}
+
+// matchFromTable filters, counts or ranks a device by the table in memory. If decided is false,
+// the caller must read the record. If more is false, the turn ends here. behind says that the
+// device comes after the cursor, and full that the page has no room left.
+func (t *turn) matchFromTable(id ids.Object, behind, full bool) (more, decided bool) {
+	if t.glance.Table == nil {
+		return true, false
+	}
+	e := t.glance.Find(id)
+	if e == nil { // the object is no device
+		return true, false
+	}
+	verdict := t.q.What.Query.Judge(e)
+	if verdict != filter.No && t.q.What.Text != "" {
+		verdict = min(verdict, e.Begins(t.q.What.Text))
+	}
+	t.far = verdict == filter.Yes // only the page's devices are read then, which lie far apart
+	switch {
+	case verdict == filter.No || !t.whose.has(e.Tenant()):
+		return true, true
+	case verdict == filter.Maybe || t.q.What.OnlyRoots || t.q.Parent != nil:
+		return true, false
+	case t.q.Best > 0:
+		if !canSortFromTable(t.q.What.Query, e) {
+			return true, false
+		}
+		t.rank(e, id)
+		return true, true
+	case !behind || t.Skipped < t.q.Skip || full:
+		return t.note(behind, full), true
+	}
+	return true, false
+}
+
+// canSortFromTable reports that the entry holds every property by which the query sorts.
+func canSortFromTable(q filter.Query, e *roster.Entry) bool {
+	for _, by := range q.Order() {
+		if !e.Knows(by.Path[0]) {
+			return false
+		}
+	}
+	return true
+}

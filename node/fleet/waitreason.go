@@ -1,0 +1,94 @@
+package fleet
+
+import (
+	"fmt"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/operations"
+	"dormouse/codec/platform"
+	"dormouse/codec/rhythm"
+	"dormouse/codec/wire"
+)
+
+// explainWait says why an operation of an LwM2M device is still pending, and gives its position
+// in the queue. It returns nil if the operation is not pending.
+func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (*platform.Waiting, error) {
+	if op.Status != operations.Pending {
+		return nil, nil
+	}
+	older, err := v.countOlderOperations(op, r)
+	if err != nil {
+		return nil, err
+	}
+	w := v.findWaitReason(older, op, r, now)
+	w.Position = older + 1
+	return w, nil
+}
+
+// findWaitReason returns the most fundamental reason why an operation cannot be sent now. older
+// is the number of operations ahead of it.
+func (v view) findWaitReason(older int, op *operations.Operation, r *records, now time.Time) *platform.Waiting {
+	c := &r.contact
+	switch {
+	case c.Suspended:
+		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The device is suspended: it is refused until somebody resumes it."}
+	case v.env.Suspended != nil && v.env.Suspended()[r.registration.Tenant]:
+		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The tenant is suspended, and its devices are refused."}
+	case c.LastContact.IsZero():
+		return &platform.Waiting{Reason: platform.WaitsForFirst, Text: "The device has never come."}
+	case !r.registration.Registered:
+		return &platform.Waiting{Reason: platform.WaitsForReturn, Text: "The device is not registered any more; it last came at " + formatMinute(c.LastContact) + "."}
+	}
+	before := ""
+	if older > 0 {
+		before = fmt.Sprintf(" Older operations are before it: %d.", older)
+	}
+	switch settings := v.env.Settings(); {
+	case !c.Listens(now, settings):
+		return v.explainSleep(r, now, "The device sleeps or does not answer.", before)
+	case op.Attempt.Delivered && settings.MaxPending > 0 && int(c.Redelivered) >= settings.MaxPending:
+		return v.explainSleep(r, now, "It was sent before without an answer, and goes out again when the device next wakes up.", before)
+	case older > 0:
+		return &platform.Waiting{Reason: platform.WaitsForTurn, Text: "The device listens." + before}
+	}
+	return &platform.Waiting{Reason: platform.WaitsForStart, Text: "The device listens, and it is the next."}
+}
+
+// explainSleep builds the reason for a sleeping device: why, then when it is expected, then
+// before. A regular device is expected at its usual time, any other by the end of its lifetime.
+func (v view) explainSleep(r *records, now time.Time, why, before string) *platform.Waiting {
+	w := &platform.Waiting{Reason: platform.WaitsForDevice, Text: why}
+	facts := v.rhythmFacts(r, now)
+	switch expected, due := rhythm.At(&facts, now), endpoint.Expiry(&r.contact, 0); {
+	case expected.Regular && expected.Next.After(now):
+		w.Text += " It is expected about " + formatMinute(expected.Next) + "."
+		w.Until = expected.Next
+	case due.IsZero():
+		w.Text += " When it comes is not known: its registration has no end."
+	case due.After(now):
+		w.Text += " It is expected by " + formatMinute(due) + "."
+		w.Until = due
+	default:
+		w.Text += " It was expected by " + formatMinute(due) + ", and is late."
+	}
+	w.Text += before
+	return w
+}
+
+// formatMinute formats a time for a sentence that users read.
+func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+
+// countOlderOperations counts the device's unfinished operations that are ahead of op in the
+// queue.
+func (v view) countOlderOperations(op *operations.Operation, r *records) (n int, err error) {
+	if r.contact.Active < 2 {
+		return 0, nil // it is the only one
+	}
+	prefix := wire.EndpointKey(r.id)
+	err = v.state.Scan(v.env.Shards.Of(r.id), wire.ClassActive, prefix, wire.DeviceOperationKey(r.id, op.ID), false, func([]byte, []byte) bool {
+		n++
+		return true
+	})
+	return n, err
+}
