@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/format"
 )
 
-// A tenant may have commands run on each of its devices at every full registration
-// (platform 14): one operation that people see like any other. One that still waits when the
+// A tenant may have commands run on each of its devices at every full registration.
+// They are one operation that people see like any other. One that still waits when the
 // device registers again is that of the new registration, so a device that registers in a loop
 // has one, and none runs twice for a registration.
 

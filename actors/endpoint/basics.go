@@ -16,7 +16,7 @@ import (
 
 // basics is what a device says of itself: manufacturer, serial number, firmware and
 // battery; signal and cell; position. They are read after a Register where they are listed,
-// when nobody waits for the device (platform 1).
+// when nobody waits for the device.
 //
 // The plan costs no record: the registration, which a Register writes anyway, says since
 // when they are to be read, and values that came since then are there. Each is asked for

@@ -9,7 +9,7 @@ import (
 )
 
 // A device that is silent for longer than it may is unavailable: an alarm says so, and its
-// next message clears it (platform 17). The durable timer of the endpoint finds that out; it
+// next message clears it. The durable timer of the endpoint finds that out; it
 // is as lazy here as for the lifetime.
 
 // UnavailabilityAlarm is the type of that alarm.

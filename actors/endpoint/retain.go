@@ -10,7 +10,7 @@ import (
 )
 
 // A value stays shown when the device refuses to read or write it, or does not list it
-// any more, unless its operator says otherwise (platform 3).
+// any more, unless its operator says otherwise.
 
 // retainOldValues is the fragment that says so.
 const retainOldValues = "c8y_GenericUI_retainOldValuesIfError"

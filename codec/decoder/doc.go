@@ -1,4 +1,4 @@
-// Package decoder is what the server and decoder services say to each other (platform 7):
+// Package decoder is what the server and decoder services say to each other:
 // a value of a device goes out as bytes, and measurements, events, alarms and last values
 // come back.
 //

@@ -98,8 +98,8 @@ type Control interface {
 	// CreateOperation queues an operation. A text that is no command, and a
 	// device that is none, are ErrUnprocessable; a full queue is ErrLimit.
 	CreateOperation(ctx context.Context, n platform.NewOperation, once IdempotencyKey) (platform.Operation, error)
-	// UpdateOperation changes the status as platform 10 allows: a PENDING
-	// operation is cancelled by FAILED. Any other change is ErrConflict.
+	// UpdateOperation cancels a PENDING operation if the change sets the
+	// status FAILED. Any other change is ErrConflict.
 	UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error)
 	// DeleteOperation ends an operation that is active and removes it.
 	DeleteOperation(ctx context.Context, id ids.Operation) error

@@ -63,7 +63,7 @@ type partialHello struct {
 }
 
 // add takes fragments in any order, overlapping ones too. With the last one it returns the
-// message as if it had come in one piece, which is what both sides hash (section 4.2.6).
+// message as if it had come in one piece, which is what both sides hash (RFC 6347 section 4.2.6).
 func (r *reassembly) add(now time.Time, path wire.ReturnPath, m dtlsrec.Handshake, fragment []byte) (message []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

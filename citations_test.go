@@ -1,0 +1,61 @@
+package dormouse_test
+
+import (
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	listNumber    = regexp.MustCompile(`(?i)\b(platform|issue|fault) #?\d+\b`)
+	sectionNumber = regexp.MustCompile(`(?i)(§ ?|\bsections? )\d+(\.\d+)*`)
+	publicSource  = regexp.MustCompile(`\b(RFC|OMA|LwM2M|Core|Transport|OpenID)\b|\.md\b`)
+)
+
+// findBlindCitation returns a number in a comment that a reader cannot look up, or "". That is
+// an item of an unnamed list, or a section of a document that the comment does not name.
+func findBlindCitation(comment string) string {
+	comment = strings.Join(strings.Fields(comment), " ")
+	if item := listNumber.FindString(comment); item != "" || publicSource.MatchString(comment) {
+		return item
+	}
+	return sectionNumber.FindString(comment)
+}
+
+// Comments cite OMA, an RFC or a page of docs, or they state the fact. Files of the first
+// release are left as they are.
+func TestCitationsCanBeLookedUp(t *testing.T) {
+	listing, err := exec.Command("git", "ls-tree", "-r", "--name-only", firstRelease).Output()
+	if err != nil {
+		t.Skipf("commit %s is not in this clone: git fetch --unshallow brings it", firstRelease)
+	}
+	old := strings.Fields(string(listing))
+	each(t, func(s source) {
+		if slices.Contains(old, s.path) {
+			return
+		}
+		for _, group := range s.file.Comments {
+			if citation := findBlindCitation(group.Text()); citation != "" {
+				t.Errorf("%s: %q cannot be looked up: cite OMA or an RFC, or state the fact", positions.Position(group.Pos()), citation)
+			}
+		}
+	})
+}
+
+func TestFindBlindCitation(t *testing.T) {
+	for comment, want := range map[string]string{
+		"it is cancelled (platform 10).":          "platform 10",
+		"as RFC 7252 and platform\n10 allow":      "platform 10",
+		"bounds the queue (§18).":                 "§18",
+		"both sides hash it (section 4.2.6).":     "section 4.2.6",
+		"both hash it (RFC 6347 section 4.2.6).":  "",
+		"the alphabet of RFC 4648 §5":             "",
+		"the platform answers 404, default 10 ms": "",
+	} {
+		if got := findBlindCitation(comment); got != want {
+			t.Errorf("%q: found %q, want %q", comment, got, want)
+		}
+	}
+}
