@@ -21,8 +21,8 @@ import (
 // MaxAnswer bounds what is read of an answer, in bytes.
 const MaxAnswer = 256 << 10
 
-// service is a decoder as it is called.
-type service struct {
+// target is a decoder ready to be called: its address, with its secrets decrypted.
+type target struct {
 	name          string
 	url           string
 	key           []byte // nil: requests are not signed
@@ -30,42 +30,43 @@ type service struct {
 	timeout       time.Duration
 }
 
-// result is what a call brought.
-type result struct {
-	status  int // of HTTP, 0 for no answer
+// callResult is the outcome of one call to a decoder.
+type callResult struct {
+	status  int // the HTTP status, or 0 without a response
 	took    time.Duration
 	body    []byte
-	answer  *decoder.Answer // nil: it failed
-	failure string          // a sentence
+	answer  *decoder.Answer // nil if the call failed
+	failure string          // why it failed, as a sentence for users
 	// badValue says that the decoder works, and that the failure concerns only this value.
 	badValue bool
 }
 
-// rejectsContent says that an HTTP status blames what was sent.
+// rejectsContent reports that an HTTP status blames the request's content, not the decoder.
 func rejectsContent(status int) bool {
 	return status == http.StatusBadRequest || status == http.StatusRequestEntityTooLarge || status == http.StatusUnprocessableEntity
 }
 
-// call sends a value, and reads what the service makes of it. at is when the device had it.
-func (s *service) call(ctx context.Context, client *http.Client, id string, q *decoder.Request, at time.Time) (r result) {
+// call sends a value to the decoder and parses the answer. at is when the device reported the
+// value. A failure is part of the result.
+func (s *target) call(ctx context.Context, client *http.Client, id string, q *decoder.Request, at time.Time) (r callResult) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	err := s.exchange(ctx, client, id, q, &r)
+	err := s.post(ctx, client, id, q, &r)
 	if err == nil {
 		err = r.parse(q.Device, at)
 	}
 	if err != nil {
-		r.answer, r.failure = nil, s.sentence(err)
+		r.answer, r.failure = nil, s.explainFailure(err)
 	}
 	r.took = time.Since(began)
 	return r
 }
 
-// parse reads a complete response. A decoder that is made with the platform's SDK rejects a
-// value with 400 and "success":false. With 500 and that member it reports an error of its own
-// about the value, which may pass.
-func (r *result) parse(device ids.Object, at time.Time) error {
+// parse interprets a complete response. A decoder made with the platform's SDK rejects a value
+// with 400 and "success":false. With 500 and that member it failed on this value, and a later
+// attempt may succeed.
+func (r *callResult) parse(device ids.Object, at time.Time) error {
 	if r.status == http.StatusNoContent {
 		r.answer = &decoder.Answer{}
 		return nil
@@ -81,10 +82,12 @@ func (r *result) parse(device ids.Object, at time.Time) error {
 	if r.status == http.StatusUnauthorized {
 		status += " (check the decoder's Authorization header and secret)"
 	}
-	return errors.New(strings.TrimSuffix("the answer is "+status+": "+r.short(), ": "))
+	return errors.New(strings.TrimSuffix("the answer is "+status+": "+r.excerpt(), ": "))
 }
 
-func (s *service) exchange(ctx context.Context, client *http.Client, id string, q *decoder.Request, r *result) error {
+// post sends the signed request, and stores the response's status and body in r. It fails for a
+// redirect and for a body longer than MaxAnswer.
+func (s *target) post(ctx context.Context, client *http.Client, id string, q *decoder.Request, r *callResult) error {
 	body := q.Append(nil)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.url, bytes.NewReader(body))
 	if err != nil {
@@ -118,8 +121,8 @@ func (s *service) exchange(ctx context.Context, client *http.Client, id string, 
 	return nil
 }
 
-// sentence tells people what went wrong.
-func (s *service) sentence(err error) string {
+// explainFailure turns the error of a call into a sentence for users.
+func (s *target) explainFailure(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Sprintf("There is no whole answer within %s.", s.timeout)
 	}
@@ -130,12 +133,12 @@ func (s *service) sentence(err error) string {
 	return strings.ToUpper(text[:1]) + text[1:] + "."
 }
 
-// shortAnswer is how many bytes people are shown of an answer.
-const shortAnswer = 200
+// excerptBytes is how much of an answer users are shown.
+const excerptBytes = 200
 
-func (r *result) short() string {
-	text := strings.TrimSpace(string(bytes.ToValidUTF8(r.body[:min(len(r.body), shortAnswer)], nil)))
-	if len(r.body) > shortAnswer {
+func (r *callResult) excerpt() string {
+	text := strings.TrimSpace(string(bytes.ToValidUTF8(r.body[:min(len(r.body), excerptBytes)], nil)))
+	if len(r.body) > excerptBytes {
 		text += "…"
 	}
 	return text

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// What a service does, and what is made of it, on loopback.
+// Each kind of response from a server on loopback gives the right result.
 func TestCalls(t *testing.T) {
 	elsewhere := 0
 	stop := make(chan struct{})
@@ -58,7 +58,7 @@ func TestCalls(t *testing.T) {
 		{"/slow", allowed, 200, "within 200ms"},
 		{"/good", barred, 0, "--decoder-targets"},
 	} {
-		s := service{name: "d", url: server.URL + c.path, timeout: 200 * time.Millisecond}
+		s := target{name: "d", url: server.URL + c.path, timeout: 200 * time.Millisecond}
 		if c.path != "/slow" {
 			s.timeout = time.Minute
 		}
@@ -83,7 +83,7 @@ func TestWhoseFailure(t *testing.T) {
 		{400, `{"success":true}`, "value"}, {400, "no", "value"}, {413, "", "value"}, {500, refusal, "value"}, {200, `{"events":[{}]}`, "value"},
 		{401, refusal, "decoder"}, {404, "", "decoder"}, {429, refusal, "decoder"}, {500, "{}", "decoder"}, {503, refusal, "decoder"}, {200, "<html>", "decoder"},
 	} {
-		r, got := result{status: c.status, body: []byte(c.body)}, "decoder"
+		r, got := callResult{status: c.status, body: []byte(c.body)}, "decoder"
 		switch err := r.parse(1, began); {
 		case err == nil && r.answer.Refused:
 			got = "rejected"

@@ -27,8 +27,8 @@ const (
 	maxURL         = 2000
 	maxSecret      = 500
 	defaultTimeout = 10 * time.Second
-	leastTimeout   = 100 * time.Millisecond
-	mostTimeout    = time.Minute
+	minTimeout     = 100 * time.Millisecond
+	maxTimeout     = time.Minute
 )
 
 // record is the definition of a decoder (docs/formats/decoders.md).
@@ -40,23 +40,23 @@ type record struct {
 	Authorization []byte `json:"authorization,omitempty"`
 }
 
-// shownRecord is what the audit has of it.
-func (r *record) shown() any {
+// auditView returns the definition as the audit shows it, without secrets.
+func (r *record) auditView() any {
 	return map[string]any{"url": r.URL, "timeout": seconds(r.Timeout), "signed": r.Secret != nil, "hasAuthorization": r.Authorization != nil}
 }
 
 func seconds(ms int64) float64 { return float64(ms) / 1000 }
 
-func check(r *record) error {
+func checkRecord(r *record) error {
 	if _, err := decoder.Address(r.URL); err != nil {
 		return fmt.Errorf("url: %w", err)
 	}
 	return nil
 }
 
-var kind = system.NewKind("decoder", access.ProtocolWrite, maxDecoders, check).Showing((*record).shown)
+var kind = system.NewKind("decoder", access.ProtocolWrite, maxDecoders, checkRecord).Showing((*record).auditView)
 
-// checkName wants what can stand in an address, in whatever script.
+// checkName refuses a name that cannot be a segment of a URL's path. Any script is allowed.
 func checkName(name string) error {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == '/' || r == unicode.ReplacementChar }
 	if name != strings.TrimSpace(name) || len(name) > maxName || strings.ContainsFunc(name, odd) || strings.Trim(name, ".") == "" {
@@ -68,8 +68,9 @@ func checkName(name string) error {
 // sealPlace binds a sealed secret to its decoder.
 func sealPlace(tenant, name string) []byte { return []byte("decoder\x00" + tenant + "\x00" + name) }
 
-// defined finds a decoder: that of the tenant, else that of management.
-func (s *shared) defined(tenant, name string) (d system.Defined[record], whose string, found bool, err error) {
+// findDefinition returns the tenant's decoder of this name, or else the one that it inherits from
+// management. whose is the tenant that defines it.
+func (s *shared) findDefinition(tenant, name string) (d system.Defined[record], whose string, found bool, err error) {
 	for _, whose = range []string{access.Named(tenant), access.Management} {
 		if d, found, err = kind.Get(s.o.Group, whose, name); err != nil || found {
 			return d, whose, found, err
@@ -78,13 +79,14 @@ func (s *shared) defined(tenant, name string) (d system.Defined[record], whose s
 	return d, whose, false, nil
 }
 
-// service is a decoder as it is called.
-func (s *shared) service(tenant, name string) (*service, bool, error) {
-	d, whose, found, err := s.defined(tenant, name)
+// loadTarget finds a decoder and decrypts its secrets. It returns false if there is no such
+// decoder.
+func (s *shared) loadTarget(tenant, name string) (*target, bool, error) {
+	d, whose, found, err := s.findDefinition(tenant, name)
 	if err != nil || !found {
 		return nil, false, err
 	}
-	c := &service{name: name, timeout: time.Duration(d.Record.Timeout) * time.Millisecond}
+	c := &target{name: name, timeout: time.Duration(d.Record.Timeout) * time.Millisecond}
 	if c.url, err = decoder.Address(d.Record.URL); err == nil && d.Record.Secret != nil {
 		var secret []byte
 		if secret, err = s.o.Env.Seal.Open(nil, d.Record.Secret, sealPlace(whose, name)); err == nil {
@@ -106,8 +108,8 @@ func noDecoder(name string) error {
 	return backend.Refuse(backend.ErrNotFound, "There is no decoder %.80q.", name)
 }
 
-// Names are the decoders that mappings of a tenant may name, by the name that records have
-// for it.
+// Names returns the names of the decoders that a tenant's mappings may use. tenant is the stored
+// name.
 func (s *Service) Names(tenant string) (list []string, err error) {
 	all, err := s.Decoders(access.Named(tenant))
 	for _, d := range all {
@@ -123,7 +125,7 @@ func (s *Service) Decoders(tenant string) (list []backend.Decoder, err error) {
 		return nil, err
 	}
 	for _, d := range own {
-		list = append(list, shown(d, false))
+		list = append(list, presentDecoder(d, false))
 	}
 	if tenant != access.Management {
 		inherited, _, err := kind.All(s.o.Group, access.Management, nil)
@@ -132,7 +134,7 @@ func (s *Service) Decoders(tenant string) (list []backend.Decoder, err error) {
 		}
 		for name, d := range inherited {
 			if _, hidden := own[name]; !hidden {
-				list = append(list, shown(d, true))
+				list = append(list, presentDecoder(d, true))
 			}
 		}
 	}
@@ -140,21 +142,21 @@ func (s *Service) Decoders(tenant string) (list []backend.Decoder, err error) {
 	return list, nil
 }
 
-func shown(d system.Defined[record], inherited bool) backend.Decoder {
+func presentDecoder(d system.Defined[record], inherited bool) backend.Decoder {
 	return backend.Decoder{Name: d.Name, URL: d.Record.URL, Timeout: seconds(d.Record.Timeout), Signed: d.Record.Secret != nil, HasAuthorization: d.Record.Authorization != nil, Inherited: inherited}
 }
 
 // Decoder implements backend.Decoders.
 func (s *Service) Decoder(ctx context.Context, tenant, name string) (backend.Decoder, error) {
-	d, whose, found, err := s.defined(access.Stored(tenant), name)
+	d, whose, found, err := s.findDefinition(access.Stored(tenant), name)
 	if err == nil && !found {
 		err = noDecoder(name)
 	}
 	if err != nil {
 		return backend.Decoder{}, err
 	}
-	one, waiting, dead := shown(d, whose != tenant), 0, 0
-	err = s.ask(ctx, tenant, name, func(_ ids.Shard, q queueState) { waiting, dead = waiting+q.Waiting, dead+q.Dead })
+	one, waiting, dead := presentDecoder(d, whose != tenant), 0, 0
+	err = s.eachQueueState(ctx, tenant, name, func(_ ids.Shard, q queueState) { waiting, dead = waiting+q.Waiting, dead+q.Dead })
 	one.Waiting, one.Dead = &waiting, &dead
 	return one, err
 }
@@ -179,16 +181,17 @@ func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name str
 	case !found:
 		d.Name, d.Record.Timeout = name, defaultTimeout.Milliseconds()
 	}
-	if err := s.change(&d.Record, by.Tenant, name, &c); err != nil {
+	if err := s.applyChange(&d.Record, by.Tenant, name, &c); err != nil {
 		return none, err
 	}
 	if _, err := kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision); err != nil {
 		return none, err
 	}
-	return shown(d, false), nil
+	return presentDecoder(d, false), nil
 }
 
-func (s *Service) change(r *record, tenant, name string, c *backend.DecoderChange) error {
+// applyChange validates the members that c sets and writes them to r, with secrets encrypted.
+func (s *Service) applyChange(r *record, tenant, name string, c *backend.DecoderChange) error {
 	oldURL := r.URL
 	if c.URL != nil {
 		r.URL = strings.TrimSpace(*c.URL)
@@ -233,13 +236,14 @@ func parseTimeout(raw string) (d time.Duration, err error) {
 	} else if json.Unmarshal([]byte(raw), &text) == nil {
 		d, _ = time.ParseDuration(text)
 	}
-	if d < leastTimeout || d > mostTimeout {
-		return 0, fmt.Errorf("%.40s is no number of seconds up to %d, and no text such as \"500ms\"", raw, int(mostTimeout.Seconds()))
+	if d < minTimeout || d > maxTimeout {
+		return 0, fmt.Errorf("%.40s is no number of seconds up to %d, and no text such as \"500ms\"", raw, int(maxTimeout.Seconds()))
 	}
 	return d, nil
 }
 
-// RemoveDecoder implements backend.Decoders. What waits for it goes later: see abandon.
+// RemoveDecoder implements backend.Decoders. It refuses while mappings use the decoder, unless an
+// inherited one takes its place. dropIfAbandoned deletes its queued values later.
 func (s *Service) RemoveDecoder(ctx context.Context, by *access.Principal, name string) error {
 	if _, found, err := kind.Get(s.o.Group, by.Tenant, name); err != nil || !found {
 		return errors.Join(err, noDecoder(name))
@@ -257,8 +261,8 @@ func (s *Service) RemoveDecoder(ctx context.Context, by *access.Principal, name 
 	return kind.Remove(ctx, s.o.Group, by, name, 0)
 }
 
-// Reseal seals the secrets of tenants again that were sealed under a key that is to go, and
-// says how many.
+// Reseal encrypts the tenants' decoder secrets again if they are under an old key. It returns the
+// number of decoders that had such a secret.
 func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err error) {
 	for _, stored := range tenants {
 		tenant := access.Named(stored)
@@ -275,7 +279,7 @@ func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err 
 				node := &access.Principal{Tenant: tenant, Home: access.Management, User: "node", Permissions: access.ProtocolWrite}
 				_, err = kind.Put(ctx, s.o.Group, node, name, d.Record, d.Revision)
 			}
-			if err != nil && !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound) { // somebody else did it
+			if err != nil && !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound) { // those two mean that a user has changed it meanwhile
 				return count, fmt.Errorf("decoders: seal the secret of %s of tenant %s again: %w", name, tenant, err)
 			}
 			count++
@@ -284,7 +288,7 @@ func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err 
 	return count, nil
 }
 
-// hasOldSeal says that there is a secret, and that it is sealed under a key that is to go.
+// hasOldSeal reports that there is a secret, and that it is encrypted under an old key.
 func (s *Service) hasOldSeal(sealed []byte) bool {
 	return sealed != nil && !s.o.Env.Seal.Current(sealed)
 }

@@ -16,7 +16,7 @@ type TargetError = outbound.TargetError
 
 // newClient returns the client that calls decoders. It follows no redirect.
 func newClient(g *Guard) *http.Client {
-	return outbound.NewClient(g, outbound.ClientOptions{MaxIdle: maxCalls, MaxIdlePerHost: decoderCalls, MaxHeaderBytes: 16 << 10})
+	return outbound.NewClient(g, outbound.ClientOptions{MaxIdle: maxCalls, MaxIdlePerHost: maxCallsPerQueue, MaxHeaderBytes: 16 << 10})
 }
 
 // explainTarget replaces a TargetError by one that names the flag for decoders. It returns

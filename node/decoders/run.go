@@ -15,19 +15,19 @@ import (
 	"dormouse/node/owner"
 )
 
-// Run sends the values of the shards that are led here, until ctx is done; it then waits for
-// the calls that are under way to stop. What they were about is sent again by the next leader.
+// Run sends the queued values of the shards that this node leads, until ctx is done. It then
+// waits for the running calls to stop. The next leader sends their values again.
 func (s *Service) Run(ctx context.Context) {
 	defer s.calls.Wait()
 	s.runner.Run(ctx)
 }
 
-// look begins what is due in a shard, and says when something will be.
-func (s *Service) look(ctx context.Context, at owner.Here) (next time.Time, err error) {
+// sendDueInShard starts the calls that are due in a shard, and returns when to look again.
+func (s *Service) sendDueInShard(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	now := time.Now()
-	next = now.Add(lookEvery)
-	err = s.queues(at.Shard(), func(q decoding.Queue) error {
-		due, err := s.begin(ctx, at, q, now)
+	next = now.Add(scanEvery)
+	err = s.eachQueue(at.Shard(), func(q decoding.Queue) error {
+		due, err := s.sendDue(ctx, at, q, now)
 		if err == nil && !due.IsZero() && due.Before(next) {
 			next = due
 		}
@@ -36,8 +36,8 @@ func (s *Service) look(ctx context.Context, at owner.Here) (next time.Time, err 
 	return next, err
 }
 
-// queues visits the queues of a shard: a look at the first job of each.
-func (s *Service) queues(shard ids.Shard, visit func(decoding.Queue) error) error {
+// eachQueue visits the queues that have jobs in a shard. It reads only the first key of each.
+func (s *Service) eachQueue(shard ids.Shard, visit func(decoding.Queue) error) error {
 	for from := []byte(nil); ; {
 		var first decoding.Place
 		found, bad := false, error(nil)
@@ -56,22 +56,24 @@ func (s *Service) queues(shard ids.Shard, visit func(decoding.Queue) error) erro
 	}
 }
 
-// How many values are looked at for those that may be sent, and how many bytes of them.
+// Limits of one scan of a queue for values to send.
 const (
-	ahead      = 256
-	aheadBytes = 1 << 20
+	maxScanValues = 256
+	maxScanBytes  = 1 << 20
 )
 
-// begin sends what is due of a queue, as far as there are places, and says when more will be.
-func (s *Service) begin(ctx context.Context, at owner.Here, q decoding.Queue, now time.Time) (next time.Time, err error) {
-	to, found, err := s.service(q.Tenant, q.Decoder)
+// sendDue starts calls for the due values of a queue, as far as the limits on concurrent calls
+// allow. It returns when the next value is due or the decoder's pause ends, or the zero time if
+// it knows of neither.
+func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, now time.Time) (next time.Time, err error) {
+	to, found, err := s.loadTarget(q.Tenant, q.Decoder)
 	if err != nil {
 		return next, err
 	}
-	if since := s.work.orphaned(now, q, found); !found {
-		return next, s.abandon(ctx, at, q, now.Sub(since))
+	if since := s.callTracker.trackMissing(now, q, found); !found {
+		return next, s.dropIfAbandoned(ctx, at, q, now.Sub(since))
 	}
-	if until := s.work.pause(q); until.After(now) {
+	if until := s.callTracker.pausedUntil(q); until.After(now) {
 		return until, nil
 	}
 	var bad error
@@ -90,77 +92,78 @@ func (s *Service) begin(ctx context.Context, at owner.Here, q decoding.Queue, no
 		if bad = errors.Join(err, failed); bad != nil {
 			return false
 		}
-		switch s.work.enter(q, p.ID, j.Device) {
-		case full:
+		switch s.callTracker.acquire(q, p.ID, j.Device) {
+		case noSlot:
 			return false
-		case yes:
+		case admitted:
 			if j, bad = decoding.ParseJob(value); bad != nil {
-				s.leave(q, p.ID, nil)
+				s.releaseSlot(q, p.ID, nil)
 				return false
 			}
 			s.calls.Go(func() { s.send(ctx, at, to, p, &j) })
 		}
 		seen, size = seen+1, size+len(value)
-		return seen < ahead && size < aheadBytes
+		return seen < maxScanValues && size < maxScanBytes
 	})
 	return next, errors.Join(err, bad)
 }
 
-// abandonAfter is how long values wait for a decoder that was removed: one that is added again
-// gets them. Nodes hear of decoders at different moments, too.
+// abandonAfter is how long values wait after their decoder was removed. It may be added again,
+// and nodes learn of decoders at different times.
 const abandonAfter = 10 * time.Minute
 
-// abandon deletes what waits for a decoder that nobody has any more.
-func (s *Service) abandon(ctx context.Context, at owner.Here, q decoding.Queue, since time.Duration) error {
+// dropIfAbandoned deletes a queue whose decoder has been missing for abandonAfter.
+func (s *Service) dropIfAbandoned(ctx context.Context, at owner.Here, q decoding.Queue, since time.Duration) error {
 	if since < abandonAfter {
 		return nil
 	}
 	err := dropValues(ctx, at, q.Prefix())
 	if err == nil {
-		s.work.forget(q)
+		s.callTracker.forgetQueue(q)
 		s.o.Logger.Warn("values are deleted whose decoder was removed", "decoder", q.Decoder, "tenant", q.Tenant, "shard", int(at.Shard()))
 	}
 	return err
 }
 
-// messageID is the same for each call with a value. The device is in it since two leaders of
-// a shard whose clocks differ could give the same number.
+// messageID returns an ID that is the same each time a value is sent. It includes the device,
+// because two leaders of a shard with different clocks could assign the same job number.
 func messageID(p *decoding.Place, j *decoding.Job) string {
 	return p.ID.String() + "-" + j.Device.String()
 }
 
-// send calls the decoder with a value, and has recorded what comes of it.
-func (s *Service) send(ctx context.Context, at owner.Here, to *service, p decoding.Place, j *decoding.Job) {
+// send calls the decoder with one value, records the outcome, and frees the call's slot.
+func (s *Service) send(ctx context.Context, at owner.Here, to *target, p decoding.Place, j *decoding.Job) {
 	r := to.call(ctx, s.client, messageID(&p, j), &decoder.Request{Device: j.Device, Path: j.Path, Service: to.name, Value: j.Value}, j.At)
-	if ctx.Err() != nil { // the node stops, or leads no more: nobody knows what the decoder did
-		s.leave(p.Queue, p.ID, nil)
+	if ctx.Err() != nil { // the node stops or has lost the lead, so the outcome is unknown
+		s.releaseSlot(p.Queue, p.ID, nil)
 		return
 	}
-	s.work.count(&r)
+	s.callTracker.countResult(&r)
 	call := backend.DecoderCall{
 		Time: time.Now().Add(-r.took).UTC().Truncate(time.Millisecond), ID: p.ID.String(), Device: j.Device.String(), Path: j.Path.String(),
-		Bytes: len(j.Value), Attempt: int(j.Tried) + 1, Status: r.status, Duration: r.took.Milliseconds(), Answer: r.short(), Failure: r.failure,
+		Bytes: len(j.Value), Attempt: int(j.Tried) + 1, Status: r.status, Duration: r.took.Milliseconds(), Answer: r.excerpt(), Failure: r.failure,
 	}
-	if err := s.settle(ctx, at, j.Device, &endpoint.Decoded{At: p, Answer: r.answer, Failure: r.failure}); err != nil && ctx.Err() == nil {
+	if err := s.deliverAnswer(ctx, at, j.Device, &endpoint.Decoded{At: p, Answer: r.answer, Failure: r.failure}); err != nil && ctx.Err() == nil {
 		s.o.Logger.Warn("an answer of a decoder is not recorded: its value is sent again", "decoder", to.name, "id", call.ID, "error", err)
 	}
-	s.leave(p.Queue, p.ID, &endedCall{call, r.badValue})
+	s.releaseSlot(p.Queue, p.ID, &endedCall{call, r.badValue})
 }
 
-// leave gives the place of a call back, and wakes the shards that wanted one.
-func (s *Service) leave(q decoding.Queue, id ids.Operation, call *endedCall) {
-	for _, shard := range s.work.leave(time.Now(), q, id, call) {
+// releaseSlot frees the slot of a call, and wakes the shards that waited for one.
+func (s *Service) releaseSlot(q decoding.Queue, id ids.Operation, call *endedCall) {
+	for _, shard := range s.callTracker.release(time.Now(), q, id, call) {
 		s.runner.Wake(shard)
 	}
 }
 
-// settleFor is how long an answer is kept for a node that has no room for it, before its value
-// is sent again.
-const settleFor = time.Minute
+// deliverFor is how long an answer waits for a busy endpoint or a full disk. After that it is
+// dropped, and its value is sent again.
+const deliverFor = time.Minute
 
-// settle has an answer recorded where the device is.
-func (s *Service) settle(ctx context.Context, at owner.Here, device ids.Object, ev *endpoint.Decoded) error {
-	end := time.Now().Add(settleFor)
+// deliverAnswer posts a decoder's answer to the device's endpoint, which records it and removes
+// the job. It tries again each second while the node is busy or full.
+func (s *Service) deliverAnswer(ctx context.Context, at owner.Here, device ids.Object, ev *endpoint.Decoded) error {
+	end := time.Now().Add(deliverFor)
 	for {
 		err := at.Tell(ctx, device.Endpoint(), func(reply func(error)) endpoint.Event {
 			one := *ev

@@ -16,49 +16,49 @@ import (
 
 // Bounds of a node.
 const (
-	decoderCalls = 8  // requests to a decoder at a time, for a tenant
-	maxCalls     = 64 // and to all
-	maxTries     = 4  // values that people try at a time
-	keptCalls    = 20 // that are shown of a decoder
-	lookEvery    = 10 * time.Second
+	maxCallsPerQueue = 8  // concurrent calls to one decoder for one tenant
+	maxCalls         = 64 // concurrent calls to all decoders
+	maxTries         = 4  // concurrent calls of TryDecoder
+	keptCalls        = 20 // recent calls that are shown for a decoder
+	scanEvery        = 10 * time.Second
 )
 
-// Options of a Service. All but Guard are mandatory.
+// Options configure a Service. All but Guard are mandatory.
 type Options struct {
 	Env   *endpoint.Env // Env.State is the local store, Env.Seal seals secrets
 	Door  *owner.Door
 	Group *system.Group
 	Level func() format.Level
 	Guard Guard
-	// Uses are the resources, such as 3303/5700, whose mappings name a decoder, by the name
-	// that records have for a tenant.
+	// Uses returns the resources, such as 3303/5700, whose mappings name a decoder. tenant is the
+	// stored name.
 	Uses   func(tenant, decoder string) []string
 	Logger *slog.Logger
 }
 
-// Service is the decoders as a tenant sees them. Its methods may be called concurrently.
+// Service manages and calls the decoders of one tenant. Its methods may be called concurrently.
 type Service struct {
 	*shared
-	tenant string // as records name it
+	tenant string // its stored name
 }
 
 type shared struct {
 	o      Options
 	client *http.Client
 	runner *owner.Runner
-	tries  chan struct{} // a place for each value that is tried
+	tries  chan struct{} // one slot for each running TryDecoder
 	calls  sync.WaitGroup
-	work
+	callTracker
 }
 
 var _ backend.Decoders = (*Service)(nil)
 
-// New makes the service; Run sends values.
+// New returns the service. It sends no values before Run.
 func New(o Options) *Service {
 	s := &shared{o: o, client: newClient(&o.Guard), tries: make(chan struct{}, maxTries)}
-	s.work.reset()
+	s.callTracker.reset()
 	service := &Service{shared: s}
-	s.runner = o.Door.NewRunner("values for decoders wait", service.look)
+	s.runner = o.Door.NewRunner("values for decoders wait", service.sendDueInShard)
 	return service
 }
 
@@ -68,5 +68,6 @@ func (s *Service) Door() (*owner.Door, string) { return s.o.Door, s.tenant }
 // In implements owner.Service.
 func (s *Service) In(tenant string) *Service { return &Service{s.shared, tenant} }
 
-// Look says that values wait in a shard, or that it is led here now. It does not wait.
+// Look makes Run check a shard's queues soon, because values were added or this node has become
+// its leader. It does not wait.
 func (s *Service) Look(shard ids.Shard) { s.runner.Wake(shard) }

@@ -21,8 +21,9 @@ func (a dropArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
 var dropDecoding = owner.NewVoid("dropDecoding", owner.Again, (*Service).dropDecoding)
 
-// DropAll deletes the values and dead letters of a tenant that is being removed. state reads
-// all shards. Only those that have some are called: another's leader may not know the call.
+// DropAll deletes the queued values and dead letters of a tenant that is being removed. state
+// must read all shards. It calls only the shards that have such values, because a leader of an
+// older release may not know the call.
 func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 	prefix := decoding.TenantPrefix(s.tenant)
 	_, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
@@ -51,7 +52,7 @@ func dropValues(ctx context.Context, at owner.Here, prefix []byte) error {
 
 // ForgetTenant drops what this node remembers of the calls for a removed tenant.
 func (s *Service) ForgetTenant(tenant string) {
-	s.work.mu.Lock()
-	defer s.work.mu.Unlock()
-	maps.DeleteFunc(s.work.lines, func(q decoding.Queue, _ *line) bool { return q.Tenant == tenant })
+	s.callTracker.mu.Lock()
+	defer s.callTracker.mu.Unlock()
+	maps.DeleteFunc(s.callTracker.queues, func(q decoding.Queue, _ *queueCalls) bool { return q.Tenant == tenant })
 }

@@ -70,6 +70,8 @@ func (c *Cache) Load(ctx context.Context, image firmware.Image, offset int64) ([
 	return page[offset%pageSize:], nil
 }
 
+// readPage reads a page from the disk cache, or else reads its whole part from the shard and
+// caches that. Concurrent readers of a part share one read.
 func (c *Cache) readPage(image firmware.Image, number int64) ([]byte, error) {
 	page := make([]byte, min(pageSize, image.Size-number*pageSize))
 	part, within := piece{image.Ref, number / pagesPerPart}, number%pagesPerPart

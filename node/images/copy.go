@@ -22,7 +22,7 @@ const (
 	// pollTime is how long one call waits for a fetch. The caller then asks again, and so
 	// finds the next leader if this one has died.
 	pollTime = 2 * time.Second
-	// failureTime is how long a failed fetch answers for its package: a thousand updates
+	// failureTime is how long the error of a failed fetch is reused, so that a thousand updates
 	// that begin together do not ask a broken server a thousand times.
 	failureTime = 5 * time.Second
 )
@@ -37,9 +37,10 @@ func (a copyArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObjec
 
 var holdCopy = owner.New("holdCopy", owner.Again, (*Service).holdCopy)
 
-// copyOf holds the copy of a package that lies elsewhere. Updates share a copy only where name
-// and version are the same, too: a URL such as latest.bin serves many versions.
-func (s *Service) copyOf(ctx context.Context, r firmware.ImageRequest) (binaries.Image, error) {
+// holdExternal returns the stored copy of a package at an external URL, and waits for its fetch
+// if there is none yet. Updates share a copy only if name and version are the same too, because a
+// URL such as latest.bin serves many versions.
+func (s *Service) holdExternal(ctx context.Context, r firmware.ImageRequest) (binaries.Image, error) {
 	job, err := firmware.Load(s.o.State, s.env.Shards, r.Endpoint)
 	if err != nil {
 		return binaries.Image{}, err
@@ -66,14 +67,15 @@ func (s *Service) copyID(tenant, name, version, address string) ids.Object {
 	return s.env.Key.Endpoint(fmt.Sprintf("\xffimage %q %q %q %q", tenant, name, version, address)).Object()
 }
 
-// holdCopy runs at one node for the whole cluster. It returns nil while the fetch goes on.
+// holdCopy renews the hold on a copy, or fetches it. It runs at the leader of the copy's shard,
+// so the cluster fetches only once. It returns nil if the fetch takes longer than pollTime.
 func (s *Service) holdCopy(ctx context.Context, at owner.Here, a *copyArgs) (*binaries.Image, error) {
 	store := s.o.Fleet.In(s.tenant)
 	f, err := s.fetches.join(a.Object, func(ctx context.Context) (binaries.Image, error) {
 		if image, found, err := store.HoldCopy(ctx, at, a.Object); err != nil || found {
 			return image, err
 		}
-		body, err := get(ctx, s.client, a.URL)
+		body, err := openPackage(ctx, s.client, a.URL)
 		if err != nil {
 			return binaries.Image{}, err
 		}
@@ -93,7 +95,7 @@ func (s *Service) holdCopy(ctx context.Context, at owner.Here, a *copyArgs) (*bi
 	}
 }
 
-// fetches are those under way at this node, and those that failed a moment ago.
+// fetches tracks the running fetches of this node, and those that failed a moment ago.
 type fetches struct {
 	life   context.Context
 	cancel context.CancelFunc
@@ -139,6 +141,7 @@ func (all *fetches) join(o ids.Object, run func(context.Context) (binaries.Image
 	return f, nil
 }
 
+// finish wakes those who wait for a fetch. A failed fetch stays listed for failureTime.
 func (all *fetches) finish(o ids.Object, f *fetch) {
 	all.mu.Lock()
 	defer all.mu.Unlock()

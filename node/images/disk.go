@@ -26,7 +26,7 @@ func newDisk(dir string, size int64, full func() bool, logger *slog.Logger) *dis
 	left, _ := os.ReadDir(dir) // there is no directory before the first part
 	for _, file := range left {
 		if filepath.Ext(file.Name()) == ".part" {
-			d.report(os.Remove(filepath.Join(dir, file.Name())))
+			d.logOnce(os.Remove(filepath.Join(dir, file.Name())))
 		}
 	}
 	return d
@@ -60,18 +60,18 @@ func (d *disk) write(part piece, bytes []byte) {
 	if err == nil {
 		err = os.WriteFile(d.path(part), bytes, 0o600)
 	}
-	d.report(err) // a torn file is indexed all the same, so that it is removed in its turn
+	d.logOnce(err) // a torn file is indexed all the same, so that it is removed in its turn
 	var sums [pagesPerPart]uint32
 	for at := 0; at < len(bytes); at += pageSize {
 		sums[at/pageSize] = crc32.ChecksumIEEE(bytes[at:min(at+pageSize, len(bytes))])
 	}
 	if evicted, full := d.parts.put(part, sums); full {
-		d.report(os.Remove(d.path(evicted)))
+		d.logOnce(os.Remove(d.path(evicted)))
 	}
 }
 
-// report logs the first failure.
-func (d *disk) report(err error) {
+// logOnce logs the first failure.
+func (d *disk) logOnce(err error) {
 	if err != nil && !os.IsNotExist(err) {
 		d.warn.Do(func() { d.logger.Warn("the firmware cache fails; bytes are read from their shard", "error", err) })
 	}

@@ -33,25 +33,26 @@ func newClient(targets decoder.Targets) *http.Client {
 			r.Header.Del("Referer") // the query of a signed URL is a secret
 			switch {
 			case len(via) > maxRedirects:
-				return unusable("The URL of the package redirects more than %d times.", maxRedirects)
+				return permanentFailure("The URL of the package redirects more than %d times.", maxRedirects)
 			case r.URL.Scheme != "https" && r.URL.Scheme != via[len(via)-1].URL.Scheme:
-				return unusable("The URL of the package redirects from %s to %.20s.", via[len(via)-1].URL.Scheme, r.URL.Scheme)
+				return permanentFailure("The URL of the package redirects from %s to %.20s.", via[len(via)-1].URL.Scheme, r.URL.Scheme)
 			}
 			return nil
 		},
 	})
 }
 
-// unusable is a failure that another try would meet again.
-func unusable(format string, args ...any) error {
+// permanentFailure returns a refusal that another attempt would get too.
+func permanentFailure(format string, args ...any) error {
 	return backend.Refuse(backend.ErrUnprocessable, format, args...)
 }
 
-// get opens a package. Its errors name the host alone: the rest of a URL may be a secret.
-func get(ctx context.Context, client *http.Client, address string) (io.ReadCloser, error) {
+// openPackage requests a package and returns its body. Its errors name only the host, because the
+// rest of a URL may be a secret.
+func openPackage(ctx context.Context, client *http.Client, address string) (io.ReadCloser, error) {
 	request, err := http.NewRequest(http.MethodGet, address, nil)
 	if err != nil || request.URL.Hostname() == "" || request.URL.Scheme != "http" && request.URL.Scheme != "https" {
-		return nil, unusable("The server must fetch the package for this device, and can do that from an http or https URL only. Upload the file instead.")
+		return nil, permanentFailure("The server must fetch the package for this device, and can do that from an http or https URL only. Upload the file instead.")
 	}
 	request.Header.Set("Accept-Encoding", "identity")
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -60,7 +61,7 @@ func get(ctx context.Context, client *http.Client, address string) (io.ReadClose
 	b.silence.Stop()
 	if err != nil {
 		cancel(nil)
-		return nil, failure(b.host, err)
+		return nil, classifyFailure(b.host, err)
 	}
 	b.from = response.Body
 	if err := checkResponse(b.host, response); err != nil {
@@ -75,28 +76,29 @@ func checkResponse(host string, r *http.Response) error {
 	case status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout:
 		return backend.Refuse(backend.ErrBusy, "%s answers %d %s for the package.", host, status, http.StatusText(status))
 	case status != http.StatusOK:
-		return unusable("%s answers %d %s for the package.", host, status, http.StatusText(status))
+		return permanentFailure("%s answers %d %s for the package.", host, status, http.StatusText(status))
 	case strings.HasPrefix(strings.ToLower(r.Header.Get("Content-Type")), "text/html"):
-		return unusable("%s answers with a web page, not with a package. Use the direct link to the file.", host)
+		return permanentFailure("%s answers with a web page, not with a package. Use the direct link to the file.", host)
 	case coding != "" && !strings.EqualFold(coding, "identity"):
-		return unusable("%s sends the package with Content-Encoding %.20q, so it is unclear which bytes the device needs. Upload the file instead.", host, coding)
+		return permanentFailure("%s sends the package with Content-Encoding %.20q, so it is unclear which bytes the device needs. Upload the file instead.", host, coding)
 	}
 	return nil
 }
 
-// failure says why a request or its body failed, and whether that may pass.
-func failure(host string, err error) error {
+// classifyFailure turns the error of a request or of its body into a refusal: a permanent one, or
+// backend.ErrBusy if another attempt may succeed.
+func classifyFailure(host string, err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
 	if barred, ok := errors.AsType[*outbound.TargetError](err); ok {
-		return unusable("The package is at %s, which is not a public address. The operator of the node can allow it with --firmware-targets.", barred.Addr)
+		return permanentFailure("The package is at %s, which is not a public address. The operator of the node can allow it with --firmware-targets.", barred.Addr)
 	}
 	if untrusted, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return unusable("The certificate of %s is not accepted: %v.", host, untrusted.Err)
+		return permanentFailure("The certificate of %s is not accepted: %v.", host, untrusted.Err)
 	}
 	if name, ok := errors.AsType[*net.DNSError](err); ok && name.IsNotFound {
-		return unusable("The host of the package, %s, does not exist.", name.Name)
+		return permanentFailure("The host of the package, %s, does not exist.", name.Name)
 	}
 	if backend.Refused(err) {
 		return err
@@ -119,9 +121,9 @@ func (b *body) Read(p []byte) (int, error) {
 	b.silence.Stop()
 	switch b.length += int64(n); {
 	case err == io.EOF && b.length == 0:
-		err = unusable("%s answers with an empty file for the package.", b.host)
+		err = permanentFailure("%s answers with an empty file for the package.", b.host)
 	case err != nil && err != io.EOF:
-		err = failure(b.host, err)
+		err = classifyFailure(b.host, err)
 	}
 	return n, err
 }

@@ -75,22 +75,22 @@ func (s *Service) Resolve(ctx context.Context, r firmware.ImageRequest) (firmwar
 	case isFile:
 		held, err = s.o.Fleet.In(r.Tenant).HoldFile(ctx, file)
 	case r.Fetch:
-		held, err = s.In(r.Tenant).copyOf(ctx, r)
+		held, err = s.In(r.Tenant).holdExternal(ctx, r)
 	default:
 		return firmware.Image{}, nil
 	}
 	switch {
 	case err != nil:
-		return firmware.Image{}, explain(err)
+		return firmware.Image{}, explainRefusal(err)
 	case held.Length == 0:
 		return firmware.Image{}, &firmware.ImageError{Reason: "The file of the package is empty."}
 	}
 	return firmware.Image{Size: held.Length, SHA256: [sha256.Size]byte(held.SHA256), Ref: refOf(held)}, nil
 }
 
-// explain reduces a refusal to its sentence, for the status of the update. One that another try
-// would meet again becomes a firmware.ImageError.
-func explain(err error) error {
+// explainRefusal reduces a refusal to its sentence, for the status of the update. A permanent
+// refusal becomes a firmware.ImageError, so that the update does not try again.
+func explainRefusal(err error) error {
 	if !backend.Refused(err) {
 		return err
 	}

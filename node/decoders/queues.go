@@ -20,38 +20,40 @@ import (
 	"dormouse/node/owner"
 )
 
-// queueArgs ask for what a shard has of a decoder.
+// queueArgs name a decoder's queue in one shard, and a page of its dead letters.
 type queueArgs struct {
 	In      ids.Shard `json:"shard"`
 	Decoder string    `json:"decoder"`
-	After   []byte    `json:"after,omitempty"` // the place of a dead letter: since, ID
+	After   []byte    `json:"after,omitempty"` // continue after this dead letter: its time and ID
 	Limit   int       `json:"limit,omitempty"`
 }
 
 // Shard implements owner.Args.
 func (a queueArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-// queueState is what a shard has of a decoder.
+// queueState is a shard's count of waiting values and dead letters for a decoder, and its recent
+// calls.
 type queueState struct {
 	Waiting int                   `json:"waiting"`
 	Dead    int                   `json:"dead"`
 	Calls   []backend.DecoderCall `json:"calls,omitempty"`
 }
 
-var decoderState = owner.New("decoderState", owner.Again, (*Service).state)
+var decoderState = owner.New("decoderState", owner.Again, (*Service).readQueueState)
 
-func (s *Service) state(_ context.Context, at owner.Here, a *queueArgs) (state queueState, err error) {
+// readQueueState counts a queue's values at the shard's leader.
+func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs) (state queueState, err error) {
 	q := s.queueOf(a.Decoder)
 	for part, count := range map[bool]*int{false: &state.Waiting, true: &state.Dead} {
 		prefix := q.Part(part)
 		err = errors.Join(err, s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { *count++; return true }))
 	}
-	state.Calls = s.work.last(q, at.Shard())
+	state.Calls = s.callTracker.recentCalls(q, at.Shard())
 	return state, err
 }
 
-// ask asks all shards about a decoder of a tenant.
-func (s *Service) ask(ctx context.Context, tenant, name string, visit func(ids.Shard, queueState)) error {
+// eachQueueState visits the state of a decoder's queue in each shard.
+func (s *Service) eachQueueState(ctx context.Context, tenant, name string, visit func(ids.Shard, queueState)) error {
 	of := s.In(access.Stored(tenant))
 	for shard := range ids.Shard(s.o.Env.Shards) {
 		state, err := decoderState.Call(ctx, of, queueArgs{In: shard, Decoder: name})
@@ -63,9 +65,9 @@ func (s *Service) ask(ctx context.Context, tenant, name string, visit func(ids.S
 	return nil
 }
 
-// known is an error for a decoder that a tenant does not have.
-func (s *Service) known(tenant, name string) error {
-	_, _, found, err := s.defined(access.Stored(tenant), name)
+// checkExists returns backend.ErrNotFound if the tenant has no such decoder.
+func (s *Service) checkExists(tenant, name string) error {
+	_, _, found, err := s.findDefinition(access.Stored(tenant), name)
 	if err == nil && !found {
 		err = noDecoder(name)
 	}
@@ -74,19 +76,21 @@ func (s *Service) known(tenant, name string) error {
 
 // DecoderCalls implements backend.Decoders.
 func (s *Service) DecoderCalls(ctx context.Context, tenant, name string) (list []backend.DecoderCall, err error) {
-	if err := s.known(tenant, name); err != nil {
+	if err := s.checkExists(tenant, name); err != nil {
 		return nil, err
 	}
-	err = s.ask(ctx, tenant, name, func(_ ids.Shard, q queueState) { list = append(list, q.Calls...) })
+	err = s.eachQueueState(ctx, tenant, name, func(_ ids.Shard, q queueState) { list = append(list, q.Calls...) })
 	slices.SortStableFunc(list, func(a, b backend.DecoderCall) int { return b.Time.Compare(a.Time) })
 	return list[:min(len(list), keptCalls)], err
 }
 
-// shortValue is the longest value that a list of dead letters has whole, in bytes.
-const shortValue = 1024
+// maxShownValue is the longest value that the list of dead letters shows, in bytes.
+const maxShownValue = 1024
 
 var deadValues = owner.New("deadValues", owner.Again, (*Service).deadValues)
 
+// deadValues returns a page of a queue's dead letters in one shard. It leaves out the bytes of
+// long values and of secret resources.
 func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (list []backend.DeadValue, err error) {
 	var bad error
 	part := s.queueOf(a.Decoder).Part(true)
@@ -107,7 +111,7 @@ func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (li
 			ID: p.ID.String(), Time: j.At, Since: p.Due.UTC(), Device: j.Device.String(), Path: j.Path.String(),
 			Bytes: len(j.Value), Attempts: int(j.Tried), Failure: j.Failure,
 		}
-		if len(j.Value) <= shortValue && !s.o.Env.ModelOf(s.tenant).Secret(j.Path) {
+		if len(j.Value) <= maxShownValue && !s.o.Env.ModelOf(s.tenant).Secret(j.Path) {
 			one.Value = hex.EncodeToString(j.Value)
 		}
 		list = append(list, one)
@@ -116,44 +120,44 @@ func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (li
 	return list, errors.Join(err, bad)
 }
 
-// deadAtOnce is how many a shard tells in one answer.
-const deadAtOnce = 200
+// deadLettersPerCall is how many dead letters a shard returns in one answer.
+const deadLettersPerCall = 200
 
-// DeadValues implements backend.Decoders. They are in order of their shards, and there the
-// oldest first.
+// DeadValues implements backend.Decoders. The list is ordered by shard, and within a shard oldest
+// first.
 func (s *Service) DeadValues(ctx context.Context, tenant, name, after string, most int) (list []backend.DeadValue, err error) {
-	if err := s.known(tenant, name); err != nil {
+	if err := s.checkExists(tenant, name); err != nil {
 		return nil, err
 	}
 	of, a := s.In(access.Stored(tenant)), queueArgs{Decoder: name}
-	a.behind(after)
+	a.setCursor(after)
 	for a.In < ids.Shard(s.o.Env.Shards) && len(list) < most {
-		a.Limit = min(most-len(list), deadAtOnce)
+		a.Limit = min(most-len(list), deadLettersPerCall)
 		some, err := deadValues.Call(ctx, of, a)
 		if err != nil {
 			return nil, err
 		}
 		for i := range some {
-			some[i].Cursor = cursorOf(a.In, &some[i])
+			some[i].Cursor = encodeCursor(a.In, &some[i])
 		}
 		if list = append(list, some...); len(some) < a.Limit {
 			a.In, a.After = a.In+1, nil
 		} else {
-			a.behind(some[len(some)-1].Cursor)
+			a.setCursor(some[len(some)-1].Cursor)
 		}
 	}
 	return list, nil
 }
 
-// behind goes on at a cursor.
-func (a *queueArgs) behind(cursor string) {
+// setCursor makes the arguments continue after a cursor. It ignores a malformed one.
+func (a *queueArgs) setCursor(cursor string) {
 	if at, err := hex.DecodeString(cursor); err == nil && len(at) == 18 {
 		a.In, a.After = ids.Shard(binary.BigEndian.Uint16(at)), at[2:]
 	}
 }
 
-func cursorOf(shard ids.Shard, v *backend.DeadValue) string {
-	id, _ := ids.ParseOperation(v.ID) // it was made of one
+func encodeCursor(shard ids.Shard, v *backend.DeadValue) string {
+	id, _ := ids.ParseOperation(v.ID) // deadValues formatted it
 	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint16(nil, uint16(shard)), uint64(v.Since.UnixMilli()))
 	return hex.EncodeToString(id.Append(b))
 }
@@ -163,13 +167,13 @@ type retryArgs struct {
 	In      ids.Shard     `json:"shard"`
 	Decoder string        `json:"decoder"`
 	ID      ids.Operation `json:"id,omitempty"` // 0: all
-	Before  int64         `json:"before"`       // that lie there since before, Unix ms
+	Before  int64         `json:"before"`       // only those that were dead before this time, in Unix ms
 }
 
 // Shard implements owner.Args.
 func (a retryArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
-// retriedAtOnce bounds a batch.
+// Limits of one batch of retryDead.
 const (
 	retriedAtOnce = 100
 	retriedBytes  = 1 << 20
@@ -177,7 +181,8 @@ const (
 
 var retryDead = owner.New("retryDead", owner.Again, (*Service).retryDead)
 
-// retryDead sends some again, and says how many.
+// retryDead puts one batch of dead letters back into the queue, and returns their number. It also
+// ends the decoder's pause.
 func (s *Service) retryDead(ctx context.Context, at owner.Here, a *retryArgs) (count int, err error) {
 	q := s.queueOf(a.Decoder)
 	part := q.Part(true)
@@ -209,14 +214,14 @@ func (s *Service) retryDead(ctx context.Context, at owner.Here, a *retryArgs) (c
 	if err != nil {
 		return 0, err
 	}
-	s.work.heal(q)
+	s.callTracker.resetBreaker(q)
 	s.Look(a.In)
 	return count, nil
 }
 
 // RetryDecoder implements backend.Decoders.
 func (s *Service) RetryDecoder(ctx context.Context, tenant, name, id string) (count int, err error) {
-	if err := s.known(tenant, name); err != nil {
+	if err := s.checkExists(tenant, name); err != nil {
 		return 0, err
 	}
 	of, a := s.In(access.Stored(tenant)), retryArgs{Decoder: name, Before: time.Now().UnixMilli() + 1}
@@ -243,9 +248,10 @@ func (s *Service) RetryDecoder(ctx context.Context, tenant, name, id string) (co
 	return count, nil
 }
 
-// TryDecoder implements backend.Decoders.
+// TryDecoder implements backend.Decoders. It sends one value that a user has typed, and records
+// nothing.
 func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v backend.TryValue) (t backend.Tried, err error) {
-	to, found, err := s.service(access.Stored(tenant), name)
+	to, found, err := s.loadTarget(access.Stored(tenant), name)
 	if err == nil && !found {
 		err = noDecoder(name)
 	}
@@ -277,7 +283,7 @@ func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v backend
 	if r.answer != nil && len(r.body) > 0 {
 		t.Answer = r.body
 	} else if len(r.body) > 0 {
-		t.Failure += " It begins " + r.short()
+		t.Failure += " It begins " + r.excerpt()
 	}
 	return t, nil
 }

@@ -14,18 +14,18 @@ import (
 
 var began = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
-// call is one whose end is told to work.
-func call(id ids.Operation, failure string) *endedCall {
+// newEndedCall returns a call for callTracker.release.
+func newEndedCall(id ids.Operation, failure string) *endedCall {
 	return &endedCall{DecoderCall: backend.DecoderCall{ID: id.String(), Failure: failure}}
 }
 
-// A decoder that hangs has its own places alone, and a device one of them.
+// A decoder that hangs uses up only its own slots, and a device only one of them.
 func TestPlaces(t *testing.T) {
-	var w work
+	var w callTracker
 	w.reset()
 	hangs, other := decoding.Queue{Decoder: "hangs"}, decoding.Queue{Decoder: "other"}
-	for i := range decoderCalls {
-		if got := w.enter(hangs, ids.Operation(i), ids.Object(i)); got != yes {
+	for i := range maxCallsPerQueue {
+		if got := w.acquire(hangs, ids.Operation(i), ids.Object(i)); got != admitted {
 			t.Fatalf("call %d: %d", i, got)
 		}
 	}
@@ -33,31 +33,31 @@ func TestPlaces(t *testing.T) {
 		q    decoding.Queue
 		id   ids.Operation
 		at   ids.Object
-		want verdict
+		want admission
 	}{
-		{hangs, 0, 0, later}, {hangs, 100, 100, full}, {other, 101, 1, yes}, {other, 102, 1, later}, {other, 103, 2, yes},
+		{hangs, 0, 0, deviceBusy}, {hangs, 100, 100, noSlot}, {other, 101, 1, admitted}, {other, 102, 1, deviceBusy}, {other, 103, 2, admitted},
 	} {
-		if got := w.enter(c.q, c.id, c.at); got != c.want {
+		if got := w.acquire(c.q, c.id, c.at); got != c.want {
 			t.Errorf("value %d of device %d for %s: %d, want %d", c.id, c.at, c.q.Decoder, got, c.want)
 		}
 	}
-	if hungry := w.leave(began, hangs, 0, nil); len(hungry) != 1 || hungry[0] != 0 {
+	if hungry := w.release(began, hangs, 0, nil); len(hungry) != 1 || hungry[0] != 0 {
 		t.Error("nobody is told of the free place")
 	}
 }
 
-// Calls that fail one after the other let a decoder rest; one that succeeds heals it.
+// Failures in a row pause a decoder, and one success ends that.
 func TestPausesOfADecoder(t *testing.T) {
-	var w work
+	var w callTracker
 	w.reset()
 	q := decoding.Queue{Decoder: "d"}
 	fail := func(id ids.Operation, failure string) time.Duration {
 		t.Helper()
-		if got := w.enter(q, id, ids.Object(id)); got != yes {
+		if got := w.acquire(q, id, ids.Object(id)); got != admitted {
 			t.Fatalf("value %d: %d", id, got)
 		}
-		w.leave(began, q, id, call(id, failure))
-		return max(w.pause(q).Sub(began), 0)
+		w.release(began, q, id, newEndedCall(id, failure))
+		return max(w.pausedUntil(q).Sub(began), 0)
 	}
 	for i := range 12 {
 		want := time.Duration(0)
@@ -68,18 +68,18 @@ func TestPausesOfADecoder(t *testing.T) {
 			t.Errorf("failure %d: a pause of %s, want %s", i+1, got, want)
 		}
 	}
-	if w.enter(q, 50, 50) != yes || w.enter(q, 51, 51) != full {
+	if w.acquire(q, 50, 50) != admitted || w.acquire(q, 51, 51) != noSlot {
 		t.Error("a broken decoder is not asked with one value at a time")
 	}
-	w.leave(began, q, 50, call(50, ""))
-	if w.enter(q, 52, 52) != yes || w.enter(q, 53, 53) != yes {
+	w.release(began, q, 50, newEndedCall(50, ""))
+	if w.acquire(q, 52, 52) != admitted || w.acquire(q, 53, 53) != admitted {
 		t.Error("it is not healed")
 	}
 	for i := range ids.Operation(30) {
-		w.enter(q, 100+i, ids.Object(100+i))
-		w.leave(began, q, 100+i, call(100+i, ""))
+		w.acquire(q, 100+i, ids.Object(100+i))
+		w.release(began, q, 100+i, newEndedCall(100+i, ""))
 	}
-	if last := w.last(q, 0); len(last) != keptCalls || last[keptCalls-1].ID != "129" {
+	if last := w.recentCalls(q, 0); len(last) != keptCalls || last[keptCalls-1].ID != "129" {
 		t.Errorf("%d calls are kept: %v", len(last), last)
 	}
 }
@@ -94,15 +94,15 @@ func TestBadValuesPauseNoDecoder(t *testing.T) {
 		"500 for many devices": {500, outbound.BreakerThreshold, false, true},
 		"503 for one device":   {503, 1, false, true},
 	} {
-		var w work
+		var w callTracker
 		w.reset()
 		q := decoding.Queue{Decoder: "d"}
 		for i := range 20 {
 			device := ids.Object(i % c.devices)
-			w.enter(q, ids.Operation(i), device)
-			w.leave(began, q, ids.Operation(i), &endedCall{backend.DecoderCall{Device: device.String(), Status: c.status, Failure: "no"}, c.badValue})
+			w.acquire(q, ids.Operation(i), device)
+			w.release(began, q, ids.Operation(i), &endedCall{backend.DecoderCall{Device: device.String(), Status: c.status, Failure: "no"}, c.badValue})
 		}
-		if paused := w.pause(q).After(began); paused != c.paused {
+		if paused := w.pausedUntil(q).After(began); paused != c.paused {
 			t.Errorf("%s: paused is %v", name, paused)
 		}
 	}

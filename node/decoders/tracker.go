@@ -1,0 +1,211 @@
+package decoders
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"dormouse/actors/decoding"
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+	"dormouse/node/internal/outbound"
+)
+
+// callTracker limits and records the calls that this node makes to decoders. Its methods may be
+// called concurrently.
+type callTracker struct {
+	mu      sync.Mutex         // guards all fields; never held during a call
+	starved map[ids.Shard]bool // shards that had a value and found no slot
+	queues  map[decoding.Queue]*queueCalls
+	busy    int
+	ended   Stats
+}
+
+// Stats counts the calls that have ended, by outcome, and those under way.
+type Stats struct{ Answered, Refused, Failed, UnderWay uint64 }
+
+// Stats counts the calls of this node.
+func (w *callTracker) Stats() Stats {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := w.ended
+	now.UnderWay = uint64(w.busy)
+	return now
+}
+
+// countResult adds an ended call to the Stats.
+func (w *callTracker) countResult(r *callResult) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case r.answer == nil:
+		w.ended.Failed++
+	case r.answer.Refused:
+		w.ended.Refused++
+	default:
+		w.ended.Answered++
+	}
+}
+
+// queueCalls is the state of the calls for one queue: one decoder and one tenant.
+type queueCalls struct {
+	running      map[ids.Operation]ids.Object // the device of each value that is being sent
+	breaker      outbound.Breaker
+	crashed      []string              // the devices whose values got 500 since the last success
+	recent       []backend.DecoderCall // the newest at the end
+	missingSince time.Time             // zero while the decoder exists
+}
+
+func (w *callTracker) reset() {
+	w.starved, w.queues = map[ids.Shard]bool{}, map[decoding.Queue]*queueCalls{}
+}
+
+func (w *callTracker) callsOf(q decoding.Queue) *queueCalls {
+	l := w.queues[q]
+	if l == nil {
+		l = &queueCalls{running: map[ids.Operation]ids.Object{}}
+		w.queues[q] = l
+	}
+	return l
+}
+
+// admission says whether a value may be sent now.
+type admission byte
+
+const (
+	admitted   admission = iota
+	deviceBusy           // this value or another of its device is being sent
+	noSlot               // no value of the queue may be sent
+)
+
+// acquire takes a slot for sending a value. A device's values are sent one at a time, and a
+// decoder whose breaker is open has a single slot.
+func (w *callTracker) acquire(q decoding.Queue, id ids.Operation, device ids.Object) admission {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.callsOf(q)
+	if _, under := l.running[id]; under {
+		return deviceBusy
+	}
+	places := maxCallsPerQueue
+	if l.breaker.IsOpen() {
+		places = 1
+	}
+	if len(l.running) >= places || w.busy >= maxCalls {
+		w.starved[id.Shard()] = true
+		return noSlot
+	}
+	for _, other := range l.running {
+		if other == device {
+			w.starved[id.Shard()] = true
+			return deviceBusy
+		}
+	}
+	l.running[id] = device
+	w.busy++
+	return admitted
+}
+
+// endedCall is a call that has ended.
+type endedCall struct {
+	backend.DecoderCall
+	badValue bool // as in callResult
+}
+
+// release frees a slot, and returns the shards that waited for one. It records the call and
+// updates the decoder's breaker. call is nil if the outcome is unknown.
+func (w *callTracker) release(now time.Time, q decoding.Queue, id ids.Operation, call *endedCall) (starved []ids.Shard) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.callsOf(q)
+	delete(l.running, id)
+	w.busy--
+	starved = slices.Collect(maps.Keys(w.starved))
+	clear(w.starved)
+	if call == nil {
+		return starved
+	}
+	if l.recent = append(l.recent, call.DecoderCall); len(l.recent) > keptCalls {
+		l.recent = append([]backend.DecoderCall(nil), l.recent[len(l.recent)-keptCalls:]...)
+	}
+	if call.Failure == "" || call.badValue {
+		l.breaker.RecordSuccess()
+		l.crashed = nil
+		return starved
+	}
+	// A decoder that throws an exception at a bad value answers 500. So that one device
+	// cannot pause it for all, each device counts once.
+	if call.Status == http.StatusInternalServerError && !l.breaker.IsOpen() {
+		if slices.Contains(l.crashed, call.Device) {
+			return starved
+		}
+		l.crashed = append(l.crashed, call.Device)
+	}
+	l.breaker.RecordFailure(now, decoding.Pauses[:])
+	return starved
+}
+
+// pausedUntil returns the earliest time for the next call to a decoder, which may be in the past.
+func (w *callTracker) pausedUntil(q decoding.Queue) time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if l := w.queues[q]; l != nil {
+		return l.breaker.PausedUntil()
+	}
+	return time.Time{}
+}
+
+// resetBreaker ends a decoder's pause, and forgets its failures.
+func (w *callTracker) resetBreaker(q decoding.Queue) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if l := w.queues[q]; l != nil {
+		l.breaker, l.crashed = outbound.Breaker{}, nil
+	}
+}
+
+// trackMissing notes whether a queue's decoder was found. It returns since when the decoder has
+// been missing, or the zero time if it was found.
+func (w *callTracker) trackMissing(now time.Time, q decoding.Queue, found bool) time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.queues[q]
+	switch {
+	case found && l == nil:
+		return time.Time{}
+	case found:
+		l.missingSince = time.Time{}
+		return l.missingSince
+	case l == nil:
+		l = w.callsOf(q)
+	}
+	if l.missingSince.IsZero() {
+		l.missingSince = now
+	}
+	return l.missingSince
+}
+
+// forgetQueue drops the state of a queue whose decoder was removed, unless calls are running.
+func (w *callTracker) forgetQueue(q decoding.Queue) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if l := w.queues[q]; l != nil && len(l.running) == 0 {
+		delete(w.queues, q)
+	}
+}
+
+// recentCalls returns the remembered calls of a queue that were made for devices of one shard.
+func (w *callTracker) recentCalls(q decoding.Queue, shard ids.Shard) (list []backend.DecoderCall) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if l := w.queues[q]; l != nil {
+		for _, c := range l.recent {
+			if id, err := ids.ParseOperation(c.ID); err == nil && id.Shard() == shard {
+				list = append(list, c)
+			}
+		}
+	}
+	return list
+}
