@@ -155,6 +155,11 @@ chaos: build
 compat: build
 	COMPAT=yes $(GO) test -count=1 -v -run '^TestCompatibleWithRelease$$' -timeout 30m .
 
+## openapi: oapi-codegen makes a client from the OpenAPI document, which then uses a node
+.PHONY: openapi
+openapi: build
+	OPENAPI=yes $(GO) test -count=1 -v -run '^TestGeneratedClient$$' .
+
 ## upgrade: clusters of all releases, with data of every kind, get this one under load; those
 ## are built from the history of git
 upgrade:

@@ -36,7 +36,7 @@ func listAPI(t *testing.T, b build) surface {
 		Paths      map[string]map[string]struct{ Parameters []parameter }
 		Components struct{ Parameters map[string]parameter }
 	}
-	if err := json.Unmarshal(fetchDocument(t, b), &document); err != nil {
+	if err := json.Unmarshal(fetchDocument(t, startNode(t, b)), &document); err != nil {
 		t.Fatal(err)
 	}
 	found := surface{}
@@ -59,10 +59,11 @@ func listAPI(t *testing.T, b build) surface {
 	return found
 }
 
-// fetchDocument starts a node on loopback, and returns its OpenAPI document.
-func fetchDocument(t *testing.T, b build) []byte {
-	const password = "of a node under test"
-	node := exec.Command(filepath.Join(b.programs, "dormouse"), "--data", t.TempDir(), "--admin-password", password,
+const nodePassword = "of a node under test"
+
+// startNode runs a node on loopback until the test ends, and returns the URL of its API.
+func startNode(t *testing.T, b build) string {
+	node := exec.Command(filepath.Join(b.programs, "dormouse"), "--data", t.TempDir(), "--admin-password", nodePassword,
 		"--http", "127.0.0.1:0", "--coap", "127.0.0.1:0", "--coaps", "off", "--bootstrap-coap", "off", "--bootstrap-coaps", "off",
 		"--firmware-http", "off", "--firmware-https", "off", "--shards", "1", "--low-space", "2", "--full-space", "1")
 	node.Env = []string{}
@@ -74,8 +75,7 @@ func fetchDocument(t *testing.T, b build) []byte {
 		t.Fatal(err)
 	}
 	stop := func() { _ = node.Process.Kill() } // it may have ended
-	defer node.Wait()
-	defer stop()
+	t.Cleanup(func() { stop(); _ = node.Wait() })
 	defer time.AfterFunc(time.Minute, stop).Stop()
 
 	var said string
@@ -85,11 +85,16 @@ func fetchDocument(t *testing.T, b build) []byte {
 		}
 	}
 	go io.Copy(io.Discard, log)
-	request, err := http.NewRequest(http.MethodGet, "http://"+servingHTTP.FindStringSubmatch(said)[1]+"/service/lwm2m-agent/openapi.json", nil)
+	return "http://" + servingHTTP.FindStringSubmatch(said)[1]
+}
+
+// fetchDocument returns the OpenAPI document of a node, as soon as the node is ready.
+func fetchDocument(t *testing.T, address string) []byte {
+	request, err := http.NewRequest(http.MethodGet, address+"/service/lwm2m-agent/openapi.json", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	request.SetBasicAuth("management/admin", password)
+	request.SetBasicAuth("management/admin", nodePassword)
 	for {
 		response, err := http.DefaultClient.Do(request)
 		if err != nil {
