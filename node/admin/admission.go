@@ -16,7 +16,7 @@ import (
 // give such requests away. And a page can guess passwords from behind the fence of a
 // loopback interface, by a name of its own that it makes resolve to 127.0.0.1: there no
 // names are answered but those of this machine. Beyond loopback guessing needs no such
-// detour, and with TLS the certificate has no such name. Which pages are let in, see shares.
+// detour, and with TLS the certificate has no such name. Which pages are let in, see allowsOrigin.
 func (s *site) admit(next http.Handler, served func(Served)) http.Handler {
 	origin := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -24,21 +24,21 @@ func (s *site) admit(next http.Handler, served func(Served)) http.Handler {
 		rec := &recorder{ResponseWriter: w, status: http.StatusOK}
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		w.Header().Set("Cache-Control", "no-store")
-		r, err := meant(r)
+		r, err := applyMethodOverride(r)
 		from := r.Header.Get("Origin")
-		shared := from != "" && s.shares(from)
+		shared := from != "" && s.allowsOrigin(from)
 		switch {
 		case !s.anyHost && !isLoopbackName(r.Host):
 			s.refuse(rec, r, "general", backend.Refuse(backend.ErrMisdirected, "This node answers to localhost and loopback addresses, not to %q.", r.Host))
 		case err != nil:
 			s.refuse(rec, r, "general", err)
-		case origin.Check(r) != nil && (!shared || unasked(r)):
+		case origin.Check(r) != nil && (!shared || isSimpleRequest(r)):
 			s.refuse(rec, r, "general", backend.Refuse(backend.ErrForbidden, "Requests from pages of other origins are refused."))
 		default:
 			if shared {
-				s.share(rec, from)
+				s.allowOrigin(rec, from)
 			}
-			if !shared || !preflight(rec, r) {
+			if !shared || !answerPreflight(rec, r) {
 				next.ServeHTTP(rec, r)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/backend"
 )
 
-// Names of the media types of what devices report.
+// Names of the media types of measurements, events and alarms.
 const (
 	mediaMeasurement  = "measurement"
 	mediaMeasurements = "measurementcollection"
@@ -23,7 +23,8 @@ const (
 	mediaAlarms       = "alarmcollection"
 )
 
-// telemetry is what devices of the caller's tenant reported.
+// telemetry returns the measurements, events and alarms of the caller's tenant. For a transient
+// request it stores nothing.
 func (s *site) telemetry(r *http.Request) backend.Telemetry {
 	if isTransient(r) {
 		return transient{s.reported(callerOf(r).Tenant), s.in(r)}
@@ -58,7 +59,7 @@ func (s *site) alarmRoutes() []route {
 	})
 }
 
-// reportFilter is what events and alarms are asked by.
+// reportFilter reads the parameters that events and alarms share.
 func (p *parameters) reportFilter() backend.ReportFilter {
 	f := backend.ReportFilter{Types: p.list("type")}
 	if source := p.source("source"); source != 0 {
@@ -67,12 +68,13 @@ func (p *parameters) reportFilter() backend.ReportFilter {
 	p.span(&f.At.From, &f.At.To, "date")
 	p.span(&f.Created.From, &f.Created.To, "created")
 	p.span(&f.Updated.From, &f.Updated.To, "lastUpdated")
-	f.Revert = p.bool("revert") && f.At != (backend.Span{}) // as the platform: it counts with a date
+	f.Revert = p.bool("revert") && f.At != (backend.Span{}) // as on the platform, revert needs a date
 	return f
 }
 
-// family adds the children of the source, where a client asks for those, too.
-func (s *site) family(r *http.Request, q *parameters, f *backend.ReportFilter) {
+// addDescendants adds all objects below the source to the filter, if withSourceAssets or
+// withSourceDevices asks for them.
+func (s *site) addDescendants(r *http.Request, q *parameters, f *backend.ReportFilter) {
 	assets, devices := q.bool("withSourceAssets"), q.bool("withSourceDevices")
 	if !assets && !devices {
 		return
@@ -96,9 +98,10 @@ func (s *site) family(r *http.Request, q *parameters, f *backend.ReportFilter) {
 	}
 }
 
+// alarmFilter reads the parameters that choose alarms. A fault is left in q.
 func (s *site) alarmFilter(r *http.Request, q *parameters) backend.AlarmFilter {
 	f := backend.AlarmFilter{ReportFilter: q.reportFilter()}
-	s.family(r, q, &f.ReportFilter)
+	s.addDescendants(r, q, &f.ReportFilter)
 	for _, name := range q.list("severity") {
 		severity, ok := series.ParseSeverity(strings.ToUpper(name))
 		if !ok {
@@ -156,7 +159,7 @@ func (s *site) countAlarms(_ http.ResponseWriter, r *http.Request) (answer, erro
 	return countAnswer(r, mediaStatus, list.Total), nil
 }
 
-// countAnswer is a bare number, as text for who wants no JSON.
+// countAnswer answers a bare number: as JSON, or as text if the client accepts no JSON.
 func countAnswer(r *http.Request, media string, n int64) answer {
 	a := answer{status: http.StatusOK, media: media, body: strconv.AppendInt(nil, n, 10)}
 	if ok, _ := acceptable(r.Header.Values("Accept")); !ok {
@@ -204,7 +207,7 @@ func (s *site) updateAlarm(w http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	change, err := platform.ParseAlarmChange(body, unchanged(platform.AppendAlarm(nil, &before, baseOf(r))))
+	change, err := platform.ParseAlarmChange(body, sameAsShown(platform.AppendAlarm(nil, &before, baseOf(r))))
 	if err != nil {
 		return answer{}, err
 	}
@@ -215,15 +218,16 @@ func (s *site) updateAlarm(w http.ResponseWriter, r *http.Request) (answer, erro
 	return alarmAnswer(r, http.StatusOK, &a), nil
 }
 
-// unchanged says which members have the value that a client was shown.
-func unchanged(shown []byte) func(name string, value json.RawMessage) bool {
+// sameAsShown returns a function that reports whether a member has the same value as in the JSON
+// object shown. A client may write such a member back, even one that cannot be changed.
+func sameAsShown(shown []byte) func(name string, value json.RawMessage) bool {
 	members, err := platform.ParseFragments(shown)
 	return func(name string, value json.RawMessage) bool {
 		return err == nil && string(members.Get(name)) == string(value)
 	}
 }
 
-// updateAlarms gives all that match another status.
+// updateAlarms sets the status of all alarms that match. It refuses a request without a filter.
 func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {

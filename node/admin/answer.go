@@ -45,7 +45,7 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 		form = contentType(r, a.media)
 	}
 	w.Header().Set("Content-Type", form)
-	body := zipped(w, r, a.body)
+	body := compressBody(w, r, a.body)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(a.status)
 	if r.Method != http.MethodHead {

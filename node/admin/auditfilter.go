@@ -3,11 +3,11 @@ package admin
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
@@ -16,7 +16,7 @@ import (
 type auditFilter struct {
 	since                           access.AuditID
 	kind, user, application, source string
-	activities                      []string   // one of them begins the activity
+	activities                      []string   // the activity begins with one of these
 	texts                           [][]string // all words of one of them occur in the entry
 }
 
@@ -42,11 +42,12 @@ func (p *parameters) auditFilter() auditFilter {
 // jsonEscapes undoes what encoding/json does to texts, so that "R&D" finds itself.
 var jsonEscapes = strings.NewReplacer(`\u0026`, "&", `\u003c`, "<", `\u003e`, ">", `\"`, `"`, `\\`, `\`)
 
+// matches reports whether an entry passes all conditions of the filter.
 func (f *auditFilter) matches(e *access.Entry) bool {
 	_, name, _ := strings.Cut(e.Actor, "/")
 	switch {
-	case f.application != "", // nothing is done by one
-		f.source != "" && f.source != objectOf(e.What),
+	case f.application != "", // no entry has an application
+		f.source != "" && f.source != auditedObject(e.What),
 		f.user != "" && f.user != e.Actor && f.user != name,
 		f.kind != "" && f.kind != auditType(e.Activity),
 		len(f.activities) > 0 && !slices.ContainsFunc(f.activities, func(a string) bool { return strings.HasPrefix(e.Activity, a) }):
@@ -83,16 +84,19 @@ func (f *auditFilter) each(ctx context.Context, from backend.Access, by *access.
 // auditType is the platform's word for the first half of an activity: User for user.changed.
 func auditType(activity string) string {
 	kind, _, _ := strings.Cut(activity, ".")
-	return strings.ToUpper(kind[:min(1, len(kind))]) + kind[min(1, len(kind)):]
+	return upperFirst(kind)
 }
 
-// identifying shortens an object that an entry has no room for to the members that name it.
-// So the audit can tell which device was deleted, however large its fragments were.
-func identifying(object json.RawMessage) json.RawMessage {
-	members, err := platform.ParseFragments(object)
-	if err != nil || access.Shown(object)[0] == '{' {
-		return object
+// auditedObject returns the ID of the managed object in the path of an audit entry, or "" if the
+// path names none.
+func auditedObject(what string) string {
+	for _, at := range []string{platform.ObjectsPath, platform.BinariesPath, platform.GlobalIDsPath, platform.RegistrationsPath, platform.DevicesPath} {
+		if rest, below := strings.CutPrefix(what, at+"/"); below {
+			id, _, _ := strings.Cut(rest, "/")
+			if _, err := ids.ParseObject(id); err == nil {
+				return id
+			}
+		}
 	}
-	names := []string{"id", "name", "type", "lwm2mEndpoint", "endpointId", "c8y_IsDevice", "c8y_IsDeviceGroup"}
-	return slices.DeleteFunc(members, func(m platform.Fragment) bool { return !slices.Contains(names, m.Name) }).Append(nil)
+	return ""
 }

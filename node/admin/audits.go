@@ -21,7 +21,7 @@ import (
 func (s *site) auditRoutes() []route {
 	return inArea("audit", []route{
 		{id: "listAuditRecords", method: "GET", path: platform.AuditPath, serve: need(access.AuditRead, s.listAudit),
-			summary: "List what was changed, by whom, the newest first",
+			summary: "List audit records, the newest first",
 			query:   pagingParams + "dateFrom dateTo type user application source activity contains",
 			answer:  pageSchema("auditRecords", shared("AuditRecord"))},
 		{id: "getAuditRecord", method: "GET", path: platform.AuditPath + "/{id}", serve: need(access.AuditRead, s.getAudit),
@@ -111,7 +111,7 @@ func shownEntry(e *access.Entry) platform.AuditRecord {
 	}
 	return platform.AuditRecord{
 		ID: e.ID.String(), Type: auditType(e.Activity), Activity: e.Activity, Text: text,
-		Severity: platform.Information, User: e.Actor, Time: e.ID.Time(), Created: e.ID.Time(), Changes: changesOf(e.Before, e.After), Source: objectOf(e.What),
+		Severity: platform.Information, User: e.Actor, Time: e.ID.Time(), Created: e.ID.Time(), Changes: changesOf(e.Before, e.After), Source: auditedObject(e.What),
 	}
 }
 

@@ -37,7 +37,7 @@ func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	control := http.NewResponseController(w)
-	_ = control.SetWriteDeadline(time.Time{}) // a listener without deadlines is a test's
+	_ = control.SetWriteDeadline(time.Time{}) // fails only for the listeners of tests
 	out := &backupStream{w: w, control: control, begin: func() { s.auditBackup(r, "backup.started", nil) }}
 	err := s.cluster.Backup(r.Context(), &paced{body: r.Body, control: control}, out)
 	switch {
@@ -51,10 +51,12 @@ func (s *site) sendBackup(w http.ResponseWriter, r *http.Request) {
 	default:
 		s.logger.Warn("a backup failed", "by", callerOf(r).Actor(), "error", err)
 		s.auditBackup(r, "backup.failed", map[string]any{"bytes": out.bytes, "reason": err.Error()})
-		panic(http.ErrAbortHandler) // status 200 has left: only a broken body tells every client
+		panic(http.ErrAbortHandler) // status 200 is sent, so only a broken body can show the failure
 	}
 }
 
+// noteBackup tells the doctor that a backup was made, even if the client has gone. A failure is
+// only logged.
 func (s *site) noteBackup(r *http.Request) {
 	if s.doctor == nil {
 		return

@@ -29,13 +29,13 @@ func (s *site) browseRoutes() []route {
 	})
 }
 
-var checkedCommandsSchema = schemaOf[checkedText]("CheckedCommands", notes{
+var checkedCommandsSchema = schemaOf[commandCheck]("CheckedCommands", notes{
 	"lines": "Empty where there is a fault.",
 	"fault": "The first one.",
 })
 
-// listDeviceObjects lists what a device registered; the resources of one object, by objectId,
-// or of all, by withResources.
+// listDeviceObjects lists the objects that a device registered. It adds the resources of one object
+// for objectId, and of all for withResources.
 func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	q.only("objectId", "withResources")
@@ -69,14 +69,13 @@ func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer
 }
 
 func (s *site) listCommands(http.ResponseWriter, *http.Request) (answer, error) {
-	body, err := json.Marshal(map[string][]command.Usage{"commands": command.Usages()})
-	return answer{status: http.StatusOK, body: body}, err
+	return jsonAnswer("", map[string][]command.Usage{"commands": command.Usages()}, nil)
 }
 
-// checkedText is what a text of commands is: its lines, or the place of the first fault.
-type checkedText struct {
+// commandCheck is the answer of checkCommands: the parsed lines, or the place of the first fault.
+type commandCheck struct {
 	Lines []checkedLine `json:"lines"`
-	Fault *misplaced    `json:"fault,omitempty"`
+	Fault *syntaxFault  `json:"fault,omitempty"`
 }
 
 type checkedLine struct {
@@ -85,13 +84,14 @@ type checkedLine struct {
 	Text    string `json:"text"`
 }
 
-type misplaced struct {
+type syntaxFault struct {
 	Line   int    `json:"line"`
 	Column int    `json:"column"`
 	Reason string `json:"reason"`
 }
 
-// checkCommands reads a text as createOperation does, and sends nothing.
+// checkCommands parses a text of commands as createOperation does, and sends nothing. Its answer
+// shows no secrets.
 func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
@@ -103,8 +103,8 @@ func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, er
 	if err := json.Unmarshal(body, &asked); err != nil || asked.Text == nil {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The body is {"text":"commands, a line each"}.`)
 	}
-	found := checkedText{Lines: []checkedLine{}}
-	registry := s.modelOf(callerOf(r))
+	found := commandCheck{Lines: []checkedLine{}}
+	registry := s.definitionsOf(callerOf(r))
 	lines, err := command.Parse(*asked.Text)
 	if blanked := command.CheckNotBlanked(*asked.Text, registry); blanked != nil {
 		lines, err = nil, blanked
@@ -113,12 +113,9 @@ func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, er
 		found.Lines = append(found.Lines, checkedLine{l.Number, l.Verb.String(), command.Blank(l.Text, registry)})
 	}
 	if at, is := errors.AsType[*command.SyntaxError](err); is {
-		found.Fault = &misplaced{at.Line, at.Column, command.BlankReason(at.Reason, *asked.Text, registry)}
+		found.Fault = &syntaxFault{at.Line, at.Column, command.BlankReason(at.Reason, *asked.Text, registry)}
 	} else if err != nil {
 		return answer{}, err
 	}
-	if body, err = json.Marshal(found); err != nil {
-		return answer{}, err
-	}
-	return answer{status: http.StatusOK, body: body}, nil
+	return jsonAnswer("", found, nil)
 }

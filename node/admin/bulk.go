@@ -42,9 +42,9 @@ func (s *site) bulkRoutes() []route {
 		{id: "importDevices", method: "POST", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices),
 			summary: "Register the devices of a file of at most 10 MB; the operation shows the progress. With dryRun the answer is 200 and lists the faults of the first 20 lines",
 			query:   "format dryRun update", form: file, status: http.StatusAccepted, answer: shared("Operation"),
-			otherAnswers: answers{http.StatusOK: schemaOf[checkedFile]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
+			otherAnswers: answers{http.StatusOK: schemaOf[fileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
 		{id: "deleteDevices", method: "DELETE", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices),
-			summary: "Delete the devices whose endpoint ids stand in a file", form: file, status: http.StatusAccepted, answer: shared("Operation"),
+			summary: "Delete the devices whose endpoint names a file lists", form: file, status: http.StatusAccepted, answer: shared("Operation"),
 			audit: "devices.removed", anyAccept: true, limit: noTimeout},
 		{id: "getDeviceFileResults", method: "GET", path: backend.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)),
 			summary: "List the result of each line of a file", text: mediaCSV, limit: noTimeout},
@@ -202,5 +202,5 @@ func (s *streamed) Write(b []byte) (int, error) {
 
 func (s *site) getConnector(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	id := s.bulk(callerOf(r).Tenant).Connector().String()
-	return shownJSON(map[string]string{"id": id, "self": baseOf(r) + platform.ObjectsPath + "/" + id})
+	return jsonAnswer(platform.MediaPlatform, map[string]string{"id": id, "self": baseOf(r) + platform.ObjectsPath + "/" + id}, nil)
 }

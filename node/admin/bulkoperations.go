@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"encoding/json"
 	"net/http"
 	"slices"
 	"strconv"
@@ -17,7 +16,7 @@ const (
 	mediaBulkOperations = "bulkoperationcollection"
 )
 
-// bulkOperations serves those of the caller's tenant.
+// bulkOperations returns the bulk operations of a tenant. Its methods are the handlers.
 type bulkOperations func(tenant string) backend.BulkOperations
 
 func (b bulkOperations) of(r *http.Request) backend.BulkOperations { return b(callerOf(r).Tenant) }
@@ -44,7 +43,7 @@ func (b bulkOperations) routes(*site) []route {
 		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, b.cancel),
 			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: b.get},
 		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, b.devices),
-			summary: "List what became of each device of a bulk operation; by cursor, without totals", query: pagingParams + "status",
+			summary: "List the devices of a bulk operation with their results; by cursor, without totals", query: pagingParams + "status",
 			answer: pageSchema("devices", bulkDeviceSchema)},
 	})
 }
@@ -82,25 +81,17 @@ func bulkOperationID(r *http.Request) (int64, error) {
 	return id, nil
 }
 
-// appendMarshalled appends a shape of ours that encoding/json cannot fail on.
-func appendMarshalled[T any](dst []byte, v *T, _ string) []byte {
-	text, err := json.Marshal(v)
-	if err != nil {
-		panic("admin: " + err.Error())
-	}
-	return append(dst, text...)
-}
-
 func appendBulkOperation(dst []byte, b *platform.BulkOperation, base string) []byte {
 	b.Self = base + platform.BulkOperationAddress(b.ID)
-	return appendMarshalled(dst, b, base)
+	return appendJSON(dst, b, base)
 }
 
 func bulkOperationAnswer(r *http.Request, status int, b *platform.BulkOperation) answer {
 	return answer{status: status, media: mediaBulkOperation, body: appendBulkOperation(nil, b, baseOf(r))}
 }
 
-// generalStatuses may be asked for. No bulk operation has the last two, which clients know.
+// generalStatuses are the values of the parameter generalStatus. No bulk operation has the last
+// two, but the platform's clients ask for them.
 var generalStatuses = []string{
 	platform.BulkScheduled, platform.BulkExecuting, platform.BulkExecutingWithError,
 	platform.BulkSuccessful, platform.BulkFailed, platform.BulkCanceled, "DELETED", "INCORRECT",
@@ -186,7 +177,7 @@ func (b bulkOperations) devices(_ http.ResponseWriter, r *http.Request) (answer,
 		return answer{}, err
 	}
 	q := parseQuery(r.URL.RawQuery)
-	g, statuses := q.paging(defaultFound), q.list("status")
+	g, statuses := q.paging(defaultDevicePageSize), q.list("status")
 	if p := g.page(); p.Total || p.Skip > 0 && p.Cursor == "" {
 		q.fault("this list goes by cursor: follow next; the bulk operation has the totals")
 	}
@@ -194,5 +185,5 @@ func (b bulkOperations) devices(_ http.ResponseWriter, r *http.Request) (answer,
 		return answer{}, q.err
 	}
 	list, err := b.of(r).Devices(r.Context(), id, statuses, g.page())
-	return pageOf(r, "devices", mediaFound, g, list, appendMarshalled), err
+	return pageOf(r, "devices", mediaFound, g, list, appendJSON), err
 }

@@ -18,38 +18,40 @@ import (
 const cancelExample = `{"q":"state:lost","before":"2027-01-01T00:00:00Z"}`
 
 const (
-	// cancelFor is how long one request goes on cancelling.
-	cancelFor = 5 * time.Second
-	// cancelAtOnce is how many devices it works on at a time, so that they share commits.
-	cancelAtOnce = 64
+	// cancelTime is how long one request goes on cancelling.
+	cancelTime = 5 * time.Second
+	// cancelConcurrency is how many devices it works on at a time, so that they share commits.
+	cancelConcurrency = 64
 )
 
-// cancelOperations takes back the PENDING operations of the devices that filter words find.
+// cancelOperations cancels the PENDING operations of the devices that filter words find. It stops
+// after cancelTime, and its answer says whether some are left.
 func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var wanted struct {
 		Q      string    `json:"q"`
 		Before time.Time `json:"before,omitzero"`
 	}
-	if err := readLike(w, r, cancelExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, cancelExample, &wanted); err != nil {
 		return answer{}, err
 	}
 	search, err := words.Parse("waiting:>0 " + wanted.Q)
 	switch {
 	case err != nil:
 		return answer{}, err
-	case len(search.Unknown) > 0: // to leave the word out would cancel too much
+	case len(search.Unknown) > 0: // ignoring the word would cancel too much
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Nothing is cancelled: %s", search.Unknown[0].Text)
 	case len(search.Words) < 2:
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Nothing is cancelled: q needs filter words, as in %s.", cancelExample)
 	}
-	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelFor)}
+	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
 	more, err := c.run(r.Context(), search)
 	return jsonAnswer("", backend.Cancelled{Count: c.count.Load(), More: more}, err)
 }
 
+// canceller is the state of one request to cancel operations.
 type canceller struct {
 	fleet    backend.Backend
-	before   time.Time // operations made later stay; zero: none does
+	before   time.Time // operations created later stay; zero cancels all
 	deadline time.Time
 	count    atomic.Int64
 }
@@ -57,6 +59,8 @@ type canceller struct {
 // timeIsUp is never true before something was cancelled, so each request makes progress.
 func (c *canceller) timeIsUp() bool { return c.count.Load() > 0 && time.Now().After(c.deadline) }
 
+// run cancels the operations of all devices that the search finds, page by page. more is true if
+// some may be left.
 func (c *canceller) run(ctx context.Context, search words.Search) (more bool, err error) {
 	for page := (backend.Page{Size: 500}); ; {
 		found, err := c.fleet.Find(ctx, search, page)
@@ -64,9 +68,9 @@ func (c *canceller) run(ctx context.Context, search words.Search) (more bool, er
 			return true, err
 		}
 		var work errgroup.Group
-		work.SetLimit(cancelAtOnce)
+		work.SetLimit(cancelConcurrency)
 		for _, d := range found.Devices {
-			work.Go(func() error { return c.device(ctx, d.ID) })
+			work.Go(func() error { return c.cancelOfDevice(ctx, d.ID) })
 		}
 		if err := work.Wait(); err != nil || c.timeIsUp() {
 			return true, err
@@ -78,7 +82,8 @@ func (c *canceller) run(ctx context.Context, search words.Search) (more bool, er
 	}
 }
 
-func (c *canceller) device(ctx context.Context, id string) error {
+// cancelOfDevice cancels the PENDING operations of one device, until the time is up.
+func (c *canceller) cancelOfDevice(ctx context.Context, id string) error {
 	device, err := ids.ParseObject(id)
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ var (
 			member("values", shared("ProfileValue"))
 	comparedPropertySchema = schemaOf[compare.Property]("ComparedProperty", notes{
 		"state":   "unknown: the device has not reported the value. missing: it lacks the instance. noReference: only the device has a value.",
-		"value":   "Of a multiple resource, an object by instance ID.",
+		"value":   "For a multiple resource, an object by instance ID.",
 		"command": "The text of an operation that writes the reference value and reads it back.",
 	}).enum("state", "same different unknown missing noReference")
 	comparedInstanceSchema = schemaOf[compare.Instance]("ComparedInstance", nil).member("properties", comparedPropertySchema)
@@ -71,16 +71,16 @@ func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, er
 	}
 	result := compare.Devices(device, reference, readOnly)
 	result.With.Name, result.With.Device = named.Name, named.Device
-	body, err := json.Marshal(result)
-	return answer{status: http.StatusOK, body: body}, err
+	return jsonAnswer("", result, nil)
 }
 
+// referenceSide reads what the parameter with names: a device, or a profile.
 func (s *site) referenceSide(r *http.Request, with string) (compare.Side, compare.Reference, error) {
 	name, isProfile := strings.CutPrefix(with, compare.ProfilePrefix)
 	if !isProfile {
 		return s.deviceSide(r, with)
 	}
-	p, err := s.profile(r, name)
+	p, err := s.readableProfile(r, name)
 	return p.Side(), compare.Reference{Name: name}, err
 }
 
@@ -129,21 +129,20 @@ func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (s *site) getProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	p, err := s.profile(r, r.PathValue("profile"))
-	if err != nil {
-		return answer{}, err
-	}
-	body, err := json.Marshal(p)
-	return answer{status: http.StatusOK, body: body}, err
+	p, err := s.readableProfile(r, r.PathValue("profile"))
+	return jsonAnswer("", p, err)
 }
 
-// newProfile is a profile as it is shown, or a name and the device to take the values from.
+// newProfile is the body that saves a profile: a name with values, or with the device to take them
+// from.
 type newProfile struct {
 	compare.Profile
 	Device  string `json:"device"`
 	Replace bool   `json:"replace"`
 }
 
+// readProfile reads and checks the body that saves a profile. If it names a device, the profile
+// gets that device's known settings.
 func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile, err error) {
 	body, err := readBody(w, r)
 	if err != nil {

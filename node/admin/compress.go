@@ -12,37 +12,38 @@ import (
 	"dormouse/node/backend"
 )
 
-// leastZipped is the shortest body that is worth being compressed: what fits in a packet is
-// not, in bytes.
-const leastZipped = 1400
+// minCompressed is the size in bytes from which an answer is compressed. A shorter one fits into
+// one packet anyway.
+const minCompressed = 1400
 
-var zippers = sync.Pool{New: func() any {
-	z, _ := gzip.NewWriterLevel(io.Discard, gzip.BestSpeed) // the level is one that there is
+var gzipWriters = sync.Pool{New: func() any {
+	z, _ := gzip.NewWriterLevel(io.Discard, gzip.BestSpeed) // the level is valid
 	return z
 }}
 
-// zipped is the body as the client takes it, with the headers that say so.
-func zipped(w http.ResponseWriter, r *http.Request, body []byte) []byte {
-	if len(body) < leastZipped {
+// compressBody compresses a body with gzip if it is long and the client accepts that, and sets the
+// headers. Otherwise it returns the body as it is.
+func compressBody(w http.ResponseWriter, r *http.Request, body []byte) []byte {
+	if len(body) < minCompressed {
 		return body
 	}
 	w.Header().Add("Vary", "Accept-Encoding")
-	if !takesGzip(r.Header.Values("Accept-Encoding")) {
+	if !acceptsGzip(r.Header.Values("Accept-Encoding")) {
 		return body
 	}
 	var small bytes.Buffer
-	z := zippers.Get().(*gzip.Writer)
-	defer zippers.Put(z)
+	z := gzipWriters.Get().(*gzip.Writer)
+	defer gzipWriters.Put(z)
 	z.Reset(&small)
-	if _, err := z.Write(body); err != nil || z.Close() != nil { // memory takes everything
+	if _, err := z.Write(body); err != nil || z.Close() != nil { // writing to memory does not fail
 		return body
 	}
 	w.Header().Set("Content-Encoding", "gzip")
 	return small.Bytes()
 }
 
-// takesGzip reads Accept-Encoding. What a client does not name it need not take.
-func takesGzip(accepted []string) bool {
+// acceptsGzip reports whether the values of Accept-Encoding allow gzip.
+func acceptsGzip(accepted []string) bool {
 	for item := range strings.SplitSeq(strings.Join(accepted, ","), ",") {
 		name, weight, _ := strings.Cut(strings.ToLower(item), ";")
 		if name = strings.TrimSpace(name); name != "gzip" && name != "x-gzip" && name != "*" {
@@ -55,9 +56,9 @@ func takesGzip(accepted []string) bool {
 	return false
 }
 
-// unzipped is the body of a request as it was before the client compressed it, and no more of
-// it than a byte above most.
-func unzipped(r *http.Request, body io.Reader, most int) (io.Reader, error) {
+// decompressBody undoes the Content-Encoding of a request. It decompresses at most one byte more
+// than most, so the caller can tell that the body is too large.
+func decompressBody(r *http.Request, body io.Reader, most int) (io.Reader, error) {
 	switch said := strings.ToLower(strings.TrimSpace(r.Header.Get("Content-Encoding"))); said {
 	case "", "identity":
 		return body, nil

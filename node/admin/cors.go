@@ -9,16 +9,16 @@ import (
 	"dormouse/node/backend"
 )
 
-// Pages of other origins may use the API, with a login that they have themselves: no answer
-// ever allows credentials, so that a browser neither sends those that it remembers with a
-// request that it asks about before, nor shows a page what such a login would read. What a
-// browser sends without asking could carry them, and is refused where it changes something.
+// Web pages of other origins may use the API (CORS), with a login that the page sends itself. No
+// answer allows credentials. So a browser adds no remembered login to a request with a preflight,
+// and hides from the page any answer to a request that had one. A request without a preflight may
+// carry a remembered login, so it is refused if it changes something.
 //
-// A node that answers to names of this machine alone is behind a fence, and no page from
-// outside may guess passwords there: only pages of this machine are let in.
+// A node that answers only to loopback names allows only pages of this machine. Otherwise a page
+// from the internet could guess passwords through its visitor's browser.
 
-// shares reports that a page of that origin may use the API.
-func (s *site) shares(origin string) bool {
+// allowsOrigin reports whether a web page of that origin may use the API.
+func (s *site) allowsOrigin(origin string) bool {
 	if s.anyHost {
 		return origin != ""
 	}
@@ -26,8 +26,8 @@ func (s *site) shares(origin string) bool {
 	return err == nil && u.Host != "" && isLoopbackName(u.Host)
 }
 
-// share tells the browser that its page may read the answer.
-func (s *site) share(w http.ResponseWriter, origin string) {
+// allowOrigin sets the headers that let a web page of that origin read the answer.
+func (s *site) allowOrigin(w http.ResponseWriter, origin string) {
 	h := w.Header()
 	if s.anyHost {
 		h.Set("Access-Control-Allow-Origin", "*")
@@ -38,8 +38,9 @@ func (s *site) share(w http.ResponseWriter, origin string) {
 	h.Set("Access-Control-Expose-Headers", "Location, Retry-After, "+ignoredHeader+", "+backend.MaxPageSizeHeader)
 }
 
-// preflight answers a browser that asks whether a page may send a request; false: it is none.
-func preflight(w http.ResponseWriter, r *http.Request) bool {
+// answerPreflight answers a browser's question whether a page may send a request. It returns false
+// if the request is no such question.
+func answerPreflight(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodOptions || r.Header.Get("Access-Control-Request-Method") == "" {
 		return false
 	}
@@ -53,9 +54,9 @@ func preflight(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// unasked reports a request that a browser sends for a page of another origin without asking
-// before: a POST of a form or a text, with no header but the usual ones.
-func unasked(r *http.Request) bool {
+// isSimpleRequest reports whether a browser could send this POST for a page of another origin
+// without a preflight: it has a form or a text, and none of the API's own headers.
+func isSimpleRequest(r *http.Request) bool {
 	if r.Method != http.MethodPost {
 		return false
 	}
@@ -71,11 +72,11 @@ func unasked(r *http.Request) bool {
 	return false
 }
 
-// methodHeader makes a POST a PUT, for clients and proxies that have none.
+// methodHeader turns a POST into a PUT, for clients and proxies that cannot send a PUT.
 const methodHeader = "X-HTTP-METHOD"
 
-// meant is the request with the method that it is to have.
-func meant(r *http.Request) (*http.Request, error) {
+// applyMethodOverride returns the request with the method that methodHeader names.
+func applyMethodOverride(r *http.Request) (*http.Request, error) {
 	said := r.Header.Get(methodHeader)
 	if r.Method != http.MethodPost || said == "" || strings.EqualFold(said, http.MethodPost) {
 		return r, nil

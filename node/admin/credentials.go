@@ -30,7 +30,7 @@ func (s *site) credentialsRoutes() []route {
 			example: `{"lwm2mPskId":"one","lwm2mPskKey":"ff0102030405060708090a0b0c0d0e0f"}`, answer: shared("Credentials"),
 			otherAnswers: answers{http.StatusCreated: shared("Credentials")}, audit: "credentials.changed", before: s.getCredentials},
 		{id: "deleteCredentials", method: "DELETE", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, s.removeCredentials),
-			summary: "Take the key of an endpoint away, and end its session", audit: "credentials.removed", before: s.getCredentials},
+			summary: "Delete the key of an endpoint, and end its session", audit: "credentials.removed", before: s.getCredentials},
 	})
 }
 

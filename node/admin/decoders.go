@@ -1,13 +1,10 @@
 package admin
 
 import (
-	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/url"
 
 	"dormouse/actors/access"
-	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
 
@@ -25,25 +22,25 @@ func (s *site) decoderRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "listDecoders", method: "GET", path: backend.DecodersPath, serve: need(access.ProtocolRead, s.listDecoders),
 			summary: "List the decoder services, own and inherited ones", query: pagingParams, answer: pageSchema("decoders", decoderSchema)},
-		{id: "createDecoder", method: "POST", path: backend.DecodersPath, serve: need(access.ProtocolWrite, s.addDecoder),
+		{id: "createDecoder", method: "POST", path: backend.DecodersPath, serve: need(access.ProtocolWrite, s.createDecoder),
 			summary: "Add a decoder service", body: shared("DecoderChange"),
 			example: `{"name":"valve","url":"https://decoder.example.com","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw","timeout":10}`,
 			status:  http.StatusCreated, answer: decoderSchema},
 		{id: "getDecoder", method: "GET", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolRead, s.getDecoder),
 			summary: "Show a decoder, with how many values wait for it", answer: decoderSchema},
-		{id: "updateDecoder", method: "PUT", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.changeDecoder),
+		{id: "updateDecoder", method: "PUT", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.updateDecoder),
 			summary: "Change a decoder; what is absent stays", body: shared("DecoderChange"), example: `{"timeout":"500ms"}`, answer: decoderSchema},
-		{id: "deleteDecoder", method: "DELETE", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.removeDecoder),
-			summary: "Remove a decoder that no mapping names, with what waits for it"},
+		{id: "deleteDecoder", method: "DELETE", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolWrite, s.deleteDecoder),
+			summary: "Remove a decoder that no mapping names, and the values that wait for it"},
 		{id: "listDecoderCalls", method: "GET", path: backend.DecodersPath + "/{decoder}/calls", serve: need(access.DataRead|access.ProtocolRead, s.listDecoderCalls),
 			summary: "List the last 20 calls, the newest first", answer: listSchema("DecoderCalls", "calls", decoderCallSchema)},
 		{id: "listDeadValues", method: "GET", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.DataRead|access.ProtocolRead, s.listDeadValues),
 			summary: "List the values that were not decoded", query: pagingParams, answer: pageSchema("dead", deadValueSchema)},
-		{id: "retryDeadValues", method: "POST", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDecoder),
+		{id: "retryDeadValues", method: "POST", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDeadValues),
 			summary: "Send the values again that were not decoded, or one of them", body: shared("Retry"), example: `{}`,
 			answer: schemaOf[retried]("Retried", nil), audit: "decoder.retried", quotaFree: true},
 		{id: "tryDecoder", method: "POST", path: backend.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder),
-			summary: "Have a value decoded, and store nothing", body: shared("TryValue"), example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
+			summary: "Send a value to a decoder, and store nothing", body: shared("TryValue"), example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
 			answer: decoderTriedSchema, quotaFree: true, limit: noTimeout},
 	})
 }
@@ -55,51 +52,21 @@ var (
 		"hasAuthorization": "Requests have an Authorization header, which is not shown.",
 		"inherited":        "It is a decoder of the tenant management.",
 	})
-	deadValueSchema    = schemaOf[backend.DeadValue]("DeadValue", notes{"value": "in hex, up to 1024 bytes"})
+	deadValueSchema    = schemaOf[backend.DeadValue]("DeadValue", notes{"value": "In hexadecimal digits, up to 1024 bytes."})
 	decoderTriedSchema = schemaOf[backend.Tried]("DecoderTried", notes{
-		"duration": "ms",
+		"duration": "Milliseconds.",
 		"failure":  "Why the answer would not be stored.",
 	})
 	decoderCallSchema = schemaOf[backend.DecoderCall]("DecoderCall", notes{
-		"status":   "of HTTP; absent where there was no answer",
-		"duration": "ms",
-		"answer":   "how it begins",
+		"status":   "The HTTP status; absent if there was no answer.",
+		"duration": "Milliseconds.",
+		"answer":   "The beginning of the answer.",
 	})
 )
 
 // retried counts the values that were sent to a decoder again.
 type retried struct {
 	Count int `json:"retried"`
-}
-
-// shownAs is an answer of a struct.
-func shownAs(status int, media string, v any) (answer, error) {
-	body, err := json.Marshal(v)
-	return answer{status: status, media: media, body: body}, err
-}
-
-// read reads a JSON object into a struct.
-func read(w http.ResponseWriter, r *http.Request, to any) (platform.Fragments, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return nil, err
-	}
-	members, err := platform.ParseFragments(body)
-	if err != nil {
-		return nil, err
-	}
-	if err := json.Unmarshal(members.Append(nil), to); err != nil {
-		if wrong, ok := err.(*json.UnmarshalTypeError); ok {
-			return nil, backend.Refuse(backend.ErrUnprocessable, "%s: a %s does not belong there.", wrong.Field, wrong.Value)
-		}
-		return nil, fmt.Errorf("%w: %v", platform.ErrShape, err)
-	}
-	return members, nil
-}
-
-func appendJSON[T any](dst []byte, v *T, _ string) []byte {
-	b, _ := json.Marshal(v) // texts, numbers and times
-	return append(dst, b...)
 }
 
 func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -122,9 +89,9 @@ func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request) (answer, err
 	return pageOf(r, "decoders", mediaDecoders, g, list, appendJSON[backend.Decoder]), nil
 }
 
-func (s *site) addDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var c backend.DecoderChange
-	members, err := read(w, r, &c)
+	members, err := readJSON(w, r, &c)
 	if err != nil {
 		return answer{}, err
 	}
@@ -136,22 +103,19 @@ func (s *site) addDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	a, err := shownAs(http.StatusCreated, mediaDecoder, d)
-	a.location = baseOf(r) + backend.DecodersPath + "/" + url.PathEscape(d.Name)
+	a, err := jsonAnswer(mediaDecoder, d, nil)
+	a.status, a.location = http.StatusCreated, baseOf(r)+backend.DecodersPath+"/"+url.PathEscape(d.Name)
 	return a, err
 }
 
 func (s *site) getDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	d, err := s.decoders.Decoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
-	if err != nil {
-		return answer{}, err
-	}
-	return shownAs(http.StatusOK, mediaDecoder, d)
+	return jsonAnswer(mediaDecoder, d, err)
 }
 
-func (s *site) changeDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var c backend.DecoderChange
-	members, err := read(w, r, &c)
+	members, err := readJSON(w, r, &c)
 	if err != nil {
 		return answer{}, err
 	}
@@ -160,13 +124,10 @@ func (s *site) changeDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "name: it stays %s: add another decoder instead.", name)
 	}
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
-	if err != nil {
-		return answer{}, err
-	}
-	return shownAs(http.StatusOK, mediaDecoder, d)
+	return jsonAnswer(mediaDecoder, d, err)
 }
 
-func (s *site) removeDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) deleteDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	return answer{}, s.decoders.RemoveDecoder(r.Context(), callerOf(r), r.PathValue("decoder"))
 }
 
@@ -178,7 +139,7 @@ func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer,
 	if list == nil {
 		list = []backend.DecoderCall{}
 	}
-	return shownAs(http.StatusOK, "", map[string]any{"calls": list})
+	return jsonAnswer("", map[string]any{"calls": list}, nil)
 }
 
 func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -195,26 +156,20 @@ func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request) (answer, e
 	return pageOf(r, "dead", mediaDecoders, g, list, appendJSON[backend.DeadValue]), nil
 }
 
-func (s *site) retryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var which struct{ ID string }
-	if _, err := read(w, r, &which); err != nil {
+	if _, err := readJSON(w, r, &which); err != nil {
 		return answer{}, err
 	}
 	n, err := s.decoders.RetryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which.ID)
-	if err != nil {
-		return answer{}, err
-	}
-	return shownAs(http.StatusOK, "", retried{n})
+	return jsonAnswer("", retried{n}, err)
 }
 
 func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var v struct{ Value, ResourcePath, Device string }
-	if _, err := read(w, r, &v); err != nil {
+	if _, err := readJSON(w, r, &v); err != nil {
 		return answer{}, err
 	}
 	t, err := s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), backend.TryValue{Value: v.Value, Path: v.ResourcePath, Device: v.Device})
-	if err != nil {
-		return answer{}, err
-	}
-	return shownAs(http.StatusOK, "", t)
+	return jsonAnswer("", t, err)
 }

@@ -19,7 +19,7 @@ func (s *site) deviceRoutes() []route {
 			summary: "Give a device to another tenant, with its measurements, events and alarms", body: shared("Move"), example: `{"tenant":"management"}`,
 			answer: shared("Move"), audit: "device.moved", quotaFree: true},
 		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint),
-			summary: "Set the name of an endpoint free; its measurements, events and alarms stay with the tenant", audit: "device.released",
+			summary: "Release the name of an endpoint; its measurements, events and alarms stay with the tenant", audit: "device.released",
 			quotaFree: true},
 		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, s.getRhythm),
 			summary: "Show when a device was heard, and when it checks in next", answer: shared("Rhythm")},

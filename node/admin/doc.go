@@ -10,6 +10,6 @@
 //	                                                                        │                            │
 //	answer  ◀───────────── JSON shape, links ◀──────────────────────────────┴──── refusal → status ◀─────┘
 //
-// Nobody gets anything without a login but /livez, /readyz and /version: a method of a
-// resource cannot be written down without who may ask for it.
+// Nobody gets anything without a login but /livez, /readyz and /version: a route
+// cannot be declared without who may ask for it.
 package admin

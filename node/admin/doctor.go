@@ -23,7 +23,7 @@ func (s *site) doctorRoutes() []route {
 		{id: "confirmBackup", method: "POST", path: backend.BackupSavedPath, serve: need(access.Backup, saved),
 			summary: "Confirm that a backup which was fetched with confirm=true is stored", audit: "backup.saved"},
 		{id: "diagnoseCluster", method: "GET", path: backend.DoctorPath, serve: operate(diagnose),
-			summary: "Say what is wrong with the cluster, what to do about it, and what was checked", answer: diagnosisSchema},
+			summary: "Diagnose the cluster: its faults with their cures, and what was checked", answer: diagnosisSchema},
 	})
 }
 

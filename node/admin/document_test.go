@@ -225,7 +225,7 @@ func TestDocument(t *testing.T) {
 	}
 }
 
-// documented is one method with its page.
+// documented is one route with its description.
 type documented struct {
 	*testing.T
 	name, method, pattern string
@@ -246,7 +246,7 @@ func (d *documented) example() (body string, isForm bool) {
 	return body, body == "" && len(content) > 0
 }
 
-// send makes the request of the page.
+// send makes the request that the document shows.
 func (d *documented) send(query string) reply {
 	if d.world == nil || d.method != "GET" { // what reads leaves it as it was
 		d.world, d.fill = inhabited(d.T, d.name)
@@ -319,7 +319,7 @@ func (d *documented) success() {
 }
 
 // parameters holds what a handler asks for, and what it refuses a wrong value of, against
-// the page. Where a request changes something, only the parameters of the page are tried.
+// the document. Where a request changes something, only its declared parameters are tried.
 func (d *documented) parameters(known []string) {
 	var said []string
 	for _, p := range d.op().Parameters {

@@ -66,7 +66,7 @@ func (f filterNames) check(m *route, w http.ResponseWriter, r *http.Request) err
 			// The handler applies it.
 		case !known && changesMany:
 			q.fault("the parameter %.64s is not known here: the request would touch more than was meant", name)
-		case !known && f.has(name) && (selects || spelling(name, declared) != "" || !reads && strings.EqualFold(name, "dryRun")) && !(reads && allBlank(values)):
+		case !known && f.has(name) && (selects || declaredSpelling(name, declared) != "" || !reads && strings.EqualFold(name, "dryRun")) && !(reads && allBlank(values)):
 			q.fault("the parameter %.64s is not supported here%s", name, f.suggest(name, declared))
 		default:
 			ignored = append(ignored, url.QueryEscape(name[:min(len(name), maxIgnoredName)]))
@@ -91,8 +91,8 @@ func hasBlank(name string, values []string) bool {
 	return slices.ContainsFunc(values, func(value string) bool { return strings.TrimSpace(value) == "" })
 }
 
-// overridden reports that other parameters take the effect of a declared one away, as they do
-// on the platform.
+// overridden reports whether another parameter of the request leaves this one without effect, as on
+// the platform.
 func (p *parameters) overridden(pattern, name string, reads bool) bool {
 	given := func(name string) bool { return p.values.Get(name) != "" }
 	switch name {
@@ -107,8 +107,9 @@ func (p *parameters) overridden(pattern, name string, reads bool) bool {
 	return false
 }
 
-// spelling is the declared parameter that differs from a name only in letter case, or "".
-func spelling(name string, declared []string) string {
+// declaredSpelling returns the declared parameter that differs from name only in letter case, or
+// "".
+func declaredSpelling(name string, declared []string) string {
 	if at := slices.IndexFunc(declared, func(other string) bool { return strings.EqualFold(other, name) }); at >= 0 {
 		return declared[at]
 	}
@@ -118,7 +119,7 @@ func spelling(name string, declared []string) string {
 // suggest ends the refusal of a filter with its right spelling, or with the filters
 // that the route has.
 func (f filterNames) suggest(name string, declared []string) string {
-	if right := spelling(name, declared); right != "" {
+	if right := declaredSpelling(name, declared); right != "" {
 		return ": write " + right
 	}
 	if own := slices.DeleteFunc(declared, func(other string) bool { return !f.has(other) }); len(own) > 0 {

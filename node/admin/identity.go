@@ -14,7 +14,7 @@ func (s *site) identityRoutes() []route {
 		{id: "getExternalID", method: "GET", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryRead, s.getExternalID),
 			summary: "Find a managed object by an external ID; a device has its endpoint name as c8y_Serial", answer: shared("ExternalID")},
 		{id: "deleteExternalID", method: "DELETE", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryWrite, s.deleteExternalID),
-			summary: "Take an external ID away", audit: "externalId.removed", before: s.getExternalID},
+			summary: "Delete an external ID", audit: "externalId.removed", before: s.getExternalID},
 		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, s.listExternalIDs),
 			summary: "List the external IDs of a managed object", answer: shared("ExternalIDs")},
 		{id: "createExternalID", method: "POST", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryWrite, s.createExternalID),

@@ -20,8 +20,8 @@ func (s *site) measurementRoutes() []route {
 	if s.reported == nil {
 		return nil
 	}
-	fragments := s.supported("c8y_SupportedMeasurements", func(one series.Series) string { return one.Fragment })
-	names := s.supported("c8y_SupportedSeries", func(one series.Series) string { return one.Fragment + "." + one.Name })
+	fragments := s.listSupported("c8y_SupportedMeasurements", func(one series.Series) string { return one.Fragment })
+	names := s.listSupported("c8y_SupportedSeries", func(one series.Series) string { return one.Fragment + "." + one.Name })
 	text := schemaOf[string]("", nil)
 	return inArea("measurement", []route{
 		{id: "listSupportedMeasurements", method: "GET", path: platform.ObjectsPath + "/{id}/supportedMeasurements", serve: need(access.InventoryRead|access.DataRead, fragments),
@@ -39,7 +39,7 @@ func (s *site) measurementRoutes() []route {
 			status:  http.StatusCreated, answer: shared("StoredMeasurements"), transient: true},
 		{id: "deleteMeasurements", method: "DELETE", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.deleteMeasurements),
 			summary: "Delete the measurements of a source or a time", query: measurementParams, audit: "measurements.removed"},
-		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.seriesTable),
+		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.getSeries),
 			summary: "Show some series side by side: at most 5000 times, or aggregated",
 			query:   "source dateFrom dateTo series aggregationType aggregationInterval aggregationFunction timeZone revert", answer: shared("SeriesTable")},
 		{id: "getMeasurement", method: "GET", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataRead, s.getMeasurement),
@@ -49,7 +49,8 @@ func (s *site) measurementRoutes() []route {
 	})
 }
 
-// source is the managed object that data is asked of; 0: all.
+// source reads a parameter that is the ID of a managed object. It returns 0 if the parameter is
+// absent.
 func (p *parameters) source(name string) ids.Object {
 	text := p.text(name)
 	if text == "" {
@@ -74,7 +75,7 @@ func (p *parameters) measurementFilter() backend.MeasurementFilter {
 		f.Fragment = fragment
 	}
 	f.HasSource = f.Source != 0
-	f.Revert = p.bool("revert") && !(f.From.IsZero() && f.To.IsZero()) // as the platform: it counts with a date
+	f.Revert = p.bool("revert") && !(f.From.IsZero() && f.To.IsZero()) // as on the platform, revert needs a date
 	return f
 }
 
@@ -97,7 +98,7 @@ func (s *site) listMeasurements(w http.ResponseWriter, r *http.Request) (answer,
 	return a, nil
 }
 
-// createMeasurement takes one, or a collection of them, and answers alike.
+// createMeasurement stores one measurement or a list of them, and answers in the same form.
 func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
@@ -168,7 +169,8 @@ func (s *site) deleteMeasurements(_ http.ResponseWriter, r *http.Request) (answe
 	return answer{}, s.telemetry(r).DeleteMeasurements(r.Context(), f)
 }
 
-// unprocessable is fault for what is well said and cannot be done.
+// unprocessable is like fault, with status 422: the request is well-formed, but cannot be carried
+// out.
 func (p *parameters) unprocessable(format string, args ...any) {
 	if p.err == nil {
 		p.err = backend.Refuse(backend.ErrUnprocessable, format, args...)
@@ -178,7 +180,9 @@ func (p *parameters) unprocessable(format string, args ...any) {
 // aggregations are the intervals of aggregationType.
 var aggregations = map[string]series.Interval{"DAILY": {Count: 1, Unit: 'd'}, "HOURLY": {Count: 1, Unit: 'h'}, "MINUTELY": {Count: 1, Unit: 'm'}}
 
-func (s *site) seriesTable(_ http.ResponseWriter, r *http.Request) (answer, error) {
+// getSeries answers several series of one source side by side, as stored or aggregated by
+// intervals.
+func (s *site) getSeries(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	zone := q.zone()
 	query := backend.SeriesQuery{Zone: zone, Source: q.source("source"), From: q.time("dateFrom"), To: q.time("dateTo"), Series: q.list("series"), Revert: q.bool("revert")}
@@ -221,8 +225,9 @@ func (s *site) seriesTable(_ http.ResponseWriter, r *http.Request) (answer, erro
 	return answer{status: http.StatusOK, media: mediaSeries, body: platform.AppendSeriesTable(nil, &found)}, nil
 }
 
-// supported lists what a source has measured, each name once.
-func (s *site) supported(member string, name func(series.Series) string) handler {
+// listSupported returns a handler that lists what a source has measured. name makes the item of a
+// series, and each item is listed once.
+func (s *site) listSupported(member string, name func(series.Series) string) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		id, err := objectID(r)
 		if err != nil {

@@ -89,7 +89,7 @@ func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if set := params["charset"]; set != "" && !strings.EqualFold(set, "utf-8") {
 		return nil, backend.Refuse(backend.ErrMediaType, "The charset must be UTF-8, and is %q.", set)
 	}
-	from, err := unzipped(r, http.MaxBytesReader(w, r.Body, platform.MaxBody), platform.MaxBody)
+	from, err := decompressBody(r, http.MaxBytesReader(w, r.Body, platform.MaxBody), platform.MaxBody)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"encoding/json"
 	"mime"
 	"net/http"
 	"strconv"
@@ -17,10 +16,10 @@ import (
 func (s *site) messageRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "listMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DataRead, s.listMessages),
-			summary: "List what a device and the server said, the newest first, with the likely cause of refusals; keys are blanked",
+			summary: "List the recorded messages of a device, the newest first, with the likely cause of refusals; keys are blanked",
 			query:   "after pageSize", answer: messagesSchema},
 		{id: "setMessageRecording", method: "PUT", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DeviceAdmin, s.recordMessages),
-			summary: "Have the messages of a device recorded for a day, or not any more", body: shared("NewRecording"), example: `{"recording":true}`,
+			summary: "Start recording the messages of a device for a day, or stop it", body: shared("NewRecording"), example: `{"recording":true}`,
 			answer: recordingSchema, audit: "messages.recording", quotaFree: true},
 		{id: "exportMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages.pcapng", serve: need(access.MessageExport, s.exportMessages),
 			summary: "Export the messages of a device, decrypted, for programs such as Wireshark", text: mediaCapture, anyAccept: true},
@@ -29,20 +28,20 @@ func (s *site) messageRoutes() []route {
 
 var (
 	messagesSchema = schemaOf[messagePage]("Messages", notes{
-		"waits": "It begins with the first message of the device.",
+		"waits": "The recording starts with the device's first message.",
 		"since": "All messages from then on are kept.",
-		"next":  "Older ones.",
+		"next":  "The link to older messages.",
 	}).member("messages", exchangeSchema)
-	recordingSchema = schemaOf[recording]("Recording", notes{"waits": "It begins with the first message of the device."})
+	recordingSchema = schemaOf[recording]("Recording", notes{"waits": "The recording starts with the device's first message."})
 	exchangeSchema  = schemaOf[trace.Explained]("Exchange", notes{
 		"":               "A request with its repetitions and answer, a notification, or a DTLS handshake.",
-		"from":           "Who began.",
+		"from":           "The side that began the exchange.",
 		"secure":         "Over DTLS.",
 		"what":           "Register, Update, Read, Write, Observe, Notify, Send, DTLS and others.",
-		"path":           "Of an object, instance or resource; several with blanks between them.",
-		"code":           "Of the answer, such as 2.05.",
+		"path":           "The path of an object, instance or resource, or several with blanks between them.",
+		"code":           "The CoAP code of the answer, such as 2.05.",
 		"answer":         "What the code means.",
-		"cause":          "The likely one of a refusal.",
+		"cause":          "The likely cause of a refusal.",
 		"sent":           "How often the first message was sent.",
 		"duration":       "Milliseconds to the answer; absent: there is none.",
 		"operationId":    "The operation that it was sent for.",
@@ -51,38 +50,40 @@ var (
 	}).enum("from", "device server")
 )
 
-// defaultMessages is how many exchanges a page has where nobody says.
-const defaultMessages = 50
+// defaultMessagePageSize is the number of exchanges in a page if the request has no pageSize.
+const defaultMessagePageSize = 50
 
 // recording says whether messages are recorded.
 type recording struct {
 	On    bool   `json:"recording"`
-	Waits bool   `json:"waits,omitempty"` // for the first message
+	Waits bool   `json:"waits,omitempty"` // the recording starts with the device's first message
 	Until string `json:"until,omitempty"`
 }
 
-// messagePage is a page of them, the newest first.
+// messagePage is a page of recorded exchanges, the newest first.
 type messagePage struct {
 	recording
-	Since    string            `json:"since,omitempty"` // all from then on are kept
+	Since    string            `json:"since,omitempty"` // all messages since this time are kept
 	Next     string            `json:"next,omitempty"`
 	Messages []trace.Explained `json:"messages"`
 }
 
-func stamp(t time.Time) string {
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
 	return string(platform.AppendTime(nil, t))
 }
 
+// listMessages answers a page of a device's recorded exchanges, each explained. The parameter after
+// is the cursor.
 func (s *site) listMessages(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	id, err := objectID(r)
 	if err != nil {
 		return answer{}, err
 	}
 	q := parseQuery(r.URL.RawQuery)
-	size := q.integer("pageSize", defaultMessages, 1, trace.Kept)
+	size := q.integer("pageSize", defaultMessagePageSize, 1, trace.Kept)
 	behind := uint64(0)
 	if text := q.text("after"); text != "" {
 		if behind, err = strconv.ParseUint(text, 10, 64); err != nil {
@@ -96,17 +97,17 @@ func (s *site) listMessages(_ http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	page := messagePage{recording: recording{!m.Until.IsZero() || m.Waits, m.Waits, stamp(m.Until)}, Since: stamp(m.Since), Messages: []trace.Explained{}}
+	page := messagePage{recording: recording{!m.Until.IsZero() || m.Waits, m.Waits, formatTime(m.Until)}, Since: formatTime(m.Since), Messages: []trace.Explained{}}
 	for i := range m.Exchanges {
 		page.Messages = append(page.Messages, trace.Explain(&m.Exchanges[i], m.Registry))
 	}
 	if n := len(page.Messages); m.More && n > 0 {
 		page.Next = baseOf(r) + r.URL.EscapedPath() + "?after=" + page.Messages[n-1].ID + "&pageSize=" + strconv.FormatInt(size, 10)
 	}
-	body, err := json.Marshal(page)
-	return answer{status: http.StatusOK, media: mediaMessages, body: body}, err
+	return jsonAnswer(mediaMessages, page, nil)
 }
 
+// recordMessages starts or stops the recording of a device's messages.
 func (s *site) recordMessages(w http.ResponseWriter, r *http.Request) (answer, error) {
 	id, err := objectID(r)
 	if err != nil {
@@ -124,11 +125,11 @@ func (s *site) recordMessages(w http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, err
 	}
-	body, err = json.Marshal(recording{On: on, Until: stamp(until)})
-	return answer{status: http.StatusOK, media: mediaRecording, body: body}, err
+	return jsonAnswer(mediaRecording, recording{On: on, Until: formatTime(until)}, nil)
 }
 
-// exportMessages gives out a capture file, and leaves a trace of that before.
+// exportMessages answers a capture file. It writes the audit entry first, because the file shows
+// decrypted traffic.
 func (s *site) exportMessages(w http.ResponseWriter, r *http.Request) (answer, error) {
 	id, err := objectID(r)
 	if err != nil {

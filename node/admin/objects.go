@@ -16,7 +16,7 @@ func (s *site) objectRoutes() []route {
 			summary: "List managed objects: devices and others", query: pagingParams + selectionParams + viewParams,
 			answer: pageSchema("managedObjects", shared("ManagedObject"))},
 		{id: "createManagedObject", method: "POST", path: platform.ObjectsPath, serve: need(access.InventoryWrite, s.createObject),
-			summary: "Make a managed object that is no device", body: shared("ObjectChange"),
+			summary: "Create a managed object that is no device", body: shared("ObjectChange"),
 			example: `{"name":"Plant","type":"c8y_DeviceGroup","c8y_IsDeviceGroup":{}}`, status: http.StatusCreated, answer: shared("ManagedObject"),
 			audit: "object.created"},
 		{id: "countManagedObjects", method: "GET", path: platform.ObjectsPath + "/count", serve: need(access.InventoryRead, s.countObjects),
@@ -27,7 +27,7 @@ func (s *site) objectRoutes() []route {
 			summary: "Merge fragments into a managed object; null removes one", body: shared("ObjectChange"),
 			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: s.getObject},
 		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, s.deleteObject),
-			summary: "Delete a managed object; a device with all that it has", query: "cascade forceCascade withDeviceUser",
+			summary: "Delete a managed object, or a device with all its data", query: "cascade forceCascade withDeviceUser",
 			audit: "object.removed", before: s.getObject},
 	})
 }
@@ -87,7 +87,7 @@ func (s *site) createObject(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	change, err := platform.ParseObjectChange(body)
 	if err == nil {
-		err = s.keepsObject(r, 0, body)
+		err = s.checkServerFragments(r, 0, body)
 	}
 	if err != nil {
 		return answer{}, err
@@ -137,7 +137,7 @@ func (s *site) updateObject(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	change, err := platform.ParseObjectChange(body)
 	if err == nil {
-		err = s.keepsObject(r, id, body)
+		err = s.checkServerFragments(r, id, body)
 	}
 	if err == nil {
 		err = s.checkSettings(r, id, change)

@@ -16,7 +16,7 @@ const (
 	mediaOptions = "optioncollection"
 )
 
-// tenantOptions has the handlers. The store writes each change to the audit.
+// tenantOptions has the handlers of the options. The store writes each change to the audit.
 type tenantOptions struct{ store backend.TenantOptions }
 
 // optionRoutes keep the options that clients store for a tenant.
@@ -55,7 +55,7 @@ func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (t tenantOptions) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	o, err := t.store.Get(callerOf(r), optionAt(r).Name())
+	o, err := t.store.Get(callerOf(r), optionOfPath(r).Name())
 	return optionAnswer(r, &o), err
 }
 
@@ -69,22 +69,22 @@ func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	o := optionAt(r)
+	o := optionOfPath(r)
 	if json.Unmarshal(body, o) != nil || !bytes.HasPrefix(members.Get("value"), []byte(`"`)) {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "An option has the texts category, key and value.")
 	}
-	if r.Method == http.MethodPut && o.Name() != optionAt(r).Name() {
+	if r.Method == http.MethodPut && o.Name() != optionOfPath(r).Name() {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The body names another option than the address.")
 	}
 	return optionAnswer(r, o), t.store.Put(r.Context(), callerOf(r), *o)
 }
 
 func (t tenantOptions) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, t.store.Remove(r.Context(), callerOf(r), optionAt(r).Name())
+	return answer{}, t.store.Remove(r.Context(), callerOf(r), optionOfPath(r).Name())
 }
 
-// optionAt has the category and the key of a request's address.
-func optionAt(r *http.Request) *backend.Option {
+// optionOfPath returns an option with the category and the key of the request's path.
+func optionOfPath(r *http.Request) *backend.Option {
 	return &backend.Option{Category: r.PathValue("category"), Key: r.PathValue("key")}
 }
 
@@ -93,7 +93,7 @@ func optionAnswer(r *http.Request, o *backend.Option) answer {
 }
 
 func appendOption(dst []byte, o *backend.Option, base string) []byte {
-	text, _ := json.Marshal(struct { // texts never fail
+	text, _ := json.Marshal(struct { // encoding strings cannot fail
 		Self string `json:"self"`
 		*backend.Option
 	}{base + optionsPath + "/" + url.PathEscape(o.Category) + "/" + url.PathEscape(o.Key), o})

@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"bytes"
-	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
@@ -26,7 +24,7 @@ func (s *site) overviewRoutes(upkeep backend.Upkeep) []route {
 	if upkeep != nil {
 		routes = append(routes, []route{
 			{id: "getSweep", method: "GET", path: backend.SweepPath, serve: need(access.OperationRead, o.getSweep),
-				summary: "Show whether operations are failed that are EXECUTING for too long", answer: sweepSchema},
+				summary: "Show whether operations fail when they are EXECUTING for too long", answer: sweepSchema},
 			{id: "setSweep", method: "PUT", path: backend.SweepPath, serve: need(access.DeviceAdmin, o.putSweep),
 				summary: "Switch the sweep of starved operations on or off for the tenant", body: sweepSchema, example: sweepExample, answer: sweepSchema,
 				quotaFree: true},
@@ -46,21 +44,20 @@ var (
 	overviewSchema = schemaOf[backend.Overview]("Overview", notes{
 		"approximate":          "A problem may have more devices than it says.",
 		"checkIns":             "Devices for each hour: 12 up to the present one, and 12 to come.",
-		"halfAwakeBy":          "Half of the sleeping devices will have checked in.",
-		"operations":           "For who may read operations.",
+		"halfAwakeBy":          "By this time, half of the sleeping devices will have checked in.",
+		"operations":           "Only for callers who may read operations.",
 		"operations.open":      "Not ended, by the state of their device.",
-		"operations.halfOutBy": "Of those whose device sleeps.",
-		"operations.done":      "Of those made in the last 24 hours.",
+		"operations.halfOutBy": "By this time, half of the operations for sleeping devices will have been sent.",
+		"operations.done":      "Counts operations that were created in the last 24 hours.",
 		"operations.more":      "There are more done and failed ones than were counted.",
 	}).member("problems", problemSchema)
-	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{"groups.active": "Not acknowledged."})
-	sweepSchema       = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "Seconds; 0 is never."}).
-				require("enabled")
-	cancelledSchema = schemaOf[backend.Cancelled]("Cancelled", nil)
-	problemSchema   = schemaOf[backend.Problem]("Problem", notes{
+	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{"groups.active": "How many are not acknowledged."})
+	sweepSchema       = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "Seconds; 0 is never."}).require("enabled")
+	cancelledSchema   = schemaOf[backend.Cancelled]("Cancelled", nil)
+	problemSchema     = schemaOf[backend.Problem]("Problem", notes{
 		"kind":   "unlisted: refused, and never registered.",
-		"cause":  "Of a refusal.",
-		"among":  "All devices that have what these share.",
+		"cause":  "The cause of the refusal, if the devices were refused.",
+		"among":  "The number of all devices with the property that these share.",
 		"filter": "Filter words that find these devices.",
 	}).enum("kind", "late lost refused unlisted")
 )
@@ -101,20 +98,6 @@ func (o overview) getAlarmGroups(_ http.ResponseWriter, r *http.Request) (answer
 	return jsonAnswer("", groups, err)
 }
 
-// readLike reads a JSON body that has no other members than into. A refusal shows the example.
-func readLike(w http.ResponseWriter, r *http.Request, example string, into any) error {
-	body, err := readBody(w, r)
-	if err != nil {
-		return err
-	}
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(into); err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "The body is not like %s: %v.", example, err)
-	}
-	return nil
-}
-
 func (o overview) putAside(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var wanted struct {
 		ID    string
@@ -122,7 +105,7 @@ func (o overview) putAside(w http.ResponseWriter, r *http.Request) (answer, erro
 		Until time.Time
 	}
 	var aside *backend.Aside
-	switch err := readLike(w, r, asideExample, &wanted); {
+	switch err := readStrictJSON(w, r, asideExample, &wanted); {
 	case err != nil:
 		return answer{}, err
 	case wanted.ID == "" || wanted.Aside == nil:
@@ -146,7 +129,7 @@ func (o overview) putSweep(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	wanted := present
-	if err := readLike(w, r, sweepExample, &wanted); err != nil {
+	if err := readStrictJSON(w, r, sweepExample, &wanted); err != nil {
 		return answer{}, err
 	}
 	if wanted.StarvedAfter != present.StarvedAfter {

@@ -21,8 +21,8 @@ type pageTooLarge struct {
 
 func (e pageTooLarge) Unwrap() error { return e.error }
 
-// refusePage refuses a page that would pass a bound in bytes. Of its items, count were read, and
-// the largest of those has largest bytes.
+// refusePage returns the refusal of a page that would exceed bound bytes, with a page size that
+// fits. count items were read, and the largest of them has largest bytes.
 func refusePage(bound, count, largest int) error {
 	fits := max(1, min(count, bound/max(largest, 1)))
 	return pageTooLarge{backend.Refuse(backend.ErrUnprocessable, "This page would have more than %d MiB: ask with pageSize=%d.", bound>>20, fits), fits}

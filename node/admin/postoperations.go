@@ -16,32 +16,31 @@ func (s *site) postOperationsRoutes() []route {
 		{id: "getPostOperations", method: "GET", path: platform.PostOperationsPath, serve: need(access.OperationRead, s.getPostOperations),
 			summary: "Show the commands that run on each device after a full registration", answer: postOperationsSchema},
 		{id: "setPostOperations", method: "PUT", path: platform.PostOperationsPath, serve: need(access.OperationCreate|access.DeviceAdmin, s.putPostOperations),
-			summary: "Have commands run on each device after a full registration, a line each; an empty text is none. A dry run lists what is wrong with which line",
+			summary: "Set the commands that run on each device after a full registration, one a line. With dryRun the answer lists the faults by line",
 			query:   "dryRun", body: postOperationsSchema, example: `{"text":"write /1/0/3 60\nread /3/0"}`, answer: postOperationsSchema},
 	})
 }
 
-var postOperationsSchema = schemaOf[postOperations]("PostOperations", notes{"faults": "Of a dry run."})
+var postOperationsSchema = schemaOf[postOperationsBody]("PostOperations", notes{"faults": "Only in the answer to a dry run."})
 
-type postOperations struct {
+type postOperationsBody struct {
 	Text   *string             `json:"text"`
 	Faults []backend.LineFault `json:"faults,omitempty"` // of a dry run
 }
 
 func (s *site) getPostOperations(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	if s.after == nil {
+	if s.postOperations == nil {
 		return answer{}, backend.ErrNotFound
 	}
-	text, err := s.after.PostOperations(callerOf(r))
+	text, err := s.postOperations.PostOperations(callerOf(r))
 	if err != nil {
 		return answer{}, err
 	}
-	body, err := json.Marshal(postOperations{Text: &text})
-	return answer{status: http.StatusOK, body: body}, err
+	return jsonAnswer("", postOperationsBody{Text: &text}, nil)
 }
 
 func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
-	if s.after == nil {
+	if s.postOperations == nil {
 		return answer{}, backend.ErrNotFound
 	}
 	q := parseQuery(r.URL.RawQuery)
@@ -53,16 +52,15 @@ func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	var wanted postOperations
+	var wanted postOperationsBody
 	if err := json.Unmarshal(body, &wanted); err != nil || wanted.Text == nil {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The body is {"text":"commands, a line each"}; an empty text is none.`)
 	}
 	if dry {
-		wanted.Faults = s.after.CheckPostOperations(*wanted.Text)
-		body, err := json.Marshal(wanted)
-		return answer{status: http.StatusOK, body: body}, err
+		wanted.Faults = s.postOperations.CheckPostOperations(*wanted.Text)
+		return jsonAnswer("", wanted, nil)
 	}
-	if err := s.after.SetPostOperations(r.Context(), callerOf(r), *wanted.Text); err != nil {
+	if err := s.postOperations.SetPostOperations(r.Context(), callerOf(r), *wanted.Text); err != nil {
 		return answer{}, err
 	}
 	return s.getPostOperations(w, r)

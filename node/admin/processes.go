@@ -40,7 +40,7 @@ var (
 		"data":      "Bytes on the disk.",
 		"free":      "Bytes that the disk has left; -1: not known.",
 	})
-	nodeStatusSchema = schemaOf[backend.NodeStatus]("NodeStatus", notes{"missing": "Why the node did not tell."}).
+	nodeStatusSchema = schemaOf[backend.NodeStatus]("NodeStatus", notes{"missing": "Why the node did not answer."}).
 				member("load", nodeLoadSchema).
 				member("day", nodeLoadSchema)
 )

@@ -42,22 +42,22 @@ func (s *site) protocolRoutes() []route {
 			status: http.StatusCreated, answer: shared("UploadedProtocols"), otherAnswers: answers{http.StatusOK: shared("UploadedProtocols")},
 			limit: noTimeout},
 		{id: "getProtocol", method: "GET", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolRead, s.getProtocol),
-			summary: "Show the definition of an object, and what becomes of the values of its resources", query: "version", answer: shared("Protocol")},
+			summary: "Show the definition of an object, with the mappings of its resources", query: "version", answer: shared("Protocol")},
 		{id: "deleteProtocol", method: "DELETE", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolWrite, s.removeProtocol),
-			summary: "Delete the tenant's own definition of an object and its mappings; inherited ones hold again", query: "version"},
-		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, s.mapResource),
-			summary: "Say what becomes of the values of a resource", query: "version", body: shared("Mapping"),
+			summary: "Delete the tenant's own definition of an object and its mappings; inherited ones apply again", query: "version"},
+		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, s.setMapping),
+			summary: "Map the values of a resource to measurements, events, alarms or custom actions", query: "version", body: shared("Mapping"),
 			example: `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},"autoObserve":true}`, answer: shared("Mapping")},
-		{id: "deleteMapping", method: "DELETE", path: mappingPath, serve: need(access.ProtocolWrite, s.unmapResource),
-			summary: "Delete the tenant's own mapping of a resource; an inherited one holds again", query: "version"},
+		{id: "deleteMapping", method: "DELETE", path: mappingPath, serve: need(access.ProtocolWrite, s.deleteMapping),
+			summary: "Delete the tenant's own mapping of a resource; an inherited one applies again", query: "version"},
 		{id: "tryMapping", method: "POST", path: mappingPath + "/trial", serve: need(access.ProtocolRead, s.tryMapping),
-			summary: "Try what a value, and the last values of devices, would become by a mapping that need not be stored; it changes nothing",
+			summary: "Try a mapping on a value and on the last values of devices; nothing is stored",
 			query:   "version", body: shared("MappingTrial"), example: `{"mapping":{"event":{"type":"a","text":"b"}},"value":"21.5"}`,
 			answer: shared("MappingTried"), quotaFree: true},
 	})
 }
 
-// version is that of an object, the zero version where nobody asks for one.
+// version reads the version of an object. It returns the zero version if the parameter is absent.
 func (p *parameters) version() (v lwm2m.Version) {
 	text := p.text("version")
 	if text == "" {
@@ -70,8 +70,8 @@ func (p *parameters) version() (v lwm2m.Version) {
 	return v
 }
 
-// numbered is an ID in the address.
-func numbered(r *http.Request, name, what string) (uint16, error) {
+// pathID reads the ID of an LwM2M object or resource from the path. what names it in the refusal.
+func pathID(r *http.Request, name, what string) (uint16, error) {
 	text := r.PathValue(name)
 	id, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
@@ -80,16 +80,17 @@ func numbered(r *http.Request, name, what string) (uint16, error) {
 	return uint16(id), nil
 }
 
-// objectVersion is what an address below deviceProtocols names.
+// objectVersion reads the object ID from the path, and its version from the query.
 func objectVersion(r *http.Request) (object uint16, v lwm2m.Version, err error) {
 	q := parseQuery(r.URL.RawQuery)
 	if v = q.version(); q.err != nil {
 		return 0, v, q.err
 	}
-	object, err = numbered(r, "objectId", "an object")
+	object, err = pathID(r, "objectId", "an object")
 	return object, v, err
 }
 
+// listProtocols lists the definitions in force for the tenant, by object ID and version.
 func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
@@ -98,7 +99,7 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request) (answer, er
 	}
 	key := func(p *backend.DeviceProtocol) string {
 		o := p.Object
-		return string([]byte{byte(o.ID >> 8), byte(o.ID), byte(min(p.Origin, 1) ^ 1), o.Version.Major, o.Version.Minor}) // built-in ones stand behind
+		return string([]byte{byte(o.ID >> 8), byte(o.ID), byte(min(p.Origin, 1) ^ 1), o.Version.Major, o.Version.Minor}) // built-in definitions sort last
 	}
 	list, err := cut(g.page(), func(after string, most int) (list []backend.DeviceProtocol, _ error) {
 		all, err := s.protocols.InForce(callerOf(r).Tenant)
@@ -141,20 +142,20 @@ func (s *site) removeProtocol(_ http.ResponseWriter, r *http.Request) (answer, e
 	return answer{}, s.protocols.RemoveProtocol(r.Context(), callerOf(r), object, v)
 }
 
-// uploadProtocols answers 201 where something was stored.
+// uploadProtocols stores the definitions of a DDF file. It answers 201, or 200 to a dry run.
 func (s *site) uploadProtocols(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	how := backend.ProtocolUpload{DryRun: q.bool("dryRun"), Replace: q.bool("replace")}
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	file, err := wholeFile(w, r, model.MaxDDFBytes)
+	file, err := readUploadedFile(w, r, model.MaxDDFBytes)
 	if err != nil {
 		return answer{}, err
 	}
 	u, err := s.protocols.Upload(r.Context(), callerOf(r), file, how)
 	if errors.Is(err, backend.ErrUnprocessable) {
-		return faultyFile(err, file)
+		return refuseDefinitions(err, file)
 	}
 	if err != nil {
 		return answer{}, err
@@ -178,54 +179,55 @@ func appendUploaded(dst []byte, u *backend.UploadedProtocols) []byte {
 		}
 		dst = protocol.AppendUpload(dst, &u.Objects[i])
 	}
-	list, _ := json.Marshal(notesOf(u.Remarks)) // texts and numbers
+	list, _ := json.Marshal(definitionNotes(u.Remarks)) // encoding strings and numbers cannot fail
 	return append(append(append(dst, `],"remarks":`...), list...), '}')
 }
 
-// note is a fault or a remark with its place.
-type note struct {
+// definitionNote is a fault or a remark, with its place in a definition file.
+type definitionNote struct {
 	Line     int    `json:"line,omitempty"`
 	Object   string `json:"object,omitempty"`
 	Resource string `json:"resource,omitempty"`
 	Text     string `json:"text"`
 }
 
-func notesOf(notes []model.Note) []note {
-	shown := make([]note, len(notes))
+func definitionNotes(notes []model.Note) []definitionNote {
+	shown := make([]definitionNote, len(notes))
 	for i, n := range notes {
-		shown[i] = note(n)
+		shown[i] = definitionNote(n)
 	}
 	return shown
 }
 
-// faultyFile is the refusal of a file with its faults one by one, as the member "faults".
-func faultyFile(err error, file []byte) (answer, error) {
+// refuseDefinitions refuses a definition file, and lists its faults in the member "faults".
+func refuseDefinitions(err error, file []byte) (answer, error) {
 	_, cause := model.ReadDDF(file)
 	faulty, is := errors.AsType[*model.DDFError](cause)
 	if !is {
 		return answer{}, err
 	}
-	return refusedWith(err, notesOf(faulty.Faults))
+	return refuseWithFaults(err, definitionNotes(faulty.Faults))
 }
 
-func (s *site) mapResource(w http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) setMapping(w http.ResponseWriter, r *http.Request) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
 		return answer{}, err
 	}
-	return s.setMapping(r, body)
+	return s.storeMapping(r, body)
 }
 
-func (s *site) unmapResource(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return s.setMapping(r, nil)
+func (s *site) deleteMapping(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return s.storeMapping(r, nil)
 }
 
-func (s *site) setMapping(r *http.Request, body []byte) (answer, error) {
+// storeMapping stores the mapping of the resource that the path names. A nil body deletes it.
+func (s *site) storeMapping(r *http.Request, body []byte) (answer, error) {
 	object, v, err := objectVersion(r)
 	if err != nil {
 		return answer{}, err
 	}
-	id, err := numbered(r, "resourceId", "a resource")
+	id, err := pathID(r, "resourceId", "a resource")
 	if err != nil {
 		return answer{}, err
 	}
@@ -236,21 +238,21 @@ func (s *site) setMapping(r *http.Request, body []byte) (answer, error) {
 	return answer{status: http.StatusOK, media: mediaMapping, body: protocol.AppendMapping(nil, &m)}, nil
 }
 
-// wholeFile is the file of a request: its body, compressed or not, or the one part of a form
-// that is a file.
-func wholeFile(w http.ResponseWriter, r *http.Request, most int) ([]byte, error) {
+// readUploadedFile reads the file of a request, of at most most bytes. The file is the body, or the
+// one file of a form; the body may be compressed.
+func readUploadedFile(w http.ResponseWriter, r *http.Request, most int) ([]byte, error) {
 	large := backend.Refuse(backend.ErrTooLarge, "A file has at most %d bytes: divide it.", most)
 	if r.ContentLength > int64(most+around) {
 		return nil, large
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, int64(most+around))
-	from, err := unzipped(r, uploaded{r.Body, http.NewResponseController(w), most}, most+around)
+	from, err := decompressBody(r, uploaded{r.Body, http.NewResponseController(w), most}, most+around)
 	if err != nil {
 		return nil, err
 	}
 	kind, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || kind != "multipart/form-data" {
-		return readFile(from, most, large)
+		return readAtMost(from, most, large)
 	}
 	var file []byte
 	parts := multipart.NewReader(from, params["boundary"])
@@ -268,13 +270,15 @@ func wholeFile(w http.ResponseWriter, r *http.Request, most int) ([]byte, error)
 		case file != nil:
 			return nil, backend.Refuse(backend.ErrBadRequest, "The form has several files: send each by itself.")
 		}
-		if file, err = readFile(part, most, large); err != nil {
+		if file, err = readAtMost(part, most, large); err != nil {
 			return nil, err
 		}
 	}
 }
 
-func readFile(from io.Reader, most int, large error) ([]byte, error) {
+// readAtMost reads a file to its end. It returns the error large if the file has more than most
+// bytes.
+func readAtMost(from io.Reader, most int, large error) ([]byte, error) {
 	file, err := io.ReadAll(io.LimitReader(from, int64(most)+1))
 	switch {
 	case err != nil:

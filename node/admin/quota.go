@@ -19,7 +19,7 @@ import (
 const (
 	// recordOverhead is added to the length of a body: the keys and indexes of what it stores.
 	recordOverhead = 128
-	// maxFreeMember bounds a member of freeMembers, and a retention rule, in bytes.
+	// maxFreeMember bounds a member that a route's freeMembers names, and a retention rule, in bytes.
 	maxFreeMember = 1024
 	// maxDrained bounds what is read of a refused file, in bytes.
 	maxDrained = 16 << 20
@@ -37,7 +37,7 @@ func (s *site) storageRoutes() []route {
 }
 
 var storageUseSchema = schemaOf[backend.StorageUse]("StorageUse", notes{
-	"quota":    "0: none",
+	"quota":    "0 means no quota.",
 	"complete": "false while a shard is being counted for the first time, or cannot be asked",
 })
 
@@ -47,11 +47,7 @@ func (s *site) getStorage(_ http.ResponseWriter, r *http.Request) (answer, error
 		return answer{}, err
 	}
 	use, err := s.storage.Use(r.Context(), t.ID)
-	if err != nil {
-		return answer{}, err
-	}
-	body, err := json.Marshal(use)
-	return answer{status: http.StatusOK, media: "tenantstorage", body: body}, err
+	return jsonAnswer("tenantstorage", use, err)
 }
 
 // needsRoom reports whether a request can store more for a tenant that has a quota. Every POST
@@ -66,7 +62,8 @@ func (s *site) needsRoom(m *route, r *http.Request) bool {
 	return !slices.Contains(m.parameterNames(), "dryRun") || !parseQuery(r.URL.RawQuery).bool("dryRun")
 }
 
-// doWithinQuota is do, unless the request would store more than the tenant's quota allows.
+// doWithinQuota calls do, unless the request would store more than the tenant's quota allows. It
+// reserves room for the body while the handler runs.
 func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
 	switch {
 	case !s.needsRoom(m, r):
@@ -102,12 +99,12 @@ func allowedWhenFull(res resource, body []byte, w http.ResponseWriter, r *http.R
 		_, err := res.methods[http.MethodGet].serve.do(w, r)
 		return err == nil
 	}
-	return r.Method == http.MethodPut && !lengthens(res, body, w, r)
+	return r.Method == http.MethodPut && !lengthensMember(res, body, w, r)
 }
 
-// lengthens reports whether the body of a PUT has a member that is longer than the resource
-// shows it now. A null deletes a member.
-func lengthens(res resource, body []byte, w http.ResponseWriter, r *http.Request) bool {
+// lengthensMember reports whether the body of a PUT has a member that is longer than the resource
+// shows it now. A null deletes a member, so it is never longer.
+func lengthensMember(res resource, body []byte, w http.ResponseWriter, r *http.Request) bool {
 	get := res.methods[http.MethodGet]
 	var compact bytes.Buffer
 	if get == nil || get.serve.do == nil || json.Compact(&compact, body) != nil {
@@ -119,7 +116,7 @@ func lengthens(res resource, body []byte, w http.ResponseWriter, r *http.Request
 	}
 	var shown map[string]json.RawMessage
 	if now, err := get.serve.do(w, r); err == nil {
-		_ = json.Unmarshal(now.body, &shown) // what is no object has no members
+		_ = json.Unmarshal(now.body, &shown) // an answer that is no object leaves shown empty
 	}
 	return slices.ContainsFunc(members, func(m platform.Fragment) bool {
 		free := string(m.Raw) == "null" || len(m.Raw) <= maxFreeMember && slices.Contains(strings.Fields(res.methods[http.MethodPut].freeMembers), m.Name)
@@ -134,7 +131,7 @@ func sameJSON(a, b json.RawMessage) bool {
 	return len(a) <= 6*len(b) && json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)
 }
 
-// uploadWithinQuota is do for a file, which must fit into the quota as a whole.
+// uploadWithinQuota calls do for a file, which must fit into the quota as a whole.
 func (s *site) uploadWithinQuota(m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
 	body := &meteredBody{ReadCloser: r.Body, ctx: r.Context(), reserved: max(0, r.ContentLength)}
 	if body.room, err = s.storage.Reserve(r.Context(), callerOf(r).Tenant, 0); err == nil {
@@ -160,7 +157,7 @@ type meteredBody struct {
 	io.ReadCloser
 	ctx      context.Context
 	room     backend.Reservation
-	reserved int64 // and not read yet
+	reserved int64 // bytes that are reserved, but not read yet
 	refusal  error
 }
 

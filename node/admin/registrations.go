@@ -25,7 +25,7 @@ func (s *site) registrationRoutes() []route {
 		{id: "registerDevice", method: "POST", path: platform.RegistrationsPath, serve: need(access.DeviceAdmin, s.registerDevice),
 			summary: "Register a device. With dryRun the answer is 200 and lists all faults", query: "dryRun", body: newRegistration,
 			example: `{"endpointId":"urn:imei:2","securityMode":"NO_SEC"}`, status: http.StatusCreated, answer: registration,
-			otherAnswers: answers{http.StatusOK: schemaOf[checked]("RegistrationCheck", nil)}, audit: "device.created"},
+			otherAnswers: answers{http.StatusOK: schemaOf[registrationCheck]("RegistrationCheck", nil)}, audit: "device.created"},
 		{id: "getRegistrationSchema", method: "GET", path: platform.RegistrationsPath + "/metadata", serve: need(access.InventoryRead, s.registrationSchema),
 			summary: "Show the fields of a registration as a JSON Schema", answer: shared("JSONSchema")},
 		{id: "getRegistrationTemplate", method: "GET", path: platform.RegistrationsPath + "/template", serve: need(access.InventoryRead, s.registrationTemplate),
@@ -120,7 +120,7 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 		return answer{}, err
 	}
 	if dry {
-		return s.checkDevice(r, body)
+		return s.checkRegistration(r, body)
 	}
 	once, err := keyOf(r, platform.RegistrationsPath, body)
 	if err != nil {

@@ -166,7 +166,7 @@ func (s *site) createChild(r *http.Request, parent ids.Object, relation platform
 	}
 	change, err := platform.ParseObjectChange(body)
 	if err == nil {
-		err = s.keepsObject(r, 0, body)
+		err = s.checkServerFragments(r, 0, body)
 	}
 	if err != nil {
 		return answer{}, err

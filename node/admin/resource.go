@@ -134,7 +134,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		m.serve.raw.ServeHTTP(w, r)
 		return
 	}
-	if ok, _ := acceptable(r.Header.Values("Accept")); !ok && !m.anyAccept && !(m.tables && formOf(r) != "") {
+	if ok, _ := acceptable(r.Header.Values("Accept")); !ok && !m.anyAccept && !(m.tables && acceptedForm(r) != "") {
 		s.refuse(w, r, res.area, backend.ErrNotAcceptable)
 		return
 	}
@@ -191,9 +191,9 @@ func (s *site) do(m *route, w http.ResponseWriter, r *http.Request) (a answer, e
 		record.After = json.RawMessage(a.body)
 	}
 	if before, is := record.Before.(json.RawMessage); is && a.body != nil {
-		record.Before, record.After = differing(before, a.body)
+		record.Before, record.After = changedMembers(before, a.body)
 	} else if is {
-		record.Before = identifying(before)
+		record.Before = identifyingMembers(before)
 	}
 	if a.location != "" {
 		record.What = strings.TrimPrefix(a.location, baseOf(r))

@@ -18,14 +18,14 @@ const (
 
 // retentionRoutes keep the retention rules. Their store writes the audit entries.
 func (s *site) retentionRoutes() []route {
-	if s.ages == nil {
+	if s.retention == nil {
 		return nil
 	}
 	return inArea("retention", []route{
 		{id: "listRetentionRules", method: "GET", path: platform.RetentionPath, serve: need(access.TenantRead, s.listRetention),
-			summary: "List how long the tenant keeps which data", query: pagingParams, answer: pageSchema("retentionRules", shared("RetentionRule"))},
+			summary: "List the retention rules", query: pagingParams, answer: pageSchema("retentionRules", shared("RetentionRule"))},
 		{id: "createRetentionRule", method: "POST", path: platform.RetentionPath, serve: need(access.TenantAdmin, s.createRetention),
-			summary: "Keep some data, or all, for a number of days", body: shared("NewRetentionRule"),
+			summary: "Create a rule that keeps data for a number of days", body: shared("NewRetentionRule"),
 			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, status: http.StatusCreated, answer: shared("RetentionRule")},
 		{id: "getRetentionRule", method: "GET", path: platform.RetentionPath + "/{id}", serve: need(access.TenantRead, s.getRetention),
 			summary: "Show a retention rule", answer: shared("RetentionRule")},
@@ -43,7 +43,7 @@ func (s *site) listRetention(_ http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, err
 	}
 	list, err := cut(g.page(), func(after string, _ int) (list []platform.RetentionRule, _ error) {
-		all, err := s.ages.Rules(callerOf(r))
+		all, err := s.retention.Rules(callerOf(r))
 		for _, rule := range all {
 			if rule.ID > after {
 				list = append(list, rule)
@@ -60,10 +60,10 @@ func (s *site) listRetention(_ http.ResponseWriter, r *http.Request) (answer, er
 	return pageOf(r, platform.RetentionList, mediaRetentions, g, list, platform.AppendRetentionRule), nil
 }
 
-// warnOfSource adds to the warning of a rule that its source is no managed object.
+// warnOfSource adds a warning to a rule whose source is no existing managed object.
 func (s *site) warnOfSource(r *http.Request, rule *platform.RetentionRule) {
 	id, err := ids.ParseObject(rule.Source)
-	if err != nil { // it is for any source
+	if err != nil { // the source is *
 		return
 	}
 	if _, err := s.in(r).Object(r.Context(), id); errors.Is(err, backend.ErrNotFound) {
@@ -82,7 +82,7 @@ func retentionAnswer(r *http.Request, status int, rule *platform.RetentionRule) 
 }
 
 func (s *site) getRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	rule, err := s.ages.Rule(callerOf(r), r.PathValue("id"))
+	rule, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
 	s.warnOfSource(r, &rule)
 	return retentionAnswer(r, http.StatusOK, &rule), err
 }
@@ -94,7 +94,7 @@ func (s *site) createRetention(w http.ResponseWriter, r *http.Request) (answer, 
 }
 
 func (s *site) updateRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
-	old, err := s.ages.Rule(callerOf(r), r.PathValue("id"))
+	old, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
 	}
@@ -102,6 +102,8 @@ func (s *site) updateRetention(w http.ResponseWriter, r *http.Request) (answer, 
 	return a, err
 }
 
+// putRetention stores the rule in the body, and also returns its ID. old is the rule that it
+// changes, or nil for a new one.
 func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platform.RetentionRule) (a answer, id string, err error) {
 	body, err := readBody(w, r)
 	if err != nil {
@@ -116,7 +118,7 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 			return a, "", backend.Refuse(backend.ErrUnprocessable, "source is the ID of a managed object, or *.")
 		}
 	}
-	if rule, err = s.ages.PutRule(r.Context(), callerOf(r), rule); err != nil {
+	if rule, err = s.retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
 		return a, "", err
 	}
 	s.warnOfSource(r, &rule)
@@ -127,5 +129,5 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 }
 
 func (s *site) deleteRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	return answer{}, s.ages.RemoveRule(r.Context(), callerOf(r), r.PathValue("id"))
+	return answer{}, s.retention.RemoveRule(r.Context(), callerOf(r), r.PathValue("id"))
 }

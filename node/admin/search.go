@@ -12,8 +12,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// defaultFound is the size of a page where nobody says one.
-const defaultFound = 50
+// defaultDevicePageSize is the number of devices in a page if the request has no pageSize.
+const defaultDevicePageSize = 50
 
 // searchRoutes find and count devices by filter words.
 func (s *site) searchRoutes() []route {
@@ -29,7 +29,7 @@ func (s *site) searchRoutes() []route {
 var (
 	foundDevicesSchema = schemaOf[backend.Found]("FoundDevices", notes{
 		"":                "What is not known is absent.",
-		"devices.since":   "Of the state. Late is a device since it should have come.",
+		"devices.since":   "When the state began. A device is late from the time when it should have checked in.",
 		"devices.next":    "The next check-in, by estimate.",
 		"devices.usual":   "Seconds between check-ins.",
 		"devices.hours":   "The last 24 hours of the clock, the oldest first: 1 where the device was heard.",
@@ -38,27 +38,29 @@ var (
 		"devices.battery": "Percent.",
 		"devices.signal":  "dBm.",
 		"devices.alarms":  "How many are not cleared, by severity.",
-		"cursor":          "Where the next page begins; absent behind the last one. A page may be short with others behind it.",
-		"count.exact":     "Else there are more: see counting and missing.",
-		"asOf":            "Of states and counts, at most a minute or two ago. Names are those of now.",
+		"cursor":          "Where the next page begins; absent on the last page. A short page need not be the last.",
+		"count.exact":     "If false, there are more: see counting and missing.",
+		"asOf":            "The time of the states and counts, at most two minutes ago. Names are current.",
 		"unknown":         "Words that mean nothing here, and were left out.",
-		"counting":        "Parts of the data that are read for the first time: ask again in a moment.",
-		"missing":         "Parts of the data that nobody answered for.",
+		"counting":        "The number of shards that are still being read for the first time. Ask again in a moment.",
+		"missing":         "Shards for which no node answered.",
 	}).enum("devices.state", "awake alwaysOn asleep late lost neverSeen suspended signedOff")
 	deviceCountSchema = schemaOf[backend.Census]("DeviceCount", notes{
 		"by":       "For each filter word its values, and how many devices have them.",
 		"others":   "How many devices have a value of the word that is not listed.",
-		"asOf":     "Of states and counts.",
+		"asOf":     "The time of the states and counts.",
 		"unknown":  "Words that mean nothing here, and were left out.",
-		"counting": "Parts of the data that are read for the first time: ask again in a moment.",
-		"missing":  "Parts of the data that nobody answered for.",
+		"counting": "The number of shards that are still being read for the first time. Ask again in a moment.",
+		"missing":  "Shards for which no node answered.",
 	})
 )
 
+// findDevices answers a page of the devices that filter words find. It refuses a page above
+// maxPageBytes.
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	search := q.words()
-	page := backend.Page{Size: int(min(q.integer("pageSize", defaultFound, 1, math.MaxInt64), platform.MaxPageSize)), Cursor: q.text("cursor")}
+	search := q.search()
+	page := backend.Page{Size: int(min(q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64), platform.MaxPageSize)), Cursor: q.text("cursor")}
 	if len(page.Cursor) > filter.MaxCursor {
 		q.fault("the cursor is none of ours")
 	}
@@ -70,7 +72,7 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if n := len(found.Devices); n > 1 && len(a.body) > maxPageBytes {
 		largest := 0
 		for i := range found.Devices {
-			one, _ := json.Marshal(&found.Devices[i]) // it is a part of the body
+			one, _ := json.Marshal(&found.Devices[i]) // it was encoded above
 			largest = max(largest, len(one))
 		}
 		return answer{}, refusePage(maxPageBytes, n-1, largest)
@@ -80,7 +82,7 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 
 func (s *site) countDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	search := q.words()
+	search := q.search()
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -88,16 +90,8 @@ func (s *site) countDevices(_ http.ResponseWriter, r *http.Request) (answer, err
 	return jsonAnswer(mediaCensus, census, err)
 }
 
-func jsonAnswer(media string, v any, err error) (answer, error) {
-	if err != nil {
-		return answer{}, err
-	}
-	body, err := json.Marshal(v)
-	return answer{status: http.StatusOK, media: media, body: body}, err
-}
-
-// words are those by which devices are looked for.
-func (p *parameters) words() words.Search {
+// search reads the filter words of the parameter q.
+func (p *parameters) search() words.Search {
 	s, err := words.Parse(p.get("q"))
 	if p.err == nil {
 		p.err = err

@@ -14,23 +14,24 @@ import (
 	"dormouse/node/backend"
 )
 
-// modelOf are the definitions of the caller's tenant, which say what is a secret.
-func (s *site) modelOf(by *access.Principal) *model.Registry {
+// definitionsOf returns the object definitions of the caller's tenant. They say which values are
+// secrets.
+func (s *site) definitionsOf(by *access.Principal) *model.Registry {
 	if s.model == nil {
 		return model.Core()
 	}
 	return s.model(by.Tenant)
 }
 
-// blankedAudit is the audit without secrets. Entries of older releases have those of commands.
-// They are blanked before they are searched, so that a search cannot confirm a guess.
+// blankedAudit reads the audit with secrets blanked: older releases wrote commands with their
+// secrets. Entries are blanked before they are searched, so that a search cannot confirm a guess.
 type blankedAudit struct {
 	backend.Access
 	registry *model.Registry
 }
 
 func (s *site) auditOf(r *http.Request) backend.Access {
-	return blankedAudit{s.access, s.modelOf(callerOf(r))}
+	return blankedAudit{s.access, s.definitionsOf(callerOf(r))}
 }
 
 func (a blankedAudit) Audit(by *access.Principal, before access.AuditID, limit int) ([]access.Entry, error) {
@@ -47,13 +48,14 @@ func (a blankedAudit) Audit(by *access.Principal, before access.AuditID, limit i
 	return list, err
 }
 
-// blankCommands blanks what an entry has of a bulk operation, or of the post-operations.
+// blankCommands blanks the secrets in the audit entry of a bulk operation or of the
+// post-operations.
 func (a blankedAudit) blankCommands(object json.RawMessage) json.RawMessage {
 	members, err := platform.ParseFragments(object)
 	if err != nil {
 		return object
 	}
-	n, _ := platform.ParsePrototype(members.Get("operationPrototype")) // an entry may be without it
+	n, _ := platform.ParsePrototype(members.Get("operationPrototype")) // an entry may lack it
 	for i, m := range members {
 		text, _ := members.Text(m.Name)
 		switch m.Name {
@@ -63,7 +65,7 @@ func (a blankedAudit) blankCommands(object json.RawMessage) json.RawMessage {
 			members[i].Raw, _ = json.Marshal(command.Blank(text, a.registry))
 		case "note":
 			members[i].Raw, _ = json.Marshal(command.BlankNote(text, n.Text, a.registry))
-		case "details": // its failure reasons may repeat a secret, and are no change that anybody made
+		case "details": // its failure reasons may repeat a secret, and no user changed them
 			if details, err := platform.ParseFragments(m.Raw); err == nil {
 				members[i].Raw = details.Without("failureReasons").Append(nil)
 			}
@@ -72,18 +74,18 @@ func (a blankedAudit) blankCommands(object json.RawMessage) json.RawMessage {
 	return members.Append(nil)
 }
 
-// profile reads a profile without the values that are never copied. One of an older release may
-// have them, and so may one that was saved before its definitions were uploaded.
-func (s *site) profile(r *http.Request, name string) (compare.Profile, error) {
+// readableProfile reads a profile without the values that must not be copied. An older release may
+// have stored such values, or the profile is older than the definitions that exclude them.
+func (s *site) readableProfile(r *http.Request, name string) (compare.Profile, error) {
 	p, err := s.profiles.Get(callerOf(r), name)
-	registry := s.modelOf(callerOf(r))
+	registry := s.definitionsOf(callerOf(r))
 	p.Values = slices.DeleteFunc(p.Values, func(v compare.Setting) bool { return compare.Excluded(v.Path, registry) })
 	return p, err
 }
 
 // checkProfile refuses values that the tenant's own definitions exclude.
 func (s *site) checkProfile(r *http.Request, p *compare.Profile) error {
-	registry := s.modelOf(callerOf(r))
+	registry := s.definitionsOf(callerOf(r))
 	for _, v := range p.Values {
 		if compare.Excluded(v.Path, registry) {
 			return backend.Refuse(backend.ErrUnprocessable, "Nothing was saved: the value of %s cannot be copied to devices.", v.Path)

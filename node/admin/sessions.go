@@ -27,8 +27,8 @@ func (s *site) sessionRoutes() []route {
 	})
 }
 
-// authorizationOf is the header of a request, or what stands for the session of a browser,
-// which must prove itself where it changes something.
+// authorizationOf returns the Authorization header, or its equivalent for a browser's session
+// cookie. With a cookie, a change also needs the XSRF token.
 func authorizationOf(r *http.Request) (string, error) {
 	header, session := r.Header.Get("Authorization"), signin.Of(r)
 	if header != "" || session == "" {
@@ -44,7 +44,8 @@ func authorizationOf(r *http.Request) (string, error) {
 	return signin.Authorization(session), nil
 }
 
-// signIn takes the form of the platform: grant_type=PASSWORD, username, password.
+// signIn starts a browser's session. It reads the platform's form: grant_type=PASSWORD, username
+// and password.
 func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 	r.Body = http.MaxBytesReader(w, r.Body, maxHeader)
 	if err := r.ParseForm(); err != nil {
@@ -76,7 +77,7 @@ func (s *site) signOut(w http.ResponseWriter, r *http.Request) (answer, error) {
 	return answer{status: http.StatusOK, form: "text/plain", body: []byte{}}, nil
 }
 
-// Encrypted says that the client speaks TLS, with the node or with a proxy before it.
+// Encrypted reports whether the client uses TLS, with the node or with a proxy in front of it.
 func Encrypted(r *http.Request) bool {
 	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
 }

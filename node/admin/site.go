@@ -115,29 +115,29 @@ func (o Options) withDefaults() Options {
 
 // site is the tree of resources.
 type site struct {
-	backend   func(tenant string) backend.Backend
-	access    backend.Access
-	cluster   backend.Cluster
-	doctor    backend.Doctor
-	bulk      func(tenant string) backend.Bulk
-	reported  func(tenant string) backend.Telemetry
-	after     backend.PostOperations
-	protocols backend.Protocols
-	model     func(tenant string) *model.Registry
-	profiles  backend.Profiles
-	decoders  backend.Decoders
-	ages      backend.Retention
-	storage   backend.Storage
-	pages     bool // there is a web interface
-	anyHost   bool
-	proxied   bool
-	logger    *slog.Logger
-	timeout   time.Duration
-	ready     func() []backend.Condition
-	inFlight  chan struct{}
-	files     chan struct{}       // a place for each file that comes or goes
-	table     map[string]resource // by pattern: all that there is
-	filters   filterNames
+	backend        func(tenant string) backend.Backend
+	access         backend.Access
+	cluster        backend.Cluster
+	doctor         backend.Doctor
+	bulk           func(tenant string) backend.Bulk
+	reported       func(tenant string) backend.Telemetry
+	postOperations backend.PostOperations
+	protocols      backend.Protocols
+	model          func(tenant string) *model.Registry
+	profiles       backend.Profiles
+	decoders       backend.Decoders
+	retention      backend.Retention
+	storage        backend.Storage
+	pages          bool // there is a web interface
+	anyHost        bool
+	proxied        bool
+	logger         *slog.Logger
+	timeout        time.Duration
+	ready          func() []backend.Condition
+	inFlight       chan struct{}
+	files          chan struct{}       // a place for each file that comes or goes
+	table          map[string]resource // by pattern: all that there is
+	filters        filterNames
 }
 
 // NewHandler is the whole face without a listener.
@@ -149,7 +149,7 @@ func NewHandler(o Options) http.Handler {
 func newSite(o Options) (*site, *http.ServeMux) {
 	o = o.withDefaults()
 	s := &site{
-		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, ages: o.Retention, after: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
+		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, retention: o.Retention, postOperations: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
 		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, inFlight: make(chan struct{}, o.InFlight),
 		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
 	}

@@ -14,16 +14,17 @@ import (
 	"dormouse/node/table"
 )
 
-// Forms of a list that are no plain JSON. All names of a workbook lead to one that Excel and
-// LibreOffice open.
+// Media types of a list besides application/json. A client that asks for Excel by any name gets
+// mediaExcel, which Excel and LibreOffice open.
 const (
 	mediaCSV    = "text/csv"
 	mediaExcel  = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
 	mediaStream = "application/json-stream" // the same JSON by another name
 )
 
-// formOf is the form that a client accepts before JSON, "" for none.
-func formOf(r *http.Request) string {
+// acceptedForm returns the media type of a table that the client prefers to JSON, or "" if there is
+// none.
+func acceptedForm(r *http.Request) string {
 	for _, accepted := range strings.Split(strings.Join(r.Header.Values("Accept"), ","), ",") {
 		media, params, err := mime.ParseMediaType(accepted)
 		if q, e := strconv.ParseFloat(params["q"], 64); err != nil || e == nil && q == 0 {
@@ -44,8 +45,8 @@ func formOf(r *http.Request) string {
 	return ""
 }
 
-// csvPrefix is the byte order mark for a CSV file that people open, and "" for a program. Browsers
-// and curl accept any type; a program names CSV or JSON, or sends no Accept.
+// csvPrefix returns the byte order mark if a person will open the CSV file, and "" for a program.
+// Browsers and curl accept any type; a program names CSV or JSON, or sends no Accept.
 func csvPrefix(r *http.Request) string {
 	accepted := strings.ToLower(strings.Join(r.Header.Values("Accept"), ","))
 	if accepted == "" || strings.Contains(accepted, mediaCSV) || strings.Contains(accepted, "json") {
@@ -54,14 +55,16 @@ func csvPrefix(r *http.Request) string {
 	return table.ByteOrderMark
 }
 
-// formats are the values of the parameter format: a link in a browser chooses no header.
+// formats are the values of the parameter format. It exists because a link in a browser cannot set
+// Accept.
 var formats = map[string]string{"csv": mediaCSV, "xlsx": mediaExcel}
 
-// format is the form that the address names, else the one that the client accepts.
+// format returns the media type that the parameter format names, or else the one that the client
+// accepts.
 func (p *parameters) format(r *http.Request) string {
 	name := p.text("format")
 	if name == "" {
-		return formOf(r)
+		return acceptedForm(r)
 	}
 	form, known := formats[name]
 	if !known {
@@ -70,19 +73,20 @@ func (p *parameters) format(r *http.Request) string {
 	return form
 }
 
-// maxTable is how many measurements a table has at most where the client names no pageSize.
-const maxTable = 50000
+// maxTableMeasurements bounds the measurements of a table if the request has no pageSize.
+const maxTableMeasurements = 50000
 
-// measurementTable has a row for each value. A client that names no size gets all up to
-// maxTable. Where more follow, the header Link says where, as for any page (RFC 8288).
+// measurementTable answers measurements as CSV or Excel, with a row for each value. If whole is
+// set, it ignores the page size and takes up to maxTableMeasurements. If more follow, the header
+// Link leads to them (RFC 8288).
 func (s *site) measurementTable(r *http.Request, form string, f backend.MeasurementFilter, g paging, zone *time.Location, whole bool) (answer, error) {
 	most := int(g.size)
 	if whole {
-		most, g.size = maxTable, platform.MaxPageSize
+		most, g.size = maxTableMeasurements, platform.MaxPageSize
 	}
 	var body bytes.Buffer
 	t := table.CSV(&body)
-	if r.URL.Query().Get("format") != "" { // a link
+	if r.URL.Query().Get("format") != "" { // a person follows a link
 		t = table.Download(&body)
 	}
 	if form == mediaExcel {
@@ -105,7 +109,7 @@ func (s *site) measurementTable(r *http.Request, form string, f backend.Measurem
 	return a, nil
 }
 
-// fillTable writes page after page, and returns the cursor of what follows.
+// fillTable writes up to most measurements to t, and returns the cursor of the rest.
 func (s *site) fillTable(r *http.Request, t table.Writer, f backend.MeasurementFilter, g paging, zone *time.Location, most int) (next string, err error) {
 	header := []table.Cell{table.Text("time"), table.Text("source"), table.Text("device_name"), table.Text("fragment.series"), table.Text("value"), table.Text("unit")}
 	if err := t.Row(header...); err != nil {
@@ -136,7 +140,7 @@ func (s *site) fillTable(r *http.Request, t table.Writer, f backend.MeasurementF
 	}
 }
 
-// rowsSize is about what the rows of a measurement take.
+// rowsSize estimates the bytes of the rows of a measurement.
 func rowsSize(m *platform.Measurement) (bytes int) {
 	for _, one := range m.Series {
 		bytes += 56 + len(m.Name) + len(one.Fragment) + len(one.Name) + len(one.Unit)

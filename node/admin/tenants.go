@@ -23,7 +23,7 @@ func (s *site) tenantRoutes() []route {
 		{id: "listTenants", method: "GET", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.listTenants),
 			summary: "List tenants", query: pagingParams + "company domain parent", answer: pageSchema("tenants", shared("Tenant"))},
 		{id: "createTenant", method: "POST", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.createTenant),
-			summary: "Make a tenant, and its first user", body: shared("TenantChange"),
+			summary: "Create a tenant, and its first user", body: shared("TenantChange"),
 			example: `{"id":"acme","company":"Acme","adminName":"ann","adminPass":"a word that nobody guesses"}`, status: http.StatusCreated,
 			answer: shared("Tenant"), quotaFree: true},
 		{id: "getTenant", method: "GET", path: platform.TenantsPath + "/{id}", serve: need(access.TenantRead, s.getTenant),
@@ -52,7 +52,7 @@ func shownTenant(t *access.Tenant) platform.Tenant {
 	if t.ID != access.Management {
 		shown.Parent = access.Management
 	}
-	detailsOf(t).show(&shown)
+	detailsOf(t).addTo(&shown)
 	return shown
 }
 
@@ -86,7 +86,7 @@ func (s *site) currentTenant(_ http.ResponseWriter, r *http.Request) (answer, er
 func (s *site) listTenants(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
-	wanted := q.tenants()
+	wanted := q.tenantFilter()
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -139,7 +139,7 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	said, err := details{}.with(&c)
+	said, err := tenantDetails{}.withChange(&c)
 	if err != nil {
 		return answer{}, err
 	}
@@ -159,12 +159,12 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	if n.ID == "" {
 		n.ID = fmt.Sprintf("t%08d", rand.N(100_000_000))
 	}
-	if n.Details, err = said.own(); err != nil {
+	if n.Details, err = said.encode(); err != nil {
 		return answer{}, err
 	}
 	by := *callerOf(r)
 	t, err := s.access.CreateTenant(r.Context(), &by, n)
-	if errors.Is(err, format.ErrUpgrade) && said.firstUser() {
+	if errors.Is(err, format.ErrUpgrade) && said.describesOnlyFirstUser() {
 		n.Details = ""
 		t, err = s.access.CreateTenant(r.Context(), &by, n)
 	}
@@ -193,11 +193,11 @@ func (s *site) updateTenant(w http.ResponseWriter, r *http.Request) (answer, err
 	if c.Domain != nil && before.Domain == "" && strings.EqualFold(*c.Domain, is.ID) {
 		c.Domain = nil // it was shown so
 	}
-	after, err := before.with(&c)
+	after, err := before.withChange(&c)
 	if err != nil {
 		return answer{}, err
 	}
-	kept, err := after.own()
+	kept, err := after.encode()
 	if err != nil {
 		return answer{}, err
 	}

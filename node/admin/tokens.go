@@ -28,7 +28,7 @@ func (s *site) tokenRoutes() []route {
 			summary: "List tokens for programs: one's own, or those of a user", query: pagingParams + "userName",
 			answer: pageSchema("tokens", shared("Token"))},
 		{id: "createToken", method: "POST", path: tokensPath, serve: authenticated(s.createToken),
-			summary: "Make a token, whose text is shown this once", body: shared("NewToken"),
+			summary: "Create a token; only this answer shows its text", body: shared("NewToken"),
 			example: `{"label":"dashboard","permissions":["inventory:read"]}`, status: http.StatusCreated, answer: shared("Token"), quotaFree: true},
 		{id: "revokeToken", method: "DELETE", path: tokensPath + "/{id}", serve: authenticated(s.revokeToken),
 			summary: "Revoke a token"},

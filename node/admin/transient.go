@@ -37,8 +37,8 @@ func checkMode(m *route, r *http.Request) error {
 	return nil
 }
 
-// transient checks new measurements, events and alarms, and stores none. They get the ID of an
-// alarm that was not stored.
+// transient checks new measurements, events and alarms, and stores none. They get the ID
+// backend.NoAlarm.
 type transient struct {
 	backend.Telemetry
 	inventory backend.Backend

@@ -40,7 +40,7 @@ func (s *site) userRoutes() []route {
 		{id: "deleteUser", method: "DELETE", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, s.deleteUser),
 			summary: "Delete a user"},
 		{id: "unlockUser", method: "DELETE", path: "/user/{tenant}/users/{id}/lock", serve: need(access.UserAdmin, s.unlockUser),
-			summary: "Let a user log in again who failed too often"},
+			summary: "Unlock a user after too many failed logins"},
 		{id: "setUserPassword", method: "PUT", path: "/user/{tenant}/users/{id}/password", serve: authenticated(s.setPassword),
 			summary: "Set the password of a user", body: shared("PasswordChange"), example: `{"newPassword":"another word that nobody guesses"}`,
 			answer: shared("User"), quotaFree: true},
@@ -133,7 +133,7 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request) (answer, error)
 	}
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
-	wanted := q.users()
+	wanted := q.userFilter()
 	if q.err != nil {
 		return answer{}, q.err
 	}

@@ -8,10 +8,10 @@ import (
 	"dormouse/node/backend"
 )
 
-// maxFamily bounds the objects below one whose data is asked for together.
-const maxFamily = 1000
+// maxDescendants bounds the managed objects whose data one request may ask for together.
+const maxDescendants = 1000
 
-// descendants are a managed object and all below it by the relations.
+// descendants lists a managed object and all objects below it along the relations, each once.
 func (s *site) descendants(r *http.Request, of ids.Object, relations []platform.Relation) ([]ids.Object, error) {
 	all, seen := []ids.Object{of}, map[ids.Object]bool{of: true}
 	for i := 0; i < len(all); i++ {
@@ -27,8 +27,8 @@ func (s *site) descendants(r *http.Request, of ids.Object, relations []platform.
 						seen[id], all = true, append(all, id)
 					}
 				}
-				if len(all) > maxFamily {
-					return nil, backend.Refuse(backend.ErrUnprocessable, "Below managed object %s are more than %d others: ask for them by themselves.", of, maxFamily)
+				if len(all) > maxDescendants {
+					return nil, backend.Refuse(backend.ErrUnprocessable, "Below managed object %s are more than %d others: ask for them by themselves.", of, maxDescendants)
 				}
 				if page.Cursor = list.Cursor; page.Cursor == "" {
 					break

@@ -26,9 +26,9 @@ var (
 	firmwarePackagesSchema = schemaOf[backend.FirmwarePackages]("FirmwarePackages", nil).member("packages", firmwarePackageSchema)
 	firmwareVersionSchema  = schemaOf[backend.FirmwareVersion]("FirmwareVersion", notes{
 		"versionResource": "The resource that shows this version on a device, if that is not /3/0/3.",
-		"dependency":      "Of a patch: the version that it applies to.",
-		"updates":         "Under way. Not in the list.",
-		"file":            "Where the URL names a file of the inventory. Not in the list.",
+		"dependency":      "The version that a patch applies to.",
+		"updates":         "The number of updates under way. Absent in the list of packages.",
+		"file":            "The file of the inventory that the URL names, if any. Absent in the list of packages.",
 	})
 )
 
@@ -54,9 +54,9 @@ func (s *site) getPackage(_ http.ResponseWriter, r *http.Request) (answer, error
 // countTime bounds the count of updates before a deletion.
 const countTime = 5 * time.Second
 
-// deleteAndWarn deletes an object, and says so where firmware updates use it. The platform's
-// clients expect 204, so the warning is a header. A count that fails does not stop the deletion:
-// the updates keep their bytes in any case.
+// deleteAndWarn deletes a managed object, and warns if firmware updates are using it. The
+// platform's clients expect 204, so the warning is a header. The object is deleted even if counting
+// the updates fails: they keep their bytes in any case.
 func (s *site) deleteAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, c backend.Cascade) error {
 	ctx, cancel := context.WithTimeout(r.Context(), countTime)
 	defer cancel()

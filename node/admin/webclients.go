@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/http"
 	"strconv"
 
@@ -11,8 +10,7 @@ import (
 	"dormouse/node/backend"
 )
 
-// What web clients of the platform ask for before they show anything. There are no
-// applications here, so their list is empty.
+// Paths that the platform's web clients read when they start.
 
 const (
 	loginPath         = "/tenant/loginOptions"
@@ -26,34 +24,29 @@ func (s *site) startRoutes(version string) []route {
 	system := []option{{"system", "version", version}, {"two-factor-authentication", "enabled", "false"},
 		{"device-control", "bulkoperation.creationramp", "0"}, {"device-control", "bulkoperation.maxcreationramp", strconv.Itoa(platform.MaxCreationRamp)}}
 	return inArea("tenant", []route{
-		{id: "listApplications", method: "GET", path: "/application/applicationsByUser/{user}", serve: authenticated(listed("applications", []option{})),
+		{id: "listApplications", method: "GET", path: "/application/applicationsByUser/{user}", serve: authenticated(listAllOptions("applications", []option{})),
 			summary: "List applications: there are none", answer: pageSchema("applications", shared("Application")), area: "application"},
 		{id: "getCurrentApplication", method: "GET", path: "/application/currentApplication", serve: authenticated(currentApplication),
 			summary: "Always 403: only a microservice has a current application", status: http.StatusForbidden, answer: shared("Error"),
 			area: "application"},
 		{id: "getLoginOptions", method: "GET", path: loginPath, serve: public(loginOptions),
 			summary: "List the ways to log in", answer: shared("LoginOptions")},
-		{id: "listSystemOptions", method: "GET", path: systemOptionsPath, serve: authenticated(listed("options", system)),
+		{id: "listSystemOptions", method: "GET", path: systemOptionsPath, serve: authenticated(listAllOptions("options", system)),
 			summary: "List the system options that the platform's clients read when they start", answer: pageSchema("options", shared("Option"))},
-		{id: "getSystemOption", method: "GET", path: systemOptionsPath + "/{category}/{key}", serve: authenticated(oneOption(system)),
+		{id: "getSystemOption", method: "GET", path: systemOptionsPath + "/{category}/{key}", serve: authenticated(getOneOption(system)),
 			summary: "Show a system option", answer: shared("Option")},
 	})
 }
 
-// option is a setting of the platform, always a text.
+// option is a system option of the platform. Its value is always a text.
 type option backend.Option
 
-func shownJSON(v any) (answer, error) {
-	body, err := json.Marshal(v)
-	return answer{status: http.StatusOK, media: platform.MediaPlatform, body: body}, err
-}
-
-// loginOptions says how to log in, for who is not: by a password.
+// loginOptions tells a client that is not logged in that it can log in with a password.
 func loginOptions(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	self := baseOf(r) + loginPath
-	return shownJSON(map[string]any{"self": self, "loginOptions": []map[string]any{{
+	return jsonAnswer(platform.MediaPlatform, map[string]any{"self": self, "loginOptions": []map[string]any{{
 		"id": "basic", "self": self + "/basic", "type": "BASIC", "userManagementSource": "INTERNAL", "visibleOnLoginPage": true,
-	}}})
+	}}}, nil)
 }
 
 // currentApplication refuses, as the platform does for all but the bootstrap user of a microservice.
@@ -61,20 +54,20 @@ func currentApplication(http.ResponseWriter, *http.Request) (answer, error) {
 	return answer{}, backend.Refuse(backend.ErrForbidden, "Only a microservice has a current application, and this server hosts none.")
 }
 
-// listed is a whole list in one page.
-func listed(name string, list []option) handler {
+// listAllOptions returns a handler that answers the whole list as one page, in the member name.
+func listAllOptions(name string, list []option) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		return shownJSON(map[string]any{"self": baseOf(r) + r.URL.RequestURI(), name: list,
-			"statistics": map[string]int{"currentPage": 1, "pageSize": platform.MaxPageSize, "totalPages": 1}})
+		return jsonAnswer(platform.MediaPlatform, map[string]any{"self": baseOf(r) + r.URL.RequestURI(), name: list,
+			"statistics": map[string]int{"currentPage": 1, "pageSize": platform.MaxPageSize, "totalPages": 1}}, nil)
 	}
 }
 
-func oneOption(list []option) handler {
+func getOneOption(list []option) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		category, key := r.PathValue("category"), r.PathValue("key")
 		for _, o := range list {
 			if o.Category == category && o.Key == key {
-				return shownJSON(o)
+				return jsonAnswer(platform.MediaPlatform, o, nil)
 			}
 		}
 		return answer{}, backend.Refuse(backend.ErrNotFound, "There is no option %s/%s.", category, key)

@@ -17,7 +17,8 @@ func (s *site) cancelFirmwareRoutes() []route {
 	})
 }
 
-// cancelFirmware ends the operation whose update is under way, or is the next.
+// cancelFirmware cancels the operation of the device's running firmware update, or else of its next
+// one.
 func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	device, err := objectID(r)
 	if err != nil {

@@ -12,13 +12,13 @@ import (
 // eventRoutes read, store and delete events. Without telemetry, there are only the events in the
 // lives of devices, which can only be read.
 func (s *site) eventRoutes() []route {
-	list, get := s.listReports, s.getReport
+	list, get := s.listReportedEvents, s.getReportedEvent
 	if s.reported == nil {
 		list, get = s.listEvents, s.getEvent
 	}
 	routes := inArea("event", []route{
 		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list),
-			summary: "List what happened to devices and what they reported, the newest first", query: pagingParams + eventParams,
+			summary: "List events, the newest first", query: pagingParams + eventParams,
 			answer: pageSchema("events", shared("Event"))},
 		{id: "createEvent", method: "POST", path: platform.EventsPath, serve: need(access.DataWrite, s.createEvent),
 			summary: "Store an event", body: shared("NewEvent"),
@@ -30,13 +30,14 @@ func (s *site) eventRoutes() []route {
 			summary: "Show an event", answer: shared("Event")},
 		{id: "updateEvent", method: "PUT", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.updateEvent),
 			summary: "Change the text and fragments of an event", body: shared("EventChange"), example: `{"text":"The door was shut"}`,
-			answer: shared("Event"), audit: "event.changed", before: s.getReport},
+			answer: shared("Event"), audit: "event.changed", before: s.getReportedEvent},
 		{id: "deleteEvent", method: "DELETE", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.deleteEvent),
-			summary: "Delete an event", audit: "event.removed", before: s.getReport},
+			summary: "Delete an event", audit: "event.removed", before: s.getReportedEvent},
 	})
 	return slices.DeleteFunc(routes, func(r route) bool { return s.reported == nil && r.method != "GET" })
 }
 
+// eventFilter reads the parameters that choose events. A fault is left in q.
 func (s *site) eventFilter(r *http.Request, q *parameters) backend.ReportFilter {
 	f := q.reportFilter()
 	f.Fragment = q.text("fragmentType")
@@ -45,11 +46,11 @@ func (s *site) eventFilter(r *http.Request, q *parameters) backend.ReportFilter 
 			q.fault("fragmentValue needs a fragmentType")
 		}
 	}
-	s.family(r, q, &f)
+	s.addDescendants(r, q, &f)
 	return f
 }
 
-func (s *site) listReports(_ http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) listReportedEvents(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	f, g := s.eventFilter(r, q), q.paging(platform.DefaultPageSize)
 	if q.err != nil {
@@ -66,7 +67,7 @@ func eventAnswer(r *http.Request, status int, e *platform.Event) answer {
 	return answer{status: status, media: platform.MediaEvent, body: platform.AppendEvent(nil, e, baseOf(r))}
 }
 
-func (s *site) getReport(_ http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) getReportedEvent(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	e, err := s.telemetry(r).ReportedEvent(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
@@ -101,7 +102,7 @@ func (s *site) updateEvent(w http.ResponseWriter, r *http.Request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
-	change, err := platform.ParseEventChange(body, unchanged(platform.AppendEvent(nil, &before, baseOf(r))))
+	change, err := platform.ParseEventChange(body, sameAsShown(platform.AppendEvent(nil, &before, baseOf(r))))
 	if err != nil {
 		return answer{}, err
 	}

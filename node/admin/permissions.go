@@ -44,7 +44,8 @@ func (s *site) connectorChanges(r *http.Request, n platform.NewOperation) (chang
 	return changes, by.Must(access.DeviceAdmin)
 }
 
-// audit writes an entry for a change that was made. A failure is logged, and the change stays.
+// audit writes the entry for a change that was made. If that fails, it logs the failure; the change
+// stays.
 func (s *site) audit(r *http.Request, change access.Record) {
 	if err := s.access.Record(r.Context(), callerOf(r), change); err != nil {
 		s.logger.Error("a change is without its audit entry", "who", callerOf(r).Actor(), "did", change.Activity, "to", change.What, "error", err)
@@ -90,7 +91,7 @@ func (s *site) checkKeys(r *http.Request, id ids.Object, change []byte) error {
 		return err
 	}
 	was := g.Device
-	wanted, _, _ := provision.Draft(change, s.in(r).Rules()) // its faults are told when it is applied
+	wanted, _, _ := provision.Draft(change, s.in(r).Rules()) // ChangeRegistration reports the faults
 	if !wanted.PSKKey.IsZero() || !wanted.BootstrapPSKKey.IsZero() ||
 		differs(wanted.Mode, was.Mode) || differs(wanted.BootstrapMode, was.BootstrapMode) ||
 		differs(wanted.PSKID, was.PSKID) || differs(wanted.BootstrapPSKID, was.BootstrapPSKID) {
@@ -99,7 +100,7 @@ func (s *site) checkKeys(r *http.Request, id ids.Object, change []byte) error {
 	return nil
 }
 
-// differs reports that a field is given, and is not what it was.
+// differs reports whether a field is given, and differs from its present value.
 func differs[T ~string](wanted, was T) bool { return wanted != "" && wanted != was }
 
 // checkFileRemoval refuses to delete the managed object of a file, unless the caller may delete files.

@@ -5,13 +5,12 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 )
 
-// users are those whom the parameters of a list choose, nil for all. Nobody has an owner
-// here, and no device is a user.
-func (p *parameters) users() func(*access.User) bool {
+// userFilter returns the condition that the parameters put on a list of users, or nil if there is
+// none. No user has an owner or is a device here, so those two parameters match nobody.
+func (p *parameters) userFilter() func(*access.User) bool {
 	begins, owner, devices := strings.ToLower(p.text("username")), p.text("owner"), p.bool("onlyDevices")
 	var roles access.Roles
 	groups := p.list("groups")
@@ -31,8 +30,9 @@ func (p *parameters) users() func(*access.User) bool {
 	}
 }
 
-// tenants are those that the parameters of a list choose, nil for all.
-func (p *parameters) tenants() func(*platform.Tenant) bool {
+// tenantFilter returns the condition that the parameters put on a list of tenants, or nil if there
+// is none.
+func (p *parameters) tenantFilter() func(*platform.Tenant) bool {
 	company, domain, parent := p.text("company"), p.text("domain"), p.text("parent")
 	if company == "" && domain == "" && parent == "" {
 		return nil
@@ -40,18 +40,4 @@ func (p *parameters) tenants() func(*platform.Tenant) bool {
 	return func(t *platform.Tenant) bool {
 		return (company == "" || t.Company == company) && (domain == "" || strings.EqualFold(t.Domain, domain)) && (parent == "" || strings.EqualFold(t.Parent, parent))
 	}
-}
-
-// objectOf is the managed object that an audit entry is about, "" for none: it is told by
-// its address.
-func objectOf(what string) string {
-	for _, at := range []string{platform.ObjectsPath, platform.BinariesPath, platform.GlobalIDsPath, platform.RegistrationsPath, platform.DevicesPath} {
-		if rest, below := strings.CutPrefix(what, at+"/"); below {
-			id, _, _ := strings.Cut(rest, "/")
-			if _, err := ids.ParseObject(id); err == nil {
-				return id
-			}
-		}
-	}
-	return ""
 }

@@ -20,18 +20,18 @@ import (
 	"dormouse/node/backend"
 )
 
-// maxTried bounds the devices whose values are tried at once: each is read.
-const maxTried = 10
+// maxTrialDevices bounds the devices of one trial, because all last values of each are read.
+const maxTrialDevices = 10
 
-// trial asks what values would become.
-type trial struct {
-	Mapping json.RawMessage `json:"mapping"` // none: the one in force
-	Value   *string         `json:"value"`   // as somebody would write it to a device
-	Devices []string        `json:"devices"` // whose last values are tried, too
+// trialRequest asks what a mapping would make of some values.
+type trialRequest struct {
+	Mapping json.RawMessage `json:"mapping"` // if absent, the mapping in force
+	Value   *string         `json:"value"`   // as in a write command
+	Devices []string        `json:"devices"` // IDs of devices whose last values are tried too
 }
 
-// tried is a value with what it would become.
-type tried struct {
+// trialResult is one value, with what the mapping would make of it.
+type trialResult struct {
 	Source  string            `json:"source,omitempty"`
 	Path    string            `json:"path,omitempty"`
 	Value   json.RawMessage   `json:"value"`
@@ -40,13 +40,14 @@ type tried struct {
 	Becomes []json.RawMessage `json:"becomes"`
 }
 
-// tryMapping says what values would become by a mapping that need not be stored. It changes nothing.
+// tryMapping shows what a mapping would make of a given value, and of the last values of devices.
+// It stores nothing.
 func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error) {
 	object, v, err := objectVersion(r)
 	if err != nil {
 		return answer{}, err
 	}
-	id, err := numbered(r, "resourceId", "a resource")
+	id, err := pathID(r, "resourceId", "a resource")
 	if err != nil {
 		return answer{}, err
 	}
@@ -54,41 +55,41 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	var asked trial
-	if err := json.Unmarshal(body, &asked); err != nil || len(asked.Devices) > maxTried {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The body is {"mapping":{…},"value":"21.5","devices":["ID"]} with at most %d devices.`, maxTried)
+	var asked trialRequest
+	if err := json.Unmarshal(body, &asked); err != nil || len(asked.Devices) > maxTrialDevices {
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The body is {"mapping":{…},"value":"21.5","devices":["ID"]} with at most %d devices.`, maxTrialDevices)
 	}
 	p, err := s.protocols.Protocol(callerOf(r).Tenant, object, v)
 	if err != nil {
 		return answer{}, err
 	}
-	t := trying{object: p.Object, resource: p.Resource(id), now: time.Now()}
+	t := mappingTrial{object: p.Object, resource: p.Resource(id), now: time.Now()}
 	if t.resource == nil {
 		return answer{}, backend.Refuse(backend.ErrNotFound, "Object %d version %s has no resource %d.", object, p.Object.Version, id)
 	}
-	if t.mapping, err = mappingOf(asked.Mapping, t.resource); err != nil {
-		return faultyMapping(err)
+	if t.mapping, err = parseTrialMapping(asked.Mapping, t.resource); err != nil {
+		return refuseMapping(err)
 	}
-	values := []tried{}
+	values := []trialResult{}
 	if asked.Value != nil {
-		values = append(values, t.typed(*asked.Value))
+		values = append(values, t.tryText(*asked.Value))
 	}
 	if len(asked.Devices) > 0 && !callerOf(r).Permissions.Has(access.DataRead) {
 		return answer{}, backend.Refuse(backend.ErrForbidden, "The values of devices need the permission %s.", access.DataRead)
 	}
 	for _, device := range asked.Devices {
-		some, err := s.lastTried(r, &t, device)
+		some, err := s.tryLastValues(r, &t, device)
 		if err != nil {
 			return answer{}, err
 		}
 		values = append(values, some...)
 	}
-	body, err = json.Marshal(map[string]any{"values": values})
-	return answer{status: http.StatusOK, body: body}, err
+	return jsonAnswer("", map[string]any{"values": values}, nil)
 }
 
-// mappingOf reads a mapping as it is stored; without one it is that in force.
-func mappingOf(raw json.RawMessage, r *protocol.Resource) (m protocol.Mapping, err error) {
+// parseTrialMapping parses the mapping of a trial. If there is none, it returns the mapping in
+// force.
+func parseTrialMapping(raw json.RawMessage, r *protocol.Resource) (m protocol.Mapping, err error) {
 	if len(raw) == 0 || string(raw) == "null" {
 		if r.Mapping != nil {
 			m = *r.Mapping
@@ -98,8 +99,8 @@ func mappingOf(raw json.RawMessage, r *protocol.Resource) (m protocol.Mapping, e
 	return protocol.ParseMapping(raw, r.Resource)
 }
 
-// faultyMapping is the refusal of a mapping with its faults one by one, as the member "faults".
-func faultyMapping(err error) (answer, error) {
+// refuseMapping refuses a mapping, and lists its faults in the member "faults".
+func refuseMapping(err error) (answer, error) {
 	faults, is := errors.AsType[protocol.Faults](err)
 	if !is {
 		return answer{}, err
@@ -112,11 +113,11 @@ func faultyMapping(err error) (answer, error) {
 	for i, f := range faults {
 		list[i] = fault(f)
 	}
-	return refusedWith(backend.Refuse(backend.ErrUnprocessable, "%s", strings.TrimPrefix(faults.Error(), "protocol: ")), list)
+	return refuseWithFaults(backend.Refuse(backend.ErrUnprocessable, "%s", strings.TrimPrefix(faults.Error(), "protocol: ")), list)
 }
 
-// refusedWith is a refusal that lists what is wrong.
-func refusedWith(err error, faults any) (answer, error) {
+// refuseWithFaults answers the refusal err, with faults as the member "faults".
+func refuseWithFaults(err error, faults any) (answer, error) {
 	list, failed := json.Marshal(faults)
 	if failed != nil {
 		return answer{}, err
@@ -127,8 +128,8 @@ func refusedWith(err error, faults any) (answer, error) {
 	return answer{status: v.Status, media: "error", body: body}, nil
 }
 
-// lastTried tries the last values that a device has of the resource.
-func (s *site) lastTried(r *http.Request, t *trying, device string) (out []tried, err error) {
+// tryLastValues applies the mapping to a device's last values of the resource, in all instances.
+func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (out []trialResult, err error) {
 	id, err := ids.ParseObject(device)
 	if err != nil {
 		return nil, backend.Refuse(backend.ErrNotFound, "There is no device with ID %.40q.", device)
@@ -145,7 +146,7 @@ func (s *site) lastTried(r *http.Request, t *trying, device string) (out []tried
 		}
 		return lwm2m.Value{}, false
 	}
-	var first lwm2m.Path // the lowest instance stands for the one that reported first
+	var first lwm2m.Path // the lowest instance is taken for the one that reported first
 	for i := range all.Items {
 		v := &all.Items[i]
 		if v.Path.Len() < 3 || v.Path.Object() != t.object.ID || v.Path.Resource() != t.resource.ID {
@@ -153,51 +154,52 @@ func (s *site) lastTried(r *http.Request, t *trying, device string) (out []tried
 		}
 		value, err := v.Value.As(t.resource.Type)
 		if err != nil {
-			value = v.Value // it came under another definition
+			value = v.Value // it was reported under another definition
 		}
 		if len(out) == 0 {
 			first = v.Path
 		}
-		one := t.value(lwm2m.Node{Path: v.Path, Value: value}, first, last)
+		one := t.tryValue(lwm2m.Node{Path: v.Path, Value: value}, first, last)
 		one.Source, one.Path, one.Time = device, v.Path.String(), &v.Time
 		out = append(out, one)
 	}
 	return out, nil
 }
 
-// trying is one mapping that is tried.
-type trying struct {
+// mappingTrial applies one mapping to values, without storing anything.
+type mappingTrial struct {
 	object   *model.Object
 	resource *protocol.Resource
 	mapping  protocol.Mapping
 	now      time.Time
 }
 
-// typed tries what somebody would write; it may be refused, as the command would be.
-func (t *trying) typed(text string) tried {
+// tryText applies the mapping to a value as a write command has it. If the command would be
+// refused, Refused says why.
+func (t *mappingTrial) tryText(text string) trialResult {
 	v, err := command.ParseValue(t.resource.Type, text)
 	if err != nil {
-		said, _ := json.Marshal(text) // a text
-		return tried{Value: said, Refused: strings.TrimPrefix(err.Error(), "command: "), Becomes: []json.RawMessage{}}
+		said, _ := json.Marshal(text) // encoding a string cannot fail
+		return trialResult{Value: said, Refused: strings.TrimPrefix(err.Error(), "command: "), Becomes: []json.RawMessage{}}
 	}
 	p := lwm2m.NewPath(t.object.ID, 0, t.resource.ID)
-	one := t.value(lwm2m.Node{Path: p, Value: v}, p, nil)
+	one := t.tryValue(lwm2m.Node{Path: p, Value: v}, p, nil)
 	if err := t.mapping.Validation.Check(v, nil); err != nil {
 		one.Refused = err.Error()
 	}
 	return one
 }
 
-func (t *trying) value(n lwm2m.Node, first lwm2m.Path, last rule.Last) tried {
-	return tried{Value: platform.AppendValue(nil, n.Value), Becomes: becoming(mapping.TryBeside(t.now, t.object, t.mapping, n, first, last))}
+func (t *mappingTrial) tryValue(n lwm2m.Node, first lwm2m.Path, last rule.Last) trialResult {
+	return trialResult{Value: platform.AppendValue(nil, n.Value), Becomes: describeResult(mapping.TryBeside(t.now, t.object, t.mapping, n, first, last))}
 }
 
-// becoming lists what a value becomes, each with its kind.
-func becoming(r *mapping.Result) []json.RawMessage {
+// describeResult lists what a value becomes, as JSON objects with the member "kind".
+func describeResult(r *mapping.Result) []json.RawMessage {
 	list := []json.RawMessage{}
 	add := func(kind string, of any) {
 		b, err := json.Marshal(of)
-		if err == nil { // texts and numbers
+		if err == nil { // always, for strings and numbers
 			list = append(list, append([]byte(`{"kind":"`+kind+`",`), b[1:]...))
 		}
 	}

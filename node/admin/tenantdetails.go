@@ -7,8 +7,8 @@ import (
 	"dormouse/codec/platform"
 )
 
-// details are what is kept of a tenant for its administrators, and means nothing to a server.
-type details struct {
+// tenantDetails are stored with a tenant for its administrators. The server does not act on them.
+type tenantDetails struct {
 	Domain       string          `json:"domain,omitempty"`
 	AdminName    string          `json:"adminName,omitempty"`
 	AdminEmail   string          `json:"adminEmail,omitempty"`
@@ -17,15 +17,16 @@ type details struct {
 	Custom       json.RawMessage `json:"customProperties,omitempty"` // without the quotas
 }
 
-func detailsOf(t *access.Tenant) (d details) {
+func detailsOf(t *access.Tenant) (d tenantDetails) {
 	if t.Details != "" {
-		_ = json.Unmarshal([]byte(t.Details), &d) // what cannot be read is not shown
+		_ = json.Unmarshal([]byte(t.Details), &d) // unreadable details are left out
 	}
 	return d
 }
 
-// with is what is kept after a change.
-func (d details) with(c *platform.TenantChange) (details, error) {
+// withChange returns the details after a change. Quotas are left out of customProperties, because
+// the tenant's record has its own field for them.
+func (d tenantDetails) withChange(c *platform.TenantChange) (tenantDetails, error) {
 	for _, m := range []struct {
 		to   *string
 		said *string
@@ -48,8 +49,8 @@ func (d details) with(c *platform.TenantChange) (details, error) {
 	return d, nil
 }
 
-// own is how it is stored, "" for nothing.
-func (d details) own() (access.Own, error) {
+// encode returns the details as they are stored, or "" if there are none.
+func (d tenantDetails) encode() (access.Own, error) {
 	b, err := json.Marshal(d)
 	if err != nil || string(b) == "{}" {
 		return "", err
@@ -57,14 +58,15 @@ func (d details) own() (access.Own, error) {
 	return access.Own(b), nil
 }
 
-// firstUser is what the first user's own record says as well: a cluster that cannot keep
-// details yet does without them.
-func (d details) firstUser() bool {
+// describesOnlyFirstUser reports whether the details hold only the name and email of the first
+// user. That user's record has them too, so a cluster whose format level cannot store details may
+// drop them.
+func (d tenantDetails) describesOnlyFirstUser() bool {
 	return d.Domain == "" && d.ContactName == "" && d.ContactPhone == "" && d.Custom == nil
 }
 
-// show puts it into what is shown of the tenant.
-func (d details) show(t *platform.Tenant) {
+// addTo adds the details to a tenant as the API shows it.
+func (d tenantDetails) addTo(t *platform.Tenant) {
 	if d.Domain != "" {
 		t.Domain = d.Domain
 	}

@@ -17,15 +17,15 @@ func (s *site) eventFileRoutes() []route {
 	file := tree{"*/*": tree{}, "multipart/form-data": uploadForm}
 	return inArea("event", []route{
 		{id: "getEventFile", method: "GET", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataRead, s.getEventFile),
-			summary: "Load the file of an event, or a range of it", text: "*/*", anyAccept: true, limit: fileTransfer},
+			summary: "Download the file of an event, or a range of it", text: "*/*", anyAccept: true, limit: fileTransfer},
 		{id: "createEventFile", method: "POST", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(false)),
-			summary: "Give an event a file", form: file, status: http.StatusCreated, answer: shared("EventFile"), audit: "eventFile.created",
+			summary: "Attach a file to an event", form: file, status: http.StatusCreated, answer: shared("EventFile"), audit: "eventFile.created",
 			limit: fileTransfer},
 		{id: "replaceEventFile", method: "PUT", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(true)),
-			summary: "Give an event another file", form: file, status: http.StatusCreated, answer: shared("EventFile"),
-			audit: "eventFile.changed", before: s.getReport, limit: fileTransfer},
+			summary: "Replace the file of an event", form: file, status: http.StatusCreated, answer: shared("EventFile"),
+			audit: "eventFile.changed", before: s.getReportedEvent, limit: fileTransfer},
 		{id: "deleteEventFile", method: "DELETE", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.deleteEventFile),
-			summary: "Delete the file of an event", audit: "eventFile.removed", before: s.getReport, limit: fileTransfer},
+			summary: "Delete the file of an event", audit: "eventFile.removed", before: s.getReportedEvent, limit: fileTransfer},
 	})
 }
 
@@ -34,7 +34,7 @@ func (s *site) getEventFile(_ http.ResponseWriter, r *http.Request) (answer, err
 	return answer{file: &b}, err
 }
 
-// storeEventFile takes the body as it is, or a form like that of binaries.
+// storeEventFile returns the handler that stores the file of an event.
 func (s *site) storeEventFile(replace bool) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		u, err := s.telemetry(r).NewEventFile(r.Context(), r.PathValue("id"), replace)
@@ -55,6 +55,8 @@ func (s *site) storeEventFile(replace bool) handler {
 	}
 }
 
+// readEventFile copies the file of a request to u, and returns its name and media type. The file is
+// the whole body, or a part of a form as in createBinary.
 func readEventFile(r *http.Request, u backend.EventFile) (name, media string, err error) {
 	media = r.Header.Get("Content-Type")
 	if kind, _, _ := mime.ParseMediaType(media); kind != "multipart/form-data" {

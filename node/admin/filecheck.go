@@ -13,26 +13,26 @@ import (
 	"dormouse/node/backend"
 )
 
-// checkedLines is how many lines of a file a dry run looks at.
-const checkedLines = 20
+// maxCheckedLines is how many lines of a file a dry run reads.
+const maxCheckedLines = 20
 
-// checkedFile is what the first lines of a file are taken for.
-type checkedFile struct {
-	Columns []string      `json:"columns,omitempty"`
-	Unknown []string      `json:"unknownColumns,omitempty"`
-	Lines   int           `json:"lines"`
-	Faults  []faultOfLine `json:"faults"`
+// fileCheck is the answer to a dry run of an import.
+type fileCheck struct {
+	Columns []string    `json:"columns,omitempty"`
+	Unknown []string    `json:"unknownColumns,omitempty"`
+	Lines   int         `json:"lines"`
+	Faults  []lineFault `json:"faults"`
 }
 
-type faultOfLine struct {
+type lineFault struct {
 	Line     int    `json:"line"`
 	Endpoint string `json:"endpointId,omitempty"`
 	Column   string `json:"column,omitempty"`
 	Reason   string `json:"reason"`
 }
 
-// checkFile reads the beginning of a file and registers nothing. Which names are taken it does
-// not say.
+// checkFile is the dry run of an import: it lists the faults of the first lines, and registers
+// nothing. It does not check whether names are taken.
 func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (answer, error) {
 	form, rules := u.Form, s.in(r).Rules()
 	var lines interface {
@@ -50,8 +50,8 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 			lines, err = securitystore.Wakaama(whole, rules)
 		}
 	}
-	c := checkedFile{Faults: []faultOfLine{}}
-	for err == nil && c.Lines < checkedLines {
+	c := fileCheck{Faults: []lineFault{}}
+	for err == nil && c.Lines < maxCheckedLines {
 		var line provision.Line
 		if line, err = lines.Next(); err != nil {
 			break
@@ -62,7 +62,7 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 			if column == "" {
 				column = f.Name
 			}
-			c.Faults = append(c.Faults, faultOfLine{line.Number, line.Device.Endpoint, column, f.Reason})
+			c.Faults = append(c.Faults, lineFault{line.Number, line.Device.Endpoint, column, f.Reason})
 		}
 	}
 	if err != nil && err != io.EOF {
@@ -75,7 +75,8 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 	return answer{status: http.StatusOK, media: mediaRegistration, body: body, signed: true}, err
 }
 
-// refuseFile says what is wrong with a file as a whole.
+// refuseFile turns an error about a file as a whole into a refusal. It returns other errors as they
+// are.
 func refuseFile(err error) error {
 	if !errors.Is(err, provision.ErrHeader) && !errors.Is(err, provision.ErrTooLarge) && !errors.Is(err, securitystore.ErrFile) {
 		return err

@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// jsonAnswer encodes v as an answer with status 200, unless err is set. media is the name of the
+// platform's media type for it.
+func jsonAnswer(media string, v any, err error) (answer, error) {
+	if err != nil {
+		return answer{}, err
+	}
+	body, err := json.Marshal(v)
+	return answer{status: http.StatusOK, media: media, body: body}, err
+}
+
+// appendJSON appends an item of a page, for pageOf. encoding/json must be able to encode any T.
+func appendJSON[T any](dst []byte, v *T, _ string) []byte {
+	text, err := json.Marshal(v)
+	if err != nil {
+		panic("admin: " + err.Error())
+	}
+	return append(dst, text...)
+}
+
+// readJSON decodes a body that is a JSON object into a struct, and also returns its members. It
+// ignores unknown members.
+func readJSON(w http.ResponseWriter, r *http.Request, to any) (platform.Fragments, error) {
+	body, err := readBody(w, r)
+	if err != nil {
+		return nil, err
+	}
+	members, err := platform.ParseFragments(body)
+	if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(members.Append(nil), to); err != nil {
+		if wrong, ok := err.(*json.UnmarshalTypeError); ok {
+			return nil, backend.Refuse(backend.ErrUnprocessable, "%s: a %s does not belong there.", wrong.Field, wrong.Value)
+		}
+		return nil, fmt.Errorf("%w: %v", platform.ErrShape, err)
+	}
+	return members, nil
+}
+
+// readStrictJSON decodes a JSON body into a struct, and refuses unknown members. The refusal shows
+// the example.
+func readStrictJSON(w http.ResponseWriter, r *http.Request, example string, into any) error {
+	body, err := readBody(w, r)
+	if err != nil {
+		return err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(into); err != nil {
+		return backend.Refuse(backend.ErrUnprocessable, "The body is not like %s: %v.", example, err)
+	}
+	return nil
+}

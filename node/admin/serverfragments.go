@@ -1,0 +1,25 @@
+package admin
+
+import (
+	"net/http"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+)
+
+// checkServerFragments refuses a body that would change a fragment that the server maintains,
+// because that change would be lost. id is 0 for a new object. A body with the member self passes:
+// it was read from the API, and its fragments may just be outdated.
+func (s *site) checkServerFragments(r *http.Request, id ids.Object, body []byte) error {
+	f, err := platform.ParseFragments(body)
+	if err != nil || f.Get("self") != nil || !f.HasServers() {
+		return err
+	}
+	var m platform.ManagedObject
+	if id != 0 {
+		if m, err = s.in(r).Object(r.Context(), id); err != nil {
+			return err
+		}
+	}
+	return f.KeptBy(&m)
+}
