@@ -15,7 +15,7 @@ import (
 	"dormouse/node/retention"
 )
 
-// signed are the methods without an entry in the audit, with who knows their author else.
+// signed are the routes that write no audit entry, each with the reason.
 var signed = map[string]string{
 	"POST /devicecontrol/operations":                   "the operation names its creator",
 	"POST /service/lwm2m-agent/devices/{id}/bootstrap": "likewise",
@@ -34,8 +34,8 @@ var signed = map[string]string{
 	"POST /service/lwm2m-agent/commands":      "it changes nothing",
 }
 
-// TestEveryChangeHasAnAuthor sends what the OpenAPI document shows to each method that changes
-// something: the newest entry of the audit is about it then, and names who asked.
+// TestEveryChangeHasAnAuthor sends what the OpenAPI document shows to each route that changes
+// something. The audit must then have a new entry that names the caller.
 func TestEveryChangeHasAnAuthor(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Retention: retention.New(nil)}
 	options.Profiles = profiles.New(nil)
@@ -49,7 +49,7 @@ func TestEveryChangeHasAnAuthor(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, fill := inhabited(t, name)
 			if strings.HasSuffix(name, "/groups/{group}/users") {
-				fill["group"] = "2" // one that she is not in yet
+				fill["group"] = "2" // the user is not in this group yet
 			}
 			before := len(entries(w))
 			d := documented{T: t, name: name, method: route.Method, pattern: route.Pattern, world: w, fill: fill}
@@ -70,18 +70,18 @@ func TestEveryChangeHasAnAuthor(t *testing.T) {
 	}
 }
 
-// entries are those of the audit, the newest first.
+// entries lists the audit, the newest entry first.
 func entries(w *world) (list []string) {
 	over, cancel := context.WithCancel(context.Background())
 	cancel()
-	w.people.Keep(over) // writes what waits
+	w.people.Keep(over) // writes the queued entries
 	for _, e := range w.page(platform.AuditPath+"?pageSize=2000", platform.AuditRecordsList).Items {
 		list = append(list, string(e))
 	}
 	return list
 }
 
-// TestEntriesNameWhatChanged: and nothing else.
+// An audit entry names the members that changed, and no others.
 func TestEntriesNameWhatChanged(t *testing.T) {
 	w, fill := inhabited(t, "")
 	at := platform.ObjectsPath + "/" + fill["id"]

@@ -26,6 +26,7 @@ func BulkOperationRoutes(of func(tenant string) backend.BulkOperations) RouteSet
 	return RouteSet{bulkOperations(of).routes}
 }
 
+// routes declares all routes of the feature.
 func (b bulkOperations) routes(*site) []route {
 	return inArea("devicecontrol", []route{
 		{id: "listBulkOperations", method: "GET", path: platform.BulkOperationsPath, serve: need(access.OperationRead, b.list),
@@ -115,6 +116,7 @@ func (b bulkOperations) list(_ http.ResponseWriter, r *http.Request) (answer, er
 	return pageOf(r, platform.BulkOperationsList, mediaBulkOperations, g, list, appendBulkOperation), err
 }
 
+// create starts a bulk operation. With an Idempotency-Key, a repeated request starts no second one.
 func (b bulkOperations) create(w http.ResponseWriter, r *http.Request) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {

@@ -51,6 +51,7 @@ var (
 	comparedInstanceSchema = schemaOf[compare.Instance]("ComparedInstance", nil).member("properties", comparedPropertySchema)
 )
 
+// compareDevice compares the last values of a device with those of a reference. It asks no device.
 func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	q.only("with", "withReadOnly")

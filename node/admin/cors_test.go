@@ -10,8 +10,8 @@ import (
 	"dormouse/node/admin"
 )
 
-// A node on loopback shares with pages of this machine, any other with all pages, and neither
-// ever allows credentials.
+// A node on loopback allows pages of this machine, and any other node allows all pages. Neither
+// allows credentials.
 func TestSharing(t *testing.T) {
 	const objects = "/inventory/managedObjects"
 	asks := []string{"Access-Control-Request-Method: POST", "Access-Control-Request-Headers: authorization,content-type"}
@@ -51,7 +51,7 @@ func TestSharing(t *testing.T) {
 	}
 }
 
-// Who waits for a login is not asked for one before a page may log in.
+// A preflight needs no login, because a browser sends none with it.
 func TestPreflightOfStrangers(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) { o.Access, o.AnyHost = nil, true })
 	w.want(204, "OPTIONS", "/inventory/managedObjects", "", "Origin: https://app.example", "Access-Control-Request-Method: GET")

@@ -47,7 +47,7 @@ func (s *site) decoderRoutes() []route {
 
 var (
 	decoderSchema = schemaOf[backend.Decoder]("Decoder", notes{
-		"timeout":          "seconds",
+		"timeout":          "Seconds.",
 		"signed":           "Requests are signed with a secret, which is not shown.",
 		"hasAuthorization": "Requests have an Authorization header, which is not shown.",
 		"inherited":        "It is a decoder of the tenant management.",

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/platform"
 )
 
-// TestMessagesAreExported by who may, and the audit knows of it.
+// Exporting messages needs its own permission, and leaves an audit entry.
 func TestMessagesAreExported(t *testing.T) {
 	w, fill := inhabited(t, "")
 	file := platform.DevicesPath + "/" + fill["id"] + "/messages.pcapng"

@@ -72,6 +72,8 @@ type overview struct {
 	upkeep backend.Upkeep
 }
 
+// get answers the overview, and marks the problems that were put aside. It leaves out the counts
+// of operations if the caller may not read operations.
 func (o overview) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	all, err := o.in(r).Overview(r.Context())
 	if err != nil {

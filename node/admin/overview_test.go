@@ -9,7 +9,7 @@ import (
 	"dormouse/node/backend"
 )
 
-// untouched is the upkeep of a tenant that has decided nothing.
+// untouched is the backend.Upkeep of a tenant that has changed none of its settings.
 type untouched struct{}
 
 func (untouched) Asides(*access.Principal) (func(string) *backend.Aside, error) {
@@ -31,7 +31,7 @@ func (calm) Status(context.Context, string) (backend.NodeStatus, error) {
 	return backend.NodeStatus{Name: "n1", Warnings: []backend.Note{{Text: "slow"}}}, nil
 }
 
-// A slip in a request that concerns a whole fleet is named, and not read as something else.
+// A typo in a request that concerns a whole fleet is refused, not guessed at.
 func TestSlipsInFleetRequests(t *testing.T) {
 	w, _ := inhabited(t, "")
 	for _, c := range []struct{ method, path, body, says string }{

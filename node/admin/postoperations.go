@@ -39,6 +39,7 @@ func (s *site) getPostOperations(_ http.ResponseWriter, r *http.Request) (answer
 	return jsonAnswer("", postOperationsBody{Text: &text}, nil)
 }
 
+// putPostOperations stores the commands. A dry run only lists their faults.
 func (s *site) putPostOperations(w http.ResponseWriter, r *http.Request) (answer, error) {
 	if s.postOperations == nil {
 		return answer{}, backend.ErrNotFound

@@ -10,7 +10,7 @@ import (
 	"dormouse/node/backend"
 )
 
-// commands takes all but what has the word wrong.
+// commands stores post-operations. It refuses a text that contains the word "wrong".
 type commands struct{ text string }
 
 func (c *commands) PostOperations(*access.Principal) (string, error) { return c.text, nil }

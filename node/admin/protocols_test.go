@@ -52,8 +52,8 @@ func TestUploadOfProtocols(t *testing.T) {
 	w.want(204, "DELETE", path+"/40000?version=1.0", "")
 }
 
-// TestTrial: what values would become is shown for a mapping that nobody stored, and a file
-// with faults says each with its place.
+// A trial shows what a mapping that is not stored would make of values. The refusal of a faulty
+// file lists each fault with its place.
 func TestTrial(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) { o.Protocols = protocolstest.New() })
 	const path = backend.ProtocolsPath

@@ -16,7 +16,7 @@ const whenFull = "full"
 
 const noRoom = "There is no room."
 
-// storage is a quota that has any room, or none.
+// storage is a quota that has unlimited room, or none if full is set.
 type storage struct{ full bool }
 
 func (s *storage) Limited(string) bool               { return true }

@@ -37,6 +37,7 @@ func (s *site) retentionRoutes() []route {
 	})
 }
 
+// listRetention answers a page of the rules, each with a warning if it has no effect.
 func (s *site) listRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	g, err := pagingOf(r)
 	if err != nil {

@@ -171,11 +171,14 @@ func describeFields(t reflect.Type, members tree) []string {
 	required := []string{}
 	for f := range t.Fields() {
 		name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if f.Anonymous && name == "" {
+		switch embedded := f.Anonymous && name == ""; {
+		case embedded && f.Type.Kind() == reflect.Pointer: // if it is nil, its members are absent
+			describeFields(f.Type.Elem(), members)
+			continue
+		case embedded:
 			required = append(required, describeFields(f.Type, members)...)
 			continue
-		}
-		if !f.IsExported() || name == "-" {
+		case !f.IsExported() || name == "-":
 			continue
 		}
 		name = cmp.Or(name, f.Name)

@@ -7,7 +7,7 @@ import (
 	"dormouse/node/admin"
 )
 
-// A web client finds out how to log in before it has, and the rest when it did.
+// A web client reads the login options without a login, and the other options with one.
 func TestStartOfWebClients(t *testing.T) {
 	w := newWorld(t, func(o *admin.Options) { o.Access = nil })
 	if r := w.want(200, "GET", "/tenant/loginOptions?tenantId=acme", ""); !strings.Contains(r.body, `"type":"BASIC"`) {
