@@ -171,6 +171,8 @@ var homes = []home{
 	{module: "github.com/xuri/excelize/v2", home: []string{"node/table"}},
 	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/oidc"}},
 	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/oidc"}},
+	{module: "github.com/spf13/cobra", home: []string{"node/internal/cmdtree"}},
+	{module: "github.com/spf13/pflag", home: []string{"node/internal/cmdtree"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},

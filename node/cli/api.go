@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,6 +18,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/cmdtree"
 )
 
 // APIVariable names the variable that says where the API is, and DefaultAPI is
@@ -39,18 +39,6 @@ const (
 	CAVariable       = "DORMOUSE_CA"
 )
 
-// apiUsage is what the usage of every command that asks a node ends with.
-const apiUsage = `  --api URL   where the API of a node is (DORMOUSE_API; ` + DefaultAPI + `)
-  --user NAME who asks, as tenant/name (DORMOUSE_USER; ` + DefaultUser + `); the
-              password is in DORMOUSE_PASSWORD, or a token in DORMOUSE_TOKEN;
-              with neither, a terminal asks for the password.
-              DORMOUSE_CA is a file with the certificate of a node that signs
-              its own: http.crt in its data directory
-`
-
-// LoginUsage is that text, for the manual page, which has it once.
-const LoginUsage = apiUsage
-
 // timeout bounds one request, the answer included. The node gives up before.
 const timeout = time.Minute
 
@@ -66,11 +54,24 @@ type api struct {
 	accept   string // the Accept header, "" for none
 }
 
-// apiFlags adds the flags that say which API is asked, and by whom; open is called when
-// they are parsed.
-func (s System) apiFlags(flags *flag.FlagSet) (open func() (*api, error)) {
-	address, user := flags.String("api", "", ""), flags.String("user", "", "")
-	return func() (*api, error) { return s.newAPI(*address, *user) }
+// withLoginFlags adds the flags that name the node and the user to a command's own, which may be nil.
+func (p *people) withLoginFlags(own func(*flagSet)) func(*flagSet) {
+	return func(f *flagSet) {
+		if own != nil {
+			own(f)
+		}
+		f.StringVar(&p.apiURL, "api", "", "the `URL` of a node's API; by default "+APIVariable+", or else "+DefaultAPI+". "+
+			"To trust a private certificate, set "+CAVariable+" to its CA's file, or to a copy of the node's http.crt")
+		f.StringVar(&p.login, "user", "", "log in as `TENANT/NAME`; by default "+UserVariable+", or else "+DefaultUser+". "+
+			"The password comes from "+PasswordVariable+", or a terminal asks for it. Without this flag, a token in "+TokenVariable+" replaces both")
+		cmdtree.MarkCommon(f, "api", "user")
+	}
+}
+
+// openAPI sets p.api by the flags of the login. It sends no request.
+func (p *people) openAPI() (err error) {
+	p.api, err = p.newAPI(p.apiURL, p.login)
+	return err
 }
 
 func first(list ...string) string {

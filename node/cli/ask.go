@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -11,33 +10,9 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"dormouse/node/internal/cmdtree"
 )
-
-const askUsage = `Usage:
-  dormouse ask DEVICE COMMAND...
-  dormouse ask --group GROUP COMMAND...
-
-Has a device carry out a command, waits for the answer and prints it:
-
-  dormouse ask meter-1 'read /3/0/9'
-  dormouse ask meter-1 'write /3/0/14 "+01:00"' 'read /3/0/14'
-  dormouse ask meter-1 - < commands.txt
-
-DEVICE is the name of an endpoint, or an ID. Several commands in quotes are one operation,
-with an answer for each; a single command needs no quotes that the shell does not want. A
-dash reads them from the standard input, a line each. docs/api.md has the commands.
-
-A device that sleeps is not waited for, unless --timeout says so: the operation stays, and
-is delivered when the device comes. dormouse operations shows what became of it.
-
-  --group G       all devices of a group and of the groups in it, by name, path or ID
-  --timeout DUR   how long to wait, such as 30s or 2h; 10m for a device that is awake
-  --no-wait       print the ID of the operation, and wait for nothing
-  --json          the operations as the API tells them, a line each
-` + apiUsage + `
-The status is 0 when all was answered, 1 when something failed, 2 when the command line
-says nothing that could be done, 3 when an operation has not ended yet, and 130 after Ctrl-C.
-`
 
 // askTimeout is how long an answer is waited for where nobody says.
 const askTimeout = 10 * time.Minute
@@ -53,44 +28,44 @@ type asking struct {
 	signalled    context.Context // done by Ctrl-C
 }
 
-// Ask runs `dormouse ask` with the arguments behind it.
-func Ask(args []string, system System) int {
-	a := asking{busy: make(chan struct{}, askAtOnce)}
-	do := func(p *people) error { a.people = p; return a.ask() }
-	verbs := map[string]verb{"ask": {1, 1 << 16, "a device, and a command such as 'read /3/0/9'", do}}
-	err := system.run("ask", append([]string{"ask"}, hideWords(args)...), verbs, func(_ *people, flags *flag.FlagSet) {
-		flags.StringVar(&a.group, "group", "", "")
-		flags.BoolVar(&a.json, "json", false, "")
-		flags.BoolVar(&a.noWait, "no-wait", false, "")
-		flags.Func("timeout", "", func(text string) (err error) {
-			if a.timeout, err = time.ParseDuration(text); err == nil && a.timeout <= 0 {
-				err = errors.New("it must be more than 0")
-			}
-			return err
-		})
-	})
-	return system.status("ask", askUsage, err)
+func init() { register(declareAsk) }
+
+func declareAsk(p *people) command {
+	a := &asking{people: p, busy: make(chan struct{}, askAtOnce)}
+	return command{
+		Use: "ask [DEVICE] COMMAND...", Short: "send a command to a device, and print the answer", Topic: cmdtree.Operations,
+		Long: `DEVICE is an endpoint name or an ID; leave it out with --group. docs/commands.md lists the commands.
+
+  dormouse ask meter-1 read /3/0/9
+  dormouse ask meter-1 'write /3/0/14 "+01:00"' 'read /3/0/14'
+  dormouse ask meter-1 - < commands.txt
+
+Several quoted commands form one operation, with an answer for each. A dash reads them from standard input, one per line.
+If the device sleeps, ask waits only with --timeout. The operation stays queued either way, and dormouse operations shows its result.
+
+The exit status is 0 if all commands were answered, 1 if one failed, 2 if the command line is wrong, 3 if an operation has not
+ended yet, and 130 after Ctrl-C.`,
+		Run: a.ask, DashedWords: true,
+		Flags: func(f *flagSet) {
+			f.StringVar(&a.group, "group", "", "ask all devices"+inGroup)
+			f.Func("timeout", "wait up to this `DURATION`, such as 30s or 2h; by default 10m for a device that is awake", a.setTimeout)
+			f.BoolVar(&a.noWait, "no-wait", false, "print the ID of the operation, and do not wait")
+			f.BoolVar(&a.json, "json", false, "print each operation as a line of JSON")
+		},
+	}
 }
 
-// hidden stands before a word of a command that would else be taken for a flag.
-const hidden = "\x00"
+// inGroup ends the help text of a flag --group.
+const inGroup = " in this `GROUP` and its subgroups; give its name, path or ID"
 
-// hideWords hides the words of commands that begin with a dash: `write -r`, and numbers.
-func hideWords(args []string) []string {
-	list := make([]string, len(args))
-	for i, a := range args {
-		if a == "-r" || len(a) > 1 && a[0] == '-' && strings.ContainsAny(a[1:2], "0123456789.") {
-			a = hidden + a
-		}
-		list[i] = a
+func (a *asking) setTimeout(text string) (err error) {
+	if a.timeout, err = time.ParseDuration(text); err == nil && a.timeout <= 0 {
+		err = errors.New("it must be more than 0")
 	}
-	return list
+	return err
 }
 
 func (a *asking) ask() error {
-	for i := range a.arguments {
-		a.arguments[i] = strings.TrimPrefix(a.arguments[i], hidden)
-	}
 	words := a.arguments
 	if a.group == "" {
 		words = words[1:]

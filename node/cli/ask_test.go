@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"flag"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -30,15 +29,7 @@ func TestCommandText(t *testing.T) {
 		{[]string{"-"}, "\ufeffread /3\r\n\r\n", "read /3"},
 	} {
 		a := asking{people: &people{System: System{In: strings.NewReader(tt.in)}}}
-		flags := flag.NewFlagSet("ask", flag.ContinueOnError)
-		words, err := parse(flags, hideWords(tt.words))
-		for i := range words {
-			words[i] = strings.TrimPrefix(words[i], hidden)
-		}
-		if err != nil {
-			t.Fatalf("%q: %v", tt.words, err)
-		}
-		if got, err := a.commands(words); got != tt.want || err != nil {
+		if got, err := a.commands(tt.words); got != tt.want || err != nil {
 			t.Errorf("%q: %q, %v, want %q", tt.words, got, err, tt.want)
 		}
 	}

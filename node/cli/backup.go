@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,65 +16,51 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/backup"
+	"dormouse/node/internal/cmdtree"
 	"dormouse/persistence/archive"
 )
 
-const backupUsage = `Usage:
-  dormouse backup FILE               save a full backup; - is standard output
-  dormouse backup DIR/ [--keep N]    add a backup to a directory, fetching what changed
-  dormouse backup --list FILE|DIR    list the backups
-  dormouse backup --verify FILE|DIR  list them, and compare all checksums
+func init() { registerOffline(declareBackup) }
 
-Any node makes a backup of the whole cluster while it serves. The backup has everything
-that was acknowledged before it began. It is encrypted under the cluster's seal key and
-does not contain that key: keep a copy in another place. A name is a directory if it
-exists as one or ends with a slash. The permission backup:create is needed.
+func declareBackup(p *people) command {
+	var keep int
+	var list, verify bool
+	return command{
+		Use: "backup FILE|DIR", Short: "save an encrypted backup while the cluster serves", Topic: cmdtree.Cluster,
+		Long: `A FILE gets a full backup; a dash is standard output. A directory gets one more backup, and only the changes are fetched.
+A name is a directory if it exists as one or ends with a slash.
 
-  --keep N    afterwards remove all but the newest N backups of the directory
-  --list      needs no node and no key
-  --verify    needs no node and no key; ends with status 1 if a backup is damaged
-` + apiUsage
+  dormouse backup backups/ --keep 7
+  dormouse backup --verify backups/
 
-// Backup runs `dormouse backup` with the arguments behind it.
-func Backup(args []string, system System) int {
-	return system.status("backup", backupUsage, system.backup(args))
+Any node makes a backup of the whole cluster, with everything that was acknowledged before it began. It is encrypted under the
+cluster's seal key and does not contain that key: keep a copy in another place. The command needs the permission backup:create.`,
+		Run: func() error { return p.backup(p.arguments[0], keep, list, verify) },
+		Flags: p.withLoginFlags(func(f *flagSet) {
+			f.IntVar(&keep, "keep", 0, "afterwards remove all but the newest `N` backups of the directory")
+			f.BoolVar(&list, "list", false, "only list the backups; this needs no node and no key")
+			f.BoolVar(&verify, "verify", false, "like --list, and check all checksums; the exit status is 1 if a backup is damaged")
+		}),
+	}
 }
 
-func (s System) backup(args []string) error {
-	flags := flag.NewFlagSet("backup", flag.ContinueOnError)
-	keep, list, verify := flags.Int("keep", 0, ""), flags.Bool("list", false, ""), flags.Bool("verify", false, "")
-	open := s.apiFlags(flags)
-	path, err := backupArgument(flags, args)
+func (p *people) backup(path string, keep int, list, verify bool) error {
 	switch {
-	case err != nil:
-		return err
-	case *keep < 0:
+	case keep < 0:
 		return wrong("--keep takes a number from 1, or 0 to keep all")
-	case *keep > 0 && (*list || *verify || !namesDirectory(path)):
+	case keep > 0 && (list || verify || !namesDirectory(path)):
 		return wrong("--keep is for a new backup in a directory; end its name with a slash")
-	case *list || *verify:
-		return s.listBackups(path, *verify)
+	case list || verify:
+		p.warnUnused("with --list or --verify", "api", "user")
+		return p.listBackups(path, verify)
 	}
-	node, err := open()
-	if err != nil {
+	if err := p.openAPI(); err != nil {
 		return err
 	}
 	if namesDirectory(path) {
-		return s.backupToDirectory(node, path, *keep)
+		return p.backupToDirectory(p.api, path, keep)
 	}
-	return s.backupToFile(node, path)
-}
-
-// backupArgument parses the flags, and returns the one file or directory.
-func backupArgument(flags *flag.FlagSet, args []string) (string, error) {
-	arguments, err := parse(flags, args)
-	if err != nil {
-		return "", err
-	}
-	if len(arguments) != 1 || arguments[0] == "" {
-		return "", wrong("name one file or directory")
-	}
-	return arguments[0], nil
+	return p.backupToFile(p.api, path)
 }
 
 func namesDirectory(path string) bool {

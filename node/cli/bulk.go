@@ -3,45 +3,18 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
-	"flag"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
-
-const bulkUsage = `Usage:
-  dormouse bulk run COMMAND...
-  dormouse bulk firmware NAME VERSION
-  dormouse bulk list
-  dormouse bulk show ID
-  dormouse bulk devices ID [STATUS]
-  dormouse bulk retry ID
-  dormouse bulk cancel ID
-
-Sends a command or a firmware update to many devices, and prints the ID of this bulk
-operation. The cluster creates one operation for each device, also after this command
-has ended. retry starts a new one for the devices that failed. cancel creates no more
-operations, and cancels those that wait and the firmware updates that do not install yet.
-
-  dormouse bulk run --filter 'state:late cell:31007' 'read /3/0/9'
-
-  --filter WORDS  the devices that filter words find; '*' is all
-  --group G       those of a group and of the groups in it, by name, path or ID
-  --device D      one by endpoint name or ID; may be repeated
-  --start TIME    not before this time, such as 2027-03-01T02:00+01:00
-  --every DUR     the time between two devices, such as 500ms; 1ms unless it is said
-  --note TEXT     what it is for
-  --wait DUR      wait up to this long for the result; the status is 1 if a device
-                  failed, and 3 if some have not answered
-  --json          show prints the bulk operation as the API tells it
-` + apiUsage
 
 // bulkCommand is what `dormouse bulk` was asked to do.
 type bulkCommand struct {
@@ -53,65 +26,82 @@ type bulkCommand struct {
 	json    bool
 }
 
-// Bulk runs `dormouse bulk` with the arguments behind it.
-func Bulk(args []string, system System) int {
-	b := &bulkCommand{body: map[string]any{}}
-	withID := func(do func(id int64) error) func(*people) error {
-		return func(p *people) error {
+func init() { register(declareBulk) }
+
+func declareBulk(p *people) command {
+	b := &bulkCommand{people: p, body: map[string]any{}}
+	withID := func(do func(id int64) error) func() error {
+		return func() error {
 			id, err := strconv.ParseInt(p.arguments[0], 10, 64)
-			if err != nil {
+			if err != nil || id < 0 {
 				return wrong("%q is no ID of a bulk operation", p.arguments[0])
 			}
 			return do(id)
 		}
 	}
-	err := system.run("bulk", hideWords(args), map[string]verb{
-		"run":      {1, 1 << 16, "a command such as 'read /3/0/9'", b.runCommand},
-		"firmware": {2, 2, "the name and the version of a package", b.updateFirmware},
-		"list":     {0, 0, "no arguments", b.list},
-		"show":     {1, 1, "an ID", withID(b.show)},
-		"devices":  {1, 2, "an ID, and perhaps a status such as failed", withID(b.listDevices)},
-		"retry":    {1, 1, "an ID", withID(b.retry)},
-		"cancel":   {1, 1, "an ID", withID(b.cancel)},
-	}, b.flags)
-	return system.status("bulk", bulkUsage, err)
+	return command{
+		Use: "bulk", Short: "send a command or a firmware update to many devices", Topic: cmdtree.Operations, DashedWords: true,
+		Long: `The cluster creates one operation for each device, and goes on after this command has ended.
+
+  dormouse bulk run --filter 'state:late cell:31007' 'read /3/0/9'`,
+		Verbs: []command{
+			{Use: "run COMMAND...", Short: "send a command, and print the ID of the bulk operation", Run: b.runCommand, Flags: b.startFlags},
+			{Use: "firmware NAME VERSION", Short: "install a firmware package, and print the ID of the bulk operation", Run: b.updateFirmware, Flags: b.startFlags},
+			{Use: "retry ID", Short: "start a new bulk operation for the devices that failed", Run: withID(b.retry), Flags: b.scheduleFlags},
+			{Use: "list", Short: "list the bulk operations, newest first", Run: b.list, Ignores: "every note start wait json"},
+			{Use: "show ID", Short: "show the progress of a bulk operation", Run: withID(b.show), Flags: b.resultFlags, Ignores: "every note start"},
+			{Use: "devices ID [STATUS]", Short: "list the devices of a bulk operation, or only those with a status such as failed",
+				Run: withID(b.listDevices), Ignores: "every note start wait json"},
+			{Use: "cancel ID", Short: "stop a bulk operation", Run: withID(b.cancel), Flags: b.resultFlags, Ignores: "every note",
+				Long: "This cancels its waiting operations, and the firmware updates that do not install yet."},
+		},
+	}
 }
 
-func (b *bulkCommand) flags(p *people, flags *flag.FlagSet) {
-	b.people = p
-	for name, member := range map[string]string{"filter": "filter", "start": "startDate", "note": "note"} {
-		flags.Func(name, "", func(text string) error {
-			if b.body[member] != nil {
-				return wrong("it is given twice")
-			}
-			b.body[member] = strings.TrimPrefix(text, hidden)
-			return nil
-		})
-	}
-	flags.Func("device", "", func(text string) error { b.devices = append(b.devices, text); return nil })
-	flags.Func("every", "", func(text string) error {
-		d, err := time.ParseDuration(strings.TrimPrefix(text, hidden))
+func (b *bulkCommand) startFlags(f *flagSet) {
+	f.Func("filter", "choose the devices that these filter `WORDS` find; '*' finds all", b.setOnce("filter"))
+	f.StringVar(&b.group, "group", "", "choose the devices"+inGroup)
+	f.StringArrayVar(&b.devices, "device", nil, "choose this `DEVICE`, by endpoint name or ID; may be repeated")
+	b.scheduleFlags(f)
+}
+
+func (b *bulkCommand) scheduleFlags(f *flagSet) {
+	f.Func("start", "do not begin before this `TIME`, such as 2027-03-01T02:00+01:00", b.setOnce("startDate"))
+	f.Func("every", "the `DURATION` between two devices, such as 500ms (default 1ms)", func(text string) error {
+		d, err := time.ParseDuration(text)
 		b.body["creationRamp"] = d.Seconds()
 		return err
 	})
-	flags.StringVar(&b.group, "group", "", "")
-	flags.DurationVar(&b.wait, "wait", 0, "")
-	flags.BoolVar(&b.json, "json", false, "")
+	f.Func("note", "a `TEXT` that says what the bulk operation is for", b.setOnce("note"))
+	b.resultFlags(f)
 }
 
-func (b *bulkCommand) runCommand(p *people) error {
-	for i := range p.arguments {
-		p.arguments[i] = strings.TrimPrefix(p.arguments[i], hidden)
+func (b *bulkCommand) resultFlags(f *flagSet) {
+	f.DurationVar(&b.wait, "wait", 0, "wait up to this `DURATION` for the result; the exit status is then 1 if a device failed, and 3 if some have not answered")
+	f.BoolVar(&b.json, "json", false, "print the progress as JSON")
+}
+
+// setOnce returns the setter of a flag whose value is a member of the request.
+func (b *bulkCommand) setOnce(member string) func(string) error {
+	return func(text string) error {
+		if b.body[member] != nil {
+			return errors.New("the flag is given twice")
+		}
+		b.body[member] = text
+		return nil
 	}
-	text, err := p.commands(p.arguments)
+}
+
+func (b *bulkCommand) runCommand() error {
+	text, err := b.commands(b.arguments)
 	if err != nil {
 		return err
 	}
 	return b.start("c8y_Command", map[string]string{"text": text})
 }
 
-func (b *bulkCommand) updateFirmware(p *people) error {
-	return b.start("c8y_Firmware", map[string]string{"name": p.arguments[0], "version": p.arguments[1]})
+func (b *bulkCommand) updateFirmware() error {
+	return b.start("c8y_Firmware", map[string]string{"name": b.arguments[0], "version": b.arguments[1]})
 }
 
 // selections counts the ways in which flags name devices.
@@ -147,14 +137,14 @@ func (b *bulkCommand) start(fragment string, members map[string]string) error {
 }
 
 func (b *bulkCommand) retry(id int64) error {
-	if b.selections() != 0 {
-		return wrong("retry is for the devices that failed: it takes no --filter, --group or --device")
-	}
 	b.body["failedParentId"] = id
 	return b.create()
 }
 
 func (b *bulkCommand) create() error {
+	if b.wait == 0 {
+		b.warnUnused("without --wait", "json")
+	}
 	var made platform.BulkOperation
 	if err := b.ask(http.MethodPost, platform.BulkOperationsPath, b.body, &made); err != nil {
 		return err
@@ -221,10 +211,10 @@ func (b *bulkCommand) print(op *platform.BulkOperation) error {
 	return nil
 }
 
-func (b *bulkCommand) list(p *people) error {
+func (b *bulkCommand) list() error {
 	const head = "ID\tSTART\tSTATUS\tALL\tSUCCESSFUL\tFAILED\tOPERATION"
 	query := url.Values{"withDeleted": {"true"}, "revert": {"true"}}
-	return filteredTable(p, platform.BulkOperationsPath, query, platform.BulkOperationsList, head, all, func(op platform.BulkOperation) []string {
+	return filteredTable(b.people, platform.BulkOperationsPath, query, platform.BulkOperationsList, head, all, func(op platform.BulkOperation) []string {
 		n := &op.Progress
 		return []string{fmt.Sprint(op.ID), op.Start.Format(time.RFC3339), op.GeneralStatus, fmt.Sprint(n.All), fmt.Sprint(n.Successful), fmt.Sprint(n.Failed), shown(op.Summary())}
 	})

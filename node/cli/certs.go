@@ -2,105 +2,77 @@ package cli
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"path/filepath"
 	"time"
 
 	"dormouse/node/certs"
+	"dormouse/node/internal/cmdtree"
 )
 
-const certsUsage = `Usage:
-  dormouse certs init --dir DIR [--cluster-name NAME] [--days N] [--force]
-  dormouse certs issue --dir DIR --name NODE [--host HOST]... [--days N] [--out DIR] [--force]
-
-What the nodes of a cluster know each other by. init makes a private CA, ca.crt
-and ca.key, and cluster.key, which all nodes share for gossip and datagrams.
-issue makes node.crt and node.key for one node, with a copy of ca.crt, in --out
-or in a folder of that name in --dir. A node needs these and cluster.key; ca.key
-is needed by issue alone, and belongs on no node.
-
-  --dir DIR            the folder of the CA
-  --cluster-name NAME  stands in the CA's name, for people
-  --name NODE          the name of the node (--node): the others hold it to that
-  --host HOST          a name or an address that stands in it, too; may be repeated
-  --days N             how long it is good: 3650 a CA, 825 a node where it is not given
-  --out DIR            the folder of the node's files
-  --force              overwrite; certificates of a CA that is gone are worth nothing
-`
-
-// Certs runs `dormouse certs` with the arguments behind it.
-func Certs(args []string, system System) int {
-	return system.status("certs", certsUsage, runCerts(args, system))
-}
-
-// certsFlags are those of both commands.
-type certsFlags struct {
+// certsCommand is what `dormouse certs` was asked to do.
+type certsCommand struct {
+	*people
 	dir, cluster, name, out string
 	hosts                   []string
 	days                    int
 	force                   bool
 }
 
-// parseCerts also returns the flags that were given.
-func parseCerts(args []string) (f certsFlags, arguments []string, given map[string]bool, err error) {
-	flags := flag.NewFlagSet("certs", flag.ContinueOnError)
-	flags.StringVar(&f.dir, "dir", "", "")
-	flags.StringVar(&f.cluster, "cluster-name", "", "")
-	flags.StringVar(&f.name, "name", "", "")
-	flags.StringVar(&f.out, "out", "", "")
-	flags.IntVar(&f.days, "days", 0, "")
-	flags.BoolVar(&f.force, "force", false, "")
-	flags.Func("host", "", func(host string) error {
-		f.hosts = append(f.hosts, host)
-		return nil
-	})
-	arguments, err = parse(flags, args)
-	given = map[string]bool{}
-	flags.Visit(func(one *flag.Flag) { given[one.Name] = true })
-	return f, arguments, given, err
+func init() { registerOffline(declareCerts) }
+
+func declareCerts(p *people) command {
+	c := &certsCommand{people: p}
+	return command{
+		Use: "certs", Short: "make a private CA, and certificates for nodes", Topic: cmdtree.Cluster,
+		Long: `The nodes of a cluster authenticate each other with these files. A node needs node.crt, node.key, ca.crt and cluster.key.
+Only issue needs ca.key: keep it off the nodes.`,
+		Flags: func(f *flagSet) {
+			f.StringVar(&c.dir, "dir", "", "the `DIRECTORY` of the CA; required")
+			f.IntVar(&c.days, "days", 0, "the certificate is valid for `N` days; by default 3650 for a CA, and 825 for a node")
+			f.BoolVar(&c.force, "force", false, "overwrite existing files; a new CA does not vouch for the certificates of the old one")
+		},
+		Verbs: []command{
+			{Use: "init", Short: "make the CA (ca.crt, ca.key), and cluster.key, which encrypts gossip and datagrams between nodes", Run: c.init, Flags: func(f *flagSet) {
+				f.StringVar(&c.cluster, "cluster-name", "", "put this `NAME` into the name of the CA")
+			}},
+			{Use: "issue", Short: "make node.crt and node.key for one node, with a copy of ca.crt", Run: c.issue, Flags: func(f *flagSet) {
+				f.StringVar(&c.name, "name", "", "the node's `NAME`, as in its --node; required")
+				f.StringArrayVar(&c.hosts, "host", nil, "also put this `HOST` name or address into the certificate; may be repeated")
+				f.StringVar(&c.out, "out", "", "write the files to this `DIRECTORY`; by default one with the node's name in --dir")
+			}},
+		},
+	}
 }
 
-func runCerts(args []string, system System) error {
-	f, arguments, given, err := parseCerts(args)
-	if err != nil {
-		return err
-	}
-	if len(arguments) != 1 {
-		return wrong("what is to be done is missing, or more than one thing: init or issue")
-	}
-	switch what := arguments[0]; {
-	case what != "init" && what != "issue":
-		return wrong("%q is neither init nor issue", what)
+// checkFlags checks the flags of both verbs.
+func (f *certsCommand) checkFlags() error {
+	switch {
 	case f.dir == "":
 		return wrong("--dir is missing: the folder of the CA")
-	case given["days"] && f.days <= 0:
+	case f.flags.Changed("days") && f.days <= 0:
 		return wrong("--days must be 1 or more")
-	case what == "init":
-		return f.init(system, given)
 	}
-	return f.issue(system, given)
+	return nil
 }
 
-func (f certsFlags) init(system System, given map[string]bool) error {
-	for _, name := range []string{"name", "host", "out"} {
-		if given[name] {
-			return wrong("--%s belongs to issue", name)
-		}
+func (f *certsCommand) init() error {
+	if err := f.checkFlags(); err != nil {
+		return err
 	}
 	until, err := certs.Init(certs.New{Dir: f.dir, Cluster: f.cluster, Days: f.days, Force: f.force})
 	if err != nil {
 		return told(err)
 	}
-	fmt.Fprintf(system.Err, "A CA that is good until %s, and a cluster key, are in %s. Keep %s to yourself.\n",
+	fmt.Fprintf(f.Err, "A CA that is good until %s, and a cluster key, are in %s. Keep %s to yourself.\n",
 		until.Format(time.DateOnly), f.dir, filepath.Join(f.dir, certs.CAKeyFile))
 	return nil
 }
 
-func (f certsFlags) issue(system System, given map[string]bool) error {
-	switch {
-	case given["cluster-name"]:
-		return wrong("--cluster-name belongs to init")
+func (f *certsCommand) issue() error {
+	switch err := f.checkFlags(); {
+	case err != nil:
+		return err
 	case f.name == "":
 		return wrong("--name is missing: that of the node")
 	}
@@ -109,7 +81,7 @@ func (f certsFlags) issue(system System, given map[string]bool) error {
 	if err != nil {
 		return told(err)
 	}
-	fmt.Fprintf(system.Err, "A certificate of %s that is good until %s is in %s. The node needs %s, too.\n",
+	fmt.Fprintf(f.Err, "A certificate of %s that is good until %s is in %s. The node needs %s, too.\n",
 		f.name, until.Format(time.DateOnly), w.Folder(), filepath.Join(f.dir, certs.ClusterKeyFile))
 	return nil
 }

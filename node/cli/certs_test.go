@@ -62,7 +62,7 @@ func TestCertsUsage(t *testing.T) {
 			t.Errorf("%s: %s", args, told)
 		}
 	}
-	if told := certify(t, Done, dir, "--help"); told != certsUsage {
+	if told := certify(t, Done, dir, "--help"); !strings.HasPrefix(told, "Usage:\n  dormouse certs init") {
 		t.Error(told)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {

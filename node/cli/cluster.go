@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -12,49 +11,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
-)
-
-const (
-	membersUsage = `Usage:
-  dormouse members list [--json]
-  dormouse members drain NODE
-  dormouse members keep NODE
-  dormouse members stop NODE
-  dormouse members remove NODE
-  dormouse members finalize
-
-The nodes of a cluster, asked of any one of them. NODE is a name or an ID. drain
-moves all data off a node that is to go, keep takes that back. stop ends its
-process, unless a shard would lose its majority. remove says that a
-node is gone for good, drained or lost: its replicas are made anew on others, and
-its data directory is of no use any more. It is refused while a shard needs the
-vote of that node. finalize ends an upgrade, when all nodes run the new release:
-the cluster writes the formats of that from then on, and the release before
-cannot come back.
-
-  --json      what the API answered
-` + apiUsage
-
-	drainUsage = `Usage:
-  dormouse drain NODE [--wait]
-  dormouse drain NODE --keep
-
-Moves all data off a node that is to go, at the API of any node. When it holds
-nothing, stop it, and dormouse members remove NODE.
-
-  --wait      until the node holds nothing
-  --keep      takes a drain back
-` + apiUsage
-
-	shardsUsage = `Usage:
-  dormouse shards [--json]
-
-Who leads each shard and who has copies of it. Copies that do not vote are in
-brackets. WANTED is where the copies are to be, the preferred leader first; it
-stands there only where that is not yet so.
-
-  --json      what the API answered
-` + apiUsage
+	"dormouse/node/internal/cmdtree"
 )
 
 // pollEvery is how often drain --wait looks, and pollFaults is how many looks in
@@ -66,99 +23,76 @@ const (
 
 // clusterCommand is a command about nodes and shards.
 type clusterCommand struct {
-	System
-	api       *api
-	arguments []string
-	json      bool
-	every     time.Duration // of drain --wait
+	*people
+	json  bool
+	every time.Duration // of drain --wait
 }
 
-// flags takes those that all commands have; more are the command's own.
-func (c *clusterCommand) flags(name string, args []string, more func(*flag.FlagSet)) (err error) {
-	flags := flag.NewFlagSet(name, flag.ContinueOnError)
-	open := c.apiFlags(flags)
-	more(flags)
-	if c.arguments, err = parse(flags, args); err != nil {
-		return err
+func init() {
+	register(declareMembers)
+	register(declareDrain)
+	register(declareShards)
+}
+
+func (c *clusterCommand) jsonFlag(f *flagSet) {
+	f.BoolVar(&c.json, "json", false, "print the API's answer as JSON")
+}
+
+func declareMembers(p *people) command {
+	c := &clusterCommand{people: p}
+	act := func(verb string) func() error { return func() error { return c.act(verb, p.arguments[0]) } }
+	return command{
+		Use: "members", Short: "list, drain and remove the nodes of a cluster", Topic: cmdtree.Cluster,
+		Long: "Any node can answer. NODE is a name or an ID.",
+		Verbs: []command{
+			{Use: "list", Short: "list the nodes", Run: c.list, Flags: c.jsonFlag},
+			{Use: "drain NODE", Short: "move all data off a node", Run: act("drain")},
+			{Use: "keep NODE", Short: "undo a drain", Run: act("keep")},
+			{Use: "stop NODE", Short: "stop a node's process, unless a shard would lose its majority", Run: act("stop")},
+			{Use: "remove NODE", Short: "remove a drained or lost node permanently", Run: act("remove"),
+				Long: "Other nodes rebuild its replicas, and its data directory becomes useless. This is refused while a shard needs the node's vote."},
+			{Use: "finalize", Short: "finish an upgrade, when all nodes run the new release", Run: c.finalize,
+				Long: "The cluster then writes the new data formats, and cannot go back to the previous release."},
+		},
 	}
-	c.api, err = open()
-	return err
 }
 
-func (c *clusterCommand) jsonFlag(flags *flag.FlagSet) { flags.BoolVar(&c.json, "json", false, "") }
-
-// Members runs `dormouse members` with the arguments behind it.
-func Members(args []string, system System) int {
-	c := clusterCommand{System: system}
-	return system.status("members", membersUsage, c.members(args))
-}
-
-func (c *clusterCommand) members(args []string) error {
-	if err := c.flags("members", args, c.jsonFlag); err != nil {
-		return err
-	}
-	if len(c.arguments) == 0 {
-		return wrong("what is to be done is missing: list, drain, keep, stop, remove or finalize")
-	}
-	what, names := c.arguments[0], c.arguments[1:]
-	switch {
-	case !slices.Contains([]string{"list", "drain", "keep", "stop", "remove", "finalize"}, what):
-		return wrong("%q is none of list, drain, keep, stop, remove and finalize", what)
-	case (what == "list" || what == "finalize") && len(names) > 0:
-		return wrong("%s wants no arguments", what)
-	case what == "list":
-		return c.list()
-	case c.json:
-		return wrong("--json belongs to list")
-	case what == "finalize":
-		return c.finalize()
-	case len(names) != 1 || names[0] == "":
-		return wrong("%s wants the name of a node", what)
-	}
-	return c.act(what, names[0])
-}
-
-// Drain runs `dormouse drain` with the arguments behind it.
-func Drain(args []string, system System) int {
-	c := clusterCommand{System: system, every: pollEvery}
-	return system.status("drain", drainUsage, c.drain(args))
-}
-
-func (c *clusterCommand) drain(args []string) error {
+func declareDrain(p *people) command {
+	c := &clusterCommand{people: p, every: pollEvery}
 	var keep, wait bool
-	err := c.flags("drain", args, func(flags *flag.FlagSet) {
-		flags.BoolVar(&keep, "keep", false, "")
-		flags.BoolVar(&wait, "wait", false, "")
-	})
+	return command{
+		Use: "drain NODE", Short: "move all data off a node", Topic: cmdtree.Cluster,
+		Long: "When the node holds no data, stop it and run dormouse members remove NODE.",
+		Run:  func() error { return c.drain(p.arguments[0], keep, wait) },
+		Flags: func(f *flagSet) {
+			f.BoolVar(&wait, "wait", false, "wait until the node holds no data")
+			f.BoolVar(&keep, "keep", false, "undo a drain")
+		},
+	}
+}
+
+func (c *clusterCommand) drain(name string, keep, wait bool) error {
 	switch {
-	case err != nil:
-		return err
-	case len(c.arguments) != 1 || c.arguments[0] == "":
-		return wrong("the name of one node is wanted")
 	case keep && wait:
 		return wrong("--keep takes a drain back: there is nothing to --wait for")
 	case keep:
-		return c.act("keep", c.arguments[0])
+		return c.act("keep", name)
 	}
-	if err := c.act("drain", c.arguments[0]); err != nil || !wait {
+	if err := c.act("drain", name); err != nil || !wait {
 		return err
 	}
-	return c.wait(c.arguments[0])
+	return c.wait(name)
 }
 
-// Shards runs `dormouse shards` with the arguments behind it.
-func Shards(args []string, system System) int {
-	c := clusterCommand{System: system}
-	return system.status("shards", shardsUsage, c.shards(args))
+func declareShards(p *people) command {
+	c := &clusterCommand{people: p}
+	return command{
+		Use: "shards", Short: "show which nodes lead and copy each shard", Topic: cmdtree.Cluster, Run: c.shards, Flags: c.jsonFlag,
+		Long: "Copies that do not vote are in brackets. While copies move, WANTED names the nodes that will have them, the preferred leader first.",
+	}
 }
 
-func (c *clusterCommand) shards(args []string) error {
-	if err := c.flags("shards", args, c.jsonFlag); err != nil {
-		return err
-	}
-	if len(c.arguments) > 0 {
-		return wrong("no arguments are wanted")
-	}
+func (c *clusterCommand) shards() error {
 	groups, body, err := c.groups()
 	if err != nil || c.json {
 		return c.raw(body, err)

@@ -247,8 +247,10 @@ system  mouse-1  mouse-1 "mouse 2" mouse-3    -
 // drainAndWait is `dormouse drain NODE --wait` that looks without a pause.
 func (o *office) drainAndWait(name string) (told string, err error) {
 	var words strings.Builder
-	c := clusterCommand{System: System{Err: &words, Getenv: func(name string) string { return map[string]string{APIVariable: o.url}[name] }}, every: time.Nanosecond}
-	err = c.drain([]string{name, "--wait"})
+	c := clusterCommand{people: &people{System: System{Err: &words, Getenv: func(string) string { return "" }}, apiURL: o.url}, every: time.Nanosecond}
+	if err = c.openAPI(); err == nil {
+		err = c.drain(name, false, true)
+	}
 	return words.String(), err
 }
 
@@ -286,17 +288,17 @@ func TestDrainGivesUp(t *testing.T) {
 
 func TestClusterUsage(t *testing.T) {
 	o := newOffice(t)
-	for usage, lines := range map[string][]string{
-		membersUsage: {"members", "members ?", "members list x", "members drain", "members keep a b", "members drain a --json", "members list --api x", "members --wait list"},
-		drainUsage:   {"drain", "drain a b", "drain a --keep --wait", "drain a --json"},
-		shardsUsage:  {"shards x", "shards --wait"},
+	for name, lines := range map[string][]string{
+		"members": {"members", "members ?", "members list x", "members drain", "members keep a b", "members drain a --json", "members list --api x", "members --wait list"},
+		"drain":   {"drain", "drain a b", "drain a --keep --wait", "drain a --json"},
+		"shards":  {"shards x", "shards --wait"},
 	} {
 		for _, line := range lines {
 			args := strings.Fields(line)
 			if out, told := o.run(Usage, args...); out != "" || !strings.HasPrefix(told, "dormouse "+args[0]+": ") || !strings.HasSuffix(told, " --help\n") {
 				t.Errorf("%s: %s%s", line, out, told)
 			}
-			if out, _ := o.run(Done, args[0], "--help"); out != usage {
+			if out, _ := o.run(Done, args[0], "--help"); !strings.HasPrefix(out, "Usage:\n  dormouse "+name) {
 				t.Errorf("%s --help: %s", args[0], out)
 			}
 		}

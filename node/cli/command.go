@@ -1,14 +1,9 @@
 package cli
 
 import (
-	"errors"
-	"flag"
-	"fmt"
 	"io"
-	"slices"
-	"strings"
 
-	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
 )
 
 // Statuses of a command.
@@ -27,70 +22,55 @@ type System struct {
 	Getenv   func(string) string
 }
 
-// errUsage is wrapped where a command cannot be carried out as it stands.
-var errUsage = errors.New("usage")
+type (
+	command = cmdtree.Command
+	flagSet = cmdtree.FlagSet
+	// ending is an error whose sentences are told already: the status is all that is left.
+	ending = cmdtree.Exit
+)
 
-// misuse is an errUsage whose text is the sentence alone.
-type misuse struct{ sentence string }
+// wrong returns the error for a wrong command line, which ends with the status Usage.
+func wrong(format string, args ...any) error { return cmdtree.Usagef(format, args...) }
 
-func (m misuse) Error() string { return m.sentence }
-func (m misuse) Unwrap() error { return errUsage }
-
-func wrong(format string, args ...any) error { return misuse{fmt.Sprintf(format, args...)} }
-
-// ending is an error whose sentences are told already: the status is all that is left.
-type ending int
-
-func (e ending) Error() string { return fmt.Sprintf("status %d", int(e)) }
-
-// parse takes flags and arguments in any order; behind -- all are arguments.
-func parse(flags *flag.FlagSet, args []string) (arguments []string, err error) {
-	flags.SetOutput(io.Discard)
-	flags.Usage = func() {}
-	var rest []string
-	if i := slices.Index(args, "--"); i >= 0 {
-		args, rest = args[:i], args[i+1:]
-	}
-	for len(args) > 0 {
-		if err := flags.Parse(args); err != nil {
-			if errors.Is(err, flag.ErrHelp) {
-				return nil, err
-			}
-			return nil, flagError(flags, err)
-		}
-		if args = flags.Args(); len(args) > 0 {
-			arguments, args = append(arguments, args[0]), args[1:]
-		}
-	}
-	return append(arguments, rest...), nil
+// register adds a command that calls a node. The command gets the flags of the login, and p.api is
+// ready when a verb runs.
+func register(declare func(p *people) command) {
+	registerOffline(func(p *people) command {
+		c := declare(p)
+		c.Flags = p.withLoginFlags(c.Flags)
+		p.needsAPI = true
+		return c
+	})
 }
 
-// flagError words an error of the flag package, with the flag that may have been meant.
-func flagError(flags *flag.FlagSet, err error) error {
-	name, unknown := strings.CutPrefix(err.Error(), "flag provided but not defined: -")
-	if !unknown {
-		return wrong("%v", err)
+// registerOffline adds a command that can work without a node. Control characters in the output of
+// every command are escaped.
+func registerOffline(declare func(p *people) command) {
+	declareFor := func(s cmdtree.System) command {
+		p := &people{System: System{s.In, escaper{s.Out}, escaper{s.Err}, s.Getenv}}
+		c := declare(p)
+		c.Prepare = p.prepare
+		return c
 	}
-	var known []string
-	flags.VisitAll(func(f *flag.Flag) { known = append(known, "--"+f.Name) })
-	return wrong("unknown flag --%s%s", name, config.Suggest("--"+name, known))
+	cmdtree.Register(declareFor)
+	addToList(declareFor(cmdtree.System{}))
 }
 
-// status tells of an error and returns what the process ends with.
-func (s System) status(name, usage string, err error) int {
-	if e, told := errors.AsType[ending](err); told {
-		return int(e)
+// prepare takes the parsed command line, just before a verb runs.
+func (p *people) prepare(arguments []string, flags *flagSet) error {
+	p.arguments, p.flags = arguments, flags
+	if err := refuseEmptyFlags(flags); err != nil || !p.needsAPI {
+		return err
 	}
-	switch {
-	case err == nil:
-		return Done
-	case errors.Is(err, flag.ErrHelp):
-		fmt.Fprint(s.Out, usage)
-		return Done
-	case errors.Is(err, errUsage):
-		fmt.Fprintf(s.Err, "dormouse %s: %v\nUsage: see dormouse %s --help\n", name, err, name)
-		return Usage
+	return p.openAPI()
+}
+
+// warnUnused warns about those of the named flags that were given, where another choice of the user
+// leaves them without effect. when says which choice, such as "with --list".
+func (p *people) warnUnused(when string, names ...string) {
+	for _, name := range names {
+		if p.flags.Changed(name) {
+			_ = p.say("dormouse: warning: --%s has no effect %s", name, when)
+		}
 	}
-	fmt.Fprintf(s.Err, "dormouse %s: %v\n", name, err)
-	return Failed
 }

@@ -1,51 +1,123 @@
 package cli
 
+import (
+	"strings"
+
+	"dormouse/node/internal/cmdtree"
+)
+
+// This file lets other Go programs run the commands. A new command needs nothing here.
+
 // Command is one word after `dormouse`.
 type Command struct {
 	Name    string
 	Summary string // its line in the help
-	// Run returns the exit status. With --help it prints its usage, from which the manual
-	// page and the shell completion are made.
+	// Run returns the exit status. With --help it prints its usage.
 	Run func(args []string, system System) int
 }
 
-// List has all commands, in the order of the help. Control characters in their output are escaped.
-var List = escapeOutput([]Command{
-	{"ask", "send a command to a device, and print the answer", Ask},
-	{"bulk", "send a command or a firmware update to many devices", Bulk},
-	{"firmware", "keep firmware packages, and update a device with one", Firmware},
-	{"operations", "list, show and cancel what devices were asked", Operations},
-	{"post-operations", "set what runs on each device after it registered", PostOperations},
-	{"devices", "list, add, import, export and remove devices", Devices},
-	{"compare", "show and copy the settings in which two devices differ", Compare},
-	{"profiles", "save the settings of a device under a name", Profiles},
-	{"refusals", "show which devices were refused, and why", Refusals},
-	{"test-device", "run the OMA conformance cases against a device", TestDevice},
-	{"overview", "show what is wrong, grouped by what the devices share", Overview},
-	{"types", "define objects, and what becomes of their values", Types},
-	{"decoders", "manage the services that decode values", Decoders},
-	{"credentials", "manage the pre-shared keys of endpoints", Credentials},
-	{"users", "manage who may log in, and with which roles", Users},
-	{"tenants", "manage the tenants that share a cluster", Tenants},
-	{"tokens", "manage the tokens that programs log in with", Tokens},
-	{"audit", "show who changed what", Audit},
-	{"certs", "make a private CA, and certificates for the nodes of a cluster", Certs},
-	{"doctor", "say what is wrong with a node or a cluster, and what to do", Doctor},
-	{"members", "list, drain and remove the nodes of a cluster", Members},
-	{"drain", "move all data off a node", Drain},
-	{"shards", "show who leads each shard, and who has copies", Shards},
-	{"reload", "let all nodes read their settings, keys and certificates again", Reload},
-	{"roll", "in Kubernetes, replace outdated pods one at a time", roll},
-	{"backup", "save an encrypted backup while the cluster serves", Backup},
-	{"restore", "make the data of a new cluster from a backup", Restore},
-	{"unsafe-recover", "go on with a shard whose majority is lost", UnsafeRecover},
-})
+// List has all commands. Control characters in their output are escaped.
+var List []Command
 
 // Commands has the Run of each command of List, by its name.
-var Commands = func() map[string]func(args []string, system System) int {
-	byName := map[string]func([]string, System) int{}
-	for _, c := range List {
-		byName[c.Name] = c.Run
-	}
-	return byName
-}()
+var Commands = map[string]func(args []string, system System) int{}
+
+func addToList(c command) {
+	name, _, _ := strings.Cut(c.Use, " ")
+	Commands[name] = func(args []string, system System) int { return cmdtree.Run(cmdtree.System(system), name, args) }
+	List = append(List, Command{name, c.Short, Commands[name]})
+}
+
+// LoginUsage describes the flags of all commands that call a node.
+//
+// Deprecated: each command prints them for --help.
+const LoginUsage = `  --api URL   where the API of a node is (DORMOUSE_API; ` + DefaultAPI + `)
+  --user NAME who asks, as tenant/name (DORMOUSE_USER; ` + DefaultUser + `); the
+              password is in DORMOUSE_PASSWORD, or a token in DORMOUSE_TOKEN;
+              with neither, a terminal asks for the password.
+              DORMOUSE_CA is a file with the certificate of a node that signs
+              its own: http.crt in its data directory
+`
+
+// Ask runs `dormouse ask` with the arguments behind it.
+func Ask(args []string, system System) int { return Commands["ask"](args, system) }
+
+// Bulk runs `dormouse bulk` with the arguments behind it.
+func Bulk(args []string, system System) int { return Commands["bulk"](args, system) }
+
+// Firmware runs `dormouse firmware` with the arguments behind it.
+func Firmware(args []string, system System) int { return Commands["firmware"](args, system) }
+
+// Operations runs `dormouse operations` with the arguments behind it.
+func Operations(args []string, system System) int { return Commands["operations"](args, system) }
+
+// PostOperations runs `dormouse post-operations` with the arguments behind it.
+func PostOperations(args []string, system System) int {
+	return Commands["post-operations"](args, system)
+}
+
+// Devices runs `dormouse devices` with the arguments behind it.
+func Devices(args []string, system System) int { return Commands["devices"](args, system) }
+
+// Compare runs `dormouse compare` with the arguments behind it.
+func Compare(args []string, system System) int { return Commands["compare"](args, system) }
+
+// Profiles runs `dormouse profiles` with the arguments behind it.
+func Profiles(args []string, system System) int { return Commands["profiles"](args, system) }
+
+// Refusals runs `dormouse refusals` with the arguments behind it.
+func Refusals(args []string, system System) int { return Commands["refusals"](args, system) }
+
+// TestDevice runs `dormouse test-device` with the arguments behind it.
+func TestDevice(args []string, system System) int { return Commands["test-device"](args, system) }
+
+// Overview runs `dormouse overview` with the arguments behind it.
+func Overview(args []string, system System) int { return Commands["overview"](args, system) }
+
+// Types runs `dormouse types` with the arguments behind it.
+func Types(args []string, system System) int { return Commands["types"](args, system) }
+
+// Decoders runs `dormouse decoders` with the arguments behind it.
+func Decoders(args []string, system System) int { return Commands["decoders"](args, system) }
+
+// Credentials runs `dormouse credentials` with the arguments behind it.
+func Credentials(args []string, system System) int { return Commands["credentials"](args, system) }
+
+// Users runs `dormouse users` with the arguments behind it.
+func Users(args []string, system System) int { return Commands["users"](args, system) }
+
+// Tenants runs `dormouse tenants` with the arguments behind it.
+func Tenants(args []string, system System) int { return Commands["tenants"](args, system) }
+
+// Tokens runs `dormouse tokens` with the arguments behind it.
+func Tokens(args []string, system System) int { return Commands["tokens"](args, system) }
+
+// Audit runs `dormouse audit` with the arguments behind it.
+func Audit(args []string, system System) int { return Commands["audit"](args, system) }
+
+// Certs runs `dormouse certs` with the arguments behind it.
+func Certs(args []string, system System) int { return Commands["certs"](args, system) }
+
+// Members runs `dormouse members` with the arguments behind it.
+func Members(args []string, system System) int { return Commands["members"](args, system) }
+
+// Drain runs `dormouse drain` with the arguments behind it.
+func Drain(args []string, system System) int { return Commands["drain"](args, system) }
+
+// Shards runs `dormouse shards` with the arguments behind it.
+func Shards(args []string, system System) int { return Commands["shards"](args, system) }
+
+// Reload runs `dormouse reload` with the arguments behind it.
+func Reload(args []string, system System) int { return Commands["reload"](args, system) }
+
+// Backup runs `dormouse backup` with the arguments behind it.
+func Backup(args []string, system System) int { return Commands["backup"](args, system) }
+
+// Restore runs `dormouse restore` with the arguments behind it.
+func Restore(args []string, system System) int { return Commands["restore"](args, system) }
+
+// UnsafeRecover runs `dormouse unsafe-recover` with the arguments behind it.
+func UnsafeRecover(args []string, system System) int { return Commands["unsafe-recover"](args, system) }
+
+// Doctor runs `dormouse doctor` with the arguments behind it.
+func Doctor(args []string, system System) int { return Commands["doctor"](args, system) }

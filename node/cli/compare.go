@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,28 +12,22 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
 
-const compareUsage = `Usage:
-  dormouse compare DEVICE REFERENCE [PATH...] [--read | --write]
+func init() { register(declareCompare) }
 
-Shows which settings of a device differ from those of a REFERENCE: another device, or
-profile:NAME. It compares the values that were last reported, all or those below the paths.
-
-  --read   ask both devices for their values; compare again when they have answered
-  --write  give the device the values that differ, with one operation each
-` + apiUsage
-
-// Compare runs `dormouse compare` with the arguments behind it.
-func Compare(args []string, system System) int {
+func declareCompare(p *people) command {
 	var read, write bool
-	do := func(p *people) error { return p.compare(read, write) }
-	verbs := map[string]verb{"compare": {2, all, "a device, and another device or profile:NAME", do}}
-	err := system.run("compare", append([]string{"compare"}, args...), verbs, func(_ *people, flags *flag.FlagSet) {
-		flags.BoolVar(&read, "read", false, "")
-		flags.BoolVar(&write, "write", false, "")
-	})
-	return system.status("compare", compareUsage, err)
+	return command{
+		Use: "compare DEVICE REFERENCE [PATH...]", Short: "show and copy the settings in which two devices differ", Topic: cmdtree.Devices,
+		Long: "REFERENCE is another device, or profile:NAME. The command compares the values that were last reported: all, or those below the paths.",
+		Run:  func() error { return p.compare(read, write) },
+		Flags: func(f *flagSet) {
+			f.BoolVar(&read, "read", false, "ask both devices for their values; compare again when they have answered")
+			f.BoolVar(&write, "write", false, "write the reference's values to the device where they differ, with one operation each")
+		},
+	}
 }
 
 func (p *people) compare(read, write bool) error {

@@ -3,7 +3,6 @@ package cli
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,77 +12,40 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
-
-const credentialsUsage = `Usage:
-  dormouse credentials add ENDPOINT PSK_ID [KEY_HEX] [--replace] [--generate]
-  dormouse credentials list
-  dormouse credentials remove ENDPOINT
-
-The pre-shared keys that endpoints prove themselves with over DTLS, at a node
-that is running. Without KEY_HEX the key is read from the standard input, in hex
-digits, so that it does not stand in the list of processes. Keys are not shown
-again.
-
-  --replace   in place of the credentials that the endpoint has
-  --generate  a random key of 16 bytes, which is printed once
-` + apiUsage
 
 // generated is the length of a key that is made here, in bytes: AES-128's.
 const generated = 16
 
 // credentialsCommand is what `dormouse credentials` was asked to do.
 type credentialsCommand struct {
-	System
-	api               *api
-	arguments         []string
-	replace, generate bool
+	*people
+	replace bool
 }
 
-// Credentials runs `dormouse credentials` with the arguments behind it.
-func Credentials(args []string, system System) int {
-	return system.status("credentials", credentialsUsage, runCredentials(args, system))
-}
+func init() { register(declareCredentials) }
 
-func runCredentials(args []string, system System) (err error) {
-	c := credentialsCommand{System: system}
-	flags := flag.NewFlagSet("credentials", flag.ContinueOnError)
-	flags.BoolVar(&c.replace, "replace", false, "")
-	flags.BoolVar(&c.generate, "generate", false, "")
-	open := system.apiFlags(flags)
-	if c.arguments, err = parse(flags, args); err != nil {
-		return err
+func declareCredentials(p *people) command {
+	c := &credentialsCommand{people: p}
+	return command{
+		Use: "credentials", Short: "manage the pre-shared keys of endpoints", Topic: cmdtree.Devices,
+		Long: "A device uses its key to authenticate in DTLS. Keys are never shown again.",
+		Verbs: []command{
+			{Use: "add ENDPOINT PSK_ID [KEY_HEX]", Short: "give an endpoint a PSK identity and a key", Run: c.add,
+				Long: "Without KEY_HEX the key is read from standard input, in hex digits. That keeps it out of the list of processes.",
+				Flags: func(f *flagSet) {
+					f.BoolVar(&c.replace, "replace", false, "replace the credentials that the endpoint has")
+					p.generateFlag(f, "key of 16 bytes")
+				}},
+			{Use: "list", Short: "list the endpoints and their PSK identities", Run: c.list},
+			{Use: "remove ENDPOINT", Short: "remove the credentials of an endpoint", Run: c.remove},
+		},
 	}
-	if c.api, err = open(); err != nil {
-		return err
-	}
-	if len(c.arguments) == 0 {
-		return wrong("what is to be done is missing: add, list or remove")
-	}
-	what := c.arguments[0]
-	c.arguments = c.arguments[1:]
-	if what != "add" && (c.replace || c.generate) {
-		return wrong("--replace and --generate belong to add")
-	}
-	switch what {
-	case "add":
-		return c.add()
-	case "list":
-		return c.list()
-	case "remove":
-		return c.remove()
-	}
-	return wrong("%q is none of add, list and remove", what)
 }
 
 func (c *credentialsCommand) add() error {
-	if n := len(c.arguments); n < 2 || n > 3 {
-		return wrong("add wants an endpoint and a PSK identity, and perhaps a key")
-	}
 	wanted := platform.NewCredentials{Endpoint: c.arguments[0], Identity: c.arguments[1]}
-	if wanted.Endpoint == "" || wanted.Identity == "" {
-		return wrong("the endpoint and the PSK identity must not be empty")
-	}
 	if !utf8.ValidString(wanted.Endpoint + wanted.Identity) { // JSON would make others of them
 		return wrong("the endpoint and the PSK identity must be UTF-8")
 	}
@@ -113,15 +75,19 @@ func (c *credentialsCommand) key() ([]byte, error) {
 	case given:
 		return keyOf(c.arguments[2])
 	case c.generate:
-		key := make([]byte, generated)
-		rand.Read(key) // never fails (crypto/rand)
-		return key, nil
+		return randomKey(), nil
 	}
 	text, err := c.wholeSecret("Key in hex digits")
 	if err != nil {
 		return nil, fmt.Errorf("reading the key: %w", err)
 	}
 	return keyOf(strings.TrimSpace(string(text)))
+}
+
+func randomKey() []byte {
+	key := make([]byte, generated)
+	rand.Read(key) // never fails (crypto/rand)
+	return key
 }
 
 // keyOf reads hex digits; the sentence says nothing of them.
@@ -134,9 +100,6 @@ func keyOf(digits string) ([]byte, error) {
 }
 
 func (c *credentialsCommand) remove() error {
-	if len(c.arguments) != 1 || c.arguments[0] == "" {
-		return wrong("remove wants an endpoint")
-	}
 	if _, err := c.api.do(http.MethodDelete, platform.CredentialsAddress(c.arguments[0]), nil); err != nil {
 		return err
 	}
@@ -145,9 +108,6 @@ func (c *credentialsCommand) remove() error {
 }
 
 func (c *credentialsCommand) list() error {
-	if len(c.arguments) > 0 {
-		return wrong("list wants no arguments")
-	}
 	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ENDPOINT\tPSK ID\tCHANGED")
 	for cursor := ""; ; {

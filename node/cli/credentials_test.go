@@ -166,7 +166,7 @@ func TestUsage(t *testing.T) {
 	w.run(Usage, "", "add", "a", "b") // an empty input
 	w.run(Usage, "", "add", "a\xff", "b", "00")
 	for _, args := range []string{"--help", "add -h", "list --help"} {
-		if out, told := w.run(Done, "", strings.Fields(args)...); out != credentialsUsage || told != "" {
+		if out, told := w.run(Done, "", strings.Fields(args)...); !strings.HasPrefix(out, "Usage:\n  dormouse credentials ") || told != "" {
 			t.Errorf("%s: %s%s", args, out, told)
 		}
 	}

@@ -6,46 +6,15 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 	"time"
+
+	"dormouse/node/internal/cmdtree"
 )
-
-const decodersUsage = `Usage:
-  dormouse decoders list
-  dormouse decoders add NAME URL [--replace] [--secret-file FILE | --generate] [--timeout DUR]
-                        [--authorization-file FILE]
-  dormouse decoders show NAME
-  dormouse decoders dead NAME
-  dormouse decoders retry NAME [ID...]
-  dormouse decoders try NAME HEX [--path PATH] [--device ID]
-  dormouse decoders remove NAME
-
-Services that decode values of devices (docs/device-types.md). A mapping names one, and its
-values go there:
-
-  dormouse decoders add valve https://decoder.example.com
-  dormouse types set 33456 123 '{"customActions":[{"decoder":"valve"}]}'
-
-show tells the last calls, dead the values that were not decoded, and retry sends those
-again: all, or the ones with the IDs. try has bytes decoded and stores nothing.
-
-  --secret-file FILE  what requests are signed with, a dash for the standard input. It is not
-                      shown again
-  --generate          a random secret, which is printed once
-  --authorization-file FILE
-                      the Authorization header of requests, such as "Basic dXNlcjpwYXNz" or
-                      "Bearer TOKEN"; a dash for the standard input. An empty file removes it
-  --replace           change the decoder that has the name
-  --timeout DUR       how long an answer may take, up to 1m; 10s unless it is said
-  --path PATH         the resource that the bytes are said to be of, such as /33456/0/123
-  --device ID         the device that they are said to be of
-  --json              what the API tells
-` + apiUsage
 
 const decodersPath = "/service/lwm2m-agent/decoders"
 
@@ -58,31 +27,38 @@ type decoders struct {
 	replace, json            bool
 }
 
-// Decoders runs `dormouse decoders` with the arguments behind it.
-func Decoders(args []string, system System) int {
-	var d decoders
-	with := func(do func() error) func(*people) error {
-		return func(p *people) error { d.people = p; return do() }
+func init() { register(declareDecoders) }
+
+func declareDecoders(p *people) command {
+	d := &decoders{people: p}
+	jsonFlag := func(f *flagSet) { f.BoolVar(&d.json, "json", false, "print the API's answer as JSON") }
+	const harmless = "secret-file generate authorization-file replace timeout json" // for a verb that does not call the service
+	return command{
+		Use: "decoders", Short: "manage the services that decode values", Topic: cmdtree.Devices,
+		Long: `The server sends a resource's values to the decoder that its mapping names. docs/decoders.md has the details.
+
+  dormouse decoders add valve https://decoder.example.com
+  dormouse types set 33456 123 '{"customActions":[{"decoder":"valve"}]}'`,
+		Verbs: []command{
+			{Use: "list", Short: "list the decoders", Run: d.list, Ignores: harmless},
+			{Use: "add NAME URL", Short: "add a decoder", Run: d.add, Ignores: "json", Flags: func(f *flagSet) {
+				f.StringVar(&d.secretFile, "secret-file", "", "sign requests with the secret in this `FILE`; a dash reads standard input. It is not shown again")
+				p.generateFlag(f, "secret")
+				f.StringVar(&d.authorizationFile, "authorization-file", "", "send the text of this `FILE` as the Authorization header, such as \"Bearer TOKEN\"; "+
+					"a dash reads standard input, and an empty file removes the header")
+				f.DurationVar(&d.timeout, "timeout", 0, "wait up to this `DURATION` for an answer, at most 1m (default 10s)")
+				f.BoolVar(&d.replace, "replace", false, "change the decoder with that name")
+			}},
+			{Use: "show NAME", Short: "show a decoder and its last calls", Run: d.show, Flags: jsonFlag, Ignores: harmless},
+			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.dead, Flags: jsonFlag, Ignores: harmless},
+			{Use: "retry NAME [ID...]", Short: "send those values again: all, or the ones with these IDs", Run: d.retry, Ignores: "replace timeout json"},
+			{Use: "try NAME HEX", Short: "decode some bytes as a test, and store nothing", Run: d.try, Ignores: "replace timeout json", Flags: func(f *flagSet) {
+				f.StringVar(&d.path, "path", "", "the resource `PATH` that the request names, such as /33456/0/123")
+				f.StringVar(&d.device, "device", "", "the device `ID` that the request names")
+			}},
+			{Use: "remove NAME", Short: "remove a decoder", Run: d.remove, Ignores: harmless},
+		},
 	}
-	err := system.run("decoders", args, map[string]verb{
-		"list":   {0, 0, "no arguments", with(d.list)},
-		"add":    {2, 2, "a name and an address", with(d.add)},
-		"show":   {1, 1, "the name of a decoder", with(d.show)},
-		"dead":   {1, 1, "the name of a decoder", with(d.dead)},
-		"retry":  {1, 1000, "the name of a decoder, and perhaps IDs of dead letters", with(d.retry)},
-		"try":    {2, 2, "the name of a decoder, and bytes in hex digits", with(d.try)},
-		"remove": {1, 1, "the name of a decoder", with(d.remove)},
-	}, func(p *people, flags *flag.FlagSet) {
-		p.generateFlag(flags)
-		flags.StringVar(&d.secretFile, "secret-file", "", "")
-		flags.StringVar(&d.authorizationFile, "authorization-file", "", "")
-		flags.StringVar(&d.path, "path", "", "")
-		flags.StringVar(&d.device, "device", "", "")
-		flags.DurationVar(&d.timeout, "timeout", 0, "")
-		flags.BoolVar(&d.replace, "replace", false, "")
-		flags.BoolVar(&d.json, "json", false, "")
-	})
-	return system.status("decoders", decodersUsage, err)
 }
 
 type listedDecoder struct {

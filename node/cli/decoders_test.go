@@ -27,7 +27,7 @@ func TestDecoders(t *testing.T) {
 		{"add valve https://other.example.com --replace --generate", "", Done, "whsec_", ""},
 		{"add pump http://pump.example.com", "", Done, "", ""},
 		{"add valve https://x --secret-file -", " \n", Usage, "", "no secret"},
-		{"add valve", "", Usage, "", "a name and an address"},
+		{"add valve", "", Usage, "", "NAME URL"},
 		{"list", "", Done, "NAME|valve  https://other.example.com  signed|not signed|own", ""},
 		{"show valve", "", Done, "valve https://other.example.com, signed, at most 10s: 0 values wait, 1 are dead letters|/33456/0/123|The answer is 500.", ""},
 		{"show valve --json", "", Done, `"signed":true`, ""},

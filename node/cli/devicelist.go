@@ -2,7 +2,6 @@ package cli
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -20,11 +19,11 @@ type deviceList struct {
 	json                 bool
 }
 
-func (l *deviceList) flags(flags *flag.FlagSet) {
-	flags.StringVar(&l.group, "group", "", "")
-	flags.StringVar(&l.state, "state", "", "")
-	flags.StringVar(&l.silent, "silent", "", "")
-	flags.BoolVar(&l.json, "json", false, "")
+func (l *deviceList) flags(f *flagSet) {
+	f.StringVar(&l.group, "group", "", "only devices"+inGroup)
+	f.StringVar(&l.state, "state", "", "only devices in this `STATE`: active or suspended")
+	f.StringVar(&l.silent, "silent", "", "only devices that have sent nothing for this `DURATION`, such as 36h or 7d")
+	f.BoolVar(&l.json, "json", false, "print each device as a line of JSON")
 }
 
 // filter is the query of the inventory.

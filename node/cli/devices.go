@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding/hex"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net/http"
 	"strings"
@@ -13,67 +12,48 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
+	"dormouse/node/internal/cmdtree"
 )
 
-const devicesUsage = `Usage:
-  dormouse devices list [PATTERN]
-  dormouse devices show DEVICE
-  dormouse devices add ENDPOINT [FIELD=VALUE]... [--psk PSK_ID] [--generate]
-  dormouse devices move DEVICE TENANT
-  dormouse devices suspend|resume|remove DEVICE
-` + fleetUsage + `
-All devices of a tenant: those that were added here, and those that came by themselves. A
-DEVICE is the name of an endpoint, or an ID. One that is added may register from then on;
-without --psk it does so over plain CoAP. FIELD is a name of docs/device-fields.md, such as
-name or lwm2mServerUri. The key for --psk is the first line of the standard input, in hex digits,
-so that it does not stand in the list of processes; that of a bootstrapPskId is the next
-one. Keys are not shown again.
+func init() { register(declareDevices) }
 
-move gives a device to another tenant, with its measurements, events and alarms. Operations
-that wait fail, and it leaves its groups. remove deletes a device for good, with its keys,
-measurements, events, alarms and operations.
-
-Files are worked off by the node; lines that are not done are printed, with the reason. A
-CSV file has the columns of a template (docs/device-fields.md); leshan is the security
-store of a Leshan server, wakaama the accounts of a Wakaama bootstrap server.
-
-The list is in the order of endpoints. PATTERN is a part of the endpoint or the name, or all
-of it with * for any characters; what else narrows the list:
-
-  --group G   devices of a group, by name, path or ID, and of the groups in it
-  --state S   active, or suspended
-  --silent T  nothing was heard of them for so long, such as 36h or 7d, or ever
-  --json      what the API tells of each, a line each
-
-  --psk ID    what the device proves itself as over DTLS
-  --format    of a file that is imported; csv
-  --update    import changes registered devices, too; an empty cell changes nothing
-  --keys      are exported, too: for a platform-admin alone, who leaves a trace
-  --generate  random keys of 16 bytes, which are printed once
-` + apiUsage
-
-// Devices runs `dormouse devices` with the arguments behind it.
-func Devices(args []string, system System) int {
-	psk := ""
-	one := func(do func(*people) error) verb { return verb{1, 1, "a device", do} }
-	var files files
-	var shown deviceList
-	err := system.run("devices", args, files.verbs(map[string]verb{
-		"list": {0, 1, "a part of a name, or nothing", shown.list}, "show": one((*people).showDevice),
-		"add":     {1, 1 + len(provision.Fields()), "the name of an endpoint, and perhaps fields", func(p *people) error { return p.addDevice(psk) }},
-		"move":    {2, 2, "a device and a tenant", (*people).moveDevice},
-		"suspend": one(func(p *people) error { return p.suspendDevice(true) }),
-		"resume":  one(func(p *people) error { return p.suspendDevice(false) }),
-		"remove":  one((*people).removeDevice),
-	}), func(p *people, flags *flag.FlagSet) {
-		p.generateFlag(flags)
-		flags.StringVar(&psk, "psk", "", "")
-		flags.StringVar(&files.form, "format", "csv", "")
-		flags.BoolVar(&files.update, "update", false, "")
-		flags.BoolVar(&files.keys, "keys", false, "")
-		shown.flags(flags)
-	})
-	return system.status("devices", devicesUsage, err)
+func declareDevices(p *people) command {
+	var psk string
+	var file files
+	var list deviceList
+	const harmless = "json psk generate format update keys" // for a verb that adds no device and handles no file
+	return command{
+		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
+		Long: "DEVICE is an endpoint name or an ID.",
+		Verbs: []command{
+			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags, Ignores: harmless,
+				Long: "PATTERN is a part of the endpoint name or the display name. With * for any characters, it must match the whole name."},
+			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " group state silent"},
+			{Use: "add ENDPOINT [FIELD=VALUE...]", Short: "allow a device to register", Run: func() error { return p.addDevice(psk) }, Ignores: "state=active json format update keys",
+				Long: `Without --psk it uses plain CoAP. docs/device-fields.md lists the fields, such as name and lwm2mServerUri.
+Keys are read from standard input, in hex digits and one per line: first the key for --psk, then that for a bootstrapPskId. They are not shown again.`,
+				Flags: func(f *flagSet) {
+					f.StringVar(&psk, "psk", "", "the PSK `IDENTITY` that the device uses in DTLS")
+					p.generateFlag(f, "key of 16 bytes for each identity")
+				}},
+			{Use: "move DEVICE TENANT", Short: "give a device to another tenant", Run: p.moveDevice, Ignores: "json format update keys",
+				Long: "Its measurements, events and alarms move with it. Its waiting operations fail, and it leaves its groups."},
+			{Use: "suspend DEVICE", Short: "refuse a device, and keep its data", Run: func() error { return p.suspendDevice(true) }, Ignores: harmless + " state=suspended"},
+			{Use: "resume DEVICE", Short: "serve a suspended device again", Run: func() error { return p.suspendDevice(false) }, Ignores: "json format update keys state"},
+			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice, Ignores: harmless},
+			{Use: "import FILE", Short: "add the devices of a file", Run: func() error { return p.sendFile(http.MethodPost, file) }, Ignores: "json keys",
+				Long: "A dash reads standard input. The command prints each line that failed, with the reason. docs/device-fields.md lists the columns of a CSV file.",
+				Flags: func(f *flagSet) {
+					f.StringVar(&file.form, "format", "csv", "the `FORMAT` of the file: csv, leshan (a Leshan security store) or wakaama (the accounts of a Wakaama bootstrap server)")
+					f.BoolVar(&file.update, "update", false, "also change devices that exist; an empty cell changes nothing")
+				}},
+			{Use: "export", Short: "print all added devices as CSV", Run: func() error { return p.export(file.keys) }, Ignores: "json format generate update", Flags: func(f *flagSet) {
+				f.BoolVar(&file.keys, "keys", false, "include the keys; only a platform-admin may, and the audit log records it")
+			}},
+			{Use: "remove-all FILE", Short: "delete the devices that a CSV file names", Long: "A dash reads standard input.",
+				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }, Ignores: "format=csv json generate update keys"},
+		},
+	}
 }
 
 func (p *people) addDevice(psk string) error {
@@ -102,6 +82,9 @@ func (p *people) addDevice(psk string) error {
 	}
 	if given["bootstrapPskId"] {
 		keys = append(keys, "bootstrapPskKey")
+	}
+	if p.generate && len(keys) == 0 {
+		return wrong("--generate needs --psk or a bootstrapPskId; without them the device has no key")
 	}
 	made, err := p.keys(keys)
 	if err != nil {
@@ -132,14 +115,9 @@ func knownField(name string) bool {
 
 // keys are those of the named fields in hex digits: made here, or lines of the input.
 func (p *people) keys(names []string) (list []string, err error) {
-	c := credentialsCommand{System: p.System, generate: p.generate}
 	for _, name := range names {
 		if p.generate {
-			key, err := c.key()
-			if err != nil {
-				return nil, err
-			}
-			list = append(list, hex.EncodeToString(key))
+			list = append(list, hex.EncodeToString(randomKey()))
 			continue
 		}
 		line, err := p.secret(name + " in hex digits")

@@ -3,4 +3,7 @@
 // need none. Data goes to the standard output, sentences to the standard error;
 // the status is 0 when it was done, 1 when it was refused or nobody answered, and
 // 2 when the command says nothing that could be done.
+//
+// Each command is declared in its own file, which calls register from init. profiles.go
+// is a short example, and node/internal/cmdtree explains the declaration.
 package cli

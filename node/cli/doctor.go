@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"os"
@@ -14,25 +13,10 @@ import (
 
 	"dormouse/node/backend"
 	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
 	"dormouse/node/internal/datadir"
 	"dormouse/node/internal/doctor"
 )
-
-const doctorUsage = `Usage:
-  dormouse doctor [--json]
-  dormouse doctor --data DIR [--json]
-
-Says what is wrong with a node or a cluster, and what to do. It checks nodes,
-shards, disks, clocks, certificates, upgrades, the addresses for firmware downloads
-and the age of the last backup. It changes nothing. It needs platform:admin;
-without a login it still says why the node is not ready.
-
-Exit status: 0 all is well, 1 a fault, 3 only warnings, 4 no fault was found but
-not all could be checked.
-
-  --data DIR  read all the data of a node that does not run, and ask no node
-  --json      the findings as JSON
-` + apiUsage
 
 // doctorStatuses are the exit statuses. A diagnosis of any other kind ends with statusUnchecked.
 var doctorStatuses = map[backend.Severity]int{backend.SeverityWell: Done, backend.SeverityFault: Failed, backend.SeverityWarning: 3}
@@ -44,30 +28,34 @@ const (
 	diagnosisWithin = 10 * time.Second
 )
 
-// Doctor runs `dormouse doctor` with the arguments behind it.
-func Doctor(args []string, system System) int {
-	c := clusterCommand{System: system}
-	return system.status("doctor", doctorUsage, c.doctor(args))
+func init() { registerOffline(declareDoctor) }
+
+func declareDoctor(p *people) command {
+	c := &clusterCommand{people: p}
+	var dir string
+	return command{
+		Use: "doctor", Short: "say what is wrong with a cluster, and what to do", Topic: cmdtree.Cluster,
+		Long: `It checks nodes, shards, disks, clocks, certificates, upgrades, the addresses for firmware downloads and the age of the last backup.
+It changes nothing. It needs platform:admin; without a login it still says why the node is not ready.
+
+The exit status is 0 if all is well, 1 for a fault, 3 for warnings only, and 4 if no fault was found but not all could be checked.`,
+		Run: func() error { return c.doctor(dir) },
+		Flags: p.withLoginFlags(func(f *flagSet) {
+			f.StringVar(&dir, "data", "", "check the data `DIRECTORY` of a stopped node, and call no node")
+			f.BoolVar(&c.json, "json", false, "print the findings as JSON")
+		}),
+	}
 }
 
-func (c *clusterCommand) doctor(args []string) error {
-	flags := flag.NewFlagSet("doctor", flag.ContinueOnError)
-	open, dir := c.apiFlags(flags), flags.String("data", "", "")
-	c.jsonFlag(flags)
-	arguments, err := parse(flags, args)
-	given := map[string]bool{}
-	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
-	switch {
-	case err != nil:
-		return err
-	case len(arguments) > 0:
-		return wrong("no arguments are wanted")
-	case given["data"] && (*dir == "" || given["api"] || given["user"]):
+func (c *clusterCommand) doctor(dir string) error {
+	switch given := c.flags.Changed; {
+	case given("data") && (dir == "" || given("api") || given("user")):
 		return wrong("--data takes a directory, and goes without --api and --user")
-	case given["data"]:
-		return c.diagnoseData(*dir)
+	case given("data"):
+		return c.diagnoseData(dir)
 	}
-	if c.api, err = open(); errors.Is(err, errUsage) {
+	err := c.openAPI()
+	if _, wrongAddress := errors.AsType[cmdtree.UsageError](err); wrongAddress {
 		return err
 	} else if err != nil {
 		return c.printDiagnosis(noAnswer(err))

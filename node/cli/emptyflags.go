@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"flag"
-	"slices"
 	"strings"
 )
 
@@ -11,12 +9,11 @@ var selectingFlags = []string{"device", "group", "silent", "since", "state", "st
 
 // refuseEmptyFlags refuses a selecting flag with a blank value. That is what an unset variable
 // of a script leaves, and the command would reach more than was meant.
-func refuseEmptyFlags(flags *flag.FlagSet) (err error) {
-	flags.Visit(func(f *flag.Flag) {
-		_, keepsValue := f.Value.(flag.Getter) // a flag.Func checks its own
-		if keepsValue && slices.Contains(selectingFlags, f.Name) && strings.TrimSpace(f.Value.String()) == "" {
-			err = wrong("--%s has an empty value", f.Name)
+func refuseEmptyFlags(flags *flagSet) error {
+	for _, name := range selectingFlags {
+		if value, err := flags.GetString(name); err == nil && flags.Changed(name) && strings.TrimSpace(value) == "" {
+			return wrong("--%s has an empty value", name)
 		}
-	})
-	return err
+	}
+	return nil
 }

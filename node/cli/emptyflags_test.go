@@ -13,7 +13,7 @@ func TestEmptyFiltersAreRefused(t *testing.T) {
 		want    string
 	}{
 		{Operations, []string{"cancel", "--device", "a", "--since", ""}, "--since has an empty value"},
-		{Operations, []string{"cancel", "--device", "a", "--status", "executing"}, "pending operations alone"},
+		{Operations, []string{"cancel", "--device", "a", "--status", "executing"}, "cancel has no --status"},
 		{Operations, []string{"list", "--device", " "}, "--device has an empty value"},
 		{Devices, []string{"list", "--group="}, "--group has an empty value"},
 		{Types, []string{"remove", "3303", "--version="}, "--version has an empty value"},

@@ -20,17 +20,6 @@ func (e escaper) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// escapeOutput gives each command an Out and an Err that are escapers.
-func escapeOutput(commands []Command) []Command {
-	for i, c := range commands {
-		commands[i].Run = func(args []string, s System) int {
-			s.Out, s.Err = escaper{s.Out}, escaper{s.Err}
-			return c.Run(args, s)
-		}
-	}
-	return commands
-}
-
 // fileOutput is Out for the exact bytes of a file, and whether it is a terminal.
 func (s System) fileOutput() (out io.Writer, terminal bool) {
 	out = s.Out

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -9,35 +8,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
-
-const firmwareUsage = `Usage:
-  dormouse firmware add NAME VERSION FILE|URL
-  dormouse firmware list [NAME]
-  dormouse firmware remove NAME [VERSION]
-  dormouse firmware update DEVICE NAME VERSION [URL]
-  dormouse firmware status DEVICE
-  dormouse firmware history DEVICE
-  dormouse firmware cancel DEVICE
-
-Keeps firmware packages, and updates a device with one. update prints the ID of its
-operation. The update goes on after this command has ended; status tells where it
-stands. A device is named by its endpoint name or its ID. For many devices, see
-dormouse bulk firmware.
-
-  dormouse firmware add meter 2.4.1 build/meter.bin
-  dormouse firmware update urn:imei:1 meter 2.4.1 --wait 1h
-
-  --type TYPE  add: a new firmware is only for devices of this type
-  --version-resource PATH
-               add: the resource that shows this version on a device, such as
-               /3/0/19, if that is not /3/0/3
-  --force      update: also where the device runs this version already;
-               remove: also where updates with it are under way
-  --wait DUR   update, status: tell the progress for up to this long; the exit
-               status is 1 if the update failed, and 3 if it has not ended
-  --json       update, status, history: operations as the API tells them
-` + apiUsage
 
 // firmwareCommand is what `dormouse firmware` was asked to do.
 type firmwareCommand struct {
@@ -48,11 +20,12 @@ type firmwareCommand struct {
 	wait            time.Duration
 }
 
-// Firmware runs `dormouse firmware` with the arguments behind it.
-func Firmware(args []string, system System) int {
-	f := new(firmwareCommand)
-	ofDevice := func(do func(target) error) func(*people) error {
-		return func(p *people) error {
+func init() { register(declareFirmware) }
+
+func declareFirmware(p *people) command {
+	c := &firmwareCommand{people: p}
+	ofDevice := func(do func(target) error) func() error {
+		return func() error {
 			t, err := p.device(p.arguments[0])
 			if err != nil {
 				return err
@@ -60,23 +33,40 @@ func Firmware(args []string, system System) int {
 			return do(t)
 		}
 	}
-	err := system.run("firmware", args, map[string]verb{
-		"add":     {3, 3, "a name, a version, and a file or a URL", f.add},
-		"list":    {0, 1, "a name, or nothing", f.list},
-		"remove":  {1, 2, "a name, and perhaps a version", f.remove},
-		"update":  {3, 4, "a device, a name and a version, and perhaps a URL", ofDevice(f.update)},
-		"status":  {1, 1, "a device", ofDevice(f.showStatus)},
-		"history": {1, 1, "a device", ofDevice(f.history)},
-		"cancel":  {1, 1, "a device", ofDevice(f.cancel)},
-	}, func(p *people, flags *flag.FlagSet) {
-		f.people = p
-		flags.StringVar(&f.deviceType, "type", "", "")
-		flags.StringVar(&f.versionResource, "version-resource", "", "")
-		flags.BoolVar(&f.force, "force", false, "")
-		flags.BoolVar(&f.json, "json", false, "")
-		flags.DurationVar(&f.wait, "wait", 0, "")
-	})
-	return system.status("firmware", firmwareUsage, err)
+	return command{
+		Use: "firmware", Short: "manage firmware packages, and update a device", Topic: cmdtree.Operations,
+		Long: `DEVICE is an endpoint name or an ID. For many devices, see dormouse bulk firmware.
+
+  dormouse firmware add meter 2.4.1 build/meter.bin
+  dormouse firmware update urn:imei:1 meter 2.4.1 --wait 1h`,
+		Verbs: []command{
+			{Use: "add NAME VERSION FILE|URL", Short: "add a version of a package", Run: c.add, Ignores: "force wait json", Flags: func(f *flagSet) {
+				f.StringVar(&c.deviceType, "type", "", "restrict a new package to devices of this `TYPE`")
+				f.StringVar(&c.versionResource, "version-resource", "", "the `PATH` of the resource that shows this version on a device, if that is not /3/0/3")
+			}},
+			{Use: "list [NAME]", Short: "list the packages and their versions", Run: c.list, Ignores: "version-resource force wait json"},
+			{Use: "remove NAME [VERSION]", Short: "remove a package, or one of its versions", Run: c.remove, Ignores: "version-resource wait json", Flags: func(f *flagSet) {
+				f.BoolVar(&c.force, "force", false, "remove it even while updates use it")
+			}},
+			{Use: "update DEVICE NAME VERSION [URL]", Short: "start an update, and print the ID of its operation", Run: ofDevice(c.update),
+				Long: "The update goes on after this command has ended.", Flags: func(f *flagSet) {
+					f.BoolVar(&c.force, "force", false, "update even if the device already runs this version")
+					c.progressFlags(f)
+				}},
+			{Use: "status DEVICE", Short: "show the progress of the current or last update", Run: ofDevice(c.showStatus), Flags: c.progressFlags, Ignores: "type version-resource force"},
+			{Use: "history DEVICE", Short: "list the updates of a device, newest first", Run: ofDevice(c.history), Flags: c.jsonFlag, Ignores: "type version-resource force wait"},
+			{Use: "cancel DEVICE", Short: "cancel the current update", Run: ofDevice(c.cancel), Ignores: "version-resource force wait json"},
+		},
+	}
+}
+
+func (f *firmwareCommand) progressFlags(flags *flagSet) {
+	flags.DurationVar(&f.wait, "wait", 0, "report progress for up to this `DURATION`; the exit status is then 1 if the update failed, and 3 if it has not ended")
+	f.jsonFlag(flags)
+}
+
+func (f *firmwareCommand) jsonFlag(flags *flagSet) {
+	flags.BoolVar(&f.json, "json", false, "print each operation as a line of JSON")
 }
 
 func (f *firmwareCommand) update(t target) error {

@@ -37,7 +37,7 @@ func noPackage(name string) error {
 	return fmt.Errorf("the repository has no firmware %s; dormouse firmware list has those that there are", shown(name))
 }
 
-func (f *firmwareCommand) list(*people) error {
+func (f *firmwareCommand) list() error {
 	name := first(f.arguments...)
 	packages, err := f.packages(name)
 	if err != nil {
@@ -78,7 +78,7 @@ func (f *firmwareCommand) onePackage(name string) (p backend.FirmwarePackage, er
 	return list[0], nil
 }
 
-func (f *firmwareCommand) remove(*people) error {
+func (f *firmwareCommand) remove() error {
 	p, err := f.onePackage(f.arguments[0])
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (f *firmwareCommand) deleteObject(id string) error {
 	return f.ask(http.MethodDelete, platform.ObjectsPath+"/"+id+"?forceCascade=true", nil, nil)
 }
 
-func (f *firmwareCommand) add(*people) error {
+func (f *firmwareCommand) add() error {
 	u := platform.FirmwareUpdate{Name: strings.TrimSpace(f.arguments[0]), Version: strings.TrimSpace(f.arguments[1]), VersionResource: f.versionResource}
 	err := u.Check()
 	if source := f.arguments[2]; err == nil && strings.Contains(source, "://") {

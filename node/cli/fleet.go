@@ -19,12 +19,6 @@ import (
 	"dormouse/codec/provision"
 )
 
-// fleetUsage is what `dormouse devices` says of files.
-const fleetUsage = `  dormouse devices import FILE [--format csv|leshan|wakaama] [--update]
-  dormouse devices export [--keys]
-  dormouse devices remove-all FILE
-`
-
 // bulkPath is where files of registrations go.
 const bulkPath = platform.RegistrationsPath + "/bulk"
 
@@ -33,13 +27,6 @@ type files struct {
 	form   string // of what is imported
 	update bool   // registered devices are changed
 	keys   bool   // are exported, too
-}
-
-func (f *files) verbs(verbs map[string]verb) map[string]verb {
-	verbs["import"] = verb{1, 1, "a file, or - for the standard input", func(p *people) error { return p.sendFile(http.MethodPost, *f) }}
-	verbs["remove-all"] = verb{1, 1, "a file with the endpoint ids, or -", func(p *people) error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }}
-	verbs["export"] = verb{0, 0, "no arguments", func(p *people) error { return p.export(f.keys) }}
-	return verbs
 }
 
 // sendFile uploads a file, a CSV in as many parts as it needs, and prints the lines that

@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,24 +12,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
-
-const operationsUsage = `Usage:
-  dormouse operations list [DEVICE]
-  dormouse operations show ID
-  dormouse operations cancel ID...
-  dormouse operations cancel --device DEVICE
-
-What devices were asked, and what came of it; dormouse ask asks them. An operation is
-pending until its device is there, then executing, and ends successful or failed. One that
-is pending can be cancelled: it ends as failed, and the device never hears of it.
-
-  --device D     of a device alone: the name of its endpoint, or its ID
-  --status S     pending, executing, successful or failed
-  --since WHEN   made since then: a time such as 2026-01-31T12:00:00Z or 2026-01-31, or 2h ago
-  --last N       so many, the newest first; 50
-  --json         the operations as the API tells them, a line each
-` + apiUsage
 
 // operationsCommand is what `dormouse operations` was asked to do.
 type operationsCommand struct {
@@ -40,24 +23,33 @@ type operationsCommand struct {
 	json              bool
 }
 
-// Operations runs `dormouse operations` with the arguments behind it.
-func Operations(args []string, system System) int {
-	o := operationsCommand{last: 50}
-	do := func(do func() error) func(*people) error {
-		return func(p *people) error { o.people = p; return do() }
+func init() { register(declareOperations) }
+
+func declareOperations(p *people) command {
+	o := &operationsCommand{people: p}
+	const since = "only those created since this `TIME`: 2026-01-31T12:00:00Z, 2026-01-31, or an age such as 2h or 7d"
+	return command{
+		Use: "operations", Short: "list, show and cancel the commands sent to devices", Topic: cmdtree.Operations,
+		Long: `dormouse ask creates an operation. It is pending until its device can be reached, then executing, and ends as
+successful or failed. DEVICE is an endpoint name or an ID.`,
+		Verbs: []command{
+			{Use: "list [DEVICE]", Short: "list operations, newest first", Run: o.list, Flags: func(f *flagSet) {
+				f.StringVar(&o.of, "device", "", "only those of this `DEVICE`")
+				f.StringVar(&o.status, "status", "", "only those with this `STATUS`: pending, executing, successful or failed")
+				f.StringVar(&o.since, "since", "", since)
+				f.IntVar(&o.last, "last", 50, "at most `N` operations")
+				f.BoolVar(&o.json, "json", false, "print each operation as a line of JSON")
+			}},
+			{Use: "show ID", Short: "show an operation and its result", Run: o.show, Ignores: "device status since last", Flags: func(f *flagSet) {
+				f.BoolVar(&o.json, "json", false, "print the operation as JSON")
+			}},
+			{Use: "cancel [ID...]", Short: "cancel pending operations", Run: o.cancel, Ignores: "status=pending json",
+				Long: "They end as failed, and the device never gets them.", Flags: func(f *flagSet) {
+					f.StringVar(&o.of, "device", "", "cancel all pending operations of this `DEVICE`, instead of IDs")
+					f.StringVar(&o.since, "since", "", "with --device, "+since)
+				}},
+		},
 	}
-	err := system.run("operations", args, map[string]verb{
-		"list":   {0, 1, "a device, or nothing", do(o.list)},
-		"show":   {1, 1, "the ID of an operation", do(o.show)},
-		"cancel": {0, 1000, "IDs of operations, or --device", do(o.cancel)},
-	}, func(_ *people, flags *flag.FlagSet) {
-		flags.StringVar(&o.of, "device", "", "")
-		flags.StringVar(&o.status, "status", "", "")
-		flags.StringVar(&o.since, "since", "", "")
-		flags.IntVar(&o.last, "last", o.last, "")
-		flags.BoolVar(&o.json, "json", false, "")
-	})
-	return system.status("operations", operationsUsage, err)
 }
 
 // query is what the flags select.
@@ -224,8 +216,8 @@ func (o *operationsCommand) cancel() error {
 		return wrong("cancel wants IDs of operations, or --device for all that a device has not been given yet")
 	case len(list) > 0 && o.of != "":
 		return wrong("cancel wants IDs or --device, not both")
-	case o.status != "" && !strings.EqualFold(o.status, string(platform.Pending)), o.since != "" && o.of == "":
-		return wrong("cancel ends pending operations alone, and takes --since only with --device")
+	case o.since != "" && o.of == "":
+		return wrong("cancel takes --since only with --device")
 	case o.of != "":
 		o.status = string(platform.Pending)
 		query, err := o.query()

@@ -10,21 +10,17 @@ import (
 
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/cmdtree"
 )
 
-const overviewUsage = `Usage:
-  dormouse overview
+func init() { register(declareOverview) }
 
-Counts the devices by state, and lists those that are late, lost or refused, grouped by
-what they share. FILTER has the words that find the devices of a group. "unlisted" are
-refused endpoints that have a key and never registered: dormouse refusals names them.
-
-` + apiUsage
-
-// Overview runs `dormouse overview` with the arguments behind it.
-func Overview(args []string, system System) int {
-	verbs := map[string]verb{"overview": {0, 0, "no arguments", (*people).overview}}
-	return system.status("overview", overviewUsage, system.run("overview", append([]string{"overview"}, args...), verbs, nil))
+func declareOverview(p *people) command {
+	return command{
+		Use: "overview", Short: "count the devices by state, and list their problems", Topic: cmdtree.Devices, Run: p.overview,
+		Long: `Late, lost and refused devices are grouped by what they have in common. The column FILTER has the filter words that find a group.
+"unlisted" counts refused endpoints that have a key and never registered; dormouse refusals names them.`,
+	}
 }
 
 func (p *people) overview() error {

@@ -5,66 +5,27 @@ import (
 	"encoding/base32"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
-	"maps"
 	"net/url"
-	"slices"
 	"strings"
-
-	"dormouse/node/config"
 )
 
-// people is a command about tenants, users, tokens or the audit.
+// people is one run of a command: its process, its parsed command line and its connection to a node.
 type people struct {
 	System
-	api       *api
-	arguments []string
-	tenant    string // of the users: "" is one's own
-	generate  bool
+	api           *api
+	needsAPI      bool   // api is opened before a verb runs
+	apiURL, login string // the values of --api and --user
+	arguments     []string
+	flags         *flagSet
+	tenant        string // of the users: "" is one's own
+	generate      bool
 }
 
-// verb is what a command can be asked to do, with so many arguments.
-type verb struct {
-	least, most int
-	wants       string // the arguments, for who gives others
-	do          func(*people) error
+// generateFlag declares --generate. what names the secret that it makes.
+func (p *people) generateFlag(f *flagSet, what string) {
+	f.BoolVar(&p.generate, "generate", false, "make a random "+what+", and print it once")
 }
-
-// run does what the first argument says.
-func (s System) run(name string, args []string, verbs map[string]verb, more func(*people, *flag.FlagSet)) (err error) {
-	p := &people{System: s}
-	flags := flag.NewFlagSet(name, flag.ContinueOnError)
-	if more != nil {
-		more(p, flags)
-	}
-	open := s.apiFlags(flags)
-	if p.arguments, err = parse(flags, args); err != nil {
-		return err
-	}
-	if err := refuseEmptyFlags(flags); err != nil {
-		return err
-	}
-	if p.api, err = open(); err != nil {
-		return err
-	}
-	names := strings.Join(slices.Sorted(maps.Keys(verbs)), ", ")
-	if len(p.arguments) == 0 {
-		return wrong("what is to be done is missing: one of %s", names)
-	}
-	v, known := verbs[p.arguments[0]]
-	if !known {
-		return wrong("%q is none of %s%s", p.arguments[0], names, config.Suggest(p.arguments[0], slices.Sorted(maps.Keys(verbs))))
-	}
-	what := p.arguments[0]
-	p.arguments = p.arguments[1:]
-	if n := len(p.arguments); n < v.least || n > v.most || slices.Contains(p.arguments, "") {
-		return wrong("%s wants %s", what, v.wants)
-	}
-	return v.do(p)
-}
-
-func (p *people) generateFlag(flags *flag.FlagSet) { flags.BoolVar(&p.generate, "generate", false, "") }
 
 // ask sends v as JSON, nil for no body, and reads the answer into to, nil for none.
 func (p *people) ask(method, path string, v, to any) error {

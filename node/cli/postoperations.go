@@ -5,33 +5,29 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
 
-const postOperationsUsage = `Usage:
-  dormouse post-operations show
-  dormouse post-operations set COMMAND ...
-  dormouse post-operations clear
+func init() { register(declarePostOperations) }
 
-What runs on each device of the tenant after every full registration, as an operation of
-the device. Each argument of set is a command, such as 'write /1/0/3 60'; - reads them
-from the standard input, a line each. They replace those before.
-
-` + apiUsage
-
-// PostOperations runs `dormouse post-operations` with the arguments behind it.
-func PostOperations(args []string, system System) int {
-	err := system.run("post-operations", args, map[string]verb{
-		"show": {0, 0, "no arguments", (*people).showPostOperations},
-		"set": {1, 1000, "commands such as 'read /3/0', or - for those of the standard input", func(p *people) error {
-			text, err := p.commands(p.arguments)
-			if err != nil {
-				return err
-			}
-			return p.setPostOperations(text)
-		}},
-		"clear": {0, 0, "no arguments", func(p *people) error { return p.setPostOperations("") }},
-	}, nil)
-	return system.status("post-operations", postOperationsUsage, err)
+func declarePostOperations(p *people) command {
+	set := func() error {
+		text, err := p.commands(p.arguments)
+		if err != nil {
+			return err
+		}
+		return p.setPostOperations(text)
+	}
+	return command{
+		Use: "post-operations", Short: "set the commands that run after each registration", Topic: cmdtree.Operations,
+		Long: "They run on every device of the tenant, as one operation after each full registration.",
+		Verbs: []command{
+			{Use: "show", Short: "print the commands", Run: p.showPostOperations},
+			{Use: "set COMMAND...", Short: "replace the commands", Run: set,
+				Long: "Each argument is a command, such as 'write /1/0/3 60'. A dash reads them from standard input, one per line."},
+			{Use: "clear", Short: "remove the commands", Run: func() error { return p.setPostOperations("") }},
+		},
+	}
 }
 
 type postOperations struct {

@@ -1,37 +1,31 @@
 package cli
 
 import (
-	"flag"
 	"net/http"
 	"net/url"
 	"time"
 
 	"dormouse/codec/compare"
 	"dormouse/node/backend"
+	"dormouse/node/internal/cmdtree"
 )
 
-const profilesUsage = `Usage:
-  dormouse profiles list
-  dormouse profiles save NAME DEVICE [--replace]
-  dormouse profiles show NAME
-  dormouse profiles remove NAME
+func init() { register(declareProfiles) }
 
-A profile keeps the known settings of a device under a name, without its secrets.
-dormouse compare DEVICE profile:NAME holds any device against it.
-
-  --replace  overwrite the profile that has the name
-` + apiUsage
-
-// Profiles runs `dormouse profiles` with the arguments behind it.
-func Profiles(args []string, system System) int {
+func declareProfiles(p *people) command {
 	var replace bool
-	err := system.run("profiles", args, map[string]verb{
-		"list":   {0, 0, "no arguments", (*people).listProfiles},
-		"save":   {2, 2, "a name and a device", func(p *people) error { return p.saveProfile(replace) }},
-		"show":   {1, 1, "the name of a profile", (*people).showProfile},
-		"remove": {1, 1, "the name of a profile", (*people).removeProfile},
-	}, func(_ *people, flags *flag.FlagSet) { flags.BoolVar(&replace, "replace", false, "") })
-	return system.status("profiles", profilesUsage, err)
+	return command{
+		Use: "profiles", Short: "save the settings of a device under a name", Topic: cmdtree.Devices,
+		Long: "A profile has no secrets. dormouse compare DEVICE profile:NAME compares any device with it.",
+		Verbs: []command{
+			{Use: "list", Short: "list the profiles", Run: p.listProfiles, Ignores: "replace"},
+			{Use: "save NAME DEVICE", Short: "save the known settings of a device", Run: func() error { return p.saveProfile(replace) }, Flags: func(f *flagSet) {
+				f.BoolVar(&replace, "replace", false, "overwrite the profile with that name")
+			}},
+			{Use: "show NAME", Short: "print the values of a profile", Run: p.showProfile, Ignores: "replace"},
+			{Use: "remove NAME", Short: "remove a profile", Run: p.removeProfile, Ignores: "replace"},
+		},
+	}
 }
 
 func (p *people) listProfiles() error {

@@ -2,55 +2,37 @@ package cli
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
 
 	"dormouse/node/backend"
+	"dormouse/node/internal/cmdtree"
 )
 
-const (
-	recoverUsage = `Usage:
-  dormouse unsafe-recover SHARD --i-accept-data-loss
-  dormouse unsafe-recover all --i-accept-data-loss
-
-Makes the node that is asked the only voter of a shard (a number, or system) whose
-majority is lost for good. What the lost nodes had and this one has not is lost with
-them, acknowledged or not. Ask the node that has the most recent copy, and never
-start the lost ones again with the data that they had. Others join it again by
-themselves. all does this for each shard of which most voters are down, and leaves
-the others alone.
-
-  --i-accept-data-loss  is needed
-` + apiUsage
-
-	reloadUsage = `Usage:
-  dormouse reload
-
-Lets all nodes of a cluster read their settings, keys and certificates anew: limits are
-in force at once, and the log of each node names what needs a restart. To replace
-the cluster's key: put the new one behind the old in the file of every node and
-reload; then in front, and reload; then take the old one out, and reload.
-
-` + apiUsage
-)
-
-// UnsafeRecover runs `dormouse unsafe-recover` with the arguments behind it.
-func UnsafeRecover(args []string, system System) int {
-	c := clusterCommand{System: system}
-	return system.status("unsafe-recover", recoverUsage, c.recover(args))
+func init() {
+	register(declareUnsafeRecover)
+	register(declareReload)
 }
 
-func (c *clusterCommand) recover(args []string) error {
-	accepted := false
-	err := c.flags("unsafe-recover", args, func(flags *flag.FlagSet) { flags.BoolVar(&accepted, "i-accept-data-loss", false, "") })
+func declareUnsafeRecover(p *people) command {
+	c := &clusterCommand{people: p}
+	var accepted bool
+	return command{
+		Use: "unsafe-recover SHARD", Short: "revive a shard that has lost its majority", Topic: cmdtree.Cluster,
+		Long: `SHARD is a number, system, or all for every shard that has most of its voters down.
+The node that you call becomes the only voter, and other nodes join it by themselves. Call the node with the most recent copy:
+data that only the lost nodes had is gone, even if it was acknowledged. Never start the lost nodes with their old data again.`,
+		Run: func() error { return c.recover(accepted) },
+		Flags: func(f *flagSet) {
+			f.BoolVar(&accepted, "i-accept-data-loss", false, "confirm that data may be lost; required")
+		},
+	}
+}
+
+func (c *clusterCommand) recover(accepted bool) error {
 	switch {
-	case err != nil:
-		return err
-	case len(c.arguments) != 1 || c.arguments[0] == "":
-		return wrong("one shard is wanted, or all")
 	case !accepted:
 		return wrong("data may be lost: say --i-accept-data-loss")
 	case c.arguments[0] == "all":
@@ -109,19 +91,18 @@ func (c *clusterCommand) recoverAll() (err error) {
 	return nil
 }
 
-// Reload runs `dormouse reload` with the arguments behind it.
-func Reload(args []string, system System) int {
-	c := clusterCommand{System: system}
-	return system.status("reload", reloadUsage, c.reload(args))
+func declareReload(p *people) command {
+	c := &clusterCommand{people: p}
+	return command{
+		Use: "reload", Short: "make all nodes reread settings, keys and certificates", Topic: cmdtree.Cluster, Run: c.reload,
+		Long: `Limits apply at once. The log of each node names the settings that need a restart.
+
+To replace the cluster key, edit its file on every node three times, and reload after each: add the new key after the old one,
+then move it to the front, then remove the old key.`,
+	}
 }
 
-func (c *clusterCommand) reload(args []string) error {
-	if err := c.flags("reload", args, func(*flag.FlagSet) {}); err != nil {
-		return err
-	}
-	if len(c.arguments) > 0 {
-		return wrong("no arguments are wanted")
-	}
+func (c *clusterCommand) reload() error {
 	if _, err := c.api.do(http.MethodPost, "/cluster/keys", nil); err != nil {
 		return err
 	}

@@ -10,22 +10,17 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/cmdtree"
 )
 
-const refusalsUsage = `Usage:
-  dormouse refusals [TEXT]
+func init() { register(declareRefusals) }
 
-The last hundred devices that were refused, of all nodes, the newest first: who they said
-to be, from where, how often, and what helps. TEXT is a part of the name, the PSK identity,
-the address or the ID of a device. Devices that nobody knows are shown to the users of
-management. A node forgets them when it ends.
-
-` + apiUsage
-
-// Refusals runs `dormouse refusals` with the arguments behind it.
-func Refusals(args []string, system System) int {
-	verbs := map[string]verb{"refusals": {0, 1, "a part of a name, or nothing", (*people).refusals}}
-	return system.status("refusals", refusalsUsage, system.run("refusals", append([]string{"refusals"}, args...), verbs, nil))
+func declareRefusals(p *people) command {
+	return command{
+		Use: "refusals [TEXT]", Short: "show which devices were refused, and why", Topic: cmdtree.Devices, Run: p.refusals,
+		Long: `The list has the last hundred of all nodes, newest first. TEXT filters it by a part of the endpoint name, PSK identity,
+address or device ID. Only users of the tenant management see unknown devices. A node forgets its refusals when it stops.`,
+	}
 }
 
 func (p *people) refusals() error {

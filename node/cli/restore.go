@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -15,53 +14,44 @@ import (
 
 	"dormouse/node/backup"
 	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 )
 
-const restoreUsage = `Usage:
-  dormouse restore FILE|DIR|- [--data DIR] [--seal-key-file FILE]
+func init() { registerOffline(declareRestore) }
 
-Makes the data directory of a new cluster's first node from a backup. No node runs
-meanwhile. Then start that node without --join, and let any number of empty nodes join it.
-Of a directory the newest backup is taken; name a .json file in it for an older one.
-A dash reads a backup file from standard input; the data directory then needs room for that, too.
-
-  --data DIR            the data directory, which holds no data yet (DORMOUSE_DATA)
-  --seal-key-file FILE  the seal key of the old cluster (DORMOUSE_SEAL_KEY_FILE or
-                        DORMOUSE_SEAL_KEY; else seal.key in the data directory)
-  --config FILE         take both from the node's YAML file (DORMOUSE_CONFIG)
-  --dry-run             decrypt and read the whole backup, and write nothing
-  --drop-sessions       leave DTLS sessions out, so that devices make new handshakes;
-                        use it for a copy beside a cluster that still runs
-  --rerun-operations    keep queued execute, create, delete and coap commands, and all bulk
-                        operations. Without it they fail, because they may have run after
-                        the backup
-`
-
-// Restore runs `dormouse restore` with the arguments behind it.
-func Restore(args []string, system System) int {
-	return system.status("restore", restoreUsage, system.restore(args))
+func declareRestore(p *people) command {
+	var o backup.RestoreOptions
+	var dry bool
+	return command{
+		Use: "restore FILE|DIR", Short: "make the data of a new cluster from a backup", Topic: cmdtree.Cluster,
+		Long: `It fills the data directory of the first node, which must not run yet. Then start that node without --join, and let empty nodes join it.
+From a directory it takes the newest backup; name a .json file in it for an older one.
+A dash reads a backup file from standard input; the data directory then needs room for that file too.`,
+		Run: func() error { return p.restore(p.arguments[0], p.nodeSettings(), o, dry) },
+		Flags: func(f *flagSet) {
+			f.String("data", "", "the data `DIRECTORY`, which must hold no data yet; by default DORMOUSE_DATA")
+			f.String("seal-key-file", "", "the `FILE` with the old cluster's seal key; by default DORMOUSE_SEAL_KEY_FILE or DORMOUSE_SEAL_KEY, or else seal.key in the data directory")
+			f.String("config", "", "take both settings from the node's YAML `FILE`; by default DORMOUSE_CONFIG")
+			f.BoolVar(&dry, "dry-run", false, "decrypt and read the whole backup, and write nothing")
+			f.BoolVar(&o.DropSessions, "drop-sessions", false, "leave out DTLS sessions, so that devices make new handshakes; use it for a copy of a cluster that still runs")
+			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep queued execute, create, delete and coap commands, and all bulk operations. "+
+				"Without this flag they fail, because they may have run after the backup")
+		},
+	}
 }
 
-func (s System) restore(args []string) error {
-	o := backup.RestoreOptions{Now: time.Now()}
-	flags := flag.NewFlagSet("restore", flag.ContinueOnError)
-	flags.BoolVar(&o.DropSessions, "drop-sessions", false, "")
-	flags.BoolVar(&o.RerunOperations, "rerun-operations", false, "")
-	dry, settings := flags.Bool("dry-run", false, ""), s.nodeFlags(flags)
-	path, err := backupArgument(flags, args)
-	if err != nil {
-		return err
-	}
+func (s System) restore(path string, settings config.Sources, o backup.RestoreOptions, dry bool) error {
+	o.Now = time.Now()
 	if _, typed := s.terminal(); typed && path == "-" {
 		return wrong("the standard input is a terminal: redirect a backup file to it")
 	}
-	loaded, err := config.Load(*settings)
+	loaded, err := config.Load(settings)
 	if err != nil {
 		return err
 	}
-	b, err := s.openBackup(path, loaded.Config.Data, *dry)
+	b, err := s.openBackup(path, loaded.Config.Data, dry)
 	if err != nil {
 		return err
 	}
@@ -72,7 +62,7 @@ func (s System) restore(args []string) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if *dry {
+	if dry {
 		if err = backup.DryRun(ctx, b, o); err == nil {
 			fmt.Fprintf(s.Out, "The key fits, and %s is whole. Nothing was written.\n", describeBackup(b.Manifest))
 		}
@@ -108,18 +98,17 @@ func (s System) openBackup(path, data string, dry bool) (b *archive.Backup, err 
 	return b, nil
 }
 
-// nodeFlags adds the settings that a restore shares with the node, and collects them for
+// nodeSettings collects the flags and variables that a restore shares with the node for
 // config.Load, so that both read them alike.
-func (s System) nodeFlags(flags *flag.FlagSet) *config.Sources {
-	sources := &config.Sources{ReadFile: os.ReadFile}
+func (p *people) nodeSettings() config.Sources {
+	sources := config.Sources{ReadFile: os.ReadFile}
 	for _, name := range []string{"config", "data", "seal-key-file"} {
-		flags.Func(name, "", func(value string) error {
-			sources.Args = append(sources.Args, "--"+name+"="+value)
-			return nil
-		})
+		if flag := p.flags.Lookup(name); flag.Changed {
+			sources.Args = append(sources.Args, "--"+name+"="+flag.Value.String())
+		}
 	}
 	for _, name := range []string{"DORMOUSE_CONFIG", "DORMOUSE_DATA", "DORMOUSE_SEAL_KEY_FILE", "DORMOUSE_SEAL_KEY"} {
-		if value := s.Getenv(name); value != "" {
+		if value := p.Getenv(name); value != "" {
 			sources.Environ = append(sources.Environ, name+"="+value)
 		}
 	}

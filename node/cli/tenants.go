@@ -3,7 +3,6 @@ package cli
 import (
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"net/http"
@@ -13,50 +12,33 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/cmdtree"
 )
 
-const (
-	tenantsUsage = `Usage:
-  dormouse tenants list
-  dormouse tenants add ID [COMPANY]
-  dormouse tenants quota ID NAME=NUMBER ...
-  dormouse tenants usage ID
-  dormouse tenants suspend|resume|remove ID
+func init() {
+	register(declareTenants)
+	register(declareAudit)
+}
 
-Those who share a cluster and see nothing of one another. add makes the first user of
-the tenant, too, where --admin names one; his password is read from the standard input.
-Quotas are devices, operations, storedBytes and requestsPerSecond; 0 is no bound.
-usage counts the bytes that a tenant stores.
-
-  --admin NAME a tenant-admin for a new tenant
-  --generate   a random password for him, which is printed once
-` + apiUsage
-
-	auditUsage = `Usage:
-  dormouse audit [NUMBER]
-
-The last changes of users, tokens, devices and settings of a tenant, 50 unless a number
-is given, the newest first: who made them, and from where.
-
-` + apiUsage
-)
-
-// Tenants runs `dormouse tenants` with the arguments behind it.
-func Tenants(args []string, system System) int {
-	admin := ""
-	one := func(do func(*people) error) verb { return verb{1, 1, "the ID of a tenant", do} }
-	err := system.run("tenants", args, map[string]verb{
-		"list": {0, 0, "no arguments", (*people).listTenants}, "quota": {2, 5, "the ID of a tenant, and quotas such as devices=1000", (*people).setQuotas},
-		"add":     {1, 2, "an ID, and perhaps the name of a company", func(p *people) error { return p.addTenant(admin) }},
-		"suspend": one(func(p *people) error { return p.setStatus(platform.TenantSuspended) }),
-		"resume":  one(func(p *people) error { return p.setStatus(platform.TenantActive) }),
-		"usage":   one((*people).showUsage),
-		"remove":  one((*people).removeTenant),
-	}, func(p *people, flags *flag.FlagSet) {
-		p.generateFlag(flags)
-		flags.StringVar(&admin, "admin", "", "")
-	})
-	return system.status("tenants", tenantsUsage, err)
+func declareTenants(p *people) command {
+	var admin string
+	return command{
+		Use: "tenants", Short: "manage the tenants that share a cluster", Topic: cmdtree.Access,
+		Long: "A tenant sees nothing of the others.",
+		Verbs: []command{
+			{Use: "list", Short: "list the tenants and their quotas", Run: p.listTenants, Ignores: "admin generate"},
+			{Use: "add ID [COMPANY]", Short: "add a tenant", Run: func() error { return p.addTenant(admin) }, Flags: func(f *flagSet) {
+				f.StringVar(&admin, "admin", "", "also add a tenant-admin with this `NAME`; the password is read from standard input")
+				p.generateFlag(f, "password for that user")
+			}},
+			{Use: "quota ID NAME=NUMBER...", Short: "set quotas of a tenant", Run: p.setQuotas, Ignores: "generate",
+				Long: "The names are devices, operations, storedBytes and requestsPerSecond. 0 means no limit."},
+			{Use: "usage ID", Short: "count the bytes that a tenant stores", Run: p.showUsage, Ignores: "admin generate"},
+			{Use: "suspend ID", Short: "lock a tenant out, and keep its data", Run: func() error { return p.setStatus(platform.TenantSuspended) }, Ignores: "generate"},
+			{Use: "resume ID", Short: "let a suspended tenant in again", Run: func() error { return p.setStatus(platform.TenantActive) }, Ignores: "generate"},
+			{Use: "remove ID", Short: "remove a tenant, and delete its data", Run: p.removeTenant, Ignores: "generate"},
+		},
+	}
 }
 
 // listedTenant has its quotas where the platform has no member for them.
@@ -135,6 +117,8 @@ func (p *people) addTenant(admin string) (err error) {
 			return err
 		}
 		body["adminName"], body["adminPass"] = admin, password
+	} else {
+		p.warnUnused("without --admin", "generate")
 	}
 	if err := p.ask(http.MethodPost, platform.TenantsPath, body, nil); err != nil {
 		return err
@@ -193,10 +177,11 @@ type listedRecord struct {
 	}
 }
 
-// Audit runs `dormouse audit` with the arguments behind it.
-func Audit(args []string, system System) int {
-	verbs := map[string]verb{"audit": {0, 1, "a number, or nothing", (*people).audit}}
-	return system.status("audit", auditUsage, system.run("audit", append([]string{"audit"}, args...), verbs, nil))
+func declareAudit(p *people) command {
+	return command{
+		Use: "audit [NUMBER]", Short: "show who changed what", Topic: cmdtree.Access, Run: p.audit,
+		Long: "The list has the last changes of the tenant's users, tokens, devices and settings, newest first. NUMBER says how many, by default 50.",
+	}
 }
 
 func (p *people) audit() error {

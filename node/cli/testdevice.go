@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -14,39 +13,8 @@ import (
 	"time"
 
 	"dormouse/node/devicecheck"
+	"dormouse/node/internal/cmdtree"
 )
-
-const testDeviceUsage = `Usage:
-  dormouse test-device DEVICE
-  dormouse test-device --list
-
-Runs cases of the OMA LwM2M test specification against a registered device. For each
-failure it prints what was expected, what came, and the messages byte by byte.
-
-  dormouse test-device meter-1
-  dormouse test-device meter-1 --write --reboot > report.txt
-
-DEVICE is the name of an endpoint, or an ID. Without one of the first five flags, no case
-changes the device. docs/test-device.md has the details.
-
-  --write         also run the cases that write and observe; they undo their changes
-  --reboot        also run the cases that restart the device or take it offline
-  --firmware FILE also push this package to the device, and install it for good
-  --firmware-uri URI
-                  also have the device download a package, and install it for good
-  --bootstrap     also have the device bootstrap anew; this server must be its bootstrap server
-  --firmware-version TEXT
-                  what the device must show in /3/0/3 after an installation
-  --case N,N      run only these cases, and those that they build on
-  --list          list the cases
-  --timeout DUR   how long to wait for an answer or a restart (2m)
-  --tolerance DUR how early or late a notification may be (2s); more for slow networks
-  --verbose       print the messages of all cases
-  --json          print the report as JSON
-` + apiUsage + `
-The status is 0 when no case failed, 1 when one did or the node cannot be asked, 2 when
-the command line is wrong, 3 when the device does not answer, and 130 after Ctrl-C.
-`
 
 // deviceTest is what `dormouse test-device` was asked to do.
 type deviceTest struct {
@@ -55,26 +23,37 @@ type deviceTest struct {
 	firmware            string // the name of a file
 }
 
-// TestDevice runs `dormouse test-device` with the arguments behind it.
-func TestDevice(args []string, system System) int {
-	const name = "test-device"
-	var t deviceTest
-	verbs := map[string]verb{name: {0, 1, "one device", t.run}}
-	err := system.run(name, append([]string{name}, args...), verbs, func(_ *people, flags *flag.FlagSet) {
-		flags.BoolVar(&t.options.Write, "write", false, "")
-		flags.BoolVar(&t.options.Reboot, "reboot", false, "")
-		flags.BoolVar(&t.options.Bootstrap, "bootstrap", false, "")
-		flags.StringVar(&t.firmware, "firmware", "", "")
-		flags.StringVar(&t.options.PackageURI, "firmware-uri", "", "")
-		flags.StringVar(&t.options.PackageVersion, "firmware-version", "", "")
-		flags.Func("case", "", t.addCases)
-		flags.DurationVar(&t.options.Timeout, "timeout", 2*time.Minute, "")
-		flags.DurationVar(&t.options.Tolerance, "tolerance", 2*time.Second, "")
-		flags.BoolVar(&t.list, "list", false, "")
-		flags.BoolVar(&t.verbose, "verbose", false, "")
-		flags.BoolVar(&t.json, "json", false, "")
-	})
-	return system.status(name, testDeviceUsage, err)
+func init() { register(declareTestDevice) }
+
+func declareTestDevice(p *people) command {
+	t := new(deviceTest)
+	return command{
+		Use: "test-device [DEVICE]", Short: "run the OMA conformance cases against a device", Topic: cmdtree.Devices,
+		Long: `DEVICE is the endpoint name or ID of a registered device. For each failure the command prints what it expected, what came,
+and the messages byte by byte. No case changes the device unless one of the first five flags allows it. docs/test-device.md has the details.
+
+  dormouse test-device meter-1
+  dormouse test-device meter-1 --write --reboot > report.txt
+
+The exit status is 0 if no case failed, 1 if one did or the node cannot be reached, 2 if the command line is wrong, 3 if the device
+does not answer, and 130 after Ctrl-C.`,
+		Run: func() error { return t.run(p) },
+		Flags: func(f *flagSet) {
+			o := &t.options
+			f.BoolVar(&o.Write, "write", false, "also run the cases that write and observe; they undo their changes")
+			f.BoolVar(&o.Reboot, "reboot", false, "also run the cases that restart the device or take it offline")
+			f.StringVar(&t.firmware, "firmware", "", "also push the package in this `FILE` to the device, and install it permanently")
+			f.StringVar(&o.PackageURI, "firmware-uri", "", "also have the device download a package from this `URI`, and install it permanently")
+			f.BoolVar(&o.Bootstrap, "bootstrap", false, "also have the device bootstrap again; this server must be its bootstrap server")
+			f.StringVar(&o.PackageVersion, "firmware-version", "", "the `VERSION` that the device must show in /3/0/3 after an installation")
+			f.Func("case", "run only the cases with these `NUMBERS`, such as 201,203, and those that they depend on", t.addCases)
+			f.BoolVar(&t.list, "list", false, "list all cases, and run none")
+			f.DurationVar(&o.Timeout, "timeout", 2*time.Minute, "wait up to this `DURATION` for an answer or a restart")
+			f.DurationVar(&o.Tolerance, "tolerance", 2*time.Second, "a notification may be early or late by this `DURATION`; raise it for slow networks")
+			f.BoolVar(&t.verbose, "verbose", false, "print the messages of all cases")
+			f.BoolVar(&t.json, "json", false, "print the report as JSON")
+		},
+	}
 }
 
 func (t *deviceTest) addCases(list string) error {
@@ -92,7 +71,10 @@ func (t *deviceTest) run(p *people) error {
 	o := &t.options
 	o.Package = t.firmware // it allows its cases, and gets its ID below
 	switch _, err := o.Select(); {
+	case t.list && o.Cases != nil:
+		return wrong("--list prints all cases, so it takes no --case")
 	case t.list:
+		p.warnUnused("with --list", "write", "reboot", "firmware", "firmware-uri", "bootstrap", "firmware-version", "timeout", "tolerance", "verbose", "json")
 		for _, c := range devicecheck.Cases {
 			fmt.Fprintf(p.Out, "%4d  LwM2M %v  %-14s  %s\n", c.ID, c.Since, c.Effect, c.Title)
 		}

@@ -1,26 +1,14 @@
 package cli
 
 import (
-	"flag"
 	"net/http"
 	"net/url"
 	"strings"
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
-
-const tokensUsage = `Usage:
-  dormouse tokens list
-  dormouse tokens add LABEL [PERMISSION ...]
-  dormouse tokens remove ID
-
-What programs log in with, as Authorization: Bearer TOKEN or in DORMOUSE_TOKEN. A token
-is of who is logged in, and may what he may or, where permissions are named such as
-inventory:read, those alone. It is printed once. Tokens make no tokens.
-
-  --days N    how long it is good for, 90 unless it is said, at most 366
-` + apiUsage
 
 const tokensPath = "/service/lwm2m-agent/tokens"
 
@@ -29,15 +17,21 @@ type listedToken struct {
 	Permissions                     []string
 }
 
-// Tokens runs `dormouse tokens` with the arguments behind it.
-func Tokens(args []string, system System) int {
-	days := 90
-	err := system.run("tokens", args, map[string]verb{
-		"list":   {0, 0, "no arguments", (*people).listTokens},
-		"add":    {1, 32, "a label, and perhaps permissions", func(p *people) error { return p.addToken(days) }},
-		"remove": {1, 1, "the ID of a token", (*people).removeToken},
-	}, func(_ *people, flags *flag.FlagSet) { flags.IntVar(&days, "days", days, "") })
-	return system.status("tokens", tokensUsage, err)
+func init() { register(declareTokens) }
+
+func declareTokens(p *people) command {
+	var days int
+	return command{
+		Use: "tokens", Short: "manage the tokens that programs log in with", Topic: cmdtree.Access,
+		Long: "A program sends a token as Authorization: Bearer TOKEN. The commands read it from DORMOUSE_TOKEN.",
+		Verbs: []command{
+			{Use: "list", Short: "list your tokens", Run: p.listTokens, Ignores: "days"},
+			{Use: "add LABEL [PERMISSION...]", Short: "make a token, and print it once", Run: func() error { return p.addToken(days) },
+				Long:  "It has your permissions, or only those that you name, such as inventory:read. A token cannot make tokens.",
+				Flags: func(f *flagSet) { f.IntVar(&days, "days", 90, "the token is valid for `N` days, at most 366") }},
+			{Use: "remove ID", Short: "revoke a token", Run: p.removeToken},
+		},
+	}
 }
 
 func (p *people) listTokens() error {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -10,35 +9,8 @@ import (
 	"strings"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/node/internal/cmdtree"
 )
-
-const typesUsage = `Usage:
-  dormouse types list
-  dormouse types show OBJECT
-  dormouse types add FILE... [--dry-run] [--replace]
-  dormouse types set OBJECT RESOURCE MAPPING
-  dormouse types remove OBJECT [RESOURCE]
-
-What devices have, and what becomes of it (docs/device-types.md). A FILE is the XML
-definition of objects; a dash is the standard input. MAPPING is a file with the JSON that
-says what becomes of the values of a resource, a dash, or the JSON itself:
-
-  dormouse types add 3303.xml
-  dormouse types set 3303 5700 '{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}}'
-
-Each instance has its own series: T for the first one that reports, then T_1 and so on.
-"T{instance}" places the number; "unitFromDevice":true takes the unit from resource 5701.
-
-remove takes away what the tenant has of its own: the definition of an object with all
-mappings, or the mapping of a resource. What is inherited holds again.
-
-  --version V object version such as 1.1; the newest unless it is said
-  --dry-run   say what would change, and change nothing
-  --replace   take an object whose ID is known as another one, too
-  --json      what the API tells of an object or a file
-` + apiUsage + `
-The status is 1 when a file or more was refused; the others are stored.
-`
 
 const protocolsPath = "/service/lwm2m-agent/deviceProtocols"
 
@@ -49,25 +21,40 @@ type types struct {
 	dryRun, replace, json bool
 }
 
-// Types runs `dormouse types` with the arguments behind it.
-func Types(args []string, system System) int {
-	var t types
-	with := func(do func() error) func(*people) error {
-		return func(p *people) error { t.people = p; return do() }
+func init() { register(declareTypes) }
+
+func declareTypes(p *people) command {
+	t := &types{people: p}
+	version := func(f *flagSet) {
+		f.StringVar(&t.version, "version", "", "the object's `VERSION`, such as 1.1; by default the newest")
 	}
-	err := system.run("types", args, map[string]verb{
-		"list":   {0, 0, "no arguments", with(t.list)},
-		"show":   {1, 1, "the ID of an object", with(t.show)},
-		"add":    {1, 1 << 16, "a file or more, or - for the standard input", with(t.add)},
-		"set":    {3, 3, "the IDs of an object and a resource, and a mapping: a file, -, or JSON", with(t.set)},
-		"remove": {1, 2, "the ID of an object, and perhaps that of a resource", with(t.remove)},
-	}, func(_ *people, flags *flag.FlagSet) {
-		flags.StringVar(&t.version, "version", "", "")
-		flags.BoolVar(&t.dryRun, "dry-run", false, "")
-		flags.BoolVar(&t.replace, "replace", false, "")
-		flags.BoolVar(&t.json, "json", false, "")
-	})
-	return system.status("types", typesUsage, err)
+	return command{
+		Use: "types", Short: "define objects, and map their values to data", Topic: cmdtree.Devices,
+		Long: "A mapping turns the values of a resource into measurements, events or alarms. docs/device-types.md has the details.",
+		Verbs: []command{
+			{Use: "list", Short: "list the known objects", Run: t.list, Ignores: "dry-run replace json"},
+			{Use: "show OBJECT", Short: "show the resources of an object, and their mappings", Run: t.show, Ignores: "dry-run replace", Flags: func(f *flagSet) {
+				version(f)
+				f.BoolVar(&t.json, "json", false, "print the object as JSON")
+			}},
+			{Use: "add FILE...", Short: "add the objects that XML files define", Run: t.add,
+				Long: "A dash reads standard input. If a file is refused, the others are stored, and the exit status is 1.",
+				Flags: func(f *flagSet) {
+					f.BoolVar(&t.dryRun, "dry-run", false, "print what would change, and change nothing")
+					f.BoolVar(&t.replace, "replace", false, "accept an object even if a different object has its ID")
+					f.BoolVar(&t.json, "json", false, "print the result for each file as JSON")
+				}},
+			{Use: "set OBJECT RESOURCE MAPPING", Short: "set the mapping of a resource", Run: t.set, Flags: version, Ignores: "replace json",
+				Long: `MAPPING is JSON, a file with JSON, or a dash for standard input.
+
+  dormouse types set 3303 5700 '{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}}'
+
+Each instance has its own series: T for the first one that reports, then T_1 and so on.
+"T{instance}" places the number; "unitFromDevice":true takes the unit from resource 5701.`},
+			{Use: "remove OBJECT [RESOURCE]", Short: "remove the tenant's own definition of an object with all mappings, or the mapping of one resource",
+				Long: "An inherited definition or mapping then applies again.", Run: t.remove, Flags: version, Ignores: "replace json"},
+		},
+	}
 }
 
 type listedType struct {
@@ -269,9 +256,6 @@ func (t *types) set() error {
 }
 
 func (t *types) remove() error {
-	if t.dryRun {
-		return wrong("remove has no --dry-run")
-	}
 	path, err := t.at(t.arguments...)
 	if err != nil {
 		return err

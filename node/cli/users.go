@@ -2,44 +2,36 @@ package cli
 
 import (
 	"encoding/json"
-	"flag"
 	"net/http"
 	"slices"
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
 )
 
-const usersUsage = `Usage:
-  dormouse users list
-  dormouse users add NAME [ROLE ...]
-  dormouse users roles NAME [ROLE ...]
-  dormouse users password NAME
-  dormouse users unlock NAME
-  dormouse users enable|disable|remove NAME
+func init() { register(declareUsers) }
 
-Who may log in to a tenant. Roles are reader, operator, device-admin, tenant-admin and,
-in the tenant management, platform-admin: each may all that the one before it may.
-Passwords are read from the standard input. unlock lets somebody try again at once who
-failed too often.
-
-  --tenant ID a tenant other than one's own, for platform-admins
-  --generate  a random password, which is printed once
-` + apiUsage
-
-// Users runs `dormouse users` with the arguments behind it.
-func Users(args []string, system System) int {
-	one := func(do func(*people) error) verb { return verb{1, 1, "the name of a user", do} }
-	roles := func(do func(*people) error) verb { return verb{1, 6, "the name of a user, and his roles", do} }
-	err := system.run("users", args, map[string]verb{
-		"list": {0, 0, "no arguments", (*people).listUsers}, "add": roles((*people).addUser), "roles": roles((*people).setRoles),
-		"password": one((*people).setPassword), "unlock": one((*people).unlock), "remove": one((*people).removeUser),
-		"enable": one(func(p *people) error { return p.enable(true) }), "disable": one(func(p *people) error { return p.enable(false) }),
-	}, func(p *people, flags *flag.FlagSet) {
-		p.generateFlag(flags)
-		flags.StringVar(&p.tenant, "tenant", "", "")
-	})
-	return system.status("users", usersUsage, err)
+func declareUsers(p *people) command {
+	generate := func(f *flagSet) { p.generateFlag(f, "password") }
+	return command{
+		Use: "users", Short: "manage who may log in, and with which roles", Topic: cmdtree.Access,
+		Long: `The roles are reader, operator, device-admin, tenant-admin and, in the tenant management, platform-admin.
+Each role includes those before it. Passwords are read from standard input.`,
+		Flags: func(f *flagSet) {
+			f.StringVar(&p.tenant, "tenant", "", "manage the users of the tenant with this `ID`; only a platform-admin may name another tenant")
+		},
+		Verbs: []command{
+			{Use: "list", Short: "list the users and their roles", Run: p.listUsers, Ignores: "generate"},
+			{Use: "add NAME [ROLE...]", Short: "add a user", Run: p.addUser, Flags: generate},
+			{Use: "roles NAME [ROLE...]", Short: "replace the roles of a user", Run: p.setRoles, Ignores: "generate"},
+			{Use: "password NAME", Short: "set a new password", Run: p.setPassword, Flags: generate},
+			{Use: "unlock NAME", Short: "end the lockout after too many failed logins", Run: p.unlock, Ignores: "generate"},
+			{Use: "enable NAME", Short: "let a disabled user log in again", Run: func() error { return p.enable(true) }, Ignores: "generate"},
+			{Use: "disable NAME", Short: "refuse the logins of a user", Run: func() error { return p.enable(false) }, Ignores: "generate"},
+			{Use: "remove NAME", Short: "remove a user", Run: p.removeUser, Ignores: "generate"},
+		},
+	}
 }
 
 // users is their address.

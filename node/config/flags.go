@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"io"
 	"strings"
 )
 
@@ -49,17 +48,4 @@ func parseFlags(args []string) (a arguments, err error) {
 		a.given = append(a.given, given{s, text})
 	}
 	return a, nil
-}
-
-// Usage writes the help text of all flags.
-func Usage(w io.Writer) {
-	defaults := Default()
-	fmt.Fprintf(w, "  --config FILE\n    \tread settings from a YAML file (%s)\n", variable(fileName))
-	for _, s := range settings {
-		value := s.show(&defaults)
-		if value == "" {
-			value = "none"
-		}
-		fmt.Fprintf(w, "  %s\n    \t%s (%s, default %s)\n", strings.TrimSpace("--"+s.name+" "+s.form), s.help, variable(s.name), value)
-	}
 }

@@ -19,7 +19,7 @@ type OIDCNames struct {
 
 var oidcTenantSetting = setting{
 	name: "oidc-tenant", form: "ID",
-	help:  "tenant of all those tokens; or VALUE=ID for each accepted value of the tenant claim, repeated or a comma list; auto: the claim is the ID",
+	help:  "tenant for all OpenID Connect tokens; or VALUE=ID for each accepted value of the tenant claim, repeated or separated by commas; auto takes the claim as the tenant ID",
 	set:   addOIDCTenants,
 	reset: func(c *Config) { c.OIDCNames.Tenant, c.OIDCNames.Tenants = "", nil },
 	show: func(c *Config) string {
@@ -32,7 +32,7 @@ var oidcTenantSetting = setting{
 
 var oidcUserSetting = setting{
 	name: "oidc-user", form: "VALUE=NAME",
-	help:  "user for a value of the user claim, repeated or a comma list; auto: the claim is the name, with _ for each | of a subject",
+	help:  "user name for a value of the user claim, repeated or separated by commas; auto takes the claim as the name, with _ for each | in a subject",
 	set:   func(c *Config, s string) error { return addPairs(&c.OIDCNames.Users, s, access.ParseUserName) },
 	reset: func(c *Config) { c.OIDCNames.Users = nil },
 	show:  func(c *Config) string { return showPairs(c.OIDCNames.Users) },

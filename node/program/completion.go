@@ -2,26 +2,35 @@ package program
 
 import (
 	"fmt"
-	"regexp"
-	"slices"
-	"strings"
 
 	"dormouse/node/cli"
+	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
 )
 
-const completionUsage = `Usage:
-  dormouse completion bash|zsh|fish
+func init() { cmdtree.Register(declareCompletion) }
 
-Prints a script that completes commands and flags. The Debian package and make install put
-these scripts where the shells find them. By hand:
+func declareCompletion(system cmdtree.System) cmdtree.Command {
+	c := cmdtree.Command{
+		Use: "completion", Short: "print the completion script for a shell", Topic: cmdtree.Program,
+		Long: `The Debian package and make install put these scripts where the shells find them. To load one by hand:
 
-  source <(dormouse completion bash)
-`
+  source <(dormouse completion bash)`,
+	}
+	for shell, script := range scripts {
+		c.Verbs = append(c.Verbs, cmdtree.Command{Use: shell, Short: "print the script for " + shell, Run: func() error {
+			_, err := fmt.Fprint(system.Out, script)
+			return err
+		}})
+	}
+	return c
+}
 
 // completeCommand is the hidden command that the scripts call, with the words up to the cursor.
 const completeCommand = "__complete"
 
-// scripts fall back to file names where the program offers nothing.
+// scripts fall back to file names where the program offers nothing. Unlike those of cobra, they
+// work without the package bash-completion.
 var scripts = map[string]string{
 	"bash": `_dormouse() {
 	local IFS=$'\n'
@@ -46,64 +55,30 @@ complete -c dormouse -f -n '__dormouse_complete >/dev/null' -a '(__dormouse_comp
 `,
 }
 
-func completion(args []string, system cli.System) error {
-	if len(args) != 1 || scripts[args[0]] == "" {
-		return usageError("completion wants one of bash, zsh and fish")
-	}
-	_, err := fmt.Fprint(system.Out, scripts[args[0]])
-	return err
-}
-
-// complete returns what the last of the words may become.
-func complete(words []string) []string {
-	if len(words) == 0 {
-		return nil
-	}
-	last := words[len(words)-1]
-	found := slices.DeleteFunc(candidates(words), func(word string) bool { return !strings.HasPrefix(word, last) })
-	slices.Sort(found)
-	return slices.Compact(found)
-}
-
-func candidates(words []string) []string {
-	first, flag := words[0], strings.HasPrefix(words[len(words)-1], "-")
-	command, err := find(first)
-	switch {
-	case flag && len(words) == 1:
-		return append(flagsOf(nodeFlags()), "--version")
-	case flag && (strings.HasPrefix(first, "-") || first == "config" || first == "ready"):
-		return flagsOf(nodeFlags())
-	case len(words) == 1, len(words) == 2 && first == "help":
-		return commandNames()
-	case err != nil:
-		return nil
-	case flag:
-		return flagsOf(usageOf(command))
-	case len(words) == 2:
-		return verbsOf(usageOf(command))
+// printCompletions prints what the last of the words may become, one candidate per line.
+func printCompletions(words []string, system cli.System) error {
+	for _, word := range complete(words) {
+		if _, err := fmt.Fprintln(system.Out, word); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-var (
-	flagLine = regexp.MustCompile(`(?m)^  (--[a-z][a-z0-9-]*)`)
-	verbLine = regexp.MustCompile(`(?m)^  dormouse \S+ ([a-z][a-z|-]*)`)
-)
-
-// flagsOf are the flags that begin a line of a usage text.
-func flagsOf(usage string) []string {
-	flags := []string{"--help"}
-	for _, match := range flagLine.FindAllStringSubmatch(usage, -1) {
-		flags = append(flags, match[1])
-	}
-	return flags
+func complete(words []string) []string {
+	return cmdtree.Complete(words, func(f *cmdtree.FlagSet) {
+		f.Bool("version", false, "")
+		declareNodeFlags(f)
+	})
 }
 
-// verbsOf are the subcommands in the first paragraph of a usage text.
-func verbsOf(usage string) (verbs []string) {
-	synopsis, _, _ := strings.Cut(usage, "\n\n")
-	for _, match := range verbLine.FindAllStringSubmatch(synopsis, -1) {
-		verbs = append(verbs, strings.Split(match[1], "|")...)
+// declareNodeFlags declares the settings for completion only. Package config parses them.
+func declareNodeFlags(f *cmdtree.FlagSet) {
+	for _, topic := range config.Topics() {
+		for _, s := range topic.Settings {
+			if f.String(s.Name, "", s.Help); s.Form == "" {
+				f.Lookup(s.Name).NoOptDefVal = "true"
+			}
+		}
 	}
-	return verbs
 }

@@ -1,6 +1,6 @@
 // Package program is the dormouse binary: it runs a node, or one of the commands of
-// node/cli. Help, manual page and shell completion are made from the usage texts of those
-// commands and from the table of settings, so a new command or flag needs nothing here.
+// node/cli. Help, manual page and shell completion come from the tree of commands and
+// from the table of settings, so a new command or flag needs nothing here.
 package program
 
 import (
@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/release"
 	"dormouse/node/cli"
-	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
 )
 
 // Main runs the program with the arguments of the process, and exits.
@@ -18,75 +19,56 @@ func Main() {
 	os.Exit(run(os.Args[1:], cli.System{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv}))
 }
 
-// run returns the exit status.
+// run returns the exit status. Only the first word can name a command: after a flag, a word such as
+// "doctor" may be the value of a setting.
 func run(args []string, system cli.System) int {
 	switch {
 	case len(args) == 0:
 		return status(system, runNode(args, system))
 	case args[0] == completeCommand:
-		for _, word := range complete(args[1:]) {
-			fmt.Fprintln(system.Out, word)
-		}
-		return cli.Done
+		return status(system, printCompletions(args[1:], system))
 	case slices.Contains([]string{"--version", "-version", "-V", "-v"}, args[0]):
-		return status(system, version(nil, system))
+		return status(system, printVersion(system))
 	case strings.HasPrefix(args[0], "-"):
 		return status(system, runNode(args, system))
 	}
-	command, err := find(args[0])
-	if err != nil {
-		return status(system, err)
+	// A Go program that calls Main may have added its own commands to the list.
+	if i := slices.IndexFunc(cli.List, func(c cli.Command) bool { return c.Name == args[0] }); i >= 0 {
+		return cli.List[i].Run(args[1:], system)
 	}
-	if len(args) == 2 && args[1] == "help" && len(verbsOf(usageOf(command))) > 0 {
-		return command.Run([]string{"--help"}, system)
-	}
-	return command.Run(args[1:], system)
+	return cmdtree.Run(cmdtree.System(system), args[0], args[1:])
 }
 
-// commands are those of node/cli, and those about the program itself.
-func commands() []cli.Command {
-	return slices.Concat(cli.List, []cli.Command{
-		builtin("config", "print the settings in force, and where each comes from", configUsage, printConfig),
-		builtin("ready", "check that the node on this machine is ready", readyUsage, ready),
-		builtin("completion", "print the completion script for a shell", completionUsage, completion),
-		builtin("manual", "print the manual page", manualUsage, manual),
-		builtin("version", "print the version and the commit", versionUsage, version),
-		builtin("help", "explain a command", helpUsage, help),
+// register adds a command about the program itself. run gets the words after the command's name.
+func register(c cmdtree.Command, run func(args []string, system cli.System) error) {
+	cmdtree.Register(func(s cmdtree.System) cmdtree.Command {
+		c, system := c, cli.System(s)
+		var args []string
+		c.Topic, c.Unparsed = cmdtree.Program, true
+		c.Prepare = func(words []string, _ *cmdtree.FlagSet) error { args = words; return nil }
+		c.Run = func() error { return cmdtree.Exit(status(system, run(args, system))) }
+		return c
 	})
 }
 
-func builtin(name, summary, usage string, do func([]string, cli.System) error) cli.Command {
-	return cli.Command{Name: name, Summary: summary, Run: func(args []string, system cli.System) int {
-		if slices.Contains(args, "--help") || slices.Contains(args, "-h") {
-			fmt.Fprint(system.Out, usage)
-			return cli.Done
+// withoutArguments adapts a command that only prints. It warns about words after the command's name.
+func withoutArguments(print func(cli.System) error) func([]string, cli.System) error {
+	return func(args []string, system cli.System) error {
+		if len(args) > 0 {
+			fmt.Fprintf(system.Err, "dormouse: warning: %q has no effect\n", strings.Join(args, " "))
 		}
-		return status(system, do(args, system))
-	}}
-}
-
-// find looks a command up by its name, or by the singular of its name.
-func find(name string) (cli.Command, error) {
-	for _, c := range commands() {
-		if c.Name == name || c.Name == name+"s" {
-			return c, nil
-		}
+		return print(system)
 	}
-	guess := config.Suggest(name, commandNames())
-	return cli.Command{}, usageError(fmt.Sprintf("there is no command %q%s\ndormouse help lists the commands.", name, guess))
 }
 
-func commandNames() (names []string) {
-	for _, c := range commands() {
-		names = append(names, c.Name)
-	}
-	return names
+func init() {
+	register(cmdtree.Command{Use: "version", Short: "print the version and the commit"}, withoutArguments(printVersion))
 }
 
-// usageError says that the arguments make no sense.
-type usageError string
-
-func (e usageError) Error() string { return string(e) }
+func printVersion(system cli.System) error {
+	_, err := fmt.Fprintln(system.Out, "dormouse", release.Current())
+	return err
+}
 
 // status prints an error, and returns the exit status for it.
 func status(system cli.System, err error) int {
@@ -94,8 +76,5 @@ func status(system cli.System, err error) int {
 		return cli.Done
 	}
 	fmt.Fprintln(system.Err, "dormouse:", err)
-	if _, ok := err.(usageError); ok {
-		return cli.Usage
-	}
 	return cli.Failed
 }

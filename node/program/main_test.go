@@ -24,6 +24,7 @@ func TestHelpAndVersion(t *testing.T) {
 		"help":              "\n  devices ",
 		"--help":            "\n  --accept-unknown",
 		"help devices":      "dormouse devices list",
+		"help devices add":  "--psk IDENTITY",
 		"devices help":      "dormouse devices list",
 		"device list -h":    "dormouse devices list",
 		"config --shards 8": "shards: 8",
@@ -43,7 +44,7 @@ func TestMistakesGetShortAnswers(t *testing.T) {
 		"devices lsit":        "did you mean list?",
 		"devices list --jsno": "unknown flag --jsno; did you mean --json?",
 		"user add":            "dormouse users --help",
-		"completion csh":      "bash, zsh and fish",
+		"completion csh":      "bash, fish, zsh",
 	} {
 		status, out, told := call(strings.Fields(line)...)
 		if status != cli.Usage || out != "" || !strings.Contains(told, want) || strings.Count(told, "\n") > 2 {
@@ -54,12 +55,13 @@ func TestMistakesGetShortAnswers(t *testing.T) {
 
 func TestEveryCommandIsExplained(t *testing.T) {
 	_, page, _ := call("manual")
-	for _, c := range commands() {
-		if c.Summary == "" || !strings.HasPrefix(usageOf(c), "Usage:\n  dormouse "+c.Name) {
-			t.Errorf("%s has no summary, or its usage does not begin with a synopsis", c.Name)
+	o := newOutline()
+	for _, name := range append(o.commands, o.verbs...) {
+		if status, help, _ := call(append(strings.Fields(name), "--help")...); status != cli.Done || !strings.HasPrefix(help, "Usage:\n  dormouse "+name) {
+			t.Errorf("the help of %s does not begin with a synopsis:\n%s", name, help)
 		}
-		if !strings.Contains(page, ".SS "+escape(c.Name)+"\n") {
-			t.Errorf("%s is not in the manual page", c.Name)
+		if !strings.Contains(page, `\fBdormouse `+strings.ReplaceAll(name, "-", `\-`)) {
+			t.Errorf("%s is not in the manual page", name)
 		}
 	}
 }
@@ -73,6 +75,9 @@ func TestCompletion(t *testing.T) {
 		"devices list --sil": "--silent",
 		"--data x --http-c":  "--http-cert",
 		"config --conf":      "--config",
+		"devices add m1 --s": "", // --state belongs to list
+		"users add --ten":    "--tenant",
+		"completion ":        "bash fish zsh",
 		"--ver":              "--version",
 		"devices import ":    "", // the shell offers files
 		"ask ":               "", // not the device of an example

@@ -11,15 +11,16 @@ import (
 
 	"dormouse/node/cli"
 	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
 )
 
-const readyUsage = `Usage:
-  dormouse ready [FLAGS]
-
-Asks /readyz of the node on this machine and prints the answer. The exit status is 0 if the
-node is ready, else 1. It finds the node by the same flags, variables and file that the node
-has, and needs no login. It is the health check of the container image.
-`
+func init() {
+	register(cmdtree.Command{
+		Use: "ready [FLAGS]", Short: "check that the node on this machine is ready", Flags: declareNodeFlags,
+		Long: `It prints the answer of /readyz. The exit status is 0 if the node is ready, else 1. It finds the node by the node's own flags,
+variables and file, and needs no login. It is the health check of the container image.`,
+	}, ready)
+}
 
 const (
 	readyTimeout   = 4 * time.Second

@@ -13,6 +13,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/cli"
 	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
 )
 
 // runNode serves until a signal.
@@ -22,8 +23,7 @@ func runNode(args []string, system cli.System) error {
 	c, err := readSettings(args, logger)
 	switch {
 	case errors.Is(err, config.ErrHelp):
-		printCommands(system.Out)
-		fmt.Fprint(system.Out, "\nFlags; each is a variable, and a key of the YAML file, too:\n\n", nodeFlags())
+		printNodeHelp(system)
 		return nil
 	case err != nil:
 		return err
@@ -35,12 +35,12 @@ func runNode(args []string, system cli.System) error {
 	})
 }
 
-const configUsage = `Usage:
-  dormouse config [FLAGS]
-
-Checks the settings that a node would have with these flags, and prints them as YAML. A
-comment says where each value comes from. dormouse --help lists the flags.
-`
+func init() {
+	register(cmdtree.Command{
+		Use: "config [FLAGS]", Short: "check and print the settings of a node", Flags: declareNodeFlags,
+		Long: "It takes the flags of a node, which dormouse --help lists, and prints YAML. A comment says where each value comes from.",
+	}, printConfig)
+}
 
 func printConfig(args []string, system cli.System) error {
 	loaded, err := config.Load(config.System(args))

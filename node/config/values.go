@@ -1,0 +1,157 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The functions of this file parse and show the values of settings.
+
+func parseSwitch(to *bool, s string) error {
+	switch s {
+	case on, "true":
+		*to = true
+	case off, "false":
+		*to = false
+	default:
+		return fmt.Errorf("%q is neither on nor off", s)
+	}
+	return nil
+}
+
+func showSwitch(set bool) string {
+	if set {
+		return on
+	}
+	return off
+}
+
+// The nodes that answers leave from.
+const (
+	viaIngress = "via-ingress"
+	direct     = "direct"
+)
+
+func setEgress(c *Config, s string) error {
+	if s != viaIngress && s != direct {
+		return fmt.Errorf("%q is neither %s nor %s", s, viaIngress, direct)
+	}
+	c.DirectEgress = s == direct
+	return nil
+}
+
+func showEgress(c *Config) string {
+	if c.DirectEgress {
+		return direct
+	}
+	return viaIngress
+}
+
+func parseBool(to *bool, s string) error {
+	switch s {
+	case "true", "false":
+		*to = s == "true"
+		return nil
+	}
+	return fmt.Errorf("%q is neither true nor false", s)
+}
+
+// parseDuration reads 3m or 1h30m; 0 needs no unit.
+func parseDuration(to *time.Duration, s string) error {
+	d, err := time.ParseDuration(s)
+	if err != nil || d < 0 {
+		return fmt.Errorf("%q is no duration such as 90s, 3m or 1h30m", s)
+	}
+	*to = d
+	return nil
+}
+
+// showDuration leaves out the parts that are zero: 3m rather than 3m0s.
+func showDuration(d time.Duration) string {
+	s := d.String()
+	if strings.HasSuffix(s, "m0s") {
+		s = strings.TrimSuffix(s, "0s")
+	}
+	if strings.HasSuffix(s, "h0m") {
+		s = strings.TrimSuffix(s, "0m")
+	}
+	return s
+}
+
+func parseNumber(to *int, s string) error {
+	n, err := strconv.Atoi(s)
+	if err != nil || n < 0 || n > math.MaxInt32 {
+		return fmt.Errorf("%q is no number from 0 to %d", s, math.MaxInt32)
+	}
+	*to = n
+	return nil
+}
+
+func setAwakeTime(c *Config, s string) error {
+	if s == auto {
+		c.AwakeTime = AwakeByBinding
+		return nil
+	}
+	return parseDuration(&c.AwakeTime, s)
+}
+
+func showAwakeTime(c *Config) string {
+	if c.AwakeTime < 0 {
+		return auto
+	}
+	return showDuration(c.AwakeTime)
+}
+
+func setFinalizeAfter(c *Config, s string) error {
+	if s == never {
+		c.FinalizeAfter = 0
+		return nil
+	}
+	return parseDuration(&c.FinalizeAfter, s)
+}
+
+func showFinalizeAfter(c *Config) string {
+	if c.FinalizeAfter == 0 {
+		return never
+	}
+	return showDuration(c.FinalizeAfter)
+}
+
+func setCache(c *Config, s string) (err error) {
+	if s == auto {
+		c.Cache = 0
+		return nil
+	}
+	if c.Cache, err = ParseSize(s); err == nil && c.Cache == 0 {
+		return errors.New("a cache of no bytes is none; say auto, or a size")
+	}
+	return err
+}
+
+func showCache(c *Config) string {
+	if c.Cache == 0 {
+		return auto
+	}
+	return c.Cache.String()
+}
+
+func setLevel(c *Config, s string) error {
+	switch strings.ToLower(s) {
+	case "debug":
+		c.LogLevel = slog.LevelDebug
+	case "info":
+		c.LogLevel = slog.LevelInfo
+	case "warn", "warning":
+		c.LogLevel = slog.LevelWarn
+	case "error":
+		c.LogLevel = slog.LevelError
+	default:
+		return fmt.Errorf("%q is none of debug, info, warn, error", s)
+	}
+	return nil
+}

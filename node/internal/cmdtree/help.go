@@ -1,0 +1,159 @@
+package cmdtree
+
+import (
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// addHelpCommand replaces cobra's help command, which ends with status 0 for an unknown name.
+func addHelpCommand(root *cobra.Command) {
+	help := &cobra.Command{
+		Use: "help [COMMAND] [VERB]", Short: "list the commands, or explain one", GroupID: topicTitles[Program],
+		ValidArgs: childNames(root), DisableFlagParsing: true,
+		RunE: func(_ *cobra.Command, names []string) error {
+			if len(names) == 0 {
+				return root.Help()
+			}
+			cmd := findChild(root, names[0])
+			if cmd == nil {
+				return refuseCommand(root, names[0])
+			}
+			if len(names) > 1 && findChild(cmd, names[1]) != nil {
+				cmd = findChild(cmd, names[1])
+			}
+			return cmd.Help()
+		},
+	}
+	root.AddCommand(help)
+	root.SetHelpCommand(help)
+}
+
+// writeHelp prints the help of the program, a command or a verb for a terminal.
+func writeHelp(out io.Writer, cmd *cobra.Command) {
+	page := &Text{Out: out}
+	page.Heading(1, "Usage")
+	if !cmd.HasParent() {
+		page.List([]Entry{{"dormouse [FLAGS]", "run a node of the LwM2M server"}, {"dormouse COMMAND ...", ""}})
+		page.indent = ""
+		page.Paragraph("dormouse help COMMAND explains a command. dormouse --help also lists the flags of a node.")
+		for _, topic := range cmd.Groups() {
+			var commands []Entry
+			for _, c := range commandsOf(topic, cmd) {
+				commands = append(commands, Entry{c.Name(), c.Short})
+			}
+			page.Heading(1, topic.Title)
+			page.List(commands)
+		}
+		return
+	}
+	page.indent = ""
+	describeCommand(page, cmd)
+	if common := listFlags(cmd, true); len(common) > 0 {
+		page.Heading(1, commonTitle)
+		page.List(common)
+	}
+}
+
+const commonTitle = "Flags of all commands that call a node"
+
+// WriteReference describes all commands, by topic. The topics get headings of level 1.
+func WriteReference(page Page) {
+	root := newTree(System{})
+	page.Heading(1, commonTitle)
+	for _, cmd := range root.Commands() {
+		if common := listFlags(cmd, true); len(common) > 0 {
+			page.List(common)
+			break
+		}
+	}
+	for _, topic := range root.Groups() {
+		page.Heading(1, topic.Title)
+		for _, cmd := range commandsOf(topic, root) {
+			page.Heading(2, cmd.Name())
+			describeCommand(page, cmd)
+		}
+	}
+}
+
+func commandsOf(topic *cobra.Group, root *cobra.Command) []*cobra.Command {
+	return slices.DeleteFunc(slices.Clone(root.Commands()), func(c *cobra.Command) bool { return c.GroupID != topic.ID })
+}
+
+// describeCommand writes the synopsis, the description and the flags of a command, then those of its verbs.
+func describeCommand(page Page, cmd *cobra.Command) {
+	var synopsis []string
+	for _, verb := range cmd.Commands() {
+		synopsis = append(synopsis, synopsisOf(verb))
+	}
+	if synopsis == nil {
+		synopsis = []string{synopsisOf(cmd)}
+	}
+	page.Code(synopsis)
+	writeDescription(page, cmd)
+	for _, verb := range cmd.Commands() {
+		page.Heading(3, cmd.Name()+" "+verb.Name())
+		writeDescription(page, verb)
+	}
+}
+
+func synopsisOf(cmd *cobra.Command) string {
+	synopsis := cmd.Parent().CommandPath() + " " + cmd.Use
+	if len(listFlags(cmd, false)) > 0 {
+		synopsis += " [FLAGS]"
+	}
+	return synopsis
+}
+
+func writeDescription(page Page, cmd *cobra.Command) {
+	text := strings.ToUpper(cmd.Short[:1]) + cmd.Short[1:] + ". " + cmd.Long
+	for paragraph := range strings.SplitSeq(text, "\n\n") {
+		if example, indented := strings.CutPrefix(paragraph, "  "); indented {
+			page.Code(strings.Split(example, "\n  "))
+		} else {
+			page.Paragraph(paragraph)
+		}
+	}
+	if flags := listFlags(cmd, false); len(flags) > 0 {
+		page.List(flags)
+	}
+}
+
+// listFlags lists either the common flags of a command or verb, or its other flags. A verb has those of its command too.
+func listFlags(cmd *cobra.Command, common bool) (list []Entry) {
+	seen := map[string]bool{"help": true}
+	add := func(f *pflag.Flag) {
+		if _, marked := f.Annotations[commonKey]; marked != common || f.Hidden || seen[f.Name] || cmd.DisableFlagParsing {
+			return
+		}
+		seen[f.Name] = true
+		value, text := pflag.UnquoteUsage(f)
+		if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
+			text += " (default " + f.DefValue + ")"
+		}
+		list = append(list, Entry{strings.TrimSpace("--" + f.Name + " " + value), text})
+	}
+	cmd.Flags().VisitAll(add)
+	cmd.PersistentFlags().VisitAll(add)
+	cmd.Parent().PersistentFlags().VisitAll(add)
+	return list
+}
+
+// Complete returns what the last of the words may become. rootFlags declares the flags that are
+// offered where no command is named.
+func Complete(words []string, rootFlags func(*FlagSet)) []string {
+	var out strings.Builder
+	root := newTree(System{Out: &out, Err: io.Discard})
+	rootFlags(root.Flags())
+	root.SetArgs(append([]string{cobra.ShellCompNoDescRequestCmd}, words...))
+	if root.Execute() != nil {
+		return nil
+	}
+	found := strings.Fields(out.String())
+	found = found[:len(found)-1] // the last line is a directive for cobra's own scripts
+	slices.Sort(found)
+	return slices.Compact(found)
+}

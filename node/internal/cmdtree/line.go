@@ -1,0 +1,96 @@
+package cmdtree
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"dormouse/node/config"
+)
+
+// commandLine holds the words after a command's name, sorted into flags and arguments.
+//
+// Scripts write calls that cobra would misread: long flags with one dash, the flags of a verb before
+// that verb, and the verb after "--". So this file sorts the words, and cobra gets them in a form
+// that has only one meaning.
+type commandLine struct {
+	flags     []givenFlag
+	arguments []string // the verb comes first
+	help      bool
+}
+
+// givenFlag is a flag with the value that the command line gives it.
+type givenFlag struct {
+	*pflag.Flag
+	value string
+}
+
+// splitLine sorts the words. It knows the flags of all verbs, because the verb may come last. It
+// stops at a request for help.
+func splitLine(cmd *cobra.Command, words []string) (line commandLine, err error) {
+	known := allFlags(cmd)
+	var afterDashes []string
+	if i := slices.Index(words, "--"); i >= 0 {
+		words, afterDashes = words[:i], words[i+1:]
+	}
+	for len(words) > 0 {
+		word := words[0]
+		words = words[1:]
+		if len(word) < 2 || word[0] != '-' || isDeviceCommandWord(cmd, word) {
+			line.arguments = append(line.arguments, word)
+			continue
+		}
+		name, value, hasValue := strings.Cut(strings.TrimPrefix(word[1:], "-"), "=")
+		flag := known.Lookup(name)
+		switch {
+		case name == "help" || name == "h":
+			line.help = true
+			return line, nil
+		case flag == nil:
+			var names []string
+			known.VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
+			return line, Usagef("unknown flag --%s%s", name, config.Suggest("--"+name, names))
+		case hasValue:
+		case isBoolean(flag):
+			value = "true"
+		case len(words) == 0:
+			return line, Usagef("--%s needs a value", name)
+		default:
+			value, words = words[0], words[1:]
+		}
+		line.flags = append(line.flags, givenFlag{flag, value})
+	}
+	line.arguments = append(line.arguments, afterDashes...)
+	return line, nil
+}
+
+// isDeviceCommandWord recognizes a negative number, and the -r of "write -r", where Command.DashedWords allows them.
+func isDeviceCommandWord(cmd *cobra.Command, word string) bool {
+	return cmd.Annotations[dashedWordsKey] != "" && (word == "-r" || strings.ContainsAny(word[1:2], "0123456789."))
+}
+
+func isBoolean(flag *pflag.Flag) bool { return flag.NoOptDefVal != "" }
+
+// allFlags returns the flags of a command and of all its verbs.
+func allFlags(cmd *cobra.Command) *FlagSet {
+	all := pflag.NewFlagSet(cmd.Name(), pflag.ContinueOnError)
+	all.AddFlagSet(cmd.LocalFlags())
+	for _, verb := range cmd.Commands() {
+		all.AddFlagSet(verb.Flags())
+	}
+	return all
+}
+
+// standardForm returns the words for cobra: COMMAND VERB --FLAG=VALUE... -- ARGUMENT...
+func (line commandLine) standardForm(cmd *cobra.Command) []string {
+	words := strings.Fields(cmd.CommandPath())[1:]
+	for _, f := range line.flags {
+		words = append(words, "--"+f.Name+"="+f.value)
+	}
+	if line.help {
+		words = append(words, "--help=true")
+	}
+	return append(append(words, "--"), line.arguments...)
+}

@@ -1,0 +1,50 @@
+package program
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"dormouse/node/config"
+	"dormouse/node/internal/cmdtree"
+)
+
+var rewrite = flag.Bool("rewrite", false, "write docs/settings.md and docs/command-line.md anew")
+
+const (
+	rewriteCommand = "go test ./node/program -run TestReferences -rewrite"
+	generatedNote  = "\n<!-- Generated from the code by: " + rewriteCommand + " -->\n\n"
+
+	settingsIntroduction = "# Which settings does a node have?\n" + generatedNote +
+		"Each flag is also an environment variable, and a key of the YAML file: the flag's name without the leading dashes.\n" +
+		"`dormouse --help` prints this list, and [configuration.md](configuration.md) says how to use it.\n"
+
+	commandsIntroduction = "# Which commands does dormouse have?\n" + generatedNote +
+		"`dormouse help COMMAND` prints the same texts. Without a command, `dormouse` runs a node with its [settings](settings.md).\n\n" +
+		"- Flags may stand anywhere after the command, with one dash or two. All words after `--` are arguments.\n" +
+		"- A verb refuses a flag that it does not have. If the flag cannot change the result, some verbs only warn.\n" +
+		"- Data goes to standard output, and messages go to standard error.\n" +
+		"- The exit status is 0 for success, 1 for a failure, and 2 for a wrong command line, unless a command says otherwise.\n"
+)
+
+func TestReferences(t *testing.T) {
+	var settings, commands strings.Builder
+	settings.WriteString(settingsIntroduction)
+	writeSettings(cmdtree.Markdown{Out: &settings}, 1)
+	fmt.Fprintf(&settings, "\n## Keys that need no restart\n\n`dormouse reload` applies these keys of the YAML file:\n\n- `%s`\n", strings.Join(config.Live, "`\n- `"))
+	commands.WriteString(commandsIntroduction)
+	cmdtree.WriteReference(cmdtree.Markdown{Out: &commands})
+
+	for file, want := range map[string]string{"../../docs/settings.md": settings.String(), "../../docs/command-line.md": commands.String()} {
+		if *rewrite {
+			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if stored, err := os.ReadFile(file); err != nil || string(stored) != want {
+			t.Errorf("%s is stale (%v): %s", file, err, rewriteCommand)
+		}
+	}
+}
