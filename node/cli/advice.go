@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strings"
 	"syscall"
+
+	"dormouse/node/client"
 )
 
 // unreachable explains a request that got no answer, and says what helps.
@@ -29,9 +31,9 @@ func (a *api) unreachable(err error) error {
 }
 
 // wantsTLS recognises the answer of a TLS listener to plain HTTP: Go's, and that of nginx.
-func wantsTLS(response *http.Response, body []byte) bool {
-	return response.StatusCode == http.StatusBadRequest && response.TLS == nil &&
-		(strings.Contains(string(body), "request to an HTTPS server") || strings.Contains(string(body), "sent to HTTPS port"))
+func (a *api) wantsTLS(answer *client.Error) bool {
+	return answer.Status == http.StatusBadRequest && !strings.HasPrefix(a.base, "https:") &&
+		(strings.Contains(answer.Body, "request to an HTTPS server") || strings.Contains(answer.Body, "sent to HTTPS port"))
 }
 
 func (a *api) withScheme(scheme string) string {

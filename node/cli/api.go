@@ -9,15 +9,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/backend"
+	"dormouse/node/client"
 	"dormouse/node/internal/cmdtree"
 )
 
@@ -42,7 +40,8 @@ const (
 // timeout bounds one request, the answer included. The node gives up before.
 const timeout = time.Minute
 
-// api is the HTTP API of a node.
+// api is the HTTP API of a node. It calls through node/client, as whose transport it adds the
+// login and the time limit. It words the client's errors for people.
 type api struct {
 	base     string // scheme and authority, without a slash at the end
 	user     string
@@ -87,8 +86,7 @@ func first(list ...string) string {
 func (s System) newAPI(address, user string) (*api, error) {
 	getenv := s.Getenv
 	address = first(address, getenv(APIVariable), DefaultAPI)
-	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+	if _, err := client.New(client.Config{URL: address}); err != nil {
 		return nil, wrong("%q is no address of an API, such as %s", address, DefaultAPI)
 	}
 	a := &api{
@@ -137,121 +135,113 @@ func (a *api) trust(file string) error {
 // do sends a request; path is escaped. A refusal is an error with the node's
 // own sentence.
 func (a *api) do(method, path string, body []byte) ([]byte, error) {
-	response, err := a.send(method, path, body)
+	var content io.Reader
+	if body != nil {
+		content = bytes.NewReader(body)
+	}
+	answer, err := a.stream(context.Background(), method, path, content)
 	if err != nil {
 		return nil, err
 	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, platform.MaxCollection))
+	defer answer.Close()
+	text, err := io.ReadAll(io.LimitReader(answer, platform.MaxCollection))
 	if err != nil {
 		return nil, fmt.Errorf("reading the answer of %s: %w", a.base, err)
 	}
-	return text, a.refused(response, text)
+	return text, nil
 }
 
 // copy writes an answer of any length.
 func (a *api) copy(path string, to io.Writer) error {
-	long := *a
-	long.http.Timeout = 0
-	response, err := long.send(http.MethodGet, path, nil)
+	answer, err := a.withoutTimeout().stream(context.Background(), http.MethodGet, path, nil)
 	if err != nil {
 		return err
 	}
-	defer response.Body.Close()
-	if response.StatusCode >= http.StatusMultipleChoices {
-		text, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxBody))
-		return a.refused(response, text)
-	}
-	if _, err := io.Copy(to, response.Body); err != nil {
+	defer answer.Close()
+	if _, err := io.Copy(to, answer); err != nil {
 		return fmt.Errorf("reading the answer of %s: %w", a.base, err)
 	}
 	return nil
 }
 
-func (a *api) send(method, path string, body []byte) (*http.Response, error) {
-	return a.sendWithin(context.Background(), method, path, body)
+// withoutTimeout returns a copy of a for transfers of any length.
+func (a *api) withoutTimeout() *api {
+	long := *a
+	long.http.Timeout = 0
+	return &long
 }
 
-func (a *api) sendWithin(ctx context.Context, method, path string, body []byte) (*http.Response, error) {
-	if body == nil {
-		return a.stream(ctx, method, path, nil)
-	}
-	return a.stream(ctx, method, path, bytes.NewReader(body))
-}
-
-// stream sends a body of any length, nil for none.
-func (a *api) stream(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, method, a.base+path, body)
+// stream sends a body of any length, nil for none. The caller closes the answer.
+func (a *api) stream(ctx context.Context, method, path string, body io.Reader) (io.ReadCloser, error) {
+	response, err := a.client().Send(ctx, method, path, nil, body)
 	if err != nil {
-		return nil, fmt.Errorf("asking %s: %w", a.base, err)
+		return nil, a.explain(err)
 	}
-	if body != nil {
-		request.Header.Set("Content-Type", first(a.media, "application/json"))
-	}
-	if a.accept != "" {
-		request.Header.Set("Accept", a.accept)
-	}
-	if a.once != "" {
-		request.Header.Set("Idempotency-Key", a.once)
+	return response.Body, nil
+}
+
+// client returns the client for typed calls. Pass its errors through explain.
+func (a *api) client() *client.Client {
+	c, _ := client.New(client.Config{URL: a.base, Transport: a}) // newAPI has checked the URL
+	return c
+}
+
+// RoundTrip implements http.RoundTripper.
+func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
+	request = request.Clone(request.Context())
+	request.Header.Del("Accept") // not every answer is JSON
+	for name, value := range map[string]string{"Accept": a.accept, "Content-Type": a.media, "Idempotency-Key": a.once} {
+		if value != "" {
+			request.Header.Set(name, value)
+		}
 	}
 	if a.token != "" {
 		request.Header.Set("Authorization", "Bearer "+a.token)
 	} else {
 		password, err := a.password()
 		if err != nil {
-			return nil, err
+			return nil, apiError{0, err}
 		}
 		request.SetBasicAuth(a.user, password)
 	}
 	response, err := a.http.Do(request)
 	if err != nil {
-		return nil, a.unreachable(err)
+		return nil, apiError{0, a.unreachable(err)}
 	}
 	return response, nil
 }
 
-// refused is the error of an answer that is one.
-func (a *api) refused(response *http.Response, text []byte) error {
-	switch {
-	case response.StatusCode == http.StatusUnauthorized:
-		return a.unauthorized()
-	case wantsTLS(response, text):
-		return fmt.Errorf("the node speaks TLS there: use %s", a.withScheme("https"))
-	case response.StatusCode >= http.StatusMultipleChoices:
-		err := refused{response.StatusCode, refusal(response.Status, text)}
-		if fits, _ := strconv.Atoi(response.Header.Get(backend.MaxPageSizeHeader)); fits > 0 {
-			return pageTooLarge{err, fits}
-		}
+// apiError is a failed request, worded for people.
+type apiError struct {
+	status int // of the answer, 0 if there was none
+	error
+}
+
+func (e apiError) Unwrap() error { return e.error }
+
+// explain turns an error of the client into an apiError.
+func (a *api) explain(err error) error {
+	if unanswered, ok := errors.AsType[apiError](err); ok {
+		return unanswered
+	}
+	answer, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return err
 	}
-	return nil
-}
-
-// refused is the refusal of a request, with its HTTP status.
-type refused struct {
-	status int
-	error
-}
-
-// pageTooLarge is the refusal of a page, with a size that fits.
-type pageTooLarge struct {
-	error
-	fits int
+	fault, malformed := platform.ParseFault([]byte(answer.Body))
+	switch {
+	case answer.Status == http.StatusUnauthorized:
+		return a.unauthorized()
+	case a.wantsTLS(answer):
+		return fmt.Errorf("the node speaks TLS there: use %s", a.withScheme("https"))
+	case malformed != nil || fault.Message == "":
+		return apiError{answer.Status, fmt.Errorf("the answer is %d %s", answer.Status, http.StatusText(answer.Status))}
+	}
+	return apiError{answer.Status, errors.New(fault.Message)}
 }
 
 // statusOf is the HTTP status that an error comes from, 0 where nobody answered.
 func statusOf(err error) int {
-	if r, ok := errors.AsType[refused](err); ok {
-		return r.status
-	}
-	return 0
-}
-
-// refusal is the sentence of an error answer, or the status where there is none.
-func refusal(status string, body []byte) error {
-	fault, err := platform.ParseFault(body)
-	if err != nil || fault.Message == "" {
-		return fmt.Errorf("the answer is %s", status)
-	}
-	return errors.New(fault.Message)
+	failed, _ := errors.AsType[apiError](err)
+	return failed.status
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/backup"
 	"dormouse/node/internal/cmdtree"
@@ -181,24 +181,16 @@ func (a *api) fetchBackup(have []archive.ID) (io.ReadCloser, error) {
 		return nil, err
 	}
 	d := newBackupDownload()
-	long := *a
-	long.http.Timeout = 0
-	response, err := long.sendWithin(d.ctx, http.MethodPost, backend.BackupPath+"?confirm=true", body)
+	answer, err := a.withoutTimeout().stream(d.ctx, http.MethodPost, backend.BackupPath+"?confirm=true", bytes.NewReader(body))
+	if statusOf(err) == http.StatusNotFound {
+		err = errors.New("the node runs a release without backups")
+	}
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
-	d.body = response.Body
+	d.body = answer
 	d.endOnSignal()
-	switch {
-	case response.StatusCode == http.StatusNotFound:
-		err = errors.New("the node runs a release without backups")
-	case response.StatusCode >= http.StatusMultipleChoices:
-		text, _ := io.ReadAll(io.LimitReader(d, platform.MaxBody)) // the status says enough
-		err = a.refused(response, text)
-	default:
-		return d, nil
-	}
-	return nil, errors.Join(err, d.Close())
+	return d, nil
 }
 
 // backupDownload is a body of any length. It fails when the node falls silent, so that a

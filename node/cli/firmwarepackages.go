@@ -194,19 +194,15 @@ func (p *people) upload(name string) (made madeObject, err error) {
 	if info, err := file.Stat(); err == nil && (info.IsDir() || info.Mode().IsRegular() && info.Size() == 0) {
 		return made, fmt.Errorf("%s is empty, or a directory", shown(name))
 	}
-	long := *p.api
+	long := p.api.withoutTimeout()
 	body, media := fileForm(filepath.Base(name), file)
-	long.http.Timeout, long.media = 0, media
-	response, err := long.stream(context.Background(), http.MethodPost, platform.BinariesPath, body)
+	long.media = media
+	answer, err := long.stream(context.Background(), http.MethodPost, platform.BinariesPath, body)
 	if err != nil {
 		return made, err
 	}
-	defer response.Body.Close()
-	answer, _ := io.ReadAll(io.LimitReader(response.Body, platform.MaxBody))
-	if err := long.refused(response, answer); err != nil {
-		return made, err
-	}
-	err = json.Unmarshal(answer, &made)
+	defer answer.Close()
+	err = json.NewDecoder(io.LimitReader(answer, platform.MaxBody)).Decode(&made)
 	return made, err
 }
 

@@ -1,10 +1,11 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/client"
 )
 
 // target is a device that a command is about.
@@ -106,43 +108,13 @@ const pageOf = 500
 // listed reads a list page by page, most items at most.
 func listed[T any](a *api, path string, query url.Values, list string, most int) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		var none T
-		asked := url.Values{}
-		for name, values := range query {
-			asked[name] = values
-		}
-		for size := pageOf; most > 0; {
-			asked.Set("pageSize", strconv.Itoa(min(most, size)))
-			body, err := a.do(http.MethodGet, path+"?"+asked.Encode(), nil)
-			if large, ok := errors.AsType[pageTooLarge](err); ok && large.fits < size {
-				size = large.fits
-				continue
-			}
-			if err != nil {
-				yield(none, err)
+		asked := url.Values{"pageSize": {strconv.Itoa(min(most, pageOf))}}
+		maps.Copy(asked, query)
+		left := most
+		for item, err := range client.List[T](context.Background(), a.client(), path, list, asked) {
+			if left--; !yield(item, a.explain(err)) || left == 0 {
 				return
 			}
-			page, err := platform.ParseCollection(body, list)
-			if err != nil {
-				yield(none, fmt.Errorf("reading the list: %w", err))
-				return
-			}
-			for _, item := range page.Items {
-				var v T
-				if err := json.Unmarshal(item, &v); err != nil {
-					yield(none, fmt.Errorf("reading the list: %w", err))
-					return
-				}
-				if !yield(v, nil) {
-					return
-				}
-			}
-			most -= len(page.Items)
-			cursor := cursorOf(page.Next)
-			if cursor == "" {
-				return
-			}
-			asked.Set("cursor", cursor)
 		}
 	}
 }
