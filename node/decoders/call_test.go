@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/decoder"
 	"dormouse/codec/lwm2m"
+	"dormouse/node/backend"
 )
 
 // Each kind of response from a server on loopback gives the right result.
@@ -95,5 +96,15 @@ func TestWhoseFailure(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%d %s: %s, want %s", c.status, c.body, got, c.want)
 		}
+	}
+}
+
+// A literal address outside the targets is refused when it is entered, with the flag to set.
+func TestBarredAddressNamesTheFlag(t *testing.T) {
+	address := "http://127.0.0.1"
+	err := (&Service{shared: &shared{}}).applyChange(&record{}, "", "d", &backend.DecoderChange{URL: &address})
+	const want = "url: the address is 127.0.0.1, and decoders may not be there: the operator of the node allows it by --decoder-targets."
+	if _, got := backend.Describe(err); got != want {
+		t.Errorf("%q, want %q", got, want)
 	}
 }
