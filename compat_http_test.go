@@ -115,19 +115,20 @@ func fetchDocument(t *testing.T, address string) []byte {
 // listHeaders lists the HTTP headers that the code of a node reads. The OpenAPI document
 // does not have them.
 func listHeaders(t *testing.T, b build) surface {
-	read := map[ast.Expr]string{} // by whom
-	constants := map[string]string{}
+	read := map[ast.Expr]string{}    // by whom
+	constants := map[string]string{} // by "package.name"
+	packageOf := map[ast.Expr]string{}
 	inspectSource(t, filepath.Join(b.source, "node"), func(file string, n ast.Node) {
 		switch n := n.(type) {
 		case *ast.ValueSpec:
 			for i, value := range n.Values {
 				if text, ok := stringOf(value); ok {
-					constants[n.Names[i].Name] = text
+					constants[filepath.Base(filepath.Dir(file))+"."+n.Names[i].Name] = text
 				}
 			}
 		case *ast.CallExpr:
 			if f := types.ExprString(n.Fun); strings.HasSuffix(f, ".Header.Get") || strings.HasSuffix(f, ".Header.Values") {
-				read[n.Args[0]] = "the API"
+				read[n.Args[0]], packageOf[n.Args[0]] = "the API", filepath.Base(filepath.Dir(file))
 				if strings.HasPrefix(file, filepath.Join(b.source, "node", "ui")) {
 					read[n.Args[0]] = "the pages"
 				}
@@ -136,12 +137,13 @@ func listHeaders(t *testing.T, b build) surface {
 	})
 	found := surface{}
 	for arg, reader := range read {
-		if qualified, ok := arg.(*ast.SelectorExpr); ok {
-			arg = qualified.Sel
+		name := types.ExprString(arg)
+		if _, qualified := arg.(*ast.SelectorExpr); !qualified {
+			name = packageOf[arg] + "." + name
 		}
 		header, ok := stringOf(arg)
 		if !ok {
-			header, ok = constants[types.ExprString(arg)]
+			header, ok = constants[name]
 		}
 		if ok {
 			found.add("header", http.CanonicalHeaderKey(header), "of", reader)
