@@ -103,6 +103,7 @@ func TestImportDiamond(t *testing.T) {
 		"node":        {"codec", "persistence", "cluster", "actors", "node"},
 		"bench":       {"codec", "bench"},
 		"deploy":      {},
+		"internal":    {"codec"},
 	}
 	// What the tests of one package may import, too, and why.
 	testsMayImport := map[string][]string{
@@ -120,6 +121,8 @@ func TestImportDiamond(t *testing.T) {
 		"node/devicecheck": {"bench/device"},
 		// Pages show simulated devices.
 		"node/browser": {"bench/device", "bench/load", "bench/server"},
+		// The store in memory is compared with the real one.
+		"internal/storetest": {"persistence/store"},
 		// It looks at the program that all tests share.
 		"deploy": {"codec/release", "bench/server/servertest"},
 	}
@@ -136,8 +139,20 @@ func TestImportDiamond(t *testing.T) {
 			return
 		}
 		for _, imported := range s.imports() {
-			if pkg, ours := strings.CutPrefix(imported, "dormouse/"); ours && !inside(pkg, trees...) && !(s.test && inside(pkg, testsMayImport[s.dir()]...)) {
+			if pkg, ours := strings.CutPrefix(imported, "dormouse/"); ours && !inside(pkg, trees...) && pkg != "internal/storetest" && !(s.test && inside(pkg, testsMayImport[s.dir()]...)) {
 				t.Errorf("%s imports %s: %s may import only %v", s.path, pkg, s.tree(), trees)
+			}
+		}
+	})
+}
+
+// Tests of all layers may use the store and the node in memory. The programs must not get them.
+func TestOnlyTestsImportFakes(t *testing.T) {
+	fakes := []string{"dormouse/internal/storetest", "dormouse/node/internal/nodetest"}
+	each(t, func(s source) {
+		for _, imported := range s.imports() {
+			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {
+				t.Errorf("%s imports %s, which is only for tests and their helper packages", s.path, imported)
 			}
 		}
 	})

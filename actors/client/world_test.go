@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,56 +18,10 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 )
 
 const testName = "urn:dev:1"
-
-// memory is a State, and what changes it.
-type memory map[string][]byte
-
-func memoryKey(s ids.Shard, c wire.Class, key []byte) string {
-	return string([]byte{byte(c), byte(s >> 8), byte(s)}) + string(key)
-}
-
-func (m memory) apply(s ids.Shard, b *wire.Batch) {
-	_ = b.Each(func(w wire.Write) error {
-		switch w.Kind {
-		case wire.Put:
-			m[memoryKey(s, w.Class, w.Key)] = bytes.Clone(w.Value)
-		case wire.Delete:
-			delete(m, memoryKey(s, w.Class, w.Key))
-		case wire.DeleteRange:
-			for k := range m {
-				if k >= memoryKey(s, w.Class, w.Key) && k < memoryKey(s, w.Class, w.Value) {
-					delete(m, k)
-				}
-			}
-		}
-		return nil
-	})
-}
-
-func (m memory) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
-	v, ok := m[memoryKey(s, c, key)]
-	return append(dst, v...), ok, nil
-}
-
-func (m memory) Scan(s ids.Shard, c wire.Class, from, to []byte, _ bool, f func(key, value []byte) bool) error {
-	prefix := memoryKey(s, c, nil)
-	var keys []string
-	for k := range m {
-		if strings.HasPrefix(k, prefix) && k[3:] >= string(from) && (to == nil || k[3:] < string(to)) {
-			keys = append(keys, k)
-		}
-	}
-	slices.Sort(keys)
-	for _, k := range keys {
-		if !f([]byte(k[3:]), m[k]) {
-			break
-		}
-	}
-	return nil
-}
 
 // plainSeal shows that something was sealed, where, and under which key.
 type plainSeal struct{ generation byte }
@@ -92,7 +45,7 @@ type world struct {
 	t     *testing.T
 	env   *endpoint.Env
 	boot  *bootstrap.Env
-	store memory
+	store *storetest.Store
 	seal  *plainSeal
 	id    ids.Endpoint
 	c     *Client // nil: not in memory
@@ -112,7 +65,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, store: memory{}, seal: &plainSeal{}, now: time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC), signs: map[wire.Sign]bool{}}
+	w := &world{t: t, store: new(storetest.Store), seal: &plainSeal{}, now: time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC), signs: map[wire.Sign]bool{}}
 	random := uint32(0)
 	w.env = &endpoint.Env{
 		Config: endpoint.Config{AcceptUnknown: true, AwakeTime: -1, RequestTimeout: time.Minute, MaxRequestTimeout: time.Minute, MaxPending: 2, MaxQueued: 5},
@@ -162,7 +115,7 @@ func (w *world) handle(ev endpoint.Event) {
 	}
 	var fx endpoint.Effects
 	w.c.Handle(w.now, ev, &fx)
-	w.store.apply(w.env.Shards.Of(w.id), &fx.Batch)
+	w.store.Apply(w.env.Shards.Of(w.id), &fx.Batch)
 	for _, s := range fx.Signposts {
 		if s.Clear {
 			delete(w.signs, s.Sign)
@@ -287,7 +240,7 @@ func (w *world) advance(d time.Duration) {
 		w.now = later(w.now, next)
 		if next.Equal(timer) {
 			key := wire.TimerKey(timer, w.id)
-			delete(w.store, memoryKey(w.env.Shards.Of(w.id), wire.ClassTimer, key))
+			w.store.Delete(w.env.Shards.Of(w.id), wire.ClassTimer, key)
 			w.handle(endpoint.Deadline{At: timer.UnixMilli()})
 		} else {
 			w.handle(endpoint.Tick{})

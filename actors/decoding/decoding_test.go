@@ -1,7 +1,6 @@
 package decoding
 
 import (
-	"bytes"
 	"encoding/hex"
 	"errors"
 	"reflect"
@@ -13,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 )
 
 var start = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
@@ -76,49 +76,17 @@ func TestPauses(t *testing.T) {
 }
 
 // committed is a State that has what was committed.
-type committed map[string][]byte
+type committed struct{ storetest.Store }
 
-func (c committed) commit(t *testing.T, b *wire.Batch) {
-	t.Helper()
-	err := b.Each(func(w wire.Write) error {
-		if w.Kind == wire.Put {
-			c[string(w.Key)] = bytes.Clone(w.Value)
-		} else {
-			delete(c, string(w.Key))
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+func (c *committed) commit(b *wire.Batch) {
+	c.Apply(0, b)
 	b.Reset()
 }
 
-func (c committed) Get(_ ids.Shard, _ wire.Class, key, _ []byte) ([]byte, bool, error) {
-	v, found := c[string(key)]
-	return v, found, nil
-}
-
-func (c committed) Scan(_ ids.Shard, _ wire.Class, from, to []byte, _ bool, f func(key, value []byte) bool) error {
-	var keys []string
-	for k := range c {
-		if k >= string(from) && (to == nil || k < string(to)) {
-			keys = append(keys, k)
-		}
-	}
-	slices.Sort(keys)
-	for _, k := range keys {
-		if !f([]byte(k), c[k]) {
-			break
-		}
-	}
-	return nil
-}
-
 // places are where jobs lie.
-func (c committed) places(t *testing.T) (list []Place) {
+func (c *committed) places(t *testing.T) (list []Place) {
 	t.Helper()
-	_ = c.Scan(0, 0, nil, nil, false, func(key, _ []byte) bool {
+	_ = c.Scan(0, wire.ClassDecoding, nil, nil, false, func(key, _ []byte) bool {
 		p, err := ParsePlace(key)
 		if err != nil {
 			t.Fatal(err)
@@ -132,7 +100,7 @@ func (c committed) places(t *testing.T) (list []Place) {
 // A device and a tenant have room for so many, also for who counts anew after a restart, and
 // there is room again when a value is gone.
 func TestRoom(t *testing.T) {
-	state, q := committed{}, Queue{"", "d"}
+	state, q := &committed{}, Queue{"", "d"}
 	var b wire.Batch
 	room := &Room{State: state}
 	if err := room.Add(start, q, job(1, strings.Repeat("x", MaxValue+1)), &b); !errors.Is(err, ErrValue) {
@@ -143,7 +111,7 @@ func TestRoom(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	state.commit(t, &b)
+	state.commit(&b)
 	for _, room := range []*Room{room, {State: state}} {
 		if err := room.Add(start, q, job(1, "x"), &b); !errors.Is(err, ErrDevice) {
 			t.Errorf("one more of the device: %v", err)
@@ -171,11 +139,11 @@ func TestRoom(t *testing.T) {
 	if err := room.Add(start, q, job(3, "x"), &b); err != nil {
 		t.Fatal(err)
 	}
-	state.commit(t, &b)
+	state.commit(&b)
 	if some, err := room.Drop(1, &b); err != nil || !some {
 		t.Fatal(some, err)
 	}
-	state.commit(t, &b)
+	state.commit(&b)
 	if all := state.places(t); len(all) != 1 {
 		t.Errorf("%d values are left of another device", len(all))
 	}
@@ -183,7 +151,7 @@ func TestRoom(t *testing.T) {
 
 // Where a tenant has no room, dead letters give way, and values that wait do not.
 func TestDeadLettersGiveWay(t *testing.T) {
-	state, q := committed{}, Queue{"acme", "d"}
+	state, q := &committed{}, Queue{"acme", "d"}
 	var b wire.Batch
 	room := &Room{State: state}
 	large := strings.Repeat("x", MaxValue)
@@ -193,7 +161,7 @@ func TestDeadLettersGiveWay(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	state.commit(t, &b)
+	state.commit(&b)
 	if err := room.Add(start, q, job(1, large), &b); !errors.Is(err, ErrTenant) {
 		t.Fatalf("one more of the tenant: %v", err)
 	}
@@ -212,11 +180,11 @@ func TestDeadLettersGiveWay(t *testing.T) {
 	}
 	dead := first.Failed(start, &j, "no", true)
 	room.Put(&dead, &j, &b)
-	state.commit(t, &b)
+	state.commit(&b)
 	if err := room.Add(start, q, job(1, large), &b); err != nil {
 		t.Fatalf("in the place of a dead letter: %v", err)
 	}
-	state.commit(t, &b)
+	state.commit(&b)
 	if all := state.places(t); len(all) != most || slices.ContainsFunc(all, func(p Place) bool { return p.Dead }) {
 		t.Errorf("%d values are left, want %d that wait", len(all), most)
 	}

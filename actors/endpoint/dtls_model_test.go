@@ -3,8 +3,8 @@ package endpoint
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -149,9 +149,9 @@ func (m *sessionModel) arrive(n int) {
 	if m.counted[d] == nil {
 		m.counted[d] = map[int]bool{}
 	}
-	before, said := maps.Clone(m.store), m.out.Len()
+	before, said := m.store.Records(), m.out.Len()
 	m.deliver(m.peer, d.sent[n])
-	changed := !maps.EqualFunc(before, m.store, func(a, b []byte) bool { return string(a) == string(b) })
+	changed := !slices.Equal(before, m.store.Records())
 	if out := m.out.String()[said:]; m.counted[d][n] && (changed || strings.Contains(out, "send ")) {
 		m.t.Fatalf("record %d has an effect again: %s", n, out)
 	}
@@ -183,5 +183,5 @@ func (m *sessionModel) rewind() {
 	}
 	state := binary.AppendUvarint([]byte{c.Session[0]}, reserved-session.Block)
 	c.Session = append(state, c.Session[1+n:]...)
-	m.store.apply(m.shard.ID, wire.Write{Kind: wire.Put, Class: wire.ClassContact, Key: key, Value: c.Append(nil)})
+	m.store.Put(m.shard.ID, wire.ClassContact, key, c.Append(nil))
 }

@@ -22,7 +22,7 @@ func (w *world) putRecord(class wire.Class, digits string) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.store.apply(w.shard.ID, wire.Write{Kind: wire.Put, Class: class, Key: wire.EndpointKey(w.e.id), Value: raw})
+	w.store.Put(w.shard.ID, class, wire.EndpointKey(w.e.id), raw)
 }
 
 func (w *world) migrate(skip bool) (written int) {

@@ -212,7 +212,7 @@ func (m *trial) pass(d time.Duration) {
 			continue
 		}
 		if m.deed(Deadline{At: timer.UnixMilli()}) {
-			m.store.apply(m.shard.ID, wire.Write{Kind: wire.Delete, Class: wire.ClassTimer, Key: wire.TimerKey(timer, m.shardEndpoint())})
+			m.store.Delete(m.shard.ID, wire.ClassTimer, wire.TimerKey(timer, m.shardEndpoint()))
 		}
 	}
 	m.fail("the endpoint wants 1000 ticks within %s", d)

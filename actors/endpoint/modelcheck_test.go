@@ -77,10 +77,6 @@ func (m *trial) checkMemory() {
 // checkStore looks at what is committed: counts and indexes agree, operations
 // move along their statuses, and nothing was done twice.
 func (m *trial) checkStore() {
-	count := map[wire.Class]int{}
-	for k := range m.store {
-		count[wire.Class(k[0])]++
-	}
 	now, active := map[ids.Operation]operations.Operation{}, 0
 	m.eachStored(func(op *operations.Operation) {
 		now[op.ID] = *op
@@ -92,13 +88,13 @@ func (m *trial) checkStore() {
 		}
 	})
 	m.before = now
-	if active != count[wire.ClassActive] || len(now) != count[wire.ClassByDevice] {
-		m.fail("%d active of %d operations, %d and %d in the indexes", active, len(now), count[wire.ClassActive], count[wire.ClassByDevice])
+	if active != m.store.Count(wire.ClassActive) || len(now) != m.store.Count(wire.ClassByDevice) {
+		m.fail("%d active of %d operations, %d and %d in the indexes", active, len(now), m.store.Count(wire.ClassActive), m.store.Count(wire.ClassByDevice))
 	}
 	if raw, found, _ := m.store.Get(m.shard.ID, wire.ClassContact, wire.EndpointKey(m.shardEndpoint()), nil); found {
 		var c Contact
-		if err := c.Parse(raw); err != nil || int(c.Active) != active || int(c.Values) != count[wire.ClassValue] {
-			m.fail("contact says %d active, %d values; there are %d, %d (%v)", c.Active, c.Values, active, count[wire.ClassValue], err)
+		if err := c.Parse(raw); err != nil || int(c.Active) != active || int(c.Values) != m.store.Count(wire.ClassValue) {
+			m.fail("contact says %d active, %d values; there are %d, %d (%v)", c.Active, c.Values, active, m.store.Count(wire.ClassValue), err)
 		}
 	}
 	for deed, times := range m.device.did {

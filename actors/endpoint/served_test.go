@@ -179,11 +179,11 @@ func TestResume(t *testing.T) {
 	if gap, inUse, err := w.shard.Resume(w.now); gap != 0 || inUse || err != nil || !w.shard.Served.Until.IsZero() {
 		t.Errorf("without devices: %s, %v, %v", gap, inUse, err)
 	}
-	w.store.apply(w.shard.ID, wire.Write{Kind: wire.Put, Class: wire.ClassContact, Key: wire.EndpointKey(1)})
+	w.store.Put(w.shard.ID, wire.ClassContact, wire.EndpointKey(1), nil)
 	if gap, inUse, err := w.shard.Resume(w.now); gap != time.Hour || !inUse || err != nil || !w.shard.Served.Until.Equal(w.now) {
 		t.Errorf("with one: %s, %v, %v", gap, inUse, err)
 	}
-	w.store.apply(w.shard.ID, wire.Write{Kind: wire.Put, Class: wire.ClassMeta, Key: ServedKey, Value: []byte{1}})
+	w.store.Put(w.shard.ID, wire.ClassMeta, ServedKey, []byte{1})
 	if _, _, err := w.shard.Resume(w.now); !errors.Is(err, ErrRecord) {
 		t.Errorf("with a malformed mark: %v", err)
 	}

@@ -12,13 +12,14 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 )
 
 // world is one endpoint with its store, clock and counterparts.
 type world struct {
 	t      *testing.T
 	env    *Env
-	store  memory
+	store  *storetest.Store
 	now    time.Time
 	shard  *Shard
 	e      *Endpoint
@@ -48,7 +49,7 @@ const (
 const testName = "urn:dev:1"
 
 func newWorld(t *testing.T) *world {
-	w := &world{t: t, store: memory{}, now: time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC), peer: "[2001:db8::1]:40000"}
+	w := &world{t: t, store: new(storetest.Store), now: time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC), peer: "[2001:db8::1]:40000"}
 	w.env = &Env{
 		Config: Config{AcceptUnknown: true, AwakeTime: -1, RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,
 			LifetimeGrace: time.Minute, MaxPending: 2, MaxQueued: 5, StarvedAfter: 48 * time.Hour},
@@ -86,7 +87,7 @@ func (w *world) start() {
 func (w *world) mark() {
 	w.start()
 	w.shard.Served.Mark(w.now)
-	w.store.apply(w.shard.ID, wire.Write{Kind: wire.Put, Class: wire.ClassMeta, Key: ServedKey, Value: w.shard.Served.Append(nil)})
+	w.store.Put(w.shard.ID, wire.ClassMeta, ServedKey, w.shard.Served.Append(nil))
 }
 
 // number is 1 for the first operation that was stored.
@@ -132,8 +133,8 @@ func (w *world) handle(ev Event) (committed bool) {
 func (w *world) commit(fx *Effects) {
 	defer fx.Committed()
 	var written []string
+	w.store.Apply(w.shard.ID, &fx.Batch)
 	_ = fx.Batch.Each(func(wr wire.Write) error {
-		w.store.apply(w.shard.ID, wr)
 		if wr.Class == wire.ClassOperation && wr.Kind == wire.Put {
 			if id := ids.Operation(binary.BigEndian.Uint64(wr.Key)); w.number(id) == 0 {
 				w.ops = append(w.ops, id)
@@ -170,7 +171,7 @@ func (w *world) advance(d time.Duration) {
 		if at.Equal(timer) {
 			key := wire.TimerKey(timer, w.e.id)
 			if w.handle(Deadline{At: timer.UnixMilli()}) {
-				w.store.apply(w.shard.ID, wire.Write{Kind: wire.Delete, Class: wire.ClassTimer, Key: key})
+				w.store.Delete(w.shard.ID, wire.ClassTimer, key)
 			}
 		} else {
 			w.handle(Tick{})

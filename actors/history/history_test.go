@@ -1,71 +1,26 @@
 package history
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sort"
 	"testing"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 )
 
-// disk is a State that has what was committed.
-type disk struct {
-	keys   []string // class and key, in order
-	values map[string][]byte
-}
+// disk is a State that has what was committed to shard 0.
+type disk struct{ storetest.Store }
 
-func newDisk() *disk { return &disk{values: map[string][]byte{}} }
+func newDisk() *disk { return &disk{} }
 
 func (d *disk) commit(b *wire.Batch) {
-	_ = b.Each(func(w wire.Write) error {
-		key := string(w.Class) + string(w.Key)
-		at, found := slices.BinarySearch(d.keys, key)
-		switch w.Kind {
-		case wire.Put:
-			if !found {
-				d.keys = slices.Insert(d.keys, at, key)
-			}
-			d.values[key] = bytes.Clone(w.Value)
-		case wire.Delete:
-			if found {
-				d.keys = slices.Delete(d.keys, at, at+1)
-			}
-		case wire.DeleteRange:
-			end, _ := slices.BinarySearch(d.keys, string(w.Class)+string(w.Value))
-			d.keys = slices.Delete(d.keys, at, max(at, end))
-		}
-		return nil
-	})
+	d.Apply(0, b)
 	b.Reset()
-}
-
-func (d *disk) Get(_ ids.Shard, c wire.Class, key, _ []byte) ([]byte, bool, error) {
-	_, found := slices.BinarySearch(d.keys, string(c)+string(key))
-	return d.values[string(c)+string(key)], found, nil
-}
-
-func (d *disk) Scan(_ ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	start := sort.SearchStrings(d.keys, string(c)+string(from))
-	end := sort.SearchStrings(d.keys, string(c)+string(to))
-	if len(to) == 0 {
-		end = sort.SearchStrings(d.keys, string(c+1))
-	}
-	for n, i := end-start, 0; i < n; i++ {
-		k := d.keys[start+i]
-		if reverse {
-			k = d.keys[end-1-i]
-		}
-		if !f([]byte(k[1:]), d.values[k]) {
-			break
-		}
-	}
-	return nil
 }
 
 // recorder goes on where the mark stands, for a device of management.
@@ -93,7 +48,7 @@ func read(t testing.TB, p *Place, from, to int64, reverse bool) (list []series.P
 			t.Fatal(err)
 		}
 		copied := *point
-		copied.Values = slices.Clone(point.Values)
+		copied.Values, copied.Inline = slices.Clone(point.Values), slices.Clone(point.Inline)
 		list = append(list, copied)
 	}
 	return list

@@ -16,12 +16,9 @@ import (
 // checkChunks fails if chunks of several rows overlap. It returns how many chunks have one row.
 func checkChunks(d *disk) (singles int, err error) {
 	var last series.Key
-	for _, key := range d.keys {
-		if wire.Class(key[0]) != wire.ClassChunk {
-			continue
-		}
-		k, _, _ := series.ParseKey([]byte(key[1:]))
-		points, err := series.ParseChunk(d.values[key], k.Time, nil)
+	for _, r := range d.Records(wire.ClassChunk) {
+		k, _, _ := series.ParseKey([]byte(r.Key))
+		points, err := series.ParseChunk([]byte(r.Value), k.Time, nil)
 		switch {
 		case err != nil:
 			return 0, err

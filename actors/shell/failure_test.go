@@ -172,7 +172,7 @@ func TestAPanicStopsOneCell(t *testing.T) {
 func TestLoadFailures(t *testing.T) {
 	in(t, Options{}, func(r *rig) {
 		a := device(1)
-		r.desk.breakReads(errDisk)
+		r.desk.FailReads(errDisk)
 		r.tell(ToEndpoint(a), "r")
 		unread := r.submit(a, "r")
 		synctest.Wait()
@@ -181,7 +181,7 @@ func TestLoadFailures(t *testing.T) {
 		r.tell(ToSign(signOf(peer(1))), "r")
 		name := fmt.Sprintf("load %x", uint64(a))
 		r.wantEvents(name, name, "load 0", "load 0")
-		r.desk.breakReads(nil)
+		r.desk.FailReads(nil)
 		r.curse(r.poison, a, true)
 		r.tell(ToEndpoint(a), "r")
 		r.wantEvents(fmt.Sprintf("panic %x poisoned record", uint64(a)), name)

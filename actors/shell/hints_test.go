@@ -114,14 +114,14 @@ func TestConnectionIDsAreReadAhead(t *testing.T) {
 		for i := range uint32(3) {
 			stored.Put(wire.ClassCID, keyOf(sign(i)), a.Append(nil))
 		}
-		r.desk.apply(0, &stored)
+		r.desk.Apply(0, &stored)
 		r.tell(ToSign(sign(0)), "r")
 		if err := errors.Join(r.shell.SetSign(sign(9), a, func(error) {}), r.shell.ClearSign(sign(2), a)); err != nil {
 			t.Fatal(err)
 		}
 		pass(time.Millisecond)
 		r.commit(nil)
-		r.desk.breakReads(errors.New("the store is not asked"))
+		r.desk.FailReads(errors.New("the store is not asked"))
 		for _, i := range []uint32{1, 9, 2} { // read ahead, just set, and cleared
 			r.tell(ToSign(sign(i)), "r")
 		}

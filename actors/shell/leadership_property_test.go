@@ -174,7 +174,7 @@ func (w *land) elsewhereCounts(shard ids.Shard) {
 		var b wire.Batch
 		b.Put(wire.ClassContact, wire.EndpointKey(id), binary.BigEndian.AppendUint64(nil, uint64(count)))
 		w.desk.mu.Lock()
-		w.desk.apply(shard, &b)
+		w.desk.Apply(shard, &b)
 		w.desk.mu.Unlock()
 		w.mu.Lock()
 		w.last[id] = count // the device knows: less would be of the past
@@ -191,7 +191,7 @@ func (d *desk) decide(shard ids.Shard, first int) (late []func()) {
 	for i, p := range d.pending[shard] {
 		err := errDisk
 		if i < first {
-			d.apply(shard, p.batch)
+			d.Apply(shard, p.batch)
 			err = nil
 		}
 		late = append(late, func() { p.done(err) })

@@ -76,7 +76,7 @@ func (d *desk) post(shard ids.Shard, sign wire.Sign, id ids.Endpoint) {
 	b.Put(sign.Class, sign.Key(), id.Append(nil))
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.apply(shard, &b)
+	d.Apply(shard, &b)
 }
 
 // turnOf asks for a turn that writes something and is answered once.

@@ -223,9 +223,7 @@ func TestAMarkThatCannotBeRead(t *testing.T) {
 		a := device(1)
 		r.tell(ToEndpoint(a), "w")
 		r.yield(r.shardOf(a))
-		r.desk.mu.Lock()
-		r.desk.records[recordKey(r.shardOf(a), wire.ClassMeta, endpoint.ServedKey)] = []byte{1}
-		r.desk.mu.Unlock()
+		r.desk.Put(r.shardOf(a), wire.ClassMeta, endpoint.ServedKey, []byte{1})
 		var err error
 		r.shell.Lead(r.shardOf(a), func(e error) { err = e })
 		pass(0)

@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 )
 
 var errDisk = errors.New("desk: disk full")
@@ -24,12 +24,11 @@ var errDisk = errors.New("desk: disk full")
 // desk is the store and the committer: batches lie there until they are
 // committed by hand, in order for each shard, or all by themselves.
 type desk struct {
+	storetest.Store
 	mu      sync.Mutex
-	records map[string][]byte
 	pending map[ids.Shard][]pending
 	auto    bool
 	moments map[time.Time]int // how much was proposed when
-	broken  error             // of Get and Scan
 	work    chan struct{}
 	end     chan struct{}
 }
@@ -41,45 +40,9 @@ type pending struct {
 
 func newDesk() *desk {
 	return &desk{
-		records: make(map[string][]byte), moments: make(map[time.Time]int), pending: make(map[ids.Shard][]pending),
+		moments: make(map[time.Time]int), pending: make(map[ids.Shard][]pending),
 		work: make(chan struct{}, 1), end: make(chan struct{}),
 	}
-}
-
-func recordKey(shard ids.Shard, class wire.Class, key []byte) string {
-	return string(append(binary.BigEndian.AppendUint16([]byte{byte(class)}, uint16(shard)), key...))
-}
-
-func (d *desk) Get(shard ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	value, found := d.records[recordKey(shard, class, key)]
-	return append(dst, value...), found, d.broken
-}
-
-func (d *desk) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	d.mu.Lock()
-	prefix := recordKey(shard, class, nil)
-	var keys []string
-	for k := range d.records {
-		rest, ok := strings.CutPrefix(k, prefix)
-		if ok && rest >= string(from) && (to == nil || rest < string(to)) {
-			keys = append(keys, rest)
-		}
-	}
-	err := d.broken
-	d.mu.Unlock()
-	slices.Sort(keys)
-	if reverse {
-		slices.Reverse(keys)
-	}
-	for _, k := range keys {
-		value, _, _ := d.Get(shard, class, []byte(k), nil)
-		if err != nil || !f([]byte(k), value) {
-			break
-		}
-	}
-	return err
 }
 
 func (d *desk) propose(shard ids.Shard, b *wire.Batch, done func(error)) {
@@ -142,40 +105,11 @@ func (d *desk) commit(shard ids.Shard, err error) bool {
 	p := d.pending[shard][0]
 	d.pending[shard] = d.pending[shard][1:]
 	if err == nil {
-		d.apply(shard, p.batch)
+		d.Apply(shard, p.batch)
 	}
 	d.mu.Unlock()
 	p.done(err)
 	return true
-}
-
-func (d *desk) apply(shard ids.Shard, b *wire.Batch) {
-	err := b.Each(func(w wire.Write) error {
-		key := recordKey(shard, w.Class, w.Key)
-		switch w.Kind {
-		case wire.Put:
-			d.records[key] = bytes.Clone(w.Value)
-		case wire.Delete:
-			delete(d.records, key)
-		case wire.DeleteRange:
-			to := recordKey(shard, w.Class, w.Value)
-			for k := range d.records {
-				if k >= key && k < to {
-					delete(d.records, k)
-				}
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		panic(err)
-	}
-}
-
-func (d *desk) breakReads(err error) {
-	d.mu.Lock()
-	d.broken = err
-	d.mu.Unlock()
 }
 
 // toy is a Cell that counts: each count is one write. Commands are the text of

@@ -286,7 +286,7 @@ func TestOptionsAreChecked(t *testing.T) {
 		third.Stop()
 	}
 	broken := newDesk()
-	broken.breakReads(errDisk)
+	broken.FailReads(errDisk)
 	good.Env = &endpoint.Env{State: broken, Shards: 2}
 	if s, err = New(good); err != nil {
 		t.Fatal(err)

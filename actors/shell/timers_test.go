@@ -185,12 +185,10 @@ func TestAMassExpiryIsPaced(t *testing.T) {
 	const many = 3000
 	withTimers(t, Options{}, func(r *rig, c *clocks) {
 		base := device(1)
-		r.desk.mu.Lock()
 		at := time.Now().Add(10 * time.Second)
 		for i := range ids.Endpoint(many) {
-			r.desk.records[recordKey(r.shell.options.Env.Shards.Of(base), wire.ClassTimer, wire.TimerKey(at, base+i))] = nil
+			r.desk.Put(r.shell.options.Env.Shards.Of(base), wire.ClassTimer, wire.TimerKey(at, base+i), nil)
 		}
-		r.desk.mu.Unlock()
 		pass(11 * time.Second)
 		// Nothing is committed: not more than the bound is under way, and
 		// others are served.

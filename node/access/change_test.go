@@ -22,7 +22,7 @@ func TestTheFirstStart(t *testing.T) {
 		t.Errorf("a second start: %q, %v", string(shown), err)
 	}
 	w.login("admin:" + adminPassword)
-	fresh := &node{sys: &state{records: map[string][]byte{}}}
+	fresh := &node{sys: &state{}}
 	fresh.start(options{Options: Options{Cost: cheap}})
 	if _, err := fresh.First(t.Context(), ""); kind(err) != "elsewhere" || !errors.Is(err, endpoint.ErrElsewhere) || !errors.Is(err, backend.ErrBusy) {
 		t.Errorf("where nobody leads: %v", err)
@@ -91,8 +91,8 @@ func TestTenants(t *testing.T) {
 	if err := w.RemoveTenant(ctx, &w.admin, "acme", tn.Revision); err != nil {
 		t.Fatal(err)
 	}
-	for k := range w.sys.records {
-		if strings.Contains(k, "acme\x00") || strings.HasSuffix(k, "acme") {
+	for _, r := range w.sys.Records() {
+		if k := r.Key; strings.Contains(k, "acme\x00") || strings.HasSuffix(k, "acme") {
 			t.Errorf("%q is left", k)
 		}
 	}
@@ -362,9 +362,7 @@ func TestLeadershipThatMoves(t *testing.T) {
 
 func TestAStoreThatFails(t *testing.T) {
 	w := newWorld(t, 1, nil)
-	w.sys.mu.Lock()
-	w.sys.broken = errors.New("the disk is broken")
-	w.sys.mu.Unlock()
+	w.sys.FailReads(errors.New("the disk is broken"))
 	if _, err := w.try(w.node, "acme/ann:"+annPassword, home); err == nil || kind(err) == "unauthorized" {
 		t.Errorf("a login: %v", err)
 	}

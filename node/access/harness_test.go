@@ -6,9 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net/netip"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +16,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/node/system"
@@ -28,13 +27,12 @@ var cheap = access.Cost{Memory: 64, Time: 1, Threads: 1}
 
 // state is a system group in memory: one state that every node has, and who leads.
 type state struct {
-	mu      sync.Mutex
-	records map[string][]byte
-	term    uint64
-	leader  *node
-	broken  error
-	held    []func(err error) // nil to commit
-	hold    bool
+	storetest.Store
+	mu     sync.Mutex
+	term   uint64
+	leader *node
+	held   []func(err error) // nil to commit
+	hold   bool
 }
 
 // node is a system.Store, a Service and an owner.Cluster that finds the one that leads.
@@ -44,35 +42,12 @@ type node struct {
 	sys *state
 }
 
-func recordKey(s ids.Shard, c wire.Class, key []byte) string {
-	return string([]byte{byte(c), byte(s >> 8), byte(s)}) + string(key)
-}
-
 func (n *node) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
-	n.sys.mu.Lock()
-	defer n.sys.mu.Unlock()
-	v, ok := n.sys.records[recordKey(s, c, key)]
-	return append(dst, v...), ok, n.sys.broken
+	return n.sys.Get(s, c, key, dst)
 }
 
 func (n *node) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	first, end := recordKey(s, c, from), recordKey(s+1, c, nil)
-	if len(to) > 0 {
-		end = recordKey(s, c, to)
-	}
-	n.sys.mu.Lock()
-	view, err := maps.Clone(n.sys.records), n.sys.broken
-	n.sys.mu.Unlock()
-	keys := slices.Sorted(maps.Keys(view))
-	if reverse {
-		slices.Reverse(keys)
-	}
-	for _, k := range keys {
-		if k >= first && k < end && !f([]byte(k[3:]), view[k]) {
-			break
-		}
-	}
-	return err
+	return n.sys.Scan(s, c, from, to, reverse, f)
 }
 
 func (n *node) Lead() (uint64, bool) {
@@ -89,7 +64,7 @@ func (n *node) Propose(term uint64, b *wire.Batch, done func(error)) {
 			err = system.ErrElsewhere
 		}
 		if err == nil {
-			n.sys.apply(b)
+			n.sys.Apply(ids.System, b)
 		}
 		go done(err)
 	}
@@ -98,22 +73,6 @@ func (n *node) Propose(term uint64, b *wire.Batch, done func(error)) {
 		return
 	}
 	commit(nil)
-}
-
-func (s *state) apply(b *wire.Batch) {
-	_ = b.Each(func(w wire.Write) error {
-		k := recordKey(ids.System, w.Class, w.Key)
-		switch w.Kind {
-		case wire.Put:
-			s.records[k] = bytes.Clone(w.Value)
-		case wire.Delete:
-			delete(s.records, k)
-		case wire.DeleteRange:
-			end := recordKey(ids.System, w.Class, w.Value)
-			maps.DeleteFunc(s.records, func(r string, _ []byte) bool { return r >= k && r < end })
-		}
-		return nil
-	})
 }
 
 // lead makes a node the leader, in another term.
@@ -197,7 +156,7 @@ const adminPassword = "planted-admin-password"
 // newWorld has nodes of which the first leads, the tenants management and acme, and
 // their admins, admin and ann.
 func newWorld(t testing.TB, nodes int, change func(*options)) *world {
-	w := &world{TB: t, sys: &state{records: map[string][]byte{}}, time: time.UnixMilli(1_800_000_000_123), log: new(bytes.Buffer)}
+	w := &world{TB: t, sys: &state{}, time: time.UnixMilli(1_800_000_000_123), log: new(bytes.Buffer)}
 	out := &guarded{w: w.log}
 	for i := range nodes {
 		n := &node{sys: w.sys, id: ids.Node(i) + 1}

@@ -459,8 +459,8 @@ func TestSecretsStayHere(t *testing.T) {
 		seen.Write(e.After)
 	}
 	seen.WriteString("\n" + w.log.String() + "\n")
-	for k, v := range w.sys.records {
-		fmt.Fprintf(&seen, "%q %q\n", k, v)
+	for _, r := range w.sys.Records() {
+		fmt.Fprintf(&seen, "%q %q\n", string(r.Class)+r.Key, r.Value)
 	}
 	all := strings.ReplaceAll(seen.String(), "planted-carl", "") // a name
 	for _, secret := range []string{"planted", string(text)[20:]} {

@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 )
 
 // heads are the golden bytes of docs/formats/binary.md.
@@ -65,36 +66,19 @@ func FuzzParseHead(f *testing.F) {
 
 // disk is one shard in memory.
 type disk struct {
-	records map[string][]byte
-	gets    int
+	storetest.Store
+	gets int
 }
 
-func (d *disk) Get(_ ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
+func (d *disk) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
 	d.gets++
-	v, found := d.records[string(c)+string(key)]
-	return append(dst, v...), found, nil
-}
-
-func (d *disk) Scan(_ ids.Shard, c wire.Class, from, _ []byte, _ bool, f func(key, value []byte) bool) error {
-	var keys []string
-	for key := range d.records {
-		if key[:len(string(c))] == string(c) && key >= string(c)+string(from) {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
-		if !f([]byte(key[len(string(c)):]), d.records[key]) {
-			break
-		}
-	}
-	return nil
+	return d.Store.Get(s, c, key, dst)
 }
 
 func (d *disk) upload(t *testing.T, o ids.Object, u Upload, content []byte) Head {
 	t.Helper()
 	w := Writer{Most: int64(len(content)), Commit: func(number uint32, part []byte) error {
-		d.records[string(wire.ClassBytes)+string(PartKey(o, u, number))] = bytes.Clone(part)
+		d.Put(0, wire.ClassBytes, PartKey(o, u, number), part)
 		return nil
 	}}
 	if _, err := io.Copy(&w, iotest.HalfReader(bytes.NewReader(content))); err != nil {
@@ -108,7 +92,7 @@ func (d *disk) upload(t *testing.T, o ids.Object, u Upload, content []byte) Head
 }
 
 func (d *disk) take(o ids.Object, h Head) {
-	d.records[string(wire.ClassBinary)+string(wire.ObjectKey(o))] = h.Append(nil)
+	d.Put(0, wire.ClassBinary, wire.ObjectKey(o), h.Append(nil))
 }
 
 // TestBytesBothWays writes streams around the length of a part and reads them whole and
@@ -120,7 +104,7 @@ func TestBytesBothWays(t *testing.T) {
 		for i := range content {
 			content[i] = byte(random.Uint32())
 		}
-		d := &disk{records: map[string][]byte{}}
+		d := &disk{}
 		d.take(5, d.upload(t, 5, 9, content))
 		b, found, err := Open(d, new(Cache), 0, 5)
 		if err != nil || !found {
@@ -156,13 +140,13 @@ func TestWriterIsBounded(t *testing.T) {
 
 // TestGone: a reader whose bytes were replaced is told so, and gets none of the new ones.
 func TestGone(t *testing.T) {
-	d := &disk{records: map[string][]byte{}}
+	d := &disk{}
 	d.take(5, d.upload(t, 5, 9, []byte("old")))
 	b, _, err := Open(d, new(Cache), 0, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
-	delete(d.records, string(wire.ClassBytes)+string(PartKey(5, 9, 0)))
+	d.Delete(0, wire.ClassBytes, PartKey(5, 9, 0))
 	d.take(5, d.upload(t, 5, 10, []byte("new")))
 	if _, err := b.ReadAt(make([]byte, 1), 0); err != ErrGone {
 		t.Errorf("%v", err)
@@ -175,7 +159,7 @@ func TestAbandoned(t *testing.T) {
 	if !old.Late(now) || young.Late(now) {
 		t.Error("what is late?")
 	}
-	d := &disk{records: map[string][]byte{}}
+	d := &disk{}
 	long := make([]byte, 2*PartSize)
 	d.take(1, d.upload(t, 1, old, long))
 	d.upload(t, 1, old+1, long) // replaced nothing

@@ -137,8 +137,8 @@ func TestUploadIsCutOff(t *testing.T) {
 	if _, err := s.Upload(t.Context(), "", backend.BulkFile{Form: connector.CSV}, strings.NewReader(long)); !errors.Is(err, backend.ErrTooLarge) {
 		t.Error(err)
 	}
-	if len(w.records) != 0 {
-		t.Errorf("%d records are left", len(w.records))
+	if w.Count() != 0 {
+		t.Errorf("%d records are left", w.Count())
 	}
 	at, _ := s.o.Door.Led(0)
 	w.leads = nil
@@ -161,8 +161,8 @@ func TestResealFiles(t *testing.T) {
 	if sealed, _, _ := w.Get(0, wire.ClassPiece, connector.FileKey(id, 0), nil); string(sealed[:3]) != "\x02ID" {
 		t.Errorf("%q", sealed[:3])
 	}
-	if err := s.Retire(t.Context(), ""); err != nil || len(w.records) != 0 {
-		t.Errorf("%d records are left of a tenant, %v", len(w.records), err)
+	if err := s.Retire(t.Context(), ""); err != nil || w.Count() != 0 {
+		t.Errorf("%d records are left of a tenant, %v", w.Count(), err)
 	}
 }
 

@@ -1,10 +1,8 @@
 package connector
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,7 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/fleet"
 	"dormouse/node/owner"
@@ -23,8 +21,8 @@ import (
 
 // world is a store, who leads its one shard, and the fleet behind it.
 type world struct {
-	mu      sync.Mutex // guards what follows
-	records map[string][]byte
+	storetest.Store
+	mu      sync.Mutex      // guards what follows
 	leads   *endpoint.Shard // the leadership; nil: another node leads
 	devices map[string]fleet.Call
 	made    int // registrations that were carried out
@@ -34,7 +32,7 @@ type world struct {
 }
 
 func newWorld() *world {
-	w := &world{records: map[string][]byte{}, devices: map[string]fleet.Call{}, ring: 1}
+	w := &world{devices: map[string]fleet.Call{}, ring: 1}
 	w.env = &endpoint.Env{Config: endpoint.Config{MaxQueued: 3}, State: w, Shards: 1, Full: func() bool { return false }, Seal: w}
 	w.lead()
 	return w
@@ -66,35 +64,6 @@ func (w *world) run(t *testing.T, s *Service) (stop func()) {
 	return func() { cancel(); <-done }
 }
 
-func (w *world) Get(_ ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	v, found := w.records[string(c)+string(key)]
-	return append(dst, v...), found, nil
-}
-
-func (w *world) Scan(_ ids.Shard, c wire.Class, from, to []byte, _ bool, f func(key, value []byte) bool) error {
-	w.mu.Lock()
-	var keys []string
-	for k := range w.records {
-		if strings.HasPrefix(k, string(c)) && k[1:] >= string(from) && (to == nil || k[1:] < string(to)) {
-			keys = append(keys, k)
-		}
-	}
-	slices.Sort(keys)
-	values := make([][]byte, len(keys))
-	for i, k := range keys {
-		values[i] = w.records[k]
-	}
-	w.mu.Unlock()
-	for i, k := range keys {
-		if !f([]byte(k[1:]), values[i]) {
-			break
-		}
-	}
-	return nil
-}
-
 func (w *world) Leads(ids.Shard) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -103,7 +72,7 @@ func (w *world) Leads(ids.Shard) bool {
 
 func (w *world) Post(ids.Endpoint, endpoint.Event) error { return endpoint.ErrBusy }
 
-func (w *world) Do(_ ids.Shard, f func(time.Time, *endpoint.Shard, *endpoint.Effects), _ func(error)) error {
+func (w *world) Do(shard ids.Shard, f func(time.Time, *endpoint.Shard, *endpoint.Effects), _ func(error)) error {
 	w.mu.Lock()
 	led := w.leads
 	w.mu.Unlock()
@@ -112,23 +81,7 @@ func (w *world) Do(_ ids.Shard, f func(time.Time, *endpoint.Shard, *endpoint.Eff
 	}
 	var fx endpoint.Effects
 	f(time.Now(), led, &fx)
-	w.mu.Lock()
-	_ = fx.Batch.Each(func(b wire.Write) error {
-		switch key := string(b.Class) + string(b.Key); b.Kind {
-		case wire.Put:
-			w.records[key] = bytes.Clone(b.Value)
-		case wire.Delete:
-			delete(w.records, key)
-		case wire.DeleteRange:
-			for k := range w.records {
-				if k >= key && k < string(b.Class)+string(b.Value) {
-					delete(w.records, k)
-				}
-			}
-		}
-		return nil
-	})
-	w.mu.Unlock()
+	w.Apply(shard, &fx.Batch)
 	for _, reply := range fx.Replies {
 		reply(nil)
 	}

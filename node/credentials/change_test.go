@@ -46,7 +46,7 @@ func TestAddLookUpRemove(t *testing.T) {
 			}
 		}
 		n.disk.forgetMarks()
-		if left := len(n.disk.records); left != 0 {
+		if left := n.disk.Count(); left != 0 {
 			t.Errorf("%d records are left", left)
 		}
 	})
@@ -74,7 +74,7 @@ func TestReplace(t *testing.T) {
 		n.knows("i", "3@b")
 		n.add("c", "k", "4", true) // nothing to replace
 		n.check()
-		if claims := n.disk.count(wire.ClassClaim); claims != 3 {
+		if claims := n.disk.Count(wire.ClassClaim); claims != 3 {
 			t.Errorf("%d claims of three endpoints", claims)
 		}
 	})
@@ -159,8 +159,8 @@ func TestOneIdentityForTwo(t *testing.T) {
 				t.Error("later:", got)
 			}
 			n.check()
-			if n.disk.count(wire.ClassClaim) != 1 || n.disk.count(wire.ClassCredentials) != 1 {
-				t.Errorf("%d records", len(n.disk.records))
+			if n.disk.Count(wire.ClassClaim) != 1 || n.disk.Count(wire.ClassCredentials) != 1 {
+				t.Errorf("%d records", n.disk.Count())
 			}
 		})
 	}
@@ -211,8 +211,8 @@ func TestFailedCommits(t *testing.T) {
 			if err := <-failed; !errors.Is(err, backend.ErrFull) {
 				t.Errorf("class %c fails: %v", class, err)
 			}
-			if len(n.disk.records) != 0 {
-				t.Errorf("class %c fails: %d records", class, len(n.disk.records))
+			if n.disk.Count() != 0 {
+				t.Errorf("class %c fails: %d records", class, n.disk.Count())
 			}
 			n.add("b", "i", "1", false)
 		})

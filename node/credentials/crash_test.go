@@ -18,12 +18,7 @@ func (n *node) crash(after int, change func()) *node {
 	n.disk.mu.Unlock()
 	go change()
 	synctest.Wait()
-	n.disk.mu.Lock()
-	left := &disk{records: map[string][]byte{}}
-	for k, v := range n.disk.records {
-		left.records[k] = v
-	}
-	n.disk.mu.Unlock()
+	left := &disk{Store: n.disk.Clone()}
 	n.disk.letGo(errBroken) // so that the old node may stop
 	return start(n.T, left)
 }
@@ -64,7 +59,7 @@ func TestCrashBetweenSteps(t *testing.T) {
 				}
 				n.sweepAll()
 				n.check()
-				if claims, all := n.disk.count(wire.ClassClaim), n.disk.count(wire.ClassCredentials); claims != all {
+				if claims, all := n.disk.Count(wire.ClassClaim), n.disk.Count(wire.ClassCredentials); claims != all {
 					t.Errorf("%s after %d commits: %d claims of %d endpoints", name, after, claims, all)
 				}
 			})
@@ -97,7 +92,7 @@ func TestSweep(t *testing.T) {
 			n.storeClaim(c)
 		}
 		n.storeClaim(claim.Claim{Identity: "m", Endpoint: "other"}) // left by a removal
-		n.disk.put(recordKey(3, wire.ClassClaim, []byte("damaged")), []byte{9})
+		n.disk.Put(3, wire.ClassClaim, []byte("damaged"), []byte{9})
 		pass(claim.ReserveFor)
 		failed := 0
 		for shard := range ids.Shard(shards) {
@@ -118,5 +113,5 @@ func TestSweep(t *testing.T) {
 
 func (n *node) storeClaim(c claim.Claim) {
 	i := n.env.Key.Identity([]byte(c.Identity))
-	n.disk.put(recordKey(n.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i)), c.Append(nil))
+	n.disk.Put(n.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i), c.Append(nil))
 }

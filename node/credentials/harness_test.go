@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +17,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 	"dormouse/node/owner"
 	"dormouse/persistence/seal"
 )
@@ -28,59 +27,26 @@ const shards = 8
 // disk is a State in memory and what commits to it, in order. hold keeps back
 // what is proposed until it is let go, or lost in a crash.
 type disk struct {
-	mu      sync.Mutex
-	records map[string][]byte
-	hold    func(shard ids.Shard, b *wire.Batch) bool // nil: commit all
-	held    []func(err error)
-	reads   int
-	broken  error // what reading answers
-	full    error // what commits answer
-}
-
-func recordKey(s ids.Shard, c wire.Class, key []byte) string {
-	return string([]byte{byte(c), byte(s)}) + string(key)
+	*storetest.Store
+	mu    sync.Mutex
+	hold  func(shard ids.Shard, b *wire.Batch) bool // nil: commit all
+	held  []func(err error)
+	reads int
+	full  error // what commits answer
 }
 
 func (d *disk) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.reads++
-	v, ok := d.records[recordKey(s, c, key)]
-	return append(dst, v...), ok, d.broken
-}
-
-func (d *disk) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	first, end := recordKey(s, c, from), string([]byte{byte(c), byte(s) + 1})
-	if to != nil {
-		end = recordKey(s, c, to)
-	}
-	type record struct{ key, value []byte }
-	var found []record
-	d.mu.Lock()
-	for k, v := range d.records {
-		if k >= first && k < end {
-			found = append(found, record{[]byte(k[2:]), bytes.Clone(v)})
-		}
-	}
-	err := d.broken
-	d.mu.Unlock()
-	slices.SortFunc(found, func(a, b record) int { return bytes.Compare(a.key, b.key) })
-	if reverse {
-		slices.Reverse(found)
-	}
-	for _, r := range found {
-		if err != nil || !f(r.key, r.value) {
-			break
-		}
-	}
-	return err
+	return d.Store.Get(s, c, key, dst)
 }
 
 func (d *disk) propose(shard ids.Shard, b *wire.Batch, done func(error)) {
 	d.mu.Lock()
 	finish := func(err error) {
 		if err == nil {
-			d.apply(shard, b)
+			d.Apply(shard, b)
 		}
 		done(err)
 	}
@@ -92,19 +58,6 @@ func (d *disk) propose(shard ids.Shard, b *wire.Batch, done func(error)) {
 	err := d.full
 	d.mu.Unlock()
 	finish(err)
-}
-
-func (d *disk) apply(shard ids.Shard, b *wire.Batch) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	_ = b.Each(func(w wire.Write) error {
-		if key := recordKey(shard, w.Class, w.Key); w.Kind == wire.Put {
-			d.records[key] = bytes.Clone(w.Value)
-		} else {
-			delete(d.records, key)
-		}
-		return nil
-	})
 }
 
 // letGo ends the holding: what was held commits, or fails.
@@ -147,7 +100,7 @@ var ring = func() *seal.Ring {
 
 // inTime runs a test on a clock of its own.
 func inTime(t *testing.T, f func(t *testing.T, n *node)) {
-	synctest.Test(t, func(t *testing.T) { f(t, start(t, &disk{records: map[string][]byte{}})) })
+	synctest.Test(t, func(t *testing.T) { f(t, start(t, &disk{Store: new(storetest.Store)})) })
 }
 
 func start(t *testing.T, d *disk) *node {
@@ -259,30 +212,7 @@ func (n *node) check() {
 	}
 }
 
-// count is the number of records of a class.
-func (d *disk) count(c wire.Class) (k int) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for key := range d.records {
-		if key[0] == byte(c) {
-			k++
-		}
-	}
-	return k
-}
-
 var errBroken = errors.New("the disk is broken")
 
 // forgetMarks takes away what shards write of themselves from time to time.
-func (d *disk) forgetMarks() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	maps.DeleteFunc(d.records, func(key string, _ []byte) bool { return wire.Class(key[0]) == wire.ClassMeta })
-}
-
-// put stores a record behind the back of all.
-func (d *disk) put(key string, value []byte) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.records[key] = value
-}
+func (d *disk) forgetMarks() { d.DeleteClass(wire.ClassMeta) }

@@ -70,7 +70,7 @@ func TestListRefuses(t *testing.T) {
 		if _, err := n.List(ctx, backend.Page{Size: 1}); !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
-		n.disk.broken = errBroken
+		n.disk.FailReads(errBroken)
 		if _, err := n.List(background, backend.Page{Size: 1}); !errors.Is(err, errBroken) {
 			t.Error(err)
 		}

@@ -38,7 +38,7 @@ func TestUnknownIdentitiesTakeTheSameSteps(t *testing.T) {
 		n.add("b", "other", "key", false)
 		n.add("itself", "itself", "key", false)
 		i := n.env.Key.Identity([]byte("itself")) // an endpoint that is called like its identity, without a claim
-		delete(n.disk.records, recordKey(n.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i)))
+		n.disk.Delete(n.env.Shards.OfIdentity(i), wire.ClassClaim, wire.ClaimKey(i))
 		n.storeClaim(claim.Claim{Identity: "of nobody", Endpoint: "c"})
 		n.storeClaim(claim.Claim{Identity: "of another's", Endpoint: "b"})
 		n.knows("known", "key@a") // and the decoy is made
@@ -71,11 +71,11 @@ func TestNoKeyIsTold(t *testing.T) {
 		list, err := n.List(background, backend.Page{Size: 10})
 		say(err)
 		told.WriteString(strings.Join([]string{list.Items[0].Endpoint, list.Items[0].Identity}, " "))
-		n.disk.broken = errBroken
+		n.disk.FailReads(errBroken)
 		say(third(n.Add(background, of("b", "j", secret), false)))
 		say(n.Remove(background, "a"))
 		n.knows("i", "")
-		n.disk.broken = nil
+		n.disk.FailReads(nil)
 		n.spoil("a")
 		n.knows("i", "")
 		told.WriteString(n.log.String())
@@ -96,7 +96,7 @@ func (n *node) spoil(name string) {
 	shard, key := n.env.Shards.Of(e), wire.EndpointKey(e)
 	value, _, _ := n.disk.Get(shard, wire.ClassCredentials, key, nil)
 	value[len(value)-1] ^= 1
-	n.disk.put(recordKey(shard, wire.ClassCredentials, key), value)
+	n.disk.Put(shard, wire.ClassCredentials, key, value)
 }
 
 // TestASpoiltKeyIsReplaced: what does not open is no obstacle to a new one.
@@ -122,7 +122,7 @@ func (n *node) provisioned(name, identity, key string) {
 	}
 	p := endpoint.Provision{Serial: 7, Device: d.WithoutKeys()}
 	p.SealKeys(n.env.Seal, wire.EndpointKey(e), &d)
-	n.disk.put(recordKey(n.env.Shards.Of(e), wire.ClassProvision, wire.EndpointKey(e)), p.Append(nil))
+	n.disk.Put(n.env.Shards.Of(e), wire.ClassProvision, wire.EndpointKey(e), p.Append(nil))
 	n.storeClaim(claim.Claim{Identity: identity, Endpoint: name})
 }
 

@@ -96,7 +96,7 @@ func TestRegister(t *testing.T) {
 			}
 		}
 		n.disk.forgetMarks()
-		if left := len(n.disk.records); left != 0 {
+		if left := n.disk.Count(); left != 0 {
 			t.Errorf("%d records are left", left)
 		}
 	})

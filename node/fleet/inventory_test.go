@@ -174,8 +174,8 @@ func TestDeviceIsChangedAndDeleted(t *testing.T) {
 		if _, err := n.UpdateObject(ctx, id, change(t, `{"awakeTimeRegistrationParameter":"soon"}`)); !isRefusal(err, backend.ErrUnprocessable) {
 			t.Errorf("a setting that is none: %v", err)
 		}
-		if err := n.DeleteObject(ctx, id, backend.Cascade{}); err != nil || len(n.records) != 0 {
-			t.Errorf("%v, %d records left", err, len(n.records))
+		if err := n.DeleteObject(ctx, id, backend.Cascade{}); err != nil || n.Store.Count() != 0 {
+			t.Errorf("%v, %d records left", err, n.Store.Count())
 		}
 		if err := n.DeleteObject(ctx, id, backend.Cascade{}); !isRefusal(err, backend.ErrNotFound) {
 			t.Errorf("deleted twice: %v", err)
@@ -230,7 +230,7 @@ func TestBrokenDisk(t *testing.T) {
 	n := newNode()
 	e := n.device("d", nil)
 	n.operation(ids.NextOperation(n.env.Shards.Of(e), begin, 0), e, 3)
-	n.broken = errBroken
+	n.FailReads(errBroken)
 	ctx := context.Background()
 	for name, call := range map[string]func() error{
 		"Object":  func() error { _, err := n.Object(ctx, e.Object()); return err },

@@ -34,7 +34,7 @@ func TestExpiresIsPutOffByOutages(t *testing.T) {
 	served.Mark(now.Add(3 * time.Hour))
 	n.put(shard, wire.ClassMeta, endpoint.ServedKey, served.Append(nil))
 	wants(now.Add(3*time.Hour+outagesFor), 2*time.Hour+59*time.Minute)
-	n.broken = errors.New("no node leads it")
+	n.FailReads(errors.New("no node leads it"))
 	wants(now.Add(4*time.Hour), 2*time.Hour+59*time.Minute)
 	r.contact.Lifetime = 0
 	if end := n.expires(r, now); !end.IsZero() {

@@ -170,7 +170,7 @@ func TestRelatedPages(t *testing.T) {
 func TestUnreadIsNotGone(t *testing.T) {
 	n := newNode()
 	top, child := thing(t, n.Fleet, "top"), thing(t, n.Fleet, "child")
-	n.broken = errBroken
+	n.FailReads(errBroken)
 	_, relating := relate.Call(t.Context(), n.Fleet, linkArgs{relations.Link{Object: top, Relation: platform.ChildAssets, Other: child}, relations.NewStamp(time.Now(), 0)})
 	_, related := n.Related(t.Context(), top, platform.ChildAssets, backend.Page{Size: 1})
 	_, externalIDs := n.ExternalIDs(t.Context(), top)

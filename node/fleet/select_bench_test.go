@@ -28,7 +28,9 @@ func BenchmarkList(b *testing.B) {
 		shard, key := n.env.Shards.Of(id), wire.EndpointKey(id)
 		var batch wire.Batch
 		for _, class := range []wire.Class{wire.ClassRegistration, wire.ClassContact} {
-			batch.Put(class, key, n.records[recordKey(shard, class, key)])
+			value, _, _ := n.Get(shard, class, key, nil)
+			batch.Put(class, key, value)
+			n.Store.Delete(shard, class, key)
 		}
 		if batches = append(batches, wire.ShardBatch{Shard: shard, Batch: &batch}); len(batches) == 1000 || i == devices-1 {
 			if err := s.Commit(batches, false); err != nil {

@@ -291,7 +291,7 @@ func TestExternalIDs(t *testing.T) {
 	if _, err3 := n.ExternalIDs(ctx, 7); !isRefusal(err1, backend.ErrNotFound) || !isRefusal(err2, backend.ErrNotFound) || !isRefusal(err3, backend.ErrNotFound) {
 		t.Error(err1, err2, err3)
 	}
-	n.broken = errBroken
+	n.FailReads(errBroken)
 	if _, err := n.ExternalID(ctx, platform.Serial, "urn:1"); !errors.Is(err, errBroken) {
 		t.Error(err)
 	}

@@ -52,7 +52,7 @@ func TestBinariesOverNodes(t *testing.T) {
 				}
 			}
 		}
-		if parts := w.count(wire.ClassBytes); parts != 3*nodes {
+		if parts := w.Count(wire.ClassBytes); parts != 3*nodes {
 			t.Errorf("%d parts", parts)
 		}
 	})

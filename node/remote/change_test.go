@@ -70,11 +70,11 @@ func TestEveryChangeFromEveryNode(t *testing.T) {
 				if _, err := b.CreateOperation(background, read(e), backend.IdempotencyKey{}); err != nil {
 					t.Error(err)
 				}
-				if err := b.DeleteOperations(background, backend.OperationFilter{HasDevice: true, Device: e.Object()}); err != nil || w.count(wire.ClassOperation) != 0 {
-					t.Errorf("%v, %d operations are left", err, w.count(wire.ClassOperation))
+				if err := b.DeleteOperations(background, backend.OperationFilter{HasDevice: true, Device: e.Object()}); err != nil || w.Count(wire.ClassOperation) != 0 {
+					t.Errorf("%v, %d operations are left", err, w.Count(wire.ClassOperation))
 				}
-				if err := b.DeleteObject(background, e.Object(), backend.Cascade{}); err != nil || w.count(wire.ClassContact) != 0 {
-					t.Errorf("%v, %d devices are left", err, w.count(wire.ClassContact))
+				if err := b.DeleteObject(background, e.Object(), backend.Cascade{}); err != nil || w.Count(wire.ClassContact) != 0 {
+					t.Errorf("%v, %d devices are left", err, w.Count(wire.ClassContact))
 				}
 			})
 		}
@@ -101,8 +101,8 @@ func TestObjectsFromEveryNode(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		if w.count(wire.ClassObject) != 0 {
-			t.Errorf("%d objects are left", w.count(wire.ClassObject))
+		if w.Count(wire.ClassObject) != 0 {
+			t.Errorf("%d objects are left", w.Count(wire.ClassObject))
 		}
 	})
 }
@@ -129,8 +129,8 @@ func TestOneKeyOnTwoNodes(t *testing.T) {
 			})
 		}
 		group.Wait()
-		if w.count(wire.ClassOperation) != 1 || w.count(wire.ClassObject) != 1 {
-			t.Errorf("%d operations, %d objects", w.count(wire.ClassOperation), w.count(wire.ClassObject))
+		if w.Count(wire.ClassOperation) != 1 || w.Count(wire.ClassObject) != 1 {
+			t.Errorf("%d operations, %d objects", w.Count(wire.ClassOperation), w.Count(wire.ClassObject))
 		}
 		for _, made := range []*sync.Map{&ops, &objects} {
 			n := 0
@@ -274,7 +274,7 @@ func TestLostBefore(t *testing.T) {
 		if _, err := w.nodes[0].backend.Object(background, e.Object()); err != nil {
 			t.Error(err)
 		}
-		if n := w.count(wire.ClassOperation); n != 1 {
+		if n := w.Count(wire.ClassOperation); n != 1 {
 			t.Errorf("%d operations", n)
 		}
 	})
@@ -300,28 +300,28 @@ func TestLostBehind(t *testing.T) {
 		if kind, sentence := backend.Describe(err); !errors.Is(err, backend.ErrUnknown) || kind != "unknown outcome" || !strings.Contains(sentence, "Idempotency-Key") {
 			t.Errorf("%v is answered %q", err, sentence)
 		}
-		if n := w.count(wire.ClassOperation); n != 1 {
+		if n := w.Count(wire.ClassOperation); n != 1 {
 			t.Errorf("%d operations", n)
 		}
 		once()
 		op, err := b.CreateOperation(background, read(e), key("k", "body"))
-		if err != nil || w.count(wire.ClassOperation) != 2 {
-			t.Errorf("%v, %d operations", err, w.count(wire.ClassOperation))
+		if err != nil || w.Count(wire.ClassOperation) != 2 {
+			t.Errorf("%v, %d operations", err, w.Count(wire.ClassOperation))
 		}
 		once()
 		if _, err := b.UpdateOperation(background, op.ID, platform.OperationChange{Status: platform.Failed}); err != nil {
 			t.Error(err)
 		}
 		once()
-		if err := b.DeleteOperation(background, op.ID); err != nil || w.count(wire.ClassOperation) != 1 {
-			t.Errorf("%v, %d operations", err, w.count(wire.ClassOperation))
+		if err := b.DeleteOperation(background, op.ID); err != nil || w.Count(wire.ClassOperation) != 1 {
+			t.Errorf("%v, %d operations", err, w.Count(wire.ClassOperation))
 		}
 		once()
 		if _, err := b.UpdateObject(background, e.Object(), changeOf(t, `{"x":1}`)); err != nil {
 			t.Error(err)
 		}
 		once()
-		if err := b.DeleteObject(background, e.Object(), backend.Cascade{}); err != nil || w.count(wire.ClassContact) != 0 {
+		if err := b.DeleteObject(background, e.Object(), backend.Cascade{}); err != nil || w.Count(wire.ClassContact) != 0 {
 			t.Error(err)
 		}
 		if err := b.DeleteObject(background, e.Object(), backend.Cascade{}); !errors.Is(err, backend.ErrNotFound) {
@@ -333,7 +333,7 @@ func TestLostBehind(t *testing.T) {
 			t.Error(err)
 		}
 		once()
-		if err := b.Credentials().Remove(background, name); err != nil || w.count(wire.ClassCredentials) != 0 {
+		if err := b.Credentials().Remove(background, name); err != nil || w.Count(wire.ClassCredentials) != 0 {
 			t.Error(err)
 		}
 	})
@@ -347,7 +347,7 @@ func TestAlwaysLost(t *testing.T) {
 		if _, err := w.nodes[0].backend.CreateOperation(background, read(e), key("k", "")); !errors.Is(err, backend.ErrUnknown) {
 			t.Error(err)
 		}
-		if n := w.count(wire.ClassOperation); n != 1 {
+		if n := w.Count(wire.ClassOperation); n != 1 {
 			t.Errorf("%d operations", n)
 		}
 	})
@@ -381,8 +381,8 @@ func TestOwnerLostAtWork(t *testing.T) {
 			switch err := <-answered; {
 			case once.IsZero() && !errors.Is(err, backend.ErrUnknown):
 				t.Error(err)
-			case !once.IsZero() && (err != nil || w.count(wire.ClassOperation) != 1):
-				t.Errorf("%v, %d operations", err, w.count(wire.ClassOperation))
+			case !once.IsZero() && (err != nil || w.Count(wire.ClassOperation) != 1):
+				t.Errorf("%v, %d operations", err, w.Count(wire.ClassOperation))
 			}
 		})
 	}

@@ -94,8 +94,8 @@ func TestCredentialsOverThreeNodes(t *testing.T) {
 			if err := c.Remove(background, name); err != nil {
 				t.Error(err)
 			}
-			if w.count(wire.ClassClaim) != 0 || w.count(wire.ClassCredentials) != 0 {
-				t.Errorf("%d claims, %d credentials are left", w.count(wire.ClassClaim), w.count(wire.ClassCredentials))
+			if w.Count(wire.ClassClaim) != 0 || w.Count(wire.ClassCredentials) != 0 {
+				t.Errorf("%d claims, %d credentials are left", w.Count(wire.ClassClaim), w.Count(wire.ClassCredentials))
 			}
 			for _, n := range w.nodes {
 				if strings.Contains(n.log.String(), "secret") {
@@ -158,7 +158,7 @@ func TestCredentialsInDisorder(t *testing.T) {
 				}
 			}
 			w.check()
-			if claims, all := w.count(wire.ClassClaim), w.count(wire.ClassCredentials); claims != all {
+			if claims, all := w.Count(wire.ClassClaim), w.Count(wire.ClassCredentials); claims != all {
 				t.Errorf("seed %d: %d claims of %d endpoints", seed, claims, all)
 			}
 		})
@@ -173,7 +173,7 @@ func TestClaimWithoutLeader(t *testing.T) {
 		shard := ids.Shards(shards).OfIdentity(w.nodes[0].env.Key.Identity([]byte(identity)))
 		w.move(shard, 0)
 		_, _, err := w.nodes[0].backend.Credentials().Add(background, credentialsOfNode(name, identity, "k"), false)
-		if !errors.Is(err, backend.ErrBusy) || w.count(wire.ClassCredentials) != 0 {
+		if !errors.Is(err, backend.ErrBusy) || w.Count(wire.ClassCredentials) != 0 {
 			t.Errorf("%v", err)
 		}
 		w.move(shard, 1)
@@ -197,8 +197,8 @@ func TestLateSettle(t *testing.T) {
 			until time.Time
 			left  int
 		}{{first.Until, 1}, {time.Time{}, 1}, {second.Until, 0}} {
-			if err := c.Settle(background, "i", "d", tc.until); err != nil || w.count(wire.ClassClaim) != tc.left {
-				t.Errorf("%v: %v, %d claims are left", tc.until, err, w.count(wire.ClassClaim))
+			if err := c.Settle(background, "i", "d", tc.until); err != nil || w.Count(wire.ClassClaim) != tc.left {
+				t.Errorf("%v: %v, %d claims are left", tc.until, err, w.Count(wire.ClassClaim))
 			}
 		}
 	})

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +19,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
 	"dormouse/node/fleet"
@@ -46,13 +46,13 @@ var ring = func() *seal.Ring {
 // committed of a shard is on one disk, which only the leader of the shard may read.
 type world struct {
 	*testing.T
+	storetest.Store
 	nodes []*node // IDs from 1
 
-	mu      sync.Mutex // guards what follows
-	records map[string][]byte
-	leader  [shards]ids.Node // 0: nobody
-	calls   []string         // "1>2 method"
-	reads   int              // barriers
+	mu     sync.Mutex       // guards what follows
+	leader [shards]ids.Node // 0: nobody
+	calls  []string         // "1>2 method"
+	reads  int              // barriers
 	// lose says what becomes of a call: lost before or behind the work of to.
 	lose func(to ids.Node, kind byte, request []byte) (before, behind bool)
 	// delay is how long a request is on its way, and whether its caller is told
@@ -95,7 +95,7 @@ func inTime(t *testing.T, f func(w *world)) {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, records: map[string][]byte{}}
+	w := &world{T: t}
 	for id := range ids.Node(nodes) {
 		w.nodes = append(w.nodes, w.newNode(id+1))
 	}
@@ -235,21 +235,7 @@ func (n *node) commit(shard ids.Shard, b *wire.Batch, done func(error)) {
 		done(endpoint.ErrElsewhere)
 		return
 	}
-	_ = b.Each(func(write wire.Write) error {
-		switch key := recordKey(shard, write.Class, write.Key); write.Kind {
-		case wire.Put:
-			w.records[key] = bytes.Clone(write.Value)
-		case wire.Delete:
-			delete(w.records, key)
-		case wire.DeleteRange:
-			for k := range w.records {
-				if k >= key && k < recordKey(shard, write.Class, write.Value) {
-					delete(w.records, k)
-				}
-			}
-		}
-		return nil
-	})
+	w.Apply(shard, b)
 	w.mu.Unlock()
 	done(nil)
 }
@@ -296,10 +282,6 @@ func (w *world) set(lose func(to ids.Node, kind byte, request []byte) (before, b
 // not read.
 type local struct{ n *node }
 
-func recordKey(s ids.Shard, c wire.Class, key []byte) string {
-	return string([]byte{byte(c), byte(s)}) + string(key)
-}
-
 func (l local) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
 	if !l.n.leads(s) && !l.n.w.loose.Load() {
 		l.n.w.Errorf("node %d reads shard %d, which it does not lead", l.n.id, s)
@@ -314,57 +296,6 @@ func (l local) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f 
 	return l.n.w.Scan(s, c, from, to, reverse, f)
 }
 
-// Get and Scan read the disk as one node that leads all shards does.
-func (w *world) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	v, ok := w.records[recordKey(s, c, key)]
-	return append(dst, v...), ok, nil
-}
-
-func (w *world) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	first, end := recordKey(s, c, from), string([]byte{byte(c), byte(s) + 1})
-	if to != nil {
-		end = recordKey(s, c, to)
-	}
-	var found []record
-	w.mu.Lock()
-	for k, v := range w.records {
-		if k >= first && k < end {
-			found = append(found, record{[]byte(k[2:]), bytes.Clone(v)})
-		}
-	}
-	w.mu.Unlock()
-	slices.SortFunc(found, func(a, b record) int { return bytes.Compare(a.key, b.key) })
-	if reverse {
-		slices.Reverse(found)
-	}
-	for _, r := range found {
-		if !f(r.key, r.value) {
-			break
-		}
-	}
-	return nil
-}
-
-func (w *world) put(s ids.Shard, c wire.Class, key, value []byte) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.records[recordKey(s, c, key)] = bytes.Clone(value)
-}
-
-// count is the number of records of a class.
-func (w *world) count(c wire.Class) (k int) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for key := range w.records {
-		if key[0] == byte(c) {
-			k++
-		}
-	}
-	return k
-}
-
 // device stores the records of a device that sleeps.
 func (w *world) device(name string) ids.Endpoint {
 	id := w.nodes[0].env.Key.Endpoint(name)
@@ -373,8 +304,8 @@ func (w *world) device(name string) ids.Endpoint {
 	c := endpoint.Contact{LastContact: now, LastUpdate: now, Registered: true, Lifetime: 600, Asleep: true,
 		Path: wire.ReturnPath{Peer: netip.MustParseAddrPort("[2001:db8::1]:5683")}}
 	r.Settings.Format = 0xffff
-	w.put(w.shard(id), wire.ClassRegistration, wire.EndpointKey(id), r.Append(nil))
-	w.put(w.shard(id), wire.ClassContact, wire.EndpointKey(id), c.Append(nil))
+	w.Put(w.shard(id), wire.ClassRegistration, wire.EndpointKey(id), r.Append(nil))
+	w.Put(w.shard(id), wire.ClassContact, wire.EndpointKey(id), c.Append(nil))
 	return id
 }
 

@@ -54,7 +54,7 @@ func TestOneWins(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if left := w.count(wire.ClassExternal) + w.count(wire.ClassName); left != 0 {
+		if left := w.Count(wire.ClassExternal) + w.Count(wire.ClassName); left != 0 {
 			t.Errorf("%d records are left", left)
 		}
 	})

@@ -50,7 +50,7 @@ func TestListsAreThoseOfOneNode(t *testing.T) {
 			for r := range uint16(i % 3) {
 				v := endpoint.LastValue{Value: lwm2m.Integer(int64(i)), Received: time.Now()}
 				path, _ := lwm2m.ParsePath(fmt.Sprintf("/3/0/%d", r))
-				w.put(w.shard(e), wire.ClassValue, wire.ValueKey(e, path), v.Append(nil))
+				w.Put(w.shard(e), wire.ClassValue, wire.ValueKey(e, path), v.Append(nil))
 			}
 			if _, err := b.CreateObject(background, platform.ObjectChange{}, backend.IdempotencyKey{}); err != nil {
 				t.Fatal(err)
@@ -93,8 +93,8 @@ func TestListsAreThoseOfOneNode(t *testing.T) {
 				}
 			}
 		}
-		if err := w.nodes[1].backend.DeleteOperations(background, backend.OperationFilter{Status: platform.Pending}); err != nil || w.count(wire.ClassOperation) != 0 {
-			t.Errorf("%v, %d operations are left", err, w.count(wire.ClassOperation))
+		if err := w.nodes[1].backend.DeleteOperations(background, backend.OperationFilter{Status: platform.Pending}); err != nil || w.Count(wire.ClassOperation) != 0 {
+			t.Errorf("%v, %d operations are left", err, w.Count(wire.ClassOperation))
 		}
 	})
 }
@@ -112,7 +112,7 @@ func TestScan(t *testing.T) {
 	inTime(t, func(w *world) {
 		const all = 2000
 		for i := range all {
-			w.put(1, wire.ClassObject, fmt.Appendf(nil, "%04d", i), bytes.Repeat([]byte{byte(i)}, i%400))
+			w.Put(1, wire.ClassObject, fmt.Appendf(nil, "%04d", i), bytes.Repeat([]byte{byte(i)}, i%400))
 		}
 		for _, n := range w.nodes {
 			for _, tc := range []struct {
@@ -166,9 +166,9 @@ func scan(t *testing.T, n *node, from, to string, reverse bool, most int, want [
 func TestScanAnswersAreBounded(t *testing.T) {
 	inTime(t, func(w *world) {
 		for i := range byte(6) {
-			w.put(1, wire.ClassObject, []byte{i}, make([]byte, maxBytes/3))
+			w.Put(1, wire.ClassObject, []byte{i}, make([]byte, maxBytes/3))
 		}
-		w.put(1, wire.ClassObject, []byte{6}, make([]byte, 2*maxBytes))
+		w.Put(1, wire.ClassObject, []byte{6}, make([]byte, 2*maxBytes))
 		seen := 0
 		err := w.nodes[0].router.State().Scan(1, wire.ClassObject, nil, nil, false, func([]byte, []byte) bool { seen++; return true })
 		if calls := w.called(); err != nil || seen != 7 || len(calls) != 4 {
@@ -181,7 +181,7 @@ func TestScanAnswersAreBounded(t *testing.T) {
 func TestScanWhileTheShardMoves(t *testing.T) {
 	inTime(t, func(w *world) {
 		for i := range 1500 {
-			w.put(1, wire.ClassObject, fmt.Appendf(nil, "%04d", i), nil)
+			w.Put(1, wire.ClassObject, fmt.Appendf(nil, "%04d", i), nil)
 		}
 		var seen []string
 		err := w.nodes[0].router.State().Scan(1, wire.ClassObject, nil, nil, false, func(key, _ []byte) bool {
@@ -199,8 +199,8 @@ func TestScanWhileTheShardMoves(t *testing.T) {
 // TestGetTellsNothingFromEmpty, and appends to what there is.
 func TestGetTellsNothingFromEmpty(t *testing.T) {
 	inTime(t, func(w *world) {
-		w.put(1, wire.ClassObject, []byte("empty"), nil)
-		w.put(1, wire.ClassObject, []byte("full"), []byte("value"))
+		w.Put(1, wire.ClassObject, []byte("empty"), nil)
+		w.Put(1, wire.ClassObject, []byte("full"), []byte("value"))
 		for _, n := range w.nodes {
 			for key, want := range map[string]string{"empty": "dst true", "full": "dstvalue true", "none": "dst false"} {
 				value, found, err := n.router.State().Get(1, wire.ClassObject, []byte(key), []byte("dst"))
@@ -236,7 +236,7 @@ func TestOneNodeAsksNobody(t *testing.T) {
 func TestFind(t *testing.T) {
 	inTime(t, func(w *world) {
 		for shard := range ids.Shard(shards) {
-			w.put(shard, wire.ClassOnce, []byte("k"), fmt.Append(nil, shard))
+			w.Put(shard, wire.ClassOnce, []byte("k"), fmt.Append(nil, shard))
 		}
 		w.move(5, 0)
 		var found []string

@@ -44,15 +44,15 @@ func TestRelationsOverNodes(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if related > 1 || w.count(wire.ClassRelation) != 2*related {
-				t.Fatalf("%d relations, %d ends", related, w.count(wire.ClassRelation))
+			if related > 1 || w.Count(wire.ClassRelation) != 2*related {
+				t.Fatalf("%d relations, %d ends", related, w.Count(wire.ClassRelation))
 			}
 			for _, id := range []ids.Object{a, b} {
 				if err := w.nodes[2].backend.DeleteObject(background, id, backend.Cascade{}); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if left := w.count(wire.ClassRelation) + w.count(wire.ClassObject); left != 0 {
+			if left := w.Count(wire.ClassRelation) + w.Count(wire.ClassObject); left != 0 {
 				t.Fatalf("%d records are left", left)
 			}
 		}

@@ -36,8 +36,8 @@ func TestSignsTravelTogether(t *testing.T) {
 					t.Errorf("%s: %v", name, err)
 				}
 			}
-			if calls := w.called(); !slices.Equal(calls, c.calls) || w.count(wire.ClassCID) != 3 {
-				t.Errorf("%s: calls %q, %d signposts", name, calls, w.count(wire.ClassCID))
+			if calls := w.called(); !slices.Equal(calls, c.calls) || w.Count(wire.ClassCID) != 3 {
+				t.Errorf("%s: calls %q, %d signposts", name, calls, w.Count(wire.ClassCID))
 			}
 		})
 	}

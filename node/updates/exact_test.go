@@ -3,7 +3,6 @@ package updates
 import (
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -171,17 +170,13 @@ func TestRestoreInMidPush(t *testing.T) {
 			w.label = fmt.Sprint(c, ", backup at datagram ", at)
 			w.update("2.0", 20000)
 			w.until("it goes on", func() bool { return len(w.sent) >= at })
-			backup := disk{}
-			for class, records := range w.disk {
-				backup[class] = maps.Clone(records)
-			}
+			backup := w.disk.Clone()
 			w.untilPercent(60)
 			w.kill(10 * time.Minute)
-			clear(w.disk)
-			maps.Copy(w.disk, backup)
+			w.disk, w.env.State = backup, backup
 			j := w.job()
 			j.Handle(w.now, nil, firmware.Restored{})
-			w.disk[wire.ClassFirmware][string(wire.EndpointKey(w.id))] = j.Append(nil)
+			w.disk.Put(0, wire.ClassFirmware, wire.EndpointKey(w.id), j.Append(nil))
 			w.ends(installed)
 		}
 	}

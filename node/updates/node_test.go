@@ -1,9 +1,7 @@
 package updates
 
 import (
-	"bytes"
 	"crypto/sha256"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,54 +9,15 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
 
-// disk is what the cluster has committed, of the one shard that there is.
-type disk map[wire.Class]map[string][]byte
-
-func (d disk) Get(_ ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
-	value, found := d[c][string(key)]
-	return append(dst, value...), found, nil
-}
-
-func (d disk) keys(c wire.Class, from, to []byte) (keys []string) {
-	for k := range d[c] {
-		if k >= string(from) && (to == nil || k < string(to)) {
-			keys = append(keys, k)
-		}
-	}
-	slices.Sort(keys)
-	return keys
-}
-
-func (d disk) Scan(_ ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	keys := d.keys(c, from, to)
-	if reverse {
-		slices.Reverse(keys)
-	}
-	for i := 0; i < len(keys) && f([]byte(keys[i]), d[c][keys[i]]); i++ {
-	}
-	return nil
-}
-
-func (d disk) write(w wire.Write) error {
-	switch w.Kind {
-	case wire.Put:
-		if d[w.Class] == nil {
-			d[w.Class] = map[string][]byte{}
-		}
-		d[w.Class][string(w.Key)] = bytes.Clone(w.Value)
-	case wire.Delete:
-		delete(d[w.Class], string(w.Key))
-	case wire.DeleteRange:
-		for _, k := range d.keys(w.Class, w.Key, w.Value) {
-			delete(d[w.Class], k)
-		}
-	}
-	return nil
+// stored returns a committed record of the only shard, or nil.
+func (w *world) stored(class wire.Class, key []byte) []byte {
+	value, _, err := w.disk.Get(0, class, key, nil)
+	w.must(err)
+	return value
 }
 
 // post gives an event to the endpoint and carries out its effects, as actors/shell does.
@@ -75,7 +34,7 @@ func (w *world) post(ev endpoint.Event) {
 	}
 	var fx endpoint.Effects
 	w.endpoint.Handle(w.now, ev, &fx)
-	w.must(fx.Batch.Each(w.disk.write))
+	w.disk.Apply(0, &fx.Batch)
 	if w.wake = fx.Wake; !w.endpoint.Busy() && w.random.IntN(2) == 0 {
 		w.endpoint = nil
 	}
@@ -96,13 +55,14 @@ func (w *world) kill(outage time.Duration) {
 
 // nextTimer is the earliest durable timer.
 func (w *world) nextTimer() (at time.Time, fire func()) {
-	keys := w.disk.keys(wire.ClassTimer, nil, nil)
-	if len(keys) == 0 || w.now.Before(w.downUntil) {
+	timers := w.disk.Records(wire.ClassTimer)
+	if len(timers) == 0 || w.now.Before(w.downUntil) {
 		return time.Time{}, nil
 	}
-	at, _, _ = wire.ParseTimerKey([]byte(keys[0]))
+	key := []byte(timers[0].Key)
+	at, _, _ = wire.ParseTimerKey(key)
 	return at, func() {
-		delete(w.disk[wire.ClassTimer], keys[0])
+		w.disk.Delete(0, wire.ClassTimer, key)
 		w.post(endpoint.Deadline{At: at.UnixMilli()})
 	}
 }

@@ -185,7 +185,7 @@ func TestDeleteOperation(t *testing.T) {
 		w.post(&endpoint.DropOperation{ID: w.op, Reply: w.must})
 		w.run(time.Hour)
 		o := w.device.Firmware()
-		if w.job() != nil || len(w.disk[wire.ClassOperation]) > 0 || o.State != 0 || o.Version != version {
+		if w.job() != nil || w.disk.Count(wire.ClassOperation) > 0 || o.State != 0 || o.Version != version {
 			w.fatalf("deleted in %s: the device has state %d and version %s", state, o.State, o.Version)
 		}
 	}
@@ -197,7 +197,7 @@ func TestJobWithoutOperation(t *testing.T) {
 	w.update("1.5", 20000)
 	w.untilPercent(20)
 	w.kill(time.Second)
-	clear(w.disk[wire.ClassActive])
+	w.disk.DeleteClass(wire.ClassActive)
 	w.run(time.Minute)
 	w.update("2.0", 600)
 	w.ends(installed)
@@ -242,7 +242,7 @@ func TestUpdateAfterEachRegister(t *testing.T) {
 		w.device.PowerCut(w.now)
 		w.run(time.Hour)
 	}
-	if w.count("POST 5/0/2") != 1 || len(w.disk[wire.ClassOperation]) != 2 || len(w.disk[wire.ClassActive]) != 0 {
+	if w.count("POST 5/0/2") != 1 || w.disk.Count(wire.ClassOperation) != 2 || w.disk.Count(wire.ClassActive) != 0 {
 		w.fatalf("want two operations that have ended, and one installation")
 	}
 }
@@ -253,7 +253,7 @@ func TestEventsAtLogLevelFirmware(t *testing.T) {
 		w.set(`"logLevel":"` + level + `"`)
 		w.update("2.0", 600)
 		w.ends(installed)
-		w.expect(len(w.disk[wire.ClassReport]) == want, "each stage is an event at level FIRMWARE only")
+		w.expect(w.disk.Count(wire.ClassReport) == want, "each stage is an event at level FIRMWARE only")
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
 )
 
 // world is one device, its node and the network between them.
@@ -34,7 +35,7 @@ type world struct {
 	steps   int
 
 	env        *endpoint.Env
-	disk       disk
+	disk       *storetest.Store
 	id         ids.Endpoint
 	endpoint   *endpoint.Endpoint // nil: not in memory
 	wake       time.Time
@@ -77,7 +78,7 @@ func newWorld(t *testing.T, p *device.Product, seed uint64) *world {
 	w := &world{
 		t: t, label: fmt.Sprint("seed ", seed), random: rand.New(rand.NewPCG(seed, 0)),
 		now:  time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC),
-		disk: disk{}, files: map[string][]byte{},
+		disk: new(storetest.Store), files: map[string][]byte{},
 		latency: 50 * time.Millisecond, address: netip.MustParseAddrPort("192.0.2.1:40000"),
 	}
 	w.env = &endpoint.Env{
@@ -159,7 +160,7 @@ func (w *world) set(members string) {
 }
 
 func (w *world) fragments() string {
-	r, err := endpoint.ParseRegistration(w.disk[wire.ClassRegistration][string(wire.EndpointKey(w.id))])
+	r, err := endpoint.ParseRegistration(w.stored(wire.ClassRegistration, wire.EndpointKey(w.id)))
 	w.must(err)
 	return r.Settings.Fragments
 }
@@ -192,7 +193,7 @@ func (w *world) cancel() (refusal error) {
 }
 
 func (w *world) operation(id ids.Operation) *operations.Operation {
-	op, err := operations.Parse(w.disk[wire.ClassOperation][string(wire.OperationKey(id))])
+	op, err := operations.Parse(w.stored(wire.ClassOperation, wire.OperationKey(id)))
 	w.must(err)
 	return op
 }
@@ -216,8 +217,8 @@ func (w *world) status() platform.FirmwareStatus {
 // "STATUS: sentence".
 func (w *world) verdict() string {
 	w.t.Helper()
-	active := string(wire.DeviceOperationKey(w.id, w.op))
-	w.until("the update ends", func() bool { _, is := w.disk[wire.ClassActive][active]; return !is })
+	active := wire.DeviceOperationKey(w.id, w.op)
+	w.until("the update ends", func() bool { _, is, _ := w.disk.Get(0, wire.ClassActive, active, nil); return !is })
 	op, s := w.operation(w.op), w.status()
 	for _, executed := range w.device.Firmware().Executed[w.checked:] {
 		w.expect(executed == sha256.Sum256(w.image), "only the right image is executed")
