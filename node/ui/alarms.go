@@ -15,46 +15,46 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/alarms"] = page{show: showAlarms, acts: map[string]act{
-		"ack": alarmTo("ACKNOWLEDGED"), "reopen": alarmTo("ACTIVE"), "clear": alarmTo("CLEARED"), "ackall": acknowledgeAll,
+	pages["devices/{id}/alarms"] = page{show: showAlarms, actions: map[string]formAction{
+		"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAll,
 	}}
 	deviceTabs.add(menuItem{order: 30, name: "Alarms", address: "alarms", needs: access.DataRead})
 }
 
-// perList is how many rows the lists of a device have at first.
-const perList = 50
+// rowsPerList is the page size of the lists of operations, alarms and messages.
+const rowsPerList = 50
 
-// alarmsPage is what is wrong with a device, and what was.
+// alarmsPage lists the open and the cleared alarms of a device.
 type alarmsPage struct {
-	Top       *deviceTop
+	Top       *deviceHeader
 	Sentence  string
 	Open      []alarmRow
-	MoreOpen  bool // than are shown
+	MoreOpen  bool // there are more open alarms than the page shows
 	Past      []alarmRow
-	Next      string // further ones of the past
-	New       int    // since the page was loaded
+	Next      string // link to older cleared alarms
+	New       int    // number of alarms raised since the page was loaded
 	CanChange bool
-	Active    bool // one is not acknowledged
+	Active    bool // at least one alarm is not acknowledged
 }
 
-// alarmRow is an alarm.
+// alarmRow is an alarm as a list shows it.
 type alarmRow struct {
 	ID, Text, Type string
 	Severity       state
 	Status         string
 	Count          int64
 	First, Last    words.Moment
-	Mend           string // address of the resource whose mapping it is about
-	MendBy         string
+	MappingAddress string // link to the mapping that the alarm is about
+	MappingLabel   string
 }
 
-// severities have an outline each.
+// severities holds the look of each alarm severity.
 var severities = map[string]state{
 	"CRITICAL": {Icon: "s-failed", Kind: "bad", Word: "Critical"}, "MAJOR": {Icon: "s-late", Kind: "late", Word: "Major"},
 	"MINOR": {Icon: "s-unknown", Kind: "late", Word: "Minor"}, "WARNING": {Icon: "s-note", Kind: "idle", Word: "Warning"},
 }
 
-// alarm is one as the API tells it.
+// alarm is an alarm as the API returns it.
 type alarm struct {
 	ID, Type, Text, Severity, Status        string
 	Count                                   int64
@@ -63,29 +63,31 @@ type alarm struct {
 	ResourcePath                            string
 }
 
-// loaded is when the page was written that a stream keeps fresh: rows that came later are
-// counted, and do not move those that somebody reads.
-func (v *visit) loaded() time.Time {
+// loadTime returns when the browser loaded the page. Lists only count the rows that are newer, so
+// that rows do not move while the user reads them.
+func (v *visit) loadTime() time.Time {
 	q := v.URL.Query()
-	if partsOf(v.Request) != nil {
+	if streamOf(v.Request) != nil {
 		if at, err := time.Parse(time.RFC3339Nano, q.Get("loaded")); err == nil {
 			return at
 		}
 	}
-	q.Set("loaded", v.clock.Now.UTC().Format(time.RFC3339Nano)) // in the address of the stream
+	q.Set("loaded", v.clock.Now.UTC().Format(time.RFC3339Nano)) // the stream's URL inherits it
 	v.URL.RawQuery = q.Encode()
 	return v.clock.Now
 }
 
+// showAlarms lists a device's alarms. While the page is open, new alarms are only counted and
+// cleared ones stay in place, so that no row moves.
 func showAlarms(v *visit) (view, error) {
-	top, err := deviceHead(v, v.PathValue("id"), "alarms")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "alarms")
 	if err != nil {
 		return view{}, err
 	}
 	p := &alarmsPage{Top: top, CanChange: v.can(access.DataWrite)}
 	after := v.URL.Query().Get("after")
-	since := v.loaded()
-	open, more, err := listed[alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"}})
+	since := v.loadTime()
+	open, more, err := getListPage[alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"}})
 	if err != nil {
 		return view{}, err
 	}
@@ -93,7 +95,7 @@ func showAlarms(v *visit) (view, error) {
 	if after != "" {
 		q.Set("cursor", after)
 	}
-	past, next, err := listed[alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	past, next, err := getListPage[alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return view{}, err
 	}
@@ -106,11 +108,11 @@ func showAlarms(v *visit) (view, error) {
 			continue
 		}
 		p.Active = p.Active || a.Status == "ACTIVE"
-		p.Open = append(p.Open, p.row(v, &a))
+		p.Open = append(p.Open, p.newRow(v, &a))
 	}
 	for _, a := range past {
-		row := p.row(v, &a)
-		if a.LastUpdated.After(since) { // it stays where it was read
+		row := p.newRow(v, &a)
+		if a.LastUpdated.After(since) { // just cleared: the row stays among the open ones
 			p.Open = append(p.Open, row)
 			continue
 		}
@@ -120,7 +122,7 @@ func showAlarms(v *visit) (view, error) {
 	return view{template: "alarms", title: "Alarms, " + top.Device.Name, section: "devices", data: p}, nil
 }
 
-// alarmSentence is how many are open.
+// alarmSentence says how many alarms are open. If more is set, there are more than n.
 func alarmSentence(n int, more bool) string {
 	switch {
 	case n == 0:
@@ -131,15 +133,16 @@ func alarmSentence(n int, more bool) string {
 	return words.Count(int64(n), "open alarm")
 }
 
-func (p *alarmsPage) row(v *visit, a *alarm) alarmRow {
-	r := alarmRowOf(a, v.clock)
-	if path, is := mappingPath(a.Type); is && v.can(access.ProtocolRead) {
-		r.Mend, r.MendBy = v.mend(path, p.Top.Device)
+// newRow builds the row of an alarm. An alarm about a mapping gets a link to that mapping.
+func (p *alarmsPage) newRow(v *visit, a *alarm) alarmRow {
+	r := newAlarmRow(a, v.clock)
+	if path, is := mappingAlarmPath(a.Type); is && v.can(access.ProtocolRead) {
+		r.MappingAddress, r.MappingLabel = v.mappingLink(path, p.Top.Device)
 	}
 	return r
 }
 
-func alarmRowOf(a *alarm, c words.Clock) alarmRow {
+func newAlarmRow(a *alarm, c words.Clock) alarmRow {
 	r := alarmRow{ID: a.ID, Text: withResource(a.Text, a.ResourcePath), Type: a.Type, Severity: severities[a.Severity], Status: a.Status, Count: a.Count, Last: c.Moment(a.Time)}
 	if r.First = r.Last; !a.FirstOccurrenceTime.IsZero() {
 		r.First = c.Moment(a.FirstOccurrenceTime)
@@ -147,7 +150,8 @@ func alarmRowOf(a *alarm, c words.Clock) alarmRow {
 	return r
 }
 
-// withResource adds to the text of an alarm or event which instance caused it, unless it says so.
+// withResource appends the resource path to the text of an alarm or event, unless the text already
+// contains it.
 func withResource(text, path string) string {
 	if strings.Contains(text, path) {
 		return text
@@ -155,40 +159,42 @@ func withResource(text, path string) string {
 	return text + " (" + path + ")"
 }
 
-// mappingPath is the resource whose mapping an alarm of that type is about.
-func mappingPath(alarmType string) (path string, is bool) {
+// mappingAlarmPath returns the resource path in the type of an alarm about a missing or failed
+// mapping. For other alarms the second result is false.
+func mappingAlarmPath(alarmType string) (path string, is bool) {
 	if path, is = strings.CutPrefix(alarmType, mapping.NoMappingFound); is {
 		return path, true
 	}
 	return strings.CutPrefix(alarmType, mapping.MappingFailed)
 }
 
-// mend is where a resource gets its mapping: in its type, or where types are uploaded.
-func (v *visit) mend(path string, d *device) (address, by string) {
+// mappingLink returns a link to the mapping of a resource. If the object has no device type, it
+// links to the upload of types.
+func (v *visit) mappingLink(path string, d *device) (address, by string) {
 	part := strings.Split(path+"///", "/")
 	object, resource := part[1], part[3]
 	q := url.Values{}
-	for _, t := range objectsOf(d.Registration.Objects) {
+	for _, t := range parseRegisteredObjects(d.Registration.Objects) {
 		if t.Version != "" && object == strconv.Itoa(t.Object) {
 			q.Set("version", t.Version)
 		}
 	}
-	var t measuredType
+	var t objectType
 	if err := v.get(backend.ProtocolsPath+"/"+url.PathEscape(object), q, &t); err != nil {
 		return Root + "types", "Upload the type of object " + object
 	}
 	return Root + "types/" + url.PathEscape(object) + "/" + t.Version + "#" + resource, "Mend it in its device type"
 }
 
-// alarmTo gives one alarm another status.
-func alarmTo(status string) act {
+// setAlarmStatus returns the action that gives one alarm the status.
+func setAlarmStatus(status string) formAction {
 	return func(v *visit) (string, error) {
-		return "", v.ask(http.MethodPut, platform.AlarmsPath+"/"+url.PathEscape(v.PostFormValue("id")), map[string]string{"status": status}, nil)
+		return "", v.do(http.MethodPut, platform.AlarmsPath+"/"+url.PathEscape(v.PostFormValue("id")), map[string]string{"status": status}, nil)
 	}
 }
 
-// acknowledgeAll takes note of all that are open.
+// acknowledgeAll acknowledges all active alarms of the device.
 func acknowledgeAll(v *visit) (string, error) {
 	q := url.Values{"source": {v.PathValue("id")}, "status": {"ACTIVE"}}
-	return "", v.ask(http.MethodPut, platform.AlarmsPath+"?"+q.Encode(), map[string]string{"status": "ACKNOWLEDGED"}, nil)
+	return "", v.do(http.MethodPut, platform.AlarmsPath+"?"+q.Encode(), map[string]string{"status": "ACKNOWLEDGED"}, nil)
 }

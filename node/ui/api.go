@@ -15,21 +15,22 @@ import (
 	"dormouse/node/client"
 )
 
-// A fault is an error that a page shows to the user. It comes from the API or from the page itself.
-type fault = client.Error
+// pageError is an error that a page shows to the user. It comes from the API or from the page
+// itself.
+type pageError = client.Error
 
-// faultOf converts any error into one with an HTTP status and a message for the user.
-func faultOf(err error) *fault {
-	if f, ok := errors.AsType[*fault](err); ok {
+// asPageError converts any error into one with an HTTP status and a message for the user.
+func asPageError(err error) *pageError {
+	if f, ok := errors.AsType[*pageError](err); ok {
 		return f
 	}
 	judged, message := backend.Judge(err)
 	seconds, _ := strconv.Atoi(judged.Retry)
-	return &fault{Status: judged.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
+	return &pageError{Status: judged.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
 }
 
-// missing reports whether err has the status 404.
-func missing(err error) bool { return client.StatusCode(err) == http.StatusNotFound }
+// isNotFound reports whether err has the status 404.
+func isNotFound(err error) bool { return client.StatusCode(err) == http.StatusNotFound }
 
 // api returns a client that calls the API inside the process. Its calls need v.Context(), which
 // carries the signed-in user.
@@ -46,8 +47,8 @@ func (v *visit) get(path string, query url.Values, result any) error {
 	return ignoreWrongTypes(v.api().Get(v.Context(), path, query, result))
 }
 
-// ask sends body to the API as JSON, and decodes the answer into result. Either may be nil.
-func (v *visit) ask(method, path string, body, result any) error {
+// do sends body to the API as JSON, and decodes the answer into result. Either may be nil.
+func (v *visit) do(method, path string, body, result any) error {
 	return ignoreWrongTypes(v.api().Do(v.Context(), method, path, body, result))
 }
 
@@ -64,9 +65,9 @@ func (v *visit) post(path, contentType string, body io.Reader, result any) error
 	return nil
 }
 
-// listed reads one page of a list from the API. The cursor leads to the next page, and is "" on
+// getListPage reads one page of a list from the API. The cursor leads to the next page, and is "" on
 // the last one.
-func listed[T any](v *visit, path, member string, query url.Values) (items []T, cursor string, err error) {
+func getListPage[T any](v *visit, path, member string, query url.Values) (items []T, cursor string, err error) {
 	page, err := client.GetPage[json.RawMessage](v.Context(), v.api(), path, member, query)
 	if err != nil {
 		return nil, "", err
@@ -121,11 +122,11 @@ func (w *responseBuffer) Header() http.Header         { return w.header }
 func (w *responseBuffer) Write(b []byte) (int, error) { return w.body.Write(b) }
 func (w *responseBuffer) WriteHeader(status int)      { w.status = status }
 
-// instant is a time in an answer of the API, which writes "" for none.
-type instant struct{ time.Time }
+// optionalTime is a time in an answer of the API, which writes "" for none.
+type optionalTime struct{ time.Time }
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (i *instant) UnmarshalJSON(b []byte) error {
+func (i *optionalTime) UnmarshalJSON(b []byte) error {
 	if string(b) == `""` {
 		i.Time = time.Time{}
 		return nil

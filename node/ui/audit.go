@@ -16,7 +16,7 @@ func init() {
 	searchItems.add(menuItem{order: 100, name: "Who deleted a device", address: "people/audit?topic=deleted", needs: access.AuditRead, keywords: "removed audit history"})
 }
 
-// auditTopics are the tabs of the log, with the beginnings of their activities.
+// auditTopics holds the tabs of the audit log, each with the prefixes of its activities.
 var auditTopics = []struct{ id, name, activities string }{
 	{"", "All", ""},
 	{"deleted", "Deleted devices", "device.removed,devices.removed,object.removed"},
@@ -28,7 +28,7 @@ var auditTopics = []struct{ id, name, activities string }{
 }
 
 type auditPage struct {
-	Asked url.Values // q, user, until, topic
+	Asked url.Values // the page's parameters: q, user, until, topic
 	Tabs  []tab
 	Rows  []auditRow
 	Pager listPager
@@ -39,13 +39,14 @@ type auditRow struct {
 	When words.Moment
 }
 
+// showAudit lists one page of the audit log, filtered by topic, user, search words and day.
 func showAudit(v *visit) (view, error) {
 	p := auditPage{Asked: v.URL.Query()}
 	query := url.Values{"user": {strings.ToLower(strings.TrimSpace(p.Asked.Get("user")))}, "contains": auditSearch(v, p.Asked.Get("q"))}
 	if until := p.Asked.Get("until"); until != "" {
-		day, err := time.ParseInLocation(time.DateOnly, until, tastesOf(v.Request).zone())
+		day, err := time.ParseInLocation(time.DateOnly, until, readPreferences(v.Request).zone())
 		if err != nil {
-			return view{}, unfit("“%s” is no day such as 2027-03-01.", until)
+			return view{}, invalidInput("“%s” is no day such as 2027-03-01.", until)
 		}
 		query.Set("dateTo", day.AddDate(0, 0, 1).Format(time.RFC3339))
 	}
@@ -57,7 +58,7 @@ func showAudit(v *visit) (view, error) {
 			query.Set("activity", topic.activities)
 		}
 	}
-	records, pager, err := listPage[auditRecord](v, platform.AuditPath, query, platform.AuditRecordsList)
+	records, pager, err := getPagedList[auditRecord](v, platform.AuditPath, query, platform.AuditRecordsList)
 	for _, line := range v.auditSentences(records) {
 		when := v.clock.Moment(line.At)
 		when.Text = v.clock.Stamp(line.At)
@@ -67,11 +68,11 @@ func showAudit(v *visit) (view, error) {
 	return view{template: "audit", title: "Audit log", section: "audit", data: p}, err
 }
 
-// auditVerbs are the words of the API for those of the sentences.
+// auditVerbs translates verbs that the page shows into those that the API stores.
 var auditVerbs = map[string]string{"deleted": "removed", "delete": "removed", "registered": "created", "started": "created"}
 
-// auditSearch is what entries must contain, as alternatives. Many name a device by its ID
-// alone, so the IDs of the first devices that the words find are among them.
+// auditSearch turns the user's search into texts of which an entry must contain one. Many entries
+// name a device only by its ID, so it adds the IDs of the first devices that match.
 func auditSearch(v *visit, typed string) []string {
 	var verbs, names string
 	for _, word := range strings.Fields(strings.ReplaceAll(typed, ",", " ")) {
@@ -85,7 +86,7 @@ func auditSearch(v *visit, typed string) []string {
 	if names == "" {
 		return alternatives
 	}
-	if found, err := v.find(names, "", 10); err == nil && len(found.Unknown) == 0 {
+	if found, err := v.findDevices(names, "", 10); err == nil && len(found.Unknown) == 0 {
 		for _, d := range found.Devices {
 			alternatives = append(alternatives, verbs+d.ID)
 		}

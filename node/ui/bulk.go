@@ -16,7 +16,7 @@ import (
 
 func init() {
 	pages["bulk"] = page{show: showBulkList}
-	pages["bulk/{bulk}"] = page{show: showBulk, acts: map[string]act{"cancel": changing(cancelBulk), "retry": changing(retryBulk)}}
+	pages["bulk/{bulk}"] = page{show: showBulk, actions: map[string]formAction{"cancel": changeAction(cancelBulk), "retry": changeAction(retryBulk)}}
 	searchItems.add(menuItem{order: 90, name: "Bulk operations", address: "bulk", needs: access.OperationRead, keywords: "many jobs campaigns"})
 }
 
@@ -26,33 +26,36 @@ func bulkPath(v *visit) string {
 	return platform.BulkOperationsPath + "/" + url.PathEscape(v.PathValue("bulk"))
 }
 
-// bulkRow is a bulk operation in words.
+// bulkRow is a bulk operation as pages show it.
 type bulkRow struct {
 	*platform.BulkOperation
 	Address, Sentence, Who string
 	Began                  words.Moment
-	Bar                    []bulkSlice
+	Bar                    []bulkBarSegment
 }
 
-// bulkSlice is a part of the bar; X and Width are percentages.
-type bulkSlice struct{ Kind, X, Width string }
+// bulkBarSegment is a part of the progress bar. X and Width are percentages.
+type bulkBarSegment struct{ Kind, X, Width string }
 
-func bulkRowOf(v *visit, b *platform.BulkOperation) bulkRow {
+// newBulkRow describes a bulk operation, and draws its bar of successful, failed and waiting
+// devices.
+func newBulkRow(v *visit, b *platform.BulkOperation) bulkRow {
 	r := bulkRow{
 		BulkOperation: b, Address: bulkAddress(b.ID), Sentence: bulkSentence(b, v.clock),
-		Who: strings.TrimPrefix(b.Creator, v.by.Tenant+"/"), Began: v.clock.Moment(b.Start.Time),
+		Who: strings.TrimPrefix(b.Creator, v.user.Tenant+"/"), Began: v.clock.Moment(b.Start.Time),
 	}
 	p, before := &b.Progress, int64(0)
 	share := func(n int64) string { return fmt.Sprintf("%.2f%%", 100*float64(n)/float64(p.All+b.Details.Skipped)) }
 	for i, n := range []int64{p.Successful, p.Failed, p.Executing + p.Pending - b.Details.Planned} {
 		if n > 0 {
-			r.Bar = append(r.Bar, bulkSlice{[]string{"ok", "bad", "sleep"}[i], share(before), share(n)})
+			r.Bar = append(r.Bar, bulkBarSegment{[]string{"ok", "bad", "sleep"}[i], share(before), share(n)})
 		}
 		before += n
 	}
 	return r
 }
 
+// bulkSentence sums up the progress of a bulk operation in one line.
 func bulkSentence(b *platform.BulkOperation, clock words.Clock) string {
 	p := &b.Progress
 	devices := words.Count(p.All+b.Details.Skipped, "device")
@@ -83,10 +86,10 @@ type bulkListPage struct {
 }
 
 func showBulkList(v *visit) (view, error) {
-	list, pager, err := listPage[platform.BulkOperation](v, platform.BulkOperationsPath, url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
+	list, pager, err := getPagedList[platform.BulkOperation](v, platform.BulkOperationsPath, url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
 	p := bulkListPage{Pager: pager}
 	for i := range list {
-		p.Rows = append(p.Rows, bulkRowOf(v, &list[i]))
+		p.Rows = append(p.Rows, newBulkRow(v, &list[i]))
 	}
 	return view{template: "bulk-list", title: "Bulk operations", section: "operations", data: p}, err
 }
@@ -94,7 +97,7 @@ func showBulkList(v *visit) (view, error) {
 // bulkPage is one bulk operation with its devices.
 type bulkPage struct {
 	bulkRow
-	Source        named // of its devices
+	Source        pageLink // how the devices were selected
 	Tabs          []tab
 	Reasons       []bulkReason
 	Devices       []bulkDeviceRow
@@ -105,31 +108,32 @@ type bulkPage struct {
 type bulkReason struct{ Count, Text string }
 
 type bulkDeviceRow struct {
-	Device          named
+	Device          pageLink
 	State           state
 	Says, Operation string
 }
 
-// bulkStates are those of devices that have no operation.
+// bulkStates holds the look of the devices in a bulk operation that have no operation.
 var bulkStates = map[string]state{
 	"PLANNED": {"s-never", "idle", "Not begun", "Its turn has not come"},
 	"SKIPPED": {"s-held", "idle", "Skipped", "Cancelled before its turn"},
 	"REMOVED": {"s-left", "idle", "Removed", "The device or its operation was deleted"},
 }
 
-func bulkState(status string) state { return cmp.Or(bulkStates[status], fates[status]) }
+func bulkState(status string) state { return cmp.Or(bulkStates[status], operationStates[status]) }
 
+// showBulk shows a bulk operation, its commonest failure reasons, and one page of its devices.
 func showBulk(v *visit) (view, error) {
 	b, status := new(platform.BulkOperation), v.URL.Query().Get("status")
 	if err := v.get(bulkPath(v), nil, b); err != nil {
 		return view{}, err
 	}
-	devices, pager, err := listPage[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
-	p := &bulkPage{bulkRow: bulkRowOf(v, b), Source: bulkSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}
+	devices, pager, err := getPagedList[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
+	p := &bulkPage{bulkRow: newBulkRow(v, b), Source: bulkSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}
 	for _, d := range devices {
-		row := bulkDeviceRow{named{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, d.Result, bulkStates[d.Status].Means), d.Operation}
+		row := bulkDeviceRow{pageLink{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, d.Result, bulkStates[d.Status].Means), d.Operation}
 		if d.Name != "" {
-			row.Device = named{d.Name, deviceAddress(d.ID, "")}
+			row.Device = pageLink{d.Name, deviceAddress(d.ID, "")}
 		}
 		p.Devices = append(p.Devices, row)
 	}
@@ -138,32 +142,35 @@ func showBulk(v *visit) (view, error) {
 		p.Reasons = append(p.Reasons, bulkReason{words.Number(reasons[text]), cmp.Or(text, "No reason was given")})
 	}
 	if v.can(access.OperationCreate) && !b.Details.Finished && b.Status != platform.BulkDeleted {
-		p.Cancel = v.form("cancel", "Cancel the rest", "danger")
+		p.Cancel = v.newChangeForm("cancel", "Cancel the rest", "danger")
 	}
-	if v.can(access.OperationCreate) && (b.Progress.Failed > 0 || b.Details.Failure != "" && b.Details.Skipped > 0) { // the same failures are retried once, however often it is pressed
-		p.Retry = v.form("retry", "Try the failed ones again", "", hiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
+	if v.can(access.OperationCreate) && (b.Progress.Failed > 0 || b.Details.Failure != "" && b.Details.Skipped > 0) { // the key makes repeated clicks retry the same failures only once
+		p.Retry = v.newChangeForm("retry", "Try the failed ones again", "", hiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
 	}
 	return view{template: "bulk", title: p.Sentence, section: "operations", data: p}, err
 }
 
-func bulkSource(v *visit, b *platform.BulkOperation) named {
+// bulkSource says how the devices of a bulk operation were selected, with a link if there is a page
+// for that.
+func bulkSource(v *visit, b *platform.BulkOperation) pageLink {
 	switch {
 	case b.Filter == platform.AllDevices:
-		return named{"all devices", devicesAddress("", "", "")}
+		return pageLink{"all devices", devicesAddress("", "", "")}
 	case b.Filter != "":
-		return named{b.Filter, devicesAddress("", b.Filter, "")}
+		return pageLink{b.Filter, devicesAddress("", b.Filter, "")}
 	case b.FailedParent != 0:
-		return named{fmt.Sprint("those that failed in bulk operation ", b.FailedParent), bulkAddress(b.FailedParent)}
+		return pageLink{fmt.Sprint("those that failed in bulk operation ", b.FailedParent), bulkAddress(b.FailedParent)}
 	case b.Replaces != 0:
-		return named{fmt.Sprint("the rest of bulk operation ", b.Replaces), bulkAddress(b.Replaces)}
+		return pageLink{fmt.Sprint("the rest of bulk operation ", b.Replaces), bulkAddress(b.Replaces)}
 	case b.Group != "":
 		var group struct{ Name string }
-		_ = v.get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group) // it may be gone
-		return named{Name: "the group " + cmp.Or(group.Name, b.Group)}
+		_ = v.get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group) // the group may have been deleted
+		return pageLink{Name: "the group " + cmp.Or(group.Name, b.Group)}
 	}
-	return named{Name: "chosen one by one"}
+	return pageLink{Name: "chosen one by one"}
 }
 
+// bulkTabs returns a tab for each status that has devices, and for the chosen one.
 func bulkTabs(b *platform.BulkOperation, chosen string) []tab {
 	p, d := &b.Progress, &b.Details
 	list := []tab{{Name: "All", Address: bulkAddress(b.ID), Count: words.Number(p.All + d.Skipped + d.Removed), Here: chosen == ""}}
@@ -186,5 +193,5 @@ func cancelBulk(v *visit) (apiChange, error) {
 }
 
 func retryBulk(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodPost, path: platform.BulkOperationsPath, body: map[string]any{"failedParentId": v.PathValue("bulk")}, then: toBulkPage}, nil
+	return apiChange{method: http.MethodPost, path: platform.BulkOperationsPath, body: map[string]any{"failedParentId": v.PathValue("bulk")}, onAnswer: createdBulkAddress}, nil
 }

@@ -14,19 +14,19 @@ import (
 	"strings"
 )
 
-// A changeForm sends one request to the API. Its second button shows that same request as a
-// command line, and changes nothing. The template "change-form" writes it.
+// changeForm is a form that sends one request to the API. Its second button only shows that request
+// as a curl command. The template "change-form" renders it.
 type changeForm struct {
-	Do     string // its act
+	Do     string // name of the form's action
 	Button string
-	Style  string // of the button: main, danger, mini
+	Style  string // style of the button: main, danger, mini
 	Inputs []input
 }
 
 // input is a field of a changeForm.
 type input struct {
 	Name, Label, Value, Hint string
-	Type                     string // of HTML, or textarea, select, radio; "" is text
+	Type                     string // an HTML input type, or textarea, select or radio; "" means text
 	Required                 bool
 	Options                  []inputOption
 }
@@ -35,11 +35,13 @@ type inputOption struct{ Value, Label, Hint string }
 
 func hiddenInput(name, value string) input { return input{Name: name, Type: "hidden", Value: value} }
 
-// onceInput makes a form that is sent twice one change.
-func onceInput() input { return hiddenInput("once", rand.Text()) }
+// idempotencyInput returns a hidden field with a random key, so that a form that is sent twice
+// takes effect once.
+func idempotencyInput() input { return hiddenInput("once", rand.Text()) }
 
-// form is a changeForm that keeps what was typed into it, but for passwords.
-func (v *visit) form(do, button, style string, inputs ...input) *changeForm {
+// newChangeForm builds a form. If this form was just posted, its fields keep the user's input,
+// except passwords.
+func (v *visit) newChangeForm(do, button, style string, inputs ...input) *changeForm {
 	for i, in := range inputs {
 		if v.PostForm.Get("do") == do && in.Type != "password" && (in.Type != "hidden" || in.Name == "once") {
 			inputs[i].Value = v.PostForm.Get(in.Name)
@@ -48,21 +50,22 @@ func (v *visit) form(do, button, style string, inputs ...input) *changeForm {
 	return &changeForm{do, button, style, inputs}
 }
 
-// apiChange is the request of a changeForm.
+// apiChange is the API request that a changeForm sends.
 type apiChange struct {
 	method, path string
 	body         map[string]any
-	// next is the page to go on at; the default is the same one, with a note.
+	// next is the URL to redirect to. The default is the same page, with a note that it was saved.
 	next string
-	// then, where it is set, reads the answer and decides in place of next.
-	then func(answer []byte) (string, error)
+	// onAnswer, if set, gets the API's answer and returns the URL in place of next.
+	onAnswer func(answer []byte) (string, error)
 }
 
-// password is a member of a body that a command line does not show.
+// password marks a member of a request body as secret, so that the curl command hides it.
 type password string
 
-// changing is the act of a changeForm.
-func changing(build func(*visit) (apiChange, error)) act {
+// changeAction returns the action of a changeForm. The action builds the API request, and either
+// sends it or shows it as a curl command.
+func changeAction(build func(*visit) (apiChange, error)) formAction {
 	return func(v *visit) (string, error) {
 		c, err := build(v)
 		if err != nil {
@@ -70,13 +73,13 @@ func changing(build func(*visit) (apiChange, error)) act {
 		}
 		if v.wantsCommand() {
 			v.command = c.curl(v)
-			return "", errStay
+			return "", errShowFormAgain
 		}
 		switch answer, err := c.send(v, v.PostFormValue("once")); {
 		case err != nil:
 			return "", err
-		case c.then != nil:
-			return c.then(answer)
+		case c.onAnswer != nil:
+			return c.onAnswer(answer)
 		case c.next != "":
 			return c.next, nil
 		}
@@ -105,23 +108,24 @@ func (c *apiChange) send(v *visit, once string) ([]byte, error) {
 
 func (v *visit) wantsCommand() bool { return v.PostForm.Has("as-command") }
 
-// saved reports that the page is shown after one of its forms has worked.
-func (v *visit) saved() bool { return v.Method != http.MethodPost && v.URL.Query().Has("saved") }
+// justSaved reports whether the browser was redirected here after a form succeeded.
+func (v *visit) justSaved() bool { return v.Method != http.MethodPost && v.URL.Query().Has("saved") }
 
-// curl is the request as a line for a shell. curl asks for the password of the visitor.
+// curl returns the request as a curl command. The command holds no secret: curl asks for the user's
+// password.
 func (c *apiChange) curl(v *visit) string {
 	site := url.URL{Scheme: "http", Host: v.Host}
-	if encrypted(v.Request) {
+	if isEncrypted(v.Request) {
 		site.Scheme = "https"
 	}
-	line := fmt.Sprintf("curl -u %s -X %s %s", singleQuoted(v.by.Actor()), c.method, singleQuoted(site.String()+c.path))
+	line := fmt.Sprintf("curl -u %s -X %s %s", singleQuoted(v.user.Actor()), c.method, singleQuoted(site.String()+c.path))
 	if c.body == nil {
 		return line
 	}
 	body := maps.Clone(c.body)
 	for name, value := range body {
 		if _, secret := value.(password); secret {
-			body[name] = "..." // too short to be accepted as it stands
+			body[name] = "..." // too short for a password, so the API refuses the unedited command
 		}
 	}
 	return line + " \\\n  -H 'Content-Type: application/json' -d " + singleQuoted(readableJSON(body))
@@ -134,24 +138,26 @@ func readableJSON(body map[string]any) string {
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(body); err != nil {
-		panic("ui: " + err.Error()) // bodies are texts, finite numbers and lists of them
+		panic("ui: " + err.Error()) // bodies hold only values that JSON can encode
 	}
 	return strings.TrimSpace(b.String())
 }
 
-// typed is a field of the posted form without the blanks around it.
-func (v *visit) typed(name string) string { return strings.TrimSpace(v.PostFormValue(name)) }
+// formText returns a field of the posted form without surrounding white space.
+func (v *visit) formText(name string) string { return strings.TrimSpace(v.PostFormValue(name)) }
 
-// typedNumber reads a whole number. It may have blanks between its digits, as pages write it.
-func (v *visit) typedNumber(name, label string) (int64, error) {
-	n, err := strconv.ParseUint(strings.Join(strings.Fields(v.typed(name)), ""), 10, 63)
+// formNumber parses a field of the posted form as a whole number. It accepts spaces between digits,
+// because pages write large numbers that way.
+func (v *visit) formNumber(name, label string) (int64, error) {
+	n, err := strconv.ParseUint(strings.Join(strings.Fields(v.formText(name)), ""), 10, 63)
 	if err != nil {
-		return 0, unfit("%s: “%s” is no whole number. Use digits only.", label, v.typed(name))
+		return 0, invalidInput("%s: “%s” is no whole number. Use digits only.", label, v.formText(name))
 	}
 	return int64(n), nil
 }
 
-// optionLabel is that of the option with a value, else the value.
+// optionLabel returns the label of the option with that value, or the value itself if there is
+// none.
 func optionLabel(options []inputOption, value string) string {
 	if i := slices.IndexFunc(options, func(o inputOption) bool { return o.Value == value }); i >= 0 {
 		return options[i].Label

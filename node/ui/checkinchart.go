@@ -9,7 +9,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// checkInChart draws the devices of each hour as bars. The drawing is 480 by 100.
+// checkInChart is a bar chart of the devices that checked in each hour. Its SVG box is 480 by 100.
 type checkInChart struct {
 	Came, Expected, ToCome string // SVG paths
 	Y, X                   []string
@@ -19,16 +19,18 @@ type checkInChart struct {
 
 type checkInRow struct{ Hour, Came, Expected string }
 
-func checkInChartOf(hours []triage.Hour, c words.Clock) (ch checkInChart) {
-	var most int64
+// newCheckInChart draws the hours, of which the first half is past and the second is to come. The
+// caption names the hour with the most missed check-ins.
+func newCheckInChart(hours []triage.Hour, c words.Clock) (ch checkInChart) {
+	var highest int64
 	for _, h := range hours {
-		most = max(most, h.Expected)
+		highest = max(highest, h.Expected)
 	}
-	if most == 0 {
+	if highest == 0 {
 		return ch
 	}
-	scale := chart.ScaleOf([]chart.Point{{High: float64(max(most, 2))}})
-	step := int64(scale.Step + 0.5) // devices are whole
+	scale := chart.ScaleOf([]chart.Point{{High: float64(max(highest, 2))}})
+	step := int64(scale.Step + 0.5) // the axis counts whole devices
 	height := func(n int64) float64 { return 50 * float64(n) / float64(step) }
 	ch.Y = []string{words.Number(2 * step), words.Number(step), "0"}
 	var worst triage.Hour

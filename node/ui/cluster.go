@@ -23,7 +23,7 @@ func init() {
 	searchItems.add(menuItem{order: 60, name: "Drain, stop or remove a node", address: "cluster", needs: access.PlatformAdmin, keywords: "shards"})
 }
 
-// clusterPage answers whether all is served, and whether a node may be taken away.
+// clusterPage shows whether all shards are served, and whether a node can safely be stopped.
 type clusterPage struct {
 	Sentence, Detail string
 	Diagnosis        backend.Diagnosis
@@ -34,21 +34,22 @@ type clusterPage struct {
 	Changes          []changeLine
 }
 
-// nodeRow is a node in ready words. Its figures are empty where it did not tell them.
+// nodeRow is a node as the cluster page shows it. Its figures are empty if the node did not report
+// them.
 type nodeRow struct {
 	Name, Address, Where                    string
 	State                                   state
 	Messages, Processor, Memory, Data, Free string
 	Version                                 string
-	Step                                    named // the next one in taking it away
+	Step                                    pageLink // the next step toward removing the node
 	Leads, Copies                           int64
-	LeadPath, LackPath, CopyPath            string // SVG; a shard is 4 wide
+	LeadPath, LackPath, CopyPath            string // SVG paths; a shard is 4 units wide
 }
 
 const (
-	// shownNodes bounds the nodes that are shown unfolded, shownMoves the moves.
-	shownNodes = 40
-	shownMoves = 10
+	// maxUnfoldedNodes limits the nodes that the page shows without a click.
+	maxUnfoldedNodes = 40
+	maxShownMoves    = 10
 )
 
 func nodeAddress(name string) string { return Root + "cluster/" + url.PathEscape(name) }
@@ -58,29 +59,31 @@ func showCluster(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	p := clusterPageOf(c, v.clock)
+	p := newClusterPage(c, v.clock)
 	if err := v.get(backend.DoctorPath, nil, &p.Diagnosis); err != nil {
 		return view{}, err
 	}
 	return view{template: "cluster", title: "Cluster", section: "cluster", data: p}, nil
 }
 
-func clusterPageOf(c *clusterState, clock words.Clock) *clusterPage {
+// newClusterPage builds the page. If there are too many nodes to show unfolded, those with problems
+// come first.
+func newClusterPage(c *clusterState, clock words.Clock) *clusterPage {
 	shards, moves := len(c.dataShards()), c.moves()
 	p := &clusterPage{
-		Sentence: c.sentence(), Detail: c.advice(), LastShard: shards - 1, Width: 4 * shards,
-		Moves: moves[:min(len(moves), shownMoves)], MoreMoves: max(0, len(moves)-shownMoves),
+		Sentence: c.headline(), Detail: c.advice(), LastShard: shards - 1, Width: 4 * shards,
+		Moves: moves[:min(len(moves), maxShownMoves)], MoreMoves: max(0, len(moves)-maxShownMoves),
 	}
 	var well []nodeRow
 	for i := range c.Nodes {
-		if row := c.rowOf(&c.Nodes[i]); len(c.Nodes) > shownNodes && row.State.Kind == "ok" {
+		if row := c.newNodeRow(&c.Nodes[i]); len(c.Nodes) > maxUnfoldedNodes && row.State.Kind == "ok" {
 			well = append(well, row)
 		} else {
 			p.Nodes = append(p.Nodes, row)
 		}
 	}
-	if p.Nodes = append(p.Nodes, well...); len(p.Nodes) > shownNodes {
-		p.Nodes, p.Folded = p.Nodes[:shownNodes], p.Nodes[shownNodes:]
+	if p.Nodes = append(p.Nodes, well...); len(p.Nodes) > maxUnfoldedNodes {
+		p.Nodes, p.Folded = p.Nodes[:maxUnfoldedNodes], p.Nodes[maxUnfoldedNodes:]
 	}
 	p.Changes = noteLines(c.changes(), clock)
 	return p
@@ -93,9 +96,11 @@ func noteLines(notes []backend.Note, c words.Clock) (lines []changeLine) {
 	return lines
 }
 
-func (c *clusterState) rowOf(n *backend.Node) nodeRow {
+// newNodeRow builds the row of a node, with the next step toward removing it: drain, stop or
+// remove.
+func (c *clusterState) newNodeRow(n *backend.Node) nodeRow {
 	status := c.statuses[n.Name]
-	r := nodeRow{Name: n.Name, Address: nodeAddress(n.Name), State: c.stateOf(n), Version: status.Version, Copies: c.copies(n.Name)}
+	r := nodeRow{Name: n.Name, Address: nodeAddress(n.Name), State: c.nodeState(n), Version: status.Version, Copies: c.countCopies(n.Name)}
 	where := []string{n.Address, n.Zone}
 	if n.Self {
 		where = append(where, "you are here")
@@ -110,16 +115,18 @@ func (c *clusterState) rowOf(n *backend.Node) nodeRow {
 	switch {
 	case len(c.Nodes) == 1, n.State == "leaving":
 	case n.State == "down":
-		r.Step = named{"Remove", r.Address + "/remove"}
+		r.Step = pageLink{"Remove", r.Address + "/remove"}
 	case n.State != "draining":
-		r.Step = named{"Drain", r.Address + "/drain"}
+		r.Step = pageLink{"Drain", r.Address + "/drain"}
 	case r.State.Word == "Drained":
-		r.Step = named{"Stop", r.Address + "/stop"}
+		r.Step = pageLink{"Stop", r.Address + "/stop"}
 	}
 	c.drawShards(&r)
 	return r
 }
 
+// drawShards draws the node's shards as SVG paths: a tall bar for each that it leads, and a short
+// one for each other copy.
 func (c *clusterState) drawShards(r *nodeRow) {
 	for i, s := range c.dataShards() {
 		switch {
@@ -135,28 +142,30 @@ func (c *clusterState) drawShards(r *nodeRow) {
 	}
 }
 
-// addNodePage says how a further node joins this cluster.
+// addNodePage explains how another node joins this cluster.
 type addNodePage struct {
 	Alone    bool // this node has no address for other nodes yet
-	Loopback bool // the cluster lies on one machine
+	Loopback bool // the cluster runs on one machine
 	Self     string
-	Name     string // one that no node has
-	Cluster  string // its name
+	Name     string // an unused name for the new node
+	Cluster  string // the cluster's name
 	Join     string
 	Nodes    []nodeRow
 }
 
+// showAddNode fills in the command for a new node: an unused name, and the addresses of up to three
+// running nodes.
 func showAddNode(v *visit) (view, error) {
 	c, err := v.clusterState()
 	if err != nil {
 		return view{}, err
 	}
 	if len(c.Nodes) == 0 {
-		return view{}, &fault{Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet."}
+		return view{}, &pageError{Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet."}
 	}
 	p := &addNodePage{
 		Alone: c.Nodes[0].State == "alone", Self: shellWord(v.site.Node), Cluster: shellWord(c.statuses[v.site.Node].Cluster),
-		Nodes: clusterPageOf(c, v.clock).Nodes,
+		Nodes: newClusterPage(c, v.clock).Nodes,
 	}
 	var join []string
 	for _, n := range c.Nodes {

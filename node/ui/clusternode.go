@@ -15,25 +15,25 @@ import (
 )
 
 func init() {
-	pages["cluster/{node}"] = page{show: showNode, acts: map[string]act{"keep": keepNode}}
-	pages["cluster/{node}/drain"] = page{show: askAboutNode("drain", drainQuestion), acts: map[string]act{"confirm": drainNode}}
-	pages["cluster/{node}/stop"] = page{show: showStop, acts: map[string]act{"confirm": stopNode}}
-	pages["cluster/{node}/remove"] = page{show: askAboutNode("remove", removeQuestion), acts: map[string]act{"confirm": removeNode}}
+	pages["cluster/{node}"] = page{show: showNode, actions: map[string]formAction{"keep": cancelDrain}}
+	pages["cluster/{node}/drain"] = page{show: confirmNodeAction("drain", drainQuestion), actions: map[string]formAction{"confirm": drainNode}}
+	pages["cluster/{node}/stop"] = page{show: showStop, actions: map[string]formAction{"confirm": stopNode}}
+	pages["cluster/{node}/remove"] = page{show: confirmNodeAction("remove", removeQuestion), actions: map[string]formAction{"confirm": removeNode}}
 }
 
-// nodePage is one node.
+// nodePage shows one node.
 type nodePage struct {
 	nodeRow
-	Node      *backend.Node
-	Sentence  string
-	AlsoStop  bool // beside the next step
-	Started   words.Moment
-	Charts    []loadChart
-	Warnings  []changeLine
-	KeepAgain string // the command that takes the drain back, "" where the node is not drained
+	Node        *backend.Node
+	Sentence    string
+	AlsoStop    bool // offer "Stop" beside the next step
+	Started     words.Moment
+	Charts      []loadChart
+	Warnings    []changeLine
+	CancelDrain string // the command that cancels the drain, or "" if the node is not draining
 }
 
-// loadChart is one figure of a node over the last day.
+// loadChart is the chart of one figure of a node over the last day.
 type loadChart struct {
 	Name, Line, Caption string
 	Y, X                []string
@@ -43,7 +43,7 @@ func nodePath(v *visit, below string) string {
 	return "/cluster/nodes/" + url.PathEscape(v.PathValue("node")) + below
 }
 
-// clusterNode reads the cluster, and finds the node of the address.
+// clusterNode reads the cluster's state, and finds the node that the URL names.
 func (v *visit) clusterNode() (*clusterState, *backend.Node, error) {
 	c, err := v.clusterState()
 	if err != nil {
@@ -54,9 +54,10 @@ func (v *visit) clusterNode() (*clusterState, *backend.Node, error) {
 			return c, &c.Nodes[i], nil
 		}
 	}
-	return nil, nil, &fault{Status: http.StatusNotFound, Message: "The cluster has no node " + v.PathValue("node") + "."}
+	return nil, nil, &pageError{Status: http.StatusNotFound, Message: "The cluster has no node " + v.PathValue("node") + "."}
 }
 
+// showNode shows a node's state, its warnings and its load over the last day.
 func showNode(v *visit) (view, error) {
 	c, n, err := v.clusterNode()
 	if err != nil {
@@ -67,27 +68,29 @@ func showNode(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := &nodePage{
-		nodeRow: c.rowOf(n), Node: n, Started: v.clock.Moment(status.Started),
+		nodeRow: c.newNodeRow(n), Node: n, Started: v.clock.Moment(status.Started),
 		Warnings: noteLines(status.Warnings, v.clock), Charts: loadCharts(status.Day, v.clock),
 	}
 	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"
 	if n.State == "draining" {
-		p.KeepAgain = "dormouse members keep " + shellWord(n.Name)
+		p.CancelDrain = "dormouse members keep " + shellWord(n.Name)
 	}
 	return view{template: "cluster-node", title: p.Sentence, section: "cluster", data: p}, nil
 }
 
+// loadCharts draws a node's messages, processor use and memory over the last day. It needs at least
+// two samples.
 func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
 	if len(day) < 2 {
 		return nil
 	}
 	draw := func(name string, value func(backend.NodeLoad) float64) loadChart {
-		points, most := make([]chart.Point, len(day)), 0.0
+		points, highest := make([]chart.Point, len(day)), 0.0
 		for i, load := range day {
-			points[i], most = chart.Point{At: load.Time, Value: value(load)}, max(most, value(load))
+			points[i], highest = chart.Point{At: load.Time, Value: value(load)}, max(highest, value(load))
 		}
-		w := chart.Window{From: day[0].Time, To: day[len(day)-1].Time, Scale: chart.ScaleOf([]chart.Point{{High: max(most, 2)}})}
-		ch := loadChart{Name: name, Line: w.Line(chart.Lines(points)), Caption: fmt.Sprintf("At most %.0f since %s.", most, c.At(w.From))}
+		w := chart.Window{From: day[0].Time, To: day[len(day)-1].Time, Scale: chart.ScaleOf([]chart.Point{{High: max(highest, 2)}})}
+		ch := loadChart{Name: name, Line: w.Line(chart.Lines(points)), Caption: fmt.Sprintf("At most %.0f since %s.", highest, c.At(w.From))}
 		for i, label := range w.Scale.Labels() {
 			ch.Y = append(ch.Y, strconv.FormatFloat(label, 'f', -1, 64))
 			ch.X = append(ch.X, c.TimeOfDay(w.From.Add(w.To.Sub(w.From)/2*time.Duration(i))))
@@ -101,8 +104,8 @@ func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
 	}
 }
 
-// askAboutNode makes the page that confirms `dormouse members VERB`.
-func askAboutNode(verb string, question func(c *clusterState, name string) confirmation) func(*visit) (view, error) {
+// confirmNodeAction returns the function that shows the confirmation for `dormouse members VERB`.
+func confirmNodeAction(verb string, question func(c *clusterState, name string) confirmation) func(*visit) (view, error) {
 	return func(v *visit) (view, error) {
 		c, n, err := v.clusterNode()
 		if err != nil {
@@ -110,15 +113,15 @@ func askAboutNode(verb string, question func(c *clusterState, name string) confi
 		}
 		q, capital := question(c, n.Name), strings.ToUpper(verb[:1])+verb[1:]
 		q.Question, q.Button = capital+" node "+n.Name+"?", capital+" the node"
-		q.Back, q.Command = named{"Node " + n.Name, nodeAddress(n.Name)}, "dormouse members "+verb+" "+shellWord(n.Name)
-		return v.confirm(access.PlatformAdmin, "cluster", q)
+		q.Back, q.Command = pageLink{"Node " + n.Name, nodeAddress(n.Name)}, "dormouse members "+verb+" "+shellWord(n.Name)
+		return v.confirmationView(access.PlatformAdmin, "cluster", q)
 	}
 }
 
 func drainQuestion(c *clusterState, name string) confirmation {
 	heirs, _ := c.Heirs(name)
 	effect := fmt.Sprintf("It gives its %s to %s. Devices notice nothing, and you can take the drain back.",
-		words.Count(c.copies(name), "shard"), words.Count(int64(len(heirs)), "other node"))
+		words.Count(c.countCopies(name), "shard"), words.Count(int64(len(heirs)), "other node"))
 	if len(heirs) < 3 {
 		effect += " Fewer than three nodes hold data then: the next failure stops the service."
 	}
@@ -127,7 +130,7 @@ func drainQuestion(c *clusterState, name string) confirmation {
 
 func stopQuestion(c *clusterState, name string) confirmation {
 	effect := "It holds no shard."
-	if n := c.copies(name); n > 0 {
+	if n := c.countCopies(name); n > 0 {
 		effect = "It is not drained: the others take over, and " + words.Count(n, "shard") + " will lack a copy until it is back."
 	}
 	effect += " Devices and browsers that know only its address lose the service." +
@@ -140,7 +143,7 @@ func stopQuestion(c *clusterState, name string) confirmation {
 
 func removeQuestion(c *clusterState, name string) confirmation {
 	q := confirmation{Effect: "The node can never come back with its data directory. This cannot be undone."}
-	if n := c.copies(name); n > 0 && c.Runs(name) {
+	if n := c.countCopies(name); n > 0 && c.Runs(name) {
 		q.Against = "The node runs and holds data. Drain it first."
 	} else if q.Against = c.AgainstRemove(name); n > 0 {
 		q.Effect = "The other nodes take its place in " + words.Count(n, "shard") + ". " + q.Effect
@@ -153,32 +156,33 @@ func drainNode(v *visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if against := c.AgainstDrain(n.Name); against != "" { // it may have changed since the question
-		return "", &fault{Status: http.StatusConflict, Message: against}
+	if against := c.AgainstDrain(n.Name); against != "" { // the cluster may have changed since the confirmation page
+		return "", &pageError{Status: http.StatusConflict, Message: against}
 	}
-	return nodeAddress(n.Name), v.ask(http.MethodPost, nodePath(v, "/drain"), nil, nil)
+	return nodeAddress(n.Name), v.do(http.MethodPost, nodePath(v, "/drain"), nil, nil)
 }
 
-func keepNode(v *visit) (string, error) {
-	return "", v.ask(http.MethodDelete, nodePath(v, "/drain"), nil, nil)
+func cancelDrain(v *visit) (string, error) {
+	return "", v.do(http.MethodDelete, nodePath(v, "/drain"), nil, nil)
 }
 
 func removeNode(v *visit) (string, error) {
-	return Root + "cluster", v.ask(http.MethodPost, nodePath(v, "/remove"), nil, nil)
+	return Root + "cluster", v.do(http.MethodPost, nodePath(v, "/remove"), nil, nil)
 }
 
-// stopNode does not redirect where this very node stops: nobody might answer any more.
+// stopNode stops a node. If that is this node, it does not redirect, because nothing might answer
+// the next request.
 func stopNode(v *visit) (string, error) {
-	err := v.ask(http.MethodPost, nodePath(v, "/stop"), nil, nil)
+	err := v.do(http.MethodPost, nodePath(v, "/stop"), nil, nil)
 	if err == nil && v.PathValue("node") == v.site.Node {
-		err = errStay
+		err = errShowFormAgain
 	}
 	return nodeAddress(v.PathValue("node")), err
 }
 
 func showStop(v *visit) (view, error) {
-	if v.Method == http.MethodPost && v.fault == nil {
+	if v.Method == http.MethodPost && v.formError == nil {
 		return view{template: "node-stops", title: "This node stops", section: "cluster"}, nil
 	}
-	return askAboutNode("stop", stopQuestion)(v)
+	return confirmNodeAction("stop", stopQuestion)(v)
 }

@@ -11,28 +11,29 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// clusterState is what the API says of the cluster. Its methods put that into words.
+// clusterState holds the nodes and shards of the cluster as the API reports them. Its methods
+// describe them for pages.
 type clusterState struct {
 	backend.Layout
-	statuses map[string]backend.NodeStatus // by name
+	statuses map[string]backend.NodeStatus // by node name
 }
 
-// readNodes reads all but the shards.
+// readNodes reads the nodes and their status, but not the shards.
 func (c *clusterState) readNodes(v *visit) error {
 	if err := v.get("/cluster/nodes", nil, &c.Layout); err != nil {
 		return err
 	}
-	var told struct{ Nodes []backend.NodeStatus }
-	err := v.get("/cluster/status", nil, &told)
+	var answer struct{ Nodes []backend.NodeStatus }
+	err := v.get("/cluster/status", nil, &answer)
 	c.statuses = map[string]backend.NodeStatus{}
-	for _, s := range told.Nodes {
+	for _, s := range answer.Nodes {
 		c.statuses[s.Name] = s
 	}
 	return err
 }
 
 func (v *visit) clusterState() (*clusterState, error) {
-	v.pause(2 * time.Second) // nodes take their figures no more often
+	v.setRefreshPause(2 * time.Second) // nodes sample their figures no more often than this
 	c := &clusterState{}
 	if err := c.readNodes(v); err != nil {
 		return nil, err
@@ -40,7 +41,7 @@ func (v *visit) clusterState() (*clusterState, error) {
 	return c, v.get("/cluster/shards", nil, &c.Layout)
 }
 
-// dataShards leaves out the system group, which every node has.
+// dataShards returns all shards except the system group, which every node holds.
 func (c *clusterState) dataShards() []backend.ShardGroup { return c.Shards[min(1, len(c.Shards)):] }
 
 func (c *clusterState) countShards(is func(*backend.ShardGroup) bool) (n int64) {
@@ -52,12 +53,12 @@ func (c *clusterState) countShards(is func(*backend.ShardGroup) bool) (n int64) 
 	return n
 }
 
-// copies counts the shards of which a node has a copy now.
-func (c *clusterState) copies(name string) int64 {
+// countCopies returns the number of shards that a node holds now.
+func (c *clusterState) countCopies(name string) int64 {
 	return c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Holders(), name) })
 }
 
-// changes are those that the node saw which has run longest.
+// changes returns the changes of the cluster as recorded by the node that has run longest.
 func (c *clusterState) changes() []backend.Note {
 	var oldest backend.NodeStatus
 	for _, s := range c.statuses {
@@ -68,9 +69,9 @@ func (c *clusterState) changes() []backend.Note {
 	return oldest.Changes
 }
 
-// stateOf is how a node stands; Means is a sentence where there is more to say.
-func (c *clusterState) stateOf(n *backend.Node) state {
-	status, copies := c.statuses[n.Name], c.copies(n.Name)
+// nodeState returns the state to show for a node. The first condition that applies decides.
+func (c *clusterState) nodeState(n *backend.Node) state {
+	status, copies := c.statuses[n.Name], c.countCopies(n.Name)
 	switch {
 	case n.State == "foreign":
 		return state{"s-failed", "bad", "No member", n.Finding.Error()}
@@ -109,24 +110,24 @@ func (c *clusterState) stateOf(n *backend.Node) state {
 	return state{"s-done", "ok", "Well", ""}
 }
 
-// brief is the cluster in one line, for the overview.
-func (c *clusterState) brief() string {
+// summary describes the cluster in one line, for the overview.
+func (c *clusterState) summary() string {
 	well, messages := 0, 0.0
 	for i, n := range c.Nodes {
-		if c.stateOf(&c.Nodes[i]).Kind == "ok" {
+		if c.nodeState(&c.Nodes[i]).Kind == "ok" {
 			well++
 		}
 		messages += c.statuses[n.Name].Load.Messages
 	}
 	nodes := fmt.Sprintf("%d of %d nodes %s well. ", well, len(c.Nodes), oneOrMany(int64(well), "is", "are"))
 	if len(c.Nodes) == 1 {
-		nodes = "One node, and it is " + strings.ToLower(c.stateOf(&c.Nodes[0]).Word) + ". "
+		nodes = "One node, and it is " + strings.ToLower(c.nodeState(&c.Nodes[0]).Word) + ". "
 	}
 	return nodes + words.Count(int64(math.Round(messages)), "message") + " a second."
 }
 
-// sentence answers whether everything is served.
-func (c *clusterState) sentence() string {
+// headline says whether all shards are served.
+func (c *clusterState) headline() string {
 	all := int64(len(c.dataShards()))
 	unserved, lacking := all-c.countShards(c.Served), c.countShards(c.LacksCopy)
 	switch {
@@ -142,7 +143,7 @@ func (c *clusterState) sentence() string {
 	return fmt.Sprintf("All %d shards are served", all)
 }
 
-// advice answers whether a node may be taken away now.
+// advice says whether a node can safely be stopped now.
 func (c *clusterState) advice() string {
 	if len(c.Nodes) == 1 {
 		return "A second and a third would keep the service up when this one fails."
@@ -150,7 +151,7 @@ func (c *clusterState) advice() string {
 	var down, needed []string
 	for _, n := range c.Nodes {
 		switch runs := c.Runs(n.Name); {
-		case !runs && c.copies(n.Name) > 0:
+		case !runs && c.countCopies(n.Name) > 0:
 			down = append(down, n.Name)
 		case runs && c.AgainstStop(n.Name) != "":
 			needed = append(needed, n.Name)
@@ -167,7 +168,7 @@ func (c *clusterState) advice() string {
 	return "Any one node may fail or be taken away now."
 }
 
-// moves are sentences on the shards whose copies are not where they should be.
+// moves returns a sentence for each shard whose copies are not yet on the intended nodes.
 func (c *clusterState) moves() (list []string) {
 	for _, s := range c.dataShards() {
 		leaving := slices.DeleteFunc(s.Holders(), func(name string) bool { return slices.Contains(s.Wanted, name) })

@@ -14,29 +14,29 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/compare"] = page{show: showCompare, acts: map[string]act{
-		"sync": syncChosen, "refresh": refreshCompared, "back": takeBack, "profile": saveAsProfile, "forget": deleteProfile,
+	pages["devices/{id}/compare"] = page{show: showCompare, actions: map[string]formAction{
+		"sync": writeChosenValues, "refresh": refreshComparedValues, "back": cancelOperation, "profile": saveAsProfile, "forget": deleteProfile,
 	}}
 	deviceTabs.add(menuItem{order: 110, name: "Compare", address: "compare", needs: access.DataRead})
 }
 
 // comparePage shows a device beside a reference, or the references to choose from.
 type comparePage struct {
-	Top      *deviceTop
-	With     string // as typed
-	ReadOnly bool   // such values are compared too
+	Top      *deviceHeader
+	With     string // the reference as the user typed it
+	ReadOnly bool   // read-only resources are compared too
 	Table    *compareTable
-	Request  string // that gives the same to scripts
+	Request  string // the API path that returns the same comparison
 
-	Devices  []deviceRow // to choose from
+	Devices  []deviceRow // devices that can be chosen as the reference
 	Profiles []compareProfile
 	Known    string // how many settings a profile of this device would have
-	Name     string // typed for a new profile
-	Taken    bool   // a profile has that name
+	Name     string // the name that the user typed for a new profile
+	Taken    bool   // a profile already has that name
 	Saved    bool
 
-	Reading         []compareRead
-	Once            string // makes two clicks one operation
+	Reading         []pendingRefresh
+	Once            string // a random key, so that a double click creates one operation
 	CanAsk, CanSave bool
 }
 
@@ -45,13 +45,14 @@ type compareProfile struct {
 	Saved                 words.Moment
 }
 
-// compareRead is an operation that reads the values of a device, while it has not ended.
-type compareRead struct {
+// pendingRefresh is an unfinished operation that reads the values of a compared device.
+type pendingRefresh struct {
 	Device string
-	toldOperation
+	operationView
 }
 
-// comparison asks the API to compare the device of the page with a reference.
+// comparison asks the API to compare the page's device with a reference. It also returns the path
+// of that request, for the page to show.
 func (v *visit) comparison(with string) (result compare.Result, request string, err error) {
 	q := url.Values{"with": {with}}
 	if v.URL.Query().Has("all") {
@@ -62,67 +63,72 @@ func (v *visit) comparison(with string) (result compare.Result, request string, 
 	return result, request, err
 }
 
+// showCompare compares the device with the reference in the parameter "with". If that names none,
+// it lists references to choose from.
 func showCompare(v *visit) (view, error) {
-	top, err := deviceHead(v, v.PathValue("id"), "compare")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "compare")
 	if err != nil {
 		return view{}, err
 	}
-	asked := v.URL.Query()
+	params := v.URL.Query()
 	p := &comparePage{
-		Top: top, With: strings.TrimSpace(asked.Get("with")), ReadOnly: asked.Has("all"), Saved: asked.Has("saved"),
-		Name: v.PostFormValue("name"), Taken: v.fault != nil && v.fault.Status == http.StatusConflict,
+		Top: top, With: strings.TrimSpace(params.Get("with")), ReadOnly: params.Has("all"), Saved: params.Has("saved"),
+		Name: v.PostFormValue("name"), Taken: v.formError != nil && v.formError.Status == http.StatusConflict,
 		Once: rand.Text(), CanAsk: v.can(access.OperationCreate), CanSave: v.can(access.InventoryWrite),
 	}
 	if p.With != "" {
 		err = p.compare(v)
 	}
-	if p.With == "" || missing(err) { // what names no reference is searched for
-		err = p.offer(v)
+	if p.With == "" || isNotFound(err) { // if the text names no reference, search for it
+		err = p.listReferences(v)
 	}
 	return view{template: "compare", title: "Compare, " + top.Device.Name, section: "devices", data: p}, err
 }
 
+// compare fills in the table that compares the device with the chosen reference.
 func (p *comparePage) compare(v *visit) error {
 	result, request, err := v.comparison(p.With)
 	if err != nil {
 		return err
 	}
-	recent, err := p.operations(v, p.Top.Device.ID, p.Top.Device.Name, result.Refresh)
+	recent, err := p.readOperations(v, p.Top.Device.ID, p.Top.Device.Name, result.Refresh)
 	if err == nil && result.With.Device != "" {
-		_, err = p.operations(v, result.With.Device, result.With.Name, result.With.Refresh)
+		_, err = p.readOperations(v, result.With.Device, result.With.Name, result.With.Refresh)
 	}
-	p.Request, p.Table = request, compareTableOf(v, &result, recent)
-	p.Table.Goes = goesOut(p.Top.Stands.Rhythm, p.Top.next, v.clock)
+	p.Request, p.Table = request, newCompareTable(v, &result, recent)
+	p.Table.SendTime = describeSendTime(p.Top.Status.Rhythm, p.Top.next, v.clock)
 	return err
 }
 
-// operations reads the newest operations of a device, and notes a refresh that is under way.
-func (p *comparePage) operations(v *visit, device, name, refresh string) ([]operation, error) {
+// readOperations reads the newest operations of a device. If one of them is an unfinished refresh,
+// it adds that to p.Reading.
+func (p *comparePage) readOperations(v *visit, device, name, refresh string) ([]operation, error) {
 	if !v.can(access.OperationRead) {
 		return nil, nil
 	}
 	list, err := v.deviceOperations(device, maxCompareRows)
 	for i := range list {
 		if o := &list[i]; !o.Ended() && refresh != "" && o.Command.Text == refresh {
-			p.Reading = append(p.Reading, compareRead{name, tell(o, v.clock)})
+			p.Reading = append(p.Reading, pendingRefresh{name, newOperationView(o, v.clock)})
 			break
 		}
 	}
 	return list, err
 }
 
-// offer lists the profiles and some devices, as far as they fit what was typed.
-func (p *comparePage) offer(v *visit) error {
+// listReferences lists the profiles and the first devices that match the user's search, as
+// references to choose from.
+func (p *comparePage) listReferences(v *visit) error {
 	d := p.Top.Device
 	own, _, err := v.comparison(d.ID)
 	if err != nil {
 		return err
 	}
 	p.Known = words.Count(int64(own.Same), "setting")
-	if _, err := p.operations(v, d.ID, d.Name, own.Refresh); err != nil || partsOf(v.Request) != nil {
-		return err // the lists are not live
+	if _, err := p.readOperations(v, d.ID, d.Name, own.Refresh); err != nil || streamOf(v.Request) != nil {
+		return err // a stream does not refresh the lists
 	}
-	profiles, _, err := listed[compare.Profile](v, backend.ProfilesPath, "profiles", url.Values{"pageSize": {"100"}})
+	profiles, _, err := getListPage[compare.Profile](v, backend.ProfilesPath, "profiles", url.Values{"pageSize": {"100"}})
 	if err != nil {
 		return err
 	}
@@ -132,9 +138,9 @@ func (p *comparePage) offer(v *visit) error {
 			p.Profiles = append(p.Profiles, compareProfile{f.Name, f.Source, "?with=" + url.QueryEscape(compare.ProfilePrefix+f.Name), v.clock.Moment(f.Time)})
 		}
 	}
-	found, err := v.find(typed, "", mostHits+1)
+	found, err := v.findDevices(typed, "", maxSearchHits+1)
 	for i := range found.Devices {
-		if row := rowOf(&found.Devices[i], v.clock); row.ID != d.ID {
+		if row := newDeviceRow(&found.Devices[i], v.clock); row.ID != d.ID {
 			p.Devices = append(p.Devices, row)
 		}
 	}

@@ -14,31 +14,33 @@ import (
 )
 
 const (
-	// maxCompareRows bounds the rows of a comparison. Each instance has a page of its own.
+	// maxCompareRows limits the rows of a comparison. The page of each object instance shows the
+	// rest.
 	maxCompareRows = 100
-	// syncShownFor is how long a value that was written keeps its row, though it is equal now.
+	// syncShownFor is how long a written value keeps its row after it has become equal.
 	syncShownFor = time.Hour
 )
 
-// compareTable is a comparison in words: what differs first, equal values folded.
+// compareTable is a comparison as the page shows it. Differences come first, and equal values are
+// folded away.
 type compareTable struct {
-	Reference named // without an address for a profile
+	Reference pageLink // has no address if the reference is a profile
 	Sentence  string
 	Parts     []comparePart
-	Hidden    int // rows beyond maxCompareRows
+	Hidden    int // number of rows beyond maxCompareRows
 	Writable  bool
-	Goes      phrase
+	SendTime  phrase
 
-	Changed   bool // it has other rows than the page in the browser
-	WasEmpty  bool // which has none, so that a reload loses no choice
+	Changed   bool // the rows differ from those in the browser
+	WasEmpty  bool // the browser shows no rows, so a reload loses no selection
 	Address   string
 	ChooseAll string
 }
 
-// comparePart is an object instance.
+// comparePart is the part of the table for one object instance.
 type comparePart struct {
 	ID, Name, Path, Counts string
-	Toggle                 named // unfolds it, or folds it again
+	Toggle                 pageLink // link that unfolds or folds this instance
 	Rows                   []compareRow
 }
 
@@ -46,44 +48,46 @@ type compareRow struct {
 	ID, Name, Path string
 	Own, Wanted    compareValue
 	Differs        bool
-	Command        string // "" where it cannot be chosen
+	Command        string // the command that writes the reference's value, or "" if the row cannot be selected
 	Chosen         bool
-	Fate           *shownFate
-	Waiting        string // the operation that writes it, while that can be taken back
-	Says           string // where there is no fate
+	Outcome        *rowStatus
+	Waiting        string // ID of the unfinished operation that writes the value
+	Says           string // shown if Outcome is nil
 
 	folded bool
 }
 
 type compareValue struct {
-	Text string // "" where it is not known
+	Text string // "" if the value is unknown
 	At   words.Moment
 }
 
-func compareTableOf(v *visit, r *compare.Result, recent []operation) *compareTable {
+// newCompareTable builds the table from the API's result and the device's recent operations. A
+// checksum of the shown paths tells whether the rows differ from those in the browser.
+func newCompareTable(v *visit, r *compare.Result, recent []operation) *compareTable {
 	t := &compareTable{
-		Reference: named{Name: r.With.Name}, Sentence: compareSentence(r.Counts),
+		Reference: pageLink{Name: r.With.Name}, Sentence: compareSentence(r.Counts),
 		Address: v.addressWith("rows", ""), ChooseAll: v.addressWith("choose", "all"),
 	}
 	if r.With.Device != "" {
 		t.Reference.Address = deviceAddress(r.With.Device, "")
 	}
-	asked, writes := v.URL.Query(), lastWrites(recent)
-	only, rows, shape := asked.Get("path"), 0, crc32.NewIEEE()
+	params, writes := v.URL.Query(), lastWrites(recent)
+	only, rows, shape := params.Get("path"), 0, crc32.NewIEEE()
 	for _, instance := range r.Instances {
 		part := comparePart{
 			ID: strings.ReplaceAll(instance.Path, "/", "-"), Name: cmp.Or(instance.Name, "Object"), Path: instance.Path,
-			Counts: compareCounts(instance.Counts), Toggle: named{"Show all", v.addressWith("path", instance.Path)},
+			Counts: compareCounts(instance.Counts), Toggle: pageLink{"Show all", v.addressWith("path", instance.Path)},
 		}
 		if only == instance.Path {
-			part.Toggle = named{"Back to all objects", v.addressWith("path", "")}
+			part.Toggle = pageLink{"Back to all objects", v.addressWith("path", "")}
 		} else if only != "" {
 			continue
 		}
 		for _, p := range instance.Properties {
-			switch row := compareRowOf(&p, writes[p.Path], v.clock); {
+			switch row := newCompareRow(&p, writes[p.Path], v.clock); {
 			case row.folded && only == "":
-				if partsOf(v.Request) != nil { // the browser may still show it
+				if streamOf(v.Request) != nil { // the browser may still show this row
 					part.Rows = append(part.Rows, row)
 				}
 			case rows >= maxCompareRows && only == "":
@@ -91,19 +95,19 @@ func compareTableOf(v *visit, r *compare.Result, recent []operation) *compareTab
 			default:
 				rows++
 				shape.Write([]byte(p.Path))
-				row.Chosen, t.Writable = asked.Has("choose"), t.Writable || p.Command != ""
+				row.Chosen, t.Writable = params.Has("choose"), t.Writable || p.Command != ""
 				part.Rows = append(part.Rows, row)
 			}
 		}
 		t.Parts = append(t.Parts, part)
 	}
 	slices.SortStableFunc(t.Parts, func(a, b comparePart) int { return min(len(b.Rows), 1) - min(len(a.Rows), 1) })
-	then := v.began("rows", int64(shape.Sum32()))
+	then := v.valueAtLoad("rows", int64(shape.Sum32()))
 	t.Changed, t.WasEmpty = then != int64(shape.Sum32()), then == 0
 	return t
 }
 
-// lastWrites are the newest operations that begin with a write, by its path.
+// lastWrites returns, for each path, the newest operation whose first line writes it.
 func lastWrites(newestFirst []operation) map[string]*operation {
 	writes := map[string]*operation{}
 	for _, o := range slices.Backward(newestFirst) {
@@ -114,7 +118,9 @@ func lastWrites(newestFirst []operation) map[string]*operation {
 	return writes
 }
 
-func compareRowOf(p *compare.Property, write *operation, c words.Clock) compareRow {
+// newCompareRow builds the row of one value. The last operation that wrote it is write, which may
+// be nil.
+func newCompareRow(p *compare.Property, write *operation, c words.Clock) compareRow {
 	row := compareRow{
 		ID: strings.ReplaceAll(p.Path, "/", "-"), Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Command: p.Command,
 		Own:     compareValue{compareText(p.Value, p.Unit), c.Moment(p.Time)},
@@ -134,44 +140,44 @@ func compareRowOf(p *compare.Property, write *operation, c words.Clock) compareR
 	switch {
 	case write == nil:
 	case !write.Ended():
-		row.Fate, row.Waiting, row.Command = fateOf(write, 0, c), write.ID, ""
+		row.Outcome, row.Waiting, row.Command = newRowStatus(write, 0, c), write.ID, ""
 	case write.Command.Text == p.Command, p.State == compare.Same && c.Now.Sub(write.Updated) < syncShownFor:
-		if row.Fate = fateOf(write, 0, c); row.Fate != nil && row.Differs && write.Status == "SUCCESSFUL" {
-			row.Fate.Icon, row.Fate.Kind, row.Fate.Says.After = "s-late", "late", ", but it reports another value"
+		if row.Outcome = newRowStatus(write, 0, c); row.Outcome != nil && row.Differs && write.Status == "SUCCESSFUL" {
+			row.Outcome.Icon, row.Outcome.Kind, row.Outcome.Says.After = "s-late", "late", ", but it reports another value"
 		}
 	}
-	row.folded = !row.Differs && row.Fate == nil
+	row.folded = !row.Differs && row.Outcome == nil
 	return row
 }
 
-// compareText is a value with its unit, "" for none.
+// compareText formats a value with its unit. It returns "" if the value is unknown.
 func compareText(raw json.RawMessage, unit string) string {
 	if raw == nil {
 		return ""
 	}
-	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)], plain(raw))
-	if text != strings.TrimSpace(text) { // else two values that differ would look alike
+	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)], valueText(raw))
+	if text != strings.TrimSpace(text) { // without quotes, values that differ only in spaces would look alike
 		text = "“" + text + "”"
 	}
-	return strings.TrimSpace(clipText(text, longest) + " " + unitInWords(unit))
+	return strings.TrimSpace(clipText(text, maxTextLength) + " " + formatUnit(unit))
 }
 
-// differ is the verb for so many values.
-func differ(n int) string {
+// differVerb returns "differs" or "differ" to agree with n.
+func differVerb(n int) string {
 	if n == 1 {
 		return "differs"
 	}
 	return "differ"
 }
 
-// compareCounts is "1 differs, 6 equal".
+// compareCounts formats counts as in "1 differs, 6 equal".
 func compareCounts(c compare.Counts) string {
 	var parts []string
 	for _, count := range []struct {
 		n    int
 		word string
 	}{
-		{c.Different, differ(c.Different)}, {c.Same, "equal"}, {c.Unknown, "not known here"},
+		{c.Different, differVerb(c.Different)}, {c.Same, "equal"}, {c.Unknown, "not known here"},
 		{c.Missing, "missing here"}, {c.NoReference, "not known of the reference"},
 	} {
 		if count.n > 0 {
@@ -183,7 +189,7 @@ func compareCounts(c compare.Counts) string {
 
 func compareSentence(c compare.Counts) string {
 	compared := words.Count(int64(c.Same+c.Different), "value")
-	text := words.Number(int64(c.Different)) + " of " + compared + " " + differ(c.Different)
+	text := words.Number(int64(c.Different)) + " of " + compared + " " + differVerb(c.Different)
 	switch {
 	case c.Same+c.Different == 0:
 		text = "No value is known of both"

@@ -5,12 +5,13 @@ import (
 	"strings"
 )
 
-// compositeForm reads or observes the ticked resources of an instance in one request.
-func compositeForm(o *shownObject) *objectForm {
+// compositeForm builds the form that reads or observes several resources of an instance in one
+// request.
+func compositeForm(o *instanceView) *objectForm {
 	f := &objectForm{
 		Do: "composite", Title: "Read or observe several resources in one request", Path: o.Path, Button: "Send",
 		Hint:   "The device must support the composite operations of LwM2M 1.1.",
-		Fields: []formInput{{Name: "verb", Label: "What to do", Options: []named{{"cread", "Read"}, {"cobserve", "Observe"}}}},
+		Fields: []formInput{{Name: "verb", Label: "What to do", Options: []pageLink{{"cread", "Read"}, {"cobserve", "Observe"}}}},
 	}
 	for _, row := range slices.Concat(o.Rows, o.More) {
 		if row.Read {
@@ -22,14 +23,14 @@ func compositeForm(o *shownObject) *objectForm {
 
 func sendComposite(v *visit) (string, error) {
 	if len(v.PostForm["paths"]) == 0 {
-		return "", unfit("Tick at least one resource.")
+		return "", invalidInput("Tick at least one resource.")
 	}
-	return submit(v, v.PostFormValue("verb")+" "+strings.Join(v.PostForm["paths"], " "))
+	return submitCommand(v, v.PostFormValue("verb")+" "+strings.Join(v.PostForm["paths"], " "))
 }
 
-// composites are the composite observations that include a part of the instance, each as its
-// paths.
-func (f *shownFrom) composites() (list []string) {
+// compositeObservations returns the paths of each composite observation that covers a part of the
+// instance.
+func (f *instanceData) compositeObservations() (list []string) {
 	inside := func(path string) bool { return strings.HasPrefix(path+"/", f.at.String()+"/") }
 	for _, o := range f.device.Registration.Observations {
 		if o.Composite && slices.ContainsFunc(o.Paths, inside) {

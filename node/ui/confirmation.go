@@ -9,34 +9,37 @@ import (
 	"dormouse/actors/access"
 )
 
-// confirmation is a page that asks before something is done that cannot simply be undone.
-// Its form posts do=confirm, and the time at which it was written as "before".
+// confirmation is a page that asks before an action that is hard to undo. Its form posts
+// do=confirm, and as "before" the time at which the page was rendered.
 type confirmation struct {
 	Question, Effect string
-	Against          string // why it cannot be done now; there is no button then
+	Against          string // why the action is not possible now; if set, the page has no button
 	Button, Command  string
-	Back             named
-	Count            int64 // of the things that it concerns
+	Back             pageLink
+	Count            int64 // number of affected items
 
-	Typed  bool // the count must be
+	Typed  bool // the user must type Count to confirm
 	Before string
 }
 
-func (v *visit) confirm(needs access.Permissions, section string, c confirmation) (view, error) {
+// confirmationView returns the confirmation page, or a status 403 error if the user lacks the
+// permissions.
+func (v *visit) confirmationView(needs access.Permissions, section string, c confirmation) (view, error) {
 	if !v.can(needs) {
-		return view{}, &fault{Status: http.StatusForbidden, Message: "You may look, not change this. It needs the permission " + needs.String() + "."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look, not change this. It needs the permission " + needs.String() + "."}
 	}
-	c.Typed, c.Before = c.Count >= confirmFrom, v.clock.Now.UTC().Format(time.RFC3339Nano)
+	c.Typed, c.Before = c.Count >= minCountToConfirm, v.clock.Now.UTC().Format(time.RFC3339Nano)
 	return view{template: "confirmation", title: c.Question, section: section, data: c}, nil
 }
 
-// afterTypedCount runs an act once the person has typed the count that the page showed.
-func afterTypedCount(do act) act {
+// requireTypedCount wraps an action. If it affects many items, it runs only when the user has typed
+// their number.
+func requireTypedCount(do formAction) formAction {
 	return func(v *visit) (string, error) {
 		shown := v.PostFormValue("count")
 		typed := strings.Join(strings.Fields(v.PostFormValue("typed")), "")
-		if n, err := strconv.ParseInt(shown, 10, 64); err != nil || n >= confirmFrom && typed != shown {
-			return "", &fault{Status: http.StatusUnprocessableEntity, Message: "Nothing was changed: the number that you typed is not " + shown + "."}
+		if n, err := strconv.ParseInt(shown, 10, 64); err != nil || n >= minCountToConfirm && typed != shown {
+			return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "Nothing was changed: the number that you typed is not " + shown + "."}
 		}
 		return do(v)
 	}

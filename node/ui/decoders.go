@@ -14,14 +14,14 @@ import (
 )
 
 func init() {
-	pages["types/decoders"] = page{show: showDecoders, acts: map[string]act{"add": addDecoder}}
-	pages["types/decoders/{name}"] = page{show: showDecoder, acts: map[string]act{
-		"change": changeDecoder, "remove": removeDecoder, "again": sendAgain, "try": tryDecoder,
+	pages["types/decoders"] = page{show: showDecoders, actions: map[string]formAction{"add": addDecoder}}
+	pages["types/decoders/{name}"] = page{show: showDecoder, actions: map[string]formAction{
+		"change": changeDecoder, "remove": removeDecoder, "again": retryDeadValues, "try": tryDecoder,
 	}}
 	searchItems.add(menuItem{order: 80, name: "Decoders", address: "types/decoders", needs: access.ProtocolRead})
 }
 
-// decodersPage is the services that decode values.
+// decodersPage lists the services that decode values.
 type decodersPage struct {
 	Sentence string
 	CanAdd   bool
@@ -29,12 +29,12 @@ type decodersPage struct {
 	Typed    url.Values
 }
 
-// decoders are all, of which the list is short.
+// decoders reads all decoders of the tenant. They fit in one page of the API.
 func (v *visit) decoders() ([]backend.Decoder, error) {
 	var list struct{ Decoders []backend.Decoder }
 	err := v.get(backend.DecodersPath, url.Values{"pageSize": {"2000"}}, &list)
-	if missing(err) {
-		return nil, nil // this node has none
+	if isNotFound(err) {
+		return nil, nil // this node does not run decoders
 	}
 	return list.Decoders, err
 }
@@ -55,72 +55,75 @@ func decoderAddress(name string) string { return Root + "types/decoders/" + url.
 
 func decoderPath(name string) string { return backend.DecodersPath + "/" + url.PathEscape(name) }
 
-// decoderChange is what a form says of a decoder: an empty secret stays as it was.
+// decoderChange builds the body that creates or changes a decoder from a form. An empty secret
+// keeps the stored one, unless the user ticked to remove it.
 func decoderChange(f url.Values) map[string]any {
-	said := map[string]any{"url": strings.TrimSpace(f.Get("url"))}
+	body := map[string]any{"url": strings.TrimSpace(f.Get("url"))}
 	if name := strings.TrimSpace(f.Get("name")); name != "" {
-		said["name"] = name
+		body["name"] = name
 	}
 	if secret := f.Get("secret"); secret != "" {
-		said["secret"] = secret
+		body["secret"] = secret
 	} else if f.Has("unsigned") {
-		said["secret"] = ""
+		body["secret"] = ""
 	}
 	if header := f.Get("authorization"); header != "" || f.Has("anonymous") {
-		said["authorization"] = header
+		body["authorization"] = header
 	}
 	if timeout := strings.TrimSpace(f.Get("timeout")); timeout != "" {
 		if seconds, err := strconv.ParseFloat(timeout, 64); err == nil {
-			said["timeout"] = seconds
+			body["timeout"] = seconds
 		} else {
-			said["timeout"] = timeout
+			body["timeout"] = timeout
 		}
 	}
-	return said
+	return body
 }
 
 func addDecoder(v *visit) (string, error) {
 	var made backend.Decoder
-	if err := v.ask(http.MethodPost, backend.DecodersPath, decoderChange(v.PostForm), &made); err != nil {
+	if err := v.do(http.MethodPost, backend.DecodersPath, decoderChange(v.PostForm), &made); err != nil {
 		return "", err
 	}
 	return decoderAddress(made.Name), nil
 }
 
 func changeDecoder(v *visit) (string, error) {
-	return "", v.ask(http.MethodPut, decoderPath(v.PathValue("name")), decoderChange(v.PostForm), nil)
+	return "", v.do(http.MethodPut, decoderPath(v.PathValue("name")), decoderChange(v.PostForm), nil)
 }
 
 func removeDecoder(v *visit) (string, error) {
-	return Root + "types/decoders", v.ask(http.MethodDelete, decoderPath(v.PathValue("name")), nil, nil)
+	return Root + "types/decoders", v.do(http.MethodDelete, decoderPath(v.PathValue("name")), nil, nil)
 }
 
-// sendAgain sends the values again that were not decoded, or the one that is named.
-func sendAgain(v *visit) (string, error) {
+// retryDeadValues sends values that could not be decoded to the decoder again: the one that the
+// form names, or else all.
+func retryDeadValues(v *visit) (string, error) {
 	which := map[string]string{}
 	if id := v.PostFormValue("id"); id != "" {
 		which["id"] = id
 	}
-	return "", v.ask(http.MethodPost, decoderPath(v.PathValue("name"))+"/dead", which, nil)
+	return "", v.do(http.MethodPost, decoderPath(v.PathValue("name"))+"/dead", which, nil)
 }
 
-// tryDecoder only has something to show.
+// tryDecoder sends a test value to the decoder, and puts the answer into the form for the page to
+// show.
 func tryDecoder(v *visit) (string, error) {
-	said := backend.TryValue{Value: strings.Join(strings.Fields(v.PostFormValue("value")), ""), Path: strings.TrimSpace(v.PostFormValue("path"))}
+	body := backend.TryValue{Value: strings.Join(strings.Fields(v.PostFormValue("value")), ""), Path: strings.TrimSpace(v.PostFormValue("path"))}
 	var tried backend.Tried
-	if err := v.ask(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", said, &tried); err != nil {
+	if err := v.do(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", body, &tried); err != nil {
 		return "", err
 	}
-	answer := indented(tried.Answer)
-	v.PostForm.Set("answered", answeredInWords(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
+	answer := indentJSON(tried.Answer)
+	v.PostForm.Set("answered", describeDecoderCall(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
 	v.PostForm.Set("answer", answer)
 	if tried.Failure != "" {
 		v.PostForm.Set("failed", "yes")
 	}
-	return "", errStay
+	return "", errShowFormAgain
 }
 
-func indented(raw json.RawMessage) string {
+func indentJSON(raw json.RawMessage) string {
 	var any any
 	if len(raw) == 0 || json.Unmarshal(raw, &any) != nil {
 		return string(raw)
@@ -132,8 +135,9 @@ func indented(raw json.RawMessage) string {
 	return string(b)
 }
 
-// answeredInWords is how a call went: "200 after 12 ms", or why it failed.
-func answeredInWords(status int, took time.Duration, failure string) string {
+// describeDecoderCall returns the outcome of a call, such as "200 after 12 ms", with the reason if
+// it failed.
+func describeDecoderCall(status int, took time.Duration, failure string) string {
 	after := " after " + words.Duration(took)
 	switch {
 	case failure != "" && status != 0:
@@ -144,16 +148,16 @@ func answeredInWords(status int, took time.Duration, failure string) string {
 	return strconv.Itoa(status) + after
 }
 
-// decoderPage is one decoder with what it did lately.
+// decoderPage shows one decoder with its recent calls and the values that it could not decode.
 type decoderPage struct {
 	backend.Decoder
 	Sentence  string
 	Seconds   string
-	Seen      bool // calls and values may be shown
+	Seen      bool // the user may see calls and values
 	CanChange bool
 	Calls     []callRow
 	Dead      []deadRow
-	More      bool // further dead letters
+	More      bool // there are more undecoded values than Dead holds
 	Typed     url.Values
 	Command   string
 }
@@ -173,6 +177,8 @@ type deadRow struct {
 	Why                        string
 }
 
+// showDecoder shows a decoder's settings. It adds calls and failed values if the user may read
+// device data.
 func showDecoder(v *visit) (view, error) {
 	name := v.PathValue("name")
 	p := decoderPage{Seen: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: "dormouse decoders try " + name + " 00eb37"}
@@ -180,7 +186,7 @@ func showDecoder(v *visit) (view, error) {
 		return view{}, err
 	}
 	p.CanChange, p.Seconds = v.can(access.ProtocolWrite), strconv.FormatFloat(p.Timeout, 'f', -1, 64)
-	p.Sentence = queueInWords(p.Waiting, p.Decoder.Dead)
+	p.Sentence = describeDecoderQueue(p.Waiting, p.Decoder.Dead)
 	if !p.Seen {
 		return view{template: "decoder", title: name, section: "types", data: p}, nil
 	}
@@ -189,7 +195,7 @@ func showDecoder(v *visit) (view, error) {
 		return view{}, err
 	}
 	for i := range calls.Calls {
-		p.Calls = append(p.Calls, callRowOf(&calls.Calls[i], v.clock))
+		p.Calls = append(p.Calls, newCallRow(&calls.Calls[i], v.clock))
 	}
 	var dead struct {
 		Dead []backend.DeadValue
@@ -205,7 +211,7 @@ func showDecoder(v *visit) (view, error) {
 	return view{template: "decoder", title: name, section: "types", data: p}, nil
 }
 
-func callRowOf(c *backend.DecoderCall, clock words.Clock) callRow {
+func newCallRow(c *backend.DecoderCall, clock words.Clock) callRow {
 	row := callRow{
 		At: clock.Moment(c.Time), Device: c.Device, Path: c.Path, Bytes: words.Bytes(int64(c.Bytes)), Took: words.Duration(time.Duration(c.Duration) * time.Millisecond),
 		Says: c.Answer, Again: c.Attempt > 1, Failed: c.Failure != "",
@@ -219,8 +225,8 @@ func callRowOf(c *backend.DecoderCall, clock words.Clock) callRow {
 	return row
 }
 
-// queueInWords is what stands before a decoder.
-func queueInWords(waiting, dead *int) string {
+// describeDecoderQueue says how many values wait for a decoder, and how many it could not decode.
+func describeDecoderQueue(waiting, dead *int) string {
 	count := func(n *int) int64 {
 		if n == nil {
 			return 0

@@ -17,16 +17,16 @@ import (
 
 func init() {
 	pages["settings"] = page{show: showDefaults}
-	pages["settings/defaults/{setting}"] = page{show: showDefault, acts: map[string]act{"save": changing(saveDefault)}}
+	pages["settings/defaults/{setting}"] = page{show: showDefault, actions: map[string]formAction{"save": changeAction(saveDefault)}}
 	mainMenu.add(menuItem{order: 100, name: "Settings", address: "settings", needs: access.TenantRead, icon: "settings", section: "settings"})
 	settingsTabs.add(menuItem{order: 10, name: "Device defaults", address: "settings", needs: access.TenantRead})
 	searchItems.add(menuItem{order: 140, name: "Device defaults", address: "settings", needs: access.TenantRead})
 }
 
-// fromTenant is the origin of a default that the tenant has set.
+// fromTenant labels a default that the tenant has set.
 const fromTenant = "Tenant default"
 
-// addTenantDefaults puts those of the tenant in place of the others.
+// addTenantDefaults overwrites entries of all with the tenant's own defaults.
 func (v *visit) addTenantDefaults(all map[string]settingDefault) error {
 	var raw json.RawMessage
 	err := v.get(backend.DefaultsPath, nil, &raw)
@@ -36,12 +36,13 @@ func (v *visit) addTenantDefaults(all map[string]settingDefault) error {
 	return err
 }
 
-// defaultRows are the settings that a tenant may set, as a device without its own has them.
+// defaultRows returns a row for each setting that a tenant may give a default, with the default in
+// force.
 func (v *visit) defaultRows() (rows []settingRow, err error) {
 	all, err := v.settingDefaults()
 	for _, f := range provision.Fields() {
 		if slices.Contains(endpoint.Defaultable, f.Name) {
-			row := settingRowOf(&f, nil, all[f.Name])
+			row := newSettingRow(&f, nil, all[f.Name])
 			if row.Own = row.From == fromTenant; row.Own {
 				row.Value = all[f.Name].Value
 			}
@@ -60,7 +61,7 @@ type defaultsPage struct {
 
 func showDefaults(v *visit) (view, error) {
 	rows, err := v.defaultRows()
-	p := defaultsPage{"Devices take the defaults of the server", v.sectionTabs(settingsTabs), rows, v.saved()}
+	p := defaultsPage{"Devices take the defaults of the server", v.sectionTabs(settingsTabs), rows, v.justSaved()}
 	if own := slices.DeleteFunc(slices.Clone(rows), func(r settingRow) bool { return !r.Own }); len(own) > 0 {
 		p.Sentence = "Devices take " + words.Count(int64(len(own)), "default") + " of this tenant"
 	}
@@ -70,12 +71,13 @@ func showDefaults(v *visit) (view, error) {
 type defaultPage struct {
 	settingRow
 	Holds    string
-	Concerns string // how many devices take it; "" while that is not counted
-	Keep     string // how many have their own
-	GaveUp   bool   // the count took too long even when it was asked for
+	Affected string // how many devices take the default, or "" if they were not counted
+	Keep     string // how many devices have their own value
+	GaveUp   bool   // the page was requested for the count, so an empty count means a timeout
 	Form     *changeForm
 }
 
+// showDefault shows the form for one default, and how many devices a change would affect.
 func showDefault(v *visit) (view, error) {
 	rows, err := v.defaultRows()
 	if err != nil {
@@ -83,17 +85,17 @@ func showDefault(v *visit) (view, error) {
 	}
 	at := slices.IndexFunc(rows, func(r settingRow) bool { return r.Name == v.PathValue("setting") })
 	if at < 0 {
-		return nowhere(v)
+		return showNotFound(v)
 	}
 	p := &defaultPage{settingRow: rows[at], Holds: "A change holds within a second or two."}
 	if p.Name == "awakeTimeRegistrationParameter" {
 		p.Holds = "A change holds from a device's next Register at the latest. A device that names a time when it registers keeps that time."
 	}
-	if partsOf(v.Request) == nil {
-		p.count(v)
+	if streamOf(v.Request) == nil {
+		p.countDevices(v)
 	}
 	if v.can(access.TenantAdmin) {
-		p.Form = v.form("save", "Save", "main", p.input())
+		p.Form = v.newChangeForm("save", "Save", "main", p.input())
 	}
 	return view{template: "default", title: p.Label, section: "settings", data: p}, nil
 }
@@ -109,32 +111,32 @@ func (p *defaultPage) input() input {
 	return in
 }
 
-// count finds how many devices take the default. No counter has that, so each device is read.
-// Where that takes long, the page comes without the number and asks for it afterwards.
-func (p *defaultPage) count(v *visit) {
+// countDevices counts the devices that take the default, which requires reading each device. If
+// that takes too long, the page comes without the number and requests it afterwards.
+func (p *defaultPage) countDevices(v *visit) {
 	limit := 200 * time.Millisecond
 	if p.GaveUp = v.URL.Query().Has("count"); p.GaveUp {
-		limit = patience - time.Second
+		limit = pageTimeout - time.Second
 	}
-	v, cancel := within(v, limit)
+	v, cancel := withTimeout(v, limit)
 	defer cancel()
 	var own int64
 	query := "has(lwm2mEndpoint) and has(" + p.Name + ") and not(" + p.Name + " eq '')"
-	all, err := v.find("", "", 1)
+	all, err := v.findDevices("", "", 1)
 	if err == nil {
 		err = v.get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &own)
 	}
-	for err == nil && all.Counting > 0 && v.Context().Err() == nil { // each request waits a moment
-		all, err = v.find("", "", 1)
+	for err == nil && all.Counting > 0 && v.Context().Err() == nil { // this does not spin: the API delays each answer
+		all, err = v.findDevices("", "", 1)
 	}
 	if err == nil && all.Count.Exact {
-		p.Concerns, p.Keep = words.Count(max(all.Count.Total-own, 0), "device"), words.Number(own)
+		p.Affected, p.Keep = words.Count(max(all.Count.Total-own, 0), "device"), words.Number(own)
 	}
 }
 
 func saveDefault(v *visit) (apiChange, error) {
 	var value any
-	if typed := v.typed("value"); typed != "" {
+	if typed := v.formText("value"); typed != "" {
 		value = typed
 	}
 	return apiChange{method: http.MethodPut, path: backend.DefaultsPath, body: map[string]any{v.PathValue("setting"): value}, next: Root + "settings?saved"}, nil

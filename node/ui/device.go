@@ -18,37 +18,37 @@ type device struct {
 	client.Device
 	Position     *position
 	AssetParents struct{ References []groupReference }
-	Availability struct{ LastMessage instant }
+	Availability struct{ LastMessage optionalTime }
 }
 
-// deviceTop is the head of a device and its tabs: what every page of a device begins with.
-// A template writes it by {{template "device-top" ($.With .Top)}}.
-type deviceTop struct {
+// deviceHeader is the heading and the tabs that all pages of a device begin with. A template
+// renders it with {{template "device-top" ($.With .Top)}}.
+type deviceHeader struct {
 	Device  *device
-	Address string // of its first page
-	Groups  []named
+	Address string // URL of the device's first page
+	Groups  []pageLink
 	About   string // type, hardware and firmware
-	Stands  standing
+	Status  deviceStatus
 	Tabs    []deviceTab
 
-	next                          time.Time // check-in, by estimate
+	next                          time.Time // estimated time of the next check-in
 	Suspended                     bool
 	CanName, CanAdmin, CanOperate bool
 }
 
-// named is a link.
-type named struct{ Name, Address string }
+// pageLink is a link with its text.
+type pageLink struct{ Name, Address string }
 
-// deviceTab is one of a device's pages.
+// deviceTab is a link to one of a device's pages.
 type deviceTab struct {
 	Name, Address, Part string
 	Here                bool
-	Count, Means        string // what is new there
+	Count, Means        string // a badge: the number of new items, and its label
 }
 
-// deviceHead reads what stands above the page of a device: tab is the last part of its
-// address, "" for its objects.
-func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
+// loadDeviceHeader reads a device and builds its header. The current tab is named by the last part
+// of its URL, and is "" for the objects.
+func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
 	d, err := v.device(id)
 	if err != nil {
 		return nil, err
@@ -57,29 +57,29 @@ func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
 	if err != nil {
 		return nil, err
 	}
-	top := &deviceTop{
-		Device: d, Address: deviceAddress(d.ID, ""), About: aboutDevice(d), Stands: standingOf(r, v.clock), Suspended: d.Registration.Suspended, next: r.Next,
+	top := &deviceHeader{
+		Device: d, Address: deviceAddress(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.clock), Suspended: d.Registration.Suspended, next: r.Next,
 		CanName: v.can(access.InventoryWrite), CanAdmin: v.can(access.DeviceAdmin), CanOperate: v.can(access.OperationCreate),
 	}
 	if r.State == "neverSeen" {
-		if top.Stands.First, err = v.firstCall(d); err != nil {
+		if top.Status.First, err = v.loadFirstContact(d); err != nil {
 			return nil, err
 		}
 	} else if r.State != "awake" && r.State != "suspended" {
-		top.Stands.Refused = v.refusedSince(d, r.LastContact)
+		top.Status.Refused = v.refusedSince(d, r.LastContact)
 	}
 	for _, p := range d.AssetParents.References {
-		top.Groups = append(top.Groups, named{p.Object.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
+		top.Groups = append(top.Groups, pageLink{p.Object.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
 	}
 	for _, t := range deviceTabs {
-		if !v.can(t.needs) || t.address == "location" && !d.has("6") {
+		if !v.can(t.needs) || t.address == "location" && !d.hasObject("6") {
 			continue
 		}
 		shown := deviceTab{Name: t.name, Part: t.address, Address: deviceAddress(d.ID, t.address), Here: t.address == tab}
 		if t.address == "alarms" {
 			shown.Count, shown.Means = openAlarms(d)
 		}
-		if t.address == "operations" && tab != "operations" && tab != "shell" { // those two show the results
+		if t.address == "operations" && tab != "operations" && tab != "shell" { // those two tabs show the results themselves
 			shown.Count, shown.Means = v.unreadResults(d.ID)
 		}
 		top.Tabs = append(top.Tabs, shown)
@@ -87,17 +87,17 @@ func deviceHead(v *visit, id, tab string) (*deviceTop, error) {
 	return top, nil
 }
 
-// device is one by its ID. What is no device has no such page.
+// device reads a device by its ID. The status is 404 also if the managed object is no LwM2M device.
 func (v *visit) device(id string) (*device, error) {
 	if _, err := ids.ParseObject(id); err != nil {
-		return nil, &fault{Status: 404, Message: "There is no device with the ID " + id + "."}
+		return nil, &pageError{Status: 404, Message: "There is no device with the ID " + id + "."}
 	}
 	d := &device{}
 	if err := v.get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &d.Device); err != nil {
 		return nil, err
 	}
 	if d.Endpoint == "" {
-		return nil, &fault{Status: 404, Message: "“" + d.Name + "” is no device that speaks LwM2M."}
+		return nil, &pageError{Status: 404, Message: "“" + d.Name + "” is no device that speaks LwM2M."}
 	}
 	for name, field := range map[string]any{"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "c8y_Availability": &d.Availability} {
 		_ = json.Unmarshal(d.Members[name], field) // a fragment that is absent or malformed stays empty
@@ -105,13 +105,13 @@ func (v *visit) device(id string) (*device, error) {
 	return d, nil
 }
 
-// deviceAddress is that of a page of a device.
+// deviceAddress returns the URL of a tab of a device. The tab "" is its first page.
 func deviceAddress(id, part string) string {
 	return strings.TrimSuffix(Root+"devices/"+id+"/"+part, "/")
 }
 
-// has says whether the device registered an object.
-func (d *device) has(object string) bool {
+// hasObject reports whether the device has registered the object.
+func (d *device) hasObject(object string) bool {
 	for _, o := range d.Registration.Objects {
 		if o, _, _ = strings.Cut(o, ";"); o == "/"+object || strings.HasPrefix(o, "/"+object+"/") {
 			return true
@@ -120,26 +120,28 @@ func (d *device) has(object string) bool {
 	return false
 }
 
-// aboutDevice is what it is: "Acme Water meter, firmware 4.2.1".
-func aboutDevice(d *device) string {
-	var said []string
+// describeDevice names a device's type, hardware and firmware, as in "Acme Water meter, firmware
+// 4.2.1".
+func describeDevice(d *device) string {
+	var parts []string
 	what := strings.TrimSpace(d.Hardware.Manufacturer + " " + strings.TrimPrefix(d.Hardware.Model, d.Hardware.Manufacturer+" "))
 	if d.Type != "" && d.Type != "c8y_lwm2m" {
-		said = append(said, d.Type)
+		parts = append(parts, d.Type)
 	}
 	if what != "" {
-		said = append(said, what)
+		parts = append(parts, what)
 	}
 	firmware := d.Firmware.Version
 	if firmware == "" {
-		firmware = d.Hardware.Revision // /3/0/3, by the platform's custom
+		firmware = d.Hardware.Revision // the platform stores /3/0/3, the firmware version, there
 	}
 	if firmware != "" {
-		said = append(said, "firmware "+firmware)
+		parts = append(parts, "firmware "+firmware)
 	}
-	return strings.Join(said, ", ")
+	return strings.Join(parts, ", ")
 }
 
+// openAlarms returns the count and the label for the tab Alarms. Both are "" if no alarm is open.
 func openAlarms(d *device) (count, means string) {
 	open := int64(0)
 	for _, n := range d.Alarms {

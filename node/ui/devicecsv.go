@@ -11,23 +11,24 @@ import (
 )
 
 func init() {
-	pages["devices.csv"] = page{send: sendDevices}
+	pages["devices.csv"] = page{send: sendDevicesCSV}
 }
 
 const (
-	// atOnce is how many devices are read for a part of the file, and partTime what a browser
-	// has to take it.
-	atOnce   = 1000
-	partTime = time.Minute
+	// csvPageSize is how many devices are read at a time for the file.
+	csvPageSize = 1000
+	// csvPageTimeout limits how long the browser may take to receive them.
+	csvPageTimeout = time.Minute
 )
 
-// sendDevices writes what the filter finds, as a spreadsheet reads it.
-func sendDevices(v *visit, w http.ResponseWriter) error {
+// sendDevicesCSV streams the devices that match the filter as a CSV file. After an error it aborts
+// the connection, so that the browser does not save an incomplete file.
+func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
 	typed := v.URL.Query().Get("q")
 	if _, err := filter.Parse(typed); err != nil {
-		return &fault{Status: http.StatusBadRequest, Message: "That filter has too many words."}
+		return &pageError{Status: http.StatusBadRequest, Message: "That filter has too many words."}
 	}
-	part, err := v.find(typed, "", atOnce)
+	part, err := v.findDevices(typed, "", csvPageSize)
 	if err != nil {
 		return err
 	}
@@ -37,10 +38,10 @@ func sendDevices(v *visit, w http.ResponseWriter) error {
 	err = out.Row(table.Text("name"), table.Text("endpoint"), table.Text("id"), table.Text("state"), table.Text("since"), table.Text("last heard"), table.Text("next"),
 		table.Text("waiting"), table.Text("signal dBm"), table.Text("battery %"), table.Text("firmware"), table.Text("hardware"), table.Text("cell"), table.Text("serial"), table.Text("type"))
 	for {
-		_ = control.SetWriteDeadline(time.Now().Add(partTime)) // where it can be set
+		_ = control.SetWriteDeadline(time.Now().Add(csvPageTimeout)) // not every writer supports deadlines
 		for i := range part.Devices {
 			if err == nil {
-				err = out.Row(cellsOf(&part.Devices[i])...)
+				err = out.Row(deviceCells(&part.Devices[i])...)
 			}
 		}
 		if err == nil && part.Cursor == "" {
@@ -48,20 +49,21 @@ func sendDevices(v *visit, w http.ResponseWriter) error {
 			break
 		}
 		if err == nil {
-			part, err = v.find(typed, part.Cursor, atOnce)
+			part, err = v.findDevices(typed, part.Cursor, csvPageSize)
 		}
 		if err != nil {
 			break
 		}
 	}
-	if err != nil { // a part must not be taken for the whole
+	if err != nil { // abort, so that the browser does not take a part for the whole file
 		v.site.Logger.Warn("a list of devices was not sent to its end", "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil
 }
 
-func cellsOf(d *backend.FoundDevice) []table.Cell {
+// deviceCells returns the CSV row of a device.
+func deviceCells(d *backend.FoundDevice) []table.Cell {
 	at := func(t time.Time) table.Cell {
 		if t.IsZero() {
 			return table.Text("")

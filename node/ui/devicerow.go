@@ -10,35 +10,36 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// deviceRow is a device in ready words.
+// deviceRow is a device as a list shows it.
 type deviceRow struct {
 	ID, Name, Endpoint, Address string
-	Rhythm                      rhythmCell
-	Strip                       strip
+	Rhythm                      stateCell
+	Strip                       checkInStrip
 	Waiting                     string
 	Signal, Battery, Firmware   string
-	Low                         bool // the battery
+	Low                         bool // the battery is low
 }
 
-// rhythmCell is what a device is, and since or until when.
-type rhythmCell struct {
+// stateCell is the state of a device in a list, with since or until when it holds.
+type stateCell struct {
 	State state
 	Says  []phrase
 }
 
-// strip is when a device was heard, as paths: an hour takes 5 units.
-type strip struct {
+// checkInStrip draws in which of the last hours a device was heard, as SVG paths.
+type checkInStrip struct {
 	Heard, Silent, Missed, Next string
-	Means                       string // in words
+	Means                       string // the same as text, for screen readers
 }
 
-// lowBattery is what is marked, in percent.
+// lowBattery is the level in percent below which a battery is marked.
 const lowBattery = 10
 
-func rowOf(d *backend.FoundDevice, c words.Clock) deviceRow {
+// newDeviceRow formats a device of a search result for the list.
+func newDeviceRow(d *backend.FoundDevice, c words.Clock) deviceRow {
 	r := deviceRow{
 		ID: d.ID, Name: d.Name, Endpoint: d.Endpoint, Address: Root + "devices/" + d.ID, Firmware: d.Firmware,
-		Rhythm: rhythmOf(d, c), Strip: stripOf(d, c.Now),
+		Rhythm: newStateCell(d, c), Strip: newCheckInStrip(d, c.Now),
 	}
 	if d.Name == d.Endpoint {
 		r.Endpoint = ""
@@ -55,21 +56,21 @@ func rowOf(d *backend.FoundDevice, c words.Clock) deviceRow {
 	return r
 }
 
-// rowsLeft are the devices that a browser shows and the list has no more at that place: one that
-// was heard is the last of all again.
-func (v *visit) rowsLeft(live *parts, now []deviceRow) (list []deviceRow) {
+// rowsThatLeftThePage returns fresh rows for the devices that the browser still shows but that have
+// left this page of the list. For example, a device moves to the end when it checks in.
+func (v *visit) rowsThatLeftThePage(live *pageStream, now []deviceRow) (list []deviceRow) {
 	there := map[string]bool{}
 	for i := range now {
 		there[now[i].ID] = true
 	}
-	for name := range live.shown {
+	for name := range live.initial {
 		id, is := strings.CutPrefix(name, "state-")
 		if !is || there[id] {
 			continue
 		}
 		var r rhythm
 		if v.get(platform.DeviceAddress(id, "rhythm"), nil, &r) != nil {
-			continue // it is deleted, or its node away: what is shown stays
+			continue // the device is deleted or its node is down: the browser keeps the old row
 		}
 		d := backend.FoundDevice{ID: id, State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact, Waiting: r.Waiting}
 		for _, h := range r.Hours {
@@ -79,13 +80,13 @@ func (v *visit) rowsLeft(live *parts, now []deviceRow) (list []deviceRow) {
 				d.Hours += "0"
 			}
 		}
-		list = append(list, rowOf(&d, v.clock))
+		list = append(list, newDeviceRow(&d, v.clock))
 	}
 	return list
 }
 
-// rhythmOf says for each state what somebody wants to know first.
-func rhythmOf(d *backend.FoundDevice, c words.Clock) rhythmCell {
+// newStateCell shows a device's state with the time that matters most in that state.
+func newStateCell(d *backend.FoundDevice, c words.Clock) stateCell {
 	since, heard, next := c.Moment(d.Since), c.Moment(d.LastContact), c.Moment(d.Next)
 	var says []phrase
 	switch d.State {
@@ -107,26 +108,28 @@ func rhythmOf(d *backend.FoundDevice, c words.Clock) rhythmCell {
 	default:
 		says = []phrase{{"since ", since, asTime, ""}}
 	}
-	r := rhythmCell{State: deviceStates[d.State]}
+	r := stateCell{State: deviceStates[d.State]}
 	for _, p := range says {
 		if !p.At.Zero() {
 			r.Says = append(r.Says, p)
 		}
 	}
 	if d.Refused != "" {
-		r.Says = []phrase{{Before: "refused: " + refusalWords[d.Refused].title}}
+		r.Says = []phrase{{Before: "refused: " + refusalTexts[d.Refused].title}}
 	}
 	return r
 }
 
 const (
-	// hourWidth is that of an hour in a strip, hoursAhead how many are shown of those to come.
-	hourWidth  = 5
+	// hourWidth is the width of an hour in a strip.
+	hourWidth = 5
+	// hoursAhead is how many future hours a strip shows.
 	hoursAhead = 6
 )
 
-// stripOf draws the hours of a day, and where the next check-in is expected.
-func stripOf(d *backend.FoundDevice, now time.Time) strip {
+// newCheckInStrip draws the hours in which a device was heard, a missed check-in, and the next
+// expected one.
+func newCheckInStrip(d *backend.FoundDevice, now time.Time) checkInStrip {
 	var heard, silent strings.Builder
 	count, missed := 0, -1
 	if d.State == "late" {
@@ -141,7 +144,7 @@ func stripOf(d *backend.FoundDevice, now time.Time) strip {
 			fmt.Fprintf(&silent, "M%d 5h4v2h-4z", i*hourWidth)
 		}
 	}
-	s := strip{Heard: heard.String(), Silent: silent.String()}
+	s := checkInStrip{Heard: heard.String(), Silent: silent.String()}
 	if len(d.Hours) == 0 {
 		return s
 	}
@@ -156,7 +159,7 @@ func stripOf(d *backend.FoundDevice, now time.Time) strip {
 	return s
 }
 
-// hoursBetween counts the hours of the clock that began between two times.
+// hoursBetween counts how often a new clock hour began between two times.
 func hoursBetween(from, to time.Time) int {
 	return int(to.Truncate(time.Hour).Sub(from.Truncate(time.Hour)) / time.Hour)
 }

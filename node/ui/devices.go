@@ -19,89 +19,93 @@ func init() {
 }
 
 const (
-	// perPage is how many devices a page of the list has.
-	perPage = 50
-	// fewDevices is how many need neither filter nor tabs.
+	// pageSize is the number of rows on a page of most lists.
+	pageSize = 50
+	// fewDevices is the number of devices below which the list hides its filter and tabs.
 	fewDevices = 10
 )
 
-// devicesPage is the list of devices, as far as a filter finds them.
+// devicesPage lists the devices that match a filter.
 type devicesPage struct {
 	Sentence string
-	Shared   *shared // what the bad ones have in common
+	Shared   *commonTrait // what the late or lost devices have in common
 	Few      bool
 	CanAdd   bool
 	Filter   filterField
-	Groups   groups
+	Groups   groupNavigation
 	Tabs     []tab
 	Rows     []deviceRow
 	Columns  columns
-	Alone    []aloneWord // what each word finds, where all together find nothing
-	Next     string      // address of the next page, "" at the end
-	First    string      // of the first page, "" on it
-	File     string      // address of the list as a file
-	Missing  []string    // what the answer has nothing of
-	News     news        // what came since the page was opened
+	Alone    []wordMatches  // what each filter word finds, if together they find nothing
+	Next     string         // link to the next page, or "" on the last one
+	First    string         // link to the first page, or "" on that page
+	File     string         // link to the CSV file
+	Missing  []string       // notes on devices that the list leaves out
+	News     newDevicesNote // devices added since the page was loaded
 
-	Selectable string // how many devices the list has, for who may send them commands
+	Selectable string // the number of devices, if the user may send them commands
 	CanAudit   bool
 }
 
-// news is how many devices came; Again: nobody has a list yet, so it is loaded at once.
-type news struct {
+// newDevicesNote announces devices that were added since the page was loaded. Again is set if the
+// list was empty then, and makes the browser reload it at once.
+type newDevicesNote struct {
 	Count, Address string
 	Again          bool
 }
 
-// devicesThere is the figure of a stream that news are told by.
-const devicesThere = "devices"
+// deviceCountParameter names the URL parameter in which a page's stream remembers the initial
+// number of devices.
+const deviceCountParameter = "devices"
 
-// columns are those that some device of the page has something in.
+// columns says which optional columns have a value for some device on the page.
 type columns struct{ Strip, Signal, Battery, Firmware bool }
 
-// tab is a state with the number of devices that are in it.
+// tab is a link in a row of tabs, with an optional count.
 type tab struct {
 	ID, Name, Address string
 	Count             string
 	Here              bool
 }
 
+// showDevices lists one page of the devices that match the filter. If none matches, it shows what
+// each filter word finds alone. If many are late or lost, it shows what they have in common.
 func showDevices(v *visit) (view, error) {
 	typed, after := v.URL.Query().Get("q"), v.URL.Query().Get("after")
 	search, err := filter.Parse(typed)
 	if err != nil {
-		return view{}, &fault{Status: 400, Message: "A filter has at most " + strconv.Itoa(filter.MaxWords) + " words."}
+		return view{}, &pageError{Status: 400, Message: "A filter has at most " + strconv.Itoa(filter.MaxWords) + " words."}
 	}
-	found, err := v.find(typed, after, perPage)
+	found, err := v.findDevices(typed, after, pageSize)
 	if err != nil {
 		return view{}, err
 	}
-	all, err := v.census(without(search, filter.State))
+	all, err := v.countDevices(withoutKey(search, filter.State))
 	if err != nil {
 		return view{}, err
 	}
-	v.counted(all.Total)
+	v.paceByDevices(all.Total)
 	p := devicesPage{
-		CanAdd: v.can(access.DeviceAdmin), Filter: filterFor(typed, search.Unknown), Tabs: tabsOf(search, all),
-		Sentence: sentenceOf(search, found.Count, all.By[filter.State.String()]),
-		File:     devicesAddress(".csv", typed, ""), Missing: missingOf(found.Gaps),
+		CanAdd: v.can(access.DeviceAdmin), Filter: newFilterField(typed, search.Unknown), Tabs: stateTabs(search, all),
+		Sentence: deviceListHeadline(search, found.Count, all.By[filter.State.String()]),
+		File:     devicesAddress(".csv", typed, ""), Missing: describeGaps(found.Gaps),
 	}
 	p.CanAudit = v.can(access.AuditRead)
 	if v.can(access.OperationCreate) && found.Count.Total > 1 {
 		p.Selectable = words.Count(found.Count.Total, "device")
 	}
-	p.Filter.Complete = completionsOf(search, all)
+	p.Filter.Complete = filterSuggestions(search, all)
 	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && found.Count.Total < fewDevices && after == ""
 	for i := range found.Devices {
-		r := rowOf(&found.Devices[i], v.clock)
+		r := newDeviceRow(&found.Devices[i], v.clock)
 		p.Rows, p.Columns = append(p.Rows, r), p.Columns.with(&r)
 	}
-	if began := v.began(devicesThere, found.Count.Total); found.Count.Total > began {
-		p.News = news{words.Count(found.Count.Total-began, "new device"), devicesAddress("", typed, ""), began == 0}
+	if began := v.valueAtLoad(deviceCountParameter, found.Count.Total); found.Count.Total > began {
+		p.News = newDevicesNote{words.Count(found.Count.Total-began, "new device"), devicesAddress("", typed, ""), began == 0}
 	}
-	if live := partsOf(v.Request); live != nil {
-		p.Rows = append(p.Rows, v.rowsLeft(live, p.Rows)...)
-		return view{template: "devices", data: p}, nil // the rest stands still
+	if live := streamOf(v.Request); live != nil {
+		p.Rows = append(p.Rows, v.rowsThatLeftThePage(live, p.Rows)...)
+		return view{template: "devices", data: p}, nil // a stream does not refresh the rest
 	}
 	if found.Cursor != "" {
 		p.Next = devicesAddress("", typed, found.Cursor)
@@ -109,13 +113,13 @@ func showDevices(v *visit) (view, error) {
 	if after != "" {
 		p.First = devicesAddress("", typed, "")
 	}
-	if p.Groups, err = v.groups(search, all.By[filter.Group.String()]); err != nil {
+	if p.Groups, err = v.groupNavigation(search, all.By[filter.Group.String()]); err != nil {
 		return view{}, err
 	}
 	if len(p.Rows) == 0 && len(search.Words) > 0 && after == "" {
-		p.Alone, err = v.alone(search)
+		p.Alone, err = v.explainEmptyResult(search)
 	} else if !p.Few && after == "" {
-		p.Shared, err = v.shared(search, all)
+		p.Shared, err = v.loadCommonTrait(search, all)
 	}
 	return view{template: "devices", title: p.Sentence, section: "devices", data: p}, err
 }
@@ -124,49 +128,50 @@ func (c columns) with(r *deviceRow) columns {
 	return columns{c.Strip || r.Strip.Means != "", c.Signal || r.Signal != "", c.Battery || r.Battery != "", c.Firmware || r.Firmware != ""}
 }
 
-// devicesAddress is that of a list; ending is that of a file.
-func devicesAddress(ending, typed, after string) string {
-	said := url.Values{}
+// devicesAddress returns the URL of the device list with a filter and a cursor. The extension is ""
+// for the page, and ".csv" for the file.
+func devicesAddress(extension, typed, after string) string {
+	query := url.Values{}
 	if typed != "" {
-		said.Set("q", typed)
+		query.Set("q", typed)
 	}
 	if after != "" {
-		said.Set("after", after)
+		query.Set("after", after)
 	}
-	if len(said) == 0 {
-		return Root + "devices" + ending
+	if len(query) == 0 {
+		return Root + "devices" + extension
 	}
-	return Root + "devices" + ending + "?" + said.Encode()
+	return Root + "devices" + extension + "?" + query.Encode()
 }
 
-// find asks for a page of devices.
-func (v *visit) find(typed, after string, size int) (f backend.Found, err error) {
-	said := url.Values{"q": {typed}, "pageSize": {strconv.Itoa(size)}}
+// findDevices reads one page of the devices that match the filter words.
+func (v *visit) findDevices(typed, after string, size int) (f backend.Found, err error) {
+	query := url.Values{"q": {typed}, "pageSize": {strconv.Itoa(size)}}
 	if after != "" {
-		said.Set("cursor", after)
+		query.Set("cursor", after)
 	}
-	err = v.get(platform.DevicesPath, said, &f)
+	err = v.get(platform.DevicesPath, query, &f)
 	return f, err
 }
 
-// census counts what a search finds.
-func (v *visit) census(s filter.Search) (c backend.Census, err error) {
+// countDevices counts the devices that match a search, in all and by state, type and so on.
+func (v *visit) countDevices(s filter.Search) (c backend.Census, err error) {
 	err = v.get(platform.DevicesPath+"/count", url.Values{"q": {s.String()}}, &c)
 	return c, err
 }
 
-// without is a search without the words of a key.
-func without(s filter.Search, key filter.Key) filter.Search {
+// withoutKey returns a copy of a search without the words that have the key.
+func withoutKey(s filter.Search, key filter.Key) filter.Search {
 	s.Words = slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key == key })
 	return s
 }
 
-// tabsOf are the states that there are, and those that are looked for.
-func tabsOf(s filter.Search, all backend.Census) []tab {
-	rest, chosen := without(s, filter.State), s.Words
+// stateTabs returns a tab for each state that has devices, and for the selected state.
+func stateTabs(s filter.Search, all backend.Census) []tab {
+	rest, chosen := withoutKey(s, filter.State), s.Words
 	chosen = slices.DeleteFunc(slices.Clone(chosen), func(w filter.Word) bool { return w.Key != filter.State })
 	list := []tab{{ID: "all", Name: "All", Address: devicesAddress("", rest.String(), ""), Count: words.Number(all.Total), Here: len(chosen) == 0}}
-	for _, name := range deviceOrder {
+	for _, name := range deviceStateOrder {
 		one := filter.Word{Key: filter.State, Values: []filter.Value{{Text: name, Place: slices.Index(filter.States, name)}}}
 		here := len(chosen) == 1 && !chosen[0].Not && len(chosen[0].Values) == 1 && chosen[0].Values[0].Place == one.Values[0].Place
 		n := all.By[filter.State.String()][name]
@@ -180,8 +185,8 @@ func tabsOf(s filter.Search, all backend.Census) []tab {
 	return list
 }
 
-// missingOf puts into words what an answer has nothing of.
-func missingOf(g backend.Gaps) (list []string) {
+// describeGaps returns a sentence for each part of the fleet that an answer leaves out.
+func describeGaps(g backend.Gaps) (list []string) {
 	if g.Counting > 0 {
 		list = append(list, "Some devices are still being counted. The list is whole in a moment.")
 	}

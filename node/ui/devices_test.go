@@ -36,7 +36,7 @@ func TestSentenceOfAList(t *testing.T) {
 		{"-state:late,lost", "5 devices not late or lost", 5, nil},
 		{"state:late", "No device fits", 0, nil},
 	} {
-		if got := sentenceOf(parsed(t, tc.typed), backend.FoundCount{Total: tc.total, Exact: true}, tc.by); got != tc.want {
+		if got := deviceListHeadline(parsed(t, tc.typed), backend.FoundCount{Total: tc.total, Exact: true}, tc.by); got != tc.want {
 			t.Errorf("%q, %d: %q, want %q", tc.typed, tc.total, got, tc.want)
 		}
 	}
@@ -44,7 +44,7 @@ func TestSentenceOfAList(t *testing.T) {
 
 func TestWrongWordsAreMarked(t *testing.T) {
 	const typed = "kiel batery:<10  state:lat colour:red"
-	f := filterFor(typed, parsed(t, typed).Unknown)
+	f := newFilterField(typed, parsed(t, typed).Unknown)
 	var text, marked, instead []string
 	for _, p := range f.Parts {
 		text = append(text, p.Text)
@@ -63,7 +63,7 @@ func TestWrongWordsAreMarked(t *testing.T) {
 func TestTabs(t *testing.T) {
 	all := backend.Census{Total: 9, By: map[string]map[string]int64{"state": {"late": 2, "asleep": 7}}}
 	var got []string
-	for _, tab := range tabsOf(parsed(t, "state:lost kiel sort:name"), all) {
+	for _, tab := range stateTabs(parsed(t, "state:lost kiel sort:name"), all) {
 		line := tab.Name + " " + tab.Count + " " + tab.Address
 		if tab.Here {
 			line = "*" + line
@@ -82,12 +82,12 @@ func TestWhatLateOnesShare(t *testing.T) {
 	}
 	all := backend.Census{Total: 1846, By: by(map[string]int64{"4711": 420, "4712": 1426})}
 	bad := backend.Census{Total: 414, By: by(map[string]int64{"4711": 412, "4712": 2})}
-	s := sharedOf(parsed(t, "state:late"), "late", bad, all)
+	s := findCommonTrait(parsed(t, "state:late"), "late", bad, all)
 	if s == nil || s.Many != "412 of the 414 late ones" || s.Value != "4711" || s.Address != "/ui/devices?q=state%3Alate+cell%3A4711" {
 		t.Errorf("%+v", s)
 	}
 	common := backend.Census{Total: 414, By: by(map[string]int64{"4712": 400})} // as nearly all have
-	if s := sharedOf(parsed(t, "state:late"), "late", common, all); s != nil {
+	if s := findCommonTrait(parsed(t, "state:late"), "late", common, all); s != nil {
 		t.Errorf("%+v", s)
 	}
 }
@@ -95,15 +95,15 @@ func TestWhatLateOnesShare(t *testing.T) {
 func TestStripOfHours(t *testing.T) {
 	now := time.Date(2026, 12, 18, 14, 14, 0, 0, time.UTC)
 	d := backend.FoundDevice{State: "late", Since: now.Add(-10 * time.Hour), Hours: "010001000100000000000000"}
-	s := stripOf(&d, now)
+	s := newCheckInStrip(&d, now)
 	if s.Means != "Heard in 3 of the last 24 hours" || !strings.HasPrefix(s.Heard, "M5 0h4v12h-4zM25 0") || s.Missed != "M65.75 .75h2.5v10.5h-2.5z" || s.Next != "" || strings.Contains(s.Silent, "M65 ") {
 		t.Errorf("%+v", s)
 	}
 	d = backend.FoundDevice{State: "asleep", Next: now.Add(51 * time.Minute), Hours: strings.Repeat("1", 24)}
-	if s := stripOf(&d, now); s.Next != "M127.5 .5h3v11h-3z" || s.Silent != "" || s.Missed != "" {
+	if s := newCheckInStrip(&d, now); s.Next != "M127.5 .5h3v11h-3z" || s.Silent != "" || s.Missed != "" {
 		t.Errorf("%+v", s)
 	}
-	if s := stripOf(&backend.FoundDevice{State: "neverSeen"}, now); s != (strip{}) {
+	if s := newCheckInStrip(&backend.FoundDevice{State: "neverSeen"}, now); s != (checkInStrip{}) {
 		t.Errorf("%+v", s)
 	}
 }
@@ -112,7 +112,7 @@ func TestRhythmInWords(t *testing.T) {
 	c := words.Clock{Now: time.Date(2026, 12, 18, 14, 14, 0, 0, time.UTC)}
 	at := c.Now.Add(18 * time.Minute)
 	for state, want := range map[string]string{"asleep": "next about 14:32", "awake": "for another in 18 min", "late": "since 14:32, in 18 min", "lost": "last heard 14:32", "neverSeen": "registered 14:32", "suspended": "since 14:32"} {
-		r := rhythmOf(&backend.FoundDevice{State: state, Since: at, Next: at, AwakeUntil: at, LastContact: at}, c)
+		r := newStateCell(&backend.FoundDevice{State: state, Since: at, Next: at, AwakeUntil: at, LastContact: at}, c)
 		text := ""
 		for _, p := range r.Says {
 			time := p.At.Text
@@ -130,13 +130,13 @@ func TestRhythmInWords(t *testing.T) {
 func TestCompletions(t *testing.T) {
 	all := backend.Census{By: map[string]map[string]int64{"state": {"late": 2, "neverSeen": 7}, "cell": {"262-01-4711": 3}, "group": {"Hall 7": 1}}}
 	var got []string
-	for _, c := range completionsOf(parsed(t, "kiel state:late"), all) {
+	for _, c := range filterSuggestions(parsed(t, "kiel state:late"), all) {
 		got = append(got, c.Value+" "+c.Name)
 	}
 	if want := "kiel state:late cell:262-01-4711 3 devices|kiel state:late group:\"Hall 7\" 1 device"; strings.Join(got, "|") != want {
 		t.Errorf("%q", got)
 	}
-	if got := completionsOf(parsed(t, ""), all); len(got) != 4 || got[0].Value != "state:neverSeen" {
+	if got := filterSuggestions(parsed(t, ""), all); len(got) != 4 || got[0].Value != "state:neverSeen" {
 		t.Errorf("%+v", got)
 	}
 }

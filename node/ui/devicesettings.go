@@ -14,19 +14,19 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/settings"] = page{show: showDeviceSettings, acts: map[string]act{"save": saveDeviceSettings, "bootstrap": askForBootstrap}}
+	pages["devices/{id}/settings"] = page{show: showDeviceSettings, actions: map[string]formAction{"save": saveDeviceSettings, "bootstrap": requestBootstrap}}
 	deviceTabs.add(menuItem{order: 100, name: "Settings", address: "settings", needs: access.InventoryRead})
 }
 
-// deviceSettingsPage shows the fields of a registration in the groups of the wizard.
+// deviceSettingsPage shows the fields of a registration, grouped as in the form for a new device.
 type deviceSettingsPage struct {
-	Top        *deviceTop
+	Top        *deviceHeader
 	Groups     []settingGroup
-	Registered bool // else the device came by itself, and has the settings of its managed object only
+	Registered bool // false if the device came by itself; it then has only the settings of its managed object
 	CanChange  bool
 	Editing    bool
-	Saved      int    // settings, a moment ago
-	Request    string // that changes the same
+	Saved      int    // number of settings that were just saved
+	Request    string // the curl command that makes the same change
 	Bootstrap  bool   // the device can be asked to bootstrap
 }
 
@@ -35,22 +35,22 @@ type settingGroup struct {
 	Rows            []settingRow
 }
 
-// settingRow is a field with the value that is in force, and where that comes from.
+// settingRow is a setting with the value in force and its origin.
 type settingRow struct {
 	formField
 	Shown, From string
-	Own         bool   // set on this device
-	Was         string // the value that the form began with
+	Own         bool   // the value is set on this device
+	Was         string // the value when the form was rendered
 	Default     string
 	Fixed       bool
 	Saved       bool
 }
 
-// settingDefault is what holds for a device that has no value of its own.
+// settingDefault is the value of a setting for a device that has none of its own, with its origin.
 type settingDefault struct{ Value, From string }
 
-// unsetSettings say what an empty field means, where it has no fixed default.
-var unsetSettings = map[string]string{
+// unsetMeanings says what an empty value means, for settings without a fixed default.
+var unsetMeanings = map[string]string{
 	"name": "its endpoint name", "bootstrapSecurityMode": "follows Security", "lwm2mServerUri": "this server's public address",
 	"defaultMinimumPeriod": "not written", "defaultMaximumPeriod": "not written", "notificationIfDisabled": "not written",
 	"disableTimeout": "not written", "bindingMode": "U, or UQ for LwM2M 1.0", "awakeTimeRegistrationParameter": "as it registers",
@@ -59,7 +59,8 @@ var unsetSettings = map[string]string{
 	"fwUpdateURL": "that of the package", "availabilityRequiredInterval": "its lifetime and 2 min",
 }
 
-// settingDefaults are the defaults by the name of their field.
+// settingDefaults returns the default of each setting by name. The tenant's defaults override the
+// node's, which override the built-in ones.
 func (v *visit) settingDefaults() (map[string]settingDefault, error) {
 	all := map[string]settingDefault{}
 	for _, f := range provision.Fields() {
@@ -71,10 +72,11 @@ func (v *visit) settingDefaults() (map[string]settingDefault, error) {
 	return all, v.addTenantDefaults(all)
 }
 
-// ownSettings reads what is set on a device, as texts by the name of their field.
+// ownSettings returns the settings that are set on a device, by name. If nobody added the device
+// and it came by itself, registered is false and they come from its managed object.
 func (v *visit) ownSettings(d *device) (own map[string]string, registered bool, err error) {
 	var raw json.RawMessage
-	if err = v.get(platform.RegistrationAddress(d.ID), nil, &raw); !missing(err) {
+	if err = v.get(platform.RegistrationAddress(d.ID), nil, &raw); !isNotFound(err) {
 		return flatSettings(raw), true, err
 	}
 	if err = v.get(platform.ObjectsPath+"/"+d.ID, nil, &raw); err != nil {
@@ -85,22 +87,23 @@ func (v *visit) ownSettings(d *device) (own map[string]string, registered bool, 
 	return flatSettings(found.AppendJSON(nil)), false, err
 }
 
-// flatSettings are the members of a registration, and those of the objects in it.
+// flatSettings flattens a JSON object and the objects in it into one map of texts by member name.
 func flatSettings(object json.RawMessage) map[string]string {
 	var all map[string]json.RawMessage
-	_ = json.Unmarshal(object, &all) // what is no object has no members
+	_ = json.Unmarshal(object, &all) // anything but an object gives an empty map
 	flat := map[string]string{}
 	for name, raw := range all {
 		if raw[0] == '{' {
 			maps.Copy(flat, flatSettings(raw))
 		} else {
-			flat[name] = plain(raw)
+			flat[name] = valueText(raw)
 		}
 	}
 	return flat
 }
 
-// settingFields are those that the page has. The group of a device is no setting.
+// settingFields returns the fields that the settings page shows. A device without a registration
+// has only those of its managed object. The group is left out.
 func settingFields(registered bool) []provision.Field {
 	servers := provision.Field{Name: serversField, Description: "In place of one server: a JSON list as in the API. A change must repeat their keys."}
 	return slices.DeleteFunc(append(provision.Fields(), servers), func(f provision.Field) bool {
@@ -108,8 +111,10 @@ func settingFields(registered bool) []provision.Field {
 	})
 }
 
+// showDeviceSettings shows each setting with its value and origin. After a refused save it shows
+// the user's input again, with the errors.
 func showDeviceSettings(v *visit) (view, error) {
-	top, err := deviceHead(v, v.PathValue("id"), "settings")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "settings")
 	if err != nil {
 		return view{}, err
 	}
@@ -121,21 +126,21 @@ func showDeviceSettings(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	asked, refused := v.URL.Query(), v.fault != nil && v.PostFormValue("do") == "save"
+	params, refused := v.URL.Query(), v.formError != nil && v.PostFormValue("do") == "save"
 	p := &deviceSettingsPage{Top: top, Registered: registered, CanChange: v.can(access.DeviceAdmin), Groups: []settingGroup{
 		{ID: "identity", Name: "Identity", Holds: "A change holds at once. A device with the old key is refused."},
 		{ID: "bootstrap", Name: "Bootstrap", Holds: "A change reaches the device at its next bootstrap."},
 		{ID: "advanced", Name: "Advanced", Holds: "A change holds from the next message on."},
 	}}
-	p.Editing = p.CanChange && (asked.Has("edit") || refused)
+	p.Editing = p.CanChange && (params.Has("edit") || refused)
 	p.Bootstrap = registered && top.CanOperate && bootstrapTrigger(top.Device) != ""
 	saved := map[string]string{}
 	for _, f := range settingFields(registered) {
-		row := settingRowOf(&f, own, defaults[f.Name])
+		row := newSettingRow(&f, own, defaults[f.Name])
 		if refused {
-			row.retype(v.PostForm, v.fault.Message)
+			row.restoreInput(v.PostForm, v.formError.Message)
 		}
-		if row.Saved = slices.Contains(asked["saved"], f.Name); row.Saved {
+		if row.Saved = slices.Contains(params["saved"], f.Name); row.Saved {
 			saved[f.Name] = row.Value
 		}
 		group := &p.Groups[stepOf(f.Name)]
@@ -145,16 +150,18 @@ func showDeviceSettings(v *visit) (view, error) {
 	return view{template: "device-settings", title: "Settings, " + top.Device.Name, section: "devices", data: p}, nil
 }
 
-func settingRowOf(f *provision.Field, own map[string]string, usual settingDefault) settingRow {
+// newSettingRow builds the row of a setting from the device's own values and the default. It never
+// shows a key.
+func newSettingRow(f *provision.Field, own map[string]string, usual settingDefault) settingRow {
 	value := own[f.Name]
-	if f.Name == "type" && value == f.Default { // every managed object shows one
+	if f.Name == "type" && value == f.Default { // every managed object has a type, so the default is not the device's own
 		value = ""
 	}
 	f.Default = usual.Value
-	row := settingRow{formField: fieldOf(f, value), Was: value, Own: value != "", Fixed: f.Name == "endpointId"}
-	row.Default = cmp.Or(usual.Value, unsetSettings[f.Name], "none")
+	row := settingRow{formField: newFormField(f, value), Was: value, Own: value != "", Fixed: f.Name == "endpointId"}
+	row.Default = cmp.Or(usual.Value, unsetMeanings[f.Name], "none")
 	if f.Need == provision.NeedAlways && row.Choices != nil {
-		row.Choices = row.Choices[1:] // it has no default
+		row.Choices = row.Choices[1:] // a required field has no option for the default
 	}
 	row.Shown = cmp.Or(value, usual.Value)
 	switch {
@@ -175,15 +182,16 @@ func settingRowOf(f *provision.Field, own map[string]string, usual settingDefaul
 	return row
 }
 
-// hasKey reports that a key is set. The API never shows one, but its identity.
+// hasKey reports whether the named key is set. The API returns no keys, so it looks at the key's
+// identity.
 func hasKey(name string, own map[string]string) bool {
 	return own[strings.TrimSuffix(name, "Key")+"Id"] != "" || name == "lwm2mPskKey" && own["securityMode"] == "PSK_GENERATED"
 }
 
-// bootstrapTrigger is the resource Bootstrap-Request Trigger of a device, "" where it has none:
-// it came with LwM2M 1.1.
+// bootstrapTrigger returns the path of the device's resource Bootstrap-Request Trigger, or "" if it
+// has none. LwM2M 1.0 lacks that resource.
 func bootstrapTrigger(d *device) string {
-	for _, o := range objectsOf(d.Registration.Objects) {
+	for _, o := range parseRegisteredObjects(d.Registration.Objects) {
 		if o.Object == 1 && len(o.instances) > 0 && d.Registration.Version != "1.0" {
 			return o.instances[0] + "/9"
 		}
@@ -191,13 +199,13 @@ func bootstrapTrigger(d *device) string {
 	return ""
 }
 
-func askForBootstrap(v *visit) (string, error) {
+func requestBootstrap(v *visit) (string, error) {
 	d, err := v.device(v.PathValue("id"))
 	if err != nil {
 		return "", err
 	}
 	if bootstrapTrigger(d) == "" {
-		return "", &fault{Status: http.StatusConflict, Message: "The device has no resource that starts a bootstrap."}
+		return "", &pageError{Status: http.StatusConflict, Message: "The device has no resource that starts a bootstrap."}
 	}
 	id, err := v.queueCommand(d.ID, "execute "+bootstrapTrigger(d))
 	return Root + "operations/" + id, err

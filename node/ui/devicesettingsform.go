@@ -14,20 +14,20 @@ import (
 	"dormouse/node/backend"
 )
 
-// changedSettings are the fields that differ from what the form began with, so that a save
-// does not undo what somebody else changed meanwhile. An empty one goes back to its default.
+// changedSettings returns the fields that the user changed in the form, so that saving does not
+// undo somebody else's change. An empty value resets a setting to its default.
 func changedSettings(form url.Values, fields []provision.Field) map[string]string {
 	changed := map[string]string{}
 	for _, f := range fields {
 		value := strings.TrimSpace(form.Get(f.Name))
 		if f.Kind == provision.KindKey {
-			value = strings.Join(strings.Fields(value), "") // people write keys in groups
+			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
 		if form.Has(f.Name) && value != strings.TrimSpace(form.Get("was."+f.Name)) {
 			changed[f.Name] = value
 		}
 	}
-	// A connection that stops using a pre-shared key loses it: the form cannot empty a key.
+	// The form cannot empty a key. So remove the key of a connection that no longer uses one.
 	for connection, mode := range map[string]string{"lwm2m": "securityMode", "bootstrap": "bootstrapSecurityMode"} {
 		identity := connection + "PskId"
 		was := cmp.Or(form.Get("was."+mode), form.Get("was.securityMode"))
@@ -39,7 +39,7 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 	return changed
 }
 
-// settingsChange is the path and the body of the PUT that changes settings.
+// settingsChange returns the path and the body of the PUT that changes the settings.
 func settingsChange(d *device, registered bool, changed map[string]string) (path string, body map[string]any, err error) {
 	body = map[string]any{}
 	for name, value := range changed {
@@ -52,7 +52,7 @@ func settingsChange(d *device, registered bool, changed map[string]string) (path
 		return platform.RegistrationAddress(d.ID), body, nil
 	}
 	// A managed object takes any value, so the rules of a registration are applied here.
-	text, _ := json.Marshal(changed) // strings
+	text, _ := json.Marshal(changed) // a map of strings always encodes
 	checked, _, err := provision.Device{Endpoint: d.Endpoint, Mode: "NO_SEC"}.Change(text, provision.Rules{})
 	if err != nil {
 		return "", nil, backend.RefuseFaults(err)
@@ -64,7 +64,7 @@ func settingsChange(d *device, registered bool, changed map[string]string) (path
 	return platform.ObjectsPath + "/" + d.ID, body, nil
 }
 
-// settingsRequest is the API request that makes a change, for people to copy.
+// settingsRequest returns the curl command that makes the same change, with placeholders for keys.
 func (v *visit) settingsRequest(d *device, registered bool, changed map[string]string) string {
 	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
 		identity, both := changed[strings.TrimSuffix(key, "Key")+"Id"]
@@ -79,6 +79,7 @@ func (v *visit) settingsRequest(d *device, registered bool, changed map[string]s
 	return (&apiChange{method: http.MethodPut, path: path, body: body}).curl(v)
 }
 
+// saveDeviceSettings stores the changed settings, and redirects to a page that marks them as saved.
 func saveDeviceSettings(v *visit) (string, error) {
 	d, err := v.device(v.PathValue("id"))
 	if err != nil {
@@ -97,19 +98,20 @@ func saveDeviceSettings(v *visit) (string, error) {
 		return "", err
 	}
 	saved := url.Values{"saved": slices.Sorted(maps.Keys(changed))}
-	return v.URL.Path + "?" + saved.Encode(), v.ask(http.MethodPut, path, body, nil)
+	return v.URL.Path + "?" + saved.Encode(), v.do(http.MethodPut, path, body, nil)
 }
 
-// retype puts back what was typed into a form that was refused, with the part of the refusal
-// that is about this field: each part begins with the name of one.
-func (r *settingRow) retype(form url.Values, refusal string) {
+// restoreInput puts the user's input back into a row after the API refused the form. The API's
+// message has one part for each wrong field, beginning with its name. The row gets its part as the
+// error.
+func (r *settingRow) restoreInput(form url.Values, refusal string) {
 	r.Value, r.Was = form.Get(r.Name), form.Get("was."+r.Name)
 	for i := range r.Choices {
 		r.Choices[i].Chosen = r.Choices[i].Value == r.Value
 	}
 	for part := range strings.SplitSeq(strings.TrimSuffix(refusal, "."), "; ") {
 		if name, reason, _ := strings.Cut(part, " "); strings.TrimSuffix(name, ":") == r.Name {
-			r.Say = sayFault(reason, "", &r.formField)
+			r.Say = describeFieldError(reason, "", &r.formField)
 		}
 	}
 }

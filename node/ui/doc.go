@@ -1,9 +1,8 @@
-// Package ui is the web interface: pages that the server writes whole, so that they can be
-// read without a script, and keeps fresh where there is one. It is a client of the HTTP API,
-// asked in place of over the network, in the name of whoever looks: a page can show and do
-// nothing that the API refuses him.
+// Package ui is the web interface. The server renders whole pages, so they work without scripts.
+// Pages get their data from the HTTP API through package client, inside the process and as the
+// signed-in user. So a page cannot show or do anything that the API would refuse that user.
 //
-// A page is a function that reads and says what it found in ready words, and a template. What
-// people do there is a form that posts to the page's own address. Live parts of a page are
-// written by the same templates, again and again, and sent where they changed.
+// A page is a function that loads and formats data, and a template in pages/. Its Go file declares
+// it in init, together with its menu items. A form posts to the page's own URL. While a page is
+// open, an event stream renders it again and sends the live parts that changed.
 package ui

@@ -15,17 +15,17 @@ func init() {
 	deviceTabs.add(menuItem{order: 40, name: "Events", address: "events", needs: access.DataRead})
 }
 
-// eventsPage is what happened to a device, the newest first.
+// eventsPage lists the events of a device, newest first.
 type eventsPage struct {
-	Top   *deviceTop
-	Type  string // that is shown alone
+	Top   *deviceHeader
+	Type  string // the selected event type, or "" for all
 	Types []eventType
 	Rows  []eventRow
 	New   int
 	Next  string
 }
 
-// eventType is a choice of the filter.
+// eventType is an option of the filter by type.
 type eventType struct {
 	Type, Name string
 	Here       bool
@@ -34,14 +34,14 @@ type eventType struct {
 type eventRow struct {
 	At         words.Moment
 	What, More string
-	Type       string // "" for what happens to every device
+	Type       string // "" for the server's own events
 	File       *eventFile
 }
 
-// eventFile is what an event has with it.
+// eventFile is the attachment of an event.
 type eventFile struct{ Name, Size, Address string }
 
-// event is one as the API tells it.
+// event is an event as the API returns it.
 type event struct {
 	ID, Type, Text     string
 	ResourcePath       string
@@ -53,37 +53,40 @@ type event struct {
 	Position *position `json:"c8y_Position"`
 }
 
-// lives are the events in the life of a device, in words.
-var lives = []eventType{
+// lifecycleEvents holds the labels of the events that the server itself creates.
+var lifecycleEvents = []eventType{
 	{Type: "c8y_LWM2MDeviceRegistration", Name: "Registered"}, {Type: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Changed its registration"},
 	{Type: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"}, {Type: "c8y_LWM2MDeviceBootstrapStart", Name: "Began its bootstrap"},
 	{Type: "c8y_LWM2MDeviceBootstrapEnd", Name: "Got its servers by bootstrap"}, {Type: "c8y_LWM2MDeviceBootstrapFailure", Name: "Failed at its bootstrap"},
 	{Type: locationUpdate, Name: "Changed its place"},
 }
 
-// lifeOf is what an event of that type means, "" for those that others made.
-func lifeOf(kind string) string {
-	if i := slices.IndexFunc(lives, func(e eventType) bool { return e.Type == kind }); i >= 0 {
-		return lives[i].Name
+// lifecycleLabel returns the label of one of the server's own event types, or "" for any other
+// type.
+func lifecycleLabel(kind string) string {
+	if i := slices.IndexFunc(lifecycleEvents, func(e eventType) bool { return e.Type == kind }); i >= 0 {
+		return lifecycleEvents[i].Name
 	}
 	return ""
 }
 
+// showEvents lists one page of a device's events. Those created after the page was loaded are only
+// counted.
 func showEvents(v *visit) (view, error) {
-	top, err := deviceHead(v, v.PathValue("id"), "events")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "events")
 	if err != nil {
 		return view{}, err
 	}
-	asked := v.URL.Query()
-	p := &eventsPage{Top: top, Type: asked.Get("type")}
-	since := v.loaded()
+	params := v.URL.Query()
+	p := &eventsPage{Top: top, Type: params.Get("type")}
+	since := v.loadTime()
 	q := url.Values{"source": {top.Device.ID}, "pageSize": {"50"}}
-	for name, value := range map[string]string{"type": p.Type, "cursor": asked.Get("after")} {
+	for name, value := range map[string]string{"type": p.Type, "cursor": params.Get("after")} {
 		if value != "" {
 			q.Set(name, value)
 		}
 	}
-	list, next, err := listed[event](v, platform.EventsPath, platform.EventsList, q)
+	list, next, err := getListPage[event](v, platform.EventsPath, platform.EventsList, q)
 	if err != nil {
 		return view{}, err
 	}
@@ -99,15 +102,16 @@ func showEvents(v *visit) (view, error) {
 			p.New++
 			continue
 		}
-		p.Rows = append(p.Rows, eventRowOf(&e, v.clock))
+		p.Rows = append(p.Rows, newEventRow(&e, v.clock))
 	}
 	p.Types = eventTypes(list, p.Type)
 	return view{template: "events", title: "Events, " + top.Device.Name, section: "devices", data: p}, nil
 }
 
-func eventRowOf(e *event, c words.Clock) eventRow {
+// newEventRow formats an event. The server's own events get their label in place of the type.
+func newEventRow(e *event, c words.Clock) eventRow {
 	r := eventRow{At: c.Moment(e.Time), What: withResource(e.Text, e.ResourcePath), Type: e.Type}
-	if life := lifeOf(e.Type); life != "" {
+	if life := lifecycleLabel(e.Type); life != "" {
 		r.What, r.More, r.Type = life, e.Text, ""
 	}
 	if e.Position.known() {
@@ -115,7 +119,7 @@ func eventRowOf(e *event, c words.Clock) eventRow {
 	}
 	if f := e.File; f != nil {
 		name := f.Name
-		if name == "" || name == e.ID { // nobody named it
+		if name == "" || name == e.ID { // the file has no name of its own
 			name = "File"
 		}
 		r.File = &eventFile{name, words.Bytes(f.Length), platform.EventFileAddress(e.ID)}
@@ -123,9 +127,10 @@ func eventRowOf(e *event, c words.Clock) eventRow {
 	return r
 }
 
-// eventTypes are those to choose from: what is in the list, and what happens to every device.
+// eventTypes returns the options of the filter: the server's own event types, the chosen one, and
+// those in the list.
 func eventTypes(list []event, chosen string) []eventType {
-	types := slices.Clone(lives)
+	types := slices.Clone(lifecycleEvents)
 	add := func(kind string) {
 		if kind != "" && !slices.ContainsFunc(types, func(t eventType) bool { return t.Type == kind }) {
 			types = append(types, eventType{Type: kind, Name: kind})

@@ -16,38 +16,40 @@ import (
 )
 
 func init() {
-	pages["alarms"] = page{show: showFleetAlarms, acts: map[string]act{
-		"ack": alarmTo("ACKNOWLEDGED"), "reopen": alarmTo("ACTIVE"), "clear": alarmTo("CLEARED"),
-		"ackall": changeFoundAlarms("ACKNOWLEDGED"),
+	pages["alarms"] = page{show: showFleetAlarms, actions: map[string]formAction{
+		"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"),
+		"ackall": setStatusOfMatchingAlarms("ACKNOWLEDGED"),
 	}}
-	pages["alarms/clear"] = page{show: askToClearAlarms, acts: map[string]act{
-		"confirm": afterTypedCount(changeFoundAlarms("CLEARED")),
+	pages["alarms/clear"] = page{show: confirmClearAlarms, actions: map[string]formAction{
+		"confirm": requireTypedCount(setStatusOfMatchingAlarms("CLEARED")),
 	}}
 	mainMenu.add(menuItem{order: 30, name: "Alarms", address: "alarms", needs: access.DataRead, icon: "alarm", section: "alarms", onPhone: true})
 }
 
 var severityOrder = []string{"CRITICAL", "MAJOR", "MINOR", "WARNING"}
 
-// shownAlarmGroups bounds the groups above the list.
-const shownAlarmGroups = 6
+// maxAlarmGroups limits the groups of alarms above the list.
+const maxAlarmGroups = 6
 
-// alarmChoice is the filter of the page. An empty Status is all that are not cleared.
-type alarmChoice struct{ Status, Severity, Type string }
+// alarmFilter is the filter of the alarm list. An empty Status selects all alarms that are not
+// cleared.
+type alarmFilter struct{ Status, Severity, Type string }
 
-func alarmChoiceOf(q url.Values) (alarmChoice, error) {
-	c := alarmChoice{strings.ToUpper(q.Get("status")), strings.ToUpper(q.Get("severity")), strings.TrimSpace(q.Get("type"))}
+// parseAlarmFilter reads and checks the filter in a URL.
+func parseAlarmFilter(q url.Values) (alarmFilter, error) {
+	c := alarmFilter{strings.ToUpper(q.Get("status")), strings.ToUpper(q.Get("severity")), strings.TrimSpace(q.Get("type"))}
 	switch {
 	case !slices.Contains([]string{"", "ACTIVE", "ACKNOWLEDGED", "CLEARED"}, c.Status):
-		return c, &fault{Status: http.StatusBadRequest, Message: "status is one of ACTIVE, ACKNOWLEDGED and CLEARED."}
+		return c, &pageError{Status: http.StatusBadRequest, Message: "status is one of ACTIVE, ACKNOWLEDGED and CLEARED."}
 	case c.Severity != "" && !slices.Contains(severityOrder, c.Severity):
-		return c, &fault{Status: http.StatusBadRequest, Message: "severity is one of " + strings.Join(severityOrder, ", ") + "."}
+		return c, &pageError{Status: http.StatusBadRequest, Message: "severity is one of " + strings.Join(severityOrder, ", ") + "."}
 	case strings.Contains(c.Type, ","): // the API would read two types
-		return c, &fault{Status: http.StatusBadRequest, Message: "The filter takes one type, without a comma."}
+		return c, &pageError{Status: http.StatusBadRequest, Message: "The filter takes one type, without a comma."}
 	}
 	return c, nil
 }
 
-func (c alarmChoice) values() url.Values {
+func (c alarmFilter) values() url.Values {
 	q := url.Values{}
 	for name, value := range map[string]string{"status": c.Status, "severity": c.Severity, "type": c.Type} {
 		if value != "" {
@@ -57,13 +59,13 @@ func (c alarmChoice) values() url.Values {
 	return q
 }
 
-// address is that of the list, or of a page below it, with this filter.
-func (c alarmChoice) address(below string) string {
+// address returns the URL of the alarm list, or of a page below it, with this filter.
+func (c alarmFilter) address(below string) string {
 	return strings.TrimSuffix(Root+"alarms"+below+"?"+c.values().Encode(), "?")
 }
 
-// query is the filter as the API takes it.
-func (c alarmChoice) query() url.Values {
+// apiQuery returns the filter as parameters for the API.
+func (c alarmFilter) apiQuery() url.Values {
 	q := c.values()
 	if c.Status == "" {
 		q.Set("resolved", "false")
@@ -71,19 +73,19 @@ func (c alarmChoice) query() url.Values {
 	return q
 }
 
-func (c alarmChoice) fits(g *backend.AlarmGroup) bool {
+func (c alarmFilter) matches(g *backend.AlarmGroup) bool {
 	return (c.Severity == "" || c.Severity == g.Severity) && (c.Type == "" || c.Type == g.Type)
 }
 
-// count is how many open alarms the filter finds, and how many of them are not acknowledged.
-func (c alarmChoice) count(all *backend.AlarmGroups) (found, active int64) {
+// count returns how many open alarms match the filter, and how many of those are not acknowledged.
+func (c alarmFilter) count(all *backend.AlarmGroups) (found, active int64) {
 	for i := range all.Groups {
-		if g := &all.Groups[i]; c.fits(g) {
+		if g := &all.Groups[i]; c.matches(g) {
 			found, active = found+g.Count, active+g.Active
 		}
 	}
 	switch {
-	case c == alarmChoice{}:
+	case c == alarmFilter{}:
 		return all.Total, active
 	case c.Status == "":
 		return found, active
@@ -95,31 +97,32 @@ func (c alarmChoice) count(all *backend.AlarmGroups) (found, active int64) {
 	return 0, 0
 }
 
-// fleetAlarmsPage is the alarms of all devices.
+// fleetAlarmsPage lists the alarms of all devices.
 type fleetAlarmsPage struct {
 	Sentence, Detail string
-	Choice           alarmChoice
+	Choice           alarmFilter
 	Severities       []option
 	Types            []string
 	Groups           []problemRow
 	Tabs             []tab
 	Rows             []fleetAlarmRow
-	New              int // since the page was loaded
+	New              int // number of alarms raised since the page was loaded
 	Next             string
 	CanChange        bool
 
-	Loaded               string // alarms made later are not acknowledged with the others
-	Found, Active        string // "" for none
+	Loaded               string // when the page was loaded; "acknowledge all" leaves newer alarms alone
+	Found, Active        string // counts of matching and of unacknowledged alarms, or "" for 0
 	ClearAll, AckRequest string
 }
 
 type fleetAlarmRow struct {
 	alarmRow
-	Device named
+	Device pageLink
 }
 
+// showFleetAlarms shows the counts of all open alarms, and one page of those that match the filter.
 func showFleetAlarms(v *visit) (view, error) {
-	choice, err := alarmChoiceOf(v.URL.Query())
+	choice, err := parseAlarmFilter(v.URL.Query())
 	if err != nil {
 		return view{}, err
 	}
@@ -127,26 +130,28 @@ func showFleetAlarms(v *visit) (view, error) {
 	if err := v.get(backend.AlarmGroupsPath, nil, &all); err != nil {
 		return view{}, err
 	}
-	v.pause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each look reads all open alarms
-	p := fleetAlarmsOf(choice, &all, v.clock)
+	v.setRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each refresh reads all open alarms
+	p := newFleetAlarmsPage(choice, &all, v.clock)
 	p.CanChange = v.can(access.DataWrite)
-	p.AckRequest = v.asRequest(http.MethodPut, choice.changePath("ACKNOWLEDGED"), map[string]any{"status": "ACKNOWLEDGED"})
-	// Cleared alarms lie among the events: that list is too dear to keep live.
-	if choice.Status != "CLEARED" || partsOf(v.Request) == nil {
-		err = p.list(v)
+	p.AckRequest = v.curlCommand(http.MethodPut, choice.changePath("ACKNOWLEDGED"), map[string]any{"status": "ACKNOWLEDGED"})
+	// Cleared alarms are stored among the events, so that list is too costly to refresh.
+	if choice.Status != "CLEARED" || streamOf(v.Request) == nil {
+		err = p.addRows(v)
 	}
 	return view{template: "fleet-alarms", title: p.Sentence, section: "alarms", data: p}, err
 }
 
-func fleetAlarmsOf(choice alarmChoice, all *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
+// newFleetAlarmsPage builds the heading, the tabs and the groups from the counts of open alarms.
+// The caller adds the rows.
+func newFleetAlarmsPage(choice alarmFilter, all *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
 		Choice: choice, Sentence: alarmSentence(int(all.Total), false), ClearAll: choice.address("/clear"),
-		Severities: options([]string{choice.Severity}, "", "Any severity", "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
+		Severities: newOptions([]string{choice.Severity}, "", "Any severity", "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
 	}
-	if n, _ := (alarmChoice{Severity: "CRITICAL"}).count(all); n > 0 {
+	if n, _ := (alarmFilter{Severity: "CRITICAL"}).count(all); n > 0 {
 		p.Sentence += ", " + words.Number(n) + " critical"
 	}
-	if _, n := (alarmChoice{}).count(all); n > 0 {
+	if _, n := (alarmFilter{}).count(all); n > 0 {
 		p.Detail = words.Number(n) + oneOrMany(n, " is", " are") + " not acknowledged yet."
 	}
 	found, active := choice.count(all)
@@ -156,8 +161,8 @@ func fleetAlarmsOf(choice alarmChoice, all *backend.AlarmGroups, c words.Clock) 
 	if active > 0 {
 		p.Active = words.Number(active)
 	}
-	for _, o := range options([]string{choice.Status}, "", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared") {
-		other := alarmChoice{o.Value, choice.Severity, choice.Type}
+	for _, o := range newOptions([]string{choice.Status}, "", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared") {
+		other := alarmFilter{o.Value, choice.Severity, choice.Type}
 		t := tab{ID: o.Word, Name: o.Word, Address: other.address(""), Here: o.Chosen}
 		if n, _ := other.count(all); o.Value != "CLEARED" {
 			t.Count = words.Number(n)
@@ -166,10 +171,10 @@ func fleetAlarmsOf(choice alarmChoice, all *backend.AlarmGroups, c words.Clock) 
 	}
 	for i := range all.Groups {
 		g := &all.Groups[i]
-		if len(p.Types) < perList && !slices.Contains(p.Types, g.Type) {
+		if len(p.Types) < rowsPerList && !slices.Contains(p.Types, g.Type) {
 			p.Types = append(p.Types, g.Type)
 		}
-		if all.Total >= fewDevices && choice.fits(g) && choice.Type == "" && len(p.Groups) < shownAlarmGroups {
+		if all.Total >= fewDevices && choice.matches(g) && choice.Type == "" && len(p.Groups) < maxAlarmGroups {
 			p.Groups = append(p.Groups, alarmGroupRow(g, c))
 		}
 	}
@@ -181,35 +186,36 @@ func alarmGroupRow(g *backend.AlarmGroup, c words.Clock) problemRow {
 	return problemRow{
 		State: severity, Count: words.Number(g.Count), Title: clipText(g.Text, 120), Button: "See " + words.Number(g.Count),
 		Text:    severity.Word + ", type " + g.Type + ". First: " + c.At(g.First) + ". Last: " + c.At(g.Last) + ".",
-		Address: alarmChoice{Severity: g.Severity, Type: g.Type}.address(""),
+		Address: alarmFilter{Severity: g.Severity, Type: g.Type}.address(""),
 	}
 }
 
-// list reads a page of alarms, the newest first.
-func (p *fleetAlarmsPage) list(v *visit) error {
+// addRows reads one page of alarms, newest first. Those created after the page was loaded are only
+// counted.
+func (p *fleetAlarmsPage) addRows(v *visit) error {
 	type sourced struct {
 		alarm
 		Source struct{ ID, Name string }
 	}
-	q := p.Choice.query()
-	q.Set("pageSize", strconv.Itoa(perList))
+	q := p.Choice.apiQuery()
+	q.Set("pageSize", strconv.Itoa(rowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := listed[sourced](v, platform.AlarmsPath, platform.AlarmsList, q)
+	found, next, err := getListPage[sourced](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if next != "" {
 		p.Next = v.addressWith("after", next)
 	}
-	loaded := v.loaded()
+	loaded := v.loadTime()
 	p.Loaded = loaded.UTC().Format(time.RFC3339Nano)
 	for _, a := range found {
 		if a.CreationTime.After(loaded) {
 			p.New++
 			continue
 		}
-		row := fleetAlarmRow{alarmRowOf(&a.alarm, v.clock), v.sourceLink(a.Source.ID, a.Source.Name, "alarms")}
+		row := fleetAlarmRow{newAlarmRow(&a.alarm, v.clock), v.sourceLink(a.Source.ID, a.Source.Name, "alarms")}
 		row.Text = clipText(row.Text, 300)
-		if path, is := mappingPath(a.Type); is && v.can(access.ProtocolRead) && partsOf(v.Request) == nil {
+		if path, is := mappingAlarmPath(a.Type); is && v.can(access.ProtocolRead) && streamOf(v.Request) == nil {
 			if d, err := v.device(a.Source.ID); err == nil {
-				row.Mend, row.MendBy = v.mend(path, d)
+				row.MappingAddress, row.MappingLabel = v.mappingLink(path, d)
 			}
 		}
 		p.Rows = append(p.Rows, row)
@@ -217,53 +223,56 @@ func (p *fleetAlarmsPage) list(v *visit) error {
 	return err
 }
 
-// sourceLink leads to a tab of a device. Other managed objects have no page, and no address.
-func (v *visit) sourceLink(id, name, tab string) named {
-	link := named{Name: cmp.Or(name, "Object "+id)}
+// sourceLink returns a link to a tab of a device. Other managed objects have no page, so their link
+// has no address.
+func (v *visit) sourceLink(id, name, tab string) pageLink {
+	link := pageLink{Name: cmp.Or(name, "Object "+id)}
 	if v.get(platform.DeviceAddress(id, "rhythm"), nil, nil) == nil {
 		link.Address = deviceAddress(id, tab)
 	}
 	return link
 }
 
-// changePath is where the API gives a status to all alarms that the filter finds.
-func (c alarmChoice) changePath(to string) string {
+// changePath returns the API path at which a PUT gives all matching alarms a new status.
+func (c alarmFilter) changePath(to string) string {
 	if to == "ACKNOWLEDGED" {
 		c.Status = "ACTIVE"
 	}
-	return platform.AlarmsPath + "?" + c.query().Encode()
+	return platform.AlarmsPath + "?" + c.apiQuery().Encode()
 }
 
-// changeFoundAlarms changes the alarms that the filter found when the form was written.
-func changeFoundAlarms(to string) act {
+// setStatusOfMatchingAlarms returns the action that changes all alarms that matched the filter when
+// the form was rendered.
+func setStatusOfMatchingAlarms(to string) formAction {
 	return func(v *visit) (string, error) {
-		choice, err := alarmChoiceOf(v.URL.Query())
+		choice, err := parseAlarmFilter(v.URL.Query())
 		if err != nil {
 			return "", err
 		}
-		short, cancel := within(v, patience*2/3) // the page needs the rest
+		short, cancel := withTimeout(v, pageTimeout*2/3) // leave time to render the page
 		defer cancel()
 		path := choice.changePath(to) + "&createdTo=" + url.QueryEscape(v.PostFormValue("before"))
-		if err = short.ask(http.MethodPut, path, map[string]string{"status": to}, nil); err != nil && short.Context().Err() != nil {
-			err = &fault{Status: http.StatusAccepted, Message: "These are too many alarms for one request. Those shown here are left: press again."}
+		if err = short.do(http.MethodPut, path, map[string]string{"status": to}, nil); err != nil && short.Context().Err() != nil {
+			err = &pageError{Status: http.StatusAccepted, Message: "These are too many alarms for one request. Those shown here are left: press again."}
 		}
 		return choice.address(""), err
 	}
 }
 
-func askToClearAlarms(v *visit) (view, error) {
-	choice, err := alarmChoiceOf(v.URL.Query())
+// confirmClearAlarms counts the alarms that match the filter, and asks before it clears them.
+func confirmClearAlarms(v *visit) (view, error) {
+	choice, err := parseAlarmFilter(v.URL.Query())
 	if err != nil {
 		return view{}, err
 	}
 	var n int64
-	if err := v.get(platform.AlarmsPath+"/count", choice.query(), &n); err != nil {
+	if err := v.get(platform.AlarmsPath+"/count", choice.apiQuery(), &n); err != nil {
 		return view{}, err
 	}
-	return v.confirm(access.DataWrite, "alarms", confirmation{
+	return v.confirmationView(access.DataWrite, "alarms", confirmation{
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
 		Effect:  "They move to the history of their devices. Alarms that are raised from now on stay open.",
-		Back:    named{"Alarms", choice.address("")},
-		Command: v.asRequest(http.MethodPut, choice.changePath("CLEARED"), map[string]any{"status": "CLEARED"}),
+		Back:    pageLink{"Alarms", choice.address("")},
+		Command: v.curlCommand(http.MethodPut, choice.changePath("CLEARED"), map[string]any{"status": "CLEARED"}),
 	})
 }

@@ -14,23 +14,23 @@ import (
 )
 
 func init() {
-	pages["operations"] = page{show: showFleetOperations, acts: map[string]act{"back": takeBack, "sweep": switchSweep}}
-	pages["operations/takeback"] = page{show: askToTakeBack, acts: map[string]act{"confirm": afterTypedCount(takeBackAll)}}
+	pages["operations"] = page{show: showFleetOperations, actions: map[string]formAction{"back": cancelOperation, "sweep": setSweep}}
+	pages["operations/takeback"] = page{show: confirmCancelAll, actions: map[string]formAction{"confirm": requireTypedCount(cancelAllOperations)}}
 	mainMenu.add(menuItem{order: 40, name: "Operations", address: "operations", needs: access.InventoryRead | access.OperationRead, icon: "ops", section: "operations"})
 }
 
-// waitReason is why operations have not ended: the state of their devices.
+// waitReason groups unfinished operations by the state of their devices.
 type waitReason struct {
-	states           string // as the filter word takes them; also its name in addresses
+	states           string // device states as the filter word "state:" takes them; also the value of "show" in URLs
 	tab, title, text string
 }
 
-// listening is the states of devices whose operations go out now.
-const listening = "awake,alwaysOn"
+// listeningStates names the states of devices that get their operations at once.
+const listeningStates = "awake,alwaysOn"
 
 var waitReasons = []waitReason{
 	{"asleep", "Asleep", "for sleeping devices", "They go out at the next check-in."},
-	{listening, "Under way", "under way", "The device listens. They are sent and not answered yet, or others are in front."},
+	{listeningStates, "Under way", "under way", "The device listens. They are sent and not answered yet, or others are in front."},
 	{"late", "Late", "for late devices", "The device missed its check-in. They go out when it comes."},
 	{"lost", "Lost", "for lost devices", "They wait until the device registers again, however long that takes."},
 	{"neverSeen", "Never seen", "for devices that never came", "They go out after the first registration."},
@@ -44,7 +44,7 @@ func waitReasonOf(states string) (waitReason, error) {
 			return r, nil
 		}
 	}
-	return waitReason{}, &fault{Status: http.StatusBadRequest, Message: "show=" + states + " is no reason for which operations wait."}
+	return waitReason{}, &pageError{Status: http.StatusBadRequest, Message: "show=" + states + " is no reason for which operations wait."}
 }
 
 func (r waitReason) count(c *backend.OperationCounts) (n int64) {
@@ -58,44 +58,46 @@ func operationsAddress(show string) string {
 	return strings.TrimSuffix(Root+"operations?show="+show, "?show=")
 }
 
-// openOperations counts those that wait for their device, and those under way.
-func openOperations(c *backend.OperationCounts) (waiting, underWay int64) {
+// countOpenOperations returns how many operations wait for their device, and how many are under
+// way.
+func countOpenOperations(c *backend.OperationCounts) (waiting, underWay int64) {
 	for _, n := range c.Open {
 		waiting += n
 	}
-	underWay = waitReason{states: listening}.count(c)
+	underWay = waitReason{states: listeningStates}.count(c)
 	return waiting - underWay, underWay
 }
 
-// operationTally is for the overview.
-func operationTally(c *backend.OperationCounts) []tallyRow {
+// operationCountRows returns the counts of operations for the overview, or nil if the user may not
+// see them.
+func operationCountRows(c *backend.OperationCounts) []countRow {
 	if c == nil {
 		return nil
 	}
-	row := func(fate, word, count, show string) tallyRow {
-		return tallyRow{State: state{Icon: fates[fate].Icon, Kind: fates[fate].Kind, Word: word}, Count: count, Address: operationsAddress(show)}
+	row := func(fate, word, count, show string) countRow {
+		return countRow{State: state{Icon: operationStates[fate].Icon, Kind: operationStates[fate].Kind, Word: word}, Count: count, Address: operationsAddress(show)}
 	}
 	atLeast := ""
 	if c.More {
 		atLeast = "at least "
 	}
-	waiting, underWay := openOperations(c)
-	return []tallyRow{
+	waiting, underWay := countOpenOperations(c)
+	return []countRow{
 		row("PENDING", "Wait for their device", words.Number(waiting), ""),
-		row("EXECUTING", "Under way", words.Number(underWay), listening),
+		row("EXECUTING", "Under way", words.Number(underWay), listeningStates),
 		row("SUCCESSFUL", "Done, last 24 h", atLeast+words.Number(c.Done), ""),
 		row("FAILED", "Failed, last 24 h", atLeast+words.Number(c.Failed), "failed"),
 	}
 }
 
-// fleetOperationsPage is the operations of all devices.
+// fleetOperationsPage lists the operations of all devices.
 type fleetOperationsPage struct {
 	Sentence, Detail string
 	Missing          []string
 	Reasons          []problemRow
 	Tabs             []tab
 	Rows             []fleetOperationRow
-	New              int // since the page was loaded
+	New              int // number of operations created since the page was loaded
 	Next, TakeBack   string
 	CanAsk, CanSweep bool
 	Sweep            backend.Sweep
@@ -104,48 +106,54 @@ type fleetOperationsPage struct {
 }
 
 type fleetOperationRow struct {
-	toldOperation
-	Device named
-	Behind int64 // further ones of the device that are not listed
+	operationView
+	Device pageLink
+	Behind int64 // number of the device's further operations that are not listed
 }
 
+// operationCounts reads the overview. It returns a status 403 error if the user may not see its
+// operation counts.
 func (v *visit) operationCounts() (backend.Overview, error) {
 	o, err := v.overview()
 	if err == nil && o.Operations == nil {
-		err = &fault{Status: http.StatusForbidden, Message: "This page needs the permission " + access.OperationRead.String() + "."}
+		err = &pageError{Status: http.StatusForbidden, Message: "This page needs the permission " + access.OperationRead.String() + "."}
 	}
 	return o, err
 }
 
+// showFleetOperations lists the newest operations. The parameter "show" selects instead the failed
+// ones, or those that wait for devices in certain states.
 func showFleetOperations(v *visit) (view, error) {
 	o, err := v.operationCounts()
 	if err != nil {
 		return view{}, err
 	}
-	v.counted(o.Total)
+	v.paceByDevices(o.Total)
 	show := v.URL.Query().Get("show")
-	p := fleetOperationsOf(&o, show, v.clock)
+	p := newFleetOperationsPage(&o, show, v.clock)
 	p.CanAsk, p.CanSweep = v.can(access.OperationCreate), v.can(access.DeviceAdmin)
 	if err := v.get(backend.SweepPath, nil, &p.Sweep); err != nil {
 		return view{}, err
 	}
 	p.StarvedAfter = words.Duration(time.Duration(p.Sweep.StarvedAfter) * time.Second)
-	p.SweepRequest = v.asRequest(http.MethodPut, backend.SweepPath, map[string]any{"enabled": !p.Sweep.Enabled})
-	switch live := partsOf(v.Request) != nil; {
+	p.SweepRequest = v.curlCommand(http.MethodPut, backend.SweepPath, map[string]any{"enabled": !p.Sweep.Enabled})
+	switch live := streamOf(v.Request) != nil; {
 	case show == "":
 		err = p.listNewest(v, url.Values{})
 	case show != "failed":
 		err = p.listWaiting(v, show)
-	case !live: // what has failed does not change
+	case !live: // failed operations do not change, so a stream skips them
 		err = p.listNewest(v, url.Values{"status": {"FAILED"}, "dateFrom": {v.clock.Now.Add(-24 * time.Hour).Format(time.RFC3339)}})
 	}
 	p.followShownRows(v)
 	return view{template: "fleet-operations", title: p.Sentence, section: "operations", data: p}, err
 }
 
-func fleetOperationsOf(o *backend.Overview, show string, c words.Clock) *fleetOperationsPage {
-	p := &fleetOperationsPage{Missing: missingOf(o.Gaps)}
-	switch waiting, underWay := openOperations(o.Operations); {
+// newFleetOperationsPage builds the heading, the tabs and the groups of waiting operations. The
+// caller adds the rows.
+func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fleetOperationsPage {
+	p := &fleetOperationsPage{Missing: describeGaps(o.Gaps)}
+	switch waiting, underWay := countOpenOperations(o.Operations); {
 	case o.Counting > 0:
 		p.Sentence = "The operations are being counted"
 	case waiting > 0:
@@ -176,26 +184,28 @@ func fleetOperationsOf(o *backend.Overview, show string, c words.Clock) *fleetOp
 	return p
 }
 
-func (p *fleetOperationsPage) add(v *visit, o *operation) {
-	row := fleetOperationRow{toldOperation: tell(o, v.clock), Device: v.sourceLink(o.DeviceID, o.DeviceName, "operations")}
-	row.Again = "" // the page of the operation has that button
+func (p *fleetOperationsPage) addRow(v *visit, o *operation) {
+	row := fleetOperationRow{operationView: newOperationView(o, v.clock), Device: v.sourceLink(o.DeviceID, o.DeviceName, "operations")}
+	row.RetryCommand = "" // only the operation's own page offers to repeat it
 	p.Rows = append(p.Rows, row)
 }
 
+// listNewest adds one page of the operations that match q, newest first. Those created after the
+// page was loaded are only counted.
 func (p *fleetOperationsPage) listNewest(v *visit, q url.Values) error {
 	q.Set("revert", "true")
-	q.Set("pageSize", strconv.Itoa(perList))
+	q.Set("pageSize", strconv.Itoa(rowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := listed[operation](v, platform.OperationsPath, platform.Operations, q)
+	found, next, err := getListPage[operation](v, platform.OperationsPath, platform.Operations, q)
 	if next != "" {
 		p.Next = v.addressWith("after", next)
 	}
-	loaded := v.loaded()
+	loaded := v.loadTime()
 	for i := range found {
 		if found[i].Created.After(loaded) {
 			p.New++
 		} else {
-			p.add(v, &found[i])
+			p.addRow(v, &found[i])
 		}
 	}
 	return err
@@ -207,7 +217,7 @@ func (p *fleetOperationsPage) listWaiting(v *visit, states string) error {
 	if _, err := waitReasonOf(states); err != nil {
 		return err
 	}
-	found, err := v.find("waiting:>0 state:"+states, v.URL.Query().Get("after"), 25)
+	found, err := v.findDevices("waiting:>0 state:"+states, v.URL.Query().Get("after"), 25)
 	if err != nil {
 		return err
 	}
@@ -216,26 +226,27 @@ func (p *fleetOperationsPage) listWaiting(v *visit, states string) error {
 	}
 	for _, d := range found.Devices {
 		q := url.Values{"deviceId": {d.ID}, "status": {"PENDING,EXECUTING"}, "pageSize": {"3"}}
-		open, more, err := listed[operation](v, platform.OperationsPath, platform.Operations, q)
+		open, more, err := getListPage[operation](v, platform.OperationsPath, platform.Operations, q)
 		if err != nil {
 			return err
 		}
 		for i := range open {
-			p.add(v, &open[i])
+			p.addRow(v, &open[i])
 		}
 		if more != "" {
 			p.Rows[len(p.Rows)-1].Behind = max(d.Waiting-int64(len(open)), 1)
 		}
 	}
-	if states != listening {
+	if states != listeningStates {
 		p.TakeBack = Root + "operations/takeback?show=" + states
 	}
 	return nil
 }
 
-// followShownRows keeps the rows live that the browser shows and the list has no more.
+// followShownRows adds the operations that the browser still shows but that have left the list, so
+// that their rows stay up to date.
 func (p *fleetOperationsPage) followShownRows(v *visit) {
-	live := partsOf(v.Request)
+	live := streamOf(v.Request)
 	if live == nil {
 		return
 	}
@@ -243,29 +254,31 @@ func (p *fleetOperationsPage) followShownRows(v *visit) {
 	for i := range p.Rows {
 		inList[p.Rows[i].ID] = true
 	}
-	for name := range live.shown {
+	for name := range live.initial {
 		if id, is := strings.CutPrefix(name, "op-"); is && !inList[id] {
 			if o, err := v.operation(id); err == nil {
-				p.add(v, o)
+				p.addRow(v, o)
 			}
 		}
 	}
 }
 
-func switchSweep(v *visit) (string, error) {
-	return "", v.ask(http.MethodPut, backend.SweepPath, map[string]bool{"enabled": v.PostFormValue("enabled") == "true"}, nil)
+func setSweep(v *visit) (string, error) {
+	return "", v.do(http.MethodPut, backend.SweepPath, map[string]bool{"enabled": v.PostFormValue("enabled") == "true"}, nil)
 }
 
-// takenBackReason is the one in the address; without one, lost devices.
-func takenBackReason(v *visit) (waitReason, error) {
+// waitReasonToCancel returns the group of operations that the URL names. The default is that of
+// lost devices.
+func waitReasonToCancel(v *visit) (waitReason, error) {
 	if show := v.URL.Query().Get("show"); show != "" {
 		return waitReasonOf(show)
 	}
 	return waitReasonOf("lost")
 }
 
-func askToTakeBack(v *visit) (view, error) {
-	reason, err := takenBackReason(v)
+// confirmCancelAll asks before it cancels all operations that wait for devices in one state.
+func confirmCancelAll(v *visit) (view, error) {
+	reason, err := waitReasonToCancel(v)
 	if err != nil {
 		return view{}, err
 	}
@@ -274,23 +287,25 @@ func askToTakeBack(v *visit) (view, error) {
 		return view{}, err
 	}
 	n := reason.count(o.Operations)
-	return v.confirm(access.OperationCreate, "operations", confirmation{
+	return v.confirmationView(access.OperationCreate, "operations", confirmation{
 		Question: "Take back " + words.Count(n, "operation") + " " + reason.title + "?", Button: "Take back " + words.Number(n), Count: n,
 		Effect:  "They end as failed, and do not go out when their device comes. This cannot be undone.",
-		Against: strings.Join(missingOf(o.Gaps), " "), Back: named{"Operations", operationsAddress(reason.states)},
-		Command: v.asRequest(http.MethodPost, backend.CancelOperationsPath, map[string]any{"q": "state:" + reason.states}),
+		Against: strings.Join(describeGaps(o.Gaps), " "), Back: pageLink{"Operations", operationsAddress(reason.states)},
+		Command: v.curlCommand(http.MethodPost, backend.CancelOperationsPath, map[string]any{"q": "state:" + reason.states}),
 	})
 }
 
-func takeBackAll(v *visit) (string, error) {
-	reason, err := takenBackReason(v)
+// cancelAllOperations cancels the operations that the confirmation page counted. If the API leaves
+// some, it asks the user to press again.
+func cancelAllOperations(v *visit) (string, error) {
+	reason, err := waitReasonToCancel(v)
 	if err != nil {
 		return "", err
 	}
 	var done backend.Cancelled
 	wanted := map[string]string{"q": "state:" + reason.states, "before": v.PostFormValue("before")}
-	if err = v.ask(http.MethodPost, backend.CancelOperationsPath, wanted, &done); err == nil && done.More {
-		err = &fault{Status: http.StatusAccepted, Message: words.Number(done.Count) + " are taken back, and some are left. Press again."}
+	if err = v.do(http.MethodPost, backend.CancelOperationsPath, wanted, &done); err == nil && done.More {
+		err = &pageError{Status: http.StatusAccepted, Message: words.Number(done.Count) + " are taken back, and some are left. Press again."}
 	}
 	return operationsAddress(reason.states), err
 }

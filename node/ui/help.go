@@ -8,16 +8,16 @@ func init() {
 	searchItems.add(menuItem{order: 180, name: "Keys", address: "keys", keywords: "keyboard shortcuts"})
 }
 
-// partsPage is every part in every state, for those who build pages.
-type partsPage struct{ Devices, Fates []state }
+// partsPage shows every state icon, as a reference for developers of pages.
+type partsPage struct{ Devices, Operations []state }
 
 func showParts(*visit) (view, error) {
 	p := partsPage{}
-	for _, name := range deviceOrder {
+	for _, name := range deviceStateOrder {
 		p.Devices = append(p.Devices, deviceStates[name])
 	}
-	for _, name := range fateOrder {
-		p.Fates = append(p.Fates, fates[name])
+	for _, name := range operationStateOrder {
+		p.Operations = append(p.Operations, operationStates[name])
 	}
 	return view{template: "parts", title: "Parts", data: p}, nil
 }

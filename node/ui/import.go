@@ -17,39 +17,40 @@ import (
 )
 
 func init() {
-	pages["devices/import"] = page{show: showImport, upload: provision.MaxFile + maxForm, acts: map[string]act{
+	pages["devices/import"] = page{show: showImport, maxUpload: provision.MaxFile + maxFormBytes, actions: map[string]formAction{
 		"import": importFile,
-		// check changes nothing: the page says what the first lines are taken for.
-		"check": func(*visit) (string, error) { return "", errStay },
+		// check imports nothing. The page then shows a preview of the first lines.
+		"check": func(*visit) (string, error) { return "", errShowFormAgain },
 	}}
 	searchItems.add(menuItem{order: 20, name: "Register a file of devices", address: "devices/import", needs: access.DeviceAdmin, keywords: "import upload csv"})
 }
 
-// importPage is the form for a file of devices.
+// importPage is the form that uploads a file of devices.
 type importPage struct {
-	Format string
-	Update bool
-	Looks  *firstLines // of the file that was chosen; nil: nothing is known of it
-	Wrong  string      // why it cannot be read at all
+	Format  string
+	Update  bool
+	Preview *importPreview // nil unless the user has checked a readable file
+	Wrong   string         // why the file cannot be read at all
 }
 
-// firstLines is what the beginning of a file is taken for.
-type firstLines struct {
+// importPreview is the API's dry run of the first lines of a file.
+type importPreview struct {
 	Columns []string
 	Unknown []string `json:"unknownColumns"`
 	Lines   int
-	Faults  []badLine
+	Faults  []failedLine
 }
 
-type badLine struct {
+// failedLine is a line of a file of devices that the API refused.
+type failedLine struct {
 	Line       int
 	EndpointID string
 	Column     string
 	Reason     string
 }
 
-// Says is the reason as a sentence.
-func (f badLine) Says() string {
+// Says returns the reason with a capital first letter.
+func (f failedLine) Says() string {
 	if f.Reason == "" {
 		return ""
 	}
@@ -58,32 +59,33 @@ func (f badLine) Says() string {
 
 func showImport(v *visit) (view, error) {
 	if !v.can(access.DeviceAdmin) {
-		return view{}, &fault{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
 	}
 	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
-	if v.PostFormValue("do") == "check" && v.fault == nil {
-		p.Looks = &firstLines{}
-		if err := v.sendFile("dryRun=true&", p.Looks); err != nil {
-			p.Looks, p.Wrong = nil, faultOf(err).Message
+	if v.PostFormValue("do") == "check" && v.formError == nil {
+		p.Preview = &importPreview{}
+		if err := v.sendImportFile("dryRun=true&", p.Preview); err != nil {
+			p.Preview, p.Wrong = nil, asPageError(err).Message
 		}
 	}
 	return view{template: "import", title: "Register a file of devices", section: "devices", data: p}, nil
 }
 
-// importFile leads to the page that tells how far the file is.
+// importFile starts the import, and redirects to the page that shows its progress.
 func importFile(v *visit) (string, error) {
 	var op struct{ ID string }
-	if err := v.sendFile("", &op); err != nil {
+	if err := v.sendImportFile("", &op); err != nil {
 		return "", err
 	}
 	return Root + "devices/import/" + op.ID, nil
 }
 
-// sendFile passes the file of the form on to the API.
-func (v *visit) sendFile(parameters string, into any) error {
+// sendImportFile streams the file of the form to the API, and decodes the answer. The parameters
+// are empty or end with "&".
+func (v *visit) sendImportFile(parameters string, result any) error {
 	file, head, err := v.FormFile("file")
 	if errors.Is(err, http.ErrMissingFile) {
-		return &fault{Status: http.StatusUnprocessableEntity, Message: "Choose a file first."}
+		return &pageError{Status: http.StatusUnprocessableEntity, Message: "Choose a file first."}
 	}
 	if err != nil {
 		return fmt.Errorf("ui: the file of a form: %w", err)
@@ -105,5 +107,5 @@ func (v *visit) sendFile(parameters string, into any) error {
 	if v.PostFormValue("update") != "" {
 		parameters += "update=true&"
 	}
-	return v.post(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), form.FormDataContentType(), read, into)
+	return v.post(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), form.FormDataContentType(), read, result)
 }

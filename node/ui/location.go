@@ -19,27 +19,27 @@ func init() {
 	deviceTabs.add(menuItem{order: 90, name: "Location", address: "location", needs: access.InventoryRead})
 }
 
-// locationUpdate is the type of events that object 6 makes.
+// locationUpdate is the type of the events that object 6 causes.
 const locationUpdate = "c8y_LocationUpdate"
 
-// maxPlaces is how many positions the way on a map has.
+// maxPlaces limits the positions of the track on the map.
 const maxPlaces = "50"
 
-// locationPage is where a device is, and was.
+// locationPage shows the current and the earlier positions of a device.
 type locationPage struct {
-	Top   *deviceTop
-	Now   *placeRow // nil where it never said
+	Top   *deviceHeader
+	Now   *placeRow // nil if the device never reported a position
 	Map   chart.Map
-	Exact string // how exact the last position is
+	Exact string // accuracy of the last position
 	Rows  []placeRow
 }
 
-// placeRow is a position in words.
+// placeRow is a position as the page lists it.
 type placeRow struct {
 	At     words.Moment
-	Text   string       // 53.8623, 8.7041
-	Height string       // above the sea
-	Link   template.URL // for the map of whoever looks: geo:
+	Text   string       // such as "53.8623, 8.7041"
+	Height string       // above sea level
+	Link   template.URL // a geo: URL, which opens the user's map application
 }
 
 // position is the fragment c8y_Position.
@@ -47,26 +47,26 @@ type position struct {
 	Lat, Lng float64
 	Alt      *float64
 
-	read bool // both coordinates were numbers
+	valid bool // both coordinates were numbers
 }
 
-// UnmarshalJSON implements json.Unmarshaler. It takes numbers in quotes too, as some programs
-// send them. Anything else is a position that is not known, and never 0, 0.
+// UnmarshalJSON implements json.Unmarshaler. It also accepts numbers in quotes, which some programs
+// send. Any other value gives an unknown position, never 0, 0.
 func (p *position) UnmarshalJSON(b []byte) error {
-	var said struct{ Lat, Lng, Alt json.Number }
-	_ = json.Unmarshal(b, &said) // what is no number stays empty
-	lat, noLat := said.Lat.Float64()
-	lng, noLng := said.Lng.Float64()
-	*p = position{Lat: lat, Lng: lng, read: noLat == nil && noLng == nil}
-	if alt, err := said.Alt.Float64(); err == nil {
+	var raw struct{ Lat, Lng, Alt json.Number }
+	_ = json.Unmarshal(b, &raw) // a member that is no number stays empty
+	lat, noLat := raw.Lat.Float64()
+	lng, noLng := raw.Lng.Float64()
+	*p = position{Lat: lat, Lng: lng, valid: noLat == nil && noLng == nil}
+	if alt, err := raw.Alt.Float64(); err == nil {
 		p.Alt = &alt
 	}
 	return nil
 }
 
-func (p *position) known() bool { return p != nil && p.read }
+func (p *position) known() bool { return p != nil && p.valid }
 
-// text has five digits: a metre.
+// text formats the coordinates with five decimals, which is about one metre.
 func (p *position) text() string { return degrees(p.Lat) + ", " + degrees(p.Lng) }
 
 func degrees(v float64) string { return strconv.FormatFloat(v, 'f', 5, 64) }
@@ -79,8 +79,10 @@ func (p *position) row(at time.Time, c words.Clock) placeRow {
 	return r
 }
 
+// showLocation draws the track from the device's location events. Without any, it uses the position
+// in the managed object.
 func showLocation(v *visit) (view, error) {
-	top, err := deviceHead(v, v.PathValue("id"), "location")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "location")
 	if err != nil {
 		return view{}, err
 	}
@@ -88,7 +90,7 @@ func showLocation(v *visit) (view, error) {
 	var events []event
 	if v.can(access.DataRead) {
 		q := url.Values{"source": {top.Device.ID}, "type": {locationUpdate}, "pageSize": {maxPlaces}}
-		if events, _, err = listed[event](v, platform.EventsPath, platform.EventsList, q); err != nil {
+		if events, _, err = getListPage[event](v, platform.EventsPath, platform.EventsList, q); err != nil {
 			return view{}, err
 		}
 	}
@@ -99,7 +101,7 @@ func showLocation(v *visit) (view, error) {
 			places = append(places, chart.Place{Lat: e.Position.Lat, Lng: e.Position.Lng})
 		}
 	}
-	if now := top.Device.Position; len(places) == 0 && now.known() { // the events are older than what is kept
+	if now := top.Device.Position; len(places) == 0 && now.known() { // retention has removed the events
 		p.Rows = append(p.Rows, now.row(time.Time{}, v.clock))
 		places = append(places, chart.Place{Lat: now.Lat, Lng: now.Lng})
 	}
@@ -118,7 +120,8 @@ func showLocation(v *visit) (view, error) {
 	return view{template: "location", title: "Location, " + top.Device.Name, section: "devices", data: p}, nil
 }
 
-// accuracy is the radius that a device told with its position (/6/0/3), in metres; 0: none.
+// accuracy returns the radius in metres that a device reported with its position (/6/0/3), or 0 if
+// it reported none.
 func (v *visit) accuracy(device string) (float64, error) {
 	var last struct {
 		Values []struct {
@@ -126,7 +129,7 @@ func (v *visit) accuracy(device string) (float64, error) {
 			Value any
 		}
 	}
-	if err := v.get(platform.ValuesPath(device), url.Values{"path": {"/6/0"}}, &last); err != nil && !missing(err) {
+	if err := v.get(platform.ValuesPath(device), url.Values{"path": {"/6/0"}}, &last); err != nil && !isNotFound(err) {
 		return 0, err
 	}
 	for _, value := range last.Values {

@@ -10,8 +10,9 @@ import (
 	"dormouse/codec/rule"
 )
 
-// valueMap is what becomes of the values of a resource, as the API has it.
-type valueMap struct {
+// resourceMapping is the API's mapping of a resource, which says what the server makes of its
+// values.
+type resourceMapping struct {
 	Measurement *mappedSeries     `json:"measurement,omitempty"`
 	Alarm       *mappedAlarm      `json:"alarm,omitempty"`
 	Event       *mappedEvent      `json:"event,omitempty"`
@@ -48,8 +49,9 @@ type mappedRule struct {
 	Value string `json:"value"`
 }
 
-// decoders are the services that get the values, actions the rest of customActions.
-func (m *valueMap) parts() (actions, decoders []string) {
+// splitActions splits the custom actions into the names of predefined actions and the names of
+// decoders.
+func (m *resourceMapping) splitActions() (actions, decoders []string) {
 	for _, raw := range m.Actions {
 		var name string
 		var decoder struct{ Decoder string }
@@ -62,14 +64,14 @@ func (m *valueMap) parts() (actions, decoders []string) {
 	return actions, decoders
 }
 
-// ruleKey is a rule's type and comparison as one choice of a list.
+// key joins a rule's type and comparison into the value of a select option.
 func (r *mappedRule) key() string { return r.Type + " " + r.Rule }
 
-// mappingOfForm reads what was typed. Fields of a switch that is off say nothing; a line of
-// rules without a choice is none.
-func mappingOfForm(f url.Values) valueMap {
+// formToMapping reads a mapping from the form. It ignores the fields of parts that are switched
+// off, and rules without a comparison.
+func formToMapping(f url.Values) resourceMapping {
 	text := func(name string) string { return strings.TrimSpace(f.Get(name)) }
-	m := valueMap{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
+	m := resourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
 	if m.Observe {
 		m.Attributes = text("attributes")
 	}
@@ -78,35 +80,36 @@ func mappingOfForm(f url.Values) valueMap {
 	}
 	if f.Has("alarm") {
 		m.Alarm = &mappedAlarm{Severity: f.Get("a.severity"), Type: text("a.type"), Status: f.Get("a.status"), Text: text("a.text")}
-		m.Alarm.When = ruleOf(f.Get("a.rule"), f.Get("a.value"))
+		m.Alarm.When = parseRule(f.Get("a.rule"), f.Get("a.value"))
 	}
 	if f.Has("event") {
 		m.Event = &mappedEvent{text("e.type"), text("e.text")}
 	}
 	if f.Has("actions") {
 		for _, name := range f["action"] {
-			m.Actions = append(m.Actions, rawText(name))
+			m.Actions = append(m.Actions, jsonString(name))
 		}
 	}
 	if f.Has("decoding") {
 		for _, name := range f["decoder"] {
 			if name = strings.TrimSpace(name); name != "" {
-				m.Actions = append(m.Actions, json.RawMessage(`{"decoder":`+string(rawText(name))+`}`))
+				m.Actions = append(m.Actions, json.RawMessage(`{"decoder":`+string(jsonString(name))+`}`))
 			}
 		}
 	}
 	if f.Has("validation") {
-		m.Validation = groupsOf(f)
+		m.Validation = parseRuleGroups(f)
 	}
 	return m
 }
 
-func rawText(s string) json.RawMessage {
-	b, _ := json.Marshal(s) // a text
+func jsonString(s string) json.RawMessage {
+	b, _ := json.Marshal(s) // a string always encodes
 	return b
 }
 
-func ruleOf(key, value string) *mappedRule {
+// parseRule builds a rule from the value of a select option. It returns nil if none is chosen.
+func parseRule(key, value string) *mappedRule {
 	kind, comparison, ok := strings.Cut(key, " ")
 	if !ok {
 		return nil
@@ -114,14 +117,15 @@ func ruleOf(key, value string) *mappedRule {
 	return &mappedRule{kind, comparison, value}
 }
 
-// groupsOf reads the lines of rules: three fields each, in their order.
-func groupsOf(f url.Values) (groups [][]mappedRule) {
+// parseRuleGroups reads the validation rules from the form. Each rule has one value in each of
+// v.group, v.rule and v.value.
+func parseRuleGroups(f url.Values) (groups [][]mappedRule) {
 	keys, values, last := f["v.rule"], f["v.value"], ""
 	for i, group := range f["v.group"] {
 		if i >= len(keys) || i >= len(values) {
 			break
 		}
-		r := ruleOf(keys[i], values[i])
+		r := parseRule(keys[i], values[i])
 		if r == nil {
 			continue
 		}
@@ -133,16 +137,16 @@ func groupsOf(f url.Values) (groups [][]mappedRule) {
 	return groups
 }
 
-// ruleLine is a rule as people choose it.
+// ruleLine is one validation rule in the form.
 type ruleLine struct {
 	Group  int
 	Value  string
 	Lists  []ruleList
-	Last   bool // of its group
+	Last   bool // it is the last rule of its group
 	Number string
 }
 
-// ruleList is the comparisons of one type.
+// ruleList holds the comparisons of one rule type, as a group of select options.
 type ruleList struct {
 	Name    string
 	Choices []ruleChoice
@@ -153,8 +157,8 @@ type ruleChoice struct {
 	Chosen    bool
 }
 
-// ruleWords are the comparisons of each type as people say them.
-var ruleWords = map[string]string{
+// ruleLabels holds the label of each rule type and comparison.
+var ruleLabels = map[string]string{
 	"number greater": "more than", "number lower": "less than", "number equals": "equals", "number equalsNot": "is not", "number greaterOrEqual": "at least", "number lowerOrEqual": "at most",
 	"date greater": "after", "date lower": "before", "date equals": "on", "date equalsNot": "not on", "date greaterOrEqual": "not before", "date lowerOrEqual": "not after",
 	"string equals": "is the text", "string equalsNot": "is not the text", "regex matches": "matches", "regex matchesNot": "does not match",
@@ -163,21 +167,23 @@ var ruleWords = map[string]string{
 
 var ruleTypes = map[string]string{rule.Number: "Number", rule.Date: "Time", rule.String: "Text", rule.Regex: "Expression", rule.ObjectLink: "Another resource"}
 
-// ruleLists are the rules that suit a resource; key is the chosen one.
+// ruleLists turns the rules that suit a resource into select options, and marks the one with the
+// key.
 func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 	for _, c := range choices {
 		l := ruleList{Name: ruleTypes[c.Type]}
 		for _, comparison := range c.Comparisons {
 			one := c.Type + " " + comparison
-			l.Choices = append(l.Choices, ruleChoice{one, ruleWords[one], one == key})
+			l.Choices = append(l.Choices, ruleChoice{one, ruleLabels[one], one == key})
 		}
 		lists = append(lists, l)
 	}
 	return lists
 }
 
-// ruleGroups are the boxes of a validation: one of them must hold, with all its lines. more is
-// the group that gets an empty line, len(groups) a new one, -1 none.
+// ruleGroups lays out the validation rules for the form. A value is valid if all rules of one group
+// hold. The group with the index more gets an empty rule: len(groups) adds a new group, and -1 adds
+// nothing.
 func ruleGroups(groups [][]mappedRule, choices []rule.Choice, more int) (boxes [][]ruleLine) {
 	groups = slices.Clone(groups)
 	if len(groups) == 0 || more >= len(groups) {

@@ -27,7 +27,7 @@ func TestMappingOfForm(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := json.Marshal(mappingOfForm(f))
+		got, err := json.Marshal(formToMapping(f))
 		if err != nil || string(got) != want {
 			t.Errorf("%s:\n got %s %v\nwant %s", typed, got, err, want)
 		}

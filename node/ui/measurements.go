@@ -19,38 +19,38 @@ func init() {
 }
 
 const (
-	// maxValues is how many values the charts of a page draw. Of more, the API tells the
-	// lowest, mean and highest of as many spans.
-	maxValues = 2000
-	// maxSeries is how many series a page shows; the others have pages of their own.
+	// maxChartValues limits the values that the charts of a page draw. Beyond it the page shows
+	// aggregates.
+	maxChartValues = 2000
+	// maxSeries limits the series on a page. Further pages show the others.
 	maxSeries = 12
-	// maxRows bounds the table of a series. The files have every value.
-	maxRows = 24
+	// maxSeriesRows limits the table below a chart. The downloads have every value.
+	maxSeriesRows = 24
 )
 
-// measurementsPage is what a device measured, a row for each series, over one axis of time.
+// measurementsPage shows a chart for each series of a device, all over the same time range.
 type measurementsPage struct {
-	Top            *deviceTop
-	Span           span
-	From           string // as fields for times have them
+	Top            *deviceHeader
+	Span           timeRange
+	From           string // formatted for a date field
 	To             string
 	Earlier, Later string
 	Ranges         []rangeLink
 	Rows           []seriesRow
-	Names          string // of the series that there are: another one loads the page again
+	Names          string // the number of series; when it changes, the browser reloads the page
 	Hours          []string
-	Sleeps         *words.Moment // when it brings what is missing at the right end
-	After          string        // of the series before these
-	Hidden         int           // further series
-	More           string        // where they are
+	NextCheckIn    *words.Moment // when the sleeping device may deliver the values that are missing at the right
+	After          string        // the parameter "after": how many series come before this page
+	Hidden         int           // number of series on other pages
+	More           string        // query of the next page of series
 	CSV            string
 	Excel          string
-	Could          []couldMeasure // where there is no series
-	Untold         []int          // objects of which no type is known
+	Candidates     []mappingCandidate // set if the device has no series
+	UntypedObjects []int              // objects that have no device type
 	Zone           string
 }
 
-// seriesRow is a series: what it says now, and its chart.
+// seriesRow is a series with its last value and its chart.
 type seriesRow struct {
 	ID         string
 	Name, Path string
@@ -58,17 +58,17 @@ type seriesRow struct {
 	Last       string
 	LastAt     words.Moment
 	Range      string
-	Chart      drawing
+	Chart      seriesChart
 }
 
-// drawing is a chart as SVG, with its labels and its table.
-type drawing struct {
+// seriesChart is a chart as SVG paths, with its labels and its table.
+type seriesChart struct {
 	Line, Band string
-	Hush       string // the time of which the device has still to tell
+	SleepShade string // SVG path of the time since the device fell asleep
 	Labels     []string
-	Data       string // for the script
+	Data       string // the points, for measurements.js
 	Caption    string
-	Joined     bool // a row of the table tells of several values
+	Joined     bool // some rows of the table aggregate several values
 	Table      []tableRow
 }
 
@@ -76,8 +76,10 @@ type tableRow struct {
 	At, Value, Low, High string
 }
 
+// showMeasurements draws one page of a device's series. If the device has none, it lists the
+// resources that could be mapped to one.
 func showMeasurements(v *visit) (view, error) {
-	top, err := deviceHead(v, v.PathValue("id"), "measurements")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "measurements")
 	if err != nil {
 		return view{}, err
 	}
@@ -88,70 +90,70 @@ func showMeasurements(v *visit) (view, error) {
 	if err := v.get(platform.ObjectsPath+"/"+top.Device.ID+"/supportedSeries", nil, &known); err != nil {
 		return view{}, err
 	}
-	origins, err := v.origins(top.Device)
+	origins, err := v.loadSeriesSources(top.Device)
 	if err != nil {
 		return view{}, err
 	}
 	shown := view{template: "measurements", title: "Measurements, " + top.Device.Name, section: "devices", data: p}
 	if len(known.Series) == 0 {
-		p.Untold = origins.unknown
-		p.Could, err = origins.could(v, top.Device.ID)
+		p.UntypedObjects = origins.unknown
+		p.Candidates, err = origins.mappingCandidates(v, top.Device.ID)
 		return shown, err
 	}
 	origins.sort(known.Series)
 	p.Names = strconv.Itoa(len(known.Series))
-	from := min(max(number(v.URL.Query().Get("after")), 0), len(known.Series)-1)
+	from := min(max(atoiOrZero(v.URL.Query().Get("after")), 0), len(known.Series)-1)
 	wanted := known.Series[from:min(from+maxSeries, len(known.Series))]
 	if p.Hidden = len(known.Series) - len(wanted); p.Hidden > 0 {
 		p.More = "after=" + strconv.Itoa((from+maxSeries)%((len(known.Series)+maxSeries-1)/maxSeries*maxSeries))
 	}
-	table, err := p.read(v, wanted)
+	table, err := p.loadValues(v, wanted)
 	if err != nil {
 		return view{}, err
 	}
-	p.draw(v, origins, wanted, table)
+	p.addCharts(v, origins, wanted, table)
 	return shown, nil
 }
 
-// number is 0 for what is none.
-func number(text string) int {
+// atoiOrZero parses a number, and returns 0 if the text is none.
+func atoiOrZero(text string) int {
 	n, _ := strconv.Atoi(text)
 	return n
 }
 
-// read takes the values of the window that the address names; without one, of the shortest
-// range that has all of the last two days.
-func (p *measurementsPage) read(v *visit, wanted []string) (*seriesTable, error) {
-	span, given, err := spanOf(v.URL.Query(), v.clock)
+// loadValues reads the values of the time range in the URL. Without one, it picks a range that fits
+// the device's recent values. It also fills in the links to other ranges and to the downloads.
+func (p *measurementsPage) loadValues(v *visit, wanted []string) (*seriesTable, error) {
+	span, given, err := parseTimeRange(v.URL.Query(), v.clock)
 	if err != nil {
-		v.fault = faultOf(err)
+		v.formError = asPageError(err)
 	}
-	table, err := v.measured(p.Top.Device.ID, wanted, span)
+	table, err := v.loadSeries(p.Top.Device.ID, wanted, span)
 	if err != nil {
 		return nil, err
 	}
 	if !given {
-		better := shortest(table, v.clock)
+		better := shortestRange(table, v.clock)
 		if len(table.rows) == 0 {
-			if better, err = v.newest(p.Top.Device.ID); err != nil {
+			if better, err = v.rangeOfLastValue(p.Top.Device.ID); err != nil {
 				return nil, err
 			}
 		}
 		if better.Range != span.Range {
 			span = better
-			if table, err = v.measured(p.Top.Device.ID, wanted, span); err != nil {
+			if table, err = v.loadSeries(p.Top.Device.ID, wanted, span); err != nil {
 				return nil, err
 			}
 		}
-		// The stream of the page stays with the range that was found now.
+		// Put the range into the URL, so that the page's stream keeps it.
 		q := v.URL.Query()
 		q.Set("range", span.Range)
 		v.URL.RawQuery = q.Encode()
 	}
 	p.Span = span
 	p.Ranges = rangeLinks(v.URL.Query(), span)
-	p.From, p.To = span.field(span.From, v.clock.Zone), span.field(span.To, v.clock.Zone)
-	p.Earlier, p.Later, p.After = span.moved(-1, v.URL.Query()), span.moved(1, v.URL.Query()), v.URL.Query().Get("after")
+	p.From, p.To = span.formValue(span.From, v.clock.Zone), span.formValue(span.To, v.clock.Zone)
+	p.Earlier, p.Later, p.After = span.shiftedQuery(-1, v.URL.Query()), span.shiftedQuery(1, v.URL.Query()), v.URL.Query().Get("after")
 	files := url.Values{"source": {p.Top.Device.ID}, "dateFrom": {span.From.UTC().Format(time.RFC3339)}, "dateTo": {span.To.UTC().Format(time.RFC3339)}}
 	if v.clock.Zone != time.UTC {
 		files.Set("timeZone", v.clock.Zone.String())
@@ -163,46 +165,48 @@ func (p *measurementsPage) read(v *visit, wanted []string) (*seriesTable, error)
 	return table, nil
 }
 
-// draw makes the rows.
-func (p *measurementsPage) draw(v *visit, origins *origins, wanted []string, table *seriesTable) {
+// addCharts adds the labels of the time axis, and a row with a chart for each wanted series.
+func (p *measurementsPage) addCharts(v *visit, origins *seriesSources, wanted []string, table *seriesTable) {
 	c := v.clock
-	hush := p.sleeps(v)
+	sleepStart := p.markSleep(v)
 	middle := p.Span.From.Add(p.Span.To.Sub(p.Span.From) / 2)
-	p.Hours = []string{p.Span.label(p.Span.From, c), p.Span.label(middle, c), p.Span.label(p.Span.To, c)}
+	p.Hours = []string{p.Span.axisLabel(p.Span.From, c), p.Span.axisLabel(middle, c), p.Span.axisLabel(p.Span.To, c)}
 	if p.Span.Open {
 		p.Hours[2] = "Now"
 	}
-	origins.separate(wanted)
+	origins.excludeNamedInstances(wanted)
 	for i, name := range wanted {
-		from := origins.of(name)
+		from := origins.sourceOf(name)
 		row := seriesRow{ID: "m" + strconv.Itoa(i), Name: from.name, Path: from.path}
 		column := slices.Index(table.names, name)
 		var points []chart.Point
 		if column >= 0 {
 			row.Unit, points = words.Unit(table.Series[column].Unit), table.points(column)
 		}
-		row.tell(points, c)
-		row.Chart = drawingOf(&row, points, p.Span, hush, c)
+		row.summarize(points, c)
+		row.Chart = newSeriesChart(&row, points, p.Span, sleepStart, c)
 		p.Rows = append(p.Rows, row)
 	}
 }
 
-// sleeps finds the end of the window of which the device has still to tell: it is asleep.
-func (p *measurementsPage) sleeps(v *visit) time.Time {
+// markSleep returns since when the device has been asleep within the time range, or the zero time.
+// It also sets the next check-in, which may bring values for that time.
+func (p *measurementsPage) markSleep(v *visit) time.Time {
 	r, err := v.rhythm(p.Top.Device)
 	if err != nil {
-		return time.Time{} // the head says what is wrong
+		return time.Time{} // the header already reports this error
 	}
-	since := hushOf(r, p.Span)
+	since := asleepSince(r, p.Span)
 	if !since.IsZero() {
 		next := v.clock.Moment(r.Next)
-		p.Sleeps = &next
+		p.NextCheckIn = &next
 	}
 	return since
 }
 
-// hushOf is since when nothing can have come, zero where that is too short to be seen.
-func hushOf(r *rhythm, s span) time.Time {
+// asleepSince returns the start of the gap at the end of a chart in which a sleeping device could
+// not report. It returns the zero time if there is no gap, or if the gap is too narrow to see.
+func asleepSince(r *rhythm, s timeRange) time.Time {
 	since := r.LastContact
 	if since.Before(s.From) {
 		since = s.From
@@ -213,22 +217,22 @@ func hushOf(r *rhythm, s span) time.Time {
 	return since
 }
 
-// tell says what the last value is, and between which all were.
-func (r *seriesRow) tell(points []chart.Point, c words.Clock) {
+// summarize sets the last value of the series and the range of all its values.
+func (r *seriesRow) summarize(points []chart.Point, c words.Clock) {
 	if len(points) == 0 {
 		r.Range = "Nothing in this time"
 		return
 	}
 	last := points[len(points)-1]
 	r.Last, r.LastAt = words.Decimal(last.Value), c.Moment(last.At)
-	low, high := extent(points)
+	low, high := valueRange(points)
 	if r.Range = "steady"; low != high {
 		r.Range = strings.TrimSpace(words.Decimal(low) + " to " + words.Decimal(high) + " " + r.Unit)
 	}
 }
 
-// extent is the lowest and the highest of all values.
-func extent(points []chart.Point) (low, high float64) {
+// valueRange returns the lowest and the highest value of the points.
+func valueRange(points []chart.Point) (low, high float64) {
 	low, high = points[0].Low, points[0].High
 	for _, p := range points {
 		low, high = min(low, p.Low), max(high, p.High)
@@ -236,13 +240,13 @@ func extent(points []chart.Point) (low, high float64) {
 	return low, high
 }
 
-// drawingOf draws a series. hush is since when the device sleeps, zero where it does not.
-func drawingOf(r *seriesRow, points []chart.Point, s span, hush time.Time, c words.Clock) drawing {
+// newSeriesChart draws a series. If sleepStart is not zero, it shades the time from then on.
+func newSeriesChart(r *seriesRow, points []chart.Point, s timeRange, sleepStart time.Time, c words.Clock) seriesChart {
 	w := chart.Window{From: s.From, To: s.To, Scale: chart.ScaleOf(points)}
 	lines := chart.Lines(points)
-	d := drawing{Line: w.Line(lines), Band: w.Band(lines), Data: w.Data(lines)}
-	if !hush.IsZero() {
-		d.Hush = w.Rest(hush)
+	d := seriesChart{Line: w.Line(lines), Band: w.Band(lines), Data: w.Data(lines)}
+	if !sleepStart.IsZero() {
+		d.SleepShade = w.Rest(sleepStart)
 	}
 	if len(points) == 0 {
 		d.Caption = r.Name + ": " + r.Range
@@ -257,7 +261,7 @@ func drawingOf(r *seriesRow, points []chart.Point, s span, hush time.Time, c wor
 	}
 	last := points[len(points)-1]
 	d.Caption = r.Name + ", " + r.Range + ", at last " + r.Last + unit + ", " + c.At(last.At)
-	joined := chart.Join(points, w, maxRows)
+	joined := chart.Join(points, w, maxSeriesRows)
 	for _, p := range slices.Backward(joined) {
 		d.Table = append(d.Table, tableRow{c.Stamp(p.At), words.Decimal(p.Value), words.Decimal(p.Low), words.Decimal(p.High)})
 		d.Joined = d.Joined || p.Low != p.High

@@ -38,19 +38,19 @@ func (m *menuItems) add(item menuItem) {
 	slices.SortStableFunc(*m, func(a, b menuItem) int { return a.order - b.order })
 }
 
-// entry is an item of the main menu as the template shows it.
-type entry struct {
+// menuLink is an item of the main menu as the template shows it.
+type menuLink struct {
 	Name, Icon, Address string
 	Here                bool // the page belongs to its section
 	Low                 bool // the bar at the bottom of a phone has it
 	Gap                 bool
 }
 
-// menu returns the items of the main menu that the user may open, and highlights one section.
-func menu(v *visit, section string) (list []entry) {
+// menuLinks returns the items of the main menu that the user may open, and highlights one section.
+func menuLinks(v *visit, section string) (list []menuLink) {
 	for _, m := range mainMenu {
-		if v.by != nil && v.can(m.needs) {
-			list = append(list, entry{m.name, m.icon, Root + m.address, m.section == section, m.onPhone, m.gap})
+		if v.user != nil && v.can(m.needs) {
+			list = append(list, menuLink{m.name, m.icon, Root + m.address, m.section == section, m.onPhone, m.gap})
 		}
 	}
 	return list

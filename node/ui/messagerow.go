@@ -14,45 +14,46 @@ import (
 
 // messageRow is one exchange, or one refused attempt.
 type messageRow struct {
-	ID, Address string // "" for a refusal, whose bytes are not kept
+	ID, Address string // both are "" for a refusal, which has no datagrams to show
 	Open        bool
 	At          words.Moment
 	FromDevice  bool
 	What, About string
-	State       state // of a failure, or of a missing answer
+	State       state // set for a failure or a missing answer
 	Answer      string
 	Cause       string
 	Bytes, Took string
 
-	order  int64 // Unix µs
+	order  int64 // the time in Unix µs
 	values []trace.Named
 }
 
-// messageRows merges exchanges and refusals, the newest first.
+// messageRows merges exchanges and refusals into rows, newest first. A refusal that belongs to a
+// recorded exchange only adds its cause to that row.
 func messageRows(exchanges []trace.Explained, refusals []backend.Refusal, c words.Clock) (rows []messageRow) {
 	for i := range exchanges {
-		rows = append(rows, messageRowOf(&exchanges[i], c))
+		rows = append(rows, newMessageRow(&exchanges[i], c))
 	}
 	for i := range refusals {
-		r := refusedRowOf(&refusals[i], c)
+		r := newRefusedMessageRow(&refusals[i], c)
 		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x messageRow) bool {
 			later := refusals[i].Time.Sub(time.UnixMicro(x.order).Truncate(time.Millisecond))
-			return x.FromDevice && x.Cause != "" && later >= 0 && later < sameAttempt
+			return x.FromDevice && x.Cause != "" && later >= 0 && later < maxRefusalDelay
 		})
 		if recorded < 0 {
 			rows = append(rows, r)
 		} else {
-			rows[recorded].Cause = r.Cause // which also says what helps
+			rows[recorded].Cause = r.Cause // the refusal's text also says what helps
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b messageRow) int { return cmp.Compare(b.order, a.order) })
 	return rows
 }
 
-// sameAttempt is how long after a refused exchange its refusal may be noted.
-const sameAttempt = 500 * time.Millisecond
+// maxRefusalDelay is how long after an exchange a refusal still counts as part of it.
+const maxRefusalDelay = 500 * time.Millisecond
 
-// messageTime shows a time to the millisecond, with the day where that is not today.
+// messageTime formats a time to the millisecond, with the date unless that is today.
 func messageTime(t time.Time, c words.Clock) words.Moment {
 	m, layout := c.Moment(t), "15:04:05.000"
 	if m.Text != c.TimeOfDay(t) {
@@ -62,18 +63,20 @@ func messageTime(t time.Time, c words.Clock) words.Moment {
 	return m
 }
 
-func messageRowOf(e *trace.Explained, c words.Clock) messageRow {
-	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API wrote it
+// newMessageRow builds the row of an exchange: its request, its answer or the lack of one, its
+// sizes and its duration.
+func newMessageRow(e *trace.Explained, c words.Clock) messageRow {
+	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API's IDs are numbers
 	r := messageRow{
 		ID: e.ID, At: messageTime(time.UnixMicro(order), c), FromDevice: e.From == "device",
-		What: e.What, About: clipText(strings.TrimSpace(e.Path+" "+e.Detail), longest),
+		What: e.What, About: clipText(strings.TrimSpace(e.Path+" "+e.Detail), maxTextLength),
 		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, order: order, values: e.Values,
 	}
 	switch {
 	case e.Code >= "4":
-		r.State = fates["FAILED"]
+		r.State = operationStates["FAILED"]
 	case e.Code == "" && e.Sent > 0 && e.What != "Ping":
-		r.State, r.Answer = fates["PENDING"], "no answer"
+		r.State, r.Answer = operationStates["PENDING"], "no answer"
 	}
 	if e.Sent > 1 {
 		r.Answer = strings.TrimPrefix(r.Answer+", sent "+howOften(e.Sent), ", ")
@@ -90,10 +93,10 @@ func messageRowOf(e *trace.Explained, c words.Clock) messageRow {
 	return r
 }
 
-func refusedRowOf(f *backend.Refusal, c words.Clock) messageRow {
+func newRefusedMessageRow(f *backend.Refusal, c words.Clock) messageRow {
 	r := messageRow{
 		At: messageTime(f.Time, c), FromDevice: true, What: listenerNames[f.Listener], About: "from " + f.Address,
-		State: fates["FAILED"], Answer: "refused", Cause: f.Reason, order: f.Time.UnixMicro(),
+		State: operationStates["FAILED"], Answer: "refused", Cause: f.Reason, order: f.Time.UnixMicro(),
 	}
 	if f.Identity != "" {
 		r.About = "key " + strconv.Quote(f.Identity) + ", " + r.About
@@ -104,7 +107,7 @@ func refusedRowOf(f *backend.Refusal, c words.Clock) messageRow {
 	return r
 }
 
-// howOften is "twice", "3 times".
+// howOften returns "twice", "3 times" and so on.
 func howOften(n int) string {
 	if n == 2 {
 		return "twice"
@@ -112,8 +115,8 @@ func howOften(n int) string {
 	return words.Count(int64(n), "time")
 }
 
-// matches reports that the row has every word of a filter. A path matches itself and what is
-// below it: /3 finds /3/0/9, not /3303.
+// matches reports whether the row contains every word of a filter. A path matches itself and the
+// paths below it: /3 finds /3/0/9, but not /3303.
 func (r *messageRow) matches(filter string) bool {
 	parts := []string{"", r.What, r.About, r.Answer, r.Cause}
 	for _, v := range r.values {
@@ -132,14 +135,14 @@ func (r *messageRow) matches(filter string) bool {
 	return true
 }
 
-// messageDetail is an exchange with its values, and its bytes option by option.
+// messageDetail shows an exchange with its values, and its datagrams option by option.
 type messageDetail struct {
 	messageRow
 	Secure, Blanked bool
-	Operation       *toldOperation // that caused it
+	Operation       *operationView // the operation that caused the exchange, or nil
 	Values          []trace.Named
 	Datagrams       []messageDatagram
-	Text            string // all datagrams, to copy
+	Text            string // all datagrams as text, for copying
 }
 
 type messageDatagram struct {
@@ -147,10 +150,11 @@ type messageDatagram struct {
 	Parts []trace.Part
 }
 
-func messageDetailOf(e *trace.Explained, c words.Clock) *messageDetail {
-	d := &messageDetail{messageRow: messageRowOf(e, c), Secure: e.Secure, Blanked: e.Blanked}
+// newMessageDetail formats the values and the datagrams of an exchange, also as one text to copy.
+func newMessageDetail(e *trace.Explained, c words.Clock) *messageDetail {
+	d := &messageDetail{messageRow: newMessageRow(e, c), Secure: e.Secure, Blanked: e.Blanked}
 	for _, v := range e.Values {
-		v.Unit = unitInWords(v.Unit)
+		v.Unit = formatUnit(v.Unit)
 		d.Values = append(d.Values, v)
 	}
 	var text strings.Builder
@@ -171,7 +175,7 @@ func messageDetailOf(e *trace.Explained, c words.Clock) *messageDetail {
 	return d
 }
 
-// spacedHex puts a blank between bytes.
+// spacedHex puts a space between the bytes of a hex string.
 func spacedHex(digits string) string {
 	var b strings.Builder
 	for pair := range slices.Chunk([]byte(digits), 2) {

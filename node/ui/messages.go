@@ -15,42 +15,43 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/messages"] = page{show: showMessages, acts: map[string]act{"record": recordMessages}}
+	pages["devices/{id}/messages"] = page{show: showMessages, actions: map[string]formAction{"record": recordMessages}}
 	deviceTabs.add(menuItem{order: 80, name: "Messages", address: "messages", needs: access.DataRead})
 }
 
-// messagesPage is the message log of a device, the newest exchange first.
+// messagesPage shows the message log of a device, newest exchange first.
 type messagesPage struct {
-	Top          *deviceTop
+	Top          *deviceHeader
 	Filter       string
-	After        string // the list is held: it has what came before this ID
+	After        string // if set, the list is frozen and shows the exchanges before this ID
 	Rows         []messageRow
 	Open         *messageDetail
-	Gone         bool // the exchange that the address names is no longer kept
-	Call         *firstCall
+	Gone         bool // the log no longer has the exchange that the URL names
+	FirstContact *firstContact
 	Recording    bool
 	Since, Until words.Moment
 	CanRecord    bool
 
-	Hold, Follow, Older, Close, Export string // addresses
+	Hold, Follow, Older, Close, Export string // links
 }
 
-// messageLog is a page of the log, as the API has it.
+// messageLog is a page of the message log as the API returns it.
 type messageLog struct {
 	Recording    bool
 	Since, Until time.Time
 	Messages     []trace.Explained
 }
 
-// messageLog reads the exchanges before an ID, 0 for the newest. An ID is a time in Unix µs.
-func (v *visit) messageLog(device string, before int64, most int) (log messageLog, err error) {
-	q := url.Values{"pageSize": {strconv.Itoa(most)}, "after": {strconv.FormatInt(before, 10)}}
+// messageLog reads up to limit exchanges that are older than the ID before, or the newest ones for
+// 0. An ID is a time in Unix µs.
+func (v *visit) messageLog(device string, before int64, limit int) (log messageLog, err error) {
+	q := url.Values{"pageSize": {strconv.Itoa(limit)}, "after": {strconv.FormatInt(before, 10)}}
 	err = v.get(platform.DeviceAddress(device, "messages"), q, &log)
 	return log, err
 }
 
-// addressWith is the address of the page with parameters changed: names and values in turn.
-// An empty value removes the parameter.
+// addressWith returns the page's URL with changed parameters, given as pairs of name and value. An
+// empty value removes the parameter.
 func (v *visit) addressWith(pairs ...string) string {
 	q := v.URL.Query()
 	for pair := range slices.Chunk(pairs, 2) {
@@ -61,44 +62,46 @@ func (v *visit) addressWith(pairs ...string) string {
 	return (&url.URL{Path: v.URL.Path, RawQuery: q.Encode()}).RequestURI()
 }
 
+// showMessages shows the message log. The parameter "after" freezes the list at a time, and "open"
+// shows one exchange in detail.
 func showMessages(v *visit) (view, error) {
-	asked := v.URL.Query()
-	if asked.Get("after") == "now" {
-		return view{to: v.addressWith("after", strconv.FormatInt(v.clock.Now.UnixMicro(), 10))}, nil
+	params := v.URL.Query()
+	if params.Get("after") == "now" {
+		return view{redirect: v.addressWith("after", strconv.FormatInt(v.clock.Now.UnixMicro(), 10))}, nil
 	}
-	top, err := deviceHead(v, v.PathValue("id"), "messages")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "messages")
 	if err != nil {
 		return view{}, err
 	}
 	p := &messagesPage{
-		Top: top, Filter: strings.TrimSpace(asked.Get("q")), After: asked.Get("after"), CanRecord: v.can(access.DeviceAdmin),
+		Top: top, Filter: strings.TrimSpace(params.Get("q")), After: params.Get("after"), CanRecord: v.can(access.DeviceAdmin),
 		Hold: v.addressWith("after", "now"), Follow: v.addressWith("after", ""), Close: v.addressWith("open", ""),
 	}
-	if p.Call, err = v.firstCall(top.Device); err != nil {
+	if p.FirstContact, err = v.loadFirstContact(top.Device); err != nil {
 		return view{}, err
 	}
-	top.Stands.First = nil // the list has the refusals
-	if err := p.list(v); err != nil {
+	top.Status.First = nil // the list already shows the refusals
+	if err := p.addRows(v); err != nil {
 		return view{}, err
 	}
-	if err := p.open(v, asked.Get("open")); err != nil {
+	if err := p.loadDetail(v, params.Get("open")); err != nil {
 		return view{}, err
 	}
 	return view{template: "messages", title: "Messages, " + top.Device.Name, section: "devices", data: p}, nil
 }
 
-// list merges the recorded exchanges with the attempts that were refused before they reached
-// the device's log.
-func (p *messagesPage) list(v *visit) error {
+// addRows reads one page of exchanges, merges the device's refused attempts into it, and applies
+// the filter.
+func (p *messagesPage) addRows(v *visit) error {
 	before, err := strconv.ParseInt("0"+p.After, 10, 64)
 	if err != nil {
-		return &fault{Status: http.StatusBadRequest, Message: "after=" + p.After + " is no ID of a message."}
+		return &pageError{Status: http.StatusBadRequest, Message: "after=" + p.After + " is no ID of a message."}
 	}
-	most := perList + 1
+	limit := rowsPerList + 1
 	if p.Filter != "" {
-		most = trace.Kept
+		limit = trace.Kept
 	}
-	log, err := v.messageLog(p.Top.Device.ID, before, most)
+	log, err := v.messageLog(p.Top.Device.ID, before, limit)
 	if err != nil {
 		return err
 	}
@@ -106,12 +109,12 @@ func (p *messagesPage) list(v *visit) error {
 	if !log.Since.IsZero() && v.can(access.MessageExport) {
 		p.Export = platform.DeviceAddress(p.Top.Device.ID, "messages.pcapng")
 	}
-	p.Rows = slices.DeleteFunc(messageRows(log.Messages, p.Call.refusals, v.clock), func(r messageRow) bool {
+	p.Rows = slices.DeleteFunc(messageRows(log.Messages, p.FirstContact.refusals, v.clock), func(r messageRow) bool {
 		return before != 0 && r.order >= before || !r.matches(p.Filter)
 	})
-	if len(p.Rows) > perList {
-		p.Rows = p.Rows[:perList]
-		p.Older = v.addressWith("after", strconv.FormatInt(p.Rows[perList-1].order, 10), "open", "")
+	if len(p.Rows) > rowsPerList {
+		p.Rows = p.Rows[:rowsPerList]
+		p.Older = v.addressWith("after", strconv.FormatInt(p.Rows[rowsPerList-1].order, 10), "open", "")
 	}
 	for i := range p.Rows {
 		if r := &p.Rows[i]; r.ID != "" {
@@ -121,8 +124,9 @@ func (p *messagesPage) list(v *visit) error {
 	return nil
 }
 
-// open reads the exchange that stands beside the list.
-func (p *messagesPage) open(v *visit, id string) error {
+// loadDetail reads the exchange to show beside the list. It sets p.Gone if the log no longer has
+// it.
+func (p *messagesPage) loadDetail(v *visit, id string) error {
 	number, err := strconv.ParseUint(id, 10, 62)
 	if err != nil {
 		p.Gone = id != ""
@@ -132,10 +136,10 @@ func (p *messagesPage) open(v *visit, id string) error {
 	if p.Gone = len(log.Messages) == 0 || log.Messages[0].ID != id; p.Gone {
 		return err
 	}
-	p.Open = messageDetailOf(&log.Messages[0], v.clock)
+	p.Open = newMessageDetail(&log.Messages[0], v.clock)
 	if id := log.Messages[0].Operation; id != "" {
 		if o, err := v.operation(id); err == nil { // it may be deleted, or hidden from this user
-			p.Open.Operation = new(tell(o, v.clock))
+			p.Open.Operation = new(newOperationView(o, v.clock))
 		}
 	}
 	return nil
@@ -143,5 +147,5 @@ func (p *messagesPage) open(v *visit, id string) error {
 
 func recordMessages(v *visit) (string, error) {
 	body := map[string]bool{"recording": v.PostFormValue("on") == "true"}
-	return "", v.ask(http.MethodPut, platform.DeviceAddress(url.PathEscape(v.PathValue("id")), "messages"), body, nil)
+	return "", v.do(http.MethodPut, platform.DeviceAddress(url.PathEscape(v.PathValue("id")), "messages"), body, nil)
 }

@@ -11,38 +11,38 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// objectForm is the row that opens below a resource, or the instance, for what needs more
-// than a click. Which one is open stands in the address: ?write=6.
+// objectForm is a form that opens below a resource or an instance, for an action that needs input.
+// The URL says which one is open, as in ?write=6.
 type objectForm struct {
-	Do     string // the act
+	Do     string // name of the form's action
 	Title  string
 	Path   string
-	Type   string // of a value
-	Reads  bool   // the value is read back
+	Type   string // data type of the value
+	Reads  bool   // read the value back after the write
 	Fields []formInput
-	Ticks  []choice // paths to choose among
+	Ticks  []choice // checkboxes for paths
 	Button string
 	Danger bool
-	File   bool // bytes may come from a file
+	File   bool // the form accepts a file as the value
 	Hint   string
-	Line   string // the command as it is now; scripts keep it so
-	Shape  string // of the command, with the fields' names in braces
+	Line   string // the command that the form would send; a script keeps it current
+	Shape  string // template of that command, with field names in braces
 	Back   string
 }
 
-// formInput is a field with the type that fits.
+// formInput is a field of an objectForm.
 type formInput struct {
 	Name, Label, Kind, Mode, Value string
 	Min, Max, Step, Pattern        string
-	Options                        []named // value and word
+	Options                        []pageLink // pairs of value and label
 	Size                           int
 	Area                           bool
 }
 
-// open opens the form that the address names.
-func (o *shownObject) open(v *visit, of *browsedObject, values []lastValue) {
+// openForm attaches the form that the URL names to its resource or to the instance.
+func (o *instanceView) openForm(v *visit, of *deviceObject, values []lastValue) {
 	q := v.URL.Query()
-	rows := [][]objectRow{o.Rows, o.More}
+	rows := [][]resourceView{o.Rows, o.More}
 	for _, list := range rows {
 		for i := range list {
 			row := &list[i]
@@ -54,12 +54,12 @@ func (o *shownObject) open(v *visit, of *browsedObject, values []lastValue) {
 				}
 			case q.Get("run"):
 				if row.Run {
-					row.Form = runForm(row)
+					row.Form = executeForm(row)
 				}
 			case q.Get("when"):
-				row.Form = whenForm(row.Name, row.Path, row.Conditions, row.Observed)
+				row.Form = notificationForm(row.Name, row.Path, row.Conditions, row.Observed)
 			}
-			row.Form.keep(v)
+			row.Form.restoreInput(v)
 		}
 	}
 	switch {
@@ -73,19 +73,20 @@ func (o *shownObject) open(v *visit, of *browsedObject, values []lastValue) {
 			Danger: true, Line: "delete " + o.Path,
 		}
 	case q.Get("when") == "all":
-		o.Form = whenForm(o.Name, o.Path, o.Conditions, o.Observed)
+		o.Form = notificationForm(o.Name, o.Path, o.Conditions, o.Observed)
 	}
-	o.Form.keep(v)
+	o.Form.restoreInput(v)
 }
 
-// keep puts back what was typed into a form that failed.
-func (f *objectForm) keep(v *visit) {
+// restoreInput sets the form's way back, and puts the user's input back if posting it failed. The
+// form may be nil.
+func (f *objectForm) restoreInput(v *visit) {
 	if f == nil {
 		return
 	}
 	f.Back = v.URL.Path
 	for i := range f.Fields {
-		if typed, is := v.PostForm[f.Fields[i].Name]; is && v.fault != nil && v.PostFormValue("path") == f.Path {
+		if typed, is := v.PostForm[f.Fields[i].Name]; is && v.formError != nil && v.PostFormValue("path") == f.Path {
 			f.Fields[i].Value = typed[0]
 		}
 	}
@@ -93,8 +94,8 @@ func (f *objectForm) keep(v *visit) {
 
 var numberRange = regexp.MustCompile(`^(-?\d+(?:\.\d+)?)(?:\.\.|-)(-?\d+(?:\.\d+)?)$`)
 
-// fieldFor is the field that fits a data type.
-func fieldFor(r *objectResource, name, label, value string, c words.Clock) formInput {
+// newValueInput returns an input field that suits the resource's data type and range.
+func newValueInput(r *resourceDefinition, name, label, value string, c words.Clock) formInput {
 	f := formInput{Name: name, Label: label, Value: value, Kind: "text", Size: 24}
 	switch r.Type {
 	case "Integer", "Unsigned Integer", "Unsigned", "Float":
@@ -106,7 +107,7 @@ func fieldFor(r *objectResource, name, label, value string, c words.Clock) formI
 			f.Min, f.Max = m[1], m[2]
 		}
 	case "Boolean":
-		f.Options = []named{{"true", "Yes"}, {"false", "No"}}
+		f.Options = []pageLink{{"true", "Yes"}, {"false", "No"}}
 	case "Time":
 		f.Kind, f.Step, f.Value = "datetime-local", "1", localTime(value, c)
 	case "Objlnk":
@@ -117,10 +118,12 @@ func fieldFor(r *objectResource, name, label, value string, c words.Clock) formI
 	return f
 }
 
-func writeForm(row *objectRow, values []lastValue, c words.Clock) *objectForm {
+// writeForm builds the form that writes a resource, filled in with its last value. A multiple
+// resource gets a field for each instance, and an empty one to add another.
+func writeForm(row *resourceView, values []lastValue, c words.Clock) *objectForm {
 	r := &row.definition
 	f := &objectForm{
-		Do: "write", Title: "Write " + row.Name, Path: row.Path, Type: r.Type, Reads: row.Read, Button: "Write", Hint: typeInWords(r),
+		Do: "write", Title: "Write " + row.Name, Path: row.Path, Type: r.Type, Reads: row.Read, Button: "Write", Hint: describeDataType(r),
 		Shape: "write " + row.Path + " {value}",
 	}
 	if r.Type == "Opaque" {
@@ -133,24 +136,25 @@ func writeForm(row *objectRow, values []lastValue, c words.Clock) *objectForm {
 		if is {
 			n, _ := strconv.Atoi(of)
 			highest = max(highest, n)
-			f.Fields = append(f.Fields, fieldFor(r, "value."+of, row.Name+" "+of, plain(v.Value), c))
+			f.Fields = append(f.Fields, newValueInput(r, "value."+of, row.Name+" "+of, valueText(v.Value), c))
 		} else if v.Path == row.Path {
-			now = plain(v.Value)
+			now = valueText(v.Value)
 		}
 	}
 	if r.MultipleInstances {
 		next := strconv.Itoa(highest + 1)
-		f.Fields = append(f.Fields, fieldFor(r, "value."+next, row.Name+" "+next, "", c))
+		f.Fields = append(f.Fields, newValueInput(r, "value."+next, row.Name+" "+next, "", c))
 		f.Hint += " One field for each value; what is left empty goes."
 		f.Shape = ""
 		return f
 	}
-	f.Fields = []formInput{fieldFor(r, "value", "New value of "+row.Name, now, c)}
+	f.Fields = []formInput{newValueInput(r, "value", "New value of "+row.Name, now, c)}
 	return f
 }
 
-// typeInWords is "Integer, 1 to 1000." as a hint.
-func typeInWords(r *objectResource) string {
+// describeDataType returns a hint on a resource's type, range and unit, such as "Integer, 1 to
+// 1000."
+func describeDataType(r *resourceDefinition) string {
 	text := map[string]string{
 		"": "Of a type that nobody knows: it goes as typed", "Time": "Time, in your zone", "Opaque": "Bytes, two hex digits each",
 		"Objlnk": "Object and instance, like 3:0", "Boolean": "Yes or no", "String": "Text",
@@ -164,12 +168,12 @@ func typeInWords(r *objectResource) string {
 		text += ", " + r.Range
 	}
 	if r.Units != "" {
-		text += ", in " + unitInWords(r.Units)
+		text += ", in " + formatUnit(r.Units)
 	}
 	return text + "."
 }
 
-func runForm(row *objectRow) *objectForm {
+func executeForm(row *resourceView) *objectForm {
 	return &objectForm{
 		Do: "execute", Title: "Execute " + row.Name + "?", Path: row.Path, Button: "Execute", Shape: "execute " + row.Path + " {arguments}",
 		Fields: []formInput{{Name: "arguments", Label: "Arguments, if it takes any", Kind: "text", Size: 24}},
@@ -177,12 +181,14 @@ func runForm(row *objectRow) *objectForm {
 	}
 }
 
-// conditionNames are the attributes of notifications, in their order.
-var conditionNames = []struct{ name, label string }{
+// notificationAttributes lists the notification attributes in the order of the form.
+var notificationAttributes = []struct{ name, label string }{
 	{"pmin", "At most every … s"}, {"pmax", "At least every … s"}, {"gt", "When above"}, {"lt", "When below"}, {"st", "On a change by"},
 }
 
-func whenForm(name, path, conditions string, observed bool) *objectForm {
+// notificationForm builds the form for the notification attributes of a path, filled in with the
+// current ones.
+func notificationForm(name, path, conditions string, observed bool) *objectForm {
 	f := &objectForm{
 		Do: "when", Title: "When the device tells of " + name, Path: path, Button: "Observe so",
 		Hint: "An empty field is no condition. They hold for all that is observed there.",
@@ -190,15 +196,16 @@ func whenForm(name, path, conditions string, observed bool) *objectForm {
 	if observed {
 		f.Button = "Change"
 	}
-	now, _ := url.ParseQuery(conditions) // what devices were sent
-	for _, c := range conditionNames {
+	now, _ := url.ParseQuery(conditions) // the server wrote these attributes, so they parse
+	for _, c := range notificationAttributes {
 		f.Fields = append(f.Fields, formInput{Name: c.name, Label: c.label, Kind: "number", Step: "any", Value: now.Get(c.name), Size: 8})
 	}
 	return f
 }
 
-// createForm has a field for each resource that can be written.
-func createForm(of *browsedObject) *objectForm {
+// createForm builds the form for a new object instance, with a field for each writable single
+// resource that is not opaque.
+func createForm(of *deviceObject) *objectForm {
 	path := "/" + strconv.Itoa(of.ObjectID)
 	f := &objectForm{
 		Do: "create", Title: "Create an instance of " + objectName(of), Path: path, Button: "Create",
@@ -206,10 +213,10 @@ func createForm(of *browsedObject) *objectForm {
 	}
 	f.Fields = append(f.Fields, formInput{Name: "id", Label: "Number", Kind: "number", Min: "0", Max: "65534", Step: "1", Size: 8})
 	for _, r := range of.Resources {
-		if r.does("W") && !r.MultipleInstances && r.Type != "Opaque" {
-			field := fieldFor(&r, "r."+strconv.Itoa(r.ID), r.Name, "", words.Clock{})
+		if r.allows("W") && !r.MultipleInstances && r.Type != "Opaque" {
+			field := newValueInput(&r, "r."+strconv.Itoa(r.ID), r.Name, "", words.Clock{})
 			if r.Type == "Boolean" {
-				field.Options = slices.Insert(field.Options, 0, named{})
+				field.Options = slices.Insert(field.Options, 0, pageLink{})
 			}
 			f.Fields = append(f.Fields, field)
 		}

@@ -15,102 +15,104 @@ import (
 )
 
 func init() {
-	objects := page{show: showObjects, acts: objectActs, upload: maxWritten}
+	objects := page{show: showObjects, actions: objectActions, maxUpload: maxWriteFormBytes}
 	pages["devices/{id}"] = objects
 	pages["devices/{id}/o/{object}"] = objects
 	pages["devices/{id}/o/{object}/{instance}"] = objects
 	deviceTabs.add(menuItem{order: 10, name: "Objects", needs: access.InventoryRead})
 }
 
-// besideObjects is how many operations stand beside the objects.
-const besideObjects = 25
+// maxSidebarOperations limits the operations that are shown beside the objects.
+const maxSidebarOperations = 25
 
-// objectsPage is what a device has, one instance of it with its values, and what was asked.
+// objectsPage shows a device's objects, the values of one instance, and the recent operations.
 type objectsPage struct {
-	Top        *deviceTop
+	Top        *deviceHeader
 	Tree       []treeItem
-	Unobserved []unobserved // of all its objects
-	Object     *shownObject // nil for a device without objects
-	Operations []toldOperation
+	Unobserved []observeFailure // covers all objects of the device
+	Object     *instanceView    // nil for a device without objects
+	Operations []operationView
 	CanAsk     bool
-	CanSee     bool   // operations
-	Reload     string // address to load, for the device has other objects or resources than the page
-	Goes       phrase // when something leaves that is asked now
+	CanSee     bool   // the user may see operations
+	Reload     string // URL to reload, set when the device's objects or resources have changed
+	SendTime   phrase // when a command that is queued now will be sent
 }
 
-// treeItem is an instance that the device registered, or an object without one.
+// treeItem is a link to an instance that the device registered, or to an object without instances.
 type treeItem struct {
 	Name, Path, Address string
 	Here                bool
 }
 
-// browsed are the objects of a device, as the API lists them.
-type browsed struct {
-	Objects      []browsedObject
+// deviceObjects is the API's list of a device's objects.
+type deviceObjects struct {
+	Objects      []deviceObject
 	Attributes   map[string]string
 	AutoObserved []autoObserved
 }
 
-type browsedObject struct {
+type deviceObject struct {
 	ObjectID          int `json:"objectId"`
 	Version, Name     string
 	Description       string
 	Instances         []int
 	MultipleInstances bool
-	Resources         []objectResource
+	Resources         []resourceDefinition
 }
 
-// objectResource is the definition of a resource.
-type objectResource struct {
+// resourceDefinition is a resource as its object's definition describes it.
+type resourceDefinition struct {
 	ID                                                int
 	Name, Operations, Type, Range, Units, Description string
 	MultipleInstances, Mandatory                      bool
 }
 
-func (r *objectResource) does(operation string) bool {
+func (r *resourceDefinition) allows(operation string) bool {
 	return strings.Contains(r.Operations, operation)
 }
 
+// showObjects shows the instance that the URL names, or a default one. If the device's objects
+// change while no form is open, the page reloads itself.
 func showObjects(v *visit) (view, error) {
-	top, err := deviceHead(v, v.PathValue("id"), "")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "")
 	if err != nil {
 		return view{}, err
 	}
-	p := objectsPage{Top: top, CanAsk: v.can(access.OperationCreate), CanSee: v.can(access.OperationRead), Goes: goesOut(top.Stands.Rhythm, top.next, v.clock)}
+	p := objectsPage{Top: top, CanAsk: v.can(access.OperationCreate), CanSee: v.can(access.OperationRead), SendTime: describeSendTime(top.Status.Rhythm, top.next, v.clock)}
 	at, err := chosenInstance(v, top.Device)
 	if err != nil {
 		return view{}, err
 	}
-	found, err := v.browse(top.Device.ID, int(at.Object()))
+	found, err := v.deviceObjects(top.Device.ID, int(at.Object()))
 	if err != nil {
 		return view{}, err
 	}
-	var asked []operation
+	var operations []operation
 	if p.CanSee {
-		if asked, err = v.deviceOperations(top.Device.ID, besideObjects); err != nil {
+		if operations, err = v.deviceOperations(top.Device.ID, maxSidebarOperations); err != nil {
 			return view{}, err
 		}
-		for i := range inOrder(asked) {
-			p.Operations = append(p.Operations, tell(&asked[i], v.clock))
+		for i := range sortOperations(operations) {
+			p.Operations = append(p.Operations, newOperationView(&operations[i], v.clock))
 		}
 	}
-	p.Tree, p.Unobserved = treeOf(found.Objects, top.Device.ID, at), unobservedOf(found.AutoObserved, top.Device.ID, v.clock)
-	if here := slices.IndexFunc(found.Objects, func(o browsedObject) bool { return o.ObjectID == int(at.Object()) }); here >= 0 && !at.IsRoot() {
+	p.Tree, p.Unobserved = objectTree(found.Objects, top.Device.ID, at), groupObserveFailures(found.AutoObserved, top.Device.ID, v.clock)
+	if here := slices.IndexFunc(found.Objects, func(o deviceObject) bool { return o.ObjectID == int(at.Object()) }); here >= 0 && !at.IsRoot() {
 		values, err := v.valuesBelow(top.Device.ID, at)
 		if err != nil {
 			return view{}, err
 		}
-		p.Object = objectOf(&shownFrom{
-			device: top.Device, object: &found.Objects[here], at: at, values: values, asked: asked, attributes: found.Attributes,
-			marked: found.AutoObserved, clock: v.clock,
+		p.Object = newInstanceView(&instanceData{
+			device: top.Device, object: &found.Objects[here], at: at, values: values, operations: operations, attributes: found.Attributes,
+			autoObserved: found.AutoObserved, clock: v.clock,
 		})
 		if p.CanAsk {
-			p.Object.open(v, &found.Objects[here], values)
+			p.Object.openForm(v, &found.Objects[here], values)
 		}
 	} else if v.PathValue("object") != "" {
-		return view{}, &fault{Status: http.StatusNotFound, Message: "The device has no object " + at.String() + "."}
+		return view{}, &pageError{Status: http.StatusNotFound, Message: "The device has no object " + at.String() + "."}
 	}
-	if rows := p.rows(); v.began("rows", rows) != rows && len(v.URL.Query()) == 1 { // no form is open
+	if rows := p.countRows(); v.valueAtLoad("rows", rows) != rows && len(v.URL.Query()) == 1 { // a reload would close an open form
 		p.Reload = v.URL.Path
 	}
 	title := top.Device.Name
@@ -120,8 +122,8 @@ func showObjects(v *visit) (view, error) {
 	return view{template: "objects", title: title, section: "devices", data: p}, nil
 }
 
-// rows counts the instances and resources of the page.
-func (p *objectsPage) rows() int64 {
+// countRows counts the instances and resources on the page.
+func (p *objectsPage) countRows() int64 {
 	n := len(p.Tree)
 	if p.Object != nil {
 		n += len(p.Object.Rows) + len(p.Object.More)
@@ -129,15 +131,16 @@ func (p *objectsPage) rows() int64 {
 	return int64(n)
 }
 
-// browse lists the objects of a device, one with its resources.
-func (v *visit) browse(device string, object int) (found browsed, err error) {
+// deviceObjects reads the list of a device's objects. Only the given object comes with its
+// resources.
+func (v *visit) deviceObjects(device string, object int) (found deviceObjects, err error) {
 	err = v.get(platform.DeviceAddress(device, "objects"), url.Values{"objectId": {strconv.Itoa(object)}}, &found)
 	return found, err
 }
 
-// inOrder puts operations that have not ended in front, as they stand in line, and those that
-// have behind, the newest first.
-func inOrder(list []operation) []operation {
+// sortOperations sorts the list in place and returns it. Unfinished operations come first, in the
+// order of the queue. Finished ones follow, newest first.
+func sortOperations(list []operation) []operation {
 	slices.SortStableFunc(list, func(a, b operation) int {
 		switch {
 		case a.Ended() != b.Ended():
@@ -153,12 +156,13 @@ func inOrder(list []operation) []operation {
 	return list
 }
 
-// chosenInstance is the one in the address; else that of the object Device, or the first.
+// chosenInstance returns the object or instance that the URL names. The default is /3/0, or else
+// the first one that the device registered.
 func chosenInstance(v *visit, d *device) (at lwm2m.Path, err error) {
 	if object := v.PathValue("object"); object != "" {
 		at, err = lwm2m.ParsePath(strings.TrimSuffix("/"+object+"/"+v.PathValue("instance"), "/"))
 		if err != nil || at.IsRoot() {
-			return at, &fault{Status: http.StatusNotFound, Message: "An object has a number, and so has its instance."}
+			return at, &pageError{Status: http.StatusNotFound, Message: "An object has a number, and so has its instance."}
 		}
 		return at, nil
 	}
@@ -178,7 +182,7 @@ func chosenInstance(v *visit, d *device) (at lwm2m.Path, err error) {
 	return at, nil
 }
 
-func treeOf(objects []browsedObject, device string, at lwm2m.Path) (tree []treeItem) {
+func objectTree(objects []deviceObject, device string, at lwm2m.Path) (tree []treeItem) {
 	for _, o := range objects {
 		name := objectName(&o)
 		object := lwm2m.NewPath(uint16(o.ObjectID))
@@ -193,22 +197,22 @@ func treeOf(objects []browsedObject, device string, at lwm2m.Path) (tree []treeI
 	return tree
 }
 
-func objectName(o *browsedObject) string {
+func objectName(o *deviceObject) string {
 	if o.Name == "" {
 		return "Object " + strconv.Itoa(o.ObjectID)
 	}
 	return o.Name
 }
 
-// valuesBelow are the last values of a device below a path.
+// valuesBelow reads the last values of a device at and below a path.
 func (v *visit) valuesBelow(device string, at lwm2m.Path) ([]lastValue, error) {
 	var found struct{ Values []lastValue }
 	err := v.get(platform.ValuesPath(device), url.Values{"path": {at.String()}}, &found)
 	return found.Values, err
 }
 
-// goesOut says when something leaves that is asked now.
-func goesOut(state string, next time.Time, c words.Clock) phrase {
+// describeSendTime says when a command that is queued now will be sent to a device in this state.
+func describeSendTime(state string, next time.Time, c words.Clock) phrase {
 	switch {
 	case state == "awake" || state == "alwaysOn":
 		return phrase{Before: "It goes out at once."}

@@ -27,7 +27,7 @@ func (v *visit) operation(id string) (*operation, error) {
 
 // deviceOperations reads up to limit operations of a device, newest first.
 func (v *visit) deviceOperations(id string, limit int) ([]operation, error) {
-	list, _, err := listed[operation](v, platform.OperationsPath, platform.Operations, url.Values{"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(limit)}})
+	list, _, err := getListPage[operation](v, platform.OperationsPath, platform.Operations, url.Values{"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(limit)}})
 	return list, err
 }
 
@@ -40,19 +40,20 @@ func (v *visit) queueCommand(device, text string) (string, error) {
 	return o.ID, nil
 }
 
-// fate is its state in fates: unknown is a failure of which nobody knows whether it is one.
-func (o *operation) fate() string {
+// stateKey returns the operation's key in operationStates: its status, or "unknown" if it failed
+// but the device may have carried it out.
+func (o *operation) stateKey() string {
 	if o.Status == "FAILED" && strings.HasPrefix(o.FailureReason, operations.Unknown) {
 		return "unknown"
 	}
 	return o.Status
 }
 
-func (o *operation) takenBack() bool {
+func (o *operation) cancelled() bool {
 	return o.Status == "FAILED" && o.FailureReason == "cancelled"
 }
 
-// lines are its commands; none where they cannot be read any more.
+// lines parses the command text. It returns nil if the text holds no LwM2M commands.
 func (o *operation) lines() []command.Line {
 	lines, err := command.ParseBlanked(o.Command.Text)
 	if err != nil {
@@ -61,7 +62,7 @@ func (o *operation) lines() []command.Line {
 	return lines
 }
 
-// textToRepeat is its command text; "" if that has blanks in place of a secret.
+// textToRepeat returns the command text, or "" if a secret in it was blanked out.
 func (o *operation) textToRepeat() string {
 	if strings.Contains(o.Command.Text, model.Blanked) {
 		return ""
@@ -69,7 +70,7 @@ func (o *operation) textToRepeat() string {
 	return o.Command.Text
 }
 
-// result is that of a line, nil where there is none yet.
+// result returns the result of a line, or nil if the line has not run yet.
 func (o *operation) result(line int) *client.LineResult {
 	if line < len(o.Results) {
 		return &o.Results[line]
@@ -77,7 +78,7 @@ func (o *operation) result(line int) *client.LineResult {
 	return nil
 }
 
-// resultValues are what a result has by path, or nothing.
+// resultValues returns the values of a result by path. It is empty if the result has none.
 func resultValues(r *client.LineResult) map[string]json.RawMessage {
 	found := map[string]json.RawMessage{}
 	if len(r.Values) > 0 && json.Unmarshal(r.Values, &found) != nil {

@@ -33,7 +33,7 @@ func TestOverviewSentence(t *testing.T) {
 
 func TestEveryCauseAndStateHasWords(t *testing.T) {
 	for _, cause := range filter.Causes {
-		if refusalWords[cause].text == "" {
+		if refusalTexts[cause].text == "" {
 			t.Errorf("the overview has no words for the refusal %s", cause)
 		}
 	}
@@ -67,7 +67,7 @@ func TestClusterInWords(t *testing.T) {
 			s := backend.ShardGroup{Shard: name, Leader: "a", Voters: strings.Fields(voters), Learners: strings.Fields(learners), Wanted: strings.Fields(c.wanted)}
 			cluster.Shards = append(cluster.Shards, s)
 		}
-		if got := cluster.sentence() + ". " + cluster.advice(); !strings.HasPrefix(got, c.says) {
+		if got := cluster.headline() + ". " + cluster.advice(); !strings.HasPrefix(got, c.says) {
 			t.Errorf("%s: %q, want %q", c.states, got, c.says)
 		}
 	}
@@ -79,7 +79,7 @@ func TestLoadOfADayIsDrawn(t *testing.T) {
 	day := []backend.NodeLoad{{Time: clock.Now.Add(-time.Hour)}, {Time: clock.Now, Messages: 200}}
 	p := nodePage{Started: clock.Moment(day[0].Time), Charts: loadCharts(day, clock)}
 	var html strings.Builder
-	err := templates.ExecuteTemplate(&html, "node-day", inPart{&frame{}, p})
+	err := templates.ExecuteTemplate(&html, "node-day", partData{&frame{}, p})
 	for _, want := range []string{"M0 100", "L1000 0", "<span>07:30</span>", "At most 200 since 07:00."} {
 		if err != nil || !strings.Contains(html.String(), want) {
 			t.Fatalf("no %q in %s: %v", want, &html, err)

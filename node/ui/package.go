@@ -14,15 +14,15 @@ import (
 )
 
 func init() {
-	pages["firmware/packages/{package}"] = page{show: showPackage, acts: map[string]act{"change": changePackage}}
-	pages["firmware/packages/{package}/delete"] = page{show: showPackageDeletion, acts: map[string]act{"delete": deletePackage}}
+	pages["firmware/packages/{package}"] = page{show: showPackage, actions: map[string]formAction{"change": changePackage}}
+	pages["firmware/packages/{package}/delete"] = page{show: showPackageDeletion, actions: map[string]formAction{"delete": deletePackage}}
 }
 
 // packagePage is one package with its versions.
 type packagePage struct {
 	client.FirmwarePackage
 	Address                    string
-	Rollout                    string // the form for many devices; "": none
+	Rollout                    string // link to the form that updates many devices, or ""
 	Rows                       []versionRow
 	Running                    runningVersions
 	CanAdd, CanChange, CanLoad bool
@@ -32,26 +32,28 @@ type versionRow struct {
 	client.FirmwareVersion
 	Added    words.Moment
 	Size     string
-	Source   string // of a version without a file
-	Devices  named  // that run it; no name: none
+	Source   string   // the URL, shown for a version without a file
+	Devices  pageLink // link to the devices that run the version; empty if none does
 	UnderWay string
 }
 
+// showPackage lists the versions of a package, each with the devices that run it and its updates
+// under way.
 func showPackage(v *visit) (view, error) {
 	one, err := v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
 	if err != nil {
 		return view{}, err
 	}
-	census, err := v.census(runsSearch(one.DeviceType, ""))
+	census, err := v.countDevices(firmwareSearch(one.DeviceType, ""))
 	if err != nil {
 		return view{}, err
 	}
 	p := packagePage{
-		FirmwarePackage: *one, Address: packageAddress(one.ID), Running: runningOf(census, one.DeviceType),
-		CanAdd: v.can(mayAddPackages), CanChange: v.can(access.InventoryWrite), CanLoad: v.can(access.BinaryRead),
+		FirmwarePackage: *one, Address: packageAddress(one.ID), Running: newRunningVersions(census, one.DeviceType),
+		CanAdd: v.can(addPackagePermissions), CanChange: v.can(access.InventoryWrite), CanLoad: v.can(access.BinaryRead),
 	}
 	if v.can(access.OperationCreate) && len(one.Versions) > 0 && census.Total > 0 {
-		fitting := runsSearch(one.DeviceType, "")
+		fitting := firmwareSearch(one.DeviceType, "")
 		p.Rollout = Root + "bulk/new?" + url.Values{"kind": {"firmware"}, "q": {fitting.String()}}.Encode()
 	}
 	for _, version := range one.Versions {
@@ -60,7 +62,7 @@ func showPackage(v *visit) (view, error) {
 			row.Size = words.Bytes(version.File.Size)
 		}
 		if n := census.By[filter.Firmware.String()][version.Version]; n > 0 {
-			row.Devices = named{words.Count(n, "device"), runsAddress(one.DeviceType, version.Version)}
+			row.Devices = pageLink{words.Count(n, "device"), firmwareSearchAddress(one.DeviceType, version.Version)}
 		}
 		if version.Updates > 0 {
 			row.UnderWay = words.Count(version.Updates, "update") + " under way"
@@ -70,7 +72,7 @@ func showPackage(v *visit) (view, error) {
 	return view{template: "package", title: one.Name, section: "firmware", data: p}, nil
 }
 
-// withoutSecrets is a URL without its login and its query, which may be a signature.
+// withoutSecrets removes the login and the query from a URL, because the query may be a signature.
 func withoutSecrets(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -82,7 +84,7 @@ func withoutSecrets(address string) string {
 	return u.String()
 }
 
-// packageFields are the fragments of a package that a form sets.
+// packageFields returns the fragments of a package that its form sets.
 func packageFields(form url.Values) map[string]any {
 	return map[string]any{
 		"description": strings.TrimSpace(form.Get("description")),
@@ -95,30 +97,31 @@ func changePackage(v *visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return "", v.ask(http.MethodPut, platform.ObjectsPath+"/"+p.ID, packageFields(v.PostForm), nil)
+	return "", v.do(http.MethodPut, platform.ObjectsPath+"/"+p.ID, packageFields(v.PostForm), nil)
 }
 
-// packageDeletion asks before a package goes, or the version that the query names.
+// packageDeletion asks before a package is deleted, or the one version that the URL names.
 type packageDeletion struct {
-	Package    named
+	Package    pageLink
 	Name, What string
-	UnderWay   string // "" where no update uses it
+	UnderWay   string // how many updates use it, or "" for none
 
-	object, then string // what is deleted, and the page after that
+	object, next string // ID of the object to delete, and the URL to redirect to
 }
 
+// packageDeletion finds out what the URL asks to delete, and how many updates use it.
 func (v *visit) packageDeletion() (d packageDeletion, err error) {
 	p, err := v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
 	if err != nil {
 		return d, err
 	}
-	d = packageDeletion{Package: named{p.Name, packageAddress(p.ID)}, Name: p.Name, What: "package", object: p.ID, then: Root + "firmware"}
+	d = packageDeletion{Package: pageLink{p.Name, packageAddress(p.ID)}, Name: p.Name, What: "package", object: p.ID, next: Root + "firmware"}
 	if id := v.URL.Query().Get("version"); id != "" && id != p.ID {
 		p.Versions = slices.DeleteFunc(p.Versions, func(version client.FirmwareVersion) bool { return version.ID != id })
 		if len(p.Versions) == 0 {
-			return d, &fault{Status: http.StatusNotFound, Message: p.Name + " has no such version any more."}
+			return d, &pageError{Status: http.StatusNotFound, Message: p.Name + " has no such version any more."}
 		}
-		d.Name, d.What, d.object, d.then = p.Name+" "+p.Versions[0].Version, "version", id, d.Package.Address
+		d.Name, d.What, d.object, d.next = p.Name+" "+p.Versions[0].Version, "version", id, d.Package.Address
 	}
 	var updates int64
 	for _, version := range p.Versions {
@@ -132,17 +135,18 @@ func (v *visit) packageDeletion() (d packageDeletion, err error) {
 
 func showPackageDeletion(v *visit) (view, error) {
 	if !v.can(access.InventoryWrite) {
-		return view{}, &fault{Status: http.StatusForbidden, Message: "You may look at firmware, not delete it."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at firmware, not delete it."}
 	}
 	d, err := v.packageDeletion()
 	return view{template: "package-deletion", title: "Delete " + d.Name, section: "firmware", data: d}, err
 }
 
-// deletePackage leaves a file that another version has as its child, too.
+// deletePackage deletes a package or a version with its files. A file stays if another version also
+// has it.
 func deletePackage(v *visit) (string, error) {
 	d, err := v.packageDeletion()
 	if err != nil {
 		return "", err
 	}
-	return d.then, v.ask(http.MethodDelete, platform.ObjectsPath+"/"+d.object+"?cascade=true", nil, nil)
+	return d.next, v.do(http.MethodDelete, platform.ObjectsPath+"/"+d.object+"?cascade=true", nil, nil)
 }

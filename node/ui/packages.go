@@ -18,7 +18,7 @@ func init() {
 	mainMenu.add(menuItem{order: 50, name: "Firmware", address: "firmware", needs: access.InventoryRead, icon: "firmware", section: "firmware", onPhone: true})
 }
 
-// packagesPage is the firmware repository, and which versions the devices run.
+// packagesPage lists the firmware packages, and the versions that devices run.
 type packagesPage struct {
 	Sentence  string
 	Rows      []packageRow
@@ -34,7 +34,7 @@ type packageRow struct {
 	Added   words.Moment
 }
 
-// runningVersions are those that most devices report.
+// runningVersions lists the firmware versions that most devices report.
 type runningVersions struct {
 	Rows  []runningVersion
 	Notes []string // about the devices that no row counts
@@ -42,27 +42,28 @@ type runningVersions struct {
 
 type runningVersion struct {
 	Version, Devices, Address string
-	Share                     string // of all devices, as a width
+	Share                     string // share of all devices, as a CSS width
 }
 
 // maxRunningVersions bounds the rows of runningVersions.
 const maxRunningVersions = 12
 
-// mayAddPackages is what an upload needs.
-const mayAddPackages = access.InventoryWrite | access.BinaryWrite
+// addPackagePermissions are the permissions that an upload of firmware needs.
+const addPackagePermissions = access.InventoryWrite | access.BinaryWrite
 
 func packageAddress(id string) string { return Root + "firmware/packages/" + id }
 
+// showPackages lists each package with its newest version, and the versions that devices run.
 func showPackages(v *visit) (view, error) {
 	all, err := v.api().FirmwarePackages(v.Context(), "")
 	if err != nil {
 		return view{}, err
 	}
-	census, err := v.census(filter.Search{})
+	census, err := v.countDevices(filter.Search{})
 	if err != nil {
 		return view{}, err
 	}
-	p := packagesPage{Sentence: "No firmware package yet", Truncated: all.Truncated, Running: runningOf(census, ""), CanAdd: v.can(mayAddPackages)}
+	p := packagesPage{Sentence: "No firmware package yet", Truncated: all.Truncated, Running: newRunningVersions(census, ""), CanAdd: v.can(addPackagePermissions)}
 	var versions int64
 	for _, one := range all.Packages {
 		row := packageRow{FirmwarePackage: one, Address: packageAddress(one.ID)}
@@ -77,9 +78,10 @@ func showPackages(v *visit) (view, error) {
 	return view{template: "packages", title: "Firmware", section: "firmware", data: p}, nil
 }
 
-// runsSearch finds the devices of a type that run a version; "" stands for any.
-func runsSearch(deviceType, version string) (s filter.Search) {
-	if deviceType != "" && deviceType != "c8y_lwm2m" { // which fits all
+// firmwareSearch returns the search for devices of a type that run a version. An empty argument
+// matches all.
+func firmwareSearch(deviceType, version string) (s filter.Search) {
+	if deviceType != "" && deviceType != "c8y_lwm2m" { // the default type fits all devices
 		s.Words = append(s.Words, filter.Word{Key: filter.Type, Values: []filter.Value{{Text: deviceType}}})
 	}
 	if version != "" {
@@ -88,13 +90,14 @@ func runsSearch(deviceType, version string) (s filter.Search) {
 	return s
 }
 
-func runsAddress(deviceType, version string) string {
-	s := runsSearch(deviceType, version)
+func firmwareSearchAddress(deviceType, version string) string {
+	s := firmwareSearch(deviceType, version)
 	return devicesAddress("", s.String(), "")
 }
 
-// runningOf reads a census of the devices of a type.
-func runningOf(c backend.Census, deviceType string) (r runningVersions) {
+// newRunningVersions turns the device counts into a row for each of the commonest versions, and
+// notes on the remaining devices.
+func newRunningVersions(c backend.Census, deviceType string) (r runningVersions) {
 	by := c.By[filter.Firmware.String()]
 	versions := slices.SortedFunc(maps.Keys(by), func(a, b string) int { return cmp.Or(cmp.Compare(by[b], by[a]), cmp.Compare(b, a)) })
 	others := c.Others[filter.Firmware.String()]
@@ -105,7 +108,7 @@ func runningOf(c backend.Census, deviceType string) (r runningVersions) {
 			others += n
 			continue
 		}
-		r.Rows = append(r.Rows, runningVersion{version, words.Count(n, "device"), runsAddress(deviceType, version), meterWidth(n, c.Total)})
+		r.Rows = append(r.Rows, runningVersion{version, words.Count(n, "device"), firmwareSearchAddress(deviceType, version), meterWidth(n, c.Total)})
 	}
 	if others > 0 {
 		r.Notes = append(r.Notes, "Other versions: "+words.Count(others, "device")+".")
@@ -116,11 +119,11 @@ func runningOf(c backend.Census, deviceType string) (r runningVersions) {
 	if c.Counting > 0 {
 		r.Notes = append(r.Notes, "Devices are still being counted.")
 	}
-	r.Notes = append(r.Notes, missingOf(c.Gaps)...)
+	r.Notes = append(r.Notes, describeGaps(c.Gaps)...)
 	return r
 }
 
-// meterWidth is a share as the width of a bar.
+// meterWidth returns part divided by whole as a CSS percentage.
 func meterWidth(part, whole int64) string {
 	return strconv.FormatFloat(100*float64(part)/float64(max(whole, part, 1)), 'f', 1, 64) + "%"
 }

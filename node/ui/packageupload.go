@@ -17,20 +17,21 @@ import (
 
 func init() { pages["firmware/new"] = page{send: serveVersionForm} }
 
-// versionForm adds a version, and its package where that is new.
+// versionForm adds a firmware version, and its package if that is new.
 type versionForm struct {
 	Typed    url.Values
 	Packages []client.FirmwarePackage
-	Known    bool // the address names a package that exists
+	Known    bool // the URL names an existing package
 }
 
-// serveVersionForm takes the place of an act: the file goes to the API as it comes.
+// serveVersionForm shows and handles the upload form. It is no formAction, because it streams the
+// file to the API while it arrives.
 func serveVersionForm(v *visit, w http.ResponseWriter) error {
-	if !v.can(mayAddPackages) {
-		return &fault{Status: http.StatusForbidden, Message: "You may look at firmware, not add to it."}
+	if !v.can(addPackagePermissions) {
+		return &pageError{Status: http.StatusForbidden, Message: "You may look at firmware, not add to it."}
 	}
-	if partsOf(v.Request) != nil {
-		return nil // nothing on the form is live
+	if streamOf(v.Request) != nil {
+		return nil // the form has no live parts
 	}
 	all, err := v.api().FirmwarePackages(v.Context(), "")
 	if err != nil {
@@ -48,9 +49,9 @@ func serveVersionForm(v *visit, w http.ResponseWriter) error {
 			http.Redirect(w, v.Request, packageAddress(id), http.StatusSeeOther)
 			return nil
 		}
-		form.Typed, v.fault = v.PostForm, faultOf(err)
+		form.Typed, v.formError = v.PostForm, asPageError(err)
 	}
-	v.site.write(w, v, view{template: "version-form", title: "Add firmware", section: "firmware", data: form})
+	v.site.render(w, v, view{template: "version-form", title: "Add firmware", section: "firmware", data: form})
 	return nil
 }
 
@@ -61,7 +62,8 @@ func packageNamed(all []client.FirmwarePackage, name string) *client.FirmwarePac
 	return nil
 }
 
-// checkVersion says what is wrong with a new version of p, nil for a new package; "" for nothing.
+// checkVersion returns why the version cannot be added, or "" if it can. The package p is nil if it
+// is new.
 func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *client.FirmwarePackage) string {
 	switch err := u.Check(); {
 	case u.Name == "" || u.Version == "":
@@ -81,24 +83,26 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 	return ""
 }
 
-// addVersion makes the objects that the platform's clients make, and returns the ID of the package.
+// addVersion stores the file, the version and, if it is new, the package, as managed objects like
+// those of the platform's clients. It returns the ID of the package. After an error it deletes what
+// it has created.
 func (v *visit) addVersion(all []client.FirmwarePackage, file *multipart.Part) (id string, err error) {
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
 	u := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
 	known := packageNamed(all, u.Name)
 	if wrong := checkVersion(u, file != nil, field("type"), known); wrong != "" {
-		return "", &fault{Status: http.StatusUnprocessableEntity, Message: wrong}
+		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: wrong}
 	}
 	var binary, fresh, version struct{ ID, Self string }
 	defer func() {
 		if err != nil {
-			v.discard(version.ID, fresh.ID, binary.ID)
+			v.deleteLeftovers(version.ID, fresh.ID, binary.ID)
 		}
 	}()
 	if file != nil {
 		content := bufio.NewReader(file)
 		if _, err := content.Peek(1); err == io.EOF {
-			return "", &fault{Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty."}
+			return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty."}
 		}
 		if err := v.uploadBinary(file.FileName(), content, &binary); err != nil {
 			return "", err
@@ -108,37 +112,37 @@ func (v *visit) addVersion(all []client.FirmwarePackage, file *multipart.Part) (
 	if known == nil {
 		object := map[string]any{"type": platform.PackageType, "name": u.Name, "c8y_Global": struct{}{}}
 		maps.Copy(object, packageFields(v.PostForm))
-		if err := v.ask(http.MethodPost, platform.ObjectsPath, object, &fresh); err != nil {
+		if err := v.do(http.MethodPost, platform.ObjectsPath, object, &fresh); err != nil {
 			return "", err
 		}
 		known = &client.FirmwarePackage{ID: fresh.ID}
 	}
-	err = v.ask(http.MethodPost, platform.ObjectsPath, map[string]any{
+	err = v.do(http.MethodPost, platform.ObjectsPath, map[string]any{
 		"type": platform.VersionType, "c8y_Global": struct{}{}, platform.FirmwareFragment: map[string]string{"version": u.Version, "url": u.URL},
 	}, &version)
 	if err == nil && file != nil {
-		err = v.addAddition(version.ID, binary.ID)
+		err = v.addChildAddition(version.ID, binary.ID)
 	}
 	if err != nil {
 		return "", err
 	}
-	return known.ID, v.addAddition(known.ID, version.ID)
+	return known.ID, v.addChildAddition(known.ID, version.ID)
 }
 
-func (v *visit) addAddition(parent, child string) error {
+func (v *visit) addChildAddition(parent, child string) error {
 	reference := map[string]any{"managedObject": map[string]string{"id": child}}
-	return v.ask(http.MethodPost, platform.ObjectsPath+"/"+parent+"/childAdditions", reference, nil)
+	return v.do(http.MethodPost, platform.ObjectsPath+"/"+parent+"/childAdditions", reference, nil)
 }
 
-// discard deletes what a failed upload has made, also where the browser has gone.
-func (v *visit) discard(objects ...string) {
+// deleteLeftovers deletes the objects of a failed upload, even if the browser has disconnected.
+func (v *visit) deleteLeftovers(objects ...string) {
 	after := *v
 	after.Request = v.WithContext(context.WithoutCancel(v.Context()))
 	for _, id := range objects {
 		if id == "" {
 			continue
 		}
-		if err := after.ask(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
+		if err := after.do(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
 			v.site.Logger.Warn("an object of a failed firmware upload is left", "object", id, "error", err)
 		}
 	}

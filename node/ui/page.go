@@ -17,86 +17,87 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// page is one address, or a family of them.
+// page describes what one URL pattern shows, and what its forms do.
 type page struct {
-	// show reads what the page says. It must not change anything.
+	// show loads the page's data. It must not change anything.
 	show func(*visit) (view, error)
-	// acts are what its forms do, by their field "do". Where one fails the page is shown
-	// again, with the reason and with what was typed (visit.PostForm).
-	acts map[string]act
-	// upload bounds what its forms send, in bytes; 0: maxForm.
-	upload int64
-	// send, in place of show, writes what is no page, such as a file, for as long as that takes.
+	// actions holds what the page's forms do, by the value of their field "do". If an action fails,
+	// the page is shown again with the error and the user's input (visit.PostForm).
+	actions map[string]formAction
+	// maxUpload limits the body of a form, in bytes. The default is maxFormBytes.
+	maxUpload int64
+	// send replaces show for a response that is no page, such as a file. It has no time limit.
 	send func(*visit, http.ResponseWriter) error
 }
 
-// act carries a form out and returns the address to go on at, "" for that of the page.
-type act func(*visit) (to string, err error)
+// formAction carries out a posted form. It returns the URL to redirect to, or "" for the same page.
+type formAction func(*visit) (to string, err error)
 
-// errStay is what an act returns that did nothing but help to fill the form in: the page is
-// shown again with what was typed.
-var errStay = errors.New("ui: the page stays")
+// errShowFormAgain is returned by an action that changed nothing, such as a check of the input. The
+// page is then shown again with the user's input.
+var errShowFormAgain = errors.New("ui: the page stays")
 
-// view is what a page shows: a template with its data, which has ready words.
+// view is the result of loading a page: a template and its data.
 type view struct {
-	template string // of pages/
-	title    string // of the tab, without the product
-	section  string // of the menu: see menu
+	template string // a name that a file in pages/ defines
+	title    string // title of the browser tab, without the product's name
+	section  string // the section of the main menu to highlight
 	data     any
-	status   int    // 0: 200
-	to       string // another address, in place of all that
+	status   int    // HTTP status; the default is 200
+	redirect string // if set, the browser is sent to this URL and the other fields are ignored
 }
 
-// pages are all, by their pattern below Root.
+// pages holds all pages by their pattern below Root. Each file adds its own in init.
 var pages = map[string]page{}
 
-// Patterns are the addresses of all pages below Root, as http.ServeMux has them.
+// Patterns returns the patterns of all pages below Root, in the syntax of http.ServeMux.
 func Patterns() []string { return slices.Sorted(maps.Keys(pages)) }
 
-// visit is one request for a page.
+// visit is one request for a page, with the signed-in user.
 type visit struct {
 	*http.Request
-	site  *site
-	by    *access.Principal
-	clock words.Clock
-	proof string
-	fault *fault      // why the form that was posted did nothing
-	out   http.Header // of the answer: for cookies
+	site           *site
+	user           *access.Principal
+	clock          words.Clock
+	proof          string
+	formError      *pageError  // why the posted form failed
+	responseHeader http.Header // pages set cookies here
 
-	command string // the request of the form that was posted, where that was asked for
-	secret  string // what the form made, to be shown this once
+	command string // the posted form as a curl command, if the user asked for that
+	secret  string // a secret that the form created, which is shown only once
 }
 
-// can says whether he may do something: buttons that the API would refuse are not shown.
-func (v *visit) can(p access.Permissions) bool { return v.by.Permissions.Has(p) }
+// can reports whether the user has the permissions. Pages hide buttons that the API would refuse.
+func (v *visit) can(p access.Permissions) bool { return v.user.Permissions.Has(p) }
 
-// serve lets in who is signed in, carries a form out, and writes the page.
-func (s *site) serve(p page) http.Handler {
+// pageHandler returns the handler of a page. It checks the session, carries out a posted form, and
+// renders the page.
+func (s *site) pageHandler(p page) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		most := patience
-		if p.upload > 0 && r.Method == http.MethodPost {
-			most = sending
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(most)) // where it can be set
+		limit := pageTimeout
+		if p.maxUpload > 0 && r.Method == http.MethodPost {
+			limit = uploadTimeout
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limit)) // not every writer supports deadlines
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), most)
+		ctx, cancel := context.WithTimeout(r.Context(), limit)
 		defer cancel()
-		v, err := s.enter(r.WithContext(ctx))
+		v, err := s.authenticate(r.WithContext(ctx))
 		if err != nil {
-			s.outside(w, r, err)
+			s.handleLoginError(w, r, err)
 			return
 		}
-		v.out = w.Header()
+		v.responseHeader = w.Header()
 		if p.send != nil {
-			v.Request = v.WithContext(backend.As(r.Context(), v.by))
+			v.Request = v.WithContext(backend.As(r.Context(), v.user))
 			if err := p.send(v, w); err != nil {
-				s.write(w, v, sorry(v, err))
+				s.render(w, v, loadErrorView(v, err))
 			}
 			return
 		}
 		switch r.Method {
 		case http.MethodGet, http.MethodHead:
 		case http.MethodPost:
-			if s.acted(w, v, p) {
+			if s.handleForm(w, v, p) {
 				return
 			}
 		default:
@@ -104,22 +105,22 @@ func (s *site) serve(p page) http.Handler {
 			http.Error(w, "A page is read, or a form posted to it.", http.StatusMethodNotAllowed)
 			return
 		}
-		shown, err := p.read(v)
+		shown, err := p.load(v)
 		if err != nil {
-			shown = sorry(v, err)
+			shown = loadErrorView(v, err)
 		}
-		if shown.to != "" {
-			http.Redirect(w, v.Request, shown.to, http.StatusSeeOther)
+		if shown.redirect != "" {
+			http.Redirect(w, v.Request, shown.redirect, http.StatusSeeOther)
 			return
 		}
-		s.write(w, v, shown)
+		s.render(w, v, shown)
 	})
 }
 
-// enter finds out who visits.
-func (s *site) enter(r *http.Request) (*visit, error) {
-	if live := partsOf(r); live != nil {
-		return live.visit(r), nil
+// authenticate checks the session cookie, and returns the visit of its user.
+func (s *site) authenticate(r *http.Request) (*visit, error) {
+	if live := streamOf(r); live != nil {
+		return live.newVisit(r), nil
 	}
 	session := signin.Of(r)
 	if session == "" {
@@ -133,55 +134,59 @@ func (s *site) enter(r *http.Request) (*visit, error) {
 		return nil, err
 	}
 	return &visit{
-		Request: r.WithContext(backend.As(r.Context(), &by)), site: s, by: &by, proof: signin.Proof(session),
-		clock: words.Clock{Now: s.Now(), Zone: tastesOf(r).zone()},
+		Request: r.WithContext(backend.As(r.Context(), &by)), site: s, user: &by, proof: signin.Proof(session),
+		clock: words.Clock{Now: s.Now(), Zone: readPreferences(r).zone()},
 	}, nil
 }
 
-// maxForm bounds what is posted to a page that takes no files, in bytes; inMemory what of a
-// form with files is not on disk.
+// maxFormBytes limits the body of a form on a page that takes no files. maxFormMemory is how many
+// bytes of a form with files stay in memory; the rest goes to disk.
 const (
-	maxForm  = 1 << 20
-	inMemory = 1 << 20
+	// maxFormBytes limits the body of a form on a page that takes no files.
+	maxFormBytes = 1 << 20
+	// maxFormMemory is how many bytes of a form with files stay in memory. The rest goes to disk.
+	maxFormMemory = 1 << 20
 )
 
-// sending is how long a form with a file may be on its way.
-const sending = 2 * time.Minute
+// uploadTimeout limits how long the upload of a form with a file may take.
+const uploadTimeout = 2 * time.Minute
 
-// acted carries a posted form out; true: the answer is written.
-func (s *site) acted(w http.ResponseWriter, v *visit, p page) bool {
-	most := int64(maxForm)
-	if p.upload > 0 {
-		most = p.upload
+// handleForm parses a posted form, checks its XSRF token and runs its action. It returns true if it
+// has redirected the browser. Otherwise the caller must show the page, with v.formError if that is
+// set.
+func (s *site) handleForm(w http.ResponseWriter, v *visit, p page) bool {
+	limit := int64(maxFormBytes)
+	if p.maxUpload > 0 {
+		limit = p.maxUpload
 	}
-	v.Body = http.MaxBytesReader(w, v.Body, most)
-	err := v.ParseMultipartForm(inMemory)
+	v.Body = http.MaxBytesReader(w, v.Body, limit)
+	err := v.ParseMultipartForm(maxFormMemory)
 	if errors.Is(err, http.ErrNotMultipart) {
-		err = nil // any other form is read, too
+		err = nil // a URL-encoded form has been parsed all the same
 	}
 	if v.MultipartForm != nil {
 		defer v.MultipartForm.RemoveAll()
 	}
-	do := p.acts[v.PostFormValue("do")]
+	do := p.actions[v.PostFormValue("do")]
 	switch {
-	case tooLarge(err):
-		v.fault = &fault{Status: http.StatusRequestEntityTooLarge, Message: "That is more than the " + words.Bytes(most) + " that this page takes."}
+	case isTooLarge(err):
+		v.formError = &pageError{Status: http.StatusRequestEntityTooLarge, Message: "That is more than the " + words.Bytes(limit) + " that this page takes."}
 	case err != nil:
-		v.fault = &fault{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
-	case !provesItself(v):
-		v.fault = &fault{Status: http.StatusForbidden, Message: "The form is of another session. Try again."}
+		v.formError = &pageError{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
+	case !hasValidXSRFToken(v):
+		v.formError = &pageError{Status: http.StatusForbidden, Message: "The form is of another session. Try again."}
 	case do == nil:
-		v.fault = &fault{Status: http.StatusBadRequest, Message: "This page has no such form."}
+		v.formError = &pageError{Status: http.StatusBadRequest, Message: "This page has no such form."}
 	}
-	if v.fault != nil {
+	if v.formError != nil {
 		return false
 	}
 	to, err := do(v)
-	if errors.Is(err, errStay) {
+	if errors.Is(err, errShowFormAgain) {
 		return false
 	}
 	if err != nil {
-		v.fault = faultOf(err)
+		v.formError = asPageError(err)
 		return false
 	}
 	if to == "" {
@@ -191,23 +196,25 @@ func (s *site) acted(w http.ResponseWriter, v *visit, p page) bool {
 	return true
 }
 
-func tooLarge(err error) bool {
+func isTooLarge(err error) bool {
 	_, is := errors.AsType[*http.MaxBytesError](err)
 	return is
 }
 
-func provesItself(v *visit) bool {
-	said := v.PostFormValue("proof")
-	if said == "" {
-		said = v.Header.Get(signin.ProofHeader)
+// hasValidXSRFToken reports whether the form or a header carries the XSRF token of the session.
+func hasValidXSRFToken(v *visit) bool {
+	token := v.PostFormValue("proof")
+	if token == "" {
+		token = v.Header.Get(signin.ProofHeader)
 	}
-	return signin.Proves(signin.Of(v.Request), said)
+	return signin.Proves(signin.Of(v.Request), token)
 }
 
-// outside answers who is not signed in: a page asks him to, and comes back to where he was.
-func (s *site) outside(w http.ResponseWriter, r *http.Request, err error) {
+// handleLoginError redirects a user without a valid session to the sign-in page, which leads back
+// here afterwards. For any other error it shows an error page.
+func (s *site) handleLoginError(w http.ResponseWriter, r *http.Request, err error) {
 	if !errors.Is(err, access.ErrUnauthorized) {
-		s.write(w, &visit{Request: r, site: s, clock: words.Clock{Now: s.Now()}}, plainly(faultOf(err)))
+		s.render(w, &visit{Request: r, site: s, clock: words.Clock{Now: s.Now()}}, errorView(asPageError(err)))
 		return
 	}
 	to := Root + "signin"
@@ -221,8 +228,9 @@ func (s *site) outside(w http.ResponseWriter, r *http.Request, err error) {
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
-// inner is an address of ours, else "": no page sends people to other sites.
-func inner(address string) string {
+// localAddress returns the address if it is a page of this interface, and "" otherwise. This
+// prevents redirects to other sites.
+func localAddress(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(path.Clean(u.Path)+"/", Root) || strings.ContainsAny(address, "\\\r\n\t") {
 		return ""
@@ -230,8 +238,9 @@ func inner(address string) string {
 	return u.RequestURI()
 }
 
-// within is a shorter patience, for what a page can do without.
-func within(v *visit, d time.Duration) (*visit, context.CancelFunc) {
+// withTimeout returns a copy of v whose API calls end after d. Pages use it for data that they can
+// do without.
+func withTimeout(v *visit, d time.Duration) (*visit, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(v.Context(), d)
 	some := *v
 	some.Request = v.WithContext(ctx)

@@ -12,10 +12,10 @@ import (
 )
 
 func init() {
-	users := page{show: showPeople, acts: map[string]act{"add": changing(addUser)}}
-	user := page{show: showUser, acts: map[string]act{
-		"save": changing(saveUser), "password": changing(setUserPassword), "unlock": changing(unlockUser),
-		"delete": changing(deleteUser), "revoke": changing(revokeToken),
+	users := page{show: showPeople, actions: map[string]formAction{"add": changeAction(addUser)}}
+	user := page{show: showUser, actions: map[string]formAction{
+		"save": changeAction(saveUser), "password": changeAction(setUserPassword), "unlock": changeAction(unlockUser),
+		"delete": changeAction(deleteUser), "revoke": changeAction(revokeToken),
 	}}
 	pages["people"], pages["people/users/{user}"] = users, user
 	pages["tenants/{tenant}/users"], pages["tenants/{tenant}/users/{user}"] = users, user
@@ -24,7 +24,7 @@ func init() {
 	searchItems.add(menuItem{order: 110, name: "Users and roles", address: "people", needs: access.UserRead, keywords: "accounts rights permissions"})
 }
 
-// roleOptions are the roles from the least to the highest. Each includes those before it.
+// roleOptions lists the roles from the lowest to the highest. Each includes those before it.
 var roleOptions = []inputOption{
 	{"reader", "Reader", "May look at devices and their data"},
 	{"operator", "Operator", "May also send commands and clear alarms"},
@@ -33,7 +33,7 @@ var roleOptions = []inputOption{
 	{"platform-admin", "Platform admin", "May also manage tenants and the cluster"},
 }
 
-// grantableRoles are those that the visitor may give in a tenant.
+// grantableRoles returns the roles that the signed-in user may grant in a tenant.
 func (v *visit) grantableRoles(tenant string) []inputOption {
 	return slices.DeleteFunc(slices.Clone(roleOptions), func(o inputOption) bool {
 		role, err := access.ParseRoles(o.Value)
@@ -41,18 +41,18 @@ func (v *visit) grantableRoles(tenant string) []inputOption {
 	})
 }
 
-// user is one as the API shows it.
+// user is a user as the API returns it.
 type user struct {
 	UserName, FirstName, LastName, DisplayName, Email string
 	Enabled                                           bool
-	LastPasswordChange                                instant
+	LastPasswordChange                                optionalTime
 	Groups                                            struct {
 		References []struct{ Group struct{ Name string } }
 	}
-	Address string `json:"-"` // of the user's page
+	Address string `json:"-"` // link to the user's page
 }
 
-// Role is the highest that the user has.
+// Role returns the user's highest role.
 func (u user) Role() inputOption {
 	for _, role := range slices.Backward(roleOptions) {
 		for _, r := range u.Groups.References {
@@ -64,16 +64,16 @@ func (u user) Role() inputOption {
 	return inputOption{"", "No role", "May sign in, and nothing else"}
 }
 
-// usersTenant is the tenant whose users the address is about.
-func usersTenant(v *visit) string { return cmp.Or(v.PathValue("tenant"), v.by.Tenant) }
+// usersTenant returns the tenant that the URL names, or else the signed-in user's own.
+func usersTenant(v *visit) string { return cmp.Or(v.PathValue("tenant"), v.user.Tenant) }
 
 func usersPath(v *visit) string { return "/user/" + url.PathEscape(usersTenant(v)) + "/users" }
 
 func userPath(v *visit) string { return usersPath(v) + "/" + url.PathEscape(v.PathValue("user")) }
 
-// usersAddresses are the page of the list, and what those of its users begin with.
+// usersAddresses returns the URL of the user list, and the prefix of the URLs of single users.
 func usersAddresses(v *visit) (list, prefix string) {
-	if tenant := usersTenant(v); tenant != v.by.Tenant {
+	if tenant := usersTenant(v); tenant != v.user.Tenant {
 		return tenantAddress(tenant) + "/users", tenantAddress(tenant) + "/users/"
 	}
 	return Root + "people", Root + "people/users/"
@@ -88,9 +88,10 @@ type peoplePage struct {
 	Saved    bool
 }
 
+// showPeople lists one page of a tenant's users, and offers a form to add one.
 func showPeople(v *visit) (_ view, err error) {
-	p := peoplePage{Tabs: v.sectionTabs(peopleTabs), Saved: v.saved(), Sentence: "Users of " + usersTenant(v)}
-	if p.Users, p.Pager, err = listPage[user](v, usersPath(v), nil, platform.UsersList); err != nil {
+	p := peoplePage{Tabs: v.sectionTabs(peopleTabs), Saved: v.justSaved(), Sentence: "Users of " + usersTenant(v)}
+	if p.Users, p.Pager, err = getPagedList[user](v, usersPath(v), nil, platform.UsersList); err != nil {
 		return view{}, err
 	}
 	if p.Pager == (listPager{}) {
@@ -101,7 +102,7 @@ func showPeople(v *visit) (_ view, err error) {
 		p.Users[i].Address = prefix + url.PathEscape(p.Users[i].UserName)
 	}
 	if v.can(access.UserAdmin) {
-		p.Add = v.form("add", "Add the user", "main",
+		p.Add = v.newChangeForm("add", "Add the user", "main",
 			input{Name: "name", Label: "User name", Required: true},
 			input{Name: "password", Label: "First password", Type: "password", Required: true, Hint: "Pass it on yourself: this server sends no mail."},
 			input{Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: v.grantableRoles(usersTenant(v))})
@@ -111,60 +112,63 @@ func showPeople(v *visit) (_ view, err error) {
 
 func addUser(v *visit) (apiChange, error) {
 	return apiChange{method: http.MethodPost, path: usersPath(v), body: map[string]any{
-		"userName": v.typed("name"), "password": password(v.PostFormValue("password")), "accessRoles": []string{v.typed("role")},
+		"userName": v.formText("name"), "password": password(v.PostFormValue("password")), "accessRoles": []string{v.formText("role")},
 	}}, nil
 }
 
 type userPage struct {
 	user
-	List                           named
+	List                           pageLink
 	PasswordSet                    words.Moment
 	Tokens                         []tokenRow
-	Lately                         []auditLine
+	RecentChanges                  []auditLine
 	Save, Password, Unlock, Delete *changeForm
 	Saved                          bool
 }
 
+// showUser shows a user. It offers forms only if the signed-in user may grant that user's role.
 func showUser(v *visit) (_ view, err error) {
-	p := &userPage{Saved: v.saved(), List: named{Name: "Users of " + usersTenant(v)}}
+	p := &userPage{Saved: v.justSaved(), List: pageLink{Name: "Users of " + usersTenant(v)}}
 	if err := v.get(userPath(v), nil, &p.user); err != nil {
 		return view{}, err
 	}
 	p.List.Address, _ = usersAddresses(v)
 	p.PasswordSet = v.clock.Moment(p.LastPasswordChange.Time)
-	roles, ownTenant := v.grantableRoles(usersTenant(v)), usersTenant(v) == v.by.Tenant
+	roles, ownTenant := v.grantableRoles(usersTenant(v)), usersTenant(v) == v.user.Tenant
 	if v.can(access.UserAdmin) && (p.Role().Value == "" || slices.Contains(roles, p.Role())) {
-		p.addForms(v, roles, ownTenant && p.UserName == v.by.User)
+		p.addForms(v, roles, ownTenant && p.UserName == v.user.User)
 		if ownTenant {
 			p.Tokens, err = v.tokenRows(p.UserName)
 		}
 	}
 	if err == nil && ownTenant && v.can(access.AuditRead) {
-		p.Lately, err = v.auditLines(url.Values{"user": {v.by.Tenant + "/" + p.UserName}, "pageSize": {"5"}})
+		p.RecentChanges, err = v.auditLines(url.Values{"user": {v.user.Tenant + "/" + p.UserName}, "pageSize": {"5"}})
 	}
 	return view{template: "user", title: p.UserName, section: "people", data: p}, err
 }
 
+// addForms adds the forms that change a user. Users who look at their own account (self) cannot set
+// its password, unlock it or delete it here.
 func (p *userPage) addForms(v *visit, roles []inputOption, self bool) {
 	signIn := input{Name: "enabled", Label: "Sign-in", Type: "select", Value: "no", Options: []inputOption{{Value: "yes", Label: "Allowed"}, {Value: "no", Label: "Disabled, with all tokens"}}}
 	if p.Enabled {
 		signIn.Value = "yes"
 	}
-	p.Save = v.form("save", "Save", "main",
+	p.Save = v.newChangeForm("save", "Save", "main",
 		input{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles}, hiddenInput("was", p.Role().Value), signIn,
 		input{Name: "firstName", Label: "First name", Value: p.FirstName}, input{Name: "lastName", Label: "Last name", Value: p.LastName},
 		input{Name: "email", Label: "Email", Type: "email", Value: p.Email})
-	if self { // who changes their own password must tell the old one, on their own page
+	if self { // users change their own password on their account page, which asks for the old one
 		return
 	}
-	p.Password = v.form("password", "Set the password", "", input{Name: "password", Label: "New password", Type: "password", Required: true})
-	p.Unlock = v.form("unlock", "Unlock", "")
-	p.Delete = v.form("delete", "Delete "+p.UserName, "red")
+	p.Password = v.newChangeForm("password", "Set the password", "", input{Name: "password", Label: "New password", Type: "password", Required: true})
+	p.Unlock = v.newChangeForm("unlock", "Unlock", "")
+	p.Delete = v.newChangeForm("delete", "Delete "+p.UserName, "red")
 }
 
 func saveUser(v *visit) (apiChange, error) {
-	body := map[string]any{"firstName": v.typed("firstName"), "lastName": v.typed("lastName"), "email": v.typed("email"), "enabled": v.typed("enabled") == "yes"}
-	if role := v.typed("role"); role != v.typed("was") {
+	body := map[string]any{"firstName": v.formText("firstName"), "lastName": v.formText("lastName"), "email": v.formText("email"), "enabled": v.formText("enabled") == "yes"}
+	if role := v.formText("role"); role != v.formText("was") {
 		body["accessRoles"] = []string{role}
 	}
 	return apiChange{method: http.MethodPut, path: userPath(v), body: body}, nil

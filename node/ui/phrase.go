@@ -6,27 +6,27 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// phrase is a text with a time in it, which the browser keeps fresh.
+// phrase is a text that contains a time, which the browser keeps up to date.
 type phrase struct {
 	Before string
 	At     words.Moment
-	As     timeAs
+	As     timeStyle
 	After  string
 }
 
-// timeAs is how a phrase shows its time.
-type timeAs int
+// timeStyle is how a phrase shows its time.
+type timeStyle int
 
 const (
-	asTime  timeAs = iota // 14:32
-	asSince               // 10 h ago, in 18 min
-	asLeft                // 52 s, and counting down
+	asTime  timeStyle = iota // 14:32
+	asSince                  // 10 h ago, in 18 min
+	asLeft                   // 52 s, and counting down
 )
 
-// Empty says that there is nothing to read.
+// Empty reports whether the phrase has neither text nor time.
 func (p phrase) Empty() bool { return p.Before+p.After == "" && p.At.Zero() }
 
-// Say writes a phrase.
+// Say renders a phrase as HTML.
 func (f *frame) Say(p phrase) template.HTML {
 	at := template.HTML("")
 	switch {

@@ -17,12 +17,12 @@ import (
 )
 
 func init() {
-	pages["devices/new"] = page{show: showRegister, acts: map[string]act{
+	pages["devices/new"] = page{show: showRegister, actions: map[string]formAction{
 		"register": registerDevice,
-		// check changes nothing: the page says what is wrong with what was typed.
-		"check":            func(*visit) (string, error) { return "", errStay },
-		"makeKey":          func(v *visit) (string, error) { return makeKey(v, "lwm2mPskKey") },
-		"makeBootstrapKey": func(v *visit) (string, error) { return makeKey(v, "bootstrapPskKey") },
+		// check adds nothing. The page then shows the errors in the input.
+		"check":            func(*visit) (string, error) { return "", errShowFormAgain },
+		"makeKey":          func(v *visit) (string, error) { return generateKey(v, "lwm2mPskKey") },
+		"makeBootstrapKey": func(v *visit) (string, error) { return generateKey(v, "bootstrapPskKey") },
 	}}
 	searchItems.add(menuItem{order: 10, name: "Register a device", address: "devices/new", needs: access.DeviceAdmin, keywords: "add new"})
 }
@@ -31,29 +31,32 @@ func init() {
 type registerPage struct {
 	Steps   []registerStep
 	Modes   []choice
-	Slip    []fact // what the device must know
-	Command string // that registers the same, without its keys
-	Once    string // makes two clicks one device
+	Summary []summaryLine // what the user must configure in the device
+	Command string        // the curl command that adds the same device, without its keys
+	Once    string        // a random key, so that a double click adds one device
 }
 
+// registerStep is one step of the form, with its fields.
 type registerStep struct {
 	ID, Name, Intro string
 	Next, NextName  string
 	Fields          []formField
 }
 
-// fact is a line of the slip.
-type fact struct {
+// summaryLine is a line of the summary of what to configure in the device.
+type summaryLine struct {
 	Name, Text string
 	Code       bool
 	Copy       bool
 }
 
+// showRegister builds the three steps of the form from the table of registration fields. After a
+// check or a refusal, it asks the API for each field's error.
 func showRegister(v *visit) (view, error) {
 	if !v.can(access.DeviceAdmin) {
-		return view{}, &fault{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
 	}
-	said := v.said()
+	said := v.registerInput()
 	fields := map[string]*formField{}
 	p := registerPage{Once: v.PostFormValue("once"), Steps: []registerStep{
 		{ID: "identity", Name: "Identity", Next: "bootstrap", NextName: "Next: bootstrap"},
@@ -65,26 +68,26 @@ func showRegister(v *visit) (view, error) {
 		if f.Need == provision.NeedLater {
 			continue
 		}
-		field := fieldOf(&f, said(f.Name))
-		field.Made = field.Makes != "" && v.PostFormValue("made") == field.Value && field.Value != ""
+		field := newFormField(&f, said(f.Name))
+		field.Made = field.KeyAction != "" && v.PostFormValue("made") == field.Value && field.Value != ""
 		step := &p.Steps[stepOf(f.Name)]
 		step.Fields = append(step.Fields, field)
 	}
 	slices.SortStableFunc(p.Steps[1].Fields, func(a, b formField) int {
 		return slices.Index(bootstrapFields, a.Name) - slices.Index(bootstrapFields, b.Name)
 	})
-	for i := range p.Steps[0].Fields { // where a hint would say what everybody knows
+	for i := range p.Steps[0].Fields { // the fields of the first step need no hints
 		f := &p.Steps[0].Fields[i]
 		f.Marked, f.Hint = f.Optional, ""
 	}
-	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: labels[serversField], Kind: "list", Optional: true, Value: said(serversField),
+	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: fieldLabels[serversField], Kind: "list", Optional: true, Value: said(serversField),
 		Hint: `In place of the one above: a list as in the API, [{"uri":"coap://…","shortServerId":1},…].`})
 	for i := range p.Steps {
 		for k := range p.Steps[i].Fields {
 			fields[p.Steps[i].Fields[k].Name] = &p.Steps[i].Fields[k]
 		}
 	}
-	for _, m := range modes {
+	for _, m := range securityModes {
 		m.Chosen = m.Value == said("securityMode")
 		p.Modes = append(p.Modes, m)
 	}
@@ -92,20 +95,20 @@ func showRegister(v *visit) (view, error) {
 		p.Once = rand.Text()
 	}
 	here := v.site.Devices(hostOf(v.Host))
-	if v.fault != nil || v.PostFormValue("do") == "check" {
-		wrong, err := v.judge(registrationOf(said, here.CoAPS), fields)
+	if v.formError != nil || v.PostFormValue("do") == "check" {
+		wrong, err := v.checkRegistration(registrationBody(said, here.CoAPS), fields)
 		if err != nil {
 			return view{}, err
 		}
-		if v.fault != nil && wrong > 0 {
-			v.fault.Message = "Nothing was registered: " + words.Count(int64(wrong), "field") + " to change."
+		if v.formError != nil && wrong > 0 {
+			v.formError.Message = "Nothing was registered: " + words.Count(int64(wrong), "field") + " to change."
 		}
 	}
-	p.Slip, p.Command = slipOf(said, fields, here), v.registerCommand(registrationOf(said, here.CoAPS))
+	p.Summary, p.Command = deviceSummary(said, fields, here), v.registerCommand(registrationBody(said, here.CoAPS))
 	return view{template: "register", title: "Register a device", section: "devices", data: p}, nil
 }
 
-// registerCommand is a registration as a line for a shell.
+// registerCommand returns the curl command that adds the same device, without its keys.
 func (v *visit) registerCommand(body map[string]any) string {
 	for name := range body {
 		if strings.HasSuffix(name, "PskKey") {
@@ -115,8 +118,9 @@ func (v *visit) registerCommand(body map[string]any) string {
 	return (&apiChange{method: http.MethodPost, path: platform.RegistrationsPath, body: body}).curl(v)
 }
 
-// said is what was typed, or what the address brings along.
-func (v *visit) said() func(name string) string {
+// registerInput returns a function that gives the value of a field: the user's input after a POST,
+// and a preset from the URL otherwise.
+func (v *visit) registerInput() func(name string) string {
 	if v.Method == http.MethodPost {
 		return v.PostFormValue
 	}
@@ -136,8 +140,9 @@ func (v *visit) said() func(name string) string {
 	}
 }
 
-// judge asks the API what it would refuse, and lets the fields say it.
-func (v *visit) judge(body map[string]any, fields map[string]*formField) (wrong int, err error) {
+// checkRegistration sends the registration as a dry run, and attaches each error to its field. It
+// returns the number of wrong fields.
+func (v *visit) checkRegistration(body map[string]any, fields map[string]*formField) (wrong int, err error) {
 	var said struct {
 		Faults []struct {
 			Field, Reason string
@@ -147,14 +152,14 @@ func (v *visit) judge(body map[string]any, fields map[string]*formField) (wrong 
 			}
 		}
 	}
-	if err := v.ask(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &said); err != nil {
+	if err := v.do(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &said); err != nil {
 		return 0, err
 	}
 	for _, name := range []string{"endpointId", "lwm2mPskId", "bootstrapPskId"} {
 		fields[name].Free = body[name] != nil
 	}
 	for _, f := range said.Faults {
-		name, _, _ := strings.Cut(f.Field, "[") // servers[1].uri
+		name, _, _ := strings.Cut(f.Field, "[") // "servers[1].uri" belongs to the field "servers"
 		at := fields[name]
 		if at == nil {
 			at = fields["endpointId"]
@@ -163,18 +168,19 @@ func (v *visit) judge(body map[string]any, fields map[string]*formField) (wrong 
 			continue
 		}
 		wrong++
-		at.Say, at.Free = sayFault(f.Reason, strings.TrimPrefix(f.Field, name), at), false
+		at.Say, at.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), at), false
 		if d := f.Device; d != nil {
-			at.Taken = &holder{ID: d.ID, Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
+			at.Taken = &conflictingDevice{ID: d.ID, Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
 		}
 	}
 	return wrong, nil
 }
 
-// sayFault makes a sentence of a reason; part is what of a field is meant.
-func sayFault(reason, part string, f *formField) string {
+// describeFieldError turns the API's reason into a sentence. The argument part names the wrong part
+// of a list field, such as "[1].uri", or is "".
+func describeFieldError(reason, part string, f *formField) string {
 	switch {
-	case f.Makes != "" && strings.Contains(reason, "odd number"):
+	case f.KeyAction != "" && strings.Contains(reason, "odd number"):
 		digits := len(strings.Join(strings.Fields(f.Value), ""))
 		return words.Count(int64(digits), "digit") + ". Two make a byte, so one is missing or too many."
 	case part != "":
@@ -183,8 +189,9 @@ func sayFault(reason, part string, f *formField) string {
 	return "It " + reason + "."
 }
 
-// slipOf is what has to be told to the device, as far as it is known by now.
-func slipOf(said func(string) string, fields map[string]*formField, here Addresses) (list []fact) {
+// deviceSummary lists what the user must configure in the device, as far as the form is filled in:
+// server, endpoint name, identity and key.
+func deviceSummary(said func(string) string, fields map[string]*formField, here Addresses) (list []summaryLine) {
 	mode, account := said("securityMode"), said("bootstrapSecurityMode")
 	if account == "" {
 		account = map[string]string{"PSK": "PSK"}[mode]
@@ -200,50 +207,52 @@ func slipOf(said func(string) string, fields map[string]*formField, here Address
 		if mode = account; mode == "PSK" {
 			server = here.BootstrapS
 		}
-		list = append(list, fact{Name: "Bootstrap", Text: server, Code: true, Copy: true})
+		list = append(list, summaryLine{Name: "Bootstrap", Text: server, Code: true, Copy: true})
 	} else {
-		list = append(list, fact{Name: "Server", Text: server, Code: true, Copy: true})
+		list = append(list, summaryLine{Name: "Server", Text: server, Code: true, Copy: true})
 	}
 	if server == "" {
-		list[0] = fact{Name: list[0].Name, Text: "this node does not listen for it"}
+		list[0] = summaryLine{Name: list[0].Name, Text: "this node does not listen for it"}
 	}
-	list = append(list, factOr("Endpoint", said("endpointId"), "the name that you enter"))
+	list = append(list, summaryLineOr("Endpoint", said("endpointId"), "the name that you enter"))
 	if mode == "PSK" {
-		list = append(list, factOr("Identity", identity.Value, "the one that you enter"))
+		list = append(list, summaryLineOr("Identity", identity.Value, "the one that you enter"))
 		if key.Made {
-			list = append(list, fact{Name: "Key", Text: key.Value, Code: true, Copy: true}, fact{Text: "Copy it now: it is never shown again"})
+			list = append(list, summaryLine{Name: "Key", Text: key.Value, Code: true, Copy: true}, summaryLine{Text: "Copy it now: it is never shown again"})
 		} else {
-			list = append(list, fact{Name: "Key", Text: "the one you enter; it is never shown again"})
+			list = append(list, summaryLine{Name: "Key", Text: "the one you enter; it is never shown again"})
 		}
 	}
 	if bootstrap {
-		list = append(list, fact{Name: "Server", Text: "comes by bootstrap, with all that belongs to it"})
+		list = append(list, summaryLine{Name: "Server", Text: "comes by bootstrap, with all that belongs to it"})
 	}
 	return list
 }
 
-func factOr(name, text, none string) fact {
+// summaryLineOr returns a line with a text to copy, or with the placeholder none if the text is
+// empty.
+func summaryLineOr(name, text, none string) summaryLine {
 	if text == "" {
-		return fact{Name: name, Text: none}
+		return summaryLine{Name: name, Text: none}
 	}
-	return fact{Name: name, Text: text, Code: true, Copy: true}
+	return summaryLine{Name: name, Text: text, Code: true, Copy: true}
 }
 
-// keyBytes is the length of a key that is made here: what AES-128 takes.
+// keyBytes is the length of a generated key, which suits AES-128.
 const keyBytes = 16
 
-// makeKey fills a field with a key that nobody can guess.
-func makeKey(v *visit, field string) (string, error) {
+// generateKey fills a field of the form with a random key.
+func generateKey(v *visit, field string) (string, error) {
 	key := make([]byte, keyBytes)
 	rand.Read(key) // never fails
 	v.PostForm.Set(field, hex.EncodeToString(key))
 	v.PostForm.Set("made", v.PostForm.Get(field))
-	return "", errStay
+	return "", errShowFormAgain
 }
 
-// registerDevice leads to the page of the new device.
+// registerDevice adds the device, and redirects to its page.
 func registerDevice(v *visit) (string, error) {
-	request := apiChange{method: http.MethodPost, path: platform.RegistrationsPath, body: registrationOf(v.PostFormValue, v.site.Devices(hostOf(v.Host)).CoAPS)}
+	request := apiChange{method: http.MethodPost, path: platform.RegistrationsPath, body: registrationBody(v.PostFormValue, v.site.Devices(hostOf(v.Host)).CoAPS)}
 	answer, err := request.send(v, v.PostFormValue("once"))
 	if err != nil {
 		return "", err

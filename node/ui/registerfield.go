@@ -9,21 +9,21 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// formField is a field of a registration with what was typed, and what is said of that.
+// formField is a field of a registration, with the user's input and any error about it.
 type formField struct {
 	Name, Label, Hint string
 	Kind              string // text, code, number, choice, list
 	Unit              string
-	Needs             string // psk, account: only for connections with a key
+	Needs             string // "psk" or "account": shown only if the server or the bootstrap connection uses a key
 	Value             string
 	Choices           []choice
 	Optional          bool
-	Marked            bool   // as optional, beside others that are not
-	Makes             string // the act that makes a key
-	Made              bool   // the key was made here
-	Say               string // what is wrong
-	Taken             *holder
-	Free              bool // nobody has this name
+	Marked            bool   // the label says "optional"
+	KeyAction         string // name of the action that generates a key for this field
+	Made              bool   // the value is a generated key
+	Say               string // the field's error
+	Taken             *conflictingDevice
+	Free              bool // no device has this name or identity yet
 }
 
 type choice struct {
@@ -31,17 +31,18 @@ type choice struct {
 	Chosen      bool
 }
 
-// holder is the device that has a name already.
-type holder struct {
+// conflictingDevice is the device that already has the typed name or identity.
+type conflictingDevice struct {
 	ID, Name, Address string
 	Since             words.Moment
 }
 
-// serversField is a list, which is no field of the table of package provision.
+// serversField names the list of servers, which package provision does not have in its table of
+// fields.
 const serversField = "servers"
 
-// labels are what people call the fields; a field that has none here is called as in the API.
-var labels = map[string]string{
+// fieldLabels holds the label of each field. A field without one shows its name in the API.
+var fieldLabels = map[string]string{
 	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group", serversField: "Several servers",
 	"securityMode": "Security", "lwm2mPskId": "Key identity", "lwm2mPskKey": "Key",
 	"bootstrapSecurityMode": "Security of the bootstrap", "bootstrapPskId": "Bootstrap identity", "bootstrapPskKey": "Bootstrap key",
@@ -59,8 +60,8 @@ var labels = map[string]string{
 	"disableFirmwareStateMachine": "Leave firmware alone",
 }
 
-// identityFields are those of the first step; all that bootstrap writes is the second, the
-// others are the third.
+// identityFields lists the fields of the first step, and bootstrapFields those of the second. All
+// others belong to the third.
 var identityFields = []string{"endpointId", "name", "securityMode", "lwm2mPskId", "lwm2mPskKey"}
 
 var bootstrapFields = []string{
@@ -68,7 +69,7 @@ var bootstrapFields = []string{
 	"lwm2mShortServerId", "bindingMode", "notificationIfDisabled", "disableTimeout", "securityInstanceOffset", "serverPublicKey", "generateBootstrapServerConfig", "bootstrapShortServerId",
 }
 
-// stepOf is the step that a field belongs to.
+// stepOf returns the index of the step that a field belongs to.
 func stepOf(name string) int {
 	switch {
 	case slices.Contains(identityFields, name):
@@ -79,12 +80,12 @@ func stepOf(name string) int {
 	return 2
 }
 
-// modes are the ways of security as people know them.
-var modes = []choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"}, {Value: "NO_SEC", Name: "None"}}
+// securityModes lists the security modes with their labels.
+var securityModes = []choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"}, {Value: "NO_SEC", Name: "None"}}
 
-// fieldOf is one of the table with what was typed.
-func fieldOf(f *provision.Field, value string) formField {
-	r := formField{Name: f.Name, Label: labels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit, Value: value, Optional: f.Need == provision.NeedNever}
+// newFormField builds the form field for a field of a registration, with the given value.
+func newFormField(f *provision.Field, value string) formField {
+	r := formField{Name: f.Name, Label: fieldLabels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit, Value: value, Optional: f.Need == provision.NeedNever}
 	if r.Label == "" {
 		r.Label = f.Name
 	}
@@ -98,17 +99,17 @@ func fieldOf(f *provision.Field, value string) formField {
 	case provision.KindURI, provision.KindBytes:
 		r.Kind = "code"
 	case provision.KindKey:
-		r.Kind, r.Makes = "code", map[string]string{"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey"}[f.Name]
+		r.Kind, r.KeyAction = "code", map[string]string{"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey"}[f.Name]
 	case provision.KindInteger:
 		r.Kind = "number"
 	case provision.KindBoolean:
-		r.Kind, r.Choices = "choice", choicesOf([]choice{{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"}}, f.Default, value)
+		r.Kind, r.Choices = "choice", choicesWithDefault([]choice{{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"}}, f.Default, value)
 	case provision.KindChoice:
 		var list []choice
 		for _, v := range f.Values {
 			list = append(list, choice{Value: v, Name: v})
 		}
-		r.Kind, r.Choices = "choice", choicesOf(list, f.Default, value)
+		r.Kind, r.Choices = "choice", choicesWithDefault(list, f.Default, value)
 	}
 	if f.Name == "endpointId" || r.Needs != "" {
 		r.Kind = "code"
@@ -116,13 +117,13 @@ func fieldOf(f *provision.Field, value string) formField {
 	return r
 }
 
-// choicesOf begin with what holds where nothing is chosen.
-func choicesOf(list []choice, usual, chosen string) []choice {
+// choicesWithDefault marks the chosen option, and puts an option for the default in front.
+func choicesWithDefault(list []choice, usual, chosen string) []choice {
 	first := choice{Name: "As usual"}
 	for i := range list {
 		if list[i].Value == usual {
 			first.Name += ": " + strings.ToLower(list[i].Name[:1]) + list[i].Name[1:]
-			if list[i].Name == usual { // a word of the API
+			if list[i].Name == usual { // a value of the API keeps its letter case
 				first.Name = "As usual: " + usual
 			}
 		}
@@ -131,32 +132,31 @@ func choicesOf(list []choice, usual, chosen string) []choice {
 	return append([]choice{first}, list...)
 }
 
-// registrationOf is what is sent to the API: what was typed, without fields that the choice of
-// security makes needless. Their values may stand in the form, which shows them again when
-// somebody changes his mind.
-func registrationOf(said func(name string) string, server string) map[string]any {
+// registrationBody builds the API request from the form. It omits fields that the chosen security
+// mode does not use. Those keep their values in the form, in case the user switches back.
+func registrationBody(formValue func(name string) string, server string) map[string]any {
 	body := map[string]any{}
-	mode, account := said("securityMode"), said("bootstrapSecurityMode")
+	mode, account := formValue("securityMode"), formValue("bootstrapSecurityMode")
 	if account == "" {
 		account = map[string]string{"PSK": "PSK"}[mode]
 	}
 	for _, f := range provision.Fields() {
-		value := strings.TrimSpace(said(f.Name))
+		value := strings.TrimSpace(formValue(f.Name))
 		if f.Kind == provision.KindKey {
-			value = strings.Join(strings.Fields(value), "") // people write them in groups
+			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
 		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && account != "PSK" || f.Need == provision.NeedLater
 		if value != "" && !needless {
 			body[f.Name] = value
 		}
 	}
-	if list := strings.TrimSpace(said(serversField)); list != "" {
+	if list := strings.TrimSpace(formValue(serversField)); list != "" {
 		body[serversField] = list
 		if json.Valid([]byte(list)) {
 			body[serversField] = json.RawMessage(list)
 		}
 	} else if mode == "PSK_GENERATED" && body["lwm2mServerUri"] == nil && server != "" {
-		body["lwm2mServerUri"] = server // its key reaches it together with an address
+		body["lwm2mServerUri"] = server // bootstrap delivers a generated key only together with a server address
 	}
 	return body
 }

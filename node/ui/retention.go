@@ -14,7 +14,7 @@ import (
 )
 
 func init() {
-	pages["settings/retention"] = page{show: showRetention, acts: map[string]act{"save": changing(saveRetention), "remove": changing(removeRetention)}}
+	pages["settings/retention"] = page{show: showRetention, actions: map[string]formAction{"save": changeAction(saveRetention), "remove": changeAction(removeRetention)}}
 	settingsTabs.add(menuItem{order: 20, name: "Retention", address: "settings/retention", needs: access.TenantRead})
 	searchItems.add(menuItem{order: 150, name: "Retention", address: "settings/retention", needs: access.TenantRead, keywords: "keep data days"})
 }
@@ -25,19 +25,20 @@ var retainedData = []inputOption{
 
 type retentionPage struct {
 	Sentence     string
-	Usual        int // days without a rule
+	Usual        int // days for which data is kept if no rule applies
 	Tabs         []tab
 	Rules        []retentionRow
-	Save, Remove *changeForm // Remove is set where a rule is chosen
+	Save, Remove *changeForm // Remove is set if a rule is selected
 	Saved        bool
 }
 
 type retentionRow struct{ ID, Data, Only, Age, Warning string }
 
+// showRetention lists the retention rules. The form edits the rule that the URL names, or adds one.
 func showRetention(v *visit) (view, error) {
 	var list struct{ RetentionRules []platform.RetentionRule }
 	err := v.get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
-	p := retentionPage{Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days, Tabs: v.sectionTabs(settingsTabs), Saved: v.saved()}
+	p := retentionPage{Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days, Tabs: v.sectionTabs(settingsTabs), Saved: v.justSaved()}
 	var chosen platform.RetentionRule
 	for _, r := range list.RetentionRules {
 		if p.Rules = append(p.Rules, retentionRow{r.ID, optionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning}); r.ID == v.URL.Query().Get("rule") {
@@ -47,7 +48,7 @@ func showRetention(v *visit) (view, error) {
 	if v.can(access.TenantAdmin) {
 		p.Save = retentionForm(v, &chosen)
 		if chosen.ID != "" {
-			p.Remove = v.form("remove", "Remove the rule", "red", hiddenInput("rule", chosen.ID))
+			p.Remove = v.newChangeForm("remove", "Remove the rule", "red", hiddenInput("rule", chosen.ID))
 		}
 	}
 	return view{template: "retention", title: "Retention", section: "settings", data: p}, err
@@ -58,14 +59,15 @@ func retentionForm(v *visit, r *platform.RetentionRule) *changeForm {
 	if r.ID != "" {
 		days.Value = strconv.FormatInt(r.MaximumAge, 10)
 	}
-	return v.form("save", "Save and delete older data", "main", hiddenInput("rule", r.ID),
+	return v.newChangeForm("save", "Save and delete older data", "main", hiddenInput("rule", r.ID),
 		input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
 		input{Name: "type", Label: "Only of the type", Value: r.Type, Hint: "Such as c8y_Temperature. Empty or *: any."},
 		input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
 		input{Name: "source", Label: "Only of the device with the ID", Value: r.Source})
 }
 
-// retentionScope says which part of its data a rule is for; "" for all.
+// retentionScope describes the type, fragment and device that a rule is limited to. It returns ""
+// if the rule has no limits.
 func retentionScope(r *platform.RetentionRule) string {
 	var list []string
 	for _, part := range [][2]string{{"type", r.Type}, {"fragment", r.Fragment}, {"device", r.Source}} {
@@ -76,7 +78,8 @@ func retentionScope(r *platform.RetentionRule) string {
 	return strings.Join(list, ", ")
 }
 
-// retentionSentence tells the age that holds for each kind of data as a whole.
+// retentionSentence says how long measurements, events and alarms are kept. It ignores rules that
+// cover only a part of them.
 func retentionSentence(rules []platform.RetentionRule) string {
 	var ages [3]string
 	for i := range ages {
@@ -95,17 +98,17 @@ func retentionSentence(rules []platform.RetentionRule) string {
 }
 
 func saveRetention(v *visit) (apiChange, error) {
-	days, err := v.typedNumber("days", "Days to keep")
+	days, err := v.formNumber("days", "Days to keep")
 	c := apiChange{method: http.MethodPost, path: platform.RetentionPath, body: map[string]any{"maximumAge": days}}
 	for _, name := range []string{"dataType", "type", "fragmentType", "source"} {
-		c.body[name] = cmp.Or(v.typed(name), "*")
+		c.body[name] = cmp.Or(v.formText(name), "*")
 	}
-	if id := v.typed("rule"); id != "" {
+	if id := v.formText("rule"); id != "" {
 		c.method, c.path = http.MethodPut, c.path+"/"+url.PathEscape(id)
 	}
 	return c, err
 }
 
 func removeRetention(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodDelete, path: platform.RetentionPath + "/" + url.PathEscape(v.typed("rule"))}, nil
+	return apiChange{method: http.MethodDelete, path: platform.RetentionPath + "/" + url.PathEscape(v.formText("rule"))}, nil
 }

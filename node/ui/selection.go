@@ -18,56 +18,56 @@ import (
 )
 
 func init() {
-	pages["bulk/change"] = page{show: showSelectionChange, acts: map[string]act{"change": changeSelection}}
+	pages["bulk/change"] = page{show: showSelectionChange, actions: map[string]formAction{"change": changeSelection}}
 }
 
-// maxChanged is how many devices one form changes. It sends a request for each, so that each
-// has its entry in the audit log.
-const maxChanged = 500
+// maxSelectedDevices limits the devices that one form changes. The form sends a request for each,
+// so that each gets an entry in the audit log.
+const maxSelectedDevices = 500
 
-// selectionChange is something that is done to selected devices without asking them.
+// selectionChange is a change of selected devices that needs no operation, such as a suspension.
 type selectionChange struct {
 	kind, tab string
-	sentence  string // with the devices for %s
+	sentence  string // the heading, with %s for the number of devices
 	effect    string
-	style     string // of its button
+	style     string // style of the button
 	needs     access.Permissions
 	request   func(device, group string) apiChange
 }
 
 var selectionChanges = []selectionChange{
-	{"group", "Add to a group", "Add %s to a group", "They stay in the groups that they are in.", "main", access.InventoryWrite, joinGroup},
-	{"suspend", "Suspend", "Suspend %s", "They are refused until you resume them. Their data stay.", "red", access.DeviceAdmin, suspension(true)},
-	{"resume", "Resume", "Resume %s", "Those that are suspended may check in again.", "main", access.DeviceAdmin, suspension(false)},
+	{"group", "Add to a group", "Add %s to a group", "They stay in the groups that they are in.", "main", access.InventoryWrite, joinGroupRequest},
+	{"suspend", "Suspend", "Suspend %s", "They are refused until you resume them. Their data stay.", "red", access.DeviceAdmin, suspensionRequest(true)},
+	{"resume", "Resume", "Resume %s", "Those that are suspended may check in again.", "main", access.DeviceAdmin, suspensionRequest(false)},
 	{"delete", "Delete", "Delete %s", "This deletes them with their history and their keys. It cannot be undone.", "red", access.DeviceAdmin,
 		func(device, _ string) apiChange {
 			return apiChange{method: http.MethodDelete, path: platform.ObjectsPath + "/" + device}
 		}},
 }
 
-func joinGroup(device, group string) apiChange {
+func joinGroupRequest(device, group string) apiChange {
 	path := platform.ObjectsPath + "/" + group + "/childAssets"
 	return apiChange{method: http.MethodPost, path: path, body: map[string]any{"managedObject": map[string]string{"id": device}}}
 }
 
-func suspension(on bool) func(device, _ string) apiChange {
+func suspensionRequest(on bool) func(device, _ string) apiChange {
 	return func(device, _ string) apiChange {
 		return apiChange{method: http.MethodPut, path: platform.DeviceAddress(device, "suspension"), body: map[string]any{"suspended": on}}
 	}
 }
 
-// chosenChange is the one that the address names, or else the first.
+// chosenChange returns the change that the URL names, or else the first.
 func chosenChange(v *visit) *selectionChange {
 	at := slices.IndexFunc(selectionChanges, func(c selectionChange) bool { return c.kind == v.URL.Query().Get("kind") })
 	return &selectionChanges[max(at, 0)]
 }
 
-// selectionTabs lead to all that the visitor may do with the selection of the address.
+// selectionTabs returns a tab for each action that the user may apply to the selected devices.
 func selectionTabs(v *visit, here string) (list []tab) {
-	asked := v.URL.Query()
+	params := v.URL.Query()
 	add := func(page, kind, name string, needs access.Permissions) {
-		if asked.Set("kind", kind); v.can(needs) {
-			list = append(list, tab{Name: name, Address: Root + page + "?" + asked.Encode(), Here: kind == here})
+		if params.Set("kind", kind); v.can(needs) {
+			list = append(list, tab{Name: name, Address: Root + page + "?" + params.Encode(), Here: kind == here})
 		}
 	}
 	add("bulk/new", "command", "Command", access.OperationCreate)
@@ -78,20 +78,21 @@ func selectionTabs(v *visit, here string) (list []tab) {
 	return list
 }
 
-// showSelectionChange puts the IDs into the form: just the devices that were counted are changed.
+// showSelectionChange shows the form for a change. It puts the IDs into the form, so that exactly
+// the counted devices are changed.
 func showSelectionChange(v *visit) (view, error) {
 	c := chosenChange(v)
-	if err := v.by.Must(c.needs); err != nil {
+	if err := v.user.Must(c.needs); err != nil {
 		return view{}, err
 	}
-	if group := v.URL.Query().Get("added"); group != "" { // its list may not have them yet
-		return view{template: "selection-grouped", title: "Added to a group", section: "devices", data: linkOf(group)}, nil
+	if group := v.URL.Query().Get("added"); group != "" { // no redirect to the group's list, which may not show the devices yet
+		return view{template: "selection-grouped", title: "Added to a group", section: "devices", data: newGroupLink(group)}, nil
 	}
-	p := &newBulkPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), Most: maxChanged}
-	if err := p.readSelection(v, maxChanged); err != nil {
+	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), Most: maxSelectedDevices}
+	if err := p.readSelection(v, maxSelectedDevices); err != nil {
 		return view{}, err
 	}
-	if p.count <= maxChanged {
+	if p.count <= maxSelectedDevices {
 		p.count = int64(len(p.ids))
 	}
 	p.Sentence = fmt.Sprintf(c.sentence, words.Count(p.count, "device"))
@@ -99,27 +100,28 @@ func showSelectionChange(v *visit) (view, error) {
 	if c.kind == "group" {
 		inputs = append(inputs, input{Name: "group", Label: "Name of the group", Required: true, Hint: "It is made if there is none of that name."})
 	}
-	if p.count > 0 && p.count <= maxChanged && len(p.Missing) == 0 {
-		p.Form = v.form("change", p.Sentence, c.style, append(inputs, confirmInputs(p.count)...)...)
+	if p.count > 0 && p.count <= maxSelectedDevices && len(p.Missing) == 0 {
+		p.Form = v.newChangeForm("change", p.Sentence, c.style, append(inputs, confirmInputs(p.count)...)...)
 	}
 	return view{template: "bulk-new", title: p.Sentence, section: "devices", data: p}, nil
 }
 
-// changeSelection stops at the first failure. Each request may be sent again.
+// changeSelection applies the change to each device of the form. It stops at the first failure, and
+// the form can safely be sent again.
 func changeSelection(v *visit) (next string, err error) {
-	c, devices := chosenChange(v), strings.Fields(v.typed("devices"))
-	if len(devices) > maxChanged || slices.ContainsFunc(devices, func(id string) bool { _, err := ids.ParseObject(id); return err != nil }) {
-		return "", unfit("The form does not name up to %d devices by their IDs.", maxChanged)
+	c, devices := chosenChange(v), strings.Fields(v.formText("devices"))
+	if len(devices) > maxSelectedDevices || slices.ContainsFunc(devices, func(id string) bool { _, err := ids.ParseObject(id); return err != nil }) {
+		return "", invalidInput("The form does not name up to %d devices by their IDs.", maxSelectedDevices)
 	}
-	if err := confirmCount(v); err != nil {
+	if err := checkTypedCount(v); err != nil {
 		return "", err
 	}
 	group, next := "", devicesAddress("", v.URL.Query().Get("q"), "")
 	if c.kind == "group" {
-		if group, err = v.groupNamed(v.typed("group")); err != nil {
+		if group, err = v.findOrCreateGroup(v.formText("group")); err != nil {
 			return "", err
 		}
-		next = Root + "bulk/change?added=" + url.QueryEscape(v.typed("group"))
+		next = Root + "bulk/change?added=" + url.QueryEscape(v.formText("group"))
 	}
 	requests := make([]apiChange, len(devices))
 	for i, device := range devices {
@@ -131,9 +133,11 @@ func changeSelection(v *visit) (next string, err error) {
 	for _, r := range requests {
 		v.command += r.curl(v) + "\n"
 	}
-	return "", errStay
+	return "", errShowFormAgain
 }
 
+// sendAll sends the requests, 16 at a time, until one fails. Deleting a device that is already gone
+// is no failure.
 func (v *visit) sendAll(requests []apiChange) error {
 	var done atomic.Int64
 	running, ctx := errgroup.WithContext(v.Context())
@@ -143,7 +147,7 @@ func (v *visit) sendAll(requests []apiChange) error {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if _, err := r.send(v, ""); err != nil && (r.method != http.MethodDelete || !missing(err)) {
+			if _, err := r.send(v, ""); err != nil && (r.method != http.MethodDelete || !isNotFound(err)) {
 				return err
 			}
 			done.Add(1)
@@ -152,21 +156,22 @@ func (v *visit) sendAll(requests []apiChange) error {
 	}
 	if err := running.Wait(); err != nil {
 		const text = "It stopped after %d of %d devices. %s You can send the form again."
-		return &fault{Status: http.StatusConflict, Message: fmt.Sprintf(text, done.Load(), len(requests), faultOf(err).Message)}
+		return &pageError{Status: http.StatusConflict, Message: fmt.Sprintf(text, done.Load(), len(requests), asPageError(err).Message)}
 	}
 	return nil
 }
 
-// groupNamed is the ID of a group, which it makes if there is none.
-func (v *visit) groupNamed(name string) (id string, err error) {
+// findOrCreateGroup returns the ID of the group with that name, and creates the group if there is
+// none.
+func (v *visit) findOrCreateGroup(name string) (id string, err error) {
 	if name == "" || strings.Contains(name, "*") {
-		return "", unfit("Name the group, without a star.")
+		return "", invalidInput("Name the group, without a star.")
 	}
-	switch list, err := v.groupList(isGroup + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'"); {
+	switch list, err := v.queryGroups(isGroupQuery + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'"); {
 	case err != nil:
 		return "", err
 	case len(list) > 1:
-		return "", unfit("%d groups are called “%s”. Rename one of them first.", len(list), name)
+		return "", invalidInput("%d groups are called “%s”. Rename one of them first.", len(list), name)
 	case len(list) == 1:
 		return list[0].ID, nil
 	}
@@ -176,14 +181,14 @@ func (v *visit) groupNamed(name string) (id string, err error) {
 		return "ID_OF_THE_NEW_GROUP", nil
 	}
 	var made struct{ ID string }
-	err = v.ask(create.method, create.path, create.body, &made)
+	err = v.do(create.method, create.path, create.body, &made)
 	return made.ID, err
 }
 
-// confirmInputs are the fields that confirmCount reads.
+// confirmInputs returns the fields that checkTypedCount reads.
 func confirmInputs(count int64) []input {
 	list := []input{hiddenInput("count", strconv.FormatInt(count, 10))}
-	if count >= confirmFrom {
+	if count >= minCountToConfirm {
 		list = append(list, input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: "Type " + words.Number(count) + " to confirm."})
 	}
 	return list

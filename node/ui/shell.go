@@ -11,47 +11,49 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/shell"] = page{show: showShell, acts: joined(askingActs, map[string]act{"enter": enterCommand})}
+	pages["devices/{id}/shell"] = page{show: showShell, actions: mergeActions(operationActions, map[string]formAction{"enter": enterCommand})}
 	deviceTabs.add(menuItem{order: 60, name: "Shell", address: "shell", needs: access.OperationCreate})
 }
 
-// The shell shows so many operations, lines of each, and characters of a line or its result.
-// The page of an operation has the rest.
+// These limit the operations that the shell shows, the lines of each, and the characters of a line
+// or its result. The page of an operation shows the rest.
 const (
 	shellOperations = 15
 	shellLines      = 10
 	shellResult     = 3000
 )
 
-// shellPage is a field for commands below their results.
+// shellPage shows a device's recent commands with their results, and a field for the next one.
 type shellPage struct {
-	Top     *deviceTop
-	Results []shellEntry // the newest last
-	Typed   string       // a text that was not sent
-	Wrong   *shellError
-	Help    []shellHelp
-	Goes    phrase
-	Seen    string // see markSeen
-	CanAsk  bool
+	Top      *deviceHeader
+	Results  []shellEntry // newest last
+	Typed    string       // the posted text, if it was not sent
+	Wrong    *shellError
+	Help     []shellHelp
+	SendTime phrase
+	Seen     string // see markSeen
+	CanAsk   bool
 }
 
 type shellEntry struct {
-	toldOperation
-	Hidden int  // lines that are left out
-	Told   bool // the lines say all about its end
+	operationView
+	Hidden           int  // number of lines that are left out
+	LinesShowOutcome bool // no sentence on the operation's status is needed
 }
 
-// shellError is a line that cannot be parsed, cut at the place of the error.
+// shellError is a line with a syntax error, split at the position of the error.
 type shellError struct {
 	*command.SyntaxError
 	Before, After string
 }
 
+// showShell shows the recent operations. If the posted text was not sent, it adds the requested
+// help or the syntax error.
 func showShell(v *visit) (view, error) {
 	if !v.can(access.OperationCreate) {
-		return view{}, &fault{Status: http.StatusForbidden, Message: "You may look at devices, not send them commands."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not send them commands."}
 	}
-	top, err := deviceHead(v, v.PathValue("id"), "shell")
+	top, err := loadDeviceHeader(v, v.PathValue("id"), "shell")
 	if err != nil {
 		return view{}, err
 	}
@@ -59,46 +61,47 @@ func showShell(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	p := &shellPage{Top: top, CanAsk: true, Goes: goesOut(top.Stands.Rhythm, top.next, v.clock), Seen: v.markSeen(top.Device.ID, list)}
+	p := &shellPage{Top: top, CanAsk: true, SendTime: describeSendTime(top.Status.Rhythm, top.next, v.clock), Seen: v.markSeen(top.Device.ID, list)}
 	for _, o := range slices.Backward(list) {
-		p.Results = append(p.Results, shellEntryOf(&o, tell(&o, v.clock)))
+		p.Results = append(p.Results, newShellEntry(&o, newOperationView(&o, v.clock)))
 	}
 	if typed := shellText(v); typed != "" {
 		if p.Help = shellHelpFor(typed); p.Help == nil {
-			p.Typed, p.Wrong = typed, shellErrorOf(typed)
+			p.Typed, p.Wrong = typed, findShellError(typed)
 		}
 	}
 	return view{template: "shell", title: "Shell, " + top.Device.Name, section: "devices", data: p}, nil
 }
 
-func shellEntryOf(o *operation, told toldOperation) shellEntry {
-	e := shellEntry{toldOperation: told, Hidden: max(0, len(told.Lines)-shellLines)}
+// newShellEntry shortens the view of an operation to what the shell shows.
+func newShellEntry(o *operation, opView operationView) shellEntry {
+	e := shellEntry{operationView: opView, Hidden: max(0, len(opView.Lines)-shellLines)}
 	e.Lines = e.Lines[:len(e.Lines)-e.Hidden]
-	e.Told = o.fate() == "SUCCESSFUL"
+	e.LinesShowOutcome = o.stateKey() == "SUCCESSFUL"
 	for i := range e.Lines {
 		l := &e.Lines[i]
 		l.Text, l.Result = clipText(l.Text, shellResult), clipText(l.Result, shellResult)
-		e.Told = e.Told || l.Failed && o.fate() == "FAILED"
+		e.LinesShowOutcome = e.LinesShowOutcome || l.Failed && o.stateKey() == "FAILED"
 	}
 	return e
 }
 
-// shellText is what was typed. Browsers send the ends of lines as CR LF.
+// shellText returns the posted command text, with the browser's CR LF turned into LF.
 func shellText(v *visit) string {
 	return strings.TrimSpace(strings.ReplaceAll(v.PostFormValue("text"), "\r\n", "\n"))
 }
 
-// enterCommand sends the text, unless the page answers it with help or an error.
+// enterCommand queues the posted text, unless it asks for help or has a syntax error.
 func enterCommand(v *visit) (string, error) {
 	text := shellText(v)
-	if text == "" || shellHelpFor(text) != nil || shellErrorOf(text) != nil {
-		return "", errStay
+	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil {
+		return "", errShowFormAgain
 	}
-	return submit(v, text)
+	return submitCommand(v, text)
 }
 
-// shellErrorOf finds the first syntax error of a text, nil for none.
-func shellErrorOf(text string) *shellError {
+// findShellError returns the first syntax error of a text, or nil.
+func findShellError(text string) *shellError {
 	_, err := command.Parse(text)
 	if blanked := command.CheckNotBlanked(text, nil); blanked != nil {
 		err = blanked

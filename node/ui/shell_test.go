@@ -27,11 +27,11 @@ func TestEveryCommandHasExamplesThatParse(t *testing.T) {
 
 func TestShellCompletion(t *testing.T) {
 	c := shellCompleter{
-		objects: []browsedObject{
-			{ObjectID: 3, Name: "Device", Instances: []int{0}, Resources: []objectResource{
+		objects: []deviceObject{
+			{ObjectID: 3, Name: "Device", Instances: []int{0}, Resources: []resourceDefinition{
 				{ID: 4, Name: "Reboot", Operations: "E"}, {ID: 9, Name: "Battery Level", Operations: "R"}, {ID: 14, Name: "UTC Offset", Operations: "RW"},
 			}},
-			{ObjectID: 3424, Name: "Water meter", Instances: []int{0}, Resources: []objectResource{{ID: 7, Name: "Valve", Operations: "RW", Type: "Boolean"}}},
+			{ObjectID: 3424, Name: "Water meter", Instances: []int{0}, Resources: []resourceDefinition{{ID: 7, Name: "Valve", Operations: "RW", Type: "Boolean"}}},
 		},
 		last: func(lwm2m.Path) []lastValue { return []lastValue{{Path: "/3/0/14", Value: []byte(`"+02:00"`)}} },
 	}
@@ -63,7 +63,7 @@ func TestShellCompletion(t *testing.T) {
 }
 
 func TestShellErrorPointsAtItsPlace(t *testing.T) {
-	e := shellErrorOf("read /3\ncwrite /3/0/15 Zürich nopath 1")
+	e := findShellError("read /3\ncwrite /3/0/15 Zürich nopath 1")
 	if e == nil || e.Line != 2 || e.Before != "cwrite /3/0/15 Zürich " || e.After != "nopath 1" {
 		t.Errorf("%#v", e)
 	}
@@ -77,7 +77,7 @@ func TestEachLineHasItsOwnResult(t *testing.T) {
 	o.Command.Text = "read /1/0/1\nwrite /1/0/1 90\nread /1/0/1\ndiscover /3/0/9"
 	o.Command.Result = "/1/0/1 Lifetime: 60\n2.04 Changed\n/1/0/1 Lifetime: 90\n</3/0/9>;pmin=5"
 	for i, want := range []string{"/1/0/1 Lifetime: 60", "2.04 Changed", "/1/0/1 Lifetime: 90", `/3/0/9 {"pmin":"5"}`} {
-		if got := toldLines(&o)[i].Result; got != want {
+		if got := newLineViews(&o)[i].Result; got != want {
 			t.Errorf("line %d: got %q, want %q", i+1, got, want)
 		}
 	}
@@ -86,7 +86,7 @@ func TestEachLineHasItsOwnResult(t *testing.T) {
 func TestAnUpdateTellsItsProgress(t *testing.T) {
 	o := operation{client.Operation{Status: "EXECUTING", FirmwareStatus: &platform.FirmwareStatus{Text: "Installing."}}}
 	o.Firmware.Name, o.Firmware.Version = "meter", "2.0"
-	if told := tell(&o, words.Clock{}); told.Text != "firmware meter 2.0" || told.Says.Before != "Installing." || told.Back {
-		t.Errorf("%+v", told)
+	if opView := newOperationView(&o, words.Clock{}); opView.Text != "firmware meter 2.0" || opView.Says.Before != "Installing." || opView.Cancellable {
+		t.Errorf("%+v", opView)
 	}
 }

@@ -13,108 +13,112 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/shell/complete"] = page{send: sendShellOffers}
+	pages["devices/{id}/shell/complete"] = page{send: sendCompletions}
 }
 
-// maxShellOffers bounds the completions of a word.
-const maxShellOffers = 20
+// maxCompletions limits the completions of a word.
+const maxCompletions = 20
 
-// shellOffer is a text that may take the place of the word before the cursor.
-type shellOffer struct {
+// completion is a text that can replace the word before the cursor.
+type completion struct {
 	Text  string `json:"text"`
 	Means string `json:"means"`
 }
 
-// sendShellOffers answers ?line= with the completions of its last word.
-func sendShellOffers(v *visit, w http.ResponseWriter) error {
-	v, cancel := within(v, patience)
+// sendCompletions answers ?line= with the completions of the line's last word, as JSON.
+func sendCompletions(v *visit, w http.ResponseWriter) error {
+	v, cancel := withTimeout(v, pageTimeout)
 	defer cancel()
 	id, line := url.PathEscape(v.PathValue("id")), v.URL.Query().Get("line")
-	found, err := v.browseAll(id)
+	found, err := v.deviceObjectsWithResources(id)
 	if err != nil {
 		return err
 	}
 	c := shellCompleter{found.Objects, func(at lwm2m.Path) []lastValue {
-		values, _ := v.valuesBelow(id, at) // an offer less
+		values, _ := v.valuesBelow(id, at) // an error only loses a suggestion
 		return values
 	}}
 	offers := c.complete(line)
 	w.Header().Set("Content-Type", "application/json")
-	return json.NewEncoder(w).Encode(append([]shellOffer{}, offers[:min(len(offers), maxShellOffers)]...))
+	return json.NewEncoder(w).Encode(append([]completion{}, offers[:min(len(offers), maxCompletions)]...))
 }
 
-// browseAll lists the objects of a device with all their resources.
-func (v *visit) browseAll(device string) (found browsed, err error) {
+// deviceObjectsWithResources reads the list of a device's objects with all their resources.
+func (v *visit) deviceObjectsWithResources(device string) (found deviceObjects, err error) {
 	err = v.get(platform.DeviceAddress(device, "objects"), url.Values{"withResources": {"true"}}, &found)
 	return found, err
 }
 
 // shellCompleter completes commands, then paths by number or by name, then values.
 type shellCompleter struct {
-	objects []browsedObject
+	objects []deviceObject
 	last    func(lwm2m.Path) []lastValue
 }
 
-func (c shellCompleter) complete(line string) []shellOffer {
+// complete returns the completions of the last word of a line. The command and the word's position
+// decide what is offered.
+func (c shellCompleter) complete(line string) []completion {
 	cut := strings.LastIndexAny(line, " \t") + 1
 	word := strings.ToLower(line[cut:])
 	before := slices.DeleteFunc(strings.Fields(line[:cut]), func(w string) bool { return w == "-r" || w == "-p" })
 	if len(before) == 0 || len(before) == 1 && before[0] == "help" {
-		return offersWithPrefix(commandOffers(), word)
+		return filterByPrefix(commandCompletions(), word)
 	}
 	verb, arguments := before[0], len(before)-1
 	switch {
 	case verb == "serialization" && arguments == 0:
-		return offersWithPrefix(formatOffers(), word)
+		return filterByPrefix(formatCompletions(), word)
 	case verb == "write" && arguments == 1, verb == "cwrite" && arguments%2 == 1:
-		return offersWithPrefix(c.values(before[arguments]), word)
+		return filterByPrefix(c.values(before[arguments]), word)
 	case (verb == "writeattr" || verb == "observe") && arguments == 1:
-		return offersWithPrefix(attributeOffers(), word)
+		return filterByPrefix(attributeCompletions(), word)
 	case arguments == 0 && verb != "coap" && verb != "fwupdate", slices.Contains([]string{"cread", "cobserve", "cwrite", "cancelobservation"}, verb):
 		return c.paths(verb, word)
 	}
 	return nil
 }
 
-func offersWithPrefix(list []shellOffer, word string) []shellOffer {
-	return slices.DeleteFunc(list, func(o shellOffer) bool { return !strings.HasPrefix(strings.ToLower(o.Text), word) })
+func filterByPrefix(list []completion, word string) []completion {
+	return slices.DeleteFunc(list, func(o completion) bool { return !strings.HasPrefix(strings.ToLower(o.Text), word) })
 }
 
-func commandOffers() (list []shellOffer) {
+func commandCompletions() (list []completion) {
 	for _, u := range command.Usages() {
-		list = append(list, shellOffer{u.Name + " ", shellManual[u.Name][0]})
+		list = append(list, completion{u.Name + " ", shellManual[u.Name][0]})
 	}
-	return append(list, shellOffer{"help ", "explains a command"})
+	return append(list, completion{"help ", "explains a command"})
 }
 
-func formatOffers() (list []shellOffer) {
+func formatCompletions() (list []completion) {
 	for name := range strings.SplitSeq(command.Usages()[command.Serialization-command.Read].Arguments, "|") {
-		list = append(list, shellOffer{Text: name})
+		list = append(list, completion{Text: name})
 	}
 	return list
 }
 
-func attributeOffers() (list []shellOffer) {
-	for _, c := range conditionNames {
-		list = append(list, shellOffer{c.name + "=", strings.Replace(conditionWords[c.name], "#", "…", 1)})
+func attributeCompletions() (list []completion) {
+	for _, c := range notificationAttributes {
+		list = append(list, completion{c.name + "=", strings.Replace(attributePhrases[c.name], "#", "…", 1)})
 	}
 	return list
 }
 
-// verbNeeds is the operation that a resource must allow for a command, where that is not R.
-var verbNeeds = map[string]string{"write": "W", "cwrite": "W", "writeb": "W", "execute": "E", "executelegacy": "E"}
+// requiredOperation holds the operation (W or E) that a resource must allow for a command. All
+// other commands need R.
+var requiredOperation = map[string]string{"write": "W", "cwrite": "W", "writeb": "W", "execute": "E", "executelegacy": "E"}
 
-// paths offers instances first, then the resources that the command can be used on.
-func (c shellCompleter) paths(verb, word string) []shellOffer {
-	needs, resourcesOnly := verbNeeds[verb]
+// paths returns the paths whose number or name begins with word: first instances, then the
+// resources that allow the command.
+func (c shellCompleter) paths(verb, word string) []completion {
+	needs, resourcesOnly := requiredOperation[verb]
 	if !resourcesOnly {
 		needs = "R"
 	}
-	var instances, resources []shellOffer
-	offer := func(list *[]shellOffer, at lwm2m.Path, name, means string) {
+	var instances, resources []completion
+	offer := func(list *[]completion, at lwm2m.Path, name, means string) {
 		fits := strings.HasPrefix(at.String(), word) || strings.Contains(" "+strings.ToLower(name), " "+word)
-		if fits && len(*list) < maxShellOffers {
-			*list = append(*list, shellOffer{at.String(), means})
+		if fits && len(*list) < maxCompletions {
+			*list = append(*list, completion{at.String(), means})
 		}
 	}
 	for i := range c.objects {
@@ -130,7 +134,7 @@ func (c shellCompleter) paths(verb, word string) []shellOffer {
 				offer(&instances, at, name, name)
 			}
 			for _, r := range o.Resources {
-				if r.does(needs) && verb != "delete" {
+				if r.allows(needs) && verb != "delete" {
 					offer(&resources, at.Child(uint16(r.ID)), r.Name+" "+name, r.Name+", "+name)
 				}
 			}
@@ -139,21 +143,21 @@ func (c shellCompleter) paths(verb, word string) []shellOffer {
 	return append(instances, resources...)
 }
 
-// values offers true and false for a Boolean, else the last known value.
-func (c shellCompleter) values(path string) (list []shellOffer) {
+// values returns true and false for a Boolean resource, and the last known value for any other.
+func (c shellCompleter) values(path string) (list []completion) {
 	at, err := lwm2m.ParsePath(path)
 	if err != nil || at.Len() < 3 {
 		return nil
 	}
-	boolean := func(r objectResource) bool { return r.ID == int(at.Resource()) && r.Type == "Boolean" }
+	boolean := func(r resourceDefinition) bool { return r.ID == int(at.Resource()) && r.Type == "Boolean" }
 	for _, o := range c.objects {
 		if o.ObjectID == int(at.Object()) && slices.ContainsFunc(o.Resources, boolean) {
-			return []shellOffer{{Text: "true"}, {Text: "false"}}
+			return []completion{{Text: "true"}, {Text: "false"}}
 		}
 	}
 	for _, last := range c.last(at) {
-		if last.Path == at.String() && last.Bytes == "" && len(last.Value) <= longest {
-			list = append(list, shellOffer{string(last.Value), "its last value"})
+		if last.Path == at.String() && last.Bytes == "" && len(last.Value) <= maxTextLength {
+			list = append(list, completion{string(last.Value), "its last value"})
 		}
 	}
 	return list

@@ -34,8 +34,8 @@ var shellManual = map[string][3]string{
 	"coap":              {"sends a raw CoAP request", `coap {"method":"get","uri":"/3/0"}`, `coap {"method":"get","uri":"/.well-known/core"}`},
 }
 
-// shellHelpFor answers "help COMMAND" with that command, and any other "help" with all. It is
-// nil for a text that does not ask for help.
+// shellHelpFor returns the help for one command if the text is "help COMMAND", and for all commands
+// after any other "help". It returns nil if the text does not ask for help.
 func shellHelpFor(text string) (all []shellHelp) {
 	asked := strings.Fields(strings.ToLower(text))
 	if len(asked) == 0 || len(asked) > 2 || asked[0] != "help" && asked[0] != "?" {

@@ -9,17 +9,19 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// signInPage is what the page for signing in shows.
+// signInPage is the data of the sign-in page.
 type signInPage struct {
-	To     string // where to go on
+	To     string // URL to open after signing in
 	Name   string
-	Wrong  string // why it did not work
-	Closed bool   // nobody is let in for now
+	Wrong  string // why signing in failed
+	Closed bool   // signing in is not possible now
 }
 
+// signIn shows the sign-in form. When the form is posted, it starts a session and redirects to the
+// page that the user wanted.
 func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
 	v := &visit{Request: r, site: s, clock: words.Clock{Now: s.Now()}}
-	p := signInPage{To: inner(r.URL.Query().Get("to"))}
+	p := signInPage{To: localAddress(r.URL.Query().Get("to"))}
 	if p.To == "" {
 		p.To = Root
 	}
@@ -27,31 +29,32 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
-		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 		p.Name = r.PostFormValue("name")
 		text, err := signin.Begin(r.Context(), s.Access, signin.Person{
 			Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
 		})
 		if err == nil {
-			signin.Keep(w, text, encrypted(r))
-			t := tastesOf(r)
+			signin.Keep(w, text, isEncrypted(r))
+			t := readPreferences(r)
 			if zone := r.PostFormValue("zone"); zone != "" {
 				t.Zone = zone
-				t.keep(w.Header())
+				t.setCookie(w.Header())
 			}
 			http.Redirect(w, r, p.To, http.StatusSeeOther)
 			return
 		}
-		p.Wrong, status = whyNot(err)
+		p.Wrong, status = signInFailure(err)
 	default:
 		http.Error(w, "Sign in with a form.", http.StatusMethodNotAllowed)
 		return
 	}
-	s.write(w, v, view{template: "signin", title: "Sign in", data: p, status: status})
+	s.render(w, v, view{template: "signin", title: "Sign in", data: p, status: status})
 }
 
-// whyNot never tells a wrong name from a wrong password.
-func whyNot(err error) (string, int) {
+// signInFailure returns the message and the HTTP status for a failed sign-in. A wrong name and a
+// wrong password get the same message.
+func signInFailure(err error) (string, int) {
 	if t, is := errors.AsType[*access.Throttled](err); is {
 		return "Too many tries. Wait " + words.Duration(t.After) + ".", http.StatusTooManyRequests
 	}
@@ -61,27 +64,27 @@ func whyNot(err error) (string, int) {
 	return err.Error(), http.StatusServiceUnavailable
 }
 
-// encrypted says that the browser speaks TLS, with the node or with a proxy before it.
-func encrypted(r *http.Request) bool {
+// isEncrypted reports whether the browser uses TLS, to the node or to a proxy in front of it.
+func isEncrypted(r *http.Request) bool {
 	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
-// signOut ends the session, with all=yes every one of this person.
+// signOut ends the session. With all=yes it ends all sessions of the user.
 func (s *site) signOut(w http.ResponseWriter, r *http.Request) {
-	v, err := s.enter(r)
+	v, err := s.authenticate(r)
 	if err != nil {
-		s.outside(w, r, err)
+		s.handleLoginError(w, r, err)
 		return
 	}
-	v.Body = http.MaxBytesReader(w, v.Body, maxForm)
-	if !provesItself(v) {
-		s.write(w, v, plainly(&fault{Status: http.StatusForbidden, Message: "The form is of another session."}))
+	v.Body = http.MaxBytesReader(w, v.Body, maxFormBytes)
+	if !hasValidXSRFToken(v) {
+		s.render(w, v, errorView(&pageError{Status: http.StatusForbidden, Message: "The form is of another session."}))
 		return
 	}
-	if err := signin.End(v.Context(), s.Access, v.by, v.PostFormValue("all") == "yes"); err != nil {
-		s.write(w, v, plainly(faultOf(err)))
+	if err := signin.End(v.Context(), s.Access, v.user, v.PostFormValue("all") == "yes"); err != nil {
+		s.render(w, v, errorView(asPageError(err)))
 		return
 	}
-	signin.Keep(w, "", encrypted(r))
+	signin.Keep(w, "", isEncrypted(r))
 	http.Redirect(w, r, Root+"signin", http.StatusSeeOther)
 }

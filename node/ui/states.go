@@ -1,13 +1,13 @@
 package ui
 
-// state is what a device or an operation can be, as pages show it: an outline, a colour that
-// goes with it, and a word.
+// state is how pages show the state of a device, a node or an operation: an icon, a colour and a
+// word.
 type state struct {
 	Icon, Kind, Word string
-	Means            string // for those who ask
+	Means            string // a longer explanation
 }
 
-// deviceStates are by the state of a rhythm.
+// deviceStates holds the look of each device state, by its name in the API.
 var deviceStates = map[string]state{
 	"awake":     {"s-awake", "ok", "Awake", "Its window is open: what you ask goes out now"},
 	"alwaysOn":  {"s-on", "ok", "Always on", "No sleep: it can be asked at any time"},
@@ -19,12 +19,13 @@ var deviceStates = map[string]state{
 	"signedOff": {"s-left", "idle", "Signed off", "Signed off by itself"},
 }
 
-// deviceOrder is the order in which lists name them: who needs somebody first.
-var deviceOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff"}
+// deviceStateOrder is the order in which pages list the states. Those that need attention come
+// first.
+var deviceStateOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff"}
 
-// fates are what an operation can be. "unknown" is a FAILED one of which nobody knows whether
-// the device carried it out.
-var fates = map[string]state{
+// operationStates holds the look of each operation status. "unknown" stands for a FAILED operation
+// that the device may have carried out.
+var operationStates = map[string]state{
 	"PENDING":    {"s-wait", "sleep", "Waits", "For its device to wake, and for what is in front of it. Always with a time"},
 	"EXECUTING":  {"s-sent", "ok", "Sent", "Left the server, no answer yet"},
 	"SUCCESSFUL": {"s-done", "ok", "Done", "Answered. Shows the value and how long it took"},
@@ -32,4 +33,4 @@ var fates = map[string]state{
 	"unknown":    {"s-unknown", "late", "Unknown", "Sent, and nobody knows. Not repeated unless you say so"},
 }
 
-var fateOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "unknown"}
+var operationStateOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "unknown"}

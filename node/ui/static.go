@@ -15,38 +15,40 @@ import (
 )
 
 //go:embed static
-var files embed.FS
+var staticFiles embed.FS
 
-// file is a static one. Its address has the hash of its bytes, so that browsers keep it.
-type file struct {
+// staticFile is an embedded file. Its URL contains a hash of its content, so browsers may cache it
+// for ever.
+type staticFile struct {
 	address string
 	kind    string
 	plain   []byte
-	zipped  func() []byte // made for the first request, so that the program starts fast
+	zipped  func() []byte // compresses on first use, so that the program starts fast
 }
 
-// assets are the static files by name, named by address.
-var assets, byAddress = load()
+// assets holds the static files by name, and assetsByAddress holds them by URL.
+var assets, assetsByAddress = loadAssets()
 
-func load() (assets, byAddress map[string]*file) {
-	assets, byAddress = map[string]*file{}, map[string]*file{}
-	entries, err := files.ReadDir("static")
+// loadAssets reads the embedded files and gives each its URL.
+func loadAssets() (assets, byAddress map[string]*staticFile) {
+	assets, byAddress = map[string]*staticFile{}, map[string]*staticFile{}
+	entries, err := staticFiles.ReadDir("static")
 	if err != nil {
-		panic(err) // they are part of the program
+		panic(err) // the files are embedded
 	}
 	for _, e := range entries {
 		name := e.Name()
-		b, err := files.ReadFile("static/" + name)
+		b, err := staticFiles.ReadFile("static/" + name)
 		if err != nil {
 			panic(err)
 		}
 		sum := sha256.Sum256(b)
 		ext := path.Ext(name)
-		f := &file{plain: b, kind: kindOf(ext), address: Root + "static/" + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
+		f := &staticFile{plain: b, kind: contentTypeOf(ext), address: Root + "static/" + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
 		f.zipped = sync.OnceValue(func() []byte {
 			var z bytes.Buffer
 			w, _ := gzip.NewWriterLevel(&z, gzip.BestCompression) // the level is valid
-			w.Write(b)                                            // to memory
+			w.Write(b)                                            // writing to memory cannot fail
 			w.Close()
 			return z.Bytes()
 		})
@@ -55,8 +57,9 @@ func load() (assets, byAddress map[string]*file) {
 	return assets, byAddress
 }
 
-// kindOf does not ask the machine, whose tables differ.
-func kindOf(ext string) string {
+// contentTypeOf returns the media type for a file extension. The common ones are fixed here,
+// because the system's table differs between machines.
+func contentTypeOf(ext string) string {
 	switch ext {
 	case ".css":
 		return "text/css; charset=utf-8"
@@ -68,16 +71,17 @@ func kindOf(ext string) string {
 	return mime.TypeByExtension(ext)
 }
 
-// asset is the address of a static file.
+// asset returns the URL of a static file.
 func asset(name string) string {
 	if f := assets[name]; f != nil {
 		return f.address
 	}
-	panic("ui: there is no static file " + name) // a template names it: tests find that out
+	panic("ui: there is no static file " + name) // TestTemplates checks every name that templates use
 }
 
-func static(w http.ResponseWriter, r *http.Request) {
-	f := byAddress[r.URL.Path]
+// serveStatic sends a static file, compressed if the browser accepts that.
+func serveStatic(w http.ResponseWriter, r *http.Request) {
+	f := assetsByAddress[r.URL.Path]
 	if f == nil {
 		http.NotFound(w, r)
 		return

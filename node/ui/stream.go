@@ -16,55 +16,59 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// A stream keeps the live parts of one page fresh. The page is written again by its own
-// function and template, and what differs is sent: so there is one way to draw a thing, and
-// what a page shows of the cluster stays right at whatever node it is open. The time that
-// this takes sets the pace, so that many open pages take a bounded part of a processor.
+// An event stream keeps the live parts of one page up to date. It renders the page again with the
+// page's own function and template, and sends the parts that changed. So there is only one way to
+// draw each thing, and it works at any node. The pause between renderings grows with their
+// duration, which limits the processor time of each open page.
 
 const (
-	// maxStreams bounds the pages of a node that are live.
+	// maxStreams limits the open event streams of a node.
 	maxStreams = 512
-	// quickest is the shortest pause between two looks, share what of its time a stream may
-	// spend on them, slowest the longest pause.
-	quickest = 500 * time.Millisecond
-	slowest  = 10 * time.Second
-	share    = 25
-	// beat is how often a stream says that it is there.
-	beat = 2 * time.Second
-	// maxStream is how long one lasts. The browser then asks anew, perhaps at another node.
-	maxStream = time.Hour
+	// minRefreshPause is the shortest pause between two renderings of a live page.
+	minRefreshPause = 500 * time.Millisecond
+	// maxRefreshPause is the longest such pause.
+	maxRefreshPause = 10 * time.Second
+	// pauseFactor is how many times longer a stream pauses than its last rendering took.
+	pauseFactor = 25
+	// heartbeatInterval is how often a stream sends an event even if nothing changed.
+	heartbeatInterval = 2 * time.Second
+	// maxStreamAge limits how long a stream lasts. The browser then reconnects, perhaps to another
+	// node.
+	maxStreamAge = time.Hour
 )
 
-// parts are what a stream knows of its page.
-type parts struct {
-	site *site
-	by   *access.Principal
-	zone *time.Location
-	last map[string]string // by ID
-	now  map[string]string
+// pageStream is the state of the event stream that keeps one page up to date.
+type pageStream struct {
+	site    *site
+	user    *access.Principal
+	zone    *time.Location
+	sent    map[string]string // the live parts as last sent, by ID
+	current map[string]string
 
-	pause time.Duration // the least between two looks, see visit.counted
+	pause time.Duration // shortest pause between two refreshes; see visit.setRefreshPause
 
-	shown map[string]string // as last was when the stream began: what the browser has
+	initial map[string]string // the live parts when the stream began, which are those that the browser has
 }
 
-type partsKey struct{}
+type streamKey struct{}
 
-func partsOf(r *http.Request) *parts {
-	p, _ := r.Context().Value(partsKey{}).(*parts)
+// streamOf returns the event stream that made the request, or nil if a browser made it.
+func streamOf(r *http.Request) *pageStream {
+	p, _ := r.Context().Value(streamKey{}).(*pageStream)
 	return p
 }
 
-// visit is the stream's look at the page.
-func (p *parts) visit(r *http.Request) *visit {
-	return &visit{Request: r, site: p.site, by: p.by, proof: signin.Proof(signin.Of(r)), clock: words.Clock{Now: p.site.Now(), Zone: p.zone}}
+// newVisit returns the visit with which the stream renders its page.
+func (p *pageStream) newVisit(r *http.Request) *visit {
+	return &visit{Request: r, site: p.site, user: p.user, proof: signin.Proof(signin.Of(r)), clock: words.Clock{Now: p.site.Now(), Zone: p.zone}}
 }
 
-// began is a figure as it was when the browser got the page. It travels in the address of the
-// stream, so a change between the page and the start of its stream is noticed too.
-func (v *visit) began(name string, now int64) int64 {
+// valueAtLoad returns the value that a figure had when the browser loaded the page. On that first
+// load it stores now in the URL of the page's stream. So the stream also notices changes from
+// before it started.
+func (v *visit) valueAtLoad(name string, now int64) int64 {
 	q := v.URL.Query()
-	if then, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && partsOf(v.Request) != nil {
+	if then, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && streamOf(v.Request) != nil {
 		return then
 	}
 	q.Set(name, strconv.FormatInt(now, 10))
@@ -72,36 +76,40 @@ func (v *visit) began(name string, now int64) int64 {
 	return now
 }
 
-// counted says that the page went through so many devices. Its stream then looks
-// less often: every 10 s from 100 000 on.
-func (v *visit) counted(items int64) { v.pause(time.Duration(items) * 100 * time.Microsecond) }
+// paceByDevices slows the page's stream down by the number of devices that the page reads. From 100
+// 000 devices on, it refreshes every 10 s.
+func (v *visit) paceByDevices(items int64) {
+	v.setRefreshPause(time.Duration(items) * 100 * time.Microsecond)
+}
 
-// pause sets the least time between two looks of the stream of the page.
-func (v *visit) pause(least time.Duration) {
-	if p := partsOf(v.Request); p != nil {
+// setRefreshPause sets the shortest time between two refreshes of the page by its stream.
+func (v *visit) setRefreshPause(least time.Duration) {
+	if p := streamOf(v.Request); p != nil {
 		p.pause = least
 	}
 }
 
-func (p *parts) take(now map[string]string) { p.now = now }
+func (p *pageStream) setCurrent(now map[string]string) { p.current = now }
 
-// changed is what is other than last time. A part that has gone stays as it is.
-func (p *parts) changed() map[string]string {
+// takeChanges returns the live parts that differ from those sent last, and records them as sent. It
+// does not report parts that have disappeared.
+func (p *pageStream) takeChanges() map[string]string {
 	out := map[string]string{}
-	for id, html := range p.now {
-		if was, known := p.last[id]; !known || was != html {
+	for id, html := range p.current {
+		if was, known := p.sent[id]; !known || was != html {
 			out[id] = html
 		}
 	}
-	if maps.Copy(p.last, p.now); p.shown == nil {
-		p.shown = maps.Clone(p.now)
+	if maps.Copy(p.sent, p.current); p.initial == nil {
+		p.initial = maps.Clone(p.current)
 	}
 	return out
 }
 
-// stream answers GET /ui/events?for=ADDRESS.
-func (s *site) stream(w http.ResponseWriter, r *http.Request) {
-	address := inner(r.URL.Query().Get("for"))
+// serveStream answers GET /ui/events?for=ADDRESS. It renders that page again and again, and sends
+// the live parts that changed as server-sent events.
+func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
+	address := localAddress(r.URL.Query().Get("for"))
 	if address == "" {
 		http.Error(w, "for is the address of a page.", http.StatusBadRequest)
 		return
@@ -114,26 +122,27 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "The node keeps as many pages live as it can.", http.StatusServiceUnavailable)
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), maxStream)
+	ctx, cancel := context.WithTimeout(r.Context(), maxStreamAge)
 	defer cancel()
 	defer context.AfterFunc(s.ending, cancel)()
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
-	p := &parts{site: s, zone: tastesOf(r).zone(), last: map[string]string{}}
+	p := &pageStream{site: s, zone: readPreferences(r).zone(), sent: map[string]string{}}
 	var heard, next time.Time
 	for {
 		if start := time.Now(); !start.Before(next) {
-			if err := p.look(ctx, r, address); err != nil {
-				// After a fault of the node the browser asks again, perhaps at another one.
-				if ctx.Err() == nil && faultOf(err).Status < http.StatusInternalServerError {
-					send(w, out, "over", err.Error())
+			if err := p.refresh(ctx, r, address); err != nil {
+				// After a server error, just close: the browser reconnects, perhaps to another
+				// node.
+				if ctx.Err() == nil && asPageError(err).Status < http.StatusInternalServerError {
+					sendEvent(w, out, "over", err.Error())
 				}
 				return
 			}
-			next = time.Now().Add(min(max(quickest, p.pause, share*time.Since(start)), slowest))
+			next = time.Now().Add(min(max(minRefreshPause, p.pause, pauseFactor*time.Since(start)), maxRefreshPause))
 		}
-		if news := p.changed(); len(news) > 0 || time.Since(heard) >= beat {
-			if send(w, out, "parts", news) != nil {
+		if changes := p.takeChanges(); len(changes) > 0 || time.Since(heard) >= heartbeatInterval {
+			if sendEvent(w, out, "parts", changes) != nil {
 				return
 			}
 			heard = time.Now()
@@ -141,19 +150,20 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(min(time.Until(next), beat)):
+		case <-time.After(min(time.Until(next), heartbeatInterval)):
 		}
 	}
 }
 
-// look writes the page again. Who may not see it any more ends the stream.
-func (p *parts) look(ctx context.Context, r *http.Request, address string) error {
+// refresh renders the page again. It checks the session first, and returns an error if that has
+// ended.
+func (p *pageStream) refresh(ctx context.Context, r *http.Request, address string) error {
 	by, err := p.site.Access.Login(ctx, access.Request{Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r)})
 	if err != nil {
 		return err
 	}
-	p.by = &by
-	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, partsKey{}, p), &by), patience)
+	p.user = &by
+	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, streamKey{}, p), &by), pageTimeout)
 	defer cancel()
 	again, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -167,8 +177,8 @@ func (p *parts) look(ctx context.Context, r *http.Request, address string) error
 	return nil
 }
 
-// send writes one event, and gives the browser a while to take it.
-func send(w http.ResponseWriter, out *http.ResponseController, name string, data any) error {
+// sendEvent writes one server-sent event. The browser has 30 s to accept it.
+func sendEvent(w http.ResponseWriter, out *http.ResponseController, name string, data any) error {
 	b, err := json.Marshal(data)
 	if err != nil {
 		return fmt.Errorf("ui: an event: %w", err)

@@ -12,34 +12,36 @@ import (
 )
 
 const (
-	// maxStreamedFields bounds the fields before a file, maxStreamedField the bytes of each.
-	maxStreamedFields = 16
-	maxStreamedField  = 8 << 10
-	// uploadPause is how long a browser may take for the next bytes.
-	uploadPause = 30 * time.Second
-	// maxDrained is how much of a refused file is read. A browser shows no answer before it has
-	// sent all.
-	maxDrained = 1 << 30
+	// maxStreamedFields limits the fields before the file of a streamed form.
+	maxStreamedFields     = 16
+	maxStreamedFieldBytes = 8 << 10
+	// uploadIdleTimeout limits how long the server waits for the next bytes of an upload.
+	uploadIdleTimeout = 30 * time.Second
+	// maxDrainedBytes limits how much of a refused file is read and discarded. A browser shows no
+	// answer until it has sent the whole file.
+	maxDrainedBytes = 1 << 30
 )
 
-// streamForm reads a form whose last field is a file of any size. It fills v.PostForm, checks
-// the proof, and gives take the file as it comes, or nil where none was chosen.
-func (v *visit) streamForm(w http.ResponseWriter, take func(file *multipart.Part) error) error {
-	body := &movingDeadline{v.Body, http.NewResponseController(w)}
+// streamForm reads a form whose last field is a file of any size. It fills v.PostForm, checks the
+// XSRF token, and calls handleFile while the file arrives. The file is nil if the user chose none.
+func (v *visit) streamForm(w http.ResponseWriter, handleFile func(file *multipart.Part) error) error {
+	body := &deadlineExtender{v.Body, http.NewResponseController(w)}
 	v.Body, v.PostForm = body, url.Values{}
 	file, err := v.readFields()
 	switch {
 	case err != nil:
-		return &fault{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
-	case !provesItself(v):
-		err = &fault{Status: http.StatusForbidden, Message: "The form is of another session. Try again."}
+		return &pageError{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
+	case !hasValidXSRFToken(v):
+		err = &pageError{Status: http.StatusForbidden, Message: "The form is of another session. Try again."}
 	default:
-		err = take(file)
+		err = handleFile(file)
 	}
-	_, _ = io.CopyN(io.Discard, body, maxDrained) // the answer is the same whatever follows
+	_, _ = io.CopyN(io.Discard, body, maxDrainedBytes) // an error here does not change the answer
 	return err
 }
 
+// readFields reads the text fields of a multipart form into v.PostForm. It stops at the first file
+// and returns it, or returns nil if there is none.
 func (v *visit) readFields() (file *multipart.Part, err error) {
 	parts, err := v.MultipartReader()
 	if err != nil {
@@ -53,7 +55,7 @@ func (v *visit) readFields() (file *multipart.Part, err error) {
 		case err != nil || part.FileName() != "":
 			return part, err
 		}
-		value, err := io.ReadAll(http.MaxBytesReader(nil, part, maxStreamedField))
+		value, err := io.ReadAll(http.MaxBytesReader(nil, part, maxStreamedFieldBytes))
 		if err != nil {
 			return nil, err
 		}
@@ -62,15 +64,16 @@ func (v *visit) readFields() (file *multipart.Part, err error) {
 	return nil, multipart.ErrMessageTooLarge
 }
 
-// movingDeadline keeps a request alive as long as its body moves.
-type movingDeadline struct {
+// deadlineExtender extends the connection's deadlines on each read, so that a slow upload lives as
+// long as it makes progress.
+type deadlineExtender struct {
 	io.ReadCloser
 	control *http.ResponseController
 }
 
-func (m *movingDeadline) Read(p []byte) (int, error) {
-	_ = m.control.SetReadDeadline(time.Now().Add(uploadPause)) // where they can be set
-	_ = m.control.SetWriteDeadline(time.Now().Add(sending))
+func (m *deadlineExtender) Read(p []byte) (int, error) {
+	_ = m.control.SetReadDeadline(time.Now().Add(uploadIdleTimeout)) // not every writer supports deadlines
+	_ = m.control.SetWriteDeadline(time.Now().Add(uploadTimeout))
 	n, err := m.ReadCloser.Read(p)
 	if err == io.EOF {
 		_ = m.control.SetReadDeadline(time.Time{})
@@ -78,8 +81,8 @@ func (m *movingDeadline) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// uploadBinary streams a file into the inventory, and reads the answer.
-func (v *visit) uploadBinary(name string, content io.Reader, into any) error {
+// uploadBinary streams a file into the inventory, and decodes the API's answer.
+func (v *visit) uploadBinary(name string, content io.Reader, result any) error {
 	var frame bytes.Buffer
 	form := multipart.NewWriter(&frame)
 	if _, err := form.CreateFormFile(platform.FilePart, name); err != nil {
@@ -89,5 +92,5 @@ func (v *visit) uploadBinary(name string, content io.Reader, into any) error {
 	if err := form.Close(); err != nil {
 		return err
 	}
-	return v.post(platform.BinariesPath, form.FormDataContentType(), io.MultiReader(io.LimitReader(&frame, head), content, &frame), into)
+	return v.post(platform.BinariesPath, form.FormDataContentType(), io.MultiReader(io.LimitReader(&frame, head), content, &frame), result)
 }

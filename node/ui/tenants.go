@@ -17,9 +17,9 @@ import (
 )
 
 func init() {
-	pages["tenants"] = page{show: showTenants, acts: map[string]act{"add": changing(addTenant)}}
-	pages["tenants/{tenant}"] = page{show: showTenant, acts: map[string]act{
-		"save": changing(saveTenant), "status": changing(setTenantStatus), "delete": changing(deleteTenant),
+	pages["tenants"] = page{show: showTenants, actions: map[string]formAction{"add": changeAction(addTenant)}}
+	pages["tenants/{tenant}"] = page{show: showTenant, actions: map[string]formAction{
+		"save": changeAction(saveTenant), "status": changeAction(setTenantStatus), "delete": changeAction(deleteTenant),
 	}}
 	peopleTabs.add(menuItem{order: 30, name: "Tenants", address: "tenants", needs: access.PlatformAdmin})
 	searchItems.add(menuItem{order: 130, name: "Tenants", address: "tenants", needs: access.PlatformAdmin, keywords: "quotas limits"})
@@ -29,7 +29,7 @@ func tenantAddress(id string) string { return Root + "tenants/" + url.PathEscape
 
 func tenantPath(v *visit) string { return platform.TenantAddress(v.PathValue("tenant")) }
 
-// tenant is one as the API shows it.
+// tenant is a tenant as the API returns it.
 type tenant struct {
 	ID, Company, Status string
 	CustomProperties    struct{ Quotas map[string]int64 }
@@ -39,10 +39,10 @@ var quotas = []struct{ name, label string }{
 	{"devices", "Devices"}, {"operations", "Waiting operations"}, {"storedBytes", "Stored bytes"}, {"requestsPerSecond", "Requests a second"},
 }
 
-// Suspended reports that its users and devices are refused.
+// Suspended reports whether the tenant's users and devices are refused.
 func (t tenant) Suspended() bool { return t.Status == string(platform.TenantSuspended) }
 
-// Limits are its quotas in words.
+// Limits lists the tenant's quotas in one line.
 func (t tenant) Limits() string {
 	var list []string
 	for _, q := range quotas {
@@ -63,11 +63,11 @@ type tenantsPage struct {
 }
 
 func showTenants(v *visit) (_ view, err error) {
-	p := tenantsPage{Sentence: "Tenants", Tabs: v.sectionTabs(peopleTabs), Saved: v.saved()}
-	if p.Tenants, p.Pager, err = listPage[tenant](v, platform.TenantsPath, nil, platform.TenantsList); p.Pager == (listPager{}) {
+	p := tenantsPage{Sentence: "Tenants", Tabs: v.sectionTabs(peopleTabs), Saved: v.justSaved()}
+	if p.Tenants, p.Pager, err = getPagedList[tenant](v, platform.TenantsPath, nil, platform.TenantsList); p.Pager == (listPager{}) {
 		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
 	}
-	p.Add = v.form("add", "Add the tenant", "main",
+	p.Add = v.newChangeForm("add", "Add the tenant", "main",
 		input{Name: "id", Label: "ID", Required: true, Hint: "It cannot be changed. Users sign in as ID/name."},
 		input{Name: "company", Label: "Company"},
 		input{Name: "admin", Label: "Name of its first admin", Required: true},
@@ -76,11 +76,11 @@ func showTenants(v *visit) (_ view, err error) {
 }
 
 func addTenant(v *visit) (apiChange, error) {
-	if _, err := access.ParseUserName(v.typed("admin")); err != nil { // the API would make the tenant without its user
-		return apiChange{}, unfit("The name of the admin: %s", backend.SentenceOf(err))
+	if _, err := access.ParseUserName(v.formText("admin")); err != nil { // the API would create the tenant, and then fail to create its admin
+		return apiChange{}, invalidInput("The name of the admin: %s", backend.SentenceOf(err))
 	}
 	return apiChange{method: http.MethodPost, path: platform.TenantsPath, body: map[string]any{
-		"id": v.typed("id"), "company": v.typed("company"), "adminName": v.typed("admin"), "adminPass": password(v.PostFormValue("password")),
+		"id": v.formText("id"), "company": v.formText("company"), "adminName": v.formText("admin"), "adminPass": password(v.PostFormValue("password")),
 	}}, nil
 }
 
@@ -88,14 +88,14 @@ type tenantPage struct {
 	tenant
 	Save, Suspend, Resume, Delete *changeForm
 	Saved                         bool
-	Storage                       *storageView // nil: the node does not count it
+	Storage                       *storageView // nil if the node does not count storage
 }
 
-// storageView is what a tenant stores.
+// storageView shows how many bytes a tenant stores.
 type storageView struct {
 	Sentence       string
 	Full, Counting bool
-	Kinds          []storedKind // those with bytes, the largest first
+	Kinds          []storedKind // the kinds that use any bytes, largest first
 }
 
 type storedKind struct{ Label, Bytes string }
@@ -120,11 +120,13 @@ func newStorageView(use backend.StorageUse) *storageView {
 	return s
 }
 
+// showTenant shows a tenant's quotas and storage. The tenant management cannot be suspended or
+// deleted.
 func showTenant(v *visit) (view, error) {
-	p := tenantPage{Saved: v.saved()}
+	p := tenantPage{Saved: v.justSaved()}
 	err := v.get(tenantPath(v), nil, &p.tenant)
 	if err == nil {
-		err = v.by.Must(access.PlatformAdmin)
+		err = v.user.Must(access.PlatformAdmin)
 	}
 	if use := (backend.StorageUse{}); err == nil && v.get(tenantPath(v)+backend.StoragePath, nil, &use) == nil {
 		p.Storage = newStorageView(use)
@@ -137,36 +139,38 @@ func showTenant(v *visit) (view, error) {
 		}
 		inputs = append(inputs, in)
 	}
-	p.Save = v.form("save", "Save", "main", inputs...)
+	p.Save = v.newChangeForm("save", "Save", "main", inputs...)
 	if p.ID != access.Management {
-		p.Suspend = v.form("status", "Suspend "+p.ID, "red", hiddenInput("status", string(platform.TenantSuspended)))
-		p.Resume = v.form("status", "Let it in again", "", hiddenInput("status", string(platform.TenantActive)))
-		p.Delete = v.form("delete", "Delete "+p.ID, "red")
+		p.Suspend = v.newChangeForm("status", "Suspend "+p.ID, "red", hiddenInput("status", string(platform.TenantSuspended)))
+		p.Resume = v.newChangeForm("status", "Let it in again", "", hiddenInput("status", string(platform.TenantActive)))
+		p.Delete = v.newChangeForm("delete", "Delete "+p.ID, "red")
 	}
 	return view{template: "tenant", title: "Tenant " + p.ID, section: "people", data: p}, err
 }
 
+// saveTenant builds the request that stores the company and the quotas. It keeps the tenant's other
+// custom properties.
 func saveTenant(v *visit) (c apiChange, err error) {
 	limits := map[string]int64{}
 	for _, q := range quotas {
-		if v.typed(q.name) == "" {
+		if v.formText(q.name) == "" {
 			limits[q.name] = 0
-		} else if limits[q.name], err = v.typedNumber(q.name, q.label); err != nil {
+		} else if limits[q.name], err = v.formNumber(q.name, q.label); err != nil {
 			return c, err
 		}
 	}
 	var stored struct{ CustomProperties map[string]json.RawMessage }
 	err = v.get(tenantPath(v), nil, &stored)
-	custom := map[string]any{} // a PUT replaces them all
+	custom := map[string]any{} // a PUT replaces all custom properties
 	for name, value := range stored.CustomProperties {
 		custom[name] = value
 	}
 	custom["quotas"] = limits
-	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"company": v.typed("company"), "customProperties": custom}}, err
+	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"company": v.formText("company"), "customProperties": custom}}, err
 }
 
 func setTenantStatus(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"status": v.typed("status")}}, nil
+	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"status": v.formText("status")}}, nil
 }
 
 func deleteTenant(v *visit) (apiChange, error) {

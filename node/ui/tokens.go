@@ -14,7 +14,7 @@ import (
 )
 
 func init() {
-	pages["people/tokens"] = page{show: showTokens, acts: map[string]act{"add": changing(addToken), "revoke": changing(revokeToken)}}
+	pages["people/tokens"] = page{show: showTokens, actions: map[string]formAction{"add": changeAction(addToken), "revoke": changeAction(revokeToken)}}
 	peopleTabs.add(menuItem{order: 20, name: "Tokens", address: "people/tokens"})
 	searchItems.add(menuItem{order: 120, name: "Tokens", address: "people/tokens", keywords: "api keys"})
 }
@@ -29,7 +29,7 @@ type tokensPage struct {
 	Tabs     []tab
 	Tokens   []tokenRow
 	Add      *changeForm
-	Secret   string // of the token that this request made
+	Secret   string // the secret of the token that this request created
 }
 
 type tokenRow struct {
@@ -39,13 +39,14 @@ type tokenRow struct {
 	Revoke         *changeForm
 }
 
-// tokenRows are the tokens of a user, without the sessions of browsers.
+// tokenRows reads the API tokens of a user, or of the signed-in user for "". It leaves out browser
+// sessions.
 func (v *visit) tokenRows(user string) (rows []tokenRow, err error) {
 	var list struct {
 		Tokens []struct {
 			ID, Label        string
 			Permissions      []string
-			Created, Expires instant
+			Created, Expires optionalTime
 			Session          bool
 		}
 	}
@@ -53,17 +54,18 @@ func (v *visit) tokenRows(user string) (rows []tokenRow, err error) {
 	for _, t := range list.Tokens {
 		if !t.Session {
 			rows = append(rows, tokenRow{
-				ID: t.ID, Label: cmp.Or(t.Label, "Without a purpose"), May: scopeWords(t.Permissions),
+				ID: t.ID, Label: cmp.Or(t.Label, "Without a purpose"), May: describePermissions(t.Permissions),
 				Ends: v.clock.Moment(t.Expires.Time), Made: v.clock.Moment(t.Created.Time), Expired: t.Expires.Before(v.clock.Now),
-				Revoke: v.form("revoke", "Revoke for good", "mini red", hiddenInput("token", t.ID)),
+				Revoke: v.newChangeForm("revoke", "Revoke for good", "mini red", hiddenInput("token", t.ID)),
 			})
 		}
 	}
 	return rows, err
 }
 
-// scopeWords names the role that has just these permissions, or else lists them.
-func scopeWords(permissions []string) string {
+// describePermissions returns the name of the role that has exactly these permissions, or else
+// lists them.
+func describePermissions(permissions []string) string {
 	for _, o := range roleOptions {
 		if role, err := access.ParseRoles(o.Value); err == nil && slices.Equal(role.Permissions().Names(), permissions) {
 			return o.Label
@@ -78,35 +80,37 @@ func showTokens(v *visit) (view, error) {
 	if len(rows) > 0 {
 		p.Sentence = "You have " + words.Count(int64(len(rows)), "token")
 	}
-	p.Add = v.form("add", "Make the token", "main",
+	p.Add = v.newChangeForm("add", "Make the token", "main",
 		input{Name: "label", Label: "Purpose", Required: true, Hint: "Which program uses it."},
 		input{Name: "days", Label: "Days until it ends", Type: "number", Value: "90", Required: true},
-		input{Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: v.grantableRoles(v.by.Tenant)})
+		input{Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: v.grantableRoles(v.user.Tenant)})
 	return view{template: "tokens", title: "Tokens", section: "people", data: p}, err
 }
 
+// addToken builds the request that creates a token. The page shows the token's secret once, in the
+// answer to the form.
 func addToken(v *visit) (c apiChange, err error) {
-	days, err := v.typedNumber("days", "Days")
+	days, err := v.formNumber("days", "Days")
 	if err != nil || days < 1 || days > maxTokenDays {
-		return c, unfit("A token lasts from 1 to %d days.", maxTokenDays)
+		return c, invalidInput("A token lasts from 1 to %d days.", maxTokenDays)
 	}
-	role, err := access.ParseRoles(v.typed("role"))
+	role, err := access.ParseRoles(v.formText("role"))
 	if err != nil {
-		return c, unfit("Choose the rights of the token.")
+		return c, invalidInput("Choose the rights of the token.")
 	}
 	expires := v.clock.Now.UTC().AddDate(0, 0, int(days)).Truncate(time.Minute)
 	return apiChange{
 		method: http.MethodPost, path: tokensPath,
-		body: map[string]any{"label": v.typed("label"), "permissions": role.Permissions().Names(), "expires": expires},
-		then: func(answer []byte) (string, error) { // no redirect: the text must not get into an address
+		body: map[string]any{"label": v.formText("label"), "permissions": role.Permissions().Names(), "expires": expires},
+		onAnswer: func(answer []byte) (string, error) { // no redirect: the secret must not get into a URL
 			var made struct{ Token string }
 			err := json.Unmarshal(answer, &made)
 			v.secret, v.PostForm = made.Token, url.Values{}
-			return "", cmp.Or(err, errStay)
+			return "", cmp.Or(err, errShowFormAgain)
 		},
 	}, nil
 }
 
 func revokeToken(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodDelete, path: tokensPath + "/" + url.PathEscape(v.typed("token"))}, nil
+	return apiChange{method: http.MethodDelete, path: tokensPath + "/" + url.PathEscape(v.formText("token"))}, nil
 }

@@ -15,31 +15,32 @@ import (
 )
 
 func init() {
-	acts := map[string]act{"save": saveMapping, "try": stay, "unmap": removeMapping, "remove": removeType}
-	for i := range rule.MaxGroups + 1 { // another line for the group i
-		acts["rule"+strconv.Itoa(i)] = stay
+	acts := map[string]formAction{"save": saveMapping, "try": showFormAgain, "unmap": removeMapping, "remove": removeType}
+	for i := range rule.MaxGroups + 1 { // "rule"+i adds an empty rule to group i
+		acts["rule"+strconv.Itoa(i)] = showFormAgain
 	}
-	pages["types/{object}/{version}"] = page{show: showType, acts: acts}
+	pages["types/{object}/{version}"] = page{show: showType, actions: acts}
 }
 
-// stay shows the form again, with what it would do.
-func stay(*visit) (string, error) { return "", errStay }
+// showFormAgain is the action of a button that changes nothing, and only has the page evaluate the
+// input.
+func showFormAgain(*visit) (string, error) { return "", errShowFormAgain }
 
-// typePage is one version of an object, with what becomes of its resources.
+// typePage shows one version of a device type, with the mapping of each resource.
 type typePage struct {
 	Name, About, Used string
-	ByItself          string // what the server does without being told
+	BuiltIn           string // what the server does with the object without a mapping
 	Code              string // the object's ID
 	Rows              []resourceRow
-	Chosen            *chosen // nil: it has no resources
+	Chosen            *mappingEditor // nil if the type has no resources
 
 	CanRemove, Removing bool
-	Here                string // address without the question whether to remove it
+	Here                string // URL of the page without the question whether to remove the type
 	Command             string
 }
 
-// shownType is a device protocol as the API shows it.
-type shownType struct {
+// deviceType is a device protocol as the API returns it.
+type deviceType struct {
 	listedType
 	Description  string
 	CreationTime time.Time
@@ -51,24 +52,25 @@ type typeResource struct {
 	Name, Operations, Type, Units, Range       string
 	Description, MappingOrigin, MappingVersion string
 	MultipleInstances, Mandatory               bool
-	Mapping                                    *valueMap
+	Mapping                                    *resourceMapping
 }
 
-// resourceRow is a resource with what becomes of it.
+// resourceRow is a resource of a device type, with a summary of its mapping.
 type resourceRow struct {
 	ID                int
 	Name, Means, Type string
 	Allows, Address   string
-	Becomes           []becoming
+	Becomes           []outputLabel
 	Rules             string
 	Here              bool
 	Inherited         bool
 }
 
-// becoming is a thing that a value becomes, with its icon.
-type becoming struct{ Icon, Kind, Word, Text string }
+// outputLabel names one thing that a mapping makes of a value, with its icon.
+type outputLabel struct{ Icon, Kind, Word, Text string }
 
-func (t *shownType) path(resource int) string {
+// path returns the API path of a resource of the type, or of the type itself for a negative ID.
+func (t *deviceType) path(resource int) string {
 	path := backend.ProtocolsPath + "/" + strconv.Itoa(t.ObjectID)
 	if resource >= 0 {
 		path += "/resources/" + strconv.Itoa(resource)
@@ -76,21 +78,22 @@ func (t *shownType) path(resource int) string {
 	return path
 }
 
-// typeOf reads the type that the address names.
-func (v *visit) typeOf() (*shownType, error) {
-	t := &shownType{}
+// deviceType reads the device type that the URL names.
+func (v *visit) deviceType() (*deviceType, error) {
+	t := &deviceType{}
 	path := backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object"))
 	return t, v.get(path, url.Values{"version": {v.PathValue("version")}}, t)
 }
 
+// showType lists the resources of a device type, and opens the mapping form for one of them.
 func showType(v *visit) (view, error) {
-	t, err := v.typeOf()
+	t, err := v.deviceType()
 	if err != nil {
 		return view{}, err
 	}
 	here := typeAddress(t.ObjectID, t.Version)
 	p := typePage{
-		Name: t.Name, About: aboutType(t, v.clock), ByItself: byItself[t.ObjectID], Code: strconv.Itoa(t.ObjectID), Here: here,
+		Name: t.Name, About: describeType(t, v.clock), BuiltIn: builtInMappings[t.ObjectID], Code: strconv.Itoa(t.ObjectID), Here: here,
 		CanRemove: t.Origin == "OWN" && v.can(access.ProtocolWrite), Command: "dormouse types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version,
 	}
 	p.Removing = p.CanRemove && v.URL.Query().Has("remove")
@@ -99,30 +102,30 @@ func showType(v *visit) (view, error) {
 	for i := range t.Resources {
 		r := &t.Resources[i]
 		row := resourceRow{
-			ID: r.ID, Name: r.Name, Means: r.Description, Type: kindInWords(r), Allows: allows(r.Operations), Here: i == at,
+			ID: r.ID, Name: r.Name, Means: r.Description, Type: describeResourceType(r), Allows: describeOperations(r.Operations), Here: i == at,
 			Address: here + "?r=" + strconv.Itoa(r.ID), Inherited: r.Mapping != nil && r.MappingOrigin != "OWN" && t.Origin == "OWN",
 		}
 		if m := r.Mapping; m != nil {
-			if row.Becomes = m.becomes(); len(row.Becomes) > 0 {
+			if row.Becomes = m.outputLabels(); len(row.Becomes) > 0 {
 				used++
 			}
 			if len(m.Validation) > 0 {
-				row.Rules = rulesInWords(m.Validation)
+				row.Rules = describeRules(m.Validation)
 			}
 		}
 		p.Rows = append(p.Rows, row)
 	}
 	p.Used = words.Number(int64(used)) + " of " + words.Number(int64(len(t.Resources))) + " become something"
 	if at >= 0 {
-		if p.Chosen, err = v.chosen(t, &t.Resources[at]); err != nil {
+		if p.Chosen, err = v.newMappingEditor(t, &t.Resources[at]); err != nil {
 			return view{}, err
 		}
 	}
 	return view{template: "type", title: t.Name, section: "types", data: p}, nil
 }
 
-// chosenResource is the place of the one that is asked for; else the first that becomes
-// something, or could.
+// chosenResource returns the index of the resource with that ID. The default is the first mapped
+// resource, or else the first that is not executable. It returns -1 for an empty list.
 func chosenResource(list []typeResource, id string) int {
 	first, used := -1, -1
 	for i := range list {
@@ -141,15 +144,17 @@ func chosenResource(list []typeResource, id string) int {
 	return max(first, min(0, len(list)-1))
 }
 
-// byItself is what the server makes of objects without any mapping.
-var byItself = map[int]string{
+// builtInMappings describes what the server does with the values of some objects without any
+// mapping.
+var builtInMappings = map[int]string{
 	3: "Manufacturer, model, serial number and firmware version are kept with the device by themselves.",
 	4: "The signal strength becomes a measurement, and the cell is kept with the device, by themselves.",
 	5: "Name and version of the firmware are kept with the device by themselves.",
 	6: "The position is kept with the device by itself, and each new one is an event.",
 }
 
-func aboutType(t *shownType, c words.Clock) string {
+// describeType names a type's object and version, and says where its definition comes from.
+func describeType(t *deviceType, c words.Clock) string {
 	s := "Object " + strconv.Itoa(t.ObjectID) + ", version " + t.Version + ". "
 	switch t.Origin {
 	case "OWN":
@@ -164,7 +169,7 @@ func aboutType(t *shownType, c words.Clock) string {
 	return s + "It comes with the product."
 }
 
-func kindInWords(r *typeResource) string {
+func describeResourceType(r *typeResource) string {
 	kind := r.Type
 	if r.MultipleInstances && kind != "" {
 		kind = "Several of " + kind
@@ -172,35 +177,35 @@ func kindInWords(r *typeResource) string {
 	return strings.Trim(kind+", "+r.Units, ", ")
 }
 
-func allows(operations string) string {
+func describeOperations(operations string) string {
 	return map[string]string{"R": "Read", "W": "Write", "RW": "Read, write", "E": "Execute"}[operations]
 }
 
-// becomes is what values become, in words.
-func (m *valueMap) becomes() (list []becoming) {
+// outputLabels returns a label for each thing that the mapping makes of a value.
+func (m *resourceMapping) outputLabels() (list []outputLabel) {
 	if m.Measurement != nil {
-		list = append(list, becoming{Icon: "chart", Word: "Measurement"})
+		list = append(list, outputLabel{Icon: "chart", Word: "Measurement"})
 	}
 	if a := m.Alarm; a != nil {
-		list = append(list, becoming{Icon: "alarm", Word: alarmInWords(a.Severity, a.Status)})
+		list = append(list, outputLabel{Icon: "alarm", Word: alarmLabel(a.Severity, a.Status)})
 	}
 	if m.Event != nil {
-		list = append(list, becoming{Icon: "ops", Word: "Event"})
+		list = append(list, outputLabel{Icon: "ops", Word: "Event"})
 	}
-	actions, decoders := m.parts()
+	actions, decoders := m.splitActions()
 	if len(actions) > 0 {
-		list = append(list, becoming{Icon: "devices", Word: "Kept with the device"})
+		list = append(list, outputLabel{Icon: "devices", Word: "Kept with the device"})
 	}
 	for _, name := range decoders {
-		list = append(list, becoming{Icon: "out", Word: "Decoder " + name})
+		list = append(list, outputLabel{Icon: "out", Word: "Decoder " + name})
 	}
 	if m.Observe {
-		list = append(list, becoming{Icon: "watch", Word: "Observed"})
+		list = append(list, outputLabel{Icon: "watch", Word: "Observed"})
 	}
 	return list
 }
 
-func alarmInWords(severity, status string) string {
+func alarmLabel(severity, status string) string {
 	if status == "CLEARED" {
 		return "Clears an alarm"
 	}
@@ -210,34 +215,35 @@ func alarmInWords(severity, status string) string {
 	return severity[:1] + strings.ToLower(severity[1:]) + " alarm"
 }
 
-// rulesInWords reads as a sentence: "at least 1 and at most 9, or equals 20".
-func rulesInWords(groups [][]mappedRule) string {
+// describeRules turns validation rules into a text such as "at least 1 and at most 9, or equals
+// 20".
+func describeRules(groups [][]mappedRule) string {
 	texts := make([]string, len(groups))
 	for i, group := range groups {
 		lines := make([]string, len(group))
 		for j, r := range group {
-			lines[j] = ruleWords[r.key()] + " " + r.Value
+			lines[j] = ruleLabels[r.key()] + " " + r.Value
 		}
 		texts[i] = strings.Join(lines, " and ")
 	}
 	return strings.Join(texts, ", or ")
 }
 
-// at is the resource that a form is about, as the API has its address.
+// mappingAlarmPath returns the API path of the mapping that the posted form is about.
 func (v *visit) mappingPath() string {
 	return backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "/resources/" + url.PathEscape(v.PostFormValue("r")) + "?version=" + url.QueryEscape(v.PathValue("version"))
 }
 
 func saveMapping(v *visit) (string, error) {
 	var stored json.RawMessage
-	return v.URL.Path + "?saved&r=" + url.QueryEscape(v.PostFormValue("r")), v.ask(http.MethodPut, v.mappingPath(), mappingOfForm(v.PostForm), &stored)
+	return v.URL.Path + "?saved&r=" + url.QueryEscape(v.PostFormValue("r")), v.do(http.MethodPut, v.mappingPath(), formToMapping(v.PostForm), &stored)
 }
 
 func removeMapping(v *visit) (string, error) {
-	return v.URL.Path + "?r=" + url.QueryEscape(v.PostFormValue("r")), v.ask(http.MethodDelete, v.mappingPath(), nil, nil)
+	return v.URL.Path + "?r=" + url.QueryEscape(v.PostFormValue("r")), v.do(http.MethodDelete, v.mappingPath(), nil, nil)
 }
 
 func removeType(v *visit) (string, error) {
 	path := backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "?version=" + url.QueryEscape(v.PathValue("version"))
-	return Root + "types", v.ask(http.MethodDelete, path, nil, nil)
+	return Root + "types", v.do(http.MethodDelete, path, nil, nil)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func init() {
-	pages["types"] = page{show: showTypes, acts: map[string]act{"look": lookAtFile, "create": createTypes}, upload: 2 * model.MaxDDFBytes}
+	pages["types"] = page{show: showTypes, actions: map[string]formAction{"look": previewTypeFile, "create": createTypes}, maxUpload: 2 * model.MaxDDFBytes}
 	mainMenu.add(menuItem{order: 60, name: "Device types", address: "types", needs: access.ProtocolRead, icon: "types", section: "types", gap: true})
 }
 
@@ -23,19 +23,19 @@ const typesPerPage = 200
 type typesPage struct {
 	Sentence, About string
 	CanAdd          bool
-	File            *lookedAt // what would become of a file
+	File            *uploadPreview // the preview of an uploaded file, or nil
 	Rows            []typeRow
 	Next            string // address of the next page
 }
 
-// typeRow is an object by its newest version.
+// typeRow is an object in the list, shown by its newest version.
 type typeRow struct {
-	Older                  []named // versions
+	Older                  []pageLink // links to older versions
 	Name, Address, Version string
 	Object                 int
-	Used                   string // how many resources become something
-	Idle                   bool   // none does
-	Whose                  string
+	Used                   string // how many resources have a mapping
+	Idle                   bool   // no resource has a mapping
+	Origin                 string
 	Changed                words.Moment
 }
 
@@ -47,17 +47,18 @@ type listedType struct {
 	LastUpdated                time.Time
 }
 
+// showTypes lists one page of device types. After an upload it adds the preview of the file.
 func showTypes(v *visit) (view, error) {
-	said := url.Values{"pageSize": {strconv.Itoa(typesPerPage)}, "withTotalElements": {"true"}}
+	query := url.Values{"pageSize": {strconv.Itoa(typesPerPage)}, "withTotalElements": {"true"}}
 	if after := v.URL.Query().Get("after"); after != "" {
-		said.Set("cursor", after)
+		query.Set("cursor", after)
 	}
 	var list struct {
 		Types      []listedType `json:"deviceProtocols"`
 		Next       string
 		Statistics struct{ TotalElements int64 }
 	}
-	if err := v.get(backend.ProtocolsPath, said, &list); err != nil {
+	if err := v.get(backend.ProtocolsPath, query, &list); err != nil {
 		return view{}, err
 	}
 	p := typesPage{CanAdd: v.can(access.ProtocolWrite), Rows: typeRows(list.Types, v.clock)}
@@ -66,10 +67,10 @@ func showTypes(v *visit) (view, error) {
 	}
 	p.Sentence, p.About = "Device types", "What devices have, and what becomes of their values."
 	if v.URL.Query().Get("after") == "" && p.Next == "" {
-		p.Sentence = sentenceOfTypes(p.Rows)
+		p.Sentence = typeListHeadline(p.Rows)
 	}
 	if v.PostFormValue("packed") != "" {
-		file, err := v.lookedAt()
+		file, err := v.previewUpload()
 		if err != nil {
 			return view{}, err
 		}
@@ -78,8 +79,8 @@ func showTypes(v *visit) (view, error) {
 	return view{template: "types", title: "Device types", section: "types", data: p}, nil
 }
 
-// sentenceOfTypes is what the list says as a whole.
-func sentenceOfTypes(rows []typeRow) string {
+// typeListHeadline says how many device types there are, and how many of them have a mapping.
+func typeListHeadline(rows []typeRow) string {
 	used := 0
 	for i := range rows {
 		if !rows[i].Idle {
@@ -96,8 +97,8 @@ func sentenceOfTypes(rows []typeRow) string {
 	return s + ", " + words.Number(int64(used)) + " turn values into data"
 }
 
-// typeRows has a row for the versions of an object that come from the same place, and leaves
-// out what is built in where an uploaded definition hides it.
+// typeRows builds one row for all versions of an object that have the same origin and name. It
+// skips a built-in definition that an uploaded one hides.
 func typeRows(list []listedType, c words.Clock) (rows []typeRow) {
 	seen := map[string]bool{}
 	for _, t := range list {
@@ -106,18 +107,18 @@ func typeRows(list []listedType, c words.Clock) (rows []typeRow) {
 			continue
 		}
 		seen[address] = true
-		var older []named
-		if n := len(rows); n > 0 && rows[n-1].Object == t.ObjectID && rows[n-1].Whose == whose(t.Origin) && rows[n-1].Name == t.Name {
+		var older []pageLink
+		if n := len(rows); n > 0 && rows[n-1].Object == t.ObjectID && rows[n-1].Origin == originLabel(t.Origin) && rows[n-1].Name == t.Name {
 			last := rows[n-1]
-			older, rows = append(last.Older, named{last.Version, last.Address}), rows[:n-1]
+			older, rows = append(last.Older, pageLink{last.Version, last.Address}), rows[:n-1]
 		}
 		used := words.Number(int64(t.MappedCount)) + " of " + words.Number(int64(t.ResourceCount))
-		if t.MappedCount == 0 && byItself[t.ObjectID] != "" {
+		if t.MappedCount == 0 && builtInMappings[t.ObjectID] != "" {
 			used = "by itself"
 		}
 		rows = append(rows, typeRow{
 			Older: older, Used: used,
-			Name: t.Name, Address: address, Version: t.Version, Object: t.ObjectID, Whose: whose(t.Origin), Idle: t.MappedCount == 0,
+			Name: t.Name, Address: address, Version: t.Version, Object: t.ObjectID, Origin: originLabel(t.Origin), Idle: t.MappedCount == 0,
 			Changed: c.Moment(t.LastUpdated),
 		})
 	}
@@ -128,8 +129,8 @@ func typeAddress(object int, version string) string {
 	return Root + "types/" + strconv.Itoa(object) + "/" + version
 }
 
-// whose is from whom a definition is.
-func whose(origin string) string {
+// originLabel returns the label for the origin of a definition.
+func originLabel(origin string) string {
 	switch origin {
 	case "OWN":
 		return "This tenant"

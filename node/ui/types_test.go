@@ -15,11 +15,11 @@ func TestFormOf(t *testing.T) {
 		`{"measurement":{"type":"T","series":"T.v","unit":"C"},"alarm":{"severity":"MINOR","type":"a","status":"CLEARED","text":"b","when":{"type":"regex","rule":"matches","value":"a b"}},` +
 			`"customActions":["device:updateModelNumber",{"decoder":"x"}],"autoObserve":true,"validation":[[{"type":"number","rule":"greater","value":"1"}],[{"type":"string","rule":"equals","value":""},{"type":"string","rule":"equalsNot","value":"x"}]]}`,
 	} {
-		var m valueMap
+		var m resourceMapping
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
-		again := mappingOfForm(formOf(&m, &shownType{}, &typeResource{Name: "Sensor Value"}))
+		again := formToMapping(mappingToForm(&m, &deviceType{}, &typeResource{Name: "Sensor Value"}))
 		if got, err := json.Marshal(again); err != nil || string(got) != text {
 			t.Errorf("\n got %s %v\nwant %s", got, err, text)
 		}
@@ -31,24 +31,24 @@ func TestTypesInWords(t *testing.T) {
 		{ObjectID: 3, Version: "1.0", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23}, {ObjectID: 3, Version: "1.1", Name: "Device", Origin: "BUILT_IN", ResourceCount: 23},
 		{ObjectID: 3303, Version: "1.0", Name: "Temperature", Origin: "OWN", ResourceCount: 4, MappedCount: 1}, {ObjectID: 3303, Version: "1.0", Name: "Old", Origin: "BUILT_IN"},
 	}, words.Clock{})
-	if len(rows) != 2 || rows[0].Version != "1.1" || !reflect.DeepEqual(rows[0].Older, []named{{"1.0", "/ui/types/3/1.0"}}) || rows[1].Used != "1 of 4" {
+	if len(rows) != 2 || rows[0].Version != "1.1" || !reflect.DeepEqual(rows[0].Older, []pageLink{{"1.0", "/ui/types/3/1.0"}}) || rows[1].Used != "1 of 4" {
 		t.Errorf("%+v", rows)
 	}
 	number := func(n int) *int { return &n }
 	for got, want := range map[string]string{
-		sentenceOfTypes(rows):                          "2 device types, 1 turns values into data",
-		changeInWords(plannedChange{New: "Valve"}):     "The object is new",
-		queueInWords(nil, nil):                         "Nothing waits for it",
-		queueInWords(number(1), number(2)):             "1 value waits for it, 2 values could not be decoded",
-		joinedName("Min Measured-Value"):               "MinMeasuredValue",
-		memberInWords("alarm.when.value"):              "Rule of the alarm: ",
-		memberInWords("measurement.series"):            "Measurement, series: ",
-		memberInWords("validation[0][1].value"):        "Check before writing: ",
-		buttonFor(1, 0):                                "Create it",
-		buttonFor(2, 1):                                "Create 2, change 1",
-		afterCommand("read /3/0\n\nwrite /3/0/14 'a'"): `dormouse post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
-		changeInWords(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                      `5700 "Value": type “Float” becomes “Integer”`,
-		rulesInWords([][]mappedRule{{{"number", "greaterOrEqual", "1"}, {"number", "lower", "9"}}, {{"number", "equals", "20"}}}): "at least 1 and less than 9, or equals 20",
+		typeListHeadline(rows):                                  "2 device types, 1 turns values into data",
+		describeChange(plannedChange{New: "Valve"}):             "The object is new",
+		describeDecoderQueue(nil, nil):                          "Nothing waits for it",
+		describeDecoderQueue(number(1), number(2)):              "1 value waits for it, 2 values could not be decoded",
+		camelCase("Min Measured-Value"):                         "MinMeasuredValue",
+		fieldErrorPrefix("alarm.when.value"):                    "Rule of the alarm: ",
+		fieldErrorPrefix("measurement.series"):                  "Measurement, series: ",
+		fieldErrorPrefix("validation[0][1].value"):              "Check before writing: ",
+		uploadButtonLabel(1, 0):                                 "Create it",
+		uploadButtonLabel(2, 1):                                 "Create 2, change 1",
+		postOperationsCommand("read /3/0\n\nwrite /3/0/14 'a'"): `dormouse post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
+		describeChange(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                      `5700 "Value": type “Float” becomes “Integer”`,
+		describeRules([][]mappedRule{{{"number", "greaterOrEqual", "1"}, {"number", "lower", "9"}}, {{"number", "equals", "20"}}}): "at least 1 and less than 9, or equals 20",
 	} {
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
@@ -58,11 +58,11 @@ func TestTypesInWords(t *testing.T) {
 
 // A file goes to the browser and back as it was.
 func TestPacked(t *testing.T) {
-	if b, err := unpacked(packed([]byte("<LWM2M/>"))); err != nil || string(b) != "<LWM2M/>" {
+	if b, err := unpackFile(packFile([]byte("<LWM2M/>"))); err != nil || string(b) != "<LWM2M/>" {
 		t.Errorf("%s, %v", b, err)
 	}
 	for _, s := range []string{"", "no", "H4sI"} {
-		if b, err := unpacked(s); err == nil {
+		if b, err := unpackFile(s); err == nil {
 			t.Errorf("%q is %q", s, b)
 		}
 	}

@@ -11,62 +11,64 @@ import (
 	"dormouse/node/backend"
 )
 
-// Root is where all pages lie.
+// Root is the path prefix of all pages.
 const Root = "/ui/"
 
-// Options is what the pages need. All but Now and Logger are mandatory.
+// Options holds what the pages need from the node. All fields but Now and Logger are required.
 type Options struct {
-	// API answers what pages ask, in the name of backend.Caller.
+	// API serves the pages' requests. It finds the user with backend.Caller.
 	API http.Handler
-	// Access signs people in.
+	// Access signs users in.
 	Access backend.Access
-	// Node is the name of this one.
+	// Node is the name of this node.
 	Node string
-	// Source is where a request comes from.
+	// Source returns the IP address that a request comes from.
 	Source func(*http.Request) netip.Addr
-	// Devices are the addresses that devices are to be told by somebody who reaches the
-	// node at a host.
+	// Devices returns the addresses to configure in devices, given the host name by which the
+	// browser reaches the node.
 	Devices func(host string) Addresses
-	// NodeSettings are the node's defaults for fields of a registration, by their names.
+	// NodeSettings returns the node's defaults for fields of a registration, by field name.
 	NodeSettings func() map[string]string
-	// AcceptsUnknown reports that a device may register without being known.
+	// AcceptsUnknown reports whether a device that nobody has added may register.
 	AcceptsUnknown func() bool
 	Now            func() time.Time
 	Logger         *slog.Logger
 }
 
-// Addresses is where devices speak to the node; "" where it does not listen.
+// Addresses holds the URIs at which devices reach the node. A field is "" if the node does not
+// listen there.
 type Addresses struct{ CoAP, CoAPS, Bootstrap, BootstrapS string }
 
-// patience bounds what a page may take.
-const patience = 10 * time.Second
+// pageTimeout limits how long a page may take to load its data.
+const pageTimeout = 10 * time.Second
 
 // site serves the pages.
 type site struct {
 	Options
-	mux     routes
-	streams chan struct{} // a place for each
+	mux     pageRouter
+	streams chan struct{} // a semaphore that limits the open event streams
 	ending  context.Context
 }
 
-// routes finds the page of an address. A ServeMux refuses devices/import/{operation} beside
-// devices/{id}/alarms, since both match one path: what begins with filesOf has its own.
-type routes struct {
+// pageRouter finds the page for a URL. A ServeMux refuses devices/import/{operation} beside
+// devices/{id}/alarms, because both match one path. So paths that begin with importPrefix get a
+// ServeMux of their own.
+type pageRouter struct {
 	*http.ServeMux
 	files *http.ServeMux
 }
 
-const filesOf = "devices/import/"
+const importPrefix = "devices/import/"
 
-func (m routes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if strings.HasPrefix(r.URL.Path, Root+filesOf) {
+func (m pageRouter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if strings.HasPrefix(r.URL.Path, Root+importPrefix) {
 		m.files.ServeHTTP(w, r)
 		return
 	}
 	m.ServeMux.ServeHTTP(w, r)
 }
 
-// New is all pages. Their streams end with ctx.
+// New returns the handler of all pages. Their event streams end when ctx ends.
 func New(ctx context.Context, o Options) http.Handler {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -74,30 +76,30 @@ func New(ctx context.Context, o Options) http.Handler {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	s := &site{Options: o, mux: routes{http.NewServeMux(), http.NewServeMux()}, streams: make(chan struct{}, maxStreams), ending: ctx}
+	s := &site{Options: o, mux: pageRouter{http.NewServeMux(), http.NewServeMux()}, streams: make(chan struct{}, maxStreams), ending: ctx}
 	for pattern, p := range pages {
-		if strings.HasPrefix(pattern, filesOf) {
-			s.mux.files.Handle(Root+pattern, s.serve(p))
+		if strings.HasPrefix(pattern, importPrefix) {
+			s.mux.files.Handle(Root+pattern, s.pageHandler(p))
 			continue
 		}
-		s.mux.Handle(Root+pattern, s.serve(p))
+		s.mux.Handle(Root+pattern, s.pageHandler(p))
 	}
-	s.mux.Handle(Root, s.serve(page{show: nowhere}))
-	s.mux.HandleFunc(Root+"static/", static)
-	s.mux.HandleFunc("GET "+Root+"events", s.stream)
+	s.mux.Handle(Root, s.pageHandler(page{show: showNotFound}))
+	s.mux.HandleFunc(Root+"static/", serveStatic)
+	s.mux.HandleFunc("GET "+Root+"events", s.serveStream)
 	s.mux.HandleFunc(Root+"signin", s.signIn)
 	s.mux.HandleFunc("POST "+Root+"signout", s.signOut)
-	return guard(s.mux)
+	return withSecurityHeaders(s.mux)
 }
 
-// policy is what the browser may load and run for a page: nothing of others, and nothing that
-// stands in the page itself.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+// contentSecurityPolicy lets the browser load only the node's own files. It forbids inline scripts
+// and styles.
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
-func guard(next http.Handler) http.Handler {
+func withSecurityHeaders(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", policy)
+		h.Set("Content-Security-Policy", contentSecurityPolicy)
 		h.Set("Referrer-Policy", "same-origin")
 		next.ServeHTTP(w, r)
 	})

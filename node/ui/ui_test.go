@@ -13,12 +13,12 @@ func TestTemplates(t *testing.T) {
 	defined, homes := regexp.MustCompile(`\{\{-? ?define "([^"]+)"`), map[string]string{}
 	asked := regexp.MustCompile(`asset "([^"]+)"`)
 	for _, dir := range []string{"pages", "parts"} {
-		entries, err := sources.ReadDir(dir)
+		entries, err := templateFiles.ReadDir(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, e := range entries {
-			b, err := sources.ReadFile(dir + "/" + e.Name())
+			b, err := templateFiles.ReadFile(dir + "/" + e.Name())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,7 +52,7 @@ func TestInner(t *testing.T) {
 		"/ui/devices?q=a": "/ui/devices?q=a", "/ui/": "/ui/", "": "", "//evil.example/ui/": "", "https://evil.example/ui/": "",
 		"/ui/../inventory": "", "/other": "", "/ui/\\evil": "", "javascript:alert(1)": "",
 	} {
-		if got := inner(address); got != want {
+		if got := localAddress(address); got != want {
 			t.Errorf("inner(%q) = %q, want %q", address, got, want)
 		}
 	}

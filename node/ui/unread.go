@@ -8,16 +8,17 @@ import (
 	"time"
 )
 
-// The browser remembers in a cookie up to which result the operations of a device were seen:
-// "DEVICE.MILLISECONDS" for each, joined by "-", the last visited first. So looking writes
-// nothing in the cluster, and the count is the same at every node.
+// A cookie remembers the newest operation result that the user has seen for each device. It holds
+// entries "DEVICE.MILLISECONDS" joined by "-", the last visited device first. So viewing a page
+// writes nothing in the cluster, and every node computes the same count.
 const (
+	// seenCookie is the name of the cookie.
 	seenCookie = "dormouse-seen"
-	// maxSeen bounds the devices in the cookie.
-	maxSeen = 32
-	// unreadFor is how long a result counts as new on a device that is not in the cookie.
-	unreadFor = 24 * time.Hour
-	// maxUnread is where the count stops.
+	// maxSeenDevices limits the devices in the cookie.
+	maxSeenDevices = 32
+	// defaultUnreadAge is how long a result counts as unread on a device that is not in the cookie.
+	defaultUnreadAge = 24 * time.Hour
+	// maxUnread is the largest count of unread results that a tab shows.
 	maxUnread = 25
 )
 
@@ -29,7 +30,7 @@ func (v *visit) seenMarks() []string {
 	return strings.Split(c.Value, "-")
 }
 
-// lastSeen is the time of the newest result of a device that the visitor saw, in Unix ms.
+// lastSeen returns the time of the newest result of a device that the user has seen, in Unix ms.
 func (v *visit) lastSeen(device string) int64 {
 	for _, mark := range v.seenMarks() {
 		if text, found := strings.CutPrefix(mark, device+"."); found {
@@ -38,11 +39,11 @@ func (v *visit) lastSeen(device string) int64 {
 			}
 		}
 	}
-	return v.clock.Now.Add(-unreadFor).Truncate(time.Hour).UnixMilli()
+	return v.clock.Now.Add(-defaultUnreadAge).Truncate(time.Hour).UnixMilli()
 }
 
-// markSeen notes that a page shows these results. It also returns the cookie: a stream cannot
-// set one, so its live part hands it to page.js as data-cookie.
+// markSeen sets the cookie so that these results count as seen. It also returns the cookie: an
+// event stream cannot set one, so it passes the cookie to page.js in data-cookie.
 func (v *visit) markSeen(device string, shown []operation) string {
 	newest := v.lastSeen(device)
 	for i := range shown {
@@ -53,20 +54,21 @@ func (v *visit) markSeen(device string, shown []operation) string {
 	marks := slices.DeleteFunc(v.seenMarks(), func(mark string) bool { return strings.HasPrefix(mark, device+".") })
 	marks = slices.Insert(marks, 0, device+"."+strconv.FormatInt(newest, 10))
 	c := http.Cookie{
-		Name: seenCookie, Value: strings.Join(marks[:min(len(marks), maxSeen)], "-"),
+		Name: seenCookie, Value: strings.Join(marks[:min(len(marks), maxSeenDevices)], "-"),
 		Path: Root, MaxAge: 30 * 24 * 3600, SameSite: http.SameSiteLaxMode,
 	}
-	v.out.Add("Set-Cookie", c.String())
+	v.responseHeader.Add("Set-Cookie", c.String())
 	return c.String()
 }
 
-// unread reports a result that came after seen. An operation that was taken back has none.
+// unread reports whether the operation's result is newer than seen, in Unix ms. A cancelled
+// operation has no result.
 func (o *operation) unread(seen int64) bool {
-	return o.Ended() && !o.takenBack() && o.Updated.UnixMilli() > seen
+	return o.Ended() && !o.cancelled() && o.Updated.UnixMilli() > seen
 }
 
-// unreadResults is the count on the tab Operations. A page does without it where the
-// operations cannot be read.
+// unreadResults returns the count and the label for the tab Operations. Both are "" if nothing is
+// unread, or if the operations cannot be read.
 func (v *visit) unreadResults(device string) (count, means string) {
 	list, err := v.deviceOperations(device, maxUnread+1)
 	seen := v.lastSeen(device)

@@ -19,7 +19,7 @@ func (o *updateOperation) progress() *platform.FirmwareStatus {
 	return cmp.Or(o.FirmwareStatus, &platform.FirmwareStatus{})
 }
 
-// updateView is an update in ready words.
+// updateView is a firmware update as the page shows it.
 type updateView struct {
 	ID, Name, By string
 	State        state
@@ -27,7 +27,7 @@ type updateView struct {
 	Text, Advice string
 	Waits        string
 	Phases       []phaseView
-	Width        string // of the bar; "": none
+	Width        string // CSS width of the progress bar, or "" for no bar
 	Bytes, Rate  string
 	Ends         words.Moment
 	Delivery     string
@@ -35,7 +35,7 @@ type updateView struct {
 	Progress     platform.FirmwareStatus
 }
 
-// phaseView is one of the five phases.
+// phaseView is one of the five phases of an update.
 type phaseView struct {
 	Name  string
 	State state
@@ -46,7 +46,7 @@ type phaseView struct {
 
 var updatePhases = []string{"Prepare", "Download", "Check", "Install", "Report"}
 
-// What an update or a phase can be beside the fates of any operation.
+// These are the states that updates and phases have besides those of operations.
 var (
 	updateRuns      = state{Icon: "s-sent", Kind: "ok", Word: "Under way"}
 	updateLate      = state{Icon: "s-late", Kind: "late", Word: "Late"}
@@ -55,8 +55,8 @@ var (
 	phaseNotNeeded  = state{Icon: "s-never", Kind: "idle", Word: "Not needed"}
 )
 
-// updateViews takes updates, the newest first. The current one is the oldest that has not ended,
-// or else the newest.
+// updateViews builds the views of updates, which are given newest first. The current one is the
+// oldest that has not ended, or else the newest.
 func updateViews(all []updateOperation, clock words.Clock) (current *updateView, others []updateView) {
 	at := 0
 	for i := range all {
@@ -73,24 +73,25 @@ func updateViews(all []updateOperation, clock words.Clock) (current *updateView,
 
 func (o *updateOperation) state() state {
 	switch s := o.progress(); {
-	case s.State == "CANCELLED" || o.takenBack():
+	case s.State == "CANCELLED" || o.cancelled():
 		return updateCancelled
 	case o.Ended():
-		return fates[o.Status]
+		return operationStates[o.Status]
 	case s.Late:
 		return updateLate
 	case s.Waiting != "" || o.Status == "PENDING":
-		return fates["PENDING"]
+		return operationStates["PENDING"]
 	}
 	return updateRuns
 }
 
+// view describes an update's state, phases and transfer for the page.
 func (o *updateOperation) view(clock words.Clock) updateView {
 	s := o.progress()
 	u := updateView{
 		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version), withoutSecrets(o.Firmware.URL)), By: o.Creator,
 		State: o.state(), Began: clock.Moment(o.Created), Text: withLocalTimes(cmp.Or(s.Text, o.FailureReason), clock), Advice: s.Advice, Phases: o.phases(clock),
-		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waits(), clock),
+		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waitReason(), clock),
 	}
 	switch s.Delivery {
 	case "":
@@ -111,8 +112,8 @@ func (o *updateOperation) view(clock words.Clock) updateView {
 	return u
 }
 
-// waits says why nothing happens now.
-func (o *updateOperation) waits() string {
+// waitReason returns what the update waits for, or "".
+func (o *updateOperation) waitReason() string {
 	if o.progress().State == "" && o.Waiting != nil {
 		return o.Waiting.Text
 	}
@@ -121,7 +122,7 @@ func (o *updateOperation) waits() string {
 
 var timeInSentence = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d UTC`)
 
-// withLocalTimes rewrites the times in a sentence of the API for the reader's zone.
+// withLocalTimes rewrites the UTC times in a sentence of the API in the user's time zone.
 func withLocalTimes(sentence string, clock words.Clock) string {
 	return timeInSentence.ReplaceAllStringFunc(sentence, func(text string) string {
 		at, err := time.Parse("2006-01-02 15:04 UTC", text)
@@ -132,6 +133,8 @@ func withLocalTimes(sentence string, clock words.Clock) string {
 	})
 }
 
+// phases returns all five phases with their states and durations. A phase that the update skipped
+// is shown as not needed.
 func (o *updateOperation) phases(clock words.Clock) []phaseView {
 	begun, list := o.progress().Phases, make([]phaseView, len(updatePhases))
 	here := max(0, slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.progress().Phase) }))
@@ -143,7 +146,7 @@ func (o *updateOperation) phases(clock words.Clock) []phaseView {
 			if i < here && k+1 < len(begun) {
 				end = begun[k+1].Began
 			}
-			if p.State, p.Began = fates["SUCCESSFUL"], clock.Moment(begun[k].Began); end.After(begun[k].Began) {
+			if p.State, p.Began = operationStates["SUCCESSFUL"], clock.Moment(begun[k].Began); end.After(begun[k].Began) {
 				p.Took = words.Duration(end.Sub(begun[k].Began))
 			}
 		} else if i < here || o.Status == "SUCCESSFUL" {

@@ -8,36 +8,38 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// lastValue is what a device last said at a path, as the API shows it.
+// lastValue is the last value that a device sent for a path, as the API returns it.
 type lastValue struct {
 	Path, Type  string
 	Value       json.RawMessage
-	Bytes, Text string // of a value whose type nobody knows
+	Bytes, Text string // set for a value of unknown type
 	Time        time.Time
 	DeviceTime  time.Time
 }
 
-// shownValue is a value as a row shows it.
-type shownValue struct {
+// valueView is a value as a row shows it.
+type valueView struct {
 	Of    string // the ID of the resource instance, "" for the resource itself
 	Text  string
 	Unit  string
-	At    words.Moment // of a time
-	Link  string       // of a link to an object
-	Title string       // all of it, where the text is cut
-	Code  bool         // for machines
+	At    words.Moment // set if the value is a time
+	Link  string       // set if the value is an object link
+	Title string       // the whole value, if Text is shortened
+	Code  bool         // show the value in a monospace font
 }
 
 const (
-	// longest is what a row shows of a text, longestBytes of bytes in hex.
-	longest      = 160
-	longestBytes = 32
+	// maxTextLength limits the characters of a text in a row.
+	maxTextLength = 160
+	// maxHexDigits limits the hex digits of an opaque value in a row.
+	maxHexDigits = 32
 )
 
-// showValue puts a value into words. Values of the protocol keep their digits.
-func showValue(v *lastValue, unit, device string, c words.Clock) shownValue {
-	text := plain(v.Value)
-	s := shownValue{Text: text, Unit: unitInWords(unit)}
+// newValueView formats a value by its data type, and shortens a long one. Numbers keep all their
+// digits.
+func newValueView(v *lastValue, unit, device string, c words.Clock) valueView {
+	text := valueText(v.Value)
+	s := valueView{Text: text, Unit: formatUnit(unit)}
 	switch v.Type {
 	case "Boolean":
 		s.Text = map[string]string{"true": "Yes", "false": "No"}[text]
@@ -53,21 +55,22 @@ func showValue(v *lastValue, unit, device string, c words.Clock) shownValue {
 		}
 	case "Opaque":
 		s.Code = true
-		if len(text) > longestBytes {
-			s.Title, s.Text = text, text[:longestBytes]+"… "+words.Bytes(int64(len(text)/2))
+		if len(text) > maxHexDigits {
+			s.Title, s.Text = text, text[:maxHexDigits]+"… "+words.Bytes(int64(len(text)/2))
 		}
 		if v.Text != "" {
 			s.Title, s.Text = text, "“"+v.Text+"”"
 		}
 	}
-	if r := []rune(s.Text); len(r) > longest {
-		s.Title, s.Text = s.Text, string(r[:longest])+"…"
+	if r := []rune(s.Text); len(r) > maxTextLength {
+		s.Title, s.Text = s.Text, string(r[:maxTextLength])+"…"
 	}
 	return s
 }
 
-// plain is a JSON value as people write it.
-func plain(raw json.RawMessage) string {
+// valueText returns a JSON value as text, without quotes. It unwraps an object that has the member
+// "value" or "bytes". For null and {} it returns "".
+func valueText(raw json.RawMessage) string {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
 		return text
@@ -75,10 +78,10 @@ func plain(raw json.RawMessage) string {
 	var stamped struct{ Value, Bytes json.RawMessage }
 	if json.Unmarshal(raw, &stamped) == nil {
 		if stamped.Value != nil {
-			return plain(stamped.Value)
+			return valueText(stamped.Value)
 		}
 		if stamped.Bytes != nil {
-			return plain(stamped.Bytes)
+			return valueText(stamped.Bytes)
 		}
 	}
 	if s := string(raw); s != "{}" && s != "null" {
@@ -87,13 +90,13 @@ func plain(raw json.RawMessage) string {
 	return ""
 }
 
-// instanceAddress is that of an object instance of a device.
+// instanceAddress returns the URL of the page of an object instance.
 func instanceAddress(device, object, instance string) string {
 	return deviceAddress(device, "o/"+object+"/"+instance)
 }
 
-// unitInWords is a unit of a definition as people write it.
-func unitInWords(u string) string {
+// formatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C.
+func formatUnit(u string) string {
 	if u == "/100" {
 		return "%"
 	}

@@ -2,7 +2,7 @@ package words
 
 import "time"
 
-// Clock is the present as a person sees it. The zero Zone is UTC.
+// Clock formats times relative to Now, in the user's time zone. The zero Zone is UTC.
 type Clock struct {
 	Now  time.Time
 	Zone *time.Location
@@ -26,7 +26,7 @@ func (c Clock) zone() *time.Location {
 	return c.Zone
 }
 
-// Moment puts a time into words; the zero time is the zero Moment.
+// Moment formats a time in all the ways that pages show it. The zero time gives the zero Moment.
 func (c Clock) Moment(t time.Time) Moment {
 	if t.IsZero() {
 		return Moment{}
@@ -35,7 +35,8 @@ func (c Clock) Moment(t time.Time) Moment {
 	return Moment{Exact: t.Format(time.RFC3339), Title: t.Format("Monday, 2 January 2006, 15:04:05 MST"), Text: c.At(t), Since: c.Since(t)}
 }
 
-// At is the time of day for today, the day for the days around it, else the date.
+// At formats a time as the time of day if it is today, adds the day if that is near, and gives
+// the date otherwise.
 func (c Clock) At(t time.Time) string {
 	now, t := c.Now.In(c.zone()), t.In(c.zone())
 	days := int(date(t).Sub(date(now)) / (24 * time.Hour))
@@ -54,19 +55,19 @@ func (c Clock) At(t time.Time) string {
 	return t.Format("2 January 2006")
 }
 
-// TimeOfDay is 14:32 of whatever day.
+// TimeOfDay formats a time like 14:32, without its day.
 func (c Clock) TimeOfDay(t time.Time) string { return t.In(c.zone()).Format("15:04") }
 
-// Stamp is a time in a table of many days.
+// Stamp formats a time with its full date, for tables that span many days.
 func (c Clock) Stamp(t time.Time) string { return t.In(c.zone()).Format("2 Jan 2006, 15:04") }
 
-// date is a day as one of UTC, so that days between two of them can be counted.
+// date returns midnight UTC of the same calendar day, so that days can be counted by subtraction.
 func date(t time.Time) time.Time {
 	y, m, d := t.Date()
 	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC)
 }
 
-// Since is how far a time is away.
+// Since formats the distance from Now, like "10 h ago" or "in 18 min".
 func (c Clock) Since(t time.Time) string {
 	d := c.Now.Sub(t)
 	switch {

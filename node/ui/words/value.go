@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// Decimal is a measured value with the digits that people compare: three behind the point,
-// more where it is below 1.
+// Decimal formats a measured value with up to three decimals, or more if it is below 1.
 func Decimal(v float64) string {
 	digits := 3
 	if size := math.Abs(v); size > 0 && size < 1 {
@@ -33,7 +32,7 @@ func Decimal(v float64) string {
 	return out
 }
 
-// Even is a label of an axis, with as many digits as tell it from the next one.
+// Even formats an axis label with enough digits to tell it from the label one step further.
 func Even(v, step float64) string {
 	for digits := range 9 {
 		unit := math.Pow(10, float64(digits))
@@ -51,7 +50,7 @@ func Even(v, step float64) string {
 // units are those of SenML (RFC 8428, 12.1) that people write another way.
 var units = map[string]string{"Cel": "°C", "m2": "m²", "m3": "m³", "m/s2": "m/s²", "W/m2": "W/m²", "%RH": "% RH", "degC": "°C"}
 
-// Unit is a unit as people write it; what is not known stays as it is.
+// Unit returns the usual symbol of a unit. An unknown unit is returned unchanged.
 func Unit(u string) string {
 	if known, is := units[u]; is {
 		return known

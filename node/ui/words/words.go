@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// thin stands between thousands and before a unit; no line ends there.
+// thin is a narrow no-break space. It stands between thousands and before a unit.
 const thin = "\u202f"
 
-// Minus is a true one.
+// minus is the typographic minus sign.
 const minus = "−"
 
-// Number has thin spaces from five digits on: 9999, 102 418.
+// Number formats an integer, with thin spaces from five digits on: 9999, 102 418.
 func Number(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	digits, negative := strings.CutPrefix(digits, "-")
@@ -35,7 +35,7 @@ func Number(n int64) string {
 	return digits
 }
 
-// Count is a number with its noun: 1 device, 2 devices. The plural is made with an s.
+// Count formats a number with its noun: 1 device, 2 devices. The plural is made with an s.
 func Count(n int64, noun string) string {
 	if n != 1 {
 		noun += "s"
@@ -43,7 +43,7 @@ func Count(n int64, noun string) string {
 	return Number(n) + " " + noun
 }
 
-// Bytes are in powers of ten, with two digits at most behind 999: 48 B, 1.2 MB.
+// Bytes formats a size in decimal units: 48 B, 1.2 MB.
 func Bytes(n int64) string {
 	if n < 1000 {
 		return strconv.FormatInt(n, 10) + " B"
@@ -59,7 +59,7 @@ func Bytes(n int64) string {
 	return strconv.FormatFloat(v, 'f', digits, 64) + " " + [...]string{"kB", "MB", "GB", "TB"}[unit]
 }
 
-// Duration has one unit, two where the first is small: 48 s, 18 min, 3 h 20 min, 5 days.
+// Duration formats d in one unit, or in two if the first is small: 48 s, 18 min, 3 h 20 min, 5 days.
 func Duration(d time.Duration) string {
 	if d < 0 {
 		d = -d

@@ -1,0 +1,239 @@
+package ui
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"dormouse/codec/platform"
+)
+
+// auditRecord is an entry of the audit log as the API returns it.
+type auditRecord struct {
+	Time                 time.Time
+	Activity, Text, User string
+	Source               struct{ ID string }
+	Changes              []struct {
+		Attribute               string
+		PreviousValue, NewValue json.RawMessage
+	}
+}
+
+// auditLine is an entry as a sentence of the form "Who Did What: Detail". The template
+// "audit-sentence" renders it.
+type auditLine struct {
+	At                     time.Time
+	Who, Did, What, Detail string
+	Address                string // link to the subject, or "" if it has no page any more
+	From                   string // source address and token of the request
+}
+
+// auditLines reads the audit entries that match the API query, newest first, as sentences.
+func (v *visit) auditLines(query url.Values) ([]auditLine, error) {
+	var list struct{ AuditRecords []auditRecord }
+	err := v.get(platform.AuditPath, query, &list)
+	return v.auditSentences(list.AuditRecords), err
+}
+
+// auditedObject is the current state of the managed object that an entry is about.
+type auditedObject struct {
+	ID, Name string
+	Endpoint string          `json:"lwm2mEndpoint"`
+	Group    json.RawMessage `json:"c8y_IsDeviceGroup"`
+}
+
+// auditSentences turns audit entries into sentences. It looks up each managed object once, to name
+// it.
+func (v *visit) auditSentences(records []auditRecord) (lines []auditLine) {
+	objects := map[string]auditedObject{"": {}}
+	for i := range records {
+		id := records[i].Source.ID
+		o, known := objects[id]
+		if !known {
+			_ = v.get(platform.ObjectsPath+"/"+id, url.Values{"withChildren": {"false"}}, &o) // if it is gone, the entry has its name or its ID
+			objects[id] = o
+		}
+		lines = append(lines, records[i].sentence(v.user.Tenant, &o))
+	}
+	return lines
+}
+
+// auditPhrases holds the wording of activities for which the default "verb the noun" reads badly. A
+// phrase that ends with a full stop is complete: no name follows it.
+var auditPhrases = map[string]string{
+	"device.created": "registered the device", "device.invalidated": "ended the registration of",
+	"device.released": "released the endpoint name of", "device.moved": "gave another tenant the device",
+	"devices.migrated": "migrated the records of devices.",
+	"devices.imported": "registered the devices of", "devices.removed": "deleted the devices of",
+	"devices.exported": "exported the keys of all devices.", "child.added": "added a member to", "child.removed": "took a member out of",
+	"credentials.created": "gave a key to", "credentials.changed": "replaced the key of",
+	"credentials.removed": "took away the key of", "credentials.rotated": "rotated keys of devices.",
+	"messages.recording": "changed the recording of messages of", "messages.exported": "exported the messages of",
+	"alarms.changed": "changed several alarms.", "alarms.removed": "deleted alarms.", "events.removed": "deleted events.",
+	"measurements.removed": "deleted measurements.", "operations.removed": "deleted operations.",
+	"operation.changed": "cancelled the operation", "bulkOperation.created": "started the bulk operation",
+	"user.password": "changed the password of", "node.kept": "ended the drain of the node", "node.removed": "removed the node",
+	"operations.cancelled": "took back the operations of several devices.", "problemAside.created": "put aside the problem",
+	"problemAside.changed": "put aside the problem", "problemAside.removed": "brought back the problem",
+	"operationSweep.created": "switched the sweep of starved operations.", "operationSweep.changed": "switched the sweep of starved operations.",
+	"format.finalized": "finished the upgrade of the cluster.", "settings.reloaded": "reloaded the settings of a node.",
+	"postOperations.created": "set the commands after registration.", "postOperations.changed": "changed the commands after registration.",
+	"retention rule.created": "added a retention rule.", "retention rule.changed": "changed a retention rule.", "retention rule.removed": "deleted a retention rule.",
+	"firmware.cancelled": "cancelled a firmware update.", "backup.restored": "restored a backup.", "backup.saved": "saved a backup.",
+	"deviceDefault.created": "set the device default", "decoder.retried": "sent failed values again to the decoder",
+}
+
+// auditNouns translates nouns of the API into those that pages use.
+var auditNouns = map[string]string{"binary": "file", "deviceProtocol": "device type", "externalId": "external ID"}
+
+// auditPages holds the URL prefix of the pages for each kind of subject.
+var auditPages = map[string]string{
+	"user": "people/users/", "tenant": "tenants/", "bulkOperation": "bulk/", "operation": "operations/",
+	"decoder": "types/decoders/", "deviceDefault": "settings/defaults/",
+}
+
+// sentence turns an entry into a sentence, with a link to its subject if that still has a page.
+func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
+	kind, verb, _ := strings.Cut(r.Activity, ".")
+	subject, from := r.Text, ""
+	if at := strings.LastIndex(r.Text, " from "); at >= 0 {
+		subject, from = r.Text[:at], r.Text[at+len(" from "):]
+	}
+	subject, query, _ := strings.Cut(subject, "?")
+	l := auditLine{At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(kind, verb, o), Detail: cmp.Or(query, r.detail(kind, verb))}
+	if did, complete := strings.CutSuffix(l.Did, "."); complete {
+		l.Did = did
+		return l
+	}
+	l.What = subjectName(subject)
+	switch {
+	case kind == "devices":
+		l.What, l.Address = "a file", Root+importPrefix+url.PathEscape(l.What)
+	case kind == "token":
+		l.What = cmp.Or(r.value("label"), r.value("id"))
+	case r.Source.ID != "" || kind == "device" || kind == "credentials":
+		if l.What = cmp.Or(r.value("name"), o.Name, r.value("endpointId"), r.Source.ID, l.What); o.Endpoint != "" && verb != "removed" {
+			l.Address = deviceAddress(o.ID, "")
+		}
+	case auditPages[kind] != "" && verb != "removed":
+		l.Address = Root + auditPages[kind] + url.PathEscape(l.What)
+	}
+	if l.Detail == l.What {
+		l.Detail = ""
+	}
+	return l
+}
+
+// phrase returns what the user did, such as "deleted the group". The default is "verb the noun".
+func (r *auditRecord) phrase(kind, verb string, o *auditedObject) string {
+	switch {
+	case auditPhrases[r.Activity] != "":
+		return auditPhrases[r.Activity]
+	case verb == "suspension" && r.value("suspended") == "true":
+		return "suspended the device"
+	case verb == "suspension":
+		return "ended the suspension of"
+	case kind == "token" && r.value("session") == "true":
+		return map[string]string{"created": "signed in.", "revoked": "signed out."}[verb]
+	case kind == "object" && (o.Endpoint != "" || r.value("c8y_IsDevice") != ""):
+		kind = "device"
+	case kind == "object" && (o.Group != nil || r.value("c8y_IsDeviceGroup") != ""):
+		kind = "group"
+	}
+	return strings.Replace(verb, "removed", "deleted", 1) + " the " + cmp.Or(auditNouns[kind], spacedWords(kind))
+}
+
+// spacedWords turns bulkOperation into bulk operation.
+func spacedWords(name string) string {
+	var b strings.Builder
+	for _, r := range name {
+		if unicode.IsUpper(r) {
+			b.WriteByte(' ')
+		}
+		b.WriteRune(unicode.ToLower(r))
+	}
+	return b.String()
+}
+
+// subjectName extracts the name from a subject such as user/ann or /cluster/nodes/n1/drain.
+func subjectName(subject string) string {
+	if kind, name, _ := strings.Cut(subject, "/"); kind != "" {
+		return cmp.Or(name, kind)
+	}
+	parts := strings.Split(subject, "/")
+	if i := slices.IndexFunc(parts, func(p string) bool { return p == "nodes" || p == "shards" || p == "decoders" }); i >= 0 && i+1 < len(parts) {
+		return parts[i+1]
+	}
+	return parts[len(parts)-1]
+}
+
+// value returns the new value of a changed member, or its old value if it has no new one.
+func (r *auditRecord) value(name string) string {
+	for _, c := range r.Changes {
+		if c.Attribute == name {
+			return cmp.Or(auditValue(c.NewValue), auditValue(c.PreviousValue))
+		}
+	}
+	return ""
+}
+
+// auditValue formats a JSON value: a string without quotes, and a list of strings with commas.
+func auditValue(raw json.RawMessage) string {
+	var list []string
+	if len(raw) == 0 || json.Unmarshal(raw, &list) == nil {
+		return strings.Join(list, ", ")
+	}
+	var text string
+	if json.Unmarshal(raw, &text) != nil {
+		return string(raw)
+	}
+	return text
+}
+
+// auditNoise lists members that change without a user's action. Sentences leave them out.
+var auditNoise = []string{"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration"}
+
+// maxAuditChanges is how many changed members a sentence names.
+const maxAuditChanges = 4
+
+// detail returns the end of the sentence: what changed, or a value that identifies the subject.
+func (r *auditRecord) detail(kind, verb string) string {
+	switch {
+	case verb == "changed":
+		return r.differences()
+	case kind == "bulkOperation":
+		return clipForSentence((&platform.BulkOperation{Prototype: []byte(r.value("operationPrototype"))}).Summary())
+	case kind == "retention rule":
+		return optionLabel(retainedData, r.value("dataType")) + ", " + r.value("maximumAge") + " days"
+	}
+	return clipForSentence(cmp.Or(r.value("lwm2mEndpoint"), r.value("endpointId"), r.value("roles"), r.value("value")))
+}
+
+// differences lists the first changed members with their old and new values.
+func (r *auditRecord) differences() string {
+	var list []string
+	for _, c := range r.Changes {
+		before, after := clipForSentence(auditValue(c.PreviousValue)), clipForSentence(auditValue(c.NewValue))
+		switch {
+		case slices.Contains(auditNoise, c.Attribute):
+		case c.Attribute == "passwordChanged":
+			list = append(list, "a new password")
+		case strings.HasPrefix(before, "{") && strings.HasPrefix(after, "{"):
+			list = append(list, c.Attribute)
+		default:
+			list = append(list, c.Attribute+" from "+cmp.Or(before, "nothing")+" to "+cmp.Or(after, "nothing"))
+		}
+	}
+	if more := len(list) - maxAuditChanges; more > 0 {
+		list = append(list[:maxAuditChanges], fmt.Sprint("and ", more, " more"))
+	}
+	return strings.Join(list, "; ")
+}
+
+// clipForSentence shortens a text to 80 characters.
+func clipForSentence(text string) string { return clipText(text, 80) }

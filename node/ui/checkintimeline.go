@@ -1,0 +1,80 @@
+package ui
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"dormouse/node/ui/words"
+)
+
+// checkInTimeline draws a device's check-ins of the last 24 hours, and those expected in the next
+// six. Its SVG paths fit a box of timelineWidth.
+type checkInTimeline struct {
+	Heard, Ahead, Missed string
+	Means                string
+	Hours                []string // axis labels, one for every six hours; the last but one is "Now"
+}
+
+const (
+	timelineWidth = 1000
+	// timelinePast and timelineFuture are the times that the timeline covers before and after now.
+	timelinePast   = 24 * time.Hour
+	timelineFuture = 6 * time.Hour
+	// maxExpectedCheckIns limits the missed and expected check-ins that are drawn.
+	maxExpectedCheckIns = 30
+)
+
+// newCheckInTimeline draws the timeline of a device. It returns nil if the device was never heard.
+func newCheckInTimeline(r *rhythm, c words.Clock) *checkInTimeline {
+	if len(r.Hours) == 0 {
+		return nil
+	}
+	b := &checkInTimeline{}
+	begin := c.Now.Add(-timelinePast)
+	x := func(t time.Time) float64 {
+		return float64(t.Sub(begin)) * timelineWidth / float64(timelinePast+timelineFuture)
+	}
+	var heard, ahead, missed strings.Builder
+	count := 0
+	for _, h := range r.Hours {
+		if !h.Heard {
+			continue
+		}
+		count++
+		from, to := max(x(h.From), 0)+2, min(x(h.From.Add(time.Hour)), x(c.Now))-2
+		fmt.Fprintf(&heard, "M%.1f 3H%.1fV22H%.1fz", from, max(to, from+3), from)
+	}
+	if step := timelineStep(r.Usual); !r.Next.IsZero() && step > 0 && r.State != "lost" {
+		for t, n := r.Next, 0; t.Before(c.Now.Add(timelineFuture)) && n < maxExpectedCheckIns; t, n = t.Add(step), n+1 {
+			to := &ahead
+			if t.Before(c.Now) {
+				if r.State != "late" {
+					continue
+				}
+				to = &missed
+			}
+			fmt.Fprintf(to, "M%.1f 3h6v19h-6z", max(x(t)-3, 0))
+		}
+	}
+	b.Heard, b.Ahead, b.Missed = heard.String(), ahead.String(), missed.String()
+	b.Means = fmt.Sprintf("Heard in %d of the last 24 hours", count)
+	for at := begin; !at.After(c.Now.Add(timelineFuture)); at = at.Add(6 * time.Hour) {
+		if text := c.TimeOfDay(at); at.Equal(c.Now) {
+			b.Hours = append(b.Hours, "Now")
+		} else {
+			b.Hours = append(b.Hours, text)
+		}
+	}
+	return b
+}
+
+// timelineStep returns the time between two drawn check-ins: the usual interval, given in seconds,
+// or a multiple of it if it is under an hour.
+func timelineStep(usual int64) time.Duration {
+	step := time.Duration(usual) * time.Second
+	if step > 0 && step < time.Hour {
+		return (time.Hour/step + 1) * step
+	}
+	return step
+}

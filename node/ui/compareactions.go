@@ -1,0 +1,65 @@
+package ui
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/node/backend"
+	"dormouse/node/client"
+)
+
+// writeChosenValues makes one operation for each chosen value. The form carries the commands, so the
+// device gets the value that the page showed, even if the reference has changed since.
+func writeChosenValues(v *visit) (string, error) {
+	chosen := v.PostForm["command"]
+	if len(chosen) == 0 || len(chosen) > maxCompareRows {
+		return "", invalidInput("Choose the values to write first, at most %d.", maxCompareRows)
+	}
+	for i, text := range chosen {
+		if err := v.queueOnce(v.PathValue("id"), strings.ReplaceAll(text, "\r\n", "\n")); err != nil {
+			f := asPageError(err)
+			f.Message = fmt.Sprintf("%d of %d values are on their way. The next one was refused: %s", i, len(chosen), f.Message)
+			return "", f
+		}
+	}
+	return v.addressWith("choose", ""), nil
+}
+
+// queueOnce creates an operation, unless an earlier post of the same form has created it.
+func (v *visit) queueOnce(device, text string) error {
+	key := fmt.Sprintf("ui-%x", sha256.Sum256([]byte(v.PostFormValue("once")+"\n"+device+"\n"+text)))
+	_, err := v.api().CreateOperation(v.Context(), device, client.Request{Command: text, IdempotencyKey: key})
+	return err
+}
+
+// refreshComparedValues asks the device for its current values, and also the reference if that is a
+// device.
+func refreshComparedValues(v *visit) (string, error) {
+	id := v.PathValue("id")
+	result, _, err := v.comparison(cmp.Or(v.PostFormValue("with"), id))
+	if err != nil {
+		return "", err
+	}
+	if result.Refresh+result.With.Refresh == "" {
+		return "", invalidInput("There is nothing to read: the device has registered no object with settings.")
+	}
+	for device, text := range map[string]string{id: result.Refresh, result.With.Device: result.With.Refresh} {
+		if text != "" && err == nil {
+			err = v.queueOnce(device, text)
+		}
+	}
+	return "", err
+}
+
+func saveAsProfile(v *visit) (string, error) {
+	body := map[string]any{"name": v.PostFormValue("name"), "device": v.PathValue("id"), "replace": v.PostForm.Has("replace")}
+	return v.URL.Path + "?saved", v.do(http.MethodPost, backend.ProfilesPath, body, nil)
+}
+
+func deleteProfile(v *visit) (string, error) {
+	return v.URL.Path, v.do(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(v.PostFormValue("profile")), nil, nil)
+}

@@ -1,0 +1,255 @@
+package ui
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// deviceListHeadline returns the heading of the device list: how many devices match, in which
+// group, and how many are late or lost.
+func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string]int64) string {
+	many := words.Count(count.Total, "device")
+	if !count.Exact {
+		many = "More than " + many
+	}
+	where := ""
+	if g := selectedGroup(s); g != "" {
+		where = " in " + g
+	}
+	if count.Total == 0 && len(s.Words) > 0 {
+		return "No device fits"
+	}
+	if i := slices.IndexFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }); i >= 0 {
+		return describeStateFilter(&s.Words[i], many) + where
+	}
+	var bad []string
+	for _, name := range []string{"late", "lost"} {
+		if n := by[name]; n > 0 {
+			bad = append(bad, words.Number(n)+" of them "+name)
+		}
+	}
+	inTime := by["awake"] + by["asleep"] + by["alwaysOn"]
+	switch {
+	case len(bad) == 1 && count.Total == 1:
+		return "1 device" + where + ", and it is " + strings.TrimPrefix(bad[0], "1 of them ")
+	case len(bad) > 0:
+		return many + where + ", " + strings.Replace(strings.Join(bad, ", "), " of them lost", " lost", len(bad)-1)
+	case count.Exact && count.Total > 1 && inTime == count.Total:
+		return "All " + many + where + " keep their rhythm"
+	case by["neverSeen"] == count.Total && count.Total > 1:
+		return many + where + ", none of them seen yet"
+	case by["neverSeen"] > 0 && count.Total > 1:
+		return many + where + ", " + words.Number(by["neverSeen"]) + " of them never seen"
+	case inTime > 0 && count.Total > 1:
+		return many + where + ", none of them late"
+	}
+	return many + where
+}
+
+// describeStateFilter appends the states of a filter word to a count, as in "3 devices late or
+// lost".
+func describeStateFilter(w *filter.Word, many string) string {
+	var names []string
+	for _, value := range w.Values {
+		names = append(names, strings.ToLower(deviceStates[filter.States[value.Place]].Word))
+	}
+	if w.Not {
+		return many + " not " + strings.Join(names, " or ")
+	}
+	return many + " " + strings.Join(names, " or ")
+}
+
+// selectedGroup returns the group name if a search selects exactly one group, and "" otherwise.
+func selectedGroup(s filter.Search) string {
+	name := ""
+	for _, w := range s.Words {
+		if w.Key == filter.Group {
+			if w.Not || len(w.Values) != 1 || name != "" {
+				return ""
+			}
+			name = w.Values[0].Text
+		}
+	}
+	return name
+}
+
+// filterField is the filter as the user typed it, with unknown words marked.
+type filterField struct {
+	Typed    string
+	Parts    []markedText
+	Wrong    []wrongWord
+	Complete []choice // suggested filters
+}
+
+type markedText struct {
+	Text  string
+	Wrong bool
+}
+
+type wrongWord struct {
+	Text    string // why the word is unknown
+	Instead string // the suggested correction, or ""
+	Address string // link to the list with that correction
+}
+
+// newFilterField marks the unknown words of a filter, and links to a corrected filter where there
+// is a suggestion.
+func newFilterField(typed string, unknown []filter.Unknown) filterField {
+	f := filterField{Typed: typed}
+	rest := typed
+	for _, u := range unknown {
+		before, after, found := strings.Cut(rest, u.Word)
+		if !found {
+			continue
+		}
+		f.Parts = append(f.Parts, markedText{before, false}, markedText{u.Word, true})
+		w := wrongWord{Text: u.Text, Instead: correctWord(u)}
+		if w.Instead != "" {
+			w.Address = devicesAddress("", strings.Replace(typed, u.Word, w.Instead, 1), "")
+		}
+		f.Wrong, rest = append(f.Wrong, w), after
+	}
+	if len(f.Wrong) > 0 {
+		f.Parts = append(f.Parts, markedText{rest, false})
+	}
+	return f
+}
+
+// correctWord applies the parser's suggestion to the key or the value of an unknown word. It
+// returns "" if neither gives a valid word.
+func correctWord(u filter.Unknown) string {
+	key, value, found := strings.Cut(u.Word, ":")
+	if u.Suggest == "" || !found {
+		return ""
+	}
+	sign := ""
+	if strings.HasPrefix(key, "-") {
+		sign = "-"
+	}
+	for _, word := range []string{sign + u.Suggest + ":" + value, key + ":" + u.Suggest} {
+		if s, err := filter.Parse(word); err == nil && len(s.Unknown) == 0 && len(s.Words) == 1 && s.Words[0].Key != filter.Free {
+			return word
+		}
+	}
+	return ""
+}
+
+// wordMatches says how many devices one word of a filter finds alone, and how many the other words
+// find.
+type wordMatches struct {
+	Word, Count string
+	Address     string // link to the devices that match this word alone
+	Rest        string // how many devices match the other words, or "" for none
+	RestAddress string
+}
+
+// maxWordsToExplain limits the filter words that are counted one by one.
+const maxWordsToExplain = 6
+
+// maxDevicesToExplain limits the devices that all those counts together may read.
+const maxDevicesToExplain = 600_000
+
+// explainEmptyResult helps when a filter finds nothing. For each word it counts the devices that
+// match that word alone, and those that match all other words.
+func (v *visit) explainEmptyResult(s filter.Search) (list []wordMatches, err error) {
+	fleet, err := v.findDevices("", "", 1)
+	if err != nil {
+		return nil, err
+	}
+	some := s.Words[:min(len(s.Words), maxWordsToExplain)]
+	count := func(s filter.Search) (text string, finds bool) {
+		if 2*int64(len(some))*fleet.Count.Total > maxDevicesToExplain {
+			return "not counted", true
+		}
+		found, failed := v.findDevices(s.String(), "", 1)
+		err = cmp.Or(err, failed)
+		return words.Count(found.Count.Total, "device"), found.Count.Total > 0
+	}
+	for i, w := range some {
+		one, rest := filter.Search{Words: []filter.Word{w}}, s
+		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
+		a := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: devicesAddress("", one.String(), "")}
+		if len(s.Words) > 1 {
+			a.Count, _ = count(one)
+			if text, finds := count(rest); finds {
+				a.Rest, a.RestAddress = text, devicesAddress("", rest.String(), "")
+			}
+		}
+		list = append(list, a)
+	}
+	return list, err
+}
+
+// commonTrait is a value, such as a radio cell, that most late or lost devices have and few others
+// do.
+type commonTrait struct {
+	Many    string // such as "412 of the 414 late ones"
+	What    string // such as "radio cell"
+	Value   string
+	Address string // link to the list of these devices
+}
+
+// traitKeys lists the traits in the order in which they are checked.
+var traitKeys = []struct {
+	key  filter.Key
+	what string
+}{{filter.Cell, "radio cell"}, {filter.Firmware, "firmware"}, {filter.Hardware, "hardware"}, {filter.Type, "type"}}
+
+const (
+	// minDevicesForTrait is the least number of late or lost devices in which a common trait is
+	// looked for.
+	minDevicesForTrait = 5
+	// minTraitPercent of the late or lost devices must have a trait. It must also be minTraitFactor
+	// times as frequent among them as among all devices.
+	minTraitPercent, minTraitFactor = 60, 3
+)
+
+// loadCommonTrait looks for a trait of the late or the lost devices, whichever are more. It returns
+// nil if they are few, if the search already selects a state, or if no trait stands out.
+func (v *visit) loadCommonTrait(s filter.Search, all backend.Census) (*commonTrait, error) {
+	by := all.By[filter.State.String()]
+	state := "late"
+	if by["lost"] > by["late"] {
+		state = "lost"
+	}
+	if by[state] < minDevicesForTrait || slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }) {
+		return nil, nil
+	}
+	with := s
+	with.Words = append(slices.Clone(s.Words), filter.Word{Key: filter.State, Values: []filter.Value{{Text: state, Place: slices.Index(filter.States, state)}}})
+	bad, err := v.countDevices(with)
+	if err != nil {
+		return nil, err
+	}
+	return findCommonTrait(with, state, bad, all), nil
+}
+
+// findCommonTrait compares the counts of the late or lost devices with those of all devices. It
+// returns the first trait that stands out, or nil.
+func findCommonTrait(s filter.Search, state string, bad, all backend.Census) *commonTrait {
+	for _, k := range traitKeys {
+		var value string
+		var n int64
+		for v, count := range bad.By[k.key.String()] {
+			if c := cmp.Compare(count, n); c > 0 || c == 0 && v < value {
+				value, n = v, count
+			}
+		}
+		have := all.By[k.key.String()][value]
+		if value == "" || n*100 < bad.Total*minTraitPercent || n*all.Total < minTraitFactor*have*bad.Total {
+			continue
+		}
+		s.Words = append(slices.Clone(s.Words), filter.Word{Key: k.key, Values: []filter.Value{{Text: value}}})
+		many := words.Number(n) + " of the " + words.Number(bad.Total) + " " + state + " ones"
+		if n == bad.Total {
+			many = "All " + words.Number(n) + " " + state + " ones"
+		}
+		return &commonTrait{Many: many, What: k.what, Value: value, Address: devicesAddress("", s.String(), "")}
+	}
+	return nil
+}

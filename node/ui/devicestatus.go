@@ -1,0 +1,113 @@
+package ui
+
+import (
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// rhythm is a device's state and check-in times as the API returns them.
+type rhythm struct {
+	State                                        string
+	Since, LastContact, AwakeUntil, Next, LostAt time.Time
+	Usual                                        int64 // usual time between check-ins, in seconds
+	Regular                                      *bool // nil if there are too few check-ins to tell
+	Hours                                        []struct {
+		From  time.Time
+		Heard bool
+	}
+	Waiting int64
+}
+
+// deviceStatus describes the state of a device, with the timeline of its check-ins.
+type deviceStatus struct {
+	Rhythm   string // the state's name in the API
+	State    state
+	Says     phrase
+	Below    phrase
+	Timeline *checkInTimeline // nil if the device was never heard
+	First    *firstContact    // how to connect a device that was never seen, or nil
+	Refused  *refusalRow      // the device's last attempt, if that was refused
+}
+
+// rhythm reads the state and check-in times of a device.
+func (v *visit) rhythm(d *device) (*rhythm, error) {
+	r := &rhythm{}
+	return r, v.get(platform.DeviceAddress(d.ID, "rhythm"), nil, r)
+}
+
+// newDeviceStatus describes a device's state in a headline and a line of details.
+func newDeviceStatus(r *rhythm, c words.Clock) deviceStatus {
+	s := deviceStatus{Rhythm: r.State, State: deviceStates[r.State], Timeline: newCheckInTimeline(r, c)}
+	waits := describeWaitingCount(r.Waiting)
+	heard := c.Moment(r.LastContact)
+	switch r.State {
+	case "awake":
+		s.Says = phrase{"Awake for another ", c.Moment(r.AwakeUntil), asLeft, ""}
+		s.Below = phrase{"Heard ", heard, asSince, "." + waits}
+	case "alwaysOn":
+		s.Says = phrase{"Always on. Heard ", heard, asSince, ""}
+		s.Below = phrase{After: withoutLeadingSpace(waits)}
+	case "asleep":
+		s.Says = phrase{"Asleep, next check-in about ", c.Moment(r.Next), asTime, ""}
+		s.Below = phrase{"", c.Moment(r.Next), asSince, "." + waits}
+		if r.Next.IsZero() {
+			s.Says = phrase{Before: "Asleep. When it wakes is not known"}
+			s.Below = phrase{"It comes without a rhythm. Heard ", heard, asSince, "." + waits}
+		}
+	case "late":
+		s.Says = phrase{"Late since ", c.Moment(r.Since), asTime, ""}
+		if r.Usual > 0 {
+			s.Says.After = ". Usual: every " + words.Duration(time.Duration(r.Usual)*time.Second)
+		}
+		s.Below = phrase{"Heard ", heard, asSince, "." + waits}
+	case "lost":
+		s.Says = phrase{"Lost since ", c.Moment(r.Since), asTime, ""}
+		s.Below = phrase{"Last heard ", heard, asSince, "." + waits}
+	case "neverSeen":
+		s.Says = phrase{Before: "Waiting for its first check-in"}
+		s.Below = phrase{After: withoutLeadingSpace(waits)}
+	case "suspended":
+		s.Says = phrase{Before: "Suspended: it is refused until somebody resumes it"}
+		if !r.LastContact.IsZero() {
+			s.Below = phrase{"Heard ", heard, asSince, "." + waits}
+		}
+	case "signedOff":
+		s.Says = phrase{"Signed off by itself, ", c.Moment(r.Since), asTime, ""}
+		s.Below = phrase{Before: "It is back as soon as it registers.", After: waits}
+	}
+	return s
+}
+
+// refusedSince returns a refused attempt of the device that is newer than its last contact, or nil.
+func (v *visit) refusedSince(d *device, heard time.Time) *refusalRow {
+	var all backend.Refusals
+	_ = v.get(platform.RefusalsPath, nil, &all) // the page works without the refusals
+	for _, r := range all.List {
+		if r.Device == d.ID && r.Time.After(heard) {
+			return new(v.newRefusalRow(&r))
+		}
+	}
+	return nil
+}
+
+// describeWaitingCount returns a sentence on how many operations wait, with a leading space so that
+// it can follow another. It returns "" for 0.
+func describeWaitingCount(n int64) string {
+	switch n {
+	case 0:
+		return ""
+	case 1:
+		return " 1 operation waits for it."
+	}
+	return " " + words.Number(n) + " operations wait for it."
+}
+
+func withoutLeadingSpace(s string) string {
+	if s == "" {
+		return s
+	}
+	return s[1:]
+}

@@ -1,0 +1,35 @@
+package ui
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// completedKeys lists the filter keys whose values the filter field suggests.
+var completedKeys = []filter.Key{filter.State, filter.Refused, filter.Cell, filter.Group, filter.Firmware, filter.Hardware, filter.Type}
+
+// maxSuggestedValues limits the suggested values of a key to the most frequent ones.
+const maxSuggestedValues = 8
+
+// filterSuggestions returns filters that extend the search by one word, each with the number of
+// devices that it finds.
+func filterSuggestions(s filter.Search, all backend.Census) (list []choice) {
+	for _, key := range completedKeys {
+		if slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == key }) {
+			continue
+		}
+		by := all.By[key.String()]
+		values := slices.SortedFunc(maps.Keys(by), func(a, b string) int { return cmp.Or(cmp.Compare(by[b], by[a]), cmp.Compare(a, b)) })
+		for _, value := range values[:min(len(values), maxSuggestedValues)] {
+			with := s
+			with.Words = append(slices.Clone(s.Words), filter.Word{Key: key, Values: []filter.Value{{Text: value}}})
+			list = append(list, choice{Value: with.String(), Name: words.Count(by[value], "device")})
+		}
+	}
+	return list
+}

@@ -1,0 +1,105 @@
+package ui
+
+import (
+	"net"
+	"net/url"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// gettingStartedPage replaces the overview while the tenant has no device.
+type gettingStartedPage struct {
+	Addresses Addresses
+	CanAdd    bool
+	Simulate  string // the command that starts a simulated device
+	Welcome   bool   // the node accepts that device without a registration
+	Refusals  []refusalRow
+	Missing   []backend.Missing // nodes that did not report their refusals
+}
+
+// refusalRow is a refused connection attempt as pages show it.
+type refusalRow struct {
+	When   words.Moment
+	Who    string
+	What   string // the listener (CoAP, DTLS or bootstrap) and the number of attempts
+	From   string
+	Why    string
+	Add    string // link to the form that adds the device, or "" if that would not help
+	Device string // link to the known device that the attempt matches
+}
+
+// hostOf strips the port from host:port.
+func hostOf(hostport string) string {
+	if host, _, err := net.SplitHostPort(hostport); err == nil {
+		return host
+	}
+	return strings.Trim(hostport, "[]")
+}
+
+// hasDevices reports whether the tenant has a device.
+func (v *visit) hasDevices() (bool, error) {
+	var found struct {
+		Objects []struct{ ID string } `json:"managedObjects"`
+	}
+	err := v.get(platform.ObjectsPath, url.Values{"fragmentType": {"c8y_IsDevice"}, "type": {"c8y_lwm2m"}, "pageSize": {"1"}}, &found)
+	return len(found.Objects) > 0, err
+}
+
+func showGettingStarted(v *visit) (view, error) {
+	p := gettingStartedPage{Addresses: v.site.Devices(hostOf(v.Host)), CanAdd: v.can(access.DeviceAdmin)}
+	p.Simulate = "bin/dormouse-bench device -n 1 --server '" + p.Addresses.CoAP + "'"
+	p.Welcome = v.site.AcceptsUnknown() && v.user.Tenant == access.Management
+	list, err := v.recentRefusals(10)
+	if err != nil {
+		return view{}, err
+	}
+	p.Refusals, p.Missing = list.shown, list.missing
+	return view{template: "first", title: "Waiting for your first device", section: "overview", data: p}, nil
+}
+
+type refusalList struct {
+	shown   []refusalRow
+	missing []backend.Missing
+}
+
+// recentRefusals reads up to limit refused attempts, and names the nodes that did not report
+// theirs.
+func (v *visit) recentRefusals(limit int) (k refusalList, err error) {
+	var all backend.Refusals
+	if err := v.get(platform.RefusalsPath, nil, &all); err != nil {
+		if isNotFound(err) {
+			return k, nil // this node records no refusals
+		}
+		return k, err
+	}
+	for _, r := range all.List[:min(limit, len(all.List))] {
+		k.shown = append(k.shown, v.newRefusalRow(&r))
+	}
+	k.missing = all.Missing
+	return k, nil
+}
+
+// newRefusalRow describes a refused attempt. It links to the device if that is known, and to the
+// form that adds it otherwise.
+func (v *visit) newRefusalRow(r *backend.Refusal) refusalRow {
+	k := refusalRow{When: v.clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: listenerNames[r.Listener]}
+	if k.Who == "" && r.Identity != "" {
+		k.Who = "Key “" + r.Identity + "”"
+	}
+	if k.Who == "" {
+		k.Who = "Unknown"
+	}
+	if r.Count > 1 {
+		k.What += ", " + words.Count(int64(r.Count), "time")
+	}
+	if r.Device != "" {
+		k.Device = deviceAddress(r.Device, "messages")
+	} else if v.can(access.DeviceAdmin) {
+		k.Add = registerAddress(r)
+	}
+	return k
+}

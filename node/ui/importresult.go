@@ -1,0 +1,177 @@
+package ui
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["devices/import/{operation}"] = page{show: showImportResult}
+}
+
+// importResultPage shows the progress or the result of an import.
+type importResultPage struct {
+	ID        string
+	Over      bool
+	Sentence  string
+	Below     string
+	When      words.Moment
+	Bar       []barPart
+	Reasons   []failureGroup // why lines failed, the most frequent first
+	Lines     []failedLine   // the first failed lines
+	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
+	Unknown   string         // columns that the import ignored
+	Differing string         // how many devices differ from their lines, "" for none
+	Results   string         // link to the file with the outcome of each line
+	Failure   string         // why the whole import failed
+}
+
+// barPart is a segment of a progress bar. At and Width are percentages.
+type barPart struct{ Kind, At, Width string }
+
+// failureGroup is a failure reason with the number of lines that have it.
+type failureGroup struct {
+	Count, Column, Says string
+}
+
+// importProgress is the fragment dormouse_BulkRegistration of the operation that imports a file.
+type importProgress struct {
+	Progress, Bytes, Lines                      int64
+	Created, Duplicate, Deleted, Missing, Error int64
+	Updated, Differing                          int64
+	UnknownColumns                              []string
+	File, Results                               string
+}
+
+// showImportResult shows how far an import is. The status is 404 if the operation is no import.
+func showImportResult(v *visit) (view, error) {
+	id := v.PathValue("operation")
+	op, err := v.operation(id)
+	if err != nil {
+		return view{}, err
+	}
+	var progress *importProgress
+	var failed []failedLine
+	_ = json.Unmarshal(op.Members["dormouse_BulkRegistration"], &progress) // it stays nil for other operations
+	_ = json.Unmarshal(op.Members["dormouse_Results"], &failed)            // absent if no line failed
+	if progress == nil {
+		return view{}, &pageError{Status: 404, Message: "Operation " + id + " is not about a file of devices."}
+	}
+	p := newImportResultPage(op, progress, failed, v.clock)
+	return view{template: "imported", title: p.Sentence, section: "devices", data: p}, nil
+}
+
+// newImportResultPage describes the progress or the result of an import. The failed lines are only
+// the first ones of the file.
+func newImportResultPage(op *operation, b *importProgress, failed []failedLine, c words.Clock) importResultPage {
+	p := importResultPage{ID: op.ID, When: c.Moment(op.Created), Results: b.Results, Over: op.Ended(), Unknown: strings.Join(b.UnknownColumns, ", ")}
+	name := b.File
+	if name == "" {
+		name = "The file"
+	}
+	by := ""
+	if op.Creator != "" {
+		by = ", sent by " + op.Creator
+	}
+	p.Below = name + by
+	lines := words.Count(b.Lines, "device")
+	switch {
+	case !p.Over && b.Lines == 0:
+		p.Sentence = "The file waits for its turn"
+	case !p.Over:
+		p.Sentence = words.Number(b.Lines) + " lines done, " + strconv.FormatInt(b.Progress, 10) + " % of the file"
+		if b.Error > 0 {
+			p.Sentence += ", " + words.Count(b.Error, "error") + " so far"
+		}
+	case b.Updated > 0:
+		p.Sentence = words.Count(b.Updated, "device") + " updated, " + words.Number(b.Created) + " registered"
+		if b.Error > 0 {
+			p.Sentence += ", " + words.Count(b.Error, "line") + " to change"
+		}
+	case b.Error > 0:
+		p.Sentence = words.Number(b.Created) + " of " + lines + " registered, " + words.Count(b.Error, "line") + " to change"
+	case b.Lines == 0:
+		p.Sentence = "No device was registered"
+	case b.Created == b.Lines:
+		p.Sentence = "All " + lines + " registered"
+		if b.Lines == 1 {
+			p.Sentence = "1 device registered"
+		}
+	default:
+		p.Sentence = words.Number(b.Created) + " of " + lines + " registered"
+	}
+	if p.Over {
+		p.Below += ", took " + words.Duration(op.Updated.Sub(op.Created))
+		if len(failed) == 0 {
+			p.Failure = op.FailureReason
+		}
+	}
+	if b.Duplicate > 0 {
+		p.Below += ". " + words.Number(b.Duplicate) + " were there already and stay as they are"
+	}
+	if b.Differing > 0 {
+		p.Differing = words.Count(b.Differing, "registered device")
+	}
+	p.Bar = importBar(b.Created+b.Updated, b.Duplicate, b.Error, b.Progress)
+	p.Reasons, p.Lines = groupFailures(failed), failed
+	if n := int64(len(failed)); n < b.Error {
+		p.More = "The first " + words.Number(n) + " of " + words.Number(b.Error)
+	}
+	return p
+}
+
+// importBar draws the progress bar. The number of remaining lines is unknown, so the three outcomes
+// share a width that equals the percentage of bytes read.
+func importBar(created, duplicate, wrong, progress int64) (bar []barPart) {
+	all, at := created+duplicate+wrong, 0.0
+	if all == 0 {
+		return nil
+	}
+	for _, part := range []struct {
+		kind string
+		n    int64
+	}{{"f-ok", created}, {"f-idle", duplicate}, {"f-bad", wrong}} {
+		if part.n == 0 {
+			continue
+		}
+		width := max(float64(part.n)*float64(progress)/float64(all), 0.3) // keep a tiny share visible
+		width = min(width, 100-at)
+		bar = append(bar, barPart{part.kind, percent(at), percent(width)})
+		at += width
+	}
+	return bar
+}
+
+func percent(f float64) string { return strconv.FormatFloat(f, 'f', 2, 64) + "%" }
+
+// groupFailures counts the failed lines by column and reason, the commonest first. It returns nil
+// if no two lines share a reason.
+func groupFailures(faults []failedLine) (list []failureGroup) {
+	type key struct{ column, says string }
+	var order []key
+	count := map[key]int64{}
+	for _, f := range faults {
+		k := key{f.Column, f.Says()}
+		if count[k]++; count[k] == 1 {
+			order = append(order, k)
+		}
+	}
+	if len(order) == len(faults) {
+		return nil // groups would only repeat the lines
+	}
+	for len(order) > 0 {
+		commonest := 0
+		for i, k := range order {
+			if count[k] > count[order[commonest]] {
+				commonest = i
+			}
+		}
+		k := order[commonest]
+		list = append(list, failureGroup{words.Number(count[k]), k.column, k.says})
+		order = append(order[:commonest], order[commonest+1:]...)
+	}
+	return list
+}

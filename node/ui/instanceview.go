@@ -1,0 +1,165 @@
+package ui
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/node/ui/words"
+)
+
+// instanceView is an object instance with its resources, as the page shows it.
+type instanceView struct {
+	Name, Path, About string
+	Number            int
+	Instance          bool // false if the device has no instance of the object
+	Known             bool // the object has a definition
+	Multiple          bool
+	Says              phrase // how old the values are
+	Outcome           *rowStatus
+	Observed          bool
+	Rows, More        []resourceView
+	Form              *objectForm // the open form that concerns the whole instance, or nil
+	Conditions        string
+	Composites        []string
+}
+
+// resourceView is the row of a resource in an instanceView.
+type resourceView struct {
+	ID, Name, Path, About string
+	Values                []valueView
+	Age                   words.Moment // set if the value is older than the others
+	Outcome               *rowStatus
+	Read, Write, Run      bool
+	Observe, Observed     bool
+	Since                 words.Moment
+	Conditions            string
+	Says                  string     // the notification attributes as text
+	Marked                *rowStatus // status of the automatic observation, or nil
+	Form                  *objectForm
+	definition            resourceDefinition
+}
+
+// instanceData holds the data from which an instanceView is built.
+type instanceData struct {
+	device       *device
+	object       *deviceObject
+	at           lwm2m.Path
+	values       []lastValue
+	operations   []operation
+	attributes   map[string]string
+	autoObserved []autoObserved
+	clock        words.Clock
+}
+
+// newInstanceView builds a row for each resource. If the device has sent values but none for a
+// resource, it may lack that resource. Such a row goes to More, which the page folds away.
+func newInstanceView(f *instanceData) *instanceView {
+	o := &instanceView{
+		Name: objectName(f.object), Path: f.at.String(), About: f.object.Description, Number: f.object.ObjectID,
+		Instance: f.at.IsInstance(), Known: f.object.Name != "", Multiple: f.object.MultipleInstances,
+		Observed: f.observedSince(f.at) != nil, Conditions: f.attributes[f.at.String()], Outcome: rowStatusAt(f.operations, f.at, f.clock),
+	}
+	if !o.Instance {
+		return o
+	}
+	o.Composites = f.compositeObservations()
+	newest := time.Time{}
+	for _, v := range f.values {
+		if v.Time.After(newest) {
+			newest = v.Time
+		}
+	}
+	if !newest.IsZero() {
+		o.Says = phrase{"Values as the device last sent them, ", f.clock.Moment(newest), asTime, "."}
+	}
+	for _, r := range f.resources() {
+		row := f.newRow(&r, newest)
+		if len(f.values) > 0 && len(row.Values) == 0 && row.Outcome == nil && !row.Run && !row.Observed && row.Marked == nil {
+			o.More = append(o.More, row)
+		} else {
+			o.Rows = append(o.Rows, row)
+		}
+	}
+	return o
+}
+
+// resources returns the resources of the object's definition, and any others that the device has
+// sent values for.
+func (f *instanceData) resources() []resourceDefinition {
+	list := slices.Clone(f.object.Resources)
+	for _, v := range f.values {
+		p, err := lwm2m.ParsePath(v.Path)
+		if err != nil || p.Len() < 3 {
+			continue
+		}
+		id := int(p.Resource())
+		if !slices.ContainsFunc(list, func(r resourceDefinition) bool { return r.ID == id }) {
+			list = append(list, resourceDefinition{ID: id, Name: "Resource " + strconv.Itoa(id), Operations: "RW", MultipleInstances: p.IsResourceInstance()})
+		}
+	}
+	slices.SortFunc(list, func(a, b resourceDefinition) int { return a.ID - b.ID })
+	return list
+}
+
+// staleValueAge is how much older than the newest value of its instance a value must be for its row
+// to show its time.
+const staleValueAge = time.Minute
+
+// newRow builds the row of a resource, with its values, buttons, observation and last operation.
+func (f *instanceData) newRow(r *resourceDefinition, newest time.Time) resourceView {
+	path := f.at.Child(uint16(r.ID))
+	row := resourceView{
+		ID: strconv.Itoa(r.ID), Name: r.Name, Path: path.String(), About: r.Description, definition: *r,
+		Read: r.allows("R"), Write: r.allows("W"), Run: r.allows("E"), Observe: r.allows("R"),
+		Outcome: rowStatusAt(f.operations, path, f.clock), Conditions: f.attributes[path.String()],
+	}
+	row.Says, row.Marked = describeAttributes(row.Conditions), autoObserveStatus(f.autoObserved, path, f.clock)
+	if since := f.observedSince(path); since != nil && (row.Marked == nil || row.Marked.Kind == "") {
+		row.Observed, row.Since = true, f.clock.Moment(*since)
+	}
+	for _, v := range f.values {
+		p, err := lwm2m.ParsePath(v.Path)
+		if err != nil || !path.Contains(p) {
+			continue
+		}
+		shown := newValueView(&v, r.Units, f.device.ID, f.clock)
+		if p.IsResourceInstance() {
+			shown.Of = strconv.Itoa(int(p.ResourceInstance()))
+		}
+		row.Values = append(row.Values, shown)
+		if newest.Sub(v.Time) > staleValueAge {
+			row.Age = f.clock.Moment(v.Time)
+		}
+	}
+	return row
+}
+
+// observedSince returns since when exactly this path is observed, or nil if it is not. Composite
+// observations do not count.
+func (f *instanceData) observedSince(at lwm2m.Path) *time.Time {
+	for i := range f.device.Registration.Observations {
+		if o := &f.device.Registration.Observations[i]; !o.Composite && len(o.Paths) == 1 && o.Paths[0] == at.String() && !o.Since.IsZero() {
+			return &o.Since
+		}
+	}
+	return nil
+}
+
+// describeAttributes turns attributes such as pmin=60&gt=25 into "at most every 60 s, above 25".
+func describeAttributes(text string) string {
+	var parts []string
+	for part := range strings.SplitSeq(text, "&") {
+		name, value, _ := strings.Cut(part, "=")
+		if means := attributePhrases[name]; means != "" && value != "" {
+			parts = append(parts, strings.Replace(means, "#", value, 1))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+var attributePhrases = map[string]string{
+	"pmin": "at most every # s", "pmax": "at least every # s", "gt": "above #", "lt": "below #", "st": "on a change by #",
+}

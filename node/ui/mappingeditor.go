@@ -1,0 +1,192 @@
+package ui
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"dormouse/actors/access"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/protocol"
+	"dormouse/codec/rule"
+)
+
+// mappingEditor is the form for the mapping of the selected resource. Fields holds the stored
+// mapping as form values, or the user's input after a POST.
+type mappingEditor struct {
+	ID                        int
+	Name, Path, Means, Allows string
+	CanChange, Reads, Writes  bool
+	Fields                    url.Values
+	Severities, Statuses      []option
+	When                      []ruleList
+	Actions, Decoders         []option
+	Boxes                     [][]ruleLine
+	Origin                    string // where an inherited mapping comes from, or ""
+	Own, Saved                bool
+	Trial                     mappingPreview
+	Command                   string
+}
+
+// option is an entry of a select list or of a group of checkboxes.
+type option struct {
+	Value, Word string
+	Chosen      bool
+}
+
+// newMappingEditor builds the form for a resource's mapping, and previews what the mapping would
+// make of real values.
+func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor, error) {
+	m := resourceMapping{}
+	if r.Mapping != nil {
+		m = *r.Mapping
+	}
+	c := &mappingEditor{
+		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, Allows: describeOperations(r.Operations), CanChange: v.can(access.ProtocolWrite),
+		Reads: r.Operations != "E", Writes: strings.Contains(r.Operations, "W"), Fields: mappingToForm(&m, t, r), Own: r.MappingOrigin == "OWN", Saved: v.URL.Query().Has("saved"),
+		Origin: describeMappingOrigin(t, r),
+	}
+	if v.Method == http.MethodPost && v.PostFormValue("r") == strconv.Itoa(r.ID) {
+		c.Fields, c.Saved = v.PostForm, false
+	}
+	kind, _ := lwm2m.ParseKind(r.Type) // an unknown type allows all rules
+	choices, typed := rule.Choices(kind), formToMapping(c.Fields)
+	c.Severities = newOptions(c.Fields["a.severity"], "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
+	c.Statuses = newOptions(c.Fields["a.status"], "ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
+	c.When = ruleLists(choices, c.Fields.Get("a.rule"))
+	for _, name := range protocol.Predefined {
+		c.Actions = append(c.Actions, option{name, actionLabels[name], slices.Contains(c.Fields["action"], name)})
+	}
+	more := -1
+	if box, ok := strings.CutPrefix(v.PostFormValue("do"), "rule"); ok {
+		more, _ = strconv.Atoi(box)
+	}
+	c.Boxes = ruleGroups(parseRuleGroups(c.Fields), choices, more)
+	var err error
+	if c.Decoders, err = v.decoderOptions(c.Fields["decoder"]); err != nil {
+		return nil, err
+	}
+	c.Command = mappingCommand(t, r.ID, &typed)
+	c.Trial, err = v.previewMapping(t, r.ID, &typed, c.Fields)
+	return c, err
+}
+
+// actionLabels holds the labels of the predefined actions.
+var actionLabels = map[string]string{
+	protocol.UpdateManufacturer: "Name, from the manufacturer", protocol.UpdateModelNumber: "Model", protocol.UpdateSerialNumber: "Serial number",
+	protocol.UpdateFirmwareVersion: "Firmware version", protocol.UpdateCellID: "Cell", protocol.UpdateSmnc: "Network code", protocol.UpdateSmcc: "Country code",
+	protocol.UpdateRssi: "Signal strength, as a measurement",
+}
+
+// describeMappingOrigin says from which tenant or version a mapping is inherited. It returns "" if
+// it is not inherited.
+func describeMappingOrigin(t *deviceType, r *typeResource) string {
+	switch {
+	case r.Mapping == nil:
+		return ""
+	case r.MappingOrigin != "OWN":
+		return "Set by the tenant management. What you save holds for this tenant instead."
+	case r.MappingVersion != t.Version:
+		return "Set for version " + r.MappingVersion + ", and taken over from there."
+	}
+	return ""
+}
+
+// newOptions builds options from pairs of value and label, and marks the chosen values.
+func newOptions(chosen []string, pairs ...string) (list []option) {
+	for i := 0; i+1 < len(pairs); i += 2 {
+		list = append(list, option{pairs[i], pairs[i+1], slices.Contains(chosen, pairs[i])})
+	}
+	return list
+}
+
+// mappingToForm converts a mapping into form values. Parts that the mapping lacks get suggested
+// values, for when the user switches them on.
+func mappingToForm(m *resourceMapping, t *deviceType, r *typeResource) url.Values {
+	object, resource := camelCase(t.Name), camelCase(r.Name)
+	f := url.Values{
+		"m.type": {object}, "m.series": {object + "." + resource}, "m.unit": {r.Units},
+		"a.severity": {"MAJOR"}, "a.status": {"ACTIVE"}, "a.type": {object + resource}, "a.text": {r.Name}, "a.rule": {""}, "a.value": {""},
+		"e.type": {object + resource}, "e.text": {r.Name},
+	}
+	on := func(name string, is bool) {
+		if is {
+			f.Set(name, "on")
+		}
+	}
+	if s := m.Measurement; s != nil {
+		on("measurement", true)
+		on("m.deviceUnit", s.UnitFromDevice)
+		f["m.type"], f["m.series"], f["m.unit"] = []string{s.Type}, []string{s.Series}, []string{s.Unit}
+	}
+	if a := m.Alarm; a != nil {
+		on("alarm", true)
+		f["a.severity"], f["a.status"], f["a.type"], f["a.text"] = []string{a.Severity}, []string{a.Status}, []string{a.Type}, []string{a.Text}
+		if a.When != nil {
+			f["a.rule"], f["a.value"] = []string{a.When.key()}, []string{a.When.Value}
+		}
+	}
+	if e := m.Event; e != nil {
+		on("event", true)
+		f["e.type"], f["e.text"] = []string{e.Type}, []string{e.Text}
+	}
+	f["action"], f["decoder"] = m.splitActions()
+	on("actions", len(f["action"]) > 0)
+	on("decoding", len(f["decoder"]) > 0)
+	on("ignore", m.IgnoreEmpty)
+	on("observe", m.Observe)
+	f.Set("attributes", m.Attributes)
+	on("validation", len(m.Validation) > 0)
+	for i, group := range m.Validation {
+		for _, one := range group {
+			f.Add("v.group", strconv.Itoa(i))
+			f.Add("v.rule", one.key())
+			f.Add("v.value", one.Value)
+		}
+	}
+	return f
+}
+
+// camelCase joins the words of a name for use in types and series: "Sensor Value" becomes
+// SensorValue.
+func camelCase(name string) string {
+	var b strings.Builder
+	start := true
+	for _, r := range name {
+		switch {
+		case !unicode.IsLetter(r) && !unicode.IsDigit(r):
+			start = true
+			continue
+		case start:
+			r = unicode.ToUpper(r)
+		}
+		start = false
+		b.WriteRune(r)
+	}
+	return b.String()
+}
+
+// mappingCommand returns the dormouse command that saves the same mapping.
+func mappingCommand(t *deviceType, resource int, m *resourceMapping) string {
+	b, err := json.Marshal(m)
+	if err != nil {
+		return ""
+	}
+	return "dormouse types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " '" + strings.ReplaceAll(string(b), "'", `'\''`) + "' --version " + t.Version
+}
+
+// decoderOptions returns an option for each decoder, and marks the chosen ones.
+func (v *visit) decoderOptions(chosen []string) (list []option, err error) {
+	all, err := v.decoders()
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range all {
+		list = append(list, option{d.Name, d.Name, slices.Contains(chosen, d.Name)})
+	}
+	return list, nil
+}

@@ -1,0 +1,182 @@
+package ui
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
+)
+
+// mappingPreview shows what the mapping in the form would make of values, before it is saved.
+type mappingPreview struct {
+	Errors  []string     // errors in the form; if there are any, no value was tried
+	Typed   *previewRow  // the result for the value that the user typed, or nil
+	Rows    []previewRow // the results for the last values of devices
+	Devices []string     // IDs of those devices, which the form posts back
+	Hidden  bool         // the user may not see the values of devices
+}
+
+// previewRow is a value with what the mapping would make of it.
+type previewRow struct {
+	Device, Address, Path string
+	Came                  words.Moment
+	Value, Refused        string
+	Becomes               []outputLabel
+}
+
+// previewValue is a value in the API's answer to a trial.
+type previewValue struct {
+	Source, Path, Refused string
+	Value                 json.RawMessage
+	Time                  time.Time
+	Becomes               []previewOutput
+}
+
+// previewOutput is one thing that a mapping makes of a value. Kind says which fields are set.
+type previewOutput struct {
+	Kind, Type, Series, Unit, Severity, Status, Text string
+	Fragment, Member, Decoder                        string
+	Value                                            json.RawMessage
+	Bytes                                            []byte
+}
+
+// maxPreviewDevices limits the devices whose values the preview shows.
+const maxPreviewDevices = 5
+
+// previewMapping asks the API to apply a mapping to the typed value and to the last values of a few
+// devices. It stores nothing. If the mapping is invalid, the result lists the errors.
+func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, fields url.Values) (mappingPreview, error) {
+	tried := mappingPreview{Hidden: !v.can(access.DataRead | access.InventoryRead)}
+	asked := struct {
+		Mapping *resourceMapping `json:"mapping"`
+		Value   *string          `json:"value,omitempty"`
+		Devices []string         `json:"devices,omitempty"`
+	}{Mapping: m}
+	if value := fields.Get("try"); value != "" {
+		asked.Value = &value
+	}
+	names := map[string]string{}
+	if !tried.Hidden {
+		some, err := v.devicesWithObject(t.ObjectID, fields["on"])
+		if err != nil {
+			return tried, err
+		}
+		for _, d := range some {
+			names[d.ID], asked.Devices = d.Name, append(asked.Devices, d.ID)
+		}
+		tried.Devices = asked.Devices
+	}
+	var said struct {
+		Values []previewValue
+		Faults []struct{ Member, Text string }
+	}
+	err := v.do(http.MethodPost, t.path(resource)+"/trial?version="+url.QueryEscape(t.Version), asked, &said)
+	if err != nil {
+		_ = json.Unmarshal([]byte(asPageError(err).Body), &said) // a refusal may list the faults
+	}
+	for _, f := range said.Faults {
+		tried.Errors = append(tried.Errors, fieldErrorPrefix(f.Member)+f.Text)
+	}
+	if err != nil && len(tried.Errors) == 0 {
+		return tried, err
+	}
+	for i := range said.Values {
+		row := newPreviewRow(&said.Values[i], v.clock)
+		if said.Values[i].Source == "" {
+			tried.Typed = &row
+			continue
+		}
+		row.Device, row.Address = names[said.Values[i].Source], deviceAddress(said.Values[i].Source, "")
+		tried.Rows = append(tried.Rows, row)
+	}
+	return tried, nil
+}
+
+// devicesWithObject returns a few devices that have an object. If known is not nil, it holds their
+// IDs from an earlier call. A search may have to read all devices, so it gives up after a second
+// and returns none.
+func (v *visit) devicesWithObject(object int, known []string) (list []struct{ ID, Name string }, err error) {
+	said := url.Values{"pageSize": {strconv.Itoa(maxPreviewDevices)}}
+	if known != nil {
+		if known = known[:min(len(known), maxPreviewDevices)]; len(known) == 0 || known[0] == "" {
+			return nil, nil
+		}
+		said.Set("ids", strings.Join(known, ","))
+	} else {
+		at := "c8y_LwM2MRegistration.objects eq '/" + strconv.Itoa(object)
+		said.Set("query", at+"/*' or "+at+"' or "+at+";*'")
+	}
+	quick, cancel := withTimeout(v, time.Second)
+	defer cancel()
+	var found struct {
+		Objects []struct{ ID, Name string } `json:"managedObjects"`
+	}
+	if err := quick.get(platform.ObjectsPath, said, &found); err != nil {
+		if quick.Context().Err() != nil && v.Context().Err() == nil {
+			return nil, nil
+		}
+		return nil, err
+	}
+	return found.Objects, nil
+}
+
+// fieldErrorPrefix returns the label of the form's part for a member of the mapping, such as
+// "Alarm, text: ". It returns "" for an unknown member.
+func fieldErrorPrefix(member string) string {
+	for _, m := range []struct{ member, words string }{
+		{"measurement", "Measurement"}, {"alarm.when", "Rule of the alarm"}, {"alarm", "Alarm"}, {"event", "Event"}, {"validation", "Check before writing"},
+		{"customActions", "Kept with the device"}, {"autoObserve", "Observe"}, {"attributes", "Attributes"},
+	} {
+		if rest, ok := strings.CutPrefix(member, m.member); ok {
+			if _, last, ok := strings.Cut(rest, "."); ok && last != "value" {
+				return m.words + ", " + last + ": "
+			}
+			return m.words + ": "
+		}
+	}
+	return ""
+}
+
+func newPreviewRow(t *previewValue, c words.Clock) previewRow {
+	row := previewRow{Path: t.Path, Value: unquoteJSON(t.Value), Refused: t.Refused, Came: c.Moment(t.Time)}
+	for i := range t.Becomes {
+		row.Becomes = append(row.Becomes, t.Becomes[i].label())
+	}
+	return row
+}
+
+// unquoteJSON returns a JSON string without its quotes, and any other JSON value as it is.
+func unquoteJSON(raw json.RawMessage) string {
+	var s string
+	if json.Unmarshal(raw, &s) == nil {
+		return s
+	}
+	return string(raw)
+}
+
+// label returns the icon and the text that show this output.
+func (o *previewOutput) label() outputLabel {
+	switch o.Kind {
+	case "MEASUREMENT":
+		return outputLabel{"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + unquoteJSON(o.Value) + " " + o.Unit)}
+	case "ALARM":
+		switch {
+		case strings.HasPrefix(o.Type, "c8y_LWM2M"): // the server's own alarm about a failed mapping
+			return outputLabel{"s-failed", "bad", "Fails", o.Text}
+		case o.Status == "CLEARED":
+			return outputLabel{"alarm", "", "Clears", "alarms of type " + o.Type}
+		}
+		return outputLabel{"alarm", "", alarmLabel(o.Severity, o.Status), o.Text}
+	case "EVENT":
+		return outputLabel{"ops", "", "Event", o.Text}
+	case "DECODER":
+		return outputLabel{"out", "", "To decoder " + o.Decoder, words.Bytes(int64(len(o.Bytes)))}
+	}
+	return outputLabel{"devices", "", "Kept with the device", strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + unquoteJSON(o.Value)}
+}

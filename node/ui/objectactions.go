@@ -1,0 +1,265 @@
+package ui
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"mime/multipart"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/node/ui/words"
+)
+
+// invalidInput returns a status 422 error about the user's input.
+func invalidInput(format string, args ...any) *pageError {
+	return &pageError{Status: http.StatusUnprocessableEntity, Message: fmt.Sprintf(format, args...)}
+}
+
+// maxWriteFormBytes limits a form with a file that is written to a device.
+const maxWriteFormBytes = command.MaxFile + 1<<20
+
+// operationActions holds the actions of every page that shows operations of a device.
+var operationActions = map[string]formAction{"run": runCommandLine, "back": cancelOperation}
+
+// objectActions holds all actions of the objects page.
+var objectActions = mergeActions(deviceHeaderActions, operationActions, map[string]formAction{
+	"write": writeValue, "execute": executeResource, "when": setNotificationAttributes, "create": createInstance, "composite": sendComposite,
+})
+
+func mergeActions(all ...map[string]formAction) map[string]formAction {
+	list := map[string]formAction{}
+	for _, some := range all {
+		maps.Copy(list, some)
+	}
+	return list
+}
+
+// submitCommand queues a command text for the page's device. It returns the page's URL without the
+// query, which closes any open form.
+func submitCommand(v *visit, text string) (string, error) {
+	_, err := v.queueCommand(v.PathValue("id"), text)
+	return v.URL.Path, err
+}
+
+func runCommandLine(v *visit) (string, error) { return submitCommand(v, v.PostFormValue("line")) }
+
+func cancelOperation(v *visit) (string, error) {
+	return v.URL.RequestURI(), v.api().CancelOperation(v.Context(), v.PostFormValue("operation"))
+}
+
+func executeResource(v *visit) (string, error) {
+	return submitCommand(v, strings.TrimSpace("execute "+v.PostFormValue("path")+" "+v.PostFormValue("arguments")))
+}
+
+// writeValue queues a write of the typed value or the uploaded file. If the resource is readable,
+// it also reads the value back.
+func writeValue(v *visit) (string, error) {
+	path, err := lwm2m.ParsePath(v.PostFormValue("path"))
+	if err != nil || !path.IsResource() {
+		return "", invalidInput("The path %q is none of a resource.", v.PostFormValue("path"))
+	}
+	line, err := "", error(nil)
+	if file, header, opened := v.FormFile("file"); opened == nil && header.Size > 0 {
+		defer file.Close()
+		line, err = writeFileCommand(v, path, header.Filename, file)
+	} else {
+		line, err = writeCommand(path, v.PostFormValue("type"), formValues(v), v.clock)
+	}
+	if err != nil {
+		return "", err
+	}
+	if v.PostFormValue("reads") == "yes" {
+		line += "\nread " + path.String()
+	}
+	return submitCommand(v, line)
+}
+
+// formValues returns the values of the write form by resource instance ID. A single value has the
+// key "".
+func formValues(v *visit) map[string]string {
+	typed := map[string]string{}
+	for name := range v.PostForm {
+		if of, is := strings.CutPrefix(name, "value."); is && v.PostFormValue(name) != "" {
+			typed[of] = v.PostFormValue(name)
+		} else if name == "value" {
+			typed[""] = v.PostFormValue(name)
+		}
+	}
+	return typed
+}
+
+// writeCommand builds the command that writes the values to a resource of the given data type.
+func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words.Clock) (string, error) {
+	if one, single := typed[""]; single {
+		text, err := commandValue(kind, one, c)
+		if err != nil || kind == "Opaque" {
+			return "writeb " + path.String() + " " + text, err
+		}
+		if kind == "String" || text == "" || strings.ContainsAny(text, " \t\"") {
+			text = quoteJSON(text)
+		}
+		return "write " + path.String() + " " + text, nil
+	}
+	members := map[string]json.RawMessage{}
+	for of, one := range typed {
+		text, err := commandValue(kind, one, c)
+		if err != nil {
+			return "", err
+		}
+		members[of] = jsonValue(kind, text)
+	}
+	body, err := json.Marshal(members) // this write replaces all instances of the resource
+	return "write " + path.String() + " " + string(body), err
+}
+
+// commandValue checks the user's input against a data type, and returns it in the form that
+// commands take.
+func commandValue(kind, text string, c words.Clock) (string, error) {
+	switch kind {
+	case "String", "":
+		return text, nil
+	case "Time":
+		at, err := time.ParseInLocation("2006-01-02T15:04:05", withSeconds(text), zoneOf(c))
+		if err != nil {
+			return "", invalidInput("%q is no time.", text)
+		}
+		return at.UTC().Format(time.RFC3339), nil
+	}
+	text = strings.TrimSpace(text)
+	known, _ := lwm2m.ParseKind(kind)
+	if _, err := command.ParseValue(known, text); err != nil {
+		return "", invalidInput("%s.", strings.TrimPrefix(err.Error(), "command: "))
+	}
+	return text, nil
+}
+
+// withSeconds adds the seconds that browsers omit from a time.
+func withSeconds(text string) string {
+	if len(text) == len("2006-01-02T15:04") {
+		return text + ":00"
+	}
+	return text
+}
+
+func zoneOf(c words.Clock) *time.Location {
+	if c.Zone == nil {
+		return time.UTC
+	}
+	return c.Zone
+}
+
+// localTime converts an RFC 3339 time to the user's zone, for a date field. It returns "" if the
+// text is no time.
+func localTime(text string, c words.Clock) string {
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return ""
+	}
+	return at.In(zoneOf(c)).Format("2006-01-02T15:04:05")
+}
+
+func quoteJSON(text string) string {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(text) // a string always encodes
+	return strings.TrimSpace(b.String())
+}
+
+// jsonValue converts a text to JSON. It is quoted if the data type is String, or if it is no valid
+// JSON.
+func jsonValue(kind, text string) json.RawMessage {
+	if kind != "String" && json.Valid([]byte(text)) {
+		return json.RawMessage(text)
+	}
+	return json.RawMessage(quoteJSON(text))
+}
+
+// writeFileCommand stores a file in the inventory, and returns the command that writes it to the
+// resource.
+func writeFileCommand(v *visit, path lwm2m.Path, name string, file io.Reader) (string, error) {
+	var b bytes.Buffer
+	form := multipart.NewWriter(&b)
+	object, _ := json.Marshal(map[string]string{"name": name, "type": "application/octet-stream"})
+	_ = form.WriteField("object", string(object)) // writing to memory cannot fail, here and below
+	part, err := form.CreateFormFile(platform.FilePart, name)
+	if err == nil {
+		_, err = io.Copy(part, file)
+	}
+	if err != nil {
+		return "", invalidInput("The file cannot be read: %v.", err)
+	}
+	_ = form.Close()
+	var stored struct{ ID string }
+	if err := v.post(platform.BinariesPath, form.FormDataContentType(), &b, &stored); err != nil {
+		return "", err
+	}
+	return "writeb " + path.String() + " binary:" + stored.ID, nil
+}
+
+// setNotificationAttributes queues commands that write the form's notification attributes and then
+// observe the path.
+func setNotificationAttributes(v *visit) (string, error) {
+	path := v.PostFormValue("path")
+	var attributes []string
+	for _, c := range notificationAttributes {
+		switch now, was := strings.TrimSpace(v.PostFormValue(c.name)), v.PostFormValue("was."+c.name); {
+		case now != "":
+			attributes = append(attributes, c.name+"="+now)
+		case was != "":
+			attributes = append(attributes, c.name) // a name without a value removes the attribute
+		}
+	}
+	line := "observe " + path
+	if len(attributes) > 0 {
+		line = "writeattr " + path + " " + strings.Join(attributes, "&") + "\n" + line
+	}
+	return submitCommand(v, line)
+}
+
+// createInstance queues the command that creates an object instance with the form's values.
+func createInstance(v *visit) (string, error) {
+	object, err := strconv.Atoi(strings.TrimPrefix(v.PostFormValue("path"), "/"))
+	if err != nil {
+		return "", invalidInput("%q is no object.", v.PostFormValue("path"))
+	}
+	found, err := v.deviceObjects(v.PathValue("id"), object)
+	if err != nil {
+		return "", err
+	}
+	values := map[string]json.RawMessage{}
+	if number := v.PostFormValue("id"); number != "" {
+		values["id"] = jsonValue("Integer", number)
+	}
+	at := slices.IndexFunc(found.Objects, func(o deviceObject) bool { return o.ObjectID == object })
+	for i := 0; at >= 0 && i < len(found.Objects[at].Resources); i++ {
+		r := &found.Objects[at].Resources[i]
+		typed := v.PostFormValue("r." + strconv.Itoa(r.ID))
+		if typed == "" {
+			continue
+		}
+		text, err := commandValue(r.Type, typed, v.clock)
+		if err != nil {
+			return "", err
+		}
+		values[strconv.Itoa(r.ID)] = jsonValue(r.Type, text)
+	}
+	line := "create /" + strconv.Itoa(object)
+	if len(values) > 0 {
+		body, err := json.Marshal(values)
+		if err != nil {
+			return "", err
+		}
+		line += " " + string(body)
+	}
+	return submitCommand(v, line)
+}

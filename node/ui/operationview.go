@@ -1,0 +1,246 @@
+package ui
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"dormouse/actors/command"
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+	"dormouse/node/ui/words"
+)
+
+// operationView is an operation as pages show it.
+type operationView struct {
+	ID, Text     string
+	State        state
+	Made         words.Moment
+	Says         phrase
+	More         string // text that follows Says
+	Cancellable  bool
+	RetryCommand string // the command to run again, or "" if the page should not offer that
+	By           string
+	Lines        []lineView
+	Unread       bool // the result is newer than the user's last visit
+}
+
+// Short returns the command, shortened for lists.
+func (t operationView) Short() string { return clipText(t.Text, maxTextLength) }
+
+// clipText cuts a text after limit characters, and marks the cut with an ellipsis.
+func clipText(text string, limit int) string {
+	for i := range text {
+		if limit--; limit < 0 {
+			return text[:i] + "…"
+		}
+	}
+	return text
+}
+
+// lineView is one command line of an operation, with its result.
+type lineView struct {
+	Text, Code, Result string
+	Failed             bool
+}
+
+// newOperationView describes an operation's command, status and results for pages.
+func newOperationView(o *operation, c words.Clock) operationView {
+	t := operationView{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: operationStates[o.stateKey()], Made: c.Moment(o.Created), By: userNameOf(o.Creator)}
+	if t.Text == "" && o.Firmware.Version != "" {
+		t.Text = "firmware " + o.Firmware.Name + " " + o.Firmware.Version
+	}
+	if t.Text == "" {
+		t.Text = cmp.Or(o.Description, "(no command)")
+	}
+	switch o.stateKey() {
+	case "PENDING":
+		t.Cancellable = true
+		t.Says, t.More = describeWaiting(o.Waiting, c), describeQueuePosition(o.Waiting)
+	case "EXECUTING":
+		t.Cancellable = true
+		t.Says = phrase{"Sent ", c.Moment(o.Updated), asSince, ". No answer yet."}
+	case "SUCCESSFUL":
+		t.Says.Before = describeSuccess(o)
+	case "unknown":
+		t.Says.Before = "Sent, and nobody knows whether it ran. It was not repeated, for it might run twice."
+		t.RetryCommand = o.textToRepeat()
+	case "FAILED":
+		t.Says.Before = describeFailure(o)
+		if o.cancelled() {
+			t.State.Icon, t.State.Kind, t.State.Word = "s-left", "idle", "Taken back"
+		}
+	}
+	if u := o.FirmwareStatus; u != nil && !o.cancelled() { // a firmware update reports its own progress, and cannot always be cancelled
+		t.Says, t.More, t.Cancellable = phrase{Before: strings.TrimSpace(u.Text + " " + u.Waiting)}, "", t.Cancellable && u.Cancellable
+	}
+	t.Lines = newLineViews(o)
+	return t
+}
+
+// userNameOf strips the tenant from "tenant/name".
+func userNameOf(creator string) string {
+	_, name, found := strings.Cut(creator, "/")
+	if !found {
+		return creator
+	}
+	return name
+}
+
+// describeWaiting says what a pending operation waits for, and until when.
+func describeWaiting(w *platform.Waiting, c words.Clock) phrase {
+	if w == nil {
+		return phrase{Before: "Waits."}
+	}
+	switch w.Reason {
+	case platform.WaitsForDevice:
+		if w.Until.IsZero() {
+			return phrase{Before: "Waits for the device to wake. When that is, is not known."}
+		}
+		return phrase{"Waits for the device to wake, about ", c.Moment(w.Until), asTime, "."}
+	case platform.WaitsForTurn:
+		return phrase{Before: "The device listens. Others are first."}
+	case platform.WaitsForFirst:
+		return phrase{Before: "Waits for the first check-in of the device."}
+	case platform.WaitsForReturn:
+		return phrase{Before: "Waits until the device registers again."}
+	case platform.WaitsForAgent:
+		return phrase{Before: "Waits until the agent of the device takes it."}
+	case platform.WaitsForResumption:
+		return phrase{Before: "Waits until somebody resumes the device."}
+	}
+	return phrase{Before: "About to go out."}
+}
+
+var ordinals = [...]string{"", "First", "Second", "Third", "Fourth", "Fifth"}
+
+// describeQueuePosition returns a sentence such as " Second in line.", or "" if the operation is in
+// no queue.
+func describeQueuePosition(w *platform.Waiting) string {
+	if w == nil || w.Position == 0 || w.Reason == platform.WaitsForStart {
+		return ""
+	}
+	if w.Position < len(ordinals) {
+		return " " + ordinals[w.Position] + " in line."
+	}
+	return " " + ordinal(w.Position) + " in line."
+}
+
+// ordinal formats a number as 2nd, 11th and so on.
+func ordinal(n int) string {
+	end := "th"
+	if n%100 < 11 || n%100 > 13 {
+		switch n % 10 {
+		case 1:
+			end = "st"
+		case 2:
+			end = "nd"
+		case 3:
+			end = "rd"
+		}
+	}
+	return words.Number(int64(n)) + end
+}
+
+// describeSuccess sums up a successful operation: its only value, or the number of values. It adds
+// the duration if that is under two minutes.
+func describeSuccess(o *operation) string {
+	text := "Done"
+	count, one := 0, ""
+	for i := range o.Results {
+		for _, raw := range resultValues(&o.Results[i]) {
+			count++
+			one = valueText(raw)
+		}
+	}
+	lines := o.lines()
+	switch {
+	case len(lines) > 0 && lines[0].Verb == command.Discover:
+		text = words.Count(int64(count), "path")
+	case count == 1 && len(one) <= 60 && one != "":
+		text = one
+	case count > 0:
+		text = words.Count(int64(count), "value")
+	}
+	if took := o.Updated.Sub(o.Created); took >= 0 && took < 2*time.Minute {
+		text += ", " + words.Duration(took)
+	}
+	return text + "."
+}
+
+// describeFailure explains the first failed line of an operation, or else its failure reason.
+func describeFailure(o *operation) string {
+	if o.cancelled() {
+		return "It was taken back before it ran."
+	}
+	lines := o.lines()
+	for i := range o.Results {
+		if r := &o.Results[i]; r.Error != "" && i < len(lines) {
+			if text := describeLineFailure(r, &lines[i]); len(lines) > 1 {
+				return r.Line + ": " + text
+			} else {
+				return text
+			}
+		}
+	}
+	return failureSentence(o.FailureReason)
+}
+
+// newLineViews pairs each command line of an operation with its result.
+func newLineViews(o *operation) (list []lineView) {
+	lines := o.lines()
+	textLines := strings.Split(o.Command.Result, "\n")
+	for i := range lines {
+		line := lineView{Text: lines[i].Text}
+		if r := o.result(i); r != nil {
+			line.Code, line.Failed = r.Code, r.Error != ""
+			if line.Failed {
+				line.Result = describeLineFailure(r, &lines[i])
+			} else {
+				line.Result = resultText(r, textLines, len(lines))
+			}
+		}
+		list = append(list, line)
+	}
+	return list
+}
+
+// resultText returns the answer to one line. The operation's result text, given as textLines, joins
+// the answers to all its lines. So it is used as it is only for an operation of one line. Otherwise
+// the values come from r, and only their labels from the text.
+func resultText(r *client.LineResult, textLines []string, lines int) string {
+	if lines == 1 {
+		return strings.Join(textLines, "\n")
+	}
+	// The same path may be read twice, so only names are taken from the text.
+	var out []string
+	values := resultValues(r)
+	for _, line := range textLines {
+		label, _, _ := strings.Cut(line, ": ")
+		first, _, _ := strings.Cut(label, " ")
+		if len(r.Values) == 0 && first == r.Code {
+			return label
+		}
+		if value, has := values[first]; has {
+			out = append(out, label+": "+valueText(value))
+			delete(values, first)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		out = append(out, strings.TrimSpace(name+" "+valueText(values[name])))
+	}
+	return strings.Join(out, "\n")
+}
+
+// failureSentence capitalizes a failure reason and ends it with a full stop. An empty reason gets a
+// stock sentence.
+func failureSentence(s string) string {
+	if s == "" {
+		return "It failed, and nobody said why."
+	}
+	_, first := utf8.DecodeRuneInString(s)
+	return strings.ToUpper(s[:first]) + strings.TrimSuffix(s[first:], ".") + "."
+}

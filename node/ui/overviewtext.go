@@ -1,0 +1,203 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"dormouse/codec/triage"
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// problemRow is a group of devices that need attention.
+type problemRow struct {
+	ID                 string
+	State              state
+	Count, Title, Text string
+	Address, Button    string
+	Aside              string // who put the problem aside, and until when
+}
+
+// oneOrMany returns one if n is 1, and many otherwise.
+func oneOrMany(n int64, one, many string) string {
+	if n == 1 {
+		return one
+	}
+	return many
+}
+
+// countProblemDevices counts the known devices that have a problem which nobody has put aside.
+func countProblemDevices(o *backend.Overview) (n int64) {
+	for _, p := range o.Problems {
+		if p.Aside == nil && p.Kind != triage.Unlisted {
+			n += p.Count
+		}
+	}
+	return n
+}
+
+// newOverviewPage builds the parts of the page that the API's overview provides.
+func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
+	p := &overviewPage{
+		Sentence: overviewSentence(o), Detail: overviewDetail(o, c), Missing: describeGaps(o.Gaps),
+		CheckIns: newCheckInChart(o.CheckIns, c), Operations: operationCountRows(o.Operations), Cluster: "All devices are served.",
+	}
+	if o.Total > 10_000 { // for smaller fleets the figures are only seconds old
+		p.AsOf = c.Moment(o.AsOf)
+	}
+	if len(o.Missing) > 0 {
+		p.Cluster = "Some devices may not be served at the moment."
+	}
+	for i := range o.Problems {
+		if row := newProblemRow(o, &o.Problems[i], c); row.Aside != "" {
+			p.Aside = append(p.Aside, row)
+		} else {
+			p.Problems = append(p.Problems, row)
+		}
+	}
+	for _, name := range []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"} {
+		if n := o.States[name]; n > 0 {
+			p.States = append(p.States, countRow{deviceStates[name], words.Number(n), devicesAddress("", "state:"+name, ""), stateNote(o, name)})
+		}
+	}
+	return p
+}
+
+// overviewSentence returns the heading of the overview.
+func overviewSentence(o *backend.Overview) string {
+	bad, all := countProblemDevices(o), words.Count(o.Total, "device")
+	inTime := o.States["awake"] + o.States["asleep"] + o.States["alwaysOn"]
+	switch {
+	case o.Counting > 0:
+		return "The devices are being counted"
+	case len(o.Missing) > 0 && bad == 0:
+		return "Not all devices can be seen now"
+	case o.Total == 1 && bad == 1:
+		return "Your first device needs attention"
+	case o.Total == 1:
+		return "Your first device"
+	case bad > 0:
+		return fmt.Sprintf("%s of %s %s attention", words.Number(bad), all, oneOrMany(bad, "needs", "need"))
+	case inTime == o.Total:
+		return "All " + all + " keep their rhythm"
+	case o.States["neverSeen"] == o.Total:
+		return all + " wait for their first check-in"
+	}
+	return "None of " + all + " needs attention"
+}
+
+// overviewDetail returns the text below the heading: how the problems group, and when the sleeping
+// devices will wake.
+func overviewDetail(o *backend.Overview, c words.Clock) string {
+	if o.Total < 2 || o.Counting > 0 {
+		return ""
+	}
+	var parts []string
+	var grouped, groups int64
+	for _, p := range o.Problems {
+		if p.Aside == nil && (p.Kind == triage.Refused || p.Shared.Word != "") {
+			grouped, groups = grouped+p.Count, groups+1
+		}
+	}
+	if grouped > 1 {
+		who := words.Number(grouped) + " of them"
+		if grouped == countProblemDevices(o) {
+			who = "They"
+		}
+		parts = append(parts, who+" fall into "+words.Count(groups, "group")+".")
+	}
+	if n := o.States["asleep"]; n > 1 && !o.HalfAwakeBy.IsZero() {
+		parts = append(parts, words.Number(n)+" devices are asleep, and half of those will have checked in by about "+c.At(o.HalfAwakeBy)+".")
+	}
+	return strings.Join(parts, " ")
+}
+
+// traitLabels holds two labels for each common trait: one for a heading, and one to put before the
+// value.
+var traitLabels = map[string]struct{ title, name string }{
+	"cell": {"in one radio cell", "Cell"}, "fw": {"with the same firmware", "Firmware"},
+	"hw": {"with the same hardware", "Hardware"}, "type": {"of the same type", "Type"},
+	"group": {"in one group", "Group"}, "node": {"at the same node", "Node"},
+}
+
+// refusalTexts holds, for each cause of a refusal of a known device, a title and an explanation.
+var refusalTexts = map[string]struct{ title, text string }{
+	"wrong_key":        {"wrong key", "The key in the device is not the one that is registered here. Correct it in the device, or here in the device's settings."},
+	"no_key":           {"key was taken away", "The key was removed or replaced here. The device needs the present one."},
+	"plain_coap":       {"came without DTLS", "A key is registered here, but the device speaks plain CoAP."},
+	"bootstrap_plain":  {"bootstrap without DTLS", "The registration wants DTLS for the bootstrap."},
+	"bootstrap_secure": {"bootstrap with DTLS", "The registration wants plain CoAP for the bootstrap."},
+}
+
+// newProblemRow describes a group of devices by the cause of their refusal, by their common trait,
+// or else by their state.
+func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) problemRow {
+	r := problemRow{
+		ID: p.ID, State: deviceStates[string(p.Kind)], Count: words.Number(p.Count),
+		Address: devicesAddress("", p.Filter, ""), Button: "See " + words.Number(p.Count),
+	}
+	switch {
+	case p.Cause != "":
+		says := refusalTexts[p.Cause]
+		r.State, r.Title, r.Text = operationStates["FAILED"], "refused: "+cmp.Or(says.title, p.Cause), says.text
+	case p.Shared.Word != "":
+		r.Title, r.Text = string(p.Kind)+" "+traitLabels[p.Shared.Word].title, describeTrait(p, c)
+	default:
+		r.Title, r.Text = describeUngrouped(o, p, c)
+	}
+	if p.Kind == triage.Unlisted {
+		r.Title, r.Address, r.Button = r.Title+", never connected", Root+"devices/refused", "Who knocked"
+	}
+	if o.Approximate && p.Cause == "" {
+		r.Text, r.Button = r.Text+" The count is approximate.", "See them"
+	}
+	if a := p.Aside; a != nil {
+		if r.Aside = a.By + " put this aside for good."; !a.Until.IsZero() {
+			r.Aside = a.By + " put this aside until " + c.At(a.Until) + "."
+		}
+	}
+	return r
+}
+
+func describeTrait(p *backend.Problem, c words.Clock) string {
+	text := fmt.Sprintf("%s %s, since %s.", traitLabels[p.Shared.Word].name, p.Shared.Value, c.At(p.Since))
+	switch {
+	case p.Among == p.Count:
+		text += " These are all of its devices."
+	case p.Among > 0:
+		text += " It has " + words.Count(p.Among, "device") + " in all."
+	}
+	return text
+}
+
+// describeUngrouped returns the title and the text for late or lost devices that have no common
+// trait.
+func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) (title, text string) {
+	title = "late: missed a check-in"
+	if p.Kind == triage.Lost {
+		title = "lost: silent for longer than allowed"
+	}
+	text = oneOrMany(p.Count, "Since ", "The first since ") + c.At(p.Since) + "."
+	switch {
+	case p.Count < triage.MinShared:
+	case p.Count*10 >= o.Total*9:
+		text += " Hardly any device gets through: look at the network and the cluster first."
+	default:
+		text += " No radio cell, firmware, hardware, group or node stands out."
+	}
+	return title, text
+}
+
+// stateNote returns the note below the count of a device state, or "".
+func stateNote(o *backend.Overview, name string) string {
+	at := slices.IndexFunc(o.Problems, func(p backend.Problem) bool { return string(p.Kind) == name && p.Shared.Word != "" })
+	switch {
+	case at >= 0:
+		return words.Number(o.Problems[at].Count) + " of them " + traitLabels[o.Problems[at].Shared.Word].title
+	case name == "neverSeen":
+		return "registered, no check-in yet"
+	}
+	return ""
+}

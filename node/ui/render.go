@@ -1,0 +1,154 @@
+package ui
+
+import (
+	"bytes"
+	"embed"
+	"html/template"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"dormouse/node/ui/words"
+)
+
+//go:embed pages/*.html parts/*.html
+var templateFiles embed.FS
+
+// templates holds all templates by the names that they define.
+var templates = template.Must(template.New("").Funcs(template.FuncMap{
+	"icon": icon, "asset": asset,
+}).ParseFS(templateFiles, "pages/*.html", "parts/*.html"))
+
+// icon returns the HTML of an icon from icons.svg. The kind sets its colour: ok, sleep, late, bad
+// or "".
+func icon(name string, kind ...string) template.HTML {
+	class := "i"
+	for _, k := range kind {
+		if k != "" {
+			class += " " + k
+		}
+	}
+	return template.HTML(`<svg class="` + template.HTMLEscapeString(class) + `" aria-hidden="true"><use href="` + asset("icons.svg") + `#` + template.HTMLEscapeString(name) + `"/></svg>`)
+}
+
+// frame is the data of every page template: the menu, the user, and the page's own data in Page.
+type frame struct {
+	Title   string
+	Tenant  string
+	Person  string // the user's name, or "" before sign-in
+	Menu    []menuLink
+	Theme   string // light, dark, or "" to follow the system
+	Keys    bool   // single-key shortcuts are on
+	Node    string
+	Address string // URL of the page
+	Proof   string // the XSRF token for its forms
+	Fault   *pageError
+	Command string // the curl command of a changeForm, if the user asked for it
+	Query   string // text of the search field
+	Page    any    // the page's own data
+
+	parts     map[string]string // the rendered live parts, by ID
+	forStream bool              // leave relative times empty, so that time passing is no change; the browser fills them in
+}
+
+// Since renders a time relative to now, such as "10 h ago". The browser keeps it up to date.
+func (f *frame) Since(m words.Moment) template.HTML {
+	text := m.Since
+	if f.forStream {
+		text = ""
+	}
+	return template.HTML(`<time data-since datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) + `">` + template.HTMLEscapeString(text) + `</time>`)
+}
+
+// At renders a time, with the exact time as its tooltip.
+func (f *frame) At(m words.Moment) template.HTML {
+	return template.HTML(`<time datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) + `">` + template.HTMLEscapeString(m.Text) + `</time>`)
+}
+
+// Left renders the time that is left until m. The browser counts it down.
+func (f *frame) Left(m words.Moment) template.HTML {
+	text := strings.TrimPrefix(m.Since, "in ")
+	if f.forStream {
+		text = ""
+	}
+	return template.HTML(`<time data-left datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) + `">` + template.HTMLEscapeString(text) + `</time>`)
+}
+
+// With builds the argument of a nested template, which sees data as .Of and also the frame.
+func (f *frame) With(data any) partData { return partData{f, data} }
+
+// Live renders a template as a live part, which the event stream sends again when it changes. The
+// surrounding element must have the given ID. A live part must not contain input fields, because an
+// update would erase the user's input.
+func (f *frame) Live(id, part string, data any) (template.HTML, error) {
+	var b bytes.Buffer
+	err := templates.ExecuteTemplate(&b, part, partData{f, data})
+	f.parts[id] = b.String()
+	return template.HTML(b.String()), err
+}
+
+// partData is the argument of a nested template: its own data in Of, and the frame.
+type partData struct {
+	*frame
+	Of any
+}
+
+// render renders a view and sends it to the browser. If an event stream made the request, it only
+// hands the live parts to that stream.
+func (s *site) render(w http.ResponseWriter, v *visit, shown view) {
+	prefs := readPreferences(v.Request)
+	f := &frame{
+		Title: shown.title, Node: s.Node, Address: v.URL.RequestURI(), Proof: v.proof, Fault: v.formError, Command: v.command,
+		Theme: prefs.Theme, Keys: !prefs.NoShortcuts, Page: shown.data, parts: map[string]string{}, forStream: streamOf(v.Request) != nil,
+	}
+	if v.user != nil {
+		f.Tenant, f.Person, f.Menu = v.user.Tenant, v.user.User, menuLinks(v, shown.section)
+	}
+	var b bytes.Buffer
+	if err := templates.ExecuteTemplate(&b, shown.template, f); err != nil {
+		s.Logger.Error("a page cannot be written", "page", v.URL.Path, "err", err)
+		http.Error(w, "The page cannot be written. The log of node "+s.Node+" says why.", http.StatusInternalServerError)
+		return
+	}
+	if live := streamOf(v.Request); live != nil {
+		live.setCurrent(f.parts)
+		return
+	}
+	status := shown.status
+	if v.formError != nil && status == 0 {
+		status = v.formError.Status
+	}
+	if status == 0 {
+		status = http.StatusOK
+	}
+	h := w.Header()
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set("Content-Length", strconv.Itoa(b.Len()))
+	h.Set("Vary", "HX-Request")
+	if v.formError != nil && v.formError.RetryAfter > 0 {
+		h.Set("Retry-After", strconv.Itoa(int(v.formError.RetryAfter.Seconds())))
+	}
+	w.WriteHeader(status)
+	if v.Method != http.MethodHead {
+		w.Write(b.Bytes()) // an error means that the browser has disconnected
+	}
+}
+
+// loadErrorView returns the error page for a page that could not be loaded. It logs server errors
+// that did not come from the API.
+func loadErrorView(v *visit, err error) view {
+	f := asPageError(err)
+	if f.Status >= 500 && f.Kind == "" {
+		v.site.Logger.Error("a page cannot be read", "page", v.URL.Path, "err", err)
+	}
+	return errorView(f)
+}
+
+// showNotFound answers every URL that no page has.
+func showNotFound(v *visit) (view, error) {
+	return view{}, &pageError{Status: http.StatusNotFound, Message: "No page has the address " + v.URL.Path + "."}
+}
+
+func errorView(f *pageError) view {
+	return view{template: "sorry", title: http.StatusText(f.Status), status: f.Status, data: f}
+}

@@ -1,0 +1,150 @@
+package ui
+
+import (
+	"strings"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+	"dormouse/node/ui/words"
+)
+
+// rowStatus is the status line in the row of a resource, such as the outcome of the last operation
+// on it.
+type rowStatus struct {
+	Icon, Kind string
+	Says       phrase
+}
+
+// rowStatusLifetime is how long a row shows the outcome of an operation.
+const rowStatusLifetime = 24 * time.Hour
+
+// rowStatusAt returns the status of the newest operation that concerns a path, or nil if there is
+// nothing to show. So a later operation hides an earlier failure.
+func rowStatusAt(operations []operation, at lwm2m.Path, c words.Clock) *rowStatus {
+	var newest *operation
+	line := 0
+	for i := range operations {
+		o := &operations[i]
+		if newest != nil && !o.Created.After(newest.Created) {
+			continue
+		}
+		for k, l := range o.lines() {
+			if concernsPath(&l, at) {
+				newest, line = o, k
+				break
+			}
+		}
+	}
+	if newest == nil {
+		return nil
+	}
+	return newRowStatus(newest, line, c)
+}
+
+// concernsPath reports whether a command line names the path, or an instance of that resource. A
+// command for a whole object instance does not count for its resources.
+func concernsPath(l *command.Line, at lwm2m.Path) bool {
+	for _, p := range l.Paths {
+		if p == at || at.IsResource() && at.Contains(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// verbPhrases holds two phrases for each command: one while it waits, and one after it succeeded.
+// If the second is empty, success is not mentioned.
+var verbPhrases = map[command.Verb][2]string{
+	command.Read: {"will be read", ""}, command.ReadComposite: {"will be read", ""}, command.Observe: {"will be observed", ""},
+	command.ObserveComposite: {"will be observed", ""}, command.CancelObservation: {"will be observed no more", ""},
+	command.Execute: {"will run", "ran"}, command.ExecuteLegacy: {"will run", "ran"}, command.Write: {"will be", "written"},
+	command.WriteBinary: {"will be written", "written"}, command.WriteComposite: {"will be written", "written"},
+	command.Delete: {"will be deleted", "deleted"}, command.WriteAttributes: {"will get its conditions", ""},
+	command.Create: {"will get an instance", "got an instance"}, command.Discover: {"will be discovered", ""},
+}
+
+// newRowStatus describes how one line of an operation stands. It returns nil if there is nothing to
+// show, as for a cancelled operation or an old result.
+func newRowStatus(o *operation, line int, c words.Clock) *rowStatus {
+	l := &o.lines()[line]
+	state := operationStates[o.stateKey()]
+	f := &rowStatus{Icon: state.Icon, Kind: state.Kind}
+	says := verbPhrases[l.Verb]
+	if r := o.result(line); r != nil { // this line has ended, even if later ones have not
+		switch {
+		case c.Now.Sub(o.Updated) > rowStatusLifetime:
+			return nil
+		case r.Error != "" && o.stateKey() != "unknown":
+			f.Icon, f.Kind = operationStates["FAILED"].Icon, operationStates["FAILED"].Kind
+			f.Says.Before = shortFailure(r, l)
+			return f
+		case r.Error == "" && says[1] != "":
+			f.Icon, f.Kind = operationStates["SUCCESSFUL"].Icon, operationStates["SUCCESSFUL"].Kind
+			f.Says = phrase{says[1] + " ", c.Moment(o.Updated), asTime, ""}
+			return f
+		case r.Error == "":
+			return nil
+		}
+	}
+	switch o.stateKey() {
+	case "PENDING":
+		f.Says = describePending(says[0]+valueToWrite(l), o.Waiting, c)
+	case "EXECUTING":
+		f.Says = phrase{"sent ", c.Moment(o.Updated), asSince, ""}
+	case "unknown":
+		f.Says.Before = "sent, answer unknown"
+	case "FAILED":
+		if o.cancelled() {
+			return nil
+		}
+		f.Says.Before = failureSentence(o.FailureReason)
+	default:
+		return nil
+	}
+	return f
+}
+
+// valueToWrite completes the phrase "will be" of a write with the value, or with "written" if that
+// is too long. It returns "" for other commands.
+func valueToWrite(l *command.Line) string {
+	if l.Verb != command.Write {
+		return ""
+	}
+	if len(l.Values) == 1 && len(l.Values[0].Text) < 40 {
+		return " " + l.Values[0].Text
+	}
+	return " written"
+}
+
+// describePending adds to a phrase when the operation will run, as in "will be read about 14:32,
+// 2nd in line".
+func describePending(what string, w *platform.Waiting, c words.Clock) phrase {
+	p := phrase{Before: what}
+	switch {
+	case w == nil:
+	case w.Reason == platform.WaitsForStart:
+		p.Before += " now"
+	case w.Reason == platform.WaitsForDevice && !w.Until.IsZero():
+		p = phrase{what + " about ", c.Moment(w.Until), asTime, ""}
+	case w.Reason == platform.WaitsForDevice:
+		p.Before += " when the device wakes"
+	case w.Reason == platform.WaitsForFirst, w.Reason == platform.WaitsForReturn, w.Reason == platform.WaitsForResumption:
+		p.Before += " when the device is there"
+	}
+	if w != nil && w.Position > 1 {
+		p.After = ", " + ordinal(w.Position) + " in line"
+	}
+	return p
+}
+
+// shortFailure explains a failed line briefly, as in "4.04: the device has no such resource".
+func shortFailure(r *client.LineResult, l *command.Line) string {
+	means := explainCode(r.Code, l)
+	if r.Code == "" || means == "" {
+		return r.Error
+	}
+	return r.Code + ": " + strings.ToLower(means[:1]) + means[1:]
+}
