@@ -48,8 +48,8 @@ func (v *visit) loadFirstContact(d *device) (*firstContact, error) {
 		return nil, err
 	}
 	for _, r := range refused.List {
-		near := func(what, said, right string) {
-			text := "The unknown " + what + " “" + said + "” came from " + r.Address + ", "
+		near := func(what, sent, right string) {
+			text := "The unknown " + what + " “" + sent + "” came from " + r.Address + ", "
 			f.NearMisses = append(f.NearMisses, phrase{text, v.clock.Moment(r.Time), asTime, ". This device's is “" + right + "”."})
 		}
 		switch {

@@ -53,13 +53,13 @@ const maxPreviewDevices = 5
 // devices. It stores nothing. If the mapping is invalid, the result lists the errors.
 func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, fields url.Values) (mappingPreview, error) {
 	tried := mappingPreview{Hidden: !v.can(access.DataRead | access.InventoryRead)}
-	asked := struct {
+	request := struct {
 		Mapping *resourceMapping `json:"mapping"`
 		Value   *string          `json:"value,omitempty"`
 		Devices []string         `json:"devices,omitempty"`
 	}{Mapping: m}
 	if value := fields.Get("try"); value != "" {
-		asked.Value = &value
+		request.Value = &value
 	}
 	names := map[string]string{}
 	if !tried.Hidden {
@@ -68,31 +68,31 @@ func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, 
 			return tried, err
 		}
 		for _, d := range some {
-			names[d.ID], asked.Devices = d.Name, append(asked.Devices, d.ID)
+			names[d.ID], request.Devices = d.Name, append(request.Devices, d.ID)
 		}
-		tried.Devices = asked.Devices
+		tried.Devices = request.Devices
 	}
-	var said struct {
+	var answer struct {
 		Values []previewValue
 		Faults []struct{ Member, Text string }
 	}
-	err := v.do(http.MethodPost, t.path(resource)+"/trial?version="+url.QueryEscape(t.Version), asked, &said)
+	err := v.do(http.MethodPost, t.path(resource)+"/trial?version="+url.QueryEscape(t.Version), request, &answer)
 	if err != nil {
-		_ = json.Unmarshal([]byte(asPageError(err).Body), &said) // a refusal may list the faults
+		_ = json.Unmarshal([]byte(asPageError(err).Body), &answer) // a refusal may list the faults
 	}
-	for _, f := range said.Faults {
+	for _, f := range answer.Faults {
 		tried.Errors = append(tried.Errors, fieldErrorPrefix(f.Member)+f.Text)
 	}
 	if err != nil && len(tried.Errors) == 0 {
 		return tried, err
 	}
-	for i := range said.Values {
-		row := newPreviewRow(&said.Values[i], v.clock)
-		if said.Values[i].Source == "" {
+	for i := range answer.Values {
+		row := newPreviewRow(&answer.Values[i], v.clock)
+		if answer.Values[i].Source == "" {
 			tried.Typed = &row
 			continue
 		}
-		row.Device, row.Address = names[said.Values[i].Source], deviceAddress(said.Values[i].Source, "")
+		row.Device, row.Address = names[answer.Values[i].Source], deviceAddress(answer.Values[i].Source, "")
 		tried.Rows = append(tried.Rows, row)
 	}
 	return tried, nil
@@ -102,22 +102,22 @@ func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, 
 // IDs from an earlier call. A search may have to read all devices, so it gives up after a second
 // and returns none.
 func (v *visit) devicesWithObject(object int, known []string) (list []struct{ ID, Name string }, err error) {
-	said := url.Values{"pageSize": {strconv.Itoa(maxPreviewDevices)}}
+	query := url.Values{"pageSize": {strconv.Itoa(maxPreviewDevices)}}
 	if known != nil {
 		if known = known[:min(len(known), maxPreviewDevices)]; len(known) == 0 || known[0] == "" {
 			return nil, nil
 		}
-		said.Set("ids", strings.Join(known, ","))
+		query.Set("ids", strings.Join(known, ","))
 	} else {
 		at := "c8y_LwM2MRegistration.objects eq '/" + strconv.Itoa(object)
-		said.Set("query", at+"/*' or "+at+"' or "+at+";*'")
+		query.Set("query", at+"/*' or "+at+"' or "+at+";*'")
 	}
 	quick, cancel := withTimeout(v, time.Second)
 	defer cancel()
 	var found struct {
 		Objects []struct{ ID, Name string } `json:"managedObjects"`
 	}
-	if err := quick.get(platform.ObjectsPath, said, &found); err != nil {
+	if err := quick.get(platform.ObjectsPath, query, &found); err != nil {
 		if quick.Context().Err() != nil && v.Context().Err() == nil {
 			return nil, nil
 		}

@@ -37,7 +37,7 @@ type measurementsPage struct {
 	Earlier, Later string
 	Ranges         []rangeLink
 	Rows           []seriesRow
-	Names          string // the number of series; when it changes, the browser reloads the page
+	Names          string // the number of series, as a live part by which the script notices new ones
 	Hours          []string
 	NextCheckIn    *words.Moment // when the sleeping device may deliver the values that are missing at the right
 	After          string        // the parameter "after": how many series come before this page

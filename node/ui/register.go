@@ -56,7 +56,7 @@ func showRegister(v *visit) (view, error) {
 	if !v.can(access.DeviceAdmin) {
 		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
 	}
-	said := v.registerInput()
+	formValue := v.registerInput()
 	fields := map[string]*formField{}
 	p := registerPage{Once: v.PostFormValue("once"), Steps: []registerStep{
 		{ID: "identity", Name: "Identity", Next: "bootstrap", NextName: "Next: bootstrap"},
@@ -68,7 +68,7 @@ func showRegister(v *visit) (view, error) {
 		if f.Need == provision.NeedLater {
 			continue
 		}
-		field := newFormField(&f, said(f.Name))
+		field := newFormField(&f, formValue(f.Name))
 		field.Made = field.KeyAction != "" && v.PostFormValue("made") == field.Value && field.Value != ""
 		step := &p.Steps[stepOf(f.Name)]
 		step.Fields = append(step.Fields, field)
@@ -80,7 +80,7 @@ func showRegister(v *visit) (view, error) {
 		f := &p.Steps[0].Fields[i]
 		f.Marked, f.Hint = f.Optional, ""
 	}
-	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: fieldLabels[serversField], Kind: "list", Optional: true, Value: said(serversField),
+	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: fieldLabels[serversField], Kind: "list", Optional: true, Value: formValue(serversField),
 		Hint: `In place of the one above: a list as in the API, [{"uri":"coap://…","shortServerId":1},…].`})
 	for i := range p.Steps {
 		for k := range p.Steps[i].Fields {
@@ -88,7 +88,7 @@ func showRegister(v *visit) (view, error) {
 		}
 	}
 	for _, m := range securityModes {
-		m.Chosen = m.Value == said("securityMode")
+		m.Chosen = m.Value == formValue("securityMode")
 		p.Modes = append(p.Modes, m)
 	}
 	if p.Once == "" {
@@ -96,7 +96,7 @@ func showRegister(v *visit) (view, error) {
 	}
 	here := v.site.Devices(hostOf(v.Host))
 	if v.formError != nil || v.PostFormValue("do") == "check" {
-		wrong, err := v.checkRegistration(registrationBody(said, here.CoAPS), fields)
+		wrong, err := v.checkRegistration(registrationBody(formValue, here.CoAPS), fields)
 		if err != nil {
 			return view{}, err
 		}
@@ -104,7 +104,7 @@ func showRegister(v *visit) (view, error) {
 			v.formError.Message = "Nothing was registered: " + words.Count(int64(wrong), "field") + " to change."
 		}
 	}
-	p.Summary, p.Command = deviceSummary(said, fields, here), v.registerCommand(registrationBody(said, here.CoAPS))
+	p.Summary, p.Command = deviceSummary(formValue, fields, here), v.registerCommand(registrationBody(formValue, here.CoAPS))
 	return view{template: "register", title: "Register a device", section: "devices", data: p}, nil
 }
 
@@ -143,7 +143,7 @@ func (v *visit) registerInput() func(name string) string {
 // checkRegistration sends the registration as a dry run, and attaches each error to its field. It
 // returns the number of wrong fields.
 func (v *visit) checkRegistration(body map[string]any, fields map[string]*formField) (wrong int, err error) {
-	var said struct {
+	var answer struct {
 		Faults []struct {
 			Field, Reason string
 			Device        *struct {
@@ -152,13 +152,13 @@ func (v *visit) checkRegistration(body map[string]any, fields map[string]*formFi
 			}
 		}
 	}
-	if err := v.do(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &said); err != nil {
+	if err := v.do(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &answer); err != nil {
 		return 0, err
 	}
 	for _, name := range []string{"endpointId", "lwm2mPskId", "bootstrapPskId"} {
 		fields[name].Free = body[name] != nil
 	}
-	for _, f := range said.Faults {
+	for _, f := range answer.Faults {
 		name, _, _ := strings.Cut(f.Field, "[") // "servers[1].uri" belongs to the field "servers"
 		at := fields[name]
 		if at == nil {
@@ -191,8 +191,8 @@ func describeFieldError(reason, part string, f *formField) string {
 
 // deviceSummary lists what the user must configure in the device, as far as the form is filled in:
 // server, endpoint name, identity and key.
-func deviceSummary(said func(string) string, fields map[string]*formField, here Addresses) (list []summaryLine) {
-	mode, account := said("securityMode"), said("bootstrapSecurityMode")
+func deviceSummary(formValue func(string) string, fields map[string]*formField, here Addresses) (list []summaryLine) {
+	mode, account := formValue("securityMode"), formValue("bootstrapSecurityMode")
 	if account == "" {
 		account = map[string]string{"PSK": "PSK"}[mode]
 	}
@@ -201,7 +201,7 @@ func deviceSummary(said func(string) string, fields map[string]*formField, here 
 	if mode == "PSK" {
 		server = here.CoAPS
 	}
-	bootstrap := mode == "PSK_GENERATED" || said("lwm2mServerUri") != "" || said(serversField) != ""
+	bootstrap := mode == "PSK_GENERATED" || formValue("lwm2mServerUri") != "" || formValue(serversField) != ""
 	if bootstrap {
 		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], here.Bootstrap
 		if mode = account; mode == "PSK" {
@@ -214,7 +214,7 @@ func deviceSummary(said func(string) string, fields map[string]*formField, here 
 	if server == "" {
 		list[0] = summaryLine{Name: list[0].Name, Text: "this node does not listen for it"}
 	}
-	list = append(list, summaryLineOr("Endpoint", said("endpointId"), "the name that you enter"))
+	list = append(list, summaryLineOr("Endpoint", formValue("endpointId"), "the name that you enter"))
 	if mode == "PSK" {
 		list = append(list, summaryLineOr("Identity", identity.Value, "the one that you enter"))
 		if key.Made {

@@ -11,10 +11,9 @@ import (
 
 // signInPage is the data of the sign-in page.
 type signInPage struct {
-	To     string // URL to open after signing in
-	Name   string
-	Wrong  string // why signing in failed
-	Closed bool   // signing in is not possible now
+	To    string // URL to open after signing in
+	Name  string
+	Wrong string // why signing in failed
 }
 
 // signIn shows the sign-in form. When the form is posted, it starts a session and redirects to the

@@ -1,6 +1,6 @@
-// Package chart draws values over time as SVG that needs no script: a line that never joins a
-// gap, a band from the lowest to the highest where several values are told as one, an axis
-// with three labels. All is pure. A drawing is 1000 wide and 100 high, and is stretched.
+// Package chart draws values over time as SVG that needs no script. The line is broken at gaps in
+// the data, a band spans the minimum and maximum of aggregated values, and the axis has three
+// labels. A drawing is 1000 wide and 100 high, and the page stretches it. All functions are pure.
 package chart
 
 import (
@@ -11,24 +11,24 @@ import (
 	"time"
 )
 
-// Width and Height are those of a drawing.
+// Width and Height are the size of a drawing.
 const (
 	Width  = 1000
 	Height = 100
 )
 
-// Point is a value, or what is known of several: their mean between the lowest and highest.
+// Point is one value, or the mean, minimum and maximum of several.
 type Point struct {
 	At               time.Time
 	Value, Low, High float64
 }
 
-// wide is how much longer than usual a pause is that is a gap. Usual is the length that nine
-// of ten pauses do not exceed, so that a device which brings several values at a time, and
-// then sleeps for hours, has a line.
-const wide = 1.8
+// gapFactor is how many times longer than usual a pause must be to count as a gap. The usual pause is
+// the 90th percentile, so a device that sends several values at once and then sleeps for hours
+// still gets a line.
+const gapFactor = 1.8
 
-// Lines divides points, in order of time, at their gaps.
+// Lines splits points, which are in order of time, at their gaps.
 func Lines(points []Point) (lines [][]Point) {
 	if len(points) == 0 {
 		return nil
@@ -37,30 +37,30 @@ func Lines(points []Point) (lines [][]Point) {
 	for i := range points[1:] {
 		pauses = append(pauses, points[i+1].At.Sub(points[i].At))
 	}
-	most := time.Duration(math.MaxInt64)
+	limit := time.Duration(math.MaxInt64)
 	if len(pauses) > 1 {
 		sorted := slices.Sorted(slices.Values(pauses))
-		most = time.Duration(wide * float64(sorted[(len(sorted)-1)*9/10]))
+		limit = time.Duration(gapFactor * float64(sorted[(len(sorted)-1)*9/10]))
 	}
 	start := 0
 	for i, pause := range pauses {
-		if pause > most {
+		if pause > limit {
 			lines, start = append(lines, points[start:i+1]), i+1
 		}
 	}
 	return append(lines, points[start:])
 }
 
-// Scale is the axis of values: three labels with the same distance, the lowest first.
+// Scale is the value axis. It has three labels: Low, and one and two steps above it.
 type Scale struct{ Low, Step float64 }
 
-// High is its upper end.
+// High returns the upper end of the axis.
 func (s Scale) High() float64 { return s.Low + 2*s.Step }
 
-// Labels are those of the axis, the highest first.
+// Labels returns the values of the three labels, highest first.
 func (s Scale) Labels() []float64 { return []float64{s.High(), s.Low + s.Step, s.Low} }
 
-// ScaleOf is the closest axis with round labels around all points.
+// ScaleOf returns the tightest axis with round labels that holds all points.
 func ScaleOf(points []Point) Scale {
 	if len(points) == 0 {
 		return Scale{0, .5}
@@ -84,36 +84,36 @@ func ScaleOf(points []Point) Scale {
 	}
 }
 
-// round takes away what a product of decimals has behind their last digit.
+// round rounds v to the decimals of unit, which removes floating-point noise.
 func round(v, unit float64) float64 {
 	digits := max(0, -int(math.Floor(math.Log10(unit))))
 	v, _ = strconv.ParseFloat(strconv.FormatFloat(v, 'f', digits, 64), 64)
 	return v
 }
 
-// Window is the part of time and values that a drawing shows.
+// Window is the range of time and values that a drawing shows.
 type Window struct {
 	From, To time.Time
 	Scale    Scale
 }
 
-// X is the place of a time.
+// X returns the horizontal position of a time.
 func (w Window) X(t time.Time) float64 {
 	return min(max(Width*float64(t.Sub(w.From))/float64(w.To.Sub(w.From)), 0), Width)
 }
 
-// Y is the place of a value; 0 is on top.
+// Y returns the vertical position of a value; 0 is at the top.
 func (w Window) Y(v float64) float64 {
 	return Height * (1 - (v-w.Scale.Low)/(2*w.Scale.Step))
 }
 
-// Line is the path through the values. One that stands alone is a dot, where the ends of
-// lines are round.
+// Line returns the SVG path through the values. A single point becomes a line of length 0, which
+// round line caps show as a dot.
 func (w Window) Line(lines [][]Point) string {
 	var b []byte
 	for _, line := range lines {
 		for i, p := range line {
-			b = w.to(b, "ML"[min(i, 1)], p.At, p.Value)
+			b = w.appendPoint(b, "ML"[min(i, 1)], p.At, p.Value)
 		}
 		if len(line) == 1 {
 			b = append(b, "h0"...)
@@ -122,7 +122,7 @@ func (w Window) Line(lines [][]Point) string {
 	return string(b)
 }
 
-// Band is the area from the lowest to the highest values, "" where these are the same.
+// Band returns the SVG path of the area between minimum and maximum, or "" if they never differ.
 func (w Window) Band(lines [][]Point) string {
 	var b []byte
 	for _, line := range lines {
@@ -130,27 +130,27 @@ func (w Window) Band(lines [][]Point) string {
 			continue
 		}
 		for i, p := range line {
-			b = w.to(b, "ML"[min(i, 1)], p.At, p.High)
+			b = w.appendPoint(b, "ML"[min(i, 1)], p.At, p.High)
 		}
 		for _, p := range slices.Backward(line) {
-			b = w.to(b, 'L', p.At, p.Low)
+			b = w.appendPoint(b, 'L', p.At, p.Low)
 		}
 		b = append(b, 'Z')
 	}
 	return string(b)
 }
 
-// Rest is the area from a time to the end of the window.
+// Rest returns the SVG path of the area from a time to the end of the window.
 func (w Window) Rest(from time.Time) string {
-	return "M" + string(number(nil, w.X(from))) + " 0H1000V100H" + string(number(nil, w.X(from))) + "Z"
+	return "M" + string(appendNumber(nil, w.X(from))) + " 0H1000V100H" + string(appendNumber(nil, w.X(from))) + "Z"
 }
 
-func (w Window) to(b []byte, command byte, t time.Time, v float64) []byte {
-	b = number(append(b, command), w.X(t))
-	return number(append(b, ' '), w.Y(v))
+func (w Window) appendPoint(b []byte, command byte, t time.Time, v float64) []byte {
+	b = appendNumber(append(b, command), w.X(t))
+	return appendNumber(append(b, ' '), w.Y(v))
 }
 
-// number has one digit behind the point, and none where that is 0.
-func number(b []byte, v float64) []byte {
+// appendNumber appends v with at most one decimal.
+func appendNumber(b []byte, v float64) []byte {
 	return strconv.AppendFloat(b, math.Round(v*10)/10, 'f', -1, 64)
 }

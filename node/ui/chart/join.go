@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Join makes at most some points of all, for a table that can be read: each tells of the same
-// span of the window. Few points stay as they are.
-func Join(points []Point, w Window, most int) []Point {
-	if len(points) <= most {
+// Join reduces points to at most limit, for a readable table. Each result aggregates an equal part
+// of the window. If there are few enough points, it returns them unchanged.
+func Join(points []Point, w Window, limit int) []Point {
+	if len(points) <= limit {
 		return points
 	}
-	span := w.To.Sub(w.From)/time.Duration(most) + 1
+	span := w.To.Sub(w.From)/time.Duration(limit) + 1
 	var out []Point
 	place, count := time.Duration(-1), 0
 	for _, p := range points {
@@ -30,7 +30,7 @@ func Join(points []Point, w Window, most int) []Point {
 	return out
 }
 
-// data is what a script draws the same with: times in seconds since 1970, null in gaps.
+// data is a chart as JSON for the script. Times are Unix seconds, and a gap has the value null.
 type data struct {
 	From  float64    `json:"from"`
 	To    float64    `json:"to"`
@@ -42,7 +42,7 @@ type data struct {
 	Most  []*float64 `json:"hi,omitempty"`
 }
 
-// Data is the drawing as JSON, for a script that draws it anew.
+// Data returns the chart as JSON, from which a script draws it again.
 func (w Window) Data(lines [][]Point) string {
 	d := data{From: seconds(w.From), To: seconds(w.To), Low: w.Scale.Low, High: w.Scale.High(), Times: []float64{}, Mean: []*float64{}}
 	joined := false
@@ -61,7 +61,7 @@ func (w Window) Data(lines [][]Point) string {
 	}
 	b, err := json.Marshal(d)
 	if err != nil {
-		return "{}" // a number that JSON does not have: there is no such value
+		return "{}" // only NaN or infinity could cause this
 	}
 	return string(b)
 }
@@ -72,12 +72,12 @@ func (d *data) add(t time.Time, p *Point) {
 		d.Mean, d.Least, d.Most = append(d.Mean, nil), append(d.Least, nil), append(d.Most, nil)
 		return
 	}
-	value, low, high := short(p.Value), short(p.Low), short(p.High)
+	value, low, high := roundForJSON(p.Value), roundForJSON(p.Low), roundForJSON(p.High)
 	d.Mean, d.Least, d.Most = append(d.Mean, &value), append(d.Least, &low), append(d.Most, &high)
 }
 
-// short drops digits that no screen shows, which a mean has many of.
-func short(v float64) float64 {
+// roundForJSON rounds v to eight significant digits, to keep the JSON small. NaN and infinities become 0.
+func roundForJSON(v float64) float64 {
 	if v == 0 || math.IsInf(v, 0) || math.IsNaN(v) {
 		return 0
 	}

@@ -8,14 +8,13 @@ import (
 // Place is a point on Earth, in degrees.
 type Place struct{ Lat, Lng float64 }
 
-// Map is a way over a few places, north up, in a box of MapWidth by MapHeight. It needs no
-// map service: a bar tells how long a metre is, and lines that are as far apart give an idea
-// of the rest.
+// Map draws a track through some places, north up, in a box of MapWidth by MapHeight. It needs no
+// map service: a scale bar and a grid show the distances.
 type Map struct {
 	Way     string // through all places, the oldest first
-	Dots    string // those before the last one
+	Dots    string // a dot for each place but the last
 	X, Y    float64
-	Radius  float64 // within which the last one is, 0 where that is not known
+	Radius  float64 // accuracy of the last place, or 0 if unknown
 	Bar     float64 // length of the bar
 	BarText string
 	Grid    string
@@ -25,16 +24,16 @@ type Map struct {
 const (
 	MapWidth  = 1000
 	MapHeight = 560
-	// mapRim is what stays free at its sides.
-	mapRim = 60
-	// leastMetres is what a map shows at least, from left to right: positions are no better.
-	leastMetres = 200
-	// degree is the length of one of latitude, in metres.
+	// mapMargin is the empty margin around the track.
+	mapMargin = 60
+	// minMapMetres is the smallest width that a map shows, because positions are not more accurate.
+	minMapMetres = 200
+	// degree is the length of one degree of latitude, in metres.
 	degree = 111_195
 )
 
-// MapOf draws places, the oldest first; accuracy is that of the last one in metres, 0 where
-// it is not known. ok is false without a place.
+// MapOf draws places, which are given oldest first. The accuracy is that of the last place in
+// metres, or 0 if unknown. Without any place, ok is false.
 func MapOf(places []Place, accuracy float64) (m Map, ok bool) {
 	if len(places) == 0 {
 		return m, false
@@ -48,25 +47,25 @@ func MapOf(places []Place, accuracy float64) (m Map, ok bool) {
 		ys[i] = (p.Lat - last.Lat) * degree
 		left, right, low, high = min(left, xs[i]), max(right, xs[i]), min(low, ys[i]), max(high, ys[i])
 	}
-	scale := min((MapWidth-2*mapRim)/max(right-left, leastMetres), (MapHeight-2*mapRim)/max(high-low, leastMetres*MapHeight/MapWidth))
+	scale := min((MapWidth-2*mapMargin)/max(right-left, minMapMetres), (MapHeight-2*mapMargin)/max(high-low, minMapMetres*MapHeight/MapWidth))
 	x := func(metres float64) float64 { return MapWidth/2 + (metres-(left+right)/2)*scale }
 	y := func(metres float64) float64 { return MapHeight/2 - (metres-(low+high)/2)*scale }
 	var way, dots []byte
 	for i := range places {
-		way = number(append(number(append(way, "ML"[min(i, 1)]), x(xs[i])), ' '), y(ys[i]))
+		way = appendNumber(append(appendNumber(append(way, "ML"[min(i, 1)]), x(xs[i])), ' '), y(ys[i]))
 		if i < len(places)-1 {
-			dots = append(number(append(number(append(dots, 'M'), x(xs[i])), ' '), y(ys[i])), "h0"...)
+			dots = append(appendNumber(append(appendNumber(append(dots, 'M'), x(xs[i])), ' '), y(ys[i])), "h0"...)
 		}
 	}
 	m = Map{Way: string(way), Dots: string(dots), X: math.Round(x(0)), Y: math.Round(y(0)), Radius: math.Round(accuracy * scale)}
-	metres := even(MapWidth / 5 / scale)
+	metres := roundDownToStep(MapWidth / 5 / scale)
 	m.Bar, m.BarText = math.Round(metres*scale), Metres(metres)
 	m.Grid = grid(m.X, m.Y, metres*scale)
 	return m, true
 }
 
-// even is the highest of 1, 2, 5, 10, 20, … that is not above v.
-func even(v float64) float64 {
+// roundDownToStep returns the largest of 1, 2, 5, 10, 20, … that is not above v.
+func roundDownToStep(v float64) float64 {
 	unit := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, digit := range []float64{5, 2} {
 		if digit*unit <= v {
@@ -76,19 +75,19 @@ func even(v float64) float64 {
 	return unit
 }
 
-// grid are lines through a point and as far apart as the bar is long.
+// grid returns the SVG path of a square grid through x, y.
 func grid(x, y, step float64) string {
 	var b []byte
 	for at := math.Mod(x, step); at < MapWidth; at += step {
-		b = append(number(append(b, 'M'), at), " 0V560"...)
+		b = append(appendNumber(append(b, 'M'), at), " 0V560"...)
 	}
 	for at := math.Mod(y, step); at < MapHeight; at += step {
-		b = append(number(append(b, "M0 "...), at), "H1000"...)
+		b = append(appendNumber(append(b, "M0 "...), at), "H1000"...)
 	}
 	return string(b)
 }
 
-// Metres is a length in words.
+// Metres formats a length in m or km.
 func Metres(v float64) string {
 	if v >= 1000 {
 		return strconv.FormatFloat(math.Round(v/100)/10, 'f', -1, 64) + " km"
