@@ -22,7 +22,7 @@ type Device struct {
 	Created      time.Time        `json:"creationTime"`
 	Registration Registration     `json:"c8y_LwM2MRegistration"`
 	Hardware     Hardware         `json:"c8y_Hardware"`
-	Firmware     Firmware         `json:"c8y_Firmware"`           // what the last update installed
+	Firmware     Firmware         `json:"c8y_Firmware"`           // empty if the server does not know it
 	Alarms       map[string]int64 `json:"c8y_ActiveAlarmsStatus"` // the number of active alarms by severity
 
 	// Members holds all members of the JSON object, also those that have no field above.

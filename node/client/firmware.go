@@ -14,7 +14,7 @@ type FirmwarePackages struct {
 	Truncated bool              `json:"truncated,omitempty"`
 }
 
-// FirmwarePackage is a firmware with its versions, newest first.
+// A FirmwarePackage is a named firmware with its versions, newest first.
 type FirmwarePackage struct {
 	ID          string            `json:"id"`
 	Name        string            `json:"name"`
@@ -26,14 +26,14 @@ type FirmwarePackage struct {
 
 // FirmwareVersion is what an update installs.
 type FirmwareVersion struct {
-	ID              string        `json:"id"` // that of the package where it carries the version itself
+	ID              string        `json:"id"` // the ID of the package, if that holds the version itself
 	Version         string        `json:"version"`
 	URL             string        `json:"url"`
-	Dependency      string        `json:"dependency,omitempty"`      // of a patch: the version that it applies to
-	VersionResource string        `json:"versionResource,omitempty"` // that shows this version on a device; "": /3/0/3
+	Dependency      string        `json:"dependency,omitempty"`      // for a patch, the version that it applies to
+	VersionResource string        `json:"versionResource,omitempty"` // the resource in which a device reports this version; "" means /3/0/3
 	Created         time.Time     `json:"creationTime"`
-	File            *FirmwareFile `json:"file,omitempty"`    // nil: the URL leads elsewhere
-	Updates         int64         `json:"updates,omitempty"` // under way, or planned by a bulk operation
+	File            *FirmwareFile `json:"file,omitempty"`    // nil if the URL leads to another server
+	Updates         int64         `json:"updates,omitempty"` // the number of updates that run or that a bulk operation plans
 }
 
 // FirmwareFile is the file of a version.
