@@ -120,6 +120,7 @@ func TestDisasterTwoNodesOfOneName(t *testing.T) {
 	double := newMate(t, "c", c.flags...)
 	double.start(a)
 	mentions(t, b.diagnosed(cli.Failed, "doubled_name"), "Stop the one at "+double.gossip())
+	double.answers("/readyz", http.StatusServiceUnavailable, "belongs to node") // it has met the others
 	mentions(t, double.diagnosed(cli.Failed, "not_ready not_asked"), "belongs to node")
 
 	var old backend.Node // it loses its disk, and the other one is to take its place
