@@ -20,7 +20,7 @@ func (l *Line) Fallback(d *Device, sent exchange.Request, code coap.Code) (req e
 	case coap.BadRequest:
 		req, ok = l.nextSpelling(d, sent)
 	case coap.NotImplemented: // Zephyr's answer to a Create in TLV without an instance
-		if l.Verb == Create && d.leavesInstanceOpen(sent.Format) {
+		if l.Verb == Create && l.leavesInstanceOpen(d.Dialect, sent.Format) {
 			req, ok = l.nextSpelling(d, sent)
 		}
 	}

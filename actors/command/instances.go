@@ -67,8 +67,7 @@ func (l *Line) namedInstance(d *Device, sent exchange.Request) (instance lwm2m.P
 	case l.Instance.Instance() != anyInstance:
 		return l.Instance, true
 	}
-	spoken := Device{Dialect: l.DialectOf(d, sent)}
-	return d.free(l.Paths[0]), !sent.UseMessageID && !spoken.leavesInstanceOpen(sent.Format)
+	return d.free(l.Paths[0]), !sent.UseMessageID && !l.leavesInstanceOpen(l.DialectOf(d, sent), sent.Format)
 }
 
 // CreatedAnyway corrects the result of a Create that the client refused, although it has made

@@ -144,7 +144,7 @@ func (l *Line) created(d *Device, f lwm2m.Format, nodes []lwm2m.Node) (base lwm2
 	instance := l.Instance
 	switch {
 	case instance.Instance() != anyInstance:
-	case d.leavesInstanceOpen(f):
+	case l.leavesInstanceOpen(d.Dialect, f):
 		return instance, nodes
 	default:
 		instance = d.free(l.Paths[0])
@@ -164,8 +164,9 @@ func (l *Line) created(d *Device, f lwm2m.Format, nodes []lwm2m.Node) (base lwm2
 }
 
 // leavesInstanceOpen reports whether a Create in that format lets the client choose the instance.
-func (d *Device) leavesInstanceOpen(f lwm2m.Format) bool {
-	return f.Canonical() == lwm2m.FormatTLV && d.Dialect&NamedInstances == 0
+// One without values has no payload then, and Anjay Lite chooses a free instance for it.
+func (l *Line) leavesInstanceOpen(dialect Dialect, f lwm2m.Format) bool {
+	return f.Canonical() == lwm2m.FormatTLV && (dialect&NamedInstances == 0 || len(l.Values) == 0)
 }
 
 // free is the first instance of an object that the client has not listed.
