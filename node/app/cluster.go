@@ -221,6 +221,9 @@ func (o alone) Reload(context.Context) (map[string]string, error) {
 }
 
 func (o among) Recover(ctx context.Context, shard ids.Shard) error {
+	if o.a.peers.ForgetLostLeader(ctx, shard); ctx.Err() != nil {
+		return ctx.Err()
+	}
 	done := make(chan error, 1)
 	o.a.engine.Recover(shard, func(err error) { done <- err })
 	var err error

@@ -193,20 +193,26 @@ func TestDisasterMajorityLost(t *testing.T) {
 	c.isWell()
 }
 
-// The shards of two nodes have one vote each, so the removal of a node could lose them.
+// Of two nodes that are left of three, each has the only vote of some shards.
 func TestRemoveKeepsTheOnlyVoter(t *testing.T) {
 	t.Parallel() // it waits more than it works
-	a, b := newMate(t, "a"), newMate(t, "b")
-	shareSeal(t, a, b)
-	a.start()
-	b.start(a)
-	formed(t, 1, a, b)
-	a.settled()
-	b.terminate()
-	a.answers("/cluster/nodes/b", http.StatusOK, `"state":"down"`)
-	a.refuses("members remove b", "has no majority without node b")
-	b.start(a)
-	a.isWell()
+	stays, lost, drained := threeWithDevice(t)
+	stays.tell("drain", drained.name, "--wait")
+	stays.tell("members", "remove", drained.name)
+	drained.terminate()
+	formed(t, 1, stays, lost)
+	stays.settled()
+	var layout backend.Layout
+	if check(t, stays.get("/cluster/shards", &layout)); layout.Shards[0].Leader != stays.name {
+		stays, lost = lost, stays // the system group goes on
+	}
+	lost.terminate()
+	stays.answers("/cluster/nodes/"+lost.name, http.StatusOK, `"state":"down"`)
+	stays.refuses("members remove "+lost.name, "has no majority without node "+lost.name)
+	stays.tell("unsafe-recover", "all", "--i-accept-data-loss")
+	stays.hasDevice()
+	stays.tell("members", "remove", lost.name)
+	stays.isWell()
 }
 
 // A single node gets a damaged table, loses its log, then its disk. The backup survives that, and brings all back.

@@ -1,9 +1,11 @@
 package peers
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
@@ -45,6 +47,24 @@ func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
 		Sentence: fmt.Sprintf("%d of %d shards have lost their majority, because these nodes are down or cut off: %s.", lost, len(all), strings.Join(names, ", ")),
 		Cure:     "Start or reconnect them. Only if their data is lost for good, run: dormouse unsafe-recover all",
 	}, true
+}
+
+// leaderSilence is longer than an election timeout.
+const leaderSilence = 3 * time.Second
+
+// ForgetLostLeader lets the replica of a shard drop a leader that gossip has lost, before a recovery.
+// A replica without a vote has no election timeout, so the last heartbeat of a node that stopped
+// would bar the recovery for good. It then waits, so that a leader that lives is heard again.
+func (p *Peers) ForgetLostLeader(ctx context.Context, shard ids.Shard) {
+	s, here := p.engine.Status(shard)
+	if alive, _ := p.alive(s.Leader); !here || s.Leads || s.Leader == 0 || alive {
+		return
+	}
+	p.engine.Forget(s.Leader)
+	select {
+	case <-time.After(leaderSilence):
+	case <-ctx.Done():
+	}
 }
 
 // hasLeader is stricter than Owner, which guesses where this node has no replica.
