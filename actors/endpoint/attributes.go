@@ -4,10 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/command"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
-	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
@@ -55,31 +53,64 @@ func (r *Registration) setByHand(p lwm2m.Path) []query.Attribute {
 	return nil
 }
 
-// attributed notes what a command has written to a path. It returns false if there is no room to
-// remember that.
-func (e *Endpoint) attributed(p lwm2m.Path, write []query.Attribute) bool {
+// heldAttributes returns those that the device has confirmed for a path.
+func (r *Registration) heldAttributes(p lwm2m.Path) []query.Attribute {
+	i := r.attributesOf(p)
+	if i < 0 || r.Attributes[i].Pending {
+		return nil
+	}
+	held := autoobserve.Values(attributes(r.Attributes[i].Text))
+	if r.history().Refused(autoobserve.AttributesKey(p, held)) != nil {
+		return nil
+	}
+	return held
+}
+
+// attributesEntry returns the entry of a path for a change, and makes it if there is room.
+func (e *Endpoint) attributesEntry(p lwm2m.Path) *Attributes {
 	r := e.reg()
 	i := r.attributesOf(p)
+	if i < 0 && len(r.Attributes) >= observe.MaxObservations {
+		return nil
+	}
 	if i < 0 {
-		if len(r.Attributes) >= observe.MaxObservations {
-			return false
-		}
 		i, r.Attributes = len(r.Attributes), append(r.Attributes, Attributes{Path: p, Auto: true})
 	}
-	a := &r.Attributes[i]
+	e.saveRegistration = true
+	return &r.Attributes[i]
+}
+
+// attributed notes that a person has set attributes on a path, and what was written for that.
+func (e *Endpoint) attributed(p lwm2m.Path, set, write []query.Attribute) {
+	r, a := e.reg(), e.attributesEntry(p)
+	if a == nil {
+		return
+	}
 	held := attributes(a.Text)
 	merged := query.MergeAttributes(held, write)
 	if r.history().Refused(autoobserve.AttributesKey(p, held)) != nil && !autoobserve.Same(merged, write) {
 		a.Pending = true // the device has only what was written now
 	}
 	if e.keepsRefusals() {
-		a.set(merged, autoobserve.SetByHand(a.setByHand(), write, held))
+		a.set(merged, autoobserve.SetByHand(a.setByHand(), set, held))
 	} else { // the registration cannot say which are whose
 		a.set(autoobserve.Values(merged), autoobserve.Values(merged))
 	}
-	r.Attributes, e.saveRegistration = slices.DeleteFunc(r.Attributes, Attributes.isEmpty), true
+	r.Attributes = slices.DeleteFunc(r.Attributes, Attributes.isEmpty)
 	r.history().Accepted(time.Time{}, autoobserve.AttributesKey(p, write), 0)
-	return true
+}
+
+// overrides returns the attributes that people want on a path, whatever the plan has.
+func (r *Registration) overrides(p lwm2m.Path) []query.Attribute {
+	byHand := r.setByHand(p)
+	if !r.Version.Less(lwm2m.V1_2) {
+		return byHand
+	}
+	own := r.queryOf(p)
+	if len(own) == 0 {
+		return byHand
+	}
+	return autoobserve.Override(byHand, own)
 }
 
 // followAttributes has the attributes of each path written where they differ from what is wanted.
@@ -93,8 +124,15 @@ func (e *Endpoint) followAttributes(now time.Time, steps []autoobserve.Step, fx 
 			continue
 		}
 		planned[s.Path] = s.Attributes
-		if len(s.Attributes) > 0 && r.attributesOf(s.Path) < 0 && len(r.Attributes) < observe.MaxObservations {
-			r.Attributes = append(r.Attributes, Attributes{Path: s.Path, Auto: true})
+		if len(s.Attributes) > 0 && r.attributesOf(s.Path) < 0 {
+			e.attributesEntry(s.Path)
+		}
+	}
+	for _, o := range r.Observations {
+		for _, p := range o.Paths {
+			if o.Query != "" && !e.takesObserveAttributes() && !p.IsRoot() && r.attributesOf(p) < 0 {
+				e.attributesEntry(p)
+			}
 		}
 	}
 	for i := range r.Attributes {
@@ -102,8 +140,6 @@ func (e *Endpoint) followAttributes(now time.Time, steps []autoobserve.Step, fx 
 		before := *a
 		switch want, isPlanned := planned[a.Path]; {
 		case !a.Auto && !e.keepsRefusals():
-		case !isPlanned && a.Auto && !e.hasPath(a.Path):
-			a.Text = ""
 		case isPlanned || !e.isAutoObserved(a.Path): // one that goes on for a while keeps its attributes
 			e.wantAttributes(now, a, want, fx)
 		}
@@ -120,7 +156,7 @@ func (e *Endpoint) isAutoObserved(p lwm2m.Path) bool {
 // wantAttributes makes an entry Pending if the device needs a request, and has no pause for it.
 func (e *Endpoint) wantAttributes(now time.Time, a *Attributes, planned []query.Attribute, fx *Effects) {
 	history, byHand, held := e.reg().history(), a.setByHand(), attributes(a.Text)
-	want := history.Offer(a.Path, autoobserve.Combine(planned, byHand))
+	want := history.Offer(a.Path, autoobserve.Combine(planned, e.reg().overrides(a.Path)))
 	if write := history.Replace(a.Path, held, want); !autoobserve.Same(write, held) {
 		a.onDevice = !a.Pending && len(held) > 0 && history.Refused(autoobserve.AttributesKey(a.Path, held)) == nil
 		a.set(write, byHand)
@@ -170,67 +206,4 @@ func (e *Endpoint) forgetAttributesByHand() {
 		a.set(autoobserve.Except(attributes(a.Text), a.setByHand()), nil)
 	}
 	r.Attributes = slices.DeleteFunc(r.Attributes, Attributes.isEmpty)
-}
-
-// attributesTask sets the attributes of a path. Those to remove get a request of their own first,
-// so that they go also if the device refuses the new ones.
-//
-// Anjay Lite takes a removal for a path without attributes as the largest value: after a bare pmin
-// it never notifies. So if the path may have none, the server first sets pmin=0 there.
-type attributesTask struct {
-	outgoing
-	sent     Attributes // the registration may have others when the answer comes
-	prepares bool       // it sets pmin=0
-}
-
-func (e *Endpoint) restoreAttributes(now time.Time, i int, fx *Effects) {
-	a := &e.reg().Attributes[i]
-	t, write := &attributesTask{}, a.removals()
-	switch {
-	case len(write) == 0:
-		write = attributes(a.Text)
-	case !a.onDevice:
-		t.prepares, write = true, []query.Attribute{{Name: "pmin", Value: "0"}}
-		a.set(autoobserve.WithRemoval(attributes(a.Text), "pmin"), a.setByHand())
-		e.saveRegistration = true
-	}
-	a.onDevice = false
-	t.sent = *a
-	t.request = command.AttributesRequest(e.device(now), a.Path, write)
-	t.request.Token = e.newToken()
-	e.ask(now, t, fx)
-}
-
-func (t *attributesTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	i := slices.Index(e.reg().Attributes, t.sent)
-	if i < 0 || !e.counts(&t.outgoing, r) {
-		return // they stay Pending
-	}
-	a, values, refusal := &e.reg().Attributes[i], attributes(t.sent.Values()), judgeRefusal(now, r)
-	refusal.Key = autoobserve.AttributesKey(a.Path, values)
-	e.saveRegistration = true
-	accepted := r.Outcome == exchange.Answered && r.Response.Code.IsSuccess()
-	switch periods := autoobserve.Periods(a.removals()); {
-	case t.prepares && accepted:
-		a.onDevice = true
-	case !t.prepares && !accepted && len(periods) > 0 && len(periods) < len(a.removals()): // it may not know the others
-		a.set(append(periods, values...), a.setByHand())
-	case len(a.removals()) > 0: // whatever the answer is
-		a.set(values, a.setByHand())
-		a.Pending = len(values) > 0
-		e.reg().Attributes = slices.DeleteFunc(e.reg().Attributes, Attributes.isEmpty)
-	case accepted:
-		a.Pending = false
-		e.reg().history().Accepted(now, refusal.Key, 0)
-	default:
-		fx.notice(ObservationEnded, e.name(), "attributes of "+a.Path.String()+" were not set again: "+ending(r))
-		if e.keepsRefusals() {
-			e.changeHistory().Add(refusal, pauseAfter(r))
-		} else if e.attributesAt = again(now, r).UnixNano(); e.attributesAt == nextRegister.UnixNano() {
-			e.attributesAt, a.Pending = 0, false
-		}
-	}
-	if e.reg().history() != nil {
-		e.replan(now, fx)
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/query"
@@ -180,4 +181,17 @@ func (e *Endpoint) endAutoObservation(i int) {
 // observations and attributes of one that it has deleted.
 func (e *Endpoint) hasPath(p lwm2m.Path) bool {
 	return p.Len() == 1 && e.lists(p.Object()) || p.Len() > 1 && listed(&e.reg().Objects, p.Prefix(2))
+}
+
+// endUnlisted forgets the observations and attributes of the instances that a new list lacks.
+// The device has ended them, also if it makes such an instance again. A composite goes on.
+func (e *Endpoint) endUnlisted(list *link.ObjectList) {
+	r := e.reg()
+	gone := func(p lwm2m.Path) bool { return p.Len() > 1 && e.hasPath(p) && !listed(list, p.Prefix(2)) }
+	for i := len(r.Observations) - 1; i >= 0; i-- {
+		if o := &r.Observations[i]; !o.Composite && gone(o.Paths[0]) {
+			e.dropObservation(i)
+		}
+	}
+	r.Attributes = slices.DeleteFunc(r.Attributes, func(a Attributes) bool { return gone(a.Path) })
 }

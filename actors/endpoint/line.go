@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"dormouse/actors/command"
-	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
@@ -12,8 +11,8 @@ import (
 // lineToken is a new one, but that of the observation which the line makes
 // again or ends (RFC 7641 section 3.1, 3.6).
 func (e *Endpoint) lineToken(line *command.Line) []byte {
-	_, writes := e.unwrittenPath(line)
-	if _, _, ok := line.Observation(); ok && line.Verb != command.WriteAttributes && !writes {
+	_, write := e.nextAttributes(line)
+	if _, _, ok := line.Observation(); ok && line.Verb != command.WriteAttributes && write == nil {
 		if i := e.observationOf(line); i >= 0 && !e.reg().Observations[i].Pending && !e.changesQuery(line, i) {
 			return e.onWire(e.reg().Observations[i].Token)
 		}
@@ -28,10 +27,13 @@ func (e *Endpoint) requestOf(line *command.Line, d *command.Device) (exchange.Re
 			return cancellation(&e.reg().Observations[i], d)
 		}
 	}
-	if p, writes := e.unwrittenPath(line); writes && p.IsRoot() {
+	if p, write := e.nextAttributes(line); write != nil && p.IsRoot() {
 		return exchange.Request{}, errRootAttributes
-	} else if writes {
-		return command.AttributesRequest(d, p, autoobserve.Values(line.Attributes)), nil
+	} else if write != nil {
+		return command.AttributesRequest(d, p, write), nil
+	}
+	if line.Verb == command.WriteAttributes {
+		return command.AttributesRequest(d, line.Paths[0], e.attributesToWrite(line)), nil
 	}
 	return line.Request(d)
 }

@@ -7,15 +7,14 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/internal/autoobserve"
-	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
 
 // Attributes in the query of an Observe came with LwM2M 1.2. Older devices ignore them or answer
-// 4.00. They get a Write-Attributes for each path first, and one that removes the attributes when
-// the observation is cancelled. The registration says which are written, so the line needs no
+// 4.00. They get a Write-Attributes for each path first. The attributes lie over all others of the
+// path while the observation lasts. The registration says which are written, so the line needs no
 // record of its progress.
 
 var (
@@ -29,17 +28,20 @@ func observes(line *command.Line) bool {
 	return line.Verb == command.Observe || line.Verb == command.ObserveComposite
 }
 
-// unwrittenPath returns the next path of an observing line that needs a Write-Attributes.
-func (e *Endpoint) unwrittenPath(line *command.Line) (p lwm2m.Path, ok bool) {
-	if !observes(line) || e.takesObserveAttributes() {
-		return p, false
+// nextAttributes returns the next Write-Attributes that an observing line needs, nil for none.
+// It names the other attributes of the path too, because they may have to give way.
+func (e *Endpoint) nextAttributes(line *command.Line) (lwm2m.Path, []query.Attribute) {
+	own := autoobserve.Values(line.Attributes)
+	if !observes(line) || len(own) == 0 || e.takesObserveAttributes() {
+		return lwm2m.Path{}, nil
 	}
 	for _, p := range command.PathSet(line.Paths) {
-		if len(autoobserve.Except(autoobserve.Values(line.Attributes), e.reg().setByHand(p))) > 0 {
-			return p, true
+		held := e.reg().heldAttributes(p)
+		if write := autoobserve.Combine(held, own); !autoobserve.Same(write, held) {
+			return p, write
 		}
 	}
-	return p, false
+	return lwm2m.Path{}, nil
 }
 
 // changesQuery reports that a line would make observation i again with another query. It then
@@ -51,45 +53,41 @@ func (e *Endpoint) changesQuery(line *command.Line, i int) bool {
 
 // wroteObserveAttributes takes the success of that Write-Attributes, and has the line started again.
 func (e *Endpoint) wroteObserveAttributes(now time.Time, t *lineTask, fx *Effects) {
-	if p, ok := e.unwrittenPath(&t.line); ok && !e.attributed(p, autoobserve.Values(t.line.Attributes)) {
-		e.answerLine(now, t, t.line.Failed(errManyAttributes.Error()), fx)
-		return
+	if p, write := e.nextAttributes(&t.line); write != nil {
+		a := e.attributesEntry(p)
+		if a == nil {
+			e.answerLine(now, t, t.line.Failed(errManyAttributes.Error()), fx)
+			return
+		}
+		a.set(write, a.setByHand())
+		a.Pending = false
+		e.reg().history().Accepted(now, autoobserve.AttributesKey(p, write), 0)
 	}
 	t.op.Attempt = operations.Attempt{}
 	e.executing(now, t.op, fx)
 }
 
-// attachQueries has the attributes of observations written that were made with a query: under
-// LwM2M 1.2, or by an earlier release.
-func (e *Endpoint) attachQueries() {
-	r := e.reg()
-	for _, o := range r.Observations {
-		if o.Query == "" || e.takesObserveAttributes() {
-			continue
-		}
-		for _, p := range o.Paths {
-			if list := autoobserve.Values(attributes(o.Query)); !p.IsRoot() && len(list) > 0 && e.attributed(p, list) {
-				r.Attributes[r.attributesOf(p)].Pending = true
-			}
+// queryOf returns the attributes of the commands that observe a path.
+func (r *Registration) queryOf(p lwm2m.Path) (list []query.Attribute) {
+	for i := range r.Observations {
+		if o := &r.Observations[i]; o.Query != "" && slices.Contains(o.Paths, p) {
+			list = autoobserve.Combine(list, autoobserve.Values(attributes(o.Query)))
 		}
 	}
+	return list
 }
 
-// detachQuery gives the attributes of an observation back to the plan, except those to keep.
-func (e *Endpoint) detachQuery(o *observe.Observation, keep []query.Attribute) {
-	r, over := e.reg(), autoobserve.Except(attributes(o.Query), keep)
-	for _, p := range o.Paths {
-		if i := r.attributesOf(p); i >= 0 && len(over) > 0 && !e.takesObserveAttributes() {
-			a := &r.Attributes[i]
-			a.set(attributes(a.Text), autoobserve.Except(a.setByHand(), over))
-		}
-	}
+// attributesToWrite returns those of a writeattr, and the period that has to give way to them.
+func (e *Endpoint) attributesToWrite(line *command.Line) []query.Attribute {
+	held := e.reg().heldAttributes(line.Paths[0])
+	changed := autoobserve.Except(autoobserve.Combine(held, line.Attributes), slices.Concat(held, line.Attributes))
+	return slices.Concat(line.Attributes, changed)
 }
 
 // wroteAttributes takes the success of a writeattr. What it names is no longer the observation's.
 func (e *Endpoint) wroteAttributes(line *command.Line) {
 	p := line.Paths[0]
-	e.attributed(p, line.Attributes)
+	e.attributed(p, line.Attributes, e.attributesToWrite(line))
 	named := func(a query.Attribute) bool {
 		return slices.ContainsFunc(line.Attributes, func(b query.Attribute) bool { return a.Name == b.Name })
 	}

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
+	"dormouse/codec/query"
 	"dormouse/codec/series"
 )
 
@@ -53,6 +54,31 @@ func (e *Endpoint) forgetRefusals(now time.Time, fx *Effects) {
 // only if the request followed a message of the device at once: otherwise the device may sleep.
 func (e *Endpoint) counts(t *outgoing, r *exchange.Result) bool {
 	return r.Outcome != exchange.NotAcknowledged || e.keepsRefusals() && t.prompt
+}
+
+// countInterrupted counts a request that the device has left unanswered until it registered again
+// or signed off. Otherwise a device that does so often would be asked for ever.
+func (e *Endpoint) countInterrupted(now time.Time) {
+	r := &exchange.Result{Outcome: exchange.NotAcknowledged}
+	if e.task == nil || !e.keepsRefusals() || now.Sub(e.task.out().since) < exchange.DefaultAckTimeout {
+		return
+	}
+	if e.client.Acknowledged() {
+		r.Outcome = exchange.NotAnswered
+	}
+	if !e.counts(e.task.out(), r) {
+		return
+	}
+	refusal := judgeRefusal(now, r)
+	switch t := e.task.(type) {
+	case *observeTask:
+		if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 {
+			e.refusedObservation(i, refusal, pauseAfter(r))
+		}
+	case *attributesTask:
+		refusal.Key = autoobserve.AttributesKey(t.sent.Path, attributes(t.sent.Text))
+		e.changeHistory().Add(refusal, pauseAfter(r))
+	}
 }
 
 // judgeRefusal judges the end of a request that has not succeeded.
@@ -183,7 +209,7 @@ func (e *Endpoint) alarmForPlan(now time.Time, w *autoobserve.Wanted, steps []au
 	}
 	var alarms []mapping.Alarm
 	kinds := [...]mapping.Alarm{{Type: NotObservedAlarm, Severity: "MINOR"}, {Type: AttributesRefusedAlarm, Severity: "WARNING"}}
-	for i, text := range autoobserve.AlarmTexts(autoobserve.Explain(w, r.history(), steps, r.Observations, r.setByHand)) {
+	for i, text := range autoobserve.AlarmTexts(autoobserve.Explain(w, r.history(), steps, r.Observations, r.attributesAt)) {
 		if r.Settings.Interval < 0 {
 			text = "" // under maintenance
 		}
@@ -201,6 +227,14 @@ func (e *Endpoint) alarmForPlan(now time.Time, w *autoobserve.Wanted, steps []au
 	fx.fail(e.record(now, &mapping.Result{Alarms: alarms}, fx))
 }
 
+func (r *Registration) attributesAt(p lwm2m.Path) (held, overrides []query.Attribute) {
+	if r.Version.Less(lwm2m.V1_2) {
+		return r.heldAttributes(p), r.overrides(p)
+	}
+	own := r.queryOf(p) // the device has them with the observation
+	return autoobserve.Combine(r.heldAttributes(p), own), autoobserve.Override(r.overrides(p), own)
+}
+
 // AutoObserved says how a marked resource is observed, or why it is not.
 type AutoObserved = autoobserve.Status
 
@@ -211,7 +245,7 @@ func (r *Registration) AutoObserved(protocols *protocol.Set, said *Provision) []
 	if !r.Registered {
 		set = nil
 	}
-	return autoobserve.Explain(w, r.history(), autoobserve.Plan(w, r.history()), set, r.setByHand)
+	return autoobserve.Explain(w, r.history(), autoobserve.Plan(w, r.history()), set, r.attributesAt)
 }
 
 // mayStillObserve reports a refusal after which Zephyr keeps the observation all the same: it

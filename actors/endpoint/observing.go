@@ -50,8 +50,8 @@ func (e *Endpoint) observing(now time.Time, t *lineTask, m *coap.Message, fx *Ef
 	if !observed {
 		if i >= 0 {
 			e.dropObservation(i)
-			e.replan(now, fx)
 		}
+		e.replan(now, fx)
 		return
 	}
 	if i < 0 {
@@ -65,7 +65,6 @@ func (e *Endpoint) observing(now time.Time, t *lineTask, m *coap.Message, fx *Ef
 		i = len(e.reg().Observations) - 1
 	}
 	o := &e.reg().Observations[i]
-	e.detachQuery(o, t.line.Attributes)
 	o.Token = e.token(t.request.Token)
 	o.Format, o.Query = t.request.Accept, attributesText(t.line.Attributes)
 	o.Since, o.Pending, o.Auto = now, false, false // somebody asked for it
@@ -85,7 +84,6 @@ func (e *Endpoint) ended(now time.Time, line *command.Line, fx *Effects) {
 // a person made. One of its own stays cancelled for a while.
 func (e *Endpoint) endByCommand(now time.Time, i int, fx *Effects) {
 	o := e.reg().Observations[i]
-	e.detachQuery(&o, nil)
 	e.dropObservation(i)
 	if o.Auto && !e.keepsRefusals() {
 		return

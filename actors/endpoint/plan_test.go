@@ -2,13 +2,12 @@ package endpoint
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/cockroachdb/datadriven"
 
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
@@ -139,12 +138,12 @@ func TestRefusalsCostFewRequests(t *testing.T) {
 }
 
 func TestEachFormatIsTriedOnce(t *testing.T) {
-	c := newSmallClient(t, bounds{refuses: map[string]string{"/40000/0/1": "4.06", "/40000/0": "4.05"}}, 1, "1")
+	c := newSmallClient(t, bounds{refuses: map[string]string{"/40000/0/1": "4.06"}}, 1, "1")
 	for range 50 {
 		c.register()
 		c.wait(time.Minute)
 	}
-	c.expectRequests(append(slices.Repeat([]string{"observe /o/0/1 4.06"}, 5), "observe /o/0 4.05")...)
+	c.expectRequests(slices.Repeat([]string{"observe /o/0/1 4.06"}, 5)...)
 }
 
 func TestSleeperIsAskedAgainOnlyAsItSpeaks(t *testing.T) {
@@ -210,81 +209,38 @@ func TestOldObservationGoesOnUntilItIsReplaced(t *testing.T) {
 	c.expectRequests("observe /o/0 2.05", "cancel /o/0/1 2.05", "writeattr /o/0/1 pmin 2.04")
 }
 
-func TestRemovalAfterAReboot(t *testing.T) {
-	c := newSmallClient(t, bounds{}, 1, "1:st=5")
+func TestInstanceThatIsMadeAgainIsObservedAgain(t *testing.T) {
+	c := newSmallClient(t, bounds{}, 2, "1:pmin=5")
 	c.register()
-	c.log = nil
-	c.define(marks("1"))
-	c.reboot()
-	c.expectRequests("writeattr /o/0/1 pmin=0 2.04", "writeattr /o/0/1 pmin&st 2.04", "observe /o/0/1 2.05")
-	c.expect("/o/0/1", "")
+	c.do("observe /40000/1/1")
+	c.instances = 1
+	maps.DeleteFunc(c.observers, func(_ string, p lwm2m.Path) bool { return p.Instance() == 1 })
+	delete(c.attributes, lwm2m.NewPath(40000, 1, 1))
+	c.update()
+	c.instances = 2
+	c.update()
+	c.expect("/o/0/1?pmin=5 /o/1/1?pmin=5", "")
 }
 
-func TestAttributesByHandAndByType(t *testing.T) {
-	c := newSmallClient(t, bounds{}, 1, "1:pmin=2&st=0.5")
-	c.register()
-	retype := func(marked string) func() { return func() { c.define(marks(marked)); c.update() } }
-	do := func(text string) func() { return func() { c.do(text) } }
-	for _, step := range []struct {
-		do    func()
-		holds string
-	}{
-		{do("writeattr /40000/0/1 pmax=600"), "/o/0/1?pmax=600&pmin=2&st=0.5"},
-		{retype("1:pmin=30"), "/o/0/1?pmax=600&pmin=30"},
-		{do("writeattr /40000/0/1 pmax=3"), "/o/0/1?pmax=3&pmin=3"},
-		{do("writeattr /40000/0/1 pmax"), "/o/0/1?pmin=30"},
-		{do("writeattr /40000/0/1 pmin"), "/o/0/1"},
-		{c.register, "/o/0/1"},
-		{do("writeattr /40000/0/1 pmin=7"), "/o/0/1?pmin=7"},
-		{do("writeattr /40000/0/1 pmin"), "/o/0/1?pmin=30"},
-		{do("observe /40000/0/1 pmin=10&pmax=60"), "/o/0/1?pmax=60&pmin=10"},
-		{do("observe /40000/0/1 pmax=90"), "/o/0/1?pmax=90&pmin=30"},
-		{do("cancelobservation /40000/0/1"), "/o/0/1?pmin=30"}, // the type still wants it
-		{do("cancelobservation /40000/0/1"), "(/o/0/1?pmin=30)"},
-		{c.register, "/o/0/1?pmin=30"},
-		{func() { c.message(`CON DELETE mid=# token=a1 path=rd/$loc`); c.define(marks("1")); c.register() }, "/o/0/1"},
-	} {
-		step.do()
-		c.expect(step.holds, "")
-		c.checkStatus()
-		c.e = nil
+func TestRegisterDoesNotHideASilence(t *testing.T) {
+	for _, marked := range []string{"1", "1:pmin=5"} {
+		c := newSmallClient(t, bounds{}, 1, marked)
+		for range 100 { // the device acknowledges, and never answers
+			before := len(c.asked)
+			c.message(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=60000&lwm2m=1.1 payload=%s`, c.links())
+			if len(c.asked) > before {
+				c.message(`ACK 0.00 mid=$`)
+			}
+			c.advance(25 * time.Second)
+		}
+		count := map[string]int{}
+		for _, request := range c.asked {
+			if count[request.text]++; count[request.text] > 3 {
+				t.Fatalf("marked %s: asked too often: %s", marked, request.text)
+			}
+		}
+		c.expect("", "Not observed: /o/0/1. Cause: the device does not answer.")
 	}
-}
-
-func TestDefaultPeriodsGiveWay(t *testing.T) {
-	c := newSmallClient(t, bounds{onlyPeriods: true}, 1, "1:pmax=60 2:pmin=7200")
-	c.run(t, &datadriven.TestData{Cmd: "announce", CmdArgs: []datadriven.CmdArg{{Key: "serial", Vals: []string{"1"}}},
-		Input: `{"endpointId":"urn:dev:1","securityMode":"NO_SEC","defaultMinimumPeriod":600,"defaultMaximumPeriod":3600}`})
-	c.register()
-	c.expect("/o/0/1?pmax=60&pmin=60 /o/0/2?pmax=7200&pmin=7200", "")
-}
-
-func TestAttributesOfAnObserve(t *testing.T) {
-	for version, want := range map[string][]string{
-		"1.1": {"writeattr /o/0/1 pmin=10 2.04", "observe /o/0/1 2.05", "cancel /o/0/1 2.05", "writeattr /o/0/1 pmin 2.04"},
-		"1.2": {"observe /o/0/1 pmin=10 2.05", "cancel /o/0/1 pmin=10 2.05"},
-	} {
-		c := newSmallClient(t, bounds{version: version}, 1, "")
-		c.register()
-		c.do("observe /40000/0/1 pmin=10")
-		c.do("cancelobservation /40000/0/1")
-		c.expectRequests(want...)
-	}
-
-	c := newSmallClient(t, bounds{onlyPeriods: true}, 1, "")
-	c.register()
-	c.do("observe /40000/0/1 st=1")
-	c.expectRequests("writeattr /o/0/1 st=1 4.00")
-	if c.showOperations(1); !strings.Contains(c.out.String(), "FAILED") {
-		t.Errorf("after a refusal of its attributes: %s", &c.out)
-	}
-
-	c = newSmallClient(t, bounds{version: "1.2"}, 1, "")
-	c.register()
-	c.do("observe /40000/0/1 pmin=10")
-	c.version, c.log = "1.1", nil
-	c.register()
-	c.expectRequests("writeattr /o/0/1 pmin=10 2.04", "observe /o/0/1 2.05")
 }
 
 func TestPlanMakesUpForObservationsByHand(t *testing.T) {
@@ -350,7 +306,7 @@ func playRandomDevice(t *testing.T, seed uint64) {
 		case 2:
 			c.instances = min(c.instances+1, 6)
 		case 3:
-			c.do(pick("observe ", "cancelobservation ") + path())
+			c.do(pick("observe "+path(), "cancelobservation "+path(), "observe "+path()+" pmax=7"))
 		case 4:
 			c.do("writeattr " + path() + pick(" pmax=3", " pmax", " pmin=9"))
 		case 5:

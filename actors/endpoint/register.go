@@ -49,6 +49,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	if e.reg().Registered {
 		fx.notice(Replaced, e.name(), "")
 	}
+	e.countInterrupted(now)
 	e.interrupt(now, fx)
 	if err := e.welcome(now, q.Endpoint, fx); err != nil {
 		e.refuse(now, d, coap.ServiceUnavailable, RegisterRefused, "its records cannot be read", fx)
@@ -244,7 +245,6 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	e.saveRegistration = true
 	e.client, e.fetches = nil, nil
 	r.history().Registered(now)
-	e.attachQueries()
 	e.replan(now, fx)
 	e.readBasics(now, relisted)
 	e.at.LastUpdate, e.at.SignedOff = now, false

@@ -215,6 +215,9 @@ func (e *Endpoint) runLocal(now time.Time, op *operations.Operation, line *comma
 func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result, fx *Effects) {
 	op := t.op
 	op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK)
+	if !result.OK && observes(&t.line) && len(t.line.Attributes) > 0 {
+		e.replan(now, fx) // it takes back the attributes that were written for the line
+	}
 	if op.Line < len(e.lines(op)) {
 		e.executing(now, op, fx)
 		return

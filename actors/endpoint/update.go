@@ -119,6 +119,7 @@ func (e *Endpoint) setObjects(now time.Time, list link.ObjectList, fx *Effects) 
 		return
 	}
 	e.settleUnlisted(now, list, fx)
+	e.endUnlisted(&list)
 	e.reg().Objects = list
 	e.saveRegistration = true
 	e.relisted++
@@ -162,6 +163,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	e.contacted(now)
+	e.countInterrupted(now)
 	e.unregister(now, fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
 	e.reg().Observations, e.at.Marks = nil, nil

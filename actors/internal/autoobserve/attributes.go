@@ -88,6 +88,12 @@ func Combine(weaker, stronger []query.Attribute) []query.Attribute {
 	return list
 }
 
+// Override is Combine that keeps the bare names of weaker for the layer below it.
+func Override(weaker, stronger []query.Attribute) []query.Attribute {
+	bare := filter(weaker, func(a query.Attribute) bool { return a.Remove && index(stronger, a.Name) < 0 })
+	return append(bare, Combine(Values(weaker), stronger)...)
+}
+
 // thresholds is 1 if a resource has attributes that sharing an observation would lose, else 0.
 func thresholds(resources []protocol.MarkedResource) int {
 	if slices.ContainsFunc(resources, func(r protocol.MarkedResource) bool { return len(only(r.Attributes, resourceNames)) > 0 }) {

@@ -33,13 +33,15 @@ type Status struct {
 	Cause                         string    // why it is not observed, as a clause
 	Next                          time.Time // the earliest time of the next try, zero if there is no pause
 
-	byHand  bool // Via is an observation that a person made
-	lasting bool // Cause or Refused is worth an alarm
+	byHand   bool // Via is an observation that a person made
+	changing bool // the device is still to get other attributes
+	lasting  bool // Cause or Refused is worth an alarm
 }
 
 // Explain returns the status of each marked resource, in the order of their paths. steps are the
-// plan, set are the device's observations, and byHand returns what people have set on a path.
-func Explain(w *Wanted, h *History, steps []Step, set observe.Set, byHand func(lwm2m.Path) []query.Attribute) (all []Status) {
+// plan, set are the device's observations, and attributesAt returns what the device has on a path
+// and what people want there.
+func Explain(w *Wanted, h *History, steps []Step, set observe.Set, attributesAt func(lwm2m.Path) (held, byHand []query.Attribute)) (all []Status) {
 	planned, observed := map[lwm2m.Path]*Step{}, map[lwm2m.Path]*observe.Observation{}
 	for i := range steps {
 		planned[steps[i].Path] = &steps[i]
@@ -60,7 +62,8 @@ func Explain(w *Wanted, h *History, steps []Step, set observe.Set, byHand func(l
 				s := Status{Path: lwm2m.NewPath(m.Object, instance, r.ID)}
 				if via, o := nearest(observed, s.Path); o != nil {
 					s.State, s.Via, s.byHand = StateObserved, via, !o.Auto
-					s.explainAttributes(h, planned[via], r.Attributes, byHand(via))
+					held, byHand := attributesAt(via)
+					s.explainAttributes(h, planned[via], r.Attributes, held, byHand)
 				} else {
 					_, step := nearest(planned, s.Path)
 					s.explainGap(h, step)
@@ -84,20 +87,20 @@ func nearest[T any](entries map[lwm2m.Path]*T, p lwm2m.Path) (lwm2m.Path, *T) {
 
 // explainAttributes compares a resource's own attributes with those of its observation. step is
 // nil if the observation is not in the plan.
-func (s *Status) explainAttributes(h *History, step *Step, own, byHand []query.Attribute) {
+func (s *Status) explainAttributes(h *History, step *Step, own, held, byHand []query.Attribute) {
 	var planned []query.Attribute
 	if step != nil {
 		planned = step.Attributes
 	}
 	want := Combine(planned, byHand)
-	inForce := h.Offer(s.Via, want)
+	offer := h.Offer(s.Via, want)
 	if r := h.Refused(AttributesKey(s.Via, want)); r != nil {
 		s.lasting = r.lasting()
 	}
-	if r := h.Refused(AttributesKey(s.Via, inForce)); r != nil {
-		inForce, s.Next = nil, r.Next
+	if r := h.Refused(AttributesKey(s.Via, offer)); r != nil {
+		offer, s.Next = nil, r.Next
 	}
-	s.Attributes, s.Refused = Text(inForce), Text(Except(want, inForce))
+	s.Attributes, s.Refused, s.changing = Text(held), Text(Except(want, offer)), !Same(held, offer)
 	if s.Via != s.Path {
 		s.Unshared = Text(Except(own, want))
 	}
@@ -158,7 +161,10 @@ func (s *Status) Sentences(valued bool) string {
 		text += " A shared observation cannot have " + s.Unshared + "."
 	}
 	if s.Refused != "" {
-		text += " The device refuses " + s.Refused + "."
+		text += " The device refuses " + s.Refused + ", and may keep earlier values."
+	}
+	if s.changing {
+		text += " Its attributes change when the device next checks in."
 	}
 	return text
 }

@@ -124,7 +124,7 @@ func (p planner) needsInstance(m *protocol.Marked, instance lwm2m.Path) (needs b
 		switch {
 		case r == nil && len(resource.Attributes) > 0:
 			return false
-		case r != nil && !resource.Unit && r.Reason == Rejected:
+		case r != nil && !resource.Unit && r.Reason == Rejected && r.Code != coap.NotAcceptable:
 			needs = true
 		}
 	}
