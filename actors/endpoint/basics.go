@@ -47,7 +47,7 @@ func (e *Endpoint) readBasics(now time.Time, relisted bool) {
 		e.unread, e.at.Unread = unread{known: true}, false
 		return
 	}
-	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted {
+	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.justUpdated(now) {
 		return // what is left of the plan before goes on
 	}
 	r.Looked = now

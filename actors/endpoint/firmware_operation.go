@@ -62,29 +62,8 @@ func (e *Endpoint) newJob(now time.Time, op *operations.Operation, u *platform.F
 	if old := e.job(); old != nil {
 		j.Replace(old)
 	}
-	e.firmware, e.at.Updating, e.saveContact = &firmwareRun{job: j}, true, true
+	e.setJob(j)
 	e.tellJob(now, firmware.Created{}, fx)
-}
-
-// noteBrokenPush has the next update reset the device, whatever state that shows.
-func (e *Endpoint) noteBrokenPush(now time.Time, fx *Effects) {
-	if e.at.Updating {
-		e.tellJob(now, firmware.PushBrokeOff{}, fx)
-		return
-	}
-	j := firmware.NewLeftover(firmware.Holder{Endpoint: e.id})
-	e.firmware, e.at.Updating, e.saveContact = &firmwareRun{job: j}, true, true
-}
-
-// noteFailedWrite takes a failed operation that writes a package by hand for a broken push.
-func (e *Endpoint) noteFailedWrite(now time.Time, op *operations.Operation, fx *Effects) {
-	if !strings.Contains(op.Text, "5/0/0") || e.shard.Env.Firmware == nil || e.shard.Env.level() < format.Second {
-		return
-	}
-	lines, _ := command.Parse(op.Text) // a malformed one has written nothing
-	if slices.ContainsFunc(lines, func(l command.Line) bool { return l.Verb == command.WriteBinary && e.changesFirmware(&l) }) {
-		e.noteBrokenPush(now, fx)
-	}
 }
 
 // startFirmware takes one step for a line whose turn has come: it makes the job, or starts it.
@@ -103,10 +82,12 @@ func (e *Endpoint) runByJob(op *operations.Operation) bool {
 }
 
 // waitsForJob reports an operation that cannot go on before the job has ended: its own,
-// another update, and whatever could put another package on the device.
+// another update, and whatever could put another package on the device. The last also waits
+// while a package is cleared.
 func (e *Endpoint) waitsForJob(op *operations.Operation) bool {
-	j := e.runningJob()
-	if j == nil || j.Operation == op.ID {
+	j := e.job()
+	clears := j != nil && j.Stage == firmware.Cancelled && !j.Dormant()
+	if !clears && (j == nil || j.Ended() || j.Operation == op.ID) {
 		return e.runByJob(op)
 	}
 	lines := e.lines(op)
@@ -114,7 +95,7 @@ func (e *Endpoint) waitsForJob(op *operations.Operation) bool {
 		return false
 	}
 	line := &lines[op.Line]
-	return line.Firmware != nil || j.Stage != firmware.Planned && e.changesFirmware(line)
+	return line.Firmware != nil && !clears || j.Stage != firmware.Planned && e.changesFirmware(line)
 }
 
 func (e *Endpoint) changesFirmware(line *command.Line) bool {

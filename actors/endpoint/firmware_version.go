@@ -34,6 +34,13 @@ func (e *Endpoint) noteInstalled(now time.Time, j *firmware.Job) {
 	settings.Changed, e.saveRegistration = now.Truncate(time.Millisecond), true
 }
 
+// justUpdated reports a device that may have had an update within the hour. New firmware that
+// does not work falls back soon, and the device then registers.
+func (e *Endpoint) justUpdated(now time.Time) bool {
+	s := &e.reg().Settings
+	return now.Sub(s.Changed) < basicsFor && storedFragments(s.Fragments).Get(platform.FirmwareFragment) != nil
+}
+
 // noteRunningVersion brings c8y_Firmware into line with a value of /3/0/3. The URL goes, because it
 // is that of another version.
 func (e *Endpoint) noteRunningVersion(v lwm2m.Value) {

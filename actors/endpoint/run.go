@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -43,6 +44,9 @@ func (e *Endpoint) operationNext(now time.Time, fx *Effects) bool {
 	}
 	if line.Local() {
 		e.runLocal(now, op, &line, fx)
+		return true
+	}
+	if e.clearBeforePush(now, op, &line, fx) {
 		return true
 	}
 	if ready, over := e.loaded(now, op, &line, fx); !ready {
@@ -104,6 +108,9 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 	op := t.op
 	op.Status, op.Updated = operations.Executing, now
+	if e.pushesByHand(&t.line) {
+		e.noteBrokenPush(now, fx)
+	}
 	e.ask(now, t, fx)
 	if e.task != t {
 		return // it cannot be sent: the line is answered already
@@ -159,6 +166,9 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 	result := t.line.Result(t.device, m)
 	if result.OK && t.respelt {
 		set(e, &e.reg().Dialect, t.line.DialectOf(t.device, t.request), true)
+	}
+	if result.OK && e.pushesByHand(&t.line) {
+		e.tellJob(now, firmware.PushCompleted{}, fx)
 	}
 	if result.OK && t.line.CancelAfter {
 		if e.task == nil && e.cancelAfter(now, t, result, fx) {
@@ -250,7 +260,6 @@ func (e *Endpoint) end(now time.Time, op *operations.Operation, s operations.Sta
 	e.unqueue(op.ID)
 	kind := OperationSuccessful
 	if s == operations.Failed {
-		e.noteFailedWrite(now, op, fx)
 		kind = OperationFailed
 	}
 	fx.notice(kind, e.name(), op.ID.String())

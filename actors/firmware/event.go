@@ -61,6 +61,11 @@ type PushBrokeOff struct{}
 
 func (PushBrokeOff) apply(m machine) { m.leftover = true }
 
+// PushCompleted says that the device has taken the whole of such a push.
+type PushCompleted struct{}
+
+func (PushCompleted) apply(m machine) { m.noteCleared() }
+
 // Restored says that the job came out of a backup, so its push may have gone further than
 // it knows. It needs no Device.
 type Restored struct{}

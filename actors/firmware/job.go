@@ -153,6 +153,16 @@ func (j *Job) Replace(old *Job) {
 // NewLeftover makes a dormant job that tells the next one of a push that broke off.
 func NewLeftover(h Holder) *Job { return &Job{Holder: h, Stage: Cancelled, leftover: true} }
 
+// NewClearing makes a job that only resets a device after a push that broke off.
+func NewClearing(h Holder, now time.Time) *Job {
+	j := NewLeftover(h)
+	j.step, j.began[preparePhase] = ReadObject, now
+	return j
+}
+
+// OnlyClears reports a job that NewClearing made.
+func (j *Job) OnlyClears() bool { return j.Operation == 0 && j.Begun() }
+
 // delivered reports that the last byte has reached the device.
 func (j *Job) delivered() bool { return j.bytes > 0 && j.bytes == j.Image.Size }
 

@@ -23,7 +23,7 @@ func (m machine) checkVersion() {
 	m.versionBefore = m.versionNow
 	switch {
 	case !m.allowed():
-	case m.runsPackage() && !m.Force:
+	case m.runsPackage() && !m.Force && !m.isOtherPackage(m.device):
 		m.end(Already, "The device runs %s already.", m.versionNow)
 	case m.device.minBattery > 0:
 		m.plan(ReadBattery, 0)

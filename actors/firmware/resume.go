@@ -60,7 +60,7 @@ func (m machine) maySkipBlock() bool {
 func (m machine) updateDoubt(repeated bool) (raised bool) {
 	switch {
 	case m.started:
-	case m.bytes == 0 && repeated && m.afterGap():
+	case m.bytes == 0 && (repeated && m.afterGap() || m.errors > 0): // a busy device may have had a stray block
 		m.doubt, raised = needsState, true
 	case m.bytes > 0 && m.afterGap(), m.maySkipBlock():
 		m.doubt, raised = max(m.doubt, needsTwoBlocks), true

@@ -2,6 +2,7 @@ package updates
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
+	"dormouse/actors/operations"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
@@ -151,6 +154,85 @@ func TestPushByHandBreaksOff(t *testing.T) {
 	w.must(w.cancel())
 	w.run(time.Hour)
 	w.update("2.0", 2000)
+	w.ends(installed)
+}
+
+// However a push ends, the next one finds the device empty: by an update or by hand.
+func TestPushAfterABrokenPush(t *testing.T) {
+	byHand := func(w *world, version string) {
+		w.image, w.checked = imageOf(version, 5000), len(w.device.Firmware().Executed)
+		w.op = w.submit("writeb /5/0/0 " + hex.EncodeToString(w.image) + "\nexecute /5/0/2")
+	}
+	byJob := func(w *world, version string) { w.update(version, 5000) }
+	pushes := map[string]func(*world, string){"by hand": byHand, "by a job": byJob}
+	breaks := map[string]func(w *world){
+		"cancelled": func(w *world) { w.must(w.cancel()) },
+		"deleted":   func(w *world) { w.post(&endpoint.DropOperation{ID: w.op, Reply: w.must}) },
+	}
+	for _, c := range wholeClients {
+		for first, push := range pushes {
+			for how, breakOff := range breaks {
+				for second, again := range pushes {
+					w := withClient(t, c, fota.Options{})
+					w.label = fmt.Sprint(c, ", ", first, ", ", how, ", then ", second)
+					push(w, "1.5")
+					w.until("blocks were taken", func() bool { return w.count("PUT 5/0/0") > 2 })
+					breakOff(w)
+					w.run(56 * time.Second)
+					again(w, "2.0")
+					w.expectRuns("2.0")
+				}
+			}
+		}
+		for name, stop := range map[string]func(w *world){
+			"away":   func(w *world) { w.darkUntil = w.now.Add(58 * time.Second) },
+			"killed": func(w *world) { w.kill(70 * time.Second) },
+		} {
+			w := withClient(t, c, fota.Options{})
+			w.label = fmt.Sprint(c, ", by hand, ", name)
+			w.image = imageOf("2.0", 5000)
+			w.op = w.submit("writeb /5/0/0 " + hex.EncodeToString(w.image))
+			w.until("blocks were taken", func() bool { return w.count("PUT 5/0/0") > 2 })
+			stop(w)
+			w.run(time.Hour)
+			if w.operation(w.op).Status == operations.Failed {
+				w.op = w.submit("writeb /5/0/0 " + hex.EncodeToString(w.image))
+			}
+			w.submit("execute /5/0/2")
+			w.expectRuns("2.0")
+		}
+	}
+}
+
+// expectRuns waits for an installation, and compares the bytes.
+func (w *world) expectRuns(version string) {
+	w.t.Helper()
+	w.run(2 * time.Hour)
+	f := w.device.Firmware()
+	w.expect(f.Version == version && len(f.Executed) == 1, "the device has installed one package")
+	w.expect(f.Executed[0] == sha256.Sum256(w.image), "the bytes are those of the package")
+}
+
+// A block of a cancelled push arrives between the reset and the first block of the next one.
+func TestStrayBlockBeforeAPush(t *testing.T) {
+	w := with(t, fota.Options{Dialect: fota.AnjayLiteNoCache})
+	w.update("1.5", 5000)
+	var stray []byte
+	w.meddle = func(d *datagram) {
+		if b, carries := d.block(); carries && b.Num == 2 && stray == nil {
+			stray = w.encode(&d.Message)
+		}
+	}
+	w.until("blocks were taken", func() bool { return w.count("PUT 5/0/0") > 3 })
+	w.must(w.cancel())
+	w.run(time.Hour)
+	w.meddle = func(d *datagram) {
+		if b, carries := d.block(); carries && b.Num == 0 && stray != nil {
+			w.device.Handle(w.now, stray)
+			stray = nil
+		}
+	}
+	w.update("2.0", 5000)
 	w.ends(installed)
 }
 

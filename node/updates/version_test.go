@@ -104,3 +104,25 @@ func TestNoExecuteAfterLateCancel(t *testing.T) {
 		w.expect(w.count("POST 5/0/2") == sent && w.device.Firmware().Version == "1.0.0", "it is not told again")
 	}
 }
+
+func TestOtherPackageOfTheSameVersion(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.update("2.0", 600)
+	w.ends(installed)
+	w.updateModem("2.0", "")
+	w.ends("SUCCESSFUL: Installed, says the device. Version 2.0 is not verified")
+	w.shows(runsMeter)
+}
+
+func TestRollbackSoonAfterAnUpdate(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.env.Config.ReadAfterRegister = true
+	w.update("2.0", 600)
+	w.ends(installed)
+	for _, version := range []string{"2.0", "2.0", "1.0.0"} { // it crashes twice, and falls back
+		w.device.Firmware().Version = version
+		w.device.PowerCut(w.now)
+		w.run(time.Minute)
+	}
+	w.shows(`{"name":"meter","version":"1.0.0"}`)
+}
