@@ -112,22 +112,40 @@ func TestUpdate(t *testing.T) {
 func TestSameName(t *testing.T) {
 	a, b, c := three(t, nil)
 	o := options("c", a)
-	o.ID = 99
+	o.ID = 199
 	other := begin(t, o)
 	for _, n := range []*node{a, b, other} {
 		n.await(t, "the conflict", func() bool { return len(n.conflicts) > 0 })
 	}
-	if got := a.conflicts[0]; got.Same() != "name" || got.Existing.Addr != c.Addr() || got.Other.Addr != other.Addr() || got.Other.ID != 99 {
+	if got := a.conflicts[0]; got.Same() != "name" || got.Existing.Addr != c.Addr() || got.Other.Addr != other.Addr() || got.Other.ID != 199 {
 		t.Errorf("a has %+v", got)
 	}
 	if got := a.Doubles(); len(got) != 1 || got[0].Addr != other.Addr() {
 		t.Errorf("a has the doubles %+v", got)
 	}
-	if got := other.conflicts[0]; got.Existing.ID != 99 || got.Other.Addr != c.Addr() {
+	if got := other.conflicts[0]; got.Existing.ID != 199 || got.Other.Addr != c.Addr() {
 		t.Errorf("the second c has %+v", got)
 	}
 	for _, n := range []*node{a, b, c, other} {
 		n.awaitList(t, "a", "b", "c")
+	}
+}
+
+// A node with the name and the ID of a member may be that member at a new address, for a while.
+func TestDoublesWithOneID(t *testing.T) {
+	original := Member{Name: "c", Meta: Meta{ID: 7}}
+	m, now := &Members{tracker: newTracker("a")}, time.Now()
+	m.tracker.latest["c"] = sighting{original, true}
+	for contested, want := range map[time.Duration]int{time.Second: 0, movedWithin: 2} {
+		m.tracker.doubles["c"] = double{original, now.Add(-contested), now}.hear(original, now)
+		if got := m.Doubles(); len(got) != want {
+			t.Errorf("after %v the doubles are %+v", contested, got)
+		}
+	}
+	clear(m.tracker.doubles)
+	m.tracker.latest["d"] = sighting{Member{Name: "d", Meta: original.Meta}, true}
+	if got := m.Doubles(); len(got) != 2 {
+		t.Errorf("with a copy under another name, the doubles are %+v", got)
 	}
 }
 

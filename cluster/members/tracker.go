@@ -103,7 +103,7 @@ func (t *tracker) NotifyConflict(existing, other *memberlist.Node) {
 	}
 	t.mu.Lock()
 	t.clashes[o.Name] = Conflict{Existing: e, Other: o}
-	t.doubles[o.Name] = double{o, time.Now()}
+	t.doubles[o.Name] = t.doubles[o.Name].hear(o, time.Now())
 	t.taken = t.taken || o.Name == t.self
 	t.mu.Unlock()
 	t.ring()

@@ -63,6 +63,8 @@ func (g systemStore) Propose(term uint64, b *wire.Batch, done func(error)) {
 	g.a.engine.ProposeIn(ids.System, term, b, func(err error) {
 		switch {
 		case err == nil:
+		case errors.Is(err, store.ErrLost):
+			err = backend.Refuse(backend.ErrBusy, "%s", err)
 		case errors.Is(err, store.ErrFull):
 			err = fmt.Errorf("%w: %w", backend.ErrFull, err)
 		case errors.Is(err, shards.ErrBusy):

@@ -12,10 +12,17 @@ func (a *App) openBackups(Options) error {
 	a.backups = backup.New(backup.Options{
 		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck,
 	})
+	a.backups.UseHistory(backupHistory{a})
 	a.metrics.Gauge("backup_last_success_timestamp_seconds", "When this node last sent a whole backup; 0 for none since its start.",
 		func() float64 { return float64(a.backups.LastSuccess()) })
 	return backup.Started(a.config.Data)
 }
+
+// backupHistory implements backup.History by a service that is opened later.
+type backupHistory struct{ a *App }
+
+func (h backupHistory) Mark(ctx context.Context) (int64, error) { return h.a.lastBackup.Mark(ctx) }
+func (h backupHistory) Has(mark int64) (bool, error)            { return h.a.lastBackup.Has(mark) }
 
 func (a *App) closeBackups() {
 	if a.backups != nil {
@@ -25,10 +32,12 @@ func (a *App) closeBackups() {
 
 // Backup implements backend.Cluster.
 func (o alone) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
+	o.a.keepSealFile()
 	return o.a.backups.Take(ctx, request, to)
 }
 
 // Backup implements backend.Cluster.
 func (o among) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
+	o.a.keepSealFile()
 	return o.a.backups.Take(ctx, request, to)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -174,6 +175,8 @@ func TestDisasterMajorityLost(t *testing.T) {
 	a.refuses(recoverAll, "nothing was changed")
 	b.kill()
 	c.kill()
+	c.startWith()
+	c.gaveUp("--cluster is missing")
 	const cause = "9 of 9 shards have lost their majority, because these nodes are down or cut off: b, c."
 	a.answers("/readyz", http.StatusServiceUnavailable, cause)
 	a.refuses("members remove b", cause, "unsafe-recover all")
@@ -266,4 +269,48 @@ func TestDisasterSingleNode(t *testing.T) {
 	m.startWith()
 	m.hasDevice()
 	mentions(t, m.isWell(), "The last one was saved on")
+}
+
+// A node that was set back cannot replace a newer backup. One that loses its files and its key
+// while it runs takes no writes, and its backup brings all back.
+func TestDisasterOlderDataAndDeletedFiles(t *testing.T) {
+	t.Parallel() // it waits more than it works
+	m, dir := newMate(t, "single"), t.TempDir()
+	file, backups, snapshot := filepath.Join(dir, "b.tar"), filepath.Join(dir, "b")+"/", filepath.Join(dir, "snapshot")
+	m.startWith()
+	m.serves()
+	m.terminate()
+	check(t, exec.Command("cp", "-a", m.data, snapshot).Run())
+	m.startWith()
+	m.serves()
+	device(t, m.coap(), "kept")
+	m.tell("backup", backups)
+
+	m.wipe()
+	mentions(t, m.diagnosed(cli.Failed, "lost_files"), "Do not stop the node")
+	m.answers("/readyz", http.StatusServiceUnavailable, "was deleted")
+	_, err := m.api.Expect(http.StatusServiceUnavailable, http.MethodPost, "/inventory/managedObjects", `{"name":"late"}`)
+	check(t, err)
+	m.tell("backup", file)
+	m.kill()
+	key := filepath.Join(dir, "seal.key")
+	check(t, os.Rename(filepath.Join(m.data, "seal.key"), key))
+
+	m.wipe()
+	check(t, exec.Command("cp", "-a", snapshot, m.data).Run())
+	m.startWith()
+	m.serves()
+	m.tell("backup", filepath.Join(dir, "other.tar"))
+	m.refuses("backup "+file, "does not include the backup")
+	m.refuses("backup --keep 1 "+backups, "does not include the backup")
+	m.terminate()
+
+	m.wipe()
+	m.tell("restore", file, "--data", m.data, "--seal-key-file", key)
+	m.startWith()
+	m.gaveUp("Name that file with --seal-key-file")
+	m.startWith("--seal-key-file", key)
+	m.hasDevice()
+	m.tell("backup", file)
+	m.tell("backup", "--keep", "1", backups)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -48,6 +49,12 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 		facts.Backup = &doctor.Backup{Last: last, Founded: e.founded()}
 	}
 	asking.Wait()
+	// After a recovery the shards must be newer than the reports, or a node that got its vote in between would seem outdated.
+	if slices.ContainsFunc(facts.Shards, func(s backend.ShardGroup) bool { return s.Term >= doctor.RecoveredTerm }) {
+		if shards, err := cluster.Shards(ctx); err == nil {
+			facts.Shards = shards
+		}
+	}
 	facts.Now = time.Now()
 	return doctor.Diagnose(facts), nil
 }
@@ -85,6 +92,11 @@ func (a *App) report() *doctor.Report {
 	}
 	if a.peers != nil {
 		r.Doubles = a.peers.Doubles()
+		for _, shard := range a.env.Shards.All() {
+			if s, _ := a.engine.Status(shard); slices.Contains(s.Voters, a.self.ID) {
+				r.Votes = append(r.Votes, backend.ShardName(shard))
+			}
+		}
 	}
 	r.Downloads = a.probeDownloads()
 	r.Sent = time.Now()

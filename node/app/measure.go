@@ -150,10 +150,11 @@ func (a *App) measureSockets() {
 	})
 }
 
-// full says that the disk takes nothing new: it has no room, or hangs.
+// full says that the disk takes nothing new: it has no room, hangs, or has lost files.
 func (a *App) full() bool {
 	_, stuck := a.store.Stuck()
-	return stuck || a.store.Space() == store.Full
+	_, lost := a.store.Lost()
+	return stuck || lost || a.store.Space() == store.Full
 }
 
 // ready names what must be well for the node to serve.
@@ -170,7 +171,7 @@ func (a *App) ready() []backend.Condition {
 		disk.Ready = false
 		disk.Detail = fmt.Sprintf("The disk hangs: an operation that began at %s did not return for seconds. Nothing is served here until it answers again.", since.UTC().Format(time.RFC3339))
 	}
-	conditions := []backend.Condition{{Name: "store", Ready: true}, disk}
+	conditions := []backend.Condition{a.storeCondition(), disk}
 	if a.peers == nil {
 		return conditions
 	}

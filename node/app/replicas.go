@@ -103,6 +103,9 @@ func (a *App) lead() error {
 		a.engine.Start()
 		return nil
 	}
+	if err := a.checkAlone(); err != nil {
+		return err
+	}
 	a.engine.Start()
 	var faults []error
 	for range int(a.env.Shards) {
@@ -126,7 +129,7 @@ func (a *App) propose(id ids.Shard, b *wire.Batch, done func(error)) {
 		case err == nil:
 		case errors.Is(err, store.ErrFull):
 			err = fmt.Errorf("%w: %w", endpoint.ErrFull, err)
-		case errors.Is(err, shards.ErrBusy):
+		case errors.Is(err, shards.ErrBusy), errors.Is(err, store.ErrLost):
 			err = fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
 		case errors.Is(err, shards.ErrClosed):
 			err = fmt.Errorf("%w: %w", endpoint.ErrClosed, err)

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backup"
+	"dormouse/persistence/keyfile"
 	"dormouse/persistence/seal"
 )
 
@@ -75,8 +76,13 @@ func (a *App) loadRing(known bool) (*seal.Ring, error) {
 		return seal.Load(a.config.SealKeyFile)
 	}
 	name := filepath.Join(a.config.Data, sealFile)
+	defer func() { a.ownKey, _ = os.ReadFile(name) }()
 	if known {
-		return seal.Load(name)
+		ring, err := seal.Load(name)
+		if err != nil {
+			err = fmt.Errorf("%w: the data needs the seal key that it was written or restored with. Name that file with --seal-key-file, or copy it to %s", err, name)
+		}
+		return ring, err
 	}
 	if err := os.MkdirAll(a.config.Data, 0o700); err != nil {
 		return nil, fmt.Errorf("app: make the data directory: %w", err)
@@ -86,6 +92,17 @@ func (a *App) loadRing(known bool) (*seal.Ring, error) {
 		a.logger.Warn("a key for stored secrets was made: keep a copy, and rather keep it away from the data (--seal-key-file)", "file", name)
 	}
 	return ring, err
+}
+
+// keepSealFile writes seal.key again if it was deleted from the data directory, because nobody
+// could restore a backup without it.
+func (a *App) keepSealFile() {
+	name := filepath.Join(a.config.Data, sealFile)
+	if _, err := os.Stat(name); a.ownKey == nil || !errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	err := errors.Join(os.MkdirAll(a.config.Data, 0o700), keyfile.Write(name, a.ownKey, 0o600))
+	a.logger.Warn("the seal key was deleted, and is written again for a backup", "file", name, "error", err)
 }
 
 func (a *App) readSealCheck() (checks [][]byte, err error) {

@@ -21,3 +21,6 @@ const (
 
 // Error makes a finding the reason why a node ends or is not ready.
 func (f Finding) Error() string { return f.Sentence + " " + f.Cure }
+
+// FindingLostFiles is the code for a running node whose files were deleted.
+const FindingLostFiles = "lost_files"

@@ -31,6 +31,7 @@ type Options struct {
 // methods may be called concurrently.
 type Service struct {
 	o         Options
+	history   History // may be nil
 	snapshots snapshots
 	running   chan struct{} // a place for each Take
 	succeeded atomic.Int64  // Unix seconds

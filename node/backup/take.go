@@ -24,6 +24,8 @@ import (
 // Request is what a client says when it asks for a backup. An empty body asks for all.
 type Request struct {
 	Have []archive.ID `json:"have"` // chunks to leave out, at most MaxHave
+
+	Follows Stored `json:"follows,omitzero"`
 }
 
 // MaxHave bounds the chunks that a Request names.
@@ -36,6 +38,7 @@ const shardTries = 4
 type run struct {
 	*Service
 	id      uint64
+	follows Stored
 	have    map[archive.ID]bool    // by the client, or sent
 	holders map[ids.Shard]ids.Node // of the snapshots
 	asked   sync.Map               // of ids.Node: all that may hold one
@@ -52,11 +55,11 @@ func (s *Service) Take(ctx context.Context, request io.Reader, to io.Writer) err
 	default:
 		return backend.Refuse(backend.ErrBusy, "The node is making %d backups: try again later.", maxRunning)
 	}
-	have, err := readRequest(request)
+	have, follows, err := readRequest(request)
 	if err != nil {
 		return err
 	}
-	r := &run{Service: s, id: rand.Uint64(), have: have, marked: time.Now(), holders: map[ids.Shard]ids.Node{}}
+	r := &run{Service: s, id: rand.Uint64(), follows: follows, have: have, marked: time.Now(), holders: map[ids.Shard]ids.Node{}}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer context.AfterFunc(s.alive, func() { cancel(errStopping) })()
 	var renewing sync.WaitGroup
@@ -76,7 +79,7 @@ func (s *Service) Take(ctx context.Context, request io.Reader, to io.Writer) err
 	return err
 }
 
-func readRequest(from io.Reader) (map[archive.ID]bool, error) {
+func readRequest(from io.Reader) (map[archive.ID]bool, Stored, error) {
 	const most = MaxHave * 40 // bytes: an ID with its quotes and some blanks
 	text, err := io.ReadAll(io.LimitReader(from, most+1))
 	var request Request
@@ -85,15 +88,15 @@ func readRequest(from io.Reader) (map[archive.ID]bool, error) {
 	}
 	switch {
 	case err != nil:
-		return nil, backend.Refuse(backend.ErrBadRequest, `The body must be empty, or {"have":[…]} with IDs of chunks.`)
+		return nil, Stored{}, backend.Refuse(backend.ErrBadRequest, `The body must be empty, or {"have":[…]} with IDs of chunks.`)
 	case len(text) > most || len(request.Have) > MaxHave:
-		return nil, backend.Refuse(backend.ErrTooLarge, "A request names at most %d chunks.", MaxHave)
+		return nil, Stored{}, backend.Refuse(backend.ErrTooLarge, "A request names at most %d chunks.", MaxHave)
 	}
 	have := make(map[archive.ID]bool, len(request.Have))
 	for _, id := range request.Have {
 		have[id] = true
 	}
-	return have, nil
+	return have, request.Follows, nil
 }
 
 // keepSnapshots renews them until ctx ends: a node may wait long for its shard's turn.
@@ -125,6 +128,9 @@ func (r *run) tellAll(ctx context.Context, step string) {
 // system group comes last: it then has the tenant of every device in the others.
 func (r *run) write(ctx context.Context, to io.Writer) error {
 	m, secrets, err := r.newManifest()
+	if err == nil {
+		err = r.markManifest(ctx, m)
+	}
 	if err != nil {
 		return err
 	}

@@ -89,7 +89,7 @@ func (p *pair) put(shard ids.Shard, class wire.Class, key, value []byte) {
 // fetch implements archive.Fetch.
 func (p *pair) fetch(have []archive.ID) (io.ReadCloser, error) {
 	var out bytes.Buffer
-	return io.NopCloser(&out), p.asked.Take(context.Background(), bytes.NewReader(must(json.Marshal(Request{have}))), &out)
+	return io.NopCloser(&out), p.asked.Take(context.Background(), bytes.NewReader(must(json.Marshal(Request{Have: have}))), &out)
 }
 
 func (p *pair) backup(t testing.TB) *archive.Backup {

@@ -49,6 +49,16 @@ func claimTarget(dir string) (*target, error) {
 	return t, f.Close()
 }
 
+// Claim keeps a node from starting in the directory of a restore that still reads its backup.
+// Call release before Restore.
+func Claim(dir string) (release func() error, err error) {
+	t, err := claimTarget(dir)
+	if err != nil {
+		return nil, err
+	}
+	return t.undo, nil
+}
+
 // finish lets a node start with the data.
 func (t *target) finish() error {
 	if err := os.Rename(filepath.Join(t.dir, restoringFile), filepath.Join(t.dir, restoredFile)); err != nil {

@@ -89,7 +89,7 @@ func (s System) backupToFile(node *api, path string) (err error) {
 		path = "standard output"
 		saved, err = s.backupToOutput(node)
 	} else {
-		saved, err = archive.SaveFile(path, node.fetchBackup)
+		saved, err = archive.SaveFile(path, node.fetchBackupAfter(archive.InFile(path)))
 	}
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
@@ -103,7 +103,7 @@ func (s System) backupToOutput(node *api) (archive.Received, error) {
 	if terminal {
 		return archive.Received{}, errors.New("it is a terminal: redirect it to a file or a pipe")
 	}
-	from, err := node.fetchBackup(nil)
+	from, err := node.fetchBackup(backup.Request{})
 	if err != nil {
 		return archive.Received{}, err
 	}
@@ -116,7 +116,7 @@ func (s System) backupToDirectory(node *api, path string, keep int) error {
 	dir, err := archive.OpenDirectory(path)
 	if err == nil {
 		defer dir.Close()
-		saved, err = dir.Save(node.fetchBackup)
+		saved, err = dir.Save(node.fetchBackupAfter(dir.Newest()))
 	}
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
@@ -189,9 +189,15 @@ func (s System) listBackups(path string, verify bool) error {
 // backupSilence is how long a node may send nothing. One that works sends every 10 s.
 const backupSilence = 3 * time.Minute
 
-// fetchBackup implements archive.Fetch.
-func (a *api) fetchBackup(have []archive.ID) (io.ReadCloser, error) {
-	body, err := json.Marshal(backup.Request{Have: have[:min(len(have), backup.MaxHave)]})
+// fetchBackupAfter has the node refuse if its data does not include the stored backup.
+func (a *api) fetchBackupAfter(stored *archive.Manifest) archive.Fetch {
+	return func(have []archive.ID) (io.ReadCloser, error) {
+		return a.fetchBackup(backup.Request{Have: have[:min(len(have), backup.MaxHave)], Follows: backup.Stored{Cluster: stored.Cluster, Mark: stored.Mark}})
+	}
+}
+
+func (a *api) fetchBackup(request backup.Request) (io.ReadCloser, error) {
+	body, err := json.Marshal(request)
 	if err != nil {
 		return nil, err
 	}

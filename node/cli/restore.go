@@ -95,9 +95,12 @@ func (s System) openBackup(path, data string, dry bool) (b *archive.Backup, err 
 	case dry:
 		b, err = archive.OpenStream(s.In, os.TempDir())
 	default:
-		if err = os.MkdirAll(data, 0o700); err == nil {
-			b, err = archive.OpenStream(s.In, data)
+		release, refused := backup.Claim(data)
+		if refused != nil {
+			return nil, fmt.Errorf("nothing was restored: %w", refused)
 		}
+		b, err = archive.OpenStream(s.In, data)
+		err = errors.Join(err, release())
 	}
 	if err != nil && path == "-" {
 		return nil, fmt.Errorf("standard input: %w", err)

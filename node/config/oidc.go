@@ -32,7 +32,7 @@ var oidcTenantSetting = setting{
 
 var oidcUserSetting = setting{
 	name: "oidc-user", form: "VALUE=NAME",
-	help:  "user for a value of the user claim, repeated or a comma list; auto: the claim is the name, with _ for each | of a subject",
+	help:  "user for a value of the user claim, repeated or a comma list; auto: the claim is the name; under --oidc-tenant with _ for each | of a subject",
 	set:   func(c *Config, s string) error { return addPairs(&c.OIDCNames.Users, s, access.ParseUserName) },
 	reset: func(c *Config) { c.OIDCNames.Users = nil },
 	show:  func(c *Config) string { return showPairs(c.OIDCNames.Users) },

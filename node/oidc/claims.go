@@ -3,6 +3,8 @@ package oidc
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"dormouse/actors/access"
@@ -65,12 +67,19 @@ func (v *Verifier) userOf(c claims) (string, error) {
 		return "", refuse("email_verified is not true, so anybody may have entered the address %q", value)
 	case v.o.Names.Users[value] != "":
 		name = v.o.Names.Users[value]
-	case claim == "sub" && !strings.Contains(value, "_"): // else two subjects of Auth0 could get one name
+	case claim == "sub" && (v.o.Names.Tenant != "" || len(v.o.Names.Tenants) > 0):
+		// Without --oidc-tenant a subject with _ is a name as it stands, so no pipe may become one.
+		if strings.Contains(value, "_") || value != strings.ToLower(value) {
+			return "", refuse("the subject %q has a _ or a capital letter, so another subject could get the same name: list it in --oidc-user", value)
+		}
 		name = strings.ReplaceAll(value, "|", "_")
 	}
 	user, err := access.ParseUserName(name)
 	if err != nil {
 		return "", refuse("the claim %q is %q, which is no name of a user: list it in --oidc-user", claim, value)
+	}
+	if v.o.Names.Users[value] == "" && slices.Contains(slices.Collect(maps.Values(v.o.Names.Users)), user) {
+		return "", refuse("--oidc-user gives the user %s to another value of the claim %q: list %q there too", user, claim, value)
 	}
 	return user, nil
 }

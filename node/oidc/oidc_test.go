@@ -130,6 +130,11 @@ func TestClaimsOfProviders(t *testing.T) {
 		{"", "sub", fixed, map[string]any{"sub": "auth0|Ab"}, "acme/bob"},
 		{"", "sub", fixed, map[string]any{"sub": "google-oauth2|108"}, "acme/google-oauth2_108"},
 		{"", "sub", fixed, map[string]any{"sub": "samlp|a_b"}, "list it in --oidc-user"},
+		{"", "sub", fixed, map[string]any{"sub": "google-oauth2_108"}, "another subject could get the same name"},
+		{"", "sub", fixed, map[string]any{"sub": "auth0|aB"}, "another subject could get the same name"},
+		{"", "sub", fixed, map[string]any{"sub": "bob"}, "gives the user bob to another value"},
+		{"tenant", "sub", nil, map[string]any{"tenant": "acme", "sub": "auth0_5f"}, "acme/auth0_5f"},
+		{"tenant", "sub", nil, map[string]any{"tenant": "acme", "sub": "auth0|5f"}, "list it in --oidc-user"},
 		{"", "sub", fixed, map[string]any{"aud": "graph"}, `expected audience "dormouse"`},
 		{"", "sub", fixed, map[string]any{"exp": 1}, "expired"},
 	} {

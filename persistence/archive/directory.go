@@ -125,6 +125,12 @@ func (d *Directory) newest() (*Manifest, error) {
 	return new(Manifest), err
 }
 
+// Newest is the manifest that the next backup follows; the zero one where none can be read.
+func (d *Directory) Newest() *Manifest {
+	m, _ := d.newest() // Save reports the error
+	return m
+}
+
 // intact reads the chunks of a backup. One that is damaged or missing is left out, so the
 // next backup fetches it again and does not inherit the damage.
 func (d *Directory) intact(m *Manifest) map[ID]bool {

@@ -81,6 +81,16 @@ func checkSameCluster(path string, next *Manifest) error {
 	return nil
 }
 
+// InFile is the manifest of a backup file; the zero one where none can be read.
+func InFile(path string) *Manifest {
+	var b Backup
+	defer b.Close()
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || b.openTar(path) != nil {
+		return new(Manifest)
+	}
+	return b.Manifest
+}
+
 // partialSuffix ends the name of a file that is being written.
 const partialSuffix = ".partial"
 

@@ -22,6 +22,8 @@ type Manifest struct {
 	Keys    []string     `json:"sealKeys"` // fingerprints of the keys that a restore needs
 	Shards  []Shard      `json:"shards"`   // ascending, so the system group is the last
 
+	Mark int64 `json:"mark,omitempty"` // is in all data that includes this backup; 0 for none
+
 	stored envelope // where it was read
 }
 

@@ -26,7 +26,7 @@ var (
 
 // Apply writes the batches in order, all or none, and returns when they are on
 // the disk (one write to the log, one sync). Every error means that nothing was
-// applied: ErrFull, ErrClosed, ErrShard, ErrClass, a malformed batch
+// applied: ErrFull, ErrLost, ErrClosed, ErrShard, ErrClass, a malformed batch
 // (wire.ErrBatch), or a *FatalError. Where it cannot know it does not return:
 // on a disk that fills up during the write it waits for room (see the guard).
 // Batches without writes cost nothing. It may be called concurrently; the
@@ -60,10 +60,10 @@ func (s *Store) Commit(batches []wire.ShardBatch, sync bool) error {
 	return s.write(batches, pebble.NoSync)
 }
 
-// Refuses answers what Apply would, were b not to be written for sure: ErrFull, or
+// Refuses answers what Apply would, were b not to be written for sure: ErrFull, ErrLost or
 // nil.
 func (s *Store) Refuses(shard ids.Shard, b *wire.Batch) error {
-	if !s.space.refuses() {
+	if !s.space.refuses() && s.lost.Load() == nil {
 		return nil
 	}
 	return s.writable([]wire.ShardBatch{{Shard: shard, Batch: b}})
@@ -96,6 +96,9 @@ func (s *Store) write(batches []wire.ShardBatch, how *pebble.WriteOptions) error
 func (s *Store) writable(batches []wire.ShardBatch) error {
 	if err := s.broken(); err != nil {
 		return &FatalError{err}
+	}
+	if s.lost.Load() != nil {
+		return ErrLost
 	}
 	if s.space.refuses() && (s.space.spent() || !onlyDeletes(batches)) {
 		s.refusals.Add(1)

@@ -43,7 +43,8 @@ var errMissingFile = errors.New("a file is missing or has the wrong size")
 
 // markMissingFile marks the errors of pebble.Open that are damage, and that Pebble does not call so.
 func markMissingFile(err error) error {
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, pebble.ErrDBDoesNotExist) || strings.Contains(err.Error(), "size mismatch") {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, pebble.ErrDBDoesNotExist) || errors.Is(err, pebble.ErrDBNotPristine) ||
+		strings.Contains(err.Error(), "size mismatch") {
 		return fmt.Errorf("%w: %w", errMissingFile, err)
 	}
 	return err

@@ -68,7 +68,7 @@ func TestOpenRefusesDamage(t *testing.T) {
 			return os.WriteFile(path, []byte(strings.Repeat("x", len(content))), 0o600)
 		},
 	}
-	for _, pattern := range []string{"*.log", "*.sst", "MANIFEST-*", "marker.manifest.*"} {
+	for _, pattern := range []string{"*.log", "*.sst", "MANIFEST-*", "marker.manifest.*", "marker.format-version.*"} {
 		for name, harm := range harms {
 			if strings.HasPrefix(pattern, "marker") && name != "deleted" {
 				continue // it has no content
@@ -182,5 +182,37 @@ func TestStampBytes(t *testing.T) {
 	defer closer.Close()
 	if n := s.stamps.last; n < 2 || string(file) != fmt.Sprintf("stamp %d\nMANIFEST-000001 %d\n", n, len(manifest)) || fmt.Sprintf("%x", value) != fmt.Sprintf("%016x", n) {
 		t.Errorf("stamp %d is %q in the file and %x in the database", n, file, value)
+	}
+}
+
+// An open store takes no write while a file is away, and can still be read.
+func TestFilesLostWhileOpen(t *testing.T) {
+	for _, pattern := range []string{"*.log", "*.sst", "MANIFEST-*", "marker.manifest.*", "marker.format-version.*", "."} {
+		t.Run(pattern, func(t *testing.T) {
+			o := stoppedStore(t)
+			s := opened(t, o)
+			get(t, s, 1, wire.ClassContact, "old") // it opens the tables
+			get(t, s, 1, wire.ClassContact, "new")
+			names, _ := filepath.Glob(filepath.Join(o.Dir, pattern))
+			path, away := names[len(names)-1], filepath.Join(t.TempDir(), "away")
+			expect := func(want error) {
+				t.Helper()
+				s.checkFiles(o)
+				write := put(1, wire.ClassContact, "later", "x")
+				_, lost := s.Lost()
+				if err := s.Refuses(write.Shard, write.Batch); !errors.Is(err, want) || lost != (want != nil) || get(t, s, 1, wire.ClassContact, "new") != "19" {
+					t.Fatalf("a write gets %v, want %v; lost is %v", err, want, lost)
+				}
+			}
+			expect(nil)
+			noError(t, os.Rename(path, away))
+			expect(ErrLost)
+			if pattern == "*.log" {
+				noError(t, os.WriteFile(path, nil, 0o600))
+				expect(ErrLost)
+			}
+			noError(t, os.Rename(away, path))
+			expect(nil)
+		})
 	}
 }

@@ -3,6 +3,7 @@ package store
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -31,6 +32,8 @@ type guard struct {
 
 	// armed is set at the end of Open; until then errors go back to Open.
 	armed atomic.Bool
+
+	open sync.Map // the inode of each *guardedFile that is open
 }
 
 // vital reports whether Pebble cannot go on without the file.
@@ -96,7 +99,11 @@ func (g *guard) guarded(name string, f vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &guardedFile{File: f, guard: g, name: name}, nil
+	file := &guardedFile{File: f, guard: g, name: name}
+	if info, err := g.FS.Stat(name); err == nil {
+		g.open.Store(file, inodeOf(info))
+	}
+	return file, nil
 }
 
 // guardedFile is a vital file, or a directory.
@@ -128,4 +135,7 @@ func (f *guardedFile) SyncTo(length int64) (full bool, err error) {
 	return full, f.guard.never("syncing", f.name, err)
 }
 
-func (f *guardedFile) Close() error { return f.guard.never("closing", f.name, f.File.Close()) }
+func (f *guardedFile) Close() error {
+	f.guard.open.Delete(f)
+	return f.guard.never("closing", f.name, f.File.Close())
+}

@@ -24,6 +24,7 @@ type Store struct {
 	space    *meter
 	pulse    *pulse
 	measured atomic.Pointer[ofPebble]
+	lost     atomic.Pointer[string] // the path that Lost returns
 	ballast  *ballast
 	gate     gate
 	stamps   *stamps
@@ -58,6 +59,7 @@ func Open(o Options) (*Store, error) {
 	go s.feel()        // Close ends it, and does not wait
 	go s.watchTables() // likewise
 	go s.keepStamps()  // likewise
+	go s.watchFiles(o) // likewise
 	return s, nil
 }
 

@@ -40,6 +40,7 @@ type Report struct {
 	Certificates []Certificate  `json:"certificates,omitempty"`
 	Downloads    Downloads      `json:"downloads"`
 	Doubles      []backend.Node `json:"doubles,omitempty"` // that ask it to join under the name of a member
+	Votes        []string       `json:"votes,omitempty"`   // the shards of which it counts itself a voter
 }
 
 // Topics of findings and checks.

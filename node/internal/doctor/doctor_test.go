@@ -114,7 +114,17 @@ func TestDiagnose(t *testing.T) {
 				n.Report.Doubles = []backend.Node{{Name: "b", ID: "other", Address: "192.0.2.9:7946", State: "joining"}}
 			}
 		}, []string{"fault doubled_name|Two nodes have the name b|Stop the one at 192.0.2.9:7946"}, "nodes"},
-		"a member at a new address": {change: func(f *Facts) { f.Nodes[0].Report.Doubles = []backend.Node{{Name: "b", ID: "id-b"}} }},
+		"a member at a new address": {change: func(f *Facts) { f.Nodes[0].Report.Doubles = []backend.Node{f.Nodes[1].Node} }},
+		"a copied disk": {func(f *Facts) {
+			f.Nodes[0].Report.Doubles = []backend.Node{{Name: "x", ID: "id-b", Address: "192.0.2.9:7946"}}
+		}, []string{"fault doubled_name|b at 192.0.2.2:7946, and x at 192.0.2.9:7946|Stop the copy"}, "nodes"},
+		"old nodes after unsafe-recover": {func(f *Facts) {
+			f.Shards[1].Term, f.Shards[1].Voters, f.Shards[1].Learners = 1003, []string{"a"}, []string{"b", "c"}
+			f.Nodes[1].Report.Votes, f.Nodes[2].Report.Votes = []string{"0"}, []string{"0"}
+		}, []string{"fault outdated_data|Nodes b and c run with data from before unsafe-recover|--replace", "warning short_of_copies"}, "shards nodes"},
+		"an empty node after unsafe-recover": {func(f *Facts) {
+			f.Shards[1].Term, f.Shards[1].Voters, f.Shards[1].Learners = 1003, []string{"a", "b"}, []string{"c"}
+		}, []string{"warning copies_behind"}, "shards"},
 		"empty without --replace": {func(f *Facts) {
 			stop(&f.Nodes[2])
 			f.Nodes = append(f.Nodes, Node{Node: backend.Node{Name: "c", ID: "new", State: "joining"}})
@@ -232,10 +242,11 @@ func TestReportBytes(t *testing.T) {
 	const golden = `{"received":"2027-03-01T12:00:00Z","sent":"2027-03-01T12:00:01Z","program":"p",` +
 		`"certificates":[{"use":"http","ca":true,"own":true,"until":"2027-03-02T12:00:00Z"}],` +
 		`"downloads":{"localDevices":true,"offers":[{"scheme":"http","address":"h:1","setting":"public-host","listenError":"l","probeError":"p"}]},` +
-		`"doubles":[{"name":"b","id":"2","address":"h:2","state":"joining","replicas":0,"leads":0}]}`
+		`"doubles":[{"name":"b","id":"2","address":"h:2","state":"joining","replicas":0,"leads":0}],"votes":["0"]}`
 	got, err := json.Marshal(Report{
 		now, now.Add(time.Second), "p", []Certificate{{UseHTTP, true, true, now.Add(day)}},
 		Downloads{true, []Offer{{"http", "h:1", "public-host", "l", "p"}}}, []backend.Node{{Name: "b", ID: "2", Address: "h:2", State: "joining"}},
+		[]string{"0"},
 	})
 	if err != nil || string(got) != golden {
 		t.Errorf("got %s, %v", got, err)

@@ -26,13 +26,19 @@ func (e *exam) checkNodes() string {
 		e.checkState(n)
 	}
 	for _, n := range e.members {
+		if e.predatesRecovery(n) {
+			e.add(fault, "outdated_data", "{Nodes} run{s} with data from before unsafe-recover, and cannot catch up.",
+				"Stop {it}, move its data directory away, and start it empty with --join and --replace. What it acknowledged after the recovery is only in that directory.", n.Name)
+		}
 		e.checkAnswer(n)
 	}
 	for _, n := range e.reported {
 		for _, d := range n.Report.Doubles {
-			// A member that has moved to another address is its own double for a moment.
-			if !slices.ContainsFunc(e.Nodes, func(m Node) bool { return m.ID == d.ID }) {
+			if at := slices.IndexFunc(e.Nodes, func(m Node) bool { return m.ID == d.ID }); at < 0 {
 				e.checkJoining(Node{Node: d})
+			} else if m := e.Nodes[at]; m.State != "joining" && m.Address != d.Address {
+				e.add(fault, "doubled_name", fmt.Sprintf("Two nodes run with the same data, because a disk was copied: %s at %s, and %s at %s.", m.Name, m.Address, d.Name, d.Address),
+					"Stop the copy, and never start it with that data. If the original then stays down or not ready, start it empty with --join and --replace.", m.Name)
 			}
 		}
 	}
@@ -47,6 +53,17 @@ func (e *exam) checkNodes() string {
 		return "Both nodes are up and ready. It takes three to bear the loss of one."
 	}
 	return fmt.Sprintf("All %d nodes are up and ready.", len(e.Nodes))
+}
+
+// RecoveredTerm is the least term of a shard after unsafe-recover.
+const RecoveredTerm = 1000
+
+// predatesRecovery reports that a node counts itself a voter of a shard that went on without it.
+func (e *exam) predatesRecovery(n Node) bool {
+	return n.Report != nil && slices.ContainsFunc(e.Shards, func(s backend.ShardGroup) bool {
+		return s.Term >= RecoveredTerm && e.layout.Runs(s.Leader) && slices.Contains(s.Wanted, n.Name) &&
+			!slices.Contains(s.Voters, n.Name) && slices.Contains(n.Report.Votes, s.Shard)
+	})
 }
 
 func (e *exam) checkState(n Node) {
@@ -123,9 +140,9 @@ func (e *exam) checkAnswer(n Node) {
 		e.add(unchecked, "old_release", "Clock, certificates and downloads of {nodes} were not checked: an earlier release cannot tell them, or ask for them.",
 			"Upgrade all nodes.", n.Name)
 	}
-	explained := e.has(backend.FindingNoMajority) || e.has("no_leader")
+	explained := e.has(backend.FindingNoMajority) || e.has("no_leader") || e.predatesRecovery(n)
 	for _, c := range n.Status.Conditions {
-		if c.Name != "disk" && !explained {
+		if c.Name == "store" || c.Name != "disk" && !explained {
 			e.checkCondition(n.Name, c)
 		}
 	}
@@ -134,6 +151,8 @@ func (e *exam) checkAnswer(n Node) {
 func (e *exam) checkCondition(node string, c backend.Condition) {
 	switch {
 	case c.Ready:
+	case c.Finding.Code == backend.FindingLostFiles:
+		e.add(fault, c.Finding.Code, c.Finding.Sentence, c.Finding.Cure, node)
 	case c.Finding.Code == backend.FindingCopying:
 		e.add(warning, c.Finding.Code, "{Nodes} {is} catching up, and not ready yet.", c.Finding.Cure, node)
 	default:

@@ -54,7 +54,11 @@ func (e *exam) checkShards() string {
 			return e.layout.Runs(name) || !slices.Contains(s.Voters, name) && !slices.Contains(s.Wanted, name)
 		})
 		lagging := slices.DeleteFunc(slices.Concat(s.Arriving(), s.Behind), func(name string) bool {
-			return !e.layout.Runs(name) || len(s.Wanted) > 0 && !slices.Contains(s.Wanted, name)
+			outdated := slices.ContainsFunc(e.members, func(n Node) bool { return n.Name == name && e.predatesRecovery(n) })
+			if outdated {
+				down = append(down, name)
+			}
+			return outdated || !e.layout.Runs(name) || len(s.Wanted) > 0 && !slices.Contains(s.Wanted, name)
 		})
 		switch {
 		case len(down) > 0 && !e.layout.HasMajority(&s):

@@ -58,4 +58,9 @@ func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	if value, _, _ := group.Get(wire.ClassMeta, []byte("backup")); hex.EncodeToString(value) != "0180e0998dcc6e" {
 		t.Errorf("the record is %x", value)
 	}
+	mark, err := s.Mark(t.Context())
+	check(err)
+	if _, found, _ := group.Get(wire.ClassMeta, []byte("backup/\x00\x00\x01\xba\x60\xd3\x38\x00")); !found || mark != now.UnixMilli() {
+		t.Errorf("the mark %d is not stored under its key", mark)
+	}
 }
