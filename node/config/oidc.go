@@ -32,7 +32,7 @@ var oidcTenantSetting = setting{
 
 var oidcUserSetting = setting{
 	name: "oidc-user", form: "VALUE=NAME",
-	help:  "user name for a value of the user claim, repeated or separated by commas; auto takes the claim as the name, with _ for each | in a subject",
+	help:  "user name for a value of the user claim, repeated or separated by commas; auto takes the claim as the name, and under --oidc-tenant puts _ for each | in a subject",
 	set:   func(c *Config, s string) error { return addPairs(&c.OIDCNames.Users, s, access.ParseUserName) },
 	reset: func(c *Config) { c.OIDCNames.Users = nil },
 	show:  func(c *Config) string { return showPairs(c.OIDCNames.Users) },
