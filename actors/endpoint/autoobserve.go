@@ -129,7 +129,7 @@ func (e *Endpoint) followObservations(now time.Time, steps []autoobserve.Step, f
 		default:
 			e.pauseObservation(now, i, s.NotBefore, fx)
 		}
-		if !e.markOf(i).At.After(now) {
+		if !e.markOf(i).At.After(now) || r.history().IsBusy(autoobserve.KeyOf(o)) {
 			coming = append(coming, o.Paths...)
 		}
 	}

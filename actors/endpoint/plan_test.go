@@ -209,6 +209,17 @@ func TestOldObservationGoesOnUntilItIsReplaced(t *testing.T) {
 	c.expectRequests("observe /o/0 2.05", "cancel /o/0/1 2.05", "writeattr /o/0/1 pmin 2.04")
 }
 
+func TestOldObservationGoesOnWhileTheDeviceIsBusy(t *testing.T) {
+	c := newSmallClient(t, bounds{refuses: map[string]string{"/40000/0": "5.03"}}, 1, "1:pmin=5")
+	c.register()
+	c.define(marks("1 2"))
+	c.update()
+	c.expect("/o/0/1?pmin=5", "")
+	c.refuses = nil
+	c.wait(2 * time.Minute)
+	c.expect("/o/0", "")
+}
+
 func TestInstanceThatIsMadeAgainIsObservedAgain(t *testing.T) {
 	c := newSmallClient(t, bounds{}, 2, "1:pmin=5")
 	c.register()

@@ -97,7 +97,7 @@ func (s *Status) explainAttributes(h *History, step *Step, own, held, byHand []q
 	if r := h.Refused(AttributesKey(s.Via, want)); r != nil {
 		s.lasting = r.lasting()
 	}
-	if r := h.Refused(AttributesKey(s.Via, offer)); r != nil {
+	if r := h.Refused(AttributesKey(s.Via, offer)); r != nil && r.lasting() {
 		offer, s.Next = nil, r.Next
 	}
 	s.Attributes, s.Refused, s.changing = Text(held), Text(Except(want, offer)), !Same(held, offer)

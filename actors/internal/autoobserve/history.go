@@ -119,6 +119,12 @@ func (h *History) Refused(k Key) *Refusal {
 	return h.first(func(r *Refusal) bool { return r.Key == k && !r.Resolved })
 }
 
+// IsBusy reports that the device has only put a request off, or has not heard it.
+func (h *History) IsBusy(k Key) bool {
+	r := h.Refused(k)
+	return r != nil && (r.Reason == Busy || r.Reason == Silent)
+}
+
 func (h *History) forget(match func(Refusal) bool) { h.Refusals = slices.DeleteFunc(h.Refusals, match) }
 
 // Add notes a refusal that has just come at r.At, and returns it with its Tries and Next. wait is
