@@ -225,7 +225,9 @@ func TestRoller(t *testing.T) {
 				startRoller(t, k, slog.DiscardHandler) // two run during each upgrade
 				synctest.Wait()
 				for i, a := range acts {
+					k.mu.Lock()
 					a.change(k)
+					k.mu.Unlock()
 					if a.wait == 0 {
 						a.wait = 10 * time.Minute
 					}
