@@ -139,11 +139,16 @@ func TestImportDiamond(t *testing.T) {
 			return
 		}
 		for _, imported := range s.imports() {
-			if pkg, ours := strings.CutPrefix(imported, "dormouse/"); ours && !inside(pkg, trees...) && pkg != "internal/storetest" && !(s.test && inside(pkg, testsMayImport[s.dir()]...)) {
+			if pkg, ours := strings.CutPrefix(imported, "dormouse/"); ours && !inside(pkg, trees...) && !sharedPackage(pkg, s) && !(s.test && inside(pkg, testsMayImport[s.dir()]...)) {
 				t.Errorf("%s imports %s: %s may import only %v", s.path, pkg, s.tree(), trees)
 			}
 		}
 	})
+}
+
+// sharedPackage reports that a file may import a package of the top folder "internal".
+func sharedPackage(pkg string, by source) bool {
+	return pkg == "internal/storetest" || pkg == "internal/changelog" && inside(by.dir(), "actors", "node")
 }
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.

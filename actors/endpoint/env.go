@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // Errors that events are answered with.
@@ -198,6 +199,9 @@ type Shard struct {
 
 	// Contact reads the contact record of an endpoint. Whoever runs the shard may put a cache here.
 	Contact func(ids.Endpoint) (record []byte, found bool, err error)
+
+	// Log adds changes to the batches of the shard, for data out.
+	Log changelog.Writer
 
 	// Served is kept by whoever runs the shard: Resume, Note and Mark.
 	Served Served

@@ -50,6 +50,7 @@ const (
 	ClassAlarm        Class = 'Z' // tenant(2) device(8) type -> alarm that is not cleared
 	ClassFirmware     Class = 'G' // endpoint(8) -> its firmware job; from format level 2 on
 	ClassDecoding     Class = 'Q' // tenant 0 decoder 0 dead(1) due(8) job(8) -> a value for a decoder service; from format level 2 on
+	ClassChange       Class = 'O' // tenant 0 number(8) -> a row of the log of changes; from format level 3 on
 
 	// In ids.System alone: who may do what (actors/access).
 	ClassTenant Class = 'T' // tenant -> tenant

@@ -1,0 +1,29 @@
+package changelog
+
+import (
+	"cmp"
+	"fmt"
+
+	"dormouse/codec/ids"
+)
+
+// Cursor is a position in the log of one tenant in one shard: that of a change, and of a reader
+// who has had this change and all before it.
+type Cursor struct {
+	// Number is that of the row: the time of its commit in Unix microseconds, or one more than
+	// the row before it. So numbers do not repeat after a restore.
+	Number uint64
+	// Place counts the changes of the row from 1. The place 0 is before the first.
+	Place uint16
+}
+
+// Compare orders cursors as the log does.
+func (c Cursor) Compare(d Cursor) int {
+	return cmp.Or(cmp.Compare(c.Number, d.Number), cmp.Compare(c.Place, d.Place))
+}
+
+// ID names the change at the cursor. IDs have a fixed width, so those of one shard sort as text
+// in the order of the log.
+func (c Cursor) ID(shard ids.Shard) string {
+	return fmt.Sprintf("%04d-%016d-%05d", shard, c.Number, c.Place)
+}

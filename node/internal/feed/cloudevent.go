@@ -1,0 +1,28 @@
+package feed
+
+import (
+	"strings"
+
+	"dormouse/codec/jsontext"
+)
+
+// KindName is the name of the message's kind, such as "alarms", or else "gap" or "test".
+func (m *Message) KindName() string {
+	if m.Kind == 0 {
+		return strings.TrimPrefix(m.Type, "dormouse.")
+	}
+	return m.Kind.String()
+}
+
+// AppendCloudEvent appends the message as a CloudEvent 1.0 in JSON, on one line.
+func (m *Message) AppendCloudEvent(dst []byte) []byte {
+	dst = jsontext.AppendString(append(dst, `{"specversion":"1.0","id":`...), m.ID)
+	dst = jsontext.AppendString(append(dst, `,"source":`...), m.Source)
+	dst = jsontext.AppendString(append(dst, `,"type":`...), m.Type)
+	if m.Device != 0 {
+		dst = append(m.Device.Append(append(dst, `,"subject":"`...)), '"')
+	}
+	dst = m.Time.UTC().AppendFormat(append(dst, `,"time":"`...), "2006-01-02T15:04:05.000Z")
+	dst = append(dst, `","datacontenttype":"application/json","data":`...)
+	return append(append(dst, m.Data...), '}')
+}
