@@ -14,24 +14,24 @@ import (
 	"dormouse/node/internal/cmdtree"
 )
 
-// askTimeout is how long an answer is waited for where nobody says.
+// askTimeout is the default of --timeout.
 const askTimeout = 10 * time.Minute
 
-// asking is what `dormouse ask` was asked to do.
-type asking struct {
-	*people
+// askCommand holds the flags and the state of `dormouse ask`.
+type askCommand struct {
+	*invocation
 	group        string
 	json, noWait bool
-	timeout      time.Duration   // 0: nobody said
-	text         string          // of the operation
-	busy         chan struct{}   // a place for each request that is under way
-	signalled    context.Context // done by Ctrl-C
+	timeout      time.Duration   // 0 if --timeout was not given
+	text         string          // the commands of the operation
+	requestSlots chan struct{}   // a semaphore that limits concurrent requests
+	signalled    context.Context // cancelled by Ctrl-C
 }
 
 func init() { register(declareAsk) }
 
-func declareAsk(p *people) command {
-	a := &asking{people: p, busy: make(chan struct{}, askAtOnce)}
+func declareAsk(inv *invocation) command {
+	a := &askCommand{invocation: inv, requestSlots: make(chan struct{}, maxConcurrentRequests)}
 	return command{
 		Use: "ask [DEVICE] COMMAND...", Short: "send a command to a device, and print the answer", Topic: cmdtree.Operations,
 		Long: `DEVICE is an endpoint name or an ID; leave it out with --group. docs/commands.md lists the commands.
@@ -45,9 +45,9 @@ If the device sleeps, ask waits only with --timeout. The operation stays queued 
 
 The exit status is 0 if all commands were answered, 1 if one failed, 2 if the command line is wrong, 3 if an operation has not
 ended yet, and 130 after Ctrl-C.`,
-		Run: a.ask, DashedWords: true,
+		Run: a.run, DashedWords: true,
 		Flags: func(f *flagSet) {
-			f.StringVar(&a.group, "group", "", "ask all devices"+inGroup)
+			f.StringVar(&a.group, "group", "", "ask all devices"+groupFlagHelp)
 			f.Func("timeout", "wait up to this `DURATION`, such as 30s or 2h; by default 10m for a device that is awake", a.setTimeout)
 			f.BoolVar(&a.noWait, "no-wait", false, "print the ID of the operation, and do not wait")
 			f.BoolVar(&a.json, "json", false, "print each operation as a line of JSON")
@@ -55,17 +55,18 @@ ended yet, and 130 after Ctrl-C.`,
 	}
 }
 
-// inGroup ends the help text of a flag --group.
-const inGroup = " in this `GROUP` and its subgroups; give its name, path or ID"
+// groupFlagHelp ends the help text of a flag --group.
+const groupFlagHelp = " in this `GROUP` and its subgroups; give its name, path or ID"
 
-func (a *asking) setTimeout(text string) (err error) {
+func (a *askCommand) setTimeout(text string) (err error) {
 	if a.timeout, err = time.ParseDuration(text); err == nil && a.timeout <= 0 {
 		err = errors.New("it must be more than 0")
 	}
 	return err
 }
 
-func (a *asking) ask() error {
+// run sends the commands to one device or to a group, and waits until the timeout or a signal.
+func (a *askCommand) run() error {
 	words := a.arguments
 	if a.group == "" {
 		words = words[1:]
@@ -74,7 +75,7 @@ func (a *asking) ask() error {
 		return wrong("--no-wait waits for nothing, so it has no --timeout")
 	}
 	var err error
-	if a.text, err = a.commands(words); err != nil {
+	if a.text, err = a.operationText(words); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -90,29 +91,29 @@ func (a *asking) ask() error {
 	if a.group != "" {
 		return a.askGroup(ctx)
 	}
-	t, err := a.device(a.arguments[0])
+	t, err := a.findDevice(a.arguments[0])
 	if err != nil {
 		return err
 	}
-	q := question{target: t}
-	a.pose(ctx, &q)
-	a.wait(ctx, &q)
-	return a.tell(&q)
+	q := deviceOperation{target: t}
+	a.createOperation(ctx, &q)
+	a.awaitOperation(ctx, &q)
+	return a.printOutcome(&q)
 }
 
-// commands is the text of an operation. The first word says by a blank in it whether each
-// is a command of its own, or all are the words of one.
-func (s System) commands(words []string) (string, error) {
+// operationText joins arguments into the text of an operation. If the first contains white space, each
+// is a command. Otherwise all are the words of one command. A dash reads standard input.
+func (s System) operationText(words []string) (string, error) {
 	switch {
 	case len(words) == 0:
 		return "", wrong("what is asked is missing, such as 'read /3/0/9'")
 	case len(words) == 1 && words[0] == "-":
-		text, err := io.ReadAll(io.LimitReader(s.In, maxCommands+1))
+		text, err := io.ReadAll(io.LimitReader(s.In, maxCommandBytes+1))
 		switch {
 		case err != nil:
 			return "", fmt.Errorf("reading the commands: %w", err)
-		case len(text) > maxCommands:
-			return "", wrong("the standard input has more than %d bytes of commands", maxCommands)
+		case len(text) > maxCommandBytes:
+			return "", wrong("the standard input has more than %d bytes of commands", maxCommandBytes)
 		case strings.TrimSpace(string(text)) == "":
 			return "", wrong("the standard input has no commands")
 		}
@@ -126,5 +127,5 @@ func (s System) commands(words []string) (string, error) {
 	return strings.TrimSpace(strings.Join(words, " ")), nil
 }
 
-// maxCommands bounds what is read of the input, bytes: more than a node takes.
-const maxCommands = 1 << 20
+// maxCommandBytes limits the commands read from standard input. It is more than a node accepts.
+const maxCommandBytes = 1 << 20

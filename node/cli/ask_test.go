@@ -28,8 +28,8 @@ func TestCommandText(t *testing.T) {
 		{[]string{"create", "/3303", `{"id": 1}`}, "", `create /3303 {"id": 1}`},
 		{[]string{"-"}, "\ufeffread /3\r\n\r\n", "read /3"},
 	} {
-		a := asking{people: &people{System: System{In: strings.NewReader(tt.in)}}}
-		if got, err := a.commands(tt.words); got != tt.want || err != nil {
+		a := askCommand{invocation: &invocation{System: System{In: strings.NewReader(tt.in)}}}
+		if got, err := a.operationText(tt.words); got != tt.want || err != nil {
 			t.Errorf("%q: %q, %v, want %q", tt.words, got, err, tt.want)
 		}
 	}
@@ -50,11 +50,11 @@ func TestAbsence(t *testing.T) {
 		"is not registered; it was last heard of at 11:00":        `{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":"` + at(-time.Hour) + `"}}`,
 		"is suspended, and refused until dormouse devices resume": `{"c8y_Connection":{"status":"CONNECTED"},"c8y_LwM2MRegistration":{"suspended":true}}`,
 	} {
-		var d seenDevice
+		var d managedObject
 		if err := json.Unmarshal([]byte(text), &d); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.absence(now); got != want {
+		if got := d.describeAbsence(now); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
@@ -102,8 +102,8 @@ func TestColumnsKeepTheirWidth(t *testing.T) {
 }
 
 func TestUnits(t *testing.T) {
-	a := answers{people: &people{}, names: namesIn("/3/0/9 Battery Level: 61\n/33605/0/1: 5\nfree text: x\n"), units: map[string]string{"/3303/0": "°C"}}
-	if !slices.Equal([]string{a.unit("/3/0/9"), a.unit("/33605/0/1"), a.unit("/3303/0/5700"), a.unit("/3303/0/5750"), a.unit("location")}, []string{"%", "", "°C", "", ""}) || len(a.names) != 1 {
+	a := resultPrinter{invocation: &invocation{}, names: parseResourceNames("/3/0/9 Battery Level: 61\n/33605/0/1: 5\nfree text: x\n"), units: map[string]string{"/3303/0": "°C"}}
+	if !slices.Equal([]string{a.unitOf("/3/0/9"), a.unitOf("/33605/0/1"), a.unitOf("/3303/0/5700"), a.unitOf("/3303/0/5750"), a.unitOf("location")}, []string{"%", "", "°C", "", ""}) || len(a.names) != 1 {
 		t.Errorf("%+v", a)
 	}
 }

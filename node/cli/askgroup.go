@@ -13,56 +13,57 @@ import (
 	"dormouse/codec/provision"
 )
 
-// askAtOnce is how many requests of a command are under way at a time.
-const askAtOnce = 16
+// maxConcurrentRequests limits the requests that `dormouse ask` has under way.
+const maxConcurrentRequests = 16
 
-// askGroup asks all devices of a group at the same time, and tells in the order of names.
-func (a *asking) askGroup(ctx context.Context) error {
+// askGroup asks all devices of a group concurrently, and prints the results sorted by endpoint name.
+func (a *askCommand) askGroup(ctx context.Context) error {
 	group, err := a.findGroup(a.group)
 	if err != nil {
 		return err
 	}
-	devices, err := a.members(group)
+	devices, err := a.groupMembers(group)
 	switch {
 	case err != nil:
 		return err
 	case len(devices) == 0:
 		return fmt.Errorf("there is no device in the group %s", shown(a.group))
 	}
-	questions := make([]question, len(devices))
+	questions := make([]deviceOperation, len(devices))
 	done := make([]chan struct{}, len(devices))
 	for i, t := range devices {
 		q := &questions[i]
 		q.target, done[i] = t, make(chan struct{})
-		if i == 0 { // a command that nobody understands is refused once
-			if a.pose(ctx, q); statusOf(q.err) == http.StatusUnprocessableEntity {
+		if i == 0 { // so that an invalid command is refused only once
+			if a.createOperation(ctx, q); statusOf(q.err) == http.StatusUnprocessableEntity {
 				return q.err
 			}
 		}
 		go func() {
 			defer close(done[i])
 			if q.op.ID == 0 && q.err == nil {
-				a.pose(ctx, q)
+				a.createOperation(ctx, q)
 			}
-			a.wait(ctx, q)
+			a.awaitOperation(ctx, q)
 		}()
 	}
 	var counts struct{ answered, waiting, failed int }
 	for i := range questions {
 		<-done[i]
 		switch q := &questions[i]; {
-		case a.tellMember(q) != nil:
+		case a.printMemberOutcome(q) != nil:
 			counts.failed++
-		case ended(q.op.Status):
+		case hasEnded(q.op.Status):
 			counts.answered++
 		default:
 			counts.waiting++
 		}
 	}
-	return a.total(counts.answered, counts.waiting, counts.failed)
+	return a.printGroupSummary(counts.answered, counts.waiting, counts.failed)
 }
 
-func (a *asking) total(answered, waiting, failed int) error {
+// printGroupSummary prints the counts, and returns the exit status as an error.
+func (a *askCommand) printGroupSummary(answered, waiting, failed int) error {
 	switch {
 	case a.noWait:
 		_ = a.say("%d devices are asked; dormouse operations list shows what comes of it.", answered+waiting)
@@ -85,8 +86,9 @@ func (a *asking) total(answered, waiting, failed int) error {
 	return nil
 }
 
-// tellMember prints what came of the question to one device of a group.
-func (a *asking) tellMember(q *question) error {
+// printMemberOutcome prints the outcome for one device of a group. It returns an error if the operation
+// failed.
+func (a *askCommand) printMemberOutcome(q *deviceOperation) error {
 	name := shown(q.endpoint)
 	switch {
 	case q.err != nil:
@@ -96,8 +98,8 @@ func (a *asking) tellMember(q *question) error {
 		fmt.Fprintf(a.Out, "%s\n", q.raw)
 	case a.noWait:
 		fmt.Fprintf(a.Out, "%s: %s\n", name, q.op.ID)
-	case ended(q.op.Status):
-		answers{people: a.people, device: q.id, prefix: name + ": "}.print(&q.op)
+	case hasEnded(q.op.Status):
+		resultPrinter{invocation: a.invocation, device: q.id, prefix: name + ": "}.print(&q.op)
 	case q.absent != "":
 		_ = a.say("%s %s (operation %s)", name, q.absent, q.op.ID)
 	default:
@@ -109,19 +111,19 @@ func (a *asking) tellMember(q *question) error {
 	return nil
 }
 
-const groups = "(has(c8y_IsDeviceGroup) or has(c8y_IsDynamicGroup))"
+const groupFilter = "(has(c8y_IsDeviceGroup) or has(c8y_IsDynamicGroup))"
 
-// findGroup finds a group by its name, by the path of names to it, or by its ID.
-func (p *people) findGroup(text string) (seenDevice, error) {
-	found, err := p.groupsNamed(text, "")
+// findGroup finds a group by its name, by a path of names such as "north/meters", or by its ID.
+func (inv *invocation) findGroup(text string) (managedObject, error) {
+	found, err := inv.groupsNamed(text, "")
 	if err == nil && len(found) == 0 && strings.Contains(text, "/") {
-		found, err = p.groupsAt(strings.Split(strings.Trim(text, "/"), "/"))
+		found, err = inv.groupsAtPath(strings.Split(strings.Trim(text, "/"), "/"))
 	}
 	if err != nil {
-		return seenDevice{}, err
+		return managedObject{}, err
 	}
-	if id, wrong := ids.ParseObject(text); wrong == nil && len(found) == 0 {
-		d, err := p.object(id)
+	if id, parseErr := ids.ParseObject(text); parseErr == nil && len(found) == 0 {
+		d, err := inv.fetchObject(id)
 		if err == nil && d.Group == nil && d.Dynamic == nil {
 			err = fmt.Errorf("%s is no group", text)
 		}
@@ -129,7 +131,7 @@ func (p *people) findGroup(text string) (seenDevice, error) {
 	}
 	switch len(found) {
 	case 0:
-		return seenDevice{}, fmt.Errorf("there is no group %s", shown(text))
+		return managedObject{}, fmt.Errorf("there is no group %s", shown(text))
 	case 1:
 		return found[0], nil
 	}
@@ -137,22 +139,22 @@ func (p *people) findGroup(text string) (seenDevice, error) {
 	for _, g := range found {
 		list = append(list, g.ID)
 	}
-	return seenDevice{}, fmt.Errorf("%d groups are called %s: say which by its path or its ID: %s", len(found), shown(text), strings.Join(list, ", "))
+	return managedObject{}, fmt.Errorf("%d groups are called %s: say which by its path or its ID: %s", len(found), shown(text), strings.Join(list, ", "))
 }
 
-// groupsNamed are those of a name; in, where it is not "", is one that they are in.
-func (p *people) groupsNamed(name, in string) (found []seenDevice, err error) {
-	spellings := []string{"name eq " + quoted(name)}
+// groupsNamed returns the groups with a name. If parentID is not "", it looks only in that group.
+func (inv *invocation) groupsNamed(name, parentID string) (found []managedObject, err error) {
+	spellings := []string{"name eq " + queryLiteral(name)}
 	for _, other := range provision.GroupSpellings(name) {
 		if other != name {
-			spellings = append(spellings, "name eq "+quoted(other))
+			spellings = append(spellings, "name eq "+queryLiteral(other))
 		}
 	}
-	filter := groups + " and (" + strings.Join(spellings, " or ") + ")"
-	if in != "" {
-		filter += " and bygroupid(" + in + ")"
+	filter := groupFilter + " and (" + strings.Join(spellings, " or ") + ")"
+	if parentID != "" {
+		filter += " and bygroupid(" + parentID + ")"
 	}
-	for g, err := range p.objects(filter) {
+	for g, err := range inv.queryObjects(filter) {
 		if err != nil {
 			return nil, err
 		}
@@ -161,19 +163,19 @@ func (p *people) groupsNamed(name, in string) (found []seenDevice, err error) {
 	return found, nil
 }
 
-// groupsAt goes down a path of names.
-func (p *people) groupsAt(path []string) (found []seenDevice, err error) {
+// groupsAtPath returns the groups that a path of names leads to, from parent to child.
+func (inv *invocation) groupsAtPath(path []string) (found []managedObject, err error) {
 	for i, name := range path {
-		above := []string{""}
+		parentIDs := []string{""}
 		if i > 0 {
-			above = nil
+			parentIDs = nil
 			for _, g := range found {
-				above = append(above, g.ID)
+				parentIDs = append(parentIDs, g.ID)
 			}
 		}
 		found = nil
-		for _, in := range above {
-			list, err := p.groupsNamed(name, in)
+		for _, in := range parentIDs {
+			list, err := inv.groupsNamed(name, in)
 			if err != nil {
 				return nil, err
 			}
@@ -183,22 +185,23 @@ func (p *people) groupsAt(path []string) (found []seenDevice, err error) {
 	return found, nil
 }
 
-func (p *people) objects(filter string) func(func(seenDevice, error) bool) {
+// queryObjects iterates over the managed objects that match an inventory filter.
+func (inv *invocation) queryObjects(filter string) func(func(managedObject, error) bool) {
 	query := url.Values{"query": {"$filter=(" + filter + ")"}, "withChildren": {"false"}}
-	return listed[seenDevice](p.api, platform.ObjectsPath, query, platform.ManagedObjects, all)
+	return listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all)
 }
 
-// members are the devices of a group and of those in it, each once, by name.
-func (p *people) members(group seenDevice) (list []target, err error) {
+// groupMembers returns the devices of a group and its subgroups, each once, sorted by endpoint name.
+func (inv *invocation) groupMembers(group managedObject) (list []target, err error) {
 	seen := map[string]bool{group.ID: true}
-	for open := []seenDevice{group}; len(open) > 0; {
+	for open := []managedObject{group}; len(open) > 0; {
 		g := open[0]
 		open = open[1:]
 		filter := "bygroupid(" + g.ID + ")"
 		if g.Dynamic != nil {
-			filter = inner(g.Query)
+			filter = filterOfQuery(g.Query)
 		}
-		for d, err := range p.objects(filter) {
+		for d, err := range inv.queryObjects(filter) {
 			switch {
 			case err != nil:
 				return nil, err
@@ -220,8 +223,8 @@ func (p *people) members(group seenDevice) (list []target, err error) {
 	return list, nil
 }
 
-// inner is the filter of a dynamic group without what else its query says.
-func inner(query string) string {
+// filterOfQuery strips "$filter=" and the "$orderby=" clause from the query of a dynamic group.
+func filterOfQuery(query string) string {
 	query = strings.TrimSpace(query)
 	if i := strings.Index(query, "$orderby="); i >= 0 {
 		query = query[:i]

@@ -22,7 +22,7 @@ import (
 
 func init() { registerOffline(declareBackup) }
 
-func declareBackup(p *people) command {
+func declareBackup(inv *invocation) command {
 	var keep int
 	var list, verify bool
 	return command{
@@ -35,8 +35,8 @@ A name is a directory if it exists as one or ends with a slash.
 
 Any node makes a backup of the whole cluster, with everything that was acknowledged before it began. It is encrypted under the
 cluster's seal key and does not contain that key: keep a copy in another place. The command needs the permission backup:create.`,
-		Run: func() error { return p.backup(p.arguments[0], keep, list, verify) },
-		Flags: p.withLoginFlags(func(f *flagSet) {
+		Run: func() error { return inv.backup(inv.arguments[0], keep, list, verify) },
+		Flags: inv.withLoginFlags(func(f *flagSet) {
 			f.IntVar(&keep, "keep", 0, "afterwards remove all but the newest `N` backups of the directory")
 			f.BoolVar(&list, "list", false, "only list the backups; this needs no node and no key")
 			f.BoolVar(&verify, "verify", false, "like --list, and check all checksums; the exit status is 1 if a backup is damaged")
@@ -44,26 +44,26 @@ cluster's seal key and does not contain that key: keep a copy in another place. 
 	}
 }
 
-func (p *people) backup(path string, keep int, list, verify bool) error {
+func (inv *invocation) backup(path string, keep int, list, verify bool) error {
 	switch {
 	case keep < 0:
 		return wrong("--keep takes a number from 1, or 0 to keep all")
-	case keep > 0 && (list || verify || !namesDirectory(path)):
+	case keep > 0 && (list || verify || !isDirectoryPath(path)):
 		return wrong("--keep is for a new backup in a directory; end its name with a slash")
 	case list || verify:
-		p.warnUnused("with --list or --verify", "api", "user")
-		return p.listBackups(path, verify)
+		inv.warnUnused("with --list or --verify", "api", "user")
+		return inv.listBackups(path, verify)
 	}
-	if err := p.openAPI(); err != nil {
+	if err := inv.openAPI(); err != nil {
 		return err
 	}
-	if namesDirectory(path) {
-		return p.backupToDirectory(p.api, path, keep)
+	if isDirectoryPath(path) {
+		return inv.backupToDirectory(inv.api, path, keep)
 	}
-	return p.backupToFile(p.api, path)
+	return inv.backupToFile(inv.api, path)
 }
 
-func namesDirectory(path string) bool {
+func isDirectoryPath(path string) bool {
 	info, err := os.Stat(path)
 	return strings.HasSuffix(path, "/") || err == nil && info.IsDir()
 }
@@ -79,7 +79,7 @@ func (s System) backupToFile(node *api, path string) (err error) {
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
-	s.tellSaved(node, saved, path)
+	s.reportSavedBackup(node, saved, path)
 	return nil
 }
 
@@ -106,7 +106,7 @@ func (s System) backupToDirectory(node *api, path string, keep int) error {
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
-	s.tellSaved(node, saved, "the directory "+path)
+	s.reportSavedBackup(node, saved, "the directory "+path)
 	removed, err := dir.Prune(keep)
 	if err != nil {
 		return fmt.Errorf("the new backup is good, but tidying up the older ones failed: %w", err)
@@ -117,9 +117,10 @@ func (s System) backupToDirectory(node *api, path string, keep int) error {
 	return nil
 }
 
-// tellSaved tells the person, and the cluster, which only now counts the backup as its last.
-func (s System) tellSaved(node *api, saved archive.Received, to string) {
-	fmt.Fprintf(s.Err, "Saved %s to %s; %s written.\n", describeBackup(saved.Manifest), to, backupSize(saved.Bytes))
+// reportSavedBackup tells the user and the cluster that the backup is saved. Only then does the cluster
+// count it as its last backup.
+func (s System) reportSavedBackup(node *api, saved archive.Received, to string) {
+	fmt.Fprintf(s.Err, "Saved %s to %s; %s written.\n", describeBackup(saved.Manifest), to, formatSize(saved.Bytes))
 	fmt.Fprintf(s.Err, "A restore needs the seal key (fingerprint %s), which is not in the backup.\n", strings.Join(saved.Keys, ", "))
 	// Earlier releases answer 404, and count the backup by their audit.
 	if _, err := node.do(http.MethodPost, backend.BackupSavedPath, nil); err != nil && statusOf(err) != http.StatusNotFound {
@@ -129,10 +130,10 @@ func (s System) tellSaved(node *api, saved archive.Received, to string) {
 
 func describeBackup(m *archive.Manifest) string {
 	devices, bytes := m.Totals()
-	return fmt.Sprintf("the backup of %s (devices: %d, data: %s)", m.Time.Format(time.RFC3339), devices, backupSize(bytes))
+	return fmt.Sprintf("the backup of %s (devices: %d, data: %s)", m.Time.Format(time.RFC3339), devices, formatSize(bytes))
 }
 
-func backupSize(bytes int64) string {
+func formatSize(bytes int64) string {
 	size, unit := float64(bytes)/1000, 0
 	for ; size >= 1000; unit++ {
 		size /= 1000
@@ -140,7 +141,8 @@ func backupSize(bytes int64) string {
 	return fmt.Sprintf("%.1f %cB", size, "kMGTPE"[unit])
 }
 
-// listBackups goes on behind a damaged backup, so that the operator sees which ones are good.
+// listBackups prints a table of backups. It continues after a damaged one, so that the operator sees
+// which are good.
 func (s System) listBackups(path string, verify bool) error {
 	paths, err := archive.List(path)
 	if err != nil {
@@ -162,7 +164,7 @@ func (s System) listBackups(path string, verify bool) error {
 			continue
 		}
 		devices, bytes := b.Totals()
-		faults = append(faults, table.row(b.Time.Format(time.RFC3339), fmt.Sprint(devices), backupSize(bytes),
+		faults = append(faults, table.row(b.Time.Format(time.RFC3339), fmt.Sprint(devices), formatSize(bytes),
 			fmt.Sprint(b.DeviceShards()), shown(strings.Join(b.Keys, ",")), path))
 	}
 	if err = table.end(errors.Join(faults...)); err == nil && verify {
@@ -171,10 +173,11 @@ func (s System) listBackups(path string, verify bool) error {
 	return err
 }
 
-// backupSilence is how long a node may send nothing. One that works sends every 10 s.
-const backupSilence = 3 * time.Minute
+// backupIdleTimeout is how long a node may send nothing. A working node sends something every 10 s.
+const backupIdleTimeout = 3 * time.Minute
 
-// fetchBackupAfter has the node refuse if its data does not include the stored backup.
+// fetchBackupAfter returns a function that downloads a backup. The node refuses if its data does not
+// include what the stored backup has.
 func (a *api) fetchBackupAfter(stored *archive.Manifest) archive.Fetch {
 	return func(have []archive.ID) (io.ReadCloser, error) {
 		return a.fetchBackup(backup.Request{Have: have[:min(len(have), backup.MaxHave)], Follows: backup.Stored{Cluster: stored.Cluster, Mark: stored.Mark}})
@@ -199,8 +202,8 @@ func (a *api) fetchBackup(request backup.Request) (io.ReadCloser, error) {
 	return d, nil
 }
 
-// backupDownload is a body of any length. It fails when the node falls silent, so that a
-// scheduled backup does not hang, and at a signal, so that no partial file is left.
+// backupDownload reads a response body of any length. It fails when the node falls silent, so that a
+// scheduled backup does not hang. It also fails at a signal, so that no partial file is left.
 type backupDownload struct {
 	body    io.ReadCloser
 	ctx     context.Context
@@ -211,7 +214,7 @@ type backupDownload struct {
 func newBackupDownload() *backupDownload {
 	d := &backupDownload{body: http.NoBody}
 	d.ctx, d.cancel = context.WithCancelCause(context.Background())
-	d.silence = time.AfterFunc(backupSilence, func() { d.cancel(fmt.Errorf("the node sent nothing for %v", backupSilence)) })
+	d.silence = time.AfterFunc(backupIdleTimeout, func() { d.cancel(fmt.Errorf("the node sent nothing for %v", backupIdleTimeout)) })
 	return d
 }
 
@@ -224,7 +227,7 @@ func (d *backupDownload) endOnSignal() {
 }
 
 func (d *backupDownload) Read(p []byte) (int, error) {
-	d.silence.Reset(backupSilence)
+	d.silence.Reset(backupIdleTimeout)
 	n, err := d.body.Read(p)
 	if errors.Is(err, context.Canceled) {
 		err = context.Cause(d.ctx)

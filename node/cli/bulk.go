@@ -16,10 +16,10 @@ import (
 	"dormouse/node/internal/cmdtree"
 )
 
-// bulkCommand is what `dormouse bulk` was asked to do.
+// bulkCommand holds the flags of `dormouse bulk`.
 type bulkCommand struct {
-	*people
-	body    map[string]any // of the request, as far as flags say it
+	*invocation
+	body    map[string]any // the request body, which the flags fill in
 	group   string
 	devices []string
 	wait    time.Duration
@@ -28,13 +28,13 @@ type bulkCommand struct {
 
 func init() { register(declareBulk) }
 
-func declareBulk(p *people) command {
-	b := &bulkCommand{people: p, body: map[string]any{}}
+func declareBulk(inv *invocation) command {
+	b := &bulkCommand{invocation: inv, body: map[string]any{}}
 	withID := func(do func(id int64) error) func() error {
 		return func() error {
-			id, err := strconv.ParseInt(p.arguments[0], 10, 64)
+			id, err := strconv.ParseInt(inv.arguments[0], 10, 64)
 			if err != nil || id < 0 {
-				return wrong("%q is no ID of a bulk operation", p.arguments[0])
+				return wrong("%q is no ID of a bulk operation", inv.arguments[0])
 			}
 			return do(id)
 		}
@@ -60,7 +60,7 @@ func declareBulk(p *people) command {
 
 func (b *bulkCommand) startFlags(f *flagSet) {
 	f.Func("filter", "choose the devices that these filter `WORDS` find; '*' finds all", b.setOnce("filter"))
-	f.StringVar(&b.group, "group", "", "choose the devices"+inGroup)
+	f.StringVar(&b.group, "group", "", "choose the devices"+groupFlagHelp)
 	f.StringArrayVar(&b.devices, "device", nil, "choose this `DEVICE`, by endpoint name or ID; may be repeated")
 	b.scheduleFlags(f)
 }
@@ -81,7 +81,7 @@ func (b *bulkCommand) resultFlags(f *flagSet) {
 	f.BoolVar(&b.json, "json", false, "print the progress as JSON")
 }
 
-// setOnce returns the setter of a flag whose value is a member of the request.
+// setOnce returns a flag setter that stores the value in the request body. It refuses a second value.
 func (b *bulkCommand) setOnce(member string) func(string) error {
 	return func(text string) error {
 		if b.body[member] != nil {
@@ -93,7 +93,7 @@ func (b *bulkCommand) setOnce(member string) func(string) error {
 }
 
 func (b *bulkCommand) runCommand() error {
-	text, err := b.commands(b.arguments)
+	text, err := b.operationText(b.arguments)
 	if err != nil {
 		return err
 	}
@@ -104,8 +104,8 @@ func (b *bulkCommand) updateFirmware() error {
 	return b.start("c8y_Firmware", map[string]string{"name": b.arguments[0], "version": b.arguments[1]})
 }
 
-// selections counts the ways in which flags name devices.
-func (b *bulkCommand) selections() (n int) {
+// countDeviceFlags returns how many of --filter, --group and --device were given.
+func (b *bulkCommand) countDeviceFlags() (n int) {
 	for _, given := range []bool{b.body["filter"] != nil, b.group != "", b.devices != nil} {
 		if given {
 			n++
@@ -114,8 +114,9 @@ func (b *bulkCommand) selections() (n int) {
 	return n
 }
 
+// start creates a bulk operation with the given fragment, for the devices that the flags choose.
 func (b *bulkCommand) start(fragment string, members map[string]string) error {
-	if b.selections() != 1 {
+	if b.countDeviceFlags() != 1 {
 		return wrong("name the devices by one of --filter, --group and --device")
 	}
 	if b.group != "" {
@@ -126,7 +127,7 @@ func (b *bulkCommand) start(fragment string, members map[string]string) error {
 		b.body["groupId"] = group.ID
 	}
 	for i, name := range b.devices {
-		d, err := b.device(name)
+		d, err := b.findDevice(name)
 		if err != nil {
 			return err
 		}
@@ -141,6 +142,7 @@ func (b *bulkCommand) retry(id int64) error {
 	return b.create()
 }
 
+// create posts the request body and prints the new ID. With --wait it also waits for the result.
 func (b *bulkCommand) create() error {
 	if b.wait == 0 {
 		b.warnUnused("without --wait", "json")
@@ -168,16 +170,17 @@ func (b *bulkCommand) cancel(id int64) error {
 	return b.show(id)
 }
 
-// await reads a bulk operation until it has finished or --wait is over.
+// await polls a bulk operation until it has finished or --wait is over. It tolerates the status 503.
 func (b *bulkCommand) await(id int64) (op platform.BulkOperation, err error) {
 	for end := time.Now().Add(b.wait); ; time.Sleep(min(time.Second, time.Until(end))) {
 		err = b.ask(http.MethodGet, platform.BulkOperationAddress(id), nil, &op)
-		if passing := statusOf(err) == http.StatusServiceUnavailable; err != nil && !passing || op.Details.Finished || !time.Now().Before(end) {
+		if temporary := statusOf(err) == http.StatusServiceUnavailable; err != nil && !temporary || op.Details.Finished || !time.Now().Before(end) {
 			return op, err
 		}
 	}
 }
 
+// show prints the progress. With --wait, the exit status gives the result.
 func (b *bulkCommand) show(id int64) error {
 	op, err := b.await(id)
 	if err == nil {
@@ -214,7 +217,7 @@ func (b *bulkCommand) print(op *platform.BulkOperation) error {
 func (b *bulkCommand) list() error {
 	const head = "ID\tSTART\tSTATUS\tALL\tSUCCESSFUL\tFAILED\tOPERATION"
 	query := url.Values{"withDeleted": {"true"}, "revert": {"true"}}
-	return filteredTable(b.people, platform.BulkOperationsPath, query, platform.BulkOperationsList, head, all, func(op platform.BulkOperation) []string {
+	return filteredTable(b.invocation, platform.BulkOperationsPath, query, platform.BulkOperationsList, head, all, func(op platform.BulkOperation) []string {
 		n := &op.Progress
 		return []string{fmt.Sprint(op.ID), op.Start.Format(time.RFC3339), op.GeneralStatus, fmt.Sprint(n.All), fmt.Sprint(n.Successful), fmt.Sprint(n.Failed), shown(op.Summary())}
 	})
@@ -222,7 +225,7 @@ func (b *bulkCommand) list() error {
 
 func (b *bulkCommand) listDevices(id int64) error {
 	path, query := platform.BulkOperationAddress(id)+"/devices", url.Values{"status": b.arguments[1:]}
-	return filteredTable(b.people, path, query, "devices", "DEVICE\tNAME\tSTATUS\tRESULT", all, func(d platform.BulkDevice) []string {
+	return filteredTable(b.invocation, path, query, "devices", "DEVICE\tNAME\tSTATUS\tRESULT", all, func(d platform.BulkDevice) []string {
 		return []string{d.ID, shown(d.Name), d.Status, shown(cmp.Or(d.Failure, d.Waiting, d.Result))}
 	})
 }

@@ -11,33 +11,34 @@ import (
 	"dormouse/codec/jsontext"
 )
 
-// columnsAhead is how many rows are looked at together before they are printed.
-const columnsAhead = pageOf
+// rowsPerFlush is how many rows are measured together before they are printed.
+const rowsPerFlush = pageSize
 
-// columns prints a table of any length while it is read: a column is as wide as its widest
-// cell so far, so that it never becomes narrower.
+// columns prints a table of any length while its rows arrive. Each column is as wide as its widest cell
+// so far.
 type columns struct {
 	out    io.Writer
 	widths []int
 	rows   [][]string
 }
 
-// oneLine escapes what EscapeControls leaves, and a cell cannot have.
-var oneLine = strings.NewReplacer("\n", `\u000a`, "\t", `\u0009`)
+// cellEscaper escapes line breaks and tabs, which EscapeControls leaves.
+var cellEscaper = strings.NewReplacer("\n", `\u000a`, "\t", `\u0009`)
 
-// row takes the cells of a row. They are escaped before their widths are measured.
+// row adds a row. It escapes the cells first, so that their widths are right.
 func (c *columns) row(cells ...string) error {
 	cells = slices.Clone(cells)
 	for i, cell := range cells {
-		cells[i] = oneLine.Replace(jsontext.EscapeControls(cell))
+		cells[i] = cellEscaper.Replace(jsontext.EscapeControls(cell))
 	}
-	if c.rows = append(c.rows, cells); len(c.rows) < columnsAhead {
+	if c.rows = append(c.rows, cells); len(c.rows) < rowsPerFlush {
 		return nil
 	}
 	return c.flush()
 }
 
-// end prints the rest. A list that failed before its first item has no head either.
+// end prints the remaining rows, and returns err with any write error. If the list failed before its
+// first item, the header is left out.
 func (c *columns) end(err error) error {
 	if err != nil && c.widths == nil && len(c.rows) < 2 {
 		return err
@@ -45,7 +46,7 @@ func (c *columns) end(err error) error {
 	return errors.Join(err, c.flush())
 }
 
-// flush prints what there is.
+// flush prints the buffered rows.
 func (c *columns) flush() error {
 	for _, row := range c.rows {
 		for i, cell := range row {

@@ -18,9 +18,9 @@ import (
 
 const decodersPath = "/service/lwm2m-agent/decoders"
 
-// decoders is what `dormouse decoders` was asked to do.
-type decoders struct {
-	*people
+// decodersCommand holds the flags of `dormouse decoders`.
+type decodersCommand struct {
+	*invocation
 	secretFile, path, device string
 	authorizationFile        string
 	timeout                  time.Duration
@@ -29,8 +29,8 @@ type decoders struct {
 
 func init() { register(declareDecoders) }
 
-func declareDecoders(p *people) command {
-	d := &decoders{people: p}
+func declareDecoders(inv *invocation) command {
+	d := &decodersCommand{invocation: inv}
 	jsonFlag := func(f *flagSet) { f.BoolVar(&d.json, "json", false, "print the API's answer as JSON") }
 	const harmless = "secret-file generate authorization-file replace timeout json" // for a verb that does not call the service
 	return command{
@@ -43,14 +43,14 @@ func declareDecoders(p *people) command {
 			{Use: "list", Short: "list the decoders", Run: d.list, Ignores: harmless},
 			{Use: "add NAME URL", Short: "add a decoder", Run: d.add, Ignores: "json", Flags: func(f *flagSet) {
 				f.StringVar(&d.secretFile, "secret-file", "", "sign requests with the secret in this `FILE`; a dash reads standard input. It is not shown again")
-				p.generateFlag(f, "secret")
+				inv.generateFlag(f, "secret")
 				f.StringVar(&d.authorizationFile, "authorization-file", "", "send the text of this `FILE` as the Authorization header, such as \"Bearer TOKEN\"; "+
 					"a dash reads standard input, and an empty file removes the header")
 				f.DurationVar(&d.timeout, "timeout", 0, "wait up to this `DURATION` for an answer, at most 1m (default 10s)")
 				f.BoolVar(&d.replace, "replace", false, "change the decoder with that name")
 			}},
 			{Use: "show NAME", Short: "show a decoder and its last calls", Run: d.show, Flags: jsonFlag, Ignores: harmless},
-			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.dead, Flags: jsonFlag, Ignores: harmless},
+			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.listDeadLetters, Flags: jsonFlag, Ignores: harmless},
 			{Use: "retry NAME [ID...]", Short: "send those values again: all, or the ones with these IDs", Run: d.retry, Ignores: "replace timeout json"},
 			{Use: "try NAME HEX", Short: "decode some bytes as a test, and store nothing", Run: d.try, Ignores: "replace timeout json", Flags: func(f *flagSet) {
 				f.StringVar(&d.path, "path", "", "the resource `PATH` that the request names, such as /33456/0/123")
@@ -69,7 +69,7 @@ type listedDecoder struct {
 	Waiting, Dead     int
 }
 
-func (d *listedDecoder) signed() string {
+func (d *listedDecoder) describeAuthentication() string {
 	text := "not signed"
 	if d.Signed {
 		text = "signed"
@@ -80,27 +80,29 @@ func (d *listedDecoder) signed() string {
 	return text
 }
 
-func (d *decoders) list() error {
-	return table(d.people, decodersPath, "decoders", "NAME\tURL\tREQUESTS\tFROM", all, func(o listedDecoder) []string {
+func (d *decodersCommand) list() error {
+	return table(d.invocation, decodersPath, "decoders", "NAME\tURL\tREQUESTS\tFROM", all, func(o listedDecoder) []string {
 		from := "own"
 		if o.Inherited {
 			from = "management"
 		}
-		return []string{shown(o.Name), shown(o.URL), o.signed(), from}
+		return []string{shown(o.Name), shown(o.URL), o.describeAuthentication(), from}
 	})
 }
 
-// at is the address of a decoder, or of what lies below it.
-func (d *decoders) at(below string) string {
-	return decodersPath + "/" + url.PathEscape(d.arguments[0]) + below
+// decoderPath returns the API path of the decoder in the first argument, with a suffix.
+func (d *decodersCommand) decoderPath(suffix string) string {
+	return decodersPath + "/" + url.PathEscape(d.arguments[0]) + suffix
 }
 
-func (d *decoders) add() error {
+// add creates a decoder, or changes it with --replace. It prints a generated secret once the node has
+// stored it.
+func (d *decodersCommand) add() error {
 	change := map[string]any{"name": d.arguments[0], "url": d.arguments[1]}
 	if d.timeout != 0 {
 		change["timeout"] = d.timeout.String()
 	}
-	made := ""
+	newSecret := ""
 	switch {
 	case d.generate && d.secretFile != "":
 		return wrong("--generate makes a secret, and there is one already")
@@ -109,8 +111,8 @@ func (d *decoders) add() error {
 	case d.generate:
 		key := make([]byte, 24)
 		rand.Read(key) // never fails (crypto/rand)
-		made = "whsec_" + base64.StdEncoding.EncodeToString(key)
-		change["secret"] = made
+		newSecret = "whsec_" + base64.StdEncoding.EncodeToString(key)
+		change["secret"] = newSecret
 	case d.secretFile != "":
 		text, err := d.readSecret(d.secretFile, "Secret")
 		if err != nil {
@@ -131,19 +133,19 @@ func (d *decoders) add() error {
 	}
 	method, path := http.MethodPost, decodersPath
 	if d.replace {
-		method, path = http.MethodPut, d.at("")
+		method, path = http.MethodPut, d.decoderPath("")
 	}
 	if err := d.ask(method, path, change, nil); err != nil {
 		return err
 	}
-	if made != "" {
-		fmt.Fprintln(d.Out, made)
+	if newSecret != "" {
+		fmt.Fprintln(d.Out, newSecret)
 	}
 	return d.say("Mappings may name the decoder %s.", shown(d.arguments[0]))
 }
 
-// print shows the answer to a request as JSON.
-func (d *decoders) print(path string) error {
+// printJSON fetches a path and prints the answer unchanged.
+func (d *decodersCommand) printJSON(path string) error {
 	body, err := d.api.do(http.MethodGet, path, nil)
 	if err == nil {
 		_, err = d.Out.Write(append(body, '\n'))
@@ -151,12 +153,13 @@ func (d *decoders) print(path string) error {
 	return err
 }
 
-func (d *decoders) show() error {
+// show prints a decoder, and a table of its last calls.
+func (d *decodersCommand) show() error {
 	if d.json {
-		return d.print(d.at(""))
+		return d.printJSON(d.decoderPath(""))
 	}
 	var one listedDecoder
-	if err := d.ask(http.MethodGet, d.at(""), nil, &one); err != nil {
+	if err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one); err != nil {
 		return err
 	}
 	var last struct {
@@ -167,10 +170,10 @@ func (d *decoders) show() error {
 			Duration                                  int64
 		}
 	}
-	if err := d.ask(http.MethodGet, d.at("/calls"), nil, &last); err != nil {
+	if err := d.ask(http.MethodGet, d.decoderPath("/calls"), nil, &last); err != nil {
 		return err
 	}
-	fmt.Fprintf(d.Out, "%s %s, %s, at most %gs: %d values wait, %d are dead letters\n", shown(one.Name), shown(one.URL), one.signed(), one.Timeout, one.Waiting, one.Dead)
+	fmt.Fprintf(d.Out, "%s %s, %s, at most %gs: %d values wait, %d are dead letters\n", shown(one.Name), shown(one.URL), one.describeAuthentication(), one.Timeout, one.Waiting, one.Dead)
 	if len(last.Calls) == 0 {
 		return nil
 	}
@@ -192,21 +195,22 @@ func (d *decoders) show() error {
 	return out.end(nil)
 }
 
-func (d *decoders) dead() error {
+func (d *decodersCommand) listDeadLetters() error {
 	if d.json {
-		return d.print(d.at("/dead"))
+		return d.printJSON(d.decoderPath("/dead"))
 	}
 	type letter struct {
 		ID, Device, ResourcePath, Failure string
 		Since                             time.Time
 		Bytes, Attempts                   int
 	}
-	return table(d.people, d.at("/dead"), "dead", "ID\tSINCE\tDEVICE\tPATH\tBYTES\tTRIES\tWHY", all, func(l letter) []string {
+	return table(d.invocation, d.decoderPath("/dead"), "dead", "ID\tSINCE\tDEVICE\tPATH\tBYTES\tTRIES\tWHY", all, func(l letter) []string {
 		return []string{l.ID, l.Since.Format(time.DateTime), l.Device, l.ResourcePath, strconv.Itoa(l.Bytes), strconv.Itoa(l.Attempts), printable(l.Failure)}
 	})
 }
 
-func (d *decoders) retry() error {
+// retry sends dead letters to the decoder again. To the API, an empty ID means all.
+func (d *decodersCommand) retry() error {
 	which := d.arguments[1:]
 	if len(which) == 0 {
 		which = []string{""}
@@ -214,7 +218,7 @@ func (d *decoders) retry() error {
 	count := 0
 	for _, id := range which {
 		var sent struct{ Retried int }
-		if err := d.ask(http.MethodPost, d.at("/dead"), map[string]string{"id": id}, &sent); err != nil {
+		if err := d.ask(http.MethodPost, d.decoderPath("/dead"), map[string]string{"id": id}, &sent); err != nil {
 			return err
 		}
 		count += sent.Retried
@@ -222,7 +226,7 @@ func (d *decoders) retry() error {
 	return d.say("%d values are sent again.", count)
 }
 
-func (d *decoders) try() error {
+func (d *decodersCommand) try() error {
 	if _, err := hex.DecodeString(d.arguments[1]); err != nil {
 		return wrong("the bytes are hex digits, two for each")
 	}
@@ -231,7 +235,7 @@ func (d *decoders) try() error {
 		Answer  json.RawMessage
 		Failure string
 	}
-	if err := d.ask(http.MethodPost, d.at("/try"), map[string]string{"value": d.arguments[1], "resourcePath": d.path, "device": d.device}, &t); err != nil {
+	if err := d.ask(http.MethodPost, d.decoderPath("/try"), map[string]string{"value": d.arguments[1], "resourcePath": d.path, "device": d.device}, &t); err != nil {
 		return err
 	}
 	if t.Answer != nil {
@@ -244,15 +248,15 @@ func (d *decoders) try() error {
 	return nil
 }
 
-func (d *decoders) remove() error {
-	if _, err := d.api.do(http.MethodDelete, d.at(""), nil); err != nil {
+func (d *decodersCommand) remove() error {
+	if _, err := d.api.do(http.MethodDelete, d.decoderPath(""), nil); err != nil {
 		return err
 	}
 	return d.say("The decoder %s is removed.", shown(d.arguments[0]))
 }
 
-// readSecret reads a file, or for a dash the standard input; a terminal gets the prompt.
-func (d *decoders) readSecret(file, prompt string) ([]byte, error) {
+// readSecret reads a file, or standard input for a dash. Only a terminal shows the prompt.
+func (d *decodersCommand) readSecret(file, prompt string) ([]byte, error) {
 	if file == "-" {
 		return d.wholeSecret(prompt)
 	}

@@ -23,15 +23,15 @@ var doctorStatuses = map[backend.Severity]int{backend.SeverityWell: Done, backen
 
 const (
 	statusUnchecked = 4
-	// readyWithin bounds the wait for /readyz, and diagnosisWithin that for any other answer.
-	readyWithin     = 5 * time.Second
-	diagnosisWithin = 10 * time.Second
+	// readyTimeout limits the wait for /readyz, and diagnosisTimeout that for any other answer.
+	readyTimeout     = 5 * time.Second
+	diagnosisTimeout = 10 * time.Second
 )
 
 func init() { registerOffline(declareDoctor) }
 
-func declareDoctor(p *people) command {
-	c := &clusterCommand{people: p}
+func declareDoctor(inv *invocation) command {
+	c := &clusterCommand{people: inv}
 	var dir string
 	return command{
 		Use: "doctor", Short: "say what is wrong with a cluster, and what to do", Topic: cmdtree.Cluster,
@@ -40,7 +40,7 @@ It changes nothing. It needs platform:admin; without a login it still says why t
 
 The exit status is 0 if all is well, 1 for a fault, 3 for warnings only, and 4 if no fault was found but not all could be checked.`,
 		Run: func() error { return c.doctor(dir) },
-		Flags: p.withLoginFlags(func(f *flagSet) {
+		Flags: inv.withLoginFlags(func(f *flagSet) {
 			f.StringVar(&dir, "data", "", "check the data `DIRECTORY` of a stopped node, and call no node")
 			f.BoolVar(&c.json, "json", false, "print the findings as JSON")
 		}),
@@ -58,12 +58,13 @@ func (c *clusterCommand) doctor(dir string) error {
 	if _, wrongAddress := errors.AsType[cmdtree.UsageError](err); wrongAddress {
 		return err
 	} else if err != nil {
-		return c.printDiagnosis(noAnswer(err))
+		return c.printDiagnosis(diagnoseUnreachable(err))
 	}
 	return c.printDiagnosis(c.diagnose())
 }
 
-// diagnoseData goes by the marks for free space that the node's variables and file set.
+// diagnoseData checks the data directory of a stopped node. The thresholds for free space come from the
+// node's environment variables and configuration file.
 func (c *clusterCommand) diagnoseData(dir string) error {
 	settings := config.Default()
 	if loaded, err := config.Load(config.System(nil)); err == nil {
@@ -72,14 +73,14 @@ func (c *clusterCommand) diagnoseData(dir string) error {
 	return c.printDiagnosis(datadir.Diagnose(dir, int64(settings.LowSpace), int64(settings.FullSpace)))
 }
 
-// diagnose gets as much as the node can tell: its diagnosis, else the facts that an earlier
-// release has, else its readiness.
+// diagnose asks the node for its diagnosis. For an earlier release without that route, it makes the
+// diagnosis here. If both fail, it judges by the node's readiness alone.
 func (c *clusterCommand) diagnose() backend.Diagnosis {
 	conditions, err := c.readiness()
 	if err != nil {
-		return noAnswer(err)
+		return diagnoseUnreachable(err)
 	}
-	c.api.http.Timeout = diagnosisWithin
+	c.api.http.Timeout = diagnosisTimeout
 	var d backend.Diagnosis
 	if _, err = c.get(backend.DoctorPath, &d); statusOf(err) == http.StatusNotFound {
 		d, err = c.diagnoseEarlierRelease()
@@ -91,10 +92,10 @@ func (c *clusterCommand) diagnose() backend.Diagnosis {
 		return d
 	}
 	if conditions == nil {
-		return noAnswer(err)
+		return diagnoseUnreachable(err)
 	}
 	return doctor.DiagnoseReadiness(c.api.base, conditions, backend.Finding{
-		Code: "not_asked", Sentence: "Only the node's readiness was checked: " + sentenceOf(err),
+		Code: "not_asked", Sentence: "Only the node's readiness was checked: " + asSentence(err),
 		Cure: "All else needs a login with platform:admin. If this node cannot answer, ask another one with --api.",
 	})
 }
@@ -102,23 +103,23 @@ func (c *clusterCommand) diagnose() backend.Diagnosis {
 // readiness asks /readyz without a login. It fails only if nothing answers: a proxy may hide the route.
 func (c *clusterCommand) readiness() ([]backend.Condition, error) {
 	client := c.api.http
-	client.Timeout = readyWithin
+	client.Timeout = readyTimeout
 	response, err := client.Get(c.api.base + "/readyz")
 	if os.IsTimeout(err) {
-		return nil, fmt.Errorf("the node at %s does not answer within %v, so it hangs or is cut off", c.api.base, readyWithin)
+		return nil, fmt.Errorf("the node at %s does not answer within %v, so it hangs or is cut off", c.api.base, readyTimeout)
 	} else if err != nil {
 		return nil, c.api.unreachable(err)
 	}
 	defer response.Body.Close()
 	var answer struct{ Conditions []backend.Condition }
-	_ = json.NewDecoder(response.Body).Decode(&answer) // the next request tells what else answered
+	_ = json.NewDecoder(response.Body).Decode(&answer) // if this is no node, the next request reports it
 	return answer.Conditions, nil
 }
 
-// noAnswer is the diagnosis of a node that cannot be asked at all.
-func noAnswer(err error) backend.Diagnosis {
+// diagnoseUnreachable returns the diagnosis for a node that does not answer at all.
+func diagnoseUnreachable(err error) backend.Diagnosis {
 	findings := []backend.RatedFinding{{Severity: backend.SeverityUnchecked, Topic: "nodes", Finding: backend.Finding{
-		Code: "no_answer", Sentence: "Nothing was checked: " + sentenceOf(err),
+		Code: "no_answer", Sentence: "Nothing was checked: " + asSentence(err),
 		Cure: "Ask another node with --api. If the node does not start, run on its machine: dormouse doctor --data DIR",
 	}}}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
@@ -130,9 +131,10 @@ func noAnswer(err error) backend.Diagnosis {
 	return backend.NewDiagnosis(findings, nil)
 }
 
-func sentenceOf(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
+func asSentence(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
 
-// diagnoseEarlierRelease judges here what a node without the route can tell.
+// diagnoseEarlierRelease collects facts from a node that has no doctor route, and makes the diagnosis
+// here.
 func (c *clusterCommand) diagnoseEarlierRelease() (backend.Diagnosis, error) {
 	nodes, _, err := c.nodes()
 	if err != nil {
@@ -142,11 +144,11 @@ func (c *clusterCommand) diagnoseEarlierRelease() (backend.Diagnosis, error) {
 	facts := doctor.Facts{Now: time.Now()}
 	facts.Shards, _, _ = c.groups()
 	_, _ = c.get("/cluster/format", &facts.Format)
-	var told struct{ Nodes []backend.NodeStatus }
-	_, _ = c.get("/cluster/status", &told)
+	var statuses struct{ Nodes []backend.NodeStatus }
+	_, _ = c.get("/cluster/status", &statuses)
 	for _, n := range nodes {
 		node := doctor.Node{Node: n}
-		for _, status := range told.Nodes {
+		for _, status := range statuses.Nodes {
 			if status.Name == n.Name {
 				node.Status = status
 			}
@@ -156,7 +158,7 @@ func (c *clusterCommand) diagnoseEarlierRelease() (backend.Diagnosis, error) {
 	return doctor.Diagnose(facts), nil
 }
 
-// printDiagnosis returns the exit status as an ending.
+// printDiagnosis prints a diagnosis, and returns the exit status as an error.
 func (c *clusterCommand) printDiagnosis(d backend.Diagnosis) error {
 	var text strings.Builder
 	if c.json {

@@ -81,7 +81,7 @@ func TestDoctorNamesAnExpiredCertificate(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
 	later := func() time.Time { return server.Certificate().NotAfter.Add(time.Hour) }
-	c := clusterCommand{people: &people{api: &api{base: server.URL, http: http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, Time: later}}}}}}
+	c := clusterCommand{people: &invocation{api: &api{base: server.URL, http: http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, Time: later}}}}}}
 	if d := c.diagnose(); d.Status != backend.SeverityFault || d.Findings[0].Code != "certificate_expired" {
 		t.Errorf("got %+v", d)
 	}

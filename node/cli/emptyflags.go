@@ -7,8 +7,8 @@ import (
 // selectingFlags choose what a command lists or changes.
 var selectingFlags = []string{"device", "group", "silent", "since", "state", "status", "tenant", "version"}
 
-// refuseEmptyFlags refuses a selecting flag with a blank value. That is what an unset variable
-// of a script leaves, and the command would reach more than was meant.
+// refuseEmptyFlags refuses a selecting flag with a blank value. An unset variable in a script leaves
+// such a value, and the command would then affect more than was meant.
 func refuseEmptyFlags(flags *flagSet) error {
 	for _, name := range selectingFlags {
 		if value, err := flags.GetString(name); err == nil && flags.Changed(name) && strings.TrimSpace(value) == "" {

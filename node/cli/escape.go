@@ -9,8 +9,8 @@ import (
 	"dormouse/codec/jsontext"
 )
 
-// escaper writes text so that nothing in it steers a terminal. Names and values come from
-// devices and from other users. Each Write has whole characters.
+// escaper escapes control characters, so that text from devices and other users cannot control the
+// terminal. Each Write must contain whole characters.
 type escaper struct{ to io.Writer }
 
 func (e escaper) Write(b []byte) (int, error) {
@@ -20,7 +20,8 @@ func (e escaper) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// fileOutput is Out for the exact bytes of a file, and whether it is a terminal.
+// fileOutput returns standard output without escaping, for binary data, and reports whether it is a
+// terminal.
 func (s System) fileOutput() (out io.Writer, terminal bool) {
 	out = s.Out
 	if e, is := out.(escaper); is {

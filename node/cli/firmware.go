@@ -11,9 +11,9 @@ import (
 	"dormouse/node/internal/cmdtree"
 )
 
-// firmwareCommand is what `dormouse firmware` was asked to do.
+// firmwareCommand holds the flags of `dormouse firmware`.
 type firmwareCommand struct {
-	*people
+	*invocation
 	deviceType      string
 	versionResource string
 	force, json     bool
@@ -22,11 +22,11 @@ type firmwareCommand struct {
 
 func init() { register(declareFirmware) }
 
-func declareFirmware(p *people) command {
-	c := &firmwareCommand{people: p}
+func declareFirmware(inv *invocation) command {
+	c := &firmwareCommand{invocation: inv}
 	ofDevice := func(do func(target) error) func() error {
 		return func() error {
-			t, err := p.device(p.arguments[0])
+			t, err := inv.findDevice(inv.arguments[0])
 			if err != nil {
 				return err
 			}
@@ -80,7 +80,7 @@ func (f *firmwareCommand) update(t target) error {
 		return err
 	}
 	if f.wait > 0 || f.json || op.Status == platform.Failed {
-		err := f.follow(op)
+		err := f.followUpdate(op)
 		if err == nil && op.Status == platform.Failed {
 			err = ending(Failed)
 		}
@@ -93,8 +93,8 @@ func (f *firmwareCommand) update(t target) error {
 // maxUpdates bounds the history that is read of a device.
 const maxUpdates = 1000
 
-// updates are those of a device, the newest first.
-func (f *firmwareCommand) updates(t target) (list []listedOperation, err error) {
+// fetchUpdates returns the firmware updates of a device, newest first.
+func (f *firmwareCommand) fetchUpdates(t target) (list []listedOperation, err error) {
 	query := url.Values{
 		"deviceId": {t.id.String()}, "fragmentType": {platform.FirmwareFragment},
 		"revert": {"true"}, "dateFrom": {"1970-01-01T00:00:00.000Z"},
@@ -112,9 +112,9 @@ func updateEnded(op listedOperation) bool {
 	return op.Status == platform.Successful || op.Status == platform.Failed
 }
 
-// current is the oldest update that has not ended, or else the newest one.
-func (f *firmwareCommand) current(t target) (op listedOperation, err error) {
-	list, err := f.updates(t)
+// currentUpdate returns the oldest update that has not ended, or else the newest one.
+func (f *firmwareCommand) currentUpdate(t target) (op listedOperation, err error) {
+	list, err := f.fetchUpdates(t)
 	if err == nil && len(list) == 0 {
 		err = fmt.Errorf("%s has had no firmware update", shown(t.endpoint))
 	}
@@ -127,33 +127,33 @@ func (f *firmwareCommand) current(t target) (op listedOperation, err error) {
 }
 
 func (f *firmwareCommand) showStatus(t target) error {
-	op, err := f.current(t)
+	op, err := f.currentUpdate(t)
 	if err != nil {
 		return err
 	}
-	return f.follow(op)
+	return f.followUpdate(op)
 }
 
-// follow tells each change until the update has ended or --wait is over. It goes on
+// followUpdate prints each change of an update until it has ended or --wait is over. It keeps polling
 // while the node restarts.
-func (f *firmwareCommand) follow(op listedOperation) error {
-	told := ""
+func (f *firmwareCommand) followUpdate(op listedOperation) error {
+	printed := ""
 	for end := time.Now().Add(f.wait); !updateEnded(op) && time.Now().Before(end); {
 		time.Sleep(min(time.Second, time.Until(end)))
 		err := f.ask(http.MethodGet, platform.OperationsPath+"/"+op.ID.String(), nil, &op)
 		s := updateStatus(op)
-		news := strings.TrimSpace(s.Text + " " + s.Waiting)
+		progress := strings.TrimSpace(s.Text + " " + s.Waiting)
 		if status := statusOf(err); status != 0 && status < http.StatusInternalServerError {
 			return err
 		} else if err != nil {
-			news = err.Error()
+			progress = err.Error()
 		}
-		if news != told && !updateEnded(op) {
-			told = news
-			fmt.Fprintln(f.Err, printable(news))
+		if progress != printed && !updateEnded(op) {
+			printed = progress
+			fmt.Fprintln(f.Err, printable(progress))
 		}
 	}
-	switch err := f.print(op); {
+	switch err := f.printUpdate(op); {
 	case err != nil || f.wait <= 0 || op.Status == platform.Successful:
 		return err
 	case op.Status == platform.Failed:
@@ -162,7 +162,8 @@ func (f *firmwareCommand) follow(op listedOperation) error {
 	return ending(Waits)
 }
 
-// updateStatus makes one up for an update that waits behind another, or was cancelled there.
+// updateStatus returns the firmware status of an operation. An update that never left the queue has
+// none, and gets only a text.
 func updateStatus(op listedOperation) platform.FirmwareStatus {
 	s, found := op.Fragments.FirmwareStatus()
 	if !found {
@@ -171,14 +172,14 @@ func updateStatus(op listedOperation) platform.FirmwareStatus {
 	return s
 }
 
-func packageOf(op listedOperation) string {
+func packageLabel(op listedOperation) string {
 	members, _ := platform.ParseFragments(op.Fragments.Get(platform.FirmwareFragment))
 	name, _ := members.Text("name")
 	version, _ := members.Text("version")
 	return printable(name + " " + version)
 }
 
-func (f *firmwareCommand) print(op listedOperation) error {
+func (f *firmwareCommand) printUpdate(op listedOperation) error {
 	if f.json {
 		_, err := fmt.Fprintf(f.Out, "%s\n", op.raw)
 		return err
@@ -190,7 +191,7 @@ func (f *firmwareCommand) print(op listedOperation) error {
 		}
 	}
 	row("operation:", op.ID.String())
-	row("package:", packageOf(op))
+	row("package:", packageLabel(op))
 	row("status:", strings.ToLower(string(op.Status))+". "+s.Text)
 	row("phase:", s.Phase)
 	row("waits:", s.Waiting)
@@ -209,17 +210,17 @@ func (f *firmwareCommand) print(op listedOperation) error {
 }
 
 func (f *firmwareCommand) history(t target) error {
-	list, err := f.updates(t)
+	list, err := f.fetchUpdates(t)
 	out := columns{out: f.Out}
 	if err == nil && !f.json {
 		err = out.row("ID", "STATUS", "CREATED", "PACKAGE", "RESULT")
 	}
 	for i := 0; i < len(list) && err == nil; i++ {
 		if op := list[i]; f.json {
-			err = f.print(op)
+			err = f.printUpdate(op)
 		} else {
 			err = out.row(op.ID.String(), strings.ToLower(string(op.Status)), op.Created.UTC().Format(time.RFC3339),
-				packageOf(op), printable(updateStatus(op).Text))
+				packageLabel(op), printable(updateStatus(op).Text))
 		}
 	}
 	return out.end(err)

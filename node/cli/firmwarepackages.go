@@ -19,8 +19,8 @@ import (
 	"dormouse/node/backend"
 )
 
-// packages are those of a name in full, or all for "".
-func (f *firmwareCommand) packages(name string) ([]backend.FirmwarePackage, error) {
+// fetchPackages returns the packages with a name, including their versions. The name "" returns all.
+func (f *firmwareCommand) fetchPackages(name string) ([]backend.FirmwarePackage, error) {
 	var all backend.FirmwarePackages
 	err := f.ask(http.MethodGet, backend.PackagesPath, nil, &all)
 	if all.Truncated {
@@ -33,18 +33,19 @@ func (f *firmwareCommand) packages(name string) ([]backend.FirmwarePackage, erro
 	return list, err
 }
 
-func noPackage(name string) error {
+func noPackageError(name string) error {
 	return fmt.Errorf("the repository has no firmware %s; dormouse firmware list has those that there are", shown(name))
 }
 
+// list prints a row for each version of a package, and one row for a package without versions.
 func (f *firmwareCommand) list() error {
 	name := first(f.arguments...)
-	packages, err := f.packages(name)
+	packages, err := f.fetchPackages(name)
 	if err != nil {
 		return err
 	}
 	if name != "" && len(packages) == 0 {
-		return noPackage(name)
+		return noPackageError(name)
 	}
 	out := columns{out: f.Out}
 	_ = out.row("NAME", "VERSION", "DEVICE TYPE", "BYTES", "UPDATES", "SHA-256 OR URL")
@@ -66,9 +67,9 @@ func (f *firmwareCommand) list() error {
 	return out.flush()
 }
 
-// onePackage has no ID where there is none of the name.
-func (f *firmwareCommand) onePackage(name string) (p backend.FirmwarePackage, err error) {
-	list, err := f.packages(name)
+// findPackage returns the only package with a name. If there is none, the result has no ID.
+func (f *firmwareCommand) findPackage(name string) (p backend.FirmwarePackage, err error) {
+	list, err := f.fetchPackages(name)
 	switch {
 	case err != nil || len(list) == 0:
 		return p, err
@@ -78,14 +79,15 @@ func (f *firmwareCommand) onePackage(name string) (p backend.FirmwarePackage, er
 	return list[0], nil
 }
 
+// remove deletes a package or one of its versions. While updates use it, that needs --force.
 func (f *firmwareCommand) remove() error {
-	p, err := f.onePackage(f.arguments[0])
+	p, err := f.findPackage(f.arguments[0])
 	if err != nil {
 		return err
 	}
 	id, versions := p.ID, p.Versions
 	if len(f.arguments) > 1 {
-		id, versions = "", versionsCalled(p, f.arguments[1])
+		id, versions = "", versionsNamed(p, f.arguments[1])
 		if len(versions) > 0 {
 			id = versions[0].ID
 		}
@@ -93,7 +95,7 @@ func (f *firmwareCommand) remove() error {
 	inUse := slices.ContainsFunc(versions, func(v backend.FirmwareVersion) bool { return v.Updates > 0 })
 	switch {
 	case id == "":
-		return noPackage(strings.Join(f.arguments, " "))
+		return noPackageError(strings.Join(f.arguments, " "))
 	case id == p.ID && len(versions) < len(p.Versions):
 		return errors.New("this version is a part of the package itself, and can only be removed with all others")
 	case inUse && !f.force:
@@ -105,7 +107,7 @@ func (f *firmwareCommand) remove() error {
 	return f.say("Removed.")
 }
 
-func versionsCalled(p backend.FirmwarePackage, version string) []backend.FirmwareVersion {
+func versionsNamed(p backend.FirmwarePackage, version string) []backend.FirmwareVersion {
 	return slices.DeleteFunc(slices.Clone(p.Versions), func(v backend.FirmwareVersion) bool { return v.Version != version })
 }
 
@@ -113,6 +115,8 @@ func (f *firmwareCommand) deleteObject(id string) error {
 	return f.ask(http.MethodDelete, platform.ObjectsPath+"/"+id+"?forceCascade=true", nil, nil)
 }
 
+// add adds a version to a package, which it creates if necessary. After a failure it deletes the
+// objects that it created.
 func (f *firmwareCommand) add() error {
 	u := platform.FirmwareUpdate{Name: strings.TrimSpace(f.arguments[0]), Version: strings.TrimSpace(f.arguments[1]), VersionResource: f.versionResource}
 	err := u.Check()
@@ -123,11 +127,11 @@ func (f *firmwareCommand) add() error {
 	if err != nil {
 		return wrong("%v", err)
 	}
-	p, err := f.onePackage(u.Name)
+	p, err := f.findPackage(u.Name)
 	switch {
 	case err != nil:
 		return err
-	case len(versionsCalled(p, u.Version)) > 0:
+	case len(versionsNamed(p, u.Version)) > 0:
 		return fmt.Errorf("%s has a version %s already: remove it first", shown(u.Name), shown(u.Version))
 	case p.ID != "" && f.deviceType != "" && f.deviceType != p.DeviceType:
 		return fmt.Errorf("%s is there already, for %s devices: --type is for a new firmware", shown(u.Name), shown(first(p.DeviceType, "all")))
@@ -142,12 +146,13 @@ func (f *firmwareCommand) add() error {
 	return err
 }
 
-// madeObject is what is read of a new managed object.
-type madeObject struct{ ID, Self string }
+// createdObject is the API's answer for a new managed object.
+type createdObject struct{ ID, Self string }
 
-// addVersion makes the objects as the platform's clients do, and returns their IDs.
+// addVersion creates the managed objects of a version: the file unless there is a URL, the package if
+// packageID is "", and the version itself. It returns their IDs, also after an error.
 func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate) (made []string, err error) {
-	var file madeObject
+	var file createdObject
 	if u.URL == "" {
 		if file, err = f.upload(f.arguments[2]); err != nil {
 			return nil, err
@@ -155,7 +160,7 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 		u.URL, made = file.Self, append(made, file.ID)
 	}
 	create := func(path string, object map[string]any) string {
-		var m madeObject
+		var m createdObject
 		if object["c8y_Global"] = struct{}{}; err == nil {
 			err = f.ask(http.MethodPost, path, object, &m)
 		}
@@ -175,17 +180,17 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 	if u.VersionResource != "" {
 		members["versionResource"] = u.VersionResource
 	}
-	version := create(additionsOf(packageID), map[string]any{"type": platform.VersionType, platform.FirmwareFragment: members})
+	version := create(childAdditionsPath(packageID), map[string]any{"type": platform.VersionType, platform.FirmwareFragment: members})
 	if err == nil && file.ID != "" {
-		err = f.ask(http.MethodPost, additionsOf(version), map[string]any{"managedObject": map[string]string{"id": file.ID}}, nil)
+		err = f.ask(http.MethodPost, childAdditionsPath(version), map[string]any{"managedObject": map[string]string{"id": file.ID}}, nil)
 	}
 	return made, err
 }
 
-func additionsOf(id string) string { return platform.ObjectsPath + "/" + id + "/childAdditions" }
+func childAdditionsPath(id string) string { return platform.ObjectsPath + "/" + id + "/childAdditions" }
 
 // upload streams a file into the inventory.
-func (p *people) upload(name string) (made madeObject, err error) {
+func (inv *invocation) upload(name string) (made createdObject, err error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return made, err
@@ -194,8 +199,8 @@ func (p *people) upload(name string) (made madeObject, err error) {
 	if info, err := file.Stat(); err == nil && (info.IsDir() || info.Mode().IsRegular() && info.Size() == 0) {
 		return made, fmt.Errorf("%s is empty, or a directory", shown(name))
 	}
-	long := p.api.withoutTimeout()
-	body, media := fileForm(filepath.Base(name), file)
+	long := inv.api.withoutTimeout()
+	body, media := multipartBody(filepath.Base(name), file)
 	long.media = media
 	answer, err := long.stream(context.Background(), http.MethodPost, platform.BinariesPath, body)
 	if err != nil {
@@ -206,8 +211,9 @@ func (p *people) upload(name string) (made madeObject, err error) {
 	return made, err
 }
 
-// fileForm is the multipart body around a file. Writes to a buffer do not fail.
-func fileForm(name string, file io.Reader) (body io.Reader, media string) {
+// multipartBody wraps a file in a multipart body without reading it into memory. It ignores errors,
+// because writes to a buffer do not fail.
+func multipartBody(name string, file io.Reader) (body io.Reader, media string) {
 	var frame bytes.Buffer
 	form := multipart.NewWriter(&frame)
 	object, _ := json.Marshal(map[string]string{"name": name, "type": "application/octet-stream"})

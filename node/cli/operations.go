@@ -15,18 +15,18 @@ import (
 	"dormouse/node/internal/cmdtree"
 )
 
-// operationsCommand is what `dormouse operations` was asked to do.
+// operationsCommand holds the flags of `dormouse operations`.
 type operationsCommand struct {
-	*people
-	of, status, since string
-	last              int
-	json              bool
+	*invocation
+	deviceName, status, since string
+	last                      int
+	json                      bool
 }
 
 func init() { register(declareOperations) }
 
-func declareOperations(p *people) command {
-	o := &operationsCommand{people: p}
+func declareOperations(inv *invocation) command {
+	o := &operationsCommand{invocation: inv}
 	const since = "only those created since this `TIME`: 2026-01-31T12:00:00Z, 2026-01-31, or an age such as 2h or 7d"
 	return command{
 		Use: "operations", Short: "list, show and cancel the commands sent to devices", Topic: cmdtree.Operations,
@@ -34,7 +34,7 @@ func declareOperations(p *people) command {
 successful or failed. DEVICE is an endpoint name or an ID.`,
 		Verbs: []command{
 			{Use: "list [DEVICE]", Short: "list operations, newest first", Run: o.list, Flags: func(f *flagSet) {
-				f.StringVar(&o.of, "device", "", "only those of this `DEVICE`")
+				f.StringVar(&o.deviceName, "device", "", "only those of this `DEVICE`")
 				f.StringVar(&o.status, "status", "", "only those with this `STATUS`: pending, executing, successful or failed")
 				f.StringVar(&o.since, "since", "", since)
 				f.IntVar(&o.last, "last", 50, "at most `N` operations")
@@ -45,16 +45,16 @@ successful or failed. DEVICE is an endpoint name or an ID.`,
 			}},
 			{Use: "cancel [ID...]", Short: "cancel pending operations", Run: o.cancel, Ignores: "status=pending json",
 				Long: "They end as failed, and the device never gets them.", Flags: func(f *flagSet) {
-					f.StringVar(&o.of, "device", "", "cancel all pending operations of this `DEVICE`, instead of IDs")
+					f.StringVar(&o.deviceName, "device", "", "cancel all pending operations of this `DEVICE`, instead of IDs")
 					f.StringVar(&o.since, "since", "", "with --device, "+since)
 				}},
 		},
 	}
 }
 
-// query is what the flags select.
+// query turns the flags into the parameters of the API's list of operations.
 func (o *operationsCommand) query() (url.Values, error) {
-	// The order is turned by a range of time alone.
+	// The API honours revert only together with a range of time.
 	q := url.Values{"revert": {"true"}, "dateFrom": {"1970-01-01T00:00:00.000Z"}}
 	if o.status != "" {
 		status, err := platform.ParseStatus(strings.ToUpper(o.status))
@@ -64,14 +64,14 @@ func (o *operationsCommand) query() (url.Values, error) {
 		q.Set("status", string(status))
 	}
 	if o.since != "" {
-		from, err := sinceWhen(o.since, time.Now())
+		from, err := parseSince(o.since, time.Now())
 		if err != nil {
 			return nil, err
 		}
 		q.Set("dateFrom", string(platform.AppendTime(nil, from)))
 	}
-	if o.of != "" {
-		t, err := o.device(o.of)
+	if o.deviceName != "" {
+		t, err := o.findDevice(o.deviceName)
 		if err != nil {
 			return nil, err
 		}
@@ -80,8 +80,8 @@ func (o *operationsCommand) query() (url.Values, error) {
 	return q, nil
 }
 
-// sinceWhen reads a time, a date, or how long ago that was.
-func sinceWhen(text string, now time.Time) (time.Time, error) {
+// parseSince parses a time, a date, or an age such as 2h or 7d.
+func parseSince(text string, now time.Time) (time.Time, error) {
 	if t, err := platform.ParseTime(text); err == nil {
 		return t, nil
 	}
@@ -102,25 +102,26 @@ func sinceWhen(text string, now time.Time) (time.Time, error) {
 	return now.Add(-d), nil
 }
 
-// listedOperation has its text beside what is read of it.
+// listedOperation is a parsed operation with its original JSON.
 type listedOperation struct {
 	platform.Operation
 	raw json.RawMessage
 }
 
-// UnmarshalJSON reads an operation as the API tells it.
+// UnmarshalJSON parses an operation, and keeps a copy of the JSON.
 func (l *listedOperation) UnmarshalJSON(text []byte) (err error) {
 	l.raw = append(json.RawMessage(nil), text...)
 	l.Operation, err = platform.ParseOperation(text)
 	return err
 }
 
+// list prints the newest operations that the flags select.
 func (o *operationsCommand) list() error {
 	switch {
-	case len(o.arguments) == 1 && o.of != "" && o.of != o.arguments[0]:
+	case len(o.arguments) == 1 && o.deviceName != "" && o.deviceName != o.arguments[0]:
 		return wrong("a device is named twice")
 	case len(o.arguments) == 1:
-		o.of = o.arguments[0]
+		o.deviceName = o.arguments[0]
 	}
 	if o.last < 1 {
 		return wrong("--last must be 1 or more")
@@ -141,18 +142,18 @@ func (o *operationsCommand) list() error {
 			_, err = fmt.Fprintf(o.Out, "%s\n", op.raw)
 			continue
 		}
-		came := op.Failure
+		outcome := op.Failure
 		if op.Status != platform.Failed {
-			came = op.Result
+			outcome = op.Result
 		}
 		err = out.row(op.ID.String(), strings.ToLower(string(op.Status)), shown(op.DeviceName), op.Created.UTC().Format(time.RFC3339),
-			orNone(glance(op.Text)), orNone(glance(came)))
+			orNone(abbreviate(op.Text)), orNone(abbreviate(outcome)))
 	}
 	return out.end(err)
 }
 
-// glance is the beginning of a text, on one line.
-func glance(text string) string {
+// abbreviate shortens a text to the start of its first line, for a table cell.
+func abbreviate(text string) string {
 	const most = 48
 	line, rest, _ := strings.Cut(strings.TrimSpace(text), "\n")
 	line = printable(strings.TrimSuffix(line, "\r"))
@@ -165,7 +166,7 @@ func glance(text string) string {
 	return line
 }
 
-func (o *operationsCommand) operation(text string) (op listedOperation, err error) {
+func (o *operationsCommand) fetchOperation(text string) (op listedOperation, err error) {
 	if _, err := ids.ParseOperation(text); err != nil {
 		return op, wrong("%q is no ID of an operation; dormouse operations list has them", text)
 	}
@@ -173,8 +174,9 @@ func (o *operationsCommand) operation(text string) (op listedOperation, err erro
 	return op, err
 }
 
+// show prints an operation and its results. For a pending one it also says why the device is absent.
 func (o *operationsCommand) show() error {
-	op, err := o.operation(o.arguments[0])
+	op, err := o.fetchOperation(o.arguments[0])
 	if err != nil {
 		return err
 	}
@@ -183,10 +185,10 @@ func (o *operationsCommand) show() error {
 		return err
 	}
 	device := op.Device.String()
-	if d, err := o.object(op.Device); err == nil {
+	if d, err := o.fetchObject(op.Device); err == nil {
 		device = shown(first(d.Endpoint, d.Name))
 		if op.Status == platform.Pending {
-			if away := d.absence(time.Now()); away != "" {
+			if away := d.describeAbsence(time.Now()); away != "" {
 				device += ", which " + away
 			}
 		}
@@ -204,21 +206,22 @@ func (o *operationsCommand) show() error {
 	if err := out.flush(); err != nil {
 		return err
 	}
-	answers{people: o.people, device: op.Device}.print(&op.Operation)
+	resultPrinter{invocation: o.invocation, device: op.Device}.print(&op.Operation)
 	return nil
 }
 
-// cancel ends operations that are pending: those that are named, or all of a device.
+// cancel cancels the operations with the given IDs, or all pending ones of --device. It continues after
+// a failure.
 func (o *operationsCommand) cancel() error {
 	list := o.arguments
 	switch {
-	case len(list) == 0 && o.of == "":
+	case len(list) == 0 && o.deviceName == "":
 		return wrong("cancel wants IDs of operations, or --device for all that a device has not been given yet")
-	case len(list) > 0 && o.of != "":
+	case len(list) > 0 && o.deviceName != "":
 		return wrong("cancel wants IDs or --device, not both")
-	case o.since != "" && o.of == "":
+	case o.since != "" && o.deviceName == "":
 		return wrong("cancel takes --since only with --device")
-	case o.of != "":
+	case o.deviceName != "":
 		o.status = string(platform.Pending)
 		query, err := o.query()
 		if err != nil {
@@ -238,9 +241,9 @@ func (o *operationsCommand) cancel() error {
 		if _, err := ids.ParseOperation(id); err != nil {
 			return wrong("%q is no ID of an operation; dormouse operations list has them", id)
 		}
-		op, err := o.operation(id)
+		op, err := o.fetchOperation(id)
 		if err == nil && (op.Status == platform.Failed || op.Status == platform.Successful) {
-			err = fmt.Errorf("it has ended already, %s", strings.ToLower(string(op.Status))) // which the API takes for done
+			err = fmt.Errorf("it has ended already, %s", strings.ToLower(string(op.Status))) // the API would report success
 		}
 		if err == nil {
 			_, err = o.api.do(http.MethodPut, platform.OperationsPath+"/"+id, change)

@@ -15,21 +15,22 @@ import (
 
 func init() { register(declareOverview) }
 
-func declareOverview(p *people) command {
+func declareOverview(inv *invocation) command {
 	return command{
-		Use: "overview", Short: "count the devices by state, and list their problems", Topic: cmdtree.Devices, Run: p.overview,
+		Use: "overview", Short: "count the devices by state, and list their problems", Topic: cmdtree.Devices, Run: inv.overview,
 		Long: `Late, lost and refused devices are grouped by what they have in common. The column FILTER has the filter words that find a group.
 "unlisted" counts refused endpoints that have a key and never registered; dormouse refusals names them.`,
 	}
 }
 
-func (p *people) overview() error {
-	o, err := p.countedOverview()
+// overview prints the number of devices in each state, and a table of their problems.
+func (inv *invocation) overview() error {
+	o, err := inv.awaitOverview()
 	if err != nil {
 		return err
 	}
 	for _, m := range o.Missing {
-		_ = p.say("The devices of %d shards are missing: %s", len(m.Shards), shown(m.Reason))
+		_ = inv.say("The devices of %d shards are missing: %s", len(m.Shards), shown(m.Reason))
 	}
 	counts := []string{fmt.Sprint("Devices: ", o.Total)}
 	for _, state := range words.States {
@@ -37,10 +38,10 @@ func (p *people) overview() error {
 			counts = append(counts, fmt.Sprint(state, ": ", n))
 		}
 	}
-	if _, err := fmt.Fprintln(p.Out, strings.Join(counts, ", ")); err != nil || len(o.Problems) == 0 {
+	if _, err := fmt.Fprintln(inv.Out, strings.Join(counts, ", ")); err != nil || len(o.Problems) == 0 {
 		return err
 	}
-	out := columns{out: p.Out}
+	out := columns{out: inv.Out}
 	err = out.row("DEVICES", "PROBLEM", "SHARED", "PUT ASIDE BY", "FILTER")
 	for _, g := range o.Problems {
 		by := cmp.Or(g.Aside, &backend.Aside{}).By
@@ -49,11 +50,12 @@ func (p *people) overview() error {
 	return out.end(err)
 }
 
-// countedOverview asks until the nodes have read all devices. They wait a moment each time.
-func (p *people) countedOverview() (backend.Overview, error) {
+// awaitOverview polls the overview until the nodes have counted all devices. It needs no pause, because
+// the nodes delay each answer while they count.
+func (inv *invocation) awaitOverview() (backend.Overview, error) {
 	for range 200 {
 		var o backend.Overview
-		text, err := p.api.do(http.MethodGet, backend.OverviewPath, nil)
+		text, err := inv.api.do(http.MethodGet, backend.OverviewPath, nil)
 		if err == nil {
 			err = json.Unmarshal(text, &o)
 		}

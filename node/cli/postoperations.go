@@ -10,22 +10,22 @@ import (
 
 func init() { register(declarePostOperations) }
 
-func declarePostOperations(p *people) command {
+func declarePostOperations(inv *invocation) command {
 	set := func() error {
-		text, err := p.commands(p.arguments)
+		text, err := inv.operationText(inv.arguments)
 		if err != nil {
 			return err
 		}
-		return p.setPostOperations(text)
+		return inv.setPostOperations(text)
 	}
 	return command{
 		Use: "post-operations", Short: "set the commands that run after each registration", Topic: cmdtree.Operations,
 		Long: "They run on every device of the tenant, as one operation after each full registration.",
 		Verbs: []command{
-			{Use: "show", Short: "print the commands", Run: p.showPostOperations},
+			{Use: "show", Short: "print the commands", Run: inv.showPostOperations},
 			{Use: "set COMMAND...", Short: "replace the commands", Run: set,
 				Long: "Each argument is a command, such as 'write /1/0/3 60'. A dash reads them from standard input, one per line."},
-			{Use: "clear", Short: "remove the commands", Run: func() error { return p.setPostOperations("") }},
+			{Use: "clear", Short: "remove the commands", Run: func() error { return inv.setPostOperations("") }},
 		},
 	}
 }
@@ -34,24 +34,24 @@ type postOperations struct {
 	Text string `json:"text"`
 }
 
-func (p *people) showPostOperations() error {
+func (inv *invocation) showPostOperations() error {
 	var stored postOperations
-	if err := p.ask(http.MethodGet, platform.PostOperationsPath, nil, &stored); err != nil {
+	if err := inv.ask(http.MethodGet, platform.PostOperationsPath, nil, &stored); err != nil {
 		return err
 	}
 	if stored.Text == "" {
-		return p.say("Nothing runs after a registration.")
+		return inv.say("Nothing runs after a registration.")
 	}
-	_, err := p.Out.Write([]byte(strings.TrimRight(stored.Text, "\r\n") + "\n"))
+	_, err := inv.Out.Write([]byte(strings.TrimRight(stored.Text, "\r\n") + "\n"))
 	return err
 }
 
-func (p *people) setPostOperations(text string) error {
-	if err := p.ask(http.MethodPut, platform.PostOperationsPath, postOperations{text}, nil); err != nil {
+func (inv *invocation) setPostOperations(text string) error {
+	if err := inv.ask(http.MethodPut, platform.PostOperationsPath, postOperations{text}, nil); err != nil {
 		return err
 	}
 	if text == "" {
-		return p.say("Nothing runs after a registration any more.")
+		return inv.say("Nothing runs after a registration any more.")
 	}
-	return p.say("They run after each full registration from now on. A device that is registered already runs them when it registers again.")
+	return inv.say("They run after each full registration from now on. A device that is registered already runs them when it registers again.")
 }

@@ -12,44 +12,44 @@ import (
 
 func init() { register(declareProfiles) }
 
-func declareProfiles(p *people) command {
+func declareProfiles(inv *invocation) command {
 	var replace bool
 	return command{
 		Use: "profiles", Short: "save the settings of a device under a name", Topic: cmdtree.Devices,
 		Long: "A profile has no secrets. dormouse compare DEVICE profile:NAME compares any device with it.",
 		Verbs: []command{
-			{Use: "list", Short: "list the profiles", Run: p.listProfiles, Ignores: "replace"},
-			{Use: "save NAME DEVICE", Short: "save the known settings of a device", Run: func() error { return p.saveProfile(replace) }, Flags: func(f *flagSet) {
+			{Use: "list", Short: "list the profiles", Run: inv.listProfiles, Ignores: "replace"},
+			{Use: "save NAME DEVICE", Short: "save the known settings of a device", Run: func() error { return inv.saveProfile(replace) }, Flags: func(f *flagSet) {
 				f.BoolVar(&replace, "replace", false, "overwrite the profile with that name")
 			}},
-			{Use: "show NAME", Short: "print the values of a profile", Run: p.showProfile, Ignores: "replace"},
-			{Use: "remove NAME", Short: "remove a profile", Run: p.removeProfile, Ignores: "replace"},
+			{Use: "show NAME", Short: "print the values of a profile", Run: inv.showProfile, Ignores: "replace"},
+			{Use: "remove NAME", Short: "remove a profile", Run: inv.removeProfile, Ignores: "replace"},
 		},
 	}
 }
 
-func (p *people) listProfiles() error {
-	return table(p, backend.ProfilesPath, "profiles", "NAME\tFROM\tSAVED", all, func(f compare.Profile) []string {
+func (inv *invocation) listProfiles() error {
+	return table(inv, backend.ProfilesPath, "profiles", "NAME\tFROM\tSAVED", all, func(f compare.Profile) []string {
 		return []string{shown(f.Name), orNone(shown(f.Source)), f.Time.Format(time.RFC3339)}
 	})
 }
 
-func (p *people) saveProfile(replace bool) error {
+func (inv *invocation) saveProfile(replace bool) error {
 	var saved compare.Profile
-	body := map[string]any{"name": p.arguments[0], "device": p.arguments[1], "replace": replace}
-	if err := p.ask(http.MethodPost, backend.ProfilesPath, body, &saved); err != nil {
+	body := map[string]any{"name": inv.arguments[0], "device": inv.arguments[1], "replace": replace}
+	if err := inv.ask(http.MethodPost, backend.ProfilesPath, body, &saved); err != nil {
 		return err
 	}
-	return p.say("The profile %s is saved. Values in it: %d.", shown(saved.Name), len(saved.Values))
+	return inv.say("The profile %s is saved. Values in it: %d.", shown(saved.Name), len(saved.Values))
 }
 
-func (p *people) showProfile() error {
+func (inv *invocation) showProfile() error {
 	var f compare.Profile
-	if err := p.ask(http.MethodGet, backend.ProfilesPath+"/"+url.PathEscape(p.arguments[0]), nil, &f); err != nil {
+	if err := inv.ask(http.MethodGet, backend.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), nil, &f); err != nil {
 		return err
 	}
-	out := columns{out: p.Out}
-	_ = out.row("PATH", "TYPE", "VALUE") // kept until end
+	out := columns{out: inv.Out}
+	_ = out.row("PATH", "TYPE", "VALUE") // only buffered, so it cannot fail
 	for _, v := range f.Values {
 		if err := out.row(v.Path.String(), v.Value.Kind().String(), shown(v.Value.String())); err != nil {
 			return err
@@ -58,9 +58,9 @@ func (p *people) showProfile() error {
 	return out.end(nil)
 }
 
-func (p *people) removeProfile() error {
-	if err := p.ask(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(p.arguments[0]), nil, nil); err != nil {
+func (inv *invocation) removeProfile() error {
+	if err := inv.ask(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), nil, nil); err != nil {
 		return err
 	}
-	return p.say("The profile %s is removed.", shown(p.arguments[0]))
+	return inv.say("The profile %s is removed.", shown(inv.arguments[0]))
 }

@@ -15,16 +15,17 @@ import (
 
 func init() { register(declareRefusals) }
 
-func declareRefusals(p *people) command {
+func declareRefusals(inv *invocation) command {
 	return command{
-		Use: "refusals [TEXT]", Short: "show which devices were refused, and why", Topic: cmdtree.Devices, Run: p.refusals,
+		Use: "refusals [TEXT]", Short: "show which devices were refused, and why", Topic: cmdtree.Devices, Run: inv.listRefusals,
 		Long: `The list has the last hundred of all nodes, newest first. TEXT filters it by a part of the endpoint name, PSK identity,
 address or device ID. Only users of the tenant management see unknown devices. A node forgets its refusals when it stops.`,
 	}
 }
 
-func (p *people) refusals() error {
-	text, err := p.api.do(http.MethodGet, platform.RefusalsPath, nil)
+// listRefusals prints the refused connection attempts. An argument keeps only those that contain it.
+func (inv *invocation) listRefusals() error {
+	text, err := inv.api.do(http.MethodGet, platform.RefusalsPath, nil)
 	if err != nil {
 		return err
 	}
@@ -33,12 +34,12 @@ func (p *people) refusals() error {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
 	for _, m := range all.Missing {
-		_ = p.say("What node %s refused is missing: %s", shown(m.Node), shown(m.Reason))
+		_ = inv.say("What node %s refused is missing: %s", shown(m.Node), shown(m.Reason))
 	}
-	out := columns{out: p.Out}
-	_ = out.row("TIME", "ENDPOINT", "PSK ID", "ADDRESS", "PORT OF", "TIMES", "REASON") // kept until end
+	out := columns{out: inv.Out}
+	_ = out.row("TIME", "ENDPOINT", "PSK ID", "ADDRESS", "PORT OF", "TIMES", "REASON") // only buffered, so it cannot fail
 	for _, r := range all.List {
-		if len(p.arguments) > 0 && !strings.Contains(strings.Join([]string{r.Endpoint, r.Identity, r.Address, r.Device}, "\n"), p.arguments[0]) {
+		if len(inv.arguments) > 0 && !strings.Contains(strings.Join([]string{r.Endpoint, r.Identity, r.Address, r.Device}, "\n"), inv.arguments[0]) {
 			continue
 		}
 		if err := out.row(r.Time.Format(time.RFC3339), orNone(r.Endpoint), orNone(r.Identity), r.Address, r.Listener, strconv.Itoa(r.Count), r.Reason); err != nil {

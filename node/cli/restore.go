@@ -21,7 +21,7 @@ import (
 
 func init() { registerOffline(declareRestore) }
 
-func declareRestore(p *people) command {
+func declareRestore(inv *invocation) command {
 	var o backup.RestoreOptions
 	var dry bool
 	return command{
@@ -29,7 +29,7 @@ func declareRestore(p *people) command {
 		Long: `It fills the data directory of the first node, which must not run yet. Then start that node without --join, and let empty nodes join it.
 From a directory it takes the newest backup; name a .json file in it for an older one.
 A dash reads a backup file from standard input; the data directory then needs room for that file too.`,
-		Run: func() error { return p.restore(p.arguments[0], p.nodeSettings(), o, dry) },
+		Run: func() error { return inv.restore(inv.arguments[0], inv.nodeSettings(), o, dry) },
 		Flags: func(f *flagSet) {
 			f.String("data", "", "the data `DIRECTORY`, which must hold no data yet; by default DORMOUSE_DATA")
 			f.String("seal-key-file", "", "the `FILE` with the old cluster's seal key; by default DORMOUSE_SEAL_KEY_FILE or DORMOUSE_SEAL_KEY, or else seal.key in the data directory")
@@ -42,6 +42,7 @@ A dash reads a backup file from standard input; the data directory then needs ro
 	}
 }
 
+// restore fills a data directory from a backup. A dry run only checks the backup and the key.
 func (s System) restore(path string, settings config.Sources, o backup.RestoreOptions, dry bool) error {
 	o.Now = time.Now()
 	if _, typed := s.terminal(); typed && path == "-" {
@@ -57,7 +58,7 @@ func (s System) restore(path string, settings config.Sources, o backup.RestoreOp
 	}
 	defer b.Close()
 	o.Dir = loaded.Config.Data
-	if o.Ring, err = restoreKey(loaded.Config, b); err != nil {
+	if o.Ring, err = loadSealKeys(loaded.Config, b); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -72,12 +73,13 @@ func (s System) restore(path string, settings config.Sources, o backup.RestoreOp
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
-	s.tellRestored(b, done, loaded)
+	s.printRestoreSummary(b, done, loaded)
 	return nil
 }
 
-// openBackup opens a path, or the standard input for a dash. That is copied to the disk of the
-// data directory, because the temporary directory may be memory. A dry run leaves data alone.
+// openBackup opens a path, or standard input for a dash. It copies standard input into the data
+// directory, because the temporary directory may be in memory. Only a dry run uses the temporary
+// directory.
 func (s System) openBackup(path, data string, dry bool) (b *archive.Backup, err error) {
 	switch {
 	case path != "-":
@@ -101,24 +103,26 @@ func (s System) openBackup(path, data string, dry bool) (b *archive.Backup, err 
 	return b, nil
 }
 
-// nodeSettings collects the flags and variables that a restore shares with the node for
-// config.Load, so that both read them alike.
-func (p *people) nodeSettings() config.Sources {
+// nodeSettings collects the flags and variables that restore shares with a node. config.Load then reads
+// them as the node would.
+func (inv *invocation) nodeSettings() config.Sources {
 	sources := config.Sources{ReadFile: os.ReadFile}
 	for _, name := range []string{"config", "data", "seal-key-file"} {
-		if flag := p.flags.Lookup(name); flag.Changed {
+		if flag := inv.flags.Lookup(name); flag.Changed {
 			sources.Args = append(sources.Args, "--"+name+"="+flag.Value.String())
 		}
 	}
 	for _, name := range []string{"DORMOUSE_CONFIG", "DORMOUSE_DATA", "DORMOUSE_SEAL_KEY_FILE", "DORMOUSE_SEAL_KEY"} {
-		if value := p.Getenv(name); value != "" {
+		if value := inv.Getenv(name); value != "" {
 			sources.Environ = append(sources.Environ, name+"="+value)
 		}
 	}
 	return sources
 }
 
-func restoreKey(c config.Config, b *archive.Backup) (*seal.Ring, error) {
+// loadSealKeys loads the keys that decrypt a backup: from the settings, or else from seal.key in the
+// data directory.
+func loadSealKeys(c config.Config, b *archive.Backup) (*seal.Ring, error) {
 	if c.SealKey != "" {
 		return seal.Parse(strings.ReplaceAll(c.SealKey.Reveal(), ",", "\n"))
 	}
@@ -130,7 +134,8 @@ func restoreKey(c config.Config, b *archive.Backup) (*seal.Ring, error) {
 	return ring, err
 }
 
-func (s System) tellRestored(b *archive.Backup, done backup.Restored, l *config.Loaded) {
+// printRestoreSummary prints what was restored, and the command that starts the node.
+func (s System) printRestoreSummary(b *archive.Backup, done backup.Restored, l *config.Loaded) {
 	fmt.Fprintf(s.Out, "Restored %s into %s.\n", describeBackup(b.Manifest), l.Config.Data)
 	if done.MissingKey != "" {
 		fmt.Fprintf(s.Err, "Some devices cannot connect: their keys are sealed under the key with fingerprint %s. "+

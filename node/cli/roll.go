@@ -17,13 +17,13 @@ import (
 
 func init() { registerOffline(declareRoll) }
 
-func declareRoll(p *people) command {
+func declareRoll(inv *invocation) command {
 	var listen, account string
 	return command{
 		Use: "roll STATEFULSET", Short: "in Kubernetes, replace outdated pods one at a time", Topic: cmdtree.Cluster,
 		Long: `It runs in a pod until it gets a signal, and serves a StatefulSet whose update strategy is OnDelete.
 It stops a node only while all others are ready. The Helm chart runs it for you.`,
-		Run: func() error { return runRoller(p.System, p.arguments[0], listen, account) },
+		Run: func() error { return runRoller(inv.System, inv.arguments[0], listen, account) },
 		Flags: func(f *flagSet) {
 			f.StringVar(&listen, "listen", "", "answer HTTP at this `ADDRESS`: 200 while all pods are current and ready, else 503")
 			f.StringVar(&account, "account", "/var/run/secrets/kubernetes.io/serviceaccount", "the `DIRECTORY` with the token, ca.crt and namespace of the service account")
@@ -31,6 +31,8 @@ It stops a node only while all others are ready. The Helm chart runs it for you.
 	}
 }
 
+// runRoller replaces the outdated pods of a StatefulSet until a signal arrives. If listen is set, it
+// serves its status there.
 func runRoller(system System, statefulSet, listen, account string) error {
 	host, port := system.Getenv("KUBERNETES_SERVICE_HOST"), system.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {

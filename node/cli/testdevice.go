@@ -16,7 +16,7 @@ import (
 	"dormouse/node/internal/cmdtree"
 )
 
-// deviceTest is what `dormouse test-device` was asked to do.
+// deviceTest holds the flags of `dormouse test-device`.
 type deviceTest struct {
 	options             devicecheck.Options
 	list, verbose, json bool
@@ -25,7 +25,7 @@ type deviceTest struct {
 
 func init() { register(declareTestDevice) }
 
-func declareTestDevice(p *people) command {
+func declareTestDevice(inv *invocation) command {
 	t := new(deviceTest)
 	return command{
 		Use: "test-device [DEVICE]", Short: "run the OMA conformance cases against a device", Topic: cmdtree.Devices,
@@ -37,7 +37,7 @@ and the messages byte by byte. No case changes the device unless one of the firs
 
 The exit status is 0 if no case failed, 1 if one did or the node cannot be reached, 2 if the command line is wrong, 3 if the device
 does not answer, and 130 after Ctrl-C.`,
-		Run: func() error { return t.run(p) },
+		Run: func() error { return t.run(inv) },
 		Flags: func(f *flagSet) {
 			o := &t.options
 			f.BoolVar(&o.Write, "write", false, "also run the cases that write and observe; they undo their changes")
@@ -67,21 +67,22 @@ func (t *deviceTest) addCases(list string) error {
 	return nil
 }
 
-func (t *deviceTest) run(p *people) error {
+// run checks the flags, and then lists the cases or runs them.
+func (t *deviceTest) run(inv *invocation) error {
 	o := &t.options
-	o.Package = t.firmware // it allows its cases, and gets its ID below
+	o.Package = t.firmware // enables the firmware cases; runCases replaces it by the uploaded file's ID
 	switch _, err := o.Select(); {
 	case t.list && o.Cases != nil:
 		return wrong("--list prints all cases, so it takes no --case")
 	case t.list:
-		p.warnUnused("with --list", "write", "reboot", "firmware", "firmware-uri", "bootstrap", "firmware-version", "timeout", "tolerance", "verbose", "json")
+		inv.warnUnused("with --list", "write", "reboot", "firmware", "firmware-uri", "bootstrap", "firmware-version", "timeout", "tolerance", "verbose", "json")
 		for _, c := range devicecheck.Cases {
-			fmt.Fprintf(p.Out, "%4d  LwM2M %v  %-14s  %s\n", c.ID, c.Since, c.Effect, c.Title)
+			fmt.Fprintf(inv.Out, "%4d  LwM2M %v  %-14s  %s\n", c.ID, c.Since, c.Effect, c.Title)
 		}
 		return nil
 	case err != nil:
 		return wrong("%v", err)
-	case len(p.arguments) == 0:
+	case len(inv.arguments) == 0:
 		return wrong("the device is missing")
 	case o.PackageVersion != "" && o.Package == "" && o.PackageURI == "":
 		return wrong("--firmware-version needs --firmware or --firmware-uri")
@@ -90,14 +91,15 @@ func (t *deviceTest) run(p *people) error {
 	case o.Tolerance < time.Second || o.Tolerance > time.Minute || o.Tolerance%time.Second != 0:
 		return wrong("--tolerance must be whole seconds, from 1s to 1m")
 	}
-	device, err := p.device(p.arguments[0])
+	device, err := inv.findDevice(inv.arguments[0])
 	if err != nil {
 		return err
 	}
-	return t.test(newTestedDevice(p, device))
+	return t.runCases(newTestedDevice(inv, device))
 }
 
-func (t *deviceTest) test(d *testedDevice) error {
+// runCases runs the cases while the device's message log records, and prints the report.
+func (t *deviceTest) runCases(d *testedDevice) error {
 	// SIGPIPE too: a pager that is closed must not end a case before its undo.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
@@ -110,11 +112,11 @@ func (t *deviceTest) test(d *testedDevice) error {
 		t.options.Package = file.ID
 		defer d.removeFile(file.ID)
 	}
-	endRecording, err := d.record()
+	endRecording, err := d.startRecording()
 	if err != nil {
 		return err
 	}
-	if absent := d.absence(d.target); absent != "" {
+	if absent := d.fetchAbsence(d.target); absent != "" {
 		_ = d.say("%s %s.", shown(d.endpoint), absent)
 	}
 	if !t.json {
@@ -124,7 +126,7 @@ func (t *deviceTest) test(d *testedDevice) error {
 	if report.Endpoint = d.endpoint; err != nil {
 		report.Aborted = err.Error()
 	}
-	switch err = errors.Join(err, endRecording(), t.print(d.people, &report)); {
+	switch err = errors.Join(err, endRecording(), t.print(d.invocation, &report)); {
 	case ctx.Err() != nil:
 		return ending(Interrupted)
 	case errors.Is(err, devicecheck.ErrAbsent):
@@ -136,12 +138,12 @@ func (t *deviceTest) test(d *testedDevice) error {
 	return err
 }
 
-func (t *deviceTest) print(p *people, report *devicecheck.Report) (err error) {
+func (t *deviceTest) print(inv *invocation, report *devicecheck.Report) (err error) {
 	switch {
 	case t.json:
-		return json.NewEncoder(p.Out).Encode(report)
+		return json.NewEncoder(inv.Out).Encode(report)
 	case len(report.Results) > 0:
-		_, err = fmt.Fprint(p.Out, report.Details(t.verbose))
+		_, err = fmt.Fprint(inv.Out, report.Details(t.verbose))
 	}
 	return err
 }

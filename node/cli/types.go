@@ -14,17 +14,17 @@ import (
 
 const protocolsPath = "/service/lwm2m-agent/deviceProtocols"
 
-// types is what `dormouse types` was asked to do.
-type types struct {
-	*people
+// typesCommand holds the flags of `dormouse types`.
+type typesCommand struct {
+	*invocation
 	version               string
 	dryRun, replace, json bool
 }
 
 func init() { register(declareTypes) }
 
-func declareTypes(p *people) command {
-	t := &types{people: p}
+func declareTypes(inv *invocation) command {
+	t := &typesCommand{invocation: inv}
 	version := func(f *flagSet) {
 		f.StringVar(&t.version, "version", "", "the object's `VERSION`, such as 1.1; by default the newest")
 	}
@@ -68,8 +68,8 @@ type listedType struct {
 	}
 }
 
-// whose is an origin in words.
-func whose(origin string) string {
+// describeOrigin turns an origin of the API, such as BUILT_IN, into plain words.
+func describeOrigin(origin string) string {
 	switch origin {
 	case "BUILT_IN":
 		return "built in"
@@ -79,14 +79,14 @@ func whose(origin string) string {
 	return strings.ToLower(origin)
 }
 
-func (t *types) list() error {
-	return table(t.people, protocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o listedType) []string {
-		return []string{strconv.Itoa(o.ObjectID), o.Version, shown(o.Name), whose(o.Origin), strconv.Itoa(o.ResourceCount), strconv.Itoa(o.MappedCount)}
+func (t *typesCommand) list() error {
+	return table(t.invocation, protocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o listedType) []string {
+		return []string{strconv.Itoa(o.ObjectID), o.Version, shown(o.Name), describeOrigin(o.Origin), strconv.Itoa(o.ResourceCount), strconv.Itoa(o.MappedCount)}
 	})
 }
 
-// at is the address of an object, or what lies below it.
-func (t *types) at(parts ...string) (string, error) {
+// typePath returns the API path for an object ID, or for an object ID and a resource ID.
+func (t *typesCommand) typePath(parts ...string) (string, error) {
 	for _, id := range parts {
 		if _, err := strconv.ParseUint(id, 10, 16); err != nil {
 			return "", wrong("%q is no ID of an object or a resource, such as 3303", id)
@@ -102,20 +102,21 @@ func (t *types) at(parts ...string) (string, error) {
 	return path + "?version=" + t.version, nil
 }
 
-func (t *types) show() error {
-	path, err := t.at(t.arguments...)
+// show prints an object, and a table of its resources with their mappings.
+func (t *typesCommand) show() error {
+	path, err := t.typePath(t.arguments...)
 	if err != nil {
 		return err
 	}
 	body, err := t.api.do(http.MethodGet, path, nil)
 	if err != nil || t.json {
-		return t.print(body, err)
+		return t.printJSON(body, err)
 	}
 	var o listedType
 	if err := json.Unmarshal(body, &o); err != nil {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
-	fmt.Fprintf(t.Out, "%d %s %s, %s\n\n", o.ObjectID, shown(o.Name), o.Version, whose(o.Origin))
+	fmt.Fprintf(t.Out, "%d %s %s, %s\n\n", o.ObjectID, shown(o.Name), o.Version, describeOrigin(o.Origin))
 	out := columns{out: t.Out}
 	if err := out.row("RESOURCE", "NAME", "ALLOWS", "TYPE", "UNIT", "BECOMES"); err != nil {
 		return err
@@ -128,15 +129,15 @@ func (t *types) show() error {
 	return out.end(nil)
 }
 
-// print gives JSON as the API does.
-func (t *types) print(body []byte, err error) error {
+// printJSON prints an answer of the API unchanged, unless err is set.
+func (t *typesCommand) printJSON(body []byte, err error) error {
 	if err == nil {
 		_, err = t.Out.Write(append(body, '\n'))
 	}
 	return err
 }
 
-// uploadedTypes is what the API tells of a file.
+// uploadedTypes is the API's answer to the upload of a definition file.
 type uploadedTypes struct {
 	DeviceProtocols []struct {
 		ObjectID                           int
@@ -150,7 +151,7 @@ type uploadedTypes struct {
 	}
 }
 
-func (t *types) add() error {
+func (t *typesCommand) add() error {
 	failed := false
 	for _, name := range t.arguments {
 		if err := t.addFile(name); err != nil {
@@ -167,7 +168,7 @@ func (t *types) add() error {
 	return nil
 }
 
-func (t *types) addFile(name string) error {
+func (t *typesCommand) addFile(name string) error {
 	text, err := t.read(name)
 	if err != nil {
 		return err
@@ -182,18 +183,18 @@ func (t *types) addFile(name string) error {
 	upload.media = "application/xml"
 	body, err := upload.do(http.MethodPost, protocolsPath+"?"+query.Encode(), text)
 	if err != nil || t.json {
-		return t.print(body, err)
+		return t.printJSON(body, err)
 	}
 	var u uploadedTypes
 	if err := json.Unmarshal(body, &u); err != nil {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
-	t.told(name, &u)
+	t.printUploadResult(name, &u)
 	return nil
 }
 
-// told prints what became of the objects of a file, and remarks to the other output.
-func (t *types) told(file string, u *uploadedTypes) {
+// printUploadResult prints what happened to each object of a file. Remarks go to standard error.
+func (t *typesCommand) printUploadResult(file string, u *uploadedTypes) {
 	for _, o := range u.DeviceProtocols {
 		result := strings.ToLower(o.Result)
 		if t.dryRun && result != "unchanged" {
@@ -201,7 +202,7 @@ func (t *types) told(file string, u *uploadedTypes) {
 		}
 		fmt.Fprintf(t.Out, "%d %s %s: %s\n", o.ObjectID, shown(o.Name), o.Version, result)
 		for _, c := range o.Changes {
-			fmt.Fprintf(t.Out, "  %s\n", changed(c.Resource, c.Member, c.Old, c.New))
+			fmt.Fprintf(t.Out, "  %s\n", describeChange(c.Resource, c.Member, c.Old, c.New))
 		}
 		if o.OtherObject != "" {
 			_ = t.say("%s: object %d is known as %s, too.", shown(file), o.ObjectID, strconv.Quote(o.OtherObject))
@@ -224,7 +225,8 @@ func (t *types) told(file string, u *uploadedTypes) {
 	}
 }
 
-func changed(resource, member, old, now string) string {
+// describeChange describes one difference between the old and the new definition of an object.
+func describeChange(resource, member, old, now string) string {
 	at := "object"
 	if resource != "" {
 		at = "resource " + printable(resource)
@@ -238,8 +240,8 @@ func changed(resource, member, old, now string) string {
 	return at + ": gone"
 }
 
-func (t *types) set() error {
-	path, err := t.at(t.arguments[:2]...)
+func (t *typesCommand) set() error {
+	path, err := t.typePath(t.arguments[:2]...)
 	if err != nil {
 		return err
 	}
@@ -255,8 +257,8 @@ func (t *types) set() error {
 	return t.say("Resource %s of object %s is mapped.", t.arguments[1], t.arguments[0])
 }
 
-func (t *types) remove() error {
-	path, err := t.at(t.arguments...)
+func (t *typesCommand) remove() error {
+	path, err := t.typePath(t.arguments...)
 	if err != nil {
 		return err
 	}

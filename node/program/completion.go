@@ -17,7 +17,7 @@ func declareCompletion(system cmdtree.System) cmdtree.Command {
 
   source <(dormouse completion bash)`,
 	}
-	for shell, script := range scripts {
+	for shell, script := range completionScripts {
 		c.Verbs = append(c.Verbs, cmdtree.Command{Use: shell, Short: "print the script for " + shell, Run: func() error {
 			_, err := fmt.Fprint(system.Out, script)
 			return err
@@ -29,9 +29,9 @@ func declareCompletion(system cmdtree.System) cmdtree.Command {
 // completeCommand is the hidden command that the scripts call, with the words up to the cursor.
 const completeCommand = "__complete"
 
-// scripts fall back to file names where the program offers nothing. Unlike those of cobra, they
-// work without the package bash-completion.
-var scripts = map[string]string{
+// completionScripts holds the script of each shell. They complete file names if the program offers
+// nothing. Unlike cobra's scripts, they work without the package bash-completion.
+var completionScripts = map[string]string{
 	"bash": `_dormouse() {
 	local IFS=$'\n'
 	COMPREPLY=($("$1" __complete "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
@@ -55,7 +55,7 @@ complete -c dormouse -f -n '__dormouse_complete >/dev/null' -a '(__dormouse_comp
 `,
 }
 
-// printCompletions prints what the last of the words may become, one candidate per line.
+// printCompletions prints the completions of the last word, one per line.
 func printCompletions(words []string, system cli.System) error {
 	for _, word := range complete(words) {
 		if _, err := fmt.Fprintln(system.Out, word); err != nil {

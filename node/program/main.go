@@ -19,18 +19,18 @@ func Main() {
 	os.Exit(run(os.Args[1:], cli.System{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv}))
 }
 
-// run returns the exit status. Only the first word can name a command: after a flag, a word such as
-// "doctor" may be the value of a setting.
+// run runs a node or a command, and returns the exit status. Only the first word can name a command:
+// after a flag, a word such as "doctor" may be the value of a setting.
 func run(args []string, system cli.System) int {
 	switch {
 	case len(args) == 0:
-		return status(system, runNode(args, system))
+		return exitStatus(system, runNode(args, system))
 	case args[0] == completeCommand:
-		return status(system, printCompletions(args[1:], system))
+		return exitStatus(system, printCompletions(args[1:], system))
 	case slices.Contains([]string{"--version", "-version", "-V", "-v"}, args[0]):
-		return status(system, printVersion(system))
+		return exitStatus(system, printVersion(system))
 	case strings.HasPrefix(args[0], "-"):
-		return status(system, runNode(args, system))
+		return exitStatus(system, runNode(args, system))
 	}
 	// A Go program that calls Main may have added its own commands to the list.
 	if i := slices.IndexFunc(cli.List, func(c cli.Command) bool { return c.Name == args[0] }); i >= 0 {
@@ -46,12 +46,13 @@ func register(c cmdtree.Command, run func(args []string, system cli.System) erro
 		var args []string
 		c.Topic, c.Unparsed = cmdtree.Program, true
 		c.Prepare = func(words []string, _ *cmdtree.FlagSet) error { args = words; return nil }
-		c.Run = func() error { return cmdtree.Exit(status(system, run(args, system))) }
+		c.Run = func() error { return cmdtree.Exit(exitStatus(system, run(args, system))) }
 		return c
 	})
 }
 
-// withoutArguments adapts a command that only prints. It warns about words after the command's name.
+// withoutArguments adapts a function to a command that takes no arguments. The command warns if it gets
+// some.
 func withoutArguments(print func(cli.System) error) func([]string, cli.System) error {
 	return func(args []string, system cli.System) error {
 		if len(args) > 0 {
@@ -70,8 +71,8 @@ func printVersion(system cli.System) error {
 	return err
 }
 
-// status prints an error, and returns the exit status for it.
-func status(system cli.System, err error) int {
+// exitStatus prints the error, if there is one, and returns the exit status for it.
+func exitStatus(system cli.System, err error) int {
 	if err == nil {
 		return cli.Done
 	}

@@ -18,14 +18,14 @@ func init() {
 }
 
 //go:embed dormouse.1.in
-var manualFrame string
+var manualTemplate string
 
 func printManual(system cli.System) error {
 	var flags, commands strings.Builder
 	writeSettings(cmdtree.Roff{Out: &flags}, 2)
 	cmdtree.WriteReference(cmdtree.Roff{Out: &commands})
 	_, err := strings.NewReplacer("@VERSION@", release.Version, "@FLAGS@\n", flags.String(), "@COMMANDS@\n", commands.String()).
-		WriteString(system.Out, manualFrame)
+		WriteString(system.Out, manualTemplate)
 	return err
 }
 

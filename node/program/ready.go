@@ -19,7 +19,7 @@ func init() {
 		Use: "ready [FLAGS]", Short: "check that the node on this machine is ready", Flags: declareNodeFlags,
 		Long: `It prints the answer of /readyz. The exit status is 0 if the node is ready, else 1. It finds the node by the node's own flags,
 variables and file, and needs no login. It is the health check of the container image.`,
-	}, ready)
+	}, checkReady)
 }
 
 const (
@@ -27,7 +27,8 @@ const (
 	maxReadyAnswer = 64 << 10 // bytes
 )
 
-func ready(args []string, system cli.System) error {
+// checkReady asks the local node's /readyz, prints the answer, and fails unless the node is ready.
+func checkReady(args []string, system cli.System) error {
 	loaded, err := config.Load(config.System(args))
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"dormouse/node/internal/cmdtree"
 )
 
-// runNode serves until a signal.
+// runNode reads the settings, and runs a node until it stops.
 func runNode(args []string, system cli.System) error {
 	level := new(slog.LevelVar)
 	logger := slog.New(slog.NewTextHandler(system.Err, &slog.HandlerOptions{Level: level}))
@@ -30,7 +30,7 @@ func runNode(args []string, system cli.System) error {
 	}
 	level.Set(c.LogLevel)
 	return serve(c, app.Options{
-		Logger: logger, Level: level, Version: release.Version, Announce: announce, OwnsProcess: true,
+		Logger: logger, Level: level, Version: release.Version, Announce: printFirstPassword, OwnsProcess: true,
 		Settings: func() (config.Config, error) { return readSettings(args, logger) },
 	})
 }
@@ -53,8 +53,9 @@ func printConfig(args []string, system cli.System) error {
 	return loaded.Print(system.Out)
 }
 
-// announce shows the first administrator's password, this once, where a person looks.
-func announce(user, password string) {
+// printFirstPassword prints the first administrator's password to standard error. It is shown only this
+// once.
+func printFirstPassword(user, password string) {
 	fmt.Fprintf(os.Stderr, `
   The first administrator was made. His password is not shown again:
 
@@ -67,7 +68,8 @@ func announce(user, password string) {
 `, user, password, password, user, password)
 }
 
-// readSettings reads flags, environment and file: at the start, and at each reload.
+// readSettings reads the flags, the environment and the configuration file. A node calls it at its
+// start and at each reload.
 func readSettings(args []string, logger *slog.Logger) (config.Config, error) {
 	loaded, err := config.Load(config.System(args))
 	if err != nil {
@@ -79,11 +81,13 @@ func readSettings(args []string, logger *slog.Logger) (config.Config, error) {
 	return loaded.Config, nil
 }
 
+// serve starts a node, and runs it until a signal, a stop request from the API, or a failure. SIGHUP
+// reloads the settings.
 func serve(c config.Config, o app.Options) error {
 	logger := o.Logger
-	stopping, again := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer again()
-	context.AfterFunc(stopping, again) // a second signal does not wait
+	stopping, restoreSignals := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer restoreSignals()
+	context.AfterFunc(stopping, restoreSignals) // a second signal ends the process at once
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	o.Context = stopping

@@ -45,7 +45,7 @@ func showMe(v *visit) (view, error) {
 			p.Sessions = append(p.Sessions, sessionRow{token.Label, v.clock.Moment(token.Created), token.ID == v.user.Session})
 		}
 	}
-	return view{template: "me", title: "You", section: "me", data: p}, nil
+	return view{template: "account", title: "You", section: "me", data: p}, nil
 }
 
 func changePassword(v *visit) (string, error) {

@@ -32,5 +32,5 @@ func (page page) load(v *visit) (view, error) {
 	})
 	shown, err := page.show(&watched)
 	p.Of.Name = shown.title
-	return view{template: "sources", title: "As JSON", section: shown.section, data: p, redirect: shown.redirect}, err
+	return view{template: "api-requests", title: "As JSON", section: shown.section, data: p, redirect: shown.redirect}, err
 }

@@ -182,7 +182,7 @@ func stopNode(v *visit) (string, error) {
 
 func showStop(v *visit) (view, error) {
 	if v.Method == http.MethodPost && v.formError == nil {
-		return view{template: "node-stops", title: "This node stops", section: "cluster"}, nil
+		return view{template: "node-stopping", title: "This node stops", section: "cluster"}, nil
 	}
 	return confirmNodeAction("stop", stopQuestion)(v)
 }

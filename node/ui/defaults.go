@@ -65,7 +65,7 @@ func showDefaults(v *visit) (view, error) {
 	if own := slices.DeleteFunc(slices.Clone(rows), func(r settingRow) bool { return !r.Own }); len(own) > 0 {
 		p.Sentence = "Devices take " + words.Count(int64(len(own)), "default") + " of this tenant"
 	}
-	return view{template: "defaults", title: "Settings", section: "settings", data: p}, err
+	return view{template: "device-defaults", title: "Settings", section: "settings", data: p}, err
 }
 
 type defaultPage struct {
@@ -97,7 +97,7 @@ func showDefault(v *visit) (view, error) {
 	if v.can(access.TenantAdmin) {
 		p.Form = v.newChangeForm("save", "Save", "main", p.input())
 	}
-	return view{template: "default", title: p.Label, section: "settings", data: p}, nil
+	return view{template: "device-default", title: p.Label, section: "settings", data: p}, nil
 }
 
 func (p *defaultPage) input() input {

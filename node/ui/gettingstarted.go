@@ -58,7 +58,7 @@ func showGettingStarted(v *visit) (view, error) {
 		return view{}, err
 	}
 	p.Refusals, p.Missing = list.shown, list.missing
-	return view{template: "first", title: "Waiting for your first device", section: "overview", data: p}, nil
+	return view{template: "getting-started", title: "Waiting for your first device", section: "overview", data: p}, nil
 }
 
 type refusalList struct {

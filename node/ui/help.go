@@ -2,7 +2,7 @@ package ui
 
 func init() {
 	pages["keys"] = page{show: func(*visit) (view, error) {
-		return view{template: "keys", title: "Keys", section: "me"}, nil
+		return view{template: "shortcuts", title: "Keys", section: "me"}, nil
 	}}
 	pages["parts"] = page{show: showParts}
 	searchItems.add(menuItem{order: 180, name: "Keys", address: "keys", keywords: "keyboard shortcuts"})
@@ -19,5 +19,5 @@ func showParts(*visit) (view, error) {
 	for _, name := range operationStateOrder {
 		p.Operations = append(p.Operations, operationStates[name])
 	}
-	return view{template: "parts", title: "Parts", data: p}, nil
+	return view{template: "component-gallery", title: "Parts", data: p}, nil
 }

@@ -61,7 +61,7 @@ func showImportResult(v *visit) (view, error) {
 		return view{}, &pageError{Status: 404, Message: "Operation " + id + " is not about a file of devices."}
 	}
 	p := newImportResultPage(op, progress, failed, v.clock)
-	return view{template: "imported", title: p.Sentence, section: "devices", data: p}, nil
+	return view{template: "import-result", title: p.Sentence, section: "devices", data: p}, nil
 }
 
 // newImportResultPage describes the progress or the result of an import. The failed lines are only

@@ -79,7 +79,7 @@ func TestLoadOfADayIsDrawn(t *testing.T) {
 	day := []backend.NodeLoad{{Time: clock.Now.Add(-time.Hour)}, {Time: clock.Now, Messages: 200}}
 	p := nodePage{Started: clock.Moment(day[0].Time), Charts: loadCharts(day, clock)}
 	var html strings.Builder
-	err := templates.ExecuteTemplate(&html, "node-day", partData{&frame{}, p})
+	err := templates.ExecuteTemplate(&html, "node-charts", partData{&frame{}, p})
 	for _, want := range []string{"M0 100", "L1000 0", "<span>07:30</span>", "At most 200 since 07:00."} {
 		if err != nil || !strings.Contains(html.String(), want) {
 			t.Fatalf("no %q in %s: %v", want, &html, err)

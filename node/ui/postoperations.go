@@ -45,7 +45,7 @@ type trialStatus struct {
 func showPostOperations(v *visit) (view, error) {
 	if op := v.URL.Query().Get("operation"); op != "" {
 		f, err := v.trialStatus(op)
-		return view{template: "after", title: "After each registration", section: "types", data: postOperationsPage{Outcome: f}}, err
+		return view{template: "post-operations", title: "After each registration", section: "types", data: postOperationsPage{Outcome: f}}, err
 	}
 	var stored struct{ Text string }
 	if err := v.get(platform.PostOperationsPath, nil, &stored); err != nil {
@@ -72,7 +72,7 @@ func showPostOperations(v *visit) (view, error) {
 		}
 	}
 	p.Command = postOperationsCommand(p.Text)
-	return view{template: "after", title: "After each registration", section: "types", data: p}, nil
+	return view{template: "post-operations", title: "After each registration", section: "types", data: p}, nil
 }
 
 // commandLines returns the lines of a text that are not blank, trimmed.

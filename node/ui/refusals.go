@@ -24,7 +24,7 @@ var listenerNames = map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstra
 func showRefused(v *visit) (view, error) {
 	list, err := v.recentRefusals(maxRefusalRows)
 	p := gettingStartedPage{Refusals: list.shown, Missing: list.missing}
-	return view{template: "refused", title: "Who knocked", section: "devices", data: p}, err
+	return view{template: "refusals", title: "Who knocked", section: "devices", data: p}, err
 }
 
 // registerAddress returns the URL of the form for a new device, filled in from a refused attempt.

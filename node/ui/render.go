@@ -150,5 +150,5 @@ func showNotFound(v *visit) (view, error) {
 }
 
 func errorView(f *pageError) view {
-	return view{template: "sorry", title: http.StatusText(f.Status), status: f.Status, data: f}
+	return view{template: "error", title: http.StatusText(f.Status), status: f.Status, data: f}
 }

@@ -34,14 +34,14 @@ func showSearch(v *visit) (view, error) {
 	}
 	p := searchPage{Typed: typed, More: list}
 	if typed == "" {
-		return view{template: "hits", data: p}, nil
+		return view{template: "search-results", data: p}, nil
 	}
 	p.Pages = v.findPages(typed)
 	found, err := v.findDevices(typed, "", maxSearchHits)
 	for i := range found.Devices {
 		p.Rows = append(p.Rows, newDeviceRow(&found.Devices[i], v.clock))
 	}
-	return view{template: "hits", data: p}, err
+	return view{template: "search-results", data: p}, err
 }
 
 // deviceIDByEndpoint returns the ID of the device with that endpoint name, or "" if there is none.

@@ -86,7 +86,7 @@ func showSelectionChange(v *visit) (view, error) {
 		return view{}, err
 	}
 	if group := v.URL.Query().Get("added"); group != "" { // no redirect to the group's list, which may not show the devices yet
-		return view{template: "selection-grouped", title: "Added to a group", section: "devices", data: newGroupLink(group)}, nil
+		return view{template: "added-to-group", title: "Added to a group", section: "devices", data: newGroupLink(group)}, nil
 	}
 	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), Most: maxSelectedDevices}
 	if err := p.readSelection(v, maxSelectedDevices); err != nil {

@@ -17,14 +17,14 @@ import (
 	"dormouse/node/client"
 )
 
-// target is a device that a command is about.
+// target identifies the device that a command acts on.
 type target struct {
 	id       ids.Object
 	endpoint string
 }
 
-// seenDevice is what is read of a managed object: a device, or a group of them.
-type seenDevice struct {
+// managedObject holds the inventory fields that commands need of a device or a group.
+type managedObject struct {
 	ID, Name     string
 	Endpoint     string                               `json:"lwm2mEndpoint"`
 	Availability struct{ Status, LastMessage string } `json:"c8y_Availability"`
@@ -39,17 +39,16 @@ type seenDevice struct {
 	raw     json.RawMessage
 }
 
-// UnmarshalJSON keeps the text beside what is read of it.
-func (d *seenDevice) UnmarshalJSON(text []byte) error {
-	type plain seenDevice
+// UnmarshalJSON parses the fields, and keeps a copy of the JSON.
+func (d *managedObject) UnmarshalJSON(text []byte) error {
+	type plain managedObject
 	d.raw = slices.Clone(text)
 	return json.Unmarshal(text, (*plain)(d))
 }
 
-// device finds one by the name of its endpoint or, where none has it, by its ID, as the
-// node does. A device with such a name for people is named in the error.
-func (p *people) device(text string) (target, error) {
-	body, err := p.api.do(http.MethodGet, platform.ExternalIDAddress(platform.Serial, text), nil)
+// findDevice finds a device by its endpoint name, or else by its ID, as the node does.
+func (inv *invocation) findDevice(text string) (target, error) {
+	body, err := inv.api.do(http.MethodGet, platform.ExternalIDAddress(platform.Serial, text), nil)
 	if err == nil {
 		e, err := platform.ParseExternalID(body)
 		if err != nil {
@@ -61,7 +60,7 @@ func (p *people) device(text string) (target, error) {
 		return target{}, err
 	}
 	if id, err := ids.ParseObject(text); err == nil {
-		d, err := p.object(id)
+		d, err := inv.fetchObject(id)
 		switch {
 		case err == nil && d.Endpoint == "":
 			return target{}, fmt.Errorf("%s is no device: it is called %s", text, shown(d.Name))
@@ -69,15 +68,16 @@ func (p *people) device(text string) (target, error) {
 			return target{id, d.Endpoint}, err
 		}
 	}
-	return target{}, p.noDevice(text)
+	return target{}, inv.noDeviceError(text)
 }
 
-// noDevice says that there is no such device, and which ones may be meant.
-func (p *people) noDevice(text string) error {
+// noDeviceError returns the error for an unknown device. The error suggests the devices that have text
+// as their display name.
+func (inv *invocation) noDeviceError(text string) error {
 	const most = 5
 	var called []string
-	query := url.Values{"query": {"$filter=(has(lwm2mEndpoint) and name eq " + quoted(text) + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
-	for d, err := range listed[seenDevice](p.api, platform.ObjectsPath, query, platform.ManagedObjects, most+1) {
+	query := url.Values{"query": {"$filter=(has(lwm2mEndpoint) and name eq " + queryLiteral(text) + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
+	for d, err := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, most+1) {
 		if err != nil {
 			break // the first error says enough
 		}
@@ -92,26 +92,27 @@ func (p *people) noDevice(text string) error {
 	return fmt.Errorf("no device has the endpoint name or the ID %s; dormouse devices list has those that there are", shown(text))
 }
 
-func (p *people) object(id ids.Object) (d seenDevice, err error) {
-	err = p.ask(http.MethodGet, platform.ObjectsPath+"/"+id.String()+"?withChildren=false", nil, &d)
+func (inv *invocation) fetchObject(id ids.Object) (d managedObject, err error) {
+	err = inv.ask(http.MethodGet, platform.ObjectsPath+"/"+id.String()+"?withChildren=false", nil, &d)
 	return d, err
 }
 
-// quoted is a text in the query language, to the letter.
-func quoted(text string) string {
+// queryLiteral quotes a text for the inventory's query language, so that it has no wildcards.
+func queryLiteral(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `*`, `\*`, "'", "''").Replace(text) + "'"
 }
 
-// pageOf is how many items are asked for at a time: a long list appears as it is read.
-const pageOf = 500
+// pageSize is how many items one request fetches. It is small enough that a long list appears while it
+// is read.
+const pageSize = 500
 
-// listed reads a list page by page, most items at most.
-func listed[T any](a *api, path string, query url.Values, list string, most int) iter.Seq2[T, error] {
+// listed iterates over a list of the API, page by page. It stops after limit items.
+func listed[T any](a *api, path string, query url.Values, list string, limit int) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		asked := url.Values{"pageSize": {strconv.Itoa(min(most, pageOf))}}
-		maps.Copy(asked, query)
-		left := most
-		for item, err := range client.List[T](context.Background(), a.client(), path, list, asked) {
+		params := url.Values{"pageSize": {strconv.Itoa(min(limit, pageSize))}}
+		maps.Copy(params, query)
+		left := limit
+		for item, err := range client.List[T](context.Background(), a.client(), path, list, params) {
 			if left--; !yield(item, a.explain(err)) || left == 0 {
 				return
 			}

@@ -10,10 +10,10 @@ import (
 	"golang.org/x/term"
 )
 
-// maxSecret bounds the line of a password or key, in bytes.
+// maxSecret limits the length of a password or key, in bytes.
 const maxSecret = 16 << 10
 
-// terminal returns the file descriptor of the standard input, if a person types there.
+// terminal returns the file descriptor of standard input, and whether that is a terminal.
 func (s System) terminal() (fd int, ok bool) {
 	file, ok := s.In.(*os.File)
 	if !ok {
@@ -22,8 +22,8 @@ func (s System) terminal() (fd int, ok bool) {
 	return int(file.Fd()), term.IsTerminal(int(file.Fd()))
 }
 
-// secret reads one line of the standard input, "" at its end. A terminal shows the prompt,
-// and does not show what is typed.
+// secret reads one line of standard input, or "" at the end of the input. A terminal shows the prompt,
+// and hides what is typed.
 func (s System) secret(prompt string) (string, error) {
 	var line []byte
 	var err error
@@ -52,7 +52,7 @@ func readLine(r io.Reader) (line []byte, err error) {
 	return nil, fmt.Errorf("the line has more than %d bytes", maxSecret)
 }
 
-// wholeSecret is for a secret that is all of the standard input, but one line at a terminal.
+// wholeSecret reads all of standard input, or one hidden line from a terminal.
 func (s System) wholeSecret(prompt string) ([]byte, error) {
 	if _, typed := s.terminal(); !typed {
 		return io.ReadAll(io.LimitReader(s.In, maxSecret))

@@ -30,7 +30,8 @@ func (a *api) unreachable(err error) error {
 	return fmt.Errorf("asking the node: %w", err)
 }
 
-// wantsTLS recognises the answer of a TLS listener to plain HTTP: Go's, and that of nginx.
+// wantsTLS reports whether a TLS listener has answered a plain HTTP request. It knows the answers of Go
+// and of nginx.
 func (a *api) wantsTLS(answer *client.Error) bool {
 	return answer.Status == http.StatusBadRequest && !strings.HasPrefix(a.base, "https:") &&
 		(strings.Contains(answer.Body, "request to an HTTPS server") || strings.Contains(answer.Body, "sent to HTTPS port"))

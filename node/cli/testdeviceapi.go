@@ -12,72 +12,73 @@ import (
 	"dormouse/node/devicecheck"
 )
 
-// testedDevice is a devicecheck.Server over the HTTP API.
+// testedDevice implements devicecheck.Server with the HTTP API.
 type testedDevice struct {
-	asking
+	askCommand
 	target
 }
 
-func newTestedDevice(p *people, t target) *testedDevice {
-	return &testedDevice{asking{people: p, busy: make(chan struct{}, 1)}, t}
+func newTestedDevice(inv *invocation, t target) *testedDevice {
+	return &testedDevice{askCommand{invocation: inv, requestSlots: make(chan struct{}, 1)}, t}
 }
 
 func (d *testedDevice) messagesPath() string {
 	return platform.DevicesPath + "/" + d.id.String() + "/messages"
 }
 
-// record turns the message log on. end turns it off again if it was off.
-func (d *testedDevice) record() (end func() error, err error) {
+// startRecording turns the message log on. The function end turns it off again, unless it was on
+// before.
+func (d *testedDevice) startRecording() (end func() error, err error) {
 	var before struct{ Recording bool }
-	if err := d.people.ask(http.MethodGet, d.messagesPath()+"?pageSize=1", nil, &before); err != nil || before.Recording {
+	if err := d.ask(http.MethodGet, d.messagesPath()+"?pageSize=1", nil, &before); err != nil || before.Recording {
 		return func() error { return nil }, err
 	}
 	set := func(on bool) error {
-		return d.people.ask(http.MethodPut, d.messagesPath(), map[string]bool{"recording": on}, nil)
+		return d.ask(http.MethodPut, d.messagesPath(), map[string]bool{"recording": on}, nil)
 	}
 	return func() error { return set(false) }, set(true)
 }
 
 // removeFile deletes the package that the test has uploaded. A failure changes no verdict.
 func (d *testedDevice) removeFile(id string) {
-	if err := d.people.ask(http.MethodDelete, platform.BinariesPath+"/"+id, nil, nil); err != nil {
+	if err := d.ask(http.MethodDelete, platform.BinariesPath+"/"+id, nil, nil); err != nil {
 		_ = d.say("dormouse test-device: the package stays on the server as file %s: %v", id, err)
 	}
 }
 
-// Messages reads the message log.
+// Messages returns up to n entries of the message log.
 func (d *testedDevice) Messages(n int) ([]trace.Explained, error) {
 	var page struct{ Messages []trace.Explained }
-	err := d.people.ask(http.MethodGet, fmt.Sprintf("%s?pageSize=%d", d.messagesPath(), n), nil, &page)
+	err := d.ask(http.MethodGet, fmt.Sprintf("%s?pageSize=%d", d.messagesPath(), n), nil, &page)
 	return page.Messages, err
 }
 
-// Registration reads the managed object.
+// Registration reads the registration from the device's managed object.
 func (d *testedDevice) Registration() (devicecheck.Registration, error) {
 	var fragments struct {
 		Registration devicecheck.Registration `json:"c8y_LwM2MRegistration"`
 	}
-	object, err := d.object(d.id)
+	object, err := d.fetchObject(d.id)
 	if err == nil {
 		err = json.Unmarshal(object.raw, &fragments)
 	}
 	return fragments.Registration, err
 }
 
-// Run makes an operation and waits for it. It looks early and often, because a test
-// is hundreds of operations in a row.
+// Run creates an operation and waits for it. It polls early and often, because a test runs hundreds of
+// operations in a row.
 func (d *testedDevice) Run(ctx context.Context, command string) (devicecheck.Answer, error) {
-	q := question{target: d.target}
+	q := deviceOperation{target: d.target}
 	d.text = command
-	d.pose(ctx, &q)
+	d.createOperation(ctx, &q)
 	address := platform.OperationsPath + "/" + q.op.ID.String()
-	for pause := firstLook / 10; q.err == nil && !ended(q.op.Status); pause = min(2*pause, lastLook) {
+	for pause := minPollInterval / 10; q.err == nil && !hasEnded(q.op.Status); pause = min(2*pause, maxPollInterval) {
 		select {
 		case <-ctx.Done():
-			return devicecheck.Answer{Operation: q.op.ID.String()}, d.withdraw(address)
+			return devicecheck.Answer{Operation: q.op.ID.String()}, d.cancelOperation(address)
 		case <-time.After(pause):
 		}
-		q.err = d.request(ctx, &q, func() ([]byte, error) { return d.api.do(http.MethodGet, address, nil) })
+		q.err = d.requestOperation(ctx, &q, func() ([]byte, error) { return d.api.do(http.MethodGet, address, nil) })
 	}
 	lines := [1]devicecheck.Answer{{Error: q.op.Failure}}
 	if q.err == nil && len(q.op.Results) > len("[]") {
@@ -87,9 +88,9 @@ func (d *testedDevice) Run(ctx context.Context, command string) (devicecheck.Ans
 	return lines[0], q.err
 }
 
-// withdraw cancels an operation, so that it cannot reach the device after the test.
-func (d *testedDevice) withdraw(address string) error {
-	err := d.people.ask(http.MethodPut, address, map[string]string{"status": "FAILED"}, nil)
+// cancelOperation cancels an operation, so that it cannot reach the device after the test.
+func (d *testedDevice) cancelOperation(address string) error {
+	err := d.ask(http.MethodPut, address, map[string]string{"status": "FAILED"}, nil)
 	if status := statusOf(err); status == http.StatusConflict || status == http.StatusUnprocessableEntity {
 		return nil // it has ended meanwhile
 	}

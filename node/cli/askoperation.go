@@ -1,0 +1,198 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"time"
+
+	"dormouse/codec/platform"
+)
+
+const (
+	minPollInterval = 50 * time.Millisecond // doubles after each poll
+	maxPollInterval = time.Second
+	// retryPeriod is how long a request is repeated while the node is busy or unreachable.
+	retryPeriod = 20 * time.Second
+)
+
+// deviceOperation tracks one operation on one device.
+type deviceOperation struct {
+	target
+	op     platform.Operation
+	raw    []byte // the operation's JSON from the API
+	absent string // why the command stopped waiting for the device, or ""
+	err    error
+}
+
+func hasEnded(s platform.Status) bool { return s == platform.Successful || s == platform.Failed }
+
+// createOperation posts the operation. A failure is stored in q.err.
+func (a *askCommand) createOperation(ctx context.Context, q *deviceOperation) {
+	body := platform.NewOperation{Device: q.id, Text: a.text}.Append(nil)
+	idempotent := *a.api
+	idempotent.once = rand.Text() // an idempotency key, so that a retry creates no second operation
+	q.err = a.requestOperation(ctx, q, func() ([]byte, error) { return idempotent.do(http.MethodPost, platform.OperationsPath, body) })
+}
+
+// awaitOperation polls until the operation has ended or ctx is done. Without --timeout it also returns
+// if the device is absent.
+func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
+	if a.noWait {
+		return
+	}
+	poll := func() ([]byte, error) {
+		return a.api.do(http.MethodGet, platform.OperationsPath+"/"+q.op.ID.String(), nil)
+	}
+	announced := false
+	for pause := minPollInterval; q.err == nil && !hasEnded(q.op.Status); pause = min(2*pause, maxPollInterval) {
+		if q.op.Status == platform.Pending && !announced {
+			if q.absent = a.fetchAbsence(q.target); q.absent != "" && a.timeout == 0 {
+				return
+			}
+			if announced = q.absent != ""; announced && a.group == "" {
+				_ = a.say("%s %s; waiting for up to %s.", shown(q.endpoint), q.absent, a.timeout)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			q.absent = ""
+			return
+		case <-time.After(pause):
+		}
+		q.err = a.requestOperation(ctx, q, poll)
+	}
+	q.absent = ""
+}
+
+// requestOperation calls do, and stores the operation that it returns in q. It retries for retryPeriod
+// while the node is busy or unreachable.
+func (a *askCommand) requestOperation(ctx context.Context, q *deviceOperation, do func() ([]byte, error)) error {
+	end := time.Now().Add(retryPeriod)
+	for {
+		a.requestSlots <- struct{}{}
+		body, err := do()
+		<-a.requestSlots
+		if err == nil {
+			if q.op, err = platform.ParseOperation(body); err != nil {
+				return fmt.Errorf("reading the answer: %w", err)
+			}
+			q.raw = body
+			return nil
+		}
+		switch statusOf(err) {
+		case 0, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		default:
+			return err
+		}
+		if q.op.ID == 0 && statusOf(err) == 0 || time.Now().After(end) { // a node that never answered may be a wrong address
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(maxPollInterval):
+		}
+	}
+}
+
+// fetchAbsence returns why a device cannot be reached now. It returns "" if the device is connected, or
+// if the request fails.
+func (a *askCommand) fetchAbsence(t target) string {
+	a.requestSlots <- struct{}{}
+	d, err := a.fetchObject(t.id)
+	<-a.requestSlots
+	if err != nil {
+		return ""
+	}
+	return d.describeAbsence(time.Now())
+}
+
+// describeAbsence returns why the device cannot be reached now, such as "is asleep", or "" if it is
+// connected.
+func (d *managedObject) describeAbsence(now time.Time) string {
+	next, err := platform.ParseTime(d.Registration.NextContactExpected)
+	last := d.Availability.LastMessage
+	switch {
+	case d.Registration.Suspended:
+		return "is suspended, and refused until dormouse devices resume"
+	case d.Connection.Status != "DISCONNECTED":
+		return ""
+	case last == "":
+		return "has never been here"
+	case !d.Registration.Registered:
+		return "is not registered; it was last heard of at " + formatAPITime(last, now)
+	case err != nil:
+		return "is asleep"
+	case next.Before(now):
+		return "is late: it was expected about " + formatLocalTime(next, now)
+	}
+	return "is asleep, expected about " + formatLocalTime(next, now)
+}
+
+// formatLocalTime formats a time in the local zone. It leaves out today's date.
+func formatLocalTime(t, now time.Time) string {
+	t, now = t.Local(), now.Local()
+	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
+		return t.Format("15:04")
+	}
+	return t.Format("2006-01-02 15:04")
+}
+
+// formatAPITime is formatLocalTime for a timestamp from the API.
+func formatAPITime(text string, now time.Time) string {
+	t, err := platform.ParseTime(text)
+	if err != nil {
+		return text
+	}
+	return formatLocalTime(t, now)
+}
+
+// printOutcome prints the results of an operation, or why it has none yet. The returned error sets the
+// exit status.
+func (a *askCommand) printOutcome(q *deviceOperation) error {
+	id := q.op.ID.String()
+	switch {
+	case q.err != nil && q.op.ID != 0:
+		return fmt.Errorf("operation %s goes on, but it cannot be asked for: %w", id, q.err)
+	case q.err != nil:
+		return q.err
+	case a.noWait && !a.json:
+		_, err := fmt.Fprintln(a.Out, id)
+		return err
+	case a.json:
+		if _, err := fmt.Fprintf(a.Out, "%s\n", q.raw); err != nil || a.noWait {
+			return err
+		}
+	}
+	if hasEnded(q.op.Status) {
+		return a.printResults(q)
+	}
+	status := Waits
+	switch {
+	case q.absent != "":
+		_ = a.say("%s %s.", shown(q.endpoint), q.absent)
+	case a.signalled.Err() != nil:
+		status = Interrupted
+	default:
+		_ = a.say("%s has not answered in time.", shown(q.endpoint))
+	}
+	if q.op.Status == platform.Executing {
+		_ = a.say("Operation %s is under way: dormouse operations show %[1]s has its answer.", id)
+	} else {
+		_ = a.say("Operation %s waits, and is delivered when the device is there: dormouse operations show %[1]s has the answer then, dormouse operations cancel %[1]s takes it back.", id)
+	}
+	return ending(status)
+}
+
+// printResults prints the results of an operation that has ended.
+func (a *askCommand) printResults(q *deviceOperation) error {
+	if !a.json {
+		resultPrinter{invocation: a.invocation, device: q.id}.print(&q.op)
+	}
+	if q.op.Status == platform.Failed {
+		return ending(Failed)
+	}
+	return nil
+}

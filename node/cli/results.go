@@ -1,0 +1,255 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
+	"dormouse/codec/platform"
+)
+
+// resultPrinter prints what a device answered: one line for each value, with its name and unit.
+type resultPrinter struct {
+	*invocation
+	device ids.Object
+	prefix string // starts each line, if several devices were asked
+
+	names map[string]string // resource names by path, from the node
+	units map[string]string // the Sensor Units that the device reports, by path of the instance
+}
+
+// commandResult is the API's result for one command of an operation.
+type commandResult struct {
+	Line, Code, Format, Error string
+	Values                    json.RawMessage
+}
+
+// print writes the values to standard output, and the failures to standard error.
+func (a resultPrinter) print(op *platform.Operation) {
+	a.names, a.units = parseResourceNames(op.Result), map[string]string{}
+	var list []commandResult
+	if len(op.Results) == 0 || json.Unmarshal(op.Results, &list) != nil || !slices.ContainsFunc(list, func(r commandResult) bool { return r.Line != "" }) {
+		a.printText(op) // a connector device, or no answer
+		return
+	}
+	failed := false
+	for _, r := range list {
+		if failed = failed || r.Error != ""; r.Error != "" {
+			_ = a.say("%s%s: %s", a.prefix, printable(r.Line), printable(r.Error))
+			continue
+		}
+		a.printResult(&r, len(list) > 1)
+	}
+	if op.Status == platform.Failed && !failed {
+		_ = a.say("%s%s", a.prefix, printable(op.Failure))
+	}
+}
+
+// printText prints the text of an operation that has no structured results.
+func (a *resultPrinter) printText(op *platform.Operation) {
+	for line := range strings.Lines(op.Result) {
+		a.printLine("%s", printable(strings.TrimRight(line, "\r\n")))
+	}
+	if op.Status == platform.Failed {
+		_ = a.say("%s%s", a.prefix, printable(op.Failure))
+	}
+}
+
+func (a *resultPrinter) printLine(format string, args ...any) {
+	fmt.Fprintf(a.Out, a.prefix+format+"\n", args...)
+}
+
+// printResult prints the values that a command returned, or "done" if there are none.
+func (a *resultPrinter) printResult(r *commandResult, several bool) {
+	values, err := platform.ParseFragments(r.Values)
+	if err != nil || len(values) == 0 {
+		done := "done"
+		if r.Code != "" {
+			done += " (" + r.Code + ")"
+		}
+		if several {
+			done = printable(r.Line) + ": " + done
+		}
+		a.printLine("%s", done)
+		return
+	}
+	a.rememberSensorUnits(values)
+	for _, v := range values {
+		switch {
+		case !strings.HasPrefix(v.Name, "/"): // location, or a part of a raw answer
+			a.printLine("%s: %s", v.Name, formatJSONValue(v.Raw))
+		case r.Format == "LINK":
+			a.printLine("%s", strings.TrimSuffix(v.Name+" "+formatAttributes(v.Raw), " "))
+		default:
+			a.printValue(v.Name, v.Raw)
+		}
+	}
+}
+
+// printValue prints a value with its name, unit and time. An array gets a line for each element.
+func (a *resultPrinter) printValue(path string, raw json.RawMessage) {
+	var several []json.RawMessage
+	if raw[0] == '[' && json.Unmarshal(raw, &several) == nil {
+		for _, one := range several {
+			a.printValue(path, one)
+		}
+		return
+	}
+	var stamped struct {
+		Value json.RawMessage
+		Time  string
+	}
+	shown, at := formatJSONValue(raw), ""
+	if raw[0] == '{' && json.Unmarshal(raw, &stamped) == nil && stamped.Value != nil && stamped.Time != "" {
+		raw, shown, at = stamped.Value, formatJSONValue(stamped.Value), " at "+stamped.Time
+	}
+	switch string(raw) {
+	case "null":
+		shown = "not returned"
+	case "{}":
+		shown = "empty"
+	default:
+		if unit := a.unitOf(path); unit != "" {
+			shown += " " + unit
+		}
+	}
+	label := path
+	if name := a.names[path]; name != "" {
+		label += " " + name
+	}
+	a.printLine("%s: %s%s", label, shown, at)
+}
+
+// parseResourceNames extracts the resource names from an operation's result text, which actors/command
+// writes. The node knows object definitions that this program lacks.
+func parseResourceNames(text string) map[string]string {
+	names := map[string]string{}
+	for line := range strings.Lines(text) {
+		path, rest, spaced := strings.Cut(line, " ")
+		name, _, named := strings.Cut(rest, ": ")
+		if spaced && named && names[path] == "" && strings.HasPrefix(path, "/") && !strings.HasSuffix(path, ":") {
+			names[path] = printable(name)
+		}
+	}
+	return names
+}
+
+// Resource IDs of sensors (OMA registry, objects from 3300). Sensor Units gives the unit of the others.
+const (
+	sensorUnitsID = 5701
+	sensorValueID = 5700
+	minMeasuredID = 5601 // Min Measured Value
+	maxRangeID    = 5604 // Max Range Value
+)
+
+// unitOf returns the unit of a resource, or "". It comes from the built-in definition, if the node has
+// the same name for the resource. For a sensor it comes from the device.
+func (a *resultPrinter) unitOf(at string) string {
+	path, err := lwm2m.ParsePath(at)
+	if err != nil || path.Len() < 3 {
+		return ""
+	}
+	objects := slices.Backward(model.Core().Objects()) // the newest version first
+	sensor := false
+	for _, o := range objects {
+		if o.ID != path.Object() {
+			continue
+		}
+		r := o.Resource(path.Resource())
+		if r != nil && r.Units != "" && (r.Name == a.names[at] || a.names[at] == "") {
+			return unitSymbol(r.Units)
+		}
+		sensor = sensor || o.Resource(sensorUnitsID) != nil
+	}
+	if id := path.Resource(); sensor && (id == sensorValueID || id >= minMeasuredID && id <= maxRangeID) {
+		return a.sensorUnitOf(path.Prefix(2))
+	}
+	return ""
+}
+
+// rememberSensorUnits stores the Sensor Units resources among the values.
+func (a *resultPrinter) rememberSensorUnits(values platform.Fragments) {
+	for _, v := range values {
+		if path, err := lwm2m.ParsePath(v.Name); err == nil && path.Len() == 3 && path.Resource() == sensorUnitsID && v.Raw[0] == '"' {
+			a.units[path.Prefix(2).String()] = unitSymbol(formatJSONValue(v.Raw))
+		}
+	}
+}
+
+// sensorUnitOf returns the Sensor Units of an instance. If the answer lacks them, it asks the node for
+// the last reported value.
+func (a *resultPrinter) sensorUnitOf(instance lwm2m.Path) string {
+	at := instance.String()
+	if unit, known := a.units[at]; known {
+		return unit
+	}
+	a.units[at] = ""
+	query := url.Values{"path": {instance.Child(sensorUnitsID).String()}}
+	body, err := a.api.do(http.MethodGet, platform.DeviceAddress(a.device.String(), "values")+"?"+query.Encode(), nil)
+	if err != nil {
+		return "" // the value is printed without a unit
+	}
+	page, err := platform.ParseCollection(body, platform.Values)
+	var last struct{ Value json.RawMessage }
+	if err == nil && len(page.Items) == 1 && json.Unmarshal(page.Items[0], &last) == nil && len(last.Value) > 0 && last.Value[0] == '"' {
+		a.units[at] = unitSymbol(formatJSONValue(last.Value))
+	}
+	return a.units[at]
+}
+
+// unitSymbol returns the usual symbol for a unit of the OMA registry, such as °C for Cel.
+func unitSymbol(unit string) string {
+	switch unit {
+	case "/100":
+		return "%"
+	case "Cel":
+		return "°C"
+	case "deg":
+		return "°"
+	}
+	return printable(unit)
+}
+
+// formatJSONValue returns a JSON value as text. A string loses its quotes.
+func formatJSONValue(raw json.RawMessage) string {
+	var s string
+	if raw[0] != '"' || json.Unmarshal(raw, &s) != nil {
+		return string(raw)
+	}
+	return printable(s)
+}
+
+// formatAttributes formats the attributes from a Discover, such as "dim=2 pmin=10".
+func formatAttributes(raw json.RawMessage) string {
+	list, err := platform.ParseFragments(raw)
+	if err != nil {
+		return string(raw)
+	}
+	slices.SortStableFunc(list, func(x, y platform.Fragment) int { return cmp.Compare(x.Name, y.Name) })
+	var words []string
+	for _, f := range list {
+		if string(f.Raw) == "true" {
+			words = append(words, f.Name)
+		} else {
+			words = append(words, f.Name+"="+formatJSONValue(f.Raw))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// printable quotes a text that has unprintable characters, and returns any other unchanged.
+func printable(s string) string {
+	if strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
+		return strconv.Quote(s)
+	}
+	return s
+}
