@@ -40,7 +40,7 @@ func TestEveryChangeHasAnAuthor(t *testing.T) {
 	options := admin.Options{Cluster: calm{}, Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Retention: retention.New(nil)}
 	options.Profiles = profiles.New(nil)
 	options.Defaults = defaults.Store{}
-	options.BulkOperations = func(string) backend.BulkOperations { return nil }
+	options.Routes = declaredRoutes()
 	for _, route := range admin.Routes(options) {
 		if route.Method == http.MethodGet {
 			continue

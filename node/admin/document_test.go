@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -21,7 +22,6 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
-	"dormouse/node/bulkops/bulkopstest"
 	"dormouse/node/defaults"
 	"dormouse/node/internal/doctor"
 	tenantoptions "dormouse/node/options"
@@ -92,7 +92,9 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	w = newWorld(t, func(o *admin.Options) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), retention.New(all.System())
 		o.Defaults = defaults.Store{Group: all.System()}
-		o.BulkOperations = bulkopstest.New(t).Serve()
+		for _, f := range features {
+			o.Routes = append(o.Routes, f.serve(t, all.System()))
+		}
 		o.Bulk = func(string) backend.Bulk { return w.backend.Bulk("") }
 		o.Telemetry, o.Protocols, o.Decoders = reports(&w), protocolstest.New(), new(backendtest.Decoders)
 		o.Profiles = profiles.New(all.System())
@@ -160,20 +162,21 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	if strings.HasSuffix(page, "/cancelFirmwareUpdate") {
 		w.want(201, "POST", platform.OperationsPath, `{"deviceId":"`+device+`","c8y_Firmware":{"name":"a","version":"1"}}`)
 	}
-	if strings.Contains(page, platform.BulkOperationsPath) {
-		w.want(201, "POST", platform.BulkOperationsPath, `{"filter":"*","startDate":"2100-01-01","operationPrototype":{"c8y_Restart":{}}}`)
-	}
 	rule := member(t, w.want(201, "POST", platform.RetentionPath, `{"maximumAge":30}`).body, "id")
 	token := member(t, w.want(201, "POST", "/service/lwm2m-agent/tokens", `{}`).body, "id")
 	entry := member(t, string(w.page("/audit/auditRecords", platform.AuditRecordsList).Items[0]), "id")
-	return w, map[string]string{
-		"bulk": "1", "decoder": "valve", "profile": "meter", "objectId": "40000", "resourceId": "1",
+	fill = map[string]string{
+		"decoder": "valve", "profile": "meter", "objectId": "40000", "resourceId": "1",
 		"id": device, "child": child, "operation": "1", "type": "k", "externalId...": "x", "endpointId...": "urn:imei:1", "id...": registered, "tenant": "management", "group": "1", "name": "n1", "user": "ann", "category": "system", "key": "version",
 		"/devicecontrol/operations/{id}": w.operation(device, "read /3"), "/inventory/binaries/{id}": binary, "/tenant/tenants/{id}": "acme", "/tenant/tenants/{id}/storage": "acme",
 		"/service/lwm2m-agent/devices/{id}/suspension": registered, "/service/lwm2m-agent/devices/{id}/invalidate": registered, "/service/lwm2m-agent/devices/{id}/release": registered,
 		"/service/lwm2m-agent/tokens/{id}": token, "/audit/auditRecords/{id}": entry, "/event/events/{id}": event, "/retention/retentions/{id}": rule, "/event/events/{id}/binaries": event, "/measurement/measurements/{id}": measurement, "/alarm/alarms/{id}": alarm, "/cluster/shards/{id}/unsafe-recover": "system",
 		"/user/{tenant}/users/{id}": "ann", "/user/{tenant}/userByName/{id}": "ann", "/user/{tenant}/users/{id}/password": "ann", "/user/{tenant}/users/{id}/lock": "ann", "/user/{tenant}/groups/{group}/users/{id}": "ann",
 	}
+	for _, f := range features {
+		maps.Copy(fill, f.populate(w, page))
+	}
+	return w, fill
 }
 
 // address fills the wildcards of a pattern.

@@ -23,7 +23,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 	options := func(a backend.Access) admin.Options {
 		b := backendtest.New()
 		b.Fail(reached)
-		return admin.Options{Access: a, Backend: backendtest.For(b), Cluster: struct{ backend.Cluster }{}, Metrics: http.NotFoundHandler()}
+		return admin.Options{Access: a, Backend: backendtest.For(b), Cluster: struct{ backend.Cluster }{}, Metrics: http.NotFoundHandler(), Routes: declaredRoutes()}
 	}
 	routes := admin.Routes(options(nil))
 	if len(routes) < 50 {

@@ -34,15 +34,17 @@ func (s *storage) Reserve(context.Context, string, int64) (backend.Reservation, 
 	return s, nil
 }
 
+// openWhenFull are the routes that a full tenant may send, by the ends of their patterns.
+var openWhenFull = []string{
+	"POST /oauth", "POST /logout", "POST /tokens", "PUT /password", "POST /{group}/users", "POST /tenants", "PUT /tenants/{id}",
+	"POST /retentions", "PUT /retentions/{id}", "PUT /alarm/alarms", "PUT " + backend.AsidePath, "PUT " + backend.SweepPath,
+	"POST " + backend.CancelOperationsPath, "PUT /cancelFirmwareUpdate", "PUT /credentials/{endpointId...}", "POST /rotate",
+	"PUT /suspension", "POST /invalidate", "POST /release", "POST /move", "PUT /messages", "POST " + platform.CommandsPath,
+	"POST /try", "POST /dead", "POST /trial",
+}
+
 // A new route is refused to a full tenant, unless somebody decides that it stores nothing.
 func TestRoutesOfAFullTenant(t *testing.T) {
-	open := []string{ // the ends of their patterns
-		"POST /oauth", "POST /logout", "POST /tokens", "PUT /password", "POST /{group}/users", "POST /tenants", "PUT /tenants/{id}",
-		"POST /retentions", "PUT /retentions/{id}", "PUT /alarm/alarms", "PUT " + backend.AsidePath, "PUT " + backend.SweepPath,
-		"POST " + backend.CancelOperationsPath, "PUT /cancelFirmwareUpdate", "PUT /credentials/{endpointId...}", "POST /rotate",
-		"PUT /suspension", "POST /invalidate", "POST /release", "POST /move", "PUT /messages", "POST " + platform.CommandsPath,
-		"POST /try", "POST /dead", "POST /trial",
-	}
 	w, fill := inhabited(t, whenFull)
 	refused := 0
 	for _, route := range admin.Routes(allFeatures()) {
@@ -50,7 +52,7 @@ func TestRoutesOfAFullTenant(t *testing.T) {
 		if method != "POST" && method != "PUT" || strings.HasPrefix(pattern, "/cluster/") {
 			continue
 		}
-		isOpen := slices.ContainsFunc(open, func(o string) bool {
+		isOpen := slices.ContainsFunc(openWhenFull, func(o string) bool {
 			m, end, _ := strings.Cut(o, " ")
 			return m == method && strings.HasSuffix(pattern, end)
 		})

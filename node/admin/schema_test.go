@@ -30,7 +30,7 @@ func allFeatures() admin.Options {
 		Profiles: profiles.New(nil), Storage: new(storage), Defaults: defaults.Store{}, TenantOptions: tenantoptions.New(nil),
 		Telemetry: func(string) backend.Telemetry { return nil },
 		Refusals:  func(context.Context, string) (backend.Refusals, error) { return backend.Refusals{}, nil },
-		Routes:    []admin.RouteSet{admin.BulkOperationRoutes(nil)},
+		Routes:    declaredRoutes(),
 	}
 }
 
