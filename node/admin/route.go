@@ -10,7 +10,7 @@ import (
 )
 
 // RouteSet is the routes of one feature, for Options.Routes. The file of the feature has a
-// function that returns it, such as BulkOperationRoutes.
+// function that returns it, such as BulkOperationRoutes. The zero RouteSet has no routes.
 type RouteSet struct {
 	routes func(*site) []route
 }
@@ -81,6 +81,9 @@ func inArea(area string, routes []route) []route {
 func (s *site) mount(mux *http.ServeMux, sets []RouteSet) {
 	s.filters = strings.Fields(sharedFilters)
 	for _, set := range sets {
+		if set.routes == nil {
+			continue
+		}
 		for _, r := range set.routes(s) {
 			s.add(&r)
 		}

@@ -19,7 +19,6 @@ import (
 	"dormouse/node/access"
 	"dormouse/node/admin"
 	"dormouse/node/backup"
-	"dormouse/node/bulkops"
 	"dormouse/node/certs"
 	"dormouse/node/config"
 	"dormouse/node/connector"
@@ -31,7 +30,6 @@ import (
 	"dormouse/node/ingress"
 	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/quota"
-	"dormouse/node/internal/services"
 	"dormouse/node/metrics"
 	"dormouse/node/owner"
 	"dormouse/node/peers"
@@ -109,7 +107,7 @@ type App struct {
 	resealing   bool   // secrets are stored under a key that does not seal any more
 	env         *endpoint.Env
 	shell       *shell.Shell
-	services    services.List
+	services    serviceList
 	fleet       *fleet.Fleet
 	roster      *roster.Roster // set before the engine starts
 	telemetry   *telemetry.Service
@@ -117,7 +115,6 @@ type App struct {
 	credentials *credentials.Store
 	access      *access.Service
 	connector   *connector.Service
-	bulkOps     *bulkops.Service
 	protocols   *protocols.Service
 	decoders    *decoders.Service
 	tenants     tenants
@@ -241,7 +238,6 @@ func (a *App) openFleet(Options) error {
 	a.fleet.Govern(fleet.Tenants{Exists: a.hasTenant, Single: a.onlyManagement, Queue: a.tenants.queues.Quota})
 	a.fleet.Limit(a.limits())
 	a.fleet.Connect(a.connector)
-	a.bulkOps = a.newBulkOperations(state)
 	if err := a.newDownloads(state); err != nil {
 		return err
 	}

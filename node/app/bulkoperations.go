@@ -1,20 +1,25 @@
 package app
 
 import (
+	"context"
+
 	actors "dormouse/actors/access"
-	"dormouse/actors/endpoint"
+	"dormouse/codec/wire"
+	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
 )
 
-// newBulkOperations joins bulk operations to the fleet. state reads all shards.
-func (a *App) newBulkOperations(state endpoint.State) *bulkops.Service {
-	return bulkops.New(bulkops.Options{
-		Door: a.door, State: state, Logger: a.logger,
+// newBulkOperations joins bulk operations to the fleet, and returns their entry for listServices.
+func (a *App) newBulkOperations() serviceEntry {
+	s := bulkops.New(bulkops.Options{
+		Door: a.door, State: a.allShards(), Logger: a.logger,
 		Fleet: func(tenant string) bulkops.Fleet { return a.jobFleet(tenant) },
 	})
-}
-
-func (a *App) bulkOperationsOf(tenant string) backend.BulkOperations {
-	return a.bulkOps.In(actors.Stored(tenant))
+	return serviceEntry{
+		Name: "bulk operations", Methods: s, Run: s.Run,
+		Routes:       admin.BulkOperationRoutes(func(tenant string) backend.BulkOperations { return s.In(actors.Stored(tenant)) }),
+		RemoveTenant: func(ctx context.Context, tenant string) error { return s.In(tenant).DropAll(ctx) },
+		Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
+	}
 }

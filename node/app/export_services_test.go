@@ -10,7 +10,7 @@ import (
 )
 
 // Services is the node's list.
-func (a *App) Services() services.List { return a.services }
+func (a *App) Services() serviceList { return a.services }
 
 // EachRecord visits all records of a class, in all shards.
 func (a *App) EachRecord(class wire.Class, visit func(key, value []byte)) error {

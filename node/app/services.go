@@ -10,6 +10,9 @@ import (
 
 // Short names for the tables below.
 type (
+	serviceList  = services.List[admin.RouteSet]
+	serviceEntry = services.Service[admin.RouteSet]
+
 	fates   = services.Fates
 	records = map[wire.Class]fates
 	caches  = map[string]fates
@@ -40,8 +43,8 @@ var (
 
 // listServices is the one list of what a node runs and stores. A new feature adds one entry.
 // A tenant's records are deleted in this order: data comes last, as others may still add some.
-func (a *App) listServices() services.List {
-	return services.List{
+func (a *App) listServices() serviceList {
+	return serviceList{
 		{
 			Name: "endpoints", Run: a.registers.Run, ChangeOwner: a.forgetRefusal,
 			Records: records{
@@ -79,11 +82,7 @@ func (a *App) listServices() services.List {
 			},
 			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint},
 		},
-		{
-			Name: "bulk operations", Methods: a.bulkOps, Run: a.bulkOps.Run, Routes: admin.BulkOperationRoutes(a.bulkOperationsOf),
-			RemoveTenant: func(ctx context.Context, tenant string) error { return a.bulkOps.In(tenant).DropAll(ctx) },
-			Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
-		},
+		a.newBulkOperations(),
 		{
 			Name: "imports", Methods: a.connector, Run: a.connector.Run, RemoveTenant: a.connector.Retire,
 			Records: records{wire.ClassJob: ofTenant, wire.ClassPiece: ofTenant},

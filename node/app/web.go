@@ -37,7 +37,7 @@ func (a *App) serveHTTP(ctx context.Context) error {
 	server, err := admin.Start(admin.Options{
 		Profiles: profiles.New(a.access.System()),
 		Pages:    a.pages(ctx), Address: a.config.HTTP, TLS: a.speaks(), AnyHost: a.anyHost(), Proxied: a.config.HTTPInsecure && a.config.HTTPLocal(),
-		Routes: a.routeSets(), Defaults: a.deviceDefaults(), Model: a.modelOf,
+		Routes: a.services.Routes(), Defaults: a.deviceDefaults(), Model: a.modelOf,
 
 		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: postOperations{a}, Cluster: a.cluster(), Refusals: a.knocked, Ready: a.ready, Metrics: a.metrics.Handler(),
 		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
@@ -50,16 +50,6 @@ func (a *App) serveHTTP(ctx context.Context) error {
 	a.watch(server)
 	a.logger.Info("serving HTTP", "address", server.Address().String(), "tls", a.web != nil)
 	return nil
-}
-
-// routeSets are the routes that the entries of the list of services bring.
-func (a *App) routeSets() (sets []admin.RouteSet) {
-	for _, s := range a.services {
-		if s.Routes != nil {
-			sets = append(sets, s.Routes.(admin.RouteSet))
-		}
-	}
-	return sets
 }
 
 // backend is what answers the API, as a tenant sees it.

@@ -37,7 +37,7 @@ func (f Fates) stated() bool {
 
 // Check names each class that has no service or several, and each class and cache that leaves
 // a fate unstated.
-func (l List) Check(classes []wire.Class) error {
+func (l List[R]) Check(classes []wire.Class) error {
 	var faults []error
 	owners := map[wire.Class]int{}
 	for i := range l {

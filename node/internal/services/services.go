@@ -15,14 +15,14 @@ import (
 	"dormouse/node/owner"
 )
 
-// Service is one entry of the list. Each function may be nil.
-type Service struct {
+// Service is one entry of the list. Each function may be nil. R is admin.RouteSet, which this
+// package must not import: node/admin imports features, and features import this package.
+type Service[R any] struct {
 	Name string
 	// Methods is the value whose methods other nodes may call (owner.Door.Open), nil for none.
 	Methods any
-	// Routes is its admin.RouteSet, nil for none. The type is any because services must not
-	// depend on the API.
-	Routes any
+	// Routes are its routes in the API, the zero value for none.
+	Routes R
 	// Run works until ctx is done. Work in led shards uses an owner.Runner.
 	Run func(ctx context.Context)
 
@@ -66,10 +66,10 @@ type Write func(now time.Time, r *history.Recorder, b *wire.Batch) error
 type Hook func(ctx context.Context, at owner.Here, c Change, commit func(Write) error) error
 
 // List is all services of a node.
-type List []Service
+type List[R any] []Service[R]
 
 // Methods are the values for owner.Door.Open.
-func (l List) Methods() (all []any) {
+func (l List[R]) Methods() (all []any) {
 	for i := range l {
 		if l[i].Methods != nil {
 			all = append(all, l[i].Methods)
@@ -78,9 +78,17 @@ func (l List) Methods() (all []any) {
 	return all
 }
 
+// Routes are the routes of all services, for admin.Options.
+func (l List[R]) Routes() (all []R) {
+	for i := range l {
+		all = append(all, l[i].Routes)
+	}
+	return all
+}
+
 // ChangeOwner is the Hook of all services together.
-func (l List) ChangeOwner(ctx context.Context, at owner.Here, c Change, commit func(Write) error) error {
-	i := slices.IndexFunc(l, func(s Service) bool { return s.ChangeOwner != nil })
+func (l List[R]) ChangeOwner(ctx context.Context, at owner.Here, c Change, commit func(Write) error) error {
+	i := slices.IndexFunc(l, func(s Service[R]) bool { return s.ChangeOwner != nil })
 	if i < 0 {
 		return commit(nil)
 	}
@@ -105,7 +113,7 @@ func both(first, second Write) Write {
 }
 
 // RemoveTenant calls all services in their order, until one fails.
-func (l List) RemoveTenant(ctx context.Context, tenant string) error {
+func (l List[R]) RemoveTenant(ctx context.Context, tenant string) error {
 	for i := range l {
 		if remove := l[i].RemoveTenant; remove != nil {
 			if err := remove(ctx, tenant); err != nil {
@@ -117,7 +125,7 @@ func (l List) RemoveTenant(ctx context.Context, tenant string) error {
 }
 
 // ForgetTenant calls all services.
-func (l List) ForgetTenant(tenant string) {
+func (l List[R]) ForgetTenant(tenant string) {
 	for i := range l {
 		if forget := l[i].ForgetTenant; forget != nil {
 			forget(tenant)

@@ -13,8 +13,8 @@ import (
 
 func TestCheckFindsWhatIsUnstated(t *testing.T) {
 	whole, half := Fates{Follows, Deleted, Stays, Unrelated}, Fates{Moved: Follows, Removed: Deleted}
-	one := Service{Name: "one", Records: map[wire.Class]Fates{'a': whole}}
-	for want, l := range map[string]List{
+	one := Service[any]{Name: "one", Records: map[wire.Class]Fates{'a': whole}}
+	for want, l := range map[string]List[any]{
 		"": {one},
 		"class a belongs to 0 services, want one":        {},
 		"class a belongs to 2 services, want one":        {one, one},
@@ -44,7 +44,7 @@ func TestHooksShareOneCommit(t *testing.T) {
 			})
 		}
 	}
-	err := List{{ChangeOwner: hook("a")}, {}, {ChangeOwner: hook("b")}}.ChangeOwner(t.Context(), owner.Here{}, Change{}, func(w Write) error {
+	err := List[any]{{ChangeOwner: hook("a")}, {}, {ChangeOwner: hook("b")}}.ChangeOwner(t.Context(), owner.Here{}, Change{}, func(w Write) error {
 		steps = append(steps, "commit")
 		return w(time.Time{}, nil, nil)
 	})
