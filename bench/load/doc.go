@@ -15,11 +15,12 @@
 //
 // With DTLS, sessions (one small secure.Link per device) lie before the socket:
 //
-//	Handshake ─▶ shaker (goroutines, bounded) ─▶ sessions ◀──▶ exchanges
+//	Handshake ─▶ shaker (a secure.Initiator each) ─▶ sessions ◀──▶ exchanges
 //
 // They are made by Handshake and at no other time, and a device that moves, as a
 // NAT makes it, sends from address after address.
 //
 // The devices understand nothing but the start of an observation: package
-// device has those that do.
+// device has those that do. They are not the devices of scenario/virtual, which
+// need 10 to 30 % more CPU for an exchange and keep no audit of nonces.
 package load

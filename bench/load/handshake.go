@@ -1,10 +1,10 @@
 package load
 
 import (
-	"bytes"
+	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
-	"sync"
 	"time"
 
 	"dormouse/bench/crowd"
@@ -12,32 +12,24 @@ import (
 	"dormouse/codec/coap"
 )
 
-const (
-	// shakePoll is how late a handshake that is over is noticed while nothing
-	// comes.
-	shakePoll = time.Millisecond
-	// shakeQueue is how many datagrams may wait for a handshake; more are lost.
-	shakeQueue = 16
-)
+// flightTimeout is the wait before a flight is repeated (RFC 6347 section 4.2.4.1).
+const flightTimeout = time.Second
 
-// MaxHandshakes bounds those under way; each takes about 60 kB.
+// MaxHandshakes bounds those under way.
 const MaxHandshakes = 4096
 
-// shaker is handshakes under way. They have goroutines; all else is on one.
+// shaker is the handshakes under way.
 type shaker struct {
 	g       *Generator
 	tally   *tally
-	running map[uint32]chan []byte // by device
-	over    chan shaken            // has room for all of them
-	wait    sync.WaitGroup
+	running map[uint32]*handshake // by device
+	out     []datagram
+	fault   error // of the first handshake that failed
 }
 
-// shaken is what came of a handshake.
-type shaken struct {
-	device uint32
-	link   *secure.Link
-	err    error
-	took   time.Duration
+type handshake struct {
+	*secure.Initiator
+	began, sent time.Time
 }
 
 // Handshake has the devices from one number up to (without) another make new
@@ -49,91 +41,89 @@ func (g *Generator) Handshake(ctx context.Context, from, to, inFlight int) (Resu
 		return Result{}, fmt.Errorf("load: handshakes of devices %d to %d of %d, %d in flight, with DTLS: %t", from, to, g.options.Devices, inFlight, g.sessions != nil)
 	}
 	now := time.Now()
-	s := &shaker{g: g, tally: newTally(), running: map[uint32]chan []byte{}, over: make(chan shaken, inFlight)}
+	s := &shaker{g: g, tally: newTally(), running: map[uint32]*handshake{}}
 	m, err := g.newMeasurement(now, s.tally)
-	if err != nil {
-		return Result{}, err
+	if err == nil {
+		err = s.run(ctx, uint32(from), uint32(to), inFlight, newProgress(now, g.options, g.began))
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	err = s.run(ctx, once(uint32(from), uint32(to)), inFlight, newProgress(now, g.options, g.began))
-	cancel()
-	s.wait.Wait()
 	if err != nil {
 		return Result{}, err
 	}
 	return m.result(time.Now(), Handshake, s.tally)
 }
 
-func (s *shaker) run(ctx context.Context, list *work, inFlight int, p *progress) error {
-	for !list.done() || len(s.running) > 0 {
-		for len(s.running) < inFlight {
-			device, ok := list.take(func(uint32) bool { return false })
-			if !ok {
-				break
-			}
-			s.begin(ctx, device)
+func (s *shaker) run(ctx context.Context, next, to uint32, inFlight int, p *progress) (err error) {
+	var checked time.Time
+	for err == nil && (next < to || len(s.running) > 0) {
+		now := time.Now()
+		for ; next < to && len(s.running) < inFlight; next++ {
+			s.begin(now, next)
 		}
-		if err := s.g.socket.Receive(shakePoll, s.take); err != nil {
-			return err
+		if now.Sub(checked) >= longestWait {
+			checked = now
+			s.repeatFlights(now)
 		}
-		if err := s.settle(); err != nil {
-			return err
-		}
-		if err := p.line(time.Now(), s.g.options.Watch, state{Handshake, s.tally, len(s.running)}); err != nil {
-			return err
-		}
-		if err := ctx.Err(); err != nil {
-			return err
+		err = s.g.socket.Send(s.out)
+		s.out = s.out[:0]
+		err = cmp.Or(err, s.g.socket.Receive(longestWait, s.receive), p.line(now, s.g.options.Watch, state{Handshake, s.tally, len(s.running)}))
+		err = cmp.Or(ctx.Err(), s.fault, err)
+	}
+	return err
+}
+
+func (s *shaker) begin(now time.Time, device uint32) {
+	var random [32]byte
+	rand.Read(random[:])
+	initiator, err := secure.NewInitiator(s.g.options.handshakeOf(device), random)
+	if err != nil {
+		s.fail(device, err)
+		return
+	}
+	s.running[device], s.g.sessions.links[device] = &handshake{Initiator: initiator, began: now}, nil
+	s.tally.begun++
+	s.sendFlight(now, device)
+}
+
+func (s *shaker) sendFlight(now time.Time, device uint32) {
+	h := s.running[device]
+	h.sent = now
+	s.out = append(s.out, datagram{From: s.g.fleet.source(device), To: s.g.route.home(device), Payload: h.Flight(nil)})
+}
+
+// repeatFlights sends unanswered flights again, and fails a handshake that takes too long.
+func (s *shaker) repeatFlights(now time.Time) {
+	for device, h := range s.running {
+		if now.Sub(h.began) >= secure.HandshakeTime {
+			s.fail(device, context.DeadlineExceeded)
+		} else if now.Sub(h.sent) >= flightTimeout {
+			s.tally.repeated++
+			s.sendFlight(now, device)
 		}
 	}
-	return nil
 }
 
-// begin starts the handshake of a device, which is the goroutine's until it is
-// over.
-func (s *shaker) begin(ctx context.Context, device uint32) {
-	in := make(chan []byte, shakeQueue)
-	s.running[device] = in
-	s.g.sessions.links[device] = nil
-	s.tally.begun++
-	from, options, socket := s.g.fleet.source(device), s.g.options.handshakeOf(device), s.g.socket
-	to := s.g.route.home(device)
-	s.wait.Go(func() {
-		began := time.Now()
-		ctx, cancel := context.WithTimeout(ctx, secure.HandshakeTime)
-		defer cancel()
-		link, err := secure.Handshake(ctx, func(b []byte) { socket.SendOne(datagram{From: from, To: to, Payload: b}) }, in, options)
-		s.over <- shaken{device, link, err, time.Since(began)}
-	})
-}
-
-// take hands a datagram to the handshake of its address.
-func (s *shaker) take(_ crowd.Server, to source, payload []byte) {
-	device, _ := s.g.fleet.alone(to)
-	in := s.running[device]
-	if in == nil {
+// receive hands a datagram to the handshake of its address.
+func (s *shaker) receive(_ crowd.Server, to source, payload []byte) {
+	device, ok := s.g.fleet.alone(to)
+	h := s.running[device]
+	if !ok || h == nil {
 		s.tally.strays++
 		return
 	}
-	select {
-	case in <- bytes.Clone(payload):
-	default:
+	switch link, newFlight, err := h.Handle(payload); {
+	case err != nil:
+		s.fail(device, err)
+	case link != nil:
+		delete(s.running, device)
+		s.g.sessions.settle(device, link)
+		s.tally.answered(coap.Valid, time.Since(h.began))
+	case newFlight:
+		s.sendFlight(time.Now(), device)
 	}
 }
 
-// settle keeps the sessions of what is over.
-func (s *shaker) settle() error {
-	for {
-		select {
-		case done := <-s.over:
-			delete(s.running, done.device)
-			if done.err != nil {
-				return fmt.Errorf("load: device %d: %w", done.device, done.err)
-			}
-			s.g.sessions.settle(done.device, done.link)
-			s.tally.answered(coap.Valid, done.took)
-		default:
-			return nil
-		}
+func (s *shaker) fail(device uint32, err error) {
+	if s.fault == nil {
+		s.fault = fmt.Errorf("load: handshake of device %d: %w", device, err)
 	}
 }

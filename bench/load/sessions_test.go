@@ -149,6 +149,22 @@ func TestHandshakeFails(t *testing.T) {
 	}
 }
 
+// A flight without an answer is repeated each second, until the time of a handshake is over.
+func TestHandshakeIsRepeatedAndGivenUp(t *testing.T) {
+	g, _ := openSecure(t, Options{Devices: 1, Security: &Security{}})
+	s := &shaker{g: g, tally: newTally(), running: map[uint32]*handshake{}}
+	s.begin(zero, 0)
+	for after := time.Duration(0); after < secure.HandshakeTime; after += flightTimeout / 2 {
+		s.repeatFlights(zero.Add(after))
+		if want := int(after / flightTimeout); len(s.out) != 1+want || int(s.tally.repeated) != want || s.fault != nil {
+			t.Fatalf("after %v: %d flights, %d counted as repeated, %v", after, len(s.out), s.tally.repeated, s.fault)
+		}
+	}
+	if s.repeatFlights(zero.Add(secure.HandshakeTime)); !errors.Is(s.fault, context.DeadlineExceeded) {
+		t.Errorf("at the end: %v", s.fault)
+	}
+}
+
 func TestSecurityOptions(t *testing.T) {
 	target := newServer(t).CoAP()
 	for name, o := range map[string]Options{

@@ -96,7 +96,7 @@ func (r row) secured(beyond float64) row {
 const (
 	overDTLS   = ", DTLS"
 	mostBeyond = 5 // µs that DTLS may add to an Update
-	// shakesInFlight: each takes some 60 kB on both sides.
+	// shakesInFlight: each takes some 60 kB in the server.
 	shakesInFlight = 64
 )
 
