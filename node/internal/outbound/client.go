@@ -1,6 +1,7 @@
 package outbound
 
 import (
+	"crypto/tls"
 	"net/http"
 	"strconv"
 	"time"
@@ -20,6 +21,8 @@ type ClientOptions struct {
 	MaxIdle, MaxIdlePerHost int
 	// MaxHeaderBytes limits the header of a response.
 	MaxHeaderBytes int64
+	// TLS comes from NewTLS. If it is nil, the system's CAs are trusted.
+	TLS *tls.Config
 	// CheckRedirect is that of http.Client. If it is nil, the caller gets the redirect itself.
 	CheckRedirect func(next *http.Request, via []*http.Request) error
 }
@@ -33,7 +36,7 @@ func NewClient(g *Guard, o ClientOptions) *http.Client {
 	}
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext: g.DialContext, TLSHandshakeTimeout: handshakeTimeout,
+			DialContext: g.DialContext, TLSClientConfig: o.TLS, TLSHandshakeTimeout: handshakeTimeout,
 			DisableCompression: true, MaxResponseHeaderBytes: o.MaxHeaderBytes,
 			DisableKeepAlives: o.MaxIdle == 0, ForceAttemptHTTP2: o.MaxIdle > 0,
 			MaxIdleConns: o.MaxIdle, MaxIdleConnsPerHost: o.MaxIdlePerHost, IdleConnTimeout: idleTimeout,

@@ -1,0 +1,54 @@
+package outbound
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+)
+
+// The errors of NewTLS. They repeat nothing of their input, which may be a key.
+var (
+	ErrCA      = errors.New("no certificate in PEM was found")
+	ErrKeyPair = errors.New("a certificate in PEM and its unencrypted key in PEM are needed")
+)
+
+// NewTLS returns the TLS settings for a server that a user names. All three arguments are PEM
+// text, never names of files, and may be empty. With a ca, only its certificates are trusted.
+func NewTLS(ca, certificate, key string) (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if ca != "" {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM([]byte(ca)) {
+			return nil, ErrCA
+		}
+	}
+	if certificate != "" || key != "" {
+		pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
+		if err != nil {
+			return nil, ErrKeyPair
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// DialTLS connects by TCP, and then shakes hands unless config is nil. The server's certificate
+// must name the host of address.
+func (g *Guard) DialTLS(ctx context.Context, address string, config *tls.Config) (net.Conn, error) {
+	conn, err := g.DialContext(ctx, "tcp", address)
+	if err != nil || config == nil {
+		return conn, err
+	}
+	config = config.Clone()
+	config.ServerName, _, _ = net.SplitHostPort(address)
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return secure, nil
+}

@@ -1,0 +1,110 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"dormouse/node/internal/outbound"
+)
+
+// answerTimeout is how long a server has to take a connection, or to acknowledge what it was sent.
+const answerTimeout = 15 * time.Second
+
+// maxExcerpt is how many characters of a server's own words an error repeats.
+const maxExcerpt = 160
+
+var (
+	errClosed = errors.New("the target is closed")
+	errSilent = fmt.Errorf("the server did not answer within %d seconds", answerTimeout/time.Second)
+	errHungUp = errors.New("the server closed the connection")
+)
+
+// explain turns an error of the network, of TLS or of a library into a sentence for an operator.
+func (c *Config) explain(err error) error {
+	var (
+		barred  *outbound.TargetError
+		dns     *net.DNSError
+		invalid *tls.CertificateVerificationError
+		network *net.OpError
+		timeout net.Error
+		request *url.Error
+	)
+	switch {
+	case errors.As(err, &barred):
+		return fmt.Errorf("%s, which is not public: it needs --outbound-targets at the nodes", c.excerpt(outbound.DescribeTarget(barred)))
+	case errors.Is(err, context.Canceled):
+		return context.Canceled
+	case errors.As(err, &dns):
+		return fmt.Errorf("the name %s cannot be resolved", c.excerpt(dns.Name))
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return errors.New("the server's certificate is from an unknown CA: enter that CA as ca")
+	case errors.As(err, &invalid):
+		return fmt.Errorf("the server's certificate is not valid: %s", c.excerpt(strings.TrimPrefix(invalid.Err.Error(), "x509: ")))
+	case errors.As(err, new(tls.RecordHeaderError)):
+		return errors.New("the server does not speak TLS at this port")
+	case errors.As(err, &network) && network.Op == "remote error":
+		return fmt.Errorf("the server refused TLS (%s): check the client's certificate", strings.TrimPrefix(network.Err.Error(), "tls: "))
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return errors.New("the connection was refused: nothing listens at this address")
+	case errors.As(err, &network) && network.Op == "dial":
+		return fmt.Errorf("the server cannot be reached: %v", network.Err)
+	case errors.As(err, &timeout) && timeout.Timeout():
+		return errSilent
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, net.ErrClosed):
+		return errHungUp
+	case errors.As(err, &request):
+		err = request.Err // without the URL
+	}
+	return errors.New(c.excerpt(err.Error()))
+}
+
+// excerpt makes words of a server fit for an error: one short line without the Config's secrets,
+// which a server may echo.
+func (c *Config) excerpt(text string) string {
+	secrets := []string{c.Secret, c.PreviousSecret, c.Password, c.Token}
+	for _, value := range c.Headers {
+		_, credentials, _ := strings.Cut(value, " ") // as in "Bearer …"
+		secrets = append(secrets, value, credentials)
+	}
+	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+	for _, secret := range secrets {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, "…")
+		}
+	}
+	words := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == utf8.RuneError || !unicode.IsPrint(r) })
+	line := []rune(strings.Join(words, " "))
+	if len(line) > maxExcerpt {
+		return string(line[:maxExcerpt]) + "…"
+	}
+	return string(line)
+}
+
+// withExcerpt appends the server's own words to a sentence, if there are any.
+func (c *Config) withExcerpt(sentence, words string) string {
+	if words = c.excerpt(words); words != "" {
+		return sentence + ": " + words
+	}
+	return sentence
+}
+
+// isPlainText reports that text is UTF-8 without control characters and noncharacters, for
+// which an MQTT broker would end the connection.
+func isPlainText(text string) bool {
+	return utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool {
+		return unicode.IsControl(r) || unicode.Is(unicode.Noncharacter_Code_Point, r)
+	})
+}
