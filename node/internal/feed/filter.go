@@ -1,0 +1,84 @@
+package feed
+
+import (
+	"bytes"
+	"errors"
+
+	"dormouse/actors/access"
+	"dormouse/codec/filter"
+	"dormouse/internal/changelog"
+)
+
+// Filter selects messages by a condition in the query language of the inventory. The condition
+// reads the members of a message's data, and also endpoint, deviceId, kind and action, which hide
+// members of those names. The zero Filter passes all messages. It is safe for concurrent use.
+type Filter struct{ query filter.Query }
+
+// ParseFilter reads a condition such as "severity eq 'MAJOR'". An empty one passes all messages.
+func ParseFilter(text string) (Filter, error) {
+	query, err := filter.Parse(text)
+	if err == nil && len(query.Order()) > 0 {
+		err = errors.New("$orderby is not offered: messages come in the order of their commits")
+	}
+	return Filter{query}, err
+}
+
+// PassesAll reports that the filter has no condition.
+func (f Filter) PassesAll() bool { return f.query.All() }
+
+// Passes reports that the message is wanted. Gaps and test messages pass every filter.
+func (f Filter) Passes(m *Message) bool {
+	return m.Kind == 0 || f.query.All() || f.query.Match(filtered{m})
+}
+
+var actionNames = map[changelog.Action]string{changelog.Created: "created", changelog.Updated: "updated", changelog.Deleted: "deleted"}
+
+// filtered is a message as a filter.Object.
+type filtered struct{ *Message }
+
+func (m filtered) Value(name string) (v filter.Value) {
+	switch name {
+	case "endpoint":
+		if m.Endpoint != "" {
+			v = filter.TextValue(m.Endpoint)
+		}
+	case "deviceId": // a comparison holds for an array if it holds for one element, so quotes are optional
+		id := m.Device.String()
+		v = filter.JSONValue([]byte(`["` + id + `",` + id + `]`))
+	case "kind":
+		v = filter.TextValue(m.KindName())
+	case "action":
+		v = filter.TextValue(actionNames[m.Action])
+	default:
+		v = memberValue(m.Data, name)
+	}
+	return v
+}
+
+// memberValue returns a member of a JSON object, or null.
+func memberValue(object []byte, name string) (v filter.Value) {
+	filter.Members(object, func(member, value []byte) bool {
+		if bytes.IndexByte(member, '\\') >= 0 {
+			member, _ = filter.AppendPlain(nil, []byte(`"`+string(member)+`"`))
+		}
+		if string(member) == name {
+			v = filter.JSONValue(value)
+		}
+		return string(member) != name
+	})
+	return v
+}
+
+// ReadPermissions returns what a user needs to get messages of the kinds.
+func ReadPermissions(kinds changelog.Kinds) (p access.Permissions) {
+	if kinds&(changelog.Values|changelog.Measurements|changelog.Events|changelog.Alarms) != 0 {
+		p |= access.DataRead
+	}
+	if kinds&changelog.Operations != 0 {
+		p |= access.OperationRead
+	}
+	if kinds&(changelog.Registrations|changelog.CheckIns|changelog.Devices) != 0 {
+		p |= access.InventoryRead
+	}
+	return p
+}
