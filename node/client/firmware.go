@@ -8,7 +8,7 @@ import (
 
 const packagesPath = "/service/lwm2m-agent/firmware"
 
-// FirmwarePackages is the repository. Truncated says that it has more than are listed.
+// FirmwarePackages lists the firmware repository. Truncated is set if the list is incomplete.
 type FirmwarePackages struct {
 	Packages  []FirmwarePackage `json:"packages"`
 	Truncated bool              `json:"truncated,omitempty"`

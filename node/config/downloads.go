@@ -17,26 +17,26 @@ type Downloads struct {
 	// HTTP and HTTPS are host:port of the listeners, "" for none, or "auto": see
 	// Config.DownloadListeners.
 	HTTP, HTTPS string
-	// Cert and Key are the files of the certificate for HTTPS. "": those of the API, or else
-	// one that the node signs itself.
+	// Cert and Key are the files of the certificate for HTTPS. If they are "", the node uses the
+	// API's certificate, or else signs one itself.
 	Cert, Key string
-	// URLs are scheme://host:port by which devices reach the listeners, one for a scheme at most.
+	// URLs are the scheme://host:port at which devices reach the listeners, at most one per scheme.
 	URLs []string
-	// Targets are the networks beside the public Internet from which packages may be fetched,
-	// as decoder.ParseTargets reads them.
+	// Targets are the networks that packages may be fetched from, besides the public Internet.
+	// decoder.ParseTargets parses them.
 	Targets string
 	// Cache bounds the packages that are cached on disk.
 	Cache Size
-	// CoAPRate is in blocks a second, HTTPRate in bytes a second, for the whole node; 0: no bound.
+	// CoAPRate is in blocks a second, HTTPRate in bytes a second, for the whole node. 0 means no limit.
 	CoAPRate int
 	HTTPRate Size
 }
 
 var defaultDownloads = Downloads{HTTP: auto, HTTPS: auto, Cache: 1 << 30, CoAPRate: 10_000, HTTPRate: 8 << 20}
 
-// DownloadListeners are the addresses at which firmware is served over HTTP and HTTPS, "" for
-// none. "auto" follows the LwM2M listeners: a node that devices reach on one address opens no
-// port on others, and one that takes any free port does so here, too.
+// DownloadListeners returns the addresses that serve firmware over HTTP and HTTPS, or "" for none. With
+// "auto" they use the host of the first LwM2M listener, so that the node opens no port on another
+// interface. If that listener has port 0, so do they.
 func (c *Config) DownloadListeners() (plain, secure string) {
 	return c.downloadListener(c.Downloads.HTTP, "8773"), c.downloadListener(c.Downloads.HTTPS, "8774")
 }
@@ -69,9 +69,11 @@ func downloadListener(name, help string, field func(*Config) *string) setting {
 	return setting{name: name, form: "ADDR", help: help, set: set, show: func(c *Config) string { return orOff(*field(c)) }}
 }
 
-// schemePorts are the ports of URLs that name none.
+// schemePorts holds the default port of each scheme.
 var schemePorts = map[string]string{"coap": "5683", "coaps": "5684", "http": "80", "https": "443"}
 
+// addDownloadURLs adds a comma-separated list of URLs, and fills in missing ports. "auto" clears the
+// list.
 func addDownloadURLs(c *Config, list string) error {
 	if list == auto {
 		c.Downloads.URLs = nil

@@ -20,7 +20,7 @@ const (
 	clusterTopic    = "Cluster"
 )
 
-// under gives a topic to some rows of the table of settings.
+// under sets the help topic of some settings.
 func under(topic string, rows ...setting) []setting {
 	for i := range rows {
 		rows[i].topic = topic

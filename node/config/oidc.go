@@ -12,7 +12,7 @@ import (
 
 // OIDCNames translates the claims of OpenID Connect tokens into tenants and users.
 type OIDCNames struct {
-	Tenant  string            // of all tokens; "": the tenant claim decides
+	Tenant  string            // for all tokens; if "", the tenant claim decides
 	Tenants map[string]string // by the value of the tenant claim
 	Users   map[string]string // by the value of the user claim
 }
@@ -38,6 +38,8 @@ var oidcUserSetting = setting{
 	show:  func(c *Config) string { return showPairs(c.OIDCNames.Users) },
 }
 
+// addOIDCTenants parses a value of --oidc-tenant: one tenant ID, or pairs of a claim's value and a
+// tenant ID. It refuses a mix of both.
 func addOIDCTenants(c *Config, list string) (err error) {
 	names := &c.OIDCNames
 	hadTenant := names.Tenant != ""
@@ -52,7 +54,8 @@ func addOIDCTenants(c *Config, list string) (err error) {
 	return err
 }
 
-// addPairs adds a comma list of VALUE=NAME to a map. A value may itself have equal signs.
+// addPairs adds a comma-separated list of VALUE=NAME to a map. A VALUE may contain equal signs. "auto"
+// clears the map.
 func addPairs(pairs *map[string]string, list string, parseName func(string) (string, error)) error {
 	if list == auto || list == "" {
 		*pairs = nil
@@ -90,7 +93,7 @@ func showPairs(pairs map[string]string) string {
 	return strings.Join(list, ",")
 }
 
-// withoutSentinel returns only the sentence of an access.ErrInvalid.
+// withoutSentinel strips the prefix that access.ErrInvalid adds to a message.
 func withoutSentinel(err error) error {
 	return errors.New(strings.TrimPrefix(err.Error(), access.ErrInvalid.Error()+": "))
 }

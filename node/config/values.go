@@ -31,7 +31,7 @@ func showSwitch(set bool) string {
 	return off
 }
 
-// The nodes that answers leave from.
+// The values of the egress setting, which chooses the node that sends answers to a device.
 const (
 	viaIngress = "via-ingress"
 	direct     = "direct"

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/provision"
 )
 
-// parseYAML returns the root of the one document of a file, nil if it is empty.
+// parseYAML returns the root node of a YAML file, or nil if it is empty. It refuses a second document.
 func parseYAML(data []byte) (root *yaml.Node, err error) {
 	if data, err = io.ReadAll(provision.Decode(bytes.NewReader(data))); err != nil {
 		return nil, err
@@ -35,7 +35,7 @@ func parseYAML(data []byte) (root *yaml.Node, err error) {
 	}
 }
 
-// usualMistakes are those for which the parser's own message names no cause.
+// usualMistakes are the mistakes that the parser's own message does not explain.
 var usualMistakes = []struct {
 	line   *regexp.Regexp
 	advice string
@@ -49,7 +49,8 @@ var usualMistakes = []struct {
 	{regexp.MustCompile(`^[^#]*"[^"]*\\`), "has a backslash in double quotes: use single quotes"},
 }
 
-// likelyCause looks for one in a file that cannot be parsed.
+// likelyCause searches a file that cannot be parsed for one of the usual mistakes. It returns nil if it
+// finds none.
 func likelyCause(data []byte) error {
 	for i, line := range bytes.Split(data, []byte("\n")) {
 		if !utf8.Valid(line) {
@@ -64,7 +65,7 @@ func likelyCause(data []byte) error {
 	return nil
 }
 
-// resolved is what an alias (*name) stands for, or the node itself.
+// resolved returns the node that an alias (*name) refers to, or else n itself.
 func resolved(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode {
 		return n.Alias
@@ -72,8 +73,8 @@ func resolved(n *yaml.Node) *yaml.Node {
 	return n
 }
 
-// fromYAML turns a value into the notation of flags. Tools that write YAML 1.1 turn on and
-// off into true and false, and people write Yes.
+// fromYAML converts a YAML value to the notation of flags. It accepts true, yes and on alike, because
+// tools that write YAML 1.1 replace one with another.
 func (s *setting) fromYAML(text string) (string, error) {
 	if s.secret != nil {
 		return text, nil

@@ -12,61 +12,62 @@ import (
 	"dormouse/node/owner"
 )
 
-// Edit is one step of a change of definitions, which Kind makes.
+// Edit is one change to a definition. The methods of Kind create it, and Group.Define applies it.
 type Edit struct {
-	shape definitionShape
-	err   error
+	request editRequest
+	err     error
 }
 
-// Storing is the step that stores a definition. revision is the one that who asks saw, 0 for
-// any.
+// Storing returns an Edit that stores a definition. It fails unless the stored definition has the given
+// revision. Revision 0 skips that check.
 func (k *Kind[T]) Storing(name string, record T, revision uint64) Edit {
 	raw, err := json.Marshal(record)
 	if err != nil {
 		err = fmt.Errorf("system: a record of %s: %w", k.name, err)
 	}
-	return Edit{definitionShape{Kind: k.name, Name: name, Revision: revision, Record: raw}, err}
+	return Edit{editRequest{Kind: k.name, Name: name, Revision: revision, Record: raw}, err}
 }
 
-// Creating is the step that stores a definition unless its name is taken (backend.ErrConflict).
+// Creating returns an Edit that stores a new definition. It fails with backend.ErrConflict if the name
+// is taken.
 func (k *Kind[T]) Creating(name string, record T) Edit {
 	e := k.Storing(name, record, 0)
-	e.shape.New = true
+	e.request.New = true
 	return e
 }
 
-// Removing is the step that removes one; revision as of Storing.
+// Removing returns an Edit that removes a definition. The revision is checked as in Storing.
 func (k *Kind[T]) Removing(name string, revision uint64) Edit {
-	return Edit{shape: definitionShape{Kind: k.name, Name: name, Revision: revision}}
+	return Edit{request: editRequest{Kind: k.name, Name: name, Revision: revision}}
 }
 
-// Put stores one in the tenant that he acts in, and returns its revision when this node has
-// it. revision is the one that he saw, 0 for any.
+// Put stores a definition in the tenant by.Tenant, and returns its new revision. The given revision is
+// checked as in Storing.
 func (k *Kind[T]) Put(ctx context.Context, g *Group, by *access.Principal, name string, record T, revision uint64) (uint64, error) {
 	return g.Define(ctx, by, k.Storing(name, record, revision))
 }
 
-// Remove removes one; revision as of Put.
+// Remove removes a definition from the tenant by.Tenant. The revision is checked as in Storing.
 func (k *Kind[T]) Remove(ctx context.Context, g *Group, by *access.Principal, name string, revision uint64) error {
 	_, err := g.Define(ctx, by, k.Removing(name, revision))
 	return err
 }
 
-// Define changes definitions of the tenant that he acts in, all or none, each once. It
-// returns the revision that those which are stored have from then on.
+// Define applies edits to the definitions of the tenant by.Tenant: all of them or none. No two edits
+// may name the same definition. It returns the new revision of the stored definitions.
 func (g *Group) Define(ctx context.Context, by *access.Principal, edits ...Edit) (revision uint64, err error) {
-	want := make([]definitionShape, len(edits))
+	want := make([]editRequest, len(edits))
 	for i, e := range edits {
 		if e.err != nil {
 			return 0, e.err
 		}
-		want[i] = e.shape
+		want[i] = e.request
 	}
-	return define.Call(ctx, g, by, want)
+	return defineMethod.Call(ctx, g, by, want)
 }
 
-// definitionShape is a definition on its way to the leader; without a record it is removed.
-type definitionShape struct {
+// editRequest is an Edit as it is sent to the leader. Without a record it removes the definition.
+type editRequest struct {
 	Kind     string          `json:"kind"`
 	Name     string          `json:"name"`
 	Revision uint64          `json:"revision,omitempty"`
@@ -74,9 +75,11 @@ type definitionShape struct {
 	New      bool            `json:"new,omitempty"` // the name must be free
 }
 
-var define = NewMethod("define", owner.Once, (*Group).define)
+var defineMethod = NewMethod("define", owner.Once, (*Group).applyEdits)
 
-func (g *Group) define(ctx context.Context, at owner.Here, by *access.Principal, want *[]definitionShape) (revision uint64, err error) {
+// applyEdits runs on the leader. It checks the permission and the record of every edit, and then
+// applies all in one turn.
+func (g *Group) applyEdits(ctx context.Context, at owner.Here, by *access.Principal, want *[]editRequest) (revision uint64, err error) {
 	for i := range *want {
 		d := &(*want)[i]
 		k := kinds[d.Kind]
@@ -86,7 +89,7 @@ func (g *Group) define(ctx context.Context, at owner.Here, by *access.Principal,
 		if err := by.Must(k.needs); err != nil {
 			return 0, err
 		}
-		if err := k.allows(g.level(), d); err != nil {
+		if err := k.validate(g.level(), d); err != nil {
 			return 0, err
 		}
 	}
@@ -94,9 +97,9 @@ func (g *Group) define(ctx context.Context, at owner.Here, by *access.Principal,
 		if revision, err = c.Revision(by.Tenant); err != nil {
 			return err
 		}
-		have := map[*rules]int{}
+		counts := map[*kindRules]int{}
 		for i := range *want {
-			if err := c.define(&(*want)[i], revision, have); err != nil {
+			if err := c.applyEdit(&(*want)[i], revision, counts); err != nil {
 				return err
 			}
 		}
@@ -106,10 +109,11 @@ func (g *Group) define(ctx context.Context, at owner.Here, by *access.Principal,
 	return revision, err
 }
 
-// define is one step of a turn. have is how many of a kind the tenant has, once counted.
-func (c *Change) define(d *definitionShape, revision uint64, have map[*rules]int) error {
+// applyEdit adds one edit and its audit entry to the batch. counts caches how many definitions of each
+// kind the tenant has.
+func (c *Change) applyEdit(d *editRequest, revision uint64, counts map[*kindRules]int) error {
 	k, tenant := kinds[d.Kind], c.By.Tenant
-	key := append(definitionsOf(tenant, k.name), d.Name...)
+	key := append(definitionPrefix(tenant, k.name), d.Name...)
 	value, found, err := c.Get(wire.ClassDefinition, key)
 	if err != nil {
 		return err
@@ -130,43 +134,43 @@ func (c *Change) define(d *definitionShape, revision uint64, have map[*rules]int
 	}
 	if d.Record == nil {
 		c.Batch.Delete(wire.ClassDefinition, key)
-		return c.Note(tenant, k.name+".removed", k.name+"/"+d.Name, k.show(before), nil)
+		return c.Note(tenant, k.name+".removed", k.name+"/"+d.Name, k.auditValue(before), nil)
 	}
 	activity := ".changed"
 	if !found {
 		activity = ".created"
-		if _, counted := have[k]; !counted {
-			if have[k], err = c.Count(wire.ClassDefinition, definitionsOf(tenant, k.name)); err != nil {
+		if _, counted := counts[k]; !counted {
+			if counts[k], err = c.Count(wire.ClassDefinition, definitionPrefix(tenant, k.name)); err != nil {
 				return err
 			}
 		}
-		if have[k] >= k.most {
-			return backend.Refuse(backend.ErrLimit, "The tenant has %d of kind %s, which is the most.", have[k], k.name)
+		if counts[k] >= k.limit {
+			return backend.Refuse(backend.ErrLimit, "The tenant has %d of kind %s, which is the most.", counts[k], k.name)
 		}
-		have[k]++
+		counts[k]++
 	}
 	c.Batch.Put(wire.ClassDefinition, key, append(binary.AppendUvarint([]byte{definitionVersion}, revision), d.Record...))
-	return c.Note(tenant, k.name+activity, k.name+"/"+d.Name, k.show(before), k.show(d.Record))
+	return c.Note(tenant, k.name+activity, k.name+"/"+d.Name, k.auditValue(before), k.auditValue(d.Record))
 }
 
-// definitionsMark is the key of a record that is another one after each change of
-// definitions; no tenant has an empty name.
+// definitionsMark is the key of a record that changes whenever any definition does. It cannot collide
+// with a tenant's keys, because no tenant has an empty name.
 var definitionsMark = []byte{0}
 
 func (c *Change) markDefinitions(tenant string, revision uint64) {
 	c.Batch.Put(wire.ClassDefinition, definitionsMark, append(binary.AppendUvarint([]byte{definitionVersion}, revision), tenant...))
 }
 
-// DefinitionsMark is as long the same as nobody changes definitions, of any tenant.
+// DefinitionsMark returns a value that changes whenever a definition of any tenant changes.
 func (g *Group) DefinitionsMark() (string, error) {
 	value, _, err := g.Get(wire.ClassDefinition, definitionsMark)
 	return string(value), err
 }
 
-// DropDefinitions removes those of a tenant that goes. Where there are none it writes nothing:
-// older nodes do not know the class.
+// DropDefinitions removes all definitions of a tenant that is being deleted. If there are none it
+// writes nothing, because older nodes do not know this class of records.
 func (c *Change) DropDefinitions(tenant string) error {
-	prefix := definitionsOf(tenant, "")
+	prefix := definitionPrefix(tenant, "")
 	n, err := c.Count(wire.ClassDefinition, prefix)
 	if err != nil || n == 0 {
 		return err

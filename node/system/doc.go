@@ -1,12 +1,12 @@
-// Package system is what tenants and the cluster define: records of the system group, which
-// every node has.
+// Package system reads and changes the records of the system group, the Raft group that every node
+// has a copy of. It holds users, tenants, the audit logs, and what tenants define.
 //
-// Reads are of this node. A change is a Method, which finds the node that leads the group,
-// and there a Turn: one after the other, each with its entry in the audit of a tenant.
-// When the method returns, this node has the change, too.
+// Reads use this node's copy. A change is a Method, which runs on the group's leader. There it takes
+// a Turn, a transaction that runs alone and writes an entry to a tenant's audit log. Before the
+// Method returns, it waits for the change to reach the calling node.
 //
 //	Method.Call ─▶ node/owner ─▶ Group.Turn: read, decide, write, Note ─▶ committed ─▶ Mark ─▶ Await
 //
-// Who stores a new kind of thing declares a Kind: a record, a pure function that checks it,
-// and who may change it. Its Put, Remove, Get and List are the whole rest.
+// To store a new type of definition, declare a Kind with its record type, a function that validates
+// a record, and the permission for changes. The Kind provides Put, Remove, Get and List.
 package system

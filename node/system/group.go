@@ -13,38 +13,38 @@ import (
 	"dormouse/node/owner"
 )
 
-// Store is the system group as this node has it. persistence/store and
-// cluster/shards do it together.
+// Store is this node's copy of the system group. A node implements it with persistence/store and
+// cluster/shards.
 type Store interface {
 	Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error)
 	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
-	// Lead names this node's present leadership of the group: all that was ever
-	// committed is applied here. false: another node leads, or nobody.
+	// Lead returns the current term if this node leads the group and has applied all that was
+	// committed. Otherwise leads is false.
 	Lead() (term uint64, leads bool)
-	// Propose asks for a batch to be committed, unless that leadership is over. done
-	// is called once, when the fate is known: nil, it is applied here; ErrElsewhere,
-	// it never will be; backend.ErrUnknown, another node knows, and leads by now.
+	// Propose commits a batch, unless the term is over. It calls done once: with nil if the batch
+	// is applied here, with ErrElsewhere if it never will be, and with backend.ErrUnknown if only
+	// the new leader knows.
 	Propose(term uint64, b *wire.Batch, done func(error))
 }
 
-// Options of a Group. Zero values are the defaults.
+// Options configure a Group. A zero value means the default.
 type Options struct {
 	Store Store       // required
 	Door  *owner.Door // required
-	// AuditMost bounds the entries of a tenant; 100 000. The oldest go.
+	// AuditMost limits the audit entries of a tenant, by default to 100 000. The oldest are deleted.
 	AuditMost int
-	// Now is the clock; time.Now.
+	// Now is the clock, by default time.Now.
 	Now func() time.Time
 }
 
-// Group is the records of the system group. Its methods may be called concurrently.
+// Group gives access to the records of the system group. Its methods may be called concurrently.
 type Group struct {
 	o       Options
-	turns   chan struct{} // holds one: whose turn it is
-	waiting chan struct{} // bounds who waits for it
+	turns   chan struct{} // a lock, held during a turn
+	waiting chan struct{} // limits the callers that wait for the lock
 }
 
-// New makes the one Group of a node.
+// New returns a Group. A node must have only one.
 func New(o Options) *Group {
 	if o.AuditMost == 0 {
 		o.AuditMost = 100_000
@@ -55,27 +55,25 @@ func New(o Options) *Group {
 	return &Group{o, make(chan struct{}, 1), make(chan struct{}, maxWaiting)}
 }
 
-// Door implements owner.Service: the way to who leads the group.
+// Door implements owner.Service. The door routes calls to the group's leader.
 func (g *Group) Door() (*owner.Door, string) { return g.o.Door, "" }
 
-// In implements owner.Service: the group is that of all tenants.
+// In implements owner.Service. All tenants share the one group.
 func (g *Group) In(string) *Group { return g }
 
 // System implements Service.
 func (g *Group) System() *Group { return g }
 
-// ErrElsewhere says that the system group is led elsewhere, and that nothing was
-// done: the request belongs there. It is endpoint.ErrElsewhere, too, by which
-// requests are sent on.
+// ErrElsewhere means that another node leads the system group, and that nothing was done. It wraps
+// endpoint.ErrElsewhere, which makes the caller forward the request.
 var ErrElsewhere = fmt.Errorf("system: the system group is led by another node: %w", endpoint.ErrElsewhere)
 
-// Elsewhere is an ErrElsewhere that a client may read.
+// Elsewhere returns an ErrElsewhere with a message for API clients.
 func Elsewhere() error {
 	return fmt.Errorf("%w (%w)", backend.Refuse(backend.ErrBusy, "The cluster has no leader for this right now: try again."), ErrElsewhere)
 }
 
-// Refusal turns what actors/access refuses into errors of the API. ErrForbidden,
-// ErrUnauthorized and Throttled stay as they are.
+// Refusal turns an access.ErrInvalid into an error of the API. It returns other errors unchanged.
 func Refusal(err error) error {
 	if errors.Is(err, access.ErrInvalid) {
 		return backend.Refuse(backend.ErrUnprocessable, "%v.", err)
@@ -92,8 +90,8 @@ func (g *Group) Get(class wire.Class, key []byte) (value []byte, found bool, err
 	return value, found, err
 }
 
-// Scan calls f for the records whose key begins with prefix, from key from on. f's
-// error ends it.
+// Scan calls f for each record whose key begins with prefix. A forward scan starts at from, and a
+// reverse scan just below it. An empty from scans all. The scan stops when f returns false or an error.
 func (g *Group) Scan(class wire.Class, prefix, from []byte, reverse bool, f func(key, value []byte) (more bool, err error)) error {
 	var bad error
 	end := wire.PrefixEnd(prefix)
@@ -118,8 +116,7 @@ func (g *Group) Count(class wire.Class, prefix []byte) (n int, err error) {
 	return n, err
 }
 
-// Page calls f for at most limit records whose key begins with prefix and is above
-// after.
+// Page calls f for up to limit records whose key begins with prefix and sorts after the key after.
 func (g *Group) Page(class wire.Class, prefix, after []byte, limit int, f func(key, value []byte) error) error {
 	if limit <= 0 {
 		return nil

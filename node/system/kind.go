@@ -11,17 +11,17 @@ import (
 	"dormouse/node/backend"
 )
 
-// Kind is one kind of things that tenants define. T is the record, which is stored as JSON:
-// it may gain members later.
-type Kind[T any] struct{ *rules }
+// Kind is a type of definition that tenants store, such as a decoder. T is its record. Records are
+// stored as JSON, so T may gain fields later.
+type Kind[T any] struct{ *kindRules }
 
-// rules are what a kind says, whatever its type.
-type rules struct {
+// kindRules is the part of a Kind that does not depend on its record type.
+type kindRules struct {
 	name  string
 	needs access.Permissions
-	most  int
+	limit int
 	check func(record json.RawMessage) error
-	shown func(record json.RawMessage) any // to the audit; nil: the record
+	shown func(record json.RawMessage) any // what the audit log shows; nil for the whole record
 }
 
 // MaxDefinition bounds the JSON of a definition, in bytes.
@@ -29,17 +29,17 @@ const MaxDefinition = 1 << 20
 
 const maxDefinitionName = 255 // bytes
 
-// kinds are declared before main begins.
-var kinds = map[string]*rules{}
+// kinds holds every Kind by name. It is filled before main begins.
+var kinds = map[string]*kindRules{}
 
-// NewKind declares a kind, as a variable of its package. name is a word for people that
-// stays: it is in keys and in the audit. needs is what who changes one must be allowed to,
-// most bounds those of a tenant, and check is a pure function whose error says what is wrong.
+// NewKind declares a kind; assign the result to a package variable. The name must never change, because
+// keys and audit entries contain it. A user needs the permissions in needs to change a definition. A
+// tenant may have up to most definitions. check validates a record, without side effects.
 func NewKind[T any](name string, needs access.Permissions, most int, check func(*T) error) *Kind[T] {
 	if kinds[name] != nil {
 		panic("system: there are two kinds " + name)
 	}
-	k := &Kind[T]{&rules{name: name, needs: needs, most: most, check: func(record json.RawMessage) error {
+	k := &Kind[T]{&kindRules{name: name, needs: needs, limit: most, check: func(record json.RawMessage) error {
 		var t T
 		err := json.Unmarshal(record, &t)
 		if err == nil {
@@ -47,11 +47,11 @@ func NewKind[T any](name string, needs access.Permissions, most int, check func(
 		}
 		return err
 	}}}
-	kinds[name] = k.rules
+	kinds[name] = k.kindRules
 	return k
 }
 
-// Showing has the audit show something shorter than the record.
+// Showing makes the audit log show f's summary instead of the whole record.
 func (k *Kind[T]) Showing(f func(*T) any) *Kind[T] {
 	k.shown = func(record json.RawMessage) any {
 		var t T
@@ -63,8 +63,8 @@ func (k *Kind[T]) Showing(f func(*T) any) *Kind[T] {
 	return k
 }
 
-// show is what the audit has of a record, nil for none.
-func (k *rules) show(record json.RawMessage) any {
+// auditValue returns what the audit log shows of a record, or nil if there is no record.
+func (k *kindRules) auditValue(record json.RawMessage) any {
 	switch {
 	case record == nil:
 		return nil
@@ -74,15 +74,16 @@ func (k *rules) show(record json.RawMessage) any {
 	return k.shown(record)
 }
 
-// Defined is a definition of a tenant.
+// Defined is a stored definition with its name and revision.
 type Defined[T any] struct {
 	Name     string
 	Revision uint64 // the ID of the audit entry of the last change
 	Record   T
 }
 
-// definitionsOf is the prefix of the keys of a tenant's definitions, of a kind or for "" of all.
-func definitionsOf(tenant, kind string) []byte {
+// definitionPrefix returns the key prefix of a tenant's definitions of one kind, or of all kinds for
+// "".
+func definitionPrefix(tenant, kind string) []byte {
 	if kind == "" {
 		return []byte(tenant + "\x00")
 	}
@@ -91,7 +92,7 @@ func definitionsOf(tenant, kind string) []byte {
 
 const definitionVersion = 1
 
-// parse reads version(1) revision(varint) JSON.
+// parse decodes a stored definition: a version byte, the revision as a varint, and the JSON.
 func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
 	f := wire.NewFields(value)
 	version := f.Byte()
@@ -105,19 +106,19 @@ func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
 	return d, nil
 }
 
-// Get is one of a tenant, as this node has it.
+// Get reads one definition of a tenant from this node's copy.
 func (k *Kind[T]) Get(g *Group, tenant, name string) (d Defined[T], found bool, err error) {
-	value, found, err := g.Get(wire.ClassDefinition, append(definitionsOf(tenant, k.name), name...))
+	value, found, err := g.Get(wire.ClassDefinition, append(definitionPrefix(tenant, k.name), name...))
 	if err == nil && found {
 		d, err = k.parse(name, value)
 	}
 	return d, found && err == nil, err
 }
 
-// All are all of a tenant by name. Those of old that did not change since are taken over as
-// they are; changed says that there is another one, or one less.
+// All returns all definitions of a tenant by name. It reuses the entries of old whose revision is
+// unchanged. changed reports whether the result differs from old.
 func (k *Kind[T]) All(g *Group, tenant string, old map[string]Defined[T]) (all map[string]Defined[T], changed bool, err error) {
-	prefix := definitionsOf(tenant, k.name)
+	prefix := definitionPrefix(tenant, k.name)
 	all = make(map[string]Defined[T], len(old))
 	err = g.Scan(wire.ClassDefinition, prefix, nil, false, func(key, value []byte) (bool, error) {
 		name := string(key[len(prefix):])
@@ -137,12 +138,12 @@ func (k *Kind[T]) All(g *Group, tenant string, old map[string]Defined[T]) (all m
 	return all, changed || len(all) != len(old), err
 }
 
-// List lists those of a tenant by name, behind the one called after, at most limit of them.
+// List returns up to limit definitions of a tenant, sorted by name. It starts after the given name.
 func (k *Kind[T]) List(g *Group, tenant, after string, limit int) (list []Defined[T], err error) {
-	prefix := definitionsOf(tenant, k.name)
+	prefix := definitionPrefix(tenant, k.name)
 	var from []byte
 	if after != "" {
-		from = append(definitionsOf(tenant, k.name), after...)
+		from = append(definitionPrefix(tenant, k.name), after...)
 	}
 	err = g.Page(wire.ClassDefinition, prefix, from, limit, func(key, value []byte) error {
 		d, err := k.parse(string(key[len(prefix):]), value)
@@ -152,8 +153,9 @@ func (k *Kind[T]) List(g *Group, tenant, after string, limit int) (list []Define
 	return list, err
 }
 
-// allows refuses what is no definition, or cannot be kept yet.
-func (k *rules) allows(level format.Level, d *definitionShape) error {
+// validate refuses an edit with an invalid name or record, or one that the cluster's format level
+// cannot store yet.
+func (k *kindRules) validate(level format.Level, d *editRequest) error {
 	switch {
 	case d.Name == "" || len(d.Name) > maxDefinitionName || strings.ContainsRune(d.Name, 0):
 		return backend.Refuse(backend.ErrUnprocessable, "The name of a %s has 1 to %d bytes, none of them zero.", k.name, maxDefinitionName)

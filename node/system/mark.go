@@ -7,11 +7,11 @@ import (
 	"dormouse/actors/access"
 )
 
-// Mark is how far the audits of some tenants had come: whoever has that has every change
-// that was made before.
+// Mark holds the ID of the newest audit entry of some tenants. A node that has these entries also has
+// every earlier change.
 type Mark map[string]access.AuditID
 
-// Mark is that of the tenants that a change of somebody can be in the audit of.
+// Mark returns the current Mark of all tenants whose audit log a change by this user can write to.
 func (g *Group) Mark(by *access.Principal) (Mark, error) {
 	m := Mark{}
 	for _, tenant := range []string{by.Tenant, by.Home, access.Management} {
@@ -24,20 +24,19 @@ func (g *Group) Mark(by *access.Principal) (Mark, error) {
 	return m, nil
 }
 
-// awaitMost bounds how long a change that was made elsewhere is waited for, and awaitEvery
-// is how often it is looked for.
+// Await polls at this interval, until this timeout.
 const (
-	awaitMost  = time.Second
-	awaitEvery = 2 * time.Millisecond
+	awaitTimeout  = time.Second
+	awaitInterval = 2 * time.Millisecond
 )
 
-// Await returns when this node has what another one had, so that who made a change there
-// sees it here; or after a second, for the change is made anyway.
+// Await waits until this node has reached a Mark, so that users see their own changes here. It gives up
+// after a second without an error, because the change is committed anyway.
 func (g *Group) Await(ctx context.Context, m Mark) {
-	ctx, cancel := context.WithTimeout(ctx, awaitMost)
+	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
-	for !g.has(m) {
-		t := time.NewTimer(awaitEvery)
+	for !g.hasReached(m) {
+		t := time.NewTimer(awaitInterval)
 		select {
 		case <-t.C:
 		case <-ctx.Done():
@@ -47,7 +46,7 @@ func (g *Group) Await(ctx context.Context, m Mark) {
 	}
 }
 
-func (g *Group) has(m Mark) bool {
+func (g *Group) hasReached(m Mark) bool {
 	for tenant, id := range m {
 		if last, _, err := g.Edge(tenant, true); err != nil || last.ID < id {
 			return false

@@ -10,7 +10,7 @@ import (
 	"dormouse/node/owner"
 )
 
-// Caller is an access.Principal on the wire.
+// Caller is an access.Principal as it is sent between nodes.
 type Caller struct {
 	Tenant      string     `json:"tenant"`
 	Home        string     `json:"home"`
@@ -20,7 +20,7 @@ type Caller struct {
 	Source      netip.Addr `json:"source"`
 }
 
-// CallerOf is nil for a node.
+// CallerOf converts a principal. Nil, which stands for the node itself, stays nil.
 func CallerOf(p *access.Principal) *Caller {
 	if p == nil {
 		return nil
@@ -28,7 +28,7 @@ func CallerOf(p *access.Principal) *Caller {
 	return &Caller{p.Tenant, p.Home, p.User, uint64(p.Permissions), uint64(p.Token), p.Source}
 }
 
-// Principal is nil for a node.
+// Principal converts a Caller back. Nil stays nil.
 func (c *Caller) Principal() *access.Principal {
 	if c == nil {
 		return nil
@@ -38,7 +38,8 @@ func (c *Caller) Principal() *access.Principal {
 	}
 }
 
-// Args are those of a change that somebody makes, or a node.
+// Args are the arguments of a Method: who makes the change, and what it is. By is nil if a node makes
+// it.
 type Args[W any] struct {
 	By   *Caller `json:"by,omitempty"`
 	Want W       `json:"want"`
@@ -47,25 +48,26 @@ type Args[W any] struct {
 // Shard implements owner.Args.
 func (Args[W]) Shard(*endpoint.Env) ids.Shard { return ids.System }
 
-// Result is a result, and what another node must have to show it.
+// Result is the result of a Method, with the Mark that a node must reach to see the change.
 type Result[R any] struct {
 	Result R    `json:"result"`
 	Mark   Mark `json:"mark,omitempty"`
 }
 
-// Service is what has methods that change records of the group.
+// Service is implemented by the services whose methods change the system group.
 type Service[S any] interface {
 	owner.Service[S]
 	System() *Group
 }
 
-// Method is a change in the system group, with what is wanted and its result.
+// Method is a call that changes the system group. W is the type of its request, and R that of its
+// result.
 type Method[S Service[S], W, R any] struct {
-	way *owner.Method[S, Args[W], Result[R]]
+	remote *owner.Method[S, Args[W], Result[R]]
 }
 
-// NewMethod declares a method, as owner.New does. Those that make something, or that look at
-// a secret before, are carried out once.
+// NewMethod declares a method, as owner.New does. Pass owner.Once for a method that creates something
+// or checks a secret, because it is not safe to repeat.
 func NewMethod[S Service[S], W, R any](name string, tries owner.Tries, run func(s S, ctx context.Context, at owner.Here, by *access.Principal, w *W) (R, error)) *Method[S, W, R] {
 	return &Method[S, W, R]{owner.New(name, tries, func(s S, ctx context.Context, at owner.Here, a *Args[W]) (got Result[R], err error) {
 		by := a.By.Principal()
@@ -83,10 +85,10 @@ func NewVoidMethod[S Service[S], W any](name string, tries owner.Tries, run func
 	})
 }
 
-// Call makes the change where the group is led, and returns when this node has it. by is nil
-// for a node.
+// Call makes the change on the group's leader, and waits for it to reach this node. by is nil if the
+// node itself makes the change.
 func (m *Method[S, W, R]) Call(ctx context.Context, s S, by *access.Principal, w W) (R, error) {
-	got, err := m.way.Call(ctx, s, Args[W]{CallerOf(by), w})
+	got, err := m.remote.Call(ctx, s, Args[W]{CallerOf(by), w})
 	if err == nil {
 		s.System().Await(ctx, got.Mark)
 	}

@@ -16,39 +16,39 @@ import (
 // maxWaiting bounds the changes that wait for their turn.
 const maxWaiting = 64
 
-// Change is one turn: what it reads is what is committed, and what Batch gets is
+// Change is the transaction of one turn. Its reads see only committed records. All writes to Batch are
 // committed together.
 type Change struct {
 	*Group
-	By    *access.Principal // nil: the node itself
+	By    *access.Principal // nil if the node itself makes the change
 	Now   time.Time
 	Batch wire.Batch
 	tails map[string]access.Entry // the newest entries that this turn has written, by tenant
 }
 
-// Turn decides a change, and waits for the commit. An error of f changes nothing, and so
-// does an empty batch. The next turn begins when the fate of this one is known, even where
-// ctx is done before: then the outcome is unknown to the caller.
+// Turn runs f while no other change runs, commits f's batch, and waits for the commit. If f fails,
+// nothing is written. If ctx ends during the commit, Turn returns backend.ErrUnknown, and the next turn
+// still waits for the outcome.
 func (g *Group) Turn(ctx context.Context, at owner.Here, by *access.Principal, f func(c *Change) error) error {
 	if at.Shard() != ids.System {
 		return errors.New("system: a turn of another shard")
 	}
-	if err := g.enter(ctx); err != nil {
+	if err := g.lock(ctx); err != nil {
 		return err
 	}
 	term, leads := g.o.Store.Lead()
 	if !leads {
-		g.leave()
+		g.unlock()
 		return Elsewhere()
 	}
 	c := &Change{Group: g, By: by, Now: g.o.Now().Truncate(time.Millisecond)}
 	if err := f(c); err != nil || c.Batch.Len() == 0 {
-		g.leave()
+		g.unlock()
 		return Refusal(err)
 	}
 	done := make(chan error, 1)
 	g.o.Store.Propose(term, &c.Batch, func(err error) {
-		g.leave()
+		g.unlock()
 		done <- err
 	})
 	select {
@@ -62,7 +62,8 @@ func (g *Group) Turn(ctx context.Context, at owner.Here, by *access.Principal, f
 	}
 }
 
-func (g *Group) enter(ctx context.Context) error {
+// lock waits until no other turn runs. It refuses at once if too many callers wait.
+func (g *Group) lock(ctx context.Context) error {
 	select {
 	case g.waiting <- struct{}{}:
 	default:
@@ -77,17 +78,17 @@ func (g *Group) enter(ctx context.Context) error {
 	}
 }
 
-func (g *Group) leave() { <-g.turns }
+func (g *Group) unlock() { <-g.turns }
 
-// Revision is that of a changed record: the ID of the entry in the audit of a tenant
-// that this turn makes of it. So it is another one than the record ever had, even where
-// it was removed and made again.
+// Revision returns the revision for records that this turn changes. That is the ID of the turn's audit
+// entry, so a record never gets the same revision twice, even if it is removed and created again.
 func (c *Change) Revision(tenant string) (uint64, error) {
 	last, _, err := c.Edge(tenant, true)
 	return uint64(access.NextAudit(c.Now, last.ID)), err
 }
 
-// Expect refuses a change of another revision than the client saw; 0 is any.
+// Expect returns backend.ErrConflict if the stored revision, have, is not the one that the client
+// expects. If want is 0, any revision is accepted.
 func Expect(have, want uint64) error {
 	if want != 0 && have != want {
 		return backend.Refuse(backend.ErrConflict, "It was changed meanwhile: its revision is %d, not %d.", have, want)
@@ -95,7 +96,7 @@ func Expect(have, want uint64) error {
 	return nil
 }
 
-// Note writes an entry in the audit of a tenant.
+// Note adds an entry to a tenant's audit log.
 func (c *Change) Note(tenant, activity, what string, before, after any) error {
 	e := access.Entry{Tenant: tenant, Activity: activity, What: what, Before: access.Shown(before), After: access.Shown(after), Actor: "node"}
 	if c.By != nil {
@@ -105,7 +106,7 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 		}
 	}
 	last, again := c.tails[tenant]
-	if !again { // once a turn: what it adds beyond the bound goes with the next one
+	if !again { // prune once per turn; the next turn removes any excess
 		var err error
 		if last, err = c.makeRoom(tenant); err != nil {
 			return err
@@ -120,7 +121,7 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 	return nil
 }
 
-// makeRoom keeps the audit of a tenant within its bound, and returns its newest entry.
+// makeRoom prunes a tenant's audit log if it is full, and returns its newest entry.
 func (c *Change) makeRoom(tenant string) (last access.Entry, err error) {
 	first, found, err := c.Edge(tenant, false)
 	if err != nil || !found {
@@ -135,7 +136,8 @@ func (c *Change) makeRoom(tenant string) (last access.Entry, err error) {
 	return last, err
 }
 
-// Edge is the oldest entry of a tenant, or the newest; false: there is none.
+// Edge returns the oldest or the newest entry of a tenant's audit log. found is false if the log is
+// empty.
 func (g *Group) Edge(tenant string, newest bool) (e access.Entry, found bool, err error) {
 	err = g.Scan(wire.ClassAudit, access.AuditOf(tenant), nil, newest, func(key, value []byte) (bool, error) {
 		_, id, ok := access.AuditOfKey(key)
@@ -149,13 +151,13 @@ func (g *Group) Edge(tenant string, newest bool) (e access.Entry, found bool, er
 	return e, found, err
 }
 
-// pruned is how many entries go at a time, beside those beyond the bound, when there are
-// too many.
-const pruned = 64
+// pruneBatch is how many entries prune deletes beyond the excess, so that it runs rarely.
+const pruneBatch = 64
 
-// prune deletes from the oldest key on. Deleted ranges that overlap would slow every read.
+// prune deletes the oldest entries of an audit log. The range starts at the oldest key rather than at
+// the prefix, because overlapping deleted ranges would slow every read.
 func (c *Change) prune(tenant string, oldest []byte, over int) error {
-	left := over + min(pruned, c.o.AuditMost)
+	left := over + min(pruneBatch, c.o.AuditMost)
 	var end []byte
 	err := c.Scan(wire.ClassAudit, access.AuditOf(tenant), nil, false, func(key, _ []byte) (bool, error) {
 		end = append(end[:0], key...)

@@ -7,10 +7,10 @@ import (
 	"dormouse/internal/storetest"
 )
 
-// Store is a system group in memory, led here. It implements system.Store.
+// Store implements system.Store in memory. It always leads the group.
 type Store struct{ records storetest.Store }
 
-// New is an empty one.
+// New returns an empty Store.
 func New() *Store { return &Store{} }
 
 // Get implements system.Store.

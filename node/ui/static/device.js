@@ -1,10 +1,10 @@
-// What the pages of a device do beside what the server wrote: a form shows its command while
-// it is filled in and says what is wrong with a value, and rows have keys.
+// Runs on the pages of a device. While the user fills in a form, it shows the resulting command and
+// any invalid value. It also handles the keyboard shortcuts of table rows.
 "use strict";
 
 (() => {
   /**
-   * commandOf is the command that a form stands for.
+   * commandOf returns the command that a form will send.
    * @param {HTMLFormElement} form
    */
   function commandOf(form) {
@@ -17,7 +17,7 @@
   }
 
   /** @param {HTMLFormElement} form */
-  function tell(form) {
+  function updatePreview(form) {
     const line = form.querySelector("[data-command]");
     if (line) line.textContent = commandOf(form);
     const say = form.querySelector("[data-say]");
@@ -25,16 +25,16 @@
     if (say) say.textContent = wrong ? wrong.validationMessage : "";
   }
 
-  function begin() {
+  function initForms() {
     for (const form of document.querySelectorAll("form[data-shape]")) {
-      tell(/** @type {HTMLFormElement} */ (form));
+      updatePreview(/** @type {HTMLFormElement} */ (form));
       const field = /** @type {HTMLElement | null} */ (form.querySelector("input:not([type=hidden]), select"));
       if (field && !form.contains(document.activeElement)) field.focus({ preventScroll: true });
     }
   }
 
   /** @param {KeyboardEvent} e */
-  function key(e) {
+  function handleRowKey(e) {
     const on = e.target instanceof Element ? e.target : null;
     if (!on || on.matches("input, select, textarea") || e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
     const row = on.closest("tr");
@@ -47,10 +47,10 @@
 
   document.addEventListener("input", (e) => {
     const form = e.target instanceof Element ? e.target.closest("form[data-shape]") : null;
-    if (form) tell(/** @type {HTMLFormElement} */ (form));
+    if (form) updatePreview(/** @type {HTMLFormElement} */ (form));
   });
-  document.addEventListener("keydown", key);
-  document.addEventListener("htmx:afterSettle", begin);
-  if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", begin);
-  else begin();
+  document.addEventListener("keydown", handleRowKey);
+  document.addEventListener("htmx:afterSettle", initForms);
+  if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", initForms);
+  else initForms();
 })();

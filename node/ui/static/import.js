@@ -1,20 +1,24 @@
-// Files of devices: what the first lines are taken for as soon as a file is chosen, and a file of
-// only those lines that need a change. That one is made here, out of the file itself: it has keys,
-// which the server shows to nobody.
+// Runs on the pages that import devices. It previews a file as soon as the user chooses it, and
+// afterwards offers a download of the failed lines. The browser builds that download from the
+// original file, because the lines contain keys, which the server never reveals.
 "use strict";
 
 (() => {
   if ("importing" in window) return;
   Object.defineProperty(window, "importing", { value: true });
 
-  /** How much of a file is looked at before it is sent, in bytes. */
-  const head = 64 << 10;
+  /** How much of a CSV file the preview sends. */
+  const previewBytes = 64 << 10;
 
   /** The file that was sent last from this page. @type {File | null} */
   let sent = null;
 
-  /** @param {HTMLInputElement} input */
-  async function look(input) {
+  /**
+   * previewFile has the server check a chosen file, and shows the result. Of a large CSV file it sends
+   * only the first lines.
+   * @param {HTMLInputElement} input
+   */
+  async function previewFile(input) {
     const file = input.files && input.files[0];
     const form = input.form;
     const chosen = document.getElementById("chosen");
@@ -22,8 +26,8 @@
     if (!file || !form || !chosen || !(format instanceof HTMLSelectElement)) return;
     sent = file;
     chosen.textContent = file.name + ", " + (file.size < 1e6 ? Math.ceil(file.size / 1000) + " kB" : (file.size / 1e6).toFixed(1) + " MB");
-    const whole = format.value !== "csv" || file.size <= head;
-    const bytes = new Uint8Array(await (whole ? file : file.slice(0, head)).arrayBuffer());
+    const whole = format.value !== "csv" || file.size <= previewBytes;
+    const bytes = new Uint8Array(await (whole ? file : file.slice(0, previewBytes)).arrayBuffer());
     const wide = bytes[0] > 0xfd || !bytes[0] || !bytes[1]; // UTF-16
     const end = whole || wide ? bytes.length : Math.max(bytes.lastIndexOf(10), bytes.lastIndexOf(13)) + 1;
     const data = new FormData();
@@ -39,11 +43,11 @@
   }
 
   /**
-   * records are the lines of a CSV file with the number of the first line of text of each; a cell
-   * in quotes may have line breaks.
+   * splitRecords splits CSV text into records, each with the number of its first line. A quoted cell may
+   * contain line breaks.
    * @param {string} text
    */
-  function records(text) {
+  function splitRecords(text) {
     const list = [];
     let from = 0, first = 1, line = 1, quoted = false;
     for (let i = 0; i < text.length; i++) {
@@ -60,7 +64,7 @@
   }
 
   /** @param {File} file */
-  async function textOf(file) {
+  async function decodeFile(file) {
     const bytes = await file.arrayBuffer();
     const [a, b] = new Uint8Array(bytes.slice(0, 2));
     const text = new TextDecoder(a === 0xff || b === 0 ? "utf-16le" : a === 0xfe || a === 0 ? "utf-16be" : "utf-8").decode(bytes);
@@ -68,14 +72,16 @@
   }
 
   /**
+   * downloadFailedLines saves a CSV file with the header and the lines that failed. results is the URL
+   * of the import's results.
    * @param {File} file
    * @param {string} results
    */
-  async function badLines(file, results) {
+  async function downloadFailedLines(file, results) {
     const outcome = await (await fetch(results)).text();
-    const bad = new Set(records(outcome).filter((r) => /^\d+;("([^"]|"")*"|[^;]*);error;/.test(r.text)).map((r) => parseInt(r.text, 10)));
-    const all = records(await textOf(file));
-    const first = parseInt(records(outcome)[1].text, 10); // the header stands above this line
+    const bad = new Set(splitRecords(outcome).filter((r) => /^\d+;("([^"]|"")*"|[^;]*);error;/.test(r.text)).map((r) => parseInt(r.text, 10)));
+    const all = splitRecords(await decodeFile(file));
+    const first = parseInt(splitRecords(outcome)[1].text, 10); // all lines before this one are the header
     const a = document.createElement("a");
     a.href = URL.createObjectURL(new Blob(["\ufeff", ...all.filter((r) => r.line < first || bad.has(r.line)).map((r) => r.text)], { type: "text/csv" }));
     a.download = file.name.replace(/(\.[a-z]+)?$/i, "-to-change.csv");
@@ -83,8 +89,8 @@
     setTimeout(() => URL.revokeObjectURL(a.href), 10000);
   }
 
-  /** offer shows the button as soon as the file is over and has bad lines. */
-  function offer() {
+  /** toggleDownloadButton shows the button once the import has ended with failed lines. */
+  function toggleDownloadButton() {
     const box = /** @type {HTMLElement | null} */ (document.querySelector(".small-file"));
     if (box) box.hidden = !document.querySelector("[data-over]");
   }
@@ -94,11 +100,11 @@
     if (!(input instanceof HTMLInputElement || input instanceof HTMLSelectElement)) return;
     const box = input.closest(".small-file");
     if (box instanceof HTMLElement && input instanceof HTMLInputElement && input.files && input.files[0]) {
-      badLines(input.files[0], box.dataset.results || "");
+      downloadFailedLines(input.files[0], box.dataset.results || "");
       input.value = "";
     } else if (input.closest("form.import")) {
       const file = document.getElementById("file");
-      if (file instanceof HTMLInputElement) look(file);
+      if (file instanceof HTMLInputElement) previewFile(file);
     }
   });
 
@@ -106,8 +112,8 @@
     const box = e.target instanceof Element ? e.target.closest(".small-file label") : null;
     const at = box && box.closest(".small-file");
     if (!(at instanceof HTMLElement) || !sent) return;
-    e.preventDefault(); // the file is still at hand
-    badLines(sent, at.dataset.results || "");
+    e.preventDefault(); // the script still has the file, so the user need not choose it again
+    downloadFailedLines(sent, at.dataset.results || "");
   });
 
   for (const name of ["dragover", "dragleave", "drop"]) {
@@ -123,6 +129,6 @@
     });
   }
 
-  new MutationObserver(offer).observe(document.body, { childList: true, subtree: true });
-  offer();
+  new MutationObserver(toggleDownloadButton).observe(document.body, { childList: true, subtree: true });
+  toggleDownloadButton();
 })();

@@ -1,18 +1,18 @@
-// What a page does beside what the server wrote: it keeps live parts and times fresh, and has
-// keys. Without it everything can be read and posted all the same.
+// Runs on every page. It keeps live parts and relative times up to date, and handles keyboard
+// shortcuts. Pages and forms also work without it.
 "use strict";
 
 (() => {
   /** @param {string} id */
   const byID = (id) => document.getElementById(id);
 
-  // ---- times: "10 h ago" goes on by itself ----
+  // ---- relative times, such as "10 h ago" ----
 
   /**
-   * span is a duration in the words of the server (package words).
+   * formatDuration formats a duration as the server's package words does.
    * @param {number} seconds
    */
-  function span(seconds) {
+  function formatDuration(seconds) {
     const s = Math.abs(seconds);
     if (s < 120) return Math.round(s) + " s";
     if (s < 7200) return Math.round(s / 60) + " min";
@@ -24,16 +24,16 @@
     return Math.round(s / 86400) + " days";
   }
 
-  function tick() {
+  function updateTimes() {
     for (const t of document.querySelectorAll("time[data-since]")) {
       const at = Date.parse(t.getAttribute("datetime") || "");
       if (isNaN(at)) continue;
       const s = (Date.now() - at) / 1000;
-      const text = Math.abs(s) < 1 ? "now" : s > 0 ? span(s) + " ago" : "in " + span(s);
+      const text = Math.abs(s) < 1 ? "now" : s > 0 ? formatDuration(s) + " ago" : "in " + formatDuration(s);
       if (t.textContent !== text) t.textContent = text;
     }
     for (const t of document.querySelectorAll("time[data-left]")) {
-      const text = span(Math.max(0, (Date.parse(t.getAttribute("datetime") || "") - Date.now()) / 1000));
+      const text = formatDuration(Math.max(0, (Date.parse(t.getAttribute("datetime") || "") - Date.now()) / 1000));
       if (t.textContent !== text) t.textContent = text;
     }
   }
@@ -42,32 +42,36 @@
 
   /** @type {EventSource | null} */
   let stream = null;
-  let heard = 0;
-  let over = false;
+  let lastEventTime = 0;
+  let streamEnded = false;
 
   /**
-   * The news of logs, which hold still while somebody has scrolled into them.
+   * The HTML of the updates that updateParts has deferred, by the ID of their part.
    * @type {Record<string, string>}
    */
-  let held = {};
+  let deferredParts = {};
 
-  /** @param {Record<string, string>} parts */
-  function put(parts) {
-    parts = { ...held, ...parts };
-    held = {};
+  /**
+   * updateParts replaces the content of live parts. It defers a part while the user types in it, or has
+   * scrolled into its log.
+   * @param {Record<string, string>} parts
+   */
+  function updateParts(parts) {
+    parts = { ...deferredParts, ...parts };
+    deferredParts = {};
     for (const id in parts) {
       const at = byID(id);
       if (!at) continue;
       const typing = at.contains(document.activeElement) && document.activeElement instanceof HTMLInputElement;
       if (typing || at.hasAttribute("data-log") && at.getBoundingClientRect().top < 0) {
-        held[id] = parts[id];
+        deferredParts[id] = parts[id];
         continue;
       }
       const first = !at.dataset.live;
       at.dataset.live = "yes";
       if (at.dataset.html === parts[id]) continue;
       at.dataset.html = parts[id];
-      if (first && same(at, parts[id])) continue;
+      if (first && alreadyShows(at, parts[id])) continue;
       const focus = at.contains(document.activeElement) && document.activeElement ? document.activeElement.id : "";
       at.innerHTML = parts[id];
       const cookie = at.querySelector("[data-cookie]");
@@ -79,74 +83,76 @@
       const htmx = /** @type {any} */ (window).htmx;
       if (htmx) htmx.process(at);
     }
-    tick();
+    updateTimes();
   }
 
   /**
-   * same says that an element shows what the stream begins with.
+   * alreadyShows reports whether an element already shows the HTML that the stream sends first.
    * @param {HTMLElement} at
    * @param {string} html
    */
-  function same(at, html) {
+  function alreadyShows(at, html) {
     const t = document.createElement(at.tagName);
     t.innerHTML = html;
-    return still(t) === still(at) && wordless(t) === wordless(at);
+    return textWithoutTimes(t) === textWithoutTimes(at) && visibleAttributes(t) === visibleAttributes(at);
   }
 
   /**
-   * wordless is what the elements show or do without a text: states of buttons, links, drawings.
+   * visibleAttributes lists the attributes that matter without a text: button states, links and
+   * drawings.
    * @param {Element} of
    */
-  function wordless(of) {
+  function visibleAttributes(of) {
     const names = ["aria-pressed", "value", "href", "d", "width"];
     return JSON.stringify([...of.querySelectorAll("*")].map((e) => names.map((name) => e.getAttribute(name))));
   }
 
   /**
-   * still is the text without the times that go on by themselves.
+   * textWithoutTimes returns an element's text without the relative times, which change by themselves.
    * @param {Element} of
    */
-  function still(of) {
+  function textWithoutTimes(of) {
     const copy = /** @type {Element} */ (of.cloneNode(true));
     for (const t of copy.querySelectorAll("time[data-since], time[data-left]")) t.textContent = "";
     return copy.textContent;
   }
 
-  function follow() {
+  /** openStream subscribes to the page's live parts, unless the tab is hidden or already subscribed. */
+  function openStream() {
     const main = byID("main");
     const address = main && main.dataset.address;
-    if (!address || document.hidden || over) return;
+    if (!address || document.hidden || streamEnded) return;
     const to = "/ui/events?for=" + encodeURIComponent(address);
     if (stream && stream.url.endsWith(to) && stream.readyState !== EventSource.CLOSED) return;
-    leave();
+    closeStream();
     stream = new EventSource(to);
-    stream.addEventListener("parts", (e) => { heard = Date.now(); put(JSON.parse(e.data)); state(); });
-    stream.addEventListener("over", () => { over = true; leave(); state(); });
+    stream.addEventListener("parts", (e) => { lastEventTime = Date.now(); updateParts(JSON.parse(e.data)); showStreamStatus(); });
+    stream.addEventListener("over", () => { streamEnded = true; closeStream(); showStreamStatus(); });
   }
 
-  function leave() {
+  function closeStream() {
     if (stream) stream.close();
     stream = null;
-    held = {};
+    deferredParts = {};
   }
 
-  function state() {
+  function showStreamStatus() {
     const at = byID("live");
-    if (!at || !heard) return;
-    const late = over || Date.now() - heard > 5000;
-    const text = !late ? "Live, " + at.dataset.node : "Not live since " + new Date(heard).toLocaleTimeString("en-GB");
+    if (!at || !lastEventTime) return;
+    const late = streamEnded || Date.now() - lastEventTime > 5000;
+    const text = !late ? "Live, " + at.dataset.node : "Not live since " + new Date(lastEventTime).toLocaleTimeString("en-GB");
     const said = at.firstElementChild;
     at.classList.toggle("off", late);
     if (said && said.textContent !== text) said.textContent = text;
   }
 
-  // ---- keys ----
+  // ---- keyboard shortcuts ----
 
-  const places = { o: "/ui/", a: "/ui/alarms", p: "/ui/operations", c: "/ui/cluster", d: "/ui/devices", f: "/ui/firmware", t: "/ui/types", m: "/ui/me" };
-  let going = 0;
+  const destinations = { o: "/ui/", a: "/ui/alarms", p: "/ui/operations", c: "/ui/cluster", d: "/ui/devices", f: "/ui/firmware", t: "/ui/types", m: "/ui/me" };
+  let prefixTime = 0; // when "g" was pressed; the next key chooses a destination
 
   /** @param {number} by */
-  function row(by) {
+  function moveRowFocus(by) {
     const rows = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("main tbody tr a:first-of-type, main .trail a")]);
     const at = rows.indexOf(/** @type {HTMLElement} */ (document.activeElement));
     const to = rows[Math.min(rows.length - 1, Math.max(0, at + by))];
@@ -154,21 +160,21 @@
   }
 
   /**
-   * hit goes through what the search found.
+   * moveSearchFocus moves the focus up or down through the search results.
    * @param {HTMLElement} from
    * @param {number} by
    */
-  function hit(from, by) {
+  function moveSearchFocus(from, by) {
     const all = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("#find, #hits a")]);
     const to = all[all.indexOf(from) + by];
     if (to) to.focus();
   }
 
   /** @param {KeyboardEvent} e */
-  function key(e) {
+  function handleKey(e) {
     const on = /** @type {HTMLElement} */ (e.target);
     if (on.closest(".side .find") && (e.key === "ArrowDown" || e.key === "ArrowUp")) {
-      hit(on, e.key === "ArrowDown" ? 1 : -1);
+      moveSearchFocus(on, e.key === "ArrowDown" ? 1 : -1);
       e.preventDefault();
       return;
     }
@@ -177,11 +183,11 @@
       return;
     }
     if (e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
-    if (going && Date.now() - going < 1500 && e.key in places) {
-      location.href = places[/** @type {keyof typeof places} */ (e.key)];
+    if (prefixTime && Date.now() - prefixTime < 1500 && e.key in destinations) {
+      location.href = destinations[/** @type {keyof typeof destinations} */ (e.key)];
       return;
     }
-    going = e.key === "g" ? Date.now() : 0;
+    prefixTime = e.key === "g" ? Date.now() : 0;
     if (/^[1-9]$/.test(e.key)) {
       const tab = /** @type {HTMLElement | undefined} */ (document.querySelectorAll("main .tabs a, main [data-numbered]")[+e.key - 1]);
       if (tab) tab.click();
@@ -190,8 +196,8 @@
     const button = /** @type {HTMLElement | null} */ (document.querySelector('[data-key="' + CSS.escape(e.key) + '"]'));
     if (e.key === "/") focusOn("find", e);
     else if (e.key === "f") focusOn("filter", e);
-    else if (e.key === "j") row(1);
-    else if (e.key === "k") row(-1);
+    else if (e.key === "j") moveRowFocus(1);
+    else if (e.key === "k") moveRowFocus(-1);
     else if (e.key === "?") location.href = "/ui/keys";
     else if (button) { button.click(); e.preventDefault(); }
   }
@@ -208,10 +214,10 @@
     if (field instanceof HTMLInputElement) field.select();
   }
 
-  // ---- small helps ----
+  // ---- clipboard and forms ----
 
   /** @param {MouseEvent} e */
-  function copied(e) {
+  function copyToClipboard(e) {
     const b = e.target instanceof Element ? e.target.closest("[data-copy]") : null;
     if (!b) return;
     navigator.clipboard.writeText(b.getAttribute("data-copy") || "");
@@ -220,11 +226,11 @@
   }
 
   /**
-   * outside tells a form which button was pressed that stands outside of it: htmx knows those
-   * inside alone.
+   * addPressedButton copies a pressed button that lies outside its form into a hidden field. htmx sends
+   * only the buttons inside a form.
    * @param {MouseEvent} e
    */
-  function outside(e) {
+  function addPressedButton(e) {
     const b = e.target instanceof Element ? e.target.closest("button[form][name]") : null;
     if (!(b instanceof HTMLButtonElement) || !b.form) return;
     const old = b.form.querySelector("[data-pressed]");
@@ -238,10 +244,10 @@
   }
 
   /**
-   * dropped hands a file that is dropped anywhere on an upload form to its field.
+   * handleFileDrop puts a file that is dropped anywhere on an upload form into its file field.
    * @param {DragEvent} e
    */
-  function dropped(e) {
+  function handleFileDrop(e) {
     const field = e.target instanceof Element && e.target.closest("form.upload")?.querySelector("input[type=file]");
     if (!(field instanceof HTMLInputElement) || !e.dataTransfer) return;
     e.preventDefault();
@@ -250,33 +256,33 @@
     field.dispatchEvent(new Event("change", { bubbles: true }));
   }
 
-  function begin() {
+  function initPage() {
     const tab = /** @type {HTMLElement | null} */ (document.querySelector(".tabs > [aria-current]"));
-    tab?.parentElement?.scrollTo(tab.offsetLeft - (tab.parentElement.clientWidth - tab.offsetWidth) / 2, 0); // on a phone
+    tab?.parentElement?.scrollTo(tab.offsetLeft - (tab.parentElement.clientWidth - tab.offsetWidth) / 2, 0); // centres the current tab on a narrow screen
     const zone = Intl.DateTimeFormat().resolvedOptions().timeZone || "";
     for (const f of document.querySelectorAll("input[data-zone]")) /** @type {HTMLInputElement} */ (f).value = zone;
-    follow();
-    tick();
+    openStream();
+    updateTimes();
   }
 
-  document.addEventListener("keydown", key);
-  document.addEventListener("click", copied);
-  document.addEventListener("dragover", dropped);
-  document.addEventListener("drop", dropped);
-  document.addEventListener("click", outside, true);
-  document.addEventListener("visibilitychange", () => (document.hidden ? leave() : follow()));
-  // What was swapped in may be older than what the stream sent last: it begins anew.
-  document.addEventListener("htmx:afterSettle", () => { leave(); begin(); });
+  document.addEventListener("keydown", handleKey);
+  document.addEventListener("click", copyToClipboard);
+  document.addEventListener("dragover", handleFileDrop);
+  document.addEventListener("drop", handleFileDrop);
+  document.addEventListener("click", addPressedButton, true);
+  document.addEventListener("visibilitychange", () => (document.hidden ? closeStream() : openStream()));
+  // Content that htmx swapped in may be older than the stream's last update, so restart the stream.
+  document.addEventListener("htmx:afterSettle", () => { closeStream(); initPage(); });
   document.addEventListener("htmx:sendError", () => byID("unreached")?.removeAttribute("hidden"));
-  // The error page of a proxy has no #main: in place of ours it would leave the window empty.
+  // A proxy's error page has no #main, so swapping it in would leave the window empty.
   document.addEventListener("htmx:beforeSwap", (e) => {
     const answer = /** @type {CustomEvent} */ (e).detail;
     const foreign = answer.xhr.status >= 500 && !answer.serverResponse.includes('id="main"');
     if (foreign) answer.shouldSwap = false;
     byID("unreached")?.toggleAttribute("hidden", !foreign);
   });
-  window.addEventListener("pagehide", leave);
-  setInterval(() => { tick(); state(); follow(); }, 1000);
-  if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", begin);
-  else begin();
+  window.addEventListener("pagehide", closeStream);
+  setInterval(() => { updateTimes(); showStreamStatus(); openStream(); }, 1000);
+  if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", initPage);
+  else initPage();
 })();

@@ -1,16 +1,16 @@
-// The form for a new device: one step at a time, and a field that was wrong is checked again
-// while somebody types. Without this all steps stand below one another.
+// Shows the form for a new device one step at a time, and checks an invalid field again while the
+// user types. Without this script all steps are shown at once.
 "use strict";
 
 (() => {
-  /** The pause after the last letter, in ms. */
-  const rest = 300;
-  let typing = 0;
+  /** The pause after the last keystroke, in ms. */
+  const recheckDelay = 300;
+  let recheckTimer = 0;
 
   const steps = () => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(".wizard .step")]);
 
   /** @param {string} id */
-  function show(id) {
+  function showStep(id) {
     const all = steps();
     if (!all.some((s) => s.id === id)) return;
     for (const s of all) s.hidden = s.id !== id;
@@ -21,8 +21,8 @@
     }
   }
 
-  /** mark lets fields say to screen readers what is seen. */
-  function mark() {
+  /** markInvalidFields sets aria-invalid on the fields that show an error, for screen readers. */
+  function markInvalidFields() {
     for (const f of document.querySelectorAll(".wizard .field")) {
       const input = f.querySelector("input, select, textarea");
       if (!input || input.getAttribute("type") === "radio") continue;
@@ -31,13 +31,14 @@
     }
   }
 
-  function begin() {
+  /** initWizard shows the step with the first error, or else the step in the URL, or else the first one. */
+  function initWizard() {
     const all = steps();
     if (all.length === 0) return;
     const wrong = /** @type {HTMLElement | null} */ (document.querySelector(".wizard [aria-invalid]"));
     const at = wrong && wrong.closest(".step");
-    show(at ? at.id : location.hash.slice(1) || all[0].id);
-    if (steps().every((s) => !s.hidden)) show(all[0].id);
+    showStep(at ? at.id : location.hash.slice(1) || all[0].id);
+    if (steps().every((s) => !s.hidden)) showStep(all[0].id);
     if (wrong) wrong.focus();
   }
 
@@ -45,18 +46,18 @@
     const a = e.target instanceof Element ? e.target.closest(".steps a, .wizard .form-end a[href^='#']") : null;
     if (!a) return;
     e.preventDefault();
-    show((a.getAttribute("href") || "").slice(1));
+    showStep((a.getAttribute("href") || "").slice(1));
     window.scrollTo(0, 0);
   });
 
   document.addEventListener("input", (e) => {
     const field = e.target instanceof Element ? e.target.closest(".wizard .field") : null;
     if (!field || !field.querySelector(".say.wrong")) return;
-    clearTimeout(typing);
-    typing = setTimeout(() => /** @type {Element} */ (e.target).dispatchEvent(new Event("recheck")), rest);
+    clearTimeout(recheckTimer);
+    recheckTimer = setTimeout(() => /** @type {Element} */ (e.target).dispatchEvent(new Event("recheck")), recheckDelay);
   });
 
-  document.addEventListener("change", () => clearTimeout(typing)); // the field is checked now
+  document.addEventListener("change", () => clearTimeout(recheckTimer)); // a change triggers the check itself
 
   document.addEventListener("keydown", (e) => {
     const form = e.target instanceof Element ? e.target.closest("form.wizard") : null;
@@ -65,7 +66,7 @@
     }
   });
 
-  document.addEventListener("htmx:afterSettle", mark);
-  if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", begin);
-  else begin();
+  document.addEventListener("htmx:afterSettle", markInvalidFields);
+  if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", initWizard);
+  else initWizard();
 })();

@@ -1,10 +1,10 @@
-// Selecting in the list of devices: the count, the box for a whole page, and the key x.
+// Handles the checkboxes in the list of devices: their count, "select all", and the shortcut x.
 (() => {
   "use strict";
 
   const boxes = () => /** @type {HTMLInputElement[]} */ ([...document.querySelectorAll("input[name=device]")]);
 
-  function count() {
+  function updateCount() {
     const page = document.getElementById("tick-page");
     const shown = document.getElementById("ticked");
     if (!(page instanceof HTMLInputElement) || !shown) return;
@@ -16,7 +16,7 @@
 
   document.addEventListener("change", ({ target }) => {
     if (target instanceof HTMLInputElement && target.id === "tick-page") for (const box of boxes()) box.checked = target.checked;
-    count();
+    updateCount();
   });
   document.addEventListener("keydown", (e) => {
     if (e.key !== "x" || e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
@@ -24,6 +24,6 @@
     const box = row && row.querySelector("input");
     if (box) box.click();
   });
-  document.addEventListener("reset", () => setTimeout(count)); // the event comes before the boxes are cleared
-  window.addEventListener("pageshow", count);
+  document.addEventListener("reset", () => setTimeout(updateCount)); // the event comes before the boxes are cleared
+  window.addEventListener("pageshow", updateCount);
 })();

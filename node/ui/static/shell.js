@@ -1,19 +1,19 @@
-// The keys of the shell: Enter runs, Tab completes, the arrows bring earlier commands. The
-// server makes the completions. Without this script the field is a plain form.
+// Handles the keys of a device's shell: Enter runs, Tab completes, and the arrows recall earlier
+// commands. The server supplies the completions. Without this script the shell is a plain form.
 "use strict";
 
 (() => {
-  /** How many commands the browser remembers for a person. */
-  const remembered = 200;
-  /** The pause after the last letter before completions are fetched, in ms. */
-  const rest = 120;
+  /** How many commands the browser remembers for a user. */
+  const historySize = 200;
+  /** The pause after the last keystroke before completions are fetched, in ms. */
+  const completionDelay = 120;
 
   /** @type {{text: string, means: string}[]} */
-  let offers = [];
+  let completions = [];
   let chosen = 0;
   let request = 0; // counts up, so that a late answer is dropped
   let timer = 0;
-  let back = 0; // steps into the history
+  let historyIndex = 0; // 0 is the draft, 1 the last command
   let draft = "";
 
   const field = () => /** @type {HTMLTextAreaElement} */ (document.getElementById("command"));
@@ -21,14 +21,14 @@
   const line = () => beforeCursor().split("\n").pop() || "";
   const storageKey = () => "dormouse-shell:" + field().dataset.history;
 
-  function fit() {
+  function resizeField() {
     field().rows = Math.min(8, field().value.split("\n").length);
   }
 
   // ---- history ----
 
   /** @returns {string[]} the newest first */
-  function earlier() {
+  function readHistory() {
     try {
       return JSON.parse(localStorage.getItem(storageKey()) || "[]");
     } catch {
@@ -36,111 +36,111 @@
     }
   }
 
-  function remember() {
+  function addToHistory() {
     const text = field().value.trim();
-    back = 0;
+    historyIndex = 0;
     if (!text) return;
     try {
-      localStorage.setItem(storageKey(), JSON.stringify([text, ...earlier().filter((t) => t !== text)].slice(0, remembered)));
+      localStorage.setItem(storageKey(), JSON.stringify([text, ...readHistory().filter((t) => t !== text)].slice(0, historySize)));
     } catch {
-      // The storage is full or switched off: the command runs all the same.
+      // The storage is full or switched off: the command still runs.
     }
   }
 
   /** @param {number} by */
-  function recall(by) {
-    if (back === 0) draft = field().value;
-    const all = [draft, ...earlier()];
-    back = Math.max(0, Math.min(all.length - 1, back + by));
-    field().value = all[back];
-    close();
-    fit();
+  function moveInHistory(by) {
+    if (historyIndex === 0) draft = field().value;
+    const all = [draft, ...readHistory()];
+    historyIndex = Math.max(0, Math.min(all.length - 1, historyIndex + by));
+    field().value = all[historyIndex];
+    closeCompletions();
+    resizeField();
   }
 
   // ---- completion ----
 
-  function draw() {
-    const buttons = offers.map((offer, i) => {
+  function drawCompletions() {
+    const buttons = completions.map((offer, i) => {
       const button = document.createElement("button");
       button.type = "button";
       button.tabIndex = -1;
       button.setAttribute("aria-current", String(i === chosen));
       button.appendChild(document.createElement("code")).textContent = offer.text;
       button.appendChild(document.createElement("span")).textContent = offer.means;
-      button.addEventListener("click", () => accept(i));
+      button.addEventListener("click", () => acceptCompletion(i));
       return button;
     });
     document.getElementById("offers")?.replaceChildren(...buttons);
     buttons[chosen]?.scrollIntoView({ block: "nearest" });
   }
 
-  function close() {
+  function closeCompletions() {
     clearTimeout(timer);
     request++;
     timer = chosen = 0;
-    offers = [];
-    draw();
+    completions = [];
+    drawCompletions();
   }
 
-  async function load() {
+  async function loadCompletions() {
     clearTimeout(timer);
     const mine = ++request;
     const word = line().split(/\s/).pop();
-    /** @type {typeof offers} */
+    /** @type {typeof completions} */
     const found = await fetch(field().dataset.complete + "?line=" + encodeURIComponent(line())).then((r) => r.json()).catch(() => []);
     if (mine !== request) return false;
     timer = chosen = 0;
-    offers = found.filter((offer) => offer.text !== word);
-    draw();
+    completions = found.filter((offer) => offer.text !== word);
+    drawCompletions();
     return true;
   }
 
-  function typed() {
-    fit();
-    if (!line().trim() || line().length > 500) return close();
+  function handleInput() {
+    resizeField();
+    if (!line().trim() || line().length > 500) return closeCompletions();
     clearTimeout(timer);
     request++;
-    timer = setTimeout(load, rest);
+    timer = setTimeout(loadCompletions, completionDelay);
   }
 
   /** @param {number} i */
-  function accept(i) {
-    if (!offers[i]) return;
-    field().setRangeText(offers[i].text, beforeCursor().search(/\S*$/), field().selectionStart, "end");
+  function acceptCompletion(i) {
+    if (!completions[i]) return;
+    field().setRangeText(completions[i].text, beforeCursor().search(/\S*$/), field().selectionStart, "end");
     field().focus();
-    close();
-    typed();
+    closeCompletions();
+    handleInput();
   }
 
   /**
-   * key reports whether it used the key. Tab leaves the field when there is nothing to complete.
+   * handleKey reports whether it handled the key. Tab leaves the field if there is nothing to complete.
    * @param {KeyboardEvent} e
    */
-  function key(e) {
+  function handleKey(e) {
     const step = e.key === "ArrowUp" ? -1 : e.key === "ArrowDown" ? 1 : 0;
     const ahead = step < 0 ? beforeCursor() : field().value.slice(field().selectionEnd);
     if (e.key === "Enter") field().form?.requestSubmit();
-    else if (e.key === "Tab" && timer) load().then((fresh) => fresh && accept(0));
-    else if (e.key === "Tab" && offers.length) accept(chosen);
-    else if (e.key === "Escape" && offers.length) close();
-    else if (step && offers.length) {
-      chosen = (chosen + step + offers.length) % offers.length;
-      draw();
-    } else if (step && !ahead.includes("\n")) recall(-step);
+    else if (e.key === "Tab" && timer) loadCompletions().then((fresh) => fresh && acceptCompletion(0));
+    else if (e.key === "Tab" && completions.length) acceptCompletion(chosen);
+    else if (e.key === "Escape" && completions.length) closeCompletions();
+    else if (step && completions.length) {
+      chosen = (chosen + step + completions.length) % completions.length;
+      drawCompletions();
+    } else if (step && !ahead.includes("\n")) moveInHistory(-step);
     else return false;
     return true;
   }
 
   document.addEventListener("keydown", (e) => {
-    if (e.target !== field() || e.shiftKey || e.isComposing || !key(e)) return;
+    if (e.target !== field() || e.shiftKey || e.isComposing || !handleKey(e)) return;
     e.preventDefault();
     e.stopPropagation();
   }, true);
-  document.addEventListener("input", (e) => e.target === field() && typed());
+  document.addEventListener("input", (e) => e.target === field() && handleInput());
   document.addEventListener("submit", (e) => {
     if (e.target !== field()?.form) return;
-    remember();
-    close();
+    addToHistory();
+    closeCompletions();
   }, true);
-  document.addEventListener("htmx:afterSettle", () => field() && fit());
+  document.addEventListener("htmx:afterSettle", () => field() && resizeField());
 })();

@@ -1,4 +1,4 @@
-// Says how far an upload is. Without it the form posts all the same.
+// Shows the progress of an upload. The form also works without this script.
 "use strict";
 
 (() => {
@@ -6,14 +6,14 @@
    * @param {Event} e
    * @param {string} text
    */
-  function say(e, text) {
+  function showProgress(e, text) {
     const at = /** @type {Element} */ (e.target).querySelector("#uploaded");
     if (at && at.textContent !== text) at.textContent = text;
   }
 
   document.addEventListener("htmx:xhr:progress", (e) => {
     const { loaded, total } = /** @type {CustomEvent} */ (e).detail;
-    if (total) say(e, loaded < total ? "Sent " + Math.floor((100 * loaded) / total) + " %" : "Storing");
+    if (total) showProgress(e, loaded < total ? "Sent " + Math.floor((100 * loaded) / total) + " %" : "Storing");
   });
-  document.addEventListener("htmx:sendError", (e) => say(e, "The connection broke during the upload. Try again."));
+  document.addEventListener("htmx:sendError", (e) => showProgress(e, "The connection broke during the upload. Try again."));
 })();
