@@ -133,7 +133,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	if e.failed && !e.reload(ev, fx) {
 		return
 	}
-	e.strange = false
+	e.strange, e.shard.now = false, now
 	heard := e.at.LastContact
 	ev.handle(e, now, fx)
 	if fx.Failed != nil {

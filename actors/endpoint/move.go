@@ -106,6 +106,7 @@ func (e *Endpoint) writeAlso(now time.Time, tenant string, also func(time.Time, 
 	}
 	r, err := e.shard.Data().Recorder(tenant, e.id.Object(), history.Mark{}, b)
 	if err == nil && also != nil {
+		r.LogAs(e.subject(now).In(tenant))
 		err = also(now, r, b)
 	}
 	return r, err

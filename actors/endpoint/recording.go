@@ -12,8 +12,16 @@ import (
 	"dormouse/codec/wire"
 )
 
-// recorder writes what the device reports.
+// recorder writes what the device reports, and logs it as changes of the event under way.
 func (e *Endpoint) recorder(fx *Effects) (*history.Recorder, error) {
+	r, err := e.openRecorder(fx)
+	if err == nil {
+		r.LogAs(e.subject(e.shard.now))
+	}
+	return r, err
+}
+
+func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	if e.recording != nil {
 		return e.recording, nil
 	}

@@ -85,6 +85,9 @@ func (e *Endpoint) archiveLifecycle(fx *Effects) error {
 		return err
 	}
 	r, err := e.recorder(fx)
+	if err == nil {
+		r.LogAs(nil) // they were logged when they happened
+	}
 	for i := 0; err == nil && i < len(events); i++ {
 		x := &events[i]
 		_, _, err = r.Happened(x.At, false, &series.Event{Report: series.Report{Type: x.Type.String(), Text: x.Text, Created: x.At, Updated: x.At}}, &fx.Batch)

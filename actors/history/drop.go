@@ -17,6 +17,9 @@ func tenantKey(t series.Tenant) []byte { return binary.BigEndian.AppendUint16(ni
 
 // DropAll deletes all measurements, events and alarms that the tenant has of the device.
 func (r *Recorder) DropAll(b *wire.Batch) error {
+	if err := r.logOpenAlarmsDeleted(b); err != nil {
+		return err
+	}
 	p := &r.place
 	for _, class := range timeClasses {
 		for bucket, err := range p.buckets(class) {
@@ -34,7 +37,7 @@ func (r *Recorder) DropAll(b *wire.Batch) error {
 			return err
 		}
 	}
-	*r = Recorder{place: r.place, packer: r.packer, mark: Mark{Checked: r.mark.Checked}}
+	*r = Recorder{place: r.place, packer: r.packer, log: r.log, mark: Mark{Checked: r.mark.Checked}}
 	return nil
 }
 

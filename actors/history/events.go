@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // Event is an event of a message.
@@ -96,6 +97,7 @@ func (r *Recorder) RecordEvent(m *Message, e *Event, b *wire.Batch) (k series.Ke
 	key := k.Append(r.scratch[:0], r.place.Tenant)
 	r.scratch = e.Event.Append(key)
 	r.pending.put(b, wire.ClassReport, key, r.scratch[len(key):])
+	r.log.LogEvent(b, changelog.Created, k, &e.Event)
 	return k, false, nil
 }
 

@@ -22,6 +22,7 @@ type entry struct {
 	series.Point
 	index           int // among those of the call
 	stamped         bool
+	stored          bool   // it is neither a repeat nor refused
 	content, origin uint64 // see Message
 	free            int    // of the first entry of a time: the first n that no stored point has
 }
@@ -57,6 +58,7 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 			r.noteDeviceTime(m, e)
 			done(0, Outcome{Key: series.Key{Device: r.place.Device, Time: e.Time}})
 			r.putRow(&e.Point, b)
+			r.log.LogMeasurement(b, &all[0].Shape, &e.Point)
 			return r.packOpen(b)
 		}
 	}
@@ -76,6 +78,11 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 	points, err := r.assignKeys(m, sorted, done)
 	if err != nil {
 		return err
+	}
+	for i := range sorted {
+		if e := &sorted[i]; e.stored {
+			r.log.LogMeasurement(b, &all[e.index].Shape, &e.Point)
+		}
 	}
 	return r.write(points, b)
 }
@@ -220,7 +227,7 @@ func (r *Recorder) assignKeys(m *Message, sorted []entry, done func(int, Outcome
 			continue
 		}
 		e.N, at = uint16(free), positionOf(e.Time, uint16(free))
-		free++
+		free, e.stored = free+1, true
 		if e.stamped || e.Device != 0 {
 			m.addSeen(e.content, e.origin, at)
 		}

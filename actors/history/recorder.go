@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
+	"dormouse/internal/changelog"
 )
 
 // ErrTime is returned for a time that no key has: before 1970, or behind the year 4199.
@@ -40,6 +41,7 @@ type Recorder struct {
 	reports taken
 	alarms  map[string]*series.Alarm // that are not cleared; nil: not read
 
+	log     *changelog.Subject // nil: nothing is logged
 	pending pending
 	scratch []byte
 }

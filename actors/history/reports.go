@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"iter"
@@ -9,6 +10,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // MaxAlarms is how many alarms of a device are not cleared at most.
@@ -99,6 +101,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 		old.Count += max(1, a.Count)
 		old.Time, old.Updated = max(old.Time, ms), a.Updated
 		r.keep(old, b)
+		r.log.LogAlarm(b, changelog.Updated, old)
 		return old, false, nil
 	case len(r.alarms) >= most:
 		return nil, false, ErrAlarms
@@ -108,6 +111,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 	if fresh.First, err = r.alarmID(ms); err != nil {
 		return nil, false, err
 	}
+	r.log.LogAlarm(b, changelog.Created, &fresh)
 	if fresh.Status == series.Cleared {
 		r.pending.put(b, wire.ClassReport, fresh.First.Append(nil, r.place.Tenant), fresh.Append(nil))
 		return &fresh, false, nil
@@ -149,6 +153,7 @@ func (r *Recorder) Change(kind string, change func(*series.Alarm), b *wire.Batch
 	changed := *a
 	change(&changed)
 	if changed.Status != series.Cleared {
+		r.logAlarmUpdate(a, &changed, b)
 		*a = changed
 		r.keep(a, b)
 		return a, nil
@@ -166,6 +171,7 @@ func (r *Recorder) Change(kind string, change func(*series.Alarm), b *wire.Batch
 	}
 	r.pending.put(b, wire.ClassReport, at.Append(nil, r.place.Tenant), changed.Append(nil))
 	r.pending.delete(b, wire.ClassAlarm, r.place.alarmKey(kind))
+	r.log.LogAlarm(b, changelog.Updated, &changed)
 	delete(r.alarms, kind)
 	r.mark.Alarms = uint16(min(len(r.alarms), math.MaxUint16))
 	return &changed, nil
@@ -264,14 +270,20 @@ func (r *Recorder) ChangeEvent(k series.Key, change func(*series.Event) (keep bo
 	if err != nil || old == nil {
 		return nil, err
 	}
+	before := old.Event.Append(nil)
 	keep, err := change(old.Event)
 	switch key := k.Append(nil, r.place.Tenant); {
 	case err != nil:
 		return nil, err
 	case keep:
-		r.pending.put(b, wire.ClassReport, key, old.Event.Append(nil))
+		after := old.Event.Append(nil)
+		r.pending.put(b, wire.ClassReport, key, after)
+		if !bytes.Equal(before, after) {
+			r.log.LogEvent(b, changelog.Updated, k, old.Event)
+		}
 	default:
 		r.pending.delete(b, wire.ClassReport, key)
+		r.log.LogEvent(b, changelog.Deleted, k, old.Event)
 	}
 	return old.Event, nil
 }
@@ -296,6 +308,7 @@ func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bo
 		}
 		if !keep {
 			r.pending.delete(b, wire.ClassAlarm, r.place.alarmKey(kind))
+			r.log.LogAlarm(b, changelog.Deleted, a)
 			delete(r.alarms, kind)
 			r.mark.Alarms = uint16(len(r.alarms))
 			return a, nil
@@ -306,6 +319,7 @@ func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bo
 	if err != nil || old == nil {
 		return nil, err
 	}
+	before := *old.Alarm
 	keep, err := change(old.Alarm)
 	if err != nil {
 		return nil, err
@@ -313,6 +327,7 @@ func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bo
 	a, key := old.Alarm, old.Key.Append(nil, r.place.Tenant)
 	if keep && a.Status == series.Cleared {
 		r.pending.put(b, wire.ClassReport, key, a.Append(nil))
+		r.logAlarmUpdate(&before, a, b)
 		return a, nil
 	}
 	if keep && (r.alarms[a.Type] != nil || len(r.alarms) >= MaxAlarms) {
@@ -330,6 +345,9 @@ func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bo
 		r.alarms[a.Type] = a
 		r.reserveID(a)
 		r.keep(a, b)
+		r.log.LogAlarm(b, changelog.Updated, a)
+	} else {
+		r.log.LogAlarm(b, changelog.Deleted, a)
 	}
 	return a, nil
 }

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // Transfer takes a device's data from one tenant to another, step by step. Its record lies in
@@ -117,7 +118,7 @@ func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done b
 	if from.Tenant, found, err = TenantOf(from.State, from.Shard, t.From); err != nil || !found {
 		return err == nil, err
 	}
-	s := step{Recorder: r, from: &from, sieve: sieve, batch: b, limit: len(b.Bytes()) + stepBytes, taken: map[series.Key]bool{}}
+	s := step{Recorder: r, from: &from, fromLog: r.log.In(t.From), sieve: sieve, batch: b, limit: len(b.Bytes()) + stepBytes, taken: map[series.Key]bool{}}
 	for _, part := range []func() (bool, error){s.openAlarms, s.reports, s.measurements} {
 		if done, err = part(); err != nil {
 			return false, fmt.Errorf("history: transfer of device %s: %w", t.Device, err)
@@ -134,10 +135,11 @@ func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done b
 // step is one step of a transfer. Each of its parts reports whether it has moved all of its kind.
 type step struct {
 	*Recorder
-	from  *Place
-	sieve Sieve
-	batch *wire.Batch
-	limit int // of the batch's bytes
+	from    *Place
+	fromLog *changelog.Subject // the device at its old tenant
+	sieve   Sieve
+	batch   *wire.Batch
+	limit   int // of the batch's bytes
 
 	taken                     map[series.Key]bool // keys of reports and IDs of alarms that are in use
 	movedValues, movedReports int

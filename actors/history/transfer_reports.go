@@ -7,9 +7,11 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
-// openAlarms moves the alarms that are not cleared.
+// openAlarms moves the alarms that are not cleared. Each is logged as deleted for the old tenant,
+// and as created for the new one.
 func (s *step) openAlarms() (done bool, err error) {
 	if _, err := s.Alarm(""); err != nil { // reads those of the new tenant
 		return false, err
@@ -26,6 +28,7 @@ func (s *step) openAlarms() (done bool, err error) {
 			return false, nil
 		}
 		s.batch.Delete(wire.ClassAlarm, s.from.alarmKey(a.Type))
+		s.fromLog.LogAlarm(s.batch, changelog.Deleted, a)
 		if err := s.openAlarm(a); err != nil {
 			return false, err
 		}
@@ -39,6 +42,7 @@ func (s *step) openAlarm(a *series.Alarm) (err error) {
 	if a.First, err = s.freeKey(a.First); err != nil {
 		return err
 	}
+	s.log.LogAlarm(s.batch, changelog.Created, a)
 	loser := s.alarms[a.Type]
 	if loser != nil && loser.Time > a.Time {
 		a, loser = loser, a
@@ -58,6 +62,7 @@ func (s *step) openAlarm(a *series.Alarm) (err error) {
 		}
 	}
 	s.putCleared(at, loser)
+	s.log.LogAlarm(s.batch, changelog.Updated, loser)
 	return nil
 }
 

@@ -138,6 +138,7 @@ func (f *Fleet) removeOther(ctx context.Context, at owner.Here, m *platform.Mana
 		if err != nil {
 			return err
 		}
+		r.LogAs(shard.SubjectOf(tenant, m.ID, m.Name, now))
 		return also(now, r, b)
 	})
 }

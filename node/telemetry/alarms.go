@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/present"
 	"dormouse/node/owner"
 )
 
@@ -38,14 +39,8 @@ func (s *Service) alarm(r *report) (platform.Alarm, error) {
 	if err != nil {
 		return platform.Alarm{}, err
 	}
-	a := platform.Alarm{
-		ID: stored.First.ID(), Source: key.Device, Type: stored.Type, Text: stored.Text, Severity: stored.Severity, Status: stored.Status,
-		Time: time.UnixMilli(stored.Time).UTC(), First: stored.First.At(), Count: stored.Count, Created: stored.Created, Updated: stored.Updated,
-	}
+	a, err := present.Alarm(stored)
 	a.Text = mapping.BlankAlarmText(a.Type, a.Text, s.Env.ModelOf(s.tenant))
-	if stored.Other != nil {
-		a.Other, err = platform.ParseFragments(stored.Other)
-	}
 	if err == nil {
 		a.Name, _, _, err = s.Sources.Source(s.tenant, key.Device)
 	}

@@ -111,10 +111,7 @@ func (s *Service) DeleteMeasurement(ctx context.Context, id string) error {
 func (s *Service) deleteMeasurement(ctx context.Context, at owner.Here, a *keyArgs) error {
 	k, found := a.key(), false
 	err := s.write(ctx, at, k.Device, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
-		_, err = r.Remove(k.Time, k.Time+1, func(p *series.Point, _ *series.Shape) bool {
-			found = found || p.N == k.N
-			return p.N == k.N
-		}, b)
+		found, err = r.RemoveOne(k, b)
 		return err
 	})
 	if err == nil && !found {

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/present"
 	"dormouse/node/owner"
 )
 
@@ -89,13 +90,8 @@ func (s *Service) event(r *report) (platform.Event, error) {
 	if err != nil {
 		return platform.Event{}, err
 	}
-	e := platform.Event{ID: r.ID, Type: stored.Type, Text: stored.Text, Source: key.Device, Time: key.At(), Created: stored.Created, Updated: stored.Updated}
-	if stored.Other != nil {
-		e.Other, err = platform.ParseFragments(stored.Other)
-	}
-	if stored.File != nil {
-		e.Other = e.Other.With(platform.IsBinary, fileOf(e.ID, stored.File).Fragment())
-	}
+	e, err := present.Event(key, stored)
+	e.ID = r.ID // an event in the life of a device has another one than its key
 	if err == nil {
 		e.Name, _, _, err = s.Sources.Source(s.tenant, key.Device)
 	}

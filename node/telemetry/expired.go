@@ -173,7 +173,10 @@ func (s *Service) expireReports(ctx context.Context, at owner.Here, all *history
 
 // expireOf commits deletions of a source's data. It skips a source that is gone or busy.
 func (s *Service) expireOf(ctx context.Context, at owner.Here, source ids.Object, remove func(*history.Recorder, *wire.Batch) error) error {
-	err := s.write(ctx, at, source, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) error { return remove(r, b) })
+	err := s.write(ctx, at, source, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
+		r.LogAs(nil) // retention is no change for data out
+		return remove(r, b)
+	})
 	if errors.Is(err, backend.ErrBusy) || isNotFound(err) {
 		return nil
 	}

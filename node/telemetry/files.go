@@ -13,12 +13,9 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
+	"dormouse/node/internal/present"
 	"dormouse/node/owner"
 )
-
-func fileOf(event string, f *series.File) *platform.EventFile {
-	return &platform.EventFile{Event: event, Name: f.Name, Type: f.Type, Length: f.Size}
-}
 
 // dropFile removes what an event has as a file, if anything.
 func dropFile(b *wire.Batch, source ids.Object, e *series.Event) {
@@ -164,7 +161,7 @@ func (s *Service) EventFile(ctx context.Context, id string) (f backend.Binary, e
 	if err != nil {
 		return f, err
 	}
-	return backend.Binary{Object: fileOf(id, e.File).Object(), Version: strconv.FormatUint(e.File.Upload, 36), Bytes: io.NewSectionReader(bytes, 0, bytes.Length)}, nil
+	return backend.Binary{Object: present.EventFile(id, e.File).Object(), Version: strconv.FormatUint(e.File.Upload, 36), Bytes: io.NewSectionReader(bytes, 0, bytes.Length)}, nil
 }
 
 // DeleteEventFile implements backend.Telemetry.

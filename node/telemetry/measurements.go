@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/backend"
+	"dormouse/node/internal/present"
 )
 
 // maxSkip is how many measurements a page by number may lie behind the first one of a list
@@ -124,7 +125,7 @@ func (s *Service) showMeasurements(all []listed) (shown []platform.Measurement, 
 		if err := series.ParseRow(one.Row, &row); err != nil {
 			return nil, err
 		}
-		m, err := measurement(one.key.Key, shape, &row)
+		m, err := present.Measurement(one.key.Key, shape, &row)
 		if err != nil {
 			return nil, err
 		}
@@ -170,31 +171,6 @@ func (p *part) appendTo(all []listed) ([]listed, error) {
 		all = append(all, m)
 	}
 	return all, nil
-}
-
-// deviceTime is the member with what the device's clock said, beside the server's time.
-const deviceTime = "deviceTime"
-
-// measurement is a row as the platform has it.
-func measurement(key series.Key, s *series.Shape, row *series.Row) (m platform.Measurement, err error) {
-	if len(row.Values) != len(s.Series) {
-		return m, series.ErrRecord
-	}
-	m = platform.Measurement{ID: key.ID(), Source: key.Device, Time: key.At(), Type: s.Type, Series: s.Series, Values: row.Values}
-	for _, other := range [][]byte{[]byte(s.Other), row.Other} {
-		if len(other) == 0 {
-			continue
-		}
-		members, err := platform.ParseFragments(other)
-		if err != nil {
-			return m, err
-		}
-		m.Other = m.Other.Merge(members)
-	}
-	if row.Device != 0 {
-		m.Other = m.Other.With(deviceTime, append(platform.AppendTime([]byte{'"'}, time.UnixMilli(row.Device)), '"'))
-	}
-	return m, nil
 }
 
 // Measurement implements backend.Telemetry.

@@ -57,7 +57,7 @@ func (s *Service) write(ctx context.Context, at owner.Here, source ids.Object, m
 // the fate of the write is known, also when its client has gone.
 func (s *Service) writeOther(ctx context.Context, at owner.Here, source ids.Object, mode writeMode, do services.Write) error {
 	defer s.locks.lock(source)()
-	_, _, owned, err := s.Sources.Source(s.tenant, source)
+	name, _, owned, err := s.Sources.Source(s.tenant, source)
 	switch {
 	case err != nil:
 		return err
@@ -71,6 +71,7 @@ func (s *Service) writeOther(ctx context.Context, at owner.Here, source ids.Obje
 	return at.Write(context.WithoutCancel(ctx), func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
 		r, err := shard.Data().Open(s.tenant, source, &fx.Batch)
 		if err == nil {
+			r.LogAs(shard.SubjectOf(s.tenant, source, name, now))
 			err = do(now, r, &fx.Batch)
 		}
 		if err == nil && owned { // a device that comes back keeps its mark elsewhere

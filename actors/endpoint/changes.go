@@ -1,0 +1,43 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/changelog"
+)
+
+// wants reports that the device's tenant has a reader of one of the kinds of changes. In a shard
+// without readers it does not read the registration.
+func (e *Endpoint) wants(kinds changelog.Kinds) bool {
+	return e.shard.Log.HasReaders() && e.known && e.shard.Log.Wants(e.reg().Tenant, kinds)
+}
+
+// subject is the device for the log of changes, nil in a shard without readers.
+func (e *Endpoint) subject(now time.Time) *changelog.Subject {
+	if !e.shard.Log.HasReaders() {
+		return nil
+	}
+	r := e.reg()
+	return &changelog.Subject{
+		Log: &e.shard.Log, Tenant: r.Tenant, Device: e.id.Object(), Endpoint: r.Name, Time: now,
+		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant),
+	}
+}
+
+// objectName is the name of the device's managed object.
+func (r *Registration) objectName() string {
+	if name, _ := storedFragments(r.Settings.Fragments).Text("name"); name != "" {
+		return name
+	}
+	return r.Name
+}
+
+// SubjectOf returns a managed object that is no LwM2M device, for the log of changes. It returns
+// nil in a shard without readers.
+func (s *Shard) SubjectOf(tenant string, id ids.Object, name string, now time.Time) *changelog.Subject {
+	if !s.Log.HasReaders() {
+		return nil
+	}
+	return &changelog.Subject{Log: &s.Log, Tenant: tenant, Device: id, Time: now, Name: func() string { return name }, Model: s.Env.ModelOf(tenant)}
+}

@@ -1,0 +1,86 @@
+package changelog
+
+import (
+	"cmp"
+	"encoding/binary"
+
+	"dormouse/codec/mapping"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+// The bodies of measurements, events and alarms hold their stored records (codec/series).
+
+// LogMeasurement logs a new measurement. The change has the shape itself in place of its number.
+func (s *Subject) LogMeasurement(b *wire.Batch, shape *series.Shape, p *series.Point) {
+	if !s.Wants(Measurements) {
+		return
+	}
+	var inline, body [256]byte
+	row := p.Row
+	row.Shape, row.Inline = 0, shape.Append(inline[:0])
+	s.Append(b, Measurements, Created, row.Append(appendKey(body[:0], p.Time, p.N)))
+}
+
+// ParseMeasurement reads what LogMeasurement wrote. The row aliases the change.
+func ParseMeasurement(c *Change) (k series.Key, shape series.Shape, row series.Row, err error) {
+	f := wire.NewFields(c.Body)
+	k = readKey(c, &f)
+	if err = cmp.Or(series.ParseRow(f.Rest(), &row), f.Err()); err == nil {
+		shape, err = series.ParseShape(row.Inline)
+	}
+	return k, shape, row, err
+}
+
+// LogEvent logs an event as it is after the action, or as it was before it was deleted.
+func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series.Event) {
+	switch {
+	case !s.Wants(Events):
+	case action == Deleted:
+		s.LogDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type})
+	default:
+		shown := series.Event{Report: e.Report, File: e.File} // Cause is a hash of a value
+		s.Append(b, Events, action, shown.Append(wire.AppendText(appendKey(nil, k.Time, k.N), s.Name())))
+	}
+}
+
+// ParseEvent reads what LogEvent wrote. name is that of the managed object.
+func ParseEvent(c *Change) (k series.Key, name string, e *series.Event, err error) {
+	f := wire.NewFields(c.Body)
+	k, name = readKey(c, &f), f.Text()
+	if e, _, _, err = series.ParseReport(k, f.Rest()); err == nil && e == nil {
+		err = series.ErrRecord
+	}
+	return k, name, e, cmp.Or(err, f.Err())
+}
+
+// LogAlarm is LogEvent for an alarm.
+func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
+	switch {
+	case !s.Wants(Alarms):
+	case action == Deleted:
+		s.LogDeletion(b, Alarms, Deletion{ID: a.First.ID(), Type: a.Type})
+	default:
+		shown := *a
+		shown.Text = mapping.BlankAlarmText(a.Type, a.Text, s.Model)
+		s.Append(b, Alarms, action, shown.Append(wire.AppendText(nil, s.Name())))
+	}
+}
+
+// ParseAlarm reads what LogAlarm wrote. name is that of the managed object.
+func ParseAlarm(c *Change) (name string, a *series.Alarm, err error) {
+	f := wire.NewFields(c.Body)
+	name = f.Text()
+	if _, a, _, err = series.ParseReport(series.Key{Device: c.Device}, f.Rest()); err == nil && a == nil {
+		err = series.ErrRecord
+	}
+	return name, a, cmp.Or(err, f.Err())
+}
+
+func appendKey(dst []byte, ms int64, n uint16) []byte {
+	return binary.AppendUvarint(binary.AppendUvarint(dst, uint64(ms)), uint64(n))
+}
+
+func readKey(c *Change, f *wire.Fields) series.Key {
+	return series.Key{Device: c.Device, Time: int64(f.Uvarint()), N: uint16(f.Uvarint())}
+}

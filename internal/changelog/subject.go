@@ -1,0 +1,66 @@
+package changelog
+
+import (
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/model"
+	"dormouse/codec/wire"
+)
+
+// Subject is a managed object of a tenant at one moment. Its methods log its changes, each only
+// if the tenant has a reader of that kind. A nil Subject logs nothing.
+type Subject struct {
+	Log      *Writer
+	Tenant   string // as named in records
+	Device   ids.Object
+	Endpoint string // empty for a managed object that is no LwM2M device
+	Time     time.Time
+
+	// Name returns the name of the managed object. It is called only for changes that show it.
+	Name func() string
+	// Model says which resources hold secrets; nil is the built-in one.
+	Model *model.Registry
+}
+
+// HasReaders reports that any tenant has a reader. Callers ask before they make a Subject.
+func (w *Writer) HasReaders() bool { return w != nil && len(w.wanted) > 0 }
+
+// Wants reports that the tenant has a reader of one of the kinds.
+func (s *Subject) Wants(kinds Kinds) bool { return s != nil && s.Log.Wants(s.Tenant, kinds) }
+
+// In returns the same object as one of another tenant.
+func (s *Subject) In(tenant string) *Subject {
+	if s == nil {
+		return nil
+	}
+	other := *s
+	other.Tenant = tenant
+	return &other
+}
+
+// Append logs a change with a finished body. The caller has asked Wants.
+func (s *Subject) Append(b *wire.Batch, kind Kinds, action Action, body []byte) {
+	s.Log.Append(b, s.Tenant, &Change{Kind: kind, Action: action, Device: s.Device, Endpoint: s.Endpoint, Time: s.Time, Body: body})
+}
+
+// Deletion is the body of each change whose action is Deleted.
+type Deletion struct {
+	ID   string // as the API shows it
+	Type string // empty for an operation
+	Name string // of a managed object, empty for all else
+}
+
+// LogDeletion logs that something of a kind was deleted.
+func (s *Subject) LogDeletion(b *wire.Batch, kind Kinds, d Deletion) {
+	if s.Wants(kind) {
+		s.Append(b, kind, Deleted, wire.AppendText(wire.AppendText(wire.AppendText(nil, d.ID), d.Type), d.Name))
+	}
+}
+
+// ParseDeletion reads what LogDeletion wrote.
+func ParseDeletion(body []byte) (Deletion, error) {
+	f := wire.NewFields(body)
+	d := Deletion{f.Text(), f.Text(), f.Text()}
+	return d, f.Err()
+}

@@ -1,0 +1,150 @@
+package feed
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"net/url"
+	"strings"
+	"unicode/utf8"
+
+	"dormouse/actors/access"
+	"dormouse/codec/jsontext"
+	"dormouse/codec/platform"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/present"
+)
+
+// TypeUnreadable is the type of the message that stands for a change which cannot be read, such
+// as one that a newer release wrote.
+const TypeUnreadable = "dormouse.unreadable"
+
+// Renderer makes messages of changes. Its methods may be called concurrently.
+type Renderer struct {
+	Cluster string // the name of the cluster
+	BaseURL string // begins each "self" link, such as "https://iot.example.com"; empty for relative links
+}
+
+// Source returns the source of the CloudEvents of a tenant, which is named as in records.
+func (r *Renderer) Source(tenant string) string {
+	return "/dormouse/" + url.PathEscape(r.Cluster) + "/" + access.Named(tenant)
+}
+
+// Render sets all fields of m but ID, Shard and Cursor. The tenant is named as in records. m keeps
+// nothing of c.Body. Render never fails: a change that it cannot read gets TypeUnreadable.
+func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
+	m.Source, m.Tenant = r.Source(tenant), access.Named(tenant)
+	m.Kind, m.Action, m.Device, m.Endpoint, m.Time = c.Kind, c.Action, c.Device, c.Endpoint, c.Time
+	var err error
+	m.Type, m.Data, err = r.render(c)
+	if err == nil && !utf8.Valid(m.Data) {
+		m.Data = bytes.ToValidUTF8(m.Data, []byte("\uFFFD"))
+	}
+	if err == nil && (!json.Valid(m.Data) || bytes.ContainsAny(m.Data, "\r\n")) {
+		err = errors.New("the change gives no JSON of one line")
+	}
+	if err != nil {
+		o := object(nil).text("deviceId", c.Device.String()).text("kind", c.Kind.String())
+		m.Type, m.Data = TypeUnreadable, o.text("error", err.Error()).close()
+	}
+}
+
+var errUnknown = errors.New("this release does not know the kind or the action of the change")
+
+// types are the types of messages by kind, in the order Created, Updated, Deleted.
+var types = map[changelog.Kinds][3]string{
+	changelog.Measurements: typesOf("measurement"),
+	changelog.Events:       typesOf("event"),
+	changelog.Alarms:       typesOf("alarm"),
+}
+
+func typesOf(noun string) [3]string {
+	return [3]string{"dormouse." + noun + ".created", "dormouse." + noun + ".updated", "dormouse." + noun + ".deleted"}
+}
+
+func (r *Renderer) render(c *changelog.Change) (typ string, data []byte, err error) {
+	names, known := types[c.Kind]
+	if !known || c.Action < changelog.Created || c.Action > changelog.Deleted {
+		return "", nil, errUnknown
+	}
+	data, base := make([]byte, 0, 320+len(c.Body)), strings.TrimSuffix(r.BaseURL, "/")
+	switch {
+	case c.Action == changelog.Deleted:
+		data, err = appendDeletion(data, c)
+	case c.Kind == changelog.Measurements:
+		data, err = appendMeasurement(data, c, base)
+	case c.Kind == changelog.Events:
+		data, err = appendEvent(data, c, base)
+	case c.Kind == changelog.Alarms:
+		data, err = appendAlarm(data, c, base)
+	}
+	return names[c.Action-1], data, err
+}
+
+func appendMeasurement(dst []byte, c *changelog.Change, base string) ([]byte, error) {
+	key, shape, row, err := changelog.ParseMeasurement(c)
+	if err != nil {
+		return nil, err
+	}
+	m, err := present.Measurement(key, &shape, &row)
+	return platform.AppendMeasurement(dst, &m, base), err
+}
+
+func appendEvent(dst []byte, c *changelog.Change, base string) ([]byte, error) {
+	key, name, stored, err := changelog.ParseEvent(c)
+	if err != nil {
+		return nil, err
+	}
+	e, err := present.Event(key, stored)
+	e.Name = name
+	return platform.AppendEvent(dst, &e, base), err
+}
+
+func appendAlarm(dst []byte, c *changelog.Change, base string) ([]byte, error) {
+	name, stored, err := changelog.ParseAlarm(c)
+	if err != nil {
+		return nil, err
+	}
+	a, err := present.Alarm(stored)
+	a.Name = name
+	return platform.AppendAlarm(dst, &a, base), err
+}
+
+// appendDeletion writes the ID, and those members of the deleted item by which receivers sort it.
+func appendDeletion(dst []byte, c *changelog.Change) ([]byte, error) {
+	d, err := changelog.ParseDeletion(c.Body)
+	o := object(dst).text("id", d.ID).optional("type", d.Type)
+	switch c.Kind {
+	case changelog.Devices:
+		o = o.optional("name", d.Name).optional("lwm2mEndpoint", c.Endpoint)
+	case changelog.Operations:
+		o = o.text("deviceId", c.Device.String())
+	default:
+		o = append(o.member("source"), object(nil).text("id", c.Device.String()).close()...)
+	}
+	return o.close(), err
+}
+
+// object is a JSON object that is being written. It starts empty.
+type object []byte
+
+func (o object) member(name string) object {
+	if len(o) == 0 {
+		o = append(o, '{')
+	} else {
+		o = append(o, ',')
+	}
+	return append(jsontext.AppendString(o, name), ':')
+}
+
+func (o object) text(name, value string) object { return jsontext.AppendString(o.member(name), value) }
+
+// optional leaves out an empty value.
+func (o object) optional(name, value string) object {
+	if value == "" {
+		return o
+	}
+	return o.text(name, value)
+}
+
+func (o object) close() []byte { return append(o, '}') }
