@@ -44,10 +44,12 @@ func (b bulkOperations) routes(*site) []route {
 		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, b.cancel),
 			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: b.get},
 		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, b.devices),
-			summary: "List the devices of a bulk operation with their results; by cursor, without totals", query: pagingParams + "status",
-			answer: pageSchema("devices", bulkDeviceSchema)},
+			summary: "List the devices of a bulk operation with their results; by cursor, without totals", query: pagingParams,
+			parameters: statusParameter(bulkDeviceStatuses), answer: pageSchema("devices", bulkDeviceSchema)},
 	})
 }
+
+const bulkDeviceStatuses = "PLANNED PENDING EXECUTING SUCCESSFUL FAILED SKIPPED REMOVED"
 
 var bulkParameters = []parameter{
 	{name: "generalStatus", schema: tree{"type": "array", "items": tree{"type": "string", "enum": generalStatuses}}, filter: true,
@@ -71,7 +73,7 @@ var (
 		"creationRamp": "Seconds between two operations.",
 	}).enum("status", "ACTIVE IN_PROGRESS COMPLETED DELETED").
 		enum("generalStatus", "SCHEDULED EXECUTING EXECUTING_WITH_ERROR SUCCESSFUL FAILED CANCELED")
-	bulkDeviceSchema = schemaOf[platform.BulkDevice]("BulkDevice", nil).enum("status", "PLANNED PENDING EXECUTING SUCCESSFUL FAILED SKIPPED REMOVED")
+	bulkDeviceSchema = schemaOf[platform.BulkDevice]("BulkDevice", nil).enum("status", bulkDeviceStatuses)
 )
 
 func bulkOperationID(r *http.Request) (int64, error) {

@@ -21,11 +21,22 @@ const (
 	pagingParams      = "currentPage pageSize cursor withTotalPages withTotalElements "
 	selectionParams   = "query q type owner fragmentType text ids onlyRoots childAssetId childDeviceId childAdditionId "
 	viewParams        = "withParents withGroups withChildren withChildrenCount skipChildrenNames "
-	operationParams   = "deviceId agentId status fragmentType dateFrom dateTo revert "
-	alarmParams       = reportParams + "severity status resolved "
+	operationParams   = "deviceId agentId fragmentType dateFrom dateTo revert "
+	alarmParams       = reportParams + "severity resolved "
 	eventParams       = reportParams + "fragmentType fragmentValue "
 	measurementParams = "source type valueFragmentType valueFragmentSeries fragmentType dateFrom dateTo revert "
 	reportParams      = "source type dateFrom dateTo createdFrom createdTo lastUpdatedFrom lastUpdatedTo revert withSourceAssets withSourceDevices "
+)
+
+// statusParameter is the filter by status, whose values differ between routes.
+func statusParameter(values string) []parameter {
+	return []parameter{{name: "status", filter: true, description: "One or more, between commas or each as a parameter.",
+		schema: tree{"type": "array", "items": tree{"type": "string", "enum": strings.Fields(values)}}}}
+}
+
+var (
+	alarmStatus     = statusParameter("ACTIVE ACKNOWLEDGED CLEARED")
+	operationStatus = statusParameter("PENDING EXECUTING SUCCESSFUL FAILED")
 )
 
 // sharedFilters are the filters among the parameters of openapi.json.

@@ -14,13 +14,14 @@ import (
 func (s *site) operationRoutes() []route {
 	return inArea("devicecontrol", []route{
 		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations),
-			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId", answer: pageSchema("operations", shared("Operation"))},
+			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId", parameters: operationStatus,
+			answer: pageSchema("operations", shared("Operation"))},
 		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, s.createOperation),
 			summary: "Create an operation; it is carried out when the device can be reached", body: shared("NewOperation"),
 			example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: shared("Operation"),
 			audit: "operation.created"},
 		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations),
-			summary: "Delete the operations that match; active ones end first", query: operationParams, audit: "operations.removed"},
+			summary: "Delete the operations that match; active ones end first", query: operationParams, parameters: operationStatus, audit: "operations.removed"},
 		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, s.getOperation),
 			summary: "Show an operation with its result", answer: shared("Operation")},
 		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, s.updateOperation),

@@ -1,8 +1,11 @@
 package admin
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/provision"
@@ -12,6 +15,14 @@ import (
 func registrationFields() tree {
 	fields := parseTree(provision.Schema(provision.Rules{}))["properties"].(tree)
 	delete(fields["lwm2mRequestTimeout"].(tree), "maximum") // a setting of the node
+	for _, field := range fields {
+		// Generators take a member with a default as one that is always sent.
+		field := field.(tree)
+		if value, has := field["default"]; has {
+			field["description"] = strings.TrimSpace(fmt.Sprintf("%s Default: %v.", cmp.Or(field["description"], any("")), value))
+			delete(field, "default")
+		}
+	}
 	return fields
 }
 
@@ -41,7 +52,6 @@ func defaultsSchema() *schema {
 		if values, isEnum := field["enum"].([]any); isEnum {
 			field["enum"] = append(values, nil)
 		}
-		delete(field, "default")
 	}
 	return &schema{name: "DeviceDefaults", tree: tree{"type": "object", "properties": fields}}
 }

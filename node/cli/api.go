@@ -50,7 +50,6 @@ type api struct {
 	http     http.Client
 	media    string // of bodies; "": application/json
 	once     string // the Idempotency-Key of a request that may be repeated, "" for none
-	accept   string // the Accept header, "" for none
 }
 
 // withLoginFlags adds the flags that name the node and the user to a command's own, which may be nil.
@@ -190,7 +189,7 @@ func (a *api) client() *client.Client {
 func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
 	request.Header.Del("Accept") // not every answer is JSON
-	for name, value := range map[string]string{"Accept": a.accept, "Content-Type": a.media, "Idempotency-Key": a.once} {
+	for name, value := range map[string]string{"Content-Type": a.media, "Idempotency-Key": a.once} {
 		if value != "" {
 			request.Header.Set(name, value)
 		}

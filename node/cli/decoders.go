@@ -51,12 +51,12 @@ func declareDecoders(inv *invocation) command {
 			}},
 			{Use: "show NAME", Short: "show a decoder and its last calls", Run: d.show, Flags: jsonFlag, Ignores: harmless},
 			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.listDeadLetters, Flags: jsonFlag, Ignores: harmless},
-			{Use: "retry NAME [ID...]", Short: "send those values again: all, or the ones with these IDs", Run: d.retry, Ignores: "replace timeout json"},
-			{Use: "try NAME HEX", Short: "decode some bytes as a test, and store nothing", Run: d.try, Ignores: "replace timeout json", Flags: func(f *flagSet) {
+			{Use: "retry NAME [ID...]", Short: "send the values that could not be decoded again: all, or those with these IDs", Run: d.retry, Ignores: "replace timeout json"},
+			{Use: "try NAME HEX", Short: "decode some bytes as a test, and store nothing", Run: d.try, Ignores: "replace json", Flags: func(f *flagSet) {
 				f.StringVar(&d.path, "path", "", "the resource `PATH` that the request names, such as /33456/0/123")
 				f.StringVar(&d.device, "device", "", "the device `ID` that the request names")
 			}},
-			{Use: "remove NAME", Short: "remove a decoder", Run: d.remove, Ignores: harmless},
+			{Use: "remove NAME", Short: "remove a decoder", Run: d.remove, Ignores: "generate replace timeout json"},
 		},
 	}
 }

@@ -21,14 +21,14 @@ func declareDevices(p *people) command {
 	var psk string
 	var file files
 	var list deviceList
-	const harmless = "json psk generate format update keys" // for a verb that adds no device and handles no file
+	const harmless = "json generate format update" // for a verb that adds no device and handles no file
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
 		Long: "DEVICE is an endpoint name or an ID.",
 		Verbs: []command{
-			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags, Ignores: harmless,
+			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags, Ignores: harmless + " keys",
 				Long: "PATTERN is a part of the endpoint name or the display name. With * for any characters, it must match the whole name."},
-			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " group state silent"},
+			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " psk keys group state silent"},
 			{Use: "add ENDPOINT [FIELD=VALUE...]", Short: "allow a device to register", Run: func() error { return p.addDevice(psk) }, Ignores: "state=active json format update keys",
 				Long: `Without --psk it uses plain CoAP. docs/device-fields.md lists the fields, such as name and lwm2mServerUri.
 Keys are read from standard input, in hex digits and one per line: first the key for --psk, then that for a bootstrapPskId. They are not shown again.`,
@@ -38,7 +38,7 @@ Keys are read from standard input, in hex digits and one per line: first the key
 				}},
 			{Use: "move DEVICE TENANT", Short: "give a device to another tenant", Run: p.moveDevice, Ignores: "json format update keys",
 				Long: "Its measurements, events and alarms move with it. Its waiting operations fail, and it leaves its groups."},
-			{Use: "suspend DEVICE", Short: "refuse a device, and keep its data", Run: func() error { return p.suspendDevice(true) }, Ignores: harmless + " state=suspended"},
+			{Use: "suspend DEVICE", Short: "refuse a device, and keep its data", Run: func() error { return p.suspendDevice(true) }, Ignores: harmless + " psk keys state=suspended"},
 			{Use: "resume DEVICE", Short: "serve a suspended device again", Run: func() error { return p.suspendDevice(false) }, Ignores: "json format update keys state"},
 			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice, Ignores: harmless},
 			{Use: "import FILE", Short: "add the devices of a file", Run: func() error { return p.sendFile(http.MethodPost, file) }, Ignores: "json keys",
@@ -47,11 +47,11 @@ Keys are read from standard input, in hex digits and one per line: first the key
 					f.StringVar(&file.form, "format", "csv", "the `FORMAT` of the file: csv, leshan (a Leshan security store) or wakaama (the accounts of a Wakaama bootstrap server)")
 					f.BoolVar(&file.update, "update", false, "also change devices that exist; an empty cell changes nothing")
 				}},
-			{Use: "export", Short: "print all added devices as CSV", Run: func() error { return p.export(file.keys) }, Ignores: "json format generate update", Flags: func(f *flagSet) {
+			{Use: "export", Short: "print all added devices as CSV", Run: func() error { return p.export(file.keys) }, Ignores: "json format=csv generate update", Flags: func(f *flagSet) {
 				f.BoolVar(&file.keys, "keys", false, "include the keys; only a platform-admin may, and the audit log records it")
 			}},
 			{Use: "remove-all FILE", Short: "delete the devices that a CSV file names", Long: "A dash reads standard input.",
-				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }, Ignores: "format=csv json generate update keys"},
+				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }, Ignores: "format=csv json generate update"},
 		},
 	}
 }
@@ -59,7 +59,7 @@ Keys are read from standard input, in hex digits and one per line: first the key
 func (p *people) addDevice(psk string) error {
 	body := jsontext.AppendString(jsontext.AppendMember([]byte{'{'}, "endpointId"), p.arguments[0])
 	member := func(name, value string) { body = jsontext.AppendString(jsontext.AppendMember(body, name), value) }
-	given := map[string]bool{}
+	given, serverMakesKey := map[string]bool{}, false
 	for _, text := range p.arguments[1:] {
 		name, value, ok := strings.Cut(text, "=")
 		switch {
@@ -69,6 +69,7 @@ func (p *people) addDevice(psk string) error {
 			return wrong("%s is read from the standard input", name)
 		}
 		given[name] = true
+		serverMakesKey = serverMakesKey || strings.EqualFold(value, string(provision.PSKGenerated))
 		member(name, value)
 	}
 	mode := provision.NoSec
@@ -83,7 +84,9 @@ func (p *people) addDevice(psk string) error {
 	if given["bootstrapPskId"] {
 		keys = append(keys, "bootstrapPskKey")
 	}
-	if p.generate && len(keys) == 0 {
+	if p.generate && len(keys) == 0 && serverMakesKey {
+		p.warnUnused("where the server makes the key", "generate")
+	} else if p.generate && len(keys) == 0 {
 		return wrong("--generate needs --psk or a bootstrapPskId; without them the device has no key")
 	}
 	made, err := p.keys(keys)

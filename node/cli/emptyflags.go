@@ -4,14 +4,17 @@ import (
 	"strings"
 )
 
-// selectingFlags choose what a command lists or changes.
-var selectingFlags = []string{"device", "group", "silent", "since", "state", "status", "tenant", "version"}
+// restrictingFlags choose what a command lists or changes, or protect what it adds.
+var restrictingFlags = strings.Fields(`device filter group silent since state status tenant version
+	admin authorization-file psk secret-file start type version-resource`)
 
-// refuseEmptyFlags refuses a selecting flag with a blank value. An unset variable in a script leaves
-// such a value, and the command would then affect more than was meant.
+// refuseEmptyFlags refuses a restricting flag of the verb with a blank value. An unset variable in a
+// script leaves such a value. The command would then affect more than was meant, or add a device
+// without a key.
 func refuseEmptyFlags(flags *flagSet) error {
-	for _, name := range selectingFlags {
-		if value, err := flags.GetString(name); err == nil && flags.Changed(name) && strings.TrimSpace(value) == "" {
+	for _, name := range restrictingFlags {
+		// The flags of sibling verbs are hidden. They get a warning.
+		if value, err := flags.GetString(name); err == nil && flags.Changed(name) && !flags.Lookup(name).Hidden && strings.TrimSpace(value) == "" {
 			return wrong("--%s has an empty value", name)
 		}
 	}

@@ -18,6 +18,9 @@ func TestEmptyFiltersAreRefused(t *testing.T) {
 		{Devices, []string{"list", "--group="}, "--group has an empty value"},
 		{Types, []string{"remove", "3303", "--version="}, "--version has an empty value"},
 		{Types, []string{"remove", "3303", "--dry-run"}, "no --dry-run"},
+		{Devices, []string{"add", "a", "--psk", ""}, "--psk has an empty value"},
+		{Devices, []string{"show", "a", "--group", ""}, "127.0.0.1:0"},
+		{Tenants, []string{"add", "t", "--admin="}, "--admin has an empty value"},
 		{Users, []string{"remove", "ann", "--tenant="}, "--tenant has an empty value"},
 	} {
 		var said strings.Builder

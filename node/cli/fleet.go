@@ -145,7 +145,6 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 func (p *people) export(keys bool) error {
 	path := bulkPath + "?keys=" + strconv.FormatBool(keys)
 	if out, terminal := p.fileOutput(); !terminal {
-		p.api.accept = "*/*" // a download, which has a byte order mark
 		return p.api.copy(path, out)
 	}
 	var file strings.Builder

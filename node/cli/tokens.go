@@ -41,6 +41,9 @@ func (p *people) listTokens() error {
 }
 
 func (p *people) addToken(days int) error {
+	if days < 1 {
+		return wrong("--days must be at least 1")
+	}
 	body := map[string]any{"label": p.arguments[0], "expires": string(platform.AppendTime(nil, time.Now().Add(time.Duration(days)*24*time.Hour)))}
 	if len(p.arguments) > 1 {
 		body["permissions"] = p.arguments[1:]

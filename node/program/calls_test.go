@@ -51,7 +51,7 @@ func (api *recordingAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (api *recordingAPI) call(line, input string) (status int, out, errOut, requests string) {
 	args := strings.Fields(line)
 	for i := range args {
-		args[i] = strings.NewReplacer("URL", api.url, "_", " ", "~", "").Replace(args[i])
+		args[i] = strings.NewReplacer("URL", api.url, "PSK_", "PSK_", "_", " ", "~", "").Replace(args[i])
 	}
 	env := map[string]string{cli.APIVariable: api.url, cli.TokenVariable: "t"}
 	var o, e strings.Builder

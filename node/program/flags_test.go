@@ -113,6 +113,9 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 		"operations cancel --device m1 --last 1", "operations cancel --device m1 --last 50", "operations cancel --device m1 --status failed", "operations cancel 9 --since 2h",
 		"devices add m1 --state suspended", "devices add m1 --group g", "devices add m1 --generate", "devices export --group nosuch", "devices export --silent 7d",
 		"devices import - --group g", "devices import - --generate", "devices remove m1 --silent 7d", "devices remove-all - --state suspended", "devices remove-all - --format leshan",
+		"devices remove m1 --keys", "devices remove m1 --psk id", "devices remove-all - --keys", "devices list --psk id", "devices export --format leshan",
+		"decoders remove a --secret-file f", "decoders remove a --authorization-file f", "decoders try a 00 --timeout 5s",
+		"bulk list --start 2027-03-01T02:00Z", "bulk devices 1 --wait 5s",
 		"bulk cancel 1 --device m1", "bulk cancel 1 --start 2027-03-01T02:00Z", "bulk list --group g", "bulk retry 1 --filter *",
 		"firmware update m1 a 1 --version-resource /3/0/19", "firmware remove a --type t", "firmware list --type t",
 		"decoders retry a --device 7", "decoders try a 00 --secret-file -", "tenants remove t --admin ann", "tokens remove 1 --days 5", "test-device --list --case 101",
@@ -126,19 +129,20 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 func TestHarmlessFlagsOnlyWarn(t *testing.T) {
 	api := newRecordingAPI(t)
 	for line, flag := range map[string]string{
-		"operations cancel 9":           "--json",
-		"operations cancel --device m1": "--status PENDING",
-		"types remove 20000":            "--dry-run=false",
-		"devices add m1":                "--state active",
-		"devices remove-all -":          "--format csv",
-		"devices move m1 t":             "--psk ~",
-		"decoders try a 00":             "--timeout 5s",
-		"firmware cancel m1":            "--wait 1m",
-		"bulk run --filter * read /3":   "--json",
-		"tenants add t":                 "--generate",
-		"test-device --list":            "--json",
-		"backup --list nosuch":          "--api URL",
-		"version":                       "--json",
+		"operations cancel 9":                       "--json",
+		"operations cancel --device m1":             "--status PENDING",
+		"types remove 20000":                        "--dry-run=false",
+		"devices add m1":                            "--state active",
+		"devices remove-all -":                      "--format csv",
+		"devices move m1 t":                         "--psk ~",
+		"decoders try a 00":                         "--replace",
+		"devices add m1 securityMode=PSK_GENERATED": "--generate",
+		"firmware cancel m1":                        "--wait 1m",
+		"bulk run --filter * read /3":               "--json",
+		"tenants add t":                             "--generate",
+		"test-device --list":                        "--json",
+		"backup --list nosuch":                      "--api URL",
+		"version":                                   "--json",
 	} {
 		status, out, errOut, requests := api.call(line+" "+flag, "")
 		wantStatus, wantOut, _, wantRequests := api.call(line, "")

@@ -38,7 +38,8 @@ func runNode(args []string, system cli.System) error {
 func init() {
 	register(cmdtree.Command{
 		Use: "config [FLAGS]", Short: "check and print the settings of a node", Flags: declareNodeFlags,
-		Long: "It takes the flags of a node, which dormouse --help lists, and prints YAML. A comment says where each value comes from.",
+		Long: "It takes the flags of a node, which dormouse --help lists, and prints YAML. A comment says where each value comes from. " +
+			"The exit status is 1 for any wrong setting.",
 	}, printConfig)
 }
 
