@@ -148,20 +148,6 @@ func TestMeasurementsOverSeveralPages(t *testing.T) {
 	equal(t, "newest", newest, want[449])
 }
 
-// The server declares these in a package that the client must not import.
-func TestFirmwareTypesMatchTheServer(t *testing.T) {
-	tags := func(v any) (list []string) {
-		for f := range reflect.TypeOf(v).Fields() {
-			list = append(list, f.Name+" "+string(f.Tag))
-		}
-		return list
-	}
-	equal(t, "packages", tags(client.FirmwarePackages{}), tags(backend.FirmwarePackages{}))
-	equal(t, "package", tags(client.FirmwarePackage{}), tags(backend.FirmwarePackage{}))
-	equal(t, "version", tags(client.FirmwareVersion{}), tags(backend.FirmwareVersion{}))
-	equal(t, "file", tags(client.FirmwareFile{}), tags(backend.FirmwareFile{}))
-}
-
 // transport answers requests without a network.
 type transport http.HandlerFunc
 

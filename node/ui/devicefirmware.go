@@ -23,7 +23,7 @@ type deviceFirmwarePage struct {
 	Current  currentUpdate
 	History  []updateView
 	More     bool // there are older updates than those in History
-	Packages []client.FirmwarePackage
+	Packages []platform.FirmwarePackage
 	Chosen   string // ID of the selected version
 	NoObject bool   // the device has registered without object 5
 
@@ -64,7 +64,7 @@ func showDeviceFirmware(v *visit) (view, error) {
 		if err != nil {
 			return view{}, err
 		}
-		p.Packages = slices.DeleteFunc(fitting.Packages, func(p client.FirmwarePackage) bool { return len(p.Versions) == 0 })
+		p.Packages = slices.DeleteFunc(fitting.Packages, func(p platform.FirmwarePackage) bool { return len(p.Versions) == 0 })
 	}
 	return view{template: "device-firmware", title: "Firmware of " + d.Name, section: "devices", data: p}, nil
 }

@@ -9,7 +9,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
-	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -20,7 +19,7 @@ func init() {
 
 // packagePage is one package with its versions.
 type packagePage struct {
-	client.FirmwarePackage
+	platform.FirmwarePackage
 	Address                    string
 	Rollout                    string // link to the form that updates many devices, or ""
 	Rows                       []versionRow
@@ -29,7 +28,7 @@ type packagePage struct {
 }
 
 type versionRow struct {
-	client.FirmwareVersion
+	platform.FirmwareVersion
 	Added    words.Moment
 	Size     string
 	Source   string   // the URL, shown for a version without a file
@@ -117,7 +116,7 @@ func (v *visit) packageDeletion() (d packageDeletion, err error) {
 	}
 	d = packageDeletion{Package: pageLink{p.Name, packageAddress(p.ID)}, Name: p.Name, What: "package", object: p.ID, next: Root + "firmware"}
 	if id := v.URL.Query().Get("version"); id != "" && id != p.ID {
-		p.Versions = slices.DeleteFunc(p.Versions, func(version client.FirmwareVersion) bool { return version.ID != id })
+		p.Versions = slices.DeleteFunc(p.Versions, func(version platform.FirmwareVersion) bool { return version.ID != id })
 		if len(p.Versions) == 0 {
 			return d, &pageError{Status: http.StatusNotFound, Message: p.Name + " has no such version any more."}
 		}

@@ -7,9 +7,9 @@ import (
 	"strconv"
 
 	"dormouse/actors/access"
+	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -28,7 +28,7 @@ type packagesPage struct {
 }
 
 type packageRow struct {
-	client.FirmwarePackage
+	platform.FirmwarePackage
 	Address string
 	Latest  string
 	Added   words.Moment

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/client"
 )
 
 func init() { pages["firmware/new"] = page{send: serveVersionForm} }
@@ -20,7 +19,7 @@ func init() { pages["firmware/new"] = page{send: serveVersionForm} }
 // versionForm adds a firmware version, and its package if that is new.
 type versionForm struct {
 	Typed    url.Values
-	Packages []client.FirmwarePackage
+	Packages []platform.FirmwarePackage
 	Known    bool // the URL names an existing package
 }
 
@@ -55,8 +54,8 @@ func serveVersionForm(v *visit, w http.ResponseWriter) error {
 	return nil
 }
 
-func packageNamed(all []client.FirmwarePackage, name string) *client.FirmwarePackage {
-	if i := slices.IndexFunc(all, func(p client.FirmwarePackage) bool { return p.Name == name }); i >= 0 && name != "" {
+func packageNamed(all []platform.FirmwarePackage, name string) *platform.FirmwarePackage {
+	if i := slices.IndexFunc(all, func(p platform.FirmwarePackage) bool { return p.Name == name }); i >= 0 && name != "" {
 		return &all[i]
 	}
 	return nil
@@ -64,7 +63,7 @@ func packageNamed(all []client.FirmwarePackage, name string) *client.FirmwarePac
 
 // checkVersion returns why the version cannot be added, or "" if it can. The package p is nil if it
 // is new.
-func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *client.FirmwarePackage) string {
+func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p *platform.FirmwarePackage) string {
 	switch err := u.Check(); {
 	case u.Name == "" || u.Version == "":
 		return "A package needs a name and a version."
@@ -75,7 +74,7 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 	case err != nil:
 		return "The version cannot be added: " + err.Error() + "."
 	case p == nil:
-	case slices.ContainsFunc(p.Versions, func(v client.FirmwareVersion) bool { return v.Version == u.Version }):
+	case slices.ContainsFunc(p.Versions, func(v platform.FirmwareVersion) bool { return v.Version == u.Version }):
 		return u.Name + " has a version " + u.Version + " already. Delete that one first, or choose another version."
 	case deviceType != "" && deviceType != p.DeviceType:
 		return u.Name + " exists with another device type. Change it on the page of the package, or choose another name."
@@ -86,7 +85,7 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 // addVersion stores the file, the version and, if it is new, the package, as managed objects like
 // those of the platform's clients. It returns the ID of the package. After an error it deletes what
 // it has created.
-func (v *visit) addVersion(all []client.FirmwarePackage, file *multipart.Part) (id string, err error) {
+func (v *visit) addVersion(all []platform.FirmwarePackage, file *multipart.Part) (id string, err error) {
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
 	u := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
 	known := packageNamed(all, u.Name)
@@ -115,7 +114,7 @@ func (v *visit) addVersion(all []client.FirmwarePackage, file *multipart.Part) (
 		if err := v.do(http.MethodPost, platform.ObjectsPath, object, &fresh); err != nil {
 			return "", err
 		}
-		known = &client.FirmwarePackage{ID: fresh.ID}
+		known = &platform.FirmwarePackage{ID: fresh.ID}
 	}
 	err = v.do(http.MethodPost, platform.ObjectsPath, map[string]any{
 		"type": platform.VersionType, "c8y_Global": struct{}{}, platform.FirmwareFragment: map[string]string{"version": u.Version, "url": u.URL},

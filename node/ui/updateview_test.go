@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )
 
@@ -38,7 +37,7 @@ func TestUpdateView(t *testing.T) {
 }
 
 func TestCheckVersion(t *testing.T) {
-	known := &client.FirmwarePackage{DeviceType: "meter", Versions: []client.FirmwareVersion{{Version: "1.1"}}}
+	known := &platform.FirmwarePackage{DeviceType: "meter", Versions: []platform.FirmwareVersion{{Version: "1.1"}}}
 	for _, c := range []struct {
 		version, url, deviceType string
 		file                     bool
