@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,10 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/node/backend"
 	"dormouse/node/internal/cmdtree"
 )
-
-const decodersPath = "/service/lwm2m-agent/decoders"
 
 // decodersCommand holds the flags of `dormouse decoders`.
 type decodersCommand struct {
@@ -61,15 +59,7 @@ func declareDecoders(inv *invocation) command {
 	}
 }
 
-type listedDecoder struct {
-	Name, URL         string
-	Timeout           float64
-	Signed, Inherited bool
-	HasAuthorization  bool
-	Waiting, Dead     int
-}
-
-func (d *listedDecoder) describeAuthentication() string {
+func describeAuthentication(d backend.Decoder) string {
 	text := "not signed"
 	if d.Signed {
 		text = "signed"
@@ -81,18 +71,18 @@ func (d *listedDecoder) describeAuthentication() string {
 }
 
 func (d *decodersCommand) list() error {
-	return table(d.invocation, decodersPath, "decoders", "NAME\tURL\tREQUESTS\tFROM", all, func(o listedDecoder) []string {
+	return table(d.invocation, backend.DecodersPath, "decoders", "NAME\tURL\tREQUESTS\tFROM", all, func(o backend.Decoder) []string {
 		from := "own"
 		if o.Inherited {
 			from = "management"
 		}
-		return []string{shown(o.Name), shown(o.URL), o.describeAuthentication(), from}
+		return []string{shown(o.Name), shown(o.URL), describeAuthentication(o), from}
 	})
 }
 
 // decoderPath returns the API path of the decoder in the first argument, with a suffix.
 func (d *decodersCommand) decoderPath(suffix string) string {
-	return decodersPath + "/" + url.PathEscape(d.arguments[0]) + suffix
+	return backend.DecodersPath + "/" + url.PathEscape(d.arguments[0]) + suffix
 }
 
 // add creates a decoder, or changes it with --replace. It prints a generated secret once the node has
@@ -131,7 +121,7 @@ func (d *decodersCommand) add() error {
 		}
 		change["authorization"] = strings.TrimSpace(string(text))
 	}
-	method, path := http.MethodPost, decodersPath
+	method, path := http.MethodPost, backend.DecodersPath
 	if d.replace {
 		method, path = http.MethodPut, d.decoderPath("")
 	}
@@ -144,36 +134,20 @@ func (d *decodersCommand) add() error {
 	return d.say("Mappings may name the decoder %s.", shown(d.arguments[0]))
 }
 
-// printJSON fetches a path and prints the answer unchanged.
-func (d *decodersCommand) printJSON(path string) error {
-	body, err := d.api.do(http.MethodGet, path, nil)
-	if err == nil {
-		_, err = d.Out.Write(append(body, '\n'))
-	}
-	return err
-}
-
 // show prints a decoder, and a table of its last calls.
 func (d *decodersCommand) show() error {
 	if d.json {
-		return d.printJSON(d.decoderPath(""))
+		return d.printJSON(d.api.do(http.MethodGet, d.decoderPath(""), nil))
 	}
-	var one listedDecoder
+	one := backend.Decoder{Waiting: new(0), Dead: new(0)}
 	if err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one); err != nil {
 		return err
 	}
-	var last struct {
-		Calls []struct {
-			Time                                      time.Time
-			Device, ResourcePath, Answer, Failure, ID string
-			Bytes, Attempt, Status                    int
-			Duration                                  int64
-		}
-	}
+	var last struct{ Calls []backend.DecoderCall }
 	if err := d.ask(http.MethodGet, d.decoderPath("/calls"), nil, &last); err != nil {
 		return err
 	}
-	fmt.Fprintf(d.Out, "%s %s, %s, at most %gs: %d values wait, %d are dead letters\n", shown(one.Name), shown(one.URL), one.describeAuthentication(), one.Timeout, one.Waiting, one.Dead)
+	fmt.Fprintf(d.Out, "%s %s, %s, at most %gs: %d values wait, %d are dead letters\n", shown(one.Name), shown(one.URL), describeAuthentication(one), one.Timeout, *one.Waiting, *one.Dead)
 	if len(last.Calls) == 0 {
 		return nil
 	}
@@ -187,7 +161,7 @@ func (d *decodersCommand) show() error {
 		if c.Status != 0 {
 			status = strconv.Itoa(c.Status)
 		}
-		err := out.row(c.Time.Format(time.DateTime), c.Device, c.ResourcePath, strconv.Itoa(c.Bytes), strconv.Itoa(c.Attempt), status, strconv.FormatInt(c.Duration, 10), orNone(printable(cmp.Or(c.Failure, c.Answer))))
+		err := out.row(c.Time.Format(time.DateTime), c.Device, c.Path, strconv.Itoa(c.Bytes), strconv.Itoa(c.Attempt), status, strconv.FormatInt(c.Duration, 10), orNone(printable(cmp.Or(c.Failure, c.Answer))))
 		if err != nil {
 			return err
 		}
@@ -197,15 +171,10 @@ func (d *decodersCommand) show() error {
 
 func (d *decodersCommand) listDeadLetters() error {
 	if d.json {
-		return d.printJSON(d.decoderPath("/dead"))
+		return d.printJSON(d.api.do(http.MethodGet, d.decoderPath("/dead"), nil))
 	}
-	type letter struct {
-		ID, Device, ResourcePath, Failure string
-		Since                             time.Time
-		Bytes, Attempts                   int
-	}
-	return table(d.invocation, d.decoderPath("/dead"), "dead", "ID\tSINCE\tDEVICE\tPATH\tBYTES\tTRIES\tWHY", all, func(l letter) []string {
-		return []string{l.ID, l.Since.Format(time.DateTime), l.Device, l.ResourcePath, strconv.Itoa(l.Bytes), strconv.Itoa(l.Attempts), printable(l.Failure)}
+	return table(d.invocation, d.decoderPath("/dead"), "dead", "ID\tSINCE\tDEVICE\tPATH\tBYTES\tTRIES\tWHY", all, func(l backend.DeadValue) []string {
+		return []string{l.ID, l.Since.Format(time.DateTime), l.Device, l.Path, strconv.Itoa(l.Bytes), strconv.Itoa(l.Attempts), printable(l.Failure)}
 	})
 }
 
@@ -230,12 +199,8 @@ func (d *decodersCommand) try() error {
 	if _, err := hex.DecodeString(d.arguments[1]); err != nil {
 		return wrong("the bytes are hex digits, two for each")
 	}
-	var t struct {
-		Status  int
-		Answer  json.RawMessage
-		Failure string
-	}
-	if err := d.ask(http.MethodPost, d.decoderPath("/try"), map[string]string{"value": d.arguments[1], "resourcePath": d.path, "device": d.device}, &t); err != nil {
+	var t backend.Tried
+	if err := d.ask(http.MethodPost, d.decoderPath("/try"), backend.TryValue{Value: d.arguments[1], Path: d.path, Device: d.device}, &t); err != nil {
 		return err
 	}
 	if t.Answer != nil {

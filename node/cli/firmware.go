@@ -108,10 +108,6 @@ func (f *firmwareCommand) fetchUpdates(t target) (list []listedOperation, err er
 	return list, nil
 }
 
-func updateEnded(op listedOperation) bool {
-	return op.Status == platform.Successful || op.Status == platform.Failed
-}
-
 // currentUpdate returns the oldest update that has not ended, or else the newest one.
 func (f *firmwareCommand) currentUpdate(t target) (op listedOperation, err error) {
 	list, err := f.fetchUpdates(t)
@@ -119,7 +115,7 @@ func (f *firmwareCommand) currentUpdate(t target) (op listedOperation, err error
 		err = fmt.Errorf("%s has had no firmware update", shown(t.endpoint))
 	}
 	for i, other := range list {
-		if i == 0 || !updateEnded(other) {
+		if i == 0 || !hasEnded(other.Status) {
 			op = other
 		}
 	}
@@ -138,7 +134,7 @@ func (f *firmwareCommand) showStatus(t target) error {
 // while the node restarts.
 func (f *firmwareCommand) followUpdate(op listedOperation) error {
 	printed := ""
-	for end := time.Now().Add(f.wait); !updateEnded(op) && time.Now().Before(end); {
+	for end := time.Now().Add(f.wait); !hasEnded(op.Status) && time.Now().Before(end); {
 		time.Sleep(min(time.Second, time.Until(end)))
 		err := f.ask(http.MethodGet, platform.OperationsPath+"/"+op.ID.String(), nil, &op)
 		s := updateStatus(op)
@@ -148,7 +144,7 @@ func (f *firmwareCommand) followUpdate(op listedOperation) error {
 		} else if err != nil {
 			progress = err.Error()
 		}
-		if progress != printed && !updateEnded(op) {
+		if progress != printed && !hasEnded(op.Status) {
 			printed = progress
 			fmt.Fprintln(f.Err, printable(progress))
 		}

@@ -242,7 +242,7 @@ func (o *operationsCommand) cancel() error {
 			return wrong("%q is no ID of an operation; dormouse operations list has them", id)
 		}
 		op, err := o.fetchOperation(id)
-		if err == nil && (op.Status == platform.Failed || op.Status == platform.Successful) {
+		if err == nil && hasEnded(op.Status) {
 			err = fmt.Errorf("it has ended already, %s", strings.ToLower(string(op.Status))) // the API would report success
 		}
 		if err == nil {

@@ -9,10 +9,9 @@ import (
 	"strings"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/node/backend"
 	"dormouse/node/internal/cmdtree"
 )
-
-const protocolsPath = "/service/lwm2m-agent/deviceProtocols"
 
 // typesCommand holds the flags of `dormouse types`.
 type typesCommand struct {
@@ -80,7 +79,7 @@ func describeOrigin(origin string) string {
 }
 
 func (t *typesCommand) list() error {
-	return table(t.invocation, protocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o listedType) []string {
+	return table(t.invocation, backend.ProtocolsPath, "deviceProtocols", "OBJECT\tVERSION\tNAME\tFROM\tRESOURCES\tMAPPED", all, func(o listedType) []string {
 		return []string{strconv.Itoa(o.ObjectID), o.Version, shown(o.Name), describeOrigin(o.Origin), strconv.Itoa(o.ResourceCount), strconv.Itoa(o.MappedCount)}
 	})
 }
@@ -92,7 +91,7 @@ func (t *typesCommand) typePath(parts ...string) (string, error) {
 			return "", wrong("%q is no ID of an object or a resource, such as 3303", id)
 		}
 	}
-	path := protocolsPath + "/" + strings.Join(parts, "/resources/")
+	path := backend.ProtocolsPath + "/" + strings.Join(parts, "/resources/")
 	if t.version == "" {
 		return path, nil
 	}
@@ -130,9 +129,9 @@ func (t *typesCommand) show() error {
 }
 
 // printJSON prints an answer of the API unchanged, unless err is set.
-func (t *typesCommand) printJSON(body []byte, err error) error {
+func (inv *invocation) printJSON(body []byte, err error) error {
 	if err == nil {
-		_, err = t.Out.Write(append(body, '\n'))
+		_, err = inv.Out.Write(append(body, '\n'))
 	}
 	return err
 }
@@ -181,7 +180,7 @@ func (t *typesCommand) addFile(name string) error {
 	}
 	upload := *t.api
 	upload.media = "application/xml"
-	body, err := upload.do(http.MethodPost, protocolsPath+"?"+query.Encode(), text)
+	body, err := upload.do(http.MethodPost, backend.ProtocolsPath+"?"+query.Encode(), text)
 	if err != nil || t.json {
 		return t.printJSON(body, err)
 	}
