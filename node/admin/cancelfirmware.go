@@ -12,7 +12,7 @@ import (
 func (s *site) cancelFirmwareRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "cancelFirmwareUpdate", method: "PUT", path: "/service/lwm2m-agent/shell/{tenant}/{id}/cancelFirmwareUpdate", serve: need(access.OperationCreate, s.cancelFirmware),
-			summary: "Cancel the firmware update of a device; 409 once it was told to install", answer: shared("Operation"), audit: "firmware.cancelled",
+			summary: "Cancel the firmware update of a device; 409 once it was told to install", answer: operationSchema, audit: "firmware.cancelled",
 			quotaFree: true},
 	})
 }

@@ -40,7 +40,7 @@ func (s *site) decoderRoutes() []route {
 			summary: "Send the values again that were not decoded, or one of them", body: shared("Retry"), example: `{}`,
 			answer: schemaOf[retried]("Retried", nil), audit: "decoder.retried", quotaFree: true},
 		{id: "tryDecoder", method: "POST", path: backend.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder),
-			summary: "Send a value to a decoder, and store nothing", body: shared("TryValue"), example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
+			summary: "Send a value to a decoder, and store nothing", body: tryValueSchema, example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
 			answer: decoderTriedSchema, quotaFree: true, limit: noTimeout},
 	})
 }
@@ -52,6 +52,7 @@ var (
 		"hasAuthorization": "Requests have an Authorization header, which is not shown.",
 		"inherited":        "It is a decoder of the tenant management.",
 	})
+	tryValueSchema     = schemaOf[backend.TryValue]("TryValue", notes{"value": "In hexadecimal digits."}).require("value")
 	deadValueSchema    = schemaOf[backend.DeadValue]("DeadValue", notes{"value": "In hexadecimal digits, up to 1024 bytes."})
 	decoderTriedSchema = schemaOf[backend.Tried]("DecoderTried", notes{
 		"duration": "Milliseconds.",
@@ -166,10 +167,10 @@ func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, 
 }
 
 func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var v struct{ Value, ResourcePath, Device string }
+	var v backend.TryValue
 	if _, err := readJSON(w, r, &v); err != nil {
 		return answer{}, err
 	}
-	t, err := s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), backend.TryValue{Value: v.Value, Path: v.ResourcePath, Device: v.Device})
+	t, err := s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), v)
 	return jsonAnswer("", t, err)
 }

@@ -14,9 +14,9 @@ import (
 func (s *site) triggerRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "triggerBootstrap", method: "POST", path: platform.DevicesPath + "/{id}/bootstrap", serve: need(access.OperationCreate, s.trigger(bootstrapTrigger, "Bootstrap")),
-			summary: "Ask a device to bootstrap", status: http.StatusCreated, answer: shared("Operation"), audit: "operation.created"},
+			summary: "Ask a device to bootstrap", status: http.StatusCreated, answer: operationSchema, audit: "operation.created"},
 		{id: "triggerUpdate", method: "POST", path: platform.DevicesPath + "/{id}/update", serve: need(access.OperationCreate, s.trigger(updateTrigger, "Registration update")),
-			summary: "Ask a device to update its registration", status: http.StatusCreated, answer: shared("Operation"), audit: "operation.created"},
+			summary: "Ask a device to update its registration", status: http.StatusCreated, answer: operationSchema, audit: "operation.created"},
 	})
 }
 

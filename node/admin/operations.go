@@ -10,23 +10,30 @@ import (
 	"dormouse/node/backend"
 )
 
+// operationSchema is in openapi.json, and refers to the status of a firmware update.
+var operationSchema = &schema{name: "Operation", parts: []*schema{
+	schemaOf[platform.FirmwareStatus]("FirmwareStatus", notes{"": "Where a firmware update stands, or how it ended."}).
+		enum("phase", "prepare download check install report").
+		enum("state", "PLANNED CHECK RESET PUSH PULL RETRY READY INSTALL PROBATION DONE ALREADY FAILED CANCELLED"),
+}}
+
 // operationRoutes keep the operations.
 func (s *site) operationRoutes() []route {
 	return inArea("devicecontrol", []route{
 		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations),
 			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId", parameters: operationStatus,
-			answer: pageSchema("operations", shared("Operation"))},
+			answer: pageSchema("operations", operationSchema)},
 		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, s.createOperation),
 			summary: "Create an operation; it is carried out when the device can be reached", body: shared("NewOperation"),
-			example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: shared("Operation"),
+			example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: operationSchema,
 			audit: "operation.created"},
 		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations),
 			summary: "Delete the operations that match; active ones end first", query: operationParams, parameters: operationStatus, audit: "operations.removed"},
 		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, s.getOperation),
-			summary: "Show an operation with its result", answer: shared("Operation")},
+			summary: "Show an operation with its result", answer: operationSchema},
 		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, s.updateOperation),
 			summary: "Cancel an operation; the agent of a device without LwM2M reports its progress here", body: shared("OperationChange"),
-			example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: shared("Operation"), audit: "operation.changed", before: s.getOperation,
+			example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: operationSchema, audit: "operation.changed", before: s.getOperation,
 			freeMembers: "status failureReason"},
 		{id: "deleteOperation", method: "DELETE", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, s.deleteOperation),
 			summary: "Delete an operation; an active one ends first", audit: "operation.removed", before: s.getOperation},
