@@ -197,17 +197,14 @@ func showDecoder(v *visit) (view, error) {
 	for i := range calls.Calls {
 		p.Calls = append(p.Calls, newCallRow(&calls.Calls[i], v.clock))
 	}
-	var dead struct {
-		Dead []backend.DeadValue
-		Next string
-	}
-	if err := v.get(decoderPath(name)+"/dead", url.Values{"pageSize": {"50"}}, &dead); err != nil {
+	dead, cursor, err := getListPage[backend.DeadValue](v, decoderPath(name)+"/dead", "dead", url.Values{"pageSize": {"50"}})
+	if err != nil {
 		return view{}, err
 	}
-	for _, d := range dead.Dead {
+	for _, d := range dead {
 		p.Dead = append(p.Dead, deadRow{d.ID, v.clock.Moment(d.Time), d.Device, d.Path, d.Value, words.Bytes(int64(d.Bytes)), d.Failure})
 	}
-	p.More = len(dead.Dead) == 50 && dead.Next != ""
+	p.More = len(dead) == 50 && cursor != ""
 	return view{template: "decoder", title: name, section: "types", data: p}, nil
 }
 

@@ -42,11 +42,8 @@ func hostOf(hostport string) string {
 
 // hasDevices reports whether the tenant has a device.
 func (v *visit) hasDevices() (bool, error) {
-	var found struct {
-		Objects []struct{ ID string } `json:"managedObjects"`
-	}
-	err := v.get(platform.ObjectsPath, url.Values{"fragmentType": {"c8y_IsDevice"}, "type": {"c8y_lwm2m"}, "pageSize": {"1"}}, &found)
-	return len(found.Objects) > 0, err
+	found, _, err := getListPage[struct{}](v, platform.ObjectsPath, platform.ManagedObjects, url.Values{"fragmentType": {"c8y_IsDevice"}, "type": {"c8y_lwm2m"}, "pageSize": {"1"}})
+	return len(found) > 0, err
 }
 
 func showGettingStarted(v *visit) (view, error) {

@@ -98,11 +98,9 @@ func (v *visit) groupsAbove(id string) (list []groupLink, err error) {
 }
 
 func (v *visit) queryGroups(condition string) ([]groupObject, error) {
-	var list struct {
-		Objects []groupObject `json:"managedObjects"`
-	}
-	err := v.get(platform.ObjectsPath, url.Values{"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"}}, &list)
-	return list.Objects, err
+	query := url.Values{"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"}}
+	list, _, err := getListPage[groupObject](v, platform.ObjectsPath, platform.ManagedObjects, query)
+	return list, err
 }
 
 func newGroupLink(name string) groupLink {

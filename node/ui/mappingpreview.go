@@ -114,16 +114,11 @@ func (v *visit) devicesWithObject(object int, known []string) (list []struct{ ID
 	}
 	quick, cancel := withTimeout(v, time.Second)
 	defer cancel()
-	var found struct {
-		Objects []struct{ ID, Name string } `json:"managedObjects"`
+	found, _, err := getListPage[struct{ ID, Name string }](quick, platform.ObjectsPath, platform.ManagedObjects, query)
+	if err != nil && quick.Context().Err() != nil && v.Context().Err() == nil {
+		return nil, nil
 	}
-	if err := quick.get(platform.ObjectsPath, query, &found); err != nil {
-		if quick.Context().Err() != nil && v.Context().Err() == nil {
-			return nil, nil
-		}
-		return nil, err
-	}
-	return found.Objects, nil
+	return found, err
 }
 
 // fieldErrorPrefix returns the label of the form's part for a member of the mapping, such as

@@ -49,21 +49,17 @@ type listedType struct {
 
 // showTypes lists one page of device types. After an upload it adds the preview of the file.
 func showTypes(v *visit) (view, error) {
-	query := url.Values{"pageSize": {strconv.Itoa(typesPerPage)}, "withTotalElements": {"true"}}
+	query := url.Values{"pageSize": {strconv.Itoa(typesPerPage)}}
 	if after := v.URL.Query().Get("after"); after != "" {
 		query.Set("cursor", after)
 	}
-	var list struct {
-		Types      []listedType `json:"deviceProtocols"`
-		Next       string
-		Statistics struct{ TotalElements int64 }
-	}
-	if err := v.get(backend.ProtocolsPath, query, &list); err != nil {
+	list, cursor, err := getListPage[listedType](v, backend.ProtocolsPath, "deviceProtocols", query)
+	if err != nil {
 		return view{}, err
 	}
-	p := typesPage{CanAdd: v.can(access.ProtocolWrite), Rows: typeRows(list.Types, v.clock)}
-	if next, err := url.Parse(list.Next); err == nil && len(list.Types) == typesPerPage {
-		p.Next = Root + "types?after=" + url.QueryEscape(next.Query().Get("cursor"))
+	p := typesPage{CanAdd: v.can(access.ProtocolWrite), Rows: typeRows(list, v.clock)}
+	if len(list) == typesPerPage && cursor != "" {
+		p.Next = Root + "types?after=" + url.QueryEscape(cursor)
 	}
 	p.Sentence, p.About = "Device types", "What devices have, and what becomes of their values."
 	if v.URL.Query().Get("after") == "" && p.Next == "" {
