@@ -17,11 +17,12 @@ import (
 )
 
 const (
-	// recordOverhead is added to the length of a body: the keys and indexes of what it stores.
+	// recordOverhead is added to the length of a body, for the keys and indexes that are stored with it.
 	recordOverhead = 128
-	// maxFreeMember bounds a member that a route's freeMembers names, and a retention rule, in bytes.
-	maxFreeMember = 1024
-	// maxDrained bounds what is read of a refused file, in bytes.
+	// maxExemptBytes limits what a tenant may store beyond its quota: a retention rule, or a member that
+	// the route lists in freeMembers.
+	maxExemptBytes = 1024
+	// maxDrained limits how much of a refused file is read, in bytes.
 	maxDrained = 16 << 20
 )
 
@@ -88,11 +89,12 @@ func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *h
 	return s.do(m, w, r)
 }
 
-// allowedWhenFull reports whether a tenant may make a request although its quota is used up.
+// allowedWhenFull reports whether a tenant may make a request although its quota is used up. It may set
+// a retention rule, replace existing keys, or send a PUT that makes nothing longer.
 func allowedWhenFull(res resource, body []byte, w http.ResponseWriter, r *http.Request) bool {
 	switch r.Pattern {
 	case platform.RetentionPath, platform.RetentionPath + "/{id}":
-		if len(body) <= maxFreeMember {
+		if len(body) <= maxExemptBytes {
 			return true
 		}
 	case platform.CredentialsPath + "/{endpointId...}": // it may replace keys, but not add any
@@ -119,7 +121,7 @@ func lengthensMember(res resource, body []byte, w http.ResponseWriter, r *http.R
 		_ = json.Unmarshal(now.body, &shown) // an answer that is no object leaves shown empty
 	}
 	return slices.ContainsFunc(members, func(m platform.Fragment) bool {
-		free := string(m.Raw) == "null" || len(m.Raw) <= maxFreeMember && slices.Contains(strings.Fields(res.methods[http.MethodPut].freeMembers), m.Name)
+		free := string(m.Raw) == "null" || len(m.Raw) <= maxExemptBytes && slices.Contains(strings.Fields(res.methods[http.MethodPut].freeMembers), m.Name)
 		return !free && len(m.Raw) > len(shown[m.Name]) && !sameJSON(m.Raw, shown[m.Name])
 	})
 }

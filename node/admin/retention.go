@@ -16,7 +16,8 @@ const (
 	mediaRetentions = "retentionrulecollection"
 )
 
-// retentionRoutes keep the retention rules. Their store writes the audit entries.
+// retentionRoutes manage the retention rules. They declare no audit entries, because the rules' store
+// writes those.
 func (s *site) retentionRoutes() []route {
 	if s.retention == nil {
 		return nil
@@ -56,13 +57,13 @@ func (s *site) listRetention(_ http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, err
 	}
 	for i := range list.Items {
-		s.warnOfSource(r, &list.Items[i])
+		s.warnIfSourceMissing(r, &list.Items[i])
 	}
 	return pageOf(r, platform.RetentionList, mediaRetentions, g, list, platform.AppendRetentionRule), nil
 }
 
-// warnOfSource adds a warning to a rule whose source is no existing managed object.
-func (s *site) warnOfSource(r *http.Request, rule *platform.RetentionRule) {
+// warnIfSourceMissing adds a warning to a rule whose source names a managed object that does not exist.
+func (s *site) warnIfSourceMissing(r *http.Request, rule *platform.RetentionRule) {
 	id, err := ids.ParseObject(rule.Source)
 	if err != nil { // the source is *
 		return
@@ -84,7 +85,7 @@ func retentionAnswer(r *http.Request, status int, rule *platform.RetentionRule) 
 
 func (s *site) getRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	rule, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
-	s.warnOfSource(r, &rule)
+	s.warnIfSourceMissing(r, &rule)
 	return retentionAnswer(r, http.StatusOK, &rule), err
 }
 
@@ -122,7 +123,7 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 	if rule, err = s.retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
 		return a, "", err
 	}
-	s.warnOfSource(r, &rule)
+	s.warnIfSourceMissing(r, &rule)
 	if members, _ := platform.ParseFragments(body); string(members.Get("editable")) == "false" { // it was parsed above
 		rule.Warning = strings.TrimSpace(rule.Warning + " editable has no effect: every rule can be changed.")
 	}

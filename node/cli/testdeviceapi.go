@@ -80,6 +80,7 @@ func (d *testedDevice) Run(ctx context.Context, command string) (devicecheck.Ans
 		}
 		q.err = d.requestOperation(ctx, &q, func() ([]byte, error) { return d.api.do(http.MethodGet, address, nil) })
 	}
+	// The operation has one command. Its result, if there is one, is decoded over this default.
 	lines := [1]devicecheck.Answer{{Error: q.op.Failure}}
 	if q.err == nil && len(q.op.Results) > len("[]") {
 		q.err = json.Unmarshal(q.op.Results, &lines)

@@ -13,17 +13,18 @@ import (
 // maxAuthorization bounds the Authorization header of a decoder, in bytes.
 const maxAuthorization = 4 << 10
 
-// authorizationForm is a scheme and its credentials (RFC 9110 section 11.4).
+// authorizationForm matches a scheme and its credentials (RFC 9110 section 11.4).
 var authorizationForm = regexp.MustCompile(`^[A-Za-z0-9._-]+ [ -~]+$`)
 
-// authorizationPlace binds a sealed Authorization header to its decoder.
+// authorizationPlace returns the associated data with which a header is encrypted. It binds the
+// header to its decoder.
 func authorizationPlace(tenant, name string) []byte {
 	return append(sealPlace(tenant, name), "\x00authorization"...)
 }
 
-// changeAuthorization sets the header, removes it for "", or keeps it for nil. It does not keep
-// it for another server, whose owner could then read it.
-func (s *Service) changeAuthorization(r *record, oldURL string, place []byte, given *string) error {
+// changeAuthorization encrypts and stores a header, removes it for "", or keeps it for nil. It refuses
+// to keep it if the URL now names another server, whose owner could then read it.
+func (s *Service) changeAuthorization(r *record, oldURL string, associatedData []byte, given *string) error {
 	if given == nil {
 		if r.Authorization != nil && originOf(oldURL) != originOf(r.URL) {
 			return backend.Refuse(backend.ErrUnprocessable, "authorization: the address names another server: give the header again, or remove it.")
@@ -43,7 +44,7 @@ func (s *Service) changeAuthorization(r *record, oldURL string, place []byte, gi
 	if err := format.Require(s.o.Level(), format.Third, "give a decoder an Authorization header"); err != nil {
 		return err
 	}
-	r.Authorization = s.o.Env.Seal.Seal(nil, []byte(header), place)
+	r.Authorization = s.o.Env.Seal.Seal(nil, []byte(header), associatedData)
 	return nil
 }
 

@@ -44,8 +44,8 @@ var decoderState = owner.New("decoderState", owner.Again, (*Service).readQueueSt
 // readQueueState counts a queue's values at the shard's leader.
 func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs) (state queueState, err error) {
 	q := s.queueOf(a.Decoder)
-	for part, count := range map[bool]*int{false: &state.Waiting, true: &state.Dead} {
-		prefix := q.Part(part)
+	for dead, count := range map[bool]*int{false: &state.Waiting, true: &state.Dead} {
+		prefix := q.Part(dead)
 		err = errors.Join(err, s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { *count++; return true }))
 	}
 	state.Calls = s.callTracker.recentCalls(q, at.Shard())
@@ -54,9 +54,9 @@ func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs)
 
 // eachQueueState visits the state of a decoder's queue in each shard.
 func (s *Service) eachQueueState(ctx context.Context, tenant, name string, visit func(ids.Shard, queueState)) error {
-	of := s.In(access.Stored(tenant))
+	tenantService := s.In(access.Stored(tenant))
 	for shard := range ids.Shard(s.o.Env.Shards) {
-		state, err := decoderState.Call(ctx, of, queueArgs{In: shard, Decoder: name})
+		state, err := decoderState.Call(ctx, tenantService, queueArgs{In: shard, Decoder: name})
 		if err != nil {
 			return err
 		}
@@ -92,19 +92,19 @@ var deadValues = owner.New("deadValues", owner.Again, (*Service).deadValues)
 // deadValues returns a page of a queue's dead letters in one shard. It leaves out the bytes of
 // long values and of secret resources.
 func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (list []backend.DeadValue, err error) {
-	var bad error
-	part := s.queueOf(a.Decoder).Part(true)
-	from := part
+	var parseErr error
+	deadPrefix := s.queueOf(a.Decoder).Part(true)
+	from := deadPrefix
 	if len(a.After) > 0 {
-		from = append(append(slices.Clone(part), a.After...), 0)
+		from = append(append(slices.Clone(deadPrefix), a.After...), 0)
 	}
-	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, from, wire.PrefixEnd(part), false, func(key, value []byte) bool {
+	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, from, wire.PrefixEnd(deadPrefix), false, func(key, value []byte) bool {
 		p, err := decoding.ParsePlace(key)
 		var j decoding.Job
 		if err == nil {
 			j, err = decoding.ParseJob(value)
 		}
-		if bad = err; err != nil || len(list) == a.Limit {
+		if parseErr = err; err != nil || len(list) == a.Limit {
 			return false
 		}
 		one := backend.DeadValue{
@@ -117,7 +117,7 @@ func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (li
 		list = append(list, one)
 		return true
 	})
-	return list, errors.Join(err, bad)
+	return list, errors.Join(err, parseErr)
 }
 
 // deadLettersPerCall is how many dead letters a shard returns in one answer.
@@ -129,11 +129,11 @@ func (s *Service) DeadValues(ctx context.Context, tenant, name, after string, mo
 	if err := s.checkExists(tenant, name); err != nil {
 		return nil, err
 	}
-	of, a := s.In(access.Stored(tenant)), queueArgs{Decoder: name}
+	tenantService, a := s.In(access.Stored(tenant)), queueArgs{Decoder: name}
 	a.setCursor(after)
 	for a.In < ids.Shard(s.o.Env.Shards) && len(list) < most {
 		a.Limit = min(most-len(list), deadLettersPerCall)
-		some, err := deadValues.Call(ctx, of, a)
+		some, err := deadValues.Call(ctx, tenantService, a)
 		if err != nil {
 			return nil, err
 		}
@@ -156,6 +156,7 @@ func (a *queueArgs) setCursor(cursor string) {
 	}
 }
 
+// encodeCursor returns the cursor after a dead letter: its shard, its time and its ID, in hex.
 func encodeCursor(shard ids.Shard, v *backend.DeadValue) string {
 	id, _ := ids.ParseOperation(v.ID) // deadValues formatted it
 	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint16(nil, uint16(shard)), uint64(v.Since.UnixMilli()))
@@ -185,14 +186,14 @@ var retryDead = owner.New("retryDead", owner.Again, (*Service).retryDead)
 // ends the decoder's pause.
 func (s *Service) retryDead(ctx context.Context, at owner.Here, a *retryArgs) (count int, err error) {
 	q := s.queueOf(a.Decoder)
-	part := q.Part(true)
+	deadPrefix := q.Part(true)
 	err = at.Write(ctx, func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
-		var bad error
+		var itemErr error
 		size := 0
 		count = 0
-		err := s.o.Env.State.Scan(a.In, wire.ClassDecoding, part, wire.PrefixEnd(part), false, func(key, value []byte) bool {
+		err := s.o.Env.State.Scan(a.In, wire.ClassDecoding, deadPrefix, wire.PrefixEnd(deadPrefix), false, func(key, value []byte) bool {
 			p, err := decoding.ParsePlace(key)
-			if bad = err; err != nil || p.Due.UnixMilli() >= a.Before {
+			if itemErr = err; err != nil || p.Due.UnixMilli() >= a.Before {
 				return false
 			}
 			if a.ID != 0 && p.ID != a.ID {
@@ -202,10 +203,10 @@ func (s *Service) retryDead(ctx context.Context, at owner.Here, a *retryArgs) (c
 			if err == nil {
 				err = shard.Decoding().Retry(now, &p, &j, &fx.Batch)
 			}
-			bad, count, size = err, count+1, size+len(value)
+			itemErr, count, size = err, count+1, size+len(value)
 			return err == nil && a.ID == 0 && count < retriedAtOnce && size < retriedBytes
 		})
-		if err = errors.Join(err, bad); err != nil {
+		if err = errors.Join(err, itemErr); err != nil {
 			shard.Decoding().Forget()
 		}
 		fx.Replies = append(fx.Replies, shard.ForgetLost)
@@ -219,12 +220,13 @@ func (s *Service) retryDead(ctx context.Context, at owner.Here, a *retryArgs) (c
 	return count, nil
 }
 
-// RetryDecoder implements backend.Decoders.
+// RetryDecoder implements backend.Decoders. It queues the dead letter with the given ID again, or
+// all of them for "". It goes through the shards in order, with as many batches as each needs.
 func (s *Service) RetryDecoder(ctx context.Context, tenant, name, id string) (count int, err error) {
 	if err := s.checkExists(tenant, name); err != nil {
 		return 0, err
 	}
-	of, a := s.In(access.Stored(tenant)), retryArgs{Decoder: name, Before: time.Now().UnixMilli() + 1}
+	tenantService, a := s.In(access.Stored(tenant)), retryArgs{Decoder: name, Before: time.Now().UnixMilli() + 1}
 	last := ids.Shard(s.o.Env.Shards) - 1
 	if id != "" {
 		if a.ID, err = ids.ParseOperation(id); err != nil || a.ID == 0 || a.ID.Shard() > last {
@@ -234,7 +236,7 @@ func (s *Service) RetryDecoder(ctx context.Context, tenant, name, id string) (co
 		last = a.In
 	}
 	for a.In <= last {
-		n, err := retryDead.Call(ctx, of, a)
+		n, err := retryDead.Call(ctx, tenantService, a)
 		if err != nil {
 			return count, err
 		}

@@ -16,23 +16,23 @@ import (
 // callTracker limits and records the calls that this node makes to decoders. Its methods may be
 // called concurrently.
 type callTracker struct {
-	mu      sync.Mutex         // guards all fields; never held during a call
-	starved map[ids.Shard]bool // shards that had a value and found no slot
-	queues  map[decoding.Queue]*queueCalls
-	busy    int
-	ended   Stats
+	mu       sync.Mutex         // guards all fields; never held during a call
+	starved  map[ids.Shard]bool // shards that had a value and found no slot
+	queues   map[decoding.Queue]*queueCalls
+	underWay int // the number of calls that have not ended
+	ended    Stats
 }
 
 // Stats counts the calls that have ended, by outcome, and those under way.
 type Stats struct{ Answered, Refused, Failed, UnderWay uint64 }
 
-// Stats counts the calls of this node.
+// Stats returns the counts of this node's calls to decoders.
 func (w *callTracker) Stats() Stats {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	now := w.ended
-	now.UnderWay = uint64(w.busy)
-	return now
+	stats := w.ended
+	stats.UnderWay = uint64(w.underWay)
+	return stats
 }
 
 // countResult adds an ended call to the Stats.
@@ -62,6 +62,7 @@ func (w *callTracker) reset() {
 	w.starved, w.queues = map[ids.Shard]bool{}, map[decoding.Queue]*queueCalls{}
 }
 
+// callsOf returns the state of a queue, which it creates if necessary. The caller holds w.mu.
 func (w *callTracker) callsOf(q decoding.Queue) *queueCalls {
 	l := w.queues[q]
 	if l == nil {
@@ -86,14 +87,14 @@ func (w *callTracker) acquire(q decoding.Queue, id ids.Operation, device ids.Obj
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.callsOf(q)
-	if _, under := l.running[id]; under {
+	if _, running := l.running[id]; running {
 		return deviceBusy
 	}
-	places := maxCallsPerQueue
+	slots := maxCallsPerQueue
 	if l.breaker.IsOpen() {
-		places = 1
+		slots = 1
 	}
-	if len(l.running) >= places || w.busy >= maxCalls {
+	if len(l.running) >= slots || w.underWay >= maxCalls {
 		w.starved[id.Shard()] = true
 		return noSlot
 	}
@@ -104,7 +105,7 @@ func (w *callTracker) acquire(q decoding.Queue, id ids.Operation, device ids.Obj
 		}
 	}
 	l.running[id] = device
-	w.busy++
+	w.underWay++
 	return admitted
 }
 
@@ -121,7 +122,7 @@ func (w *callTracker) release(now time.Time, q decoding.Queue, id ids.Operation,
 	defer w.mu.Unlock()
 	l := w.callsOf(q)
 	delete(l.running, id)
-	w.busy--
+	w.underWay--
 	starved = slices.Collect(maps.Keys(w.starved))
 	clear(w.starved)
 	if call == nil {

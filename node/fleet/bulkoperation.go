@@ -14,14 +14,15 @@ import (
 	"dormouse/node/owner"
 )
 
-// QueueWithReceipt creates an operation for a device of a shard that is led here, and commits the
-// receipt in the same batch. It waits for the outcome even if ctx ends.
+// QueueWithReceipt creates an operation for a device whose shard this node leads. It commits the
+// receipt, the caller's own record of the operation, in the same batch. It waits for the outcome
+// even if ctx ends.
 func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error {
 	if f.isConnector(n.Device) {
 		return backend.Refuse(backend.ErrUnprocessable, "The connector device takes no part in bulk operations.")
 	}
-	var none backend.IdempotencyKey
-	_, err := f.queueOperation(context.WithoutCancel(ctx), at, n, none, f.hold(none), r)
+	var noKey backend.IdempotencyKey
+	_, err := f.queueOperation(context.WithoutCancel(ctx), at, n, noKey, f.hold(noKey), r)
 	return err
 }
 

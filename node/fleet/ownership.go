@@ -157,8 +157,9 @@ func (f *Fleet) OwnedSince(id ids.Object) (since time.Time, found bool, err erro
 	return time.Time{}, found, cmp.Or(err, credentialsErr)
 }
 
-// removeReferences removes the records in other shards that belong to references that an object
-// has lost. It ignores failures, because the daily sweep removes what remains.
+// removeReferences cleans up other shards after an object has left its tenant. It removes the other
+// end of each relation, and the claim to each external ID. It ignores failures, because
+// the daily sweep removes what remains.
 func (f *Fleet) removeReferences(ctx context.Context, t references) {
 	in := f.In(t.tenant)
 	for i, l := range t.links {

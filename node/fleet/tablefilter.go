@@ -27,14 +27,15 @@ var tableProperties = [...]string{"name", "type", "lwm2mEndpoint"}
 // devices that do not match need not be read. It also starts to load the tables of the other
 // shards.
 func (t *turn) loadTableIfUseful(ctx context.Context) (err error) {
+	// The table holds only devices, of shards that this node leads. Given IDs are read directly.
 	if t.roster == nil || t.q.What.IDs != nil || t.files || t.q.Things || t.state != t.env.State {
-		return nil // the last condition: the shard's records come from another node
+		return nil
 	}
-	helps := t.q.What.Text != ""
+	useful := t.q.What.Text != ""
 	for _, name := range tableProperties {
-		helps = helps || t.q.What.Query.Reads(name)
+		useful = useful || t.q.What.Query.Reads(name)
 	}
-	if helps {
+	if useful {
 		t.roster.Ahead(context.WithoutCancel(ctx), false, t.roster.Table)
 		t.glance.Table, err = t.roster.Table(ctx, t.q.Shard)
 	}
@@ -42,9 +43,8 @@ func (t *turn) loadTableIfUseful(ctx context.Context) (err error) {
 }
 
 // matchFromTable filters, counts or ranks a device by the table in memory. If decided is false,
-// the caller must read the record. If more is false, the turn ends here. behind says that the
-// device comes after the cursor, and full that the page has no room left.
-func (t *turn) matchFromTable(id ids.Object, behind, full bool) (more, decided bool) {
+// the caller must read the record. If more is false, the turn ends here.
+func (t *turn) matchFromTable(id ids.Object, afterCursor, pageFull bool) (more, decided bool) {
 	if t.glance.Table == nil {
 		return true, false
 	}
@@ -56,7 +56,7 @@ func (t *turn) matchFromTable(id ids.Object, behind, full bool) (more, decided b
 	if verdict != filter.No && t.q.What.Text != "" {
 		verdict = min(verdict, e.Begins(t.q.What.Text))
 	}
-	t.far = verdict == filter.Yes // only the page's devices are read then, which lie far apart
+	t.far = verdict == filter.Yes // then only the page's devices are read, and their keys lie far apart
 	switch {
 	case verdict == filter.No || !t.whose.has(e.Tenant()):
 		return true, true
@@ -68,8 +68,8 @@ func (t *turn) matchFromTable(id ids.Object, behind, full bool) (more, decided b
 		}
 		t.rank(e, id)
 		return true, true
-	case !behind || t.Skipped < t.q.Skip || full:
-		return t.note(behind, full), true
+	case !afterCursor || t.Skipped < t.q.Skip || pageFull:
+		return t.note(afterCursor, pageFull), true
 	}
 	return true, false
 }

@@ -125,7 +125,7 @@ func drainQuestion(c *clusterState, name string) confirmation {
 	if len(heirs) < 3 {
 		effect += " Fewer than three nodes hold data then: the next failure stops the service."
 	}
-	return confirmation{Effect: effect, Against: c.AgainstDrain(name)}
+	return confirmation{Effect: effect, Obstacle: c.AgainstDrain(name)}
 }
 
 func stopQuestion(c *clusterState, name string) confirmation {
@@ -136,16 +136,16 @@ func stopQuestion(c *clusterState, name string) confirmation {
 	effect += " Devices and browsers that know only its address lose the service." +
 		" Its process ends, and no page can start it again. A service manager that always restarts it will do so."
 	if !c.Runs(name) {
-		return confirmation{Against: "The node does not run."}
+		return confirmation{Obstacle: "The node does not run."}
 	}
-	return confirmation{Effect: effect, Against: c.AgainstStop(name)}
+	return confirmation{Effect: effect, Obstacle: c.AgainstStop(name)}
 }
 
 func removeQuestion(c *clusterState, name string) confirmation {
 	q := confirmation{Effect: "The node can never come back with its data directory. This cannot be undone."}
 	if n := c.countCopies(name); n > 0 && c.Runs(name) {
-		q.Against = "The node runs and holds data. Drain it first."
-	} else if q.Against = c.AgainstRemove(name); n > 0 {
+		q.Obstacle = "The node runs and holds data. Drain it first."
+	} else if q.Obstacle = c.AgainstRemove(name); n > 0 {
 		q.Effect = "The other nodes take its place in " + words.Count(n, "shard") + ". " + q.Effect
 	}
 	return q

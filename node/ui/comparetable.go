@@ -73,7 +73,7 @@ func newCompareTable(v *visit, r *compare.Result, recent []operation) *compareTa
 		t.Reference.Address = deviceAddress(r.With.Device, "")
 	}
 	params, writes := v.URL.Query(), lastWrites(recent)
-	only, rows, shape := params.Get("path"), 0, crc32.NewIEEE()
+	only, rows, checksum := params.Get("path"), 0, crc32.NewIEEE()
 	for _, instance := range r.Instances {
 		part := comparePart{
 			ID: strings.ReplaceAll(instance.Path, "/", "-"), Name: cmp.Or(instance.Name, "Object"), Path: instance.Path,
@@ -94,16 +94,17 @@ func newCompareTable(v *visit, r *compare.Result, recent []operation) *compareTa
 				t.Hidden++
 			default:
 				rows++
-				shape.Write([]byte(p.Path))
+				checksum.Write([]byte(p.Path))
 				row.Chosen, t.Writable = params.Has("choose"), t.Writable || p.Command != ""
 				part.Rows = append(part.Rows, row)
 			}
 		}
 		t.Parts = append(t.Parts, part)
 	}
+	// Instances with rows come first.
 	slices.SortStableFunc(t.Parts, func(a, b comparePart) int { return min(len(b.Rows), 1) - min(len(a.Rows), 1) })
-	then := v.valueAtLoad("rows", int64(shape.Sum32()))
-	t.Changed, t.WasEmpty = then != int64(shape.Sum32()), then == 0
+	atLoad := v.valueAtLoad("rows", int64(checksum.Sum32()))
+	t.Changed, t.WasEmpty = atLoad != int64(checksum.Sum32()), atLoad == 0
 	return t
 }
 
@@ -187,6 +188,7 @@ func compareCounts(c compare.Counts) string {
 	return strings.Join(parts, ", ")
 }
 
+// compareSentence returns the heading of a comparison, such as "2 of 9 values differ; 1 missing here".
 func compareSentence(c compare.Counts) string {
 	compared := words.Count(int64(c.Same+c.Different), "value")
 	text := words.Number(int64(c.Different)) + " of " + compared + " " + differVerb(c.Different)
@@ -196,6 +198,6 @@ func compareSentence(c compare.Counts) string {
 	case c.Different == 0:
 		text = "No difference in " + compared
 	}
-	c.Same, c.Different = 0, 0
+	c.Same, c.Different = 0, 0 // text has these two already
 	return strings.TrimSuffix(text+"; "+compareCounts(c), "; ")
 }

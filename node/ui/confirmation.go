@@ -13,7 +13,7 @@ import (
 // do=confirm, and as "before" the time at which the page was rendered.
 type confirmation struct {
 	Question, Effect string
-	Against          string // why the action is not possible now; if set, the page has no button
+	Obstacle         string // why the action is not possible now; if set, the page has no button
 	Button, Command  string
 	Back             pageLink
 	Count            int64 // number of affected items

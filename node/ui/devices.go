@@ -27,39 +27,39 @@ const (
 
 // devicesPage lists the devices that match a filter.
 type devicesPage struct {
-	Sentence string
-	Shared   *commonTrait // what the late or lost devices have in common
-	Few      bool
-	CanAdd   bool
-	Filter   filterField
-	Groups   groupNavigation
-	Tabs     []tab
-	Rows     []deviceRow
-	Columns  columns
-	Alone    []wordMatches  // what each filter word finds, if together they find nothing
-	Next     string         // link to the next page, or "" on the last one
-	First    string         // link to the first page, or "" on that page
-	File     string         // link to the CSV file
-	Missing  []string       // notes on devices that the list leaves out
-	News     newDevicesNote // devices added since the page was loaded
+	Sentence    string
+	Shared      *commonTrait // what the late or lost devices have in common
+	Few         bool
+	CanAdd      bool
+	Filter      filterField
+	Groups      groupNavigation
+	Tabs        []tab
+	Rows        []deviceRow
+	Columns     optionalColumns
+	WordMatches []wordMatches  // what each filter word finds, if together they find nothing
+	Next        string         // link to the next page, or "" on the last one
+	First       string         // link to the first page, or "" on that page
+	File        string         // link to the CSV file
+	Missing     []string       // notes on devices that the list leaves out
+	News        newDevicesNote // devices added since the page was loaded
 
 	Selectable string // the number of devices, if the user may send them commands
 	CanAudit   bool
 }
 
-// newDevicesNote announces devices that were added since the page was loaded. Again is set if the
+// newDevicesNote announces devices that were added since the page was loaded. Reload is set if the
 // list was empty then, and makes the browser reload it at once.
 type newDevicesNote struct {
 	Count, Address string
-	Again          bool
+	Reload         bool
 }
 
 // deviceCountParameter names the URL parameter in which a page's stream remembers the initial
 // number of devices.
 const deviceCountParameter = "devices"
 
-// columns says which optional columns have a value for some device on the page.
-type columns struct{ Strip, Signal, Battery, Firmware bool }
+// optionalColumns says which optional columns have a value for some device on the page.
+type optionalColumns struct{ Strip, Signal, Battery, Firmware bool }
 
 // tab is a link in a row of tabs, with an optional count.
 type tab struct {
@@ -98,7 +98,7 @@ func showDevices(v *visit) (view, error) {
 	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && found.Count.Total < fewDevices && after == ""
 	for i := range found.Devices {
 		r := newDeviceRow(&found.Devices[i], v.clock)
-		p.Rows, p.Columns = append(p.Rows, r), p.Columns.with(&r)
+		p.Rows, p.Columns = append(p.Rows, r), p.Columns.addFilledBy(&r)
 	}
 	if began := v.valueAtLoad(deviceCountParameter, found.Count.Total); found.Count.Total > began {
 		p.News = newDevicesNote{words.Count(found.Count.Total-began, "new device"), devicesAddress("", typed, ""), began == 0}
@@ -117,15 +117,16 @@ func showDevices(v *visit) (view, error) {
 		return view{}, err
 	}
 	if len(p.Rows) == 0 && len(search.Words) > 0 && after == "" {
-		p.Alone, err = v.explainEmptyResult(search)
+		p.WordMatches, err = v.explainEmptyResult(search)
 	} else if !p.Few && after == "" {
 		p.Shared, err = v.loadCommonTrait(search, all)
 	}
 	return view{template: "devices", title: p.Sentence, section: "devices", data: p}, err
 }
 
-func (c columns) with(r *deviceRow) columns {
-	return columns{c.Strip || r.Strip.Means != "", c.Signal || r.Signal != "", c.Battery || r.Battery != "", c.Firmware || r.Firmware != ""}
+// addFilledBy returns c plus the columns for which the row has a value.
+func (c optionalColumns) addFilledBy(r *deviceRow) optionalColumns {
+	return optionalColumns{c.Strip || r.Strip.Means != "", c.Signal || r.Signal != "", c.Battery || r.Battery != "", c.Firmware || r.Firmware != ""}
 }
 
 // devicesAddress returns the URL of the device list with a filter and a cursor. The extension is ""

@@ -111,7 +111,7 @@ func (r *settingRow) restoreInput(form url.Values, refusal string) {
 	}
 	for part := range strings.SplitSeq(strings.TrimSuffix(refusal, "."), "; ") {
 		if name, reason, _ := strings.Cut(part, " "); strings.TrimSuffix(name, ":") == r.Name {
-			r.Say = describeFieldError(reason, "", &r.formField)
+			r.Problem = describeFieldError(reason, "", &r.formField)
 		}
 	}
 }

@@ -74,8 +74,8 @@ func operationCountRows(c *backend.OperationCounts) []countRow {
 	if c == nil {
 		return nil
 	}
-	row := func(fate, word, count, show string) countRow {
-		return countRow{State: state{Icon: operationStates[fate].Icon, Kind: operationStates[fate].Kind, Word: word}, Count: count, Address: operationsAddress(show)}
+	row := func(status, word, count, show string) countRow {
+		return countRow{State: state{Icon: operationStates[status].Icon, Kind: operationStates[status].Kind, Word: word}, Count: count, Address: operationsAddress(show)}
 	}
 	atLeast := ""
 	if c.More {
@@ -289,8 +289,8 @@ func confirmCancelAll(v *visit) (view, error) {
 	n := reason.count(o.Operations)
 	return v.confirmationView(access.OperationCreate, "operations", confirmation{
 		Question: "Take back " + words.Count(n, "operation") + " " + reason.title + "?", Button: "Take back " + words.Number(n), Count: n,
-		Effect:  "They end as failed, and do not go out when their device comes. This cannot be undone.",
-		Against: strings.Join(describeGaps(o.Gaps), " "), Back: pageLink{"Operations", operationsAddress(reason.states)},
+		Effect:   "They end as failed, and do not go out when their device comes. This cannot be undone.",
+		Obstacle: strings.Join(describeGaps(o.Gaps), " "), Back: pageLink{"Operations", operationsAddress(reason.states)},
 		Command: v.curlCommand(http.MethodPost, backend.CancelOperationsPath, map[string]any{"q": "state:" + reason.states}),
 	})
 }

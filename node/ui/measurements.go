@@ -37,7 +37,7 @@ type measurementsPage struct {
 	Earlier, Later string
 	Ranges         []rangeLink
 	Rows           []seriesRow
-	Names          string // the number of series, as a live part by which the script notices new ones
+	SeriesCount    string // a live part, by which the script notices new series
 	Hours          []string
 	NextCheckIn    *words.Moment // when the sleeping device may deliver the values that are missing at the right
 	After          string        // the parameter "after": how many series come before this page
@@ -68,7 +68,7 @@ type seriesChart struct {
 	Labels     []string
 	Data       string // the points, for measurements.js
 	Caption    string
-	Joined     bool // some rows of the table aggregate several values
+	Aggregated bool // some rows of the table aggregate several values
 	Table      []tableRow
 }
 
@@ -101,11 +101,12 @@ func showMeasurements(v *visit) (view, error) {
 		return shown, err
 	}
 	origins.sort(known.Series)
-	p.Names = strconv.Itoa(len(known.Series))
+	p.SeriesCount = strconv.Itoa(len(known.Series))
 	from := min(max(atoiOrZero(v.URL.Query().Get("after")), 0), len(known.Series)-1)
 	wanted := known.Series[from:min(from+maxSeries, len(known.Series))]
 	if p.Hidden = len(known.Series) - len(wanted); p.Hidden > 0 {
-		p.More = "after=" + strconv.Itoa((from+maxSeries)%((len(known.Series)+maxSeries-1)/maxSeries*maxSeries))
+		pageCount := (len(known.Series) + maxSeries - 1) / maxSeries
+		p.More = "after=" + strconv.Itoa((from+maxSeries)%(pageCount*maxSeries)) // the last page links to the first
 	}
 	table, err := p.loadValues(v, wanted)
 	if err != nil {
@@ -240,7 +241,8 @@ func valueRange(points []chart.Point) (low, high float64) {
 	return low, high
 }
 
-// newSeriesChart draws a series. If sleepStart is not zero, it shades the time from then on.
+// newSeriesChart draws a series, and builds its axis labels, its caption and its table of values.
+// If sleepStart is not zero, it shades the time from then on.
 func newSeriesChart(r *seriesRow, points []chart.Point, s timeRange, sleepStart time.Time, c words.Clock) seriesChart {
 	w := chart.Window{From: s.From, To: s.To, Scale: chart.ScaleOf(points)}
 	lines := chart.Lines(points)
@@ -264,7 +266,7 @@ func newSeriesChart(r *seriesRow, points []chart.Point, s timeRange, sleepStart 
 	joined := chart.Join(points, w, maxSeriesRows)
 	for _, p := range slices.Backward(joined) {
 		d.Table = append(d.Table, tableRow{c.Stamp(p.At), words.Decimal(p.Value), words.Decimal(p.Low), words.Decimal(p.High)})
-		d.Joined = d.Joined || p.Low != p.High
+		d.Aggregated = d.Aggregated || p.Low != p.High
 	}
 	return d
 }

@@ -69,7 +69,7 @@ func showRegister(v *visit) (view, error) {
 			continue
 		}
 		field := newFormField(&f, formValue(f.Name))
-		field.Made = field.KeyAction != "" && v.PostFormValue("made") == field.Value && field.Value != ""
+		field.Generated = field.KeyAction != "" && v.PostFormValue("made") == field.Value && field.Value != ""
 		step := &p.Steps[stepOf(f.Name)]
 		step.Fields = append(step.Fields, field)
 	}
@@ -78,7 +78,7 @@ func showRegister(v *visit) (view, error) {
 	})
 	for i := range p.Steps[0].Fields { // the fields of the first step need no hints
 		f := &p.Steps[0].Fields[i]
-		f.Marked, f.Hint = f.Optional, ""
+		f.ShowOptional, f.Hint = f.Optional, ""
 	}
 	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: fieldLabels[serversField], Kind: "list", Optional: true, Value: formValue(serversField),
 		Hint: `In place of the one above: a list as in the API, [{"uri":"coap://…","shortServerId":1},…].`})
@@ -164,11 +164,11 @@ func (v *visit) checkRegistration(body map[string]any, fields map[string]*formFi
 		if at == nil {
 			at = fields["endpointId"]
 		}
-		if at.Say != "" {
+		if at.Problem != "" {
 			continue
 		}
 		wrong++
-		at.Say, at.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), at), false
+		at.Problem, at.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), at), false
 		if d := f.Device; d != nil {
 			at.Taken = &conflictingDevice{ID: d.ID, Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
 		}
@@ -192,9 +192,9 @@ func describeFieldError(reason, part string, f *formField) string {
 // deviceSummary lists what the user must configure in the device, as far as the form is filled in:
 // server, endpoint name, identity and key.
 func deviceSummary(formValue func(string) string, fields map[string]*formField, here Addresses) (list []summaryLine) {
-	mode, account := formValue("securityMode"), formValue("bootstrapSecurityMode")
-	if account == "" {
-		account = map[string]string{"PSK": "PSK"}[mode]
+	mode, bootstrapMode := formValue("securityMode"), formValue("bootstrapSecurityMode")
+	if bootstrapMode == "" {
+		bootstrapMode = map[string]string{"PSK": "PSK"}[mode]
 	}
 	identity, key := fields["lwm2mPskId"], fields["lwm2mPskKey"]
 	server := here.CoAP
@@ -204,7 +204,7 @@ func deviceSummary(formValue func(string) string, fields map[string]*formField, 
 	bootstrap := mode == "PSK_GENERATED" || formValue("lwm2mServerUri") != "" || formValue(serversField) != ""
 	if bootstrap {
 		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], here.Bootstrap
-		if mode = account; mode == "PSK" {
+		if mode = bootstrapMode; mode == "PSK" {
 			server = here.BootstrapS
 		}
 		list = append(list, summaryLine{Name: "Bootstrap", Text: server, Code: true, Copy: true})
@@ -217,7 +217,7 @@ func deviceSummary(formValue func(string) string, fields map[string]*formField, 
 	list = append(list, summaryLineOr("Endpoint", formValue("endpointId"), "the name that you enter"))
 	if mode == "PSK" {
 		list = append(list, summaryLineOr("Identity", identity.Value, "the one that you enter"))
-		if key.Made {
+		if key.Generated {
 			list = append(list, summaryLine{Name: "Key", Text: key.Value, Code: true, Copy: true}, summaryLine{Text: "Copy it now: it is never shown again"})
 		} else {
 			list = append(list, summaryLine{Name: "Key", Text: "the one you enter; it is never shown again"})
@@ -246,7 +246,7 @@ func generateKey(v *visit, field string) (string, error) {
 	key := make([]byte, keyBytes)
 	rand.Read(key) // never fails
 	v.PostForm.Set(field, hex.EncodeToString(key))
-	v.PostForm.Set("made", v.PostForm.Get(field))
+	v.PostForm.Set("made", v.PostForm.Get(field)) // marks it as generated: the summary shows only such a key
 	return "", errShowFormAgain
 }
 

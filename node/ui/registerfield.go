@@ -14,14 +14,14 @@ type formField struct {
 	Name, Label, Hint string
 	Kind              string // text, code, number, choice, list
 	Unit              string
-	Needs             string // "psk" or "account": shown only if the server or the bootstrap connection uses a key
+	Needs             string // "psk" or "bootstrap-psk": the field is shown only if that connection uses a key
 	Value             string
 	Choices           []choice
 	Optional          bool
-	Marked            bool   // the label says "optional"
+	ShowOptional      bool   // the label says "optional"
 	KeyAction         string // name of the action that generates a key for this field
-	Made              bool   // the value is a generated key
-	Say               string // the field's error
+	Generated         bool   // the value is a generated key
+	Problem           string // the field's error
 	Taken             *conflictingDevice
 	Free              bool // no device has this name or identity yet
 }
@@ -83,7 +83,8 @@ func stepOf(name string) int {
 // securityModes lists the security modes with their labels.
 var securityModes = []choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"}, {Value: "NO_SEC", Name: "None"}}
 
-// newFormField builds the form field for a field of a registration, with the given value.
+// newFormField builds the form field for a field of a registration. The field's kind decides the type
+// of input.
 func newFormField(f *provision.Field, value string) formField {
 	r := formField{Name: f.Name, Label: fieldLabels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit, Value: value, Optional: f.Need == provision.NeedNever}
 	if r.Label == "" {
@@ -93,7 +94,7 @@ func newFormField(f *provision.Field, value string) formField {
 	case provision.NeedPSK:
 		r.Needs = "psk"
 	case provision.NeedBootstrapPSK:
-		r.Needs = "account"
+		r.Needs = "bootstrap-psk"
 	}
 	switch f.Kind {
 	case provision.KindURI, provision.KindBytes:
@@ -118,13 +119,13 @@ func newFormField(f *provision.Field, value string) formField {
 }
 
 // choicesWithDefault marks the chosen option, and puts an option for the default in front.
-func choicesWithDefault(list []choice, usual, chosen string) []choice {
+func choicesWithDefault(list []choice, defaultValue, chosen string) []choice {
 	first := choice{Name: "As usual"}
 	for i := range list {
-		if list[i].Value == usual {
+		if list[i].Value == defaultValue {
 			first.Name += ": " + strings.ToLower(list[i].Name[:1]) + list[i].Name[1:]
-			if list[i].Name == usual { // a value of the API keeps its letter case
-				first.Name = "As usual: " + usual
+			if list[i].Name == defaultValue { // a value of the API keeps its letter case
+				first.Name = "As usual: " + defaultValue
 			}
 		}
 		list[i].Chosen = list[i].Value == chosen
@@ -136,16 +137,16 @@ func choicesWithDefault(list []choice, usual, chosen string) []choice {
 // mode does not use. Those keep their values in the form, in case the user switches back.
 func registrationBody(formValue func(name string) string, server string) map[string]any {
 	body := map[string]any{}
-	mode, account := formValue("securityMode"), formValue("bootstrapSecurityMode")
-	if account == "" {
-		account = map[string]string{"PSK": "PSK"}[mode]
+	mode, bootstrapMode := formValue("securityMode"), formValue("bootstrapSecurityMode")
+	if bootstrapMode == "" {
+		bootstrapMode = map[string]string{"PSK": "PSK"}[mode]
 	}
 	for _, f := range provision.Fields() {
 		value := strings.TrimSpace(formValue(f.Name))
 		if f.Kind == provision.KindKey {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
-		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && account != "PSK" || f.Need == provision.NeedLater
+		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || f.Need == provision.NeedLater
 		if value != "" && !needless {
 			body[f.Name] = value
 		}

@@ -22,7 +22,8 @@ const (
 	maxUnread = 25
 )
 
-func (v *visit) seenMarks() []string {
+// seenEntries returns the entries of the cookie, each "DEVICE.MILLISECONDS".
+func (v *visit) seenEntries() []string {
 	c, err := v.Cookie(seenCookie)
 	if err != nil {
 		return nil
@@ -32,7 +33,7 @@ func (v *visit) seenMarks() []string {
 
 // lastSeen returns the time of the newest result of a device that the user has seen, in Unix ms.
 func (v *visit) lastSeen(device string) int64 {
-	for _, mark := range v.seenMarks() {
+	for _, mark := range v.seenEntries() {
 		if text, found := strings.CutPrefix(mark, device+"."); found {
 			if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
 				return ms
@@ -51,7 +52,7 @@ func (v *visit) markSeen(device string, shown []operation) string {
 			newest = max(newest, shown[i].Updated.UnixMilli())
 		}
 	}
-	marks := slices.DeleteFunc(v.seenMarks(), func(mark string) bool { return strings.HasPrefix(mark, device+".") })
+	marks := slices.DeleteFunc(v.seenEntries(), func(mark string) bool { return strings.HasPrefix(mark, device+".") })
 	marks = slices.Insert(marks, 0, device+"."+strconv.FormatInt(newest, 10))
 	c := http.Cookie{
 		Name: seenCookie, Value: strings.Join(marks[:min(len(marks), maxSeenDevices)], "-"),
