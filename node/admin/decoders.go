@@ -70,6 +70,7 @@ type retried struct {
 	Count int `json:"retried"`
 }
 
+// listDecoders answers one page of the tenant's decoders, sorted by name.
 func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	g, err := pagingOf(r)
 	if err != nil {
@@ -121,7 +122,7 @@ func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, err
 	}
 	name := r.PathValue("decoder")
-	if said, err := members.Text("name"); err != nil || said != "" && said != name {
+	if given, err := members.Text("name"); err != nil || given != "" && given != name {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "name: it stays %s: add another decoder instead.", name)
 	}
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
@@ -143,6 +144,7 @@ func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer,
 	return jsonAnswer("", map[string]any{"calls": list}, nil)
 }
 
+// listDeadValues answers one page of the values that a decoder could not decode.
 func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	g, err := pagingOf(r)
 	if err != nil {
@@ -157,6 +159,7 @@ func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request) (answer, e
 	return pageOf(r, "dead", mediaDecoders, g, list, appendJSON[backend.DeadValue]), nil
 }
 
+// retryDeadValues sends the dead letter with the body's ID to the decoder again, or all without an ID.
 func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var which struct{ ID string }
 	if _, err := readJSON(w, r, &which); err != nil {

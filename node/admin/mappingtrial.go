@@ -146,7 +146,7 @@ func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (o
 		}
 		return lwm2m.Value{}, false
 	}
-	var first lwm2m.Path // the lowest instance is taken for the one that reported first
+	var first lwm2m.Path // assume that the lowest instance reported first
 	for i := range all.Items {
 		v := &all.Items[i]
 		if v.Path.Len() < 3 || v.Path.Object() != t.object.ID || v.Path.Resource() != t.resource.ID {
@@ -174,13 +174,13 @@ type mappingTrial struct {
 	now      time.Time
 }
 
-// tryText applies the mapping to a value as a write command has it. If the command would be
+// tryText applies the mapping to a value in the notation of the write command. If such a write would be
 // refused, Refused says why.
 func (t *mappingTrial) tryText(text string) trialResult {
 	v, err := command.ParseValue(t.resource.Type, text)
 	if err != nil {
-		said, _ := json.Marshal(text) // encoding a string cannot fail
-		return trialResult{Value: said, Refused: strings.TrimPrefix(err.Error(), "command: "), Becomes: []json.RawMessage{}}
+		quoted, _ := json.Marshal(text) // encoding a string cannot fail
+		return trialResult{Value: quoted, Refused: strings.TrimPrefix(err.Error(), "command: "), Becomes: []json.RawMessage{}}
 	}
 	p := lwm2m.NewPath(t.object.ID, 0, t.resource.ID)
 	one := t.tryValue(lwm2m.Node{Path: p, Value: v}, p, nil)

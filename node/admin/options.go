@@ -19,7 +19,7 @@ const (
 // tenantOptions has the handlers of the options. The store writes each change to the audit.
 type tenantOptions struct{ store backend.TenantOptions }
 
-// optionRoutes keep the options that clients store for a tenant.
+// optionRoutes manage the options that clients store for a tenant.
 func (s *site) optionRoutes(store backend.TenantOptions) []route {
 	if store == nil {
 		return nil
@@ -59,7 +59,7 @@ func (t tenantOptions) get(_ http.ResponseWriter, r *http.Request) (answer, erro
 	return optionAnswer(r, &o), err
 }
 
-// put answers 200 for a new option too, as the platform does.
+// put stores an option. It answers 200 for a new option too, as the platform does.
 func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {

@@ -24,7 +24,7 @@ const (
 	protocolsList  = "deviceProtocols"
 )
 
-// protocolRoutes keep the definitions of objects and the mappings of their values. Their store
+// protocolRoutes manage the definitions of objects and the mappings of their values. Their store
 // writes the audit entries.
 func (s *site) protocolRoutes() []route {
 	if s.protocols == nil {
@@ -97,9 +97,10 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request) (answer, er
 	if q.err != nil {
 		return answer{}, q.err
 	}
+	// The key is the list's cursor. Within an object, built-in definitions (Origin 0) sort last.
 	key := func(p *backend.DeviceProtocol) string {
 		o := p.Object
-		return string([]byte{byte(o.ID >> 8), byte(o.ID), byte(min(p.Origin, 1) ^ 1), o.Version.Major, o.Version.Minor}) // built-in definitions sort last
+		return string([]byte{byte(o.ID >> 8), byte(o.ID), byte(min(p.Origin, 1) ^ 1), o.Version.Major, o.Version.Minor})
 	}
 	list, err := cut(g.page(), func(after string, most int) (list []backend.DeviceProtocol, _ error) {
 		all, err := s.protocols.InForce(callerOf(r).Tenant)
@@ -238,7 +239,7 @@ func (s *site) storeMapping(r *http.Request, body []byte) (answer, error) {
 	return answer{status: http.StatusOK, media: mediaMapping, body: protocol.AppendMapping(nil, &m)}, nil
 }
 
-// readUploadedFile reads the file of a request, of at most most bytes. The file is the body, or the
+// readUploadedFile reads the file of a request, up to the given number of bytes. The file is the body, or the
 // one file of a form; the body may be compressed.
 func readUploadedFile(w http.ResponseWriter, r *http.Request, most int) ([]byte, error) {
 	large := backend.Refuse(backend.ErrTooLarge, "A file has at most %d bytes: divide it.", most)

@@ -25,8 +25,8 @@ const MaxAnswer = 256 << 10
 type target struct {
 	name          string
 	url           string
-	key           []byte // nil: requests are not signed
-	authorization string // the header; "": none
+	key           []byte // nil if requests are not signed
+	authorization string // the Authorization header, or ""
 	timeout       time.Duration
 }
 
@@ -64,8 +64,8 @@ func (s *target) call(ctx context.Context, client *http.Client, id string, q *de
 }
 
 // parse interprets a complete response. A decoder made with the platform's SDK rejects a value
-// with 400 and "success":false. With 500 and that member it failed on this value, and a later
-// attempt may succeed.
+// with 400 and "success":false. 500 with "success":false means that it failed on this value, and
+// that a later attempt may succeed.
 func (r *callResult) parse(device ids.Object, at time.Time) error {
 	if r.status == http.StatusNoContent {
 		r.answer = &decoder.Answer{}

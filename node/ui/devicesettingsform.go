@@ -39,7 +39,9 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 	return changed
 }
 
-// settingsChange returns the path and the body of the PUT that changes the settings.
+// settingsChange returns the path and the body of the PUT that changes a device's settings. If an
+// operator registered the device, it changes that registration. Otherwise it changes the managed
+// object.
 func settingsChange(d *device, registered bool, changed map[string]string) (path string, body map[string]any, err error) {
 	body = map[string]any{}
 	for name, value := range changed {

@@ -33,7 +33,7 @@ func TestShellCompletion(t *testing.T) {
 			}},
 			{ObjectID: 3424, Name: "Water meter", Instances: []int{0}, Resources: []resourceDefinition{{ID: 7, Name: "Valve", Operations: "RW", Type: "Boolean"}}},
 		},
-		last: func(lwm2m.Path) []lastValue { return []lastValue{{Path: "/3/0/14", Value: []byte(`"+02:00"`)}} },
+		lastValues: func(lwm2m.Path) []lastValue { return []lastValue{{Path: "/3/0/14", Value: []byte(`"+02:00"`)}} },
 	}
 	for line, want := range map[string]string{
 		"re":                   "read ",

@@ -51,8 +51,8 @@ func (v *visit) deviceObjectsWithResources(device string) (found deviceObjects, 
 
 // shellCompleter completes commands, then paths by number or by name, then values.
 type shellCompleter struct {
-	objects []deviceObject
-	last    func(lwm2m.Path) []lastValue
+	objects    []deviceObject
+	lastValues func(lwm2m.Path) []lastValue
 }
 
 // complete returns the completions of the last word of a line. The command and the word's position
@@ -67,13 +67,13 @@ func (c shellCompleter) complete(line string) []completion {
 	verb, arguments := before[0], len(before)-1
 	switch {
 	case verb == "serialization" && arguments == 0:
-		return filterByPrefix(formatCompletions(), word)
+		return filterByPrefix(serializationCompletions(), word)
 	case verb == "write" && arguments == 1, verb == "cwrite" && arguments%2 == 1:
-		return filterByPrefix(c.values(before[arguments]), word)
+		return filterByPrefix(c.valueCompletions(before[arguments]), word)
 	case (verb == "writeattr" || verb == "observe") && arguments == 1:
 		return filterByPrefix(attributeCompletions(), word)
 	case arguments == 0 && verb != "coap" && verb != "fwupdate", slices.Contains([]string{"cread", "cobserve", "cwrite", "cancelobservation"}, verb):
-		return c.paths(verb, word)
+		return c.pathCompletions(verb, word)
 	}
 	return nil
 }
@@ -89,8 +89,10 @@ func commandCompletions() (list []completion) {
 	return append(list, completion{"help ", "explains a command"})
 }
 
-func formatCompletions() (list []completion) {
-	for name := range strings.SplitSeq(command.Usages()[command.Serialization-command.Read].Arguments, "|") {
+// serializationCompletions returns the content formats that the command "serialization" accepts.
+func serializationCompletions() (list []completion) {
+	usage := command.Usages()[command.Serialization-command.Read] // listed by verb, from Read on
+	for name := range strings.SplitSeq(usage.Arguments, "|") {
 		list = append(list, completion{Text: name})
 	}
 	return list
@@ -107,9 +109,9 @@ func attributeCompletions() (list []completion) {
 // other commands need R.
 var requiredOperation = map[string]string{"write": "W", "cwrite": "W", "writeb": "W", "execute": "E", "executelegacy": "E"}
 
-// paths returns the paths whose number or name begins with word: first instances, then the
+// pathCompletions returns the paths whose number or name begins with word: first instances, then the
 // resources that allow the command.
-func (c shellCompleter) paths(verb, word string) []completion {
+func (c shellCompleter) pathCompletions(verb, word string) []completion {
 	needs, resourcesOnly := requiredOperation[verb]
 	if !resourcesOnly {
 		needs = "R"
@@ -143,8 +145,8 @@ func (c shellCompleter) paths(verb, word string) []completion {
 	return append(instances, resources...)
 }
 
-// values returns true and false for a Boolean resource, and the last known value for any other.
-func (c shellCompleter) values(path string) (list []completion) {
+// valueCompletions returns true and false for a Boolean resource, and the last known value for any other.
+func (c shellCompleter) valueCompletions(path string) (list []completion) {
 	at, err := lwm2m.ParsePath(path)
 	if err != nil || at.Len() < 3 {
 		return nil
@@ -155,7 +157,7 @@ func (c shellCompleter) values(path string) (list []completion) {
 			return []completion{{Text: "true"}, {Text: "false"}}
 		}
 	}
-	for _, last := range c.last(at) {
+	for _, last := range c.lastValues(at) {
 		if last.Path == at.String() && last.Bytes == "" && len(last.Value) <= maxTextLength {
 			list = append(list, completion{string(last.Value), "its last value"})
 		}
