@@ -201,7 +201,7 @@ var homes = []home{
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "persistence/store", "bench"}},
 	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},
 	{module: "github.com/chromedp/cdproto", tests: []string{"node/browser"}},
-	{module: "github.com/cockroachdb/datadriven", tests: []string{"actors", "codec", "persistence"}},
+	{module: "github.com/cockroachdb/datadriven", tests: []string{"actors", "codec", "persistence", "node/internal/feed"}},
 	{module: "github.com/anishathalye/porcupine", tests: []string{"cluster"}},
 	{module: "github.com/santhosh-tekuri/jsonschema/v6", tests: []string{"node/admin"}},
 	{module: "pgregory.net/rapid", tests: []string{"codec", "persistence", "cluster", "actors", "node", "bench"}},

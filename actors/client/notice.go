@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
+	"dormouse/internal/changelog"
 )
 
 // kinds are the notices of a bootstrap among those of the endpoint.
@@ -22,19 +23,27 @@ var events = map[bootstrap.NoticeKind]lifecycle.Type{
 	bootstrap.Start: lifecycle.BootstrapStart, bootstrap.End: lifecycle.BootstrapEnd, bootstrap.Failure: lifecycle.BootstrapFailure,
 }
 
+// steps are those events in the log of changes.
+var steps = map[lifecycle.Type]changelog.Step{
+	lifecycle.BootstrapStart: changelog.BootstrapStarted, lifecycle.BootstrapEnd: changelog.BootstrapFinished, lifecycle.BootstrapFailure: changelog.BootstrapFailed,
+}
+
 // notice tells the node, and the people of a device that is registered. Of strangers
 // nothing is stored.
 func (a *account) notice(now time.Time, n bootstrap.Notice, fx *endpoint.Effects) {
 	fx.Notices = append(fx.Notices, endpoint.Notice{Kind: kinds[n.Kind], Endpoint: a.id, Name: n.Name, Detail: n.Detail})
 	t, told := events[n.Kind]
 	switch {
-	case !told, !a.endpoint.Logs():
+	case !told:
 		return
 	case n.Kind == bootstrap.Failure && a.own.Result == nil && a.refused.again(now, n.Detail):
 		return
 	}
 	if n.Kind == bootstrap.Start {
 		n.Detail = "from " + n.Detail
+	}
+	if a.endpoint.LogBootstrap(now, steps[t], n.Detail, fx); !a.endpoint.Logs() {
+		return
 	}
 	e := lifecycle.Event{Type: t, Number: a.r.Events, At: now, Text: n.Detail}
 	e.Put(a.id, &fx.Batch)

@@ -36,7 +36,8 @@ func (e *Endpoint) runAfter(now time.Time, fx *Effects) {
 			return // this Register is a part of its firmware update
 		}
 		if op.Text != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // begun under the registration before
-			*op = operations.Operation{ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: operations.Pending, Text: text, Extra: op.Extra, Updated: now}
+			*op = operations.Operation{ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: op.Status, Text: text, Extra: op.Extra}
+			e.setStatus(now, op, operations.Pending, fx)
 			e.script = nil
 			e.putOperation(op, fx)
 		}

@@ -140,6 +140,7 @@ func (e *Endpoint) announceAs(now time.Time, ev *Announce, fx *Effects) error {
 	}
 	if settings != e.reg().Settings {
 		settings.Changed = now.Truncate(time.Millisecond)
+		e.objectChanged()
 	}
 	e.reg().Settings, e.reg().Released, e.saveRegistration = settings, false, true
 	return nil
@@ -193,7 +194,7 @@ func (e *Endpoint) vacate(now time.Time, tenant string, fx *Effects) error {
 	if err := e.archiveLifecycle(fx); err != nil {
 		return err
 	}
-	return e.wipe(now, fx)
+	return e.wipe(now, &wire.Batch{}, fx)
 }
 
 // room reports whether there is any for a device more.

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // window is the awake time that the device's setting or else its registration
@@ -159,15 +160,18 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 		e.arm(now, fx)
 		return
 	}
-	e.unregister(now, fx)
+	e.unregister(now, changelog.Expired, "its lifetime is over", fx)
 	fx.notice(Expired, e.name(), "")
 	e.tell(now, lifecycle.DeRegistration, "its lifetime is over", fx)
 }
 
-// unregister ends the registration and what runs under it.
-func (e *Endpoint) unregister(now time.Time, fx *Effects) {
+// unregister ends the registration and what runs under it. step and why are for the log of changes.
+func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx *Effects) {
 	e.interrupt(now, fx)
-	e.reg().Registered = false
+	if r := e.reg(); r.Registered {
+		r.Registered = false
+		e.logStep(now, step, why, fx)
+	}
 	e.saveRegistration = true
 	e.fetches = nil
 	if e.at.Signposted {

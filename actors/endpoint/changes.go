@@ -7,6 +7,13 @@ import (
 	"dormouse/internal/changelog"
 )
 
+// handling is what the log of changes needs of the event that an endpoint of the shard handles.
+type handling struct {
+	now      time.Time
+	object   changelog.Action // what the event has done to the managed object; 0: nothing that is not logged
+	readings readings         // of the values that are being stored, if they are logged
+}
+
 // wants reports that the device's tenant has a reader of one of the kinds of changes. In a shard
 // without readers it does not read the registration.
 func (e *Endpoint) wants(kinds changelog.Kinds) bool {

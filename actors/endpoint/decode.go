@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // Alarms about decoders; the name of one, or the path of a value, follows.
@@ -165,6 +166,10 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 	if settings != e.reg().Settings {
 		settings.Changed = now.Truncate(time.Millisecond)
 		e.reg().Settings, e.saveRegistration = settings, true
+		e.objectChanged()
+	}
+	if e.wants(changelog.Values) {
+		e.logValues(now, a.Values, changelog.Decoder, nil, fx)
 	}
 	for _, v := range a.Values {
 		e.storeOne(now, v, &origin{current: true}, fx)

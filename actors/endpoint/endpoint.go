@@ -133,7 +133,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	if e.failed && !e.reload(ev, fx) {
 		return
 	}
-	e.strange, e.shard.now = false, now
+	e.strange, e.shard.handling = false, handling{now: now}
 	heard := e.at.LastContact
 	ev.handle(e, now, fx)
 	if fx.Failed != nil {
@@ -211,6 +211,7 @@ func (e *Endpoint) save(now time.Time, fx *Effects) {
 		return
 	}
 	e.secure.keep(&e.at, &e.saveContact)
+	e.flushObjectChange(now, fx)
 	b := e.id.Append(e.shard.scratch[:0])
 	key := b[:len(b):len(b)]
 	if e.saveRegistration {

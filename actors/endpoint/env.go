@@ -206,12 +206,13 @@ type Shard struct {
 	// Served is kept by whoever runs the shard: Resume, Note and Mark.
 	Served Served
 
-	now     time.Time // of the event that an endpoint handles
 	spared  time.Time // up to when places are taken: spare
 	data    *history.Keeper
 	room    *decoding.Room
 	mapped  mapping.Result  // scratch
 	message history.Message // scratch
+
+	handling handling
 
 	allowance overload.Allowance
 	spread    overload.Spread

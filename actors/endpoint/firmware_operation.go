@@ -131,7 +131,7 @@ func (e *Endpoint) correctVerdict(now time.Time, j *firmware.Job, fx *Effects) {
 		result := verdictResult(lines[0].Text, j)
 		op.Line, op.Results, op.Output, op.Failure, op.Faults = 0, "", "", "", false
 		if op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK); result.OK {
-			op.Status = operations.Successful
+			e.setStatus(now, op, operations.Successful, fx)
 		}
 	}
 	op.Updated = now

@@ -27,6 +27,7 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 		changed.Changed = now.Truncate(time.Millisecond)
 		e.reg().Settings = changed
 		e.saveRegistration = true
+		e.objectChanged()
 	}
 	replyError(ev.Reply, err, fx)
 }

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // logLevels have the numbers that are stored. The first one is the default.
@@ -98,6 +99,9 @@ func (o outline) difference(now outline) string {
 func (e *Endpoint) tellUpdate(now time.Time, changed string, before, peer netip.AddrPort, fx *Effects) {
 	if before.Addr() != peer.Addr() {
 		changed = strings.TrimPrefix(changed+", address "+peer.Addr().String(), ", ")
+	}
+	if changed != "" {
+		e.logStep(now, changelog.RegistrationUpdated, changed, fx)
 	}
 	if changed == "" && !e.at.Verbose {
 		return

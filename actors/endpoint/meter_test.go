@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // sortedStore is a State of one shard whose scans cost what they read. It counts that, and can
@@ -95,6 +96,7 @@ type meter struct {
 
 	sent    []coap.Message // by the server, since the last call of answers
 	notices []NoticeKind
+	logged  []changelog.Change
 	turn    int // the most work of the store in one event
 }
 
@@ -146,6 +148,7 @@ func (m *meter) handle(ev Event) {
 	m.now = m.now.Add(time.Millisecond)
 	m.e.Handle(m.now, ev, &fx)
 	_ = fx.Batch.Each(m.store.apply)
+	_ = changelog.EachAppended(&fx.Batch, func(_ string, c changelog.Change) { m.logged = append(m.logged, c) })
 	fx.Committed()
 	m.turn = max(m.turn, m.store.work-before)
 	for _, s := range fx.Sends {

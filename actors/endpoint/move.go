@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // Move gives the device with all that it has to another tenant. What the old tenant wanted of
@@ -73,6 +74,8 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		e.shard.Decoding().Forget()
 		return err
 	}
+	leaving := e.subject(now)
+	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // before its alarms
 	fx.Batch.Append(&batch)
 	if said != nil && said.Device.Path != "" { // a group of the old tenant
 		e.said = new(*said)
@@ -90,7 +93,8 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		e.recording = nil // it remembers records that are rewritten
 	}
 	e.adoptKeptAlarms(ev.Tenant, now)
-	e.endRequests(now, oldModel, fx)
+	e.endRequests(now, oldModel, leaving, fx)
+	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)
 	if e.followPlan(now, fx); !e.reg().history().IsEmpty() {
 		e.armFor(now, now, fx) // its alarms follow the plan when they have moved
@@ -123,8 +127,9 @@ func detachOperation(op *operations.Operation, oldModel *model.Registry) (change
 }
 
 // endRequests fails the operations that have not ended, and drops the firmware job. The
-// definitions of the old tenant say which secrets they have.
-func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, fx *Effects) {
+// definitions of the old tenant say which secrets they have. Their end is logged for leaving, the
+// device at the tenant that waits for it.
+func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving *changelog.Subject, fx *Effects) {
 	if _, asks := e.task.(*firmwareTask); asks {
 		e.client.Abort()
 		e.task = nil
@@ -136,7 +141,7 @@ func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, fx *Effe
 	for _, op := range slices.Clone(e.queue) {
 		e.abandon(op)
 		detachOperation(op, oldModel)
-		e.end(now, op, operations.Failed, whyMoved, fx)
+		e.endFor(leaving, now, op, operations.Failed, whyMoved, fx)
 	}
 }
 

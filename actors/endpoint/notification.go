@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
+	"dormouse/internal/changelog"
 )
 
 // fetch is a notification of which only the first block is here, or, where first is
@@ -162,7 +163,9 @@ func (e *Endpoint) mark(i int, m observe.Mark) {
 func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bool, fx *Effects) {
 	o := &e.reg().Observations[i]
 	from := originOf(o)
-	from.unprompted = unprompted
+	if from.unprompted = unprompted; !unprompted {
+		from.source = changelog.ObserveResponse
+	}
 	if e.storeNotification(now, o, m, from, fx) {
 		fx.notice(Notified, e.name(), "")
 	}

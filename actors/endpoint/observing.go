@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/mapping"
+	"dormouse/internal/changelog"
 )
 
 // effectOf keeps what a line's success changes of the endpoint: values,
@@ -36,7 +37,7 @@ func (e *Endpoint) effectOf(now time.Time, t *lineTask, m *coap.Message, result 
 	switch t.line.Verb {
 	case command.Read, command.ReadComposite:
 	case command.Observe, command.ObserveComposite:
-		from.cause = mapping.Reported
+		from.source, from.cause = changelog.ObserveResponse, mapping.Reported
 	default:
 		from.paths = nil
 	}

@@ -8,12 +8,14 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
+	"dormouse/internal/changelog"
 )
 
 // origin says how the values of a message came. The zero origin is a Send.
 type origin struct {
-	cause mapping.Cause
-	paths []lwm2m.Path // that were read or observed
+	source changelog.Source
+	cause  mapping.Cause
+	paths  []lwm2m.Path // that were read or observed
 	// current: the device has the values now, however slow its clock is.
 	current bool
 	// unprompted: the device chose when to notify, so it may have stored the values before.
@@ -29,7 +31,7 @@ type origin struct {
 
 // readOf is the origin of the answer to a Read.
 func readOf(paths ...lwm2m.Path) origin {
-	from := origin{cause: mapping.Surveyed, paths: paths, current: true}
+	from := origin{source: changelog.ReadResponse, cause: mapping.Surveyed, paths: paths, current: true}
 	if len(paths) > 0 && !slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.Len() < 3 }) {
 		from.cause = mapping.Reported
 	}
@@ -38,7 +40,7 @@ func readOf(paths ...lwm2m.Path) origin {
 
 // originOf is the origin of the values of an observation.
 func originOf(o *observe.Observation) origin {
-	from := origin{cause: mapping.Observed, paths: o.Paths, current: true}
+	from := origin{source: changelog.Notification, cause: mapping.Observed, paths: o.Paths, current: true}
 	if o.Auto && o.Paths[0].Len() < 3 {
 		from.cause = mapping.AutoObserved
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // credentials are those of the endpoint, their key sealed: also those whose commit
@@ -122,7 +123,7 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, fx
 	case e.at.Secured:
 		e.closeSession(now, "other credentials", fx)
 	case e.known && e.at.Registered:
-		e.unregister(now, fx)
+		e.unregister(now, changelog.Deregistered, "it has got credentials", fx)
 	}
 	e.at.Secured, e.at.Bare, e.saveContact = true, !e.known, true
 	if e.known && e.reg().Released {
@@ -177,7 +178,7 @@ func (e *Endpoint) withdraw(now time.Time, c *Credentials, fx *Effects) {
 		return
 	}
 	if e.at.Registered {
-		e.unregister(now, fx)
+		e.unregister(now, changelog.Deregistered, "its credentials were deleted", fx)
 	}
 	e.at.Secured, e.saveContact = false, true
 }

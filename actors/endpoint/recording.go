@@ -16,7 +16,7 @@ import (
 func (e *Endpoint) recorder(fx *Effects) (*history.Recorder, error) {
 	r, err := e.openRecorder(fx)
 	if err == nil {
-		r.LogAs(e.subject(e.shard.now))
+		r.LogAs(e.subject(e.shard.handling.now))
 	}
 	return r, err
 }
@@ -76,6 +76,7 @@ func (e *Endpoint) recordWithTies(now time.Time, out *mapping.Result, t ties, fx
 			_ = refused.count(o.Refused)
 			for _, p := range out.Measurements[i].Paths() {
 				t.note(p, out.Measurements[i].Time, o.Repeated)
+				e.shard.handling.readings.note(p, out.Measurements[i].Time, o.Repeated)
 			}
 		})
 		if err != nil {
@@ -92,6 +93,7 @@ func (e *Endpoint) recordWithTies(now time.Time, out *mapping.Result, t ties, fx
 			event.Cause = eventCause(x)
 		}
 		_, repeated, err := r.RecordEvent(message, &event, &fx.Batch)
+		e.shard.handling.readings.noteEvent(x, repeated)
 		if event.Cause != 0 || x.Position != nil {
 			t.noteEvent(x, repeated)
 		}

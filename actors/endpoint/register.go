@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // register handles POST /rd (OMA Core 6.2.1): the whole of what is known is
@@ -68,7 +69,9 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	}}
 	e.reply(now, d, a, fx)
 	fx.notice(Registered, e.name(), "")
-	e.tell(now, lifecycle.Registration, e.registeredText(d.Path.Peer), fx)
+	text := e.registeredText(d.Path.Peer)
+	e.tell(now, lifecycle.Registration, text, fx)
+	e.logStep(now, changelog.Registered, text, fx)
 	e.tellJob(now, firmware.Registered{}, fx)
 	e.runAfter(now, fx)
 }
@@ -194,7 +197,7 @@ func (e *Endpoint) welcome(now time.Time, name string, fx *Effects) error {
 
 // create begins the records of a device that was not known.
 func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
-	e.known = true
+	e.known, e.shard.handling.object = true, changelog.Created
 	if quota := e.shard.Env.Quota; quota != nil {
 		quota(tenant, true)
 	}

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // Release gives the endpoint's name back: its credentials, its session, its
@@ -49,7 +50,7 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 	}
 	if e.known {
 		if e.at.Registered {
-			e.unregister(now, fx)
+			e.unregister(now, changelog.Deregistered, "its name was given back", fx)
 		}
 		e.said, e.reg().Released, e.saveRegistration = &nothingSaid, true, true
 	}
@@ -61,7 +62,7 @@ func (e *Endpoint) invalidate(now time.Time, ev *Invalidate, fx *Effects) {
 		replyError(ev.Reply, ErrNotFound, fx)
 		return
 	}
-	e.unregister(now, fx)
+	e.unregister(now, changelog.Deregistered, "by an operator", fx)
 	fx.notice(Deregistered, e.name(), "by an operator")
 	e.tell(now, lifecycle.DeRegistration, "by an operator", fx)
 	replyError(ev.Reply, nil, fx)

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // Remove deletes the device with all its records, its credentials and its session: who
@@ -47,8 +48,7 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	}
 	if err == nil {
 		name := e.reg().Name
-		if err = e.wipe(now, fx); err == nil {
-			fx.Batch.Append(&also)
+		if err = e.wipe(now, &also, fx); err == nil {
 			fx.notice(Removed, name, "")
 		}
 	}
@@ -75,8 +75,9 @@ func (e *Endpoint) identities() (list []string, err error) {
 	return list, err
 }
 
-// wipe deletes all that there is of the endpoint. Its timer stays and finds nothing.
-func (e *Endpoint) wipe(now time.Time, fx *Effects) error {
+// wipe deletes all that there is of the endpoint. Its timer stays and finds nothing. The
+// writes of also follow its own.
+func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	if err := e.deleteOperations(fx); err != nil {
 		return err
 	}
@@ -99,6 +100,12 @@ func (e *Endpoint) wipe(now time.Time, fx *Effects) error {
 	}
 	e.dropJob(fx)
 	e.forgetMessages(fx)
+	fx.Batch.Append(also)
+	if r := e.reg(); r.Registered {
+		r.Registered = false
+		e.logStep(now, changelog.Deregistered, "the device was removed", fx)
+	}
+	logObjectDeleted(e.subject(now), e.reg(), &fx.Batch)
 	e.Left()
 	*e = *New(e.shard, e.id)
 	return nil

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/changelog"
 )
 
 // lineTask is a line of an operation.
@@ -107,7 +108,7 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 // attempt sends t's request; that it may have left is durable before it does.
 func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 	op := t.op
-	op.Status, op.Updated = operations.Executing, now
+	e.setStatus(now, op, operations.Executing, fx)
 	if e.pushesByHand(&t.line) {
 		e.noteBrokenPush(now, fx)
 	}
@@ -239,14 +240,21 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 	e.end(now, op, status, op.Failure, fx)
 }
 
+// setStatus changes an operation in memory, and logs a new status. The caller saves the operation.
+func (e *Endpoint) setStatus(now time.Time, op *operations.Operation, s operations.Status, fx *Effects) {
+	before := op.Status
+	op.Status, op.Updated = s, now
+	operations.Log(&fx.Batch, e.subject(now), before, op)
+}
+
 func (e *Endpoint) executing(now time.Time, op *operations.Operation, fx *Effects) {
-	op.Status, op.Updated = operations.Executing, now
+	e.setStatus(now, op, operations.Executing, fx)
 	e.putOperation(op, fx)
 }
 
 // putBack returns an operation to PENDING: its request may have arrived.
 func (e *Endpoint) putBack(now time.Time, op *operations.Operation, fx *Effects) {
-	op.Status, op.Updated = operations.Pending, now
+	e.setStatus(now, op, operations.Pending, fx)
 	op.Attempt.Delivered = true
 	e.putOperation(op, fx)
 	fx.notice(OperationPending, e.name(), op.ID.String())
@@ -254,8 +262,15 @@ func (e *Endpoint) putBack(now time.Time, op *operations.Operation, fx *Effects)
 
 // end gives an operation its last status and takes it off the queue.
 func (e *Endpoint) end(now time.Time, op *operations.Operation, s operations.Status, failure string, fx *Effects) {
+	e.endFor(e.subject(now), now, op, s, failure, fx)
+}
+
+// endFor is end, logged for a subject.
+func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.Operation, s operations.Status, failure string, fx *Effects) {
+	before := op.Status
 	op.Status, op.Updated, op.Failure = s, now, failure
 	blankOperation(op, e.shard.Env.ModelOf(e.reg().Tenant))
+	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)
 	kind := OperationSuccessful

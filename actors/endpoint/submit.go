@@ -40,6 +40,7 @@ func (e *Endpoint) newOperation(now time.Time, ev *Submit, fx *Effects) *operati
 		op.Creator = ev.Creator
 	}
 	operations.Create(&fx.Batch, e.reg().Tenant, op)
+	operations.Log(&fx.Batch, e.subject(now), 0, op)
 	if ev.Once != nil {
 		fx.Batch.Put(wire.ClassOnce, ev.Once.Key, ev.Once.Value(uint64(op.ID)))
 	}
@@ -168,6 +169,7 @@ func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) 
 		return
 	}
 	operations.Delete(&fx.Batch, e.reg().Tenant, e.id, ev.ID)
+	operations.LogDeletion(&fx.Batch, e.subject(now), ev.ID)
 	replyError(ev.Reply, nil, fx)
 }
 

@@ -141,6 +141,7 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 	text := string(changed.Append(nil))
 	if text != s.Fragments && len(text) <= maxFragments {
 		s.Fragments = text
+		e.objectChanged()
 		e.saveRegistration = true
 	}
 }

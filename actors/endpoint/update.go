@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
+	"dormouse/internal/changelog"
 )
 
 // located reports whether the request names the registration that is alive.
@@ -46,6 +47,9 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.wakesUp()
 	e.contacted(now)
 	e.moved(d.Path, fx)
+	if e.wants(changelog.CheckIns) {
+		e.subject(now).LogCheckIn(&fx.Batch, d.Path.Peer)
+	}
 	e.tellUpdate(now, changed, before, d.Path.Peer, fx)
 	e.arm(now, fx)
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
@@ -164,7 +168,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	}
 	e.contacted(now)
 	e.countInterrupted(now)
-	e.unregister(now, fx)
+	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
 	e.reg().Observations, e.at.Marks = nil, nil
 	e.forgetAttributesByHand()

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // maxValues bounds the resources of a device whose last value is kept.
@@ -141,7 +142,15 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 	if fx.Failed != nil {
 		return
 	}
+	logged := e.wants(changelog.Values)
+	if logged && slices.ContainsFunc(nodes, func(n lwm2m.Node) bool { return n.At != 0 }) {
+		e.shard.handling.readings = readings{}
+	}
 	e.report(now, nodes, &from, fx)
+	if logged {
+		e.logValues(now, nodes, from.source, e.shard.handling.readings, fx)
+		e.shard.handling.readings = nil
+	}
 	if from.overtaken {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/internal/storetest"
 )
 
@@ -31,6 +32,7 @@ type world struct {
 	ops    []ids.Operation
 	asked  []asked // requests that were sent, each once
 	out    strings.Builder
+	logged []changelog.Change
 
 	device   *secured // the newest session's other end
 	sessions int
@@ -134,6 +136,7 @@ func (w *world) commit(fx *Effects) {
 	defer fx.Committed()
 	var written []string
 	w.store.Apply(w.shard.ID, &fx.Batch)
+	_ = changelog.EachAppended(&fx.Batch, func(_ string, c changelog.Change) { w.logged = append(w.logged, c) })
 	_ = fx.Batch.Each(func(wr wire.Write) error {
 		if wr.Class == wire.ClassOperation && wr.Kind == wire.Put {
 			if id := ids.Operation(binary.BigEndian.Uint64(wr.Key)); w.number(id) == 0 {

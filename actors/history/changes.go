@@ -46,3 +46,22 @@ func (r *Recorder) logOpenAlarmsDeleted(b *wire.Batch) error {
 	}
 	return err
 }
+
+// CountAlarms counts the alarms that are not cleared, by severity, the worst first.
+func (p *Place) CountAlarms() (counts [4]int, err error) {
+	open, err := p.Alarms()
+	for _, a := range open {
+		if a != nil && a.Severity >= series.Critical && a.Severity <= series.Warning {
+			counts[a.Severity-series.Critical]++
+		}
+	}
+	return counts, err
+}
+
+// CountAlarms is Place.CountAlarms with what the recorder has written, committed or not.
+func (r *Recorder) CountAlarms() (counts [4]int, err error) {
+	if r.mark.Alarms == 0 {
+		return counts, nil
+	}
+	return r.view().CountAlarms()
+}

@@ -40,6 +40,7 @@ func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series
 		s.LogDeletion(b, Events, Deletion{ID: k.ID(), Type: e.Type})
 	default:
 		shown := series.Event{Report: e.Report, File: e.File} // Cause is a hash of a value
+		shown.Text, shown.Other = BlankURLs(e.Text), blankURLsOfJSON(e.Other)
 		s.Append(b, Events, action, shown.Append(wire.AppendText(appendKey(nil, k.Time, k.N), s.Name())))
 	}
 }
@@ -62,7 +63,7 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 		s.LogDeletion(b, Alarms, Deletion{ID: a.First.ID(), Type: a.Type})
 	default:
 		shown := *a
-		shown.Text = mapping.BlankAlarmText(a.Type, a.Text, s.Model)
+		shown.Text, shown.Other = BlankURLs(mapping.BlankAlarmText(a.Type, a.Text, s.Model)), blankURLsOfJSON(a.Other)
 		s.Append(b, Alarms, action, shown.Append(wire.AppendText(nil, s.Name())))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/node/owner"
 )
 
@@ -26,7 +27,7 @@ func (s *Service) retire(_ context.Context, at owner.Here, a *beginArgs) error {
 	s.begins.Lock()
 	defer s.begins.Unlock()
 	var gone []ids.Operation
-	err := s.turn(at, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+	err := s.turn(at, func(now time.Time, sh *endpoint.Shard, fx *endpoint.Effects) error {
 		key := wire.ObjectKey(device)
 		err := s.o.Env.State.Scan(shard, wire.ClassByDevice, key, wire.PrefixEnd(key), false, func(key, _ []byte) bool {
 			if len(key) == 16 {
@@ -38,6 +39,9 @@ func (s *Service) retire(_ context.Context, at owner.Here, a *beginArgs) error {
 			s.delete(tenant, id, fx)
 		}
 		fx.Batch.Delete(wire.ClassObject, key)
+		if log := s.subject(now, sh, tenant); log != nil && log.Name() != "" { // else it is gone already
+			log.LogDeletion(&fx.Batch, changelog.Devices, changelog.Deletion{ID: device.String(), Name: log.Name()})
+		}
 		for _, class := range []wire.Class{wire.ClassRelation, wire.ClassExternal} { // the next one has the same ID
 			fx.Batch.DeleteRange(class, key, wire.PrefixEnd(key))
 		}

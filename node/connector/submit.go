@@ -37,7 +37,7 @@ func (s *Service) Submit(at owner.Here, tenant string, n platform.NewOperation, 
 		if len(n.Fragments) > 0 {
 			op.Extra = string(n.Fragments.Append(nil))
 		}
-		j := stored{&connector.Job{Kind: connector.Shell, State: connector.Waiting, Tenant: tenant}, &op}
+		j := stored{&connector.Job{Kind: connector.Shell, State: connector.Waiting, Tenant: tenant}, &op, s.subject(now, sh, tenant)}
 		j.publish(fx)
 		if once != nil {
 			fx.Batch.Put(wire.ClassOnce, once.Key, once.Value(uint64(op.ID)))
@@ -104,8 +104,9 @@ func (s *Service) Drop(at owner.Here, tenant string, id ids.Operation) error {
 	lock := &s.stripe[uint64(id)%uint64(len(s.stripe))]
 	lock.Lock()
 	defer lock.Unlock()
-	err := s.turn(at, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+	err := s.turn(at, func(now time.Time, sh *endpoint.Shard, fx *endpoint.Effects) error {
 		s.delete(tenant, id, fx)
+		operations.LogDeletion(&fx.Batch, s.subject(now, sh, tenant), id)
 		return nil
 	})
 	s.stop(id)

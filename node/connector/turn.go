@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -63,7 +64,8 @@ var errOver = errors.New("connector: the job is over")
 // stored is a job with its operation.
 type stored struct {
 	*connector.Job
-	op *operations.Operation
+	op  *operations.Operation
+	log *changelog.Subject // the connector device, where the job is being changed
 }
 
 // read reads both; found is false where there is no such job. The operation is nil while
@@ -97,13 +99,19 @@ func (s *Service) change(at owner.Here, id ids.Operation, by *endpoint.Shard, f 
 		if err == nil && !found {
 			err = backend.Refuse(backend.ErrNotFound, "There is no operation with ID %s.", id)
 		}
-		if err == nil {
-			err = f(now, j, fx)
-		}
 		if err != nil {
 			return err
 		}
-		j.put(id, fx)
+		var before operations.Status
+		if j.log = s.subject(now, sh, j.Tenant); j.op != nil {
+			before = j.op.Status
+		}
+		if err := f(now, j, fx); err != nil {
+			return err
+		}
+		if j.put(id, fx); j.op != nil {
+			operations.Log(&fx.Batch, j.log, before, j.op)
+		}
 		return nil
 	})
 }
@@ -119,6 +127,7 @@ func (j stored) put(id ids.Operation, fx *endpoint.Effects) {
 func (j stored) publish(fx *endpoint.Effects) {
 	fx.Batch.Put(wire.ClassJob, wire.OperationKey(j.op.ID), j.Append(nil))
 	operations.CreateUnqueued(&fx.Batch, j.Tenant, j.op)
+	operations.Log(&fx.Batch, j.log, 0, j.op)
 }
 
 // forget deletes a job with its file and results, but not its operation.

@@ -137,7 +137,7 @@ func (s *Service) begin(_ context.Context, at owner.Here, a *beginArgs) (id ids.
 			return err
 		}
 		id = sh.NextOperation(now)
-		stored{&j, nil}.put(id, fx)
+		stored{Job: &j}.put(id, fx)
 		return nil
 	})
 	return id, err
@@ -194,7 +194,7 @@ func (s *Service) commit(_ context.Context, at owner.Here, a *pieceArgs) error {
 			op.Creator = a.Creator
 		}
 		j.State, j.Size, j.Pieces = connector.Waiting, a.Size, a.Number
-		made := stored{j.Job, &op}
+		made := stored{j.Job, &op, j.log}
 		s.show(now, made)
 		op.Status = operations.Pending
 		made.publish(fx)

@@ -11,7 +11,9 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/node/backend"
+	"dormouse/node/internal/present"
 	"dormouse/node/owner"
 )
 
@@ -85,6 +87,7 @@ func (f *Fleet) createAgentOperation(ctx context.Context, at owner.Here, n platf
 			receipt.Write(&fx.Batch, op.ID)
 		}
 		operations.Create(&fx.Batch, f.whose.tenant, &op)
+		operations.Log(&fx.Batch, f.subject(now, s, op.Device), 0, &op)
 		if once != nil {
 			fx.Batch.Put(wire.ClassOnce, once.Key, once.Value(uint64(op.ID)))
 		}
@@ -107,11 +110,15 @@ func (f *Fleet) updateAgentOperation(ctx context.Context, at owner.Here, id ids.
 	if err != nil {
 		return platform.Operation{}, err
 	}
+	before := op.Status
 	if err := applyAgentReport(op, c); err != nil {
 		return platform.Operation{}, err
 	}
 	op.Updated = time.Now().Truncate(time.Millisecond)
-	err = f.write(ctx, at, func(fx *endpoint.Effects) { operations.Save(&fx.Batch, op) })
+	err = f.writeAbout(ctx, at, device, func(b *wire.Batch, s *changelog.Subject) {
+		operations.Save(b, op)
+		operations.Log(b, s, before, op)
+	})
 	if err != nil {
 		return platform.Operation{}, err
 	}
@@ -131,7 +138,7 @@ func applyAgentReport(op *operations.Operation, c platform.OperationChange) erro
 	if c.Reason != "" {
 		op.Failure = c.Reason
 	}
-	was, err := toPlatformOperation(op)
+	was, err := present.Operation(op)
 	if err != nil {
 		return err
 	}
@@ -154,7 +161,10 @@ func applyAgentReport(op *operations.Operation, c platform.OperationChange) erro
 
 // deleteAgentOperation deletes an operation of an agent, with its index entries.
 func (f *Fleet) deleteAgentOperation(ctx context.Context, at owner.Here, op *operations.Operation) error {
-	return f.write(ctx, at, func(fx *endpoint.Effects) { operations.Delete(&fx.Batch, f.whose.tenant, op.Endpoint, op.ID) })
+	return f.writeAbout(ctx, at, op.Device, func(b *wire.Batch, s *changelog.Subject) {
+		operations.Delete(b, f.whose.tenant, op.Endpoint, op.ID)
+		operations.LogDeletion(b, s, op.ID)
+	})
 }
 
 // deleteAgentOperations deletes all operations of an object that is being removed, in batches of

@@ -1,69 +1,38 @@
 package fleet
 
 import (
-	"encoding/json"
-
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/series"
+	"dormouse/node/internal/present"
 )
 
 // activeAlarmsFragment names the fragment that counts an object's uncleared alarms. It is not
 // stored: each read adds it to the objects that have such alarms.
-const activeAlarmsFragment = "c8y_ActiveAlarmsStatus"
-
-type alarmCounts struct {
-	Critical int `json:"critical"`
-	Major    int `json:"major"`
-	Minor    int `json:"minor"`
-	Warning  int `json:"warning"`
-}
+const activeAlarmsFragment = present.AlarmCountsFragment
 
 // addAlarmCounts sets the fragment activeAlarmsFragment of an object. For an LwM2M device, mark
 // is the history.Mark from its contact record, which saves the read if it has no alarms.
 func (v view) addAlarmCounts(m *platform.ManagedObject, tenant string, mark []byte, device bool) {
-	if m.Has(activeAlarmsFragment) { // a client has stored one, which must not show
-		m.Fragments = m.Fragments.Without(activeAlarmsFragment)
+	counted := !v.skipsAlarms
+	if counted && device {
+		known, err := history.ParseMark(mark)
+		counted = err == nil && known.Alarms > 0
 	}
-	if v.skipsAlarms {
-		return
+	var counts [4]int
+	if counted {
+		counts, _ = v.countAlarms(m.ID, tenant)
 	}
-	if device {
-		if known, err := history.ParseMark(mark); err != nil || known.Alarms == 0 {
-			return
-		}
-	}
-	count, found := v.countAlarms(m.ID, tenant)
-	if raw, err := json.Marshal(count); found && err == nil {
-		m.Fragments = m.Fragments.With(activeAlarmsFragment, raw)
-	}
+	present.SetAlarmCounts(m, counts)
 }
 
 // countAlarms counts the uncleared alarms of an object by severity. found is false if there are
 // none or they cannot be read; the object is then shown without counts.
-func (v view) countAlarms(id ids.Object, tenant string) (a alarmCounts, found bool) {
-	p, found, err := v.locateHistory(id, tenant)
-	if err != nil || !found {
-		return a, false
+func (v view) countAlarms(id ids.Object, tenant string) (counts [4]int, found bool) {
+	if p, located, err := v.locateHistory(id, tenant); err == nil && located {
+		counts, _ = p.CountAlarms()
 	}
-	alarms, err := p.Alarms()
-	if err != nil {
-		return a, false
-	}
-	for _, alarm := range alarms {
-		switch alarm.Severity {
-		case series.Critical:
-			a.Critical++
-		case series.Major:
-			a.Major++
-		case series.Minor:
-			a.Minor++
-		case series.Warning:
-			a.Warning++
-		}
-	}
-	return a, len(alarms) > 0
+	return counts, counts != [4]int{}
 }
 
 // locateHistory returns where an object's measurements, events and alarms are stored. found is

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/present"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
@@ -202,7 +203,7 @@ func (f *Fleet) updateOperation(ctx context.Context, at owner.Here, a *operation
 	case kept:
 		return f.updateAgentOperation(ctx, at, a.ID, op.Device, a.Change)
 	}
-	shown, err := toPlatformOperation(op)
+	shown, err := present.Operation(op)
 	if err == nil {
 		command.BlankOperation(&shown, f.env.ModelOf(f.whose.tenant))
 		err = a.Change.Ends(&shown)

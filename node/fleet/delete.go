@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/internal/services"
@@ -131,14 +132,18 @@ func (f *Fleet) removeOther(ctx context.Context, at owner.Here, m *platform.Mana
 				return err
 			}
 		}
-		if also == nil || f.level() < format.Second {
-			return nil
+		s := shard.SubjectOf(tenant, m.ID, m.Name, now)
+		if also != nil && f.level() >= format.Second {
+			r, err := shard.Data().Open(tenant, m.ID, b)
+			if err != nil {
+				return err
+			}
+			r.LogAs(s)
+			if err := also(now, r, b); err != nil {
+				return err
+			}
 		}
-		r, err := shard.Data().Open(tenant, m.ID, b)
-		if err != nil {
-			return err
-		}
-		r.LogAs(shard.SubjectOf(tenant, m.ID, m.Name, now))
-		return also(now, r, b)
+		s.LogDeletion(b, changelog.Devices, changelog.Deletion{ID: m.ID.String(), Type: m.Type, Name: m.Name})
+		return nil
 	})
 }

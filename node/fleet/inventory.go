@@ -140,9 +140,10 @@ func onceOf(key backend.IdempotencyKey, now time.Time, id ids.Object) func(*endp
 // its fate is known.
 func (f *Fleet) writeObject(ctx context.Context, at owner.Here, m *platform.ManagedObject, also func(*endpoint.Effects), ended func()) error {
 	done := make(chan error, 1)
-	value := appendObject(nil, m, f.whose.tenant)
-	err := at.Do(func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
+	value, shown := appendObject(nil, m, f.whose.tenant), *m
+	err := at.Do(func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) {
 		fx.Batch.Put(wire.ClassObject, wire.ObjectKey(m.ID), value)
+		f.logObject(&fx.Batch, shard.SubjectOf(f.whose.tenant, m.ID, shown.Name, now), shown, value)
 		if tenant := f.whose.tenant; tenant != "" {
 			fx.Batch.Put(wire.ClassOwned, m.ID.Append(wire.OwnedPrefix(tenant, wire.ClassObject)), nil)
 		}

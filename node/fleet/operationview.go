@@ -1,18 +1,18 @@
 package fleet
 
 import (
-	"encoding/json"
 	"time"
 
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/present"
 )
 
 // presentOperation converts an operation for the API. It adds the device's name, the reason why a
 // pending operation waits and the progress of a firmware update, and blanks secrets.
 func (v view) presentOperation(op *operations.Operation) (platform.Operation, error) {
-	p, err := toPlatformOperation(op)
+	p, err := present.Operation(op)
 	if err != nil {
 		return p, err
 	}
@@ -35,19 +35,6 @@ func (v view) presentOperation(op *operations.Operation) (platform.Operation, er
 		command.BlankOperation(&p, v.env.ModelOf(v.whose.tenant))
 	} else if op.Status == operations.Pending {
 		p.Waiting = v.explainAgentWait(op)
-	}
-	return p, err
-}
-
-// toPlatformOperation converts the stored fields of an operation, and adds nothing.
-func toPlatformOperation(op *operations.Operation) (p platform.Operation, err error) {
-	p = platform.Operation{
-		ID: op.ID, Device: op.Device, Status: platform.Status(op.Status.String()),
-		Created: op.Created(), Updated: op.Updated, Creator: op.Creator, Text: op.Text, Result: op.Output,
-		Results: json.RawMessage(op.Results), Failure: op.Failure, Retry: op.Retry,
-	}
-	if op.Extra != "" {
-		p.Fragments, err = platform.ParseFragments([]byte(op.Extra))
 	}
 	return p, err
 }

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/node/relations"
@@ -131,7 +132,10 @@ func (f *Fleet) relate(ctx context.Context, at owner.Here, a *linkArgs) (stampRe
 			return stampResult{}, backend.Refuse(backend.ErrLimit, "The managed object %s has %d parents already.", l.Object, len(parents))
 		}
 	}
-	return stampResult{s}, f.write(ctx, at, func(fx *endpoint.Effects) { fx.Batch.Put(wire.ClassRelation, l.Key(), s.Append(nil)) })
+	return stampResult{s}, f.writeAbout(ctx, at, l.Object, func(b *wire.Batch, child *changelog.Subject) {
+		b.Put(wire.ClassRelation, l.Key(), s.Append(nil))
+		logRelation(b, child, changelog.RelationAdded, l)
+	})
 }
 
 // missing is why an object was not had. One that could not be read is not one that is gone:
@@ -160,5 +164,8 @@ func (f *Fleet) unrelate(ctx context.Context, at owner.Here, a *linkArgs) (stamp
 	case before == 0:
 		return stampResult{}, backend.Refuse(backend.ErrNotFound, "The managed object %s is none of the %s of %s.", l.Object, l.Relation.Reverse(), l.Other)
 	}
-	return stampResult{before}, f.write(ctx, at, func(fx *endpoint.Effects) { fx.Batch.Delete(wire.ClassRelation, l.Key()) })
+	return stampResult{before}, f.writeAbout(ctx, at, l.Object, func(b *wire.Batch, child *changelog.Subject) {
+		b.Delete(wire.ClassRelation, l.Key())
+		logRelation(b, child, changelog.RelationRemoved, l)
+	})
 }

@@ -114,7 +114,7 @@ func (v view) alarmsBySeverity(id ids.Object, tenant string) map[string]int {
 		return nil
 	}
 	all := map[string]int{}
-	for i, n := range []int{count.Critical, count.Major, count.Minor, count.Warning} {
+	for i, n := range count {
 		if n > 0 {
 			all[words.Severities[i]] = n
 		}

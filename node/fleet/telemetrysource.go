@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/binaries"
+	"dormouse/node/internal/present"
 	"dormouse/node/telemetry"
 )
 
@@ -46,8 +47,8 @@ func (f *Fleet) Maintained(tenant string, id ids.Object) (bool, error) {
 	if err != nil || !found {
 		return false, err
 	}
-	var state availability
-	var wanted required
+	var state present.Availability
+	var wanted present.RequiredAvailability
 	for name, into := range map[string]any{"c8y_Availability": &state, "c8y_RequiredAvailability": &wanted} {
 		if raw := m.Fragments.Get(name); raw != nil {
 			_ = json.Unmarshal(raw, into) // a client may write there what it likes

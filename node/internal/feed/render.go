@@ -2,10 +2,12 @@ package feed
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"net/url"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"dormouse/actors/access"
@@ -36,7 +38,7 @@ func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 	m.Source, m.Tenant = r.Source(tenant), access.Named(tenant)
 	m.Kind, m.Action, m.Device, m.Endpoint, m.Time = c.Kind, c.Action, c.Device, c.Endpoint, c.Time
 	var err error
-	m.Type, m.Data, err = r.render(c)
+	m.Type, m.Data, err = r.render(tenant, c)
 	if err == nil && !utf8.Valid(m.Data) {
 		m.Data = bytes.ToValidUTF8(m.Data, []byte("\uFFFD"))
 	}
@@ -51,34 +53,61 @@ func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 
 var errUnknown = errors.New("this release does not know the kind or the action of the change")
 
-// types are the types of messages by kind, in the order Created, Updated, Deleted.
+// types are the types of messages by kind, in the order Created, Updated, Deleted. Those of
+// registrations and relations depend on the body.
 var types = map[changelog.Kinds][3]string{
-	changelog.Measurements: typesOf("measurement"),
+	changelog.Values:       {"dormouse.values.received"},
+	changelog.Measurements: {"dormouse.measurement.created", "", "dormouse.measurement.deleted"},
 	changelog.Events:       typesOf("event"),
 	changelog.Alarms:       typesOf("alarm"),
+	changelog.Operations:   typesOf("operation"),
+	changelog.CheckIns:     {"dormouse.checkin.received"},
+	changelog.Devices:      typesOf("device"),
 }
+
+// objectTypes are those of managed objects that are no LwM2M devices.
+var objectTypes = typesOf("object")
 
 func typesOf(noun string) [3]string {
 	return [3]string{"dormouse." + noun + ".created", "dormouse." + noun + ".updated", "dormouse." + noun + ".deleted"}
 }
 
-func (r *Renderer) render(c *changelog.Change) (typ string, data []byte, err error) {
-	names, known := types[c.Kind]
-	if !known || c.Action < changelog.Created || c.Action > changelog.Deleted {
-		return "", nil, errUnknown
-	}
-	data, base := make([]byte, 0, 320+len(c.Body)), strings.TrimSuffix(r.BaseURL, "/")
+// typeOf is empty for a kind or an action that there is not.
+func typeOf(c *changelog.Change) string {
 	switch {
+	case c.Action < changelog.Created || c.Action > changelog.Deleted:
+		return ""
+	case c.Kind == changelog.Devices && c.Endpoint == "":
+		return objectTypes[c.Action-1]
+	}
+	return types[c.Kind][c.Action-1]
+}
+
+func (r *Renderer) render(tenant string, c *changelog.Change) (typ string, data []byte, err error) {
+	data, base := make([]byte, 0, 320+len(c.Body)), strings.TrimSuffix(r.BaseURL, "/")
+	switch typ = typeOf(c); {
+	case c.Kind == changelog.Registrations:
+		return renderStep(data, c)
+	case typ == "":
+		err = errUnknown
 	case c.Action == changelog.Deleted:
 		data, err = appendDeletion(data, c)
+	case c.Kind == changelog.Values:
+		data, err = appendValues(data, tenant, c)
 	case c.Kind == changelog.Measurements:
 		data, err = appendMeasurement(data, c, base)
 	case c.Kind == changelog.Events:
 		data, err = appendEvent(data, c, base)
 	case c.Kind == changelog.Alarms:
 		data, err = appendAlarm(data, c, base)
+	case c.Kind == changelog.Operations:
+		data, err = appendOperation(data, c, base)
+	case c.Kind == changelog.CheckIns:
+		data, err = appendCheckIn(data, c)
+	default:
+		return renderObject(data, c, typ, base)
 	}
-	return names[c.Action-1], data, err
+	return typ, data, err
 }
 
 func appendMeasurement(dst []byte, c *changelog.Change, base string) ([]byte, error) {
@@ -113,6 +142,9 @@ func appendAlarm(dst []byte, c *changelog.Change, base string) ([]byte, error) {
 // appendDeletion writes the ID, and those members of the deleted item by which receivers sort it.
 func appendDeletion(dst []byte, c *changelog.Change) ([]byte, error) {
 	d, err := changelog.ParseDeletion(c.Body)
+	if c.Kind == changelog.Devices && c.Endpoint != "" {
+		d.Type = cmp.Or(d.Type, present.DeviceType)
+	}
 	o := object(dst).text("id", d.ID).optional("type", d.Type)
 	switch c.Kind {
 	case changelog.Devices:
@@ -145,6 +177,10 @@ func (o object) optional(name, value string) object {
 		return o
 	}
 	return o.text(name, value)
+}
+
+func (o object) time(name string, t time.Time) object {
+	return append(platform.AppendTime(append(o.member(name), '"'), t), '"')
 }
 
 func (o object) close() []byte { return append(o, '}') }

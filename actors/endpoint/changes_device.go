@@ -1,0 +1,120 @@
+package endpoint
+
+import (
+	"encoding/binary"
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/actors/observe"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+)
+
+// objectChanged notes that the managed object has changed. save logs it, once for the event.
+func (e *Endpoint) objectChanged() {
+	if e.shard.handling.object == 0 {
+		e.shard.handling.object = changelog.Updated
+	}
+}
+
+// flushObjectChange logs the managed object, if it is new or has changed.
+func (e *Endpoint) flushObjectChange(now time.Time, fx *Effects) {
+	action := e.shard.handling.object
+	if e.shard.handling.object = 0; action != 0 && e.wants(changelog.Devices) {
+		e.logObject(e.subject(now), action, e.recording, &fx.Batch)
+	}
+}
+
+// logObject logs the managed object. r is the recorder of the subject's tenant, nil if none is
+// open. Alarms or relations that cannot be read are left out, because the change must not be lost.
+func (e *Endpoint) logObject(s *changelog.Subject, action changelog.Action, r *history.Recorder, b *wire.Batch) {
+	if !s.Wants(changelog.Devices) {
+		return
+	}
+	o := changelog.Object{Form: changelog.OfDevice, Device: e.shownState(s.Time, true)}
+	if action != changelog.Created { // a device comes to a tenant without relations
+		o.Shown.References = e.readReferences()
+	}
+	if r != nil {
+		o.Alarms, _ = r.CountAlarms()
+	} else if tenant, found, _ := history.TenantOf(e.shard.Env.State, e.shard.ID, s.Tenant); found && e.hasAlarms() {
+		o.Alarms, _ = (&history.Place{State: e.shard.Env.State, Shard: e.shard.ID, Tenant: tenant, Device: s.Device}).CountAlarms()
+	}
+	s.LogObject(b, action, &o)
+}
+
+// logObjectDeleted logs that the subject's tenant has the device no more.
+func logObjectDeleted(s *changelog.Subject, r *Registration, b *wire.Batch) {
+	if s.Wants(changelog.Devices) {
+		kind, _ := storedFragments(r.Settings.Fragments).Text("type")
+		s.LogDeletion(b, changelog.Devices, changelog.Deletion{ID: s.Device.String(), Type: kind, Name: s.Name()})
+	}
+}
+
+// maxReferences is how many references of a relation the API shows with an object.
+const maxReferences = 100
+
+// readReferences reads the device's committed relations (docs/formats/relations.md).
+func (e *Endpoint) readReferences() (all platform.References) {
+	if some, err := e.hasAny(wire.ClassRelation); err != nil || !some {
+		return all
+	}
+	for relation := range all {
+		prefix := append(wire.EndpointKey(e.id), byte(relation))
+		_ = e.shard.Env.State.Scan(e.shard.ID, wire.ClassRelation, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
+			if len(key) == len(prefix)+8 {
+				all[relation] = append(all[relation], platform.Reference{ID: ids.Object(binary.BigEndian.Uint64(key[len(prefix):]))})
+			}
+			return len(all[relation]) < maxReferences
+		})
+	}
+	return all
+}
+
+// logStep logs a step in the life of the device, at any log level.
+func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *Effects) {
+	if e.wants(changelog.Registrations) {
+		e.flushObjectChange(now, fx) // a new device comes before its registration
+		state := e.shownState(now, false)
+		e.subject(now).LogStep(&fx.Batch, step, text, &state)
+	}
+}
+
+// LogBootstrap logs a step of the device's bootstrap for data out, unless nobody knows the device.
+func (e *Endpoint) LogBootstrap(now time.Time, step changelog.Step, text string, fx *Effects) {
+	e.shard.handling = handling{now: now}
+	e.logStep(now, step, text, fx)
+}
+
+// shownState copies the fields that the API shows, and so no token, session or key. Only with
+// whole does it have the fragments and the observations.
+func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
+	r, c := e.reg(), new(e.at) // a copy, because e.at follows the registration only when it is saved
+	c.Registered, c.Lifetime, c.Queue = r.Registered, r.Lifetime, r.Queue
+	c.Window, c.HasWindow = r.window(e.defaults())
+	reg := Registration{
+		Name: r.Name, Created: r.Created, Registered: r.Registered, Queue: r.Queue, Count: r.Count, Version: r.Version, Since: r.Since,
+		Lifetime: r.Lifetime, Binding: r.Binding, SMS: r.SMS, Profile: r.Profile, Extra: r.Extra, Objects: r.Objects,
+	}
+	if whole {
+		reg.Settings = Settings{Interval: r.Settings.Interval, Changed: r.Settings.Changed, Fragments: changelog.BlankURLs(r.Settings.Fragments)}
+		for _, o := range r.Observations {
+			reg.Observations = append(reg.Observations, observe.Observation{Paths: o.Paths, Composite: o.Composite, Since: o.Since, Pending: o.Pending})
+		}
+	}
+	contact := Contact{
+		LastContact: c.LastContact, LastUpdate: c.LastUpdate, Path: c.Path, Lifetime: c.Lifetime,
+		Registered: c.Registered, Suspended: c.Suspended, Secured: c.Secured,
+	}
+	settings, outages := e.shard.Env.Settings(), e.shard.Served.Outages
+	late, expires := Unavailable(r, c, outages), Expiry(c, settings.LifetimeGrace)
+	if !expires.IsZero() {
+		expires = outages.Defer(c.LastUpdate, expires)
+	}
+	return changelog.DeviceState{Registration: reg.AppendAt(format.Third, nil), Contact: contact.Append(nil), Presence: changelog.Presence{
+		Silent: !late.IsZero() && now.After(late), Listens: c.Listens(now, settings), Session: c.Session != nil, Expires: expires,
+	}}
+}

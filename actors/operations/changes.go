@@ -1,0 +1,53 @@
+package operations
+
+import (
+	"cmp"
+	"encoding/json"
+
+	"dormouse/actors/command"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+)
+
+// Log logs an operation for data out, without its secrets. before is its status before the
+// change, 0 for a new operation. Nothing is logged unless the status has changed.
+func Log(b *wire.Batch, s *changelog.Subject, before Status, op *Operation) {
+	if op.Status == before || !s.Wants(changelog.Operations) {
+		return
+	}
+	p := platform.Operation{Text: op.Text, Results: json.RawMessage(op.Results), Result: op.Output, Failure: op.Failure}
+	p.Fragments, _ = platform.ParseFragments([]byte(op.Extra)) // "" has none
+	command.BlankOperation(&p, s.Model)
+	shown := Operation{
+		ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: op.Status, Retry: op.Retry, Updated: op.Updated, Creator: op.Creator,
+		Text: p.Text, Results: string(p.Results), Output: p.Result, Failure: p.Failure,
+	}
+	if len(p.Fragments) > 0 {
+		shown.Extra = string(p.Fragments.Append(nil))
+	}
+	for _, text := range []*string{&shown.Text, &shown.Extra, &shown.Results, &shown.Output, &shown.Failure} {
+		*text = changelog.BlankURLs(*text)
+	}
+	action := changelog.Updated
+	if before == 0 {
+		action = changelog.Created
+	}
+	s.Append(b, changelog.Operations, action, shown.Append(wire.AppendText(nil, s.Name())))
+}
+
+// LogDeletion logs that a client has deleted an operation.
+func LogDeletion(b *wire.Batch, s *changelog.Subject, id ids.Operation) {
+	if s.Wants(changelog.Operations) {
+		s.LogDeletion(b, changelog.Operations, changelog.Deletion{ID: id.String()})
+	}
+}
+
+// ParseLogged reads the body of a change that Log wrote.
+func ParseLogged(body []byte) (op *Operation, deviceName string, err error) {
+	f := wire.NewFields(body)
+	deviceName = f.Text()
+	op, err = Parse(f.Rest())
+	return op, deviceName, cmp.Or(err, f.Err())
+}

@@ -1,0 +1,118 @@
+package changelog
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+)
+
+// Source says how values reached the server. The numbers are stored.
+type Source uint8
+
+// The sources.
+const (
+	Send Source = iota
+	ReadResponse
+	ObserveResponse
+	Notification
+	Decoder
+)
+
+var sourceNames = []string{"SEND", "READ_RESPONSE", "OBSERVE_RESPONSE", "NOTIFICATION", "DECODER"}
+
+// String is the "sourceOfData" of a message.
+func (s Source) String() string { return sourceNames[s] }
+
+// Value is the value of a resource or resource instance at a time.
+type Value struct {
+	Path  lwm2m.Path
+	Value lwm2m.Value
+	Time  time.Time
+}
+
+// ValueSet is the body of a change of the kind Values.
+type ValueSet struct {
+	Source       Source
+	Registration ids.Location
+	Values       []Value
+}
+
+// MaxValuesJSON bounds the JSON of a ValueSet, in bytes. Only a single value can make it larger.
+const MaxValuesJSON = 64 << 10
+
+// Upper bounds of JSON in bytes: of all but the list of values, and of a value without its text.
+const headJSON, valueJSON = 2048, 100
+
+// keyObjects are left out whole: Security, OSCORE and COSE.
+var keyObjects = []uint16{0, 21, 23}
+
+// LogValues logs the values that are no secrets, in as many changes as MaxValuesJSON asks for.
+func (s *Subject) LogValues(b *wire.Batch, set *ValueSet) {
+	if !s.Wants(Values) {
+		return
+	}
+	body := append(make([]byte, 0, 256), byte(set.Source), set.Registration.Count)
+	head, size, start := len(body), headJSON, s.Time.UnixMilli()*int64(time.Millisecond)
+	last := start
+	for _, v := range set.Values {
+		if v.Path.Len() < 3 || v.Value.Kind() == lwm2m.KindNone || slices.Contains(keyObjects, v.Path.Object()) || s.Model.Secret(v.Path) {
+			continue
+		}
+		if v.Value.Kind() == lwm2m.KindString {
+			v.Value = lwm2m.String(BlankURLs(v.Value.Text()))
+		}
+		n := valueJSON + textJSON(v.Value)
+		if size += n; size > MaxValuesJSON && len(body) > head {
+			s.Append(b, Values, Created, body)
+			body, size, last = body[:head], headJSON+n, start
+		}
+		at := v.Time.UnixNano()
+		body = lwm2m.AppendValue(binary.AppendVarint(lwm2m.AppendPath(body, v.Path), at-last), v.Value)
+		last = at
+	}
+	if len(body) > head {
+		s.Append(b, Values, Created, body)
+	}
+}
+
+// textJSON is at least the number of bytes that the text of a value takes in JSON.
+func textJSON(v lwm2m.Value) (n int) {
+	if v.Kind() == lwm2m.KindOpaque {
+		return len(v.Text())/3*4 + 4
+	}
+	for _, c := range v.Text() { // a byte that is no UTF-8 counts as U+FFFD
+		switch {
+		case c < ' ':
+			n += len(`\u0000`)
+		case c == '"', c == '\\':
+			n += 2
+		default:
+			n += utf8.RuneLen(c)
+		}
+	}
+	return n
+}
+
+// ParseValues reads one of the changes that LogValues wrote.
+func ParseValues(c *Change) (set ValueSet, err error) {
+	f := wire.NewFields(c.Body)
+	set.Source, set.Registration = Source(f.Byte()), ids.Location{Endpoint: c.Device.Endpoint(), Count: f.Byte()}
+	for at := c.Time.UnixMilli() * int64(time.Millisecond); f.Len() > 0; {
+		path := f.Path()
+		at += f.Varint()
+		value, n, err := lwm2m.ParseValue(f.Peek())
+		if f.Cut(n); err != nil || path.Len() < 3 || value.Kind() == lwm2m.KindNone {
+			return ValueSet{}, wire.ErrFields
+		}
+		set.Values = append(set.Values, Value{path, value, time.Unix(0, at)})
+	}
+	if f.Err() != nil || set.Source > Decoder {
+		return ValueSet{}, wire.ErrFields
+	}
+	return set, nil
+}

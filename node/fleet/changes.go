@@ -1,0 +1,76 @@
+package fleet
+
+import (
+	"bytes"
+	"context"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+	"dormouse/node/owner"
+	"dormouse/node/relations"
+)
+
+// This file logs changes for data out. Its functions run on the goroutine of a shard, so they
+// read only the store of this node.
+
+// localView shows the objects of all tenants in the shards of this node.
+func (f *Fleet) localView() view {
+	v := f.everybodys()
+	v.state, v.owners = f.env.State, nil
+	return v
+}
+
+// subject returns one of the tenant's managed objects for the log, nil in a shard without readers.
+// An object that cannot be read is logged without its names.
+func (f *Fleet) subject(now time.Time, shard *endpoint.Shard, id ids.Object) *changelog.Subject {
+	if !shard.Log.HasReaders() {
+		return nil
+	}
+	v := f.localView()
+	if r, found, _ := v.records(id.Endpoint()); found {
+		s := shard.SubjectOf(r.registration.Tenant, id, r.registration.Name, now)
+		s.Endpoint = r.registration.Name
+		return s
+	}
+	v.skipsAlarms = true
+	m, _, _ := v.other(id)
+	return shard.SubjectOf(f.whose.tenant, id, m.Name, now)
+}
+
+// writeAbout is write for a change of a managed object, which put gets for the log.
+func (f *Fleet) writeAbout(ctx context.Context, at owner.Here, id ids.Object, put func(*wire.Batch, *changelog.Subject)) error {
+	return at.Write(ctx, func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
+		put(&fx.Batch, f.subject(now, shard, id))
+		return nil
+	})
+}
+
+// logObject logs an object that is no LwM2M device, unless record says what is stored already.
+func (f *Fleet) logObject(b *wire.Batch, s *changelog.Subject, m platform.ManagedObject, record []byte) {
+	if !s.Wants(changelog.Devices) {
+		return
+	}
+	v, action := f.localView(), changelog.Created
+	if stored, found, err := v.get(f.env.Shards.OfObject(m.ID), wire.ClassObject, wire.ObjectKey(m.ID)); found || err != nil {
+		if old, tenant, err := parseObject(m.ID, stored); err == nil && bytes.Equal(appendObject(nil, &old, tenant), record) {
+			return
+		}
+		action = changelog.Updated
+	}
+	if m.Fragments = m.Fragments.Without(activeAlarmsFragment); m.Has("c8y_IsDevice") {
+		v.addAlarmCounts(&m, s.Tenant, nil, false)
+	}
+	m.References, _ = v.graph().References(m.ID) // the change must not be lost for them
+	s.LogObject(b, action, &changelog.Object{Form: changelog.OfObject, Shown: m})
+}
+
+// logRelation logs that an end of a relation was written or deleted. Only the child's end counts.
+func logRelation(b *wire.Batch, s *changelog.Subject, form changelog.Form, l relations.Link) {
+	if l.Relation.Parents() && s.Wants(changelog.Devices) {
+		s.LogObject(b, changelog.Updated, &changelog.Object{Form: form, Relation: l.Relation.Reverse(), Parent: l.Other})
+	}
+}

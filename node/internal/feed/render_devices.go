@@ -1,0 +1,88 @@
+package feed
+
+import (
+	"cmp"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/operations"
+	"dormouse/codec/platform"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/present"
+)
+
+func appendOperation(dst []byte, c *changelog.Change, base string) ([]byte, error) {
+	op, name, err := operations.ParseLogged(c.Body)
+	if err != nil {
+		return nil, err
+	}
+	p, err := present.Operation(op)
+	p.DeviceName = name
+	return platform.AppendOperation(dst, &p, base), err
+}
+
+var stepTypes = [...]string{
+	changelog.Registered:          "dormouse.registration.registered",
+	changelog.RegistrationUpdated: "dormouse.registration.updated",
+	changelog.Deregistered:        "dormouse.registration.deregistered",
+	changelog.Expired:             "dormouse.registration.expired",
+	changelog.BootstrapStarted:    "dormouse.bootstrap.started",
+	changelog.BootstrapFinished:   "dormouse.bootstrap.finished",
+	changelog.BootstrapFailed:     "dormouse.bootstrap.failed",
+}
+
+func renderStep(dst []byte, c *changelog.Change) (typ string, data []byte, err error) {
+	step, text, state, err := changelog.ParseStep(c.Body)
+	if err != nil {
+		return "", nil, err
+	}
+	d, err := parseDevice(c, &state)
+	if err != nil {
+		return "", nil, err
+	}
+	o := deviceMembers(dst, c).optional("text", text)
+	return stepTypes[step], append(o.member(present.RegistrationFragment), d.Registration()...).close(), nil
+}
+
+func appendCheckIn(dst []byte, c *changelog.Change) ([]byte, error) {
+	from, err := changelog.ParseCheckIn(c.Body)
+	return deviceMembers(dst, c).text("address", from.String()).close(), err
+}
+
+// deviceMembers begins the data of a registration or a check-in.
+func deviceMembers(dst []byte, c *changelog.Change) object {
+	return object(dst).text("deviceId", c.Device.String()).text("lwm2mEndpoint", c.Endpoint).time("time", c.Time)
+}
+
+func parseDevice(c *changelog.Change, state *changelog.DeviceState) (*present.Device, error) {
+	var contact endpoint.Contact
+	registration, err := endpoint.ParseRegistration(state.Registration)
+	d := &present.Device{ID: c.Device.Endpoint(), Record: registration, Contact: &contact, Presence: state.Presence}
+	return d, cmp.Or(err, contact.Parse(state.Contact))
+}
+
+// renderObject renders a change of the kind Devices that is no deletion. typ is its type if it
+// is that of a managed object.
+func renderObject(dst []byte, c *changelog.Change, typ, base string) (_ string, data []byte, err error) {
+	o, err := changelog.ParseObject(c)
+	switch {
+	case err != nil:
+		return "", nil, err
+	case o.Form == changelog.OfObject:
+		return typ, platform.AppendManagedObject(dst, &o.Shown, base), nil
+	case o.Form == changelog.OfDevice:
+		d, err := parseDevice(c, &o.Device)
+		if err != nil {
+			return "", nil, err
+		}
+		m := d.ManagedObject()
+		m.References = o.Shown.References
+		present.SetAlarmCounts(&m, o.Alarms)
+		return typ, platform.AppendManagedObject(dst, &m, base), nil
+	case o.Form == changelog.RelationAdded:
+		typ = "dormouse.relation.added"
+	default:
+		typ = "dormouse.relation.removed"
+	}
+	relation := object(nil).text("parentId", o.Parent.String()).text("as", o.Relation.String()).close()
+	return typ, append(object(dst).text("id", c.Device.String()).member("dormouse_Relation"), relation...).close(), nil
+}

@@ -1,0 +1,50 @@
+package present
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"dormouse/actors/operations"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+)
+
+// Versions of the record of a managed object. The second one has a tenant.
+const (
+	ObjectVersion1 = 1
+	ObjectVersion2 = 2
+)
+
+// Object reads the record of a managed object that is no LwM2M device.
+func Object(id ids.Object, value []byte) (m platform.ManagedObject, tenant string, err error) {
+	f := wire.NewFields(value)
+	version := f.Byte()
+	if version == ObjectVersion2 {
+		tenant = f.Text()
+	}
+	m.ID = id
+	m.Created, m.Updated = f.Time(), f.Time()
+	m.Type, m.Name, m.Owner = f.Text(), f.Text(), f.Text()
+	fragments := f.Rest()
+	if err := f.Err(); err != nil || version != ObjectVersion1 && version != ObjectVersion2 {
+		return m, tenant, fmt.Errorf("record of managed object %s: %w", id, wire.ErrFields)
+	}
+	if m.Fragments, err = platform.ParseFragments(fragments); err != nil {
+		return m, tenant, fmt.Errorf("record of managed object %s: %w", id, err)
+	}
+	return m, tenant, nil
+}
+
+// Operation converts the stored fields of an operation, and adds nothing.
+func Operation(op *operations.Operation) (p platform.Operation, err error) {
+	p = platform.Operation{
+		ID: op.ID, Device: op.Device, Status: platform.Status(op.Status.String()),
+		Created: op.Created(), Updated: op.Updated, Creator: op.Creator, Text: op.Text, Result: op.Output,
+		Results: json.RawMessage(op.Results), Failure: op.Failure, Retry: op.Retry,
+	}
+	if op.Extra != "" {
+		p.Fragments, err = platform.ParseFragments([]byte(op.Extra))
+	}
+	return p, err
+}
