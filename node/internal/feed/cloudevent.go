@@ -20,7 +20,7 @@ func (m *Message) AppendCloudEvent(dst []byte) []byte {
 	dst = jsontext.AppendString(append(dst, `,"source":`...), m.Source)
 	dst = jsontext.AppendString(append(dst, `,"type":`...), m.Type)
 	if m.Device != 0 {
-		dst = append(m.Device.Append(append(dst, `,"subject":"`...)), '"')
+		dst = jsontext.AppendString(append(dst, `,"subject":`...), m.Device.String())
 	}
 	dst = m.Time.UTC().AppendFormat(append(dst, `,"time":"`...), "2006-01-02T15:04:05.000Z")
 	dst = append(dst, `","datacontenttype":"application/json","data":`...)
