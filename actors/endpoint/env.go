@@ -138,6 +138,10 @@ type Env struct {
 	// must not block; nil: nobody sends them.
 	Decode func(ids.Shard)
 
+	// Logged says that a shard has committed a row of so many bytes to a tenant's log of changes.
+	// It is called concurrently and must not block; nil: nobody reads the logs.
+	Logged func(shard ids.Shard, tenant string, bytes int)
+
 	// Download takes a request for firmware that came over DTLS: a *DownloadAnswer is posted
 	// to the endpoint. It is called concurrently and must not block; nil: nobody answers.
 	Download func(DownloadClient, *coap.Message)
@@ -229,7 +233,7 @@ type Shard struct {
 	lostRests map[ids.Endpoint]ids.Token // observations whose long notification is not stored: storeRest
 }
 
-// NewShard reads the highest operation ID of the shard.
+// NewShard reads the highest operation ID of the shard, and what its log of changes is to hold.
 func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 	s := &Shard{Env: env, ID: id, Era: env.eras.Add(1)}
 	s.Contact = func(e ids.Endpoint) ([]byte, bool, error) {
@@ -241,7 +245,20 @@ func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 		}
 		return false
 	})
-	return s, err
+	if err != nil {
+		return s, err
+	}
+	return s, s.Log.Load(env.State, id)
+}
+
+// SettleLog tells the log of changes, and Env.Logged, the outcome of a batch that has passed
+// Log.MakeRows. Whoever runs the shard calls both for each batch.
+func (s *Shard) SettleLog(b *wire.Batch, failed error) {
+	s.Log.Settle(b, failed, func(tenant string, bytes int) {
+		if s.Env.Logged != nil {
+			s.Env.Logged(s.ID, tenant, bytes)
+		}
+	})
 }
 
 // Data is what the recorders of the shard share.

@@ -55,6 +55,7 @@ func (l *loop) proposeAll() {
 		if p.mark.IsZero() {
 			l.takeAlong(s, p)
 		}
+		s.Log.MakeRows(&p.batch, l.now, s.Env.Full)
 		s.writes = nil
 		l.dirty[i] = nil
 		l.committing++
@@ -73,6 +74,7 @@ func (l *loop) settle(p *proposal) {
 	}
 	l.committing--
 	s.landed(p)
+	s.SettleLog(&p.batch, p.err)
 	if !p.mark.IsZero() {
 		l.markSettled(s, p)
 	}

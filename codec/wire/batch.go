@@ -51,6 +51,8 @@ const (
 	ClassFirmware     Class = 'G' // endpoint(8) -> its firmware job; from format level 2 on
 	ClassDecoding     Class = 'Q' // tenant 0 decoder 0 dead(1) due(8) job(8) -> a value for a decoder service; from format level 2 on
 	ClassChange       Class = 'O' // tenant 0 number(8) -> a row of the log of changes; from format level 3 on
+	ClassReader       Class = 'P' // tenant 0 reader(8) -> how far a reader of that log has come; from format level 3 on
+	ClassDeadLetter   Class = 'X' // tenant 0 reader(8) number(8) place(2) -> a message that its target refused; from format level 3 on
 
 	// In ids.System alone: who may do what (actors/access).
 	ClassTenant Class = 'T' // tenant -> tenant
@@ -72,7 +74,7 @@ const (
 // StateClasses are the classes of a shard's state, in their order: what its log
 // changes, and a snapshot carries.
 var StateClasses = []Class{
-	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassSideSessions, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
+	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce,
 }
 

@@ -2,9 +2,12 @@ package changelog
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
+	"math"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 )
 
 // Cursor is a position in the log of one tenant in one shard: that of a change, and of a reader
@@ -27,3 +30,14 @@ func (c Cursor) Compare(d Cursor) int {
 func (c Cursor) ID(shard ids.Shard) string {
 	return fmt.Sprintf("%04d-%016d-%05d", shard, c.Number, c.Place)
 }
+
+// Behind is the cursor of a reader who has had all of a row. No change has its place.
+func Behind(number uint64) Cursor { return Cursor{number, math.MaxUint16} }
+
+// Append appends the cursor as records and calls hold it.
+func (c Cursor) Append(dst []byte) []byte {
+	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint64(dst, c.Number), c.Place)
+}
+
+// ReadCursor reads what Append wrote.
+func ReadCursor(f *wire.Fields) Cursor { return Cursor{f.Uint64(), f.Uint16()} }

@@ -24,7 +24,7 @@ type Subject struct {
 }
 
 // HasReaders reports that any tenant has a reader. Callers ask before they make a Subject.
-func (w *Writer) HasReaders() bool { return w != nil && len(w.wanted) > 0 }
+func (w *Writer) HasReaders() bool { return w != nil && len(w.logs) > 0 }
 
 // Wants reports that the tenant has a reader of one of the kinds.
 func (s *Subject) Wants(kinds Kinds) bool { return s != nil && s.Log.Wants(s.Tenant, kinds) }

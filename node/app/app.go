@@ -28,6 +28,7 @@ import (
 	"dormouse/node/fleet"
 	"dormouse/node/formats"
 	"dormouse/node/ingress"
+	"dormouse/node/internal/feed"
 	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/quota"
 	"dormouse/node/metrics"
@@ -117,6 +118,7 @@ type App struct {
 	connector   *connector.Service
 	protocols   *protocols.Service
 	decoders    *decoders.Service
+	changes     *feed.Log
 	tenants     tenants
 	meter       *quota.Meter // set before the engine opens
 	storage     *quota.Service
@@ -247,6 +249,7 @@ func (a *App) openFleet(Options) error {
 	}
 	a.telemetry = a.newTelemetry()
 	a.storage = a.newStorage()
+	a.changes = a.newChangeLog()
 	a.services = a.listServices()
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
 	a.door.Open(a.shell, a.services.Methods()...)

@@ -34,6 +34,8 @@ var (
 	ofOwnership = fates{Moved: deleted, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted}
 	// Measurements, events and alarms.
 	ofHistory = fates{Moved: follows, Removed: deleted, CleanedUp: stays, TenantRemoved: deleted}
+	// What happened while the device was the tenant's.
+	ofPast = fates{Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}
 	// What a tenant has apart from its devices.
 	ofTenant = fates{Moved: unrelated, Removed: unrelated, CleanedUp: unrelated, TenantRemoved: deleted}
 	// What leads to a device or counts it, and is checked or renewed before it is believed.
@@ -107,6 +109,12 @@ func (a *App) listServices() serviceList {
 				wire.ClassReport: ofHistory, wire.ClassAlarm: ofHistory, wire.ClassFile: ofHistory, wire.ClassBytes: ofHistory,
 			},
 			Caches: caches{"counts of alarms": {Moved: expires, Removed: expires, CleanedUp: stays, TenantRemoved: deleted}},
+		},
+		{
+			Name: "log of changes", Methods: a.changes, Run: a.changes.Run,
+			RemoveTenant: a.changes.RemoveTenant, ForgetTenant: a.changes.ForgetTenant,
+			Records: records{wire.ClassChange: ofPast, wire.ClassDeadLetter: ofPast, wire.ClassReader: ofTenant},
+			Caches:  caches{"last commits to logs": ofTenant},
 		},
 		{
 			Name: "logins", Methods: a.access, Run: a.access.Keep,

@@ -16,6 +16,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/node/bulkops"
 	"dormouse/node/peers"
 	"dormouse/persistence/seal"
@@ -39,6 +40,7 @@ var adjustments = []adjustment{
 	{wire.ClassBootstrap, (*restore).bootstrap},
 	{wire.ClassCredentials, (*restore).credentials},
 	{wire.ClassProvision, (*restore).provision},
+	{wire.ClassReader, (*restore).announceGap},
 }
 
 // drop removes all records of a class.
@@ -47,6 +49,15 @@ func drop(class wire.Class) adjustment {
 		r.batch(shard).Delete(class, key)
 		return nil
 	}}
+}
+
+// announceGap begins the log of changes of a reader with a gap: the backup has none of its rows.
+func (r *restore) announceGap(shard ids.Shard, key, value []byte) error {
+	p, err := changelog.ParsePlace(key, value)
+	if err == nil {
+		p.Restore(r.batch(shard), r.Now, r.backup.Time)
+	}
+	return err
 }
 
 // forgetNodes removes the old cluster's members and topology.

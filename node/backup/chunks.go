@@ -100,5 +100,6 @@ func listChunks(s scanner, ring *seal.Ring, shard ids.Shard, from position) (l l
 	return l, nil
 }
 
-// stateClasses ascend, so that a position means the same to every release.
-var stateClasses = slices.Sorted(slices.Values(wire.StateClasses))
+// stateClasses ascend, so that a position means the same to every release. The log of changes is
+// left out: it may have gigabytes, all of them new each time.
+var stateClasses = slices.DeleteFunc(slices.Sorted(slices.Values(wire.StateClasses)), func(c wire.Class) bool { return c == wire.ClassChange })

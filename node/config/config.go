@@ -146,6 +146,11 @@ type Config struct {
 	MaxBinary Size
 	// Downloads is about firmware packages.
 	Downloads Downloads
+	// PublicURL is where people and programs reach the API, without a slash at its end. It begins
+	// the links in messages and mail. If it is "", those links are relative.
+	PublicURL string
+	// Changes bounds the log from which subscriptions and streams read.
+	Changes ChangeLog
 	// Shards is the number of units of ownership. It is fixed when the data
 	// directory is made: another number is refused by an existing one.
 	Shards int
@@ -183,7 +188,7 @@ func Default() Config {
 		MaxPendingOperations: 10, MaxQueuedOperations: 1000, StarvedAfter: 48 * time.Hour,
 		FirmwareProbation: 10 * time.Minute,
 		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
-		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Shards: 32,
+		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Changes: defaultChanges, Shards: 32,
 		LowSpace: 1 << 30, FullSpace: 256 << 20, ClusterName: "dormouse", ClusterCertNames: true, FinalizeAfter: 24 * time.Hour,
 	}
 }

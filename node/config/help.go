@@ -17,6 +17,7 @@ const (
 	devicesTopic    = "Connections of devices"
 	operationsTopic = "Registrations, operations and decoders"
 	firmwareTopic   = "Files and firmware downloads"
+	dataOutTopic    = "Data out"
 	clusterTopic    = "Cluster"
 )
 

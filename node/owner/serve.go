@@ -21,6 +21,8 @@ const (
 	KindLook                      // search for devices in the shards that the request names
 	KindBackup                    // do one step of a backup
 	KindSigns                     // write several signposts; from format level 2 on
+	KindChanges                   // read a part of a log of changes; from format level 3 on
+	KindWatch                     // wait for commits to logs of changes; from format level 3 on
 )
 
 // KindProcess asks a node for its status, or to stop. It concerns no shard.

@@ -103,6 +103,7 @@ type storedKind struct{ Label, Bytes string }
 var storedLabels = map[string]string{
 	"measurements": "Measurements", "eventsAndAlarms": "Events and alarms", "inventory": "Devices and other objects",
 	"deviceState": "Last values and state of devices", "operations": "Operations", "imports": "Imports", "files": "Files and firmware",
+	"deadLetters":   "Messages that a target refused",
 	"decoderQueues": "Values that wait for decoders", "definitions": "Device types, settings and users",
 }
 

@@ -14,12 +14,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Node is an owner.Gate. Unlike actors/shell, it does not order concurrent turns of a shard.
+// Node is an owner.Gate. Unlike actors/shell, it does not order concurrent turns of a shard,
+// unless a feed.Log reads its changes.
 type Node struct {
 	// Env has four shards and format level 3. A test may change it before the first turn.
 	Env *endpoint.Env
 
 	commit func(ids.Shard, *wire.Batch) error
+	turns  sync.Mutex // held during a turn and its commit, if Env.Logged is set
 	mu     sync.Mutex // guards shards
 	shards map[ids.Shard]*endpoint.Shard
 }
@@ -58,12 +60,31 @@ func (n *Node) Do(id ids.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.
 		return err
 	}
 	var fx endpoint.Effects
-	turn(time.Now(), shard, &fx)
-	err = n.commit(id, &fx.Batch)
+	err = n.runTurn(shard, turn, &fx)
 	for _, reply := range fx.Replies {
 		reply(err)
 	}
 	return nil
+}
+
+func (n *Node) runTurn(s *endpoint.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.Effects), fx *endpoint.Effects) error {
+	if n.Env.Logged != nil { // rows must be committed in the order of their numbers
+		n.turns.Lock()
+		defer n.turns.Unlock()
+	}
+	now := time.Now()
+	turn(now, s, fx)
+	s.Log.MakeRows(&fx.Batch, now, n.Env.Full)
+	err := n.commit(s.ID, &fx.Batch)
+	s.SettleLog(&fx.Batch, err)
+	return err
+}
+
+// Restart drops what the node has in memory, as a change of the leader does.
+func (n *Node) Restart() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	clear(n.shards)
 }
 
 func (n *Node) loadShard(id ids.Shard) (shard *endpoint.Shard, err error) {

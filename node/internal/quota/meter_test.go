@@ -117,6 +117,7 @@ func TestEveryClassIsCountedOrExcused(t *testing.T) {
 		wire.ClassAddress: "index", wire.ClassCID: "index", wire.ClassSecure: "index", wire.ClassClaim: "index", wire.ClassName: "index",
 		wire.ClassBytes: "counted by the heads of files", wire.ClassOnce: "ends within a day", wire.ClassMeta: "of the shard",
 		wire.ClassTenant: "the operator's", wire.ClassToken: "bounded", wire.ClassLock: "bounded", wire.ClassAudit: "bounded; a tenant cannot delete it",
+		wire.ClassChange: "bounded by the operator; a tenant cannot delete it", wire.ClassReader: "bounded",
 	}
 	for _, class := range wire.StateClasses {
 		if _, isExcused := excused[class]; isExcused == (partsOf[class] != 0) {
@@ -151,6 +152,7 @@ func TestRecordsCountForTheirTenant(t *testing.T) {
 			put("operations", wire.BulkKey(wire.BulkJob, tenant, 1), "B")
 			b.Put(wire.ClassBulk, wire.BulkKey(wire.BulkJob, tenant, 2), []byte("\x01\x01"+`{"id":2,"deleted":true}`))
 			put("imports", id(30+n), "ju")
+			put("deadLetters", []byte(tenant+"\x00reader"), "X")
 			put("decoderQueues", []byte(tenant+"\x00valve\x00"), "Q")
 			b.Put(wire.ClassBinary, id(10+n), (&binaries.Head{Upload: 1, Part: binaries.PartSize, Length: int64(1000 + n), Tenant: tenant}).Append(nil))
 			if tenant != "" {

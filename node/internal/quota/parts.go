@@ -35,6 +35,7 @@ var parts = [...]part{
 	{kind: "imports", classes: []wire.Class{wire.ClassJob, wire.ClassPiece}, count: countOperations},
 	{kind: "files", classes: []wire.Class{wire.ClassBinary, wire.ClassFile, wire.ClassImage}, count: countFiles},
 	{kind: "decoderQueues", classes: []wire.Class{wire.ClassDecoding}, count: countNamed},
+	{kind: "deadLetters", classes: []wire.Class{wire.ClassDeadLetter}, count: countNamed},
 	{kind: "definitions", classes: []wire.Class{wire.ClassDefinition, wire.ClassUser}, count: countSystem, system: true},
 }
 

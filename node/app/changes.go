@@ -1,0 +1,13 @@
+package app
+
+import "dormouse/node/internal/feed"
+
+// newChangeLog makes the log from which subscriptions and streams read.
+func (a *App) newChangeLog() *feed.Log {
+	keep := a.config.Changes
+	return feed.New(feed.Options{
+		Door:      a.door,
+		Renderer:  feed.Renderer{Cluster: a.config.ClusterName, BaseURL: a.config.PublicURL},
+		Retention: feed.Retention{Read: keep.KeepRead, Unread: keep.KeepUnread, Bytes: int64(keep.Size)},
+	})
+}

@@ -1,0 +1,145 @@
+package feed
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+var (
+	placeMethod = owner.New("feed.place", owner.Again, (*Log).place)
+	saveMethod  = owner.NewVoid("feed.save", owner.Again, (*Log).save)
+	seekMethod  = owner.NewVoid("feed.seek", owner.Again, (*Log).seek)
+	endMethod   = owner.New("feed.end", owner.Again, (*Log).end)
+)
+
+// errNoReader is a backend.ErrNotFound.
+var errNoReader = backend.Refuse(backend.ErrNotFound, "The log of changes has no such reader.")
+
+// Place returns the record of a reader in a shard, or backend.ErrNotFound.
+func (l *Log) Place(ctx context.Context, r Reader, shard ids.Shard) (Place, error) {
+	return placeMethod.Call(ctx, l.In(r.Tenant), readerArgs{inShard{shard}, r.ID})
+}
+
+func (l *Log) place(ctx context.Context, at owner.Here, a *readerArgs) (Place, error) {
+	if err := l.Options.Door.Barrier(ctx, at.Shard()); err != nil {
+		return Place{}, err
+	}
+	p, err := l.loadPlace(at.Shard(), a.ID)
+	return p, cmp.Or(l.Options.Door.Leads(at.Shard()), err)
+}
+
+func (l *Log) loadPlace(shard ids.Shard, id uint64) (Place, error) {
+	key := Reader{Tenant: l.tenant, ID: id}.Key()
+	value, found, err := l.env.State.Get(shard, wire.ClassReader, key, nil)
+	if err != nil || !found {
+		return Place{}, cmp.Or(err, errNoReader)
+	}
+	return changelog.ParsePlace(key, value)
+}
+
+type saveArgs struct {
+	readerArgs
+	Generation uint64           `json:"generation"`
+	Cursor     changelog.Cursor `json:"cursor"`
+	also       func(*wire.Batch)
+}
+
+// SaveCursor stores how far a reader has come in a shard. The cursor is that of a Message, or a
+// Page's Next. The error is backend.ErrConflict if Seek has raised the generation since, and
+// backend.ErrNotFound if the reader is gone.
+//
+// also, unless nil, adds writes to the same batch, such as dead letters. It runs on the shard's
+// goroutine, so with it only the shard's leader can save.
+func (l *Log) SaveCursor(ctx context.Context, r Reader, shard ids.Shard, generation uint64, c changelog.Cursor, also func(*wire.Batch)) error {
+	a := saveArgs{readerArgs{inShard{shard}, r.ID}, generation, c, also}
+	if also == nil {
+		return saveMethod.Do(ctx, l.In(r.Tenant), a)
+	}
+	at, led := l.Options.Door.Led(shard)
+	if !led {
+		return &owner.Elsewhere{By: "this node"}
+	}
+	return l.In(r.Tenant).save(ctx, at, &a)
+}
+
+func (l *Log) save(ctx context.Context, at owner.Here, a *saveArgs) error {
+	lock := l.lockOf(l.tenant, at.Shard())
+	lock.RLock()
+	defer lock.RUnlock()
+	return at.Write(context.WithoutCancel(ctx), func(_ time.Time, s *endpoint.Shard, fx *endpoint.Effects) error {
+		p, err := l.loadPlace(s.ID, a.ID)
+		if err != nil {
+			return err
+		}
+		if p.Generation != a.Generation {
+			return backend.Refuse(backend.ErrConflict, "The reader was set to another time meanwhile.")
+		}
+		if p.Cursor != a.Cursor {
+			p.Cursor = a.Cursor
+			p.Put(&fx.Batch)
+		}
+		if a.also != nil {
+			a.also(&fx.Batch)
+		}
+		return nil
+	})
+}
+
+type seekArgs struct {
+	readerArgs
+	Number uint64 `json:"number"`
+}
+
+// Seek sets a reader to the first change that was committed at or after a time, in every shard,
+// and raises its generation. A time in the future means the end of the log. If the log does not
+// reach back so far, the reader gets a gap first. Seek wakes those who watch the tenant.
+func (l *Log) Seek(ctx context.Context, r Reader, t time.Time) error {
+	if err := l.requireLevel(); err != nil {
+		return err
+	}
+	return l.eachShard(func(in inShard) error {
+		return seekMethod.Do(ctx, l.In(r.Tenant), seekArgs{readerArgs{in, r.ID}, changelog.NumberAt(t)})
+	})
+}
+
+func (l *Log) seek(ctx context.Context, at owner.Here, a *seekArgs) error {
+	return l.changeReaders(ctx, at, func(_ time.Time, s *endpoint.Shard, b *wire.Batch, _ []Place) error {
+		p, err := l.loadPlace(s.ID, a.ID)
+		if err != nil {
+			return err
+		}
+		p.Cursor, err = l.local(l.tenant, s.ID).Seek(max(a.Number, 1))
+		p.Generation, p.Since = p.Generation+1, 0
+		p.Put(b)
+		return err
+	})
+}
+
+// End returns the position behind all that is committed now. The tenant must have a reader.
+func (l *Log) End(ctx context.Context, tenant string) (Position, error) {
+	if err := l.requireLevel(); err != nil {
+		return nil, err
+	}
+	return owner.AskShards(l.env.Shards, func(shard ids.Shard) (changelog.Cursor, error) {
+		return endMethod.Call(ctx, l.In(tenant), inShard{shard})
+	})
+}
+
+func (l *Log) end(ctx context.Context, at owner.Here, _ *inShard) (changelog.Cursor, error) {
+	if err := l.Options.Door.Barrier(ctx, at.Shard()); err != nil {
+		return changelog.Cursor{}, err
+	}
+	last, err := l.local(l.tenant, at.Shard()).Last()
+	if err == nil && last.Number == 0 {
+		err = errNoReader
+	}
+	return changelog.Behind(last.Number), cmp.Or(l.Options.Door.Leads(at.Shard()), err)
+}
