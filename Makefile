@@ -20,7 +20,7 @@ export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
 LONGEST  ?= ./node/app ./bench/chaos ./cluster/members ./node/conformance ./node/interop ./bench/nodes ./deploy ./cluster/sim
-TESTED    = $(if $(filter ./...,$(PACKAGES)),$(LONGEST) $$($(GO) list ./... | grep -v /node/browser),$(PACKAGES))
+TESTED    = $(if $(filter ./...,$(PACKAGES)),$(LONGEST) $$($(GO) list ./... | grep -v -e /node/browser -e /dataouttest),$(PACKAGES))
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test
 # wait behind the linker of the next, and its cluster loses a leader.
@@ -29,7 +29,7 @@ GOTEST = TMPDIR="$$(.ci/tmpdir)" $(GO) test -vet=off
 # Where goroutines meet. The four that are left out look at nodes from outside, or run them
 # by a clock of their own: what they run is raced in node/app and cluster/shards. -short
 # makes tests shorter that were run at length before.
-RACE = $$($(GO) list ./actors/... ./node/... ./cluster/... | grep -v -e /node/conformance -e /node/interop -e /node/browser -e /cluster/sim)
+RACE = $$($(GO) list ./actors/... ./node/... ./cluster/... | grep -v -e /node/conformance -e /node/interop -e /node/browser -e /cluster/sim -e /dataouttest)
 
 .PHONY: run cluster build test vet race bench bulk chaos upgrade fuzz soak sim shots lint clean
 
@@ -79,8 +79,16 @@ test: vet
 browser:
 	$(GOTEST) -timeout 30m -parallel 2 ./node/browser
 
+## dataout: the tests of data out against mosquitto, nats-server, PostgreSQL and a fake of Kafka:
+## those in node/internal/dataouttest, and in other files with the build tag "servers"
+DATAOUT = $(sort $(wildcard node/internal/dataouttest/*_test.go) $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build servers' node bench))
+.PHONY: dataout
+dataout:
+	$(GOTEST) -tags servers -count=1 -timeout 30m -parallel 8 $(ARGS) $(addprefix ./,$(sort $(dir $(DATAOUT)))) \
+		-run "^($$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' $(DATAOUT) | paste -sd '|' -))$$"
+
 vet:
-	$(GO) vet $(PACKAGES)
+	$(GO) vet -tags servers $(PACKAGES)
 
 ## race: the race detector on the tests of packages where goroutines meet
 race:

@@ -153,7 +153,7 @@ func sharedPackage(pkg string, by source) bool {
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/storetest", "dormouse/node/internal/nodetest"}
+	fakes := []string{"dormouse/internal/storetest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {
@@ -193,6 +193,12 @@ var homes = []home{
 	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/oidc"}},
 	{module: "github.com/spf13/cobra", home: []string{"node/internal/cmdtree"}},
 	{module: "github.com/spf13/pflag", home: []string{"node/internal/cmdtree"}},
+	{module: "github.com/eclipse/paho.golang", home: []string{"node/internal/target", "node/internal/dataouttest"}},
+	{module: "github.com/nats-io/nats.go", home: []string{"node/internal/target", "node/internal/dataouttest"}},
+	{module: "github.com/twmb/franz-go/pkg/kfake", home: []string{"node/internal/dataouttest"}},
+	{module: "github.com/twmb/franz-go", home: []string{"node/internal/target", "node/internal/dataouttest"}},
+	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/target", "node/internal/dataouttest"}},
+	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/internal/dataouttest"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net"
 )
 
@@ -13,6 +14,9 @@ var (
 	ErrCA      = errors.New("no certificate in PEM was found")
 	ErrKeyPair = errors.New("a certificate in PEM and its unencrypted key in PEM are needed")
 )
+
+// ErrHandshake marks those errors of DialTLS that come after the connection was made.
+var ErrHandshake = errors.New("TLS handshake")
 
 // NewTLS returns the TLS settings for a server that a user names. All three arguments are PEM
 // text, never names of files, and may be empty. With a ca, only its certificates are trusted.
@@ -48,7 +52,7 @@ func (g *Guard) DialTLS(ctx context.Context, address string, config *tls.Config)
 	secure := tls.Client(conn, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		conn.Close()
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", ErrHandshake, err)
 	}
 	return secure, nil
 }

@@ -56,7 +56,7 @@ const (
 // targetType is what the package knows about one value of Config.Type.
 type targetType struct {
 	fields string // those that it uses, by their names in JSON
-	// schemes are those of its URL. The first is the one of example.
+	// schemes are those of its URL. A type without any has no server of its own.
 	schemes []scheme
 	example string
 	check   func(*Config) error
@@ -233,9 +233,11 @@ func (c *Config) address() string {
 
 // tlsConfig returns the TLS settings of a checked Config, or nil if it uses no TLS.
 func (c *Config) tlsConfig() *tls.Config {
-	if _, s := c.parseURL(); !s.tls && !c.TLS {
+	u, s := c.parseURL()
+	if !s.tls && !c.TLS {
 		return nil
 	}
 	config, _ := outbound.NewTLS(c.CA, c.Certificate, c.Key)
+	config.ServerName = u.Hostname()
 	return config
 }

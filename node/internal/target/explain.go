@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -28,7 +29,8 @@ const maxExcerpt = 160
 
 var (
 	errClosed = errors.New("the target is closed")
-	errSilent = fmt.Errorf("the server did not answer within %d seconds", answerTimeout/time.Second)
+	errSilent = errors.New("the server did not answer in time")
+	errNoTLS  = errors.New("the server does not speak TLS at this port")
 	errHungUp = errors.New("the server closed the connection")
 )
 
@@ -47,20 +49,24 @@ func (c *Config) explain(err error) error {
 		return fmt.Errorf("%s, which is not public: it needs --outbound-targets at the nodes", c.excerpt(outbound.DescribeTarget(barred)))
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
+	case errors.Is(err, errFrame):
+		return errFrame
 	case errors.As(err, &dns):
 		return fmt.Errorf("the name %s cannot be resolved", c.excerpt(dns.Name))
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return errors.New("the server's certificate is from an unknown CA: enter that CA as ca")
 	case errors.As(err, &invalid):
 		return fmt.Errorf("the server's certificate is not valid: %s", c.excerpt(strings.TrimPrefix(invalid.Err.Error(), "x509: ")))
-	case errors.As(err, new(tls.RecordHeaderError)):
-		return errors.New("the server does not speak TLS at this port")
+	case errors.As(err, new(tls.RecordHeaderError)), errors.Is(err, http.ErrSchemeMismatch):
+		return errNoTLS
 	case errors.As(err, &network) && network.Op == "remote error":
 		return fmt.Errorf("the server refused TLS (%s): check the client's certificate", strings.TrimPrefix(network.Err.Error(), "tls: "))
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return errors.New("the connection was refused: nothing listens at this address")
 	case errors.As(err, &network) && network.Op == "dial":
 		return fmt.Errorf("the server cannot be reached: %v", network.Err)
+	case errors.Is(err, outbound.ErrHandshake):
+		return errors.New("the server did not finish the handshake: check that it speaks TLS at this port")
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return errSilent
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, net.ErrClosed):

@@ -1,0 +1,125 @@
+//go:build servers
+
+package dataouttest
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"dormouse/node/internal/target"
+)
+
+// The login that each server asks for.
+const (
+	User     = "dormouse"
+	Password = "hazel-nut-42"
+)
+
+// patience limits each wait for a server.
+const patience = 30 * time.Second
+
+// Server is a running server. It stops when its test ends.
+type Server interface {
+	// Config returns the target that delivers to the server.
+	Config() target.Config
+	// Received returns all that has arrived so far. The messages of a device are in their order.
+	Received() []Received
+	// Stop ends the server, and Start brings it back at the same port with what it had received.
+	Stop()
+	Start()
+}
+
+// Received is a message as a server has it.
+type Received struct {
+	Topic   string            // or subject, or the key at Kafka
+	Header  map[string]string // by names in lower case
+	Payload []byte            // from PostgreSQL, a CloudEvent that is put together from the row
+}
+
+// Options are what a test may change about a server.
+type Options struct {
+	// TLS makes the server speak only TLS, with a CA of its own, and demand a client certificate.
+	TLS bool
+	// Settings are more lines for the configuration file of mosquitto, nats-server or PostgreSQL.
+	Settings string
+}
+
+// Starters has a function that starts a server for each type of target.
+var Starters = map[string]func(testing.TB, Options) Server{
+	"webhook":    func(t testing.TB, o Options) Server { return StartWebhook(t, o) },
+	"mqtt":       func(t testing.TB, o Options) Server { return StartMosquitto(t, o) },
+	"nats":       func(t testing.TB, o Options) Server { return StartNATS(t, o) },
+	"kafka":      func(t testing.TB, o Options) Server { return StartKafka(t, o) },
+	"postgresql": func(t testing.TB, o Options) Server { return StartPostgres(t, o) },
+}
+
+// Eventually calls f until it returns nil, and fails the test if that takes too long.
+func Eventually(t testing.TB, f func() error) {
+	t.Helper()
+	deadline := time.Now().Add(patience)
+	for err := f(); err != nil; err = f() {
+		if time.Now().After(deadline) {
+			t.Fatal(err)
+		}
+		<-time.After(20 * time.Millisecond)
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// patient returns a context for one question to a server. It also works while a test cleans up.
+func patient(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+var takenPorts sync.Map
+
+// freePort returns a port below those that the system gives to connections, so that it is still
+// free when its server comes back.
+func freePort(t testing.TB) int {
+	for range 1000 {
+		port := 10000 + rand.N(10000)
+		if _, taken := takenPorts.LoadOrStore(port, true); taken {
+			continue
+		}
+		if l, err := net.Listen("tcp", loopback(port)); err == nil {
+			l.Close()
+			return port
+		}
+	}
+	t.Fatal("no port is free")
+	return 0
+}
+
+func loopback(port int) string { return fmt.Sprint("127.0.0.1:", port) }
+
+// inbox collects what a server passes on as it arrives.
+type inbox struct {
+	mu       sync.Mutex
+	received []Received
+}
+
+func (i *inbox) add(r ...Received) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.received = append(i.received, r...)
+}
+
+// Received implements Server.
+func (i *inbox) Received() []Received {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.received[:len(i.received):len(i.received)]
+}

@@ -1,0 +1,107 @@
+package target
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/eclipse/paho.golang/packets"
+	"github.com/eclipse/paho.golang/paho"
+
+	"dormouse/node/internal/outbound"
+)
+
+const mqttKeepAlive = 30 // seconds
+
+// mqttClient is a connection to an MQTT 5 broker that takes QoS 1.
+type mqttClient struct {
+	*paho.Client
+	maxPacket int // the broker's limit, in bytes
+}
+
+// connectMQTT dials the broker through the guard and logs in. The caller's options and connect
+// choose the client ID, the session and what becomes of incoming messages. The connection and the
+// link end together. A broker's reference to another server is never followed.
+func (c *Config) connectMQTT(l *link, guard *outbound.Guard, options paho.ClientConfig, connect paho.Connect) (*mqttClient, error) {
+	conn, err := guard.DialTLS(l.life, c.address(), c.tlsConfig())
+	if err != nil {
+		return nil, c.explain(err)
+	}
+	options.Conn = &mqttConn{framedConn: newFramedConn(l.own(conn), measureMQTT)}
+	options.PacketTimeout = answerTimeout + time.Second // the link's own time-out comes first
+	options.AuthHandler = noEnhancedAuth{}
+	options.OnClientError = func(err error) { l.end(c.explain(err)) }
+	options.OnServerDisconnect = func(d *paho.Disconnect) {
+		l.end(errors.New(mqttReason("the broker closed the connection", d.ReasonCode)))
+	}
+	connect.KeepAlive = mqttKeepAlive
+	connect.Username, connect.UsernameFlag = c.User, c.User != ""
+	connect.Password, connect.PasswordFlag = []byte(c.Password), c.Password != ""
+
+	client := &mqttClient{paho.NewClient(options), 1 << 28}
+	ack, err := client.Connect(l.life, &connect)
+	switch {
+	case ack != nil && (ack.ReasonCode == packets.ConnackBadUsernameOrPassword || ack.ReasonCode == packets.ConnackNotAuthorized):
+		return nil, errors.New("the broker refused the login")
+	case ack != nil && ack.ReasonCode >= 0x80:
+		return nil, errors.New(mqttReason("the broker refused the connection", ack.ReasonCode))
+	case err != nil && c.explain(err) == errHungUp:
+		return nil, errors.New("the broker closed the connection before the login: check that it speaks MQTT 5, and whether it needs TLS or a client certificate")
+	case err != nil:
+		return nil, c.explain(err)
+	case ack.Properties == nil:
+	case ack.Properties.MaximumQoS != nil && *ack.Properties.MaximumQoS == 0:
+		return nil, errors.New("the broker takes only QoS 0, and so acknowledges no message")
+	case ack.Properties.MaximumPacketSize != nil:
+		client.maxPacket = int(min(*ack.Properties.MaximumPacketSize, 1<<28))
+	}
+	return client, nil
+}
+
+// mqttReasons are the reason codes of MQTT 5 on which an operator can act.
+var mqttReasons = map[byte]string{
+	0x84: "it does not speak MQTT 5", 0x85: "it does not accept the client ID", 0x87: "not authorized",
+	0x88: "it is unavailable", 0x89: "it is busy", 0x8A: "the client is banned", 0x8B: "it is shutting down",
+	0x8E: "another client has the same ID", 0x90: "the topic is not valid", 0x95: "the packet is too large",
+	0x96: "the rate of messages is too high", 0x97: "a quota is used up", 0x99: "the payload is not valid",
+	0x9C: "it refers to another server, which url must name", 0x9D: "it has moved to another server, which url must name",
+	0x9F: "the rate of connections is too high",
+}
+
+func mqttReason(sentence string, code byte) string {
+	if reason, known := mqttReasons[code]; known {
+		sentence += ": " + reason
+	}
+	return fmt.Sprintf("%s (0x%02X)", sentence, code)
+}
+
+// noEnhancedAuth is there because paho calls a nil AuthHandler if a broker names a method unasked.
+type noEnhancedAuth struct{}
+
+func (noEnhancedAuth) Authenticate(*paho.Auth) *paho.Auth {
+	return &paho.Auth{Properties: &paho.AuthProperties{}}
+}
+func (noEnhancedAuth) Authenticated() {}
+
+// mqttConn writes each packet with one call. paho writes the parts of a packet one by one,
+// between Lock and Unlock.
+type mqttConn struct {
+	*framedConn
+	mu     sync.Mutex
+	packet []byte
+}
+
+func (c *mqttConn) Lock() { c.mu.Lock() }
+
+func (c *mqttConn) Write(p []byte) (int, error) {
+	c.packet = append(c.packet, p...)
+	return len(p), nil
+}
+
+// Unlock drops the error of the write: the reader gets one too, and first the broker's last words.
+func (c *mqttConn) Unlock() {
+	defer c.mu.Unlock()
+	c.framedConn.Write(c.packet)
+	c.packet = c.packet[:0]
+}
