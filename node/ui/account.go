@@ -32,14 +32,14 @@ type sessionRow struct {
 
 // showMe shows the signed-in user's account, with the sessions that have not expired.
 func showMe(v *visit) (view, error) {
-	t := readPreferences(v.Request)
-	home := *v.user
-	home.Tenant = home.Home
-	list, err := v.site.Access.Tokens(&home, "")
+	prefs := readPreferences(v.Request)
+	atHome := *v.user
+	atHome.Tenant = atHome.Home // the account is in the user's own tenant, even while they work in another
+	list, err := v.site.Access.Tokens(&atHome, "")
 	if err != nil {
 		return view{}, err
 	}
-	p := mePage{Name: v.user.User, Tenant: v.user.Home, Zone: t.zone().String(), Theme: t.Theme, NoShortcuts: t.NoShortcuts, Can: v.user.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
+	p := mePage{Name: v.user.User, Tenant: v.user.Home, Zone: prefs.zone().String(), Theme: prefs.Theme, NoShortcuts: prefs.NoShortcuts, Can: v.user.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
 	for _, token := range list {
 		if token.Session && token.Expires.After(v.clock.Now.Add(-time.Second)) {
 			p.Sessions = append(p.Sessions, sessionRow{token.Label, v.clock.Moment(token.Created), token.ID == v.user.Session})
@@ -48,6 +48,8 @@ func showMe(v *visit) (view, error) {
 	return view{template: "account", title: "You", section: "me", data: p}, nil
 }
 
+// changePassword changes the password of the signed-in user. It does so in the user's own tenant,
+// even while they work in another.
 func changePassword(v *visit) (string, error) {
 	if v.PostFormValue("new") != v.PostFormValue("again") {
 		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The new password is not the same twice."}
@@ -59,10 +61,10 @@ func changePassword(v *visit) (string, error) {
 }
 
 func savePreferences(v *visit) (string, error) {
-	t := preferences{Zone: strings.TrimSpace(v.PostFormValue("zone")), Theme: v.PostFormValue("theme"), NoShortcuts: v.PostFormValue("keys") != "on"}
-	if _, err := time.LoadLocation(t.Zone); err != nil || t.Zone == "Local" {
+	prefs := preferences{Zone: strings.TrimSpace(v.PostFormValue("zone")), Theme: v.PostFormValue("theme"), NoShortcuts: v.PostFormValue("keys") != "on"}
+	if _, err := time.LoadLocation(prefs.Zone); err != nil || prefs.Zone == "Local" {
 		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "There is no time zone of that name. Others are Europe/Berlin, America/New_York, UTC."}
 	}
-	t.setCookie(v.responseHeader)
+	prefs.setCookie(v.responseHeader)
 	return "", nil
 }

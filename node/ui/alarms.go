@@ -99,7 +99,8 @@ func showAlarms(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	if p.MoreOpen = more != ""; next != "" {
+	p.MoreOpen = more != ""
+	if next != "" {
 		p.Next = "?" + url.Values{"after": {next}}.Encode()
 	}
 	for _, a := range open {
@@ -144,7 +145,8 @@ func (p *alarmsPage) newRow(v *visit, a *alarm) alarmRow {
 
 func newAlarmRow(a *alarm, c words.Clock) alarmRow {
 	r := alarmRow{ID: a.ID, Text: withResource(a.Text, a.ResourcePath), Type: a.Type, Severity: severities[a.Severity], Status: a.Status, Count: a.Count, Last: c.Moment(a.Time)}
-	if r.First = r.Last; !a.FirstOccurrenceTime.IsZero() {
+	r.First = r.Last
+	if !a.FirstOccurrenceTime.IsZero() {
 		r.First = c.Moment(a.FirstOccurrenceTime)
 	}
 	return r
@@ -170,8 +172,8 @@ func mappingAlarmPath(alarmType string) (path string, is bool) {
 
 // mappingLink returns a link to the mapping of a resource. If the object has no device type, it
 // links to the upload of types.
-func (v *visit) mappingLink(path string, d *device) (address, by string) {
-	part := strings.Split(path+"///", "/")
+func (v *visit) mappingLink(path string, d *device) (address, label string) {
+	part := strings.Split(path+"///", "/") // padded, so that indexing a short path cannot panic
 	object, resource := part[1], part[3]
 	q := url.Values{}
 	for _, t := range parseRegisteredObjects(d.Registration.Objects) {

@@ -20,8 +20,9 @@ func (page page) load(v *visit) (view, error) {
 	}
 	var mu sync.Mutex
 	p := &apiRequestsPage{Of: pageLink{Address: v.addressWith("as", "")}}
-	watched, site := *v, *v.site
-	watched.site = &site
+	// Load the page with copies of the visit and the site, whose API notes each GET.
+	recording, site := *v, *v.site
+	recording.site = &site
 	site.API = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		v.site.API.ServeHTTP(w, r)
 		mu.Lock()
@@ -30,7 +31,7 @@ func (page page) load(v *visit) (view, error) {
 			p.Requests = append(p.Requests, r.RequestURI)
 		}
 	})
-	shown, err := page.show(&watched)
+	shown, err := page.show(&recording)
 	p.Of.Name = shown.title
 	return view{template: "api-requests", title: "As JSON", section: shown.section, data: p, redirect: shown.redirect}, err
 }

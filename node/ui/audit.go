@@ -28,10 +28,10 @@ var auditTopics = []struct{ id, name, activities string }{
 }
 
 type auditPage struct {
-	Asked url.Values // the page's parameters: q, user, until, topic
-	Tabs  []tab
-	Rows  []auditRow
-	Pager listPager
+	Params url.Values // the page's parameters: q, user, until, topic
+	Tabs   []tab
+	Rows   []auditRow
+	Pager  listPager
 }
 
 type auditRow struct {
@@ -41,9 +41,9 @@ type auditRow struct {
 
 // showAudit lists one page of the audit log, filtered by topic, user, search words and day.
 func showAudit(v *visit) (view, error) {
-	p := auditPage{Asked: v.URL.Query()}
-	query := url.Values{"user": {strings.ToLower(strings.TrimSpace(p.Asked.Get("user")))}, "contains": auditSearch(v, p.Asked.Get("q"))}
-	if until := p.Asked.Get("until"); until != "" {
+	p := auditPage{Params: v.URL.Query()}
+	query := url.Values{"user": {strings.ToLower(strings.TrimSpace(p.Params.Get("user")))}, "contains": auditSearch(v, p.Params.Get("q"))}
+	if until := p.Params.Get("until"); until != "" {
 		day, err := time.ParseInLocation(time.DateOnly, until, readPreferences(v.Request).zone())
 		if err != nil {
 			return view{}, invalidInput("“%s” is no day such as 2027-03-01.", until)
@@ -51,10 +51,11 @@ func showAudit(v *visit) (view, error) {
 		query.Set("dateTo", day.AddDate(0, 0, 1).Format(time.RFC3339))
 	}
 	for _, topic := range auditTopics {
-		to, here := v.URL.Query(), topic.id == p.Asked.Get("topic")
-		to.Del("after")
-		to.Set("topic", topic.id)
-		if p.Tabs = append(p.Tabs, tab{Name: topic.name, Address: "?" + to.Encode(), Here: here}); here {
+		params, here := v.URL.Query(), topic.id == p.Params.Get("topic")
+		params.Del("after")
+		params.Set("topic", topic.id)
+		p.Tabs = append(p.Tabs, tab{Name: topic.name, Address: "?" + params.Encode(), Here: here})
+		if here {
 			query.Set("activity", topic.activities)
 		}
 	}

@@ -100,33 +100,35 @@ var auditPages = map[string]string{
 // sentence turns an entry into a sentence, with a link to its subject if that still has a page.
 func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 	kind, verb, _ := strings.Cut(r.Activity, ".")
+	// The text has the form "SUBJECT?QUERY from SOURCE", in which query and source are optional.
 	subject, from := r.Text, ""
 	if at := strings.LastIndex(r.Text, " from "); at >= 0 {
 		subject, from = r.Text[:at], r.Text[at+len(" from "):]
 	}
 	subject, query, _ := strings.Cut(subject, "?")
-	l := auditLine{At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(kind, verb, o), Detail: cmp.Or(query, r.detail(kind, verb))}
-	if did, complete := strings.CutSuffix(l.Did, "."); complete {
-		l.Did = did
-		return l
+	line := auditLine{At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(kind, verb, o), Detail: cmp.Or(query, r.detail(kind, verb))}
+	if did, complete := strings.CutSuffix(line.Did, "."); complete {
+		line.Did = did
+		return line
 	}
-	l.What = subjectName(subject)
+	line.What = subjectName(subject)
 	switch {
 	case kind == "devices":
-		l.What, l.Address = "a file", Root+importPrefix+url.PathEscape(l.What)
+		line.What, line.Address = "a file", Root+importPrefix+url.PathEscape(line.What)
 	case kind == "token":
-		l.What = cmp.Or(r.value("label"), r.value("id"))
+		line.What = cmp.Or(r.value("label"), r.value("id"))
 	case r.Source.ID != "" || kind == "device" || kind == "credentials":
-		if l.What = cmp.Or(r.value("name"), o.Name, r.value("endpointId"), r.Source.ID, l.What); o.Endpoint != "" && verb != "removed" {
-			l.Address = deviceAddress(o.ID, "")
+		line.What = cmp.Or(r.value("name"), o.Name, r.value("endpointId"), r.Source.ID, line.What)
+		if o.Endpoint != "" && verb != "removed" {
+			line.Address = deviceAddress(o.ID, "")
 		}
 	case auditPages[kind] != "" && verb != "removed":
-		l.Address = Root + auditPages[kind] + url.PathEscape(l.What)
+		line.Address = Root + auditPages[kind] + url.PathEscape(line.What)
 	}
-	if l.Detail == l.What {
-		l.Detail = ""
+	if line.Detail == line.What {
+		line.Detail = ""
 	}
-	return l
+	return line
 }
 
 // phrase returns what the user did, such as "deleted the group". The default is "verb the noun".

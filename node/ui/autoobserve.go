@@ -51,20 +51,22 @@ const maxObserveFailurePaths = 12
 
 // groupObserveFailures groups the resources that could not be observed by their cause.
 func groupObserveFailures(all []autoObserved, device string, c words.Clock) (list []observeFailure) {
-	causes := map[string]int{}
+	indexByCause := map[string]int{}
 	for i := range all {
 		a := &all[i]
 		p, err := lwm2m.ParsePath(a.Path)
 		if err != nil || !a.failed() {
 			continue
 		}
-		if _, known := causes[a.Text]; !known {
-			causes[a.Text], list = len(list), append(list, observeFailure{Says: a.describe(c)})
+		if _, known := indexByCause[a.Text]; !known {
+			indexByCause[a.Text] = len(list)
+			list = append(list, observeFailure{Says: a.describe(c)})
 		}
-		if u := &list[causes[a.Text]]; len(u.Paths) < maxObserveFailurePaths {
-			u.Paths = append(u.Paths, treeItem{Path: a.Path, Address: deviceAddress(device, "o"+p.Parent().String())})
+		group := &list[indexByCause[a.Text]]
+		if len(group.Paths) < maxObserveFailurePaths {
+			group.Paths = append(group.Paths, treeItem{Path: a.Path, Address: deviceAddress(device, "o"+p.Parent().String())})
 		} else {
-			u.More++
+			group.More++
 		}
 	}
 	return list

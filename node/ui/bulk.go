@@ -46,9 +46,11 @@ func newBulkRow(v *visit, b *platform.BulkOperation) bulkRow {
 	}
 	p, before := &b.Progress, int64(0)
 	share := func(n int64) string { return fmt.Sprintf("%.2f%%", 100*float64(n)/float64(p.All+b.Details.Skipped)) }
-	for i, n := range []int64{p.Successful, p.Failed, p.Executing + p.Pending - b.Details.Planned} {
+	kinds := []string{"ok", "bad", "sleep"}
+	waiting := p.Executing + p.Pending - b.Details.Planned
+	for i, n := range []int64{p.Successful, p.Failed, waiting} {
 		if n > 0 {
-			r.Bar = append(r.Bar, bulkBarSegment{[]string{"ok", "bad", "sleep"}[i], share(before), share(n)})
+			r.Bar = append(r.Bar, bulkBarSegment{Kind: kinds[i], X: share(before), Width: share(n)})
 		}
 		before += n
 	}
@@ -138,13 +140,16 @@ func showBulk(v *visit) (view, error) {
 		p.Devices = append(p.Devices, row)
 	}
 	reasons := b.Details.Reasons
-	for _, text := range slices.SortedFunc(maps.Keys(reasons), func(a, b string) int { return cmp.Or(cmp.Compare(reasons[b], reasons[a]), cmp.Compare(a, b)) }) {
+	commonestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(reasons[b], reasons[a]), cmp.Compare(a, b)) }
+	for _, text := range slices.SortedFunc(maps.Keys(reasons), commonestFirst) {
 		p.Reasons = append(p.Reasons, bulkReason{words.Number(reasons[text]), cmp.Or(text, "No reason was given")})
 	}
 	if v.can(access.OperationCreate) && !b.Details.Finished && b.Status != platform.BulkDeleted {
 		p.Cancel = v.newChangeForm("cancel", "Cancel the rest", "danger")
 	}
-	if v.can(access.OperationCreate) && (b.Progress.Failed > 0 || b.Details.Failure != "" && b.Details.Skipped > 0) { // the key makes repeated clicks retry the same failures only once
+	stoppedEarly := b.Details.Failure != "" && b.Details.Skipped > 0
+	if v.can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
+		// The key makes repeated clicks retry the same failures only once.
 		p.Retry = v.newChangeForm("retry", "Try the failed ones again", "", hiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
 	}
 	return view{template: "bulk", title: p.Sentence, section: "operations", data: p}, err

@@ -30,18 +30,18 @@ const (
 // bulkFormPage is the form for many devices: those that were ticked in the list, or else all that
 // match its filter.
 type bulkFormPage struct {
-	Sentence string
-	Effect   string
-	Most     int // the most devices that the form takes, or 0 for no limit
-	Tabs     []tab
-	Filter   string
-	List     string // address of the list that the selection came from
-	Devices  []pageLink
-	More     string // number of selected devices beyond those in Devices
-	Missing  []string
-	Form     *changeForm // nil if there is no package or no device
-	count    int64
-	ids      []string // IDs of the first selected devices
+	Sentence   string
+	Effect     string
+	MaxDevices int // the most devices that the form takes, or 0 for no limit
+	Tabs       []tab
+	Filter     string
+	List       string // address of the list that the selection came from
+	Devices    []pageLink
+	More       string // number of selected devices beyond those in Devices
+	Missing    []string
+	Form       *changeForm // nil if there is no package or no device
+	count      int64
+	ids        []string // IDs of the first selected devices
 
 	NoPackages bool
 }
@@ -69,25 +69,25 @@ func showBulkForm(v *visit) (view, error) {
 	}
 	firmware, devices := params.Get("kind") == "firmware", words.Count(p.count, "device")
 	p.Tabs = selectionTabs(v, cmp.Or(params.Get("kind"), "command"))
-	what := input{Name: "text", Label: "Commands, a line each", Type: "textarea", Required: true, Hint: "As in the shell of a device, such as read /3/0/9 or write /1/0/1 3600."}
+	mainInput := input{Name: "text", Label: "Commands, a line each", Type: "textarea", Required: true, Hint: "As in the shell of a device, such as read /3/0/9 or write /1/0/1 3600."}
 	p.Sentence = "Run a command on " + devices
 	if firmware {
 		packages, err := v.packageOptions()
 		if err != nil {
 			return view{}, err
 		}
-		what = input{Name: "package", Label: "Package", Type: "select", Required: true, Value: params.Get("package"), Options: append([]inputOption{{Label: "Choose one"}}, packages...)}
+		mainInput = input{Name: "package", Label: "Package", Type: "select", Required: true, Value: params.Get("package"), Options: append([]inputOption{{Label: "Choose one"}}, packages...)}
 		p.Sentence, p.NoPackages = "Update the firmware of "+devices, len(packages) == 0
 	}
 	if p.count > 0 && len(p.Missing) == 0 && !p.NoPackages {
-		p.Form = v.newChangeForm("start", "Send to "+devices, "main", bulkInputs(v, what, p.count)...)
+		p.Form = v.newChangeForm("start", "Send to "+devices, "main", bulkInputs(v, mainInput, p.count)...)
 	}
 	return view{template: "bulk-new", title: p.Sentence, section: "devices", data: p}, nil
 }
 
-func bulkInputs(v *visit, what input, count int64) []input {
+func bulkInputs(v *visit, mainInput input, count int64) []input {
 	list := []input{
-		what, idempotencyInput(),
+		mainInput, idempotencyInput(),
 		{Name: "ramp", Label: "Seconds between two devices", Type: "number", Hint: "A pause spares the network. Empty: up to 1000 devices a second."},
 		{Name: "start", Label: "Start", Type: "datetime-local", Hint: "In the time zone " + readPreferences(v.Request).zone().String() + ". Empty: now."},
 		{Name: "note", Label: "Note", Hint: "Tells others what it is for."},
@@ -99,7 +99,8 @@ func bulkInputs(v *visit, what input, count int64) []input {
 // keeps up to limit IDs.
 func (p *bulkFormPage) readSelection(v *visit, limit int) (err error) {
 	params := v.URL.Query()
-	if p.List = devicesAddress("", params.Get("q"), ""); params.Has("device") {
+	p.List = devicesAddress("", params.Get("q"), "")
+	if params.Has("device") {
 		err = p.readTicked(v, params["device"])
 	} else {
 		err = p.readFiltered(v, limit)

@@ -40,10 +40,11 @@ func hiddenInput(name, value string) input { return input{Name: name, Type: "hid
 func idempotencyInput() input { return hiddenInput("once", rand.Text()) }
 
 // newChangeForm builds a form. If this form was just posted, its fields keep the user's input,
-// except passwords.
+// except passwords. Of the hidden fields, only the idempotency key keeps its posted value.
 func (v *visit) newChangeForm(do, button, style string, inputs ...input) *changeForm {
 	for i, in := range inputs {
-		if v.PostForm.Get("do") == do && in.Type != "password" && (in.Type != "hidden" || in.Name == "once") {
+		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once")
+		if v.PostForm.Get("do") == do && restorable {
 			inputs[i].Value = v.PostForm.Get(in.Name)
 		}
 	}

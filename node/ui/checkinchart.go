@@ -36,16 +36,17 @@ func newCheckInChart(hours []triage.Hour, c words.Clock) (ch checkInChart) {
 	var worst triage.Hour
 	for i, h := range hours {
 		row, x := checkInRow{Hour: c.TimeOfDay(h.From), Expected: words.Number(h.Expected)}, 20*i+2
-		switch past := i < len(hours)/2; {
+		past := i < len(hours)/2
+		if past {
+			row.Came = words.Number(h.Came)
+		}
+		switch {
 		case past && h.Expected > 0:
 			ch.Came += fmt.Sprintf("M%d 100v-%.1fh16V100z", x, height(h.Came))
 			ch.Expected += fmt.Sprintf("M%d %.1fh18", x-1, 100-height(h.Expected))
 			if h.Expected-h.Came > worst.Expected-worst.Came {
 				worst = h
 			}
-			fallthrough
-		case past:
-			row.Came = words.Number(h.Came)
 		case h.Expected > 0:
 			ch.ToCome += fmt.Sprintf("M%d 100v-%.1fh16V100z", x, height(h.Expected))
 		}

@@ -30,43 +30,43 @@ func newCheckInTimeline(r *rhythm, c words.Clock) *checkInTimeline {
 	if len(r.Hours) == 0 {
 		return nil
 	}
-	b := &checkInTimeline{}
+	timeline := &checkInTimeline{}
 	begin := c.Now.Add(-timelinePast)
 	x := func(t time.Time) float64 {
 		return float64(t.Sub(begin)) * timelineWidth / float64(timelinePast+timelineFuture)
 	}
 	var heard, ahead, missed strings.Builder
-	count := 0
+	hoursHeard := 0
 	for _, h := range r.Hours {
 		if !h.Heard {
 			continue
 		}
-		count++
+		hoursHeard++
 		from, to := max(x(h.From), 0)+2, min(x(h.From.Add(time.Hour)), x(c.Now))-2
 		fmt.Fprintf(&heard, "M%.1f 3H%.1fV22H%.1fz", from, max(to, from+3), from)
 	}
 	if step := timelineStep(r.Usual); !r.Next.IsZero() && step > 0 && r.State != "lost" {
 		for t, n := r.Next, 0; t.Before(c.Now.Add(timelineFuture)) && n < maxExpectedCheckIns; t, n = t.Add(step), n+1 {
-			to := &ahead
+			path := &ahead
 			if t.Before(c.Now) {
-				if r.State != "late" {
+				if r.State != "late" { // only a late device has missed a check-in
 					continue
 				}
-				to = &missed
+				path = &missed
 			}
-			fmt.Fprintf(to, "M%.1f 3h6v19h-6z", max(x(t)-3, 0))
+			fmt.Fprintf(path, "M%.1f 3h6v19h-6z", max(x(t)-3, 0))
 		}
 	}
-	b.Heard, b.Ahead, b.Missed = heard.String(), ahead.String(), missed.String()
-	b.Means = fmt.Sprintf("Heard in %d of the last 24 hours", count)
+	timeline.Heard, timeline.Ahead, timeline.Missed = heard.String(), ahead.String(), missed.String()
+	timeline.Means = fmt.Sprintf("Heard in %d of the last 24 hours", hoursHeard)
 	for at := begin; !at.After(c.Now.Add(timelineFuture)); at = at.Add(6 * time.Hour) {
-		if text := c.TimeOfDay(at); at.Equal(c.Now) {
-			b.Hours = append(b.Hours, "Now")
+		if at.Equal(c.Now) {
+			timeline.Hours = append(timeline.Hours, "Now")
 		} else {
-			b.Hours = append(b.Hours, text)
+			timeline.Hours = append(timeline.Hours, c.TimeOfDay(at))
 		}
 	}
-	return b
+	return timeline
 }
 
 // timelineStep returns the time between two drawn check-ins: the usual interval, given in seconds,

@@ -82,7 +82,8 @@ func newClusterPage(c *clusterState, clock words.Clock) *clusterPage {
 			p.Nodes = append(p.Nodes, row)
 		}
 	}
-	if p.Nodes = append(p.Nodes, well...); len(p.Nodes) > maxUnfoldedNodes {
+	p.Nodes = append(p.Nodes, well...)
+	if len(p.Nodes) > maxUnfoldedNodes {
 		p.Nodes, p.Folded = p.Nodes[:maxUnfoldedNodes], p.Nodes[maxUnfoldedNodes:]
 	}
 	p.Changes = noteLines(c.changes(), clock)
@@ -108,7 +109,8 @@ func (c *clusterState) newNodeRow(n *backend.Node) nodeRow {
 	r.Where = strings.Join(slices.DeleteFunc(where, func(s string) bool { return s == "" }), ", ")
 	if load := status.Load; !load.Time.IsZero() {
 		r.Messages, r.Processor = words.Number(int64(math.Round(load.Messages)))+"/s", fmt.Sprintf("%.0f %%", load.Processor)
-		if r.Memory, r.Data = words.Bytes(load.Memory), words.Bytes(load.Data); load.Free >= 0 {
+		r.Memory, r.Data = words.Bytes(load.Memory), words.Bytes(load.Data)
+		if load.Free >= 0 {
 			r.Free = words.Bytes(load.Free)
 		}
 	}
@@ -131,8 +133,9 @@ func (c *clusterState) drawShards(r *nodeRow) {
 	for i, s := range c.dataShards() {
 		switch {
 		case s.Leader == r.Name && c.Runs(r.Name):
+			r.Leads++
 			path := &r.LeadPath
-			if r.Leads++; c.LacksCopy(&s) {
+			if c.LacksCopy(&s) {
 				path = &r.LackPath
 			}
 			*path += fmt.Sprintf("M%d 0h3v24h-3z", 4*i)

@@ -93,7 +93,8 @@ func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
 		ch := loadChart{Name: name, Line: w.Line(chart.Lines(points)), Caption: fmt.Sprintf("At most %.0f since %s.", highest, c.At(w.From))}
 		for i, label := range w.Scale.Labels() {
 			ch.Y = append(ch.Y, strconv.FormatFloat(label, 'f', -1, 64))
-			ch.X = append(ch.X, c.TimeOfDay(w.From.Add(w.To.Sub(w.From)/2*time.Duration(i))))
+			at := w.From.Add(w.To.Sub(w.From) / 2 * time.Duration(i)) // start, middle and end
+			ch.X = append(ch.X, c.TimeOfDay(at))
 		}
 		return ch
 	}
@@ -143,10 +144,14 @@ func stopQuestion(c *clusterState, name string) confirmation {
 
 func removeQuestion(c *clusterState, name string) confirmation {
 	q := confirmation{Effect: "The node can never come back with its data directory. This cannot be undone."}
-	if n := c.countCopies(name); n > 0 && c.Runs(name) {
+	copies := c.countCopies(name)
+	if copies > 0 && c.Runs(name) {
 		q.Obstacle = "The node runs and holds data. Drain it first."
-	} else if q.Obstacle = c.AgainstRemove(name); n > 0 {
-		q.Effect = "The other nodes take its place in " + words.Count(n, "shard") + ". " + q.Effect
+		return q
+	}
+	q.Obstacle = c.AgainstRemove(name)
+	if copies > 0 {
+		q.Effect = "The other nodes take its place in " + words.Count(copies, "shard") + ". " + q.Effect
 	}
 	return q
 }
@@ -180,6 +185,8 @@ func stopNode(v *visit) (string, error) {
 	return nodeAddress(v.PathValue("node")), err
 }
 
+// showStop asks before it stops a node. After this node was told to stop, it shows a last page that
+// says so.
 func showStop(v *visit) (view, error) {
 	if v.Method == http.MethodPost && v.formError == nil {
 		return view{template: "node-stopping", title: "This node stops", section: "cluster"}, nil

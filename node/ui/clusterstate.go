@@ -104,8 +104,8 @@ func (c *clusterState) nodeState(n *backend.Node) state {
 			return state{"s-late", "late", "Troubled: " + condition.Name, condition.Detail}
 		}
 	}
-	if learns := c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Arriving(), n.Name) }); learns > 0 {
-		return state{"s-wait", "sleep", "Catching up", "It fetches " + words.Count(learns, "shard") + "."}
+	if arriving := c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Arriving(), n.Name) }); arriving > 0 {
+		return state{"s-wait", "sleep", "Catching up", "It fetches " + words.Count(arriving, "shard") + "."}
 	}
 	return state{"s-done", "ok", "Well", ""}
 }

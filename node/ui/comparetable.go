@@ -73,29 +73,30 @@ func newCompareTable(v *visit, r *compare.Result, recent []operation) *compareTa
 		t.Reference.Address = deviceAddress(r.With.Device, "")
 	}
 	params, writes := v.URL.Query(), lastWrites(recent)
-	only, rows, checksum := params.Get("path"), 0, crc32.NewIEEE()
+	openInstance, shownRows, checksum := params.Get("path"), 0, crc32.NewIEEE()
 	for _, instance := range r.Instances {
 		part := comparePart{
 			ID: strings.ReplaceAll(instance.Path, "/", "-"), Name: cmp.Or(instance.Name, "Object"), Path: instance.Path,
 			Counts: compareCounts(instance.Counts), Toggle: pageLink{"Show all", v.addressWith("path", instance.Path)},
 		}
-		if only == instance.Path {
+		if openInstance == instance.Path {
 			part.Toggle = pageLink{"Back to all objects", v.addressWith("path", "")}
-		} else if only != "" {
+		} else if openInstance != "" {
 			continue
 		}
 		for _, p := range instance.Properties {
 			switch row := newCompareRow(&p, writes[p.Path], v.clock); {
-			case row.folded && only == "":
+			case row.folded && openInstance == "":
 				if streamOf(v.Request) != nil { // the browser may still show this row
 					part.Rows = append(part.Rows, row)
 				}
-			case rows >= maxCompareRows && only == "":
+			case shownRows >= maxCompareRows && openInstance == "":
 				t.Hidden++
 			default:
-				rows++
+				shownRows++
 				checksum.Write([]byte(p.Path))
-				row.Chosen, t.Writable = params.Has("choose"), t.Writable || p.Command != ""
+				row.Chosen = params.Has("choose")
+				t.Writable = t.Writable || p.Command != ""
 				part.Rows = append(part.Rows, row)
 			}
 		}
@@ -143,7 +144,8 @@ func newCompareRow(p *compare.Property, write *operation, c words.Clock) compare
 	case !write.Ended():
 		row.Outcome, row.Waiting, row.Command = newRowStatus(write, 0, c), write.ID, ""
 	case write.Command.Text == p.Command, p.State == compare.Same && c.Now.Sub(write.Updated) < syncShownFor:
-		if row.Outcome = newRowStatus(write, 0, c); row.Outcome != nil && row.Differs && write.Status == "SUCCESSFUL" {
+		row.Outcome = newRowStatus(write, 0, c)
+		if row.Outcome != nil && row.Differs && write.Status == "SUCCESSFUL" {
 			row.Outcome.Icon, row.Outcome.Kind, row.Outcome.Says.After = "s-late", "late", ", but it reports another value"
 		}
 	}

@@ -53,11 +53,13 @@ func showConnector(v *visit) (_ view, err error) {
 		return view{}, err
 	}
 	list, pager, err := getPagedList[operation](v, platform.OperationsPath, url.Values{"deviceId": {p.ID}, "revert": {"true"}}, platform.Operations)
-	if p.Pager = pager; pager.First != "" {
+	p.Pager = pager
+	if pager.First != "" {
 		p.Sentence = "Older operations of the connector device"
 	}
 	for i := range list {
-		if p.Rows = append(p.Rows, newConnectorRow(v, &list[i])); !list[i].Ended() {
+		p.Rows = append(p.Rows, newConnectorRow(v, &list[i]))
+		if !list[i].Ended() {
 			p.Sentence = "The connector device is at work"
 		}
 	}

@@ -74,7 +74,7 @@ func decoderChange(f url.Values) map[string]any {
 		if seconds, err := strconv.ParseFloat(timeout, 64); err == nil {
 			body["timeout"] = seconds
 		} else {
-			body["timeout"] = timeout
+			body["timeout"] = timeout // not a number: the API judges it
 		}
 	}
 	return body
@@ -124,11 +124,11 @@ func tryDecoder(v *visit) (string, error) {
 }
 
 func indentJSON(raw json.RawMessage) string {
-	var any any
-	if len(raw) == 0 || json.Unmarshal(raw, &any) != nil {
+	var value any
+	if len(raw) == 0 || json.Unmarshal(raw, &value) != nil {
 		return string(raw)
 	}
-	b, err := json.MarshalIndent(any, "", "  ")
+	b, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
 		return string(raw)
 	}
@@ -151,15 +151,15 @@ func describeDecoderCall(status int, took time.Duration, failure string) string 
 // decoderPage shows one decoder with its recent calls and the values that it could not decode.
 type decoderPage struct {
 	backend.Decoder
-	Sentence  string
-	Seconds   string
-	Seen      bool // the user may see calls and values
-	CanChange bool
-	Calls     []callRow
-	Dead      []deadRow
-	More      bool // there are more undecoded values than Dead holds
-	Typed     url.Values
-	Command   string
+	Sentence   string
+	Seconds    string
+	CanSeeData bool // the user may see calls and values
+	CanChange  bool
+	Calls      []callRow
+	Dead       []deadRow
+	More       bool // there are more undecoded values than Dead holds
+	Typed      url.Values
+	Command    string
 }
 
 type callRow struct {
@@ -181,13 +181,13 @@ type deadRow struct {
 // device data.
 func showDecoder(v *visit) (view, error) {
 	name := v.PathValue("name")
-	p := decoderPage{Seen: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: "dormouse decoders try " + name + " 00eb37"}
+	p := decoderPage{CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: "dormouse decoders try " + name + " 00eb37"}
 	if err := v.get(decoderPath(name), nil, &p.Decoder); err != nil {
 		return view{}, err
 	}
 	p.CanChange, p.Seconds = v.can(access.ProtocolWrite), strconv.FormatFloat(p.Timeout, 'f', -1, 64)
 	p.Sentence = describeDecoderQueue(p.Waiting, p.Decoder.Dead)
-	if !p.Seen {
+	if !p.CanSeeData {
 		return view{template: "decoder", title: name, section: "types", data: p}, nil
 	}
 	var calls struct{ Calls []backend.DecoderCall }
@@ -232,7 +232,7 @@ func describeDecoderQueue(waiting, dead *int) string {
 	}
 	s := "Nothing waits for it"
 	if n := count(waiting); n > 0 {
-		s = words.Count(n, "value") + " " + map[bool]string{true: "waits", false: "wait"}[n == 1] + " for it"
+		s = words.Count(n, "value") + " " + oneOrMany(n, "waits", "wait") + " for it"
 	}
 	if n := count(dead); n > 0 {
 		return s + ", " + words.Count(n, "value") + " could not be decoded"

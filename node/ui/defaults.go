@@ -43,7 +43,8 @@ func (v *visit) defaultRows() (rows []settingRow, err error) {
 	for _, f := range provision.Fields() {
 		if slices.Contains(endpoint.Defaultable, f.Name) {
 			row := newSettingRow(&f, nil, all[f.Name])
-			if row.Own = row.From == fromTenant; row.Own {
+			row.Own = row.From == fromTenant
+			if row.Own {
 				row.Value = all[f.Name].Value
 			}
 			rows = append(rows, row)
@@ -70,11 +71,11 @@ func showDefaults(v *visit) (view, error) {
 
 type defaultPage struct {
 	settingRow
-	Holds    string
-	Affected string // how many devices take the default, or "" if they were not counted
-	Keep     string // how many devices have their own value
-	GaveUp   bool   // the page was requested for the count, so an empty count means a timeout
-	Form     *changeForm
+	TakesEffect    string
+	Affected       string // how many devices take the default, or "" if they were not counted
+	Unaffected     string // how many devices have their own value
+	CountRequested bool   // the page was requested for the count, so an empty count means a timeout
+	Form           *changeForm
 }
 
 // showDefault shows the form for one default, and how many devices a change would affect.
@@ -87,9 +88,9 @@ func showDefault(v *visit) (view, error) {
 	if at < 0 {
 		return showNotFound(v)
 	}
-	p := &defaultPage{settingRow: rows[at], Holds: "A change holds within a second or two."}
+	p := &defaultPage{settingRow: rows[at], TakesEffect: "A change holds within a second or two."}
 	if p.Name == "awakeTimeRegistrationParameter" {
-		p.Holds = "A change holds from a device's next Register at the latest. A device that names a time when it registers keeps that time."
+		p.TakesEffect = "A change holds from a device's next Register at the latest. A device that names a time when it registers keeps that time."
 	}
 	if streamOf(v.Request) == nil {
 		p.countDevices(v)
@@ -115,22 +116,23 @@ func (p *defaultPage) input() input {
 // that takes too long, the page comes without the number and requests it afterwards.
 func (p *defaultPage) countDevices(v *visit) {
 	limit := 200 * time.Millisecond
-	if p.GaveUp = v.URL.Query().Has("count"); p.GaveUp {
+	p.CountRequested = v.URL.Query().Has("count")
+	if p.CountRequested {
 		limit = pageTimeout - time.Second
 	}
 	v, cancel := withTimeout(v, limit)
 	defer cancel()
-	var own int64
+	var withOwnValue int64
 	query := "has(lwm2mEndpoint) and has(" + p.Name + ") and not(" + p.Name + " eq '')"
 	all, err := v.findDevices("", "", 1)
 	if err == nil {
-		err = v.get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &own)
+		err = v.get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &withOwnValue)
 	}
 	for err == nil && all.Counting > 0 && v.Context().Err() == nil { // this does not spin: the API delays each answer
 		all, err = v.findDevices("", "", 1)
 	}
 	if err == nil && all.Count.Exact {
-		p.Affected, p.Keep = words.Count(max(all.Count.Total-own, 0), "device"), words.Number(own)
+		p.Affected, p.Unaffected = words.Count(max(all.Count.Total-withOwnValue, 0), "device"), words.Number(withOwnValue)
 	}
 }
 

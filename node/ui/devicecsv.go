@@ -37,23 +37,18 @@ func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
 	out, control := table.Download(w), http.NewResponseController(w)
 	err = out.Row(table.Text("name"), table.Text("endpoint"), table.Text("id"), table.Text("state"), table.Text("since"), table.Text("last heard"), table.Text("next"),
 		table.Text("waiting"), table.Text("signal dBm"), table.Text("battery %"), table.Text("firmware"), table.Text("hardware"), table.Text("cell"), table.Text("serial"), table.Text("type"))
-	for {
+	for err == nil {
 		_ = control.SetWriteDeadline(time.Now().Add(csvPageTimeout)) // not every writer supports deadlines
-		for i := range part.Devices {
-			if err == nil {
-				err = out.Row(deviceCells(&part.Devices[i])...)
-			}
+		for i := 0; i < len(part.Devices) && err == nil; i++ {
+			err = out.Row(deviceCells(&part.Devices[i])...)
 		}
-		if err == nil && part.Cursor == "" {
-			err = out.Close()
+		if err != nil || part.Cursor == "" {
 			break
 		}
-		if err == nil {
-			part, err = v.findDevices(typed, part.Cursor, csvPageSize)
-		}
-		if err != nil {
-			break
-		}
+		part, err = v.findDevices(typed, part.Cursor, csvPageSize)
+	}
+	if err == nil {
+		err = out.Close()
 	}
 	if err != nil { // abort, so that the browser does not take a part for the whole file
 		v.site.Logger.Warn("a list of devices was not sent to its end", "err", err)

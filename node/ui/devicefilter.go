@@ -12,10 +12,10 @@ import (
 
 // deviceListHeadline returns the heading of the device list: how many devices match, in which
 // group, and how many are late or lost.
-func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string]int64) string {
-	many := words.Count(count.Total, "device")
+func deviceListHeadline(s filter.Search, count backend.FoundCount, byState map[string]int64) string {
+	devices := words.Count(count.Total, "device")
 	if !count.Exact {
-		many = "More than " + many
+		devices = "More than " + devices
 	}
 	where := ""
 	if g := selectedGroup(s); g != "" {
@@ -25,30 +25,31 @@ func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string
 		return "No device fits"
 	}
 	if i := slices.IndexFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }); i >= 0 {
-		return describeStateFilter(&s.Words[i], many) + where
+		return describeStateFilter(&s.Words[i], devices) + where
 	}
-	var bad []string
-	for _, name := range []string{"late", "lost"} {
-		if n := by[name]; n > 0 {
-			bad = append(bad, words.Number(n)+" of them "+name)
-		}
+	late, lost := byState["late"], byState["lost"]
+	problem := "late"
+	if late == 0 {
+		problem = "lost"
 	}
-	inTime := by["awake"] + by["asleep"] + by["alwaysOn"]
+	inTime := byState["awake"] + byState["asleep"] + byState["alwaysOn"]
 	switch {
-	case len(bad) == 1 && count.Total == 1:
-		return "1 device" + where + ", and it is " + strings.TrimPrefix(bad[0], "1 of them ")
-	case len(bad) > 0:
-		return many + where + ", " + strings.Replace(strings.Join(bad, ", "), " of them lost", " lost", len(bad)-1)
+	case late > 0 && lost > 0:
+		return devices + where + ", " + words.Number(late) + " of them late, " + words.Number(lost) + " lost"
+	case late+lost == 1 && count.Total == 1:
+		return "1 device" + where + ", and it is " + problem
+	case late+lost > 0:
+		return devices + where + ", " + words.Number(late+lost) + " of them " + problem
 	case count.Exact && count.Total > 1 && inTime == count.Total:
-		return "All " + many + where + " keep their rhythm"
-	case by["neverSeen"] == count.Total && count.Total > 1:
-		return many + where + ", none of them seen yet"
-	case by["neverSeen"] > 0 && count.Total > 1:
-		return many + where + ", " + words.Number(by["neverSeen"]) + " of them never seen"
+		return "All " + devices + where + " keep their rhythm"
+	case byState["neverSeen"] == count.Total && count.Total > 1:
+		return devices + where + ", none of them seen yet"
+	case byState["neverSeen"] > 0 && count.Total > 1:
+		return devices + where + ", " + words.Number(byState["neverSeen"]) + " of them never seen"
 	case inTime > 0 && count.Total > 1:
-		return many + where + ", none of them late"
+		return devices + where + ", none of them late"
 	}
-	return many + where
+	return devices + where
 }
 
 // describeStateFilter appends the states of a filter word to a count, as in "3 devices late or
@@ -161,26 +162,26 @@ func (v *visit) explainEmptyResult(s filter.Search) (list []wordMatches, err err
 	if err != nil {
 		return nil, err
 	}
-	some := s.Words[:min(len(s.Words), maxWordsToExplain)]
+	explained := s.Words[:min(len(s.Words), maxWordsToExplain)]
 	count := func(s filter.Search) (text string, finds bool) {
-		if 2*int64(len(some))*fleet.Count.Total > maxDevicesToExplain {
+		if 2*int64(len(explained))*fleet.Count.Total > maxDevicesToExplain { // each word takes two searches
 			return "not counted", true
 		}
 		found, failed := v.findDevices(s.String(), "", 1)
 		err = cmp.Or(err, failed)
 		return words.Count(found.Count.Total, "device"), found.Count.Total > 0
 	}
-	for i, w := range some {
+	for i, w := range explained {
 		one, rest := filter.Search{Words: []filter.Word{w}}, s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
-		a := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: devicesAddress("", one.String(), "")}
+		matches := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: devicesAddress("", one.String(), "")}
 		if len(s.Words) > 1 {
-			a.Count, _ = count(one)
+			matches.Count, _ = count(one)
 			if text, finds := count(rest); finds {
-				a.Rest, a.RestAddress = text, devicesAddress("", rest.String(), "")
+				matches.Rest, matches.RestAddress = text, devicesAddress("", rest.String(), "")
 			}
 		}
-		list = append(list, a)
+		list = append(list, matches)
 	}
 	return list, err
 }
@@ -212,36 +213,38 @@ const (
 // loadCommonTrait looks for a trait of the late or the lost devices, whichever are more. It returns
 // nil if they are few, if the search already selects a state, or if no trait stands out.
 func (v *visit) loadCommonTrait(s filter.Search, all backend.Census) (*commonTrait, error) {
-	by := all.By[filter.State.String()]
+	byState := all.By[filter.State.String()]
 	state := "late"
-	if by["lost"] > by["late"] {
+	if byState["lost"] > byState["late"] {
 		state = "lost"
 	}
-	if by[state] < minDevicesForTrait || slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }) {
+	if byState[state] < minDevicesForTrait || slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }) {
 		return nil, nil
 	}
-	with := s
-	with.Words = append(slices.Clone(s.Words), filter.Word{Key: filter.State, Values: []filter.Value{{Text: state, Place: slices.Index(filter.States, state)}}})
-	bad, err := v.countDevices(with)
+	narrowed := s
+	narrowed.Words = append(slices.Clone(s.Words), filter.Word{Key: filter.State, Values: []filter.Value{{Text: state, Place: slices.Index(filter.States, state)}}})
+	bad, err := v.countDevices(narrowed)
 	if err != nil {
 		return nil, err
 	}
-	return findCommonTrait(with, state, bad, all), nil
+	return findCommonTrait(narrowed, state, bad, all), nil
 }
 
 // findCommonTrait compares the counts of the late or lost devices with those of all devices. It
 // returns the first trait that stands out, or nil.
 func findCommonTrait(s filter.Search, state string, bad, all backend.Census) *commonTrait {
 	for _, k := range traitKeys {
-		var value string
-		var n int64
+		var value string // the commonest value among the late or lost devices
+		var n int64      // how many of them have it
 		for v, count := range bad.By[k.key.String()] {
 			if c := cmp.Compare(count, n); c > 0 || c == 0 && v < value {
 				value, n = v, count
 			}
 		}
-		have := all.By[k.key.String()][value]
-		if value == "" || n*100 < bad.Total*minTraitPercent || n*all.Total < minTraitFactor*have*bad.Total {
+		amongAll := all.By[k.key.String()][value]
+		mostHaveIt := n*100 >= bad.Total*minTraitPercent
+		standsOut := n*all.Total >= minTraitFactor*amongAll*bad.Total
+		if value == "" || !mostHaveIt || !standsOut {
 			continue
 		}
 		s.Words = append(slices.Clone(s.Words), filter.Word{Key: k.key, Values: []filter.Value{{Text: value}}})

@@ -17,7 +17,7 @@ type deviceRow struct {
 	Strip                       checkInStrip
 	Waiting                     string
 	Signal, Battery, Firmware   string
-	Low                         bool // the battery is low
+	BatteryLow                  bool
 }
 
 // stateCell is the state of a device in a list, with since or until when it holds.
@@ -51,21 +51,21 @@ func newDeviceRow(d *backend.FoundDevice, c words.Clock) deviceRow {
 		r.Signal = words.Number(*d.Signal) + " dBm"
 	}
 	if d.Battery != nil {
-		r.Battery, r.Low = words.Number(*d.Battery)+" %", *d.Battery < lowBattery
+		r.Battery, r.BatteryLow = words.Number(*d.Battery)+" %", *d.Battery < lowBattery
 	}
 	return r
 }
 
 // rowsThatLeftThePage returns fresh rows for the devices that the browser still shows but that have
 // left this page of the list. For example, a device moves to the end when it checks in.
-func (v *visit) rowsThatLeftThePage(live *pageStream, now []deviceRow) (list []deviceRow) {
-	there := map[string]bool{}
-	for i := range now {
-		there[now[i].ID] = true
+func (v *visit) rowsThatLeftThePage(live *pageStream, current []deviceRow) (list []deviceRow) {
+	onPage := map[string]bool{}
+	for i := range current {
+		onPage[current[i].ID] = true
 	}
 	for name := range live.initial {
 		id, is := strings.CutPrefix(name, "state-")
-		if !is || there[id] {
+		if !is || onPage[id] {
 			continue
 		}
 		var r rhythm
@@ -131,7 +131,7 @@ const (
 // expected one.
 func newCheckInStrip(d *backend.FoundDevice, now time.Time) checkInStrip {
 	var heard, silent strings.Builder
-	count, missed := 0, -1
+	count, missed := 0, -1 // missed is the index of the hour in which the device became late
 	if d.State == "late" {
 		missed = len(d.Hours) - 1 - hoursBetween(d.Since, now)
 	}

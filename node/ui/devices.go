@@ -100,8 +100,8 @@ func showDevices(v *visit) (view, error) {
 		r := newDeviceRow(&found.Devices[i], v.clock)
 		p.Rows, p.Columns = append(p.Rows, r), p.Columns.addFilledBy(&r)
 	}
-	if began := v.valueAtLoad(deviceCountParameter, found.Count.Total); found.Count.Total > began {
-		p.News = newDevicesNote{words.Count(found.Count.Total-began, "new device"), devicesAddress("", typed, ""), began == 0}
+	if totalAtLoad := v.valueAtLoad(deviceCountParameter, found.Count.Total); found.Count.Total > totalAtLoad {
+		p.News = newDevicesNote{Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: devicesAddress("", typed, ""), Reload: totalAtLoad == 0}
 	}
 	if live := streamOf(v.Request); live != nil {
 		p.Rows = append(p.Rows, v.rowsThatLeftThePage(live, p.Rows)...)
@@ -169,19 +169,19 @@ func withoutKey(s filter.Search, key filter.Key) filter.Search {
 
 // stateTabs returns a tab for each state that has devices, and for the selected state.
 func stateTabs(s filter.Search, all backend.Census) []tab {
-	rest, chosen := withoutKey(s, filter.State), s.Words
-	chosen = slices.DeleteFunc(slices.Clone(chosen), func(w filter.Word) bool { return w.Key != filter.State })
-	list := []tab{{ID: "all", Name: "All", Address: devicesAddress("", rest.String(), ""), Count: words.Number(all.Total), Here: len(chosen) == 0}}
+	otherWords := withoutKey(s, filter.State)
+	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key != filter.State })
+	list := []tab{{ID: "all", Name: "All", Address: devicesAddress("", otherWords.String(), ""), Count: words.Number(all.Total), Here: len(stateWords) == 0}}
 	for _, name := range deviceStateOrder {
-		one := filter.Word{Key: filter.State, Values: []filter.Value{{Text: name, Place: slices.Index(filter.States, name)}}}
-		here := len(chosen) == 1 && !chosen[0].Not && len(chosen[0].Values) == 1 && chosen[0].Values[0].Place == one.Values[0].Place
+		word := filter.Word{Key: filter.State, Values: []filter.Value{{Text: name, Place: slices.Index(filter.States, name)}}}
+		here := len(stateWords) == 1 && !stateWords[0].Not && len(stateWords[0].Values) == 1 && stateWords[0].Values[0].Place == word.Values[0].Place
 		n := all.By[filter.State.String()][name]
 		if n == 0 && !here {
 			continue
 		}
-		with := rest
-		with.Words = append(slices.Clone(rest.Words), one)
-		list = append(list, tab{ID: name, Name: deviceStates[name].Word, Address: devicesAddress("", with.String(), ""), Count: words.Number(n), Here: here})
+		narrowed := otherWords
+		narrowed.Words = append(slices.Clone(otherWords.Words), word)
+		list = append(list, tab{ID: name, Name: deviceStates[name].Word, Address: devicesAddress("", narrowed.String(), ""), Count: words.Number(n), Here: here})
 	}
 	return list
 }

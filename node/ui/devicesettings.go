@@ -31,8 +31,8 @@ type deviceSettingsPage struct {
 }
 
 type settingGroup struct {
-	ID, Name, Holds string
-	Rows            []settingRow
+	ID, Name, TakesEffect string
+	Rows                  []settingRow
 }
 
 // settingRow is a setting with the value in force and its origin.
@@ -128,9 +128,9 @@ func showDeviceSettings(v *visit) (view, error) {
 	}
 	params, refused := v.URL.Query(), v.formError != nil && v.PostFormValue("do") == "save"
 	p := &deviceSettingsPage{Top: top, Registered: registered, CanChange: v.can(access.DeviceAdmin), Groups: []settingGroup{
-		{ID: "identity", Name: "Identity", Holds: "A change holds at once. A device with the old key is refused."},
-		{ID: "bootstrap", Name: "Bootstrap", Holds: "A change reaches the device at its next bootstrap."},
-		{ID: "advanced", Name: "Advanced", Holds: "A change holds from the next message on."},
+		{ID: "identity", Name: "Identity", TakesEffect: "A change holds at once. A device with the old key is refused."},
+		{ID: "bootstrap", Name: "Bootstrap", TakesEffect: "A change reaches the device at its next bootstrap."},
+		{ID: "advanced", Name: "Advanced", TakesEffect: "A change holds from the next message on."},
 	}}
 	p.Editing = p.CanChange && (params.Has("edit") || refused)
 	p.Bootstrap = registered && top.CanOperate && bootstrapTrigger(top.Device) != ""
@@ -140,7 +140,8 @@ func showDeviceSettings(v *visit) (view, error) {
 		if refused {
 			row.restoreInput(v.PostForm, v.formError.Message)
 		}
-		if row.Saved = slices.Contains(params["saved"], f.Name); row.Saved {
+		row.Saved = slices.Contains(params["saved"], f.Name)
+		if row.Saved {
 			saved[f.Name] = row.Value
 		}
 		group := &p.Groups[stepOf(f.Name)]
@@ -176,7 +177,8 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	case f.Unit != "":
 		row.Shown += " " + f.Unit
 	}
-	if row.From = cmp.Or(usual.From, "Default"); row.Own {
+	row.From = cmp.Or(usual.From, "Default")
+	if row.Own {
 		row.From = "This device"
 	}
 	return row

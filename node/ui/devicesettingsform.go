@@ -30,9 +30,11 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 	// The form cannot empty a key. So remove the key of a connection that no longer uses one.
 	for connection, mode := range map[string]string{"lwm2m": "securityMode", "bootstrap": "bootstrapSecurityMode"} {
 		identity := connection + "PskId"
-		was := cmp.Or(form.Get("was."+mode), form.Get("was.securityMode"))
-		is := cmp.Or(form.Get(mode), form.Get("securityMode"))
-		if form.Get("was."+identity) != "" && (form.Get(identity) == "" || was != is && is != "PSK") {
+		oldMode := cmp.Or(form.Get("was."+mode), form.Get("was.securityMode"))
+		newMode := cmp.Or(form.Get(mode), form.Get("securityMode"))
+		hadKey := form.Get("was."+identity) != ""
+		leavesPSK := newMode != oldMode && newMode != "PSK"
+		if hadKey && (form.Get(identity) == "" || leavesPSK) {
 			changed[identity], changed[connection+"PskKey"] = "", ""
 		}
 	}
@@ -69,8 +71,9 @@ func settingsChange(d *device, registered bool, changed map[string]string) (path
 // settingsRequest returns the curl command that makes the same change, with placeholders for keys.
 func (v *visit) settingsRequest(d *device, registered bool, changed map[string]string) string {
 	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
-		identity, both := changed[strings.TrimSuffix(key, "Key")+"Id"]
-		if _, found := changed[key]; found && (!both || identity != "") {
+		identity, identityChanged := changed[strings.TrimSuffix(key, "Key")+"Id"]
+		keyRemoved := identityChanged && identity == ""
+		if _, keyChanged := changed[key]; keyChanged && !keyRemoved {
 			changed[key] = "THE KEY IN HEX"
 		}
 	}

@@ -91,11 +91,11 @@ func showEvents(v *visit) (view, error) {
 		return view{}, err
 	}
 	if next != "" {
-		other := url.Values{"after": {next}}
+		nextQuery := url.Values{"after": {next}}
 		if p.Type != "" {
-			other.Set("type", p.Type)
+			nextQuery.Set("type", p.Type)
 		}
-		p.Next = "?" + other.Encode()
+		p.Next = "?" + nextQuery.Encode()
 	}
 	for _, e := range list {
 		if e.CreationTime.After(since) {
@@ -111,8 +111,8 @@ func showEvents(v *visit) (view, error) {
 // newEventRow formats an event. The server's own events get their label in place of the type.
 func newEventRow(e *event, c words.Clock) eventRow {
 	r := eventRow{At: c.Moment(e.Time), What: withResource(e.Text, e.ResourcePath), Type: e.Type}
-	if life := lifecycleLabel(e.Type); life != "" {
-		r.What, r.More, r.Type = life, e.Text, ""
+	if label := lifecycleLabel(e.Type); label != "" {
+		r.What, r.More, r.Type = label, e.Text, ""
 	}
 	if e.Position.known() {
 		r.More = e.Position.text()

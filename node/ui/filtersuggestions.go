@@ -23,12 +23,12 @@ func filterSuggestions(s filter.Search, all backend.Census) (list []choice) {
 		if slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == key }) {
 			continue
 		}
-		by := all.By[key.String()]
-		values := slices.SortedFunc(maps.Keys(by), func(a, b string) int { return cmp.Or(cmp.Compare(by[b], by[a]), cmp.Compare(a, b)) })
+		counts := all.By[key.String()]
+		values := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
 		for _, value := range values[:min(len(values), maxSuggestedValues)] {
-			with := s
-			with.Words = append(slices.Clone(s.Words), filter.Word{Key: key, Values: []filter.Value{{Text: value}}})
-			list = append(list, choice{Value: with.String(), Name: words.Count(by[value], "device")})
+			narrowed := s
+			narrowed.Words = append(slices.Clone(s.Words), filter.Word{Key: key, Values: []filter.Value{{Text: value}}})
+			list = append(list, choice{Value: narrowed.String(), Name: words.Count(counts[value], "device")})
 		}
 	}
 	return list

@@ -48,18 +48,18 @@ func (v *visit) loadFirstContact(d *device) (*firstContact, error) {
 		return nil, err
 	}
 	for _, r := range refused.List {
-		near := func(what, sent, right string) {
+		addNearMiss := func(what, sent, right string) {
 			text := "The unknown " + what + " “" + sent + "” came from " + r.Address + ", "
 			f.NearMisses = append(f.NearMisses, phrase{text, v.clock.Moment(r.Time), asTime, ". This device's is “" + right + "”."})
 		}
 		switch {
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
 			f.Refusals, f.refusals = append(f.Refusals, v.newRefusalRow(&r)), append(f.refusals, r)
-		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time):
+		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time): // another known device, or an old attempt
 		case nearMiss(r.Identity, f.Identity):
-			near("key identity", r.Identity, f.Identity)
+			addNearMiss("key identity", r.Identity, f.Identity)
 		case nearMiss(r.Endpoint, d.Endpoint):
-			near("endpoint name", r.Endpoint, d.Endpoint)
+			addNearMiss("endpoint name", r.Endpoint, d.Endpoint)
 		}
 	}
 	return f, nil
@@ -67,14 +67,14 @@ func (v *visit) loadFirstContact(d *device) (*firstContact, error) {
 
 // newFirstContact picks the address and identity that a device uses first: those of the bootstrap
 // server if it bootstraps, and those of the LwM2M server otherwise.
-func newFirstContact(registration *registrationSecurity, at Addresses) *firstContact {
+func newFirstContact(registration *registrationSecurity, addresses Addresses) *firstContact {
 	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0
 	mode, identity := registration.ServerSecurity.SecurityMode, registration.ServerSecurity.PskID
-	f := &firstContact{What: "LwM2M server", Server: at.CoAP}
+	f := &firstContact{What: "LwM2M server", Server: addresses.CoAP}
 	if bootstrap {
-		f.What, f.Server = "Bootstrap server", at.Bootstrap
-		if of := registration.BootstrapSecurity; of.SecurityMode != "" {
-			mode, identity = of.SecurityMode, of.PskID
+		f.What, f.Server = "Bootstrap server", addresses.Bootstrap
+		if security := registration.BootstrapSecurity; security.SecurityMode != "" {
+			mode, identity = security.SecurityMode, security.PskID
 		} else if mode == "PSK_GENERATED" {
 			mode = "NO_SEC"
 		}
@@ -82,9 +82,9 @@ func newFirstContact(registration *registrationSecurity, at Addresses) *firstCon
 	if mode != "PSK" {
 		return f
 	}
-	f.Identity, f.Server = identity, at.CoAPS
+	f.Identity, f.Server = identity, addresses.CoAPS
 	if bootstrap {
-		f.Server = at.BootstrapS
+		f.Server = addresses.BootstrapS
 	}
 	return f
 }

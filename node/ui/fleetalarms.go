@@ -193,14 +193,14 @@ func alarmGroupRow(g *backend.AlarmGroup, c words.Clock) problemRow {
 // addRows reads one page of alarms, newest first. Those created after the page was loaded are only
 // counted.
 func (p *fleetAlarmsPage) addRows(v *visit) error {
-	type sourced struct {
+	type alarmWithSource struct {
 		alarm
 		Source struct{ ID, Name string }
 	}
 	q := p.Choice.apiQuery()
 	q.Set("pageSize", strconv.Itoa(rowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := getListPage[sourced](v, platform.AlarmsPath, platform.AlarmsList, q)
+	found, next, err := getListPage[alarmWithSource](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if next != "" {
 		p.Next = v.addressWith("after", next)
 	}
@@ -249,10 +249,10 @@ func setStatusOfMatchingAlarms(to string) formAction {
 		if err != nil {
 			return "", err
 		}
-		short, cancel := withTimeout(v, pageTimeout*2/3) // leave time to render the page
+		limited, cancel := withTimeout(v, pageTimeout*2/3) // leave time to render the page
 		defer cancel()
 		path := choice.changePath(to) + "&createdTo=" + url.QueryEscape(v.PostFormValue("before"))
-		if err = short.do(http.MethodPut, path, map[string]string{"status": to}, nil); err != nil && short.Context().Err() != nil {
+		if err = limited.do(http.MethodPut, path, map[string]string{"status": to}, nil); err != nil && limited.Context().Err() != nil {
 			err = &pageError{Status: http.StatusAccepted, Message: "These are too many alarms for one request. Those shown here are left: press again."}
 		}
 		return choice.address(""), err

@@ -13,12 +13,12 @@ import (
 
 // gettingStartedPage replaces the overview while the tenant has no device.
 type gettingStartedPage struct {
-	Addresses Addresses
-	CanAdd    bool
-	Simulate  string // the command that starts a simulated device
-	Welcome   bool   // the node accepts that device without a registration
-	Refusals  []refusalRow
-	Missing   []backend.Missing // nodes that did not report their refusals
+	Addresses      Addresses
+	CanAdd         bool
+	Simulate       string // the command that starts a simulated device
+	AcceptsUnknown bool   // the node accepts that device without a registration
+	Refusals       []refusalRow
+	Missing        []backend.Missing // nodes that did not report their refusals
 }
 
 // refusalRow is a refused connection attempt as pages show it.
@@ -49,7 +49,7 @@ func (v *visit) hasDevices() (bool, error) {
 func showGettingStarted(v *visit) (view, error) {
 	p := gettingStartedPage{Addresses: v.site.Devices(hostOf(v.Host)), CanAdd: v.can(access.DeviceAdmin)}
 	p.Simulate = "bin/dormouse-bench device -n 1 --server '" + p.Addresses.CoAP + "'"
-	p.Welcome = v.site.AcceptsUnknown() && v.user.Tenant == access.Management
+	p.AcceptsUnknown = v.site.AcceptsUnknown() && v.user.Tenant == access.Management
 	list, err := v.recentRefusals(10)
 	if err != nil {
 		return view{}, err
@@ -65,38 +65,38 @@ type refusalList struct {
 
 // recentRefusals reads up to limit refused attempts, and names the nodes that did not report
 // theirs.
-func (v *visit) recentRefusals(limit int) (k refusalList, err error) {
+func (v *visit) recentRefusals(limit int) (list refusalList, err error) {
 	var all backend.Refusals
 	if err := v.get(platform.RefusalsPath, nil, &all); err != nil {
 		if isNotFound(err) {
-			return k, nil // this node records no refusals
+			return list, nil // this node records no refusals
 		}
-		return k, err
+		return list, err
 	}
 	for _, r := range all.List[:min(limit, len(all.List))] {
-		k.shown = append(k.shown, v.newRefusalRow(&r))
+		list.shown = append(list.shown, v.newRefusalRow(&r))
 	}
-	k.missing = all.Missing
-	return k, nil
+	list.missing = all.Missing
+	return list, nil
 }
 
 // newRefusalRow describes a refused attempt. It links to the device if that is known, and to the
 // form that adds it otherwise.
 func (v *visit) newRefusalRow(r *backend.Refusal) refusalRow {
-	k := refusalRow{When: v.clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: listenerNames[r.Listener]}
-	if k.Who == "" && r.Identity != "" {
-		k.Who = "Key “" + r.Identity + "”"
+	row := refusalRow{When: v.clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: listenerNames[r.Listener]}
+	if row.Who == "" && r.Identity != "" {
+		row.Who = "Key “" + r.Identity + "”"
 	}
-	if k.Who == "" {
-		k.Who = "Unknown"
+	if row.Who == "" {
+		row.Who = "Unknown"
 	}
 	if r.Count > 1 {
-		k.What += ", " + words.Count(int64(r.Count), "time")
+		row.What += ", " + words.Count(int64(r.Count), "time")
 	}
 	if r.Device != "" {
-		k.Device = deviceAddress(r.Device, "messages")
+		row.Device = deviceAddress(r.Device, "messages")
 	} else if v.can(access.DeviceAdmin) {
-		k.Add = registerAddress(r)
+		row.Add = registerAddress(r)
 	}
-	return k
+	return row
 }

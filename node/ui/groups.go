@@ -42,7 +42,7 @@ type groupReference struct {
 // groupNavigation reads the parents and children of the selected group, or the top-level groups if
 // there is no filter. The map count holds the number of listed devices by group name.
 func (v *visit) groupNavigation(s filter.Search, count map[string]int64) (g groupNavigation, err error) {
-	name, below := selectedGroup(s), "type eq 'c8y_DeviceGroup'"
+	name, childQuery := selectedGroup(s), "type eq 'c8y_DeviceGroup'"
 	switch {
 	case name != "":
 		list, err := v.queryGroups(isGroupQuery + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'")
@@ -52,11 +52,11 @@ func (v *visit) groupNavigation(s filter.Search, count map[string]int64) (g grou
 		if g.Above, err = v.groupsAbove(list[0].ID); err != nil {
 			return g, err
 		}
-		below = "type eq 'c8y_DeviceSubgroup' and bygroupid(" + list[0].ID + ")"
+		childQuery = "type eq 'c8y_DeviceSubgroup' and bygroupid(" + list[0].ID + ")"
 	case len(s.Words) > 0:
 		return g, nil
 	}
-	list, err := v.queryGroups(below)
+	list, err := v.queryGroups(childQuery)
 	for _, o := range list {
 		link := newGroupLink(o.Name)
 		if n := count[o.Name]; n > 0 {
@@ -65,8 +65,8 @@ func (v *visit) groupNavigation(s filter.Search, count map[string]int64) (g grou
 		g.Below = append(g.Below, link)
 	}
 	slices.SortStableFunc(g.Below, func(a, b groupLink) int { return strings.Compare(naturalSortKey(a.Name), naturalSortKey(b.Name)) })
-	few := min(len(g.Below), maxUnfoldedGroups)
-	g.Below, g.More = g.Below[:few], g.Below[few:]
+	unfolded := min(len(g.Below), maxUnfoldedGroups)
+	g.Below, g.More = g.Below[:unfolded], g.Below[unfolded:]
 	return g, err
 }
 

@@ -1,7 +1,9 @@
 package ui
 
 import (
+	"cmp"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,7 +17,7 @@ func init() {
 // importResultPage shows the progress or the result of an import.
 type importResultPage struct {
 	ID        string
-	Over      bool
+	Ended     bool
 	Sentence  string
 	Below     string
 	When      words.Moment
@@ -66,9 +68,9 @@ func showImportResult(v *visit) (view, error) {
 
 // newImportResultPage describes the progress or the result of an import. The failed lines are only
 // the first ones of the file.
-func newImportResultPage(op *operation, b *importProgress, failed []failedLine, c words.Clock) importResultPage {
-	p := importResultPage{ID: op.ID, When: c.Moment(op.Created), Results: b.Results, Over: op.Ended(), Unknown: strings.Join(b.UnknownColumns, ", ")}
-	name := b.File
+func newImportResultPage(op *operation, done *importProgress, failed []failedLine, c words.Clock) importResultPage {
+	p := importResultPage{ID: op.ID, When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(), Unknown: strings.Join(done.UnknownColumns, ", ")}
+	name := done.File
 	if name == "" {
 		name = "The file"
 	}
@@ -77,48 +79,48 @@ func newImportResultPage(op *operation, b *importProgress, failed []failedLine, 
 		by = ", sent by " + op.Creator
 	}
 	p.Below = name + by
-	lines := words.Count(b.Lines, "device")
+	lines := words.Count(done.Lines, "device")
 	switch {
-	case !p.Over && b.Lines == 0:
+	case !p.Ended && done.Lines == 0:
 		p.Sentence = "The file waits for its turn"
-	case !p.Over:
-		p.Sentence = words.Number(b.Lines) + " lines done, " + strconv.FormatInt(b.Progress, 10) + " % of the file"
-		if b.Error > 0 {
-			p.Sentence += ", " + words.Count(b.Error, "error") + " so far"
+	case !p.Ended:
+		p.Sentence = words.Number(done.Lines) + " lines done, " + strconv.FormatInt(done.Progress, 10) + " % of the file"
+		if done.Error > 0 {
+			p.Sentence += ", " + words.Count(done.Error, "error") + " so far"
 		}
-	case b.Updated > 0:
-		p.Sentence = words.Count(b.Updated, "device") + " updated, " + words.Number(b.Created) + " registered"
-		if b.Error > 0 {
-			p.Sentence += ", " + words.Count(b.Error, "line") + " to change"
+	case done.Updated > 0:
+		p.Sentence = words.Count(done.Updated, "device") + " updated, " + words.Number(done.Created) + " registered"
+		if done.Error > 0 {
+			p.Sentence += ", " + words.Count(done.Error, "line") + " to change"
 		}
-	case b.Error > 0:
-		p.Sentence = words.Number(b.Created) + " of " + lines + " registered, " + words.Count(b.Error, "line") + " to change"
-	case b.Lines == 0:
+	case done.Error > 0:
+		p.Sentence = words.Number(done.Created) + " of " + lines + " registered, " + words.Count(done.Error, "line") + " to change"
+	case done.Lines == 0:
 		p.Sentence = "No device was registered"
-	case b.Created == b.Lines:
+	case done.Created == done.Lines:
 		p.Sentence = "All " + lines + " registered"
-		if b.Lines == 1 {
+		if done.Lines == 1 {
 			p.Sentence = "1 device registered"
 		}
 	default:
-		p.Sentence = words.Number(b.Created) + " of " + lines + " registered"
+		p.Sentence = words.Number(done.Created) + " of " + lines + " registered"
 	}
-	if p.Over {
+	if p.Ended {
 		p.Below += ", took " + words.Duration(op.Updated.Sub(op.Created))
 		if len(failed) == 0 {
 			p.Failure = op.FailureReason
 		}
 	}
-	if b.Duplicate > 0 {
-		p.Below += ". " + words.Number(b.Duplicate) + " were there already and stay as they are"
+	if done.Duplicate > 0 {
+		p.Below += ". " + words.Number(done.Duplicate) + " were there already and stay as they are"
 	}
-	if b.Differing > 0 {
-		p.Differing = words.Count(b.Differing, "registered device")
+	if done.Differing > 0 {
+		p.Differing = words.Count(done.Differing, "registered device")
 	}
-	p.Bar = importBar(b.Created+b.Updated, b.Duplicate, b.Error, b.Progress)
+	p.Bar = importBar(done.Created+done.Updated, done.Duplicate, done.Error, done.Progress)
 	p.Reasons, p.Lines = groupFailures(failed), failed
-	if n := int64(len(failed)); n < b.Error {
-		p.More = "The first " + words.Number(n) + " of " + words.Number(b.Error)
+	if n := int64(len(failed)); n < done.Error {
+		p.More = "The first " + words.Number(n) + " of " + words.Number(done.Error)
 	}
 	return p
 }
@@ -155,23 +157,17 @@ func groupFailures(faults []failedLine) (list []failureGroup) {
 	count := map[key]int64{}
 	for _, f := range faults {
 		k := key{f.Column, f.Says()}
-		if count[k]++; count[k] == 1 {
+		count[k]++
+		if count[k] == 1 {
 			order = append(order, k)
 		}
 	}
 	if len(order) == len(faults) {
 		return nil // groups would only repeat the lines
 	}
-	for len(order) > 0 {
-		commonest := 0
-		for i, k := range order {
-			if count[k] > count[order[commonest]] {
-				commonest = i
-			}
-		}
-		k := order[commonest]
+	slices.SortStableFunc(order, func(a, b key) int { return cmp.Compare(count[b], count[a]) })
+	for _, k := range order {
 		list = append(list, failureGroup{words.Number(count[k]), k.column, k.says})
-		order = append(order[:commonest], order[commonest+1:]...)
 	}
 	return list
 }

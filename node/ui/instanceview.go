@@ -37,7 +37,7 @@ type resourceView struct {
 	Since                 words.Moment
 	Conditions            string
 	Says                  string     // the notification attributes as text
-	Marked                *rowStatus // status of the automatic observation, or nil
+	AutoObserve           *rowStatus // status of the automatic observation, or nil
 	Form                  *objectForm
 	definition            resourceDefinition
 }
@@ -77,7 +77,8 @@ func newInstanceView(f *instanceData) *instanceView {
 	}
 	for _, r := range f.resources() {
 		row := f.newRow(&r, newest)
-		if len(f.values) > 0 && len(row.Values) == 0 && row.Outcome == nil && !row.Run && !row.Observed && row.Marked == nil {
+		nothingToShow := len(row.Values) == 0 && row.Outcome == nil && !row.Run && !row.Observed && row.AutoObserve == nil
+		if len(f.values) > 0 && nothingToShow {
 			o.More = append(o.More, row)
 		} else {
 			o.Rows = append(o.Rows, row)
@@ -116,8 +117,9 @@ func (f *instanceData) newRow(r *resourceDefinition, newest time.Time) resourceV
 		Read: r.allows("R"), Write: r.allows("W"), Run: r.allows("E"), Observe: r.allows("R"),
 		Outcome: rowStatusAt(f.operations, path, f.clock), Conditions: f.attributes[path.String()],
 	}
-	row.Says, row.Marked = describeAttributes(row.Conditions), autoObserveStatus(f.autoObserved, path, f.clock)
-	if since := f.observedSince(path); since != nil && (row.Marked == nil || row.Marked.Kind == "") {
+	row.Says, row.AutoObserve = describeAttributes(row.Conditions), autoObserveStatus(f.autoObserved, path, f.clock)
+	autoObserveFailed := row.AutoObserve != nil && row.AutoObserve.Kind != ""
+	if since := f.observedSince(path); since != nil && !autoObserveFailed {
 		row.Observed, row.Since = true, f.clock.Moment(*since)
 	}
 	for _, v := range f.values {

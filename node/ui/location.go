@@ -27,11 +27,11 @@ const maxPlaces = "50"
 
 // locationPage shows the current and the earlier positions of a device.
 type locationPage struct {
-	Top   *deviceHeader
-	Now   *placeRow // nil if the device never reported a position
-	Map   chart.Map
-	Exact string // accuracy of the last position
-	Rows  []placeRow
+	Top      *deviceHeader
+	Now      *placeRow // nil if the device never reported a position
+	Map      chart.Map
+	Accuracy string // accuracy of the last position
+	Rows     []placeRow
 }
 
 // placeRow is a position as the page lists it.
@@ -55,9 +55,9 @@ type position struct {
 func (p *position) UnmarshalJSON(b []byte) error {
 	var raw struct{ Lat, Lng, Alt json.Number }
 	_ = json.Unmarshal(b, &raw) // a member that is no number stays empty
-	lat, noLat := raw.Lat.Float64()
-	lng, noLng := raw.Lng.Float64()
-	*p = position{Lat: lat, Lng: lng, valid: noLat == nil && noLng == nil}
+	lat, latErr := raw.Lat.Float64()
+	lng, lngErr := raw.Lng.Float64()
+	*p = position{Lat: lat, Lng: lng, valid: latErr == nil && lngErr == nil}
 	if alt, err := raw.Alt.Float64(); err == nil {
 		p.Alt = &alt
 	}
@@ -111,7 +111,7 @@ func showLocation(v *visit) (view, error) {
 		return view{}, err
 	}
 	if accuracy > 0 {
-		p.Exact = "within " + chart.Metres(accuracy)
+		p.Accuracy = "within " + chart.Metres(accuracy)
 	}
 	var known bool
 	if p.Map, known = chart.MapOf(places, accuracy); known {

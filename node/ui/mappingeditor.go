@@ -25,7 +25,7 @@ type mappingEditor struct {
 	Severities, Statuses      []option
 	When                      []ruleList
 	Actions, Decoders         []option
-	Boxes                     [][]ruleLine
+	RuleGroups                [][]ruleLine
 	Origin                    string // where an inherited mapping comes from, or ""
 	Own, Saved                bool
 	Trial                     mappingPreview
@@ -45,34 +45,34 @@ func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor
 	if r.Mapping != nil {
 		m = *r.Mapping
 	}
-	c := &mappingEditor{
+	editor := &mappingEditor{
 		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, Allows: describeOperations(r.Operations), CanChange: v.can(access.ProtocolWrite),
 		Reads: r.Operations != "E", Writes: strings.Contains(r.Operations, "W"), Fields: mappingToForm(&m, t, r), Own: r.MappingOrigin == "OWN", Saved: v.URL.Query().Has("saved"),
 		Origin: describeMappingOrigin(t, r),
 	}
 	if v.Method == http.MethodPost && v.PostFormValue("r") == strconv.Itoa(r.ID) {
-		c.Fields, c.Saved = v.PostForm, false
+		editor.Fields, editor.Saved = v.PostForm, false
 	}
 	kind, _ := lwm2m.ParseKind(r.Type) // an unknown type allows all rules
-	choices, typed := rule.Choices(kind), formToMapping(c.Fields)
-	c.Severities = newOptions(c.Fields["a.severity"], "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
-	c.Statuses = newOptions(c.Fields["a.status"], "ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
-	c.When = ruleLists(choices, c.Fields.Get("a.rule"))
+	choices, typed := rule.Choices(kind), formToMapping(editor.Fields)
+	editor.Severities = newOptions(editor.Fields["a.severity"], "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
+	editor.Statuses = newOptions(editor.Fields["a.status"], "ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
+	editor.When = ruleLists(choices, editor.Fields.Get("a.rule"))
 	for _, name := range protocol.Predefined {
-		c.Actions = append(c.Actions, option{name, actionLabels[name], slices.Contains(c.Fields["action"], name)})
+		editor.Actions = append(editor.Actions, option{name, actionLabels[name], slices.Contains(editor.Fields["action"], name)})
 	}
-	more := -1
-	if box, ok := strings.CutPrefix(v.PostFormValue("do"), "rule"); ok {
-		more, _ = strconv.Atoi(box)
+	groupToExtend := -1 // the button "ruleN" adds an empty rule to group N
+	if number, ok := strings.CutPrefix(v.PostFormValue("do"), "rule"); ok {
+		groupToExtend, _ = strconv.Atoi(number)
 	}
-	c.Boxes = ruleGroups(parseRuleGroups(c.Fields), choices, more)
+	editor.RuleGroups = ruleGroups(parseRuleGroups(editor.Fields), choices, groupToExtend)
 	var err error
-	if c.Decoders, err = v.decoderOptions(c.Fields["decoder"]); err != nil {
+	if editor.Decoders, err = v.decoderOptions(editor.Fields["decoder"]); err != nil {
 		return nil, err
 	}
-	c.Command = mappingCommand(t, r.ID, &typed)
-	c.Trial, err = v.previewMapping(t, r.ID, &typed, c.Fields)
-	return c, err
+	editor.Command = mappingCommand(t, r.ID, &typed)
+	editor.Trial, err = v.previewMapping(t, r.ID, &typed, editor.Fields)
+	return editor, err
 }
 
 // actionLabels holds the labels of the predefined actions.
@@ -113,34 +113,34 @@ func mappingToForm(m *resourceMapping, t *deviceType, r *typeResource) url.Value
 		"a.severity": {"MAJOR"}, "a.status": {"ACTIVE"}, "a.type": {object + resource}, "a.text": {r.Name}, "a.rule": {""}, "a.value": {""},
 		"e.type": {object + resource}, "e.text": {r.Name},
 	}
-	on := func(name string, is bool) {
-		if is {
+	tickIf := func(name string, ticked bool) {
+		if ticked {
 			f.Set(name, "on")
 		}
 	}
 	if s := m.Measurement; s != nil {
-		on("measurement", true)
-		on("m.deviceUnit", s.UnitFromDevice)
+		tickIf("measurement", true)
+		tickIf("m.deviceUnit", s.UnitFromDevice)
 		f["m.type"], f["m.series"], f["m.unit"] = []string{s.Type}, []string{s.Series}, []string{s.Unit}
 	}
 	if a := m.Alarm; a != nil {
-		on("alarm", true)
+		tickIf("alarm", true)
 		f["a.severity"], f["a.status"], f["a.type"], f["a.text"] = []string{a.Severity}, []string{a.Status}, []string{a.Type}, []string{a.Text}
 		if a.When != nil {
 			f["a.rule"], f["a.value"] = []string{a.When.key()}, []string{a.When.Value}
 		}
 	}
 	if e := m.Event; e != nil {
-		on("event", true)
+		tickIf("event", true)
 		f["e.type"], f["e.text"] = []string{e.Type}, []string{e.Text}
 	}
 	f["action"], f["decoder"] = m.splitActions()
-	on("actions", len(f["action"]) > 0)
-	on("decoding", len(f["decoder"]) > 0)
-	on("ignore", m.IgnoreEmpty)
-	on("observe", m.Observe)
+	tickIf("actions", len(f["action"]) > 0)
+	tickIf("decoding", len(f["decoder"]) > 0)
+	tickIf("ignore", m.IgnoreEmpty)
+	tickIf("observe", m.Observe)
 	f.Set("attributes", m.Attributes)
-	on("validation", len(m.Validation) > 0)
+	tickIf("validation", len(m.Validation) > 0)
 	for i, group := range m.Validation {
 		for _, one := range group {
 			f.Add("v.group", strconv.Itoa(i))
@@ -176,7 +176,7 @@ func mappingCommand(t *deviceType, resource int, m *resourceMapping) string {
 	if err != nil {
 		return ""
 	}
-	return "dormouse types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " '" + strings.ReplaceAll(string(b), "'", `'\''`) + "' --version " + t.Version
+	return "dormouse types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + singleQuoted(string(b)) + " --version " + t.Version
 }
 
 // decoderOptions returns an option for each decoder, and marks the chosen ones.

@@ -120,7 +120,7 @@ func parseRule(key, value string) *mappedRule {
 // parseRuleGroups reads the validation rules from the form. Each rule has one value in each of
 // v.group, v.rule and v.value.
 func parseRuleGroups(f url.Values) (groups [][]mappedRule) {
-	keys, values, last := f["v.rule"], f["v.value"], ""
+	keys, values, lastGroup := f["v.rule"], f["v.value"], ""
 	for i, group := range f["v.group"] {
 		if i >= len(keys) || i >= len(values) {
 			break
@@ -129,8 +129,8 @@ func parseRuleGroups(f url.Values) (groups [][]mappedRule) {
 		if r == nil {
 			continue
 		}
-		if group != last || groups == nil {
-			groups, last = append(groups, nil), group
+		if group != lastGroup || groups == nil {
+			groups, lastGroup = append(groups, nil), group
 		}
 		groups[len(groups)-1] = append(groups[len(groups)-1], *r)
 	}
@@ -182,14 +182,14 @@ func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 }
 
 // ruleGroups lays out the validation rules for the form. A value is valid if all rules of one group
-// hold. The group with the index more gets an empty rule: len(groups) adds a new group, and -1 adds
-// nothing.
-func ruleGroups(groups [][]mappedRule, choices []rule.Choice, more int) (boxes [][]ruleLine) {
+// hold. The group with the index extend gets an empty rule: len(groups) adds a new group, and -1
+// adds nothing.
+func ruleGroups(groups [][]mappedRule, choices []rule.Choice, extend int) (boxes [][]ruleLine) {
 	groups = slices.Clone(groups)
-	if len(groups) == 0 || more >= len(groups) {
+	if len(groups) == 0 || extend >= len(groups) {
 		groups = append(groups, []mappedRule{{}})
-	} else if more >= 0 {
-		groups[more] = append(slices.Clone(groups[more]), mappedRule{})
+	} else if extend >= 0 {
+		groups[extend] = append(slices.Clone(groups[extend]), mappedRule{})
 	}
 	line := 0
 	for i, group := range groups {

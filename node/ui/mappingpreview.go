@@ -52,7 +52,7 @@ const maxPreviewDevices = 5
 // previewMapping asks the API to apply a mapping to the typed value and to the last values of a few
 // devices. It stores nothing. If the mapping is invalid, the result lists the errors.
 func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, fields url.Values) (mappingPreview, error) {
-	tried := mappingPreview{Hidden: !v.can(access.DataRead | access.InventoryRead)}
+	preview := mappingPreview{Hidden: !v.can(access.DataRead | access.InventoryRead)}
 	request := struct {
 		Mapping *resourceMapping `json:"mapping"`
 		Value   *string          `json:"value,omitempty"`
@@ -62,15 +62,16 @@ func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, 
 		request.Value = &value
 	}
 	names := map[string]string{}
-	if !tried.Hidden {
-		some, err := v.devicesWithObject(t.ObjectID, fields["on"])
+	if !preview.Hidden {
+		devices, err := v.devicesWithObject(t.ObjectID, fields["on"])
 		if err != nil {
-			return tried, err
+			return preview, err
 		}
-		for _, d := range some {
-			names[d.ID], request.Devices = d.Name, append(request.Devices, d.ID)
+		for _, d := range devices {
+			names[d.ID] = d.Name
+			request.Devices = append(request.Devices, d.ID)
 		}
-		tried.Devices = request.Devices
+		preview.Devices = request.Devices
 	}
 	var answer struct {
 		Values []previewValue
@@ -81,21 +82,21 @@ func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, 
 		_ = json.Unmarshal([]byte(asPageError(err).Body), &answer) // a refusal may list the faults
 	}
 	for _, f := range answer.Faults {
-		tried.Errors = append(tried.Errors, fieldErrorPrefix(f.Member)+f.Text)
+		preview.Errors = append(preview.Errors, fieldErrorPrefix(f.Member)+f.Text)
 	}
-	if err != nil && len(tried.Errors) == 0 {
-		return tried, err
+	if err != nil && len(preview.Errors) == 0 {
+		return preview, err
 	}
 	for i := range answer.Values {
 		row := newPreviewRow(&answer.Values[i], v.clock)
 		if answer.Values[i].Source == "" {
-			tried.Typed = &row
+			preview.Typed = &row
 			continue
 		}
 		row.Device, row.Address = names[answer.Values[i].Source], deviceAddress(answer.Values[i].Source, "")
-		tried.Rows = append(tried.Rows, row)
+		preview.Rows = append(preview.Rows, row)
 	}
-	return tried, nil
+	return preview, nil
 }
 
 // devicesWithObject returns a few devices that have an object. If known is not nil, it holds their
@@ -109,8 +110,9 @@ func (v *visit) devicesWithObject(object int, known []string) (list []struct{ ID
 		}
 		query.Set("ids", strings.Join(known, ","))
 	} else {
-		at := "c8y_LwM2MRegistration.objects eq '/" + strconv.Itoa(object)
-		query.Set("query", at+"/*' or "+at+"' or "+at+";*'")
+		// A device lists an object with an instance (/3/0), bare (/3) or with its version (/3;ver=1.1).
+		prefix := "c8y_LwM2MRegistration.objects eq '/" + strconv.Itoa(object)
+		query.Set("query", prefix+"/*' or "+prefix+"' or "+prefix+";*'")
 	}
 	quick, cancel := withTimeout(v, time.Second)
 	defer cancel()

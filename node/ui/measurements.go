@@ -104,7 +104,8 @@ func showMeasurements(v *visit) (view, error) {
 	p.SeriesCount = strconv.Itoa(len(known.Series))
 	from := min(max(atoiOrZero(v.URL.Query().Get("after")), 0), len(known.Series)-1)
 	wanted := known.Series[from:min(from+maxSeries, len(known.Series))]
-	if p.Hidden = len(known.Series) - len(wanted); p.Hidden > 0 {
+	p.Hidden = len(known.Series) - len(wanted)
+	if p.Hidden > 0 {
 		pageCount := (len(known.Series) + maxSeries - 1) / maxSeries
 		p.More = "after=" + strconv.Itoa((from+maxSeries)%(pageCount*maxSeries)) // the last page links to the first
 	}
@@ -227,7 +228,8 @@ func (r *seriesRow) summarize(points []chart.Point, c words.Clock) {
 	last := points[len(points)-1]
 	r.Last, r.LastAt = words.Decimal(last.Value), c.Moment(last.At)
 	low, high := valueRange(points)
-	if r.Range = "steady"; low != high {
+	r.Range = "steady"
+	if low != high {
 		r.Range = strings.TrimSpace(words.Decimal(low) + " to " + words.Decimal(high) + " " + r.Unit)
 	}
 }

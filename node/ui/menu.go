@@ -42,7 +42,7 @@ func (m *menuItems) add(item menuItem) {
 type menuLink struct {
 	Name, Icon, Address string
 	Here                bool // the page belongs to its section
-	Low                 bool // the bar at the bottom of a phone has it
+	OnPhone             bool // the bar at the bottom of a phone has it
 	Gap                 bool
 }
 

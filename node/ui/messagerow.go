@@ -37,8 +37,8 @@ func messageRows(exchanges []trace.Explained, refusals []backend.Refusal, c word
 	for i := range refusals {
 		r := newRefusedMessageRow(&refusals[i], c)
 		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x messageRow) bool {
-			later := refusals[i].Time.Sub(time.UnixMicro(x.order).Truncate(time.Millisecond))
-			return x.FromDevice && x.Cause != "" && later >= 0 && later < maxRefusalDelay
+			delay := refusals[i].Time.Sub(time.UnixMicro(x.order).Truncate(time.Millisecond))
+			return x.FromDevice && x.Cause != "" && delay >= 0 && delay < maxRefusalDelay
 		})
 		if recorded < 0 {
 			rows = append(rows, r)
@@ -73,7 +73,7 @@ func newMessageRow(e *trace.Explained, c words.Clock) messageRow {
 		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, order: order, values: e.Values,
 	}
 	switch {
-	case e.Code >= "4":
+	case e.Code >= "4": // 4.xx and 5.xx are errors
 		r.State = operationStates["FAILED"]
 	case e.Code == "" && e.Sent > 0 && e.What != "Ping":
 		r.State, r.Answer = operationStates["PENDING"], "no answer"
@@ -118,6 +118,7 @@ func howOften(n int) string {
 // matches reports whether the row contains every word of a filter. A path matches itself and the
 // paths below it: /3 finds /3/0/9, but not /3303.
 func (r *messageRow) matches(filter string) bool {
+	// The text gets a space at each end, so that every path in it stands between spaces.
 	parts := []string{"", r.What, r.About, r.Answer, r.Cause}
 	for _, v := range r.values {
 		parts = append(parts, v.Path, v.Name, v.Value)
@@ -159,17 +160,17 @@ func newMessageDetail(e *trace.Explained, c words.Clock) *messageDetail {
 	}
 	var text strings.Builder
 	for _, m := range e.Messages {
-		g := messageDatagram{Title: "To the device, "}
+		datagram := messageDatagram{Title: "To the device, "}
 		if m.From == "device" {
-			g.Title = "From the device, "
+			datagram.Title = "From the device, "
 		}
-		g.Title += words.Count(int64(m.Bytes), "byte")
-		text.WriteString(m.Time + " " + g.Title + "\n")
+		datagram.Title += words.Count(int64(m.Bytes), "byte")
+		text.WriteString(m.Time + " " + datagram.Title + "\n")
 		for _, part := range m.Parts {
-			g.Parts = append(g.Parts, trace.Part{Hex: spacedHex(part.Hex), Text: part.Text})
+			datagram.Parts = append(datagram.Parts, trace.Part{Hex: spacedHex(part.Hex), Text: part.Text})
 			text.WriteString("  " + part.Hex + "  " + part.Text + "\n")
 		}
-		d.Datagrams = append(d.Datagrams, g)
+		d.Datagrams = append(d.Datagrams, datagram)
 	}
 	d.Text = text.String()
 	return d

@@ -32,7 +32,7 @@ type messagesPage struct {
 	Since, Until words.Moment
 	CanRecord    bool
 
-	Hold, Follow, Older, Close, Export string // links
+	Freeze, Follow, Older, Close, Export string // links
 }
 
 // messageLog is a page of the message log as the API returns it.
@@ -55,8 +55,10 @@ func (v *visit) messageLog(device string, before int64, limit int) (log messageL
 func (v *visit) addressWith(pairs ...string) string {
 	q := v.URL.Query()
 	for pair := range slices.Chunk(pairs, 2) {
-		if q.Set(pair[0], pair[1]); pair[1] == "" {
-			q.Del(pair[0])
+		if name, value := pair[0], pair[1]; value == "" {
+			q.Del(name)
+		} else {
+			q.Set(name, value)
 		}
 	}
 	return (&url.URL{Path: v.URL.Path, RawQuery: q.Encode()}).RequestURI()
@@ -75,7 +77,7 @@ func showMessages(v *visit) (view, error) {
 	}
 	p := &messagesPage{
 		Top: top, Filter: strings.TrimSpace(params.Get("q")), After: params.Get("after"), CanRecord: v.can(access.DeviceAdmin),
-		Hold: v.addressWith("after", "now"), Follow: v.addressWith("after", ""), Close: v.addressWith("open", ""),
+		Freeze: v.addressWith("after", "now"), Follow: v.addressWith("after", ""), Close: v.addressWith("open", ""),
 	}
 	if p.FirstContact, err = v.loadFirstContact(top.Device); err != nil {
 		return view{}, err
@@ -93,7 +95,7 @@ func showMessages(v *visit) (view, error) {
 // addRows reads one page of exchanges, merges the device's refused attempts into it, and applies
 // the filter.
 func (p *messagesPage) addRows(v *visit) error {
-	before, err := strconv.ParseInt("0"+p.After, 10, 64)
+	before, err := strconv.ParseInt("0"+p.After, 10, 64) // an empty parameter gives 0
 	if err != nil {
 		return &pageError{Status: http.StatusBadRequest, Message: "after=" + p.After + " is no ID of a message."}
 	}
@@ -133,7 +135,8 @@ func (p *messagesPage) loadDetail(v *visit, id string) error {
 		return nil
 	}
 	log, err := v.messageLog(p.Top.Device.ID, int64(number)+1, 1)
-	if p.Gone = len(log.Messages) == 0 || log.Messages[0].ID != id; p.Gone {
+	p.Gone = len(log.Messages) == 0 || log.Messages[0].ID != id
+	if p.Gone {
 		return err
 	}
 	p.Open = newMessageDetail(&log.Messages[0], v.clock)

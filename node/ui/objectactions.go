@@ -67,8 +67,8 @@ func writeValue(v *visit) (string, error) {
 	if err != nil || !path.IsResource() {
 		return "", invalidInput("The path %q is none of a resource.", v.PostFormValue("path"))
 	}
-	line, err := "", error(nil)
-	if file, header, opened := v.FormFile("file"); opened == nil && header.Size > 0 {
+	var line string
+	if file, header, fileErr := v.FormFile("file"); fileErr == nil && header.Size > 0 {
 		defer file.Close()
 		line, err = writeFileCommand(v, path, header.Filename, file)
 	} else {
@@ -88,8 +88,8 @@ func writeValue(v *visit) (string, error) {
 func formValues(v *visit) map[string]string {
 	typed := map[string]string{}
 	for name := range v.PostForm {
-		if of, is := strings.CutPrefix(name, "value."); is && v.PostFormValue(name) != "" {
-			typed[of] = v.PostFormValue(name)
+		if instance, is := strings.CutPrefix(name, "value."); is && v.PostFormValue(name) != "" {
+			typed[instance] = v.PostFormValue(name)
 		} else if name == "value" {
 			typed[""] = v.PostFormValue(name)
 		}
@@ -99,8 +99,8 @@ func formValues(v *visit) map[string]string {
 
 // writeCommand builds the command that writes the values to a resource of the given data type.
 func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words.Clock) (string, error) {
-	if one, single := typed[""]; single {
-		text, err := commandValue(kind, one, c)
+	if value, single := typed[""]; single {
+		text, err := commandValue(kind, value, c)
 		if err != nil || kind == "Opaque" {
 			return "writeb " + path.String() + " " + text, err
 		}
@@ -110,12 +110,12 @@ func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words
 		return "write " + path.String() + " " + text, nil
 	}
 	members := map[string]json.RawMessage{}
-	for of, one := range typed {
-		text, err := commandValue(kind, one, c)
+	for instance, value := range typed {
+		text, err := commandValue(kind, value, c)
 		if err != nil {
 			return "", err
 		}
-		members[of] = jsonValue(kind, text)
+		members[instance] = jsonValue(kind, text)
 	}
 	body, err := json.Marshal(members) // this write replaces all instances of the resource
 	return "write " + path.String() + " " + string(body), err
@@ -240,9 +240,11 @@ func createInstance(v *visit) (string, error) {
 	if number := v.PostFormValue("id"); number != "" {
 		values["id"] = jsonValue("Integer", number)
 	}
-	at := slices.IndexFunc(found.Objects, func(o deviceObject) bool { return o.ObjectID == object })
-	for i := 0; at >= 0 && i < len(found.Objects[at].Resources); i++ {
-		r := &found.Objects[at].Resources[i]
+	var resources []resourceDefinition
+	if i := slices.IndexFunc(found.Objects, func(o deviceObject) bool { return o.ObjectID == object }); i >= 0 {
+		resources = found.Objects[i].Resources
+	}
+	for _, r := range resources {
 		typed := v.PostFormValue("r." + strconv.Itoa(r.ID))
 		if typed == "" {
 			continue

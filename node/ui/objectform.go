@@ -14,20 +14,20 @@ import (
 // objectForm is a form that opens below a resource or an instance, for an action that needs input.
 // The URL says which one is open, as in ?write=6.
 type objectForm struct {
-	Do     string // name of the form's action
-	Title  string
-	Path   string
-	Type   string // data type of the value
-	Reads  bool   // read the value back after the write
-	Fields []formInput
-	Ticks  []choice // checkboxes for paths
-	Button string
-	Danger bool
-	File   bool // the form accepts a file as the value
-	Hint   string
-	Line   string // the command that the form would send; a script keeps it current
-	Shape  string // template of that command, with field names in braces
-	Back   string
+	Do           string // name of the form's action
+	Title        string
+	Path         string
+	Type         string // data type of the value
+	Reads        bool   // read the value back after the write
+	Fields       []formInput
+	Ticks        []choice // checkboxes for paths
+	Button       string
+	Danger       bool
+	File         bool // the form accepts a file as the value
+	Hint         string
+	Line         string // the command that the form would send; a script keeps it current
+	LineTemplate string // template of that command, with field names in braces
+	Back         string
 }
 
 // formInput is a field of an objectForm.
@@ -40,7 +40,7 @@ type formInput struct {
 }
 
 // openForm attaches the form that the URL names to its resource or to the instance.
-func (o *instanceView) openForm(v *visit, of *deviceObject, values []lastValue) {
+func (o *instanceView) openForm(v *visit, object *deviceObject, values []lastValue) {
 	q := v.URL.Query()
 	rows := [][]resourceView{o.Rows, o.More}
 	for _, list := range rows {
@@ -66,7 +66,7 @@ func (o *instanceView) openForm(v *visit, of *deviceObject, values []lastValue) 
 	case q.Has("several") && o.Instance:
 		o.Form = compositeForm(o)
 	case q.Has("new"):
-		o.Form = createForm(of)
+		o.Form = createForm(object)
 	case q.Has("delete") && o.Instance:
 		o.Form = &objectForm{
 			Do: "run", Title: "Delete " + o.Name + " " + o.Path + " at the device? What it holds is lost.", Path: o.Path, Button: "Delete it",
@@ -124,31 +124,31 @@ func writeForm(row *resourceView, values []lastValue, c words.Clock) *objectForm
 	r := &row.definition
 	f := &objectForm{
 		Do: "write", Title: "Write " + row.Name, Path: row.Path, Type: r.Type, Reads: row.Read, Button: "Write", Hint: describeDataType(r),
-		Shape: "write " + row.Path + " {value}",
+		LineTemplate: "write " + row.Path + " {value}",
 	}
 	if r.Type == "Opaque" {
-		f.Shape = "writeb " + row.Path + " {value}"
+		f.LineTemplate = "writeb " + row.Path + " {value}"
 	}
-	now := ""
+	current := ""
 	highest := -1
 	for _, v := range values {
-		of, is := strings.CutPrefix(v.Path, row.Path+"/")
-		if is {
-			n, _ := strconv.Atoi(of)
+		instance, isInstance := strings.CutPrefix(v.Path, row.Path+"/")
+		if isInstance {
+			n, _ := strconv.Atoi(instance)
 			highest = max(highest, n)
-			f.Fields = append(f.Fields, newValueInput(r, "value."+of, row.Name+" "+of, valueText(v.Value), c))
+			f.Fields = append(f.Fields, newValueInput(r, "value."+instance, row.Name+" "+instance, valueText(v.Value), c))
 		} else if v.Path == row.Path {
-			now = valueText(v.Value)
+			current = valueText(v.Value)
 		}
 	}
 	if r.MultipleInstances {
 		next := strconv.Itoa(highest + 1)
 		f.Fields = append(f.Fields, newValueInput(r, "value."+next, row.Name+" "+next, "", c))
 		f.Hint += " One field for each value; what is left empty goes."
-		f.Shape = ""
+		f.LineTemplate = ""
 		return f
 	}
-	f.Fields = []formInput{newValueInput(r, "value", "New value of "+row.Name, now, c)}
+	f.Fields = []formInput{newValueInput(r, "value", "New value of "+row.Name, current, c)}
 	return f
 }
 
@@ -175,7 +175,7 @@ func describeDataType(r *resourceDefinition) string {
 
 func executeForm(row *resourceView) *objectForm {
 	return &objectForm{
-		Do: "execute", Title: "Execute " + row.Name + "?", Path: row.Path, Button: "Execute", Shape: "execute " + row.Path + " {arguments}",
+		Do: "execute", Title: "Execute " + row.Name + "?", Path: row.Path, Button: "Execute", LineTemplate: "execute " + row.Path + " {arguments}",
 		Fields: []formInput{{Name: "arguments", Label: "Arguments, if it takes any", Kind: "text", Size: 24}},
 		Hint:   "Arguments are like 0='a',1. Most take none.",
 	}
@@ -196,23 +196,23 @@ func notificationForm(name, path, conditions string, observed bool) *objectForm 
 	if observed {
 		f.Button = "Change"
 	}
-	now, _ := url.ParseQuery(conditions) // the server wrote these attributes, so they parse
+	current, _ := url.ParseQuery(conditions) // the server wrote these attributes, so they parse
 	for _, c := range notificationAttributes {
-		f.Fields = append(f.Fields, formInput{Name: c.name, Label: c.label, Kind: "number", Step: "any", Value: now.Get(c.name), Size: 8})
+		f.Fields = append(f.Fields, formInput{Name: c.name, Label: c.label, Kind: "number", Step: "any", Value: current.Get(c.name), Size: 8})
 	}
 	return f
 }
 
 // createForm builds the form for a new object instance, with a field for each writable single
 // resource that is not opaque.
-func createForm(of *deviceObject) *objectForm {
-	path := "/" + strconv.Itoa(of.ObjectID)
+func createForm(object *deviceObject) *objectForm {
+	path := "/" + strconv.Itoa(object.ObjectID)
 	f := &objectForm{
-		Do: "create", Title: "Create an instance of " + objectName(of), Path: path, Button: "Create",
+		Do: "create", Title: "Create an instance of " + objectName(object), Path: path, Button: "Create",
 		Hint: "The device chooses a number where you give none, and what is left empty it sets by itself.",
 	}
 	f.Fields = append(f.Fields, formInput{Name: "id", Label: "Number", Kind: "number", Min: "0", Max: "65534", Step: "1", Size: 8})
-	for _, r := range of.Resources {
+	for _, r := range object.Resources {
 		if r.allows("W") && !r.MultipleInstances && r.Type != "Opaque" {
 			field := newValueInput(&r, "r."+strconv.Itoa(r.ID), r.Name, "", words.Clock{})
 			if r.Type == "Boolean" {

@@ -112,7 +112,10 @@ func showObjects(v *visit) (view, error) {
 	} else if v.PathValue("object") != "" {
 		return view{}, &pageError{Status: http.StatusNotFound, Message: "The device has no object " + at.String() + "."}
 	}
-	if rows := p.countRows(); v.valueAtLoad("rows", rows) != rows && len(v.URL.Query()) == 1 { // a reload would close an open form
+	rows := p.countRows()
+	rowsChanged := v.valueAtLoad("rows", rows) != rows
+	formOpen := len(v.URL.Query()) != 1 // valueAtLoad has added "rows"; any other parameter may open a form
+	if rowsChanged && !formOpen {
 		p.Reload = v.URL.Path
 	}
 	title := top.Device.Name
@@ -172,11 +175,11 @@ func chosenInstance(v *visit, d *device) (at lwm2m.Path, err error) {
 		if err != nil {
 			continue
 		}
-		if p == lwm2m.NewPath(3, 0) || at.IsRoot() || at.IsObject() && p.IsInstance() {
-			at = p
-		}
 		if p == lwm2m.NewPath(3, 0) {
-			break
+			return p, nil
+		}
+		if at.IsRoot() || at.IsObject() && p.IsInstance() { // the first instance is better than a bare object
+			at = p
 		}
 	}
 	return at, nil

@@ -49,36 +49,36 @@ type lineView struct {
 
 // newOperationView describes an operation's command, status and results for pages.
 func newOperationView(o *operation, c words.Clock) operationView {
-	t := operationView{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: operationStates[o.stateKey()], Made: c.Moment(o.Created), By: userNameOf(o.Creator)}
-	if t.Text == "" && o.Firmware.Version != "" {
-		t.Text = "firmware " + o.Firmware.Name + " " + o.Firmware.Version
+	shown := operationView{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: operationStates[o.stateKey()], Made: c.Moment(o.Created), By: userNameOf(o.Creator)}
+	if shown.Text == "" && o.Firmware.Version != "" {
+		shown.Text = "firmware " + o.Firmware.Name + " " + o.Firmware.Version
 	}
-	if t.Text == "" {
-		t.Text = cmp.Or(o.Description, "(no command)")
+	if shown.Text == "" {
+		shown.Text = cmp.Or(o.Description, "(no command)")
 	}
 	switch o.stateKey() {
 	case "PENDING":
-		t.Cancellable = true
-		t.Says, t.More = describeWaiting(o.Waiting, c), describeQueuePosition(o.Waiting)
+		shown.Cancellable = true
+		shown.Says, shown.More = describeWaiting(o.Waiting, c), describeQueuePosition(o.Waiting)
 	case "EXECUTING":
-		t.Cancellable = true
-		t.Says = phrase{"Sent ", c.Moment(o.Updated), asSince, ". No answer yet."}
+		shown.Cancellable = true
+		shown.Says = phrase{"Sent ", c.Moment(o.Updated), asSince, ". No answer yet."}
 	case "SUCCESSFUL":
-		t.Says.Before = describeSuccess(o)
+		shown.Says.Before = describeSuccess(o)
 	case "unknown":
-		t.Says.Before = "Sent, and nobody knows whether it ran. It was not repeated, for it might run twice."
-		t.RetryCommand = o.textToRepeat()
+		shown.Says.Before = "Sent, and nobody knows whether it ran. It was not repeated, for it might run twice."
+		shown.RetryCommand = o.textToRepeat()
 	case "FAILED":
-		t.Says.Before = describeFailure(o)
+		shown.Says.Before = describeFailure(o)
 		if o.cancelled() {
-			t.State.Icon, t.State.Kind, t.State.Word = "s-left", "idle", "Taken back"
+			shown.State.Icon, shown.State.Kind, shown.State.Word = "s-left", "idle", "Taken back"
 		}
 	}
-	if u := o.FirmwareStatus; u != nil && !o.cancelled() { // a firmware update reports its own progress, and cannot always be cancelled
-		t.Says, t.More, t.Cancellable = phrase{Before: strings.TrimSpace(u.Text + " " + u.Waiting)}, "", t.Cancellable && u.Cancellable
+	if update := o.FirmwareStatus; update != nil && !o.cancelled() { // a firmware update reports its own progress, and cannot always be cancelled
+		shown.Says, shown.More, shown.Cancellable = phrase{Before: strings.TrimSpace(update.Text + " " + update.Waiting)}, "", shown.Cancellable && update.Cancellable
 	}
-	t.Lines = newLineViews(o)
-	return t
+	shown.Lines = newLineViews(o)
+	return shown
 }
 
 // userNameOf strips the tenant from "tenant/name".
@@ -149,19 +149,19 @@ func ordinal(n int) string {
 // the duration if that is under two minutes.
 func describeSuccess(o *operation) string {
 	text := "Done"
-	count, one := 0, ""
+	count, value := 0, ""
 	for i := range o.Results {
 		for _, raw := range resultValues(&o.Results[i]) {
 			count++
-			one = valueText(raw)
+			value = valueText(raw)
 		}
 	}
 	lines := o.lines()
 	switch {
 	case len(lines) > 0 && lines[0].Verb == command.Discover:
 		text = words.Count(int64(count), "path")
-	case count == 1 && len(one) <= 60 && one != "":
-		text = one
+	case count == 1 && len(value) <= 60 && value != "":
+		text = value
 	case count > 0:
 		text = words.Count(int64(count), "value")
 	}
@@ -179,11 +179,11 @@ func describeFailure(o *operation) string {
 	lines := o.lines()
 	for i := range o.Results {
 		if r := &o.Results[i]; r.Error != "" && i < len(lines) {
-			if text := describeLineFailure(r, &lines[i]); len(lines) > 1 {
+			text := describeLineFailure(r, &lines[i])
+			if len(lines) > 1 {
 				return r.Line + ": " + text
-			} else {
-				return text
 			}
+			return text
 		}
 	}
 	return failureSentence(o.FailureReason)
@@ -211,8 +211,8 @@ func newLineViews(o *operation) (list []lineView) {
 // resultText returns the answer to one line. The operation's result text, given as textLines, joins
 // the answers to all its lines. So it is used as it is only for an operation of one line. Otherwise
 // the values come from r, and only their labels from the text.
-func resultText(r *client.LineResult, textLines []string, lines int) string {
-	if lines == 1 {
+func resultText(r *client.LineResult, textLines []string, commandCount int) string {
+	if commandCount == 1 {
 		return strings.Join(textLines, "\n")
 	}
 	// The same path may be read twice, so only names are taken from the text.
@@ -220,13 +220,13 @@ func resultText(r *client.LineResult, textLines []string, lines int) string {
 	values := resultValues(r)
 	for _, line := range textLines {
 		label, _, _ := strings.Cut(line, ": ")
-		first, _, _ := strings.Cut(label, " ")
-		if len(r.Values) == 0 && first == r.Code {
+		pathOrCode, _, _ := strings.Cut(label, " ")
+		if len(r.Values) == 0 && pathOrCode == r.Code {
 			return label
 		}
-		if value, has := values[first]; has {
+		if value, has := values[pathOrCode]; has {
 			out = append(out, label+": "+valueText(value))
-			delete(values, first)
+			delete(values, pathOrCode)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {

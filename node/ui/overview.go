@@ -24,11 +24,11 @@ func init() {
 
 // overviewPage shows what needs attention today.
 type overviewPage struct {
-	Sentence, Detail string
-	AsOf             words.Moment
-	Missing          []string // notes on what the figures leave out
-	Arrived          bool     // the browser still shows the getting-started page, and must reload
-	CanAdd, CanAside bool
+	Sentence, Detail    string
+	AsOf                words.Moment
+	Missing             []string // notes on what the figures leave out
+	Reload              bool     // the browser still shows the getting-started page, and must reload
+	CanAdd, CanPutAside bool
 
 	Problems, Aside []problemRow
 	UnknownDevices  string // how many unknown devices were refused, "" for none
@@ -56,10 +56,10 @@ type onlyDevice struct {
 
 // changeLine is a change that a user or the cluster made.
 type changeLine struct {
-	At    words.Moment
-	Audit *auditLine
-	Alike bool   // the same user repeated this action
-	Text  string // used if Audit is nil
+	At       words.Moment
+	Audit    *auditLine
+	Repeated bool   // the same user repeated this action
+	Text     string // used if Audit is nil
 
 	time time.Time
 }
@@ -82,6 +82,7 @@ func showOverview(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
+	// Only whether known is 0 matters: it decides between the two pages.
 	known := o.Total + int64(len(o.Missing)) // shards that do not answer may have devices
 	if o.Counting > 0 && known == 0 {
 		if some, err := v.hasDevices(); some || err != nil {
@@ -94,7 +95,7 @@ func showOverview(v *visit) (view, error) {
 	}
 	v.paceByDevices(o.Total)
 	p := newOverviewPage(&o, v.clock)
-	p.Arrived, p.CanAdd, p.CanAside = wasEmpty, v.can(access.DeviceAdmin), v.can(access.InventoryWrite)
+	p.Reload, p.CanAdd, p.CanPutAside = wasEmpty, v.can(access.DeviceAdmin), v.can(access.InventoryWrite)
 	p.CanAudit, p.CanOperateCluster = v.can(access.AuditRead), v.can(access.PlatformAdmin)
 	p.readSidebars(v, o.Total == 1 && o.Gaps.None())
 	title := "Overview"
@@ -146,7 +147,7 @@ func (p *overviewPage) readAudit(v *visit) error {
 		switch last := len(p.Changes) - 1; {
 		case strings.HasPrefix(line.Did, "signed "): // signing in or out changes nothing
 		case last >= 0 && p.Changes[last].Audit.Who == line.Who && p.Changes[last].Audit.Did == line.Did:
-			p.Changes[last].Alike = true
+			p.Changes[last].Repeated = true
 		default:
 			p.Changes = append(p.Changes, changeLine{At: v.clock.Moment(line.At), Audit: &lines[i], time: line.At})
 		}
@@ -185,9 +186,9 @@ func (p *overviewPage) readOnlyDevice(v *visit) error {
 func (p *overviewPage) readUnknownDevices(v *visit) error {
 	list, err := v.recentRefusals(maxRefusalRows)
 	unknown := map[string]bool{}
-	for _, k := range list.shown {
-		if k.Device == "" {
-			unknown[k.Who] = true
+	for _, refusal := range list.shown {
+		if refusal.Device == "" {
+			unknown[refusal.Who] = true
 		}
 	}
 	if n := int64(len(unknown)); n > 0 {

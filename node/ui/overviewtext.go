@@ -154,7 +154,8 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) probl
 		r.Text, r.Button = r.Text+" The count is approximate.", "See them"
 	}
 	if a := p.Aside; a != nil {
-		if r.Aside = a.By + " put this aside for good."; !a.Until.IsZero() {
+		r.Aside = a.By + " put this aside for good."
+		if !a.Until.IsZero() {
 			r.Aside = a.By + " put this aside until " + c.At(a.Until) + "."
 		}
 	}
@@ -181,8 +182,8 @@ func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) (
 	}
 	text = oneOrMany(p.Count, "Since ", "The first since ") + c.At(p.Since) + "."
 	switch {
-	case p.Count < triage.MinShared:
-	case p.Count*10 >= o.Total*9:
+	case p.Count < triage.MinShared: // too few to look for a common trait
+	case p.Count*10 >= o.Total*9: // at least 90 % of all devices
 		text += " Hardly any device gets through: look at the network and the cluster first."
 	default:
 		text += " No radio cell, firmware, hardware, group or node stands out."

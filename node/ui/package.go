@@ -20,11 +20,11 @@ func init() {
 // packagePage is one package with its versions.
 type packagePage struct {
 	platform.FirmwarePackage
-	Address                    string
-	Rollout                    string // link to the form that updates many devices, or ""
-	Rows                       []versionRow
-	Running                    runningVersions
-	CanAdd, CanChange, CanLoad bool
+	Address                        string
+	Rollout                        string // link to the form that updates many devices, or ""
+	Rows                           []versionRow
+	Running                        runningVersions
+	CanAdd, CanChange, CanDownload bool
 }
 
 type versionRow struct {
@@ -39,36 +39,36 @@ type versionRow struct {
 // showPackage lists the versions of a package, each with the devices that run it and its updates
 // under way.
 func showPackage(v *visit) (view, error) {
-	one, err := v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
+	pkg, err := v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
 	if err != nil {
 		return view{}, err
 	}
-	census, err := v.countDevices(firmwareSearch(one.DeviceType, ""))
+	census, err := v.countDevices(firmwareSearch(pkg.DeviceType, ""))
 	if err != nil {
 		return view{}, err
 	}
 	p := packagePage{
-		FirmwarePackage: *one, Address: packageAddress(one.ID), Running: newRunningVersions(census, one.DeviceType),
-		CanAdd: v.can(addPackagePermissions), CanChange: v.can(access.InventoryWrite), CanLoad: v.can(access.BinaryRead),
+		FirmwarePackage: *pkg, Address: packageAddress(pkg.ID), Running: newRunningVersions(census, pkg.DeviceType),
+		CanAdd: v.can(addPackagePermissions), CanChange: v.can(access.InventoryWrite), CanDownload: v.can(access.BinaryRead),
 	}
-	if v.can(access.OperationCreate) && len(one.Versions) > 0 && census.Total > 0 {
-		fitting := firmwareSearch(one.DeviceType, "")
+	if v.can(access.OperationCreate) && len(pkg.Versions) > 0 && census.Total > 0 {
+		fitting := firmwareSearch(pkg.DeviceType, "")
 		p.Rollout = Root + "bulk/new?" + url.Values{"kind": {"firmware"}, "q": {fitting.String()}}.Encode()
 	}
-	for _, version := range one.Versions {
+	for _, version := range pkg.Versions {
 		row := versionRow{FirmwareVersion: version, Added: v.clock.Moment(version.Created), Source: withoutSecrets(version.URL)}
 		if version.File != nil {
 			row.Size = words.Bytes(version.File.Size)
 		}
 		if n := census.By[filter.Firmware.String()][version.Version]; n > 0 {
-			row.Devices = pageLink{words.Count(n, "device"), firmwareSearchAddress(one.DeviceType, version.Version)}
+			row.Devices = pageLink{words.Count(n, "device"), firmwareSearchAddress(pkg.DeviceType, version.Version)}
 		}
 		if version.Updates > 0 {
 			row.UnderWay = words.Count(version.Updates, "update") + " under way"
 		}
 		p.Rows = append(p.Rows, row)
 	}
-	return view{template: "package", title: one.Name, section: "firmware", data: p}, nil
+	return view{template: "package", title: pkg.Name, section: "firmware", data: p}, nil
 }
 
 // withoutSecrets removes the login and the query from a URL, because the query may be a signature.
@@ -77,7 +77,8 @@ func withoutSecrets(address string) string {
 	if err != nil {
 		return address
 	}
-	if u.User = nil; u.RawQuery != "" {
+	u.User = nil
+	if u.RawQuery != "" {
 		u.RawQuery = "…"
 	}
 	return u.String()

@@ -98,13 +98,14 @@ func firmwareSearchAddress(deviceType, version string) string {
 // newRunningVersions turns the device counts into a row for each of the commonest versions, and
 // notes on the remaining devices.
 func newRunningVersions(c backend.Census, deviceType string) (r runningVersions) {
-	by := c.By[filter.Firmware.String()]
-	versions := slices.SortedFunc(maps.Keys(by), func(a, b string) int { return cmp.Or(cmp.Compare(by[b], by[a]), cmp.Compare(b, a)) })
+	counts := c.By[filter.Firmware.String()]
+	versions := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(b, a)) })
 	others := c.Others[filter.Firmware.String()]
 	unknown := c.Total - others
 	for i, version := range versions {
-		n := by[version]
-		if unknown -= n; i >= maxRunningVersions {
+		n := counts[version]
+		unknown -= n
+		if i >= maxRunningVersions {
 			others += n
 			continue
 		}

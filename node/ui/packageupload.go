@@ -87,15 +87,15 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 // it has created.
 func (v *visit) addVersion(all []platform.FirmwarePackage, file *multipart.Part) (id string, err error) {
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
-	u := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
-	known := packageNamed(all, u.Name)
-	if wrong := checkVersion(u, file != nil, field("type"), known); wrong != "" {
+	update := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
+	pkg := packageNamed(all, update.Name)
+	if wrong := checkVersion(update, file != nil, field("type"), pkg); wrong != "" {
 		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: wrong}
 	}
-	var binary, fresh, version struct{ ID, Self string }
+	var binary, newPackage, version struct{ ID, Self string }
 	defer func() {
 		if err != nil {
-			v.deleteLeftovers(version.ID, fresh.ID, binary.ID)
+			v.deleteLeftovers(version.ID, newPackage.ID, binary.ID)
 		}
 	}()
 	if file != nil {
@@ -106,18 +106,18 @@ func (v *visit) addVersion(all []platform.FirmwarePackage, file *multipart.Part)
 		if err := v.uploadBinary(file.FileName(), content, &binary); err != nil {
 			return "", err
 		}
-		u.URL = binary.Self
+		update.URL = binary.Self
 	}
-	if known == nil {
-		object := map[string]any{"type": platform.PackageType, "name": u.Name, "c8y_Global": struct{}{}}
+	if pkg == nil {
+		object := map[string]any{"type": platform.PackageType, "name": update.Name, "c8y_Global": struct{}{}}
 		maps.Copy(object, packageFields(v.PostForm))
-		if err := v.do(http.MethodPost, platform.ObjectsPath, object, &fresh); err != nil {
+		if err := v.do(http.MethodPost, platform.ObjectsPath, object, &newPackage); err != nil {
 			return "", err
 		}
-		known = &platform.FirmwarePackage{ID: fresh.ID}
+		pkg = &platform.FirmwarePackage{ID: newPackage.ID}
 	}
 	err = v.do(http.MethodPost, platform.ObjectsPath, map[string]any{
-		"type": platform.VersionType, "c8y_Global": struct{}{}, platform.FirmwareFragment: map[string]string{"version": u.Version, "url": u.URL},
+		"type": platform.VersionType, "c8y_Global": struct{}{}, platform.FirmwareFragment: map[string]string{"version": update.Version, "url": update.URL},
 	}, &version)
 	if err == nil && file != nil {
 		err = v.addChildAddition(version.ID, binary.ID)
@@ -125,7 +125,7 @@ func (v *visit) addVersion(all []platform.FirmwarePackage, file *multipart.Part)
 	if err != nil {
 		return "", err
 	}
-	return known.ID, v.addChildAddition(known.ID, version.ID)
+	return pkg.ID, v.addChildAddition(pkg.ID, version.ID)
 }
 
 func (v *visit) addChildAddition(parent, child string) error {
@@ -135,13 +135,13 @@ func (v *visit) addChildAddition(parent, child string) error {
 
 // deleteLeftovers deletes the objects of a failed upload, even if the browser has disconnected.
 func (v *visit) deleteLeftovers(objects ...string) {
-	after := *v
-	after.Request = v.WithContext(context.WithoutCancel(v.Context()))
+	detached := *v
+	detached.Request = v.WithContext(context.WithoutCancel(v.Context()))
 	for _, id := range objects {
 		if id == "" {
 			continue
 		}
-		if err := after.do(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
+		if err := detached.do(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
 			v.site.Logger.Warn("an object of a failed firmware upload is left", "object", id, "error", err)
 		}
 	}

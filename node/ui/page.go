@@ -126,21 +126,19 @@ func (s *site) authenticate(r *http.Request) (*visit, error) {
 	if session == "" {
 		return nil, access.ErrUnauthorized
 	}
-	by, err := s.Access.Login(r.Context(), access.Request{Authorization: signin.Authorization(session), Source: s.Source(r)})
+	principal, err := s.Access.Login(r.Context(), access.Request{Authorization: signin.Authorization(session), Source: s.Source(r)})
 	if err == nil {
-		err = s.Access.Admit(&by)
+		err = s.Access.Admit(&principal)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return &visit{
-		Request: r.WithContext(backend.As(r.Context(), &by)), site: s, user: &by, proof: signin.Proof(session),
+		Request: r.WithContext(backend.As(r.Context(), &principal)), site: s, user: &principal, proof: signin.Proof(session),
 		clock: words.Clock{Now: s.Now(), Zone: readPreferences(r).zone()},
 	}, nil
 }
 
-// maxFormBytes limits the body of a form on a page that takes no files. maxFormMemory is how many
-// bytes of a form with files stay in memory; the rest goes to disk.
 const (
 	// maxFormBytes limits the body of a form on a page that takes no files.
 	maxFormBytes = 1 << 20
@@ -242,7 +240,7 @@ func localAddress(address string) string {
 // do without.
 func withTimeout(v *visit, d time.Duration) (*visit, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(v.Context(), d)
-	some := *v
-	some.Request = v.WithContext(ctx)
-	return &some, cancel
+	limited := *v
+	limited.Request = v.WithContext(ctx)
+	return &limited, cancel
 }

@@ -13,18 +13,18 @@ type listPager struct{ First, Next string }
 // getPagedList reads the page of a list that the URL parameter "after" selects, and returns the
 // links to the first and the next page.
 func getPagedList[T any](v *visit, path string, query url.Values, list string) (items []T, p listPager, err error) {
-	here := v.URL.Query()
-	asked := url.Values{"pageSize": {strconv.Itoa(pageSize)}, "cursor": here["after"]}
-	maps.Copy(asked, query)
-	items, cursor, err := getListPage[T](v, path, list, asked)
-	here.Del("saved")
-	if here.Has("after") {
-		here.Del("after")
-		p.First = v.URL.EscapedPath() + "?" + here.Encode()
+	pageQuery := v.URL.Query()
+	apiQuery := url.Values{"pageSize": {strconv.Itoa(pageSize)}, "cursor": pageQuery["after"]}
+	maps.Copy(apiQuery, query)
+	items, cursor, err := getListPage[T](v, path, list, apiQuery)
+	pageQuery.Del("saved")
+	if pageQuery.Has("after") {
+		pageQuery.Del("after")
+		p.First = v.URL.EscapedPath() + "?" + pageQuery.Encode()
 	}
 	if cursor != "" {
-		here.Set("after", cursor)
-		p.Next = v.URL.EscapedPath() + "?" + here.Encode()
+		pageQuery.Set("after", cursor)
+		p.Next = v.URL.EscapedPath() + "?" + pageQuery.Encode()
 	}
 	return items, p, err
 }

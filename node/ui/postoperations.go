@@ -54,7 +54,7 @@ func showPostOperations(v *visit) (view, error) {
 	p := postOperationsPage{Text: stored.Text, Saved: v.URL.Query().Has("saved"), CanWrite: v.can(access.DeviceAdmin | access.OperationCreate)}
 	p.Sentence = "Nothing runs after a registration"
 	if n := len(commandLines(stored.Text)); n > 0 {
-		p.Sentence = map[bool]string{true: "1 command runs", false: words.Count(int64(n), "command") + " run"}[n == 1] + " after each registration"
+		p.Sentence = words.Count(int64(n), "command") + oneOrMany(int64(n), " runs", " run") + " after each registration"
 	}
 	if v.Method == http.MethodPost {
 		p.Text, p.Device, p.Saved = v.PostFormValue("text"), v.PostFormValue("device"), false
@@ -87,12 +87,13 @@ func commandLines(text string) (lines []string) {
 
 // postOperationsCommand returns the dormouse command that saves the same text.
 func postOperationsCommand(text string) string {
-	s := "dormouse post-operations clear"
-	for i, line := range commandLines(text) {
-		if i == 0 {
-			s = "dormouse post-operations set"
-		}
-		s += " '" + strings.ReplaceAll(line, "'", `'\''`) + "'"
+	lines := commandLines(text)
+	if len(lines) == 0 {
+		return "dormouse post-operations clear"
+	}
+	s := "dormouse post-operations set"
+	for _, line := range lines {
+		s += " " + singleQuoted(line)
 	}
 	return s
 }
@@ -128,14 +129,15 @@ func (v *visit) trialStatus(id string) (*trialStatus, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &trialStatus{State: operationStates[op.Status], Device: pageLink{op.DeviceName, deviceAddress(op.DeviceID, "")}, Says: op.Command.Result}
-	if f.Says == "" {
-		if f.Says = op.FailureReason; op.Waiting != nil {
-			f.Says += op.Waiting.Text
+	status := &trialStatus{State: operationStates[op.Status], Device: pageLink{op.DeviceName, deviceAddress(op.DeviceID, "")}, Says: op.Command.Result}
+	if status.Says == "" {
+		status.Says = op.FailureReason
+		if op.Waiting != nil {
+			status.Says += op.Waiting.Text
 		}
 	}
 	if !op.Ended() {
-		f.Address = Root + "types/after?operation=" + url.QueryEscape(id)
+		status.Address = Root + "types/after?operation=" + url.QueryEscape(id)
 	}
-	return f, nil
+	return status, nil
 }

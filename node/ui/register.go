@@ -94,9 +94,9 @@ func showRegister(v *visit) (view, error) {
 	if p.Once == "" {
 		p.Once = rand.Text()
 	}
-	here := v.site.Devices(hostOf(v.Host))
+	addresses := v.site.Devices(hostOf(v.Host))
 	if v.formError != nil || v.PostFormValue("do") == "check" {
-		wrong, err := v.checkRegistration(registrationBody(formValue, here.CoAPS), fields)
+		wrong, err := v.checkRegistration(registrationBody(formValue, addresses.CoAPS), fields)
 		if err != nil {
 			return view{}, err
 		}
@@ -104,7 +104,7 @@ func showRegister(v *visit) (view, error) {
 			v.formError.Message = "Nothing was registered: " + words.Count(int64(wrong), "field") + " to change."
 		}
 	}
-	p.Summary, p.Command = deviceSummary(formValue, fields, here), v.registerCommand(registrationBody(formValue, here.CoAPS))
+	p.Summary, p.Command = deviceSummary(formValue, fields, addresses), v.registerCommand(registrationBody(formValue, addresses.CoAPS))
 	return view{template: "register", title: "Register a device", section: "devices", data: p}, nil
 }
 
@@ -160,17 +160,17 @@ func (v *visit) checkRegistration(body map[string]any, fields map[string]*formFi
 	}
 	for _, f := range answer.Faults {
 		name, _, _ := strings.Cut(f.Field, "[") // "servers[1].uri" belongs to the field "servers"
-		at := fields[name]
-		if at == nil {
-			at = fields["endpointId"]
+		field := fields[name]
+		if field == nil {
+			field = fields["endpointId"]
 		}
-		if at.Problem != "" {
+		if field.Problem != "" {
 			continue
 		}
 		wrong++
-		at.Problem, at.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), at), false
+		field.Problem, field.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), field), false
 		if d := f.Device; d != nil {
-			at.Taken = &conflictingDevice{ID: d.ID, Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
+			field.Taken = &conflictingDevice{ID: d.ID, Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
 		}
 	}
 	return wrong, nil
@@ -191,21 +191,19 @@ func describeFieldError(reason, part string, f *formField) string {
 
 // deviceSummary lists what the user must configure in the device, as far as the form is filled in:
 // server, endpoint name, identity and key.
-func deviceSummary(formValue func(string) string, fields map[string]*formField, here Addresses) (list []summaryLine) {
-	mode, bootstrapMode := formValue("securityMode"), formValue("bootstrapSecurityMode")
-	if bootstrapMode == "" {
-		bootstrapMode = map[string]string{"PSK": "PSK"}[mode]
-	}
+func deviceSummary(formValue func(string) string, fields map[string]*formField, addresses Addresses) (list []summaryLine) {
+	mode, bootstrapMode := chosenSecurityModes(formValue)
 	identity, key := fields["lwm2mPskId"], fields["lwm2mPskKey"]
-	server := here.CoAP
+	server := addresses.CoAP
 	if mode == "PSK" {
-		server = here.CoAPS
+		server = addresses.CoAPS
 	}
 	bootstrap := mode == "PSK_GENERATED" || formValue("lwm2mServerUri") != "" || formValue(serversField) != ""
 	if bootstrap {
-		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], here.Bootstrap
-		if mode = bootstrapMode; mode == "PSK" {
-			server = here.BootstrapS
+		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], addresses.Bootstrap
+		mode = bootstrapMode
+		if mode == "PSK" {
+			server = addresses.BootstrapS
 		}
 		list = append(list, summaryLine{Name: "Bootstrap", Text: server, Code: true, Copy: true})
 	} else {

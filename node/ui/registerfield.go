@@ -133,14 +133,21 @@ func choicesWithDefault(list []choice, defaultValue, chosen string) []choice {
 	return append([]choice{first}, list...)
 }
 
+// chosenSecurityModes returns the form's security modes for the LwM2M server and for the bootstrap.
+// If the user chose none for the bootstrap, it uses a pre-shared key when the server does.
+func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMode string) {
+	mode, bootstrapMode = formValue("securityMode"), formValue("bootstrapSecurityMode")
+	if bootstrapMode == "" && mode == "PSK" {
+		bootstrapMode = "PSK"
+	}
+	return mode, bootstrapMode
+}
+
 // registrationBody builds the API request from the form. It omits fields that the chosen security
 // mode does not use. Those keep their values in the form, in case the user switches back.
 func registrationBody(formValue func(name string) string, server string) map[string]any {
 	body := map[string]any{}
-	mode, bootstrapMode := formValue("securityMode"), formValue("bootstrapSecurityMode")
-	if bootstrapMode == "" {
-		bootstrapMode = map[string]string{"PSK": "PSK"}[mode]
-	}
+	mode, bootstrapMode := chosenSecurityModes(formValue)
 	for _, f := range provision.Fields() {
 		value := strings.TrimSpace(formValue(f.Name))
 		if f.Kind == provision.KindKey {

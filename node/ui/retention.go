@@ -41,7 +41,8 @@ func showRetention(v *visit) (view, error) {
 	p := retentionPage{Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days, Tabs: v.sectionTabs(settingsTabs), Saved: v.justSaved()}
 	var chosen platform.RetentionRule
 	for _, r := range list.RetentionRules {
-		if p.Rules = append(p.Rules, retentionRow{r.ID, optionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning}); r.ID == v.URL.Query().Get("rule") {
+		p.Rules = append(p.Rules, retentionRow{r.ID, optionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning})
+		if r.ID == v.URL.Query().Get("rule") {
 			chosen = r
 		}
 	}
@@ -83,9 +84,10 @@ func retentionScope(r *platform.RetentionRule) string {
 func retentionSentence(rules []platform.RetentionRule) string {
 	var ages [3]string
 	for i := range ages {
-		var days int64
+		var days int64 // of the shortest rule that applies
 		for _, r := range rules {
-			if retentionScope(&r) == "" && (r.DataType == "*" || r.DataType == retainedData[i].Value) && (days == 0 || r.MaximumAge < days) {
+			applies := retentionScope(&r) == "" && (r.DataType == "*" || r.DataType == retainedData[i].Value)
+			if applies && (days == 0 || r.MaximumAge < days) {
 				days = r.MaximumAge
 			}
 		}

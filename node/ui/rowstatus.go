@@ -71,40 +71,40 @@ var verbPhrases = map[command.Verb][2]string{
 func newRowStatus(o *operation, line int, c words.Clock) *rowStatus {
 	l := &o.lines()[line]
 	state := operationStates[o.stateKey()]
-	f := &rowStatus{Icon: state.Icon, Kind: state.Kind}
-	says := verbPhrases[l.Verb]
+	status := &rowStatus{Icon: state.Icon, Kind: state.Kind}
+	whileWaiting, afterSuccess := verbPhrases[l.Verb][0], verbPhrases[l.Verb][1]
 	if r := o.result(line); r != nil { // this line has ended, even if later ones have not
 		switch {
 		case c.Now.Sub(o.Updated) > rowStatusLifetime:
 			return nil
 		case r.Error != "" && o.stateKey() != "unknown":
-			f.Icon, f.Kind = operationStates["FAILED"].Icon, operationStates["FAILED"].Kind
-			f.Says.Before = shortFailure(r, l)
-			return f
-		case r.Error == "" && says[1] != "":
-			f.Icon, f.Kind = operationStates["SUCCESSFUL"].Icon, operationStates["SUCCESSFUL"].Kind
-			f.Says = phrase{says[1] + " ", c.Moment(o.Updated), asTime, ""}
-			return f
+			status.Icon, status.Kind = operationStates["FAILED"].Icon, operationStates["FAILED"].Kind
+			status.Says.Before = shortFailure(r, l)
+			return status
+		case r.Error == "" && afterSuccess != "":
+			status.Icon, status.Kind = operationStates["SUCCESSFUL"].Icon, operationStates["SUCCESSFUL"].Kind
+			status.Says = phrase{afterSuccess + " ", c.Moment(o.Updated), asTime, ""}
+			return status
 		case r.Error == "":
 			return nil
 		}
 	}
 	switch o.stateKey() {
 	case "PENDING":
-		f.Says = describePending(says[0]+valueToWrite(l), o.Waiting, c)
+		status.Says = describePending(whileWaiting+valueToWrite(l), o.Waiting, c)
 	case "EXECUTING":
-		f.Says = phrase{"sent ", c.Moment(o.Updated), asSince, ""}
+		status.Says = phrase{"sent ", c.Moment(o.Updated), asSince, ""}
 	case "unknown":
-		f.Says.Before = "sent, answer unknown"
+		status.Says.Before = "sent, answer unknown"
 	case "FAILED":
 		if o.cancelled() {
 			return nil
 		}
-		f.Says.Before = failureSentence(o.FailureReason)
+		status.Says.Before = failureSentence(o.FailureReason)
 	default:
 		return nil
 	}
-	return f
+	return status
 }
 
 // valueToWrite completes the phrase "will be" of a write with the value, or with "written" if that

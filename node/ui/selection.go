@@ -66,7 +66,8 @@ func chosenChange(v *visit) *selectionChange {
 func selectionTabs(v *visit, here string) (list []tab) {
 	params := v.URL.Query()
 	add := func(page, kind, name string, needs access.Permissions) {
-		if params.Set("kind", kind); v.can(needs) {
+		params.Set("kind", kind)
+		if v.can(needs) {
 			list = append(list, tab{Name: name, Address: Root + page + "?" + params.Encode(), Here: kind == here})
 		}
 	}
@@ -88,7 +89,7 @@ func showSelectionChange(v *visit) (view, error) {
 	if group := v.URL.Query().Get("added"); group != "" { // no redirect to the group's list, which may not show the devices yet
 		return view{template: "added-to-group", title: "Added to a group", section: "devices", data: newGroupLink(group)}, nil
 	}
-	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), Most: maxSelectedDevices}
+	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), MaxDevices: maxSelectedDevices}
 	if err := p.readSelection(v, maxSelectedDevices); err != nil {
 		return view{}, err
 	}
@@ -110,7 +111,8 @@ func showSelectionChange(v *visit) (view, error) {
 // the form can safely be sent again.
 func changeSelection(v *visit) (next string, err error) {
 	c, devices := chosenChange(v), strings.Fields(v.formText("devices"))
-	if len(devices) > maxSelectedDevices || slices.ContainsFunc(devices, func(id string) bool { _, err := ids.ParseObject(id); return err != nil }) {
+	isNoID := func(id string) bool { _, err := ids.ParseObject(id); return err != nil }
+	if len(devices) > maxSelectedDevices || slices.ContainsFunc(devices, isNoID) {
 		return "", invalidInput("The form does not name up to %d devices by their IDs.", maxSelectedDevices)
 	}
 	if err := checkTypedCount(v); err != nil {

@@ -22,11 +22,11 @@ func (s *seriesSources) sourceOfInstance(series string) (seriesSource, bool) {
 			if !is {
 				continue
 			}
-			o := seriesSource{t.title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(r.ID), resourceOrder(t.Object, r.ID)}
+			source := seriesSource{t.title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(r.ID), resourceOrder(t.Object, r.ID)}
 			if resourceInstance != "" {
-				o.name, o.path = o.name+"/"+resourceInstance, o.path+"/"+resourceInstance
+				source.name, source.path = source.name+"/"+resourceInstance, source.path+"/"+resourceInstance
 			}
-			return o, true
+			return source, true
 		}
 	}
 	return seriesSource{}, false
@@ -38,17 +38,20 @@ var instanceIDs = regexp.MustCompile(`^(\d+)(?:_(\d+))?$`)
 // mapping. It is the inverse of protocol.Set.SeriesName. The last result is false if the mapping
 // does not give that name.
 func parseInstanceSeries(series, mapped string, object, resource int) (instance, resourceInstance string, is bool) {
-	before, after, placed := strings.Cut(mapped, protocol.Placeholder)
-	if !placed {
+	before, after, hasPlaceholder := strings.Cut(mapped, protocol.Placeholder)
+	if !hasPlaceholder {
 		before += "_"
 	}
 	rest, is := strings.CutPrefix(strings.TrimSuffix(series, "_of_"+strconv.Itoa(object)+"_"+strconv.Itoa(resource)), before)
 	if !is {
 		return "", "", false
 	}
-	behind := strings.TrimLeft(rest, "0123456789")
-	suffix, is := strings.CutPrefix(behind, after)
-	ids := instanceIDs.FindStringSubmatch(rest[:len(rest)-len(behind)] + suffix)
+	// What is left is the instance ID, the end of the mapped name, and perhaps "_" with the ID of a
+	// resource instance.
+	afterDigits := strings.TrimLeft(rest, "0123456789")
+	digits := rest[:len(rest)-len(afterDigits)]
+	suffix, is := strings.CutPrefix(afterDigits, after)
+	ids := instanceIDs.FindStringSubmatch(digits + suffix)
 	if !is || ids == nil {
 		return "", "", false
 	}
@@ -58,10 +61,10 @@ func parseInstanceSeries(series, mapped string, object, resource int) (instance,
 // excludeNamedInstances corrects the paths shown for series without an instance ID in their name.
 // It removes from them each instance that has a series of its own in the list.
 func (s *seriesSources) excludeNamedInstances(series []string) {
-	taken := map[string]bool{}
+	hasOwnSeries := map[string]bool{}
 	for _, name := range series {
 		if _, plain := s.known[name]; !plain {
-			taken[s.sourceOf(name).path] = true
+			hasOwnSeries[s.sourceOf(name).path] = true
 		}
 	}
 	for _, t := range s.types {
@@ -70,10 +73,10 @@ func (s *seriesSources) excludeNamedInstances(series []string) {
 			if r.Mapping == nil || r.Mapping.Measurement == nil {
 				continue
 			}
-			t.instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool { return taken[path+"/"+strconv.Itoa(r.ID)] })
-			if o := s.known[r.Mapping.Measurement.Series]; o.order == resourceOrder(t.Object, r.ID) && len(t.instances) > 0 {
-				o.path = t.path(&r)
-				s.known[r.Mapping.Measurement.Series] = o
+			t.instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool { return hasOwnSeries[path+"/"+strconv.Itoa(r.ID)] })
+			if source := s.known[r.Mapping.Measurement.Series]; source.order == resourceOrder(t.Object, r.ID) && len(t.instances) > 0 {
+				source.path = t.path(&r)
+				s.known[r.Mapping.Measurement.Series] = source
 			}
 		}
 	}

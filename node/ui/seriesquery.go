@@ -14,7 +14,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// querySeries is the API's answer to a query for series, with its rows in order of time.
+// seriesTable is the API's answer to a query for series, with its rows in order of time.
 type seriesTable struct {
 	Values    map[string][]*seriesCell
 	Series    []struct{ Type, Name, Unit string }
@@ -42,8 +42,8 @@ func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesT
 	if err != nil || !t.Truncated && t.count() <= maxChartValues {
 		return t, err
 	}
-	part := aggregationInterval(s.To.Sub(s.From), maxIntervalsPerPage/max(len(t.names), 1))
-	q.Set("aggregationInterval", strconv.Itoa(int(part/time.Second))+"s")
+	interval := aggregationInterval(s.To.Sub(s.From), maxIntervalsPerPage/max(len(t.names), 1))
+	q.Set("aggregationInterval", strconv.Itoa(int(interval/time.Second))+"s")
 	q.Set("aggregationFunction", "min,avg,max")
 	q.Set("timeZone", v.clock.Zone.String())
 	if t, err = v.querySeries(q); err != nil && asPageError(err).Status == http.StatusConflict { // a cluster that is being upgraded refuses timeZone
@@ -54,7 +54,7 @@ func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesT
 		return nil, err
 	}
 	for i := range t.rows { // draw each aggregate in the middle of its interval
-		t.rows[i].at = earlier(t.rows[i].at.Add(part/2), s.To)
+		t.rows[i].at = earlier(t.rows[i].at.Add(interval/2), s.To)
 	}
 	return t, nil
 }
@@ -88,7 +88,7 @@ func aggregationInterval(window time.Duration, limit int) time.Duration {
 			return p
 		}
 	}
-	return window/time.Duration(limit)/time.Second*time.Second + time.Second
+	return (window / time.Duration(limit)).Truncate(time.Second) + time.Second
 }
 
 // querySeries sends a query for series, and sorts the answer by time.

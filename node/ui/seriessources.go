@@ -171,7 +171,8 @@ func (s *seriesSources) sourceOf(series string) seriesSource {
 		return instance
 	}
 	fragment, name, _ := strings.Cut(series, ".")
-	return seriesSource{strings.TrimPrefix(fragment, "c8y_") + ", " + name, series, resourceOrder(1<<17, 0)}
+	afterAllResources := resourceOrder(1<<17, 0)
+	return seriesSource{name: strings.TrimPrefix(fragment, "c8y_") + ", " + name, path: series, order: afterAllResources}
 }
 
 // sort sorts series by the resources that they come from.
@@ -210,17 +211,18 @@ func (s *seriesSources) mappingCandidates(v *visit, device string) (list []mappi
 		for _, r := range t.Resources {
 			path := t.path(&r)
 			value, has := reported[path]
-			if t.Object < 3 || !r.canBecomeSeries() || len(reported) > 0 && !has || len(list) == maxMappingCandidates {
+			lacksValue := len(reported) > 0 && !has
+			if t.Object < 3 || !r.canBecomeSeries() || lacksValue || len(list) == maxMappingCandidates {
 				continue
 			}
-			could := mappingCandidate{Name: t.title(&r), Path: path, Value: strings.TrimSpace(value + " " + words.Unit(r.Units))}
+			candidate := mappingCandidate{Name: t.title(&r), Path: path, Value: strings.TrimSpace(value + " " + words.Unit(r.Units))}
 			if value == "" {
-				could.Value = ""
+				candidate.Value = ""
 			}
 			if v.can(access.ProtocolWrite) {
-				could.Address = Root + "types/" + strconv.Itoa(t.Object) + "/" + t.Version + "#" + strconv.Itoa(r.ID)
+				candidate.Address = Root + "types/" + strconv.Itoa(t.Object) + "/" + t.Version + "#" + strconv.Itoa(r.ID)
 			}
-			list = append(list, could)
+			list = append(list, candidate)
 		}
 	}
 	return list, nil

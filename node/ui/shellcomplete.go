@@ -65,6 +65,8 @@ func (c shellCompleter) complete(line string) []completion {
 		return filterByPrefix(commandCompletions(), word)
 	}
 	verb, arguments := before[0], len(before)-1
+	startsWithPath := verb != "coap" && verb != "fwupdate"
+	takesSeveralPaths := slices.Contains([]string{"cread", "cobserve", "cwrite", "cancelobservation"}, verb)
 	switch {
 	case verb == "serialization" && arguments == 0:
 		return filterByPrefix(serializationCompletions(), word)
@@ -72,7 +74,7 @@ func (c shellCompleter) complete(line string) []completion {
 		return filterByPrefix(c.valueCompletions(before[arguments]), word)
 	case (verb == "writeattr" || verb == "observe") && arguments == 1:
 		return filterByPrefix(attributeCompletions(), word)
-	case arguments == 0 && verb != "coap" && verb != "fwupdate", slices.Contains([]string{"cread", "cobserve", "cwrite", "cancelobservation"}, verb):
+	case arguments == 0 && startsWithPath, takesSeveralPaths:
 		return c.pathCompletions(verb, word)
 	}
 	return nil

@@ -30,15 +30,15 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
 	case http.MethodPost:
 		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 		p.Name = r.PostFormValue("name")
-		text, err := signin.Begin(r.Context(), s.Access, signin.Person{
+		session, err := signin.Begin(r.Context(), s.Access, signin.Person{
 			Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
 		})
 		if err == nil {
-			signin.Keep(w, text, isEncrypted(r))
-			t := readPreferences(r)
+			signin.Keep(w, session, isEncrypted(r))
+			prefs := readPreferences(r)
 			if zone := r.PostFormValue("zone"); zone != "" {
-				t.Zone = zone
-				t.setCookie(w.Header())
+				prefs.Zone = zone
+				prefs.setCookie(w.Header())
 			}
 			http.Redirect(w, r, p.To, http.StatusSeeOther)
 			return

@@ -64,22 +64,22 @@ func (p *pageStream) newVisit(r *http.Request) *visit {
 }
 
 // valueAtLoad returns the value that a figure had when the browser loaded the page. On that first
-// load it stores now in the URL of the page's stream. So the stream also notices changes from
-// before it started.
-func (v *visit) valueAtLoad(name string, now int64) int64 {
+// load it puts the current value into the URL of the page's stream. So the stream also notices
+// changes from before it started.
+func (v *visit) valueAtLoad(name string, current int64) int64 {
 	q := v.URL.Query()
-	if then, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && streamOf(v.Request) != nil {
-		return then
+	if atLoad, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && streamOf(v.Request) != nil {
+		return atLoad
 	}
-	q.Set(name, strconv.FormatInt(now, 10))
+	q.Set(name, strconv.FormatInt(current, 10))
 	v.URL.RawQuery = q.Encode()
-	return now
+	return current
 }
 
-// paceByDevices slows the page's stream down by the number of devices that the page reads. From 100
-// 000 devices on, it refreshes every 10 s.
-func (v *visit) paceByDevices(items int64) {
-	v.setRefreshPause(time.Duration(items) * 100 * time.Microsecond)
+// paceByDevices slows the page's stream down by the number of devices that the page reads. From
+// 100,000 devices on, it refreshes every 10 s.
+func (v *visit) paceByDevices(devices int64) {
+	v.setRefreshPause(time.Duration(devices) * 100 * time.Microsecond)
 }
 
 // setRefreshPause sets the shortest time between two refreshes of the page by its stream.
@@ -100,7 +100,8 @@ func (p *pageStream) takeChanges() map[string]string {
 			out[id] = html
 		}
 	}
-	if maps.Copy(p.sent, p.current); p.initial == nil {
+	maps.Copy(p.sent, p.current)
+	if p.initial == nil {
 		p.initial = maps.Clone(p.current)
 	}
 	return out
@@ -128,9 +129,9 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
 	p := &pageStream{site: s, zone: readPreferences(r).zone(), sent: map[string]string{}}
-	var heard, next time.Time
+	var lastEvent, nextRefresh time.Time
 	for {
-		if start := time.Now(); !start.Before(next) {
+		if start := time.Now(); !start.Before(nextRefresh) {
 			if err := p.refresh(ctx, r, address); err != nil {
 				// After a server error, just close: the browser reconnects, perhaps to another
 				// node.
@@ -139,18 +140,19 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 				}
 				return
 			}
-			next = time.Now().Add(min(max(minRefreshPause, p.pause, pauseFactor*time.Since(start)), maxRefreshPause))
+			pause := max(minRefreshPause, p.pause, pauseFactor*time.Since(start))
+			nextRefresh = time.Now().Add(min(pause, maxRefreshPause))
 		}
-		if changes := p.takeChanges(); len(changes) > 0 || time.Since(heard) >= heartbeatInterval {
+		if changes := p.takeChanges(); len(changes) > 0 || time.Since(lastEvent) >= heartbeatInterval {
 			if sendEvent(w, out, "parts", changes) != nil {
 				return
 			}
-			heard = time.Now()
+			lastEvent = time.Now()
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(min(time.Until(next), heartbeatInterval)):
+		case <-time.After(min(time.Until(nextRefresh), heartbeatInterval)):
 		}
 	}
 }
@@ -158,22 +160,22 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 // refresh renders the page again. It checks the session first, and returns an error if that has
 // ended.
 func (p *pageStream) refresh(ctx context.Context, r *http.Request, address string) error {
-	by, err := p.site.Access.Login(ctx, access.Request{Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r)})
+	principal, err := p.site.Access.Login(ctx, access.Request{Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r)})
 	if err != nil {
 		return err
 	}
-	p.user = &by
-	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, streamKey{}, p), &by), pageTimeout)
+	p.user = &principal
+	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, streamKey{}, p), &principal), pageTimeout)
 	defer cancel()
-	again, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	pageRequest, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return fmt.Errorf("ui: the page of a stream: %w", err)
 	}
-	again.Host, again.RemoteAddr, again.Header = r.Host, r.RemoteAddr, r.Header
-	if again.URL, err = url.ParseRequestURI(address); err != nil {
+	pageRequest.Host, pageRequest.RemoteAddr, pageRequest.Header = r.Host, r.RemoteAddr, r.Header
+	if pageRequest.URL, err = url.ParseRequestURI(address); err != nil {
 		return fmt.Errorf("ui: the page of a stream: %w", err)
 	}
-	p.site.mux.ServeHTTP(&responseBuffer{header: http.Header{}}, again)
+	p.site.mux.ServeHTTP(&responseBuffer{header: http.Header{}}, pageRequest)
 	return nil
 }
 

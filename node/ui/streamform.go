@@ -83,14 +83,15 @@ func (m *deadlineExtender) Read(p []byte) (int, error) {
 
 // uploadBinary streams a file into the inventory, and decodes the API's answer.
 func (v *visit) uploadBinary(name string, content io.Reader, result any) error {
-	var frame bytes.Buffer
-	form := multipart.NewWriter(&frame)
+	// Write a form with an empty file, and then send the content between its head and its end.
+	var emptyForm bytes.Buffer
+	form := multipart.NewWriter(&emptyForm)
 	if _, err := form.CreateFormFile(platform.FilePart, name); err != nil {
 		return err
 	}
-	head := int64(frame.Len())
+	headLength := int64(emptyForm.Len())
 	if err := form.Close(); err != nil {
 		return err
 	}
-	return v.post(platform.BinariesPath, form.FormDataContentType(), io.MultiReader(io.LimitReader(&frame, head), content, &frame), result)
+	return v.post(platform.BinariesPath, form.FormDataContentType(), io.MultiReader(io.LimitReader(&emptyForm, headLength), content, &emptyForm), result)
 }

@@ -64,7 +64,8 @@ type tenantsPage struct {
 
 func showTenants(v *visit) (_ view, err error) {
 	p := tenantsPage{Sentence: "Tenants", Tabs: v.sectionTabs(peopleTabs), Saved: v.justSaved()}
-	if p.Tenants, p.Pager, err = getPagedList[tenant](v, platform.TenantsPath, nil, platform.TenantsList); p.Pager == (listPager{}) {
+	p.Tenants, p.Pager, err = getPagedList[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
+	if p.Pager == (listPager{}) { // this page has them all
 		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
 	}
 	p.Add = v.newChangeForm("add", "Add the tenant", "main",
@@ -121,15 +122,16 @@ func newStorageView(use backend.StorageUse) *storageView {
 	return s
 }
 
-// showTenant shows a tenant's quotas and storage. The tenant management cannot be suspended or
-// deleted.
+// showTenant shows a tenant's quotas and storage. The tenant named "management" cannot be suspended
+// or deleted.
 func showTenant(v *visit) (view, error) {
 	p := tenantPage{Saved: v.justSaved()}
 	err := v.get(tenantPath(v), nil, &p.tenant)
 	if err == nil {
 		err = v.user.Must(access.PlatformAdmin)
 	}
-	if use := (backend.StorageUse{}); err == nil && v.get(tenantPath(v)+backend.StoragePath, nil, &use) == nil {
+	var use backend.StorageUse
+	if err == nil && v.get(tenantPath(v)+backend.StoragePath, nil, &use) == nil {
 		p.Storage = newStorageView(use)
 	}
 	inputs := []input{{Name: "company", Label: "Company", Value: p.Company}}

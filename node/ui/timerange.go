@@ -32,8 +32,8 @@ const defaultRange = 2 // index of "2 days"
 const rangeSteps = 120
 
 // rangeUntilNow returns the offered range with that index, ending now.
-func rangeUntilNow(place int, now time.Time) timeRange {
-	r := offeredRanges[place]
+func rangeUntilNow(index int, now time.Time) timeRange {
+	r := offeredRanges[index]
 	step := r.length / rangeSteps
 	to := now.Truncate(step).Add(step)
 	return timeRange{From: to.Add(-r.length), To: to, Range: r.name, Open: true}
@@ -60,12 +60,12 @@ func parseTimeRange(q url.Values, c words.Clock) (s timeRange, given bool, err e
 	if named, err := time.LoadLocation(q.Get("zone")); err == nil && q.Get("zone") != "" {
 		zone = named
 	}
-	from, ok := parseFormTime(q.Get("from"), zone)
-	to, too := c.Now, true
+	from, fromValid := parseFormTime(q.Get("from"), zone)
+	to, toValid := c.Now, true
 	if q.Get("to") != "" {
-		to, too = parseFormTime(q.Get("to"), zone)
+		to, toValid = parseFormTime(q.Get("to"), zone)
 	}
-	if !ok || !too {
+	if !fromValid || !toValid {
 		return s, true, &pageError{Status: http.StatusBadRequest, Message: "A time is written like 2026-01-31T12:00."}
 	}
 	if to.Sub(from) < time.Second {

@@ -33,10 +33,10 @@ type tokensPage struct {
 }
 
 type tokenRow struct {
-	ID, Label, May string
-	Made, Ends     words.Moment
-	Expired        bool
-	Revoke         *changeForm
+	ID, Label, Permissions string
+	Made, Ends             words.Moment
+	Expired                bool
+	Revoke                 *changeForm
 }
 
 // tokenRows reads the API tokens of a user, or of the signed-in user for "". It leaves out browser
@@ -54,7 +54,7 @@ func (v *visit) tokenRows(user string) (rows []tokenRow, err error) {
 	for _, t := range list.Tokens {
 		if !t.Session {
 			rows = append(rows, tokenRow{
-				ID: t.ID, Label: cmp.Or(t.Label, "Without a purpose"), May: describePermissions(t.Permissions),
+				ID: t.ID, Label: cmp.Or(t.Label, "Without a purpose"), Permissions: describePermissions(t.Permissions),
 				Ends: v.clock.Moment(t.Expires.Time), Made: v.clock.Moment(t.Created.Time), Expired: t.Expires.Before(v.clock.Now),
 				Revoke: v.newChangeForm("revoke", "Revoke for good", "mini red", hiddenInput("token", t.ID)),
 			})

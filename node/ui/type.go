@@ -127,21 +127,24 @@ func showType(v *visit) (view, error) {
 // chosenResource returns the index of the resource with that ID. The default is the first mapped
 // resource, or else the first that is not executable. It returns -1 for an empty list.
 func chosenResource(list []typeResource, id string) int {
-	first, used := -1, -1
+	firstNotExecutable, firstMapped := -1, -1
 	for i := range list {
 		switch {
 		case strconv.Itoa(list[i].ID) == id:
 			return i
-		case used < 0 && list[i].Mapping != nil:
-			used = i
-		case first < 0 && list[i].Operations != "E":
-			first = i
+		case firstMapped < 0 && list[i].Mapping != nil:
+			firstMapped = i
+		case firstNotExecutable < 0 && list[i].Operations != "E":
+			firstNotExecutable = i
 		}
 	}
-	if used >= 0 {
-		return used
+	if firstMapped >= 0 {
+		return firstMapped
 	}
-	return max(first, min(0, len(list)-1))
+	if len(list) == 0 {
+		return -1
+	}
+	return max(firstNotExecutable, 0)
 }
 
 // builtInMappings describes what the server does with the values of some objects without any
@@ -229,7 +232,7 @@ func describeRules(groups [][]mappedRule) string {
 	return strings.Join(texts, ", or ")
 }
 
-// mappingAlarmPath returns the API path of the mapping that the posted form is about.
+// mappingPath returns the API path of the mapping that the posted form is about.
 func (v *visit) mappingPath() string {
 	return backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "/resources/" + url.PathEscape(v.PostFormValue("r")) + "?version=" + url.QueryEscape(v.PathValue("version"))
 }

@@ -107,8 +107,12 @@ func (v *visit) previewUpload() (*uploadPreview, error) {
 		Remarks, Faults []noteRow
 	}
 	err = v.post(backend.ProtocolsPath+"?dryRun=true", "application/xml", bytes.NewReader(b), &answer)
-	if err != nil && (json.Unmarshal([]byte(asPageError(err).Body), &answer) != nil || len(answer.Faults) == 0) {
-		return nil, err
+	if err != nil {
+		// A refusal that lists the faults of the file is a result to show.
+		listsFaults := json.Unmarshal([]byte(asPageError(err).Body), &answer) == nil && len(answer.Faults) > 0
+		if !listsFaults {
+			return nil, err
+		}
 	}
 	file.Faults, file.Remarks = answer.Faults, answer.Remarks
 	file.describe(answer.DeviceProtocols)
@@ -116,11 +120,11 @@ func (v *visit) previewUpload() (*uploadPreview, error) {
 }
 
 // describe fills in the objects, the heading and the button from the result of the dry run.
-func (l *uploadPreview) describe(list []plannedObject) {
+func (preview *uploadPreview) describe(list []plannedObject) {
 	created, changed := 0, 0
 	for i := range list {
 		o := newObjectPreview(&list[i])
-		l.Objects, l.Other = append(l.Objects, o), l.Other || o.Other != ""
+		preview.Objects, preview.Other = append(preview.Objects, o), preview.Other || o.Other != ""
 		switch list[i].Result {
 		case "CREATED":
 			created++
@@ -129,13 +133,13 @@ func (l *uploadPreview) describe(list []plannedObject) {
 		}
 	}
 	switch {
-	case len(l.Faults) > 0:
-		l.Sentence = words.Count(int64(len(l.Faults)), "fault") + " in " + l.Name + ": nothing can be stored"
+	case len(preview.Faults) > 0:
+		preview.Sentence = words.Count(int64(len(preview.Faults)), "fault") + " in " + preview.Name + ": nothing can be stored"
 	case created+changed == 0:
-		l.Sentence = l.Name + " says what is known already"
+		preview.Sentence = preview.Name + " says what is known already"
 	default:
-		l.Sentence = l.Name + " has " + words.Count(int64(len(list)), "device type") + ". Nothing is stored yet"
-		l.Button = uploadButtonLabel(created, changed)
+		preview.Sentence = preview.Name + " has " + words.Count(int64(len(list)), "device type") + ". Nothing is stored yet"
+		preview.Button = uploadButtonLabel(created, changed)
 	}
 }
 
@@ -181,21 +185,21 @@ func newObjectPreview(p *plannedObject) objectPreview {
 
 // describeChange describes one difference between the stored and the uploaded definition.
 func describeChange(c plannedChange) string {
-	of := c.Resource
-	if of == "" {
-		of = "The object"
+	subject := c.Resource
+	if subject == "" {
+		subject = "The object"
 	}
 	switch {
 	case c.Member == "" && c.Old == "":
-		return of + " is new"
+		return subject + " is new"
 	case c.Member == "":
-		return of + " goes"
+		return subject + " goes"
 	case c.Old == "":
-		return of + ": " + c.Member + " “" + c.New + "” is new"
+		return subject + ": " + c.Member + " “" + c.New + "” is new"
 	case c.New == "":
-		return of + ": " + c.Member + " “" + c.Old + "” goes"
+		return subject + ": " + c.Member + " “" + c.Old + "” goes"
 	}
-	return of + ": " + c.Member + " “" + c.Old + "” becomes “" + c.New + "”"
+	return subject + ": " + c.Member + " “" + c.Old + "” becomes “" + c.New + "”"
 }
 
 // packFile compresses a file and encodes it in base64, for a hidden form field.

@@ -60,7 +60,8 @@ var (
 func updateViews(all []updateOperation, clock words.Clock) (current *updateView, others []updateView) {
 	at := 0
 	for i := range all {
-		if others = append(others, all[i].view(clock)); !all[i].Ended() {
+		others = append(others, all[i].view(clock))
+		if !all[i].Ended() {
 			at = i
 		}
 	}
@@ -137,19 +138,20 @@ func withLocalTimes(sentence string, clock words.Clock) string {
 // is shown as not needed.
 func (o *updateOperation) phases(clock words.Clock) []phaseView {
 	begun, list := o.progress().Phases, make([]phaseView, len(updatePhases))
-	here := max(0, slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.progress().Phase) }))
+	current := max(0, slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.progress().Phase) }))
 	for i, name := range updatePhases {
-		p := phaseView{Name: name, State: phaseNotBegun, Here: i == here}
-		k := slices.IndexFunc(begun, func(b platform.FirmwarePhase) bool { return strings.EqualFold(b.Name, name) })
-		if k >= 0 && i <= here {
+		p := phaseView{Name: name, State: phaseNotBegun, Here: i == current}
+		inBegun := slices.IndexFunc(begun, func(b platform.FirmwarePhase) bool { return strings.EqualFold(b.Name, name) })
+		if inBegun >= 0 && i <= current {
 			end := o.progress().Ended
-			if i < here && k+1 < len(begun) {
-				end = begun[k+1].Began
+			if i < current && inBegun+1 < len(begun) {
+				end = begun[inBegun+1].Began
 			}
-			if p.State, p.Began = operationStates["SUCCESSFUL"], clock.Moment(begun[k].Began); end.After(begun[k].Began) {
-				p.Took = words.Duration(end.Sub(begun[k].Began))
+			p.State, p.Began = operationStates["SUCCESSFUL"], clock.Moment(begun[inBegun].Began)
+			if end.After(begun[inBegun].Began) {
+				p.Took = words.Duration(end.Sub(begun[inBegun].Began))
 			}
-		} else if i < here || o.Status == "SUCCESSFUL" {
+		} else if i < current || o.Status == "SUCCESSFUL" {
 			p.State = phaseNotNeeded
 		}
 		if p.Here {

@@ -40,7 +40,8 @@ func Lines(points []Point) (lines [][]Point) {
 	limit := time.Duration(math.MaxInt64)
 	if len(pauses) > 1 {
 		sorted := slices.Sorted(slices.Values(pauses))
-		limit = time.Duration(gapFactor * float64(sorted[(len(sorted)-1)*9/10]))
+		usual := sorted[(len(sorted)-1)*9/10]
+		limit = time.Duration(gapFactor * float64(usual))
 	}
 	start := 0
 	for i, pause := range pauses {
@@ -74,6 +75,8 @@ func ScaleOf(points []Point) Scale {
 		}
 		return Scale{high - room, room}
 	}
+	// Try ever larger round steps until two of them reach the highest value. The 1e-9 allows for
+	// floating-point noise.
 	for unit := math.Pow(10, math.Floor(math.Log10((high-low)/2))); ; unit *= 10 {
 		for _, digit := range []float64{1, 2, 2.5, 3, 4, 5} {
 			s := Scale{Low: round(math.Floor(low/unit+1e-9)*unit, unit), Step: digit * unit}
@@ -113,7 +116,7 @@ func (w Window) Line(lines [][]Point) string {
 	var b []byte
 	for _, line := range lines {
 		for i, p := range line {
-			b = w.appendPoint(b, "ML"[min(i, 1)], p.At, p.Value)
+			b = w.appendPoint(b, pathCommand(i), p.At, p.Value)
 		}
 		if len(line) == 1 {
 			b = append(b, "h0"...)
@@ -130,7 +133,7 @@ func (w Window) Band(lines [][]Point) string {
 			continue
 		}
 		for i, p := range line {
-			b = w.appendPoint(b, "ML"[min(i, 1)], p.At, p.High)
+			b = w.appendPoint(b, pathCommand(i), p.At, p.High)
 		}
 		for _, p := range slices.Backward(line) {
 			b = w.appendPoint(b, 'L', p.At, p.Low)
@@ -146,8 +149,21 @@ func (w Window) Rest(from time.Time) string {
 }
 
 func (w Window) appendPoint(b []byte, command byte, t time.Time, v float64) []byte {
-	b = appendNumber(append(b, command), w.X(t))
-	return appendNumber(append(b, ' '), w.Y(v))
+	return appendXY(b, command, w.X(t), w.Y(v))
+}
+
+// pathCommand returns the SVG command for point i of a line: move to the first, draw to the others.
+func pathCommand(i int) byte {
+	if i == 0 {
+		return 'M'
+	}
+	return 'L'
+}
+
+// appendXY appends an SVG command with its coordinates, such as "L12 3.5".
+func appendXY(b []byte, command byte, x, y float64) []byte {
+	b = appendNumber(append(b, command), x)
+	return appendNumber(append(b, ' '), y)
 }
 
 // appendNumber appends v with at most one decimal.

@@ -12,19 +12,19 @@ func Join(points []Point, w Window, limit int) []Point {
 	if len(points) <= limit {
 		return points
 	}
-	span := w.To.Sub(w.From)/time.Duration(limit) + 1
+	partLength := w.To.Sub(w.From)/time.Duration(limit) + 1
 	var out []Point
-	place, count := time.Duration(-1), 0
+	lastPart, count := time.Duration(-1), 0
 	for _, p := range points {
-		at := p.At.Sub(w.From) / span
-		if at != place {
-			p.At = w.From.Add(at * span)
-			out, place, count = append(out, p), at, 1
+		part := p.At.Sub(w.From) / partLength
+		if part != lastPart {
+			p.At = w.From.Add(part * partLength)
+			out, lastPart, count = append(out, p), part, 1
 			continue
 		}
 		last := &out[len(out)-1]
 		count++
-		last.Value += (p.Value - last.Value) / float64(count)
+		last.Value += (p.Value - last.Value) / float64(count) // the running mean
 		last.Low, last.High = min(last.Low, p.Low), max(last.High, p.High)
 	}
 	return out
@@ -45,7 +45,7 @@ type data struct {
 // Data returns the chart as JSON, from which a script draws it again.
 func (w Window) Data(lines [][]Point) string {
 	d := data{From: seconds(w.From), To: seconds(w.To), Low: w.Scale.Low, High: w.Scale.High(), Times: []float64{}, Mean: []*float64{}}
-	joined := false
+	aggregated := false
 	for i, line := range lines {
 		if i > 0 { // a point without a value keeps the lines apart
 			before := lines[i-1][len(lines[i-1])-1].At
@@ -53,10 +53,10 @@ func (w Window) Data(lines [][]Point) string {
 		}
 		for _, p := range line {
 			d.add(p.At, &p)
-			joined = joined || p.Low != p.High
+			aggregated = aggregated || p.Low != p.High
 		}
 	}
-	if !joined {
+	if !aggregated {
 		d.Least, d.Most = nil, nil
 	}
 	b, err := json.Marshal(d)

@@ -39,22 +39,23 @@ func MapOf(places []Place, accuracy float64) (m Map, ok bool) {
 		return m, false
 	}
 	last := places[len(places)-1]
-	east := math.Cos(last.Lat * math.Pi / 180) // how much shorter a degree of longitude is
+	longitudeFactor := math.Cos(last.Lat * math.Pi / 180) // how much shorter a degree of longitude is
 	xs, ys := make([]float64, len(places)), make([]float64, len(places))
 	left, right, low, high := -accuracy, accuracy, -accuracy, accuracy
 	for i, p := range places { // metres from the last one
-		xs[i] = math.Remainder(p.Lng-last.Lng, 360) * degree * east
+		xs[i] = math.Remainder(p.Lng-last.Lng, 360) * degree * longitudeFactor
 		ys[i] = (p.Lat - last.Lat) * degree
 		left, right, low, high = min(left, xs[i]), max(right, xs[i]), min(low, ys[i]), max(high, ys[i])
 	}
-	scale := min((MapWidth-2*mapMargin)/max(right-left, minMapMetres), (MapHeight-2*mapMargin)/max(high-low, minMapMetres*MapHeight/MapWidth))
+	widthMetres, heightMetres := max(right-left, minMapMetres), max(high-low, minMapMetres*MapHeight/MapWidth)
+	scale := min((MapWidth-2*mapMargin)/widthMetres, (MapHeight-2*mapMargin)/heightMetres) // units of the drawing per metre
 	x := func(metres float64) float64 { return MapWidth/2 + (metres-(left+right)/2)*scale }
 	y := func(metres float64) float64 { return MapHeight/2 - (metres-(low+high)/2)*scale }
 	var way, dots []byte
 	for i := range places {
-		way = appendNumber(append(appendNumber(append(way, "ML"[min(i, 1)]), x(xs[i])), ' '), y(ys[i]))
+		way = appendXY(way, pathCommand(i), x(xs[i]), y(ys[i]))
 		if i < len(places)-1 {
-			dots = append(appendNumber(append(appendNumber(append(dots, 'M'), x(xs[i])), ' '), y(ys[i])), "h0"...)
+			dots = append(appendXY(dots, 'M', x(xs[i]), y(ys[i])), "h0"...)
 		}
 	}
 	m = Map{Way: string(way), Dots: string(dots), X: math.Round(x(0)), Y: math.Round(y(0)), Radius: math.Round(accuracy * scale)}

@@ -17,17 +17,17 @@ func Decimal(v float64) string {
 	}
 	text := strconv.FormatFloat(v, 'f', digits, 64)
 	text = strings.TrimRight(strings.TrimRight(text, "0"), ".")
-	whole, rest, _ := strings.Cut(text, ".")
+	whole, fraction, _ := strings.Cut(text, ".")
 	n, err := strconv.ParseInt(whole, 10, 64)
 	if err != nil {
 		return text
 	}
 	out := Number(n)
-	if n == 0 && v < 0 && rest != "" {
+	if n == 0 && v < 0 && fraction != "" {
 		out = minus + out
 	}
-	if rest != "" {
-		out += "." + rest
+	if fraction != "" {
+		out += "." + fraction
 	}
 	return out
 }
@@ -36,10 +36,12 @@ func Decimal(v float64) string {
 func Even(v, step float64) string {
 	for digits := range 9 {
 		unit := math.Pow(10, float64(digits))
-		if math.Abs(math.Round(step*unit)/unit-step) > step*1e-6 || math.Abs(math.Round(v*unit)/unit-v) > step*1e-3 {
+		stepError := math.Abs(math.Round(step*unit)/unit - step)
+		valueError := math.Abs(math.Round(v*unit)/unit - v)
+		if stepError > step*1e-6 || valueError > step*1e-3 { // too few decimals
 			continue
 		}
-		if digits <= 3 {
+		if digits <= 3 { // Decimal shows that many
 			break
 		}
 		return strings.Replace(strconv.FormatFloat(v, 'f', digits, 64), "-", minus, 1)
