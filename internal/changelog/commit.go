@@ -24,7 +24,7 @@ func (w *Writer) makeRows(b *wire.Batch, now time.Time, full bool) {
 		puts = puts || write.Kind == wire.Put && !isAppended(write)
 		return nil
 	})
-	if !full && (appended || puts) {
+	if puts || appended && !full { // the batch needs room anyway
 		w.AnnounceLosses(b, now)
 	}
 	if !appended {
@@ -96,7 +96,7 @@ func (w *Writer) noteLoss(l *openLog, g Gap) {
 	if l.lost.Kinds != 0 {
 		g.Kinds, g.Since = g.Kinds|l.lost.Kinds, min(g.Since, l.lost.Since)
 	}
-	l.lost, w.owes = g, true
+	l.lost, l.announced, w.owes = g, 0, true
 }
 
 // AnnounceLosses adds a gap to each log that has lost changes to a full store.
@@ -105,7 +105,7 @@ func (w *Writer) AnnounceLosses(b *wire.Batch, now time.Time) {
 		return
 	}
 	for _, l := range w.logs {
-		if l.lost.Kinds != 0 {
+		if l.lost.Kinds != 0 && l.announced == 0 {
 			w.announceLoss(b, now, l)
 		}
 	}
@@ -115,7 +115,7 @@ func (w *Writer) AnnounceLosses(b *wire.Batch, now time.Time) {
 func (w *Writer) announceLoss(b *wire.Batch, now time.Time, l *openLog) {
 	w.putRow(b, now, l, &Row{Gap: l.lost})
 	b.Put(wire.ClassChange, prefix(l.tenant), nil)
-	l.lost = Gap{}
+	l.announced = w.last
 }
 
 // Settle takes the outcome of a batch that has passed MakeRows. If it was committed, Settle calls
@@ -134,10 +134,13 @@ func (w *Writer) Settle(b *wire.Batch, failed error, committed func(tenant strin
 		case l == nil:
 		case failed != nil:
 			l.total -= min(l.total, row.size())
-			if row.Gap.Cause == DiskFull {
+			if row.Number == l.announced {
 				w.noteLoss(l, row.Gap)
 			}
 		default:
+			if row.Number == l.announced {
+				l.lost, l.announced = Gap{}, 0
+			}
 			committed(l.tenant, int(row.size()))
 		}
 		return nil

@@ -62,7 +62,7 @@ func (l Log) Read(q Query) (Page, error) {
 		return Page{}, ErrNoLog
 	}
 	gap := Gap{q.Kinds, Trimmed, min(q.After.Number, floor.Number)}
-	if floor.Gap.Cause == NotLogged || floor.Gap.Cause == Restored {
+	if floor.Gap.Cause == NotLogged && floor.Gap.Since == 0 || floor.Gap.Cause == Restored { // the log began there
 		gap.Cause = floor.Gap.Cause
 	}
 	return Page{[]Entry{{Cursor: Behind(floor.Number), Gap: gap}}, Behind(floor.Number), true}, nil

@@ -66,7 +66,9 @@ func ParsePlace(key, value []byte) (Place, error) {
 // Delete deletes the reader's record and its dead letters.
 func (r Reader) Delete(b *wire.Batch) {
 	b.Delete(wire.ClassReader, r.Key())
-	b.DeleteRange(wire.ClassDeadLetter, r.Key(), wire.PrefixEnd(r.Key()))
+	if r.Service == Subscriptions { // streams come and go too often to leave a range tombstone each
+		b.DeleteRange(wire.ClassDeadLetter, r.Key(), wire.PrefixEnd(r.Key()))
+	}
 }
 
 // AllReaders returns the readers of all tenants in a shard, sorted by tenant.

@@ -41,7 +41,7 @@ func (c Cause) String() string {
 }
 
 // Gap says that changes of some kinds may be missing, from the number Since up to the gap's own
-// place in the log. The zero Gap is none.
+// place in the log. Since is 0 if it is unknown. The zero Gap is none.
 type Gap struct {
 	Kinds Kinds
 	Cause Cause

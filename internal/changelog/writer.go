@@ -30,8 +30,11 @@ type openLog struct {
 	tenant string
 	wanted Kinds
 	total  uint64
-	lost   Gap // not announced yet
-	row    Row // that MakeRows fills
+	// lost stays until its announcement is committed, so that a later one covers it too: that one
+	// puts the voucher back. announced is the number of that row, 0 if none is on its way.
+	lost      Gap
+	announced uint64
+	row       Row // that MakeRows fills
 }
 
 // Load reads what a new leader must know: the wanted kinds, the last number, and the losses that
@@ -53,14 +56,13 @@ func (w *Writer) Load(s State, shard ids.Shard) error {
 
 func (w *Writer) loadLog(log Log, kinds Kinds) error {
 	last, lastErr := log.Last()
-	floor, floorErr := log.After(0)
 	_, vouched, err := log.State.Get(log.Shard, wire.ClassChange, prefix(log.Tenant), nil)
 	l := w.open(log.Tenant)
 	l.wanted, l.total, w.last = kinds, last.Total, max(w.last, last.Number)
 	if !vouched {
-		w.noteLoss(l, Gap{AllKinds, DiskFull, floor.Number})
+		w.noteLoss(l, Gap{AllKinds, DiskFull, 0})
 	}
-	return cmp.Or(lastErr, floorErr, err)
+	return cmp.Or(lastErr, err)
 }
 
 func (w *Writer) open(tenant string) *openLog {
@@ -113,9 +115,9 @@ func (w *Writer) Admit(b *wire.Batch, now time.Time, log Log, readers []Place, k
 	if logged == 0 { // rows that earlier readers have left lack what came since
 		log.Delete(b)
 		b.Put(wire.ClassChange, prefix(log.Tenant), nil)
-		l.lost, floor = Gap{}, Row{}
+		l.lost, l.announced, floor = Gap{}, 0, Row{}
 	}
-	if l.lost.Kinds != 0 {
+	if l.lost.Kinds != 0 { // the new reader is to begin behind it
 		w.announceLoss(b, now, l)
 		last.Number = w.last
 	}

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
 )
@@ -100,6 +101,33 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 		got, err := claim.Parse(get(p.store.Shards().OfIdentity(identity), wire.ClassClaim, wire.ClaimKey(identity)))
 		if got.Endpoint != "name" {
 			t.Errorf("the claim is %+v, %v", got, err)
+		}
+	}
+}
+
+// A backup has no rows. Each reader gets one gap, also if its cursor is ahead of the new clock.
+func TestRestoredReadersGetAGap(t *testing.T) {
+	p := newPair(t)
+	var b wire.Batch
+	readers := []changelog.Place{
+		{Reader: changelog.Reader{Tenant: "a", ID: 1}, Kinds: changelog.Alarms, Cursor: changelog.Behind(5)},
+		{Reader: changelog.Reader{Tenant: "b", ID: 1}, Kinds: changelog.Events, Cursor: changelog.Behind(changelog.NumberAt(time.Now().Add(time.Minute)))},
+	}
+	for _, r := range readers {
+		r.Put(&b)
+		r.Restore(&b, time.UnixMicro(1), time.UnixMicro(1)) // rows that must not come back
+	}
+	check(p.store.Apply([]wire.ShardBatch{{Shard: 0, Batch: &b}}))
+	o := RestoreOptions{Dir: t.TempDir(), Ring: ring, Now: time.Now()}
+	must(Restore(t.Context(), p.backup(t), o))
+	s := must(store.Open(store.Options{Dir: o.Dir, BallastBytes: -1}))
+	defer s.Close()
+	for _, r := range readers {
+		log := changelog.Log{State: s, Tenant: r.Reader.Tenant}
+		page := must(log.Read(changelog.Query{After: r.Cursor, Kinds: r.Kinds}))
+		want := changelog.Gap{Kinds: r.Kinds, Cause: changelog.Restored, Since: r.Cursor.Number}
+		if len(page.Entries) != 1 || page.Entries[0].Gap != want || page.Next != changelog.Behind(must(log.Last()).Number) || page.Next.Number < changelog.NumberAt(o.Now) {
+			t.Errorf("%+v reads %+v", r, page)
 		}
 	}
 }

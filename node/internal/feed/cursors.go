@@ -14,10 +14,10 @@ import (
 )
 
 var (
-	placeMethod = owner.New("feed.place", owner.Again, (*Log).place)
-	saveMethod  = owner.NewVoid("feed.save", owner.Again, (*Log).save)
-	seekMethod  = owner.NewVoid("feed.seek", owner.Again, (*Log).seek)
-	endMethod   = owner.New("feed.end", owner.Again, (*Log).end)
+	placeMethod = owner.New("findReader", owner.Again, (*Log).place)
+	saveMethod  = owner.NewVoid("saveCursor", owner.Again, (*Log).save)
+	seekMethod  = owner.NewVoid("seekReader", owner.Again, (*Log).seek)
+	endMethod   = owner.New("findLogEnd", owner.Again, (*Log).end)
 )
 
 // errNoReader is a backend.ErrNotFound.

@@ -23,11 +23,12 @@ import (
 // logNode is a Log on a node in memory with four shards.
 type logNode struct {
 	*Log
-	t     *testing.T
-	ctx   context.Context
-	store *storetest.Store
-	node  *nodetest.Node
-	full  atomic.Bool // the store takes only deletions
+	t      *testing.T
+	ctx    context.Context
+	store  *storetest.Store
+	node   *nodetest.Node
+	full   atomic.Bool // the store takes only deletions
+	logged strings.Builder
 }
 
 func newLogNode(t *testing.T, r Retention) *logNode {
@@ -45,7 +46,7 @@ func newLogNode(t *testing.T, r Retention) *logNode {
 		return err
 	})
 	n.node.Env.Full = n.full.Load
-	door := owner.NewDoor(owner.Options{Env: n.node.Env, Logger: slog.New(slog.DiscardHandler)})
+	door := owner.NewDoor(owner.Options{Env: n.node.Env, Logger: slog.New(slog.NewTextHandler(&n.logged, nil))})
 	n.Log = New(Options{Door: door, Retention: r, Renderer: Renderer{Cluster: "test"}})
 	door.Open(n.node, n.Log)
 	return n

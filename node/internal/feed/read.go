@@ -47,6 +47,9 @@ func (l *Log) Read(ctx context.Context, tenant string, shard ids.Shard, after ch
 	if !door.Exists(shard) || kinds == 0 {
 		return Page{}, backend.Refuse(backend.ErrBadRequest, "A read of changes needs a shard and a kind.")
 	}
+	if err := l.requireLevel(); err != nil {
+		return Page{}, err
+	}
 	q := changelog.Query{After: after, Kinds: kinds, Since: limits.Since, Entries: within(limits.Messages, MaxMessages), Bytes: within(limits.Bytes, MaxBytes)}
 	var raw changelog.Page
 	_, err := door.Route(ctx, shard, owner.Trip{
@@ -133,17 +136,18 @@ func (l *Log) renderPage(tenant string, shard ids.Shard, raw changelog.Page, max
 
 func (l *Log) renderGap(m *Message, tenant string, gap changelog.Gap) {
 	m.Source, m.Tenant, m.Type, m.Time = l.Renderer.Source(tenant), access.Named(tenant), TypeGap, changelog.TimeOf(m.Cursor.Number)
-	m.Data, _ = json.Marshal(GapData{ // cannot fail: the times are those of rows
-		Shard: m.Shard, Reason: gap.Cause.String(), Kinds: gap.Kinds.Names(),
-		From: changelog.TimeOf(min(gap.Since, m.Cursor.Number)).UTC(), To: m.Time.UTC(),
-	})
+	data := GapData{Shard: m.Shard, To: m.Time.UTC(), Kinds: gap.Kinds.Names(), Reason: gap.Cause.String()}
+	if gap.Since != 0 {
+		data.From = changelog.TimeOf(min(gap.Since, m.Cursor.Number)).UTC()
+	}
+	m.Data, _ = json.Marshal(data) // cannot fail: the times are those of rows
 }
 
 // GapData is the Data of a Message of TypeGap: changes of these kinds, made in this shard between
 // these times, may be missing.
 type GapData struct {
 	Shard  ids.Shard `json:"shard"`
-	From   time.Time `json:"from"`
+	From   time.Time `json:"from,omitzero"` // zero if it is unknown
 	To     time.Time `json:"to"`
 	Kinds  []string  `json:"kinds"`
 	Reason string    `json:"reason"` // a changelog.Cause

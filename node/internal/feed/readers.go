@@ -1,9 +1,7 @@
 package feed
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -20,9 +18,9 @@ import (
 const MaxReaders = 1024
 
 var (
-	registerMethod   = owner.New("feed.register", owner.Again, (*Log).register)
-	unregisterMethod = owner.NewVoid("feed.unregister", owner.Again, (*Log).unregister)
-	dropMethod       = owner.NewVoid("feed.drop", owner.Again, (*Log).drop)
+	registerMethod   = owner.New("registerReader", owner.Again, (*Log).register)
+	unregisterMethod = owner.NewVoid("unregisterReader", owner.Again, (*Log).unregister)
+	dropMethod       = owner.NewVoid("dropChanges", owner.Again, (*Log).drop)
 )
 
 type readerArgs struct {
@@ -85,8 +83,8 @@ func (l *Log) register(ctx context.Context, at owner.Here, a *registerArgs) (sta
 		if a.Kinds&^p.Kinds != 0 {
 			p.Since = end.Number
 		}
-		if i < 0 && !a.from.IsZero() && err == nil {
-			p.Cursor, err = log.Seek(min(changelog.NumberAt(a.from), end.Number))
+		if from := changelog.NumberAt(a.from); i < 0 && !a.from.IsZero() && from <= end.Number && err == nil {
+			p.Cursor, err = log.Seek(from)
 			p.Since = 0
 		}
 		p.Kinds, p.Lease, start = a.Kinds, time.Time{}, p.Cursor
@@ -139,10 +137,8 @@ func (l *Log) RemoveTenant(ctx context.Context, tenant string) error {
 }
 
 func (l *Log) drop(ctx context.Context, at owner.Here, _ *inShard) error {
-	return l.changeReaders(ctx, at, func(_ time.Time, _ *endpoint.Shard, b *wire.Batch, readers []Place) error {
-		if len(readers) > 0 { // dead letters go with their reader, and rows with the last one
-			changelog.DeleteTenant(b, l.tenant)
-		}
+	return l.changeReaders(ctx, at, func(_ time.Time, _ *endpoint.Shard, b *wire.Batch, _ []Place) error {
+		changelog.DeleteTenant(b, l.tenant)
 		return nil
 	})
 }
@@ -166,31 +162,32 @@ func (l *Log) changeReaders(ctx context.Context, at owner.Here, change readersTu
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	wrote := false
+	wrote, first := false, false
 	err := l.writeWithReaders(ctx, at, func(now time.Time, s *endpoint.Shard, b *wire.Batch, readers []Place) error {
 		err := change(now, s, b, readers)
-		wrote = b.Len() > 0
+		wrote, first = b.Len() > 0, len(readers) == 0
 		return err
 	})
+	// If this turn fails, the shard logs too much, and tend deletes rows that have no reader.
 	followErr := l.writeWithReaders(ctx, at, l.followReaders)
 	if wrote {
 		l.noteCommit(at.Shard(), l.tenant, 0)
+	}
+	if wrote && first || followErr != nil {
 		l.runner.Wake(at.Shard())
 	}
-	if errors.Is(followErr, backend.ErrBusy) && err == nil { // the change is committed, and tend does the rest
-		return nil
-	}
-	return cmp.Or(err, followErr)
+	return err
 }
 
 func (l *Log) followReaders(_ time.Time, s *endpoint.Shard, b *wire.Batch, readers []Place) error {
+	logging := s.Log.Wants(l.tenant, changelog.AllKinds) // so rows may be on their way
 	s.Log.Want(l.tenant, changelog.KindsOf(readers))
 	if len(readers) > 0 {
 		return nil
 	}
 	log := l.local(l.tenant, s.ID)
 	last, err := log.Last()
-	if last.Number != 0 {
+	if logging || last.Number != 0 {
 		log.Delete(b)
 	}
 	return err

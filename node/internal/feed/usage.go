@@ -10,7 +10,7 @@ import (
 	"dormouse/node/owner"
 )
 
-var usageMethod = owner.New("feed.usage", owner.Again, (*Log).usage)
+var usageMethod = owner.New("measureLog", owner.Again, (*Log).usage)
 
 // Usage is how much a tenant's logs hold.
 type Usage struct {
