@@ -130,7 +130,9 @@ func (f *Fleet) updateAgentOperation(ctx context.Context, at owner.Here, id ids.
 func applyAgentReport(op *operations.Operation, c platform.OperationChange) error {
 	if c.Status != "" {
 		status, known := operations.ParseStatus(string(c.Status))
-		if !known || status < op.Status || op.Status.Ended() && status != op.Status {
+		goesBack := status < op.Status
+		changesOutcome := op.Status.Ended() && status != op.Status
+		if !known || goesBack || changesOutcome {
 			return backend.Refuse(backend.ErrConflict, "The operation is %s, and does not become %s any more.", op.Status, c.Status)
 		}
 		op.Status = status
@@ -138,11 +140,11 @@ func applyAgentReport(op *operations.Operation, c platform.OperationChange) erro
 	if c.Reason != "" {
 		op.Failure = c.Reason
 	}
-	was, err := present.Operation(op)
+	before, err := present.Operation(op)
 	if err != nil {
 		return err
 	}
-	result, kept, err := c.Report(&was)
+	result, fragments, err := c.Report(&before)
 	if err != nil {
 		return err
 	}
@@ -150,8 +152,8 @@ func applyAgentReport(op *operations.Operation, c platform.OperationChange) erro
 		op.Output = *result
 	}
 	op.Extra = ""
-	if len(kept) > 0 {
-		op.Extra = string(kept.Append(nil))
+	if len(fragments) > 0 {
+		op.Extra = string(fragments.Append(nil))
 	}
 	if size := len(op.Extra) + len(op.Output) + len(op.Failure); size > platform.MaxBody {
 		return backend.Refuse(backend.ErrTooLarge, "The operation would have %d bytes, at most %d are kept.", size, platform.MaxBody)
@@ -170,22 +172,22 @@ func (f *Fleet) deleteAgentOperation(ctx context.Context, at owner.Here, op *ope
 // deleteAgentOperations deletes all operations of an object that is being removed, in batches of
 // deleteChunk.
 func (f *Fleet) deleteAgentOperations(ctx context.Context, at owner.Here, id ids.Object) error {
-	e, shard := id.Endpoint(), f.env.Shards.OfObject(id)
-	prefix := wire.EndpointKey(e)
+	endpointID, shard := id.Endpoint(), f.env.Shards.OfObject(id)
+	prefix := wire.EndpointKey(endpointID)
 	for {
-		var list []ids.Operation
+		var chunk []ids.Operation
 		err := f.state.Scan(shard, wire.ClassByDevice, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
 			if len(key) == len(prefix)+8 {
-				list = append(list, ids.Operation(binary.BigEndian.Uint64(key[len(prefix):])))
+				chunk = append(chunk, ids.Operation(binary.BigEndian.Uint64(key[len(prefix):])))
 			}
-			return len(list) < deleteChunk
+			return len(chunk) < deleteChunk
 		})
-		if err != nil || len(list) == 0 {
+		if err != nil || len(chunk) == 0 {
 			return err
 		}
 		if err := f.write(ctx, at, func(fx *endpoint.Effects) {
-			for _, op := range list {
-				operations.Delete(&fx.Batch, f.whose.tenant, e, op)
+			for _, op := range chunk {
+				operations.Delete(&fx.Batch, f.whose.tenant, endpointID, op)
 			}
 		}); err != nil {
 			return err

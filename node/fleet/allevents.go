@@ -65,7 +65,7 @@ func (f *Fleet) listAllEvents(ctx context.Context, filter backend.EventFilter, p
 			"The events of all devices show their first %d places by the number of a page: name a source or dates, or follow the links from the first page.", maxPlaces)
 	}
 	select {
-	case f.sorting <- struct{}{}:
+	case f.sorting <- struct{}{}: // takes one of the node's slots for sorted lists
 		defer func() { <-f.sorting }()
 	default:
 		return list, backend.Refuse(backend.ErrBusy, "The node sorts %d lists at the moment: try again.", maxOrdered)
@@ -75,7 +75,7 @@ func (f *Fleet) listAllEvents(ctx context.Context, filter backend.EventFilter, p
 		compare = func(a, b deviceEvent) int { return b.compare(a) }
 	}
 	keep := int(skip) + p.Size + 1 // one extra shows that there is a next page
-	var first []deviceEvent
+	var events []deviceEvent
 	v := f.request()
 	for shard := range ids.Shard(v.env.Shards) {
 		err := v.scanEvents(ctx, shard, filter, func(e deviceEvent) {
@@ -83,23 +83,24 @@ func (f *Fleet) listAllEvents(ctx context.Context, filter backend.EventFilter, p
 			if after != nil && compare(e, *after) <= 0 {
 				return
 			}
-			if first = append(first, e); len(first) >= 2*keep {
-				slices.SortFunc(first, compare)
-				first = first[:keep]
+			events = append(events, e)
+			if len(events) >= 2*keep { // sorting only now and then keeps both time and memory low
+				slices.SortFunc(events, compare)
+				events = events[:keep]
 			}
 		})
 		if err != nil {
 			return backend.List[platform.Event]{}, err
 		}
 	}
-	slices.SortFunc(first, compare)
-	first = first[min(int(skip), len(first)):]
-	if len(first) > p.Size {
-		first = first[:p.Size]
-		list.Cursor = first[p.Size-1].cursor()
+	slices.SortFunc(events, compare)
+	events = events[min(int(skip), len(events)):]
+	if len(events) > p.Size {
+		events = events[:p.Size]
+		list.Cursor = events[p.Size-1].cursor()
 	}
 	names := map[ids.Object]string{}
-	for _, e := range first {
+	for _, e := range events {
 		name, known := names[e.device]
 		if !known {
 			m, _, err := v.object(e.device, time.Now())
@@ -118,18 +119,18 @@ func (f *Fleet) listAllEvents(ctx context.Context, filter backend.EventFilter, p
 func (v view) scanEvents(ctx context.Context, shard ids.Shard, f backend.EventFilter, visit func(deviceEvent)) error {
 	var failed error
 	var device ids.Endpoint
-	var owned, known bool
+	var owned, lookedUp bool
 	err := v.state.Scan(shard, wire.ClassEvent, nil, nil, false, func(key, value []byte) bool {
 		e, err := lifecycle.Parse(value)
-		id, err2 := ids.ParseEndpoint(key)
-		if failed = errors.Join(err, err2, ctx.Err()); failed != nil {
+		id, keyErr := ids.ParseEndpoint(key)
+		if failed = errors.Join(err, keyErr, ctx.Err()); failed != nil {
 			return false
 		}
 		if !matchesEventFilter(&e, f) {
 			return true
 		}
-		if !known || id != device {
-			device, known = id, true
+		if !lookedUp || id != device {
+			device, lookedUp = id, true
 			if _, owned, failed = v.records(id); failed != nil {
 				return false
 			}

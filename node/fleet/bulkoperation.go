@@ -53,7 +53,8 @@ func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (pl
 		return n, err
 	}
 	if complete.Text != asText.Text {
-		if n.Fragments = complete.Fragments; n.Text != "" {
+		n.Fragments = complete.Fragments
+		if n.Text != "" { // an update that was given only as a fragment gets no text
 			n.Text = complete.Text
 		}
 	}

@@ -41,7 +41,8 @@ func (c census) addCount(word, value string, n int64) {
 // maxCensusValues cuts off the rare ones.
 func (c census) merge(other census) {
 	for word, values := range other {
-		for _, value := range slices.SortedFunc(maps.Keys(values), func(a, b string) int { return cmp.Or(cmp.Compare(values[b], values[a]), cmp.Compare(a, b)) }) {
+		mostFrequentFirst := func(a, b string) int { return cmp.Or(cmp.Compare(values[b], values[a]), cmp.Compare(a, b)) }
+		for _, value := range slices.SortedFunc(maps.Keys(values), mostFrequentFirst) {
 			c.addCount(word, value, values[value])
 		}
 	}

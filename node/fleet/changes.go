@@ -41,7 +41,7 @@ func (f *Fleet) subject(now time.Time, shard *endpoint.Shard, id ids.Object) *ch
 	return shard.SubjectOf(f.whose.tenant, id, m.Name, now)
 }
 
-// writeAbout is write for a change of a managed object, which put gets for the log.
+// writeAbout commits a change of a managed object. put gets the batch, and the object as the log's subject.
 func (f *Fleet) writeAbout(ctx context.Context, at owner.Here, id ids.Object, put func(*wire.Batch, *changelog.Subject)) error {
 	return at.Write(ctx, func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
 		put(&fx.Batch, f.subject(now, shard, id))
@@ -64,7 +64,7 @@ func (f *Fleet) logObject(b *wire.Batch, s *changelog.Subject, m platform.Manage
 	if m.Fragments = m.Fragments.Without(activeAlarmsFragment); m.Has("c8y_IsDevice") {
 		v.addAlarmCounts(&m, s.Tenant, nil, false)
 	}
-	m.References, _ = v.graph().References(m.ID) // the change must not be lost for them
+	m.References, _ = v.graph().References(m.ID) // if they cannot be read, the change is logged without them
 	s.LogObject(b, action, &changelog.Object{Form: changelog.OfObject, Shown: m})
 }
 

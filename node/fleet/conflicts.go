@@ -11,19 +11,19 @@ import (
 // Taken implements backend.Devices. It reports which of the endpoint name and PSK identities of a
 // new device are already in use, in any tenant.
 func (f *Fleet) Taken(_ context.Context, d provision.Device) (list []backend.Taken, err error) {
-	all := f.everybodys().request()
+	allTenants := f.everybodys().request()
 	if d.Endpoint != "" {
 		e := f.env.Key.Endpoint(d.Endpoint)
-		r, found, err := all.records(e)
+		r, found, err := allTenants.records(e)
 		if err != nil {
 			return nil, err
 		}
-		_, _, provisioned, err := all.provisioned(e.Object())
+		_, _, provisioned, err := allTenants.provisioned(e.Object())
 		if err != nil {
 			return nil, err
 		}
-		foreign := found && !f.whose.has(r.registration.Tenant) && !r.registration.Released
-		if found && r.registration.Name == d.Endpoint && (provisioned || foreign) {
+		heldByOtherTenant := found && !f.whose.has(r.registration.Tenant) && !r.registration.Released
+		if found && r.registration.Name == d.Endpoint && (provisioned || heldByOtherTenant) {
 			list = append(list, f.describeConflict("endpointId", &r))
 		}
 	}
@@ -31,14 +31,14 @@ func (f *Fleet) Taken(_ context.Context, d provision.Device) (list []backend.Tak
 		if psk.identity == "" {
 			continue
 		}
-		name, err := f.credentials.Holder(psk.identity)
+		holder, err := f.credentials.Holder(psk.identity)
 		if err != nil {
 			return nil, err
 		}
-		if name == "" || name == d.Endpoint {
+		if holder == "" || holder == d.Endpoint {
 			continue
 		}
-		r, _, err := all.records(f.env.Key.Endpoint(name))
+		r, _, err := allTenants.records(f.env.Key.Endpoint(holder))
 		if err != nil {
 			return nil, err
 		}

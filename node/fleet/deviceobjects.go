@@ -47,11 +47,11 @@ func (f *Fleet) DeviceObjects(_ context.Context, id ids.Object) (shown backend.D
 // explainAutoObserved returns the state of the first backend.MaxAutoObserved resources that are
 // marked for auto-observe. marked is the number of all such resources.
 func (v view) explainAutoObserved(r *records) (shown []backend.AutoObserved, marked int, err error) {
-	p, _, provisioned, err := v.provisioned(r.id.Object())
+	provisioning, _, provisioned, err := v.provisioned(r.id.Object())
 	if err != nil {
 		return nil, 0, err
 	}
-	entered := &p
+	entered := &provisioning
 	if !provisioned {
 		entered = nil
 	}
@@ -74,7 +74,7 @@ func (v view) resourcesWithValues(e ids.Endpoint) (map[lwm2m.Path]bool, error) {
 	hasValue, prefix := map[lwm2m.Path]bool{}, wire.EndpointKey(e)
 	err := v.state.Scan(v.env.Shards.Of(e), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
 		if p, _, err := lwm2m.ParseStoredPath(key[len(prefix):]); err == nil {
-			hasValue[p.Prefix(min(3, p.Len()))] = true
+			hasValue[p.Prefix(min(3, p.Len()))] = true // a resource instance counts for its resource
 		}
 		return true
 	})

@@ -39,10 +39,13 @@ func (f *Fleet) HoldPinned(ctx context.Context, o ids.Object, digest []byte) (bi
 	if err != nil || image.Detached {
 		return image, err
 	}
-	if current, err := f.HoldFile(ctx, o); !errors.Is(err, backend.ErrNotFound) && (err != nil || bytes.Equal(current.SHA256, digest)) {
-		return current, err
+	current, err := f.HoldFile(ctx, o)
+	deleted := errors.Is(err, backend.ErrNotFound)
+	replaced := err == nil && !bytes.Equal(current.SHA256, digest)
+	if deleted || replaced { // since findPinned looked
+		return f.findPinned(o, digest)
 	}
-	return f.findPinned(o, digest) // the file was changed meanwhile
+	return current, err
 }
 
 // findPinned returns the newest stored image of a file with this digest, or a refusal.

@@ -46,7 +46,8 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 		texts[line.Number-1] = line.Firmware.Command()
 		n.Fragments = n.Fragments.Without(platform.FirmwareStatusFragment) // a copy of an earlier operation has its old status
 	}
-	if n.Text = strings.Join(texts, "\n"); len(lines) == 1 && lines[0].Firmware != nil {
+	n.Text = strings.Join(texts, "\n")
+	if len(lines) == 1 && lines[0].Firmware != nil {
 		given, _ := platform.ParseFragments(n.Fragments.Get(platform.FirmwareFragment))
 		complete, _ := platform.ParseFragments(lines[0].Firmware.JSON())
 		n.Fragments = n.Fragments.With(platform.FirmwareFragment, given.Merge(complete).Append(nil))
@@ -81,7 +82,7 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 	if err != nil {
 		return nil, err
 	}
-	if own, _ := device.Fragments.Text("fwUpdateURL"); u.URL == "" && own == "" {
+	if deviceURL, _ := device.Fragments.Text("fwUpdateURL"); u.URL == "" && deviceURL == "" {
 		return nil, backend.Refuse(backend.ErrUnprocessable, "The repository has no version %q of the firmware %q.", u.Version, u.Name)
 	}
 	if err := f.completeVersionResource(u, packages); err != nil {
@@ -125,7 +126,7 @@ func (f *Fleet) pinFile(ctx context.Context, u *platform.FirmwareUpdate, package
 		return backend.Refuse(backend.ErrUnprocessable, "There is no file with ID %s.", file)
 	}
 	pin := platform.Pin{SHA256: image.SHA256}
-	if checkDeviceType(packages, "") != nil {
+	if limitedToTypes := checkDeviceType(packages, "") != nil; limitedToTypes {
 		for _, p := range packages {
 			pin.DeviceTypes = append(pin.DeviceTypes, p.DeviceType)
 		}
@@ -215,23 +216,23 @@ func (v view) addFirmwareStatus(p *platform.Operation, op *operations.Operation,
 	if !r.contact.Updating || op.Status.Ended() || !strings.Contains(op.Text, command.FirmwareUpdate.String()) {
 		return nil
 	}
-	j, err := firmware.Load(v.state, v.env.Shards, r.id)
-	if err != nil || j == nil {
+	job, err := firmware.Load(v.state, v.env.Shards, r.id)
+	if err != nil || job == nil {
 		return err
 	}
-	if j.Operation != op.ID {
-		if w := p.Waiting; w != nil && w.Reason == platform.WaitsForStart && !j.Ended() { // its operation was deleted
+	if job.Operation != op.ID {
+		if w := p.Waiting; w != nil && w.Reason == platform.WaitsForStart && !job.Ended() { // its operation was deleted
 			w.Reason, w.Text = platform.WaitsForTurn, "The device installs an older firmware update."
 		}
 		return nil
 	}
-	away := p.Waiting
-	if away == nil || j.Stage != firmware.Planned {
-		away = v.findWaitReason(0, op, r, now)
+	waiting := p.Waiting
+	if waiting == nil || job.Stage != firmware.Planned {
+		waiting = v.findWaitReason(0, op, r, now)
 	}
-	if away.Reason == platform.WaitsForStart {
-		away = nil
+	if waiting.Reason == platform.WaitsForStart {
+		waiting = nil
 	}
-	p.Fragments = p.Fragments.WithFirmwareStatus(j.Status(now, away))
+	p.Fragments = p.Fragments.WithFirmwareStatus(job.Status(now, waiting))
 	return nil
 }

@@ -200,13 +200,13 @@ func (v view) countUpdates(ctx context.Context, versions []backend.FirmwareVersi
 			}
 			return ctx.Err() == nil
 		})
-		planned := bulkops.EachRollout(v.state, shard, time.Now(), func(r bulkops.Rollout) {
+		rolloutsErr := bulkops.EachRollout(v.state, shard, time.Now(), func(r bulkops.Rollout) {
 			source := canonicalURL(r.Package.URL)
 			if _, wanted := counts[source]; wanted && v.whose.has(r.Tenant) {
 				counts[source] += r.Planned
 			}
 		})
-		if err = errors.Join(err, planned, ctx.Err()); err != nil {
+		if err = errors.Join(err, rolloutsErr, ctx.Err()); err != nil {
 			return nil, err
 		}
 	}

@@ -38,13 +38,15 @@ func (t groupTree) namesWithAncestors(groups []ids.Object) (names []string) {
 // ancestorNames returns the names of a group and of all groups that contain it, at any depth.
 func (t groupTree) ancestorNames(group ids.Object) (names []string) {
 	seen := map[ids.Object]bool{}
-	for next := []ids.Object{group}; len(next) > 0; next = next[1:] {
-		b, known := t[next[0]]
-		if !known || seen[next[0]] {
+	for queue := []ids.Object{group}; len(queue) > 0; queue = queue[1:] {
+		id := queue[0]
+		node, known := t[id]
+		if !known || seen[id] {
 			continue
 		}
-		seen[next[0]] = true
-		names, next = append(names, b.Name), append(next, b.Parents...)
+		seen[id] = true
+		names = append(names, node.Name)
+		queue = append(queue, node.Parents...)
 	}
 	return names
 }
@@ -52,16 +54,20 @@ func (t groupTree) ancestorNames(group ids.Object) (names []string) {
 // matchGroups returns the sorted IDs of the groups whose name matches v, and of all their
 // subgroups.
 func (t groupTree) matchGroups(v *words.Value) []ids.Object {
-	in := map[ids.Object]bool{}
-	for grown := true; grown; {
+	matched := map[ids.Object]bool{}
+	isMatched := func(id ids.Object) bool { return matched[id] }
+	for grown := true; grown; { // each pass reaches at least one more level of subgroups
 		grown = false
-		for id, b := range t {
-			if !in[id] && (slices.ContainsFunc(provision.GroupSpellings(b.Name), v.Like) || slices.ContainsFunc(b.Parents, func(p ids.Object) bool { return in[p] })) {
-				in[id], grown = true, true
+		for id, group := range t {
+			if matched[id] {
+				continue
+			}
+			if slices.ContainsFunc(provision.GroupSpellings(group.Name), v.Like) || slices.ContainsFunc(group.Parents, isMatched) {
+				matched[id], grown = true, true
 			}
 		}
 	}
-	return slices.Sorted(maps.Keys(in))
+	return slices.Sorted(maps.Keys(matched))
 }
 
 // resolveGroups returns the group IDs for each group that a search names. If count is true, it
@@ -96,21 +102,21 @@ func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, t := f.request(), groupTree{}
-	for behind := ids.Object(0); ; {
+	v, tree := f.request(), groupTree{}
+	for lastID := ids.Object(0); ; {
 		w := walk{view: v, what: s, page: backend.Page{Size: platform.MaxPageSize}, things: true}
-		if err := w.inOrderOfIDs(ctx, behind); err != nil {
+		if err := w.inOrderOfIDs(ctx, lastID); err != nil {
 			return nil, err
 		}
 		for _, m := range w.list.Items {
-			t[m.ID] = groupNode{m.Name, parentGroupIDs(&m)}
-			behind = m.ID
+			tree[m.ID] = groupNode{m.Name, parentGroupIDs(&m)}
+			lastID = m.ID
 		}
 		switch {
-		case len(t) > maxGroups:
+		case len(tree) > maxGroups:
 			return nil, backend.Refuse(backend.ErrUnprocessable, "The tenant has more than %d groups: devices cannot be found or counted by them.", maxGroups)
 		case w.list.Cursor == "":
-			return t, nil
+			return tree, nil
 		}
 	}
 }

@@ -61,10 +61,11 @@ func (f *Fleet) readMessages(ctx context.Context, at owner.Here, a *messagesArgs
 	got.Endpoint = r.registration.Name
 	got.Until, got.Waits = r.contact.TracedUntil(time.Now())
 	done := make(chan error, 1)
-	err = owner.Settled(ctx, done, at.Do(func(_ time.Time, s *endpoint.Shard, _ *endpoint.Effects) {
+	err = at.Do(func(_ time.Time, s *endpoint.Shard, _ *endpoint.Effects) {
 		got.Since, got.Exchanges, got.More = f.env.Tracer.Of(e, s.Era, a.Before, a.Most)
 		done <- nil
-	}, func(err error) { done <- err }))
+	}, func(err error) { done <- err })
+	err = owner.Settled(ctx, done, err)
 	return got, err
 }
 

@@ -21,8 +21,9 @@ import (
 
 // canListByStatus reports that listByStatus can serve this filter and page.
 func (f *Fleet) canListByStatus(filter backend.OperationFilter, p backend.Page) bool {
-	return filter.Status != "" && !filter.HasDevice && filter.Bulk == 0 &&
-		!p.Total && (p.Skip == 0 || p.Cursor != "") && f.level() >= format.Second
+	byStatusAlone := filter.Status != "" && !filter.HasDevice && filter.Bulk == 0
+	needsCounting := p.Total || p.Skip != 0 && p.Cursor == ""
+	return byStatusAlone && !needsCounting && f.level() >= format.Second
 }
 
 // listByStatus returns a page of the operations that have the filter's status and come after
@@ -36,7 +37,8 @@ func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter
 		return list, err
 	}
 	found := slices.Concat(parts...)
-	if slices.SortFunc(found, compareOperations); filter.Revert {
+	slices.SortFunc(found, compareOperations)
+	if filter.Revert {
 		slices.Reverse(found)
 	}
 	if len(found) > size {
@@ -59,7 +61,8 @@ func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter
 		if err != nil {
 			return list, err
 		}
-		list.Items, bytes = append(list.Items, shown), bytes+operationSize(&shown)
+		list.Items = append(list.Items, shown)
+		bytes += operationSize(&shown)
 	}
 	return list, nil
 }

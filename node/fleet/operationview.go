@@ -31,7 +31,7 @@ func (v view) presentOperation(op *operations.Operation) (platform.Operation, er
 	}
 	m, found, err := v.other(op.Device)
 	p.DeviceName = m.Name
-	if !found { // an agent needs the text as it is
+	if !found { // only an agent's operation keeps its secrets, because the agent needs them
 		command.BlankOperation(&p, v.env.ModelOf(v.whose.tenant))
 	} else if op.Status == operations.Pending {
 		p.Waiting = v.explainAgentWait(op)

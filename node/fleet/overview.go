@@ -36,17 +36,17 @@ func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
 	if err != nil {
 		return backend.Overview{}, err
 	}
-	s, now := all.Summary, time.Now()
+	summary, now := all.Summary, time.Now()
 	o := backend.Overview{
-		Total: all.Total, States: map[string]int64{}, Problems: []backend.Problem{}, Approximate: s.Cut,
-		CheckIns: s.CheckIns.Hours(cmp.Or(all.AsOf, now)), HalfAwakeBy: s.Sleeps.HalfBy(now),
-		Operations: &s.Operations, AsOf: apiTime(all.AsOf), Gaps: gaps,
+		Total: all.Total, States: map[string]int64{}, Problems: []backend.Problem{}, Approximate: summary.Cut,
+		CheckIns: summary.CheckIns.Hours(cmp.Or(all.AsOf, now)), HalfAwakeBy: summary.Sleeps.HalfBy(now),
+		Operations: &summary.Operations, AsOf: apiTime(all.AsOf), Gaps: gaps,
 	}
-	o.Operations.HalfOutBy = s.Waits.HalfBy(now)
+	o.Operations.HalfOutBy = summary.Waits.HalfBy(now)
 	for _, state := range words.States {
 		o.States[state] = all.Census[words.State.String()][state]
 	}
-	for _, g := range triage.Groups(s.Cohorts, triage.Fleet{Total: all.Total, By: all.Census}) {
+	for _, g := range triage.Groups(summary.Cohorts, triage.Fleet{Total: all.Total, By: all.Census}) {
 		o.Problems = append(o.Problems, backend.Problem{Group: g})
 	}
 	if gaps.None() {
@@ -91,7 +91,8 @@ func (s *overviewPart) addDevice(e *roster.Entry, now time.Time) {
 		s.Sleeps.Add(now, e.Next(), 1)
 	}
 	if n := e.Waiting(); n > 0 {
-		if s.Operations.Open[string(e.State())] += n; asleep {
+		s.Operations.Open[string(e.State())] += n
+		if asleep {
 			s.Waits.Add(now, e.Next(), n)
 		}
 	}
@@ -137,7 +138,8 @@ func (s *overviewPart) addCohort(c triage.Cohort) {
 		c.Traits = nil
 		s.addCohort(c)
 	default:
-		s.cohortIndex[key], s.Cohorts = len(s.Cohorts), append(s.Cohorts, c)
+		s.cohortIndex[key] = len(s.Cohorts)
+		s.Cohorts = append(s.Cohorts, c)
 	}
 }
 

@@ -111,7 +111,7 @@ func (f *Fleet) moveLocked(ctx context.Context, at owner.Here, id ids.Object, to
 type references struct {
 	tenant string
 	links  []relations.Link
-	stamps []relations.Stamp
+	stamps []relations.Stamp // one for each link
 	names  []names.Name
 }
 
@@ -119,19 +119,19 @@ type references struct {
 const maxReferences = 10_000
 
 // readReferences returns an object's external IDs, and up to maxReferences of its relations.
-func (f *Fleet) readReferences(id ids.Object) (t references, err error) {
+func (f *Fleet) readReferences(id ids.Object) (refs references, err error) {
 	v, key := f.request(), wire.ObjectKey(id)
-	t.tenant = f.whose.tenant
+	refs.tenant = f.whose.tenant
 	err = v.state.Scan(f.env.Shards.OfObject(id), wire.ClassRelation, key, wire.PrefixEnd(key), true, func(key, value []byte) bool {
-		if l, ok := relations.ParseKey(key); ok {
-			t.links, t.stamps = append(t.links, l), append(t.stamps, relations.ParseStamp(value))
+		if link, ok := relations.ParseKey(key); ok {
+			refs.links, refs.stamps = append(refs.links, link), append(refs.stamps, relations.ParseStamp(value))
 		}
-		return len(t.links) < maxReferences
+		return len(refs.links) < maxReferences
 	})
 	if err == nil {
-		t.names, err = v.namesOf(id)
+		refs.names, err = v.namesOf(id)
 	}
-	return t, err
+	return refs, err
 }
 
 // readFormerReferences returns the references of an endpoint that another tenant has released,
@@ -160,13 +160,13 @@ func (f *Fleet) OwnedSince(id ids.Object) (since time.Time, found bool, err erro
 // removeReferences cleans up other shards after an object has left its tenant. It removes the other
 // end of each relation, and the claim to each external ID. It ignores failures, because
 // the daily sweep removes what remains.
-func (f *Fleet) removeReferences(ctx context.Context, t references) {
-	in := f.In(t.tenant)
-	for i, l := range t.links {
-		in.tidy(ctx, l.Reverse(), t.stamps[i])
+func (f *Fleet) removeReferences(ctx context.Context, refs references) {
+	former := f.In(refs.tenant)
+	for i, link := range refs.links {
+		former.tidy(ctx, link.Reverse(), refs.stamps[i])
 	}
-	for _, n := range t.names {
-		in.free(ctx, n)
+	for _, name := range refs.names {
+		former.free(ctx, name)
 	}
 }
 

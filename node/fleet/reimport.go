@@ -78,8 +78,8 @@ func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, oldPath stri
 	return nil
 }
 
-// findParentByPath returns the parent group of child whose names from the root down are path, or
-// 0.
+// findParentByPath returns the parent group of child that lies at path, or 0 if there is none.
+// path holds the names of the groups from the root down.
 func (f *Fleet) findParentByPath(ctx context.Context, child ids.Object, path []string) (ids.Object, error) {
 	if len(path) == 0 {
 		return 0, nil
@@ -96,7 +96,7 @@ func (f *Fleet) findParentByPath(ctx context.Context, child ids.Object, path []s
 		if len(above) == 0 && len(parentGroupIDs(&group)) == 0 {
 			return group.ID, nil
 		}
-		if next, err := f.findParentByPath(ctx, group.ID, above); err != nil || next != 0 {
+		if grandparent, err := f.findParentByPath(ctx, group.ID, above); err != nil || grandparent != 0 {
 			return group.ID, err
 		}
 	}

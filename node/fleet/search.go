@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -79,18 +78,18 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 // searchCluster has each node search the shards that it leads, and merges the results. It asks
 // once more for shards whose leader moved or did not answer. gaps names those that are still
 // missing then, and counts those whose tables are not ready.
-func (f *Fleet) searchCluster(ctx context.Context, s words.Search, a searchRequest) (all searchResult, gaps backend.Gaps, err error) {
+func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searchRequest) (all searchResult, gaps backend.Gaps, err error) {
 	if f.roster == nil {
 		return all, gaps, errors.New("fleet: there is no table of devices")
 	}
-	a.Tenant, a.Words, a.Wait = f.whose.tenant, s.String(), tableWait
-	if a.Summary {
-		a.Tree = f.tryLoadGroupTree(ctx)
-	} else if a.Groups, a.Tree, err = f.resolveGroups(ctx, &s, a.Count); err != nil {
+	request.Tenant, request.Words, request.Wait = f.whose.tenant, s.String(), tableWait
+	if request.Summary {
+		request.Tree = f.tryLoadGroupTree(ctx)
+	} else if request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count); err != nil {
 		return all, gaps, err
 	}
 	all.Census = census{}
-	if a.Summary {
+	if request.Summary {
 		all.Summary = newOverviewPart()
 	}
 	remaining := make([]ids.Shard, f.env.Shards)
@@ -98,8 +97,8 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, a searchReque
 		remaining[i] = ids.Shard(i)
 	}
 	for try := range 2 {
-		last := try == 1
-		parts, silent := f.searchLeaders(ctx, a, remaining)
+		lastTry := try == 1
+		parts, unanswered := f.searchLeaders(ctx, request, remaining)
 		remaining = nil
 		for _, p := range parts {
 			if p.err != nil {
@@ -109,8 +108,8 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, a searchReque
 			gaps.Counting += len(p.Counting)
 			remaining = append(remaining, p.Away...)
 		}
-		for _, m := range silent {
-			if last {
+		for _, m := range unanswered {
+			if lastTry {
 				gaps.Missing = append(gaps.Missing, m.MissingShards)
 			} else {
 				remaining = append(remaining, m.shards...)
@@ -119,11 +118,11 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, a searchReque
 		if len(remaining) == 0 {
 			break
 		}
-		if last {
+		if lastTry {
 			gaps.Missing = append(gaps.Missing, newUnansweredShards(remaining, "", "The shards are moving to another node.").MissingShards)
 		}
 	}
-	all.trimToPage(a.Limit)
+	all.trimToPage(request.Limit)
 	return all, gaps, nil
 }
 
@@ -185,13 +184,13 @@ func (f *Fleet) searchLeaders(ctx context.Context, a searchRequest, shards []ids
 		parts = append(parts, nodeResult{part, err})
 	}
 	for range byNode {
-		t := <-answers
-		if t.err != nil {
-			f.logger.Debug("a node does not look for devices", "node", t.node, "error", t.err)
-			missing = append(missing, newUnansweredShards(byNode[t.node], f.nodeName(t.node), explainNoAnswer(t.err)))
+		answer := <-answers
+		if answer.err != nil {
+			f.logger.Debug("a node does not look for devices", "node", answer.node, "error", answer.err)
+			missing = append(missing, newUnansweredShards(byNode[answer.node], f.nodeName(answer.node), explainNoAnswer(answer.err)))
 			continue
 		}
-		parts = append(parts, nodeResult{searchResult: t.part})
+		parts = append(parts, nodeResult{searchResult: answer.part})
 	}
 	return parts, missing
 }
@@ -236,7 +235,8 @@ func (f *Fleet) serveSearch(ctx context.Context, request, dst []byte) (ids.Shard
 
 // merge adds the result of another node. Of AsOf and Upto it keeps the earlier one.
 func (p *searchResult) merge(other *searchResult) {
-	if p.AsOf.IsZero() || !other.AsOf.IsZero() && other.AsOf.Before(p.AsOf) {
+	otherIsOlder := !other.AsOf.IsZero() && other.AsOf.Before(p.AsOf)
+	if p.AsOf.IsZero() || otherIsOlder {
 		p.AsOf = other.AsOf
 	}
 	if other.Upto != nil && (p.Upto == nil || other.Upto.Compare(*p.Upto) < 0) {
@@ -255,11 +255,11 @@ func (p *searchResult) merge(other *searchResult) {
 func (p *searchResult) trimToPage(limit int) {
 	slices.SortFunc(p.Devices, func(a, b rankedDevice) int { return a.Place.Compare(b.Place) })
 	if p.Upto != nil {
-		at, found := slices.BinarySearchFunc(p.Devices, *p.Upto, func(d rankedDevice, upto roster.Place) int { return cmp.Compare(d.Place.Compare(upto), 0) })
+		end, found := slices.BinarySearchFunc(p.Devices, *p.Upto, func(d rankedDevice, upto roster.Place) int { return d.Place.Compare(upto) })
 		if found {
-			at++
+			end++ // the device at Upto stays
 		}
-		p.Devices = p.Devices[:at]
+		p.Devices = p.Devices[:end]
 	}
 	if len(p.Devices) > limit {
 		p.Devices = p.Devices[:limit]
@@ -285,7 +285,7 @@ func parseSearchCursor(cursor string, o words.Order) (*roster.Place, error) {
 	raw, err := base64.RawURLEncoding.DecodeString(cursor)
 	var p roster.Place
 	if err != nil || len(cursor) > filter.MaxCursor || len(raw) == 0 || raw[0] != byte(o) || json.Unmarshal(raw[1:], &p) != nil {
-		return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is missing of this list.", cursor)
+		return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
 	}
 	return &p, nil
 }

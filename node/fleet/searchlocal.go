@@ -53,27 +53,27 @@ const spareCandidates = 25
 // searchLocal searches the tables of the requested shards on this node. It leaves out shards that
 // it does not lead, and those whose table is not ready within a.Wait; the result lists them in
 // Away and Counting.
-func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (p searchResult, err error) {
+func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searchResult, err error) {
 	s, err := words.Parse(a.Words)
 	if err != nil {
-		return p, err
+		return result, err
 	}
 	v := f.In(a.Tenant).view
 	v.state = f.env.State
-	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &p, tables: map[ids.Shard]*roster.Table{}}
-	p.Node = f.nodeName(0)
-	l.device.Node = p.Node
+	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &result, tables: map[ids.Shard]*roster.Table{}}
+	result.Node = f.nodeName(0)
+	l.device.Node = result.Node
 	columns := roster.ColumnsOf(l.needs)
 	if a.Count {
-		p.Census = census{}
+		result.Census = census{}
 		if a.Summary {
-			p.Summary = newOverviewPart()
+			result.Summary = newOverviewPart()
 		}
 		if len(a.Tree) > 0 {
 			columns |= roster.Groups
 		}
 	}
-	wait, cancel := context.WithTimeout(ctx, a.Wait)
+	waitCtx, cancel := context.WithTimeout(ctx, a.Wait)
 	defer cancel()
 	loadTable := func(ctx context.Context, shard ids.Shard) (*roster.Table, error) {
 		return f.roster.Seen(ctx, shard, columns)
@@ -82,18 +82,18 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (p searchResu
 	for i, ready := range f.awaitBarriers(ctx, a.Shards) {
 		shard := a.Shards[i]
 		if !ready {
-			p.Away = append(p.Away, shard)
+			result.Away = append(result.Away, shard)
 			continue
 		}
-		t, err := loadTable(wait, shard)
+		t, err := loadTable(waitCtx, shard)
 		switch {
 		case errors.Is(err, roster.ErrCounting):
-			p.Counting = append(p.Counting, shard)
+			result.Counting = append(result.Counting, shard)
 			continue
 		case err != nil:
-			return p, err
+			return result, err
 		case f.door.Leads(shard) != nil:
-			p.Away = append(p.Away, shard)
+			result.Away = append(result.Away, shard)
 			continue
 		}
 		l.tables[shard] = t
@@ -104,10 +104,10 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (p searchResu
 			l.countClasses()
 		}
 	}
-	if p.Summary != nil {
-		return p, l.finishSummary()
+	if result.Summary != nil {
+		return result, l.finishSummary()
 	}
-	return p, l.fillPage()
+	return result, l.fillPage()
 }
 
 // awaitBarriers waits until the local store holds everything that was committed to the shards.
@@ -115,7 +115,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (p searchResu
 // ended.
 func (f *Fleet) awaitBarriers(ctx context.Context, shards []ids.Shard) []bool {
 	ready := make([]bool, len(shards))
-	answers := make(chan int, len(shards))
+	answers := make(chan int, len(shards)) // the index of a ready shard, or -1 for a failure
 	for i, shard := range shards {
 		f.door.Cluster.Read(shard, func(err error) {
 			if err != nil {
@@ -160,9 +160,9 @@ func (l *searcher) scanTable(t *roster.Table) {
 	if l.result.AsOf.IsZero() || t.AsOf.Before(l.result.AsOf) {
 		l.result.AsOf = t.AsOf
 	}
-	most := 0
+	maxCandidates := 0
 	if l.args.Limit > 0 {
-		most = l.args.Limit + spareCandidates
+		maxCandidates = l.args.Limit + spareCandidates
 	}
 	for e := range t.All() {
 		if !l.whose.has(e.Tenant()) {
@@ -179,14 +179,16 @@ func (l *searcher) scanTable(t *roster.Table) {
 		if l.result.Summary != nil {
 			l.result.Summary.addDevice(e, l.now)
 		}
-		if most == 0 {
+		if maxCandidates == 0 {
 			continue
 		}
 		place := e.Place(l.search.Order)
 		if l.args.After != nil && place.Compare(*l.args.After) <= 0 {
 			continue
 		}
-		l.more = l.candidates.insert(place, most) || l.more
+		if dropped := l.candidates.insert(place, maxCandidates); dropped {
+			l.more = true
+		}
 	}
 }
 
@@ -237,16 +239,16 @@ func (l *searcher) fillPage() error {
 // firstPlaces is a sorted list that keeps only the lowest positions.
 type firstPlaces []roster.Place
 
-// insert adds a position, and keeps at most most of them. full reports that one was dropped.
-func (p *firstPlaces) insert(place roster.Place, most int) (full bool) {
+// insert adds a position, and reports whether one had to be dropped to stay within limit.
+func (p *firstPlaces) insert(place roster.Place, limit int) (dropped bool) {
 	list := *p
-	if len(list) == most && place.Compare(list[most-1]) > 0 {
+	if len(list) == limit && place.Compare(list[limit-1]) > 0 {
 		return true
 	}
 	at, _ := slices.BinarySearchFunc(list, place, roster.Place.Compare)
-	if full = len(list) == most; full {
-		list = list[:most-1]
+	if dropped = len(list) == limit; dropped {
+		list = list[:limit-1]
 	}
 	*p = slices.Insert(list, at, place)
-	return full
+	return dropped
 }

@@ -20,31 +20,37 @@ import (
 // longer matches.
 func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, err error) {
 	facts := l.rhythmFacts(r, l.now)
-	v := rhythm.At(&facts, l.now)
-	if v.State == rhythm.NeverSeen {
-		v.Since = r.registration.Created
+	status := rhythm.At(&facts, l.now)
+	if status.State == rhythm.NeverSeen {
+		status.Since = r.registration.Created
 	}
-	c := &r.contact
+	contact := &r.contact
 	d = backend.FoundDevice{
-		ID: r.id.Object().String(), Endpoint: r.registration.Name, State: string(v.State),
-		Since: apiTime(v.Since), AwakeUntil: apiTime(v.AwakeUntil), Next: apiTime(v.Next), LastContact: apiTime(c.LastContact),
-		Usual: int64(v.Usual / time.Second), Hours: formatHours(&facts, l.now), Waiting: int64(c.Active),
+		ID: r.id.Object().String(), Endpoint: r.registration.Name, State: string(status.State),
+		Since: apiTime(status.Since), AwakeUntil: apiTime(status.AwakeUntil), Next: apiTime(status.Next), LastContact: apiTime(contact.LastContact),
+		Usual: int64(status.Usual / time.Second), Hours: formatHours(&facts, l.now), Waiting: int64(contact.Active),
 	}
-	if c.Values > 0 {
-		if d.Battery, err = l.readInteger(r.id, lwm2m.NewPath(3, 0, 9)); err == nil {
-			d.Signal, err = l.readInteger(r.id, lwm2m.NewPath(4, 0, 2))
+	if contact.Values > 0 {
+		batteryLevel, signalStrength := lwm2m.NewPath(3, 0, 9), lwm2m.NewPath(4, 0, 2)
+		if d.Battery, err = l.readInteger(r.id, batteryLevel); err == nil {
+			d.Signal, err = l.readInteger(r.id, signalStrength)
 		}
 		if err != nil {
 			return d, false, err
 		}
 	}
-	if mark, malformed := history.ParseMark(c.Data); malformed == nil && mark.Alarms > 0 {
+	if mark, malformed := history.ParseMark(contact.Data); malformed == nil && mark.Alarms > 0 {
 		d.Alarms = l.alarmsBySeverity(r.id.Object(), r.registration.Tenant)
 	}
 	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.Of(r.id)]}
-	e := l.cursor.Find(r.id.Object())
-	e.Device(^words.Needs(0), &l.device)
-	l.device.State, l.device.Waiting, l.device.Heard, l.device.Battery, l.device.Alarms = stateIndex(v.State), d.Waiting, c.LastContact, -1, 0
+	entry := l.cursor.Find(r.id.Object())
+	const allFields = ^words.Needs(0)
+	entry.Device(allFields, &l.device)
+
+	// What the records say replaces what the table says.
+	l.device.State = stateIndex(status.State)
+	l.device.Waiting, l.device.Heard = d.Waiting, contact.LastContact
+	l.device.Battery, l.device.Alarms = -1, 0 // unknown, and none
 	if d.Battery != nil {
 		l.device.Battery = *d.Battery
 	}
@@ -53,8 +59,9 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 			l.device.Alarms |= 1 << i
 		}
 	}
-	d.Name, d.Type, d.Firmware, d.Hardware, d.Cell, d.Serial = e.Name(), l.device.Type, l.device.Firmware, l.device.Hardware, l.device.Cell, l.device.Serial
-	d.Refused = l.device.Refused
+	d.Name, d.Type, d.Serial = entry.Name(), l.device.Type, l.device.Serial
+	d.Firmware, d.Hardware = l.device.Firmware, l.device.Hardware
+	d.Cell, d.Refused = l.device.Cell, l.device.Refused
 	return d, l.search.Match(&l.device, l.args.Groups, l.now), nil
 }
 

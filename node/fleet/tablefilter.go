@@ -58,17 +58,17 @@ func (t *turn) matchFromTable(id ids.Object, afterCursor, pageFull bool) (more, 
 	}
 	t.far = verdict == filter.Yes // then only the page's devices are read, and their keys lie far apart
 	switch {
-	case verdict == filter.No || !t.whose.has(e.Tenant()):
+	case verdict == filter.No || !t.whose.has(e.Tenant()): // the device is left out
 		return true, true
-	case verdict == filter.Maybe || t.q.What.OnlyRoots || t.q.Parent != nil:
+	case verdict == filter.Maybe || t.q.What.OnlyRoots || t.q.Parent != nil: // the table does not know enough
 		return true, false
-	case t.q.Best > 0:
+	case t.q.Best > 0: // the list is sorted
 		if !canSortFromTable(t.q.What.Query, e) {
 			return true, false
 		}
 		t.rank(e, id)
 		return true, true
-	case !afterCursor || t.Skipped < t.q.Skip || pageFull:
+	case !afterCursor || t.Skipped < t.q.Skip || pageFull: // it matches, but is not on the page
 		return t.note(afterCursor, pageFull), true
 	}
 	return true, false

@@ -29,50 +29,50 @@ func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (
 // findWaitReason returns the most fundamental reason why an operation cannot be sent now. older
 // is the number of operations ahead of it.
 func (v view) findWaitReason(older int, op *operations.Operation, r *records, now time.Time) *platform.Waiting {
-	c := &r.contact
+	contact := &r.contact
 	switch {
-	case c.Suspended:
+	case contact.Suspended:
 		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The device is suspended: it is refused until somebody resumes it."}
 	case v.env.Suspended != nil && v.env.Suspended()[r.registration.Tenant]:
 		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The tenant is suspended, and its devices are refused."}
-	case c.LastContact.IsZero():
+	case contact.LastContact.IsZero():
 		return &platform.Waiting{Reason: platform.WaitsForFirst, Text: "The device has never come."}
 	case !r.registration.Registered:
-		return &platform.Waiting{Reason: platform.WaitsForReturn, Text: "The device is not registered any more; it last came at " + formatMinute(c.LastContact) + "."}
+		return &platform.Waiting{Reason: platform.WaitsForReturn, Text: "The device is not registered any more; it last came at " + formatMinute(contact.LastContact) + "."}
 	}
-	before := ""
+	queueNote := ""
 	if older > 0 {
-		before = fmt.Sprintf(" Older operations are before it: %d.", older)
+		queueNote = fmt.Sprintf(" Older operations are before it: %d.", older)
 	}
 	switch settings := v.env.Settings(); {
-	case !c.Listens(now, settings):
-		return v.explainSleep(r, now, "The device sleeps or does not answer.", before)
-	case op.Attempt.Delivered && settings.MaxPending > 0 && int(c.Redelivered) >= settings.MaxPending:
-		return v.explainSleep(r, now, "It was sent before without an answer, and goes out again when the device next wakes up.", before)
+	case !contact.Listens(now, settings):
+		return v.explainSleep(r, now, "The device sleeps or does not answer.", queueNote)
+	case op.Attempt.Delivered && settings.MaxPending > 0 && int(contact.Redelivered) >= settings.MaxPending:
+		return v.explainSleep(r, now, "It was sent before without an answer, and goes out again when the device next wakes up.", queueNote)
 	case older > 0:
-		return &platform.Waiting{Reason: platform.WaitsForTurn, Text: "The device listens." + before}
+		return &platform.Waiting{Reason: platform.WaitsForTurn, Text: "The device listens." + queueNote}
 	}
 	return &platform.Waiting{Reason: platform.WaitsForStart, Text: "The device listens, and it is the next."}
 }
 
-// explainSleep builds the reason for a sleeping device: why, then when it is expected, then
-// before. A regular device is expected at its usual time, any other by the end of its lifetime.
-func (v view) explainSleep(r *records, now time.Time, why, before string) *platform.Waiting {
+// explainSleep says when a sleeping device is expected, between the sentences why and queueNote.
+// A regular device is expected at its usual time, any other by the end of its lifetime.
+func (v view) explainSleep(r *records, now time.Time, why, queueNote string) *platform.Waiting {
 	w := &platform.Waiting{Reason: platform.WaitsForDevice, Text: why}
 	facts := v.rhythmFacts(r, now)
-	switch expected, due := rhythm.At(&facts, now), endpoint.Expiry(&r.contact, 0); {
+	switch expected, expiry := rhythm.At(&facts, now), endpoint.Expiry(&r.contact, 0); {
 	case expected.Regular && expected.Next.After(now):
 		w.Text += " It is expected about " + formatMinute(expected.Next) + "."
 		w.Until = expected.Next
-	case due.IsZero():
+	case expiry.IsZero():
 		w.Text += " When it comes is not known: its registration has no end."
-	case due.After(now):
-		w.Text += " It is expected by " + formatMinute(due) + "."
-		w.Until = due
+	case expiry.After(now):
+		w.Text += " It is expected by " + formatMinute(expiry) + "."
+		w.Until = expiry
 	default:
-		w.Text += " It was expected by " + formatMinute(due) + ", and is late."
+		w.Text += " It was expected by " + formatMinute(expiry) + ", and is late."
 	}
-	w.Text += before
+	w.Text += queueNote
 	return w
 }
 
