@@ -120,12 +120,14 @@ func (s *site) alarmFilter(r *http.Request, q *parameters) backend.AlarmFilter {
 		return f
 	}
 	named := f.Statuses
-	if f.Statuses = []series.Status{series.Active, series.Acknowledged}; q.bool("resolved") {
+	f.Statuses = []series.Status{series.Active, series.Acknowledged}
+	if q.bool("resolved") {
 		f.Statuses = []series.Status{series.Cleared}
 	}
 	// In a list, resolved wins over the status, as on the platform. A change obeys both.
 	if len(named) > 0 && (r.Method == http.MethodPut || r.Method == http.MethodDelete) {
-		if f.Statuses = slices.DeleteFunc(f.Statuses, func(s series.Status) bool { return !slices.Contains(named, s) }); len(f.Statuses) == 0 {
+		f.Statuses = slices.DeleteFunc(f.Statuses, func(s series.Status) bool { return !slices.Contains(named, s) })
+		if len(f.Statuses) == 0 {
 			q.fault("status and resolved contradict each other")
 		}
 	}
@@ -242,7 +244,10 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 		q.unprocessable("The status, and nothing else, can be changed of many alarms.")
 	}
 	f := s.alarmFilter(r, q)
-	if len(f.Sources)+len(f.Types)+len(f.Severities)+len(f.Statuses) == 0 && [3]backend.Span{f.At, f.Created, f.Updated} == [3]backend.Span{} {
+	var anyTime backend.Span
+	hasDates := f.At != anyTime || f.Created != anyTime || f.Updated != anyTime
+	hasValues := len(f.Sources)+len(f.Types)+len(f.Severities)+len(f.Statuses) > 0
+	if !hasDates && !hasValues {
 		q.unprocessable("A filter is missing: nothing is changed.")
 	}
 	if q.err != nil {

@@ -15,25 +15,25 @@ var volatileMembers = []string{"self", "lastUpdated", "childDevices", "childAsse
 // changedMembers reduces two JSON objects to the members in which they differ, without the
 // volatileMembers. It returns other JSON as it is.
 func changedMembers(before, after json.RawMessage) (was, is json.RawMessage) {
-	old, err := platform.ParseFragments(before)
-	fresh, err2 := platform.ParseFragments(after)
-	if err != nil || err2 != nil {
+	old, oldErr := platform.ParseFragments(before)
+	fresh, freshErr := platform.ParseFragments(after)
+	if oldErr != nil || freshErr != nil {
 		return before, after
 	}
-	same := append([]string(nil), volatileMembers...)
+	omitted := append([]string(nil), volatileMembers...)
 	for _, f := range old {
 		if bytes.Equal(f.Raw, fresh.Get(f.Name)) {
-			same = append(same, f.Name)
+			omitted = append(omitted, f.Name)
 		}
 	}
-	return old.Without(same...).Append(nil), fresh.Without(same...).Append(nil)
+	return old.Without(omitted...).Append(nil), fresh.Without(omitted...).Append(nil)
 }
 
 // identifyingMembers shortens an object that is too large for an audit entry to the members that
 // identify it. So the audit shows which device was deleted, however large its fragments were.
 func identifyingMembers(object json.RawMessage) json.RawMessage {
 	members, err := platform.ParseFragments(object)
-	if err != nil || access.Shown(object)[0] == '{' {
+	if err != nil || access.Shown(object)[0] == '{' { // the audit shows it whole
 		return object
 	}
 	names := []string{"id", "name", "type", "lwm2mEndpoint", "endpointId", "c8y_IsDevice", "c8y_IsDeviceGroup"}

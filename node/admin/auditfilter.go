@@ -31,7 +31,8 @@ func (p *parameters) auditFilter() auditFilter {
 	count := len(f.activities)
 	for _, text := range p.list("contains") {
 		words := strings.Fields(strings.ToLower(text))
-		f.texts, count = append(f.texts, words), count+len(words)
+		f.texts = append(f.texts, words)
+		count += len(words)
 	}
 	if count > maxAuditWords {
 		p.fault("activity and contains have at most %d words together", maxAuditWords)
@@ -59,9 +60,9 @@ func (f *auditFilter) matches(e *access.Entry) bool {
 	if strings.Contains(whole, `\`) {
 		whole = jsonEscapes.Replace(whole)
 	}
-	return slices.ContainsFunc(f.texts, func(words []string) bool {
-		return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(whole, word) })
-	})
+	isMissing := func(word string) bool { return !strings.Contains(whole, word) }
+	allOccur := func(words []string) bool { return !slices.ContainsFunc(words, isMissing) }
+	return slices.ContainsFunc(f.texts, allOccur)
 }
 
 // each visits the entries that match and are older than before, the newest first, until visit
@@ -71,9 +72,14 @@ func (f *auditFilter) each(ctx context.Context, from backend.Access, by *access.
 	for {
 		list, err := from.Audit(by, before, chunk)
 		for i := range list {
-			if before = list[i].ID; before < f.since || f.matches(&list[i]) && !visit(&list[i]) {
+			entry := &list[i]
+			if entry.ID < f.since {
 				return err
 			}
+			if f.matches(entry) && !visit(entry) {
+				return err
+			}
+			before = entry.ID
 		}
 		if err = cmp.Or(err, ctx.Err()); err != nil || len(list) < chunk {
 			return err

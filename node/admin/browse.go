@@ -39,7 +39,7 @@ var checkedCommandsSchema = schemaOf[commandCheck]("CheckedCommands", notes{
 func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	q.only("objectId", "withResources")
-	only, all := q.integer("objectId", -1, 0, 65535), q.bool("withResources")
+	expandedID, expandAll := q.integer("objectId", -1, 0, 65535), q.bool("withResources")
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -56,13 +56,13 @@ func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer
 		if i > 0 {
 			body = append(body, ',')
 		}
-		body = protocol.AppendListed(body, &found.Objects[i], all || int64(found.Objects[i].Object) == only)
+		body = protocol.AppendListed(body, &found.Objects[i], expandAll || int64(found.Objects[i].Object) == expandedID)
 	}
 	body = append(jsontext.AppendMember(append(body, ']'), "attributes"), '{')
 	for _, a := range found.Attributes {
 		body = jsontext.AppendString(jsontext.AppendMember(body, a.Path.String()), a.Text)
 	}
-	observed, err := json.Marshal(append([]backend.AutoObserved{}, found.AutoObserved...))
+	observed, err := json.Marshal(append([]backend.AutoObserved{}, found.AutoObserved...)) // [] and never null
 	body = append(jsontext.AppendMember(append(body, '}'), "autoObserved"), observed...)
 	body = strconv.AppendInt(jsontext.AppendMember(body, "markedResources"), int64(found.Marked), 10)
 	return answer{status: http.StatusOK, media: mediaDeviceObjects, body: append(body, '}')}, err
@@ -103,19 +103,19 @@ func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, er
 	if err := json.Unmarshal(body, &asked); err != nil || asked.Text == nil {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, `The body is {"text":"commands, a line each"}.`)
 	}
-	found := commandCheck{Lines: []checkedLine{}}
+	check := commandCheck{Lines: []checkedLine{}}
 	registry := s.definitionsOf(callerOf(r))
 	lines, err := command.Parse(*asked.Text)
-	if blanked := command.CheckNotBlanked(*asked.Text, registry); blanked != nil {
-		lines, err = nil, blanked
+	if blankedErr := command.CheckNotBlanked(*asked.Text, registry); blankedErr != nil {
+		lines, err = nil, blankedErr
 	}
 	for _, l := range lines {
-		found.Lines = append(found.Lines, checkedLine{l.Number, l.Verb.String(), command.Blank(l.Text, registry)})
+		check.Lines = append(check.Lines, checkedLine{l.Number, l.Verb.String(), command.Blank(l.Text, registry)})
 	}
-	if at, is := errors.AsType[*command.SyntaxError](err); is {
-		found.Fault = &syntaxFault{at.Line, at.Column, command.BlankReason(at.Reason, *asked.Text, registry)}
+	if syntax, is := errors.AsType[*command.SyntaxError](err); is {
+		check.Fault = &syntaxFault{syntax.Line, syntax.Column, command.BlankReason(syntax.Reason, *asked.Text, registry)}
 	} else if err != nil {
 		return answer{}, err
 	}
-	return jsonAnswer("", found, nil)
+	return jsonAnswer("", check, nil)
 }

@@ -34,7 +34,8 @@ func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request) (answer, e
 	}
 	for _, op := range list.Items {
 		status, hasJob := op.Fragments.FirmwareStatus()
-		if hasJob && status.Ended.IsZero() || op.Fragments.Get(platform.FirmwareFragment) != nil {
+		running := hasJob && status.Ended.IsZero()
+		if running || op.Fragments.Get(platform.FirmwareFragment) != nil {
 			ended, err := s.in(r).UpdateOperation(r.Context(), op.ID, platform.OperationChange{Status: platform.Failed, Reason: "cancelled"})
 			return operationAnswer(r, http.StatusOK, &ended), err
 		}

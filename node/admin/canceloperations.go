@@ -40,7 +40,7 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 		return answer{}, err
 	case len(search.Unknown) > 0: // ignoring the word would cancel too much
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Nothing is cancelled: %s", search.Unknown[0].Text)
-	case len(search.Words) < 2:
+	case len(search.Words) < 2: // the only word is the one added above
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Nothing is cancelled: q needs filter words, as in %s.", cancelExample)
 	}
 	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
@@ -98,7 +98,8 @@ func (c *canceller) cancelOfDevice(ctx context.Context, id string) error {
 			switch _, err := c.fleet.UpdateOperation(ctx, op.ID, platform.OperationChange{Status: platform.Failed}); {
 			case err == nil:
 				c.count.Add(1)
-			case !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound): // else it ended meanwhile
+			case errors.Is(err, backend.ErrConflict), errors.Is(err, backend.ErrNotFound): // it ended meanwhile
+			default:
 				return err
 			}
 		}

@@ -75,7 +75,7 @@ func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, er
 	return jsonAnswer("", result, nil)
 }
 
-// referenceSide reads what the parameter with names: a device, or a profile.
+// referenceSide reads the device or the profile that the query parameter "with" names.
 func (s *site) referenceSide(r *http.Request, with string) (compare.Side, compare.Reference, error) {
 	name, isProfile := strings.CutPrefix(with, compare.ProfilePrefix)
 	if !isProfile {
@@ -165,7 +165,8 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile
 		if err != nil {
 			return n, err
 		}
-		if n.Source, n.Values = named.Name, side.Settings(); n.Values == nil {
+		n.Source, n.Values = named.Name, side.Settings()
+		if n.Values == nil {
 			return n, backend.Refuse(backend.ErrUnprocessable, "No setting of %q is known yet: read its values first.", named.Name)
 		}
 	}

@@ -59,7 +59,7 @@ func acceptsGzip(accepted []string) bool {
 // decompressBody undoes the Content-Encoding of a request. It decompresses at most one byte more
 // than most, so the caller can tell that the body is too large.
 func decompressBody(r *http.Request, body io.Reader, most int) (io.Reader, error) {
-	switch said := strings.ToLower(strings.TrimSpace(r.Header.Get("Content-Encoding"))); said {
+	switch encoding := strings.ToLower(strings.TrimSpace(r.Header.Get("Content-Encoding"))); encoding {
 	case "", "identity":
 		return body, nil
 	case "gzip", "x-gzip":
@@ -69,6 +69,6 @@ func decompressBody(r *http.Request, body io.Reader, most int) (io.Reader, error
 		}
 		return io.LimitReader(z, int64(most)+1), nil
 	default:
-		return nil, backend.Refuse(backend.ErrMediaType, "A body may be compressed by gzip, and not by %.40q.", said)
+		return nil, backend.Refuse(backend.ErrMediaType, "A body may be compressed by gzip, and not by %.40q.", encoding)
 	}
 }

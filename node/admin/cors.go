@@ -77,12 +77,12 @@ const methodHeader = "X-HTTP-METHOD"
 
 // applyMethodOverride returns the request with the method that methodHeader names.
 func applyMethodOverride(r *http.Request) (*http.Request, error) {
-	said := r.Header.Get(methodHeader)
-	if r.Method != http.MethodPost || said == "" || strings.EqualFold(said, http.MethodPost) {
+	method := r.Header.Get(methodHeader)
+	if r.Method != http.MethodPost || method == "" || strings.EqualFold(method, http.MethodPost) {
 		return r, nil
 	}
-	if !strings.EqualFold(said, http.MethodPut) {
-		return r, backend.Refuse(backend.ErrBadRequest, "%s makes a POST a PUT, and not a %.20q.", methodHeader, said)
+	if !strings.EqualFold(method, http.MethodPut) {
+		return r, backend.Refuse(backend.ErrBadRequest, "%s makes a POST a PUT, and not a %.20q.", methodHeader, method)
 	}
 	put := new(http.Request)
 	*put = *r

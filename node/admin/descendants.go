@@ -14,7 +14,7 @@ const maxDescendants = 1000
 // descendants lists a managed object and all objects below it along the relations, each once.
 func (s *site) descendants(r *http.Request, of ids.Object, relations []platform.Relation) ([]ids.Object, error) {
 	all, seen := []ids.Object{of}, map[ids.Object]bool{of: true}
-	for i := 0; i < len(all); i++ {
+	for i := 0; i < len(all); i++ { // all grows as the children are found
 		for _, relation := range relations {
 			page := backend.Page{Size: platform.MaxPageSize, MaxBytes: maxPageBytes}
 			for {
@@ -24,7 +24,8 @@ func (s *site) descendants(r *http.Request, of ids.Object, relations []platform.
 				}
 				for k := range list.Items {
 					if id := list.Items[k].ID; !seen[id] {
-						seen[id], all = true, append(all, id)
+						seen[id] = true
+						all = append(all, id)
 					}
 				}
 				if len(all) > maxDescendants {

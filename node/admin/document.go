@@ -61,7 +61,7 @@ func (c components) use(s *schema) tree {
 		c.use(part)
 	}
 	switch known := c[s.name]; {
-	case s.name == "":
+	case s.name == "": // it is written out where it is used
 	case known == nil && s.tree == nil:
 		panic("admin: openapi.json has no schema " + s.name)
 	case known == nil:

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -38,15 +39,19 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 	var lines interface {
 		Next() (provision.Line, error)
 	}
-	csv, err := (*provision.Reader)(nil), error(nil)
+	var csv *provision.Reader
+	var err error
 	if form == connector.CSV {
 		csv, err = provision.NewReader(file, provision.Options{Rules: rules, Partial: u.Update})
 		lines = csv
 	} else {
 		var whole []byte
-		if whole, err = io.ReadAll(file); err == nil && form == connector.Leshan {
+		if whole, err = io.ReadAll(file); err != nil {
+			return answer{}, refuseFile(err)
+		}
+		if form == connector.Leshan {
 			lines, err = securitystore.Leshan(whole, rules)
-		} else if err == nil {
+		} else {
 			lines, err = securitystore.Wakaama(whole, rules)
 		}
 	}
@@ -58,10 +63,7 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 		}
 		c.Lines++
 		for _, f := range line.Faults {
-			column := f.Column
-			if column == "" {
-				column = f.Name
-			}
+			column := cmp.Or(f.Column, f.Name)
 			c.Faults = append(c.Faults, lineFault{line.Number, line.Device.Endpoint, column, f.Reason})
 		}
 	}

@@ -65,19 +65,25 @@ func (f filterNames) check(m *route, w http.ResponseWriter, r *http.Request) err
 	}
 	q, declared := parseQuery(r.URL.RawQuery), m.parameterNames()
 	reads := m.method == http.MethodGet
-	changesMany := !reads && slices.ContainsFunc(declared, func(name string) bool { return f.has(name) && name != "dryRun" && name != "version" })
-	selects := changesMany || m.method == http.MethodDelete || reads && !strings.HasSuffix(r.Pattern, "}")
+	choosesTargets := func(name string) bool { return f.has(name) && name != "dryRun" && name != "version" }
+	changesMany := !reads && slices.ContainsFunc(declared, choosesTargets)
+	readsList := reads && !strings.HasSuffix(r.Pattern, "}")
+	selects := changesMany || m.method == http.MethodDelete || readsList
 	var ignored []string
 	for _, name := range slices.Sorted(maps.Keys(q.values)) {
 		values, known := q.values[name], slices.Contains(declared, name)
+		isFilter := f.has(name)
+		emptyFilter := reads && isFilter && allBlank(values) // a read may ignore it
+		misspelled := declaredSpelling(name, declared) != ""
+		wantsDryRun := !reads && strings.EqualFold(name, "dryRun")
 		switch {
-		case known && !reads && f.has(name) && hasBlank(name, values):
+		case known && !reads && isFilter && hasBlank(name, values):
 			q.fault("the parameter %s has an empty value: the request would touch more than was meant", name)
-		case known && !(reads && f.has(name) && allBlank(values)) && !q.overridden(r.Pattern, name, reads):
+		case known && !emptyFilter && !q.overridden(r.Pattern, name, reads):
 			// The handler applies it.
 		case !known && changesMany:
 			q.fault("the parameter %.64s is not known here: the request would touch more than was meant", name)
-		case !known && f.has(name) && (selects || declaredSpelling(name, declared) != "" || !reads && strings.EqualFold(name, "dryRun")) && !(reads && allBlank(values)):
+		case !known && isFilter && !emptyFilter && (selects || misspelled || wantsDryRun):
 			q.fault("the parameter %.64s is not supported here%s", name, f.suggest(name, declared))
 		default:
 			ignored = append(ignored, url.QueryEscape(name[:min(len(name), maxIgnoredName)]))

@@ -11,7 +11,7 @@ import (
 // userFilter returns the condition that the parameters put on a list of users, or nil if there is
 // none. No user has an owner or is a device here, so those two parameters match nobody.
 func (p *parameters) userFilter() func(*access.User) bool {
-	begins, owner, devices := strings.ToLower(p.text("username")), p.text("owner"), p.bool("onlyDevices")
+	namePrefix, owner, onlyDevices := strings.ToLower(p.text("username")), p.text("owner"), p.bool("onlyDevices")
 	var roles access.Roles
 	groups := p.list("groups")
 	for _, s := range groups {
@@ -20,13 +20,13 @@ func (p *parameters) userFilter() func(*access.User) bool {
 			p.fault("groups=%.40s is no ID of a group", s)
 			return nil
 		}
-		roles |= 1 << (n - 1)
+		roles |= 1 << (n - 1) // the group with ID n is the role of the nth bit
 	}
-	if begins == "" && owner == "" && !devices && groups == nil {
+	if namePrefix == "" && owner == "" && !onlyDevices && groups == nil {
 		return nil
 	}
 	return func(u *access.User) bool {
-		return owner == "" && !devices && strings.HasPrefix(u.Name, begins) && (groups == nil || u.Roles&roles != 0)
+		return owner == "" && !onlyDevices && strings.HasPrefix(u.Name, namePrefix) && (groups == nil || u.Roles&roles != 0)
 	}
 }
 
@@ -38,6 +38,8 @@ func (p *parameters) tenantFilter() func(*platform.Tenant) bool {
 		return nil
 	}
 	return func(t *platform.Tenant) bool {
-		return (company == "" || t.Company == company) && (domain == "" || strings.EqualFold(t.Domain, domain)) && (parent == "" || strings.EqualFold(t.Parent, parent))
+		return (company == "" || t.Company == company) &&
+			(domain == "" || strings.EqualFold(t.Domain, domain)) &&
+			(parent == "" || strings.EqualFold(t.Parent, parent))
 	}
 }

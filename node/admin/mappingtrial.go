@@ -118,14 +118,15 @@ func refuseMapping(err error) (answer, error) {
 
 // refuseWithFaults answers the refusal err, with faults as the member "faults".
 func refuseWithFaults(err error, faults any) (answer, error) {
-	list, failed := json.Marshal(faults)
-	if failed != nil {
+	list, encodeErr := json.Marshal(faults)
+	if encodeErr != nil {
 		return answer{}, err
 	}
-	v, sentence := backend.Judge(err)
-	body := platform.AppendFault(nil, platform.Fault{Error: "lwm2m/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()})
-	body = append(append(append(body[:len(body)-1], `,"faults":`...), list...), '}')
-	return answer{status: v.Status, media: "error", body: body}, nil
+	verdict, sentence := backend.Judge(err)
+	body := platform.AppendFault(nil, platform.Fault{Error: "lwm2m/" + http.StatusText(verdict.Status), Message: sentence, Info: verdict.Info()})
+	body = body[:len(body)-1] // reopens the object
+	body = append(body, `,"faults":`+string(list)+"}"...)
+	return answer{status: verdict.Status, media: "error", body: body}, nil
 }
 
 // tryLastValues applies the mapping to a device's last values of the resource, in all instances.
@@ -138,7 +139,7 @@ func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (o
 	if err != nil {
 		return nil, err
 	}
-	last := func(p lwm2m.Path) (lwm2m.Value, bool) {
+	lastValue := func(p lwm2m.Path) (lwm2m.Value, bool) {
 		for i := range all.Items {
 			if all.Items[i].Path == p {
 				return all.Items[i].Value, true
@@ -159,9 +160,9 @@ func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (o
 		if len(out) == 0 {
 			first = v.Path
 		}
-		one := t.tryValue(lwm2m.Node{Path: v.Path, Value: value}, first, last)
-		one.Source, one.Path, one.Time = device, v.Path.String(), &v.Time
-		out = append(out, one)
+		result := t.tryValue(lwm2m.Node{Path: v.Path, Value: value}, first, lastValue)
+		result.Source, result.Path, result.Time = device, v.Path.String(), &v.Time
+		out = append(out, result)
 	}
 	return out, nil
 }
@@ -197,8 +198,8 @@ func (t *mappingTrial) tryValue(n lwm2m.Node, first lwm2m.Path, last rule.Last) 
 // describeResult lists what a value becomes, as JSON objects with the member "kind".
 func describeResult(r *mapping.Result) []json.RawMessage {
 	list := []json.RawMessage{}
-	add := func(kind string, of any) {
-		b, err := json.Marshal(of)
+	add := func(kind string, members any) { // puts "kind" before the members of a struct
+		b, err := json.Marshal(members)
 		if err == nil { // always, for strings and numbers
 			list = append(list, append([]byte(`{"kind":"`+kind+`",`), b[1:]...))
 		}

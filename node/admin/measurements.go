@@ -117,7 +117,8 @@ func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request) (answer
 	}
 	wanted := make([]platform.Measurement, len(raws))
 	for i, raw := range raws {
-		if wanted[i], err = platform.ParseMeasurement(raw); err != nil && collection != nil {
+		wanted[i], err = platform.ParseMeasurement(raw)
+		if err != nil && collection != nil {
 			err = fmt.Errorf("%w (%s[%d])", err, platform.MeasurementsList, i)
 		}
 		if err != nil {
@@ -240,7 +241,8 @@ func (s *site) listSupported(member string, name func(series.Series) string) han
 		names, seen := []string{}, map[string]bool{}
 		for _, one := range all {
 			if n := name(one); !seen[n] {
-				seen[n], names = true, append(names, n)
+				seen[n] = true
+				names = append(names, n)
 			}
 		}
 		body, err := json.Marshal(map[string][]string{member: names})

@@ -84,20 +84,21 @@ func (s *site) listMessages(_ http.ResponseWriter, r *http.Request) (answer, err
 	}
 	q := parseQuery(r.URL.RawQuery)
 	size := q.integer("pageSize", defaultMessagePageSize, 1, trace.Kept)
-	behind := uint64(0)
+	olderThan := uint64(0)
 	if text := q.text("after"); text != "" {
-		if behind, err = strconv.ParseUint(text, 10, 64); err != nil {
+		if olderThan, err = strconv.ParseUint(text, 10, 64); err != nil {
 			q.fault("after=%s is no ID of a message", text)
 		}
 	}
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	m, err := s.in(r).Messages(r.Context(), id, behind, int(size))
+	m, err := s.in(r).Messages(r.Context(), id, olderThan, int(size))
 	if err != nil {
 		return answer{}, err
 	}
-	page := messagePage{recording: recording{!m.Until.IsZero() || m.Waits, m.Waits, formatTime(m.Until)}, Since: formatTime(m.Since), Messages: []trace.Explained{}}
+	state := recording{On: !m.Until.IsZero() || m.Waits, Waits: m.Waits, Until: formatTime(m.Until)}
+	page := messagePage{recording: state, Since: formatTime(m.Since), Messages: []trace.Explained{}}
 	for i := range m.Exchanges {
 		page.Messages = append(page.Messages, trace.Explain(&m.Exchanges[i], m.Registry))
 	}

@@ -70,7 +70,8 @@ func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	o := optionOfPath(r)
-	if json.Unmarshal(body, o) != nil || !bytes.HasPrefix(members.Get("value"), []byte(`"`)) {
+	valueIsText := bytes.HasPrefix(members.Get("value"), []byte(`"`))
+	if json.Unmarshal(body, o) != nil || !valueIsText {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "An option has the texts category, key and value.")
 	}
 	if r.Method == http.MethodPut && o.Name() != optionOfPath(r).Name() {

@@ -33,7 +33,9 @@ func renderItems[T any](list backend.List[T], render func(*T) []byte) (items []j
 	bytes, largest := 0, 0
 	for i := range list.Items {
 		item := render(&list.Items[i])
-		items, bytes, largest = append(items, item), bytes+len(item), max(largest, len(item))
+		items = append(items, item)
+		bytes += len(item)
+		largest = max(largest, len(item))
 		if bytes > maxPageBytes && len(list.Items) > 1 {
 			return nil, refusePage(maxPageBytes, i, largest)
 		}

@@ -72,7 +72,8 @@ func (s *site) checkSettings(r *http.Request, id ids.Object, c platform.ObjectCh
 	}
 	for _, setting := range settings {
 		added := !m.Has(setting.Name) && string(setting.Raw) != "null"
-		if added || (platform.Fragments{setting}).Other(m.Fragments) != "" {
+		changed := platform.Fragments{setting}.Other(m.Fragments) != ""
+		if added || changed {
 			return access.Forbid("%s is a setting of the device, and %s lacks %s", setting.Name, callerOf(r).Actor(), access.DeviceAdmin)
 		}
 	}
@@ -86,11 +87,11 @@ func (s *site) checkKeys(r *http.Request, id ids.Object, change []byte) error {
 	if forbidden == nil {
 		return nil
 	}
-	g, err := s.in(r).Registration(r.Context(), id)
+	registration, err := s.in(r).Registration(r.Context(), id)
 	if err != nil {
 		return err
 	}
-	was := g.Device
+	was := registration.Device
 	wanted, _, _ := provision.Draft(change, s.in(r).Rules()) // ChangeRegistration reports the faults
 	if !wanted.PSKKey.IsZero() || !wanted.BootstrapPSKKey.IsZero() ||
 		differs(wanted.Mode, was.Mode) || differs(wanted.BootstrapMode, was.BootstrapMode) ||

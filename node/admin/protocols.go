@@ -100,7 +100,11 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request) (answer, er
 	// The key is the list's cursor. Within an object, built-in definitions (Origin 0) sort last.
 	key := func(p *backend.DeviceProtocol) string {
 		o := p.Object
-		return string([]byte{byte(o.ID >> 8), byte(o.ID), byte(min(p.Origin, 1) ^ 1), o.Version.Major, o.Version.Minor})
+		var builtIn byte
+		if p.Origin == 0 {
+			builtIn = 1
+		}
+		return string([]byte{byte(o.ID >> 8), byte(o.ID), builtIn, o.Version.Major, o.Version.Minor})
 	}
 	list, err := cut(g.page(), func(after string, most int) (list []backend.DeviceProtocol, _ error) {
 		all, err := s.protocols.InForce(callerOf(r).Tenant)
@@ -181,7 +185,7 @@ func appendUploaded(dst []byte, u *backend.UploadedProtocols) []byte {
 		dst = protocol.AppendUpload(dst, &u.Objects[i])
 	}
 	list, _ := json.Marshal(definitionNotes(u.Remarks)) // encoding strings and numbers cannot fail
-	return append(append(append(dst, `],"remarks":`...), list...), '}')
+	return append(dst, `],"remarks":`+string(list)+"}"...)
 }
 
 // definitionNote is a fault or a remark, with its place in a definition file.
@@ -242,18 +246,19 @@ func (s *site) storeMapping(r *http.Request, body []byte) (answer, error) {
 // readUploadedFile reads the file of a request, up to the given number of bytes. The file is the body, or the
 // one file of a form; the body may be compressed.
 func readUploadedFile(w http.ResponseWriter, r *http.Request, most int) ([]byte, error) {
-	large := backend.Refuse(backend.ErrTooLarge, "A file has at most %d bytes: divide it.", most)
-	if r.ContentLength > int64(most+around) {
-		return nil, large
+	tooLarge := backend.Refuse(backend.ErrTooLarge, "A file has at most %d bytes: divide it.", most)
+	maxBody := most + around // the file, and the form around it
+	if r.ContentLength > int64(maxBody) {
+		return nil, tooLarge
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, int64(most+around))
-	from, err := decompressBody(r, uploaded{r.Body, http.NewResponseController(w), most}, most+around)
+	r.Body = http.MaxBytesReader(w, r.Body, int64(maxBody))
+	from, err := decompressBody(r, uploaded{r.Body, http.NewResponseController(w), most}, maxBody)
 	if err != nil {
 		return nil, err
 	}
 	kind, params, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || kind != "multipart/form-data" {
-		return readAtMost(from, most, large)
+		return readAtMost(from, most, tooLarge)
 	}
 	var file []byte
 	parts := multipart.NewReader(from, params["boundary"])
@@ -271,21 +276,21 @@ func readUploadedFile(w http.ResponseWriter, r *http.Request, most int) ([]byte,
 		case file != nil:
 			return nil, backend.Refuse(backend.ErrBadRequest, "The form has several files: send each by itself.")
 		}
-		if file, err = readAtMost(part, most, large); err != nil {
+		if file, err = readAtMost(part, most, tooLarge); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// readAtMost reads a file to its end. It returns the error large if the file has more than most
+// readAtMost reads a file to its end. It returns tooLarge if the file has more than most
 // bytes.
-func readAtMost(from io.Reader, most int, large error) ([]byte, error) {
+func readAtMost(from io.Reader, most int, tooLarge error) ([]byte, error) {
 	file, err := io.ReadAll(io.LimitReader(from, int64(most)+1))
 	switch {
 	case err != nil:
 		return nil, brokeOff(err)
 	case len(file) > most:
-		return nil, large
+		return nil, tooLarge
 	}
 	return file, nil
 }

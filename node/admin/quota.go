@@ -54,13 +54,15 @@ func (s *site) getStorage(_ http.ResponseWriter, r *http.Request) (answer, error
 // needsRoom reports whether a request can store more for a tenant that has a quota. Every POST
 // and PUT can, except those of the cluster and those that their route declares quotaFree.
 func (s *site) needsRoom(m *route, r *http.Request) bool {
-	if r.Method != http.MethodPost && r.Method != http.MethodPut || s.storage == nil || m.area == "cluster" {
+	writes := r.Method == http.MethodPost || r.Method == http.MethodPut
+	if !writes || s.storage == nil || m.area == "cluster" {
 		return false
 	}
 	if m.quotaFree || isTransient(r) || callerOf(r) == nil || !s.storage.Limited(callerOf(r).Tenant) {
 		return false
 	}
-	return !slices.Contains(m.parameterNames(), "dryRun") || !parseQuery(r.URL.RawQuery).bool("dryRun")
+	dryRun := slices.Contains(m.parameterNames(), "dryRun") && parseQuery(r.URL.RawQuery).bool("dryRun")
+	return !dryRun
 }
 
 // doWithinQuota calls do, unless the request would store more than the tenant's quota allows. It
@@ -73,7 +75,7 @@ func (s *site) doWithinQuota(res resource, m *route, w http.ResponseWriter, r *h
 		return s.uploadWithinQuota(m, w, r)
 	}
 	body, err := readBody(w, r)
-	if err == nil {
+	if err == nil { // the handler reads the body again, already decompressed
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		r.Header.Del("Content-Encoding")
 	} else if !errors.Is(err, backend.ErrMediaType) { // then nothing was read, and the handler may need no body
@@ -121,16 +123,23 @@ func lengthensMember(res resource, body []byte, w http.ResponseWriter, r *http.R
 		_ = json.Unmarshal(now.body, &shown) // an answer that is no object leaves shown empty
 	}
 	return slices.ContainsFunc(members, func(m platform.Fragment) bool {
-		free := string(m.Raw) == "null" || len(m.Raw) <= maxExemptBytes && slices.Contains(strings.Fields(res.methods[http.MethodPut].freeMembers), m.Name)
-		return !free && len(m.Raw) > len(shown[m.Name]) && !sameJSON(m.Raw, shown[m.Name])
+		if string(m.Raw) == "null" {
+			return false
+		}
+		exempt := len(m.Raw) <= maxExemptBytes && slices.Contains(strings.Fields(res.methods[http.MethodPut].freeMembers), m.Name)
+		return !exempt && len(m.Raw) > len(shown[m.Name]) && !sameJSON(m.Raw, shown[m.Name])
 	})
 }
 
 // sameJSON reports whether two values differ only in how they are written. Many clients escape
 // more characters than the server does.
 func sameJSON(a, b json.RawMessage) bool {
+	const longestEscape = len(`\u0000`)
+	if len(a) > longestEscape*len(b) {
+		return false
+	}
 	var x, y any
-	return len(a) <= 6*len(b) && json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)
+	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)
 }
 
 // uploadWithinQuota calls do for a file, which must fit into the quota as a whole.
@@ -168,8 +177,9 @@ func (b *meteredBody) Read(p []byte) (int, error) {
 		return 0, b.refusal
 	}
 	n, err := b.ReadCloser.Read(p)
-	if b.reserved -= int64(n); b.reserved < 0 {
-		if b.refusal = b.room.Grow(b.ctx, -b.reserved); b.refusal != nil {
+	b.reserved -= int64(n)
+	if excess := -b.reserved; excess > 0 {
+		if b.refusal = b.room.Grow(b.ctx, excess); b.refusal != nil {
 			return 0, b.refusal
 		}
 		b.reserved = 0

@@ -42,7 +42,8 @@ func (s *site) eventFilter(r *http.Request, q *parameters) backend.ReportFilter 
 	f := q.reportFilter()
 	f.Fragment = q.text("fragmentType")
 	if value := q.text("fragmentValue"); value != "" {
-		if f.Value = &value; f.Fragment == "" {
+		f.Value = &value
+		if f.Fragment == "" {
 			q.fault("fragmentValue needs a fragmentType")
 		}
 	}

@@ -90,8 +90,8 @@ func (s *site) getRetention(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (s *site) createRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
-	a, made, err := s.putRetention(w, r, nil)
-	a.status, a.location = http.StatusCreated, baseOf(r)+platform.RetentionPath+"/"+made
+	a, id, err := s.putRetention(w, r, nil)
+	a.status, a.location = http.StatusCreated, baseOf(r)+platform.RetentionPath+"/"+id
 	return a, err
 }
 
@@ -116,7 +116,8 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 		return a, "", err
 	}
 	if rule.Source != "*" {
-		if q := (&parameters{values: map[string][]string{"source": {rule.Source}}}); q.source("source") == 0 {
+		asQuery := &parameters{values: map[string][]string{"source": {rule.Source}}}
+		if asQuery.source("source") == 0 {
 			return a, "", backend.Refuse(backend.ErrUnprocessable, "source is the ID of a managed object, or *.")
 		}
 	}

@@ -182,7 +182,8 @@ func describeFields(t reflect.Type, members tree) []string {
 			continue
 		}
 		name = cmp.Or(name, f.Name)
-		if members[name] = describeType(f.Type); strings.Contains(options, "string") {
+		members[name] = describeType(f.Type)
+		if strings.Contains(options, "string") {
 			members[name] = tree{"type": "string"}
 		}
 		if !strings.Contains(options, "omit") {

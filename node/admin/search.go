@@ -60,7 +60,8 @@ var (
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	search := q.search()
-	page := backend.Page{Size: int(min(q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64), platform.MaxPageSize)), Cursor: q.text("cursor")}
+	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
+	page := backend.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
 	if len(page.Cursor) > filter.MaxCursor {
 		q.fault("the cursor is none of ours")
 	}

@@ -55,7 +55,7 @@ func (a blankedAudit) blankCommands(object json.RawMessage) json.RawMessage {
 	if err != nil {
 		return object
 	}
-	n, _ := platform.ParsePrototype(members.Get("operationPrototype")) // an entry may lack it
+	prototype, _ := platform.ParsePrototype(members.Get("operationPrototype")) // an entry may lack it
 	for i, m := range members {
 		text, _ := members.Text(m.Name)
 		switch m.Name {
@@ -64,7 +64,7 @@ func (a blankedAudit) blankCommands(object json.RawMessage) json.RawMessage {
 		case "text":
 			members[i].Raw, _ = json.Marshal(command.Blank(text, a.registry))
 		case "note":
-			members[i].Raw, _ = json.Marshal(command.BlankNote(text, n.Text, a.registry))
+			members[i].Raw, _ = json.Marshal(command.BlankNote(text, prototype.Text, a.registry))
 		case "details": // its failure reasons may repeat a secret, and no user changed them
 			if details, err := platform.ParseFragments(m.Raw); err == nil {
 				members[i].Raw = details.Without("failureReasons").Append(nil)

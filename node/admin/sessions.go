@@ -59,13 +59,13 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 	if tenant := q.text("tenant_id"); tenant != "" && name != "" {
 		name = tenant + "/" + name
 	}
-	text, err := signin.Begin(r.Context(), s.access, signin.Person{
+	session, err := signin.Begin(r.Context(), s.access, signin.Person{
 		Name: name, Password: access.Secret(r.PostForm.Get("password")), Source: s.source(r), Browser: r.UserAgent(),
 	})
 	if err != nil {
 		return answer{}, err
 	}
-	signin.Keep(w, text, Encrypted(r))
+	signin.Keep(w, session, Encrypted(r))
 	return answer{status: http.StatusOK, form: "text/plain", body: []byte{}}, nil
 }
 

@@ -27,7 +27,8 @@ const (
 func acceptedForm(r *http.Request) string {
 	for _, accepted := range strings.Split(strings.Join(r.Header.Values("Accept"), ","), ",") {
 		media, params, err := mime.ParseMediaType(accepted)
-		if q, e := strconv.ParseFloat(params["q"], 64); err != nil || e == nil && q == 0 {
+		weight, weightErr := strconv.ParseFloat(params["q"], 64)
+		if unwanted := weightErr == nil && weight == 0; err != nil || unwanted {
 			continue
 		}
 		switch media {
@@ -117,7 +118,8 @@ func (s *site) fillTable(r *http.Request, t table.Writer, f backend.MeasurementF
 	}
 	p := g.page()
 	p.Total = false
-	for written, bytes, largest := 0, 0, 0; ; {
+	var written, bytes, largest int
+	for {
 		p.Size = min(int(g.size), most-written)
 		list, err := s.telemetry(r).Measurements(r.Context(), f, p)
 		if err != nil {
@@ -125,7 +127,9 @@ func (s *site) fillTable(r *http.Request, t table.Writer, f backend.MeasurementF
 		}
 		for i := range list.Items {
 			size := rowsSize(&list.Items[i])
-			if bytes, largest = bytes+size, max(largest, size); bytes > maxTableBytes {
+			bytes += size
+			largest = max(largest, size)
+			if bytes > maxTableBytes {
 				return "", refusePage(maxTableBytes, min(written+i, platform.MaxPageSize), largest)
 			}
 			if err := measurementRows(t, &list.Items[i], zone); err != nil {
@@ -142,8 +146,9 @@ func (s *site) fillTable(r *http.Request, t table.Writer, f backend.MeasurementF
 
 // rowsSize estimates the bytes of the rows of a measurement.
 func rowsSize(m *platform.Measurement) (bytes int) {
+	const fixedCells = 56 // about the time, the source and the value
 	for _, one := range m.Series {
-		bytes += 56 + len(m.Name) + len(one.Fragment) + len(one.Name) + len(one.Unit)
+		bytes += fixedCells + len(m.Name) + len(one.Fragment) + len(one.Name) + len(one.Unit)
 	}
 	return bytes
 }

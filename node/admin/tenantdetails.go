@@ -27,14 +27,16 @@ func detailsOf(t *access.Tenant) (d tenantDetails) {
 // withChange returns the details after a change. Quotas are left out of customProperties, because
 // the tenant's record has its own field for them.
 func (d tenantDetails) withChange(c *platform.TenantChange) (tenantDetails, error) {
-	for _, m := range []struct {
-		to   *string
-		said *string
-	}{{&d.Domain, c.Domain}, {&d.AdminName, c.AdminName}, {&d.AdminEmail, c.AdminEmail}, {&d.ContactName, c.ContactName}, {&d.ContactPhone, c.ContactPhone}} {
-		if m.said != nil {
-			*m.to = *m.said
+	setIfGiven := func(field, value *string) {
+		if value != nil {
+			*field = *value
 		}
 	}
+	setIfGiven(&d.Domain, c.Domain)
+	setIfGiven(&d.AdminName, c.AdminName)
+	setIfGiven(&d.AdminEmail, c.AdminEmail)
+	setIfGiven(&d.ContactName, c.ContactName)
+	setIfGiven(&d.ContactPhone, c.ContactPhone)
 	if c.Custom == nil {
 		return d, nil
 	}
@@ -74,9 +76,9 @@ func (d tenantDetails) addTo(t *platform.Tenant) {
 	if d.Custom == nil {
 		return
 	}
-	own, err := platform.ParseFragments(t.Custom)
-	more, err2 := platform.ParseFragments(d.Custom)
-	if err == nil && err2 == nil {
-		t.Custom = own.Merge(more).Append(nil)
+	shown, shownErr := platform.ParseFragments(t.Custom)
+	stored, storedErr := platform.ParseFragments(d.Custom)
+	if shownErr == nil && storedErr == nil {
+		t.Custom = shown.Merge(stored).Append(nil)
 	}
 }
