@@ -127,12 +127,12 @@ func (d *Door) Ask(ctx context.Context, to ids.Node, kind byte, request []byte) 
 	if err == nil {
 		return parseAnswer(to, answer)
 	}
-	var sent interface{ NotSent() bool }
-	var served interface{ Code() uint16 }
+	var delivery interface{ NotSent() bool }
+	var rejection interface{ Code() uint16 }
 	switch {
-	case errors.As(err, &sent) && sent.NotSent():
+	case errors.As(err, &delivery) && delivery.NotSent():
 		return nil, notSentError{fmt.Errorf("owner: call node %s: %w", to, err)}
-	case errors.As(err, &served):
+	case errors.As(err, &rejection):
 		return nil, fmt.Errorf("owner: node %s %w: %w", to, ErrNotUnderstood, err)
 	}
 	return nil, fmt.Errorf("%w: call node %s: %v", backend.ErrUnknown, to, err)

@@ -96,11 +96,14 @@ type Here struct {
 // Led returns a Here for background work, such as a sweep, or false if this node does not lead
 // the shard. A change that a user asks for should be a Method instead.
 func (d *Door) Led(shard ids.Shard) (Here, bool) {
-	r := d.targets.Load()
-	if r == nil || d.Leads(shard) != nil || shard != ids.System && !r.gate.Leads(shard) {
+	open := d.targets.Load()
+	if open == nil || d.Leads(shard) != nil {
 		return Here{}, false
 	}
-	return Here{d, shard, r.gate}, true
+	if shard != ids.System && !open.gate.Leads(shard) { // the gate may not have taken the shard yet
+		return Here{}, false
+	}
+	return Here{d, shard, open.gate}, true
 }
 
 // Shard returns the shard that may be written.

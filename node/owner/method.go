@@ -134,11 +134,11 @@ func (m *Method[S, A, R]) Call(ctx context.Context, s S, a A) (result R, err err
 			}
 			answer, err := d.Ask(ctx, to, KindMethod, request)
 			if err == nil {
-				var fresh R
-				if err = json.Unmarshal(answer, &fresh); err != nil {
+				var decoded R
+				if err = json.Unmarshal(answer, &decoded); err != nil {
 					err = fmt.Errorf("%w of node %s to %s: %w", ErrAnswer, to, m.name, err)
 				}
-				result = fresh
+				result = decoded
 			}
 			return err
 		},
@@ -159,11 +159,11 @@ func (m *Method[S, A, R]) encodeRequest(tenant string, a A) ([]byte, error) {
 
 // runLocally runs the method on this node, and puts its Here into the context for nested calls.
 func (m *Method[S, A, R]) runLocally(ctx context.Context, d *Door, s S, shard ids.Shard, a *A) (result R, err error) {
-	r := d.targets.Load()
-	if r == nil {
+	open := d.targets.Load()
+	if open == nil {
 		return result, &Elsewhere{By: "this node, which is starting,"}
 	}
-	here := Here{d, shard, r.gate}
+	here := Here{d, shard, open.gate}
 	return m.run(s, context.WithValue(ctx, hereKey{}, here), here, a)
 }
 

@@ -49,13 +49,13 @@ type Trip struct {
 //
 // If doubtful is true, an attempt may have been carried out although its answer was lost.
 func (d *Door) Route(ctx context.Context, shard ids.Shard, t Trip) (doubtful bool, err error) {
-	end := time.Now().Add(Patience)
+	deadline := time.Now().Add(Patience)
 	var hint ids.Node
 	for pause := firstPause; ; {
 		err = d.tryLeader(ctx, shard, t, hint)
-		followed := hint != 0
+		followedHint := hint != 0
 		hint = 0
-		var away *Elsewhere
+		var elsewhere *Elsewhere
 		switch {
 		case err == nil:
 			return doubtful, nil
@@ -64,9 +64,9 @@ func (d *Door) Route(ctx context.Context, shard ids.Shard, t Trip) (doubtful boo
 				return true, err
 			}
 			doubtful = true
-		case errors.As(err, &away):
-			if !followed { // pause between hints: two nodes may name each other
-				hint = away.Hint
+		case errors.As(err, &elsewhere):
+			if !followedHint { // pause between hints: two nodes may name each other
+				hint = elsewhere.Hint
 			}
 		case !isRetryable(err):
 			if doubtful && errors.Is(err, backend.ErrBusy) { // ErrBusy would claim that nothing was done
@@ -78,7 +78,8 @@ func (d *Door) Route(ctx context.Context, shard ids.Shard, t Trip) (doubtful boo
 			return doubtful, giveUpError(shard, doubtful, err) // no other node can take the lead
 		}
 		if hint == 0 {
-			if !time.Now().Add(pause).Before(end) || !sleep(ctx, pause) {
+			outOfTime := time.Until(deadline) <= pause
+			if outOfTime || !sleep(ctx, pause) {
 				return doubtful, giveUpError(shard, doubtful, err)
 			}
 			pause = min(2*pause, maxPause)

@@ -43,7 +43,7 @@ func (d *Door) Serve(ctx context.Context, _ ids.Node, kind byte, request []byte)
 	if serve == nil {
 		return nil, RequestError(fmt.Sprintf("a request of the unknown kind %d", kind))
 	}
-	if kind > KindScan && !d.IsOpen() {
+	if readsRecords := kind <= KindScan; !readsRecords && !d.IsOpen() {
 		return d.appendErrorAnswer(nil, 0, &Elsewhere{By: "this node, which is starting,"}), nil
 	}
 	shard, answer, err := serve(ctx, f.Rest(), []byte{statusDone})

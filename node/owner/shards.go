@@ -15,15 +15,15 @@ const shardsAtOnce = 8
 // further shard is asked.
 func AskShards[T any](shards ids.Shards, ask func(ids.Shard) (T, error)) ([]T, error) {
 	answers := make([]T, shards)
-	asking, going := errgroup.WithContext(context.Background())
-	asking.SetLimit(shardsAtOnce)
+	group, untilError := errgroup.WithContext(context.Background())
+	group.SetLimit(shardsAtOnce)
 	for i := range answers {
-		asking.Go(func() (err error) {
-			if going.Err() == nil {
+		group.Go(func() (err error) {
+			if untilError.Err() == nil {
 				answers[i], err = ask(ids.Shard(i))
 			}
 			return err
 		})
 	}
-	return answers, asking.Wait()
+	return answers, group.Wait()
 }

@@ -55,8 +55,8 @@ func Settled(ctx context.Context, done <-chan error, posted error) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if refused := (notRunError{}); errors.As(err, &refused) {
-		return Translate(refused.error)
+	if notRun := (notRunError{}); errors.As(err, &notRun) {
+		return Translate(notRun.error)
 	}
 	return Answered(err)
 }
