@@ -29,28 +29,29 @@ func (a *askCommand) askGroup(ctx context.Context) error {
 	case len(devices) == 0:
 		return fmt.Errorf("there is no device in the group %s", shown(a.group))
 	}
-	questions := make([]deviceOperation, len(devices))
+	operations := make([]deviceOperation, len(devices))
 	done := make([]chan struct{}, len(devices))
 	for i, t := range devices {
-		q := &questions[i]
+		q := &operations[i]
 		q.target, done[i] = t, make(chan struct{})
-		if i == 0 { // so that an invalid command is refused only once
-			if a.createOperation(ctx, q); statusOf(q.err) == http.StatusUnprocessableEntity {
+		if i == 0 { // the first goes alone, so that an invalid command is refused only once
+			a.createOperation(ctx, q)
+			if statusOf(q.err) == http.StatusUnprocessableEntity {
 				return q.err
 			}
 		}
 		go func() {
 			defer close(done[i])
-			if q.op.ID == 0 && q.err == nil {
+			if untried := q.op.ID == 0 && q.err == nil; untried {
 				a.createOperation(ctx, q)
 			}
 			a.awaitOperation(ctx, q)
 		}()
 	}
 	var counts struct{ answered, waiting, failed int }
-	for i := range questions {
+	for i := range operations {
 		<-done[i]
-		switch q := &questions[i]; {
+		switch q := &operations[i]; {
 		case a.printMemberOutcome(q) != nil:
 			counts.failed++
 		case hasEnded(q.op.Status):
@@ -174,8 +175,8 @@ func (inv *invocation) groupsAtPath(path []string) (found []managedObject, err e
 			}
 		}
 		found = nil
-		for _, in := range parentIDs {
-			list, err := inv.groupsNamed(name, in)
+		for _, parentID := range parentIDs {
+			list, err := inv.groupsNamed(name, parentID)
 			if err != nil {
 				return nil, err
 			}
@@ -194,29 +195,29 @@ func (inv *invocation) queryObjects(filter string) func(func(managedObject, erro
 // groupMembers returns the devices of a group and its subgroups, each once, sorted by endpoint name.
 func (inv *invocation) groupMembers(group managedObject) (list []target, err error) {
 	seen := map[string]bool{group.ID: true}
-	for open := []managedObject{group}; len(open) > 0; {
-		g := open[0]
-		open = open[1:]
+	for queue := []managedObject{group}; len(queue) > 0; {
+		g := queue[0]
+		queue = queue[1:]
 		filter := "bygroupid(" + g.ID + ")"
 		if g.Dynamic != nil {
 			filter = filterOfQuery(g.Query)
 		}
-		for d, err := range inv.queryObjects(filter) {
+		for member, err := range inv.queryObjects(filter) {
 			switch {
 			case err != nil:
 				return nil, err
-			case seen[d.ID]:
+			case seen[member.ID]:
 				continue
-			case d.Endpoint != "":
-				id, err := ids.ParseObject(d.ID)
+			case member.Endpoint != "":
+				id, err := ids.ParseObject(member.ID)
 				if err != nil {
 					return nil, fmt.Errorf("reading the group: %w", err)
 				}
-				list = append(list, target{id, d.Endpoint})
-			case d.Group != nil || d.Dynamic != nil:
-				open = append(open, d)
+				list = append(list, target{id, member.Endpoint})
+			case member.Group != nil || member.Dynamic != nil:
+				queue = append(queue, member)
 			}
-			seen[d.ID] = true
+			seen[member.ID] = true
 		}
 	}
 	slices.SortFunc(list, func(x, y target) int { return strings.Compare(x.endpoint, y.endpoint) })

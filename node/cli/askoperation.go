@@ -48,10 +48,12 @@ func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
 	announced := false
 	for pause := minPollInterval; q.err == nil && !hasEnded(q.op.Status); pause = min(2*pause, maxPollInterval) {
 		if q.op.Status == platform.Pending && !announced {
-			if q.absent = a.fetchAbsence(q.target); q.absent != "" && a.timeout == 0 {
+			q.absent = a.fetchAbsence(q.target)
+			if q.absent != "" && a.timeout == 0 {
 				return
 			}
-			if announced = q.absent != ""; announced && a.group == "" {
+			announced = q.absent != ""
+			if announced && a.group == "" {
 				_ = a.say("%s %s; waiting for up to %s.", shown(q.endpoint), q.absent, a.timeout)
 			}
 		}
@@ -86,7 +88,8 @@ func (a *askCommand) requestOperation(ctx context.Context, q *deviceOperation, d
 		default:
 			return err
 		}
-		if q.op.ID == 0 && statusOf(err) == 0 || time.Now().After(end) { // a node that never answered may be a wrong address
+		neverAnswered := q.op.ID == 0 && statusOf(err) == 0 // the address may be wrong
+		if neverAnswered || time.Now().After(end) {
 			return err
 		}
 		select {
@@ -112,7 +115,7 @@ func (a *askCommand) fetchAbsence(t target) string {
 // describeAbsence returns why the device cannot be reached now, such as "is asleep", or "" if it is
 // connected.
 func (d *managedObject) describeAbsence(now time.Time) string {
-	next, err := platform.ParseTime(d.Registration.NextContactExpected)
+	next, nextErr := platform.ParseTime(d.Registration.NextContactExpected)
 	last := d.Availability.LastMessage
 	switch {
 	case d.Registration.Suspended:
@@ -123,7 +126,7 @@ func (d *managedObject) describeAbsence(now time.Time) string {
 		return "has never been here"
 	case !d.Registration.Registered:
 		return "is not registered; it was last heard of at " + formatAPITime(last, now)
-	case err != nil:
+	case nextErr != nil:
 		return "is asleep"
 	case next.Before(now):
 		return "is late: it was expected about " + formatLocalTime(next, now)

@@ -150,12 +150,12 @@ func (s System) listBackups(path string, verify bool) error {
 	}
 	table := columns{out: s.Out}
 	faults := []error{table.row("TIME", "DEVICES", "DATA", "SHARDS", "SEAL KEY", "BACKUP")}
-	good := map[archive.ID]bool{}
+	verified := map[archive.ID]bool{}
 	for _, path := range paths {
 		b, err := archive.Open(path)
 		if err == nil {
 			if verify {
-				err = b.Verify(good)
+				err = b.Verify(verified)
 			}
 			b.Close()
 		}
@@ -180,7 +180,8 @@ const backupIdleTimeout = 3 * time.Minute
 // include what the stored backup has.
 func (a *api) fetchBackupAfter(stored *archive.Manifest) archive.Fetch {
 	return func(have []archive.ID) (io.ReadCloser, error) {
-		return a.fetchBackup(backup.Request{Have: have[:min(len(have), backup.MaxHave)], Follows: backup.Stored{Cluster: stored.Cluster, Mark: stored.Mark}})
+		have = have[:min(len(have), backup.MaxHave)]
+		return a.fetchBackup(backup.Request{Have: have, Follows: backup.Stored{Cluster: stored.Cluster, Mark: stored.Mark}})
 	}
 }
 

@@ -174,7 +174,8 @@ func (b *bulkCommand) cancel(id int64) error {
 func (b *bulkCommand) await(id int64) (op platform.BulkOperation, err error) {
 	for end := time.Now().Add(b.wait); ; time.Sleep(min(time.Second, time.Until(end))) {
 		err = b.ask(http.MethodGet, platform.BulkOperationAddress(id), nil, &op)
-		if temporary := statusOf(err) == http.StatusServiceUnavailable; err != nil && !temporary || op.Details.Finished || !time.Now().Before(end) {
+		failed := err != nil && statusOf(err) != http.StatusServiceUnavailable
+		if failed || op.Details.Finished || !time.Now().Before(end) {
 			return op, err
 		}
 	}

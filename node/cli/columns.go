@@ -31,7 +31,8 @@ func (c *columns) row(cells ...string) error {
 	for i, cell := range cells {
 		cells[i] = cellEscaper.Replace(jsontext.EscapeControls(cell))
 	}
-	if c.rows = append(c.rows, cells); len(c.rows) < rowsPerFlush {
+	c.rows = append(c.rows, cells)
+	if len(c.rows) < rowsPerFlush {
 		return nil
 	}
 	return c.flush()
@@ -40,7 +41,8 @@ func (c *columns) row(cells ...string) error {
 // end prints the remaining rows, and returns err with any write error. If the list failed before its
 // first item, the header is left out.
 func (c *columns) end(err error) error {
-	if err != nil && c.widths == nil && len(c.rows) < 2 {
+	onlyHeader := c.widths == nil && len(c.rows) < 2
+	if err != nil && onlyHeader {
 		return err
 	}
 	return errors.Join(err, c.flush())

@@ -96,7 +96,8 @@ func differences(r *compare.Result, paths []string) (list []compare.Property, er
 	for _, instance := range r.Instances {
 		for _, d := range instance.Properties {
 			below := func(prefix string) bool { return strings.HasPrefix(d.Path+"/", prefix) }
-			if d.State != compare.Same && d.State != compare.NoReference && (prefixes == nil || slices.ContainsFunc(prefixes, below)) {
+			differs := d.State != compare.Same && d.State != compare.NoReference
+			if differs && (prefixes == nil || slices.ContainsFunc(prefixes, below)) {
 				list = append(list, d)
 			}
 		}

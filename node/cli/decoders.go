@@ -30,7 +30,7 @@ func init() { register(declareDecoders) }
 func declareDecoders(inv *invocation) command {
 	d := &decodersCommand{invocation: inv}
 	jsonFlag := func(f *flagSet) { f.BoolVar(&d.json, "json", false, "print the API's answer as JSON") }
-	const harmless = "secret-file generate authorization-file replace timeout json" // for a verb that does not call the service
+	const harmless = "secret-file generate authorization-file replace timeout json" // flags that a verb which only reads may ignore
 	return command{
 		Use: "decoders", Short: "manage the services that decode values", Topic: cmdtree.Devices,
 		Long: `The server sends a resource's values to the decoder that its mapping names. docs/decoders.md has the details.
@@ -161,7 +161,9 @@ func (d *decodersCommand) show() error {
 		if c.Status != 0 {
 			status = strconv.Itoa(c.Status)
 		}
-		err := out.row(c.Time.Format(time.DateTime), c.Device, c.Path, strconv.Itoa(c.Bytes), strconv.Itoa(c.Attempt), status, strconv.FormatInt(c.Duration, 10), orNone(printable(cmp.Or(c.Failure, c.Answer))))
+		outcome := orNone(printable(cmp.Or(c.Failure, c.Answer)))
+		err := out.row(c.Time.Format(time.DateTime), c.Device, c.Path, strconv.Itoa(c.Bytes), strconv.Itoa(c.Attempt),
+			status, strconv.FormatInt(c.Duration, 10), outcome)
 		if err != nil {
 			return err
 		}

@@ -34,7 +34,7 @@ func (l *deviceList) filter(pattern string) (string, error) {
 		if !strings.Contains(pattern, "*") {
 			pattern = "*" + pattern + "*"
 		}
-		parts := strings.Split(pattern, "*")
+		parts := strings.Split(pattern, "*") // only the text between the wildcards is escaped
 		for i := range parts {
 			parts[i] = strings.Trim(queryLiteral(parts[i]), "'")
 		}
@@ -82,8 +82,8 @@ func (l *deviceList) list(inv *invocation) error {
 	if !l.json {
 		err = out.row("ENDPOINT", "ID", "SECURITY", "STATE", "NAME", "LAST CONTACT")
 	}
-	for d, failed := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
-		if err = errors.Join(err, failed); err != nil {
+	for d, listErr := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
+		if err = errors.Join(err, listErr); err != nil {
 			break
 		}
 		if id, parseErr := ids.ParseObject(d.ID); memberIDs != nil && (parseErr != nil || !memberIDs[id]) {
@@ -149,7 +149,8 @@ func (m *securityModes) lookUp(d *managedObject) string {
 	if mode != string(provision.PSK) {
 		return mode
 	}
-	if m.lookups++; m.lookups <= maxSingleLookups {
+	m.lookups++
+	if m.lookups <= maxSingleLookups {
 		var r listedRegistration
 		if m.ask(http.MethodGet, platform.RegistrationAddress(d.ID), nil, &r) == nil {
 			return r.ServerSecurity.SecurityMode

@@ -13,8 +13,12 @@ var restrictingFlags = strings.Fields(`device filter group silent since state st
 // without a key.
 func refuseEmptyFlags(flags *flagSet) error {
 	for _, name := range restrictingFlags {
-		// The flags of sibling verbs are hidden. They get a warning.
-		if value, err := flags.GetString(name); err == nil && flags.Changed(name) && !flags.Lookup(name).Hidden && strings.TrimSpace(value) == "" {
+		value, err := flags.GetString(name)
+		if err != nil || !flags.Changed(name) {
+			continue
+		}
+		ofSiblingVerb := flags.Lookup(name).Hidden // such a flag only gets a warning
+		if !ofSiblingVerb && strings.TrimSpace(value) == "" {
 			return wrong("--%s has an empty value", name)
 		}
 	}

@@ -140,8 +140,9 @@ func (f *firmwareCommand) followUpdate(op listedOperation) error {
 		s := updateStatus(op)
 		progress := strings.TrimSpace(s.Text + " " + s.Waiting)
 		if status := statusOf(err); status != 0 && status < http.StatusInternalServerError {
-			return err
-		} else if err != nil {
+			return err // a refusal, which waiting does not cure
+		}
+		if err != nil {
 			progress = err.Error()
 		}
 		if progress != printed && !hasEnded(op.Status) {

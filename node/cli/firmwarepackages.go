@@ -159,9 +159,11 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 		}
 		u.URL, made = file.Self, append(made, file.ID)
 	}
+	// create posts an object and returns its ID. It sets err, and posts nothing once err is set.
 	create := func(path string, object map[string]any) string {
 		var m createdObject
-		if object["c8y_Global"] = struct{}{}; err == nil {
+		object["c8y_Global"] = struct{}{}
+		if err == nil {
 			err = f.ask(http.MethodPost, path, object, &m)
 		}
 		if err == nil {
@@ -199,10 +201,10 @@ func (inv *invocation) upload(name string) (made createdObject, err error) {
 	if info, err := file.Stat(); err == nil && (info.IsDir() || info.Mode().IsRegular() && info.Size() == 0) {
 		return made, fmt.Errorf("%s is empty, or a directory", shown(name))
 	}
-	long := inv.api.withoutTimeout()
+	untimed := inv.api.withoutTimeout()
 	body, media := multipartBody(filepath.Base(name), file)
-	long.media = media
-	answer, err := long.stream(context.Background(), http.MethodPost, platform.BinariesPath, body)
+	untimed.media = media
+	answer, err := untimed.stream(context.Background(), http.MethodPost, platform.BinariesPath, body)
 	if err != nil {
 		return made, err
 	}
@@ -219,7 +221,7 @@ func multipartBody(name string, file io.Reader) (body io.Reader, media string) {
 	object, _ := json.Marshal(map[string]string{"name": name, "type": "application/octet-stream"})
 	_ = form.WriteField("object", string(object))
 	_, _ = form.CreateFormFile("file", name)
-	head := frame.Len()
-	_ = form.Close()
-	return io.MultiReader(io.LimitReader(&frame, int64(head)), file, &frame), form.FormDataContentType()
+	beforeFile := io.LimitReader(&frame, int64(frame.Len()))
+	_ = form.Close() // appends the closing boundary to frame
+	return io.MultiReader(beforeFile, file, &frame), form.FormDataContentType()
 }

@@ -75,19 +75,19 @@ func (inv *invocation) findDevice(text string) (target, error) {
 // as their display name.
 func (inv *invocation) noDeviceError(text string) error {
 	const most = 5
-	var called []string
+	var endpoints []string
 	query := url.Values{"query": {"$filter=(has(lwm2mEndpoint) and name eq " + queryLiteral(text) + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
 	for d, err := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, most+1) {
 		if err != nil {
 			break // the first error says enough
 		}
-		called = append(called, shown(d.Endpoint))
+		endpoints = append(endpoints, shown(d.Endpoint))
 	}
-	if len(called) > most {
-		called[most] = "others"
+	if len(endpoints) > most {
+		endpoints[most] = "others"
 	}
-	if len(called) > 0 {
-		return fmt.Errorf("no device has the endpoint name or the ID %s; that is the name for people of %s: say which by its endpoint name", shown(text), strings.Join(called, ", "))
+	if len(endpoints) > 0 {
+		return fmt.Errorf("no device has the endpoint name or the ID %s; that is the name for people of %s: say which by its endpoint name", shown(text), strings.Join(endpoints, ", "))
 	}
 	return fmt.Errorf("no device has the endpoint name or the ID %s; dormouse devices list has those that there are", shown(text))
 }
@@ -113,7 +113,8 @@ func listed[T any](a *api, path string, query url.Values, list string, limit int
 		maps.Copy(params, query)
 		left := limit
 		for item, err := range client.List[T](context.Background(), a.client(), path, list, params) {
-			if left--; !yield(item, a.explain(err)) || left == 0 {
+			left--
+			if !yield(item, a.explain(err)) || left == 0 {
 				return
 			}
 		}

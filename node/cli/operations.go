@@ -89,7 +89,7 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 		return t, nil
 	}
 	ago, days := strings.CutSuffix(text, "d")
-	if days {
+	if days { // ParseDuration knows no days, so they are read as hours and multiplied
 		ago += "h"
 	}
 	d, err := time.ParseDuration(ago)
@@ -134,8 +134,8 @@ func (o *operationsCommand) list() error {
 	if !o.json {
 		err = out.row("ID", "STATUS", "DEVICE", "CREATED", "COMMAND", "RESULT")
 	}
-	for op, failed := range listed[listedOperation](o.api, platform.OperationsPath, query, platform.Operations, o.last) {
-		if err = errors.Join(err, failed); err != nil {
+	for op, listErr := range listed[listedOperation](o.api, platform.OperationsPath, query, platform.Operations, o.last) {
+		if err = errors.Join(err, listErr); err != nil {
 			break
 		}
 		if o.json {

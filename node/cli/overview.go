@@ -44,8 +44,12 @@ func (inv *invocation) overview() error {
 	out := columns{out: inv.Out}
 	err = out.row("DEVICES", "PROBLEM", "SHARED", "PUT ASIDE BY", "FILTER")
 	for _, g := range o.Problems {
-		by := cmp.Or(g.Aside, &backend.Aside{}).By
-		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), string(g.Kind), orNone(cmp.Or(g.Cause, g.Shared.Value)), orNone(by), orNone(g.Filter)))
+		asideBy := ""
+		if g.Aside != nil {
+			asideBy = g.Aside.By
+		}
+		shared := cmp.Or(g.Cause, g.Shared.Value)
+		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), string(g.Kind), orNone(shared), orNone(asideBy), orNone(g.Filter)))
 	}
 	return out.end(err)
 }

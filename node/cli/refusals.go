@@ -39,7 +39,8 @@ func (inv *invocation) listRefusals() error {
 	out := columns{out: inv.Out}
 	_ = out.row("TIME", "ENDPOINT", "PSK ID", "ADDRESS", "PORT OF", "TIMES", "REASON") // only buffered, so it cannot fail
 	for _, r := range all.List {
-		if len(inv.arguments) > 0 && !strings.Contains(strings.Join([]string{r.Endpoint, r.Identity, r.Address, r.Device}, "\n"), inv.arguments[0]) {
+		searched := strings.Join([]string{r.Endpoint, r.Identity, r.Address, r.Device}, "\n")
+		if len(inv.arguments) > 0 && !strings.Contains(searched, inv.arguments[0]) {
 			continue
 		}
 		if err := out.row(r.Time.Format(time.RFC3339), orNone(r.Endpoint), orNone(r.Identity), r.Address, r.Listener, strconv.Itoa(r.Count), r.Reason); err != nil {

@@ -45,7 +45,7 @@ A dash reads a backup file from standard input; the data directory then needs ro
 // restore fills a data directory from a backup. A dry run only checks the backup and the key.
 func (s System) restore(path string, settings config.Sources, o backup.RestoreOptions, dry bool) error {
 	o.Now = time.Now()
-	if _, typed := s.terminal(); typed && path == "-" {
+	if _, isTerminal := s.terminal(); isTerminal && path == "-" {
 		return wrong("the standard input is a terminal: redirect a backup file to it")
 	}
 	loaded, err := config.Load(settings)
@@ -150,9 +150,9 @@ func (s System) printRestoreSummary(b *archive.Backup, done backup.Restored, l *
 		fmt.Fprintf(s.Out, ".\nBulk operations: %d stopped because they may have gone on after the backup", done.BulkStopped)
 	}
 	start := "dormouse"
-	for _, f := range [][2]string{{"config", l.File}, {"data", l.Config.Data}, {"seal-key-file", l.Config.SealKeyFile}} {
-		if f[1] != "" {
-			start += " --" + f[0] + " " + shown(f[1])
+	for _, flag := range []struct{ name, value string }{{"config", l.File}, {"data", l.Config.Data}, {"seal-key-file", l.Config.SealKeyFile}} {
+		if flag.value != "" {
+			start += " --" + flag.name + " " + shown(flag.value)
 		}
 	}
 	if int(b.DeviceShards()) != l.Config.Shards {

@@ -37,13 +37,15 @@ type commandResult struct {
 func (a resultPrinter) print(op *platform.Operation) {
 	a.names, a.units = parseResourceNames(op.Result), map[string]string{}
 	var list []commandResult
-	if len(op.Results) == 0 || json.Unmarshal(op.Results, &list) != nil || !slices.ContainsFunc(list, func(r commandResult) bool { return r.Line != "" }) {
+	namesCommand := func(r commandResult) bool { return r.Line != "" }
+	if len(op.Results) == 0 || json.Unmarshal(op.Results, &list) != nil || !slices.ContainsFunc(list, namesCommand) {
 		a.printText(op) // a connector device, or no answer
 		return
 	}
 	failed := false
 	for _, r := range list {
-		if failed = failed || r.Error != ""; r.Error != "" {
+		if r.Error != "" {
+			failed = true
 			_ = a.say("%s%s: %s", a.prefix, printable(r.Line), printable(r.Error))
 			continue
 		}
@@ -108,25 +110,25 @@ func (a *resultPrinter) printValue(path string, raw json.RawMessage) {
 		Value json.RawMessage
 		Time  string
 	}
-	shown, at := formatJSONValue(raw), ""
+	text, timeSuffix := formatJSONValue(raw), ""
 	if raw[0] == '{' && json.Unmarshal(raw, &stamped) == nil && stamped.Value != nil && stamped.Time != "" {
-		raw, shown, at = stamped.Value, formatJSONValue(stamped.Value), " at "+stamped.Time
+		raw, text, timeSuffix = stamped.Value, formatJSONValue(stamped.Value), " at "+stamped.Time
 	}
 	switch string(raw) {
 	case "null":
-		shown = "not returned"
+		text = "not returned"
 	case "{}":
-		shown = "empty"
+		text = "empty"
 	default:
 		if unit := a.unitOf(path); unit != "" {
-			shown += " " + unit
+			text += " " + unit
 		}
 	}
 	label := path
 	if name := a.names[path]; name != "" {
 		label += " " + name
 	}
-	a.printLine("%s: %s%s", label, shown, at)
+	a.printLine("%s: %s%s", label, text, timeSuffix)
 }
 
 // parseResourceNames extracts the resource names from an operation's result text, which actors/command
@@ -136,7 +138,8 @@ func parseResourceNames(text string) map[string]string {
 	for line := range strings.Lines(text) {
 		path, rest, spaced := strings.Cut(line, " ")
 		name, _, named := strings.Cut(rest, ": ")
-		if spaced && named && names[path] == "" && strings.HasPrefix(path, "/") && !strings.HasSuffix(path, ":") {
+		isPath := strings.HasPrefix(path, "/") && !strings.HasSuffix(path, ":") // with a colon, the value follows and no name
+		if spaced && named && isPath && names[path] == "" {
 			names[path] = printable(name)
 		}
 	}
@@ -153,8 +156,8 @@ const (
 
 // unitOf returns the unit of a resource, or "". It comes from the built-in definition, if the node has
 // the same name for the resource. For a sensor it comes from the device.
-func (a *resultPrinter) unitOf(at string) string {
-	path, err := lwm2m.ParsePath(at)
+func (a *resultPrinter) unitOf(pathText string) string {
+	path, err := lwm2m.ParsePath(pathText)
 	if err != nil || path.Len() < 3 {
 		return ""
 	}
@@ -165,12 +168,14 @@ func (a *resultPrinter) unitOf(at string) string {
 			continue
 		}
 		r := o.Resource(path.Resource())
-		if r != nil && r.Units != "" && (r.Name == a.names[at] || a.names[at] == "") {
+		if r != nil && r.Units != "" && (r.Name == a.names[pathText] || a.names[pathText] == "") {
 			return unitSymbol(r.Units)
 		}
 		sensor = sensor || o.Resource(sensorUnitsID) != nil
 	}
-	if id := path.Resource(); sensor && (id == sensorValueID || id >= minMeasuredID && id <= maxRangeID) {
+	id := path.Resource()
+	isReading := id == sensorValueID || id >= minMeasuredID && id <= maxRangeID
+	if sensor && isReading {
 		return a.sensorUnitOf(path.Prefix(2))
 	}
 	return ""
@@ -200,7 +205,10 @@ func (a *resultPrinter) sensorUnitOf(instance lwm2m.Path) string {
 	}
 	page, err := platform.ParseCollection(body, platform.Values)
 	var last struct{ Value json.RawMessage }
-	if err == nil && len(page.Items) == 1 && json.Unmarshal(page.Items[0], &last) == nil && len(last.Value) > 0 && last.Value[0] == '"' {
+	if err != nil || len(page.Items) != 1 || json.Unmarshal(page.Items[0], &last) != nil {
+		return ""
+	}
+	if isText := len(last.Value) > 0 && last.Value[0] == '"'; isText {
 		a.units[at] = unitSymbol(formatJSONValue(last.Value))
 	}
 	return a.units[at]

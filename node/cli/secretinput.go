@@ -54,7 +54,7 @@ func readLine(r io.Reader) (line []byte, err error) {
 
 // wholeSecret reads all of standard input, or one hidden line from a terminal.
 func (s System) wholeSecret(prompt string) ([]byte, error) {
-	if _, typed := s.terminal(); !typed {
+	if _, isTerminal := s.terminal(); !isTerminal {
 		return io.ReadAll(io.LimitReader(s.In, maxSecret))
 	}
 	line, err := s.secret(prompt)
@@ -70,7 +70,7 @@ func (s System) newPassword() (string, error) {
 	if password == "" {
 		return "", wrong("the password is read from the standard input, or made by --generate")
 	}
-	if _, typed := s.terminal(); !typed {
+	if _, isTerminal := s.terminal(); !isTerminal {
 		return password, nil
 	}
 	again, err := s.secret("New password, again")

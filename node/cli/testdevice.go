@@ -123,10 +123,12 @@ func (t *deviceTest) runCases(d *testedDevice) error {
 		t.options.Progress = func(r devicecheck.Result) { fmt.Fprintln(d.Out, r.Line()) }
 	}
 	report, err := devicecheck.Run(ctx, d, t.options)
-	if report.Endpoint = d.endpoint; err != nil {
+	report.Endpoint = d.endpoint
+	if err != nil {
 		report.Aborted = err.Error()
 	}
-	switch err = errors.Join(err, endRecording(), t.print(d.invocation, &report)); {
+	err = errors.Join(err, endRecording(), t.print(d.invocation, &report))
+	switch {
 	case ctx.Err() != nil:
 		return ending(Interrupted)
 	case errors.Is(err, devicecheck.ErrAbsent):
