@@ -74,7 +74,8 @@ func (r *callResult) parse(device ids.Object, at time.Time) error {
 	a, err := decoder.ParseAnswer(r.body, device, at)
 	refused := err == nil && a.Refused
 	if r.status/100 == 2 || refused && rejectsContent(r.status) {
-		r.answer, r.badValue = &a, err != nil && json.Valid(r.body)
+		r.answer = &a
+		r.badValue = err != nil && json.Valid(r.body) // a service that answers JSON works, even if this answer is unusable
 		return err
 	}
 	r.badValue = rejectsContent(r.status) || refused && r.status == http.StatusInternalServerError
@@ -129,7 +130,9 @@ func (s *target) explainFailure(err error) string {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = fmt.Errorf("there is no answer: %w", explainTarget(wrapped.Err))
 	}
-	text := strings.TrimSuffix(strings.ReplaceAll(strings.TrimPrefix(err.Error(), "decoder: "), "platform: ", ""), ".")
+	text := strings.TrimPrefix(err.Error(), "decoder: ") // users need no names of packages
+	text = strings.ReplaceAll(text, "platform: ", "")
+	text = strings.TrimSuffix(text, ".")
 	return strings.ToUpper(text[:1]) + text[1:] + "."
 }
 

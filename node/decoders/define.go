@@ -58,8 +58,9 @@ var kind = system.NewKind("decoder", access.ProtocolWrite, maxDecoders, checkRec
 
 // checkName refuses a name that cannot be a segment of a URL's path. Any script is allowed.
 func checkName(name string) error {
-	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == '/' || r == unicode.ReplacementChar }
-	if name != strings.TrimSpace(name) || len(name) > maxName || strings.ContainsFunc(name, odd) || strings.Trim(name, ".") == "" {
+	forbidden := func(r rune) bool { return !unicode.IsPrint(r) || r == '/' || r == unicode.ReplacementChar }
+	emptyOrDots := strings.Trim(name, ".") == ""
+	if emptyOrDots || name != strings.TrimSpace(name) || len(name) > maxName || strings.ContainsFunc(name, forbidden) {
 		return backend.Refuse(backend.ErrUnprocessable, "name: %.80q is not 1 to %d bytes of text without a slash, and without blanks around it.", name, maxName)
 	}
 	return nil
@@ -155,10 +156,14 @@ func (s *Service) Decoder(ctx context.Context, tenant, name string) (backend.Dec
 	if err != nil {
 		return backend.Decoder{}, err
 	}
-	one, waiting, dead := presentDecoder(d, whose != tenant), 0, 0
-	err = s.eachQueueState(ctx, tenant, name, func(_ ids.Shard, q queueState) { waiting, dead = waiting+q.Waiting, dead+q.Dead })
-	one.Waiting, one.Dead = &waiting, &dead
-	return one, err
+	var waiting, dead int
+	err = s.eachQueueState(ctx, tenant, name, func(_ ids.Shard, q queueState) {
+		waiting += q.Waiting
+		dead += q.Dead
+	})
+	shown := presentDecoder(d, whose != tenant)
+	shown.Waiting, shown.Dead = &waiting, &dead
+	return shown, err
 }
 
 // PutDecoder implements backend.Decoders.
@@ -279,7 +284,8 @@ func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err 
 				node := &access.Principal{Tenant: tenant, Home: access.Management, User: "node", Permissions: access.ProtocolWrite}
 				_, err = kind.Put(ctx, s.o.Group, node, name, d.Record, d.Revision)
 			}
-			if err != nil && !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound) { // those two mean that a user has changed it meanwhile
+			changedMeanwhile := errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrNotFound)
+			if err != nil && !changedMeanwhile {
 				return count, fmt.Errorf("decoders: seal the secret of %s of tenant %s again: %w", name, tenant, err)
 			}
 			count++

@@ -44,10 +44,13 @@ var decoderState = owner.New("decoderState", owner.Again, (*Service).readQueueSt
 // readQueueState counts a queue's values at the shard's leader.
 func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs) (state queueState, err error) {
 	q := s.queueOf(a.Decoder)
-	for dead, count := range map[bool]*int{false: &state.Waiting, true: &state.Dead} {
-		prefix := q.Part(dead)
-		err = errors.Join(err, s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { *count++; return true }))
+	countKeys := func(prefix []byte, count *int) error {
+		return s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool {
+			*count++
+			return true
+		})
 	}
+	err = errors.Join(countKeys(q.Part(false), &state.Waiting), countKeys(q.Part(true), &state.Dead))
 	state.Calls = s.callTracker.recentCalls(q, at.Shard())
 	return state, err
 }
@@ -96,7 +99,7 @@ func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (li
 	deadPrefix := s.queueOf(a.Decoder).Part(true)
 	from := deadPrefix
 	if len(a.After) > 0 {
-		from = append(append(slices.Clone(deadPrefix), a.After...), 0)
+		from = append(append(slices.Clone(deadPrefix), a.After...), 0) // the first possible key after it
 	}
 	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, from, wire.PrefixEnd(deadPrefix), false, func(key, value []byte) bool {
 		p, err := decoding.ParsePlace(key)
@@ -104,7 +107,8 @@ func (s *Service) deadValues(_ context.Context, at owner.Here, a *queueArgs) (li
 		if err == nil {
 			j, err = decoding.ParseJob(value)
 		}
-		if parseErr = err; err != nil || len(list) == a.Limit {
+		parseErr = err
+		if err != nil || len(list) == a.Limit {
 			return false
 		}
 		one := backend.DeadValue{
@@ -133,17 +137,18 @@ func (s *Service) DeadValues(ctx context.Context, tenant, name, after string, mo
 	a.setCursor(after)
 	for a.In < ids.Shard(s.o.Env.Shards) && len(list) < most {
 		a.Limit = min(most-len(list), deadLettersPerCall)
-		some, err := deadValues.Call(ctx, tenantService, a)
+		page, err := deadValues.Call(ctx, tenantService, a)
 		if err != nil {
 			return nil, err
 		}
-		for i := range some {
-			some[i].Cursor = encodeCursor(a.In, &some[i])
+		for i := range page {
+			page[i].Cursor = encodeCursor(a.In, &page[i])
 		}
-		if list = append(list, some...); len(some) < a.Limit {
+		list = append(list, page...)
+		if len(page) < a.Limit { // the shard has no more
 			a.In, a.After = a.In+1, nil
 		} else {
-			a.setCursor(some[len(some)-1].Cursor)
+			a.setCursor(page[len(page)-1].Cursor)
 		}
 	}
 	return list, nil
@@ -151,15 +156,17 @@ func (s *Service) DeadValues(ctx context.Context, tenant, name, after string, mo
 
 // setCursor makes the arguments continue after a cursor. It ignores a malformed one.
 func (a *queueArgs) setCursor(cursor string) {
-	if at, err := hex.DecodeString(cursor); err == nil && len(at) == 18 {
-		a.In, a.After = ids.Shard(binary.BigEndian.Uint16(at)), at[2:]
+	const shardBytes, timeBytes, idBytes = 2, 8, 8
+	if raw, err := hex.DecodeString(cursor); err == nil && len(raw) == shardBytes+timeBytes+idBytes {
+		a.In, a.After = ids.Shard(binary.BigEndian.Uint16(raw)), raw[shardBytes:]
 	}
 }
 
 // encodeCursor returns the cursor after a dead letter: its shard, its time and its ID, in hex.
 func encodeCursor(shard ids.Shard, v *backend.DeadValue) string {
 	id, _ := ids.ParseOperation(v.ID) // deadValues formatted it
-	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint16(nil, uint16(shard)), uint64(v.Since.UnixMilli()))
+	b := binary.BigEndian.AppendUint16(nil, uint16(shard))
+	b = binary.BigEndian.AppendUint64(b, uint64(v.Since.UnixMilli()))
 	return hex.EncodeToString(id.Append(b))
 }
 
@@ -193,7 +200,8 @@ func (s *Service) retryDead(ctx context.Context, at owner.Here, a *retryArgs) (c
 		count = 0
 		err := s.o.Env.State.Scan(a.In, wire.ClassDecoding, deadPrefix, wire.PrefixEnd(deadPrefix), false, func(key, value []byte) bool {
 			p, err := decoding.ParsePlace(key)
-			if itemErr = err; err != nil || p.Due.UnixMilli() >= a.Before {
+			itemErr = err
+			if err != nil || p.Due.UnixMilli() >= a.Before {
 				return false
 			}
 			if a.ID != 0 && p.ID != a.ID {
@@ -203,7 +211,9 @@ func (s *Service) retryDead(ctx context.Context, at owner.Here, a *retryArgs) (c
 			if err == nil {
 				err = shard.Decoding().Retry(now, &p, &j, &fx.Batch)
 			}
-			itemErr, count, size = err, count+1, size+len(value)
+			itemErr = err
+			count++
+			size += len(value)
 			return err == nil && a.ID == 0 && count < retriedAtOnce && size < retriedBytes
 		})
 		if err = errors.Join(err, itemErr); err != nil {
@@ -240,7 +250,8 @@ func (s *Service) RetryDecoder(ctx context.Context, tenant, name, id string) (co
 		if err != nil {
 			return count, err
 		}
-		if count += n; n == 0 || a.ID != 0 {
+		count += n
+		if shardDone := n == 0 || a.ID != 0; shardDone {
 			a.In++
 		}
 	}
@@ -260,14 +271,14 @@ func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v backend
 	if err != nil {
 		return t, err
 	}
-	q := decoder.Request{Service: name}
-	if q.Value, err = hex.DecodeString(v.Value); err != nil || len(q.Value) > decoding.MaxValue {
+	request := decoder.Request{Service: name}
+	if request.Value, err = hex.DecodeString(v.Value); err != nil || len(request.Value) > decoding.MaxValue {
 		return t, backend.Refuse(backend.ErrUnprocessable, "value: it is hex digits, two a byte, of at most %d bytes.", decoding.MaxValue)
 	}
-	if q.Path, err = lwm2m.ParsePath(cmp.Or(v.Path, "/0/0/0")); err != nil || q.Path.Len() < 3 {
+	if request.Path, err = lwm2m.ParsePath(cmp.Or(v.Path, "/0/0/0")); err != nil || request.Path.Len() < 3 {
 		return t, backend.Refuse(backend.ErrUnprocessable, "resourcePath: %.40q is the path of no resource, such as /3303/0/5700.", v.Path)
 	}
-	if q.Device, err = ids.ParseObject(cmp.Or(v.Device, "0")); err != nil {
+	if request.Device, err = ids.ParseObject(cmp.Or(v.Device, "0")); err != nil {
 		return t, backend.Refuse(backend.ErrUnprocessable, "device: %.40q is the ID of no device.", v.Device)
 	}
 	select {
@@ -277,15 +288,15 @@ func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v backend
 		return t, backend.Refuse(backend.ErrBusy, "The node tries %d values at the moment: try again.", maxTries)
 	}
 	now := time.Now()
-	r := to.call(ctx, s.client, "try-"+ids.NextOperation(0, now, 0).String(), &q, now)
+	result := to.call(ctx, s.client, "try-"+ids.NextOperation(0, now, 0).String(), &request, now)
 	if ctx.Err() != nil {
 		return t, ctx.Err()
 	}
-	t = backend.Tried{Status: r.status, Duration: r.took.Milliseconds(), Failure: r.failure}
-	if r.answer != nil && len(r.body) > 0 {
-		t.Answer = r.body
-	} else if len(r.body) > 0 {
-		t.Failure += " It begins " + r.excerpt()
+	t = backend.Tried{Status: result.status, Duration: result.took.Milliseconds(), Failure: result.failure}
+	if result.answer != nil && len(result.body) > 0 {
+		t.Answer = result.body
+	} else if len(result.body) > 0 {
+		t.Failure += " It begins " + result.excerpt()
 	}
 	return t, nil
 }

@@ -40,13 +40,14 @@ func (s *Service) sendDueInShard(ctx context.Context, at owner.Here) (next time.
 func (s *Service) eachQueue(shard ids.Shard, visit func(decoding.Queue) error) error {
 	for from := []byte(nil); ; {
 		var first decoding.Place
-		found, bad := false, error(nil)
+		var found bool
+		var parseErr error
 		err := s.o.Env.State.Scan(shard, wire.ClassDecoding, from, nil, false, func(key, _ []byte) bool {
 			found = true
-			first, bad = decoding.ParsePlace(key)
+			first, parseErr = decoding.ParsePlace(key)
 			return false
 		})
-		if err = errors.Join(err, bad); err != nil || !found {
+		if err = errors.Join(err, parseErr); err != nil || !found {
 			return err
 		}
 		if err := visit(first.Queue); err != nil {
@@ -70,42 +71,45 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, 
 	if err != nil {
 		return next, err
 	}
-	if since := s.callTracker.trackMissing(now, q, found); !found {
-		return next, s.dropIfAbandoned(ctx, at, q, now.Sub(since))
+	missingSince := s.callTracker.trackMissing(now, q, found)
+	if !found {
+		return next, s.dropIfAbandoned(ctx, at, q, now.Sub(missingSince))
 	}
 	if until := s.callTracker.pausedUntil(q); until.After(now) {
 		return until, nil
 	}
-	var bad error
+	var parseErr error
 	seen, size := 0, 0
-	part := q.Part(false)
-	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, part, wire.PrefixEnd(part), false, func(key, value []byte) bool {
+	waitingPrefix := q.Part(false)
+	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, waitingPrefix, wire.PrefixEnd(waitingPrefix), false, func(key, value []byte) bool {
 		p, err := decoding.ParsePlace(key)
 		if err == nil && p.Due.After(now) {
 			next = p.Due
 			return false
 		}
-		j, failed := decoding.Job{}, error(nil)
+		var device ids.Object
 		if err == nil {
-			j.Device, failed = decoding.DeviceOf(value)
+			device, err = decoding.DeviceOf(value)
 		}
-		if bad = errors.Join(err, failed); bad != nil {
+		if err != nil {
+			parseErr = err
 			return false
 		}
-		switch s.callTracker.acquire(q, p.ID, j.Device) {
+		switch s.callTracker.acquire(q, p.ID, device) {
 		case noSlot:
 			return false
 		case admitted:
-			if j, bad = decoding.ParseJob(value); bad != nil {
+			var job decoding.Job
+			if job, parseErr = decoding.ParseJob(value); parseErr != nil {
 				s.releaseSlot(q, p.ID, nil)
 				return false
 			}
-			s.calls.Go(func() { s.send(ctx, at, to, p, &j) })
+			s.calls.Go(func() { s.send(ctx, at, to, p, &job) })
 		}
 		seen, size = seen+1, size+len(value)
 		return seen < maxScanValues && size < maxScanBytes
 	})
-	return next, errors.Join(err, bad)
+	return next, errors.Join(err, parseErr)
 }
 
 // abandonAfter is how long values wait after their decoder was removed. It may be added again,
@@ -113,8 +117,8 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, 
 const abandonAfter = 10 * time.Minute
 
 // dropIfAbandoned deletes a queue whose decoder has been missing for abandonAfter.
-func (s *Service) dropIfAbandoned(ctx context.Context, at owner.Here, q decoding.Queue, since time.Duration) error {
-	if since < abandonAfter {
+func (s *Service) dropIfAbandoned(ctx context.Context, at owner.Here, q decoding.Queue, missingFor time.Duration) error {
+	if missingFor < abandonAfter {
 		return nil
 	}
 	err := dropValues(ctx, at, q.Prefix())
@@ -166,12 +170,12 @@ func (s *Service) deliverAnswer(ctx context.Context, at owner.Here, device ids.O
 	end := time.Now().Add(deliverFor)
 	for {
 		err := at.Tell(ctx, device.Endpoint(), func(reply func(error)) endpoint.Event {
-			one := *ev
-			one.Reply = reply
-			return &one
+			attempt := *ev
+			attempt.Reply = reply
+			return &attempt
 		})
-		passing := errors.Is(err, backend.ErrBusy) || errors.Is(err, backend.ErrFull)
-		if !passing || errors.Is(err, endpoint.ErrElsewhere) || time.Now().After(end) {
+		temporary := errors.Is(err, backend.ErrBusy) || errors.Is(err, backend.ErrFull)
+		if !temporary || errors.Is(err, endpoint.ErrElsewhere) || time.Now().After(end) {
 			return err
 		}
 		select {

@@ -27,9 +27,9 @@ var dropDecoding = owner.NewVoid("dropDecoding", owner.Again, (*Service).dropDec
 func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 	prefix := decoding.TenantPrefix(s.tenant)
 	_, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
-		some := false
-		err = state.Scan(shard, wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { some = true; return false })
-		if err != nil || !some {
+		hasValues := false
+		err = state.Scan(shard, wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { hasValues = true; return false })
+		if err != nil || !hasValues {
 			return none, err
 		}
 		return dropDecoding.Call(ctx, s, dropArgs{shard})

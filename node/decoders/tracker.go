@@ -64,12 +64,12 @@ func (w *callTracker) reset() {
 
 // callsOf returns the state of a queue, which it creates if necessary. The caller holds w.mu.
 func (w *callTracker) callsOf(q decoding.Queue) *queueCalls {
-	l := w.queues[q]
-	if l == nil {
-		l = &queueCalls{running: map[ids.Operation]ids.Object{}}
-		w.queues[q] = l
+	calls := w.queues[q]
+	if calls == nil {
+		calls = &queueCalls{running: map[ids.Operation]ids.Object{}}
+		w.queues[q] = calls
 	}
-	return l
+	return calls
 }
 
 // admission says whether a value may be sent now.
@@ -86,25 +86,25 @@ const (
 func (w *callTracker) acquire(q decoding.Queue, id ids.Operation, device ids.Object) admission {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.callsOf(q)
-	if _, running := l.running[id]; running {
+	calls := w.callsOf(q)
+	if _, running := calls.running[id]; running {
 		return deviceBusy
 	}
 	slots := maxCallsPerQueue
-	if l.breaker.IsOpen() {
+	if calls.breaker.IsOpen() {
 		slots = 1
 	}
-	if len(l.running) >= slots || w.underWay >= maxCalls {
+	if len(calls.running) >= slots || w.underWay >= maxCalls {
 		w.starved[id.Shard()] = true
 		return noSlot
 	}
-	for _, other := range l.running {
+	for _, other := range calls.running {
 		if other == device {
 			w.starved[id.Shard()] = true
 			return deviceBusy
 		}
 	}
-	l.running[id] = device
+	calls.running[id] = device
 	w.underWay++
 	return admitted
 }
@@ -120,31 +120,32 @@ type endedCall struct {
 func (w *callTracker) release(now time.Time, q decoding.Queue, id ids.Operation, call *endedCall) (starved []ids.Shard) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.callsOf(q)
-	delete(l.running, id)
+	calls := w.callsOf(q)
+	delete(calls.running, id)
 	w.underWay--
 	starved = slices.Collect(maps.Keys(w.starved))
 	clear(w.starved)
 	if call == nil {
 		return starved
 	}
-	if l.recent = append(l.recent, call.DecoderCall); len(l.recent) > keptCalls {
-		l.recent = append([]backend.DecoderCall(nil), l.recent[len(l.recent)-keptCalls:]...)
+	calls.recent = append(calls.recent, call.DecoderCall)
+	if len(calls.recent) > keptCalls {
+		calls.recent = append([]backend.DecoderCall(nil), calls.recent[len(calls.recent)-keptCalls:]...)
 	}
 	if call.Failure == "" || call.badValue {
-		l.breaker.RecordSuccess()
-		l.crashed = nil
+		calls.breaker.RecordSuccess()
+		calls.crashed = nil
 		return starved
 	}
 	// A decoder that throws an exception at a bad value answers 500. So that one device
 	// cannot pause it for all, each device counts once.
-	if call.Status == http.StatusInternalServerError && !l.breaker.IsOpen() {
-		if slices.Contains(l.crashed, call.Device) {
+	if call.Status == http.StatusInternalServerError && !calls.breaker.IsOpen() {
+		if slices.Contains(calls.crashed, call.Device) {
 			return starved
 		}
-		l.crashed = append(l.crashed, call.Device)
+		calls.crashed = append(calls.crashed, call.Device)
 	}
-	l.breaker.RecordFailure(now, decoding.Pauses[:])
+	calls.breaker.RecordFailure(now, decoding.Pauses[:])
 	return starved
 }
 
@@ -152,8 +153,8 @@ func (w *callTracker) release(now time.Time, q decoding.Queue, id ids.Operation,
 func (w *callTracker) pausedUntil(q decoding.Queue) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if l := w.queues[q]; l != nil {
-		return l.breaker.PausedUntil()
+	if calls := w.queues[q]; calls != nil {
+		return calls.breaker.PausedUntil()
 	}
 	return time.Time{}
 }
@@ -162,8 +163,8 @@ func (w *callTracker) pausedUntil(q decoding.Queue) time.Time {
 func (w *callTracker) resetBreaker(q decoding.Queue) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if l := w.queues[q]; l != nil {
-		l.breaker, l.crashed = outbound.Breaker{}, nil
+	if calls := w.queues[q]; calls != nil {
+		calls.breaker, calls.crashed = outbound.Breaker{}, nil
 	}
 }
 
@@ -172,27 +173,27 @@ func (w *callTracker) resetBreaker(q decoding.Queue) {
 func (w *callTracker) trackMissing(now time.Time, q decoding.Queue, found bool) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := w.queues[q]
+	calls := w.queues[q]
 	switch {
-	case found && l == nil:
+	case found && calls == nil:
 		return time.Time{}
 	case found:
-		l.missingSince = time.Time{}
-		return l.missingSince
-	case l == nil:
-		l = w.callsOf(q)
+		calls.missingSince = time.Time{}
+		return calls.missingSince
+	case calls == nil:
+		calls = w.callsOf(q)
 	}
-	if l.missingSince.IsZero() {
-		l.missingSince = now
+	if calls.missingSince.IsZero() {
+		calls.missingSince = now
 	}
-	return l.missingSince
+	return calls.missingSince
 }
 
 // forgetQueue drops the state of a queue whose decoder was removed, unless calls are running.
 func (w *callTracker) forgetQueue(q decoding.Queue) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if l := w.queues[q]; l != nil && len(l.running) == 0 {
+	if calls := w.queues[q]; calls != nil && len(calls.running) == 0 {
 		delete(w.queues, q)
 	}
 }
@@ -201,8 +202,8 @@ func (w *callTracker) forgetQueue(q decoding.Queue) {
 func (w *callTracker) recentCalls(q decoding.Queue, shard ids.Shard) (list []backend.DecoderCall) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if l := w.queues[q]; l != nil {
-		for _, c := range l.recent {
+	if calls := w.queues[q]; calls != nil {
+		for _, c := range calls.recent {
 			if id, err := ids.ParseOperation(c.ID); err == nil && id.Shard() == shard {
 				list = append(list, c)
 			}
