@@ -27,7 +27,7 @@ type Cache struct {
 	pages   *lru[[]byte]
 	disk    *disk
 	source  func(image firmware.Image, part int64) ([]byte, error)
-	loads   chan struct{}
+	loads   chan struct{}      // one slot for each running Load
 	flights singleflight.Group // by part
 }
 
@@ -74,8 +74,8 @@ func (c *Cache) Load(ctx context.Context, image firmware.Image, offset int64) ([
 // caches that. Concurrent readers of a part share one read.
 func (c *Cache) readPage(image firmware.Image, number int64) ([]byte, error) {
 	page := make([]byte, min(pageSize, image.Size-number*pageSize))
-	part, within := piece{image.Ref, number / pagesPerPart}, number%pagesPerPart
-	if c.disk.read(part, within, page) {
+	part, pageInPart := piece{image.Ref, number / pagesPerPart}, number%pagesPerPart
+	if c.disk.read(part, pageInPart, page) {
 		return page, nil
 	}
 	whole, err, _ := c.flights.Do(part.ref+strconv.FormatInt(part.number, 10), func() (any, error) {
@@ -88,11 +88,11 @@ func (c *Cache) readPage(image firmware.Image, number int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	copy(page, whole.([]byte)[within*pageSize:])
+	copy(page, whole.([]byte)[pageInPart*pageSize:])
 	return page, nil
 }
 
-// ReadAt implements firmware.Images. Resolve has checked whose image it is.
+// ReadAt implements firmware.Images. It ignores the tenant, because Resolve has checked it.
 func (c *Cache) ReadAt(ctx context.Context, _ string, image firmware.Image, p []byte, offset int64) error {
 	for len(p) > 0 {
 		b, err := c.Load(ctx, image, offset)

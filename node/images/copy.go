@@ -52,10 +52,10 @@ func (s *Service) holdExternal(ctx context.Context, r firmware.ImageRequest) (bi
 	id := s.copyID(r.Tenant, p.Name, p.Version, r.URL)
 	for {
 		image, err := holdCopy.Call(ctx, s, copyArgs{id, r.URL})
-		switch {
-		case err != nil:
+		if err != nil {
 			return binaries.Image{}, err
-		case image != nil:
+		}
+		if image != nil { // otherwise the fetch is still running
 			return *image, nil
 		}
 	}
@@ -63,7 +63,7 @@ func (s *Service) holdExternal(ctx context.Context, r firmware.ImageRequest) (bi
 
 // copyID is the object under which the copy of a package is stored.
 func (s *Service) copyID(tenant, name, version, address string) ids.Object {
-	// No endpoint has this name: names are UTF-8.
+	// The byte 0xff keeps the ID apart from those of devices, whose endpoint names are UTF-8.
 	return s.env.Key.Endpoint(fmt.Sprintf("\xffimage %q %q %q %q", tenant, name, version, address)).Object()
 }
 
@@ -97,7 +97,7 @@ func (s *Service) holdCopy(ctx context.Context, at owner.Here, a *copyArgs) (*bi
 
 // fetches tracks the running fetches of this node, and those that failed a moment ago.
 type fetches struct {
-	life   context.Context
+	life   context.Context // ends with stop
 	cancel context.CancelFunc
 	wait   sync.WaitGroup
 

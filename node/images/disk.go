@@ -11,8 +11,8 @@ import (
 	"dormouse/node/binaries"
 )
 
-// disk keeps parts in files of a directory. Its index is in memory alone, with a checksum
-// for each page. So nothing is synced, and a file that is damaged or missing is a miss.
+// disk caches parts of images in the files of a directory. Its index is only in memory, with a
+// checksum for each page. So no file needs a sync: a damaged or missing one counts as not cached.
 type disk struct {
 	dir    string
 	full   func() bool
@@ -21,6 +21,7 @@ type disk struct {
 	warn   sync.Once
 }
 
+// newDisk returns an empty cache of size bytes. It removes the files that an earlier run left.
 func newDisk(dir string, size int64, full func() bool, logger *slog.Logger) *disk {
 	d := &disk{dir: dir, full: full, logger: logger, parts: newLRU[[pagesPerPart]uint32](int(size / binaries.PartSize))}
 	left, _ := os.ReadDir(dir) // there is no directory before the first part
@@ -51,7 +52,7 @@ func (d *disk) read(part piece, page int64, p []byte) bool {
 	return err == nil && crc32.ChecksumIEEE(p) == sums[page]
 }
 
-// write keeps a part where there is room.
+// write caches a part, unless the cache has no size or the disk is full.
 func (d *disk) write(part piece, bytes []byte) {
 	if d.parts.most == 0 || d.full() {
 		return

@@ -31,11 +31,12 @@ func newClient(targets decoder.Targets) *http.Client {
 		MaxHeaderBytes: 64 << 10,
 		CheckRedirect: func(r *http.Request, via []*http.Request) error {
 			r.Header.Del("Referer") // the query of a signed URL is a secret
+			from, to := via[len(via)-1].URL.Scheme, r.URL.Scheme
 			switch {
 			case len(via) > maxRedirects:
 				return permanentFailure("The URL of the package redirects more than %d times.", maxRedirects)
-			case r.URL.Scheme != "https" && r.URL.Scheme != via[len(via)-1].URL.Scheme:
-				return permanentFailure("The URL of the package redirects from %s to %.20s.", via[len(via)-1].URL.Scheme, r.URL.Scheme)
+			case to != "https" && to != from:
+				return permanentFailure("The URL of the package redirects from %s to %.20s.", from, to)
 			}
 			return nil
 		},
@@ -119,7 +120,8 @@ func (b *body) Read(p []byte) (int, error) {
 	b.silence.Reset(maxSilence)
 	n, err := b.from.Read(p)
 	b.silence.Stop()
-	switch b.length += int64(n); {
+	b.length += int64(n)
+	switch {
 	case err == io.EOF && b.length == 0:
 		err = permanentFailure("%s answers with an empty file for the package.", b.host)
 	case err != nil && err != io.EOF:

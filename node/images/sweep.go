@@ -65,9 +65,10 @@ func (s *Service) spareRollouts(unused map[string]binaries.Image, now time.Time)
 		err = bulkops.EachRollout(s.o.State, shard, now, func(r bulkops.Rollout) {
 			_, pin, _ := platform.CutPin(r.Package.URL)
 			file, _ := platform.BinaryOfURL(r.Package.URL)
-			copied := s.copyID(r.Tenant, r.Package.Name, r.Package.Version, r.Package.URL)
+			copyID := s.copyID(r.Tenant, r.Package.Name, r.Package.Version, r.Package.URL)
 			maps.DeleteFunc(unused, func(_ string, i binaries.Image) bool {
-				return i.Object == copied || i.Object == file && bytes.Equal(i.SHA256, pin.SHA256)
+				isPinnedFile := i.Object == file && bytes.Equal(i.SHA256, pin.SHA256)
+				return isPinnedFile || i.Object == copyID
 			})
 		})
 	}
