@@ -31,6 +31,7 @@ import (
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/quota"
+	"dormouse/node/internal/subscriptions"
 	"dormouse/node/metrics"
 	"dormouse/node/owner"
 	"dormouse/node/peers"
@@ -132,6 +133,8 @@ type App struct {
 	registers   *route.RegisterQueue
 	links       *links        // of forwarded
 	admin       *admin.Server // nil: no HTTP listener
+
+	subscriptions *subscriptions.Service
 
 	announce     func(user, password string)
 	governs      chan struct{} // this node leads the system group since just now
@@ -250,6 +253,9 @@ func (a *App) openFleet(Options) error {
 	a.telemetry = a.newTelemetry()
 	a.storage = a.newStorage()
 	a.changes = a.newChangeLog()
+	if err := a.openSubscriptions(); err != nil {
+		return err
+	}
 	a.services = a.listServices()
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
 	a.door.Open(a.shell, a.services.Methods()...)

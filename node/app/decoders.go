@@ -2,19 +2,27 @@ package app
 
 import (
 	"fmt"
+	"strings"
 
 	"dormouse/codec/decoder"
 	"dormouse/node/decoders"
 	"dormouse/node/system"
 )
 
+// allowedTargets returns the networks of --outbound-targets, and those of a service's own setting.
+func (a *App) allowedTargets(own string) (decoder.Targets, error) {
+	text := strings.Trim(a.config.OutboundTargets+","+own, ",")
+	if text == "" {
+		return nil, nil
+	}
+	return decoder.ParseTargets(text)
+}
+
 // newDecoders joins decoder services to the mappings that name them.
 func (a *App) newDecoders(group *system.Group) (err error) {
-	var targets decoder.Targets
-	if text := a.config.DecoderTargets; text != "" {
-		if targets, err = decoder.ParseTargets(text); err != nil {
-			return fmt.Errorf("app: decoder-targets: %w", err)
-		}
+	targets, err := a.allowedTargets(a.config.DecoderTargets)
+	if err != nil {
+		return fmt.Errorf("app: decoder-targets or outbound-targets: %w", err)
 	}
 	a.decoders = decoders.New(decoders.Options{
 		Env: a.env, Door: a.door, Group: group, Level: a.formats.Level, Logger: a.logger,

@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
 	"dormouse/codec/coap"
-	"dormouse/codec/decoder"
 	"dormouse/codec/wire"
 	"dormouse/node/certs"
 	"dormouse/node/download"
@@ -32,11 +31,9 @@ type downloads struct {
 // newDownloads joins images and pull servers to the updates. state reads all shards.
 func (a *App) newDownloads(state endpoint.State) (err error) {
 	c := a.config.Downloads
-	var targets decoder.Targets
-	if c.Targets != "" {
-		if targets, err = decoder.ParseTargets(c.Targets); err != nil {
-			return fmt.Errorf("app: firmware-targets: %w", err)
-		}
+	targets, err := a.allowedTargets(c.Targets)
+	if err != nil {
+		return fmt.Errorf("app: firmware-targets or outbound-targets: %w", err)
 	}
 	a.downloads.Service = images.New(images.Options{
 		Door: a.door, State: state, Fleet: a.fleet, Logger: a.logger, Targets: targets,

@@ -27,6 +27,7 @@ func (a *App) measure() {
 	a.measureShell()
 	a.measureStore()
 	a.measureDecoders()
+	a.measureSubscriptions()
 	a.measureStorage()
 	if a.front != nil {
 		a.measureHandshakes()

@@ -72,6 +72,7 @@ func (a *App) resealAll(ctx context.Context) (count int, first error) {
 		return count, err
 	}
 	add(a.decoders.Reseal(ctx, tenants))
+	add(a.subscriptions.Reseal(ctx))
 	return count, first
 }
 

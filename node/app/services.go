@@ -110,6 +110,7 @@ func (a *App) listServices() serviceList {
 			},
 			Caches: caches{"counts of alarms": {Moved: expires, Removed: expires, CleanedUp: stays, TenantRemoved: deleted}},
 		},
+		a.subscriptionsEntry(),
 		{
 			Name: "log of changes", Methods: a.changes, Run: a.changes.Run,
 			RemoveTenant: a.changes.RemoveTenant, ForgetTenant: a.changes.ForgetTenant,

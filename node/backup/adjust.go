@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/node/bulkops"
+	"dormouse/node/internal/subscriptions"
 	"dormouse/node/peers"
 	"dormouse/persistence/seal"
 )
@@ -33,6 +34,7 @@ var adjustments = []adjustment{
 	{wire.ClassMeta, (*restore).forgetNodes},
 	{wire.ClassActive, (*restore).operation},
 	{wire.ClassBulk, (*restore).bulkOperation},
+	{wire.ClassDefinition, (*restore).pauseSubscription},
 	{wire.ClassFirmware, (*restore).firmwareJob},
 	drop(wire.ClassSideSessions), // of downloads: their sequence numbers were used since
 	drop(wire.ClassCID),          // contact sets the signposts of the sessions that go on
@@ -112,6 +114,16 @@ func (r *restore) bulkOperation(shard ids.Shard, key, value []byte) error {
 	if stopped != nil {
 		r.batch(shard).Put(wire.ClassBulk, key, stopped)
 		r.counts.BulkStopped++
+	}
+	return err
+}
+
+// pauseSubscription keeps a copy of a cluster from publishing to the targets of the original.
+func (r *restore) pauseSubscription(shard ids.Shard, key, value []byte) error {
+	paused, err := subscriptions.PauseRestored(key, value)
+	if paused != nil && err == nil {
+		r.batch(shard).Put(wire.ClassDefinition, key, paused)
+		r.counts.SubscriptionsPaused++
 	}
 	return err
 }

@@ -34,6 +34,8 @@ type Restored struct {
 	OperationsFailed int `json:"operationsFailed"`
 	BulkStopped      int `json:"bulkOperationsStopped"`
 
+	SubscriptionsPaused int `json:"subscriptionsPaused,omitempty"`
+
 	// MissingKey is the fingerprint of a seal key that some devices need and the ring lacks.
 	MissingKey string `json:"missingSealKey,omitempty"`
 }

@@ -142,6 +142,9 @@ type Config struct {
 	// DecoderTargets are the networks beside the public Internet in which decoder services may
 	// be, as decoder.ParseTargets reads them; "": none.
 	DecoderTargets string
+	// OutboundTargets are such networks for the targets of subscriptions. They also count for
+	// decoders and firmware packages.
+	OutboundTargets string
 	// MaxBinary bounds one file of the inventory's binaries.
 	MaxBinary Size
 	// Downloads is about firmware packages.

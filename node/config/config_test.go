@@ -88,6 +88,7 @@ var samples = map[string]struct {
 	"starved-after":          {"90m", "1h30m", func(c Config) bool { return c.StarvedAfter == 90*time.Minute }},
 	"firmware-probation":     {"90s", "1m30s", func(c Config) bool { return c.FirmwareProbation == 90*time.Second }},
 	"admin-password":         {"hunter2-hunter2", redacted, func(c Config) bool { return c.AdminPassword.Reveal() == "hunter2-hunter2" }},
+	"outbound-targets":       {"10.0.0.0/8,::1", "10.0.0.0/8,::1", func(c Config) bool { return c.OutboundTargets == "10.0.0.0/8,::1" }},
 	"decoder-targets":        {"10.0.0.0/8,::1", "10.0.0.0/8,::1", func(c Config) bool { return c.DecoderTargets == "10.0.0.0/8,::1" }},
 	"oidc-issuer":            {"https://id.example", "https://id.example", func(c Config) bool { return c.OIDCIssuer == "https://id.example" }},
 	"oidc-audience":          {"d", "d", func(c Config) bool { return c.OIDCAudience == "d" }},

@@ -107,6 +107,8 @@ var settings = slices.Concat(
 		sizes("firmware-http-rate", "maximum bytes per second that devices download from this node over HTTP; 0 means no limit", func(c *Config) *Size { return &c.Downloads.HTTPRate }),
 	),
 	under(dataOutTopic,
+		setting{name: "outbound-targets", form: "NETS", help: "private networks or addresses that the node may connect to for subscriptions, decoders and firmware packages, such as 10.0.0.0/8,127.0.0.1; any allows all, and off allows only the public Internet",
+			set: setOutboundTargets, show: func(c *Config) string { return orOff(c.OutboundTargets) }},
 		setting{name: "public-url", form: "URL", help: "address at which people and programs reach the API, such as https://iot.example.com; it begins the links in messages and mail",
 			set: setPublicURL, show: func(c *Config) string { return c.PublicURL }},
 		durations("changes-keep-read", "how long the log of changes keeps what all subscriptions have delivered, for replays and for streams that resume", func(c *Config) *time.Duration { return &c.Changes.KeepRead }),
@@ -174,6 +176,14 @@ func sizes(name, help string, field func(*Config) *Size) setting {
 	return setting{name: name, form: "SIZE", help: help,
 		set:  func(c *Config, s string) (err error) { *field(c), err = ParseSize(s); return err },
 		show: func(c *Config) string { return field(c).String() }}
+}
+
+func setOutboundTargets(c *Config, s string) error {
+	if c.OutboundTargets = unlessOff(s); c.OutboundTargets == "" {
+		return nil
+	}
+	_, err := decoder.ParseTargets(s)
+	return err
 }
 
 func setDecoderTargets(c *Config, s string) error {

@@ -9,6 +9,7 @@ import (
 	_ "dormouse/node/connector"
 	_ "dormouse/node/internal/lastbackup"
 	_ "dormouse/node/internal/quota"
+	_ "dormouse/node/internal/subscriptions"
 	"dormouse/node/owner"
 	_ "dormouse/node/telemetry"
 )

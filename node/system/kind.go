@@ -1,6 +1,7 @@
 package system
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -104,6 +105,23 @@ func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
 		return d, fmt.Errorf("system: record of %s %q: %w", k.name, name, err)
 	}
 	return d, nil
+}
+
+// Rewrite is for a restore, which changes records without a Group. It returns a record of
+// wire.ClassDefinition after change has edited it, with the same revision. It returns nil if the
+// record is of another kind, or if change returns false.
+func (k *Kind[T]) Rewrite(key, value []byte, change func(*T) bool) ([]byte, error) {
+	_, rest, _ := strings.Cut(string(key), "\x00")
+	name, isOfKind := strings.CutPrefix(rest, k.name+"\x00")
+	if !isOfKind {
+		return nil, nil
+	}
+	d, err := k.parse(name, value)
+	if err != nil || !change(&d.Record) {
+		return nil, err
+	}
+	record, err := json.Marshal(d.Record)
+	return append(binary.AppendUvarint([]byte{definitionVersion}, d.Revision), record...), err
 }
 
 // Get reads one definition of a tenant from this node's copy.

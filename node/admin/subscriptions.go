@@ -1,0 +1,221 @@
+package admin
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/internal/changelog"
+	"dormouse/node/backend"
+	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/target"
+)
+
+// subscriptionHandlers serve the routes of subscriptions.
+type subscriptionHandlers struct{ service *subscriptions.Service }
+
+const (
+	subscriptionExample = `{"name":"plant","kinds":["measurements","alarms"],"target":{"type":"webhook","url":"https://example.com/hook"}}`
+	rewindExample       = `{"time":"2020-01-31T12:00:00Z"}`
+)
+
+// SubscriptionRoutes are the routes of subscriptions. All need TenantAdmin, because the URL of a
+// target may be as good as a key. The service checks the permissions of the kinds, and its
+// definitions write the audit entries.
+func SubscriptionRoutes(service *subscriptions.Service) RouteSet {
+	const one = subscriptions.Path + "/{subscription}"
+	h := subscriptionHandlers{service}
+	admin := func(do handler) guarded { return need(access.TenantAdmin, do) }
+	return RouteSet{func(*site) []route {
+		return inArea("subscriptions", []route{
+			{id: "listSubscriptions", method: "GET", path: subscriptions.Path, serve: admin(h.list),
+				summary: "List the subscriptions with their status", query: pagingParams, answer: pageSchema("subscriptions", subscriptionSchema)},
+			{id: "createSubscription", method: "POST", path: subscriptions.Path, serve: admin(h.create),
+				summary: "Add a subscription, which gets every change from the answer on", body: subscriptionChangeSchema, example: subscriptionExample,
+				status: http.StatusCreated, answer: subscriptionSchema},
+			{id: "getSubscription", method: "GET", path: one, serve: admin(h.get),
+				summary: "Show a subscription with its status", answer: subscriptionSchema},
+			{id: "updateSubscription", method: "PUT", path: one, serve: admin(h.update), quotaFree: true,
+				summary: "Change a subscription; what is absent stays", body: subscriptionChangeSchema, example: `{"filter":"endpoint eq 'meter-*'"}`, answer: subscriptionSchema},
+			{id: "deleteSubscription", method: "DELETE", path: one, serve: admin(h.remove),
+				summary: "Remove a subscription with its dead letters"},
+			{id: "pauseSubscription", method: "POST", path: one + "/pause", serve: admin(h.setPaused(true)), quotaFree: true,
+				summary: "Stop the delivery; changes wait in the log", answer: subscriptionSchema},
+			{id: "resumeSubscription", method: "POST", path: one + "/resume", serve: admin(h.setPaused(false)), quotaFree: true,
+				summary: "Continue the delivery where it has stopped", answer: subscriptionSchema},
+			{id: "rewindSubscription", method: "POST", path: one + "/rewind", serve: admin(h.rewind), quotaFree: true,
+				summary: "Continue the delivery with the changes from a time on", body: rewindSchema, example: rewindExample, answer: subscriptionSchema},
+			{id: "testSubscription", method: "POST", path: one + "/test", serve: admin(h.test), quotaFree: true, limit: noTimeout,
+				summary: "Send a test message to the saved target, or to one that is not saved", body: subscriptionTestSchema, example: `{}`,
+				answer: subscriptionTestResultSchema, audit: "subscription.tested"},
+			{id: "listSentMessages", method: "GET", path: one + "/messages", serve: admin(h.listMessages),
+				summary: "List the last 20 messages that the target has acknowledged, the newest first", answer: listSchema("SentMessages", "messages", sentMessageSchema)},
+			{id: "listDeadLetters", method: "GET", path: one + "/deadLetters", serve: admin(h.listDeadLetters),
+				summary: "List the messages that the target has refused, the newest first", query: pagingParams, answer: pageSchema("deadLetters", sentMessageSchema)},
+			{id: "deleteDeadLetters", method: "DELETE", path: one + "/deadLetters", serve: admin(h.deleteDeadLetters),
+				summary: "Delete all dead letters of a subscription", audit: "deadLetters.deleted"},
+		})
+	}}
+}
+
+var (
+	kindNames    = strings.Join(changelog.AllKinds.Names(), " ")
+	targetSchema = schemaOf[target.Config]("SubscriptionTarget", notes{
+		"":       "Each type uses only some of the members. Answers have no secrets.",
+		"secret": "Signs the requests of a webhook. If it is left out, the node makes one and shows it once.",
+	}).enum("type", strings.Join(target.Types(), " "))
+	subscriptionChangeSchema = schemaOf[subscriptions.Change]("SubscriptionChange", notes{
+		"":          "A new subscription needs name, kinds and target. The members id, secrets and status are ignored.",
+		"filter":    "A condition in the inventory's query language on the message's data, and on endpoint, deviceId, kind and action.",
+		"target":    "It replaces the whole target. Secrets that it omits stay, unless the server changes.",
+		"rateLimit": "Messages a second; 0 is no limit.",
+	}).enum("kinds", kindNames).member("target", targetSchema)
+	subscriptionSchema = schemaOf[subscriptions.Subscription]("Subscription", notes{
+		"secrets":                  "The names of the target's secrets that are stored.",
+		"status":                   "Absent in the answer to a change.",
+		"status.lag":               "Seconds: the age of the oldest change that waits.",
+		"status.hoursLeft":         "An estimate of how long the log keeps that change, if nothing is delivered.",
+		"status.unreachableShards": "They did not answer, and are missing from the figures.",
+	}).enum("kinds", kindNames).enum("status.state", "active failing paused suspended").enum("status.trend", "steady rising falling").member("target", targetSchema)
+	rewindSchema                 = schemaOf[subscriptions.Rewind]("SubscriptionRewind", notes{"time": "In ISO 8601, not in the future."})
+	subscriptionTestSchema       = schemaOf[subscriptions.Test]("SubscriptionTest", nil).member("target", targetSchema)
+	subscriptionTestResultSchema = schemaOf[subscriptions.TestResult]("SubscriptionTestResult", notes{"duration": "Milliseconds."})
+	sentMessageSchema            = schemaOf[subscriptions.Sent]("SentMessage", notes{
+		"time":    "When the target answered.",
+		"reason":  "Why it is a dead letter.",
+		"message": "In the target's format; absent if its data had more than 128 KiB.",
+	})
+)
+
+func subscriptionName(r *http.Request) string { return r.PathValue("subscription") }
+
+// readSubscriptionJSON decodes a body, and refuses unknown members. An empty body is an empty
+// object. The refusal repeats no value, which may be a secret.
+func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) error {
+	if r.ContentLength == 0 {
+		return nil
+	}
+	body, err := readBody(w, r)
+	if err != nil {
+		return err
+	}
+	if _, err := platform.ParseFragments(body); err != nil {
+		return err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	decoder.DisallowUnknownFields()
+	err = decoder.Decode(into)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		value, _, _ := strings.Cut(wrong.Value, " ")
+		return backend.Refuse(backend.ErrUnprocessable, "%s: this %s does not belong there.", strings.Replace(wrong.Field, ".Secrets", "", 1), value)
+	} else if err != nil {
+		return backend.Refuse(backend.ErrUnprocessable, "The body cannot be read: %.200s.", strings.TrimPrefix(err.Error(), "json: "))
+	}
+	return nil
+}
+
+func (h subscriptionHandlers) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	g, err := pagingOf(r)
+	if err != nil {
+		return answer{}, err
+	}
+	all, err := h.service.List(r.Context(), callerOf(r).Tenant)
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := cut(g.page(), func(after string, limit int) ([]subscriptions.Subscription, error) {
+		rest := slices.DeleteFunc(slices.Clone(all), func(s subscriptions.Subscription) bool { return s.Name <= after })
+		return rest[:min(len(rest), limit)], nil
+	}, func(s *subscriptions.Subscription) string { return s.Name })
+	if err != nil {
+		return answer{}, err
+	}
+	return pageOf(r, "subscriptions", "", g, list, appendJSON[subscriptions.Subscription]), nil
+}
+
+func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var c subscriptions.Change
+	if err := readSubscriptionJSON(w, r, &c); err != nil {
+		return answer{}, err
+	}
+	made, err := h.service.Create(r.Context(), callerOf(r), c)
+	a, err := jsonAnswer("", made, err)
+	a.status, a.location = http.StatusCreated, baseOf(r)+subscriptions.Path+"/"+url.PathEscape(c.Name)
+	return a, err
+}
+
+func (h subscriptionHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	s, err := h.service.Get(r.Context(), callerOf(r).Tenant, subscriptionName(r))
+	return jsonAnswer("", s, err)
+}
+
+func (h subscriptionHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var c subscriptions.Change
+	if err := readSubscriptionJSON(w, r, &c); err != nil {
+		return answer{}, err
+	}
+	s, err := h.service.Update(r.Context(), callerOf(r), subscriptionName(r), c)
+	return jsonAnswer("", s, err)
+}
+
+func (h subscriptionHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, h.service.Remove(r.Context(), callerOf(r), subscriptionName(r))
+}
+
+func (h subscriptionHandlers) setPaused(paused bool) handler {
+	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
+		s, err := h.service.Update(r.Context(), callerOf(r), subscriptionName(r), subscriptions.Change{Paused: &paused})
+		return jsonAnswer("", s, err)
+	}
+}
+
+func (h subscriptionHandlers) rewind(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var body subscriptions.Rewind
+	if err := readSubscriptionJSON(w, r, &body); err != nil {
+		return answer{}, err
+	}
+	to, err := platform.ParseTime(body.Time)
+	if err != nil {
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "time: one is needed, as in %s.", rewindExample)
+	}
+	s, err := h.service.Rewind(r.Context(), callerOf(r), subscriptionName(r), to)
+	return jsonAnswer("", s, err)
+}
+
+func (h subscriptionHandlers) test(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var body subscriptions.Test
+	if err := readSubscriptionJSON(w, r, &body); err != nil {
+		return answer{}, err
+	}
+	result, err := h.service.Test(r.Context(), callerOf(r), subscriptionName(r), body.Target)
+	return jsonAnswer("", result, err)
+}
+
+func (h subscriptionHandlers) listMessages(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	list, err := h.service.Messages(r.Context(), callerOf(r), subscriptionName(r))
+	return jsonAnswer("", map[string]any{"messages": append([]subscriptions.Sent{}, list...)}, err)
+}
+
+func (h subscriptionHandlers) listDeadLetters(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	g, err := pagingOf(r)
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := cut(g.page(), func(after string, limit int) ([]subscriptions.Sent, error) {
+		return h.service.DeadLetters(callerOf(r), subscriptionName(r), after, limit)
+	}, (*subscriptions.Sent).SortKey)
+	if err != nil {
+		return answer{}, err
+	}
+	return pageOf(r, "deadLetters", "", g, list, appendJSON[subscriptions.Sent]), nil
+}
+
+func (h subscriptionHandlers) deleteDeadLetters(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, h.service.DeleteDeadLetters(r.Context(), callerOf(r), subscriptionName(r))
+}

@@ -1,0 +1,78 @@
+package admin_test
+
+import (
+	"strings"
+	"testing"
+
+	"dormouse/node/admin"
+	"dormouse/node/internal/feed"
+	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/subscriptions/subscriptionstest"
+	"dormouse/node/system"
+)
+
+const hookSubscription = `{"name":"hook","kinds":["alarms"],"target":{"type":"webhook","url":"https://example.com/hook"}}`
+
+func init() {
+	features["SubscriptionRoutes"] = feature{
+		declared: admin.SubscriptionRoutes(nil),
+		serve: func(t *testing.T, group *system.Group) admin.RouteSet {
+			return admin.SubscriptionRoutes(subscriptionstest.New(t, group, feed.Retention{}).Service)
+		},
+		populate: func(w *world, route string) map[string]string {
+			if strings.Contains(route, subscriptions.Path) {
+				w.want(201, "POST", subscriptions.Path, hookSubscription)
+			}
+			return map[string]string{"subscription": "hook"}
+		},
+	}
+	openWhenFull = append(openWhenFull, "PUT /{subscription}", "POST /pause", "POST /resume", "POST /rewind", "POST /{subscription}/test")
+}
+
+func TestSubscriptionsRefuseWithTheCause(t *testing.T) {
+	w, _ := inhabited(t, subscriptions.Path)
+	const one = subscriptions.Path + "/hook"
+	for _, c := range []struct {
+		status                    int
+		method, path, body, cause string
+	}{
+		{409, "POST", subscriptions.Path, hookSubscription, "already"},
+		{422, "POST", subscriptions.Path, `{"name":"a/b"}`, "name:"},
+		{422, "POST", subscriptions.Path, `{"name":"a","kinds":["alarms"]}`, "target:"},
+		{422, "POST", subscriptions.Path, `{"name":"a","target":{"type":"webhook","url":"https://example.com"}}`, "kinds:"},
+		{422, "PUT", one, `{"kinds":["alarm"]}`, "is none of values"},
+		{422, "PUT", one, `{"kinds":[]}`, "kinds:"},
+		{422, "PUT", one, `{"kinds":"alarms"}`, "kinds: this string"},
+		{422, "PUT", one, `{"filtre":"x"}`, "filtre"},
+		{422, "PUT", one, `{"filter":"severity = 1"}`, "filter:"},
+		{422, "PUT", one, `{"rateLimit":-1}`, "rateLimit:"},
+		{422, "PUT", one, `{"name":"other"}`, "name:"},
+		{422, "PUT", one, `{"target":{"type":"webhook","url":"https://example.com/hook","secert":"x"}}`, "secert"},
+		{422, "PUT", one, `{"target":{"type":"webhook","url":"https://example.com/hook","secret":12345678}}`, "target.secret: this number"},
+		{422, "PUT", one, `{"target":{"type":"webhook","url":"https://example.org/hook"}}`, "target.secret: the server has changed"},
+		{422, "POST", one + "/test", `{"target":{"type":"webhook","url":"https://example.org/hook"}}`, "target.secret: the server has changed"},
+		{422, "POST", subscriptions.Path + "/new/test", `{"target":{"type":"webhook","url":"https://ann:12345678@example.org"}}`, "no user or password"},
+		{422, "POST", subscriptions.Path + "/new/test", `{"target":{"type":"webhook","url":"http://127.0.0.1:1"}}`, "--outbound-targets"},
+		{404, "POST", subscriptions.Path + "/new/test", `{}`, "no subscription"},
+		{422, "POST", one + "/rewind", `{}`, "time:"},
+		{422, "POST", one + "/rewind", `{"time":"2999-01-01T00:00:00Z"}`, "time:"},
+	} {
+		if r := w.do(c.method, c.path, c.body); r.status != c.status || !strings.Contains(r.body, c.cause) || strings.Contains(r.body, "12345678") {
+			t.Errorf("%s %s %s: %d %s", c.method, c.path, c.body, r.status, r.body)
+		}
+	}
+}
+
+func TestSubscriptionShowsItsSecretOnce(t *testing.T) {
+	w, _ := inhabited(t, "")
+	const one = subscriptions.Path + "/hook"
+	if made := w.want(201, "POST", subscriptions.Path, hookSubscription).body; !strings.Contains(made, `"secret":"whsec_`) {
+		t.Errorf("no secret in %s", made)
+	}
+	shown := w.want(200, "GET", one, "").body
+	later := shown + w.want(200, "PUT", one, shown).body + w.want(200, "GET", subscriptions.Path, "").body +
+		w.want(200, "POST", one+"/test", "").body + w.want(200, "POST", one+"/pause", "").body + strings.Join(entries(w), "")
+	if strings.Contains(later, "whsec_") || strings.Contains(later, "sealed") || !strings.Contains(shown, `"secrets":["secret"]`) {
+		t.Error(later)
+	}
+}

@@ -1,0 +1,63 @@
+package app
+
+import (
+	"context"
+	"fmt"
+
+	"dormouse/codec/platform"
+	"dormouse/node/admin"
+	"dormouse/node/internal/outbound"
+	"dormouse/node/internal/subscriptions"
+	"dormouse/node/metrics"
+)
+
+// openSubscriptions joins subscriptions to the log of changes.
+func (a *App) openSubscriptions() error {
+	targets, err := a.allowedTargets("")
+	if err != nil {
+		return fmt.Errorf("app: outbound-targets: %w", err)
+	}
+	a.subscriptions = subscriptions.New(subscriptions.Options{
+		Door: a.door, Group: a.access.System(), Log: a.changes, State: a.allShards(),
+		Guard: &outbound.Guard{Targets: targets}, Node: a.self.ID.String(),
+		Tenants: a.allTenants, Suspended: a.tenants.Suspended, RaiseAlarm: a.raiseConnectorAlarm,
+	})
+	return nil
+}
+
+// subscriptionsEntry must come before that of the log: a tenant's subscriptions go before their readers.
+func (a *App) subscriptionsEntry() serviceEntry {
+	s := a.subscriptions
+	return serviceEntry{
+		Name: "subscriptions", Methods: s, Run: s.Run, Routes: admin.SubscriptionRoutes(s),
+		RemoveTenant: s.RemoveTenant, ForgetTenant: s.ForgetTenant,
+		Caches: caches{"last messages": ofPast},
+	}
+}
+
+// raiseConnectorAlarm raises an alarm that is about a tenant, not about one of its devices.
+func (a *App) raiseConnectorAlarm(ctx context.Context, tenant string, alarm platform.Alarm) error {
+	alarm.Source = a.env.Key.Connector(tenant)
+	_, err := a.telemetry.In(tenant).CreateAlarm(ctx, alarm)
+	return err
+}
+
+func (a *App) measureSubscriptions() {
+	type figures = subscriptions.Figures
+	add := func(as func(string, string, []string, func() []metrics.Series), name, help string, read func(figures) float64) {
+		as(name, help, []string{"tenant", "subscription"}, func() (all []metrics.Series) {
+			for _, f := range a.subscriptions.Figures() {
+				all = append(all, metrics.Series{Labels: []string{f.Tenant, f.Name}, Value: read(f)})
+			}
+			return all
+		})
+	}
+	gauge, counter := a.metrics.GaugeSeries, a.metrics.CounterSeries
+	add(gauge, "subscription_lag_seconds", "Age of the oldest change that waits, in the shards that this node leads.", func(f figures) float64 { return f.Lag })
+	add(gauge, "subscription_paused", "1 while the subscription is paused or its tenant is suspended.", func(f figures) float64 { return float64(bit(f.Paused)) })
+	add(counter, "subscription_delivered_total", "Messages that the target has acknowledged.", func(f figures) float64 { return float64(f.Delivered) })
+	add(counter, "subscription_failures_total", "Batches that have failed, and are tried again.", func(f figures) float64 { return float64(f.Failures) })
+	add(counter, "subscription_dead_letters_total", "Messages that were set aside.", func(f figures) float64 { return float64(f.DeadLetters) })
+	add(counter, "subscription_gaps_total", "Gaps that the subscription has met in the log of changes.", func(f figures) float64 { return float64(f.Gaps) })
+	a.metrics.Gauge("change_log_bytes", "Size of the logs of changes in the shards that this node leads.", func() float64 { return float64(a.changes.LedBytes()) })
+}

@@ -1,0 +1,162 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	targets "dormouse/node/internal/target"
+)
+
+// targetFlags set the options of a subscription's target. Secrets come only from files and
+// variables, because arguments show in the list of processes.
+type targetFlags struct {
+	values, files, variables []string // each NAME=…
+	secretFile               string
+}
+
+func (t *targetFlags) declare(f *flagSet) {
+	f.StringArrayVar(&t.values, "set", nil, "set an option of the target as `NAME=VALUE`, such as format=data; an empty value removes it")
+	f.StringArrayVar(&t.files, "set-file", nil, "read an option or a secret as `NAME=FILE`, such as password=FILE, ca=FILE or headers.Authorization=FILE; a dash reads standard input")
+	f.StringArrayVar(&t.variables, "set-env", nil, "take an option or a secret from the environment as `NAME=VARIABLE`")
+	f.StringVar(&t.secretFile, "secret-file", "", "sign a webhook's requests with the secret in this `FILE`, like --set-file secret=FILE")
+}
+
+// typeOfScheme has the schemes of URLs that are not the name of their target's type.
+var typeOfScheme = map[string]string{
+	"http": "webhook", "https": "webhook", "mqtts": "mqtt", "tls": "nats", "postgres": "postgresql",
+}
+
+// apply returns the saved target, which may be nil, with the changes of the flags and of an
+// optional URL. It returns nil if they change nothing.
+func (t *targetFlags) apply(inv *invocation, saved map[string]any, address []string) (map[string]any, error) {
+	files := t.files
+	if t.secretFile != "" {
+		files = append(files, "secret="+t.secretFile)
+	}
+	if len(address)+len(t.values)+len(files)+len(t.variables) == 0 {
+		return nil, nil
+	}
+	options := map[string]any{}
+	maps.Copy(options, saved)
+	if len(address) > 0 {
+		scheme, _, found := strings.Cut(address[0], "://")
+		if !found {
+			return nil, wrong("the URL needs a scheme, as in https://example.com/hook")
+		}
+		typeName := first(typeOfScheme[scheme], scheme)
+		if options["type"] != typeName {
+			clear(options)
+		}
+		options["type"], options["url"] = typeName, address[0]
+	}
+	for _, source := range []struct {
+		flag     string
+		settings []string
+		read     func(name, from string) (string, error)
+	}{{"set", t.values, readPlainOption}, {"set-file", files, inv.readOptionFile}, {"set-env", t.variables, inv.readOptionVariable}} {
+		for _, setting := range source.settings {
+			name, from, found := strings.Cut(setting, "=")
+			if !found {
+				return nil, wrong("--%s takes a name, an equals sign and the rest", source.flag)
+			}
+			text, err := source.read(name, from)
+			if err == nil {
+				err = setTargetOption(options, name, text)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+	}
+	return options, nil
+}
+
+func readPlainOption(name, value string) (string, error) {
+	field, _, _ := strings.Cut(name, ".")
+	if value != "" && optionType[targets.Secrets](field) != nil {
+		return "", wrong("%s is a secret, and arguments show in the list of processes: use --set-file or --set-env", shown(name))
+	}
+	return value, nil
+}
+
+func (inv *invocation) readOptionFile(name, file string) (string, error) {
+	read := inv.read
+	if file == "-" {
+		read = func(string) ([]byte, error) { return inv.wholeSecret(shown(name)) }
+	}
+	content, err := read(file)
+	text := strings.TrimRight(string(content), "\r\n")
+	if err == nil && text == "" {
+		err = wrong("there is no %s in %s", shown(name), shown(file))
+	}
+	return text, err
+}
+
+func (inv *invocation) readOptionVariable(name, variable string) (string, error) {
+	if text := inv.Getenv(variable); text != "" {
+		return text, nil
+	}
+	return "", wrong("the variable for %s is not set", shown(name))
+}
+
+// optionType returns the type of the field of T that has a name in JSON, or nil.
+func optionType[T any](name string) reflect.Type {
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[T]()) {
+		if tag, _, _ := strings.Cut(f.Tag.Get("json"), ","); tag == name && name != "" {
+			return f.Type
+		}
+	}
+	return nil
+}
+
+// setTargetOption converts a text to the JSON of an option. A list has commas, and a member of a
+// map is named after a dot.
+func setTargetOption(options map[string]any, name, text string) error {
+	name, member, _ := strings.Cut(name, ".")
+	t := optionType[targets.Config](name)
+	switch {
+	case t == nil || member != "" && t.Kind() != reflect.Map:
+		return wrong("a target has no such option as %s: docs/data-out.md lists them", shown(name))
+	case t.Kind() == reflect.Map:
+		members, _ := options[name].(map[string]string)
+		if members == nil {
+			members = map[string]string{} // an empty map removes the stored members, and an absent one keeps them
+		}
+		if text != "" {
+			members[member] = text
+		}
+		options[name] = members
+	case text == "":
+		delete(options, name)
+	case t.Kind() == reflect.String:
+		options[name] = text
+	case t.Kind() == reflect.Slice:
+		options[name] = strings.Split(text, ",")
+	default:
+		value := reflect.New(t).Interface()
+		if json.Unmarshal([]byte(text), value) != nil {
+			return wrong("the option %s takes a value of the type %s", name, t.Kind())
+		}
+		options[name] = value
+	}
+	return nil
+}
+
+// describeTargetOptions lists the options besides type and URL. It only names certificates.
+func describeTargetOptions(options map[string]any) string {
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		switch name {
+		case "type", "url":
+		case "ca", "certificate":
+			list = append(list, name)
+		default:
+			list = append(list, fmt.Sprintf("%s=%v", name, options[name]))
+		}
+	}
+	return strings.Join(list, " ")
+}
