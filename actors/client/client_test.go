@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // whole is what a device is asked that has its account at /0/0, and nothing else.
@@ -190,4 +191,23 @@ func TestRefused(t *testing.T) {
 	expect(t, "suspended", w.asks("bs", "ep="+testName), "4.03")
 	expect(t, "notice", w.noted[len(w.noted)-1], "suspended_refused "+w.path.Peer.String())
 	expect(t, "events", strings.Join(w.events(), " "), "BootstrapFailure")
+}
+
+func TestBootstrapIsLoggedAtLogLevelNone(t *testing.T) {
+	w := newWorld(t)
+	w.announce(provision.Device{Mode: provision.NoSec, LogLevel: provision.LogNone})
+	w.c.shard.Log.Want("", changelog.Registrations)
+	expect(t, "bootstrap", w.asks("bs", "ep="+testName), whole)
+	expect(t, "steps", strings.Join(w.steps, "; "), "5 from 192.0.2.1:40000; 6 2 instances written, 0 requests refused")
+	expect(t, "events", strings.Join(w.events(), " "), "")
+
+	w = newWorld(t)
+	w.announce(provision.Device{Mode: provision.NoSec, BootstrapMode: provision.PSK, BootstrapPSKID: "id", BootstrapPSKKey: provision.NewKey([]byte("key"))})
+	w.c.shard.Log.Want("", changelog.Registrations)
+	for range 3 {
+		w.asks("bs", "ep="+testName)
+	}
+	if len(w.steps) != 1 || !strings.HasPrefix(w.steps[0], "7 4.03") {
+		t.Errorf("the same refusal three times is logged as %q", w.steps)
+	}
 }

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 	"dormouse/internal/storetest"
 )
 
@@ -54,6 +55,7 @@ type world struct {
 	path  wire.ReturnPath // of the device at the bootstrap server
 	signs map[wire.Sign]bool
 	noted []string
+	steps []string // of the log of changes
 
 	cipher *dtlsrec.Cipher // of the device's DTLS session, nil: plain
 	next   uint64
@@ -116,6 +118,10 @@ func (w *world) handle(ev endpoint.Event) {
 	var fx endpoint.Effects
 	w.c.Handle(w.now, ev, &fx)
 	w.store.Apply(w.env.Shards.Of(w.id), &fx.Batch)
+	_ = changelog.EachAppended(&fx.Batch, func(_ string, c changelog.Change) {
+		step, text, _, _ := changelog.ParseStep(c.Body)
+		w.steps = append(w.steps, fmt.Sprint(step, " ", text))
+	})
 	for _, s := range fx.Signposts {
 		if s.Clear {
 			delete(w.signs, s.Sign)

@@ -15,9 +15,9 @@ type handling struct {
 }
 
 // wants reports that the device's tenant has a reader of one of the kinds of changes. In a shard
-// without readers it does not read the registration.
+// without such readers it does not read the registration.
 func (e *Endpoint) wants(kinds changelog.Kinds) bool {
-	return e.shard.Log.HasReaders() && e.known && e.shard.Log.Wants(e.reg().Tenant, kinds)
+	return e.shard.Log.MayWant(kinds) && e.known && e.shard.Log.Wants(e.reg().Tenant, kinds)
 }
 
 // subject is the device for the log of changes, nil in a shard without readers.

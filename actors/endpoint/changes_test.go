@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
+	"dormouse/codec/decoder"
 	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/changelog"
 )
@@ -153,3 +155,22 @@ func TestNothingIsLoggedWithoutAReader(t *testing.T) {
 		t.Errorf("%v allocations, %d writes, %d changes", allocs, fx.Batch.Len(), len(m.logged))
 	}
 }
+
+func TestAnswerOfADecoderIsLoggedWholeOrNot(t *testing.T) {
+	r := newLoggedReporter(t, changelog.AllKinds, `{}`)
+	answer := decoder.Answer{
+		Events:    []platform.Event{{Type: "door", Text: "Open", Time: r.now}, {Type: "door", Text: "Too early", Time: time.Unix(-1, 0)}},
+		Values:    []lwm2m.Node{{Path: lwm2m.NewPath(40000, 0, 3), Value: lwm2m.Float(2)}},
+		Fragments: platform.Fragments{{Name: "x", Raw: []byte("1")}},
+	}
+	r.handle(eventFunc(func(e *Endpoint, now time.Time, fx *Effects) { _ = e.take(now, &answer, fx) }))
+	r.wantLogged("")
+	answer.Events = answer.Events[:1]
+	r.handle(eventFunc(func(e *Endpoint, now time.Time, fx *Effects) { _ = e.take(now, &answer, fx) }))
+	r.wantLogged("events+, DECODER /40000/0/3=2, devices~")
+}
+
+type eventFunc func(*Endpoint, time.Time, *Effects)
+
+func (f eventFunc) handle(e *Endpoint, now time.Time, fx *Effects) { f(e, now, fx) }
+func (eventFunc) refuse(error)                                     {}

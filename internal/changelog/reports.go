@@ -18,7 +18,7 @@ func (s *Subject) LogMeasurement(b *wire.Batch, shape *series.Shape, p *series.P
 	}
 	var inline, body [256]byte
 	row := p.Row
-	row.Shape, row.Inline = 0, shape.Append(inline[:0])
+	row.Shape, row.Inline, row.Other = 0, shape.Append(inline[:0]), blankURLsOfJSON(row.Other)
 	s.Append(b, Measurements, Created, row.Append(appendKey(body[:0], p.Time, p.N)))
 }
 
@@ -41,7 +41,7 @@ func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series
 	default:
 		shown := series.Event{Report: e.Report, File: e.File} // Cause is a hash of a value
 		shown.Text, shown.Other = BlankURLs(e.Text), blankURLsOfJSON(e.Other)
-		s.Append(b, Events, action, shown.Append(wire.AppendText(appendKey(nil, k.Time, k.N), s.Name())))
+		s.Append(b, Events, action, shown.Append(wire.AppendText(appendKey(nil, k.Time, k.N), s.sourceName())))
 	}
 }
 
@@ -64,7 +64,7 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 	default:
 		shown := *a
 		shown.Text, shown.Other = BlankURLs(mapping.BlankAlarmText(a.Type, a.Text, s.Model)), blankURLsOfJSON(a.Other)
-		s.Append(b, Alarms, action, shown.Append(wire.AppendText(nil, s.Name())))
+		s.Append(b, Alarms, action, shown.Append(wire.AppendText(nil, s.sourceName())))
 	}
 }
 

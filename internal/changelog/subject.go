@@ -21,6 +21,20 @@ type Subject struct {
 	Name func() string
 	// Model says which resources hold secrets; nil is the built-in one.
 	Model *model.Registry
+
+	name string // of sourceName
+}
+
+// maxSourceName bounds the name in an event or alarm, in bytes. One message of a device can cause
+// a thousand of them.
+const maxSourceName = 1024
+
+func (s *Subject) sourceName() string {
+	if s.name == "" {
+		name := s.Name()
+		s.name = name[:min(len(name), maxSourceName)]
+	}
+	return s.name
 }
 
 // HasReaders reports that any tenant has a reader. Callers ask before they make a Subject.

@@ -18,6 +18,7 @@ import (
 type Writer struct {
 	logs map[string]*openLog // by the tenant's name in records; nil until the first reader comes
 	last uint64              // the highest number that was given out, to any tenant
+	ever Kinds               // that any tenant has wanted
 	owes bool                // a log may have a loss to announce
 
 	scratch []byte
@@ -45,6 +46,7 @@ func (w *Writer) Load(s State, shard ids.Shard) error {
 		return err
 	}
 	for _, p := range readers {
+		w.ever |= p.Kinds
 		if l := w.logs[p.Reader.Tenant]; l != nil {
 			l.wanted |= p.Kinds
 		} else if err := w.loadLog(Log{s, shard, p.Reader.Tenant}, p.Kinds); err != nil {
@@ -80,7 +82,7 @@ func (w *Writer) Want(tenant string, kinds Kinds) {
 	if kinds == 0 {
 		delete(w.logs, tenant)
 	} else {
-		w.open(tenant).wanted = kinds
+		w.open(tenant).wanted, w.ever = kinds, w.ever|kinds
 	}
 }
 
@@ -92,6 +94,10 @@ func (w *Writer) Wants(tenant string, kind Kinds) bool {
 	l := w.logs[tenant]
 	return l != nil && l.wanted&kind != 0
 }
+
+// MayWant is false if no tenant has a reader of the kinds. It spares a caller the read that finds
+// the tenant.
+func (w *Writer) MayWant(kinds Kinds) bool { return w.HasReaders() && w.ever&kinds != 0 }
 
 // Append adds a change to a batch, if the tenant has a reader of its kind. It copies the change.
 func (w *Writer) Append(b *wire.Batch, tenant string, c *Change) {
@@ -112,6 +118,7 @@ func (w *Writer) Admit(b *wire.Batch, now time.Time, log Log, readers []Place, k
 	}
 	l, logged := w.open(log.Tenant), KindsOf(readers)
 	l.wanted, w.last = logged|kinds, max(w.last, last.Number)
+	w.ever |= l.wanted
 	if logged == 0 { // rows that earlier readers have left lack what came since
 		log.Delete(b)
 		b.Put(wire.ClassChange, prefix(log.Tenant), nil)

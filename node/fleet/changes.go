@@ -24,8 +24,9 @@ func (f *Fleet) localView() view {
 	return v
 }
 
-// subject returns one of the tenant's managed objects for the log, nil in a shard without readers.
-// An object that cannot be read is logged without its names.
+// subject returns a managed object for the log, nil in a shard without readers. The object's own
+// record names the tenant, because the sweep works for all of them. If that cannot be read, a
+// tenant's change is logged without names, and one of the sweep is not logged.
 func (f *Fleet) subject(now time.Time, shard *endpoint.Shard, id ids.Object) *changelog.Subject {
 	if !shard.Log.HasReaders() {
 		return nil
@@ -36,9 +37,14 @@ func (f *Fleet) subject(now time.Time, shard *endpoint.Shard, id ids.Object) *ch
 		s.Endpoint = r.registration.Name
 		return s
 	}
-	v.skipsAlarms = true
-	m, _, _ := v.other(id)
-	return shard.SubjectOf(f.whose.tenant, id, m.Name, now)
+	record, _, _ := v.get(shard.ID, wire.ClassObject, wire.ObjectKey(id))
+	switch m, tenant, err := parseObject(id, record); {
+	case err == nil:
+		return shard.SubjectOf(tenant, id, m.Name, now)
+	case f.whose.all:
+		return nil
+	}
+	return shard.SubjectOf(f.whose.tenant, id, "", now)
 }
 
 // writeAbout commits a change of a managed object. put gets the batch, and the object as the log's subject.
