@@ -195,6 +195,7 @@ var homes = []home{
 	{module: "github.com/spf13/pflag", home: []string{"node/internal/cmdtree"}},
 	{module: "github.com/eclipse/paho.golang", home: []string{"node/internal/target", "node/internal/dataouttest"}},
 	{module: "github.com/nats-io/nats.go", home: []string{"node/internal/target", "node/internal/dataouttest"}},
+	{module: "github.com/nats-io/nkeys", tests: []string{"node/internal/target"}},
 	{module: "github.com/twmb/franz-go/pkg/kfake", home: []string{"node/internal/dataouttest"}},
 	{module: "github.com/twmb/franz-go", home: []string{"node/internal/target", "node/internal/dataouttest"}},
 	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/target", "node/internal/dataouttest"}},

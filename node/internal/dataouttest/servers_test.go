@@ -83,7 +83,7 @@ func TestNATSRefuses(t *testing.T) {
 	c.Topic = "elsewhere.{kind}"
 	wantFailure(t, open(t, c), "no stream takes the subject elsewhere.events")
 	c.Topic = "denied.{kind}"
-	wantFailure(t, open(t, c), `the server does not allow the user this: Publish to "denied.events"`)
+	wantFailure(t, open(t, c), `the user lacks a permission at the server: Publish to "denied.events"`)
 }
 
 func TestNATSDropsOnlyTrueDuplicates(t *testing.T) {
@@ -126,7 +126,7 @@ func TestKafkaRefuses(t *testing.T) {
 	c.Topic, c.SASL, c.User = "", "plain", "reader"
 	wantFailure(t, open(t, c), "the broker does not allow the user to write to the topic dormouse")
 	c.SASL, c.User, c.Password = "", "", ""
-	wantFailure(t, open(t, c), "")
+	wantFailure(t, open(t, c), "whether it needs TLS or SASL")
 }
 
 func TestKafkaOptions(t *testing.T) {

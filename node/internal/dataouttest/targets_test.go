@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -429,6 +430,7 @@ func BenchmarkTargets(b *testing.B) {
 			}
 			to := open(b, c)
 			deliver(b, to, message(1, "{}"))
+			before := usedCPU()
 			for b.Loop() {
 				var running sync.WaitGroup
 				for shard := range ids.Object(shards) {
@@ -443,8 +445,16 @@ func BenchmarkTargets(b *testing.B) {
 				running.Wait()
 			}
 			b.ReportMetric(float64(b.N*shards*size)/b.Elapsed().Seconds(), "messages/s")
+			b.ReportMetric(float64((usedCPU()-before).Microseconds())/float64(b.N*shards*size), "cpu-µs/message")
 		})
 	}
+}
+
+// usedCPU is that of this process, without the servers that run as its children.
+func usedCPU() time.Duration {
+	var usage syscall.Rusage
+	syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func measurement(device ids.Object, fragments string) feed.Message {

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"io"
 	"net"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/eclipse/paho.golang/packets"
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nkeys"
 
 	"dormouse/node/internal/outbound"
 )
@@ -49,6 +51,8 @@ func TestFrames(t *testing.T) {
 func FuzzFrames(f *testing.F) {
 	f.Add([]byte("\x20\x06\x00\x00\x03\x21\x00\x14\x40\x04\x00\x01\x87\x00\xe0\x02\x9c\x00"))
 	f.Add([]byte("HMSG a 1 16 16\r\nNATS/1.0 503\r\n\r\n\r\n"))
+	f.Add([]byte("\r\nNATS/1.0 5\r\n:\r\na:\r\n\r\n"))
+	f.Add([]byte("\r\nNATS/1.0 \r\n\r\n"))
 	f.Fuzz(func(t *testing.T, input []byte) {
 		for _, measure := range []func(*bufio.Reader) (int, error){measureMQTT, measureNATS} {
 			if passed, _ := readFrames(measure, bytes.NewReader(input)); !bytes.HasPrefix(input, passed) {
@@ -89,6 +93,43 @@ func TestOddBrokers(t *testing.T) {
 			t.Errorf("%q: got %d, %v after %d dials; want %q", answer, n, err, dials, want)
 		}
 		broker.Close()
+	}
+}
+
+// A NATS server in memory announces another one, sees the login, and hangs up.
+func TestNATSLoginsAndAnnouncedServers(t *testing.T) {
+	user, _ := nkeys.CreateUser()
+	seed, _ := user.Seed()
+	signature, _ := user.Sign([]byte("nonce"))
+	credentials := "-----BEGIN NATS USER JWT-----\na.b.c\n------END NATS USER JWT------\n\n" +
+		"-----BEGIN USER NKEY SEED-----\n" + string(seed) + "\n------END USER NKEY SEED------\n"
+	for want, secrets := range map[string]Secrets{
+		`"auth_token":"hunter2"`: {Token: "hunter2"},
+		`"jwt":"a.b.c","sig":"` + base64.RawURLEncoding.EncodeToString(signature): {Credentials: credentials},
+	} {
+		logins := make(chan string, 10)
+		guard := &outbound.Guard{Targets: loopbackEnv.Guard.Targets, Dial: func(context.Context, string, string) (net.Conn, error) {
+			ours, server := net.Pipe()
+			go func() {
+				defer server.Close()
+				io.WriteString(server, `INFO {"headers":true,"max_payload":9999,"proto":1,"nonce":"nonce","connect_urls":["127.0.0.1:1"]}`+"\r\n")
+				lines := bufio.NewReader(server)
+				login, _ := lines.ReadString('\n')
+				logins <- login
+				lines.ReadString('\n')
+				io.WriteString(server, "PONG\r\n")
+			}()
+			return ours, nil
+		}}
+		stream, err := Open(Config{Type: "nats", URL: "nats://127.0.0.1", Secrets: secrets}, Env{Guard: guard})
+		if err != nil {
+			t.Fatal(err)
+		}
+		n, err := stream.Send(t.Context(), batchOf(1))
+		if login := <-logins; n != 0 || err == nil || !strings.Contains(login, want) || len(logins) > 0 {
+			t.Errorf("got %d, %v after the login %s and %d more", n, err, login, len(logins))
+		}
+		stream.Close()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -138,7 +139,7 @@ func (c *natsConn) SkipTLSHandshake() bool                { return true }
 func (t *natsTarget) Send(ctx context.Context, batch []feed.Message) (int, error) {
 	return t.use(ctx, func(ctx context.Context, l *link, js jetstream.JetStream) (int, error) {
 		// Without a deadline the library would set one of 5 seconds. The link's comes first.
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout*maxBatch)
+		ctx, cancel := context.WithTimeout(ctx, answerTimeout*time.Duration(len(batch)+1))
 		defer cancel()
 		return sendInLanes(batch, natsLanes, func(m *feed.Message) error { return t.publish(ctx, l, js, m) })
 	})
@@ -160,7 +161,7 @@ func (t *natsTarget) publish(ctx context.Context, l *link, js jetstream.JetStrea
 	case err == nil:
 		return nil
 	case errors.Is(err, nats.ErrMaxPayload):
-		return &RefusedError{fmt.Sprintf("the message has %d bytes and its headers, and the server takes %d", len(payload), js.Conn().MaxPayload()), 1}
+		return &RefusedError{fmt.Sprintf("the message has %d bytes without its headers, and the server takes %d with them", len(payload), js.Conn().MaxPayload()), 1}
 	case errors.Is(err, jetstream.ErrNoStreamResponse):
 		return fmt.Errorf("no stream takes the subject %s", t.excerpt(subject))
 	case answered && api.ErrorCode == natsMessageTooLarge:
@@ -179,7 +180,7 @@ func (c *Config) explainNATS(err error) error {
 		return errors.New("the server refused the login")
 	case errors.Is(err, nats.ErrPermissionViolation):
 		_, what, _ := strings.Cut(err.Error(), " for ")
-		return errors.New(c.withExcerpt("the server does not allow the user this", what))
+		return errors.New(c.withExcerpt("the user lacks a permission at the server", what))
 	case errors.Is(err, nats.ErrConnectionClosed):
 		return errHungUp
 	}
