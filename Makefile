@@ -80,7 +80,8 @@ browser:
 	$(GOTEST) -timeout 30m -parallel 2 ./node/browser
 
 ## dataout: the tests of data out against mosquitto, nats-server, PostgreSQL and a fake of Kafka:
-## those in node/internal/dataouttest, and in other files with the build tag "servers"
+## those in node/internal/dataouttest, and in other files with the build tag "servers".
+## ARGS="-bench Targets" also measures each target alone
 DATAOUT = $(sort $(wildcard node/internal/dataouttest/*_test.go) $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build servers' node bench))
 .PHONY: dataout
 dataout:
