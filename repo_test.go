@@ -200,6 +200,7 @@ var homes = []home{
 	{module: "github.com/twmb/franz-go", home: []string{"node/internal/target", "node/internal/dataouttest"}},
 	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/target", "node/internal/dataouttest"}},
 	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/internal/dataouttest"}},
+	{module: "github.com/wneessen/go-mail", home: []string{"node/internal/alarmmail"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},

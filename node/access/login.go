@@ -163,3 +163,22 @@ func (s *Service) welcome(tenant, name string) (access.User, error) {
 	}
 	return u, nil
 }
+
+// LoginByToken is Login for an API token that the node itself has stored. It acts in its user's own
+// tenant. A failure counts towards no lock, as it comes from no address.
+func (s *Service) LoginByToken(secret access.Secret) (access.Principal, error) {
+	presented, ours := access.ParsePresented(secret)
+	if !ours {
+		return access.Principal{}, access.ErrUnauthorized
+	}
+	u, t, err := s.proveToken(presented)
+	if err != nil {
+		return access.Principal{}, err
+	}
+	if t.Session {
+		return access.Principal{}, access.ErrUnauthorized
+	}
+	p, err := access.Act(&u, u.Tenant, t.Scope)
+	p.Token = t.ID
+	return p, err
+}

@@ -17,7 +17,12 @@ func (a *App) openSubscriptions() error {
 	if err != nil {
 		return fmt.Errorf("app: outbound-targets: %w", err)
 	}
+	mail, err := a.mailServer()
+	if err != nil {
+		return fmt.Errorf("app: %w", err)
+	}
 	a.subscriptions = subscriptions.New(subscriptions.Options{
+		Mail: mail, API: a.commandsAPI(),
 		Door: a.door, Group: a.access.System(), Log: a.changes, State: a.allShards(),
 		Guard: &outbound.Guard{Targets: targets}, Node: a.self.ID.String(),
 		Tenants: a.allTenants, Suspended: a.tenants.Suspended, RaiseAlarm: a.raiseConnectorAlarm,

@@ -34,15 +34,10 @@ func (a *App) serveHTTP(ctx context.Context) error {
 	if err := a.serveMetrics(ctx); err != nil {
 		return err
 	}
-	server, err := admin.Start(admin.Options{
-		Profiles: profiles.New(a.access.System()),
-		Pages:    a.pages(ctx), Address: a.config.HTTP, TLS: a.speaks(), AnyHost: a.anyHost(), Proxied: a.config.HTTPInsecure && a.config.HTTPLocal(),
-		Routes: a.services.Routes(), Defaults: a.deviceDefaults(), Model: a.modelOf,
-
-		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: postOperations{a}, Cluster: a.cluster(), Refusals: a.knocked, Ready: a.ready, Metrics: a.metrics.Handler(),
-		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
-		TenantOptions: options.New(a.access.System()), Storage: a.storage,
-	})
+	o := a.apiOptions()
+	o.Pages, o.Address, o.TLS = a.pages(ctx), a.config.HTTP, a.speaks()
+	o.AnyHost, o.Proxied = a.anyHost(), a.config.HTTPInsecure && a.config.HTTPLocal()
+	server, err := admin.Start(o)
 	if err != nil {
 		return err
 	}
@@ -50,6 +45,18 @@ func (a *App) serveHTTP(ctx context.Context) error {
 	a.watch(server)
 	a.logger.Info("serving HTTP", "address", server.Address().String(), "tls", a.web != nil)
 	return nil
+}
+
+// apiOptions are those of the API apart from its listener and its pages.
+func (a *App) apiOptions() admin.Options {
+	return admin.Options{
+		Profiles: profiles.New(a.access.System()),
+		Routes:   a.services.Routes(), Defaults: a.deviceDefaults(), Model: a.modelOf,
+
+		Access: a.access, Backend: a.backend, Bulk: a.bulk, Telemetry: a.reported, Retention: a.retention, Protocols: a.protocols, Decoders: a.decoders, PostOperations: postOperations{a}, Cluster: a.cluster(), Refusals: a.knocked, Ready: a.ready, Metrics: a.metrics.Handler(),
+		Logger: a.logger, Served: a.served, Version: a.version, Upkeep: upkeep{a}, Processes: processes{a}, Doctor: examiner{a},
+		TenantOptions: options.New(a.access.System()), Storage: a.storage,
+	}
 }
 
 // backend is what answers the API, as a tenant sees it.

@@ -154,6 +154,8 @@ type Config struct {
 	PublicURL string
 	// Changes bounds the log from which subscriptions and streams read.
 	Changes ChangeLog
+	// Mail is how subscriptions send alarms to people.
+	Mail Mail
 	// Shards is the number of units of ownership. It is fixed when the data
 	// directory is made: another number is refused by an existing one.
 	Shards int
@@ -191,7 +193,7 @@ func Default() Config {
 		MaxPendingOperations: 10, MaxQueuedOperations: 1000, StarvedAfter: 48 * time.Hour,
 		FirmwareProbation: 10 * time.Minute,
 		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
-		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Changes: defaultChanges, Shards: 32,
+		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Changes: defaultChanges, Mail: defaultMail, Shards: 32,
 		LowSpace: 1 << 30, FullSpace: 256 << 20, ClusterName: "dormouse", ClusterCertNames: true, FinalizeAfter: 24 * time.Hour,
 	}
 }

@@ -115,6 +115,7 @@ var settings = slices.Concat(
 		durations("changes-keep-unread", "how long the log of changes keeps what a subscription has not delivered yet", func(c *Config) *time.Duration { return &c.Changes.KeepUnread }),
 		sizes("changes-size", "maximum size of the log of changes in the whole cluster, not counting replicas; the largest tenant loses its oldest changes first", func(c *Config) *Size { return &c.Changes.Size }),
 	),
+	mailSettings,
 	under(clusterTopic,
 		numbers("shards", "number of partitions over which the devices are spread; it cannot change after the first start", func(c *Config) *int { return &c.Shards }),
 		texts("cluster", "ADDR", "address for traffic between nodes, which uses this port and the next two; without it, the node runs alone", func(c *Config) *string { return &c.Cluster }),

@@ -48,6 +48,8 @@ func (l *Loaded) validate() error {
 		{"changes-keep-read", between(l.Config.Changes.KeepRead, time.Minute, max(l.Config.Changes.KeepUnread, time.Minute))},
 		{"changes-keep-unread", between(l.Config.Changes.KeepUnread, time.Minute, 365*24*time.Hour)},
 		{"changes-size", l.Config.Changes.checkSize()},
+		{"mail-server", l.Config.Mail.check()},
+		{"mail-period", between(l.Config.Mail.Period, 100*time.Millisecond, 24*time.Hour)},
 		{"max-awake", atLeast(l.Config.MaxAwake, 100)},
 		{"shards", l.Config.checkShards()},
 		{"cache", l.Config.checkCache()},

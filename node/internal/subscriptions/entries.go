@@ -3,6 +3,7 @@ package subscriptions
 import (
 	"context"
 	"maps"
+	"sync"
 	"time"
 
 	"dormouse/codec/ids"
@@ -88,6 +89,15 @@ func (s *shared) startDeliveryLocked(e *entry) {
 		defer close(stopped)
 		if before != nil {
 			<-before
+		}
+		if d.Record.isMail() {
+			s.runAtHome(ctx, &d, e.health, s.mailAlarms)
+			return
+		}
+		if d.Record.Target.Commands {
+			var receiving sync.WaitGroup
+			receiving.Go(func() { s.runAtHome(ctx, &d, e.health, s.receiveCommands) })
+			defer receiving.Wait()
 		}
 		for generation := uint64(0); ctx.Err() == nil; {
 			next := newSender(s, d, e.health, generation)

@@ -27,12 +27,13 @@ type Figures struct {
 
 // health is what a node remembers of a subscription's delivery. It is never stored.
 type health struct {
-	mu        sync.Mutex
-	figures   Figures
-	failing   bool // as last logged
-	lastError *Problem
-	recent    []*letter // the oldest first
-	lags      []float64 // likewise
+	mu          sync.Mutex
+	figures     Figures
+	failing     bool // as last logged
+	homeFailing bool // the mail or the commands fail, for which this node leads the home shard
+	lastError   *Problem
+	recent      []*letter // the oldest first
+	lags        []float64 // likewise
 }
 
 func (h *health) addSent(now time.Time, messages []feed.Message) {
@@ -79,7 +80,7 @@ func (h *health) addLag(seconds float64) {
 func (h *health) describe(status *shardStatus) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	status.LastError = h.lastError
+	status.LastError, status.Failing = h.lastError, status.Failing || h.homeFailing
 	if len(h.lags) > 0 {
 		status.EarlierLag = new(h.lags[0])
 	}

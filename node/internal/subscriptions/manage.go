@@ -117,13 +117,14 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
 	}
 	if c.Target == nil {
-		return "", nil
+		return "", r.checkMail()
 	}
 	complete, newSecret, err := s.completeTarget(d, *c.Target)
-	if err == nil {
-		s.sealTarget(d, complete)
+	if err != nil {
+		return "", err
 	}
-	return newSecret, err
+	s.sealTarget(d, complete)
+	return newSecret, r.checkMail()
 }
 
 // edit stores what change makes of a subscription. If somebody else changes it meanwhile, or this

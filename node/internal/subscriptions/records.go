@@ -48,10 +48,12 @@ func scanLetters(state changelog.State, shard ids.Shard, r feed.Reader, visit fu
 type tally struct {
 	delivered, gaps uint64
 	gapAfter        changelog.Cursor // where the last gap began
+	lastMail        time.Time        // only in the home shard of a subscription to mail
 }
 
 func (t tally) append(dst []byte) []byte {
-	return t.gapAfter.Append(binary.AppendUvarint(binary.AppendUvarint(append(dst, recordVersion), t.delivered), t.gaps))
+	dst = t.gapAfter.Append(binary.AppendUvarint(binary.AppendUvarint(append(dst, recordVersion), t.delivered), t.gaps))
+	return wire.AppendTime(dst, t.lastMail)
 }
 
 func parseTally(value []byte) (tally, error) {
@@ -59,7 +61,7 @@ func parseTally(value []byte) (tally, error) {
 	if f.Byte() != recordVersion {
 		f.Fail()
 	}
-	t := tally{f.Uvarint(), f.Uvarint(), changelog.ReadCursor(&f)}
+	t := tally{f.Uvarint(), f.Uvarint(), changelog.ReadCursor(&f), f.Time()}
 	if err := f.Err(); err != nil {
 		return tally{}, fmt.Errorf("subscriptions: reading a tally: %w", err)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	goldenTally  = tally{300, 2, changelog.Cursor{Number: 5, Place: 6}}
+	goldenTally  = tally{300, 2, changelog.Cursor{Number: 5, Place: 6}, time.UnixMilli(7)}
 	goldenLetter = &letter{time.UnixMilli(2).UTC(), "400", feed.Message{
 		ID: "i", Source: "/s", Type: "t", Kind: changelog.Alarms, Device: 7, Endpoint: "e\x00", Time: time.UnixMilli(1).UTC(), Data: []byte("{}"),
 	}}
@@ -21,7 +21,7 @@ var (
 
 func TestGoldenBytes(t *testing.T) {
 	for want, got := range map[string][]byte{
-		"01ac020200000000000000050006":                             goldenTally.append(nil),
+		"01ac0202000000000000000500060e":                           goldenTally.append(nil),
 		"010402080000000000000007033430300169022f7301740265007b7d": goldenLetter.append(nil),
 		"6100000000000000000900000000000000050006":                 letterKey(feed.Reader{Tenant: "a", ID: 9}, goldenTally.gapAfter),
 	} {

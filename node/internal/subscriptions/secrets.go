@@ -56,7 +56,9 @@ func (s *shared) completeTarget(d *definition, c target.Config) (_ target.Config
 			newSecret = "whsec_" + base64.StdEncoding.EncodeToString(key)
 			c.Secret = newSecret
 		}
-		err = c.Check(s.o.Guard)
+		if err = c.Check(s.o.Guard); err == nil {
+			err = s.checkAtNode(d, &c)
+		}
 	}
 	if err != nil {
 		return target.Config{}, "", backend.Refuse(backend.ErrUnprocessable, "target.%v.", err)

@@ -183,7 +183,7 @@ func (s *sender) deliver(led *ledShard, a *attempt, reserved int64) {
 		v.problem = "the log of changes cannot be read: " + readErr.Error()
 	}
 	if s.health.addVerdict(now, v, failing, n > 0) {
-		s.logState(failing, v.problem)
+		s.logState(&s.definition, failing, v.problem)
 	}
 	if v.gone {
 		s.pauseForTarget(led.ctx, s.definition, v.problem)
@@ -218,8 +218,8 @@ func (s *sender) readBatch(led *ledShard, a *attempt, reserved int64) (int64, er
 	return size, nil
 }
 
-func (s *sender) logState(failing bool, problem string) {
-	logger := s.logger.With("tenant", access.Named(s.definition.tenant), "subscription", s.definition.Name)
+func (s *shared) logState(d *definition, failing bool, problem string) {
+	logger := s.logger.With("tenant", access.Named(d.tenant), "subscription", d.Name)
 	if failing {
 		logger.Warn("the target of a subscription fails", "error", problem)
 	} else {

@@ -9,6 +9,8 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/alarmmail"
+	"dormouse/node/internal/commands"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/outbound"
 	"dormouse/node/internal/target"
@@ -23,7 +25,9 @@ type Options struct {
 	Log   *feed.Log
 	State endpoint.State // reads each shard, wherever it is
 	Guard *outbound.Guard
-	Node  string // unique in the cluster
+	Node  string            // unique in the cluster
+	Mail  *alarmmail.Server // nil if the operator has set none
+	API   *commands.API     // for commands in over MQTT
 	// Open is target.Open, unless a test sets it.
 	Open func(target.Config, target.Env) (target.Target, error)
 

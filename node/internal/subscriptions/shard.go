@@ -157,7 +157,7 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 
 	var alarmErr, err error
 	if gap != nil {
-		alarmErr = s.raiseGapAlarm(ctx, gap)
+		alarmErr = s.raiseGapAlarm(ctx, &s.definition, gap)
 	}
 	if changed {
 		err = s.commitCheckpoint(ctx, led, c)
@@ -180,16 +180,16 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 	}
 }
 
-func (s *sender) raiseGapAlarm(ctx context.Context, data []byte) error {
+func (s *shared) raiseGapAlarm(ctx context.Context, d *definition, data []byte) error {
 	var gap feed.GapData
 	_ = json.Unmarshal(data, &gap) // package feed has made it
 	text := fmt.Sprintf("The subscription %s has missed changes from %s to %s (%s).",
-		s.definition.Name, gap.From.Format(time.RFC3339), gap.To.Format(time.RFC3339), gap.Reason)
-	err := s.o.RaiseAlarm(ctx, s.definition.tenant, platform.Alarm{
-		Type: gapAlarmType + s.definition.Name, Text: text, Severity: series.Major, Status: series.Active, Time: time.Now(),
+		d.Name, gap.From.Format(time.RFC3339), gap.To.Format(time.RFC3339), gap.Reason)
+	err := s.o.RaiseAlarm(ctx, d.tenant, platform.Alarm{
+		Type: gapAlarmType + d.Name, Text: text, Severity: series.Major, Status: series.Active, Time: time.Now(),
 	})
 	if err == nil {
-		s.logger.Warn("a subscription has missed changes", "tenant", access.Named(s.definition.tenant), "subscription", s.definition.Name,
+		s.logger.Warn("a subscription has missed changes", "tenant", access.Named(d.tenant), "subscription", d.Name,
 			"shard", int(gap.Shard), "from", gap.From, "to", gap.To, "reason", gap.Reason)
 	}
 	return err

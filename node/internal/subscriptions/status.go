@@ -89,6 +89,7 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 	status.Delivered, status.Gaps = c.tally.delivered, c.tally.gaps
 	oldest, err := s.o.Log.OldestUnread(at, p.Reader.Tenant, c.cursor, p.Kinds)
 	if !oldest.IsZero() {
+		oldest = oldest.Add(s.plannedDelay(new(s.findEntry(p.Reader).definition.Record)))
 		status.Lag = float64(max(time.Since(oldest).Round(time.Millisecond).Milliseconds(), 0)) / 1000
 	}
 	return status, err

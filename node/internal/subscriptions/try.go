@@ -39,7 +39,7 @@ func (s *Service) Test(ctx context.Context, by *access.Principal, name string, o
 	}
 	// The test has a client ID of its own, or a broker would close the sender's connection.
 	id := "test-" + strings.ToLower(rand.Text()[:16])
-	to, err := s.o.Open(c, target.Env{Guard: s.o.Guard, Node: s.o.Node, Subscription: id, Generation: 1})
+	to, err := s.o.Open(c, target.Env{Guard: s.o.Guard, Node: s.o.Node, Subscription: id, Generation: 1, Mail: s.o.Mail, Name: name})
 	if err != nil {
 		return TestResult{}, backend.Refuse(backend.ErrUnprocessable, "target.%v.", err)
 	}

@@ -38,6 +38,13 @@ type Config struct {
 	// Schema holds the tables in PostgreSQL. By default the user's search path decides.
 	Schema string `json:"schema,omitempty"`
 
+	// To are the recipients of mail.
+	To []string `json:"to,omitempty"`
+	// Commands makes an MQTT subscription also take commands, from the topics one level below
+	// CommandTopic. That is "dormouse/{tenant}/commands" by default.
+	Commands     bool   `json:"commands,omitempty"`
+	CommandTopic string `json:"commandTopic,omitempty"`
+
 	// TLS turns on TLS where the scheme of URL does not.
 	TLS bool `json:"tls,omitempty"`
 	// CA replaces the system's CAs, and Certificate is the client's. Both are PEM text.

@@ -19,11 +19,18 @@ const mqttLanes = 32
 
 func init() {
 	targetTypes["mqtt"] = &targetType{
-		fields:  "url user password topic format tls ca certificate key",
+		fields:  "url user password topic format tls ca certificate key commands commandTopic commandToken",
 		schemes: []scheme{{"mqtts", "8883", true}, {"mqtt", "1883", false}},
 		example: "mqtts://broker.example.com:8883",
-		check:   func(c *Config) error { return c.checkBroker(mqttSyntax) }, open: openMQTT,
+		check:   (*Config).checkMQTT, open: openMQTT,
 	}
+}
+
+func (c *Config) checkMQTT() error {
+	if err := c.checkBroker(mqttSyntax); err != nil {
+		return err
+	}
+	return c.checkCommands()
 }
 
 // checkBroker checks what MQTT and NATS have in common.

@@ -15,6 +15,8 @@ type Secrets struct {
 	Credentials string `json:"credentials,omitempty"`
 	// Key is the private key of the client's certificate, as PEM text.
 	Key string `json:"key,omitempty"`
+	// CommandToken is the API token under which commands act. No other server gets it.
+	CommandToken string `json:"commandToken,omitempty"`
 }
 
 // Names lists the secrets that are set, by their names in JSON.
@@ -61,6 +63,10 @@ func (c Config) KeepSecrets(old Config) (Config, error) {
 	keep(c.User == "" && c.Credentials == "", &c.Token, &kept.Token, old.Token)
 	keep(c.User == "" && c.Token == "", &c.Credentials, &kept.Credentials, old.Credentials)
 	keep(c.Certificate != "", &c.Key, &kept.Key, old.Key)
+	keep(c.Commands, &c.CommandToken, &kept.CommandToken, old.CommandToken)
+	if kept.CommandToken != "" && c.CommandTopic != old.CommandTopic { // others may publish there
+		return Config{}, fieldError("commandToken", "the topic of commands has changed, so enter it again")
+	}
 	if c.Headers == nil {
 		c.Headers, kept.Headers = old.Headers, old.Headers
 	}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"time"
 
+	"dormouse/node/internal/alarmmail"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/outbound"
 )
@@ -57,4 +58,7 @@ type Env struct {
 	// subscription goes back in time. Client IDs and IDs against duplicates are made of them.
 	Node, Subscription string
 	Generation         uint64
+	// Mail is the operator's server, or nil. Mails give Name as that of the subscription.
+	Mail *alarmmail.Server
+	Name string
 }

@@ -1,0 +1,39 @@
+package app
+
+import (
+	"net/http"
+	"sync"
+
+	"dormouse/node/admin"
+	"dormouse/node/internal/alarmmail"
+	"dormouse/node/internal/commands"
+)
+
+// mailServer returns the SMTP server of the settings, or nil if mail is off.
+func (a *App) mailServer() (*alarmmail.Server, error) {
+	c := a.config.Mail
+	if c.Server == "" || c.From == "" || len(c.Domains) == 0 {
+		return nil, nil
+	}
+	s := &alarmmail.Server{
+		Address: c.Server, TLS: c.TLS, CAFile: c.CAFile, User: c.User, PasswordFile: c.PasswordFile,
+		From: c.From, Domains: c.Domains, Period: c.Period, BaseURL: a.config.PublicURL,
+	}
+	return s, s.CheckFiles()
+}
+
+// commandsAPI serves commands from MQTT with a handler of their own, because the node may have no
+// HTTP listener. The first command after the node's start builds it.
+func (a *App) commandsAPI() *commands.API {
+	handler := sync.OnceValue(func() http.Handler { return admin.NewHandler(a.apiOptions()) })
+	return &commands.API{
+		Login: a.access.LoginByToken, Admit: a.access.Admit,
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !a.serves.Load() {
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+			handler().ServeHTTP(w, r)
+		}),
+	}
+}

@@ -1,0 +1,94 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"net/mail"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/node/internal/alarmmail"
+)
+
+// Mail is the SMTP server through which subscriptions send alarms.
+type Mail struct {
+	Server string // host:port; mail is off without it, From or Domains
+	TLS    string // "starttls", "tls" or "off"
+	// CAFile replaces the system's CAs. User and PasswordFile are the login; all may be "".
+	CAFile, User, PasswordFile string
+	From                       string
+	// Domains are those of the allowed recipients, such as example.com or *.example.com.
+	Domains []string
+	// Period is the least time between two mails of one subscription.
+	Period time.Duration
+}
+
+var defaultMail = Mail{TLS: alarmmail.StartTLS, Period: 5 * time.Minute}
+
+const mailTopic = "Mail for alarms"
+
+var mailSettings = under(mailTopic,
+	setting{name: "mail-server", form: "ADDR", help: "host:port of the SMTP server through which subscriptions send alarms; off disables mail",
+		set: setMailServer, show: func(c *Config) string { return orOff(c.Mail.Server) }},
+	setting{name: "mail-tls", form: "starttls|tls|off", help: "how the connection to --mail-server is encrypted: starttls is usual at port 587, and tls at port 465",
+		set: setMailTLS, show: func(c *Config) string { return c.Mail.TLS }},
+	texts("mail-ca", "FILE", "certificate of the CA of --mail-server, in PEM; without it, the system's CAs are trusted", func(c *Config) *string { return &c.Mail.CAFile }),
+	texts("mail-user", "NAME", "user name for the login at --mail-server", func(c *Config) *string { return &c.Mail.User }),
+	texts("mail-password-file", "FILE", "file with the password of --mail-user; it is read for each mail", func(c *Config) *string { return &c.Mail.PasswordFile }),
+	setting{name: "mail-from", form: "ADDRESS", help: "sender of the mails, such as dormouse@example.com",
+		set: setMailFrom, show: func(c *Config) string { return c.Mail.From }},
+	setting{name: "mail-domains", form: "DOMAINS", help: "domains to which tenants may send mail, repeated or separated by commas; example.com allows that domain alone, and *.example.com those below it",
+		set: addMailDomains, reset: func(c *Config) { c.Mail.Domains = nil }, show: func(c *Config) string { return orOff(strings.Join(c.Mail.Domains, ",")) }},
+	durations("mail-period", "least time between two mails of a subscription; the alarms in between go into one summary", func(c *Config) *time.Duration { return &c.Mail.Period }),
+)
+
+func setMailServer(c *Config, s string) error {
+	if c.Mail.Server = unlessOff(s); c.Mail.Server == "" {
+		return nil
+	}
+	host, port, err := net.SplitHostPort(s)
+	if number, _ := net.LookupPort("tcp", port); err != nil || host == "" || number == 0 {
+		return errors.New("a host and a port are needed, such as smtp.example.com:587")
+	}
+	return nil
+}
+
+func setMailTLS(c *Config, s string) error {
+	if c.Mail.TLS = s; !slices.Contains([]string{alarmmail.StartTLS, alarmmail.ImplicitTLS, alarmmail.NoTLS}, s) {
+		return errors.New("it must be starttls, tls or off")
+	}
+	return nil
+}
+
+func setMailFrom(c *Config, s string) error {
+	c.Mail.From = s
+	if _, err := mail.ParseAddress(s); err != nil && s != "" {
+		return errors.New("an address is needed, such as dormouse@example.com or Dormouse <dormouse@example.com>")
+	}
+	return nil
+}
+
+func addMailDomains(c *Config, list string) error {
+	if unlessOff(list) == "" {
+		c.Mail.Domains = nil
+		return nil
+	}
+	domains, err := alarmmail.ParseDomains(list)
+	c.Mail.Domains = append(c.Mail.Domains, domains...)
+	return err
+}
+
+// check returns what is wrong with the login, once there is a server.
+func (m *Mail) check() string {
+	switch {
+	case m.Server == "":
+		return ""
+	case (m.User == "") != (m.PasswordFile == ""):
+		return "a login needs both mail-user and mail-password-file"
+	case m.TLS == alarmmail.NoTLS && cmp.Or(m.User, m.CAFile) != "":
+		return "a login and mail-ca need mail-tls"
+	}
+	return ""
+}

@@ -1,0 +1,155 @@
+package alarmmail
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxListedTypes is how many types a mail lists, the most frequent first.
+const maxListedTypes = 20
+
+const timeLayout = "2006-01-02 15:04:05 UTC"
+
+var severities = []string{"CRITICAL", "MAJOR", "MINOR", "WARNING"}
+
+// Subscription says who gets mail, and why.
+type Subscription struct {
+	Tenant, Name string // as the API names them
+	To           []string
+}
+
+// letter is a mail without its envelope.
+type letter struct{ subject, body string }
+
+// compose writes the mail of a summary. Without withNames, it has no words of devices or users.
+func (s *Server) compose(sub *Subscription, sum *summary, withNames bool) letter {
+	var b strings.Builder
+	if sum.isTest {
+		b.WriteString("This is a test. Mail about alarms will reach you in the same way.\n\n")
+	}
+	if sum.gaps > 0 {
+		fmt.Fprintf(&b, "Alarms from %s to %s may be missing from these mails.\nLook for them in the list of alarms.\n\n", showTime(sum.gapFrom), showTime(sum.gapTo))
+	}
+	if sum.total.sum() > 1 || sum.total.sum() == 1 && !withNames {
+		fmt.Fprintf(&b, "%s\nfrom %s to %s.\n\n", sum.headline(), showTime(sum.first), showTime(sum.last))
+		writeCounts(&b, "severity", severities, sum.bySeverity, sum.total)
+		if withNames {
+			writeCounts(&b, "type", sum.frequentTypes(), sum.byType, sum.total)
+		}
+	}
+	if withNames {
+		if sum.total.sum() > 1 {
+			b.WriteString("The first of them:\n\n")
+		}
+		for i := range sum.named {
+			s.writeAlarm(&b, &sum.named[i])
+		}
+	} else {
+		b.WriteString("The mail server has refused this mail with the names and texts of the alarms.\n\n")
+	}
+	if s.BaseURL != "" {
+		fmt.Fprintf(&b, "All open alarms: %s\n\n", s.link("alarms"))
+	}
+	fmt.Fprintf(&b, "You get this mail by the subscription %s of the tenant %s.\n", sub.Name, sub.Tenant)
+	fmt.Fprintf(&b, "It sends at most one in %s. An acknowledged alarm causes no mail until it is cleared.\n", showPeriod(s.Period))
+	return letter{fmt.Sprintf("[dormouse %s] %s", sub.Tenant, sum.subject()), b.String()}
+}
+
+// subject has only counts and our own words.
+func (s *summary) subject() string {
+	switch {
+	case s.isTest:
+		return "Test"
+	case s.total.sum() == 0:
+		return "Alarms may be missing"
+	}
+	subject := s.headline()
+	for _, severity := range severities {
+		if c := s.bySeverity[severity]; c[raised]+c[repeated] > 0 {
+			subject = severity + ": " + subject
+			break
+		}
+	}
+	if s.gaps > 0 {
+		subject += "; more may be missing"
+	}
+	return subject
+}
+
+// headline is such as "3 alarms raised, 1 cleared".
+func (s *summary) headline() string {
+	var parts []string
+	for e, n := range s.total {
+		switch {
+		case n == 0:
+		case len(parts) > 0:
+			parts = append(parts, fmt.Sprintf("%d %s", n, eventNames[e]))
+		case n == 1:
+			parts = append(parts, "1 alarm "+eventNames[e])
+		default:
+			parts = append(parts, fmt.Sprintf("%d alarms %s", n, eventNames[e]))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (s *summary) frequentTypes() []string {
+	types := slices.SortedFunc(maps.Keys(s.byType), func(a, b string) int {
+		return cmp.Or(cmp.Compare(s.byType[b].sum(), s.byType[a].sum()), cmp.Compare(a, b))
+	})
+	return types[:min(len(types), maxListedTypes)]
+}
+
+// writeCounts writes a table with a row for each key that has counts, and one for the rest of total.
+func writeCounts(b *strings.Builder, heading string, keys []string, of map[string]counts, total counts) {
+	const row = "%8v %8v %8v  %s\n"
+	fmt.Fprintf(b, row, eventNames[raised], eventNames[repeated], eventNames[cleared], heading)
+	for _, key := range keys {
+		if c, counted := of[key]; counted {
+			fmt.Fprintf(b, row, c[raised], c[repeated], c[cleared], key)
+			for e := range total {
+				total[e] -= c[e]
+			}
+		}
+	}
+	if total.sum() > 0 {
+		fmt.Fprintf(b, row, total[raised], total[repeated], total[cleared], "(all others)")
+	}
+	b.WriteString("\n")
+}
+
+// writeAlarm begins each line with our own words, so no text can pass for another line of the mail.
+func (s *Server) writeAlarm(b *strings.Builder, a *alarm) {
+	fmt.Fprintf(b, "%s alarm %s at %s", a.Severity, eventNames[a.event], showTime(a.time))
+	if a.Count > 1 {
+		fmt.Fprintf(b, ", %d times in all", a.Count)
+	}
+	if a.Status == "CLEARED" && a.event != cleared {
+		b.WriteString(", and cleared since")
+	}
+	device := cmp.Or(a.Source.Name, a.endpoint, a.device.String())
+	if a.endpoint != "" && a.endpoint != device {
+		device += " (" + a.endpoint + ")"
+	}
+	fmt.Fprintf(b, "\n  Device: %s\n  Type:   %s\n  Text:   %s\n", device, a.Type, a.Text)
+	if s.BaseURL != "" {
+		fmt.Fprintf(b, "  Page:   %s\n", s.link("devices/"+a.device.String()+"/alarms"))
+	}
+	b.WriteString("\n")
+}
+
+// link returns the address of a web page.
+func (s *Server) link(page string) string { return strings.TrimSuffix(s.BaseURL, "/") + "/ui/" + page }
+
+func showTime(t time.Time) string { return t.UTC().Format(timeLayout) }
+
+func showPeriod(d time.Duration) string {
+	if d > time.Minute && d%time.Minute == 0 {
+		return fmt.Sprintf("%d minutes", d/time.Minute)
+	}
+	return fmt.Sprintf("%g s", d.Seconds())
+}

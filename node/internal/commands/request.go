@@ -1,0 +1,63 @@
+package commands
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+
+	"dormouse/node/backend"
+)
+
+// answerError is a negative answer of the API.
+type answerError struct {
+	status  int
+	message string
+}
+
+func (e *answerError) Error() string { return e.message }
+
+// answerOf returns what the API has answered, or would answer, for an error.
+func answerOf(err error) *answerError {
+	if answer, ok := errors.AsType[*answerError](err); ok {
+		return answer
+	}
+	verdict, sentence := backend.Judge(err)
+	return &answerError{verdict.Status, sentence}
+}
+
+// request calls the handler as the caller of ctx, and returns the body of a positive answer.
+func (a *API) request(ctx context.Context, method, path, idempotencyKey string, body []byte) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, method, "http://localhost"+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, backend.ErrNotFound
+	}
+	r.Header.Set("Accept", "application/json")
+	if body != nil {
+		r.Header.Set("Content-Type", "application/json")
+		r.Header.Set("Idempotency-Key", idempotencyKey)
+	}
+	w := &response{header: http.Header{}, status: http.StatusOK}
+	a.Handler.ServeHTTP(w, r)
+	switch w.status / 100 {
+	case 2:
+		return w.Bytes(), nil
+	case 3: // the router tidies a path with a name such as ".."
+		return nil, backend.ErrNotFound
+	}
+	var fault struct{ Message string }
+	_ = json.Unmarshal(w.Bytes(), &fault) // the status is enough
+	return nil, &answerError{w.status, cmp.Or(fault.Message, http.StatusText(w.status))}
+}
+
+// response is an http.ResponseWriter that keeps the answer in memory.
+type response struct {
+	bytes.Buffer
+	header http.Header
+	status int
+}
+
+func (w *response) Header() http.Header    { return w.header }
+func (w *response) WriteHeader(status int) { w.status = status }

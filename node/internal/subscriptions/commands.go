@@ -1,0 +1,82 @@
+package subscriptions
+
+import (
+	"context"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/internal/commands"
+	"dormouse/node/internal/feed"
+	"dormouse/node/internal/target"
+)
+
+// tokenPoll is how soon an idle connection for commands ends after its token. Each command checks
+// the token too.
+const tokenPoll = time.Second
+
+// receiveCommands turns the commands at a subscription's broker into operations, until ctx is done.
+// It connects again after each failure.
+func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) {
+	report := func(problem string, failing bool) {
+		if problem != "" {
+			problem = "commands: " + problem
+		}
+		s.reportFromHome(d, h, problem, failing)
+	}
+	c, err := s.openTarget(d)
+	if err != nil {
+		report(err.Error(), true)
+		<-ctx.Done()
+		return
+	}
+	submitter := &commands.Submitter{
+		API: s.o.API, Tenant: access.Named(d.tenant), Token: c.CommandToken, Source: s.o.Log.Renderer.Source(d.tenant),
+		Delayed: func(reason string) { report("one is tried again: "+reason, true) },
+	}
+	handler := target.CommandHandler{
+		Tenant:     submitter.Tenant,
+		Subscribed: func() { report("", false) },
+		Handle: func(ctx context.Context, c target.Command) (refusal *feed.Message, err error) {
+			if refusal, err = submitter.Submit(ctx, c); err == nil {
+				report("", false)
+			}
+			return refusal, err
+		},
+		Unpublished: func(err error) { report("a refusal was not published: "+err.Error(), false) },
+	}
+	for pause := firstBackoff; ; pause = min(2*pause, maxBackoff) {
+		start := time.Now()
+		err := whileValid(ctx, submitter.CheckToken, func(ctx context.Context) error {
+			return target.ReceiveCommands(ctx, c, s.envOf(d), handler)
+		})
+		if ctx.Err() != nil {
+			return
+		}
+		if report(err.Error(), true); time.Since(start) > maxBackoff {
+			pause = firstBackoff
+		}
+		if !sleep(ctx, pause) {
+			return
+		}
+	}
+}
+
+// whileValid calls run unless check fails, and cancels it with the error of check when that fails later.
+func whileValid(ctx context.Context, check func() error, run func(context.Context) error) error {
+	if err := check(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	checked := make(chan struct{})
+	go func() {
+		defer close(checked)
+		for sleep(ctx, tokenPoll) {
+			if err := check(); err != nil {
+				cancel(err)
+			}
+		}
+	}()
+	cancel(run(ctx))
+	<-checked
+	return context.Cause(ctx)
+}
