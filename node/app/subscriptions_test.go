@@ -11,9 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/wire"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/client"
+	"dormouse/node/internal/subscriptions"
 )
 
 // receiver is a webhook that notes the text of each event, or else its type. It refuses the text "bad".
@@ -39,15 +41,22 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	r.got = append(r.got, event.Data.Text)
 }
 
-func (r *receiver) await(t *testing.T, want ...string) {
+func (r *receiver) all() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.got)
+}
+
+// has reports that some text begins with the prefix.
+func (r *receiver) has(prefix string) bool {
+	return slices.ContainsFunc(r.all(), func(text string) bool { return strings.HasPrefix(text, prefix) })
+}
+
+func (r *receiver) await(t *testing.T, prefixes ...string) {
 	t.Helper()
 	check(t, apptest.Eventually(func() error {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if slices.ContainsFunc(want, func(text string) bool {
-			return !slices.ContainsFunc(r.got, func(got string) bool { return strings.HasPrefix(got, text) })
-		}) {
-			return fmt.Errorf("the webhook has got %q, want %q", r.got, want)
+		if i := slices.IndexFunc(prefixes, func(prefix string) bool { return !r.has(prefix) }); i >= 0 {
+			return fmt.Errorf("the webhook has got %q, but not %q", r.all(), prefixes[i])
 		}
 		return nil
 	}))
@@ -99,4 +108,26 @@ func TestSubscriptionDeliversToAWebhook(t *testing.T) {
 	check(t, api.ResumeSubscription(ctx, "a"))
 	hook.await(t, "dormouse.gap", "The subscription a has missed changes")
 	check(t, api.DeleteSubscription(ctx, "a"))
+}
+
+func TestSubscriptionGoesWithItsTenant(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(new(receiver))
+	defer server.Close()
+	c := settings(t.TempDir())
+	c.OutboundTargets, c.Shards = "127.0.0.1", 2
+	n := start(t, c, app.Options{})
+	ask := func(status int, tenant, method, path, body string) {
+		t.Helper()
+		must[apptest.Reply](t)(n.api.Expect(status, method, path, body, "X-Dormouse-Tenant", tenant))
+	}
+	ask(201, "management", "POST", "/tenant/tenants", `{"id":"acme"}`)
+	ask(201, "acme", "POST", subscriptions.Path, `{"name":"a","kinds":["devices"],"target":{"type":"webhook","url":"`+server.URL+`"}}`)
+	ask(404, "management", "GET", subscriptions.Path+"/a", "")
+	ask(204, "management", "DELETE", "/tenant/tenants/acme", "")
+	for _, class := range []wire.Class{wire.ClassChange, wire.ClassReader, wire.ClassDeadLetter} {
+		check(t, n.EachRecord(class, func(key, _ []byte) { t.Errorf("the record %q of class %c is left", key, class) }))
+	}
+	ask(201, "management", "POST", "/tenant/tenants", `{"id":"acme"}`)
+	ask(404, "acme", "GET", subscriptions.Path+"/a", "")
 }

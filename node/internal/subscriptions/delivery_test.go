@@ -287,3 +287,16 @@ func TestGapIsSentCountedAndRaisedOnce(t *testing.T) {
 		w.want(time.Minute, "a", "gap kept")
 	})
 }
+
+func TestStateIsNotFailingWhenNothingWaits(t *testing.T) {
+	scenario(t, feed.Retention{}, func(w *world) {
+		w.add("a")
+		w.failWith(errDown)
+		w.alarms(0, "one")
+		w.wait(time.Minute)
+		w.Lead(0, false)
+		if s := w.status("a"); s.State != subscriptions.Active {
+			t.Errorf("without the shard whose message fails: %+v", s)
+		}
+	})
+}

@@ -26,9 +26,9 @@ type shardStatus struct {
 	Delivered   uint64  `json:"delivered,omitempty"`
 	DeadLetters int     `json:"deadLetters,omitempty"`
 	Gaps        uint64  `json:"gaps,omitempty"`
+	Failing     bool    `json:"failing,omitempty"` // its changes wait for a target that fails
 
 	// These are about all shards of the leader.
-	Failing    bool     `json:"failing,omitempty"`
 	LastError  *Problem `json:"lastError,omitempty"`
 	EarlierLag *float64 `json:"earlierLag,omitempty"` // nil before the first sample
 }
@@ -88,7 +88,9 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 	}
 	status.Delivered, status.Gaps = c.tally.delivered, c.tally.gaps
 	oldest, err := s.o.Log.OldestUnread(at, p.Reader.Tenant, c.cursor, p.Kinds)
-	if !oldest.IsZero() {
+	if oldest.IsZero() {
+		status.Failing = false // what has failed may be in a shard that another node leads by now
+	} else {
 		oldest = oldest.Add(s.plannedDelay(new(s.findEntry(p.Reader).definition.Record)))
 		status.Lag = float64(max(time.Since(oldest).Round(time.Millisecond).Milliseconds(), 0)) / 1000
 	}
