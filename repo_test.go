@@ -109,8 +109,8 @@ func TestImportDiamond(t *testing.T) {
 	testsMayImport := map[string][]string{
 		// The node is judged by devices that share nothing with it but codec.
 		"node/conformance": {"bench/device"},
-		// Foreign clients download for a device that has a DTLS session.
-		"node/interop": {"bench/device/secure"},
+		// Foreign clients download for a device that has a DTLS session, and follow nodes that are killed.
+		"node/interop": {"bench/device/secure", "bench/nodes", "bench/server"},
 		// Its benchmark measures a node as a process, against the echo.
 		"node/download": {"bench/device/secure", "bench/server", "bench/echo"},
 		// So are its DTLS sessions and bootstraps.
@@ -191,6 +191,7 @@ var homes = []home{
 	{module: "github.com/xuri/excelize/v2", home: []string{"node/table"}},
 	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/oidc"}},
 	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/oidc"}},
+	{module: "github.com/coder/websocket", home: []string{"node/internal/streams"}, tests: []string{"node"}},
 	{module: "github.com/spf13/cobra", home: []string{"node/internal/cmdtree"}},
 	{module: "github.com/spf13/pflag", home: []string{"node/internal/cmdtree"}},
 	{module: "github.com/eclipse/paho.golang", home: []string{"node/internal/target", "node/internal/dataouttest"}},

@@ -53,6 +53,7 @@ const (
 	ClassChange       Class = 'O' // tenant 0 number(8) -> a row of the log of changes; from format level 3 on
 	ClassReader       Class = 'P' // tenant 0 reader(8) -> how far a reader of that log has come; from format level 3 on
 	ClassDeadLetter   Class = 'X' // tenant 0 reader(8) number(8) place(2) -> a message that its target refused; from format level 3 on
+	ClassRealtime     Class = 'y' // tenant 0 user(8) session(16) -> a session of realtime notifications; from format level 3 on
 
 	// In ids.System alone: who may do what (actors/access).
 	ClassTenant Class = 'T' // tenant -> tenant
@@ -75,7 +76,7 @@ const (
 // changes, and a snapshot carries.
 var StateClasses = []Class{
 	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
-	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce,
+	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime,
 }
 
 // Kind of one write.

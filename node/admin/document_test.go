@@ -220,6 +220,9 @@ func TestDocument(t *testing.T) {
 		if strings.HasPrefix(r.Pattern, "/debug/") || r.Pattern == "/metrics" {
 			continue // made by others, who are not at work here
 		}
+		if slices.Contains(endless, name) {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			d := documented{T: t, name: name, method: r.Method, pattern: r.Pattern}
 			d.success()
@@ -290,6 +293,9 @@ func (d *documented) ask(query string) reply {
 	}
 	if strings.HasSuffix(d.pattern, "/template") && !strings.Contains(query, "kind=") {
 		query += "&kind=full"
+	}
+	if needed := fill[d.name]; needed != "" && query == "" { // a feature names the query that its route needs
+		query = needed
 	}
 	if query != "" {
 		query = "?" + query

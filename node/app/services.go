@@ -46,6 +46,7 @@ var (
 // listServices is the one list of what a node runs and stores. A new feature adds one entry.
 // A tenant's records are deleted in this order: data comes last, as others may still add some.
 func (a *App) listServices() serviceList {
+	hub := a.newStreamHub()
 	return serviceList{
 		{
 			Name: "endpoints", Run: a.registers.Run, ChangeOwner: a.forgetRefusal,
@@ -111,6 +112,9 @@ func (a *App) listServices() serviceList {
 			Caches: caches{"counts of alarms": {Moved: expires, Removed: expires, CleanedUp: stays, TenantRemoved: deleted}},
 		},
 		a.subscriptionsEntry(),
+		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
+		a.newRealtime(hub),
+		a.newNotifications(hub),
 		{
 			Name: "log of changes", Methods: a.changes, Run: a.changes.Run,
 			RemoveTenant: a.changes.RemoveTenant, ForgetTenant: a.changes.ForgetTenant,

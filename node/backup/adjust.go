@@ -37,6 +37,7 @@ var adjustments = []adjustment{
 	{wire.ClassDefinition, (*restore).pauseSubscription},
 	{wire.ClassFirmware, (*restore).firmwareJob},
 	drop(wire.ClassSideSessions), // of downloads: their sequence numbers were used since
+	drop(wire.ClassRealtime),     // their clients are those of the old cluster
 	drop(wire.ClassCID),          // contact sets the signposts of the sessions that go on
 	{wire.ClassContact, (*restore).contact},
 	{wire.ClassBootstrap, (*restore).bootstrap},

@@ -125,7 +125,7 @@ func TestLargeShard(t *testing.T) {
 		put(class, 0, 0)
 	}
 	delete(want, string(wire.ClassChange)+"\x00\x00\x00\x00") // backups leave the log of changes out
-	for n := range uint32(10_000) { // more than one listing
+	for n := range uint32(10_000) {                           // more than one listing
 		put(wire.ClassMeasurement, 2*n, 1000)
 	}
 	put(wire.ClassValue, 1, maxChunk+1)

@@ -1,0 +1,210 @@
+package admin
+
+import (
+	"cmp"
+	"net/http"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/internal/notification2"
+	"dormouse/node/listing"
+)
+
+const (
+	notificationExample      = `{"context":"tenant","subscription":"alarms","subscriptionFilter":{"apis":["alarms"]}}`
+	notificationTokenExample = `{"subscriber":"billing","subscription":"alarms","expiresInMinutes":1440}`
+)
+
+type (
+	notificationToken struct {
+		Token string `json:"token"`
+	}
+	unsubscribeResult struct {
+		Result string `json:"result"`
+	}
+)
+
+var (
+	notificationSchema = schemaOf[notification2.Subscription]("NotificationSubscription", notes{
+		"subscriptionFilter.typeFilter": "One type, or several like 'a' or 'b'.",
+		"nonPersistent":                 "true is refused.",
+	}).enum("context", "mo tenant")
+	notificationTokenRequestSchema = schemaOf[notification2.TokenRequest]("NotificationTokenRequest", notes{
+		"shared": "true is refused.", "nonPersistent": "true is refused.", "signed": "false is refused.",
+	})
+
+	contextParameter  = parameter{name: "context", schema: tree{"type": "string", "enum": []string{"mo", "tenant"}}, description: "The context of the subscriptions."}
+	tokenParameter    = parameter{name: "token", schema: tree{"type": "string"}, description: "Required. A token of " + notification2.TokenPath + "."}
+	consumerParameter = parameter{name: "consumer", schema: tree{"type": "string"}, description: "Has no effect, because tokens are not shared."}
+)
+
+// NotificationRoutes serves the platform's Notifications 2.0.
+func NotificationRoutes(service *notification2.Service) RouteSet {
+	return RouteSet{func(s *site) []route { return notifications{s, service}.routes() }}
+}
+
+// notifications has the handlers of Notifications 2.0.
+type notifications struct {
+	site    *site
+	service *notification2.Service
+}
+
+func (n notifications) routes() []route {
+	const path = notification2.SubscriptionsPath
+	consumer := route{id: "openNotificationConsumer", method: "GET", path: notification2.ConsumerPath, limit: unlimited, status: http.StatusSwitchingProtocols,
+		serve: publicRaw(n.site.selfAnswering("notification2", n.consume)), parameters: []parameter{tokenParameter, consumerParameter},
+		summary: "Open the WebSocket of a subscriber; the token is the login"}
+	withSlash := consumer
+	withSlash.id, withSlash.path = consumer.id+"WithSlash", consumer.path+"/{empty...}"
+	return inArea("notification2", []route{
+		{id: "listNotificationSubscriptions", method: "GET", path: path, serve: need(access.TenantAdmin, n.list),
+			summary: "List the subscriptions of Notifications 2.0", query: pagingParams + "source", answer: pageSchema("subscriptions", notificationSchema),
+			parameters: []parameter{contextParameter,
+				{name: "subscription", schema: tree{"type": "string"}, description: "The name of the subscriptions."},
+				{name: "typeFilter", schema: tree{"type": "string"}, description: "A type that their typeFilter names."}}},
+		{id: "createNotificationSubscription", method: "POST", path: path, serve: need(notification2.Needs, n.create), status: http.StatusCreated,
+			summary: "Create a subscription of Notifications 2.0", body: notificationSchema, example: notificationExample, answer: notificationSchema},
+		{id: "deleteNotificationSubscriptions", method: "DELETE", path: path, serve: need(access.TenantAdmin, n.removeSelected),
+			summary: "Delete the subscriptions of a source, or those of the context tenant", query: "source", parameters: []parameter{contextParameter}},
+		{id: "getNotificationSubscription", method: "GET", path: path + "/{notification}", serve: need(access.TenantAdmin, n.get),
+			summary: "Show a subscription of Notifications 2.0", answer: notificationSchema},
+		{id: "deleteNotificationSubscription", method: "DELETE", path: path + "/{notification}", serve: need(access.TenantAdmin, n.remove),
+			summary: "Delete a subscription of Notifications 2.0"},
+		{id: "createNotificationToken", method: "POST", path: notification2.TokenPath, serve: need(notification2.Needs, n.makeToken), quotaFree: true,
+			summary: "Create the token with which a subscriber connects", body: notificationTokenRequestSchema, example: notificationTokenExample,
+			answer: schemaOf[notificationToken]("NotificationToken", nil)},
+		{id: "unsubscribeNotificationSubscriber", method: "POST", path: notification2.UnsubscribePath, serve: need(access.TenantAdmin, n.unsubscribe), quotaFree: true,
+			summary: "End the subscriber of a token, with its backlog", parameters: []parameter{tokenParameter},
+			answer: schemaOf[unsubscribeResult]("UnsubscribeResult", nil).enum("result", "DONE")},
+		consumer, withSlash,
+	})
+}
+
+func appendNotification(dst []byte, sub *notification2.Subscription, base string) []byte {
+	shown := *sub
+	if shown.Self = base + notification2.SubscriptionsPath + "/" + sub.ID; sub.Source.ID != "" {
+		shown.Source.Self = base + platform.ObjectsPath + "/" + sub.Source.ID
+	}
+	return appendJSON(dst, &shown, base)
+}
+
+func notificationAnswer(r *http.Request, status int, sub *notification2.Subscription) answer {
+	return answer{status: status, media: "subscription", body: appendNotification(nil, sub, baseOf(r))}
+}
+
+// parseNotificationSelection reads the parameters context and source.
+func parseNotificationSelection(q *parameters) notification2.Selection {
+	want := notification2.Selection{Context: q.text("context"), Source: q.text("source")}
+	if want.Context != "" && want.Context != notification2.ContextObject && want.Context != notification2.ContextTenant {
+		q.fault("context=%.40s is neither mo nor tenant", want.Context)
+	}
+	if _, err := ids.ParseObject(want.Source); err != nil && want.Source != "" {
+		q.fault("source=%.40s is no ID", want.Source)
+	}
+	return want
+}
+
+func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	g, want := q.paging(platform.DefaultPageSize), parseNotificationSelection(q)
+	if want.Name, want.Type = q.text("subscription"), q.text("typeFilter"); q.err != nil {
+		return answer{}, q.err
+	}
+	all, err := n.service.List(callerOf(r).Tenant, want)
+	var list backend.List[notification2.Subscription]
+	pager := listing.Pager[notification2.Subscription]{Page: g.page(), List: &list}
+	for i, more := 0, true; i < len(all) && more; i++ {
+		if g.cursor != "" && all[i].ID <= g.cursor {
+			more = pager.Before()
+		} else {
+			more = pager.Add(all[i], func() string { return all[i].ID })
+		}
+	}
+	return pageOf(r, "subscriptions", "subscriptioncollection", g, list, appendNotification), err
+}
+
+func (n notifications) create(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var sub notification2.Subscription
+	if err := readStrictJSON(w, r, notificationExample, &sub); err != nil {
+		return answer{}, err
+	}
+	if err := notification2.Check(&sub); err != nil {
+		return answer{}, err
+	}
+	if source, err := ids.ParseObject(sub.Source.ID); err == nil {
+		if _, err := n.site.in(r).Object(r.Context(), source); err != nil {
+			return answer{}, err
+		}
+	}
+	err := n.service.Create(r.Context(), callerOf(r), &sub)
+	a := notificationAnswer(r, http.StatusCreated, &sub)
+	a.location = baseOf(r) + notification2.SubscriptionsPath + "/" + sub.ID
+	return a, err
+}
+
+func (n notifications) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	sub, err := n.service.Get(callerOf(r).Tenant, r.PathValue("notification"))
+	return notificationAnswer(r, http.StatusOK, &sub), err
+}
+
+func (n notifications) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	sub, err := n.service.Get(callerOf(r).Tenant, r.PathValue("notification"))
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{}, n.service.Remove(r.Context(), callerOf(r), sub)
+}
+
+func (n notifications) removeSelected(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	want := parseNotificationSelection(q)
+	if want.Context = cmp.Or(want.Context, notification2.ContextObject); (want.Context == notification2.ContextObject) != (want.Source != "") {
+		q.fault("say which subscriptions to delete: source=ID, or context=tenant")
+	}
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	list, err := n.service.List(callerOf(r).Tenant, want)
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{}, n.service.Remove(r.Context(), callerOf(r), list...)
+}
+
+// makeToken writes its own audit entry, because that of a route would hold the token.
+func (n notifications) makeToken(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var want notification2.TokenRequest
+	if err := readStrictJSON(w, r, notificationTokenExample, &want); err != nil {
+		return answer{}, err
+	}
+	g, err := grantOf(n.service.Hub(), r)
+	if err != nil {
+		return answer{}, err
+	}
+	token, err := n.service.MakeToken(g, &want)
+	if err == nil {
+		n.site.audit(r, access.Record{Activity: "notificationToken.created", What: notification2.TokenPath, After: want})
+	}
+	return jsonAnswer("notificationtoken", notificationToken{token}, err)
+}
+
+func (n notifications) unsubscribe(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	token := q.text("token")
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	return jsonAnswer("subscriptionresult", unsubscribeResult{"DONE"}, n.service.Unsubscribe(r.Context(), callerOf(r), token))
+}
+
+func (n notifications) consume(w http.ResponseWriter, r *http.Request) error {
+	if r.PathValue("empty") != "" {
+		return backend.ErrNotFound
+	}
+	if err := n.site.checkSocketOrigin(r); err != nil {
+		return err
+	}
+	return n.service.ServeConsumer(w, r, r.URL.Query().Get("token"))
+}

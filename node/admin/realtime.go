@@ -1,0 +1,127 @@
+package admin
+
+import (
+	"context"
+	"encoding/base64"
+	"net/http"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/backend"
+	"dormouse/node/internal/realtime"
+	"dormouse/node/internal/streams"
+	"dormouse/node/signin"
+)
+
+var bayeuxSchema = schemaFromJSON("BayeuxMessages", `{"type": "array", "items": {"type": "object", "required": ["channel"], "additionalProperties": true, "properties": {
+	"channel": {"type": "string"}, "clientId": {"type": "string"}, "successful": {"type": "boolean"}, "error": {"type": "string"}}}}`)
+
+// RealtimeRoutes serves the platform's realtime notifications.
+func RealtimeRoutes(service *realtime.Service) RouteSet {
+	return RouteSet{func(s *site) []route {
+		return inArea("notification", append(
+			bayeux{s, service, false}.routes(realtime.Path, "Realtime", "realtime notifications"),
+			bayeux{s, service, true}.routes(realtime.AgentPath, "Agent", "the new operations of agents")...))
+	}}
+}
+
+// bayeux has the handlers of one address of Bayeux.
+type bayeux struct {
+	site    *site
+	service *realtime.Service
+	agent   bool
+}
+
+func (b bayeux) routes(path, name, purpose string) []route {
+	post := route{id: "post" + name + "Messages", method: "POST", path: path, serve: authenticated(b.post), limit: unlimited, quotaFree: true,
+		summary: "Exchange Bayeux messages for " + purpose + ", by long-polling", body: bayeuxSchema, answer: bayeuxSchema,
+		example: `[{"channel":"/meta/handshake","version":"1.0","supportedConnectionTypes":["long-polling"]}]`}
+	byType := post // CometD appends the type of the message, or only the slash
+	byType.id, byType.path = post.id+"ByType", path+"/{messageType...}"
+	return []route{post, byType, {id: "open" + name + "Socket", method: "GET", path: path, limit: unlimited, status: http.StatusSwitchingProtocols,
+		serve:   publicRaw(b.site.selfAnswering("notification", b.openSocket)),
+		summary: "Open a WebSocket for " + purpose + "; the login comes in the Bayeux handshake"}}
+}
+
+// publicRaw is public for a handler that answers by itself, and checks logins of its own.
+func publicRaw(h http.Handler) guarded { return guarded{raw: h, open: true} }
+
+func (b bayeux) post(w http.ResponseWriter, r *http.Request) (answer, error) {
+	switch r.PathValue("messageType") {
+	case "", "handshake", "connect", "subscribe", "unsubscribe", "disconnect":
+	default:
+		return answer{}, backend.ErrNotFound
+	}
+	body, err := readBody(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	if len(body) > realtime.MaxRequest {
+		return answer{}, backend.Refuse(backend.ErrTooLarge, "Bayeux messages have at most %d bytes together.", realtime.MaxRequest)
+	}
+	g, err := grantOf(b.service.Hub(), r)
+	if err != nil {
+		return answer{}, err
+	}
+	text, err := b.service.Answer(r.Context(), g, b.agent, body)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(streams.WriteTimeout)) // else the server's own holds
+	return answer{status: http.StatusOK, form: "application/json;charset=UTF-8", body: text}, err
+}
+
+func (b bayeux) openSocket(w http.ResponseWriter, r *http.Request) error {
+	if err := b.site.checkSocketOrigin(r); err != nil {
+		return err
+	}
+	return b.service.ServeSocket(w, r, realtime.Peer{Agent: b.agent, Source: b.site.source(r),
+		Login: func(ctx context.Context, c realtime.Credentials) (streams.Grant, error) { return b.login(ctx, r, c) }})
+}
+
+// isFromOtherOrigin reports that a browser opens a socket for a page of another origin.
+func isFromOtherOrigin(r *http.Request) bool {
+	change := *r
+	change.Method = http.MethodPost // the check lets every GET pass
+	return http.NewCrossOriginProtection().Check(&change) != nil
+}
+
+// checkSocketOrigin refuses the pages that may not use the API. Browsers apply no CORS to sockets.
+func (s *site) checkSocketOrigin(r *http.Request) error {
+	if isFromOtherOrigin(r) && !s.allowsOrigin(r.Header.Get("Origin")) {
+		return backend.Refuse(backend.ErrForbidden, "Requests from pages of other origins are refused.")
+	}
+	return nil
+}
+
+// login checks the credentials of a socket, as site.login does for a request.
+func (b bayeux) login(ctx context.Context, r *http.Request, c realtime.Credentials) (streams.Grant, error) {
+	authorization, err := socketAuthorization(r, c)
+	if err != nil {
+		return streams.Grant{}, err
+	}
+	by, err := b.site.access.Login(ctx, access.Request{Authorization: authorization, Tenant: r.Header.Get(tenantHeader), Source: b.site.source(r)})
+	if err == nil {
+		err = b.site.access.Admit(&by)
+	}
+	if err != nil {
+		return streams.Grant{}, err
+	}
+	return b.service.Hub().NewGrant(&by, authorization)
+}
+
+// socketAuthorization returns the Authorization header that the login of a socket stands for. What
+// a browser adds by itself counts only for the node's own pages, and a cookie only with its XSRF token.
+func socketAuthorization(r *http.Request, c realtime.Credentials) (string, error) {
+	header, session := r.Header.Get("Authorization"), signin.Of(r)
+	switch plain, err := base64.StdEncoding.DecodeString(c.Token); {
+	case err == nil && strings.Contains(string(plain), ":"):
+		return "Basic " + c.Token, nil
+	case c.Token != "":
+		return "Bearer " + c.Token, nil
+	case isFromOtherOrigin(r):
+	case header != "":
+		return header, nil
+	case session != "" && signin.Proves(session, c.XSRFToken):
+		return signin.Authorization(session), nil
+	}
+	return "", realtime.ErrNoCredentials
+}

@@ -1,0 +1,101 @@
+package admin
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/feed"
+	"dormouse/node/internal/streams"
+)
+
+// maxStreamDevices bounds the devices that one stream names.
+const maxStreamDevices = 100
+
+// StreamRoutes serves the changes of the caller's tenant as server-sent events.
+func StreamRoutes(hub *streams.Hub) RouteSet {
+	return RouteSet{func(s *site) []route {
+		serve := s.selfAnswering("stream", func(w http.ResponseWriter, r *http.Request) error {
+			q, err := s.parseStreamRequest(r)
+			if err == nil {
+				q.Grant, err = grantOf(hub, r)
+			}
+			if err != nil {
+				return err
+			}
+			return hub.ServeEvents(w, r, q)
+		})
+		return []route{{id: "streamChanges", method: "GET", path: streams.Path, serve: needRaw(0, serve), area: "stream", limit: unlimited,
+			summary: "Follow changes as server-sent events, each a CloudEvent; each kind needs the permission to read it", text: "text/event-stream",
+			parameters: []parameter{
+				{name: "kinds", schema: tree{"type": "array", "items": tree{"type": "string", "enum": changelog.AllKinds.Names()}},
+					description: "Required. One or more, between commas or each as a parameter."},
+				{name: "filter", schema: tree{"type": "string"}, description: "A condition in the query language of the inventory, such as severity eq 'MAJOR'."},
+				{name: "device", schema: tree{"type": "array", "items": tree{"type": "string"}}, description: "IDs of managed objects: only their changes are sent."},
+				{name: "lastEventId", schema: tree{"type": "string"}, description: "Resume behind this id. The header Last-Event-ID takes precedence."},
+			}}}
+	}}
+}
+
+// selfAnswering adapts a function that writes its own answer, or else returns the refusal.
+func (s *site) selfAnswering(area string, serve func(http.ResponseWriter, *http.Request) error) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := serve(w, r); err != nil {
+			s.refuse(w, r, area, err)
+		}
+	})
+}
+
+// grantOf returns the login of a request in the form that a stream checks again.
+func grantOf(hub *streams.Hub, r *http.Request) (streams.Grant, error) {
+	return hub.NewGrant(callerOf(r), r.Header.Get("Authorization"))
+}
+
+func (s *site) parseStreamRequest(r *http.Request) (want streams.Request, err error) {
+	q := parseQuery(r.URL.RawQuery)
+	for name := range q.values { // a misspelt filter would widen the stream
+		if !strings.Contains(" kinds filter device lastEventId ", " "+name+" ") {
+			q.fault("the parameter %.64s is not known here: there are kinds, filter, device and lastEventId", name)
+		}
+	}
+	want.LastEventID = cmp.Or(r.Header.Get("Last-Event-ID"), q.text("lastEventId"))
+	if want.Kinds, err = changelog.ParseKinds(q.list("kinds")...); err != nil {
+		q.fault("kinds: %v", err)
+	} else if want.Kinds == 0 {
+		q.fault("the parameter kinds must name one or more of %s", changelog.AllKinds)
+	}
+	if want.Filter, err = feed.ParseFilter(q.text("filter")); err != nil {
+		q.fault("filter: %v", err)
+	}
+	for _, text := range q.list("device") {
+		id, err := ids.ParseObject(text)
+		if err != nil {
+			q.fault("device=%.40s is no ID; to name an endpoint, use the filter endpoint eq '…'", text)
+		}
+		want.Devices = append(want.Devices, id)
+	}
+	if n := len(want.Devices); n > maxStreamDevices || n == 0 && q.values.Has("device") {
+		q.fault("the parameter device must have 1 to %d IDs", maxStreamDevices)
+	}
+	if q.err != nil {
+		return want, q.err
+	}
+	return want, s.checkStreamDevices(r, &want)
+}
+
+// checkStreamDevices refuses a new stream of an unknown device, which would stay silent for ever.
+// A resumed stream may still be owed the deletion.
+func (s *site) checkStreamDevices(r *http.Request, want *streams.Request) error {
+	if want.LastEventID != "" || callerOf(r).Must(access.InventoryRead) != nil {
+		return nil
+	}
+	for _, id := range want.Devices {
+		if _, err := s.in(r).Object(r.Context(), id); err != nil {
+			return err
+		}
+	}
+	return nil
+}

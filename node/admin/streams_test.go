@@ -1,0 +1,59 @@
+package admin_test
+
+import (
+	"strings"
+	"testing"
+
+	"dormouse/internal/storetest"
+	"dormouse/node/admin"
+	"dormouse/node/internal/notification2"
+	"dormouse/node/internal/realtime"
+	"dormouse/node/internal/streams"
+	"dormouse/node/internal/streams/streamstest"
+	"dormouse/node/system"
+)
+
+// endless are the routes whose answers never end. The tests of node/internal/streams cover them.
+var endless = []string{
+	"GET " + streams.Path, "GET " + realtime.Path, "GET " + realtime.AgentPath,
+	"GET " + notification2.ConsumerPath, "GET " + notification2.ConsumerPath + "/{empty...}",
+}
+
+func init() {
+	start := func(t *testing.T, g *system.Group) *streamstest.Node {
+		return streamstest.Start(t, new(storetest.Store), g, nil)
+	}
+	features["StreamRoutes"] = feature{
+		declared: admin.StreamRoutes(nil),
+		serve:    func(t *testing.T, g *system.Group) admin.RouteSet { return admin.StreamRoutes(start(t, g).Hub) },
+		populate: func(*world, string) map[string]string { return nil },
+	}
+	features["RealtimeRoutes"] = feature{
+		declared: admin.RealtimeRoutes(nil),
+		serve:    func(t *testing.T, g *system.Group) admin.RouteSet { return admin.RealtimeRoutes(start(t, g).Realtime) },
+		populate: func(*world, string) map[string]string { return map[string]string{"messageType...": "handshake"} },
+	}
+	features["NotificationRoutes"] = feature{
+		declared: admin.NotificationRoutes(nil),
+		serve: func(t *testing.T, g *system.Group) admin.RouteSet {
+			return admin.NotificationRoutes(start(t, g).Notifications)
+		},
+		populate: func(w *world, route string) map[string]string {
+			if !strings.Contains(route, "/notification2/") {
+				return map[string]string{"notification": "1"}
+			}
+			created := w.want(201, "POST", notification2.SubscriptionsPath, `{"context":"tenant","subscription":"all"}`)
+			fill := map[string]string{"notification": member(w.T, created.body, "id"), "DELETE " + notification2.SubscriptionsPath: "context=tenant"}
+			if route == "POST "+notification2.UnsubscribePath {
+				fill[route] = "token=" + member(w.T, w.want(200, "POST", notification2.TokenPath, `{"subscriber":"a","subscription":"all"}`).body, "token")
+			}
+			return fill
+		},
+	}
+	for _, path := range []string{realtime.Path, realtime.AgentPath} {
+		signed["POST "+path], signed["POST "+path+"/{messageType...}"] = "it only reads", "it only reads"
+		openWhenFull = append(openWhenFull, "POST "+path, "POST "+path+"/{messageType...}")
+	}
+	signed["POST "+notification2.UnsubscribePath] = "node/system writes the entry, and here the subscriber has never connected"
+	openWhenFull = append(openWhenFull, "POST "+notification2.TokenPath, "POST "+notification2.UnsubscribePath)
+}

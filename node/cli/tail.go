@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"dormouse/internal/changelog"
+	"dormouse/node/client"
+	"dormouse/node/internal/cmdtree"
+)
+
+func init() { register(declareTail) }
+
+// defaultTailKinds leaves out check-ins, which are many and say little.
+var defaultTailKinds = (changelog.AllKinds &^ changelog.CheckIns).String()
+
+type tailFlags struct {
+	kinds, device, filter string
+	asJSON                bool
+}
+
+func declareTail(inv *invocation) command {
+	var o tailFlags
+	return command{
+		Use: "tail", Short: "print changes as they happen", Topic: cmdtree.Devices, Run: func() error { return inv.tail(&o) },
+		Long: `Each line has the time, the type, the ID of the device and the data. If the connection breaks, the command connects again
+and goes on where it was. A line of the type gap says that changes were lost. Ctrl-C ends it.`,
+		Flags: func(f *flagSet) {
+			f.StringVar(&o.kinds, "kinds", defaultTailKinds, "the `KINDS` of changes, with commas between them; there is also checkins")
+			f.StringVar(&o.device, "device", "", "only the changes of this `DEVICE`, by endpoint name or ID")
+			f.StringVar(&o.filter, "filter", "", "only the changes that meet a `CONDITION`, such as \"severity eq 'MAJOR'\"")
+			f.BoolVar(&o.asJSON, "json", false, "print each change as a CloudEvent")
+		},
+	}
+}
+
+func (inv *invocation) tail(o *tailFlags) error {
+	want := client.StreamOptions{Kinds: strings.Split(o.kinds, ","), Filter: o.filter, OnState: inv.newStreamReporter()}
+	if _, err := changelog.ParseKinds(want.Kinds...); err != nil {
+		return wrong("--kinds: %v", err)
+	}
+	if o.device != "" {
+		device, err := inv.findDevice(o.device)
+		if err != nil {
+			return err
+		}
+		want.Devices = []string{device.id.String()}
+	}
+	if inv.api.token == "" { // Ctrl-C must still end the question for the password
+		if _, err := inv.api.password(); err != nil {
+			return err
+		}
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends the process
+	for change, err := range inv.api.withoutTimeout().client().Stream(ctx, want) {
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err != nil:
+			return inv.api.explain(err)
+		}
+		if _, err := fmt.Fprintln(inv.Out, formatChange(&change, o.asJSON)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newStreamReporter returns a function that tells the user when a stream begins, breaks and goes on.
+func (inv *invocation) newStreamReporter() func(error) {
+	began, broken := false, false
+	return func(err error) {
+		switch {
+		case err == nil && !began:
+			_ = inv.say("Waiting for changes. Ctrl-C ends it.")
+		case err == nil:
+			_ = inv.say("Connected again.")
+		case !broken:
+			_ = inv.say("dormouse: %s; connecting again", strings.TrimPrefix(inv.api.explain(err).Error(), "client: "))
+		}
+		began, broken = true, err != nil
+	}
+}
+
+// formatChange returns one line. What a device sent stays inside JSON strings, and the command's
+// output escapes the control characters that JSON allows there.
+func formatChange(c *client.Change, asJSON bool) string {
+	if asJSON {
+		return string(c.JSON)
+	}
+	return fmt.Sprintf("%s  %-22s  %s  %s", c.Time.Format("2006-01-02T15:04:05.000Z07:00"), strings.TrimPrefix(c.Type, "dormouse."), orNone(c.Subject), c.Data)
+}

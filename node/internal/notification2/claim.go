@@ -1,0 +1,77 @@
+package notification2
+
+import (
+	"context"
+	"errors"
+	"hash/crc32"
+	"maps"
+	"sync"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// A subscriber has one consumer in the cluster. The leader of a shard remembers which one, and the
+// consumer renews that claim. After a change of the leader, the first to ask gets it.
+const (
+	// claimLife is how long the consumer of a dead node keeps others out.
+	claimLife = 8 * time.Second
+	// claimPatience is how long a new consumer waits for one that is closing.
+	claimPatience = 2 * time.Second
+)
+
+var claimMethod = owner.NewVoid("claimConsumer", owner.Again, func(s *Service, _ context.Context, _ owner.Here, a *claim) error {
+	return s.claims.decide(a, time.Now())
+})
+
+type claim struct {
+	Subscriber string `json:"subscriber"` // tenant/subscription/subscriber
+	Holder     uint64 `json:"holder"`
+	Release    bool   `json:"release,omitempty"`
+}
+
+// Shard implements owner.Args.
+func (c claim) Shard(env *endpoint.Env) ids.Shard {
+	return ids.Shard(crc32.ChecksumIEEE([]byte(c.Subscriber)) % uint32(env.Shards))
+}
+
+type claimTable struct {
+	mu   sync.Mutex // guards held
+	held map[string]holding
+}
+
+type holding struct {
+	holder uint64
+	until  time.Time
+}
+
+func (t *claimTable) decide(c *claim, now time.Time) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	h, found := t.held[c.Subscriber]
+	if found && h.holder != c.Holder && now.Before(h.until) {
+		return backend.Refuse(backend.ErrConflict, "The subscriber has a consumer already.")
+	}
+	if !found {
+		maps.DeleteFunc(t.held, func(_ string, h holding) bool { return now.After(h.until) })
+	}
+	if t.held == nil {
+		t.held = map[string]holding{}
+	}
+	if t.held[c.Subscriber] = (holding{c.Holder, now.Add(claimLife)}); c.Release {
+		delete(t.held, c.Subscriber)
+	}
+	return nil
+}
+
+// awaitClaim takes a claim, or returns backend.ErrConflict.
+func (s *Service) awaitClaim(ctx context.Context, c claim) error {
+	for end := time.Now().Add(claimPatience); ; time.Sleep(claimPatience / 40) {
+		if err := claimMethod.Do(ctx, s, c); !errors.Is(err, backend.ErrConflict) || time.Now().After(end) {
+			return err
+		}
+	}
+}

@@ -1,0 +1,195 @@
+package realtime
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/owner"
+)
+
+// maxSessions bounds those of a user in a tenant. The one that was idle for longest gives way.
+const maxSessions = 256
+
+var (
+	editMethod = owner.NewVoid("editRealtimeSession", owner.Again, (*Service).editHere)
+	dropMethod = owner.NewVoid("dropRealtimeSessions", owner.Again, (*Service).dropHere)
+)
+
+type inShard struct {
+	In ids.Shard `json:"shard"`
+}
+
+// Shard implements owner.Args.
+func (a inShard) Shard(*endpoint.Env) ids.Shard { return a.In }
+
+type editArgs struct {
+	inShard
+	Key  []byte `json:"key"`
+	Edit edit   `json:"edit"`
+}
+
+// load reads a session from the leader of its shard.
+func (s *Service) load(id clientID) (*session, error) {
+	if s.requireLevel() != nil {
+		return nil, errUnknownClient
+	}
+	return readSession(s.o.State, id.shard(s.env.Shards), id.key())
+}
+
+func readSession(state endpoint.State, shard ids.Shard, key []byte) (*session, error) {
+	value, found, err := state.Get(shard, wire.ClassRealtime, key, nil)
+	if err != nil || !found {
+		return nil, cmp.Or(err, errUnknownClient)
+	}
+	stored, err := parseSession(value)
+	if err == nil && stored.idle(time.Now()) > sessionLife {
+		return nil, errUnknownClient
+	}
+	return stored, err
+}
+
+func (s *Service) requireLevel() error {
+	return format.Require(s.env.FormatLevel(), format.Third, "send data out")
+}
+
+// edit commits a change of a session.
+func (s *Service) edit(ctx context.Context, id clientID, e edit) error {
+	if err := s.requireLevel(); err != nil {
+		return err
+	}
+	e.Revision = rand.Uint64() | 1
+	err := editMethod.Do(ctx, s.In(access.Stored(id.tenant)), editArgs{inShard{id.shard(s.env.Shards)}, id.key(), e})
+	if e.Advance == 0 {
+		s.edits.announce(id)
+	}
+	return err
+}
+
+func (s *Service) editHere(ctx context.Context, at owner.Here, a *editArgs) error {
+	return s.write(ctx, at, func(b *wire.Batch) error {
+		e, now := &a.Edit, time.Now()
+		if e.Delete {
+			b.Delete(wire.ClassRealtime, a.Key)
+			return nil
+		}
+		stored, err := readSession(s.env.State, at.Shard(), a.Key)
+		if e.Create != nil && errors.Is(err, errUnknownClient) {
+			stored, err = e.Create, s.makeRoom(b, at.Shard(), a.Key[:max(len(a.Key)-secretLen, 0)])
+		}
+		if err == nil {
+			err = stored.apply(e, now)
+		}
+		if err == nil {
+			b.Put(wire.ClassRealtime, a.Key, stored.marshal())
+		}
+		return err
+	})
+}
+
+// write commits the batch that decide fills. It holds the shard's lock from the first read to the
+// commit, because reads see only what is committed.
+func (s *Service) write(ctx context.Context, at owner.Here, decide func(*wire.Batch) error) error {
+	lock := s.locks[at.Shard()]
+	select {
+	case lock <- struct{}{}:
+		defer func() { <-lock }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if err := s.o.Door.Barrier(ctx, at.Shard()); err != nil {
+		return err
+	}
+	var b wire.Batch
+	if err := decide(&b); err != nil || b.Len() == 0 {
+		return err
+	}
+	return at.Write(context.WithoutCancel(ctx), func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+		fx.Batch.Append(&b)
+		return nil
+	})
+}
+
+// scan calls f for the sessions whose keys begin with a prefix. One that cannot be read counts as old.
+func (s *Service) scan(shard ids.Shard, prefix []byte, f func(key []byte, idle time.Duration)) error {
+	var end []byte
+	if prefix != nil {
+		end = wire.PrefixEnd(prefix)
+	}
+	return s.env.State.Scan(shard, wire.ClassRealtime, prefix, end, false, func(key, value []byte) bool {
+		stored, _ := parseSession(value)
+		f(key, cmp.Or(stored, new(session)).idle(time.Now()))
+		return true
+	})
+}
+
+// makeRoom deletes a session of a user who has maxSessions.
+func (s *Service) makeRoom(b *wire.Batch, shard ids.Shard, user []byte) error {
+	var oldest []byte
+	count, longest := 0, time.Duration(0)
+	err := s.scan(shard, user, func(key []byte, idle time.Duration) {
+		if count++; oldest == nil || idle > longest {
+			oldest, longest = bytes.Clone(key), idle
+		}
+	})
+	if count >= maxSessions {
+		b.Delete(wire.ClassRealtime, oldest)
+	}
+	return err
+}
+
+// sweep is the owner.Job that deletes the sessions that have ended.
+func (s *Service) sweep(ctx context.Context, at owner.Here) (time.Time, error) {
+	next := time.Now().Add(sessionLife)
+	if !s.hasSessions(at.Shard(), nil, nil) {
+		return next, nil
+	}
+	return next, s.write(ctx, at, func(b *wire.Batch) error {
+		return s.scan(at.Shard(), nil, func(key []byte, idle time.Duration) {
+			if idle > sessionLife && b.Len() < maxSwept {
+				b.Delete(wire.ClassRealtime, key)
+			}
+		})
+	})
+}
+
+// maxSwept bounds the batch of a sweep.
+const maxSwept = 10_000
+
+// hasSessions reports false only if a range of keys is surely empty.
+func (s *Service) hasSessions(shard ids.Shard, from, to []byte) (found bool) {
+	err := s.env.State.Scan(shard, wire.ClassRealtime, from, to, false, func(_, _ []byte) bool {
+		found = true
+		return false
+	})
+	return found || err != nil
+}
+
+// RemoveTenant deletes the sessions of a tenant, which is named as in records.
+func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
+	if s.requireLevel() != nil {
+		return nil // there are none, and other nodes may not know the method
+	}
+	_, err := owner.AskShards(s.env.Shards, func(shard ids.Shard) (owner.Nothing, error) {
+		return dropMethod.Call(ctx, s.In(tenant), inShard{shard})
+	})
+	return err
+}
+
+func (s *Service) dropHere(ctx context.Context, at owner.Here, _ *inShard) error {
+	return s.write(ctx, at, func(b *wire.Batch) error {
+		from := tenantPrefix(s.tenant)
+		if to := wire.PrefixEnd(from); s.hasSessions(at.Shard(), from, to) {
+			b.DeleteRange(wire.ClassRealtime, from, to)
+		}
+		return nil
+	})
+}
