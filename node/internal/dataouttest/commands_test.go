@@ -73,16 +73,6 @@ func (c commander) await(topicPart string, parts ...string) {
 	})
 }
 
-// awaitListener returns when the session for commands exists. It sends what is always refused.
-func (c commander) awaitListener() {
-	Eventually(c.t, func() error {
-		if c.publish("probe", "", false); !slices.ContainsFunc(c.Received(), func(r Received) bool { return r.Topic == commandTopic+"probe/error" }) {
-			return errors.New("nobody listens for commands")
-		}
-		return nil
-	})
-}
-
 func (c commander) target(token string) string {
 	to := c.Config()
 	to.Commands, to.CommandToken = true, token
@@ -138,7 +128,6 @@ func TestCommandsAreCarriedOutOrRefused(t *testing.T) {
 	if text := in.subscribeWithCommands(http.StatusCreated, broker.target(token)); strings.Contains(text, token) {
 		t.Errorf("the token is shown: %s", text)
 	}
-	broker.awaitListener()
 
 	broker.restart(id, "first")
 	broker.await("/operations/"+id, `"requestId":"first"`, `"SUCCESSFUL"`, `"creator":"management/admin"`)
@@ -153,6 +142,7 @@ func TestCommandsAreCarriedOutOrRefused(t *testing.T) {
 		{id, `{"requestId":"large","c8y_Restart":{},"x":"` + strings.Repeat("x", 70_000) + `"}`, `"requestId":"large","status":413`},
 		{id, `{"requestId":"bridged","id":"1","status":"PENDING","c8y_Restart":{}}`, "messages that go out"},
 		{"12345", `{"requestId":"r","c8y_Restart":{}}`, `"status":404`},
+		{"no.such%", `{"requestId":"r","c8y_Restart":{}}`, `"status":404`},
 		{"%2E%2E", `{"requestId":"r","c8y_Restart":{}}`, `"status":404`},
 	} {
 		broker.publish(c.device, c.body, false)
@@ -194,7 +184,6 @@ func TestCommandsNeedTheirTokenAndStopWithPause(t *testing.T) {
 
 	tokenID, token := in.newToken(`"operation:create"`)
 	in.subscribeWithCommands(http.StatusCreated, broker.target(token))
-	broker.awaitListener()
 	broker.restart(theirs, "foreign")
 	broker.await(theirs+"/error", `"requestId":"foreign"`)
 	broker.restart("d", "by name")
@@ -264,7 +253,6 @@ func TestCommandsKeepTheirOrderThroughChangesOfTheLeader(t *testing.T) {
 	}
 	_, token := in.newToken(`"operation:create","inventory:read"`)
 	in.subscribeWithCommands(http.StatusCreated, broker.target(token))
-	broker.awaitListener()
 	for node := range 3 {
 		for range 50 {
 			for device := range sent {
@@ -280,7 +268,7 @@ func TestCommandsKeepTheirOrderThroughChangesOfTheLeader(t *testing.T) {
 		in.awaitRequests(device, requestIDs...)
 	}
 	for _, r := range broker.Received() {
-		if strings.HasSuffix(r.Topic, "/error") && !strings.Contains(r.Topic, "probe") {
+		if strings.HasSuffix(r.Topic, "/error") {
 			t.Errorf("refused: %s", r.Payload)
 		}
 	}

@@ -153,8 +153,11 @@ func TestClusterSendsOneMail(t *testing.T) {
 	server.Settings.Period = 5 * time.Second
 	in := install(t, 3, server.Settings)
 	in.subscribeToMail(http.StatusCreated, `"a@example.com"`)
-	raised := 0
+	in.raise(`"hot"`)
+	raised := 1
 	for node := range 3 {
+		// A node that stops in the middle of a mail may cause a second one, so it stops after a mail.
+		in.awaitStatus(func(s *subscriptions.Status, _ string) bool { return s.Delivered == uint64(raised) })
 		for range 30 {
 			in.raise(`"hot"`)
 			raised++

@@ -5,14 +5,34 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/node/internal/commands"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/target"
 )
 
-// tokenPoll is how soon an idle connection for commands ends after its token. Each command checks
-// the token too.
-const tokenPoll = time.Second
+const (
+	// tokenPoll is how soon an idle connection for commands ends after its token. Each command checks
+	// the token too.
+	tokenPoll = time.Second
+	// brokerPatience is how long a change of a subscription waits for its broker.
+	brokerPatience = 1500 * time.Millisecond
+)
+
+// awaitCommands waits, in its home shard, until a subscription of a revision has subscribed to its
+// commands or has failed to. A broker keeps no command that comes before the first subscription.
+func (s *shared) awaitCommands(ctx context.Context, shard ids.Shard, tenant string, revision uint64) {
+	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	defer cancel()
+	for _, e := range s.listEntries() {
+		d := &e.definition
+		if d.tenant != tenant || d.Revision != revision || !d.Record.Target.Commands || e.stop == nil || s.homeOf(d) != shard {
+			continue
+		}
+		for e.health.commandsTried.Load() < revision && sleep(ctx, revisionPoll) {
+		}
+	}
+}
 
 // receiveCommands turns the commands at a subscription's broker into operations, until ctx is done.
 // It connects again after each failure.
@@ -22,6 +42,7 @@ func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) 
 			problem = "commands: " + problem
 		}
 		s.reportFromHome(d, h, problem, failing)
+		h.commandsTried.Store(d.Revision)
 	}
 	c, err := s.openTarget(d)
 	if err != nil {

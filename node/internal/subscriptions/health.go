@@ -3,6 +3,7 @@ package subscriptions
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/access"
@@ -27,6 +28,8 @@ type Figures struct {
 
 // health is what a node remembers of a subscription's delivery. It is never stored.
 type health struct {
+	commandsTried atomic.Uint64 // the last revision that has subscribed to its commands, or failed to
+
 	mu          sync.Mutex
 	figures     Figures
 	failing     bool // as last logged

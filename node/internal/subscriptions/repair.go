@@ -77,6 +77,7 @@ func (s *Service) syncShard(ctx context.Context, at owner.Here, a *syncArgs) err
 	if err := s.refresh(); err != nil {
 		return err
 	}
+	defer s.awaitCommands(ctx, at.Shard(), s.tenant, a.Revision)
 	return s.repairTenant(ctx, at, s.tenant)
 }
 

@@ -91,7 +91,6 @@ func ReceiveCommands(ctx context.Context, c Config, env Env, h CommandHandler) e
 	prefix := strings.ReplaceAll(cmp.Or(c.CommandTopic, defaultCommandTopic), "{tenant}", string(appendLevel(nil, h.Tenant)))
 	// Refusals have a connection of their own, as a PUBACK on this one can be stuck behind commands.
 	refusals := openMQTT(&c, env).(*mqttTarget)
-	refusals.topic = template{prefix + "/", "{endpoint}", "/error"}
 	defer refusals.Close()
 
 	l := &link{}
@@ -117,7 +116,7 @@ func ReceiveCommands(ctx context.Context, c Config, env Env, h CommandHandler) e
 			waiting = nil
 			h.Subscribed()
 		case p := <-received:
-			if err := h.handlePublish(l.life, p, prefix, refusals); err != nil {
+			if err := h.handlePublish(l.life, p, prefix, *refusals); err != nil {
 				return l.fail(err)
 			}
 			_ = client.Ack(p) // it fails only if the connection has ended, and then the command comes again
@@ -167,7 +166,7 @@ func (c *mqttClient) subscribe(l *link, filter string) error {
 	return nil
 }
 
-func (h *CommandHandler) handlePublish(ctx context.Context, p *paho.Publish, prefix string, refusals Target) error {
+func (h *CommandHandler) handlePublish(ctx context.Context, p *paho.Publish, prefix string, refusals mqttTarget) error {
 	level, ours := strings.CutPrefix(p.Topic, prefix+"/")
 	// An empty retained message only deletes the stored one.
 	if !ours || strings.Contains(level, "/") || isOwnMessage(p) || p.Retain && len(p.Payload) == 0 || ctx.Err() != nil {
@@ -182,7 +181,7 @@ func (h *CommandHandler) handlePublish(ctx context.Context, p *paho.Publish, pre
 		return err
 	}
 	// A refusal that cannot be published must not hold up the commands behind it.
-	refusal.Endpoint = device
+	refusals.topic = template{p.Topic + "/error"}
 	for range 2 {
 		if _, err = refusals.Send(ctx, []feed.Message{*refusal}); err == nil {
 			return nil
