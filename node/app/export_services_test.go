@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/feed"
 	"dormouse/node/internal/services"
 	"dormouse/node/owner"
 )
@@ -46,3 +47,6 @@ func (a *App) ExpireData(ctx context.Context) error {
 	}
 	return nil
 }
+
+// LogOfChanges is the node's feed.Log.
+func (a *App) LogOfChanges() *feed.Log { return a.changes }
