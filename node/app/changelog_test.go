@@ -29,7 +29,7 @@ func followLog(t *testing.T, n node, kinds changelog.Kinds) *logFollower {
 	f := &logFollower{t: t, log: n.LogOfChanges(), kinds: kinds, woken: make(chan ids.Shard, 1<<16)}
 	t.Cleanup(f.log.Watch("", func(shard ids.Shard) { f.woken <- shard }))
 	check(t, apptest.Eventually(func() (err error) {
-		f.at, err = f.log.Register(t.Context(), feed.Reader{ID: 1}, kinds, 0)
+		f.at, err = f.log.Register(t.Context(), feed.Reader{ID: 1, Service: changelog.Streams}, kinds, 0)
 		return err
 	}))
 	return f
@@ -38,7 +38,7 @@ func followLog(t *testing.T, n node, kinds changelog.Kinds) *logFollower {
 // next waits for so many messages.
 func (f *logFollower) next(count int) (messages []feed.Message) {
 	f.t.Helper()
-	for timeout := time.After(time.Minute); len(messages) < count; {
+	for timeout := time.After(30 * time.Second); len(messages) < count; {
 		select {
 		case shard := <-f.woken:
 			page, err := f.log.Read(f.t.Context(), "", shard, f.at[shard], f.kinds, feed.Limits{Messages: 2})
@@ -103,7 +103,7 @@ func TestLogOfChangesOnThreeNodes(t *testing.T) {
 		}
 	}
 	for _, n := range []node{second, third} { // each shard is elsewhere for one of them
-		log, reader := n.LogOfChanges(), feed.Reader{ID: 1}
+		log, reader := n.LogOfChanges(), feed.Reader{ID: 1, Service: changelog.Streams}
 		if end := must[feed.Position](t)(log.End(t.Context(), "")); !slices.Equal(end, f.at) {
 			t.Errorf("the reader is at %v, and the log ends at %v", f.at, end)
 		}
@@ -114,28 +114,25 @@ func TestLogOfChangesOnThreeNodes(t *testing.T) {
 		}
 		check(t, log.SaveCursor(t.Context(), reader, 0, p.Generation, f.at[0], nil))
 	}
-	check(t, second.LogOfChanges().Unregister(t.Context(), feed.Reader{ID: 1}))
+	check(t, second.LogOfChanges().Unregister(t.Context(), feed.Reader{ID: 1, Service: changelog.Streams}))
 	check(t, apptest.Eventually(func() (err error) {
 		check(t, third.EachRecord(wire.ClassChange, func(key, _ []byte) { err = fmt.Errorf("the row %q is left", key) }))
 		return err
 	}))
 }
 
-// On a disk that takes only deletions an event can still be deleted, and the reader learns of a gap.
+// On a disk that takes only deletions an operation can still be deleted, and the reader learns of a gap.
 func TestLogOfChangesOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	n, d := onDisk(t)
-	f := followLog(t, n, changelog.Events)
-	n.postEvent(t, n.object(t, n.device(t, "meter")).ID, "doomed")
-	created := f.next(1)[0]
-	var event struct{ ID string }
-	check(t, json.Unmarshal(created.Data, &event))
+	op := n.run(t, n.object(t, n.device(t, "meter")).ID, "read /3/0")
+	f := followLog(t, n, changelog.Operations)
 
 	n.leave(t, d, fullMark/4, http.StatusServiceUnavailable, "full")
-	must[apptest.Reply](t)(n.api.Expect(http.StatusNoContent, http.MethodDelete, "/event/events/"+event.ID, ""))
+	must[apptest.Reply](t)(n.api.Expect(http.StatusNoContent, http.MethodDelete, "/devicecontrol/operations/"+op.ID.String(), ""))
 	n.leave(t, d, 1<<30, http.StatusOK, "")
-	must[feed.Position](t)(f.log.Register(t.Context(), feed.Reader{ID: 2}, changelog.Events, 0)) // any write will do
-	if m := f.next(1)[0]; m.Type != feed.TypeGap || m.Shard != created.Shard {
-		t.Errorf("after %s comes %s", created.AppendCloudEvent(nil), m.AppendCloudEvent(nil))
+	must[feed.Position](t)(f.log.Register(t.Context(), feed.Reader{ID: 2, Service: changelog.Streams}, changelog.Operations, 0)) // any write will do
+	if m := f.next(1)[0]; m.Type != feed.TypeGap || m.Shard != op.ID.Shard() {
+		t.Errorf("in place of the deletion comes %s", m.AppendCloudEvent(nil))
 	}
 }
