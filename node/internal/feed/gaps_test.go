@@ -31,7 +31,7 @@ func runningLog(t *testing.T, r Retention, scenario func(*logNode)) {
 }
 
 func (n *logNode) pass(d time.Duration) {
-	time.Sleep(d)
+	<-time.After(d) // of the synctest bubble
 	synctest.Wait()
 }
 

@@ -93,7 +93,7 @@ func (w *wakes) wake(shard ids.Shard) {
 
 // within lets time pass, and reports whether shard 0 was woken since the last call.
 func (w *wakes) within(d time.Duration) bool {
-	time.Sleep(d)
+	<-time.After(d) // of the synctest bubble
 	synctest.Wait()
 	w.mu.Lock()
 	defer w.mu.Unlock()
