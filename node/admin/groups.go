@@ -26,7 +26,7 @@ var platformRoles = []struct {
 	{access.DataRead, "ROLE_EVENT_READ"}, {access.DataWrite, "ROLE_EVENT_ADMIN"},
 	{access.DataRead, "ROLE_ALARM_READ"}, {access.DataWrite, "ROLE_ALARM_ADMIN"},
 	{access.UserRead, "ROLE_USER_MANAGEMENT_READ"}, {access.UserAdmin, "ROLE_USER_MANAGEMENT_ADMIN"},
-	{access.TenantAdmin, "ROLE_TENANT_ADMIN"}, {access.AuditRead, "ROLE_AUDIT_READ"},
+	{access.TenantAdmin, "ROLE_TENANT_ADMIN"}, {access.TenantAdmin, "ROLE_NOTIFICATION_2_ADMIN"}, {access.AuditRead, "ROLE_AUDIT_READ"},
 	{access.PlatformAdmin, "ROLE_TENANT_MANAGEMENT_READ"}, {access.PlatformAdmin, "ROLE_TENANT_MANAGEMENT_ADMIN"},
 }
 

@@ -53,19 +53,16 @@ func (b bayeux) post(w http.ResponseWriter, r *http.Request) (answer, error) {
 	default:
 		return answer{}, backend.ErrNotFound
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	if len(body) > realtime.MaxRequest {
-		return answer{}, backend.Refuse(backend.ErrTooLarge, "Bayeux messages have at most %d bytes together.", realtime.MaxRequest)
-	}
 	g, err := grantOf(b.service.Hub(), r)
 	if err != nil {
 		return answer{}, err
 	}
-	text, err := b.service.Answer(r.Context(), g, b.agent, body)
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(streams.WriteTimeout)) // else the server's own holds
+	control := http.NewResponseController(w)
+	text, err := b.service.Answer(r.Context(), g, b.agent, func() ([]byte, error) {
+		defer streams.Interrupt(b.service.Hub().Running(), control.SetReadDeadline)()
+		return readBody(w, r)
+	})
+	_ = control.SetWriteDeadline(time.Now().Add(streams.WriteTimeout)) // else the server's own holds
 	return answer{status: http.StatusOK, form: "application/json;charset=UTF-8", body: text}, err
 }
 

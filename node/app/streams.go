@@ -10,7 +10,9 @@ import (
 
 // newStreamHub makes what server-sent events, realtime and Notifications 2.0 share.
 func (a *App) newStreamHub() *streams.Hub {
-	return streams.New(streams.Options{Log: a.changes, Users: a.access, Logger: a.logger})
+	hub := streams.New(streams.Options{Log: a.changes, Users: a.access, Logger: a.logger})
+	a.metrics.Gauge("streams_open", "Streams, sockets and long polls that follow changes at this node.", func() float64 { return float64(hub.Open()) })
+	return hub
 }
 
 // newRealtime returns the entry of the platform's realtime notifications for listServices.

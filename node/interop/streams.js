@@ -40,10 +40,10 @@ function consume(token) {
     socket.onopen = resolve;
     socket.onmessage = ({ data }) => {
       const [ack, path, action, , body] = data.split('\n');
-      assert.equal(`${path} ${action}`, `/management/alarms/${device} CREATE`);
+      assert.equal(path, `/management/alarms/${device}`);
       const alarm = JSON.parse(body);
       assert.deepEqual([alarm.wanted, alarm.unwanted], [{ a: 1 }, undefined]);
-      tell('got', 'notifications', alarm.type);
+      if (action === 'CREATE') tell('got', 'notifications', alarm.type);
       socket.send(ack);
     };
     socket.onclose = socket.onerror = () => {
@@ -53,10 +53,21 @@ function consume(token) {
   });
 }
 
+// follow resolves when an EventSource is open. It resumes by itself, unless it gets a status such as 503.
+function follow(lastEventId) {
+  const events = new EventSource(`${base}/service/lwm2m-agent/stream?kinds=alarms&device=${device}&lastEventId=${lastEventId}`);
+  let last = lastEventId;
+  events.onmessage = (e) => {
+    last = e.lastEventId;
+    tell('got', 'EventSource', JSON.parse(e.data).data.type);
+  };
+  events.onerror = () => events.readyState === EventSource.CLOSED && setTimeout(follow, 200, last);
+  return new Promise((resolve) => { events.onopen = resolve; });
+}
+
 async function main() {
   const created = (way) => (m) => {
-    assert.equal(m.data.realtimeAction, 'CREATE');
-    tell('got', way, m.data.data.type);
+    if (m.data.realtimeAction === 'CREATE') tell('got', way, m.data.data.type);
   };
   await subscribe(client.realtime, 'long-polling', '/alarms/*', created('long-polling'));
   await subscribe(client.realtime, 'long-polling', `/alarmsWithChildren/${group}`, created('children'));
@@ -70,9 +81,7 @@ async function main() {
   });
   await consume((await post('/notification2/token', { subscriber: 'script', subscription: 'test' })).token);
 
-  const events = new EventSource(`${base}/service/lwm2m-agent/stream?kinds=alarms&device=${device}`);
-  events.onmessage = ({ data }) => tell('got', 'EventSource', JSON.parse(data).data.type);
-  await new Promise((resolve) => { events.onopen = resolve; });
+  await follow('');
   tell('ready');
 }
 

@@ -99,8 +99,8 @@ func (a *arrivals) follow(t *testing.T, way, program string, arguments ...string
 	}()
 }
 
-// Other people's clients follow three nodes behind a balancer without affinity. Then all nodes are
-// killed, and two come back: each client goes on by itself, and misses nothing.
+// Other people's clients follow three nodes behind a balancer without affinity. One node is killed.
+// Then the others are, and come back. Each client goes on by itself, and misses nothing.
 func TestStreamsOutliveTheirNodes(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
@@ -162,6 +162,10 @@ func TestStreamsOutliveTheirNodes(t *testing.T) {
 	create("/devicecontrol/operations", `{"deviceId":"`+device+`","description":"restart","c8y_Restart":{}}`)
 	got.await(t, raised, append(ways, "curl")...)
 	got.await(t, []string{"restart"}, "agent")
+
+	must(cluster.List()[2].Kill())
+	raise()
+	got.await(t, raised, ways...)
 
 	for _, p := range cluster.List() {
 		must(p.Kill())

@@ -35,8 +35,8 @@ func (t *topic) add(r rule) {
 // frameFor returns the frame of a message, or nil if no subscription wants it. A change that several
 // subscriptions want comes once, with the fragments of all of them.
 func (t *topic) frameFor(m *feed.Message, above *streams.Ancestry) (frame []byte, err error) {
-	if m.Kind == 0 {
-		if streams.LostKinds(m)&t.kinds == 0 {
+	if lost := streams.LostKinds(m); lost != 0 || m.Kind == 0 {
+		if lost&t.kinds == 0 {
 			return nil, nil
 		}
 		return fmt.Appendf(nil, "%s\n/%s/gaps/%d\nCREATE\n\n%s", m.ID, m.Tenant, m.Shard, m.Data), nil

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// MaxRequest bounds the body of a request, or a message of a socket, in bytes.
-	MaxRequest = 256 << 10
+	// maxRequest bounds the body of a request, or a message of a socket, in bytes.
+	maxRequest = 256 << 10
 	// maxMessages bounds the Bayeux messages in one of them.
 	maxMessages = 1000
 	// defaultHold and maxHold bound how long a connect waits for its answer.
@@ -53,6 +53,9 @@ type Credentials struct {
 
 // parseRequests reads an array of messages, or a single one.
 func parseRequests(text []byte) (list []request, err error) {
+	if len(text) > maxRequest {
+		return nil, backend.Refuse(backend.ErrTooLarge, "Bayeux messages have at most %d bytes together.", maxRequest)
+	}
 	if text = bytes.TrimSpace(text); bytes.HasPrefix(text, []byte("{")) {
 		text = append(append([]byte("["), text...), ']')
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/internal/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/streams"
@@ -15,6 +16,8 @@ import (
 const (
 	// reloadInterval is how often a waiting poll looks whether another node has edited its session.
 	reloadInterval = 2 * time.Second
+	// gatherTime is how long a poll that has messages goes on reading.
+	gatherTime = 20 * time.Millisecond
 	// fullAnswer is the size in bytes from which a poll reads no further page.
 	fullAnswer = 256 << 10
 )
@@ -65,6 +68,7 @@ func (p *poll) run(ctx context.Context, c *client, deadline time.Time) ([][]byte
 		if err := p.permit(c, kinds); err != nil {
 			return nil, err
 		}
+		p.renewLeases(ctx, c, kinds)
 		if err := p.collect(ctx, min(time.Until(deadline), reloadInterval)); err != nil {
 			return nil, err
 		}
@@ -80,6 +84,16 @@ func (p *poll) run(ctx context.Context, c *client, deadline time.Time) ([][]byte
 		return nil, err
 	}
 	return p.messages, nil
+}
+
+// renewLeases has the shards log again for a session that was away for long. If that fails, the poll
+// goes on with the shards that it can read, and the hub tries again.
+func (p *poll) renewLeases(ctx context.Context, c *client, kinds changelog.Kinds) {
+	if p.session.idle(time.Now()) > streams.Linger {
+		ctx, cancel := context.WithTimeout(ctx, reloadInterval)
+		defer cancel()
+		_ = p.o.Hub.Lease(ctx, c.grant.Identity, kinds)
+	}
 }
 
 // collect waits for a first message, and then takes what else is there.
@@ -108,9 +122,6 @@ func (p *poll) collect(ctx context.Context, wait time.Duration) error {
 	}
 	return nil
 }
-
-// gatherTime is how long a poll that has messages goes on reading.
-const gatherTime = 20 * time.Millisecond
 
 // advance commits the position if it has moved, and now and then that the session is in use.
 func (p *poll) advance(ctx context.Context, to feed.Position) error {

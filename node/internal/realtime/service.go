@@ -87,17 +87,22 @@ type client struct {
 	endKinds changelog.Kinds
 }
 
-// Answer returns the reply to the body of a long-polling request. agent says that it came to AgentPath.
-func (s *Service) Answer(ctx context.Context, g streams.Grant, agent bool, body []byte) ([]byte, error) {
-	requests, err := parseRequests(body)
-	if err != nil {
-		return nil, err
-	}
+// Answer returns the reply to a long-polling request. agent says that it came to AgentPath. It reads
+// the body only once the request has a place among the streams.
+func (s *Service) Answer(ctx context.Context, g streams.Grant, agent bool, readBody func() ([]byte, error)) ([]byte, error) {
 	ctx, release, err := s.o.Hub.Admit(ctx, g, 0)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
+	body, err := readBody()
+	if err != nil {
+		return nil, err
+	}
+	requests, err := parseRequests(body)
+	if err != nil {
+		return nil, err
+	}
 	c := &client{grant: g, agent: agent}
 	if q := &requests[0]; len(requests) == 1 && q.Channel == metaConnect {
 		return joinMessages(s.connect(ctx, c, q, q.hold())...), nil

@@ -24,8 +24,9 @@ const (
 	maxChannels = 500
 	// maxStarts bounds session.Starts. Further channels share the last one.
 	maxStarts = 16
-	// sessionLife is how long a session outlives its last connect. The leases last as long.
-	sessionLife = streams.Linger
+	// sessionLife is how long a session outlives its last connect. CometD does not subscribe again
+	// in a new session, so this is longer than the leases: a late client gets a gap, and goes on.
+	sessionLife = time.Hour
 	// touchInterval is how often a connected session notes that it is in use.
 	touchInterval = time.Minute
 

@@ -104,7 +104,7 @@ func (s *Service) ServeSocket(w http.ResponseWriter, r *http.Request, peer Peer)
 	defer leave()
 	closing, closeConn := context.WithCancelCause(context.Background())
 	defer closeConn(nil)
-	conn, ok := streams.Accept(closing, w, r, MaxRequest)
+	conn, ok := streams.Accept(closing, w, r, maxRequest)
 	if !ok {
 		return nil
 	}
@@ -121,7 +121,7 @@ func (s *Service) ServeSocket(w http.ResponseWriter, r *http.Request, peer Peer)
 		select {
 		case frame := <-frames:
 			k.handleFrame(frame)
-		case <-s.o.Hub.Stopping():
+		case <-s.o.Hub.Running().Done():
 			k.end(streams.ErrStopping)
 		case <-k.ctx.Done():
 		}

@@ -16,8 +16,12 @@ import (
 	"dormouse/node/owner"
 )
 
-// maxSessions bounds those of a user in a tenant. The one that was idle for longest gives way.
-const maxSessions = 256
+const (
+	// maxSessions bounds those of a user in a tenant. The one that was idle for longest gives way.
+	maxSessions = 256
+	// maxSwept bounds the batch of a sweep.
+	maxSwept = 10_000
+)
 
 var (
 	editMethod = owner.NewVoid("editRealtimeSession", owner.Again, (*Service).editHere)
@@ -160,9 +164,6 @@ func (s *Service) sweep(ctx context.Context, at owner.Here) (time.Time, error) {
 		})
 	})
 }
-
-// maxSwept bounds the batch of a sweep.
-const maxSwept = 10_000
 
 // hasSessions reports false only if a range of keys is surely empty.
 func (s *Service) hasSessions(shard ids.Shard, from, to []byte) (found bool) {

@@ -73,21 +73,30 @@ func (f *Follower) Position() feed.Position { return f.position }
 
 // Next returns the next batch; the shards take turns. If there is none, it waits until stop is
 // closed, and then returns false. A shard that cannot be read is tried again later. The only errors
-// are the cause of ctx, and that the tenant was removed.
+// are the cause of ctx, and that the tenant was removed; after one, Position means nothing.
 func (f *Follower) Next(ctx context.Context, stop <-chan struct{}) (Batch, bool, error) {
 	for {
 		var retry <-chan time.Time
 		for range f.position {
 			shard := ids.Shard(f.turn % len(f.position))
 			f.turn = int(shard) + 1
-			b, moved, failed := f.readShard(ctx, shard)
+			if f.kinds == 0 || f.seen[shard] == f.tenant.versions[shard].Load() {
+				continue
+			}
+			if time.Now().Before(f.retry[shard]) {
+				retry = time.After(retryPause)
+				continue
+			}
+			b, moved, err := f.readShard(ctx, shard)
 			switch {
+			case ctx.Err() != nil || err != nil && isClosed(stop): // a read may take long to fail
+				return Batch{}, false, context.Cause(ctx)
+			case err != nil:
+				retry = time.After(retryPause)
 			case len(b.Messages) > 0 && !f.hub.exists(f.tenant.key):
 				return Batch{}, false, errLoginEnded // the messages may be those of its successor
 			case moved:
 				return b, true, nil
-			case failed && retry == nil:
-				retry = time.After(retryPause)
 			}
 		}
 		select {
@@ -101,16 +110,17 @@ func (f *Follower) Next(ctx context.Context, stop <-chan struct{}) (Batch, bool,
 	}
 }
 
-// readShard reads the next page of a shard, if rows were committed since the last one. moved says
-// that the position has changed, and failed that the shard must be tried again.
-func (f *Follower) readShard(ctx context.Context, shard ids.Shard) (b Batch, moved, failed bool) {
-	version := &f.tenant.versions[shard]
-	if f.seen[shard] == version.Load() || f.kinds == 0 || ctx.Err() != nil {
-		return b, false, false
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
 	}
-	if time.Now().Before(f.retry[shard]) {
-		return b, false, true
-	}
+}
+
+// readShard reads the next page of a shard. moved says that the position has changed.
+func (f *Follower) readShard(ctx context.Context, shard ids.Shard) (b Batch, moved bool, err error) {
 	after := f.position[shard]
 	p, err := f.hub.pages.get(ctx, f.hub, pageKey{f.tenant, shard, after, f.kinds, f.since[shard]})
 	if err != nil {
@@ -119,16 +129,16 @@ func (f *Follower) readShard(ctx context.Context, shard ids.Shard) (b Batch, mov
 		if errors.Is(err, backend.ErrNotFound) {
 			f.tenant.forgetLeases()
 		}
-		return b, false, true
+		return b, false, err
 	}
 	if !p.More {
 		f.seen[shard] = p.version
 	}
-	if f.seen[shard] != version.Load() {
+	if f.seen[shard] != f.tenant.versions[shard].Load() {
 		f.signal() // the page may be an old one, whose successor this follower was woken for
 	}
 	f.position[shard] = p.Next
-	return Batch{shard, p.Messages}, p.Next != after || len(p.Messages) > 0, false
+	return Batch{shard, p.Messages}, p.Next != after || len(p.Messages) > 0, nil
 }
 
 func (f *Follower) signal() {

@@ -83,8 +83,8 @@ func (h *Hub) Run(ctx context.Context) {
 	}
 }
 
-// Stopping is closed when the node stops.
-func (h *Hub) Stopping() <-chan struct{} { return h.running.Done() }
+// Running ends when the node stops.
+func (h *Hub) Running() context.Context { return h.running }
 
 // Enter makes Run wait until leave is called. The HTTP server does not wait for sockets, and the
 // node closes its store after Run. Admit includes it.
@@ -119,7 +119,7 @@ func (h *Hub) Admit(ctx context.Context, g Grant, needs access.Permissions) (_ c
 		for ctx.Err() == nil {
 			select {
 			case <-ctx.Done():
-			case <-h.Stopping():
+			case <-h.running.Done():
 				cancel(ErrStopping)
 			case <-time.After(checkInterval):
 				if err := check(); err != nil {
@@ -132,6 +132,13 @@ func (h *Hub) Admit(ctx context.Context, g Grant, needs access.Permissions) (_ c
 		cancel(nil)
 		h.freePlace(g.Tenant)
 	}), nil
+}
+
+// Open returns how many places are taken.
+func (h *Hub) Open() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.total
 }
 
 func (h *Hub) takePlace(tenant string) error {

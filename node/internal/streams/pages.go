@@ -11,6 +11,8 @@ import (
 )
 
 const (
+	// pageMessages and pageBytes bound a page, and so what a slow client holds in memory.
+	pageMessages, pageBytes = 200, 64 << 10
 	// maxCachedBytes bounds the recent pages of a node.
 	maxCachedBytes = 16 << 20
 	// overhead is what a page or a message is taken to need in memory, beside its data.
@@ -74,7 +76,7 @@ func (c *pageCache) read(ctx context.Context, log *feed.Log, p *page) {
 	defer close(p.done)
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	got, err := log.Read(ctx, p.key.tenant.stored, p.key.shard, p.key.after, p.key.kinds, feed.Limits{Since: p.key.since})
+	got, err := log.Read(ctx, p.key.tenant.stored, p.key.shard, p.key.after, p.key.kinds, feed.Limits{Messages: pageMessages, Bytes: pageBytes, Since: p.key.since})
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p.Page, p.err = got, err; err != nil {

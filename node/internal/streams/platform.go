@@ -49,8 +49,12 @@ func ActionName(a changelog.Action) string {
 	return "UPDATE"
 }
 
-// LostKinds returns the kinds of the changes that a gap stands for, and 0 for any other message.
+// LostKinds returns the kinds of the changes that a gap or an unreadable change stands for, and 0 for
+// any other message.
 func LostKinds(m *feed.Message) changelog.Kinds {
+	if m.Type == feed.TypeUnreadable {
+		return m.Kind
+	}
 	if m.Type != feed.TypeGap {
 		return 0
 	}

@@ -109,6 +109,17 @@ func TestLongPolling(t *testing.T) {
 	})
 }
 
+func TestLateSessionIsToldOfItsGap(t *testing.T) {
+	inWorld(t, func(w *world) {
+		id := w.shakeHands("acme/ann", "/alarms/*")
+		pass(30 * time.Minute)
+		w.raise("acme", 1, "lost")
+		w.contains(w.post("acme/ann", meta("connect", id, "")), `{"channel":"/gaps"`, `"kinds":["alarms"]`)
+		w.raise("acme", 1, "a")
+		w.equal(w.sum(w.post("acme/ann", meta("connect", id, ""))), "/alarms/1 CREATE a; connect")
+	})
+}
+
 func TestSessionBelongsToItsUser(t *testing.T) {
 	inWorld(t, func(w *world) {
 		id := w.shakeHands("acme/ann", "/alarms/*")
@@ -145,7 +156,7 @@ func TestSessionsEnd(t *testing.T) {
 		w.shakeHands("other/ann")
 		w.check(w.Realtime.RemoveTenant(w.Context(), "acme"))
 		w.equal(fmt.Sprint(w.store.Count(wire.ClassRealtime)), "1")
-		pass(25 * time.Minute)
+		pass(2*time.Hour + time.Minute)
 		w.equal(fmt.Sprint(w.store.Count(wire.ClassRealtime)), "0")
 	})
 }

@@ -61,19 +61,27 @@ func (h *Hub) ServeEvents(w http.ResponseWriter, r *http.Request, q Request) err
 	f := h.FollowLive(q.Grant.Identity, q.Kinds, from)
 	defer f.Close()
 	s := &eventStream{w: w, control: http.NewResponseController(w), request: &q, position: from}
-	ended := make(chan struct{})
-	stop := context.AfterFunc(ctx, func() { // a write may be waiting for a slow client
-		defer close(ended)
-		_ = s.control.SetWriteDeadline(time.Now().Add(closeTimeout))
-	})
+	defer Interrupt(ctx, s.control.SetWriteDeadline)()
 	if err := s.run(ctx, f); IsRefused(err) {
 		_, sentence := backend.Judge(err)
 		_, _ = w.Write(append(jsontext.AppendString([]byte("event: end\ndata: {\"message\":"), sentence), "}\n\n"...))
 	}
-	if !stop() {
-		<-ended // w must not be used after the handler has returned
-	}
 	return nil
+}
+
+// Interrupt sets a near deadline when ctx ends, so that a slow client cannot hold a handler. The handler
+// calls stop before it returns: its ResponseWriter must not be used afterwards.
+func Interrupt(ctx context.Context, setDeadline func(time.Time) error) (stop func()) {
+	done := make(chan struct{})
+	cancel := context.AfterFunc(ctx, func() {
+		defer close(done)
+		_ = setDeadline(time.Now().Add(closeTimeout)) // a writer without deadlines does not block
+	})
+	return func() {
+		if !cancel() {
+			<-done
+		}
+	}
 }
 
 // findStart returns the position of a new or a resumed stream, once the shards log its kinds.

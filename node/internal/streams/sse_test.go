@@ -122,6 +122,23 @@ func TestEventsAreFiltered(t *testing.T) {
 	})
 }
 
+func TestEventsGoOnAfterFailedReads(t *testing.T) {
+	inWorld(t, func(w *world) {
+		e := w.open("acme/ann", "kinds=alarms")
+		e.news()
+		e.Close()
+		w.raise("acme", 1, "a")
+		pass(30 * time.Second) // the shared pages are gone, and the lease is fresh
+		w.store.FailReads(io.ErrUnexpectedEOF)
+		e = w.open("acme/ann", "kinds=alarms", "Last-Event-ID", e.ids[0])
+		pass(15 * time.Second)
+		w.equal(e.news(), ": still here")
+		w.store.FailReads(nil)
+		pass(2 * time.Second)
+		w.equal(e.news(), "a")
+	})
+}
+
 func TestLeasesAreSharedAndEnd(t *testing.T) {
 	inWorld(t, func(w *world) {
 		e := w.open("acme/ann", "kinds=alarms")
@@ -230,6 +247,33 @@ func TestFollowersTakeTurnsAndSharePages(t *testing.T) {
 		}
 		if &first[0][1].Messages[0] != &first[1][1].Messages[0] {
 			w.Fatal("each follower has read the page for itself")
+		}
+	})
+}
+
+// Streams that share pages while all shards are written get each change once, those of a device in order.
+func TestStreamsUnderConcurrentWrites(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const each = 100
+		first := w.open("acme/ann", "kinds=alarms")
+		first.news()
+		all := []*events{first}
+		for device := range ids.Object(4) {
+			go func() {
+				for i := range each {
+					w.raise("acme", device+1, fmt.Sprint(device, "-", i))
+				}
+			}()
+			all = append(all, w.open("acme/bob", "kinds=alarms", "Last-Event-ID", first.ids[0]))
+		}
+		for _, e := range all {
+			var next [4]int
+			for word := range strings.FieldsSeq(e.news()) {
+				device := word[0] - '0'
+				w.equal(word, fmt.Sprint(device, "-", next[device]))
+				next[device]++
+			}
+			w.equal(fmt.Sprint(next), fmt.Sprint([4]int{each, each, each, each}))
 		}
 	})
 }
