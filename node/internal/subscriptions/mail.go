@@ -76,8 +76,8 @@ func (h *health) addUnlisted(messages int) {
 }
 
 // plannedDelay is how long a change may wait without being late.
-func (s *shared) plannedDelay(r *record) time.Duration {
-	if !r.isMail() || s.o.Mail == nil {
+func (s *shared) plannedDelay(r feed.Reader) time.Duration {
+	if e := s.findEntry(r); !e.definition.Record.isMail() || s.o.Mail == nil {
 		return 0
 	}
 	return s.o.Mail.Period

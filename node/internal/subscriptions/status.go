@@ -91,7 +91,7 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 	if oldest.IsZero() {
 		status.Failing = false // what has failed may be in a shard that another node leads by now
 	} else {
-		oldest = oldest.Add(s.plannedDelay(new(s.findEntry(p.Reader).definition.Record)))
+		oldest = oldest.Add(s.plannedDelay(p.Reader))
 		status.Lag = float64(max(time.Since(oldest).Round(time.Millisecond).Milliseconds(), 0)) / 1000
 	}
 	return status, err
