@@ -15,6 +15,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/certs"
 	"dormouse/node/internal/doctor"
+	"dormouse/node/internal/subscriptions"
 )
 
 // examiner implements backend.Doctor. It gathers the facts that package doctor judges.
@@ -38,6 +39,7 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 			facts.Nodes[i] = doctor.Node{Node: n, Status: answer.NodeStatus, Report: answer.Report, Asked: asked, Answered: time.Now()}
 		})
 	}
+	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })
 	// What cannot be read stays zero, and the diagnosis says that it was not checked.
 	if shards, err := cluster.Shards(ctx); err == nil {
 		facts.Shards = shards
@@ -57,6 +59,49 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 	}
 	facts.Now = time.Now()
 	return doctor.Diagnose(facts), nil
+}
+
+// maxTenantsAsked is how many tenants' subscriptions a diagnosis reads at a time.
+const maxTenantsAsked = 8
+
+// readSubscriptions returns those of all tenants. incomplete is true if some could not be read.
+func (e examiner) readSubscriptions(ctx context.Context) (all []doctor.Subscription, incomplete bool) {
+	ctx, cancel := context.WithTimeout(ctx, askProcess)
+	defer cancel()
+	tenants, err := e.a.allTenants()
+	incomplete = err != nil
+	var (
+		asking sync.WaitGroup
+		mu     sync.Mutex
+		slots  = make(chan struct{}, maxTenantsAsked)
+	)
+	for _, stored := range tenants {
+		slots <- struct{}{}
+		asking.Go(func() {
+			defer func() { <-slots }()
+			tenant := actors.Named(stored)
+			list, err := e.a.subscriptions.List(ctx, tenant)
+			mu.Lock()
+			defer mu.Unlock()
+			incomplete = incomplete || err != nil
+			for _, s := range list {
+				all = append(all, subscriptionFacts(tenant, s.Name, s.Status))
+			}
+		})
+	}
+	asking.Wait()
+	return all, incomplete
+}
+
+func subscriptionFacts(tenant, name string, s *subscriptions.Status) doctor.Subscription {
+	facts := doctor.Subscription{
+		Tenant: tenant, Name: name, State: s.State, Reason: s.PauseReason, Partial: s.UnreachableShards > 0,
+		Lag: time.Duration(s.Lag * float64(time.Second)), Left: time.Duration(s.HoursLeft * float64(time.Hour)),
+	}
+	if s.State == subscriptions.Failing && s.LastError != nil {
+		facts.Reason = s.LastError.Message
+	}
+	return facts
 }
 
 // founded is when the cluster made its first tenant; zero if that cannot be read.

@@ -21,6 +21,9 @@ type Facts struct {
 	Shards []backend.ShardGroup // empty: not known
 	Format backend.Format       // level 0: not known
 	Backup *Backup              // nil: not known
+
+	Subscriptions       []Subscription // of all tenants
+	SubscriptionsUnread bool           // some may be missing
 }
 
 // Node is a node as the asking one sees it, and its answer.
@@ -45,14 +48,15 @@ type Report struct {
 
 // Topics of findings and checks.
 const (
-	topicNodes        = "nodes"
-	topicShards       = "shards"
-	topicDisks        = "disks"
-	topicClocks       = "clocks"
-	topicCertificates = "certificates"
-	topicUpgrade      = "upgrade"
-	topicDownloads    = "downloads"
-	topicBackup       = "backup"
+	topicNodes         = "nodes"
+	topicShards        = "shards"
+	topicDisks         = "disks"
+	topicClocks        = "clocks"
+	topicCertificates  = "certificates"
+	topicUpgrade       = "upgrade"
+	topicDownloads     = "downloads"
+	topicBackup        = "backup"
+	topicSubscriptions = "subscriptions"
 )
 
 const (
@@ -78,6 +82,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 		{topicUpgrade, false, e.checkUpgrade},
 		{topicDownloads, true, e.checkDownloads},
 		{topicBackup, false, e.checkBackup},
+		{topicSubscriptions, false, e.checkSubscriptions},
 	} {
 		e.topic = topic.name
 		before := len(e.findings)
