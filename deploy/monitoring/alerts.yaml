@@ -144,3 +144,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The last backup of {{ $labels.job }} is older than two days."
+
+      - alert: DormouseSubscriptionLags
+        expr: |
+          max by (job, tenant, subscription) (dormouse_subscription_lag_seconds) > 300
+          unless max by (job, tenant, subscription) (dormouse_subscription_paused) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The subscription {{ $labels.subscription }} of {{ $labels.tenant }} is more than 5 minutes behind."
+
+      - alert: DormouseSubscriptionPaused
+        expr: |
+          max by (job, tenant, subscription) (dormouse_subscription_lag_seconds) > 6 * 3600
+          and max by (job, tenant, subscription) (dormouse_subscription_paused) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The subscription {{ $labels.subscription }} of {{ $labels.tenant }} is paused, and changes have waited for 6 hours."
+
+      # The second line finds a gap that a node has counted before its first scrape.
+      - alert: DormouseSubscriptionGap
+        expr: |
+          sum by (job, tenant, subscription) (increase(dormouse_subscription_gaps_total[1h])) > 0
+          or sum by (job, tenant, subscription) (dormouse_subscription_gaps_total unless last_over_time(dormouse_subscription_gaps_total[1d] offset 1h)) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The subscription {{ $labels.subscription }} of {{ $labels.tenant }} has lost changes."

@@ -243,3 +243,50 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
             exp_annotations: {summary: "A tenant of dormouse has used up its quota of stored bytes. Its devices go on storing."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_subscription_lag_seconds{job="dormouse", instance="n1", tenant="acme", subscription="plant"}
+        values: 0x60 0+60x500
+      - series: dormouse_subscription_lag_seconds{job="dormouse", instance="n2", tenant="acme", subscription="plant"}
+        values: 0x560
+      - series: dormouse_subscription_paused{job="dormouse", instance="n1", tenant="acme", subscription="plant"}
+        values: 0x560
+      - series: dormouse_subscription_lag_seconds{job="dormouse", instance="n1", tenant="acme", subscription="archive"}
+        values: 0+60x560
+      - series: dormouse_subscription_paused{job="dormouse", instance="n1", tenant="acme", subscription="archive"}
+        values: 1x560
+    alert_rule_test:
+      - {alertname: DormouseSubscriptionLags, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseSubscriptionLags
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, tenant: acme, subscription: plant}
+            exp_annotations: {summary: "The subscription plant of acme is more than 5 minutes behind."}
+      - {alertname: DormouseSubscriptionPaused, eval_time: 2h, exp_alerts: []}
+      - alertname: DormouseSubscriptionPaused
+        eval_time: 8h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, tenant: acme, subscription: archive}
+            exp_annotations: {summary: "The subscription archive of acme is paused, and changes have waited for 6 hours."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_subscription_gaps_total{job="dormouse", instance="n1", tenant="acme", subscription="plant"}
+        values: 0x100 1x300
+      - series: dormouse_subscription_gaps_total{job="dormouse", instance="n1", tenant="acme", subscription="restored"}
+        values: _x240 1x160
+    alert_rule_test:
+      - {alertname: DormouseSubscriptionGap, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseSubscriptionGap
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, tenant: acme, subscription: plant}
+            exp_annotations: {summary: "The subscription plant of acme has lost changes."}
+      - {alertname: DormouseSubscriptionGap, eval_time: 3h, exp_alerts: []}
+      - alertname: DormouseSubscriptionGap
+        eval_time: 250m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, tenant: acme, subscription: restored}
+            exp_annotations: {summary: "The subscription restored of acme has lost changes."}
+      - {alertname: DormouseSubscriptionGap, eval_time: 6h, exp_alerts: []}
