@@ -31,8 +31,11 @@ func definition(id int, name string, resources ...string) string {
 	return b.String() + `</Resources></Object></LWM2M>`
 }
 
-// mayDecode lets a town have a decoder. Nothing is sent to it.
-func mayDecode(c *config.Config) { c.DecoderTargets = "127.0.0.1/32" }
+// mayDecode lets a town have subscriptions, and a decoder to which nothing is sent.
+func mayDecode(c *config.Config) {
+	c.DecoderTargets = "127.0.0.1/32"
+	maySendOut(c)
+}
 
 // houses are where the meters of the town are.
 var houses = []string{"Mühlenweg 3", "Mühlenweg 5", "Mühlenweg 7", "Am Deich 12", "Am Deich 14", "School, boiler room", "Swimming pool", "Town hall"}
@@ -46,6 +49,7 @@ func town(t *testing.T, n *node) string {
 	n.becomes(t, "3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"Cel"}}`)
 	n.becomes(t, "3/resources/9", `{"measurement":{"type":"c8y_Battery","series":"c8y_Battery.level","unit":"%"}}`)
 	n.store(t, http.MethodPost, "/service/lwm2m-agent/decoders", fields{"name": "flow", "url": "http://127.0.0.1:9/flow"})
+	n.subscribe(t, "plant", http.StatusOK, "alarms", "registrations")
 	first := ""
 	for i, house := range houses {
 		page := n.meter(t, i, house)

@@ -27,7 +27,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 	n.store(t, http.MethodPost, platform.TenantsPath, fields{"id": "harbour", "company": "Harbour works"})
 	n.store(t, http.MethodPost, platform.BulkOperationsPath, fields{"filter": "Deich,School,pool,hall", "creationRamp": 3600, "operationPrototype": fields{"c8y_Command": fields{"text": "read /3/0/77"}}})
 	firmware, updating := firmwareVariants(t, n)
-	return map[string]string{
+	return addSubscriptionVariants(t, n, device, map[string]string{
 		"firmware-package":   firmware,
 		"firmware-delete":    firmware + "/delete",
 		"firmware-update":    updating,
@@ -42,7 +42,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"signin":             "/ui/signin",
 		"devices-as-json":    "/ui/devices?as=json",
 		"settings-edit":      keyed + "/settings?edit",
-	}
+	})
 }
 
 // carryOut waits for the end of a command to the device of a page, and returns its operation.

@@ -24,6 +24,7 @@ var auditTopics = []struct{ id, name, activities string }{
 	{"operations", "Operations", "operation.,operations.,bulkOperation.,firmware"},
 	{"people", "People", "user.,token.,session.,tenant."},
 	{"settings", "Settings", "retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option.,device profile."},
+	{"out", "Data out", "subscription.,deadLetters."},
 	{"cluster", "Cluster", "node.,shard.,format.,settings.,backup."},
 }
 

@@ -125,6 +125,9 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 	case auditPages[kind] != "" && verb != "removed":
 		line.Address = Root + auditPages[kind] + url.PathEscape(line.What)
 	}
+	if kind == "subscription" {
+		r.rewordSubscription(verb, &line)
+	}
 	if line.Detail == line.What {
 		line.Detail = ""
 	}
@@ -162,13 +165,16 @@ func spacedWords(name string) string {
 	return b.String()
 }
 
+// namingSegments are the segments of a path that the name of the subject follows.
+var namingSegments = []string{"nodes", "shards", "decoders", "subscriptions"}
+
 // subjectName extracts the name from a subject such as user/ann or /cluster/nodes/n1/drain.
 func subjectName(subject string) string {
 	if kind, name, _ := strings.Cut(subject, "/"); kind != "" {
 		return cmp.Or(name, kind)
 	}
 	parts := strings.Split(subject, "/")
-	if i := slices.IndexFunc(parts, func(p string) bool { return p == "nodes" || p == "shards" || p == "decoders" }); i >= 0 && i+1 < len(parts) {
+	if i := slices.IndexFunc(parts, func(p string) bool { return slices.Contains(namingSegments, p) }); i >= 0 && i+1 < len(parts) {
 		return parts[i+1]
 	}
 	return parts[len(parts)-1]

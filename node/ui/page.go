@@ -26,6 +26,8 @@ type page struct {
 	actions map[string]formAction
 	// maxUpload limits the body of a form, in bytes. The default is maxFormBytes.
 	maxUpload int64
+	// formTimeout replaces pageTimeout for a form that waits for another server.
+	formTimeout time.Duration
 	// send replaces show for a response that is no page, such as a file. It has no time limit.
 	send func(*visit, http.ResponseWriter) error
 }
@@ -63,8 +65,9 @@ type visit struct {
 	formError      *pageError  // why the posted form failed
 	responseHeader http.Header // pages set cookies here
 
-	command string // the posted form as a curl command, if the user asked for that
-	secret  string // a secret that the form created, which is shown only once
+	command string       // the posted form as a curl command, if the user asked for that
+	secret  string       // a secret that the form created, which is shown only once
+	tested  *testOutcome // of a test message that the form sent
 }
 
 // can reports whether the user has the permissions. Pages hide buttons that the API would refuse.
@@ -75,6 +78,9 @@ func (v *visit) can(p access.Permissions) bool { return v.user.Permissions.Has(p
 func (s *site) pageHandler(p page) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		limit := pageTimeout
+		if p.formTimeout > 0 && r.Method == http.MethodPost {
+			limit = p.formTimeout
+		}
 		if p.maxUpload > 0 && r.Method == http.MethodPost {
 			limit = uploadTimeout
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limit)) // not every writer supports deadlines

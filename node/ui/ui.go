@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/node/backend"
 )
 
@@ -31,8 +32,11 @@ type Options struct {
 	NodeSettings func() map[string]string
 	// AcceptsUnknown reports whether a device that nobody has added may register.
 	AcceptsUnknown func() bool
-	Now            func() time.Time
-	Logger         *slog.Logger
+	// FormatLevel returns the level in force, so that a page can say why a feature is not there yet.
+	// If it is nil, only the API's refusal says so.
+	FormatLevel func() format.Level
+	Now         func() time.Time
+	Logger      *slog.Logger
 }
 
 // Addresses holds the URIs at which devices reach the node. A field is "" if the node does not

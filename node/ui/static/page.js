@@ -52,8 +52,8 @@
   let deferredParts = {};
 
   /**
-   * updateParts replaces the content of live parts. It defers a part while the user types in it, or has
-   * scrolled into its log.
+   * updateParts replaces the content of live parts. It defers a part while the user types in it, has
+   * scrolled into its log, or has opened one of its messages.
    * @param {Record<string, string>} parts
    */
   function updateParts(parts) {
@@ -63,7 +63,8 @@
       const at = byID(id);
       if (!at) continue;
       const typing = at.contains(document.activeElement) && document.activeElement instanceof HTMLInputElement;
-      if (typing || at.hasAttribute("data-log") && at.getBoundingClientRect().top < 0) {
+      const reading = at.matches("[data-hold]:has(details[open])");
+      if (typing || reading || at.hasAttribute("data-log") && at.getBoundingClientRect().top < 0) {
         deferredParts[id] = parts[id];
         continue;
       }

@@ -1,0 +1,184 @@
+package ui
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"dormouse/node/client"
+)
+
+// storedFields returns the form as it is before the user types.
+func (d *subscriptionDraft) storedFields() url.Values {
+	s := d.stored
+	if s == nil {
+		return url.Values{"kinds": {"measurements", "alarms"}}
+	}
+	fields := url.Values{"kinds": s.Kinds, "filter": {s.Filter}, "seen": {fingerprintSubscription(s)}}
+	if s.RateLimit > 0 {
+		fields.Set("rateLimit", strconv.Itoa(s.RateLimit))
+	}
+	for _, name := range d.form.fieldNames() {
+		fields.Set(name, formatOption(s.Target[name]))
+	}
+	return fields
+}
+
+// fingerprintSubscription identifies all that the form would overwrite.
+func fingerprintSubscription(s *client.Subscription) string {
+	text, _ := json.Marshal([]any{s.ID, s.Kinds, s.Filter, s.Target, s.RateLimit}) // cannot fail: it came as JSON
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// fieldError is an error at a field, in the form that the API gives its own.
+func fieldError(name string, reason any) error { return invalidInput("%s: %v.", name, reason) }
+
+// target builds the target from the form. The API replaces a target as a whole, so this starts from
+// the stored one: options that the form lacks or the user has not touched stay to the byte. Empty
+// secrets are left out, and the API keeps the stored ones.
+func (d *subscriptionDraft) target() (map[string]any, error) {
+	target := map[string]any{"type": d.form.Type}
+	if d.stored != nil {
+		maps.Copy(target, d.stored.Target)
+	}
+	for _, name := range d.form.fieldNames() {
+		field, text := d.form.field(name), normalizeText(d.typed.Get(name))
+		if name == "password" {
+			text = d.typed.Get(name) // spaces may be part of it
+		}
+		switch {
+		case text == "" && field.kind == headersValue && d.typed.Has("remove-"+name):
+			target[name] = map[string]string{}
+		case text == normalizeText(formatOption(target[name])):
+		case text == "":
+			delete(target, name)
+		default:
+			value, err := field.parse(text)
+			if err != nil {
+				return nil, fieldError(name, err)
+			}
+			target[name] = value
+		}
+	}
+	return target, nil
+}
+
+// body builds the body that creates or changes the subscription.
+func (d *subscriptionDraft) body() (body map[string]any, err error) {
+	body = map[string]any{"kinds": d.typed["kinds"]}
+	if d.stored == nil {
+		body["name"] = d.name()
+	}
+	if body["target"], err = d.target(); err != nil {
+		return nil, err
+	}
+	if filter := normalizeText(d.typed.Get("filter")); filter != normalizeText(d.storedFields().Get("filter")) {
+		body["filter"] = filter
+	}
+	if d.isMail() {
+		body["kinds"] = []string{"alarms"}
+		return body, nil
+	}
+	if len(d.typed["kinds"]) == 0 {
+		return nil, fieldError("kinds", "choose at least one")
+	}
+	if text := normalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
+		field := subscriptionFields["rateLimit"]
+		if body["rateLimit"], err = field.parse(cmp.Or(text, "0")); err != nil {
+			return nil, fieldError("rateLimit", err)
+		}
+	}
+	return body, nil
+}
+
+func (d *subscriptionDraft) name() string {
+	if d.stored != nil {
+		return d.stored.Name
+	}
+	return strings.TrimSpace(d.typed.Get("name"))
+}
+
+// checkNewName refuses a name that cannot be part of a path, or that is in use. Under a name in use,
+// the API would try the target with the secrets of that subscription.
+func (v *visit) checkNewName(name string) error {
+	if strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
+		return fieldError("name", "one such as plant-2 is needed")
+	}
+	switch err := v.get(subscriptionPath(name), nil, nil); {
+	case err == nil:
+		return fieldError("name", "another subscription has it")
+	case !isNotFound(err):
+		return err
+	}
+	return nil
+}
+
+// postedDraft returns the posted form of a subscription with the body that would save it.
+func (v *visit) postedDraft() (d *subscriptionDraft, body map[string]any, err error) {
+	if d, err = v.subscriptionDraft(); err == nil && d.stored == nil {
+		err = v.checkNewName(d.name())
+	}
+	if err == nil {
+		body, err = d.body()
+	}
+	return d, body, err
+}
+
+func trySubscription(v *visit) (string, error) {
+	d, body, err := v.postedDraft()
+	if err != nil {
+		return "", err
+	}
+	return "", v.testTarget(d.name(), body["target"].(map[string]any))
+}
+
+// saveSubscription adds or changes a subscription. If the node has made a secret, the answer to the
+// form shows it, because a redirect would put it into a URL.
+func saveSubscription(v *visit) (string, error) {
+	d, body, err := v.postedDraft()
+	if err != nil {
+		return "", err
+	}
+	method, path, next := http.MethodPost, subscriptionsPath, subscriptionAddress(d.name())
+	if d.stored != nil {
+		method, path, next = http.MethodPut, subscriptionPath(d.name()), next+"?saved"
+	}
+	if v.wantsCommand() {
+		hideSecrets(body["target"].(map[string]any))
+		v.command = v.curlCommand(method, path, body)
+		return "", errShowFormAgain
+	}
+	if d.stored != nil && d.typed.Get("seen") != fingerprintSubscription(d.stored) {
+		d.typed.Set("seen", fingerprintSubscription(d.stored))
+		return "", &pageError{Status: http.StatusConflict, Message: "Nothing was saved: somebody has changed " + d.name() +
+			" since you opened this form. Open the form anew to see that change, or save again to overwrite it."}
+	}
+	var saved client.Subscription
+	if err := v.do(method, path, body, &saved); err != nil {
+		return "", err
+	}
+	if v.secret = formatOption(saved.Target["secret"]); v.secret != "" {
+		return "", errShowFormAgain
+	}
+	return next, nil
+}
+
+// hideSecrets replaces the secrets of a target by dots.
+func hideSecrets(target map[string]any) {
+	for name, value := range target {
+		if headers, is := value.(map[string]string); is {
+			for header := range headers {
+				headers[header] = "..."
+			}
+		} else if subscriptionFields[name].secret {
+			target[name] = "..."
+		}
+	}
+}

@@ -1,0 +1,203 @@
+package ui
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"dormouse/actors/access"
+	"dormouse/node/client"
+)
+
+func init() {
+	form := page{show: showSubscriptionForm, formTimeout: testFormTimeout, actions: map[string]formAction{"save": saveSubscription, "try": trySubscription}}
+	pages["out/_new"], pages["out/{name}/edit"] = form, form // no subscription's name begins with _
+}
+
+// subscriptionDraft is a subscription in its form: what is stored, and what the user has typed.
+type subscriptionDraft struct {
+	form   targetForm
+	stored *client.Subscription // nil for a new one
+	typed  url.Values
+}
+
+// subscriptionDraft reads the subscription of the URL, or begins a new one. Unless the form was
+// posted, it fills the fields with what is stored.
+func (v *visit) subscriptionDraft() (*subscriptionDraft, error) {
+	d := &subscriptionDraft{typed: v.PostForm}
+	if v.PathValue("name") != "" {
+		s, err := v.subscription()
+		if err != nil {
+			return nil, err
+		}
+		d.stored, d.form = &s, targetFormOf(&s)
+	} else {
+		var known bool
+		if d.form, known = findTargetForm(cmp.Or(v.URL.Query().Get("type"), "webhook")); !known {
+			return nil, &pageError{Status: http.StatusNotFound, Message: "There is no target of the type “" + d.form.Type + "”."}
+		}
+	}
+	if len(d.typed) == 0 {
+		d.typed = d.storedFields()
+	}
+	return d, nil
+}
+
+// subscriptionFormPage is the form that adds or changes a subscription.
+type subscriptionFormPage struct {
+	Heading, Button string
+	Back            pageLink
+	Types           []tab // nil in a change
+	Obstacle        string
+	Seen            string // identifies the definition that the form was filled with
+	Main            []fieldView
+	Kinds           *fieldView // nil for mail, which is only for alarms
+	Filter          fieldView
+	Folds           []fieldFold
+	Test            *testOutcome
+	Unsigned        bool // the test was signed with a secret that the receiver cannot know
+}
+
+// fieldFold is a group of fields that is folded away, unless one has a value or an error.
+type fieldFold struct {
+	Name   string
+	Open   bool
+	Fields []fieldView
+}
+
+// fieldView is a field as the template "subscription-field" shows it.
+type fieldView struct {
+	subscriptionField
+	Name, Value, Problem string
+	Type                 string          // of the HTML input
+	Chosen               map[string]bool // the kinds
+	Removable, Remove    bool            // stored headers can be, and are to be, removed
+}
+
+// madeSubscriptionPage shows a secret that the node has made, once.
+type madeSubscriptionPage struct{ Name, Address, Secret string }
+
+func showSubscriptionForm(v *visit) (view, error) {
+	v.setRefreshPause(maxRefreshPause) // it has no live part
+	if !v.can(access.TenantAdmin) {
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "Data out needs the permission " + access.TenantAdmin.String() + "."}
+	}
+	if v.secret != "" {
+		name := cmp.Or(v.PathValue("name"), v.formText("name"))
+		return view{template: "subscription-made", title: name, section: "out", data: madeSubscriptionPage{name, subscriptionAddress(name), v.secret}}, nil
+	}
+	d, err := v.subscriptionDraft()
+	if err != nil {
+		return view{}, err
+	}
+	wrong, problem := d.locateError(v.formError)
+	if wrong != "" {
+		v.formError = &pageError{Status: v.formError.Status, Message: "Nothing was saved. See the field “" + d.form.field(wrong).Label + "”."}
+	}
+	p := d.page(wrong, problem)
+	p.Obstacle, p.Test = v.subscriptionObstacle(), v.tested
+	return view{template: "subscription-form", title: p.Heading, section: "out", data: p}, nil
+}
+
+// locateError returns the field that an error is about, and the reason as a sentence. The field is
+// "" if the form does not have it. Errors of the API begin with "member: " or "target.member: ".
+func (d *subscriptionDraft) locateError(e *pageError) (field, problem string) {
+	if e == nil {
+		return "", ""
+	}
+	field, problem, _ = strings.Cut(strings.TrimPrefix(e.Message, "target."), ": ")
+	if e.Status != http.StatusUnprocessableEntity || !slices.Contains(d.fieldNames(), field) {
+		return "", ""
+	}
+	first, size := utf8.DecodeRuneInString(problem)
+	return field, string(unicode.ToUpper(first)) + problem[size:]
+}
+
+// fieldNames lists all fields that the form has.
+func (d *subscriptionDraft) fieldNames() []string {
+	names := append(d.form.fieldNames(), "filter")
+	if d.stored == nil {
+		names = append(names, "name")
+	}
+	if !d.isMail() {
+		names = append(names, "kinds", "rateLimit")
+	}
+	return names
+}
+
+func (d *subscriptionDraft) isMail() bool { return d.form.Type == "mail" }
+
+// page builds the form, with a problem at the field that is wrong.
+func (d *subscriptionDraft) page(wrong, problem string) subscriptionFormPage {
+	views := func(names string) (list []fieldView) {
+		for name := range strings.FieldsSeq(names) {
+			if !slices.Contains(d.fieldNames(), name) {
+				continue
+			}
+			if list = append(list, d.fieldView(name)); name == wrong {
+				list[len(list)-1].Problem = problem
+			}
+		}
+		return list
+	}
+	p := subscriptionFormPage{Seen: d.typed.Get("seen"), Main: views("name " + d.form.main), Filter: views("filter")[0]}
+	if kinds := views("kinds"); kinds != nil {
+		p.Kinds = &kinds[0]
+	}
+	for _, fold := range []fieldFold{
+		{Name: "TLS and certificates", Fields: views(d.form.tls)},
+		{Name: "Commands from the broker", Fields: views(d.form.commands)},
+		{Name: "More options", Fields: views(d.form.more + " rateLimit")},
+	} {
+		fold.Open = slices.ContainsFunc(fold.Fields, func(f fieldView) bool { return f.Value != "" || f.Problem != "" || d.hasSecret(f.Name) })
+		if fold.Fields != nil {
+			p.Folds = append(p.Folds, fold)
+		}
+	}
+	if d.stored != nil {
+		p.Heading, p.Button, p.Back = "Change "+d.stored.Name, "Save", pageLink{d.stored.Name, subscriptionAddress(d.stored.Name)}
+		return p
+	}
+	p.Heading, p.Button, p.Back = d.form.Add, "Add", pageLink{"Data out", Root + "out"}
+	p.Unsigned = d.form.Type == "webhook" && d.typed.Get("secret") == ""
+	for _, f := range targetForms {
+		p.Types = append(p.Types, tab{Name: f.Name, Address: Root + "out/_new?type=" + f.Type, Here: f.Type == d.form.Type})
+	}
+	return p
+}
+
+func (d *subscriptionDraft) hasSecret(name string) bool {
+	return d.stored != nil && slices.Contains(d.stored.Secrets, name)
+}
+
+// fieldView returns a field with what was typed. That includes a secret that is not saved yet, or
+// "Try it" would lose it. The API never returns a stored one.
+func (d *subscriptionDraft) fieldView(name string) fieldView {
+	f := fieldView{subscriptionField: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
+	switch {
+	case name == "kinds":
+		f.Options, f.Chosen = kindOptions, map[string]bool{}
+		for _, kind := range d.typed[name] {
+			f.Chosen[kind] = true
+		}
+	case f.secret:
+		f.Type = "password"
+	case f.kind == switchValue:
+		f.Type = "checkbox"
+	case f.kind == numberValue:
+		f.Type = "number"
+	case f.Options != nil && !slices.ContainsFunc(f.Options, func(o inputOption) bool { return o.Value == f.Value }):
+		f.Options = append(slices.Clip(f.Options), inputOption{Value: f.Value, Label: f.Value}) // the API takes more spellings
+	}
+	if d.hasSecret(name) {
+		f.Placeholder, f.Hint = "", strings.TrimSpace("Stored, and kept while this field is empty. "+f.Hint)
+		f.Removable, f.Remove = f.kind == headersValue, d.typed.Has("remove-"+name)
+	} else if name == "secret" {
+		f.Hint = "Empty: the node makes one, and shows it once."
+	}
+	return f
+}
