@@ -181,7 +181,7 @@ func TestDataOut(t *testing.T) {
 	w.see("503")
 	isText()
 	w.visit("/ui/cluster")
-	w.see("The subscription plant of the tenant management cannot deliver")
+	w.see("The subscription plant of the tenant management fails")
 	isText()
 
 	w.visit("/ui/out/plant")
@@ -285,4 +285,39 @@ func TestChangeSubscription(t *testing.T) {
 	for _, page := range []string{"/ui/out/_new", "/ui/out/new", page} {
 		ann.submit(t, page, ann.openForm(t, "/ui/me"), 403, "You may not see this", "do", "save")
 	}
+}
+
+// A full page of long dead letters is light, and they can be deleted.
+func TestDeadLetters(t *testing.T) {
+	t.Parallel()
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "unwanted") {
+			http.Error(w, strings.Repeat("no ", 1000), http.StatusBadRequest)
+		}
+	}))
+	t.Cleanup(hook.Close)
+	n := start(t, maySendOut)
+	source := fields{"id": path.Base(n.keyedDevice(t, "meter"))}
+	n.store(t, http.MethodPost, subscriptionsPath, fields{"name": "a", "kinds": []string{"events"}, "target": fields{"type": "webhook", "url": hook.URL}})
+	for range 51 {
+		for _, kind := range []string{"unwanted", "wanted"} { // refusals in a row would count as a failing target
+			n.store(t, http.MethodPost, "/event/events", fields{"source": source, "type": kind, "text": strings.Repeat(`a "long" text `, 500), "time": time.Now()})
+		}
+	}
+	reader(t, n).await(t, "/ui/out/a/dead", "51 dead letters")
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	for _, page := range []string{"/ui/out/a", "/ui/out/a/dead"} {
+		if w.visit(page); ask[int](w, weighs) > maxWeight {
+			t.Errorf("%s weighs %d bytes", page, ask[int](w, weighs))
+		}
+	}
+	w.press("Next 50")
+	w.until("the last one", `document.querySelectorAll(".sent li").length === 1`)
+	w.press("Delete all")
+	w.press("Delete them")
+	w.see("Last messages")
+	w.lacks("All dead letters")
+	w.visit("/ui/people/audit?topic=out")
+	w.see("deleted the dead letters of a")
 }

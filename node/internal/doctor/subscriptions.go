@@ -64,7 +64,7 @@ func (s *Subscription) judge() (severity backend.Severity, code, sentence, cure 
 	}
 	switch s.State {
 	case "failing":
-		code, sentence = "subscription_failing", sentence+fmt.Sprintf("cannot deliver: %.300q.", s.Reason)
+		code, sentence = "subscription_failing", sentence+fmt.Sprintf("fails: %.300q.", s.Reason)
 		cure = "Mend the target or the subscription; the node tries again by itself. To check it " + command("test") + "."
 	case "paused":
 		code, sentence = "subscription_paused", sentence+fmt.Sprintf("is paused: %.300q.", s.Reason)
@@ -76,13 +76,16 @@ func (s *Subscription) judge() (severity backend.Severity, code, sentence, cure 
 		code, sentence = "subscription_lagging", sentence+"is behind."
 		cure = "Make the target faster, raise the subscription's rateLimit, or let it send less. To see its trend " + command("show") + "."
 	}
+	if s.Lag >= time.Second { // none waits if only its commands fail
+		sentence += " Its oldest change has waited for " + span(s.Lag) + "."
+	}
 	if !s.isLosing() {
-		return warning, code, sentence + " Its oldest change has waited for " + span(s.Lag) + ".", cure
+		return warning, code, sentence, cure
 	}
 	when := "in about " + span(s.Left)
 	if s.Left == 0 {
 		when = "within minutes, or does so already"
 	}
-	return fault, "subscription_losing", sentence + " Its oldest change has waited for " + span(s.Lag) + ", and the log drops it " + when + ".",
+	return fault, "subscription_losing", sentence + " The log drops it " + when + ".",
 		cure + " To gain time, raise --changes-size and --changes-keep-unread at all nodes."
 }
