@@ -23,6 +23,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassFirmware: "where the contact says that there is a job",
 		wire.ClassDecoding: "by the shard's count of them",
 		wire.ClassShape:    "of the tenant's history", wire.ClassAlarm: "of the tenant's history",
+		wire.ClassChange: "of the tenant's log", wire.ClassReader: "of the tenant's log", wire.ClassDeadLetter: "of a subscription", wire.ClassRealtime: "of a user",
 		wire.ClassTenant: "of the system group", wire.ClassUser: "of the system group", wire.ClassToken: "of the system group",
 		wire.ClassLock: "of the system group", wire.ClassAudit: "of the system group", wire.ClassDefinition: "of the system group",
 	}

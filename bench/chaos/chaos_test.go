@@ -93,12 +93,18 @@ func three(t *testing.T, faults ...string) {
 
 // Nodes are killed, stopped, killed again, and one has a write cut off.
 func TestThreeNodesAreKilledAndStopped(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes a minute: make test SHORT= runs it")
+	}
 	t.Parallel() // it waits more than it works
 	three(t, "kill", "stop", "kill", "disk")
 }
 
 // The network of a node is cut in one direction, and disks are slow and full.
 func TestThreeNodesAreTroubled(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes a minute: make test SHORT= runs it")
+	}
 	t.Parallel() // it waits more than it works
 	if labtest.Within(t) {
 		three(t, "cut", "slow", "full")

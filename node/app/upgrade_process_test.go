@@ -76,6 +76,9 @@ func TestUpgrade(t *testing.T) {
 	if raced {
 		t.Skip("its nodes are processes: TestThreeNodes has raced ones")
 	}
+	if testing.Short() {
+		t.Skip("it builds a second program: make test SHORT= runs it")
+	}
 	t.Parallel() // it waits more than it works
 	old, next := os.Args[0], nextRelease(t)
 	one, two, three, four := newMate(t, "one"), newMate(t, "two"), newMate(t, "three"), newMate(t, "four")

@@ -31,6 +31,7 @@ func declareTail(inv *invocation) command {
 and goes on where it was. A line of the type gap says that changes were lost. Ctrl-C ends it.`,
 		Flags: func(f *flagSet) {
 			f.StringVar(&o.kinds, "kinds", defaultTailKinds, "the `KINDS` of changes, with commas between them; there is also checkins")
+			f.Lookup("kinds").DefValue = strings.ReplaceAll(defaultTailKinds, ",", ", ") // so that the manual page can break the line
 			f.StringVar(&o.device, "device", "", "only the changes of this `DEVICE`, by endpoint name or ID")
 			f.StringVar(&o.filter, "filter", "", "only the changes that meet a `CONDITION`, such as \"severity eq 'MAJOR'\"")
 			f.BoolVar(&o.asJSON, "json", false, "print each change as a CloudEvent")
