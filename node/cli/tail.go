@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -16,11 +17,12 @@ import (
 func init() { register(declareTail) }
 
 // defaultTailKinds leaves out check-ins, which are many and say little.
-var defaultTailKinds = (changelog.AllKinds &^ changelog.CheckIns).String()
+var defaultTailKinds = (changelog.AllKinds &^ changelog.CheckIns).Names()
 
 type tailFlags struct {
-	kinds, device, filter string
-	asJSON                bool
+	kinds, devices []string
+	filter         string
+	asJSON         bool
 }
 
 func declareTail(inv *invocation) command {
@@ -30,9 +32,9 @@ func declareTail(inv *invocation) command {
 		Long: `Each line has the time, the type, the ID of the device and the data. If the connection breaks, the command connects again
 and goes on where it was. A line of the type gap says that changes were lost. Ctrl-C ends it.`,
 		Flags: func(f *flagSet) {
-			f.StringVar(&o.kinds, "kinds", defaultTailKinds, "the `KINDS` of changes, with commas between them; there is also checkins")
-			f.Lookup("kinds").DefValue = strings.ReplaceAll(defaultTailKinds, ",", ", ") // so that the manual page can break the line
-			f.StringVar(&o.device, "device", "", "only the changes of this `DEVICE`, by endpoint name or ID")
+			f.StringSliceVar(&o.kinds, "kinds", defaultTailKinds, "the `KINDS` of changes, with commas between them; there is also checkins")
+			f.Lookup("kinds").DefValue = strings.Join(defaultTailKinds, ", ") // so that the manual page can break the line
+			f.StringArrayVar(&o.devices, "device", nil, "only the changes of this `DEVICE`, by endpoint name or ID; may be repeated")
 			f.StringVar(&o.filter, "filter", "", "only the changes that meet a `CONDITION`, such as \"severity eq 'MAJOR'\"")
 			f.BoolVar(&o.asJSON, "json", false, "print each change as a CloudEvent")
 		},
@@ -40,16 +42,19 @@ and goes on where it was. A line of the type gap says that changes were lost. Ct
 }
 
 func (inv *invocation) tail(o *tailFlags) error {
-	want := client.StreamOptions{Kinds: strings.Split(o.kinds, ","), Filter: o.filter, OnState: inv.newStreamReporter()}
+	want := client.StreamOptions{Kinds: o.kinds, Filter: o.filter, OnState: inv.newStreamReporter()}
 	if _, err := changelog.ParseKinds(want.Kinds...); err != nil {
 		return wrong("--kinds: %v", err)
 	}
-	if o.device != "" {
-		device, err := inv.findDevice(o.device)
+	if len(o.kinds) == 0 || slices.Contains(o.devices, "") {
+		return wrong("--kinds or --device has an empty value")
+	}
+	for _, name := range o.devices {
+		device, err := inv.findDevice(name)
 		if err != nil {
 			return err
 		}
-		want.Devices = []string{device.id.String()}
+		want.Devices = append(want.Devices, device.id.String())
 	}
 	if inv.api.token == "" { // Ctrl-C must still end the question for the password
 		if _, err := inv.api.password(); err != nil {

@@ -50,6 +50,9 @@ type Command struct {
 	Unparsed bool
 	// DashedWords makes arguments of negative numbers and of -r, which commands for devices contain.
 	DashedWords bool
+	// Once lists flags that a verb refuses with two different texts, where the last would else
+	// replace the first in silence. A flag that takes a list may still be repeated.
+	Once string
 
 	// Ignores lists flags of sibling verbs that cannot change the result of this verb, and that a
 	// release accepted: "json", or "state=active" for one value. They cause a warning instead of a
@@ -85,6 +88,7 @@ func Register(declare func(System) Command) { declarations = append(declarations
 const (
 	ignoresKey     = "ignores"      // of a verb: Command.Ignores
 	dashedWordsKey = "dashed-words" // of a command: Command.DashedWords
+	onceKey        = "once"         // of a command: Command.Once
 	commonKey      = "common"       // of a flag: see MarkCommon
 )
 
@@ -123,7 +127,7 @@ func newTree(system System) *cobra.Command {
 func (c Command) build(prepare func([]string, *FlagSet) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: c.Use, Short: c.Short, Long: c.Long, DisableFlagParsing: c.Unparsed,
-		Annotations: map[string]string{ignoresKey: c.Ignores},
+		Annotations: map[string]string{ignoresKey: c.Ignores, onceKey: c.Once},
 		Args:        checkArguments,
 		RunE: func(cmd *cobra.Command, arguments []string) error {
 			if prepare != nil {

@@ -71,14 +71,33 @@ func execute(cmd *cobra.Command, words []string) error {
 	if err != nil {
 		return err
 	}
+	once := strings.Fields(cmd.Annotations[onceKey])
 	if len(line.arguments) > 0 {
 		if verb := findChild(cmd, line.arguments[0]); verb != nil {
 			cmd, line.arguments = verb, line.arguments[1:]
 		}
 	}
+	if err := refuseRepeats(cmd, line.flags, once); err != nil {
+		return err
+	}
 	checkSiblingFlags(cmd, line.flags)
 	root.SetArgs(line.standardForm(cmd))
 	return root.Execute()
+}
+
+// refuseRepeats refuses those of the named flags that hold one text in cmd, and are given two.
+func refuseRepeats(cmd *cobra.Command, given []givenFlag, names []string) error {
+	values := map[string]string{}
+	for _, f := range given {
+		if own := cmd.Flag(f.Name); own == nil || own.Value.Type() != "string" || !slices.Contains(names, f.Name) {
+			continue
+		}
+		if first, repeated := values[f.Name]; repeated && first != f.value {
+			return Usagef("%s takes only one --%s, so nothing was done", cmd.Name(), f.Name)
+		}
+		values[f.Name] = f.value
+	}
+	return nil
 }
 
 // checkSiblingFlags lets cmd parse the given flags that only its siblings declare. Before it runs, it
