@@ -120,6 +120,7 @@ func TestRunFails(t *testing.T) {
 		"not there":    {Options{Program: filepath.Join(t.TempDir(), "nothing"), Nodes: 1}, "no such file"},
 		"ends at once": {Options{Program: "/bin/false", Nodes: 3}, "it ended"},
 		"fault":        {Options{Program: "x", Faults: []string{"flood"}}, `"flood" is none of kill`},
+		"no target":    {Options{Program: "x", Faults: []string{"away"}}, `"away" needs --data-out`},
 		"nodes":        {Options{Program: "x", Nodes: 10}, "10 nodes"},
 		"devices":      {Options{Program: "x", Devices: -1}, "-1 devices"},
 		"operations":   {Options{Program: "x", Orders: -1}, "-1 operations"},

@@ -5,6 +5,7 @@
 //	  ▲   ▲
 //	  │   └── swarm: devices, any datagram to any node
 //	  └────── clients: operations over HTTP, any request to any node
+//	nodes ──▶ webhook: the target of a subscription, with Options.DataOut
 //	all of it ──▶ history ──▶ history.Check ──▶ Report
 //
 // A run is: start the nodes, post credentials, register, observe; then faults

@@ -28,6 +28,8 @@ var faults = []fault{
 	{"slow", (*trouble).slow},
 	{"full", (*trouble).full},
 	{"disk", (*trouble).disk},
+	{awayName, (*trouble).takeTargetAway},
+	{awayKillName, (*trouble).killWhileTargetIsAway},
 }
 
 // FaultNames are those that Options.Faults knows.
@@ -41,6 +43,7 @@ func FaultNames() (names []string) {
 // trouble is who makes it. Only its goroutine touches the nodes meanwhile.
 type trouble struct {
 	cluster *cluster
+	webhook *webhook // nil without data out
 	log     *history.Log
 	random  *rand.Rand
 	lasting time.Duration // how long a fault lasts that does; 0: as the seed says

@@ -30,6 +30,9 @@ type Options struct {
 	Faults  []string      // names of FaultNames; nil: kill and stop
 	Settle  time.Duration // how long operations may take to end afterwards; default 3 min
 
+	// DataOut subscribes a webhook of the run to all values, and has its deliveries judged.
+	DataOut bool
+
 	AckTimeout time.Duration // of the devices; 0: 2 s
 	Recovery   time.Duration // from a fault until all is well; 0: 5 s
 
@@ -59,6 +62,12 @@ func (o Options) withDefaults() (Options, error) {
 		if !slices.Contains(FaultNames(), name) {
 			return o, fmt.Errorf("chaos: fault %q is none of %s", name, strings.Join(FaultNames(), ", "))
 		}
+		if (name == awayName || name == awayKillName) && !o.DataOut {
+			return o, fmt.Errorf("chaos: fault %q needs --data-out", name)
+		}
+	}
+	if o.DataOut {
+		o.Flags = append([]string{"--outbound-targets", webhookHost}, o.Flags...)
 	}
 	switch {
 	case o.Program == "":

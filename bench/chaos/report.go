@@ -69,7 +69,7 @@ func (r *Report) WriteText(w io.Writer) error {
 func (r *Report) rows() [][2]string {
 	f, c := &r.Verdict.Figures, &r.Counts
 	text := fmt.Sprintf
-	return [][2]string{
+	rows := [][2]string{
 		{"run", text("%d nodes, %d devices, %v, largest node %.0f MiB of memory, %.0f MiB of disk", r.Nodes, r.Devices, r.Took.Round(time.Second), mebi(r.RSS), mebi(r.Disk))},
 		{"faults", r.faults()},
 		{"exchanges", text("%d, %d datagrams, %d of them repeated; %d answered 5.xx, %d given up while no node lived", c.Exchanges, c.Tries, c.Repeated, c.Busy, c.Hopeless)},
@@ -83,6 +83,15 @@ func (r *Report) rows() [][2]string {
 		{"wait of a device", text("%d were kept waiting by a node that lived: p50 %v, p99 %v, most %v", len(f.Waits), round(history.Quantile(f.Waits, 0.5)), round(history.Quantile(f.Waits, 0.99)), round(history.Quantile(f.Waits, 1)))},
 		{"besides", text("%d answers to operations lost on purpose; %d exchanges held back while no device was free", c.Lost, c.HeldBack)},
 	}
+	if d := &f.DataOut; d.Acknowledged > 0 {
+		rows = append(rows, [2]string{"data out", text("%d values acknowledged; %d messages, %d more came again; %d values got a second ID because their device repeated them",
+			d.Acknowledged, d.Messages, d.Duplicates, d.Resent)})
+	}
+	if d := &f.DataOut; d.Kills > 0 {
+		rows = append(rows, [2]string{"after a kill", text("at most %v of messages came again, and all shards delivered within %v; of %d kills while the target was well",
+			round(d.Repeated), round(d.Stalled), d.Kills)})
+	}
+	return rows
 }
 
 func (r *Report) faults() string {

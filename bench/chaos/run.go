@@ -30,6 +30,7 @@ type run struct {
 	random  *rand.Rand
 	cluster *cluster
 	swarm   *swarm.Swarm
+	webhook *webhook // nil without data out
 	log     *history.Log
 	began   time.Time
 	report  Report
@@ -66,12 +67,21 @@ func (r *run) drive(ctx context.Context) (err error) {
 	coap, coaps := r.cluster.addresses()
 	r.swarm, err = swarm.Open(swarm.Options{
 		CoAP: coap, CoAPS: coaps, Nodes: r.cluster, Log: r.log, Devices: o.Devices, Secure: o.Secure, Late: o.Late, Loss: o.Loss,
-		Rate: o.Rate, AckTimeout: o.AckTimeout, Seed: o.Seed,
+		Rate: o.Rate, AckTimeout: o.AckTimeout, Seed: o.Seed, NumberValues: o.DataOut,
 	})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.swarm.Close()) }()
+	if o.DataOut {
+		if r.webhook, err = startWebhook(r.log, r.swarm.Endpoint, o.Devices); err != nil {
+			return err
+		}
+		defer r.webhook.close()
+		if err := r.subscribe(ctx); err != nil {
+			return err
+		}
+	}
 	targets, err := r.setup(ctx)
 	if err != nil {
 		return err
@@ -163,7 +173,7 @@ func (r *run) inject(ctx context.Context) (err error) {
 	for _, s := range skipped {
 		r.say("%s", s)
 	}
-	t := &trouble{cluster: r.cluster, log: r.log, random: rand.New(rand.NewPCG(r.options.Seed, 2)), lasting: r.options.lasting}
+	t := &trouble{cluster: r.cluster, webhook: r.webhook, log: r.log, random: rand.New(rand.NewPCG(r.options.Seed, 2)), lasting: r.options.lasting}
 	r.report.Skipped = skipped
 	if r.options.once {
 		r.report.Faults, err = t.once(ctx, list, r.options.Every)
@@ -197,6 +207,7 @@ func (r *run) judge(ctx context.Context, kept []acknowledged) error {
 	if err := r.swarm.RollCall(rolling); err != nil {
 		return err
 	}
+	r.awaitDeliveries(ctx)
 	events, err := r.log.Events()
 	if err != nil {
 		return err

@@ -37,6 +37,13 @@ Faults:
   slow  each sync of a node takes 20 ms to 2 s more, for as long
   full  the disk of a node has 192 MiB left, or nothing, for as long
   disk  a write of a node ends in the middle, and the node with it
+  away  the webhook of --data-out fails for 6 s to 12 s: in turn it refuses connections,
+        hangs, answers 500, or takes messages and hangs up without an answer
+  away-kill  the same, and meanwhile a node is killed
+
+With --data-out a webhook of this program subscribes to all values. Each value that
+was acknowledged to a device must arrive there, first in its device's order, and
+again only with the same ID and body.
 
 For cut and full the whole run goes into a network and a mount table of its own,
 where nodes are 127.0.1.1, 127.0.1.2 and so on, each on a disk in memory; it takes
@@ -76,7 +83,8 @@ func defineChaos(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.DurationVar(&o.Every, "every", 20*time.Second, "from one fault to the next")
 	flags.DurationVar(&o.Every, "kill-every", 20*time.Second, "the same")
 	flags.StringVar(&f.faults, "faults", "kill,stop", "kinds of faults: "+strings.Join(chaos.FaultNames(), ", "))
-	flags.DurationVar(&o.Settle, "settle", 3*time.Minute, "how long operations may take to end afterwards")
+	flags.BoolVar(&o.DataOut, "data-out", false, "subscribe a webhook to all values, and judge what it gets")
+	flags.DurationVar(&o.Settle, "settle", 3*time.Minute, "how long operations and deliveries may take to end afterwards")
 	flags.DurationVar(&o.AckTimeout, "ack-timeout", 2*time.Second, "of the devices, until the first repetition at the earliest")
 	flags.DurationVar(&o.Recovery, "recovery", 5*time.Second, "from a fault until all is well, at most")
 	flags.Uint64Var(&o.Seed, "seed", 0, "repeat the plan of this seed (default: another one each time)")

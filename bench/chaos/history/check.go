@@ -56,12 +56,20 @@ const (
 	Slow       Rule = "exchanges succeed soon after a fault"
 	Crashed    Rule = "a node lives until it is killed"
 	Deaf       Rule = "every exchange is answered"
+
+	Undelivered Rule = "an acknowledged value reaches the target"
+	Overtaken   Rule = "first deliveries of a device are in the order of their commits"
+	Renamed     Rule = "a value that is delivered again keeps its ID"
+	Rewritten   Rule = "an ID always has the same body"
+	Invented    Rule = "no value is delivered that no device sent"
+	Gap         Rule = "the target gets no gap"
 )
 
 // AllRules are all of them, in the order of reports.
 func AllRules() []Rule { return slices.Clone(rules) }
 
-var rules = []Rule{Lost, Unfinished, Disagreed, NotDone, WrongEnd, Twice, Order, Unasked, Rejected, Gone, Handshakes, Nonces, Slow, Crashed, Deaf}
+var rules = []Rule{Lost, Unfinished, Disagreed, NotDone, WrongEnd, Twice, Order, Unasked, Rejected, Gone, Handshakes, Nonces, Slow, Crashed, Deaf,
+	Undelivered, Overtaken, Renamed, Rewritten, Invented, Gap}
 
 // examples is how many violations of a rule are told in words.
 const examples = 5
@@ -97,5 +105,6 @@ func Check(events []Event, r Rules) *Verdict {
 	}
 	v.devices(events)
 	v.outages(events, r)
+	v.checkDeliveries(events)
 	return v
 }

@@ -17,7 +17,9 @@
 //   - a session is made once;
 //   - no node ends by itself;
 //   - after each fault every exchange with a node that lives succeeds again
-//     within a bound.
+//     within a bound;
+//   - with a subscription, every acknowledged value reaches the target without a
+//     gap, first in the order of its device, and again only with the same ID and body.
 //
 // A device may have forgotten an operation after EXCHANGE_LIFETIME, by a full
 // Register, and with a new session (RFC 7252 section 4.5).

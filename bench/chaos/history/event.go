@@ -64,6 +64,22 @@ const (
 	Died // by itself; what it said last is in Text
 )
 
+// Events of data out. Value numbers the values of Device from 1 on.
+const (
+	// ValueSent: a datagram with Value goes to Node. Each repetition is another event.
+	ValueSent Kind = iota + 96
+	// ValueAcknowledged: Node has told Device that it has Value.
+	ValueAcknowledged
+	// Delivered: the target has taken the message whose ID is Text, and whose body has the hash ID.
+	// Value is 0 if the message has no numbered value.
+	Delivered
+	// GapDelivered: the target has got a gap, or another message without values. Text is its body.
+	GapDelivered
+	// TargetAway: the target fails as Text says, until TargetBack. That excuses no silence of a node.
+	TargetAway
+	TargetBack
+)
+
 // Texts of Troubled that last until the node is Continued or Ready.
 const (
 	SlowDisk = "slow"
@@ -85,6 +101,8 @@ var names = map[Kind]string{
 	Registered: "registered", Forgotten: "forgotten", Refused: "refused", Shaken: "shaken", ShakeFailed: "shake failed",
 	NonceReused: "nonce reused", Silent: "silent", Recovered: "recovered", Unanswered: "unanswered", Known: "known",
 	Killed: "killed", Stopped: "stopped", Troubled: "troubled", Ready: "ready", Continued: "continued", Died: "died",
+	ValueSent: "value sent", ValueAcknowledged: "value acknowledged", Delivered: "delivered", GapDelivered: "gap delivered",
+	TargetAway: "target away", TargetBack: "target back",
 }
 
 // String is the kind in a word or two.
@@ -118,6 +136,7 @@ type Event struct {
 	Node   int16         `json:"node"`
 	Device uint32        `json:"device"`
 	Op     uint32        `json:"op,omitempty"` // from 1 on
+	Value  uint32        `json:"value,omitempty"`
 	ID     uint64        `json:"id,omitempty"`
 	Since  time.Duration `json:"since,omitempty"`
 	Text   string        `json:"text,omitempty"`

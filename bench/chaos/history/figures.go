@@ -24,6 +24,8 @@ type Figures struct {
 	Meanwhile int             `json:"meanwhile"` // tries without answer while a fault lasted that explains them
 	Late      int             `json:"late"`      // tries without answer that no fault explains
 	Waits     []time.Duration `json:"-"`         // of devices with a node that lived, until they were answered
+
+	DataOut DataOut `json:"dataOut,omitzero"`
 }
 
 func (v *Verdict) count(events []Event, b *book) {

@@ -19,6 +19,7 @@ type device struct {
 	token      string   // of the observation; "": none
 	format     lwm2m.Format
 	sequence   uint32 // of the last notification
+	values     uint32 // how many it has numbered
 	generation uint32 // of its address
 	mid        uint16
 	slot       int32 // of its exchange, free where it has none

@@ -81,6 +81,7 @@ func (s *Swarm) try(now time.Time, at int32) {
 	x.sent = now
 	x.asked |= 1 << x.node
 	s.counts.Tries++
+	s.noteValue(now, history.ValueSent, x)
 	s.out = append(s.out, crowd.Datagram{From: s.source(x.device), To: s.server(x.device, x.node), Payload: x.datagram})
 	s.wheel.Add(now, x.wait, wheel.Alarm{Slot: at, Number: x.number})
 }
@@ -254,6 +255,7 @@ func (s *Swarm) settled(x *slot, d *device) {
 func (s *Swarm) succeeded(now time.Time, at int32) {
 	x := &s.slots[at]
 	s.counts.Exchanges++
+	s.noteValue(now, history.ValueAcknowledged, x)
 	if !x.silent.IsZero() {
 		s.log.AddAt(now, history.Event{Kind: history.Recovered, Device: x.device, Node: int16(x.node), Since: s.log.Since(x.silent)})
 	}

@@ -3,7 +3,9 @@ package swarm
 import (
 	"fmt"
 	"strconv"
+	"time"
 
+	"dormouse/bench/chaos/history"
 	"dormouse/codec/coap"
 	"dormouse/codec/content"
 	"dormouse/codec/lwm2m"
@@ -45,19 +47,38 @@ func (s *Swarm) message(i uint32, k kind, token []byte) *coap.Message {
 		}
 	case send:
 		m.AddString(coap.OptUriPath, "dp")
-		s.value(m, lwm2m.FormatSenMLCBOR, uint32(d.mid))
+		s.value(m, lwm2m.FormatSenMLCBOR, s.nextReading(d, uint32(d.mid)))
 	case notify:
 		d.sequence = (d.sequence + 1) & (1<<24 - 1) // RFC 7641 section 4.4
 		m.Code, m.Token = coap.Content, []byte(d.token)
 		m.AddUint(coap.OptObserve, d.sequence)
-		s.value(m, d.format, d.sequence)
+		s.value(m, d.format, s.nextReading(d, d.sequence))
 	}
 	return m
 }
 
+// nextReading returns the device's next number, or else a temperature that varies with n.
+func (s *Swarm) nextReading(d *device, n uint32) float64 {
+	if !s.options.NumberValues {
+		return temperature(n)
+	}
+	d.values++
+	return float64(d.values)
+}
+
+func temperature(n uint32) float64 { return 20 + float64(n%64)/8 }
+
+// noteValue adds an event to the history if the exchange carries a numbered value. That is the
+// device's last one, because a device has one exchange at a time.
+func (s *Swarm) noteValue(now time.Time, k history.Kind, x *slot) {
+	if s.options.NumberValues && (x.kind == send || x.kind == notify) {
+		s.log.AddAt(now, history.Event{Kind: k, Device: x.device, Node: int16(x.node), Value: s.devices[x.device].values})
+	}
+}
+
 // value adds a value of the sensor.
-func (s *Swarm) value(m *coap.Message, f lwm2m.Format, n uint32) {
-	node := lwm2m.Node{Path: Sensor, Value: lwm2m.Float(20 + float64(n%64)/8)}
+func (s *Swarm) value(m *coap.Message, f lwm2m.Format, reading float64) {
+	node := lwm2m.Node{Path: Sensor, Value: lwm2m.Float(reading)}
 	payload, err := content.Append(nil, f, Sensor, []lwm2m.Node{node}, content.Options{})
 	if err != nil {
 		s.fail(fmt.Errorf("swarm: a value as %s: %w", f, err))

@@ -32,6 +32,10 @@ type Options struct {
 	Loss       float64       // share of the requests of the server whose answer is lost
 	AckTimeout time.Duration // default 2 s (RFC 7252 section 4.8)
 	Seed       uint64
+
+	// NumberValues makes each Send and notification carry its device's next number, from 1 on,
+	// and puts it into the history. The answer to an Observe then carries 0.
+	NumberValues bool
 }
 
 // Bounds of Options.

@@ -87,7 +87,11 @@ func (s *Swarm) execute(d *device, a *coap.Message) coap.Code {
 			d.format = lwm2m.FormatText
 		}
 		a.AddUint(coap.OptObserve, d.sequence)
-		s.value(a, d.format, d.sequence)
+		reading := temperature(d.sequence)
+		if s.options.NumberValues {
+			reading = 0 // nobody acknowledges an answer
+		}
+		s.value(a, d.format, reading)
 		return coap.Content
 	case m.Code == coap.GET:
 		return coap.NotFound
