@@ -90,6 +90,13 @@ dataout:
 	$(GOTEST) -tags servers -count=1 -timeout 30m -parallel 8 $(ARGS) $(addprefix ./,$(sort $(dir $(DATAOUT)))) \
 		-run "^($$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' $(DATAOUT) | paste -sd '|' -))$$"
 
+## bench-dataout: the goals of data out, each beside the same load without subscribers (25 minutes).
+## ONLY=regexp chooses cases, FOR=5s shortens them, PROFILES=folder saves the node's CPU profiles
+.PHONY: bench-dataout
+bench-dataout: bin/dormouse
+	DATAOUT_PROGRAM=$(abspath bin/dormouse) DATAOUT_FOR=$(FOR) DATAOUT_PROFILES=$(abspath $(PROFILES)) \
+		$(GO) test -tags servers -vet=off -run '^$$' -bench 'Goals/$(if $(ONLY),^($(ONLY))$$)' -benchtime 1x -timeout 2h ./node/internal/dataouttest
+
 vet:
 	$(GO) vet -tags servers $(PACKAGES)
 
@@ -156,9 +163,10 @@ FLEET ?= 1000000
 million:
 	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestMillion$$' -timeout 60m ./node/browser
 
-## chaos: nodes are killed and stopped under load, and the history is judged
+## chaos: nodes are killed and stopped under load, the target of a subscription goes away, and the history is judged
 chaos: build
-	bin/dormouse-bench chaos --spawn bin/dormouse --nodes 1 --devices 2000 --for 2m $(ARGS)
+	bin/dormouse-bench chaos --spawn bin/dormouse --nodes 1 --devices 2000 --for 2m --every 15s \
+		--data-out --faults kill,stop,away,away-kill $(ARGS)
 
 ## compat: Go names, routes, parameters, flags and commands of the last release still exist;
 ## that is built from the history of git

@@ -109,12 +109,17 @@ func loopback(port int) string { return fmt.Sprint("127.0.0.1:", port) }
 type inbox struct {
 	mu       sync.Mutex
 	received []Received
+	divert   func(Received) // if it is set, it gets each message instead, under mu
 }
 
-func (i *inbox) add(r ...Received) {
+func (i *inbox) add(r Received) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.received = append(i.received, r...)
+	if i.divert != nil {
+		i.divert(r)
+		return
+	}
+	i.received = append(i.received, r)
 }
 
 // Received implements Server.
