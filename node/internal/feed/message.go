@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/internal/changelog"
 )
 
@@ -25,6 +26,10 @@ type Message struct {
 	Endpoint string     // any bytes that a device may send; empty if it is no LwM2M device
 	Time     time.Time  // when the server made the change
 	Data     []byte     // a JSON object, as the API shows it
+
+	// Measurement is what Data holds, for a reader that would have to parse it. It is nil unless the
+	// message is a new measurement that has nothing but series.
+	Measurement *platform.Measurement
 }
 
 // The types of messages that are no change.

@@ -38,16 +38,17 @@ func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 	m.Source, m.Tenant = r.Source(tenant), access.Named(tenant)
 	m.Kind, m.Action, m.Device, m.Endpoint, m.Time = c.Kind, c.Action, c.Device, c.Endpoint, c.Time
 	var err error
-	m.Type, m.Data, err = r.render(tenant, c)
+	m.Measurement = nil
+	m.Type, m.Data, err = r.render(m, tenant, c)
 	if err == nil && !utf8.Valid(m.Data) {
-		m.Data = bytes.ToValidUTF8(m.Data, []byte("\uFFFD"))
+		m.Data, m.Measurement = bytes.ToValidUTF8(m.Data, []byte("\uFFFD")), nil
 	}
 	if err == nil && (!json.Valid(m.Data) || bytes.ContainsAny(m.Data, "\r\n")) {
 		err = errors.New("the change gives no JSON of one line")
 	}
 	if err != nil {
 		o := object(nil).text("deviceId", c.Device.String()).text("kind", c.Kind.String())
-		m.Type, m.Data = TypeUnreadable, o.text("error", err.Error()).close()
+		m.Type, m.Data, m.Measurement = TypeUnreadable, o.text("error", err.Error()).close(), nil
 	}
 }
 
@@ -83,7 +84,8 @@ func typeOf(c *changelog.Change) string {
 	return types[c.Kind][c.Action-1]
 }
 
-func (r *Renderer) render(tenant string, c *changelog.Change) (typ string, data []byte, err error) {
+// render returns the type and the data of m, and sets its Measurement.
+func (r *Renderer) render(m *Message, tenant string, c *changelog.Change) (typ string, data []byte, err error) {
 	data, base := make([]byte, 0, 320+len(c.Body)), strings.TrimSuffix(r.BaseURL, "/")
 	switch typ = typeOf(c); {
 	case c.Kind == changelog.Registrations:
@@ -95,7 +97,7 @@ func (r *Renderer) render(tenant string, c *changelog.Change) (typ string, data 
 	case c.Kind == changelog.Values:
 		data, err = appendValues(data, tenant, c)
 	case c.Kind == changelog.Measurements:
-		data, err = appendMeasurement(data, c, base)
+		data, m.Measurement, err = appendMeasurement(data, c, base)
 	case c.Kind == changelog.Events:
 		data, err = appendEvent(data, c, base)
 	case c.Kind == changelog.Alarms:
@@ -110,13 +112,17 @@ func (r *Renderer) render(tenant string, c *changelog.Change) (typ string, data 
 	return typ, data, err
 }
 
-func appendMeasurement(dst []byte, c *changelog.Change, base string) ([]byte, error) {
+// appendMeasurement also returns the measurement if it has nothing but series.
+func appendMeasurement(dst []byte, c *changelog.Change, base string) (data []byte, plain *platform.Measurement, err error) {
 	key, shape, row, err := changelog.ParseMeasurement(c)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	m, err := present.Measurement(key, &shape, &row)
-	return platform.AppendMeasurement(dst, &m, base), err
+	if len(m.Other) == 0 {
+		plain = &m
+	}
+	return platform.AppendMeasurement(dst, &m, base), plain, err
 }
 
 func appendEvent(dst []byte, c *changelog.Change, base string) ([]byte, error) {

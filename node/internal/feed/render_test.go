@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -129,6 +130,32 @@ func TestRenderGolden(t *testing.T) {
 		}
 		return fmt.Sprintf("%s\n%s\n%s\n", hex.EncodeToString(c.Body), m.Type, m.Data)
 	})
+}
+
+// A reader must get the same series from Message.Measurement as from parsing Data.
+func TestMeasurementOfAMessageIsItsData(t *testing.T) {
+	two := []series.Series{{Fragment: "heat", Name: "T", Unit: "C"}, {Fragment: "a\x00\"", Name: "b\n"}}
+	for name, tt := range map[string]struct {
+		shape series.Shape
+		plain bool
+	}{
+		"only series": {series.Shape{Type: "heat", Series: two}, true},
+		"more":        {series.Shape{Type: "heat", Series: two, Other: `{"x":{"y":{"value":1}}}`}, false},
+	} {
+		m := renderChange(&logChanges(t, func(s *changelog.Subject, b *wire.Batch) {
+			s.LogMeasurement(b, &tt.shape, &series.Point{Time: renderTime.UnixMilli(), Row: series.Row{Values: []series.Number{series.Uint(math.MaxUint64), series.Uint(0)}}})
+		})[0])
+		parsed, err := platform.ParseMeasurement(m.Data)
+		if err != nil || (m.Measurement != nil) != tt.plain {
+			t.Fatalf("%s: %v, %+v", name, err, m.Measurement)
+		}
+		if got := m.Measurement; tt.plain {
+			parsed.ID = got.ID
+			if !slices.Equal(got.Series, parsed.Series) || !bytes.Equal(platform.AppendMeasurement(nil, got, ""), platform.AppendMeasurement(nil, &parsed, "")) {
+				t.Errorf("%s: %+v, but its data is %+v", name, got, parsed)
+			}
+		}
+	}
 }
 
 func wantOneLineOfJSON(t *testing.T, m *Message) {

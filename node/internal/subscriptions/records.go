@@ -78,7 +78,7 @@ type letter struct {
 // newLetter copies the message's data, so that the letter does not keep its batch in memory.
 func newLetter(now time.Time, m *feed.Message, reason string) *letter {
 	l := &letter{now, reason, *m}
-	if l.message.Data = nil; len(m.Data) <= maxKeptData {
+	if l.message.Data, l.message.Measurement = nil, nil; len(m.Data) <= maxKeptData {
 		l.message.Data = bytes.Clone(m.Data)
 	}
 	return l

@@ -46,7 +46,9 @@ func encodeRows(batch []feed.Message) (parameters [][]byte, count int, refusal e
 	for ; count < len(batch); count++ {
 		m := &batch[count]
 		var measured platform.Measurement
-		if m.Kind == changelog.Measurements && m.Action == changelog.Created && strings.HasSuffix(m.Type, ".created") {
+		if m.Measurement != nil {
+			measured = *m.Measurement
+		} else if m.Kind == changelog.Measurements && m.Action == changelog.Created && strings.HasSuffix(m.Type, ".created") {
 			var err error
 			if measured, err = platform.ParseMeasurement(m.Data); err != nil {
 				refusal = &RefusedError{"the measurement cannot be split into rows", 1}
