@@ -44,6 +44,25 @@ func TestDeliversItsKindsOfItsTenantAtOnce(t *testing.T) {
 	})
 }
 
+func TestBusyShardGathersItsChanges(t *testing.T) {
+	scenario(t, feed.Retention{}, func(w *world) {
+		w.add("a")
+		w.wait(time.Second)
+		w.alarms(0, "first")
+		w.want(0, "a", "first")
+		w.alarms(0, "second")
+		w.wait(time.Millisecond)
+		w.alarms(0, "third")
+		w.alarms(1, numbered("m", 1200)) // neither another shard nor a backlog waits
+		w.want(0, "a", numbered("m", 1200))
+		w.takeCalls()
+		w.want(24*time.Millisecond, "a", "second third")
+		if calls := w.takeCalls(); len(calls) != 1 {
+			t.Errorf("%d calls", len(calls))
+		}
+	})
+}
+
 func TestFailingTargetIsProbedWithGrowingPauses(t *testing.T) {
 	scenario(t, feed.Retention{}, func(w *world) {
 		w.add("a")

@@ -26,6 +26,10 @@ const (
 	maxStrikes  = 5                // failures of one message, while other shards succeed
 
 	burstsPerSecond = 20 // into which a rate limit is divided
+
+	// gatherTime lies between the beginnings of two attempts of a lane that has caught up. Without
+	// it a busy shard pays for a read and a call for nearly each message.
+	gatherTime = 25 * time.Millisecond
 )
 
 // schedule makes the decisions of one sender: which shard sends how much and when, and what
@@ -55,6 +59,7 @@ type attempt struct {
 	lane   *lane
 	after  changelog.Cursor // the log is read behind it
 	limit  int              // of messages
+	began  time.Time
 	probe  bool
 	outage uint64 // schedule.outage at its beginning
 
@@ -117,7 +122,7 @@ func (s *schedule) beginIn(now time.Time, l *lane) *attempt {
 		l.cursor, l.goBack, l.doubtSince = l.beforeDoubt, false, time.Time{}
 	}
 	l.unread, l.inFlight = false, true
-	a := &attempt{lane: l, after: l.cursor, limit: l.limit, probe: s.isFailing(), outage: s.outage}
+	a := &attempt{lane: l, after: l.cursor, limit: l.limit, began: now, probe: s.isFailing(), outage: s.outage}
 	s.probing = s.probing || a.probe
 	if s.rate > 0 {
 		a.limit = min(a.limit, max(1, int(s.rate/burstsPerSecond)))
@@ -189,6 +194,9 @@ func (s *schedule) finish(now time.Time, a *attempt, n int, err error) verdict {
 	s.release(a, n)
 	if n == len(a.messages) {
 		l.cursor, l.unread = a.next, l.unread || a.more
+		if n > 0 && !a.more {
+			l.retryAt = a.began.Add(gatherTime)
+		}
 		if n > 0 && l.cursor.Compare(l.narrowUntil) >= 0 {
 			l.limit = min(2*l.limit, maxBatch)
 		}
