@@ -23,7 +23,7 @@ func TestPauseAndSuspensionKeepTheChanges(t *testing.T) {
 	scenario(t, feed.Retention{}, func(w *world) {
 		w.add("a")
 		w.alarms(0, "one")
-		w.want(0, "a", "one")
+		w.want(time.Second, "a", "one") // a new sender may have to wait for its readers
 		w.update("a", change{Paused: new(true)})
 		w.alarms(0, "two")
 		w.want(time.Minute, "a", "")
