@@ -101,6 +101,9 @@ func (s *snapshot) differences(at string, want, got any) (found []string) {
 			return found
 		}
 	case []any:
+		if roles, ok := got.([]any); ok && strings.HasSuffix(at, ".roles.references") {
+			got = slices.DeleteFunc(roles, isNewRole)
+		}
 		if got, ok := got.([]any); ok && len(got) == len(want) {
 			for i := range want {
 				found = append(found, s.differences(fmt.Sprintf("%s[%d]", at, i), want[i], got[i])...)
@@ -115,4 +118,9 @@ func (s *snapshot) differences(at string, want, got any) (found []string) {
 		}
 	}
 	return []string{fmt.Sprintf("%s is %.200s, not %.200s", at, fmt.Sprint(got), fmt.Sprint(want))}
+}
+
+// isNewRole recognizes the role of the platform that administrators have gained since the releases.
+func isNewRole(reference any) bool {
+	return strings.Contains(fmt.Sprint(reference), "ROLE_NOTIFICATION_2_ADMIN")
 }
