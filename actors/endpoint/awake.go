@@ -170,6 +170,7 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 	e.interrupt(now, fx)
 	if r := e.reg(); r.Registered {
 		r.Registered = false
+		e.objectChanged()
 		e.logStep(now, step, why, fx)
 	}
 	e.saveRegistration = true

@@ -77,7 +77,9 @@ func (e *Endpoint) readReferences() (all platform.References) {
 // logStep logs a step in the life of the device, at any log level.
 func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *Effects) {
 	if e.wants(changelog.Registrations) {
-		e.flushObjectChange(now, fx) // a new device comes before its registration
+		if e.shard.handling.object == changelog.Created { // a new device comes before its registration
+			e.flushObjectChange(now, fx)
+		}
 		state := e.shownState(now, false)
 		e.subject(now).LogStep(&fx.Batch, step, text, &state)
 	}
@@ -115,6 +117,6 @@ func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 		expires = outages.Defer(c.LastUpdate, expires)
 	}
 	return changelog.DeviceState{Registration: reg.AppendAt(format.Third, nil), Contact: contact.Append(nil), Presence: changelog.Presence{
-		Silent: !late.IsZero() && now.After(late), Listens: c.Listens(now, settings), Session: c.Session != nil, Expires: expires,
+		Silent: !late.IsZero() && !now.Before(late), Listens: c.Listens(now, settings), Session: c.Session != nil, Expires: expires,
 	}}
 }

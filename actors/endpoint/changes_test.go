@@ -109,13 +109,42 @@ func TestLifeIsLoggedAtLogLevelNone(t *testing.T) {
 	r.setFragments(`{"x":1}`)
 	r.wantLogged("devices~")
 	r.advance(time.Hour)
-	r.wantLogged("step 4 its lifetime is over")
+	r.wantLogged("step 4 its lifetime is over, devices~, devices~") // later it is also silent for too long
 	r.register("</3/0>")
-	r.wantLogged("step 1 from [2001:db8::1]:4")
+	r.wantLogged("step 1 from [2001:db8::1]:4, devices~")
 	r.handle(&Remove{Reply: func([]string, error) {}})
 	r.wantLogged("step 3 the device was remov, devices-")
 	r.register("</3/0>")
 	r.wantLogged("devices+, step 1 from [2001:db8::1]:4")
+}
+
+func TestAvailabilityIsLogged(t *testing.T) {
+	r := newLoggedReporter(t, changelog.Devices, `{"c8y_RequiredAvailability":{"responseInterval":1}}`)
+	send := func(method string) {
+		r.message("CON %s mid=# token=a3 path=rd/%s", method, r.e.reg().Location(r.e.id))
+	}
+	want := func(want string) {
+		t.Helper()
+		var got string
+		for _, c := range r.logged {
+			o, _ := changelog.ParseObject(&c)
+			reg, _ := ParseRegistration(o.Device.Registration)
+			got += fmt.Sprintf("registered %t, silent %t, alarms %v", reg.Registered, o.Device.Silent, o.Alarms)
+		}
+		if r.logged = nil; got != want {
+			t.Errorf("logged %q, want %q", got, want)
+		}
+	}
+	send("POST")
+	want("")
+	r.advance(90 * time.Second)
+	want("registered true, silent true, alarms [0 1 0 0]")
+	send("POST")
+	want("registered true, silent false, alarms [0 0 0 0]")
+	send("DELETE")
+	want("registered false, silent false, alarms [0 0 0 0]")
+	r.register("</3/0>")
+	want("registered true, silent false, alarms [0 0 0 0]")
 }
 
 func TestBacklogIsLoggedWhole(t *testing.T) {

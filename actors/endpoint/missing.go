@@ -65,6 +65,7 @@ func (e *Endpoint) misses(now time.Time, fx *Effects) {
 		return
 	}
 	e.at.Missing, e.saveContact = true, true
+	e.objectChanged()
 	e.unavailability(now, mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: "The device has sent nothing within the required interval."}, fx)
 }
 
@@ -77,6 +78,7 @@ func (e *Endpoint) finds(now time.Time, fx *Effects) {
 		return
 	}
 	e.at.Missing, e.saveContact = false, true
+	e.objectChanged()
 	e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	e.arm(now, fx)
 }

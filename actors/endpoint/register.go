@@ -71,6 +71,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	fx.notice(Registered, e.name(), "")
 	text := e.registeredText(d.Path.Peer)
 	e.tell(now, lifecycle.Registration, text, fx)
+	e.objectChanged()
 	e.logStep(now, changelog.Registered, text, fx)
 	e.tellJob(now, firmware.Registered{}, fx)
 	e.runAfter(now, fx)
