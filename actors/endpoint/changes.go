@@ -28,7 +28,7 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 	r := e.reg()
 	return &changelog.Subject{
 		Log: &e.shard.Log, Tenant: r.Tenant, Device: e.id.Object(), Endpoint: r.Name, Time: now,
-		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant),
+		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant), Home: e.shard.logOf(r.Tenant),
 	}
 }
 
@@ -46,5 +46,12 @@ func (s *Shard) SubjectOf(tenant string, id ids.Object, name string, now time.Ti
 	if !s.Log.HasReaders() {
 		return nil
 	}
-	return &changelog.Subject{Log: &s.Log, Tenant: tenant, Device: id, Time: now, Name: func() string { return name }, Model: s.Env.ModelOf(tenant)}
+	return &changelog.Subject{
+		Log: &s.Log, Tenant: tenant, Device: id, Time: now,
+		Name: func() string { return name }, Model: s.Env.ModelOf(tenant), Home: s.logOf(tenant),
+	}
+}
+
+func (s *Shard) logOf(tenant string) changelog.Log {
+	return changelog.Log{State: s.Env.State, Shard: s.ID, Tenant: tenant}
 }

@@ -79,16 +79,33 @@ type Change struct {
 	Endpoint string    // empty for a managed object that is no LwM2M device
 	Time     time.Time // of the server, in whole milliseconds
 	Body     []byte    // its layout depends on Kind
+	// Parents are the objects whose child device or child asset Device was. Only events and alarms have them.
+	Parents []ids.Object
 }
+
+// withParents are the kinds whose changes have Parents.
+const withParents = Events | Alarms
 
 func (c *Change) append(dst []byte) []byte {
 	dst = append(binary.AppendUvarint(dst, uint64(c.Kind)), byte(c.Action))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(c.Device))
 	dst = wire.AppendTime(wire.AppendText(dst, c.Endpoint), c.Time)
-	return append(binary.AppendUvarint(dst, uint64(len(c.Body))), c.Body...)
+	if dst = appendBytes(dst, c.Body); c.Kind&withParents != 0 {
+		dst = binary.AppendUvarint(dst, uint64(len(c.Parents)))
+		for _, parent := range c.Parents {
+			dst = parent.Append(dst)
+		}
+	}
+	return dst
 }
 
 // readChange reads what append wrote. Body aliases the input.
 func readChange(f *wire.Fields) Change {
-	return Change{Kinds(f.Uvarint()), Action(f.Byte()), ids.Object(f.Uint64()), f.Text(), f.Time(), f.Bytes()}
+	c := Change{Kinds(f.Uvarint()), Action(f.Byte()), ids.Object(f.Uint64()), f.Text(), f.Time(), f.Bytes(), nil}
+	if c.Kind&withParents != 0 {
+		for n := f.Uvarint(); n > 0 && !f.CutOff(); n-- {
+			c.Parents = append(c.Parents, ids.Object(f.Uint64()))
+		}
+	}
+	return c
 }

@@ -9,13 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/storetest"
 )
 
 var (
 	goldenTime   = time.UnixMilli(1_800_000_000_000)
-	goldenChange = Change{Alarms, Updated, 7, "ep", goldenTime, []byte{0xb0}}
+	goldenChange = Change{Alarms, Updated, 7, "ep", goldenTime, []byte{0xb0}, []ids.Object{9}}
 	goldenPlace  = Place{Reader{"t", 9, Streams}, Alarms | Devices, 2, Cursor{5, 3}, 4, goldenTime}
 	goldenPage   = Page{[]Entry{{Cursor: Behind(5), Gap: Gap{Alarms, Trimmed, 4}}, {Cursor: Cursor{6, 1}, Change: goldenChange}}, Behind(6), true}
 )
@@ -45,7 +46,7 @@ func TestGoldenRecords(t *testing.T) {
 	want := []string{
 		"O 7400 ",
 		"O 740000066517289880" + "00 01" + "20" + "00" + "080200",
-		"O 740000066517289880" + "01 01" + "55" + "08" + "00" + "0802000000000000000702657080c0e285e36801b0",
+		"O 740000066517289880" + "01 01" + "5e" + "08" + "00" + "0802000000000000000702657080c0e285e36801b0" + "010000000000000009",
 		"P 74000000000000000009 01" + "01" + "8801" + "02" + "00000000000000050003" + "04" + "80c0e285e368",
 	}
 	if !slices.Equal(got, want) {
@@ -56,13 +57,36 @@ func TestGoldenRecords(t *testing.T) {
 	}
 }
 
+func TestAlarmHasTheParentsOfItsTenant(t *testing.T) {
+	var (
+		store storetest.Store
+		w     Writer
+		b     wire.Batch
+	)
+	for relation := range byte(6) { // the other object has the number of the relation
+		store.Put(0, wire.ClassRelation, ids.Object(relation).Append(append(wire.ObjectKey(7), relation)), nil)
+	}
+	w.Want("old", AllKinds)
+	w.Want("new", AllKinds)
+	s := &Subject{Log: &w, Tenant: "old", Device: 7, Home: Log{&store, 0, "old"}}
+	s.LogDeletion(&b, Measurements, Deletion{})
+	s.In("new").In("old").LogDeletion(&b, Alarms, Deletion{})
+	s.LogDeletion(&b, Events, Deletion{})
+	s.In("new").LogDeletion(&b, Alarms, Deletion{})
+	var got [][]ids.Object
+	err := EachAppended(&b, func(_ string, c Change) { got = append(got, c.Parents) })
+	if want := [][]ids.Object{nil, {3, 4}, {3, 4}, nil}; err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("the parents are %v, %v", got, err)
+	}
+}
+
 func TestGoldenCalls(t *testing.T) {
 	q := Query{Cursor{5, 3}, Alarms, 4, 500, 300}
 	f := wire.NewFields(q.Append(nil))
 	if got := fmt.Sprintf("%x", q.Append(nil)); got != "00000000000000050003"+"08"+"04"+"f403"+"ac02" || ReadQuery(&f) != q {
 		t.Errorf("the query is %s", got)
 	}
-	const want = "0000000000000006ffff" + "01" + "0000000000000005ffff" + "080104" + "00000000000000060001" + "00" + "0802000000000000000702657080c0e285e36801b0"
+	const want = "0000000000000006ffff" + "01" + "0000000000000005ffff" + "080104" + "00000000000000060001" + "00" + "0802000000000000000702657080c0e285e36801b0" + "010000000000000009"
 	page, err := ParsePage(goldenPage.Append(nil))
 	if got := fmt.Sprintf("%x", goldenPage.Append(nil)); got != want || err != nil || !reflect.DeepEqual(page, goldenPage) {
 		t.Errorf("the page is %s, and is read as %+v, %v", got, page, err)

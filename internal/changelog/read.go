@@ -123,7 +123,7 @@ func (r *reading) addChanges(row *Row) bool {
 			return false
 		}
 		c.Body = bytes.Clone(c.Body)
-		r.bytes += len(c.Body)
+		r.bytes += len(c.Body) + 8*len(c.Parents)
 		r.page.Entries, r.page.Next = append(r.page.Entries, Entry{Cursor: at, Change: c}), at
 	}
 	return true

@@ -1,10 +1,12 @@
 package changelog
 
 import (
+	"encoding/binary"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 )
 
@@ -21,8 +23,34 @@ type Subject struct {
 	Name func() string
 	// Model says which resources hold secrets; nil is the built-in one.
 	Model *model.Registry
+	// Home is where the object's relations are stored, and the tenant that has them. Without a
+	// State the object has no parents.
+	Home Log
 
-	name string // of sourceName
+	name        string       // of sourceName
+	parents     []ids.Object // of readParents
+	parentsRead bool
+}
+
+// readParents returns the objects whose child device or child asset the subject is, by the committed
+// records (docs/formats/relations.md). Those that cannot be read are left out, because the change must
+// not be lost. A device that moves has none in the other tenant.
+func (s *Subject) readParents() []ids.Object {
+	if s.Home.State == nil || s.Home.Tenant != s.Tenant {
+		return nil
+	}
+	if !s.parentsRead {
+		from := append(wire.ObjectKey(s.Device), byte(platform.DeviceParents))
+		to := append(wire.ObjectKey(s.Device), byte(platform.AssetParents)+1)
+		_ = s.Home.State.Scan(s.Home.Shard, wire.ClassRelation, from, to, false, func(key, _ []byte) bool {
+			if len(key) == len(from)+8 {
+				s.parents = append(s.parents, ids.Object(binary.BigEndian.Uint64(key[len(from):])))
+			}
+			return true
+		})
+		s.parentsRead = true
+	}
+	return s.parents
 }
 
 // maxSourceName bounds the name in an event or alarm, in bytes. One message of a device can cause
@@ -55,7 +83,11 @@ func (s *Subject) In(tenant string) *Subject {
 
 // Append logs a change with a finished body. The caller has asked Wants.
 func (s *Subject) Append(b *wire.Batch, kind Kinds, action Action, body []byte) {
-	s.Log.Append(b, s.Tenant, &Change{Kind: kind, Action: action, Device: s.Device, Endpoint: s.Endpoint, Time: s.Time, Body: body})
+	c := Change{Kind: kind, Action: action, Device: s.Device, Endpoint: s.Endpoint, Time: s.Time, Body: body}
+	if kind&withParents != 0 {
+		c.Parents = s.readParents()
+	}
+	s.Log.Append(b, s.Tenant, &c)
 }
 
 // Deletion is the body of each change whose action is Deleted.

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/node/bulkops"
+	"dormouse/node/internal/realtime"
 	"dormouse/node/internal/subscriptions"
 	"dormouse/node/peers"
 	"dormouse/persistence/seal"
@@ -35,9 +36,9 @@ var adjustments = []adjustment{
 	{wire.ClassActive, (*restore).operation},
 	{wire.ClassBulk, (*restore).bulkOperation},
 	{wire.ClassDefinition, (*restore).pauseSubscription},
+	{wire.ClassRealtime, (*restore).realtimeSession},
 	{wire.ClassFirmware, (*restore).firmwareJob},
 	drop(wire.ClassSideSessions), // of downloads: their sequence numbers were used since
-	drop(wire.ClassRealtime),     // their clients are those of the old cluster
 	drop(wire.ClassCID),          // contact sets the signposts of the sessions that go on
 	{wire.ClassContact, (*restore).contact},
 	{wire.ClassBootstrap, (*restore).bootstrap},
@@ -127,6 +128,16 @@ func (r *restore) pauseSubscription(shard ids.Shard, key, value []byte) error {
 		r.counts.SubscriptionsPaused++
 	}
 	return err
+}
+
+// realtimeSession keeps a session for its client, however old the backup is.
+func (r *restore) realtimeSession(shard ids.Shard, key, value []byte) error {
+	if kept := realtime.RestoreSession(value, r.backup.Time, r.Now); kept != nil {
+		r.batch(shard).Put(wire.ClassRealtime, key, kept)
+	} else {
+		r.batch(shard).Delete(wire.ClassRealtime, key)
+	}
+	return nil
 }
 
 // firmwareJob tells an update that the old cluster may have pushed blocks after the backup.

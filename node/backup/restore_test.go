@@ -132,6 +132,19 @@ func TestRestoredReadersGetAGap(t *testing.T) {
 	}
 }
 
+func TestRestoredRealtimeSessions(t *testing.T) {
+	p := newPair(t)
+	var b wire.Batch
+	b.Put(wire.ClassRealtime, []byte("live"), fmt.Appendf(nil, "\x01"+`{"seen":%d,"channels":["/events/*"]}`, time.Now().UnixMilli()))
+	b.Put(wire.ClassRealtime, []byte("ended"), []byte("\x01"+`{"seen":1}`))
+	check(p.store.Apply([]wire.ShardBatch{{Shard: 0, Batch: &b}}))
+	get, _ := p.restored(t, RestoreOptions{})
+	live, ended := get(0, wire.ClassRealtime, []byte("live")), get(0, wire.ClassRealtime, []byte("ended"))
+	if !bytes.Contains(live, []byte("/events/*")) || len(ended) > 0 {
+		t.Errorf("the sessions are %q and %q", live, ended)
+	}
+}
+
 func TestFailedRestoreLeavesTheDirectory(t *testing.T) {
 	p, dir := newPair(t), t.TempDir()
 	check(os.WriteFile(filepath.Join(dir, "seal.key"), nil, 0o600))

@@ -27,6 +27,8 @@ type Message struct {
 	Time     time.Time  // when the server made the change
 	Data     []byte     // a JSON object, as the API shows it
 
+	Parents []ids.Object // as in changelog.Change
+
 	// Measurement is what Data holds, for a reader that would have to parse it. It is nil unless the
 	// message is a new measurement that has nothing but series.
 	Measurement *platform.Measurement

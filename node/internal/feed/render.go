@@ -36,7 +36,7 @@ func (r *Renderer) Source(tenant string) string {
 // nothing of c.Body. Render never fails: a change that it cannot read gets TypeUnreadable.
 func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
 	m.Source, m.Tenant = r.Source(tenant), access.Named(tenant)
-	m.Kind, m.Action, m.Device, m.Endpoint, m.Time = c.Kind, c.Action, c.Device, c.Endpoint, c.Time
+	m.Kind, m.Action, m.Device, m.Endpoint, m.Time, m.Parents = c.Kind, c.Action, c.Device, c.Endpoint, c.Time, c.Parents
 	var err error
 	m.Measurement = nil
 	m.Type, m.Data, err = r.render(m, tenant, c)

@@ -30,6 +30,9 @@ const (
 	unsubscribeLine = "unsubscribe_subscriber"
 )
 
+// errNoSubscription ends a consumer whose backlog has ended.
+var errNoSubscription = backend.Refuse(backend.ErrNotFound, "The last subscription of this name was deleted, and the backlog with it.")
+
 // consumer is one socket of a subscriber.
 type consumer struct {
 	*Service
@@ -40,7 +43,7 @@ type consumer struct {
 	end    context.CancelCauseFunc
 
 	mu       sync.Mutex // guards progress
-	progress *progress  // nil while the subscriber has no reader
+	progress *progress  // nil until the subscriber has a reader
 }
 
 // progress is how far a consumer has come with one reader.
@@ -127,7 +130,9 @@ func (c *consumer) openFollower(ctx context.Context) (*streams.Follower, changel
 		return nil, 0, err
 	}
 	if kinds == 0 {
-		c.setProgress(nil)
+		if c.currentProgress() != nil {
+			return nil, 0, errNoSubscription
+		}
 		return c.o.Hub.Follow(c.grant.Identity, 0, nil), 0, nil
 	}
 	places, err := owner.AskShards(c.o.Log.Shards(), func(shard ids.Shard) (feed.Place, error) {
@@ -245,10 +250,15 @@ func repeat(ctx context.Context, f func(context.Context) error) error {
 	}
 }
 
-// renew fails if the subscriber is gone, or has another consumer.
+// renew fails if the subscriber or its last subscription is gone, or if it has another consumer.
 func (c *consumer) renew(ctx context.Context) error {
 	if err := claimMethod.Do(ctx, c.Service, c.claim); errors.Is(err, backend.ErrConflict) {
 		return err
+	}
+	if c.currentProgress() != nil { // deliver does not notice it while it waits for acknowledgements
+		if t, err := c.topicOf(c.grant.Tenant, c.subscription); err == nil && t.kinds == 0 {
+			return errNoSubscription
+		}
 	}
 	return c.checkSubscriber(c.grant.Tenant, c.name(), c.record)
 }
@@ -273,7 +283,7 @@ func (c *consumer) save(ctx context.Context) error {
 		}
 		return
 	})
-	if t, _ := c.topicOf(c.grant.Tenant, c.subscription); err != nil && t.kinds != 0 && p == c.currentProgress() {
+	if t, _ := c.topicOf(c.grant.Tenant, c.subscription); err != nil && t.kinds != 0 {
 		return backend.Refuse(backend.ErrBusy, "The backlog of the subscriber was deleted: connect again.")
 	}
 	return nil

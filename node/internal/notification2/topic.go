@@ -43,7 +43,7 @@ func (t *topic) frameFor(m *feed.Message, above *streams.Ancestry) (frame []byte
 	}
 	sources := []ids.Object{m.Device}
 	if t.withChildren&m.Kind != 0 {
-		if sources, err = above.Of(m.Device); err != nil {
+		if sources, err = above.Of(m); err != nil {
 			return nil, err
 		}
 	}

@@ -48,7 +48,7 @@ func TestFramesOfATopic(t *testing.T) {
 			}
 			all.add(r)
 		}
-		m := feed.Message{ID: "id", Tenant: "acme", Kind: c.kind, Action: c.action, Device: 1, Data: []byte(data)}
+		m := feed.Message{ID: "id", Tenant: "acme", Kind: c.kind, Action: c.action, Device: 1, Parents: []ids.Object{2}, Data: []byte(data)}
 		frame, err := all.frameFor(&m, &streams.Ancestry{Parents: parents})
 		if got := strings.TrimPrefix(string(frame), "id\n"); err != nil || got != c.want {
 			t.Errorf("%v, %v: %q, %v", c.subscriptions, c.kind, got, err)

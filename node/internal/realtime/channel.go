@@ -46,34 +46,60 @@ func parseChannel(name string, agent bool) (c channel, err error) {
 	return c, backend.Refuse(backend.ErrBadRequest, "There is no channel %.60q. Channels are like /alarms/ID and /alarms/*.", name)
 }
 
-// subscription is a channel of a session. It gets the changes behind start, or all if that is nil.
+// subscription is a channel of a session. It covers the changes behind start, or all if that is nil.
 type subscription struct {
 	channel
 	start feed.Position
+	until feed.Position // only of a former channel, which delivers nothing itself
 }
 
-// appendDeliveries appends a Bayeux message for each channel on which a change is due. A change comes
-// once on /alarms/123, even if the client has subscribed to /alarms/* too.
+// covers reports that a message lies in the time of the subscription.
+func (s *subscription) covers(m *feed.Message) bool {
+	return (s.start == nil || m.Cursor.Compare(s.start[m.Shard]) > 0) && (s.until == nil || m.Cursor.Compare(s.until[m.Shard]) <= 0)
+}
+
+// appendDeliveries appends a Bayeux message for each channel on which a change is due. A client hands a
+// message on /alarms/123 to its listeners of /alarms/* too, so * gets none of its own beside such a one.
 func appendDeliveries(dst [][]byte, subscriptions []subscription, m *feed.Message, above *streams.Ancestry) ([][]byte, error) {
-	var sent []string
 	lost := streams.LostKinds(m)
-	for i := range subscriptions {
-		s := &subscriptions[i]
-		if s.Kind&(m.Kind|lost) == 0 || s.start != nil && m.Cursor.Compare(s.start[m.Shard]) <= 0 {
-			continue
-		}
-		if lost != 0 {
-			return append(dst, newDelivery(gapChannel, m.ID, m.Data)), nil
-		}
-		name, err := s.nameFor(m, above)
-		if err != nil {
-			return nil, err
-		}
-		if name != "" && !slices.Contains(sent, name) {
-			sent, dst = append(sent, name), append(dst, newDelivery(name, m.ID, s.dataOf(m)))
+	inherited, err := wasDueOnFormer(subscriptions, m, lost, above)
+	if err != nil {
+		return nil, err
+	}
+	var served []streams.API
+	for _, wildcards := range []bool{false, true} {
+		for i := range subscriptions {
+			s := &subscriptions[i]
+			if s.until != nil || (s.source == 0) != wildcards || s.Kind&(m.Kind|lost) == 0 || !inherited && !s.covers(m) {
+				continue
+			}
+			if lost != 0 {
+				return append(dst, newDelivery(gapChannel, m.ID, m.Data)), nil
+			}
+			name, err := s.nameFor(m, above)
+			if err != nil {
+				return nil, err
+			}
+			if name != "" && !(wildcards && slices.Contains(served, s.API)) {
+				served, dst = append(served, s.API), append(dst, newDelivery(name, m.ID, s.dataOf(m)))
+			}
 		}
 	}
 	return dst, nil
+}
+
+// wasDueOnFormer reports that a channel which was unsubscribed since would have delivered the message.
+func wasDueOnFormer(subscriptions []subscription, m *feed.Message, lost changelog.Kinds, above *streams.Ancestry) (bool, error) {
+	for i := range subscriptions {
+		s := &subscriptions[i]
+		if s.until == nil || s.Kind&(m.Kind|lost) == 0 || !s.covers(m) {
+			continue
+		}
+		if name, err := s.nameFor(m, above); lost != 0 || name != "" || err != nil {
+			return true, err
+		}
+	}
+	return false, nil
 }
 
 // nameFor returns the name under which the channel delivers a change of its kind, or "" if it does not.
@@ -86,7 +112,7 @@ func (c *channel) nameFor(m *feed.Message, above *streams.Ancestry) (string, err
 	case !c.WithChildren:
 		return "", nil
 	default:
-		ancestors, err := above.Of(m.Device)
+		ancestors, err := above.Of(m)
 		if !slices.Contains(ancestors, c.source) {
 			return "", err
 		}

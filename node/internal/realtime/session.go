@@ -22,7 +22,7 @@ import (
 const (
 	// maxChannels bounds the subscriptions of a session.
 	maxChannels = 500
-	// maxStarts bounds session.Starts. Further channels share the last one.
+	// maxStarts bounds session.Starts, and session.Former. Further channels share the last entry.
 	maxStarts = 16
 	// sessionLife is how long a session outlives its last connect. CometD does not subscribe again
 	// in a new session, so this is longer than the leases: a late client gets a gap, and goes on.
@@ -89,6 +89,14 @@ type session struct {
 	Channels []string      `json:"channels,omitempty"`
 	Position cursors       `json:"position,omitempty"` // behind what was delivered; nil without channels
 	Starts   []start       `json:"starts,omitempty"`
+	Former   []former      `json:"former,omitempty"`
+}
+
+// former says which changes some channels covered before they were unsubscribed. Channels that the
+// client had subscribed to by then deliver those changes too, so a swap of channels loses none.
+type former struct {
+	start         // without a Position for all that is not delivered yet
+	Until cursors `json:"until"` // the last start of any channel at that time
 }
 
 // start says where some channels were subscribed to, until the session's position has passed there.
@@ -132,9 +140,21 @@ func parseSession(value []byte) (*session, error) {
 	return s, nil
 }
 
+// RestoreSession returns the record of a session for a restored cluster, or nil if the session had ended
+// by the time of the backup. Its client gets a gap from each shard, and goes on.
+func RestoreSession(value []byte, backup, now time.Time) []byte {
+	s, err := parseSession(value)
+	if err != nil || s.idle(backup) > sessionLife {
+		return nil
+	}
+	s.Starts, s.Former = nil, nil                 // they are positions in the old log
+	s.Seen = now.Add(-streams.Linger).UnixMilli() // so its first poll renews the leases
+	return s.marshal()
+}
+
 func (s *session) idle(now time.Time) time.Duration { return now.Sub(time.UnixMilli(s.Seen)) }
 
-// subscriptions returns the channels of the session, and their kinds.
+// subscriptions returns the channels of the session, with its former ones, and the kinds of the present ones.
 func (s *session) subscriptions() (list []subscription, kinds changelog.Kinds) {
 	starts := map[string]feed.Position{}
 	for _, st := range s.Starts {
@@ -145,7 +165,15 @@ func (s *session) subscriptions() (list []subscription, kinds changelog.Kinds) {
 	}
 	for _, name := range s.Channels {
 		if c, err := parseChannel(name, s.Agent); err == nil { // a newer release may know more channels
-			list, kinds = append(list, subscription{c, starts[name]}), kinds|c.Kind
+			list, kinds = append(list, subscription{channel: c, start: starts[name]}), kinds|c.Kind
+		}
+	}
+	for _, f := range s.Former {
+		from, until := f.Position.unpack(), f.Until.unpack()
+		for _, name := range f.Channels {
+			if c, err := parseChannel(name, s.Agent); err == nil {
+				list = append(list, subscription{c, from, until})
+			}
 		}
 	}
 	return list, kinds
@@ -187,13 +215,19 @@ func (s *session) apply(e *edit, now time.Time) error {
 		return errTooManyChannels
 	}
 	leaves := func(name string) bool { return slices.Contains(e.Unsubscribe, name) }
+	for _, name := range s.Channels {
+		if leaves(name) {
+			s.rememberFormer(name)
+		}
+	}
 	if s.Channels = slices.DeleteFunc(s.Channels, leaves); len(s.Channels) == 0 {
-		s.Position = nil
+		s.Position, s.Former = nil, nil
 	}
 	for i := range s.Starts {
 		s.Starts[i].Channels = slices.DeleteFunc(s.Starts[i].Channels, leaves)
 	}
 	s.Starts = slices.DeleteFunc(s.Starts, func(st start) bool { return len(st.Channels) == 0 || s.Position.reaches(st.Position) })
+	s.Former = slices.DeleteFunc(s.Former, func(f former) bool { return s.Position.reaches(f.Until) })
 	s.Revision, s.Seen = e.Revision, now.UnixMilli()
 	return nil
 }
@@ -209,5 +243,31 @@ func (s *session) subscribe(name string, from cursors) {
 		s.Starts = append(s.Starts, start{Position: from})
 	}
 	last := &s.Starts[len(s.Starts)-1]
+	last.Channels = append(last.Channels, name)
+}
+
+// rememberFormer notes a channel that is being unsubscribed, if others have started after it.
+func (s *session) rememberFormer(name string) {
+	count := 0
+	for _, f := range s.Former {
+		count += len(f.Channels)
+	}
+	i := slices.IndexFunc(s.Starts, func(st start) bool { return slices.Contains(st.Channels, name) })
+	if i == len(s.Starts)-1 || count >= maxChannels {
+		return
+	}
+	f := former{Until: s.Starts[len(s.Starts)-1].Position}
+	if i >= 0 {
+		f.Position = s.Starts[i].Position
+	}
+	n := len(s.Former)
+	switch {
+	case n > 0 && slices.Equal(s.Former[n-1].Position, f.Position) && slices.Equal(s.Former[n-1].Until, f.Until):
+	case n < maxStarts:
+		s.Former = append(s.Former, f)
+	default: // the last entry grows, which may deliver a change from before its subscription
+		s.Former[n-1].Position, s.Former[n-1].Until = nil, f.Until
+	}
+	last := &s.Former[len(s.Former)-1]
 	last.Channels = append(last.Channels, name)
 }

@@ -20,10 +20,12 @@ func at(number uint64) cursors {
 func TestGoldenSession(t *testing.T) {
 	const golden = "\x01" + `{"grant":{"tenant":"acme","tenantCreated":1,"home":"acme","user":"ann","userCreated":2,"scope":128,"token":3},` +
 		`"agent":true,"socket":true,"holder":4,"revision":5,"seen":6,"channels":["/7"],"position":"AAAAAAAAAAgAAQ==",` +
-		`"starts":[{"position":"AAAAAAAAAAkAAQ==","channels":["/7"]}]}`
+		`"starts":[{"position":"AAAAAAAAAAkAAQ==","channels":["/7"]}],` +
+		`"former":[{"position":null,"channels":["/6"],"until":"AAAAAAAAAAkAAQ=="}]}`
 	want := &session{
 		Grant: streams.Grant{Identity: streams.Identity{Tenant: "acme", TenantCreated: 1, Home: "acme", User: "ann", UserCreated: 2}, Scope: 128, Token: 3},
 		Agent: true, Socket: true, Holder: 4, Revision: 5, Seen: 6, Channels: []string{"/7"}, Position: at(8), Starts: []start{{at(9), []string{"/7"}}},
+		Former: []former{{start{nil, []string{"/6"}}, at(9)}},
 	}
 	if got := string(want.marshal()); got != golden {
 		t.Errorf("written as %s", got)
@@ -63,6 +65,22 @@ func TestEditsOfASession(t *testing.T) {
 	}
 	if err := apply(edit{Revision: 1001, Subscribe: []string{"/events/*"}, Position: at(1000)}); err != errTooManyChannels {
 		t.Errorf("one channel too many gets %v", err)
+	}
+}
+
+func TestFormerChannelsAreBounded(t *testing.T) {
+	var s session
+	for i := range uint64(2 * maxChannels) {
+		e := edit{Revision: i + 1, Subscribe: []string{fmt.Sprint("/alarms/", i+1)}, Unsubscribe: []string{fmt.Sprint("/alarms/", i)}, Position: at(i)}
+		if err := s.apply(&e, time.Time{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if list, _ := s.subscriptions(); len(s.Former) != maxStarts || len(list) != 1+maxChannels {
+		t.Errorf("%d entries have %d channels", len(s.Former), len(list)-1)
+	}
+	if err := s.apply(&edit{Revision: 5000, Advance: s.Revision, Position: at(5000)}, time.Time{}); err != nil || len(s.Former) != 0 {
+		t.Errorf("%d entries are left: %v", len(s.Former), err)
 	}
 }
 

@@ -135,6 +135,36 @@ func TestConsumerFollowsItsSubscriptions(t *testing.T) {
 	})
 }
 
+func TestConsumerGetsTheAlarmsOfFormerChildren(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.want(201, "acme/ann", "POST", subscriptions, `{"context":"mo","source":{"id":"8"},"subscription":"s","subscriptionFilter":{"apis":["alarmsWithChildren"]}}`)
+		token := w.makeToken("acme/ann")
+		w.consume(token, 101).conn.Close(websocket.StatusNormalClosure, "")
+		w.relate(4, 8)
+		w.raise("acme", 1, "not yet a child")
+		end := w.relate(1, 4)
+		w.raise("acme", 1, "a")
+		w.remove("acme", 1, changelog.Alarms, "a")
+		end()
+		w.raise("acme", 1, "no child any more")
+		w.consume(token, 101).wantFrames("a; /acme/alarms/1 DELETE a")
+	})
+}
+
+func TestConsumerEndsWithTheLastSubscription(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for _, unacknowledged := range []int{0, 1001} {
+			w.want(201, "acme/ann", "POST", subscriptions, allAlarms)
+			s := w.consume(w.makeToken("acme/ann"), 101)
+			w.raise("acme", 1, slices.Repeat([]string{"x"}, unacknowledged)...)
+			s.take()
+			w.want(204, "acme/ann", "DELETE", subscriptions+"?context=tenant", "")
+			pass(2 * time.Second)
+			w.contains(fmt.Sprint(s.ended()), "StatusPolicyViolation", "The last subscription")
+		}
+	})
+}
+
 func TestConsumerIsToldOfLosses(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.want(201, "acme/ann", "POST", subscriptions, allAlarms)

@@ -85,7 +85,7 @@ func (c *pageCache) read(ctx context.Context, log *feed.Log, p *page) {
 	}
 	p.bytes = overhead
 	for i := range p.Messages {
-		p.bytes += overhead + len(p.Messages[i].Data)
+		p.bytes += overhead + len(p.Messages[i].Data) + 8*len(p.Messages[i].Parents)
 	}
 	c.order, c.bytes = append(c.order, p), c.bytes+p.bytes
 	for c.bytes > maxCachedBytes {

@@ -71,7 +71,7 @@ func Member(m *feed.Message, name string) json.RawMessage {
 	return members[name]
 }
 
-// maxAncestors bounds the objects that are visited above one device.
+// maxAncestors bounds the objects that are visited above one object.
 const maxAncestors = 1000
 
 // Ancestry finds the objects above a device, and remembers them. Use one for a batch of messages.
@@ -82,8 +82,25 @@ type Ancestry struct {
 	known map[ids.Object][]ids.Object
 }
 
-// Of returns the object itself, and then the objects above it.
-func (a *Ancestry) Of(o ids.Object) ([]ids.Object, error) {
+// Of returns the object of a message, and then the objects above it; some may come twice. An event or
+// alarm has the parents of the time of its commit, because its object may have been deleted since.
+func (a *Ancestry) Of(m *feed.Message) ([]ids.Object, error) {
+	if m.Kind&(changelog.Events|changelog.Alarms) == 0 {
+		return a.climb(m.Device)
+	}
+	found := []ids.Object{m.Device}
+	for _, parent := range m.Parents {
+		above, err := a.climb(parent)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, above...)
+	}
+	return found, nil
+}
+
+// climb returns the object itself, and then the objects that are above it now.
+func (a *Ancestry) climb(o ids.Object) ([]ids.Object, error) {
 	if found, ok := a.known[o]; ok {
 		return found, nil
 	}

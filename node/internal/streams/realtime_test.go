@@ -12,6 +12,7 @@ import (
 	"github.com/coder/websocket"
 
 	actors "dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/node/internal/realtime"
@@ -106,6 +107,74 @@ func TestLongPolling(t *testing.T) {
 
 		w.equal(w.sum(w.post("acme/ann", meta("disconnect", id, ""))), "disconnect")
 		w.equal(connect(), "402::Unknown client")
+	})
+}
+
+// Each step subscribes (+), unsubscribes (-) or raises an alarm of that type at the device 1. No poll lies between them.
+func TestSwapOfChannels(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for steps, want := range map[string]string{
+			"+1 a +* -1 b":         "a b",
+			"+* a +1 -* b":         "a b",
+			"+2 a +1 b +* -1 c":    "b c",
+			"+1 a +* -1 b +1 -* c": "a b c",
+			"+2 a +* -2 b":         "b",
+			"+1 a +2 -1 b":         "",
+			"+1 +2 x +3 -1 a +1 b": "x b",
+			"+1 +2 a -1 b +* c":    "c",
+			"+1 a +* -1 -* b +1 c": "c",
+		} {
+			id := w.shakeHands("acme/ann")
+			for step := range strings.FieldsSeq(steps) {
+				if request := map[byte]string{'+': "subscribe", '-': "unsubscribe"}[step[0]]; request != "" {
+					w.post("acme/ann", meta(request, id, "/alarms/"+step[1:]))
+				} else {
+					w.raise("acme", 1, step)
+				}
+			}
+			got := strings.NewReplacer("/alarms/1 CREATE ", "", ";", "", "connect", "").Replace(w.sum(w.post("acme/ann", meta("connect", id, ""))))
+			if strings.TrimSpace(got) != want {
+				w.Errorf("%s: got %q, want %q", steps, got, want)
+			}
+		}
+	})
+}
+
+func TestWildcardGetsNoMessageBesideThatOfAParent(t *testing.T) {
+	inWorld(t, func(w *world) {
+		id := w.shakeHands("acme/ann", "/alarmsWithChildren/*", "/alarmsWithChildren/4", "/alarms/*")
+		end := w.relate(1, 4)
+		w.raise("acme", 1, "a")
+		end()
+		w.raise("acme", 1, "b")
+		w.equal(w.sum(w.post("acme/ann", meta("connect", id, ""))),
+			"/alarmsWithChildren/4 CREATE a; /alarms/1 CREATE a; /alarmsWithChildren/1 CREATE b; /alarms/1 CREATE b; connect")
+	})
+}
+
+func TestSessionOutlivesARestore(t *testing.T) {
+	inWorld(t, func(w *world) {
+		id := w.shakeHands("acme/ann", "/alarms/*")
+		w.Stop()
+		backup := time.Now()
+		pass(24 * time.Hour)
+		w.store.DeleteClass(wire.ClassChange)
+		for shard := range ids.Shard(4) {
+			var b wire.Batch
+			w.check(w.store.Scan(shard, wire.ClassRealtime, nil, nil, false, func(key, value []byte) bool {
+				b.Put(wire.ClassRealtime, key, realtime.RestoreSession(value, backup, time.Now()))
+				return true
+			}))
+			readers, err := changelog.AllReaders(w.store, shard)
+			w.check(err)
+			readers[0].Restore(&b, time.Now(), backup)
+			w.store.Apply(shard, &b)
+		}
+		w.start()
+		pass(time.Second)
+		w.contains(w.post("acme/ann", meta("connect", id, "")), `{"channel":"/gaps"`)
+		w.raise("acme", 1, "a")
+		w.contains(w.sum(w.post("acme/ann", meta("connect", id, ""))), "/alarms/1 CREATE a")
 	})
 }
 

@@ -31,6 +31,7 @@ import (
 	"dormouse/node/backend/backendtest"
 	"dormouse/node/internal/streams/streamstest"
 	"dormouse/node/owner"
+	"dormouse/node/relations"
 	"dormouse/node/system"
 	"dormouse/node/system/systemtest"
 )
@@ -226,7 +227,7 @@ func (w *world) log(tenant string, device ids.Object, add func(s *changelog.Subj
 	w.Helper()
 	at, _ := w.Door.Led(ids.Shard(device % 4))
 	w.check(at.Write(w.Context(), func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) error {
-		add(&changelog.Subject{Log: &s.Log, Tenant: tenant, Device: device, Time: now, Name: func() string { return "" }}, &fx.Batch)
+		add(s.SubjectOf(tenant, device, "", now), &fx.Batch)
 		return nil
 	}))
 }
@@ -247,6 +248,13 @@ func (w *world) remove(tenant string, device ids.Object, kind changelog.Kinds, n
 	w.log(tenant, device, func(s *changelog.Subject, b *wire.Batch) {
 		s.LogDeletion(b, kind, changelog.Deletion{ID: name, Type: name})
 	})
+}
+
+// relate makes an object a child asset, and returns a function that ends this.
+func (w *world) relate(child, parent ids.Object) (end func()) {
+	shard, key := ids.Shard(child%4), relations.Link{Object: child, Relation: platform.AssetParents, Other: parent}.Key()
+	w.store.Put(shard, wire.ClassRelation, key, relations.Stamp(1).Append(nil))
+	return func() { w.store.Delete(shard, wire.ClassRelation, key) }
 }
 
 // inbox gathers what a stream or socket receives.
