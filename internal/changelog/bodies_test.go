@@ -56,6 +56,16 @@ func TestBlankURLs(t *testing.T) {
 		`{"u":"s:\/\/u:p@h\/?key=a\/b","v":1}`:  `{"u":"s:\/\/********@h\/?key=********","v":1}`,
 		`["s://h?a=1\u0026sig=b\u0026c=d\n"]`:   `["s://h?a=1\u0026sig=********\u0026c=d\n"]`,
 		`"{\"url\":\"s://h?pwd=b\"}"`:           `"{\"url\":\"s://h?pwd=********\"}"`,
+
+		"http://127.0.0.1,ops@example.com": "http://127.0.0.1,ops@example.com",
+		"s://[::1]:80;a@b s://h.test,a@b":  "s://[::1]:80;a@b s://h.test,a@b",
+		"s://h:80/a@b s://h?mail=a@b":      "s://h:80/a@b s://h?mail=a@b",
+		"s://a.b:12,x@h s://u:p,w@h":       "s://********@h s://********@h",
+		"s://h.test/,s://u:p@h":            "s://h.test/,s://********@h",
+		"s://h.test,s://u:p@h":             "s://h.test,s://********@h",
+		`s://u:p/w@h/ s://u:1p\u0026w@h`:   "s://********@h/ s://********@h",
+		"s://h/#access_token=x&state=1":    "s://h/#access_token=********&state=1",
+		"s://h/?token=x,y;level=7":         "s://h/?token=********;level=7",
 	} {
 		if got := BlankURLs(text); got != want {
 			t.Errorf("%s: %s, want %s", text, got, want)

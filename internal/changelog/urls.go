@@ -9,9 +9,20 @@ import (
 
 // The patterns take no quote out of a text, and only whole escapes, so JSON stays valid.
 var (
-	urlUser = regexp.MustCompile(`^(:\\?/\\?/)[^/\\?#]*@`)
-	urlKey  = regexp.MustCompile(`(?i)((?:[?&;]|\\u0026)[a-z0-9_-]*(?:sig|signature|token|key|password|pwd|secret|credential)=)(?:[^&;#\\]|\\/)+`)
+	// urlUser also takes a password with a raw / ? or #, unless that could be a port and a path.
+	urlUser = regexp.MustCompile(`(:\\?/\\?/)(?:(?:[^/\\?#]|\\u0026)*|[^/\\?#:@\[,;]*:\d*[^\d/\\?#@,;](?:[^@\\]|\\/|\\u0026)*)@`)
+	// hostAndMail is what urlUser finds in a list such as "http://example.com,ops@example.com". A name
+	// with a port is not among them, as it may be a user with a password.
+	hostAndMail = regexp.MustCompile(`(?i)^:\\?/\\?/(?:(?:\d+(?:\.\d+){3}|\[[0-9a-f:.]+\]|localhost)(?::\d+)?|[a-z0-9-]+(?:\.[a-z0-9-]+)+)[,;][^:]*@$`)
+	urlKey      = regexp.MustCompile(`(?i)((?:[?&;#]|\\u0026)[a-z0-9_-]*(?:sig|signature|token|key|password|pwd|secret|credential)=)(?:[^&;#\\]|\\/)+`)
 )
+
+func blankUser(match string) string {
+	if hostAndMail.MatchString(match) {
+		return match
+	}
+	return urlUser.ReplaceAllString(match, "${1}"+model.Blanked+"@")
+}
 
 // BlankURLs returns a text, which may be JSON, with model.Blanked in place of the credentials of
 // its URLs: the user with the password, and the values of parameters such as "token" or "sig".
@@ -31,7 +42,7 @@ func BlankURLs(text string) string {
 		url := rest[:urlLength(rest)]
 		if at = start + len(url); strings.ContainsAny(url, "@=") {
 			out.WriteString(text[done:start])
-			out.WriteString(urlKey.ReplaceAllString(urlUser.ReplaceAllString(url, "${1}"+model.Blanked+"@"), "${1}"+model.Blanked))
+			out.WriteString(urlKey.ReplaceAllString(urlUser.ReplaceAllStringFunc(url, blankUser), "${1}"+model.Blanked))
 			done = at
 		}
 	}

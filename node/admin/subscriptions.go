@@ -72,15 +72,15 @@ var (
 	}).enum("type", strings.Join(target.Types(), " "))
 	subscriptionChangeSchema = schemaOf[subscriptions.Change]("SubscriptionChange", notes{
 		"":          "A new subscription needs name, kinds and target. The members id, secrets and status are ignored.",
-		"filter":    "A condition in the inventory's query language on the message's data, and on endpoint, deviceId, kind and action.",
+		"filter":    "A condition in the inventory's query language on the message's data, and on endpoint, deviceId, kind and action. null removes it.",
 		"target":    "It replaces the whole target. Secrets that it omits stay, unless the server changes.",
-		"rateLimit": "Messages a second; 0 is no limit.",
+		"rateLimit": "Messages a second; 0 or null is no limit.",
 	}).enum("kinds", kindNames).member("target", targetSchema)
 	subscriptionSchema = schemaOf[subscriptions.Subscription]("Subscription", notes{
 		"secrets":                  "The names of the target's secrets that are stored.",
 		"status":                   "Absent in the answer to a change.",
 		"status.lag":               "Seconds: the age of the oldest change that waits.",
-		"status.hoursLeft":         "An estimate of how long the log keeps that change, if nothing is delivered.",
+		"status.hoursLeft":         "An estimate of how long the log keeps that change, if nothing is delivered; 0 if it has dropped it.",
 		"status.unreachableShards": "They did not answer, and are missing from the figures.",
 	}).enum("kinds", kindNames).enum("status.state", "active failing paused suspended").enum("status.trend", "steady rising falling").member("target", targetSchema)
 	rewindSchema                 = schemaOf[subscriptions.Rewind]("SubscriptionRewind", notes{"time": "In ISO 8601, not in the future."})
@@ -116,6 +116,9 @@ func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) erro
 		return backend.Refuse(backend.ErrUnprocessable, "%s: this %s does not belong there.", strings.Replace(wrong.Field, ".Secrets", "", 1), value)
 	} else if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "The body cannot be read: %.200s.", strings.TrimPrefix(err.Error(), "json: "))
+	}
+	if change, ok := into.(*subscriptions.Change); ok {
+		return change.ReadNulls(body)
 	}
 	return nil
 }

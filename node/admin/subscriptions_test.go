@@ -45,6 +45,11 @@ func TestSubscriptionsRefuseWithTheCause(t *testing.T) {
 		{422, "PUT", one, `{"kinds":"alarms"}`, "kinds: this string"},
 		{422, "PUT", one, `{"filtre":"x"}`, "filtre"},
 		{422, "PUT", one, `{"filter":"severity = 1"}`, "filter:"},
+		{422, "PUT", one, `{"filter":"kind eq 'alarm'"}`, "only one of values, measurements"},
+		{422, "PUT", one, `{"filter":"action eq 'create'"}`, "only one of created, deleted, updated"},
+		{422, "PUT", one, `{"kinds":null}`, "kinds: it cannot be null"},
+		{422, "PUT", one, `{"target": null }`, "target: it cannot be null"},
+		{422, "PUT", one, `{"paused":null}`, "paused: it cannot be null"},
 		{422, "PUT", one, `{"rateLimit":-1}`, "rateLimit:"},
 		{422, "PUT", one, `{"name":"other"}`, "name:"},
 		{422, "PUT", one, `{"target":{"type":"webhook","url":"https://example.com/hook","secert":"x"}}`, "secert"},
@@ -60,6 +65,18 @@ func TestSubscriptionsRefuseWithTheCause(t *testing.T) {
 		if r := w.do(c.method, c.path, c.body); r.status != c.status || !strings.Contains(r.body, c.cause) || strings.Contains(r.body, "12345678") {
 			t.Errorf("%s %s %s: %d %s", c.method, c.path, c.body, r.status, r.body)
 		}
+	}
+}
+
+func TestSubscriptionLosesWhatIsNull(t *testing.T) {
+	w, _ := inhabited(t, subscriptions.Path)
+	const one = subscriptions.Path + "/hook"
+	w.want(200, "PUT", one, `{"filter":"has(x)","rateLimit":2}`)
+	if got := w.want(200, "PUT", one, `{"filter":null}`).body; strings.Contains(got, "filter") || !strings.Contains(got, `"rateLimit":2`) {
+		t.Error(got)
+	}
+	if got := w.want(200, "PUT", one, `{"rateLimit":null}`).body; strings.Contains(got, "rateLimit") {
+		t.Error(got)
 	}
 }
 

@@ -25,7 +25,7 @@ func (a *App) openSubscriptions() error {
 		Mail: mail, API: a.commandsAPI(),
 		Door: a.door, Group: a.access.System(), Log: a.changes, State: a.allShards(),
 		Guard: &outbound.Guard{Targets: targets}, Node: a.self.ID.String(),
-		Tenants: a.allTenants, Suspended: a.tenants.Suspended, RaiseAlarm: a.raiseConnectorAlarm,
+		Tenants: a.allTenants, Suspended: a.tenants.Suspended, Alarms: connectorAlarms{a},
 	})
 	return nil
 }
@@ -40,10 +40,16 @@ func (a *App) subscriptionsEntry() serviceEntry {
 	}
 }
 
-// raiseConnectorAlarm raises an alarm that is about a tenant, not about one of its devices.
-func (a *App) raiseConnectorAlarm(ctx context.Context, tenant string, alarm platform.Alarm) error {
-	alarm.Source = a.env.Key.Connector(tenant)
-	_, err := a.telemetry.In(tenant).CreateAlarm(ctx, alarm)
+// connectorAlarms are about a tenant, not about one of its devices.
+type connectorAlarms struct{ app *App }
+
+func (c connectorAlarms) Raise(ctx context.Context, tenant string, alarm platform.Alarm) (platform.Alarm, error) {
+	alarm.Source = c.app.env.Key.Connector(tenant)
+	return c.app.telemetry.In(tenant).CreateAlarm(ctx, alarm)
+}
+
+func (c connectorAlarms) Update(ctx context.Context, tenant, id string, change platform.AlarmChange) error {
+	_, err := c.app.telemetry.In(tenant).UpdateAlarm(ctx, id, change)
 	return err
 }
 

@@ -206,10 +206,20 @@ func describeSubscription(s *client.Subscription) [][2]string {
 	return [][2]string{
 		{"name", s.Name}, {"kinds", strings.Join(s.Kinds, ",")}, {"filter", s.Filter},
 		{"target", describeTarget(s.Target)}, {"options", describeTargetOptions(s.Target)}, {"secrets", strings.Join(s.Secrets, ", ")}, {"rate limit", rate},
-		{"state", status.State}, {"paused because", status.PauseReason}, {"lag", describeLag(status)}, {"log left", fmt.Sprintf("%.1f hours", status.HoursLeft)},
+		{"state", status.State}, {"paused because", status.PauseReason}, {"lag", describeLag(status)}, {"log left", describeLogLeft(status.HoursLeft)},
 		{"delivered", fmt.Sprint(status.Delivered)}, {"dead letters", fmt.Sprint(status.DeadLetters)}, {"gaps", fmt.Sprint(status.Gaps)},
 		{"last error", lastError}, {"no answer from", unreachable},
 	}
+}
+
+func describeLogLeft(hours float64) string {
+	switch {
+	case hours == 0:
+		return "none: the log has dropped changes that wait"
+	case hours < 1:
+		return time.Duration(hours * float64(time.Hour)).Round(time.Second).String()
+	}
+	return fmt.Sprintf("%.1f hours", hours)
 }
 
 func describeSent(m *client.SentMessage) []string {

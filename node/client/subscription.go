@@ -36,6 +36,7 @@ type SubscriptionStatus struct {
 	DeadLetters int                `json:"deadLetters"`
 	Gaps        uint64             `json:"gaps"`
 	// HoursLeft estimates how long the log keeps the oldest change that waits, if nothing is delivered.
+	// It is 0 only if the log has dropped that change.
 	HoursLeft float64 `json:"hoursLeft"`
 	// UnreachableShards did not answer, and are missing from the figures.
 	UnreachableShards int `json:"unreachableShards,omitempty"`

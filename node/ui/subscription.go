@@ -41,6 +41,7 @@ type subscriptionPage struct {
 	PauseReason     string
 	Delivered       string
 	Gaps, Dead      int64
+	Losing          bool   // the log has dropped changes that wait
 	Left            string // how long the log keeps the oldest change that waits
 	LosingSoon      bool
 	RateLimit       string
@@ -111,9 +112,7 @@ func newSubscriptionPage(s *client.Subscription, clock words.Clock) subscription
 		Delivered: words.Count(int64(status.Delivered), "message"), Gaps: int64(status.Gaps), Dead: int64(status.DeadLetters),
 		Left: "about " + words.Duration(left), TakesCommands: s.Target["commands"] == true,
 		LosingSoon: lagOf(status) >= max(left, time.Minute), // half of the log's reach is used up
-	}
-	if left == 0 {
-		p.Left = "a few minutes at most" // the API rounds to tenths of an hour
+		Losing:     left == 0,
 	}
 	if s.RateLimit > 0 {
 		p.RateLimit = words.Count(int64(s.RateLimit), "message") + " a second"

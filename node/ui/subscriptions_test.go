@@ -78,16 +78,19 @@ func TestSubscriptionStatusInWords(t *testing.T) {
 		lag    string
 		losing bool
 	}{
-		{client.SubscriptionStatus{State: "active", Lag: .2}, "Up to date", false},
-		{client.SubscriptionStatus{State: "active", UnreachableShards: 3}, "Not known", false},
+		{client.SubscriptionStatus{State: "active", Lag: .2, HoursLeft: .001}, "Up to date", false},
+		{client.SubscriptionStatus{State: "active", UnreachableShards: 3, HoursLeft: 72}, "Not known", false},
 		{client.SubscriptionStatus{State: "active", Lag: 840, Trend: "falling", HoursLeft: 71}, "14 min behind, catching up", false},
 		{client.SubscriptionStatus{State: "failing", Lag: .2, HoursLeft: 72}, "1 s behind", false},
 		{client.SubscriptionStatus{State: "paused", Lag: 7200, Trend: "rising", HoursLeft: 1}, "2 h behind, falling back", true},
 	} {
 		all = append(all, client.Subscription{Status: &c.status})
-		if p := newSubscriptionPage(&all[len(all)-1], words.Clock{}); p.Lag != c.lag || p.LosingSoon != c.losing {
+		if p := newSubscriptionPage(&all[len(all)-1], words.Clock{}); p.Lag != c.lag || p.LosingSoon != c.losing || p.Losing {
 			t.Errorf("%+v: %q, losing: %v", c.status, p.Lag, p.LosingSoon)
 		}
+	}
+	if p := newSubscriptionPage(&client.Subscription{Status: &client.SubscriptionStatus{State: "paused", Lag: 9}}, words.Clock{}); !p.Losing {
+		t.Error("a loss does not show")
 	}
 	if got := summarizeSubscriptions(all); got != "5 subscriptions, 1 failing, 1 paused, 1 behind, 1 not known" {
 		t.Error(got)

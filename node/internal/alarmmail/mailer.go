@@ -41,8 +41,8 @@ type Log interface {
 
 // State is what the next Mailer of a subscription needs besides the cursors.
 type State struct {
-	LastMail        time.Time
-	Delivered, Gaps uint64 // messages that mails have told of, and the gaps among them
+	LastMail  time.Time
+	Delivered uint64 // messages that mails have told of
 }
 
 // Outcome is that of one try to send a mail.
@@ -233,7 +233,7 @@ func (m *Mailer) sendSummary(ctx context.Context) {
 		return
 	}
 	m.Report(Outcome{Problem: r.String(), Delivered: m.summary.messages(), Last: m.last})
-	m.State = State{now, m.State.Delivered + uint64(m.summary.messages()), m.State.Gaps + uint64(m.summary.gaps)}
+	m.State = State{now, m.State.Delivered + uint64(m.summary.messages())}
 	m.summary, m.last, m.due, m.failures = summary{}, nil, now.Add(m.Server.Period), 0
 	m.markMailed()
 	if len(r.deferred) > 0 {

@@ -232,7 +232,7 @@ func TestWhatNeedsNoMailMovesTheCursors(t *testing.T) {
 		w.pass(time.Minute)
 		w.expect(3)
 		w.commit(feed.Message{Type: feed.TypeGap, Time: noon})
-		if w.expect(4, "1m0s Alarms may be missing"); w.gaps != 1 || w.state.Gaps != 1 {
+		if w.expect(4, "1m0s Alarms may be missing"); w.gaps != 1 || w.state.Delivered == 0 {
 			t.Errorf("%d gaps, state %+v", w.gaps, w.state)
 		}
 	})

@@ -209,6 +209,32 @@ func TestCommandsNeedTheirTokenAndStopWithPause(t *testing.T) {
 	in.awaitStatus(func(s *subscriptions.Status, _ string) bool { return s.State == subscriptions.Active })
 }
 
+func TestCommandsOfAnEarlierSessionNeverRun(t *testing.T) {
+	t.Parallel()
+	broker, in := newCommander(t), install(t, 1, config.Default().Mail)
+	_, id := in.register("d")
+	_, token := in.newToken(`"operation:create"`)
+	in.subscribeWithCommands(http.StatusCreated, broker.target(token))
+	change := func(to string) { in.call(http.StatusOK, http.MethodPut, subscriptions.Path+"/s", `{"target":`+to+`}`) }
+	off, _ := json.Marshal(broker.Config())
+	var want []string
+	for i, leave := range []func(){
+		func() { change(string(off)) },
+		func() { change(`{"commandTopic":"elsewhere",` + broker.target(token)[1:]) },
+		func() {
+			in.call(http.StatusNoContent, http.MethodDelete, subscriptions.Path+"/s", "")
+			in.subscribeWithCommands(http.StatusCreated, string(off))
+		},
+	} {
+		leave()
+		broker.restart(id, fmt.Sprint("meanwhile ", i))
+		change(broker.target(token))
+		want = append(want, fmt.Sprint("afterwards ", i))
+		broker.restart(id, want[i])
+		in.awaitRequests(id, want...)
+	}
+}
+
 func TestCommandThatWasNotHandledComesAgain(t *testing.T) {
 	t.Parallel()
 	broker := newCommander(t)

@@ -15,7 +15,7 @@ type Subscription struct {
 	State        string        // active, failing, paused or suspended
 	Reason       string        // the last error, or why it is paused
 	Lag          time.Duration // the age of the oldest change that waits
-	Left         time.Duration // how long the log still keeps that change
+	Left         time.Duration // how long the log still keeps that change; 0 if it has dropped it
 	Partial      bool          // some shards did not answer
 }
 
@@ -28,8 +28,8 @@ const (
 	maxSubscriptionFindings = 10
 )
 
-// isLosing reports that the oldest change has waited for half of the time that the log keeps it.
-func (s *Subscription) isLosing() bool { return s.Lag >= max(s.Left, minLosingLag) }
+// isLosing reports that the oldest change is dropped, or has waited for half of the time that the log keeps it.
+func (s *Subscription) isLosing() bool { return s.Left == 0 || s.Lag >= max(s.Left, minLosingLag) }
 
 // checkSubscriptions names those first that lose data soonest. Without subscriptions it says nothing.
 func (e *exam) checkSubscriptions() string {
@@ -82,10 +82,10 @@ func (s *Subscription) judge() (severity backend.Severity, code, sentence, cure 
 	if !s.isLosing() {
 		return warning, code, sentence, cure
 	}
-	when := "in about " + span(s.Left)
+	loss := " The log drops it in about " + span(s.Left) + "."
 	if s.Left == 0 {
-		when = "within minutes, or does so already"
+		loss = " The log has dropped it."
 	}
-	return fault, "subscription_losing", sentence + " The log drops it " + when + ".",
+	return fault, "subscription_losing", sentence + loss,
 		cure + " To gain time, raise --changes-size and --changes-keep-unread at all nodes."
 }

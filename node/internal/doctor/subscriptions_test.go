@@ -25,7 +25,7 @@ func TestSubscriptions(t *testing.T) {
 	}{
 		"none":                    {},
 		"well":                    {list: one("active", "an old error", time.Second, 3*day)},
-		"a small log":             {list: one("active", "", 20*time.Second, 0)},
+		"a small log":             {list: one("active", "", 20*time.Second, 4*time.Second)},
 		"paused, and none waits":  {list: one("paused", "ann has paused it", 0, 3*day)},
 		"its tenant is suspended": {list: one("suspended", "", time.Hour, 3*day)},
 		"failing": {list: one("failing", "503 \x1b[2J", 9*time.Second, 3*day),
@@ -34,7 +34,7 @@ func TestSubscriptions(t *testing.T) {
 		"paused":  {list: one("paused", "restored", time.Hour, 3*day), want: []string{"warning subscription_paused|restored|subscriptions resume plant"}},
 		"losing soon": {list: one("paused", "restored", 2*day, day),
 			want: []string{"fault subscription_losing|2 days|in about 24 hours|subscriptions resume plant|--changes-size"}},
-		"losing now":        {list: one("suspended", "", 3*day, 0), want: []string{"fault subscription_losing|does so already|End the suspension"}},
+		"losing now":        {list: one("suspended", "", 5*time.Second, 0), want: []string{"fault subscription_losing|has dropped it|End the suspension"}},
 		"a shard is silent": {list: []Subscription{{State: "active", Left: day, Partial: true}}, want: []string{"unchecked not_asked"}},
 		"unread":            {unread: true, want: []string{"unchecked not_asked"}},
 		"many": {list: many, want: slices.Concat([]string{"fault subscription_losing|s11 "},

@@ -3,6 +3,10 @@ package feed
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/codec/filter"
@@ -20,8 +24,19 @@ func ParseFilter(text string) (Filter, error) {
 	if err == nil && len(query.Order()) > 0 {
 		err = errors.New("$orderby is not offered: messages come in the order of their commits")
 	}
+	for _, c := range choices {
+		if unknown := query.FindUnknown(c.name, c.values); err == nil && unknown != "" {
+			err = fmt.Errorf("%s is never %.80s, only one of %s", c.name, unknown, strings.Join(c.values, ", "))
+		}
+	}
 	return Filter{query}, err
 }
+
+// choices are the names that have only a few values.
+var choices = []struct {
+	name   string
+	values []string
+}{{"kind", changelog.AllKinds.Names()}, {"action", slices.Sorted(maps.Values(actionNames))}}
 
 // PassesAll reports that the filter has no condition.
 func (f Filter) PassesAll() bool { return f.query.All() }

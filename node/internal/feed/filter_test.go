@@ -22,7 +22,7 @@ func TestFilterPasses(t *testing.T) {
 		"endpoint eq 'meter/*'":              true,
 		"endpoint eq 'valve*'":               false,
 		"kind eq 'alarms' and action eq 'created'": true,
-		"kind eq 'own' or action eq 'updated'":     false,
+		"kind eq 'event*' or action eq 'updated'":  false,
 		"deviceId eq '18446744073709551615'":       true,
 		"deviceId eq 18446744073709551615":         true,
 		"deviceId eq 18446744073709551614":         false,
@@ -33,7 +33,10 @@ func TestFilterPasses(t *testing.T) {
 			t.Errorf("%s: the alarm passes %t, the gap %t: %v", text, f.Passes(&alarm), f.Passes(&gap), err)
 		}
 	}
-	for _, text := range []string{"severity = 'MAJOR'", "$orderby=time", "bygroupid(1)"} {
+	for _, text := range []string{
+		"severity = 'MAJOR'", "$orderby=time", "bygroupid(1)",
+		"kind eq 'alarm'", "kind eq 'own'", "action eq 'create'", "a eq 1 or not(b eq 2 and kind ne 'Alarms')", "action eq null", "kind eq 'x*'", "kind.a eq 'alarms'",
+	} {
 		if _, err := ParseFilter(text); err == nil {
 			t.Errorf("%s is accepted", text)
 		}

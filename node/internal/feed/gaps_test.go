@@ -86,9 +86,16 @@ func TestUnreadRowsStayLongerThanReadOnes(t *testing.T) {
 		n.node.Restart()
 		again, err := n.Read(n.ctx, "acme", 0, at, alarms, Limits{})
 		n.check(err)
-		const want = `{"specversion":"1.0","id":"0000-0946692000000000-65535","source":"/dormouse/test/acme","type":"dormouse.gap",` +
+		const want = `{"specversion":"1.0","id":"0000-0946692000000000-65535-946684800000001-8-1","source":"/dormouse/test/acme","type":"dormouse.gap",` +
 			`"time":"2000-01-01T02:00:00.000Z","datacontenttype":"application/json","data":{"shard":0,"from":"2000-01-01T00:00:00.000001Z",` +
 			`"to":"2000-01-01T02:00:00Z","kinds":["alarms"],"reason":"trimmed"}}`
+		otherKinds, err := n.Read(n.ctx, "acme", 0, at, alarms|changelog.Events, Limits{})
+		n.check(err)
+		otherStart, err := n.Read(n.ctx, "acme", 0, changelog.Behind(at.Number+5), alarms, Limits{})
+		n.check(err)
+		if a, b, c := first.Messages[0].ID, otherKinds.Messages[0].ID, otherStart.Messages[0].ID; a == b || a == c || b == c {
+			n.t.Errorf("three different gaps have the IDs %s, %s and %s", a, b, c)
+		}
 		for _, page := range []Page{first, again} {
 			if got := string(page.Messages[0].AppendCloudEvent(nil)); got != want {
 				n.t.Errorf("the gap is\n%s, want\n%s", got, want)

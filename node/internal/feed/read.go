@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"dormouse/actors/access"
@@ -140,6 +141,8 @@ func (l *Log) renderGap(m *Message, tenant string, gap changelog.Gap) {
 	if gap.Since != 0 {
 		data.From = changelog.TimeOf(min(gap.Since, m.Cursor.Number)).UTC()
 	}
+	// Readers with other cursors or kinds get other gaps at the same place.
+	m.ID += fmt.Sprintf("-%d-%d-%d", min(gap.Since, m.Cursor.Number), uint64(gap.Kinds), uint8(gap.Cause))
 	m.Data, _ = json.Marshal(data) // cannot fail: the times are those of rows
 }
 

@@ -82,14 +82,29 @@ func (l *Log) LedBytes() (bytes int64) {
 }
 
 // OldestUnread returns when the first row with one of the kinds behind a cursor was committed, or
-// the zero time if there is none. The lag of a reader is the time since.
+// the zero time if there is none. The lag of a reader is the time since. If that row is trimmed, it
+// returns the beginning of the gap.
 func (l *Log) OldestUnread(at owner.Here, tenant string, after changelog.Cursor, kinds changelog.Kinds) (time.Time, error) {
 	page, err := l.readLocal(tenant, at.Shard(), changelog.Query{After: after, Kinds: kinds, Entries: 1})
 	switch {
+	case len(page.Entries) > 0 && page.Entries[0].Gap.Cause == changelog.Trimmed && page.Entries[0].Gap.Since != 0:
+		return changelog.TimeOf(page.Entries[0].Gap.Since), err
 	case len(page.Entries) > 0:
 		return changelog.TimeOf(page.Entries[0].Cursor.Number), err
 	case page.More: // behind many rows of other kinds there may be one
 		return changelog.TimeOf(page.Next.Number), err
 	}
 	return time.Time{}, err
+}
+
+// GapBehind returns the gap that a reader gets if the log lacks the row of its cursor, or else nil.
+func (l *Log) GapBehind(at owner.Here, tenant string, after changelog.Cursor, kinds changelog.Kinds) (*Message, error) {
+	if row, err := l.local(tenant, at.Shard()).Before(after.Number + 1); err != nil || row.Number != 0 && row.Number == after.Number {
+		return nil, err
+	}
+	page, err := l.readLocal(tenant, at.Shard(), changelog.Query{After: after, Kinds: kinds, Entries: 1})
+	if err != nil || len(page.Entries) == 0 || page.Entries[0].Gap.Kinds == 0 {
+		return nil, err
+	}
+	return &l.renderPage(tenant, at.Shard(), page, MaxBytes).Messages[0], nil
 }

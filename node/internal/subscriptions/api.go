@@ -2,9 +2,12 @@ package subscriptions
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"dormouse/node/backend"
 	"dormouse/node/internal/target"
 )
 
@@ -24,6 +27,29 @@ type Change struct {
 	ID      json.RawMessage `json:"id,omitempty"`
 	Secrets json.RawMessage `json:"secrets,omitempty"`
 	Status  json.RawMessage `json:"status,omitempty"`
+}
+
+// ReadNulls completes a Change that was decoded from a body: null removes the filter or the rate
+// limit, and is refused for a member that cannot be removed.
+func (c *Change) ReadNulls(body []byte) error {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(body, &members); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		if string(members[name]) != "null" {
+			continue
+		}
+		switch strings.ToLower(name) { // as encoding/json matches names
+		case "filter":
+			c.Filter = new("")
+		case "ratelimit":
+			c.RateLimit = new(0)
+		case "name", "kinds", "target", "paused":
+			return backend.Refuse(backend.ErrUnprocessable, "%s: it cannot be null: give a value, or leave it out.", name)
+		}
+	}
+	return nil
 }
 
 // Subscription is a definition as the API shows it.
@@ -66,6 +92,7 @@ type Status struct {
 	DeadLetters int      `json:"deadLetters"`
 	Gaps        uint64   `json:"gaps"`
 	// HoursLeft estimates how long the log keeps the oldest change that waits, if nothing is delivered.
+	// It is 0 only if the log has dropped that change.
 	HoursLeft float64 `json:"hoursLeft"`
 	// UnreachableShards did not answer, and are missing from the figures.
 	UnreachableShards int `json:"unreachableShards,omitempty"`

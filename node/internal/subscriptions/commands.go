@@ -2,6 +2,7 @@ package subscriptions
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"dormouse/actors/access"
@@ -65,10 +66,12 @@ func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) 
 		},
 		Unpublished: func(err error) { report("a refusal was not published: "+err.Error(), false) },
 	}
+	env := s.envOf(d)
+	env.Subscription += fmt.Sprintf("-%08x", d.Record.CommandSession)
 	for pause := firstBackoff; ; pause = min(2*pause, maxBackoff) {
 		start := time.Now()
 		err := whileValid(ctx, submitter.CheckToken, func(ctx context.Context) error {
-			return target.ReceiveCommands(ctx, c, s.envOf(d), handler)
+			return target.ReceiveCommands(ctx, c, env, handler)
 		})
 		if ctx.Err() != nil {
 			return

@@ -35,6 +35,9 @@ type record struct {
 	RateLimit   int             `json:"rateLimit,omitempty"`
 	PauseReason string          `json:"paused,omitempty"`   // "" while it is not paused
 	RewoundTo   time.Time       `json:"rewoundTo,omitzero"` // for the audit
+	// CommandSession names the session for commands at the broker. It is random, and new whenever
+	// commands are turned on or come from elsewhere: what waits in an older session never runs.
+	CommandSession uint32 `json:"commandSession,omitempty"`
 }
 
 var kind = system.NewKind("subscription", access.TenantAdmin, maxSubscriptions, (*record).check).Showing((*record).auditView)

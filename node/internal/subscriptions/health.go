@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
 	"dormouse/node/internal/feed"
+	"dormouse/node/owner"
 )
 
 const (
@@ -29,6 +30,7 @@ type Figures struct {
 // health is what a node remembers of a subscription's delivery. It is never stored.
 type health struct {
 	commandsTried atomic.Uint64 // the last revision that has subscribed to its commands, or failed to
+	alarmed       time.Time     // when the alarm of a gap was last raised; only checkLosses uses it
 
 	mu          sync.Mutex
 	figures     Figures
@@ -96,25 +98,32 @@ func (h *health) recentIn(shard ids.Shard) []*letter {
 	return slices.DeleteFunc(slices.Clone(h.recent), func(l *letter) bool { return l.message.Shard != shard })
 }
 
-// sampleLags notes each subscription's lag in the shards that this node leads.
-func (s *shared) sampleLags() {
-	entries := s.listEntries()
-	if len(entries) == 0 {
+// eachLedReader calls visit for the readers of subscriptions in the shards that this node leads.
+// Without subscriptions it reads nothing.
+func (s *shared) eachLedReader(visit func(owner.Here, feed.Place)) {
+	if len(s.listEntries()) == 0 {
 		return
 	}
-	lags := map[feed.Reader]float64{}
 	for shard := range ids.Shard(s.env.Shards) {
 		if at, led := s.o.Door.Led(shard); led {
 			places, _ := s.o.Log.Readers(at) // the repair reports a store that cannot be read
 			for _, p := range places {
 				if p.Reader.Service == changelog.Subscriptions {
-					status, _ := s.measureProgress(at, p)
-					lags[p.Reader] = max(lags[p.Reader], status.Lag)
+					visit(at, p)
 				}
 			}
 		}
 	}
-	for _, e := range entries {
+}
+
+// sampleLags notes each subscription's lag in the shards that this node leads.
+func (s *shared) sampleLags() {
+	lags := map[feed.Reader]float64{}
+	s.eachLedReader(func(at owner.Here, p feed.Place) {
+		status, _, _ := s.measureProgress(at, p)
+		lags[p.Reader] = max(lags[p.Reader], status.Lag)
+	})
+	for _, e := range s.listEntries() {
 		e.health.addLag(lags[e.definition.reader()])
 	}
 }

@@ -19,6 +19,9 @@ type lane struct {
 	inFlight bool      // an attempt is under way
 	retryAt  time.Time // no attempt begins before
 
+	sendingTo changelog.Cursor // the end of the batch in flight, once it is read; zero if it ends with a gap
+
+	pace        int              // messages that the target takes from the lane in batchTime
 	limit       int              // messages in the next batch
 	narrowUntil changelog.Cursor // the end of a refused batch; the limit does not grow before it
 
@@ -53,7 +56,7 @@ type checkpoint struct {
 
 // newLane resumes at a saved checkpoint. letters are the dead letters behind its cursor.
 func newLane(shard ids.Shard, saved checkpoint, letters []changelog.Cursor) *lane {
-	l := &lane{shard: shard, cursor: saved.cursor, tally: saved.tally, saved: saved, unread: true, limit: maxBatch, resendable: map[changelog.Cursor]bool{}}
+	l := &lane{shard: shard, cursor: saved.cursor, tally: saved.tally, saved: saved, unread: true, pace: 1, limit: maxBatch, resendable: map[changelog.Cursor]bool{}}
 	for _, at := range letters {
 		l.resendable[at] = true
 	}
@@ -98,16 +101,6 @@ func (l *lane) confirmRefusals() {
 		l.doubtSince = time.Time{}
 		maps.DeleteFunc(l.resendable, func(at changelog.Cursor, _ bool) bool { return at.Compare(l.cursor) <= 0 })
 	}
-}
-
-// countGap counts a gap that begins behind a cursor. It returns false if that gap is counted
-// already: a failing target makes the lane read it again and again.
-func (l *lane) countGap(after changelog.Cursor) bool {
-	if l.tally.gaps > 0 && l.tally.gapAfter == after {
-		return false
-	}
-	l.tally.gaps, l.tally.gapAfter = l.tally.gaps+1, after
-	return true
 }
 
 // takeCheckpoint returns what is to be saved, and false if nothing has changed.

@@ -48,9 +48,9 @@ func (s *shared) mailAlarms(ctx context.Context, d *definition, h *health) {
 	mailer := alarmmail.Mailer{
 		Server: s.o.Mail, Log: s.o.Log, Reader: r, Filter: filter, Home: home,
 		Subscription: alarmmail.Subscription{Tenant: access.Named(d.tenant), Name: d.Name, To: d.Record.Target.To},
-		State:        alarmmail.State{LastMail: saved.lastMail, Delivered: saved.delivered, Gaps: saved.gaps},
+		State:        alarmmail.State{LastMail: saved.lastMail, Delivered: saved.delivered},
 		Store: func(b *wire.Batch, state alarmmail.State) {
-			b.Put(wire.ClassDeadLetter, r.Key(), tally{delivered: state.Delivered, gaps: state.Gaps, lastMail: state.LastMail}.append(nil))
+			b.Put(wire.ClassDeadLetter, r.Key(), tally{delivered: state.Delivered, lastMail: state.LastMail}.append(nil))
 		},
 		Report: func(o alarmmail.Outcome) {
 			for i := range o.Last {
@@ -61,8 +61,7 @@ func (s *shared) mailAlarms(ctx context.Context, d *definition, h *health) {
 			s.reportFromHome(d, h, o.Problem, o.Failing)
 		},
 		ReportGap: func(ctx context.Context, gap *feed.Message) {
-			h.addGap()
-			_ = s.raiseGapAlarm(ctx, d, gap.Data) // the mail announces the gap in any case
+			_ = s.reportGap(ctx, d, gap.Shard, 0, spanOf(gap)) // the mail announces the gap in any case
 		},
 	}
 	mailer.Run(ctx)
@@ -73,6 +72,12 @@ func (h *health) addUnlisted(messages int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.figures.Delivered += uint64(messages)
+}
+
+// isMailing reports that a Mailer reads for the entry at some node. It holds what it has read in its
+// summary, so its stored cursors do not tell what is lost.
+func (s *shared) isMailing(e *entry) bool {
+	return e.definition.Record.isMail() && e.stop != nil && s.o.Mail != nil
 }
 
 // plannedDelay is how long a change may wait without being late.

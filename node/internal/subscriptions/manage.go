@@ -123,6 +123,9 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 	if err != nil {
 		return "", err
 	}
+	if old := &r.Target; complete.Commands && (!old.Commands || old.CommandTopic != complete.CommandTopic || old.URL != complete.URL) {
+		r.CommandSession = rand.Uint32()
+	}
 	s.sealTarget(d, complete)
 	return newSecret, r.checkMail()
 }
@@ -168,6 +171,7 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 	if to.After(time.Now().Add(clockSlack)) || to.Unix() < 0 {
 		return Subscription{}, backend.Refuse(backend.ErrUnprocessable, "time: it must be from 1970 to now.")
 	}
+	s.findGaps(ctx, &d) // afterwards nothing would show them
 	// Shards that have moved must start again even if others have not, so a failure ends nothing.
 	seekErr := s.o.Log.Seek(ctx, d.reader(), to)
 	if d, err = s.edit(ctx, by, name, func(d *definition) error { d.Record.RewoundTo = to.UTC(); return nil }); err == nil {

@@ -16,6 +16,7 @@ import (
 // A subscription has these records of wire.ClassDeadLetter in each shard (docs/formats/subscriptions.md):
 //
 //	tenant 0 id(8)                    -> tally
+//	tenant 0 id(8) 0                  -> losses
 //	tenant 0 id(8) number(8) place(2) -> dead letter
 const recordVersion = 1
 
@@ -46,14 +47,12 @@ func scanLetters(state changelog.State, shard ids.Shard, r feed.Reader, visit fu
 
 // tally counts what has happened to a subscription in one shard. It is saved with the cursor.
 type tally struct {
-	delivered, gaps uint64
-	gapAfter        changelog.Cursor // where the last gap began
-	lastMail        time.Time        // only in the home shard of a subscription to mail
+	delivered uint64
+	lastMail  time.Time // only in the home shard of a subscription to mail
 }
 
 func (t tally) append(dst []byte) []byte {
-	dst = t.gapAfter.Append(binary.AppendUvarint(binary.AppendUvarint(append(dst, recordVersion), t.delivered), t.gaps))
-	return wire.AppendTime(dst, t.lastMail)
+	return wire.AppendTime(binary.AppendUvarint(append(dst, recordVersion), t.delivered), t.lastMail)
 }
 
 func parseTally(value []byte) (tally, error) {
@@ -61,7 +60,7 @@ func parseTally(value []byte) (tally, error) {
 	if f.Byte() != recordVersion {
 		f.Fail()
 	}
-	t := tally{f.Uvarint(), f.Uvarint(), changelog.ReadCursor(&f), f.Time()}
+	t := tally{f.Uvarint(), f.Time()}
 	if err := f.Err(); err != nil {
 		return tally{}, fmt.Errorf("subscriptions: reading a tally: %w", err)
 	}

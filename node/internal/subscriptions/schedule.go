@@ -17,6 +17,9 @@ const (
 	maxBatchBytes   = 256 << 10 // of their data
 	maxUnsavedBytes = 256 << 10 // of a lane's dead letters; then it waits for its checkpoint
 
+	// batchTime is about how long a batch should take, as the cursor and the status move only after it.
+	batchTime = time.Second
+
 	firstBackoff = time.Second
 	maxBackoff   = time.Minute
 	maxBusyWait  = time.Hour // however long a Retry-After is
@@ -41,6 +44,7 @@ type schedule struct {
 	lanes  []*lane
 	turn   int            // the index of the lane that is asked first
 	jitter func() float64 // from 0 up to 1
+	width  target.Width
 
 	rate    float64   // messages a second at this node; 0 is no limit
 	pacedTo time.Time // when the messages so far are within the rate
@@ -122,7 +126,7 @@ func (s *schedule) beginIn(now time.Time, l *lane) *attempt {
 		l.cursor, l.goBack, l.doubtSince = l.beforeDoubt, false, time.Time{}
 	}
 	l.unread, l.inFlight = false, true
-	a := &attempt{lane: l, after: l.cursor, limit: l.limit, began: now, probe: s.isFailing(), outage: s.outage}
+	a := &attempt{lane: l, after: l.cursor, limit: min(l.limit, s.mostInTime(l)), began: now, probe: s.isFailing(), outage: s.outage}
 	s.probing = s.probing || a.probe
 	if s.rate > 0 {
 		a.limit = min(a.limit, max(1, int(s.rate/burstsPerSecond)))
@@ -135,6 +139,26 @@ func (s *schedule) beginIn(now time.Time, l *lane) *attempt {
 	return a
 }
 
+// mostInTime returns how many messages a lane may send in batchTime, or with one wait for the target.
+func (s *schedule) mostInTime(l *lane) int {
+	if w := s.width.Messages; !s.width.OnePerDevice {
+		return (l.pace + w - 1) / w * w
+	}
+	return max(l.pace, s.width.Messages)
+}
+
+// countInTime is mostInTime for messages that are read: beyond the pace, no device may have two.
+func (s *schedule) countInTime(l *lane, messages []feed.Message) int {
+	if s.width.OnePerDevice && len(messages) > l.pace {
+		for i, m := range messages {
+			if slices.ContainsFunc(messages[:i], func(earlier feed.Message) bool { return earlier.Device == m.Device }) {
+				return max(i, l.pace)
+			}
+		}
+	}
+	return len(messages)
+}
+
 // timeFor returns how long the rate limit takes for some messages.
 func (s *schedule) timeFor(messages int) time.Duration {
 	if s.rate == 0 {
@@ -144,22 +168,21 @@ func (s *schedule) timeFor(messages int) time.Duration {
 }
 
 // load gives an attempt the messages that the log has and the filter passes. It keeps as many as
-// the attempt may send, and none behind a gap. It returns true if the last one is a new gap.
-func (s *schedule) load(a *attempt, messages []feed.Message, next changelog.Cursor, more bool) (newGap bool) {
-	keep := min(len(messages), a.limit)
+// the attempt may send, and none behind a gap. It returns true if the last one is a gap.
+func (s *schedule) load(a *attempt, messages []feed.Message, next changelog.Cursor, more bool) (endsWithGap bool) {
+	keep := s.countInTime(a.lane, messages[:min(len(messages), a.limit)])
 	if i := slices.IndexFunc(messages[:keep], func(m feed.Message) bool { return m.Type == feed.TypeGap }); i >= 0 {
-		before := a.after
-		if keep = i + 1; i > 0 {
-			before = messages[i-1].Cursor
-		}
-		newGap = a.lane.countGap(before)
+		keep, endsWithGap = i+1, true
 	}
 	if keep < len(messages) {
 		messages, next, more = messages[:keep], messages[keep-1].Cursor, true
 	}
 	a.messages, a.next, a.more = messages, next, more
+	if !endsWithGap {
+		a.lane.sendingTo = next
+	}
 	s.pacedTo = s.pacedTo.Add(-s.timeFor(a.limit - len(messages)))
-	return newGap
+	return endsWithGap
 }
 
 // abandon ends an attempt that says nothing of the target: the log could not be read, or the
@@ -171,7 +194,7 @@ func (s *schedule) abandon(now time.Time, a *attempt, n int) {
 
 // release ends an attempt, of which the target has accepted the first n messages.
 func (s *schedule) release(a *attempt, n int) {
-	a.lane.inFlight = false
+	a.lane.inFlight, a.lane.sendingTo = false, changelog.Cursor{}
 	s.probing = s.probing && !a.probe
 	if n == 0 {
 		return
@@ -192,6 +215,10 @@ func (s *schedule) release(a *attempt, n int) {
 func (s *schedule) finish(now time.Time, a *attempt, n int, err error) verdict {
 	l := a.lane
 	s.release(a, n)
+	if n > 0 {
+		took := max(now.Sub(a.began), time.Microsecond)
+		l.pace = int(min((time.Duration(n)*batchTime+took-1)/took, maxBatch))
+	}
 	if n == len(a.messages) {
 		l.cursor, l.unread = a.next, l.unread || a.more
 		if n > 0 && !a.more {
@@ -272,6 +299,9 @@ func (s *schedule) backOff(now time.Time, a *attempt) {
 	}
 	wait := min(firstBackoff<<min(s.failures, 6), maxBackoff)
 	s.failures, s.outage = s.failures+1, s.outage+1
+	for _, l := range s.lanes {
+		l.pace = 1 // a target that comes back may be slower than it was
+	}
 	s.retryAt = now.Add(max(firstBackoff, wait-time.Duration(s.jitter()*float64(wait/2))))
 }
 

@@ -64,7 +64,7 @@ func newSender(s *shared, d definition, h *health, generation uint64) *sender {
 	return &sender{
 		shared: s, definition: d, filter: filter, health: h, generation: generation,
 		changed: make(chan struct{}, 1), leadsChanged: make(chan struct{}, 1),
-		schedule: schedule{jitter: rand.Float64}, shards: map[ids.Shard]*ledShard{},
+		schedule: schedule{jitter: rand.Float64, width: d.Record.Target.Width()}, shards: map[ids.Shard]*ledShard{},
 	}
 }
 
@@ -210,8 +210,7 @@ func (s *sender) readBatch(led *ledShard, a *attempt, reserved int64) (int64, er
 	defer s.mu.Unlock()
 	s.addBytesLocked(size - reserved)
 	if s.schedule.load(a, messages, page.Next, page.More) {
-		led.gap = a.messages[len(a.messages)-1].Data
-		s.health.addGap()
+		led.noteGap(spanOf(&a.messages[len(a.messages)-1]))
 		signal(led.moved)
 	}
 	signal(s.changed)

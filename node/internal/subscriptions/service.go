@@ -8,7 +8,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
 	"dormouse/node/internal/alarmmail"
 	"dormouse/node/internal/commands"
 	"dormouse/node/internal/feed"
@@ -33,8 +32,7 @@ type Options struct {
 
 	Tenants   func() ([]string, error)
 	Suspended func() map[string]bool
-	// RaiseAlarm raises an alarm on a tenant's connector device.
-	RaiseAlarm func(ctx context.Context, tenant string, a platform.Alarm) error
+	Alarms    Alarms
 }
 
 // Service manages subscriptions, and delivers for the shards that this node leads. Its methods may
@@ -51,7 +49,8 @@ type shared struct {
 	logger  *slog.Logger
 	budget  budget
 	tests   chan struct{} // has an element for each running Test
-	repairs []sync.Mutex  // order the repairs of each shard
+	repairs []sync.Mutex  // order the repairs of each shard, and the changes of its losses
+	gapRead chan struct{} // wakes watchLosses
 	senders sync.WaitGroup
 
 	leadRunner, repairRunner *owner.Runner
@@ -72,7 +71,7 @@ func New(o Options) *Service {
 		o.Open = target.Open
 	}
 	s := &Service{shared: &shared{
-		o: o, env: o.Door.Env, logger: o.Door.Logger, tests: make(chan struct{}, maxTests),
+		o: o, env: o.Door.Env, logger: o.Door.Logger, tests: make(chan struct{}, maxTests), gapRead: make(chan struct{}, 1),
 		repairs: make([]sync.Mutex, o.Door.Env.Shards), leads: map[ids.Shard]context.Context{},
 	}}
 	s.leadRunner = o.Door.NewRunner("subscriptions cannot follow a lead", s.followLead)
@@ -95,6 +94,7 @@ func (s *Service) Run(ctx context.Context) {
 	background.Go(func() { s.leadRunner.Run(ctx) })
 	background.Go(func() { s.repairRunner.Run(ctx) })
 	background.Go(func() { repeat(ctx, sampleEvery, s.sampleLags) })
+	background.Go(func() { s.watchLosses(ctx) })
 	repeat(ctx, refreshEvery, func() {
 		if err := s.refresh(); err != nil {
 			s.logger.Warn("reading the subscriptions", "error", err)

@@ -2,18 +2,13 @@ package subscriptions
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
-	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/node/backend"
@@ -23,8 +18,7 @@ import (
 const (
 	saveEvery      = time.Second
 	firstLoadRetry = 5 * time.Millisecond // while a shard has no reader yet; it doubles up to a second
-	// gapAlarmType is followed by the subscription's name.
-	gapAlarmType = "dormouse_SubscriptionGap_"
+	maxUncounted   = 64                   // gaps of a lane; further ones count as one
 )
 
 // ledShard is one period in which a sender delivers from a shard.
@@ -41,7 +35,16 @@ type ledShard struct {
 	place feed.Place
 	lane  *lane
 
-	gap []byte // the data of a gap whose alarm is not raised yet; sender.mu guards it
+	gaps []span // read, but not counted yet; sender.mu guards them
+}
+
+// noteGap keeps a gap for the next checkpoint.
+func (led *ledShard) noteGap(gap span) {
+	if n := len(led.gaps); n >= maxUncounted || n > 0 && gap.isSameGap(led.gaps[n-1]) {
+		led.gaps[n-1] = led.gaps[n-1].join(gap)
+	} else {
+		led.gaps = append(led.gaps, gap)
+	}
 }
 
 func newLedShard(sending context.Context, shard ids.Shard, lead context.Context) *ledShard {
@@ -142,7 +145,7 @@ func (s *sender) addLane(led *ledShard) bool {
 	return true
 }
 
-// saveLane raises the alarm of a gap, and commits the lane's checkpoint. What fails is tried again
+// saveLane counts the gaps that the lane has read, and commits its checkpoint. What fails is tried again
 // in a second. Delivery goes on meanwhile, as it must while the store is full.
 func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 	select {
@@ -151,14 +154,14 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 	}
 	s.mu.Lock()
 	c, changed := led.lane.takeCheckpoint(time.Now())
-	gap, again := led.gap, !led.lane.doubtSince.IsZero()
-	led.gap = nil
+	gaps, again := led.gaps, !led.lane.doubtSince.IsZero()
+	led.gaps = nil
 	s.mu.Unlock()
 
-	var alarmErr, err error
-	if gap != nil {
-		alarmErr = s.raiseGapAlarm(ctx, &s.definition, gap)
+	for len(gaps) > 0 && s.reportGap(ctx, &s.definition, led.shard, led.place.Generation, gaps[0]) == nil {
+		gaps = gaps[1:]
 	}
+	var err error
 	if changed {
 		err = s.commitCheckpoint(ctx, led, c)
 	}
@@ -168,31 +171,14 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if alarmErr != nil && led.gap == nil {
-		led.gap = gap
-	}
+	led.gaps = append(gaps, led.gaps...)
 	if changed && err == nil {
 		led.lane.markSaved(c)
 		signal(s.changed)
 	}
-	if again || err != nil || alarmErr != nil {
+	if again || err != nil || len(gaps) > 0 {
 		signal(led.moved)
 	}
-}
-
-func (s *shared) raiseGapAlarm(ctx context.Context, d *definition, data []byte) error {
-	var gap feed.GapData
-	_ = json.Unmarshal(data, &gap) // package feed has made it
-	text := fmt.Sprintf("The subscription %s has missed changes from %s to %s (%s).",
-		d.Name, gap.From.Format(time.RFC3339), gap.To.Format(time.RFC3339), gap.Reason)
-	err := s.o.RaiseAlarm(ctx, d.tenant, platform.Alarm{
-		Type: gapAlarmType + d.Name, Text: text, Severity: series.Major, Status: series.Active, Time: time.Now(),
-	})
-	if err == nil {
-		s.logger.Warn("a subscription has missed changes", "tenant", access.Named(d.tenant), "subscription", d.Name,
-			"shard", int(gap.Shard), "from", gap.From, "to", gap.To, "reason", gap.Reason)
-	}
-	return err
 }
 
 // commitCheckpoint saves the cursor, the tally and the dead letters in one batch.

@@ -1,6 +1,7 @@
 package subscriptions
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"sync"
@@ -27,6 +28,7 @@ type shardStatus struct {
 	DeadLetters int     `json:"deadLetters,omitempty"`
 	Gaps        uint64  `json:"gaps,omitempty"`
 	Failing     bool    `json:"failing,omitempty"` // its changes wait for a target that fails
+	Dropped     bool    `json:"dropped,omitempty"` // the log has dropped changes that wait
 
 	// These are about all shards of the leader.
 	LastError  *Problem `json:"lastError,omitempty"`
@@ -35,7 +37,7 @@ type shardStatus struct {
 
 // add joins the status of another shard.
 func (s *shardStatus) add(other shardStatus) {
-	s.Lag, s.Failing = max(s.Lag, other.Lag), s.Failing || other.Failing
+	s.Lag, s.Failing, s.Dropped = max(s.Lag, other.Lag), s.Failing || other.Failing, s.Dropped || other.Dropped
 	s.Delivered, s.DeadLetters, s.Gaps = s.Delivered+other.Delivered, s.DeadLetters+other.DeadLetters, s.Gaps+other.Gaps
 	if e := other.LastError; e != nil && (s.LastError == nil || e.Time.After(s.LastError.Time)) {
 		s.LastError = e
@@ -56,7 +58,7 @@ func (s *Service) readStatus(_ context.Context, at owner.Here, _ *inShard) (map[
 		if p.Reader.Service != changelog.Subscriptions {
 			continue
 		}
-		status, err := s.measureProgress(at, p)
+		status, _, err := s.measureProgress(at, p)
 		if err == nil {
 			err = scanLetters(s.env.State, at.Shard(), p.Reader, func(changelog.Cursor, []byte) { status.DeadLetters++ })
 		}
@@ -69,24 +71,40 @@ func (s *Service) readStatus(_ context.Context, at owner.Here, _ *inShard) (map[
 	return all, nil
 }
 
-// measureProgress returns the lag and the tally of a reader. A running lane is up to a second ahead
-// of what is stored.
-func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatus, err error) {
+// measureProgress returns the lag and the counts of a reader, and the gap that it will get next. A
+// running lane is up to a second ahead of what is stored.
+func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatus, gap span, err error) {
+	e := s.findEntry(p.Reader)
 	c, running := checkpoint{cursor: p.Cursor}, false
-	if sender := s.findEntry(p.Reader).sender; sender != nil {
+	var sendingTo changelog.Cursor // a batch in flight is not lost, whatever the log drops
+	if sender := e.sender; sender != nil {
 		sender.mu.Lock()
 		if led := sender.shards[at.Shard()]; led != nil && led.place.Generation == p.Generation {
-			c.cursor, c.tally, running = led.lane.cursor, led.lane.tally, true
+			c.cursor, c.tally, sendingTo, running = led.lane.cursor, led.lane.tally, led.lane.sendingTo, true
 		}
 		status.Failing = sender.schedule.isFailing()
 		sender.mu.Unlock()
 	}
 	if !running {
 		if c.tally, err = s.loadTally(at.Shard(), p.Reader); err != nil {
-			return status, err
+			return status, gap, err
 		}
 	}
-	status.Delivered, status.Gaps = c.tally.delivered, c.tally.gaps
+	lost, err := s.loadLosses(at.Shard(), p.Reader)
+	if err != nil {
+		return status, gap, err
+	}
+	if e.definition.Name != "" && !s.isMailing(&e) {
+		next, err := s.o.Log.GapBehind(at, p.Reader.Tenant, cmp.Or(sendingTo, c.cursor), p.Kinds)
+		if err != nil {
+			return status, gap, err
+		}
+		if next != nil {
+			gap = spanOf(next)
+			lost.add(p.Generation, gap) // it shows before it is stored, which a full disk prevents
+		}
+	}
+	status.Delivered, status.Gaps, status.Dropped = c.tally.delivered, lost.gaps, gap.Reason == changelog.Trimmed.String()
 	oldest, err := s.o.Log.OldestUnread(at, p.Reader.Tenant, c.cursor, p.Kinds)
 	if oldest.IsZero() {
 		status.Failing = false // what has failed may be in a shard that another node leads by now
@@ -94,7 +112,7 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 		oldest = oldest.Add(s.plannedDelay(p.Reader))
 		status.Lag = float64(max(time.Since(oldest).Round(time.Millisecond).Milliseconds(), 0)) / 1000
 	}
-	return status, err
+	return status, gap, err
 }
 
 // List returns the subscriptions of a tenant by name, each with its status.
@@ -155,12 +173,24 @@ func (s *Service) presentWithStatus(ctx context.Context, list []definition) (sho
 	return shown
 }
 
+// estimateHoursLeft rounds to tenths, and below an hour to thousandths. It returns 0 only for a loss.
+func estimateHoursLeft(sum *shardStatus, reach time.Duration) float64 {
+	hours := (reach.Seconds() - sum.Lag) / 3600
+	switch {
+	case sum.Dropped:
+		return 0
+	case hours < 1:
+		return max(math.Round(hours*1000), 1) / 1000
+	}
+	return math.Round(hours*10) / 10
+}
+
 // newStatus judges the sum of all shards. reach is how long the log keeps an unread row.
 func newStatus(r *record, sum *shardStatus, suspended bool, reach time.Duration) *Status {
 	status := &Status{
 		State: Active, PauseReason: r.PauseReason, Lag: sum.Lag, Trend: Steady, LastError: sum.LastError,
 		Delivered: sum.Delivered, DeadLetters: sum.DeadLetters, Gaps: sum.Gaps,
-		HoursLeft: math.Round(max(reach.Seconds()-sum.Lag, 0)/360) / 10,
+		HoursLeft: estimateHoursLeft(sum, reach),
 	}
 	switch {
 	case r.PauseReason != "":

@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"hash/crc32"
 	"net/url"
 	"regexp"
 	"slices"
@@ -83,7 +81,8 @@ func (t template) canPublishBelow(prefix string) bool {
 
 // ReceiveCommands connects to the broker of a Config with Commands, and hands its commands to h.
 // It returns a sentence when the connection has ended, or the error of Handle. The session at the
-// broker stays, with all that was not acknowledged, and any node can take it over.
+// broker stays, with all that was not acknowledged, and any node can take it over. env.Subscription
+// names the session, so another topic needs another one.
 func ReceiveCommands(ctx context.Context, c Config, env Env, h CommandHandler) error {
 	if err := c.Check(nil); err != nil {
 		return err
@@ -97,7 +96,7 @@ func ReceiveCommands(ctx context.Context, c Config, env Env, h CommandHandler) e
 	l.life, l.end = context.WithCancelCause(ctx)
 	defer l.end(errClosed)
 	received := make(chan *paho.Publish)
-	client, err := c.connectForCommands(l, env, prefix, received)
+	client, err := c.connectForCommands(l, env, received)
 	if err != nil {
 		return l.fail(err)
 	}
@@ -125,7 +124,7 @@ func ReceiveCommands(ctx context.Context, c Config, env Env, h CommandHandler) e
 	return context.Cause(l.life)
 }
 
-func (c *Config) connectForCommands(l *link, env Env, prefix string, received chan<- *paho.Publish) (*mqttClient, error) {
+func (c *Config) connectForCommands(l *link, env Env, received chan<- *paho.Publish) (*mqttClient, error) {
 	defer l.expectAnswer().Stop()
 	pass := func(r paho.PublishReceived) (bool, error) {
 		select {
@@ -137,8 +136,7 @@ func (c *Config) connectForCommands(l *link, env Env, prefix string, received ch
 	return c.connectMQTT(l, env.Guard,
 		paho.ClientConfig{EnableManualAcknowledgment: true, OnPublishReceived: []func(paho.PublishReceived) (bool, error){pass}},
 		paho.Connect{
-			// Another topic gets another session, because the old one is still subscribed to the old topic.
-			ClientID: fmt.Sprintf("dormouse-commands-%s-%08x", env.Subscription, crc32.ChecksumIEEE([]byte(prefix))),
+			ClientID: "dormouse-commands-" + env.Subscription,
 			Properties: &paho.ConnectProperties{
 				SessionExpiryInterval: new(uint32(commandSession)), ReceiveMaximum: new(uint16(commandWindow)),
 				MaximumPacketSize: new(uint32(maxCommandPacket)), RequestProblemInfo: true,

@@ -36,7 +36,7 @@ func fieldOf(err error) string {
 func TestCheck(t *testing.T) {
 	for field, configs := range map[string][]string{
 		"": {
-			`HOOK`, `HOOK,"secret":"SECRET","previousSecret":"SECRET","batch":500,"connections":1,"format":"data","headers":{"Authorization":"Bearer x"}`,
+			`HOOK`, `HOOK,"format":"data"`, `HOOK,"secret":"SECRET","previousSecret":"SECRET","batch":500,"connections":1,"headers":{"Authorization":"Bearer x"}`,
 			`MQTT,"topic":"$aws/rules/r/{tenant}-{endpoint} x"`, `MQTT,"url":"mqtts://[2600::1]:1/"`, `NATS,"token":"t","tls":true,"topic":"a/b.{kind}"`,
 			`KAFKA,"brokers":["b.test:1"],"user":"u","password":"p","sasl":"plain","compression":"lz4"`, `PG,"schema":"iot"`,
 		},
@@ -54,7 +54,7 @@ func TestCheck(t *testing.T) {
 			`HOOK,"headers":{"A":"hunter2\r\nB: c"}`, `HOOK,"headers":{"A: hunter2":""}`, `HOOK,"headers":{"Webhook-Id":"x"}`, `HOOK,"headers":{"host":"x"}`,
 			`HOOK,"headers":{"Content-Length":"1"}`, `HOOK,"headers":{"ce-id":"1"}`, `HOOK,"headers":{"a":"1","A":"2"}`,
 		},
-		"batch": {`HOOK,"batch":501`, `HOOK,"batch":-1`, `NATS,"batch":1`}, "connections": {`HOOK,"connections":9`},
+		"batch": {`HOOK,"batch":501`, `HOOK,"batch":-1`, `NATS,"batch":1`, `HOOK,"batch":1,"format":"data"`}, "connections": {`HOOK,"connections":9`},
 		"format": {`HOOK,"format":"xml"`, `PG,"format":"data"`},
 		"topic": {
 			`HOOK,"topic":"a"`, `MQTT,"topic":"a/+"`, `MQTT,"topic":"#"`, `MQTT,"topic":"$SYS/a"`, `MQTT,"topic":"a/{device}"`, `MQTT,"topic":"a/{kind"`, `MQTT,"topic":"a}"`,

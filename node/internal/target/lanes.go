@@ -1,7 +1,9 @@
 package target
 
 import (
+	"cmp"
 	"errors"
+	"math"
 	"sync"
 
 	"dormouse/codec/ids"
@@ -47,6 +49,28 @@ func sendInLanes(batch []feed.Message, width int, send func(*feed.Message) error
 		}
 	}
 	return len(batch), nil
+}
+
+// Width is how many messages a target takes with one wait for its server. Smaller batches would only
+// lower the throughput.
+type Width struct {
+	Messages     int
+	OnePerDevice bool
+}
+
+// Width returns that of the Config's target.
+func (c Config) Width() Width {
+	switch {
+	case c.Type == "webhook" && c.Batch > 0:
+		return Width{c.Batch, false}
+	case c.Type == "webhook":
+		return Width{cmp.Or(c.Connections, maxConnections), true}
+	case c.Type == "mqtt":
+		return Width{mqttLanes, true}
+	case c.Type == "nats":
+		return Width{natsLanes, true}
+	}
+	return Width{math.MaxUint16, false} // any batch is one write
 }
 
 // laneRun is what the lanes of one batch share.

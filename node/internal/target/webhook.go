@@ -61,6 +61,8 @@ func checkWebhook(c *Config) error {
 		return fieldError("secret", "it is needed beside previousSecret")
 	case c.Batch < 0 || c.Batch > maxBatch:
 		return fieldError("batch", "it must be from 1 to %d", maxBatch)
+	case c.Batch > 0 && c.Format == formatData:
+		return fieldError("batch", "with the format data its messages would have no ID and no type: leave out one of the two")
 	case c.Connections < 0 || c.Connections > maxConnections:
 		return fieldError("connections", "it must be from 1 to %d", maxConnections)
 	case len(c.Headers) > maxHeaders:
@@ -113,7 +115,7 @@ func openWebhook(c *Config, env Env) Target {
 		slots:  make(chan struct{}, connections),
 	}
 	w.client.Transport.(*http.Transport).MaxConnsPerHost = connections
-	if c.Batch > 0 && c.Format != formatData {
+	if c.Batch > 0 {
 		w.header.Set("Content-Type", "application/cloudevents-batch+json")
 	}
 	for name, value := range c.Headers {

@@ -88,9 +88,9 @@ func TestWebhookAnswers(t *testing.T) {
 
 func TestWebhookBatches(t *testing.T) {
 	sizes, seen := make(chan int, 10), make(chan string, 10)
-	hook := openHook(t, `"batch":3,"format":"data"`, func(w http.ResponseWriter, r *http.Request) {
+	hook := openHook(t, `"batch":3`, func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		sizes <- strings.Count(string(body), "{")
+		sizes <- strings.Count(string(body), "specversion")
 		seen <- r.Header.Get("webhook-id")
 		if strings.Contains(string(body), "bad") {
 			w.WriteHeader(http.StatusUnprocessableEntity)

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/internal/storetest"
+	"dormouse/node/internal/alarmmail"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/nodetest"
 	"dormouse/node/internal/outbound"
@@ -46,6 +47,7 @@ type Node struct {
 	Group *system.Group
 	Env   *endpoint.Env
 	Door  *owner.Door
+	Mail  *alarmmail.Server // for the next Start
 	// Full makes all commits to the shards fail, and Suspended suspends the tenant acme.
 	Full, Suspended atomic.Bool
 
@@ -106,12 +108,7 @@ func (n *Node) Start() {
 		Open:      func(c target.Config, env target.Env) (target.Target, error) { return scripted{n, Opened{c, env}}, nil },
 		Tenants:   func() ([]string, error) { return []string{"", "acme"}, nil },
 		Suspended: func() map[string]bool { return map[string]bool{"acme": n.Suspended.Load()} },
-		RaiseAlarm: func(_ context.Context, _ string, a platform.Alarm) error {
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			n.alarms = append(n.alarms, a)
-			return nil
-		},
+		Alarms:    alarms{n}, Mail: n.Mail,
 	})
 	n.Service = service
 	n.Door.Open(n.gate, n.Group, n.Log, service)
@@ -167,6 +164,29 @@ func (n *Node) Commit(tenant string, shard ids.Shard, kind changelog.Kinds, name
 	if err != nil {
 		n.t.Fatal(err)
 	}
+}
+
+// alarms implements subscriptions.Alarms. The ID of an alarm is its type, and none is ever cleared.
+type alarms struct{ *Node }
+
+func (n alarms) Raise(_ context.Context, _ string, a platform.Alarm) (platform.Alarm, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	i := slices.IndexFunc(n.alarms, func(open platform.Alarm) bool { return open.ID == a.Type })
+	if i < 0 {
+		a.ID, i = a.Type, len(n.alarms)
+		n.alarms = append(n.alarms, a)
+	}
+	n.alarms[i].Count++
+	return n.alarms[i], nil
+}
+
+func (n alarms) Update(_ context.Context, _, id string, c platform.AlarmChange) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	a := &n.alarms[slices.IndexFunc(n.alarms, func(open platform.Alarm) bool { return open.ID == id })]
+	a.Text, a.Other = *c.Text, c.Other
+	return nil
 }
 
 // scripted implements target.Target.
