@@ -65,6 +65,7 @@ func TestBlankURLs(t *testing.T) {
 		"s://h.test,s://u:p@h":             "s://h.test,s://********@h",
 		`s://u:p/w@h/ s://u:1p\u0026w@h`:   "s://********@h/ s://********@h",
 		"s://h/#access_token=x&state=1":    "s://h/#access_token=********&state=1",
+		"s://h/?auth=x&author=y":           "s://h/?auth=********&author=y",
 		"s://h/?token=x,y;level=7":         "s://h/?token=********;level=7",
 	} {
 		if got := BlankURLs(text); got != want {

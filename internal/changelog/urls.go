@@ -14,7 +14,7 @@ var (
 	// hostAndMail is what urlUser finds in a list such as "http://example.com,ops@example.com". A name
 	// with a port is not among them, as it may be a user with a password.
 	hostAndMail = regexp.MustCompile(`(?i)^:\\?/\\?/(?:(?:\d+(?:\.\d+){3}|\[[0-9a-f:.]+\]|localhost)(?::\d+)?|[a-z0-9-]+(?:\.[a-z0-9-]+)+)[,;][^:]*@$`)
-	urlKey      = regexp.MustCompile(`(?i)((?:[?&;#]|\\u0026)[a-z0-9_-]*(?:sig|signature|token|key|password|pwd|secret|credential)=)(?:[^&;#\\]|\\/)+`)
+	urlKey      = regexp.MustCompile(`(?i)((?:[?&;#]|\\u0026)[a-z0-9_-]*(?:sig|signature|token|key|password|pwd|secret|credential|auth|authorization)=)(?:[^&;#\\]|\\/)+`)
 )
 
 func blankUser(match string) string {
