@@ -104,7 +104,7 @@ func (d *decodersCommand) add() error {
 		newSecret = "whsec_" + base64.StdEncoding.EncodeToString(key)
 		change["secret"] = newSecret
 	case d.secretFile != "":
-		text, err := d.readSecret(d.secretFile, "Secret")
+		text, err := d.readSecretFile(d.secretFile, "Secret")
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (d *decodersCommand) add() error {
 		change["secret"] = secret
 	}
 	if d.authorizationFile != "" {
-		text, err := d.readSecret(d.authorizationFile, "Authorization")
+		text, err := d.readSecretFile(d.authorizationFile, "Authorization")
 		if err != nil {
 			return err
 		}
@@ -220,12 +220,4 @@ func (d *decodersCommand) remove() error {
 		return err
 	}
 	return d.say("The decoder %s is removed.", shown(d.arguments[0]))
-}
-
-// readSecret reads a file, or standard input for a dash. Only a terminal shows the prompt.
-func (d *decodersCommand) readSecret(file, prompt string) ([]byte, error) {
-	if file == "-" {
-		return d.wholeSecret(prompt)
-	}
-	return d.read(file)
 }

@@ -134,6 +134,9 @@ func (s *subscriptionsCommand) change() error {
 		return s.api.explain(err)
 	}
 	c, err := s.readChange(old.Target)
+	if err == nil {
+		err = s.target.checkHeadersKept(c.Target, old.Secrets)
+	}
 	if err != nil {
 		return err
 	}

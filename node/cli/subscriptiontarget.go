@@ -53,6 +53,7 @@ func (t *targetFlags) apply(inv *invocation, saved map[string]any, address []str
 		}
 		options["type"], options["url"] = typeName, address[0]
 	}
+	seen := map[string]bool{}
 	for _, source := range []struct {
 		flag     string
 		settings []string
@@ -63,6 +64,10 @@ func (t *targetFlags) apply(inv *invocation, saved map[string]any, address []str
 			if !found {
 				return nil, wrong("--%s takes a name, an equals sign and the rest", source.flag)
 			}
+			if seen[name] {
+				return nil, wrong("%s is set twice; a list has commas between its items", shown(name))
+			}
+			seen[name] = true
 			text, err := source.read(name, from)
 			if err == nil {
 				err = setTargetOption(options, name, text)
@@ -75,6 +80,15 @@ func (t *targetFlags) apply(inv *invocation, saved map[string]any, address []str
 	return options, nil
 }
 
+// checkHeadersKept refuses to set some headers while others are stored, which the node would drop.
+// The setting "headers=" says that this is meant.
+func (t *targetFlags) checkHeadersKept(options map[string]any, storedSecrets []string) error {
+	if options["headers"] != nil && slices.Contains(storedSecrets, "headers") && !slices.Contains(t.values, "headers=") {
+		return wrong("the stored headers can only be replaced as a whole: add --set headers=, and set each one that is to stay")
+	}
+	return nil
+}
+
 func readPlainOption(name, value string) (string, error) {
 	field, _, _ := strings.Cut(name, ".")
 	if value != "" && optionType[targets.Secrets](field) != nil {
@@ -84,11 +98,7 @@ func readPlainOption(name, value string) (string, error) {
 }
 
 func (inv *invocation) readOptionFile(name, file string) (string, error) {
-	read := inv.read
-	if file == "-" {
-		read = func(string) ([]byte, error) { return inv.wholeSecret(shown(name)) }
-	}
-	content, err := read(file)
+	content, err := inv.readSecretFile(file, shown(name))
 	text := strings.TrimRight(string(content), "\r\n")
 	if err == nil && text == "" {
 		err = wrong("there is no %s in %s", shown(name), shown(file))
@@ -130,6 +140,8 @@ func setTargetOption(options map[string]any, name, text string) error {
 			members[member] = text
 		}
 		options[name] = members
+	case text == "" && optionType[targets.Secrets](name) != nil:
+		options[name] = nil // the node keeps a secret that is only absent
 	case text == "":
 		delete(options, name)
 	case t.Kind() == reflect.String:

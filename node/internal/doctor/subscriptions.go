@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/node/backend"
@@ -31,10 +32,15 @@ const (
 // isLosing reports that the oldest change is dropped, or has waited for half of the time that the log keeps it.
 func (s *Subscription) isLosing() bool { return s.Left == 0 || s.Lag >= max(s.Left, minLosingLag) }
 
+// isPausedByServer reports a pause that no person has chosen, as after a restore or HTTP 410.
+func (s *Subscription) isPausedByServer() bool {
+	return s.State == "paused" && !strings.HasSuffix(s.Reason, " has paused it")
+}
+
 // checkSubscriptions names those first that lose data soonest. Without subscriptions it says nothing.
 func (e *exam) checkSubscriptions() string {
 	troubled := slices.DeleteFunc(slices.Clone(e.Subscriptions), func(s Subscription) bool {
-		return !s.isLosing() && s.State != "failing" && (s.Lag < maxLag || s.State == "suspended")
+		return !s.isLosing() && s.State != "failing" && !s.isPausedByServer() && (s.Lag < maxLag || s.State == "suspended")
 	})
 	slices.SortFunc(troubled, func(a, b Subscription) int {
 		return cmp.Or(cmp.Compare(a.Left-a.Lag, b.Left-b.Lag), cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Name, b.Name))

@@ -27,16 +27,21 @@ type Change struct {
 	ID      json.RawMessage `json:"id,omitempty"`
 	Secrets json.RawMessage `json:"secrets,omitempty"`
 	Status  json.RawMessage `json:"status,omitempty"`
+
+	nullInTarget []string // names of the target's members that are null
 }
 
-// ReadNulls completes a Change that was decoded from a body: null removes the filter or the rate
-// limit, and is refused for a member that cannot be removed.
+// ReadNulls completes a Change that was decoded from a body: null removes the filter, the rate
+// limit or a secret of the target, and is refused for a member that cannot be removed.
 func (c *Change) ReadNulls(body []byte) error {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(body, &members); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
+		if strings.EqualFold(name, "target") {
+			c.nullInTarget = nullMembers(members[name])
+		}
 		if string(members[name]) != "null" {
 			continue
 		}
@@ -50,6 +55,18 @@ func (c *Change) ReadNulls(body []byte) error {
 		}
 	}
 	return nil
+}
+
+// nullMembers names the members of a JSON object that are null.
+func nullMembers(object json.RawMessage) (names []string) {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(object, &members) // it has been decoded before
+	for name, value := range members {
+		if string(value) == "null" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // Subscription is a definition as the API shows it.

@@ -119,7 +119,7 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 	if c.Target == nil {
 		return "", r.checkMail()
 	}
-	complete, newSecret, err := s.completeTarget(d, *c.Target)
+	complete, newSecret, err := s.completeTarget(d, *c.Target, c.nullInTarget)
 	if err != nil {
 		return "", err
 	}

@@ -42,10 +42,12 @@ func (s *shared) sealTarget(d *definition, c target.Config) {
 }
 
 // completeTarget adds the stored secrets that a new target omits, if they are for the same server,
-// and checks it. For a webhook that still has no secret it makes one, and also returns that.
-func (s *shared) completeTarget(d *definition, c target.Config) (_ target.Config, newSecret string, err error) {
+// and checks it. It leaves out those that are named in removed. For a webhook that still has no
+// secret it makes one, and also returns that.
+func (s *shared) completeTarget(d *definition, c target.Config, removed []string) (_ target.Config, newSecret string, err error) {
 	old, err := s.openTarget(d)
-	omitted := func(name string) bool { return !slices.Contains(c.Names(), name) }
+	old.Secrets = old.Secrets.Without(removed)
+	omitted := func(name string) bool { return !slices.Contains(c.Names(), name) && !slices.Contains(removed, name) }
 	if err != nil && c.Type == old.Type && slices.ContainsFunc(d.Record.SecretNames, omitted) {
 		return target.Config{}, "", err
 	}

@@ -67,7 +67,7 @@ func (s *shared) targetToTest(by *access.Principal, name string, other *target.C
 	switch {
 	case err != nil:
 	case other != nil:
-		c, _, err = s.completeTarget(&d, *other)
+		c, _, err = s.completeTarget(&d, *other, nil)
 	default:
 		c, err = s.openTarget(&d)
 	}

@@ -1,6 +1,10 @@
 package target
 
-import "slices"
+import (
+	"reflect"
+	"slices"
+	"strings"
+)
 
 // Secrets are the fields of a Config that are sealed when stored, and never shown again.
 type Secrets struct {
@@ -26,6 +30,17 @@ func (s Secrets) Names() []string {
 		names = append(names, name)
 	}
 	return names
+}
+
+// Without returns the secrets but those with these names in JSON.
+func (s Secrets) Without(names []string) Secrets {
+	for field, value := range reflect.ValueOf(&s).Elem().Fields() {
+		own, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, own) }) {
+			value.SetZero()
+		}
+	}
+	return s
 }
 
 // Split returns the Config without its secrets, and the secrets. To join them, set Config.Secrets.
