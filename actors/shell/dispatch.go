@@ -109,7 +109,7 @@ func (l *loop) toHandle(m *message) {
 		l.toCell(c, m)
 		return
 	}
-	l.stray(m)
+	l.stray(s, m)
 }
 
 func (l *loop) owns(c *cell) (owns bool) {
@@ -147,7 +147,7 @@ func (l *loop) toSign(m *message) {
 		return
 	}
 	if !found {
-		l.stray(m)
+		l.stray(s, m)
 		return
 	}
 	m.to = m.to.Found(id, false)
@@ -184,7 +184,7 @@ func signposted(m *message, id ids.Endpoint) {
 }
 
 // stray answers what nobody owns.
-func (l *loop) stray(m *message) {
+func (l *loop) stray(s *shard, m *message) {
 	l.stats.strays.Add(1)
 	d, ok := m.event.(*endpoint.Datagram)
 	if !ok {
@@ -193,7 +193,7 @@ func (l *loop) stray(m *message) {
 	}
 	l.guard(0, func() {
 		if answer := l.options.Stray(d); answer != nil {
-			l.outs = append(l.outs, Out{Path: d.Path, Payload: answer})
+			l.sendRefusal(s, Out{Path: d.Path, Payload: answer})
 		}
 	})
 	l.shell.release(d)

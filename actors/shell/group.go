@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"bytes"
 	"errors"
 	"time"
 
@@ -183,6 +184,10 @@ func (l *loop) flush() {
 		}
 		for i := range g.fx.Sends {
 			one := &g.fx.Sends[i]
+			if g.fx.Batch.Len() == 0 && isRefusal(one.Payload) {
+				l.sendRefusal(g.shard, Out{Path: one.Path, Payload: bytes.Clone(one.Payload)})
+				continue
+			}
 			l.outs = append(l.outs, Out{one.Path, one.Payload, g.newsFor(one.Path)})
 		}
 	}

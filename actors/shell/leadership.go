@@ -20,6 +20,7 @@ type shard struct {
 	hints    hints
 	contacts *contactcache.Cache
 	posts    posts
+	refusals refusals
 	writes   *proposal   // of this turn, nil for none
 	flying   []*proposal // proposed and not settled, oldest first
 	lane     lane        // of turns

@@ -86,6 +86,11 @@ type Options struct {
 	// answer belongs to the shell. Loops call it concurrently. Default: silence.
 	Stray func(d *endpoint.Datagram) (answer []byte)
 
+	// ConfirmLead calls done once, from any goroutine: with nil if a majority has
+	// confirmed since the call that this node leads the shard. Refusals that write
+	// nothing wait for it. It must not block. nil: no other node can lead.
+	ConfirmLead func(shard ids.Shard, done func(error))
+
 	// Elsewhere takes a datagram whose shard is not led here to the node that
 	// leads it, now or when it knows one. It borrows d, of which Raw, Path and
 	// Endpoint are sent on; it may drop (false, counted), not block. It may be this
