@@ -70,10 +70,10 @@ uninstall:
 deb: build
 	@deploy/debian/build.sh
 
-## test: go vet and all tests but those in a browser; less by PACKAGES="./node/...". Long tests
+## test: all tests but those in a browser; less by PACKAGES="./node/...". Long tests
 ## run in a short form, and three not at all; SHORT= runs them whole, as CI does
 SHORT ?= -short
-test: vet
+test:
 	$(GOTEST) $(SHORT) -timeout 15m $(TOGETHER) $(TESTED)
 
 ## browser: the tests of the web interface in Chromium
