@@ -69,7 +69,7 @@ func (w *world) startMailer() {
 	})
 	w.stop = func() { cancel(); running.Wait() }
 	w.pass(10 * time.Second)
-	w.start = time.Now()
+	w.set(func() { w.start = time.Now() })
 }
 
 func (w *world) set(f func()) {
