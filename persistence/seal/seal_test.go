@@ -28,7 +28,7 @@ func TestSealedTextOpensInItsPlaceOnly(t *testing.T) {
 		if len(sealed) != len(text)+Overhead {
 			t.Errorf("%d bytes became %d", len(text), len(sealed))
 		}
-		if text != "" && bytes.Contains(sealed, []byte(text)) {
+		if len(text) > 1 && bytes.Contains(sealed, []byte(text)) { // one byte occurs by chance
 			t.Error("the text is readable")
 		}
 		got, err := r.Open([]byte("dst"), sealed, []byte("place"))
