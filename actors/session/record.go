@@ -13,6 +13,8 @@ const (
 	stateVersion  = 1
 
 	secretLocal byte = 1 << 0 // a Connection ID of ours follows
+	secretProof byte = 1 << 1 // a proof follows
+	secretLimit byte = 1 << 2 // a record limit follows
 
 	stateEnded byte = 1 << 0
 	stateFull  byte = 1 << 1 // the window is full up to its edge: no bits follow
@@ -28,6 +30,12 @@ func (s *Session) AppendSecret(dst []byte) []byte {
 	if s.HasLocal {
 		flags |= secretLocal
 	}
+	if len(s.Proof) > 0 {
+		flags |= secretProof
+	}
+	if s.RecordLimit > 0 {
+		flags |= secretLimit
+	}
 	dst = append(dst, secretVersion, flags)
 	dst = binary.BigEndian.AppendUint16(dst, uint16(s.Secrets.Suite))
 	dst = append(dst, s.Secrets.KeyBlock...)
@@ -35,7 +43,14 @@ func (s *Session) AppendSecret(dst []byte) []byte {
 		dst = append(dst, s.Local[:]...)
 	}
 	dst = append(append(dst, byte(len(s.Peer))), s.Peer...)
-	return wire.AppendText(dst, s.Identity)
+	dst = wire.AppendText(dst, s.Identity)
+	if len(s.Proof) > 0 {
+		dst = append(append(dst, byte(len(s.Proof))), s.Proof...)
+	}
+	if s.RecordLimit > 0 {
+		dst = binary.BigEndian.AppendUint16(dst, uint16(s.RecordLimit))
+	}
+	return dst
 }
 
 // ParseSecret reads what AppendSecret wrote, and copies what it keeps. The
@@ -48,7 +63,7 @@ func ParseSecret(b []byte) (*Session, error) {
 	flags := f.Byte()
 	s := &Session{HasLocal: flags&secretLocal != 0, ended: true}
 	s.Secrets.Suite = dtlsrec.Suite(f.Uint16())
-	if flags&^secretLocal != 0 || !s.Secrets.Suite.Known() {
+	if flags&^(secretLocal|secretProof|secretLimit) != 0 || !s.Secrets.Suite.Known() {
 		return nil, ErrRecord
 	}
 	s.Secrets.KeyBlock = append([]byte(nil), f.Cut(s.Secrets.Suite.KeyBlockLen())...)
@@ -57,6 +72,16 @@ func ParseSecret(b []byte) (*Session, error) {
 	}
 	s.Peer = append([]byte(nil), f.Cut(int(f.Byte()))...)
 	s.Identity = f.Text()
+	if flags&secretProof != 0 {
+		if s.Proof = append([]byte(nil), f.Cut(int(f.Byte()))...); len(s.Proof) == 0 || len(s.Proof) > MaxProof {
+			return nil, ErrRecord
+		}
+	}
+	if flags&secretLimit != 0 {
+		if s.RecordLimit = int(f.Uint16()); !validLimit(s.RecordLimit) {
+			return nil, ErrRecord
+		}
+	}
 	if f.Err() != nil || len(s.Identity) > MaxIdentity {
 		return nil, ErrRecord
 	}

@@ -3,6 +3,8 @@ package session
 import (
 	"bytes"
 	"encoding/hex"
+	"errors"
+	"strings"
 	"testing"
 
 	"dormouse/codec/dtlsrec"
@@ -35,6 +37,10 @@ var goldenSecrets = []struct {
 		"303132333435363738393a3b3c3d3e3f404142434445464748494a4b4c4d4e4f505152535455565758595a5b5c5d5e5f" +
 		"00" + "00",
 		dtlsrec.CBCSHA256, false, "", ""},
+	{"certificate, record limit", "0106c0ae" +
+		"000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f2021222324252627" +
+		"00" + "00" + "03a1a2a3" + "0200",
+		dtlsrec.ECDSACCM8, false, "", ""},
 }
 
 func TestSecretsBothWays(t *testing.T) {
@@ -71,7 +77,7 @@ func TestSecretsBothWays(t *testing.T) {
 func TestMalformedSecrets(t *testing.T) {
 	for name, change := range map[string]func([]byte){
 		"version": func(b []byte) { b[0] = 2 },
-		"flags":   func(b []byte) { b[1] |= 2 },
+		"flags":   func(b []byte) { b[1] |= 8 },
 		"suite":   func(b []byte) { b[3]++ },
 		"no CID":  func(b []byte) { b[1] = 0 },
 		"CID":     func(b []byte) { b[4+40+8] = 255 },
@@ -81,6 +87,32 @@ func TestMalformedSecrets(t *testing.T) {
 		if s, err := ParseSecret(b); s != nil || err != ErrRecord {
 			t.Errorf("%s: %+v, %v", name, s, err)
 		}
+	}
+}
+
+func TestProofAndRecordLimit(t *testing.T) {
+	golden := goldenSecrets[2].hex
+	s, err := ParseSecret(unhex(t, golden))
+	if err != nil || string(s.Proof) != "\xa1\xa2\xa3" || s.RecordLimit != 512 {
+		t.Fatalf("%+v, %v", s, err)
+	}
+	head := strings.TrimSuffix(golden, "03a1a2a3"+"0200")
+	for _, tail := range []string{"00" + "0200", "51" + strings.Repeat("a1", 81) + "0200", "01a1" + "003f", "01a1" + "4000"} {
+		if s, err := ParseSecret(unhex(t, head+tail)); err != ErrRecord {
+			t.Errorf("%s: %+v, %v", tail, s, err)
+		}
+	}
+	for _, e := range []Established{{Proof: make([]byte, MaxProof+1)}, {RecordLimit: MinRecordLimit - 1}} {
+		e.Secrets = s.Secrets
+		if _, err := New(e); !errors.Is(err, ErrRecord) {
+			t.Errorf("%+v: %v", e, err)
+		}
+	}
+
+	psk, _ := ParseSecret(unhex(t, goldenSecrets[0].hex))
+	s.HasLocal, s.Peer, s.Proof, psk.Identity = true, psk.Peer, make([]byte, MaxProof), "a"
+	if more := len(s.AppendSecret(nil)) - len(psk.AppendSecret(nil)); more > 100 {
+		t.Errorf("a session with the longest proof takes %d bytes more than one with PSK", more)
 	}
 }
 

@@ -14,6 +14,10 @@ const (
 	Block = 64
 	// MaxIdentity is the longest PSK identity, bytes (RFC 4279 section 5.3).
 	MaxIdentity = 1<<16 - 1
+	// MaxProof is the longest Proof, bytes.
+	MaxProof = 80
+	// MinRecordLimit is the lowest RecordLimit: that of RFC 8449 section 4, bytes.
+	MinRecordLimit = 64
 )
 
 // Established is what a handshake leaves.
@@ -28,6 +32,9 @@ type Established struct {
 	Sent uint64
 	// Window has the records of epoch 1 that the handshake accepted.
 	Window dtlsrec.Window
+
+	Proof       []byte // see Session
+	RecordLimit int    // see Session
 }
 
 // Audit is told of records as they are sealed: the key block and the number,
@@ -42,6 +49,13 @@ type Session struct {
 	Local    ids.CID
 	HasLocal bool
 	Peer     []byte
+
+	// Proof is what is kept of the client's certificate or raw public key, and empty with
+	// a pre-shared key. It means nothing to the session. It needs format level 3.
+	Proof []byte
+	// RecordLimit is the most application data that the peer takes in a record, in bytes;
+	// 0: it has named no limit. The caller of Seal keeps to it. It needs format level 3.
+	RecordLimit int
 
 	// Audit, where set, is told of every record that is sealed.
 	Audit Audit
@@ -65,13 +79,19 @@ func New(e Established) (*Session, error) {
 	if len(e.Identity) > MaxIdentity || len(e.Peer) > dtlsrec.MaxCID || e.Sent > dtlsrec.MaxSequence || e.Window.Edge > dtlsrec.MaxSequence {
 		return nil, fmt.Errorf("starting a session with %d bytes of identity, %d of CID, at %d: %w", len(e.Identity), len(e.Peer), e.Sent, ErrRecord)
 	}
+	if len(e.Proof) > MaxProof || e.RecordLimit != 0 && !validLimit(e.RecordLimit) {
+		return nil, fmt.Errorf("starting a session with %d bytes of proof and records of %d: %w", len(e.Proof), e.RecordLimit, ErrRecord)
+	}
 	s := &Session{
+		Proof: e.Proof, RecordLimit: e.RecordLimit,
 		Secrets: secrets, Identity: e.Identity, Local: e.Local, HasLocal: e.HasLocal, Peer: e.Peer,
 		window: e.Window, next: e.Sent, reserved: e.Sent,
 	}
 	s.reserve()
 	return s, nil
 }
+
+func validLimit(n int) bool { return n >= MinRecordLimit && n < dtlsrec.MaxPlaintext }
 
 // Dirty reports that the state must be committed before what was sealed
 // leaves, and before what was opened has an effect.

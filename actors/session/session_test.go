@@ -276,7 +276,7 @@ func TestNumbersEnd(t *testing.T) {
 
 func TestUselessHandshakes(t *testing.T) {
 	for name, change := range map[string]func(*Established){
-		"suite":    func(e *Established) { e.Secrets.Suite = 0xc02b },
+		"suite":    func(e *Established) { e.Secrets.Suite = 0xc02c },
 		"master":   func(e *Established) { e.Secrets.Master = e.Secrets.Master[1:] },
 		"identity": func(e *Established) { e.Identity = string(make([]byte, MaxIdentity+1)) },
 		"CID":      func(e *Established) { e.Peer = make([]byte, dtlsrec.MaxCID+1) },

@@ -27,7 +27,7 @@ func newAEAD(s Suite, k keys) (*aead, error) {
 	}
 	a := &aead{}
 	copy(a.nonce[:], k.salt)
-	switch s {
+	switch s.records() {
 	case CCM8:
 		a.aead = newCCM(block, 8)
 	case CCM:

@@ -21,20 +21,26 @@ type AlertDescription uint8
 
 // Those that LwM2M clients send or are sent.
 const (
-	CloseNotify        AlertDescription = 0
-	UnexpectedMessage  AlertDescription = 10
-	BadRecordMAC       AlertDescription = 20
-	RecordOverflow     AlertDescription = 22
-	HandshakeFailure   AlertDescription = 40
-	IllegalParameter   AlertDescription = 47
-	AccessDenied       AlertDescription = 49
-	DecodeError        AlertDescription = 50
-	DecryptError       AlertDescription = 51
-	ProtocolVersion    AlertDescription = 70
-	InternalError      AlertDescription = 80
-	UserCanceled       AlertDescription = 90
-	NoRenegotiation    AlertDescription = 100
-	UnknownPSKIdentity AlertDescription = 115
+	CloseNotify            AlertDescription = 0
+	UnexpectedMessage      AlertDescription = 10
+	BadRecordMAC           AlertDescription = 20
+	RecordOverflow         AlertDescription = 22
+	HandshakeFailure       AlertDescription = 40
+	BadCertificate         AlertDescription = 42
+	UnsupportedCertificate AlertDescription = 43
+	CertificateRevoked     AlertDescription = 44
+	CertificateExpired     AlertDescription = 45
+	CertificateUnknown     AlertDescription = 46
+	IllegalParameter       AlertDescription = 47
+	UnknownCA              AlertDescription = 48
+	AccessDenied           AlertDescription = 49
+	DecodeError            AlertDescription = 50
+	DecryptError           AlertDescription = 51
+	ProtocolVersion        AlertDescription = 70
+	InternalError          AlertDescription = 80
+	UserCanceled           AlertDescription = 90
+	NoRenegotiation        AlertDescription = 100
+	UnknownPSKIdentity     AlertDescription = 115
 )
 
 var alertNames = map[AlertDescription]string{
@@ -43,6 +49,8 @@ var alertNames = map[AlertDescription]string{
 	AccessDenied: "access_denied", DecodeError: "decode_error", DecryptError: "decrypt_error",
 	ProtocolVersion: "protocol_version", InternalError: "internal_error", UserCanceled: "user_canceled",
 	NoRenegotiation: "no_renegotiation", UnknownPSKIdentity: "unknown_psk_identity",
+	BadCertificate: "bad_certificate", UnsupportedCertificate: "unsupported_certificate", CertificateRevoked: "certificate_revoked",
+	CertificateExpired: "certificate_expired", CertificateUnknown: "certificate_unknown", UnknownCA: "unknown_ca",
 }
 
 func (d AlertDescription) String() string {

@@ -45,7 +45,7 @@ func NewCipher(s Secrets, server bool) (*Cipher, error) {
 }
 
 func newProtection(s Suite, k keys) (protection, error) {
-	if s == CBCSHA256 {
+	if s.records() == CBCSHA256 {
 		return newCBC(k)
 	}
 	return newAEAD(s, k)

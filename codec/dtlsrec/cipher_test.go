@@ -203,7 +203,7 @@ func TestUselessSecrets(t *testing.T) {
 	whole := secretsOf(CCM8, 9)
 	for name, s := range map[string]Secrets{
 		"no suite":        {Master: whole.Master},
-		"another suite":   {Suite: 0xc02b, Master: whole.Master},
+		"another suite":   {Suite: 0xc02c, Master: whole.Master},
 		"no master":       {Suite: CCM8},
 		"a short master":  {Suite: CCM8, Master: whole.Master[1:]},
 		"a short block":   {Suite: CCM8, KeyBlock: make([]byte, 39)},

@@ -1,6 +1,6 @@
 // Package dtlsrec reads and writes the records of established DTLS 1.2
 // sessions: the record layer of RFC 6347, the tls12_cid records of RFC 9146,
-// alerts, and the four PSK cipher suites that LwM2M devices use. It continues
+// alerts, and the four ciphers that LwM2M devices use, with PSK or ECDSA. It continues
 // a session on the secrets of a handshake that somebody else made. Of
 // handshakes it reads what tells their messages apart, no more.
 //
@@ -29,7 +29,7 @@ var (
 	// ErrForged is returned for a record that was not sealed by the peer, or
 	// was changed on its way. It says no more: the reason would help forgers.
 	ErrForged = errors.New("dtlsrec: record fails its check")
-	// ErrSuite is returned for a cipher suite that is not one of the four, and
+	// ErrSuite is returned for a cipher suite that is not one of the eight, and
 	// for secrets that do not fit their suite.
 	ErrSuite = errors.New("dtlsrec: unknown cipher suite or wrong secrets")
 )

@@ -10,8 +10,11 @@ const (
 	ClientHello        HandshakeType = 1
 	ServerHello        HandshakeType = 2
 	HelloVerifyRequest HandshakeType = 3
+	Certificate        HandshakeType = 11
 	ServerKeyExchange  HandshakeType = 12
+	CertificateRequest HandshakeType = 13
 	ServerHelloDone    HandshakeType = 14
+	CertificateVerify  HandshakeType = 15
 	ClientKeyExchange  HandshakeType = 16
 	Finished           HandshakeType = 20
 )

@@ -10,10 +10,33 @@ const (
 	CCM       Suite = 0xc0a4 // TLS_PSK_WITH_AES_128_CCM, RFC 6655
 	GCM       Suite = 0x00a8 // TLS_PSK_WITH_AES_128_GCM_SHA256, RFC 5487
 	CBCSHA256 Suite = 0x00ae // TLS_PSK_WITH_AES_128_CBC_SHA256, RFC 5487
+
+	ECDSACCM8      Suite = 0xc0ae // TLS_ECDHE_ECDSA_WITH_AES_128_CCM_8, RFC 7251
+	ECDSACCM       Suite = 0xc0ac // TLS_ECDHE_ECDSA_WITH_AES_128_CCM, RFC 7251
+	ECDSAGCM       Suite = 0xc02b // TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, RFC 5289
+	ECDSACBCSHA256 Suite = 0xc023 // TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256, RFC 5289
 )
 
+// records returns the PSK suite whose records are those of s, or 0 for an unknown suite.
+func (s Suite) records() Suite {
+	switch s {
+	case CCM8, ECDSACCM8:
+		return CCM8
+	case CCM, ECDSACCM:
+		return CCM
+	case GCM, ECDSAGCM:
+		return GCM
+	case CBCSHA256, ECDSACBCSHA256:
+		return CBCSHA256
+	}
+	return 0
+}
+
+// ECDSA reports that the suite is one of those for certificates and raw public keys.
+func (s Suite) ECDSA() bool { return s.Known() && s != s.records() }
+
 // Known reports that records of the suite can be read here.
-func (s Suite) Known() bool { return s == CCM8 || s == CCM || s == GCM || s == CBCSHA256 }
+func (s Suite) Known() bool { return s.records() != 0 }
 
 func (s Suite) String() string {
 	switch s {
@@ -25,6 +48,14 @@ func (s Suite) String() string {
 		return "TLS_PSK_WITH_AES_128_GCM_SHA256"
 	case CBCSHA256:
 		return "TLS_PSK_WITH_AES_128_CBC_SHA256"
+	case ECDSACCM8:
+		return "TLS_ECDHE_ECDSA_WITH_AES_128_CCM_8"
+	case ECDSACCM:
+		return "TLS_ECDHE_ECDSA_WITH_AES_128_CCM"
+	case ECDSAGCM:
+		return "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
+	case ECDSACBCSHA256:
+		return "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256"
 	}
 	return fmt.Sprintf("cipher suite 0x%04x", uint16(s))
 }
@@ -39,7 +70,7 @@ const (
 // keys and salts, each for both directions (RFC 5246 section 6.3). Since TLS
 // 1.1 the IV of CBC is in the record.
 func (s Suite) KeyBlockLen() int {
-	if s == CBCSHA256 {
+	if s.records() == CBCSHA256 {
 		return 2*macLen + 2*keyLen
 	}
 	return 2*keyLen + 2*saltLen
@@ -87,11 +118,11 @@ func (s Secrets) split() (client, server keys) {
 		rest = rest[n:]
 		return field
 	}
-	if s.Suite == CBCSHA256 {
+	if s.Suite.records() == CBCSHA256 {
 		client.mac, server.mac = cut(macLen), cut(macLen)
 	}
 	client.key, server.key = cut(keyLen), cut(keyLen)
-	if s.Suite != CBCSHA256 {
+	if s.Suite.records() != CBCSHA256 {
 		client.salt, server.salt = cut(saltLen), cut(saltLen)
 	}
 	return client, server

@@ -27,7 +27,7 @@ type counts struct {
 
 	handshakes  atomic.Uint64 // done
 	handshaking atomic.Int64  // nanoseconds from the ClientHello with a cookie to the end of those
-	failed      [dtlsfront.Failures]atomic.Uint64
+	failed      [dtlsfront.FailureKinds]atomic.Uint64
 	refused     [dtlsfront.Refusals]atomic.Uint64
 }
 

@@ -90,7 +90,7 @@ func (a *App) measureHandshakes() {
 	a.metrics.Counter("dtls_handshakes_total", "DTLS handshakes done.", func() float64 { return float64(a.counts.handshakes.Load()) })
 	a.metrics.Counter("dtls_handshakes_seconds_total", "Time that those took, from the ClientHello with a cookie.",
 		func() float64 { return time.Duration(a.counts.handshaking.Load()).Seconds() })
-	for kind := range dtlsfront.Failure(dtlsfront.Failures) {
+	for kind := range dtlsfront.Failure(dtlsfront.FailureKinds) {
 		a.metrics.CounterOf("dtls_handshakes_failed_total", "DTLS handshakes that came to nothing.", "kind", kind.String(),
 			func() float64 { return float64(a.counts.failed[kind].Load()) })
 	}

@@ -25,7 +25,7 @@ func (a *App) openFront(o Options) (err error) {
 		PSK: a.psk, Send: a.answer, Commit: a.establish, MaxHalfOpen: a.config.MaxHandshakes,
 		Rate: handshakeRate(a.config), QueueBytes: helloQueueBytes(),
 		Busy:   func() bool { return a.shell.Backlog() >= overload.SlowHandshakes },
-		Events: a.frontEvents(), Audit: o.Audit,
+		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level,
 	}
 	if a.config.ConnectionIDs {
 		options.NewCID = a.newCID
@@ -79,7 +79,7 @@ func (a *App) establish(e dtlsfront.Established, done func(error)) {
 	window.Accept(e.ReceivedSequence)
 	s, err := session.New(session.Established{
 		Secrets: e.Secrets, Identity: string(e.Identity), Local: e.LocalCID, HasLocal: e.HasCID,
-		Peer: e.PeerCID, Sent: e.NextSequence, Window: window,
+		Peer: e.PeerCID, Sent: e.NextSequence, Window: window, Proof: e.Proof, RecordLimit: e.RecordLimit,
 	})
 	if err == nil {
 		ev := &endpoint.Establish{Session: s, Path: e.Path, Serial: e.Serial, Reply: done}

@@ -33,7 +33,8 @@ type Failed struct {
 	Identity []byte // as far as it came to that
 	Endpoint string // that PSK named with the key, and the key's serial; "" before that
 	Serial   uint64
-	Err      error // what was found, or what Commit failed with
+	Err      error  // what was found, or what Authenticate or Commit failed with
+	Subject  string // of the client's certificate, as far as it came to that; the client chose this text
 }
 
 // Failure is why a handshake failed.
@@ -48,15 +49,31 @@ const (
 	Replaced                       // the client began anew
 	Closed                         // by Close
 	Broken                         // the client broke the protocol
+	UnknownCA                      // ErrUnknownCA
+	Expired                        // ErrExpired
+	Revoked                        // ErrRevoked
+	OtherName                      // ErrOtherName
+	BadCertificate                 // ErrBadCertificate, or it cannot be parsed, or its key is not of P-256
+	UnknownKey                     // ErrUnknownKey
+	NoCertificate                  // the client sent none
+	WrongSignature                 // the client does not have the private key of its certificate or raw key
+	OursRefused                    // the client's alert says that it does not accept our certificate
+	Internal                       // Keys, Certificate or Authenticate could not answer: the client may try again
 	failures
 )
 
 var failureNames = [failures]string{
 	"wrong_key", "unknown_identity", "timed_out", "peer_alert", "not_committed", "replaced", "closed", "broken",
+	"unknown_ca", "expired", "revoked", "other_name", "bad_certificate", "unknown_key", "no_certificate", "wrong_signature",
+	"ours_refused", "internal",
 }
 
-// Failures is the number of kinds, for tables of counters.
-const Failures = int(failures)
+// FailureKinds is the number of kinds, for tables of counters.
+const FailureKinds = int(failures)
+
+// Failures is the number of those kinds that a front has without Options.Keys and
+// Options.Certificate.
+const Failures = int(Broken) + 1
 
 func (f Failure) String() string { return failureNames[f] }
 

@@ -2,12 +2,14 @@ package dtlsfront
 
 import (
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/netip"
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -15,7 +17,7 @@ import (
 // ErrOptions is returned by New for options that make no front.
 var ErrOptions = errors.New("dtlsfront: incomplete options")
 
-// Options of New. PSK, Send and Commit are needed; the zero value of the others
+// Options of New. PSK or Keys, Send and Commit are needed; the zero value of the others
 // is a default. The functions are called concurrently and must not call Close.
 type Options struct {
 	// PSK looks up the key of an identity and the endpoint that it belongs to, at the
@@ -23,6 +25,27 @@ type Options struct {
 	// It may block, and a handshake lasts until it returns. It should take the
 	// same time for an unknown identity (ok is false) as for a known one.
 	PSK func(path wire.ReturnPath, identity []byte) (c Credential, ok bool)
+
+	// Keys is used in place of PSK. It returns all keys that an identity may use, the
+	// newest first, and none for an unknown identity. An error says that the keys cannot be
+	// read now: the client gets internal_error, which does not count against its prefix.
+	Keys func(path wire.ReturnPath, identity []byte) ([]Credential, error)
+
+	// Certificate returns ours, for the listener that the path names and the server name
+	// that the client asks for, which may be "". The private key is ECDSA on P-256, and its
+	// public part is also our raw key. It may block. Without a certificate, only PSK is on offer.
+	Certificate func(path wire.ReturnPath, serverName string) (*tls.Certificate, error)
+
+	// Authenticate decides whether a client with a certificate or raw key gets in, and as
+	// which endpoint. It is called only after the client's CertificateVerify and Finished
+	// were checked, and may block. An error that wraps ErrUnknownCA or one of its
+	// siblings refuses the client. Any other error is treated like one of Keys. A Credential
+	// beside an error may name the endpoint, for Failed. Nil: only PSK is on offer.
+	Authenticate func(path wire.ReturnPath, c Client) (Credential, error)
+
+	// Level returns the format level in force, quickly. Certificates, raw keys and record
+	// limits are agreed on from format.Third on. Default: format.First.
+	Level func() format.Level
 
 	// NewCID makes the Connection ID of a session, before its identity is
 	// known. Nil: none is offered, and clients stay with their address.
@@ -88,19 +111,28 @@ type Options struct {
 	Audit func(keyBlock []byte, epoch uint16, sequence uint64, record []byte)
 }
 
-// Credential is what PSK knows of an identity.
+// Credential is what PSK and Keys know of an identity, and Authenticate of a client.
 type Credential struct {
-	Key      []byte
+	Key      []byte // pre-shared
 	Endpoint string
 	Serial   uint64 // of the key: Commit can see that it was changed meanwhile
+
+	// Proof is what the session keeps of a certificate or raw key: at most session.MaxProof
+	// bytes, which mean nothing to the front.
+	Proof []byte
 }
 
 // Established is a session as the handshake leaves it. Commit owns all of it.
 type Established struct {
 	Path     wire.ReturnPath
-	Identity []byte // of the pre-shared key
-	Endpoint string // that PSK named with the key
+	Identity []byte // of the pre-shared key; nil with a certificate or raw key
+	Endpoint string // of the Credential
 	Serial   uint64 // likewise
+	Proof    []byte // likewise
+
+	// RecordLimit is the most application data that the client takes in a record, in
+	// bytes; 0: it has named no limit.
+	RecordLimit int
 
 	// Secrets are those of epoch 1. We are the server.
 	Secrets dtlsrec.Secrets
@@ -121,8 +153,8 @@ type Established struct {
 const maxTimeout = 60 * time.Second
 
 func (o Options) withDefaults() (Options, error) {
-	if o.PSK == nil || o.Send == nil || o.Commit == nil {
-		return o, fmt.Errorf("PSK, Send and Commit are needed: %w", ErrOptions)
+	if o.PSK == nil && o.Keys == nil || o.Send == nil || o.Commit == nil {
+		return o, fmt.Errorf("PSK or Keys, Send and Commit are needed: %w", ErrOptions)
 	}
 	if o.CookieKey == nil {
 		o.CookieKey = make([]byte, 32)
@@ -130,6 +162,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if len(o.CookieKey) < 16 {
 		return o, fmt.Errorf("a cookie key of %d bytes: %w", len(o.CookieKey), ErrOptions)
+	}
+	if o.Level == nil {
+		o.Level = func() format.Level { return format.First }
 	}
 	if o.Busy == nil {
 		o.Busy = func() bool { return false }
