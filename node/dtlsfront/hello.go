@@ -81,7 +81,7 @@ func (c *clientHello) chooseSuite(suites []byte) {
 		if id == suiteRenegotiate {
 			c.renegotiation = true
 		}
-		if s := dtlsrec.Suite(id); s.Known() && c.suite == 0 {
+		if s := dtlsrec.Suite(id); s.Known() && !s.ECDSA() && c.suite == 0 {
 			c.suite = s
 		}
 	}
