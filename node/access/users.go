@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/preferences"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -249,6 +250,9 @@ func (s *Service) removeUser(ctx context.Context, at owner.Here, by *access.Prin
 		}
 		if err == nil {
 			err = c.dropTokens(u.Tenant, u.Name)
+		}
+		if err == nil {
+			err = preferences.Delete(c.Change, u.Tenant, u.Name)
 		}
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	"dormouse/node/access"
 	"dormouse/node/backend"
 	"dormouse/node/internal/lastbackup"
+	"dormouse/node/internal/preferences"
 	"dormouse/node/oidc"
 	"dormouse/node/protocols"
 	"dormouse/node/system"
@@ -23,6 +24,7 @@ import (
 func (a *App) openAccess(Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = lastbackup.New(group)
+	a.preferences = preferences.New(group, a.formats.Level)
 	a.protocols = protocols.New(group, a.formats.Level, a.logger)
 	if err := a.newDecoders(group); err != nil {
 		return err

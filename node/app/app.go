@@ -30,6 +30,7 @@ import (
 	"dormouse/node/ingress"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/lastbackup"
+	"dormouse/node/internal/preferences"
 	"dormouse/node/internal/quota"
 	"dormouse/node/internal/subscriptions"
 	"dormouse/node/metrics"
@@ -125,6 +126,7 @@ type App struct {
 	storage     *quota.Service
 	backups     *backup.Service
 	lastBackup  *lastbackup.Service
+	preferences *preferences.Store
 	downloads   downloads
 	web         *certs.Web       // nil: HTTP is without TLS
 	front       *dtlsfront.Front // nil: no DTLS listener

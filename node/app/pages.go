@@ -16,6 +16,7 @@ func (a *App) pages(ctx context.Context) func(http.Handler, func(*http.Request) 
 	return func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler {
 		return ui.New(ctx, ui.Options{
 			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger, FormatLevel: a.formats.Level,
+			Preferences:  a.preferences.Get,
 			NodeSettings: a.nodeSettings, AcceptsUnknown: func() bool { return a.env.Settings().AcceptUnknown },
 		})
 	}

@@ -129,6 +129,7 @@ func (a *App) listServices() serviceList {
 				wire.ClassLock:  {Moved: unrelated, Removed: unrelated, CleanedUp: unrelated, TenantRemoved: expires},
 			},
 		},
+		{Name: "preferences of users", Methods: a.preferences, Routes: admin.PreferenceRoutes(a.preferences)},
 		{Name: "first administrator", Run: a.keepAccess},
 		{
 			Name: "definitions", Methods: a.access.System(), ForgetTenant: a.retention.ForgetTenant,

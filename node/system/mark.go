@@ -33,9 +33,14 @@ const (
 // Await waits until this node has reached a Mark, so that users see their own changes here. It gives up
 // after a second without an error, because the change is committed anyway.
 func (g *Group) Await(ctx context.Context, m Mark) {
+	AwaitLocal(ctx, func() bool { return g.hasReached(m) })
+}
+
+// AwaitLocal is Await for a change that has no audit entry. arrived reports whether this node has it.
+func AwaitLocal(ctx context.Context, arrived func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
-	for !g.hasReached(m) {
+	for !arrived() {
 		t := time.NewTimer(awaitInterval)
 		select {
 		case <-t.C:

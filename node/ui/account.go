@@ -1,11 +1,12 @@
 package ui
 
 import (
+	"cmp"
 	"net/http"
-	"strings"
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/node/internal/preferences"
 	"dormouse/node/ui/words"
 )
 
@@ -18,7 +19,9 @@ func init() {
 // mePage shows the signed-in user's account, sessions and display preferences.
 type mePage struct {
 	Name, Tenant, Zone, Theme string
+	BrowserZone               string
 	NoShortcuts               bool
+	Stored                    bool // the cluster stores the preferences, not the browser
 	Can                       []string
 	Sessions                  []sessionRow
 	Changed                   bool // the password was just changed
@@ -32,14 +35,18 @@ type sessionRow struct {
 
 // showMe shows the signed-in user's account, with the sessions that have not expired.
 func showMe(v *visit) (view, error) {
-	prefs := readPreferences(v.Request)
+	prefs := &v.preferences
 	atHome := *v.user
 	atHome.Tenant = atHome.Home // the account is in the user's own tenant, even while they work in another
 	list, err := v.site.Access.Tokens(&atHome, "")
 	if err != nil {
 		return view{}, err
 	}
-	p := mePage{Name: v.user.User, Tenant: v.user.Home, Zone: prefs.zone().String(), Theme: prefs.Theme, NoShortcuts: prefs.NoShortcuts, Can: v.user.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
+	p := mePage{Name: v.user.User, Tenant: v.user.Home, Zone: prefs.TimeZone, Theme: prefs.Theme, NoShortcuts: prefs.NoShortcuts, Can: v.user.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
+	p.BrowserZone, p.Stored = loadZone(readBrowserSettings(v.Request).Zone).String(), v.site.storesPreferences()
+	if v.PostForm.Get("do") == "taste" {
+		p.Zone, p.Theme, p.NoShortcuts = v.PostForm.Get("zone"), v.PostForm.Get("theme"), v.PostForm.Get("keys") != "on"
+	}
 	for _, token := range list {
 		if token.Session && token.Expires.After(v.clock.Now.Add(-time.Second)) {
 			p.Sessions = append(p.Sessions, sessionRow{token.Label, v.clock.Moment(token.Created), token.ID == v.user.Session})
@@ -60,11 +67,24 @@ func changePassword(v *visit) (string, error) {
 	return Root + "me?changed", err
 }
 
+// savePreferences stores the user's choices in the cluster, or in the cookie until the cluster can.
 func savePreferences(v *visit) (string, error) {
-	prefs := preferences{Zone: strings.TrimSpace(v.PostFormValue("zone")), Theme: v.PostFormValue("theme"), NoShortcuts: v.PostFormValue("keys") != "on"}
-	if _, err := time.LoadLocation(prefs.Zone); err != nil || prefs.Zone == "Local" {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "There is no time zone of that name. Others are Europe/Berlin, America/New_York, UTC."}
+	zone, theme, noShortcuts := v.formText("zone"), v.PostFormValue("theme"), v.PostFormValue("keys") != "on"
+	change := preferences.Change{TimeZone: &zone, Theme: &theme, NoShortcuts: &noShortcuts}
+	if err := change.Check(); err != nil {
+		return "", err
 	}
-	prefs.setCookie(v.responseHeader)
+	browser := browserSettings{Zone: v.PostFormValue("browser-zone")}
+	if old := readBrowserSettings(v.Request); browser.Zone == "" && !old.ZoneChosen {
+		browser.Zone = old.Zone
+	}
+	if v.site.storesPreferences() {
+		if err := v.changePreferences(change); err != nil {
+			return "", err
+		}
+	} else {
+		browser = browserSettings{Zone: cmp.Or(zone, browser.Zone), ZoneChosen: zone != "", Theme: theme, NoShortcuts: noShortcuts}
+	}
+	browser.setCookie(v.responseHeader)
 	return "", nil
 }

@@ -45,7 +45,7 @@ func showAudit(v *visit) (view, error) {
 	p := auditPage{Params: v.URL.Query()}
 	query := url.Values{"user": {strings.ToLower(strings.TrimSpace(p.Params.Get("user")))}, "contains": auditSearch(v, p.Params.Get("q"))}
 	if until := p.Params.Get("until"); until != "" {
-		day, err := time.ParseInLocation(time.DateOnly, until, readPreferences(v.Request).zone())
+		day, err := time.ParseInLocation(time.DateOnly, until, v.clock.Zone)
 		if err != nil {
 			return view{}, invalidInput("“%s” is no day such as 2027-03-01.", until)
 		}

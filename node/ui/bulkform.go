@@ -89,7 +89,7 @@ func bulkInputs(v *visit, mainInput input, count int64) []input {
 	list := []input{
 		mainInput, idempotencyInput(),
 		{Name: "ramp", Label: "Seconds between two devices", Type: "number", Hint: "A pause spares the network. Empty: up to 1000 devices a second."},
-		{Name: "start", Label: "Start", Type: "datetime-local", Hint: "In the time zone " + readPreferences(v.Request).zone().String() + ". Empty: now."},
+		{Name: "start", Label: "Start", Type: "datetime-local", Hint: "In the time zone " + v.clock.Zone.String() + ". Empty: now."},
 		{Name: "note", Label: "Note", Hint: "Tells others what it is for."},
 	}
 	return append(list, confirmInputs(count)...)
@@ -163,7 +163,7 @@ func startBulk(v *visit) (c apiChange, err error) {
 		c.body["creationRamp"] = seconds
 	}
 	if typed := v.formText("start"); typed != "" {
-		start, err := time.ParseInLocation("2006-01-02T15:04", typed, readPreferences(v.Request).zone())
+		start, err := time.ParseInLocation("2006-01-02T15:04", typed, v.clock.Zone)
 		if err != nil || start.Before(v.clock.Now.Add(-5*time.Minute)) {
 			return c, invalidInput("The start “%s” is no time in the future. Leave it empty to start now.", typed)
 		}

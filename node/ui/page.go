@@ -13,6 +13,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/internal/preferences"
 	"dormouse/node/signin"
 	"dormouse/node/ui/words"
 )
@@ -61,6 +62,8 @@ type visit struct {
 	site           *site
 	user           *access.Principal
 	clock          words.Clock
+	preferences    preferences.Preferences
+	query          string // as the browser sent it; a page may add to URL.RawQuery
 	proof          string
 	formError      *pageError  // why the posted form failed
 	responseHeader http.Header // pages set cookies here
@@ -126,7 +129,7 @@ func (s *site) pageHandler(p page) http.Handler {
 // authenticate checks the session cookie, and returns the visit of its user.
 func (s *site) authenticate(r *http.Request) (*visit, error) {
 	if live := streamOf(r); live != nil {
-		return live.newVisit(r), nil
+		return s.newVisit(r, live.user), nil
 	}
 	session := signin.Of(r)
 	if session == "" {
@@ -139,10 +142,7 @@ func (s *site) authenticate(r *http.Request) (*visit, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &visit{
-		Request: r.WithContext(backend.As(r.Context(), &principal)), site: s, user: &principal, proof: signin.Proof(session),
-		clock: words.Clock{Now: s.Now(), Zone: readPreferences(r).zone()},
-	}, nil
+	return s.newVisit(r.WithContext(backend.As(r.Context(), &principal)), &principal), nil
 }
 
 const (
@@ -218,7 +218,7 @@ func hasValidXSRFToken(v *visit) bool {
 // here afterwards. For any other error it shows an error page.
 func (s *site) handleLoginError(w http.ResponseWriter, r *http.Request, err error) {
 	if !errors.Is(err, access.ErrUnauthorized) {
-		s.render(w, &visit{Request: r, site: s, clock: words.Clock{Now: s.Now()}}, errorView(asPageError(err)))
+		s.render(w, s.newVisit(r, nil), errorView(asPageError(err)))
 		return
 	}
 	to := Root + "signin"

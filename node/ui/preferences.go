@@ -1,62 +1,109 @@
 package ui
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"time"
 
+	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/node/backend"
+	"dormouse/node/internal/preferences"
+	"dormouse/node/signin"
+	"dormouse/node/ui/words"
 )
 
-// preferences holds the user's display settings. They live in a cookie, so that the server can
-// apply them to the first page too. A script sets Zone if it is empty.
-type preferences struct {
+// browserSettings is what the cookie holds: the browser's time zone, and the user's choices as long
+// as the cluster cannot store them (below format level 3).
+type browserSettings struct {
 	Zone        string // an IANA name such as Europe/Berlin
+	ZoneChosen  bool   // the user chose Zone, so a sign-in does not replace it
 	Theme       string // light, dark, or "" to follow the system
 	NoShortcuts bool   // single-key shortcuts are switched off
 }
 
-const preferencesCookie = "dormouse-ui"
+const settingsCookie = "dormouse-ui"
 
-// readPreferences reads the cookie. Missing or invalid values keep their defaults.
-func readPreferences(r *http.Request) (t preferences) {
-	c, err := r.Cookie(preferencesCookie)
+// readBrowserSettings reads the cookie. Missing or invalid values keep their defaults.
+func readBrowserSettings(r *http.Request) (b browserSettings) {
+	c, err := r.Cookie(settingsCookie)
 	if err != nil {
-		return t
+		return b
 	}
 	query, err := url.ParseQuery(c.Value)
 	if err != nil {
-		return t
+		return b
 	}
-	t.Zone, t.NoShortcuts = query.Get("zone"), query.Get("keys") == "off"
+	b.Zone, b.ZoneChosen, b.NoShortcuts = query.Get("zone"), query.Has("chosen"), query.Get("keys") == "off"
 	if theme := query.Get("theme"); theme == "light" || theme == "dark" {
-		t.Theme = theme
+		b.Theme = theme
 	}
-	return t
-}
-
-// zone returns the user's time zone, or UTC if it is unknown.
-func (t preferences) zone() *time.Location {
-	if t.Zone == "" {
-		return time.UTC
-	}
-	if z, err := backend.LoadZone(t.Zone); err == nil {
-		return z
-	}
-	return time.UTC
+	return b
 }
 
 // setCookie adds the cookie to the response header.
-func (t preferences) setCookie(h http.Header) {
+func (b browserSettings) setCookie(h http.Header) {
 	query := url.Values{}
-	for name, value := range map[string]string{"zone": t.Zone, "theme": t.Theme} {
+	for name, value := range map[string]string{"zone": b.Zone, "theme": b.Theme} {
 		if value != "" {
 			query.Set(name, value)
 		}
 	}
-	if t.NoShortcuts {
+	if b.ZoneChosen {
+		query.Set("chosen", "yes")
+	}
+	if b.NoShortcuts {
 		query.Set("keys", "off")
 	}
-	c := http.Cookie{Name: preferencesCookie, Value: query.Encode(), Path: Root, MaxAge: 366 * 24 * 3600, SameSite: http.SameSiteLaxMode}
+	c := http.Cookie{Name: settingsCookie, Value: query.Encode(), Path: Root, MaxAge: 366 * 24 * 3600, SameSite: http.SameSiteLaxMode}
 	h.Add("Set-Cookie", c.String())
+}
+
+// rememberBrowserZone stores the time zone that the browser reported at sign-in.
+func rememberBrowserZone(w http.ResponseWriter, r *http.Request, zone string) {
+	if b := readBrowserSettings(r); zone != "" && !b.ZoneChosen {
+		b.Zone = zone
+		b.setCookie(w.Header())
+	}
+}
+
+// newVisit returns the visit of a user, or of nobody if user is nil. The user's stored preferences
+// take precedence over the browser's settings.
+func (s *site) newVisit(r *http.Request, user *access.Principal) *visit {
+	v := &visit{Request: r, site: s, user: user, query: r.URL.RawQuery}
+	if user != nil {
+		v.proof = signin.Proof(signin.Of(r))
+	}
+	if user != nil && s.Preferences != nil {
+		var err error
+		if v.preferences, err = s.Preferences(user); err != nil {
+			s.Logger.Warn("a page is shown without the user's preferences", "user", user.Actor(), "err", err)
+		}
+	}
+	p, browser := &v.preferences, readBrowserSettings(r)
+	p.Theme, p.NoShortcuts = cmp.Or(p.Theme, browser.Theme), p.NoShortcuts || browser.NoShortcuts
+	if p.TimeZone == "" && browser.ZoneChosen {
+		p.TimeZone = browser.Zone
+	}
+	v.clock = words.Clock{Now: s.Now(), Zone: loadZone(cmp.Or(p.TimeZone, browser.Zone))}
+	return v
+}
+
+// loadZone returns a time zone, or UTC if it is unknown.
+func loadZone(name string) *time.Location {
+	if zone, err := backend.LoadZone(name); name != "" && err == nil {
+		return zone
+	}
+	return time.UTC
+}
+
+// storesPreferences reports whether the cluster can store preferences and saved views yet.
+func (s *site) storesPreferences() bool {
+	return s.Preferences != nil && (s.FormatLevel == nil || s.FormatLevel() >= format.Third)
+}
+
+// changePreferences stores a change of the user's preferences. Pages read them in v.preferences.
+func (v *visit) changePreferences(c preferences.Change) error {
+	return v.do(http.MethodPut, preferences.Path, c, nil)
 }

@@ -47,6 +47,7 @@ type frame struct {
 	Query   string // text of the search field
 	Page    any    // the page's own data
 
+	visit     *visit
 	parts     map[string]string // the rendered live parts, by ID
 	forStream bool              // leave relative times empty, so that time passing is no change; the browser fills them in
 }
@@ -96,10 +97,10 @@ type partData struct {
 // render renders a view and sends it to the browser. If an event stream made the request, it only
 // hands the live parts to that stream.
 func (s *site) render(w http.ResponseWriter, v *visit, shown view) {
-	prefs := readPreferences(v.Request)
+	prefs := &v.preferences
 	f := &frame{
 		Title: shown.title, Node: s.Node, Address: v.URL.RequestURI(), Proof: v.proof, Fault: v.formError, Command: v.command,
-		Theme: prefs.Theme, Keys: !prefs.NoShortcuts, Page: shown.data, parts: map[string]string{}, forStream: streamOf(v.Request) != nil,
+		Theme: prefs.Theme, Keys: !prefs.NoShortcuts, Page: shown.data, visit: v, parts: map[string]string{}, forStream: streamOf(v.Request) != nil,
 	}
 	if v.user != nil {
 		f.Tenant, f.Person, f.Menu = v.user.Tenant, v.user.User, menuLinks(v, shown.section)

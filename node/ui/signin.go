@@ -19,7 +19,7 @@ type signInPage struct {
 // signIn shows the sign-in form. When the form is posted, it starts a session and redirects to the
 // page that the user wanted.
 func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
-	v := &visit{Request: r, site: s, clock: words.Clock{Now: s.Now()}}
+	v := s.newVisit(r, nil)
 	p := signInPage{To: localAddress(r.URL.Query().Get("to"))}
 	if p.To == "" {
 		p.To = Root
@@ -35,11 +35,7 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
 		})
 		if err == nil {
 			signin.Keep(w, session, isEncrypted(r))
-			prefs := readPreferences(r)
-			if zone := r.PostFormValue("zone"); zone != "" {
-				prefs.Zone = zone
-				prefs.setCookie(w.Header())
-			}
+			rememberBrowserZone(w, r, r.PostFormValue("zone"))
 			http.Redirect(w, r, p.To, http.StatusSeeOther)
 			return
 		}

@@ -13,7 +13,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/node/backend"
 	"dormouse/node/signin"
-	"dormouse/node/ui/words"
 )
 
 // An event stream keeps the live parts of one page up to date. It renders the page again with the
@@ -41,7 +40,6 @@ const (
 type pageStream struct {
 	site    *site
 	user    *access.Principal
-	zone    *time.Location
 	sent    map[string]string // the live parts as last sent, by ID
 	current map[string]string
 
@@ -56,11 +54,6 @@ type streamKey struct{}
 func streamOf(r *http.Request) *pageStream {
 	p, _ := r.Context().Value(streamKey{}).(*pageStream)
 	return p
-}
-
-// newVisit returns the visit with which the stream renders its page.
-func (p *pageStream) newVisit(r *http.Request) *visit {
-	return &visit{Request: r, site: p.site, user: p.user, proof: signin.Proof(signin.Of(r)), clock: words.Clock{Now: p.site.Now(), Zone: p.zone}}
 }
 
 // valueAtLoad returns the value that a figure had when the browser loaded the page. On that first
@@ -128,7 +121,7 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 	defer context.AfterFunc(s.ending, cancel)()
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
-	p := &pageStream{site: s, zone: readPreferences(r).zone(), sent: map[string]string{}}
+	p := &pageStream{site: s, sent: map[string]string{}}
 	var lastEvent, nextRefresh time.Time
 	for {
 		if start := time.Now(); !start.Before(nextRefresh) {

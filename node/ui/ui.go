@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/node/backend"
+	"dormouse/node/internal/preferences"
 )
 
 // Root is the path prefix of all pages.
@@ -35,6 +37,8 @@ type Options struct {
 	// FormatLevel returns the level in force, so that a page can say why a feature is not there yet.
 	// If it is nil, only the API's refusal says so.
 	FormatLevel func() format.Level
+	// Preferences reads a user's stored preferences. If it is nil, a cookie holds them.
+	Preferences func(*access.Principal) (preferences.Preferences, error)
 	Now         func() time.Time
 	Logger      *slog.Logger
 }

@@ -257,6 +257,15 @@
     field.dispatchEvent(new Event("change", { bubbles: true }));
   }
 
+  /**
+   * updateViewQuery lets a saved view have the present address, which a map or a chart may have changed.
+   * @param {SubmitEvent} e
+   */
+  function updateViewQuery(e) {
+    const field = e.target instanceof Element && e.target.querySelector(".views .view-form [name=query]");
+    if (field instanceof HTMLInputElement) field.value = location.search.slice(1);
+  }
+
   function initPage() {
     const tab = /** @type {HTMLElement | null} */ (document.querySelector(".tabs > [aria-current]"));
     tab?.parentElement?.scrollTo(tab.offsetLeft - (tab.parentElement.clientWidth - tab.offsetWidth) / 2, 0); // centres the current tab on a narrow screen
@@ -268,6 +277,7 @@
 
   document.addEventListener("keydown", handleKey);
   document.addEventListener("click", copyToClipboard);
+  document.addEventListener("submit", updateViewQuery);
   document.addEventListener("dragover", handleFileDrop);
   document.addEventListener("drop", handleFileDrop);
   document.addEventListener("click", addPressedButton, true);

@@ -1,0 +1,110 @@
+package admin
+
+import (
+	"net/http"
+	"strconv"
+
+	"dormouse/node/backend"
+	"dormouse/node/internal/preferences"
+)
+
+const (
+	mediaPreferences = "preferences"
+
+	preferencesExample = `{"timeZone":"Europe/Berlin","theme":"dark"}`
+	viewExample        = `{"name":"Low batteries","page":"devices","query":"q=battery:<10"}`
+	pinExample         = `{"pinned":true}`
+)
+
+// ownPreferences has the handlers of the caller's preferences.
+type ownPreferences struct{ store *preferences.Store }
+
+// PreferenceRoutes lets each user read and change their own preferences and saved views.
+func PreferenceRoutes(store *preferences.Store) RouteSet {
+	return RouteSet{ownPreferences{store}.routes}
+}
+
+func (p ownPreferences) routes(*site) []route {
+	return inArea("user", []route{
+		{id: "getPreferences", method: "GET", path: preferences.Path, serve: authenticated(p.get),
+			summary: "Show your preferences and saved views", answer: preferencesSchema},
+		{id: "updatePreferences", method: "PUT", path: preferences.Path, serve: authenticated(p.update),
+			summary: "Change those of your preferences that the body names", body: schemaOf[preferences.Change]("PreferencesChange", preferenceNotes),
+			example: preferencesExample, answer: preferencesSchema},
+		{id: "saveView", method: "POST", path: preferences.ViewsPath, serve: authenticated(p.saveView),
+			summary: "Save a view, or replace the one with the same page and name", body: schemaOf[preferences.NewView]("NewView", viewNotes).enum("page", viewPages),
+			example: viewExample, answer: viewSchema},
+		{id: "pinView", method: "PUT", path: preferences.ViewsPath + "/{view}", serve: authenticated(p.pinView),
+			summary: "Pin a saved view to the overview, or take it off", body: schemaOf[preferences.Pin]("ViewPin", nil), example: pinExample, answer: viewSchema},
+		{id: "deleteView", method: "DELETE", path: preferences.ViewsPath + "/{view}", serve: authenticated(p.deleteView),
+			summary: "Delete a saved view"},
+	})
+}
+
+const viewPages = preferences.PageDevices + " " + preferences.PageData + " " + preferences.PageMap
+
+var (
+	preferenceNotes = notes{
+		"timeZone":      "A name such as Europe/Berlin. Empty: the zone of the browser.",
+		"theme":         "light or dark. Empty: that of the system.",
+		"deviceColumns": "The columns of the list of devices. Empty: the default ones.",
+	}
+	viewNotes         = notes{"query": "The query string of the page.", "pinned": "The overview shows the view."}
+	viewSchema        = schemaOf[preferences.View]("View", viewNotes).enum("page", viewPages)
+	preferencesSchema = schemaOf[preferences.Preferences]("Preferences", preferenceNotes)
+)
+
+func (p ownPreferences) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	all, err := p.store.Get(callerOf(r))
+	return jsonAnswer(mediaPreferences, all, err)
+}
+
+func (p ownPreferences) update(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var change preferences.Change
+	if err := readStrictJSON(w, r, preferencesExample, &change); err != nil {
+		return answer{}, err
+	}
+	all, err := p.store.Change(r.Context(), callerOf(r), change)
+	return jsonAnswer(mediaPreferences, all, err)
+}
+
+func (p ownPreferences) saveView(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var n preferences.NewView
+	if err := readStrictJSON(w, r, viewExample, &n); err != nil {
+		return answer{}, err
+	}
+	saved, err := p.store.SaveView(r.Context(), callerOf(r), n)
+	return jsonAnswer(mediaPreferences, saved, err)
+}
+
+func (p ownPreferences) pinView(w http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := viewID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	var pin preferences.Pin
+	if err := readStrictJSON(w, r, pinExample, &pin); err != nil {
+		return answer{}, err
+	}
+	if pin.Pinned == nil {
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The body is not like %s: pinned is missing.", pinExample)
+	}
+	pinned, err := p.store.PinView(r.Context(), callerOf(r), id, *pin.Pinned)
+	return jsonAnswer(mediaPreferences, pinned, err)
+}
+
+func (p ownPreferences) deleteView(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := viewID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{}, p.store.DeleteView(r.Context(), callerOf(r), id)
+}
+
+func viewID(r *http.Request) (uint64, error) {
+	id, err := strconv.ParseUint(r.PathValue("view"), 10, 64)
+	if err != nil {
+		return 0, backend.Refuse(backend.ErrNotFound, "You have no saved view %q.", r.PathValue("view"))
+	}
+	return id, nil
+}

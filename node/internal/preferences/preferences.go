@@ -1,0 +1,173 @@
+// Package preferences stores what each user has chosen for the web pages: time zone, theme,
+// shortcuts, the columns of the device list, and saved views.
+//
+// A user has one record in the system group, from format level 3 on. It is deleted with the user
+// and with the tenant. Changes get no audit entry, because they concern nobody else.
+package preferences
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"dormouse/node/backend"
+)
+
+// Paths of the API.
+const (
+	Path      = "/service/lwm2m-agent/preferences"
+	ViewsPath = Path + "/views"
+)
+
+// Pages that have saved views. Each is the page's address below /ui/.
+const (
+	PageDevices = "devices"
+	PageData    = "data"
+	PageMap     = "map"
+)
+
+// Bounds of one user's preferences.
+const (
+	MaxViews       = 50
+	MaxViewName    = 80   // characters
+	MaxQueryBytes  = 4096 // of a view
+	MaxColumns     = 32
+	MaxColumnBytes = 256
+	MaxBytes       = 32 << 10 // the whole record as JSON
+)
+
+// Preferences are the choices of one user. The zero value holds the defaults.
+type Preferences struct {
+	TimeZone      string   `json:"timeZone"`      // an IANA name, or "" for the browser's zone
+	Theme         string   `json:"theme"`         // light, dark, or "" to follow the system
+	NoShortcuts   bool     `json:"noShortcuts"`   // single-key shortcuts are switched off
+	DeviceColumns []string `json:"deviceColumns"` // the device list defines the names; none means its default
+	Views         []View   `json:"views"`         // oldest first
+}
+
+// View is a page with a query string, saved under a name.
+type View struct {
+	ID     uint64 `json:"id,string"`
+	Name   string `json:"name"`
+	Page   string `json:"page"`
+	Query  string `json:"query"`  // without the question mark
+	Pinned bool   `json:"pinned"` // the overview shows it
+}
+
+// Address returns the path and query at which a browser opens the view.
+func (v View) Address() string { return strings.TrimSuffix("/ui/"+v.Page+"?"+v.Query, "?") }
+
+// Change replaces those preferences that are not nil.
+type Change struct {
+	TimeZone      *string   `json:"timeZone,omitempty"`
+	Theme         *string   `json:"theme,omitempty"`
+	NoShortcuts   *bool     `json:"noShortcuts,omitempty"`
+	DeviceColumns *[]string `json:"deviceColumns,omitempty"`
+}
+
+// NewView is a view to save. It replaces the query of a view with the same page and name.
+type NewView struct {
+	Name   string `json:"name"`
+	Page   string `json:"page"`
+	Query  string `json:"query,omitempty"`
+	Pinned *bool  `json:"pinned,omitempty"` // if nil, a replaced view stays as it is
+}
+
+// Pin says whether the overview shows a view.
+type Pin struct {
+	Pinned *bool `json:"pinned"`
+}
+
+func invalid(format string, args ...any) error {
+	return backend.Refuse(backend.ErrUnprocessable, format, args...)
+}
+
+// Check returns the refusal of a change that cannot be stored, or nil.
+func (c *Change) Check() error {
+	if zone := c.TimeZone; zone != nil && *zone != "" {
+		if _, err := backend.LoadZone(*zone); err != nil || *zone == "Local" {
+			return invalid("There is no time zone %.80q. Use a name such as Europe/Berlin, America/New_York or UTC.", *zone)
+		}
+	}
+	if c.Theme != nil && !slices.Contains([]string{"", "light", "dark"}, *c.Theme) {
+		return invalid("The theme is light, dark or empty, not %.80q.", *c.Theme)
+	}
+	if c.DeviceColumns != nil {
+		return checkColumns(*c.DeviceColumns)
+	}
+	return nil
+}
+
+func checkColumns(columns []string) error {
+	if len(columns) > MaxColumns {
+		return invalid("The list of devices has at most %d columns, not %d.", MaxColumns, len(columns))
+	}
+	for i, name := range columns {
+		if name == "" || len(name) > MaxColumnBytes || !isPlainText(name) {
+			return invalid("The name of a column is one line of 1 to %d bytes.", MaxColumnBytes)
+		}
+		if slices.Contains(columns[:i], name) {
+			return invalid("The column %q is named twice.", name)
+		}
+	}
+	return nil
+}
+
+func isPlainText(s string) bool {
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
+}
+
+func (p *Preferences) apply(c *Change) error {
+	if err := c.Check(); err != nil {
+		return err
+	}
+	replace(&p.TimeZone, c.TimeZone)
+	replace(&p.Theme, c.Theme)
+	replace(&p.NoShortcuts, c.NoShortcuts)
+	replace(&p.DeviceColumns, c.DeviceColumns)
+	return nil
+}
+
+func replace[T any](field, value *T) {
+	if value != nil {
+		*field = *value
+	}
+}
+
+// saveView adds a view with the given ID, or replaces the one with the same page and name.
+func (p *Preferences) saveView(n *NewView, id uint64) (View, error) {
+	name := strings.TrimSpace(n.Name)
+	query, err := url.ParseQuery(strings.TrimPrefix(n.Query, "?"))
+	encoded := query.Encode()
+	switch {
+	case name == "" || utf8.RuneCountInString(name) > MaxViewName || !isPlainText(name):
+		return View{}, invalid("The name of a view is one line of 1 to %d characters.", MaxViewName)
+	case !slices.Contains([]string{PageDevices, PageData, PageMap}, n.Page):
+		return View{}, invalid("The page of a view is devices, data or map, not %.80q.", n.Page)
+	case err != nil:
+		return View{}, invalid("The query of the view cannot be read: %v.", err)
+	case len(encoded) > MaxQueryBytes:
+		return View{}, invalid("The query of a view has at most %d bytes, not %d.", MaxQueryBytes, len(encoded))
+	}
+	i := slices.IndexFunc(p.Views, func(v View) bool { return v.Page == n.Page && v.Name == name })
+	if i < 0 {
+		if i = len(p.Views); i >= MaxViews {
+			return View{}, backend.Refuse(backend.ErrLimit, "You have %d saved views, which is the most. Delete one first.", i)
+		}
+		p.Views = append(p.Views, View{ID: id, Name: name, Page: n.Page})
+	}
+	p.Views[i].Query = encoded
+	replace(&p.Views[i].Pinned, n.Pinned)
+	return p.Views[i], nil
+}
+
+// findView returns the index of a view.
+func (p *Preferences) findView(id uint64) (int, error) {
+	i := slices.IndexFunc(p.Views, func(v View) bool { return v.ID == id })
+	if i < 0 {
+		return 0, backend.Refuse(backend.ErrNotFound, "You have no saved view %d.", id)
+	}
+	return i, nil
+}
