@@ -1,0 +1,28 @@
+package browser
+
+import (
+	"testing"
+
+	"dormouse/node/app/apptest"
+)
+
+func TestPreferencesFollowTheUser(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/me")
+	w.fill("Time zone", "Mars/Base")
+	w.fill("Colours", "dark")
+	w.press("Keep")
+	w.see("There is no time zone")
+	w.expected("422")
+	w.fill("Time zone", "Asia/Kathmandu")
+	w.press("Keep")
+	w.until("the theme", `document.documentElement.dataset.theme === "dark"`)
+
+	other := open(t, n, desktop)
+	other.signIn("admin", apptest.AdminPassword)
+	other.visit("/ui/me")
+	other.until("zone and theme", `document.documentElement.dataset.theme === "dark" && /0545/.test(document.querySelector("time").title.replace(":45", "45"))`)
+}
