@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -111,12 +112,33 @@ func listed[T any](a *api, path string, query url.Values, list string, limit int
 	return func(yield func(T, error) bool) {
 		params := url.Values{"pageSize": {strconv.Itoa(min(limit, pageSize))}}
 		maps.Copy(params, query)
-		left := limit
-		for item, err := range client.List[T](context.Background(), a.client(), path, list, params) {
-			left--
-			if !yield(item, a.explain(err)) || left == 0 {
+		for left := limit; params != nil; {
+			page, err := client.GetPage[T](context.Background(), a.client(), path, list, params)
+			if shrinkPage(params, err) {
+				continue
+			} else if err != nil {
+				var none T
+				yield(none, a.explain(err))
 				return
 			}
+			for _, item := range page.Items {
+				if left--; !yield(item, nil) || left == 0 {
+					return
+				}
+			}
+			params = page.Next
 		}
 	}
+}
+
+// shrinkPage lowers the page size of a query if err says that the page was too large, and reports
+// whether it did.
+func shrinkPage(query url.Values, err error) bool {
+	refusal, ok := errors.AsType[*client.Error](err)
+	size, _ := strconv.Atoi(query.Get("pageSize"))
+	if !ok || refusal.MaxPageSize < 1 || refusal.MaxPageSize >= size {
+		return false
+	}
+	query.Set("pageSize", strconv.Itoa(refusal.MaxPageSize))
+	return true
 }

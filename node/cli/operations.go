@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -27,7 +28,7 @@ func init() { register(declareOperations) }
 
 func declareOperations(inv *invocation) command {
 	o := &operationsCommand{invocation: inv}
-	const since = "only those created since this `TIME`: 2026-01-31T12:00:00Z, 2026-01-31, or an age such as 2h or 7d"
+	const since = "only those created since this `TIME`: 2026-01-31T12:00:00Z, 2026-01-31 (in UTC), or an age such as 2h or 7d"
 	return command{
 		Use: "operations", Short: "list, show and cancel the commands sent to devices", Topic: cmdtree.Operations,
 		Long: `dormouse ask creates an operation. It is pending until its device can be reached, then executing, and ends as
@@ -80,26 +81,28 @@ func (o *operationsCommand) query() (url.Values, error) {
 	return q, nil
 }
 
-// parseSince parses a time, a date, or an age such as 2h or 7d.
+// parseSince is parseTimeOrAge in UTC.
 func parseSince(text string, now time.Time) (time.Time, error) {
-	if t, err := platform.ParseTime(text); err == nil {
+	return parseTimeOrAge(text, now, time.UTC)
+}
+
+// parseTimeOrAge parses a time, a date, or an age such as 2h or 7d. zone holds where text names none.
+func parseTimeOrAge(text string, now time.Time, zone *time.Location) (time.Time, error) {
+	if t, err := platform.ParseTimeIn(text, zone); err == nil {
 		return t, nil
 	}
-	if t, err := time.ParseInLocation(time.DateOnly, text, time.Local); err == nil {
-		return t, nil
+	age, err := time.ParseDuration(text)
+	if days, inDays := strings.CutSuffix(text, "d"); inDays { // ParseDuration knows no days
+		const mostDays = 100_000 // more would overflow
+		n, notNumber := strconv.ParseFloat(days, 64)
+		if notNumber == nil && n > 0 && n <= mostDays {
+			age, err = time.Duration(n*float64(24*time.Hour)), nil
+		}
 	}
-	ago, days := strings.CutSuffix(text, "d")
-	if days { // ParseDuration knows no days, so they are read as hours and multiplied
-		ago += "h"
+	if err != nil || age <= 0 {
+		return time.Time{}, wrong("%q is not a time such as 2026-01-31T12:00:00Z, a date, or an age such as 2h or 7d", text)
 	}
-	d, err := time.ParseDuration(ago)
-	if days {
-		d *= 24
-	}
-	if err != nil || d <= 0 {
-		return time.Time{}, wrong("%q is no time such as 2026-01-31T12:00:00Z, no date, and nothing such as 2h or 7d", text)
-	}
-	return now.Add(-d), nil
+	return now.Add(-age), nil
 }
 
 // listedOperation is a parsed operation with its original JSON.
@@ -134,7 +137,8 @@ func (o *operationsCommand) list() error {
 	if !o.json {
 		err = out.row("ID", "STATUS", "DEVICE", "CREATED", "COMMAND", "RESULT")
 	}
-	for op, listErr := range listed[listedOperation](o.api, platform.OperationsPath, query, platform.Operations, o.last) {
+	operations, wasCut := newest[listedOperation](o.api, platform.OperationsPath, query, platform.Operations, o.last)
+	for op, listErr := range operations {
 		if err = errors.Join(err, listErr); err != nil {
 			break
 		}
@@ -149,7 +153,10 @@ func (o *operationsCommand) list() error {
 		err = out.row(op.ID.String(), strings.ToLower(string(op.Status)), shown(op.DeviceName), op.Created.UTC().Format(time.RFC3339),
 			orNone(abbreviate(op.Text)), orNone(abbreviate(outcome)))
 	}
-	return out.end(err)
+	if err = out.end(err); err == nil && wasCut() {
+		return o.say("There are more operations than the newest %d. Raise --last to see them.", o.last)
+	}
+	return err
 }
 
 // abbreviate shortens a text to the start of its first line, for a table cell.

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/codec/series"
+	"dormouse/codec/triage"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/cmdtree"
@@ -16,42 +18,146 @@ import (
 func init() { register(declareOverview) }
 
 func declareOverview(inv *invocation) command {
+	var asJSON bool
 	return command{
-		Use: "overview", Short: "count the devices by state, and list their problems", Topic: cmdtree.Devices, Run: inv.overview,
+		Use: "overview", Short: "show which devices need attention, and the open alarms", Topic: cmdtree.Devices,
+		Run: func() error { return inv.overview(asJSON) },
 		Long: `Late, lost and refused devices are grouped by what they have in common. The column FILTER has the filter words that find a group.
-"unlisted" counts refused endpoints that have a key and never registered; dormouse refusals names them.`,
+dormouse refusals names the devices that were refused and never connected.`,
+		Flags: func(f *flagSet) { f.BoolVar(&asJSON, "json", false, "print the API's overview of the devices as JSON") },
 	}
 }
 
-// overview prints the number of devices in each state, and a table of their problems.
-func (inv *invocation) overview() error {
+// stateWords holds the words for those states of a device whose name in the API is not plain.
+var stateWords = map[string]string{"alwaysOn": "always on", "neverSeen": "never seen", "signedOff": "signed off"}
+
+// traitWords holds the words for what the devices of a problem have in common.
+var traitWords = map[string]string{"cell": "radio cell", "fw": "firmware", "hw": "hardware"}
+
+// causeWords holds the words for the causes of refusals.
+var causeWords = map[string]string{
+	"wrong_key": "wrong key", "no_key": "the key was removed", "plain_coap": "came without DTLS",
+	"bootstrap_plain": "bootstrap without DTLS", "bootstrap_secure": "bootstrap with DTLS",
+}
+
+// overview prints the counts of devices, operations and alarms, and tables of problems and alarms.
+func (inv *invocation) overview(asJSON bool) error {
 	o, err := inv.awaitOverview()
 	if err != nil {
 		return err
 	}
 	for _, m := range o.Missing {
-		_ = inv.say("The devices of %d shards are missing: %s", len(m.Shards), shown(m.Reason))
+		_ = inv.say("The devices of %s are missing: %s", countOf(int64(len(m.Shards)), "shard"), printable(m.Reason))
 	}
-	counts := []string{fmt.Sprint("Devices: ", o.Total)}
+	if asJSON {
+		return json.NewEncoder(inv.Out).Encode(o)
+	}
+	var alarms backend.AlarmGroups
+	unread := inv.ask(http.MethodGet, backend.AlarmGroupsPath, nil, &alarms)
+	summary := describeDeviceCounts(&o) + describeOperationCounts(o.Operations)
+	if unread == nil {
+		summary += describeAlarmCounts(&alarms)
+	} else if status := statusOf(unread); status == http.StatusForbidden || status == http.StatusNotFound {
+		unread = inv.say("The alarms are left out: %v", unread)
+	} else {
+		unread = fmt.Errorf("the alarms cannot be read: %w", unread)
+	}
+	_, err = fmt.Fprint(inv.Out, summary)
+	return cmp.Or(err, inv.printProblems(o.Problems), inv.printAlarmGroups(&alarms), unread)
+}
+
+// summaryLine formats a total with its parts, such as "Devices: 5 (3 asleep, 2 late)".
+func summaryLine(label string, total int64, parts []string) string {
+	if len(parts) == 0 {
+		return fmt.Sprintf("%s: %d\n", label, total)
+	}
+	return fmt.Sprintf("%s: %d (%s)\n", label, total, strings.Join(parts, ", "))
+}
+
+func describeDeviceCounts(o *backend.Overview) string {
+	var parts []string
 	for _, state := range words.States {
 		if n := o.States[state]; n > 0 {
-			counts = append(counts, fmt.Sprint(state, ": ", n))
+			parts = append(parts, fmt.Sprint(n, " ", cmp.Or(stateWords[state], state)))
 		}
 	}
-	if _, err := fmt.Fprintln(inv.Out, strings.Join(counts, ", ")); err != nil || len(o.Problems) == 0 {
-		return err
+	return summaryLine("Devices", o.Total, parts)
+}
+
+// describeOperationCounts returns "" if the user may not read operations.
+func describeOperationCounts(c *backend.OperationCounts) string {
+	if c == nil {
+		return ""
 	}
+	var open int64
+	for _, n := range c.Open {
+		open += n
+	}
+	atLeast := ""
+	if c.More {
+		atLeast = "at least "
+	}
+	return fmt.Sprintf("Operations: %d not ended; in the last 24 hours %s%d successful and %d failed\n", open, atLeast, c.Done, c.Failed)
+}
+
+func describeAlarmCounts(alarms *backend.AlarmGroups) string {
+	bySeverity, unlisted := map[string]int64{}, alarms.Total
+	for _, g := range alarms.Groups {
+		bySeverity[g.Severity] += g.Count
+		unlisted -= g.Count
+	}
+	var parts []string
+	for _, severity := range series.Severities {
+		if n := bySeverity[severity]; n > 0 {
+			parts = append(parts, fmt.Sprint(n, " ", strings.ToLower(severity)))
+		}
+	}
+	if unlisted > 0 {
+		parts = append(parts, fmt.Sprint(unlisted, " of further types"))
+	}
+	return summaryLine("Open alarms", alarms.Total, parts)
+}
+
+func (inv *invocation) printProblems(problems []backend.Problem) error {
+	if len(problems) == 0 {
+		return nil
+	}
+	fmt.Fprintln(inv.Out)
 	out := columns{out: inv.Out}
-	err = out.row("DEVICES", "PROBLEM", "SHARED", "PUT ASIDE BY", "FILTER")
-	for _, g := range o.Problems {
-		asideBy := ""
+	err := out.row("DEVICES", "PROBLEM", "IN COMMON", "PUT ASIDE BY", "FILTER")
+	for _, g := range problems {
+		kind, common, asideBy := string(g.Kind), cmp.Or(causeWords[g.Cause], g.Cause), ""
+		if g.Kind == triage.Unlisted {
+			kind = "refused, never connected"
+		}
+		if common == "" && g.Shared.Word != "" {
+			common = cmp.Or(traitWords[g.Shared.Word], g.Shared.Word) + " " + g.Shared.Value
+		}
 		if g.Aside != nil {
 			asideBy = g.Aside.By
 		}
-		shared := cmp.Or(g.Cause, g.Shared.Value)
-		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), string(g.Kind), orNone(shared), orNone(asideBy), orNone(g.Filter)))
+		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), kind, orNone(common), orNone(asideBy), orNone(g.Filter)))
 	}
 	return out.end(err)
+}
+
+// printAlarmGroups prints the most severe types of open alarms.
+func (inv *invocation) printAlarmGroups(alarms *backend.AlarmGroups) error {
+	const mostRows = 10
+	if len(alarms.Groups) == 0 {
+		return nil
+	}
+	fmt.Fprintln(inv.Out)
+	out, left := columns{out: inv.Out}, alarms.Total
+	err := out.row("ALARMS", "SEVERITY", "TYPE", "NEWEST TEXT")
+	for _, g := range alarms.Groups[:min(len(alarms.Groups), mostRows)] {
+		left -= g.Count
+		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), strings.ToLower(g.Severity), shown(g.Type), orNone(g.Text)))
+	}
+	if err = out.end(err); err == nil && left > 0 {
+		return inv.say("dormouse alarms list also shows the %d of further types.", left)
+	}
+	return err
 }
 
 // awaitOverview polls the overview until the nodes have counted all devices. It needs no pause, because

@@ -61,7 +61,7 @@ func TestSubscriptions(t *testing.T) {
 		{"change a --set headers= --set batch=", "", Done, "", ""},
 		{"show a --json", "", Done, `"url":"https://example.com/a"},"secrets":["secret"]`, ""},
 		{"rewind a now", "", Done, "", "is at"},
-		{"rewind a soon", "", Usage, "", "no time"},
+		{"rewind a soon", "", Usage, "", "not a time"},
 		{"resume a", "", Done, "", "is resumed"},
 		{"list", "", Done, "STATE|a     active  0s|https://example.com/b", ""},
 		{"dead-letters a", "", Done, "WHY", ""},

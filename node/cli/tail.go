@@ -1,13 +1,9 @@
 package cli
 
 import (
-	"context"
 	"fmt"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 
 	"dormouse/internal/changelog"
 	"dormouse/node/client"
@@ -56,14 +52,11 @@ func (inv *invocation) tail(o *tailFlags) error {
 		}
 		want.Devices = append(want.Devices, device.id.String())
 	}
-	if inv.api.token == "" { // Ctrl-C must still end the question for the password
-		if _, err := inv.api.password(); err != nil {
-			return err
-		}
+	ctx, stop, err := inv.untilSignal()
+	if err != nil {
+		return err
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the process
 	for change, err := range inv.api.withoutTimeout().client().Stream(ctx, want) {
 		switch {
 		case ctx.Err() != nil:

@@ -1,0 +1,207 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+	"dormouse/node/internal/cmdtree"
+)
+
+// alarmsCommand holds the flags of `dormouse alarms`.
+type alarmsCommand struct {
+	dataFilter
+	severity, status string
+	all              bool
+}
+
+// openStatuses are the statuses of an alarm that is not cleared.
+var openStatuses = []string{series.Active.String(), series.Acknowledged.String()}
+
+func init() { register(declareAlarms) }
+
+func declareAlarms(inv *invocation) command {
+	a := &alarmsCommand{dataFilter: dataFilter{invocation: inv}}
+	filterFlags := func(f *flagSet, statusHelp string) {
+		a.filterFlags(f, typesHelp)
+		f.StringVar(&a.severity, "severity", "", "only those with these `SEVERITIES`, with commas between them: critical, major, minor, warning")
+		f.StringVar(&a.status, "status", "", statusHelp)
+	}
+	changeFlags := func(statusHelp string) func(*flagSet) {
+		return func(f *flagSet) {
+			filterFlags(f, statusHelp)
+			f.BoolVar(&a.all, "all", false, "all alarms of the tenant, instead of IDs or a filter")
+		}
+	}
+	return command{
+		Use: "alarms", Short: "list, acknowledge and clear alarms", Topic: cmdtree.Devices, Once: dataFilterOnce,
+		Long: `An alarm is active, then acknowledged when somebody has seen it, and cleared when its cause is gone. Until then it is open.
+Its time is that of its last occurrence. ` + dataFilterHelp + `
+
+  dormouse alarms list --severity critical,major --since 2h
+  dormouse alarms clear --device meter-1 --type c8y_SmokeAlarm`,
+		Verbs: []command{
+			{Use: "list [DEVICE]", Short: "list the open alarms, newest first", Run: a.list, Flags: func(f *flagSet) {
+				filterFlags(f, "those with these `STATUSES` instead, with commas between them: active, acknowledged, cleared")
+				a.listFlags(f)
+			}},
+			{Use: "acknowledge [ID...]", Short: "acknowledge active alarms, by IDs or by a filter",
+				Run:   func() error { return a.change(series.Acknowledged, openStatuses[:1]) },
+				Flags: changeFlags("only those with this `STATUS`, which must be active")},
+			{Use: "clear [ID...]", Short: "clear open alarms, by IDs or by a filter",
+				Run:   func() error { return a.change(series.Cleared, openStatuses) },
+				Flags: changeFlags("only those with this `STATUS`: active or acknowledged")},
+		},
+	}
+}
+
+// parseChoices splits a flag's value at commas, and returns the items in upper case. It refuses an
+// item that is not among the known ones.
+func parseChoices(flag, value string, known []string) (chosen []string, err error) {
+	for item := range strings.SplitSeq(value, ",") {
+		name := strings.ToUpper(strings.TrimSpace(item))
+		if !slices.Contains(known, name) {
+			return nil, wrong("--%s cannot be %q here: use %s", flag, item, strings.ToLower(strings.Join(known, ", ")))
+		}
+		chosen = append(chosen, name)
+	}
+	return chosen, nil
+}
+
+// alarmQuery turns the flags into the parameters of the API. --status may choose among allowed, and
+// usual holds without it.
+func (a *alarmsCommand) alarmQuery(allowed, usual []string) (q url.Values, err error) {
+	statuses := usual
+	var severities []string
+	if a.status != "" {
+		statuses, err = parseChoices("status", a.status, allowed)
+	}
+	if err == nil && a.severity != "" {
+		severities, err = parseChoices("severity", a.severity, series.Severities)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if q, err = a.query(); err != nil {
+		return nil, err
+	}
+	q["status"], q["severity"] = statuses, severities
+	return q, nil
+}
+
+func (a *alarmsCommand) list() error {
+	if err := a.deviceFromArgument(); err != nil {
+		return err
+	}
+	query, err := a.alarmQuery(series.Statuses, openStatuses)
+	if err != nil {
+		return err
+	}
+	empty := "No alarm matches."
+	if a.status == "" {
+		empty = "No open alarm matches. --status cleared lists the others."
+	}
+	return dataList[listedReport]{
+		path: platform.AlarmsPath, member: platform.AlarmsList, empty: empty,
+		header: []string{"ID", "TIME", "SEVERITY", "STATUS", "COUNT", "DEVICE", "TYPE", "TEXT"},
+		rows: func(r *listedReport) [][]string {
+			return [][]string{{r.ID, a.formatTime(r.Time), strings.ToLower(r.Severity), strings.ToLower(r.Status),
+				strconv.FormatInt(r.Count, 10), r.device(), shown(r.Type), orNone(r.Text)}}
+		},
+	}.print(&a.dataFilter, query)
+}
+
+// change gives a status to the chosen alarms that have one of the statuses from. So it never opens
+// a cleared alarm again.
+func (a *alarmsCommand) change(to series.Status, from []string) error {
+	hasIDs, hasFilter := len(a.arguments) > 0, a.device+a.dataType+a.severity+a.status+a.since+a.until != ""
+	switch {
+	case !hasIDs && !hasFilter && !a.all:
+		return wrong("name the alarms by IDs, by a filter such as --device, or by --all")
+	case hasIDs && hasFilter, a.all && (hasIDs || hasFilter):
+		return wrong("name the alarms in only one way: by IDs, by a filter, or by --all")
+	case hasIDs:
+		return a.changeByID(to)
+	}
+	query, err := a.alarmQuery(from, from)
+	if err != nil {
+		return err
+	}
+	changed, err := a.changeMatching(to, query)
+	if changed > 0 || err == nil {
+		a.sayChanged(changed, to)
+	}
+	return err
+}
+
+func (a *alarmsCommand) sayChanged(n int64, to series.Status) {
+	_ = a.say("%s %s.", countOf(n, "alarm"), strings.ToLower(to.String()))
+}
+
+// changeByID changes the alarms that the arguments name. It continues after one that is refused.
+func (a *alarmsCommand) changeByID(to series.Status) (failed error) {
+	var changed int64
+	for _, id := range a.arguments {
+		path := platform.AlarmsPath + "/" + url.PathEscape(id)
+		var alarm listedReport
+		err := wrong("%q is not the ID of an alarm; for the alarms of a device use --device", id)
+		if _, isID := series.ParseID(id); isID {
+			err = a.ask(http.MethodGet, path, nil, &alarm)
+		}
+		switch {
+		case err != nil:
+		case alarm.Status == to.String():
+			_ = a.say("Alarm %s is %s already.", id, strings.ToLower(alarm.Status))
+		case alarm.Status == series.Cleared.String():
+			err = fmt.Errorf("alarm %s is cleared already, and stays so", id)
+		default:
+			if err = a.ask(http.MethodPut, path, map[string]string{"status": to.String()}, nil); err == nil {
+				changed++
+			}
+		}
+		failed = errors.Join(failed, err)
+		if status := statusOf(err); status == http.StatusUnauthorized || status == http.StatusForbidden {
+			break // the others would be refused too
+		}
+	}
+	if changed > 0 {
+		a.sayChanged(changed, to)
+	}
+	return failed
+}
+
+// changeMatching changes all alarms that match, and returns their number. A request for very many
+// runs out of time, so it is repeated as long as it makes progress.
+func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (changed int64, err error) {
+	count := func() (n int64, err error) {
+		err = a.ask(http.MethodGet, platform.AlarmsPath+"/count?"+query.Encode(), nil, &n)
+		return n, err
+	}
+	left, err := count()
+	for err == nil && left > 0 {
+		failed := a.ask(http.MethodPut, platform.AlarmsPath+"?"+query.Encode(), map[string]string{"status": to.String()}, nil)
+		if failed == nil {
+			return changed + left, nil
+		}
+		before := left
+		if left, err = count(); err != nil || left >= before {
+			return changed, failed
+		}
+		changed += before - left
+	}
+	return changed, err
+}
+
+// countOf formats a number with its noun, such as "1 alarm" or "2 alarms".
+func countOf(n int64, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}

@@ -1,0 +1,169 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// dataFilter holds the flags that the commands alarms, events and measurements share.
+type dataFilter struct {
+	*invocation
+	device, dataType, since, until, zoneName string
+	last                                     int
+	json                                     bool
+
+	zone *time.Location // set by query
+}
+
+const (
+	// dataFilterOnce are the flags of those commands that must not be repeated.
+	dataFilterOnce = "type severity series since until zone"
+	// dataFilterHelp explains their arguments.
+	dataFilterHelp = `DEVICE is an endpoint name or an ID. A TIME is an age such as 2h or 7d, a date such as 2026-01-31, which means its first moment,
+or a time such as 2026-01-31T12:00 or 2026-01-31T12:00:00+01:00. Times are read and printed in UTC, unless --zone names another zone.`
+)
+
+// filterFlags declares the flags that choose data. typeHelp describes --type.
+func (d *dataFilter) filterFlags(f *flagSet, typeHelp string) {
+	f.StringVar(&d.device, "device", "", "only those of this `DEVICE`")
+	f.StringVar(&d.dataType, "type", "", typeHelp)
+	f.StringVar(&d.since, "since", "", "only those from this `TIME` on")
+	f.StringVar(&d.until, "until", "", "only those before this `TIME`")
+	f.StringVar(&d.zoneName, "zone", "UTC", "the time `ZONE`, such as Europe/Berlin or +05:45")
+}
+
+// listFlags declares the flags of the verb list.
+func (d *dataFilter) listFlags(f *flagSet) {
+	f.IntVar(&d.last, "last", 50, "list at most the newest `N`; 0 lists all")
+	f.BoolVar(&d.json, "json", false, "print each as a line of JSON")
+}
+
+// deviceFromArgument takes the argument DEVICE in place of --device.
+func (d *dataFilter) deviceFromArgument() error {
+	if len(d.arguments) == 0 {
+		return nil
+	}
+	if d.device != "" && d.device != d.arguments[0] {
+		return wrong("name only one device")
+	}
+	d.device = d.arguments[0]
+	return nil
+}
+
+// query turns the flags into the parameters of a list of the API. It asks the node for the device.
+func (d *dataFilter) query() (q url.Values, err error) {
+	if d.last < 0 {
+		return nil, wrong("--last must be 0 or more")
+	}
+	if q, err = d.timeRange(time.Now()); err != nil {
+		return nil, err
+	}
+	if d.dataType != "" {
+		// The API leaves out a blank type, and would then choose all types.
+		if slices.ContainsFunc(strings.Split(d.dataType, ","), func(one string) bool { return strings.TrimSpace(one) == "" }) {
+			return nil, wrong("--type has an empty value")
+		}
+		q.Set("type", d.dataType)
+	}
+	if d.device != "" {
+		t, err := d.findDevice(d.device)
+		if err != nil {
+			return nil, err
+		}
+		q.Set("source", t.id.String())
+	}
+	return q, nil
+}
+
+// timeRange sets d.zone, and returns the parameters for --since and --until.
+func (d *dataFilter) timeRange(now time.Time) (q url.Values, err error) {
+	if d.zone, err = backend.LoadZone(d.zoneName); err != nil {
+		return nil, wrong("--zone %q is not a time zone such as Europe/Berlin, UTC or +05:45", d.zoneName)
+	}
+	q = url.Values{}
+	var previous time.Time
+	for _, end := range []struct{ parameter, text string }{{"dateFrom", d.since}, {"dateTo", d.until}} {
+		if end.text == "" {
+			continue
+		}
+		t, err := parseTimeOrAge(end.text, now, d.zone)
+		switch {
+		case err != nil:
+			return nil, err
+		case t.Year() < 1970: // the API takes the zero time for no limit
+			return nil, wrong("%q is before 1970", end.text)
+		case !previous.Before(t):
+			return nil, wrong("--since must be earlier than --until")
+		}
+		previous = t
+		q.Set(end.parameter, string(platform.AppendTime(nil, t)))
+	}
+	return q, nil
+}
+
+// formatTime formats a time in the chosen zone, with its offset.
+func (d *dataFilter) formatTime(t time.Time) string { return t.In(d.zone).Format(time.RFC3339) }
+
+// dataList describes how a list of the API is printed.
+type dataList[T any] struct {
+	path, member string
+	header       []string
+	rows         func(item *T) [][]string
+	empty        string // the sentence for a list without items
+}
+
+// print prints the newest items as a table or as lines of JSON, and says if there are more.
+func (l dataList[T]) print(d *dataFilter, query url.Values) (err error) {
+	out, printed := columns{out: d.Out}, 0
+	if !d.json {
+		err = out.row(l.header...)
+	}
+	items, wasCut := newest[withJSON[T]](d.api, l.path, query, l.member, d.last)
+	for item, listErr := range items {
+		if err = errors.Join(err, listErr); err != nil {
+			break
+		}
+		printed++
+		if d.json {
+			_, err = fmt.Fprintf(d.Out, "%s\n", item.raw)
+			continue
+		}
+		for _, row := range l.rows(&item.value) {
+			err = errors.Join(err, out.row(row...))
+		}
+	}
+	if err == nil && printed == 0 {
+		return d.say("%s", l.empty)
+	}
+	if err = out.end(err); err == nil && wasCut() {
+		return d.say("There are more %s than the newest %d. --last 0 lists all.", l.member, d.last)
+	}
+	return err
+}
+
+// newest iterates over at most limit items of a list, or over all if limit is 0. Afterwards wasCut
+// reports whether the list has more.
+func newest[T any](a *api, path string, query url.Values, member string, limit int) (items iter.Seq2[T, error], wasCut func() bool) {
+	if limit == 0 || limit > all {
+		limit = all
+	}
+	seen := 0
+	return func(yield func(T, error) bool) {
+		for item, err := range listed[T](a, path, query, member, limit+1) {
+			if err == nil {
+				seen++
+			}
+			if seen > limit || !yield(item, err) {
+				return
+			}
+		}
+	}, func() bool { return seen > limit }
+}

@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+)
+
+// withJSON is a parsed item of a list with its original JSON.
+type withJSON[T any] struct {
+	value T
+	raw   json.RawMessage
+}
+
+// UnmarshalJSON parses the item, and keeps a copy of the JSON.
+func (w *withJSON[T]) UnmarshalJSON(text []byte) error {
+	w.raw = slices.Clone(text)
+	return json.Unmarshal(text, &w.value)
+}
+
+// listedReport holds what commands show of an event or an alarm.
+type listedReport struct {
+	ID, Type, Text string
+	Time           time.Time
+	Source         struct{ ID, Name string }
+
+	Severity, Status string // of an alarm
+	Count            int64
+}
+
+// UnmarshalJSON reads members by their exact names. A struct would also take a user's fragment such
+// as "Text" or "COUNT".
+func (r *listedReport) UnmarshalJSON(text []byte) error {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(text, &members); err != nil {
+		return err
+	}
+	for name, field := range map[string]any{
+		"id": &r.ID, "type": &r.Type, "text": &r.Text, "time": &r.Time, "source": &r.Source,
+		"severity": &r.Severity, "status": &r.Status, "count": &r.Count,
+	} {
+		_ = json.Unmarshal(members[name], field) // an event lacks the last three, or has fragments of any type there
+	}
+	return nil
+}
+
+// device returns the name of the source, or its ID if it has none.
+func (r *listedReport) device() string { return shown(first(r.Source.Name, r.Source.ID)) }

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"dormouse/codec/platform"
+	"dormouse/node/internal/cmdtree"
+)
+
+func init() { register(declareEvents) }
+
+// typesHelp describes --type for events and alarms.
+const typesHelp = "only those of these `TYPES`, with commas between them"
+
+func declareEvents(inv *invocation) command {
+	d := &dataFilter{invocation: inv}
+	return command{
+		Use: "events", Short: "list what happened to devices", Topic: cmdtree.Devices, Once: dataFilterOnce,
+		Long: "Registrations and bootstraps are events too. " + dataFilterHelp,
+		Verbs: []command{{Use: "list [DEVICE]", Short: "list events, newest first", Run: d.listEvents, Flags: func(f *flagSet) {
+			d.filterFlags(f, typesHelp)
+			d.listFlags(f)
+		}}},
+	}
+}
+
+func (d *dataFilter) listEvents() error {
+	if err := d.deviceFromArgument(); err != nil {
+		return err
+	}
+	query, err := d.query()
+	if err != nil {
+		return err
+	}
+	return dataList[listedReport]{
+		path: platform.EventsPath, member: platform.EventsList, empty: "No event matches.",
+		header: []string{"ID", "TIME", "DEVICE", "TYPE", "TEXT"},
+		rows: func(e *listedReport) [][]string {
+			return [][]string{{e.ID, d.formatTime(e.Time), e.device(), shown(e.Type), orNone(e.Text)}}
+		},
+	}.print(d, query)
+}

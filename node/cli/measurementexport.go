@@ -1,0 +1,177 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+)
+
+// incompleteMark ends the output of an export that has failed. Its quote is never closed, so parsers
+// of CSV and JSON fail too.
+const incompleteMark = "\"INCOMPLETE: the export failed here.\n"
+
+// export writes all matching measurements, and holds only one page of them in memory.
+func (m *measurementsCommand) export() error {
+	if extension := strings.ToLower(filepath.Ext(m.output)); extension == ".xlsx" || extension == ".json" && !m.json {
+		return wrong("--output names a %s file, but the export is CSV, or lines of JSON with --json", extension)
+	}
+	query, err := m.measurementQuery()
+	if err != nil {
+		return err
+	}
+	ctx, stop, err := m.untilSignal()
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if m.output != "" && m.output != "-" {
+		err = replaceFile(m.output, func(file io.Writer) error { return m.exportPages(ctx, query, file, true) })
+	} else if err = m.exportPages(ctx, query, m.Out, false); err != nil {
+		fmt.Fprint(m.Out, incompleteMark)
+	}
+	if err != nil && ctx.Err() != nil {
+		_ = m.say("The export was interrupted.")
+		return ending(Interrupted)
+	}
+	return err
+}
+
+// untilSignal returns a context that ends at Ctrl-C. It asks for the password first, because Ctrl-C
+// must still end that question.
+func (inv *invocation) untilSignal() (ctx context.Context, stop func(), err error) {
+	if inv.api.token == "" {
+		if _, err := inv.api.password(); err != nil {
+			return nil, nil, err
+		}
+	}
+	ctx, stop = signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop) // a second signal ends the process
+	return ctx, stop, nil
+}
+
+// exportPages writes each page after it has arrived whole. For Excel, CSV begins with a byte order
+// mark, and its lines end with CR LF.
+func (m *measurementsCommand) exportPages(ctx context.Context, query url.Values, to io.Writer, forExcel bool) error {
+	query.Set("pageSize", strconv.Itoa(platform.MaxPageSize))
+	fetch := m.fetchJSONLines
+	if !m.json {
+		fetch = m.fetchCSV
+		query.Set("format", "csv")
+		query.Set("timeZone", m.zoneName)
+	}
+	for isFirst := true; query != nil; {
+		text, next, err := fetch(ctx, query)
+		if shrinkPage(query, err) {
+			continue
+		} else if err != nil {
+			return fmt.Errorf("the export failed: %w", m.api.explain(err))
+		}
+		if !m.json && !isFirst {
+			_, text, _ = bytes.Cut(text, []byte("\n")) // each page has the header
+		}
+		if !forExcel {
+			text = bytes.ReplaceAll(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\r\n"), []byte("\n"))
+		}
+		if _, err := to.Write(text); err != nil {
+			return fmt.Errorf("writing the export: %w", err)
+		}
+		query, isFirst = next, false
+	}
+	return nil
+}
+
+// fetchJSONLines returns a page with a line for each measurement, and the query of the next page or nil.
+func (m *measurementsCommand) fetchJSONLines(ctx context.Context, query url.Values) (lines []byte, next url.Values, err error) {
+	page, err := client.GetPage[json.RawMessage](ctx, m.api.client(), platform.MeasurementsPath, platform.MeasurementsList, query)
+	for _, item := range page.Items {
+		lines = append(append(lines, item...), '\n')
+	}
+	return lines, page.Next, err
+}
+
+// fetchCSV returns a page as the node formats it, and the query of the next page or nil.
+func (m *measurementsCommand) fetchCSV(ctx context.Context, query url.Values) (text []byte, next url.Values, err error) {
+	response, err := m.api.client().Send(ctx, http.MethodGet, platform.MeasurementsPath+"?"+query.Encode(), nil, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer response.Body.Close()
+	if media := response.Header.Get("Content-Type"); !strings.HasPrefix(media, "text/csv") {
+		return nil, nil, fmt.Errorf("the answer is %q, not CSV", media)
+	}
+	if text, err = io.ReadAll(response.Body); err != nil {
+		return nil, nil, fmt.Errorf("reading the answer: %w", err)
+	}
+	for _, link := range response.Header.Values("Link") {
+		if address, isNext := strings.CutSuffix(link, `>; rel="next"`); isNext {
+			_, parameters, _ := strings.Cut(address, "?") // behind a proxy the host may be wrong
+			next, err = url.ParseQuery(parameters)
+		}
+	}
+	if err == nil && m.series != "" {
+		text, err = m.dropOtherSeries(text)
+	}
+	return text, next, err
+}
+
+// dropOtherSeries returns the header of a page of CSV, and the rows that --series allows.
+func (m *measurementsCommand) dropOtherSeries(page []byte) (kept []byte, err error) {
+	const seriesColumn = 3
+	rows := csv.NewReader(bytes.NewReader(page))
+	rows.FieldsPerRecord = 6
+	for start := int64(0); ; start = rows.InputOffset() {
+		row, err := rows.Read()
+		if err == io.EOF {
+			return kept, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("reading the answer: %w", err)
+		}
+		name := row[seriesColumn]
+		if start == 0 || m.wantsSeries(name) || m.wantsSeries(strings.TrimPrefix(name, "'")) {
+			kept = append(kept, page[start:rows.InputOffset()]...)
+		}
+	}
+}
+
+// replaceFile lets write fill a temporary file, and gives that the name path only if all went well.
+func replaceFile(path string, write func(io.Writer) error) error {
+	mode := fs.FileMode(0o666)
+	if old, err := os.Stat(path); err == nil {
+		if !old.Mode().IsRegular() {
+			return wrong("%s is not a regular file", path)
+		}
+		mode = old.Mode().Perm()
+		if path, err = filepath.EvalSymlinks(path); err != nil {
+			return err
+		}
+	}
+	file, err := os.OpenFile(path+"."+rand.Text()[:8]+".incomplete", os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if failure, ok := errors.AsType[*fs.PathError](err); ok {
+		return fmt.Errorf("%s cannot be written: %w", path, failure.Err)
+	}
+	if err = cmp.Or(write(file), file.Sync(), file.Close()); err == nil {
+		err = os.Rename(file.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("%s was not written: %w", path, err), os.Remove(file.Name()))
+	}
+	return nil
+}

@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"net/url"
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+	"dormouse/node/internal/cmdtree"
+)
+
+// measurementsCommand holds the flags of `dormouse measurements`.
+type measurementsCommand struct {
+	dataFilter
+	series, output string
+}
+
+func init() { register(declareMeasurements) }
+
+func declareMeasurements(inv *invocation) command {
+	m := &measurementsCommand{dataFilter: dataFilter{invocation: inv}}
+	filterFlags := func(f *flagSet) {
+		m.filterFlags(f, "only those of this `TYPE`")
+		f.StringVar(&m.series, "series", "", "only this `SERIES`, such as c8y_Temperature.T, or all series of a fragment, such as c8y_Temperature")
+	}
+	return command{
+		Use: "measurements", Short: "list and export what devices have measured", Topic: cmdtree.Devices, Once: dataFilterOnce,
+		Long: dataFilterHelp + `
+JSON has whole measurements, also with --series.
+
+  dormouse measurements list meter-1 --series c8y_Temperature.T --since 2h
+  dormouse measurements export --since 2026-01-01 --until 2026-02-01 --output january.csv`,
+		Verbs: []command{
+			{Use: "list [DEVICE]", Short: "list measurements, newest first, with a row for each value", Run: m.list, Flags: func(f *flagSet) {
+				filterFlags(f)
+				m.listFlags(f)
+			}},
+			{Use: "export [DEVICE]", Short: "print all matching measurements as CSV, oldest first", Run: m.export,
+				Long: `A text that a spreadsheet would compute gets a leading apostrophe. If the export fails, the exit status is 1,
+and the last line of the output says so.`,
+				Flags: func(f *flagSet) {
+					filterFlags(f)
+					f.StringVar(&m.output, "output", "", "write this `FILE` instead, ready for Excel; it is created or replaced only by a complete export")
+					f.BoolVar(&m.json, "json", false, "print each as a line of JSON")
+				}},
+		},
+	}
+}
+
+// measurementQuery turns the argument and the flags into the parameters of the API.
+func (m *measurementsCommand) measurementQuery() (url.Values, error) {
+	if err := m.deviceFromArgument(); err != nil {
+		return nil, err
+	}
+	if name := strings.TrimSpace(m.series); strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".") {
+		return nil, wrong("--series %q is not a series such as c8y_Temperature.T", m.series)
+	}
+	q, err := m.query()
+	if err != nil || m.series == "" {
+		return q, err
+	}
+	return m.withSeries(q)
+}
+
+// withSeries adds --series to a query. A fragment and a series may both contain dots, so it tries each
+// dot as the one between them. If none finds a measurement, the whole text is a fragment.
+func (m *measurementsCommand) withSeries(q url.Values) (url.Values, error) {
+	for i, c := range m.series {
+		if c != '.' {
+			continue
+		}
+		q.Set("valueFragmentType", m.series[:i])
+		q.Set("valueFragmentSeries", m.series[i+1:])
+		for _, err := range listed[struct{}](m.api, platform.MeasurementsPath, q, platform.MeasurementsList, 1) {
+			return q, err
+		}
+	}
+	q.Set("valueFragmentType", m.series)
+	q.Del("valueFragmentSeries")
+	return q, nil
+}
+
+// wantsSeries reports whether --series allows a series. The API returns a matching measurement with
+// all its series.
+func (m *measurementsCommand) wantsSeries(name string) bool {
+	return m.series == "" || name == m.series || strings.HasPrefix(name, m.series+".")
+}
+
+func (m *measurementsCommand) list() error {
+	query, err := m.measurementQuery()
+	if err != nil {
+		return err
+	}
+	query.Set("revert", "true")
+	if !query.Has("dateFrom") { // the API reverses the order only within a range of time
+		query.Set("dateFrom", "1970-01-01T00:00:00.000Z")
+	}
+	names := map[string]string{}
+	return dataList[client.Measurement]{
+		path: platform.MeasurementsPath, member: platform.MeasurementsList, empty: "No measurement matches.",
+		header: []string{"TIME", "DEVICE", "SERIES", "VALUE", "UNIT"},
+		rows: func(one *client.Measurement) (rows [][]string) {
+			if names[one.DeviceID] == "" {
+				names[one.DeviceID] = shown(m.objectName(one.DeviceID))
+			}
+			for _, v := range one.Values {
+				if name := v.Fragment + "." + v.Series; m.wantsSeries(name) {
+					rows = append(rows, []string{m.formatTime(one.Time), names[one.DeviceID], shown(name), v.Number.String(), orNone(v.Unit)})
+				}
+			}
+			return rows
+		},
+	}.print(&m.dataFilter, query)
+}
+
+// objectName returns the name of a managed object, or its ID if the name cannot be read.
+func (inv *invocation) objectName(id string) string {
+	if parsed, err := ids.ParseObject(id); err == nil {
+		if object, err := inv.fetchObject(parsed); err == nil {
+			return first(object.Name, id)
+		}
+	}
+	return id
+}
