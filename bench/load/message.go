@@ -51,7 +51,12 @@ func (w *writer) append(dst []byte, kind Kind, i uint32, token []byte) (out []by
 		w.location(w.fleet.devices[i].path())
 	case Send:
 		w.m.Add(coap.OptUriPath, pathDP)
-		err = w.value(lwm2m.FormatSenMLCBOR, uint32(mid))
+		if w.options.Values == nil {
+			err = w.value(lwm2m.FormatSenMLCBOR, uint32(mid))
+		} else {
+			w.m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
+			w.m.Payload, err = content.Append(nil, lwm2m.FormatSenMLCBOR, lwm2m.Path{}, w.options.Values(int(i)), content.Options{})
+		}
 	case Notify:
 		err = w.notify(&w.fleet.devices[i])
 	}
@@ -75,6 +80,20 @@ func (w *writer) register(i uint32) {
 		w.m.AddString(coap.OptUriQuery, "Q")
 	}
 	w.m.Payload = []byte(objects)
+	if w.options.Values != nil {
+		w.m.Payload = AppendInstances(w.m.Payload, w.options.Values(int(i)))
+	}
+}
+
+// AppendInstances adds the object instances of values to the links of a Register, unless they are
+// listed. A server refuses a Send for other objects.
+func AppendInstances(links []byte, values []lwm2m.Node) []byte {
+	for _, n := range values {
+		if link := []byte(",<" + n.Path.Prefix(2).String() + ">"); !bytes.Contains(links, link) {
+			links = append(links, link...)
+		}
+	}
+	return links
 }
 
 // endpoint is the name of device i.

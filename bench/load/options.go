@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 )
 
 // Kind is what the devices do.
@@ -69,6 +70,9 @@ type Options struct {
 	Prefix   string        // of endpoint names, before the number; default "urn:dev:load-"
 	Lifetime time.Duration // of registrations, whole seconds, default 24 h
 	Awake    bool          // register as never sleeping; else in queue mode
+
+	// Values returns what a device reports in a Send; nil: one temperature.
+	Values func(device int) []lwm2m.Node
 
 	Security *Security // nil: no DTLS
 

@@ -23,7 +23,7 @@ func TestBulkTimes(t *testing.T) {
 		c.Cache, c.ReadAfterRegister, c.AwakeTime = config.Default().Cache, false, time.Millisecond
 	})
 	began := time.Now()
-	n.registerMany(t, devices)
+	n.registerMany(t, devices, nil)
 	baseline := time.Since(began)
 	fmt.Printf("%d devices registered in %.1f s\n", devices, baseline.Seconds())
 	phase := func(name string, over func(*platform.BulkOperation) bool) {

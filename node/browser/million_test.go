@@ -40,11 +40,15 @@ func TestMillion(t *testing.T) {
 	process, err := server.Start(t.Context(), server.Options{Program: servertest.Build(t), Dir: t.TempDir()})
 	must(err)
 	defer process.Close()
-	fleet, err := load.Open(load.Options{Target: process.CoAP(), Devices: devices, Watch: process.Meter()})
+	fleet, err := load.Open(load.Options{Target: process.CoAP(), Devices: devices, Values: fleetValues, Watch: process.Meter()})
 	must(err)
 	defer fleet.Close()
 	_, err = fleet.Register(t.Context(), 0, devices, 256)
 	must(err)
+	sent, err := fleet.Once(t.Context(), load.Send, 0, devices, 256)
+	if must(err); sent.Failed() > 0 {
+		t.Fatalf("not all devices have values: %v", &sent)
+	}
 
 	address := strings.TrimPrefix(process.API(), "http://")
 	n := &node{API: apptest.NewAPI(address), address: address}

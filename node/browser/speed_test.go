@@ -10,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/load"
 	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
 	"dormouse/node/ui"
@@ -40,7 +42,7 @@ func TestPageTimes(t *testing.T) {
 		}
 	}
 	slices.Sort(pages)
-	n.registerMany(t, devices)
+	n.registerMany(t, devices, fleetValues)
 
 	r := reader(t, n)
 	_, baseline, _ := r.times(t, "/ui/keys")
@@ -63,8 +65,20 @@ func (r *plainReader) times(t *testing.T, page string) (first, median, slowest f
 	return took[0], took[5], took[9]
 }
 
-// registerMany has devices register over CoAP, in queue mode.
-func (n *node) registerMany(t *testing.T, devices int) {
+// fleetValues returns what a device of a large fleet reports: firmware, battery, signal and
+// temperature. Many devices have equal values.
+func fleetValues(device int) []lwm2m.Node {
+	return []lwm2m.Node{
+		{Path: lwm2m.NewPath(3, 0, 3), Value: lwm2m.String(fmt.Sprint("4.", device%12))},
+		{Path: lwm2m.NewPath(3, 0, 9), Value: lwm2m.Integer(int64(device * 37 % 101))},
+		{Path: lwm2m.NewPath(4, 0, 2), Value: lwm2m.Integer(int64(-60 - device*13%60))},
+		{Path: temperature, Value: lwm2m.Float(float64(device*7919%4000)/100 - 10)},
+	}
+}
+
+// registerMany has devices register over CoAP, in queue mode. Each then sends its values,
+// unless values is nil.
+func (n *node) registerMany(t *testing.T, devices int, values func(device int) []lwm2m.Node) {
 	const sockets = 128
 	var all sync.WaitGroup
 	for socket := range sockets {
@@ -76,9 +90,20 @@ func (n *node) registerMany(t *testing.T, devices int) {
 			}
 			defer d.Close()
 			for i := socket; i < devices; i += sockets {
-				a, err := d.Exchange(d.Registration(fmt.Sprintf("urn:imei:35693803%07d", i), "Q"))
+				register := d.Registration(fmt.Sprintf("urn:imei:35693803%07d", i), "Q")
+				if values != nil {
+					register.Payload = load.AppendInstances(register.Payload, values(i))
+				}
+				a, err := d.Exchange(register)
 				if err != nil || a.Code != coap.Created {
 					t.Errorf("device %d: %v, %v", i, a, err)
+					return
+				}
+				if values == nil {
+					continue
+				}
+				if code, err := d.Send(values(i)...); err != nil || code != coap.Changed {
+					t.Errorf("the values of device %d: %v, %v", i, code, err)
 					return
 				}
 			}
