@@ -37,7 +37,7 @@ func readBlocks(data []byte) ([]block, error) {
 	if len(data) > MaxSize {
 		return nil, fmt.Errorf("it has %d bytes, at most %d", len(data), MaxSize)
 	}
-	if len(data) > 1 && data[0] == asn1Sequence && (data[1]&0xfc == 0x80 || int(data[1]) == len(data)-2) {
+	if isDER(data) {
 		return []block{{der: data}}, nil
 	}
 	text := escapedEnds.Replace(decodeText(data))
@@ -67,6 +67,19 @@ func readBlocks(data []byte) ([]block, error) {
 		blocks = append(blocks, block{label, der})
 	}
 	return blocks, nil
+}
+
+// isDER tells DER from text that begins with the digit 0, by the length that follows the tag.
+func isDER(data []byte) bool {
+	return len(data) > 1 && data[0] == asn1Sequence && (data[1]&0xfc == 0x80 || int(data[1]) == len(data)-2)
+}
+
+// Text returns a file as text that can stand in JSON, and that this package reads like the file.
+func Text(data []byte) string {
+	if isDER(data) {
+		return base64.StdEncoding.EncodeToString(data)
+	}
+	return decodeText(data)
 }
 
 // readBare reads DER in hex or base64.

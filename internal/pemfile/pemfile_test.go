@@ -65,6 +65,9 @@ func TestSavedForms(t *testing.T) {
 		if got, err := Chain([]byte(data)); err != nil || len(got) != 1 || !got[0].Equal(p.Certificate) {
 			t.Errorf("certificate, %s: %v", form, err)
 		}
+		if _, err := Chain([]byte(strings.ToValidUTF8(Text([]byte(data)), "?"))); err != nil {
+			t.Errorf("certificate as text, %s: %v", form, err)
+		}
 	}
 	for label, der := range map[string][]byte{"EC PRIVATE KEY": must(x509.MarshalECPrivateKey(p.key)), "PRIVATE KEY": must(x509.MarshalPKCS8PrivateKey(p.key))} {
 		for form, data := range savedForms(label, der) {

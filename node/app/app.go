@@ -32,6 +32,7 @@ import (
 	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/preferences"
 	"dormouse/node/internal/quota"
+	"dormouse/node/internal/servercerts"
 	"dormouse/node/internal/subscriptions"
 	"dormouse/node/metrics"
 	"dormouse/node/owner"
@@ -138,6 +139,8 @@ type App struct {
 
 	subscriptions *subscriptions.Service
 
+	serverCertificates *servercerts.Service
+
 	announce     func(user, password string)
 	governs      chan struct{} // this node leads the system group since just now
 	hasAdmin     chan struct{} // closed when somebody can log in
@@ -240,6 +243,7 @@ func (a *App) openShell(o Options) (err error) {
 // openFleet joins the API to the endpoints.
 func (a *App) openFleet(Options) error {
 	a.connector = a.newConnector()
+	a.serverCertificates = a.newServerCertificates()
 	state := a.allShards()
 	a.credentials = credentials.New(a.env, state, a.door, a.logger)
 	a.fleet = fleet.New(a.env, state, a.door, a.credentials, a.logger)

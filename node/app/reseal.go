@@ -73,6 +73,8 @@ func (a *App) resealAll(ctx context.Context) (count int, first error) {
 	}
 	add(a.decoders.Reseal(ctx, tenants))
 	add(a.subscriptions.Reseal(ctx))
+	add(a.serverCertificates.Reseal(ctx))
+	add(a.authorities().Reseal(ctx, tenants))
 	return count, first
 }
 

@@ -25,7 +25,7 @@ func (a *App) openFront(o Options) (err error) {
 		PSK: a.psk, Send: a.answer, Commit: a.establish, MaxHalfOpen: a.config.MaxHandshakes,
 		Rate: handshakeRate(a.config), QueueBytes: helloQueueBytes(),
 		Busy:   func() bool { return a.shell.Backlog() >= overload.SlowHandshakes },
-		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level,
+		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level, Certificate: a.handshakeCertificate,
 	}
 	if a.config.ConnectionIDs {
 		options.NewCID = a.newCID

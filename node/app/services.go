@@ -62,6 +62,7 @@ func (a *App) listServices() serviceList {
 			},
 		},
 		{Name: "handshakes", Run: func(ctx context.Context) { a.hellos.Run(ctx, a.front) }},
+		{Name: "server certificates", Routes: admin.ServerCertificateRoutes(a.serverCertificates), Caches: caches{"server certificates": ofNode}},
 		{Name: "failed handshakes", Run: a.keepFailures},
 		{
 			Name: "keys", Methods: a.credentials, RemoveTenant: a.fleet.ReleaseAll,

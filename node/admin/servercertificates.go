@@ -1,0 +1,136 @@
+package admin
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/internal/servercerts"
+)
+
+// serverCertificateHandlers serve the routes of our own certificates.
+type serverCertificateHandlers struct{ service *servercerts.Service }
+
+const (
+	serverCertificateExample = `{"name":"plant","server":"lwm2m","hosts":["lwm2m.example.com"]}`
+
+	mediaPEM         = "application/x-pem-file"
+	mediaOctetStream = "application/octet-stream"
+)
+
+// ServerCertificateRoutes are the routes of the certificates that the servers show to devices. Any device
+// can see them, so any user may read them. The definitions write the audit entries.
+func ServerCertificateRoutes(service *servercerts.Service) RouteSet {
+	const one = servercerts.Path + "/{serverCertificate}"
+	h := serverCertificateHandlers{service}
+	return RouteSet{func(*site) []route {
+		return inArea("certificates", []route{
+			{id: "listServerCertificates", method: "GET", path: servercerts.Path, serve: need(access.InventoryRead, h.list),
+				summary: "List the servers' certificates; the cluster makes the first two when they are needed",
+				answer:  listSchema("ServerCertificates", "certificates", serverCertificateSchema)},
+			{id: "createServerCertificate", method: "POST", path: servercerts.Path, serve: need(access.PlatformAdmin, h.create), quotaFree: true,
+				summary: "Add a server certificate with its key, or have the cluster make one", body: newServerCertificateSchema, example: serverCertificateExample,
+				status: http.StatusCreated, answer: serverCertificateSchema},
+			{id: "getServerCertificate", method: "GET", path: one, serve: need(access.InventoryRead, h.get),
+				summary: "Show a server certificate, with the values for a device's Security object", answer: serverCertificateSchema},
+			{id: "deleteServerCertificate", method: "DELETE", path: one, serve: need(access.PlatformAdmin, h.remove),
+				summary: "Remove a server certificate that is not a default"},
+			{id: "makeServerCertificateDefault", method: "POST", path: one + "/default", serve: need(access.PlatformAdmin, h.makeDefault), quotaFree: true,
+				summary: "Show this certificate to devices whose SNI chooses no other", answer: serverCertificateSchema},
+			{id: "downloadServerCertificate", method: "GET", path: one + "/files/{certificateFile}", serve: need(access.InventoryRead, h.download),
+				summary: "Download one of " + strings.Join(servercerts.Files, ", "), text: mediaPEM + " " + mediaOctetStream, anyAccept: true},
+		})
+	}}
+}
+
+var (
+	newServerCertificateSchema = schemaOf[servercerts.NewCertificate]("NewServerCertificate", notes{
+		"":            "Give either hosts, or certificate and privateKey.",
+		"hosts":       "Names and addresses for which the cluster's CA makes a certificate.",
+		"certificate": "PEM, or DER in base64. Its issuers may stand beside it, in any order.",
+		"privateKey":  "On P-256, in SEC1 or PKCS#8, not encrypted. It is never shown again.",
+		"default":     "Make it the default of its server. Devices that have pinned the former default then fail.",
+	}).enum("server", "lwm2m bootstrap")
+	serverCertificateSchema = schemaOf[servercerts.View]("ServerCertificate", notes{
+		"notAfter":             "The earliest end in its chain.",
+		"certificate":          "PEM.",
+		"ca":                   "PEM: the last issuer of its chain.",
+		"object0.certificate":  "/0/x/4 in hex, for the certificate usages 1 and 3.",
+		"object0.ca":           "/0/x/4 in hex, for the certificate usages 0 and 2.",
+		"object0.rawPublicKey": "/0/x/4 in hex, for a device with a raw public key.",
+		"object0.sni":          "/0/x/14: a server name that chooses this certificate.",
+	}).enum("server", "lwm2m bootstrap")
+)
+
+func (h serverCertificateHandlers) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	set, err := h.service.All(r.Context())
+	views := make([]servercerts.View, len(set))
+	for i, c := range set {
+		views[i] = set.View(c, time.Now())
+	}
+	return jsonAnswer("", map[string]any{"certificates": views}, err)
+}
+
+func (h serverCertificateHandlers) find(r *http.Request, name string) (servercerts.Set, *servercerts.Certificate, error) {
+	set, err := h.service.All(r.Context())
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := set.Get(name)
+	return set, c, err
+}
+
+func (h serverCertificateHandlers) show(r *http.Request, name string) (answer, error) {
+	set, c, err := h.find(r, name)
+	if err != nil {
+		return answer{}, err
+	}
+	return jsonAnswer("", set.View(c, time.Now()), nil)
+}
+
+func (h serverCertificateHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return h.show(r, r.PathValue("serverCertificate"))
+}
+
+func (h serverCertificateHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var n servercerts.NewCertificate
+	if err := readStrictJSON(w, r, serverCertificateExample, &n); err != nil {
+		return answer{}, err
+	}
+	if err := h.service.Add(r.Context(), callerOf(r), n); err != nil {
+		return answer{}, err
+	}
+	a, err := h.show(r, n.Name)
+	a.status, a.location = http.StatusCreated, baseOf(r)+servercerts.Path+"/"+url.PathEscape(n.Name)
+	return a, err
+}
+
+func (h serverCertificateHandlers) makeDefault(w http.ResponseWriter, r *http.Request) (answer, error) {
+	if err := h.service.MakeDefault(r.Context(), callerOf(r), r.PathValue("serverCertificate")); err != nil {
+		return answer{}, err
+	}
+	return h.get(w, r)
+}
+
+func (h serverCertificateHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, h.service.Remove(r.Context(), callerOf(r), r.PathValue("serverCertificate"))
+}
+
+func (h serverCertificateHandlers) download(w http.ResponseWriter, r *http.Request) (answer, error) {
+	_, c, err := h.find(r, r.PathValue("serverCertificate"))
+	if err != nil {
+		return answer{}, err
+	}
+	file := r.PathValue("certificateFile")
+	a := answer{status: http.StatusOK, form: mediaOctetStream}
+	if a.body, err = c.File(file); err != nil {
+		return answer{}, err
+	}
+	if strings.HasSuffix(file, ".pem") {
+		a.form = mediaPEM
+	}
+	w.Header().Set("Content-Disposition", `attachment; filename="`+c.Name+"-"+file+`"`) // both have only plain characters
+	return a, nil
+}

@@ -1,0 +1,27 @@
+package admin_test
+
+import (
+	"strings"
+	"testing"
+
+	"dormouse/node/admin"
+	"dormouse/node/internal/ca/catest"
+	"dormouse/node/internal/servercerts"
+	"dormouse/node/system"
+)
+
+func init() {
+	features["ServerCertificateRoutes"] = feature{
+		declared: admin.ServerCertificateRoutes(nil),
+		serve: func(t *testing.T, group *system.Group) admin.RouteSet {
+			return admin.ServerCertificateRoutes(servercerts.New(catest.NewStore(t, group), []string{"localhost"}))
+		},
+		populate: func(w *world, route string) map[string]string {
+			if strings.Contains(route, servercerts.Path) {
+				w.want(201, "POST", servercerts.Path, `{"name":"second","server":"lwm2m","hosts":["second.example.com"]}`)
+			}
+			return map[string]string{"serverCertificate": "second", "certificateFile": "ca.pem"}
+		},
+	}
+	openWhenFull = append(openWhenFull, "POST /serverCertificates", "POST /default")
+}

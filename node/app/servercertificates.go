@@ -1,0 +1,24 @@
+package app
+
+import (
+	"crypto/tls"
+
+	"dormouse/codec/wire"
+	"dormouse/node/internal/ca"
+	"dormouse/node/internal/servercerts"
+)
+
+func (a *App) authorities() ca.Store { return ca.Store{Group: a.access.System(), Env: a.env} }
+
+// newServerCertificates makes the first certificates name the public host, or else this machine's loopback.
+func (a *App) newServerCertificates() *servercerts.Service {
+	hosts := []string{"localhost", "127.0.0.1", "::1"}
+	if a.config.PublicHost != "" {
+		hosts = []string{a.config.PublicHost}
+	}
+	return servercerts.New(a.authorities(), hosts)
+}
+
+func (a *App) handshakeCertificate(path wire.ReturnPath, serverName string) (*tls.Certificate, error) {
+	return a.serverCertificates.ForHandshake(servercerts.ServerOf(path.Bootstrap()), serverName)
+}

@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/internal/pemfile"
+	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/servercerts"
+)
+
+// serverCertificatesCommand holds the flags of `dormouse server-certificates`.
+type serverCertificatesCommand struct {
+	*invocation
+	bootstrap, isDefault, json bool
+	hosts                      []string
+	certificateFile, keyFile   string
+}
+
+func init() { register(declareServerCertificates) }
+
+func declareServerCertificates(inv *invocation) command {
+	s := &serverCertificatesCommand{invocation: inv}
+	return command{
+		Use: "server-certificates", Short: "manage the certificates that the servers show to devices", Topic: cmdtree.Devices,
+		Long: `The cluster makes the certificates lwm2m and bootstrap when they are first needed. docs/certificates.md has the details.
+
+  dormouse server-certificates export lwm2m certificate.der > server.der
+  dormouse server-certificates add plant --certificate chain.pem --key key.pem`,
+		Verbs: []command{
+			{Use: "list", Short: "list the certificates with their hosts and ends", Run: s.list},
+			{Use: "show NAME", Short: "show a certificate, with the values for a device's Security object", Run: s.show, Flags: func(f *flagSet) {
+				f.BoolVar(&s.json, "json", false, "print the API's answer as JSON")
+			}},
+			{Use: "export NAME PART", Short: "print one of " + strings.Join(servercerts.Files, ", "), Run: s.export},
+			{Use: "add NAME", Short: "add your own certificate, or have the cluster make one for some hosts", Run: s.add, Flags: func(f *flagSet) {
+				f.StringVar(&s.certificateFile, "certificate", "", "the `FILE` with the certificate and its issuers, as PEM or DER")
+				f.StringVar(&s.keyFile, "key", "", "the `FILE` with its private key, unless that is in the certificate's file")
+				f.StringSliceVar(&s.hosts, "hosts", nil, "make a certificate for these `NAMES` and addresses, with commas")
+				f.BoolVar(&s.bootstrap, "bootstrap", false, "it is for the bootstrap server")
+				f.BoolVar(&s.isDefault, "default", false, "make it the default at once")
+			}},
+			{Use: "default NAME", Short: "show it to devices whose SNI chooses no other; those that have pinned the former default then fail", Run: s.makeDefault},
+			{Use: "remove NAME", Short: "remove a certificate that is not a default", Run: s.remove},
+		},
+	}
+}
+
+func (s *serverCertificatesCommand) path() string {
+	return servercerts.Path + "/" + url.PathEscape(s.arguments[0])
+}
+
+func (s *serverCertificatesCommand) list() error {
+	var answer struct{ Certificates []servercerts.View }
+	if err := s.ask(http.MethodGet, servercerts.Path, nil, &answer); err != nil {
+		return err
+	}
+	out := columns{out: s.Out}
+	err := out.row("NAME", "SERVER", "DEFAULT", "ENDS", "HOSTS", "WARNINGS")
+	for _, v := range answer.Certificates {
+		isDefault := map[bool]string{true: "yes", false: "no"}[v.Default]
+		err = cmp.Or(err, out.row(v.Name, string(v.Server), isDefault, v.NotAfter.Format(time.DateOnly), shown(strings.Join(v.Hosts, ",")), strings.Join(v.Warnings, " ")))
+	}
+	return out.end(err)
+}
+
+func (s *serverCertificatesCommand) show() error {
+	var v servercerts.View
+	if err := s.ask(http.MethodGet, s.path(), nil, &v); err != nil {
+		return err
+	}
+	if s.json {
+		return json.NewEncoder(s.Out).Encode(v)
+	}
+	out := columns{out: s.Out}
+	var err error
+	for _, row := range [][2]string{
+		{"server", string(v.Server)}, {"hosts", strings.Join(v.Hosts, ", ")}, {"subject", v.Subject}, {"issuer", v.Issuer},
+		{"ends", v.NotAfter.Format(time.RFC3339)}, {"SHA-256", v.SHA256}, {"warnings", strings.Join(v.Warnings, " ")},
+		{"/0/x/14 SNI", v.Object0.SNI}, {"/0/x/4 for usage 1, 3", v.Object0.Certificate}, {"/0/x/4 for usage 0, 2", v.Object0.CA}, {"/0/x/4 for raw keys", v.Object0.RawPublicKey},
+	} {
+		if row[1] != "" {
+			err = cmp.Or(err, out.row(row[0], shown(row[1])))
+		}
+	}
+	return out.end(err)
+}
+
+func (s *serverCertificatesCommand) export() error {
+	if !slices.Contains(servercerts.Files, s.arguments[1]) {
+		return wrong("the part is one of %s", strings.Join(servercerts.Files, ", "))
+	}
+	out, terminal := s.fileOutput()
+	if terminal && strings.HasSuffix(s.arguments[1], ".der") {
+		return wrong("DER is binary: send it to a file with > FILE")
+	}
+	return s.api.copy(s.path()+"/files/"+s.arguments[1], out)
+}
+
+// readPEMFile returns a file of certificates or keys as text for JSON. Without a name it returns "".
+func (inv *invocation) readPEMFile(file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	data, err := inv.read(file)
+	if err != nil {
+		return "", err
+	}
+	return pemfile.Text(data), nil
+}
+
+func (s *serverCertificatesCommand) add() (err error) {
+	if (s.certificateFile == "") == (len(s.hosts) == 0) {
+		return wrong("give either --certificate with --key, or --hosts")
+	}
+	n := servercerts.NewCertificate{Name: s.arguments[0], Server: servercerts.ServerOf(s.bootstrap), Default: s.isDefault, Hosts: s.hosts}
+	if n.Certificate, err = s.readPEMFile(s.certificateFile); err != nil {
+		return err
+	}
+	if n.PrivateKey, err = s.readPEMFile(s.keyFile); err != nil {
+		return err
+	}
+	var v servercerts.View
+	if err := s.ask(http.MethodPost, servercerts.Path, n, &v); err != nil {
+		return err
+	}
+	return s.say("%s", strings.Join(append([]string{"The certificate " + v.Name + " is added."}, v.Warnings...), " "))
+}
+
+func (s *serverCertificatesCommand) makeDefault() error {
+	var v servercerts.View
+	if err := s.ask(http.MethodPost, s.path()+"/default", nil, &v); err != nil {
+		return err
+	}
+	return s.say("%s", strings.Join(append([]string{"The certificate " + v.Name + " is the default of the server " + string(v.Server) + "."}, v.Warnings...), " "))
+}
+
+func (s *serverCertificatesCommand) remove() error {
+	if err := s.ask(http.MethodDelete, s.path(), nil, nil); err != nil {
+		return err
+	}
+	return s.say("The certificate %s is removed.", shown(s.arguments[0]))
+}

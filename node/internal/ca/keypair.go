@@ -1,0 +1,99 @@
+package ca
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+
+	"dormouse/actors/endpoint"
+	"dormouse/internal/pemfile"
+	"dormouse/node/backend"
+)
+
+// KeyPair is the stored form of a certificate of ours with its private key.
+type KeyPair struct {
+	Chain [][]byte `json:"chain"` // DER: the certificate, then its issuers
+	Key   []byte   `json:"key"`   // PKCS#8, sealed
+}
+
+// NewKey returns a private key on P-256.
+func NewKey() (crypto.Signer, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }
+
+// SealKeyPair returns the stored form of a chain and the key of its first certificate.
+func SealKeyPair(s endpoint.Sealer, chain []*x509.Certificate, key crypto.Signer) (p KeyPair, err error) {
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return p, fmt.Errorf("ca: storing a key: %w", err)
+	}
+	for _, c := range chain {
+		p.Chain = append(p.Chain, c.Raw)
+	}
+	p.Key = s.Seal(nil, der, p.sealPlace())
+	return p, nil
+}
+
+// sealPlace binds a sealed key to its certificate.
+func (p *KeyPair) sealPlace() []byte {
+	sum := sha256.Sum256(p.Chain[0])
+	return append([]byte("private key\x00"), sum[:]...)
+}
+
+// Certificates parses the chain, which has at least one.
+func (p *KeyPair) Certificates() (chain []*x509.Certificate, err error) {
+	if len(p.Chain) == 0 {
+		return nil, errors.New("ca: a key pair without a certificate")
+	}
+	for _, der := range p.Chain {
+		c, err := x509.ParseCertificate(der)
+		if err != nil {
+			return nil, fmt.Errorf("ca: reading a stored certificate: %w", err)
+		}
+		chain = append(chain, c)
+	}
+	return chain, nil
+}
+
+var errOtherSealKey = backend.Refuse(backend.ErrConflict, "The certificate's private key cannot be opened with this node's seal keys.")
+
+// OpenKey returns the private key.
+func (p *KeyPair) OpenKey(s endpoint.Sealer) (crypto.Signer, error) {
+	der, err := s.Open(nil, p.Key, p.sealPlace())
+	if err != nil {
+		return nil, errOtherSealKey
+	}
+	return pemfile.PrivateKey(der)
+}
+
+// Reseal seals the key under the present seal key. changed is false if it was so already.
+func (p *KeyPair) Reseal(s endpoint.Sealer) (changed bool, err error) {
+	if s.Current(p.Key) {
+		return false, nil
+	}
+	der, err := s.Open(nil, p.Key, p.sealPlace())
+	if err != nil {
+		return false, errOtherSealKey
+	}
+	p.Key = s.Seal(nil, der, p.sealPlace())
+	return true, nil
+}
+
+// AuditView describes the certificate for the audit log, without the key.
+func (p *KeyPair) AuditView() map[string]any {
+	chain, err := p.Certificates()
+	if err != nil {
+		return map[string]any{}
+	}
+	return map[string]any{"subject": chain[0].Subject.String(), "notAfter": chain[0].NotAfter, "sha256": Fingerprint(chain[0])}
+}
+
+// Fingerprint returns the SHA-256 of a certificate in hex.
+func Fingerprint(c *x509.Certificate) string {
+	sum := sha256.Sum256(c.Raw)
+	return hex.EncodeToString(sum[:])
+}
