@@ -3,8 +3,10 @@ package app
 import (
 	"context"
 
+	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
+	"dormouse/node/internal/geo"
 	"dormouse/node/internal/services"
 )
 
@@ -86,6 +88,7 @@ func (a *App) listServices() serviceList {
 			},
 			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint},
 		},
+		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
 		a.newBulkOperations(),
 		{
 			Name: "imports", Methods: a.connector, Run: a.connector.Run, RemoveTenant: a.connector.Retire,

@@ -73,6 +73,13 @@ type FoundDevice struct {
 	Signal      *int64         `json:"signal,omitempty"`  // dBm
 	Alarms      map[string]int `json:"alarms,omitempty"`  // that are not cleared, by severity
 	Refused     string         `json:"refused,omitempty"` // cause of its last attempt, where that failed
+	Position    *Position      `json:"position,omitempty"`
+}
+
+// Position is where a device is, in degrees.
+type Position struct {
+	Lat float64 `json:"lat"`
+	Lng float64 `json:"lng"`
 }
 
 // Census is how many devices fit, and how many of them have which value of a filter word.

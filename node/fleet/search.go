@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/geo"
 	"dormouse/node/owner"
 	"dormouse/node/roster"
 )
@@ -88,7 +89,7 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 	} else if request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count); err != nil {
 		return all, gaps, err
 	}
-	all.Census = census{}
+	all.Census, all.Grid = census{}, geo.NewGrid()
 	if request.Summary {
 		all.Summary = newOverviewPart()
 	}
@@ -244,6 +245,9 @@ func (p *searchResult) merge(other *searchResult) {
 	}
 	if other.Summary != nil {
 		p.Summary.merge(other.Summary)
+	}
+	if other.Grid != nil {
+		p.Grid.Merge(other.Grid)
 	}
 	p.Total += other.Total
 	p.Census.merge(other.Census)

@@ -15,7 +15,7 @@ import (
 )
 
 // addManyDevices stores devices like those of a real fleet: one in ten has a name, and all report
-// their model.
+// their model and position.
 func (n *node) addManyDevices(b *testing.B, devices int) {
 	s, err := store.Open(store.Options{Dir: b.TempDir(), Shards: shards, CacheBytes: 64 << 20})
 	if err != nil {
@@ -30,8 +30,8 @@ func (n *node) addManyDevices(b *testing.B, devices int) {
 			if i%10 == 0 {
 				name = fmt.Sprintf(`"name":"Lindenallee %d",`, i)
 			}
-			r.Settings.Fragments = fmt.Sprintf(`{%s"c8y_Hardware":{"manufacturer":"Acme","model":"M%d","serialNumber":"SN%08d"},"c8y_Firmware":{"version":"4.2.%d"},"c8y_Mobile":{"cellId":"%d","mcc":"262","mnc":"1"}}`,
-				name, i%5*100, i, i%7, i%500)
+			r.Settings.Fragments = fmt.Sprintf(`{%s"c8y_Hardware":{"manufacturer":"Acme","model":"M%d","serialNumber":"SN%08d"},"c8y_Firmware":{"version":"4.2.%d"},"c8y_Mobile":{"cellId":"%d","mcc":"262","mnc":"1"},"c8y_Position":{"lat":%.5f,"lng":%.5f}}`,
+				name, i%5*100, i, i%7, i%500, 47+float64(i%997)/125, 6+float64(i%1009)/112)
 			at := begun.Add(-time.Duration(i%7200) * time.Second)
 			c.LastContact, c.LastUpdate, c.Lifetime, c.Queue = at, at, 7200, true
 			r.Lifetime, r.Queue = 7200, true

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/geo"
 	"dormouse/node/roster"
 )
 
@@ -25,6 +26,8 @@ type searchRequest struct {
 	Wait   time.Duration `json:"wait,omitempty"`  // how long to wait for tables that are being built
 
 	Summary bool `json:"summary,omitempty"` // also collect an overview; it needs Count
+
+	View *geo.View `json:"view,omitempty"` // find only the devices in it, and fill a grid; from format level 3 on
 }
 
 // searchResult is one node's answer to a searchRequest, or several answers merged.
@@ -38,6 +41,7 @@ type searchResult struct {
 	Counting []ids.Shard    `json:"counting,omitempty"` // shards whose table is not ready
 	Away     []ids.Shard    `json:"away,omitempty"`     // shards that this node does not lead
 	Summary  *overviewPart  `json:"summary,omitempty"`
+	Grid     *geo.Grid      `json:"grid,omitempty"`
 }
 
 // rankedDevice is a found device with its position in the sort order.
@@ -64,6 +68,9 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	result.Node = f.nodeName(0)
 	l.device.Node = result.Node
 	columns := roster.ColumnsOf(l.needs)
+	if a.View != nil {
+		result.Grid = geo.NewGrid()
+	}
 	if a.Count {
 		result.Census = census{}
 		if a.Summary {
@@ -170,6 +177,9 @@ func (l *searcher) scanTable(t *roster.Table) {
 		}
 		e.Device(l.needs, &l.device)
 		if !l.search.Match(&l.device, l.args.Groups, l.now) {
+			continue
+		}
+		if l.args.View != nil && !l.result.Grid.Add(l.args.View, e) {
 			continue
 		}
 		l.result.Total++

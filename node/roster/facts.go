@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/filter"
+	"dormouse/node/internal/geo"
 )
 
 // facts are what a registration record says of a device. They are read into one buffer, which
@@ -15,6 +16,7 @@ type facts struct {
 	tenant                         []byte
 	kind, firmware, hardware, cell []byte // kind: the type, "" for that of all devices
 	interval                       []byte // after how many minutes it is lost, "" where nobody said
+	position                       geo.Point
 	others                         [][]byte
 	cut                            bool // something was too long, and is here in part
 
@@ -43,6 +45,11 @@ func (f *facts) read(g *endpoint.Glimpse) {
 			f.members(value, member{"serialNumber", &f.serial}, member{"model", &f.hardware}, member{"revision", &f.revision})
 		case "c8y_Firmware":
 			f.members(value, member{"version", &f.firmware})
+		case "c8y_Position":
+			f.position = geo.ParsePosition(value)
+			if text := f.string(value); text != nil {
+				f.others = append(f.others, text)
+			}
 		case "c8y_Mobile":
 			f.members(value, member{"mcc", &f.mcc}, member{"mnc", &f.mnc}, member{"cellId", &f.lac})
 		default:

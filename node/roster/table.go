@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/geo"
 )
 
 // Table is the devices of a shard at one moment, by their IDs. It never changes.
@@ -33,7 +34,8 @@ type row struct {
 	own     uint32 // where its card is
 	shared  uint32 // where that is which it shares with others
 	status
-	cut bool // the cards have less than the record
+	position geo.Point
+	cut      bool // the cards have less than the record
 }
 
 // find is the place of a device, or of the next one.
@@ -61,7 +63,7 @@ func (m *maker) add(id ids.Endpoint, record []byte) error {
 		return fmt.Errorf("roster: registration of endpoint %016x: %w", uint64(id), err)
 	}
 	m.facts.read(&g)
-	r := row{id: id, created: seconds(g.Created), own: m.place(), cut: m.facts.cut}
+	r := row{id: id, created: seconds(g.Created), own: m.place(), cut: m.facts.cut, position: m.facts.position}
 	m.cards = m.facts.appendOwn(m.cards)
 	m.card = m.facts.appendShared(m.card[:0])
 	at, found := m.shared[string(m.card)]

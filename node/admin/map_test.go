@@ -1,0 +1,45 @@
+package admin_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"dormouse/codec/words"
+	"dormouse/node/admin"
+	"dormouse/node/backend"
+	"dormouse/node/internal/geo"
+	"dormouse/node/system"
+)
+
+// emptyMap is the map of a tenant without devices.
+type emptyMap struct{}
+
+func (emptyMap) Map(_ context.Context, _ words.Search, v geo.View, _ backend.Page) (geo.Map, error) {
+	return geo.NewGrid().Map(v), nil
+}
+
+var emptyMapRoutes = admin.MapRoutes(func(string) geo.Source { return emptyMap{} })
+
+func init() {
+	features["MapRoutes"] = feature{
+		declared: emptyMapRoutes,
+		serve:    func(*testing.T, *system.Group) admin.RouteSet { return emptyMapRoutes },
+		populate: func(*world, string) map[string]string { return nil },
+	}
+}
+
+func TestMapRefusesWhatItCannotRead(t *testing.T) {
+	w := newWorld(t, func(o *admin.Options) { o.Routes = []admin.RouteSet{emptyMapRoutes} })
+	for query, cause := range map[string]string{
+		"q=stat:late": "state", "bbox=1,2,3": "west,south,east,north", "bbox=1,4,3,2": "south is greater", "bbox=0,0,190,1": "-180 to 180",
+		"zoom=20": "0 to 19", "zoom=1.5": "0 to 19", "pageSize=501": "0 to 500", "BBox=1,2,3,4": "write bbox", "type=meter": "not supported",
+	} {
+		if r := w.want(400, "GET", geo.MapPath+"?"+query, ""); !strings.Contains(r.body, cause) {
+			t.Errorf("%s: %s", query, r.body)
+		}
+	}
+	if r := w.want(200, "GET", geo.MapPath+"?bbox=179,0,-179,1&zoom=7", ""); !strings.Contains(r.body, `"zoom":7`) {
+		t.Error(r.body)
+	}
+}

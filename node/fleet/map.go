@@ -1,0 +1,35 @@
+package fleet
+
+import (
+	"context"
+
+	"dormouse/codec/format"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/geo"
+)
+
+// Map implements geo.Source. Each node clusters the matching devices of the shards that it leads.
+func (f *Fleet) Map(ctx context.Context, s words.Search, v geo.View, p backend.Page) (geo.Map, error) {
+	// A node of an earlier release would ignore the view, and its devices would be missing.
+	if err := format.Require(f.env.Level(), format.Third, "show a map of its devices"); err != nil {
+		return geo.Map{}, err
+	}
+	after, err := parseSearchCursor(p.Cursor, s.Order)
+	if err != nil {
+		return geo.Map{}, err
+	}
+	all, gaps, err := f.searchCluster(ctx, s, searchRequest{View: &v, Limit: p.Size, After: after})
+	if err != nil {
+		return geo.Map{}, err
+	}
+	m := all.Grid.Map(v)
+	m.Gaps, m.AsOf = gaps, apiTime(all.AsOf)
+	for _, d := range all.Devices {
+		m.Devices = append(m.Devices, d.Device)
+	}
+	if all.Upto != nil {
+		m.Cursor = encodeSearchCursor(*all.Upto, s.Order)
+	}
+	return m, nil
+}

@@ -1,0 +1,84 @@
+package geo
+
+import (
+	"context"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/rhythm"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+// MapPath is the route that answers a Map.
+const MapPath = platform.DevicesPath + "/map"
+
+// Source makes the maps of one tenant. A page of size 0 asks for clusters alone.
+type Source interface {
+	Map(ctx context.Context, s words.Search, v View, p backend.Page) (Map, error)
+}
+
+// Map shows the devices that match a search. Each is counted once, in Count, Outside or
+// WithoutPosition.
+type Map struct {
+	Zoom            int                   `json:"zoom"`
+	Count           int64                 `json:"count"`
+	Outside         int64                 `json:"outside"`
+	WithoutPosition int64                 `json:"withoutPosition"`
+	States          map[string]int64      `json:"states"`
+	Bounds          *Bounds               `json:"bbox,omitempty"`
+	Clusters        []Cluster             `json:"clusters"`
+	Devices         []backend.FoundDevice `json:"devices,omitempty"`
+	Cursor          string                `json:"cursor,omitempty"`
+	AsOf            time.Time             `json:"asOf,omitzero"`
+	backend.Gaps
+}
+
+// Cluster is one marker of a map: a device, or several that are near each other.
+type Cluster struct {
+	backend.Position
+	Count  int64            `json:"count"`
+	States map[string]int64 `json:"states"`
+	Bounds Bounds           `json:"bbox"`
+	ID     string           `json:"id,omitempty"` // ID and Name are set if Count is 1
+	Name   string           `json:"name,omitempty"`
+}
+
+// ForAPI returns p as the API shows it, or nil if it is no position.
+func (p Point) ForAPI() *backend.Position {
+	if !p.Known() {
+		return nil
+	}
+	lat, lng := p.Degrees()
+	return &backend.Position{Lat: lat, Lng: lng}
+}
+
+func newCluster(c *Cell, centre Point) Cluster {
+	cluster := Cluster{Count: c.Count, States: map[string]int64{}, Bounds: c.Box.Degrees()}
+	cluster.Lat, cluster.Lng = centre.Degrees()
+	for i, n := range c.States {
+		if n > 0 {
+			cluster.States[string(rhythm.States[i])] = n
+		}
+	}
+	if c.Count == 1 {
+		cluster.ID, cluster.Name = c.ID.String(), c.Name
+	}
+	return cluster
+}
+
+// Map returns the counts and the clusters of the grid, which was made of the view v.
+func (g *Grid) Map(v View) Map {
+	m := Map{Zoom: v.Zoom, Outside: g.Outside, WithoutPosition: g.WithoutPosition, States: map[string]int64{}, Clusters: g.clusters(v)}
+	for _, c := range m.Clusters {
+		m.Count += c.Count
+		for state, n := range c.States {
+			m.States[state] += n
+		}
+	}
+	if m.Count > 0 {
+		bounds := g.bounds().Degrees()
+		m.Bounds = &bounds
+	}
+	return m
+}
