@@ -294,6 +294,9 @@ func (d *documented) ask(query string) reply {
 	if strings.HasSuffix(d.pattern, "/template") && !strings.Contains(query, "kind=") {
 		query += "&kind=full"
 	}
+	if d.pattern == platform.DevicesPath+"/measurements" {
+		query = withChartParameters(query)
+	}
 	if needed := fill[d.name]; needed != "" && query == "" { // a feature names the query that its route needs
 		query = needed
 	}

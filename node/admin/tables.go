@@ -86,15 +86,9 @@ func (s *site) measurementTable(r *http.Request, form string, f backend.Measurem
 		most, g.size = maxTableMeasurements, platform.MaxPageSize
 	}
 	var body bytes.Buffer
-	t := table.CSV(&body)
-	if r.URL.Query().Get("format") != "" { // a person follows a link
-		t = table.Download(&body)
-	}
-	if form == mediaExcel {
-		var err error
-		if t, err = table.Excel(&body, "measurements"); err != nil {
-			return answer{}, err
-		}
+	t, err := newTableWriter(r, form, &body)
+	if err != nil {
+		return answer{}, err
 	}
 	next, err := s.fillTable(r, t, f, g, zone, most)
 	if err = errors.Join(err, t.Close()); err != nil {
@@ -108,6 +102,17 @@ func (s *site) measurementTable(r *http.Request, form string, f backend.Measurem
 		a.next = linkTo(r, g.number+1, g.size, next)
 	}
 	return a, nil
+}
+
+// newTableWriter returns a writer of Excel or of CSV, as form says.
+func newTableWriter(r *http.Request, form string, body *bytes.Buffer) (table.Writer, error) {
+	switch {
+	case form == mediaExcel:
+		return table.Excel(body, "measurements")
+	case r.URL.Query().Get("format") != "": // a person follows a link
+		return table.Download(body), nil
+	}
+	return table.CSV(body), nil
 }
 
 // fillTable writes up to most measurements to t, and returns the cursor of the rest.

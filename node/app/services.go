@@ -115,6 +115,7 @@ func (a *App) listServices() serviceList {
 			},
 			Caches: caches{"counts of alarms": {Moved: expires, Removed: expires, CleanedUp: stays, TenantRemoved: deleted}},
 		},
+		{Name: "series of many devices", Routes: admin.FleetSeriesRoutes(a.fleetSeries)},
 		a.subscriptionsEntry(),
 		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
 		a.newRealtime(hub),

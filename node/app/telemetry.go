@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/internal/fleetseries"
 	"dormouse/node/retention"
 	"dormouse/node/telemetry"
 )
@@ -33,3 +34,9 @@ func (a *App) newTelemetry() *telemetry.Service {
 
 // reported is what devices reported, as a tenant sees it.
 func (a *App) reported(tenant string) backend.Telemetry { return a.telemetry.In(actors.Stored(tenant)) }
+
+// fleetSeries computes series over the devices of a tenant.
+func (a *App) fleetSeries(tenant string) *fleetseries.Service {
+	stored := actors.Stored(tenant)
+	return &fleetseries.Service{Finder: a.fleet.In(stored), Reader: a.telemetry.In(stored), Shards: a.env.Shards}
+}

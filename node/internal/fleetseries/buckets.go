@@ -1,0 +1,89 @@
+package fleetseries
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/codec/series"
+	"dormouse/node/backend"
+)
+
+// Edges are the borders of buckets in Unix ms, ascending. Bucket i has the times from Edges[i] on
+// and before Edges[i+1].
+type Edges []int64
+
+// Buckets returns the number of buckets.
+func (e Edges) Buckets() int { return len(e) - 1 }
+
+// From returns the start of the first bucket.
+func (e Edges) From() int64 { return e[0] }
+
+// To returns the end of the last bucket.
+func (e Edges) To() int64 { return e[len(e)-1] }
+
+func (e Edges) time(i int) time.Time { return time.UnixMilli(e[i]).UTC() }
+
+// maxChosenBuckets bounds the buckets if the query names no interval. A day then has buckets of
+// five minutes, also when the clocks change.
+const maxChosenBuckets = 302
+
+// chosenIntervals are tried in this order if the query names no interval.
+var chosenIntervals = []string{"1s", "5s", "15s", "30s", "1m", "2m", "5m", "10m", "15m", "30m", "1h", "2h", "3h", "6h", "12h", "1d", "2d", "1w", "1M", "1y", "10y"}
+
+// cutRange returns the buckets of a query, and their interval.
+func cutRange(q *Query) (Edges, series.Interval, error) {
+	from, to := max(q.From.UnixMilli(), 0), min(q.To.UnixMilli(), series.MaxTime+1)
+	if from >= to {
+		return nil, q.Interval, backend.Refuse(backend.ErrBadRequest, "dateFrom must be before dateTo, and the range must lie between the years 1970 and 4199.")
+	}
+	zone := q.Zone
+	if zone == nil {
+		zone = time.UTC
+	}
+	if q.Interval.Count > 0 {
+		if edges := cutByInterval(from, to, q.Interval, zone, MaxBuckets); edges != nil {
+			return edges, q.Interval, nil
+		}
+	} else {
+		for _, name := range chosenIntervals {
+			interval, _ := series.ParseInterval(name) // the names are valid
+			if edges := cutByInterval(from, to, interval, zone, maxChosenBuckets); edges != nil {
+				return edges, interval, nil
+			}
+		}
+	}
+	return nil, q.Interval, backend.Refuse(backend.ErrUnprocessable, "The range has more than %d buckets. Choose a longer aggregationInterval, or leave it out.", MaxBuckets)
+}
+
+// cutByInterval cuts a range where the clocks of the zone begin an interval. The first and the last
+// bucket may be shorter. It returns nil if there are more than limit buckets.
+func cutByInterval(from, to int64, interval series.Interval, zone *time.Location, limit int) Edges {
+	edges := Edges{to}
+	for to > from {
+		if edges.Buckets() == limit {
+			return nil
+		}
+		to = max(from, interval.StartIn(time.UnixMilli(to-1), zone).UnixMilli())
+		edges = append(edges, to)
+	}
+	slices.Reverse(edges)
+	return edges
+}
+
+// maxPeriods bounds the periods in which outliers are looked for.
+const maxPeriods = 24
+
+// periods returns the number of periods. A period is a run of buckets of about an hour or more, so
+// that most sensors have a value in it.
+func (e Edges) periods() int {
+	hours := (e.To() - e.From()) / time.Hour.Milliseconds()
+	return int(max(1, min(hours, maxPeriods, int64(e.Buckets()))))
+}
+
+// periodOf returns the period of a bucket.
+func (e Edges) periodOf(bucket int) int { return bucket * e.periods() / e.Buckets() }
+
+// periodStart returns the first bucket of a period.
+func (e Edges) periodStart(period int) int {
+	return (period*e.Buckets() + e.periods() - 1) / e.periods()
+}

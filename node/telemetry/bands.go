@@ -1,0 +1,240 @@
+package telemetry
+
+import (
+	"context"
+	"runtime"
+	"slices"
+
+	"dormouse/actors/history"
+	"dormouse/codec/format"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/node/internal/fleetseries"
+	"dormouse/node/owner"
+)
+
+var (
+	readBands   = owner.New("readBands", owner.Again, onSnapshot((*Service).readBands))
+	countSeries = owner.New("countSeries", owner.Again, onSnapshot((*Service).countSeries))
+)
+
+// bandReaders limits how many calls for bands a process works on at once, so that charts leave
+// processors to the devices.
+var bandReaders = make(chan struct{}, max(2, runtime.GOMAXPROCS(0)/2))
+
+// maxRecalled bounds the measurements before a range among which a device's last values are looked
+// for.
+const maxRecalled = 2000
+
+func (s *Service) requireBands() error {
+	return format.Require(s.Env.FormatLevel(), format.Third, "read a series of many devices")
+}
+
+// ReadBands implements fleetseries.Reader.
+func (s *Service) ReadBands(ctx context.Context, r fleetseries.Request) (fleetseries.Part, error) {
+	if err := s.requireBands(); err != nil {
+		return fleetseries.Part{}, err
+	}
+	return readBands.Call(ctx, s, r)
+}
+
+// CountSeries implements fleetseries.Reader.
+func (s *Service) CountSeries(ctx context.Context, d fleetseries.Devices) (fleetseries.SeriesPart, error) {
+	if err := s.requireBands(); err != nil {
+		return fleetseries.SeriesPart{}, err
+	}
+	return countSeries.Call(ctx, s, d)
+}
+
+func (s *Service) countSeries(ctx context.Context, _ owner.Here, d *fleetseries.Devices) (part fleetseries.SeriesPart, err error) {
+	tenant, found, err := history.TenantOf(s.local(), d.In, s.tenant)
+	if err != nil || !found {
+		return part, err
+	}
+	for _, id := range d.IDs {
+		_, shapes, err := loadShapes(ctx, &history.Place{State: s.local(), Shard: d.In, Tenant: tenant, Device: id})
+		if err != nil {
+			return part, err
+		}
+		counted := map[string]bool{}
+		for i := range shapes {
+			for _, one := range shapes[i].Series {
+				if name := one.Fragment + "." + one.Name; !counted[name] {
+					counted[name] = true
+					part.Add(name, 1)
+				}
+			}
+		}
+	}
+	return part, nil
+}
+
+// loadShapes returns the table of a device's shapes, and all of them with the borrowed ones.
+func loadShapes(ctx context.Context, p *history.Place) (*history.ShapeTable, []series.Shape, error) {
+	table, err := p.ShapeTable()
+	if err = cmpErr(err, ctx.Err()); err != nil {
+		return nil, nil, err
+	}
+	all, err := table.All()
+	return table, all, err
+}
+
+func (s *Service) readBands(ctx context.Context, _ owner.Here, r *fleetseries.Request) (part fleetseries.Part, err error) {
+	if r.Edges.Buckets() < 1 || r.Edges.Buckets() > fleetseries.MaxBuckets || !slices.IsSorted(r.Edges) {
+		return part, owner.RequestError("malformed buckets")
+	}
+	select {
+	case bandReaders <- struct{}{}:
+		defer func() { <-bandReaders }()
+	case <-ctx.Done():
+		return part, ctx.Err()
+	}
+	tenant, found, err := history.TenantOf(s.local(), r.In, s.tenant)
+	if err != nil || !found {
+		return part, err
+	}
+	all := history.Everyone{State: s.local(), Shard: r.In, Tenant: tenant}
+	first, last, found, err := all.Span(wire.ClassMeasurement, wire.ClassChunk)
+	if err != nil || !found {
+		return part, err
+	}
+	kept := s.kept()
+	for _, id := range r.IDs {
+		device := bandReader{
+			request: r, part: &part, kept: &kept, oldest: max(kept.Oldest(Measurements), first.Start()), end: last.End(),
+			place: history.Place{State: all.State, Shard: r.In, Tenant: tenant, Device: id},
+		}
+		if err := device.read(ctx); err != nil {
+			return fleetseries.Part{}, err
+		}
+	}
+	return part, nil
+}
+
+// bandReader adds the sensors of one device to a part.
+type bandReader struct {
+	request     *fleetseries.Request
+	part        *fleetseries.Part
+	kept        *Kept
+	oldest, end int64 // the shard shows no measurement outside these times
+	place       history.Place
+
+	shapes  *history.ShapeTable
+	columns [][]trackedColumn // of each shape of shapes.Own
+	tracks  []*fleetseries.Track
+	index   map[[2]string]*fleetseries.Track // by instance and unit
+}
+
+// trackedColumn is a value of a row that belongs to a sensor.
+type trackedColumn struct {
+	at    int
+	track *fleetseries.Track
+}
+
+func (b *bandReader) read(ctx context.Context) error {
+	table, shapes, err := loadShapes(ctx, &b.place)
+	if err != nil {
+		return err
+	}
+	b.shapes, b.index = table, map[[2]string]*fleetseries.Track{}
+	for i := range shapes {
+		b.columns = append(b.columns, b.columnsOf(&shapes[i]))
+	}
+	if len(b.tracks) == 0 && len(table.Own) < history.MaxShapes { // beyond that, rows carry their shapes
+		return nil
+	}
+	if b.request.HoldUntil > 0 {
+		if err := b.recall(); err != nil {
+			return err
+		}
+	}
+	if err := b.readRange(ctx); err != nil {
+		return err
+	}
+	for _, track := range b.tracks {
+		if err := track.Close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// columnsOf returns the wanted columns of a shape, and begins a track for each new sensor.
+func (b *bandReader) columnsOf(shape *series.Shape) (columns []trackedColumn) {
+	for at, one := range shape.Series {
+		instance, wanted := b.request.Match(one)
+		if !wanted {
+			continue
+		}
+		if one.Unit == fleetseries.NoUnit {
+			one.Unit = ""
+		}
+		key := [2]string{instance, one.Unit}
+		if b.index[key] == nil {
+			b.index[key] = fleetseries.NewTrack(b.request, b.part, fleetseries.SensorID{Device: b.place.Device, Instance: instance}, one.Unit)
+			b.tracks = append(b.tracks, b.index[key])
+		}
+		columns = append(columns, trackedColumn{at, b.index[key]})
+	}
+	return columns
+}
+
+// wantedColumns returns the wanted columns of a measurement. One that retention hides has none.
+func (b *bandReader) wantedColumns(p *series.Point) (columns []trackedColumn, err error) {
+	shape, err := b.shapes.Of(&p.Row)
+	switch {
+	case err != nil || shape == nil || len(shape.Series) != len(p.Values):
+		return nil, err
+	case b.shapes.IsOwn(&p.Row):
+		columns = b.columns[p.Shape-1]
+	default:
+		columns = b.columnsOf(shape)
+	}
+	if len(columns) > 0 && p.Time < b.kept.measured(b.place.Device, shape, p.Other) {
+		return nil, nil
+	}
+	return columns, nil
+}
+
+// recall gives each track its last values before the range.
+func (b *bandReader) recall() error {
+	from, read := b.request.Edges.From(), int64(0)
+	for p, err := range b.place.Points(max(from-fleetseries.Lookback, b.oldest), min(from, b.end), true, nil) {
+		if err != nil {
+			return err
+		}
+		columns, err := b.wantedColumns(p)
+		if err != nil {
+			return err
+		}
+		for _, c := range columns {
+			c.track.Recall(p.Time, p.Values[c.at])
+		}
+		done := len(columns) > 0 && !slices.ContainsFunc(b.tracks, func(t *fleetseries.Track) bool { return !t.Recalled() })
+		if read++; done || read == maxRecalled {
+			break
+		}
+	}
+	return b.part.CountRead(read)
+}
+
+func (b *bandReader) readRange(ctx context.Context) error {
+	for p, err := range b.place.Points(max(b.request.Edges.From(), b.oldest), min(b.request.Edges.To(), b.end), false, nil) {
+		if err = cmpErr(err, b.part.CountRead(1)); err == nil && b.part.Read%4096 == 0 {
+			err = ctx.Err()
+		}
+		if err != nil {
+			return err
+		}
+		columns, err := b.wantedColumns(p)
+		if err != nil {
+			return err
+		}
+		for _, c := range columns {
+			if err := c.track.Add(p.Time, p.Values[c.at]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
