@@ -19,7 +19,11 @@ func (p *Principal) Actor() string { return p.Home + "/" + p.User }
 // Must is nil where he may do what; else ErrForbidden, which says what was missing.
 func (p *Principal) Must(what Permissions) error {
 	if !p.Permissions.Has(what) {
-		return Forbid("%s lacks %s", p.Actor(), what&^p.Permissions)
+		who := p.Actor()
+		if p.Token != 0 {
+			who = "this token of " + who
+		}
+		return Forbid("%s may not %s", who, (what &^ p.Permissions).explain())
 	}
 	return nil
 }
@@ -46,7 +50,7 @@ func (p *Principal) Grants(r Roles) error {
 		return err
 	}
 	if missing := r.Permissions() &^ p.Permissions; missing != 0 {
-		return Forbid("%s has not all that the role allows: %s", p.Actor(), missing)
+		return Forbid("%s may not manage users with a higher role: that role also has the permissions %s", p.Actor(), missing)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/errortext"
 )
 
 // Result is what became of one line.
@@ -92,7 +93,7 @@ func (l *Line) Result(d *Device, m *coap.Message) Result {
 	}
 	if err := l.decode(d, m, &r); err != nil {
 		r.OK, r.Nodes, r.Values = false, nil, nil
-		r.Error = inWords(m.Code) + " that cannot be read: " + err.Error()
+		r.Error = inWords(m.Code) + " that cannot be read: " + errortext.Plain(err.Error())
 		r.Text = r.Error
 	}
 	return r
@@ -176,5 +177,6 @@ func (l *Line) LocalResult() Result {
 
 // Failed is the result of a line without an answer.
 func (l *Line) Failed(reason string) Result {
+	reason = errortext.Plain(reason)
 	return Result{Line: l.Text, Text: reason, Error: reason}
 }

@@ -56,6 +56,9 @@ func plainName(name string) string {
 	}, name)
 }
 
+// usualHeader ends the refusal of a header with the names that most files need.
+const usualHeader = "For devices with a key, write: endpoint id,securityMode,lwm2m psk_id,lwm2m psk_key"
+
 // maxPreamble bounds the lines above the header: a title, empty rows, comments, "sep=;".
 const maxPreamble = 20
 
@@ -113,7 +116,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 	case reason != "":
 		return h, 0, fmt.Errorf("%w %s", ErrHeader, reason)
 	}
-	return h, 0, fmt.Errorf("%w names no known column: the first line must name the columns, parted by comma, semicolon or tab", ErrHeader)
+	return h, 0, fmt.Errorf("%w names no known column: the first line must name the columns, separated by comma, semicolon or tab. %s", ErrHeader, usualHeader)
 }
 
 // header looks the cells up; known counts those that are columns.
@@ -161,8 +164,10 @@ func (h *header) check(names bool) error {
 			missing = append(missing, f.Column)
 		}
 	}
-	if len(missing) > 0 {
-		return fmt.Errorf("%w has no column %s", ErrHeader, strings.Join(missing, " and no column "))
+	if len(missing) > 0 && names {
+		return fmt.Errorf("%w has no column %s", ErrHeader, missing[0])
+	} else if len(missing) > 0 {
+		return fmt.Errorf("%w has no column %s. %s", ErrHeader, strings.Join(missing, " and no column "), usualHeader)
 	}
 	return nil
 }

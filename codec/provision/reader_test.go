@@ -82,6 +82,7 @@ func TestHeaders(t *testing.T) {
 		{"", "the file is empty"},
 		{"\xef\xbb\xbf\n\n", "the file is empty"},
 		{"a;b;c\n", "names no known column"},
+		{"endpoint,identity,key\n", usualHeader},
 		{"endpoint id\ne\n", "has no column securityMode"},
 		{"name;type\n", "has no column endpoint id and no column securityMode"},
 		{"\"endpoint id;securityMode\ne;NO_SEC", "never closed"},
@@ -95,6 +96,10 @@ func TestHeaders(t *testing.T) {
 		if _, err := NewReader(strings.NewReader(tc.file), Options{}); !errors.Is(err, ErrHeader) || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%.40q: %v", tc.file, err)
 		}
+	}
+	_, suggested, _ := strings.Cut(usualHeader, ": ")
+	if r, err := NewReader(strings.NewReader(suggested), Options{}); err != nil || len(r.Unknown()) > 0 {
+		t.Errorf("the header that errors suggest: %v", err)
 	}
 	r, err := NewReader(strings.NewReader("ID;a\xffb;;ID;securityMode"), Options{})
 	if err != nil || !slices.Equal(r.Unknown(), []string{"a\uFFFDb"}) {

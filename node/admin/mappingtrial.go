@@ -75,7 +75,7 @@ func (s *site) tryMapping(w http.ResponseWriter, r *http.Request) (answer, error
 		values = append(values, t.tryText(*asked.Value))
 	}
 	if len(asked.Devices) > 0 && !callerOf(r).Permissions.Has(access.DataRead) {
-		return answer{}, backend.Refuse(backend.ErrForbidden, "The values of devices need the permission %s.", access.DataRead)
+		return answer{}, callerOf(r).Must(access.DataRead)
 	}
 	for _, device := range asked.Devices {
 		some, err := s.tryLastValues(r, &t, device)

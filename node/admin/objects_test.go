@@ -90,11 +90,11 @@ func TestQueryFaults(t *testing.T) {
 		status int
 		words  string
 	}{
-		"query=$filter=(name eq x)":        {400, "query: filter: malformed query at byte 17: \"x\" stands where a value belongs"},
-		"q=(":                              {400, "q: filter: malformed query at byte 1"},
-		"query=bygroupid(x)":               {400, "query: filter: malformed query at byte 10"},
-		"query=" + strings.Repeat("(", 33): {422, "out of bounds at byte 32"},
-		"query=$orderby=a,b,c,d,e":         {422, "out of bounds at byte 17"},
+		"query=$filter=(name eq x)":        {400, "query: malformed query at byte 17: \"x\" stands where a value belongs"},
+		"q=(":                              {400, "q: malformed query at byte 1"},
+		"query=bygroupid(x)":               {400, "query: malformed query at byte 10"},
+		"query=" + strings.Repeat("(", 33): {422, "too large at byte 32"},
+		"query=$orderby=a,b,c,d,e":         {422, "too large at byte 17"},
 		"ids=x":                            {400, "ids: \"x\" is no ID"},
 		"query=name eq '" + strings.Repeat("x", 9000) + "'": {422, "9010 bytes, at most 8192"},
 	} {

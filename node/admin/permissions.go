@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -74,7 +75,7 @@ func (s *site) checkSettings(r *http.Request, id ids.Object, c platform.ObjectCh
 		added := !m.Has(setting.Name) && string(setting.Raw) != "null"
 		changed := platform.Fragments{setting}.Other(m.Fragments) != ""
 		if added || changed {
-			return access.Forbid("%s is a setting of the device, and %s lacks %s", setting.Name, callerOf(r).Actor(), access.DeviceAdmin)
+			return fmt.Errorf("%w; %s is a setting of the device", forbidden, setting.Name)
 		}
 	}
 	return nil

@@ -68,7 +68,7 @@ bob   device-admin  disabled  -
 	token, _ := run(cli.Done, "", "tokens add robot inventory:read tenant:read")
 	environment[cli.TokenVariable] = strings.TrimSpace(token)
 	says(cli.Failed, "", "tokens add another", "dormouse tokens: Forbidden: acme/bob logged in with a token, which makes no others.\n")
-	says(cli.Failed, "", "audit", "dormouse audit: Forbidden: acme/bob lacks audit:read.\n")
+	says(cli.Failed, "", "audit", "dormouse audit: Forbidden: this token of acme/bob may not read the audit log. That needs the permission audit:read, which the role tenant-admin has.\n")
 	list, _ := run(cli.Done, "", "tokens list --user acme/bob") // a name that is said counts more than a token
 	id := regexp.MustCompile(`[0-9a-f]{16}`).FindString(list)
 	says(cli.Done, "", "tokens remove "+id, "Token "+id+" is good for nothing any more.\n")

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
+	"dormouse/internal/errortext"
 )
 
 // Kinds of refusal that a Backend knows.
@@ -116,7 +117,7 @@ func Judge(err error) (Verdict, string) {
 		}
 		switch {
 		case errors.As(err, &r):
-			return v, r.sentence
+			return v, errortext.Plain(r.sentence)
 		case v.sentence == "":
 			return v, SentenceOf(err) // a parser's, which speaks of the body or the query alone, or that of access
 		}
@@ -127,15 +128,15 @@ func Judge(err error) (Verdict, string) {
 
 // SentenceOf is an error without the names of packages before it.
 func SentenceOf(err error) string {
-	text := err.Error()
-	if rest, ok := strings.CutPrefix(text, "access: "); ok && rest != "" {
-		return strings.ToUpper(rest[:1]) + rest[1:] + "."
+	text := errortext.Plain(err.Error())
+	if strings.HasPrefix(err.Error(), "access: ") && text != "" {
+		return strings.ToUpper(text[:1]) + text[1:] + "."
 	}
 	return text
 }
 
 // unknownOutcome is what a client reads whose change may have been made.
-const unknownOutcome = "The node that had the request was lost, and whether it was carried out is unknown: look, and try again. With an Idempotency-Key a POST is safe to repeat."
+const unknownOutcome = "The node that had the request was lost, and whether it was carried out is unknown: check that before you try again. With an Idempotency-Key a POST is safe to repeat."
 
 // Describe takes an error apart so that it can travel to another node: the name
 // of its kind, "" for one that is nobody's refusal, and the sentence that a client

@@ -25,8 +25,8 @@ type confirmation struct {
 // confirmationView returns the confirmation page, or a status 403 error if the user lacks the
 // permissions.
 func (v *visit) confirmationView(needs access.Permissions, section string, c confirmation) (view, error) {
-	if !v.can(needs) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look, not change this. It needs the permission " + needs.String() + "."}
+	if err := v.user.Must(needs); err != nil {
+		return view{}, err
 	}
 	c.Typed, c.Before = c.Count >= minCountToConfirm, v.clock.Now.UTC().Format(time.RFC3339Nano)
 	return view{template: "confirmation", title: c.Question, section: section, data: c}, nil

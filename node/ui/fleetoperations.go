@@ -116,7 +116,7 @@ type fleetOperationRow struct {
 func (v *visit) operationCounts() (backend.Overview, error) {
 	o, err := v.overview()
 	if err == nil && o.Operations == nil {
-		err = &pageError{Status: http.StatusForbidden, Message: "This page needs the permission " + access.OperationRead.String() + "."}
+		err = v.user.Must(access.OperationRead)
 	}
 	return o, err
 }

@@ -84,7 +84,7 @@ type madeSubscriptionPage struct{ Name, Address, Secret string }
 func showSubscriptionForm(v *visit) (view, error) {
 	v.setRefreshPause(maxRefreshPause) // it has no live part
 	if !v.can(access.TenantAdmin) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "Data out needs the permission " + access.TenantAdmin.String() + "."}
+		return view{}, v.user.Must(access.TenantAdmin)
 	}
 	if v.secret != "" {
 		name := cmp.Or(v.PathValue("name"), v.formText("name"))

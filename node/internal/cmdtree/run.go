@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dormouse/codec/jsontext"
+	"dormouse/internal/errortext"
 	"dormouse/node/config"
 )
 
@@ -48,7 +49,7 @@ func Run(system System, name string, words []string) int {
 		return int(status)
 	}
 	// An error may quote a name that a device or another user chose.
-	fmt.Fprintf(system.Err, "dormouse %s: %s\n", cmd.Name(), jsontext.EscapeControls(err.Error()))
+	fmt.Fprintf(system.Err, "dormouse %s: %s\n", cmd.Name(), jsontext.EscapeControls(errortext.Plain(err.Error())))
 	if _, ok := errors.AsType[UsageError](err); ok {
 		fmt.Fprintf(system.Err, "Usage: see dormouse %s --help\n", cmd.Name())
 		return statusUsage

@@ -54,7 +54,7 @@ func (a *API) Authorize(tenant, token string) (access.Principal, error) {
 	case errors.Is(err, access.ErrUnauthorized) || err == nil && p.Home != tenant:
 		return p, errors.New("it is no valid API token of this tenant: it may be revoked or expired")
 	case err == nil && !p.Permissions.Has(access.OperationCreate):
-		return p, fmt.Errorf("it lacks %s", access.OperationCreate)
+		return p, fmt.Errorf("it may not send commands to devices: that needs the permission %s", access.OperationCreate)
 	}
 	return p, err
 }
