@@ -160,7 +160,7 @@ func TestRotatedKey(t *testing.T) {
 	for i, try := range []struct {
 		key   []byte
 		taken bool
-	}{{mouseKey, false}, {mouseKey, true}, {mouseKey, true}, {next, false}, {next, true}, {mouseKey, false}, {mouseKey, false}, {next, true}} {
+	}{{mouseKey, true}, {mouseKey, true}, {[]byte("neither"), false}, {next, true}, {mouseKey, false}, {mouseKey, false}, {next, true}} {
 		if err := m.handshake(secure.Options{Key: try.key}); (err == nil) != try.taken || err != nil && !errors.Is(err, secure.ErrRefused) {
 			t.Errorf("handshake %d: %v", i, err)
 		}

@@ -22,7 +22,7 @@ func (a *App) openFront(o Options) (err error) {
 	}
 	a.hellos = route.NewHellos()
 	options := dtlsfront.Options{
-		PSK: a.psk, Send: a.answer, Commit: a.establish, MaxHalfOpen: a.config.MaxHandshakes,
+		Keys: a.keys, Send: a.answer, Commit: a.establish, MaxHalfOpen: a.config.MaxHandshakes,
 		Rate: handshakeRate(a.config), QueueBytes: helloQueueBytes(),
 		Busy:   func() bool { return a.shell.Backlog() >= overload.SlowHandshakes },
 		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level, Certificate: a.handshakeCertificate,
@@ -37,14 +37,17 @@ func (a *App) openFront(o Options) (err error) {
 	return nil
 }
 
-// psk is the key of an identity, at the server that the path leads to.
-func (a *App) psk(path wire.ReturnPath, identity []byte) (c dtlsfront.Credential, ok bool) {
-	lookup := a.credentials.Lookup
+// keys returns the pre-shared keys of an identity, at the server that the path leads to.
+func (a *App) keys(path wire.ReturnPath, identity []byte) (all []dtlsfront.Credential, err error) {
+	lookup := a.credentials.Keys
 	if path.Bootstrap() {
-		lookup = a.credentials.LookupBootstrap
+		lookup = a.credentials.BootstrapKeys
 	}
-	c.Key, c.Endpoint, c.Serial, ok = lookup(identity)
-	return c, ok
+	keys, err := lookup(identity)
+	for _, k := range keys {
+		all = append(all, dtlsfront.Credential{Key: k.Secret, Endpoint: k.Endpoint, Serial: k.Serial})
+	}
+	return all, err
 }
 
 // maxCIDTries bounds the search for a Connection ID that no session has: with a
@@ -106,9 +109,6 @@ func (a *App) frontEvents() dtlsfront.Events {
 		},
 		HandshakeFailed: func(f dtlsfront.Failed) {
 			a.counts.failed[f.Kind].Add(1)
-			if f.Kind == dtlsfront.WrongKey {
-				a.credentials.Wrong(f.Endpoint, f.Serial)
-			}
 			a.failedHandshake(f)
 			a.logger.Debug("handshake failed", "peer", f.Path.Peer.String(), "kind", f.Kind.String(), "error", f.Err)
 		},

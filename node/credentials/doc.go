@@ -1,7 +1,7 @@
 // Package credentials keeps the pre-shared keys of endpoints: the HTTP API
 // changes them, and handshakes look them up by the identity that a client sends.
 //
-//	Lookup   identity ─▶ claim, in the identity's shard ─▶ credentials, in the endpoint's ─▶ key
+//	Keys     identity ─▶ claim, in the identity's shard ─▶ credentials, in the endpoint's ─▶ key
 //	Add      reserve the claim ─▶ endpoint.SetCredentials ─▶ settle the claim, and that on the identity before
 //	Remove   endpoint.DropCredentials ─▶ settle the claim
 //

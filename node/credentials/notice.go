@@ -3,11 +3,10 @@ package credentials
 import (
 	"sync"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 )
 
-// notice chooses the key for a handshake of an endpoint that has an older one beside the
+// notice chooses the key that Lookup gives for an endpoint that has an older one beside the
 // new one. Where the identities differ there is nothing to choose. Where they are the
 // same a handshake can be tried with one key alone: it is the new one, until that has
 // failed; then the old one, until that has failed in its turn. So a device loses one
@@ -23,12 +22,9 @@ type notice struct {
 // it begins anew.
 const maxNotices = 1 << 16
 
-// former reports that the handshake is to be tried with the former key. The identity is
-// one of the endpoint's.
-func (n *notice) former(e ids.Endpoint, c *endpoint.Credentials, identity string) bool {
-	if c.Former == nil || c.Former.Identity != c.Identity {
-		return c.Identity != identity
-	}
+// former reports that the handshake is to be tried with the former key, and not with the
+// one of that serial.
+func (n *notice) former(e ids.Endpoint, newest uint64) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.failed == nil || len(n.failed) >= maxNotices {
@@ -36,7 +32,7 @@ func (n *notice) former(e ids.Endpoint, c *endpoint.Credentials, identity string
 	}
 	serial := n.failed[e]
 	n.failed[e] = serial // wrong takes note of those that are here
-	return serial == c.Serial
+	return serial == newest
 }
 
 // wrong takes note of a handshake that failed.

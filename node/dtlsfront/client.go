@@ -3,8 +3,6 @@ package dtlsfront
 import (
 	"crypto/x509"
 	"errors"
-
-	"dormouse/codec/dtlsrec"
 )
 
 // Client is a peer that has proven that it has the private key of a certificate or of a
@@ -25,20 +23,3 @@ var (
 	ErrBadCertificate = errors.New("dtlsfront: the certificate cannot be used")
 	ErrUnknownKey     = errors.New("dtlsfront: no device has the raw public key")
 )
-
-// verdict is how a handshake ends because of an error.
-type verdict struct {
-	err   error
-	kind  Failure
-	alert dtlsrec.AlertDescription
-}
-
-// refusedClients are the verdicts on the errors of Options.Authenticate.
-var refusedClients = []verdict{
-	{ErrUnknownCA, UnknownCA, dtlsrec.UnknownCA},
-	{ErrExpired, Expired, dtlsrec.CertificateExpired},
-	{ErrRevoked, Revoked, dtlsrec.CertificateRevoked},
-	{ErrOtherName, OtherName, dtlsrec.AccessDenied},
-	{ErrBadCertificate, BadCertificate, dtlsrec.BadCertificate},
-	{ErrUnknownKey, UnknownKey, dtlsrec.CertificateUnknown},
-}

@@ -63,9 +63,15 @@ func listen(t *testing.T, change func(*network, *Options)) (*network, netip.Addr
 // sClient runs openssl s_client until it has printed want, or has ended.
 func sClient(t *testing.T, want string, arguments ...string) string {
 	t.Helper()
+	return runClient(t, tool(t, "openssl", "openssl"), want, append([]string{"s_client", "-dtls1_2"}, arguments...)...)
+}
+
+// runClient gives a program a line to send, and runs it until it has printed want, or has ended.
+func runClient(t *testing.T, program, want string, arguments ...string) string {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, tool(t, "openssl", "openssl"), append([]string{"s_client", "-dtls1_2"}, arguments...)...)
+	cmd := exec.CommandContext(ctx, program, arguments...)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -65,11 +65,13 @@ func (s secrets) cookieGood(path wire.ReturnPath, c *clientHello, now time.Time)
 func (s secrets) nobodysKey(identity []byte) []byte { return s.mac("nobody", identity)[:16] }
 
 // helloVerifyRequest is the record that answers a hello without a good cookie.
-// It has the number of the hello's record: there is no counter to take one from.
+// It has the number of the hello's record: there is no counter to take one from. Its
+// message has the hello's number too, or a client whose cookie turned bad would take it for
+// the first one again (RFC 6347 sections 4.2.1 and 4.2.2).
 // It says version 1.2, as clients expect that are known to look at it.
 func (s secrets) helloVerifyRequest(path wire.ReturnPath, c *clientHello, now time.Time) []byte {
 	body := append([]byte{version12 >> 8, version12 & 0xff, cookieLen}, s.cookie(path, c, now.UnixNano()/int64(cookieTurn))...)
-	m := dtlsrec.Handshake{Type: dtlsrec.HelloVerifyRequest, Length: len(body), Fragment: len(body)}
+	m := dtlsrec.Handshake{Type: dtlsrec.HelloVerifyRequest, Length: len(body), Sequence: c.sequence, Fragment: len(body)}
 	return plain(dtlsrec.TypeHandshake, c.record, append(m.Append(nil), body...))
 }
 

@@ -1,4 +1,4 @@
-// Package dtlsfront makes DTLS 1.2 handshakes with pre-shared keys. It is fed
+// Package dtlsfront makes DTLS 1.2 handshakes with pre-shared keys, certificates and raw public keys. It is fed
 // the datagrams of handshakes, keeps nothing of a peer that has not shown that
 // it receives at its address (but for a bounded number of hellos in fragments),
 // and hands over the secrets of a finished handshake.
@@ -10,15 +10,22 @@
 //	ClientHello       ──▶   cookie by HMAC, nothing kept
 //	                  ◀──   HelloVerifyRequest
 //	ClientHello       ──▶   cookie good; waits in a storm
-//	                  ◀──   ServerHello, ServerHelloDone
-//	ClientKeyExchange ──▶
-//	[CCS] Finished    ──▶   checked against the key      ◀──  PSK
+//	                  ◀──   ServerHello
+//	                  ◀──   Certificate*                 ◀──  Certificate
+//	                  ◀──   ServerKeyExchange*, CertificateRequest*
+//	                  ◀──   ServerHelloDone
+//	Certificate*      ──▶
+//	ClientKeyExchange ──▶                                ◀──  Keys
+//	CertificateVerify*──▶   checked against the certificate
+//	[CCS] Finished    ──▶   checked against the keys     ◀──  Authenticate*
 //	                        Commit                       ──▶  stored
 //	                  ◀──   [CCS] Finished               ◀──  done(nil)
-//	Finished again    ──▶   the same bytes, for Timeout
+//	Finished again    ──▶   answered again, for Timeout
 //
-// It never repeats a flight by itself: whatever the client repeats is answered by
-// what was sent before. See docs/decisions/dtls-cookie.md.
+// What has a star belongs to ECDHE_ECDSA alone, and is never optional there.
+//
+// Whatever the client repeats is answered by what was sent before. By itself the front
+// repeats only a flight of several datagrams. See docs/decisions/dtls-cookie.md.
 //
 // An identity that nobody knows goes on with a key that nobody has, so that it
 // fails as a wrong key does: by the same alert, at the same message.

@@ -87,12 +87,12 @@ type Refused struct {
 type Refusal uint8
 
 const (
-	Malformed    Refusal = iota // no DTLS 1.2 record, or no ClientHello in it
+	Malformed    Refusal = iota // no DTLS 1.2 record, no ClientHello in it, or one of a renegotiation
 	Stray                       // of no handshake that is under way
 	Fragmented                  // a ClientHello in fragments that is longer than maxHello
 	BadCookie                   // too old, forged, or of another address: a new one was sent
-	BadVersion                  // not DTLS 1.2: alert protocol_version
-	NoSuite                     // none of the four suites: alert handshake_failure
+	BadVersion                  // older than DTLS 1.2: alert protocol_version
+	NoSuite                     // none of our suites: alert handshake_failure
 	HalfOpenFull                // MaxHalfOpen handshakes are under way
 	PrefixFull                  // PerPrefix of them from this prefix
 	TooManyFails                // FailuresPerPrefix

@@ -9,7 +9,7 @@ import (
 )
 
 // A ClientHello in fragments (RFC 6347 section 4.2.3) is the only thing that is kept of a
-// peer before its cookie is checked. These bounds hold that to about 4 MiB. A hello in one
+// peer before its cookie is checked. These bounds hold that to about 2 MiB. A hello in one
 // piece never comes here.
 const (
 	maxHello         = 4096 // bytes
@@ -54,16 +54,12 @@ type reassembly struct {
 }
 
 type partialHello struct {
-	path     wire.ReturnPath
-	since    time.Time
-	sequence uint16
-	body     []byte
-	received []bool // for each byte of body
-	missing  int
+	partial
+	path  wire.ReturnPath
+	since time.Time
 }
 
-// add takes fragments in any order, overlapping ones too. With the last one it returns the
-// message as if it had come in one piece, which is what both sides hash (RFC 6347 section 4.2.6).
+// add returns the whole message with its last fragment.
 func (r *reassembly) add(now time.Time, path wire.ReturnPath, m dtlsrec.Handshake, fragment []byte) (message []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -72,21 +68,12 @@ func (r *reassembly) add(now time.Time, path wire.ReturnPath, m dtlsrec.Handshak
 		p = r.insertLocked(path)
 	}
 	if now.Sub(p.since) > fragmentTimeout || !p.fits(m, fragment) {
-		p.since, p.sequence, p.missing = now, m.Sequence, m.Length
-		p.body, p.received = make([]byte, m.Length), make([]bool, m.Length)
+		p.since, p.partial = now, partial{}
 	}
-	for i, b := range fragment {
-		if at := m.Offset + i; !p.received[at] {
-			p.body[at], p.received[at] = b, true
-			p.missing--
-		}
+	if message = p.add(m, fragment); message != nil {
+		delete(r.byPath, path)
 	}
-	if p.missing > 0 {
-		return nil
-	}
-	delete(r.byPath, path)
-	m.Offset, m.Fragment = 0, m.Length
-	return append(m.Append(nil), p.body...)
+	return message
 }
 
 func (r *reassembly) insertLocked(path wire.ReturnPath) *partialHello {
@@ -100,17 +87,4 @@ func (r *reassembly) insertLocked(path wire.ReturnPath) *partialHello {
 	r.byPath[path], r.ring[r.oldest] = p, p
 	r.oldest = (r.oldest + 1) % len(r.ring)
 	return p
-}
-
-// fits reports that a fragment can be of this hello. If not, the peer has begun another one.
-func (p *partialHello) fits(m dtlsrec.Handshake, fragment []byte) bool {
-	if m.Sequence != p.sequence || m.Length != len(p.body) {
-		return false
-	}
-	for i, b := range fragment {
-		if at := m.Offset + i; p.received[at] && p.body[at] != b {
-			return false
-		}
-	}
-	return true
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -85,7 +86,7 @@ func (f *Front) Handles(path wire.ReturnPath, datagram []byte) bool {
 	case r.stage != finished:
 		return h.Type != dtlsrec.TypeApplicationData && h.Type != dtlsrec.TypeAlert
 	}
-	content, t, err := r.cipher.Open(nil, h, fragment)
+	content, t, err := r.last.cipher.Open(nil, h, fragment)
 	repeated := err == nil && t == dtlsrec.TypeHandshake && len(content) > 0 && content[0] == byte(dtlsrec.Finished)
 	if err == nil && !repeated {
 		f.drop(r) // the client has its Finished: it uses the session
@@ -122,17 +123,21 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 		f.o.Events.refused(path, Stray)
 		return
 	}
-	answer, err := r.receive(datagram)
-	if err == nil && r.stage == talking && r.keyMessage != nil && r.sealed != nil {
+	again, err := r.receive(datagram, time.Now())
+	if err == nil && r.stage == talking && r.flight.ready() {
 		r.stage = verifying
 		f.verifyAside(r)
+	}
+	var send func()
+	if again {
+		send = f.lastFlightLocked(r)
 	}
 	f.mu.Unlock()
 	if err != nil {
 		f.fail(r, err)
 	}
-	if answer != nil {
-		f.o.Send(path, answer)
+	if send != nil {
+		send()
 	}
 }
 
@@ -144,24 +149,31 @@ func (f *Front) receiveHello(path wire.ReturnPath, h dtlsrec.Header, fragment []
 		return
 	}
 	c, now := &hello, time.Now()
-	// Whoever numbers its hello otherwise has had another HelloVerifyRequest
-	// than ours, and its later messages would not fit.
-	if c.sequence != 1 || !f.secrets.cookieGood(path, c, now) {
+	// A hello that follows a HelloVerifyRequest is never the client's first message.
+	if c.sequence == 0 || !f.secrets.cookieGood(path, c, now) {
+		if len(c.cookie) == cookieLen && f.repeatHello(path, c, now) {
+			return
+		}
 		if len(c.cookie) > 0 {
 			f.o.Events.refused(path, BadCookie)
 		}
 		f.o.Send(path, f.secrets.helloVerifyRequest(path, c, now))
 		return
 	}
-	if c.version != version12 {
+	switch suite := c.agreedSuite(); {
+	case !c.offers12():
 		f.refuse(path, c, BadVersion, dtlsrec.ProtocolVersion)
-		return
-	}
-	if c.suite == 0 || !c.uncompressed {
+	case c.renegotiates: // RFC 5746 section 3.6
+		f.refuse(path, c, Malformed, dtlsrec.HandshakeFailure)
+	case suite == 0 || !c.uncompressed || suite.ECDSA() && !f.offersECDSA():
 		f.refuse(path, c, NoSuite, dtlsrec.HandshakeFailure)
-		return
+	default:
+		f.begin(path, c, now)
 	}
-	f.begin(path, c, now)
+}
+
+func (f *Front) offersECDSA() bool {
+	return f.o.Certificate != nil && f.o.Authenticate != nil && f.o.Level() >= format.Third
 }
 
 func (f *Front) refuse(path wire.ReturnPath, c *clientHello, kind Refusal, d dtlsrec.AlertDescription) {
@@ -176,11 +188,9 @@ func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
 	f.mu.Lock()
 	old := f.handshakes[path]
 	if old != nil && string(old.hello) == string(c.message) {
-		answer := old.repeat(c.record)
+		datagrams := f.repeatLocked(old, c.record, now)
 		f.mu.Unlock()
-		if answer != nil {
-			f.o.Send(path, answer)
-		}
+		f.sendAll(old, datagrams)
 		return
 	}
 	if f.closed {
@@ -192,7 +202,7 @@ func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
 		refusal, taken = f.admission.admit(prefixOf(path.Peer.Addr()), now)
 	}
 	if taken {
-		f.pace.take(now, 0, busy)
+		f.pace.take(now, c.agreedSuite(), 0, busy)
 		f.wait.Go(f.start(path, c.clone(), now))
 	} else if taken = refusal != TooManyFails && f.queue.add(now, path, c); taken && !f.draining {
 		f.draining = true
@@ -211,7 +221,7 @@ func (f *Front) start(path wire.ReturnPath, c *clientHello, now time.Time) (gree
 	if old := f.handshakes[path]; old != nil {
 		over = f.giveUp(old, Replaced, errReplaced)
 	}
-	r := &running{path: path, prefix: prefixOf(path.Peer.Addr()), since: now, hello: c.message, next: c.record}
+	r := &running{path: path, prefix: prefixOf(path.Peer.Addr()), suite: c.agreedSuite(), since: now, heard: now, hello: c.message, next: c.record}
 	r.timer = time.AfterFunc(f.o.Timeout, func() { f.expire(r) })
 	f.handshakes[path] = r
 	f.count.Store(int64(len(f.handshakes)))
@@ -223,7 +233,7 @@ func (f *Front) start(path wire.ReturnPath, c *clientHello, now time.Time) (gree
 	}
 }
 
-// Close ends all handshakes and waits until PSK is not called any more. What
+// Close ends all handshakes and waits until no key or certificate is looked up any more. What
 // was given to Commit may still be done, without effect.
 func (f *Front) Close() {
 	f.mu.Lock()

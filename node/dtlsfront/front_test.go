@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -75,7 +76,7 @@ func testHandshake(t *testing.T, c *dtls.Config, suite dtlsrec.Suite, peerCID in
 		}
 		n.front.mu.Unlock()
 		s := n.sessions[path]
-		if s.Secrets.Suite != suite || s.HasCID != hasCID || len(s.PeerCID) != peerCID || s.NextSequence != 1 || s.ReceivedSequence != 0 ||
+		if s.Secrets.Suite != suite || s.HasCID != hasCID || len(s.PeerCID) != peerCID || s.NextSequence != finishedRecords || s.ReceivedSequence != 0 ||
 			string(s.Identity) != "device-1" || s.Endpoint != "ep-device-1" || s.Serial != 7 || s.Path != path {
 			t.Errorf("established %+v", s.Established)
 		}
@@ -133,7 +134,7 @@ func TestLossyNetwork(t *testing.T) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		for path, s := range n.sessions {
-			if s.NextSequence != 1 {
+			if s.NextSequence != finishedRecords {
 				t.Errorf("seed %d: %v: goes on with record %d", seed, path.Peer, s.NextSequence)
 			}
 		}
@@ -211,8 +212,8 @@ func TestCommitTooLate(t *testing.T) {
 	})
 }
 
-// The client loses our last flight three times, repeats its own, and gets the
-// same bytes each time; after Timeout nothing is left.
+// The client loses our last flight three times, repeats its own, and gets ours
+// under new numbers each time; after Timeout nothing is left.
 func TestRepeatedFinished(t *testing.T) {
 	for _, cid := range []bool{false, true} {
 		losses := 0
@@ -239,7 +240,7 @@ func TestRepeatedFinished(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer conn.Close()
-			if len(finals) != 4 || finals[0] != finals[1] || finals[1] != finals[2] || finals[2] != finals[3] || len(n.done) != 1 {
+			if len(finals) != 4 || len(slices.Compact(slices.Clone(finals))) != 4 || len(n.done) != 1 {
 				t.Errorf("cid %v: last flights %x, done %+v", cid, finals, n.done)
 			}
 			last := fromClient[len(fromClient)-1]

@@ -2,6 +2,7 @@ package dtlsfront
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 
@@ -21,7 +22,7 @@ var errNoHello = errors.New("dtlsfront: no ClientHello")
 // All slices alias the datagram.
 type clientHello struct {
 	record   uint64 // sequence number of its record
-	sequence uint16 // of the message: 0, and 1 after a HelloVerifyRequest
+	sequence uint16 // of the message: how many HelloVerifyRequests the client has followed
 	message  []byte // with its header: what the client hashes
 
 	version uint16
@@ -32,12 +33,15 @@ type clientHello struct {
 	// suites to compression methods.
 	beforeCookie, afterCookie []byte
 
-	suite          dtlsrec.Suite // the first that is ours too; 0: none
+	suite          dtlsrec.Suite // the first with a pre-shared key that is ours too; 0: none
 	uncompressed   bool
 	extendedMaster bool   // RFC 7627
 	renegotiation  bool   // RFC 5746, by extension or by cipher suite
+	renegotiates   bool   // its extension names a handshake before this one
 	hasCID         bool   // RFC 9146
 	cid            []byte // what our records shall carry, perhaps nothing
+	ecdsa          ecdsaOffer
+	limit          limitOffer
 }
 
 const (
@@ -74,15 +78,31 @@ func parseHello(h dtlsrec.Header, fragment []byte) (c clientHello, err error) {
 	return c, nil
 }
 
-// chooseSuite takes the client's first.
+// offers12 reports that the client's highest version is DTLS 1.2 or a later one. Later ones
+// have lower numbers.
+func (c *clientHello) offers12() bool { return c.version>>8 == version12>>8 && c.version <= version12 }
+
+// agreedSuite is 0 if there is none. It is chosen before the device is known, so a client
+// that offers both kinds gets a pre-shared key: it would not offer that without having one.
+func (c *clientHello) agreedSuite() dtlsrec.Suite {
+	if c.suite != 0 || c.ecdsa.unusable {
+		return c.suite
+	}
+	return c.ecdsa.suite
+}
+
+// chooseSuite takes the client's first of each kind.
 func (c *clientHello) chooseSuite(suites []byte) {
 	for ; len(suites) > 0; suites = suites[2:] {
 		id := binary.BigEndian.Uint16(suites)
 		if id == suiteRenegotiate {
 			c.renegotiation = true
 		}
-		if s := dtlsrec.Suite(id); s.Known() && !s.ECDSA() && c.suite == 0 {
-			c.suite = s
+		switch s := dtlsrec.Suite(id); {
+		case s.ECDSA():
+			c.ecdsa.suite = cmp.Or(c.ecdsa.suite, s)
+		case s.Known():
+			c.suite = cmp.Or(c.suite, s)
 		}
 	}
 }
@@ -105,10 +125,11 @@ func (c *clientHello) parseExtensions(r *reader) bool {
 			e.bad = e.bad || c.hasCID
 			c.hasCID, c.cid = true, e.vector(1)
 		case extRenegotiation:
-			// Of a first handshake there is nothing to be repeated.
-			e.bad = e.bad || seenRenegotiation || len(e.vector(1)) != 0
-			c.renegotiation, seenRenegotiation = true, true
+			e.bad = e.bad || seenRenegotiation
+			c.renegotiation, c.renegotiates, seenRenegotiation = true, len(e.vector(1)) != 0, true
 		default:
+			c.ecdsa.parseExtension(kind, e)
+			c.limit.parseExtension(kind, e)
 			continue
 		}
 		if e.bad || len(e.rest) != 0 {

@@ -58,7 +58,7 @@ func TestParseHelloVariants(t *testing.T) {
 	for name, body := range map[string][]byte{
 		"second extended master": helloBody(1, nil, 0, 23, 0, 0), "extended master with content": helloBody(1, nil, 0xff, 1, 0, 1, 0, 0, 23, 0, 1, 7),
 		"CID cut": helloBody(1, nil, 0, 54, 0, 2, 2, 1), "CID with a tail": helloBody(1, nil, 0, 54, 0, 3, 1, 1, 1),
-		"two CIDs": helloBody(1, nil, 0, 54, 0, 1, 0, 0, 54, 0, 1, 0), "a renegotiation": helloBody(1, nil, 0xff, 1, 0, 3, 2, 1, 1),
+		"two CIDs": helloBody(1, nil, 0, 54, 0, 1, 0, 0, 54, 0, 1, 0), "renegotiation cut": helloBody(1, nil, 0xff, 1, 0, 2, 2, 1),
 		"extension cut": helloBody(1, nil, 0, 99, 0, 2, 1), "a tail": append(helloBody(1, nil), 0),
 		"no suites":  bytes.Replace(plainHello, []byte{0, 8, 0xc0, 0xa8, 0x00, 0xae, 0x00, 0xa8, 0xc0, 0xa4}, []byte{0, 0}, 1),
 		"odd suites": bytes.Replace(plainHello, []byte{0, 8, 0xc0, 0xa8, 0x00, 0xae, 0x00, 0xa8, 0xc0, 0xa4}, []byte{0, 3, 1, 1, 1}, 1),
@@ -83,6 +83,8 @@ func TestHelloCutAtEveryByte(t *testing.T) {
 func FuzzHello(f *testing.F) {
 	f.Add(helloBody(1, []byte("cookie"), 0, 54, 0, 4, 3, 'c', 'i', 'd'))
 	f.Add(helloBody(2, nil, 0xff, 1, 0, 1, 0))
+	f.Add(helloBody(3, nil, 0, 0, 0, 6, 0, 4, 0, 0, 1, 'h', 0, 1, 0, 1, 2, 0, 10, 0, 4, 0, 2, 0, 23, 0, 11, 0, 2, 1, 0,
+		0, 13, 0, 4, 0, 2, 4, 3, 0, 19, 0, 2, 1, 2, 0, 20, 0, 3, 2, 0, 2, 0, 28, 0, 2, 2, 0))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		if len(body) > 2000 {
 			return
@@ -93,7 +95,7 @@ func FuzzHello(f *testing.F) {
 		}
 		// Pion reads our answer, and finds no extension in it that was not offered.
 		var answer handshake.Handshake
-		if err := answer.Unmarshal((&hellos{client: c}).serverHello()); err != nil {
+		if err := answer.Unmarshal(message(dtlsrec.ServerHello, 1, (&hellos{client: c, suite: c.agreedSuite(), limit: c.limit}).serverHello())); err != nil {
 			t.Fatal(err)
 		}
 		answered := map[uint16]bool{}

@@ -4,93 +4,74 @@ import (
 	"bytes"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/format"
 )
 
 var (
 	errReplaced = errors.New("dtlsfront: the client began anew")
 	errClosed   = errors.New("dtlsfront: closed")
 	errTimedOut = errors.New("dtlsfront: not done in time")
-	errAlert    = errors.New("dtlsfront: the client gave up")
 )
 
-// greet answers the ClientHello.
+// greet answers the ClientHello. With ECDSA it signs, and may block.
 func (f *Front) greet(r *running, c *clientHello) {
-	h := &hellos{client: c}
+	h, err := f.answerHello(r, c)
+	if err != nil {
+		f.fail(r, err)
+		return
+	}
+	f.mu.Lock()
+	if r.dropped {
+		f.mu.Unlock()
+		return
+	}
+	r.stage, r.hellos, r.cid, r.flight = talking, h, h.cid, newClientFlight(h)
+	datagrams := f.helloFlightLocked(r)
+	f.mu.Unlock()
+	f.sendAll(r, datagrams)
+}
+
+// answerHello makes our messages from ServerHello to ServerHelloDone.
+func (f *Front) answerHello(r *running, c *clientHello) (*hellos, error) {
+	h := &hellos{client: c, suite: r.suite}
 	rand.Read(h.random[:]) // never fails
 	if c.hasCID && f.o.NewCID != nil && (f.o.Stays == nil || !f.o.Stays(r.path)) {
 		cid := f.o.NewCID()
 		h.cid = cid[:]
 	}
-	f.mu.Lock()
-	if r.dropped {
-		f.mu.Unlock()
-		return
+	if c.limit.limit() > 0 && f.o.Level() >= format.Third {
+		h.limit = c.limit
 	}
-	r.stage, r.hellos, r.cid = talking, h, h.cid
-	flight := r.stamp(h.flight())
-	f.mu.Unlock()
-	f.o.Send(r.path, flight)
+	h.add(dtlsrec.ServerHello, h.serverHello())
+	if h.suite.ECDSA() {
+		own, err := f.o.Certificate(r.path, c.ecdsa.serverName)
+		if err == nil && own == nil {
+			return nil, errNoOffer
+		}
+		if err == nil {
+			err = h.addECDSA(own)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: use our certificate: %w", errInternal, err)
+		}
+	}
+	h.add(dtlsrec.ServerHelloDone, nil)
+	return h, nil
 }
 
-// verify checks the client's last flight, and has the session stored. Nobody changes what
-// it reads of r while r is verifying.
-func (f *Front) verify(r *running) {
-	a, err := r.hellos.agree(f.key(r, r.identity), r.keyMessage, r.sealed)
-	if err != nil {
-		f.fail(r, err)
-		return
+func (f *Front) sendAll(r *running, datagrams [][]byte) {
+	for _, d := range datagrams {
+		f.o.Send(r.path, d)
 	}
-	if f.o.Audit != nil {
-		f.o.Audit(a.secrets.KeyBlock, 1, 0, a.finished)
-	}
-	f.mu.Lock()
-	if r.dropped {
-		f.mu.Unlock()
-		return
-	}
-	r.stage, r.cipher, r.final = committing, a.cipher, r.stamp(a.flight())
-	e := Established{
-		Path: r.path, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Secrets: a.secrets,
-		HasCID: r.cid != nil, PeerCID: r.hellos.peerCID(), NextSequence: 1, ReceivedSequence: a.received,
-	}
-	copy(e.LocalCID[:], r.cid)
-	f.mu.Unlock()
-	f.o.Commit(e, func(err error) { f.committed(r, err) })
 }
 
-// key is the PSK of an identity, or one that nobody has. Both are made in any
-// case, so that neither takes longer.
-func (f *Front) key(r *running, identity []byte) []byte {
-	c, known := f.o.PSK(r.path, identity)
-	nobodys := f.secrets.nobodysKey(identity)
-	if !known || len(c.Key) == 0 {
-		c, known = Credential{Key: nobodys}, false
-	}
-	key := c.Key
-	c.Key = nil // a handshake that waits for its commit need not keep it
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	r.credential, r.unknown = c, !known
-	return key
-}
-
-// repeat answers the same ClientHello again; record is its number. If the
-// session is there already, the client has moved on: nothing.
-func (r *running) repeat(record uint64) []byte {
-	if r.stage != talking {
-		return nil
-	}
-	r.next = max(r.next, record)
-	return r.stamp(r.hellos.flight())
-}
-
-// receive takes what a client sends after its ClientHello, and returns what is
-// to be sent. An error ends the handshake. The client's ChangeCipherSpec is not waited
-// for: it tells nothing that a record of the next epoch does not.
-func (r *running) receive(datagram []byte) (answer []byte, err error) {
+// receive takes what a client sends after its ClientHello. again says that the client has not
+// got our last flight. An error ends the handshake.
+func (r *running) receive(datagram []byte, now time.Time) (again bool, err error) {
 	for len(datagram) > 0 && err == nil {
 		h, fragment, rest, malformed := dtlsrec.ParseHeader(datagram, len(r.cid))
 		if malformed != nil {
@@ -99,49 +80,124 @@ func (r *running) receive(datagram []byte) (answer []byte, err error) {
 		record := datagram[:len(datagram)-len(rest)]
 		datagram = rest
 		switch {
-		case h.Epoch != 0 && r.owns(h):
-			if again := r.receiveSealed(h, fragment, record); again != nil {
-				answer = again
-			}
-		case h.Epoch == 0 && h.Type == dtlsrec.TypeAlert:
-			if a, malformed := dtlsrec.ParseAlert(fragment); malformed == nil && a.Ends() {
-				err = errAlert
-			}
-		case h.Epoch == 0 && h.Type == dtlsrec.TypeHandshake && r.stage == talking:
-			err = r.receiveKey(fragment)
+		case h.Epoch == 0:
+			err = r.receivePlain(h.Type, fragment)
+		case r.owns(h):
+			again = r.receiveSealed(h, fragment, record) || again
 		}
 	}
-	return answer, err
+	if again || r.stage == talking {
+		r.heard = now
+	}
+	return again, err
 }
 
-// receiveKey takes the fragments of a ClientKeyExchange that a record has.
-func (r *running) receiveKey(record []byte) (err error) {
-	for len(record) > 0 && r.keyMessage == nil {
-		m, body, rest, malformed := dtlsrec.ParseHandshake(record)
-		if malformed != nil {
-			break
+// receivePlain takes a record of epoch 0.
+func (r *running) receivePlain(t dtlsrec.ContentType, fragment []byte) (err error) {
+	switch {
+	case t == dtlsrec.TypeAlert:
+		if a, malformed := dtlsrec.ParseAlert(fragment); malformed == nil && a.Ends() {
+			return alertError(a.Description, r.suite)
 		}
-		if record, r.keyMessage = rest, r.key.add(m, body); r.keyMessage != nil {
-			r.identity, err = identityOf(r.keyMessage)
+	case r.stage != talking:
+	case t == dtlsrec.TypeChangeCipherSpec && string(fragment) == "\x01":
+		r.flight.changed = true
+	case t == dtlsrec.TypeHandshake:
+		err = r.flight.addRecord(fragment)
+		if m := r.flight.messages[0]; err == nil && m != nil && r.identity == nil && !r.suite.ECDSA() {
+			r.identity, err = identityOf(m)
 		}
 	}
 	return err
 }
 
-// receiveSealed takes a record of epoch 1: one is kept to be verified, and when the
-// last flight has left, each that is a Finished is answered by it.
-func (r *running) receiveSealed(h dtlsrec.Header, fragment, record []byte) (answer []byte) {
-	if h.Type != dtlsrec.TypeHandshake && h.Type != dtlsrec.TypeCID {
+// receiveSealed takes a record of epoch 1. It is kept to be verified. Once the last flight has
+// left, receiveSealed reports that the record is the client's Finished again.
+func (r *running) receiveSealed(h dtlsrec.Header, fragment, record []byte) (again bool) {
+	switch {
+	case h.Type != dtlsrec.TypeHandshake && h.Type != dtlsrec.TypeCID:
+	case r.stage == finished:
+		_, t, err := r.last.cipher.Open(nil, h, fragment)
+		return err == nil && t == dtlsrec.TypeHandshake
+	case r.stage == talking || r.stage == verifying:
+		r.flight.addSealed(record)
+	}
+	return false
+}
+
+// verify checks the client's last flight, and has the session stored. While r is verifying,
+// nobody else uses r.check or changes the client's messages.
+func (f *Front) verify(r *running) {
+	proven, err := f.checkFinished(r)
+	if proven {
+		err = f.establish(r, r.check)
+	}
+	if err != nil {
+		f.fail(r, err)
+	}
+}
+
+// checkFinished reports that the client's Finished is right. Without an error, false says
+// that fragments of it are missing: r is talking again.
+func (f *Front) checkFinished(r *running) (proven bool, err error) {
+	if r.check == nil {
+		if r.check, err = f.newFinishedCheck(r); err != nil {
+			return false, err
+		}
+	}
+	for records := f.takeSealed(r); records != nil; records = f.takeSealed(r) {
+		for _, record := range records {
+			if proven, err = r.check.add(r.check.open(record, len(r.cid)), r.flight.finishedSequence()); proven || err != nil {
+				return proven, err
+			}
+		}
+		if r.check.chosen == nil {
+			return false, r.unopened
+		}
+	}
+	return false, nil
+}
+
+// takeSealed returns the records that wait to be opened. If there are none, r is talking again.
+func (f *Front) takeSealed(r *running) (records [][]byte) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if records, r.flight.sealed = r.flight.sealed, nil; records == nil || r.dropped {
+		r.stage = talking
 		return nil
 	}
-	switch {
-	case r.stage == finished:
-		if _, t, err := r.cipher.Open(nil, h, fragment); err == nil && t == dtlsrec.TypeHandshake {
-			return r.final
+	return records
+}
+
+// establish has the session of a client stored that has proven its key, if that key is welcome.
+func (f *Front) establish(r *running, check *finishedCheck) error {
+	c := check.chosen
+	credential, err := c.credential, error(nil)
+	if c.client != nil {
+		credential, err = f.o.Authenticate(r.path, *c.client)
+		if _, refused := findVerdict(refusedClients, err); err != nil && !refused {
+			err = fmt.Errorf("%w: authenticate the client: %w", errInternal, err)
 		}
-	case r.stage == talking && (r.sealed == nil || r.keyMessage == nil):
-		r.sealed = bytes.Clone(record)
 	}
+	last := &lastFlight{
+		cipher: c.cipher, keyBlock: c.secrets.KeyBlock, peerCID: r.hellos.peerCID(),
+		finished: check.finished("server finished", r.hellos.nextSequence()),
+	}
+	f.mu.Lock()
+	if r.credential = credential; err != nil || r.dropped {
+		f.mu.Unlock()
+		return err
+	}
+	r.stage, r.last = committing, last
+	e := Established{
+		Path: r.path, Identity: r.identity, Endpoint: credential.Endpoint, Serial: credential.Serial, Proof: credential.Proof,
+		RecordLimit: r.hellos.limit.limit(), Secrets: c.secrets,
+		HasCID: r.cid != nil, PeerCID: bytes.Clone(last.peerCID), NextSequence: finishedRecords, ReceivedSequence: check.received,
+	}
+	copy(e.LocalCID[:], r.cid)
+	r.hellos, r.flight, r.check = nil, nil, nil
+	f.mu.Unlock()
+	f.o.Commit(e, func(err error) { f.committed(r, err) })
 	return nil
 }
 
@@ -161,11 +217,11 @@ func (f *Front) committed(r *running, err error) {
 		f.o.Events.failed(*failed)
 		return
 	}
-	done := Done{Path: r.path, Endpoint: r.credential.Endpoint, Suite: r.hellos.client.suite, CID: r.cid != nil, Took: now.Sub(r.since)}
+	done := Done{Path: r.path, Endpoint: r.credential.Endpoint, Suite: r.suite, CID: r.cid != nil, Took: now.Sub(r.since)}
 	f.admission.end(r.prefix, now)
-	f.keep(r)
-	final := r.final
+	send := f.lastFlightLocked(r)
+	f.keep(r, now)
 	f.mu.Unlock()
-	f.o.Send(r.path, final)
+	send()
 	f.o.Events.done(done)
 }

@@ -65,11 +65,11 @@ type Options struct {
 	Commit func(e Established, done func(error))
 
 	// MaxHalfOpen is the most handshakes under way, default 4096. Each takes
-	// about 1 kB, and 8 kB with the longest messages.
+	// about 1 kB, 3 kB with certificates, and 24 kB with the longest messages.
 	MaxHalfOpen int
 
 	// Rate is how many handshakes begin in a second of a storm, and twice as many may
-	// while few wait; default: any number.
+	// while few wait; default: any number. One with a certificate or raw key counts as five.
 	Rate int
 
 	// Busy reports that a tenth of Rate should do. It must be quick. Default: never.
@@ -85,7 +85,7 @@ type Options struct {
 	PerPrefix int
 
 	// FailuresPerPrefix is how many handshakes from one source prefix may fail
-	// for a wrong key or an unknown identity in a minute, before its
+	// for a key, identity or certificate that is refused in a minute, before its
 	// ClientHellos are passed over; default 600.
 	FailuresPerPrefix int
 
@@ -94,8 +94,8 @@ type Options struct {
 	// takes about 2 kB.
 	MaxFinal int
 
-	// Timeout ends a handshake that is under way, and then the keeping of its
-	// last flight; default, and at most, 60 s.
+	// Timeout is how long a client may be silent before its handshake ends, and then the
+	// keeping of its last flight; default, and at most, 90 s. Each ends after 5 minutes in any case.
 	Timeout time.Duration
 
 	// CookieKey is the secret of cookies, at least 16 bytes: the same for all
@@ -105,8 +105,8 @@ type Options struct {
 	// Events to tell of.
 	Events Events
 
-	// Audit, where set, is told of the record of epoch 1 that each handshake
-	// seals, the Finished: key block, epoch and sequence number, record. It is for
+	// Audit, where set, is told of the records of epoch 1 that each handshake
+	// seals, with its Finished: key block, epoch and sequence number, record. It is for
 	// tests: see actors/session.
 	Audit func(keyBlock []byte, epoch uint16, sequence uint64, record []byte)
 }
@@ -130,7 +130,7 @@ type Established struct {
 	Serial   uint64 // likewise
 	Proof    []byte // likewise
 
-	// RecordLimit is the most application data that the client takes in a record, in
+	// RecordLimit is the most plaintext that the client takes in a record, in
 	// bytes; 0: it has named no limit.
 	RecordLimit int
 
@@ -150,7 +150,12 @@ type Established struct {
 	ReceivedSequence uint64
 }
 
-const maxTimeout = 60 * time.Second
+const (
+	// maxTimeout is above the longest pause between two tries of a client: 60 s by RFC 6347
+	// section 4.2.4.1, and 72 s for one that doubles the 9 s of RFC 7925 section 11 three times.
+	maxTimeout  = 90 * time.Second
+	maxDuration = 5 * time.Minute
+)
 
 func (o Options) withDefaults() (Options, error) {
 	if o.PSK == nil && o.Keys == nil || o.Send == nil || o.Commit == nil {
@@ -162,6 +167,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if len(o.CookieKey) < 16 {
 		return o, fmt.Errorf("a cookie key of %d bytes: %w", len(o.CookieKey), ErrOptions)
+	}
+	if o.Keys == nil {
+		o.Keys = keysOf(o.PSK)
 	}
 	if o.Level == nil {
 		o.Level = func() format.Level { return format.First }

@@ -3,15 +3,12 @@ package dtlsfront
 import (
 	"errors"
 	"time"
-
-	"dormouse/codec/dtlsrec"
 )
 
 // keep makes r one whose last flight is kept, and nothing else. mu is held.
-func (f *Front) keep(r *running) {
-	r.stage = finished
-	r.hellos, r.keyMessage, r.identity, r.sealed = nil, nil, nil, nil
-	r.timer.Reset(f.o.Timeout)
+func (f *Front) keep(r *running, now time.Time) {
+	r.stage, r.since, r.heard = finished, now, now
+	r.identity, r.subject, r.credential = nil, "", Credential{}
 	f.finals = append(f.finals, r)
 	f.trim()
 }
@@ -36,7 +33,10 @@ func (f *Front) drop(r *running) {
 	}
 	r.dropped = true
 	r.timer.Stop()
-	r.cipher, r.final, r.hello = nil, nil, nil // it may wait in finals for long
+	if r.repeater != nil {
+		r.repeater.Stop()
+	}
+	r.last, r.hello = nil, nil // it may wait in finals for long
 	if f.handshakes[r.path] == r {
 		delete(f.handshakes, r.path)
 		f.count.Store(int64(len(f.handshakes)))
@@ -54,11 +54,11 @@ func (f *Front) giveUp(r *running, kind Failure, err error) *Failed {
 		return nil
 	}
 	now := time.Now()
-	if kind == WrongKey || kind == UnknownIdentity {
+	if kind.countsAgainstPrefix() {
 		f.admission.fail(r.prefix, now)
 	}
 	f.admission.end(r.prefix, now)
-	return &Failed{Path: r.path, Kind: kind, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Err: err}
+	return &Failed{Path: r.path, Kind: kind, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Err: err, Subject: r.subject}
 }
 
 // fail ends a handshake without success. Whoever gave the handshake up has told
@@ -69,43 +69,35 @@ func (f *Front) fail(r *running, err error) {
 		f.mu.Unlock()
 		return
 	}
-	kind := failureOf(err, r.unknown)
-	failed := f.giveUp(r, kind, err)
+	v, _ := findVerdict(verdicts, err)
+	failed := f.giveUp(r, v.kind, err)
 	if failed == nil {
 		f.mu.Unlock()
 		return
 	}
 	var alert []byte
-	switch kind {
-	case WrongKey, UnknownIdentity:
-		alert = r.alert(dtlsrec.DecryptError)
-	case Broken:
-		alert = r.alert(dtlsrec.HandshakeFailure)
+	if v.alert != 0 {
+		alert = r.alert(v.alert)
 	}
 	f.mu.Unlock()
-	f.o.Events.failed(*failed) // before the client tries again
+	if errors.Is(err, errNoOffer) {
+		f.o.Events.refused(r.path, NoSuite)
+	} else {
+		f.o.Events.failed(*failed) // before the client tries again
+	}
 	if alert != nil {
 		f.o.Send(r.path, alert)
 	}
 }
 
-// failureOf names the cause of a handshake's end. A Finished that can be opened but
-// is wrong was sealed under the right key.
-func failureOf(err error, unknown bool) Failure {
-	switch {
-	case errors.Is(err, errWrongKey) && unknown:
-		return UnknownIdentity
-	case errors.Is(err, errWrongKey):
-		return WrongKey
-	case errors.Is(err, errAlert):
-		return PeerAlert
-	}
-	return Broken
-}
-
 // expire ends a handshake that takes too long, and the keeping of a last flight.
 func (f *Front) expire(r *running) {
 	f.mu.Lock()
+	if left := min(time.Until(r.heard.Add(f.o.Timeout)), time.Until(r.since.Add(maxDuration))); left > 0 && !r.dropped {
+		r.timer.Reset(left)
+		f.mu.Unlock()
+		return
+	}
 	failed := f.giveUp(r, TimedOut, errTimedOut)
 	f.trim()
 	f.mu.Unlock()

@@ -1,6 +1,10 @@
 package dtlsfront
 
-import "time"
+import (
+	"time"
+
+	"dormouse/codec/dtlsrec"
+)
 
 // pace lets handshakes begin at an even rate. It has no lock of its own.
 type pace struct {
@@ -17,6 +21,9 @@ const (
 	// The rate doubles while fewer than shortQueue wait: then no flood of repeated hellos
 	// takes the processor.
 	shortQueue = 256
+	// ecdsaCost is how many handshakes with a pre-shared key take the processor time of one
+	// with ECDSA.
+	ecdsaCost = 5
 	// stormQueue hellos that wait are told of.
 	stormQueue = 1024
 	// paceStep is the time between two looks at the queue.
@@ -25,7 +32,7 @@ const (
 
 func (p *pace) allows(now time.Time) bool { return !p.next.After(now) }
 
-func (p *pace) take(now time.Time, waiting int, busy bool) {
+func (p *pace) take(now time.Time, suite dtlsrec.Suite, waiting int, busy bool) {
 	if p.rate == 0 {
 		return
 	}
@@ -33,6 +40,9 @@ func (p *pace) take(now time.Time, waiting int, busy bool) {
 		p.next = earliest
 	}
 	gap := time.Second / time.Duration(p.rate)
+	if suite.ECDSA() {
+		gap *= ecdsaCost
+	}
 	if busy {
 		gap *= busySlowdown
 	} else if waiting < shortQueue {
@@ -102,6 +112,11 @@ func (f *Front) dequeue(now time.Time, busy bool) (do func(), empty bool) {
 	if !admitted {
 		return func() { f.o.Events.refused(w.path, refusal) }, false
 	}
-	f.pace.take(now, len(f.queue.byPath), busy)
-	return f.start(w.path, w.hello(), now), false
+	c := w.hello()
+	f.pace.take(now, c.agreedSuite(), len(f.queue.byPath), busy)
+	greet := f.start(w.path, c, now)
+	if c.agreedSuite().ECDSA() { // the queue must not wait for a certificate and a signature
+		return func() { f.wait.Go(greet) }, false
+	}
+	return greet, false
 }

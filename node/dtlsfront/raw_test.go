@@ -60,7 +60,6 @@ func TestCookies(t *testing.T) {
 		bad := map[string][]byte{
 			"forged": helloRecord(1, 1, helloBody(1, forged)), "cut": helloRecord(1, 1, helloBody(1, cookie[1:])),
 			"another random": helloRecord(1, 1, helloBody(2, cookie)), "first message": helloRecord(1, 0, helloBody(1, cookie)),
-			"third message": helloRecord(1, 2, helloBody(1, cookie)),
 		}
 		for name, datagram := range bad {
 			n.front.Receive(path, datagram)
@@ -80,7 +79,7 @@ func TestCookies(t *testing.T) {
 		if n.front.HalfOpen() != 1 {
 			t.Error("refused after a minute")
 		}
-		<-time.After(cookieTurn)
+		<-time.After(maxTimeout)
 		n.quiet() // the handshake has timed out
 		n.front.Receive(path, helloRecord(2, 1, helloBody(1, cookie, 0, 99, 0, 0)))
 		if n.front.HalfOpen() != 0 {
@@ -222,7 +221,7 @@ func TestFloodOfOneHandshakeKeepsLittle(t *testing.T) {
 			n.front.Receive(path, plain(dtlsrec.TypeChangeCipherSpec, uint64(i), []byte{1}))
 		}
 		r := n.front.handshakes[path]
-		if r == nil || len(r.key.body) > maxKeyExchange || len(r.sealed) > 100 {
+		if r == nil || len(r.flight.partials[0].body) > maxKeyExchange || len(r.flight.sealed) > maxSealedRecords {
 			t.Errorf("kept %+v", r)
 		}
 	})
@@ -232,6 +231,7 @@ func TestHellosThatAreRefused(t *testing.T) {
 	version10 := helloBody(1, nil)
 	version10[1] = 0xff
 	strange := bytes.Replace(helloBody(1, nil), []byte{0xc0, 0xa8, 0x00, 0xae, 0x00, 0xa8, 0xc0, 0xa4}, []byte{0xc0, 0xae, 0, 0x2f, 0, 0xff, 0x13, 1}, 1)
+	renegotiation := helloBody(1, nil, 0xff, 1, 0, 3, 2, 1, 1)
 	compressed := bytes.Replace(helloBody(1, nil), []byte{0xc0, 0xa4, 1, 0}, []byte{0xc0, 0xa4, 1, 64}, 1)
 	for _, c := range []struct {
 		body  []byte
@@ -239,6 +239,7 @@ func TestHellosThatAreRefused(t *testing.T) {
 		alert dtlsrec.AlertDescription
 	}{
 		{version10, BadVersion, dtlsrec.ProtocolVersion}, {strange, NoSuite, dtlsrec.HandshakeFailure}, {compressed, NoSuite, dtlsrec.HandshakeFailure},
+		{renegotiation, Malformed, dtlsrec.HandshakeFailure},
 	} {
 		n := newNetwork(t, nil)
 		path := pathOf(1)
@@ -275,31 +276,6 @@ func TestRefusedDatagrams(t *testing.T) {
 		if n.refused[c.want] != before+1 || len(n.sent(pathOf(1))) != 0 {
 			t.Errorf("% x: refused %v, sent %d", c.datagram, n.refused, len(n.sent(pathOf(1))))
 		}
-	}
-}
-
-func TestKeyExchangeInPieces(t *testing.T) {
-	body := append([]byte{0, 20}, "twenty bytes of name"...)
-	piece := func(k *keyExchange, from, to int) []byte {
-		return k.add(dtlsrec.Handshake{Type: dtlsrec.ClientKeyExchange, Length: len(body), Sequence: 2, Offset: from, Fragment: to - from}, body[from:to])
-	}
-	want := append(dtlsrec.Handshake{Type: dtlsrec.ClientKeyExchange, Length: 22, Sequence: 2, Fragment: 22}.Append(nil), body...)
-	for _, order := range [][][2]int{{{0, 22}}, {{0, 10}, {10, 22}}, {{10, 22}, {0, 10}, {10, 22}}, {{0, 12}, {0, 12}, {5, 22}}, {{0, 0}, {0, 22}}} {
-		var k keyExchange
-		var got []byte
-		for i, p := range order {
-			if got != nil {
-				t.Errorf("%v: whole before piece %d", order, i)
-			}
-			got = piece(&k, p[0], p[1])
-		}
-		if !bytes.Equal(got, want) || piece(&k, 0, 22) != nil {
-			t.Errorf("%v: % x", order, got)
-		}
-	}
-	var k keyExchange
-	if k.add(dtlsrec.Handshake{Type: dtlsrec.ClientKeyExchange, Length: maxKeyExchange + 1, Sequence: 2, Fragment: 10}, body[:10]) != nil || k.body != nil {
-		t.Error("an identity of more than a kilobyte is begun")
 	}
 }
 

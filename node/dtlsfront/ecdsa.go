@@ -1,0 +1,188 @@
+package dtlsfront
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"dormouse/codec/dtlsrec"
+
+	"github.com/pion/dtls/v2/pkg/crypto/clientcertificate"
+	curves "github.com/pion/dtls/v2/pkg/crypto/elliptic"
+	"github.com/pion/dtls/v2/pkg/crypto/hash"
+	"github.com/pion/dtls/v2/pkg/crypto/prf"
+	"github.com/pion/dtls/v2/pkg/crypto/signature"
+	"github.com/pion/dtls/v2/pkg/crypto/signaturehash"
+	"github.com/pion/dtls/v2/pkg/protocol/handshake"
+)
+
+// The key exchange ECDHE_ECDSA on P-256 (RFC 8422), with certificates or raw keys (RFC 7250).
+
+const (
+	maxChain   = 8   // certificates of a client
+	maxSubject = 256 // bytes in Failed
+)
+
+var errBadPoint = errors.New("dtlsfront: the ClientKeyExchange has no point of P-256")
+
+// certificateRequest names no CAs: they are the tenants', and the client is not known yet.
+var certificateRequest = &handshake.MessageCertificateRequest{
+	CertificateTypes:        []clientcertificate.Type{clientcertificate.ECDSASign},
+	SignatureHashAlgorithms: []signaturehash.Algorithm{{Hash: hash.SHA256, Signature: signature.ECDSA}},
+}
+
+// addECDSA appends Certificate, ServerKeyExchange and CertificateRequest to our flight.
+func (h *hellos) addECDSA(own *tls.Certificate) error {
+	signer, ok := own.PrivateKey.(crypto.Signer)
+	if !ok || asP256(signer.Public()) == nil {
+		return errors.New("our key is not one of ECDSA on P-256")
+	}
+	certificate, err := marshalCertificate(own.Certificate, signer.Public(), h.client.ecdsa.ourType())
+	if err != nil {
+		return err
+	}
+	keyExchange, err := h.serverKeyExchange(signer)
+	if err != nil {
+		return err
+	}
+	request, err := certificateRequest.Marshal()
+	h.add(dtlsrec.Certificate, certificate)
+	h.add(dtlsrec.ServerKeyExchange, keyExchange)
+	h.add(dtlsrec.CertificateRequest, request)
+	return err
+}
+
+// marshalCertificate returns the body of a Certificate: the chain, or the key alone.
+func marshalCertificate(chain [][]byte, key crypto.PublicKey, certificateType byte) ([]byte, error) {
+	if certificateType == typeX509 {
+		return (&handshake.MessageCertificate{Certificate: chain}).Marshal()
+	}
+	raw, err := x509.MarshalPKIXPublicKey(key)
+	return appendVector([]byte{0}, raw), err // its length has three bytes
+}
+
+// serverKeyExchange makes our ephemeral key, and signs it together with both randoms.
+func (h *hellos) serverKeyExchange(signer crypto.Signer) ([]byte, error) {
+	pair, err := curves.GenerateKeypair(curves.P256)
+	if err != nil {
+		return nil, err
+	}
+	h.ephemeral = pair.PrivateKey
+	m := &handshake.MessageServerKeyExchange{EllipticCurveType: curves.CurveTypeNamedCurve, NamedCurve: curves.P256, PublicKey: pair.PublicKey}
+	parameters, err := m.Marshal()
+	if err != nil {
+		return nil, err
+	}
+	digest := sha256.Sum256(slices.Concat(h.client.random[:], h.random[:], parameters))
+	m.HashAlgorithm, m.SignatureAlgorithm = hash.SHA256, signature.ECDSA
+	if m.Signature, err = signer.Sign(rand.Reader, digest[:], crypto.SHA256); err != nil {
+		return nil, err
+	}
+	return m.Marshal()
+}
+
+// ecdsaCandidates checks that the client has the private key of what it has sent, and returns
+// the one candidate. digest is the hash of all messages up to the ClientKeyExchange.
+func (f *Front) ecdsaCandidates(r *running, digest []byte) ([]candidate, error) {
+	client, key, err := parseCertificate(r.flight.body(dtlsrec.Certificate), r.hellos.client.ecdsa.client.value)
+	subject := client.subject()
+	f.mu.Lock()
+	r.subject, r.unopened = subject, errWrongFinished
+	f.mu.Unlock()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrBadCertificate, err)
+	}
+	if !isSigned(r.flight.body(dtlsrec.CertificateVerify), key, digest) {
+		return nil, errWrongSignature
+	}
+	premaster, err := sharedSecret(r.flight.body(dtlsrec.ClientKeyExchange), r.hellos.ephemeral)
+	return []candidate{{client: &client, premaster: premaster}}, err
+}
+
+// parseCertificate reads the body of the client's Certificate. Beside an error, the client has
+// the certificates that could be read.
+func parseCertificate(body []byte, certificateType byte) (c Client, key *ecdsa.PublicKey, err error) {
+	var public crypto.PublicKey
+	if certificateType == typeRawKey {
+		r := reader{rest: body}
+		if c.RawKey = r.vector(3); r.bad || len(r.rest) != 0 {
+			return c, nil, errors.New("the message with the raw key is malformed")
+		}
+		public, err = x509.ParsePKIXPublicKey(c.RawKey)
+	} else if c.Chain, err = parseChain(body); err == nil {
+		public = c.Chain[0].PublicKey
+	}
+	if key = asP256(public); err == nil && key == nil {
+		err = errors.New("its key is not one of ECDSA on P-256")
+	}
+	return c, key, err
+}
+
+// parseChain returns at least one certificate, or an error.
+func parseChain(body []byte) (chain []*x509.Certificate, err error) {
+	var m handshake.MessageCertificate
+	if err := m.Unmarshal(body); err != nil || len(m.Certificate) == 0 {
+		return nil, errors.New("the message with the chain is malformed")
+	}
+	if len(m.Certificate) > maxChain {
+		return nil, fmt.Errorf("the chain has more than %d certificates", maxChain)
+	}
+	for _, der := range m.Certificate {
+		certificate, err := x509.ParseCertificate(der)
+		if err != nil {
+			return chain, err
+		}
+		chain = append(chain, certificate)
+	}
+	if usage := chain[0].KeyUsage; usage != 0 && usage&x509.KeyUsageDigitalSignature == 0 {
+		return chain, errors.New("its key usage lacks digitalSignature")
+	}
+	return chain, nil
+}
+
+// asP256 returns nil for any other kind of key.
+func asP256(public crypto.PublicKey) *ecdsa.PublicKey {
+	if key, ok := public.(*ecdsa.PublicKey); ok && key.Curve == elliptic.P256() {
+		return key
+	}
+	return nil
+}
+
+// isSigned reports that the body of a CertificateVerify has the signature that we asked for.
+func isSigned(body []byte, key *ecdsa.PublicKey, digest []byte) bool {
+	var m handshake.MessageCertificateVerify
+	return m.Unmarshal(body) == nil && m.HashAlgorithm == hash.SHA256 && m.SignatureAlgorithm == signature.ECDSA &&
+		ecdsa.VerifyASN1(key, digest, m.Signature)
+}
+
+// sharedSecret returns the premaster secret for the body of a ClientKeyExchange. pion checks
+// that the point is on the curve, but its parser lets bytes behind the point pass.
+func sharedSecret(body, ephemeral []byte) ([]byte, error) {
+	r := reader{rest: body}
+	point := r.vector(1)
+	if r.bad || len(r.rest) != 0 {
+		return nil, errBadPoint
+	}
+	premaster, err := prf.PreMasterSecret(point, ephemeral, curves.P256)
+	if err != nil {
+		return nil, errBadPoint
+	}
+	return premaster, nil
+}
+
+// subject is that of the client's own certificate, or "".
+func (c Client) subject() string {
+	if len(c.Chain) == 0 {
+		return ""
+	}
+	subject := c.Chain[0].Subject.String()
+	return strings.ToValidUTF8(subject[:min(len(subject), maxSubject)], "")
+}

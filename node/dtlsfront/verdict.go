@@ -1,0 +1,76 @@
+package dtlsfront
+
+import (
+	"errors"
+	"fmt"
+
+	"dormouse/codec/dtlsrec"
+)
+
+var (
+	errWrongKey        = errors.New("dtlsfront: the client's Finished cannot be opened")
+	errUnknownIdentity = errors.New("dtlsfront: nobody has the identity")
+	errWrongFinished   = errors.New("dtlsfront: the client saw other messages")
+	errNoCertificate   = errors.New("dtlsfront: the client has sent no certificate; it needs one with a key of ECDSA on P-256")
+	errWrongSignature  = errors.New("dtlsfront: the CertificateVerify was not signed with the client's key")
+	errNoOffer         = errors.New("dtlsfront: we have no certificate")
+	errInternal        = errors.New("dtlsfront: cannot decide")
+	errAlert           = errors.New("dtlsfront: the client gave up")
+	errOursRefused     = errors.New("dtlsfront: the client does not accept our certificate or key")
+)
+
+// verdict is how a handshake ends because of an error.
+type verdict struct {
+	err   error
+	kind  Failure
+	alert dtlsrec.AlertDescription // 0: none is sent
+}
+
+// refusedClients are the verdicts on the errors that Options.Authenticate may return.
+var refusedClients = []verdict{
+	{ErrUnknownCA, UnknownCA, dtlsrec.UnknownCA},
+	{ErrExpired, Expired, dtlsrec.CertificateExpired},
+	{ErrRevoked, Revoked, dtlsrec.CertificateRevoked},
+	{ErrOtherName, OtherName, dtlsrec.AccessDenied},
+	{ErrBadCertificate, BadCertificate, dtlsrec.BadCertificate},
+	{ErrUnknownKey, UnknownKey, dtlsrec.CertificateUnknown},
+}
+
+var verdicts = append([]verdict{
+	{errInternal, Internal, dtlsrec.InternalError},
+	{errWrongKey, WrongKey, dtlsrec.DecryptError},
+	{errUnknownIdentity, UnknownIdentity, dtlsrec.DecryptError},
+	{errNoCertificate, NoCertificate, dtlsrec.HandshakeFailure},
+	{errWrongSignature, WrongSignature, dtlsrec.DecryptError},
+	{errAlert, PeerAlert, 0},
+	{errOursRefused, OursRefused, 0},
+}, refusedClients...)
+
+// findVerdict returns the first one of a list for an error. If there is none, the client broke
+// the protocol. A Finished that can be opened but is wrong was sealed under the right key.
+func findVerdict(list []verdict, err error) (v verdict, found bool) {
+	for _, v := range list {
+		if errors.Is(err, v.err) {
+			return v, true
+		}
+	}
+	return verdict{err, Broken, dtlsrec.HandshakeFailure}, false
+}
+
+// countsAgainstPrefix reports that the client could not show that it may get in.
+func (f Failure) countsAgainstPrefix() bool {
+	switch f {
+	case WrongKey, UnknownIdentity, UnknownCA, Expired, Revoked, OtherName, BadCertificate, UnknownKey, NoCertificate, WrongSignature:
+		return true
+	}
+	return false
+}
+
+// alertError is the error for an alert by which a client ends its handshake.
+func alertError(d dtlsrec.AlertDescription, suite dtlsrec.Suite) error {
+	aboutCertificate := d >= dtlsrec.BadCertificate && d <= dtlsrec.AccessDenied && d != dtlsrec.IllegalParameter
+	if suite.ECDSA() && aboutCertificate {
+		return fmt.Errorf("%w: %v", errOursRefused, d)
+	}
+	return fmt.Errorf("%w: %v", errAlert, d)
+}
