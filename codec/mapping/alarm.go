@@ -15,17 +15,17 @@ func (m *mapper) alarm(n *lwm2m.Node, when Time, a *protocol.Alarm) {
 	}
 	if a.When == nil {
 		if !m.news.idle {
-			m.raise(n.Path, when, a)
+			m.raise(n, when, a)
 		}
 		return
 	}
 	switch m.budget(n.Path).Test(a.When, n.Value, m.last) {
 	case rule.Holds:
 		if a.Status != protocol.Cleared {
-			m.raise(n.Path, when, a)
+			m.raise(n, when, a)
 			m.remember(expand(a.Type, n.Path), n.Path)
 		} else if !m.news.idle {
-			m.raise(n.Path, when, a)
+			m.raise(n, when, a)
 		}
 	case rule.Fails:
 		if a.Status != protocol.Cleared {
@@ -82,7 +82,8 @@ func (m *mapper) overruled(n *lwm2m.Node, a *protocol.Alarm) bool {
 
 // raise makes the alarm that a mapping says. One with the status CLEARED clears
 // whatever has its type.
-func (m *mapper) raise(p lwm2m.Path, when Time, a *protocol.Alarm) {
+func (m *mapper) raise(n *lwm2m.Node, when Time, a *protocol.Alarm) {
+	p := n.Path
 	type_, count := expand(a.Type, p), 0
 	if a.Status == protocol.Cleared {
 		m.forgetAll(type_)
@@ -93,7 +94,7 @@ func (m *mapper) raise(p lwm2m.Path, when Time, a *protocol.Alarm) {
 		count = 1
 	}
 	if last := m.lastAlarm(type_); last == nil || last.Status != a.Status {
-		m.Alarms = append(m.Alarms, Alarm{Time: when, Path: p, Type: type_, Severity: a.Severity, Status: a.Status, Text: expand(a.Text, p), Count: count})
+		m.Alarms = append(m.Alarms, Alarm{Time: when, Path: p, Type: type_, Severity: a.Severity, Status: a.Status, Text: message(a.Text, n, a), Count: count})
 	} else if count > 0 {
 		last.Count++
 		last.Time = when

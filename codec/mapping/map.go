@@ -127,7 +127,7 @@ func (m *mapper) node(n *lwm2m.Node) {
 	}
 	if to.Event != nil && !m.news.idle {
 		m.Events = append(m.Events, Event{
-			Time: when, Path: n.Path, Value: n.Value, Type: expand(to.Event.Type, n.Path), Text: expand(to.Event.Text, n.Path),
+			Time: when, Path: n.Path, Value: n.Value, Type: expand(to.Event.Type, n.Path), Text: message(to.Event.Text, n, to.Alarm),
 			Fresh: when.Stamped && n.At != 0 && !m.news.old && !m.news.repeated,
 		})
 	}

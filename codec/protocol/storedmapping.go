@@ -7,15 +7,15 @@ import (
 	"dormouse/codec/jsontext"
 )
 
-// mappingVersion marks a stored mapping in which a Placeholder stands for the instance. In
-// one without a version it is plain text.
+// mappingVersion marks a stored mapping in which a Placeholder stands for the instance, and
+// likewise those of value and limit. In one without a version they are plain text.
 const mappingVersion = "2"
 
 // Level is the lowest format level at which the mapping can be stored.
 func (m *Mapping) Level() format.Level {
 	placed := 0
 	m.withTexts(func(text string) string { placed += placeholders(text); return text })
-	if placed > 0 || m.UnitFromDevice {
+	if placed > 0 || m.UnitFromDevice || m.namesValue() {
 		return format.Third
 	}
 	return format.Second
@@ -25,6 +25,7 @@ func (m *Mapping) Level() format.Level {
 func AppendStoredMapping(dst []byte, m *Mapping) []byte {
 	if m.Level() == format.Second {
 		plain := m.withTexts(func(text string) string { return Expand(text, 0) })
+		plain = plain.withMessages(unescapeValues.Replace)
 		return AppendMapping(dst, &plain)
 	}
 	dst = AppendMapping(dst, m)
@@ -44,6 +45,7 @@ func ParseStoredMapping(raw []byte) (Mapping, error) {
 	switch string(version) {
 	case "":
 		m = m.withTexts(func(text string) string { return strings.ReplaceAll(text, Placeholder, escapedPlaceholder) })
+		m = m.withMessages(escapeValues.Replace)
 	case mappingVersion:
 	default:
 		b.fault("version", "%s is of a later release", version)

@@ -20,6 +20,9 @@ func TestStoredMapping(t *testing.T) {
 		{event("a") + `}`, event("a") + `}`, "a", format.Second},
 		{event("a{{instance}}") + `}`, event("a{instance}") + `}`, "a{instance}", format.Second},
 		{event("a{{{instance}}}") + `}`, event("a{{instance}}") + `}`, "a{{instance}}", format.Second},
+		{event("a{value}") + `}`, event("a{value}") + `}`, "a{value}", format.Second},
+		{`{"event":{"type":"a","text":"{{value}} {{{limit}}}"}}`, `{"event":{"type":"a","text":"{value} {{limit}}"}}`, "a", format.Second},
+		{`{"event":{"type":"a","text":"{value}"}}`, `{"event":{"type":"a","text":"{value}"},"version":2}`, "a", format.Third},
 		{event("a{instance}{{instance}}") + `}`, event("a{instance}{{instance}}") + `,"version":2}`, "a7{instance}", format.Third},
 	} {
 		m, err := ParseMapping([]byte(c.edited), nil)
@@ -64,5 +67,15 @@ func TestUnitIsObservedWithItsValue(t *testing.T) {
 	set := NewSet(&Uploads{Objects: []*model.Object{o}, Mappings: map[Key]Mappings{KeyOf(o): m}}, nil)
 	if got := set.Observed(link.ObjectList{Objects: []link.Object{{Path: instance}}}, lwm2m.V1_0); len(got) != 1 || got[0].Path != instance {
 		t.Errorf("observed: %v", got)
+	}
+}
+
+func TestExpandValue(t *testing.T) {
+	for text, want := range map[string]string{
+		"": "", "{": "{", "is {value}, limit {limit}": "is {limit}, limit 30", "{{value}} {{{limit}}} {other}": "{value} {{limit}} {other}",
+	} {
+		if got := ExpandValue(text, "{limit}", "30"); got != want {
+			t.Errorf("%q reads %q, want %q", text, got, want)
+		}
 	}
 }

@@ -25,6 +25,7 @@ var signed = map[string]string{
 	"POST /alarm/alarms":                               "likewise",
 
 	"POST /service/lwm2m-agent/deviceProtocols":                                         "node/system writes the entry together with the record; here a stand-in keeps it",
+	"POST /service/lwm2m-agent/deviceProtocols/{objectId}/record":                       "likewise",
 	"DELETE /service/lwm2m-agent/deviceProtocols/{objectId}":                            "likewise",
 	"DELETE /service/lwm2m-agent/deviceProtocols/{objectId}/resources/{resourceId}":     "likewise",
 	"PUT /service/lwm2m-agent/deviceProtocols/{objectId}/resources/{resourceId}":        "likewise",

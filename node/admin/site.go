@@ -175,7 +175,7 @@ func standardRoutes(o Options) RouteSet {
 			s.registrationRoutes(), s.bulkRoutes(), s.credentialsRoutes(), s.defaultsRoutes(o.Defaults), s.refusalRoutes(o.Refusals),
 			s.deviceRoutes(), s.searchRoutes(), s.browseRoutes(), s.messageRoutes(), s.compareRoutes(), s.overviewRoutes(o.Upkeep),
 			s.operationRoutes(), s.triggerRoutes(), s.postOperationsRoutes(), s.cancelFirmwareRoutes(),
-			s.measurementRoutes(), s.eventRoutes(), s.eventFileRoutes(), s.alarmRoutes(), s.retentionRoutes(), s.protocolRoutes(), s.decoderRoutes(),
+			s.measurementRoutes(), s.eventRoutes(), s.eventFileRoutes(), s.alarmRoutes(), s.retentionRoutes(), s.protocolRoutes(), s.suggestedRoutes(), s.decoderRoutes(),
 			s.userRoutes(), s.groupRoutes(), s.tenantRoutes(), s.optionRoutes(o.TenantOptions), s.storageRoutes(), s.tokenRoutes(), s.sessionRoutes(), s.auditRoutes(),
 			s.clusterRoutes(), s.processRoutes(o.Processes), s.backupRoutes(), s.doctorRoutes(),
 		)

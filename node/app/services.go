@@ -90,6 +90,7 @@ func (a *App) listServices() serviceList {
 		},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
 		a.newBulkOperations(),
+		a.newObserveNow(),
 		{
 			Name: "imports", Methods: a.connector, Run: a.connector.Run, RemoveTenant: a.connector.Retire,
 			Records: records{wire.ClassJob: ofTenant, wire.ClassPiece: ofTenant},

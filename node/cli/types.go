@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"strconv"
 	"strings"
 
 	"dormouse/codec/lwm2m"
 	"dormouse/node/backend"
 	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/suggest"
 )
 
 // typesCommand holds the flags of `dormouse types`.
@@ -36,9 +38,15 @@ func declareTypes(inv *invocation) command {
 				version(f)
 				f.BoolVar(&t.json, "json", false, "print the object as JSON")
 			}},
-			{Use: "add FILE...", Short: "add the objects that XML files define", Run: t.add,
-				Long: "A dash reads standard input. If a file is refused, the others are stored, and the exit status is 1.",
+			{Use: "add OBJECT|FILE...", Short: "record objects of the built-in registry, or add those that XML files define", Run: t.add,
+				Long: `A number is an object of the built-in registry, unless a file has that name. The server then observes
+its numbers and stores them as measurements. Mappings that exist stay as they are.
+
+  dormouse types add 3303
+
+A dash reads standard input. If an object or a file is refused, the others are stored, and the exit status is 1.`,
 				Flags: func(f *flagSet) {
+					version(f)
 					f.BoolVar(&t.dryRun, "dry-run", false, "print what would change, and change nothing")
 					f.BoolVar(&t.replace, "replace", false, "accept an object even if a different object has its ID")
 					f.BoolVar(&t.json, "json", false, "print the result for each file as JSON")
@@ -153,7 +161,11 @@ type uploadedTypes struct {
 func (t *typesCommand) add() error {
 	failed := false
 	for _, name := range t.arguments {
-		if err := t.addFile(name); err != nil {
+		add := t.addFile
+		if isObjectID(name) {
+			add = t.recordObject
+		}
+		if err := add(name); err != nil {
 			if len(t.arguments) == 1 {
 				return err
 			}
@@ -162,12 +174,52 @@ func (t *typesCommand) add() error {
 		}
 	}
 	if failed {
+		_ = t.say("Nothing of what is named above was stored. That did not affect the others.")
 		return ending(Failed)
 	}
 	return nil
 }
 
+// isObjectID reports whether an argument is a number that no file has as its name.
+func isObjectID(name string) bool {
+	if name == "" || strings.Trim(name, "0123456789") != "" {
+		return false
+	}
+	info, err := os.Stat(name)
+	return err != nil || info.IsDir()
+}
+
+// recordObject stores the suggested mappings of an object, and prints what they do.
+func (t *typesCommand) recordObject(id string) error {
+	query := url.Values{"dryRun": {strconv.FormatBool(t.dryRun)}}
+	if t.version != "" {
+		query.Set("version", t.version)
+	}
+	body, err := t.api.do(http.MethodPost, suggest.RecordPath(id)+"?"+query.Encode(), nil)
+	if err != nil || t.json {
+		return t.printJSON(body, err)
+	}
+	var recorded suggest.Recorded
+	if err := json.Unmarshal(body, &recorded); err != nil {
+		return fmt.Errorf("reading the answer: %w", err)
+	}
+	for _, o := range recorded.Types {
+		result := "exists"
+		if o.Created {
+			result = "created"
+		}
+		if t.dryRun {
+			result = strings.Replace(result, "created", "would be created", 1) + " (dry run)"
+		}
+		fmt.Fprintf(t.Out, "%d %s %s: %s\n  %s\n", o.ObjectID, shown(o.Name), o.Version, result, printable(o.Text))
+	}
+	return nil
+}
+
 func (t *typesCommand) addFile(name string) error {
+	if t.version != "" {
+		return wrong("--version is for an object of the registry: a file states its own versions")
+	}
 	text, err := t.read(name)
 	if err != nil {
 		return err

@@ -43,6 +43,17 @@ func TestTypes(t *testing.T) {
 		}
 		return path
 	}
+	recorded, _ := types(Done, "", "add", "3303", "--dry-run")
+	says(recorded, "3303 Temperature 1.1: would be created")
+	recorded, refused := types(Failed, "", "add", "3303", "39999", "16", "--version", "1.0")
+	says(recorded, "3303 Temperature 1.0: created", "records Sensor Value as Temperature.SensorValue")
+	says(refused, "39999: ", "no object 39999", "did not affect the others")
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("3304", []byte(protocolstest.Pump), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	recorded, _ = types(Done, "", "add", "3304", "--dry-run")
+	says(recorded, "40000 Pump")
 	pump := file("pump.xml", protocolstest.Pump)
 	out, _ := types(Done, "", "add", pump, "--dry-run")
 	says(out, "40000 Pump 1.0: would be created")

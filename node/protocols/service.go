@@ -1,6 +1,7 @@
 package protocols
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -24,7 +25,8 @@ type Service struct {
 	level func() format.Level
 	log   *slog.Logger
 
-	decoders func(tenant string) ([]string, error)
+	decoders    func(tenant string) ([]string, error)
+	afterRecord func(ctx context.Context, tenant string, object uint16)
 
 	view  atomic.Pointer[view]
 	until atomic.Int64 // Unix time in ns to which view is not looked after

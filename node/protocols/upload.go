@@ -175,7 +175,7 @@ func (s *Service) Map(ctx context.Context, by *access.Principal, object uint16, 
 		return m, err
 	}
 	if level := m.Level(); level > format.Second {
-		if err := format.Require(s.level(), level, "keep a mapping with "+protocol.Placeholder+" or unitFromDevice"); err != nil {
+		if err := format.Require(s.level(), level, "keep a mapping with "+protocol.Placeholder+", {value}, {limit} or unitFromDevice"); err != nil {
 			return m, err
 		}
 	}

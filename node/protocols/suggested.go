@@ -1,0 +1,144 @@
+package protocols
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
+	"dormouse/codec/protocol"
+	"dormouse/node/backend"
+	"dormouse/node/internal/suggest"
+	"dormouse/node/system"
+)
+
+var _ suggest.Recorder = (*Service)(nil)
+
+// AfterRecord sets a function that Record calls when it has stored something. Call it before Record.
+func (s *Service) AfterRecord(f func(ctx context.Context, tenant string, object uint16)) {
+	s.afterRecord = f
+}
+
+// Record implements suggest.Recorder. It only creates records, so it cannot overwrite what somebody
+// stores at the same time. After such a conflict it plans once more.
+func (s *Service) Record(ctx context.Context, by *access.Principal, object uint16, v lwm2m.Version, dryRun bool) (suggest.Recorded, error) {
+	for retried := false; ; retried = true {
+		result, edits, err := s.planRecording(by.Tenant, object, v)
+		if err != nil || dryRun || len(edits) == 0 {
+			return result, err
+		}
+		if err = s.define(ctx, by, edits...); err == nil && s.afterRecord != nil {
+			s.afterRecord(ctx, by.Tenant, object)
+		}
+		if retried || !errors.Is(err, backend.ErrConflict) {
+			return result, err
+		}
+	}
+}
+
+// planRecording returns what Record answers, and the edits that make it true.
+func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (result suggest.Recorded, edits []system.Edit, err error) {
+	set := s.Set(access.Stored(tenant))
+	objects, err := definitionsToRecord(set, object, v)
+	if err != nil {
+		return result, nil, err
+	}
+	mapped, err := s.withDefinitions(tenant, objects)
+	if err != nil {
+		return result, nil, err
+	}
+	for _, o := range objects {
+		key := protocol.KeyOf(o)
+		t := suggest.RecordedType{ObjectID: o.ID, Version: o.Version.String(), Name: o.Name, Resources: []suggest.RecordedResource{}}
+		if t.Created = set.Protocol(o.ID, o.Version) == nil; t.Created {
+			edits = append(edits, definitions.Creating(key.String(), definition{protocol.Definition{Object: o, Created: now(), Updated: now()}}))
+		}
+		taken := seriesOfOthers(set, o)
+		for _, r := range suggest.Resources(o) {
+			m := mapped.Protocol(o.ID, o.Version).Resource(r.ID).Mapping
+			resource := suggest.RecordedResource{ID: r.ID, Name: r.Name, Kept: m != nil}
+			if m == nil {
+				m = new(suggest.Mapping(o, r, func(series string) bool { return taken[series] }))
+				if err := format.Require(s.level(), m.Level(), "take the unit of a measurement from the device"); err != nil {
+					return result, nil, err
+				}
+				edits = append(edits, mappings.Creating(mappingName(key, r.ID), mapping{*m}))
+			}
+			if m.Measurement != nil {
+				resource.Series = m.Measurement.Fragment + "." + m.Measurement.Series
+				taken[resource.Series] = true
+			}
+			t.Resources = append(t.Resources, resource)
+		}
+		t.Text = t.Describe()
+		result.Types = append(result.Types, t)
+	}
+	return result, edits, nil
+}
+
+// definitionsToRecord returns the definition by which a device with version v of the object is
+// read: the tenant's if it has one, or else the registry's. For the zero version it returns the
+// newest of each major number, because a mapping holds only within its major number.
+func definitionsToRecord(set *protocol.Set, object uint16, v lwm2m.Version) (list []*model.Object, err error) {
+	known := set.Registry().Versions(object)
+	if len(known) == 0 {
+		return nil, backend.Refuse(backend.ErrNotFound, "The built-in registry has no object %d: upload its definition file.", object)
+	}
+	var names []string
+	for i, o := range known {
+		names = append(names, o.Version.String())
+		newestOfMajor := i == len(known)-1 || known[i+1].Version.Major != o.Version.Major
+		if v.IsZero() && !newestOfMajor || !v.IsZero() && o != set.Registry().Object(object, v) {
+			continue
+		}
+		if p := set.Protocol(object, o.Version); p != nil {
+			o = p.Object
+		}
+		list = append(list, o)
+	}
+	if len(list) == 0 {
+		return nil, backend.Refuse(backend.ErrNotFound, "There is no version %s of object %d, but %s: upload its definition file.", v, object, strings.Join(names, ", "))
+	}
+	return list, nil
+}
+
+// withDefinitions returns a set of the given definitions with the mappings that would hold for
+// them. A mapping outlives its definition, so even a new device type may have some.
+func (s *Service) withDefinitions(tenant string, objects []*model.Object) (*protocol.Set, error) {
+	var uploads [2]protocol.Uploads
+	for i, name := range []string{tenant, access.Management} {
+		stored, _, err := mappings.All(s.group, name, nil)
+		if err != nil {
+			return nil, err
+		}
+		all, err := joined(nil, stored)
+		if err != nil {
+			return nil, err
+		}
+		if all != nil {
+			uploads[i] = *all
+		}
+	}
+	uploads[0].Objects = objects
+	return protocol.NewSet(&uploads[0], &uploads[1]), nil
+}
+
+// seriesOfOthers returns the series that mappings give to anything but the same resource in another
+// version of o. Resources with the same series would mix their values.
+func seriesOfOthers(set *protocol.Set, o *model.Object) map[string]bool {
+	taken := map[string]bool{}
+	for _, p := range set.Protocols() {
+		for _, r := range p.Object.Resources {
+			m := p.Resource(r.ID).Mapping
+			sameResource := p.Object.ID == o.ID && slices.ContainsFunc(o.Resources, func(own model.Resource) bool { return own.ID == r.ID && own.Name == r.Name })
+			if m != nil && m.Measurement != nil && !(sameResource && p.Object.Version.Major != o.Version.Major) {
+				taken[m.Measurement.Fragment+"."+m.Measurement.Series] = true
+			}
+		}
+	}
+	return taken
+}
