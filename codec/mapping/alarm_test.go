@@ -190,3 +190,13 @@ func TestRaisedIsBounded(t *testing.T) {
 	Map(noon, d, []lwm2m.Node{{Path: lwm2m.NewPath(40000, MaxRaised, 0), Value: lwm2m.Integer(1)}}, s, &out)
 	expect(t, "one that is not known", &out, "alarm hot CLEARED x1")
 }
+
+func TestValueAndLimitInTexts(t *testing.T) {
+	d := device(t, `{"0":{"event":{"type":"e","text":"{value} {{value}}"},"alarm":{"severity":"MAJOR","type":"hot","status":"ACTIVE",`+
+		`"text":"Sensor {instance} is {value} (limit: {limit})","when":{"type":"number","rule":"greater","value":"8"}}}}`)
+	var out Result
+	Map(noon, d, []lwm2m.Node{{Path: lwm2m.NewPath(40000, 3, 0), Value: lwm2m.Float(float64(float32(22.6)))}}, State{}, &out)
+	if len(out.Alarms) != 1 || out.Alarms[0].Text != "Sensor 3 is 22.6 (limit: 8)" || out.Events[0].Text != "22.6 {value}" {
+		t.Errorf("%+v, %+v", out.Alarms, out.Events)
+	}
+}

@@ -16,12 +16,7 @@ func message(text string, n *lwm2m.Node, alarm *protocol.Alarm) string {
 	if !strings.Contains(text, "{") {
 		return text
 	}
-	value, limit := n.Value, "none"
-	if value.Kind() == lwm2m.KindFloat {
-		if number, ok := notation.Number(value); ok {
-			value = number // as a measurement has it: 22.6, not 22.600000381
-		}
-	}
+	value, limit := notation.Stored(n.Value), "none" // 22.6, not 22.600000381
 	if alarm != nil && alarm.When != nil {
 		limit = alarm.When.Value
 	}

@@ -22,11 +22,15 @@ const temperatureDDF = `<?xml version="1.0" encoding="UTF-8"?>
 
 var errNothing = errors.New("no measurement came")
 
-// drop lets a file fall on the field with that ID.
-func (w *window) drop(id, name, text string) {
+// drop lets files fall on the field with that ID. Each is given by its name and its text.
+func (w *window) drop(id string, files ...string) {
+	add := ""
+	for i := 0; i < len(files); i += 2 {
+		add += `d.items.add(new File([` + quoted(files[i+1]) + `], ` + quoted(files[i]) + `)); `
+	}
 	w.t.Helper()
 	w.until("the field "+id, `document.getElementById(`+quoted(id)+`)`)
-	ask[bool](w, `(() => { const d = new DataTransfer(); d.items.add(new File([`+quoted(text)+`], `+quoted(name)+`)); const e = document.getElementById(`+quoted(id)+`); e.files = d.files; e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
+	ask[bool](w, `(() => { const d = new DataTransfer(); `+add+`const e = document.getElementById(`+quoted(id)+`); e.files = d.files; e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
 }
 
 // Somebody uploads a definition, has its values measured, and sees them come.
@@ -92,4 +96,29 @@ func TestDeviceTypes(t *testing.T) {
 	w.see("Refused: the value 70 breaks the validation rule")
 	w.press("Save")
 	w.see("Takes at least 10 and at most 50")
+}
+
+// Several files are uploaded at once. A bad one is named, and does not hold up the others.
+func TestSeveralTypeFiles(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	w := open(t, n, size{1366, 768})
+	w.signIn("admin", apptest.AdminPassword)
+	w.press("Device types")
+	pump := strings.NewReplacer("3303", "40000", "Temperature", "Pump").Replace(temperatureDDF)
+	w.drop("file", "3303.xml", temperatureDDF, "notes.txt", "no XML", "pump.xml", pump, "copy.xml", pump)
+	w.see("pump.xml defines version 1.0 too.")
+	w.see("Left out: notes.txt, copy.xml. That does not affect the 2 other files.")
+	w.press("Create 2")
+	w.press("Pump")
+	w.press("Observe it")
+	if !ask[bool](w, `[...document.querySelectorAll(".func .in > label")].every(l => l.scrollWidth <= l.clientWidth)`) {
+		t.Error("a label of the mapping form is cut off")
+	}
+	w.visit("/ui/people/audit")
+	w.see("stored 2 device types: Temperature 3303/1.0, Pump 40000/1.0")
+
+	w.visit("/ui/types")
+	ask[bool](w, `document.querySelector('.registry [value="3420"]').click(), true`)
+	w.see("Object 3420 measures no number, so nothing is recorded.")
 }

@@ -60,7 +60,7 @@ func (v *visit) auditSentences(records []auditRecord) (lines []auditLine) {
 		}
 		lines = append(lines, records[i].sentence(v.user.Tenant, &o))
 	}
-	return lines
+	return foldAuditLines(records, lines)
 }
 
 // auditPhrases holds the wording of activities for which the default "verb the noun" reads badly. A

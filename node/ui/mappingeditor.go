@@ -7,12 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/rule"
+	"dormouse/node/internal/suggest"
 )
 
 // mappingEditor is the form for the mapping of the selected resource. Fields holds the stored
@@ -45,9 +46,10 @@ func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor
 	if r.Mapping != nil {
 		m = *r.Mapping
 	}
+	placeholders := v.site.FormatLevel == nil || v.site.FormatLevel() >= format.Third
 	editor := &mappingEditor{
 		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, Allows: describeOperations(r.Operations), CanChange: v.can(access.ProtocolWrite),
-		Reads: r.Operations != "E", Writes: strings.Contains(r.Operations, "W"), Fields: mappingToForm(&m, t, r), Own: r.MappingOrigin == "OWN", Saved: v.URL.Query().Has("saved"),
+		Reads: r.Operations != "E", Writes: strings.Contains(r.Operations, "W"), Fields: mappingToForm(&m, suggestedFields(t, r, placeholders)), Own: r.MappingOrigin == "OWN", Saved: v.URL.Query().Has("saved"),
 		Origin: describeMappingOrigin(t, r),
 	}
 	if v.Method == http.MethodPost && v.PostFormValue("r") == strconv.Itoa(r.ID) {
@@ -104,15 +106,32 @@ func newOptions(chosen []string, pairs ...string) (list []option) {
 	return list
 }
 
-// mappingToForm converts a mapping into form values. Parts that the mapping lacks get suggested
-// values, for when the user switches them on.
-func mappingToForm(m *resourceMapping, t *deviceType, r *typeResource) url.Values {
-	object, resource := camelCase(t.Name), camelCase(r.Name)
-	f := url.Values{
-		"m.type": {object}, "m.series": {object + "." + resource}, "m.unit": {r.Units},
-		"a.severity": {"MAJOR"}, "a.status": {"ACTIVE"}, "a.type": {object + resource}, "a.text": {r.Name}, "a.rule": {""}, "a.value": {""},
-		"e.type": {object + resource}, "e.text": {r.Name},
+// suggestedFields returns the values that the form offers for the parts that a mapping lacks.
+// placeholders says that the cluster can store {instance} and its like.
+func suggestedFields(t *deviceType, r *typeResource, placeholders bool) url.Values {
+	object, resource := suggest.Names(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
+	alarmType, event, limit := object+resource, t.Name+": "+r.Name, ""
+	if placeholders {
+		if t.MultipleInstances {
+			alarmType, event = alarmType+"_"+protocol.Placeholder, t.Name+" "+protocol.Placeholder+": "+r.Name
+		}
+		event, limit = event+" is "+protocol.ValuePlaceholder, " (limit: "+protocol.LimitPlaceholder+")"
 	}
+	f := url.Values{
+		"m.type": {object}, "m.series": {object + "." + resource}, "m.unit": {suggest.Unit(r.Units)},
+		"a.severity": {"MAJOR"}, "a.status": {"ACTIVE"}, "a.type": {alarmType}, "a.text": {event + limit}, "a.rule": {""}, "a.value": {""},
+		"e.type": {object + resource}, "e.text": {event},
+	}
+	hasUnits := slices.ContainsFunc(t.Resources, func(r typeResource) bool { return r.ID == protocol.SensorUnits })
+	if placeholders && hasUnits && suggest.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
+		f.Set("m.deviceUnit", "on")
+	}
+	return f
+}
+
+// mappingToForm converts a mapping into form values. Parts that the mapping lacks keep the values of
+// f, for when the user switches them on.
+func mappingToForm(m *resourceMapping, f url.Values) url.Values {
 	tickIf := func(name string, ticked bool) {
 		if ticked {
 			f.Set(name, "on")
@@ -120,6 +139,7 @@ func mappingToForm(m *resourceMapping, t *deviceType, r *typeResource) url.Value
 	}
 	if s := m.Measurement; s != nil {
 		tickIf("measurement", true)
+		f.Del("m.deviceUnit")
 		tickIf("m.deviceUnit", s.UnitFromDevice)
 		f["m.type"], f["m.series"], f["m.unit"] = []string{s.Type}, []string{s.Series}, []string{s.Unit}
 	}
@@ -149,25 +169,6 @@ func mappingToForm(m *resourceMapping, t *deviceType, r *typeResource) url.Value
 		}
 	}
 	return f
-}
-
-// camelCase joins the words of a name for use in types and series: "Sensor Value" becomes
-// SensorValue.
-func camelCase(name string) string {
-	var b strings.Builder
-	start := true
-	for _, r := range name {
-		switch {
-		case !unicode.IsLetter(r) && !unicode.IsDigit(r):
-			start = true
-			continue
-		case start:
-			r = unicode.ToUpper(r)
-		}
-		start = false
-		b.WriteRune(r)
-	}
-	return b.String()
 }
 
 // mappingCommand returns the dormouse command that saves the same mapping.

@@ -2,19 +2,17 @@ package ui
 
 import (
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/ui/chart"
 	"dormouse/node/ui/words"
 )
 
 func init() {
-	pages["devices/{id}/measurements"] = page{show: showMeasurements}
+	pages["devices/{id}/measurements"] = page{show: showMeasurements, actions: map[string]formAction{"record": recordOfDevice}}
 	deviceTabs.add(menuItem{order: 20, name: "Measurements", address: "measurements", needs: access.DataRead})
 }
 
@@ -37,7 +35,7 @@ type measurementsPage struct {
 	Earlier, Later string
 	Ranges         []rangeLink
 	Rows           []seriesRow
-	SeriesCount    string // a live part, by which the script notices new series
+	Reload         string // URL to reload, set when the device has new series
 	Hours          []string
 	NextCheckIn    *words.Moment // when the sleeping device may deliver the values that are missing at the right
 	After          string        // the parameter "after": how many series come before this page
@@ -46,34 +44,13 @@ type measurementsPage struct {
 	CSV            string
 	Excel          string
 	Candidates     []mappingCandidate // set if the device has no series
-	UntypedObjects []int              // objects that have no device type
+	UntypedObjects []int              // objects that have no definition
+	Offers         []recordOffer      // objects that one click records
+	SensorsOffered bool               // some of them are not about the device itself
+	CanRecord      bool
+	Awaited        string // the objects whose first values have not come yet
+	Asked          phrase // when the device is asked for them
 	Zone           string
-}
-
-// seriesRow is a series with its last value and its chart.
-type seriesRow struct {
-	ID         string
-	Name, Path string
-	Unit       string
-	Last       string
-	LastAt     words.Moment
-	Range      string
-	Chart      seriesChart
-}
-
-// seriesChart is a chart as SVG paths, with its labels and its table.
-type seriesChart struct {
-	Line, Band string
-	SleepShade string // SVG path of the time since the device fell asleep
-	Labels     []string
-	Data       string // the points, for measurements.js
-	Caption    string
-	Aggregated bool // some rows of the table aggregate several values
-	Table      []tableRow
-}
-
-type tableRow struct {
-	At, Value, Low, High string
 }
 
 // showMeasurements draws one page of a device's series. If the device has none, it lists the
@@ -95,13 +72,16 @@ func showMeasurements(v *visit) (view, error) {
 		return view{}, err
 	}
 	shown := view{template: "measurements", title: "Measurements, " + top.Device.Name, section: "devices", data: p}
+	p.Offers, p.CanRecord = origins.recordOffers(), v.can(access.ProtocolWrite)
+	p.SensorsOffered = len(p.Offers) > 0 && p.Offers[0].Object >= firstApplicationObject
+	p.Awaited, p.Asked = strings.Join(origins.awaited(known.Series), ", "), describeSendTime(top.Status.Rhythm, top.next, v.clock)
 	if len(known.Series) == 0 {
-		p.UntypedObjects = origins.unknown
+		p.noteNewSeries(v, 0)
+		p.UntypedObjects = origins.undefinedObjects()
 		p.Candidates, err = origins.mappingCandidates(v, top.Device.ID)
 		return shown, err
 	}
 	origins.sort(known.Series)
-	p.SeriesCount = strconv.Itoa(len(known.Series))
 	from := min(max(atoiOrZero(v.URL.Query().Get("after")), 0), len(known.Series)-1)
 	wanted := known.Series[from:min(from+maxSeries, len(known.Series))]
 	p.Hidden = len(known.Series) - len(wanted)
@@ -114,7 +94,19 @@ func showMeasurements(v *visit) (view, error) {
 		return view{}, err
 	}
 	p.addCharts(v, origins, wanted, table)
+	p.noteNewSeries(v, len(known.Series))
 	return shown, nil
+}
+
+// noteNewSeries has the page load again if the device's series, or the charts that they make, are
+// not those that the browser has.
+func (p *measurementsPage) noteNewSeries(v *visit, series int) {
+	layout := int64(series*(maxSeries+1) + len(p.Rows))
+	if v.valueAtLoad("layout", layout) != layout {
+		q := v.URL.Query()
+		q.Del("layout")
+		p.Reload = strings.TrimSuffix(v.URL.Path+"?"+q.Encode(), "?")
+	}
 }
 
 // atoiOrZero parses a number, and returns 0 if the text is none.
@@ -123,37 +115,29 @@ func atoiOrZero(text string) int {
 	return n
 }
 
-// loadValues reads the values of the time range in the URL. Without one, it picks a range that fits
+// loadValues reads the values of the time range in the URL. Without one, it fits the range to
 // the device's recent values. It also fills in the links to other ranges and to the downloads.
 func (p *measurementsPage) loadValues(v *visit, wanted []string) (*seriesTable, error) {
 	span, given, err := parseTimeRange(v.URL.Query(), v.clock)
 	if err != nil {
 		v.formError = asPageError(err)
 	}
+	fit := !v.URL.Query().Has("from") && (!given || v.URL.Query().Get("range") == fitRange)
 	table, err := v.loadSeries(p.Top.Device.ID, wanted, span)
+	if err == nil && fit {
+		table, span, err = v.fitToValues(p.Top.Device.ID, wanted, table, span)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if !given {
-		better := shortestRange(table, v.clock)
-		if len(table.rows) == 0 {
-			if better, err = v.rangeOfLastValue(p.Top.Device.ID); err != nil {
-				return nil, err
-			}
-		}
-		if better.Range != span.Range {
-			span = better
-			if table, err = v.loadSeries(p.Top.Device.ID, wanted, span); err != nil {
-				return nil, err
-			}
-		}
-		// Put the range into the URL, so that the page's stream keeps it.
-		q := v.URL.Query()
-		q.Set("range", span.Range)
-		v.URL.RawQuery = q.Encode()
-	}
 	p.Span = span
-	p.Ranges = rangeLinks(v.URL.Query(), span)
+	if v.URL.Query().Get("range") == fitRange || !given { // a double click returns to it
+		span.Range, p.Span.Range = fitRange, fitRange
+	}
+	p.Ranges = append([]rangeLink{{Name: "Fit", Query: queryWith(v.URL.Query(), "range", fitRange), Here: fit}}, rangeLinks(v.URL.Query(), span)...)
+	for i := 1; fit && i < len(p.Ranges); i++ {
+		p.Ranges[i].Here = false
+	}
 	p.From, p.To = span.formValue(span.From, v.clock.Zone), span.formValue(span.To, v.clock.Zone)
 	p.Earlier, p.Later, p.After = span.shiftedQuery(-1, v.URL.Query()), span.shiftedQuery(1, v.URL.Query()), v.URL.Query().Get("after")
 	files := url.Values{"source": {p.Top.Device.ID}, "dateFrom": {span.From.UTC().Format(time.RFC3339)}, "dateTo": {span.To.UTC().Format(time.RFC3339)}}
@@ -167,27 +151,51 @@ func (p *measurementsPage) loadValues(v *visit, wanted []string) (*seriesTable, 
 	return table, nil
 }
 
-// addCharts adds the labels of the time axis, and a row with a chart for each wanted series.
+// fitToValues narrows the default range to the values that the table has for it. If it has none, it
+// looks for the device's last values in longer ranges.
+func (v *visit) fitToValues(device string, wanted []string, table *seriesTable, span timeRange) (_ *seriesTable, _ timeRange, err error) {
+	if len(table.rows) == 0 {
+		if span, err = v.rangeOfLastValue(device); err == nil {
+			table, err = v.loadSeries(device, wanted, span)
+		}
+	}
+	if err != nil || len(table.rows) == 0 {
+		return table, span, err
+	}
+	// Twice, because an aggregate tells the time of its first value only roughly.
+	for range 2 {
+		narrow := fitted(table.firstTime(wanted), v.clock.Now)
+		if !narrow.From.After(span.From) {
+			break
+		}
+		if span = narrow; table.interval == 0 {
+			break
+		}
+		if table, err = v.loadSeries(device, wanted, span); err != nil || len(table.rows) == 0 {
+			break
+		}
+	}
+	return table, span, err
+}
+
+// addCharts adds the labels of the time axis, and the charts of the wanted series.
 func (p *measurementsPage) addCharts(v *visit, origins *seriesSources, wanted []string, table *seriesTable) {
 	c := v.clock
 	sleepStart := p.markSleep(v)
 	middle := p.Span.From.Add(p.Span.To.Sub(p.Span.From) / 2)
 	p.Hours = []string{p.Span.axisLabel(p.Span.From, c), p.Span.axisLabel(middle, c), p.Span.axisLabel(p.Span.To, c)}
+	if p.Span.To.Sub(p.Span.From) < 10*time.Minute {
+		for i, t := range []time.Time{p.Span.From, middle, p.Span.To} {
+			p.Hours[i] += t.Format(":05")
+		}
+	}
 	if p.Span.Open {
 		p.Hours[2] = "Now"
 	}
 	origins.excludeNamedInstances(wanted)
-	for i, name := range wanted {
-		from := origins.sourceOf(name)
-		row := seriesRow{ID: "m" + strconv.Itoa(i), Name: from.name, Path: from.path}
-		column := slices.Index(table.names, name)
-		var points []chart.Point
-		if column >= 0 {
-			row.Unit, points = words.Unit(table.Series[column].Unit), table.points(column)
-		}
-		row.summarize(points, c)
-		row.Chart = newSeriesChart(&row, points, p.Span, sleepStart, c)
-		p.Rows = append(p.Rows, row)
+	p.Rows = groupSeries(origins, wanted, table)
+	for i := range p.Rows {
+		p.Rows[i].draw(p.Span, sleepStart, c)
 	}
 }
 
@@ -217,58 +225,4 @@ func asleepSince(r *rhythm, s timeRange) time.Time {
 		return time.Time{}
 	}
 	return since
-}
-
-// summarize sets the last value of the series and the range of all its values.
-func (r *seriesRow) summarize(points []chart.Point, c words.Clock) {
-	if len(points) == 0 {
-		r.Range = "Nothing in this time"
-		return
-	}
-	last := points[len(points)-1]
-	r.Last, r.LastAt = words.Decimal(last.Value), c.Moment(last.At)
-	low, high := valueRange(points)
-	r.Range = "steady"
-	if low != high {
-		r.Range = strings.TrimSpace(words.Decimal(low) + " to " + words.Decimal(high) + " " + r.Unit)
-	}
-}
-
-// valueRange returns the lowest and the highest value of the points.
-func valueRange(points []chart.Point) (low, high float64) {
-	low, high = points[0].Low, points[0].High
-	for _, p := range points {
-		low, high = min(low, p.Low), max(high, p.High)
-	}
-	return low, high
-}
-
-// newSeriesChart draws a series, and builds its axis labels, its caption and its table of values.
-// If sleepStart is not zero, it shades the time from then on.
-func newSeriesChart(r *seriesRow, points []chart.Point, s timeRange, sleepStart time.Time, c words.Clock) seriesChart {
-	w := chart.Window{From: s.From, To: s.To, Scale: chart.ScaleOf(points)}
-	lines := chart.Lines(points)
-	d := seriesChart{Line: w.Line(lines), Band: w.Band(lines), Data: w.Data(lines)}
-	if !sleepStart.IsZero() {
-		d.SleepShade = w.Rest(sleepStart)
-	}
-	if len(points) == 0 {
-		d.Caption = r.Name + ": " + r.Range
-		return d
-	}
-	for _, v := range w.Scale.Labels() {
-		d.Labels = append(d.Labels, words.Even(v, w.Scale.Step))
-	}
-	unit := ""
-	if r.Unit != "" {
-		unit = " " + r.Unit
-	}
-	last := points[len(points)-1]
-	d.Caption = r.Name + ", " + r.Range + ", at last " + r.Last + unit + ", " + c.At(last.At)
-	joined := chart.Join(points, w, maxSeriesRows)
-	for _, p := range slices.Backward(joined) {
-		d.Table = append(d.Table, tableRow{c.Stamp(p.At), words.Decimal(p.Value), words.Decimal(p.Low), words.Decimal(p.High)})
-		d.Aggregated = d.Aggregated || p.Low != p.High
-	}
-	return d
 }

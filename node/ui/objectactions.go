@@ -33,6 +33,7 @@ var operationActions = map[string]formAction{"run": runCommandLine, "back": canc
 // objectActions holds all actions of the objects page.
 var objectActions = mergeActions(deviceHeaderActions, operationActions, map[string]formAction{
 	"write": writeValue, "execute": executeResource, "when": setNotificationAttributes, "create": createInstance, "composite": sendComposite,
+	"record": recordOfDevice,
 })
 
 func mergeActions(all ...map[string]formAction) map[string]formAction {

@@ -33,6 +33,8 @@ type objectsPage struct {
 	Object     *instanceView    // nil for a device without objects
 	Operations []operationView
 	CanAsk     bool
+	CanRecord  bool   // the user may record the shown object
+	Recorded   bool   // it is observed by its type already
 	CanSee     bool   // the user may see operations
 	Reload     string // URL to reload, set when the device's objects or resources have changed
 	SendTime   phrase // when a command that is queued now will be sent
@@ -106,6 +108,8 @@ func showObjects(v *visit) (view, error) {
 			device: top.Device, object: &found.Objects[here], at: at, values: values, operations: operations, attributes: found.Attributes,
 			autoObserved: found.AutoObserved, clock: v.clock,
 		})
+		p.Recorded = slices.ContainsFunc(found.AutoObserved, func(a autoObserved) bool { return strings.HasPrefix(a.Path, at.Prefix(1).String()+"/") })
+		p.CanRecord = p.Object.Known && at.Object() > 2 && v.can(access.ProtocolWrite) // objects 0 to 2 configure servers
 		if p.CanAsk {
 			p.Object.openForm(v, &found.Objects[here], values)
 		}

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/ui/chart"
-	"dormouse/node/ui/words"
 )
 
 // seriesTable is the API's answer to a query for series, with its rows in order of time.
@@ -20,8 +19,9 @@ type seriesTable struct {
 	Series    []struct{ Type, Name, Unit string }
 	Truncated bool
 
-	names []string // "fragment.series" for each column
-	rows  []seriesLine
+	names    []string // "fragment.series" for each column
+	rows     []seriesLine
+	interval time.Duration // that each row aggregates, or 0
 }
 
 type seriesCell struct{ Min, Avg, Max *float64 }
@@ -53,6 +53,7 @@ func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesT
 	if err != nil {
 		return nil, err
 	}
+	t.interval = interval
 	for i := range t.rows { // draw each aggregate in the middle of its interval
 		t.rows[i].at = earlier(t.rows[i].at.Add(interval/2), s.To)
 	}
@@ -141,15 +142,16 @@ func (t *seriesTable) points(column int) (points []chart.Point) {
 	return points
 }
 
-// shortestRange returns the shortest of the offered ranges that holds all rows of the table, and at
-// most the default range.
-func shortestRange(t *seriesTable, c words.Clock) timeRange {
-	for i := range defaultRange {
-		if s := rangeUntilNow(i, c.Now); len(t.rows) > 0 && !t.rows[0].at.Before(s.From) {
-			return s
+// firstTime returns when the values of the first wanted series begin, which is the top chart. If
+// that has too few for a line, the values of all series count. The table must have a row.
+func (t *seriesTable) firstTime(wanted []string) time.Time {
+	first := t.rows[0].at
+	if column := slices.Index(t.names, wanted[0]); column >= 0 {
+		if points := t.points(column); len(points) > 2 || len(points) > 0 && points[0].Low != points[0].High {
+			first = points[0].At
 		}
 	}
-	return rangeUntilNow(defaultRange, c.Now)
+	return first.Add(-t.interval / 2)
 }
 
 // rangeOfLastValue returns the shortest range, from the default one up, that holds the device's

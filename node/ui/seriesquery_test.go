@@ -94,9 +94,8 @@ func TestOrigins(t *testing.T) {
 		t.Fatalf("%+v", all)
 	}
 	o := &seriesSources{known: map[string]seriesSource{}}
-	mapped := func(series string) (m *struct{ Measurement *struct{ Series string } }) {
-		m = &struct{ Measurement *struct{ Series string } }{&struct{ Series string }{series}}
-		return m
+	mapped := func(series string) *seriesMapping {
+		return &seriesMapping{Measurement: &struct{ Series string }{series}}
 	}
 	for i, name := range []string{"LwM2M Server", "Temperature", "Water meter", "Pump"} {
 		all[i].Name = name

@@ -41,9 +41,17 @@ type objectType struct {
 type objectTypeResource struct {
 	ID                            int
 	Name, Operations, Type, Units string
-	Mapping                       *struct {
-		Measurement *struct{ Series string }
-	}
+	Mapping                       *seriesMapping
+}
+
+// seriesMapping is the part of a mapping that concerns charts.
+type seriesMapping struct {
+	Measurement *struct{ Series string }
+	AutoObserve bool
+}
+
+func (r *objectTypeResource) isMeasured() bool {
+	return r.Mapping != nil && r.Mapping.Measurement != nil
 }
 
 const (
@@ -75,7 +83,7 @@ func (v *visit) loadSeriesSources(d *device) (*seriesSources, error) {
 			err = v.get(path, nil, &t)
 		}
 		if isNotFound(err) {
-			if t.Object > 2 { // objects 0 to 2 configure servers, and need no type
+			if t.Object > 2 && len(t.instances) > 0 { // objects 0 to 2 configure servers, and need no type
 				s.unknown = append(s.unknown, t.Object)
 			}
 			continue
@@ -175,10 +183,24 @@ func (s *seriesSources) sourceOf(series string) seriesSource {
 	return seriesSource{name: strings.TrimPrefix(fragment, "c8y_") + ", " + name, path: series, order: afterAllResources}
 }
 
-// sort sorts series by the resources that they come from.
+// titleOf returns the name of the resource behind a source without its instance, or "" if the source
+// is no resource.
+func (s *seriesSources) titleOf(source seriesSource) string {
+	for _, t := range s.types {
+		for _, r := range t.Resources {
+			if r.isMeasured() && resourceOrder(t.Object, r.ID) == source.order {
+				return t.title(&r)
+			}
+		}
+	}
+	return ""
+}
+
+// sort sorts series by the resources that they come from, and then by instance.
 func (s *seriesSources) sort(series []string) {
 	slices.SortFunc(series, func(a, b string) int {
-		return cmp.Or(cmp.Compare(s.sourceOf(a).order, s.sourceOf(b).order), strings.Compare(a, b))
+		const digits = "0123456789" // so that T_2 comes before T_10
+		return cmp.Or(cmp.Compare(s.sourceOf(a).order, s.sourceOf(b).order), strings.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b), strings.Compare(a, b))
 	})
 }
 
@@ -215,7 +237,7 @@ func (s *seriesSources) mappingCandidates(v *visit, device string) (list []mappi
 			if t.Object < 3 || !r.canBecomeSeries() || lacksValue || len(list) == maxMappingCandidates {
 				continue
 			}
-			candidate := mappingCandidate{Name: t.title(&r), Path: path, Value: strings.TrimSpace(value + " " + words.Unit(r.Units))}
+			candidate := mappingCandidate{Name: t.title(&r), Path: path, Value: strings.TrimSpace(value + " " + formatUnit(r.Units))}
 			if value == "" {
 				candidate.Value = ""
 			}

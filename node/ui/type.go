@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/rule"
 	"dormouse/node/backend"
+	"dormouse/node/internal/suggest"
 	"dormouse/node/ui/words"
 )
 
@@ -30,6 +31,7 @@ func showFormAgain(*visit) (string, error) { return "", errShowFormAgain }
 type typePage struct {
 	Name, About, Used string
 	BuiltIn           string // what the server does with the object without a mapping
+	Recorded          string // what the click did that has led here
 	Code              string // the object's ID
 	Rows              []resourceRow
 	Chosen            *mappingEditor // nil if the type has no resources
@@ -42,9 +44,10 @@ type typePage struct {
 // deviceType is a device protocol as the API returns it.
 type deviceType struct {
 	listedType
-	Description  string
-	CreationTime time.Time
-	Resources    []typeResource
+	Description       string
+	MultipleInstances bool
+	CreationTime      time.Time
+	Resources         []typeResource
 }
 
 type typeResource struct {
@@ -96,6 +99,7 @@ func showType(v *visit) (view, error) {
 		Name: t.Name, About: describeType(t, v.clock), BuiltIn: builtInMappings[t.ObjectID], Code: strconv.Itoa(t.ObjectID), Here: here,
 		CanRemove: t.Origin == "OWN" && v.can(access.ProtocolWrite), Command: "dormouse types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version,
 	}
+	p.Recorded = v.recordedNote()
 	p.Removing = p.CanRemove && v.URL.Query().Has("remove")
 	at := chosenResource(t.Resources, v.URL.Query().Get("r"))
 	used := 0
@@ -161,7 +165,7 @@ func describeType(t *deviceType, c words.Clock) string {
 	s := "Object " + strconv.Itoa(t.ObjectID) + ", version " + t.Version + ". "
 	switch t.Origin {
 	case "OWN":
-		s += "Uploaded " + c.At(t.CreationTime)
+		s += "Added " + c.At(t.CreationTime)
 		if !t.LastUpdated.Equal(t.CreationTime) {
 			s += ", changed " + c.At(t.LastUpdated)
 		}
@@ -177,7 +181,7 @@ func describeResourceType(r *typeResource) string {
 	if r.MultipleInstances && kind != "" {
 		kind = "Several of " + kind
 	}
-	return strings.Trim(kind+", "+r.Units, ", ")
+	return strings.Trim(kind+", "+suggest.Unit(r.Units), ", ")
 }
 
 func describeOperations(operations string) string {

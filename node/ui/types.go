@@ -12,7 +12,7 @@ import (
 )
 
 func init() {
-	pages["types"] = page{show: showTypes, actions: map[string]formAction{"look": previewTypeFile, "create": createTypes}, maxUpload: 2 * model.MaxDDFBytes}
+	pages["types"] = page{show: showTypes, actions: map[string]formAction{"look": previewTypeFiles, "create": createTypes, "record": recordFromRegistry}, maxUpload: 2 * model.MaxDDFBytes}
 	mainMenu.add(menuItem{order: 60, name: "Device types", address: "types", needs: access.ProtocolRead, icon: "types", section: "types", gap: true})
 }
 
@@ -23,8 +23,9 @@ const typesPerPage = 200
 type typesPage struct {
 	Sentence, About string
 	CanAdd          bool
-	File            *uploadPreview // the preview of an uploaded file, or nil
+	File            *uploadPreview // the preview of uploaded files, or nil
 	Rows            []typeRow
+	Registry        []offerGroup
 	Next            string // address of the next page
 }
 
@@ -58,6 +59,9 @@ func showTypes(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := typesPage{CanAdd: v.can(access.ProtocolWrite), Rows: typeRows(list, v.clock)}
+	if p.CanAdd {
+		p.Registry = registryOffers()
+	}
 	if len(list) == typesPerPage && cursor != "" {
 		p.Next = Root + "types?after=" + url.QueryEscape(cursor)
 	}

@@ -19,7 +19,7 @@ func TestFormOf(t *testing.T) {
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
 			t.Fatal(err)
 		}
-		again := formToMapping(mappingToForm(&m, &deviceType{}, &typeResource{Name: "Sensor Value"}))
+		again := formToMapping(mappingToForm(&m, suggestedFields(&deviceType{Resources: []typeResource{{ID: 5701}}}, &typeResource{ID: 5700}, true)))
 		if got, err := json.Marshal(again); err != nil || string(got) != text {
 			t.Errorf("\n got %s %v\nwant %s", got, err, text)
 		}
@@ -40,7 +40,6 @@ func TestTypesInWords(t *testing.T) {
 		describeChange(plannedChange{New: "Valve"}):             "The object is new",
 		describeDecoderQueue(nil, nil):                          "Nothing waits for it",
 		describeDecoderQueue(number(1), number(2)):              "1 value waits for it, 2 values could not be decoded",
-		camelCase("Min Measured-Value"):                         "MinMeasuredValue",
 		fieldErrorPrefix("alarm.when.value"):                    "Rule of the alarm: ",
 		fieldErrorPrefix("measurement.series"):                  "Measurement, series: ",
 		fieldErrorPrefix("validation[0][1].value"):              "Check before writing: ",

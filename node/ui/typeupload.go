@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"io"
 	"net/http"
 	"strconv"
@@ -16,16 +15,24 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// uploadPreview shows what storing a definition file would change. The compressed file travels in a
-// hidden field until the user confirms, so that no node has to keep it.
+// uploadPreview shows what storing definition files would change. The compressed files travel in
+// hidden fields until the user confirms, so that no node has to keep them.
 type uploadPreview struct {
+	Files   []filePreview
+	LeftOut string // names the files with faults, if there are others
+	Other   bool   // an ID already belongs to a different object, so the user must confirm replacing it
+	Button  string // "" if nothing would change
+}
+
+// filePreview shows what storing one file would change.
+type filePreview struct {
 	Name, Packed string
 	Sentence     string
-	Faults       []noteRow // if there are any, nothing can be stored
+	Faults       []noteRow // if there are any, the file is left out
 	Remarks      []noteRow
 	Objects      []objectPreview
-	Other        bool   // an ID already belongs to a different object, so the user must confirm replacing it
-	Button       string // "" if nothing would change
+
+	created, changed int
 }
 
 // noteRow is an error or a remark about a place in a definition file.
@@ -54,92 +61,148 @@ type plannedObject struct {
 
 type plannedChange struct{ Resource, Member, Old, New string }
 
-// previewTypeFile moves the uploaded file into a form field, from which showTypes builds the
+// maxUploadFiles limits the files of one upload.
+const maxUploadFiles = 100
+
+// previewTypeFiles moves the uploaded files into form fields, from which showTypes builds the
 // preview.
-func previewTypeFile(v *visit) (string, error) {
-	f, head, err := v.FormFile("file")
-	if errors.Is(err, http.ErrMissingFile) {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "Choose a file first: the XML definition of an object."}
+func previewTypeFiles(v *visit) (string, error) {
+	if v.MultipartForm == nil || len(v.MultipartForm.File["file"]) == 0 {
+		return "", invalidInput("Choose a file first: the XML definition of an object.")
 	}
-	if err != nil {
-		return "", &pageError{Status: http.StatusBadRequest, Message: "The file cannot be read: " + err.Error() + "."}
+	files := v.MultipartForm.File["file"]
+	if len(files) > maxUploadFiles {
+		return "", invalidInput("These are %d files. Choose at most %d at a time.", len(files), maxUploadFiles)
 	}
-	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, model.MaxDDFBytes+1))
-	if err != nil {
-		return "", &pageError{Status: http.StatusBadRequest, Message: "The file cannot be read: " + err.Error() + "."}
+	v.PostForm["packed"], v.PostForm["name"] = nil, nil
+	for _, head := range files {
+		f, err := head.Open()
+		if err != nil {
+			return "", err
+		}
+		b, err := io.ReadAll(io.LimitReader(f, model.MaxDDFBytes+1))
+		f.Close()
+		if err != nil {
+			return "", err
+		}
+		v.PostForm.Add("packed", packFile(b))
+		v.PostForm.Add("name", head.Filename)
 	}
-	v.PostForm.Set("packed", packFile(b))
-	v.PostForm.Set("name", head.Filename)
 	return "", errShowFormAgain
 }
 
-// createTypes stores the previewed file. If it has exactly one object, it redirects to that type.
+// postedFiles returns the files in the hidden fields of the form, with only their names and bytes.
+func (v *visit) postedFiles() (files []filePreview) {
+	packed, names := v.PostForm["packed"], v.PostForm["name"]
+	for i := range min(len(packed), len(names), maxUploadFiles) {
+		files = append(files, filePreview{Name: names[i], Packed: packed[i]})
+	}
+	return files
+}
+
+// uploadAnswer is the API's answer to an upload, its dry run, or its refusal.
+type uploadAnswer struct {
+	DeviceProtocols []plannedObject
+	Remarks, Faults []noteRow
+}
+
+// sendFile posts a definition file to the API.
+func (v *visit) sendFile(f *filePreview, query string) (answer uploadAnswer, err error) {
+	b, err := unpackFile(f.Packed)
+	if err == nil {
+		err = ignoreWrongTypes(v.post(backend.ProtocolsPath+query, "application/xml", bytes.NewReader(b), &answer))
+	}
+	return answer, err
+}
+
+// createTypes stores each previewed file by itself. If they have exactly one object, it redirects to
+// that type.
 func createTypes(v *visit) (string, error) {
-	b, err := unpackFile(v.PostFormValue("packed"))
-	if err != nil {
-		return "", err
+	var stored []plannedObject
+	var refusal *pageError
+	var refused []string
+	files := v.postedFiles()
+	for _, f := range files {
+		answer, err := v.sendFile(&f, "?replace="+strconv.FormatBool(v.PostFormValue("replace") != ""))
+		if err != nil {
+			refusal = asPageError(err)
+			refused = append(refused, f.Name+": "+refusal.Message)
+		}
+		stored = append(stored, answer.DeviceProtocols...)
 	}
-	path := backend.ProtocolsPath
-	if v.PostFormValue("replace") != "" {
-		path += "?replace=true"
-	}
-	var stored struct{ DeviceProtocols []plannedObject }
-	if err := ignoreWrongTypes(v.post(path, "application/xml", bytes.NewReader(b), &stored)); err != nil {
-		return "", err
-	}
-	if len(stored.DeviceProtocols) == 1 {
-		o := stored.DeviceProtocols[0]
-		return typeAddress(o.ObjectID, o.Version), nil
+	switch others := len(files) - len(refused); {
+	case refusal != nil && others > 0:
+		refused = append(refused, "Stored all the same: "+words.Count(int64(others), "other file")+".")
+		fallthrough
+	case refusal != nil:
+		return "", &pageError{Status: refusal.Status, Message: strings.Join(refused, " ")}
+	case len(stored) == 1:
+		return typeAddress(stored[0].ObjectID, stored[0].Version), nil
 	}
 	return Root + "types", nil
 }
 
-// previewUpload sends the file in the form to the API as a dry run, and describes the result.
+// previewUpload sends each file in the form to the API as a dry run, and describes the results.
 func (v *visit) previewUpload() (*uploadPreview, error) {
-	b, err := unpackFile(v.PostFormValue("packed"))
-	if err != nil {
-		return nil, err
-	}
-	file := &uploadPreview{Name: v.PostFormValue("name"), Packed: v.PostFormValue("packed")}
-	var answer struct {
-		DeviceProtocols []plannedObject
-		Remarks, Faults []noteRow
-	}
-	err = v.post(backend.ProtocolsPath+"?dryRun=true", "application/xml", bytes.NewReader(b), &answer)
-	if err != nil {
-		// A refusal that lists the faults of the file is a result to show.
-		listsFaults := json.Unmarshal([]byte(asPageError(err).Body), &answer) == nil && len(answer.Faults) > 0
-		if !listsFaults {
-			return nil, err
+	preview := &uploadPreview{Files: v.postedFiles()}
+	definedIn := map[string]string{} // the file of each object version
+	var faulty []string
+	created, changed := 0, 0
+	for i := range preview.Files {
+		f := &preview.Files[i]
+		answer, err := v.sendFile(f, "?dryRun=true")
+		if err != nil {
+			refusal := asPageError(err)
+			if refusal.Status >= http.StatusInternalServerError || refusal.Status == http.StatusForbidden {
+				return nil, err
+			}
+			if json.Unmarshal([]byte(refusal.Body), &answer) != nil || len(answer.Faults) == 0 {
+				answer.Faults = []noteRow{{Text: refusal.Message}}
+			}
 		}
+		for _, o := range answer.DeviceProtocols {
+			if other := definedIn[typeAddress(o.ObjectID, o.Version)]; other != "" {
+				answer.Faults = append(answer.Faults, noteRow{Object: strconv.Itoa(o.ObjectID), Text: other + " defines version " + o.Version + " too."})
+			}
+		}
+		if f.describe(&answer); len(f.Faults) > 0 {
+			faulty = append(faulty, f.Name)
+			continue
+		}
+		for i, o := range answer.DeviceProtocols {
+			definedIn[typeAddress(o.ObjectID, o.Version)] = f.Name
+			preview.Other = preview.Other || f.Objects[i].Other != ""
+		}
+		created, changed = created+f.created, changed+f.changed
 	}
-	file.Faults, file.Remarks = answer.Faults, answer.Remarks
-	file.describe(answer.DeviceProtocols)
-	return file, nil
+	if created+changed > 0 {
+		preview.Button = uploadButtonLabel(created, changed)
+	}
+	if others := len(preview.Files) - len(faulty); len(faulty) > 0 && others > 0 {
+		preview.LeftOut = "Left out: " + strings.Join(faulty, ", ") + ". That does not affect the " + words.Count(int64(others), "other file") + "."
+	}
+	return preview, nil
 }
 
-// describe fills in the objects, the heading and the button from the result of the dry run.
-func (preview *uploadPreview) describe(list []plannedObject) {
-	created, changed := 0, 0
-	for i := range list {
-		o := newObjectPreview(&list[i])
-		preview.Objects, preview.Other = append(preview.Objects, o), preview.Other || o.Other != ""
-		switch list[i].Result {
+// describe fills in the faults, objects and heading of a file from the result of its dry run.
+func (f *filePreview) describe(answer *uploadAnswer) {
+	f.Faults, f.Remarks = answer.Faults, answer.Remarks
+	if len(f.Faults) > 0 {
+		f.Sentence = words.Count(int64(len(f.Faults)), "fault") + " in " + f.Name + ": nothing can be stored from it"
+		return
+	}
+	for _, o := range answer.DeviceProtocols {
+		f.Objects = append(f.Objects, newObjectPreview(&o))
+		switch o.Result {
 		case "CREATED":
-			created++
+			f.created++
 		case "CHANGED":
-			changed++
+			f.changed++
 		}
 	}
-	switch {
-	case len(preview.Faults) > 0:
-		preview.Sentence = words.Count(int64(len(preview.Faults)), "fault") + " in " + preview.Name + ": nothing can be stored"
-	case created+changed == 0:
-		preview.Sentence = preview.Name + " says what is known already"
-	default:
-		preview.Sentence = preview.Name + " has " + words.Count(int64(len(list)), "device type") + ". Nothing is stored yet"
-		preview.Button = uploadButtonLabel(created, changed)
+	f.Sentence = f.Name + " has " + words.Count(int64(len(f.Objects)), "device type") + ". Nothing is stored yet"
+	if f.created+f.changed == 0 {
+		f.Sentence = f.Name + " changes nothing: its device types are stored already"
 	}
 }
 

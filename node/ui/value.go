@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/node/internal/suggest"
 	"dormouse/node/ui/words"
 )
 
@@ -95,10 +96,6 @@ func instanceAddress(device, object, instance string) string {
 	return deviceAddress(device, "o/"+object+"/"+instance)
 }
 
-// formatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C.
-func formatUnit(u string) string {
-	if u == "/100" {
-		return "%"
-	}
-	return words.Unit(u)
-}
+// formatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C. It
+// returns "" for a sentence that stands in place of a unit.
+func formatUnit(u string) string { return words.Unit(suggest.Unit(u)) }

@@ -12,28 +12,34 @@
   /** @param {string} name */
   const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
+  /** The dash pattern of each line of a chart, as in style.css. */
+  const dashes = [[], [7, 5], [1, 4], [10, 4, 1, 4]];
+
   /**
-   * readPoints returns the values that the server embedded in a chart's SVG.
+   * readLines returns the values that the server embedded in a chart's SVG, for each of its lines.
    * @param {Element} figure
-   * @returns {Points | null}
+   * @returns {Points[]}
    */
-  function readPoints(figure) {
+  function readLines(figure) {
     const svg = figure.querySelector("svg[data-points]");
-    const points = svg ? JSON.parse(svg.getAttribute("data-points") || "null") : null;
-    if (!points || !points.t.length) return null;
-    const least = (points.to - points.from) / 250;
-    if (points.t[points.t.length - 1] - points.t[0] < least) { // too close together to see, so draw a short line
-      points.t.unshift(points.t[0] - least);
-      for (const list of [points.v, points.lo, points.hi]) if (list) list.unshift(list[0]);
+    /** @type {Points[]} */
+    const lines = svg ? JSON.parse(svg.getAttribute("data-points") || "[]") : [];
+    for (const points of lines) {
+      const least = (points.to - points.from) / 250;
+      if (points.t.length > 1 && points.t[points.t.length - 1] - points.t[0] < least) { // too close together to see, so draw a short line
+        points.t.unshift(points.t[0] - least);
+        for (const list of [points.v, points.lo, points.hi]) if (list) list.unshift(list[0]);
+      }
     }
-    return points;
+    return lines;
   }
 
   /**
-   * columns returns the data for uPlot. The line comes last, so that it is drawn over its band.
-   * @param {Points} p
+   * columns returns the data for uPlot: the times of all lines, and then lowest, highest and value
+   * of each. A value is null in a gap, and undefined at a time that only another line has.
+   * @param {Points[]} lines
    */
-  const columns = (p) => [p.t, p.lo || p.t.map(() => null), p.hi || p.t.map(() => null), p.v];
+  const columns = (lines) => /** @type {any} */ (window).uPlot.join(lines.map((p) => [p.t, p.lo || p.t.map(() => null), p.hi || p.t.map(() => null), p.v]));
 
   /**
    * isolatedPoints returns the indexes of values between two gaps, which no line would show.
@@ -41,31 +47,45 @@
    * @param {number} series
    */
   function isolatedPoints(u, series) {
+    /** @type {(number | null | undefined)[]} */
     const v = u.data[series];
-    return v.map((/** @type {number | null} */ _, /** @type {number} */ i) => i).filter((/** @type {number} */ i) => v[i] != null && v[i - 1] == null && v[i + 1] == null);
+    const own = [...v.keys()].filter((i) => v[i] !== undefined);
+    return own.filter((i, k) => v[i] != null && v[own[k - 1]] == null && v[own[k + 1]] == null);
   }
 
   /**
-   * showCursorValue shows the value under the pointer. The first chart also shows its time.
+   * ownIndex returns the index of a line's last time up to the pointer's.
+   * @param {any} u
+   * @param {number} series
+   * @param {number} i
+   */
+  function ownIndex(u, series, i) {
+    while (series > 0 && i > 0 && u.data[series][i] === undefined) i--;
+    return i;
+  }
+
+  /**
+   * showCursorValue shows the time under the pointer, and the value of each line.
    * @param {any} u
    * @param {Element} figure
-   * @param {boolean} first
    * @param {string} unit
    */
-  function showCursorValue(u, figure, first, unit) {
+  function showCursorValue(u, figure, unit) {
     const at = /** @type {HTMLElement | null} */ (figure.querySelector(".at"));
     if (!at) return;
-    const i = u.cursor.idx;
-    const value = i == null || u.cursor.left < 0 ? null : u.data[3][i];
-    at.hidden = value == null;
-    if (value == null) return;
-    const low = u.data[1][i], high = u.data[2][i];
-    const text = low != null && low !== high ? formatNumber(low) + " to " + formatNumber(high) : formatNumber(value);
-    at.textContent = (first ? formatTime(u.data[0][i]) + ", " : "") + text + (unit ? " " + unit : "");
-    const left = u.over.offsetLeft + u.cursor.left;
-    const flip = left > u.width * .75;
-    at.style.left = flip ? "auto" : "calc(2.9rem + " + (left + 5) + "px)";
-    at.style.right = flip ? u.width - left + 5 + "px" : "auto";
+    const names = figure.parentElement ? figure.parentElement.querySelectorAll(".legend .name") : [];
+    const texts = [];
+    for (let series = 3; series < u.data.length && u.cursor.idx != null && u.cursor.left >= 0; series += 3) {
+      const i = ownIndex(u, series, u.cursor.idx), name = names[series / 3 - 1];
+      const low = u.data[series - 2][i], high = u.data[series - 1][i], value = u.data[series][i];
+      if (value == null) continue;
+      const text = low != null && low !== high ? formatNumber(low) + " to " + formatNumber(high) : formatNumber(value);
+      texts.push((name ? name.textContent + ": " : "") + text + (unit ? " " + unit : ""));
+    }
+    at.hidden = !texts.length;
+    if (at.hidden) return;
+    at.textContent = formatTime(u.data[0][u.cursor.idx]) + ", " + texts.join(", ");
+    at.style.left = "calc(2.9rem + " + Math.max(0, Math.min(u.over.offsetLeft + u.cursor.left + 5, u.width - at.offsetWidth)) + "px)";
   }
 
   /** @param {number} v */
@@ -109,30 +129,29 @@
   /**
    * drawChart puts an interactive chart over the server's SVG.
    * @param {Element} figure
-   * @param {boolean} first
    */
-  function drawChart(figure, first) {
+  function drawChart(figure) {
     const at = /** @type {HTMLElement | null} */ (figure.querySelector(".plot"));
-    let points = readPoints(figure);
-    if (!at || !points) return;
+    let lines = readLines(figure);
+    if (!at || !lines.some((points) => points.t.length)) return;
     const unit = figure.getAttribute("data-unit") || "";
     const hidden = { show: false };
     const plot = new /** @type {any} */ (window).uPlot({
       width: at.clientWidth, height: at.clientHeight, padding: [2, 0, 2, 0], legend: hidden, axes: [hidden, hidden],
-      scales: { x: { range: () => [points && points.from, points && points.to] }, y: { range: () => [points && points.low, points && points.high] } },
-      series: [{}, { stroke: "transparent", points: hidden }, { stroke: "transparent", points: hidden },
-        { stroke: () => colour("--ink"), width: 1.5, points: { show: true, filter: isolatedPoints, size: 4, fill: () => colour("--ink") } }],
-      bands: [{ series: [2, 1], fill: () => colour("--line2") }],
-      cursor: { y: false, sync: { key: "time" }, drag: { x: true, y: false, setScale: false }, points: { size: 6, fill: () => colour("--ink"), show: (/** @type {any} */ u, /** @type {number} */ i) => i === 3 && createCursorDot() } },
-      hooks: { setCursor: [(/** @type {any} */ u) => showCursorValue(u, figure, first, unit)], setSelect: [zoomToSelection] },
-    }, columns(points), at);
+      scales: { x: { range: () => [lines[0].from, lines[0].to] }, y: { range: () => [lines[0].low, lines[0].high] } },
+      series: [{}, ...lines.flatMap((_, i) => [{ stroke: "transparent", points: hidden }, { stroke: "transparent", points: hidden },
+        { stroke: () => colour("--ink"), width: 1.5, cap: "round", dash: dashes[i].map((n) => n * devicePixelRatio), points: { show: true, filter: isolatedPoints, size: 5, fill: () => colour(i ? "--surface" : "--ink") } }])],
+      bands: lines.map((_, i) => ({ series: [3 * i + 2, 3 * i + 1], fill: () => colour("--line2") + "99" })),
+      cursor: { y: false, sync: { key: "time" }, dataIdx: ownIndex, drag: { x: true, y: false, setScale: false }, points: { size: 6, fill: () => colour("--ink"), show: (/** @type {any} */ u, /** @type {number} */ i) => i % 3 === 0 && createCursorDot() } },
+      hooks: { setCursor: [(/** @type {any} */ u) => showCursorValue(u, figure, unit)], setSelect: [zoomToSelection] },
+    }, columns(lines), at);
     plot.over.addEventListener("dblclick", resetZoom);
     figure.classList.add("plotted");
     const drawn = figure.querySelector(".drawn");
     const seen = new MutationObserver(() => {
-      const fresh = readPoints(figure);
-      if (!fresh) return;
-      points = fresh;
+      const fresh = readLines(figure);
+      if (fresh.length !== lines.length) return; // the page is about to load again
+      lines = fresh;
       plot.setData(columns(fresh));
     });
     if (drawn) seen.observe(drawn, { childList: true });
@@ -148,18 +167,6 @@
     return at;
   }
 
-  /** reloadOnNewSeries reloads the page when the device reports a new series. */
-  function reloadOnNewSeries() {
-    const known = document.getElementById("known");
-    if (!known || known.dataset.watched) return;
-    known.dataset.watched = "yes";
-    const was = known.textContent;
-    new MutationObserver(() => {
-      const htmx = /** @type {any} */ (window).htmx;
-      if (known.textContent !== was && htmx) htmx.ajax("GET", location.href, { target: "#main", select: "#main", swap: "outerHTML show:none" });
-    }).observe(known, { childList: true, characterData: true, subtree: true });
-  }
-
   function initCharts() {
     zooming = false;
     charts = charts.filter((c) => {
@@ -169,8 +176,7 @@
       c.plot.destroy();
       return false;
     });
-    document.querySelectorAll("#charts figure:not(.plotted)").forEach((figure) => drawChart(figure, figure === document.querySelector("#charts figure")));
-    reloadOnNewSeries();
+    document.querySelectorAll("#charts figure:not(.plotted)").forEach(drawChart);
   }
 
   document.addEventListener("htmx:afterSettle", initCharts);

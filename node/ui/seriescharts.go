@@ -1,0 +1,143 @@
+package ui
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/node/ui/chart"
+	"dormouse/node/ui/words"
+)
+
+// maxChartLines limits the lines of one chart. Each has a dash pattern of its own.
+const maxChartLines = 4
+
+// minPointsForGaps is how many values a line needs before a long pause counts as a gap.
+const minPointsForGaps = 5
+
+// seriesRow is one chart. It has a line for each instance of a resource.
+type seriesRow struct {
+	ID, Name, Unit string
+	Lines          []chartLine
+	SleepShade     string // SVG path of the time since the device fell asleep
+	Labels         []string
+	Data           string // the points of all lines as a JSON array, for measurements.js
+	Caption        string
+
+	order int // of the resource
+}
+
+// chartLine is one series in a chart, as SVG paths, with its last value and its table.
+type chartLine struct {
+	Name, Path  string
+	Last, Range string
+	Line, Band  string
+	Aggregated  bool // some rows of the table aggregate several values
+	Table       []tableRow
+
+	points []chart.Point
+}
+
+type tableRow struct {
+	At, Value, Low, High string
+}
+
+// groupSeries puts the wanted series into charts. Series share a chart if they come from the same
+// resource and have the same unit. wanted is sorted by resource.
+func groupSeries(origins *seriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
+	for _, name := range wanted {
+		from := origins.sourceOf(name)
+		line, unit := chartLine{Name: from.name, Path: from.path}, ""
+		if column := slices.Index(table.names, name); column >= 0 {
+			unit, line.points = words.Unit(table.Series[column].Unit), table.points(column)
+		}
+		title := origins.titleOf(from)
+		i := slices.IndexFunc(rows, func(r seriesRow) bool {
+			sameUnit := r.Unit == unit || len(line.points) == 0 || !r.hasPoints()
+			return title != "" && r.order == from.order && sameUnit && len(r.Lines) < maxChartLines
+		})
+		if i < 0 {
+			rows = append(rows, seriesRow{ID: "m" + strconv.Itoa(len(rows)), Name: from.name, Unit: unit, Lines: []chartLine{line}, order: from.order})
+			continue
+		}
+		if !rows[i].hasPoints() {
+			rows[i].Unit = unit
+		}
+		rows[i].Name, rows[i].Lines = title, append(rows[i].Lines, line)
+	}
+	return rows
+}
+
+func (r *seriesRow) hasPoints() bool {
+	return slices.ContainsFunc(r.Lines, func(l chartLine) bool { return len(l.points) > 0 })
+}
+
+// draw fills in the paths, labels, caption and tables of a chart. If sleepStart is not zero, it
+// shades the time from then on.
+func (r *seriesRow) draw(s timeRange, sleepStart time.Time, c words.Clock) {
+	var all []chart.Point
+	for _, l := range r.Lines {
+		all = append(all, l.points...)
+	}
+	w := chart.Window{From: s.From, To: s.To, Scale: chart.ScaleOf(all)}
+	if !sleepStart.IsZero() {
+		r.SleepShade = w.Rest(sleepStart)
+	}
+	if len(all) > 0 {
+		for _, v := range w.Scale.Labels() {
+			r.Labels = append(r.Labels, words.Even(v, w.Scale.Step))
+		}
+	}
+	var data, captions []string
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		if ids := strings.Split(l.Path, "/"); len(r.Lines) > 1 && l.Name == r.Name && len(ids) == 4 {
+			l.Name += " " + ids[2] // the first instance has no number in its series
+		}
+		parts := chart.Lines(l.points)
+		if len(parts) > 1 && len(l.points) < minPointsForGaps {
+			parts = [][]chart.Point{l.points}
+		}
+		l.Line, l.Band = w.Line(parts), w.Band(parts)
+		data, captions = append(data, w.Data(parts)), append(captions, l.describe(r.Unit, w, c))
+	}
+	r.Data, r.Caption = "["+strings.Join(data, ",")+"]", strings.Join(captions, ". ")
+}
+
+// describe sets the last value, the range and the table of a line. It returns the line's caption.
+func (l *chartLine) describe(unit string, w chart.Window, c words.Clock) string {
+	if len(l.points) == 0 {
+		l.Range = "No value in this time"
+		return l.Name + ": " + l.Range
+	}
+	last := l.points[len(l.points)-1]
+	low, high := last.Low, last.High
+	for _, p := range l.points {
+		low, high = min(low, p.Low), max(high, p.High)
+	}
+	l.Last, l.Range = words.Decimal(last.Value), "steady"
+	if low != high {
+		l.Range = strings.TrimSpace(words.Decimal(low) + " to " + words.Decimal(high) + " " + unit)
+	}
+	for _, p := range slices.Backward(chart.Join(l.points, w, maxSeriesRows)) {
+		at := c.Stamp(p.At)
+		if w.To.Sub(w.From) <= time.Hour { // several rows may have the same minute
+			at += p.At.Format(":05")
+		}
+		l.Table = append(l.Table, tableRow{at, words.Decimal(p.Value), words.Decimal(p.Low), words.Decimal(p.High)})
+		l.Aggregated = l.Aggregated || p.Low != p.High
+	}
+	return l.Name + ", " + l.Range + ", last value " + strings.TrimSpace(l.Last+" "+unit) + ", " + c.At(last.At)
+}
+
+// fitRange is the value of the parameter "range" for a chart that begins with its first value.
+const fitRange = "fit"
+
+// fitted returns the part of a range, which ends now, from the first value on. It is at least
+// 15 seconds long, and moves in steps as the offered ranges do.
+func fitted(first, now time.Time) timeRange {
+	step := aggregationInterval(now.Sub(first), rangeSteps)
+	to := now.Truncate(step).Add(step)
+	return timeRange{From: earlier(first.Truncate(step), to.Add(-15*time.Second)), To: to, Range: fitRange, Open: true}
+}

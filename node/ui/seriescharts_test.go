@@ -1,0 +1,64 @@
+package ui
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Instances of a resource share a chart, unless their units differ or they are too many.
+func TestGroupSeries(t *testing.T) {
+	origins := &seriesSources{known: map[string]seriesSource{}}
+	origins.add(objectType{Object: 3303, Name: "Temperature", instances: []string{"/3303/0"},
+		Resources: []objectTypeResource{{ID: 5700, Mapping: &seriesMapping{Measurement: &struct{ Series string }{"t.v"}}}}})
+	names := []string{"t.v_10", "x.a", "t.v", "t.v_1", "t.v_2", "t.v_3", "t.v_4", "x.b"}
+	origins.sort(names)
+	table := &seriesTable{names: names, rows: []seriesLine{{at: noon.Now}}}
+	for _, name := range names {
+		unit := map[bool]string{false: "Cel", true: "K"}[name == "t.v_2"]
+		table.Series = append(table.Series, struct{ Type, Name, Unit string }{Unit: unit})
+		table.rows[0].cells = append(table.rows[0].cells, &seriesCell{Min: new(1.0), Max: new(1.0)})
+	}
+	var got []string
+	for _, row := range groupSeries(origins, names, table) {
+		row.draw(fitted(noon.Now, noon.Now), time.Time{}, noon)
+		text := row.Unit
+		for _, l := range row.Lines {
+			text += "|" + l.Name
+		}
+		if got = append(got, text); !json.Valid([]byte(row.Data)) {
+			t.Errorf("%s has the points %s", text, row.Data)
+		}
+	}
+	want := "°C|Temperature 0|Temperature 1|Temperature 3|Temperature 4 K|Temperature 2 °C|Temperature 10 °C|x, a °C|x, b"
+	if strings.Join(got, " ") != want {
+		t.Errorf("got  %s\nwant %s", strings.Join(got, " "), want)
+	}
+}
+
+// Values of any age fill nearly the whole width of a fitted chart.
+func TestFitted(t *testing.T) {
+	for _, age := range []time.Duration{time.Minute, 5 * time.Minute, 61 * time.Minute, 7 * time.Hour, 300 * 24 * time.Hour} {
+		first := noon.Now.Add(-age)
+		if s := fitted(first, noon.Now); s.From.After(first) || !s.To.After(noon.Now) || s.To.Sub(s.From) > age+age/10 {
+			t.Errorf("values of %v are shown from %v to %v", age, s.From, s.To)
+		}
+	}
+}
+
+func TestSuggestedFields(t *testing.T) {
+	thermometer := &deviceType{listedType: listedType{Name: "Temperature"}, MultipleInstances: true,
+		Resources: []typeResource{{ID: 5700, Name: "Sensor Value", Units: `Defined by "Units" resource.`}, {ID: 5701}}}
+	value := &thermometer.Resources[0]
+	f := suggestedFields(thermometer, value, true)
+	if f.Get("m.unit") != "" || !f.Has("m.deviceUnit") || f.Get("a.text") != "Temperature {instance}: Sensor Value is {value} (limit: {limit})" {
+		t.Errorf("%v", f)
+	}
+	if old := suggestedFields(thermometer, value, false); strings.Contains(old.Encode(), "%7B") || old.Has("m.deviceUnit") {
+		t.Errorf("a cluster that is being upgraded would refuse %v", old)
+	}
+	if text := describeResourceType(value) + formatUnit(value.Units); text != "" {
+		t.Errorf("the unit is shown as %q", text)
+	}
+}
