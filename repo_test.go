@@ -100,9 +100,10 @@ func TestImportDiamond(t *testing.T) {
 		"persistence": {"codec", "persistence"},
 		"cluster":     {"codec", "cluster"},
 		"actors":      {"codec", "actors"},
-		"node":        {"codec", "persistence", "cluster", "actors", "node"},
+		"node":        {"codec", "persistence", "cluster", "actors", "node", "docs"},
 		"bench":       {"codec", "bench"},
 		"deploy":      {},
+		"docs":        {},
 		"internal":    {"codec"},
 	}
 	// What the tests of one package may import, too, and why.
@@ -204,6 +205,7 @@ var homes = []home{
 	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/target", "node/internal/dataouttest"}},
 	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/internal/dataouttest"}},
 	{module: "github.com/wneessen/go-mail", home: []string{"node/internal/alarmmail"}},
+	{module: "github.com/yuin/goldmark", home: []string{"node/internal/manual"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},

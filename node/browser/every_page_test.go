@@ -79,7 +79,7 @@ func example(pattern, device string) (string, error) {
 	}
 	for from, to := range map[string]string{
 		"{$}": "", "{node}": "node-1", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
-		"{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",
+		"{page...}": "device-types", "{tag}": "alarm", "{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",
 		"{endpoint...}": townEndpoint(0), "decoders/{name}": "decoders/flow", "out/{name}": "out/plant",
 	} {
 		pattern = strings.Replace(pattern, from, to, 1)

@@ -39,6 +39,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"messages-refused":   keyed + "/messages",
 		"compare-devices":    device + "/compare?with=" + townEndpoint(1),
 		"objects-several":    device + "?several",
+		"help-commands":      "/ui/help/command-line",
 		"signin":             "/ui/signin",
 		"devices-as-json":    "/ui/devices?as=json",
 		"settings-edit":      keyed + "/settings?edit",

@@ -41,6 +41,7 @@ type frame struct {
 	Keys    bool   // single-key shortcuts are on
 	Node    string
 	Address string // URL of the page
+	Help    string // URL of its part of the manual
 	Proof   string // the XSRF token for its forms
 	Fault   *pageError
 	Command string // the curl command of a changeForm, if the user asked for it
@@ -103,6 +104,7 @@ func (s *site) render(w http.ResponseWriter, v *visit, shown view) {
 		Theme: prefs.Theme, Keys: !prefs.NoShortcuts, Page: shown.data, visit: v, parts: map[string]string{}, forStream: streamOf(v.Request) != nil,
 	}
 	if v.user != nil {
+		f.Help = v.helpAddress()
 		f.Tenant, f.Person, f.Menu = v.user.Tenant, v.user.User, menuLinks(v, shown.section)
 	}
 	var b bytes.Buffer

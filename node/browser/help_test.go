@@ -1,0 +1,64 @@
+package browser
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"dormouse/node/app/apptest"
+)
+
+// A page leads to its part of the manual, also on a phone.
+func TestHelp(t *testing.T) {
+	t.Parallel()
+	w := open(t, start(t), phone)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/people/audit")
+	w.press("Help for this page")
+	w.until("the manual", `location.pathname === "/ui/help/logins" && document.querySelector(":target").innerText === "Audit"`)
+	w.press("All pages of the manual")
+	w.press("Device types")
+	w.press("API reference")
+	w.press("alarm")
+	w.see("Needs data:read.")
+}
+
+// Each operation of the OpenAPI document is on the page of its tag. Those pages are light, and each
+// schema that they name is on them.
+func TestAPIReference(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	var document struct {
+		Paths map[string]map[string]struct {
+			OperationID string
+			Tags        []string
+		}
+	}
+	n.readJSON(t, "/service/lwm2m-agent/openapi.json", &document)
+	r, pages := reader(t, n), map[string]string{}
+	index := r.text(t, "/ui/help/openapi")
+	for _, item := range document.Paths {
+		for _, o := range item {
+			address := "/ui/help/openapi/" + o.Tags[0]
+			if pages[address] == "" {
+				pages[address] = r.text(t, address)
+			}
+			if !strings.Contains(pages[address], ` id="`+o.OperationID+`"`) || !strings.Contains(index, address+"#"+o.OperationID+`"`) {
+				t.Errorf("%s is not on %s, or not in the index", o.OperationID, address)
+			}
+		}
+	}
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	for address, page := range pages {
+		for _, link := range regexp.MustCompile(`href="#([^"]+)"`).FindAllStringSubmatch(page, -1) {
+			if !strings.Contains(page, ` id="`+link[1]+`"`) {
+				t.Errorf("%s links to #%s, which it lacks", address, link[1])
+			}
+		}
+		w.visit(address)
+		if weight := ask[int](w, weighs); weight > maxWeight {
+			t.Errorf("%s weighs %d bytes", address, weight)
+		}
+	}
+}

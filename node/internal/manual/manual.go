@@ -1,0 +1,165 @@
+// Package manual renders the pages of the embedded manual as HTML that needs no inline style and no
+// script. Links between pages and to headings work as they do in the repository. A link to a file
+// outside the manual becomes text that names the file.
+package manual
+
+import (
+	"bytes"
+	"html"
+	"io/fs"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/parser"
+	"github.com/yuin/goldmark/text"
+
+	"dormouse/docs"
+)
+
+// Root is the address of the manual's first page. The other pages lie below it.
+const Root = "/ui/help"
+
+// Index is the name of the first page.
+const Index = "README"
+
+// Page is a rendered page.
+type Page struct {
+	Title    string
+	HTML     string    // with the title as its h1
+	Headings []Heading // of the second level
+}
+
+// Heading is an entry of a page's table of contents.
+type Heading struct{ Text, Anchor string }
+
+// pages renders each page on its first use. A page's name is its path without ".md".
+var pages = sync.OnceValue(func() map[string]func() *Page {
+	all := map[string]func() *Page{}
+	for _, pattern := range []string{"*.md", "*/*.md"} {
+		files, _ := fs.Glob(docs.Files, pattern) // the patterns are valid
+		for _, file := range files {
+			all[strings.TrimSuffix(file, ".md")] = sync.OnceValue(func() *Page {
+				source, _ := docs.Files.ReadFile(file) // it is embedded
+				return render(file, source)
+			})
+		}
+	}
+	return all
+})
+
+// Find returns the page with a name such as "formats/batch", or nil if there is none.
+func Find(name string) *Page {
+	if page := pages()[name]; page != nil {
+		return page()
+	}
+	return nil
+}
+
+// Address returns the URL of a page, whose name may end with an anchor.
+func Address(name string) string {
+	if rest, is := strings.CutPrefix(name, Index); is {
+		return Root + rest
+	}
+	return Root + "/" + name
+}
+
+var markdown = goldmark.New(
+	goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))),
+	goldmark.WithParserOptions(parser.WithAutoHeadingID()),
+)
+
+// scrollable lets wide tables and code scroll by themselves, also by keyboard. An empty cell is no
+// header. goldmark escapes all text, so these tags can only be its own.
+var scrollable = strings.NewReplacer(
+	"<table>", `<div class="scroll" tabindex="0"><table>`, "</table>", "</table></div>", "<pre>", `<pre tabindex="0">`, "<th></th>", "<td></td>",
+)
+
+// render turns the Markdown of a file into a page.
+func render(file string, source []byte) *Page {
+	page := &Page{}
+	root := markdown.Parser().Parse(text.NewReader(source), parser.WithContext(parser.NewContext(parser.WithIDs(anchors{}))))
+	var links []*ast.Link
+	_ = ast.Walk(root, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // the function returns no error
+		if link, is := n.(*ast.Link); is && entering {
+			links = append(links, link)
+		}
+		if h, is := n.(*ast.Heading); is && entering && h.Level == 1 {
+			page.Title = plainText(h, source)
+		} else if is && entering && h.Level == 2 {
+			id, _ := h.AttributeString("id")
+			anchor, _ := id.([]byte)
+			page.Headings = append(page.Headings, Heading{plainText(h, source), string(anchor)})
+		}
+		return ast.WalkContinue, nil
+	})
+	for _, link := range links {
+		rewriteLink(link, file, source)
+	}
+	var b bytes.Buffer
+	_ = markdown.Renderer().Render(&b, source, root) // writing to memory cannot fail
+	page.HTML = scrollable.Replace(b.String())
+	return page
+}
+
+// rewriteLink points a relative link in a file to the address of its page. If the target is no page,
+// the link's text takes its place.
+func rewriteLink(link *ast.Link, file string, source []byte) {
+	target, anchor, hasAnchor := strings.Cut(string(link.Destination), "#")
+	if target == "" || strings.Contains(target, ":") {
+		return
+	}
+	target = path.Join("docs", path.Dir(file), target)
+	name, inManual := strings.CutPrefix(strings.TrimSuffix(target, ".md"), "docs/")
+	if _, err := fs.Stat(docs.Files, name+".md"); inManual && err == nil {
+		if hasAnchor {
+			name += "#" + anchor
+		}
+		link.Destination = []byte(Address(name))
+		return
+	}
+	where := " (in the source code)"
+	if plainText(link, source) != target {
+		where = " (<code>" + html.EscapeString(target) + "</code> in the source code)"
+	}
+	parent := link.Parent()
+	for link.HasChildren() {
+		parent.InsertBefore(parent, link, link.FirstChild())
+	}
+	note := ast.NewString([]byte(where))
+	note.SetCode(true) // goldmark then writes it as it is
+	parent.ReplaceChild(parent, link, note)
+}
+
+// plainText returns the text below a node without its markup.
+func plainText(n ast.Node, source []byte) (plain string) {
+	if t, is := n.(*ast.Text); is {
+		return string(t.Value(source))
+	}
+	for child := n.FirstChild(); child != nil; child = child.NextSibling() {
+		plain += plainText(child, source)
+	}
+	return plain
+}
+
+// anchors gives headings the IDs that GitHub gives them. It counts how often each was used.
+type anchors map[string]int
+
+var notInAnchor = regexp.MustCompile(`[^\pL\pN_ -]`)
+
+// Generate implements parser.IDs.
+func (used anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
+	id := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(string(heading)), ""), " ", "-")
+	if used[id]++; used[id] > 1 {
+		id += "-" + strconv.Itoa(used[id]-1)
+	}
+	return []byte(id)
+}
+
+// Put implements parser.IDs.
+func (used anchors) Put(id []byte) { used[string(id)]++ }

@@ -1,0 +1,53 @@
+package manual
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// Every page has a title and only what the content security policy allows. Every link leads to a
+// page, and to a heading if it names one.
+func TestEveryPage(t *testing.T) {
+	if len(pages()) < 100 {
+		t.Fatalf("only %d pages are embedded", len(pages()))
+	}
+	links := regexp.MustCompile(`<a href="([^"]*)"`)
+	forbidden := regexp.MustCompile(`<(img|script|style)|<[^>]* style=|[^\n]<!-- raw HTML| id="(main|find|hits|live|unreached|contents)"`)
+	for name := range pages() {
+		page := Find(name)
+		if found := forbidden.FindString(page.HTML); found != "" || page.Title == "" {
+			t.Errorf("%s has the title %q, and %q", name, page.Title, found)
+		}
+		for _, link := range links.FindAllStringSubmatch(page.HTML, -1) {
+			to, err := url.Parse(link[1])
+			if err == nil && to.IsAbs() {
+				continue
+			}
+			target := page
+			if err == nil && to.Path != "" {
+				target = Find(cmp.Or(strings.TrimPrefix(strings.TrimPrefix(to.Path, Root), "/"), Index))
+			}
+			if err != nil || target == nil || to.Path != "" && !strings.HasPrefix(to.Path, Root) || to.Fragment != "" && !strings.Contains(target.HTML, ` id="`+to.Fragment+`"`) {
+				t.Errorf("%s links to %s, which does not exist", name, link[1])
+			}
+		}
+	}
+}
+
+func TestRender(t *testing.T) {
+	page := render("formats/x.md", []byte("# A `b`\n## Why? `c`\n## Why? `c`\n[a](../api.md#lists) [b](../README.md) [the *code*](../../node/x.go) <b>\n\n| | n |\n|---|--:|\n| `<table>` | 1 |\n"))
+	for _, want := range []string{
+		`<a href="/ui/help/api#lists">a</a> <a href="/ui/help">b</a> the <em>code</em> (<code>node/x.go</code> in the source code) <!-- raw`,
+		`<div class="scroll" tabindex="0"><table>`, `<code>&lt;table&gt;</code>`, `<td align="right">1</td>`,
+	} {
+		if !strings.Contains(page.HTML, want) {
+			t.Errorf("%s is not in\n%s", want, page.HTML)
+		}
+	}
+	if page.Title != "A b" || len(page.Headings) != 2 || page.Headings[1] != (Heading{"Why? c", "why-c-1"}) {
+		t.Errorf("%q, %v", page.Title, page.Headings)
+	}
+}

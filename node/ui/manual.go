@@ -1,0 +1,105 @@
+package ui
+
+import (
+	"cmp"
+	"html/template"
+	"strings"
+
+	"dormouse/node/internal/manual"
+)
+
+func init() {
+	pages["help"] = page{show: showManual}
+	pages["help/{page...}"] = page{show: showManual}
+	searchItems.add(menuItem{order: 190, name: "Manual", address: "help", keywords: "help documentation docs"})
+}
+
+// helpTopics names the part of the manual that explains each page, by the page's pattern. A row
+// also holds for the patterns below it that have none.
+var helpTopics = map[string]string{
+	"{$}":                       "overview",
+	"alarms":                    "overview#alarms-and-operations",
+	"bulk":                      "bulk-operations",
+	"cluster":                   "cluster",
+	"cluster/nodes/add":         "cluster#setting-up-three-machines",
+	"cluster/{node}/drain":      "cluster#restarting",
+	"cluster/{node}/remove":     "cluster#removing-a-node",
+	"cluster/{node}/stop":       "cluster#restarting",
+	"connector":                 "devices#many-devices",
+	"data":                      "many-devices",
+	"devices":                   "web#finding-devices",
+	"devices.csv":               "web#finding-devices",
+	"devices/import":            "import",
+	"devices/new":               "devices#one-device",
+	"devices/refused":           "troubleshooting#it-was-refused",
+	"devices/{id}":              "web#one-device",
+	"devices/{id}/alarms":       "data#alarms",
+	"devices/{id}/compare":      "compare",
+	"devices/{id}/delete":       "ownership",
+	"devices/{id}/events":       "data#lists",
+	"devices/{id}/firmware":     "firmware",
+	"devices/{id}/location":     "web#the-map",
+	"devices/{id}/measurements": "device-types#recording-a-standard-object",
+	"devices/{id}/messages":     "troubleshooting#reading-its-messages",
+	"devices/{id}/operations":   "commands#why-an-operation-waits",
+	"devices/{id}/settings":     "device-fields",
+	"devices/{id}/shell":        "commands#commands",
+	"e":                         "web#finding-devices",
+	"find":                      "web#finding-devices",
+	"firmware":                  "firmware-packages",
+	"firmware/new":              "firmware-packages#add-a-package",
+	"help":                      manual.Index,
+	"help/openapi":              "api",
+	"keys":                      "web",
+	"map":                       "web#the-map",
+	"me":                        "web#preferences-and-saved-views",
+	"menu":                      manual.Index,
+	"operations":                "commands#why-an-operation-waits",
+	"out":                       "data-out#on-the-web-page",
+	"out/{name}/dead":           "data-out#when-something-fails",
+	"parts":                     "check-ins#states",
+	"people":                    "logins#roles",
+	"people/audit":              "logins#audit",
+	"people/tokens":             "logins#logging-in",
+	"settings":                  "devices#defaults-of-a-tenant",
+	"settings/retention":        "data#retention",
+	"tenants":                   "logins#tenants",
+	"types":                     "device-types",
+	"types/after":               "devices#after-a-device-registers",
+	"types/decoders":            "decoders",
+	"types/{object}":            "device-types#mappings",
+	"views":                     "web#preferences-and-saved-views",
+}
+
+// helpTopic returns the row of helpTopics for a page's pattern, or "" if it has none.
+func helpTopic(pattern string) string {
+	for ; pattern != ""; pattern = pattern[:max(strings.LastIndex(pattern, "/"), 0)] {
+		if topic := helpTopics[pattern]; topic != "" {
+			return topic
+		}
+	}
+	return ""
+}
+
+// helpAddress returns the address of the part of the manual that explains the visit's page.
+func (v *visit) helpAddress() string {
+	return manual.Address(cmp.Or(helpTopic(strings.TrimPrefix(v.Pattern, Root)), manual.Index))
+}
+
+// manualPage is a page of the manual with its table of contents.
+type manualPage struct {
+	HTML     template.HTML
+	Headings []manual.Heading
+	IsIndex  bool
+}
+
+func showManual(v *visit) (view, error) {
+	name := cmp.Or(strings.TrimSuffix(v.PathValue("page"), ".md"), manual.Index)
+	found := manual.Find(name)
+	if found == nil {
+		return showNotFound(v)
+	}
+	v.setRefreshPause(maxRefreshPause)
+	p := manualPage{HTML: template.HTML(found.HTML), Headings: found.Headings, IsIndex: name == manual.Index} // goldmark has escaped it
+	return view{template: "manual", title: found.Title, section: "help", data: p}, nil
+}

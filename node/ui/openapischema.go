@@ -1,0 +1,142 @@
+package ui
+
+import (
+	"encoding/json"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+// jsonSchema is the part of a JSON Schema that the API reference shows.
+type jsonSchema struct {
+	Ref                                             string          `json:"$ref"`
+	Type                                            json.RawMessage // a name or a list of names
+	Description, Format, Pattern                    string
+	Enum                                            []json.RawMessage
+	Const, Default                                  json.RawMessage
+	Minimum, Maximum, MaxLength, MinItems, MaxItems json.RawMessage
+	Required                                        []string
+	Properties                                      map[string]*jsonSchema
+	Items                                           *jsonSchema
+	AdditionalProperties                            json.RawMessage // a Boolean or a schema
+	OneOf, AnyOf, AllOf                             []*jsonSchema
+}
+
+// schemaDoc is a named schema as the page shows it.
+type schemaDoc struct {
+	Name, Description string
+	Type              []typeWord
+	Members           []memberDoc
+}
+
+// memberDoc is a member of an object, or a parameter.
+type memberDoc struct {
+	Name, In, Description string
+	Required              bool
+	Type                  []typeWord
+}
+
+// typeWord is a piece of the description of a type: text, or the name of a schema to link to.
+type typeWord struct{ Text, Schema string }
+
+// schemaWriter describes schemas, and notes the named ones that they refer to.
+type schemaWriter struct{ used map[string]bool }
+
+// typeOf describes the type of a value, such as "array of Alarm" or "integer, at least 1".
+func (w *schemaWriter) typeOf(s *jsonSchema) (list []typeWord) {
+	if s == nil {
+		return nil
+	}
+	if s.Ref != "" {
+		w.used[path.Base(s.Ref)] = true
+		return []typeWord{{Schema: path.Base(s.Ref)}}
+	}
+	text := func(text string) { list = append(list, typeWord{Text: text}) }
+	text(strings.ReplaceAll(auditValue(s.Type), ", ", " or "))
+	if items := w.typeOf(s.Items); items != nil {
+		text(" of ")
+		list = append(list, items...)
+	}
+	if values := s.mapValues(); values != nil {
+		text(" with values of ")
+		list = append(list, w.typeOf(values)...)
+	}
+	for i, part := range slices.Concat(s.AllOf, s.OneOf, s.AnyOf) {
+		if i > 0 && i < len(s.AllOf) {
+			text(" and ")
+		} else if i > 0 || s.Type != nil {
+			text(" or ")
+		}
+		list = append(list, w.typeOf(part)...)
+	}
+	if len(list) == 1 && s.Type == nil {
+		list[0].Text = map[bool]string{false: "any", true: "object"}[s.Properties != nil]
+	}
+	text(s.limits())
+	return list
+}
+
+// mapValues returns the schema of an object's members that may have any name, or nil.
+func (s *jsonSchema) mapValues() (values *jsonSchema) {
+	if json.Unmarshal(s.AdditionalProperties, &values) != nil {
+		return nil
+	}
+	return values
+}
+
+// limits describes which values of its type a schema allows. Each part begins with a comma.
+func (s *jsonSchema) limits() string {
+	var values []string
+	for _, v := range s.Enum {
+		values = append(values, unquoteJSON(v))
+	}
+	var b strings.Builder
+	for _, part := range [][2]string{
+		{"", s.Format}, {"one of ", strings.Join(values, " | ")}, {"always ", string(s.Const)}, {"like ", s.Pattern}, {"at least ", string(s.Minimum)},
+		{"at most ", string(s.Maximum)}, {"length at most ", string(s.MaxLength)}, {"items at least ", string(s.MinItems)},
+		{"items at most ", string(s.MaxItems)}, {"default ", string(s.Default)},
+	} {
+		if part[1] != "" {
+			b.WriteString(", " + part[0] + part[1])
+		}
+	}
+	return b.String()
+}
+
+// members lists the members of an object, and below each its own, with names like "source.id". It
+// does not follow references.
+func (w *schemaWriter) members(prefix string, s *jsonSchema) (list []memberDoc) {
+	if s == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
+		member, full := s.Properties[name], strings.TrimPrefix(prefix+"."+name, ".")
+		if member == nil {
+			continue
+		}
+		list = append(list, memberDoc{Name: full, Required: slices.Contains(s.Required, name), Type: w.typeOf(member), Description: member.Description})
+		list = append(list, w.members(full, member)...)
+	}
+	list = append(list, w.members(prefix+"[]", s.Items)...)
+	list = append(list, w.members(prefix+".*", s.mapValues())...)
+	for _, part := range slices.Concat(s.AllOf, s.OneOf, s.AnyOf) {
+		list = append(list, w.members(prefix, part)...)
+	}
+	return list
+}
+
+// describeUsed describes the named schemas that were used, and those that they use, by name.
+func (w *schemaWriter) describeUsed(named map[string]*jsonSchema) (list []schemaDoc) {
+	described := map[string]bool{}
+	for len(described) < len(w.used) {
+		for _, name := range slices.Collect(maps.Keys(w.used)) {
+			if s := named[name]; s != nil && !described[name] {
+				list = append(list, schemaDoc{name, s.Description, w.typeOf(s), w.members("", s)})
+			}
+			described[name] = true
+		}
+	}
+	slices.SortFunc(list, func(a, b schemaDoc) int { return strings.Compare(a.Name, b.Name) })
+	return list
+}
