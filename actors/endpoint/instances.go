@@ -12,10 +12,13 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// followInstances changes the object list as the answer to a line has changed the device. If the
+// followInstances changes the object list and marks values as a line has changed the device. If the
 // effect of a Create is unknown, it asks the device. It reports whether the line waits for that.
 func (e *Endpoint) followInstances(now time.Time, t *lineTask, m *coap.Message, result command.Result, fx *Effects) (waits bool) {
 	change := t.line.InstanceChange(t.device, t.request, m)
+	if result.OK {
+		e.markOutdated(t, change, fx)
+	}
 	e.changeInstances(now, change, fx)
 	if change.Unsure.IsRoot() || !e.lists(change.Unsure.Object()) || e.task != nil {
 		return false

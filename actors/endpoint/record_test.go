@@ -265,6 +265,7 @@ func values(t testing.TB) []struct {
 		{"text", LastValue{Value: lwm2m.String("abc"), At: at, Received: at}, "00f4dbd8efb2680103616263"},
 		{"integer, stamped", LastValue{Value: lwm2m.Integer(-750), At: time.Unix(0, at.UnixNano()-1), Stamped: true, Received: at}, "01f4dbd8efb268fec9c1b59a82f5e33102db0b"},
 		{"float", LastValue{Value: lwm2m.Float(22.5), At: at, Received: at}, "00f4dbd8efb26804808080808080a09b40"},
+		{"outdated", LastValue{Value: lwm2m.String("abc"), At: at, Received: at, Outdated: true}, "02f4dbd8efb2680103616263"},
 		{"none", LastValue{At: at, Received: at}, "00f4dbd8efb26800"},
 	}
 }

@@ -22,7 +22,15 @@ type LastValue struct {
 	At       time.Time // by the device's clock where Stamped, else of reception
 	Stamped  bool
 	Received time.Time
+	// Outdated says that a command may have changed the value since. It is stored from format level 3 on.
+	Outdated bool
 }
+
+// The bits of the first byte of a stored LastValue.
+const (
+	valueStamped = 1 << iota
+	valueOutdated
+)
 
 // Time is when the device had the value: its own stamp, unless that is one which a
 // clock that was never set gives, before 2000 or more than a day ahead. The time of
@@ -86,11 +94,14 @@ func (m moment) outdates(v *LastValue, now time.Time, current bool) bool {
 
 // Append appends the stored form (docs/formats/endpoint.md).
 func (v *LastValue) Append(dst []byte) []byte {
-	stamped := byte(0)
+	flags := byte(0)
 	if v.Stamped {
-		stamped = 1
+		flags |= valueStamped
 	}
-	dst = append(dst, stamped)
+	if v.Outdated {
+		flags |= valueOutdated
+	}
+	dst = append(dst, flags)
 	dst = wire.AppendTime(dst, v.Received)
 	if v.Stamped {
 		dst = binary.AppendVarint(dst, v.At.UnixNano())
@@ -101,7 +112,8 @@ func (v *LastValue) Append(dst []byte) []byte {
 // ParseLastValue reads what Append wrote; it copies what it keeps.
 func ParseLastValue(b []byte) (v LastValue, err error) {
 	f := wire.NewFields(b)
-	v.Stamped = f.Byte() == 1
+	flags := f.Byte()
+	v.Stamped, v.Outdated = flags&valueStamped != 0, flags&valueOutdated != 0
 	v.Received = f.Time()
 	v.At = v.Received
 	if v.Stamped {

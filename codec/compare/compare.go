@@ -86,6 +86,10 @@ type Property struct {
 	Time          time.Time       `json:"time,omitzero"` // when Value was received
 	Reference     json.RawMessage `json:"reference,omitempty"`
 	ReferenceTime time.Time       `json:"referenceTime,omitzero"`
+	// Outdated and ReferenceOutdated say that a command may have changed the value since. It then
+	// counts as not known.
+	Outdated          bool `json:"outdated,omitempty"`
+	ReferenceOutdated bool `json:"referenceOutdated,omitempty"`
 	// Command writes the reference value and reads it back. It is "" where there is nothing
 	// to write, or the value cannot be written.
 	Command string `json:"command,omitempty"`
@@ -114,6 +118,7 @@ func Devices(device, reference Side, readOnly bool) Result {
 		p := Property{Path: path.String(), State: stateOf(own[path], wanted[path], device.has(path))}
 		p.Value, p.Time = own[path].shown()
 		p.Reference, p.ReferenceTime = wanted[path].shown()
+		p.Outdated, p.ReferenceOutdated = own[path].outdated(), wanted[path].outdated()
 		if r != nil {
 			p.Name, p.Unit = r.Name, r.Units
 		}
@@ -158,11 +163,11 @@ func (r *Result) append(instance, name string, p Property) {
 
 func stateOf(own, wanted resource, registered bool) State {
 	switch {
-	case wanted == nil:
+	case wanted == nil || wanted.outdated():
 		return NoReference
 	case !registered:
 		return Missing
-	case own == nil:
+	case own == nil || own.outdated():
 		return Unknown
 	case slices.EqualFunc(own, wanted, sameValue):
 		return Same

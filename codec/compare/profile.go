@@ -55,7 +55,7 @@ func (s Side) Settings() (list []Setting) {
 	all := s.resources()
 	for _, path := range slices.SortedFunc(maps.Keys(all), lwm2m.Path.Compare) {
 		_, r := definitions(s.Objects).find(path)
-		if private(path, r) || !writable(r) || all[path].command(path, r != nil) == "" {
+		if private(path, r) || !writable(r) || all[path].outdated() || all[path].command(path, r != nil) == "" {
 			continue
 		}
 		for _, v := range all[path] {

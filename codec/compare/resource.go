@@ -20,6 +20,11 @@ import (
 // resource is the value of a single resource, or the values of its instances in their order.
 type resource []platform.LastValue
 
+// outdated reports whether a command may have changed one of the values since it was received.
+func (r resource) outdated() bool {
+	return slices.ContainsFunc(r, func(v platform.LastValue) bool { return v.Outdated })
+}
+
 // shown is the value as JSON, and when it was received.
 func (r resource) shown() (json.RawMessage, time.Time) {
 	switch {

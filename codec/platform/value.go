@@ -20,6 +20,8 @@ type LastValue struct {
 	Device time.Time // the device's own stamp, zero where it gave none
 	// Untyped: no definition tells the type, and the value is the bytes that came.
 	Untyped bool
+	// Outdated: a write, create, delete or execute may have changed the value since it was received.
+	Outdated bool
 }
 
 // ValuesPath is where the last values of a device are found.
@@ -46,6 +48,9 @@ func AppendLastValue(dst []byte, v *LastValue) []byte {
 	}
 	o.time("time", v.Time)
 	o.time("deviceTime", v.Device)
+	if v.Outdated {
+		o.raw("outdated", json.RawMessage("true"))
+	}
 	return o.close()
 }
 
@@ -92,7 +97,7 @@ func ParseLastValue(body []byte) (v LastValue, err error) {
 	if v.Value, err = parseValue(f.Get("value"), k); err != nil {
 		return LastValue{}, err
 	}
-	v.Untyped = f.Get("bytes") != nil
+	v.Untyped, v.Outdated = f.Get("bytes") != nil, string(f.Get("outdated")) == "true"
 	return v, nil
 }
 

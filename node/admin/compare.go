@@ -44,7 +44,7 @@ var (
 	profileSchema = schemaOf[compare.Profile]("Profile", notes{"source": "The name of the device that it was saved from."}).
 			member("values", shared("ProfileValue"))
 	comparedPropertySchema = schemaOf[compare.Property]("ComparedProperty", notes{
-		"state":   "unknown: the device has not reported the value. missing: it lacks the instance. noReference: only the device has a value.",
+		"state":   "unknown: the device has not reported the value, or it is outdated. missing: it lacks the instance. noReference: the same for the reference.",
 		"value":   "For a multiple resource, an object by instance ID.",
 		"command": "The text of an operation that writes the reference value and reads it back.",
 	}).enum("state", "same different unknown missing noReference")

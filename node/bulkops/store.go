@@ -135,7 +135,7 @@ func (p part) refresh(t *target) error {
 	case err != nil:
 		return err
 	case op != nil && op.Status == operations.Failed:
-		t.State, t.Reason = failed, shorten(op.Failure)
+		t.State, t.Reason = failed, failureReason(op)
 	case op != nil:
 		t.State, t.Reason = state(op.Status), ""
 	case t.State.open():

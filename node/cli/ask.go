@@ -51,6 +51,7 @@ ended yet, and 130 after Ctrl-C.`,
 			f.Func("timeout", "wait up to this `DURATION`, such as 30s or 2h; by default 10m for a device that is awake", a.setTimeout)
 			f.BoolVar(&a.noWait, "no-wait", false, "print the ID of the operation, and do not wait")
 			f.BoolVar(&a.json, "json", false, "print each operation as a line of JSON")
+			a.yesFlag(f)
 		},
 	}
 }
@@ -76,6 +77,9 @@ func (a *askCommand) run() error {
 	}
 	var err error
 	if a.text, err = a.operationText(words); err != nil {
+		return err
+	}
+	if err := a.confirmCommands(a.text, a.group != ""); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

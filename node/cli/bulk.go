@@ -45,7 +45,8 @@ func declareBulk(inv *invocation) command {
 
   dormouse bulk run --filter 'state:late cell:31007' 'read /3/0/9'`,
 		Verbs: []command{
-			{Use: "run COMMAND...", Short: "send a command, and print the ID of the bulk operation", Run: b.runCommand, Flags: b.startFlags},
+			{Use: "run COMMAND...", Short: "send a command, and print the ID of the bulk operation", Run: b.runCommand,
+				Flags: func(f *flagSet) { b.startFlags(f); b.yesFlag(f) }},
 			{Use: "firmware NAME VERSION", Short: "install a firmware package, and print the ID of the bulk operation", Run: b.updateFirmware, Flags: b.startFlags},
 			{Use: "retry ID", Short: "start a new bulk operation for the devices that failed", Run: withID(b.retry), Flags: b.scheduleFlags},
 			{Use: "list", Short: "list the bulk operations, newest first", Run: b.list, Ignores: "every note wait json"},
@@ -95,6 +96,9 @@ func (b *bulkCommand) setOnce(member string) func(string) error {
 func (b *bulkCommand) runCommand() error {
 	text, err := b.operationText(b.arguments)
 	if err != nil {
+		return err
+	}
+	if err := b.confirmCommands(text, true); err != nil {
 		return err
 	}
 	return b.start("c8y_Command", map[string]string{"text": text})
@@ -210,7 +214,7 @@ func (b *bulkCommand) print(op *platform.BulkOperation) error {
 		fmt.Fprintln(b.Out, shown(d.Failure))
 	}
 	for _, reason := range slices.Sorted(maps.Keys(d.Reasons)) {
-		fmt.Fprintf(b.Out, "%d failed: %s\n", d.Reasons[reason], shown(reason))
+		fmt.Fprintf(b.Out, "%d failed: %s\n", d.Reasons[reason], printable(reason))
 	}
 	return nil
 }

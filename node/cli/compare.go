@@ -56,6 +56,11 @@ func (inv *invocation) compare(read, write bool) error {
 	_ = out.row("PATH", "NAME", "HERE", "REFERENCE", "STATE") // only buffered, so it cannot fail
 	for _, d := range list {
 		state := string(d.State)
+		if d.Outdated || d.ReferenceOutdated {
+			state = "out of date: compare with --read"
+		} else if d.State == compare.Missing {
+			state = "no such instance"
+		}
 		if write && d.Command != "" {
 			operation, err := inv.queueOperation(id, d.Command)
 			if err != nil {
@@ -96,7 +101,7 @@ func differences(r *compare.Result, paths []string) (list []compare.Property, er
 	for _, instance := range r.Instances {
 		for _, d := range instance.Properties {
 			below := func(prefix string) bool { return strings.HasPrefix(d.Path+"/", prefix) }
-			differs := d.State != compare.Same && d.State != compare.NoReference
+			differs := d.State != compare.Same && (d.State != compare.NoReference || d.ReferenceOutdated)
 			if differs && (prefixes == nil || slices.ContainsFunc(prefixes, below)) {
 				list = append(list, d)
 			}

@@ -20,6 +20,7 @@ type people struct {
 	flags         *flagSet
 	tenant        string // of the users: "" is one's own
 	generate      bool
+	yes           bool // the value of --yes
 }
 
 // generateFlag declares --generate. what names the secret that it makes.

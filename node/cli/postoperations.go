@@ -16,6 +16,9 @@ func declarePostOperations(inv *invocation) command {
 		if err != nil {
 			return err
 		}
+		if err := inv.confirmCommands(text, true); err != nil {
+			return err
+		}
 		return inv.setPostOperations(text)
 	}
 	return command{
@@ -23,7 +26,7 @@ func declarePostOperations(inv *invocation) command {
 		Long: "They run on every device of the tenant, as one operation after each full registration.",
 		Verbs: []command{
 			{Use: "show", Short: "print the commands", Run: inv.showPostOperations},
-			{Use: "set COMMAND...", Short: "replace the commands", Run: set,
+			{Use: "set COMMAND...", Short: "replace the commands", Run: set, Flags: inv.yesFlag,
 				Long: "Each argument is a command, such as 'write /1/0/3 60'. A dash reads them from standard input, one per line."},
 			{Use: "clear", Short: "remove the commands", Run: func() error { return inv.setPostOperations("") }},
 		},

@@ -69,7 +69,7 @@ func (v view) valuesOf(ctx context.Context, e ids.Endpoint, below lwm2m.Path) ([
 		if err == nil && below.Contains(path) {
 			var v endpoint.LastValue
 			if v, err = endpoint.ParseLastValue(value); err == nil {
-				shown := platform.LastValue{Path: path, Value: registry.Blank(path, v.Value), Time: v.Received, Untyped: types.KindOf(path) == lwm2m.KindNone}
+				shown := platform.LastValue{Path: path, Value: registry.Blank(path, v.Value), Time: v.Received, Outdated: v.Outdated, Untyped: types.KindOf(path) == lwm2m.KindNone}
 				if v.Stamped {
 					shown.Device = v.At
 				}

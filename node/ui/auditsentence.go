@@ -50,17 +50,43 @@ type auditedObject struct {
 // auditSentences turns audit entries into sentences. It looks up each managed object once, to name
 // it.
 func (v *visit) auditSentences(records []auditRecord) (lines []auditLine) {
-	objects := map[string]auditedObject{"": {}}
+	objects, searched := map[string]auditedObject{"": {}}, map[string]bool{}
 	for i := range records {
 		id := records[i].Source.ID
 		o, known := objects[id]
 		if !known {
 			_ = v.get(platform.ObjectsPath+"/"+id, url.Values{"withChildren": {"false"}}, &o) // if it is gone, the entry has its name or its ID
-			objects[id] = o
 		}
+		if o.Name == "" && id != "" && records[i].value("name")+records[i].value("endpointId") == "" && !searched[id] {
+			o.Name, searched[id] = v.formerName(id), true
+		}
+		objects[id] = o
 		lines = append(lines, records[i].sentence(v.user.Tenant, &o))
 	}
 	return foldAuditLines(records, lines)
+}
+
+// formerName returns the name that the audit log has for a deleted managed object, or "".
+func (v *visit) formerName(id string) string {
+	var list struct{ AuditRecords []auditRecord }
+	_ = v.get(platform.AuditPath, url.Values{"source": {id}, "pageSize": {"1"}}, &list) // the sentence can do without it
+	if len(list.AuditRecords) == 0 {
+		return ""
+	}
+	return cmp.Or(list.AuditRecords[0].value("name"), list.AuditRecords[0].value("endpointId"))
+}
+
+// rewordChild names both objects of an entry about a member of a group or another child.
+func (r *auditRecord) rewordChild(line *auditLine, parent *auditedObject) {
+	if !strings.Contains(r.Text, "/child") { // the request has created the child, and the entry is about that
+		line.Did = "created and added the member"
+		return
+	}
+	var child auditedObject
+	if json.Unmarshal([]byte(r.value("managedObject")), &child) == nil && child.Name != "" {
+		line.Did = "added " + clipForSentence(child.Name) + " to"
+	}
+	line.What = cmp.Or(parent.Name, "the object "+r.Source.ID)
 }
 
 // auditPhrases holds the wording of activities for which the default "verb the noun" reads badly. A
@@ -124,6 +150,9 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 		}
 	case auditPages[kind] != "" && verb != "removed":
 		line.Address = Root + auditPages[kind] + url.PathEscape(line.What)
+	}
+	if kind == "child" {
+		r.rewordChild(&line, o)
 	}
 	if kind == "subscription" {
 		r.rewordSubscription(verb, &line)

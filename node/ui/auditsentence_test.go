@@ -31,3 +31,15 @@ func TestAuditSentences(t *testing.T) {
 		}
 	}
 }
+
+func TestAuditNamesMemberAndGroup(t *testing.T) {
+	var r auditRecord
+	const entry = `{"activity":"child.added","text":"/inventory/managedObjects/7/childAssets","source":{"id":"7"},
+		"changes":[{"attribute":"managedObject","newValue":{"id":"8","name":"meter-1"}}]}`
+	if err := json.Unmarshal([]byte(entry), &r); err != nil {
+		t.Fatal(err)
+	}
+	if l := r.sentence("acme", &auditedObject{Name: "Harbour"}); l.Did+" "+l.What != "added meter-1 to Harbour" {
+		t.Errorf("%+v", l)
+	}
+}

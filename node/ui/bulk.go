@@ -11,6 +11,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/hazard"
 	"dormouse/node/ui/words"
 )
 
@@ -65,6 +66,12 @@ func bulkSentence(b *platform.BulkOperation, clock words.Clock) string {
 	if p.Failed > 0 {
 		counts += ", " + words.Number(p.Failed) + " failed"
 	}
+	for reason := range b.Details.Reasons {
+		if strings.Contains(reason, ". Succeeded: line ") {
+			counts += ", though some lines succeeded"
+			break
+		}
+	}
 	switch {
 	case b.Details.Failure != "":
 		return "Stopped: " + counts
@@ -105,6 +112,13 @@ type bulkPage struct {
 	Devices       []bulkDeviceRow
 	Pager         listPager
 	Cancel, Retry *changeForm
+	RetryWarnings []string // about its hazardous commands
+}
+
+// text returns the commands of the bulk operation, or "" if it has none.
+func (p *bulkPage) text() string {
+	n, _ := platform.ParsePrototype(p.Prototype) // the API has checked it
+	return n.Text
 }
 
 type bulkReason struct{ Count, Text string }
@@ -150,6 +164,7 @@ func showBulk(v *visit) (view, error) {
 	stoppedEarly := b.Details.Failure != "" && b.Details.Skipped > 0
 	if v.can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
 		// The key makes repeated clicks retry the same failures only once.
+		p.RetryWarnings = hazard.Warnings(p.text(), hazard.Interrupts)
 		p.Retry = v.newChangeForm("retry", "Try the failed ones again", "", hiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
 	}
 	return view{template: "bulk", title: p.Sentence, section: "operations", data: p}, err

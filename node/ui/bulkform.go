@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
+	"dormouse/node/internal/hazard"
 	"dormouse/node/ui/words"
 )
 
@@ -92,7 +93,12 @@ func bulkInputs(v *visit, mainInput input, count int64) []input {
 		{Name: "start", Label: "Start", Type: "datetime-local", Hint: "In the time zone " + v.clock.Zone.String() + ". Empty: now."},
 		{Name: "note", Label: "Note", Hint: "Tells others what it is for."},
 	}
-	return append(list, confirmInputs(count)...)
+	warning := v.hazardWarning(hazard.Unknown)
+	if warning == "" {
+		return append(list, confirmInputs(count)...)
+	}
+	confirm := input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: warning + " Type " + words.Number(count) + " to confirm."}
+	return append(list, hiddenInput("count", strconv.FormatInt(count, 10)), hiddenInput("warned", warning), confirm)
 }
 
 // readSelection counts the selected devices and names the first ones. Of a filter's devices it
@@ -168,6 +174,12 @@ func startBulk(v *visit) (c apiChange, err error) {
 			return c, invalidInput("The start “%s” is no time in the future. Leave it empty to start now.", typed)
 		}
 		c.body["startDate"] = start.Format(time.RFC3339)
+	}
+	if warning := v.hazardWarning(hazard.Unknown); warning != "" && !v.wantsCommand() {
+		shown, err := v.formNumber("count", "count")
+		if typed, _ := v.formNumber("confirm", ""); err != nil || typed != shown || v.mustWarn(hazard.Unknown) {
+			return c, invalidInput("Nothing was sent yet: %s Type the number of devices, %s, to confirm.", warning, words.Number(shown))
+		}
 	}
 	return c, checkTypedCount(v)
 }

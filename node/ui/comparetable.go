@@ -58,8 +58,9 @@ type compareRow struct {
 }
 
 type compareValue struct {
-	Text string // "" if the value is unknown
-	At   words.Moment
+	Text     string // "" if the value is unknown
+	At       words.Moment
+	Outdated bool
 }
 
 // newCompareTable builds the table from the API's result and the device's recent operations. A
@@ -125,8 +126,8 @@ func lastWrites(newestFirst []operation) map[string]*operation {
 func newCompareRow(p *compare.Property, write *operation, c words.Clock) compareRow {
 	row := compareRow{
 		ID: strings.ReplaceAll(p.Path, "/", "-"), Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Command: p.Command,
-		Own:     compareValue{compareText(p.Value, p.Unit), c.Moment(p.Time)},
-		Wanted:  compareValue{compareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime)},
+		Own:     compareValue{compareText(p.Value, p.Unit), c.Moment(p.Time), p.Outdated},
+		Wanted:  compareValue{compareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime), p.ReferenceOutdated},
 		Differs: p.State != compare.Same && p.State != compare.NoReference,
 	}
 	switch {
@@ -134,6 +135,8 @@ func newCompareRow(p *compare.Property, write *operation, c words.Clock) compare
 		row.Says = "equal"
 	case p.State == compare.Missing:
 		row.Says = "the device lacks this instance"
+	case p.Outdated || p.ReferenceOutdated:
+		row.Says = "read again to compare"
 	case p.Command == "" && row.Differs:
 		row.Says = "cannot be written"
 	default:
@@ -145,11 +148,11 @@ func newCompareRow(p *compare.Property, write *operation, c words.Clock) compare
 		row.Outcome, row.Waiting, row.Command = newRowStatus(write, 0, c), write.ID, ""
 	case write.Command.Text == p.Command, p.State == compare.Same && c.Now.Sub(write.Updated) < syncShownFor:
 		row.Outcome = newRowStatus(write, 0, c)
-		if row.Outcome != nil && row.Differs && write.Status == "SUCCESSFUL" {
+		if row.Outcome != nil && row.Differs && !p.Outdated && write.Status == "SUCCESSFUL" {
 			row.Outcome.Icon, row.Outcome.Kind, row.Outcome.Says.After = "s-late", "late", ", but it reports another value"
 		}
 	}
-	row.folded = !row.Differs && row.Outcome == nil
+	row.folded = !row.Differs && !p.ReferenceOutdated && row.Outcome == nil
 	return row
 }
 

@@ -48,7 +48,7 @@ func (v *visit) hasDevices() (bool, error) {
 
 func showGettingStarted(v *visit) (view, error) {
 	p := gettingStartedPage{Addresses: v.site.Devices(hostOf(v.Host)), CanAdd: v.can(access.DeviceAdmin)}
-	p.Simulate = "bin/dormouse-bench device -n 1 --server '" + p.Addresses.CoAP + "'"
+	p.Simulate = program("dormouse-bench") + " device -n 1 --server '" + p.Addresses.CoAP + "'"
 	p.AcceptsUnknown = v.site.AcceptsUnknown() && v.user.Tenant == access.Management
 	list, err := v.recentRefusals(10)
 	if err != nil {

@@ -30,6 +30,7 @@ type instanceView struct {
 type resourceView struct {
 	ID, Name, Path, About string
 	Values                []valueView
+	Outdated              bool         // a command may have changed the value since
 	Age                   words.Moment // set if the value is older than the others
 	Outcome               *rowStatus
 	Read, Write, Run      bool
@@ -131,7 +132,7 @@ func (f *instanceData) newRow(r *resourceDefinition, newest time.Time) resourceV
 		if p.IsResourceInstance() {
 			shown.Of = strconv.Itoa(int(p.ResourceInstance()))
 		}
-		row.Values = append(row.Values, shown)
+		row.Values, row.Outdated = append(row.Values, shown), row.Outdated || v.Outdated
 		if newest.Sub(v.Time) > staleValueAge {
 			row.Age = f.clock.Moment(v.Time)
 		}

@@ -177,7 +177,7 @@ func mappingCommand(t *deviceType, resource int, m *resourceMapping) string {
 	if err != nil {
 		return ""
 	}
-	return "dormouse types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + singleQuoted(string(b)) + " --version " + t.Version
+	return program("dormouse") + " types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + singleQuoted(string(b)) + " --version " + t.Version
 }
 
 // decoderOptions returns an option for each decoder, and marks the chosen ones.

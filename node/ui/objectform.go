@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
+	"dormouse/node/internal/hazard"
 	"dormouse/node/ui/words"
 )
 
@@ -174,10 +175,11 @@ func describeDataType(r *resourceDefinition) string {
 }
 
 func executeForm(row *resourceView) *objectForm {
+	warnings := hazard.Warnings("execute "+row.Path, hazard.Interrupts)
 	return &objectForm{
 		Do: "execute", Title: "Execute " + row.Name + "?", Path: row.Path, Button: "Execute", LineTemplate: "execute " + row.Path + " {arguments}",
 		Fields: []formInput{{Name: "arguments", Label: "Arguments, if it takes any", Kind: "text", Size: 24}},
-		Hint:   "Arguments are like 0='a',1. Most take none.",
+		Hint:   strings.Join(append(warnings, "Arguments are like 0='a',1. Most take none."), " "), Danger: len(warnings) > 0,
 	}
 }
 

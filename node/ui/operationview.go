@@ -173,20 +173,36 @@ func describeSuccess(o *operation) string {
 
 // describeFailure explains the first failed line of an operation, or else its failure reason.
 func describeFailure(o *operation) string {
-	if o.cancelled() {
-		return "It was taken back before it ran."
-	}
 	lines := o.lines()
+	if o.cancelled() && len(o.Results) > 0 {
+		return "It was cancelled." + describeSucceededLines(o, len(lines))
+	} else if o.cancelled() {
+		return "It was cancelled before it ran."
+	}
 	for i := range o.Results {
 		if r := &o.Results[i]; r.Error != "" && i < len(lines) {
 			text := describeLineFailure(r, &lines[i])
 			if len(lines) > 1 {
-				return r.Line + ": " + text
+				return r.Line + ": " + text + describeSucceededLines(o, len(lines))
 			}
 			return text
 		}
 	}
 	return failureSentence(o.FailureReason)
+}
+
+// describeSucceededLines returns a sentence such as " 1 of 2 lines succeeded.", or "" if none did.
+func describeSucceededLines(o *operation, lines int) string {
+	var n int64
+	for i := range o.Results {
+		if o.Results[i].Error == "" {
+			n++
+		}
+	}
+	if n == 0 {
+		return ""
+	}
+	return " " + words.Number(n) + " of " + words.Count(int64(lines), "line") + " succeeded."
 }
 
 // newLineViews pairs each command line of an operation with its result.

@@ -40,6 +40,8 @@ type overviewPage struct {
 	States, Alarms, Operations []countRow // nil if the user may not see them
 	Cluster                    string
 	CanOperateCluster          bool
+
+	severeAlarms string // see describeSevereAlarms
 }
 
 // countRow is a count with a link to the list that it counts.
@@ -100,8 +102,11 @@ func showOverview(v *visit) (view, error) {
 	p.readSidebars(v, o.Total == 1 && o.Gaps.None())
 	title := "Overview"
 	if n := countProblemDevices(&o); n > 0 {
-		title = words.Number(n) + " " + oneOrMany(n, "needs", "need") + " you"
+		title = words.Count(n, "device") + oneOrMany(n, " needs", " need") + " attention"
+	} else if p.severeAlarms != "" {
+		title = p.severeAlarms
 	}
+	p.Sentence = headline(&o, p.severeAlarms)
 	return view{template: "overview", title: title, section: "overview", data: p}, nil
 }
 
@@ -203,6 +208,7 @@ func (p *overviewPage) readAlarms(v *visit) error {
 	if err := v.get(backend.AlarmGroupsPath, nil, &all); err != nil {
 		return err
 	}
+	p.severeAlarms = describeSevereAlarms(&all)
 	for _, severity := range severityOrder {
 		one := alarmFilter{Severity: severity}
 		if n, _ := one.count(&all); n > 0 {

@@ -86,3 +86,18 @@ func TestLoadOfADayIsDrawn(t *testing.T) {
 		}
 	}
 }
+
+func TestHeadlineNamesSevereAlarms(t *testing.T) {
+	alarms := backend.AlarmGroups{Groups: []backend.AlarmGroup{
+		{Severity: "CRITICAL", Count: 4}, {Severity: "CRITICAL", Count: 2}, {Severity: "MAJOR", Count: 1}, {Severity: "MINOR", Count: 9},
+	}}
+	o := backend.Overview{Total: 47}
+	if got := headline(&o, describeSevereAlarms(&alarms)); got != "6 critical and 1 major alarms are open" {
+		t.Error(got)
+	}
+	o.Problems, alarms.Groups = make([]backend.Problem, 1), alarms.Groups[2:]
+	o.Problems[0].Count = 2
+	if got := headline(&o, describeSevereAlarms(&alarms)); got != "2 of 47 devices need attention, and 1 major alarm is open" {
+		t.Error(got)
+	}
+}

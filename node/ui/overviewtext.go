@@ -41,7 +41,7 @@ func countProblemDevices(o *backend.Overview) (n int64) {
 // newOverviewPage builds the parts of the page that the API's overview provides.
 func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	p := &overviewPage{
-		Sentence: overviewSentence(o), Detail: overviewDetail(o, c), Missing: describeGaps(o.Gaps),
+		Detail: strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations)), Missing: describeGaps(o.Gaps),
 		CheckIns: newCheckInChart(o.CheckIns, c), Operations: operationCountRows(o.Operations), Cluster: "All devices are served.",
 	}
 	if o.Total > 10_000 { // for smaller fleets the figures are only seconds old
@@ -65,7 +65,48 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	return p
 }
 
-// overviewSentence returns the heading of the overview.
+// headline returns the heading of the overview. Open critical and major alarms replace a sentence that
+// says that all is well, and join any other.
+func headline(o *backend.Overview, severeAlarms string) string {
+	switch {
+	case severeAlarms == "":
+		return overviewSentence(o)
+	case countProblemDevices(o) > 0 || !o.Gaps.None():
+		return overviewSentence(o) + ", and " + severeAlarms
+	}
+	return severeAlarms
+}
+
+// describeSevereAlarms returns a text such as "6 critical and 2 major alarms are open", or "" if
+// there are none.
+func describeSevereAlarms(all *backend.AlarmGroups) string {
+	var parts []string
+	var total int64
+	for _, severity := range []string{"CRITICAL", "MAJOR"} {
+		filter := alarmFilter{Severity: severity}
+		if n, _ := filter.count(all); n > 0 {
+			parts, total = append(parts, words.Number(n)+" "+strings.ToLower(severity)), total+n
+		}
+	}
+	if total == 0 {
+		return ""
+	}
+	return strings.Join(parts, " and ") + oneOrMany(total, " alarm is open", " alarms are open")
+}
+
+// describeFailedOperations returns a sentence with a blank before it, or "" if no operation failed.
+func describeFailedOperations(counts *backend.OperationCounts) string {
+	if counts == nil || counts.Failed == 0 {
+		return ""
+	}
+	text := words.Count(counts.Failed, "operation") + " failed in the last 24 hours."
+	if counts.More {
+		return " At least " + text
+	}
+	return " " + text
+}
+
+// overviewSentence says how the devices stand.
 func overviewSentence(o *backend.Overview) string {
 	bad, all := countProblemDevices(o), words.Count(o.Total, "device")
 	inTime := o.States["awake"] + o.States["asleep"] + o.States["alwaysOn"]

@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/internal/hazard"
 	"dormouse/node/ui/words"
 )
 
@@ -25,6 +26,7 @@ type postOperationsPage struct {
 	Device          string // endpoint name of the device for the trial
 	Outcome         *trialStatus
 	Command         string
+	Warning         string // about hazardous commands that were not sent or saved yet
 }
 
 type lineFault struct {
@@ -63,6 +65,9 @@ func showPostOperations(v *visit) (view, error) {
 			return view{}, err
 		}
 		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(commandLines(p.Text)) > 0
+		if v.PostFormValue("do") != "check" {
+			p.Warning = v.hazardWarning(hazard.Interrupts)
+		}
 		if op := v.PostFormValue("operation"); op != "" {
 			f, err := v.trialStatus(op)
 			if err != nil {
@@ -89,9 +94,9 @@ func commandLines(text string) (lines []string) {
 func postOperationsCommand(text string) string {
 	lines := commandLines(text)
 	if len(lines) == 0 {
-		return "dormouse post-operations clear"
+		return program("dormouse") + " post-operations clear"
 	}
-	s := "dormouse post-operations set"
+	s := program("dormouse") + " post-operations set"
 	for _, line := range lines {
 		s += " " + singleQuoted(line)
 	}
@@ -99,6 +104,9 @@ func postOperationsCommand(text string) string {
 }
 
 func savePostOperations(v *visit) (string, error) {
+	if v.mustWarn(hazard.Interrupts) {
+		return "", errShowFormAgain
+	}
 	return Root + "types/after?saved", v.do(http.MethodPut, platform.PostOperationsPath, map[string]string{"text": v.PostFormValue("text")}, nil)
 }
 
@@ -107,6 +115,9 @@ func tryPostOperations(v *visit) (string, error) {
 	name := strings.TrimSpace(v.PostFormValue("device"))
 	if name == "" {
 		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "Name the device to try it on, by its endpoint."}
+	}
+	if v.mustWarn(hazard.Interrupts) {
+		return "", errShowFormAgain
 	}
 	device, err := v.api().DeviceID(v.Context(), name)
 	if isNotFound(err) {

@@ -83,6 +83,9 @@ func stepOf(name string) int {
 // securityModes lists the security modes with their labels.
 var securityModes = []choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"}, {Value: "NO_SEC", Name: "None"}}
 
+// keyHint says how a key is typed.
+const keyHint = "In hex digits, two for each byte, such as 00a1ff."
+
 // newFormField builds the form field for a field of a registration. The field's kind decides the type
 // of input.
 func newFormField(f *provision.Field, value string) formField {
@@ -100,6 +103,7 @@ func newFormField(f *provision.Field, value string) formField {
 	case provision.KindURI, provision.KindBytes:
 		r.Kind = "code"
 	case provision.KindKey:
+		r.Hint = keyHint
 		r.Kind, r.KeyAction = "code", map[string]string{"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey"}[f.Name]
 	case provision.KindInteger:
 		r.Kind = "number"

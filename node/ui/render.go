@@ -16,7 +16,7 @@ var templateFiles embed.FS
 
 // templates holds all templates by the names that they define.
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
-	"icon": icon, "asset": asset,
+	"icon": icon, "asset": asset, "program": program,
 }).ParseFS(templateFiles, "pages/*.html", "parts/*.html"))
 
 // icon returns the HTML of an icon from icons.svg. The kind sets its colour: ok, sleep, late, bad

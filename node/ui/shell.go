@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/command"
+	"dormouse/node/internal/hazard"
 )
 
 func init() {
@@ -29,6 +30,7 @@ type shellPage struct {
 	Results  []shellEntry // newest last
 	Typed    string       // the posted text, if it was not sent
 	Wrong    *shellError
+	Warning  string // about the hazardous commands of Typed
 	Help     []shellHelp
 	SendTime phrase
 	Seen     string // see markSeen
@@ -67,7 +69,7 @@ func showShell(v *visit) (view, error) {
 	}
 	if typed := shellText(v); typed != "" {
 		if p.Help = shellHelpFor(typed); p.Help == nil {
-			p.Typed, p.Wrong = typed, findShellError(typed)
+			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), v.hazardWarning(hazard.Interrupts)
 		}
 	}
 	return view{template: "shell", title: "Shell, " + top.Device.Name, section: "devices", data: p}, nil
@@ -91,10 +93,10 @@ func shellText(v *visit) string {
 	return strings.TrimSpace(strings.ReplaceAll(v.PostFormValue("text"), "\r\n", "\n"))
 }
 
-// enterCommand queues the posted text, unless it asks for help or has a syntax error.
+// enterCommand queues the posted text, unless it asks for help, has a syntax error or needs a warning first.
 func enterCommand(v *visit) (string, error) {
 	text := shellText(v)
-	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil {
+	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil || v.mustWarn(hazard.Interrupts) {
 		return "", errShowFormAgain
 	}
 	return submitCommand(v, text)

@@ -16,6 +16,7 @@ type lastValue struct {
 	Bytes, Text string // set for a value of unknown type
 	Time        time.Time
 	DeviceTime  time.Time
+	Outdated    bool
 }
 
 // valueView is a value as a row shows it.

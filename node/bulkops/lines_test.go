@@ -1,0 +1,21 @@
+package bulkops
+
+import (
+	"testing"
+
+	"dormouse/actors/operations"
+)
+
+func TestReasonSaysWhichLinesRan(t *testing.T) {
+	const two, refused = "write /3/0/15 secret\nexecute /3/0/5", `{"error":"4.04 Not Found"}`
+	for _, c := range []struct{ text, results, failure, want string }{
+		{"execute /3/0/5", "[" + refused + "]", "4.04 Not Found", "4.04 Not Found"},
+		{two, "[{}," + refused + "]", "4.04 Not Found", "4.04 Not Found. Failed: line 2 (execute /3/0/5). Succeeded: line 1 (write /3/0/15)."},
+		{two, "[{}]", "cancelled", "cancelled. Succeeded: line 1 (write /3/0/15). Not finished: line 2 (execute /3/0/5)."},
+		{two, "", "cancelled", "cancelled"},
+	} {
+		if got := failureReason(&operations.Operation{Text: c.text, Results: c.results, Failure: c.failure}); got != c.want {
+			t.Errorf("%q, want %q", got, c.want)
+		}
+	}
+}

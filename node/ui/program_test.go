@@ -1,0 +1,42 @@
+package ui
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+func TestProgramIsShownAsItCanBeTyped(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	if err := os.Mkdir("bin", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile("bin/dormouse-bench", nil, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	bin := filepath.Join(dir, "bin")
+	for _, c := range []struct{ running, path, want string }{
+		{"bin/dormouse", "", "bin/dormouse-bench"}, // make run
+		{bin + "/dormouse", bin, "dormouse-bench"}, // the package
+		{"dormouse", bin, "dormouse-bench"},
+		{"/elsewhere/dormouse", "", "dormouse-bench"},
+	} {
+		t.Setenv("PATH", c.path)
+		if got := programBeside(c.running, "dormouse-bench"); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func TestNoPageNamesTheBuildDirectory(t *testing.T) {
+	names, _ := fs.Glob(templateFiles, "*/*.html") // the pattern is valid
+	for _, name := range names {
+		text, _ := fs.ReadFile(templateFiles, name)
+		if found := regexp.MustCompile(`bin/dormouse|go run \./`).Find(text); found != nil {
+			t.Errorf(`%s shows %q, which an installed node lacks: use {{program "dormouse"}}`, name, found)
+		}
+	}
+}
