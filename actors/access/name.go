@@ -42,7 +42,7 @@ func ParseTenantID(s string) (string, error) {
 	id := lower(s)
 	for i := range len(id) {
 		if c := id[i]; !alphanumeric(c) && c != '-' && c != '_' {
-			return "", invalid("a tenant's ID has letters, digits, - and _ alone")
+			return "", invalid("a tenant's ID has only letters, digits, - and _")
 		}
 	}
 	return id, nil
@@ -57,7 +57,7 @@ func ParseUserName(s string) (string, error) {
 	name := lower(s)
 	for i := range len(name) {
 		if c := name[i]; !alphanumeric(c) && !strings.ContainsRune("-_.@+", rune(c)) {
-			return "", invalid("a user's name has letters, digits, and - _ . @ + alone")
+			return "", invalid("a user's name has only letters, digits and - _ . @ +")
 		}
 	}
 	return name, nil

@@ -21,7 +21,7 @@ func CheckPassword(user string, password Secret) error {
 	case len(password) < MinPassword || len(password) > MaxPassword:
 		return invalid("a password has %d to %d bytes", MinPassword, MaxPassword)
 	case strings.EqualFold(string(password), user):
-		return invalid("a password is not the user's name")
+		return invalid("a password must differ from the user's name")
 	}
 	return nil
 }

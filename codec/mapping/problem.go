@@ -70,7 +70,7 @@ func (m *mapper) problem(kind bool, n *lwm2m.Node, when Time, what string) {
 func (p Problem) alarm(n *lwm2m.Node, when Time, what string) Alarm {
 	a := Alarm{Time: when, Path: p.Path, Type: p.alarmType(), Status: "ACTIVE", Count: 1}
 	if !p.Failed {
-		a.Severity, a.Text = "MINOR", fmt.Sprintf("No device protocol defines the resource %s. Its values are kept; upload the definition of object %d to map them.", p.Path, p.Path.Object())
+		a.Severity, a.Text = "MINOR", fmt.Sprintf("No device type defines the resource %s. Its values are kept; upload the definition of object %d to map them.", p.Path, p.Path.Object())
 		return a
 	}
 	if what == "" {
@@ -105,7 +105,7 @@ func (m *mapper) sumUp(when Time) {
 	}
 	m.Alarms = append(m.Alarms, Alarm{
 		Time: when, Type: MappingProblems, Severity: "MAJOR", Status: "ACTIVE", Count: 1,
-		Text: fmt.Sprintf("More than %d resources have no device protocol, or values that cannot be mapped. The further ones have no alarm of their own.", MaxProblems),
+		Text: fmt.Sprintf("More than %d resources have no device type, or values that cannot be mapped. The further ones have no alarm of their own.", MaxProblems),
 	})
 }
 

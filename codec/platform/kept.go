@@ -105,7 +105,7 @@ func (f Fragments) KeptBy(m *ManagedObject) error {
 			continue
 		}
 		if shown == nil || !(Fragment{name, raw}).same(shown) {
-			return fmt.Errorf("%w: %s is the server's to say, and cannot be set", ErrShape, name)
+			return fmt.Errorf("%w: %s is set by the server", ErrShape, name)
 		}
 	}
 	return nil

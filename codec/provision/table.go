@@ -103,7 +103,7 @@ var devices = newTable(
 		Description: "The device stores notifications while it is disabled or offline, /1/x/6; not written where it is not given."},
 		boolean(func(d *Device) *Optional[bool] { return &d.NotificationStoring })},
 	column[Device]{Field{Column: "disableTimeout", Name: "disableTimeout", Kind: KindInteger, Unit: "s", Max: maxPeriod, tag: 21, Example: "86400",
-		Description: "Time that a disabled server stays so, /1/x/5; not written where it is not given."},
+		Description: "Time that a disabled server stays disabled, /1/x/5; not written where it is not given."},
 		timeout(period(time.Second, func(d *Device) *Optional[time.Duration] { return &d.DisableTimeout }))},
 	column[Device]{Field{Column: "lwm2mRequestTimeout", Name: "lwm2mRequestTimeout", Object: true, Kind: KindInteger, Unit: "ms", Min: leastTimeout, Max: mostTimeout, tag: 22, Example: "180000",
 		Description: "Time that a request of an operation may take; the node's setting where none is given, and another setting of it is the most."},

@@ -69,7 +69,7 @@ func (s *Service) makeToken(ctx context.Context, at owner.Here, by *access.Princ
 	session := scope != access.Permissions(n.Scope)
 	scope = scope.Whole()
 	if by.Token != 0 {
-		return made, access.Forbid("%s logged in with a token, which makes no others", by.Actor())
+		return made, access.Forbid("%s logged in with a token, and a token cannot make tokens", by.Actor())
 	}
 	if err := by.Must(scope); err != nil {
 		return made, err
@@ -122,7 +122,7 @@ func orBusy(err error) error {
 	if err != nil {
 		return err
 	}
-	return backend.Refuse(backend.ErrBusy, "The token's ID is another's: try again.")
+	return backend.Refuse(backend.ErrBusy, "The token's ID is taken: try again.")
 }
 
 // RevokeToken ends a token: one's own, or that of a user whom he may change.

@@ -271,7 +271,7 @@ func (s *Service) ChangePassword(ctx context.Context, by *access.Principal, old,
 func (s *Service) changePassword(ctx context.Context, at owner.Here, by *access.Principal, w *passwordShape) error {
 	old, password := access.Secret(w.Old), access.Secret(w.New)
 	if by.Token != 0 {
-		return access.Forbid("%s logged in with a token, which changes no password", by.Actor())
+		return access.Forbid("%s logged in with a token, and a token cannot change passwords", by.Actor())
 	}
 	if password == "" {
 		return backend.Refuse(backend.ErrUnprocessable, "There is no new password.")
@@ -279,7 +279,7 @@ func (s *Service) changePassword(ctx context.Context, at owner.Here, by *access.
 	l := access.Login{Tenant: by.Home, Home: by.Home, User: by.User, Password: old}
 	before, err := s.proveUser(ctx, &l, by.Source)
 	if err == access.ErrUnauthorized {
-		return access.Forbid("the old password is another one")
+		return access.Forbid("the old password is wrong")
 	}
 	if err != nil {
 		return err

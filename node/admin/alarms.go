@@ -241,7 +241,7 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	q := parseQuery(r.URL.RawQuery)
 	if change.Status == 0 || change.Text != nil || change.Severity != 0 || len(change.Other) > 0 {
-		q.unprocessable("The status, and nothing else, can be changed of many alarms.")
+		q.unprocessable("Only the status can be changed for many alarms at once.")
 	}
 	f := s.alarmFilter(r, q)
 	var anyTime backend.Span

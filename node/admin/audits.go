@@ -58,7 +58,7 @@ func (s *site) auditPage(r *http.Request, f *auditFilter, before access.AuditID,
 			cursor, err = strconv.ParseUint(string(text), 10, 64)
 		}
 		if err != nil {
-			return list, backend.Refuse(backend.ErrBadRequest, "The cursor is none of ours.")
+			return list, backend.Refuse(backend.ErrBadRequest, "The cursor is not valid for this list.")
 		}
 		if !p.Total {
 			before = access.AuditID(cursor)

@@ -168,7 +168,7 @@ func (p *parameters) paging(size int64) paging {
 		withElements: p.bool("withTotalElements"),
 	}
 	if len(g.cursor) > filter.MaxCursor {
-		p.fault("the cursor is none of ours")
+		p.fault("the cursor is not valid for this list")
 	}
 	return g
 }

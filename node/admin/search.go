@@ -63,7 +63,7 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
 	page := backend.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
 	if len(page.Cursor) > filter.MaxCursor {
-		q.fault("the cursor is none of ours")
+		q.fault("the cursor is not valid for this list")
 	}
 	if q.err != nil {
 		return answer{}, q.err

@@ -44,7 +44,7 @@ func TestAsk(t *testing.T) {
 	says(cli.Failed, "", "/3/0/0 Manufacturer: Apodemus\n", "read /5/0/0: 4.04 Not Found", "ask", "scripted", "read /3/0/0", "read /5/0/0")
 	says(cli.Failed, "", "", "line 1, column 6: expected a path", "ask", "scripted", "read 3/0")
 	says(cli.Failed, "", "", "no device has the endpoint name or the ID nobody", "ask", "nobody", "read /3")
-	says(cli.Usage, "", "", "what is asked is missing", "ask", "scripted")
+	says(cli.Usage, "", "", "the command is missing", "ask", "scripted")
 	if out, _ := run(cli.Done, "", "ask", "scripted", "read /3/0/0", "--json"); !strings.Contains(out, `"status":"SUCCESSFUL"`) {
 		t.Error(out)
 	}
@@ -65,7 +65,7 @@ func TestAsk(t *testing.T) {
 	}
 	says(cli.Failed, "", "", "it has ended already, failed", "operations", "cancel", strings.TrimSpace(id))
 	says(cli.Done, "", "", "2 cancelled.", "operations", "cancel", "--device", "sleeper")
-	says(cli.Usage, "", "", "is no ID of an operation", "operations", "show", "x")
+	says(cli.Usage, "", "", "is not an ID of an operation", "operations", "show", "x")
 }
 
 // TestAskGroup: one that sleeps keeps nobody from the answers of the others.
@@ -79,7 +79,7 @@ func TestAskGroup(t *testing.T) {
 	n.device(t, "a")
 	n.device(t, "c")
 	out, told := run(cli.Waits, "", "ask", "--group", "Site", "read /3/0/0")
-	if out != "a: /3/0/0 Manufacturer: Apodemus\n" || !strings.HasPrefix(told, "b has never been here (operation ") {
+	if out != "a: /3/0/0 Manufacturer: Apodemus\n" || !strings.HasPrefix(told, "b has never connected (operation ") {
 		t.Errorf("%s%s", out, told)
 	}
 	if out, _ := run(cli.Done, "", "ask", "--group", "Other/Hall", "read /3/0/0"); out != "c: /3/0/0 Manufacturer: Apodemus\n" {

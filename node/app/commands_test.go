@@ -33,7 +33,7 @@ func TestCommandsAboutPeople(t *testing.T) {
 	}
 	says(cli.Done, annsWord+"\n", "tenants add acme Acme --admin ann", "There is a tenant acme.\n")
 	says(cli.Done, "", "tenants quota acme devices=5 requestsPerSecond=1000", "acme has these quotas.\n")
-	says(cli.Usage, "", "tenants quota acme mice=5", "dormouse tenants: \"mice=5\" is no quota")
+	says(cli.Usage, "", "tenants quota acme mice=5", "dormouse tenants: \"mice=5\" is not a quota")
 	says(cli.Done, "", "tenants list", `TENANT      STATUS  COMPANY  QUOTAS
 acme        active  Acme     devices=5 requestsPerSecond=1000
 management  active  -        -
@@ -67,11 +67,11 @@ bob   device-admin  disabled  -
 	environment[cli.UserVariable], environment[cli.PasswordVariable] = "acme/bob", strings.TrimSpace(password)
 	token, _ := run(cli.Done, "", "tokens add robot inventory:read tenant:read")
 	environment[cli.TokenVariable] = strings.TrimSpace(token)
-	says(cli.Failed, "", "tokens add another", "dormouse tokens: Forbidden: acme/bob logged in with a token, which makes no others.\n")
+	says(cli.Failed, "", "tokens add another", "dormouse tokens: Forbidden: acme/bob logged in with a token, and a token cannot make tokens.\n")
 	says(cli.Failed, "", "audit", "dormouse audit: Forbidden: this token of acme/bob may not read the audit log. That needs the permission audit:read, which the role tenant-admin has.\n")
 	list, _ := run(cli.Done, "", "tokens list --user acme/bob") // a name that is said counts more than a token
 	id := regexp.MustCompile(`[0-9a-f]{16}`).FindString(list)
-	says(cli.Done, "", "tokens remove "+id, "Token "+id+" is good for nothing any more.\n")
+	says(cli.Done, "", "tokens remove "+id, "Token "+id+" is revoked.\n")
 	says(cli.Failed, "", "tokens list", "dormouse tokens: the node does not take the token in DORMOUSE_TOKEN: it is wrong, expired or removed\n")
 
 	delete(environment, cli.TokenVariable)

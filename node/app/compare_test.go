@@ -34,7 +34,7 @@ func TestCompareInATerminal(t *testing.T) {
 		{"profiles save a/b copy", cli.Failed, "already"},
 		{"profiles list", cli.Done, "a/b model"},
 		{"profiles show a/b", cli.Done, "/1/0/2 Integer 60"},
-		{"compare copy profile:a/b three --write", cli.Usage, "no path"},
+		{"compare copy profile:a/b three --write", cli.Usage, "not a path"},
 		{"compare copy profile:a/b /3 --write", cli.Done, "operation"},
 		{"ask copy read /3/0/14", cli.Done, "Offset: Z"},
 		{"compare copy profile:a/b", cli.Done, "1 same, 0 different, 1 known of one side only"},

@@ -134,7 +134,7 @@ func TestBulkBeyondOnePage(t *testing.T) {
 	w := open(t, n, phone)
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/bulk/new?q=batery:5")
-	w.see("Mend the filter first")
+	w.see("Correct the filter first")
 	w.expected("422")
 	w.visit("/ui/bulk/new?q=state:neverSeen")
 	w.fill("Commands, a line each", "execute /3/0/4")
@@ -221,4 +221,36 @@ func TestGroupSuspendAndDeleteASelection(t *testing.T) {
 	w.press("Delete 2 devices")
 	w.see("meter-3")
 	w.lacks("meter-1")
+}
+
+// A factory reset is named before it is sent, to one device or to many. A bulk operation says which
+// of its lines ran, and the written value is out of date.
+func TestHazardousCommandsAskFirst(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	d := n.device(t, "meter-1")
+	n.searchable(t, "meter-1")
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit(n.page(t, d) + "/shell")
+	w.fill("Command", "execute /3/0/4")
+	w.press("Run")
+	w.see("Nothing was sent yet: execute /3/0/4 is Reboot")
+	if ran := d.Executed(); len(ran) > 0 {
+		t.Fatalf("the device ran %q", ran)
+	}
+	w.press("Run")
+	w.see("2.04")
+
+	w.visit("/ui/bulk/new")
+	w.fill("Commands, a line each", "read /3/0/14\nwrite /3/0/14 Z\nexecute /3/0/5\nread /3/0/77")
+	w.press("Send to 1 device")
+	w.see("Nothing was sent yet: execute /3/0/5 is Factory Reset")
+	w.expected("422")
+	w.fill("Number of devices", "1")
+	w.press("Send to 1 device")
+	w.see("1 failed, though some lines succeeded")
+	w.see("Succeeded: line 1 (read /3/0/14), line 2 (write /3/0/14)")
+	w.visit(n.page(t, d))
+	w.row("14", "out of date")
 }

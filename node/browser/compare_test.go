@@ -45,7 +45,7 @@ func TestCopyToASleeper(t *testing.T) {
 	w.press("Write the chosen values")
 	w.within("fate-1-0-2", "will be 600")
 	w.within("fate-3-0-15", "2nd in line")
-	w.press("Take back")
+	w.press("Cancel it")
 	w.within("fate-1-0-2", "stays")
 	ask[bool](w, `document.getElementById("main").untouched = true`)
 	if got := sleeper.Value(zone).String(); got != "UTC" {

@@ -113,8 +113,8 @@ func TestAsleep(t *testing.T) {
 	w.see("Second in line.")
 	w.see("2 operations wait for it.")
 	w.until("the first one", `document.querySelector("#trail li code").innerText === "read /3/0/0"`)
-	w.press("Take back")
-	w.see("It was taken back before it ran.")
+	w.press("Cancel it")
+	w.see("It was cancelled before it ran.")
 
 	d.Set(lwm2m.NewPath(3, 0, 14), lwm2m.String("+05:00"))
 	if _, err := d.Update(); err != nil {
@@ -135,7 +135,7 @@ func TestOnlyLooking(t *testing.T) {
 	w.signIn("ann", "a word that nobody guesses")
 	w.visit(n.page(t, d))
 	w.row("0", "Apodemus")
-	w.see("You may look, not write.")
+	w.see("You may not send commands.")
 	if buttons := ask[int](w, `[...document.querySelectorAll("main button, main [role=button], main a.btn, main a.act")].filter(b => !b.hasAttribute("data-copy")).length`); buttons != 0 {
 		t.Errorf("%d buttons:\n%s", buttons, w.text())
 	}

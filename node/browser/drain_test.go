@@ -128,7 +128,7 @@ func TestDrainAndStop(t *testing.T) {
 	}
 
 	a.device(t, "heat-2")
-	operator.see("All 2 devices keep their rhythm") // without a reload
+	operator.see("All 2 devices are on time") // without a reload
 	operator.press("Devices")
 	operator.see("heat-2")
 	operator.see("Live, a")

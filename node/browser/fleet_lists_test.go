@@ -78,8 +78,8 @@ func TestOperationsOfAllDevices(t *testing.T) {
 	w.see("Apodemus") // in its row, without a reload
 	w.see("27 operations wait")
 
-	w.press("Take all of these back…")
-	w.press("Take back 25")
+	w.press("Cancel all of these…")
+	w.press("Cancel 25")
 	w.see("2 operations wait")
 	w.see("for suspended devices")
 
@@ -100,7 +100,7 @@ func TestFleetPagesOfAReader(t *testing.T) {
 	n.store(t, http.MethodPost, platform.AlarmsPath, fields{"source": fields{"id": id}, "type": "t", "severity": "MAJOR", "text": "x", "time": time.Now()})
 	n.store(t, http.MethodPost, "/user/management/users", fields{"userName": "rita", "password": goodPassword, "accessRoles": []string{"reader"}})
 	r := readerAs(t, n, "rita", goodPassword)
-	unwanted := regexp.MustCompile(`method="post"|Take back|takeback|alarms/clear|/ui/cluster|cannot be read`)
+	unwanted := regexp.MustCompile(`method="post"|Cancel it|takeback|alarms/clear|/ui/cluster|cannot be read`)
 	for _, page := range []string{"/ui/", "/ui/alarms", "/ui/operations", "/ui/operations?show=neverSeen"} {
 		if html := r.text(t, page); !strings.Contains(html, "meter-1") || unwanted.MatchString(html) {
 			t.Errorf("%s lacks the device, or has %q", page, unwanted.FindString(html))

@@ -128,7 +128,7 @@ func TestTenantPages(t *testing.T) {
 	w.press("acme")
 	w.fill("Devices, at most", "10.000")
 	w.press("Save")
-	w.see("“10.000” is no whole number")
+	w.see("“10.000” is not a whole number")
 	w.expected("422")
 	w.fill("Devices, at most", "1 000")
 	w.press("Save")

@@ -74,8 +74,8 @@ func TestOperationsOfADevice(t *testing.T) {
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit(page + "/operations")
 	w.see("Waits for the first check-in of the device. Third in line.")
-	w.press("Take back")
-	w.within("history", "Taken back")
+	w.press("Cancel it")
+	w.within("history", "Cancelled")
 
 	w.visit(page)
 	w.see("It registered no objects yet")
@@ -145,7 +145,7 @@ func TestMessagesOfADevice(t *testing.T) {
 	w.see("Not recorded")
 
 	w.visit("/ui/devices")
-	w.press("Who knocked")
+	w.press("Refused devices")
 	w.press("Register it")
 	w.until("the wizard, filled in", `endpointId.value === "devkit7" && document.querySelector("[value=NO_SEC]").checked`)
 }

@@ -34,7 +34,7 @@ func TestTenantDefaults(t *testing.T) {
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	w.press("Settings")
-	w.press("Listens after a message")
+	w.press("Awake time after a message")
 	w.see("A change concerns 2 devices")
 	w.fill("Default of this tenant", "10 min")
 	w.press("Save")

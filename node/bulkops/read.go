@@ -83,7 +83,7 @@ func matches(j *job, f *backend.BulkFilter) bool {
 func parseCursor(cursor string) (uint64, error) {
 	after, err := strconv.ParseUint(cursor, 10, 64)
 	if err != nil && cursor != "" {
-		return 0, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
+		return 0, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
 	}
 	return after, nil
 }

@@ -86,7 +86,7 @@ func (s System) newAPI(address, user string) (*api, error) {
 	getenv := s.Getenv
 	address = first(address, getenv(APIVariable), DefaultAPI)
 	if _, err := client.New(client.Config{URL: address}); err != nil {
-		return nil, wrong("%q is no address of an API, such as %s", address, DefaultAPI)
+		return nil, wrong("%q is not an address of an API, such as %s", address, DefaultAPI)
 	}
 	a := &api{
 		base: strings.TrimRight(address, "/"), user: first(user, getenv(UserVariable), DefaultUser),

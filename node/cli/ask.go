@@ -73,7 +73,7 @@ func (a *askCommand) run() error {
 		words = words[1:]
 	}
 	if a.noWait && a.timeout > 0 {
-		return wrong("--no-wait waits for nothing, so it has no --timeout")
+		return wrong("--no-wait cannot be combined with --timeout")
 	}
 	var err error
 	if a.text, err = a.operationText(words); err != nil {
@@ -110,7 +110,7 @@ func (a *askCommand) run() error {
 func (s System) operationText(words []string) (string, error) {
 	switch {
 	case len(words) == 0:
-		return "", wrong("what is asked is missing, such as 'read /3/0/9'")
+		return "", wrong("the command is missing, such as 'read /3/0/9'")
 	case len(words) == 1 && words[0] == "-":
 		text, err := io.ReadAll(io.LimitReader(s.In, maxCommandBytes+1))
 		switch {

@@ -40,7 +40,7 @@ func TestAbsence(t *testing.T) {
 	at := func(d time.Duration) string { return string(platform.AppendTime(nil, now.Add(d))) }
 	for want, text := range map[string]string{
 		"":                    `{"c8y_Connection":{"status":"CONNECTED"}}`,
-		"has never been here": `{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":""}}`,
+		"has never connected": `{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":""}}`,
 		"is asleep, expected about 15:10": `{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":"` + at(-time.Hour) + `"},
 			"c8y_LwM2MRegistration":{"registered":true,"nextContactExpected":"` + at(190*time.Minute) + `"}}`,
 		"is asleep, expected about 2026-02-01 12:00": `{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":"` + at(-time.Hour) + `"},
@@ -78,7 +78,7 @@ func TestInterrupted(t *testing.T) {
 	defer between.Close()
 	var o, e strings.Builder
 	status := Ask([]string{"slow", "read /3", "--timeout", "1m"}, System{nil, &o, &e, func(name string) string { return map[string]string{APIVariable: between.URL}[name] }})
-	if status != Interrupted || !strings.Contains(e.String(), "takes it back") {
+	if status != Interrupted || !strings.Contains(e.String(), "cancels it") {
 		t.Errorf("status %d: %s%s", status, o.String(), e.String())
 	}
 }

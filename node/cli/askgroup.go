@@ -126,7 +126,7 @@ func (inv *invocation) findGroup(text string) (managedObject, error) {
 	if id, parseErr := ids.ParseObject(text); parseErr == nil && len(found) == 0 {
 		d, err := inv.fetchObject(id)
 		if err == nil && d.Group == nil && d.Dynamic == nil {
-			err = fmt.Errorf("%s is no group", text)
+			err = fmt.Errorf("%s is not a group", text)
 		}
 		return d, err
 	}

@@ -123,7 +123,7 @@ func (d *managedObject) describeAbsence(now time.Time) string {
 	case d.Connection.Status != "DISCONNECTED":
 		return ""
 	case last == "":
-		return "has never been here"
+		return "has never connected"
 	case !d.Registration.Registered:
 		return "is not registered; it was last heard of at " + formatAPITime(last, now)
 	case nextErr != nil:
@@ -184,7 +184,7 @@ func (a *askCommand) printOutcome(q *deviceOperation) error {
 	if q.op.Status == platform.Executing {
 		_ = a.say("Operation %s is under way: dormouse operations show %[1]s has its answer.", id)
 	} else {
-		_ = a.say("Operation %s waits, and is delivered when the device is there: dormouse operations show %[1]s has the answer then, dormouse operations cancel %[1]s takes it back.", id)
+		_ = a.say("Operation %s waits, and is delivered when the device connects: dormouse operations show %[1]s has the answer then, dormouse operations cancel %[1]s cancels it.", id)
 	}
 	return ending(status)
 }

@@ -34,7 +34,7 @@ func declareBulk(inv *invocation) command {
 		return func() error {
 			id, err := strconv.ParseInt(inv.arguments[0], 10, 64)
 			if err != nil || id < 0 {
-				return wrong("%q is no ID of a bulk operation", inv.arguments[0])
+				return wrong("%q is not an ID of a bulk operation", inv.arguments[0])
 			}
 			return do(id)
 		}

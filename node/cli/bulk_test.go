@@ -43,7 +43,7 @@ func TestBulk(t *testing.T) {
 		{"show 3", Done, "firmware meter 2.0"},
 		{"list", Done, "write /1/0/1 -5"},
 		{"show 9", Failed, "no bulk operation 9"},
-		{"show x", Usage, "no ID"},
+		{"show x", Usage, "not an ID"},
 	} {
 		var out strings.Builder
 		status := Bulk(strings.Fields(c.args), System{Out: &out, Err: &out, Getenv: func(name string) string { return map[string]string{APIVariable: server.URL}[name] }})

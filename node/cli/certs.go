@@ -64,7 +64,7 @@ func (f *certsCommand) init() error {
 	if err != nil {
 		return told(err)
 	}
-	fmt.Fprintf(f.Err, "A CA that is good until %s, and a cluster key, are in %s. Keep %s to yourself.\n",
+	fmt.Fprintf(f.Err, "A CA that is valid until %s, and a cluster key, are in %s. Keep %s to yourself.\n",
 		until.Format(time.DateOnly), f.dir, filepath.Join(f.dir, certs.CAKeyFile))
 	return nil
 }
@@ -81,7 +81,7 @@ func (f *certsCommand) issue() error {
 	if err != nil {
 		return told(err)
 	}
-	fmt.Fprintf(f.Err, "A certificate of %s that is good until %s is in %s. The node needs %s, too.\n",
+	fmt.Fprintf(f.Err, "A certificate of %s that is valid until %s is in %s. The node needs %s, too.\n",
 		f.name, until.Format(time.DateOnly), w.Folder(), filepath.Join(f.dir, certs.ClusterKeyFile))
 	return nil
 }

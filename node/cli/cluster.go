@@ -74,7 +74,7 @@ func declareDrain(p *people) command {
 func (c *clusterCommand) drain(name string, keep, wait bool) error {
 	switch {
 	case keep && wait:
-		return wrong("--keep takes a drain back: there is nothing to --wait for")
+		return wrong("--keep undoes a drain: there is nothing to --wait for")
 	case keep:
 		return c.act("keep", name)
 	}

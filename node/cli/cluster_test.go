@@ -277,7 +277,7 @@ func TestDrainWaits(t *testing.T) {
 func TestDrainGivesUp(t *testing.T) {
 	o := newOffice(t)
 	o.crew.looks = func(c *crew) { c.nodes[1].State = "up" }
-	if told, err := o.drainAndWait("mouse 2"); err == nil || !strings.Contains(err.Error(), "somebody keeps it") {
+	if told, err := o.drainAndWait("mouse 2"); err == nil || !strings.Contains(err.Error(), "somebody has undone the drain") {
 		t.Error(told, err)
 	}
 	o.crew.looks = func(c *crew) { c.fault = errors.New("the disk is broken") }

@@ -94,7 +94,7 @@ func differences(r *compare.Result, paths []string) (list []compare.Property, er
 	for _, text := range paths {
 		path, err := lwm2m.ParsePath(text)
 		if err != nil || path.IsRoot() || path.IsResourceInstance() {
-			return nil, wrong("%q is no path of an object, instance or resource, such as /1/0", text)
+			return nil, wrong("%q is not a path of an object, instance or resource, such as /1/0", text)
 		}
 		prefixes = append(prefixes, path.String()+"/")
 	}

@@ -63,7 +63,7 @@ func (c *credentialsCommand) add() error {
 	if c.generate {
 		fmt.Fprintln(c.Out, hex.EncodeToString(wanted.Key))
 	}
-	fmt.Fprintf(c.Err, "%s proves itself as %s.\n", shown(wanted.Endpoint), shown(wanted.Identity))
+	fmt.Fprintf(c.Err, "%s has the PSK identity %s.\n", shown(wanted.Endpoint), shown(wanted.Identity))
 	return nil
 }
 
@@ -71,7 +71,7 @@ func (c *credentialsCommand) add() error {
 func (c *credentialsCommand) key() ([]byte, error) {
 	switch given := len(c.arguments) == 3; {
 	case given && c.generate:
-		return nil, wrong("--generate makes a key, and there is one already")
+		return nil, wrong("--generate cannot be combined with a key")
 	case given:
 		return keyOf(c.arguments[2])
 	case c.generate:

@@ -55,7 +55,7 @@ func (w *world) has(endpoint, key string) {
 func TestAddListRemove(t *testing.T) {
 	w := newWorld(t)
 	out, told := w.run(Done, "", "add", "urn:dev:1", "id 1", "00A1ff")
-	if out != "" || told != "urn:dev:1 proves itself as \"id 1\".\n" {
+	if out != "" || told != "urn:dev:1 has the PSK identity \"id 1\".\n" {
 		t.Errorf("%q, %q", out, told)
 	}
 	w.has("urn:dev:1", "00a1ff")

@@ -95,7 +95,7 @@ func (d *decodersCommand) add() error {
 	newSecret := ""
 	switch {
 	case d.generate && d.secretFile != "":
-		return wrong("--generate makes a secret, and there is one already")
+		return wrong("--generate cannot be combined with --secret-file")
 	case d.secretFile == "-" && d.authorizationFile == "-":
 		return wrong("only one of --secret-file and --authorization-file can be the standard input")
 	case d.generate:

@@ -64,7 +64,7 @@ func (p *people) addDevice(psk string) error {
 		name, value, ok := strings.Cut(text, "=")
 		switch {
 		case !ok || !knownField(name):
-			return wrong("%q is no FIELD=VALUE with a name of docs/device-fields.md", name)
+			return wrong("%q is not a FIELD=VALUE with a name of docs/device-fields.md", name)
 		case strings.HasSuffix(name, "Key") && name != "serverPublicKey":
 			return wrong("%s is read from the standard input", name)
 		}
@@ -128,7 +128,7 @@ func (p *people) keys(names []string) (list []string, err error) {
 			return nil, err
 		}
 		if line == "" {
-			return nil, wrong("%d keys are wanted, a line each, and there are %d", len(names), len(list))
+			return nil, wrong("%d keys are needed, one per line, but there are %d", len(names), len(list))
 		}
 		key, err := keyOf(strings.TrimSpace(line))
 		if err != nil {
@@ -163,7 +163,7 @@ func (p *people) suspendDevice(suspended bool) error {
 		return err
 	}
 	if suspended {
-		return p.say("%s is refused; what is known of it stays.", shown(p.arguments[0]))
+		return p.say("%s is refused from now on; its data stays.", shown(p.arguments[0]))
 	}
 	return p.say("%s is served.", shown(p.arguments[0]))
 }

@@ -86,7 +86,7 @@ func (c *clusterCommand) diagnose() backend.Diagnosis {
 		d, err = c.diagnoseEarlierRelease()
 	}
 	if err == nil && d.Status == "" {
-		err = fmt.Errorf("the answer of %s is no diagnosis", c.api.base)
+		err = fmt.Errorf("the answer of %s is not a diagnosis", c.api.base)
 	}
 	if err == nil {
 		return d

@@ -33,7 +33,7 @@ func TestDoctorStatuses(t *testing.T) {
 		{ready, diagnosis("unchecked"), 200, 4, "NOT CHECKED: So it is."},
 		{ready, ``, 401, 4, "Only the node's readiness was checked: the node does not let"},
 		{full, ``, 503, 1, "is full"},
-		{`{}`, `{}`, 200, 4, "is no diagnosis"},
+		{`{}`, `{}`, 200, 4, "is not a diagnosis"},
 		{``, ``, 502, 4, "Nothing was checked"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -34,7 +34,7 @@ func (f *firmwareCommand) fetchPackages(name string) ([]backend.FirmwarePackage,
 }
 
 func noPackageError(name string) error {
-	return fmt.Errorf("the repository has no firmware %s; dormouse firmware list has those that there are", shown(name))
+	return fmt.Errorf("the repository has no firmware %s; dormouse firmware list shows all packages", shown(name))
 }
 
 // list prints a row for each version of a package, and one row for a package without versions.

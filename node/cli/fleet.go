@@ -105,7 +105,7 @@ func (p *people) tellUnknown(text []byte, told string) {
 	if err != nil || len(r.Unknown()) == 0 || strings.Contains(told, r.Unknown()[0]) {
 		return
 	}
-	_ = p.say("These columns are unknown, and were passed over: %s.", printable(strings.Join(r.Unknown(), ", ")))
+	_ = p.say("These columns are unknown, and were ignored: %s.", printable(strings.Join(r.Unknown(), ", ")))
 }
 
 // pollFiles is how often it is looked how far a file is.

@@ -64,7 +64,7 @@ func (inv *invocation) findDevice(text string) (target, error) {
 		d, err := inv.fetchObject(id)
 		switch {
 		case err == nil && d.Endpoint == "":
-			return target{}, fmt.Errorf("%s is no device: it is called %s", text, shown(d.Name))
+			return target{}, fmt.Errorf("%s is not a device: it is called %s", text, shown(d.Name))
 		case err == nil || statusOf(err) != http.StatusNotFound:
 			return target{id, d.Endpoint}, err
 		}
@@ -88,9 +88,9 @@ func (inv *invocation) noDeviceError(text string) error {
 		endpoints[most] = "others"
 	}
 	if len(endpoints) > 0 {
-		return fmt.Errorf("no device has the endpoint name or the ID %s; that is the name for people of %s: say which by its endpoint name", shown(text), strings.Join(endpoints, ", "))
+		return fmt.Errorf("no device has the endpoint name or the ID %s; that is the display name of %s: use the endpoint name", shown(text), strings.Join(endpoints, ", "))
 	}
-	return fmt.Errorf("no device has the endpoint name or the ID %s; dormouse devices list has those that there are", shown(text))
+	return fmt.Errorf("no device has the endpoint name or the ID %s; dormouse devices list shows all devices", shown(text))
 }
 
 func (inv *invocation) fetchObject(id ids.Object) (d managedObject, err error) {

@@ -122,7 +122,7 @@ func (l *listedOperation) UnmarshalJSON(text []byte) (err error) {
 func (o *operationsCommand) list() error {
 	switch {
 	case len(o.arguments) == 1 && o.deviceName != "" && o.deviceName != o.arguments[0]:
-		return wrong("a device is named twice")
+		return wrong("name only one device")
 	case len(o.arguments) == 1:
 		o.deviceName = o.arguments[0]
 	}
@@ -175,7 +175,7 @@ func abbreviate(text string) string {
 
 func (o *operationsCommand) fetchOperation(text string) (op listedOperation, err error) {
 	if _, err := ids.ParseOperation(text); err != nil {
-		return op, wrong("%q is no ID of an operation; dormouse operations list has them", text)
+		return op, wrong("%q is not an ID of an operation; dormouse operations list has them", text)
 	}
 	err = o.ask(http.MethodGet, platform.OperationsPath+"/"+text, nil, &op)
 	return op, err
@@ -223,9 +223,9 @@ func (o *operationsCommand) cancel() error {
 	list := o.arguments
 	switch {
 	case len(list) == 0 && o.deviceName == "":
-		return wrong("cancel wants IDs of operations, or --device for all that a device has not been given yet")
+		return wrong("cancel needs IDs of operations, or --device for all pending ones of a device")
 	case len(list) > 0 && o.deviceName != "":
-		return wrong("cancel wants IDs or --device, not both")
+		return wrong("cancel takes IDs or --device, not both")
 	case o.since != "" && o.deviceName == "":
 		return wrong("cancel takes --since only with --device")
 	case o.deviceName != "":
@@ -246,7 +246,7 @@ func (o *operationsCommand) cancel() error {
 	change := platform.OperationChange{Status: platform.Failed, Reason: "cancelled"}.Append(nil)
 	for _, id := range list {
 		if _, err := ids.ParseOperation(id); err != nil {
-			return wrong("%q is no ID of an operation; dormouse operations list has them", id)
+			return wrong("%q is not an ID of an operation; dormouse operations list has them", id)
 		}
 		op, err := o.fetchOperation(id)
 		if err == nil && hasEnded(op.Status) {

@@ -36,7 +36,7 @@ It stops a node only while all others are ready. The Helm chart runs it for you.
 func runRoller(system System, statefulSet, listen, account string) error {
 	host, port := system.Getenv("KUBERNETES_SERVICE_HOST"), system.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
-		return errors.New("this is no pod of Kubernetes: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set")
+		return errors.New("this is not a pod of Kubernetes: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set")
 	}
 	r, err := roller.New(statefulSet, net.JoinHostPort(host, port), account)
 	if err != nil {

@@ -155,7 +155,7 @@ func (p *people) setQuotas() error {
 		name, value, _ := strings.Cut(text, "=")
 		n, err := strconv.ParseInt(value, 10, 64)
 		if _, known := quotas[name]; !known || err != nil || n < 0 {
-			return wrong("%q is no quota such as devices=1000; there are %s", text, strings.Join(quotaNames, ", "))
+			return wrong("%q is not a quota such as devices=1000; there are %s", text, strings.Join(quotaNames, ", "))
 		}
 		quotas[name] = n
 	}
@@ -189,7 +189,7 @@ func (p *people) audit() error {
 	if len(p.arguments) > 0 {
 		n, err := strconv.Atoi(p.arguments[0])
 		if err != nil || n < 1 {
-			return wrong("%q is no number of changes", p.arguments[0])
+			return wrong("%q is not a number of changes", p.arguments[0])
 		}
 		most = n
 	}

@@ -55,12 +55,12 @@ func (p *people) addToken(days int) error {
 	if _, err := p.Out.Write([]byte(made.Token + "\n")); err != nil {
 		return err
 	}
-	return p.say("Token %s is good until %s, and is not shown again.", made.ID, made.Expires)
+	return p.say("Token %s is valid until %s, and is not shown again.", made.ID, made.Expires)
 }
 
 func (p *people) removeToken() error {
 	if err := p.ask(http.MethodDelete, tokensPath+"/"+url.PathEscape(p.arguments[0]), nil, nil); err != nil {
 		return err
 	}
-	return p.say("Token %s is good for nothing any more.", shown(p.arguments[0]))
+	return p.say("Token %s is revoked.", shown(p.arguments[0]))
 }

@@ -96,7 +96,7 @@ func (t *typesCommand) list() error {
 func (t *typesCommand) typePath(parts ...string) (string, error) {
 	for _, id := range parts {
 		if _, err := strconv.ParseUint(id, 10, 16); err != nil {
-			return "", wrong("%q is no ID of an object or a resource, such as 3303", id)
+			return "", wrong("%q is not an ID of an object or a resource, such as 3303", id)
 		}
 	}
 	path := backend.ProtocolsPath + "/" + strings.Join(parts, "/resources/")
@@ -104,7 +104,7 @@ func (t *typesCommand) typePath(parts ...string) (string, error) {
 		return path, nil
 	}
 	if _, err := lwm2m.ParseVersion(t.version); err != nil {
-		return "", wrong("%q is no version such as 1.1", t.version)
+		return "", wrong("%q is not a version such as 1.1", t.version)
 	}
 	return path + "?version=" + t.version, nil
 }

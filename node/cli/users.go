@@ -127,7 +127,7 @@ func (p *people) setPassword() error {
 	if err != nil {
 		return err
 	}
-	if err := p.change(map[string]any{"password": password}, "%s has another password."); err != nil {
+	if err := p.change(map[string]any{"password": password}, "%s has a new password."); err != nil {
 		return err
 	}
 	p.told(password)

@@ -30,7 +30,7 @@ func (c *clusterCommand) wait(name string) error {
 			return err
 		}
 		if err == nil && !c.drained(name) {
-			return fmt.Errorf("%s is not drained any more: somebody keeps it", shown(name))
+			return fmt.Errorf("%s is not drained any more: somebody has undone the drain", shown(name))
 		}
 		time.Sleep(c.every)
 	}

@@ -214,7 +214,7 @@ func TestRefusals(t *testing.T) {
 		{"--max-awake many", "", "", `max-awake (--max-awake): "many" is no number`},
 		{"", "DORMOUSE_MAX_AWAKE=-1", "", `max-awake (DORMOUSE_MAX_AWAKE): "-1" is no number`},
 		{"--oidc-tenant acme --oidc-tenant example.com=acme", "", "", "either one tenant"},
-		{"--oidc-tenant example.com", "", "", "a tenant's ID has letters"},
+		{"--oidc-tenant example.com", "", "", "a tenant's ID has only letters"},
 		{"--oidc-user a=ann,a=bob", "", "", `"a" is listed twice`},
 		{"--oidc-issuer login.example.com", "", "", `oidc-issuer (--oidc-issuer): "login.example.com" is no address such as https://login.example.com/realm`},
 		{"--accept-unknown=a/b", "", "", `accept-unknown (--accept-unknown): "a/b" is neither true nor false, nor the ID of a tenant`},

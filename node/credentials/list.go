@@ -18,7 +18,7 @@ func (s *Store) List(ctx context.Context, p backend.Page) (list backend.List[pla
 	var behind ids.Object
 	if p.Cursor != "" {
 		if behind, err = ids.ParseObject(p.Cursor); err != nil {
-			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", p.Cursor)
+			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", p.Cursor)
 		}
 	}
 	from := behind.Endpoint()

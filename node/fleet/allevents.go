@@ -45,7 +45,7 @@ func parseEventCursor(text string) (*deviceEvent, error) {
 			return &deviceEvent{lifecycle.Event{At: time.UnixMilli(ms), Number: number}, device, ring}, nil
 		}
 	}
-	return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", text)
+	return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", text)
 }
 
 // listAllEvents returns a page of the lifecycle events of all the tenant's devices. No index

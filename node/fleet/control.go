@@ -309,7 +309,7 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 	if p.Cursor != "" {
 		id, err := ids.ParseOperation(p.Cursor)
 		if err != nil {
-			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", p.Cursor)
+			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", p.Cursor)
 		}
 		behind = id
 	}

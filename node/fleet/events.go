@@ -102,7 +102,7 @@ func (f *Fleet) Events(ctx context.Context, filter backend.EventFilter, p backen
 		}
 	}
 	if !begun {
-		return backend.List[platform.Event]{}, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list, or its event is not kept any more.", p.Cursor)
+		return backend.List[platform.Event]{}, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list, or its event is not kept any more.", p.Cursor)
 	}
 	return list, nil
 }

@@ -21,7 +21,7 @@ func pathCursor(p lwm2m.Path) string {
 func cursorPath(cursor string) (lwm2m.Path, error) {
 	p, err := lwm2m.ParsePath(strings.ReplaceAll(cursor, "-", "/"))
 	if err != nil {
-		return p, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
+		return p, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
 	}
 	return p, nil
 }

@@ -89,5 +89,5 @@ func rankCursor(cursor string, orders int) (*Rank, error) {
 			return &Rank{key, ids.Object(binary.BigEndian.Uint64(raw))}, nil
 		}
 	}
-	return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
+	return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
 }

@@ -289,7 +289,7 @@ func parseSearchCursor(cursor string, o words.Order) (*roster.Place, error) {
 	raw, err := base64.RawURLEncoding.DecodeString(cursor)
 	var p roster.Place
 	if err != nil || len(cursor) > filter.MaxCursor || len(raw) == 0 || raw[0] != byte(o) || json.Unmarshal(raw[1:], &p) != nil {
-		return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
+		return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
 	}
 	return &p, nil
 }

@@ -192,7 +192,7 @@ func objectCursor(cursor string) (ids.Object, error) {
 	}
 	id, err := ids.ParseObject(cursor)
 	if err != nil {
-		return 0, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
+		return 0, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
 	}
 	return id, nil
 }

@@ -36,7 +36,7 @@ func (v view) findWaitReason(older int, op *operations.Operation, r *records, no
 	case v.env.Suspended != nil && v.env.Suspended()[r.registration.Tenant]:
 		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The tenant is suspended, and its devices are refused."}
 	case contact.LastContact.IsZero():
-		return &platform.Waiting{Reason: platform.WaitsForFirst, Text: "The device has never come."}
+		return &platform.Waiting{Reason: platform.WaitsForFirst, Text: "The device has never connected."}
 	case !r.registration.Registered:
 		return &platform.Waiting{Reason: platform.WaitsForReturn, Text: "The device is not registered any more; it last came at " + formatMinute(contact.LastContact) + "."}
 	}
@@ -52,7 +52,7 @@ func (v view) findWaitReason(older int, op *operations.Operation, r *records, no
 	case older > 0:
 		return &platform.Waiting{Reason: platform.WaitsForTurn, Text: "The device listens." + queueNote}
 	}
-	return &platform.Waiting{Reason: platform.WaitsForStart, Text: "The device listens, and it is the next."}
+	return &platform.Waiting{Reason: platform.WaitsForStart, Text: "The device is awake, and this operation is next."}
 }
 
 // explainSleep says when a sleeping device is expected, between the sentences why and queueNote.

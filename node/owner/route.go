@@ -115,7 +115,7 @@ func giveUpError(shard ids.Shard, doubtful bool, last error) error {
 	if doubtful {
 		return fmt.Errorf("%w: shard %d: %v", backend.ErrUnknown, shard, last)
 	}
-	return fmt.Errorf("%w (shard %d: %v)", backend.Refuse(backend.ErrBusy, "No node that answers leads the shard of this at the moment: try again."), shard, last)
+	return fmt.Errorf("%w (shard %d: %v)", backend.Refuse(backend.ErrBusy, "No node serves this data at the moment: try again."), shard, last)
 }
 
 // sleep waits for d. It returns false if ctx ends first.

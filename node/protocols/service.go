@@ -109,7 +109,7 @@ func find(set *protocol.Set, object uint16, v lwm2m.Version) (found *protocol.Pr
 	case len(known) > 0:
 		return nil, backend.Refuse(backend.ErrNotFound, "There is no version %s of object %d, but %s.", v, object, strings.Join(known, ", "))
 	}
-	return nil, backend.Refuse(backend.ErrNotFound, "There is no device protocol of object %d: upload its definition.", object)
+	return nil, backend.Refuse(backend.ErrNotFound, "There is no device type for object %d: upload its definition.", object)
 }
 
 // label is an object as sentences have it.

@@ -83,7 +83,7 @@ const maxStored = (system.MaxDefinition - 100) / 4 * 3
 
 // define makes a change that the next Set sees.
 func (s *Service) define(ctx context.Context, by *access.Principal, edits ...system.Edit) error {
-	if err := format.Require(s.level(), format.Second, "keep device protocols"); err != nil {
+	if err := format.Require(s.level(), format.Second, "keep device types"); err != nil {
 		return err
 	}
 	defer s.changed()

@@ -298,7 +298,7 @@ func (s *Service) changeable(ctx context.Context, id string) error {
 	if _, err := s.Lives(s.tenant).Event(ctx, id); err != nil {
 		return err
 	}
-	return backend.Refuse(backend.ErrUnprocessable, "This event is of the life of a device, and cannot be changed.")
+	return backend.Refuse(backend.ErrUnprocessable, "Events of registrations and bootstraps cannot be changed.")
 }
 
 // DeleteEvents implements backend.Telemetry. It deletes page after page.

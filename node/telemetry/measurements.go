@@ -26,7 +26,7 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 	if p.Cursor != "" {
 		skip = 0
 		if _, ok := series.ParseID(p.Cursor); !ok {
-			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", p.Cursor)
+			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", p.Cursor)
 		}
 	}
 	first, end := ids.Shard(0), ids.Shard(s.Env.Shards)

@@ -68,7 +68,7 @@ func parseCursor(cursor string) (after string, tie int64, err error) {
 		tie, err = strconv.ParseInt(text, 10, 64)
 	}
 	if _, ok := series.ParseID(after); !ok || err != nil {
-		return "", 0, backend.Refuse(backend.ErrBadRequest, "The cursor %q is none of this list.", cursor)
+		return "", 0, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
 	}
 	return after, tie, nil
 }

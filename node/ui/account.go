@@ -59,7 +59,7 @@ func showMe(v *visit) (view, error) {
 // even while they work in another.
 func changePassword(v *visit) (string, error) {
 	if v.PostFormValue("new") != v.PostFormValue("again") {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The new password is not the same twice."}
+		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The two new passwords differ."}
 	}
 	home := *v.user
 	home.Tenant = home.Home

@@ -185,7 +185,7 @@ func (v *visit) mappingLink(path string, d *device) (address, label string) {
 	if err := v.get(backend.ProtocolsPath+"/"+url.PathEscape(object), q, &t); err != nil {
 		return Root + "types", "Upload the type of object " + object
 	}
-	return Root + "types/" + url.PathEscape(object) + "/" + t.Version + "#" + resource, "Mend it in its device type"
+	return Root + "types/" + url.PathEscape(object) + "/" + t.Version + "#" + resource, "Correct it in its device type"
 }
 
 // setAlarmStatus returns the action that gives one alarm the status.

@@ -47,7 +47,7 @@ func showAudit(v *visit) (view, error) {
 	if until := p.Params.Get("until"); until != "" {
 		day, err := time.ParseInLocation(time.DateOnly, until, v.clock.Zone)
 		if err != nil {
-			return view{}, invalidInput("“%s” is no day such as 2027-03-01.", until)
+			return view{}, invalidInput("“%s” is not a day such as 2027-03-01.", until)
 		}
 		query.Set("dateTo", day.AddDate(0, 0, 1).Format(time.RFC3339))
 	}

@@ -104,7 +104,7 @@ var auditPhrases = map[string]string{
 	"measurements.removed": "deleted measurements.", "operations.removed": "deleted operations.",
 	"operation.changed": "cancelled the operation", "bulkOperation.created": "started the bulk operation",
 	"user.password": "changed the password of", "node.kept": "ended the drain of the node", "node.removed": "removed the node",
-	"operations.cancelled": "took back the operations of several devices.", "problemAside.created": "put aside the problem",
+	"operations.cancelled": "cancelled the operations of several devices.", "problemAside.created": "put aside the problem",
 	"problemAside.changed": "put aside the problem", "problemAside.removed": "brought back the problem",
 	"operationSweep.created": "switched the sweep of starved operations.", "operationSweep.changed": "switched the sweep of starved operations.",
 	"format.finalized": "finished the upgrade of the cluster.", "settings.reloaded": "reloaded the settings of a node.",

@@ -52,7 +52,7 @@ type bulkFormPage struct {
 func bulkFilter(v *visit) (string, error) {
 	search, err := filter.Parse(v.URL.Query().Get("q"))
 	if err == nil && len(search.Unknown) > 0 {
-		err = invalidInput("Mend the filter first. %s", search.Unknown[0].Text)
+		err = invalidInput("Correct the filter first. %s", search.Unknown[0].Text)
 	}
 	search.Order = filter.Next
 	return cmp.Or(search.String(), platform.AllDevices), err
@@ -121,7 +121,7 @@ func (p *bulkFormPage) readSelection(v *visit, limit int) (err error) {
 // readTicked adds the ticked devices, and skips those that were deleted meanwhile.
 func (p *bulkFormPage) readTicked(v *visit, ticked []string) error {
 	if len(ticked) > maxSelectedDevices {
-		return invalidInput("An address names up to %d devices. Use a filter for more.", maxSelectedDevices)
+		return invalidInput("You can select up to %d devices. Use a filter for more.", maxSelectedDevices)
 	}
 	for _, id := range ticked {
 		if d, err := v.device(id); err == nil {
@@ -164,14 +164,14 @@ func startBulk(v *visit) (c apiChange, err error) {
 	if typed := v.formText("ramp"); typed != "" {
 		seconds, err := strconv.ParseFloat(typed, 64)
 		if inRange := seconds >= 0 && seconds <= platform.MaxCreationRamp; err != nil || !inRange {
-			return c, invalidInput("“%s” is no number of seconds from 0 to %d. Write half a second as 0.5.", typed, platform.MaxCreationRamp)
+			return c, invalidInput("“%s” is not a number of seconds from 0 to %d. Write half a second as 0.5.", typed, platform.MaxCreationRamp)
 		}
 		c.body["creationRamp"] = seconds
 	}
 	if typed := v.formText("start"); typed != "" {
 		start, err := time.ParseInLocation("2006-01-02T15:04", typed, v.clock.Zone)
 		if err != nil || start.Before(v.clock.Now.Add(-5*time.Minute)) {
-			return c, invalidInput("The start “%s” is no time in the future. Leave it empty to start now.", typed)
+			return c, invalidInput("The start “%s” is not a time in the future. Leave it empty to start now.", typed)
 		}
 		c.body["startDate"] = start.Format(time.RFC3339)
 	}

@@ -152,7 +152,7 @@ func (v *visit) formText(name string) string { return strings.TrimSpace(v.PostFo
 func (v *visit) formNumber(name, label string) (int64, error) {
 	n, err := strconv.ParseUint(strings.Join(strings.Fields(v.formText(name)), ""), 10, 63)
 	if err != nil {
-		return 0, invalidInput("%s: “%s” is no whole number. Use digits only.", label, v.formText(name))
+		return 0, invalidInput("%s: “%s” is not a whole number. Use digits only.", label, v.formText(name))
 	}
 	return int64(n), nil
 }

@@ -121,7 +121,7 @@ func confirmNodeAction(verb string, question func(c *clusterState, name string) 
 
 func drainQuestion(c *clusterState, name string) confirmation {
 	heirs, _ := c.Heirs(name)
-	effect := fmt.Sprintf("It gives its %s to %s. Devices notice nothing, and you can take the drain back.",
+	effect := fmt.Sprintf("It gives its %s to %s. Devices notice nothing, and you can undo the drain.",
 		words.Count(c.countCopies(name), "shard"), words.Count(int64(len(heirs)), "other node"))
 	if len(heirs) < 3 {
 		effect += " Fewer than three nodes hold data then: the next failure stops the service."

@@ -18,14 +18,14 @@ var coapErrorMeanings = map[string]string{
 	"4.08": "Parts of the request did not arrive at the device",
 	"4.09": "It contradicts what the device has or does",
 	"4.12": "A condition of the request does not hold",
-	"4.13": "That is more than the device takes",
+	"4.13": "The request is too large for the device",
 	"4.15": "The device does not take this format of values",
-	"4.29": "The device is asked too often",
-	"5.00": "The device's own fault",
-	"5.01": "The device has not learned that",
+	"4.29": "The device gets too many requests",
+	"5.00": "The device had an internal error",
+	"5.01": "The device does not implement that",
 	"5.03": "The device is busy, or cannot do it now",
-	"5.04": "What the device asked did not answer",
-	"5.05": "The device forwards nothing",
+	"5.04": "A service behind the device did not answer",
+	"5.05": "The device is not a proxy",
 }
 
 var pathLevelNames = [...]string{"path", "object", "instance", "resource", "resource instance"}

@@ -184,7 +184,7 @@ func compareCounts(c compare.Counts) string {
 		word string
 	}{
 		{c.Different, differVerb(c.Different)}, {c.Same, "equal"}, {c.Unknown, "not known here"},
-		{c.Missing, "missing here"}, {c.NoReference, "not known of the reference"},
+		{c.Missing, "missing here"}, {c.NoReference, "not known for the reference"},
 	} {
 		if count.n > 0 {
 			parts = append(parts, words.Number(int64(count.n))+" "+count.word)
@@ -199,7 +199,7 @@ func compareSentence(c compare.Counts) string {
 	text := words.Number(int64(c.Different)) + " of " + compared + " " + differVerb(c.Different)
 	switch {
 	case c.Same+c.Different == 0:
-		text = "No value is known of both"
+		text = "No value is known for both"
 	case c.Different == 0:
 		text = "No difference in " + compared
 	}

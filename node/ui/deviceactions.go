@@ -20,7 +20,7 @@ func returnAddress(v *visit) string { return localAddress(v.PostFormValue("back"
 func renameDevice(v *visit) (string, error) {
 	name := v.PostFormValue("name")
 	if name == "" {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "A device has a name."}
+		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The name must not be empty."}
 	}
 	return returnAddress(v), v.do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"), map[string]string{"name": name}, nil)
 }
@@ -39,7 +39,7 @@ type deletionPage struct {
 
 func showDeletion(v *visit) (view, error) {
 	if !v.can(access.DeviceAdmin) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not delete them."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may not delete devices. A device admin can."}
 	}
 	d, err := v.device(v.PathValue("id"))
 	if err != nil {

@@ -26,7 +26,7 @@ const (
 func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
 	typed := v.URL.Query().Get("q")
 	if _, err := filter.Parse(typed); err != nil {
-		return &pageError{Status: http.StatusBadRequest, Message: "That filter has too many words."}
+		return &pageError{Status: http.StatusBadRequest, Message: "The filter has too many words."}
 	}
 	part, err := v.findDevices(typed, "", csvPageSize)
 	if err != nil {

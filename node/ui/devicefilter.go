@@ -41,7 +41,7 @@ func deviceListHeadline(s filter.Search, count backend.FoundCount, byState map[s
 	case late+lost > 0:
 		return devices + where + ", " + words.Number(late+lost) + " of them " + problem
 	case count.Exact && count.Total > 1 && inTime == count.Total:
-		return "All " + devices + where + " keep their rhythm"
+		return "All " + devices + where + " are on time"
 	case byState["neverSeen"] == count.Total && count.Total > 1:
 		return devices + where + ", none of them seen yet"
 	case byState["neverSeen"] > 0 && count.Total > 1:

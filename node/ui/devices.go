@@ -189,7 +189,7 @@ func stateTabs(s filter.Search, all backend.Census) []tab {
 // describeGaps returns a sentence for each part of the fleet that an answer leaves out.
 func describeGaps(g backend.Gaps) (list []string) {
 	if g.Counting > 0 {
-		list = append(list, "Some devices are still being counted. The list is whole in a moment.")
+		list = append(list, "Some devices are still being counted. The list will be complete in a moment.")
 	}
 	for _, m := range g.Missing {
 		what := words.Count(int64(len(m.Shards)), "shard") + " did not answer: their devices are missing here. "

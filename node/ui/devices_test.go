@@ -25,7 +25,7 @@ func TestSentenceOfAList(t *testing.T) {
 		total       int64
 		by          map[string]int64
 	}{
-		{"", "All 102\u202f418 devices keep their rhythm", 102_418, map[string]int64{"asleep": 102_400, "awake": 18}},
+		{"", "All 102\u202f418 devices are on time", 102_418, map[string]int64{"asleep": 102_400, "awake": 18}},
 		{"", "3 devices, 1 of them never seen", 3, map[string]int64{"asleep": 2, "neverSeen": 1}},
 		{"", "3 devices, none of them late", 3, map[string]int64{"asleep": 2, "suspended": 1}},
 		{"", "1 device", 1, map[string]int64{"awake": 1}},

@@ -54,8 +54,8 @@ func newDeviceStatus(r *rhythm, c words.Clock) deviceStatus {
 		s.Says = phrase{"Asleep, next check-in about ", c.Moment(r.Next), asTime, ""}
 		s.Below = phrase{"", c.Moment(r.Next), asSince, "." + waits}
 		if r.Next.IsZero() {
-			s.Says = phrase{Before: "Asleep. When it wakes is not known"}
-			s.Below = phrase{"It comes without a rhythm. Heard ", heard, asSince, "." + waits}
+			s.Says = phrase{Before: "Asleep. Its next check-in is not known"}
+			s.Below = phrase{"It has no regular interval. Heard ", heard, asSince, "." + waits}
 		}
 	case "late":
 		s.Says = phrase{"Late since ", c.Moment(r.Since), asTime, ""}

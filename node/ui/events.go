@@ -58,7 +58,7 @@ var lifecycleEvents = []eventType{
 	{Type: "c8y_LWM2MDeviceRegistration", Name: "Registered"}, {Type: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Changed its registration"},
 	{Type: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"}, {Type: "c8y_LWM2MDeviceBootstrapStart", Name: "Began its bootstrap"},
 	{Type: "c8y_LWM2MDeviceBootstrapEnd", Name: "Got its servers by bootstrap"}, {Type: "c8y_LWM2MDeviceBootstrapFailure", Name: "Failed at its bootstrap"},
-	{Type: locationUpdate, Name: "Changed its place"},
+	{Type: locationUpdate, Name: "Changed its position"},
 }
 
 // lifecycleLabel returns the label of one of the server's own event types, or "" for any other

@@ -44,7 +44,7 @@ func waitReasonOf(states string) (waitReason, error) {
 			return r, nil
 		}
 	}
-	return waitReason{}, &pageError{Status: http.StatusBadRequest, Message: "show=" + states + " is no reason for which operations wait."}
+	return waitReason{}, &pageError{Status: http.StatusBadRequest, Message: "show=" + states + " is not a reason for an operation to wait."}
 }
 
 func (r waitReason) count(c *backend.OperationCounts) (n int64) {
@@ -288,7 +288,7 @@ func confirmCancelAll(v *visit) (view, error) {
 	}
 	n := reason.count(o.Operations)
 	return v.confirmationView(access.OperationCreate, "operations", confirmation{
-		Question: "Take back " + words.Count(n, "operation") + " " + reason.title + "?", Button: "Take back " + words.Number(n), Count: n,
+		Question: "Cancel " + words.Count(n, "operation") + " " + reason.title + "?", Button: "Cancel " + words.Number(n), Count: n,
 		Effect:   "They end as failed, and do not go out when their device comes. This cannot be undone.",
 		Obstacle: strings.Join(describeGaps(o.Gaps), " "), Back: pageLink{"Operations", operationsAddress(reason.states)},
 		Command: v.curlCommand(http.MethodPost, backend.CancelOperationsPath, map[string]any{"q": "state:" + reason.states}),
@@ -305,7 +305,7 @@ func cancelAllOperations(v *visit) (string, error) {
 	var done backend.Cancelled
 	wanted := map[string]string{"q": "state:" + reason.states, "before": v.PostFormValue("before")}
 	if err = v.do(http.MethodPost, backend.CancelOperationsPath, wanted, &done); err == nil && done.More {
-		err = &pageError{Status: http.StatusAccepted, Message: words.Number(done.Count) + " are taken back, and some are left. Press again."}
+		err = &pageError{Status: http.StatusAccepted, Message: words.Number(done.Count) + " are cancelled, and some are left. Press again."}
 	}
 	return operationsAddress(reason.states), err
 }

@@ -59,7 +59,7 @@ func (f failedLine) Says() string {
 
 func showImport(v *visit) (view, error) {
 	if !v.can(access.DeviceAdmin) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may not register devices. A device admin can."}
 	}
 	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
 	if v.PostFormValue("do") == "check" && v.formError == nil {

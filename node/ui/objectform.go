@@ -145,7 +145,7 @@ func writeForm(row *resourceView, values []lastValue, c words.Clock) *objectForm
 	if r.MultipleInstances {
 		next := strconv.Itoa(highest + 1)
 		f.Fields = append(f.Fields, newValueInput(r, "value."+next, row.Name+" "+next, "", c))
-		f.Hint += " One field for each value; what is left empty goes."
+		f.Hint += " One field for each value; an empty field removes its value."
 		f.LineTemplate = ""
 		return f
 	}
@@ -157,7 +157,7 @@ func writeForm(row *resourceView, values []lastValue, c words.Clock) *objectForm
 // 1000."
 func describeDataType(r *resourceDefinition) string {
 	text := map[string]string{
-		"": "Of a type that nobody knows: it goes as typed", "Time": "Time, in your zone", "Opaque": "Bytes, two hex digits each",
+		"": "The type is unknown: the text is sent as typed", "Time": "Time, in your zone", "Opaque": "Bytes, two hex digits each",
 		"Objlnk": "Object and instance, like 3:0", "Boolean": "Yes or no", "String": "Text",
 	}[r.Type]
 	if text == "" {
@@ -192,8 +192,8 @@ var notificationAttributes = []struct{ name, label string }{
 // current ones.
 func notificationForm(name, path, conditions string, observed bool) *objectForm {
 	f := &objectForm{
-		Do: "when", Title: "When the device tells of " + name, Path: path, Button: "Observe so",
-		Hint: "An empty field is no condition. They hold for all that is observed there.",
+		Do: "when", Title: "Conditions for notifications of " + name, Path: path, Button: "Observe with these conditions",
+		Hint: "Empty fields set no condition. The conditions apply to every observation of this path.",
 	}
 	if observed {
 		f.Button = "Change"
@@ -211,7 +211,7 @@ func createForm(object *deviceObject) *objectForm {
 	path := "/" + strconv.Itoa(object.ObjectID)
 	f := &objectForm{
 		Do: "create", Title: "Create an instance of " + objectName(object), Path: path, Button: "Create",
-		Hint: "The device chooses a number where you give none, and what is left empty it sets by itself.",
+		Hint: "The device chooses the number and the values that you leave empty.",
 	}
 	f.Fields = append(f.Fields, formInput{Name: "id", Label: "Number", Kind: "number", Min: "0", Max: "65534", Step: "1", Size: 8})
 	for _, r := range object.Resources {

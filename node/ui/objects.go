@@ -169,7 +169,7 @@ func chosenInstance(v *visit, d *device) (at lwm2m.Path, err error) {
 	if object := v.PathValue("object"); object != "" {
 		at, err = lwm2m.ParsePath(strings.TrimSuffix("/"+object+"/"+v.PathValue("instance"), "/"))
 		if err != nil || at.IsRoot() {
-			return at, &pageError{Status: http.StatusNotFound, Message: "An object has a number, and so has its instance."}
+			return at, &pageError{Status: http.StatusNotFound, Message: "The object and the instance must be numbers."}
 		}
 		return at, nil
 	}

@@ -66,12 +66,12 @@ func newOperationView(o *operation, c words.Clock) operationView {
 	case "SUCCESSFUL":
 		shown.Says.Before = describeSuccess(o)
 	case "unknown":
-		shown.Says.Before = "Sent, and nobody knows whether it ran. It was not repeated, for it might run twice."
+		shown.Says.Before = "Sent, but no answer came. It was not repeated, because it might run twice."
 		shown.RetryCommand = o.textToRepeat()
 	case "FAILED":
 		shown.Says.Before = describeFailure(o)
 		if o.cancelled() {
-			shown.State.Icon, shown.State.Kind, shown.State.Word = "s-left", "idle", "Taken back"
+			shown.State.Icon, shown.State.Kind, shown.State.Word = "s-left", "idle", "Cancelled"
 		}
 	}
 	if update := o.FirmwareStatus; update != nil && !o.cancelled() { // a firmware update reports its own progress, and cannot always be cancelled
@@ -98,11 +98,11 @@ func describeWaiting(w *platform.Waiting, c words.Clock) phrase {
 	switch w.Reason {
 	case platform.WaitsForDevice:
 		if w.Until.IsZero() {
-			return phrase{Before: "Waits for the device to wake. When that is, is not known."}
+			return phrase{Before: "Waits for the device to wake, at an unknown time."}
 		}
 		return phrase{"Waits for the device to wake, about ", c.Moment(w.Until), asTime, "."}
 	case platform.WaitsForTurn:
-		return phrase{Before: "The device listens. Others are first."}
+		return phrase{Before: "The device is awake. Older operations go first."}
 	case platform.WaitsForFirst:
 		return phrase{Before: "Waits for the first check-in of the device."}
 	case platform.WaitsForReturn:
@@ -255,7 +255,7 @@ func resultText(r *client.LineResult, textLines []string, commandCount int) stri
 // stock sentence.
 func failureSentence(s string) string {
 	if s == "" {
-		return "It failed, and nobody said why."
+		return "It failed without a reason."
 	}
 	_, first := utf8.DecodeRuneInString(s)
 	return strings.ToUpper(s[:first]) + strings.TrimSuffix(s[first:], ".") + "."

@@ -17,7 +17,7 @@ func TestOverviewSentence(t *testing.T) {
 		return []backend.Problem{{Group: triage.Group{Kind: triage.Late, Count: n}, Aside: aside}}
 	}
 	for want, o := range map[string]backend.Overview{
-		"All 9 devices keep their rhythm":         {Total: 9, States: states{"asleep": 8, "awake": 1}},
+		"All 9 devices are on time":               {Total: 9, States: states{"asleep": 8, "awake": 1}},
 		"9 devices wait for their first check-in": {Total: 9, States: states{"neverSeen": 9}},
 		"1 of 9 devices needs attention":          {Total: 9, Problems: late(1, nil)},
 		"None of 9 devices needs attention":       {Total: 9, States: states{"asleep": 5, "late": 4}, Problems: late(4, &backend.Aside{})},

@@ -122,7 +122,7 @@ func overviewSentence(o *backend.Overview) string {
 	case bad > 0:
 		return fmt.Sprintf("%s of %s %s attention", words.Number(bad), all, oneOrMany(bad, "needs", "need"))
 	case inTime == o.Total:
-		return "All " + all + " keep their rhythm"
+		return "All " + all + " are on time"
 	case o.States["neverSeen"] == o.Total:
 		return all + " wait for their first check-in"
 	}
@@ -189,7 +189,7 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) probl
 		r.Title, r.Text = describeUngrouped(o, p, c)
 	}
 	if p.Kind == triage.Unlisted {
-		r.Title, r.Address, r.Button = r.Title+", never connected", Root+"devices/refused", "Who knocked"
+		r.Title, r.Address, r.Button = r.Title+", never connected", Root+"devices/refused", "Refused devices"
 	}
 	if o.Approximate && p.Cause == "" {
 		r.Text, r.Button = r.Text+" The count is approximate.", "See them"

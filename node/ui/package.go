@@ -135,7 +135,7 @@ func (v *visit) packageDeletion() (d packageDeletion, err error) {
 
 func showPackageDeletion(v *visit) (view, error) {
 	if !v.can(access.InventoryWrite) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at firmware, not delete it."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may not delete firmware. A device admin can."}
 	}
 	d, err := v.packageDeletion()
 	return view{template: "package-deletion", title: "Delete " + d.Name, section: "firmware", data: d}, err

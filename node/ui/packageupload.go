@@ -27,7 +27,7 @@ type versionForm struct {
 // file to the API while it arrives.
 func serveVersionForm(v *visit, w http.ResponseWriter) error {
 	if !v.can(addPackagePermissions) {
-		return &pageError{Status: http.StatusForbidden, Message: "You may look at firmware, not add to it."}
+		return &pageError{Status: http.StatusForbidden, Message: "You may not add firmware. A device admin can."}
 	}
 	if streamOf(v.Request) != nil {
 		return nil // the form has no live parts
@@ -70,7 +70,7 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 	case hasFile && u.URL != "":
 		return "Choose a file or give a URL, not both."
 	case !hasFile && u.URL == "":
-		return "Choose a file, or give the URL at which it lies."
+		return "Choose a file, or give its URL."
 	case err != nil:
 		return "The version cannot be added: " + err.Error() + "."
 	case p == nil:

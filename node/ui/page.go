@@ -111,7 +111,7 @@ func (s *site) pageHandler(p page) http.Handler {
 			}
 		default:
 			w.Header().Set("Allow", "GET, HEAD, POST")
-			http.Error(w, "A page is read, or a form posted to it.", http.StatusMethodNotAllowed)
+			http.Error(w, "Pages take only GET and POST.", http.StatusMethodNotAllowed)
 			return
 		}
 		shown, err := p.load(v)
@@ -178,7 +178,7 @@ func (s *site) handleForm(w http.ResponseWriter, v *visit, p page) bool {
 	case err != nil:
 		v.formError = &pageError{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
 	case !hasValidXSRFToken(v):
-		v.formError = &pageError{Status: http.StatusForbidden, Message: "The form is of another session. Try again."}
+		v.formError = &pageError{Status: http.StatusForbidden, Message: "The form belongs to an earlier session. Try again."}
 	case do == nil:
 		v.formError = &pageError{Status: http.StatusBadRequest, Message: "This page has no such form."}
 	}

@@ -12,10 +12,10 @@ import (
 
 func init() {
 	pages["devices/refused"] = page{show: showRefused}
-	searchItems.add(menuItem{order: 30, name: "Who knocked", address: "devices/refused", needs: access.InventoryRead, keywords: "refused rejected unknown wrong key"})
+	searchItems.add(menuItem{order: 30, name: "Refused devices", address: "devices/refused", needs: access.InventoryRead, keywords: "knocked refused rejected unknown wrong key"})
 }
 
-// maxRefusalRows bounds the rows of the page "Who knocked".
+// maxRefusalRows bounds the rows of the page "Refused devices".
 const maxRefusalRows = 100
 
 // listenerNames holds the labels of the listeners that devices connect to.
@@ -24,7 +24,7 @@ var listenerNames = map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstra
 func showRefused(v *visit) (view, error) {
 	list, err := v.recentRefusals(maxRefusalRows)
 	p := gettingStartedPage{Refusals: list.shown, Missing: list.missing}
-	return view{template: "refusals", title: "Who knocked", section: "devices", data: p}, err
+	return view{template: "refusals", title: "Refused devices", section: "devices", data: p}, err
 }
 
 // registerAddress returns the URL of the form for a new device, filled in from a refused attempt.

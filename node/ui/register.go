@@ -54,15 +54,15 @@ type summaryLine struct {
 // check or a refusal, it asks the API for each field's error.
 func showRegister(v *visit) (view, error) {
 	if !v.can(access.DeviceAdmin) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not register them."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may not register devices. A device admin can."}
 	}
 	formValue := v.registerInput()
 	fields := map[string]*formField{}
 	p := registerPage{Once: v.PostFormValue("once"), Steps: []registerStep{
 		{ID: "identity", Name: "Identity", Next: "bootstrap", NextName: "Next: bootstrap"},
 		{ID: "bootstrap", Name: "Bootstrap", Next: "advanced", NextName: "Next: advanced",
-			Intro: "For devices that ask the bootstrap server first, and are given this server and its key by it. Leave it empty for one that has them."},
-		{ID: "advanced", Name: "Advanced", Intro: "What is empty is as usual."},
+			Intro: "For devices that get the address of this server and their key from the bootstrap server. Leave it empty for a device that has both already."},
+		{ID: "advanced", Name: "Advanced", Intro: "Empty fields take the default."},
 	}}
 	for _, f := range provision.Fields() {
 		if f.Need == provision.NeedLater {
@@ -78,7 +78,10 @@ func showRegister(v *visit) (view, error) {
 	})
 	for i := range p.Steps[0].Fields { // the fields of the first step need no hints
 		f := &p.Steps[0].Fields[i]
-		f.ShowOptional, f.Hint = f.Optional, ""
+		f.ShowOptional = f.Optional
+		if f.Hint != keyHint {
+			f.Hint = ""
+		}
 	}
 	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: fieldLabels[serversField], Kind: "list", Optional: true, Value: formValue(serversField),
 		Hint: `In place of the one above: a list as in the API, [{"uri":"coap://…","shortServerId":1},…].`})

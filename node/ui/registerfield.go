@@ -46,18 +46,18 @@ var fieldLabels = map[string]string{
 	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group", serversField: "Several servers",
 	"securityMode": "Security", "lwm2mPskId": "Key identity", "lwm2mPskKey": "Key",
 	"bootstrapSecurityMode": "Security of the bootstrap", "bootstrapPskId": "Bootstrap identity", "bootstrapPskKey": "Bootstrap key",
-	"lwm2mServerUri": "Server that it is sent to", "generateBootstrapServerConfig": "Write the bootstrap account, too",
+	"lwm2mServerUri": "LwM2M server address", "generateBootstrapServerConfig": "Write the bootstrap account, too",
 	"bootstrapShortServerId": "Short ID of the bootstrap server", "registrationLifetime": "Lifetime",
 	"defaultMinimumPeriod": "Shortest time between notifications", "defaultMaximumPeriod": "Longest time between notifications",
 	"serverPublicKey": "Public key of the server", "lwm2mShortServerId": "Short server ID", "securityInstanceOffset": "First Security instance",
-	"bindingMode": "Binding", "notificationIfDisabled": "Keep notifications while offline", "disableTimeout": "Time that a disabled server stays so",
-	"awakeTimeRegistrationParameter": "Listens after a message", "lwm2mRequestTimeout": "Time for an answer",
-	"binaryDeliveryEncoding": "Files are written as", "serializationFormat": "Values are written as", "enableResourceLevelTimestamp": "Times of the device count",
+	"bindingMode": "Binding", "notificationIfDisabled": "Keep notifications while offline", "disableTimeout": "Disable timeout",
+	"awakeTimeRegistrationParameter": "Awake time after a message", "lwm2mRequestTimeout": "Time for an answer",
+	"binaryDeliveryEncoding": "Files are written as", "serializationFormat": "Values are written as", "enableResourceLevelTimestamp": "Use the device's timestamps",
 	"c8y_GenericUI_retainOldValuesIfError": "Keep a value that cannot be read", "availabilityRequiredInterval": "Lost after a silence of",
-	"autoManageAvailabilityRequiredInterval": "Lost when the lifetime is over", "disableInternalObjectInstanceActions": "Do not read what it is after a registration",
+	"autoManageAvailabilityRequiredInterval": "Lost when the lifetime is over", "disableInternalObjectInstanceActions": "Turn off the built-in actions of objects 3, 4 and 6",
 	"logLevel": "Events that are kept", "fwUpdateDeliveryMethod": "Firmware is delivered by", "fwUpdateSupportedDeviceProtocol": "Firmware is fetched by",
 	"fwUpdateResetMechanism": "Firmware is reset by", "fwResetStateMachineOnStart": "An update begins with a reset", "fwUpdateURL": "Address of the firmware",
-	"disableFirmwareStateMachine": "Leave firmware alone",
+	"disableFirmwareStateMachine": "Turn off managed firmware updates",
 }
 
 // identityFields lists the fields of the first step, and bootstrapFields those of the second. All
@@ -124,12 +124,12 @@ func newFormField(f *provision.Field, value string) formField {
 
 // choicesWithDefault marks the chosen option, and puts an option for the default in front.
 func choicesWithDefault(list []choice, defaultValue, chosen string) []choice {
-	first := choice{Name: "As usual"}
+	first := choice{Name: "Default"}
 	for i := range list {
 		if list[i].Value == defaultValue {
 			first.Name += ": " + strings.ToLower(list[i].Name[:1]) + list[i].Name[1:]
 			if list[i].Name == defaultValue { // a value of the API keeps its letter case
-				first.Name = "As usual: " + defaultValue
+				first.Name = "Default: " + defaultValue
 			}
 		}
 		list[i].Chosen = list[i].Value == chosen

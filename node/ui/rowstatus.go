@@ -59,7 +59,7 @@ func concernsPath(l *command.Line, at lwm2m.Path) bool {
 // If the second is empty, success is not mentioned.
 var verbPhrases = map[command.Verb][2]string{
 	command.Read: {"will be read", ""}, command.ReadComposite: {"will be read", ""}, command.Observe: {"will be observed", ""},
-	command.ObserveComposite: {"will be observed", ""}, command.CancelObservation: {"will be observed no more", ""},
+	command.ObserveComposite: {"will be observed", ""}, command.CancelObservation: {"will no longer be observed", ""},
 	command.Execute: {"will run", "ran"}, command.ExecuteLegacy: {"will run", "ran"}, command.Write: {"will be", "written"},
 	command.WriteBinary: {"will be written", "written"}, command.WriteComposite: {"will be written", "written"},
 	command.Delete: {"will be deleted", "deleted"}, command.WriteAttributes: {"will get its conditions", ""},
@@ -132,7 +132,7 @@ func describePending(what string, w *platform.Waiting, c words.Clock) phrase {
 	case w.Reason == platform.WaitsForDevice:
 		p.Before += " when the device wakes"
 	case w.Reason == platform.WaitsForFirst, w.Reason == platform.WaitsForReturn, w.Reason == platform.WaitsForResumption:
-		p.Before += " when the device is there"
+		p.Before += " when the device connects"
 	}
 	if w != nil && w.Position > 1 {
 		p.After = ", " + ordinal(w.Position) + " in line"

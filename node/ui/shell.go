@@ -53,7 +53,7 @@ type shellError struct {
 // help or the syntax error.
 func showShell(v *visit) (view, error) {
 	if !v.can(access.OperationCreate) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may look at devices, not send them commands."}
+		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may not send commands to devices. An operator can."}
 	}
 	top, err := loadDeviceHeader(v, v.PathValue("id"), "shell")
 	if err != nil {

@@ -54,7 +54,7 @@ func signInFailure(err error) (string, int) {
 		return "Too many tries. Wait " + words.Duration(t.After) + ".", http.StatusTooManyRequests
 	}
 	if errors.Is(err, access.ErrUnauthorized) || errors.Is(err, access.ErrForbidden) {
-		return "This name and this password do not belong together.", http.StatusUnauthorized
+		return "The name or the password is wrong.", http.StatusUnauthorized
 	}
 	return err.Error(), http.StatusServiceUnavailable
 }
@@ -73,7 +73,7 @@ func (s *site) signOut(w http.ResponseWriter, r *http.Request) {
 	}
 	v.Body = http.MaxBytesReader(w, v.Body, maxFormBytes)
 	if !hasValidXSRFToken(v) {
-		s.render(w, v, errorView(&pageError{Status: http.StatusForbidden, Message: "The form is of another session."}))
+		s.render(w, v, errorView(&pageError{Status: http.StatusForbidden, Message: "The form belongs to an earlier session."}))
 		return
 	}
 	if err := signin.End(v.Context(), s.Access, v.user, v.PostFormValue("all") == "yes"); err != nil {

@@ -9,11 +9,11 @@ type state struct {
 
 // deviceStates holds the look of each device state, by its name in the API.
 var deviceStates = map[string]state{
-	"awake":     {"s-awake", "ok", "Awake", "Its window is open: what you ask goes out now"},
+	"awake":     {"s-awake", "ok", "Awake", "It listens: commands go out now"},
 	"alwaysOn":  {"s-on", "ok", "Always on", "No sleep: it can be asked at any time"},
 	"asleep":    {"s-asleep", "sleep", "Asleep", "In time. Operations wait for its next check-in"},
 	"late":      {"s-late", "late", "Late", "Missed its check-in. Its registration still holds"},
-	"lost":      {"s-lost", "bad", "Lost", "Its registration ran out without a word"},
+	"lost":      {"s-lost", "bad", "Lost", "Its registration expired without a message"},
 	"neverSeen": {"s-never", "idle", "Never seen", "Registered here, no check-in yet"},
 	"suspended": {"s-held", "idle", "Suspended", "Suspended by somebody: it is refused"},
 	"signedOff": {"s-left", "idle", "Signed off", "Signed off by itself"},
@@ -30,7 +30,7 @@ var operationStates = map[string]state{
 	"EXECUTING":  {"s-sent", "ok", "Sent", "Left the server, no answer yet"},
 	"SUCCESSFUL": {"s-done", "ok", "Done", "Answered. Shows the value and how long it took"},
 	"FAILED":     {"s-failed", "bad", "Failed", "Refused. Shows the code and what it means"},
-	"unknown":    {"s-unknown", "late", "Unknown", "Sent, and nobody knows. Not repeated unless you say so"},
+	"unknown":    {"s-unknown", "late", "Unknown", "Sent, but no answer came. It is repeated only if you ask"},
 }
 
 var operationStateOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "unknown"}

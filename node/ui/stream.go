@@ -113,7 +113,7 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 		defer func() { <-s.streams }()
 	default:
 		w.Header().Set("Retry-After", "30")
-		http.Error(w, "The node keeps as many pages live as it can.", http.StatusServiceUnavailable)
+		http.Error(w, "The node has reached its limit of live pages.", http.StatusServiceUnavailable)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), maxStreamAge)

@@ -164,7 +164,7 @@ func rewindSubscription(v *visit) (apiChange, error) {
 	to, ok := parseFormTime(v.formText("time"), v.clock.Zone)
 	switch {
 	case !ok:
-		return apiChange{}, invalidInput("“%s” is no time such as 2027-03-01T14:30.", v.formText("time"))
+		return apiChange{}, invalidInput("“%s” is not a time such as 2027-03-01T14:30.", v.formText("time"))
 	case to.After(v.clock.Now):
 		return apiChange{}, invalidInput("That time is still to come. In the time zone %s it is %s now.", v.clock.Zone, v.clock.Stamp(v.clock.Now))
 	}

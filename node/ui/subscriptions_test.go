@@ -40,7 +40,7 @@ func TestSubscriptionDraftBody(t *testing.T) {
 		"": `{"kinds":["alarms"],"target":{"brokers":["b:1","c:2"],` + rest + `"tls":true,"type":"kafka","url":"kafka://k","user":"u"}}`,
 		"brokers=d:3,+e:4&tls=&user=&password=+p+&filter=&rateLimit=": `{"filter":"","kinds":["alarms"],"rateLimit":0,"target":{"brokers":["d:3","e:4"],` +
 			rest + `"password":" p ","type":"kafka","url":"kafka://k"}}`,
-		"rateLimit=1.5": "rateLimit: “1.5” is no whole number",
+		"rateLimit=1.5": "rateLimit: “1.5” is not a whole number",
 	} {
 		d := subscriptionDraft{stored: new(client.Subscription)}
 		if err := json.Unmarshal([]byte(stored), d.stored); err != nil {

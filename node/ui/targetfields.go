@@ -191,7 +191,7 @@ func (f *subscriptionField) parse(text string) (any, error) {
 	case numberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
 		if err != nil {
-			return nil, fmt.Errorf("“%s” is no whole number up to two billion", clipText(text, 40))
+			return nil, fmt.Errorf("“%s” is not a whole number up to two billion", clipText(text, 40))
 		}
 		return n, nil
 	case switchValue:

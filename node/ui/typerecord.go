@@ -59,7 +59,7 @@ func (v *visit) record(object, version string, dryRun bool) (*suggest.RecordedTy
 		query.Set("version", version)
 	}
 	if _, err := strconv.ParseUint(object, 10, 16); err != nil {
-		return nil, invalidInput("“%s” is no object ID such as 3303.", object)
+		return nil, invalidInput("“%s” is not an object ID such as 3303.", object)
 	}
 	var result suggest.Recorded
 	if err := v.do(http.MethodPost, suggest.RecordPath(object)+"?"+query.Encode(), nil, &result); err != nil {

@@ -231,7 +231,7 @@ const maxShownChanges = 30
 func newObjectPreview(p *plannedObject) objectPreview {
 	o := objectPreview{
 		Name: p.Name, About: "Object " + strconv.Itoa(p.ObjectID) + ", version " + p.Version, Other: p.OtherObject,
-		Result: map[string]string{"CREATED": "New", "CHANGED": "Changes", "UNCHANGED": "Is known as it stands"}[p.Result],
+		Result: map[string]string{"CREATED": "New", "CHANGED": "Changes", "UNCHANGED": "Already known, unchanged"}[p.Result],
 	}
 	for _, c := range p.Changes {
 		if len(o.Changes) == maxShownChanges {
@@ -241,7 +241,7 @@ func newObjectPreview(p *plannedObject) objectPreview {
 		o.Changes = append(o.Changes, describeChange(c))
 	}
 	if n := len(p.UnusedMappings); n > 0 {
-		o.Changes = append(o.Changes, "What is set for "+words.Count(int64(n), "resource")+" that it lacks rests until a definition has them again")
+		o.Changes = append(o.Changes, "What is set for "+words.Count(int64(n), "resource")+" that the file lacks is kept, without effect until a definition has them again")
 	}
 	return o
 }
@@ -277,7 +277,7 @@ func packFile(b []byte) string {
 // unpackFile reverses packFile. It reads one byte more than a definition may have, so that the API
 // refuses a file that is too large.
 func unpackFile(s string) ([]byte, error) {
-	unreadable := &pageError{Status: http.StatusBadRequest, Message: "The file did not come back as it was. Choose it again."}
+	unreadable := &pageError{Status: http.StatusBadRequest, Message: "The upload was damaged. Choose it again."}
 	z, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(s)))
 	if err != nil {
 		return nil, unreadable
