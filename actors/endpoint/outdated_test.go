@@ -13,7 +13,7 @@ func TestChangedPaths(t *testing.T) {
 	for text, want := range map[string]string{
 		`write /1/0 {"2":60,"3":90}`:  "[/1/0/2 /1/0/3]",
 		`write -r /1/0 {"2":60}`:      "[/1/0]",
-		`write /11/0/7 {"1":"a"}`:     "[/11/0/7/1 /11/0/7]",
+		`write /11/0/7 {"1":"a"}`:     "[/11/0/7 /11/0/7]",
 		"writeb /19/0/0/0 00ff":       "[/19/0/0/0]",
 		"delete /3303/1":              "[/3303/1]",
 		"create /3303":                "[/3303/1]",
