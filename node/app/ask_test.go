@@ -88,7 +88,7 @@ func TestAskGroup(t *testing.T) {
 	if _, told := run(cli.Failed, "", "ask", "--group", "Hall", "read /3/0/0"); !strings.Contains(told, "2 groups are called Hall") {
 		t.Error(told)
 	}
-	if _, told := run(cli.Failed, "", "ask", "Meter", "read /3/0/0"); !strings.Contains(told, "the display name of a, b: say which") {
+	if _, told := run(cli.Failed, "", "ask", "Meter", "read /3/0/0"); !strings.Contains(told, "the display name of a, b: use") {
 		t.Error(told)
 	}
 	if _, told := run(cli.Failed, "", "ask", "--group", "Site", "read 3"); strings.Count(told, "\n") != 1 {
