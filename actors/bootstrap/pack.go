@@ -33,7 +33,7 @@ func (s *Session) packRequested(now time.Time, d *Datagram, fx *Effects) {
 		}
 		return
 	}
-	a = exchange.Slice(m, a, blockSize(d.Sealed))
+	a = exchange.Slice(m, a, min(blockSize(d.Sealed), exchange.BlockSizeWithin(s.MaxMessage)))
 	s.answer(d, a, fx)
 	if !again && a.Code == coap.Content {
 		s.gave(now, d, a, n, fx)

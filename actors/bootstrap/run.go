@@ -74,7 +74,9 @@ func (s *Session) ask(now time.Time, fx *Effects) {
 		s.fail(now, err.Error(), fx)
 		return
 	}
-	s.request = request
+	if s.request = request; s.r.Sealed {
+		s.request.MaxMessage = s.MaxMessage
+	}
 	out := s.client.Start(now, &s.request, &s.mids, s.env.Random())
 	s.r.Token, s.r.Request = string(s.request.Token), s.client.MessageID()
 	s.save = true

@@ -34,6 +34,10 @@ const (
 
 // Session is the bootstrap of one client. One goroutine owns it.
 type Session struct {
+	// MaxMessage is the longest message that the client's DTLS session carries, in bytes; 0: any.
+	// The owner sets it before Handle.
+	MaxMessage int
+
 	env *Env
 	id  ids.Endpoint
 	r   record

@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/intake"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
 	"dormouse/codec/trace"
 	"dormouse/codec/wire"
 )
@@ -136,6 +137,9 @@ func encoded(m *coap.Message) []byte {
 // hand lets the session handle an event, and does what it wants.
 func (a *account) hand(now time.Time, ev bootstrap.Event, fx *endpoint.Effects) {
 	a.own.Reset()
+	if a.session.MaxMessage = 0; a.live() != nil {
+		a.session.MaxMessage = a.secure.MaxMessage()
+	}
 	a.session.Handle(now, ev, &a.own)
 	a.at = a.session.Path()
 	a.wake = a.own.Wake
@@ -162,7 +166,8 @@ func (a *account) send(now time.Time, s bootstrap.Send, fx *endpoint.Effects) {
 		if live == nil {
 			return // the device makes another one, and begins anew
 		}
-		if s.Payload = live.Seal(nil, s.Payload); len(s.Payload) == 0 {
+		plain = exchange.ClipDiagnostic(plain, live.MaxMessage())
+		if s.Payload = live.Seal(nil, plain); len(s.Payload) == 0 {
 			return
 		}
 	}

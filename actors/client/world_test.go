@@ -64,6 +64,8 @@ type world struct {
 	deaf   bool          // the device answers nothing
 	once   bool          // it answers what it is told to, and nothing that follows
 	last   endpoint.Send // the newest request
+
+	recordLimit int // of the next DTLS session
 }
 
 func newWorld(t *testing.T) *world {
@@ -182,6 +184,9 @@ func (w *world) hears(s endpoint.Send) {
 	case coap.DELETE:
 		answer.Code = coap.Deleted
 	}
+	if b, blocked, _ := m.Block(coap.OptBlock1); blocked && b.More {
+		answer.Code = coap.Continue
+	}
 	w.says(&answer)
 }
 
@@ -220,7 +225,7 @@ func (w *world) shakes(identity string, serial uint64) (failed error) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	s, err := session.New(session.Established{Secrets: secrets, Identity: identity, Sent: 1})
+	s, err := session.New(session.Established{Secrets: secrets, Identity: identity, Sent: 1, RecordLimit: w.recordLimit})
 	if err != nil {
 		w.t.Fatal(err)
 	}

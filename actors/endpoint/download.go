@@ -14,6 +14,8 @@ type DownloadClient struct {
 	Endpoint ids.Endpoint
 	// Side is the sign of that session; zero for the main session.
 	Side wire.Sign
+	// MaxMessage is the longest answer that the session carries, in bytes; 0: any.
+	MaxMessage int
 }
 
 // DownloadAnswer is an encoded answer to a request for firmware. As an event it is sealed
@@ -44,7 +46,12 @@ func (e *Endpoint) download(d *Datagram, side wire.Sign, fx *Effects) {
 	if serve == nil {
 		return
 	}
-	client, m := DownloadClient{d.Path, e.id, side}, d.Message.Clone()
+	client, m := DownloadClient{Path: d.Path, Endpoint: e.id, Side: side}, d.Message.Clone()
+	if side == (wire.Sign{}) {
+		client.MaxMessage = e.maxMessage()
+	} else {
+		client.MaxMessage = e.sideOf(side).MaxMessage()
+	}
 	fx.Replies = append(fx.Replies, func(failed error) {
 		if failed == nil {
 			serve(client, m)

@@ -47,7 +47,7 @@ func (w *world) handshake(peer string, cid bool, serial uint64) {
 	w.sessions++
 	e := session.Established{
 		Secrets:  dtlsrec.Secrets{Suite: dtlsrec.CCM8, Master: bytes.Repeat([]byte{byte(w.sessions)}, 48)},
-		Identity: "psk-1", Sent: 1, Window: dtlsrec.FullWindow(0),
+		Identity: "psk-1", Sent: 1, Window: dtlsrec.FullWindow(0), RecordLimit: w.recordLimit,
 	}
 	d := &secured{next: 1}
 	if cid {
@@ -155,6 +155,7 @@ func (w *world) secure(d *datadriven.TestData) bool {
 	case "handshake":
 		serial := 0
 		d.MaybeScanArgs(w.t, "serial", &serial)
+		d.MaybeScanArgs(w.t, "limit", &w.recordLimit)
 		w.handshake(peer, !d.HasArg("nocid"), uint64(serial))
 	case "sealed":
 		w.sealedLines(d, peer)

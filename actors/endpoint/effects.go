@@ -90,7 +90,7 @@ func (e *Effects) send(path wire.ReturnPath, m *coap.Message) []byte {
 func (e *Effects) sendSealed(path wire.ReturnPath, s *session.Session, message []byte) int {
 	start := len(e.arena)
 	e.arena = s.Seal(e.arena, message)
-	if len(e.arena) > start { // else the session has ended
+	if len(e.arena) > start { // else the session has ended, or carries no message that long
 		e.Sends = append(e.Sends, Send{path, e.arena[start:len(e.arena):len(e.arena)]})
 	}
 	return len(e.arena) - start

@@ -30,7 +30,10 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 		return true
 	}
 	t := &firmwareTask{outgoing: outgoing{patient: true}, job: e.job()}
-	e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) { t.asked = j.Next(now, d) })
+	e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) {
+		d.MaxBlock = exchange.BlockSizeWithin(e.maxMessage())
+		t.asked = j.Next(now, d)
+	})
 	if t.asked.Step == firmware.None {
 		return !e.at.Updating // what waited for it goes on
 	}

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/exchange"
 	"dormouse/codec/wire"
 )
 
@@ -158,6 +159,7 @@ func (e *Endpoint) transmitBytes(path wire.ReturnPath, message []byte, fx *Effec
 		return
 	}
 	if s := e.live(); s != nil {
+		message = exchange.ClipDiagnostic(message, s.MaxMessage())
 		e.says(&path, message, fx)
 		e.secure.sent += int32(fx.sendSealed(path, s, message))
 	}

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/exchange"
 	"dormouse/codec/wire"
 )
 
@@ -145,7 +146,7 @@ func (e *Endpoint) sendSide(side *sideSession, path wire.ReturnPath, message []b
 	if side.Reserve(sideRange) {
 		e.storeSides(e.sideSessions(), fx)
 	}
-	fx.sendSealed(path, side.Session, message)
+	fx.sendSealed(path, side.Session, exchange.ClipDiagnostic(message, side.MaxMessage()))
 }
 
 // promote makes a side session the main one, if its credentials still hold.

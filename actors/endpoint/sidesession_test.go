@@ -180,3 +180,15 @@ func TestSideSessionsAreGolden(t *testing.T) {
 		}
 	}
 }
+
+func TestEachSessionHasItsOwnRecordLimit(t *testing.T) {
+	w := newPullWorld(t)
+	w.recordLimit = 512
+	second := w.connect(2)
+	w.e = nil // a crash
+	for s, want := range map[*clientSession]int{w.first: 0, second: 511} {
+		if w.say(s, getBlock, "2.05"); w.asked[0].Client.MaxMessage != want {
+			t.Errorf("%s takes %d bytes, want %d", s.peer, w.asked[0].Client.MaxMessage, want)
+		}
+	}
+}

@@ -100,7 +100,7 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 func (e *Endpoint) begun(now time.Time, t task) {
 	a := t.out()
 	e.task, a.since, a.prompt = t, now, e.at.LastContact.Equal(now)
-	a.deadline = now.Add(e.requestTimeout())
+	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), e.maxMessage()
 	if a.request.Observe != exchange.NoObserve && !e.takesObserveAttributes() {
 		a.request.Queries = nil
 	}

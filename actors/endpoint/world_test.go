@@ -37,6 +37,8 @@ type world struct {
 	device   *secured // the newest session's other end
 	sessions int
 	audit    *auditor
+
+	recordLimit int // of the next DTLS session
 }
 
 // crash is what happens to the next event that writes.

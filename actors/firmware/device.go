@@ -13,6 +13,7 @@ type Device struct {
 	Settings
 	HasObject bool          // the registration lists object 5
 	Probation time.Duration // 0: none
+	MaxBlock  int           // the largest block that its session carries, a power of two; 0: any
 	// URL is where the device downloads from us by a scheme, "" where it cannot.
 	URL func(scheme string, t Token) string
 }

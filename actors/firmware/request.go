@@ -80,6 +80,9 @@ func (j *Job) Next(now time.Time, d *Device) Request {
 		m.read(0)
 	case j.sent.Token != "" && now.Sub(j.sent.at) >= exchange.ExchangeLifetime:
 		m.giveUpWrite()
+	case j.step == WriteBlock && d.MaxBlock > 0 && j.blockSize > d.MaxBlock:
+		j.blockSize, j.ahead = d.MaxBlock, 0
+		m.nextBlock()
 	}
 	return j.request()
 }

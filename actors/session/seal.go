@@ -5,9 +5,21 @@ import "dormouse/codec/dtlsrec"
 // Seal appends a record with application data, at most dtlsrec.MaxPlaintext
 // bytes, which do not overlap what is behind dst. It may leave only when the
 // state is not Dirty any more. Of a session that ended, dst is returned as it
-// was: there is nothing to send.
+// was: there is nothing to send. The same holds for more than MaxMessage.
 func (s *Session) Seal(dst, plaintext []byte) []byte {
+	if s.RecordLimit > 0 && len(plaintext) > s.MaxMessage() {
+		return dst
+	}
 	return s.seal(dst, dtlsrec.TypeApplicationData, plaintext)
+}
+
+// MaxMessage is the most application data that the peer takes in a record, in bytes; 0: it has
+// named no limit. With a Connection ID, the content type takes one byte of the plaintext.
+func (s *Session) MaxMessage() int {
+	if s.RecordLimit > 0 && len(s.Peer) > 0 {
+		return s.RecordLimit - 1
+	}
+	return s.RecordLimit
 }
 
 // Close ends the session and appends the close_notify that says so: also the

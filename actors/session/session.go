@@ -53,8 +53,8 @@ type Session struct {
 	// Proof is what is kept of the client's certificate or raw public key, and empty with
 	// a pre-shared key. It means nothing to the session. It needs format level 3.
 	Proof []byte
-	// RecordLimit is the most application data that the peer takes in a record, in bytes;
-	// 0: it has named no limit. The caller of Seal keeps to it. It needs format level 3.
+	// RecordLimit is the most plaintext that the peer takes in a record, in bytes;
+	// 0: it has named no limit. See MaxMessage. It needs format level 3.
 	RecordLimit int
 
 	// Audit, where set, is told of every record that is sealed.

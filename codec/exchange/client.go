@@ -56,14 +56,23 @@ func (c *Client) Owns(token []byte) bool {
 func (c *Client) Start(now time.Time, req *Request, mids *MIDs, random uint32) Out {
 	x := c.open(req, random)
 	var out Out
-	if err := x.up.begin(len(req.Payload), x.params.szx()); err != nil {
+	if err := x.begin(); err != nil {
 		c.end(&out, Result{Outcome: Broken, Err: err})
 		return out
 	}
-	m := x.transmit(now, mids)
-	x.first = m.MessageID
-	out.Send = []*coap.Message{m}
+	c.send(now, mids, &out)
+	x.first = x.tx.message.MessageID
 	return out
+}
+
+// send adds the next message of the request to out, or ends the request if that is too long.
+func (c *Client) send(now time.Time, mids *MIDs, out *Out) {
+	m := c.active.transmit(now, mids)
+	if err := c.active.req.checkLength(m); err != nil {
+		c.end(out, Result{Outcome: Broken, Err: err})
+		return
+	}
+	out.Send = append(out.Send, m)
 }
 
 // FetchRest asks for the blocks behind first, the notification or response that
@@ -195,7 +204,7 @@ func (c *Client) proceed(now time.Time, next step, err error, mids *MIDs, out *O
 	case err != nil:
 		c.end(out, Result{Outcome: Broken, Err: err})
 	case next == stepSend:
-		out.Send = append(out.Send, x.transmit(now, mids))
+		c.send(now, mids, out)
 	case next == stepDone && x.req.Part != nil:
 		c.end(out, Result{Outcome: Answered, Response: *x.down.head, Repeated: x.tx.repeated})
 	case next == stepDone:

@@ -32,6 +32,10 @@ type Request struct {
 	Options   []coap.Option
 	Part      *Part // Payload is one block of at most Params.BlockSize; nil: the whole body
 
+	// MaxMessage is the longest message that the device takes, in bytes; 0: any. Blocks are cut
+	// to fit. A request that fits in no way ends as Broken, with ErrTooLarge.
+	MaxMessage int
+
 	// Patience is how long a message that is acknowledged waits for its response, 0: as
 	// Params.ResponseTimeout says.
 	Patience time.Duration

@@ -36,7 +36,7 @@ func (o Outcome) String() string {
 var ErrBlocks = errors.New("exchange: inconsistent block-wise transfer")
 
 // ErrTooLarge is wrapped where a body exceeds its bound: MaxBody for one that
-// is received, 2^20 blocks for one that is sent.
+// is received, 2^20 blocks or Request.MaxMessage for one that is sent.
 var ErrTooLarge = errors.New("exchange: body too large")
 
 // Result ends a request; there is exactly one for each.

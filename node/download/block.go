@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 )
 
@@ -40,6 +41,9 @@ func (b *block) parse(m *coap.Message) firmware.Token {
 	wanted, named, err := m.Block(coap.OptBlock2)
 	if b.wanted = wanted; !named {
 		b.wanted.SZX = defaultSZX
+	}
+	if most := coap.SZXFor(exchange.BlockSizeWithin(b.client.MaxMessage)); b.wanted.SZX > most {
+		b.wanted.Num, b.wanted.SZX = b.wanted.Num<<(b.wanted.SZX-most), most // RFC 7959 section 2.4
 	}
 	_, segment, _ := m.Segments()
 	token, ok := firmware.ParseToken(string(segment))

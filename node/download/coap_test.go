@@ -251,3 +251,21 @@ func FuzzBlock(f *testing.F) {
 		}
 	})
 }
+
+// A client that asks for more than its DTLS records carry gets a smaller block from the same place.
+func TestBlocksKeepToTheRecordLimit(t *testing.T) {
+	for limit, want := range map[int]int{63: 16, 512: 256, 1024: 512, 2048: 1024} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, 0)
+			m := get(token, 3, 6)
+			m.Token = []byte("8 bytes!")
+			m.AddUint(coap.OptSize2, 0)
+			r.CoAP(endpoint.DownloadClient{Endpoint: 7, MaxMessage: limit}, m)
+			a := <-r.answers
+			encoded, _ := a.Append(nil)
+			if b, _, _ := a.Block(coap.OptBlock2); len(encoded) > limit || b.Offset() != 3072 || b.Size() != want || !bytes.Equal(a.Payload, content[3072:][:want]) {
+				t.Errorf("within %d: %+v in %d bytes", limit, b, len(encoded))
+			}
+		})
+	}
+}
