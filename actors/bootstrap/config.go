@@ -51,7 +51,10 @@ type Mode uint8
 // Modes that are written.
 const (
 	PSK   Mode = 0
+	RPK   Mode = 1
+	X509  Mode = 2
 	NoSec Mode = 3
+	EST   Mode = 4
 )
 
 func (m Mode) String() string {
@@ -60,16 +63,24 @@ func (m Mode) String() string {
 		return "PSK"
 	case NoSec:
 		return "NO_SEC"
+	case RPK:
+		return "RPK"
+	case X509:
+		return "X509"
+	case EST:
+		return "EST"
 	}
 	return fmt.Sprintf("mode %d", uint8(m))
 }
 
-// Security is how a connection is protected. Identity and Key belong to PSK.
+// Security is how a connection is protected. Identity belongs to PSK. Key is the pre-shared key,
+// or a private key in PKCS#8.
 type Security struct {
 	Mode      Mode
 	Identity  string // bytes of /0/x/3
 	Key       Secret // bytes of /0/x/5
 	ServerKey []byte // /0/x/4, empty for none
+	KeyPair
 }
 
 // Server is an LwM2M server of the device: one instance of /0 and one of /1. A nil
@@ -179,7 +190,7 @@ func checkURI(uri string) error {
 
 func (s *Security) check() error {
 	switch {
-	case s.Mode != PSK && s.Mode != NoSec:
+	case s.Mode != PSK && s.Mode != NoSec && !s.Mode.usesKeyPair():
 		return fmt.Errorf("security %s", s.Mode)
 	case s.Mode == PSK && (s.Identity == "" || len(s.Identity) > maxText):
 		return fmt.Errorf("a PSK identity of %d bytes, want 1 to %d", len(s.Identity), maxText)

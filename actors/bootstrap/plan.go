@@ -29,17 +29,20 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 	p := &plan{account: n.account}
 	p.add(coap.GET, lwm2m.Path{}, nil)
 	for _, path := range deletions(f) {
-		p.add(coap.DELETE, path, nil)
+		i := slices.IndexFunc(n.servers, func(instance uint16) bool { return path == lwm2m.NewPath(objectSecurity, instance) })
+		if i < 0 || !c.Servers[i].keepsKeys() { // else the instance is written over, and its keys stay
+			p.add(coap.DELETE, path, nil)
+		}
 	}
 	for i := range c.Servers {
 		s := &c.Servers[i]
 		at := lwm2m.NewPath(objectSecurity, n.servers[i])
-		p.add(coap.PUT, at, securityNodes(at, s.URI, false, &s.Security, s.ShortID))
+		p.add(coap.PUT, at, securityInstance(at, s.URI, false, &s.Security, s.ShortID, f.version))
 	}
 	if a := &c.Account; a.Rewrite {
 		// Behind the servers: a device that takes it up at once has all else by then.
 		at := lwm2m.NewPath(objectSecurity, *n.account)
-		p.add(coap.PUT, at, securityNodes(at, a.URI, true, &a.Security, a.ShortID))
+		p.add(coap.PUT, at, securityInstance(at, a.URI, true, &a.Security, a.ShortID, f.version))
 	}
 	for i := range c.Servers {
 		at := lwm2m.NewPath(objectServer, uint16(i))
@@ -149,7 +152,7 @@ func packNodes(c *Config, acc, known []uint16) (nodes []lwm2m.Node, n numbers) {
 	for i := range c.Servers {
 		s := &c.Servers[i]
 		at := lwm2m.NewPath(objectSecurity, n.servers[i])
-		nodes = append(nodes, securityNodes(at, s.URI, false, &s.Security, s.ShortID)...)
+		nodes = append(nodes, securityInstance(at, s.URI, false, &s.Security, s.ShortID, lwm2m.V1_2)...)
 	}
 	for i := range c.Servers {
 		nodes = append(nodes, serverNodes(lwm2m.NewPath(objectServer, uint16(i)), &c.Servers[i], lwm2m.V1_2)...)

@@ -206,7 +206,7 @@ func TestValidate(t *testing.T) {
 		"long URI":                 func(c *Config) { c.Servers[0].URI = strings.Repeat("x", 256) },
 		"no identity":              func(c *Config) { c.Servers[0].Identity = "" },
 		"no key":                   func(c *Config) { c.Servers[0].Key = Secret{} },
-		"RPK":                      func(c *Config) { c.Servers[0].Mode = 1 },
+		"unknown mode":             func(c *Config) { c.Servers[0].Mode = 5 },
 		"negative lifetime":        func(c *Config) { c.Servers[0].Lifetime = -1 },
 		"offset":                   func(c *Config) { c.Offset = ptr[uint16](65001) },
 		"account":                  func(c *Config) { c.Account.Rewrite = true },

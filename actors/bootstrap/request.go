@@ -139,11 +139,11 @@ func (s *Session) admit(d *Datagram, q *query, absent, foreign coap.Code) (*Conf
 // barred tells why a device that came this way is not the one that was announced.
 func barred(d *Datagram, a *Account) string {
 	switch {
-	case a.Mode == PSK && !d.Sealed:
+	case a.Mode != NoSec && !d.Sealed:
 		return WhyPlain
-	case a.Mode != PSK && d.Sealed:
+	case a.Mode == NoSec && d.Sealed:
 		return WhySealed
-	case a.Mode == PSK && d.Identity != a.Identity:
+	case d.Sealed && d.Identity != a.Identity: // neither has one with a key pair
 		return "another identity"
 	}
 	return ""

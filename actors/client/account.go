@@ -110,6 +110,9 @@ func (a *account) forbid(now time.Time, d *bootstrap.Datagram, fx *endpoint.Effe
 func (a *account) turned(d *bootstrap.Datagram, why string) *endpoint.Refused {
 	r := a.endpoint.Turned(d.Path, &d.Message, why)
 	r.Identity = d.Identity
+	if d.Sealed && a.secure != nil {
+		r.Proof = string(a.secure.Proof)
+	}
 	return r
 }
 

@@ -25,6 +25,8 @@ type Configs struct {
 	// Server and Bootstrap are the URIs by which devices reach the LwM2M server and the
 	// bootstrap server of this cluster, over DTLS or not; "" where that is not known.
 	Server, Bootstrap func(secure bool) string
+	// Certificates are those of the cluster; nil: there are none.
+	Certificates Certificates
 }
 
 // readProvision reads what the operator said of an endpoint, its keys sealed.
@@ -58,6 +60,11 @@ func (c *Configs) Config(name string) (*bootstrap.Config, error) {
 		Account:  c.account(&d),
 		ReadBack: d.LogLevel == provision.LogVerbose,
 	}
+	if a := &out.Account; a.Rewrite && d.BootstrapSecurity().UsesKeyPair() {
+		if err := c.addOurCertificate(&a.Security, "", a.URI, true); err != nil {
+			return nil, err
+		}
+	}
 	if o := d.SecurityInstanceOffset; o.Given {
 		out.Offset = &o.Value
 	}
@@ -67,7 +74,13 @@ func (c *Configs) Config(name string) (*bootstrap.Config, error) {
 		}
 	}
 	for _, s := range d.LwM2MServers() {
-		out.Servers = append(out.Servers, serverOf(&d, &s))
+		server := serverOf(&d, &s)
+		if s.Security.Mode.UsesKeyPair() {
+			if server.Security, err = c.serverKeyPair(&d, s.URI); err != nil {
+				return nil, err
+			}
+		}
+		out.Servers = append(out.Servers, server)
 	}
 	return out, nil
 }
@@ -80,8 +93,10 @@ func (c *Configs) account(d *provision.Device) bootstrap.Account {
 	}
 	if d.BootstrapSecurity() == provision.PSK {
 		a.Security = psk(d.BootstrapIdentity(), d.BootstrapPSKKey)
+	} else if mode, usesKeyPair := keyPairModes[d.BootstrapSecurity()]; usesKeyPair {
+		a.Mode = mode
 	}
-	a.URI = c.Bootstrap(a.Mode == bootstrap.PSK)
+	a.URI = c.Bootstrap(a.Mode != bootstrap.NoSec)
 	return a
 }
 

@@ -37,6 +37,9 @@ func (a *account) establish(now time.Time, ev *endpoint.Establish, fx *endpoint.
 		fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.SessionBegun, Endpoint: a.id, Detail: a.secure.Secrets.Suite.String()})
 		if a.endpoint.Recorded(now) {
 			event := fmt.Sprintf("handshake with the bootstrap server, key %q", a.secure.Identity)
+			if len(a.secure.Proof) > 0 {
+				event = "handshake with the bootstrap server, certificate or raw public key"
+			}
 			a.endpoint.RecordBootstrap(now, &ev.Path, trace.Message{Event: event}, fx)
 		}
 		a.keep(now, fx)
@@ -55,7 +58,8 @@ func (a *account) mayBegin(ev *endpoint.Establish) error {
 	switch {
 	case err != nil:
 		return err
-	case !found || p.Serial != ev.Serial || p.Device.BootstrapIdentity() != ev.Session.Identity:
+	case !found || p.Serial != ev.Serial || p.Device.BootstrapIdentity() != ev.Session.Identity ||
+		p.Device.BootstrapSecurity().UsesKeyPair() != (len(ev.Session.Proof) > 0):
 		return fmt.Errorf("%w: the registration was changed during the handshake", endpoint.ErrCredentials)
 	case a.shard.Env.Full() && a.r.State == nil:
 		return endpoint.ErrFull
@@ -98,7 +102,9 @@ func (a *account) records(now time.Time, d *endpoint.Datagram, fx *endpoint.Effe
 			return // one of them has ended it
 		}
 		a.r.Heard, a.at = now, d.Path
-		a.content(now, d, &contents[i], fx)
+		if a.proofHolds(now, fx) {
+			a.content(now, d, &contents[i], fx)
+		}
 	}
 	if s.Ended() && a.r.State != nil {
 		a.closeSecure(fx)

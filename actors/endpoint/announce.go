@@ -31,6 +31,8 @@ type Announce struct {
 	// Before is that of the record which this one replaces. 0: there must be none, else
 	// it is ErrAnnounced.
 	Before uint64
+	// Unclaimed refuses a name that any tenant has in any way, with ErrAnnounced or ErrTenant.
+	Unclaimed bool
 	// Until is as that of SetCredentials.
 	Until time.Time
 	// Reply gets the identities that the endpoint had.
@@ -102,7 +104,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	switch {
 	case said != nil && said.Serial == ev.Serial:
 		return before, nil
-	case said != nil && ev.Before == 0:
+	case said != nil && ev.Before == 0, ev.Unclaimed && (secured || e.known && !e.reg().Released):
 		return nil, ErrAnnounced
 	case ev.Before != 0 && (said == nil || said.Serial != ev.Before):
 		return nil, fmt.Errorf("%w: the registration was changed meanwhile", ErrBusy)
@@ -150,6 +152,8 @@ func (e *Endpoint) announceAs(now time.Time, ev *Announce, fx *Effects) error {
 func (e *Endpoint) secureAs(now time.Time, ev *Announce, old *Credentials, secured bool, fx *Effects) {
 	set := &SetCredentials{Endpoint: ev.Device.Endpoint, Tenant: ev.Tenant, Identity: ev.Device.Identity(), Key: ev.Device.PSKKey.Bytes()}
 	switch {
+	case ev.Device.Mode.UsesKeyPair():
+		e.secureByKeyPair(now, ev, old, fx)
 	case set.Identity == "" && secured:
 		e.withdraw(now, old, fx)
 	case set.Identity == "", secured && e.sameCredentials(old, set):

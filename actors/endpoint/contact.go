@@ -46,12 +46,13 @@ type Contact struct {
 	Updating   bool // it has a firmware job
 
 	// Of endpoints that DTLS protects.
-	Bare     bool   // there is no registration record: the endpoint has credentials, and perhaps a session
-	Secured  bool   // it has credentials: plain CoAP is refused
-	Unproven bool   // Path is new, and nothing was heard from there since
-	Data     []byte // what its next report must know (history.Mark), nil for nothing
-	Session  []byte // state of the session (session.AppendState), nil for none
-	Secret   []byte // its secret (session.AppendSecret), sealed; nil where Session is
+	Bare     bool        // there is no registration record: the endpoint has credentials, and perhaps a session
+	Secured  bool        // it has credentials: plain CoAP is refused
+	KeyPair  KeyPairMode // of those credentials
+	Unproven bool        // Path is new, and nothing was heard from there since
+	Data     []byte      // what its next report must know (history.Mark), nil for nothing
+	Session  []byte      // state of the session (session.AppendState), nil for none
+	Secret   []byte      // its secret (session.AppendSecret), sealed; nil where Session is
 }
 
 // Versions of the record. A later one is written where there is something that the one
@@ -85,7 +86,7 @@ const (
 	contactTraced
 	contactUpdating
 
-	contactLasts = 1<<iota - 1
+	contactKeyPairShift = iota // the two highest bits are the KeyPairMode; from format level 3 on
 )
 
 const (
@@ -207,7 +208,7 @@ func (c *Contact) last() (flags byte) {
 	if c.Updating {
 		flags |= contactUpdating
 	}
-	return flags
+	return flags | byte(c.KeyPair)<<contactKeyPairShift
 }
 
 // Parse reads what Append wrote into c. Answers, Data, Session and Secret alias b.
@@ -222,7 +223,8 @@ func (c *Contact) Parse(b []byte) error {
 		return ErrRecord
 	}
 	if version == contactVersion3 {
-		if last = f.Byte(); last > contactLasts {
+		last = f.Byte()
+		if c.KeyPair = KeyPairMode(last >> contactKeyPairShift); c.KeyPair != 0 && more&contactSecured == 0 {
 			return ErrRecord
 		}
 		c.Unread, c.Missing, c.SignedOff = last&contactUnread != 0, last&contactMissing != 0, last&contactSignedOff != 0

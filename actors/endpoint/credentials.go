@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 )
 
@@ -33,6 +34,10 @@ type Credentials struct {
 	Serial   uint64 // grows with each change: a handshake that began under another one is void
 	Changed  time.Time
 
+	// Mode is X509, RPK or EST for a device with a key pair, and else "". Key is empty then.
+	// Identity is the provision.KeyIdentity of the one key that is accepted, or "" for any.
+	Mode provision.SecurityMode
+
 	// Former are those that these replace and hold beside them until these are first
 	// used; nil: none.
 	Former *FormerCredentials
@@ -45,13 +50,16 @@ type FormerCredentials struct {
 	Serial   uint64
 }
 
-// Has reports that a client may prove itself with the identity.
+// Has reports that a client may prove itself with the PSK identity.
 func (c *Credentials) Has(identity string) bool {
-	return c.Identity == identity || c.Former != nil && c.Former.Identity == identity
+	return c.Mode == "" && (c.Identity == identity || c.Former != nil && c.Former.Identity == identity)
 }
 
-// Identities are those that Has reports.
+// Identities are those that the endpoint claims: what Has reports, or its raw public keys.
 func (c *Credentials) Identities() []string {
+	if c.Mode == provision.X509 || c.Mode == provision.EST {
+		return nil // a certificate names its device
+	}
 	if c.Former == nil || c.Former.Identity == c.Identity {
 		return []string{c.Identity}
 	}
@@ -59,21 +67,27 @@ func (c *Credentials) Identities() []string {
 }
 
 // Versions of the record. The second is written where there is something that the
-// first cannot say.
+// first cannot say, and the third for a key pair.
 const (
 	credentialsVersion1 = 1
 	credentialsVersion2 = 2
+	credentialsVersion3 = 3
 )
 
 // Append appends the stored form (docs/formats/credentials.md). Key is sealed.
 func (c *Credentials) Append(dst []byte) []byte {
 	version := byte(credentialsVersion1)
-	if c.Tenant != "" || c.Former != nil {
+	if c.Mode != "" {
+		version = credentialsVersion3
+	} else if c.Tenant != "" || c.Former != nil {
 		version = credentialsVersion2
 	}
 	dst = wire.AppendText(wire.AppendText(append(dst, version), c.Endpoint), c.Identity)
-	if version == credentialsVersion2 {
+	if version >= credentialsVersion2 {
 		dst = wire.AppendText(wire.AppendText(dst, c.Tenant), string(c.Former.append(nil)))
+	}
+	if version == credentialsVersion3 {
+		dst = wire.AppendText(dst, string(c.Mode))
 	}
 	dst = wire.AppendTime(binary.AppendUvarint(dst, c.Serial), c.Changed)
 	return append(dst, c.Key...)
@@ -103,12 +117,17 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 	version := f.Byte()
 	c.Endpoint, c.Identity = f.Text(), f.Text()
 	var former []byte
-	if version == credentialsVersion2 {
+	if version >= credentialsVersion2 {
 		c.Tenant, former = f.Text(), f.Bytes()
+	}
+	if version == credentialsVersion3 {
+		if c.Mode = provision.SecurityMode(f.Text()); !c.Mode.UsesKeyPair() {
+			return Credentials{}, ErrRecord
+		}
 	}
 	c.Serial, c.Changed = f.Uvarint(), f.Time()
 	c.Key = f.Rest()
-	if c.Former, err = parseFormer(former); err != nil || f.Err() != nil || version != credentialsVersion1 && version != credentialsVersion2 {
+	if c.Former, err = parseFormer(former); err != nil || f.Err() != nil || version < credentialsVersion1 || version > credentialsVersion3 {
 		return Credentials{}, ErrRecord
 	}
 	return c, nil

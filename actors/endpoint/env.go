@@ -103,6 +103,11 @@ type Env struct {
 	Suspended func() map[string]bool
 	Quota     func(tenant string, has bool) bool
 
+	// CheckProof says why a session with a certificate or raw key must end, or "" if it may go on. An
+	// error means that it cannot tell. It is called with each message of such a session,
+	// concurrently, and must not block; nil: all such sessions end.
+	CheckProof func(now time.Time, proof []byte) (why string, err error)
+
 	// Files brings the bytes of a file: a *File is posted to the endpoint that asked. It is
 	// called concurrently and must not block; nil: there are no files.
 	Files func(FileRequest)

@@ -56,7 +56,7 @@ func (e *Endpoint) adopt(now time.Time, s *session.Session, path wire.ReturnPath
 	e.at.Asleep, e.saveContact = true, true
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: e.sessionSign()})
 	fx.notice(SessionBegun, e.name(), s.Secrets.Suite.String())
-	e.happens(handshake(s.Identity), fx)
+	e.happens(handshake(s), fx)
 }
 
 // mayBegin checks the credentials again: they may have changed while the
@@ -66,7 +66,7 @@ func (e *Endpoint) mayBegin(ev *Establish) (Credentials, error) {
 	switch {
 	case err != nil:
 		return c, err
-	case !found || !c.made(ev.Session.Identity, ev.Serial):
+	case !found || !c.made(ev.Session, ev.Serial):
 		return c, fmt.Errorf("%w: they were changed during the handshake", ErrCredentials)
 	case e.Suspended():
 		return c, ErrSuspended
@@ -77,7 +77,11 @@ func (e *Endpoint) mayBegin(ev *Establish) (Credentials, error) {
 }
 
 // made reports that a handshake was made with these credentials, or with the former.
-func (c *Credentials) made(identity string, serial uint64) bool {
+func (c *Credentials) made(s *session.Session, serial uint64) bool {
+	if c.Mode != "" || len(s.Proof) > 0 {
+		return c.Mode != "" && len(s.Proof) > 0 && (c.Serial == serial || c.Former != nil && c.Former.Serial == serial)
+	}
+	identity := s.Identity
 	return c.Identity == identity && c.Serial == serial ||
 		c.Former != nil && c.Former.Identity == identity && c.Former.Serial == serial
 }

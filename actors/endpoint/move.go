@@ -43,7 +43,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	case from == ev.Tenant:
 		return nil
 	case !e.known:
-		return e.moveCredentials(from, ev.Tenant, fx)
+		return e.moveCredentials(now, from, ev.Tenant, fx)
 	case !e.readQueue():
 		return ErrBusy
 	}
@@ -68,7 +68,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		err = e.dropDecoding(&batch, fx)
 	}
 	if err == nil {
-		err = e.moveCredentials(from, ev.Tenant, fx)
+		err = e.moveCredentials(now, from, ev.Tenant, fx)
 	}
 	if err != nil {
 		e.shard.Decoding().Forget()
@@ -77,9 +77,12 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	leaving := e.subject(now)
 	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // before its alarms
 	fx.Batch.Append(&batch)
-	if said != nil && said.Device.Path != "" { // a group of the old tenant
+	if said != nil && (said.Device.Path != "" || said.Device.UsesKeyPair()) {
 		e.said = new(*said)
-		e.said.Device.Path = ""
+		e.said.Device.Path = ""                                                   // a group of the old tenant
+		if e.said.Device.Moved = said.Device.UsesKeyPair(); e.said.Device.Moved { // its session at the bootstrap server ends
+			e.said.Serial = NewSerial(now, said.Serial, e.shard.Env.Random())
+		}
 		fx.Batch.Put(wire.ClassProvision, wire.EndpointKey(e.id), e.said.Append(nil))
 	}
 	for _, id := range had {
@@ -94,6 +97,9 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	}
 	e.adoptKeptAlarms(ev.Tenant, now)
 	e.endRequests(now, oldModel, leaving, fx)
+	if e.at.KeyPair != 0 {
+		e.closeSession(now, whyMoved, fx)
+	}
 	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)
 	if e.followPlan(now, fx); !e.reg().history().IsEmpty() {
@@ -145,12 +151,19 @@ func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving 
 	}
 }
 
-func (e *Endpoint) moveCredentials(from, to string, fx *Effects) error {
+func (e *Endpoint) moveCredentials(now time.Time, from, to string, fx *Effects) error {
 	c, found, err := e.credentials()
 	if err != nil || !found {
 		return err
 	}
 	c.Tenant = to
+	if c.Mode != "" { // a handshake under way was judged by the CAs of the old tenant
+		c.Serial = nextSerial(now, c.Serial)
+		if c.Former != nil {
+			c.Former = &FormerCredentials{Identity: c.Former.Identity, Key: c.Former.Key, Serial: c.Serial}
+			c.Serial++
+		}
+	}
 	e.putCredentials(&c, fx)
 	e.owned(from, wire.ClassCredentials, uint64(e.id), false, fx)
 	e.owned(to, wire.ClassCredentials, uint64(e.id), true, fx)

@@ -53,6 +53,8 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 	same := err == nil && found && e.sameCredentials(&old, ev)
 	switch {
 	case err != nil, same:
+	case old.Mode != "":
+		err = fmt.Errorf("%w with %s", ErrAnnounced, old.Mode)
 	case found && !ev.Replace && !ev.Beside:
 		err = fmt.Errorf("%w: the endpoint has others", ErrCredentials)
 	case said != nil && said.Device.Mode == provision.NoSec:
@@ -96,7 +98,7 @@ func replyIdentities(reply func([]string, error), before []string, err error, fx
 }
 
 func (e *Endpoint) sameCredentials(old *Credentials, ev *SetCredentials) bool {
-	return old.Endpoint == ev.Endpoint && old.Identity == ev.Identity &&
+	return old.Mode == "" && old.Endpoint == ev.Endpoint && old.Identity == ev.Identity &&
 		old.HasKey(e.shard.Env.Seal, wire.EndpointKey(e.id), ev.Key)
 }
 
@@ -105,10 +107,8 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, fx
 	key := wire.EndpointKey(e.id)
 	c := Credentials{
 		Endpoint: ev.Endpoint, Identity: ev.Identity, Tenant: ev.Tenant, Changed: now,
-		Key: e.shard.Env.Seal.Seal(nil, ev.Key, SealPlace(wire.ClassCredentials, key)),
-		// Not 1 again after credentials that were taken away: a handshake may be
-		// under way that was made with those.
-		Serial: max(old.Serial+1, uint64(now.UnixMilli())),
+		Key:    e.shard.Env.Seal.Seal(nil, ev.Key, SealPlace(wire.ClassCredentials, key)),
+		Serial: nextSerial(now, old.Serial),
 	}
 	if ev.Beside && old.Endpoint != "" {
 		c.Former = old.Former // which the device has, as the old ones were never used
@@ -116,19 +116,7 @@ func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, fx
 			c.Former = &FormerCredentials{Identity: old.Identity, Key: old.Key, Serial: old.Serial}
 		}
 	}
-	e.putCredentials(&c, fx)
-	e.owned(c.Tenant, wire.ClassCredentials, uint64(e.id), true, fx)
-	switch {
-	case c.Former != nil:
-	case e.at.Secured:
-		e.closeSession(now, "other credentials", fx)
-	case e.known && e.at.Registered:
-		e.unregister(now, changelog.Deregistered, "it has got credentials", fx)
-	}
-	e.at.Secured, e.at.Bare, e.saveContact = true, !e.known, true
-	if e.known && e.reg().Released {
-		e.reg().Released, e.saveRegistration = false, true
-	}
+	e.installCredentials(now, &c, fx)
 }
 
 func (e *Endpoint) putCredentials(c *Credentials, fx *Effects) {
@@ -180,5 +168,5 @@ func (e *Endpoint) withdraw(now time.Time, c *Credentials, fx *Effects) {
 	if e.at.Registered {
 		e.unregister(now, changelog.Deregistered, "its credentials were deleted", fx)
 	}
-	e.at.Secured, e.saveContact = false, true
+	e.at.Secured, e.at.KeyPair, e.saveContact = false, 0, true
 }

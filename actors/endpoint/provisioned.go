@@ -66,7 +66,7 @@ func (p *Provision) SealKeys(s Sealer, place []byte, d *provision.Device) {
 // Identities are those of its credentials and of its bootstrap account that a device
 // must have for itself.
 func Identities(d *provision.Device) (list []string) {
-	for _, identity := range []string{d.Identity(), d.BootstrapIdentity()} {
+	for _, identity := range []string{d.Identity(), d.BootstrapIdentity(), provision.KeyIdentity(d.RawPublicKey), d.BootstrapKey()} {
 		if identity != "" && !slices.Contains(list, identity) {
 			list = append(list, identity)
 		}

@@ -15,6 +15,8 @@ type Refused struct {
 	Known    bool   // somebody registered it, or its credentials
 	Tenant   string // of one that is known
 	Why      string // one of those below, or other words
+	Proof    string // of its session, "" without a certificate or raw key
+	Asked    string // the name in its request, "" for none
 }
 
 // Why a device is refused, in the words that it is answered.
@@ -31,14 +33,14 @@ const (
 // Turned describes who was refused with a message, for whoever does it in the endpoint's
 // name.
 func (e *Endpoint) Turned(path wire.ReturnPath, m *coap.Message, why string) *Refused {
-	r := &Refused{Path: path, Name: e.name(), Why: why}
+	r := &Refused{Path: path, Name: e.name(), Why: why, Asked: Named(m)}
 	if e.known && !e.reg().Released {
 		r.Name, r.Tenant, r.Known = e.reg().Name, e.reg().Tenant, true
 	} else if c, found, err := e.credentials(); err == nil && found {
 		r.Name, r.Tenant, r.Known = c.Endpoint, c.Tenant, true
 	}
 	if r.Name == "" {
-		r.Name = Named(m)
+		r.Name = r.Asked
 	}
 	return r
 }
@@ -59,7 +61,7 @@ func Named(m *coap.Message) string {
 func (e *Endpoint) turned(d *Datagram, why string, fx *Effects) {
 	r := e.Turned(d.Path, &d.Message, why)
 	if s := e.secure.session; d.Sealed && s != nil {
-		r.Identity = s.Identity
+		r.Identity, r.Proof = s.Identity, string(s.Proof)
 	}
 	fx.Notices[len(fx.Notices)-1].Refused = r
 }

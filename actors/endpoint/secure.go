@@ -100,6 +100,9 @@ var errNoSession = errors.New("no session")
 func (e *Endpoint) opened(now time.Time, d *Datagram, contents []session.Content, fx *Effects) (accepted bool) {
 	s := e.secure.session
 	proven := e.heardFrom(d, contents, fx)
+	if !e.proofHolds(now, fx) {
+		return true
+	}
 	for i := range contents {
 		e.content(now, d, &contents[i], fx)
 	}

@@ -99,6 +99,10 @@ func (e *Endpoint) openSide(d *Datagram) (*sideSession, []session.Content) {
 
 // sideRecords handles what a side session opened, and reports that it became the main session.
 func (e *Endpoint) sideRecords(now time.Time, d *Datagram, side *sideSession, contents []session.Content, fx *Effects) bool {
+	if why, err := e.shard.Env.JudgeProof(now, side.Proof); why != "" || err != nil {
+		e.dropSides(fx, func(s *sideSession) bool { return s == side && why != "" })
+		return false
+	}
 	if main := e.secure.session; main != nil {
 		main.Sleep() // a download needs one cipher in memory, not two
 	}
@@ -152,7 +156,7 @@ func (e *Endpoint) sendSide(side *sideSession, path wire.ReturnPath, message []b
 // promote makes a side session the main one, if its credentials still hold.
 func (e *Endpoint) promote(now time.Time, side *sideSession, fx *Effects) bool {
 	this := func(s *sideSession) bool { return s == side }
-	if c, found, err := e.credentials(); err != nil || !found || !c.made(side.Identity, side.serial) {
+	if c, found, err := e.credentials(); err != nil || !found || !c.made(side.Session, side.serial) {
 		e.dropSides(fx, this)
 		return false
 	}

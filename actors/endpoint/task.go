@@ -60,7 +60,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	}
 	e.giveWay(now)
 	for e.task == nil && (e.waits() || len(e.fetches) > 0 || e.at.Unread) && (e.awake(now) || e.knocks) && !e.Suspended() {
-		if !e.startNext(now, fx) {
+		if !e.proofHolds(now, fx) || !e.startNext(now, fx) {
 			break
 		}
 		e.summarize()

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -193,6 +194,9 @@ func (e *Endpoint) forgetMessages(fx *Effects) {
 }
 
 // handshake is what is told of a new session.
-func handshake(identity string) string {
-	return "handshake, key " + strconv.Quote(identity)
+func handshake(s *session.Session) string {
+	if len(s.Proof) > 0 {
+		return "handshake, certificate or raw public key"
+	}
+	return "handshake, key " + strconv.Quote(s.Identity)
 }

@@ -12,9 +12,7 @@ const RemarkColumn = "remark"
 // with: a column for each field, and RemarkColumn.
 func AppendHeader(dst []byte) []byte {
 	for i := range devices.columns {
-		if f := &devices.columns[i].Field; f.Need != NeedLater {
-			dst = append(append(dst, f.Column...), ';')
-		}
+		dst = append(append(dst, devices.columns[i].Column...), ';')
 	}
 	return append(dst, RemarkColumn+"\r\n"...)
 }
@@ -28,12 +26,10 @@ func (d Device) AppendCSV(dst []byte) []byte {
 		d.BootstrapMode = d.BootstrapSecurity()
 		d.Mode, d.PSKID = PSK, d.Endpoint
 	}
+	d.PrivateKey = Key{} // it leaves only by bootstrap
 	guarded := false
 	for i := range devices.columns {
 		c := &devices.columns[i]
-		if c.Need == NeedLater {
-			continue
-		}
 		text := d.cell(c)
 		if safe := Guard(text); safe != text && c.Kind != KindInteger {
 			text, guarded = safe, true
@@ -57,11 +53,17 @@ func (d *Device) cell(c *column[Device]) string {
 		return hex.EncodeToString(d.PSKKey.Bytes())
 	case "bootstrapPskKey":
 		return hex.EncodeToString(d.BootstrapPSKKey.Bytes())
+	case "x509ClientPrivateKey":
+		return hex.EncodeToString(d.PrivateKey.Bytes())
 	}
-	if text, given := c.text(d); given {
+	switch text, given := c.text(d); {
+	case !given:
+		return ""
+	case c.Kind == KindPEM:
+		return pemAsLine(text)
+	default:
 		return text
 	}
-	return ""
 }
 
 // AppendCell appends a cell of a CSV file, in quotes where a Reader would take it for

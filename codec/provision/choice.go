@@ -10,10 +10,22 @@ const (
 	NoSec        SecurityMode = "NO_SEC"
 	PSK          SecurityMode = "PSK"
 	PSKGenerated SecurityMode = "PSK_GENERATED"
+
+	X509 SecurityMode = "X509" // a certificate under a CA that the tenant trusts
+	RPK  SecurityMode = "RPK"  // a raw public key (RFC 7250)
+	EST  SecurityMode = "EST"  // a certificate of the tenant's own CA, which the device fetches (RFC 9148)
 )
 
-// x509 is refused with a sentence of its own.
-const x509 = "X509"
+// CertificateUsage says what a device holds the certificate of its server against, /0/x/15.
+type CertificateUsage string
+
+// Certificate usages, in the order of their numbers (RFC 6698 section 2.1.1).
+const (
+	UsageCAConstraint       CertificateUsage = "CA_CONSTRAINT"
+	UsageServiceCertificate CertificateUsage = "SERVICE_CERTIFICATE_CONSTRAINT"
+	UsageTrustAnchor        CertificateUsage = "TRUST_ANCHOR_ASSERTION"
+	UsageDomainIssued       CertificateUsage = "DOMAIN_ISSUER_CERTIFICATE"
+)
 
 // Binding is what /1/x/7 of the device is to say.
 type Binding string

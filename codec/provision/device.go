@@ -49,6 +49,16 @@ type Device struct {
 	DisableBuiltInActions    Optional[bool]
 	LogLevel                 LogLevel
 
+	// Of the modes X509, RPK and EST. Certificates and public keys are DER.
+	Certificate           []byte
+	RawPublicKey          []byte // a SubjectPublicKeyInfo
+	BootstrapRawPublicKey []byte
+	PrivateKey            Key // PKCS#8, of Certificate or RawPublicKey
+	CertificateUsage      CertificateUsage
+	ServerCertificate     string // serverPublicKey where it is a name
+	KeepFormerKey         Optional[bool]
+	Moved                 bool // a platform-admin has moved the device to its tenant; no column has this
+
 	later []byte // sections of a record that a later version wrote, kept as they are
 }
 
@@ -58,9 +68,12 @@ func (d *Device) HasBootstrap() bool {
 }
 
 // BootstrapSecurity is the mode of the bootstrap connection: that of the server
-// connection where none is given, and NO_SEC where that one's key is generated.
+// connection where none is given, and NO_SEC where that one's key is generated. It is X509
+// for EST: the device comes with the certificate of its factory.
 func (d *Device) BootstrapSecurity() SecurityMode {
 	switch {
+	case d.BootstrapMode == EST, d.BootstrapMode == "" && d.Mode == EST:
+		return X509
 	case d.BootstrapMode != "":
 		return d.BootstrapMode
 	case d.Mode == PSKGenerated:
@@ -104,7 +117,7 @@ func (d Device) WithDefaults() Device {
 
 // WithoutKeys is the device with all keys taken away.
 func (d Device) WithoutKeys() Device {
-	d.PSKKey, d.BootstrapPSKKey = Key{}, Key{}
+	d.PSKKey, d.BootstrapPSKKey, d.PrivateKey = Key{}, Key{}, Key{}
 	if d.Servers != nil {
 		servers := make([]Server, len(d.Servers))
 		for i, s := range d.Servers {

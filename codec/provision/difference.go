@@ -23,12 +23,14 @@ func (d *Device) Difference(line *Device) (columns []string, change []byte) {
 		serverGroup:    line.Mode != "" && line.Mode != d.Mode,
 		bootstrapGroup: line.BootstrapMode != "" && line.BootstrapMode != d.BootstrapSecurity(),
 	}
+	line = new(*line)
+	line.resolveServerKey(cmp.Or(line.Mode, d.Mode))
 	var members platform.Fragments
 	for i := range devices.columns {
 		c := &devices.columns[i]
 		stored, wanted := d.cell(c), line.cell(c)
 		switch {
-		case wanted == "" && stored != "" && newMode[c.Group]:
+		case wanted == "" && stored != "" && (newMode[c.Group] || newMode[c.readIn] && c.Need != NeedNever):
 			members = append(members, platform.Fragment{Name: c.Name, Raw: json.RawMessage("null")})
 		case wanted == "" || wanted == cmp.Or(stored, c.Default):
 		case c.Name == "path" && SamePath(stored, wanted):

@@ -27,6 +27,8 @@ func (e *earlier) find(b *builder) {
 	}
 	e.known(b, e.identities, name, d.Identity())
 	e.known(b, e.identities, "bootstrapPskId", d.BootstrapIdentity())
+	e.known(b, e.identities, "rawPublicKey", KeyIdentity(d.RawPublicKey))
+	e.known(b, e.identities, "bootstrapRawPublicKey", KeyIdentity(d.BootstrapRawPublicKey))
 }
 
 func (e *earlier) known(b *builder, names map[uint64]int, field, name string) {
@@ -41,7 +43,7 @@ func (e *earlier) known(b *builder, names map[uint64]int, field, name string) {
 // add remembers the names of a good line.
 func (e *earlier) add(d *Device, line int) {
 	e.endpoints[maphash.String(e.seed, d.Endpoint)] = line
-	for _, identity := range []string{d.Identity(), d.BootstrapIdentity()} {
+	for _, identity := range []string{d.Identity(), d.BootstrapIdentity(), KeyIdentity(d.RawPublicKey), KeyIdentity(d.BootstrapRawPublicKey)} {
 		if identity != "" {
 			e.identities[maphash.String(e.seed, identity)] = line
 		}

@@ -11,7 +11,8 @@ const (
 	KindBoolean      // true or false, in either case
 	KindURI          // with one of Schemes
 	KindBytes        // hex or base64
-	KindKey          // hex; never shown
+	KindKey          // hex, or a private key in PEM; never shown
+	KindPEM          // a certificate or public key: PEM, or DER in base64 or hex
 )
 
 // Need says when a field must be given, and when it must not.
@@ -24,7 +25,12 @@ const (
 	NeedPSK               // mandatory for PSK, refused for NO_SEC
 	NeedBootstrapPSK      // likewise by the mode of the bootstrap; mandatory where there is one
 	NeedBootstrap         // mandatory for a bootstrap
-	NeedLater             // known, and refused until X.509 comes
+	NeedLater             // known, and refused; no field has it
+	NeedX509              // optional for X509, refused for other modes
+	NeedCertificate       // likewise for X509 and EST
+	NeedKeyPair           // likewise for X509 and RPK
+	NeedRPK               // mandatory for RPK, refused for other modes
+	NeedBootstrapRPK      // for a bootstrap with RPK, refused for others
 )
 
 // Field is what there is to say about one field.
@@ -45,7 +51,8 @@ type Field struct {
 	Description string // one sentence
 	Example     string // in templates
 
-	tag byte // of its section in a record; never given to another field
+	tag    byte   // of its section in a record; never given to another field
+	readIn string // a group in which it is read too, but not shown
 }
 
 // Fields lists the fields of a registration in the order of the table.
@@ -102,7 +109,7 @@ func newTable[T any](columns ...column[T]) *table[T] {
 // find is the column of a JSON member of a group, or of none: -1 if there is no such field.
 func (t *table[T]) find(group, name string) int {
 	i, ok := t.names[name]
-	if !ok || group != "" && t.columns[i].Group != group {
+	if !ok || group != "" && t.columns[i].Group != group && t.columns[i].readIn != group {
 		return -1
 	}
 	return i

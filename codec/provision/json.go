@@ -39,6 +39,13 @@ func (d Device) Change(body []byte, rules Rules) (changed Device, unknown []stri
 	return b.device, b.unknown, nil
 }
 
+// Draft is the device as Change would make it, whatever faults there are.
+func (d Device) Draft(body []byte) Device {
+	b := builder{device: d}
+	_ = b.members(body) // Change tells of them
+	return b.device
+}
+
 // Unknown are the members of a JSON object that are no fields, as Parse and Change tell them.
 func Unknown(body []byte) []string {
 	var b builder
@@ -110,7 +117,7 @@ func object[T any](b *builder, t *table[T], v *T, at string, f platform.Fragment
 func group[T any](b *builder, t *table[T], v *T, at string, m platform.Fragment, given map[int]string) {
 	if isAbsent(m.Raw) {
 		for i := range t.columns {
-			if t.columns[i].Group == m.Name {
+			if t.columns[i].Group == m.Name || t.columns[i].readIn == m.Name && t.columns[i].Need != NeedNever {
 				t.columns[i].clear(v)
 			}
 		}
@@ -146,7 +153,7 @@ func single[T any](b *builder, t *table[T], v *T, at, group string, m platform.F
 		c.clear(v)
 		b.fault(&c.Field, at, reason)
 	case twice && before != s && !b.faulty(member(at, c.Name)):
-		b.fault(&c.Field, at, "is given twice, inside and outside of "+c.Group+", with two values")
+		b.fault(&c.Field, at, "is given twice, inside and outside of "+c.Group+c.readIn+", with two values")
 	case twice:
 	case s == "":
 		c.clear(v)

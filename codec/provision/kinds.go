@@ -113,17 +113,14 @@ func choice[T any, S ~string](at func(*T) *S) ops[T] {
 	return ops[T]{
 		parse: func(c check, t *T, s string) string {
 			for _, v := range c.Values {
-				if v == s || strings.EqualFold(v, s) {
+				if v == s || strings.EqualFold(v, canonicalChoice(s)) {
 					*at(t) = S(v)
 					return ""
 				}
 			}
-			switch {
-			case c.Lenient:
+			if c.Lenient {
 				*at(t) = S(c.Default)
 				return ""
-			case strings.EqualFold(s, x509):
-				return "is X509, which is not supported yet; it may be " + list(c.Values, "")
 			}
 			return "must be " + list(c.Values, "")
 		},
@@ -190,15 +187,4 @@ func octets[T any](at func(*T) *[]byte) ops[T] {
 func unbase64(s string) ([]byte, error) {
 	s = strings.NewReplacer("-", "+", "_", "/").Replace(strings.TrimRight(s, "="))
 	return base64.RawStdEncoding.DecodeString(s)
-}
-
-// later is a field that has no place in a T yet.
-func later[T any]() ops[T] {
-	return ops[T]{
-		parse:  func(check, *T, string) string { return "is of X.509, which is not supported yet" },
-		text:   func(*T) (string, bool) { return "", false },
-		clear:  func(*T) {},
-		append: func(dst []byte, _ *T) []byte { return dst },
-		read:   func(_ *T, b *body) { b.Fail() },
-	}
 }

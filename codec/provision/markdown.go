@@ -67,9 +67,11 @@ func (f *Field) value() string {
 		return "URI, " + list(f.Schemes, "://")
 	case KindBytes:
 		return fmt.Sprintf("hex or base64, up to %d bytes", f.Max)
+	case KindPEM:
+		return fmt.Sprintf("PEM, or DER in base64 or hex; P-256, up to %d bytes", f.Max)
 	case KindKey:
-		if f.Need == NeedLater {
-			return "text"
+		if f.Need == NeedKeyPair {
+			return "SEC1 or PKCS#8: PEM, or DER in base64 or hex"
 		}
 		return fmt.Sprintf("%d to %d hex digits, an even number", 2*f.Min, 2*f.Max)
 	}
@@ -81,5 +83,6 @@ func (f *Field) value() string {
 
 // String is a word or two for documentation.
 func (n Need) String() string {
-	return [...]string{"", "always", "for PSK; refused for NO_SEC", "for a bootstrap with PSK; refused for one with NO_SEC", "for a bootstrap, unless the nodes have --public-host", "refused: X.509 is not supported"}[n]
+	return [...]string{"", "always", "for PSK; refused for other modes", "for a bootstrap with PSK; refused for others", "for a bootstrap, unless the nodes have --public-host", "refused",
+		"no; only for X509", "no; only for X509 and EST", "no; only for X509 and RPK", "for RPK; refused for other modes", "for a bootstrap with RPK, unless securityMode is RPK too; refused for others"}[n]
 }

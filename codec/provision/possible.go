@@ -24,7 +24,7 @@ func (b *builder) possible(bootstrapMode SecurityMode) {
 			b.about("generateBootstrapServerConfig", "needs the address of the bootstrap server, which nobody told the nodes: start them with --public-host")
 		case bootstrapMode == NoSec && off.BootstrapCoAP:
 			b.about("generateBootstrapServerConfig", "needs a bootstrap server over plain CoAP, and --bootstrap-coap is off")
-		case bootstrapMode == PSK && off.BootstrapCoAPS:
+		case (bootstrapMode == PSK || bootstrapMode.UsesKeyPair()) && off.BootstrapCoAPS:
 			b.about("generateBootstrapServerConfig", "needs a bootstrap server over DTLS, and --bootstrap-coaps is off")
 		}
 	}

@@ -254,7 +254,7 @@ func TestTemplates(t *testing.T) {
 	}
 	full := parseTemplate(t, "full")
 	for i := range devices.columns {
-		if c := &devices.columns[i]; c.Need != NeedLater && !c.has(&full) {
+		if c := &devices.columns[i]; c.Need < NeedX509 && !c.has(&full) {
 			t.Errorf("full does not have %s", c.Column)
 		}
 	}

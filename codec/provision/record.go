@@ -10,6 +10,9 @@ import (
 // recordVersion stands in front of records and of keys.
 const recordVersion = 1
 
+// privateKeyVersion stands in front of keys that end with a private key.
+const privateKeyVersion = 2
+
 var (
 	// ErrRecord is wrapped where bytes are no record.
 	ErrRecord = errors.New("provision: malformed record")
@@ -20,6 +23,10 @@ var (
 // AppendRecord appends the device without its keys, see docs/formats/provision.md.
 func (d *Device) AppendRecord(dst []byte) []byte {
 	dst = appendSections(append(dst, recordVersion), devices, d)
+	dst = wire.CloseSection(append(dst, d.ServerCertificate...), len(dst), serverCertificateTag)
+	if d.Moved {
+		dst = append(dst, movedTag, 0)
+	}
 	for i := range d.Servers {
 		dst = appendServer(dst, &d.Servers[i])
 	}
@@ -49,7 +56,7 @@ func appendSections[T any](dst []byte, t *table[T], v *T) []byte {
 // rules, which may have changed since. Sections with tags that are not known here
 // are kept and appended again.
 func ParseRecord(b []byte) (Device, error) {
-	f, err := versioned(b)
+	f, err := versioned(b, recordVersion)
 	if err != nil {
 		return Device{}, err
 	}
@@ -62,6 +69,10 @@ func ParseRecord(b []byte) (Device, error) {
 			return Device{}, fmt.Errorf("%w: a section is cut", ErrRecord)
 		case tag == serversTag:
 			err = d.readServer(body)
+		case tag == movedTag:
+			d.Moved = true
+		case tag == serverCertificateTag:
+			d.ServerCertificate = string(body.Rest())
 		default:
 			var known bool
 			if known, err = readSection(devices, &d, tag, body); !known {
@@ -75,12 +86,12 @@ func ParseRecord(b []byte) (Device, error) {
 	return d, nil
 }
 
-func versioned(b []byte) (wire.Fields, error) {
+func versioned(b []byte, newest byte) (wire.Fields, error) {
 	f := wire.NewFields(b)
 	switch v := f.Byte(); {
 	case f.CutOff():
 		return f, fmt.Errorf("%w: it is empty", ErrRecord)
-	case v != recordVersion:
+	case v < recordVersion || v > newest:
 		return f, fmt.Errorf("%w: %d", ErrVersion, v)
 	}
 	return f, nil
@@ -128,11 +139,18 @@ func readSection[T any](t *table[T], v *T, tag byte, body wire.Fields) (known bo
 // AppendKeys appends the keys in clear, in the order that SetKeys reads: the
 // caller seals them before they go anywhere.
 func (d *Device) AppendKeys(dst []byte) []byte {
-	dst = append(dst, recordVersion)
+	version := byte(recordVersion)
+	if !d.PrivateKey.IsZero() {
+		version = privateKeyVersion
+	}
+	dst = append(dst, version)
 	dst = wire.AppendText(dst, string(d.PSKKey.Bytes()))
 	dst = wire.AppendText(dst, string(d.BootstrapPSKKey.Bytes()))
 	for i := range d.Servers {
 		dst = wire.AppendText(dst, string(d.Servers[i].Security.PSKKey.Bytes()))
+	}
+	if version == privateKeyVersion {
+		dst = wire.AppendText(dst, string(d.PrivateKey.Bytes()))
 	}
 	return dst
 }
@@ -140,7 +158,7 @@ func (d *Device) AppendKeys(dst []byte) []byte {
 // SetKeys puts the keys into the device that they were taken from: one of
 // another number of servers is refused, and then nothing is changed.
 func (d *Device) SetKeys(b []byte) error {
-	f, err := versioned(b)
+	f, err := versioned(b, privateKeyVersion)
 	if err != nil {
 		return err
 	}
@@ -148,10 +166,14 @@ func (d *Device) SetKeys(b []byte) error {
 	for i := range keys {
 		keys[i] = NewKey(f.Bytes())
 	}
+	var private Key
+	if b[0] == privateKeyVersion {
+		private = NewKey(f.Bytes())
+	}
 	if f.Err() != nil {
 		return fmt.Errorf("%w: not the keys of a device with %d servers", ErrRecord, len(d.Servers))
 	}
-	d.PSKKey, d.BootstrapPSKKey = keys[0], keys[1]
+	d.PSKKey, d.BootstrapPSKKey, d.PrivateKey = keys[0], keys[1], private
 	d.Servers = append([]Server(nil), d.Servers...) // whose array others may share
 	for i := range d.Servers {
 		d.Servers[i].Security.PSKKey = keys[2+i]

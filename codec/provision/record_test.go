@@ -83,7 +83,7 @@ func TestBadRecords(t *testing.T) {
 		}
 	}
 	var d Device
-	if err := d.SetKeys([]byte{2, 0, 0}); !errors.Is(err, ErrVersion) {
+	if err := d.SetKeys([]byte{3, 0, 0}); !errors.Is(err, ErrVersion) {
 		t.Error(err)
 	}
 }

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,8 @@ type Rules struct {
 	// Bootstrap are the addresses of the bootstrap server, host:port in lower case, as far as
 	// they are known. No device can register there.
 	Bootstrap []string
+	// HasServerCertificate reports whether serverPublicKey may be this name; nil: any name.
+	HasServerCertificate func(name string) bool
 }
 
 // Listeners are those of the LwM2M and the bootstrap server, plain and over DTLS.
@@ -88,6 +91,8 @@ func (b *builder) related() {
 	if reason := mismatch(d.ServerURI, d.Mode); reason != "" {
 		b.about("lwm2mServerUri", reason)
 	}
+	b.checkServerKey()
+	b.checkKeyPair()
 	b.servers()
 	b.possible(s.bootstrapMode)
 }
@@ -126,14 +131,21 @@ func (s *situation) need(n Need, given bool) string {
 		return "is missing, and mandatory for a bootstrap"
 	case n == NeedPSK && !given && s.mode == PSK:
 		return "is missing, and mandatory for PSK"
-	case n == NeedPSK && given && s.mode == NoSec:
-		return "must not be given for NO_SEC"
+	case n == NeedPSK && given && (s.mode == NoSec || s.mode.UsesKeyPair()):
+		return "must not be given for " + string(s.mode)
 	case n == NeedPSK && given && s.mode == inherited:
 		return "must not be given without a securityMode of PSK beside it"
 	case n == NeedBootstrapPSK && !given && s.bootstrapMode == PSK && (s.bootstrap || s.account):
 		return "is missing, and mandatory for a bootstrap with PSK"
-	case n == NeedBootstrapPSK && given && s.bootstrapMode == NoSec:
-		return "must not be given for a bootstrap with NO_SEC"
+	case n == NeedBootstrapPSK && given && s.bootstrapMode != PSK && s.bootstrapMode != "",
+		n == NeedBootstrapRPK && given && s.bootstrapMode != RPK && s.bootstrapMode != "":
+		return "must not be given for a bootstrap with " + string(s.bootstrapMode)
+	case n == NeedRPK && !given && s.mode == RPK:
+		return "is missing, and mandatory for RPK"
+	case n == NeedBootstrapRPK && !given && s.bootstrapMode == RPK && s.mode != RPK:
+		return "is missing, and mandatory for a bootstrap with RPK"
+	case given && s.mode != "" && needModes[n] != nil && !slices.Contains(needModes[n], string(s.mode)):
+		return "must not be given for " + string(s.mode) + ": it is for " + list(needModes[n], "")
 	}
 	return ""
 }

@@ -14,9 +14,7 @@ func Schema(rules Rules) []byte {
 	s := schema{rules: rules}
 	s.raw(`{"$schema":"https://json-schema.org/draft/2020-12/schema","title":"LwM2M device registration","type":"object","properties":{`)
 	for i := range devices.columns {
-		if f := &devices.columns[i].Field; f.Need != NeedLater {
-			s.field(f)
-		}
+		s.field(&devices.columns[i].Field)
 	}
 	for _, g := range devices.groups {
 		s.name(g)
@@ -102,9 +100,11 @@ func (s *schema) kind(f *Field) {
 		s.text("format", "uri")
 		s.integer("maxLength", f.Max)
 	case KindBytes:
-		s.text("pattern", "^([0-9A-Fa-f]{2})+$|^[0-9A-Za-z+/_-]+={0,2}$")
+		s.text("pattern", "^([0-9A-Fa-f]{2})+$|^[0-9A-Za-z+/_-]+={0,2}$|^.{1,"+strconv.Itoa(maxCertificateName)+"}$|-----BEGIN")
 	case KindKey:
-		s.text("pattern", "^([0-9A-Fa-f]{2}){"+strconv.FormatInt(f.Min, 10)+","+strconv.FormatInt(f.Max, 10)+"}$")
+		if f.Need != NeedKeyPair {
+			s.text("pattern", "^([0-9A-Fa-f]{2}){"+strconv.FormatInt(f.Min, 10)+","+strconv.FormatInt(f.Max, 10)+"}$")
+		}
 		s.name("writeOnly")
 		s.raw("true")
 	}

@@ -116,10 +116,10 @@ func TestSchema(t *testing.T) {
 		{`{"endpointId":"e","securityMode":"PSK",` + psk + `,"bootstrapSecurity":{"bootstrapSecurityMode":"NO_SEC","bootstrapPskId":"b"}}`, false, false},
 		{`{"endpointId":"e","securityMode":"PSK",` + psk + `}`, true, true},
 		{`{"endpointId":"e","securityMode":"PSK","lwm2mPskId":"i","lwm2mPskKey":"000"}`, false, false},
-		{`{"endpointId":"e","securityMode":"X509"}`, false, false},
+		{`{"endpointId":"e","securityMode":"X509"}`, true, true},
 		{`{"endpointId":"e","securityMode":"NO_SEC","lwm2mRequestTimeout":60001}`, false, false},
 		{`{"endpointId":"e","securityMode":"NO_SEC","disableTimeout":true}`, false, false},
-		{`{"endpointId":"e","securityMode":"NO_SEC","serverPublicKey":"?"}`, false, false},
+		{`{"endpointId":"e","securityMode":"NO_SEC","serverPublicKey":"?"}`, true, false},
 		{`{"endpointId":"e","securityMode":"NO_SEC","servers":[{"shortServerId":5}]}`, false, false},
 		{`{"endpointId":"e","securityMode":"NO_SEC","binaryDeliveryEncoding":"XML"}`, true, true},
 		// Rules and forms that are Parse's alone.

@@ -11,14 +11,15 @@ import (
 // Bounds of fields. Those of credentials and endpoint names are where these are
 // used without a registration, too.
 const (
-	maxName      = 1024      // bytes of a name, type or group path
-	maxURI       = 255       // bytes: the range of /0/x/0 and /5/0/1
-	maxPublicKey = 2048      // bytes of /0/x/4
-	maxPeriod    = 1<<32 - 1 // s or ms, as in a Register
-	maxServerID  = 65534     // 65535 is reserved (OMA Core 1.1, E.1)
-	maxInterval  = 525600    // min: a year
-	leastTimeout = 10_000    // ms: section 18
-	mostTimeout  = 86400_000 // ms: what an operator may set as the most
+	maxName        = 1024      // bytes of a name, type or group path
+	maxURI         = 255       // bytes: the range of /0/x/0 and /5/0/1
+	maxPublicKey   = 2048      // bytes of /0/x/4
+	maxCertificate = 4096      // bytes of /0/x/3
+	maxPeriod      = 1<<32 - 1 // s or ms, as in a Register
+	maxServerID    = 65534     // 65535 is reserved (OMA Core 1.1, E.1)
+	maxInterval    = 525600    // min: a year
+	leastTimeout   = 10_000    // ms: section 18
+	mostTimeout    = 86400_000 // ms: what an operator may set as the most
 )
 
 const (
@@ -47,7 +48,7 @@ var devices = newTable(
 		Description: "Path of the group that the device is put into."},
 		text(func(d *Device) *string { return &d.Path })},
 
-	column[Device]{Field{Column: "securityMode", Name: "securityMode", Group: serverGroup, Kind: KindChoice, Values: []string{"NO_SEC", "PSK", "PSK_GENERATED"}, Need: NeedAlways, tag: 5, Example: "PSK",
+	column[Device]{Field{Column: "securityMode", Name: "securityMode", Group: serverGroup, Kind: KindChoice, Values: []string{"NO_SEC", "PSK", "PSK_GENERATED", "X509", "RPK", "EST"}, Need: NeedAlways, tag: 5, Example: "PSK",
 		Description: "Security of the connection to the LwM2M server; for PSK_GENERATED the identity is the endpoint name and a random key reaches the device by bootstrap."},
 		choice(func(d *Device) *SecurityMode { return &d.Mode })},
 	column[Device]{Field{Column: "lwm2m psk_id", Name: "lwm2mPskId", Group: serverGroup, Kind: KindText, Max: platform.MaxIdentity, Need: NeedPSK, tag: 6, Example: "urn:imei:490154203237518",
@@ -56,8 +57,8 @@ var devices = newTable(
 	column[Device]{Field{Column: "lwm2m psk_key", Name: "lwm2mPskKey", Group: serverGroup, Kind: KindKey, Min: 1, Max: platform.MaxKey, Need: NeedPSK, Example: "000102030405060708090a0b0c0d0e0f",
 		Description: "Pre-shared key of that identity in hex digits."},
 		key(func(d *Device) *Key { return &d.PSKKey })},
-	column[Device]{Field{Column: "bootstrapSecurityMode", Name: "bootstrapSecurityMode", Group: bootstrapGroup, Kind: KindChoice, Values: []string{"NO_SEC", "PSK"}, tag: 7, Example: "PSK",
-		Description: "Security of the connection to the bootstrap server; that of securityMode where none is given, and NO_SEC for PSK_GENERATED."},
+	column[Device]{Field{Column: "bootstrapSecurityMode", Name: "bootstrapSecurityMode", Group: bootstrapGroup, Kind: KindChoice, Values: []string{"NO_SEC", "PSK", "X509", "RPK", "EST"}, tag: 7, Example: "PSK",
+		Description: "Security of the connection to the bootstrap server; that of securityMode where none is given, and NO_SEC for PSK_GENERATED; EST means X509 here."},
 		choice(func(d *Device) *SecurityMode { return &d.BootstrapMode })},
 	column[Device]{Field{Column: "bootstrap psk_id", Name: "bootstrapPskId", Group: bootstrapGroup, Kind: KindText, Max: platform.MaxIdentity, Need: NeedBootstrapPSK, tag: 8, Example: "bs-490154203237518",
 		Description: "PSK identity of the connection to the bootstrap server, unique over all tenants."},
@@ -67,7 +68,7 @@ var devices = newTable(
 		key(func(d *Device) *Key { return &d.BootstrapPSKKey })},
 
 	column[Device]{Field{Column: "lwm2m server uri", Name: "lwm2mServerUri", Kind: KindURI, Max: maxURI, Schemes: coapSchemes, Need: NeedBootstrap, tag: 9, Example: "coaps://lwm2m.example.com:5784",
-		Description: "LwM2M server that bootstrap tells the device of: coap:// for NO_SEC, coaps:// for PSK; this server, by the name in --public-host, where none is given."},
+		Description: "LwM2M server that bootstrap tells the device of: coap:// for NO_SEC, else coaps://; this server, by the name in --public-host, where none is given."},
 		address(func(d *Device) *string { return &d.ServerURI })},
 	column[Device]{Field{Column: "generateBootstrapServerConfig", Name: "generateBootstrapServerConfig", Kind: KindBoolean, Default: "false", tag: 10, Example: "false",
 		Description: "Bootstrap writes the bootstrap server's own Security instance too."},
@@ -84,9 +85,9 @@ var devices = newTable(
 	column[Device]{Field{Column: "defaultMaximumPeriod", Name: "defaultMaximumPeriod", Kind: KindInteger, Unit: "s", Max: maxPeriod, tag: 14, Example: "3600",
 		Description: "Default maximum period, /1/x/3, that bootstrap writes."},
 		period(time.Second, func(d *Device) *Optional[time.Duration] { return &d.MaxPeriod })},
-	column[Device]{Field{Column: "serverPublicKey", Name: "serverPublicKey", Kind: KindBytes, Max: maxPublicKey, tag: 15, Example: "3059301306072a8648ce3d0201",
-		Description: "Public key of the server, /0/x/4, in hex digits or base64."},
-		octets(func(d *Device) *[]byte { return &d.ServerPublicKey })},
+	column[Device]{Field{Column: "serverPublicKey", Name: "serverPublicKey", readIn: serverGroup, Kind: KindBytes, Max: maxPublicKey, tag: 15, Example: "3059301306072a8648ce3d0201",
+		Description: "Public key of the server, /0/x/4, in hex digits or base64; for X509, RPK and EST the name of one of our server certificates, or another server's certificate or key."},
+		serverKey()},
 	column[Device]{Field{Column: "lwm2mShortServerId", Name: "lwm2mShortServerId", Kind: KindInteger, Min: 1, Max: maxServerID, Default: "1", tag: 16, Example: "1",
 		Description: "Short server ID of the LwM2M server, /0/x/10 and /1/x/0."},
 		number(func(d *Device) *Optional[uint16] { return &d.ShortServerID })},
@@ -153,13 +154,31 @@ var devices = newTable(
 		Description: "Which events of the device are written."},
 		choice(func(d *Device) *LogLevel { return &d.LogLevel })},
 
-	column[Device]{Field{Column: "x509ClientCertificate", Name: "x509ClientCertificate", Kind: KindText, Need: NeedLater,
-		Description: "Certificate of the device in PEM."}, later[Device]()},
-	column[Device]{Field{Column: "x509ClientPrivateKey", Name: "x509ClientPrivateKey", Kind: KindKey, Need: NeedLater,
-		Description: "Private key of that certificate in PEM."}, later[Device]()},
-	column[Device]{Field{Column: "x509CertificateUsage", Name: "x509CertificateUsage", Kind: KindChoice, Need: NeedLater,
+	column[Device]{Field{Column: "x509ClientCertificate", Name: "x509ClientCertificate", readIn: serverGroup, Kind: KindPEM, Max: maxCertificate, Need: NeedX509, tag: 37,
+		Description: "Certificate of the device, which bootstrap writes; the LwM2M server then accepts only certificates with its key."},
+		pemField("CERTIFICATE", decodeCertificate, func(d *Device) *[]byte { return &d.Certificate })},
+	column[Device]{Field{Column: "x509ClientPrivateKey", Name: "x509ClientPrivateKey", readIn: serverGroup, Kind: KindKey, Max: maxPublicKey, Need: NeedKeyPair,
+		Description: "Private key of that certificate or of rawPublicKey, which bootstrap writes; it is never shown or exported."},
+		privateKey(func(d *Device) *Key { return &d.PrivateKey })},
+	column[Device]{Field{Column: "x509CertificateUsage", Name: "x509CertificateUsage", readIn: serverGroup, Kind: KindChoice, Need: NeedCertificate, tag: 38,
 		Values:      []string{"CA_CONSTRAINT", "SERVICE_CERTIFICATE_CONSTRAINT", "TRUST_ANCHOR_ASSERTION", "DOMAIN_ISSUER_CERTIFICATE"},
-		Description: "What the certificate of the server is held against."}, later[Device]()},
+		Description: "What the device holds the server's certificate against, /0/x/15; where none is given, its CA from LwM2M 1.1 on."},
+		choice(func(d *Device) *CertificateUsage { return &d.CertificateUsage })},
+	column[Device]{Field{Column: "rawPublicKey", Name: "rawPublicKey", readIn: serverGroup, Kind: KindPEM, Max: maxPublicKey, Need: NeedRPK, tag: 39,
+		Description: "Public key of the device for the LwM2M server, unique over all tenants."},
+		pemField("PUBLIC KEY", decodePublicKey, func(d *Device) *[]byte { return &d.RawPublicKey })},
+	column[Device]{Field{Column: "bootstrapRawPublicKey", Name: "bootstrapRawPublicKey", readIn: bootstrapGroup, Kind: KindPEM, Max: maxPublicKey, Need: NeedBootstrapRPK, tag: 40,
+		Description: "Public key of the device for the bootstrap server; rawPublicKey where none is given."},
+		pemField("PUBLIC KEY", decodePublicKey, func(d *Device) *[]byte { return &d.BootstrapRawPublicKey })},
+	column[Device]{Field{Column: "keepFormerKey", Name: "keepFormerKey", readIn: serverGroup, Kind: KindBoolean, Need: NeedKeyPair, tag: 41,
+		Description: "After a change of x509ClientCertificate or rawPublicKey, the key before stays valid until the new one is first used."},
+		boolean(func(d *Device) *Optional[bool] { return &d.KeepFormerKey })},
+)
+
+// Tags of the fields of a Device that have no column of their own.
+const (
+	serverCertificateTag = 42
+	movedTag             = 43
 )
 
 // timeout has a sentence for a Boolean, which the documentation of other

@@ -25,7 +25,7 @@ func (f *Field) template(kind string) (example string, in bool) {
 	case "full":
 		return f.Example, f.Example != ""
 	case "psk":
-		return f.Example, f.Need != NeedNever && f.Need != NeedLater
+		return f.Example, f.Need != NeedNever && f.Example != ""
 	case "nosec":
 		switch {
 		case f.Kind == KindChoice:

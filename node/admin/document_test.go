@@ -1,6 +1,7 @@
 package admin_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -264,6 +265,7 @@ func (d *documented) send(query string) reply {
 func (d *documented) ask(query string) reply {
 	fill := d.fill
 	body, isForm := d.example()
+	body = cmp.Or(fill["body of "+d.name], body) // a feature names a body that no example can show, such as a signature
 	var headers []string
 	if isForm {
 		file := "content"

@@ -94,12 +94,20 @@ func (s *site) checkKeys(r *http.Request, id ids.Object, change []byte) error {
 	}
 	was := registration.Device
 	wanted, _, _ := provision.Draft(change, s.in(r).Rules()) // ChangeRegistration reports the faults
-	if !wanted.PSKKey.IsZero() || !wanted.BootstrapPSKKey.IsZero() ||
+	if !wanted.PSKKey.IsZero() || !wanted.BootstrapPSKKey.IsZero() || changesKeyPair(was, &wanted, change) ||
 		differs(wanted.Mode, was.Mode) || differs(wanted.BootstrapMode, was.BootstrapMode) ||
 		differs(wanted.PSKID, was.PSKID) || differs(wanted.BootstrapPSKID, was.BootstrapPSKID) {
 		return forbidden
 	}
 	return nil
+}
+
+// changesKeyPair reports whether a change brings a private key, or gives or takes a public key that the
+// device is known by.
+func changesKeyPair(was provision.Device, wanted *provision.Device, change []byte) bool {
+	now := was.Draft(change)
+	return !wanted.PrivateKey.IsZero() || now.PinnedKey() != was.PinnedKey() || now.BootstrapKey() != was.BootstrapKey() ||
+		now.KeepFormerKey != was.KeepFormerKey || (now.UsesKeyPair() || was.UsesKeyPair()) && now.BootstrapSecurity() != was.BootstrapSecurity()
 }
 
 // differs reports whether a field is given, and differs from its present value.

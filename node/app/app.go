@@ -34,6 +34,7 @@ import (
 	"dormouse/node/internal/quota"
 	"dormouse/node/internal/servercerts"
 	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/trust"
 	"dormouse/node/metrics"
 	"dormouse/node/owner"
 	"dormouse/node/peers"
@@ -140,6 +141,7 @@ type App struct {
 	subscriptions *subscriptions.Service
 
 	serverCertificates *servercerts.Service
+	trust              *trust.Service
 
 	announce     func(user, password string)
 	governs      chan struct{} // this node leads the system group since just now
@@ -248,6 +250,7 @@ func (a *App) openFleet(Options) error {
 	a.credentials = credentials.New(a.env, state, a.door, a.logger)
 	a.fleet = fleet.New(a.env, state, a.door, a.credentials, a.logger)
 	a.fleet.Govern(fleet.Tenants{Exists: a.hasTenant, Single: a.onlyManagement, Queue: a.tenants.queues.Quota})
+	a.openTrust()
 	a.fleet.Limit(a.limits())
 	a.fleet.Connect(a.connector)
 	if err := a.newDownloads(state); err != nil {

@@ -16,9 +16,10 @@ import (
 func (a *App) loader() func(*endpoint.Shard, ids.Endpoint) (shell.Cell, error) {
 	env := &bootstrap.Env{
 		Configs: &client.Configs{
-			Env:       a.env,
-			Server:    func(secure bool) string { return a.publicURI(secure, a.CoAP, a.CoAPS) },
-			Bootstrap: func(secure bool) string { return a.publicURI(secure, a.BootstrapCoAP, a.BootstrapCoAPS) },
+			Env:          a.env,
+			Server:       func(secure bool) string { return a.publicURI(secure, a.CoAP, a.CoAPS) },
+			Bootstrap:    func(secure bool) string { return a.publicURI(secure, a.BootstrapCoAP, a.BootstrapCoAPS) },
+			Certificates: a.certificateForBootstrap,
 		},
 		Random: a.env.Random,
 	}

@@ -111,6 +111,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		After:  a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *protocol.Set { return a.protocols.Set(tenant) },
 		ProtocolsChanged: func(now time.Time) time.Time { return a.protocols.LastChange(now) },
 		Backlog:          func() int { return a.shell.Backlog() },
+		CheckProof:       func(now time.Time, proof []byte) (string, error) { return a.trust.CheckProof(now, proof) },
 		Tracer:           tracer.New(),
 	}, nil
 }

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/internal/services"
+	"dormouse/node/internal/trust"
 	"dormouse/node/owner"
 	"dormouse/node/refusals"
 	"dormouse/node/roster"
@@ -37,6 +38,7 @@ var reasons = map[string]refusals.Cause{
 	endpoint.WhyUnknown: refusals.UnknownEndpoint, endpoint.WhyNoCredentials: refusals.NoKey, endpoint.WhyNoName: refusals.NoName,
 	endpoint.WhyForeign: refusals.ForeignName, endpoint.WhyForeignPlace: refusals.ForeignName,
 	endpoint.WhyQuota: refusals.Quota, endpoint.WhyNoSpace: refusals.DiskFull,
+	endpoint.WhyExpired: refusals.Expired, endpoint.WhyRevoked: refusals.Revoked, endpoint.WhyUntrusted: refusals.UnknownCA,
 	bootstrap.WhyNoName: refusals.NoName, bootstrap.WhyPlain: refusals.BootstrapSecure, bootstrap.WhySealed: refusals.BootstrapPlain,
 }
 
@@ -55,11 +57,12 @@ func (a *App) turned(kind endpoint.NoticeKind, r *endpoint.Refused) {
 	case endpoint.SuspendedRefused:
 		cause = refusals.Suspended
 	}
+	cause, subject, why := describeProven(cause, r)
 	if r.Known {
 		a.roster.Refuse(a.env.Key.Endpoint(r.Name), roster.Refusal{Cause: cause.String(), At: time.Now(), Tenant: r.Tenant})
 	}
 	a.refused.Note(cause, func() refusals.Refused {
-		d := refusals.Refused{Path: r.Path, Endpoint: r.Name, Identity: r.Identity, Tenant: r.Tenant, Why: r.Why}
+		d := refusals.Refused{Path: r.Path, Endpoint: r.Name, Identity: r.Identity, Subject: subject, Tenant: r.Tenant, Why: why}
 		if r.Known {
 			d.Device = a.env.Key.Endpoint(r.Name).Object().String()
 		}
@@ -107,6 +110,8 @@ func first(m *coap.Message, segments ...string) bool {
 var handshakeCauses = map[dtlsfront.Failure]refusals.Cause{
 	dtlsfront.WrongKey: refusals.WrongKey, dtlsfront.UnknownIdentity: refusals.UnknownIdentity, dtlsfront.TimedOut: refusals.Silent,
 	dtlsfront.PeerAlert: refusals.GaveUp, dtlsfront.Broken: refusals.BrokenHandshake,
+	dtlsfront.NoCertificate: refusals.NoCertificate, dtlsfront.WrongSignature: refusals.WrongSignature, dtlsfront.OursRefused: refusals.OursRefused,
+	dtlsfront.BadCertificate: refusals.BadCertificate,
 }
 
 // helloCauses are those of handshakes that did not begin.
@@ -140,10 +145,12 @@ const maxFailed = 1024
 func (a *App) failedHandshake(f dtlsfront.Failed) {
 	cause, is := causeOf(&f)
 	switch {
-	case !is:
+	case !is, errors.As(f.Err, new(*trust.Refusal)): // authenticate has noted that
 		return
 	case f.Endpoint == "":
-		a.refused.Note(cause, func() refusals.Refused { return refusals.Refused{Path: f.Path, Identity: string(f.Identity)} })
+		a.refused.Note(cause, func() refusals.Refused {
+			return refusals.Refused{Path: f.Path, Identity: string(f.Identity), Subject: f.Subject}
+		})
 		return
 	}
 	select {
@@ -170,7 +177,7 @@ func (a *App) keepFailures(ctx context.Context) {
 				continue
 			}
 			a.refused.Note(cause, func() refusals.Refused {
-				return refusals.Refused{Path: f.Path, Endpoint: f.Endpoint, Identity: string(f.Identity), Device: id.Object().String(), Tenant: tenant}
+				return refusals.Refused{Path: f.Path, Endpoint: f.Endpoint, Identity: string(f.Identity), Subject: f.Subject, Device: id.Object().String(), Tenant: tenant}
 			})
 			a.markRefused(ctx, tenant, id, cause)
 		case <-ctx.Done():

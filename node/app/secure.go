@@ -25,7 +25,7 @@ func (a *App) openFront(o Options) (err error) {
 		Keys: a.keys, Send: a.answer, Commit: a.establish, MaxHalfOpen: a.config.MaxHandshakes,
 		Rate: handshakeRate(a.config), QueueBytes: helloQueueBytes(),
 		Busy:   func() bool { return a.shell.Backlog() >= overload.SlowHandshakes },
-		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level, Certificate: a.handshakeCertificate,
+		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level, Certificate: a.handshakeCertificate, Authenticate: a.authenticate,
 	}
 	if a.config.ConnectionIDs {
 		options.NewCID = a.newCID

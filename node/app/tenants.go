@@ -91,6 +91,9 @@ func (a *App) lookAtTenants() {
 	a.tenants.rooms.allow(devices)
 	a.tenants.queues.allow(operations)
 	a.followUnknown()
+	if err := a.trust.Refresh(); err != nil {
+		a.logger.Warn("reading the trusted certificates of tenants", "error", err)
+	}
 	if err := a.tenants.defaults.Refresh(a.deviceDefaults(), a.allTenants); err != nil {
 		a.logger.Warn("reading the device defaults of tenants", "error", err)
 	}

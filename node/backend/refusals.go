@@ -10,6 +10,7 @@ type Refusal struct {
 	Count    int       `json:"count"`              // how often between them
 	Endpoint string    `json:"endpoint,omitempty"` // its name, as far as it is known
 	Identity string    `json:"pskId,omitempty"`
+	Subject  string    `json:"subject,omitempty"` // of its certificate
 	Address  string    `json:"address"`
 	Listener string    `json:"listener"` // coap, coaps or bootstrap
 	Cause    string    `json:"cause"`    // one word for programs

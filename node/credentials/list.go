@@ -30,7 +30,7 @@ func (s *Store) List(ctx context.Context, p backend.Page) (list backend.List[pla
 	err = s.each(ctx, state, from, func(e ids.Endpoint) (more bool, err error) {
 		c, found, err := s.recordOf(state, e)
 		switch {
-		case err != nil || !found || c.Tenant != s.tenant: // taken away meanwhile, or another's
+		case err != nil || !found || c.Tenant != s.tenant || c.Mode != "": // taken away meanwhile, another's, or a key pair
 			return true, err
 		case p.Cursor != "" && e <= behind.Endpoint():
 			return pager.Before(), nil

@@ -43,6 +43,15 @@ func NewKey() []byte {
 // registration that it changes, 0 for a new one. A name or an identity that somebody has
 // is backend.ErrConflict, whose sentence begins with the field.
 func (s *Store) Register(ctx context.Context, at owner.Here, d provision.Device, serial, before uint64) error {
+	return s.register(ctx, at, d, serial, before, false)
+}
+
+// RegisterUnclaimed is Register for a name that no tenant has in any way (endpoint.Announce.Unclaimed).
+func (s *Store) RegisterUnclaimed(ctx context.Context, at owner.Here, d provision.Device, serial uint64) error {
+	return s.register(ctx, at, d, serial, 0, true)
+}
+
+func (s *Store) register(ctx context.Context, at owner.Here, d provision.Device, serial, before uint64, unclaimed bool) error {
 	if d.Mode == provision.PSKGenerated && d.PSKKey.IsZero() {
 		d.PSKKey = provision.NewKey(NewKey())
 	}
@@ -57,7 +66,7 @@ func (s *Store) Register(ctx context.Context, at owner.Here, d provision.Device,
 		}
 		defer leave()
 		return s.give(ctx, at, d.Endpoint, identities, func(until time.Time, reply func([]string, error)) endpoint.Event {
-			return &endpoint.Announce{Tenant: s.tenant, Device: d, Serial: serial, Before: before, Until: until, Reply: reply}
+			return &endpoint.Announce{Tenant: s.tenant, Device: d, Serial: serial, Before: before, Unclaimed: unclaimed, Until: until, Reply: reply}
 		})
 	})
 	return translateDevice(&d, err)
@@ -147,20 +156,31 @@ func (s *Store) drop(ctx context.Context, at owner.Here, name string, event func
 // translateDevice turns the errors of a registration into those of the API.
 func translateDevice(d *provision.Device, err error) error {
 	var of *identityFault
-	identity, member := "", "endpointId"
+	what := "endpointId"
 	if errors.As(err, &of) {
-		identity, member = of.identity, memberOf(d, of.identity)
+		what = describeIdentity(d, of.identity)
 	}
 	t := translator{
-		{claim.ErrTaken, backend.ErrConflict, fmt.Sprintf("%s %q belongs to another endpoint.", member, identity)},
-		{claim.ErrReserved, backend.ErrBusy, fmt.Sprintf("%s %q is being given to another endpoint: try again.", member, identity)},
-		{claim.ErrPending, backend.ErrBusy, fmt.Sprintf("%s %q is being changed: try again.", member, identity)},
+		{claim.ErrTaken, backend.ErrConflict, what + " belongs to another endpoint."},
+		{claim.ErrReserved, backend.ErrBusy, what + " is being given to another endpoint: try again."},
+		{claim.ErrPending, backend.ErrBusy, what + " is being changed: try again."},
 		{endpoint.ErrTenant, backend.ErrConflict, fmt.Sprintf("endpointId %q is registered already.", d.Endpoint)},
 		{endpoint.ErrAnnounced, backend.ErrConflict, fmt.Sprintf("endpointId %q is registered already.", d.Endpoint)},
 		{endpoint.ErrCredentials, backend.ErrConflict, fmt.Sprintf("endpointId %q cannot be registered: another one has its hash.", d.Endpoint)},
 		{endpoint.ErrQuota, backend.ErrLimit, "The tenant has as many devices as it may have."},
 	}
 	return t.translate(err)
+}
+
+// describeIdentity names an identity for people. The hash of a raw key would tell them nothing.
+func describeIdentity(d *provision.Device, identity string) string {
+	switch identity {
+	case provision.KeyIdentity(d.RawPublicKey):
+		return "rawPublicKey"
+	case d.BootstrapKey():
+		return "bootstrapRawPublicKey"
+	}
+	return fmt.Sprintf("%s %q", memberOf(d, identity), identity)
 }
 
 // memberOf is the member that has an identity.

@@ -89,7 +89,7 @@ func (s *Store) enter(name string) (leave func(), err error) {
 // record is what is committed of the credentials of an endpoint of the tenant.
 func (s *Store) record(name string) (c endpoint.Credentials, found bool, err error) {
 	c, found, err = s.recordOf(s.state, s.env.Key.Endpoint(name))
-	if c.Endpoint != name || c.Tenant != s.tenant { // of another name with the same hash, or another tenant's
+	if c.Endpoint != name || c.Tenant != s.tenant || c.Mode != "" { // of another name with the same hash, another tenant's, or a key pair
 		return endpoint.Credentials{}, false, err
 	}
 	return c, found, err
@@ -140,7 +140,7 @@ func (s *Store) has(c claim.Claim) (bool, error) {
 	}
 	e := s.env.Key.Endpoint(c.Endpoint)
 	held, found, err := s.recordOf(s.state, e)
-	if err != nil || found && held.Endpoint == c.Endpoint && held.Has(c.Identity) {
+	if err != nil || found && held.Endpoint == c.Endpoint && slices.Contains(held.Identities(), c.Identity) {
 		return err == nil, err
 	}
 	said, found, err := s.provisionOf(s.state, e)

@@ -49,6 +49,8 @@ type common struct {
 	tenants   Tenants
 	ownerHook services.Hook
 
+	hasServerCertificate func(name string) bool // may be nil
+
 	sorting chan struct{} // a place for each list that is being sorted
 
 	nodeName  func(ids.Node) string // of Follow

@@ -46,7 +46,10 @@ func (f *Fleet) RegisterAs(ctx context.Context, d provision.Device, call Call) (
 }
 
 func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, watch bool) (ids.Object, error) {
-	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch})
+	if err := f.prepareKeyPair(&d); err != nil {
+		return 0, err
+	}
+	err := registerDevice.Do(ctx, f, registerArgs{d.Endpoint, d.AppendRecord(nil), d.AppendKeys(nil), call, watch, false})
 	return f.env.Key.Endpoint(d.Endpoint).Object(), err
 }
 
@@ -58,6 +61,8 @@ type registerArgs struct {
 	Keys     []byte `json:"keys"`
 	Call     Call   `json:"call"`
 	Watch    bool   `json:"watch,omitempty"` // its first messages are recorded: it is none of a file
+
+	Unclaimed bool `json:"unclaimed,omitempty"` // see RegisterUnclaimed
 }
 
 func (a registerArgs) Shard(env *endpoint.Env) ids.Shard {
@@ -77,7 +82,9 @@ func (f *Fleet) registerDevice(ctx context.Context, at owner.Here, a *registerAr
 	}
 	id := f.env.Key.Endpoint(a.Endpoint)
 	former, err := f.readFormerReferences(id)
-	if err == nil {
+	if err == nil && a.Unclaimed {
+		err = f.credentials.In(f.whose.tenant).RegisterUnclaimed(ctx, at, d, uint64(a.Call))
+	} else if err == nil {
 		err = f.credentials.In(f.whose.tenant).Register(ctx, at, d, uint64(a.Call), 0)
 	}
 	if err != nil {
@@ -226,13 +233,17 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	case changed.Endpoint != d.Endpoint:
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId cannot be changed: register the device by its new name.")
 	}
+	if err := f.prepareKeyPair(&changed); err != nil {
+		return err
+	}
 	return f.credentials.In(f.whose.tenant).Register(ctx, at, changed, uint64(a.Call), p.Serial)
 }
 
 // Rules implements backend.Devices.
 func (f *Fleet) Rules() provision.Rules {
 	s := f.env.Settings()
-	return provision.Rules{MaxRequestTimeout: s.MaxRequestTimeout, ServerKnown: s.ServerKnown, Unreachable: !s.ServerKnown, Off: s.Off, Bootstrap: s.Bootstrap}
+	return provision.Rules{MaxRequestTimeout: s.MaxRequestTimeout, ServerKnown: s.ServerKnown, Unreachable: !s.ServerKnown, Off: s.Off, Bootstrap: s.Bootstrap,
+		HasServerCertificate: f.hasServerCertificate}
 }
 
 // tell takes an event to a device of the view and waits for its commit.

@@ -28,8 +28,9 @@ type Refused struct {
 	Endpoint string // as it said, or as it is known
 	Identity string // likewise
 	Device   string // ID of its managed object; "": a stranger
-	Tenant   string // of a device that is known, by the name that records have for it
-	Why      string // the words of a refusal whose cause is Other
+	Tenant   string // of a device that is known or whose CA is, by the name that records have for it
+	Subject  string // of its certificate
+	Why      string // the words of a refusal whose cause is Other; a sentence for a cause about certificates
 }
 
 // owner is whom a list is for.
@@ -65,6 +66,7 @@ func (b *Book) Note(c Cause, about func() Refused) {
 	r := &backend.Refusal{
 		Time: now.UTC().Truncate(time.Millisecond), Count: 1, Endpoint: clean(d.Endpoint, maxText), Identity: clean(d.Identity, maxText),
 		Address: d.Path.Peer.String(), Listener: listener(&d.Path), Cause: c.String(), Reason: c.sentence(d.Why), Device: d.Device,
+		Subject: clean(d.Subject, maxWhy),
 	}
 	r.First = r.Time
 	whose := owner{d.Tenant, d.Device == ""}
@@ -144,7 +146,7 @@ func put(list []*backend.Refusal, r *backend.Refusal, most int) []*backend.Refus
 // same says that two refusals are one that happened again.
 func same(a, b *backend.Refusal) bool {
 	return a.Cause == b.Cause && a.Endpoint == b.Endpoint && a.Identity == b.Identity && a.Listener == b.Listener &&
-		a.Device == b.Device && a.Reason == b.Reason && host(a) == host(b)
+		a.Device == b.Device && a.Subject == b.Subject && a.Reason == b.Reason && host(a) == host(b)
 }
 
 func host(r *backend.Refusal) netip.Addr {
@@ -165,11 +167,14 @@ func join(a, b backend.Refusal) backend.Refusal {
 }
 
 // Of are the refusals that a tenant may see, by the name that records have for it: those of
-// its devices and, for whom that is meant, strangers.
+// its devices, those of unknown devices under a CA that it has proven and, for whom that is meant, strangers.
 func (b *Book) Of(tenant string, strangers bool) []backend.Refusal {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	list := copied(b.pages[owner{tenant, false}])
+	if tenant != "" {
+		list = append(list, copied(b.pages[owner{tenant, true}])...)
+	}
 	if strangers {
 		list = append(list, copied(b.pages[owner{"", true}])...)
 	}

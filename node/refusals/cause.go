@@ -31,6 +31,20 @@ const (
 	RegisterHere    // at that of the bootstrap server
 	BootstrapSecure // the registration wants DTLS for it
 	BootstrapPlain  // or does not
+
+	// The causes about certificates and raw public keys.
+	UnknownCA
+	Expired
+	NotYetValid
+	Revoked
+	OtherName
+	WrongMode
+	OtherKey
+	BadCertificate
+	UnknownKey
+	NoCertificate
+	WrongSignature
+	OursRefused
 	causes
 )
 
@@ -60,6 +74,19 @@ var causeTexts = [causes]struct{ name, sentence string }{
 	RegisterHere:    {"register_here", "The device registers at the bootstrap server: the LwM2M server listens on a port of its own."},
 	BootstrapSecure: {"bootstrap_plain", "The device is registered for bootstrap over DTLS and came without: let it use coaps://, or change bootstrapSecurityMode."},
 	BootstrapPlain:  {"bootstrap_secure", "The device is registered for bootstrap without DTLS and came with it: change bootstrapSecurityMode."},
+
+	UnknownCA:      {"unknown_ca", "The certificate is from an unknown CA, or one that is not enabled for the tenant of the device: dormouse certificates add makes the tenant trust it."},
+	Expired:        {"expired", "The certificate of the device, or of a CA above it, has expired."},
+	NotYetValid:    {"not_yet_valid", "The certificate of the device, or of a CA above it, is not yet valid: check the clocks of the CA and of this server."},
+	Revoked:        {"revoked", "The certificate of the device, or of a CA above it, is revoked."},
+	OtherName:      {"other_name", "The certificate has another name than the device: its common name (CN) must be the endpoint name."},
+	WrongMode:      {"wrong_mode", "The device is registered with another security mode: change securityMode or bootstrapSecurityMode."},
+	OtherKey:       {"other_key", "The device has another public key than its registration says for this server."},
+	BadCertificate: {"bad_certificate", "The certificate of the device cannot be used. It must be for TLS clients, with a key on the curve P-256."},
+	UnknownKey:     {"unknown_key", "No device has this raw public key: register it with securityMode RPK."},
+	NoCertificate:  {"no_certificate", "The device chose a cipher suite for certificates and sent none."},
+	WrongSignature: {"wrong_signature", "The device does not have the private key of its certificate or raw public key."},
+	OursRefused:    {"server_certificate_refused", "The device does not accept the certificate of this server: check /0/x/4, the server name, and the clock of the device."},
 }
 
 // String is one word, for programs.
@@ -68,6 +95,9 @@ func (c Cause) String() string { return causeTexts[c].name }
 // sentence says what helps; why are the words of a refusal that has no cause of its own.
 func (c Cause) sentence(why string) string {
 	s := causeTexts[c].sentence
+	if c >= UnknownCA && why != "" {
+		return s + " " + strings.TrimSuffix(clean(why, 2*maxWhy), ".") + "."
+	}
 	if c != Other {
 		return s
 	}

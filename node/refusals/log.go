@@ -61,6 +61,9 @@ func (b *Book) say(now time.Time, t *told, r *backend.Refusal) {
 		level = slog.LevelInfo
 	}
 	more := []any{"endpoint", r.Endpoint, "identity", r.Identity, "address", r.Address, "listener", r.Listener, "cause", r.Cause, "reason", r.Reason}
+	if r.Subject != "" {
+		more = append(more, "subject", r.Subject)
+	}
 	if t.others > 0 {
 		more = append(more, "others", t.others)
 	}

@@ -107,7 +107,7 @@ func flatSettings(object json.RawMessage) map[string]string {
 func settingFields(registered bool) []provision.Field {
 	servers := provision.Field{Name: serversField, Description: "In place of one server: a JSON list as in the API. A change must repeat their keys."}
 	return slices.DeleteFunc(append(provision.Fields(), servers), func(f provision.Field) bool {
-		return f.Need == provision.NeedLater || f.Name == "path" || !registered && !f.Object && f.Name != "endpointId"
+		return f.Need >= provision.NeedLater || f.Name == "path" || !registered && !f.Object && f.Name != "endpointId"
 	})
 }
 

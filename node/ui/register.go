@@ -65,7 +65,7 @@ func showRegister(v *visit) (view, error) {
 		{ID: "advanced", Name: "Advanced", Intro: "Empty fields take the default."},
 	}}
 	for _, f := range provision.Fields() {
-		if f.Need == provision.NeedLater {
+		if f.Need >= provision.NeedLater {
 			continue
 		}
 		field := newFormField(&f, formValue(f.Name))

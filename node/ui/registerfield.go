@@ -157,7 +157,7 @@ func registrationBody(formValue func(name string) string, server string) map[str
 		if f.Kind == provision.KindKey {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
-		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || f.Need == provision.NeedLater
+		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || f.Need >= provision.NeedLater
 		if value != "" && !needless {
 			body[f.Name] = value
 		}

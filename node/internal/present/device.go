@@ -147,10 +147,7 @@ func (d *Device) Registration() json.RawMessage {
 		Binding: reg.Binding, QueueMode: reg.Queue, SMS: reg.SMS, Profile: reg.Profile,
 		Registration: Stamp(reg.Since), Update: Stamp(c.LastUpdate),
 		Suspended: c.Suspended, Root: reg.Objects.Root, Objects: []string{},
-		Security: "NO_SEC", Session: d.Session,
-	}
-	if c.Secured {
-		v.Security = "PSK"
+		Security: string(c.SecurityMode()), Session: d.Session,
 	}
 	if !reg.Version.IsZero() { // else it never registered
 		v.Version = reg.Version.String()

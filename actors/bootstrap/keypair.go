@@ -1,0 +1,62 @@
+package bootstrap
+
+import "dormouse/codec/lwm2m"
+
+// KeyPair is what a device gets in the modes RPK, X509 and EST, beside Security.Key and
+// Security.ServerKey. What is empty is not written, so the keys from the factory stay.
+type KeyPair struct {
+	Public     []byte // /0/x/3: the device's certificate or SubjectPublicKeyInfo, DER
+	ServerCA   []byte // the CA of the certificate in Security.ServerKey, DER
+	ServerName string // /0/x/14
+	Usage      *uint8 // /0/x/15; nil: the CA as trust anchor, if there is one
+}
+
+// Certificate usages of /0/x/15 (RFC 6698 section 2.1.1).
+const (
+	usageCAConstraint = 0
+	usageTrustAnchor  = 2
+)
+
+func (m Mode) usesKeyPair() bool { return m == RPK || m == X509 || m == EST }
+
+// keepsKeys reports that the device is to go on with a private key that it has.
+func (s *Security) keepsKeys() bool { return (s.Mode == RPK || s.Mode == X509) && s.Key.Len() == 0 }
+
+// securityInstance returns an instance of /0 for a device of a version.
+func securityInstance(at lwm2m.Path, uri string, bootstrap bool, s *Security, shortID uint16, version lwm2m.Version) []lwm2m.Node {
+	nodes := securityNodes(at, uri, bootstrap, s, shortID)
+	if !s.Mode.usesKeyPair() {
+		return nodes
+	}
+	serverKey, usage := s.trustAnchor(version)
+	out := nodes[:3:3] // URI, bootstrap server, mode
+	for i, value := range [][]byte{s.Public, serverKey, s.Key.Reveal()} {
+		if len(value) > 0 {
+			out = append(out, lwm2m.Node{Path: at.Child(uint16(3 + i)), Value: lwm2m.Opaque(value)})
+		}
+	}
+	out = append(out, nodes[6:]...) // the short server ID
+	if s.ServerName != "" && !version.Less(lwm2m.V1_1) {
+		out = append(out, lwm2m.Node{Path: at.Child(14), Value: lwm2m.String(s.ServerName)})
+	}
+	if usage != nil {
+		out = append(out, lwm2m.Node{Path: at.Child(15), Value: lwm2m.Unsigned(uint64(*usage))})
+	}
+	return out
+}
+
+// trustAnchor returns /0/x/4, and /0/x/15 or nil. A device before 1.1 knows no usage: it compares
+// the server's certificate itself.
+func (s *Security) trustAnchor(version lwm2m.Version) (serverKey []byte, usage *uint8) {
+	switch {
+	case s.Mode == RPK || version.Less(lwm2m.V1_1):
+		return s.ServerKey, nil
+	case len(s.ServerCA) == 0:
+		return s.ServerKey, s.Usage
+	case s.Usage == nil:
+		return s.ServerCA, new(uint8(usageTrustAnchor))
+	case *s.Usage == usageCAConstraint || *s.Usage == usageTrustAnchor:
+		return s.ServerCA, s.Usage
+	}
+	return s.ServerKey, s.Usage
+}

@@ -1,0 +1,269 @@
+package admin
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"mime"
+	"mime/multipart"
+	"net/http"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/internal/trust"
+	"dormouse/node/listing"
+)
+
+const (
+	mediaTrustedCertificate  = "trustedcertificate"
+	mediaTrustedCertificates = "trustedcertificatecollection"
+	mediaRevocationList      = "application/pkix-crl"
+
+	defaultRevocationPageSize = 1000
+)
+
+// exampleCA is a certificate for the examples. Its key was thrown away.
+const exampleCA = "MIIBJzCBzqADAgECAgEBMAoGCCqGSM49BAMCMBIxEDAOBgNVBAMMB0V4YW1wbGUwIBcNMjYxMjI2MDUxNjUwWhgPMjEyNjEyMDIwNTE2NTBaMBIxEDAOBgNVBAMMB0V4YW1wbGUwWTAT" +
+	"BgcqhkjOPQIBBggqhkjOPQMBBwNCAAT2o2tg4xUjL1Judt48euKH2qmK/Bmovhmasu8YcHW6guEq5Wdf0V9MUtSZINnYRKRwe5sr64NP1sZoNSyhFXA8oxMwETAPBgNVHRMBAf8EBTAD" +
+	"AQH/MAoGCCqGSM49BAMCA0gAMEUCIQDF0LKEDYVYPdpAOFf1ozEpPW+RdIC6QbygGdALt8CmngIgcs3Vc4J0Llutx8prVZJSAyJhVLL+LokP/ipfQPN9GjE="
+
+type trustHandlers struct {
+	*site
+	service *trust.Service
+}
+
+// TrustRoutes serves trusted certificates, their proofs of possession, and revocations.
+func TrustRoutes(service *trust.Service) RouteSet {
+	return RouteSet{func(s *site) []route { return trustHandlers{s, service}.routes() }}
+}
+
+func (h trustHandlers) routes() []route {
+	const (
+		all   = platform.TenantsPath + "/{owner}/trusted-certificates"
+		one   = all + "/{fingerprint}"
+		proof = all + "-pop/{fingerprint}"
+		added = `{"status":"ENABLED","certInPemFormat":"` + exampleCA + `"}`
+	)
+	read := func(do trustHandler) guarded { return need(access.TenantRead, h.inTenant(do)) }
+	write := func(do trustHandler) guarded { return need(access.TenantAdmin, h.inTenant(do)) }
+	file := tree{"type": "string", "contentMediaType": "application/octet-stream"}
+	return inArea("tenant", []route{
+		{id: "listTrustedCertificates", method: "GET", path: all, serve: read(h.list), summary: "List the CAs under which a tenant's devices get in",
+			query: pagingParams, answer: pageSchema("certificates", trustedCertificateSchema), parameters: []parameter{
+				{name: "certificateAuthority", schema: tree{"type": "boolean"}, description: "With true, only the tenant's own CA."}}},
+		{id: "addTrustedCertificate", method: "POST", path: all, serve: write(h.add), summary: "Trust a CA",
+			body: trustedChangeSchema, example: added, status: http.StatusCreated, answer: trustedCertificateSchema, quotaFree: true},
+		{id: "addTrustedCertificates", method: "POST", path: all + "/bulk", serve: write(h.addSeveral), summary: "Trust several CAs: all, or none",
+			body: listSchema("NewTrustedCertificates", "certificates", trustedChangeSchema), example: `{"certificates":[` + added + `]}`, status: http.StatusCreated,
+			answer: listSchema("TrustedCertificates", "certificates", trustedCertificateSchema), quotaFree: true},
+		{id: "getTrustedCertificate", method: "GET", path: one, serve: read(h.get), summary: "Show a trusted certificate", answer: trustedCertificateSchema},
+		{id: "updateTrustedCertificate", method: "PUT", path: one, serve: write(h.update), summary: "Change the name, status or autoRegistrationEnabled of a trusted certificate",
+			body: trustedChangeSchema, example: `{"status":"DISABLED"}`, answer: trustedCertificateSchema, quotaFree: true},
+		{id: "removeTrustedCertificate", method: "DELETE", path: one, serve: write(h.remove), summary: "Remove a trusted certificate, which ends the sessions under it"},
+		{id: "renewVerificationCode", method: "POST", path: proof + "/verification-code", serve: write(certificateStep(h.service.RenewCode)),
+			summary: "Make a new code for the proof of possession", answer: trustedCertificateSchema, quotaFree: true},
+		{id: "proveCertificatePossession", method: "POST", path: proof + "/pop", serve: write(h.prove), summary: "Prove the possession of a CA's key by the signed code",
+			body: schemaOf[trust.SignedCode]("SignedVerificationCode", nil), example: `{"proofOfPossessionSignedVerificationCode":"MEUCIQ=="}`,
+			answer: trustedCertificateSchema, quotaFree: true},
+		{id: "approveTrustedCertificate", method: "POST", path: proof + "/confirmed", serve: need(access.PlatformAdmin, h.inTenant(certificateStep(h.service.Approve))),
+			summary: "Approve a tenant's CA in place of a proof of possession", answer: trustedCertificateSchema, quotaFree: true},
+		{id: "listRevocations", method: "GET", path: trust.RevocationsPath, serve: need(access.TenantRead, h.listRevocations),
+			summary: "List the revoked certificates of the caller's tenant", query: pagingParams, answer: pageSchema("crls", revocationSchema), text: mediaRevocationList, anyAccept: true},
+		{id: "revokeCertificates", method: "PUT", path: trust.RevocationsPath, serve: need(access.TenantAdmin, h.revoke),
+			summary: "Revoke certificates for good: by serial numbers, or by a file that is an X.509 revocation list, a certificate or CSV",
+			body:    listSchema("Revocations", "crls", revocationSchema), example: `{"crls":[{"serialNumberInHex":"1000"}]}`, quotaFree: true,
+			form: tree{mediaRevocationList: file, "multipart/form-data": tree{"type": "object", "required": []string{"file"}, "properties": tree{"file": file}}}},
+	})
+}
+
+var (
+	trustedCertificateSchema = schemaOf[trust.Certificate]("TrustedCertificate", notes{
+		"fingerprint":      "SHA-1 in hex.",
+		"certInPemFormat":  "DER in base64.",
+		"registersDevices": "It is enabled, has autoRegistrationEnabled, and is proven or approved.",
+	}).enum("status", "ENABLED DISABLED")
+	trustedChangeSchema = schemaOf[trust.Change]("TrustedCertificateChange", notes{
+		"": "A new certificate needs certInPemFormat and status.", "certInPemFormat": "PEM, or DER in base64.",
+	}).enum("status", "ENABLED DISABLED")
+	revocationSchema = schemaOf[trust.Revocation]("Revocation", notes{"issuer": "Only in answers. Without it, the serial number is revoked under every CA."})
+)
+
+// trustHandler is a handler that acts in the tenant of the path.
+type trustHandler func(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error)
+
+// inTenant lets a platform-admin act in any tenant that exists, and others in their own.
+func (h trustHandlers) inTenant(do trustHandler) handler {
+	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		by := *callerOf(r)
+		if owner := r.PathValue("owner"); owner != by.Tenant {
+			t, err := h.access.Tenant(&by, owner)
+			if err != nil {
+				return answer{}, err
+			}
+			by.Tenant = t.ID
+		}
+		return do(w, r, &by)
+	}
+}
+
+func appendTrustedCertificate(dst []byte, c *trust.Certificate, base string) []byte {
+	c.Self = base + c.Self
+	return appendJSON(dst, c, base)
+}
+
+func trustedCertificateAnswer(r *http.Request, c *trust.Certificate, err error) (answer, error) {
+	return answer{status: http.StatusOK, media: mediaTrustedCertificate, body: appendTrustedCertificate(nil, c, baseOf(r))}, err
+}
+
+func certificateStep(step func(context.Context, *access.Principal, string) (trust.Certificate, error)) trustHandler {
+	return func(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+		c, err := step(r.Context(), by, r.PathValue("fingerprint"))
+		return trustedCertificateAnswer(r, &c, err)
+	}
+}
+
+func (h trustHandlers) list(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	g, onlyOwn := q.paging(platform.DefaultPageSize), q.bool("certificateAuthority")
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	list, err := cut(g.page(), func(after string, limit int) ([]trust.Certificate, error) {
+		all, err := h.service.List(by.Tenant)
+		all = slices.DeleteFunc(all, func(c trust.Certificate) bool { return c.Fingerprint <= after || onlyOwn && !c.Own })
+		return all[:min(len(all), limit)], err
+	}, func(c *trust.Certificate) string { return c.Fingerprint })
+	return pageOf(r, "certificates", mediaTrustedCertificates, g, list, appendTrustedCertificate), err
+}
+
+// trustedChange is the body of a change. A client may send back all that it has read.
+type trustedChange struct {
+	trust.Change
+	readOnlyMembers
+}
+
+// readOnlyMembers lies one level deeper than Change, whose members therefore win.
+type readOnlyMembers struct{ trust.Certificate }
+
+const trustedExample = `{"certInPemFormat":"…","status":"ENABLED","name":"…","autoRegistrationEnabled":false}`
+
+func (h trustHandlers) add(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	var wanted trustedChange
+	if err := readStrictJSON(w, r, trustedExample, &wanted); err != nil {
+		return answer{}, err
+	}
+	added, err := h.service.Add(r.Context(), by, wanted.Change)
+	if err != nil {
+		return answer{}, err
+	}
+	a, _ := trustedCertificateAnswer(r, &added[0], nil)
+	a.status, a.location = http.StatusCreated, added[0].Self
+	return a, nil
+}
+
+func (h trustHandlers) addSeveral(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	var body struct{ Certificates []trustedChange }
+	if err := readStrictJSON(w, r, `{"certificates":[`+trustedExample+`]}`, &body); err != nil {
+		return answer{}, err
+	}
+	wanted := make([]trust.Change, len(body.Certificates))
+	for i := range wanted {
+		wanted[i] = body.Certificates[i].Change
+	}
+	added, err := h.service.Add(r.Context(), by, wanted...)
+	for i := range added {
+		added[i].Self = baseOf(r) + added[i].Self
+	}
+	a, err := jsonAnswer(mediaTrustedCertificates, map[string]any{"certificates": added}, err)
+	a.status = http.StatusCreated
+	return a, err
+}
+
+func (h trustHandlers) get(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	c, err := h.service.Get(by.Tenant, r.PathValue("fingerprint"))
+	return trustedCertificateAnswer(r, &c, err)
+}
+
+func (h trustHandlers) update(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	var wanted trustedChange
+	if err := readStrictJSON(w, r, trustedExample, &wanted); err != nil {
+		return answer{}, err
+	}
+	c, err := h.service.Update(r.Context(), by, r.PathValue("fingerprint"), wanted.Change)
+	return trustedCertificateAnswer(r, &c, err)
+}
+
+func (h trustHandlers) remove(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	return answer{}, h.service.Remove(r.Context(), by, r.PathValue("fingerprint"))
+}
+
+func (h trustHandlers) prove(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	var signed trust.SignedCode
+	if err := readStrictJSON(w, r, `{"proofOfPossessionSignedVerificationCode":"…"}`, &signed); err != nil {
+		return answer{}, err
+	}
+	c, err := h.service.Prove(r.Context(), by, r.PathValue("fingerprint"), signed.Signature)
+	return trustedCertificateAnswer(r, &c, err)
+}
+
+func (h trustHandlers) listRevocations(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	g, tenant := q.paging(defaultRevocationPageSize), callerOf(r).Tenant
+	all, err := h.service.Revocations(tenant)
+	if err = errors.Join(q.err, err); err != nil {
+		return answer{}, err
+	}
+	if strings.Contains(r.Header.Get("Accept"), mediaRevocationList) {
+		der, err := trust.EncodeRevocations(tenant, all)
+		return answer{status: http.StatusOK, form: mediaRevocationList, body: der}, err
+	}
+	if ok, _ := acceptable(r.Header.Values("Accept")); !ok {
+		return answer{}, backend.ErrNotAcceptable
+	}
+	var list backend.List[trust.Revocation]
+	pager := listing.Pager[trust.Revocation]{Page: g.page(), List: &list}
+	pager.Page.Cursor, pager.Page.Skip = "", (g.number-1)*g.size // the list only grows at its end, so the number of a page is exact
+	for i := 0; i < len(all) && pager.Add(all[i], func() string { return "more" }); i++ {
+	}
+	return pageOf(r, "crls", mediaFound, g, list, appendJSON), nil
+}
+
+func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, error) {
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if kind == "application/json" || isVendor(kind) {
+		var wanted trust.Revocations
+		if err := readStrictJSON(w, r, `{"crls":[{"serialNumberInHex":"1000","revocationDate":"2026-01-11T16:12:36.288Z"}]}`, &wanted); err != nil {
+			return answer{}, err
+		}
+		return answer{}, h.service.Revoke(r.Context(), callerOf(r), wanted.List)
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, trust.MaxFile))
+	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
+		return answer{}, backend.Refuse(backend.ErrTooLarge, "A file of revocations has at most %d bytes.", trust.MaxFile)
+	}
+	if err == nil && kind == "multipart/form-data" {
+		body, err = onlyFilePart(r, body)
+	}
+	if err != nil {
+		return answer{}, backend.Refuse(backend.ErrBadRequest, "The body cannot be read: %v.", err)
+	}
+	return answer{}, h.service.RevokeFile(r.Context(), callerOf(r), body)
+}
+
+// onlyFilePart returns the content of a form that has one part, named file.
+func onlyFilePart(r *http.Request, body []byte) ([]byte, error) {
+	_, parameters, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	parts := multipart.NewReader(bytes.NewReader(body), parameters["boundary"])
+	part, err := parts.NextPart()
+	if err == nil && part.FormName() == "file" {
+		file, err := io.ReadAll(part)
+		if _, end := parts.NextPart(); err == nil && end == io.EOF {
+			return file, nil
+		}
+	}
+	return nil, errors.New("the form must have one part, named file")
+}

@@ -1,0 +1,109 @@
+package app
+
+import (
+	"context"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"net/netip"
+	"time"
+
+	actors "dormouse/actors/access"
+	"dormouse/actors/bootstrap"
+	"dormouse/actors/client"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/provision"
+	"dormouse/codec/wire"
+	"dormouse/node/dtlsfront"
+	"dormouse/node/internal/servercerts"
+	"dormouse/node/internal/trust"
+	"dormouse/node/refusals"
+)
+
+// certificatesTimeout bounds the wait for the servers' certificates, which are made at first need.
+const certificatesTimeout = 10 * time.Second
+
+// openTrust joins the trusted certificates to the fleet.
+func (a *App) openTrust() {
+	a.trust = trust.New(trust.Options{Group: a.access.System(), Env: a.env, State: a.allShards(), Register: a.registerByCA})
+	a.fleet.UseServerCertificates(a.hasServerCertificate)
+}
+
+func (a *App) registerByCA(ctx context.Context, tenant string, d provision.Device) error {
+	err := a.fleet.In(tenant).RegisterUnclaimed(ctx, d)
+	if err == nil {
+		a.logger.Info("a trusted CA has registered a device", "endpoint", d.Endpoint, "tenant", actors.Named(tenant))
+	}
+	return err
+}
+
+// authenticate is for dtlsfront.Options. It notes its refusals itself, because it knows whose they are.
+func (a *App) authenticate(path wire.ReturnPath, c dtlsfront.Client) (dtlsfront.Credential, error) {
+	credential, err := a.trust.Authenticate(path.Bootstrap(), c)
+	if r, isRefusal := errors.AsType[*trust.Refusal](err); isRefusal {
+		a.refused.Note(r.Cause, func() refusals.Refused {
+			d := refusals.Refused{Path: path, Endpoint: r.Endpoint, Subject: r.Subject, Tenant: r.Tenant, Why: r.Detail}
+			if r.Known {
+				d.Device = a.env.Key.Endpoint(r.Endpoint).Object().String()
+			}
+			return d
+		})
+	} else if err != nil {
+		a.logger.Warn("authenticating a device by its certificate or raw key", "error", err)
+	}
+	return credential, err
+}
+
+// describeProven adds to the refusal of a device what its session's proof says, and returns the cause.
+func describeProven(cause refusals.Cause, r *endpoint.Refused) (_ refusals.Cause, subject, detail string) {
+	p, err := trust.ParseProof([]byte(r.Proof))
+	if err != nil || p.Kind == trust.RawKey {
+		return cause, "", r.Why
+	}
+	subject = pkix.Name{CommonName: r.Name}.String()
+	switch cause {
+	case refusals.ForeignName:
+		return refusals.OtherName, subject, fmt.Sprintf("Its CN is %.100q, and it asks for the name %.100q (ep).", r.Name, r.Asked)
+	case refusals.UnknownCA, refusals.Expired, refusals.Revoked:
+		return cause, subject, "Its session has ended."
+	}
+	return cause, subject, r.Why
+}
+
+// hasServerCertificate makes the first certificates if there are none. If they cannot be read, any name will do.
+func (a *App) hasServerCertificate(name string) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), certificatesTimeout)
+	defer cancel()
+	set, err := a.serverCertificates.All(ctx)
+	c := set.Find(name)
+	return err != nil || c != nil && c.Server == servercerts.LwM2M
+}
+
+// certificateForBootstrap is client.Certificates.
+func (a *App) certificateForBootstrap(name, host string, atBootstrap bool) (out client.ServerCertificate, err error) {
+	set, err := a.serverCertificates.Stored()
+	if err != nil {
+		return out, err
+	}
+	_, notAddress := netip.ParseAddr(host)
+	sni, now, server := "", time.Now(), servercerts.ServerOf(atBootstrap)
+	if notAddress != nil {
+		sni = host
+	}
+	shown := set.Choose(server, sni, now)
+	c := shown
+	if name != "" {
+		c = set.Find(name)
+	}
+	if c == nil {
+		return out, fmt.Errorf("%w: there is no server certificate %q", bootstrap.ErrUnconfigured, name)
+	}
+	out.Certificate, out.PublicKey = c.Leaf().Raw, c.Leaf().RawSubjectPublicKeyInfo
+	if authority := c.CA(); authority != nil {
+		out.CA = authority.Raw
+	}
+	if c != shown || sni == "" || !c.IsFor(host) {
+		out.ServerName = set.SNI(c, now)
+	}
+	return out, nil
+}

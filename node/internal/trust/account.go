@@ -1,0 +1,119 @@
+package trust
+
+import (
+	"fmt"
+	"time"
+
+	"dormouse/actors/claim"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/provision"
+	"dormouse/codec/wire"
+)
+
+// account is what one of the two servers knows of a device.
+type account struct {
+	tenant  string // by the name that records have for it
+	mode    provision.SecurityMode
+	serials map[string]uint64 // by the provision.KeyIdentity of each key that is accepted; "" accepts any
+}
+
+// serialFor returns the serial that a handshake with a key is made under.
+func (a *account) serialFor(publicKey []byte) (serial uint64, accepted bool) {
+	if serial, accepted = a.serials[provision.KeyIdentity(publicKey)]; !accepted && a.mode != provision.RPK {
+		serial, accepted = a.serials[""]
+	}
+	return serial, accepted
+}
+
+// readRecord reads and parses a record of an endpoint. It returns nil if there is none.
+func readRecord[T any](s *Service, class wire.Class, name string, parse func([]byte) (T, error)) (*T, error) {
+	id := s.o.Env.Key.Endpoint(name)
+	value, found, err := s.o.State.Get(s.o.Env.Shards.Of(id), class, wire.EndpointKey(id), nil)
+	if err == nil && !found {
+		return nil, nil
+	}
+	var record T
+	if err == nil {
+		record, err = parse(value)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("trust: reading a record of class %q of %q: %w", class, name, err)
+	}
+	return &record, nil
+}
+
+func (s *Service) readRegistration(name string) (*endpoint.Registration, error) {
+	r, err := readRecord(s, wire.ClassRegistration, name, endpoint.ParseRegistration)
+	if r == nil || (*r).Name != name || (*r).Released {
+		return nil, err
+	}
+	return *r, nil
+}
+
+// readAccount returns nil if no tenant has the name. The serial is read before the tenant: a move
+// between the two reads changes the serial, and the endpoint then refuses the session.
+func (s *Service) readAccount(name string, bootstrap bool) (*account, error) {
+	a := &account{mode: provision.NoSec}
+	if bootstrap {
+		p, err := readRecord(s, wire.ClassProvision, name, endpoint.ParseProvision)
+		if err != nil {
+			return nil, err
+		}
+		if p != nil && p.Device.Endpoint == name {
+			a.mode, a.serials = p.Device.BootstrapSecurity(), map[string]uint64{p.Device.BootstrapKey(): p.Serial}
+		}
+	}
+	if a.serials == nil {
+		c, err := readRecord(s, wire.ClassCredentials, name, endpoint.ParseCredentials)
+		if err != nil {
+			return nil, err
+		}
+		if c != nil && c.Endpoint == name {
+			return accountOf(c, bootstrap), nil
+		}
+	}
+	r, err := s.readRegistration(name)
+	if r == nil {
+		return nil, err
+	}
+	a.tenant = r.Tenant
+	return a, nil
+}
+
+// accountOf returns the account that credentials make. They open no bootstrap.
+func accountOf(c *endpoint.Credentials, bootstrap bool) *account {
+	if c.Mode == "" || bootstrap {
+		return &account{tenant: c.Tenant, mode: provision.PSK}
+	}
+	a := &account{tenant: c.Tenant, mode: c.Mode, serials: map[string]uint64{}}
+	if c.Former != nil {
+		a.serials[c.Former.Identity] = c.Former.Serial
+	}
+	a.serials[c.Identity] = c.Serial
+	return a
+}
+
+// readClaimant returns the endpoint that claims a raw public key, or "".
+func (s *Service) readClaimant(publicKey []byte) (name string, err error) {
+	identity := provision.KeyIdentity(publicKey)
+	hash := s.o.Env.Key.Identity([]byte(identity))
+	value, found, err := s.o.State.Get(s.o.Env.Shards.OfIdentity(hash), wire.ClassClaim, wire.ClaimKey(hash), nil)
+	if err != nil || !found {
+		return "", err
+	}
+	c, err := claim.Parse(value)
+	if c.Identity != identity {
+		return "", err
+	}
+	return c.Endpoint, nil
+}
+
+// claimedAfter reports that a tenant has registered the device after a time, and did not get it from a platform-admin.
+func (s *Service) claimedAfter(name string, t time.Time) (bool, error) {
+	r, err := s.readRegistration(name)
+	if err != nil || r != nil && r.Created.Before(t.Truncate(time.Millisecond)) {
+		return false, err
+	}
+	p, err := readRecord(s, wire.ClassProvision, name, endpoint.ParseProvision)
+	return p == nil || !p.Device.Moved, err
+}

@@ -1,0 +1,118 @@
+package trust
+
+import (
+	"crypto/sha1"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/hex"
+	"net/url"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+)
+
+// RevocationsPath is the route of the revocations of the caller's tenant.
+const RevocationsPath = "/tenant/trusted-certificates/settings/crl"
+
+// Path returns the route of a tenant's trusted certificates. That of their proofs of possession ends with "-pop".
+func Path(tenant string) string {
+	return platform.TenantsPath + "/" + url.PathEscape(tenant) + "/trusted-certificates"
+}
+
+// The values of a certificate's status.
+const (
+	Enabled  = "ENABLED"
+	Disabled = "DISABLED"
+)
+
+// Change has what a client may set of a trusted certificate. A nil member stays as it is.
+type Change struct {
+	PEM              *string `json:"certInPemFormat,omitempty"`
+	Status           *string `json:"status,omitempty"`
+	Name             *string `json:"name,omitempty"`
+	AutoRegistration *bool   `json:"autoRegistrationEnabled,omitempty"`
+}
+
+// Certificate is a trusted certificate as the API shows it.
+type Certificate struct {
+	Self             string             `json:"self"`
+	Fingerprint      string             `json:"fingerprint"`
+	SHA256           string             `json:"sha256"`
+	Name             string             `json:"name"`
+	Status           string             `json:"status"`
+	AutoRegistration bool               `json:"autoRegistrationEnabled"`
+	RegistersDevices bool               `json:"registersDevices"`
+	Revoked          bool               `json:"revoked"`
+	Own              bool               `json:"tenantCertificateAuthority"`
+	Subject          string             `json:"subject"`
+	Issuer           string             `json:"issuer"`
+	Serial           string             `json:"serialNumber"`
+	SerialHex        string             `json:"serialNumberInHex"`
+	NotBefore        platform.Timestamp `json:"notBefore"`
+	NotAfter         platform.Timestamp `json:"notAfter"`
+	Algorithm        string             `json:"algorithmName"`
+	Version          int                `json:"version"`
+	PEM              string             `json:"certInPemFormat"`
+	Proven           bool               `json:"proofOfPossessionValid"`
+	Code             string             `json:"proofOfPossessionUnsignedVerificationCode,omitempty"`
+	CodeUntil        platform.Timestamp `json:"proofOfPossessionVerificationCodeUsableUntil,omitzero"`
+
+	CA CAID `json:"-"` // as the Proof of a session names it
+}
+
+// SignedCode is the body of a proof of possession.
+type SignedCode struct {
+	Signature string `json:"proofOfPossessionSignedVerificationCode"`
+}
+
+// Revocation is an entry of a tenant's revocation list.
+type Revocation struct {
+	Serial string             `json:"serialNumberInHex"`
+	Date   platform.Timestamp `json:"revocationDate,omitzero"`
+	Issuer string             `json:"issuer,omitempty"` // "": the serial is revoked under every CA
+}
+
+// Revocations is the body of a request that revokes certificates.
+type Revocations struct {
+	List []Revocation `json:"crls"`
+}
+
+// Fingerprint returns the name of a certificate in the API: its SHA-1 in hex, as the platform has it.
+// Nothing is trusted because of it.
+func Fingerprint(c *x509.Certificate) string {
+	sum := sha1.Sum(c.Raw)
+	return hex.EncodeToString(sum[:])
+}
+
+// plainHex removes what tools put between hex digits.
+func plainHex(text string) string {
+	return strings.ToLower(strings.NewReplacer(":", "", " ", "").Replace(text))
+}
+
+func (s *snapshot) view(t *tenantTrust, a *authority) Certificate {
+	c := a.cert
+	sum := sha256.Sum256(c.Raw)
+	v := Certificate{
+		Self: Path(t.name) + "/" + a.fingerprint, Fingerprint: a.fingerprint, SHA256: hex.EncodeToString(sum[:]), Name: a.Name, Status: Enabled,
+		AutoRegistration: a.AutoRegistration, RegistersDevices: a.registers() && s.registrarOf(a) == t, Revoked: a.revoked, Own: a.Own,
+		Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: c.SerialNumber.String(), SerialHex: c.SerialNumber.Text(16),
+		NotBefore: timestamp(c.NotBefore), NotAfter: timestamp(c.NotAfter), Algorithm: algorithmName(c.SignatureAlgorithm), Version: c.Version,
+		PEM: base64.StdEncoding.EncodeToString(c.Raw), Proven: a.proven(), Code: a.Code, CodeUntil: timestamp(a.CodeUntil), CA: a.id(),
+	}
+	if a.Disabled {
+		v.Status = Disabled
+	}
+	return v
+}
+
+func timestamp(t time.Time) platform.Timestamp { return platform.Timestamp{Time: t} }
+
+// algorithmName returns the name that Java has for an algorithm, such as SHA256withECDSA.
+func algorithmName(a x509.SignatureAlgorithm) string {
+	if hash, isECDSA := strings.CutPrefix(a.String(), "ECDSA-"); isECDSA {
+		return hash + "withECDSA"
+	}
+	return strings.Replace(a.String(), "-", "with", 1)
+}

@@ -1,0 +1,213 @@
+package trust
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/provision"
+	"dormouse/node/backend"
+	"dormouse/node/dtlsfront"
+	"dormouse/node/refusals"
+)
+
+const (
+	// registerTimeout bounds the registration of a device during its handshake.
+	registerTimeout = 5 * time.Second
+	// maxCandidates bounds the tenants whose CAs are tried only to name the cause of a refusal.
+	maxCandidates = 4
+)
+
+// Authenticate is for dtlsfront.Options. bootstrap says at which server the device is. The error is a
+// *Refusal, or else says that a store cannot be read.
+func (s *Service) Authenticate(bootstrap bool, c dtlsfront.Client) (dtlsfront.Credential, error) {
+	if len(c.Chain) == 0 {
+		return s.authenticateKey(bootstrap, c.RawKey)
+	}
+	h := &attempt{Service: s, bootstrap: bootstrap, sent: c.Chain, name: c.Chain[0].Subject.CommonName, now: time.Now()}
+	credential, err := h.authenticate()
+	if r, isRefusal := errors.AsType[*Refusal](err); isRefusal {
+		r.Subject, r.Endpoint = c.Chain[0].Subject.String(), h.name
+		if h.account != nil {
+			r.Known, r.Tenant = true, h.account.tenant
+		}
+	}
+	return credential, err
+}
+
+func (s *Service) authenticateKey(bootstrap bool, publicKey []byte) (none dtlsfront.Credential, err error) {
+	if key, err := x509.ParsePKIXPublicKey(publicKey); err == nil {
+		publicKey, _ = x509.MarshalPKIXPublicKey(key) // in the form in which it is stored
+	}
+	name, err := s.readClaimant(publicKey)
+	var a *account
+	if name != "" {
+		a, err = s.readAccount(name, bootstrap)
+	}
+	if err != nil {
+		return none, err
+	}
+	r := refuse(refusals.UnknownKey, "Its SHA-256 is %s.", hex.EncodeToString(hash(publicKey)))
+	if a == nil {
+		return none, r
+	}
+	if a.mode != provision.RPK {
+		r = refuse(refusals.WrongMode, "It came with a raw public key, and its mode at this server is %s.", a.mode)
+	} else if serial, accepted := a.serialFor(publicKey); accepted {
+		return dtlsfront.Credential{Endpoint: name, Serial: serial, Proof: (&Proof{Kind: RawKey}).Append(nil)}, nil
+	} else {
+		r.Cause = refusals.OtherKey
+	}
+	r.Endpoint, r.Known, r.Tenant = name, true, a.tenant
+	return none, r
+}
+
+// attempt is the authentication of one device with a certificate.
+type attempt struct {
+	*Service
+	bootstrap bool
+	sent      []*x509.Certificate
+	name      string
+	now       time.Time
+
+	trusted *snapshot
+	account *account // nil if nobody has the name
+}
+
+func (h *attempt) authenticate() (none dtlsfront.Credential, err error) {
+	if h.trusted, err = h.current(); err != nil {
+		return none, err
+	}
+	if h.account, err = h.readAccount(h.name, h.bootstrap); err != nil {
+		return none, err
+	}
+	if r := checkLeaf(h.sent[0], h.now); r != nil {
+		return none, h.showToHolder(r)
+	}
+	if h.account == nil {
+		if err := h.register(); err != nil {
+			return none, err
+		}
+	}
+	t := h.trusted.tenant(access.Named(h.account.tenant))
+	p, chain, r := t.verify(h.sent, h.now)
+	if r != nil {
+		return none, r
+	}
+	if err := h.checkHolders(t, chain); err != nil {
+		return none, err
+	}
+	serial, accepted := h.account.serialFor(h.sent[0].RawSubjectPublicKeyInfo)
+	switch mode := h.account.mode; {
+	case mode != provision.X509 && mode != provision.EST:
+		return none, refuse(refusals.WrongMode, "It came with a certificate, and its mode at this server is %s.", mode)
+	case mode == provision.EST && p.Kind != ByTenantsOwnCA:
+		return none, refuse(refusals.WrongMode, "Its mode is EST, and its certificate is not from the tenant's own CA.")
+	case !accepted:
+		return none, refuse(refusals.OtherKey, "Its certificate has another key than x509ClientCertificate.")
+	}
+	return dtlsfront.Credential{Endpoint: h.name, Serial: serial, Proof: p.Append(nil)}, nil
+}
+
+// checkHolders keeps a tenant from taking devices by their names and the public certificate of a CA that
+// another tenant has proven. Devices that it had before that proof go on.
+func (h *attempt) checkHolders(t *tenantTrust, chain []*x509.Certificate) error {
+	if t.find(identityOf(chain[len(chain)-1]), (*authority).proven) != nil {
+		return nil
+	}
+	others := h.trusted.holders(slices.Concat(chain, h.sent[1:]), h.now, t)
+	if len(others) == 0 {
+		return nil
+	}
+	if own, _ := verifyChain(h.sent, t.proven, h.now, x509.ExtKeyUsageAny); len(own) > 0 {
+		return nil
+	}
+	first := slices.MinFunc(others, func(a, b holder) int { return a.authority.Proven.Compare(b.authority.Proven) })
+	if late, err := h.claimedAfter(h.name, first.authority.Proven); err != nil || !late {
+		return err
+	}
+	return refuse(refusals.UnknownCA, "Another tenant has proven this CA, so this one needs a proof of possession or a platform-admin's approval too.")
+}
+
+// register registers an unknown device for the tenant whose CA may do that, and reads its account.
+func (h *attempt) register() error {
+	holders := h.trusted.holders(h.sent, h.now, nil)
+	i := slices.IndexFunc(holders, func(o holder) bool { return o.authority.registers() && h.trusted.registrarOf(o.authority) == o.tenant })
+	if i < 0 {
+		return h.showToHolder(h.refuseStranger())
+	}
+	t := holders[i].tenant
+	err := h.registerFor(t)
+	if r, isRefusal := errors.AsType[*Refusal](err); isRefusal {
+		r.Tenant = access.Stored(t.name)
+	}
+	if err != nil {
+		return err
+	}
+	if h.account, err = h.readAccount(h.name, h.bootstrap); err == nil && h.account == nil {
+		err = errors.New("trust: the device was removed during its registration")
+	}
+	return err
+}
+
+func (h *attempt) registerFor(t *tenantTrust) error {
+	if _, _, r := t.verify(h.sent, h.now); r != nil {
+		return r
+	}
+	tenant, d := access.Stored(t.name), provision.Device{Endpoint: h.name, Mode: provision.X509}
+	if faults := d.Check(provision.Rules{}); len(faults) > 0 {
+		return refuse(refusals.OtherName, "The common name cannot be the name of a device: it %s.", faults[0].Reason)
+	}
+	if suspended := h.o.Env.Suspended; suspended != nil && suspended()[tenant] {
+		return refuse(refusals.Suspended, "")
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), registerTimeout)
+	defer cancel()
+	switch err := h.o.Register(ctx, tenant, d); {
+	case errors.Is(err, backend.ErrLimit):
+		return refuse(refusals.Quota, "")
+	case errors.Is(err, backend.ErrFull):
+		return refuse(refusals.DiskFull, "")
+	case errors.Is(err, backend.ErrConflict): // somebody was faster, and that registration counts
+		return nil
+	default:
+		return err
+	}
+}
+
+// refuseStranger names the cause for a device that nobody has, and that no CA registers.
+func (h *attempt) refuseStranger() *Refusal {
+	r := refuse(refusals.UnknownCA, "Its issuer is %.100q.", h.sent[0].Issuer)
+	candidates := h.trusted.candidates(h.sent)
+	for _, t := range candidates[:min(len(candidates), maxCandidates)] {
+		if _, _, r = t.verify(h.sent, h.now); r == nil {
+			return refuse(refusals.OtherName, "No device is registered as %.100q, and its CA registers none.", h.name)
+		} else if r.Cause != refusals.UnknownCA {
+			break
+		}
+	}
+	return r
+}
+
+// showToHolder shows the refusal of an unknown device to the tenant that has proven its CA, if there is
+// only one. An upload alone would let any tenant read the names of a maker's devices.
+func (h *attempt) showToHolder(r *Refusal) *Refusal {
+	if h.account != nil {
+		return r
+	}
+	validAt := h.now
+	if leaf := h.sent[0]; r.Cause == refusals.Expired {
+		validAt = leaf.NotAfter
+	} else if r.Cause == refusals.NotYetValid {
+		validAt = leaf.NotBefore
+	}
+	holders := h.trusted.holders(h.sent, validAt, nil)
+	if len(holders) > 0 && !slices.ContainsFunc(holders, func(o holder) bool { return o.tenant != holders[0].tenant }) {
+		r.Tenant = access.Stored(holders[0].tenant.name)
+	}
+	return r
+}

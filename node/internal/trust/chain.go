@@ -1,0 +1,163 @@
+package trust
+
+import (
+	"crypto/x509"
+	"encoding/asn1"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/node/refusals"
+)
+
+var commonName = asn1.ObjectIdentifier{2, 5, 4, 3}
+
+// checkLeaf has the checks of a device's certificate that need no CA. They come first, so that their
+// alerts do not tell a stranger which names are registered.
+func checkLeaf(c *x509.Certificate, now time.Time) *Refusal {
+	names := 0
+	for _, attribute := range c.Subject.Names {
+		if attribute.Type.Equal(commonName) {
+			names++
+		}
+	}
+	switch {
+	case names != 1 || c.Subject.CommonName == "":
+		return refuse(refusals.OtherName, "The subject must have one common name (CN), and has %d.", names)
+	case c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageDigitalSignature == 0:
+		return refuse(refusals.BadCertificate, "Its key usage lacks digitalSignature.")
+	}
+	return checkDates(c, now)
+}
+
+func checkDates(c *x509.Certificate, now time.Time) *Refusal {
+	switch {
+	case now.After(c.NotAfter):
+		return refuse(refusals.Expired, "%.100q ended at %s.", c.Subject, c.NotAfter.UTC().Format(time.RFC3339))
+	case now.Before(c.NotBefore):
+		return refuse(refusals.NotYetValid, "%.100q begins at %s.", c.Subject, c.NotBefore.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// verifyChain returns the chains from the first certificate to one of roots, the shortest first. The
+// other certificates may serve as intermediates.
+func verifyChain(sent []*x509.Certificate, roots *x509.CertPool, now time.Time, usage x509.ExtKeyUsage) ([][]*x509.Certificate, error) {
+	if roots == nil {
+		panic("trust: without roots, crypto/x509 takes those of the system")
+	}
+	intermediates := x509.NewCertPool()
+	for _, c := range sent[1:] {
+		if !isSelfIssued(c) { // a root that is sent proves nothing, and would cost checks
+			intermediates.AddCert(c)
+		}
+	}
+	chains, err := sent[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
+	slices.SortStableFunc(chains, func(a, b []*x509.Certificate) int { return len(a) - len(b) })
+	return chains, err
+}
+
+// verify checks a device's certificates against the tenant's enabled CAs and revocations. It returns the
+// proof, and the chain up to the nearest trusted certificate.
+func (t *tenantTrust) verify(sent []*x509.Certificate, now time.Time) (p Proof, chain []*x509.Certificate, _ *Refusal) {
+	chains, err := verifyChain(sent, t.enabled, now, x509.ExtKeyUsageClientAuth)
+	if err != nil {
+		return p, nil, refusalOf(err, sent, now)
+	}
+	chain = chains[0]
+	anchor := identityOf(chain[len(chain)-1])
+	p = Proof{Kind: ByTrustedCA, CA: CAID(anchor[:]), NotAfter: sent[0].NotAfter, tenant: idOfTenant(t.name)}
+	if t.find(anchor, func(a *authority) bool { return a.Own }) != nil {
+		p.Kind = ByTenantsOwnCA
+	}
+	for _, c := range chain[:len(chain)-1] {
+		if c.NotAfter.Before(p.NotAfter) {
+			p.NotAfter = c.NotAfter
+		}
+	}
+	for i, c := range sent { // also those above the trusted one: their revocation counts too
+		if i > 0 && (isSelfIssued(c) || identityOf(c) == anchor) {
+			continue
+		}
+		if p.count == maxLinks {
+			return p, nil, refuse(refusals.BadCertificate, "The device sends more than %d intermediate CAs.", maxLinks-1)
+		}
+		p.links[p.count] = linkOf(c)
+		p.count++
+	}
+	switch t.judge(now, &p) {
+	case "":
+		return p, chain, nil
+	case endpoint.WhyRevoked:
+		return p, nil, refuse(refusals.Revoked, "Its serial number is %s, and its issuer %.100q.", sent[0].SerialNumber.Text(16), sent[0].Issuer)
+	case endpoint.WhyExpired:
+		return p, nil, refuse(refusals.Expired, "The trusted certificate above it has ended.")
+	}
+	return p, nil, refuse(refusals.UnknownCA, "An intermediate CA of its chain is disabled.")
+}
+
+// refusalOf explains an error of verifyChain.
+func refusalOf(err error, sent []*x509.Certificate, now time.Time) *Refusal {
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	if isInvalid && invalid.Reason == x509.Expired {
+		if r := checkDates(invalid.Cert, now); r != nil {
+			return r
+		}
+	}
+	text := strings.ReplaceAll(err.Error(), "x509: ", "")
+	switch _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); {
+	case !isUnknown:
+		return refuse(refusals.BadCertificate, "%s.", text)
+	case strings.Contains(text, "insecure algorithm"):
+		return refuse(refusals.BadCertificate, "It or an intermediate CA is signed with SHA-1 or MD5.")
+	case strings.Contains(text, "cannot sign this kind"):
+		return refuse(refusals.UnknownCA, "An issuer in its chain is not marked as a CA that signs certificates.")
+	case strings.Contains(text, "possibly because"):
+		return refuse(refusals.UnknownCA, "Its issuer %.100q has the name of a known CA, but another key.", sent[0].Issuer)
+	}
+	return refuse(refusals.UnknownCA, "Its issuer is %.100q.", sent[0].Issuer)
+}
+
+// holder is a tenant that has proven a CA above a device's certificate.
+type holder struct {
+	tenant    *tenantTrust
+	authority *authority
+	distance  int // the length of the chain
+}
+
+// candidates returns the tenants that have a certificate with the name of an issuer in a chain.
+func (s *snapshot) candidates(chain []*x509.Certificate) (tenants []*tenantTrust) {
+	for _, c := range chain {
+		for _, t := range s.byIssuer[string(c.RawIssuer)] {
+			if !slices.Contains(tenants, t) {
+				tenants = append(tenants, t)
+			}
+		}
+	}
+	return tenants
+}
+
+// holders returns who has proven a CA above a certificate, the nearest CA first. It leaves out the tenant except.
+//
+// A tenant's own uploads never serve as intermediates here. With them it could put a maker's public key
+// under a root of its own, prove that root, and get the maker's devices.
+func (s *snapshot) holders(chain []*x509.Certificate, now time.Time, except *tenantTrust) (found []holder) {
+	for _, t := range s.candidates(chain) {
+		if t == except {
+			continue
+		}
+		chains, _ := verifyChain(chain, t.proven, now, x509.ExtKeyUsageAny)
+		for _, c := range chains {
+			identity := identityOf(c[len(c)-1])
+			a := t.find(identity, (*authority).registers)
+			if a == nil {
+				a = t.find(identity, (*authority).proven)
+			}
+			found = append(found, holder{t, a, len(c)})
+		}
+	}
+	slices.SortStableFunc(found, func(a, b holder) int { return a.distance - b.distance })
+	return found
+}

@@ -1,0 +1,70 @@
+package trust
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/base64"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/backend"
+)
+
+// codeLifetime is how long a verification code can be used.
+const codeLifetime = 24 * time.Hour
+
+// proofAlgorithms are what "openssl dgst -sha256 -sign" makes with each kind of key, and Ed25519.
+var proofAlgorithms = map[x509.PublicKeyAlgorithm]x509.SignatureAlgorithm{
+	x509.ECDSA: x509.ECDSAWithSHA256, x509.RSA: x509.SHA256WithRSA, x509.Ed25519: x509.PureEd25519,
+}
+
+func (r *record) renewCode(now time.Time) {
+	r.Code, r.CodeUntil = rand.Text(), now.Add(codeLifetime).Truncate(time.Millisecond)
+}
+
+func (r *record) markProven(now time.Time) {
+	if r.Code, r.CodeUntil = "", (time.Time{}); !r.proven() {
+		r.Proven = now
+	}
+}
+
+// RenewCode gives a certificate a new verification code.
+func (s *Service) RenewCode(ctx context.Context, by *access.Principal, fingerprint string) (Certificate, error) {
+	return s.change(ctx, by, fingerprint, func(r *record, _ *x509.Certificate) error {
+		r.renewCode(time.Now())
+		return nil
+	})
+}
+
+// Prove takes the verification code, signed with the certificate's key and in base64, as the proof of possession.
+func (s *Service) Prove(ctx context.Context, by *access.Principal, fingerprint, signedCode string) (Certificate, error) {
+	return s.change(ctx, by, fingerprint, func(r *record, c *x509.Certificate) error {
+		signature, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(signedCode), ""))
+		switch {
+		case err != nil || len(signature) == 0:
+			return backend.Refuse(backend.ErrBadRequest, "proofOfPossessionSignedVerificationCode must be a signature in base64.")
+		case time.Now().After(r.CodeUntil):
+			return unprocessable("The verification code is used or has expired: ask for a new one.")
+		}
+		for _, lineEnd := range []string{"", "\n", "\r\n"} { // an editor may have added one to the file
+			if c.CheckSignature(proofAlgorithms[c.PublicKeyAlgorithm], []byte(r.Code+lineEnd), signature) == nil {
+				r.markProven(time.Now())
+				return nil
+			}
+		}
+		return backend.Refuse(backend.ErrBadRequest, "The signature is not that of the present verification code, made with the key of this certificate and SHA-256.")
+	})
+}
+
+// Approve lets a platform-admin vouch for a tenant that does not have the key of a CA.
+func (s *Service) Approve(ctx context.Context, by *access.Principal, fingerprint string) (Certificate, error) {
+	if err := by.Must(access.PlatformAdmin); err != nil {
+		return Certificate{}, err
+	}
+	return s.change(ctx, by, fingerprint, func(r *record, _ *x509.Certificate) error {
+		r.markProven(time.Now())
+		return nil
+	})
+}
