@@ -147,7 +147,7 @@ func showBulk(v *visit) (view, error) {
 	devices, pager, err := getPagedList[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
 	p := &bulkPage{bulkRow: newBulkRow(v, b), Source: bulkSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}
 	for _, d := range devices {
-		row := bulkDeviceRow{pageLink{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, d.Result, bulkStates[d.Status].Means), d.Operation}
+		row := bulkDeviceRow{pageLink{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, strings.ReplaceAll(d.Result, "\n", " · "), bulkStates[d.Status].Means), d.Operation}
 		if d.Name != "" {
 			row.Device = pageLink{d.Name, deviceAddress(d.ID, "")}
 		}

@@ -151,13 +151,19 @@ func (p *overviewPage) readAudit(v *visit) error {
 	for i, line := range lines {
 		switch last := len(p.Changes) - 1; {
 		case strings.HasPrefix(line.Did, "signed "): // signing in or out changes nothing
-		case last >= 0 && p.Changes[last].Audit.Who == line.Who && p.Changes[last].Audit.Did == line.Did:
+		case last >= 0 && p.Changes[last].Audit.isLike(&line):
 			p.Changes[last].Repeated = true
 		default:
 			p.Changes = append(p.Changes, changeLine{At: v.clock.Moment(line.At), Audit: &lines[i], time: line.At})
 		}
 	}
 	return err
+}
+
+// isLike reports whether the same user did the same, or added another member to the same group.
+func (l *auditLine) isLike(other *auditLine) bool {
+	bothAdd := strings.HasPrefix(l.Did, "added ") && strings.HasPrefix(other.Did, "added ") && l.What != "" && l.What == other.What
+	return l.Who == other.Who && (l.Did == other.Did || bothAdd)
 }
 
 func (p *overviewPage) readCluster(v *visit) error {

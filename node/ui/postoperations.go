@@ -65,7 +65,7 @@ func showPostOperations(v *visit) (view, error) {
 			return view{}, err
 		}
 		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(commandLines(p.Text)) > 0
-		if v.PostFormValue("do") != "check" {
+		if do := v.PostFormValue("do"); do == "try" || do == "save" && len(p.Faults) == 0 {
 			p.Warning = v.hazardWarning(hazard.Interrupts)
 		}
 		if op := v.PostFormValue("operation"); op != "" {
