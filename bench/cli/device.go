@@ -69,6 +69,7 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.DurationVar(&o.Send.Every, "send-every", time.Minute, "time between two of these")
 	flags.IntVar(&o.Send.History, "send-samples", 1, "samples in each of these, with their times")
 	flags.StringVar((*string)(&o.Fault), "fault", "", fmt.Sprintf("break the specification in one way, for dormouse test-device to find: %v", device.Faults))
+	defineArea(flags, &o.Area)
 	defineFirmware(flags, &o.Firmware)
 	flags.DurationVar(&o.Ramp, "ramp", 0, "time over which the devices start (default: 2ms each)")
 	flags.Uint64Var(&o.Seed, "seed", 0, "repeat the random choices of this seed (default: others each time)")
@@ -82,6 +83,9 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 
 func (f *deviceFlags) apply(o *device.FleetOptions) (err error) {
 	const talkative = 20 // devices of which each event is told
+	if o.Area.Speed != 0 && (o.Area.Radius == 0 || !(o.Area.Speed > 0 && o.Area.Speed <= maxSpeed)) {
+		return fmt.Errorf("--speed wants 0 to %d km/h, and --around with a radius above 0", maxSpeed)
+	}
 	if f.version != "" {
 		if o.Version, err = lwm2m.ParseVersion(f.version); err != nil {
 			return err

@@ -54,6 +54,8 @@ type Options struct {
 	// Every is the time between two samples of what the device measures, so that
 	// an observed value without attributes is notified that often; 0: 10 s.
 	Every time.Duration
+	// Area is where the devices are, as their object 6 reports it.
+	Area objects.Area
 	// Confirmable: notifications are CON where no attribute says otherwise.
 	Confirmable bool
 	// ObservesOnlyResources: an Observe of an object or an instance gets 4.05, and so does

@@ -14,6 +14,7 @@ type Sensors struct {
 	Serial string        // of the device
 	Seed   uint64        // tells the values of two devices apart
 	Every  time.Duration // between two samples; 0: a second
+	Area   Area          // where the device is
 	// Traffic counts what the device sent and received while that was asked for
 	// (object 7); nil for nothing.
 	Traffic *Traffic

@@ -1,0 +1,31 @@
+package cli
+
+import (
+	"errors"
+	"flag"
+	"math"
+	"strconv"
+
+	"dormouse/bench/device/objects"
+)
+
+// maxSpeed bounds --speed, in km/h.
+const maxSpeed = 100_000
+
+func defineArea(flags *flag.FlagSet, a *objects.Area) {
+	flags.Func("around", "latitude, longitude and radius in km of the area in which the devices are, like 54.32,10.13,20 (default: in Düsseldorf)", func(s string) error {
+		wrong, parts := errors.New("want latitude, longitude and up to 20000 km, like 54.32,10.13,20"), split(s)
+		if len(parts) != 3 {
+			return wrong
+		}
+		for i, to := range []*float64{&a.Lat, &a.Lng, &a.Radius} {
+			n, err := strconv.ParseFloat(parts[i], 64)
+			if inRange := math.Abs(n) <= []float64{90, 180, 20_000}[i]; err != nil || !inRange || i == 2 && n < 0 {
+				return wrong
+			}
+			*to = n
+		}
+		return nil
+	})
+	flags.Float64Var(&a.Speed, "speed", 0, "km/h at which the devices travel within the area of --around; with --send /6/0 they leave a track")
+}
