@@ -17,6 +17,7 @@ func (a *App) pages(ctx context.Context) func(http.Handler, func(*http.Request) 
 		return ui.New(ctx, ui.Options{
 			API: api, Access: a.access, Node: a.name(), Source: source, Devices: a.addressesFor, Logger: a.logger, FormatLevel: a.formats.Level,
 			Preferences:  a.preferences.Get,
+			MapTiles: a.config.MapTiles, MapAttribution: a.config.MapAttribution,
 			NodeSettings: a.nodeSettings, AcceptsUnknown: func() bool { return a.env.Settings().AcceptUnknown },
 		})
 	}

@@ -19,6 +19,9 @@ import (
 // maxWeight bounds a page with all that it loads, in bytes before compression.
 const maxWeight = 300_000
 
+// maxMapWeight is that bound for a page with a map.
+const maxMapWeight = 600_000
+
 // weighs is what a page has loaded, in bytes before compression.
 const weighs = `performance.getEntries().reduce((sum, e) => sum + (e.decodedBodySize || 0), 0)`
 
@@ -159,8 +162,13 @@ func (w *window) look(page, axe string) {
 func (w *window) suits(axe string) {
 	w.t.Helper()
 	page := ask[string](w, "location.pathname")
-	if weight := ask[int](w, weighs); weight > maxWeight {
-		w.t.Errorf("%s weighs %d bytes, at most %d", page, weight, maxWeight)
+	most := maxWeight
+	if ask[bool](w, `!!document.querySelector(".map-canvas")`) {
+		most = maxMapWeight
+		w.until("the outlines", `performance.getEntries().some(e => e.name.includes("/outlines-"))`)
+	}
+	if weight := ask[int](w, weighs); weight > most {
+		w.t.Errorf("%s weighs %d bytes, at most %d", page, weight, most)
 	}
 	ask[bool](w, axe+"; true")
 	for _, s := range sizes {

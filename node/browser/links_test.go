@@ -47,7 +47,7 @@ func TestLinks(t *testing.T) {
 				t.Errorf("%s: %s leads to %s: %s %v", role, at.from, at.to, a.Status, err)
 			}
 			for _, form := range postsIn.FindAllString(string(body), -1) {
-				if role == "reader" && strings.Contains(form, "<button") && !mayPost(a.Request.URL) {
+				if role == "reader" && strings.Contains(form, "<button") && !mayPost(a.Request.URL) && !strings.Contains(form, `action="/ui/views"`) {
 					t.Errorf("a reader has a button in %s: %.300s", at.to, form)
 				}
 			}

@@ -80,13 +80,30 @@ func (w *window) shoot(page, file string) {
 				w.visit(page) // a chart takes its colours when it is drawn
 			}
 			w.until("the page", `document.querySelector("h1")`)
-			b, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
-			if err != nil {
-				w.t.Fatalf("%s: %v", page, err)
-			}
-			if err := os.WriteFile(file+"-"+kind+"-"+scheme+".png", b, 0o644); err != nil {
-				w.t.Fatal(err)
-			}
+			w.until("its map", mapDrawn)
+			w.screenshot(file + "-" + kind + "-" + scheme + ".png")
 		}
+	}
+}
+
+// mapDrawn is true if the page has no map, or if that has its outlines and the markers of its view.
+const mapDrawn = `!document.querySelector(".map-canvas") || document.querySelector("path.land, .map-canvas .close") && (document.querySelector(".map-pin") || !document.querySelector("#map-clusters tr"))`
+
+// picture saves the window as it is, if SHOTS names a folder.
+func (w *window) picture(name string) {
+	w.t.Helper()
+	if dir := os.Getenv("SHOTS"); dir != "" {
+		w.screenshot(filepath.Join(dir, name+".png"))
+	}
+}
+
+func (w *window) screenshot(file string) {
+	w.t.Helper()
+	b, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
+	if err == nil {
+		err = os.WriteFile(file, b, 0o644)
+	}
+	if err != nil {
+		w.t.Fatalf("%s: %v", file, err)
 	}
 }

@@ -28,7 +28,7 @@ func TestPageTimes(t *testing.T) {
 	}
 	n := start(t, acceptUnknown, mayDecode, func(c *config.Config) { c.Cache, c.ReadAfterRegister = config.Default().Cache, false })
 	device, file := town(t, n), n.file(t)
-	pages := []string{"/ui/devices?q=state:late", "/ui/devices?q=sort:name", "/ui/devices?q=urn:imei:356938030007", "/ui/devices?q=town+hall"}
+	pages := []string{"/ui/map?bbox=0,47,21,55&zoom=6", "/ui/devices?q=state:late", "/ui/devices?q=sort:name", "/ui/devices?q=urn:imei:356938030007", "/ui/devices?q=town+hall"}
 	for _, page := range variants(t, n, device) {
 		pages = append(pages, page)
 	}
@@ -65,13 +65,15 @@ func (r *plainReader) times(t *testing.T, page string) (first, median, slowest f
 	return took[0], took[5], took[9]
 }
 
-// fleetValues returns what a device of a large fleet reports: firmware, battery, signal and
-// temperature. Many devices have equal values.
+// fleetValues returns what a device of a large fleet reports: firmware, battery, signal, position
+// and temperature. Many devices have equal values.
 func fleetValues(device int) []lwm2m.Node {
 	return []lwm2m.Node{
 		{Path: lwm2m.NewPath(3, 0, 3), Value: lwm2m.String(fmt.Sprint("4.", device%12))},
 		{Path: lwm2m.NewPath(3, 0, 9), Value: lwm2m.Integer(int64(device * 37 % 101))},
 		{Path: lwm2m.NewPath(4, 0, 2), Value: lwm2m.Integer(int64(-60 - device*13%60))},
+		{Path: lwm2m.NewPath(6, 0, 0), Value: lwm2m.Float(47 + float64(device%997)/125)},
+		{Path: lwm2m.NewPath(6, 0, 1), Value: lwm2m.Float(6 + float64(device%1009)/112)},
 		{Path: temperature, Value: lwm2m.Float(float64(device*7919%4000)/100 - 10)},
 	}
 }

@@ -154,6 +154,9 @@ type Config struct {
 	PublicURL string
 	// Changes bounds the log from which subscriptions and streams read.
 	Changes ChangeLog
+	// MapTiles is the URL template of the tile server for maps, or "" for none. MapAttribution is
+	// its credit, as plain text.
+	MapTiles, MapAttribution string
 	// Mail is how subscriptions send alarms to people.
 	Mail Mail
 	// Shards is the number of units of ownership. It is fixed when the data

@@ -111,6 +111,8 @@ var samples = map[string]struct {
 	"mail-from":              {"d@example.com", "d@example.com", func(c Config) bool { return c.Mail.From == "d@example.com" }},
 	"mail-domains":           {"Example.com,*.example.org", "example.com,*.example.org", func(c Config) bool { return len(c.Mail.Domains) == 2 }},
 	"mail-period":            {"90s", "1m30s", func(c Config) bool { return c.Mail.Period == 90*time.Second }},
+	"map-tiles":              {"https://t.example/{z}/{x}/{y}.png", "https://t.example/{z}/{x}/{y}.png", func(c Config) bool { return c.MapTiles != "" }},
+	"map-attribution":        {"©Tiles", "©Tiles", func(c Config) bool { return c.MapAttribution == "©Tiles" }},
 	"max-binary":             {"1MiB", "1MiB", func(c Config) bool { return c.MaxBinary == 1<<20 }},
 	"firmware-http":          {"off", "off", func(c Config) bool { return c.Downloads.HTTP == "" }},
 	"firmware-https":         {":443", ":443", func(c Config) bool { return c.Downloads.HTTPS == ":443" }},

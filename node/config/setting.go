@@ -41,6 +41,7 @@ var settings = slices.Concat(
 		setting{name: "metrics", form: "ADDR", help: "address that serves only /metrics, without TLS or login; off disables it",
 			set: func(c *Config, s string) error { c.Metrics = unlessOff(s); return nil }, show: func(c *Config) string { return orOff(c.Metrics) }},
 	),
+	mapSettings,
 	under(devicesTopic,
 		listeners("coap", "addresses for devices that use plain CoAP; repeat the flag or separate them with commas; off disables it", func(c *Config) *[]string { return &c.CoAP }),
 		listeners("coaps", "addresses for devices that use CoAP over DTLS, written as for --coap", func(c *Config) *[]string { return &c.CoAPS }),

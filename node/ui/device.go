@@ -72,7 +72,7 @@ func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
 		top.Groups = append(top.Groups, pageLink{p.Object.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
 	}
 	for _, t := range deviceTabs {
-		if !v.can(t.needs) || t.address == "location" && !d.hasObject("6") {
+		if !v.can(t.needs) || t.address == "location" && tab != "location" && !d.hasObject("6") && !d.Position.known() {
 			continue
 		}
 		shown := deviceTab{Name: t.name, Part: t.address, Address: deviceAddress(d.ID, t.address), Here: t.address == tab}

@@ -3,13 +3,16 @@ package ui
 import (
 	"encoding/json"
 	"html/template"
+	"math"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/geo"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/words"
 )
@@ -22,102 +25,163 @@ func init() {
 // locationUpdate is the type of the events that object 6 causes.
 const locationUpdate = "c8y_LocationUpdate"
 
-// maxPlaces limits the positions of the track on the map.
-const maxPlaces = "50"
+// maxTrack limits the positions of a track.
+const maxTrack = 500
 
-// locationPage shows the current and the earlier positions of a device.
+// locationPage shows the current position of a device, and its track.
 type locationPage struct {
 	Top      *deviceHeader
-	Now      *placeRow // nil if the device never reported a position
-	Map      chart.Map
-	Accuracy string // accuracy of the last position
-	Rows     []placeRow
+	Now      *placeRow // nil if the device has no position
+	Radius   float64   // accuracy of that position in metres, or 0 if unknown
+	Accuracy string
+	Nearby   string    // link to the map of all devices around it
+	Map      chart.Map // for browsers without scripts
+
+	Ranges         []rangeLink // nil if the user may not read events
+	Custom         bool        // the URL has its own range of time
+	From, To, Zone string      // for the form
+	Heading        string
+	Rows           []placeRow // the track, the newest first
+	Earlier        string     // link to the positions before those, if the track was cut
 }
 
 // placeRow is a position as the page lists it.
 type placeRow struct {
 	At     words.Moment
-	Text   string       // such as "53.8623, 8.7041"
+	Text   string       // such as "53.86230, 8.70410"
 	Height string       // above sea level
 	Link   template.URL // a geo: URL, which opens the user's map application
+
+	place chart.Place
 }
 
 // position is the fragment c8y_Position.
 type position struct {
-	Lat, Lng float64
-	Alt      *float64
-
-	valid bool // both coordinates were numbers
+	point geo.Point
+	alt   json.Number
 }
 
-// UnmarshalJSON implements json.Unmarshaler. It also accepts numbers in quotes, which some programs
-// send. Any other value gives an unknown position, never 0, 0.
+// UnmarshalJSON implements json.Unmarshaler. It takes the same values for a position as the map does.
 func (p *position) UnmarshalJSON(b []byte) error {
-	var raw struct{ Lat, Lng, Alt json.Number }
-	_ = json.Unmarshal(b, &raw) // a member that is no number stays empty
-	lat, latErr := raw.Lat.Float64()
-	lng, lngErr := raw.Lng.Float64()
-	*p = position{Lat: lat, Lng: lng, valid: latErr == nil && lngErr == nil}
-	if alt, err := raw.Alt.Float64(); err == nil {
-		p.Alt = &alt
-	}
+	var raw struct{ Alt json.Number }
+	_ = json.Unmarshal(b, &raw) // a height that is no number stays empty
+	*p = position{geo.ParsePosition(b), raw.Alt}
 	return nil
 }
 
-func (p *position) known() bool { return p != nil && p.valid }
+func (p *position) known() bool { return p != nil && p.point.Known() }
 
-// text formats the coordinates with five decimals, which is about one metre.
-func (p *position) text() string { return degrees(p.Lat) + ", " + degrees(p.Lng) }
+func (p *position) text() string { return formatPosition(p.point.Degrees()) }
+
+// formatPosition formats coordinates with five decimals, which is about one metre.
+func formatPosition(lat, lng float64) string { return degrees(lat) + ", " + degrees(lng) }
 
 func degrees(v float64) string { return strconv.FormatFloat(v, 'f', 5, 64) }
 
 func (p *position) row(at time.Time, c words.Clock) placeRow {
-	r := placeRow{At: c.Moment(at), Text: p.text(), Link: template.URL("geo:" + degrees(p.Lat) + "," + degrees(p.Lng))}
-	if p.Alt != nil {
-		r.Height = chart.Metres(*p.Alt)
+	lat, lng := p.point.Degrees()
+	r := placeRow{At: c.Moment(at), Text: p.text(), Link: template.URL("geo:" + degrees(lat) + "," + degrees(lng)), place: chart.Place{Lat: lat, Lng: lng}}
+	if alt, err := p.alt.Float64(); err == nil {
+		r.Height = chart.Metres(alt)
 	}
 	return r
 }
 
-// showLocation draws the track from the device's location events. Without any, it uses the position
-// in the managed object.
+// showLocation shows the position in the managed object, and the track of the device's location
+// events.
 func showLocation(v *visit) (view, error) {
 	top, err := loadDeviceHeader(v, v.PathValue("id"), "location")
 	if err != nil {
 		return view{}, err
 	}
 	p := &locationPage{Top: top}
-	var events []event
 	if v.can(access.DataRead) {
-		q := url.Values{"source": {top.Device.ID}, "type": {locationUpdate}, "pageSize": {maxPlaces}}
-		if events, _, err = getListPage[event](v, platform.EventsPath, platform.EventsList, q); err != nil {
+		if err := p.loadTrack(v); err != nil {
 			return view{}, err
 		}
 	}
 	var places []chart.Place
+	for _, r := range slices.Backward(p.Rows) {
+		places = append(places, r.place)
+	}
+	if top.Device.Position.known() {
+		if err := p.loadCurrent(v); err != nil {
+			return view{}, err
+		}
+		if p.Now.At.Zero() {
+			places = append(places, p.Now.place)
+		}
+	}
+	p.Map, _ = chart.MapOf(places, p.Radius) // without places it is empty
+	return view{template: "location", title: "Location, " + top.Device.Name, section: "devices", hasMap: true, data: p}, nil
+}
+
+// loadCurrent fills in the device's position. Its time is known only if the track ends there.
+func (p *locationPage) loadCurrent(v *visit) (err error) {
+	now := p.Top.Device.Position.row(time.Time{}, v.clock)
+	if len(p.Rows) > 0 && p.Rows[0].place == now.place && !p.Custom {
+		now.At = p.Rows[0].At
+	}
+	const reach = 0.01 // degrees, about a kilometre
+	lat, lng := now.place.Lat, now.place.Lng
+	around := []string{degrees(math.Remainder(lng-reach, 360)), degrees(max(lat-reach, -90)), degrees(math.Remainder(lng+reach, 360)), degrees(min(lat+reach, 90))}
+	p.Now, p.Nearby = &now, mapAddress("bbox", strings.Join(around, ","))
+	if v.can(access.DataRead) {
+		p.Radius, err = v.accuracy(p.Top.Device.ID)
+	}
+	if p.Radius > 0 {
+		p.Accuracy = "within " + chart.Metres(p.Radius)
+	}
+	return err
+}
+
+// loadTrack reads the newest location events in the range of the URL, or of all times if it has none.
+func (p *locationPage) loadTrack(v *visit) error {
+	q := v.URL.Query()
+	span, limited, err := parseTimeRange(q, v.clock)
+	if err != nil {
+		return err
+	}
+	p.Custom, p.Zone = q.Get("from") != "", v.clock.Zone.String()
+	p.From, p.To = span.formValue(span.From, v.clock.Zone), span.formValue(span.To, v.clock.Zone)
+	p.Ranges = []rangeLink{{Name: "Latest", Query: v.URL.Path, Here: !limited}}
+	for _, link := range rangeLinks(q, span) {
+		link.Here = link.Here && limited
+		p.Ranges = append(p.Ranges, link)
+	}
+	query, from := url.Values{"source": {p.Top.Device.ID}, "type": {locationUpdate}, "pageSize": {strconv.Itoa(maxTrack + 1)}}, time.Unix(0, 0)
+	if limited {
+		from = span.From
+		query.Set("dateFrom", from.UTC().Format(time.RFC3339Nano))
+		query.Set("dateTo", span.To.UTC().Format(time.RFC3339Nano))
+	}
+	events, _, err := getListPage[event](v, platform.EventsPath, platform.EventsList, query)
+	if err != nil {
+		return err
+	}
+	if len(events) > maxTrack {
+		to := events[maxTrack].Time.Add(time.Millisecond) // a range excludes its end
+		if to.Sub(from) < time.Second {
+			from = to.Add(-time.Second) // the shortest range
+		}
+		p.Earlier, events = queryWith(nil, "from", from.UTC().Format(time.RFC3339Nano), "to", to.UTC().Format(time.RFC3339Nano)), events[:maxTrack]
+	}
 	for _, e := range events {
 		if e.Position.known() {
 			p.Rows = append(p.Rows, e.Position.row(e.Time, v.clock))
-			places = append(places, chart.Place{Lat: e.Position.Lat, Lng: e.Position.Lng})
 		}
 	}
-	if now := top.Device.Position; len(places) == 0 && now.known() { // retention has removed the events
-		p.Rows = append(p.Rows, now.row(time.Time{}, v.clock))
-		places = append(places, chart.Place{Lat: now.Lat, Lng: now.Lng})
+	switch count := words.Count(int64(len(p.Rows)), "position"); {
+	case len(p.Rows) == 0 && limited:
+		p.Heading = "No track in this time"
+	case len(p.Rows) == 0:
+		p.Heading = "No track yet"
+	case p.Earlier != "":
+		p.Heading = "Track: the newest " + count
+	default:
+		p.Heading = "Track: " + count
 	}
-	slices.Reverse(places)
-	accuracy, err := v.accuracy(top.Device.ID)
-	if err != nil {
-		return view{}, err
-	}
-	if accuracy > 0 {
-		p.Accuracy = "within " + chart.Metres(accuracy)
-	}
-	var known bool
-	if p.Map, known = chart.MapOf(places, accuracy); known {
-		p.Now = &p.Rows[0]
-	}
-	return view{template: "location", title: "Location, " + top.Device.Name, section: "devices", data: p}, nil
+	return nil
 }
 
 // accuracy returns the radius in metres that a device reported with its position (/6/0/3), or 0 if

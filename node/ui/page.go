@@ -47,6 +47,7 @@ type view struct {
 	section  string // the section of the main menu to highlight
 	data     any
 	status   int    // HTTP status; the default is 200
+	hasMap   bool   // the page may load the images that a map needs
 	redirect string // if set, the browser is sent to this URL and the other fields are ignored
 }
 

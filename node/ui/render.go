@@ -128,6 +128,9 @@ func (s *site) render(w http.ResponseWriter, v *visit, shown view) {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Length", strconv.Itoa(b.Len()))
 	h.Set("Vary", "HX-Request")
+	if shown.hasMap {
+		s.allowMapImages(h)
+	}
 	if v.formError != nil && v.formError.RetryAfter > 0 {
 		h.Set("Retry-After", strconv.Itoa(int(v.formError.RetryAfter.Seconds())))
 	}

@@ -34,6 +34,9 @@ type Options struct {
 	NodeSettings func() map[string]string
 	// AcceptsUnknown reports whether a device that nobody has added may register.
 	AcceptsUnknown func() bool
+	// MapTiles is the URL template of a tile server for maps, or "" for none. MapAttribution is its
+	// credit, as plain text.
+	MapTiles, MapAttribution string
 	// FormatLevel returns the level in force, so that a page can say why a feature is not there yet.
 	// If it is nil, only the API's refusal says so.
 	FormatLevel func() format.Level

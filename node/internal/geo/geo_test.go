@@ -165,6 +165,15 @@ func TestNeighboursShareAMarker(t *testing.T) {
 	}
 }
 
+func TestClusterAcrossTheAntimeridian(t *testing.T) {
+	for zoom := range 7 {
+		m := mapOf(View{World, zoom}, at(1, 179.5), at(1, -179.6), at(1, 180))
+		if len(m.Clusters) != 1 || m.Clusters[0].Bounds.String() != "179.5,1,-179.6,1" {
+			t.Errorf("zoom %d: %+v", zoom, m.Clusters)
+		}
+	}
+}
+
 func TestBoundsAreNarrowest(t *testing.T) {
 	for want, points := range map[string][]Point{
 		"10,54,10,54":      {at(54, 10), {}},

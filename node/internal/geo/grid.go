@@ -179,21 +179,49 @@ func (g *Grid) clusters(v View) []Cluster {
 		sum := *g.Cells[key]
 		centre := sum.centre()
 		x, y := v.project(centre)
-		for i := range 9 {
-			neighbour := cellKey(int(uint32(key))+i%3-1, int(key>>32)+i/3-1)
+		west, east := int64(sum.Box.West), int64(sum.Box.East) // these may go beyond the antimeridian
+		for _, neighbour := range v.neighbours(key) {
 			c := g.Cells[neighbour]
 			if c == nil || used[neighbour] {
 				continue
 			}
-			if nx, ny := v.project(c.centre()); math.Hypot(nx-x, ny-y) < minDistance {
+			nx, ny := v.project(c.centre())
+			turns := math.Round((x - nx) / v.worldPixels())
+			if math.Hypot(nx+turns*v.worldPixels()-x, ny-y) < minDistance {
 				used[neighbour] = true
 				sum.add(c)
+				shift := int64(turns) * 2 * halfTurn
+				west, east = min(west, int64(c.Box.West)+shift), max(east, int64(c.Box.East)+shift)
 			}
 		}
+		sum.Box.West, sum.Box.East = wrapLongitudes(west, east)
 		list = append(list, newCluster(&sum, centre))
 	}
 	slices.SortStableFunc(list, func(a, b Cluster) int { return cmp.Compare(b.Count, a.Count) })
 	return list
+}
+
+// neighbours returns the keys of the cells around a cell, and of those beside the antimeridian in
+// the same rows. The last column may be narrower than minDistance.
+func (v View) neighbours(key uint64) (keys []uint64) {
+	column, row, last := int(uint32(key)), int(key>>32), int(v.worldPixels()/cellPixels)
+	for _, c := range []int{column - 1, column, column + 1, 0, last - 1, last} {
+		keys = append(keys, cellKey(c, row-1), cellKey(c, row), cellKey(c, row+1))
+	}
+	return keys
+}
+
+// wrapLongitudes turns a range that may go beyond the antimeridian into the edges of a Box.
+func wrapLongitudes(west, east int64) (int32, int32) {
+	switch {
+	case east-west >= 2*halfTurn:
+		return World.West, World.East
+	case west < -halfTurn:
+		west += 2 * halfTurn
+	case east > halfTurn:
+		east -= 2 * halfTurn
+	}
+	return int32(west), int32(east)
 }
 
 // bounds returns the narrowest box around all cells. It leaves out the widest range of longitudes

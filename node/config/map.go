@@ -1,0 +1,17 @@
+package config
+
+import "dormouse/node/internal/geo"
+
+var mapSettings = under(httpTopic,
+	setting{name: "map-tiles", form: "URL", help: "tile server from which browsers load the background of maps, such as https://tiles.example.com/{z}/{x}/{y}.png; off shows only the built-in outlines of countries",
+		set: setMapTiles, show: func(c *Config) string { return orOff(c.MapTiles) }},
+	texts("map-attribution", "TEXT", "credit for --map-tiles, shown as plain text below each map; without it, maps name the tile server", func(c *Config) *string { return &c.MapAttribution }),
+)
+
+func setMapTiles(c *Config, s string) error {
+	if c.MapTiles = unlessOff(s); c.MapTiles == "" {
+		return nil
+	}
+	_, err := geo.TileOrigin(s)
+	return err
+}

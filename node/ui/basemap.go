@@ -1,0 +1,40 @@
+package ui
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"dormouse/node/internal/geo"
+)
+
+// baseMap is the background of a map: the built-in outlines, and the operator's tiles if there are
+// any.
+type baseMap struct {
+	Tiles       string // the URL template, or ""
+	Attribution string
+	origin      string // of Tiles
+}
+
+// baseMap returns the background of all maps. The node has checked the template at its start.
+func (s *site) baseMap() baseMap {
+	origin, err := geo.TileOrigin(s.MapTiles)
+	if err != nil {
+		return baseMap{}
+	}
+	_, host, _ := strings.Cut(origin, "://")
+	return baseMap{s.MapTiles, cmp.Or(s.MapAttribution, "Tiles from "+host), origin}
+}
+
+// BaseMap returns the argument of the templates "map-canvas" and "map-credit".
+func (f *frame) BaseMap() baseMap { return f.visit.site.baseMap() }
+
+// allowMapImages lets a page load images from the tile server, and from data: URLs, with which
+// Leaflet cancels the loading of a tile.
+//
+// A policy belongs to a document. So links to a page with a map, and from it to other pages, must
+// not use hx-boost.
+func (s *site) allowMapImages(h http.Header) {
+	sources := strings.TrimSpace("img-src 'self' data: " + s.baseMap().origin)
+	h.Set("Content-Security-Policy", strings.Replace(contentSecurityPolicy, "img-src 'self'", sources, 1))
+}
