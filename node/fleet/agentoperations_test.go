@@ -117,7 +117,7 @@ func TestWaiting(t *testing.T) {
 			"gone":      {func(r *endpoint.Registration, c *endpoint.Contact) { r.Registered, c.Registered = false, false }, 0, platform.WaitsForReturn, "last came at 2026-11-01 12:00 UTC", time.Time{}},
 			"never": {func(r *endpoint.Registration, c *endpoint.Contact) {
 				r.Registered, c.Registered, c.LastContact, c.LastUpdate = false, false, time.Time{}, time.Time{}
-			}, 0, platform.WaitsForFirst, "never come", time.Time{}},
+			}, 0, platform.WaitsForFirst, "never connected", time.Time{}},
 		} {
 			e := n.device(name, c.device)
 			var last platform.Operation
