@@ -56,10 +56,13 @@ func Lines(points []Point) (lines [][]Point) {
 type Scale struct{ Low, Step float64 }
 
 // High returns the upper end of the axis.
-func (s Scale) High() float64 { return s.Low + 2*s.Step }
+func (s Scale) High() float64 { return s.Low + s.Step + s.Step }
 
 // Labels returns the values of the three labels, highest first.
 func (s Scale) Labels() []float64 { return []float64{s.High(), s.Low + s.Step, s.Low} }
+
+// leastStep is the smallest step of an axis. Floats below it lose their digits.
+const leastStep = 1e-300
 
 // ScaleOf returns the tightest axis with round labels that holds all points.
 func ScaleOf(points []Point) Scale {
@@ -68,11 +71,14 @@ func ScaleOf(points []Point) Scale {
 	}
 	low := slices.MinFunc(points, func(a, b Point) int { return cmp.Compare(a.Low, b.Low) }).Low
 	high := slices.MaxFunc(points, func(a, b Point) int { return cmp.Compare(a.High, b.High) }).High
-	if high-low <= math.Abs(high)*1e-6 { // a steady value stands in the middle
-		room := 1.0
-		if v := math.Abs(high); v < 1 && v > 0 {
-			room = math.Pow(10, math.Floor(math.Log10(v)))
-		}
+	if max(-low, high) > 1e306 { // round steps would overflow
+		return Scale{-math.MaxFloat64, math.MaxFloat64}
+	}
+	room := 1.0
+	if v := math.Abs(high); v < 1 && v > 0 || v >= 1e15 {
+		room = max(math.Pow(10, math.Floor(math.Log10(v))), leastStep)
+	}
+	if high-low <= max(min(math.Abs(high)*1e-6, room), leastStep) { // a steady value stands in the middle
 		return Scale{high - room, room}
 	}
 	// Try ever larger round steps until two of them reach the highest value. The 1e-9 allows for
@@ -107,7 +113,7 @@ func (w Window) X(t time.Time) float64 {
 
 // Y returns the vertical position of a value; 0 is at the top.
 func (w Window) Y(v float64) float64 {
-	return Height * (1 - (v-w.Scale.Low)/(2*w.Scale.Step))
+	return Height * (1 - (v/2-w.Scale.Low/2)/w.Scale.Step)
 }
 
 // Line returns the SVG path through the values. A single point becomes a line of length 0, which

@@ -94,3 +94,21 @@ func TestJoining(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// Devices report any float, and a chart of them must end and stay inside its frame.
+func TestExtremeValuesStayInTheFrame(t *testing.T) {
+	values := []float64{0, 5e-324, 1e-310, 1e-299, 1, 1e12, 1e12 + 5000, 1e15, 1e15 + 1, 1 << 63, 1e300, 1e306, math.MaxFloat64}
+	from := time.Unix(0, 0)
+	for _, a := range values {
+		for _, b := range values {
+			for _, signs := range [][2]float64{{1, 1}, {-1, 1}, {-1, -1}} {
+				a, b := a*signs[0], b*signs[1]
+				points := []Point{{from, a, a, a}, {from.Add(time.Hour), b, b, b}}
+				w := Window{From: from, To: from.Add(time.Hour), Scale: ScaleOf(points)}
+				if top, bottom := w.Y(max(a, b)), w.Y(min(a, b)); !(top >= -1 && bottom <= Height+1) || w.Data(Lines(points)) == "{}" {
+					t.Errorf("%g and %g lie at %g and %g of %+v", a, b, top, bottom, w.Scale)
+				}
+			}
+		}
+	}
+}

@@ -3,6 +3,7 @@ package chart
 import (
 	"encoding/json"
 	"math"
+	"strconv"
 	"time"
 )
 
@@ -72,17 +73,21 @@ func (d *data) add(t time.Time, p *Point) {
 		d.Mean, d.Least, d.Most = append(d.Mean, nil), append(d.Least, nil), append(d.Most, nil)
 		return
 	}
-	value, low, high := roundForJSON(p.Value), roundForJSON(p.Low), roundForJSON(p.High)
+	value, low, high := d.round(p.Value), d.round(p.Low), d.round(p.High)
 	d.Mean, d.Least, d.Most = append(d.Mean, &value), append(d.Least, &low), append(d.Most, &high)
 }
 
-// roundForJSON rounds v to eight significant digits, to keep the JSON small. NaN and infinities become 0.
-func roundForJSON(v float64) float64 {
-	if v == 0 || math.IsInf(v, 0) || math.IsNaN(v) {
+// round rounds v to eight significant digits, to keep the JSON small, unless the axis is so narrow
+// that this would show. NaN and infinities become 0.
+func (d *data) round(v float64) float64 {
+	if math.IsInf(v, 0) || math.IsNaN(v) {
 		return 0
 	}
-	unit := math.Pow(10, 8-math.Ceil(math.Log10(math.Abs(v))))
-	return math.Round(v*unit) / unit
+	rounded, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', 7, 64), 64)
+	if err != nil || math.Abs(rounded-v) > (d.High-d.Low)/1000 {
+		return v
+	}
+	return rounded
 }
 
 func seconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }
