@@ -229,7 +229,7 @@ picture:
 DEVICES ?= 100000
 .PHONY: pages
 pages:
-	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^TestPageTimes$$' -timeout 30m ./node/browser
+	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^Test(Page|Chart)Times$$' -timeout 30m ./node/browser
 
 ## bulk-operation: times of a bulk operation for DEVICES devices, and of its pages
 .PHONY: bulk-operation

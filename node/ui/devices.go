@@ -45,6 +45,7 @@ type devicesPage struct {
 
 	Selectable string // the number of devices, if the user may send them commands
 	CanAudit   bool
+	Chart      string // link to the chart of these devices, if the user may read data
 }
 
 // newDevicesNote announces devices that were added since the page was loaded. Reload is set if the
@@ -91,6 +92,9 @@ func showDevices(v *visit) (view, error) {
 		File:     devicesAddress(".csv", typed, ""), Missing: describeGaps(found.Gaps),
 	}
 	p.CanAudit = v.can(access.AuditRead)
+	if v.can(dataNeeds) {
+		p.Chart = dataAddress(nil, "q", (&filter.Search{Words: search.Words}).String())
+	}
 	if v.can(access.OperationCreate) && found.Count.Total > 1 {
 		p.Selectable = words.Count(found.Count.Total, "device")
 	}

@@ -32,6 +32,7 @@ type overviewPage struct {
 
 	Problems, Aside []problemRow
 	UnknownDevices  string // how many unknown devices were refused, "" for none
+	Pinned          pinnedList
 	CheckIns        checkInChart
 	Only            *onlyDevice // set if the tenant has exactly one device
 	Changes         []changeLine
@@ -99,6 +100,7 @@ func showOverview(v *visit) (view, error) {
 	p := newOverviewPage(&o, v.clock)
 	p.Reload, p.CanAdd, p.CanPutAside = wasEmpty, v.can(access.DeviceAdmin), v.can(access.InventoryWrite)
 	p.CanAudit, p.CanOperateCluster = v.can(access.AuditRead), v.can(access.PlatformAdmin)
+	p.Pinned = newPinnedList(v)
 	p.readSidebars(v, o.Total == 1 && o.Gaps.None())
 	title := "Overview"
 	if n := countProblemDevices(&o); n > 0 {

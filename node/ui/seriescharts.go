@@ -24,6 +24,7 @@ type seriesRow struct {
 	Labels         []string
 	Data           string // the points of all lines as a JSON array, for measurements.js
 	Caption        string
+	Compare        string // link to the chart of this series over all devices
 
 	order int // of the resource
 }
@@ -36,6 +37,7 @@ type chartLine struct {
 	Aggregated  bool // some rows of the table aggregate several values
 	Table       []tableRow
 
+	series string // "fragment.series"
 	points []chart.Point
 }
 
@@ -48,7 +50,7 @@ type tableRow struct {
 func groupSeries(origins *seriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
 	for _, name := range wanted {
 		from := origins.sourceOf(name)
-		line, unit := chartLine{Name: from.name, Path: from.path}, ""
+		line, unit := chartLine{Name: from.name, Path: from.path, series: name}, ""
 		if column := slices.Index(table.names, name); column >= 0 {
 			unit, line.points = words.Unit(table.Series[column].Unit), table.points(column)
 		}
@@ -89,6 +91,7 @@ func (r *seriesRow) draw(s timeRange, sleepStart time.Time, c words.Clock) {
 			r.Labels = append(r.Labels, words.Even(v, w.Scale.Step))
 		}
 	}
+	r.Compare = compareAddress(r.Lines[0].series, s)
 	var data, captions []string
 	for i := range r.Lines {
 		l := &r.Lines[i]

@@ -45,6 +45,8 @@ type pageStream struct {
 
 	pause time.Duration // shortest pause between two refreshes; see visit.setRefreshPause
 
+	restUntil time.Time // a costly page renders no live part before this time; see isDue
+
 	initial map[string]string // the live parts when the stream began, which are those that the browser has
 }
 
@@ -80,6 +82,21 @@ func (v *visit) setRefreshPause(least time.Duration) {
 	if p := streamOf(v.Request); p != nil {
 		p.pause = least
 	}
+}
+
+// isDue reports whether a page that is too costly for maxRefreshPause should be loaded again. The
+// browser has just loaded it when the stream begins, so the first rest begins then.
+func (p *pageStream) isDue(firstRest time.Duration) bool {
+	if p.restUntil.IsZero() {
+		p.restUntil = time.Now().Add(firstRest)
+	}
+	return !time.Now().Before(p.restUntil)
+}
+
+// restAfter lets such a page rest for so long that it takes at most a hundredth of the time. Its
+// loading started at begun.
+func (p *pageStream) restAfter(begun time.Time, least time.Duration) {
+	p.restUntil = time.Now().Add(max(least, 100*time.Since(begun)))
 }
 
 func (p *pageStream) setCurrent(now map[string]string) { p.current = now }

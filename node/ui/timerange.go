@@ -21,11 +21,11 @@ var offeredRanges = []struct {
 	name, words string
 	length      time.Duration
 }{
-	{"1h", "1 h", time.Hour}, {"6h", "6 h", 6 * time.Hour}, {"2d", "2 days", 48 * time.Hour},
+	{"1h", "1 h", time.Hour}, {"6h", "6 h", 6 * time.Hour}, {"1d", "1 day", 24 * time.Hour}, {"2d", "2 days", 48 * time.Hour},
 	{"7d", "7 days", 7 * 24 * time.Hour}, {"30d", "30 days", 30 * 24 * time.Hour}, {"1y", "1 year", 365 * 24 * time.Hour},
 }
 
-const defaultRange = 2 // index of "2 days"
+const defaultRange = 3 // index of "2 days"
 
 // rangeSteps is the number of steps in a range that ends now. Such a range moves by whole steps, so
 // that a chart without new values stays the same for a while.
@@ -114,15 +114,17 @@ func rangeLinks(q url.Values, s timeRange) (links []rangeLink) {
 	return links
 }
 
-// queryWith builds a query from pairs of name and value. It keeps the parameter "after" of q, which
-// selects the series.
+// queryWith builds a query from pairs of name and value. It keeps those parameters of q that
+// select series and devices.
 func queryWith(q url.Values, pairs ...string) string {
 	other := url.Values{}
 	for i := 0; i < len(pairs); i += 2 {
 		other.Set(pairs[i], pairs[i+1])
 	}
-	if after := q.Get("after"); after != "" {
-		other.Set("after", after)
+	for _, name := range append([]string{"after"}, dataParameters...) {
+		if value := q.Get(name); value != "" {
+			other.Set(name, value)
+		}
 	}
 	return "?" + other.Encode()
 }

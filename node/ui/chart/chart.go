@@ -84,8 +84,12 @@ func ScaleOf(points []Point) Scale {
 	// Try ever larger round steps until two of them reach the highest value. The 1e-9 allows for
 	// floating-point noise.
 	for unit := math.Pow(10, math.Floor(math.Log10((high-low)/2))); ; unit *= 10 {
-		for _, digit := range []float64{1, 2, 2.5, 3, 4, 5} {
-			s := Scale{Low: round(math.Floor(low/unit+1e-9)*unit, unit), Step: digit * unit}
+		for _, digit := range []float64{1, 2, 2.5, 3, 4, 5, 10, 15} {
+			grid := unit // of the lowest label
+			if digit >= 10 {
+				grid *= 5
+			}
+			s := Scale{Low: round(math.Floor(low/grid+1e-9)*grid, unit), Step: digit * unit}
 			if s.High() >= high-unit*1e-9 {
 				return s
 			}

@@ -12,8 +12,16 @@
   /** @param {string} name */
   const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
-  /** The dash pattern of each line of a chart, as in style.css. */
-  const dashes = [[], [7, 5], [1, 4], [10, 4, 1, 4]];
+  /**
+   * lineStyle returns the style of a line of the server's SVG, so that style.css decides on colours
+   * and dashes.
+   * @param {Element} figure
+   * @param {number} i
+   */
+  const lineStyle = (figure, i) => getComputedStyle(figure.querySelectorAll(".drawn .line")[i] || figure);
+
+  /** @param {CSSStyleDeclaration} style */
+  const dashesOf = (style) => (style.strokeDasharray.match(/[\d.]+/g) || []).map((n) => +n * devicePixelRatio);
 
   /**
    * readLines returns the values that the server embedded in a chart's SVG, for each of its lines.
@@ -84,7 +92,7 @@
     }
     at.hidden = !texts.length;
     if (at.hidden) return;
-    at.textContent = formatTime(u.data[0][u.cursor.idx]) + ", " + texts.join(", ");
+    at.textContent = formatTime(u.data[0][u.cursor.idx]) + ",\n" + texts.join(",\n");
     at.style.left = "calc(2.9rem + " + Math.max(0, Math.min(u.over.offsetLeft + u.cursor.left + 5, u.width - at.offsetWidth)) + "px)";
   }
 
@@ -133,14 +141,14 @@
   function drawChart(figure) {
     const at = /** @type {HTMLElement | null} */ (figure.querySelector(".plot"));
     let lines = readLines(figure);
-    if (!at || !lines.some((points) => points.t.length)) return;
+    if (!at || !lines.some((points) => points.t.length) || !isFinite(lines[0].high - lines[0].low)) return;
     const unit = figure.getAttribute("data-unit") || "";
     const hidden = { show: false };
     const plot = new /** @type {any} */ (window).uPlot({
       width: at.clientWidth, height: at.clientHeight, padding: [2, 0, 2, 0], legend: hidden, axes: [hidden, hidden],
       scales: { x: { range: () => [lines[0].from, lines[0].to] }, y: { range: () => [lines[0].low, lines[0].high] } },
       series: [{}, ...lines.flatMap((_, i) => [{ stroke: "transparent", points: hidden }, { stroke: "transparent", points: hidden },
-        { stroke: () => colour("--ink"), width: 1.5, cap: "round", dash: dashes[i].map((n) => n * devicePixelRatio), points: { show: true, filter: isolatedPoints, size: 5, fill: () => colour(i ? "--surface" : "--ink") } }])],
+        { stroke: () => lineStyle(figure, i).stroke, width: 1.5, cap: "round", dash: dashesOf(lineStyle(figure, i)), points: { show: true, filter: isolatedPoints, size: 5, fill: () => colour(i ? "--surface" : "--ink") } }])],
       bands: lines.map((_, i) => ({ series: [3 * i + 2, 3 * i + 1], fill: () => colour("--line2") + "99" })),
       cursor: { y: false, sync: { key: "time" }, dataIdx: ownIndex, drag: { x: true, y: false, setScale: false }, points: { size: 6, fill: () => colour("--ink"), show: (/** @type {any} */ u, /** @type {number} */ i) => i % 3 === 0 && createCursorDot() } },
       hooks: { setCursor: [(/** @type {any} */ u) => showCursorValue(u, figure, unit)], setSelect: [zoomToSelection] },

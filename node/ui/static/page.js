@@ -258,11 +258,12 @@
   }
 
   /**
-   * updateViewQuery lets a saved view have the present address, which a map or a chart may have changed.
+   * updateViewQuery lets a saved view have the present address, which a map may have changed.
+   * Within data-own-query the server's query stays, because it is more complete.
    * @param {SubmitEvent} e
    */
   function updateViewQuery(e) {
-    const field = e.target instanceof Element && e.target.querySelector(".views .view-form [name=query]");
+    const field = e.target instanceof Element && !e.target.closest("[data-own-query]") && e.target.querySelector(".views .view-form [name=query]");
     if (field instanceof HTMLInputElement) field.value = location.search.slice(1);
   }
 

@@ -1,0 +1,295 @@
+package ui
+
+import (
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	filter "dormouse/codec/words"
+	"dormouse/node/internal/fleetseries"
+	"dormouse/node/ui/chart"
+	"dormouse/node/ui/words"
+)
+
+// fleetChart is a chart of many devices as SVG paths, with its legend and its tables.
+type fleetChart struct {
+	Title, Unit     string
+	Banded          bool        // the first line is the mean of all sensors, and the others are outliers
+	Lines           []fleetLine // at least one
+	Labels, Hours   []string
+	Data            string // the points of all lines as a JSON array, for measurements.js
+	Caption         string
+	Meaning         string // what the lines and the band stand for
+	Lowest, Highest sensorValueView
+	Instances       choice // link that includes or excludes further instances, if there are any
+
+	Outliers     []sensorValueView
+	MoreOutliers string
+	Table        []fleetTableRow
+}
+
+// fleetLine is a line of a fleetChart.
+type fleetLine struct {
+	Name, Address string
+	Class         string // gives it colour and dashes
+	Range         string
+	Line, Band    string
+
+	parts [][]chart.Point
+}
+
+// sensorValueView is a value of one sensor, with a link to its device's chart.
+type sensorValueView struct {
+	Name, Address string
+	Value, At     string
+	Median        string // of all sensors, for an outlier
+	Class         string // of its line, if it has one
+}
+
+// fleetTableRow sums up some buckets.
+type fleetTableRow struct {
+	At, Low, Mean, High, Sensors string
+	Lines                        []string // the mean of each sensor's line
+}
+
+var (
+	wordBorder   = regexp.MustCompile(`([\p{Ll}])(\p{Lu})|_`)
+	genericValue = regexp.MustCompile(`(?i)^(.|value|sensorvalue)((?:_\d+)*)$`)
+)
+
+// seriesTitle makes a title of the name of a series: "Water volume" of c8y_Water.volume, and
+// "Temperature" of c8y_Temperature.T.
+func seriesTitle(series string) string {
+	if series == signalSeries {
+		return "Signal"
+	}
+	fragment, name, _ := strings.Cut(strings.TrimPrefix(series, "c8y_"), ".")
+	if generic := genericValue.FindStringSubmatch(name); generic != nil {
+		name = generic[2]
+	} else if strings.HasPrefix(strings.ToLower(name), strings.ToLower(fragment)) {
+		fragment = ""
+	}
+	title := strings.Fields(wordBorder.ReplaceAllString(fragment+" "+name, "$1 $2"))
+	if len(title) == 0 {
+		return series
+	}
+	for i, word := range title {
+		first, size := utf8.DecodeRuneInString(word)
+		if i == 0 {
+			title[i] = string(unicode.ToUpper(first)) + word[size:]
+		} else if len(word) > size && word[size:] == strings.ToLower(word[size:]) { // abbreviations keep their capitals
+			title[i] = strings.ToLower(word)
+		}
+	}
+	return strings.Join(title, " ")
+}
+
+// chartHeadline says what is drawn, of how many devices, and how many outliers there are.
+func chartHeadline(c *fleetseries.Chart, search filter.Search) string {
+	text := seriesTitle(c.Series) + " of "
+	if 0 < c.Contributing && c.Contributing < c.Devices {
+		text += words.Number(int64(c.Contributing)) + " out of "
+	}
+	text += words.Count(int64(c.Devices), "device")
+	if group := selectedGroup(search); group != "" {
+		text += " in " + group
+	}
+	if c.OutlierCount > 0 {
+		text += ", with " + words.Count(int64(c.OutlierCount), "outlier")
+	}
+	return text
+}
+
+// newFleetChart draws a chart. It returns nil if there is nothing to draw.
+func newFleetChart(c *fleetseries.Chart, span timeRange, clock words.Clock) *fleetChart {
+	f := &fleetChart{Title: seriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines}
+	if len(c.Rows) == 0 || !f.Banded && c.Values == 0 { // a line has no held values
+		return nil
+	}
+	if c.Unit != fleetseries.NoUnit {
+		f.Unit = words.Unit(c.Unit)
+	}
+	if f.Banded {
+		f.Lines = []fleetLine{{Name: "Mean of " + words.Count(int64(c.Sensors), "sensor"), parts: bandParts(c.Rows)}}
+	}
+	for i, line := range c.Lines {
+		var points []chart.Point
+		for _, p := range line.Points {
+			points = append(points, chartPoint(p))
+		}
+		f.Lines = append(f.Lines, fleetLine{Name: sensorName(line.Sensor, c), Address: sensorAddress(line.Sensor, span), Class: "c" + strconv.Itoa(i), parts: chart.Lines(points)})
+	}
+	f.draw(span, clock)
+	f.describe(c, span, clock)
+	f.addOutliers(c, span, clock)
+	f.addTable(c, clock)
+	return f
+}
+
+// chartPoint puts a bucket at the middle of its time.
+func chartPoint(p fleetseries.Point) chart.Point {
+	return chart.Point{At: p.Time.Add(p.Until.Sub(p.Time) / 2), Value: p.Mean, Low: p.Min.Float64(), High: p.Max.Float64()}
+}
+
+// bandParts splits the rows of a band where a bucket is empty.
+func bandParts(rows []fleetseries.Row) (parts [][]chart.Point) {
+	for i, row := range rows {
+		if i == 0 || !row.Time.Equal(rows[i-1].Until) {
+			parts = append(parts, nil)
+		}
+		parts[len(parts)-1] = append(parts[len(parts)-1], chartPoint(row.Point))
+	}
+	return parts
+}
+
+// sensorName returns the name of a sensor's device, with the instance if it is not the first.
+func sensorName(s fleetseries.Sensor, c *fleetseries.Chart) string {
+	instance, _, _ := strings.Cut(strings.TrimPrefix(s.Series, c.Series), "_of_")
+	if instance == "" {
+		return s.Name
+	}
+	return s.Name + ", instance " + strings.ReplaceAll(instance[1:], "_", "/")
+}
+
+// sensorAddress returns the URL of the device's own charts, for the same time.
+func sensorAddress(s fleetseries.Sensor, span timeRange) string {
+	query := url.Values{"range": {span.Range}}
+	if !span.Open {
+		query.Set("from", span.From.UTC().Format(time.RFC3339))
+		query.Set("to", span.To.UTC().Format(time.RFC3339))
+	}
+	return Root + "devices/" + s.Source + "/measurements?" + query.Encode()
+}
+
+func (f *fleetChart) withUnit(v float64) string {
+	return strings.TrimSpace(words.Decimal(v) + " " + f.Unit)
+}
+
+// draw fills in the paths, the ranges of the lines, and the axes. Only the first line of a band, or
+// a line that is alone, shows the minimum and maximum of its buckets.
+func (f *fleetChart) draw(span timeRange, clock words.Clock) {
+	var all []chart.Point
+	for i := range f.Lines {
+		l := &f.Lines[i]
+		l.Range = f.describeRange(slices.Concat(l.parts...), f.Banded && i == 0)
+		for _, part := range l.parts {
+			for k, p := range part {
+				if i > 0 || !f.Banded && len(f.Lines) > 1 {
+					part[k].Low, part[k].High = p.Value, p.Value
+				}
+			}
+			all = append(all, part...)
+		}
+	}
+	w := chart.Window{From: span.From, To: span.To, Scale: chart.ScaleOf(all)}
+	var data []string
+	for i := range f.Lines {
+		l := &f.Lines[i]
+		l.Line, l.Band = w.Line(l.parts), w.Band(l.parts)
+		data = append(data, w.Data(l.parts))
+	}
+	f.Data = "[" + strings.Join(data, ",") + "]"
+	for _, v := range w.Scale.Labels() {
+		f.Labels = append(f.Labels, words.Even(v, w.Scale.Step))
+	}
+	f.Hours = []string{span.axisLabel(span.From, clock), span.axisLabel(span.From.Add(span.To.Sub(span.From)/2), clock), "Now"}
+	if !span.Open {
+		f.Hours[2] = span.axisLabel(span.To, clock)
+	}
+}
+
+// describeRange says between which values the points lie, or their means.
+func (f *fleetChart) describeRange(points []chart.Point, means bool) string {
+	var values []float64
+	for _, p := range points {
+		if means {
+			values = append(values, p.Value)
+		} else {
+			values = append(values, p.Low, p.High)
+		}
+	}
+	if len(values) == 0 {
+		return "No value in this time"
+	}
+	low, high := slices.Min(values), slices.Max(values)
+	if low == high {
+		return f.withUnit(low)
+	}
+	return words.Decimal(low) + " to " + f.withUnit(high)
+}
+
+// intervalWords names the units of an interval of the API.
+var intervalWords = map[byte]string{'s': "second", 'm': "minute", 'h': "hour", 'd': "day", 'w': "week", 'M': "month", 'y': "year"}
+
+// describe fills in the extremes, and the sentences that explain the chart.
+func (f *fleetChart) describe(c *fleetseries.Chart, span timeRange, clock words.Clock) {
+	extreme := func(e *fleetseries.Extreme) sensorValueView {
+		return sensorValueView{Name: sensorName(e.Sensor, c), Address: sensorAddress(e.Sensor, span), Value: f.withUnit(e.Value.Float64()), At: clock.At(e.Time)}
+	}
+	f.Lowest, f.Highest = extreme(c.Lowest), extreme(c.Highest)
+	f.Caption = f.Title + " of " + words.Count(int64(c.Sensors), "sensor") + ", from " + f.Lowest.Value + " to " + f.Highest.Value
+	count, unit := c.Interval[:len(c.Interval)-1], c.Interval[len(c.Interval)-1]
+	bucket := words.Count(int64(atoiOrZero(count)), intervalWords[unit])
+	f.Meaning = "Each point is the mean of one sensor over " + bucket + "."
+	if f.Banded {
+		f.Meaning = "The band spans the lowest and the highest value in steps of " + bucket + ". In the mean each sensor counts once, however often it reports. " +
+			"Between its reports a sensor counts with its last value, for twice its last pause and at least 2 hours."
+	}
+}
+
+func (f *fleetChart) addOutliers(c *fleetseries.Chart, span timeRange, clock words.Clock) {
+	for i, o := range c.Outliers {
+		row := sensorValueView{
+			Name: sensorName(o.Sensor, c), Address: sensorAddress(o.Sensor, span), Value: f.withUnit(o.Mean), Median: f.withUnit(o.Median),
+			At: span.axisLabel(o.Time, clock),
+		}
+		if i+1 < len(f.Lines) {
+			row.Class = f.Lines[i+1].Class
+		}
+		f.Outliers = append(f.Outliers, row)
+	}
+	if more := c.OutlierCount - len(c.Outliers); more > 0 {
+		f.MoreOutliers = words.Number(int64(more)) + oneOrMany(int64(more), " more is", " more are") + " nearer to the others."
+	}
+}
+
+// addTable sums the buckets up in at most maxSeriesRows rows, the newest first.
+func (f *fleetChart) addTable(c *fleetseries.Chart, clock words.Clock) {
+	for rows := range slices.Chunk(c.Rows, (len(c.Rows)+maxSeriesRows-1)/maxSeriesRows) {
+		from, until := rows[0].Time, rows[len(rows)-1].Until
+		sum, sensors := chartPoint(rows[0].Point), 0
+		for i, r := range rows {
+			sum.Value += r.Mean/float64(i+1) - sum.Value/float64(i+1)
+			sum.Low, sum.High, sensors = min(sum.Low, r.Min.Float64()), max(sum.High, r.Max.Float64()), max(sensors, r.Sensors)
+		}
+		row := fleetTableRow{At: clock.Stamp(from), Low: words.Decimal(sum.Low), Mean: words.Decimal(sum.Value), High: words.Decimal(sum.High), Sensors: words.Number(int64(sensors))}
+		if strings.HasSuffix(c.Interval, "s") {
+			row.At += from.Format(":05")
+		}
+		for _, line := range c.Lines {
+			row.Lines = append(row.Lines, meanBetween(line.Points, from, until))
+		}
+		f.Table = append(f.Table, row)
+	}
+	slices.Reverse(f.Table)
+}
+
+// meanBetween formats the mean of the buckets between two times, or returns "" if there are none.
+func meanBetween(points []fleetseries.Point, from, until time.Time) string {
+	var mean, n float64
+	for _, p := range points {
+		if !p.Time.Before(from) && p.Time.Before(until) {
+			n++
+			mean += p.Mean/n - mean/n
+		}
+	}
+	if n == 0 {
+		return ""
+	}
+	return words.Decimal(mean)
+}

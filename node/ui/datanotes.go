@@ -1,0 +1,105 @@
+package ui
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/fleetseries"
+	"dormouse/node/ui/words"
+)
+
+// linkedNote is a sentence with links that lead on.
+type linkedNote struct {
+	Text  string
+	Links []choice // Value is the address
+}
+
+// emptyData says why there is no chart.
+type emptyData struct {
+	Title string
+	linkedNote
+}
+
+// maxNarrowerFilters limits the filters that the page offers when it has too many devices.
+const maxNarrowerFilters = 12
+
+// tooManyDevices offers groups, types and kinds of hardware that are small enough for a chart.
+func tooManyDevices(search filter.Search, all *backend.Census, q url.Values) *emptyData {
+	empty := &emptyData{Title: "Choose fewer devices"}
+	empty.Text = "The filter finds " + words.Count(all.Total, "device") + ", and a chart takes at most " + words.Number(fleetseries.MaxDevices) +
+		". Narrow it, for example by group, by type or by the start of a name."
+	for _, key := range []filter.Key{filter.Group, filter.Type, filter.Hardware, filter.Firmware} {
+		var links []choice
+		for value, n := range all.By[key.String()] {
+			word := (&filter.Search{Words: []filter.Word{{Key: key, Values: []filter.Value{{Text: value}}}}}).String()
+			if n <= fleetseries.MaxDevices {
+				links = append(links, choice{Name: word, Value: dataAddress(q, "q", strings.TrimSpace(search.String()+" "+word))})
+			}
+		}
+		slices.SortFunc(links, func(a, b choice) int { return cmp.Compare(a.Name, b.Name) })
+		empty.Links = append(empty.Links, links[:min(len(links), maxNarrowerFilters-len(empty.Links))]...)
+	}
+	return empty
+}
+
+// noSeries explains that the filter finds no device, or that its devices have measured nothing.
+func noSeries(v *visit, search filter.Search, devices int, q url.Values) *emptyData {
+	switch {
+	case devices == 0 && len(search.Words) > 0:
+		links := []choice{{Name: "See what each word finds", Value: devicesAddress("", search.String(), "")}, {Name: "All devices", Value: dataAddress(q, "q", "")}}
+		return &emptyData{"No device fits", linkedNote{"The filter finds no device.", links}}
+	case devices == 0:
+		return &emptyData{"No device yet", linkedNote{"This page draws one series over a group or a filter, and names the devices that stand out.", []choice{{Name: "Connect a device", Value: Root}}}}
+	}
+	empty := &emptyData{Title: "No measurement yet"}
+	empty.Text = "A value becomes a measurement when its object is recorded. Open a device and choose “Record this” on its Objects tab, or add a device type."
+	empty.Links = []choice{{Name: "Open a device", Value: devicesAddress("", search.String(), "")}}
+	if v.can(access.ProtocolRead) {
+		empty.Links = append(empty.Links, choice{Name: "Device types", Value: Root + "types"})
+	}
+	return empty
+}
+
+// noValues offers longer ranges for a chart that has nothing to draw.
+func noValues(c *fleetseries.Chart, span timeRange, q url.Values) *emptyData {
+	empty := &emptyData{Title: "No value in this time"}
+	empty.Text = "None of these devices has measured " + c.Series + " in this time."
+	if len(c.OtherUnits) > 0 {
+		empty.Text = "In this time, these devices have measured " + c.Series + " only in other units."
+	}
+	for _, r := range offeredRanges {
+		if r.length > span.To.Sub(span.From) {
+			empty.Links = append(empty.Links, choice{Name: "Last " + strings.TrimPrefix(r.words, "1 "), Value: dataAddress(q, "range", r.name, "from", "", "to", "", "zone", "")})
+		}
+	}
+	empty.Links = empty.Links[max(0, len(empty.Links)-3):]
+	return empty
+}
+
+func gapNotes(g backend.Gaps) (notes []linkedNote) {
+	for _, text := range describeGaps(g) {
+		notes = append(notes, linkedNote{Text: text})
+	}
+	return notes
+}
+
+// chartNotes says what a chart leaves out: shards that do not answer, and other units.
+func chartNotes(c *fleetseries.Chart, q url.Values) []linkedNote {
+	notes := gapNotes(c.Gaps)
+	for _, other := range c.OtherUnits {
+		n, unit := int64(other.Sensors), "in "+words.Unit(other.Unit)
+		if other.Unit == fleetseries.NoUnit {
+			unit = "without a unit"
+		}
+		notes = append(notes, linkedNote{
+			Text:  words.Count(n, "sensor") + oneOrMany(n, " measures ", " measure ") + unit + oneOrMany(n, " and is", " and are") + " left out, because units are never mixed.",
+			Links: []choice{{Name: "Show values " + unit, Value: dataAddress(q, "unit", other.Unit)}},
+		})
+	}
+	return notes
+}
