@@ -104,7 +104,7 @@
    * @param {Element} of
    */
   function visibleAttributes(of) {
-    const names = ["aria-pressed", "value", "href", "d", "width"];
+    const names = ["aria-pressed", "value", "href", "d", "width", "data-kind"];
     return JSON.stringify([...of.querySelectorAll("*")].map((e) => names.map((name) => e.getAttribute(name))));
   }
 
