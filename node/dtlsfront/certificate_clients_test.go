@@ -146,6 +146,7 @@ func TestGnuTLSWithCertificatesAndRawKeys(t *testing.T) {
 		"record size":                  {append(chain[:4:4], "--recordsize", "512"), "", dtlsrec.ECDSAGCM, 512},
 		"raw keys, CCM_8":              {raw, ownRaw + serverRaw + only + "AES-128-CCM-8", dtlsrec.ECDSACCM8, 0},
 		"raw keys, CBC":                {raw, ownRaw + serverRaw + only + "AES-128-CBC:+SHA256", dtlsrec.ECDSACBCSHA256, 0},
+		"raw keys, as the manual says": {raw, ":-CTYPE-ALL:+CTYPE-RAWPK", dtlsrec.ECDSAGCM, 0},
 		"all types":                    {chain, ":+CTYPE-ALL", dtlsrec.ECDSAGCM, 0},
 		"its raw key, our certificate": {raw, ownRaw, dtlsrec.ECDSAGCM, 0},
 		"its certificate, our raw key": {chain, serverRaw, dtlsrec.ECDSAGCM, 0},
@@ -154,7 +155,7 @@ func TestGnuTLSWithCertificatesAndRawKeys(t *testing.T) {
 			t.Parallel()
 			n, address := listen(t, withCertificates)
 			arguments, says := append(slices.Clone(c.arguments), "--priority", "NORMAL"+c.priority, "--x509cafile", f.root), "The certificate is trusted"
-			if strings.Contains(c.priority, serverRaw) {
+			if strings.Contains(c.priority, serverRaw) || strings.HasSuffix(c.priority, "CTYPE-RAWPK") {
 				arguments, says = append(arguments, "--no-ca-verification"), "Raw Public Key"
 			}
 			s := wantSession(t, n, gnutlsCLI(t, address.Port(), arguments...), "GOOD MORNING", says)

@@ -1,6 +1,6 @@
-// Package dtlsfront makes DTLS 1.2 handshakes with pre-shared keys, certificates and raw public keys. It is fed
-// the datagrams of handshakes, keeps nothing of a peer that has not shown that
-// it receives at its address (but for a bounded number of hellos in fragments),
+// Package dtlsfront makes DTLS 1.2 handshakes with pre-shared keys, certificates and raw
+// public keys. It is fed the datagrams of handshakes, keeps nothing of a peer that has not
+// shown that it receives at its address (but for a bounded number of hellos in fragments),
 // and hands over the secrets of a finished handshake.
 // The last flight leaves when these are stored: a client that saw it has a
 // session that outlives this process. Records of established sessions, and what
