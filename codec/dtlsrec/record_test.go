@@ -140,7 +140,7 @@ func TestNames(t *testing.T) {
 	for want, got := range map[string]interface{ String() string }{
 		"change_cipher_spec": TypeChangeCipherSpec, "alert": TypeAlert, "handshake": TypeHandshake,
 		"application_data": TypeApplicationData, "tls12_cid": TypeCID, "unknown": ContentType(9),
-		"TLS_PSK_WITH_AES_128_CCM_8": CCM8, "cipher suite 0xc02c": Suite(0xc02b),
+		"TLS_PSK_WITH_AES_128_CCM_8": CCM8, "cipher suite 0xc02c": Suite(0xc02c),
 	} {
 		if got.String() != want {
 			t.Errorf("%s, want %s", got, want)
