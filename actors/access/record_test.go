@@ -53,6 +53,15 @@ var records = []record{
 		"02" + "01" + "00" + "0000000000" + "0000" + "03" + "07" + hex.EncodeToString([]byte(`{"a":1}`)),
 	},
 	{
+		"user of single sign-on",
+		&User{Tenant: "acme", Name: "ann", Enabled: true, Revision: 3, Identity: Identity{"i", "s"}},
+		func(b []byte) (interface{ Append([]byte) []byte }, error) {
+			u, err := ParseUser("acme", "ann", b)
+			return &u, err
+		},
+		"03" + "01" + "00" + "0000000000" + "0000" + "03" + "00" + "0169" + "0173",
+	},
+	{
 		"tenant with contacts",
 		&Tenant{ID: "acme", Status: Active, Details: `{"a":1}`},
 		func(b []byte) (interface{ Append([]byte) []byte }, error) {

@@ -24,6 +24,7 @@ type User struct {
 	PasswordChanged time.Time `json:"lastPasswordChange,omitzero"`
 	Revision        uint64    `json:"revision,string"`
 	Custom          Own       `json:"customProperties,omitempty"`
+	Identity        Identity  `json:"singleSignOn,omitzero"`
 }
 
 // MarshalJSON is the user as audit entries show him: without the hash.
@@ -75,7 +76,12 @@ func (u *User) Append(dst []byte) []byte {
 		dst = wire.AppendText(dst, s)
 	}
 	dst = wire.AppendTime(wire.AppendTime(dst, u.Created), u.PasswordChanged)
-	return u.Custom.append(binary.AppendUvarint(dst, u.Revision), start)
+	dst = binary.AppendUvarint(dst, u.Revision)
+	if u.IsExternal() {
+		dst[start] = withIdentity
+		return wire.AppendText(wire.AppendText(wire.AppendText(dst, string(u.Custom)), u.Identity.Issuer), u.Identity.Subject)
+	}
+	return u.Custom.append(dst, start)
 }
 
 // ParseUser reads what Append wrote. ErrRecord is wrapped.
@@ -88,7 +94,14 @@ func ParseUser(tenant, name string, b []byte) (u User, err error) {
 	}
 	h := f.Text()
 	u.Created, u.PasswordChanged, u.Revision = f.Time(), f.Time(), f.Uvarint()
-	u.Custom, v = ownOf(&f, v)
+	if v == withIdentity {
+		u.Custom, u.Identity = Own(f.Text()), Identity{f.Text(), f.Text()}
+		if u.Identity.Issuer != "" && u.Identity.Subject != "" { // otherwise the version is refused
+			v = version
+		}
+	} else {
+		u.Custom, v = ownOf(&f, v)
+	}
 	if err := ended(&f, v, "user"); err != nil {
 		return User{}, err
 	}

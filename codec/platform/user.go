@@ -28,6 +28,8 @@ type User struct {
 	Roles           []Role // given to the user
 	Groups          []Group
 	Custom          json.RawMessage // customProperties, an object; nil for none
+	// Issuer and Subject name the person at the provider of single sign-on. They are "" for a local user.
+	Issuer, Subject string
 }
 
 // Role is something that one may do, such as ROLE_INVENTORY_READ.
@@ -97,6 +99,12 @@ func appendPerson(o *object, u *User, self string) {
 	o.time("lastPasswordChange", u.PasswordChanged)
 	if u.Custom != nil {
 		o.raw("customProperties", u.Custom)
+	}
+	if u.Issuer != "" {
+		identity := newObject(nil)
+		identity.text("issuer", u.Issuer)
+		identity.text("subject", u.Subject)
+		o.raw("singleSignOn", identity.close())
 	}
 }
 

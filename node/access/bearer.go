@@ -57,5 +57,9 @@ func (s *Service) proveForeign(ctx context.Context, token access.Secret, from ne
 	if err == access.ErrUnauthorized {
 		s.logRefusedToken(from, fmt.Sprintf("the token is valid, but there is no enabled user %s in an active tenant %s", name, tenant))
 	}
+	if u.IsExternal() { // its name was not given by an admin, so it may be another person's claim
+		s.logRefusedToken(from, fmt.Sprintf("the token is valid, but the user %s of the tenant %s belongs to single sign-on", name, tenant))
+		return access.User{}, access.ErrUnauthorized
+	}
 	return u, err
 }

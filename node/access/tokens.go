@@ -84,15 +84,12 @@ func (s *Service) makeToken(ctx context.Context, at owner.Here, by *access.Princ
 		if t.Expires.After(c.Now.Add(MaxTokenLifetime)) {
 			return backend.Refuse(backend.ErrUnprocessable, "A token expires within %d days.", MaxTokenLifetime/(24*time.Hour))
 		}
-		if err := t.Check(); err != nil {
-			return err
+		if u, err := c.found(t.Tenant, t.User); err != nil {
+			return err // he was removed meanwhile
+		} else if u.IsExternal() {
+			return backend.Refuse(backend.ErrForbidden, "%s uses single sign-on, and cannot make tokens: they would outlast the provider's consent. Give the program a user of its own.", u.Name)
 		}
-		if err := c.roomForToken(&t); err != nil {
-			return err
-		}
-		c.Batch.Put(wire.ClassToken, access.TokenKey(t.ID), t.Append(nil))
-		c.Batch.Put(wire.ClassToken, access.TokenIndexKey(&t), nil)
-		return c.Note(t.Tenant, "token.created", "user/"+t.User, nil, t)
+		return c.saveToken(&t)
 	})
 	if err != nil {
 		return made, err
@@ -100,10 +97,20 @@ func (s *Service) makeToken(ctx context.Context, at owner.Here, by *access.Princ
 	return shapeOfToken(&t, text), nil
 }
 
-func (c *change) roomForToken(t *access.Token) error {
-	if _, err := c.found(t.Tenant, t.User); err != nil {
-		return err // he was removed meanwhile
+// saveToken checks and writes a new token, with its audit entry.
+func (c *change) saveToken(t *access.Token) error {
+	if err := t.Check(); err != nil {
+		return err
 	}
+	if err := c.roomForToken(t); err != nil {
+		return err
+	}
+	c.Batch.Put(wire.ClassToken, access.TokenKey(t.ID), t.Append(nil))
+	c.Batch.Put(wire.ClassToken, access.TokenIndexKey(t), nil)
+	return c.Note(t.Tenant, "token.created", "user/"+t.User, nil, t)
+}
+
+func (c *change) roomForToken(t *access.Token) error {
 	if _, found, err := c.token(t.ID); err != nil || found {
 		return orBusy(err)
 	}

@@ -128,11 +128,7 @@ func (s *Service) keeps(field string, o *access.Own) error {
 	if err := o.Check(field); err != nil {
 		return system.Refusal(err)
 	}
-	level := format.First
-	if s.o.Level != nil {
-		level = s.o.Level()
-	}
-	return format.Require(level, format.Second, "keep "+field)
+	return format.Require(s.level(), format.Second, "keep "+field)
 }
 
 // ChangeUser changes a user of the tenant that he acts in. Who logged in with his password
@@ -208,6 +204,9 @@ func (c *change) replaceUser(before, u *access.User, activity string) error {
 	if err := c.By.Grants(u.Roles); u.Roles != before.Roles && err != nil {
 		return err
 	}
+	if err := checkExternalChange(before, u); err != nil {
+		return err
+	}
 	if err := c.keepAdmin(before, u); err != nil {
 		return err
 	}
@@ -257,6 +256,9 @@ func (s *Service) removeUser(ctx context.Context, at owner.Here, by *access.Prin
 		if err != nil {
 			return err
 		}
+		if u.IsExternal() {
+			c.Batch.Delete(wire.ClassDefinition, access.IdentityKey(u.Tenant, u.Identity))
+		}
 		c.Batch.Delete(wire.ClassUser, access.UserKey(u.Tenant, u.Name))
 		return c.Note(u.Tenant, "user.removed", "user/"+u.Name, u, nil)
 	})
@@ -275,6 +277,9 @@ func (s *Service) changePassword(ctx context.Context, at owner.Here, by *access.
 	}
 	if password == "" {
 		return backend.Refuse(backend.ErrUnprocessable, "There is no new password.")
+	}
+	if u, err := s.Self(by); err == nil && u.IsExternal() {
+		return errNoPassword(&u)
 	}
 	l := access.Login{Tenant: by.Home, Home: by.Home, User: by.User, Password: old}
 	before, err := s.proveUser(ctx, &l, by.Source)

@@ -70,6 +70,7 @@ func shownUser(u *access.User) platform.User {
 	return platform.User{
 		Tenant: u.Tenant, Name: u.Name, FirstName: u.FirstName, LastName: u.LastName, Email: u.Email, Phone: u.Phone,
 		Enabled: u.Enabled, PasswordChanged: u.PasswordChanged, Groups: groupsOf(u.Roles), Custom: ownOf(u.Custom),
+		Issuer: u.Identity.Issuer, Subject: u.Identity.Subject,
 	}
 }
 

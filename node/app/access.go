@@ -30,7 +30,10 @@ func (a *App) openAccess(Options) error {
 		return err
 	}
 	o := access.Options{Group: group, Log: a.logger, Level: a.formats.Level, ClearTenantName: a.clearTenantName}
-	if c := a.config; c.OIDCIssuer != "" {
+	if err := a.config.SingleSignOn.Check(a.config.OIDCIssuer); err != nil {
+		return fmt.Errorf("app: %w", err)
+	}
+	if c := a.config; c.OIDCIssuer != "" && (c.OIDCAudience != "" || c.SingleSignOn.ClientID == "") {
 		if c.OIDCAudience == "" {
 			return errors.New("app: oidc-audience is missing: tokens for anybody would be taken")
 		}

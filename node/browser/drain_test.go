@@ -12,6 +12,8 @@ import (
 	"net/http/httputil"
 	"os"
 	"path/filepath"
+	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,8 +55,18 @@ func waitFor(t *testing.T, most time.Duration, try func() error) {
 
 // balancer sends each request to the first of the nodes that takes the connection.
 func balancer(t *testing.T, nodes ...*node) *node {
+	return startBalancer(t, func() []*node { return nodes })
+}
+
+// roundRobinBalancer sends each request to another node than the one before.
+func roundRobinBalancer(t *testing.T, nodes ...*node) *node {
+	var turn atomic.Int64
+	return startBalancer(t, func() []*node { return slices.Concat(nodes[int(turn.Add(1))%len(nodes):], nodes) })
+}
+
+func startBalancer(t *testing.T, candidates func() []*node) *node {
 	dial := func(context.Context, string, string) (conn net.Conn, err error) {
-		for _, n := range nodes {
+		for _, n := range candidates() {
 			if conn, err = net.Dial("tcp", n.address); err == nil {
 				break
 			}
@@ -77,12 +89,18 @@ func balancer(t *testing.T, nodes ...*node) *node {
 // With SHOTS it takes its pictures.
 func (w *window) inspect(name string) {
 	w.t.Helper()
+	if dir := os.Getenv("SHOTS"); dir != "" {
+		w.shoot(ask[string](w, "location.pathname + location.search"), filepath.Join(dir, name))
+	}
+	w.checkOpenPage()
+}
+
+// checkOpenPage judges the open page in all sizes and colours.
+func (w *window) checkOpenPage() {
+	w.t.Helper()
 	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
 	if err != nil {
 		missing(w.t, "axe-core is not installed (npm ci in node/browser): %v", err)
-	}
-	if dir := os.Getenv("SHOTS"); dir != "" {
-		w.shoot(ask[string](w, "location.pathname + location.search"), filepath.Join(dir, name))
 	}
 	w.colours("light")
 	w.suits(string(axe))

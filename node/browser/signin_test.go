@@ -30,7 +30,7 @@ func TestSigningIn(t *testing.T) {
 	w.see("Sign in")
 }
 
-// A new password ends the other sessions. A click in one of them leads to the sign-in, and back.
+// A new password ends the other sessions. A click in one of them asks for the new one in place.
 func TestNewPassword(t *testing.T) {
 	t.Parallel()
 	const password = "another word that nobody guesses"
@@ -49,9 +49,9 @@ func TestNewPassword(t *testing.T) {
 	w.see("It is changed.")
 
 	other.press("Run")
-	other.fill("Name", "admin")
-	other.fill("Password", password)
-	other.press("Sign in")
+	other.signInAgain("admin", password)
+	other.see("Your last click was not carried out")
+	other.expected("401")
 	other.see("lists the commands")
 }
 

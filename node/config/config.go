@@ -130,6 +130,8 @@ type Config struct {
 	OIDCTenantClaim, OIDCUserClaim string
 	// OIDCNames translates those claims.
 	OIDCNames OIDCNames
+	// SingleSignOn lets people sign in to the pages through that provider.
+	SingleSignOn SingleSignOn
 	// LogLevel is the least level that is logged.
 	LogLevel slog.Level
 	// Cache is the bytes of stored blocks that are kept in memory; 0 derives
@@ -196,7 +198,8 @@ func Default() Config {
 		MaxPendingOperations: 10, MaxQueuedOperations: 1000, StarvedAfter: 48 * time.Hour,
 		FirmwareProbation: 10 * time.Minute,
 		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
-		LogLevel: slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Changes: defaultChanges, Mail: defaultMail, Shards: 32,
+		SingleSignOn: SingleSignOn{Scopes: "profile,email", GroupsClaim: "groups", Session: 12 * time.Hour},
+		LogLevel:     slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Changes: defaultChanges, Mail: defaultMail, Shards: 32,
 		LowSpace: 1 << 30, FullSpace: 256 << 20, ClusterName: "dormouse", ClusterCertNames: true, FinalizeAfter: 24 * time.Hour,
 	}
 }

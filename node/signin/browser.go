@@ -9,8 +9,8 @@ var known = struct{ browsers, systems [][2]string }{
 	systems:  [][2]string{{"Android", "Android"}, {"iPhone", "iPhone"}, {"iPad", "iPad"}, {"Windows", "Windows"}, {"Mac OS X", "macOS"}, {"CrOS", "ChromeOS"}, {"Linux", "Linux"}},
 }
 
-// label is what the list of sessions says of a browser: Firefox on Linux.
-func label(agent string) string {
+// BrowserName returns what the list of sessions says of a User-Agent, such as Firefox on Linux.
+func BrowserName(agent string) string {
 	browser, system := find(known.browsers, agent), find(known.systems, agent)
 	if browser == "" {
 		browser = "A browser"

@@ -44,7 +44,7 @@ func Begin(ctx context.Context, people backend.Access, p Person) (access.Secret,
 		return "", err
 	}
 	by.Tenant = by.Home // the token is his
-	_, text, err := people.MakeToken(ctx, &by, access.NewToken{Label: label(p.Browser), Scope: by.Permissions, Expires: time.Now().Add(Life), Session: true})
+	_, text, err := people.MakeToken(ctx, &by, access.NewToken{Label: BrowserName(p.Browser), Scope: by.Permissions, Expires: time.Now().Add(Life), Session: true})
 	return text, err
 }
 
@@ -89,6 +89,19 @@ func Of(r *http.Request) access.Secret {
 		return ""
 	}
 	return access.Secret(c.Value)
+}
+
+// With returns a copy of a request that has the given session instead of its own.
+func With(r *http.Request, text access.Secret) *http.Request {
+	other := r.Clone(r.Context())
+	other.Header.Del("Cookie")
+	other.AddCookie(&http.Cookie{Name: sessionCookie, Value: string(text)})
+	for _, c := range r.Cookies() {
+		if c.Name != sessionCookie {
+			other.AddCookie(c)
+		}
+	}
+	return other
 }
 
 // Authorization is the header that stands for a session.

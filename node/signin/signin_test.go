@@ -11,7 +11,7 @@ func TestLabel(t *testing.T) {
 		"Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) CriOS/140.0 Mobile/15E148 Safari/1": "Chrome on iPhone",
 		"curl/8.0": "curl", "": "A browser", "\x00\n": "A browser",
 	} {
-		if got := label(agent); got != want {
+		if got := BrowserName(agent); got != want {
 			t.Errorf("%q: %q, want %q", agent, got, want)
 		}
 	}

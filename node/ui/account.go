@@ -19,6 +19,7 @@ func init() {
 // mePage shows the signed-in user's account, sessions and display preferences.
 type mePage struct {
 	Name, Tenant, Zone, Theme string
+	SingleSignOn              bool
 	BrowserZone               string
 	NoShortcuts               bool
 	Stored                    bool // the cluster stores the preferences, not the browser
@@ -43,6 +44,7 @@ func showMe(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := mePage{Name: v.user.User, Tenant: v.user.Home, Zone: prefs.TimeZone, Theme: prefs.Theme, NoShortcuts: prefs.NoShortcuts, Can: v.user.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
+	p.SingleSignOn = v.usesSingleSignOn()
 	p.BrowserZone, p.Stored = loadZone(readBrowserSettings(v.Request).Zone).String(), v.site.storesPreferences()
 	if v.PostForm.Get("do") == "taste" {
 		p.Zone, p.Theme, p.NoShortcuts = v.PostForm.Get("zone"), v.PostForm.Get("theme"), v.PostForm.Get("keys") != "on"
@@ -53,6 +55,12 @@ func showMe(v *visit) (view, error) {
 		}
 	}
 	return view{template: "account", title: "You", section: "me", data: p}, nil
+}
+
+// usesSingleSignOn reports whether the signed-in user comes from the provider.
+func (v *visit) usesSingleSignOn() bool {
+	self, err := v.site.Access.Self(v.user)
+	return err == nil && self.IsExternal()
 }
 
 // changePassword changes the password of the signed-in user. It does so in the user's own tenant,

@@ -69,9 +69,10 @@ type visit struct {
 	formError      *pageError  // why the posted form failed
 	responseHeader http.Header // pages set cookies here
 
-	command string       // the posted form as a curl command, if the user asked for that
-	secret  string       // a secret that the form created, which is shown only once
-	tested  *testOutcome // of a test message that the form sent
+	command  string       // the posted form as a curl command, if the user asked for that
+	secret   string       // a secret that the form created, which is shown only once
+	uncached bool         // the page holds a password, so the browser must not store it
+	tested   *testOutcome // of a test message that the form sent
 }
 
 // can reports whether the user has the permissions. Pages hide buttons that the API would refuse.
@@ -92,6 +93,9 @@ func (s *site) pageHandler(p page) http.Handler {
 		ctx, cancel := context.WithTimeout(r.Context(), limit)
 		defer cancel()
 		v, err := s.authenticate(r.WithContext(ctx))
+		if err == nil && streamOf(r) == nil && isFromOtherSession(r) {
+			err = access.ErrUnauthorized
+		}
 		if err != nil {
 			s.handleLoginError(w, r, err)
 			return
@@ -136,6 +140,7 @@ func (s *site) authenticate(r *http.Request) (*visit, error) {
 	if session == "" {
 		return nil, access.ErrUnauthorized
 	}
+	s.awaitNewSession(r)
 	principal, err := s.Access.Login(r.Context(), access.Request{Authorization: signin.Authorization(session), Source: s.Source(r)})
 	if err == nil {
 		err = s.Access.Admit(&principal)
@@ -157,7 +162,7 @@ const (
 const uploadTimeout = 2 * time.Minute
 
 // handleForm parses a posted form, checks its XSRF token and runs its action. It returns true if it
-// has redirected the browser. Otherwise the caller must show the page, with v.formError if that is
+// has answered. Otherwise the caller must show the page, with v.formError if that is
 // set.
 func (s *site) handleForm(w http.ResponseWriter, v *visit, p page) bool {
 	limit := int64(maxFormBytes)
@@ -178,8 +183,13 @@ func (s *site) handleForm(w http.ResponseWriter, v *visit, p page) bool {
 		v.formError = &pageError{Status: http.StatusRequestEntityTooLarge, Message: "That is more than the " + words.Bytes(limit) + " that this page takes."}
 	case err != nil:
 		v.formError = &pageError{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
+	case !hasValidXSRFToken(v) && v.PostForm.Has(authorField):
+		s.keepForm(w, v, v.PostForm)
+		return true
 	case !hasValidXSRFToken(v):
 		v.formError = &pageError{Status: http.StatusForbidden, Message: "The form belongs to an earlier session. Try again."}
+	case v.PostForm.Has(lostFileField):
+		v.formError = errLostFile()
 	case do == nil:
 		v.formError = &pageError{Status: http.StatusBadRequest, Message: "This page has no such form."}
 	}
@@ -216,19 +226,25 @@ func hasValidXSRFToken(v *visit) bool {
 }
 
 // handleLoginError redirects a user without a valid session to the sign-in page, which leads back
-// here afterwards. For any other error it shows an error page.
+// here afterwards. A posted form is kept, and htmx leaves the page to session.js. For any other error
+// it shows an error page.
 func (s *site) handleLoginError(w http.ResponseWriter, r *http.Request, err error) {
 	if !errors.Is(err, access.ErrUnauthorized) {
 		s.render(w, s.newVisit(r, nil), errorView(asPageError(err)))
 		return
 	}
+	if r.Header.Get("HX-Request") != "" && r.Header.Get("HX-History-Restore-Request") == "" {
+		w.Header().Set(sessionEndedHeader, "yes")
+		w.WriteHeader(http.StatusUnauthorized)
+		return
+	}
+	if r.Method == http.MethodPost && r.URL.Path != Root+"signout" {
+		s.keepForm(w, s.newVisit(r, nil), readFormToKeep(w, r))
+		return
+	}
 	to := Root + "signin"
 	if r.URL.Path != Root && r.URL.Path != Root+"signout" {
 		to += "?to=" + url.QueryEscape(r.URL.RequestURI())
-	}
-	if r.Header.Get("HX-Request") != "" {
-		w.Header().Set("HX-Redirect", to)
-		return
 	}
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
@@ -237,7 +253,7 @@ func (s *site) handleLoginError(w http.ResponseWriter, r *http.Request, err erro
 // prevents redirects to other sites.
 func localAddress(address string) string {
 	u, err := url.Parse(address)
-	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(path.Clean(u.Path)+"/", Root) || strings.ContainsAny(address, "\\\r\n\t") {
+	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(path.Clean(u.Path)+"/", Root) || strings.HasPrefix(u.Path, "//") || strings.ContainsAny(address, "\\\r\n\t") {
 		return ""
 	}
 	return u.RequestURI()

@@ -15,7 +15,7 @@ func init() {
 	users := page{show: showPeople, actions: map[string]formAction{"add": changeAction(addUser)}}
 	user := page{show: showUser, actions: map[string]formAction{
 		"save": changeAction(saveUser), "password": changeAction(setUserPassword), "unlock": changeAction(unlockUser),
-		"delete": changeAction(deleteUser), "revoke": changeAction(revokeToken),
+		"delete": changeAction(deleteUser), "revoke": changeAction(revokeToken), "enable": changeAction(enableUser),
 	}}
 	pages["people"], pages["people/users/{user}"] = users, user
 	pages["tenants/{tenant}/users"], pages["tenants/{tenant}/users/{user}"] = users, user
@@ -45,6 +45,7 @@ func (v *visit) grantableRoles(tenant string) []inputOption {
 type user struct {
 	UserName, FirstName, LastName, DisplayName, Email string
 	Enabled                                           bool
+	SingleSignOn                                      *struct{ Issuer, Subject string } // nil for a local user
 	LastPasswordChange                                optionalTime
 	Groups                                            struct {
 		References []struct{ Group struct{ Name string } }
@@ -60,6 +61,9 @@ func (u user) Role() inputOption {
 				return role
 			}
 		}
+	}
+	if u.SingleSignOn != nil {
+		return inputOption{"", "No role", "The groups at the provider give no access any more"}
 	}
 	return inputOption{"", "No role", "May sign in, and nothing else"}
 }
@@ -154,6 +158,13 @@ func (p *userPage) addForms(v *visit, roles []inputOption, self bool) {
 	if p.Enabled {
 		signIn.Value = "yes"
 	}
+	if p.SingleSignOn != nil { // the provider decides the rest
+		p.Save = v.newChangeForm("enable", "Save", "main", signIn)
+		if !self {
+			p.Delete = v.newChangeForm("delete", "Delete "+p.UserName, "red")
+		}
+		return
+	}
 	p.Save = v.newChangeForm("save", "Save", "main",
 		input{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles}, hiddenInput("was", p.Role().Value), signIn,
 		input{Name: "firstName", Label: "First name", Value: p.FirstName}, input{Name: "lastName", Label: "Last name", Value: p.LastName},
@@ -172,6 +183,10 @@ func saveUser(v *visit) (apiChange, error) {
 		body["accessRoles"] = []string{role}
 	}
 	return apiChange{method: http.MethodPut, path: userPath(v), body: body}, nil
+}
+
+func enableUser(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodPut, path: userPath(v), body: map[string]any{"enabled": v.formText("enabled") == "yes"}}, nil
 }
 
 func setUserPassword(v *visit) (apiChange, error) {

@@ -36,6 +36,8 @@ type frame struct {
 	Title   string
 	Tenant  string
 	Person  string // the user's name, or "" before sign-in
+	Actor   string // tenant/name of the user
+	Posted  bool   // the page answers a posted form
 	Menu    []menuLink
 	Theme   string // light, dark, or "" to follow the system
 	Keys    bool   // single-key shortcuts are on
@@ -101,11 +103,11 @@ func (s *site) render(w http.ResponseWriter, v *visit, shown view) {
 	prefs := &v.preferences
 	f := &frame{
 		Title: shown.title, Node: s.Node, Address: v.URL.RequestURI(), Proof: v.proof, Fault: v.formError, Command: v.command,
-		Theme: prefs.Theme, Keys: !prefs.NoShortcuts, Page: shown.data, visit: v, parts: map[string]string{}, forStream: streamOf(v.Request) != nil,
+		Theme: prefs.Theme, Keys: !prefs.NoShortcuts, Page: shown.data, Posted: v.Method == http.MethodPost, visit: v, parts: map[string]string{}, forStream: streamOf(v.Request) != nil,
 	}
 	if v.user != nil {
 		f.Help = v.helpAddress()
-		f.Tenant, f.Person, f.Menu = v.user.Tenant, v.user.User, menuLinks(v, shown.section)
+		f.Tenant, f.Person, f.Actor, f.Menu = v.user.Tenant, v.user.User, v.user.Actor(), menuLinks(v, shown.section)
 	}
 	var b bytes.Buffer
 	if err := templates.ExecuteTemplate(&b, shown.template, f); err != nil {
@@ -131,12 +133,22 @@ func (s *site) render(w http.ResponseWriter, v *visit, shown view) {
 	if shown.hasMap {
 		s.allowMapImages(h)
 	}
+	allowBack(h, v)
 	if v.formError != nil && v.formError.RetryAfter > 0 {
 		h.Set("Retry-After", strconv.Itoa(int(v.formError.RetryAfter.Seconds())))
 	}
 	w.WriteHeader(status)
 	if v.Method != http.MethodHead {
 		w.Write(b.Bytes()) // an error means that the browser has disconnected
+	}
+}
+
+// allowBack lets a browser without scripts store the answer to a posted form. Its Back button could
+// otherwise show only an error, or send the form again. With scripts, session.js sees to that. A page
+// with a new token or a password is never stored.
+func allowBack(h http.Header, v *visit) {
+	if _, err := v.Cookie("dormouse-scripts"); err != nil && v.Method == http.MethodPost && v.secret == "" && !v.uncached {
+		h.Set("Cache-Control", "private, no-cache")
 	}
 }
 

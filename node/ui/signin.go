@@ -1,8 +1,10 @@
 package ui
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/node/signin"
@@ -13,38 +15,81 @@ import (
 type signInPage struct {
 	To    string // URL to open after signing in
 	Name  string
-	Wrong string // why signing in failed
+	Wrong string // why signing in with a password failed
+
+	SingleSignOn string // the address that begins it, or "" if there is none
+	Refusal      string // why it failed
+}
+
+// mountSignIn adds the addresses that need no session.
+func (s *site) mountSignIn() {
+	s.mux.HandleFunc(Root+"signin", s.signIn)
+	s.mux.HandleFunc("POST "+Root+"signout", s.signOut)
+	s.mux.HandleFunc(keptFormPath, s.serveKeptForm)
+	s.mux.HandleFunc(Root+"signin/dialog", s.serveSignInDialog)
+	if s.SingleSignOn != nil {
+		s.mux.HandleFunc("GET "+singleSignOnPath, s.beginSingleSignOn)
+		s.mux.HandleFunc("GET "+callbackPath, s.finishSingleSignOn)
+		s.mux.HandleFunc("GET "+Root+"signin/done", s.showSignedIn)
+	}
 }
 
 // signIn shows the sign-in form. When the form is posted, it starts a session and redirects to the
 // page that the user wanted.
 func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
-	v := s.newVisit(r, nil)
-	p := signInPage{To: localAddress(r.URL.Query().Get("to"))}
-	if p.To == "" {
-		p.To = Root
-	}
+	p := signInPage{To: cmp.Or(localAddress(r.URL.Query().Get("to")), Root)}
+	p.SingleSignOn = s.singleSignOnLink(p.To)
 	status := http.StatusOK
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
 		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
-		p.Name = r.PostFormValue("name")
-		session, err := signin.Begin(r.Context(), s.Access, signin.Person{
-			Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
-		})
-		if err == nil {
-			signin.Keep(w, session, isEncrypted(r))
-			rememberBrowserZone(w, r, r.PostFormValue("zone"))
+		var session access.Secret
+		if session, status = s.signInWithPassword(w, r, &p); session != "" {
 			http.Redirect(w, r, p.To, http.StatusSeeOther)
 			return
 		}
-		p.Wrong, status = signInFailure(err)
 	default:
 		http.Error(w, "Sign in with a form.", http.StatusMethodNotAllowed)
 		return
 	}
-	s.render(w, v, view{template: "signin", title: "Sign in", data: p, status: status})
+	s.render(w, s.newVisit(r, nil), view{template: "signin", title: "Sign in", data: p, status: status})
+}
+
+// signInWithPassword starts a session for the posted name and password, and sets its cookies. If
+// that fails, the session is "", and p gets the reason.
+func (s *site) signInWithPassword(w http.ResponseWriter, r *http.Request, p *signInPage) (session access.Secret, status int) {
+	p.Name = r.PostFormValue("name")
+	session, err := signin.Begin(r.Context(), s.Access, signin.Person{
+		Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
+	})
+	if err != nil {
+		p.Wrong, status = signInFailure(err)
+		return "", status
+	}
+	s.keepSession(w, r, session, isEncrypted(r))
+	rememberBrowserZone(w, r, r.PostFormValue("zone"))
+	return session, http.StatusOK
+}
+
+// newSessionCookie marks a session during its first seconds. The balancer may send the next request
+// to a node whose copy of the system group does not have it yet.
+const newSessionCookie = "dormouse-new"
+
+// keepSession gives the browser a new session, and waits until this node has it.
+func (s *site) keepSession(w http.ResponseWriter, r *http.Request, session access.Secret, secure bool) {
+	signin.Keep(w, session, secure)
+	http.SetCookie(w, &http.Cookie{Name: newSessionCookie, Value: "yes", Path: Root, MaxAge: 5, HttpOnly: true, Secure: secure, SameSite: http.SameSiteLaxMode})
+	if s.AwaitSession != nil {
+		s.AwaitSession(r.Context(), session)
+	}
+}
+
+// awaitNewSession lets this node catch up if the request's session is only seconds old.
+func (s *site) awaitNewSession(r *http.Request) {
+	if _, err := r.Cookie(newSessionCookie); err == nil && s.AwaitSession != nil {
+		s.AwaitSession(r.Context(), signin.Of(r))
+	}
 }
 
 // signInFailure returns the message and the HTTP status for a failed sign-in. A wrong name and a
@@ -61,7 +106,8 @@ func signInFailure(err error) (string, int) {
 
 // isEncrypted reports whether the browser uses TLS, to the node or to a proxy in front of it.
 func isEncrypted(r *http.Request) bool {
-	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
+	scheme, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",") // the first proxy faces the browser
+	return r.TLS != nil || strings.TrimSpace(scheme) == "https"
 }
 
 // signOut ends the session. With all=yes it ends all sessions of the user.

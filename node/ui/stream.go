@@ -3,6 +3,7 @@ package ui
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -139,13 +140,16 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
 	p := &pageStream{site: s, sent: map[string]string{}}
+	s.awaitNewSession(r)
 	var lastEvent, nextRefresh time.Time
 	for {
 		if start := time.Now(); !start.Before(nextRefresh) {
 			if err := p.refresh(ctx, r, address); err != nil {
 				// After a server error, just close: the browser reconnects, perhaps to another
 				// node.
-				if ctx.Err() == nil && asPageError(err).Status < http.StatusInternalServerError {
+				if errors.Is(err, access.ErrUnauthorized) {
+					sendEvent(w, out, "over", "session") // session.js asks for a new one
+				} else if ctx.Err() == nil && asPageError(err).Status < http.StatusInternalServerError {
 					sendEvent(w, out, "over", err.Error())
 				}
 				return
@@ -170,6 +174,9 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 // refresh renders the page again. It checks the session first, and returns an error if that has
 // ended.
 func (p *pageStream) refresh(ctx context.Context, r *http.Request, address string) error {
+	if signin.Of(r) == "" {
+		return access.ErrUnauthorized
+	}
 	principal, err := p.site.Access.Login(ctx, access.Request{Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r)})
 	if err != nil {
 		return err

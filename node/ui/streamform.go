@@ -33,6 +33,8 @@ func (v *visit) streamForm(w http.ResponseWriter, handleFile func(file *multipar
 		return &pageError{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
 	case !hasValidXSRFToken(v):
 		err = &pageError{Status: http.StatusForbidden, Message: "The form belongs to an earlier session. Try again."}
+	case v.PostForm.Has(lostFileField):
+		err = errLostFile()
 	default:
 		err = handleFile(file)
 	}

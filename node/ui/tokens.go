@@ -80,6 +80,9 @@ func showTokens(v *visit) (view, error) {
 	if len(rows) > 0 {
 		p.Sentence = "You have " + words.Count(int64(len(rows)), "token")
 	}
+	if v.usesSingleSignOn() {
+		return view{template: "tokens", title: "Tokens", section: "people", data: p}, err
+	}
 	p.Add = v.newChangeForm("add", "Make the token", "main",
 		input{Name: "label", Label: "Purpose", Required: true, Hint: "Which program uses it."},
 		input{Name: "days", Label: "Days until it ends", Type: "number", Value: "90", Required: true},

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/sso"
 )
 
 // Root is the path prefix of all pages.
@@ -42,8 +43,14 @@ type Options struct {
 	FormatLevel func() format.Level
 	// Preferences reads a user's stored preferences. If it is nil, a cookie holds them.
 	Preferences func(*access.Principal) (preferences.Preferences, error)
-	Now         func() time.Time
-	Logger      *slog.Logger
+	// SingleSignOn is nil if people sign in only with passwords.
+	SingleSignOn *sso.Service
+	// PublicURL is where browsers reach the pages. If it is "", each request tells.
+	PublicURL string
+	// AwaitSession waits briefly until this node has a new session. It may be nil.
+	AwaitSession func(context.Context, access.Secret)
+	Now          func() time.Time
+	Logger       *slog.Logger
 }
 
 // Addresses holds the URIs at which devices reach the node. A field is "" if the node does not
@@ -98,8 +105,7 @@ func New(ctx context.Context, o Options) http.Handler {
 	s.mux.Handle(Root, s.pageHandler(page{show: showNotFound}))
 	s.mux.HandleFunc(Root+"static/", serveStatic)
 	s.mux.HandleFunc("GET "+Root+"events", s.serveStream)
-	s.mux.HandleFunc(Root+"signin", s.signIn)
-	s.mux.HandleFunc("POST "+Root+"signout", s.signOut)
+	s.mountSignIn()
 	return withSecurityHeaders(s.mux)
 }
 

@@ -128,7 +128,12 @@
     closeStream();
     stream = new EventSource(to);
     stream.addEventListener("parts", (e) => { lastEventTime = Date.now(); updateParts(JSON.parse(e.data)); showStreamStatus(); });
-    stream.addEventListener("over", () => { streamEnded = true; closeStream(); showStreamStatus(); });
+    stream.addEventListener("over", (e) => {
+      streamEnded = true;
+      closeStream();
+      showStreamStatus();
+      if (e.data === '"session"') document.dispatchEvent(new Event("session:ended"));
+    });
   }
 
   function closeStream() {
@@ -183,6 +188,7 @@
       if (e.key === "Escape") on.blur();
       return;
     }
+    if (on.closest("dialog")) return;
     if (e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
     if (prefixTime && Date.now() - prefixTime < 1500 && e.key in destinations) {
       location.href = destinations[/** @type {keyof typeof destinations} */ (e.key)];
@@ -293,6 +299,7 @@
     if (foreign) answer.shouldSwap = false;
     byID("unreached")?.toggleAttribute("hidden", !foreign);
   });
+  document.addEventListener("session:resumed", () => { streamEnded = false; closeStream(); openStream(); });
   window.addEventListener("pagehide", closeStream);
   setInterval(() => { updateTimes(); showStreamStatus(); openStream(); }, 1000);
   if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", initPage);

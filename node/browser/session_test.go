@@ -1,0 +1,178 @@
+package browser
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+
+	"dormouse/node/app/apptest"
+)
+
+const tokensPath = "/service/lwm2m-agent/tokens"
+
+// sessions lists the IDs of the sessions of a user of management.
+func (n *node) sessions(t *testing.T, user string) (ids []string) {
+	t.Helper()
+	var list struct{ Tokens []struct{ ID string } }
+	n.readJSON(t, tokensPath+"?pageSize=100&userName="+user, &list)
+	for _, token := range list.Tokens {
+		ids = append(ids, token.ID)
+	}
+	return ids
+}
+
+func (n *node) endSessions(t *testing.T, user string) {
+	t.Helper()
+	for _, id := range n.sessions(t, user) {
+		n.expect(t, 204, "DELETE", tokensPath+"/"+id, "")
+	}
+}
+
+func (n *node) checkSignedIn(t *testing.T, user string) error {
+	if len(n.sessions(t, user)) == 0 {
+		return errors.New(user + " has no session")
+	}
+	return nil
+}
+
+// withoutScripts switches off the scripts of all pages that the window opens from now on.
+func (w *window) withoutScripts() *window {
+	w.do(chromedp.Func(func(ctx context.Context, at *chromedp.Target) error {
+		_, err := cdp.Call(ctx, at, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
+		return err
+	}))
+	return w
+}
+
+// inspectInPlace is inspect for a state that a reload would end.
+func (w *window) inspectInPlace(name string) {
+	w.t.Helper()
+	for kind, s := range map[string]size{"desktop": desktop, "phone": phone} {
+		for _, scheme := range []string{"light", "dark"} {
+			if dir := os.Getenv("SHOTS"); dir != "" {
+				w.resize(s)
+				w.colours(scheme)
+				picture, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
+				if err = errors.Join(err, os.WriteFile(filepath.Join(dir, name+"-"+kind+"-"+scheme+".png"), picture, 0o644)); err != nil {
+					w.t.Fatal(err)
+				}
+			}
+		}
+	}
+	w.checkOpenPage()
+}
+
+// signInAgain fills in the dialog, or the page of a kept form.
+func (w *window) signInAgain(name, password string) {
+	w.t.Helper()
+	w.until("the question", `document.getElementById("signin-name")?.checkVisibility()`)
+	ask[bool](w, `document.getElementById("signin-name").value = `+quoted(name)+`, document.getElementById("signin-password").value = `+quoted(password)+`, true`)
+	w.press("Sign in")
+}
+
+const bobPassword = "a word that nobody guesses"
+
+func startWithBob(t *testing.T) *node {
+	n := start(t)
+	n.expect(t, 201, "POST", "/user/management/users", `{"userName":"bob","password":"`+bobPassword+`","accessRoles":["platform-admin"]}`)
+	return n
+}
+
+func TestEndedSessionAsksInPlace(t *testing.T) {
+	t.Parallel()
+	n := startWithBob(t)
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/tenants")
+	w.fill("ID", "kept")
+	w.fill("Name of its first admin", "kim")
+	w.fill("First password", bobPassword)
+	n.endSessions(t, "admin")
+	w.see("Your session has ended")
+	w.press("Not now")
+	w.press("Add the tenant")
+	w.signInAgain("admin", "not the password")
+	w.see("do not belong together")
+	w.expected("401")
+	w.signInAgain("bob", bobPassword)
+	w.see("This page was opened as management/admin")
+	w.inspectInPlace("session-dialog-other")
+	w.signInAgain("admin", apptest.AdminPassword)
+	w.see("Your last click was not carried out")
+	w.see("Live, ")
+	n.expect(t, 404, "GET", "/tenant/tenants/kept", "")
+	w.press("Add the tenant")
+	waitFor(t, patience, func() error { _, err := n.Expect(200, "GET", "/tenant/tenants/kept", ""); return err })
+}
+
+func TestEndedSessionKeepsTheFormWithoutScripts(t *testing.T) {
+	t.Parallel()
+	n := startWithBob(t)
+	w := open(t, n, desktop).withoutScripts()
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/me")
+	w.fill("Time zone", "Asia/Tokyo")
+	n.endSessions(t, "admin")
+	w.press("Keep")
+	w.see("What you typed is kept")
+	w.expected("401")
+	w.signInAgain("bob", bobPassword)
+	w.see("It was filled in as management/admin")
+	w.see("Send the form as management/bob")
+	w.signInAgain("admin", apptest.AdminPassword)
+	w.press("Send the form")
+	w.until("the zone", `location.pathname === "/ui/me" && document.getElementById("zone").value === "Asia/Tokyo"`)
+
+	w.visit("/ui/firmware/new?name=meter&version=2")
+	file := filepath.Join(t.TempDir(), "image.bin")
+	if err := os.WriteFile(file, make([]byte, 3<<20), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w.do(chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{file}))
+	n.endSessions(t, "admin")
+	ask[bool](w, `document.querySelector("form.firmware button").click(), true`)
+	w.see("you have to choose the file again")
+	w.expected("401")
+	w.signInAgain("admin", apptest.AdminPassword)
+	w.press("Back to the form")
+	w.see("Choose the file once more")
+	w.expected("422")
+	w.until("the version", `document.querySelector("[name=version]").value === "2"`)
+}
+
+// A form that arrives before the page has noticed anything is kept too.
+func TestFormOfAnEarlierSession(t *testing.T) {
+	t.Parallel()
+	w := open(t, start(t), desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/me")
+	ask[bool](w, `document.getElementById("zone").form.proof.value = "old", document.getElementById("zone").form.elements["signed-in-as"].value = "acme/ann", true`)
+	w.press("Keep")
+	w.see("It was filled in as acme/ann")
+	w.expected("403")
+	w.inspectInPlace("kept-form")
+}
+
+// Back leads to a page that answered a posted form.
+func TestBackAfterAForm(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for name, w := range map[string]*window{"with-scripts": open(t, n, desktop), "without-scripts": open(t, n, desktop).withoutScripts()} {
+		w.signIn("admin", apptest.AdminPassword)
+		w.visit("/ui/devices/new?securityMode=NO_SEC")
+		w.press("Register")
+		w.see("Nothing was registered")
+		ask[bool](w, `document.getElementById("endpointId").value = `+quoted(name)+`, true`)
+		w.press("Register")
+		w.until("the device", `!location.pathname.endsWith("/new")`)
+		ask[bool](w, `history.back(), true`)
+		w.see("Only this first step is needed")
+		w.expected("422")
+	}
+}

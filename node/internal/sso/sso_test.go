@@ -1,0 +1,167 @@
+package sso
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"net/url"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-jose/go-jose/v4"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+)
+
+const issuer = "https://id.example"
+
+// fakeProvider answers in memory, and can say what a real provider would not.
+type fakeProvider struct {
+	key, signingKey  *ecdsa.PrivateKey
+	claims, userinfo string // members of the ID token, which replace the right ones; the whole userinfo
+	nonce            string
+	down             bool
+}
+
+func (p *fakeProvider) RoundTrip(r *http.Request) (*http.Response, error) {
+	if p.down {
+		return nil, errors.New("connection refused")
+	}
+	w := httptest.NewRecorder()
+	w.Header().Set("Content-Type", "application/json")
+	switch r.URL.Path {
+	case "/keys":
+		json.NewEncoder(w).Encode(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: p.key.Public()}}})
+	case "/token":
+		claims := map[string]any{"iss": issuer, "aud": "web", "sub": "S|1", "nonce": p.nonce, "exp": time.Now().Unix() + 60}
+		if err := json.Unmarshal([]byte("{"+p.claims+"}"), &claims); err != nil {
+			return nil, err
+		}
+		payload, _ := json.Marshal(claims)
+		signer, _ := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: p.signingKey}, nil)
+		signed, _ := signer.Sign(payload)
+		token, _ := signed.CompactSerialize()
+		fmt.Fprintf(w, `{"access_token":"a","token_type":"Bearer","id_token":%q}`, token)
+	case "/userinfo":
+		w.WriteString(p.userinfo)
+	default:
+		fmt.Fprintf(w, `{"issuer":"%[1]s","authorization_endpoint":"%[1]s/auth","token_endpoint":"%[1]s/token","jwks_uri":"%[1]s/keys",
+			"userinfo_endpoint":"%[1]s/userinfo","id_token_signing_alg_values_supported":["ES256"]}`, issuer)
+	}
+	return w.Result(), nil
+}
+
+func newKey() *ecdsa.PrivateKey {
+	key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	return key
+}
+
+// newService returns a service whose sessions are a description of the sign-in.
+func newService(p *fakeProvider, groupsClaim string) *Service {
+	return New(Options{
+		Issuer: issuer, ClientID: "web", GroupsClaim: groupsClaim, Transport: p,
+		Grants: map[string]Grant{"a": {"acme", access.RoleReader}, "7": {"acme", access.RoleOperator}, "b": {"beta", access.RoleReader}},
+		Level:  func() format.Level { return format.Third }, Logger: slog.New(slog.DiscardHandler),
+		SignIn: func(_ context.Context, in access.ExternalSignIn) (access.Secret, error) {
+			return access.Secret(in.Tenant + "/" + in.Name + " " + in.Roles.String() + "."), nil
+		},
+	})
+}
+
+func TestFinish(t *testing.T) {
+	const member = `"groups":["a"],`
+	for _, c := range []struct {
+		groupsClaim, claims, userinfo, answer, want string
+		otherKey                                    bool
+	}{
+		{claims: member + `"email":"Ann@example.com","email_verified":true,"preferred_username":"x"`, want: "acme/ann@example.com reader."},
+		{claims: member + `"email":"boss@example.com","preferred_username":"admin"`, want: "acme/admin@id.example reader."},
+		{claims: `"groups":["a",7,"z"],"name":"Ann Lee"`, want: "acme/ann.lee@id.example reader operator."},
+		{claims: `"groups":"b","name":"李"`, want: "beta/s_1@id.example reader."},
+		{groupsClaim: "https://x.example/app.roles", claims: `"https://x.example/app":{"roles":["b"]}`, want: "beta/"},
+		{groupsClaim: "realm.roles", claims: `"realm":{}`, userinfo: `{"sub":"S|1","realm":{"roles":["a"]},"email":"a@b"}`, want: "acme/a@b reader."},
+		{claims: `"groups":[]`, userinfo: `{"sub":"S|1","groups":["a"]}`, want: "Your groups: none."},
+		{claims: `"groups":"a b"`, want: "none of your groups has access"},
+		{claims: `"groups":["A"]`, want: "none of your groups has access"},
+		{claims: `"groups":["a","b"]`, want: "several tenants (acme, beta)"},
+		{claims: `"groups":{"a":true}`, want: "no list of groups"},
+		{userinfo: `{"sub":"S|1"}`, want: "named none of your groups"},
+		{claims: `"_claim_names":{"groups":"s"},"_claim_sources":{"s":{}}`, userinfo: `{"sub":"S|1"}`, want: "too many groups"},
+		{userinfo: `no JSON`, want: "does not answer as it should"},
+		{userinfo: `{"sub":"other","groups":["a"]}`, want: "cannot be verified"},
+		{claims: member + `"nonce":"other"`, want: "cannot be verified"},
+		{claims: member + `"aud":"other"`, want: "cannot be verified"},
+		{claims: member + `"azp":"other"`, want: "cannot be verified"},
+		{claims: member + `"iss":"https://other.example"`, want: "cannot be verified"},
+		{claims: member + `"exp":1`, want: "cannot be verified"},
+		{claims: member + `"sub":""`, want: "cannot be verified"},
+		{claims: `"groups":["a"]`, otherKey: true, want: "cannot be verified"},
+		{answer: "state=other", want: "This sign-in is over"},
+		{answer: "iss=https://other.example", want: "another provider"},
+		{answer: "code=", want: "without a code"},
+		{answer: "error=invalid_scope&error_description=no%0Agroups", want: "does not know a scope that this server asks for." + tellOperator + " It says: “no groups”"},
+	} {
+		p := &fakeProvider{key: newKey(), claims: c.claims, userinfo: c.userinfo}
+		if p.signingKey = p.key; c.otherKey {
+			p.signingKey = newKey()
+		}
+		if c.groupsClaim == "" {
+			c.groupsClaim = "groups"
+		}
+		_, a, err := newService(p, c.groupsClaim).Begin("https://iot.example/callback", false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.nonce = a.Nonce
+		answer, _ := url.ParseQuery(c.answer + "&code=c&state=" + a.State) // the first value counts
+		session, err := newService(p, c.groupsClaim).Finish(t.Context(), a, answer, netip.Addr{}, "")
+		if got := string(session) + fmt.Sprint(err); !strings.Contains(got, c.want) || err != nil && session != "" {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestProviderComesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &fakeProvider{down: true}
+		s := newService(p, "groups")
+		for range maxInFlight + 1 {
+			if _, _, err := s.Begin("", false); err == nil || !strings.Contains(err.Error(), "password still works") {
+				t.Fatal(err)
+			}
+		}
+		p.down = false
+		<-time.After(discoveryLife)
+		if address, a, err := s.Begin("", false); err != nil || !strings.Contains(address, "code_challenge_method=S256") || strings.Contains(address, a.Verifier) {
+			t.Error(address, err)
+		}
+	})
+}
+
+// Whatever a provider says of a person makes a user that can be stored.
+func FuzzPerson(f *testing.F) {
+	f.Add([]byte(`{"preferred_username":"@","name":"a\u0000\n b","email":"`+strings.Repeat("é", 200)+`","a":{"b":[1]}}`), "auth0|X")
+	f.Fuzz(func(t *testing.T, token []byte, subject string) {
+		p := person{Identity: access.Identity{Issuer: "http://[::1]:80", Subject: subject}}
+		if json.Unmarshal(token, &p.claims) != nil {
+			return
+		}
+		parseGroups(p.claims.find("a.b"))
+		in := p.signIn()
+		u := access.User{Tenant: "acme", Name: in.Name + "-10000", FirstName: in.FirstName, LastName: in.LastName, Email: in.Email}
+		if err := u.Check(); err != nil {
+			t.Errorf("%+v: %v", in, err)
+		}
+	})
+}

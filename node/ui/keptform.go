@@ -1,0 +1,190 @@
+package ui
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"mime"
+	"net/http"
+	"net/url"
+	"regexp"
+
+	"dormouse/actors/access"
+	"dormouse/node/signin"
+)
+
+// When a session ends under an open page, nothing that was typed is lost. session.js asks for a
+// sign-in in a dialog, and the page stays as it is. A form that is posted all the same comes back as
+// hidden fields of a page that asks. No node stores it, and only a click of a person who sees whose
+// session it is sends it again.
+
+const (
+	keptFormPath = Root + "signin/kept"
+	// authorField names the user for whom a form was rendered. The template "xsrf-field" writes it.
+	authorField = "signed-in-as"
+	// lostFileField marks a kept form that had a file. Its page is shown again, and nothing is done.
+	lostFileField = "file-not-kept"
+	// sessionEndedHeader tells session.js that a request was not carried out for want of its session.
+	sessionEndedHeader = "Dormouse-Session-Ended"
+	// maxKeptFields and maxFormBytes bound a kept form. maxSkippedBytes bounds the files that are read
+	// to get past them, as anybody may send them.
+	maxKeptFields   = 10_000
+	maxSkippedBytes = 64 << 20
+)
+
+func errLostFile() *pageError {
+	return &pageError{Status: http.StatusUnprocessableEntity, Message: "Choose the file once more, and send the form."}
+}
+
+// keptForm is the data of the page and of the dialog that ask for a new sign-in.
+type keptForm struct {
+	signInPage
+	Fields    url.Values // nil in the dialog, and if the form was too large to keep
+	Multipart bool
+	Author    string // tenant/name of the user who filled it in
+	Current   string // tenant/name of the user who is signed in now, or ""
+}
+
+// Encoded returns the fields as one value.
+func (k keptForm) Encoded() string { return k.Fields.Encode() }
+
+// LostFile reports whether the form had a file.
+func (k keptForm) LostFile() bool { return k.Fields.Has(lostFileField) }
+
+// readFormToKeep reads the text fields of a posted form. It returns nil if that fails.
+func readFormToKeep(w http.ResponseWriter, r *http.Request) url.Values {
+	if !isMultipart(r) {
+		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
+		if r.ParseForm() != nil {
+			return nil
+		}
+		return r.PostForm
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, maxSkippedBytes)
+	parts, err := r.MultipartReader()
+	if err != nil {
+		return nil
+	}
+	fields, room := url.Values{}, int64(maxFormBytes)
+	for range maxKeptFields {
+		part, err := parts.NextPart()
+		switch {
+		case err == io.EOF || err != nil && fields.Has(lostFileField):
+			return fields
+		case err != nil:
+			return nil
+		case part.FileName() != "":
+			fields.Set(lostFileField, "yes")
+			continue
+		}
+		value, err := io.ReadAll(io.LimitReader(part, room+1))
+		if room -= int64(len(part.FormName()) + len(value)); err != nil || room < 0 {
+			return nil
+		}
+		fields.Add(part.FormName(), string(value))
+	}
+	return nil
+}
+
+func isMultipart(r *http.Request) bool {
+	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return kind == "multipart/form-data"
+}
+
+// keepForm answers a posted form whose session has ended. v has the user who is signed in now, if any.
+func (s *site) keepForm(w http.ResponseWriter, v *visit, fields url.Values) {
+	if v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
+		fields.Set(lostFileField, "yes")
+	}
+	k := keptForm{signInPage: signInPage{To: v.URL.RequestURI()}, Fields: fields, Multipart: isMultipart(v.Request), Author: fields.Get(authorField)}
+	fields.Del("proof")
+	fields.Del(authorField)
+	status := http.StatusUnauthorized
+	if v.user != nil {
+		status = http.StatusForbidden
+	}
+	s.showKeptForm(w, v, "kept-form", k, status)
+}
+
+// secretFields matches the names of fields that may hold a password.
+var secretFields = regexp.MustCompile(`(?i)password|secret|token|authorization|^(old|new|again)$`)
+
+// hasSecretField reports whether a form must stay out of the browser's cache.
+func hasSecretField(fields url.Values) bool {
+	for name := range fields {
+		if secretFields.MatchString(name) && fields.Get(name) != "" {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *site) showKeptForm(w http.ResponseWriter, v *visit, template string, k keptForm, status int) {
+	if v.user != nil {
+		k.Current = v.user.Actor()
+	}
+	k.Name, k.SingleSignOn = cmp.Or(k.Name, k.Author), s.singleSignOnLink(Root+"signin/done")
+	v.uncached = hasSecretField(k.Fields)
+	s.render(w, v, view{template: template, title: "Sign in again", data: k, status: status})
+}
+
+// serveKeptForm carries a kept form through a sign-in, until it can be sent to its own page.
+func (s *site) serveKeptForm(w http.ResponseWriter, r *http.Request) {
+	to := cmp.Or(localAddress(r.URL.Query().Get("to")), Root)
+	if r.Method != http.MethodPost {
+		http.Redirect(w, r, to, http.StatusSeeOther)
+		return
+	}
+	r.Body = http.MaxBytesReader(w, r.Body, 6*maxFormBytes) // it is encoded twice
+	k := keptForm{signInPage: signInPage{To: to}, Multipart: r.PostFormValue("multipart") != "", Author: r.PostFormValue("author")}
+	k.Fields, _ = url.ParseQuery(r.PostFormValue("fields")) // Encoded wrote it
+	v, status := s.signInAgain(w, r, &k)
+	s.showKeptForm(w, v, "kept-form", k, status)
+}
+
+// serveSignInDialog renders the dialog of session.js, after the sign-in that it may have posted.
+func (s *site) serveSignInDialog(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
+	k := keptForm{Author: r.FormValue("author")}
+	v, status := s.signInAgain(w, r, &k)
+	s.showKeptForm(w, v, "signin-dialog", k, status)
+}
+
+// signInAgain signs in if the request has a password. It returns the visit of whoever is signed in
+// then, which may be nobody, and the status of the answer.
+func (s *site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) (*visit, int) {
+	status := http.StatusOK
+	if r.PostFormValue("password") != "" {
+		var session access.Secret
+		if session, status = s.signInWithPassword(w, r, &k.signInPage); session != "" {
+			r = signin.With(r, session)
+		}
+	}
+	v, err := s.authenticate(r)
+	if err == nil {
+		return v, status
+	}
+	if !errors.Is(err, access.ErrUnauthorized) {
+		refusal := asPageError(err)
+		k.Refusal, status = refusal.Message, refusal.Status
+	} else if signin.Of(r) != "" { // each further use of it would count as a failed login
+		signin.Keep(w, "", isEncrypted(r))
+	}
+	return s.newVisit(r, nil), status
+}
+
+// isFromOtherSession reports whether htmx sent the request for a page that another session opened.
+func isFromOtherSession(r *http.Request) bool {
+	proof := r.Header.Get(signin.ProofHeader)
+	return proof != "" && r.Header.Get("HX-Request") != "" && !signin.Proves(signin.Of(r), proof)
+}
+
+// showSignedIn ends a single sign-on in a second tab, while the first one waits with its form.
+func (s *site) showSignedIn(w http.ResponseWriter, r *http.Request) {
+	v, err := s.authenticate(r)
+	if err != nil {
+		s.handleLoginError(w, r, err)
+		return
+	}
+	s.render(w, v, view{template: "signed-in", title: "Signed in"})
+}

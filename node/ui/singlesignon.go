@@ -1,0 +1,133 @@
+package ui
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/node/internal/sso"
+	"dormouse/node/signin"
+)
+
+const (
+	singleSignOnPath = Root + "signin/sso"
+	// callbackPath is where the provider sends the browser back. Operators register it there.
+	callbackPath = Root + "signin/callback"
+
+	// attemptCookie begins the name of the cookie of each sign-in under way. The state ends it.
+	attemptCookie = "dormouse-sso-"
+	attemptLife   = 30 * time.Minute
+	// maxAttempts bounds these cookies, so that they fit into the headers of a request.
+	maxAttempts = 5
+	// maxAttemptBytes keeps one within the 4096 bytes that browsers store.
+	maxAttemptBytes = 3800
+)
+
+// attempt is a sign-in under way, as the browser keeps it.
+type attempt struct {
+	sso.Attempt
+	To string // the page that was asked for
+}
+
+// publicOrigin returns the scheme and host of Options.PublicURL, or "".
+func (s *site) publicOrigin() string {
+	u, err := url.Parse(s.PublicURL)
+	if err != nil || u.Host == "" {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
+}
+
+// singleSignOnLink returns the address that begins a single sign-on, or "" if there is none. It has
+// the host of the callback, because only that host gets the attempt's cookie back.
+func (s *site) singleSignOnLink(to string) string {
+	if s.SingleSignOn == nil {
+		return ""
+	}
+	return s.publicOrigin() + singleSignOnPath + "?to=" + url.QueryEscape(to)
+}
+
+// callbackURL returns the redirect address. The headers of a proxy need no trust here, because the
+// provider accepts only the addresses that are registered with it.
+func (s *site) callbackURL(r *http.Request) string {
+	forwarded, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
+	scheme := "http://"
+	if isEncrypted(r) {
+		scheme = "https://"
+	}
+	return cmp.Or(s.publicOrigin(), scheme+cmp.Or(strings.TrimSpace(forwarded), r.Host)) + callbackPath
+}
+
+// beginSingleSignOn sends the browser to the provider.
+func (s *site) beginSingleSignOn(w http.ResponseWriter, r *http.Request) {
+	query := r.URL.Query()
+	to := cmp.Or(localAddress(query.Get("to")), Root)
+	address, begun, err := s.SingleSignOn.Begin(s.callbackURL(r), query.Has("again"))
+	if err != nil {
+		s.showSingleSignOnError(w, r, to, err)
+		return
+	}
+	open := slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, attemptCookie) })
+	for _, oldest := range open[:max(0, len(open)-maxAttempts+1)] { // RFC 6265 section 5.4 orders them by age
+		s.setAttemptCookie(w, r, oldest.Name, "")
+	}
+	value := attempt{begun, to}.encode()
+	if len(value) > maxAttemptBytes {
+		value = attempt{begun, Root}.encode()
+	}
+	s.setAttemptCookie(w, r, attemptCookie+begun.State, value)
+	rememberBrowserZone(w, r, query.Get("zone"))
+	http.Redirect(w, r, address, http.StatusSeeOther)
+}
+
+func (a attempt) encode() string {
+	text, _ := json.Marshal(a) // strings can be encoded
+	return base64.RawURLEncoding.EncodeToString(text)
+}
+
+// setAttemptCookie sets a cookie, or deletes it if the value is "".
+func (s *site) setAttemptCookie(w http.ResponseWriter, r *http.Request, name, value string) {
+	c := http.Cookie{
+		Name: name, Value: value, Path: Root + "signin/", MaxAge: int(attemptLife / time.Second),
+		HttpOnly: true, Secure: strings.HasPrefix(s.callbackURL(r), "https:"), SameSite: http.SameSiteLaxMode,
+	}
+	if value == "" {
+		c.MaxAge = -1
+	}
+	http.SetCookie(w, &c)
+}
+
+// finishSingleSignOn takes the provider's answer, and leads to the page that was asked for.
+func (s *site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
+	answer := r.URL.Query()
+	var a attempt // Finish refuses it if it stays empty
+	if c, err := r.Cookie(attemptCookie + answer.Get("state")); err == nil {
+		s.setAttemptCookie(w, r, c.Name, "")
+		text, _ := base64.RawURLEncoding.DecodeString(c.Value)
+		_ = json.Unmarshal(text, &a)
+	}
+	to := cmp.Or(localAddress(a.To), Root)
+	session, err := s.SingleSignOn.Finish(r.Context(), a.Attempt, answer, s.Source(r), signin.BrowserName(r.UserAgent()))
+	if err != nil {
+		s.showSingleSignOnError(w, r, to, err)
+		return
+	}
+	s.keepSession(w, r, session, strings.HasPrefix(a.RedirectURL, "https:"))
+	http.Redirect(w, r, to, http.StatusSeeOther)
+}
+
+// showSingleSignOnError shows the sign-in page with the reason. After a refusal its link lets the
+// person choose another account, which the provider would otherwise not ask for.
+func (s *site) showSingleSignOnError(w http.ResponseWriter, r *http.Request, to string, err error) {
+	refusal := asPageError(err)
+	p := signInPage{To: to, SingleSignOn: s.singleSignOnLink(to), Refusal: refusal.Message}
+	if refusal.Status == http.StatusForbidden {
+		p.SingleSignOn += "&again"
+	}
+	s.render(w, s.newVisit(r, nil), view{template: "signin", title: "Sign in", data: p, status: refusal.Status})
+}
