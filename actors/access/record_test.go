@@ -117,8 +117,8 @@ func TestRecordsBothWaysAndCut(t *testing.T) {
 		if _, err := r.parse(append(raw[:len(raw):len(raw)], 0)); !errors.Is(err, ErrRecord) {
 			t.Errorf("%s and a byte more: %v", r.name, err)
 		}
-		if _, err := r.parse(append([]byte{3}, raw[1:]...)); !errors.Is(err, ErrRecord) {
-			t.Errorf("%s of version 3: %v", r.name, err)
+		if _, err := r.parse(append([]byte{4}, raw[1:]...)); !errors.Is(err, ErrRecord) {
+			t.Errorf("%s of version 4: %v", r.name, err)
 		}
 	}
 }
