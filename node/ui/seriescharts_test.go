@@ -2,6 +2,7 @@ package ui
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -60,5 +61,17 @@ func TestSuggestedFields(t *testing.T) {
 	}
 	if text := describeResourceType(value) + formatUnit(value.Units); text != "" {
 		t.Errorf("the unit is shown as %q", text)
+	}
+}
+
+// The values of a multiple resource cannot be mistaken for the IDs of their instances.
+func TestValuesOfSeveralInstances(t *testing.T) {
+	var b strings.Builder
+	row := resourceView{Values: []valueView{{Of: "0", Text: "1"}, {Of: "1", Text: "5"}}}
+	if err := templates.ExecuteTemplate(&b, "object-value", partData{&frame{}, row}); err != nil {
+		t.Fatal(err)
+	}
+	if text := strings.Fields(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(b.String(), " ")); strings.Join(text, " ") != "Instance 0: 1 Instance 1: 5" {
+		t.Errorf("the row reads %q", text)
 	}
 }

@@ -1,0 +1,33 @@
+package app_test
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/node/app/apptest"
+	"dormouse/node/internal/suggest"
+)
+
+// Devices that listen are observed as soon as their object is recorded, whichever node owns them.
+// They send nothing meanwhile.
+func TestRecordedObjectIsObservedAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it starts three nodes")
+	}
+	t.Parallel()
+	nodes := trio(t)
+	var devices []*apptest.Device
+	for i := range 2 * shardsOfATrio {
+		devices = append(devices, nodes[i%len(nodes)].device(t, fmt.Sprint("thermometer-", i)))
+	}
+	if _, err := nodes[2].api.Expect(http.StatusOK, http.MethodPost, suggest.RecordPath("3303"), ""); err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range devices {
+		if !pollFor(func() bool { return d.Token(lwm2m.NewPath(3303, 0)) != nil }) {
+			t.Fatalf("%s is not observed", d.Name)
+		}
+	}
+}
