@@ -87,6 +87,9 @@ func (a *account) message(now time.Time, d *bootstrap.Datagram, fx *endpoint.Eff
 		a.forbid(now, d, fx)
 		return
 	}
+	if a.serveEST(d, fx) {
+		return
+	}
 	if a.session == nil {
 		target, _ := intake.SortBootstrap(&d.Message)
 		if target != intake.Bootstrap && target != intake.Pack {

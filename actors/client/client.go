@@ -60,6 +60,12 @@ func (c *Client) Handle(now time.Time, ev endpoint.Event, fx *endpoint.Effects) 
 			c.bootstrap.tick(now, fx)
 		}
 		c.toEndpoint(now, ev, fx)
+	case *endpoint.ESTAnswer:
+		if ev.Bootstrap {
+			c.account().sendEST(now, ev, fx)
+			break
+		}
+		c.toEndpoint(now, ev, fx)
 	case *endpoint.Reseal:
 		c.account().reseal(now, fx)
 		c.toEndpoint(now, ev, fx)

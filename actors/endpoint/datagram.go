@@ -50,6 +50,10 @@ func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 			e.download(d, wire.Sign{}, fx)
 			return
 		}
+		if d.Sealed && e.at.KeyPair != 0 && intake.IsEST(&d.Message) {
+			e.ServeEST(ESTRequest{Mode: e.at.SecurityMode()}, e.live(), &d.Message, fx)
+			return
+		}
 		e.faulty(d, fault, fx)
 	case intake.Response, intake.Empty:
 		e.response(now, d, fx)

@@ -150,6 +150,8 @@ type Env struct {
 	// Download takes a request for firmware that came over DTLS: a *DownloadAnswer is posted
 	// to the endpoint. It is called concurrently and must not block; nil: nobody answers.
 	Download func(DownloadClient, *coap.Message)
+	// EST takes a request of EST: an *ESTAnswer is posted for it. It must not block. Nil drops them.
+	EST func(ESTRequest)
 
 	// Tracer keeps what is said with devices that are recorded; nil: nobody does.
 	Tracer Tracer

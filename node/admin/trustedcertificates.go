@@ -71,6 +71,10 @@ func (h trustHandlers) routes() []route {
 			answer: trustedCertificateSchema, quotaFree: true},
 		{id: "approveTrustedCertificate", method: "POST", path: proof + "/confirmed", serve: need(access.PlatformAdmin, h.inTenant(certificateStep(h.service.Approve))),
 			summary: "Approve a tenant's CA in place of a proof of possession", answer: trustedCertificateSchema, quotaFree: true},
+		{id: "createCertificateAuthority", method: "POST", path: trust.OwnCAPath, serve: need(access.TenantAdmin, createdCertificate(h.service.CreateOwnCA)),
+			summary: "Make the tenant's own CA, which issues certificates by EST", status: http.StatusCreated, answer: trustedCertificateSchema, quotaFree: true},
+		{id: "renewCertificateAuthority", method: "POST", path: trust.OwnCAPath + "/renew", serve: need(access.TenantAdmin, createdCertificate(h.service.RenewOwnCA)),
+			summary: "Give the tenant's own CA a later end; its key stays", status: http.StatusCreated, answer: trustedCertificateSchema, quotaFree: true},
 		{id: "listRevocations", method: "GET", path: trust.RevocationsPath, serve: need(access.TenantRead, h.listRevocations),
 			summary: "List the revoked certificates of the caller's tenant", query: pagingParams, answer: pageSchema("crls", revocationSchema), text: mediaRevocationList, anyAccept: true},
 		{id: "revokeCertificates", method: "PUT", path: trust.RevocationsPath, serve: need(access.TenantAdmin, h.revoke),
@@ -123,6 +127,15 @@ func certificateStep(step func(context.Context, *access.Principal, string) (trus
 	return func(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 		c, err := step(r.Context(), by, r.PathValue("fingerprint"))
 		return trustedCertificateAnswer(r, &c, err)
+	}
+}
+
+func createdCertificate(create func(context.Context, *access.Principal) (trust.Certificate, error)) handler {
+	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
+		c, err := create(r.Context(), callerOf(r))
+		a, err := trustedCertificateAnswer(r, &c, err)
+		a.status, a.location = http.StatusCreated, c.Self
+		return a, err
 	}
 }
 

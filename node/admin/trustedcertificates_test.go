@@ -39,11 +39,14 @@ func init() {
 				fill["fingerprint"], fill["body of "+proofRoute] = trust.Fingerprint(root.Certificate), `{"proofOfPossessionSignedVerificationCode":"`+signature+`"}`
 				w.want(204, "PUT", trust.RevocationsPath, `{"crls":[{"serialNumberInHex":"0A"}]}`)
 			}
+			if strings.HasSuffix(route, trust.OwnCAPath+"/renew") {
+				w.want(201, "POST", trust.OwnCAPath, "")
+			}
 			return fill
 		},
 	}
 	openWhenFull = append(openWhenFull, "POST /trusted-certificates", "POST /trusted-certificates/bulk", "PUT /{fingerprint}",
-		"POST /pop", "POST /confirmed", "POST /verification-code", "PUT /crl")
+		"POST /pop", "POST /confirmed", "POST /verification-code", "PUT /crl", "POST /certificate-authority", "POST /renew")
 }
 
 func TestTrustedCertificateRoutes(t *testing.T) {

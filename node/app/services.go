@@ -142,6 +142,7 @@ func (a *App) listServices() serviceList {
 			Records: records{wire.ClassDefinition: ofTenant},
 			Caches:  caches{"device types": ofTenant, "retention rules": ofTenant},
 		},
+		a.newEST(),
 		{Name: "trusted certificates", Routes: admin.TrustRoutes(a.trust), Caches: caches{"trusted certificates and revocations": ofTenant}},
 		{Name: "tenants", Run: a.keepTenants, Caches: caches{"device defaults": ofTenant, "counts for quotas": ofHint}},
 		{Name: "quota of stored bytes", Methods: a.storage, Run: a.storage.Run, Caches: caches{"counts of stored bytes": ofHint}},

@@ -37,6 +37,8 @@ type Config struct {
 	// ConnectionIDs: devices that offer it are given a DTLS Connection ID (RFC
 	// 9146), so that they may change their address.
 	ConnectionIDs bool
+	// ESTValidity is the life of a certificate that a device gets by EST.
+	ESTValidity time.Duration
 	// SealKeyFile is the file of the keys that secrets are sealed under where they
 	// are stored: 64 hex digits a line, the first one seals. "": seal.key in Data,
 	// which is made at the first start.
@@ -191,7 +193,7 @@ func Default() Config {
 	return Config{
 		Data: "./data", HTTP: "127.0.0.1:8080", CoAP: []string{":5783"}, CoAPS: []string{":5784"},
 		BootstrapCoAP: []string{DefaultBootstrapCoAP}, BootstrapCoAPS: []string{DefaultBootstrapCoAPS},
-		ConnectionIDs: true, MaxHandshakes: 16384,
+		ConnectionIDs: true, MaxHandshakes: 16384, ESTValidity: 365 * 24 * time.Hour,
 		AwakeTime: AwakeByBinding, ReadAfterRegister: true,
 		RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,
 		LifetimeGrace:        14400 * time.Second,

@@ -81,6 +81,7 @@ var samples = map[string]struct {
 	"awake-time":             {"0", "0s", func(c Config) bool { return c.AwakeTime == 0 }},
 	"read-after-register":    {"off", "off", func(c Config) bool { return !c.ReadAfterRegister }},
 	"request-timeout":        {"90s", "1m30s", func(c Config) bool { return c.RequestTimeout == 90*time.Second }},
+	"est-validity":           {"48h", "48h", func(c Config) bool { return c.ESTValidity == 48*time.Hour }},
 	"max-request-timeout":    {"1h", "1h", func(c Config) bool { return c.MaxRequestTimeout == time.Hour }},
 	"lifetime-grace":         {"0", "0s", func(c Config) bool { return c.LifetimeGrace == 0 }},
 	"max-pending-operations": {"3", "3", func(c Config) bool { return c.MaxPendingOperations == 3 }},

@@ -66,6 +66,7 @@ var settings = slices.Concat(
 			set: func(c *Config, s string) error { return parseSwitch(&c.ReadAfterRegister, s) }, show: func(c *Config) string { return showSwitch(c.ReadAfterRegister) }},
 	),
 	under(operationsTopic,
+		durations("est-validity", "life of a certificate that a device gets by EST", func(c *Config) *time.Duration { return &c.ESTValidity }),
 		durations("request-timeout", "how long to wait for the answer of a device", func(c *Config) *time.Duration { return &c.RequestTimeout }),
 		durations("max-request-timeout", "upper limit for the request timeout that is set for a single device", func(c *Config) *time.Duration { return &c.MaxRequestTimeout }),
 		durations("lifetime-grace", "how long a registration is kept after its lifetime has expired", func(c *Config) *time.Duration { return &c.LifetimeGrace }),

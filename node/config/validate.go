@@ -39,6 +39,7 @@ func (l *Loaded) validate() error {
 		{"seal-key", l.Config.checkSealKey()},
 		{"handshake-rate", atLeast(l.Config.HandshakeRate, 0)},
 		{"max-handshakes", atLeast(l.Config.MaxHandshakes, 1)},
+		{"est-validity", between(l.Config.ESTValidity, 10*time.Second, 20*365*24*time.Hour)},
 		{"max-request-timeout", between(l.Config.MaxRequestTimeout, MinRequestTimeout, 24*time.Hour)},
 		{"request-timeout", between(l.Config.RequestTimeout, MinRequestTimeout, max(l.Config.MaxRequestTimeout, MinRequestTimeout))},
 		{"awake-time", between(max(l.Config.AwakeTime, 0), 0, 365*24*time.Hour)},

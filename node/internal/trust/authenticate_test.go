@@ -28,13 +28,12 @@ var pskFields = fields{"lwm2mPskId": "id", "lwm2mPskKey": "00112233"}
 func TestWhoGetsInWithACertificate(t *testing.T) {
 	w := newWorld(t)
 	root, evil, foreign, namesake := trusttest.NewCA("Root", nil), trusttest.NewCA("Evil", nil), trusttest.NewCA("Foreign", nil), trusttest.NewCA("Root", nil)
-	sent, trusted, off, own := trusttest.NewCA("Sent", root), trusttest.NewCA("Trusted", foreign), trusttest.NewCA("Off", nil), trusttest.NewCA("Own", nil)
+	sent, trusted, off := trusttest.NewCA("Sent", root), trusttest.NewCA("Trusted", foreign), trusttest.NewCA("Off", nil)
 	ended, endedRoot := trusttest.NewCA("Ended", root, validity(-2*day, -day)), trusttest.NewCA("Ended root", nil, validity(-2*day, -day))
 	revoked, revokedCA, offCA, selfSigned := root.Issue("x509"), trusttest.NewCA("Revoked", root), trusttest.NewCA("Off below", root), (*pair)(nil).Issue("x509")
 	belowRevoked, neighbour, pinned := trusttest.NewCA("Below revoked", revokedCA), root.Issue("neighbour"), root.Issue("pinned")
 	w.trust("acme", root, trusted, off, endedRoot, offCA, selfSigned, revokedCA, belowRevoked)
 	w.trust("evil", evil)
-	w.must(w.TrustOwn(t.Context(), admin("acme"), own.Certificate))
 	w.disable("acme", off)
 	w.disable("acme", offCA)
 	w.revoke("acme", revoked)
@@ -102,7 +101,7 @@ func TestWhoGetsInWithACertificate(t *testing.T) {
 		"X509 only at the server":          {atBootstrap, chain(root.Issue("later")), "wrong_mode for acme"},
 		"EST, factory at bootstrap":        {atBootstrap, chain(root.Issue("est")), "in as est"},
 		"EST, factory at the server":       {atServer, chain(root.Issue("est")), "wrong_mode for acme"},
-		"EST, own CA":                      {atServer, chain(own.Issue("est")), "in as est"},
+		"EST, own CA":                      {atServer, w.enroll("acme", "est"), "in as est"},
 		"stored certificate":               {atServer, chain(pinned), "in as pinned"},
 		"stored, renewed with its key":     {atServer, chain(root.Issue("pinned", func(c *x509.Certificate) { c.PublicKey = pinned.PublicKey })), "in as pinned"},
 		"stored, and another key":          {atServer, chain(root.Issue("pinned")), "other_key for acme"},

@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
-	"errors"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -212,23 +210,6 @@ func (r *record) apply(w Change) error {
 	return nil
 }
 
-// TrustOwn makes the tenant trust a certificate of its own CA, whose key the cluster has. Only
-// certificates under such a CA open a device of the mode EST. Doing it again changes nothing.
-func (s *Service) TrustOwn(ctx context.Context, by *access.Principal, c *x509.Certificate) error {
-	r, revision := record{DER: c.Raw, Name: defaultName(c)}, uint64(0)
-	switch _, a, err := s.lookUp(by.Tenant, Fingerprint(c)); {
-	case err == nil && a.Own:
-		return nil
-	case err == nil:
-		r, revision = a.record, a.revision
-	case !errors.Is(err, backend.ErrNotFound):
-		return err
-	}
-	r.Own = true
-	r.markProven(time.Now())
-	return s.define(ctx, by, certificateKind.Storing(Fingerprint(c), r, revision))
-}
-
 // Update changes the name, the status or autoRegistrationEnabled.
 func (s *Service) Update(ctx context.Context, by *access.Principal, fingerprint string, w Change) (Certificate, error) {
 	return s.change(ctx, by, fingerprint, func(r *record, c *x509.Certificate) error {
@@ -263,17 +244,17 @@ func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint 
 	return s.Get(by.Tenant, a.fingerprint)
 }
 
-// Remove deletes a certificate. The sessions under it end.
+// Remove deletes a certificate. The sessions under it end. The tenant's own CA loses its key too.
 func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint string) error {
-	current, a, err := s.lookUp(by.Tenant, fingerprint)
+	_, a, err := s.lookUp(by.Tenant, fingerprint)
 	if err != nil {
 		return err
 	}
-	isAnotherOwn := func(other *authority) bool { return other != a && other.Own && other.identity == a.identity }
-	if a.Own && !slices.ContainsFunc(current.tenant(by.Tenant).authorities, isAnotherOwn) {
-		return backend.Refuse(backend.ErrConflict, "This is the tenant's own CA, which cannot be removed: set its status to %s.", Disabled)
+	removal := certificateKind.Removing(a.fingerprint, a.revision)
+	if a.Own {
+		return s.removeOwnCA(ctx, by, removal)
 	}
-	return s.define(ctx, by, certificateKind.Removing(a.fingerprint, a.revision))
+	return s.define(ctx, by, removal)
 }
 
 // define stores edits, and has this node obey them at once.

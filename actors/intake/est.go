@@ -1,0 +1,19 @@
+package intake
+
+import (
+	"slices"
+	"strings"
+
+	"dormouse/codec/coap"
+)
+
+// IsEST reports whether a message is a request of EST, or asks where EST is (RFC 9148 section 4.1).
+// That is not part of LwM2M.
+func IsEST(m *coap.Message) bool {
+	first, second, _ := m.Segments()
+	if !m.Code.IsRequest() || m.BadOption != 0 || string(first) != ".well-known" {
+		return false
+	}
+	asksForEST := func(query string) bool { return strings.HasPrefix(query, "rt=ace.") }
+	return string(second) == "est" || string(second) == "core" && slices.ContainsFunc(m.Queries(), asksForEST)
+}

@@ -1,0 +1,23 @@
+package app
+
+import (
+	"context"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/internal/est"
+)
+
+// newEST joins EST to the endpoints, whose sessions carry it.
+func (a *App) newEST() serviceEntry {
+	registrar := &est.Registrar{Trust: a.trust, Validity: a.config.ESTValidity, Record: func(ctx context.Context, tenant string, e platform.Event) error {
+		_, err := a.telemetry.In(tenant).CreateEvent(ctx, e)
+		return err
+	}}
+	server := est.NewServer(registrar, func(to ids.Endpoint, answer *endpoint.ESTAnswer) {
+		_ = a.shell.Post(to, answer) // if that fails, the device repeats its request
+	}, a.logger)
+	a.env.EST = server.Enqueue
+	return serviceEntry{Name: "EST", Run: server.Run, Caches: caches{"transfers of EST": ofHint}}
+}

@@ -1,0 +1,31 @@
+package est
+
+import "encoding/asn1"
+
+var (
+	oidData       = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 1}
+	oidSignedData = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 2}
+)
+
+// signedData is that of RFC 5652 section 5.1, without content and signers (RFC 5272 section 4.1).
+type signedData struct {
+	Version          int
+	DigestAlgorithms []asn1.RawValue `asn1:"set"`
+	Content          struct{ Type asn1.ObjectIdentifier }
+	Certificates     []asn1.RawValue `asn1:"set,tag:0"`
+	Signers          []asn1.RawValue `asn1:"set"`
+}
+
+// certsOnly wraps a certificate in PKCS#7.
+func certsOnly(certificate []byte) []byte {
+	data := signedData{Version: 1, Certificates: []asn1.RawValue{{FullBytes: certificate}}}
+	data.Content.Type = oidData
+	der, err := asn1.Marshal(struct {
+		Type    asn1.ObjectIdentifier
+		Content signedData `asn1:"explicit,tag:0"`
+	}{oidSignedData, data})
+	if err != nil {
+		panic("est: " + err.Error()) // the structure is fixed
+	}
+	return der
+}

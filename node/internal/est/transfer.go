@@ -1,0 +1,186 @@
+package est
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/pemfile"
+)
+
+// Content formats (RFC 9148 section 8.1, RFC 6690).
+const (
+	formatLinks       lwm2m.Format = 40
+	formatPKCS7       lwm2m.Format = 281
+	formatRequest     lwm2m.Format = 286
+	formatCertificate lwm2m.Format = 287
+)
+
+const (
+	root          = ".well-known/est/"
+	discoveryPath = ".well-known/core"
+	// maxRequest bounds a certificate request, in bytes.
+	maxRequest = 4096
+	// maxBlock fits the 576 bytes that any path of IPv4 carries. An answer has up to maxHeader bytes before its payload.
+	maxBlock, maxHeader = 512, 32
+	// retryAfter is the Max-Age of 5.03, in seconds.
+	retryAfter = 30
+)
+
+// Issuer decides what the device of a session gets. A *Refusal is told to the device. After any other error
+// the device tries again later.
+type Issuer interface {
+	// Authority returns the certificate of the CA that issues the device's certificates.
+	Authority(ctx context.Context, r *endpoint.ESTRequest) (*x509.Certificate, error)
+	// Enroll returns a certificate for the key of a request whose signature is good.
+	Enroll(ctx context.Context, r *endpoint.ESTRequest, request *x509.CertificateRequest) (*x509.Certificate, error)
+}
+
+// Refusal is an error whose text the device gets with 4.03.
+type Refusal struct{ Why string }
+
+func (r *Refusal) Error() string { return r.Why }
+
+// transfer is what is remembered of one session.
+type transfer struct {
+	proof string
+	used  time.Time // guarded by Server.mu
+
+	busy    sync.Mutex // guards the rest
+	mids    exchange.MIDs
+	answers exchange.Answers
+	upload  exchange.Upload
+	issued  exchange.Answer // the last certificate, for its further blocks
+}
+
+func refusal(code coap.Code, format string, args ...any) exchange.Answer {
+	return exchange.Answer{Code: code, Payload: fmt.Appendf(nil, format, args...)}
+}
+
+func tryLater() exchange.Answer {
+	var m coap.Message
+	m.AddUint(coap.OptMaxAge, retryAfter)
+	return exchange.Answer{Code: coap.ServiceUnavailable, Options: m.Options}
+}
+
+// blockSize returns the most payload of an answer, in bytes.
+func blockSize(r *endpoint.ESTRequest) int {
+	size := maxBlock
+	if r.MaxMessage > 0 {
+		size = min(size, r.MaxMessage-maxHeader)
+	}
+	if sent, has, _ := r.Message.Block(coap.OptBlock1); has {
+		size = min(size, sent.Size()) // what the device can send, it can also receive
+	}
+	return size
+}
+
+// answer returns the answer to a request that is no repetition, cut to the block that it asks for.
+func (t *transfer) answer(ctx context.Context, now time.Time, issuer Issuer, r *endpoint.ESTRequest) (a exchange.Answer, err error) {
+	m, size := r.Message, blockSize(r)
+	switch path := m.Path(); {
+	case path == discoveryPath && m.Code == coap.GET:
+		a = discover(m.Queries())
+	case path == root+"crts" && m.Code == coap.GET:
+		a, err = encode(coap.Content, m.Accept(), func() (*x509.Certificate, error) { return issuer.Authority(ctx, r) })
+	case (path == root+"sen" || path == root+"sren") && m.Code == coap.POST:
+		a, err = t.enroll(ctx, now, issuer, r)
+	case path == discoveryPath || path == root+"crts" || path == root+"sen" || path == root+"sren":
+		a = exchange.Answer{Code: coap.MethodNotAllowed}
+	default:
+		a = refusal(coap.NotFound, "EST has crts, sen and sren")
+	}
+	if refused, is := errors.AsType[*Refusal](err); is {
+		a, err = refusal(coap.Forbidden, "%s", refused.Why), nil
+	}
+	if !a.Code.IsSuccess() {
+		a.Payload = []byte(strings.ToValidUTF8(string(a.Payload[:min(len(a.Payload), size)]), ""))
+	} else if a.Code != coap.Continue {
+		a = exchange.Slice(m, a, size)
+	}
+	return a, err
+}
+
+// enroll serves sen and sren alike: in both, the session's certificate says who the device is.
+func (t *transfer) enroll(ctx context.Context, now time.Time, issuer Issuer, r *endpoint.ESTRequest) (exchange.Answer, error) {
+	m := r.Message
+	if wanted, _, _ := m.Block(coap.OptBlock2); wanted.Num > 0 {
+		if t.issued.Payload == nil {
+			return refusal(coap.RequestEntityIncomplete, "send the request again"), nil
+		}
+		return t.issued, nil
+	}
+	t.issued = exchange.Answer{}
+	body, done, interim := t.upload.Handle(now, m, maxRequest)
+	if !done {
+		return *interim, nil
+	}
+	if format := m.ContentFormat(); format != formatRequest && format != lwm2m.FormatNone {
+		return refusal(coap.UnsupportedContentFormat, "the request is PKCS#10, format 286"), nil
+	}
+	request, err := readRequest(body)
+	if err != nil {
+		return refusal(coap.BadRequest, "%v", err), nil
+	}
+	a, err := encode(coap.Changed, m.Accept(), func() (*x509.Certificate, error) { return issuer.Enroll(ctx, r, request) })
+	if a.Code.IsSuccess() {
+		t.issued = a
+	}
+	return a, err
+}
+
+// readRequest checks that the device has the key that it wants a certificate for.
+func readRequest(body []byte) (*x509.CertificateRequest, error) {
+	request, err := pemfile.Request(body)
+	if err != nil {
+		return nil, err
+	}
+	if err := pemfile.RequireP256(request.PublicKey); err != nil {
+		return nil, err
+	}
+	if request.CheckSignature() != nil {
+		return nil, errors.New("the request is not signed by its key")
+	}
+	return request, nil
+}
+
+// encode answers with a certificate in the format that the device accepts. If there is none, it does not call get.
+func encode(code coap.Code, accept lwm2m.Format, get func() (*x509.Certificate, error)) (exchange.Answer, error) {
+	if accept != formatPKCS7 && accept != formatCertificate && accept != lwm2m.FormatNone {
+		return refusal(coap.NotAcceptable, "the formats are 281 and 287"), nil
+	}
+	c, err := get()
+	switch {
+	case err != nil:
+		return exchange.Answer{}, err
+	case accept == formatCertificate:
+		return exchange.Answer{Code: code, Format: formatCertificate, Payload: c.Raw}, nil
+	}
+	return exchange.Answer{Code: code, Format: formatPKCS7, Payload: certsOnly(c.Raw)}, nil
+}
+
+// discover lists the resources whose type matches each rt= of the query (RFC 6690 section 4.1).
+func discover(queries []string) exchange.Answer {
+	var links []string
+	for _, name := range []string{"crts", "sen", "sren"} {
+		resourceType, matches := "ace.est."+name, true
+		for _, query := range queries {
+			if wanted, filters := strings.CutPrefix(query, "rt="); filters {
+				prefix, isPrefix := strings.CutSuffix(wanted, "*")
+				matches = matches && (wanted == resourceType || isPrefix && strings.HasPrefix(resourceType, prefix))
+			}
+		}
+		if matches {
+			links = append(links, fmt.Sprintf(`</%s%s>;rt=%q;ct="281 287"`, root, name, resourceType))
+		}
+	}
+	return exchange.Answer{Code: coap.Content, Format: formatLinks, Payload: []byte(strings.Join(links, ","))}
+}
