@@ -120,7 +120,10 @@ func parseCertificate(body []byte, certificateType byte) (c Client, key *ecdsa.P
 	} else if c.Chain, err = parseChain(body); err == nil {
 		public = c.Chain[0].PublicKey
 	}
-	if key = asP256(public); err == nil && key == nil {
+	if err != nil {
+		return c, nil, err // public may hold a nil pointer
+	}
+	if key = asP256(public); key == nil {
 		err = errors.New("its key is not one of ECDSA on P-256")
 	}
 	return c, key, err

@@ -92,6 +92,10 @@ func TestClientsWithoutProof(t *testing.T) {
 		"empty, but signed": {func(s *script) { s.certificate = chainBody() }, NoCertificate, 40, false},
 		"no DER":            {func(s *script) { s.certificate = chainBody([]byte("device-1")) }, BadCertificate, 42, false},
 		"bytes behind it":   {changeBody(dtlsrec.Certificate, appendByte), BadCertificate, 42, false},
+		"key off the curve": {func(s *script) {
+			key := p.device.Leaf.RawSubjectPublicKeyInfo
+			s.certificate = bytes.Replace(s.certificate, key, flipLastBit(bytes.Clone(key)), 1)
+		}, BadCertificate, 42, false},
 		"too long":          {func(s *script) { s.certificate = make([]byte, maxCertificate+1) }, BadCertificate, 42, false},
 		"too many":          {func(s *script) { s.certificate = chainBody(slices.Repeat(p.device.Certificate[:1], maxChain+1)...) }, BadCertificate, 42, true},
 		"RSA":               {using(rsaKey, 0), BadCertificate, 42, false},
