@@ -32,7 +32,7 @@ func (m *mapper) unit(n *lwm2m.Node, to *protocol.Mapping) string {
 	case after != nil && (after.At == 0 || last.Kind() == lwm2m.KindNone):
 		last = after.Value
 	}
-	return cmp.Or(unitText(last), to.Measurement.Unit)
+	return cmp.Or(UnitText(last), to.Measurement.Unit)
 }
 
 // unitsAround returns the message's last value of p up to a time, and its first one after it.
@@ -59,8 +59,8 @@ func (m *mapper) unitsAround(p lwm2m.Path, at lwm2m.Stamp) (before, after *lwm2m
 	return before, after
 }
 
-// unitText is a value as a unit, "" if it cannot be one. Some devices send the NUL of a C string.
-func unitText(v lwm2m.Value) string {
+// UnitText is a value as a unit, "" if it cannot be one. Some devices send the NUL of a C string.
+func UnitText(v lwm2m.Value) string {
 	text := strings.TrimSpace(strings.TrimRight(v.Text(), "\x00"))
 	if len(text) > MaxUnit || !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return ""

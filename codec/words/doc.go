@@ -1,6 +1,6 @@
 // Package words is the filter words by which people find devices, as they type them.
 //
-//	state:late cell:262-01-4711 -fw:4.2.1 battery:<10 kiel sort:name
+//	state:late cell:262-01-4711 -fw:4.2.1 battery:<10 kiel sort:-/3303/0/5700
 //
 //	search → {word}                        between blanks; all must hold
 //	word   → ["-"] [key ":"] value {"," value}     one of the values does; - turns the word round

@@ -34,12 +34,18 @@ func (s *Search) take(t *token) {
 		s.Unknown = append(s.Unknown, *fault)
 		return
 	}
-	w := Word{Key: key, Not: t.not}
+	w, ordered := Word{Key: key, Not: t.not}, Search{}
 	for _, said := range t.values {
 		if said.said == "" && (key == Free || !said.quoted) && !said.star { // a comma or a colon too many
 			continue
 		}
-		v, suggest, why := read(key, said)
+		var v Value
+		var suggest, why string
+		if key == sorted {
+			ordered.Order, ordered.Resource, suggest, why = parseOrder(said)
+		} else {
+			v, suggest, why = read(key, said)
+		}
 		if why != "" {
 			s.Unknown = append(s.Unknown, Unknown{Word: t.typed, Suggest: suggest, Text: why})
 			return
@@ -50,8 +56,10 @@ func (s *Search) take(t *token) {
 	case len(w.Values) == 0 && key == Free:
 	case len(w.Values) == 0:
 		s.Unknown = append(s.Unknown, Unknown{Word: t.typed, Text: fmt.Sprintf("%s: needs a value, such as %s.", names[key], examples[key])})
+	case key == sorted && t.not:
+		*s = s.SortedBy(ordered.Order.Reversed(), ordered.Resource)
 	case key == sorted:
-		s.Order = Order(w.Values[len(w.Values)-1].Place)
+		*s = s.SortedBy(ordered.Order, ordered.Resource)
 	default:
 		s.Words = append(s.Words, w)
 	}
@@ -115,8 +123,6 @@ func read(key Key, t text) (v Value, suggest, why string) {
 			return v, "", ""
 		}
 		v.Place, suggest, ok = choose(v.Text, Causes[:])
-	case sorted:
-		v.Place, suggest, ok = choose(v.Text, Orders[:])
 	case Battery, Waiting:
 		n, err := strconv.ParseInt(strings.TrimSuffix(v.Text, "%"), 10, 32)
 		v.Count, ok = n, err == nil

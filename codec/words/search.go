@@ -1,12 +1,23 @@
 package words
 
-import "time"
+import (
+	"time"
+
+	"dormouse/codec/lwm2m"
+)
 
 // Search is what somebody looks for; the zero Search is every device, the next one first.
 type Search struct {
 	Words   []Word // all must hold
 	Order   Order
 	Unknown []Unknown
+
+	Resource lwm2m.Path // of the order ByValue
+	Sorted   bool       // the words name an order, if only the default
+
+	// What each found device shall show besides the usual. These are no words.
+	WithValues []lwm2m.Path
+	WithGroups bool
 }
 
 // Word is one of the conditions.
@@ -72,10 +83,8 @@ const (
 	New
 )
 
-// Orders are their names, as they are typed.
+// Orders are the names of these three, as they are typed.
 var Orders = [...]string{Next: "next", Name: "name", New: "new"}
-
-func (o Order) String() string { return Orders[o] }
 
 // Severities of alarms, the worst first.
 var Severities = [...]string{"critical", "major", "minor", "warning"}
@@ -132,8 +141,8 @@ func (s *Search) String() string {
 	for i := range s.Words {
 		dst = append(s.Words[i].append(dst), ' ')
 	}
-	if s.Order != Next {
-		return string(dst) + "sort:" + s.Order.String()
+	if s.Order != Next || s.Sorted {
+		return string(dst) + "sort:" + s.OrderName()
 	}
 	if len(dst) == 0 {
 		return ""

@@ -71,7 +71,8 @@ func TestUnknownWords(t *testing.T) {
 	for typed, suggest := range map[string]string{
 		"batery:<10": "battery", "stat:late": "state", "statE:lat": "late", "state:sleep": "asleep", "state:aslep": "asleep", "gruop:x": "group", "firmware:4": "fw", "version:>4": "fw", "status:late": "state",
 		"battery:low": "", "battery:": "", "battery:<": "", "fw:": "", "fw:<": "", "fw:<4*": "", "seen:2d": "", "seen:>2": "", "seen:>2y": "", "seen:>99999999999w": "", "seen:>-2d": "", "waiting:>x": "",
-		"sort:battery": "", "sort:nam": "name", "alarm:mayor": "major", "alarm:>major": "", "type:<x": "", "state:late*": "", "node:>n1": "", "waiting:>0,x": "",
+		"sort:batery": "battery", "sort:-batery": "-battery", "sort:/3/0": "", "sort:/3/0/x": "", "sort:--name": "", "sort:name*": "name", "sort:-": "", "sort:<name": "name",
+		"sort:nam": "name", "alarm:mayor": "major", "alarm:>major": "", "type:<x": "", "state:late*": "", "node:>n1": "", "waiting:>0,x": "",
 	} {
 		s, err := Parse("lin " + typed + " 14")
 		if err != nil || len(s.Unknown) != 1 || s.Unknown[0].Word != typed || s.Unknown[0].Suggest != suggest || s.Unknown[0].Text == "" || s.String() != "lin 14" {
@@ -105,7 +106,7 @@ func TestVersions(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, typed := range []string{"state:late -fw:<4.2,5* kiel", `group:"a ""b"" , c" "x`, "urn:imei:3 - --a ,, : :a a: batery:<10 sort:name", "seen:>2d battery:<10% =x <y >=z \xff*", `-"":x "a":b *`} {
+	for _, typed := range []string{"state:late -fw:<4.2,5* kiel", `group:"a ""b"" , c" "x`, "urn:imei:3 - --a ,, : :a a: batery:<10 sort:name", "-sort:/3/0/9 sort:-fw,next", "seen:>2d battery:<10% =x <y >=z \xff*", `-"":x "a":b *`} {
 		f.Add(typed)
 	}
 	f.Fuzz(func(t *testing.T, typed string) {

@@ -44,7 +44,7 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "Nothing is cancelled: q needs filter words, as in %s.", cancelExample)
 	}
 	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
-	more, err := c.run(r.Context(), search)
+	more, err := c.run(r.Context(), search.Unsorted())
 	return jsonAnswer("", backend.Cancelled{Count: c.count.Load(), More: more}, err)
 }
 

@@ -4,9 +4,10 @@ import (
 	"encoding/json"
 	"math"
 	"net/http"
+	"slices"
 
 	"dormouse/actors/access"
-	"dormouse/codec/filter"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -19,14 +20,16 @@ const defaultDevicePageSize = 50
 func (s *site) searchRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices),
-			summary: "Find devices by filter words, the next check-in first and late ones before it", query: "q pageSize cursor",
-			answer: foundDevicesSchema},
+			summary: "Find devices by filter words, and sort them; by default the next check-in first and late ones before it", query: "q pageSize cursor withGroups",
+			parameters: []parameter{valuesParameter}, answer: foundDevicesSchema},
 		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices),
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
 	})
 }
 
 var (
+	valuesParameter = parameter{name: "values", schema: tree{"type": "string"},
+		description: "Paths of up to 16 resources between commas, such as /3303/0/5700. Each device shows their last values. It needs data:read."}
 	foundDevicesSchema = schemaOf[backend.Found]("FoundDevices", notes{
 		"":                "What is not known is absent.",
 		"devices.since":   "When the state began. A device is late from the time when it should have checked in.",
@@ -38,6 +41,9 @@ var (
 		"devices.battery": "Percent.",
 		"devices.signal":  "dBm.",
 		"devices.alarms":  "How many are not cleared, by severity.",
+		"devices.groups":  "With withGroups or sort:group: the names of the groups that hold it directly.",
+		"devices.values":  "By path: the last values of the resources in values, and of the one in sort:. A text or opaque value is cut after 256 bytes.",
+		"resources":       "The names of the resources in devices.values.",
 		"cursor":          "Where the next page begins; absent on the last page. A short page need not be the last.",
 		"count.exact":     "If false, there are more: see counting and missing.",
 		"asOf":            "The time of the states and counts, at most two minutes ago. Names are current.",
@@ -60,13 +66,17 @@ var (
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	search := q.search()
+	search.WithValues, search.WithGroups = q.resources("values"), q.bool("withGroups")
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
 	page := backend.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
-	if len(page.Cursor) > filter.MaxCursor {
+	if len(page.Cursor) > backend.MaxSearchCursor {
 		q.fault("the cursor is not valid for this list")
 	}
 	if q.err != nil {
 		return answer{}, q.err
+	}
+	if readsValues := len(search.WithValues) > 0 || search.Order.Ascending() == words.ByValue; readsValues && !callerOf(r).Permissions.Has(access.DataRead) {
+		return answer{}, backend.Refuse(backend.ErrForbidden, "Showing or sorting by the values of devices needs the permission %s.", access.DataRead)
 	}
 	found, err := s.in(r).Find(r.Context(), search, page)
 	a, err := jsonAnswer(mediaFound, found, err)
@@ -98,4 +108,21 @@ func (p *parameters) search() words.Search {
 		p.err = err
 	}
 	return s
+}
+
+// resources reads a list of paths of resources.
+func (p *parameters) resources(name string) (paths []lwm2m.Path) {
+	for _, text := range p.list(name) {
+		path, ok := words.ParseResource(text)
+		switch {
+		case !ok:
+			p.unprocessable("%s: %.80q is no path of a resource, such as /3303/0/5700.", name, text)
+		case slices.Contains(paths, path):
+		case len(paths) == backend.MaxFoundValues:
+			p.unprocessable("%s: a list shows at most %d resources.", name, backend.MaxFoundValues)
+		default:
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }

@@ -6,8 +6,11 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"testing"
 
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -75,5 +78,35 @@ func sameDevices(t *testing.T, nodes []node, age string) {
 			}
 		}
 		must[apptest.Reply](t)(at.api.Expect(http.StatusOK, http.MethodPut, platform.ObjectsPath+"/"+d.ID, `{"name":null}`))
+	}
+}
+
+// sortedByValue gives twelve devices three temperatures, and one device none. Every node lists them in
+// the same order, in both directions and in pages that end among equal values.
+func sortedByValue(t *testing.T, nodes []node) {
+	t.Helper()
+	for i := range 13 {
+		d := nodes[i%len(nodes)].device(t, fmt.Sprint("sensor-", i))
+		if i > 0 {
+			must[coap.Code](t)(d.Send(lwm2m.Node{Path: lwm2m.NewPath(3303, 0, 5700), Value: lwm2m.Float(float64(i%3*6 - 2))}))
+		}
+	}
+	for i, n := range nodes {
+		for sign, want := range map[string]string{"": "-2 -2 -2 -2 4 4 4 4 10 10 10 10 ", "-": "10 10 10 10 4 4 4 4 -2 -2 -2 -2 "} {
+			var values []string
+			names := map[string]bool{}
+			for cursor := ""; ; {
+				found := must[backend.Found](t)(n.find("sensor sort:"+sign+"/3303/0/5700", cursor))
+				for _, d := range found.Devices {
+					values, names[d.Name] = append(values, string(d.Values["/3303/0/5700"].Value)), true
+				}
+				if cursor = found.Cursor; cursor == "" {
+					break
+				}
+			}
+			if got := strings.Join(values, " "); got != want || len(names) != 13 {
+				t.Errorf("node %d lists %d devices with %q, want %q", i, len(names), got, want)
+			}
+		}
 	}
 }

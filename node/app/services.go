@@ -6,6 +6,7 @@ import (
 	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
+	"dormouse/node/backend"
 	"dormouse/node/internal/geo"
 	"dormouse/node/internal/services"
 )
@@ -88,6 +89,7 @@ func (a *App) listServices() serviceList {
 			},
 			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint},
 		},
+		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
 		a.newBulkOperations(),
 		a.newObserveNow(),

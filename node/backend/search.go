@@ -2,8 +2,10 @@ package backend
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/codec/words"
 )
 
@@ -27,6 +29,8 @@ type Found struct {
 	AsOf    time.Time       `json:"asOf,omitzero"` // of states and counts; names are those of now
 	Unknown []words.Unknown `json:"unknown,omitempty"`
 	Gaps
+
+	Resources []Resource `json:"resources,omitempty"` // those of FoundDevice.Values
 }
 
 // FoundCount is how many devices fit, on all pages.
@@ -74,6 +78,63 @@ type FoundDevice struct {
 	Alarms      map[string]int `json:"alarms,omitempty"`  // that are not cleared, by severity
 	Refused     string         `json:"refused,omitempty"` // cause of its last attempt, where that failed
 	Position    *Position      `json:"position,omitempty"`
+
+	Groups []string              `json:"groups,omitempty"` // that hold it directly; see words.Search.WithGroups
+	Values map[string]FoundValue `json:"values,omitempty"` // by path; see words.Search.WithValues
+}
+
+// OpenAlarms returns the number of alarms that are not cleared.
+func (d *FoundDevice) OpenAlarms() (n int64) {
+	for _, count := range d.Alarms {
+		n += int64(count)
+	}
+	return n
+}
+
+// FoundValue is the last value of a resource in a list of devices.
+type FoundValue struct {
+	Type   string          `json:"type"`
+	Value  json.RawMessage `json:"value"`
+	Likely string          `json:"likely,omitempty"` // the text or number that opaque bytes seem to be
+	Cut    bool            `json:"cut,omitempty"`    // Value is only the beginning
+	Unit   string          `json:"unit,omitempty"`
+	Time   time.Time       `json:"time"`
+}
+
+// Bounds of a search.
+const (
+	MaxSearchCursor = 1024 // bytes
+	MaxFoundValues  = 16   // resources whose values one search shows
+	ResourceSample  = 100  // devices whose values ResourceFinder looks at
+	MaxResources    = 300  // that it lists
+)
+
+// ResourcesPath is where the API lists the resources that can be columns of a list of devices.
+const ResourcesPath = platform.DevicesPath + "/resources"
+
+// A ResourceFinder lists resources by which devices can be shown and sorted.
+type ResourceFinder interface {
+	// Resources lists those for which a sample of the matching devices has values. If name is not
+	// empty, it lists those that have each of its words, and also looks among all that are defined.
+	// It leaves out resources that hold secrets.
+	Resources(ctx context.Context, s words.Search, name string) (Resources, error)
+}
+
+// Resources is the result of a ResourceFinder.
+type Resources struct {
+	Resources []Resource      `json:"resources"`
+	Sampled   int             `json:"sampled"`        // devices
+	More      bool            `json:"more,omitempty"` // the list ends at MaxResources
+	Unknown   []words.Unknown `json:"unknown,omitempty"`
+}
+
+// Resource is a path with what the definitions say of it.
+type Resource struct {
+	Path    string `json:"path"`
+	Object  string `json:"object,omitempty"`
+	Name    string `json:"name,omitempty"`
+	Unit    string `json:"unit,omitempty"`
+	Devices int    `json:"devices,omitempty"` // of the sample that have a value
 }
 
 // Position is where a device is, in degrees.

@@ -91,7 +91,8 @@ func timeFleetPages(t *testing.T, n *node, r *plainReader, meter server.Meter) {
 		return nil
 	})
 	fmt.Println("   first  median slowest     CPU, in ms")
-	for _, page := range append(ui.Patterns(), "", "e/urn:dev:load-7", "map?bbox=0,47,21,55&zoom=6", "devices?q=state:late", "devices?q=sort:name",
+	for _, page := range append(ui.Patterns(), "", "e/urn:dev:load-7", "map?bbox=0,47,21,55&zoom=6", "devices?q=state:late", "devices?q=sort:next",
+		"devices?q=sort:battery", "devices?q=sort:-alarms", "devices?q=sort:/3/0/3", "devices?q=sort:-/3303/0/5700&columns=state,seen,group,/3/0/3,/3/0/9",
 		"devices?q=load-77", "devices?q=load+nobody", "devices?q=battery:<10", "operations?show=asleep", "operations?show=failed", "alarms?status=CLEARED") {
 		if !strings.ContainsAny(page, "{.") { // pages of one thing, and exports of all devices
 			before := cpuOf(t, meter)

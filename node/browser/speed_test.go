@@ -28,7 +28,8 @@ func TestPageTimes(t *testing.T) {
 	}
 	n := start(t, acceptUnknown, mayDecode, func(c *config.Config) { c.Cache, c.ReadAfterRegister = config.Default().Cache, false })
 	device, file := town(t, n), n.file(t)
-	pages := []string{"/ui/map?bbox=0,47,21,55&zoom=6", "/ui/devices?q=state:late", "/ui/devices?q=sort:name", "/ui/devices?q=urn:imei:356938030007", "/ui/devices?q=town+hall"}
+	pages := []string{"/ui/map?bbox=0,47,21,55&zoom=6", "/ui/devices?q=state:late", "/ui/devices?q=sort:next", "/ui/devices?q=sort:battery", "/ui/devices?q=sort:-alarms", "/ui/devices?q=sort:/3/0/3",
+		"/ui/devices?q=sort:-/3303/0/5700&columns=state,seen,group,/3/0/3,/3/0/9", "/ui/devices?q=urn:imei:356938030007", "/ui/devices?q=town+hall"}
 	for _, page := range variants(t, n, device) {
 		pages = append(pages, page)
 	}

@@ -41,6 +41,8 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"objects-several":    device + "?several",
 		"help-commands":      "/ui/help/command-line",
 		"signin":             "/ui/signin",
+		"devices-sorted":     "/ui/devices?q=sort:-battery&columns=state,seen,alarms,battery,group,/3303/0/5700,/3424/0/1",
+		"devices-wide":       "/ui/devices?columns=state,next,seen,alarms,waiting,signal,battery,fw,hw,type,group,cell,serial,/3/0/0,/3303/1/5700",
 		"devices-as-json":    "/ui/devices?as=json",
 		"settings-edit":      keyed + "/settings?edit",
 	})

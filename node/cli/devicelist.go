@@ -67,6 +67,9 @@ func (l *deviceList) list(inv *invocation) error {
 	if len(inv.arguments) == 1 {
 		pattern = inv.arguments[0]
 	}
+	if strings.HasPrefix(pattern, "sort:") {
+		return wrong("list takes a part of a name; to sort, use: dormouse devices find %s", shown(pattern))
+	}
 	filter, err := l.filter(pattern)
 	if err != nil {
 		return err

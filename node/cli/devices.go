@@ -21,6 +21,7 @@ func declareDevices(p *people) command {
 	var psk string
 	var file files
 	var list deviceList
+	var search deviceSearch
 	const harmless = "json generate format update" // for a verb that adds no device and handles no file
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
@@ -28,6 +29,7 @@ func declareDevices(p *people) command {
 		Verbs: []command{
 			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags, Ignores: harmless + " keys",
 				Long: "PATTERN is a part of the endpoint name or the display name. With * for any characters, it must match the whole name."},
+			{Use: "find [WORD...]", Short: "list devices by filter words, in any order and with any columns", Long: deviceSearchHelp, Run: func() error { return search.find(p) }, Flags: search.flags},
 			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " psk keys group state silent"},
 			{Use: "add ENDPOINT [FIELD=VALUE...]", Short: "allow a device to register", Run: func() error { return p.addDevice(psk) }, Ignores: "state=active json format update keys",
 				Long: `Without --psk it uses plain CoAP. docs/device-fields.md lists the fields, such as name and lwm2mServerUri.

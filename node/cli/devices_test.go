@@ -39,6 +39,21 @@ func (w *world) registered(name string) (d provision.Device) {
 	return d
 }
 
+func TestFindDevices(t *testing.T) {
+	w := newWorld(t)
+	w.devices(Done, "", "add", "meter")
+	w.devices(Done, "", "add", "lamp")
+	out, _ := w.devices(Done, "", "find", "lamp sort:-battery", "--columns", "type")
+	if lines := strings.Split(out, "\n"); len(lines) != 3 || strings.Join(strings.Fields(lines[0]), " ") != "NAME ENDPOINT ID TYPE BATTERY %" || !strings.Contains(lines[1], "lamp") {
+		t.Error(out)
+	}
+	for want, args := range map[string][]string{`did you mean "battery"`: {"find", "sort:batery"}, "is no column": {"find", "--columns", "x"}, "devices find": {"list", "sort:battery"}} {
+		if _, told := w.devices(Usage, "", args...); !strings.Contains(told, want) {
+			t.Errorf("%q: %s", args, told)
+		}
+	}
+}
+
 func TestDevices(t *testing.T) {
 	w := newWorld(t)
 	w.devices(Done, "", "add", "plain", "name=Meter 1")

@@ -70,11 +70,11 @@ func (t groupTree) matchGroups(v *words.Value) []ids.Object {
 	return slices.Sorted(maps.Keys(matched))
 }
 
-// resolveGroups returns the group IDs for each group that a search names. If count is true, it
-// also returns the whole tree, by which a census counts devices per group.
-func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, count bool) (words.Groups, groupTree, error) {
+// resolveGroups returns the group IDs for each group that a search names. If withTree is true, it
+// also returns the whole tree, by which devices are counted per group or show their groups.
+func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree bool) (words.Groups, groupTree, error) {
 	named := s.Needs().Has(words.Group)
-	if !named && !count {
+	if !named && !withTree {
 		return nil, nil, nil
 	}
 	t, err := f.loadGroupTree(ctx)
@@ -90,7 +90,7 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, count bool) 
 			groups[v.Name()] = t.matchGroups(&v)
 		}
 	}
-	if !count {
+	if !withTree {
 		t = nil
 	}
 	return groups, t, nil

@@ -15,7 +15,10 @@ func (f *Fleet) Map(ctx context.Context, s words.Search, v geo.View, p backend.P
 	if err := format.Require(f.env.Level(), format.Third, "show a map of its devices"); err != nil {
 		return geo.Map{}, err
 	}
-	after, err := parseSearchCursor(p.Cursor, s.Order)
+	if !isBasicOrder(s.Order) { // they are for lists, which check who may sort by what
+		s = s.Unsorted()
+	}
+	after, err := parseSearchCursor(p.Cursor, &s)
 	if err != nil {
 		return geo.Map{}, err
 	}
@@ -29,7 +32,7 @@ func (f *Fleet) Map(ctx context.Context, s words.Search, v geo.View, p backend.P
 		m.Devices = append(m.Devices, d.Device)
 	}
 	if all.Upto != nil {
-		m.Cursor = encodeSearchCursor(*all.Upto, s.Order)
+		m.Cursor = encodeSearchCursor(*all.Upto, &s)
 	}
 	return m, nil
 }

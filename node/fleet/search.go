@@ -2,13 +2,11 @@ package fleet
 
 import (
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"slices"
 	"time"
 
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -20,6 +18,9 @@ import (
 const (
 	// tableWait is how long a search waits for tables that are still being built.
 	tableWait = 150 * time.Millisecond
+	// sortedWait replaces it for further orders, and for all pages but the first: there a part of
+	// the devices would mislead more than a wait.
+	sortedWait = 600 * time.Millisecond
 	// remoteSearchTimeout is how long another node has for its part of a search.
 	remoteSearchTimeout = 3 * time.Second
 )
@@ -27,21 +28,30 @@ const (
 // Find implements backend.Search. It returns one page of the matching devices of all nodes.
 func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backend.Found, error) {
 	found := backend.Found{Devices: []backend.FoundDevice{}, Unknown: s.Unknown}
-	after, err := parseSearchCursor(p.Cursor, s.Order)
+	if err := f.checkSearch(&s); err != nil {
+		return found, err
+	}
+	after, err := parseSearchCursor(p.Cursor, &s)
 	if err != nil {
 		return found, err
 	}
-	part, gaps, err := f.searchCluster(ctx, s, searchRequest{Limit: p.Size, After: after})
+	request := searchRequest{Limit: p.Size, After: after, WithGroups: s.WithGroups}
+	for _, path := range shownResources(&s) {
+		request.Values = append(request.Values, path.String())
+		found.Resources = append(found.Resources, describeResource(f.env.ModelOf(f.whose.tenant), path))
+	}
+	part, gaps, err := f.searchCluster(ctx, s, request)
 	if err != nil {
 		return found, err
 	}
 	found.Gaps, found.AsOf = gaps, apiTime(part.AsOf)
 	found.Count = backend.FoundCount{Total: part.Total, Exact: gaps.None()}
+	if part.Upto != nil {
+		found.Cursor = encodeSearchCursor(*part.Upto, &s)
+	}
+	sortAsShown(part.Devices, roster.NewOrdering(&s))
 	for _, d := range part.Devices {
 		found.Devices = append(found.Devices, d.Device)
-	}
-	if part.Upto != nil {
-		found.Cursor = encodeSearchCursor(*part.Upto, s.Order)
 	}
 	return found, nil
 }
@@ -49,6 +59,7 @@ func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backe
 // Census implements backend.Search. It counts the matching devices by each filter word. Only a
 // result without gaps is cached.
 func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, error) {
+	s = s.Unsorted()
 	key := f.whose.tenant + " " + s.String()
 	if cached, found := f.censuses.Get(key); found {
 		cached.Unknown = s.Unknown
@@ -84,12 +95,17 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 		return all, gaps, errors.New("fleet: there is no table of devices")
 	}
 	request.Tenant, request.Words, request.Wait = f.whose.tenant, s.String(), tableWait
+	if !isBasicOrder(s.Order) || request.After != nil {
+		request.Wait = sortedWait
+	}
+	request.WithGroups = request.WithGroups || s.Order.Ascending() == words.ByGroup
 	if request.Summary {
 		request.Tree = f.tryLoadGroupTree(ctx)
-	} else if request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count); err != nil {
+	} else if request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count || request.WithGroups); err != nil {
 		return all, gaps, err
 	}
 	all.Census, all.Grid = census{}, geo.NewGrid()
+	ordering := roster.NewOrdering(&s)
 	if request.Summary {
 		all.Summary = newOverviewPart()
 	}
@@ -105,7 +121,7 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 			if p.err != nil {
 				return all, gaps, p.err
 			}
-			all.merge(&p.searchResult)
+			all.merge(&p.searchResult, ordering)
 			gaps.Counting += len(p.Counting)
 			remaining = append(remaining, p.Away...)
 		}
@@ -123,7 +139,7 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 			gaps.Missing = append(gaps.Missing, newUnansweredShards(remaining, "", "The shards are moving to another node.").MissingShards)
 		}
 	}
-	all.trimToPage(request.Limit)
+	all.trimToPage(request.Limit, ordering)
 	return all, gaps, nil
 }
 
@@ -235,12 +251,12 @@ func (f *Fleet) serveSearch(ctx context.Context, request, dst []byte) (ids.Shard
 }
 
 // merge adds the result of another node. Of AsOf and Upto it keeps the earlier one.
-func (p *searchResult) merge(other *searchResult) {
+func (p *searchResult) merge(other *searchResult, o roster.Ordering) {
 	otherIsOlder := !other.AsOf.IsZero() && other.AsOf.Before(p.AsOf)
 	if p.AsOf.IsZero() || otherIsOlder {
 		p.AsOf = other.AsOf
 	}
-	if other.Upto != nil && (p.Upto == nil || other.Upto.Compare(*p.Upto) < 0) {
+	if other.Upto != nil && (p.Upto == nil || o.Compare(*other.Upto, *p.Upto) < 0) {
 		p.Upto = other.Upto
 	}
 	if other.Summary != nil {
@@ -256,10 +272,10 @@ func (p *searchResult) merge(other *searchResult) {
 
 // trimToPage sorts the merged devices and keeps one page. It drops those after Upto, because a
 // node that stopped there may have further devices that come before them.
-func (p *searchResult) trimToPage(limit int) {
-	slices.SortFunc(p.Devices, func(a, b rankedDevice) int { return a.Place.Compare(b.Place) })
+func (p *searchResult) trimToPage(limit int, o roster.Ordering) {
+	slices.SortFunc(p.Devices, func(a, b rankedDevice) int { return o.Compare(a.Place, b.Place) })
 	if p.Upto != nil {
-		end, found := slices.BinarySearchFunc(p.Devices, *p.Upto, func(d rankedDevice, upto roster.Place) int { return d.Place.Compare(upto) })
+		end, found := slices.BinarySearchFunc(p.Devices, *p.Upto, func(d rankedDevice, upto roster.Place) int { return o.Compare(d.Place, upto) })
 		if found {
 			end++ // the device at Upto stays
 		}
@@ -267,29 +283,6 @@ func (p *searchResult) trimToPage(limit int) {
 	}
 	if len(p.Devices) > limit {
 		p.Devices = p.Devices[:limit]
-		p.Upto = &p.Devices[limit-1].Place
+		p.Upto = new(p.Devices[limit-1].Place)
 	}
-}
-
-// encodeSearchCursor returns the cursor for a position. It includes the sort order, so that a
-// list with another order can refuse it.
-func encodeSearchCursor(p roster.Place, o words.Order) string {
-	raw, err := json.Marshal(p)
-	if err != nil {
-		panic("fleet: " + err.Error()) // a Place has only numbers and a string
-	}
-	return base64.RawURLEncoding.EncodeToString(append([]byte{byte(o)}, raw...))
-}
-
-// parseSearchCursor returns the position in a cursor, or nil for an empty cursor.
-func parseSearchCursor(cursor string, o words.Order) (*roster.Place, error) {
-	if cursor == "" {
-		return nil, nil
-	}
-	raw, err := base64.RawURLEncoding.DecodeString(cursor)
-	var p roster.Place
-	if err != nil || len(cursor) > filter.MaxCursor || len(raw) == 0 || raw[0] != byte(o) || json.Unmarshal(raw[1:], &p) != nil {
-		return nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
-	}
-	return &p, nil
 }

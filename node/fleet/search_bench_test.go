@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/persistence/store"
@@ -34,7 +36,7 @@ func (n *node) addManyDevices(b *testing.B, devices int) {
 				name, i%5*100, i, i%7, i%500, 47+float64(i%997)/125, 6+float64(i%1009)/112)
 			at := begun.Add(-time.Duration(i%7200) * time.Second)
 			c.LastContact, c.LastUpdate, c.Lifetime, c.Queue = at, at, 7200, true
-			r.Lifetime, r.Queue = 7200, true
+			r.Lifetime, r.Queue, c.Values = 7200, true, 4
 		})
 		shard, key := n.env.Shards.Of(id), wire.EndpointKey(id)
 		var batch wire.Batch
@@ -42,6 +44,12 @@ func (n *node) addManyDevices(b *testing.B, devices int) {
 			value, _, _ := n.Get(shard, class, key, nil)
 			batch.Put(class, key, value)
 			n.Store.Delete(shard, class, key)
+		}
+		for path, v := range map[lwm2m.Path]lwm2m.Value{
+			lwm2m.NewPath(3, 0, 3): lwm2m.String(fmt.Sprint("4.", i%12)), batteryLevel: lwm2m.Integer(int64(i % 101)),
+			signalStrength: lwm2m.Integer(int64(-60 - i%60)), temperature: lwm2m.Float(float64(i*7919%4000) / 100),
+		} {
+			batch.Put(wire.ClassValue, wire.ValueKey(id, path), (&endpoint.LastValue{Value: v, Received: begun}).Append(nil))
 		}
 		if batches = append(batches, wire.ShardBatch{Shard: shard, Batch: &batch}); len(batches) == 1000 || i == devices-1 {
 			if err := s.Commit(batches, false); err != nil {
@@ -134,6 +142,33 @@ func BenchmarkSearch(b *testing.B) {
 				all, bytes := n.roster.Size()
 				b.ReportMetric(float64(bytes)/float64(all), "B/device")
 			})
+		})
+	}
+}
+
+// BenchmarkSortedList measures a page in several orders: after a pause, when only the column of values
+// is not in memory yet, and from then on.
+func BenchmarkSortedList(b *testing.B) {
+	for _, devices := range []int{100_000, 1_000_000} {
+		b.Run(fmt.Sprint(devices), func(b *testing.B) {
+			n := newNode()
+			n.env.Level = func() format.Level { return format.Third }
+			n.addManyDevices(b, devices)
+			findWhole := func(b *testing.B, typed string) {
+				for found := (backend.Found{}); !found.Count.Exact; {
+					var err error
+					if found, err = n.Find(b.Context(), mustParseSearch(b, typed), backend.Page{Size: 50}); err != nil {
+						b.Fatal(err)
+					}
+				}
+			}
+			runWithCPUTime(b, "after-a-pause", func(b *testing.B) { n.useTables(); findWhole(b, "sort:battery") })
+			instance := 0
+			runWithCPUTime(b, "new-column", func(b *testing.B) { instance++; findWhole(b, fmt.Sprintf("sort:/3303/%d/5700", instance-1)) })
+			for _, order := range []string{"next", "name", "battery", "-/3303/0/5700", "/3/0/3", "-alarms", "seen", "fw", "serial"} {
+				findWhole(b, "sort:"+order)
+				runWithCPUTime(b, "by-"+order, func(b *testing.B) { findWhole(b, "sort:"+order) })
+			}
 		})
 	}
 }

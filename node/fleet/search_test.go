@@ -256,7 +256,7 @@ func TestLookIsGolden(t *testing.T) {
 	const asked = `{"tenant":"acme","words":"state:late","groups":{"Kiel":[5]},"shards":[0,7],"limit":50,"after":{"key":12884901895,"name":"hall","id":9223372036854775809},"count":true,"tree":{"5":{"name":"Kiel","parents":[6]}},"wait":1000000}`
 	at := time.UnixMilli(1_800_000_000_123).UTC()
 	answer := searchResult{
-		Node: "n1", Devices: []rankedDevice{{*place, backend.FoundDevice{ID: "1", Name: "Hall", Endpoint: "e", State: "late", Since: at, Type: "c8y_lwm2m", Hours: "01"}}}, Upto: place, Total: 3, AsOf: at,
+		Node: "n1", Devices: []rankedDevice{{*place, backend.FoundDevice{ID: "1", Name: "Hall", Endpoint: "e", State: "late", Since: at, Type: "c8y_lwm2m", Hours: "01"}, nil}}, Upto: place, Total: 3, AsOf: at,
 		Census: census{"state": {"late": 3}}, Counting: []ids.Shard{1}, Away: []ids.Shard{2},
 	}
 	const told = `{"node":"n1","devices":[{"place":{"key":12884901895,"name":"hall","id":9223372036854775809},"device":{"id":"1","name":"Hall","endpoint":"e","state":"late","since":"2027-01-15T08:00:00.123Z","hours":"01","waiting":0,"type":"c8y_lwm2m"}}],` +

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/geo"
@@ -22,12 +23,16 @@ type searchRequest struct {
 	Limit  int           `json:"limit,omitempty"` // how many devices to return
 	After  *roster.Place `json:"after,omitempty"` // where the page begins; nil for the first page
 	Count  bool          `json:"count,omitempty"` // also take a census
-	Tree   groupTree     `json:"tree,omitempty"`  // all groups, for the census by group
+	Tree   groupTree     `json:"tree,omitempty"`  // all groups, for a census and for WithGroups
 	Wait   time.Duration `json:"wait,omitempty"`  // how long to wait for tables that are being built
 
 	Summary bool `json:"summary,omitempty"` // also collect an overview; it needs Count
 
 	View *geo.View `json:"view,omitempty"` // find only the devices in it, and fill a grid; from format level 3 on
+
+	// From format level 3 on.
+	Values     []string `json:"values,omitempty"`     // add the last values of these resources to each device
+	WithGroups bool     `json:"withGroups,omitempty"` // add the names of its groups
 }
 
 // searchResult is one node's answer to a searchRequest, or several answers merged.
@@ -48,6 +53,7 @@ type searchResult struct {
 type rankedDevice struct {
 	Place  roster.Place        `json:"place"`
 	Device backend.FoundDevice `json:"device"`
+	Shown  *roster.Place       `json:"shown,omitempty"` // its position by what Device says; nil if that is Place
 }
 
 // spareCandidates is how many devices a search keeps beyond the page, to replace those that no
@@ -65,6 +71,14 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	v := f.In(a.Tenant).view
 	v.state = f.env.State
 	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &result, tables: map[ids.Shard]*roster.Table{}}
+	for _, text := range a.Values {
+		path, err := lwm2m.ParsePath(text)
+		if err != nil {
+			return result, err
+		}
+		l.resources = append(l.resources, path)
+	}
+	l.ordering, l.values = roster.NewOrdering(&s), map[ids.Shard]*roster.ValueColumn{}
 	result.Node = f.nodeName(0)
 	l.device.Node = result.Node
 	columns := roster.ColumnsOf(l.needs)
@@ -80,19 +94,31 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 			columns |= roster.Groups
 		}
 	}
+	if s.Order.Ascending() == words.ByGroup && len(a.Tree) > 0 {
+		columns |= roster.Groups
+	}
+	resource, byResource := sortResource(&s)
 	waitCtx, cancel := context.WithTimeout(ctx, a.Wait)
 	defer cancel()
 	loadTable := func(ctx context.Context, shard ids.Shard) (*roster.Table, error) {
 		return f.roster.Seen(ctx, shard, columns)
 	}
 	f.roster.Ahead(context.WithoutCancel(ctx), true, loadTable)
-	for i, ready := range f.awaitBarriers(ctx, a.Shards) {
-		shard := a.Shards[i]
-		if !ready {
+	ready := f.awaitBarriers(ctx, a.Shards)
+	for i, shard := range a.Shards {
+		if byResource && ready[i] {
+			f.roster.StartValues(shard, resource)
+		}
+	}
+	for i, shard := range a.Shards {
+		if !ready[i] {
 			result.Away = append(result.Away, shard)
 			continue
 		}
 		t, err := loadTable(waitCtx, shard)
+		if err == nil && byResource {
+			l.values[shard], err = f.roster.Values(waitCtx, shard, resource)
+		}
 		switch {
 		case errors.Is(err, roster.ErrCounting):
 			result.Counting = append(result.Counting, shard)
@@ -107,7 +133,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	}
 	for _, shard := range a.Shards {
 		if t := l.tables[shard]; t != nil {
-			l.scanTable(t)
+			l.scanTable(t, l.values[shard])
 			l.countClasses()
 		}
 	}
@@ -153,6 +179,9 @@ type searcher struct {
 	now        time.Time
 	device     words.Device
 	tables     map[ids.Shard]*roster.Table
+	values     map[ids.Shard]*roster.ValueColumn // of the resource that the search sorts by
+	ordering   roster.Ordering
+	resources  []lwm2m.Path // of args.Values
 	cursor     roster.Cursor
 	candidates firstPlaces
 	more       bool // more devices match than candidates holds
@@ -162,8 +191,8 @@ type searcher struct {
 }
 
 // scanTable counts the matching devices of a table, and keeps the first ones after the cursor as
-// candidates for the page.
-func (l *searcher) scanTable(t *roster.Table) {
+// candidates for the page. column is nil unless the search sorts by a resource.
+func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn) {
 	if l.result.AsOf.IsZero() || t.AsOf.Before(l.result.AsOf) {
 		l.result.AsOf = t.AsOf
 	}
@@ -171,6 +200,7 @@ func (l *searcher) scanTable(t *roster.Table) {
 	if l.args.Limit > 0 {
 		maxCandidates = l.args.Limit + spareCandidates
 	}
+	values := roster.ValueCursor{Column: column}
 	for e := range t.All() {
 		if !l.whose.has(e.Tenant()) {
 			continue
@@ -192,11 +222,11 @@ func (l *searcher) scanTable(t *roster.Table) {
 		if maxCandidates == 0 {
 			continue
 		}
-		place := e.Place(l.search.Order)
-		if l.args.After != nil && place.Compare(*l.args.After) <= 0 {
+		place := l.placeInTable(e, &values)
+		if l.args.After != nil && l.ordering.Compare(place, *l.args.After) <= 0 {
 			continue
 		}
-		if dropped := l.candidates.insert(place, maxCandidates); dropped {
+		if dropped := l.candidates.insert(place, maxCandidates, l.ordering); dropped {
 			l.more = true
 		}
 	}
@@ -236,9 +266,17 @@ func (l *searcher) fillPage() error {
 		if err != nil {
 			return err
 		}
-		if fits {
-			l.result.Devices = append(l.result.Devices, rankedDevice{place, d})
+		if !fits {
+			continue
 		}
+		sortedBy, err := l.addValues(r.id, &d)
+		if err == nil && l.args.WithGroups && len(l.args.Tree) > 0 {
+			d.Groups, err = l.groupNames(r.id)
+		}
+		if err != nil {
+			return err
+		}
+		l.result.Devices = append(l.result.Devices, rankedDevice{place, d, l.placeAsShown(place.ID, &d, sortedBy)})
 	}
 	if l.more && len(all) > 0 {
 		l.result.Upto = &all[len(all)-1]
@@ -250,12 +288,12 @@ func (l *searcher) fillPage() error {
 type firstPlaces []roster.Place
 
 // insert adds a position, and reports whether one had to be dropped to stay within limit.
-func (p *firstPlaces) insert(place roster.Place, limit int) (dropped bool) {
+func (p *firstPlaces) insert(place roster.Place, limit int, o roster.Ordering) (dropped bool) {
 	list := *p
-	if len(list) == limit && place.Compare(list[limit-1]) > 0 {
+	if len(list) == limit && o.Compare(place, list[limit-1]) > 0 {
 		return true
 	}
-	at, _ := slices.BinarySearchFunc(list, place, roster.Place.Compare)
+	at, _ := slices.BinarySearchFunc(list, place, o.Compare)
 	if dropped = len(list) == limit; dropped {
 		list = list[:limit-1]
 	}

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
-	"dormouse/codec/wire"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/roster"
@@ -31,7 +30,6 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 		Usual: int64(status.Usual / time.Second), Hours: formatHours(&facts, l.now), Waiting: int64(contact.Active),
 	}
 	if contact.Values > 0 {
-		batteryLevel, signalStrength := lwm2m.NewPath(3, 0, 9), lwm2m.NewPath(4, 0, 2)
 		if d.Battery, err = l.readInteger(r.id, batteryLevel); err == nil {
 			d.Signal, err = l.readInteger(r.id, signalStrength)
 		}
@@ -100,17 +98,13 @@ func formatHours(f *rhythm.Facts, now time.Time) string {
 
 // readInteger returns the last value of a resource, or nil if there is none or it is no integer.
 func (v view) readInteger(id ids.Endpoint, path lwm2m.Path) (*int64, error) {
-	record, found, err := v.get(v.env.Shards.Of(id), wire.ClassValue, wire.ValueKey(id, path))
+	last, found, err := v.readLastValue(id, path)
 	if err != nil || !found {
 		return nil, err
 	}
-	last, err := endpoint.ParseLastValue(record)
-	if err != nil {
-		return nil, nil // it is shown as unknown
-	}
 	n, err := strconv.ParseInt(last.Value.String(), 10, 64)
 	if err != nil {
-		return nil, nil // shown as unknown too
+		return nil, nil // it is shown as unknown
 	}
 	return &n, nil
 }

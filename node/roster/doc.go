@@ -4,6 +4,7 @@
 //	the first question ── registrations of the shard ──▶ Table     some 90 bytes a device
 //	a commit ── which registrations it wrote ──▶ those rows are read again before the next answer
 //	a second to a minute later ── contact records ──▶ states and next check-ins
+//	a list sorted by a resource ── its last values ──▶ ValueColumn, kept current by commits
 //	no question for some minutes ──▶ nothing
 //
 // It promises that a table shows at least what was committed before the call, names that

@@ -39,7 +39,7 @@ type Options struct {
 type Roster struct {
 	Options
 	slots []slot
-	kept  atomic.Int32  // tables that are followed
+	kept  atomic.Int32  // tables and columns that are followed
 	ahead atomic.Bool   // Ahead is at work
 	looks chan struct{} // a place for each pass over contact records
 }
@@ -60,6 +60,8 @@ type slot struct {
 	timer *time.Timer   // of rest
 	asked atomic.Int64  // when, Unix ms
 
+	values valueColumns
+
 	counted  atomic.Bool // the table has statuses
 	followed atomic.Bool // writes are taken note of
 	mu       sync.Mutex  // guards what follows
@@ -76,8 +78,15 @@ func (r *Roster) Wrote(batches []wire.ShardBatch) {
 		return
 	}
 	for _, b := range batches {
-		if int(b.Shard) < len(r.slots) && b.Batch != nil && r.slots[b.Shard].followed.Load() {
-			r.slots[b.Shard].note(b.Batch)
+		if int(b.Shard) >= len(r.slots) || b.Batch == nil {
+			continue
+		}
+		s := &r.slots[b.Shard]
+		if s.followed.Load() {
+			s.note(b.Batch)
+		}
+		if s.values.any.Load() {
+			r.noteValues(&s.values, b.Batch)
 		}
 	}
 }

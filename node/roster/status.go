@@ -20,7 +20,9 @@ import (
 // somebody asks for it.
 type status struct {
 	heard, since, next uint32 // s
+	heardMillis        uint16 // within that second
 	waiting            uint16
+	openAlarms         uint16
 	outlook            rhythm.Outlook
 	refused            uint8 // 1 + its place in words.Causes; 0: it was not
 	state              uint8 // in rhythm.States
@@ -70,17 +72,21 @@ func (a *account) statusOf(e *Entry, record []byte) (s status, err error) {
 		waiting: uint16(min(c.Active, math.MaxUint16)), state: uint8(slices.Index(rhythm.States, v.State)), battery: -1,
 		outlook: outlook, refused: a.refusedSince(e.row.id, c.LastContact),
 	}
+	s.heardMillis = uint16(c.LastContact.Nanosecond() / 1e6)
+	if len(c.Data) > 0 {
+		if mark, err := history.ParseMark(c.Data); err == nil {
+			s.openAlarms = mark.Alarms
+		}
+	}
 	if a.columns&Batteries != 0 && c.Values > 0 {
 		if s.battery, err = a.battery(e.row.id); err != nil {
 			return s, err
 		}
 	}
-	if a.columns&Alarms != 0 {
-		if mark, err := history.ParseMark(c.Data); err == nil && mark.Alarms > 0 {
-			return s, a.severities(e, &s.alarms)
-		}
+	if a.columns&Alarms != 0 && s.openAlarms > 0 {
+		err = a.severities(e, &s.alarms)
 	}
-	return s, nil
+	return s, err
 }
 
 // level is where a device has its battery.

@@ -54,7 +54,7 @@ func bulkFilter(v *visit) (string, error) {
 	if err == nil && len(search.Unknown) > 0 {
 		err = invalidInput("Correct the filter first. %s", search.Unknown[0].Text)
 	}
-	search.Order = filter.Next
+	search = search.Unsorted()
 	return cmp.Or(search.String(), platform.AllDevices), err
 }
 

@@ -2,11 +2,11 @@ package ui
 
 import (
 	"net/http"
-	"strconv"
 	"time"
 
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicelist"
 	"dormouse/node/table"
 )
 
@@ -14,65 +14,90 @@ func init() {
 	pages["devices.csv"] = page{send: sendDevicesCSV}
 }
 
-const (
-	// csvPageSize is how many devices are read at a time for the file.
-	csvPageSize = 1000
-	// csvPageTimeout limits how long the browser may take to receive them.
-	csvPageTimeout = time.Minute
-)
+// csvWriteTimeout limits how long the browser may take to receive the next rows.
+const csvWriteTimeout = time.Minute
 
-// sendDevicesCSV streams the devices that match the filter as a CSV file. After an error it aborts
-// the connection, so that the browser does not save an incomplete file.
+// defaultCSVColumns are those of a file whose address names none. Scripts rely on them.
+var defaultCSVColumns = mustParseColumns("state,seen,next,waiting,signal,battery,fw,hw,cell,serial,type")
+
+// sendDevicesCSV streams the devices that match the filter as a CSV file. After an error in the middle
+// it aborts the connection, so that the browser does not save an incomplete file.
 func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
-	typed := v.URL.Query().Get("q")
-	if _, err := filter.Parse(typed); err != nil {
+	search, err := filter.Parse(v.URL.Query().Get("q"))
+	if err != nil {
 		return &pageError{Status: http.StatusBadRequest, Message: "The filter has too many words."}
 	}
-	part, err := v.findDevices(typed, "", csvPageSize)
-	if err != nil {
+	columns, chosen, err := columnsInAddress(v)
+	switch {
+	case err != nil:
 		return err
+	case !chosen:
+		columns = defaultCSVColumns
+	case len(search.Unknown) > 0:
+		return invalidInput("Correct the filter first. %s", search.Unknown[0].Text)
 	}
-	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	w.Header().Set("Content-Disposition", `attachment; filename="devices.csv"`)
-	out, control := table.Download(w), http.NewResponseController(w)
-	err = out.Row(table.Text("name"), table.Text("endpoint"), table.Text("id"), table.Text("state"), table.Text("since"), table.Text("last heard"), table.Text("next"),
-		table.Text("waiting"), table.Text("signal dBm"), table.Text("battery %"), table.Text("firmware"), table.Text("hardware"), table.Text("cell"), table.Text("serial"), table.Text("type"))
-	for err == nil {
-		_ = control.SetWriteDeadline(time.Now().Add(csvPageTimeout)) // not every writer supports deadlines
-		for i := 0; i < len(part.Devices) && err == nil; i++ {
-			err = out.Row(deviceCells(&part.Devices[i])...)
+	file := deviceFile{response: w, columns: columns.WithOrder(&search)}
+	for d, readErr := range file.columns.All(v.Context(), v.get, search) {
+		if err = readErr; err == nil {
+			err = file.writeRow(d)
 		}
-		if err != nil || part.Cursor == "" {
+		if err != nil {
 			break
 		}
-		part, err = v.findDevices(typed, part.Cursor, csvPageSize)
+	}
+	if err != nil && file.out == nil {
+		return err
 	}
 	if err == nil {
-		err = out.Close()
+		err = file.close()
 	}
-	if err != nil { // abort, so that the browser does not take a part for the whole file
+	if err != nil {
 		v.site.Logger.Warn("a list of devices was not sent to its end", "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil
 }
 
-// deviceCells returns the CSV row of a device.
-func deviceCells(d *backend.FoundDevice) []table.Cell {
-	at := func(t time.Time) table.Cell {
-		if t.IsZero() {
-			return table.Text("")
+// deviceFile is a CSV file that begins with its first row, so that an earlier error can be a page.
+type deviceFile struct {
+	response http.ResponseWriter
+	columns  devicelist.Columns
+	out      table.Writer // nil until the header is written
+}
+
+func (f *deviceFile) writeHeaderOnce() error {
+	if f.out != nil {
+		return nil
+	}
+	f.response.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	f.response.Header().Set("Content-Disposition", `attachment; filename="devices.csv"`)
+	f.out = table.Download(f.response)
+	var cells []table.Cell
+	for _, field := range f.columns.Fields(&backend.FoundDevice{}) {
+		cells = append(cells, table.Text(field.Header))
+	}
+	return f.out.Row(cells...)
+}
+
+func (f *deviceFile) writeRow(d *backend.FoundDevice) error {
+	_ = http.NewResponseController(f.response).SetWriteDeadline(time.Now().Add(csvWriteTimeout)) // not every writer supports deadlines
+	if err := f.writeHeaderOnce(); err != nil {
+		return err
+	}
+	var cells []table.Cell
+	for _, field := range f.columns.Fields(d) {
+		if field.Number {
+			cells = append(cells, table.Number(field.Text))
+		} else {
+			cells = append(cells, table.Text(field.Text))
 		}
-		return table.Text(t.UTC().Format(time.RFC3339))
 	}
-	number := func(n *int64) table.Cell {
-		if n == nil {
-			return table.Text("")
-		}
-		return table.Number(strconv.FormatInt(*n, 10))
+	return f.out.Row(cells...)
+}
+
+func (f *deviceFile) close() error {
+	if err := f.writeHeaderOnce(); err != nil {
+		return err
 	}
-	return []table.Cell{
-		table.Text(d.Name), table.Text(d.Endpoint), table.Text(d.ID), table.Text(d.State), at(d.Since), at(d.LastContact), at(d.Next),
-		number(&d.Waiting), number(d.Signal), number(d.Battery), table.Text(d.Firmware), table.Text(d.Hardware), table.Text(d.Cell), table.Text(d.Serial), table.Text(d.Type),
-	}
+	return f.out.Close()
 }

@@ -18,6 +18,7 @@ type deviceRow struct {
 	Waiting                     string
 	Signal, Battery, Firmware   string
 	BatteryLow                  bool
+	Cells                       []deviceCell // after the name
 }
 
 // stateCell is the state of a device in a list, with since or until when it holds.
@@ -56,6 +57,9 @@ func newDeviceRow(d *backend.FoundDevice, c words.Clock) deviceRow {
 	return r
 }
 
+// rhythmColumns are those that rowsThatLeftThePage keeps up to date.
+var rhythmColumns = mustParseColumns("state,next,waiting")
+
 // rowsThatLeftThePage returns fresh rows for the devices that the browser still shows but that have
 // left this page of the list. For example, a device moves to the end when it checks in.
 func (v *visit) rowsThatLeftThePage(live *pageStream, current []deviceRow) (list []deviceRow) {
@@ -80,7 +84,12 @@ func (v *visit) rowsThatLeftThePage(live *pageStream, current []deviceRow) (list
 				d.Hours += "0"
 			}
 		}
-		list = append(list, newDeviceRow(&d, v.clock))
+		row := newDeviceRow(&d, v.clock)
+		for _, c := range rhythmColumns {
+			cell, _ := newDeviceCell(c, &d, &row, v.clock)
+			row.Cells = append(row.Cells, cell)
+		}
+		list = append(list, row)
 	}
 	return list
 }

@@ -1,14 +1,19 @@
 package ui
 
 import (
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicelist"
 	"dormouse/node/ui/words"
 )
 
@@ -23,6 +28,8 @@ const (
 	pageSize = 50
 	// fewDevices is the number of devices below which the list hides its filter and tabs.
 	fewDevices = 10
+	// noticeableAge is the age of an order from which the list tells it.
+	noticeableAge = 3 * time.Second
 )
 
 // devicesPage lists the devices that match a filter.
@@ -35,7 +42,13 @@ type devicesPage struct {
 	Groups      groupNavigation
 	Tabs        []tab
 	Rows        []deviceRow
-	Columns     optionalColumns
+	NameHead    columnHead
+	Heads       []columnHead
+	Columns     string         // the parameter "columns" of the address, which links pass on
+	Chosen      bool           // the columns are not the default ones
+	Choose      string         // link to the form that chooses them
+	OrderAsOf   words.Moment   // set if the order is older than the rows
+	Counting    bool           // some devices are missing for a moment, so the page loads itself again
 	WordMatches []wordMatches  // what each filter word finds, if together they find nothing
 	Next        string         // link to the next page, or "" on the last one
 	First       string         // link to the first page, or "" on that page
@@ -59,9 +72,6 @@ type newDevicesNote struct {
 // number of devices.
 const deviceCountParameter = "devices"
 
-// optionalColumns says which optional columns have a value for some device on the page.
-type optionalColumns struct{ Strip, Signal, Battery, Firmware bool }
-
 // tab is a link in a row of tabs, with an optional count.
 type tab struct {
 	ID, Name, Address string
@@ -77,7 +87,25 @@ func showDevices(v *visit) (view, error) {
 	if err != nil {
 		return view{}, &pageError{Status: 400, Message: "A filter has at most " + strconv.Itoa(filter.MaxWords) + " words."}
 	}
-	found, err := v.findDevices(typed, after, pageSize)
+	if own := strings.Join(v.preferences.DeviceColumns, ","); own != "" && !v.URL.Query().Has("columns") && streamOf(v.Request) == nil {
+		if _, err := devicelist.ParseColumns(own); err == nil { // the API stores any names
+			return view{redirect: withColumns(v.URL.RequestURI(), own)}, nil
+		}
+	}
+	columns, chosen, err := columnsInAddress(v)
+	if err != nil {
+		return view{}, err
+	}
+	columns, leftOut := readableColumns(v, columns)
+	sorted := search
+	if !search.Sorted { // the order by next check-in, the default of the API, changes all the time
+		sorted = search.SortedBy(filter.Name, lwm2m.Path{})
+	}
+	shown := columns.WithOrder(&sorted)
+	found, err := v.findDevicesWith(shown, sorted.String(), after, pageSize)
+	if err != nil && v.URL.Query().Has("columns") && asPageError(err).Status == http.StatusUnprocessableEntity {
+		return view{template: "device-columns-refused", title: "Columns of the device list", section: "devices", status: http.StatusUnprocessableEntity, data: asPageError(err)}, nil
+	}
 	if err != nil {
 		return view{}, err
 	}
@@ -89,7 +117,17 @@ func showDevices(v *visit) (view, error) {
 	p := devicesPage{
 		CanAdd: v.can(access.DeviceAdmin), Filter: newFilterField(typed, search.Unknown), Tabs: stateTabs(search, all),
 		Sentence: deviceListHeadline(search, found.Count, all.By[filter.State.String()]),
-		File:     devicesAddress(".csv", typed, ""), Missing: describeGaps(found.Gaps),
+		File:     devicesAddress(".csv", sorted.String(), ""), Missing: describeGaps(found.Gaps), Counting: found.Counting > 0,
+		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns), Choose: devicesAddress("/columns", typed, ""),
+	}
+	if p.Chosen {
+		p.File = withColumns(p.File, columnsParameter(columns))
+	}
+	if leftOut != "" {
+		p.Missing = append(p.Missing, leftOut)
+	}
+	if slices.Contains(agingOrders, sorted.Order.Ascending()) && v.clock.Now.Sub(found.AsOf) > noticeableAge {
+		p.OrderAsOf = v.clock.Moment(found.AsOf)
 	}
 	p.CanAudit = v.can(access.AuditRead)
 	if v.can(dataNeeds) {
@@ -99,13 +137,15 @@ func showDevices(v *visit) (view, error) {
 		p.Selectable = words.Count(found.Count.Total, "device")
 	}
 	p.Filter.Complete = filterSuggestions(search, all)
-	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && found.Count.Total < fewDevices && after == ""
-	for i := range found.Devices {
-		r := newDeviceRow(&found.Devices[i], v.clock)
-		p.Rows, p.Columns = append(p.Rows, r), p.Columns.addFilledBy(&r)
+	for i, wrong := range p.Filter.Wrong {
+		if wrong.Address != "" {
+			p.Filter.Wrong[i].Address = p.Link(wrong.Address)
+		}
 	}
+	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && !search.Sorted && found.Count.Total < fewDevices && after == ""
+	p.fillTable(v, shown, sorted, &found)
 	if totalAtLoad := v.valueAtLoad(deviceCountParameter, found.Count.Total); found.Count.Total > totalAtLoad {
-		p.News = newDevicesNote{Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: devicesAddress("", typed, ""), Reload: totalAtLoad == 0}
+		p.News = newDevicesNote{Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(devicesAddress("", typed, "")), Reload: totalAtLoad == 0}
 	}
 	if live := streamOf(v.Request); live != nil {
 		p.Rows = append(p.Rows, v.rowsThatLeftThePage(live, p.Rows)...)
@@ -128,13 +168,11 @@ func showDevices(v *visit) (view, error) {
 	return view{template: "devices", title: p.Sentence, section: "devices", data: p}, err
 }
 
-// addFilledBy returns c plus the columns for which the row has a value.
-func (c optionalColumns) addFilledBy(r *deviceRow) optionalColumns {
-	return optionalColumns{c.Strip || r.Strip.Means != "", c.Signal || r.Signal != "", c.Battery || r.Battery != "", c.Firmware || r.Firmware != ""}
-}
+// Link adds the page's columns to an address of the list.
+func (p devicesPage) Link(address string) string { return withColumns(address, p.Columns) }
 
 // devicesAddress returns the URL of the device list with a filter and a cursor. The extension is ""
-// for the page, and ".csv" for the file.
+// for the page, ".csv" for the file, and "/columns" for the form that chooses the columns.
 func devicesAddress(extension, typed, after string) string {
 	query := url.Values{}
 	if typed != "" {
@@ -151,11 +189,12 @@ func devicesAddress(extension, typed, after string) string {
 
 // findDevices reads one page of the devices that match the filter words.
 func (v *visit) findDevices(typed, after string, size int) (f backend.Found, err error) {
-	query := url.Values{"q": {typed}, "pageSize": {strconv.Itoa(size)}}
-	if after != "" {
-		query.Set("cursor", after)
-	}
-	err = v.get(platform.DevicesPath, query, &f)
+	return v.findDevicesWith(nil, typed, after, size)
+}
+
+// findDevicesWith is findDevices with what further columns show.
+func (v *visit) findDevicesWith(columns devicelist.Columns, typed, after string, size int) (f backend.Found, err error) {
+	err = v.get(platform.DevicesPath, columns.Query(typed, after, size), &f)
 	return f, err
 }
 

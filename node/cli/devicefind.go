@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicelist"
+)
+
+// deviceSearch holds the flags of `dormouse devices find`.
+type deviceSearch struct {
+	columns string
+	json    bool
+}
+
+const deviceSearchHelp = `The words are those of the web page, such as state:late battery:<10 sort:-alarms or sort:/3303/0/5700; docs/api.md lists them.
+Put them in quotes, and after -- if the first one begins with a dash. The default order is by name.`
+
+func (s *deviceSearch) flags(f *flagSet) {
+	f.StringVar(&s.columns, "columns", "state,seen", "the `COLUMNS` after name, endpoint and ID: "+
+		strings.Join(devicelist.Columns(devicelist.Standard).Names(), ", ")+", or resources such as /3303/0/5700, between commas")
+	f.BoolVar(&s.json, "json", false, "print each device as a line of JSON")
+}
+
+// find prints all devices that match the filter words, in their order.
+func (s *deviceSearch) find(p *people) error {
+	search, err := words.Parse(strings.Join(p.arguments, " "))
+	if err != nil {
+		return wrong("a filter has at most %d words and %d bytes", words.MaxWords, words.MaxLength)
+	}
+	if len(search.Unknown) > 0 {
+		return wrong("%s", search.Unknown[0].Text)
+	}
+	if !search.Sorted {
+		search.Order = words.Name
+	}
+	list, err := devicelist.ParseColumns(s.columns)
+	if err != nil {
+		return wrong("%s", err)
+	}
+	list = list.WithOrder(&search)
+	out := columns{out: p.Out}
+	printRow := func(d *backend.FoundDevice, cell func(devicelist.Field) string) error {
+		var cells []string
+		for _, field := range list.Fields(d) {
+			cells = append(cells, cell(field))
+		}
+		return out.row(cells...)
+	}
+	if !s.json {
+		err = printRow(&backend.FoundDevice{}, func(f devicelist.Field) string { return strings.ToUpper(f.Header) })
+	}
+	get := func(path string, query url.Values, result any) error {
+		return p.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
+	}
+	for d, listErr := range list.All(context.Background(), get, search) {
+		if err = errors.Join(err, listErr); err != nil {
+			break
+		}
+		if s.json {
+			err = json.NewEncoder(p.Out).Encode(d)
+		} else {
+			err = printRow(d, func(f devicelist.Field) string { return orNone(f.Text) })
+		}
+	}
+	return out.end(err)
+}

@@ -1,0 +1,187 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/model"
+	"dormouse/codec/platform"
+	"dormouse/codec/protocol"
+	"dormouse/codec/wire"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/relations"
+)
+
+// maxShownBytes bounds a text or an opaque value in a list of devices.
+const maxShownBytes = 256
+
+// addValues adds the last values that the search asks for to a found device. It returns the value of
+// the resource that the search sorts by.
+func (l *searcher) addValues(id ids.Endpoint, d *backend.FoundDevice) (sortedBy lwm2m.Value, err error) {
+	for _, path := range l.resources {
+		last, found, err := l.readLastValue(id, path)
+		if err != nil {
+			return sortedBy, err
+		}
+		registry := l.env.ModelOf(l.whose.tenant)
+		if !found || last.Value.Kind() == lwm2m.KindNone || registry.Secret(path) {
+			continue
+		}
+		if path == l.search.Resource {
+			sortedBy = last.Value
+		}
+		shown := newFoundValue(&last)
+		if shown.Unit, err = l.unitOf(id, path, registry); err != nil {
+			return sortedBy, err
+		}
+		if d.Values == nil {
+			d.Values = map[string]backend.FoundValue{}
+		}
+		d.Values[path.String()] = shown
+	}
+	return sortedBy, nil
+}
+
+// newFoundValue returns a last value as a list shows it, without its unit.
+func newFoundValue(last *endpoint.LastValue) backend.FoundValue {
+	v := last.Value
+	shown := backend.FoundValue{Type: v.Kind().String(), Time: apiTime(last.Time())}
+	if number, text := v.Likely(); text != "" || number.Kind() != lwm2m.KindNone {
+		shown.Likely = cmp.Or(text, number.String())
+		shown.Likely = strings.ToValidUTF8(shown.Likely[:min(len(shown.Likely), maxShownBytes)], "")
+	}
+	if shown.Cut = len(v.Text()) > maxShownBytes; shown.Cut && v.Kind() == lwm2m.KindOpaque {
+		v = lwm2m.Opaque([]byte(v.Text()[:maxShownBytes]))
+	} else if shown.Cut {
+		v = lwm2m.String(strings.ToValidUTF8(v.Text()[:maxShownBytes], ""))
+	}
+	shown.Value = platform.AppendValue(nil, v)
+	return shown
+}
+
+// readLastValue returns the last value of a resource. A malformed record counts as none.
+func (v view) readLastValue(id ids.Endpoint, path lwm2m.Path) (last endpoint.LastValue, found bool, err error) {
+	record, found, err := v.get(v.env.Shards.Of(id), wire.ClassValue, wire.ValueKey(id, path))
+	if err != nil || !found {
+		return last, false, err
+	}
+	last, malformed := endpoint.ParseLastValue(record)
+	return last, malformed == nil, nil
+}
+
+// inSensorUnits are the reusable resources of the OMA registry whose unit a device tells in Sensor
+// Units: measured and range limits, the sensor's value and its axes, analog input and set point.
+var inSensorUnits = []uint16{5600, 5601, 5602, 5603, 5604, 5700, 5702, 5703, 5704, 5900}
+
+// unitOf returns the unit that the device has told for a resource, or else that of its definition.
+func (v view) unitOf(id ids.Endpoint, path lwm2m.Path, registry *model.Registry) (string, error) {
+	if slices.Contains(inSensorUnits, path.Resource()) {
+		last, _, err := v.readLastValue(id, path.Prefix(2).Child(protocol.SensorUnits))
+		if unit := mapping.UnitText(last.Value); err != nil || unit != "" {
+			return unit, err
+		}
+	}
+	return describeResource(registry, path).Unit, nil
+}
+
+// describeResource returns what the definitions say of a resource. Some have a sentence in the place
+// of the unit, which it leaves out.
+func describeResource(registry *model.Registry, path lwm2m.Path) backend.Resource {
+	described := backend.Resource{Path: path.String()}
+	if o := registry.Object(path.Object(), lwm2m.Version{}); o != nil {
+		described.Object = o.Name
+	}
+	if r := registry.Resource(path.Object(), lwm2m.Version{}, path.Resource()); r != nil {
+		if described.Name = r.Name; strings.Count(r.Units, " ") < 2 {
+			described.Unit = r.Units
+		}
+	}
+	return described
+}
+
+// groupNames returns the sorted names of the groups that hold a device directly.
+func (l *searcher) groupNames(id ids.Endpoint) (names []string, err error) {
+	prefix := relations.Prefix(id.Object(), platform.AssetParents)
+	err = l.state.Scan(l.env.Shards.Of(id), wire.ClassRelation, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
+		if link, ok := relations.ParseKey(key); ok && l.args.Tree[link.Other].Name != "" {
+			names = append(names, l.args.Tree[link.Other].Name)
+		}
+		return true
+	})
+	slices.SortFunc(names, words.CompareTexts)
+	return names, err
+}
+
+// Resources implements backend.ResourceFinder. IDs are hashes, so the first devices by ID are a fair
+// sample.
+func (f *Fleet) Resources(ctx context.Context, s words.Search, name string) (backend.Resources, error) {
+	sample, err := f.Find(ctx, s.SortedBy(words.ByID, lwm2m.Path{}), backend.Page{Size: backend.ResourceSample})
+	if err != nil {
+		return backend.Resources{}, err
+	}
+	v, registry := f.request(), f.env.ModelOf(f.whose.tenant)
+	devices := map[lwm2m.Path]int{} // how many of the sample have a value
+	for _, d := range sample.Devices {
+		id, err := ids.ParseObject(d.ID)
+		if err != nil {
+			return backend.Resources{}, err
+		}
+		prefix := wire.EndpointKey(id.Endpoint())
+		err = v.state.Scan(v.env.Shards.Of(id.Endpoint()), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
+			if path, _, err := lwm2m.ParseStoredPath(key[len(prefix):]); err == nil {
+				devices[path]++
+			}
+			return true
+		})
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return backend.Resources{}, err
+		}
+	}
+	if name != "" {
+		addDefinedResources(devices, registry)
+	}
+	found := backend.Resources{Resources: []backend.Resource{}, Sampled: len(sample.Devices), Unknown: s.Unknown}
+	reportedFirst := func(a, b lwm2m.Path) int {
+		return cmp.Or(cmp.Compare(min(devices[b], 1), min(devices[a], 1)), a.Compare(b))
+	}
+	for _, path := range slices.SortedFunc(maps.Keys(devices), reportedFirst) {
+		r := describeResource(registry, path)
+		if r.Devices = devices[path]; registry.Secret(path) || !isNamed(&r, name) {
+			continue
+		}
+		if found.More = len(found.Resources) == backend.MaxResources; found.More {
+			break
+		}
+		found.Resources = append(found.Resources, r)
+	}
+	return found, nil
+}
+
+// addDefinedResources adds the first instance of each defined resource that can have a value.
+func addDefinedResources(devices map[lwm2m.Path]int, registry *model.Registry) {
+	for _, o := range registry.Objects() {
+		for _, r := range o.Resources {
+			path := lwm2m.NewPath(o.ID, 0, r.ID)
+			if r.Multiple {
+				path = path.Child(0)
+			}
+			if r.Operations&model.Read != 0 {
+				devices[path] += 0
+			}
+		}
+	}
+}
+
+// isNamed reports that each word of name occurs in the resource's name, its object's name or its path.
+func isNamed(r *backend.Resource, name string) bool {
+	text := strings.ToLower(r.Object + " " + r.Name + " " + r.Path)
+	return !slices.ContainsFunc(strings.Fields(strings.ToLower(name)), func(word string) bool { return !strings.Contains(text, word) })
+}

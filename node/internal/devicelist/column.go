@@ -1,0 +1,201 @@
+// Package devicelist defines the columns of a list of devices, and reads all pages of such a list from
+// the API. The web page, its CSV file and the command line share it, so they show the same.
+package devicelist
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+// A Column is one thing that a list shows of each device. The name is always shown, and is no Column.
+type Column struct {
+	Name     string // as it is typed: "battery", or the path of a resource
+	Title    string // empty for a resource, whose name the API knows
+	Order    words.Order
+	Resource lwm2m.Path // for words.ByValue
+}
+
+// Standard lists the columns that are no resources.
+var Standard = []Column{
+	{Name: "state", Title: "State", Order: words.ByState},
+	{Name: "next", Title: "Check-ins in 24 h, and next", Order: words.Next},
+	{Name: "seen", Title: "Last seen", Order: words.BySeen},
+	{Name: "alarms", Title: "Open alarms", Order: words.ByAlarms},
+	{Name: "waiting", Title: "Waiting", Order: words.ByWaiting},
+	{Name: "signal", Title: "Signal", Order: words.BySignal},
+	{Name: "battery", Title: "Battery", Order: words.ByBattery},
+	{Name: "fw", Title: "Firmware", Order: words.ByFirmware},
+	{Name: "hw", Title: "Hardware", Order: words.ByHardware},
+	{Name: "type", Title: "Type", Order: words.ByType},
+	{Name: "group", Title: "Group", Order: words.ByGroup},
+	{Name: "cell", Title: "Radio cell", Order: words.ByCell},
+	{Name: "serial", Title: "Serial number", Order: words.BySerial},
+}
+
+// MaxResources bounds the columns that are resources. The API shows one more: that of the order.
+const MaxResources = backend.MaxFoundValues - 1
+
+// Columns are the columns of a list, from left to right.
+type Columns []Column
+
+// ParseColumns reads names between commas. A column has the name of its order, so it takes whatever
+// sort: takes. It drops repetitions, and the name, endpoint and ID, which every list has. An error
+// is a sentence for people.
+func ParseColumns(text string) (list Columns, err error) {
+	resources := 0
+	for name := range strings.SplitSeq(text, ",") {
+		if name = strings.TrimSpace(name); name == "" {
+			continue
+		}
+		s, err := words.Parse("sort:" + words.Quote(name))
+		if err == nil && s.Sorted && (s.Order == words.Name || s.Order == words.ByEndpoint || s.Order == words.ByID) {
+			continue
+		}
+		c, found := columnOf(&s)
+		if err != nil || !found || s.Order.Descending() {
+			return nil, fmt.Errorf("%.80q is no column. There are %s, and resources such as /3303/0/5700", name, strings.ReplaceAll(Columns(Standard).String(), ",", ", "))
+		}
+		if slices.Contains(list, c) {
+			continue
+		}
+		if list = append(list, c); c.Order == words.ByValue {
+			resources++
+		}
+		if resources > MaxResources {
+			return nil, fmt.Errorf("%q is a resource too many: a list shows at most %d", name, MaxResources)
+		}
+	}
+	return list, nil
+}
+
+// columnOf returns the column by which a search sorts, if there is one.
+func columnOf(s *words.Search) (c Column, found bool) {
+	if s.Order.Ascending() == words.ByValue {
+		return Column{Name: s.Resource.String(), Order: words.ByValue, Resource: s.Resource}, true
+	}
+	i := slices.IndexFunc(Standard, func(c Column) bool { return c.Sorts(s) })
+	return Standard[max(i, 0)], i >= 0
+}
+
+// Sorts reports that the words of a search sort by the column, in either direction.
+func (c Column) Sorts(s *words.Search) bool {
+	return s.Sorted && s.Order.Ascending() == c.Order && s.Resource == c.Resource
+}
+
+// WithOrder adds the column by which a search sorts, so that the order can be seen.
+func (list Columns) WithOrder(s *words.Search) Columns {
+	if c, found := columnOf(s); found && !slices.Contains(list, c) {
+		return append(slices.Clone(list), c)
+	}
+	return list
+}
+
+// Names returns the names of the columns.
+func (list Columns) Names() []string {
+	names := make([]string, len(list))
+	for i, c := range list {
+		names[i] = c.Name
+	}
+	return names
+}
+
+// String returns what ParseColumns reads.
+func (list Columns) String() string { return strings.Join(list.Names(), ",") }
+
+// A Field is a cell of a table for programs and spreadsheets.
+type Field struct {
+	Header, Text string
+	Number       bool // Text is a number, as JSON writes it
+}
+
+// Fields returns the name, endpoint and ID of a device, and the fields of each column. A resource
+// has three: value, unit and time. The headers are the same for all devices.
+func (list Columns) Fields(d *backend.FoundDevice) []Field {
+	fields := []Field{{Header: "name", Text: d.Name}, {Header: "endpoint", Text: d.Endpoint}, {Header: "id", Text: d.ID}}
+	text := func(header, text string) { fields = append(fields, Field{Header: header, Text: text}) }
+	moment := func(header string, t time.Time) {
+		if text(header, ""); !t.IsZero() {
+			fields[len(fields)-1].Text = t.UTC().Format(time.RFC3339)
+		}
+	}
+	number := func(header string, n *int64) {
+		if text(header, ""); n != nil {
+			fields[len(fields)-1] = Field{header, strconv.FormatInt(*n, 10), true}
+		}
+	}
+	for _, c := range list {
+		switch c.Order {
+		case words.ByState:
+			text("state", d.State)
+			moment("since", d.Since)
+		case words.Next:
+			moment("next", d.Next)
+		case words.BySeen:
+			moment("last heard", d.LastContact)
+		case words.ByAlarms:
+			number("open alarms", new(d.OpenAlarms()))
+		case words.ByWaiting:
+			number("waiting", &d.Waiting)
+		case words.BySignal:
+			number("signal dBm", d.Signal)
+		case words.ByBattery:
+			number("battery %", d.Battery)
+		case words.ByValue:
+			v := d.Values[c.Name]
+			value, isNumber := ValueText(&v)
+			fields = append(fields, Field{c.Name, value, isNumber})
+			text(c.Name+" unit", v.Unit)
+			moment(c.Name+" time", v.Time)
+		default:
+			text(strings.ToLower(cmp.Or(shortTitles[c.Order], c.Title)), c.Text(d))
+		}
+	}
+	return fields
+}
+
+// shortTitles replace the titles of columns in the headers of fields.
+var shortTitles = map[words.Order]string{words.ByCell: "cell", words.BySerial: "serial"}
+
+// Text returns what a column of texts shows of a device, and "" for any other column.
+func (c Column) Text(d *backend.FoundDevice) string {
+	switch c.Order {
+	case words.ByFirmware:
+		return d.Firmware
+	case words.ByHardware:
+		return d.Hardware
+	case words.ByType:
+		return d.Type
+	case words.ByGroup:
+		return strings.Join(d.Groups, ", ")
+	case words.ByCell:
+		return d.Cell
+	case words.BySerial:
+		return d.Serial
+	}
+	return ""
+}
+
+// ValueText returns a value as plain text, and whether that is a number. Opaque bytes appear as what
+// they are likely to be, because that is how they are sorted.
+func ValueText(v *backend.FoundValue) (text string, isNumber bool) {
+	switch {
+	case v.Likely != "":
+		text = v.Likely
+	case json.Unmarshal(v.Value, &text) != nil:
+		text = string(v.Value)
+		return text, text != "" && text != "true" && text != "false"
+	}
+	if v.Cut {
+		text += "…"
+	}
+	return text, false
+}

@@ -1,0 +1,194 @@
+package roster
+
+import (
+	"cmp"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/rhythm"
+	"dormouse/codec/words"
+)
+
+// A SortKey is the value by which a device is sorted, whatever the direction.
+type SortKey struct {
+	number uint64 // ascends with the value, or is textKey or missingKey
+	text   string // for textKey; for a large integer, its exact digits
+}
+
+// Numbers come first in both directions, then texts, then the devices that have no value.
+const (
+	lastNumberKey = math.MaxUint64 - 2
+	textKey       = math.MaxUint64 - 1
+	missingKey    = math.MaxUint64
+)
+
+// NoKey is the key of a device that lacks the value.
+var NoKey = SortKey{number: missingKey}
+
+// CountKey returns the key of a number that is not negative.
+func CountKey(n int64) SortKey { return SortKey{number: uint64(n)} }
+
+// TimeKey returns the key of a time, to the millisecond.
+func TimeKey(t time.Time) SortKey {
+	if t.IsZero() {
+		return NoKey
+	}
+	return CountKey(max(t.UnixMilli(), 0))
+}
+
+// StateKey returns the key of a state. Those that need attention come first.
+func StateKey(s rhythm.State) SortKey { return SortKey{number: ranks[place(s)]} }
+
+// TextKey returns the key of a text, of which the first maxPlaceName bytes count.
+func TextKey(text string) SortKey {
+	if text == "" {
+		return NoKey
+	}
+	return SortKey{textKey, text[:min(len(text), maxPlaceName)]}
+}
+
+// ValueKey returns the key of a resource's value. All kinds of numbers compare with one another,
+// exactly. Bytes count as the text or the number that they are likely to be.
+func ValueKey(v lwm2m.Value) SortKey {
+	const exact = 1 << 53 // a float64 holds all integers below it
+	switch v.Kind() {
+	case lwm2m.KindInteger, lwm2m.KindTime:
+		key := floatKey(float64(v.Int()))
+		if v.Int() >= exact || v.Int() <= -exact {
+			key.text = strconv.FormatUint(uint64(v.Int()), 10) // this ascends among negative numbers too
+		}
+		return key
+	case lwm2m.KindUnsigned:
+		key := floatKey(float64(v.Uint()))
+		if v.Uint() >= exact {
+			key.text = v.String()
+		}
+		return key
+	case lwm2m.KindFloat:
+		return floatKey(v.Float64())
+	case lwm2m.KindOpaque:
+		number, text := v.Likely()
+		if f, err := strconv.ParseFloat(text, 64); err == nil {
+			v = lwm2m.Float(f)
+		} else if text != "" {
+			v = lwm2m.String(text)
+		} else if number.Kind() != lwm2m.KindNone {
+			v = number
+		} else {
+			break
+		}
+		return ValueKey(v)
+	}
+	key := TextKey(v.String())
+	key.text = strings.Clone(key.text) // so that a column does not keep the rest of a long text
+	return key
+}
+
+// floatKey maps the bits of a float to an integer of the same order.
+func floatKey(f float64) SortKey {
+	switch bits := math.Float64bits(f); {
+	case math.IsNaN(f):
+		return NoKey
+	case f < 0:
+		return SortKey{number: ^bits}
+	default:
+		return SortKey{number: bits | 1<<63}
+	}
+}
+
+// An Ordering places devices in the order of a search, and compares their places. Devices with
+// equal values go by ascending ID in both directions.
+type Ordering struct {
+	order        words.Order
+	compareTexts func(a, b string) int
+}
+
+// NewOrdering returns the ordering of a search.
+func NewOrdering(s *words.Search) Ordering {
+	switch by := s.Order.Ascending(); {
+	case by == words.Name:
+		return Ordering{s.Order, strings.Compare}
+	case by == words.ByFirmware || by == words.ByValue && holdsVersion(s.Resource):
+		return Ordering{s.Order, words.CompareVersions}
+	}
+	return Ordering{s.Order, words.CompareTexts}
+}
+
+// holdsVersion reports that a resource is a version of firmware, hardware or software.
+func holdsVersion(p lwm2m.Path) bool {
+	switch [2]uint16{p.Object(), p.Resource()} {
+	case [2]uint16{3, 3}, [2]uint16{3, 18}, [2]uint16{3, 19}, [2]uint16{5, 7}, [2]uint16{9, 1}:
+		return true
+	}
+	return false
+}
+
+// Compare orders two places.
+func (o Ordering) Compare(p, q Place) int {
+	if p.Key != q.Key {
+		return cmp.Compare(p.Key, q.Key)
+	}
+	if p.Name != q.Name {
+		order := o.compareTexts(p.Name, q.Name)
+		if order != 0 && o.order.Descending() {
+			return -order
+		} else if order != 0 {
+			return order
+		}
+	}
+	return cmp.Compare(p.ID, q.ID)
+}
+
+// PlaceOf returns the place of a device that has the key.
+func (o Ordering) PlaceOf(id ids.Object, key SortKey) Place {
+	if o.order.Descending() && key.number <= lastNumberKey {
+		key.number = lastNumberKey - key.number
+	}
+	if key.text != "" { // JSON would change malformed text on its way to another node
+		key.text = strings.ToValidUTF8(key.text, "")
+	}
+	return Place{Key: key.number, Name: key.text, ID: id}
+}
+
+// Place returns the place of a device by what its table holds. That is any order but by battery,
+// signal, group or value.
+func (o Ordering) Place(e *Entry) Place {
+	var key SortKey
+	switch by, s := o.order.Ascending(), &e.row.status; by {
+	case words.Next, words.Name, words.New:
+		p := e.Place(by)
+		if o.order.Descending() {
+			p.Key = ^p.Key
+		}
+		return p
+	case words.ByID:
+		key.number = min(uint64(e.ID()), lastNumberKey)
+	case words.ByState:
+		key.number = ranks[s.state]
+	case words.BySeen:
+		if key = CountKey(int64(s.heard)*1000 + int64(s.heardMillis)); s.heard == 0 {
+			key = NoKey
+		}
+	case words.ByWaiting:
+		key.number = uint64(s.waiting)
+	case words.ByAlarms:
+		key.number = uint64(s.openAlarms)
+	case words.ByFirmware:
+		key = TextKey(e.shared(sharedFirmware))
+	case words.ByHardware:
+		key = TextKey(e.shared(sharedHardware))
+	case words.ByType:
+		key = TextKey(e.kind())
+	case words.ByCell:
+		key = TextKey(e.shared(sharedCell))
+	case words.BySerial:
+		key = TextKey(e.own(ownSerial))
+	case words.ByEndpoint:
+		key = TextKey(e.own(ownEndpoint))
+	}
+	return o.PlaceOf(e.ID(), key)
+}

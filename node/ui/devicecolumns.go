@@ -1,0 +1,253 @@
+package ui
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicelist"
+	"dormouse/node/ui/words"
+)
+
+// defaultColumns are shown to users who chose none, as far as a device on the page has a value.
+var defaultColumns = mustParseColumns("state,next,waiting,signal,battery,fw")
+
+func mustParseColumns(text string) devicelist.Columns {
+	list, err := devicelist.ParseColumns(text)
+	if err != nil {
+		panic("ui: " + err.Error())
+	}
+	return list
+}
+
+// defaultColumnsName asks for defaultColumns in an address, whatever the user has chosen.
+const defaultColumnsName = "default"
+
+// columnsInAddress returns the columns that the parameter "columns" names. If chosen is false, they
+// are the default ones.
+func columnsInAddress(v *visit) (list devicelist.Columns, chosen bool, err error) {
+	text := strings.Join(v.URL.Query()["columns"], ",")
+	if text == "" || text == defaultColumnsName {
+		return defaultColumns, false, nil
+	}
+	if list, err = devicelist.ParseColumns(text); err != nil {
+		return nil, false, invalidInput("%s.", err)
+	}
+	return list, true, nil
+}
+
+// columnsParameter returns the value of the parameter "columns" for a choice, which may be empty.
+func columnsParameter(list devicelist.Columns) string { return cmp.Or(list.String(), "name") }
+
+// withColumns adds the parameter "columns" to an address of the list, unless columns is empty.
+func withColumns(address, columns string) string {
+	if columns == "" {
+		return address
+	}
+	separator := "?"
+	if strings.Contains(address, "?") {
+		separator = "&"
+	}
+	return address + separator + "columns=" + strings.NewReplacer("%2C", ",", "%2F", "/").Replace(url.QueryEscape(columns))
+}
+
+// sortsByAnyColumn reports that all nodes know the further orders, and show values and groups.
+func (s *site) sortsByAnyColumn() bool {
+	return s.FormatLevel == nil || s.FormatLevel() >= format.Third
+}
+
+// readableColumns drops the resources if the user may not read values, so that a colleague's link
+// still opens. note says so, or is empty.
+func readableColumns(v *visit, list devicelist.Columns) (_ devicelist.Columns, note string) {
+	isResource := func(c devicelist.Column) bool { return c.Order == filter.ByValue }
+	if v.can(access.DataRead) || !slices.ContainsFunc(list, isResource) {
+		return list, ""
+	}
+	return slices.DeleteFunc(slices.Clone(list), isResource), "The columns with values are left out, because you may not read the data of devices."
+}
+
+// columnHead is the head of a column of the device list.
+type columnHead struct {
+	Title   string
+	Path    string // of a resource
+	Sort    string // the value of aria-sort, if the list is sorted by this column
+	Address string // link to the list sorted by it, or "" if the cluster cannot do that yet
+	Class   string
+}
+
+// highestFirst are the orders that a first click turns round, because the high values matter.
+var highestFirst = []filter.Order{filter.ByAlarms, filter.ByWaiting, filter.BySeen}
+
+// newColumnHead returns the head of a column. Its link sorts by the column, or reverses that order.
+func newColumnHead(v *visit, c devicelist.Column, s filter.Search, resources []backend.Resource) columnHead {
+	h := columnHead{Title: c.Title, Class: columnClass(c)}
+	if i := slices.IndexFunc(resources, func(r backend.Resource) bool { return r.Path == c.Name }); i >= 0 {
+		h.Title, h.Path = resourceTitle(&resources[i]), c.Name
+	}
+	next := c.Order
+	switch {
+	case c.Sorts(&s) && s.Order.Descending():
+		h.Sort = "descending"
+	case c.Sorts(&s):
+		h.Sort, next = "ascending", next.Reversed()
+	case slices.Contains(highestFirst, next):
+		next = next.Reversed()
+	}
+	if next <= filter.New || v.site.sortsByAnyColumn() {
+		sorted := s.SortedBy(next, c.Resource)
+		h.Address = devicesAddress("", sorted.String(), "")
+	}
+	return h
+}
+
+// resourceTitle names a resource for people, as in "Battery Level" or "Temperature 1". A name that
+// many objects share comes after the name of the object.
+func resourceTitle(r *backend.Resource) string {
+	path, _ := lwm2m.ParsePath(r.Path) // the API writes valid paths
+	const firstReusable, lastReusable, sensorValue = 2048, 26240, 5700
+	object := r.Object
+	if path.Instance() > 0 {
+		object += " " + strconv.Itoa(int(path.Instance()))
+	}
+	switch id := path.Resource(); {
+	case r.Name == "":
+		return "Resource"
+	case id == sensorValue:
+		return object
+	case id >= firstReusable && id <= lastReusable || path.Instance() > 0:
+		return object + ": " + r.Name
+	}
+	return r.Name
+}
+
+// columnClass returns the CSS class of a column's cells.
+func columnClass(c devicelist.Column) string {
+	switch c.Order {
+	case filter.ByState:
+		return "is"
+	case filter.Next:
+		return "wide"
+	case filter.ByWaiting, filter.ByAlarms, filter.BySignal, filter.ByBattery, filter.ByValue:
+		return "r opt"
+	}
+	return "opt"
+}
+
+// deviceCell is a cell of the device list.
+type deviceCell struct {
+	ID       string // set if the cell is live
+	Class    string
+	Label    string // the column's title, for narrow screens
+	Template string
+	Of       any
+}
+
+// plainCell is a text with an optional note and time below it.
+type plainCell struct {
+	Text, Title string
+	Kind        string // colours the text: late or bad
+	Note        string
+	At          words.Moment
+}
+
+// newDeviceCell formats what a column shows of a device. empty reports that there is nothing to show.
+func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *deviceRow, clock words.Clock) (cell deviceCell, empty bool) {
+	var plain plainCell
+	switch c.Order {
+	case filter.ByState:
+		return deviceCell{ID: "state-" + d.ID, Template: "state-cell", Of: r.Rhythm}, false
+	case filter.Next:
+		return deviceCell{ID: "strip-" + d.ID, Template: "contact-timeline", Of: r.Strip}, r.Strip.Means == ""
+	case filter.ByWaiting:
+		return deviceCell{ID: "waits-" + d.ID, Template: "waiting-count", Of: r.Waiting}, false
+	case filter.BySeen:
+		plain.At = clock.Moment(d.LastContact)
+	case filter.ByAlarms:
+		plain = newAlarmsCell(d)
+	case filter.BySignal:
+		plain.Text = r.Signal
+	case filter.ByBattery:
+		if plain.Text = r.Battery; r.BatteryLow {
+			plain.Kind = "late"
+		}
+	case filter.ByValue:
+		if value, found := d.Values[c.Name]; found {
+			plain = newValueCell(&value, clock)
+		}
+	default:
+		plain.Text = c.Text(d)
+	}
+	id := "cell-" + strings.ReplaceAll(c.Name, "/", "_") + "-" + d.ID
+	return deviceCell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
+}
+
+// newAlarmsCell shows the number of open alarms, and how many have the worst severity.
+func newAlarmsCell(d *backend.FoundDevice) plainCell {
+	for i, severity := range filter.Severities {
+		if n := d.Alarms[severity]; n > 0 {
+			kind := [...]string{"bad", "bad", "late", ""}[i]
+			return plainCell{Text: words.Number(d.OpenAlarms()), Kind: kind, Note: words.Number(int64(n)) + " " + severity}
+		}
+	}
+	return plainCell{Text: "0", Kind: "nil"}
+}
+
+// maxCellLength limits the characters of a value in the list.
+const maxCellLength = 40
+
+// newValueCell shows a last value with its unit and its age.
+func newValueCell(v *backend.FoundValue, clock words.Clock) plainCell {
+	text, isNumber := devicelist.ValueText(v)
+	cell := plainCell{Text: text, At: clock.Moment(v.Time)}
+	if n, err := strconv.ParseInt(text, 10, 64); isNumber && err == nil {
+		cell.Text = words.Number(n)
+	} else if f, err := strconv.ParseFloat(text, 64); v.Type == "Float" && isNumber && err == nil {
+		cell.Text, cell.Title = words.Decimal(f), text
+	} else if v.Type == "Boolean" {
+		cell.Text = map[string]string{"true": "Yes", "false": "No"}[text]
+	} else if r := []rune(text); len(r) > maxCellLength {
+		cell.Text, cell.Title = string(r[:maxCellLength])+"…", text
+	}
+	if v.Unit != "" && cell.Text != "" {
+		cell.Text += "\u00a0" + formatUnit(v.Unit)
+	}
+	return cell
+}
+
+// fillTable adds the heads and the rows to the page. Of the default columns it leaves out those that
+// are empty. Cells of the sorted column are not live, because rows stay where they are.
+func (p *devicesPage) fillTable(v *visit, columns devicelist.Columns, s filter.Search, found *backend.Found) {
+	for i := range found.Devices {
+		p.Rows = append(p.Rows, newDeviceRow(&found.Devices[i], v.clock))
+	}
+	p.NameHead = newColumnHead(v, devicelist.Column{Title: "Device", Order: filter.Name}, s, nil)
+	for _, c := range columns {
+		head, cells, filled := newColumnHead(v, c, s, found.Resources), make([]deviceCell, len(p.Rows)), false
+		for i := range cells {
+			cell, empty := newDeviceCell(c, &found.Devices[i], &p.Rows[i], v.clock)
+			if c.Sorts(&s) && cell.Template == "plain-cell" {
+				cell.ID = ""
+			}
+			cell.Class, cell.Label = head.Class, head.Title
+			cells[i], filled = cell, filled || !empty
+		}
+		if !filled && !p.Chosen && !c.Sorts(&s) {
+			continue
+		}
+		p.Heads = append(p.Heads, head)
+		for i := range cells {
+			p.Rows[i].Cells = append(p.Rows[i].Cells, cells[i])
+		}
+	}
+}
+
+// agingOrders are those that follow from the last pass over the states of devices. All others are
+// current.
+var agingOrders = []filter.Order{filter.Next, filter.ByState, filter.BySeen, filter.ByWaiting, filter.ByAlarms, filter.ByGroup}

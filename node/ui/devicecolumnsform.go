@@ -1,0 +1,141 @@
+package ui
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicelist"
+	"dormouse/node/internal/preferences"
+)
+
+func init() {
+	pages["devices/columns"] = page{show: showColumnsForm, actions: map[string]formAction{
+		"save": saveColumns, "reset": resetColumns, "find": func(*visit) (string, error) { return "", errShowFormAgain },
+	}}
+}
+
+// columnsForm lets a user choose the columns of the device list.
+type columnsForm struct {
+	Back        string // link to the list as it was
+	Standard    []columnChoice
+	Objects     []objectChoices
+	Find        string // the name or path that the user looks for
+	NoneFound   bool
+	More        bool   // not all resources are listed
+	Unavailable string // why no resources can be chosen
+}
+
+type columnChoice struct {
+	Name, Title string
+	Chosen      bool
+	Reported    bool // a device has a value
+}
+
+// objectChoices are the resources of one object.
+type objectChoices struct {
+	Title   string
+	Choices []columnChoice
+}
+
+// showColumnsForm offers the standard columns, the chosen resources, and those that the listed devices
+// have values for or that have the name which the user looks for.
+func showColumnsForm(v *visit) (view, error) {
+	columns, _, err := columnsInAddress(v)
+	if err != nil {
+		return view{}, err
+	}
+	chosen, typed := columns.Names(), v.URL.Query().Get("q")
+	if v.PostForm.Has("do") {
+		chosen = v.PostForm["column"]
+	}
+	f := columnsForm{Back: withColumns(devicesAddress("", typed, ""), v.URL.Query().Get("columns")), Find: v.formText("find")}
+	for _, c := range devicelist.Standard {
+		if c.Order != filter.ByGroup || v.site.sortsByAnyColumn() {
+			f.Standard = append(f.Standard, columnChoice{Name: c.Name, Title: c.Title, Chosen: slices.Contains(chosen, c.Name)})
+		}
+	}
+	switch {
+	case !v.site.sortsByAnyColumn():
+		f.Unavailable = "Values and groups can be columns when the upgrade of the cluster is finalized."
+	case !v.can(access.DataRead):
+		f.Unavailable = "You may not read the data of devices, so values cannot be columns."
+	default:
+		err = f.offerResources(v, typed, chosen)
+	}
+	return view{template: "device-columns", title: "Columns of the device list", section: "devices", data: f}, err
+}
+
+// offerResources lists the resources by object. The chosen ones are always among them.
+func (f *columnsForm) offerResources(v *visit, typed string, chosen []string) error {
+	var offered backend.Resources
+	if err := v.get(backend.ResourcesPath, url.Values{"q": {typed}, "resourceName": {f.Find}}, &offered); err != nil {
+		return err
+	}
+	list := offered.Resources
+	for _, name := range append(slices.Clone(chosen), f.Find) {
+		path, isResource := filter.ParseResource(name)
+		if !isResource || slices.ContainsFunc(list, func(r backend.Resource) bool { return r.Path == path.String() }) || len(list) > 2*backend.MaxResources {
+			continue
+		}
+		described, err := describeResource(v, path.String())
+		if err != nil && asPageError(err).Status >= 500 {
+			return err
+		}
+		list = append(list, described...) // none for a secret
+	}
+	_, isPath := filter.ParseResource(f.Find)
+	f.More, f.NoneFound = offered.More, len(offered.Resources) == 0 && f.Find != "" && !isPath
+	for _, r := range list {
+		object, _, _ := strings.Cut(r.Path[1:], "/")
+		title := strings.TrimSpace(r.Object + " /" + object)
+		i := slices.IndexFunc(f.Objects, func(o objectChoices) bool { return o.Title == title })
+		if i < 0 {
+			i, f.Objects = len(f.Objects), append(f.Objects, objectChoices{Title: title})
+		}
+		choice := columnChoice{Name: r.Path, Title: r.Name, Chosen: slices.Contains(chosen, r.Path), Reported: r.Devices > 0}
+		f.Objects[i].Choices = append(f.Objects[i].Choices, choice)
+	}
+	return nil
+}
+
+// describeResource asks the API for the name of a resource. It fails for one that cannot be a column.
+func describeResource(v *visit, path string) ([]backend.Resource, error) {
+	found, err := v.findDevicesWith(mustParseColumns(path), "", "", 1)
+	return found.Resources, err
+}
+
+// saveColumns stores the ticked columns as the user's choice, and leads to the list with them. A path
+// in the search field counts as ticked. Columns that were there keep their places.
+func saveColumns(v *visit) (string, error) {
+	ticked := v.PostForm["column"]
+	if _, isPath := filter.ParseResource(v.formText("find")); isPath {
+		ticked = append(slices.Clone(ticked), v.formText("find"))
+	}
+	before, wasChosen, _ := columnsInAddress(v) // wrong ones have no places to keep
+	if wasChosen {
+		ticked = append(slices.DeleteFunc(before.Names(), func(name string) bool { return !slices.Contains(ticked, name) }), ticked...)
+	}
+	columns, err := devicelist.ParseColumns(strings.Join(ticked, ","))
+	if err != nil {
+		return "", invalidInput("%s.", err)
+	}
+	if _, err := v.findDevicesWith(columns, "", "", 1); err != nil { // the API refuses secrets
+		return "", err
+	}
+	return storeColumns(v, strings.Split(columnsParameter(columns), ","))
+}
+
+func resetColumns(v *visit) (string, error) { return storeColumns(v, []string{}) }
+
+// storeColumns makes the columns the user's own, and returns the address of the list with them. Until
+// an upgrade is finalized, they are only in that address.
+func storeColumns(v *visit, names []string) (address string, err error) {
+	if v.site.storesPreferences() {
+		err = v.changePreferences(preferences.Change{DeviceColumns: &names})
+	}
+	return withColumns(devicesAddress("", v.URL.Query().Get("q"), ""), strings.Join(names, ",")), err
+}
