@@ -79,9 +79,7 @@ func (a *askCommand) run() error {
 	if a.text, err = a.operationText(words); err != nil {
 		return err
 	}
-	if err := a.confirmCommands(a.text, a.group != ""); err != nil {
-		return err
-	}
+	a.warnOfHazards(a.text, a.group != "")
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process

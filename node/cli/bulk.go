@@ -98,9 +98,7 @@ func (b *bulkCommand) runCommand() error {
 	if err != nil {
 		return err
 	}
-	if err := b.confirmCommands(text, true); err != nil {
-		return err
-	}
+	b.warnOfHazards(text, true)
 	return b.start("c8y_Command", map[string]string{"text": text})
 }
 

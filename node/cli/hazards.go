@@ -1,22 +1,23 @@
 package cli
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
-	"strings"
+	"time"
 
 	"dormouse/node/internal/hazard"
 )
 
-// yesFlag declares --yes for a verb that calls confirmCommands.
+// timeToStop is how long a person has to stop a command that loses data.
+const timeToStop = 5 * time.Second
+
+// yesFlag declares --yes for a verb that calls warnOfHazards.
 func (inv *invocation) yesFlag(f *flagSet) {
-	f.BoolVar(&inv.yes, "yes", false, "at a terminal, do not ask before a factory reset or another command that loses data")
+	f.BoolVar(&inv.yes, "yes", false, "at a terminal, do not wait 5 s before a factory reset or another command that loses data")
 }
 
-// confirmCommands warns about hazardous commands. At a terminal it asks before one that loses data.
-// Without a terminal it goes on, because nobody could answer.
-func (inv *invocation) confirmCommands(text string, forMany bool) error {
+// warnOfHazards warns about hazardous commands. At a terminal it waits before one that loses data.
+// It asks no question, because scripts run at terminals too, and would hang.
+func (inv *invocation) warnOfHazards(text string, forMany bool) {
 	least, whom := hazard.Destroys, "the device"
 	if forMany {
 		least, whom = hazard.Interrupts, "all these devices"
@@ -24,13 +25,8 @@ func (inv *invocation) confirmCommands(text string, forMany bool) error {
 	for _, warning := range hazard.Warnings(text, least) {
 		_ = inv.say("dormouse: warning: %s", warning)
 	}
-	if _, typed := inv.terminal(); !typed || inv.yes || hazard.Warnings(text, hazard.Destroys) == nil {
-		return nil
+	if _, typed := inv.terminal(); typed && !inv.yes && hazard.Warnings(text, hazard.Destroys) != nil {
+		fmt.Fprintf(inv.Err, "It goes to %s in %s. Ctrl-C stops it.\n", whom, timeToStop)
+		time.Sleep(timeToStop)
 	}
-	fmt.Fprintf(inv.Err, "Send it to %s? [y/N] ", whom)
-	answer, _ := bufio.NewReader(inv.In).ReadString('\n') // no answer is a no
-	if answer = strings.ToLower(strings.TrimSpace(answer)); answer != "y" && answer != "yes" {
-		return errors.New("nothing was sent")
-	}
-	return nil
 }

@@ -16,9 +16,7 @@ func declarePostOperations(inv *invocation) command {
 		if err != nil {
 			return err
 		}
-		if err := inv.confirmCommands(text, true); err != nil {
-			return err
-		}
+		inv.warnOfHazards(text, true)
 		return inv.setPostOperations(text)
 	}
 	return command{

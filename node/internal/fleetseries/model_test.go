@@ -44,7 +44,7 @@ func compareWithModel(t *testing.T, r *rand.Rand) {
 	// The values lie around the border of two stored spans of time, and end now or long ago.
 	border := time.UnixMilli(series.BucketOf(time.Now().UnixMilli()).End())
 	<-time.After(time.Until(border.Add(pick(r, 40*time.Hour, 60*time.Hour, 600*time.Hour)))) // on the clock of synctest
-	all := randomMeasurements(r, f.devices+1, border) // the filter does not find the last device
+	all := randomMeasurements(r, f.devices+1, border)                                        // the filter does not find the last device
 	r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	for _, some := range [][]platform.Measurement{all[:len(all)*3/4], all[len(all)*3/4:]} {
 		f.node.Rules = nil
