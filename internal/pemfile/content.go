@@ -77,7 +77,7 @@ func guessLabel(der []byte) string {
 		return publicKeyLabel
 	case succeeds(x509.ParseCertificateRequest(der)):
 		return requestLabel
-	case succeeds(x509.ParseRevocationList(der)):
+	case succeeds(parseRevocationList(der)):
 		return revocationLabel
 	case bytes.Contains(head, oidSignedData):
 		return pkcs7Label

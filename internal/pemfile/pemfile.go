@@ -124,7 +124,7 @@ func Request(data []byte) (*x509.CertificateRequest, error) {
 func RevocationLists(data []byte) (lists []*x509.RevocationList, err error) {
 	found, err := find(data, revocationLabel)
 	for i, der := range found {
-		list, err := x509.ParseRevocationList(der)
+		list, err := parseRevocationList(der)
 		if err != nil {
 			return nil, fmt.Errorf("revocation list %d cannot be read: %s", i+1, cause(err))
 		}
