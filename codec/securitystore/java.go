@@ -57,9 +57,13 @@ func (o *javaObject) entry(number int) entry {
 	case key != nil:
 		out.device = psk(name, id, hex.EncodeToString(key))
 	case o.fields["rawPublicKey"] != nil:
-		out.faults = append(out.faults, notYet("a raw public key"))
+		var encoded []byte
+		if rep, isObject := o.fields["rawPublicKey"].(*javaObject); isObject { // a java.security.KeyRep
+			encoded, _ = rep.fields["encoded"].([]byte)
+		}
+		out.device = rpk(name, hex.EncodeToString(encoded))
 	case x509:
-		out.faults = append(out.faults, notYet("X.509"))
+		out.device = certified(name)
 	case oscore, o.fields["oscoreSetting"] != nil:
 		out.faults = append(out.faults, notYet("OSCORE"))
 	}

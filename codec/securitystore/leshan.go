@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"dormouse/codec/provision"
@@ -108,10 +109,12 @@ func (e *leshanEntry) entry(number int) entry {
 	switch {
 	case e.TLS != nil && e.TLS.Mode == "psk":
 		out.device = psk(name, e.TLS.Details.Identity, e.TLS.Details.Key)
-	case e.TLS != nil && e.TLS.Mode == "rpk", given(e.RPK):
-		return refuse("a raw public key")
+	case e.TLS != nil && e.TLS.Mode == "rpk":
+		out.device = rpk(name, e.TLS.Details.Key)
+	case given(e.RPK):
+		out.device = rpk(name, leshanKey(e.RPK))
 	case e.TLS != nil && e.TLS.Mode == "x509", given(e.X509):
-		return refuse("X.509")
+		out.device = certified(name)
 	case given(e.OSCORE):
 		return refuse("OSCORE")
 	case e.TLS != nil:
@@ -129,6 +132,20 @@ func (e *leshanEntry) entry(number int) entry {
 		out.device = append(out.device, provision.Text{Name: "securityMode", Value: "NO_SEC"})
 	}
 	return out
+}
+
+// p256Prefix is the SubjectPublicKeyInfo of a key on P-256 up to its coordinates, in hex (RFC 5480).
+const p256Prefix = "3059301306072a8648ce3d020106082a8648ce3d03010703420004"
+
+// leshanKey returns a SubjectPublicKeyInfo in hex from {"key"}, or from the coordinates {"x","y"},
+// which may lack leading zeros. What is no point of P-256 is refused with the field.
+func leshanKey(raw json.RawMessage) string {
+	var k struct{ Key, X, Y string }
+	if json.Unmarshal(raw, &k) != nil || k.X == "" {
+		return k.Key
+	}
+	pad := func(digits string) string { return strings.Repeat("0", max(0, 64-len(digits))) + digits }
+	return p256Prefix + pad(k.X) + pad(k.Y)
 }
 
 func given(raw json.RawMessage) bool {

@@ -53,3 +53,13 @@ func psk(endpoint, identity, key string) []provision.Text {
 	return []provision.Text{{Name: "endpointId", Value: endpoint}, {Name: "securityMode", Value: "PSK"},
 		{Name: "lwm2mPskId", Value: identity}, {Name: "lwm2mPskKey", Value: key}}
 }
+
+// rpk are the fields of a device with a raw public key, a SubjectPublicKeyInfo in hex digits.
+func rpk(endpoint, key string) []provision.Text {
+	return []provision.Text{{Name: "endpointId", Value: endpoint}, {Name: "securityMode", Value: "RPK"}, {Name: "rawPublicKey", Value: key}}
+}
+
+// certified are the fields of a device with a certificate. Its CA is not in the file.
+func certified(endpoint string) []provision.Text {
+	return []provision.Text{{Name: "endpointId", Value: endpoint}, {Name: "securityMode", Value: "X509"}}
+}

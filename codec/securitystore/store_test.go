@@ -39,17 +39,23 @@ func read(s *Store, err error) string {
 	return b.String()
 }
 
+// The base point of P-256, as a public key.
+const (
+	baseX = "6b17d1f2e12c4247f8bce6e563a440f277037d812deb33a0f4a13945d898c296"
+	baseY = "4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5"
+)
+
 func TestLeshan(t *testing.T) {
 	for file, want := range map[string]string{
 		// Today's, of the demo server's API.
 		`[{"endpoint":"a","tls":{"mode":"psk","details":{"identity":"i","key":"01FF"}}},
-		  {"endpoint":"b","tls":{"mode":"rpk","details":{"key":"30"}}},{"endpoint":"c","tls":{"mode":"x509"}},
+		  {"endpoint":"b","tls":{"mode":"rpk","details":{"key":"` + p256Prefix + baseX + baseY + `"}}},{"endpoint":"c","tls":{"mode":"x509"}},
 		  {"endpoint":"d","oscore":{"rid":"01","sid":"02","msec":"03"}},{"endpoint":"e","tls":{"mode":"psk","details":{"identity":"i","key":"0"}}}]`: "1 a PSK \"i\" 01ff\n" +
-			"2 securityMode is a raw public key, which is not supported yet\n3 securityMode is X.509, which is not supported yet\n" +
+			"2 b RPK \"\" \n3 c X509 \"\" \n" +
 			"4 securityMode is OSCORE, which is not supported yet\n5 lwm2m psk_key has an odd number of hex digits; lwm2m psk_id stands in line 1 already\n",
 		// That of releases before 2.0.
-		`[{"endpoint":"a","psk":{"identity":"i","key":"01"}},{"endpoint":"b","rpk":{"x":"1"}},{"endpoint":"c","x509":true},{"endpoint":"a","psk":{"identity":"j","key":"01"}}]`: "1 a PSK \"i\" 01\n" +
-			"2 securityMode is a raw public key, which is not supported yet\n3 securityMode is X.509, which is not supported yet\n4 endpoint id stands in line 1 already\n",
+		`[{"endpoint":"a","psk":{"identity":"i","key":"01"}},{"endpoint":"b","rpk":{"x":"` + baseX + `","y":"` + baseY + `","params":"secp256r1"}},{"endpoint":"c","x509":true},{"endpoint":"a","psk":{"identity":"j","key":"01"}}]`: "1 a PSK \"i\" 01\n" +
+			"2 b RPK \"\" \n3 c X509 \"\" \n4 endpoint id stands in line 1 already\n",
 		// Records of Redis.
 		"\xef\xbb\xbf{\"ep\":\"a\",\"id\":\"i\",\"psk\":\"01\"}\n{\"ep\":\"b\"}": "1 a PSK \"i\" 01\n2 b NO_SEC \"\" \n",
 		`[]`:                                    "",
@@ -74,7 +80,7 @@ func TestJavaStream(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "1 urn:dev:1 PSK \"meter-1\" 010203ff\n2 urn:dev:2 PSK \"café 😀\\x00\" 09\n" +
-		"3 securityMode is a raw public key, which is not supported yet\n4 securityMode is X.509, which is not supported yet\n5 lwm2m psk_id stands in line 1 already\n"
+		"3 urn:dev:3 RPK \"\" \n4 urn:dev:4 X509 \"\" \n5 lwm2m psk_id stands in line 1 already\n"
 	if got := read(Leshan(file, provision.Rules{})); got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
