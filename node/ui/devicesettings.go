@@ -51,6 +51,7 @@ type settingDefault struct{ Value, From string }
 
 // unsetMeanings says what an empty value means, for settings without a fixed default.
 var unsetMeanings = map[string]string{
+	"x509ClientCertificate": "any from a trusted CA", "x509CertificateUsage": "by our CA from LwM2M 1.1 on", "keepFormerKey": "No", "bootstrapRawPublicKey": "the same",
 	"name": "its endpoint name", "bootstrapSecurityMode": "follows Security", "lwm2mServerUri": "this server's public address",
 	"defaultMinimumPeriod": "not written", "defaultMaximumPeriod": "not written", "notificationIfDisabled": "not written",
 	"disableTimeout": "not written", "bindingMode": "U, or UQ for LwM2M 1.0", "awakeTimeRegistrationParameter": "as it registers",
@@ -107,7 +108,7 @@ func flatSettings(object json.RawMessage) map[string]string {
 func settingFields(registered bool) []provision.Field {
 	servers := provision.Field{Name: serversField, Description: "In place of one server: a JSON list as in the API. A change must repeat their keys."}
 	return slices.DeleteFunc(append(provision.Fields(), servers), func(f provision.Field) bool {
-		return f.Need >= provision.NeedLater || f.Name == "path" || !registered && !f.Object && f.Name != "endpointId"
+		return f.Need == provision.NeedLater || f.Name == "path" || !registered && !f.Object && f.Name != "endpointId"
 	})
 }
 
@@ -144,6 +145,9 @@ func showDeviceSettings(v *visit) (view, error) {
 		if row.Saved {
 			saved[f.Name] = row.Value
 		}
+		if !p.Editing && isForOtherModes(&f, modesOf(func(name string) string { return own[name] })) {
+			continue
+		}
 		group := &p.Groups[stepOf(f.Name)]
 		group.Rows = append(group.Rows, row)
 	}
@@ -166,6 +170,10 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	}
 	row.Shown = cmp.Or(value, usual.Value)
 	switch {
+	case f.Name == privateKeyField:
+		row.Shown, row.Default = "never shown", "stays as it is"
+	case f.Kind == provision.KindPEM && value != "":
+		row.Shown = describePEM(value)
 	case f.Kind == provision.KindKey && hasKey(f.Name, own):
 		row.Own, row.Shown, row.Default = true, "set, never shown", "stays as it is"
 	case f.Name == "lwm2mPskId" && own["securityMode"] == "PSK_GENERATED":

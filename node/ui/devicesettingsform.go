@@ -20,7 +20,7 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 	changed := map[string]string{}
 	for _, f := range fields {
 		value := strings.TrimSpace(form.Get(f.Name))
-		if f.Kind == provision.KindKey {
+		if f.Kind == provision.KindKey && f.Name != privateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
 		if form.Has(f.Name) && value != strings.TrimSpace(form.Get("was."+f.Name)) {
@@ -38,6 +38,7 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 			changed[identity], changed[connection+"PskKey"] = "", ""
 		}
 	}
+	clearKeyPairSettings(form, fields, changed)
 	return changed
 }
 
@@ -70,6 +71,9 @@ func settingsChange(d *device, registered bool, changed map[string]string) (path
 
 // settingsRequest returns the curl command that makes the same change, with placeholders for keys.
 func (v *visit) settingsRequest(d *device, registered bool, changed map[string]string) string {
+	if _, keyChanged := changed[privateKeyField]; keyChanged {
+		changed[privateKeyField] = "THE KEY IN PEM, OR EMPTY"
+	}
 	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
 		identity, identityChanged := changed[strings.TrimSuffix(key, "Key")+"Id"]
 		keyRemoved := identityChanged && identity == ""

@@ -68,7 +68,7 @@ func (v *visit) loadFirstContact(d *device) (*firstContact, error) {
 // newFirstContact picks the address and identity that a device uses first: those of the bootstrap
 // server if it bootstraps, and those of the LwM2M server otherwise.
 func newFirstContact(registration *registrationSecurity, addresses Addresses) *firstContact {
-	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0
+	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0 || registration.ServerSecurity.SecurityMode == "EST"
 	mode, identity := registration.ServerSecurity.SecurityMode, registration.ServerSecurity.PskID
 	f := &firstContact{What: "LwM2M server", Server: addresses.CoAP}
 	if bootstrap {
@@ -79,7 +79,7 @@ func newFirstContact(registration *registrationSecurity, addresses Addresses) *f
 			mode = "NO_SEC"
 		}
 	}
-	if mode != "PSK" {
+	if mode != "PSK" && keyPairProofs[mode] == "" {
 		return f
 	}
 	f.Identity, f.Server = identity, addresses.CoAPS

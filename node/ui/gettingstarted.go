@@ -90,6 +90,9 @@ func (v *visit) newRefusalRow(r *backend.Refusal) refusalRow {
 	if row.Who == "" {
 		row.Who = "Unknown"
 	}
+	if r.Subject != "" {
+		row.What += ", " + r.Subject
+	}
 	if r.Count > 1 {
 		row.What += ", " + words.Count(int64(r.Count), "time")
 	}

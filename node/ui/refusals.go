@@ -30,6 +30,9 @@ func showRefused(v *visit) (view, error) {
 // registerAddress returns the URL of the form for a new device, filled in from a refused attempt.
 // It returns "" if adding the device would not help.
 func registerAddress(r *backend.Refusal) string {
+	if r.Cause == "other_name" && r.Endpoint != "" {
+		return Root + "devices/new?" + url.Values{"endpoint": {r.Endpoint}, "securityMode": {"X509"}}.Encode()
+	}
 	if r.Cause != "unknown_endpoint" && r.Cause != "unknown_identity" {
 		return ""
 	}

@@ -65,7 +65,7 @@ func showRegister(v *visit) (view, error) {
 		{ID: "advanced", Name: "Advanced", Intro: "Empty fields take the default."},
 	}}
 	for _, f := range provision.Fields() {
-		if f.Need >= provision.NeedLater {
+		if f.Need == provision.NeedLater {
 			continue
 		}
 		field := newFormField(&f, formValue(f.Name))
@@ -114,7 +114,7 @@ func showRegister(v *visit) (view, error) {
 // registerCommand returns the curl command that adds the same device, without its keys.
 func (v *visit) registerCommand(body map[string]any) string {
 	for name := range body {
-		if strings.HasSuffix(name, "PskKey") {
+		if strings.HasSuffix(name, "PskKey") || name == privateKeyField {
 			body[name] = password("")
 		}
 	}
@@ -132,7 +132,7 @@ func (v *visit) registerInput() func(name string) string {
 		case "endpointId":
 			return v.URL.Query().Get("endpoint")
 		case "securityMode":
-			if mode := v.URL.Query().Get(name); mode == "NO_SEC" || mode == "PSK_GENERATED" {
+			if mode := v.URL.Query().Get(name); slices.ContainsFunc(securityModes, func(c choice) bool { return c.Value == mode }) {
 				return mode
 			}
 			return "PSK"
@@ -198,14 +198,14 @@ func deviceSummary(formValue func(string) string, fields map[string]*formField, 
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	identity, key := fields["lwm2mPskId"], fields["lwm2mPskKey"]
 	server := addresses.CoAP
-	if mode == "PSK" {
+	if mode == "PSK" || keyPairProofs[mode] != "" {
 		server = addresses.CoAPS
 	}
-	bootstrap := mode == "PSK_GENERATED" || formValue("lwm2mServerUri") != "" || formValue(serversField) != ""
+	bootstrap := mode == "PSK_GENERATED" || mode == "EST" || formValue("lwm2mServerUri") != "" || formValue(serversField) != ""
 	if bootstrap {
 		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], addresses.Bootstrap
 		mode = bootstrapMode
-		if mode == "PSK" {
+		if mode == "PSK" || keyPairProofs[mode] != "" {
 			server = addresses.BootstrapS
 		}
 		list = append(list, summaryLine{Name: "Bootstrap", Text: server, Code: true, Copy: true})
@@ -223,6 +223,9 @@ func deviceSummary(formValue func(string) string, fields map[string]*formField, 
 		} else {
 			list = append(list, summaryLine{Name: "Key", Text: "the one you enter; it is never shown again"})
 		}
+	}
+	if proof := keyPairProofs[mode]; proof != "" {
+		list = append(list, summaryLine{Name: "Proof", Text: proof})
 	}
 	if bootstrap {
 		list = append(list, summaryLine{Name: "Server", Text: "comes by bootstrap, with all that belongs to it"})

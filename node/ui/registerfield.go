@@ -14,7 +14,7 @@ type formField struct {
 	Name, Label, Hint string
 	Kind              string // text, code, number, choice, list
 	Unit              string
-	Needs             string // "psk" or "bootstrap-psk": the field is shown only if that connection uses a key
+	Needs             string // such as "psk" or "bootstrap-psk": the field is shown only with that security mode
 	Value             string
 	Choices           []choice
 	Optional          bool
@@ -57,15 +57,18 @@ var fieldLabels = map[string]string{
 	"autoManageAvailabilityRequiredInterval": "Lost when the lifetime is over", "disableInternalObjectInstanceActions": "Turn off the built-in actions of objects 3, 4 and 6",
 	"logLevel": "Events that are kept", "fwUpdateDeliveryMethod": "Firmware is delivered by", "fwUpdateSupportedDeviceProtocol": "Firmware is fetched by",
 	"fwUpdateResetMechanism": "Firmware is reset by", "fwResetStateMachineOnStart": "An update begins with a reset", "fwUpdateURL": "Address of the firmware",
+	"x509ClientCertificate": "Its certificate", "rawPublicKey": "Its public key", "bootstrapRawPublicKey": "Its public key for the bootstrap",
+	privateKeyField: "Private key that it is given", "x509CertificateUsage": "How it checks the server", "keepFormerKey": "Keep the former key until the new one is used",
 	"disableFirmwareStateMachine": "Turn off managed firmware updates",
 }
 
 // identityFields lists the fields of the first step, and bootstrapFields those of the second. All
 // others belong to the third.
-var identityFields = []string{"endpointId", "name", "securityMode", "lwm2mPskId", "lwm2mPskKey"}
+var identityFields = []string{"endpointId", "name", "securityMode", "lwm2mPskId", "lwm2mPskKey", "x509ClientCertificate", "rawPublicKey"}
 
 var bootstrapFields = []string{
-	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "registrationLifetime", "defaultMinimumPeriod", "defaultMaximumPeriod",
+	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "bootstrapRawPublicKey", privateKeyField, "x509CertificateUsage", "keepFormerKey",
+	"registrationLifetime", "defaultMinimumPeriod", "defaultMaximumPeriod",
 	"lwm2mShortServerId", "bindingMode", "notificationIfDisabled", "disableTimeout", "securityInstanceOffset", "serverPublicKey", "generateBootstrapServerConfig", "bootstrapShortServerId",
 }
 
@@ -81,7 +84,8 @@ func stepOf(name string) int {
 }
 
 // securityModes lists the security modes with their labels.
-var securityModes = []choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"}, {Value: "NO_SEC", Name: "None"}}
+var securityModes = []choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"},
+	{Value: "X509", Name: "Certificate"}, {Value: "EST", Name: "New certificate by EST"}, {Value: "RPK", Name: "Raw public key"}, {Value: "NO_SEC", Name: "None"}}
 
 // keyHint says how a key is typed.
 const keyHint = "In hex digits, two for each byte, such as 00a1ff."
@@ -119,6 +123,12 @@ func newFormField(f *provision.Field, value string) formField {
 	if f.Name == "endpointId" || r.Needs != "" {
 		r.Kind = "code"
 	}
+	if needs := keyPairNeeds[f.Need]; needs != "" {
+		r.Needs, r.Optional = needs, f.Need != provision.NeedRPK
+	}
+	if f.Kind == provision.KindPEM || f.Name == privateKeyField {
+		r.Kind = "list"
+	}
 	return r
 }
 
@@ -138,11 +148,11 @@ func choicesWithDefault(list []choice, defaultValue, chosen string) []choice {
 }
 
 // chosenSecurityModes returns the form's security modes for the LwM2M server and for the bootstrap.
-// If the user chose none for the bootstrap, it uses a pre-shared key when the server does.
+// If the user chose none for the bootstrap, it uses a key or certificate when the server does.
 func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMode string) {
 	mode, bootstrapMode = formValue("securityMode"), formValue("bootstrapSecurityMode")
-	if bootstrapMode == "" && mode == "PSK" {
-		bootstrapMode = "PSK"
+	if inherited := modesOf(formValue).BootstrapSecurity(); inherited == provision.PSK || inherited.UsesKeyPair() {
+		bootstrapMode = string(inherited)
 	}
 	return mode, bootstrapMode
 }
@@ -154,10 +164,10 @@ func registrationBody(formValue func(name string) string, server string) map[str
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	for _, f := range provision.Fields() {
 		value := strings.TrimSpace(formValue(f.Name))
-		if f.Kind == provision.KindKey {
+		if f.Kind == provision.KindKey && f.Name != privateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
-		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || f.Need >= provision.NeedLater
+		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || isForOtherModes(&f, modesOf(formValue))
 		if value != "" && !needless {
 			body[f.Name] = value
 		}
