@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"dormouse/codec/format"
@@ -33,7 +34,8 @@ func declareDevices(p *people) command {
 			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " psk keys group state silent"},
 			{Use: "add ENDPOINT [FIELD=VALUE...]", Short: "allow a device to register", Run: func() error { return p.addDevice(psk) }, Ignores: "state=active json format update keys",
 				Long: `Without --psk it uses plain CoAP. docs/device-fields.md lists the fields, such as name and lwm2mServerUri.
-Keys are read from standard input, in hex digits and one per line: first the key for --psk, then that for a bootstrapPskId. They are not shown again.`,
+Keys are read from standard input, in hex digits and one per line: first the key for --psk, then that for a bootstrapPskId. They are not shown again.
+With securityMode=X509, RPK or EST it uses a key pair. @FILE reads a certificate or key, as in rawPublicKey=@device.pub.`,
 				Flags: func(f *flagSet) {
 					f.StringVar(&psk, "psk", "", "the PSK `IDENTITY` that the device uses in DTLS")
 					p.generateFlag(f, "key of 16 bytes for each identity")
@@ -64,11 +66,19 @@ func (p *people) addDevice(psk string) error {
 	given, serverMakesKey := map[string]bool{}, false
 	for _, text := range p.arguments[1:] {
 		name, value, ok := strings.Cut(text, "=")
+		file, isFile := strings.CutPrefix(value, "@")
 		switch {
 		case !ok || !knownField(name):
 			return wrong("%q is not a FIELD=VALUE with a name of docs/device-fields.md", name)
-		case strings.HasSuffix(name, "Key") && name != "serverPublicKey":
+		case strings.HasSuffix(name, "PskKey"):
 			return wrong("%s is read from the standard input", name)
+		case isFile && slices.Contains(fileFields, name):
+			var err error
+			if value, err = p.readPEMFile(file); err != nil {
+				return err
+			}
+		case name == "x509ClientPrivateKey":
+			return wrong("%s is read from a file: write %s=@FILE", name, name)
 		}
 		given[name] = true
 		serverMakesKey = serverMakesKey || strings.EqualFold(value, string(provision.PSKGenerated))
@@ -108,6 +118,9 @@ func (p *people) addDevice(psk string) error {
 	}
 	return p.say("%s may register.", shown(p.arguments[0]))
 }
+
+// fileFields are the fields of a registration whose value may be @FILE.
+var fileFields = []string{"x509ClientCertificate", "x509ClientPrivateKey", "rawPublicKey", "bootstrapRawPublicKey", "serverPublicKey"}
 
 func knownField(name string) bool {
 	for _, f := range provision.Fields() {

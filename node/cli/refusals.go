@@ -39,11 +39,15 @@ func (inv *invocation) listRefusals() error {
 	out := columns{out: inv.Out}
 	_ = out.row("TIME", "ENDPOINT", "PSK ID", "ADDRESS", "PORT OF", "TIMES", "REASON") // only buffered, so it cannot fail
 	for _, r := range all.List {
-		searched := strings.Join([]string{r.Endpoint, r.Identity, r.Address, r.Device}, "\n")
+		searched := strings.Join([]string{r.Endpoint, r.Identity, r.Subject, r.Address, r.Device}, "\n")
 		if len(inv.arguments) > 0 && !strings.Contains(searched, inv.arguments[0]) {
 			continue
 		}
-		if err := out.row(r.Time.Format(time.RFC3339), orNone(r.Endpoint), orNone(r.Identity), r.Address, r.Listener, strconv.Itoa(r.Count), r.Reason); err != nil {
+		reason := r.Reason
+		if r.Subject != "" {
+			reason += " Subject: " + r.Subject
+		}
+		if err := out.row(r.Time.Format(time.RFC3339), orNone(r.Endpoint), orNone(r.Identity), r.Address, r.Listener, strconv.Itoa(r.Count), reason); err != nil {
 			return err
 		}
 	}

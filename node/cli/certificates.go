@@ -1,0 +1,310 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/pemfile"
+	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/trust"
+)
+
+// certificatesCommand holds the flags of `dormouse certificates`.
+type certificatesCommand struct {
+	*invocation
+	name, keyFile, file, tenant string
+	autoRegister, json          bool
+
+	key crypto.Signer // of keyFile, once it is read
+}
+
+func init() { register(declareCertificates) }
+
+func declareCertificates(inv *invocation) command {
+	c := &certificatesCommand{invocation: inv}
+	asJSON := func(f *flagSet) { f.BoolVar(&c.json, "json", false, "print the API's answer as JSON") }
+	tenantFlag := func(f *flagSet) {
+		f.StringVar(&c.tenant, "tenant", "", "as a platform-admin, act in the tenant with this `ID`")
+	}
+	keyFlag := func(f *flagSet) {
+		f.StringVar(&c.keyFile, "key", "", "the `FILE` with the CA's private key, which signs the proof of possession here and is not sent")
+	}
+	return command{
+		Use: "certificates", Short: "manage the CAs under which devices get in, and revoke certificates", Topic: cmdtree.Devices,
+		Long: `CA is a name, a fingerprint or its beginning. docs/certificates.md has the details.
+
+  dormouse certificates add ca.pem
+  dormouse devices add meter-1 securityMode=X509`,
+		Verbs: []command{
+			{Use: "list", Short: "list the tenant's trusted certificates", Run: c.list, Flags: func(f *flagSet) { asJSON(f); tenantFlag(f) }},
+			{Use: "show CA", Short: "show a trusted certificate as JSON, with the code for its proof of possession", Run: c.onCA(c.show), Flags: tenantFlag},
+			{Use: "add FILE", Short: "trust the CAs of a file in PEM or DER", Run: c.add, Flags: func(f *flagSet) {
+				f.StringVar(&c.name, "name", "", "its `NAME`, in place of its common name")
+				f.BoolVar(&c.autoRegister, "auto-register", false, "let it register unknown devices, once it is proven or approved")
+				keyFlag(f)
+			}},
+			{Use: "enable CA", Short: "let its devices in again", Run: c.update(trust.Change{Status: new(trust.Enabled)})},
+			{Use: "disable CA", Short: "refuse its devices, and end their sessions", Run: c.update(trust.Change{Status: new(trust.Disabled)})},
+			{Use: "auto-register CA on|off", Short: "choose whether it registers unknown devices", Run: c.setAutoRegistration},
+			{Use: "prove CA", Short: "prove that you have its private key", Run: c.onCA(c.prove), Flags: keyFlag},
+			{Use: "approve CA", Short: "as a platform-admin, vouch for a tenant that does not have the key", Run: c.onCA(c.approve), Flags: tenantFlag},
+			{Use: "remove CA", Short: "stop trusting it, and end the sessions of its devices", Run: c.onCA(c.remove)},
+			{Use: "revoke [SERIAL...]", Short: "revoke certificates for good, and end their sessions", Run: c.revoke,
+				Long: "A SERIAL is in hex, and is revoked under every CA of the tenant. A certificate or revocation list counts only for its own CA.",
+				Flags: func(f *flagSet) {
+					f.StringVar(&c.file, "file", "", "a `FILE` with a certificate, an X.509 revocation list, or a serial number on each line")
+				}},
+			{Use: "revoked", Short: "list the revoked certificates", Run: c.listRevoked},
+		},
+	}
+}
+
+func (c *certificatesCommand) path() (string, error) {
+	if c.tenant != "" {
+		return trust.Path(c.tenant), nil
+	}
+	var current struct{ Name string }
+	err := c.ask(http.MethodGet, platform.CurrentTenantPath, nil, &current)
+	return trust.Path(current.Name), err
+}
+
+func (c *certificatesCommand) readAll() (path string, list []trust.Certificate, err error) {
+	if path, err = c.path(); err != nil {
+		return "", nil, err
+	}
+	for one, err := range listed[trust.Certificate](c.api, path, nil, "certificates", all) {
+		if err != nil {
+			return "", nil, err
+		}
+		list = append(list, one)
+	}
+	return path, list, nil
+}
+
+// onCA returns a verb that acts on the certificate which the first argument names.
+func (c *certificatesCommand) onCA(act func(path string, ca *trust.Certificate) error) func() error {
+	return func() error {
+		path, list, err := c.readAll()
+		if err != nil {
+			return err
+		}
+		const shortestPrefix = 6
+		wanted := c.arguments[0]
+		digits := strings.ToLower(strings.ReplaceAll(wanted, ":", ""))
+		var found []*trust.Certificate
+		for i := range list {
+			if list[i].Name == wanted || list[i].SHA256 == digits || len(digits) >= shortestPrefix && strings.HasPrefix(list[i].Fingerprint, digits) {
+				found = append(found, &list[i])
+			}
+		}
+		if len(found) != 1 {
+			return fmt.Errorf("%d trusted certificates have the name or fingerprint %q; \"dormouse certificates list\" shows them all", len(found), wanted)
+		}
+		return act(path, found[0])
+	}
+}
+
+func (c *certificatesCommand) list() error {
+	_, list, err := c.readAll()
+	if err != nil {
+		return err
+	}
+	if c.json {
+		return json.NewEncoder(c.Out).Encode(append([]trust.Certificate{}, list...))
+	}
+	out := columns{out: c.Out}
+	err = out.row("FINGERPRINT", "NAME", "STATUS", "ENDS", "REGISTERS DEVICES", "SUBJECT")
+	for _, ca := range list {
+		err = cmp.Or(err, out.row(ca.Fingerprint, shown(ca.Name), certificateStatus(&ca), ca.NotAfter.Format(time.DateOnly), registrationStatus(&ca), shown(ca.Subject)))
+	}
+	return out.end(err)
+}
+
+func certificateStatus(ca *trust.Certificate) string {
+	switch {
+	case ca.Revoked:
+		return "revoked"
+	case time.Now().After(ca.NotAfter.Time):
+		return "expired"
+	}
+	return strings.ToLower(ca.Status)
+}
+
+func registrationStatus(ca *trust.Certificate) string {
+	switch {
+	case ca.RegistersDevices:
+		return "yes"
+	case ca.AutoRegistration && !ca.Proven:
+		return "after a proof or approval"
+	}
+	return "no"
+}
+
+func (c *certificatesCommand) show(_ string, ca *trust.Certificate) error {
+	out := json.NewEncoder(c.Out)
+	out.SetIndent("", "  ")
+	return out.Encode(ca)
+}
+
+func (c *certificatesCommand) report(ca *trust.Certificate) error {
+	return c.say("%s (%s) is %s. Registers devices: %s.", shown(ca.Name), ca.Fingerprint, certificateStatus(ca), registrationStatus(ca))
+}
+
+func (c *certificatesCommand) add() error {
+	file, err := c.read(c.arguments[0])
+	if err != nil {
+		return err
+	}
+	certificates, err := pemfile.Certificates(file)
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.arguments[0], err)
+	}
+	var wanted []trust.Change
+	proven := -1 // the certificate of --key
+	for i, ca := range certificates {
+		wanted = append(wanted, trust.Change{PEM: new(pemfile.Encode(ca)), Status: new(trust.Enabled), Name: &c.name, AutoRegistration: &c.autoRegister})
+		if c.keyFile == "" {
+			continue
+		}
+		if key, err := c.readKey(); err != nil {
+			return err
+		} else if pemfile.Matches(key, ca.PublicKey) {
+			proven = i
+		}
+	}
+	if c.keyFile != "" && proven < 0 {
+		return fmt.Errorf("the key in %s belongs to no certificate of %s", c.keyFile, c.arguments[0])
+	}
+	path, err := c.path()
+	if err != nil {
+		return err
+	}
+	var added struct{ Certificates []trust.Certificate }
+	if err := c.ask(http.MethodPost, path+"/bulk", map[string]any{"certificates": wanted}, &added); err != nil {
+		return err
+	}
+	for i := range added.Certificates {
+		if ca := &added.Certificates[i]; i == proven {
+			err = cmp.Or(err, c.prove(path, ca))
+		} else {
+			err = cmp.Or(err, c.report(ca))
+		}
+	}
+	return err
+}
+
+// readKey reads the file of --key once, for it may be the standard input.
+func (c *certificatesCommand) readKey() (crypto.Signer, error) {
+	if c.key != nil {
+		return c.key, nil
+	}
+	if c.keyFile == "" {
+		return nil, wrong("--key is missing")
+	}
+	file, err := c.read(c.keyFile)
+	if err != nil {
+		return nil, err
+	}
+	if c.key, err = pemfile.PrivateKey(file); err != nil {
+		return nil, fmt.Errorf("%s: %w", c.keyFile, err)
+	}
+	return c.key, nil
+}
+
+func (c *certificatesCommand) prove(path string, ca *trust.Certificate) error {
+	key, err := c.readKey()
+	if err != nil {
+		return err
+	}
+	path += "-pop/" + ca.Fingerprint
+	if err := c.ask(http.MethodPost, path+"/verification-code", nil, ca); err != nil {
+		return err
+	}
+	sum := sha256.Sum256([]byte(ca.Code))
+	message, hash := sum[:], crypto.SHA256
+	if _, signsMessages := key.(ed25519.PrivateKey); signsMessages {
+		message, hash = []byte(ca.Code), 0
+	}
+	signature, err := key.Sign(rand.Reader, message, hash)
+	if err != nil {
+		return fmt.Errorf("signing the verification code: %w", err)
+	}
+	return c.send(http.MethodPost, path+"/pop", trust.SignedCode{Signature: base64.StdEncoding.EncodeToString(signature)})
+}
+
+// send makes a change that the API answers with the certificate.
+func (c *certificatesCommand) send(method, path string, body any) error {
+	var changed trust.Certificate
+	if err := c.ask(method, path, body, &changed); err != nil {
+		return err
+	}
+	return c.report(&changed)
+}
+
+func (c *certificatesCommand) approve(path string, ca *trust.Certificate) error {
+	return c.send(http.MethodPost, path+"-pop/"+ca.Fingerprint+"/confirmed", nil)
+}
+
+func (c *certificatesCommand) update(change trust.Change) func() error {
+	return c.onCA(func(path string, ca *trust.Certificate) error {
+		return c.send(http.MethodPut, path+"/"+ca.Fingerprint, change)
+	})
+}
+
+func (c *certificatesCommand) setAutoRegistration() error {
+	if c.arguments[1] != "on" && c.arguments[1] != "off" {
+		return wrong("%q is neither on nor off", c.arguments[1])
+	}
+	return c.update(trust.Change{AutoRegistration: new(c.arguments[1] == "on")})()
+}
+
+func (c *certificatesCommand) remove(path string, ca *trust.Certificate) error {
+	if err := c.ask(http.MethodDelete, path+"/"+ca.Fingerprint, nil, nil); err != nil {
+		return err
+	}
+	return c.say("%s is no longer trusted.", shown(ca.Name))
+}
+
+func (c *certificatesCommand) revoke() error {
+	if (c.file == "") == (len(c.arguments) == 0) {
+		return wrong("give either serial numbers or --file")
+	}
+	file := []byte(strings.Join(c.arguments, "\n"))
+	if c.file != "" {
+		var err error
+		if file, err = c.read(c.file); err != nil {
+			return err
+		}
+	}
+	header := http.Header{"Content-Type": {"application/octet-stream"}}
+	answer, err := c.api.client().Send(context.Background(), http.MethodPut, trust.RevocationsPath, header, bytes.NewReader(file))
+	if err != nil {
+		return c.api.explain(err)
+	}
+	answer.Body.Close()
+	return c.say("They are revoked.")
+}
+
+func (c *certificatesCommand) listRevoked() error {
+	out := columns{out: c.Out}
+	err := out.row("SERIAL", "REVOKED", "UNDER")
+	for r, failed := range listed[trust.Revocation](c.api, trust.RevocationsPath, nil, "crls", all) {
+		if err = cmp.Or(err, failed); err != nil {
+			break
+		}
+		err = out.row(r.Serial, r.Date.Format(time.RFC3339), shown(cmp.Or(r.Issuer, "every CA")))
+	}
+	return out.end(err)
+}
