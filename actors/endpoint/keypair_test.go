@@ -1,0 +1,35 @@
+package endpoint
+
+import (
+	"encoding/hex"
+	"slices"
+	"testing"
+
+	"dormouse/codec/provision"
+)
+
+func TestGoldenCredentialsOfAKeyPair(t *testing.T) {
+	const golden = "03" + "0161" + "02ff01" + "0174" + "00" + "0352504b" + "07" + "00" + "aabb"
+	raw, _ := hex.DecodeString(golden)
+	c, err := ParseCredentials(raw)
+	if err != nil || c.Mode != provision.RPK || c.Tenant != "t" || c.Serial != 7 || hex.EncodeToString(c.Append(nil)) != golden {
+		t.Fatalf("%+v, %v", c, err)
+	}
+	if c.Has(c.Identity) || !slices.Equal(c.Identities(), []string{"\xff\x01"}) {
+		t.Error("a raw key is claimed, and is no PSK identity")
+	}
+	c.Mode = provision.PSK
+	if _, err := ParseCredentials(c.Append(nil)); err != ErrRecord {
+		t.Errorf("version 3 without a key pair: %v", err)
+	}
+}
+
+func TestTheContactHasTheSecurityMode(t *testing.T) {
+	for i, want := range []provision.SecurityMode{provision.PSK, provision.X509, provision.RPK, provision.EST} {
+		var read Contact
+		raw := (&Contact{Secured: true, KeyPair: KeyPairMode(i)}).Append(nil)
+		if err := read.Parse(raw); err != nil || read.SecurityMode() != want || i > 0 && raw[3] != byte(i<<6) {
+			t.Errorf("%x is %s, %v", raw, read.SecurityMode(), err)
+		}
+	}
+}
