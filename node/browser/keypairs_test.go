@@ -28,6 +28,7 @@ func TestADeviceWithAKeyPair(t *testing.T) {
 	w.picture("register-x509")
 	w.press("Register")
 	w.see("Waiting for its first check-in")
+	w.see("from a CA that this tenant trusts")
 
 	settings := ask[string](w, `location.pathname`) + "/settings"
 	w.visit(settings)

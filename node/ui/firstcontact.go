@@ -11,6 +11,7 @@ type firstContact struct {
 	Server     string // the address that the device must call first
 	What       string // "LwM2M server" or "Bootstrap server"
 	Identity   string // the PSK identity, or ""
+	Proof      string // what a device with a key pair shows, or ""
 	Refusals   []refusalRow
 	NearMisses []phrase // unknown devices with almost the same name or identity
 
@@ -82,7 +83,7 @@ func newFirstContact(registration *registrationSecurity, addresses Addresses) *f
 	if mode != "PSK" && keyPairProofs[mode] == "" {
 		return f
 	}
-	f.Identity, f.Server = identity, addresses.CoAPS
+	f.Identity, f.Proof, f.Server = identity, keyPairProofs[mode], addresses.CoAPS
 	if bootstrap {
 		f.Server = addresses.BootstrapS
 	}

@@ -74,6 +74,6 @@ func describePEM(text string) string {
 // keyPairProofs say what a device of each mode shows in its handshake.
 var keyPairProofs = map[string]string{
 	"X509": "a certificate with the endpoint name as its CN, from a CA that this tenant trusts",
-	"EST":  "a certificate that it fetches by EST, with the one from its factory",
+	"EST":  "its factory certificate, with which it fetches another by EST",
 	"RPK":  "the private key of its raw public key",
 }
