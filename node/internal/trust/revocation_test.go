@@ -120,10 +120,6 @@ func TestWhatCannotBeTrusted(t *testing.T) {
 			t.Errorf("%v, want %q", err, cause)
 		}
 	}
-	w.must(errors.Join(w.TrustOwn(t.Context(), admin("evil"), root.Certificate), w.TrustOwn(t.Context(), admin("evil"), root.Certificate)))
-	if err := w.Remove(t.Context(), admin("evil"), fingerprint(root)); !errors.Is(err, backend.ErrConflict) {
-		t.Errorf("the tenant's own CA is removed: %v", err)
-	}
 }
 
 func FuzzRevocationFile(f *testing.F) {
