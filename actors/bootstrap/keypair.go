@@ -1,6 +1,10 @@
 package bootstrap
 
-import "dormouse/codec/lwm2m"
+import (
+	"slices"
+
+	"dormouse/codec/lwm2m"
+)
 
 // KeyPair is what a device gets in the modes RPK, X509 and EST, beside Security.Key and
 // Security.ServerKey. What is empty is not written, so the keys from the factory stay.
@@ -21,6 +25,35 @@ func (m Mode) usesKeyPair() bool { return m == RPK || m == X509 || m == EST }
 
 // keepsKeys reports that the device is to go on with a private key that it has.
 func (s *Security) keepsKeys() bool { return (s.Mode == RPK || s.Mode == X509) && s.Key.Len() == 0 }
+
+// keepsKeys reports that this holds for one of the servers.
+func (c *Config) keepsKeys() bool {
+	return slices.ContainsFunc(c.Servers, func(s Server) bool { return s.keepsKeys() })
+}
+
+// missingKey is a likely cause where a device rejects its configuration, or "".
+func (s *Session) missingKey() string {
+	if !s.config.keepsKeys() {
+		return ""
+	}
+	return "; if its Security instance has no key, give x509ClientPrivateKey"
+}
+
+// moveToFactoryKeys gives each server that keeps its keys an instance of /0 that the device has, because
+// a new instance has no keys. An offset says which instance that is, so it is obeyed.
+func (n *numbers) moveToFactoryKeys(c *Config, f *found) {
+	if c.Offset != nil {
+		return
+	}
+	for i := range c.Servers {
+		unused := slices.IndexFunc(f.security, func(instance uint16) bool {
+			return !slices.Contains(n.servers, instance) && (n.account == nil || instance != *n.account)
+		})
+		if c.Servers[i].keepsKeys() && !slices.Contains(f.security, n.servers[i]) && unused >= 0 {
+			n.servers[i] = f.security[unused]
+		}
+	}
+}
 
 // securityInstance returns an instance of /0 for a device of a version.
 func securityInstance(at lwm2m.Path, uri string, bootstrap bool, s *Security, shortID uint16, version lwm2m.Version) []lwm2m.Node {

@@ -57,3 +57,70 @@ func TestTheInstanceWithFactoryKeysIsNotDeleted(t *testing.T) {
 		}
 	}
 }
+
+// Anjay's demo has its account at /0/1 and its server at /0/2, where a new server would get /0/0.
+func TestFactoryKeysStayWhereverTheyAre(t *testing.T) {
+	listed := &found{answered: true, accounts: []uint16{1}, security: []uint16{2, 5}}
+	for want, tc := range map[string]struct {
+		found  *found
+		offset *uint16
+	}{
+		"Delete /0/5, Write /0/2, Write /1/0":          {listed, nil},
+		"Delete /0/2, Write /0/5, Write /1/0":          {listed, new(uint16(5))},
+		"Write /0/0, Write /1/0":                       {&found{answered: true, accounts: []uint16{1}}, nil},
+		"Delete /1, Delete /2, Write /0/1, Write /1/0": {&found{}, nil},
+	} {
+		c := &Config{Servers: []Server{{URI: "coaps://h", ShortID: 1, Security: Security{Mode: X509}}}, Offset: tc.offset}
+		var asked []string
+		steps := newPlan(c, tc.found, nil).steps
+		for _, s := range steps[1 : len(steps)-1] {
+			asked = append(asked, s.String())
+		}
+		if got := strings.Join(asked, ", "); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
+func TestADeviceWithFactoryKeysGetsNoPack(t *testing.T) {
+	c := basic()
+	c.Servers[0].URI, c.Servers[0].Security = "coaps://h", Security{Mode: X509, ServerKey: []byte("ours")}
+	h := newHand(t, c)
+	h.hear(request(coap.GET, "bspack", 1, "ep="+testName))
+	var answer coap.Message
+	if err := coap.Parse(h.fx.Sends[0].Payload, &answer); err != nil || answer.Code != coap.MethodNotAllowed {
+		t.Fatalf("the pack is answered %s %s, %v", answer.Code, answer.Payload, err)
+	}
+	h.begin(2)
+	h.answer(coap.Content, "</0/1>")
+	h.answer(coap.Changed, "")
+	h.answer(coap.Changed, "")
+	h.answer(coap.NotAcceptable, "")
+	if reason := h.s.Last().Reason; !strings.HasSuffix(reason, "give x509ClientPrivateKey") {
+		t.Errorf("a device without keys fails with %q", reason)
+	}
+}
+
+// A device refuses what is beyond its buffer with a 4.13 that names no size.
+func TestKeysReachASmallBuffer(t *testing.T) {
+	for buffer, taken := range map[int]bool{600: true, 300: true, 100: true, 50: false} {
+		c := basic()
+		c.Servers[0].URI = "coaps://h"
+		c.Servers[0].Security = Security{Mode: X509, Key: NewSecret(make([]byte, 138)), ServerKey: make([]byte, 400), KeyPair: KeyPair{Public: make([]byte, 300)}}
+		h := newHand(t, c)
+		h.begin(1)
+		asks, received := h.answer(coap.Content, "</0/1>"), 0
+		for tries := 0; asks == "PUT /0/0" && tries < 50; tries++ {
+			a := coap.Message{Type: coap.Acknowledgement, Code: coap.RequestEntityTooLarge, MessageID: h.last.MessageID, Token: h.last.Token}
+			if block, _, _ := h.last.Block(coap.OptBlock1); len(h.last.Payload) <= buffer {
+				a.Code, received = map[bool]coap.Code{true: coap.Continue, false: coap.Changed}[block.More], received+len(h.last.Payload)
+				a.AddBlock(coap.OptBlock1, block)
+			}
+			h.hear(a)
+			asks = h.asks()
+		}
+		if asks != "PUT /1/0" || (received > 838) != taken || (len(h.s.r.Refused) == 0) != taken {
+			t.Errorf("a buffer of %d bytes: %d received, %v refused, and then %q", buffer, received, h.s.r.Refused, asks)
+		}
+	}
+}

@@ -63,6 +63,9 @@ func (s *Session) pack(d *Datagram) (a exchange.Answer, n numbers, refused *refu
 	if c.NoPack {
 		return a, n, &refusal{coap.MethodNotAllowed, "this endpoint gets no Bootstrap-Pack"}
 	}
+	if c.keepsKeys() {
+		return a, n, &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack would replace the keys from the factory"}
+	}
 	format, ok := packFormat(d.Message.Accept())
 	if !ok {
 		return a, n, &refusal{coap.NotAcceptable, "Bootstrap-Pack as format " + d.Message.Accept().String()}

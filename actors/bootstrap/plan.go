@@ -26,9 +26,13 @@ type plan struct {
 // an earlier Discover showed, which count where this one says nothing of them.
 func newPlan(c *Config, f *found, known []uint16) *plan {
 	n := number(c, f, known, 1)
+	n.moveToFactoryKeys(c, f)
 	p := &plan{account: n.account}
 	p.add(coap.GET, lwm2m.Path{}, nil)
 	for _, path := range deletions(f) {
+		if path == lwm2m.NewPath(objectSecurity) && c.keepsKeys() {
+			continue
+		}
 		i := slices.IndexFunc(n.servers, func(instance uint16) bool { return path == lwm2m.NewPath(objectSecurity, instance) })
 		if i < 0 || !c.Servers[i].keepsKeys() { // else the instance is written over, and its keys stay
 			p.add(coap.DELETE, path, nil)

@@ -267,6 +267,8 @@ func (s *Session) done(t *step, r *exchange.Result, fx *Effects) {
 		ok = true // it is not there
 	case t.method == coap.PUT && (code == coap.UnsupportedContentFormat || code == coap.BadRequest) && s.nextFormat():
 		return // the same again: 4.00 is what clients say of a format that they read wrongly, too
+	case t.method == coap.PUT && code == coap.RequestEntityTooLarge && s.halveBlocks():
+		return
 	case (code.Class() == 5 || code == coap.NotFound) && !s.keyless && len(withoutKeys(t.nodes)) < len(t.nodes):
 		s.keyless = true
 		return
@@ -341,7 +343,7 @@ func (s *Session) finished(now time.Time, r *exchange.Result, fx *Effects) {
 		s.end(now, Done, "", fx)
 		s.notice(End, fmt.Sprintf("%d instances written, %d requests refused", len(s.r.Taken), len(s.r.Refused)), fx)
 	case r.Outcome == exchange.Answered && r.Response.Code == coap.NotAcceptable:
-		s.fail(now, "the device finds the configuration inconsistent: Finish was answered 4.06"+s.refusals(), fx)
+		s.fail(now, "the device finds the configuration inconsistent: Finish was answered 4.06"+s.refusals()+s.missingKey(), fx)
 	default:
 		s.fail(now, "Finish: "+ending(r)+s.refusals(), fx)
 	}

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
 	"time"
@@ -30,6 +31,8 @@ const (
 	maxBody     = 64 << 10 // of a Discover or Read
 	plainBlock  = 1024
 	sealedBlock = 512 // leaves room for the record around it (RFC 7252 section 4.6)
+
+	smallestBlock = 64
 )
 
 // Session is the bootstrap of one client. One goroutine owns it.
@@ -53,6 +56,7 @@ type Session struct {
 	pause   time.Time      // nothing is asked before
 	again   bool           // the request under way in the record may have left: it was loaded
 	keyless bool           // the step is tried again without its empty keys
+	block   int            // the size of blocks after a 4.13, in bytes; 0: the usual one
 	packed  packMark
 	save    bool
 }
@@ -215,7 +219,25 @@ func (s *Session) ensureClient() {
 	if p.BlockSize == 0 {
 		p.BlockSize = blockSize(s.r.Sealed)
 	}
+	if s.block > 0 {
+		p.BlockSize = s.block
+	}
 	s.client = exchange.NewClient(p)
+}
+
+// halveBlocks follows a 4.13 that names no size, which Anjay sends for a datagram beyond its buffer.
+// It reports false if the request cannot be cut any smaller.
+func (s *Session) halveBlocks() bool {
+	size := cmp.Or(s.block, s.env.Params.BlockSize, blockSize(s.r.Sealed)) / 2
+	for size >= len(s.request.Payload) && size >= smallestBlock {
+		size /= 2
+	}
+	if size < smallestBlock {
+		return false
+	}
+	s.block, s.client = size, nil
+	s.ensureClient()
+	return true
 }
 
 func blockSize(sealed bool) int {
