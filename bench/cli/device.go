@@ -6,10 +6,12 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"dormouse/codec/dtlsrec"
 	"dormouse/codec/lwm2m"
 
 	"dormouse/bench/device"
@@ -24,6 +26,8 @@ notify, and de-register at the end (interrupt). Up to twenty of them tell of eve
 event; more are summed up every ten seconds.
 
   dormouse-bench device -n 10 --dtls --provision http://127.0.0.1:8080 --rebind-every 1
+  dormouse-bench device -n 10 --x509 --provision http://127.0.0.1:8080
+  dormouse-bench device --certificate meter-1.pem --key meter-1.key --server-ca ca.pem
 
 With --dtls a device makes a handshake when it has something to say and no session,
 and keeps its session, across restarts of the server, too: a new one is made when
@@ -38,6 +42,8 @@ type deviceFlags struct {
 	version, formats, objects, send string
 	lifetime                        int64
 	dtls                            dtlsFlags
+	x509                            bool
+	certificates                    certificateFlags
 }
 
 func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
@@ -46,6 +52,10 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.IntVar(&o.N, "n", 1, "how many devices")
 	flags.StringVar(&o.Address, "server", "", "host:port or coap:// URI of the server's listener; of the nodes of a cluster, between commas: each device has one of them (default "+defaultCoAP+", with --dtls "+defaultCoAPS+")")
 	f.dtls.define(flags)
+	flags.BoolVar(&f.x509, "x509", false, "speak DTLS 1.2 with certificates; --certificate and --ca imply it")
+	flags.StringVar(&f.certificates.certificate, "certificate", "", "`file` of the certificate of one device, with its issuers; the common name is the device's name")
+	flags.StringVar(&f.certificates.key, "key", "", "`file` of that certificate's key")
+	f.certificates.define(flags)
 	flags.StringVar(&o.Provision, "provision", "", `the server's API, like "http://127.0.0.1:8080": post the devices' keys to it first`)
 	flags.StringVar(&o.Bootstrap, "bootstrap", "", "URI of a bootstrap server, like coap://127.0.0.1:5683: the devices know no other server, and register where it says; coaps:// with the keys of --dtls")
 	flags.Func("account", "instance of object 0 that their account at the bootstrap server is (default 0)", func(s string) error {
@@ -116,6 +126,11 @@ func (f *deviceFlags) apply(o *device.FleetOptions) (err error) {
 
 // secure makes options of the flags of DTLS.
 func (f *deviceFlags) secure(o *device.FleetOptions) error {
+	f.x509 = f.x509 || f.certificates.certificate != "" || f.certificates.ca != ""
+	if !f.x509 && f.certificates != (certificateFlags{}) {
+		return errors.New("--key, --ca-key, --server-ca and --sni want --x509, --certificate or --ca")
+	}
+	f.dtls.on = f.dtls.on || f.x509
 	if o.Bootstrap != "" && f.dtls.on != strings.HasPrefix(o.Bootstrap, "coaps:") {
 		return errors.New("--bootstrap wants coaps:// with --dtls, and coap:// without")
 	}
@@ -136,6 +151,18 @@ func (f *deviceFlags) secure(o *device.FleetOptions) error {
 	}
 	credentials, suites, err := f.dtls.read()
 	o.Security = &device.Security{Credentials: credentials, Suites: suites, NoCID: !f.dtls.cid, RebindEvery: f.dtls.rebind}
+	if err != nil || !f.x509 {
+		return err
+	}
+	switch {
+	case slices.Contains(suites, dtlsrec.CBCSHA256):
+		return errors.New("--suite cbc wants pre-shared keys: pion lacks it for certificates")
+	case f.dtls.key != "" || f.dtls.seed != "":
+		return errors.New("--psk-key and --psk-seed do not go with certificates")
+	case f.certificates.certificate != "" && o.N > 1:
+		return errors.New("--certificate is that of one device: for more, give --ca or --x509")
+	}
+	o.Security.Certificates, o.Name, err = f.certificates.read()
 	return err
 }
 

@@ -28,6 +28,12 @@ func TestDeviceCommand(t *testing.T) {
 		{"device --rebind-every 1", 1, "want --dtls"},
 		{"device --dtls --suite none", 1, "none of ccm8"},
 		{"device --dtls --provision http://127.0.0.1:1", 1, "provision: device-0"},
+		{"device --x509", 1, "devices need --server-ca"},
+		{"device --server-ca ca.pem", 1, "want --x509"},
+		{"device --certificate a.pem", 1, "give --certificate with --key"},
+		{"device --certificate a.pem --key a.key -n 2", 1, "that of one device"},
+		{"device --ca device.go --ca-key device.go", 1, "device.go: "},
+		{"device --x509 --suite cbc --cid=false", 1, "pion lacks it"},
 		{"device --lifetime long", 2, "invalid value"},
 		{"device -n 3 rest", 2, "unexpected argument"},
 	}

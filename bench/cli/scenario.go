@@ -47,6 +47,7 @@ Exit status: 0 all thresholds are met, 1 the run failed or was interrupted,
 type runFlags struct {
 	options                  runner.Options
 	dtls                     dtlsFlags
+	certificates             certificateFlags
 	spawn, label, json, html string
 	check, keys, quiet       bool
 }
@@ -62,6 +63,7 @@ func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.BoolVar(&o.OwnPorts, "own-ports", false, "a socket for each device on loopback too, as a server in a container needs it")
 	flags.StringVar(&o.Prefix, "prefix", "bench-", "of endpoint names, before group and number")
 	f.dtls.defineKeys(flags)
+	f.certificates.define(flags)
 	flags.Uint64Var(&o.Seed, "seed", 0, "of arrivals, loss and message IDs (default: another each time)")
 	flags.StringVar(&f.label, "label", "", "name of this run in reports (default: the server)")
 	flags.StringVar(&f.json, "json", "", "write the results to this `file`, for programs and for compare")
@@ -118,6 +120,9 @@ func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
 	if o.Credentials, _, err = f.dtls.read(); err != nil {
 		return nil, err
 	}
+	if o.Certificates, _, err = f.certificates.read(); err != nil {
+		return nil, err
+	}
 	if s, err = readFile(files[0], readScenario); err != nil {
 		return nil, err
 	}
@@ -138,7 +143,7 @@ func (f *runFlags) printKeys(stdout io.Writer, s *scenario.Scenario) error {
 	w := csv.NewWriter(stdout)
 	_ = w.Write([]string{"endpoint", "identity", "key"}) // w.Error tells
 	for _, g := range s.Groups {
-		for n := 0; n < g.Devices && g.Security != scenario.Plain; n++ {
+		for n := 0; n < g.Devices && g.Security.UsesPSK(); n++ {
 			c := f.options.Credentials.Of(naming.Endpoint(g, n))
 			_ = w.Write([]string{c.Endpoint, c.Identity, hex.EncodeToString(c.Key)})
 		}

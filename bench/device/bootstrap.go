@@ -19,6 +19,8 @@ type Contact struct {
 	URI      string
 	Identity string // of the pre-shared key; "" without DTLS
 	key      string
+
+	certified certified
 }
 
 // Key is the pre-shared key.
@@ -48,6 +50,9 @@ func (c *Client) becomeBare() {
 	if o.Credential != nil {
 		mode, who = modePSK, o.Credential(c.endpoint)
 	}
+	if o.Certified {
+		mode, who = modeCertificate, Credential{}
+	}
 	account := &objects.Instance{ID: o.Account}
 	for id, v := range map[uint16]lwm2m.Value{
 		securityURI: lwm2m.String(o.Bootstrap), securityAccount: lwm2m.Boolean(true), securityMode: lwm2m.Integer(mode),
@@ -69,6 +74,9 @@ func (c *Client) contactAt(instance uint16, now time.Time) Contact {
 	if c.tree.Value(at.Child(securityMode), now).Int() == modePSK {
 		contact.Identity = c.tree.Value(at.Child(securityIdentity), now).Text()
 		contact.key = c.tree.Value(at.Child(securityKey), now).Text()
+	}
+	if c.tree.Value(at.Child(securityMode), now).Int() == modeCertificate {
+		contact.certified = c.certifiedAt(at, now)
 	}
 	return contact
 }

@@ -38,7 +38,7 @@ func (w *worker) followDownload(m *member) {
 	ctx, cancel := context.WithCancel(context.Background())
 	d := &download{of: wanted, member: m, blockSize: m.client.product.options.BlockSize, cancel: cancel}
 	if w.guard != nil {
-		d.key = w.guard.keyOf(m)
+		d.key, _ = w.guard.keyOf(m) // without a key, a download over DTLS fails and says so
 	}
 	m.download = d
 	w.downloads.Go(func() { d.run(ctx) })

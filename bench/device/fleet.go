@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ type FleetOptions struct {
 	Address string        // host and port of the server; of several, between commas, each device has one
 	N       int           // devices; 0: one
 	Prefix  string        // of their names, which go on with a number from 0
+	Name    string        // of the only device, in place of Prefix and number
 	Ramp    time.Duration // over which their first Registers are spread; 0: 2 ms each
 	Seed    uint64        // of all random choices; 0: another one each time
 	Verbose bool          // tell of each event, not of their numbers alone
@@ -43,7 +45,7 @@ type Fleet struct {
 
 // RunFleet runs devices until the context ends, and de-registers them then. What
 // happens is written to out.
-func RunFleet(ctx context.Context, o FleetOptions, out io.Writer) error {
+func RunFleet(ctx context.Context, o FleetOptions, out io.Writer) (err error) {
 	o.N, o.Grace = max(o.N, 1), max(o.Grace, 0)
 	if o.Grace == 0 {
 		o.Grace = 10 * time.Second
@@ -54,7 +56,22 @@ func RunFleet(ctx context.Context, o FleetOptions, out io.Writer) error {
 	if o.Seed == 0 {
 		o.Seed = rand.Uint64()
 	}
-	if o.Security != nil && o.Provision != "" {
+	switch {
+	case o.Security == nil:
+	case o.Security.Certificates != nil:
+		security, certificates := *o.Security, *o.Security.Certificates // the caller's stay as they are
+		o.Security, security.Certificates = &security, &certificates
+		undo, failed := provision.Complete(ctx, o.Provision, &certificates)
+		if failed != nil {
+			return failed
+		}
+		defer func() { err = errors.Join(err, undo()) }()
+		if o.Provision != "" {
+			if err := provision.RegisterX509(ctx, o.Provision, o.N, o.endpoint); err != nil {
+				return err
+			}
+		}
+	case o.Provision != "":
 		of := func(i int) secure.Credential { return o.Security.Of(o.endpoint(i)) }
 		if err := provision.Post(ctx, o.Provision, o.N, of); err != nil {
 			return err
@@ -69,7 +86,9 @@ func RunFleet(ctx context.Context, o FleetOptions, out io.Writer) error {
 }
 
 // endpoint is the name of device i.
-func (o *FleetOptions) endpoint(i int) string { return fmt.Sprintf("%s%d", o.Prefix, i) }
+func (o *FleetOptions) endpoint(i int) string {
+	return cmp.Or(o.Name, fmt.Sprintf("%s%d", o.Prefix, i))
+}
 
 // open makes the devices and their sockets.
 func (f *Fleet) open() error {
@@ -86,7 +105,7 @@ func (f *Fleet) open() error {
 			return err
 		}
 		if o.Address = to.String(); o.Security != nil {
-			o.Credential = o.Security.Of
+			o.Credential, o.Certified = o.Security.Of, o.Security.Certificates != nil
 		}
 	}
 	product, err := NewProduct(o.Options)

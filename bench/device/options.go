@@ -35,6 +35,8 @@ type Options struct {
 	// Credential is what a device proves itself by at the bootstrap server; nil: plain
 	// CoAP.
 	Credential func(endpoint string) Credential
+	// Certified: it proves itself there by a certificate instead, which its owner has.
+	Certified bool
 	// Lifetime of a registration in seconds; 0: 86400, negative: for ever. The
 	// server may change it (/1/0/1).
 	Lifetime int64

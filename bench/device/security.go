@@ -19,6 +19,8 @@ type Security struct {
 	Suites      []dtlsrec.Suite // that are offered; nil: CCM8
 	NoCID       bool            // no Connection ID is offered
 	RebindEvery int             // a new socket after so many messages, with CID alone; 0: never
+
+	Certificates *secure.Certificates // in place of pre-shared keys; nil: none
 }
 
 const (
@@ -55,8 +57,7 @@ func (g *guard) close() {
 }
 
 // keyOf is what a device makes its handshakes with.
-func (g *guard) keyOf(m *member) secure.Options {
-	var o secure.Options
+func (g *guard) keyOf(m *member) (o secure.Options, err error) {
 	if g.security != nil {
 		c := g.security.Of(m.client.Endpoint())
 		o = secure.Options{Identity: c.Identity, Key: c.Key, Suites: g.security.Suites, NoCID: g.security.NoCID}
@@ -64,7 +65,11 @@ func (g *guard) keyOf(m *member) secure.Options {
 	if m.contact != (Contact{}) {
 		o.Identity, o.Key = m.contact.Identity, m.contact.Key()
 	}
-	return o
+	if m.contact.certified.on || m.contact == (Contact{}) && g.security != nil && g.security.Certificates != nil {
+		o.Identity = m.client.Endpoint() // for errors
+		err = g.useCertificate(&o, o.Identity, m.contact)
+	}
+	return o, err
 }
 
 // shake makes a session for a device, and tells its worker how that ended. The
@@ -72,13 +77,15 @@ func (g *guard) keyOf(m *member) secure.Options {
 func (g *guard) shake(m *member) {
 	in, conn, contact := make(chan []byte, shakeQueue), m.conn, m.contact
 	m.shaking = in
-	o := g.keyOf(m)
+	o, err := g.keyOf(m)
 	g.shakes.Go(func() {
-		a := arrival{member: m, with: contact}
+		a := arrival{member: m, with: contact, err: err}
 		select {
 		case g.slots <- struct{}{}:
 			ctx, cancel := context.WithTimeout(g.ctx, secure.HandshakeTime)
-			a.link, a.err = secure.Handshake(ctx, func(b []byte) { _, _ = conn.Write(b) }, in, o)
+			if a.err == nil {
+				a.link, a.err = secure.Handshake(ctx, func(b []byte) { _, _ = conn.Write(b) }, in, o)
+			}
 			cancel()
 			<-g.slots
 		case <-g.ctx.Done():
@@ -127,7 +134,7 @@ func (g *guard) follow(m *member) {
 	if err != nil {
 		g.tell(m, Lost, err.Error())
 	}
-	if m.contact.key != "" {
+	if m.contact.key != "" || m.contact.certified.on {
 		m.line = &line{}
 	}
 }

@@ -30,6 +30,16 @@ var client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleCo
 // where it has others of the same name or identity, and for all else that is no
 // success, the first error ends it. It names no key.
 func Post(ctx context.Context, base string, n int, of func(i int) secure.Credential) error {
+	url := strings.TrimSuffix(base, "/") + platform.CredentialsPath
+	return forEach(ctx, n, func(ctx context.Context, i int) error {
+		c := of(i)
+		_, err := post(ctx, url, c.Endpoint, platform.NewCredentials{Endpoint: c.Endpoint, Identity: c.Identity, Key: c.Key}.Append(nil))
+		return err
+	})
+}
+
+// forEach calls do for 0 to n-1, many at a time, until the first error.
+func forEach(ctx context.Context, n int, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	next := make(chan int)
@@ -37,7 +47,7 @@ func Post(ctx context.Context, base string, n int, of func(i int) secure.Credent
 	for range min(workers, n) {
 		running.Go(func() {
 			for i := range next {
-				if err := post(ctx, base, of(i)); err != nil {
+				if err := do(ctx, i); err != nil {
 					cancel(err)
 				}
 			}
@@ -51,26 +61,24 @@ func Post(ctx context.Context, base string, n int, of func(i int) secure.Credent
 	return context.Cause(ctx)
 }
 
-func post(ctx context.Context, base string, c secure.Credential) error {
-	body := platform.NewCredentials{Endpoint: c.Endpoint, Identity: c.Identity, Key: c.Key}.Append(nil)
-	url := strings.TrimSuffix(base, "/") + platform.CredentialsPath
+func post(ctx context.Context, url, endpoint string, body []byte) (status int, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
-		return fmt.Errorf("provision: %s: %w", c.Endpoint, err)
+		return 0, fmt.Errorf("provision: %s: %w", endpoint, err)
 	}
 	r.Header.Set("Content-Type", "application/json")
 	api.Authorize(r)
 	answer, err := client.Do(r)
 	if err != nil {
-		return fmt.Errorf("provision: %s: %w", c.Endpoint, err)
+		return 0, fmt.Errorf("provision: %s: %w", endpoint, err)
 	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(answer.Body, platform.MaxCollection))
 	switch {
 	case err != nil:
-		return fmt.Errorf("provision: %s: reading the answer: %w", c.Endpoint, err)
+		return 0, fmt.Errorf("provision: %s: reading the answer: %w", endpoint, err)
 	case answer.StatusCode/100 != 2:
-		return fmt.Errorf("provision: %s: %s %.*s", c.Endpoint, answer.Status, maxRefusal, text)
+		return answer.StatusCode, fmt.Errorf("provision: %s: %s %.*s", endpoint, answer.Status, maxRefusal, text)
 	}
-	return nil
+	return answer.StatusCode, nil
 }

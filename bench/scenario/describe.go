@@ -3,6 +3,8 @@ package scenario
 import (
 	"fmt"
 	"strings"
+
+	"dormouse/bench/device/secure"
 )
 
 // String says what the scenario will do, with the defaults filled in.
@@ -38,8 +40,9 @@ func (c *clauses) add(applies bool, format string, args ...any) {
 // String describes the devices.
 func (g *Group) String() string {
 	c := clauses{fmt.Sprintf("%s devices, LwM2M %v, lifetime %v", digits(float64(g.Devices)), g.Version, g.Lifetime)}
-	c.add(g.Security != Plain, "%v", g.Suite)
-	c.add(g.Security == DTLSCID, "Connection ID")
+	c.add(g.Security.UsesPSK(), "%v", g.Suite)
+	c.add(g.Security.UsesCertificates(), "%v", secure.ECDSASuite(g.Suite))
+	c.add(g.Security.UsesCID(), "Connection ID")
 	c.add(g.Awake > 0, "awake for %v", g.Awake)
 	c.add(g.NATTimeout > 0, "NAT timeout %v", g.NATTimeout)
 	c.add(g.Loss > 0, "%s loss", Share.Format(g.Loss))

@@ -55,7 +55,7 @@ func (s *Scenario) readGroup(n *yaml.Node) error {
 	given, err := mapping(n, []field{
 		value("name", &g.Name, identifier),
 		value("devices", &g.Devices, whole(Count, 1, MaxDevices)),
-		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID)),
+		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID, X509, X509CID)),
 		value("suite", &g.Suite, choice(secure.SuiteNames)),
 		value("version", &g.Version, choice(versions)),
 		value("lifetime", &g.Lifetime, duration(time.Second, 365*24*time.Hour)),
@@ -74,9 +74,9 @@ func (s *Scenario) readGroup(n *yaml.Node) error {
 	case s.Devices()+g.Devices > MaxDevices:
 		return fmt.Errorf("the groups have more than %d devices together", MaxDevices)
 	case given["suite"] && g.Security == Plain:
-		return errors.New("suite needs security: dtls or dtls-cid")
-	case g.Suite == dtlsrec.CBCSHA256 && g.Security == DTLSCID:
-		return errors.New("suite: cbc needs security: dtls, without Connection ID")
+		return errors.New("suite needs security: dtls, dtls-cid, x509 or x509-cid")
+	case g.Suite == dtlsrec.CBCSHA256 && g.Security.UsesCID():
+		return errors.New("suite: cbc needs security: dtls or x509, without Connection ID")
 	case g.Lifetime%time.Second != 0:
 		return errors.New("lifetime must be whole seconds")
 	}

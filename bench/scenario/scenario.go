@@ -56,12 +56,23 @@ type Group struct {
 // Security is how devices protect their messages.
 type Security string
 
-// The kinds of security. DTLS uses pre-shared keys.
+// The kinds of security. DTLS uses pre-shared keys, and X509 certificates.
 const (
 	Plain   Security = "none"
 	DTLS    Security = "dtls"
 	DTLSCID Security = "dtls-cid"
+	X509    Security = "x509"
+	X509CID Security = "x509-cid"
 )
+
+// UsesPSK reports DTLS with pre-shared keys.
+func (s Security) UsesPSK() bool { return s == DTLS || s == DTLSCID }
+
+// UsesCertificates reports DTLS with certificates.
+func (s Security) UsesCertificates() bool { return s == X509 || s == X509CID }
+
+// UsesCID reports that devices offer a Connection ID.
+func (s Security) UsesCID() bool { return s == DTLSCID || s == X509CID }
 
 // Phase is a part of the test with figures of its own. It ends when Duration is
 // over and all loads that run once are done, or at its Timeout.

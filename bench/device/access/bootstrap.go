@@ -54,6 +54,9 @@ func Provide(t *objects.Tree, p lwm2m.Path, nodes []lwm2m.Node) coap.Code {
 			instance = instance.With(r.With(objects.Item{ID: n.Path.ResourceInstance(), Value: n.Value}))
 		}
 		instance = objects.Complete(o.Definition, instance)
+		if o.Definition.ID == 0 {
+			instance = withFactoryKeys(instance)
+		}
 		if o.Definition.ID == 1 && o.Definition.Resource(serverTrigger) != nil {
 			instance = instance.With(objects.Resource{ID: serverTrigger})
 		}
@@ -68,6 +71,21 @@ func Provide(t *objects.Tree, p lwm2m.Path, nodes []lwm2m.Node) coap.Code {
 		t.Put(p.Object(), instance)
 	}
 	return coap.Changed
+}
+
+// withFactoryKeys completes an instance of /0 for certificates that comes without the device's
+// certificate or key. Empty values stand for those from the factory.
+func withFactoryKeys(instance *objects.Instance) *objects.Instance {
+	const mode, certificate, key, modeCertificate = 2, 3, 5, 2
+	if r, _ := instance.Resource(mode); len(r.Items) == 0 || r.Items[0].Value.Int() != modeCertificate {
+		return instance
+	}
+	for _, id := range []uint16{certificate, key} {
+		if _, given := instance.Resource(id); !given {
+			instance = instance.With(objects.Resource{ID: id, Items: []objects.Item{{Value: lwm2m.Opaque(nil)}}})
+		}
+	}
+	return instance
 }
 
 // Withdraw is Delete of a bootstrap server (OMA Core 6.1.7.5). The account stays: 2.02,

@@ -1,4 +1,4 @@
-// Package secure is the client's side of DTLS 1.2 with pre-shared keys: Handshake
+// Package secure is the client's side of DTLS 1.2 with pre-shared keys or certificates: Handshake
 // makes a session, and Link is its records from then on, with or without
 // Connection ID (RFC 9146). Pion leads the handshake and is gone after it; the
 // records are those of codec/dtlsrec under the keys that it leaves, so that a

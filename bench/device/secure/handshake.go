@@ -3,6 +3,8 @@ package secure
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/gob"
 	"errors"
 	"fmt"
@@ -47,6 +49,15 @@ func (o Options) config() *dtls.Config {
 		PSK:             func([]byte) ([]byte, error) { return o.Key, nil },
 		PSKIdentityHint: []byte(o.Identity),
 		FlightInterval:  o.Interval,
+	}
+	if o.KeyPair != nil {
+		config.PSK, config.PSKIdentityHint = nil, nil
+		config.Certificates = []tls.Certificate{{Certificate: o.KeyPair.Chain, PrivateKey: o.KeyPair.Key}}
+		config.ServerName, config.InsecureSkipVerify = o.Trust.ServerName, true // Trust checks in its place
+		config.VerifyPeerCertificate = func(chain [][]byte, _ [][]*x509.Certificate) error {
+			_, err := o.Trust.check(chain)
+			return err
+		}
 	}
 	for _, s := range o.Suites {
 		config.CipherSuites = append(config.CipherSuites, dtls.CipherSuiteID(s))

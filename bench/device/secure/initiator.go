@@ -2,7 +2,9 @@ package secure
 
 import (
 	"bytes"
+	"crypto/ecdh"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -21,16 +23,21 @@ import (
 // Handshake takes 60 kB. Messages and key derivation are pion's.
 //
 // The caller sends Flight, and repeats it while nothing comes. Messages that
-// come out of order are dropped, and the server repeats them. Fragments are an
-// error: no message of a PSK handshake is long enough to need them.
+// come out of order are dropped, and the server repeats them. So are fragments.
+// With a certificate it takes about 6 kB.
 type Initiator struct {
 	options Options
 	state   exported
 
 	transcript []byte // the messages that Finished covers (RFC 6347 section 4.2.6)
-	clear      []byte // our last message of epoch 0
+	clear      []byte // our last messages of epoch 0
 	finished   []byte
 	link       *Link // nil before ServerHelloDone
+
+	partial   []byte            // the fragments so far of the server's next message
+	server    *x509.Certificate // once it is checked
+	serverKey *ecdh.PublicKey   // once its signature is checked
+	asked     bool              // for a certificate
 
 	sent, expected uint16 // message_seq, ours and the server's
 	records        uint64 // sent in epoch 0
@@ -102,18 +109,29 @@ func (i *Initiator) takeMessages(record []byte) (err error) {
 			return nil
 		}
 		switch {
-		case !h.Whole():
-			err = errors.New("secure: the server fragments a handshake message")
 		case h.Type == dtlsrec.HelloVerifyRequest:
 			err = i.takeCookie(body)
 		case h.Sequence == i.expected:
-			i.expected++
-			i.transcript = append(h.Append(i.transcript), body...)
-			err = i.takeMessage(h.Type, body)
+			err = i.takeFragment(h, body)
 		}
 		record = rest
 	}
 	return err
+}
+
+// takeFragment adds what a fragment has beyond those before it, and handles the message once it is whole.
+func (i *Initiator) takeFragment(h dtlsrec.Handshake, fragment []byte) error {
+	if known := len(i.partial) - h.Offset; known >= 0 && known < len(fragment) {
+		i.partial = append(i.partial, fragment[known:]...)
+	}
+	if len(i.partial) < h.Length {
+		return nil
+	}
+	body := i.partial
+	i.partial, h.Offset, h.Fragment = nil, 0, h.Length
+	i.expected++
+	i.transcript = append(h.Append(i.transcript), body...)
+	return i.takeMessage(h.Type, body)
 }
 
 // takeCookie answers the first cookie. If that expires, the handshake times out.
@@ -130,13 +148,16 @@ func (i *Initiator) takeCookie(body []byte) error {
 }
 
 func (i *Initiator) takeMessage(t dtlsrec.HandshakeType, body []byte) error {
+	if i.options.KeyPair != nil && t != dtlsrec.ServerHello {
+		return i.takeECDHEMessage(t, body)
+	}
 	switch t {
 	case dtlsrec.ServerHello:
 		return i.takeHello(body)
 	case dtlsrec.ServerKeyExchange: // an identity hint
 		return nil
 	case dtlsrec.ServerHelloDone:
-		return i.sendFinished()
+		return i.sendIdentity()
 	}
 	return fmt.Errorf("secure: message %d does not belong in a PSK handshake", t)
 }
@@ -149,6 +170,9 @@ func (i *Initiator) sendHello(cookie []byte) error {
 	m.Random.UnmarshalFixed(i.state.LocalRandom)
 	for _, s := range i.options.Suites {
 		m.CipherSuiteIDs = append(m.CipherSuiteIDs, uint16(s))
+	}
+	if i.options.KeyPair != nil {
+		m.Extensions = append(m.Extensions, i.options.Trust.helloExtensions()...)
 	}
 	if !i.options.NoCID {
 		m.Extensions = append(m.Extensions, &extension.ConnectionID{})
@@ -179,13 +203,17 @@ func (i *Initiator) takeHello(body []byte) error {
 	return nil
 }
 
-// sendFinished derives the keys and makes the last flight (RFC 4279 section 2).
-func (i *Initiator) sendFinished() (err error) {
+// sendIdentity derives the keys and makes the last flight (RFC 4279 section 2).
+func (i *Initiator) sendIdentity() (err error) {
 	identity := binary.BigEndian.AppendUint16(nil, uint16(len(i.options.Identity)))
 	i.clear = i.write(dtlsrec.ClientKeyExchange, append(identity, i.options.Identity...))
-	if i.state.MasterSecret, err = i.masterSecret(); err != nil {
+	if i.state.MasterSecret, err = i.masterSecret(prf.PSKPreMasterSecret(i.options.Key)); err != nil {
 		return err
 	}
+	return i.sendFinished()
+}
+
+func (i *Initiator) sendFinished() error {
 	proof, err := prf.VerifyDataClient(i.state.MasterSecret, i.transcript, sha256.New)
 	if err != nil {
 		return err
@@ -195,8 +223,7 @@ func (i *Initiator) sendFinished() (err error) {
 	return err
 }
 
-func (i *Initiator) masterSecret() ([]byte, error) {
-	premaster := prf.PSKPreMasterSecret(i.options.Key)
+func (i *Initiator) masterSecret(premaster []byte) ([]byte, error) {
 	if i.extendedMaster {
 		sessionHash := sha256.Sum256(i.transcript)
 		return prf.ExtendedMasterSecret(premaster, sessionHash[:], sha256.New)

@@ -12,10 +12,15 @@ import (
 // ErrOptions is returned by Handshake for options that make no session.
 var ErrOptions = errors.New("secure: options that make no session")
 
-// Options of Handshake. Identity and Key are needed.
+// Options of Handshake. Identity and Key are needed, or KeyPair and Trust.
 type Options struct {
 	Identity string // of the pre-shared key, 1 to 65535 bytes (RFC 4279 section 2)
 	Key      []byte // the pre-shared key
+
+	// KeyPair is used in place of a pre-shared key, and Suites then name the ciphers of the
+	// ECDHE_ECDSA suites. CBCSHA256 needs an Initiator, because pion lacks that suite.
+	KeyPair *KeyPair
+	Trust   Trust
 
 	// Suites are offered in this order; nil: CCM8, which LwM2M demands of all
 	// (OMA Transport section 5.2.8). CBCSHA256 needs NoCID: pion computes its MAC
@@ -50,7 +55,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	unknown := slices.ContainsFunc(o.Suites, func(s dtlsrec.Suite) bool { return !s.Known() })
 	switch {
-	case o.Identity == "" || len(o.Identity) > 1<<16-1 || len(o.Key) == 0:
+	case o.KeyPair != nil && len(o.Trust.Anchors) == 0:
+		return o, fmt.Errorf("no certificate to check the server by: %w", ErrOptions)
+	case o.KeyPair == nil && (o.Identity == "" || len(o.Identity) > 1<<16-1 || len(o.Key) == 0):
 		return o, fmt.Errorf("identity of %d bytes, key of %d: %w", len(o.Identity), len(o.Key), ErrOptions)
 	case len(o.Suites) == 0 || unknown:
 		return o, fmt.Errorf("cipher suites %v: %w", o.Suites, ErrOptions)
@@ -60,6 +67,12 @@ func (o Options) withDefaults() (Options, error) {
 		return o, fmt.Errorf("Connection ID of %d bytes: %w", o.CIDLength, ErrOptions)
 	case o.Interval < 0 || o.Memory < 0:
 		return o, fmt.Errorf("flights every %v, memory of %d: %w", o.Interval, o.Memory, ErrOptions)
+	}
+	if o.KeyPair != nil {
+		o.Suites = slices.Clone(o.Suites)
+		for i, s := range o.Suites {
+			o.Suites[i] = ECDSASuite(s)
+		}
 	}
 	return o, nil
 }

@@ -73,10 +73,35 @@ func (r *run) connect() (err error) {
 	return err
 }
 
-// provision tells a dormouse the keys of the DTLS devices.
+// prepareCertificates gives the groups with certificates their CA and their trust in the server.
+// A CA that cannot be removed afterwards does not fail the run, for its key is gone.
+func (r *run) prepareCertificates(ctx context.Context) (removeCA func(), err error) {
+	if !slices.ContainsFunc(r.scenario.Groups, func(g *scenario.Group) bool { return g.Security.UsesCertificates() }) {
+		return func() {}, nil
+	}
+	r.naming.Certificates = new(secure.Certificates)
+	if r.Certificates != nil {
+		*r.naming.Certificates = *r.Certificates
+	}
+	undo, err := provision.Complete(ctx, r.API, r.naming.Certificates)
+	return func() {
+		if err := undo(); err != nil {
+			fmt.Fprintln(r.Live.To, err)
+		}
+	}, err
+}
+
+// provision tells a dormouse the keys of the DTLS devices, and the names of those with certificates.
 func (r *run) provision(ctx context.Context) error {
 	for _, g := range r.scenario.Groups {
 		if r.API == "" || g.Security == scenario.Plain {
+			continue
+		}
+		if g.Security.UsesCertificates() {
+			fmt.Fprintf(r.Live.To, "registering the %d devices of group %s\n", g.Devices, g.Name)
+			if err := provision.RegisterX509(ctx, r.API, g.Devices, func(n int) string { return r.naming.Endpoint(g, n) }); err != nil {
+				return err
+			}
 			continue
 		}
 		fmt.Fprintf(r.Live.To, "posting the %d keys of group %s\n", g.Devices, g.Name)

@@ -30,9 +30,10 @@ type Options struct {
 	Meter   server.Meter    // zero: nothing is known of the server's process
 	Process *server.Process // nil: the server cannot be killed
 
-	Prefix      string // of endpoint names
-	Credentials secure.Credentials
-	Seed        uint64
+	Prefix       string // of endpoint names
+	Credentials  secure.Credentials
+	Certificates *secure.Certificates // what they lack comes from the API; nil: all
+	Seed         uint64
 
 	Live results.Live // a nil To shows nothing
 }
@@ -76,10 +77,15 @@ func Run(ctx context.Context, s *scenario.Scenario, o Options) (*results.Report,
 		return nil, err
 	}
 	defer r.network.Close()
+	removeCA, err := r.prepareCertificates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer removeCA()
 	if err := r.provision(ctx); err != nil {
 		return nil, err
 	}
-	err := r.runPhases(ctx)
+	err = r.runPhases(ctx)
 	r.Live.Clear()
 	r.fleet.Abandon()
 	report := r.recorder.Report()

@@ -27,7 +27,8 @@ import (
 type Options struct {
 	Prefix        string // of endpoint names
 	Credentials   secure.Credentials
-	Plain, Secure []crowd.Server // each device keeps to one of them
+	Certificates  *secure.Certificates // of the groups that use them
+	Plain, Secure []crowd.Server       // each device keeps to one of them
 	Seed          uint64
 }
 

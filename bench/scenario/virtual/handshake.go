@@ -17,19 +17,29 @@ const (
 )
 
 func (f *Fleet) beginHandshake(d *device) {
-	c := f.options.Credentials.Of(f.endpoint(d))
-	var random [32]byte
-	rand.Read(random[:])
-	handshake, err := secure.NewInitiator(secure.Options{
-		Identity: c.Identity, Key: c.Key, Suites: []dtlsrec.Suite{d.group.Suite},
-		NoCID: d.group.Security != scenario.DTLSCID, Memory: 1,
-	}, random)
+	handshake, err := f.newInitiator(d)
 	if err != nil {
 		f.failHandshake(d, err)
 		return
 	}
 	d.job.handshake, d.job.shakeFrom = handshake, f.now
 	f.sendFlight(d)
+}
+
+func (f *Fleet) newInitiator(d *device) (_ *secure.Initiator, err error) {
+	o := secure.Options{Suites: []dtlsrec.Suite{d.group.Suite}, NoCID: !d.group.Security.UsesCID(), Memory: 1}
+	if d.group.Security.UsesCertificates() {
+		o.Trust = f.options.Certificates.Trust
+		if o.KeyPair, err = f.options.Certificates.Of(f.endpoint(d)); err != nil {
+			return nil, err
+		}
+	} else {
+		c := f.options.Credentials.Of(f.endpoint(d))
+		o.Identity, o.Key = c.Identity, c.Key
+	}
+	var random [32]byte
+	rand.Read(random[:])
+	return secure.NewInitiator(o, random)
 }
 
 func (f *Fleet) sendFlight(d *device) {
