@@ -84,7 +84,8 @@ type mate struct {
 	ended  chan struct{} // closed at the end of the process
 	status error         // of it, once ended
 
-	bootstrap string // address of its bootstrap server without DTLS; "": none
+	bootstrap  string // address of its bootstrap server without DTLS; "": none
+	bootstraps string // and with DTLS
 }
 
 // portsOfMate is how many ports in a row one has.
@@ -169,7 +170,7 @@ func (m *mate) startWith(flags ...string) {
 	m.t.Helper()
 	args := slices.Concat([]string{
 		"--data", m.data, "--http", m.address(3), "--coap", m.address(4), "--coaps", m.address(5), "--accept-unknown", "--admin-password", apptest.AdminPassword,
-		"--bootstrap-coap", cmp.Or(m.bootstrap, "off"), "--bootstrap-coaps", "off",
+		"--bootstrap-coap", cmp.Or(m.bootstrap, "off"), "--bootstrap-coaps", cmp.Or(m.bootstraps, "off"),
 		"--low-space", "2", "--full-space", "1", "--cache", "8MiB", "--request-timeout", "10s", "--shards", "8",
 	}, flags, m.flags)
 	c := exec.Command(m.binary, args...)
