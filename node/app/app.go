@@ -28,6 +28,7 @@ import (
 	"dormouse/node/fleet"
 	"dormouse/node/formats"
 	"dormouse/node/ingress"
+	"dormouse/node/internal/certwatch"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/preferences"
@@ -141,6 +142,7 @@ type App struct {
 	subscriptions *subscriptions.Service
 
 	serverCertificates *servercerts.Service
+	certificateWatch   *certwatch.Service
 	trust              *trust.Service
 
 	announce     func(user, password string)

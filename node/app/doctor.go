@@ -40,6 +40,7 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 		})
 	}
 	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })
+	asking.Go(func() { facts.DTLS = e.readDeviceCertificates(ctx) })
 	// What cannot be read stays zero, and the diagnosis says that it was not checked.
 	if shards, err := cluster.Shards(ctx); err == nil {
 		facts.Shards = shards
@@ -143,6 +144,7 @@ func (a *App) report() *doctor.Report {
 			}
 		}
 	}
+	a.reportOwnCertificates(r)
 	r.Downloads = a.probeDownloads()
 	r.Sent = time.Now()
 	return r

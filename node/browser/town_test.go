@@ -58,6 +58,7 @@ func town(t *testing.T, n *node) string {
 		}
 	}
 	n.administration(t)
+	n.certificates(t)
 	return first
 }
 

@@ -67,6 +67,10 @@ func declareCertificates(inv *invocation) command {
 					f.StringVar(&c.file, "file", "", "a `FILE` with a certificate, an X.509 revocation list, or a serial number on each line")
 				}},
 			{Use: "revoked", Short: "list the revoked certificates", Run: c.listRevoked},
+			{Use: "ending", Short: "list the devices whose certificates end soon", Run: c.listEnding, Flags: tenantFlag},
+			{Use: "create-ca", Short: "make the tenant's own CA, which issues certificates by EST", Run: c.changeOwnCA(trust.OwnCAPath)},
+			{Use: "renew-ca", Short: "give the tenant's own CA a later end; its key stays", Run: c.changeOwnCA(trust.OwnCAPath + "/renew")},
+			{Use: "export-ca", Short: "print the certificate of the tenant's own CA as PEM", Run: c.exportOwnCA},
 		},
 	}
 }
@@ -117,17 +121,22 @@ func (c *certificatesCommand) onCA(act func(path string, ca *trust.Certificate) 
 }
 
 func (c *certificatesCommand) list() error {
-	_, list, err := c.readAll()
+	path, list, err := c.readAll()
 	if err != nil {
 		return err
 	}
 	if c.json {
 		return json.NewEncoder(c.Out).Encode(append([]trust.Certificate{}, list...))
 	}
+	usage, err := c.readUsage(path)
+	if err != nil {
+		return err
+	}
 	out := columns{out: c.Out}
-	err = out.row("FINGERPRINT", "NAME", "STATUS", "ENDS", "REGISTERS DEVICES", "SUBJECT")
+	err = out.row("FINGERPRINT", "NAME", "STATUS", "ENDS", "DEVICES", "REGISTERS DEVICES", "SUBJECT")
 	for _, ca := range list {
-		err = cmp.Or(err, out.row(ca.Fingerprint, shown(ca.Name), certificateStatus(&ca), ca.NotAfter.Format(time.DateOnly), registrationStatus(&ca), shown(ca.Subject)))
+		err = cmp.Or(err, out.row(ca.Fingerprint, shown(ca.Name), certificateStatus(&ca), ca.NotAfter.Format(time.DateOnly),
+			fmt.Sprint(usage.Devices(ca.Fingerprint)), registrationStatus(&ca), shown(ca.Subject)))
 	}
 	return out.end(err)
 }

@@ -7,6 +7,7 @@ import (
 
 	_ "dormouse/node/access"
 	_ "dormouse/node/connector"
+	_ "dormouse/node/internal/certwatch"
 	_ "dormouse/node/internal/lastbackup"
 	_ "dormouse/node/internal/notification2"
 	_ "dormouse/node/internal/quota"

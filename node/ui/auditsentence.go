@@ -63,7 +63,7 @@ func (v *visit) auditSentences(records []auditRecord) (lines []auditLine) {
 		objects[id] = o
 		lines = append(lines, records[i].sentence(v.user.Tenant, &o))
 	}
-	return foldAuditLines(records, lines)
+	return foldAuditLines(records, v.nameTrustedCAs(lines))
 }
 
 // formerName returns the name that the audit log has for a deleted managed object, or "".
@@ -156,6 +156,9 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 	}
 	if kind == "subscription" {
 		r.rewordSubscription(verb, &line)
+	}
+	if kind == "trustedCertificate" {
+		r.rewordTrustedCA(verb, &line)
 	}
 	if line.Detail == line.What {
 		line.Detail = ""

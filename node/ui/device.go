@@ -31,6 +31,8 @@ type deviceHeader struct {
 	Status  deviceStatus
 	Tabs    []deviceTab
 
+	Certificate *sessionCertificate
+
 	next                          time.Time // estimated time of the next check-in
 	Suspended                     bool
 	CanName, CanAdmin, CanOperate bool
@@ -61,6 +63,7 @@ func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
 		Device: d, Address: deviceAddress(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.clock), Suspended: d.Registration.Suspended, next: r.Next,
 		CanName: v.can(access.InventoryWrite), CanAdmin: v.can(access.DeviceAdmin), CanOperate: v.can(access.OperationCreate),
 	}
+	top.Certificate = v.loadSessionCertificate(d)
 	if r.State == "neverSeen" {
 		if top.Status.First, err = v.loadFirstContact(d); err != nil {
 			return nil, err

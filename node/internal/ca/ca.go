@@ -85,6 +85,12 @@ func (s Store) New(use Use, name string, now, end time.Time) (*Authority, error)
 	return (&Authority{use: use, seal: s.Env.Seal}).selfSigned(template, key, end)
 }
 
+// HasKey reports whether this node can open the private key.
+func (a *Authority) HasKey() bool {
+	_, err := a.pair.OpenKey(a.seal)
+	return err == nil
+}
+
 // Renewed returns the authority with another end. Its name and key stay, so what it has issued remains valid.
 func (a *Authority) Renewed(end time.Time) (*Authority, error) {
 	key, err := a.pair.OpenKey(a.seal)

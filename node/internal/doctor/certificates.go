@@ -65,7 +65,13 @@ func (e *exam) checkCertificates() string {
 			e.add(warning, "certificate_expiring", fmt.Sprintf("%s expires in %s, on %s.", k.subject(), span(end.Sub(e.Now)), moment(end)), k.cure("run: dormouse reload"), nodes[k]...)
 		}
 	}
-	if first.IsZero() {
+	e.checkDTLS()
+	switch {
+	case e.DTLS.InUse && first.IsZero():
+		return "None of those for devices ends soon."
+	case e.DTLS.InUse:
+		return "Those of the nodes are good until " + first.UTC().Format(time.DateOnly) + " at least, and none of those for devices ends soon."
+	case first.IsZero():
 		return "No certificate is in use."
 	}
 	return "All are good until " + first.UTC().Format(time.DateOnly) + " at least."

@@ -24,6 +24,8 @@ type Facts struct {
 
 	Subscriptions       []Subscription // of all tenants
 	SubscriptionsUnread bool           // some may be missing
+
+	DTLS DTLS
 }
 
 // Node is a node as the asking one sees it, and its answer.
@@ -44,6 +46,10 @@ type Report struct {
 	Downloads    Downloads      `json:"downloads"`
 	Doubles      []backend.Node `json:"doubles,omitempty"` // that ask it to join under the name of a member
 	Votes        []string       `json:"votes,omitempty"`   // the shards of which it counts itself a voter
+
+	LockedKeys   []string      `json:"lockedKeys,omitempty"` // server certificates whose keys it cannot open
+	LockedCAs    []string      `json:"lockedCAs,omitempty"`  // tenants whose own CA has such a key
+	UnnamedHosts []UnnamedHost `json:"unnamedHosts,omitempty"`
 }
 
 // Topics of findings and checks.

@@ -44,6 +44,9 @@ type Certificate struct {
 // Leaf returns the certificate itself: the value of /0/x/4 for the certificate usages 1 and 3.
 func (c *Certificate) Leaf() *x509.Certificate { return c.Chain[0] }
 
+// HasKey reports whether this node can open the private key.
+func (c *Certificate) HasKey() bool { return c.keyErr == nil }
+
 // CA returns the last issuer of the chain: the value of /0/x/4 for the usages 0 and 2. It is nil if the chain has none.
 func (c *Certificate) CA() *x509.Certificate {
 	if len(c.Chain) == 1 {

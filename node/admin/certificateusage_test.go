@@ -1,0 +1,33 @@
+package admin_test
+
+import (
+	"log/slog"
+	"testing"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
+	"dormouse/node/admin"
+	"dormouse/node/internal/ca/catest"
+	"dormouse/node/internal/certwatch"
+	"dormouse/node/internal/nodetest"
+	"dormouse/node/internal/trust"
+	"dormouse/node/owner"
+	"dormouse/node/system"
+)
+
+func init() {
+	features["CertificateUsageRoutes"] = feature{
+		declared: admin.CertificateUsageRoutes(nil),
+		serve: func(t *testing.T, group *system.Group) admin.RouteSet {
+			store, logger := new(storetest.Store), slog.New(slog.DiscardHandler)
+			node := nodetest.New(store, func(ids.Shard, *wire.Batch) error { return nil })
+			door := owner.NewDoor(owner.Options{Env: node.Env, Logger: logger})
+			door.Open(node)
+			return admin.CertificateUsageRoutes(certwatch.New(certwatch.Options{
+				Door: door, Local: store, State: store, Logger: logger, Trust: trust.New(trust.Options{Group: group, Env: catest.NewStore(t, group).Env}),
+			}))
+		},
+		populate: func(*world, string) map[string]string { return map[string]string{"owner": "management"} },
+	}
+}

@@ -1,0 +1,70 @@
+package app
+
+import (
+	"context"
+
+	actors "dormouse/actors/access"
+	"dormouse/node/admin"
+	"dormouse/node/internal/ca"
+	"dormouse/node/internal/certwatch"
+	"dormouse/node/internal/doctor"
+	"dormouse/node/internal/servercerts"
+)
+
+// newCertificateWatch joins the counts of certificates to the alarms of tenants.
+func (a *App) newCertificateWatch() serviceEntry {
+	a.certificateWatch = certwatch.New(certwatch.Options{
+		Door: a.door, Local: a.store, State: a.allShards(), Trust: a.trust, Servers: a.serverCertificates.Stored, ESTValidity: a.config.ESTValidity,
+		Tenants: a.allTenants, Alarms: func(tenant string) certwatch.Alarms { return a.telemetry.In(tenant) }, Logger: a.logger,
+	})
+	return serviceEntry{
+		Name: "ends of certificates", Methods: a.certificateWatch, Run: a.certificateWatch.Run, Routes: admin.CertificateUsageRoutes(a.certificateWatch),
+		Caches: caches{"counts of certificates": ofHint},
+	}
+}
+
+// readDeviceCertificates gathers what doctor judges of the certificates of DTLS. It makes none.
+func (e examiner) readDeviceCertificates(ctx context.Context) (facts doctor.DTLS) {
+	ctx, cancel := context.WithTimeout(ctx, askProcess)
+	defer cancel()
+	tenants, err := e.a.allTenants()
+	servers, _ := e.a.serverCertificates.Stored() // Findings reports a failure
+	facts.Unread, facts.InUse = err != nil, len(servers) > 0
+	for _, stored := range tenants {
+		tenant := actors.Named(stored)
+		list, complete, err := e.a.certificateWatch.Findings(ctx, tenant)
+		facts.Unread = facts.Unread || err != nil || !complete
+		for _, f := range list {
+			ending := doctor.Ending{Tenant: tenant, End: f.End, Sentence: f.Sentence, Cure: f.Cure, OfDevices: f.Type == certwatch.DevicesAlarm}
+			if f.Type == certwatch.ServerAlarm {
+				ending.Tenant = ""
+			}
+			facts.Endings = append(facts.Endings, ending)
+		}
+	}
+	return facts
+}
+
+// reportOwnCertificates says what is wrong with the cluster's own certificates under this node's
+// seal keys and public host.
+func (a *App) reportOwnCertificates(r *doctor.Report) {
+	set, _ := a.serverCertificates.Stored() // readDeviceCertificates reports a failure
+	host, named := a.config.PublicHost, map[servercerts.Server]bool{}
+	for _, c := range set {
+		named[c.Server] = named[c.Server] || c.IsFor(host)
+		if !c.HasKey() {
+			r.LockedKeys = append(r.LockedKeys, c.Name)
+		}
+	}
+	tenants, _ := a.allTenants() // likewise
+	for _, stored := range tenants {
+		if own, _ := a.authorities().Get(actors.Named(stored), ca.Devices); own != nil && !own.HasKey() {
+			r.LockedCAs = append(r.LockedCAs, actors.Named(stored))
+		}
+	}
+	for _, server := range []servercerts.Server{servercerts.LwM2M, servercerts.Bootstrap} {
+		if isNamed, hasAny := named[server]; hasAny && !isNamed && host != "" {
+			r.UnnamedHosts = append(r.UnnamedHosts, doctor.UnnamedHost{Server: string(server), Host: host})
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"dormouse/node/internal/certwatch"
+)
+
+// readUsage takes the route of a tenant's trusted certificates. It warns if devices are missing.
+func (c *certificatesCommand) readUsage(path string) (usage certwatch.Usage, err error) {
+	err = c.ask(http.MethodGet, strings.TrimSuffix(path, "trusted-certificates")+"certificate-usage", nil, &usage)
+	if usage.MissingShards > 0 {
+		fmt.Fprintf(c.Err, "Devices are missing: %d of the shards did not answer.\n", usage.MissingShards)
+	}
+	return usage, err
+}
+
+func (c *certificatesCommand) listEnding() error {
+	path, err := c.path()
+	if err != nil {
+		return err
+	}
+	usage, err := c.readUsage(path)
+	if err != nil {
+		return err
+	}
+	out := columns{out: c.Out}
+	err = out.row("DEVICE", "ENDS", "CA")
+	for _, d := range usage.EndingDevices {
+		err = cmp.Or(err, out.row(shown(d.Endpoint), d.NotAfter.Format(time.RFC3339), d.Fingerprint))
+	}
+	if err = out.end(err); err == nil && usage.Ending > int64(len(usage.EndingDevices)) {
+		fmt.Fprintf(c.Err, "These are the first of %d devices.\n", usage.Ending)
+	}
+	return err
+}

@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"encoding/base64"
+	"encoding/pem"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"dormouse/node/internal/trust"
+)
+
+// changeOwnCA returns a verb that posts to a route of the tenant's own CA.
+func (c *certificatesCommand) changeOwnCA(path string) func() error {
+	return func() error {
+		var own trust.Certificate
+		if err := c.ask(http.MethodPost, path, nil, &own); err != nil {
+			return err
+		}
+		return c.say("The tenant's own CA, %s (%s), lasts until %s.", shown(own.Name), own.Fingerprint, own.NotAfter.Format(time.DateOnly))
+	}
+}
+
+func (c *certificatesCommand) exportOwnCA() error {
+	_, list, err := c.readAll()
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(list, func(ca trust.Certificate) bool { return ca.Own })
+	if i < 0 {
+		return errors.New(`the tenant has no CA of its own; "dormouse certificates create-ca" makes one`)
+	}
+	der, err := base64.StdEncoding.DecodeString(list[i].PEM)
+	if err != nil {
+		return err
+	}
+	return pem.Encode(c.Out, &pem.Block{Type: "CERTIFICATE", Bytes: der})
+}

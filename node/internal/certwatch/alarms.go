@@ -1,0 +1,139 @@
+package certwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+	"dormouse/node/backend"
+)
+
+const (
+	// watchEvery is the pause between two rounds over the tenants.
+	watchEvery = 15 * time.Second
+	// recheckQuiet is how often the alarms of a tenant without findings are read.
+	recheckQuiet = 10 * time.Minute
+	// maxNamed bounds the certificates that an alarm names.
+	maxNamed = 3
+
+	majorWithin    = 30 * day
+	criticalWithin = 7 * day
+)
+
+var alarmTypes = []string{TrustedCAAlarm, OwnCAAlarm, ServerAlarm, DevicesAlarm}
+
+// Alarms is the part of backend.Telemetry with which the service tells a tenant.
+type Alarms interface {
+	Alarms(ctx context.Context, f backend.AlarmFilter, p backend.Page) (backend.List[platform.Alarm], error)
+	CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error)
+	UpdateAlarm(ctx context.Context, id string, c platform.AlarmChange) (platform.Alarm, error)
+}
+
+// Run keeps the alarms on each tenant's connector device up to date, until ctx ends. Only the
+// leader of that device's shard does so.
+func (s *Service) Run(ctx context.Context) {
+	var quiet map[string]time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(watchEvery):
+			quiet = s.watchTenants(ctx, quiet)
+		}
+	}
+}
+
+// watchTenants makes one round. quiet says when a tenant was seen with neither findings nor alarms.
+func (s *Service) watchTenants(ctx context.Context, quiet map[string]time.Time) (stillQuiet map[string]time.Time) {
+	env := s.o.Door.Env
+	if env.FormatLevel() < format.Third {
+		return nil
+	}
+	tenants, err := s.o.Tenants()
+	if err != nil {
+		s.o.Logger.Warn("listing the tenants for the alarms of certificates", "error", err)
+	}
+	stillQuiet = map[string]time.Time{}
+	for _, tenant := range tenants {
+		device := env.Key.Connector(tenant)
+		if _, led := s.o.Door.Led(env.Shards.OfObject(device)); !led || ctx.Err() != nil {
+			continue
+		}
+		list, complete, err := s.Findings(ctx, access.Named(tenant))
+		if err == nil && len(list) == 0 && time.Since(quiet[tenant]) < recheckQuiet {
+			stillQuiet[tenant] = quiet[tenant]
+			continue
+		}
+		if err == nil {
+			err = setAlarms(ctx, s.o.Alarms(tenant), device, list, complete)
+		}
+		if err == nil && len(list) == 0 && complete {
+			stillQuiet[tenant] = time.Now()
+		} else if err != nil && !errors.Is(err, backend.ErrNotFound) && ctx.Err() == nil { // a new tenant has no connector device yet
+			s.o.Logger.Warn("telling a tenant of the ends of certificates", "tenant", access.Named(tenant), "error", err)
+		}
+	}
+	return stillQuiet
+}
+
+// setAlarms raises, changes and clears the alarms. An incomplete count does not change that of the devices.
+func setAlarms(ctx context.Context, alarms Alarms, device ids.Object, list []Finding, complete bool) error {
+	open, err := alarms.Alarms(ctx, backend.AlarmFilter{
+		ReportFilter: backend.ReportFilter{Sources: []ids.Object{device}, Types: alarmTypes},
+		Statuses:     []series.Status{series.Active, series.Acknowledged},
+	}, backend.Page{Size: 2 * len(alarmTypes)})
+	if err != nil {
+		return err
+	}
+	for _, kind := range alarmTypes {
+		text, severity := describeAlarm(kind, list)
+		var failed error
+		switch i := slices.IndexFunc(open.Items, func(a platform.Alarm) bool { return a.Type == kind }); {
+		case i < 0 && text != "":
+			_, failed = alarms.CreateAlarm(ctx, platform.Alarm{Source: device, Type: kind, Severity: severity, Status: series.Active, Time: time.Now(), Text: text})
+		case i < 0 || kind == DevicesAlarm && !complete:
+		case text == "":
+			_, failed = alarms.UpdateAlarm(ctx, open.Items[i].ID, platform.AlarmChange{Status: series.Cleared})
+		case open.Items[i].Text != text || open.Items[i].Severity != severity:
+			change := platform.AlarmChange{Text: &text, Severity: severity}
+			if kind != DevicesAlarm || open.Items[i].Severity != severity { // the number of devices changes too often to wake people
+				change.Status = series.Active
+			}
+			_, failed = alarms.UpdateAlarm(ctx, open.Items[i].ID, change)
+		}
+		err = errors.Join(err, failed)
+	}
+	return err
+}
+
+// describeAlarm returns the alarm for the findings of one type. Its text is "" if there are none.
+func describeAlarm(kind string, all []Finding) (text string, severity series.Severity) {
+	list := slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return f.Type != kind })
+	if len(list) == 0 {
+		return "", severity
+	}
+	var sentences []string
+	for _, f := range list[:min(len(list), maxNamed)] {
+		sentences = append(sentences, f.Sentence)
+	}
+	if len(list) > maxNamed {
+		sentences = append(sentences, fmt.Sprintf("The page Certificates shows %d more.", len(list)-maxNamed))
+	}
+	switch left := time.Until(list[0].End); {
+	case left < criticalWithin:
+		severity = series.Critical
+	case left < majorWithin:
+		severity = series.Major
+	default:
+		severity = series.Warning
+	}
+	return strings.Join(append(sentences, list[0].Cure), " "), severity
+}

@@ -1,0 +1,64 @@
+package doctor
+
+import (
+	"fmt"
+	"time"
+)
+
+// DTLS is what is known of the certificates with which devices connect.
+type DTLS struct {
+	Endings []Ending
+	InUse   bool // the servers have certificates
+	Unread  bool // some may be missing
+}
+
+// Ending is a certificate that ends soon or has ended, as its alarm words it.
+type Ending struct {
+	Tenant         string // "" for a server's certificate
+	OfDevices      bool
+	End            time.Time
+	Sentence, Cure string
+}
+
+// UnnamedHost is a public host that no certificate of a server names.
+type UnnamedHost struct {
+	Server string `json:"server"`
+	Host   string `json:"host"`
+}
+
+// checkDTLS adds to the topic of certificates. What has ended in one tenant is no fault of the cluster.
+func (e *exam) checkDTLS() {
+	for _, c := range e.DTLS.Endings {
+		switch sentence := "Tenant " + c.Tenant + ": " + c.Sentence; {
+		case c.OfDevices:
+			e.add(warning, "device_certificates_expiring", sentence, c.Cure)
+		case c.Tenant != "":
+			e.add(warning, "trusted_ca_expiring", sentence, c.Cure)
+		case e.Now.After(c.End):
+			e.add(fault, "server_certificate_expired", c.Sentence, c.Cure)
+		default:
+			e.add(warning, "server_certificate_expiring", c.Sentence, c.Cure)
+		}
+	}
+	if e.DTLS.Unread {
+		e.add(unchecked, "certificates_not_read", "The certificates of some tenants or devices were not checked.", "Run doctor again when all shards have a leader.")
+	}
+	for _, n := range e.reported {
+		for _, name := range n.Report.LockedKeys {
+			e.add(warning, "server_key_locked", fmt.Sprintf("{Nodes} cannot open the key of the server certificate %q, so handshakes with it fail there.", name),
+				"Give {nodes} the seal key under which it was stored, or replace the certificate.", n.Name)
+		}
+		if tenants := n.Report.LockedCAs; len(tenants) > 0 {
+			e.add(warning, "ca_key_locked", "{Nodes} cannot open the key of the own CA of "+list(tenants)+", so enrolments by EST fail there.",
+				"Give {nodes} the seal key under which it was stored, or remove that CA.", n.Name)
+		}
+		for _, u := range n.Report.UnnamedHosts {
+			flag := ""
+			if u.Server == "bootstrap" {
+				flag = " --bootstrap"
+			}
+			e.add(warning, "public_host_not_named", fmt.Sprintf("No certificate of the %s server names %s, the --public-host of {nodes}. Devices that check the name refuse it.", u.Server, u.Host),
+				"Add one with: dormouse server-certificates add NAME --hosts "+u.Host+flag, n.Name)
+		}
+	}
+}
