@@ -58,7 +58,7 @@ func (e *exam) checkDTLS() {
 				flag = " --bootstrap"
 			}
 			e.add(warning, "public_host_not_named", fmt.Sprintf("No certificate of the %s server names %s, the --public-host of {nodes}. Devices that check the name refuse it.", u.Server, u.Host),
-				"Add one with: dormouse server-certificates add NAME --hosts "+u.Host+flag, n.Name)
+				"Add one, and make it the default if devices send no SNI: dormouse server-certificates add NAME --hosts "+u.Host+flag, n.Name)
 		}
 	}
 }
