@@ -3,7 +3,6 @@ package browser
 import (
 	"os"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -14,29 +13,20 @@ import (
 // maxPicture bounds the picture of the README, in bytes.
 const maxPicture = 200_000
 
-// TestPicture writes the picture of the README to the file PICTURE: a simulated meter that
-// sleeps, with operations that are done and others that wait for it.
+// TestPicture writes the picture of the README to the file PICTURE: a day of temperatures
+// in a group of simulated devices, with two outliers.
 func TestPicture(t *testing.T) {
 	file := os.Getenv("PICTURE")
 	if file == "" {
 		t.Skip("the picture is made by make picture")
 	}
-	n := start(t, acceptUnknown, mayDecode, func(c *config.Config) { c.Node, c.AwakeTime = "n1", 20*time.Second })
-	device := town(t, n)
-	for _, text := range []string{"read /3424/0/1", "read /3/0", "observe /3/0/9"} {
-		n.carryOut(t, device, text)
-	}
-	w := open(t, n, size{1440, 740})
+	n := start(t, func(c *config.Config) { c.Node = "n1" })
+	n.coldRooms(t)
+	w := open(t, n, size{1440, 860})
 	w.colours("light")
 	w.signIn("admin", apptest.AdminPassword)
-	w.visit(device)
-	w.see("Asleep")
-	w.press("Write UTC Offset")
-	w.fill("New value of UTC Offset", "+01:00")
-	w.press("Write")
-	w.press("Read Firmware Version")
-	w.row("3", "2nd in line")
-	w.visit(device)
+	w.visit(coldStore + "+-room-23") // which has another unit
+	w.see("with 2 outliers")
 	w.see("Live, n1")
 	picture, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
 	if err != nil || len(picture) > maxPicture {
