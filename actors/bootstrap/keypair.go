@@ -12,6 +12,8 @@ type KeyPair struct {
 	Public     []byte // /0/x/3: the device's certificate or SubjectPublicKeyInfo, DER
 	ServerCA   []byte // the CA of the certificate in Security.ServerKey, DER
 	ServerName string // /0/x/14
+	// UnnamedKey replaces Security.ServerKey for a device before 1.1, which has no /0/x/14 to ask for that key.
+	UnnamedKey []byte
 	Usage      *uint8 // /0/x/15; nil: the CA as trust anchor, if there is one
 }
 
@@ -82,6 +84,8 @@ func securityInstance(at lwm2m.Path, uri string, bootstrap bool, s *Security, sh
 // the server's certificate itself.
 func (s *Security) trustAnchor(version lwm2m.Version) (serverKey []byte, usage *uint8) {
 	switch {
+	case version.Less(lwm2m.V1_1) && s.UnnamedKey != nil:
+		return s.UnnamedKey, nil
 	case s.Mode == RPK || version.Less(lwm2m.V1_1):
 		return s.ServerKey, nil
 	case len(s.ServerCA) == 0:

@@ -24,6 +24,7 @@ func TestSecurityInstancesWithKeyPairs(t *testing.T) {
 		"2=2 4=ours 10=7 14=sni 15=3": {X509, usage(3), "", lwm2m.V1_1},
 		"2=2 4=ours 10=7":             {X509, usage(2), "", lwm2m.V1_0},
 		"2=4 4=ours 10=7":             {EST, ours, "", lwm2m.Version{}},
+		"2=2 4=other 10=7":            {X509, KeyPair{ServerName: "sni", UnnamedKey: []byte("other")}, "", lwm2m.V1_0},
 		"2=2 3=its 4=ours 5=key 10=7": {X509, KeyPair{Public: []byte("its")}, "key", lwm2m.V1_1},
 		"2=1 4=ours 10=7 14=sni":      {RPK, ours, "", lwm2m.V1_1},
 		"2=3 3= 4=ours 5= 10=7":       {NoSec, ours, "", lwm2m.V1_1},

@@ -54,6 +54,11 @@ func (c *Configs) addOurCertificate(s *bootstrap.Security, name, uri string, atB
 	if s.Mode == bootstrap.RPK {
 		s.ServerKey = ours.PublicKey
 	}
+	if err == nil && name != "" {
+		unnamed := bootstrap.Security{Mode: s.Mode}
+		err = c.addOurCertificate(&unnamed, "", uri, atBootstrap)
+		s.UnnamedKey = unnamed.ServerKey
+	}
 	return err
 }
 

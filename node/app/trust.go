@@ -5,7 +5,6 @@ import (
 	"crypto/x509/pkix"
 	"errors"
 	"fmt"
-	"net/netip"
 	"time"
 
 	actors "dormouse/actors/access"
@@ -85,25 +84,14 @@ func (a *App) certificateForBootstrap(name, host string, atBootstrap bool) (out 
 	if err != nil {
 		return out, err
 	}
-	_, notAddress := netip.ParseAddr(host)
-	sni, now, server := "", time.Now(), servercerts.ServerOf(atBootstrap)
-	if notAddress != nil {
-		sni = host
+	c, sni, err := set.ForDevice(servercerts.ServerOf(atBootstrap), name, host, time.Now())
+	if err != nil {
+		return out, fmt.Errorf("%w: %w", bootstrap.ErrUnconfigured, err)
 	}
-	shown := set.Choose(server, sni, now)
-	c := shown
-	if name != "" {
-		c = set.Find(name)
-	}
-	if c == nil {
-		return out, fmt.Errorf("%w: there is no server certificate %q", bootstrap.ErrUnconfigured, name)
-	}
+	out.ServerName = sni
 	out.Certificate, out.PublicKey = c.Leaf().Raw, c.Leaf().RawSubjectPublicKeyInfo
 	if authority := c.CA(); authority != nil {
 		out.CA = authority.Raw
-	}
-	if c != shown || sni == "" || !c.IsFor(host) {
-		out.ServerName = set.SNI(c, now)
 	}
 	return out, nil
 }

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/pemfile"
@@ -100,5 +101,8 @@ func TestLibcoapEnrolsByEST(t *testing.T) {
 		}
 		renewed.wantMode(n, "meter", "EST")
 		operational.wantRefused(n, "revoked")
+		if sameDay := time.Now().Before(issued.NotBefore.Add(47 * time.Hour)); sameDay { // it begins a day before its day
+			factory.last("4.03", append(enrol, "/.well-known/est/sen")...)
+		}
 	})
 }

@@ -69,6 +69,11 @@ func (g *Registrar) Enroll(ctx context.Context, r *endpoint.ESTRequest, request 
 	if err != nil {
 		return nil, err
 	}
+	if revoked, err := g.Trust.IsRevoked(access.Named(r.Tenant), c); err != nil {
+		return nil, err
+	} else if revoked {
+		return nil, &Refusal{"the certificate of this key is revoked: make a new key"}
+	}
 	serial := c.SerialNumber.Text(16)
 	fragment, _ := json.Marshal(map[string]string{"serialNumberInHex": serial, "certInPemFormat": pemfile.Encode(c)}) // texts cannot fail
 	event := platform.Event{

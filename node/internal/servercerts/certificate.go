@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -143,6 +144,30 @@ func (s Set) SNI(c *Certificate, now time.Time) string {
 		}
 	}
 	return ""
+}
+
+// ForDevice returns the certificate that a device is to expect at a host, and the SNI that it must be told to
+// send, or "". With a name it is that certificate; without, the one that the host chooses.
+func (s Set) ForDevice(server Server, name, host string, now time.Time) (c *Certificate, sni string, err error) {
+	byHost := s.Default(server)
+	if !isAddress(host) {
+		byHost = s.Choose(server, host, now)
+	}
+	if c = byHost; name != "" {
+		c = s.Find(name)
+	}
+	switch {
+	case c == nil || c.Server != server:
+		return nil, "", fmt.Errorf("there is no server certificate %q", name)
+	case c != byHost || isAddress(host) || !c.IsFor(host):
+		sni = s.SNI(c, now)
+	case !c.Default: // a device need not send the host of its URI by itself
+		sni = host
+	}
+	if c != byHost && sni == "" {
+		return nil, "", fmt.Errorf("no host name chooses the server certificate %q", name)
+	}
+	return c, sni, nil
 }
 
 func isAddress(host string) bool {

@@ -117,6 +117,19 @@ func TestChoiceBySNI(t *testing.T) {
 		t.Errorf("the only certificate of a host has expired, and the host gets %s", got.Name)
 	}
 
+	for asked, want := range map[[2]string]string{
+		{"", "iot.example.com"}: "lwm2m/", {"", "192.0.2.1"}: "lwm2m/iot.example.com", {"", "x.example.com"}: "any/x.example.com",
+		{"plant", "iot.example.com"}: "plant/plant.example.com", {"renewed", "iot.example.com"}: "", {"any", "192.0.2.1"}: "", {"bootstrap", "a"}: "",
+	} {
+		got := ""
+		if c, sni, err := set.ForDevice(servercerts.LwM2M, asked[0], asked[1], time.Now()); err == nil {
+			got = c.Name + "/" + sni
+		}
+		if got != want {
+			t.Errorf("a device with the certificate and host %q is told %q, want %q", asked, got, want)
+		}
+	}
+
 	if err := s.Remove(t.Context(), operator, "lwm2m"); !errors.Is(err, backend.ErrConflict) {
 		t.Errorf("removing the default: %v", err)
 	}

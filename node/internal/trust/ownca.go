@@ -2,12 +2,14 @@ package trust
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
 	"dormouse/node/internal/ca"
+	"dormouse/node/refusals"
 	"dormouse/node/system"
 )
 
@@ -84,6 +86,13 @@ func (s *Service) EnsureOwnCA(ctx context.Context, tenant string) (own *ca.Autho
 	}
 	_, a, err := s.lookUp(tenant, Fingerprint(own.Certificate))
 	return own, err == nil && !a.Disabled && !a.revoked && time.Now().Before(a.cert.NotAfter), err
+}
+
+// IsRevoked reports whether a tenant has revoked a certificate that one of its CAs has issued.
+func (s *Service) IsRevoked(tenant string, c *x509.Certificate) (bool, error) {
+	current, err := s.current()
+	_, _, refused := current.tenant(tenant).verify([]*x509.Certificate{c}, time.Now())
+	return refused != nil && refused.Cause == refusals.Revoked, err
 }
 
 // removeOwnCA removes the trusted certificate of a tenant's own CA, together with its key.
