@@ -24,8 +24,8 @@ func (m *mapper) unset(n *lwm2m.Node, action string) bool {
 		return n.Path.Object() == connectivity && n.Value.Kind() != lwm2m.KindString && action != protocol.UpdateRssi
 	}
 	switch action {
-	case protocol.UpdateRssi: // dBm, or the index of a level: version 1.0 of the object has 0 to 64
-		return f == 0 || f >= 99 || f < -160
+	case protocol.UpdateRssi:
+		return SignalUnset(f)
 	case protocol.UpdateCellID: // 36 bits in 5G, 28 before
 		return f <= 0 || f >= 1<<36-1 || f == math.MaxUint32 || f == math.MaxInt32
 	case protocol.UpdateSmcc:
@@ -35,6 +35,10 @@ func (m *mapper) unset(n *lwm2m.Node, action string) bool {
 	}
 	return false
 }
+
+// SignalUnset reports whether a signal strength means "not known". A known one is in dBm, or is the
+// index of a level: version 1.0 of the object has 0 to 64.
+func SignalUnset(f float64) bool { return f == 0 || f >= 99 || f < -160 }
 
 // countryUnset reports whether the country code that goes with a network code is unset.
 func (m *mapper) countryUnset(network *lwm2m.Node) bool {

@@ -94,11 +94,22 @@ func (d *FoundDevice) OpenAlarms() (n int64) {
 // FoundValue is the last value of a resource in a list of devices.
 type FoundValue struct {
 	Type   string          `json:"type"`
-	Value  json.RawMessage `json:"value"`
+	Value  json.RawMessage `json:"value,omitempty"`
 	Likely string          `json:"likely,omitempty"` // the text or number that opaque bytes seem to be
-	Cut    bool            `json:"cut,omitempty"`    // Value is only the beginning
+	Cut    bool            `json:"cut,omitempty"`    // Value or Instances is only the beginning
 	Unit   string          `json:"unit,omitempty"`
-	Time   time.Time       `json:"time"`
+	Time   time.Time       `json:"time"` // of the newest instance
+
+	Instances []FoundInstance `json:"instances,omitempty"` // of a multiple resource, in the place of Value
+	Outdated  bool            `json:"outdated,omitempty"`  // a command may have changed it since
+}
+
+// FoundInstance is the last value of an instance of a multiple resource. Its fields are those of FoundValue.
+type FoundInstance struct {
+	ID     uint16          `json:"id"`
+	Value  json.RawMessage `json:"value"`
+	Likely string          `json:"likely,omitempty"`
+	Cut    bool            `json:"cut,omitempty"`
 }
 
 // Bounds of a search.

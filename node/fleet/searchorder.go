@@ -56,9 +56,9 @@ func shownResources(s *words.Search) []lwm2m.Path {
 func sortResource(s *words.Search) (r roster.Resource, found bool) {
 	switch s.Order.Ascending() {
 	case words.ByBattery:
-		return roster.Resource{Path: batteryLevel, Integers: true}, true
+		return roster.Resource{Path: batteryLevel, Reading: true}, true
 	case words.BySignal:
-		return roster.Resource{Path: signalStrength, Integers: true}, true
+		return roster.Resource{Path: signalStrength, Reading: true}, true
 	case words.ByValue:
 		return roster.Resource{Path: s.Resource}, true
 	}

@@ -74,6 +74,7 @@ func TestOrders(t *testing.T) {
 		"/3/0/0":       values(lwm2m.NewPath(3, 0, 0), s(strings.Repeat("<", 300)), s("acme 2"), s("Acme 10"), s("b"), s("x"+strings.Repeat("é", 60))),
 		"/3/0/3":       values(lwm2m.NewPath(3, 0, 3), s("4.2-rc1"), s("4.2"), s("v4.10")),
 		"/3/0/7/1":     values(lwm2m.NewPath(3, 0, 7, 1), i(900), i(3300)),
+		"/3/0/7":       values(lwm2m.NewPath(3, 0, 7, 1), i(900), i(3300), i(12000)),
 		"/9999/0/1":    values(lwm2m.NewPath(9999, 0, 1), lwm2m.Opaque([]byte("-3")), lwm2m.Opaque([]byte("21.25")), lwm2m.Opaque([]byte("21.5"))),
 		"battery":      values(batteryLevel, i(0), i(9), i(10), i(100)),
 		"signal":       values(signalStrength, i(-110), i(-90), i(-9)),

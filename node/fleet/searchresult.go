@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"strconv"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -30,8 +29,8 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 		Usual: int64(status.Usual / time.Second), Hours: formatHours(&facts, l.now), Waiting: int64(contact.Active),
 	}
 	if contact.Values > 0 {
-		if d.Battery, err = l.readInteger(r.id, batteryLevel); err == nil {
-			d.Signal, err = l.readInteger(r.id, signalStrength)
+		if d.Battery, err = l.lastReading(r.id, batteryLevel); err == nil {
+			d.Signal, err = l.lastReading(r.id, signalStrength)
 		}
 		if err != nil {
 			return d, false, err
@@ -96,17 +95,13 @@ func formatHours(f *rhythm.Facts, now time.Time) string {
 	return string(digits)
 }
 
-// readInteger returns the last value of a resource, or nil if there is none or it is no integer.
-func (v view) readInteger(id ids.Endpoint, path lwm2m.Path) (*int64, error) {
-	last, found, err := v.readLastValue(id, path)
-	if err != nil || !found {
-		return nil, err
+// lastReading returns the battery level or the signal strength, or nil if the device knows none.
+func (v view) lastReading(id ids.Endpoint, path lwm2m.Path) (*int64, error) {
+	last, _, err := v.readLastValue(id, path)
+	if n, known := roster.Reading(path, last.Value); known && err == nil {
+		return &n, nil
 	}
-	n, err := strconv.ParseInt(last.Value.String(), 10, 64)
-	if err != nil {
-		return nil, nil // it is shown as unknown
-	}
-	return &n, nil
+	return nil, err
 }
 
 // alarmsBySeverity counts an object's uncleared alarms, keyed by the names in words.Severities.

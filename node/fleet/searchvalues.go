@@ -1,8 +1,10 @@
 package fleet
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"maps"
 	"slices"
 	"strings"
@@ -18,27 +20,32 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/relations"
+	"dormouse/node/roster"
 )
 
-// maxShownBytes bounds a text or an opaque value in a list of devices.
-const maxShownBytes = 256
+const (
+	// maxShownBytes bounds a text or an opaque value in a list of devices. No further instance is added
+	// to a multiple resource that has that many.
+	maxShownBytes = 256
+	// maxShownInstances bounds the instances of a multiple resource there.
+	maxShownInstances = 16
+)
 
 // addValues adds the last values that the search asks for to a found device. It returns the value of
 // the resource that the search sorts by.
 func (l *searcher) addValues(id ids.Endpoint, d *backend.FoundDevice) (sortedBy lwm2m.Value, err error) {
 	for _, path := range l.resources {
-		last, found, err := l.readLastValue(id, path)
+		shown, first, err := l.readFoundValue(id, path)
 		if err != nil {
 			return sortedBy, err
 		}
 		registry := l.env.ModelOf(l.whose.tenant)
-		if !found || last.Value.Kind() == lwm2m.KindNone || registry.Secret(path) {
+		if first.Kind() == lwm2m.KindNone || registry.Secret(path) {
 			continue
 		}
 		if path == l.search.Resource {
-			sortedBy = last.Value
+			sortedBy = first
 		}
-		shown := newFoundValue(&last)
 		if shown.Unit, err = l.unitOf(id, path, registry); err != nil {
 			return sortedBy, err
 		}
@@ -50,10 +57,43 @@ func (l *searcher) addValues(id ids.Endpoint, d *backend.FoundDevice) (sortedBy 
 	return sortedBy, nil
 }
 
+// readFoundValue returns the last value of a resource, or else those of its instances. first is the
+// value by which the device is sorted: that of the lowest instance. It is empty if there is none.
+func (v view) readFoundValue(id ids.Endpoint, path lwm2m.Path) (shown backend.FoundValue, first lwm2m.Value, err error) {
+	last, found, err := v.readLastValue(id, path)
+	if found && last.Value.Kind() != lwm2m.KindNone {
+		return newFoundValue(&last), last.Value, nil
+	}
+	prefix, size := roster.InstancePrefix(id, path), 0
+	if err != nil || prefix == nil {
+		return shown, first, err
+	}
+	err = v.state.Scan(v.env.Shards.Of(id), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
+		last, malformed := endpoint.ParseLastValue(bytes.Clone(record))
+		if malformed != nil || last.Value.Kind() == lwm2m.KindNone || len(key) != len(prefix)+2 {
+			return true
+		}
+		if shown.Cut = len(shown.Instances) == maxShownInstances || size >= maxShownBytes; shown.Cut {
+			return false
+		}
+		one := newFoundValue(&last)
+		if shown.Instances == nil {
+			shown.Type, first = one.Type, last.Value
+		}
+		if one.Time.After(shown.Time) {
+			shown.Time = one.Time
+		}
+		shown.Outdated, size = shown.Outdated || one.Outdated, size+len(one.Value)
+		shown.Instances = append(shown.Instances, backend.FoundInstance{ID: binary.BigEndian.Uint16(key[len(prefix):]), Value: one.Value, Likely: one.Likely, Cut: one.Cut})
+		return true
+	})
+	return shown, first, err
+}
+
 // newFoundValue returns a last value as a list shows it, without its unit.
 func newFoundValue(last *endpoint.LastValue) backend.FoundValue {
 	v := last.Value
-	shown := backend.FoundValue{Type: v.Kind().String(), Time: apiTime(last.Time())}
+	shown := backend.FoundValue{Type: v.Kind().String(), Time: apiTime(last.Time()), Outdated: last.Outdated}
 	if number, text := v.Likely(); text != "" || number.Kind() != lwm2m.KindNone {
 		shown.Likely = cmp.Or(text, number.String())
 		shown.Likely = strings.ToValidUTF8(shown.Likely[:min(len(shown.Likely), maxShownBytes)], "")
@@ -134,10 +174,11 @@ func (f *Fleet) Resources(ctx context.Context, s words.Search, name string) (bac
 		if err != nil {
 			return backend.Resources{}, err
 		}
-		prefix := wire.EndpointKey(id.Endpoint())
+		prefix, counted := wire.EndpointKey(id.Endpoint()), map[lwm2m.Path]bool{}
 		err = v.state.Scan(v.env.Shards.Of(id.Endpoint()), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
-			if path, _, err := lwm2m.ParseStoredPath(key[len(prefix):]); err == nil {
-				devices[path]++
+			if path, _, err := lwm2m.ParseStoredPath(key[len(prefix):]); err == nil && path.Len() >= 3 && !counted[path.Prefix(3)] {
+				counted[path.Prefix(3)] = true // a multiple resource is one column
+				devices[path.Prefix(3)]++
 			}
 			return true
 		})
@@ -169,12 +210,8 @@ func (f *Fleet) Resources(ctx context.Context, s words.Search, name string) (bac
 func addDefinedResources(devices map[lwm2m.Path]int, registry *model.Registry) {
 	for _, o := range registry.Objects() {
 		for _, r := range o.Resources {
-			path := lwm2m.NewPath(o.ID, 0, r.ID)
-			if r.Multiple {
-				path = path.Child(0)
-			}
 			if r.Operations&model.Read != 0 {
-				devices[path] += 0
+				devices[lwm2m.NewPath(o.ID, 0, r.ID)] += 0
 			}
 		}
 	}

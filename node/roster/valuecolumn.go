@@ -9,29 +9,90 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
 	"dormouse/codec/wire"
 )
 
-// A Resource names what a ValueColumn holds.
+// A Resource names what a ValueColumn holds. A multiple resource counts with its lowest instance.
 type Resource struct {
-	Path     lwm2m.Path
-	Integers bool // any other value counts as missing
+	Path    lwm2m.Path
+	Reading bool // only what the function Reading accepts counts
 }
 
-// keyOf returns the sort key of a record of wire.ClassValue. A malformed record has none.
-func (r Resource) keyOf(record []byte) SortKey {
-	last, err := endpoint.ParseLastValue(record)
-	if err != nil {
-		return NoKey
+// Reading returns a battery level (/3/0/9) or a signal strength (/4/0/2) as a number. known is false
+// for a value by which a device says that it has none.
+func Reading(path lwm2m.Path, v lwm2m.Value) (n int64, known bool) {
+	if path == level {
+		n = int64(Percent(v))
+		return n, n >= 0
 	}
-	if r.Integers && last.Value.Kind() != lwm2m.KindInteger {
-		n, err := strconv.ParseInt(last.Value.String(), 10, 64)
-		if err != nil {
-			return NoKey
+	n, err := strconv.ParseInt(v.String(), 10, 64)
+	return n, err == nil && !mapping.SignalUnset(float64(n))
+}
+
+// InstancePrefix returns what the keys of the values of a resource's instances begin with. It returns
+// nil for a path that is an instance itself.
+func InstancePrefix(id ids.Endpoint, path lwm2m.Path) []byte {
+	if !path.IsResource() {
+		return nil
+	}
+	key := wire.ValueKey(id, path.Child(0))
+	return key[:len(key)-2]
+}
+
+// resourceRecords finds the records of a Resource among those of wire.ClassValue.
+type resourceRecords struct {
+	Resource
+	path      []byte // as in keys, after the device
+	instances []byte // the same for InstancePrefix; nil if instances do not count
+}
+
+func newResourceRecords(r Resource) resourceRecords {
+	records := resourceRecords{Resource: r, path: lwm2m.AppendPath(nil, r.Path)}
+	if prefix := InstancePrefix(0, r.Path); prefix != nil && !r.Reading {
+		records.instances = prefix[8:]
+	}
+	return records
+}
+
+func (r *resourceRecords) isOwn(key []byte) bool { return bytes.Equal(key[8:], r.path) }
+
+func (r *resourceRecords) isInstance(key []byte) bool {
+	return r.instances != nil && bytes.HasPrefix(key[8:], r.instances)
+}
+
+// keyOf returns the sort key of a record. hasValue is false for an empty or malformed one.
+func (r *resourceRecords) keyOf(record []byte) (key SortKey, hasValue bool) {
+	last, err := endpoint.ParseLastValue(record)
+	if err != nil || last.Value.Kind() == lwm2m.KindNone {
+		return NoKey, false
+	}
+	if r.Reading {
+		n, known := Reading(r.Path, last.Value)
+		if !known {
+			return NoKey, true
 		}
 		last.Value = lwm2m.Integer(n)
 	}
-	return ValueKey(last.Value)
+	return ValueKey(last.Value), true
+}
+
+// readKey looks up the sort key of one device.
+func (r *resourceRecords) readKey(s State, shard ids.Shard, id ids.Endpoint) (SortKey, error) {
+	key, hasValue := NoKey, false
+	record, found, err := s.Get(shard, wire.ClassValue, wire.ValueKey(id, r.Path), nil)
+	if found {
+		key, hasValue = r.keyOf(record)
+	}
+	if err != nil || hasValue || r.instances == nil {
+		return key, err
+	}
+	prefix := InstancePrefix(id, r.Path)
+	err = s.Scan(shard, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(_, record []byte) bool {
+		key, hasValue = r.keyOf(record)
+		return !hasValue
+	})
+	return key, err
 }
 
 // A ValueColumn holds the sort keys of one resource for the devices of a shard that have a value.
@@ -104,35 +165,35 @@ const scanPerLookup = 24
 
 // readColumn reads one resource of all devices of a table. The values lie sorted by device, so it
 // scans them while devices have few values, and looks the rest up one by one once they have many.
-func readColumn(s State, shard ids.Shard, t *Table, r Resource) (*ValueColumn, error) {
-	c, path := &ValueColumn{}, lwm2m.AppendPath(nil, r.Path)
+func readColumn(s State, shard ids.Shard, t *Table, r *resourceRecords) (*ValueColumn, error) {
+	c := &ValueColumn{}
 	var current ids.Endpoint
-	budget, stopped := 16*scanPerLookup, false
+	budget, stopped, hasValue := 16*scanPerLookup, false, false
 	err := s.Scan(shard, wire.ClassValue, nil, nil, false, func(key, record []byte) bool {
 		id, ok := keyed(key)
 		if ok && id != current {
 			if current, stopped = id, budget < 0; stopped {
 				return false
 			}
-			budget += scanPerLookup
+			budget, hasValue = budget+scanPerLookup, false
 		}
-		if budget--; ok && bytes.Equal(key[8:], path) {
-			c.add(id, r.keyOf(record))
+		if budget--; ok && !hasValue && (r.isOwn(key) || r.isInstance(key)) { // instances come later, the lowest first
+			var sortKey SortKey
+			sortKey, hasValue = r.keyOf(record)
+			c.add(id, sortKey)
 		}
 		return true
 	})
 	if err != nil || !stopped {
 		return c, err
 	}
-	var record []byte
 	from, _ := t.find(current)
 	for i := from; i < len(t.rows); i++ {
-		id, found := t.rows[i].id, false
-		if record, found, err = s.Get(shard, wire.ClassValue, wire.ValueKey(id, r.Path), record[:0]); err != nil {
+		key, err := r.readKey(s, shard, t.rows[i].id)
+		if err != nil {
 			return nil, err
-		} else if found {
-			c.add(id, r.keyOf(record))
 		}
+		c.add(t.rows[i].id, key)
 	}
 	return c, nil
 }

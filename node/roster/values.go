@@ -1,7 +1,6 @@
 package roster
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"sync"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
 
@@ -30,10 +28,13 @@ type valueColumns struct {
 	list []*followedColumn
 }
 
+// unreadKey stands among the changes for a key that must be looked up, because one write does not tell
+// which instance is the lowest. No value has this key.
+var unreadKey = SortKey{number: missingKey, text: "unread"}
+
 // followedColumn is a ValueColumn with the changes that it does not hold yet.
 type followedColumn struct {
-	Resource
-	path    []byte // as in the keys of records
+	resourceRecords
 	idle    *time.Timer
 	changes map[ids.Endpoint]SortKey
 
@@ -65,14 +66,15 @@ func (r *Roster) Values(ctx context.Context, shard ids.Shard, resource Resource)
 		if c.err != nil {
 			return nil, c.err
 		}
-		if column := r.slots[shard].values.mergeChanges(c); column != nil {
-			return column, nil
+		if column, err := r.mergeChanges(shard, c); column != nil || err != nil {
+			return column, err
 		}
 	}
 }
 
 // mergeChanges brings a column up to date. It returns nil if the column was dropped meanwhile.
-func (v *valueColumns) mergeChanges(c *followedColumn) *ValueColumn {
+func (r *Roster) mergeChanges(shard ids.Shard, c *followedColumn) (_ *ValueColumn, err error) {
+	v := &r.slots[shard].values
 	c.merging.Lock()
 	defer c.merging.Unlock()
 	v.mu.Lock()
@@ -80,12 +82,21 @@ func (v *valueColumns) mergeChanges(c *followedColumn) *ValueColumn {
 	c.changes = nil
 	v.mu.Unlock()
 	if !followed {
-		return nil
+		return nil, nil
+	}
+	for id, key := range changes {
+		if key != unreadKey {
+			continue
+		}
+		if changes[id], err = c.readKey(r.State, shard, id); err != nil {
+			r.dropColumn(v, c)
+			return nil, err
+		}
 	}
 	if len(changes) > 0 {
 		c.column = c.column.withChanges(changes)
 	}
-	return c.column
+	return c.column, nil
 }
 
 // followColumn returns the column of a resource, and marks it as used. A new column takes note of
@@ -103,7 +114,7 @@ func (r *Roster) followColumn(shard ids.Shard, resource Resource) *followedColum
 	if len(v.list) == maxValueColumns {
 		r.dropColumnLocked(v, v.list[0])
 	}
-	c := &followedColumn{Resource: resource, path: lwm2m.AppendPath(nil, resource.Path), read: make(chan struct{})}
+	c := &followedColumn{resourceRecords: newResourceRecords(resource), read: make(chan struct{})}
 	c.idle = time.AfterFunc(Idle, func() { r.dropColumn(v, c) })
 	v.list = append(v.list, c)
 	v.any.Store(true)
@@ -126,7 +137,7 @@ func (r *Roster) fillColumn(shard ids.Shard, c *followedColumn) {
 	}
 	t, err := r.Table(context.Background(), shard)
 	if err == nil {
-		c.column, err = readColumn(r.State, shard, t, c.Resource)
+		c.column, err = readColumn(r.State, shard, t, &c.resourceRecords)
 	}
 	if c.err = err; err != nil {
 		r.dropColumn(v, c)
@@ -174,10 +185,16 @@ func (c *followedColumn) noteWrite(w *wire.Write) bool {
 		if _, single := one(w.Key, w.Value); !single || len(w.Key) != 8 {
 			return false
 		}
-	case !ok || !bytes.Equal(w.Key[8:], c.path):
+	case !ok || !c.isOwn(w.Key) && !c.isInstance(w.Key):
 		return true
-	case w.Kind == wire.Put:
-		key = c.keyOf(w.Value)
+	default:
+		hasValue := false
+		if w.Kind == wire.Put && c.isOwn(w.Key) {
+			key, hasValue = c.keyOf(w.Value)
+		}
+		if !hasValue {
+			key = unreadKey
+		}
 	}
 	if c.changes == nil {
 		c.changes = map[ids.Endpoint]SortKey{}

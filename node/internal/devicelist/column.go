@@ -185,9 +185,17 @@ func (c Column) Text(d *backend.FoundDevice) string {
 }
 
 // ValueText returns a value as plain text, and whether that is a number. Opaque bytes appear as what
-// they are likely to be, because that is how they are sorted.
+// they are likely to be, because that is how they are sorted. A multiple resource appears as
+// "0=3300, 1=5000".
 func ValueText(v *backend.FoundValue) (text string, isNumber bool) {
 	switch {
+	case len(v.Instances) > 0:
+		var parts []string
+		for _, instance := range v.Instances {
+			text, _ := ValueText(InstanceValue(v, instance))
+			parts = append(parts, fmt.Sprint(instance.ID, "=", text))
+		}
+		text = strings.Join(parts, ", ")
 	case v.Likely != "":
 		text = v.Likely
 	case json.Unmarshal(v.Value, &text) != nil:
@@ -198,4 +206,9 @@ func ValueText(v *backend.FoundValue) (text string, isNumber bool) {
 		text += "…"
 	}
 	return text, false
+}
+
+// InstanceValue returns an instance of a multiple resource as a value of its own.
+func InstanceValue(of *backend.FoundValue, instance backend.FoundInstance) *backend.FoundValue {
+	return &backend.FoundValue{Type: of.Type, Unit: of.Unit, Value: instance.Value, Likely: instance.Likely, Cut: instance.Cut}
 }

@@ -41,6 +41,13 @@ func TestFields(t *testing.T) {
 	}
 }
 
+func TestInstancesAsText(t *testing.T) {
+	v := backend.FoundValue{Cut: true, Instances: []backend.FoundInstance{{Value: json.RawMessage("3300")}, {ID: 2, Value: json.RawMessage(`"eth"`)}}}
+	if text, isNumber := ValueText(&v); text != "0=3300, 2=eth…" || isNumber {
+		t.Error(text, isNumber)
+	}
+}
+
 func TestAll(t *testing.T) {
 	page := func(ids, cursor string) (f backend.Found) {
 		for _, id := range ids {
