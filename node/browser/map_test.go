@@ -136,6 +136,29 @@ func TestMap(t *testing.T) {
 	w.until("the corrected filter", `location.pathname === "/ui/map" && document.getElementById("filter").value === "state:late nobody"`)
 }
 
+// Few markers have names, no name breaks, and both poles fit into a low window.
+func TestMapNames(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	for i, at := range [][2]float64{{54.32, 10.13}, {54.32, 10.13}, {54.4, 10.2}, {54.25, 10}} {
+		n.deviceAt(t, fmt.Sprint("urn:imei:35693803564005", i), at[0], at[1])
+	}
+	n.deviceAt(t, "north", 90, 0)
+	n.deviceAt(t, "south", -90, 10)
+	w := open(t, n, size{width: 1366, height: 700})
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/map")
+	w.until("the markers", mapDrawn)
+	w.seeInView(6)
+	w.picture("map-poles")
+	w.visit("/ui/map?q=urn")
+	w.until("two names", `[...document.querySelectorAll(".map-label")].map(l => l.innerText.slice(-2)).sort().join() === "52,53"`)
+	w.press("2 devices: 2 Never seen")
+	w.see("2 devices here")
+	w.until("names on one line", `[...document.querySelectorAll(".map-list .name")].every(a => a.getClientRects().length === 1)`)
+	w.picture("map-names")
+}
+
 // Each node answers for the whole cluster, and a device that moves to another tenant leaves the map.
 func TestMapOnThreeNodes(t *testing.T) {
 	t.Parallel()

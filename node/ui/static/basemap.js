@@ -82,7 +82,8 @@ const baseMap = (() => {
     const container = /** @type {HTMLElement} */ (canvas.firstElementChild);
     container.replaceChildren(); // the browser's history may have restored an old map
     const map = L.map(container, {
-      maxZoom, minZoom: container.clientWidth > 600 ? 1 : 0, attributionControl: false, worldCopyJump: true,
+      maxZoom, minZoom: container.clientWidth > 600 && container.clientHeight > 600 ? 1 : 0, // both poles must fit
+      attributionControl: false, worldCopyJump: true,
       zoomAnimation: animate, fadeAnimation: false, inertia: animate,
       zoomSnap: canvas.dataset.tiles ? 1 : 0.25, // tiles would blur between their zooms
     });

@@ -4,6 +4,7 @@
 (() => {
   const { L, maxZoom, firstZoom, animate, byID, element, parseNumbers, nearLongitude, stateGlyph, pinMarker, watchParts, start } = baseMap;
   const edgeLatitude = 85; // the projection ends here, and draws the poles on its edge
+  const maxLabelled = 25; // among more markers, names would hide the map
 
   /**
    * parseBox reads "west,south,east,north". A box across the antimeridian goes on beyond 180°.
@@ -45,6 +46,32 @@
     if (page && !page.getElementById("map-clusters")) page = null;
     byID("map-failed").hidden = !!page;
     return page;
+  }
+
+  /**
+   * labelMarkers writes the names of single devices beside their markers, if there are few. A name
+   * takes the first side on which it covers nothing, and is left out if there is none.
+   * @param {HTMLElement} canvas
+   */
+  function labelMarkers(canvas) {
+    for (const label of canvas.querySelectorAll(".map-label")) label.remove();
+    const pins = canvas.querySelectorAll(".map-pin");
+    if (pins.length > maxLabelled) return;
+    const frame = canvas.getBoundingClientRect();
+    const taken = [...pins, ...canvas.querySelectorAll(".leaflet-control")].map((e) => e.getBoundingClientRect());
+    const isFree = (/** @type {DOMRect} */ r) => r.left >= frame.left && r.right <= frame.right && r.top >= frame.top && r.bottom <= frame.bottom &&
+      !taken.some((t) => r.left < t.right && t.left < r.right && r.top < t.bottom && t.top < r.bottom);
+    for (const pin of canvas.querySelectorAll(".map-pin[data-name]")) {
+      const label = element("span", "map-label", pin.getAttribute("data-name") || "");
+      label.ariaHidden = "true"; // the marker has the name
+      pin.after(label);
+      const fits = ["right", "left", "below", "above"].some((side) => {
+        label.dataset.side = side;
+        return isFree(label.getBoundingClientRect());
+      });
+      if (fits) taken.push(label.getBoundingClientRect());
+      else label.remove();
+    }
   }
 
   /**
@@ -116,6 +143,7 @@
         if (marker.getElement().contains(document.activeElement)) map.getContainer().focus({ preventScroll: true });
         marker.remove();
       }
+      labelMarkers(canvas);
     }
 
     /**
@@ -131,6 +159,7 @@
         : states.length > 1 ? element("button", "map-pin many", count, glyphs) : element("button", "map-pin many uniform", glyphs, count);
       const state = bbox ? row.children[1].textContent : states[0].textContent?.replace(/^1 /, "");
       pin.title = pin.ariaLabel = link.text + ": " + state;
+      if (!bbox) pin.dataset.name = link.text;
       return pinMarker(at, pin).on("click", () => {
         if (bbox) return openCluster(parseBox(bbox, at[1]), link.href, at, pin);
         const name = Object.assign(element("a", "name", link.text), { href: link.href });
@@ -166,7 +195,7 @@
      */
     function openPopup(at, pin, ...children) {
       const content = element("div", "", ...children);
-      const popup = L.popup({ offset: [0, -6], minWidth: 170, maxWidth: 250, maxHeight: Math.min(280, canvas.clientHeight - 110) }).setLatLng(at).setContent(content).openOn(map);
+      const popup = L.popup({ offset: [0, -6], minWidth: 170, maxWidth: Math.min(340, canvas.clientWidth - 70), maxHeight: Math.min(280, canvas.clientHeight - 110) }).setLatLng(at).setContent(content).openOn(map);
       popup.getElement().addEventListener("keydown", (/** @type {KeyboardEvent} */ e) => {
         if (e.key !== "Escape") return;
         popup.close();
@@ -188,7 +217,7 @@
       fitted = true;
       moveQuietly(() => map.fitBounds(parseBox(box, 0), { padding: [-1, -1] })); // the box was rounded
     } else if (!fitDevices()) {
-      moveQuietly(() => map.setView([30, 10], map.getMinZoom() + 1));
+      moveQuietly(() => map.setView([30, 10], canvas.clientWidth > 600 ? 2 : 1));
     }
   }
 
