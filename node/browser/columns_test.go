@@ -3,8 +3,10 @@ package browser
 import (
 	"fmt"
 	"net/http"
+	"path"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
@@ -41,7 +43,14 @@ func TestColumnsOfDevices(t *testing.T) {
 	}
 	w.visit("/ui/devices")
 	sorted("Device", "ascending", "meter- meter-0 meter-1 meter-2")
+	const usual = "/ui/devices.csv?q=sort%3Aname&columns=state,next,waiting"
+	w.until("a file with the columns that are shown", `document.querySelector("a[download]").getAttribute("href") === "`+usual+`"`)
+	w.press("Save this view")
+	w.fill("Name of this view", "Usual")
+	w.press("Save view")
+	w.until("a view with its columns", `location.search === "?columns=default" && document.querySelector(".views [aria-current]")`)
 	w.press("Columns")
+	w.until("a bar below all choices", `document.querySelector(".ticks") && document.querySelector(".form-end").offsetWidth === document.querySelector(".ticks").offsetWidth`)
 	w.press("Waiting")
 	w.press("Open alarms")
 	w.press("Sensor Value /3303/0/5700")
@@ -78,4 +87,58 @@ func TestColumnsOfDevices(t *testing.T) {
 	w.press("Columns")
 	w.press("Use the default")
 	w.until("the default columns", `location.pathname === "/ui/devices" && !location.search.includes("columns")`)
+}
+
+// TestListFits: the list has headings in order, shows what devices really send, and neither a long name
+// nor the controls push it out of sight.
+func TestListFits(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	for _, page := range []string{"/ui/devices", "/ui/views", "/ui/firmware"} {
+		w.visit(page)
+		w.until("a heading of level 2 on "+page, `document.querySelector(".empty > h2")`)
+	}
+	for i := range 12 {
+		d := n.device(t, fmt.Sprintf("urn:imei:3569380356400%02d", i))
+		registration := d.Registration(d.Name)
+		registration.Payload = []byte(meterObjects)
+		answer, err := d.Exchange(registration)
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.Location = answer.LocationPath()
+		value := func(v lwm2m.Value, ids ...uint16) lwm2m.Node {
+			return lwm2m.Node{Path: lwm2m.NewPath(ids...), Value: v}
+		}
+		if code, err := d.Send(value(lwm2m.Integer(int64(900+300*i)), 3, 0, 7, 0), value(lwm2m.Integer(5000), 3, 0, 7, 1), value(lwm2m.Integer(int64(9*i)), 3, 0, 9),
+			value(lwm2m.String("+02:00"), 3, 0, 14), value(lwm2m.Integer(int64(-11*i)), 4, 0, 2), value(lwm2m.Float(51.218), 6, 0, 0)); err != nil || code != coap.Changed {
+			t.Fatal(code, err)
+		}
+		if i > 1 {
+			continue
+		}
+		id := path.Base(n.page(t, d))
+		for _, severity := range []string{"CRITICAL", "MINOR"}[i:] {
+			n.store(t, http.MethodPost, platform.AlarmsPath, fields{"source": fields{"id": id}, "type": severity, "text": "Leak", "severity": severity, "time": time.Now()})
+		}
+		if i == 1 {
+			n.store(t, http.MethodPut, platform.ObjectsPath+"/"+id, fields{"name": "A very long name of a water meter in the cellar of Hafenstraße 123, second staircase left"})
+			n.carryOut(t, id, `write /3/0/14 "+01:00"`)
+		}
+	}
+	w.visit("/ui/devices?q=sort:/3/0/7&columns=state,alarms,signal,battery,/3/0/7,/3/0/14,/6/0/0")
+	for _, text := range []string{"900, 5000", "51.21800\u00a0°N", "with 1 critical", "out of date"} {
+		w.see(text)
+	}
+	w.until("all columns in sight", `(e => e.scrollWidth <= e.clientWidth)(document.querySelector(".sideways"))`)
+	w.inspect("devices-values")
+	w.resize(phone)
+	w.until("devices in the upper half", `document.querySelector(".devices tbody").getBoundingClientRect().top < 380`)
+	for name, page := range map[string]string{"devices-usual": "/ui/devices", "devices-choice": "/ui/devices/columns"} {
+		w.resize(desktop)
+		w.visit(page)
+		w.inspect(name)
+	}
 }

@@ -116,15 +116,19 @@ func resourceTitle(r *backend.Resource) string {
 	if path.Instance() > 0 {
 		object += " " + strconv.Itoa(int(path.Instance()))
 	}
+	name := r.Name
+	if path.Len() > 3 {
+		name += " " + strconv.Itoa(int(path.ResourceInstance()))
+	}
 	switch id := path.Resource(); {
 	case r.Name == "":
 		return "Resource"
 	case id == sensorValue:
 		return object
 	case id >= firstReusable && id <= lastReusable || path.Instance() > 0:
-		return object + ": " + r.Name
+		return object + ": " + name
 	}
-	return r.Name
+	return name
 }
 
 // columnClass returns the CSS class of a column's cells.
@@ -155,6 +159,7 @@ type plainCell struct {
 	Kind        string // colours the text: late or bad
 	Note        string
 	At          words.Moment
+	Outdated    bool // a command may have changed the value since
 }
 
 // newDeviceCell formats what a column shows of a device. empty reports that there is nothing to show.
@@ -188,42 +193,10 @@ func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *deviceRow, cl
 	return deviceCell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
 }
 
-// newAlarmsCell shows the number of open alarms, and how many have the worst severity.
-func newAlarmsCell(d *backend.FoundDevice) plainCell {
-	for i, severity := range filter.Severities {
-		if n := d.Alarms[severity]; n > 0 {
-			kind := [...]string{"bad", "bad", "late", ""}[i]
-			return plainCell{Text: words.Number(d.OpenAlarms()), Kind: kind, Note: words.Number(int64(n)) + " " + severity}
-		}
-	}
-	return plainCell{Text: "0", Kind: "nil"}
-}
-
-// maxCellLength limits the characters of a value in the list.
-const maxCellLength = 40
-
-// newValueCell shows a last value with its unit and its age.
-func newValueCell(v *backend.FoundValue, clock words.Clock) plainCell {
-	text, isNumber := devicelist.ValueText(v)
-	cell := plainCell{Text: text, At: clock.Moment(v.Time)}
-	if n, err := strconv.ParseInt(text, 10, 64); isNumber && err == nil {
-		cell.Text = words.Number(n)
-	} else if f, err := strconv.ParseFloat(text, 64); v.Type == "Float" && isNumber && err == nil {
-		cell.Text, cell.Title = words.Decimal(f), text
-	} else if v.Type == "Boolean" {
-		cell.Text = map[string]string{"true": "Yes", "false": "No"}[text]
-	} else if r := []rune(text); len(r) > maxCellLength {
-		cell.Text, cell.Title = string(r[:maxCellLength])+"…", text
-	}
-	if v.Unit != "" && cell.Text != "" {
-		cell.Text += "\u00a0" + formatUnit(v.Unit)
-	}
-	return cell
-}
-
 // fillTable adds the heads and the rows to the page. Of the default columns it leaves out those that
-// are empty. Cells of the sorted column are not live, because rows stay where they are.
-func (p *devicesPage) fillTable(v *visit, columns devicelist.Columns, s filter.Search, found *backend.Found) {
+// are empty. Cells of the sorted column are not live, because rows stay where they are. It returns
+// the columns that it shows.
+func (p *devicesPage) fillTable(v *visit, columns devicelist.Columns, s filter.Search, found *backend.Found) (shown devicelist.Columns) {
 	for i := range found.Devices {
 		p.Rows = append(p.Rows, newDeviceRow(&found.Devices[i], v.clock))
 	}
@@ -241,11 +214,12 @@ func (p *devicesPage) fillTable(v *visit, columns devicelist.Columns, s filter.S
 		if !filled && !p.Chosen && !c.Sorts(&s) {
 			continue
 		}
-		p.Heads = append(p.Heads, head)
+		p.Heads, shown = append(p.Heads, head), append(shown, c)
 		for i := range cells {
 			p.Rows[i].Cells = append(p.Rows[i].Cells, cells[i])
 		}
 	}
+	return shown
 }
 
 // agingOrders are those that follow from the last pass over the states of devices. All others are

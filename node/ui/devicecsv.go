@@ -27,11 +27,11 @@ func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
 	if err != nil {
 		return &pageError{Status: http.StatusBadRequest, Message: "The filter has too many words."}
 	}
-	columns, chosen, err := columnsInAddress(v)
+	columns, _, err := columnsInAddress(v)
 	switch {
 	case err != nil:
 		return err
-	case !chosen:
+	case v.URL.Query().Get("columns") == "":
 		columns = defaultCSVColumns
 	case len(search.Unknown) > 0:
 		return invalidInput("Correct the filter first. %s", search.Unknown[0].Text)

@@ -117,11 +117,8 @@ func showDevices(v *visit) (view, error) {
 	p := devicesPage{
 		CanAdd: v.can(access.DeviceAdmin), Filter: newFilterField(typed, search.Unknown), Tabs: stateTabs(search, all),
 		Sentence: deviceListHeadline(search, found.Count, all.By[filter.State.String()]),
-		File:     devicesAddress(".csv", sorted.String(), ""), Missing: describeGaps(found.Gaps), Counting: found.Counting > 0,
+		Missing:  describeGaps(found.Gaps), Counting: found.Counting > 0,
 		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns), Choose: devicesAddress("/columns", typed, ""),
-	}
-	if p.Chosen {
-		p.File = withColumns(p.File, columnsParameter(columns))
 	}
 	if leftOut != "" {
 		p.Missing = append(p.Missing, leftOut)
@@ -143,7 +140,11 @@ func showDevices(v *visit) (view, error) {
 		}
 	}
 	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && !search.Sorted && found.Count.Total < fewDevices && after == ""
-	p.fillTable(v, shown, sorted, &found)
+	inFile := p.fillTable(v, shown, sorted, &found)
+	if after != "" || found.Cursor != "" { // another page may show a column that is empty here
+		inFile = shown
+	}
+	p.File = withColumns(devicesAddress(".csv", sorted.String(), ""), columnsParameter(inFile))
 	if totalAtLoad := v.valueAtLoad(deviceCountParameter, found.Count.Total); found.Count.Total > totalAtLoad {
 		p.News = newDevicesNote{Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(devicesAddress("", typed, "")), Reload: totalAtLoad == 0}
 	}

@@ -35,23 +35,27 @@ type viewRow struct {
 var viewPageNames = map[string]string{preferences.PageDevices: "Devices", preferences.PageData: "Data", preferences.PageMap: "Map"}
 
 // viewQuery returns a page's query string in the form that views have, without the place in a list.
-func viewQuery(raw string) string {
+// A list of devices always names its columns, so that it does not follow the user's later choice.
+func viewQuery(page, raw string) string {
 	query, _ := url.ParseQuery(raw) // a page ignores malformed parameters too
 	for name, values := range query {
 		if name == "after" || name == "saved" || len(values) == 1 && values[0] == "" && name == "q" {
 			delete(query, name)
 		}
 	}
+	if page == preferences.PageDevices && query.Get("columns") == "" {
+		query.Set("columns", defaultColumnsName)
+	}
 	return query.Encode()
 }
 
 // listViews returns the user's views of one page, or of all pages for "".
 func (v *visit) listViews(page string) viewList {
-	list := viewList{Page: page, Query: viewQuery(v.query), CanSave: v.site.storesPreferences()}
+	list := viewList{Page: page, Query: viewQuery(page, v.query), CanSave: v.site.storesPreferences()}
 	list.Back = (&url.URL{Path: v.URL.Path, RawQuery: v.query}).RequestURI()
 	for _, saved := range v.preferences.Views {
 		if page == "" || saved.Page == page {
-			list.Rows = append(list.Rows, viewRow{saved, viewPageNames[saved.Page], saved.Page == page && saved.Query == list.Query})
+			list.Rows = append(list.Rows, viewRow{saved, viewPageNames[saved.Page], saved.Page == page && viewQuery(page, saved.Query) == list.Query})
 		}
 	}
 	return list
@@ -80,7 +84,7 @@ func showViews(v *visit) (view, error) {
 }
 
 func saveView(v *visit) (string, error) {
-	n := preferences.NewView{Name: v.formText("name"), Page: v.PostFormValue("page"), Query: viewQuery(v.PostFormValue("query"))}
+	n := preferences.NewView{Name: v.formText("name"), Page: v.PostFormValue("page"), Query: viewQuery(v.PostFormValue("page"), v.PostFormValue("query"))}
 	if v.PostForm.Has("pinned") {
 		n.Pinned = new(true)
 	}

@@ -50,7 +50,7 @@ func Even(v, step float64) string {
 }
 
 // units are those of SenML (RFC 8428, 12.1) that people write another way.
-var units = map[string]string{"Cel": "°C", "Far": "°F", "m2": "m²", "m3": "m³", "m/s2": "m/s²", "W/m2": "W/m²", "%RH": "% RH", "degC": "°C"}
+var units = map[string]string{"Cel": "°C", "Far": "°F", "m2": "m²", "m3": "m³", "m/s2": "m/s²", "W/m2": "W/m²", "%RH": "% RH", "degC": "°C", "lat": "°N", "lon": "°E"}
 
 // Unit returns the usual symbol of a unit. An unknown unit is returned unchanged.
 func Unit(u string) string {

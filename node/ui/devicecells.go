@@ -1,0 +1,88 @@
+package ui
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicelist"
+	"dormouse/node/ui/words"
+)
+
+// newAlarmsCell shows the number of open alarms, and how many have the worst severity. On one line it
+// reads "2 major" or "4 with 1 critical".
+func newAlarmsCell(d *backend.FoundDevice) plainCell {
+	for i, severity := range filter.Severities {
+		if n := int64(d.Alarms[severity]); n > 0 {
+			cell := plainCell{Text: words.Number(d.OpenAlarms()), Kind: [...]string{"bad", "bad", "late", ""}[i], Note: severity}
+			if n < d.OpenAlarms() {
+				cell.Note = "with " + words.Number(n) + " " + severity
+			}
+			return cell
+		}
+	}
+	return plainCell{Text: "0", Kind: "nil"}
+}
+
+// maxCellLength limits the characters of a value in the list.
+const maxCellLength = 40
+
+// newValueCell shows a last value with its unit and its age. Its title has what the text leaves out.
+func newValueCell(v *backend.FoundValue, clock words.Clock) plainCell {
+	cell := plainCell{Text: formatFoundValue(v, clock), At: clock.Moment(v.Time), Outdated: v.Outdated}
+	if r := []rune(cell.Text); len(r) > maxCellLength {
+		cell.Text = string(r[:maxCellLength]) + "…"
+	}
+	if exact, _ := devicelist.ValueText(v); exact != cell.Text {
+		cell.Title = exact
+	}
+	if unit := formatUnit(v.Unit); unit != "" && cell.Text != "" {
+		cell.Text += "\u00a0" + unit
+	}
+	return cell
+}
+
+// formatFoundValue formats a value for people, without its unit.
+func formatFoundValue(v *backend.FoundValue, clock words.Clock) string {
+	if len(v.Instances) > 0 {
+		return formatInstances(v, clock)
+	}
+	text, isNumber := devicelist.ValueText(v)
+	if at, err := time.Parse(time.RFC3339, text); v.Type == "Time" && err == nil {
+		return clock.Stamp(at)
+	}
+	f, err := strconv.ParseFloat(text, 64)
+	if isNumber && err == nil && (v.Unit == "lat" || v.Unit == "lon") { // five decimals are a metre
+		return strings.Replace(strconv.FormatFloat(f, 'f', 5, 64), "-", "−", 1)
+	}
+	if n, err := strconv.ParseInt(text, 10, 64); isNumber && err == nil {
+		return words.Number(n)
+	}
+	switch {
+	case v.Type == "Float" && isNumber && err == nil:
+		return words.Decimal(f)
+	case v.Type == "Boolean":
+		return cmp.Or(map[string]string{"true": "Yes", "false": "No"}[text], text)
+	}
+	return text
+}
+
+// formatInstances lists the values of a multiple resource. It names their IDs unless these count up from 0.
+func formatInstances(v *backend.FoundValue, clock words.Clock) string {
+	last := len(v.Instances) - 1
+	var parts []string
+	for _, instance := range v.Instances {
+		text := formatFoundValue(devicelist.InstanceValue(v, instance), clock)
+		if int(v.Instances[last].ID) != last {
+			text = strconv.Itoa(int(instance.ID)) + ":\u00a0" + text
+		}
+		parts = append(parts, text)
+	}
+	if v.Cut {
+		parts = append(parts, "…")
+	}
+	return strings.Join(parts, ", ")
+}
