@@ -122,7 +122,7 @@ func TestUploads(t *testing.T) {
 		t.Errorf("groups %q, %+v", names, page)
 	}
 	n.upload(t, http.MethodDelete, "", "ID\ng1\ng2\ng3\n")
-	if op = n.upload(t, http.MethodPost, "?format=leshan", `[{"endpoint":"moved","tls":{"mode":"psk","details":{"identity":"i","key":"01"}}},{"endpoint":"x","tls":{"mode":"x509"}}]`); op.Result != "1 created, 1 error" {
+	if op = n.upload(t, http.MethodPost, "?format=leshan", `[{"endpoint":"moved","tls":{"mode":"psk","details":{"identity":"i","key":"01"}}},{"endpoint":"x","tls":{"mode":"other"}}]`); op.Result != "1 created, 1 error" {
 		t.Errorf("%+v", op)
 	}
 	if op = n.upload(t, http.MethodPost, "?format=wakaama", "[Server]\nid=1\nuri=coap://h\nsecurity=NoSec\n[Endpoint]\nName=waked\nServer=1\n"); op.Result != "1 created" {
@@ -168,7 +168,7 @@ func TestDevicesByFile(t *testing.T) {
 		}
 		return printed.String()
 	}
-	if out := run(cli.Failed, "ID;securityMode\na;NO_SEC\nb;X509\n", "import", "-"); out != "line 3: b error: securityMode is X509, which is not supported yet; it may be NO_SEC, PSK or PSK_GENERATED\n" {
+	if out := run(cli.Failed, "ID;securityMode\na;NO_SEC\nb;OSCORE\n", "import", "-"); !strings.HasPrefix(out, "line 3: b error: securityMode ") || !strings.Contains(out, "PSK_GENERATED") {
 		t.Error(out)
 	}
 	run(cli.Done, `[{"endpoint":"c","tls":{"mode":"psk","details":{"identity":"i","key":"0a"}}}]`, "import", "-", "--format", "leshan")

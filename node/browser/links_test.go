@@ -66,7 +66,7 @@ func TestLinks(t *testing.T) {
 
 // mayPost reports a page on which a reader may post: own settings, and trials that store nothing.
 func mayPost(page *url.URL) bool {
-	return page.Path == "/ui/me" || strings.HasSuffix(page.Path, "/tokens") || strings.HasPrefix(page.Path, "/ui/types/3")
+	return page.Path == "/ui/me" || page.Path == "/ui/devices/columns" || strings.HasSuffix(page.Path, "/tokens") || strings.HasPrefix(page.Path, "/ui/types/3")
 }
 
 // Fragments of unexpected types, as programs may write them, break no page of a device.

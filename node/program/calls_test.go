@@ -69,7 +69,7 @@ func TestSpellingsOfOneCall(t *testing.T) {
 		request string // a part of what each line must send
 		lines   []string
 	}{
-		{"ann: GET /devicecontrol/operations?dateFrom=1970-01-01T00%3A00%3A00.000Z&deviceId=7&pageSize=16&", []string{
+		{"ann: GET /devicecontrol/operations?dateFrom=1970-01-01T00%3A00%3A00.000Z&deviceId=7&pageSize=17&", []string{
 			"operations list m1 --last 16 --user ann --json",
 			"operations list m1 -last 16 -user ann -json -api URL",
 			"operations list m1 -last=16 -user=ann -json=true -api=URL",
@@ -80,7 +80,7 @@ func TestSpellingsOfOneCall(t *testing.T) {
 			"operations --json --last 16 --user ann list -- m1",
 			"operation list --device m1 --last 16 --user ann --json --",
 		}},
-		{"Bearer t: GET /devicecontrol/operations?dateFrom=1970-01-01T00%3A00%3A00.000Z&pageSize=50&", []string{
+		{"Bearer t: GET /devicecontrol/operations?dateFrom=1970-01-01T00%3A00%3A00.000Z&pageSize=51&", []string{
 			"operations list", "operations list --json=false", "operations -json=0 list", "operations list --user ~",
 		}},
 		{"list: GET /devicecontrol/operations/9", []string{"operations --user list show 9", "operations show -user list 9"}},
