@@ -36,7 +36,8 @@ type Step struct {
 }
 
 // Plan returns the observations for a device, in the order of their paths and then the extra
-// ones. Each marked resource is in exactly one of them.
+// ones. A unit comes before the values of its instance, so that the first ones have it.
+// Each marked resource is in exactly one of them.
 //
 // Several resources share the observation of their instance, and several instances that of their
 // object. If a resource has attributes, each resource of its object is observed alone, because
@@ -230,12 +231,16 @@ func (p planner) appendSteps(steps []Step, l *layout) []Step {
 			steps = append(steps, p.step(l.instance(i), common, len(l.Resources)))
 			continue
 		}
+		first := len(steps)
 		for _, r := range l.Resources {
-			resources := 1
+			at, resources := len(steps), 1
+			if r.ID == protocol.SensorUnits { // also if it is marked itself
+				at = first
+			}
 			if r.Unit {
 				resources = 0
 			}
-			steps = append(steps, p.step(l.instance(i).Child(r.ID), r.Attributes, resources))
+			steps = slices.Insert(steps, at, p.step(l.instance(i).Child(r.ID), r.Attributes, resources))
 		}
 	}
 	return steps

@@ -68,6 +68,8 @@ func TestPlan(t *testing.T) {
 			[]Refusal{refusal("/7", coap.InternalServerError), refusal("/7/0", coap.InternalServerError)}, "/7/0/1 /7/0/2 /7/1"},
 		{"4.05 holds for all instances", Wanted{Marked: []protocol.Marked{object(7, 2, "", "")}},
 			[]Refusal{refusal("/7", coap.MethodNotAllowed), refusal("/7/0", coap.MethodNotAllowed)}, "/7/0/1 /7/0/2 /7/1/1 /7/1/2"},
+		{"the unit comes first", Wanted{Marked: []protocol.Marked{{Object: 3303, Instances: []uint16{0, 1}, Resources: []protocol.MarkedResource{{ID: 5700}, {ID: 5701, Unit: true}}}}},
+			[]Refusal{refusal("/3303", coap.MethodNotAllowed), refusal("/3303/0", coap.MethodNotAllowed)}, "/3303/0/5701 /3303/0/5700 /3303/1/5701 /3303/1/5700"},
 		{"a busy device", Wanted{Marked: []protocol.Marked{object(7, 2, "")}}, []Refusal{refusal("/7", coap.ServiceUnavailable)}, "/7"},
 		{"sharing would cost a threshold", Wanted{Marked: []protocol.Marked{object(7, 1, "st=1", "")}},
 			[]Refusal{refusal("/7/0/2", coap.MethodNotAllowed)}, "/7/0/1:st=1 /7/0/2"},
