@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
 	"dormouse/node/backend"
 	"dormouse/node/internal/cmdtree"
 	"dormouse/node/internal/suggest"
@@ -20,6 +21,7 @@ type typesCommand struct {
 	*invocation
 	version               string
 	dryRun, replace, json bool
+	planned               []*model.Object // of the files that a dry run has accepted so far
 }
 
 func init() { register(declareTypes) }
@@ -146,17 +148,22 @@ func (inv *invocation) printJSON(body []byte, err error) error {
 
 // uploadedTypes is the API's answer to the upload of a definition file.
 type uploadedTypes struct {
-	DeviceProtocols []struct {
-		ObjectID                           int
-		Version, Name, Result, OtherObject string
-		Changes                            []struct{ Resource, Member, Old, New string }
-		UnusedMappings                     []int
-	}
-	Remarks []struct {
+	DeviceProtocols []uploadedType
+	Remarks         []struct {
 		Line                   int
 		Object, Resource, Text string
 	}
 }
+
+// uploadedType says what an upload does to one object.
+type uploadedType struct {
+	ObjectID                           int
+	Version, Name, Result, OtherObject string
+	Changes                            []definitionChange
+	UnusedMappings                     []int
+}
+
+type definitionChange struct{ Resource, Member, Old, New string }
 
 func (t *typesCommand) add() error {
 	failed := false
@@ -174,7 +181,11 @@ func (t *typesCommand) add() error {
 		}
 	}
 	if failed {
-		_ = t.say("Nothing of what is named above was stored. That did not affect the others.")
+		if t.dryRun {
+			_ = t.say("Nothing of what is named above would be stored. That would not affect the others.")
+		} else {
+			_ = t.say("Nothing of what is named above was stored. That did not affect the others.")
+		}
 		return ending(Failed)
 	}
 	return nil
@@ -233,12 +244,20 @@ func (t *typesCommand) addFile(name string) error {
 	upload := *t.api
 	upload.media = "application/xml"
 	body, err := upload.do(http.MethodPost, backend.ProtocolsPath+"?"+query.Encode(), text)
-	if err != nil || t.json {
-		return t.printJSON(body, err)
+	if err != nil {
+		return nameFlags(err)
 	}
 	var u uploadedTypes
 	if err := json.Unmarshal(body, &u); err != nil {
 		return fmt.Errorf("reading the answer: %w", err)
+	}
+	if t.dryRun {
+		if err := t.predictUpload(text, &u); err != nil {
+			return err
+		}
+	}
+	if t.json {
+		return t.printJSON(body, nil)
 	}
 	t.printUploadResult(name, &u)
 	return nil
@@ -314,7 +333,7 @@ func (t *typesCommand) remove() error {
 		return err
 	}
 	if _, err := t.api.do(http.MethodDelete, path, nil); err != nil {
-		return err
+		return nameFlags(err)
 	}
 	if len(t.arguments) == 2 {
 		return t.say("The mapping of resource %s of object %s is removed.", t.arguments[1], t.arguments[0])

@@ -64,6 +64,22 @@ func TestTypes(t *testing.T) {
 	out, told = types(Done, strings.NewReplacer("outlet", "inlet", "<Operations>RW<", "<Operations>WR?<").Replace(protocolstest.Pump), "add", "-")
 	says(out, "changed", `resource 1 "Pressure": description "at the inlet", was "at the outlet"`)
 	says(told, "line ", `resource 2 "Set Point"`)
+
+	// A dry run predicts what the real run does with one ID in several files.
+	const object = `<LWM2M><Object><Name>A</Name><ObjectID>33001</ObjectID><Resources><Item ID="1"><Name>x</Name><Operations>R</Operations><Type>Float</Type></Item></Resources></Object></LWM2M>`
+	a, b := file("a.xml", object), file("b.xml", strings.NewReplacer(">A<", ">B<", `"1"`, `"2"`).Replace(object))
+	out, _ = types(Done, "", "add", a, b, "--dry-run", "--replace")
+	says(out, "33001 B 1.0: would be changed")
+	for _, flags := range [][]string{{"--dry-run"}, nil} {
+		out, told = types(Failed, "", append([]string{"add", a, b, a}, flags...)...)
+		says(told, "b.xml: ", `is known as "A"`, "; --replace takes")
+		if got := strings.ReplaceAll(out, "would be ", ""); got != "33001 A 1.0: created\n33001 A 1.0: unchanged\n" {
+			t.Errorf("with %v: %s", flags, out)
+		}
+	}
+	_, told = types(Failed, "", "add", b, "--dry-run")
+	says(told, "would be refused")
+
 	const mapping = `{"event":{"type":"t","text":"x"}}`
 	types(Done, "", "set", "40000", "1", mapping)
 	types(Done, mapping, "set", "40000", "2", "-", "--version", "1.0")

@@ -1,0 +1,61 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"dormouse/codec/model"
+	"dormouse/codec/protocol"
+)
+
+// nameFlags makes a conflict about types advise this command's flags, not the API's parameters.
+func nameFlags(err error) error {
+	if statusOf(err) != http.StatusConflict {
+		return err
+	}
+	return apiError{http.StatusConflict, errors.New(strings.NewReplacer("replace=true", "--replace", "by version=", "by --version").Replace(err.Error()))}
+}
+
+// predictUpload completes the API's dry run of a file, which knows nothing of the files before it.
+// It returns an error if the real run would refuse the file.
+func (t *typesCommand) predictUpload(file []byte, answer *uploadedTypes) error {
+	read, err := model.ReadDDF(file)
+	if err != nil {
+		return err
+	}
+	afterEarlierFiles := protocol.NewSet(&protocol.Uploads{Objects: t.planned}, nil).Plan(read.Objects)
+	var conflicts []string
+	for i := range answer.DeviceProtocols {
+		o := &answer.DeviceProtocols[i]
+		for _, u := range afterEarlierFiles {
+			if int(u.Object.ID) == o.ObjectID && u.Object.Version.String() == o.Version {
+				o.include(&u)
+			}
+		}
+		renamed := slices.ContainsFunc(o.Changes, func(c definitionChange) bool { return c.Resource == "" && c.Member == "name" })
+		if o.OtherObject != "" && (o.Result == "CREATED" || renamed) {
+			conflicts = append(conflicts, fmt.Sprintf("object %d is known as %q", o.ObjectID, o.OtherObject))
+		}
+	}
+	if len(conflicts) > 0 && !t.replace {
+		return fmt.Errorf("it would be refused: %s. Devices that mean the other object would be misread; --replace takes the file all the same", strings.Join(conflicts, "; "))
+	}
+	t.planned = append(t.planned, read.Objects...)
+	return nil
+}
+
+// include adds what the upload does to the objects of earlier files.
+func (o *uploadedType) include(u *protocol.Upload) {
+	o.OtherObject = cmp.Or(o.OtherObject, u.Other)
+	if u.Stored == nil || u.Stored.Origin == protocol.BuiltIn {
+		return
+	}
+	o.Result, o.Changes = "UNCHANGED", nil
+	for _, c := range u.Changes {
+		o.Result, o.Changes = "CHANGED", append(o.Changes, definitionChange(c))
+	}
+}
