@@ -40,7 +40,7 @@ func (f fleetSeries) routes(*site) []route {
 
 var chartParameters = []parameter{
 	{name: "series", schema: tree{"type": "string"}, description: "One series, as fragment.series. It is needed, and so are dateFrom and dateTo."},
-	{name: "withInstances", schema: tree{"type": "boolean"}, description: "Also take the series of further instances, such as T_1 and T_2 for T."},
+	{name: "withInstances", schema: tree{"type": "boolean"}, description: "Also take the series of further instances, such as T_1 and T_2 for T. Only the names decide, so PM_10 is taken for PM, too."},
 	{name: "unit", schema: tree{"type": "string"}, description: "Take the values with this unit; none stands for no unit. The default is the unit that most sensors have."},
 	{name: "hold", schema: tree{"type": "boolean", "default": true},
 		description: "In a bucket without a value, a sensor counts with its last one: for twice the pause before that value, and at least two hours."},
@@ -62,6 +62,7 @@ var (
 		"devices":             "How many devices the filter finds.",
 		"contributingDevices": "How many of them count in some row.",
 		"otherUnits":          "Sensors that are left out because they have another unit.",
+		"comparedSensors":     "How many sensors were checked for being outliers. With 0, no outlier means nothing.",
 		"rows":                "The buckets in which a sensor counts. A bucket has the values from time on and before until.",
 		"rows.mean":           "The mean of the sensors' means: each sensor counts once, however many values it has.",
 		"rows.held":           "How many of the sensors count with an earlier value.",

@@ -65,6 +65,7 @@ type Chart struct {
 	Lines        []Line      `json:"lines"`
 	Outliers     []Outlier   `json:"outliers"`
 	OutlierCount int         `json:"outlierCount"`
+	Compared     int         `json:"comparedSensors"`
 	backend.Gaps
 }
 

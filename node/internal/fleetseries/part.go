@@ -58,13 +58,16 @@ func (r *Request) Match(s series.Series) (instance string, wanted bool) {
 
 // Part is what some devices add to a chart.
 type Part struct {
-	Bands   map[string]*Band `json:"bands,omitempty"` // by unit
+	Bands   map[string]*Band `json:"bands,omitempty"` // by the symbol of their unit
 	Sensors int              `json:"sensors"`         // in all bands
 	Read    int64            `json:"read"`            // measurements
+
+	open map[trackKey]*Track // of the device that is being read
 }
 
 // Band sums up the sensors that have one unit.
 type Band struct {
+	Unit     string    `json:"unit"`            // of the sensors' spellings, the first in the order of bytes
 	Cells    []Cell    `json:"cells,omitempty"` // one for each bucket
 	Profiles []Profile `json:"profiles"`        // one for each sensor
 	Lowest   Mark      `json:"lowest"`
@@ -75,21 +78,30 @@ type Band struct {
 type Profile struct {
 	SensorID
 	Means  []float64 `json:"means,omitempty"`
-	Filled uint32    `json:"filled,omitempty"` // bit i is set if it has a value in period i
+	Counts []int64   `json:"counts,omitempty"` // of its values in each period
+	// Noise is the mean of |a - 2b + c| / 4 over all three values in a row. A steady rise adds nothing.
+	Noise float64 `json:"noise,omitempty"`
 }
 
-func (p *Profile) has(period int) bool { return p.Filled&(1<<period) != 0 }
+// valuesForNoise is how many values it takes to tell a sensor's noise.
+const valuesForNoise = 3
+
+func (p *Profile) has(period int) bool {
+	return period >= 0 && period < len(p.Counts) && p.Counts[period] > 0
+}
 
 // band finds or adds the band of a unit.
 func (p *Part) band(unit string, r *Request) (*Band, error) {
-	if b := p.Bands[unit]; b != nil {
+	symbol := series.UnitSymbol(unit)
+	if b := p.Bands[symbol]; b != nil {
+		b.Unit = min(b.Unit, unit)
 		return b, nil
 	}
 	if len(unit) > MaxNameBytes {
 		return nil, backend.Refuse(backend.ErrUnprocessable, "A device has this series in a unit of more than %d bytes.", MaxNameBytes)
 	}
-	b := &Band{}
-	if r.Unit == "" || r.Unit == unit {
+	b := &Band{Unit: unit}
+	if r.Unit == "" || series.UnitSymbol(r.Unit) == symbol {
 		if r.Unit == "" && len(p.Bands) == maxUnits {
 			return nil, backend.Refuse(backend.ErrUnprocessable, "The devices have this series in more than %d units. Name one as unit.", maxUnits)
 		}
@@ -98,15 +110,15 @@ func (p *Part) band(unit string, r *Request) (*Band, error) {
 	if p.Bands == nil {
 		p.Bands = map[string]*Band{}
 	}
-	p.Bands[unit] = b
+	p.Bands[symbol] = b
 	return b, nil
 }
 
 // merge adds another part of the same query.
 func (p *Part) merge(o *Part, r *Request) error {
 	p.Sensors += o.Sensors
-	for unit, other := range o.Bands {
-		b, err := p.band(unit, r)
+	for _, other := range o.Bands {
+		b, err := p.band(other.Unit, r)
 		if err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/codec/series"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 )
@@ -245,8 +246,8 @@ func (b *chartBuilder) readAll(ctx context.Context) (all Part, err error) {
 // returns nil if there is no such band. The chart counts the sensors of all other units.
 func (b *chartBuilder) chooseUnit(bands map[string]*Band) *Band {
 	var units []UnitCount
-	for unit, band := range bands {
-		units = append(units, UnitCount{unit, len(band.Profiles)})
+	for _, band := range bands {
+		units = append(units, UnitCount{band.Unit, len(band.Profiles)})
 	}
 	slices.SortFunc(units, func(x, y UnitCount) int {
 		return cmp.Or(cmp.Compare(y.Sensors, x.Sensors), cmp.Compare(x.Unit, y.Unit))
@@ -254,8 +255,9 @@ func (b *chartBuilder) chooseUnit(bands map[string]*Band) *Band {
 	if b.chart.Unit = b.request.Unit; b.chart.Unit == "" && len(units) > 0 {
 		b.chart.Unit = units[0].Unit
 	}
-	b.chart.OtherUnits = slices.DeleteFunc(units, func(u UnitCount) bool { return u.Unit == b.chart.Unit })
-	return bands[b.chart.Unit]
+	symbol := series.UnitSymbol(b.chart.Unit)
+	b.chart.OtherUnits = slices.DeleteFunc(units, func(u UnitCount) bool { return series.UnitSymbol(u.Unit) == symbol })
+	return bands[symbol]
 }
 
 func (b *chartBuilder) addBand(band *Band) {
@@ -277,8 +279,8 @@ func (b *chartBuilder) addBand(band *Band) {
 // addOutliers names the outliers, and returns those that get a line.
 func (b *chartBuilder) addOutliers(band *Band) (drawn []SensorID) {
 	edges := b.request.Edges
-	all := findOutliers(band.Profiles, edges.periods())
-	b.chart.OutlierCount = len(all)
+	all, compared := findOutliers(band.Profiles, edges.periods())
+	b.chart.OutlierCount, b.chart.Compared = len(all), compared
 	for i, far := range all[:min(len(all), MaxOutliers)] {
 		b.chart.Outliers = append(b.chart.Outliers, Outlier{
 			Sensor: b.sensor(far.SensorID), Time: edges.time(edges.periodStart(far.period)), Until: edges.time(edges.periodStart(far.period + 1)),
@@ -298,7 +300,7 @@ func (b *chartBuilder) readLine(ctx context.Context, id SensorID) (Line, error) 
 		Devices: Devices{b.Shards.OfObject(id.Device), []ids.Object{id.Device}},
 		Series:  line.Series, Unit: b.chart.Unit, Edges: b.request.Edges,
 	})
-	if band := part.Bands[b.chart.Unit]; err == nil && band != nil {
+	if band := part.Bands[series.UnitSymbol(b.chart.Unit)]; err == nil && band != nil {
 		for i, cell := range band.Cells {
 			if cell.Values > 0 {
 				line.Points = append(line.Points, cell.point(b.request.Edges, i))

@@ -165,6 +165,45 @@ func TestOutliers(t *testing.T) {
 	}
 }
 
+func TestMetersThatReportDailyAreCompared(t *testing.T) {
+	f := newFleet(t, 13)
+	for i := range 13 {
+		value := 20 + float64(i)/10
+		if i == 3 {
+			value = 200
+		}
+		for days := -2; days < 2; days++ {
+			f.store(newMeasurement(i, "T", "", start.AddDate(0, 0, days).Add(time.Duration(i)*100*time.Minute), value))
+		}
+	}
+	for hours, want := range map[time.Duration]string{1: "0 []", 12: "8 [d3]", 24: "13 [d3]", 48: "13 [d3]"} {
+		c := f.chart(fleetseries.Query{Series: "t.T", From: start, To: start.Add(hours * time.Hour)})
+		var named []string
+		for _, o := range c.Outliers {
+			named = append(named, o.Name)
+		}
+		if got := fmt.Sprint(c.Compared, named); got != want || c.Sensors != 13 {
+			t.Errorf("%d hours, %d sensors: compared and named %s, want %s", hours, c.Sensors, got, want)
+		}
+	}
+}
+
+func TestSpellingsOfAUnitAreOneUnit(t *testing.T) {
+	f := newFleet(t, 4)
+	for i, unit := range []string{"°C", "degC", "Cel", "°F"} {
+		f.store(newMeasurement(i, "T", unit, start, 20))
+	}
+	f.store(newMeasurement(2, "T", "°C", start.Add(time.Hour), 21)) // it stays one sensor
+	for unit, want := range map[string]string{"": "Cel 3 4 [{°F 1}] 2", "°C": "°C 3 4 [{°F 1}] 2", "Far": "Far 1 1 [{Cel 3}] 1"} {
+		q := day
+		q.Unit = unit
+		c := f.chart(q)
+		if got := fmt.Sprint(c.Unit, " ", c.Sensors, c.Values, c.OtherUnits, len(c.Lines[len(c.Lines)-1].Points)); got != want {
+			t.Errorf("unit %q: %s, want %s", unit, got, want)
+		}
+	}
+}
+
 func TestDaysFollowTheClocksOfTheZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // it is the first of January 2000
 		f := newFleet(t, 1)
@@ -257,8 +296,8 @@ func TestCallsAreGolden(t *testing.T) {
 	const mark = `{"device":1,"instance":"_1","value":1.5,"bucket":0}`
 	for want, value := range map[string]any{
 		`{"shard":0,"devices":[1],"series":"t.T","withInstances":true,"unit":"Cel","edges":[1,2],"holdUntil":3}`: request,
-		`{"bands":{"Cel":{"cells":[{"min":1.5,"max":1.5,"mean":1.5,"sensors":1,"values":1},{"min":1.5,"max":1.5,"mean":1.5,"sensors":1,"held":1}],` +
-			`"profiles":[{"device":1,"instance":"_1","means":[1.5],"filled":1}],"lowest":` + mark + `,"highest":` + mark + `}},"sensors":1,"read":1}`: part,
+		`{"bands":{"°C":{"unit":"Cel","cells":[{"min":1.5,"max":1.5,"mean":1.5,"sensors":1,"values":1},{"min":1.5,"max":1.5,"mean":1.5,"sensors":1,"held":1}],` +
+			`"profiles":[{"device":1,"instance":"_1","means":[1.5],"counts":[1]}],"lowest":` + mark + `,"highest":` + mark + `}},"sensors":1,"read":1}`: part,
 		`{"devices":{"t.T_1":1}}`: counts,
 	} {
 		if got, err := owner.Encode(nil, value); err != nil || string(got) != want+"\n" {

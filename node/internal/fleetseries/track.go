@@ -2,6 +2,7 @@ package fleetseries
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"dormouse/codec/series"
@@ -32,15 +33,33 @@ type Track struct {
 	bucket int  // the open one
 	cell   Cell // its values
 
+	added  int64      // values of the range
+	recent [2]float64 // the last two of them
+
 	hasLast bool
 	last    series.Number
 	lastAt  int64
 	pause   int64 // between the last value and the one before it; 0 if there is none
 }
 
-// NewTrack begins a sensor.
+// trackKey identifies a sensor among those of all units.
+type trackKey struct {
+	SensorID
+	symbol string // of its unit
+}
+
+// NewTrack begins a sensor. If the sensor is open under another spelling of its unit, NewTrack
+// returns that track.
 func NewTrack(r *Request, p *Part, id SensorID, unit string) *Track {
-	return &Track{request: r, part: p, unit: cmp.Or(unit, NoUnit), profile: Profile{SensorID: id}}
+	unit = cmp.Or(unit, NoUnit)
+	key := trackKey{id, series.UnitSymbol(unit)}
+	if p.open == nil {
+		p.open = map[trackKey]*Track{}
+	}
+	if p.open[key] == nil {
+		p.open[key] = &Track{request: r, part: p, unit: unit, profile: Profile{SensorID: id}}
+	}
+	return p.open[key]
 }
 
 // Recall takes a value from before the range.
@@ -63,6 +82,7 @@ func (t *Track) Add(at int64, v series.Number) error {
 			return err
 		}
 	}
+	t.addToNoise(v.Float64())
 	c := &t.cell
 	if c.Values++; c.Values == 1 {
 		c.Min, c.Mean, c.Max, c.Sensors = v, v.Float64(), v, 1
@@ -77,8 +97,21 @@ func (t *Track) Add(at int64, v series.Number) error {
 	return nil
 }
 
-// Close adds the remaining buckets and the profile to the part.
+func (t *Track) addToNoise(v float64) {
+	if t.added++; t.added >= valuesForNoise {
+		bend := min(math.Abs(t.recent[0]/4-t.recent[1]/2+v/4), math.MaxFloat64)
+		t.profile.Noise += (bend - t.profile.Noise) / float64(t.added-valuesForNoise+1)
+	}
+	t.recent = [2]float64{t.recent[1], v}
+}
+
+// Close adds the remaining buckets and the profile to the part. A second call does nothing.
 func (t *Track) Close() error {
+	key := trackKey{t.profile.SensorID, series.UnitSymbol(t.unit)}
+	if t.part.open[key] != t {
+		return nil
+	}
+	delete(t.part.open, key)
 	for t.hasLast && t.bucket < t.request.Edges.Buckets() {
 		if err := t.closeBucket(); err != nil {
 			return err
@@ -124,17 +157,18 @@ func (t *Track) closeBucket() (err error) {
 	t.band.Lowest.replaceIfBeyond(Mark{t.profile.SensorID, cell.Min, bucket}, -1)
 	t.band.Highest.replaceIfBeyond(Mark{t.profile.SensorID, cell.Max, bucket}, 1)
 	if cell.Held == 0 {
-		t.addToProfile(t.request.Edges.periodOf(bucket), cell.Mean)
+		t.addToProfile(t.request.Edges.periodOf(bucket), cell.Mean, cell.Values)
 	}
 	return nil
 }
 
-func (t *Track) addToProfile(period int, mean float64) {
+func (t *Track) addToProfile(period int, mean float64, values int64) {
 	p := &t.profile
 	if p.Means == nil {
 		p.Means = make([]float64, t.request.Edges.periods())
+		p.Counts = make([]int64, len(p.Means))
 	}
 	t.weights[period]++
 	p.Means[period] = blend(p.Means[period], mean, 1/float64(t.weights[period]))
-	p.Filled |= 1 << period
+	p.Counts[period] += values
 }

@@ -4,6 +4,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"dormouse/codec/series"
 )
 
 // Decimal formats a measured value with up to three decimals, or more if it is below 1.
@@ -49,13 +51,5 @@ func Even(v, step float64) string {
 	return Decimal(v)
 }
 
-// units are those of SenML (RFC 8428, 12.1) that people write another way.
-var units = map[string]string{"Cel": "°C", "Far": "°F", "m2": "m²", "m3": "m³", "m/s2": "m/s²", "W/m2": "W/m²", "%RH": "% RH", "degC": "°C", "lat": "°N", "lon": "°E"}
-
 // Unit returns the usual symbol of a unit. An unknown unit is returned unchanged.
-func Unit(u string) string {
-	if known, is := units[u]; is {
-		return known
-	}
-	return u
-}
+func Unit(u string) string { return series.UnitSymbol(u) }
