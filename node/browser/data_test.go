@@ -104,7 +104,12 @@ func TestDataOfManyDevices(t *testing.T) {
 	w.visit("/ui/devices?q=group:%22Cold+store%22")
 	w.press("Chart")
 	w.see("Temperature of 23 out of 24 devices in Cold store, with 2 outliers")
-	w.see("Mean of 24 sensors")
+	w.see("Mean of 23 sensors")
+	w.until("the mean and the band under the pointer", `(() => {
+		const over = document.querySelector("#charts .u-over"), box = over && over.getBoundingClientRect();
+		if (over) over.dispatchEvent(new MouseEvent("mousemove", {bubbles: true, clientX: box.left + box.width / 2, clientY: box.top + 9}));
+		return /Mean of 23 sensors: [\d.]+ °C,\nlowest \S+ °C, highest \S+ °C/.test(document.querySelector("#charts .at").textContent);
+	})()`)
 	w.see("1 sensor measures in °F and is left out")
 	if named := ask[string](w, `[...document.querySelectorAll("#outliers td a")].map(a => a.innerText).join()`); named != "room-03,room-11" {
 		t.Errorf("the outliers are %s", named)
@@ -140,10 +145,10 @@ func TestDataOfManyDevices(t *testing.T) {
 
 	// A few devices are lines, and new values come by themselves.
 	look("data-lines", fewRooms)
-	w.see("room-20, instance 1")
-	w.press("Only the first sensor of each device")
-	w.see("All sensors of each device")
+	w.see("The chart leaves out c8y_Temperature.T_1")
 	w.lacks("instance 1")
+	w.press("Include it")
+	w.see("room-20, instance 1")
 	n.storeTemperatures(t, rooms[0], "T", "Cel", time.Now().Add(-time.Second), time.Now(), time.Hour, func(time.Time) float64 { return 31.5 })
 	w.see("to 31.5 °C")
 	w.visit("/ui/devices/" + rooms[0] + "/measurements")
@@ -152,6 +157,12 @@ func TestDataOfManyDevices(t *testing.T) {
 	look("data-nothing", coldStore+"+batery:<5&from=2020-01-01&to=2020-01-02")
 	w.see("No value in this time")
 	w.see("did you mean")
+
+	// Without a chosen time, the values of five minutes fill the chart.
+	n.storeTemperatures(t, rooms[1], "new", "Cel", time.Now().Add(-5*time.Minute), time.Now(), 10*time.Second, coldRoom(1))
+	look("data-fitted", "/ui/data?series=c8y_Temperature.new")
+	w.until("a fitted range", `document.querySelector(".pick [aria-current]").innerText === "Fit" &&
+		JSON.parse(document.querySelector("[data-points]").dataset.points).every(p => p.to - p.from < 600)`)
 
 	// Without scripts there are the chart, its table and its file.
 	plain := reader(t, n)

@@ -25,7 +25,7 @@ func init() {
 }
 
 // dataParameters are those parameters of the page that choose what is drawn, apart from the time.
-var dataParameters = []string{"q", "series", "unit", "only"}
+var dataParameters = []string{"q", "series", "unit", "instances"}
 
 // dataPage shows one series over the devices of a filter.
 type dataPage struct {
@@ -99,7 +99,9 @@ func showData(v *visit) (view, error) {
 	if p.Span, err = parseDataRange(q, v.clock); err != nil {
 		v.formError = asPageError(err)
 	}
-	q.Set("range", p.Span.Range)
+	if q.Get("range") != "" {
+		q.Set("range", p.Span.Range)
+	}
 	p.KeptTime = hiddenFields(q, "range", "from", "to", "zone")
 	if err := p.load(v, search, q); err != nil {
 		fault := asPageError(err)
@@ -126,6 +128,9 @@ const minChartPause = 5 * time.Second
 // know.
 func parseDataRange(q url.Values, c words.Clock) (timeRange, error) {
 	name := cmp.Or(q.Get("range"), "1d")
+	if name == fitRange {
+		name = "1d" // loadChart narrows it
+	}
 	span, _, err := parseTimeRange(url.Values{"range": {name}, "from": {q.Get("from")}, "to": {q.Get("to")}, "zone": {q.Get("zone")}}, c)
 	switch {
 	case err != nil:
@@ -133,6 +138,9 @@ func parseDataRange(q url.Values, c words.Clock) (timeRange, error) {
 		err = invalidInput("There is no range %.40q. Choose one below.", name)
 	case q.Get("to") != "" && q.Get("from") == "":
 		err = invalidInput("A time that has an end also needs a start.")
+	}
+	if q.Get("range") == fitRange {
+		span.Range = fitRange
 	}
 	return span, err
 }
@@ -168,31 +176,48 @@ func (p *dataPage) load(v *visit, search filter.Search, q url.Values) error {
 		return nil
 	}
 	q.Set("series", p.Series[slices.IndexFunc(p.Series, func(o choice) bool { return o.Chosen })].Value)
-	query := chartQuery(search, q, p.Span, v.clock)
-	p.addTimeControls(q, query, v.clock)
-	var c fleetseries.Chart
-	if err := v.get(fleetseries.ChartPath, query, &c); err != nil {
+	c, err := v.loadChart(search, q, &p.Span)
+	q.Set("range", p.Span.Range)
+	p.addTimeControls(q, chartQuery(search, q, p.Span, v.clock), v.clock)
+	if err != nil {
 		return err
 	}
-	p.Sentence, p.Notes = chartHeadline(&c, search), chartNotes(&c, q)
+	p.Sentence, p.Notes = chartHeadline(&c, search), append(chartNotes(&c, q), instanceNotes(list.Series, q)...)
 	if list.Truncated {
 		p.Notes = append(p.Notes, linkedNote{Text: "These devices have more series than the field can list. A narrower filter shows the others."})
 	}
 	if p.Chart = newFleetChart(&c, p.Span, v.clock); p.Chart == nil {
 		p.Empty = noValues(&c, p.Span, q)
-	} else if slices.ContainsFunc(list.Series, func(s fleetseries.SeriesCount) bool { return fleetseries.IsInstanceOf(s.Series, c.Series) }) {
-		p.Chart.Instances = choice{Name: "Only the first sensor of each device", Value: dataAddress(q, "only", "first")}
-		if q.Has("only") {
-			p.Chart.Instances = choice{Name: "All sensors of each device", Value: dataAddress(q, "only", "")}
-		}
 	}
 	return nil
 }
 
+// loadChart reads the chart for the parameters of the page. Unless they name a time, it narrows the
+// span to the values, if these leave a quarter of it empty.
+func (v *visit) loadChart(search filter.Search, q url.Values, span *timeRange) (fleetseries.Chart, error) {
+	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), fitRange) == fitRange
+	// It narrows twice at most, because a bucket tells the time of its first value only roughly.
+	for narrowed := 0; ; narrowed++ {
+		var c fleetseries.Chart
+		err := v.get(fleetseries.ChartPath, chartQuery(search, q, *span, v.clock), &c)
+		if err != nil || !fit || narrowed == 2 || len(c.Rows) == 0 {
+			return c, err
+		}
+		narrow := fitted(earlier(c.Rows[0].Time, v.clock.Now), v.clock.Now)
+		if narrow.From.Sub(span.From) < span.To.Sub(span.From)/4 {
+			return c, nil
+		}
+		*span = narrow
+	}
+}
+
+// joinsInstances reports whether the user has chosen to draw T_1 and its like together with T.
+func joinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
+
 // chartQuery returns the query to the API for the parameters of the page.
 func chartQuery(search filter.Search, q url.Values, span timeRange, c words.Clock) url.Values {
 	query := url.Values{
-		"series": {q.Get("series")}, "withInstances": {strconv.FormatBool(!q.Has("only"))}, "timeZone": {zoneOf(c).String()},
+		"series": {q.Get("series")}, "withInstances": {strconv.FormatBool(joinsInstances(q))}, "timeZone": {zoneOf(c).String()},
 		"dateFrom": {span.From.UTC().Format(time.RFC3339Nano)}, "dateTo": {span.To.UTC().Format(time.RFC3339Nano)},
 	}
 	for name, value := range map[string]string{"q": search.String(), "unit": q.Get("unit")} {
@@ -205,7 +230,7 @@ func chartQuery(search filter.Search, q url.Values, span timeRange, c words.Cloc
 
 // addTimeControls fills in the links and forms that change the time, and the downloads.
 func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
-	p.Ranges, p.Kept = rangeLinks(q, p.Span), hiddenFields(q, append([]string{"range"}, dataParameters...)...)
+	p.Ranges, p.Kept = rangeLinksWithFit(q, p.Span, p.Span.Range == fitRange && !q.Has("from")), hiddenFields(q, append([]string{"range"}, dataParameters...)...)
 	p.From, p.To = p.Span.formValue(p.Span.From, zoneOf(c)), p.Span.formValue(p.Span.To, zoneOf(c))
 	p.Earlier, p.Later = p.Span.shiftedQuery(-1, q), p.Span.shiftedQuery(1, q)
 	file := fleetseries.ChartPath + "?" + apiQuery.Encode()

@@ -3,6 +3,7 @@ package ui
 import (
 	"fmt"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,5 +53,48 @@ func TestTooManyDevicesOffersNarrowerFilters(t *testing.T) {
 	got := fmt.Sprint(tooManyDevices(filter.Search{}, &census, url.Values{"series": {"t.T"}}).Links)
 	if want := `[{/ui/data?q=group%3A%22Old+town%22&series=t.T group:"Old town" false}]`; got != want {
 		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+func TestNoOutlierIsSaidOnlyOfComparedSensors(t *testing.T) {
+	for compared, want := range map[int]string{0: "Too few values to look for outliers", 7: "No outlier among 7 of 13 sensors", 13: "No outlier"} {
+		if got, rest := describeComparison(&fleetseries.Chart{Sensors: 13, Compared: compared}); got != want || (rest == "") != (compared == 13) {
+			t.Errorf("%d compared: %q, %q; want %q", compared, got, rest, want)
+		}
+	}
+}
+
+func TestInstancesAreJoinedOnlyByChoice(t *testing.T) {
+	list := []fleetseries.SeriesCount{{Series: "air.PM"}, {Series: "air.PM_10"}, {Series: "air.PM_2_5"}}
+	for query, want := range map[string]string{
+		"series=air.PM": "false [{The chart leaves out air.PM_10, air.PM_2_5,", "series=air.PM&instances=all": "true [{The chart includes air.PM_10, air.PM_2_5,", "series=air.PM_10": "false []",
+	} {
+		q, _ := url.ParseQuery(query)
+		if got := fmt.Sprint(chartQuery(filter.Search{}, q, timeRange{}, noon).Get("withInstances"), " ", instanceNotes(list, q)); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: %s, want %s", query, got, want)
+		}
+	}
+}
+
+func TestTimeAxis(t *testing.T) {
+	for length, want := range map[time.Duration]string{ // a narrow chart hides what is in brackets
+		time.Minute:          "(12:59:10) 12:59:20 (12:59:30) 12:59:40 (12:59:50) (13:00:00)",
+		time.Hour:            "(12:10) 12:20 (12:30) 12:40 (12:50)",
+		24 * time.Hour:       "(15:00) 18:00 (21:00) 18 Dec (03:00) 06:00 (09:00)",
+		7 * 24 * time.Hour:   "12 Dec (13 Dec) 14 Dec (15 Dec) 16 Dec (17 Dec)",
+		365 * 24 * time.Hour: "2026 (Mar) May (Jul) Sep (Nov)",
+	} {
+		var got []string
+		for _, tick := range newTimeAxis(timeRange{From: noon.Now.Add(-length), To: noon.Now, Open: true}, noon).Ticks {
+			got = append(got, fmt.Sprintf(map[bool]string{false: "%s", true: "(%s)"}[tick.Minor], tick.Label))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%v: %s, want %s", length, got, want)
+		}
+	}
+	for length := 5 * time.Second; length < 200*365*24*time.Hour; length += length / 3 {
+		if ticks := newTimeAxis(timeRange{From: noon.Now, To: noon.Now.Add(length)}, noon).Ticks; len(ticks) < 2 {
+			t.Errorf("%v has the labels %v", length, ticks)
+		}
 	}
 }

@@ -21,13 +21,15 @@ type fleetChart struct {
 	Title, Unit     string
 	Banded          bool        // the first line is the mean of all sensors, and the others are outliers
 	Lines           []fleetLine // at least one
-	Labels, Hours   []string
+	Labels          []string
+	Hours           timeAxis
 	Data            string // the points of all lines as a JSON array, for measurements.js
 	Caption         string
 	Meaning         string // what the lines and the band stand for
 	Lowest, Highest sensorValueView
-	Instances       choice // link that includes or excludes further instances, if there are any
 
+	Verdict      string // the heading above the outliers
+	NotCompared  string
 	Outliers     []sensorValueView
 	MoreOutliers string
 	Table        []fleetTableRow
@@ -197,10 +199,7 @@ func (f *fleetChart) draw(span timeRange, clock words.Clock) {
 	for _, v := range w.Scale.Labels() {
 		f.Labels = append(f.Labels, words.Even(v, w.Scale.Step))
 	}
-	f.Hours = []string{span.axisLabel(span.From, clock), span.axisLabel(span.From.Add(span.To.Sub(span.From)/2), clock), "Now"}
-	if !span.Open {
-		f.Hours[2] = span.axisLabel(span.To, clock)
-	}
+	f.Hours = newTimeAxis(span, clock)
 }
 
 // describeRange says between which values the points lie, or their means.
@@ -242,7 +241,24 @@ func (f *fleetChart) describe(c *fleetseries.Chart, span timeRange, clock words.
 	}
 }
 
+// describeComparison says whether there are outliers, and which sensors could not be compared.
+func describeComparison(c *fleetseries.Chart) (verdict, notCompared string) {
+	if c.Compared == 0 {
+		return "Too few values to look for outliers", "Fewer than five sensors have reported in this time. Choose a longer one."
+	}
+	verdict = "No outlier"
+	if rest := int64(c.Sensors - c.Compared); rest > 0 {
+		verdict += " among " + words.Number(int64(c.Compared)) + " of " + words.Count(int64(c.Sensors), "sensor")
+		notCompared = words.Count(rest, "sensor") + oneOrMany(rest, " has not reported in this time, and was", " have not reported in this time, and were") + " not compared."
+	}
+	if c.OutlierCount > 0 {
+		verdict = "Outliers"
+	}
+	return verdict, notCompared
+}
+
 func (f *fleetChart) addOutliers(c *fleetseries.Chart, span timeRange, clock words.Clock) {
+	f.Verdict, f.NotCompared = describeComparison(c)
 	for i, o := range c.Outliers {
 		row := sensorValueView{
 			Name: sensorName(o.Sensor, c), Address: sensorAddress(o.Sensor, span), Value: f.withUnit(o.Mean), Median: f.withUnit(o.Median),

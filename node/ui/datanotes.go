@@ -103,3 +103,29 @@ func chartNotes(c *fleetseries.Chart, q url.Values) []linkedNote {
 	}
 	return notes
 }
+
+// maxNamedInstances limits the series that instanceNotes names.
+const maxNamedInstances = 4
+
+// instanceNotes names the series that may be further instances of the chosen one, and offers to draw
+// them or to leave them out. The user decides, because PM_10 is named like an instance of PM.
+func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []linkedNote {
+	var names []string
+	for _, s := range list {
+		if fleetseries.IsInstanceOf(s.Series, q.Get("series")) {
+			names = append(names, s.Series)
+		}
+	}
+	n := int64(len(names))
+	if n == 0 {
+		return nil
+	}
+	text, them := strings.Join(names[:min(n, maxNamedInstances)], ", "), oneOrMany(n, "it", "them")
+	if n > maxNamedInstances {
+		text += " and " + words.Number(n-maxNamedInstances) + " more"
+	}
+	if joinsInstances(q) {
+		return []linkedNote{{"The chart includes " + text + ", as further sensors of the same quantity.", []choice{{Name: "Leave " + them + " out", Value: dataAddress(q, "instances", "")}}}}
+	}
+	return []linkedNote{{"The chart leaves out " + text + ", which may be further sensors of the same quantity.", []choice{{Name: "Include " + them, Value: dataAddress(q, "instances", "all")}}}}
+}

@@ -36,7 +36,7 @@ type measurementsPage struct {
 	Ranges         []rangeLink
 	Rows           []seriesRow
 	Reload         string // URL to reload, set when the device has new series
-	Hours          []string
+	Hours          timeAxis
 	NextCheckIn    *words.Moment // when the sleeping device may deliver the values that are missing at the right
 	After          string        // the parameter "after": how many series come before this page
 	Hidden         int           // number of series on other pages
@@ -48,8 +48,9 @@ type measurementsPage struct {
 	Offers         []recordOffer      // objects that one click records
 	SensorsOffered bool               // some of them are not about the device itself
 	CanRecord      bool
-	Awaited        string // the objects whose first values have not come yet
-	Asked          phrase // when the device is asked for them
+	Awaited        string           // the objects whose first values have not come yet
+	Asked          phrase           // when the device is asked for them
+	Unobserved     []observeFailure // why values of other objects will not come
 	Zone           string
 }
 
@@ -74,7 +75,9 @@ func showMeasurements(v *visit) (view, error) {
 	shown := view{template: "measurements", title: "Measurements, " + top.Device.Name, section: "devices", data: p}
 	p.Offers, p.CanRecord = origins.recordOffers(), v.can(access.ProtocolWrite)
 	p.SensorsOffered = len(p.Offers) > 0 && p.Offers[0].Object >= firstApplicationObject
-	p.Awaited, p.Asked = strings.Join(origins.awaited(known.Series), ", "), describeSendTime(top.Status.Rhythm, top.next, v.clock)
+	if err := p.loadAwaited(v, origins.withoutValues(known.Series)); err != nil {
+		return view{}, err
+	}
 	if len(known.Series) == 0 {
 		p.noteNewSeries(v, 0)
 		p.UntypedObjects = origins.undefinedObjects()
@@ -96,6 +99,22 @@ func showMeasurements(v *visit) (view, error) {
 	p.addCharts(v, origins, wanted, table)
 	p.noteNewSeries(v, len(known.Series))
 	return shown, nil
+}
+
+// loadAwaited says for the objects without values whether the server waits for them, or why it
+// cannot observe them.
+func (p *measurementsPage) loadAwaited(v *visit, types []objectType) error {
+	if len(types) == 0 {
+		return nil
+	}
+	found, err := v.deviceObjects(p.Top.Device.ID, types[0].Object) // it has the observations of all objects
+	if err != nil {
+		return err
+	}
+	names, failed := splitAwaited(types, found.AutoObserved)
+	p.Awaited, p.Asked = strings.Join(names, ", "), describeSendTime(p.Top.Status.Rhythm, p.Top.next, v.clock)
+	p.Unobserved = groupObserveFailures(failed, p.Top.Device.ID, v.clock)
+	return nil
 }
 
 // noteNewSeries has the page load again if the device's series, or the charts that they make, are
@@ -134,10 +153,7 @@ func (p *measurementsPage) loadValues(v *visit, wanted []string) (*seriesTable, 
 	if v.URL.Query().Get("range") == fitRange || !given { // a double click returns to it
 		span.Range, p.Span.Range = fitRange, fitRange
 	}
-	p.Ranges = append([]rangeLink{{Name: "Fit", Query: queryWith(v.URL.Query(), "range", fitRange), Here: fit}}, rangeLinks(v.URL.Query(), span)...)
-	for i := 1; fit && i < len(p.Ranges); i++ {
-		p.Ranges[i].Here = false
-	}
+	p.Ranges = rangeLinksWithFit(v.URL.Query(), span, fit)
 	p.From, p.To = span.formValue(span.From, v.clock.Zone), span.formValue(span.To, v.clock.Zone)
 	p.Earlier, p.Later, p.After = span.shiftedQuery(-1, v.URL.Query()), span.shiftedQuery(1, v.URL.Query()), v.URL.Query().Get("after")
 	files := url.Values{"source": {p.Top.Device.ID}, "dateFrom": {span.From.UTC().Format(time.RFC3339)}, "dateTo": {span.To.UTC().Format(time.RFC3339)}}
@@ -182,16 +198,7 @@ func (v *visit) fitToValues(device string, wanted []string, table *seriesTable, 
 func (p *measurementsPage) addCharts(v *visit, origins *seriesSources, wanted []string, table *seriesTable) {
 	c := v.clock
 	sleepStart := p.markSleep(v)
-	middle := p.Span.From.Add(p.Span.To.Sub(p.Span.From) / 2)
-	p.Hours = []string{p.Span.axisLabel(p.Span.From, c), p.Span.axisLabel(middle, c), p.Span.axisLabel(p.Span.To, c)}
-	if p.Span.To.Sub(p.Span.From) < 10*time.Minute {
-		for i, t := range []time.Time{p.Span.From, middle, p.Span.To} {
-			p.Hours[i] += t.Format(":05")
-		}
-	}
-	if p.Span.Open {
-		p.Hours[2] = "Now"
-	}
+	p.Hours = newTimeAxis(p.Span, c)
 	origins.excludeNamedInstances(wanted)
 	p.Rows = groupSeries(origins, wanted, table)
 	for i := range p.Rows {

@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	filter "dormouse/codec/words"
-	"dormouse/node/internal/fleetseries"
 	"dormouse/node/internal/preferences"
 )
 
@@ -64,7 +63,7 @@ func loadSmallChart(v *visit) (small smallChart, err error) {
 		return small, err
 	}
 	if len(search.Unknown) > 0 {
-		small.Notes = []linkedNote{{Text: search.Unknown[0].Text + " It changes nothing."}}
+		small.Notes = []linkedNote{{Text: search.Unknown[0].Text + " The filter ignores it."}}
 	}
 	span, err := parseDataRange(q, v.clock)
 	if err != nil {
@@ -73,8 +72,8 @@ func loadSmallChart(v *visit) (small smallChart, err error) {
 	if q.Get("series") == "" {
 		return small, &pageError{Status: http.StatusBadRequest, Message: "This view names no series. Open it, and save it again."}
 	}
-	var c fleetseries.Chart
-	if err := v.get(fleetseries.ChartPath, chartQuery(search, q, span, v.clock), &c); err != nil {
+	c, err := v.loadChart(search, q, &span)
+	if err != nil {
 		return small, err
 	}
 	small.Sentence, small.Notes = chartHeadline(&c, search), append(small.Notes, chartNotes(&c, q)...)

@@ -91,7 +91,9 @@ func (r *seriesRow) draw(s timeRange, sleepStart time.Time, c words.Clock) {
 			r.Labels = append(r.Labels, words.Even(v, w.Scale.Step))
 		}
 	}
-	r.Compare = compareAddress(r.Lines[0].series, s)
+	if r.Compare = compareAddress(r.Lines[0].series, s); len(r.Lines) > 1 { // the device type says that they are instances
+		r.Compare += "&instances=all"
+	}
 	var data, captions []string
 	for i := range r.Lines {
 		l := &r.Lines[i]

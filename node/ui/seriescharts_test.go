@@ -75,3 +75,13 @@ func TestValuesOfSeveralInstances(t *testing.T) {
 		t.Errorf("the row reads %q", text)
 	}
 }
+
+func TestRefusedValuesAreNotAwaited(t *testing.T) {
+	types := []objectType{{Object: 3303, Name: "Temperature", Resources: []objectTypeResource{{ID: 5700, Mapping: &seriesMapping{Measurement: &struct{ Series string }{"t.v"}}}, {ID: 5750}}}}
+	for second, awaited := range map[string]int{"PENDING": 1, "REFUSED": 0, "NO_ROOM": 0} {
+		names, failed := splitAwaited(types, []autoObserved{{Path: "/3303/0/5700", State: "REFUSED"}, {Path: "/3303/1/5700", State: second}, {Path: "/3303/0/5750"}, {Path: "/3304/0/5700"}})
+		if len(names) != awaited || len(failed) != 2-awaited {
+			t.Errorf("with a second sensor that is %s: awaited %v, failed %v", second, names, failed)
+		}
+	}
+}

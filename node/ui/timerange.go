@@ -114,6 +114,16 @@ func rangeLinks(q url.Values, s timeRange) (links []rangeLink) {
 	return links
 }
 
+// rangeLinksWithFit is rangeLinks after a link that fits the range to the values. fit says that the
+// range is fitted.
+func rangeLinksWithFit(q url.Values, s timeRange, fit bool) []rangeLink {
+	links := rangeLinks(q, s)
+	for i := range links {
+		links[i].Here = links[i].Here && !fit
+	}
+	return append([]rangeLink{{Name: "Fit", Query: queryWith(q, "range", fitRange), Here: fit}}, links...)
+}
+
 // queryWith builds a query from pairs of name and value. It keeps those parameters of q that
 // select series and devices.
 func queryWith(q url.Values, pairs ...string) string {
@@ -137,7 +147,7 @@ func (s timeRange) shiftedQuery(by int, q url.Values) string {
 	return queryWith(q, "from", from.UTC().Format(time.RFC3339), "to", from.Add(length).UTC().Format(time.RFC3339), "range", s.Range)
 }
 
-// axisLabel formats a time for the axis. In a range of up to a week it includes the time of day.
+// axisLabel formats a time of a chart. In a range of up to a week it includes the time of day.
 func (s timeRange) axisLabel(t time.Time, c words.Clock) string {
 	text := c.At(t)
 	if s.To.Sub(s.From) <= 7*24*time.Hour && !strings.Contains(text, ":") {

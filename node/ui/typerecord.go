@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"dormouse/actors/access"
+	"dormouse/codec/lwm2m"
 	"dormouse/node/internal/suggest"
 )
 
@@ -151,17 +152,35 @@ func (s *seriesSources) undefinedObjects() []int {
 	})
 }
 
-// awaited returns the names of the device's objects that are observed for measurements, and have
+// withoutValues returns the device's objects that are observed for measurements, and have
 // none of the given series yet.
-func (s *seriesSources) awaited(series []string) (names []string) {
+func (s *seriesSources) withoutValues(series []string) (types []objectType) {
 	for _, t := range s.types {
 		observed := slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool { return r.isMeasured() && r.Mapping.AutoObserve })
 		reported := slices.ContainsFunc(series, func(name string) bool {
 			return strings.HasPrefix(s.sourceOf(name).path, "/"+strconv.Itoa(t.Object)+"/")
 		})
 		if observed && !reported && len(t.instances) > 0 {
-			names = append(names, t.Name)
+			types = append(types, t)
 		}
 	}
-	return names
+	return types
+}
+
+// splitAwaited returns the names of the objects whose measurements may still come, and the measured
+// resources that cannot be observed.
+func splitAwaited(types []objectType, observed []autoObserved) (names []string, failed []autoObserved) {
+	for _, t := range types {
+		measured := slices.DeleteFunc(slices.Clone(observed), func(a autoObserved) bool {
+			p, err := lwm2m.ParsePath(a.Path)
+			return err != nil || int(p.Object()) != t.Object ||
+				!slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool { return r.ID == int(p.Resource()) && r.isMeasured() })
+		})
+		refused := slices.DeleteFunc(slices.Clone(measured), func(a autoObserved) bool { return !a.failed() })
+		if len(measured) == 0 || len(refused) < len(measured) {
+			names = append(names, t.Name)
+		}
+		failed = append(failed, refused...)
+	}
+	return names, failed
 }

@@ -87,8 +87,12 @@
       const i = ownIndex(u, series, u.cursor.idx), name = names[series / 3 - 1];
       const low = u.data[series - 2][i], high = u.data[series - 1][i], value = u.data[series][i];
       if (value == null) continue;
-      const text = low != null && low !== high ? formatNumber(low) + " to " + formatNumber(high) : formatNumber(value);
-      texts.push((name ? name.textContent + ": " : "") + text + (unit ? " " + unit : ""));
+      const withUnit = (/** @type {number} */ v) => formatNumber(v) + (unit ? " " + unit : "");
+      let text = withUnit(value);
+      if (low != null && low !== high) { // only a chart of many devices knows the mean of a band
+        text = figure.closest(".fleet") ? text + ",\nlowest " + withUnit(low) + ", highest " + withUnit(high) : formatNumber(low) + " to " + withUnit(high);
+      }
+      texts.push((name ? name.textContent + ": " : "") + text);
     }
     at.hidden = !texts.length;
     if (at.hidden) return;

@@ -1,0 +1,86 @@
+package ui
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/series"
+	"dormouse/node/ui/chart"
+	"dormouse/node/ui/words"
+)
+
+// timeAxis is the labels below a chart.
+type timeAxis struct {
+	Ticks   []timeTick
+	EndsNow bool
+}
+
+// timeTick is a label at a round time.
+type timeTick struct {
+	X     float64 // in percent of the width
+	Label string
+	Minor bool // a narrow chart hides it
+}
+
+// maxTicks limits the labels of a wide chart. A narrow one shows every second label.
+const maxTicks = 9
+
+// tickIntervals are tried in this order.
+var tickIntervals = strings.Fields("1s 2s 5s 10s 15s 30s 1m 2m 5m 10m 15m 30m 1h 2h 3h 6h 12h 1d 2d 4d 1w 2w 1M 2M 3M 6M 1y 2y 5y 10y 20y 50y")
+
+// newTimeAxis labels a range at round times of the user's zone.
+func newTimeAxis(span timeRange, c words.Clock) timeAxis {
+	axis := timeAxis{EndsNow: span.Open}
+	// Beyond these positions a label would run into "Now" or over the edge.
+	lastOfWide, lastOfNarrow := 97.0, 93.0
+	if span.Open {
+		lastOfWide, lastOfNarrow = 91, 80
+	}
+	times, interval := roundTimes(span, zoneOf(c))
+	for i, t := range times {
+		x := math.Round(chart.Window{From: span.From, To: span.To}.X(t)/chart.Width*1000) / 10
+		if unit := secondsOfUnit[interval.Unit]; unit > 0 { // a narrow chart keeps midnight and the rounder times
+			i = (t.Hour()*3600 + t.Minute()*60 + t.Second()) / (unit * interval.Count)
+		}
+		if x <= lastOfWide {
+			axis.Ticks = append(axis.Ticks, timeTick{x, tickLabel(t, interval.Unit), i%2 == 1 || x > lastOfNarrow})
+		}
+	}
+	return axis
+}
+
+// secondsOfUnit has the units of intervals that are shorter than a day.
+var secondsOfUnit = map[byte]int{'s': 1, 'm': 60, 'h': 3600}
+
+// roundTimes returns the starts of the shortest interval that has at most maxTicks in a range.
+func roundTimes(span timeRange, zone *time.Location) (times []time.Time, interval series.Interval) {
+	for _, name := range tickIntervals {
+		interval, _ = series.ParseInterval(name) // the names are valid
+		times = nil
+		for t := interval.StartIn(span.To, zone); !t.Before(span.From) && len(times) <= maxTicks; t = interval.StartIn(t.Add(-time.Millisecond), zone) {
+			times = append(times, t.In(zone))
+		}
+		if len(times) <= maxTicks {
+			slices.Reverse(times)
+			return times, interval
+		}
+	}
+	return nil, interval
+}
+
+// tickLabel formats a round time. Midnight is named by its day, and January by its year.
+func tickLabel(t time.Time, unit byte) string {
+	switch {
+	case unit == 'y' || unit == 'M' && t.Month() == time.January:
+		return t.Format("2006")
+	case unit == 'M':
+		return t.Format("Jan")
+	case unit == 's':
+		return t.Format("15:04:05")
+	case unit == 'd' || unit == 'w' || t.Hour() == 0 && t.Minute() == 0:
+		return t.Format("2 Jan")
+	}
+	return t.Format("15:04")
+}
