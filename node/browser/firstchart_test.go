@@ -74,3 +74,21 @@ func TestFirstChart(t *testing.T) {
 		})
 	}
 }
+
+// The page stops waiting for values once the device has refused them, and says why.
+func TestRecordingThatTheDeviceRefuses(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	d := n.device(t, "dry-1")
+	register := d.Registration(d.Name)
+	register.Payload = append(register.Payload, ",</3304/0>"...) // it answers 4.04 there
+	if _, err := d.Exchange(register); err != nil {
+		t.Fatal(err)
+	}
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit(n.page(t, d) + "/measurements")
+	ask[bool](w, `document.querySelector('[aria-label="Record Humidity"]').click(), true`)
+	w.see("4.04")
+	w.lacks("Waiting for the first values")
+}
