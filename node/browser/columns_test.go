@@ -102,6 +102,9 @@ func TestListFits(t *testing.T) {
 	}
 	for i := range 12 {
 		d := n.device(t, fmt.Sprintf("urn:imei:3569380356400%02d", i))
+		voltages := lwm2m.NewPath(3, 0, 7)
+		d.Set(voltages.Child(0), lwm2m.Integer(int64(900+300*i))) // a read of /3/0 that lacks them would end them
+		d.Set(voltages.Child(1), lwm2m.Integer(5000))
 		registration := d.Registration(d.Name)
 		registration.Payload = []byte(meterObjects)
 		answer, err := d.Exchange(registration)
@@ -132,11 +135,14 @@ func TestListFits(t *testing.T) {
 	for _, text := range []string{"900, 5000", "51.21800\u00a0°N", "with 1 critical", "out of date"} {
 		w.see(text)
 	}
+	w.until("the order of the first voltages", `[...document.querySelectorAll("td[data-label^=Power]")].map(c => parseInt(c.innerText)).filter((v, i) => v === 900 + 300 * i).length === 12`)
 	w.until("all columns in sight", `(e => e.scrollWidth <= e.clientWidth)(document.querySelector(".sideways"))`)
 	w.inspect("devices-values")
 	w.resize(phone)
 	w.until("devices in the upper half", `document.querySelector(".devices tbody").getBoundingClientRect().top < 380`)
-	for name, page := range map[string]string{"devices-usual": "/ui/devices", "devices-choice": "/ui/devices/columns"} {
+	w.visit("/ui/devices?q=sort:-battery")
+	w.see("99 %") // a phone shows of the default columns also the one that gives the order
+	for name, page := range map[string]string{"devices-usual": "/ui/devices?q=sort:-battery", "devices-choice": "/ui/devices/columns"} {
 		w.resize(desktop)
 		w.visit(page)
 		w.inspect(name)

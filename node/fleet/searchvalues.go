@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -69,7 +68,7 @@ func (v view) readFoundValue(id ids.Endpoint, path lwm2m.Path) (shown backend.Fo
 		return shown, first, err
 	}
 	err = v.state.Scan(v.env.Shards.Of(id), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
-		last, malformed := endpoint.ParseLastValue(bytes.Clone(record))
+		last, malformed := endpoint.ParseLastValue(record)
 		if malformed != nil || last.Value.Kind() == lwm2m.KindNone || len(key) != len(prefix)+2 {
 			return true
 		}

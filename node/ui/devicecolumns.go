@@ -100,6 +100,9 @@ func newColumnHead(v *visit, c devicelist.Column, s filter.Search, resources []b
 	case slices.Contains(highestFirst, next):
 		next = next.Reversed()
 	}
+	if h.Sort != "" {
+		h.Class += " sorted"
+	}
 	if next <= filter.New || v.site.sortsByAnyColumn() {
 		sorted := s.SortedBy(next, c.Resource)
 		h.Address = devicesAddress("", sorted.String(), "")
@@ -136,6 +139,8 @@ func columnClass(c devicelist.Column) string {
 	switch c.Order {
 	case filter.ByState:
 		return "is"
+	case filter.Name:
+		return "named"
 	case filter.Next:
 		return "wide"
 	case filter.ByWaiting, filter.ByAlarms, filter.BySignal, filter.ByBattery, filter.ByValue:
