@@ -40,7 +40,7 @@ func declareAlarms(inv *invocation) command {
 		}
 	}
 	return command{
-		Use: "alarms", Short: "list, acknowledge and clear alarms", Topic: cmdtree.Devices, Once: dataFilterOnce,
+		Use: "alarms", Short: "list, acknowledge and clear alarms", Topic: cmdtree.Devices, Once: dataFilterOnce, DashedIDs: true,
 		Long: `An alarm is active, then acknowledged when somebody has seen it, and cleared when its cause is gone. Until then it is open.
 Its time is that of its last occurrence. ` + dataFilterHelp + `
 
@@ -144,16 +144,19 @@ func (a *alarmsCommand) sayChanged(n int64, to series.Status) {
 	_ = a.say("%s %s.", countOf(n, "alarm"), strings.ToLower(to.String()))
 }
 
-// changeByID changes the alarms that the arguments name. It continues after one that is refused.
+// changeByID changes the alarms that the arguments name, if all of them are IDs. It continues after
+// one that the node refuses.
 func (a *alarmsCommand) changeByID(to series.Status) (failed error) {
+	for _, id := range a.arguments {
+		if _, isID := series.ParseID(id); !isID {
+			return wrong("%q is not the ID of an alarm, so nothing was done; for the alarms of a device use --device", id)
+		}
+	}
 	var changed int64
 	for _, id := range a.arguments {
 		path := platform.AlarmsPath + "/" + url.PathEscape(id)
 		var alarm listedReport
-		err := wrong("%q is not the ID of an alarm; for the alarms of a device use --device", id)
-		if _, isID := series.ParseID(id); isID {
-			err = a.ask(http.MethodGet, path, nil, &alarm)
-		}
+		err := a.ask(http.MethodGet, path, nil, &alarm)
 		switch {
 		case err != nil:
 		case alarm.Status == to.String():

@@ -67,7 +67,7 @@ func (a *askCommand) askGroup(ctx context.Context) error {
 func (a *askCommand) printGroupSummary(answered, waiting, failed int) error {
 	switch {
 	case a.noWait:
-		_ = a.say("%d devices are asked; dormouse operations list shows what comes of it.", answered+waiting)
+		_ = a.say("%s asked; dormouse operations list shows what comes of it.", countOf(int64(answered+waiting), "device"))
 		if failed == 0 {
 			return nil
 		}

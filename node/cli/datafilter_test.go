@@ -6,7 +6,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +31,7 @@ func TestUnclearFiltersReachNoNode(t *testing.T) {
 		"alarms clear --severity=", "alarms clear --severity=,", "alarms clear --severity=mayor", "alarms clear --until=", "alarms clear --since=yesterday",
 		"alarms clear --type=a --type=b", "alarms clear --until=0001-01-01", "alarms clear --since=1h --until=2h", "alarms clear --all --type=a",
 		"alarms clear 1 --type=a", "alarms clear meter-1", "alarms clear --type=a --last=1", "alarms acknowledge --status=cleared",
+		"alarms clear " + dashedID + " 999 " + dashedID, "alarms clear -g39wu4", "events list " + dashedID,
 		"alarms list a --device=b", "events list --zone=Mars", "events list --last=-1", "measurements list --series=", "measurements list --series=a.",
 		"measurements export --output=", "measurements export --output=a.xlsx", "measurements export --last=5",
 	} {
@@ -95,5 +98,23 @@ func TestClearingManyAlarmsGoesOn(t *testing.T) {
 	}, "alarms", "clear", "--all")
 	if status != Failed || !strings.HasPrefix(told, "4 alarms cleared.\n") {
 		t.Errorf("status %d, %s", status, told)
+	}
+}
+
+const dashedID = "-g39wu4Rh2gBoqp_UAAAAA"
+
+func TestAlarmIDsMayBeginWithDashes(t *testing.T) {
+	for _, verb := range []string{"acknowledge", "clear"} {
+		var changed []string
+		ids := []string{dashedID, "--" + dashedID[2:]}
+		status, _, told := runAgainst(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPut {
+				changed = append(changed, path.Base(r.URL.Path))
+			}
+			fmt.Fprint(w, `{"status":"ACTIVE"}`)
+		}, "alarms", verb, ids[0], "--zone", "UTC", ids[1])
+		if status != Done || !slices.Equal(changed, ids) {
+			t.Errorf("%s: status %d, changed %v: %s", verb, status, changed, told)
+		}
 	}
 }

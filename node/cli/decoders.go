@@ -194,7 +194,7 @@ func (d *decodersCommand) retry() error {
 		}
 		count += sent.Retried
 	}
-	return d.say("%d values are sent again.", count)
+	return d.say("%s sent again.", countOf(int64(count), "value"))
 }
 
 func (d *decodersCommand) try() error {

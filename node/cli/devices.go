@@ -143,7 +143,7 @@ func (p *people) keys(names []string) (list []string, err error) {
 			return nil, err
 		}
 		if line == "" {
-			return nil, wrong("%d keys are needed, one per line, but there are %d", len(names), len(list))
+			return nil, wrong("the input has no line for %s: give each key on a line of its own, or use --generate", name)
 		}
 		key, err := keyOf(strings.TrimSpace(line))
 		if err != nil {

@@ -61,6 +61,9 @@ func TestDevices(t *testing.T) {
 	if d := w.registered("a/b"); string(d.PSKKey.Bytes()) != "\x00\xff" || string(d.BootstrapPSKKey.Bytes()) != "\x01" || d.PSKID != "id" {
 		t.Errorf("%+v", d)
 	}
+	if _, told := w.devices(Usage, "", "add", "keyless", "--psk", "keyless"); !strings.Contains(told, "the input has no line for ") {
+		t.Error(told)
+	}
 	out, _ := w.devices(Done, "", "add", "made", "--psk", "made", "--generate")
 	if d := w.registered("made"); len(out) != 33 || d.PSKKey.Len() != 16 {
 		t.Errorf("%q, %+v", out, d)

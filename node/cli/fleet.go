@@ -52,7 +52,7 @@ func (p *people) sendFile(method string, f files) error {
 		bad += n
 	}
 	if bad > 0 {
-		return fmt.Errorf("%d lines are not done", bad)
+		return fmt.Errorf("%s not done", countOf(int64(bad), "line"))
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (c *clusterCommand) recoverAll() (err error) {
 			elsewhere = append(elsewhere, g.Shard)
 		default:
 			if err := c.recoverShard(g.Shard); err != nil {
-				return fmt.Errorf("%d shards were recovered, then shard %s failed: %w", recovered, g.Shard, err)
+				return fmt.Errorf("%s recovered, then shard %s failed: %w", countOf(int64(recovered), "shard"), g.Shard, err)
 			}
 			recovered++
 		}

@@ -50,6 +50,8 @@ type Command struct {
 	Unparsed bool
 	// DashedWords makes arguments of negative numbers and of -r, which commands for devices contain.
 	DashedWords bool
+	// DashedIDs makes arguments of the IDs of alarms, events and measurements that begin with a dash.
+	DashedIDs bool
 	// Once lists flags that a verb refuses with two different texts, where the last would else
 	// replace the first in silence. A flag that takes a list may still be repeated.
 	Once string
@@ -88,6 +90,7 @@ func Register(declare func(System) Command) { declarations = append(declarations
 const (
 	ignoresKey     = "ignores"      // of a verb: Command.Ignores
 	dashedWordsKey = "dashed-words" // of a command: Command.DashedWords
+	dashedIDsKey   = "dashed-ids"   // of a command: Command.DashedIDs
 	onceKey        = "once"         // of a command: Command.Once
 	commonKey      = "common"       // of a flag: see MarkCommon
 )
@@ -140,6 +143,9 @@ func (c Command) build(prepare func([]string, *FlagSet) error) *cobra.Command {
 	}
 	if c.DashedWords {
 		cmd.Annotations[dashedWordsKey] = "true"
+	}
+	if c.DashedIDs {
+		cmd.Annotations[dashedIDsKey] = "true"
 	}
 	flags := cmd.Flags()
 	if len(c.Verbs) > 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"dormouse/codec/series"
 	"dormouse/node/config"
 )
 
@@ -38,7 +39,7 @@ func splitLine(cmd *cobra.Command, words []string) (line commandLine, err error)
 	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
-		if len(word) < 2 || word[0] != '-' || isDeviceCommandWord(cmd, word) {
+		if len(word) < 2 || word[0] != '-' || isDeviceCommandWord(cmd, word) || isDashedID(cmd, word) {
 			line.arguments = append(line.arguments, word)
 			continue
 		}
@@ -69,6 +70,12 @@ func splitLine(cmd *cobra.Command, words []string) (line commandLine, err error)
 // isDeviceCommandWord recognizes a negative number, and the -r of "write -r", where Command.DashedWords allows them.
 func isDeviceCommandWord(cmd *cobra.Command, word string) bool {
 	return cmd.Annotations[dashedWordsKey] != "" && (word == "-r" || strings.ContainsAny(word[1:2], "0123456789."))
+}
+
+// isDashedID recognizes an ID where Command.DashedIDs allows it.
+func isDashedID(cmd *cobra.Command, word string) bool {
+	_, isID := series.ParseID(word)
+	return isID && cmd.Annotations[dashedIDsKey] != ""
 }
 
 func isBoolean(flag *pflag.Flag) bool { return flag.NoOptDefVal != "" }
