@@ -393,3 +393,11 @@ func FuzzDirectory(f *testing.F) {
 		}
 	})
 }
+
+func TestUserNameErrorShowsTheCharacter(t *testing.T) {
+	for name, want := range map[string]string{"a b": `must not contain " "`, "é/b": `must not contain "/"`, "a\u00a0": `must not contain "\u00a0"`} {
+		if err := CheckUserName(name); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v", name, err)
+		}
+	}
+}

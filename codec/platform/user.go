@@ -253,7 +253,7 @@ func CheckUserName(name string) error {
 		return err
 	}
 	if i := strings.IndexFunc(name, func(c rune) bool { return c <= ' ' || c == 0x7f || strings.ContainsRune("/+$:\u00a0\u2028\u2029", c) }); i >= 0 {
-		return fmt.Errorf("%w: userName has a character at byte %d that is not allowed: no white space, / + $ or colon", ErrShape, i)
+		return fmt.Errorf("%w: userName must not contain %q: white space, /, +, $ and colons are not allowed", ErrShape, string([]rune(name[i:])[0]))
 	}
 	return nil
 }

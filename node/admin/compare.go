@@ -155,7 +155,7 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile
 	strict := json.NewDecoder(bytes.NewReader(body))
 	strict.DisallowUnknownFields()
 	if err := strict.Decode(&n); err != nil {
-		return n, backend.Refuse(backend.ErrUnprocessable, "The profile cannot be read: %v.", err)
+		return n, backend.Refuse(backend.ErrUnprocessable, "The profile cannot be read: %s.", explainJSONError(err))
 	}
 	if (n.Device == "") == (n.Values == nil) {
 		return n, backend.Refuse(backend.ErrUnprocessable, "A profile is made of a device or of values: give one of the two.")

@@ -41,10 +41,10 @@ func readJSON(w http.ResponseWriter, r *http.Request, to any) (platform.Fragment
 		return nil, err
 	}
 	if err := json.Unmarshal(members.Append(nil), to); err != nil {
-		if wrong, ok := err.(*json.UnmarshalTypeError); ok {
-			return nil, backend.Refuse(backend.ErrUnprocessable, "%s: a %s does not belong there.", wrong.Field, wrong.Value)
+		if _, ok := err.(*json.UnmarshalTypeError); ok {
+			return nil, backend.Refuse(backend.ErrUnprocessable, "%s.", explainJSONError(err))
 		}
-		return nil, fmt.Errorf("%w: %v", platform.ErrShape, err)
+		return nil, fmt.Errorf("%w: %s", platform.ErrShape, explainJSONError(err))
 	}
 	return members, nil
 }
@@ -59,7 +59,7 @@ func readStrictJSON(w http.ResponseWriter, r *http.Request, example string, into
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(into); err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "The body is not like %s: %v.", example, err)
+		return backend.Refuse(backend.ErrUnprocessable, "The body is not like %s: %s.", example, explainJSONError(err))
 	}
 	return nil
 }

@@ -72,6 +72,7 @@ func TestPreferencesRefuseWithTheCause(t *testing.T) {
 		{422, "PUT", one, `{"timeZone":"Mars/Base"}`, "no time zone"},
 		{422, "PUT", one, `{"theme":"pink"}`, "light, dark"},
 		{422, "PUT", one, `{"zone":"UTC"}`, "zone"},
+		{422, "PUT", one, `{"theme":1}`, "theme has a number where a string is expected"},
 		{422, "PUT", one, `{"deviceColumns":["a","a"]}`, "twice"},
 		{422, "PUT", one, `{"deviceColumns":[""]}`, "name of a column"},
 		{422, "POST", views, `{"name":" ","page":"map"}`, "name of a view"},

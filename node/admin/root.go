@@ -33,7 +33,7 @@ func (s *site) rootRoutes() []route {
 		if links, _ := platform.AppendAPI(nil, path, ""); s.offers(part) {
 			name := upperFirst(part) + "API"
 			routes = append(routes, route{id: "get" + name, method: "GET", path: path, serve: authenticated(s.part),
-				summary: "Show the links below " + path, answer: linksSchema(name, links), limit: unlimited, area: part})
+				summary: "Show the links below " + path, answer: linksSchema(name, links), limit: unlimited, area: path[1:]})
 		}
 	}
 	return routes

@@ -3,7 +3,6 @@ package admin
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -110,12 +109,8 @@ func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) erro
 	}
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
-	err = decoder.Decode(into)
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		value, _, _ := strings.Cut(wrong.Value, " ")
-		return backend.Refuse(backend.ErrUnprocessable, "%s: this %s does not belong there.", strings.Replace(wrong.Field, ".Secrets", "", 1), value)
-	} else if err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "The body cannot be read: %.200s.", strings.TrimPrefix(err.Error(), "json: "))
+	if err := decoder.Decode(into); err != nil {
+		return backend.Refuse(backend.ErrUnprocessable, "The body cannot be read: %s.", explainJSONError(err))
 	}
 	if change, ok := into.(*subscriptions.Change); ok {
 		return change.ReadNulls(body)

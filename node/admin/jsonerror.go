@@ -1,0 +1,67 @@
+package admin
+
+import (
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+)
+
+// explainJSONError words an error of encoding/json about a request's body, without names from Go.
+func explainJSONError(err error) string {
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		member := cmp.Or(memberPath(wrong.Field), "the body")
+		if number, ok := strings.CutPrefix(wrong.Value, "number "); ok {
+			return fmt.Sprintf("%.100s has the number %.30s, which is out of range or not whole", member, number)
+		}
+		return fmt.Sprintf("%.100s has %s where %s is expected", member, cmp.Or(jsonValueNames[wrong.Value], "a value"), jsonTypeName(wrong.Type))
+	}
+	text := strings.TrimPrefix(err.Error(), "json: ")
+	_, badTime := errors.AsType[*time.ParseError](err)
+	switch {
+	case errors.Is(err, io.EOF):
+		return "it is empty"
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return "it ends too early"
+	case badTime || strings.HasPrefix(text, "Time.UnmarshalJSON"):
+		return `a time must be like "2026-01-31T12:00:00Z"`
+	case strings.HasPrefix(text, "invalid use of ,string"):
+		return `an ID must be digits in quotes, such as "42"`
+	}
+	return fmt.Sprintf("%.200s", text)
+}
+
+// memberPath removes the names of embedded structs from a path of encoding/json.
+func memberPath(field string) string {
+	names := strings.Split(field, ".")
+	last := names[len(names)-1]
+	parents := slices.DeleteFunc(names[:len(names)-1], func(name string) bool { return name == "" || 'A' <= name[0] && name[0] <= 'Z' })
+	return strings.Join(append(parents, last), ".")
+}
+
+var jsonValueNames = map[string]string{"string": "a string", "number": "a number", "bool": "true or false", "array": "an array", "object": "an object"}
+
+// jsonTypeName names the JSON value that a Go type is decoded from.
+func jsonTypeName(t reflect.Type) string {
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	switch kind := t.Kind(); {
+	case kind == reflect.String, kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8,
+		reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
+		return "a string"
+	case kind == reflect.Bool:
+		return "true or false"
+	case kind == reflect.Slice, kind == reflect.Array:
+		return "an array"
+	case kind == reflect.Struct, kind == reflect.Map:
+		return "an object"
+	}
+	return "a number"
+}
