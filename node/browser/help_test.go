@@ -16,11 +16,19 @@ func TestHelp(t *testing.T) {
 	w.visit("/ui/people/audit")
 	w.press("Help for this page")
 	w.until("the manual", `location.pathname === "/ui/help/logins" && document.querySelector(":target").innerText === "Audit"`)
-	w.press("All pages of the manual")
-	w.press("Device types")
-	w.press("API reference")
-	w.press("alarm")
+	w.until("flags in one piece", `[...document.querySelectorAll("td code")].filter(e => /^--[a-z-]+$/.test(e.innerText)).every(e => e.getClientRects().length === 1)`)
+	w.visit("/ui/help/logins")
+	for _, entry := range []string{"All pages of the manual", "API reference", "alarm"} {
+		w.until("the title above folded contents", `document.querySelector("h1").getBoundingClientRect().top < 150 && !document.querySelector(".contents[open]")`)
+		w.press("Contents")
+		w.press(entry)
+	}
 	w.see("Needs data:read.")
+	w.see("{\n  \"")
+	for _, page := range []string{"logins", "settings", "openapi", "openapi/alarm"} {
+		w.visit("/ui/help/" + page)
+		w.inspect("help-" + strings.ReplaceAll(page, "/", "-"))
+	}
 }
 
 // Each operation of the OpenAPI document is on the page of its tag. Those pages are light, and each
@@ -51,6 +59,9 @@ func TestAPIReference(t *testing.T) {
 	w := open(t, n, desktop)
 	w.signIn("admin", apptest.AdminPassword)
 	for address, page := range pages {
+		if address != strings.ToLower(address) || strings.Contains(page, ", matching ^") {
+			t.Errorf("%s has a capital letter, or a regular expression that patternWords lacks", address)
+		}
 		for _, link := range regexp.MustCompile(`href="#([^"]+)"`).FindAllStringSubmatch(page, -1) {
 			if !strings.Contains(page, ` id="`+link[1]+`"`) {
 				t.Errorf("%s links to #%s, which it lacks", address, link[1])

@@ -92,7 +92,8 @@ func (v *visit) helpAddress() string {
 
 // manualPage is a page of the manual with its table of contents.
 type manualPage struct {
-	HTML     template.HTML
+	Title    template.HTML // the h1
+	Body     template.HTML
 	Headings []manual.Heading
 	IsIndex  bool
 }
@@ -104,6 +105,7 @@ func showManual(v *visit) (view, error) {
 		return showNotFound(v)
 	}
 	v.setRefreshPause(maxRefreshPause)
-	p := manualPage{HTML: template.HTML(found.HTML), Headings: found.Headings, IsIndex: name == manual.Index} // goldmark has escaped it
+	title, body, _ := strings.Cut(found.HTML, "</h1>")
+	p := manualPage{Title: template.HTML(title + "</h1>"), Body: template.HTML(body), Headings: found.Headings, IsIndex: name == manual.Index} // goldmark has escaped it
 	return view{template: "manual", title: found.Title, section: "help", data: p}, nil
 }

@@ -133,9 +133,11 @@ func (d *openAPIDocument) withDetails(doc operationDoc, o *openAPIOperation, sch
 		answer := o.Responses[status]
 		if answer.Ref != "" {
 			answer = d.Components.Responses[path.Base(answer.Ref)]
-			answer.Description = "" // the page says it once for all operations
 		}
-		forms := describeBody(&answer, status, schemas)
+		forms := describeBody(&answer, status, schemas) // also notes the schemas that it uses
+		if status == "4XX" || status == "5XX" {
+			continue // the page says it once for all operations
+		}
 		if forms == nil {
 			forms = []bodyDoc{{Status: status, Description: answer.Description}}
 		}
@@ -149,7 +151,7 @@ func describeBody(b *openAPIBody, status string, schemas *schemaWriter) (list []
 	for _, media := range slices.Sorted(maps.Keys(b.Content)) {
 		content := b.Content[media]
 		var example bytes.Buffer
-		_ = json.Compact(&example, content.Example) // without an example it stays empty
+		_ = json.Indent(&example, content.Example, "", "  ") // without an example it stays empty
 		doc := bodyDoc{Status: status, Description: b.Description, Example: example.String(), Type: schemas.typeOf(content.Schema), Members: schemas.members("", content.Schema)}
 		if media != "application/json" {
 			doc.Media = media

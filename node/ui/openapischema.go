@@ -1,9 +1,11 @@
 package ui
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -85,6 +87,26 @@ func (s *jsonSchema) mapValues() (values *jsonSchema) {
 	return values
 }
 
+// patternWords describes the regular expressions of the document.
+var patternWords = map[string]string{
+	`^[0-9]+$`: "digits only", `^[0-9]+[smhdwMqy]$`: "a number with a unit", `^[0-9]+\.[0-9]+$`: "two numbers with a dot between them",
+}
+
+// hexPattern matches the patterns of keys: of a number of bytes, or one that also takes other forms.
+var hexPattern = regexp.MustCompile(`^\^\(\[0-9A-Fa-f\]\{2\}\)(?:\{(\d+),(\d+)\}\$$|.*BEGIN$)`)
+
+func describePattern(pattern string) string {
+	switch bytes := hexPattern.FindStringSubmatch(pattern); {
+	case pattern == "":
+		return ""
+	case bytes != nil && bytes[1] != "":
+		return bytes[1] + " to " + bytes[2] + " bytes in hex"
+	case bytes != nil:
+		return "hex, base64, PEM or a name"
+	}
+	return cmp.Or(patternWords[pattern], "matching "+pattern)
+}
+
 // limits describes which values of its type a schema allows. Each part begins with a comma.
 func (s *jsonSchema) limits() string {
 	var values []string
@@ -93,7 +115,7 @@ func (s *jsonSchema) limits() string {
 	}
 	var b strings.Builder
 	for _, part := range [][2]string{
-		{"", s.Format}, {"one of ", strings.Join(values, " | ")}, {"always ", string(s.Const)}, {"like ", s.Pattern}, {"at least ", string(s.Minimum)},
+		{"", s.Format}, {"one of ", strings.Join(values, " | ")}, {"always ", string(s.Const)}, {"", describePattern(s.Pattern)}, {"at least ", string(s.Minimum)},
 		{"at most ", string(s.Maximum)}, {"length at most ", string(s.MaxLength)}, {"items at least ", string(s.MinItems)},
 		{"items at most ", string(s.MaxItems)}, {"default ", string(s.Default)},
 	} {

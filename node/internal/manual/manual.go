@@ -103,8 +103,28 @@ func render(file string, source []byte) *Page {
 	}
 	var b bytes.Buffer
 	_ = markdown.Renderer().Render(&b, source, root) // writing to memory cannot fail
-	page.HTML = scrollable.Replace(b.String())
+	page.HTML = codeElement.ReplaceAllStringFunc(scrollable.Replace(b.String()), keepWordsWhole)
 	return page
+}
+
+var (
+	codeElement = regexp.MustCompile(`(?s)<code[ >].*?</code>`)
+	hyphenated  = regexp.MustCompile(`[\w-]*-\w+`)
+)
+
+// maxWholeWord is the length of a word that still fits on a phone.
+const maxWholeWord = 32
+
+// keepWordsWhole puts each word with a hyphen in a code element into a span, in which the style
+// sheet breaks no line. Browsers would break a flag at its hyphens.
+func keepWordsWhole(element string) string {
+	tag, code, _ := strings.Cut(element, ">")
+	return tag + ">" + hyphenated.ReplaceAllStringFunc(code, func(word string) string {
+		if len(word) > maxWholeWord {
+			return word
+		}
+		return "<span>" + word + "</span>"
+	})
 }
 
 // rewriteLink points a relative link in a file to the address of its page. If the target is no page,
@@ -123,9 +143,9 @@ func rewriteLink(link *ast.Link, file string, source []byte) {
 		link.Destination = []byte(Address(name))
 		return
 	}
-	where := " (in the source code)"
+	where := " (a file in the source code of dormouse, not on this server)"
 	if plainText(link, source) != target {
-		where = " (<code>" + html.EscapeString(target) + "</code> in the source code)"
+		where = " (see <code>" + html.EscapeString(target) + "</code> in the source code of dormouse, not on this server)"
 	}
 	parent := link.Parent()
 	for link.HasChildren() {

@@ -38,10 +38,11 @@ func TestEveryPage(t *testing.T) {
 }
 
 func TestRender(t *testing.T) {
-	page := render("formats/x.md", []byte("# A `b`\n## Why? `c`\n## Why? `c`\n[a](../api.md#lists) [b](../README.md) [the *code*](../../node/x.go) <b>\n\n| | n |\n|---|--:|\n| `<table>` | 1 |\n"))
+	page := render("formats/x.md", []byte("# A `b`\n## Why? `c`\n## Why? `c`\n[a](../api.md#lists) [b](../README.md) [the *code*](../../node/x.go) <b>\n\n| | n |\n|---|--:|\n| `<table>` | 1 |\n\n`--seal-key-file <a-b>`\n```sh\nx -n 1\n```\n"))
 	for _, want := range []string{
-		`<a href="/ui/help/api#lists">a</a> <a href="/ui/help">b</a> the <em>code</em> (<code>node/x.go</code> in the source code) <!-- raw`,
+		`<a href="/ui/help/api#lists">a</a> <a href="/ui/help">b</a> the <em>code</em> (see <code>node/x.go</code> in the source code of dormouse, not on this server) <!-- raw`,
 		`<div class="scroll" tabindex="0"><table>`, `<code>&lt;table&gt;</code>`, `<td align="right">1</td>`,
+		`<code><span>--seal-key-file</span> &lt;<span>a-b</span>&gt;</code>`, `<code class="language-sh">x <span>-n</span> 1`,
 	} {
 		if !strings.Contains(page.HTML, want) {
 			t.Errorf("%s is not in\n%s", want, page.HTML)
