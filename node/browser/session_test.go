@@ -98,7 +98,7 @@ func TestEndedSessionAsksInPlace(t *testing.T) {
 	w.press("Not now")
 	w.press("Add the tenant")
 	w.signInAgain("admin", "not the password")
-	w.see("do not belong together")
+	w.see("The name or the password is wrong.")
 	w.expected("401")
 	w.signInAgain("bob", bobPassword)
 	w.see("This page was opened as management/admin")

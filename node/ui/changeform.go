@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,11 +114,7 @@ func (v *visit) justSaved() bool { return v.Method != http.MethodPost && v.URL.Q
 // curl returns the request as a curl command. The command holds no secret: curl asks for the user's
 // password.
 func (c *apiChange) curl(v *visit) string {
-	site := url.URL{Scheme: "http", Host: v.Host}
-	if isEncrypted(v.Request) {
-		site.Scheme = "https"
-	}
-	line := fmt.Sprintf("curl -u %s -X %s %s", singleQuoted(v.user.Actor()), c.method, singleQuoted(site.String()+c.path))
+	line := fmt.Sprintf("curl -u %s -X %s %s", singleQuoted(v.login()), c.method, singleQuoted(v.origin()+c.path))
 	if c.body == nil {
 		return line
 	}

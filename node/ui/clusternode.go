@@ -73,7 +73,7 @@ func showNode(v *visit) (view, error) {
 	}
 	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"
 	if n.State == "draining" {
-		p.CancelDrain = program("dormouse") + " members keep " + shellWord(n.Name)
+		p.CancelDrain = v.cliCommand("members keep " + shellWord(n.Name))
 	}
 	return view{template: "cluster-node", title: p.Sentence, section: "cluster", data: p}, nil
 }
@@ -114,7 +114,7 @@ func confirmNodeAction(verb string, question func(c *clusterState, name string) 
 		}
 		q, capital := question(c, n.Name), strings.ToUpper(verb[:1])+verb[1:]
 		q.Question, q.Button = capital+" node "+n.Name+"?", capital+" the node"
-		q.Back, q.Command = pageLink{"Node " + n.Name, nodeAddress(n.Name)}, program("dormouse")+" members "+verb+" "+shellWord(n.Name)
+		q.Back, q.Command = pageLink{"Node " + n.Name, nodeAddress(n.Name)}, v.cliCommand("members "+verb+" "+shellWord(n.Name))
 		return v.confirmationView(access.PlatformAdmin, "cluster", q)
 	}
 }

@@ -181,7 +181,7 @@ type deadRow struct {
 // device data.
 func showDecoder(v *visit) (view, error) {
 	name := v.PathValue("name")
-	p := decoderPage{CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: program("dormouse") + " decoders try " + name + " 00eb37"}
+	p := decoderPage{CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: v.cliCommand("decoders try " + name + " 00eb37")}
 	if err := v.get(decoderPath(name), nil, &p.Decoder); err != nil {
 		return view{}, err
 	}

@@ -45,7 +45,7 @@ func showDeletion(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	p := deletionPage{d, deviceAddress(d.ID, ""), program("dormouse") + " devices remove " + d.ID}
+	p := deletionPage{d, deviceAddress(d.ID, ""), v.cliCommand("devices remove " + d.ID)}
 	return view{template: "deletion", title: "Delete " + d.Name, section: "devices", data: p}, nil
 }
 

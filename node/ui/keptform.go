@@ -43,6 +43,8 @@ type keptForm struct {
 	Multipart bool
 	Author    string // tenant/name of the user who filled it in
 	Current   string // tenant/name of the user who is signed in now, or ""
+
+	FoldPassword bool // the session that has ended came from single sign-on
 }
 
 // Encoded returns the fields as one value.
@@ -123,7 +125,11 @@ func (s *site) showKeptForm(w http.ResponseWriter, v *visit, template string, k 
 	if v.user != nil {
 		k.Current = v.user.Actor()
 	}
-	k.Name, k.SingleSignOn = cmp.Or(k.Name, k.Author), s.singleSignOnLink(Root+"signin/done")
+	k.SingleSignOn = s.singleSignOnLink(Root + "signin/done")
+	k.FoldPassword = k.SingleSignOn != "" && k.Current == "" && k.Wrong == "" && cameBySingleSignOn(v.Request)
+	if !k.FoldPassword {
+		k.Name = cmp.Or(k.Name, k.Author)
+	}
 	v.uncached = hasSecretField(k.Fields)
 	s.render(w, v, view{template: template, title: "Sign in again", data: k, status: status})
 }

@@ -72,7 +72,7 @@ func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor
 	if editor.Decoders, err = v.decoderOptions(editor.Fields["decoder"]); err != nil {
 		return nil, err
 	}
-	editor.Command = mappingCommand(t, r.ID, &typed)
+	editor.Command = v.cliCommand(mappingCommand(t, r.ID, &typed))
 	editor.Trial, err = v.previewMapping(t, r.ID, &typed, editor.Fields)
 	return editor, err
 }
@@ -171,13 +171,13 @@ func mappingToForm(m *resourceMapping, f url.Values) url.Values {
 	return f
 }
 
-// mappingCommand returns the dormouse command that saves the same mapping.
+// mappingCommand returns the arguments of the dormouse command that saves the same mapping.
 func mappingCommand(t *deviceType, resource int, m *resourceMapping) string {
 	b, err := json.Marshal(m)
 	if err != nil {
 		return ""
 	}
-	return program("dormouse") + " types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + singleQuoted(string(b)) + " --version " + t.Version
+	return "types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + singleQuoted(string(b)) + " --version " + t.Version
 }
 
 // decoderOptions returns an option for each decoder, and marks the chosen ones.

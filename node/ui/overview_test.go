@@ -101,3 +101,16 @@ func TestHeadlineNamesSevereAlarms(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestRepeatedChangesReadAsSentences(t *testing.T) {
+	for want, line := range map[string]auditLine{
+		"changed several alarms, more than once":         {Did: "changed several alarms"},
+		"added <b>meter-1</b>, and made similar changes": {Did: "added", What: "meter-1"},
+	} {
+		var b strings.Builder
+		err := templates.ExecuteTemplate(&b, "overview-changes", partData{&frame{}, []changeLine{{Audit: &line, Repeated: true}}})
+		if err != nil || !strings.Contains(b.String(), want) {
+			t.Errorf("%v: %s", err, &b)
+		}
+	}
+}

@@ -76,7 +76,7 @@ func showPostOperations(v *visit) (view, error) {
 			p.Outcome = f
 		}
 	}
-	p.Command = postOperationsCommand(p.Text)
+	p.Command = v.cliCommand(postOperationsCommand(p.Text))
 	return view{template: "post-operations", title: "After each registration", section: "types", data: p}, nil
 }
 
@@ -90,13 +90,13 @@ func commandLines(text string) (lines []string) {
 	return lines
 }
 
-// postOperationsCommand returns the dormouse command that saves the same text.
+// postOperationsCommand returns the arguments of the dormouse command that saves the same text.
 func postOperationsCommand(text string) string {
 	lines := commandLines(text)
 	if len(lines) == 0 {
-		return program("dormouse") + " post-operations clear"
+		return "post-operations clear"
 	}
-	s := program("dormouse") + " post-operations set"
+	s := "post-operations set"
 	for _, line := range lines {
 		s += " " + singleQuoted(line)
 	}

@@ -40,3 +40,16 @@ func TestNoPageNamesTheBuildDirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandsNameWhatIsNotTheDefault(t *testing.T) {
+	for _, c := range [][3]string{
+		{"http://127.0.0.1:8080", "management/admin", ""},
+		{"http://localhost:8080", "acme/ann", " --user acme/ann"},
+		{"https://127.0.0.1:8080", "management/admin", " --api https://127.0.0.1:8080"},
+		{"http://[::1]:9", "acme/management/admin", " --api 'http://[::1]:9' --user acme/management/admin"},
+	} {
+		if got := loginFlags(c[0], c[1]); got != c[2] {
+			t.Errorf("%q: %q", c, got)
+		}
+	}
+}

@@ -68,6 +68,9 @@ func (s *site) signInWithPassword(w http.ResponseWriter, r *http.Request, p *sig
 		return "", status
 	}
 	s.keepSession(w, r, session, isEncrypted(r))
+	if cameBySingleSignOn(r) {
+		http.SetCookie(w, &http.Cookie{Name: methodCookie, Path: Root, MaxAge: -1})
+	}
 	rememberBrowserZone(w, r, r.PostFormValue("zone"))
 	return session, http.StatusOK
 }

@@ -26,6 +26,11 @@ const (
 	maxAttempts = 5
 	// maxAttemptBytes keeps one within the 4096 bytes that browsers store.
 	maxAttemptBytes = 3800
+
+	// methodCookie says that the browser's last sign-in was a single sign-on. It outlives the session.
+	// Looking the user up instead would tell strangers which users exist.
+	methodCookie = "dormouse-single-sign-on"
+	methodLife   = 365 * 24 * time.Hour
 )
 
 // attempt is a sign-in under way, as the browser keeps it.
@@ -117,8 +122,16 @@ func (s *site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 		s.showSingleSignOnError(w, r, to, err)
 		return
 	}
-	s.keepSession(w, r, session, strings.HasPrefix(a.RedirectURL, "https:"))
+	secure := strings.HasPrefix(a.RedirectURL, "https:")
+	s.keepSession(w, r, session, secure)
+	http.SetCookie(w, &http.Cookie{Name: methodCookie, Value: "yes", Path: Root, MaxAge: int(methodLife / time.Second), HttpOnly: true, Secure: secure, SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, to, http.StatusSeeOther)
+}
+
+// cameBySingleSignOn reports whether the browser's last sign-in was a single sign-on.
+func cameBySingleSignOn(r *http.Request) bool {
+	_, err := r.Cookie(methodCookie)
+	return err == nil
 }
 
 // showSingleSignOnError shows the sign-in page with the reason. After a refusal its link lets the

@@ -200,7 +200,7 @@ func confirmSubscriptionDeletion(v *visit) (view, error) {
 	effect := "Nothing more goes to " + describeTarget(s.Target) + ". Changes that still wait are not sent, and its secrets and dead letters are deleted. To stop it for a while, pause it instead."
 	return v.confirmationView(access.TenantAdmin, "out", confirmation{
 		Question: "Delete the subscription " + s.Name + "?", Effect: effect, Button: "Delete it",
-		Command: program("dormouse") + " subscriptions remove " + shellWord(s.Name), Back: pageLink{s.Name, subscriptionAddress(s.Name)},
+		Command: v.cliCommand("subscriptions remove " + shellWord(s.Name)), Back: pageLink{s.Name, subscriptionAddress(s.Name)},
 	})
 }
 

@@ -97,7 +97,7 @@ func showType(v *visit) (view, error) {
 	here := typeAddress(t.ObjectID, t.Version)
 	p := typePage{
 		Name: t.Name, About: describeType(t, v.clock), BuiltIn: builtInMappings[t.ObjectID], Code: strconv.Itoa(t.ObjectID), Here: here,
-		CanRemove: t.Origin == "OWN" && v.can(access.ProtocolWrite), Command: program("dormouse") + " types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version,
+		CanRemove: t.Origin == "OWN" && v.can(access.ProtocolWrite), Command: v.cliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
 	}
 	p.Recorded = v.recordedNote()
 	p.Removing = p.CanRemove && v.URL.Query().Has("remove")

@@ -45,7 +45,7 @@ func TestTypesInWords(t *testing.T) {
 		fieldErrorPrefix("validation[0][1].value"):              "Check before writing: ",
 		uploadButtonLabel(1, 0):                                 "Create it",
 		uploadButtonLabel(2, 1):                                 "Create 2, change 1",
-		postOperationsCommand("read /3/0\n\nwrite /3/0/14 'a'"): `dormouse post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
+		postOperationsCommand("read /3/0\n\nwrite /3/0/14 'a'"): `post-operations set 'read /3/0' 'write /3/0/14 '\''a'\'''`,
 		describeChange(plannedChange{Resource: `5700 "Value"`, Member: "type", Old: "Float", New: "Integer"}):                      `5700 "Value": type “Float” becomes “Integer”`,
 		describeRules([][]mappedRule{{{"number", "greaterOrEqual", "1"}, {"number", "lower", "9"}}, {{"number", "equals", "20"}}}): "at least 1 and less than 9, or equals 20",
 	} {

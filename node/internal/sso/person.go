@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 	"unicode"
@@ -130,27 +129,27 @@ func (p *person) signIn() access.ExternalSignIn {
 	return in
 }
 
-// userName returns a readable user name. It always has an @, so that nobody can name themselves
-// like the local user admin.
+// unverifiedSuffix ends each user name that is not a verified address. It is no mail domain, so such a
+// name never takes that of an address, nor that of the local user admin.
+const unverifiedSuffix = "@sso"
+
+// userName returns the person's verified address, or else a readable name that ends with unverifiedSuffix.
 func (p *person) userName() string {
-	const most = (access.MaxUserName - len("@-10000")) / 2
+	const most = access.MaxUserName - len("-10000")
 	email := p.label("email")
-	candidates := []string{p.label("preferred_username"), email, strings.ReplaceAll(p.label("name"), " ", ".")}
-	if strings.Trim(string(p.claims["email_verified"]), `"`) == "true" {
-		candidates = slices.Insert(candidates, 0, email)
+	verified := strings.Trim(string(p.claims["email_verified"]), `"`) == "true"
+	if address, err := access.ParseUserName(email); err == nil && verified && strings.Contains(address, "@") && len(address) <= most {
+		return address
 	}
 	name := toUserName(p.Subject)
-	for _, candidate := range candidates {
+	for _, candidate := range []string{p.label("preferred_username"), email, strings.ReplaceAll(p.label("name"), " ", ".")} {
 		if valid, err := access.ParseUserName(candidate); err == nil {
 			name = valid
 			break
 		}
 	}
-	local, domain, _ := strings.Cut(name, "@")
-	if issuer, err := url.Parse(p.Issuer); domain == "" && err == nil {
-		domain = toUserName(issuer.Hostname())
-	}
-	return local[:min(len(local), most)] + "@" + domain[:min(len(domain), most)]
+	name = strings.ReplaceAll(name, "@", "_")
+	return name[:min(len(name), most-len(unverifiedSuffix))] + unverifiedSuffix
 }
 
 // toUserName replaces each character that a user name cannot have.
