@@ -204,6 +204,8 @@ func (b *builder) checkKeyPair() {
 		b.about("x509ClientPrivateKey", "must not be given without "+field)
 	case err != nil || !pemfile.Matches(private, key):
 		b.about("x509ClientPrivateKey", "does not belong to "+field)
+	case d.BootstrapSecurity() == NoSec:
+		b.about("x509ClientPrivateKey", "must not be given with bootstrapSecurityMode NO_SEC: bootstrap would send it unencrypted")
 	}
 }
 

@@ -3,6 +3,7 @@ package pemfile
 import (
 	"crypto/x509"
 	"encoding/asn1"
+	"errors"
 	"slices"
 )
 
@@ -14,7 +15,9 @@ var version2 = []byte{asn1.TagInteger, 1, 1}
 // original bytes, over which the signature was made.
 func parseRevocationList(der []byte) (*x509.RevocationList, error) {
 	var signed struct{ Content, Algorithm, Signature asn1.RawValue }
-	if rest, err := asn1.Unmarshal(der, &signed); err != nil || len(rest) > 0 || len(signed.Content.Bytes) == 0 || signed.Content.Bytes[0] == asn1.TagInteger {
+	if rest, err := asn1.Unmarshal(der, &signed); err == nil && len(rest) > 0 { // crypto/x509 would ignore it
+		return nil, errors.New("x509: other data follows its DER")
+	} else if err != nil || len(signed.Content.Bytes) == 0 || signed.Content.Bytes[0] == asn1.TagInteger {
 		return x509.ParseRevocationList(der)
 	}
 	original := signed.Content.FullBytes

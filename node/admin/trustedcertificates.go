@@ -9,6 +9,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dormouse/actors/access"
@@ -88,7 +89,9 @@ var (
 	trustedCertificateSchema = schemaOf[trust.Certificate]("TrustedCertificate", notes{
 		"fingerprint":      "SHA-1 in hex.",
 		"certInPemFormat":  "DER in base64.",
-		"registersDevices": "It is enabled, has autoRegistrationEnabled, and is proven or approved.",
+		"registersDevices": "It is in force, has autoRegistrationEnabled, and is proven or approved.",
+		"disabledAbove":    "The name of a disabled CA above it, which disables this one too.",
+		"endAbove":         "The end of a trusted CA above it, if that comes before notAfter. It ends this one too.",
 	}).enum("status", "ENABLED DISABLED")
 	trustedChangeSchema = schemaOf[trust.Change]("TrustedCertificateChange", notes{
 		"": "A new certificate needs certInPemFormat and status.", "certInPemFormat": "PEM, or DER in base64.",
@@ -264,7 +267,12 @@ func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, backend.Refuse(backend.ErrBadRequest, "The body cannot be read: %v.", err)
 	}
-	return answer{}, h.service.RevokeFile(r.Context(), callerOf(r), body)
+	count, err := h.service.RevokeAndCount(r.Context(), callerOf(r), body)
+	if err == nil {
+		w.Header().Set(trust.NewlyRevokedHeader, strconv.Itoa(count.Newly))
+		w.Header().Set(trust.AlreadyRevokedHeader, strconv.Itoa(count.Already))
+	}
+	return answer{}, err
 }
 
 // onlyFilePart returns the content of a form that has one part, named file.

@@ -146,7 +146,7 @@ func (a *App) listServices() serviceList {
 		},
 		a.newEST(),
 		a.newCertificateWatch(),
-		{Name: "trusted certificates", Routes: admin.TrustRoutes(a.trust), Caches: caches{"trusted certificates and revocations": ofTenant}},
+		{Name: "trusted certificates", Methods: a.trust, Routes: admin.TrustRoutes(a.trust), Caches: caches{"trusted certificates and revocations": ofTenant}},
 		{Name: "tenants", Run: a.keepTenants, Caches: caches{"device defaults": ofTenant, "counts for quotas": ofHint}},
 		{Name: "quota of stored bytes", Methods: a.storage, Run: a.storage.Run, Caches: caches{"counts of stored bytes": ofHint}},
 		{Name: "format level", Run: a.keepFormat, Records: records{wire.ClassMeta: ofNode}},

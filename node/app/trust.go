@@ -24,8 +24,20 @@ const certificatesTimeout = 10 * time.Second
 
 // openTrust joins the trusted certificates to the fleet.
 func (a *App) openTrust() {
-	a.trust = trust.New(trust.Options{Group: a.access.System(), Env: a.env, State: a.allShards(), Register: a.registerByCA})
+	a.trust = trust.New(trust.Options{
+		Group: a.access.System(), Env: a.env, State: a.allShards(), Register: a.registerByCA, DeviceQuota: a.deviceQuota, CountDevices: a.devicesOf,
+	})
 	a.fleet.UseServerCertificates(a.hasServerCertificate)
+}
+
+// deviceQuota reads the store, because a.tenants learns of a new quota only within a second.
+func (a *App) deviceQuota(tenant string) (int64, error) {
+	tenant = actors.Named(tenant)
+	t, err := a.access.Tenant(&actors.Principal{Tenant: tenant, Home: tenant, Permissions: actors.TenantRead}, tenant)
+	if err != nil {
+		return 0, err
+	}
+	return t.Quotas.Devices, nil
 }
 
 func (a *App) registerByCA(ctx context.Context, tenant string, d provision.Device) error {

@@ -1,17 +1,17 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
-	"context"
 	"crypto"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -147,6 +147,10 @@ func certificateStatus(ca *trust.Certificate) string {
 		return "revoked"
 	case time.Now().After(ca.NotAfter.Time):
 		return "expired"
+	case ca.DisabledAbove != "":
+		return "disabled by a CA above it"
+	case ca.HasEndedAbove(time.Now()):
+		return "expired with a CA above it"
 	}
 	return strings.ToLower(ca.Status)
 }
@@ -180,38 +184,67 @@ func (c *certificatesCommand) add() error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", c.arguments[0], err)
 	}
-	var wanted []trust.Change
 	proven := -1 // the certificate of --key
-	for i, ca := range certificates {
-		wanted = append(wanted, trust.Change{PEM: new(pemfile.Encode(ca)), Status: new(trust.Enabled), Name: &c.name, AutoRegistration: &c.autoRegister})
-		if c.keyFile == "" {
-			continue
-		}
-		if key, err := c.readKey(); err != nil {
+	if c.keyFile != "" {
+		key, err := c.readKey()
+		if err != nil {
 			return err
-		} else if pemfile.Matches(key, ca.PublicKey) {
-			proven = i
+		}
+		if proven = slices.IndexFunc(certificates, func(ca *x509.Certificate) bool { return pemfile.Matches(key, ca.PublicKey) }); proven < 0 {
+			return fmt.Errorf("the key in %s belongs to no certificate of %s", c.keyFile, c.arguments[0])
 		}
 	}
-	if c.keyFile != "" && proven < 0 {
-		return fmt.Errorf("the key in %s belongs to no certificate of %s", c.keyFile, c.arguments[0])
+	change := trust.Change{Name: &c.name}
+	if c.autoRegister { // else a renewal keeps what its CA has
+		change.AutoRegistration = &c.autoRegister
 	}
-	path, err := c.path()
+	path, known, err := c.addMissing(certificates, change)
 	if err != nil {
 		return err
 	}
-	var added struct{ Certificates []trust.Certificate }
-	if err := c.ask(http.MethodPost, path+"/bulk", map[string]any{"certificates": wanted}, &added); err != nil {
-		return err
-	}
-	for i := range added.Certificates {
-		if ca := &added.Certificates[i]; i == proven {
-			err = cmp.Or(err, c.prove(path, ca))
+	for i, certificate := range certificates {
+		var ca trust.Certificate
+		method, body, fingerprint := http.MethodGet, any(nil), trust.Fingerprint(certificate)
+		if known[fingerprint] && (c.autoRegister || c.name != "") {
+			method, body = http.MethodPut, change
+		}
+		if failed := c.ask(method, path+"/"+fingerprint, body, &ca); failed != nil {
+			err = cmp.Or(err, failed)
+			continue
+		}
+		if known[fingerprint] {
+			err = cmp.Or(err, c.say("%s is there already.", shown(ca.Name)))
+		}
+		if i == proven {
+			err = cmp.Or(err, c.prove(path, &ca))
 		} else {
-			err = cmp.Or(err, c.report(ca))
+			err = cmp.Or(err, c.report(&ca))
 		}
 	}
 	return err
+}
+
+// addMissing adds the certificates that the tenant does not have. known has the fingerprints of those that it had.
+func (c *certificatesCommand) addMissing(certificates []*x509.Certificate, change trust.Change) (path string, known map[string]bool, err error) {
+	path, list, err := c.readAll()
+	if err != nil {
+		return "", nil, err
+	}
+	known = map[string]bool{}
+	for _, ca := range list {
+		known[ca.Fingerprint] = true
+	}
+	var wanted []trust.Change
+	for _, ca := range certificates {
+		if !known[trust.Fingerprint(ca)] {
+			change.PEM, change.Status = new(pemfile.Encode(ca)), new(trust.Enabled)
+			wanted = append(wanted, change)
+		}
+	}
+	if len(wanted) > 0 {
+		err = c.ask(http.MethodPost, path+"/bulk", map[string]any{"certificates": wanted}, nil)
+	}
+	return path, known, err
 }
 
 // readKey reads the file of --key once, for it may be the standard input.
@@ -283,37 +316,15 @@ func (c *certificatesCommand) remove(path string, ca *trust.Certificate) error {
 	if err := c.ask(http.MethodDelete, path+"/"+ca.Fingerprint, nil, nil); err != nil {
 		return err
 	}
-	return c.say("%s is no longer trusted.", shown(ca.Name))
-}
-
-func (c *certificatesCommand) revoke() error {
-	if (c.file == "") == (len(c.arguments) == 0) {
-		return wrong("give either serial numbers or --file")
+	_, left, err := c.readAll()
+	if slices.ContainsFunc(left, func(other trust.Certificate) bool { return other.Subject == ca.Subject }) {
+		return c.say("%s is removed. Another certificate with its subject stays.", ca.Fingerprint)
 	}
-	file := []byte(strings.Join(c.arguments, "\n"))
-	if c.file != "" {
-		var err error
-		if file, err = c.read(c.file); err != nil {
-			return err
+	err = cmp.Or(c.say("%s is no longer trusted.", shown(ca.Name)), err)
+	for _, below := range left {
+		if below.Issuer == ca.Subject {
+			err = cmp.Or(err, c.say("%s below it stays, and is %s.", shown(below.Name), certificateStatus(&below)))
 		}
 	}
-	header := http.Header{"Content-Type": {"application/octet-stream"}}
-	answer, err := c.api.client().Send(context.Background(), http.MethodPut, trust.RevocationsPath, header, bytes.NewReader(file))
-	if err != nil {
-		return c.api.explain(err)
-	}
-	answer.Body.Close()
-	return c.say("They are revoked.")
-}
-
-func (c *certificatesCommand) listRevoked() error {
-	out := columns{out: c.Out}
-	err := out.row("SERIAL", "REVOKED", "UNDER")
-	for r, failed := range listed[trust.Revocation](c.api, trust.RevocationsPath, nil, "crls", all) {
-		if err = cmp.Or(err, failed); err != nil {
-			break
-		}
-		err = out.row(r.Serial, r.Date.Format(time.RFC3339), shown(cmp.Or(r.Issuer, "every CA")))
-	}
-	return out.end(err)
+	return err
 }

@@ -45,6 +45,7 @@ const (
 	NoCertificate
 	WrongSignature
 	OursRefused
+	UnprovenCA
 	causes
 )
 
@@ -87,6 +88,7 @@ var causeTexts = [causes]struct{ name, sentence string }{
 	NoCertificate:  {"no_certificate", "The device chose a cipher suite for certificates and sent none."},
 	WrongSignature: {"wrong_signature", "The device does not have the private key of its certificate or raw public key."},
 	OursRefused:    {"server_certificate_refused", "The device does not accept the certificate of this server: check /0/x/4, the server name, and the clock of the device."},
+	UnprovenCA:     {"unproven_ca", "The device is not registered, and its CA registers devices only after dormouse certificates prove or approve."},
 }
 
 // String is one word, for programs.

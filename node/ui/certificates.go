@@ -106,6 +106,10 @@ func (v *visit) newTrustedCA(c *trust.Certificate, usage *certwatch.Usage) trust
 		row.State = state{Icon: "s-failed", Kind: "bad", Word: "Revoked"}
 	} else if c.Status == trust.Disabled {
 		row.State = state{Icon: "s-held", Kind: "idle", Word: "Disabled"}
+	} else if c.DisabledAbove != "" {
+		row.State = state{Icon: "s-held", Kind: "idle", Word: "CA above is disabled"}
+	} else if c.HasEndedAbove(v.clock.Now) {
+		row.State = state{Icon: "s-failed", Kind: "bad", Word: "CA above has ended"}
 	}
 	return row
 }

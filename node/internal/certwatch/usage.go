@@ -53,7 +53,7 @@ func (u *Usage) Devices(fingerprint string) int64 {
 func inForce(all []trust.Certificate) map[string]trust.Certificate {
 	found := map[string]trust.Certificate{}
 	for _, c := range all {
-		if other, known := found[caKey(c.CA)]; c.Status == trust.Enabled && !c.Revoked && (!known || c.NotAfter.After(other.NotAfter.Time)) {
+		if other, known := found[caKey(c.CA)]; c.Status == trust.Enabled && c.DisabledAbove == "" && !c.Revoked && (!known || c.NotAfter.After(other.NotAfter.Time)) {
 			found[caKey(c.CA)] = c
 		}
 	}

@@ -16,6 +16,12 @@ import (
 // RevocationsPath is the route of the revocations of the caller's tenant.
 const RevocationsPath = "/tenant/trusted-certificates/settings/crl"
 
+// These headers of the answer to a file of revocations count its certificates.
+const (
+	NewlyRevokedHeader   = "Dormouse-Newly-Revoked"
+	AlreadyRevokedHeader = "Dormouse-Already-Revoked"
+)
+
 // Path returns the route of a tenant's trusted certificates. That of their proofs of possession ends with "-pop".
 func Path(tenant string) string {
 	return platform.TenantsPath + "/" + url.PathEscape(tenant) + "/trusted-certificates"
@@ -45,6 +51,8 @@ type Certificate struct {
 	AutoRegistration bool               `json:"autoRegistrationEnabled"`
 	RegistersDevices bool               `json:"registersDevices"`
 	Revoked          bool               `json:"revoked"`
+	DisabledAbove    string             `json:"disabledAbove,omitempty"`
+	EndAbove         platform.Timestamp `json:"endAbove,omitzero"`
 	Own              bool               `json:"tenantCertificateAuthority"`
 	Subject          string             `json:"subject"`
 	Issuer           string             `json:"issuer"`
@@ -79,6 +87,14 @@ type Revocations struct {
 	List []Revocation `json:"crls"`
 }
 
+// RevocationCount says how many certificates a request has revoked, and how many of its others were revoked before.
+type RevocationCount struct{ Newly, Already int }
+
+// HasEndedAbove reports that a trusted CA above the certificate has expired.
+func (c *Certificate) HasEndedAbove(now time.Time) bool {
+	return !c.EndAbove.IsZero() && now.After(c.EndAbove.Time)
+}
+
 // Fingerprint returns the name of a certificate in the API: its SHA-1 in hex, as the platform has it.
 // Nothing is trusted because of it.
 func Fingerprint(c *x509.Certificate) string {
@@ -94,15 +110,21 @@ func plainHex(text string) string {
 func (s *snapshot) view(t *tenantTrust, a *authority) Certificate {
 	c := a.cert
 	sum := sha256.Sum256(c.Raw)
+	inForce := a.disabledBy == nil && !a.revoked && !time.Now().After(a.until)
 	v := Certificate{
 		Self: Path(t.name) + "/" + a.fingerprint, Fingerprint: a.fingerprint, SHA256: hex.EncodeToString(sum[:]), Name: a.Name, Status: Enabled,
-		AutoRegistration: a.AutoRegistration, RegistersDevices: a.registers() && s.registrarOf(a) == t, Revoked: a.revoked, Own: a.Own,
+		AutoRegistration: a.AutoRegistration, RegistersDevices: a.registers() && inForce && s.registrarOf(a) == t, Revoked: a.revoked, Own: a.Own,
 		Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: c.SerialNumber.String(), SerialHex: c.SerialNumber.Text(16),
 		NotBefore: timestamp(c.NotBefore), NotAfter: timestamp(c.NotAfter), Algorithm: algorithmName(c.SignatureAlgorithm), Version: c.Version,
 		PEM: base64.StdEncoding.EncodeToString(c.Raw), Proven: a.proven(), Code: a.Code, CodeUntil: timestamp(a.CodeUntil), CA: a.id(),
 	}
 	if a.Disabled {
 		v.Status = Disabled
+	} else if a.disabledBy != nil {
+		v.DisabledAbove = a.disabledBy.Name
+	}
+	if a.until.Before(c.NotAfter) {
+		v.EndAbove = timestamp(a.until)
 	}
 	return v
 }

@@ -79,6 +79,9 @@ type attempt struct {
 }
 
 func (h *attempt) authenticate() (none dtlsfront.Credential, err error) {
+	if err := h.catchUp(); err != nil {
+		return none, err
+	}
 	if h.trusted, err = h.current(); err != nil {
 		return none, err
 	}
@@ -158,7 +161,7 @@ func (h *attempt) registerFor(t *tenantTrust) error {
 	if _, _, r := t.verify(h.sent, h.now); r != nil {
 		return r
 	}
-	tenant, d := access.Stored(t.name), provision.Device{Endpoint: h.name, Mode: provision.X509}
+	tenant, d := access.Stored(t.name), newDevice(h.name)
 	if faults := d.Check(provision.Rules{}); len(faults) > 0 {
 		return refuse(refusals.OtherName, "The common name cannot be the name of a device: it %s.", faults[0].Reason)
 	}
@@ -167,7 +170,7 @@ func (h *attempt) registerFor(t *tenantTrust) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), registerTimeout)
 	defer cancel()
-	switch err := h.o.Register(ctx, tenant, d); {
+	switch err := h.registerDevice(ctx, tenant, h.name); {
 	case errors.Is(err, backend.ErrLimit):
 		return refuse(refusals.Quota, "")
 	case errors.Is(err, backend.ErrFull):
@@ -184,7 +187,11 @@ func (h *attempt) refuseStranger() *Refusal {
 	r := refuse(refusals.UnknownCA, "Its issuer is %.100q.", h.sent[0].Issuer)
 	candidates := h.trusted.candidates(h.sent)
 	for _, t := range candidates[:min(len(candidates), maxCandidates)] {
-		if _, _, r = t.verify(h.sent, h.now); r == nil {
+		var chain []*x509.Certificate
+		if _, chain, r = t.verify(h.sent, h.now); r == nil {
+			if t.find(identityOf(chain[len(chain)-1]), func(a *authority) bool { return a.AutoRegistration && !a.proven() }) != nil {
+				return refuse(refusals.UnprovenCA, "Its issuer is %.100q.", h.sent[0].Issuer)
+			}
 			return refuse(refusals.OtherName, "No device is registered as %.100q, and its CA registers none.", h.name)
 		} else if r.Cause != refusals.UnknownCA {
 			break

@@ -84,7 +84,11 @@ func (t *tenantTrust) verify(sent []*x509.Certificate, now time.Time) (p Proof, 
 		if p.count == maxLinks {
 			return p, nil, refuse(refusals.BadCertificate, "The device sends more than %d intermediate CAs.", maxLinks-1)
 		}
-		p.links[p.count] = linkOf(c)
+		if at := slices.IndexFunc(chain, c.Equal); at >= 0 && at+1 < len(chain) {
+			p.links[p.count] = linkOf(c, chain[at+1])
+		} else {
+			p.links[p.count] = linkOf(c, findIssuer(c, slices.Concat(t.certificates, sent)))
+		}
 		p.count++
 	}
 	switch t.judge(now, &p) {
@@ -93,7 +97,7 @@ func (t *tenantTrust) verify(sent []*x509.Certificate, now time.Time) (p Proof, 
 	case endpoint.WhyRevoked:
 		return p, nil, refuse(refusals.Revoked, "Its serial number is %s, and its issuer %.100q.", sent[0].SerialNumber.Text(16), sent[0].Issuer)
 	case endpoint.WhyExpired:
-		return p, nil, refuse(refusals.Expired, "The trusted certificate above it has ended.")
+		return p, nil, refuse(refusals.Expired, "A trusted certificate above it has ended.")
 	}
 	return p, nil, refuse(refusals.UnknownCA, "An intermediate CA of its chain is disabled.")
 }

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"errors"
-	"math/big"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -30,17 +29,7 @@ const maxLinks = 4
 // CAID names a CA among those of a tenant, by its subject and key. A renewal with the same key keeps it.
 type CAID [8]byte
 
-type (
-	tenantID   [8]byte
-	serialHash [8]byte
-	issuerHash [4]byte // zero: any issuer
-)
-
-// link names a certificate as a revocation does.
-type link struct {
-	serial serialHash
-	issuer issuerHash
-}
+type tenantID [8]byte
 
 // Proof is what a session remembers of its handshake (docs/formats/session.md). With RawKey the
 // other fields are zero.
@@ -61,22 +50,12 @@ func hash(b []byte) []byte {
 	return sum[:]
 }
 
-func hashSerial(serial *big.Int) serialHash { return serialHash(hash(serial.Bytes())) }
-
-func hashIssuer(rawName []byte) issuerHash {
-	h := issuerHash(hash(rawName))
-	h[0] |= 1 // never zero
-	return h
-}
-
-func linkOf(c *x509.Certificate) link {
-	return link{hashSerial(c.SerialNumber), hashIssuer(c.RawIssuer)}
-}
-
 // IsOf reports whether the device proved itself with this certificate, by issuer and serial.
-func (p *Proof) IsOf(c *x509.Certificate) bool { return p.count > 0 && p.links[0] == linkOf(c) }
+func (p *Proof) IsOf(c *x509.Certificate) bool {
+	return p.count > 0 && p.links[0].serialName == linkOf(c, nil).serialName
+}
 
-// Append appends the stored form: at most 70 bytes.
+// Append appends the stored form: at most 78 bytes.
 func (p *Proof) Append(dst []byte) []byte {
 	if dst = append(dst, byte(p.Kind)); p.Kind == RawKey {
 		return dst
@@ -85,7 +64,7 @@ func (p *Proof) Append(dst []byte) []byte {
 	dst = append(append(dst, p.tenant[:]...), p.CA[:]...)
 	dst = append(dst, byte(end>>32), byte(end>>24), byte(end>>16), byte(end>>8), byte(end)) // enough for the year 9999
 	for _, l := range p.links[:p.count] {
-		dst = append(append(dst, l.serial[:]...), l.issuer[:]...)
+		dst = append(append(append(dst, l.serial[:]...), l.issuer[:]...), l.issuerKey[:]...)
 	}
 	return dst
 }
@@ -105,6 +84,7 @@ func ParseProof(b []byte) (p Proof, err error) {
 			l := &p.links[p.count]
 			copy(l.serial[:], f.Cut(len(l.serial)))
 			copy(l.issuer[:], f.Cut(len(l.issuer)))
+			copy(l.issuerKey[:], f.Cut(len(l.issuerKey)))
 		}
 	}
 	if f.Err() != nil || p.count == 0 && p.Kind != RawKey {
@@ -146,14 +126,14 @@ func (t *tenantTrust) judge(now time.Time, p *Proof) (why string) {
 		return endpoint.WhyUntrusted
 	case a.revoked:
 		return endpoint.WhyRevoked
-	case now.After(p.NotAfter), now.After(a.cert.NotAfter):
+	case now.After(p.NotAfter), now.After(a.until):
 		return endpoint.WhyExpired
 	}
 	for _, l := range p.links[:p.count] {
-		if t.isRevoked(l) {
+		if t.revoked.matches(l) || t.revoked.hasSerial(l) {
 			return endpoint.WhyRevoked
 		}
-		if t.disabled[l] {
+		if t.disabled.matches(l) {
 			return endpoint.WhyUntrusted
 		}
 	}

@@ -22,6 +22,7 @@ var alerts = map[refusals.Cause]error{
 	refusals.UnknownCA: dtlsfront.ErrUnknownCA, refusals.Expired: dtlsfront.ErrExpired, refusals.NotYetValid: dtlsfront.ErrExpired,
 	refusals.Revoked: dtlsfront.ErrRevoked, refusals.OtherName: dtlsfront.ErrOtherName, refusals.WrongMode: dtlsfront.ErrOtherName,
 	refusals.OtherKey: dtlsfront.ErrOtherName, refusals.BadCertificate: dtlsfront.ErrBadCertificate, refusals.UnknownKey: dtlsfront.ErrUnknownKey,
+	refusals.UnprovenCA: dtlsfront.ErrOtherName,
 }
 
 func (r *Refusal) Error() string { return "trust: " + r.Cause.String() + ": " + r.Detail }

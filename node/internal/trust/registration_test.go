@@ -3,7 +3,9 @@ package trust_test
 import (
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,7 +24,7 @@ func TestACARegistersDevicesAfterItsProof(t *testing.T) {
 		w, root := newWorld(t), trusttest.NewCA("Root", nil)
 		w.trust("acme", root)
 		w.must(w.update("acme", root, registering))
-		w.want(atServer, chain(root.Issue("a")), "other_name for management")
+		w.want(atServer, chain(root.Issue("a")), "unproven_ca for management")
 		if err := w.prove("acme", root, trusttest.NewCA("Root", nil)); !errors.Is(err, backend.ErrBadRequest) {
 			t.Errorf("signed with another key: %v", err)
 		}
@@ -76,6 +78,64 @@ func TestWhatACADoesNotRegister(t *testing.T) {
 	}
 }
 
+func TestHandshakesAtOnceStayWithinTheQuota(t *testing.T) {
+	w, root := newWorld(t), trusttest.NewCA("Root", nil)
+	w.registrar("acme", root)
+	w.register("acme", "first", "X509", nil)
+	w.quota = 5
+	var handshakes sync.WaitGroup
+	for i := range 24 {
+		handshakes.Go(func() {
+			if _, err := w.Authenticate(atServer, chain(root.Issue(fmt.Sprint("d", i)))); err != nil && !strings.Contains(err.Error(), "trust: quota") {
+				t.Error(err)
+			}
+		})
+	}
+	handshakes.Wait()
+	if n, err := w.countDevices(t.Context(), "acme"); n != 5 {
+		t.Errorf("%d devices, %v", n, err)
+	}
+}
+
+func renew(root *pair) *pair {
+	renewed := trusttest.NewCA(root.Subject.CommonName, root, func(c *x509.Certificate) { c.PublicKey = root.PublicKey })
+	renewed.Key = root.Key
+	return renewed
+}
+
+func TestARenewedCAKeepsItsProofAndRegistration(t *testing.T) {
+	for _, proofFirst := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			w, old := newWorld(t), trusttest.NewCA("Root", nil)
+			renewed := renew(old)
+			if !proofFirst {
+				w.trust("acme", renewed)
+			}
+			w.registrar("acme", old)
+			<-time.After(time.Second)
+			w.trust("evil", old)
+			w.register("evil", "guessed", "X509", nil)
+			<-time.After(time.Second)
+			if proofFirst {
+				w.trust("acme", renewed)
+			}
+			w.must(w.Remove(t.Context(), admin("acme"), fingerprint(old)))
+			w.restart()
+			w.want(atServer, chain(old.Issue("guessed")), "unknown_ca for evil")
+			w.want(atServer, chain(old.Issue("new")), "in as new")
+
+			w.must(w.prove("evil", old, old))
+			_, err := w.Add(t.Context(), admin("evil"), trust.Change{PEM: new(renewed.PEM()), Status: new(trust.Enabled), AutoRegistration: new(true)})
+			if !errors.Is(err, backend.ErrConflict) {
+				t.Errorf("a renewal registers for a second tenant: %v", err)
+			}
+			w.trust("acme", old)
+			w.must(w.update("acme", old, trust.Change{AutoRegistration: new(false)}))
+			w.want(atServer, chain(old.Issue("late")), "other_name for management")
+		})
+	}
+}
+
 func TestACATakesNoNameThatIsTaken(t *testing.T) {
 	w, root := newWorld(t), trusttest.NewCA("Root", nil)
 	w.registrar("evil", root)
@@ -125,8 +185,8 @@ func TestAMakersPublicCACapturesNoDevice(t *testing.T) {
 		w.register("acme", "registered", "X509", nil)
 		w.register("evil", "bought", "X509", nil)
 		w.want(atServer, chain(maker.Issue("registered")), "unknown_ca for acme")
-		w.want(atServer, chain(maker.Issue("new")), "other_name for management")
-		w.want(atBootstrap, chain(maker.Issue("new")), "other_name for management")
+		w.want(atServer, chain(maker.Issue("new")), "unproven_ca for management")
+		w.want(atBootstrap, chain(maker.Issue("new")), "unproven_ca for management")
 
 		<-time.After(time.Second)
 		w.registrar("acme", maker)

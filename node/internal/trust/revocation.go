@@ -2,6 +2,7 @@ package trust
 
 import (
 	"context"
+	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"maps"
@@ -30,9 +31,9 @@ type chunk struct {
 }
 
 type entry struct {
-	Serial     string `json:"serial"` // lower-case hex without leading zeros
-	Date       int64  `json:"date"`   // Unix milliseconds
-	Issuer     []byte `json:"issuer,omitempty"`
+	Serial     string `json:"serial"`           // lower-case hex without leading zeros
+	Date       int64  `json:"date"`             // Unix milliseconds
+	Issuer     []byte `json:"issuer,omitempty"` // the hashes of its name and key
 	IssuerName string `json:"issuerName,omitempty"`
 }
 
@@ -51,28 +52,32 @@ var revocationKind = system.NewKind("certificateRevocation", access.TenantAdmin,
 	return map[string]any{"entries": len(c.Entries), "newestSerials": newest}
 })
 
-var serialPattern = regexp.MustCompile(`^[0-9a-f]{1,64}$`)
+var serialPattern = regexp.MustCompile(`^([0-9a-f]{1,64}|[0-9a-f]{1,2}(:[0-9a-f]{2}){1,31})$`)
 
-// parseSerial reads hex digits, also with colons, or behind "0x" or OpenSSL's "serial=".
+// parseSerial reads hex digits, also with colons between bytes, or behind "0x" or OpenSSL's "serial=".
+// It refuses spaces, because they may stand between two serials.
 func parseSerial(text string) (*big.Int, error) {
-	digits := strings.TrimPrefix(strings.TrimPrefix(plainHex(text), "serial="), "0x")
+	digits := strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "serial="), "0x")
 	if !serialPattern.MatchString(digits) {
-		return nil, fmt.Errorf("%.80q is no serial number of 1 to 64 hex digits", text)
+		return nil, fmt.Errorf("%.80q is not one serial number of 1 to 64 hex digits without spaces", text)
 	}
+	digits = plainHex(digits)
 	serial, _ := new(big.Int).SetString(digits, 16)
 	return serial, nil
 }
 
-// newEntry revokes a serial under the issuer with a name in DER, or for nil under all.
-func newEntry(serial *big.Int, date time.Time, rawIssuer []byte, issuerName string) entry {
+// newEntry revokes a serial under every issuer.
+func newEntry(serial *big.Int, date time.Time) entry {
 	if now := time.Now(); date.IsZero() || date.After(now) {
 		date = now
 	}
-	e := entry{Serial: new(big.Int).Abs(serial).Text(16), Date: date.UnixMilli()}
-	if rawIssuer != nil {
-		h := hashIssuer(rawIssuer)
-		e.Issuer, e.IssuerName = h[:], strings.ToValidUTF8(issuerName[:min(len(issuerName), maxIssuerName)], "")
-	}
+	return entry{Serial: new(big.Int).Abs(serial).Text(16), Date: date.UnixMilli()}
+}
+
+// under limits an entry to the issuer of a link.
+func (e entry) under(l link, issuer pkix.Name) entry {
+	name := issuer.String()
+	e.Issuer, e.IssuerName = slices.Concat(l.issuer[:], l.issuerKey[:]), strings.ToValidUTF8(name[:min(len(name), maxIssuerName)], "")
 	return e
 }
 
@@ -80,15 +85,16 @@ func (e *entry) link() (l link) {
 	if serial, ok := new(big.Int).SetString(e.Serial, 16); ok { // it was checked when it was stored
 		l.serial = hashSerial(serial)
 	}
-	copy(l.issuer[:], e.Issuer)
+	n := copy(l.issuer[:], e.Issuer)
+	copy(l.issuerKey[:], e.Issuer[n:])
 	return l
 }
 
-func revokedLinks(chunks map[string]system.Defined[chunk]) map[link]bool {
-	links := make(map[link]bool)
+func revokedLinks(chunks map[string]system.Defined[chunk]) linkSet {
+	links := linkSet{}
 	for _, c := range chunks {
 		for i := range c.Record.Entries {
-			links[c.Record.Entries[i].link()] = true
+			links.add(c.Record.Entries[i].link())
 		}
 	}
 	return links
@@ -110,52 +116,65 @@ func (s *Service) Revocations(tenant string) (list []Revocation, err error) {
 
 // Revoke revokes serials under all CAs of the tenant, for good.
 func (s *Service) Revoke(ctx context.Context, by *access.Principal, list []Revocation) error {
+	entries, err := entriesOfSerials(list)
+	if err == nil {
+		_, err = s.addRevocations(ctx, by, entries)
+	}
+	return err
+}
+
+func entriesOfSerials(list []Revocation) ([]entry, error) {
 	if len(list) == 0 || len(list) > maxSerials {
-		return unprocessable("A request revokes 1 to %d serial numbers, not %d.", maxSerials, len(list))
+		return nil, unprocessable("A request revokes 1 to %d serial numbers, not %d.", maxSerials, len(list))
 	}
 	entries := make([]entry, len(list))
 	for i, r := range list {
 		serial, err := parseSerial(r.Serial)
 		if err != nil {
-			return unprocessable("Entry %d: %v.", i+1, err)
+			return nil, unprocessable("Entry %d: %v.", i+1, err)
 		}
 		if r.Issuer != "" {
-			return unprocessable("Entry %d: issuer cannot be given. To revoke under one CA, send the certificate or that CA's revocation list as a file.", i+1)
+			return nil, unprocessable("Entry %d: issuer cannot be given. To revoke under one CA, send the certificate or that CA's revocation list as a file.", i+1)
 		}
-		entries[i] = newEntry(serial, r.Date.Time, nil, "")
+		entries[i] = newEntry(serial, r.Date.Time)
 	}
-	return s.addRevocations(ctx, by, entries)
+	return entries, nil
 }
 
 // addRevocations stores the entries that are new, a chunk at a time. After an error some may be
 // stored, and the request can be repeated.
-func (s *Service) addRevocations(ctx context.Context, by *access.Principal, entries []entry) error {
+func (s *Service) addRevocations(ctx context.Context, by *access.Principal, entries []entry) (count RevocationCount, err error) {
+	seen := map[link]bool{}
+	entries = slices.DeleteFunc(entries, func(e entry) (repeated bool) {
+		l := e.link()
+		repeated, seen[l] = seen[l], true
+		return repeated
+	})
 	for conflicts := 0; ; {
 		current, err := s.current()
 		if err != nil {
-			return err
+			return count, err
 		}
-		t, seen := current.tenant(by.Tenant), map[link]bool{}
-		entries = slices.DeleteFunc(entries, func(e entry) (known bool) {
-			l := e.link()
-			known, seen[l] = t.revoked[l] || seen[l], true
-			return known
-		})
-		if len(entries) == 0 {
-			return nil
+		t, had := current.tenant(by.Tenant), 0
+		if entries = slices.DeleteFunc(entries, func(e entry) bool { return t.revoked.has(e.link()) }); len(entries) == 0 {
+			count.Already = len(seen) - count.Newly
+			return count, nil
 		}
-		if len(t.revoked)+len(entries) > maxRevocations {
-			return backend.Refuse(backend.ErrLimit, "The tenant has %d revocations, and %d more would exceed %d.", len(t.revoked), len(entries), maxRevocations)
+		for _, c := range t.chunks {
+			had += len(c.Record.Entries)
+		}
+		if had+len(entries) > maxRevocations {
+			return count, backend.Refuse(backend.ErrLimit, "The tenant has %d revocations, and %d more would exceed %d.", had, len(entries), maxRevocations)
 		}
 		edit, stored := t.fillLastChunk(entries)
 		switch err := s.define(ctx, by, edit); {
 		case err == nil:
-			entries = entries[stored:]
+			entries, count.Newly = entries[stored:], count.Newly+stored
 		case errors.Is(err, backend.ErrConflict) && conflicts < maxConflicts:
 			conflicts++
 			time.Sleep(time.Duration(conflicts) * 20 * time.Millisecond) // until the other change has reached this node
 		default:
-			return err
+			return count, err
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"dormouse/internal/pemfile"
 	"dormouse/node/backend"
@@ -31,21 +32,34 @@ func TestFilesOfRevocations(t *testing.T) {
 	// All three have the serial of their root.
 	a, b, c := root.Issue("a", serial(1)), other.Issue("b", serial(1)), middle.Issue("c", serial(1))
 	for name, test := range map[string]struct{ file, revoked, refusal string }{
-		"CSV":                    {file: "\ufeffSERIAL NO.;REVOCATION DATE\r\n\"00:01\";2023-01-11T16:12:36.288Z\r\n\r\n", revoked: "abc"},
-		"OpenSSL's serial":       {file: "serial=01\n", revoked: "abc"},
-		"a certificate":          {file: b.PEM(), revoked: "b"},
-		"an intermediate in DER": {file: string(middle.Raw), revoked: "c"},
-		"a list in DER":          {file: string(other.RevocationList(b.Certificate)), revoked: "b"},
-		"an empty list":          {file: string(other.RevocationList())},
-		"an intermediate's list": {file: listPEM(middle.RevocationList(c.Certificate)) + middle.PEM(), revoked: "c"},
-		"without its issuer":     {file: listPEM(middle.RevocationList(c.Certificate)), refusal: "same PEM file"},
-		"with a foreign issuer":  {file: listPEM(stranger.RevocationList(c.Certificate)) + stranger.PEM(), refusal: "no trusted certificate"},
-		"a forged list":          {file: string(trusttest.NewCA("Other", nil).RevocationList(b.Certificate)), refusal: "signature"},
-		"a list that is cut":     {file: string(other.RevocationList(b.Certificate)[:150]), refusal: "neither"},
-		"a chain":                {file: c.PEM() + middle.PEM(), refusal: "2 certificates"},
-		"a bad line":             {file: "1\n1g\n", refusal: "Line 2"},
-		"two serials on a line":  {file: "2,1\n", refusal: "Line 1"},
-		"nothing":                {refusal: "not 0"},
+		"CSV":                          {file: "\ufeffSERIAL NO.;REVOCATION DATE\r\n\"00:01\";2023-01-11T16:12:36.288Z\r\n\r\n", revoked: "abc"},
+		"OpenSSL's serial":             {file: "serial=01\n", revoked: "abc"},
+		"a certificate":                {file: b.PEM(), revoked: "b"},
+		"an intermediate in DER":       {file: string(middle.Raw), revoked: "c"},
+		"a list in DER":                {file: string(other.RevocationList(b.Certificate)), revoked: "b"},
+		"an empty list":                {file: string(other.RevocationList())},
+		"an intermediate's list":       {file: listPEM(middle.RevocationList(c.Certificate)) + middle.PEM(), revoked: "c"},
+		"without its issuer":           {file: listPEM(middle.RevocationList(c.Certificate)), refusal: "same PEM file"},
+		"with a foreign issuer":        {file: listPEM(stranger.RevocationList(c.Certificate)) + stranger.PEM(), refusal: "no trusted certificate"},
+		"a forged list":                {file: string(trusttest.NewCA("Other", nil).RevocationList(b.Certificate)), refusal: "signature"},
+		"a list that is cut":           {file: string(other.RevocationList(b.Certificate)[:150]), refusal: "neither"},
+		"a chain":                      {file: c.PEM() + middle.PEM(), revoked: "c"},
+		"without its intermediate":     {file: c.PEM(), refusal: "No trusted CA has signed"},
+		"from a namesake":              {file: trusttest.NewCA("Other", nil).Issue("b", serial(1)).PEM(), refusal: "No trusted CA has signed"},
+		"a list and a certificate":     {file: listPEM(middle.RevocationList(c.Certificate)) + middle.PEM() + root.PEM() + b.PEM(), revoked: "bc"},
+		"a list and another CA":        {file: listPEM(other.RevocationList()) + middle.PEM(), refusal: "by itself"},
+		"a list and a cut certificate": {file: listPEM(other.RevocationList()) + pemfile.Encode(&x509.Certificate{Raw: b.Raw[:99]}), refusal: "certificate 1"},
+		"DER and then PEM":             {file: string(other.RevocationList()) + b.PEM(), refusal: "other data follows"},
+		"PEM and then DER":             {file: b.PEM() + string(other.RevocationList()), refusal: "binary"},
+		"PEM and a serial":             {file: b.PEM() + "1A2C\n", refusal: "1A2C"},
+		"PEM and a public key":         {file: b.PEM() + a.PublicKeyPEM(), refusal: "PUBLIC KEY"},
+		"PEM with text and its key":    {file: "Certificate:\n        30:45:02\n" + b.PEM() + b.KeyPEM(), revoked: "b"},
+		"two serials with a space":     {file: "1A2C 1A2D\n", refusal: "Line 1"},
+		"two serials with a colon":     {file: "1A2C:1A2D\n", refusal: "Line 1"},
+		"a serial like a header":       {file: "Serial Number: 1A\n2\n", refusal: "Line 1"},
+		"a bad line":                   {file: "1\n1g\n", refusal: "Line 2"},
+		"two serials on a line":        {file: "2,1\n", refusal: "Line 1"},
+		"nothing":                      {refusal: "not 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -64,6 +78,47 @@ func TestFilesOfRevocations(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestARevocationSparesACAOfTheSameName(t *testing.T) {
+	w, first, second, untrusted := newWorld(t), trusttest.NewCA("Same", nil), trusttest.NewCA("Same", nil), trusttest.NewCA("Same", nil)
+	below := trusttest.NewCA("Below", untrusted, serial(5))
+	a, b := first.Issue("a", serial(5)), second.Issue("b", serial(5))
+	w.trust("acme", first, second, below)
+	for _, name := range []string{"a", "b", "c"} {
+		w.register("acme", name, "X509", nil)
+	}
+	d := w.connect(atServer, chain(b))
+	wantCount := func(file []byte, want trust.RevocationCount) {
+		t.Helper()
+		if got, err := w.RevokeAndCount(t.Context(), admin("acme"), file); err != nil || got != want {
+			t.Errorf("%+v, %v, want %+v", got, err, want)
+		}
+	}
+	wantCount(a.Raw, trust.RevocationCount{Newly: 1})
+	wantCount(first.RevocationList(a.Certificate, first.Issue("x").Certificate), trust.RevocationCount{Newly: 1, Already: 1})
+	d.want("b", "2.01")
+	w.want(atServer, chain(a), "revoked for acme")
+	w.want(atServer, chain(b), "in as b")
+	w.want(atServer, chain(below.Issue("c")), "in as c")
+
+	wantCount(below.Raw, trust.RevocationCount{Newly: 1})
+	w.want(atServer, chain(below.Issue("c")), "revoked for acme")
+}
+
+func TestAStartedNodeAsksTheLeaderBeforeItLetsAnybodyIn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFamily(t, day, day, day)
+		f.restart()
+		f.leaderless.Store(true)
+		if _, err := f.Authenticate(atServer, chain(f.leaf, f.middle)); err == nil || errors.As(err, new(*trust.Refusal)) {
+			t.Errorf("without a leader: %v", err)
+		}
+		for _, leaderless := range []bool{false, true} { // it asks only once
+			f.leaderless.Store(leaderless)
+			f.want(atServer, chain(f.leaf, f.middle), "in as a")
+		}
+	})
 }
 
 // The files were made by OpenSSL 3.0 without any extensions.

@@ -11,6 +11,7 @@ import (
 	"encoding/asn1"
 	"io"
 	"math/big"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -29,66 +30,139 @@ const reasonRemoveFromCRL = 8
 // certificateIssuer marks the entries of an indirect list (RFC 5280 section 5.3.3).
 var certificateIssuer = asn1.ObjectIdentifier{2, 5, 29, 29}
 
-// RevokeFile revokes what a file names, for good. The file is one of these:
-//   - X.509 revocation lists, each signed by a trusted CA, or by an intermediate CA that is in the file too
-//   - one certificate
-//   - the platform's CSV: a serial number in hex and optionally a date on each line
+// RevokeFile is RevokeAndCount without the count.
 func (s *Service) RevokeFile(ctx context.Context, by *access.Principal, file []byte) error {
-	lists, notLists := pemfile.RevocationLists(file)
-	certificates, notCertificates := pemfile.Certificates(file)
-	switch isDER := len(file) > 1 && file[0] == 0x30 && file[1] > 0x80; {
-	case notLists == nil:
-		return s.revokeLists(ctx, by, lists, certificates)
-	case bytes.Contains(file, []byte("X509 CRL")), notCertificates != nil && (isDER || bytes.Contains(file, []byte("-----"))):
-		return unprocessable("The file is neither a revocation list nor a certificate that can be used: %v.", notLists)
-	case len(certificates) > 1:
-		return unprocessable("The file has %d certificates. Send only the one to revoke, so that its CA is not revoked with it.", len(certificates))
-	case notCertificates == nil:
-		c := certificates[0]
-		return s.addRevocations(ctx, by, []entry{newEntry(c.SerialNumber, time.Time{}, c.RawIssuer, c.Issuer.String())})
-	}
-	list, err := parseSerialFile(file)
-	if err != nil {
-		return err
-	}
-	return s.Revoke(ctx, by, list)
+	_, err := s.RevokeAndCount(ctx, by, file)
+	return err
 }
 
-func (s *Service) revokeLists(ctx context.Context, by *access.Principal, lists []*x509.RevocationList, intermediates []*x509.Certificate) error {
+// RevokeAndCount revokes all that a file names, for good, or refuses the file. The file is one of these:
+//   - X.509 revocation lists and certificates, each signed by a trusted CA, or by an intermediate CA that is in the file too
+//   - the platform's CSV: a serial number in hex and optionally a date on each line
+func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file []byte) (RevocationCount, error) {
 	current, err := s.current()
 	if err != nil {
-		return err
+		return RevocationCount{}, err
 	}
-	var entries []entry
-	for _, list := range lists {
-		signer, err := current.tenant(by.Tenant).signerOf(list, intermediates)
-		if err != nil {
-			return err
-		}
-		for _, e := range list.RevokedCertificateEntries {
-			if slices.ContainsFunc(e.Extensions, func(x pkix.Extension) bool { return x.Id.Equal(certificateIssuer) }) {
-				return unprocessable("The revocation list of %.200q is indirect: it names certificates of other CAs.", list.Issuer)
-			}
-			if e.ReasonCode != reasonRemoveFromCRL {
-				entries = append(entries, newEntry(e.SerialNumber, e.RevocationTime, signer.RawSubject, signer.Subject.String()))
-			}
-		}
+	entries, err := current.tenant(by.Tenant).entriesOfFile(file)
+	if err != nil {
+		return RevocationCount{}, err
 	}
 	return s.addRevocations(ctx, by, entries)
 }
 
-// signerOf returns the certificate that has signed a list: one of the tenant's, or an intermediate under them.
-func (t *tenantTrust) signerOf(list *x509.RevocationList, intermediates []*x509.Certificate) (*x509.Certificate, error) {
-	var candidates []*x509.Certificate
-	for _, a := range t.authorities {
-		candidates = append(candidates, a.cert)
+func (t *tenantTrust) entriesOfFile(file []byte) ([]entry, error) {
+	lists, notLists := pemfile.RevocationLists(file)
+	certificates, notCertificates := pemfile.Certificates(file)
+	text, isDER := pemfile.Text(file), len(file) > 1 && file[0] == 0x30 && file[1] > 0x80
+	switch isNeither := notLists != nil && notCertificates != nil; {
+	case isNeither && !isDER && !strings.Contains(text, "-----"):
+		list, err := parseSerialFile(file)
+		if err != nil {
+			return nil, err
+		}
+		return entriesOfSerials(list)
+	case notCertificates != nil && strings.Contains(text, "CERTIFICATE-----"):
+		return nil, unprocessable("The file cannot be used: %v.", notCertificates)
+	case isNeither, notLists != nil && strings.Contains(text, "X509 CRL-----"):
+		return nil, unprocessable("The file is neither a revocation list nor a certificate that can be used: %v.", notLists)
+	case len(certificates) > pemfile.MaxChain:
+		return nil, unprocessable("The file has %d certificates, at most %d. Send a revocation list or serial numbers instead.", len(certificates), pemfile.MaxChain)
 	}
-	intermediates = intermediates[:min(len(intermediates), pemfile.MaxChain)]
-	for _, c := range intermediates {
-		if _, err := verifyChain(append([]*x509.Certificate{c}, intermediates...), t.enabled, time.Now(), x509.ExtKeyUsageAny); err == nil {
-			candidates = append(candidates, c)
+	if err := checkRestOfPEM(text); err != nil {
+		return nil, err
+	}
+	return t.entriesOfSigned(lists, certificates)
+}
+
+var (
+	pemBlock = regexp.MustCompile(`(?s)-----BEGIN ([A-Z0-9 ]+)-----.*?-----END [A-Z0-9 ]+-----`)
+	// usualLabel matches the blocks that are read, and a key, which often lies beside its certificate.
+	usualLabel = regexp.MustCompile(`(CERTIFICATE|^X509 CRL|PRIVATE KEY|^EC PARAMETERS)$`)
+)
+
+// checkRestOfPEM refuses what else in a PEM file may be meant to be revoked. It lets comments pass, and
+// the indented text of "openssl x509 -text".
+func checkRestOfPEM(text string) error {
+	blocks := pemBlock.FindAllStringSubmatch(text, -1)
+	if len(blocks) == 0 {
+		return nil
+	}
+	for _, block := range blocks {
+		if !usualLabel.MatchString(block[1]) {
+			return unprocessable("The file has a block of %s, which cannot be revoked.", block[1])
 		}
 	}
+	for line := range strings.Lines(pemBlock.ReplaceAllString(text, "\n")) {
+		if strings.ContainsFunc(line, func(r rune) bool { return r < '\t' }) {
+			return unprocessable("The file has binary data beside PEM. Send each by itself.")
+		}
+		first, _ := splitSerialLine(line)
+		first, _, _ = strings.Cut(first, " ")
+		if _, err := parseSerial(first); err == nil && !strings.HasPrefix(line, "    ") {
+			return unprocessable("The file has the serial number %q beside PEM. Send each by itself.", first)
+		}
+	}
+	return nil
+}
+
+// entriesOfSigned returns the entries of lists, and of those certificates that have signed nothing else in the file.
+func (t *tenantTrust) entriesOfSigned(lists []*x509.RevocationList, certificates []*x509.Certificate) (entries []entry, err error) {
+	signers, isIssuer := t.signersWith(certificates), map[caIdentity]bool{}
+	for _, list := range lists {
+		signer, err := signerOf(list, signers)
+		if err != nil {
+			return nil, err
+		}
+		isIssuer[identityOf(signer)] = true
+		issuer := link{serialName{issuer: hashIssuer(signer.RawSubject)}, hashIssuer(signer.RawSubjectPublicKeyInfo)}
+		for _, e := range list.RevokedCertificateEntries {
+			if slices.ContainsFunc(e.Extensions, func(x pkix.Extension) bool { return x.Id.Equal(certificateIssuer) }) {
+				return nil, unprocessable("The revocation list of %.200q is indirect: it names certificates of other CAs.", list.Issuer)
+			}
+			if e.ReasonCode != reasonRemoveFromCRL {
+				entries = append(entries, newEntry(e.SerialNumber, e.RevocationTime).under(issuer, signer.Subject))
+			}
+		}
+	}
+	for _, c := range certificates {
+		if issuer := findIssuer(c, certificates); issuer != nil && identityOf(issuer) != identityOf(c) {
+			isIssuer[identityOf(issuer)] = true
+		}
+	}
+	certificates = slices.DeleteFunc(certificates, func(c *x509.Certificate) bool { return isIssuer[identityOf(c)] })
+	if len(lists)+len(certificates) == 0 {
+		return nil, unprocessable("The certificates of the file have signed each other. Send only the one to revoke.")
+	}
+	for _, c := range certificates {
+		issuer, isTrusted := findIssuer(c, signers), slices.ContainsFunc(t.certificates, c.Equal)
+		switch {
+		case (c.IsCA || isTrusted) && len(lists)+len(certificates) > 1:
+			return nil, unprocessable("The file has the CA %.200q, which has signed nothing else in it. To revoke that CA, send it by itself.", c.Subject)
+		case issuer == nil && !isTrusted:
+			return nil, unprocessable("No trusted CA has signed the certificate %.200q. If its issuer %.200q is an intermediate CA, put that certificate into the same PEM file.", c.Subject, c.Issuer)
+		}
+		entries = append(entries, newEntry(c.SerialNumber, time.Time{}).under(linkOf(c, issuer), c.Issuer))
+	}
+	return entries, nil
+}
+
+// signersWith returns the tenant's certificates, and the intermediate CAs of a file that are under them.
+// Those that are disabled or have ended count too, because they may come back.
+func (t *tenantTrust) signersWith(file []*x509.Certificate) []*x509.Certificate {
+	signers := slices.Clone(t.certificates)
+	for i := 0; i < len(signers); i++ {
+		for _, c := range file {
+			if c.IsCA && !slices.Contains(signers, c) && isSignedBy(c, signers[i]) {
+				signers = append(signers, c)
+			}
+		}
+	}
+	return signers
+}
+
+// signerOf returns the candidate that has signed a list.
+func signerOf(list *x509.RevocationList, candidates []*x509.Certificate) (*x509.Certificate, error) {
 	refusal := unprocessable("The revocation list is from %.200q, which is no trusted certificate. If that is an intermediate CA, put its certificate into the same PEM file.", list.Issuer)
 	for _, c := range candidates {
 		if c.Subject.String() != list.Issuer.String() {
@@ -103,17 +177,23 @@ func (t *tenantTrust) signerOf(list *x509.RevocationList, intermediates []*x509.
 	return nil, refusal
 }
 
+// serialHeader matches the two cells of a header, joined by a comma.
+var serialHeader = regexp.MustCompile(`(?i)^serials?[ _-]*(no\.?|numbers?)?[ _-]*(in)?[ _-]*(hex)?,\D*$`)
+
+func splitSerialLine(line string) (serial, date string) {
+	cells := strings.Split(strings.NewReplacer(";", ",", "\t", ",", `"`, " ").Replace(line), ",")
+	return strings.TrimSpace(cells[0]), strings.TrimSpace(strings.Join(cells[1:], " "))
+}
+
 // parseSerialFile reads lines of a serial number and an optional date, below an optional header.
 func parseSerialFile(file []byte) (list []Revocation, err error) {
 	text, _ := io.ReadAll(provision.Decode(bytes.NewReader(file))) // it reads from memory
 	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
-		cells := strings.Split(strings.NewReplacer(";", ",", "\t", ",", `"`, "").Replace(line), ",")
-		serial, date := strings.TrimSpace(cells[0]), strings.TrimSpace(strings.Join(cells[1:], " "))
-		_, err := parseSerial(serial)
-		isHeader := len(list) == 0 && err != nil && strings.HasPrefix(strings.ToLower(serial), "serial") && !strings.Contains(serial, "=")
-		if isHeader || serial == "" && date == "" {
+		serial, date := splitSerialLine(line)
+		if len(list) == 0 && serialHeader.MatchString(serial+","+date) || serial == "" && date == "" {
 			continue
 		}
+		_, err := parseSerial(serial)
 		if err != nil {
 			return nil, unprocessable("Line %d: %v.", i+1, err)
 		}

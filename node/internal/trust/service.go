@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/internal/pemfile"
 	"dormouse/node/backend"
+	"dormouse/node/owner"
 	"dormouse/node/system"
 )
 
@@ -63,6 +65,10 @@ type Options struct {
 	// Register registers a device for a tenant, by the name that records have for it. It fails with
 	// backend.ErrConflict if anybody has the name, and with backend.ErrLimit beyond the quota.
 	Register func(ctx context.Context, tenant string, d provision.Device) error
+	// DeviceQuota returns how many devices a tenant may have, or 0 for any number. CountDevices counts
+	// them now. Both take the name that records have.
+	DeviceQuota  func(tenant string) (int64, error)
+	CountDevices func(ctx context.Context, tenant string) (int64, error)
 }
 
 // Service keeps what tenants trust, and authenticates devices by it. It may be used concurrently.
@@ -71,14 +77,24 @@ type Service struct {
 	o       Options
 	last    atomic.Pointer[snapshot]
 	reading sync.Mutex // held while a new snapshot is made
+
+	caughtUp   atomic.Bool   // with the leader of the system group, once since the start
+	catchingUp chan struct{} // a lock
+	counts     sync.Map      // of *deviceCount, by tenant
 }
 
 // New returns the service. It reads nothing yet.
 func New(o Options) *Service {
-	s := &Service{o: o}
+	s := &Service{o: o, catchingUp: make(chan struct{}, 1)}
 	s.last.Store(&snapshot{})
 	return s
 }
+
+// Door implements owner.Service.
+func (s *Service) Door() (*owner.Door, string) { return s.o.Group.Door() }
+
+// In implements owner.Service. The arguments of a call name the tenant.
+func (s *Service) In(string) *Service { return s }
 
 // List returns a tenant's trusted certificates, sorted by fingerprint.
 func (s *Service) List(tenant string) (list []Certificate, err error) {
@@ -121,17 +137,20 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Chang
 	if len(wanted) == 0 || len(wanted) > maxCertificates {
 		return nil, unprocessable("certificates must have 1 to %d certificates.", maxCertificates)
 	}
-	var all []*x509.Certificate
-	for _, a := range current.tenant(by.Tenant).authorities {
-		all = append(all, a.cert)
-	}
+	t := current.tenant(by.Tenant)
+	all := slices.Clone(t.certificates)
 	var edits []system.Edit
 	for _, w := range wanted {
 		c, r, err := newRecord(w, all)
 		if err != nil {
 			return nil, err
 		}
-		all, edits = append(all, c), append(edits, certificateKind.Creating(Fingerprint(c), r))
+		a := &authority{record: r, cert: c, identity: identityOf(c)}
+		t.inherit(a, w)
+		if err := current.claimRegistration(t, a, &a.record); err != nil {
+			return nil, err
+		}
+		all, edits = append(all, c), append(edits, certificateKind.Creating(Fingerprint(c), a.record))
 	}
 	if err := s.define(ctx, by, edits...); err != nil {
 		return nil, err
@@ -157,7 +176,7 @@ func newRecord(w Change, others []*x509.Certificate) (c *x509.Certificate, r rec
 	namesakes := 0
 	for _, other := range others {
 		if other.Equal(c) {
-			return nil, r, backend.Refuse(backend.ErrConflict, "The certificate %.200q is there already, with the fingerprint %s.", c.Subject, Fingerprint(c))
+			return nil, r, backend.Refuse(backend.ErrConflict, "The certificate %.200q is there already, with the fingerprint %s. Nothing was added.", c.Subject, Fingerprint(c))
 		}
 		if bytes.Equal(other.RawSubject, c.RawSubject) {
 			namesakes++
@@ -232,21 +251,19 @@ func (s *Service) change(ctx context.Context, by *access.Principal, fingerprint 
 	if err := edit(&r, a.cert); err != nil {
 		return Certificate{}, err
 	}
-	if r.registers() && !a.registers() {
-		if other := current.registrarOf(a); other != nil && other.name != by.Tenant {
-			return Certificate{}, backend.Refuse(backend.ErrConflict, "This CA registers devices for another tenant. It can be used here with autoRegistrationEnabled set to false.")
-		}
-		r.RegistersSince = time.Now()
+	edits, err := current.editsFor(current.tenant(by.Tenant), a, r)
+	if err != nil {
+		return Certificate{}, err
 	}
-	if err := s.define(ctx, by, certificateKind.Storing(a.fingerprint, r, a.revision)); err != nil {
+	if err := s.define(ctx, by, edits...); err != nil {
 		return Certificate{}, err
 	}
 	return s.Get(by.Tenant, a.fingerprint)
 }
 
-// Remove deletes a certificate. The sessions under it end. The tenant's own CA loses its key too.
+// Remove deletes a certificate. The sessions under it end, but trusted CAs below it stay. The tenant's own CA loses its key too.
 func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint string) error {
-	_, a, err := s.lookUp(by.Tenant, fingerprint)
+	current, a, err := s.lookUp(by.Tenant, fingerprint)
 	if err != nil {
 		return err
 	}
@@ -254,7 +271,7 @@ func (s *Service) Remove(ctx context.Context, by *access.Principal, fingerprint 
 	if a.Own {
 		return s.removeOwnCA(ctx, by, removal)
 	}
-	return s.define(ctx, by, removal)
+	return s.define(ctx, by, append(current.tenant(by.Tenant).handOver(a), removal)...)
 }
 
 // define stores edits, and has this node obey them at once.

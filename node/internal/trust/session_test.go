@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -107,6 +108,50 @@ func TestARenewedCAKeepsItsSessions(t *testing.T) {
 	})
 }
 
+func TestATrustedCACountsForThoseBelowIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFamily(t, day, 9*day, 9*day)
+		lowest := trusttest.NewCA("Lowest", f.middle)
+		f.trust("acme", f.middle, lowest)
+		client := chain(lowest.Issue("a"))
+		d := f.connect(atServer, client)
+		f.disable("acme", f.root)
+		d.want("a", "closed: "+endpoint.WhyUntrusted)
+		f.want(atServer, client, "unknown_ca for acme")
+		if shown, _ := f.Get("acme", fingerprint(lowest)); shown.DisabledAbove != "Root" || shown.Status != trust.Enabled {
+			t.Errorf("below a disabled root: %+v", shown)
+		}
+
+		f.must(f.update("acme", f.root, trust.Change{Status: new(trust.Enabled)}))
+		d = f.connect(atServer, client)
+		<-time.After(2 * day)
+		d.want("a", "closed: "+endpoint.WhyExpired)
+		f.want(atServer, client, "expired for acme")
+		if shown, _ := f.Get("acme", fingerprint(lowest)); !shown.HasEndedAbove(time.Now()) {
+			t.Errorf("below an expired root: %+v", shown)
+		}
+
+		renewed := renew(f.root)
+		f.trust("acme", renewed)
+		f.disable("acme", f.root)
+		d = f.connect(atServer, client)
+		f.must(errors.Join(f.Remove(t.Context(), admin("acme"), fingerprint(f.root)), f.Remove(t.Context(), admin("acme"), fingerprint(renewed))))
+		d.want("a", "2.01")
+	})
+}
+
+func TestAPrivateKeyIsNotSentUnencrypted(t *testing.T) {
+	w, c := newWorld(t), trusttest.NewCA("Root", nil).Issue("a")
+	added := w.tryRegister("acme", "a", "X509", fields{"x509ClientCertificate": c.PEM(), "x509ClientPrivateKey": c.KeyPEM(), "bootstrapSecurityMode": "NO_SEC"})
+	w.register("acme", "a", "X509", fields{"x509ClientCertificate": c.PEM(), "x509ClientPrivateKey": c.KeyPEM()})
+	_, changed := w.fleet.In("acme").ChangeRegistration(t.Context(), w.id("a").Object(), []byte(`{"bootstrapSecurityMode":"NO_SEC"}`))
+	for _, err := range []error{added, changed} {
+		if err == nil || !strings.Contains(err.Error(), "unencrypted") {
+			t.Error(err)
+		}
+	}
+}
+
 func TestNothingIsAskedOfARevokedDevice(t *testing.T) {
 	f := newFamily(t, day, day, day)
 	f.connect(atServer, chain(f.leaf, f.middle)).want("a", "2.01")
@@ -190,7 +235,7 @@ func TestAFormerKeyHoldsUntilTheNewOneIsUsed(t *testing.T) {
 	}
 }
 
-const goldenProof = "02" + "0102030405060708" + "1112131415161718" + "006b36ec80" + "2122232425262728" + "31323334"
+const goldenProof = "02" + "0102030405060708" + "1112131415161718" + "006b36ec80" + "2122232425262728" + "313233" + "414243"
 
 func FuzzProof(f *testing.F) {
 	golden, _ := hex.DecodeString(goldenProof)
@@ -204,7 +249,7 @@ func FuzzProof(f *testing.F) {
 	}
 	f.Add(golden)
 	f.Add([]byte{1})
-	f.Add(append(golden, make([]byte, 36)...))
+	f.Add(append(golden, make([]byte, 42)...))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if p, err := trust.ParseProof(b); err == nil && (string(p.Append(nil)) != string(b) || len(b) > session.MaxProof) {
 			t.Errorf("%x comes back as %x", b, p.Append(nil))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"dormouse/codec/wire"
 	"dormouse/node/system"
@@ -27,12 +28,13 @@ type tenantTrust struct {
 	records map[string]system.Defined[record]
 	chunks  map[string]system.Defined[chunk]
 
-	authorities []*authority        // by fingerprint
-	anchors     map[CAID]*authority // the enabled ones; of a CA that was renewed, the one that counts
-	enabled     *x509.CertPool      // never nil, which would mean the roots of the system
-	proven      *x509.CertPool      // likewise
-	revoked     map[link]bool
-	disabled    map[link]bool // a chain through these is refused, even if its root is enabled
+	authorities  []*authority        // by fingerprint
+	certificates []*x509.Certificate // of the authorities
+	anchors      map[CAID]*authority // the enabled ones; of a CA that was renewed, the one that counts
+	enabled      *x509.CertPool      // never nil, which would mean the roots of the system
+	proven       *x509.CertPool      // likewise
+	revoked      linkSet
+	disabled     linkSet // a chain through these is refused, even if its root is enabled
 }
 
 // authority is a trusted certificate.
@@ -42,7 +44,12 @@ type authority struct {
 	revision    uint64
 	cert        *x509.Certificate
 	identity    caIdentity
-	revoked     bool // it, or a trusted certificate above it
+	link        link
+	parents     []*authority // the trusted certificates of its issuer
+
+	revoked    bool       // it, or a trusted certificate above it
+	disabledBy *authority // it, a trusted certificate above it, or nil
+	until      time.Time  // its end, or the earlier end of a trusted CA above it
 }
 
 // caIdentity tells CAs apart over all tenants: the hash of subject and key.
@@ -127,7 +134,7 @@ func (s *Service) readTenant(name string, old *tenantTrust) (*tenantTrust, error
 	}
 	t := &tenantTrust{
 		name: name, records: records, chunks: chunks, anchors: map[CAID]*authority{},
-		enabled: x509.NewCertPool(), proven: x509.NewCertPool(), revoked: old.revoked, disabled: map[link]bool{},
+		enabled: x509.NewCertPool(), proven: x509.NewCertPool(), revoked: old.revoked, disabled: linkSet{},
 	}
 	if newChunks {
 		t.revoked = revokedLinks(chunks)
@@ -139,33 +146,14 @@ func (s *Service) readTenant(name string, old *tenantTrust) (*tenantTrust, error
 			return nil, err
 		}
 		t.authorities = append(t.authorities, &authority{record: d.Record, fingerprint: fingerprint, revision: d.Revision, cert: c, identity: identityOf(c)})
+		t.certificates = append(t.certificates, c)
 	}
+	t.shareProofs()
+	t.findParents()
 	t.markRevoked()
+	t.inheritFromParents()
 	t.index()
 	return t, nil
-}
-
-func (t *tenantTrust) isRevoked(l link) bool {
-	return t.revoked[l] || t.revoked[link{serial: l.serial}]
-}
-
-// markRevoked finds the trusted certificates that are revoked, and those below them. A bare serial
-// does not revoke a root: roots often have the serial 1, and so does their first device.
-func (t *tenantTrust) markRevoked() {
-	var found []*authority
-	for _, a := range t.authorities {
-		l := linkOf(a.cert)
-		if a.revoked = t.revoked[l] || !isSelfIssued(a.cert) && t.isRevoked(l); a.revoked {
-			found = append(found, a)
-		}
-	}
-	for ; len(found) > 0; found = found[1:] {
-		for _, a := range t.authorities {
-			if !a.revoked && !isSelfIssued(a.cert) && bytes.Equal(a.cert.RawIssuer, found[0].cert.RawSubject) && a.cert.CheckSignatureFrom(found[0].cert) == nil {
-				a.revoked, found = true, append(found, a)
-			}
-		}
-	}
 }
 
 func (t *tenantTrust) index() {
@@ -173,17 +161,17 @@ func (t *tenantTrust) index() {
 		if a.proven() {
 			t.proven.AddCert(a.cert)
 		}
-		if a.Disabled {
+		if a.disabledBy != nil {
 			continue
 		}
 		t.enabled.AddCert(a.cert)
-		if other := t.anchors[a.id()]; other == nil || other.revoked && !a.revoked || other.revoked == a.revoked && a.cert.NotAfter.After(other.cert.NotAfter) {
+		if other := t.anchors[a.id()]; other == nil || other.revoked && !a.revoked || other.revoked == a.revoked && a.until.After(other.until) {
 			t.anchors[a.id()] = a
 		}
 	}
 	for _, a := range t.authorities {
 		if t.anchors[a.id()] == nil {
-			t.disabled[linkOf(a.cert)] = true
+			t.disabled.add(a.link)
 		}
 	}
 }

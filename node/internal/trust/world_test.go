@@ -9,6 +9,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
+	"net/url"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
+	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
@@ -47,9 +49,11 @@ type world struct {
 	fleet   *fleet.Fleet
 	options trust.Options
 
-	broken atomic.Bool  // Authenticate and the system group cannot read
-	reads  atomic.Int64 // of those two
-	keys   byte         // counts sessions, so that their keys differ
+	broken     atomic.Bool  // Authenticate and the system group cannot read
+	reads      atomic.Int64 // of those two
+	leaderless atomic.Bool  // the system group has no leader
+	quota      int64        // of devices, for each tenant
+	keys       byte         // counts sessions, so that their keys differ
 }
 
 var errDisk = errors.New("the disk fails")
@@ -82,6 +86,17 @@ func (s failingGroup) Get(shard ids.Shard, class wire.Class, key, dst []byte) ([
 	return failingState{s.Store, s.w}.Get(shard, class, key, dst)
 }
 
+func (s failingGroup) Lead() (uint64, bool) {
+	term, leads := s.Store.Lead()
+	return term, leads && !s.w.leaderless.Load()
+}
+
+func (w *world) countDevices(ctx context.Context, tenant string) (int64, error) {
+	all, _ := filter.Language{}.Selection(url.Values{"fragmentType": {"lwm2mEndpoint"}})
+	list, err := w.fleet.In(tenant).Objects(ctx, all, backend.Page{Size: 1, Total: true})
+	return list.Total, err
+}
+
 func newWorld(t *testing.T) *world {
 	w, store, logger := &world{T: t}, new(storetest.Store), slog.New(slog.DiscardHandler)
 	w.node = nodetest.New(store, func(shard ids.Shard, b *wire.Batch) error { store.Apply(shard, b); return nil })
@@ -101,7 +116,7 @@ func newWorld(t *testing.T) *world {
 	door.Open(w.node, group)
 	w.options = trust.Options{Group: group, Env: env, State: failingState{store, w}, Register: func(ctx context.Context, tenant string, d provision.Device) error {
 		return w.fleet.In(tenant).RegisterUnclaimed(ctx, d)
-	}}
+	}, DeviceQuota: func(string) (int64, error) { return w.quota, nil }, CountDevices: w.countDevices}
 	w.restart()
 	return w
 }

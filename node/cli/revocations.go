@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"dormouse/node/internal/trust"
+)
+
+func (c *certificatesCommand) revoke() error {
+	if (c.file == "") == (len(c.arguments) == 0) {
+		return wrong("give either serial numbers or --file")
+	}
+	file := []byte(strings.Join(c.arguments, "\n"))
+	if c.file != "" {
+		var err error
+		if file, err = c.read(c.file); err != nil {
+			return err
+		}
+	}
+	header := http.Header{"Content-Type": {"application/octet-stream"}}
+	answer, err := c.api.client().Send(context.Background(), http.MethodPut, trust.RevocationsPath, header, bytes.NewReader(file))
+	if err != nil {
+		return c.api.explain(err)
+	}
+	answer.Body.Close()
+	return c.say("Certificates revoked: %s. Revoked before: %s.", shown(answer.Header.Get(trust.NewlyRevokedHeader)), shown(answer.Header.Get(trust.AlreadyRevokedHeader)))
+}
+
+func (c *certificatesCommand) listRevoked() error {
+	out := columns{out: c.Out}
+	err := out.row("SERIAL", "REVOKED", "UNDER")
+	for r, failed := range listed[trust.Revocation](c.api, trust.RevocationsPath, nil, "crls", all) {
+		if err = cmp.Or(err, failed); err != nil {
+			break
+		}
+		err = out.row(r.Serial, r.Date.Format(time.RFC3339), shown(cmp.Or(r.Issuer, "every CA")))
+	}
+	return out.end(err)
+}

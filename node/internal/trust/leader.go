@@ -1,0 +1,124 @@
+package trust
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/provision"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+	"dormouse/node/system"
+)
+
+const (
+	// catchUpTimeout bounds how long a handshake waits for this node's copy of the system group.
+	catchUpTimeout = 3 * time.Second
+	// countShare bounds the time that is spent on counting a tenant's devices to one part in so many.
+	countShare = 10
+)
+
+// leaderArgs are the arguments of the calls to the leader of the system group.
+type leaderArgs struct {
+	Tenant   string `json:"tenant,omitempty"`
+	Endpoint string `json:"endpoint,omitempty"`
+}
+
+// Shard implements owner.Args.
+func (leaderArgs) Shard(*endpoint.Env) ids.Shard { return ids.System }
+
+var readDefinitionsMark = owner.New("readDefinitionsMark", owner.Again, func(s *Service, ctx context.Context, at owner.Here, _ *leaderArgs) (mark []byte, err error) {
+	err = s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error { // a turn sees all that was committed
+		text, err := c.DefinitionsMark()
+		mark = []byte(text)
+		return err
+	})
+	return mark, err
+})
+
+// catchUp waits until this node has the definitions that the leader has, once after its start. Its copy
+// may lack what was revoked while it was down.
+func (s *Service) catchUp() error {
+	if s.caughtUp.Load() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), catchUpTimeout)
+	defer cancel()
+	select {
+	case s.catchingUp <- struct{}{}:
+		defer func() { <-s.catchingUp }()
+	case <-ctx.Done():
+	}
+	for !s.caughtUp.Load() {
+		wanted, err := []byte(nil), ctx.Err()
+		if err == nil {
+			wanted, err = readDefinitionsMark.Call(ctx, s, leaderArgs{})
+		}
+		if err != nil {
+			return fmt.Errorf("trust: this node may not know the latest revocations yet: %w", err)
+		}
+		system.AwaitLocal(ctx, func() bool {
+			if mark, err := s.o.Group.DefinitionsMark(); err == nil && mark == string(wanted) {
+				s.caughtUp.Store(true)
+			}
+			return s.caughtUp.Load()
+		})
+	}
+	return nil
+}
+
+// deviceCount is what the leader knows of the devices of a tenant that has a quota.
+type deviceCount struct {
+	turn    chan struct{} // a lock; guards what follows
+	devices int64         // as counted, and registered here since
+	expires time.Time
+}
+
+// registerDevice registers an unknown device. Those of a tenant with a quota go through one node, one at
+// a time, because the nodes' own counts do not know of each other.
+func (s *Service) registerDevice(ctx context.Context, tenant, name string) error {
+	if quota, err := s.o.DeviceQuota(tenant); err != nil {
+		return err
+	} else if quota > 0 {
+		return registerWithinQuota.Do(ctx, s, leaderArgs{tenant, name})
+	}
+	return s.o.Register(ctx, tenant, newDevice(name))
+}
+
+func newDevice(name string) provision.Device {
+	return provision.Device{Endpoint: name, Mode: provision.X509}
+}
+
+var registerWithinQuota = owner.NewVoid("registerWithinQuota", owner.Once, func(s *Service, ctx context.Context, _ owner.Here, a *leaderArgs) error {
+	stored, _ := s.counts.LoadOrStore(a.Tenant, &deviceCount{turn: make(chan struct{}, 1)})
+	c := stored.(*deviceCount)
+	select {
+	case c.turn <- struct{}{}:
+		defer func() { <-c.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	// The turn lasts until the outcome is known, also if the handshake gives up.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 4*registerTimeout)
+	defer cancel()
+	quota, err := s.o.DeviceQuota(a.Tenant)
+	if err != nil {
+		return err
+	}
+	if begun := time.Now(); !begun.Before(c.expires) {
+		if c.devices, err = s.o.CountDevices(ctx, a.Tenant); err != nil {
+			return err
+		}
+		c.expires = begun.Add(countShare * time.Since(begun))
+	}
+	if quota > 0 && c.devices >= quota {
+		return backend.Refuse(backend.ErrLimit, "The tenant has %d devices, and its quota is %d.", c.devices, quota)
+	}
+	if err = s.o.Register(ctx, a.Tenant, newDevice(a.Endpoint)); err != nil {
+		c.expires = time.Time{} // it may be registered all the same
+	}
+	c.devices++
+	return err
+})
