@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"dormouse/codec/platform"
+	"dormouse/node/internal/trust"
+	"dormouse/node/internal/trust/trusttest"
+)
+
+func TestABundleAddsOnlyItsNewCAsAndARevocationIsCounted(t *testing.T) {
+	known, fresh := trusttest.NewCA("Known", nil), trusttest.NewCA("Fresh", nil)
+	file := filepath.Join(t.TempDir(), "bundle.pem")
+	if err := os.WriteFile(file, []byte(known.PEM()+fresh.PEM()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	changes := make(chan string, 9)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); r.Method != http.MethodGet {
+			changes <- r.Method + " " + path.Base(r.URL.Path) + " " + string(body)
+		}
+		switch r.URL.Path {
+		case platform.CurrentTenantPath:
+			fmt.Fprint(w, `{"name":"acme"}`)
+		case trust.Path("acme"):
+			fmt.Fprintf(w, `{"certificates":[{"fingerprint":%q}]}`, trust.Fingerprint(known.Certificate))
+		case trust.RevocationsPath:
+			w.Header().Set(trust.NewlyRevokedHeader, "2")
+			w.Header().Set(trust.AlreadyRevokedHeader, "1")
+		default:
+			fmt.Fprint(w, `{"name":"CA"}`)
+		}
+	}))
+	defer server.Close()
+	o := &office{T: t, url: server.URL}
+
+	out, told := o.run(Done, "certificates", "add", file)
+	freshPEM, _ := json.Marshal(fresh.PEM())
+	if sent := <-changes; strings.Count(out+told, "is there already") != 1 || strings.Count(sent, "BEGIN") != 1 || !strings.Contains(sent, string(freshPEM)) || strings.Contains(sent, "autoRegistration") {
+		t.Errorf("it says %q, and sends %s", out+told, sent)
+	}
+	o.run(Done, "certificates", "add", file, "--auto-register")
+	if <-changes; len(changes) != 1 || !strings.Contains(<-changes, `"autoRegistrationEnabled":true`) {
+		t.Error("the known CA does not get --auto-register")
+	}
+	if out, told := o.run(Done, "certificates", "revoke", "1", "2", "3"); !strings.Contains(out+told, "revoked: 2. Revoked before: 1.") {
+		t.Errorf("it says %q", out+told)
+	}
+}
