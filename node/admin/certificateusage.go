@@ -31,13 +31,13 @@ func CertificateUsageRoutes(service *certwatch.Service) RouteSet {
 var (
 	certificateUsageSchema = schemaOf[certwatch.Usage]("CertificateUsage", notes{
 		"certificates":  "The devices with a session at the LwM2M server, by the trusted certificate nearest to theirs.",
-		"endingCount":   "Devices whose certificates end soon, or have ended.",
+		"endingCount":   "Devices whose certificate, or an intermediate CA that they send, ends soon or has ended.",
 		"endingDevices": "The first " + strconv.Itoa(certwatch.MaxListed) + " of them, by their ends.",
 		"missingShards": "Shards that did not answer. If it is not 0, devices are missing from the numbers.",
 	})
 	sessionCertificateSchema = schemaOf[certwatch.Session]("SessionCertificate", notes{
 		"kind":          "none: it has no session, or one with a pre-shared key.",
-		"notAfter":      "The first end among its certificate and the intermediate CAs that it has sent.",
+		"notAfter":      "The first end among its certificate, the intermediate CAs that it has sent, and the trusted CAs above them.",
 		"caFingerprint": "Absent if the certificate is revoked or its CA is no longer trusted. The session then ends at its next message.",
 	}).enum("kind", "none rawPublicKey certificate")
 )

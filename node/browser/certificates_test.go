@@ -101,7 +101,7 @@ func TestCertificates(t *testing.T) {
 
 	const alarms = "/alarm/alarms?type=dormouse_TrustedCertificateExpiry"
 	r.await(t, alarms+"&status=ACTIVE&severity=MAJOR", "Meters")
-	r.await(t, "/alarm/alarms?type=dormouse_DeviceCertificateExpiry", "1 device ends")
+	r.await(t, "/alarm/alarms?type=dormouse_DeviceCertificateExpiry", "For 1 device")
 	r.await(t, backend.DoctorPath, "trusted_ca_expiring")
 	w.visit(page + "/remove")
 	w.see("1 device has a session")

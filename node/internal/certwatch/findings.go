@@ -8,9 +8,13 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/node/internal/trust"
 )
 
-const day = 24 * time.Hour
+const (
+	day        = 24 * time.Hour
+	timeLayout = "2006-01-02 15:04 UTC"
+)
 
 // How long before its end a certificate is noticed. A server's comes first, because each device
 // that has pinned it needs a new bootstrap.
@@ -44,7 +48,22 @@ func describeEnd(end, now time.Time) string {
 	if now.After(end) {
 		verb = "ended on "
 	}
-	return verb + end.UTC().Format("2006-01-02 15:04 UTC")
+	return verb + end.UTC().Format(timeLayout)
+}
+
+// followRenewals returns the last certificate that continues a CA without a gap, and a sentence if
+// another one begins after a gap. all is sorted by the beginnings.
+func followRenewals(c trust.Certificate, all []trust.Certificate) (last trust.Certificate, gap string) {
+	for _, next := range all {
+		if next.CA != c.CA || !isUsable(&next) || !next.NotAfter.After(c.NotAfter.Time) {
+			continue
+		}
+		if !trust.Continues(next.NotBefore.Time, c.NotAfter.Time) {
+			return c, " Its renewal is not valid before " + next.NotBefore.UTC().Format(timeLayout) + "."
+		}
+		c = next
+	}
+	return c, ""
 }
 
 // Findings returns those of a tenant, the first end first. The servers' certificates belong to the
@@ -54,15 +73,18 @@ func (s *Service) Findings(ctx context.Context, tenant string) (list []Finding, 
 	if err != nil {
 		return nil, false, err
 	}
-	now, authorities := time.Now(), inForce(all)
+	now := time.Now()
+	authorities := inForce(all, now)
+	slices.SortStableFunc(all, func(a, b trust.Certificate) int { return a.NotBefore.Compare(b.NotBefore.Time) })
 	for _, c := range authorities {
+		c, gap := followRenewals(c, all)
 		switch end := c.NotAfter.Time; {
 		case end.Sub(now) >= CANotice:
 		case c.Own:
 			list = append(list, Finding{OwnCAAlarm, end, "The tenant's own CA " + describeEnd(end, now) + ".",
 				"Renew it on the page Certificates, or with: dormouse certificates renew-ca"})
 		default:
-			list = append(list, Finding{TrustedCAAlarm, end, fmt.Sprintf("The trusted CA %.80q %s.", c.Name, describeEnd(end, now)),
+			list = append(list, Finding{TrustedCAAlarm, end, fmt.Sprintf("The trusted CA %.80q %s.%s", c.Name, describeEnd(end, now), gap),
 				"Devices do not get in under a CA that has ended. Add its renewed certificate, or disable it when no device needs it."})
 		}
 	}
@@ -81,11 +103,11 @@ func (s *Service) Findings(ctx context.Context, tenant string) (list []Finding, 
 	sum, missing := s.count(ctx, tenant, authorities, true)
 	if len(sum.First) > 0 {
 		end := sum.First[0].NotAfter
-		sentence := fmt.Sprintf("The certificates of %d devices end soon. The first %s.", sum.Ending, describeEnd(end, now))
+		sentence := fmt.Sprintf("For each of %d devices, its certificate, or an intermediate CA that it sends, ends soon. The first %s.", sum.Ending, describeEnd(end, now))
 		if sum.Ending == 1 {
-			sentence = "The certificate of 1 device " + describeEnd(end, now) + "."
+			sentence = "For 1 device, its certificate, or an intermediate CA that it sends, " + describeEnd(end, now) + "."
 		}
-		list = append(list, Finding{DevicesAlarm, end, sentence, "The page Certificates lists the devices. Each needs a new certificate, and a handshake with it."})
+		list = append(list, Finding{DevicesAlarm, end, sentence, "The page Certificates lists the devices. Each needs a new certificate or chain, and a handshake with it."})
 	}
 	slices.SortFunc(list, func(a, b Finding) int { return cmp.Or(a.End.Compare(b.End), cmp.Compare(a.Sentence, b.Sentence)) })
 	return list, missing == 0, nil

@@ -1,6 +1,7 @@
 package certwatch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -48,12 +49,26 @@ func (u *Usage) Devices(fingerprint string) int64 {
 	return 0
 }
 
-// inForce returns the certificate that counts for each CA, by caKey. Of a CA that was renewed with
-// the same key, that is the enabled one with the last end.
-func inForce(all []trust.Certificate) map[string]trust.Certificate {
+func isUsable(c *trust.Certificate) bool {
+	return c.Status == trust.Enabled && c.DisabledAbove == "" && !c.Revoked
+}
+
+// inForce returns the certificate that counts for each CA, by caKey. Of a CA that was renewed with the same
+// key, that is an enabled one that is valid now, or else one that has ended. Of several it is the one with the last end.
+func inForce(all []trust.Certificate, now time.Time) map[string]trust.Certificate {
+	rank := func(c *trust.Certificate) int {
+		switch {
+		case now.Before(c.NotBefore.Time):
+			return 0
+		case now.After(c.NotAfter.Time), c.HasEndedAbove(now):
+			return 1
+		}
+		return 2
+	}
 	found := map[string]trust.Certificate{}
 	for _, c := range all {
-		if other, known := found[caKey(c.CA)]; c.Status == trust.Enabled && c.DisabledAbove == "" && !c.Revoked && (!known || c.NotAfter.After(other.NotAfter.Time)) {
+		other, known := found[caKey(c.CA)]
+		if isUsable(&c) && (!known || cmp.Or(rank(&c)-rank(&other), c.NotAfter.Compare(other.NotAfter.Time)) > 0) {
 			found[caKey(c.CA)] = c
 		}
 	}
@@ -95,7 +110,7 @@ func (s *Service) Usage(ctx context.Context, tenant string) (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
-	authorities := inForce(all)
+	authorities := inForce(all, time.Now())
 	sum, missing := s.count(ctx, tenant, authorities, false)
 	u := Usage{Certificates: make([]CertificateUsage, len(all)), Ending: sum.Ending, EndingDevices: []EndingDevice{}, MissingShards: missing}
 	for i, c := range all {
@@ -153,9 +168,11 @@ func (s *Service) Session(tenant string, device ids.Object) (Session, error) {
 		return Session{Kind: RawKey}, nil
 	}
 	all, err := s.o.Trust.List(tenant)
-	session := Session{Kind: Certificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, time.Now())}
+	now := time.Now()
+	p.NotAfter = s.o.Trust.EndOf(&p, now)
+	session := Session{Kind: Certificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, now)}
 	if of, inUse := s.o.Trust.TenantOf(&p); inUse && of == tenant {
-		ca := inForce(all)[caKey(p.CA)]
+		ca := inForce(all, now)[caKey(p.CA)]
 		session.CA, session.Fingerprint = ca.Name, ca.Fingerprint
 	}
 	return session, err

@@ -110,10 +110,9 @@ func plainHex(text string) string {
 func (s *snapshot) view(t *tenantTrust, a *authority) Certificate {
 	c := a.cert
 	sum := sha256.Sum256(c.Raw)
-	inForce := a.disabledBy == nil && !a.revoked && !time.Now().After(a.until)
 	v := Certificate{
 		Self: Path(t.name) + "/" + a.fingerprint, Fingerprint: a.fingerprint, SHA256: hex.EncodeToString(sum[:]), Name: a.Name, Status: Enabled,
-		AutoRegistration: a.AutoRegistration, RegistersDevices: a.registers() && inForce && s.registrarOf(a) == t, Revoked: a.revoked, Own: a.Own,
+		AutoRegistration: a.AutoRegistration, RegistersDevices: a.registers() && a.valid.has(time.Now()) && s.registrarOf(a) == t, Revoked: a.revoked, Own: a.Own,
 		Subject: c.Subject.String(), Issuer: c.Issuer.String(), Serial: c.SerialNumber.String(), SerialHex: c.SerialNumber.Text(16),
 		NotBefore: timestamp(c.NotBefore), NotAfter: timestamp(c.NotAfter), Algorithm: algorithmName(c.SignatureAlgorithm), Version: c.Version,
 		PEM: base64.StdEncoding.EncodeToString(c.Raw), Proven: a.proven(), Code: a.Code, CodeUntil: timestamp(a.CodeUntil), CA: a.id(),

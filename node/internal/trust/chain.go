@@ -91,6 +91,9 @@ func (t *tenantTrust) verify(sent []*x509.Certificate, now time.Time) (p Proof, 
 		}
 		p.count++
 	}
+	if t.isEarly(p.CA, now) {
+		return p, nil, refuse(refusals.NotYetValid, "A trusted certificate above it has not begun.")
+	}
 	switch t.judge(now, &p) {
 	case "":
 		return p, chain, nil

@@ -15,14 +15,14 @@ func (t *tenantTrust) findParents() {
 	}
 }
 
-// markRevoked finds the trusted certificates that are revoked themselves. A bare serial does not
-// revoke a root: roots often have the serial 1, and so does their first device.
+// markRevoked finds the trusted certificates that are revoked themselves. Only its own file revokes
+// a root: roots often have the serial 1, and so does their first device.
 func (t *tenantTrust) markRevoked() {
 	isUntrusted := func(key issuerHash) bool {
 		return !slices.ContainsFunc(t.certificates, func(c *x509.Certificate) bool { return hashIssuer(c.RawSubjectPublicKeyInfo) == key })
 	}
 	for _, a := range t.authorities {
-		a.revoked = t.revoked.matches(a.link)
+		a.revoked = t.revoked.matches(revocationLink(a.cert, a.link))
 		if a.link.issuerKey == (issuerHash{}) { // no trusted CA has signed it, so their revocations are of other certificates
 			a.revoked = slices.ContainsFunc(t.revoked[a.link.serialName], isUntrusted)
 		}

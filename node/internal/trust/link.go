@@ -41,6 +41,15 @@ func linkOf(c, issuer *x509.Certificate) link {
 	return l
 }
 
+// revocationLink returns the link under which a certificate is revoked. A root has the hash of the whole
+// certificate in place of its issuer's key, which tells it from a device with its serial.
+func revocationLink(c *x509.Certificate, l link) link {
+	if isSelfIssued(c) && l.issuerKey == hashIssuer(c.RawSubjectPublicKeyInfo) {
+		l.issuerKey = hashIssuer(c.Raw)
+	}
+	return l
+}
+
 // linkSet has the issuers' keys for each serialName.
 type linkSet map[serialName][]issuerHash
 

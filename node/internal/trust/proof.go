@@ -120,14 +120,26 @@ func (s *snapshot) judge(now time.Time, p *Proof) (why string) {
 }
 
 func (t *tenantTrust) judge(now time.Time, p *Proof) (why string) {
+	if why = t.judgeWithoutTime(p); why != "" {
+		return why
+	}
+	switch {
+	case t.isEarly(p.CA, now):
+		return endpoint.WhyUntrusted
+	case now.After(p.NotAfter), !t.valid[p.CA].has(now):
+		return endpoint.WhyExpired
+	}
+	return ""
+}
+
+// judgeWithoutTime looks only at revocations, and at which CAs are enabled.
+func (t *tenantTrust) judgeWithoutTime(p *Proof) (why string) {
 	a := t.anchors[p.CA]
 	switch {
 	case a == nil:
 		return endpoint.WhyUntrusted
 	case a.revoked:
 		return endpoint.WhyRevoked
-	case now.After(p.NotAfter), now.After(a.until):
-		return endpoint.WhyExpired
 	}
 	for _, l := range p.links[:p.count] {
 		if t.revoked.matches(l) || t.revoked.hasSerial(l) {

@@ -142,7 +142,7 @@ func (t *tenantTrust) entriesOfSigned(lists []*x509.RevocationList, certificates
 		case issuer == nil && !isTrusted:
 			return nil, unprocessable("No trusted CA has signed the certificate %.200q. If its issuer %.200q is an intermediate CA, put that certificate into the same PEM file.", c.Subject, c.Issuer)
 		}
-		entries = append(entries, newEntry(c.SerialNumber, time.Time{}).under(linkOf(c, issuer), c.Issuer))
+		entries = append(entries, newEntry(c.SerialNumber, time.Time{}).under(revocationLink(c, linkOf(c, issuer)), c.Issuer))
 	}
 	return entries, nil
 }

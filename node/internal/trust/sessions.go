@@ -14,7 +14,18 @@ func (s *Service) TenantOf(p *Proof) (tenant string, inUse bool) {
 	if t == nil || p.Kind == RawKey {
 		return "", false
 	}
-	return t.name, t.judge(time.Time{}, p) == ""
+	return t.name, t.judgeWithoutTime(p) == ""
+}
+
+// EndOf returns when time ends a session, or has ended it: with its certificates, or earlier with the
+// trusted CAs above them. A renewal of such a CA counts if it leaves no gap. Call Refresh first.
+func (s *Service) EndOf(p *Proof, now time.Time) time.Time {
+	if t := s.last.Load().byID[p.tenant]; t != nil {
+		if last, found := t.valid[p.CA].lastBegun(now); found && last.until.Before(p.NotAfter) {
+			return last.until
+		}
+	}
+	return p.NotAfter
 }
 
 // ReadProof returns the proof of the session in an endpoint's contact record. found is false

@@ -31,6 +31,7 @@ type tenantTrust struct {
 	authorities  []*authority        // by fingerprint
 	certificates []*x509.Certificate // of the authorities
 	anchors      map[CAID]*authority // the enabled ones; of a CA that was renewed, the one that counts
+	valid        map[CAID]periods    // when one of a CA's certificates lets devices in
 	enabled      *x509.CertPool      // never nil, which would mean the roots of the system
 	proven       *x509.CertPool      // likewise
 	revoked      linkSet
@@ -50,6 +51,7 @@ type authority struct {
 	revoked    bool       // it, or a trusted certificate above it
 	disabledBy *authority // it, a trusted certificate above it, or nil
 	until      time.Time  // its end, or the earlier end of a trusted CA above it
+	valid      periods    // when it lets devices in
 }
 
 // caIdentity tells CAs apart over all tenants: the hash of subject and key.
@@ -152,6 +154,7 @@ func (s *Service) readTenant(name string, old *tenantTrust) (*tenantTrust, error
 	t.findParents()
 	t.markRevoked()
 	t.inheritFromParents()
+	t.findPeriods()
 	t.index()
 	return t, nil
 }

@@ -194,3 +194,52 @@ func TestADeviceUnderTheOwnCAHasTimeToRenew(t *testing.T) {
 		w.wantAlarm(series.Active, series.Critical, "1 device")
 	})
 }
+
+func TestARenewalCountsFromItsBeginning(t *testing.T) {
+	for _, gap := range []time.Duration{time.Second, 10 * oneDay} {
+		synctest.Test(t, func(t *testing.T) {
+			w, old := newWatched(t, 365*oneDay), trusttest.NewCA("Root", nil, validity(-time.Hour, 20*oneDay))
+			renewed := trusttest.NewCA("Root", old, validity(20*oneDay+gap, 3650*oneDay), func(c *x509.Certificate) { c.PublicKey = old.PublicKey })
+			middle, hasGap := trusttest.NewCA("Middle", old), gap > time.Second
+			a, b := old.Issue("a"), middle.Issue("b")
+			w.trust("acme", old, renewed, middle)
+			w.register("acme", "a", "X509", nil)
+			w.register("acme", "b", "X509", nil)
+			direct, below := w.connect(atServer, chain(a)), w.connect(atServer, chain(b))
+			w.wantUsage("acme", old, "1 devices, 0 ending")
+			w.wantUsage("acme", renewed, "0 devices, 0 ending")
+			end, answer := a.NotAfter, "2.01"
+			if hasGap {
+				end, answer = old.NotAfter, "closed: "+endpoint.WhyExpired
+				w.wantAlarm(series.Active, series.Major, "Its renewal is not valid before 2000-01-31")
+			} else if w.runMinute(); len(w.alarms) != 0 {
+				t.Errorf("without a gap: %+v", w.alarms)
+			}
+			<-time.After(21 * oneDay)
+			if s, err := w.watch.Session("acme", w.id("a").Object()); err != nil || !s.NotAfter.Equal(end) {
+				t.Errorf("the session is %+v, %v, want the end %v", s, err, end)
+			}
+			direct.want("a", answer)
+			below.want("b", answer)
+			if hasGap {
+				w.want(atServer, chain(b), "expired for acme")
+				w.wantAlarm(series.Active, series.Critical, "ended on")
+				<-time.After(gap)
+				w.wantAlarm(series.Cleared, series.Critical, "")
+				w.connect(atServer, chain(a))
+			}
+			w.wantUsage("acme", renewed, "1 devices, 0 ending")
+		})
+	}
+}
+
+func TestTheAlarmOfDevicesMentionsIntermediateCAs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, root := newWatched(t, 365*oneDay), trusttest.NewCA("Root", nil)
+		middle := trusttest.NewCA("Middle", root, validity(-time.Hour, 20*oneDay))
+		w.trust("acme", root)
+		w.register("acme", "a", "X509", nil)
+		w.connect(atServer, chain(middle.Issue("a"), middle))
+		w.wantAlarm(series.Active, series.Major, "its certificate, or an intermediate CA that it sends, ends on 2000-01-21")
+	})
+}

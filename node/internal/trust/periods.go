@@ -1,0 +1,95 @@
+package trust
+
+import (
+	"slices"
+	"time"
+)
+
+// period is a time of validity. It includes both of its ends.
+type period struct{ from, until time.Time }
+
+// periods are sorted, and have gaps between them.
+type periods []period
+
+// Continues reports that a certificate with this beginning leaves no gap after an end. Certificates count whole seconds.
+func Continues(begin, end time.Time) bool { return !begin.After(end.Add(time.Second)) }
+
+// join returns the times that are in either list.
+func (list periods) join(other periods) (joined periods) {
+	all := slices.Concat(list, other)
+	slices.SortFunc(all, func(a, b period) int { return a.from.Compare(b.from) })
+	for _, p := range all {
+		if last := len(joined) - 1; last < 0 || !Continues(p.from, joined[last].until) {
+			joined = append(joined, p)
+		} else if p.until.After(joined[last].until) {
+			joined[last].until = p.until
+		}
+	}
+	return joined
+}
+
+// within returns the times of the list at which a certificate with these dates is valid.
+func (list periods) within(from, until time.Time) (cut periods) {
+	for _, p := range list {
+		if p.from.Before(from) {
+			p.from = from
+		}
+		if p.until.After(until) {
+			p.until = until
+		}
+		if !p.from.After(p.until) {
+			cut = append(cut, p)
+		}
+	}
+	return cut
+}
+
+// lastBegun returns the period that has now, or else the last one before now.
+func (list periods) lastBegun(now time.Time) (last period, found bool) {
+	for _, p := range list {
+		if !now.Before(p.from) {
+			last, found = p, true
+		}
+	}
+	return last, found
+}
+
+func (list periods) has(now time.Time) bool {
+	p, found := list.lastBegun(now)
+	return found && !now.After(p.until)
+}
+
+// findPeriods finds when each certificate and each CA lets devices in. A certificate does so while it and
+// an enabled certificate of its trusted issuer are valid. Each round only takes time away, so it ends.
+func (t *tenantTrust) findPeriods() {
+	for _, a := range t.authorities {
+		if a.disabledBy == nil && !a.revoked {
+			a.valid = periods{{a.cert.NotBefore, a.cert.NotAfter}}
+		}
+	}
+	for changed := true; changed; {
+		changed = false
+		for _, a := range t.authorities {
+			if len(a.parents) == 0 || len(a.valid) == 0 {
+				continue
+			}
+			var above periods
+			for _, parent := range a.parents {
+				above = above.join(parent.valid)
+			}
+			left := above.within(a.cert.NotBefore, a.cert.NotAfter)
+			if !slices.EqualFunc(left, a.valid, func(p, q period) bool { return p.from.Equal(q.from) && p.until.Equal(q.until) }) {
+				a.valid, changed = left, true
+			}
+		}
+	}
+	t.valid = map[CAID]periods{}
+	for _, a := range t.authorities {
+		t.valid[a.id()] = t.valid[a.id()].join(a.valid)
+	}
+}
+
+// isEarly reports that a CA will let devices in, but has not begun to.
+func (t *tenantTrust) isEarly(ca CAID, now time.Time) bool {
+	return len(t.valid[ca]) > 0 && now.Before(t.valid[ca][0].from)
+}
