@@ -146,11 +146,13 @@ func certificateStatus(ca *trust.Certificate) string {
 	case ca.Revoked:
 		return "revoked"
 	case time.Now().After(ca.NotAfter.Time):
-		return "expired"
+		return strings.ToLower(ca.Status) + " and expired"
+	case time.Now().Before(ca.NotBefore.Time):
+		return strings.ToLower(ca.Status) + " and not valid before " + ca.NotBefore.UTC().Format(time.RFC3339)
 	case ca.DisabledAbove != "":
 		return "disabled by a CA above it"
 	case ca.HasEndedAbove(time.Now()):
-		return "expired with a CA above it"
+		return strings.ToLower(ca.Status) + " and expired with a CA above it"
 	}
 	return strings.ToLower(ca.Status)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/node/internal/trust"
@@ -54,5 +56,32 @@ func TestABundleAddsOnlyItsNewCAsAndARevocationIsCounted(t *testing.T) {
 	}
 	if out, told := o.run(Done, "certificates", "revoke", "1", "2", "3"); !strings.Contains(out+told, "revoked: 2. Revoked before: 1.") {
 		t.Errorf("it says %q", out+told)
+	}
+}
+
+func TestCertificatesThatAreNotValidNowAreNamed(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{}`) }))
+	defer server.Close()
+	o, file := &office{T: t, url: server.URL}, filepath.Join(t.TempDir(), "x.pem")
+	for _, test := range []struct {
+		begin           time.Duration
+		warning, status string
+	}{{-3 * time.Hour, "ended on", " and expired"}, {-time.Hour, "", ""}, {time.Hour, "is not valid before", " and not valid before"}} {
+		c := trusttest.NewCA("x", nil, func(c *x509.Certificate) {
+			c.NotBefore, c.NotAfter = time.Now().Add(test.begin), time.Now().Add(test.begin+2*time.Hour)
+		})
+		if err := os.WriteFile(file, []byte(c.PEM()), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		out, told := o.run(Done, "devices", "add", "x", "securityMode=X509", "x509ClientCertificate=@"+file)
+		if strings.Contains(out+told, "warning") != (test.warning != "") || !strings.Contains(out+told, test.warning) {
+			t.Errorf("it says %q, want %q", out+told, test.warning)
+		}
+		for _, status := range []string{trust.Enabled, trust.Disabled} {
+			ca := trust.Certificate{Status: status, NotBefore: platform.Timestamp{Time: c.NotBefore}, NotAfter: platform.Timestamp{Time: c.NotAfter}}
+			if got, want := certificateStatus(&ca), strings.ToLower(status)+test.status; !strings.HasPrefix(got, want) {
+				t.Errorf("the status is %q, want %q", got, want)
+			}
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/pemfile"
 	"dormouse/node/internal/certwatch"
 )
 
@@ -37,4 +38,19 @@ func (c *certificatesCommand) listEnding() error {
 		fmt.Fprintf(c.Err, "These are the first of %d devices.\n", usage.Ending)
 	}
 	return err
+}
+
+// warnOfDates warns of each certificate in a device's x509ClientCertificate that is not valid now. It is
+// no error, because the device may have a newer certificate for the same key.
+func (p *people) warnOfDates(text string) {
+	chain, _ := pemfile.Certificates([]byte(text)) // the API judges what cannot be read
+	for _, c := range chain {
+		fault := "ended on " + c.NotAfter.UTC().Format(time.RFC3339)
+		if now := time.Now(); now.Before(c.NotBefore) {
+			fault = "is not valid before " + c.NotBefore.UTC().Format(time.RFC3339)
+		} else if !now.After(c.NotAfter) {
+			continue
+		}
+		_ = p.say("dormouse: warning: the certificate %s %s. A device that shows it now is refused.", shown(c.Subject.String()), fault)
+	}
 }

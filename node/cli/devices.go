@@ -63,7 +63,7 @@ With securityMode=X509, RPK or EST it uses a key pair. @FILE reads a certificate
 func (p *people) addDevice(psk string) error {
 	body := jsontext.AppendString(jsontext.AppendMember([]byte{'{'}, "endpointId"), p.arguments[0])
 	member := func(name, value string) { body = jsontext.AppendString(jsontext.AppendMember(body, name), value) }
-	given, serverMakesKey := map[string]bool{}, false
+	given, serverMakesKey, certificate := map[string]bool{}, false, ""
 	for _, text := range p.arguments[1:] {
 		name, value, ok := strings.Cut(text, "=")
 		file, isFile := strings.CutPrefix(value, "@")
@@ -79,6 +79,9 @@ func (p *people) addDevice(psk string) error {
 			}
 		case name == "x509ClientPrivateKey":
 			return wrong("%s is read from a file: write %s=@FILE", name, name)
+		}
+		if name == "x509ClientCertificate" {
+			certificate = value
 		}
 		given[name] = true
 		serverMakesKey = serverMakesKey || strings.EqualFold(value, string(provision.PSKGenerated))
@@ -116,6 +119,7 @@ func (p *people) addDevice(psk string) error {
 			fmt.Fprintln(p.Out, key)
 		}
 	}
+	p.warnOfDates(certificate)
 	return p.say("%s may register.", shown(p.arguments[0]))
 }
 

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"crypto/x509"
 	"io"
 	"net/http"
 	"net/url"
@@ -77,6 +78,7 @@ type trustedCA struct {
 	Address, Download string
 	State             state
 	End               certificateEnd
+	ValidFrom         *words.Moment // nil once it has begun
 	Devices           string
 }
 
@@ -110,6 +112,13 @@ func (v *visit) newTrustedCA(c *trust.Certificate, usage *certwatch.Usage) trust
 		row.State = state{Icon: "s-held", Kind: "idle", Word: "CA above is disabled"}
 	} else if c.HasEndedAbove(v.clock.Now) {
 		row.State = state{Icon: "s-failed", Kind: "bad", Word: "CA above has ended"}
+	} else if v.clock.Now.After(c.NotAfter.Time) {
+		row.State.Icon, row.State.Kind = "s-held", "idle"
+	}
+	if v.clock.Now.Before(c.NotBefore.Time) {
+		if row.ValidFrom = new(v.clock.Moment(c.NotBefore.Time)); row.State.Kind == "ok" {
+			row.State.Icon, row.State.Kind = "s-late", "late"
+		}
 	}
 	return row
 }
@@ -133,11 +142,17 @@ type endingDeviceRow struct {
 	End    certificateEnd
 }
 
-func showCertificates(v *visit) (view, error) {
+func (v *visit) listTrustedCAs() ([]trust.Certificate, error) {
 	var list struct{ Certificates []trust.Certificate }
+	err := v.get(trust.Path(v.trustTenant()), url.Values{"pageSize": {"2000"}}, &list)
+	return list.Certificates, err
+}
+
+func showCertificates(v *visit) (view, error) {
 	var usage certwatch.Usage
 	tenant := v.trustTenant()
-	if err := v.get(trust.Path(tenant), url.Values{"pageSize": {"2000"}}, &list); err != nil {
+	list, err := v.listTrustedCAs()
+	if err != nil {
 		return view{}, err
 	}
 	if err := v.get(certwatch.UsagePath(tenant), nil, &usage); err != nil {
@@ -147,10 +162,10 @@ func showCertificates(v *visit) (view, error) {
 		certificatesHeader: v.certificatesHeader("No CA is trusted yet"), Tenant: tenant, IsOther: tenant != v.user.Tenant,
 		CanChange: v.can(access.TenantAdmin), CanChoose: v.can(access.PlatformAdmin), EndingOf: words.Count(usage.Ending, "device"),
 	}
-	slices.SortStableFunc(list.Certificates, func(a, b trust.Certificate) int { return a.NotAfter.Compare(b.NotAfter.Time) })
+	slices.SortStableFunc(list, func(a, b trust.Certificate) int { return a.NotAfter.Compare(b.NotAfter.Time) })
 	names := map[string]string{}
-	for i, c := range list.Certificates {
-		row := v.newTrustedCA(&list.Certificates[i], &usage)
+	for i, c := range list {
+		row := v.newTrustedCA(&list[i], &usage)
 		if p.Rows, names[c.Fingerprint] = append(p.Rows, row), c.Name; c.Own {
 			p.Own = &row
 		}
@@ -203,7 +218,7 @@ func (v *visit) formFileOrText() ([]byte, error) {
 	}
 }
 
-// addTrustedCAs adds all certificates of a file or text, or none.
+// addTrustedCAs adds those certificates of a file or text that the tenant does not have: all of them, or none.
 func addTrustedCAs(v *visit) (string, error) {
 	if strings.Contains(v.PostFormValue("text"), "PRIVATE KEY") {
 		v.PostForm.Del("text")
@@ -216,6 +231,17 @@ func addTrustedCAs(v *visit) (string, error) {
 	all, err := pemfile.Certificates(data)
 	if err != nil {
 		return "", invalidInput("That cannot be used: %s.", errortext.Plain(err.Error()))
+	}
+	known, err := v.listTrustedCAs()
+	if err != nil {
+		return "", err
+	}
+	all = slices.DeleteFunc(all, func(c *x509.Certificate) bool {
+		fingerprint := trust.Fingerprint(c)
+		return slices.ContainsFunc(known, func(k trust.Certificate) bool { return k.Fingerprint == fingerprint })
+	})
+	if len(all) == 0 {
+		return "", invalidInput("Nothing was added: each of these certificates is there already.")
 	}
 	var wanted struct {
 		Certificates []map[string]any `json:"certificates"`

@@ -1,14 +1,19 @@
 package ui
 
 import (
+	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
+	"dormouse/node/internal/trust"
+	"dormouse/node/internal/trust/trusttest"
 )
 
 // Below format level 3 the API refuses to list the servers' certificates. The page says why, and has no form.
@@ -23,5 +28,45 @@ func TestServerCertificatesBelowLevel3(t *testing.T) {
 	s.render(w, v, shown)
 	if page := w.Body.String(); !strings.Contains(page, "have certificates for devices") || strings.Contains(page, "Add a certificate") {
 		t.Errorf("the page is %s", page)
+	}
+}
+
+func postCertificateForm(api http.HandlerFunc, form url.Values) *visit {
+	r := httptest.NewRequest(http.MethodPost, certificatesAddress, nil)
+	r.PostForm = form
+	s := &site{Options: Options{Now: time.Now, API: api}}
+	return s.newVisit(r, &access.Principal{Tenant: "acme", Permissions: access.AllPermissions})
+}
+
+func TestAnOldPageOfACASavesOnlyWhatWasChanged(t *testing.T) {
+	c, posted := trust.Certificate{Name: "Meters", Status: trust.Enabled}, url.Values{}
+	for range 2 { // the second form is the one after an error
+		for _, in := range trustedCAForm(postCertificateForm(nil, posted), &c).Inputs {
+			posted.Set(in.Name, in.Value)
+		}
+		posted.Set("do", "save")
+		posted.Set("name", "Meters 2")
+		c.Status, c.AutoRegistration = trust.Disabled, true
+		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || readableJSON(change.body) != `{"name":"Meters 2"}` {
+			t.Errorf("it sends %v, %v", change.body, err)
+		}
+	}
+}
+
+func TestThePageAddsOnlyTheNewCAsOfABundle(t *testing.T) {
+	known, fresh := trusttest.NewCA("Known", nil), trusttest.NewCA("Fresh", nil)
+	var sent []byte
+	api := func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost {
+			sent, _ = io.ReadAll(r.Body)
+		}
+		fmt.Fprintf(w, `{"certificates":[{"fingerprint":%q}]}`, trust.Fingerprint(known.Certificate))
+	}
+	_, err := addTrustedCAs(postCertificateForm(api, url.Values{"text": {known.PEM() + fresh.PEM()}}))
+	if err != nil || strings.Count(string(sent), "BEGIN") != 1 || !strings.Contains(string(sent), fmt.Sprintf("%q", fresh.PEM())) {
+		t.Errorf("it sends %s, %v", sent, err)
+	}
+	if _, err := addTrustedCAs(postCertificateForm(api, url.Values{"text": {known.PEM()}})); err == nil || !strings.Contains(asPageError(err).Message, "there already") {
+		t.Errorf("with nothing new: %v", err)
 	}
 }

@@ -86,7 +86,7 @@ func signCommand(c *trust.Certificate) string {
 }
 
 func trustedCAForm(v *visit, c *trust.Certificate) *changeForm {
-	return v.newChangeForm("save", "Save", "main",
+	form := v.newChangeForm("save", "Save", "main",
 		input{Name: "name", Label: "Name", Value: c.Name, Required: true},
 		input{Name: "status", Label: "Status", Type: "radio", Value: c.Status, Options: []inputOption{
 			{trust.Enabled, "Enabled", "Its devices get in."}, {trust.Disabled, "Disabled", "They are refused, and their sessions end."},
@@ -94,10 +94,24 @@ func trustedCAForm(v *visit, c *trust.Certificate) *changeForm {
 		input{Name: "registers", Label: "Auto-registration", Type: "radio", Value: strconv.FormatBool(c.AutoRegistration), Options: []inputOption{
 			{"false", "Off", "Only devices that you have registered get in."}, {"true", "On", "It registers unknown devices, once it is proven."},
 		}})
+	// The form remembers what it showed first, also after an error.
+	for _, in := range []input{hiddenInput("shown-name", c.Name), hiddenInput("shown-status", c.Status), hiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration))} {
+		if v.PostForm.Get("do") == form.Do {
+			in.Value = v.PostForm.Get(in.Name)
+		}
+		form.Inputs = append(form.Inputs, in)
+	}
+	return form
 }
 
+// saveTrustedCA sends only the fields that the user has changed, so that an old page undoes nobody's change.
 func saveTrustedCA(v *visit) (apiChange, error) {
 	body := map[string]any{"name": v.formText("name"), "status": v.formText("status"), "autoRegistrationEnabled": v.formText("registers") == "true"}
+	for field, member := range map[string]string{"name": "name", "status": "status", "registers": "autoRegistrationEnabled"} {
+		if v.formText(field) == v.formText("shown-"+field) {
+			delete(body, member)
+		}
+	}
 	return apiChange{method: http.MethodPut, path: v.trustedCAPath(), body: body, next: v.trustedCAAddress("saved")}, nil
 }
 
