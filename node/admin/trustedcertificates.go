@@ -90,6 +90,7 @@ var (
 		"fingerprint":      "SHA-1 in hex.",
 		"certInPemFormat":  "DER in base64.",
 		"registersDevices": "It is in force, has autoRegistrationEnabled, and is proven or approved.",
+		"enabledBeside":    "If it is disabled: the fingerprint of an enabled certificate with its subject and key, which still lets its devices in.",
 		"disabledAbove":    "The name of a disabled CA above it, which disables this one too.",
 		"endAbove":         "The end of a trusted CA above it, if that comes before notAfter. It ends this one too.",
 	}).enum("status", "ENABLED DISABLED")

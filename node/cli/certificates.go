@@ -145,6 +145,8 @@ func certificateStatus(ca *trust.Certificate) string {
 	switch {
 	case ca.Revoked:
 		return "revoked"
+	case ca.EnabledBeside != "":
+		return "disabled, but " + ca.EnabledBeside + " with the same key lets its devices in"
 	case time.Now().After(ca.NotAfter.Time):
 		return strings.ToLower(ca.Status) + " and expired"
 	case time.Now().Before(ca.NotBefore.Time):
@@ -218,7 +220,9 @@ func (c *certificatesCommand) add() error {
 			err = cmp.Or(err, c.say("%s is there already.", shown(ca.Name)))
 		}
 		if i == proven {
-			err = cmp.Or(err, c.prove(path, &ca))
+			if failed := c.prove(path, &ca); failed != nil {
+				err = cmp.Or(err, failed, c.say("%s stays in the list, without this proof.", shown(ca.Name)))
+			}
 		} else {
 			err = cmp.Or(err, c.report(&ca))
 		}

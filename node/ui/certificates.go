@@ -106,6 +106,8 @@ func (v *visit) newTrustedCA(c *trust.Certificate, usage *certwatch.Usage) trust
 	}
 	if c.Revoked {
 		row.State = state{Icon: "s-failed", Kind: "bad", Word: "Revoked"}
+	} else if c.EnabledBeside != "" {
+		row.State = state{Icon: "s-late", Kind: "late", Word: "Disabled, but its key is trusted in another certificate"}
 	} else if c.Status == trust.Disabled {
 		row.State = state{Icon: "s-held", Kind: "idle", Word: "Disabled"}
 	} else if c.DisabledAbove != "" {

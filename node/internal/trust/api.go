@@ -52,6 +52,7 @@ type Certificate struct {
 	RegistersDevices bool               `json:"registersDevices"`
 	Revoked          bool               `json:"revoked"`
 	DisabledAbove    string             `json:"disabledAbove,omitempty"`
+	EnabledBeside    string             `json:"enabledBeside,omitempty"`
 	EndAbove         platform.Timestamp `json:"endAbove,omitzero"`
 	Own              bool               `json:"tenantCertificateAuthority"`
 	Subject          string             `json:"subject"`
@@ -121,6 +122,9 @@ func (s *snapshot) view(t *tenantTrust, a *authority) Certificate {
 		v.Status = Disabled
 	} else if a.disabledBy != nil {
 		v.DisabledAbove = a.disabledBy.Name
+	}
+	if other := t.anchors[a.id()]; a.Disabled && other != nil && !other.revoked {
+		v.EnabledBeside = other.fingerprint
 	}
 	if a.until.Before(c.NotAfter) {
 		v.EndAbove = timestamp(a.until)

@@ -146,6 +146,9 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Chang
 			return nil, err
 		}
 		a := &authority{record: r, cert: c, identity: identityOf(c)}
+		if old := t.find(a.identity, func(old *authority) bool { return old.revoked }); old != nil {
+			return nil, backend.Refuse(backend.ErrConflict, "The revoked certificate %s has this subject and key, so this one would let its devices in again. If you want that, remove the revoked one first.", old.fingerprint)
+		}
 		t.inherit(a, w)
 		if err := current.claimRegistration(t, a, &a.record); err != nil {
 			return nil, err

@@ -256,3 +256,18 @@ func FuzzProof(f *testing.F) {
 		}
 	})
 }
+
+func TestARenewalUndoesNothingInSilence(t *testing.T) {
+	w, old := newWorld(t), trusttest.NewCA("Root", nil)
+	renewed := renew(old)
+	w.trust("acme", old, renewed)
+	w.disable("acme", renewed)
+	if shown, _ := w.Get("acme", fingerprint(renewed)); shown.EnabledBeside != fingerprint(old) {
+		t.Errorf("a disabled certificate names %q as the one that lets its devices in", shown.EnabledBeside)
+	}
+	w.must(w.Remove(t.Context(), admin("acme"), fingerprint(renewed)))
+	w.must(w.RevokeFile(t.Context(), admin("acme"), old.Raw))
+	if _, err := w.Add(t.Context(), admin("acme"), trust.Change{PEM: new(renewed.PEM()), Status: new(trust.Enabled)}); err == nil || !strings.Contains(err.Error(), "revoked") {
+		t.Errorf("renewing a revoked CA: %v", err)
+	}
+}
