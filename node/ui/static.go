@@ -12,6 +12,10 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/tdewolff/minify/v2"
+	"github.com/tdewolff/minify/v2/css"
+	"github.com/tdewolff/minify/v2/js"
 )
 
 //go:embed static
@@ -22,8 +26,8 @@ var staticFiles embed.FS
 type staticFile struct {
 	address string
 	kind    string
-	plain   []byte
-	zipped  func() []byte // compresses on first use, so that the program starts fast
+	// These minify and compress on first use, so that the program starts fast.
+	plain, zipped func() []byte
 }
 
 // assets holds the static files by name, and assetsByAddress holds them by URL.
@@ -44,17 +48,28 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 		}
 		sum := sha256.Sum256(b)
 		ext := path.Ext(name)
-		f := &staticFile{plain: b, kind: contentTypeOf(ext), address: Root + "static/" + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
+		f := &staticFile{plain: sync.OnceValue(func() []byte { return minified(name, b) }), kind: contentTypeOf(ext), address: Root + "static/" + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
 		f.zipped = sync.OnceValue(func() []byte {
 			var z bytes.Buffer
 			w, _ := gzip.NewWriterLevel(&z, gzip.BestCompression) // the level is valid
-			w.Write(b)                                            // writing to memory cannot fail
+			w.Write(f.plain())                                    // writing to memory cannot fail
 			w.Close()
 			return z.Bytes()
 		})
 		assets[name], byAddress[f.address] = f, f
 	}
 	return assets, byAddress
+}
+
+// minified returns a stylesheet or script without its comments and blanks, which would count against the
+// weight of each page. Files that come minified keep their bytes, with their licences.
+func minified(name string, source []byte) []byte {
+	shrink := map[string]minify.MinifierFunc{".css": css.Minify, ".js": (&js.Minifier{KeepVarNames: true}).Minify}[path.Ext(name)]
+	var out bytes.Buffer
+	if shrink == nil || strings.Contains(name, ".min.") || shrink(minify.New(), &out, bytes.NewBuffer(bytes.Clone(source)), nil) != nil {
+		return source
+	}
+	return out.Bytes()
 }
 
 // contentTypeOf returns the media type for a file extension. The common ones are fixed here,
@@ -92,8 +107,8 @@ func serveStatic(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", f.kind)
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	h.Set("Vary", "Accept-Encoding")
-	body := f.plain
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && len(f.zipped()) < len(f.plain) {
+	body := f.plain()
+	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && len(f.zipped()) < len(body) {
 		h.Set("Content-Encoding", "gzip")
 		body = f.zipped()
 	}
