@@ -25,7 +25,7 @@ func TestPicture(t *testing.T) {
 	w := open(t, n, size{1440, 860})
 	w.colours("light")
 	w.signIn("admin", apptest.AdminPassword)
-	w.visit(coldStore + "+-room-23") // which has another unit
+	w.visit(coldStore + "+-room-23&instances=all") // room-23 has another unit
 	w.see("with 2 outliers")
 	w.see("Live, n1")
 	picture, err := chromedp.Run(w.ctx, chromedp.CaptureScreenshot())
