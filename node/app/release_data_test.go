@@ -227,7 +227,14 @@ func (d *releaseData) storeDeviceType(t *testing.T, meter *apptest.Device, id id
 	d.do(http.MethodPut, backend.ProtocolsPath+"/3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},
 		"event":{"type":"heard","text":"A value"},"alarm":{"severity":"MAJOR","type":"hot","status":"ACTIVE","text":"Hot","when":{"type":"number","rule":"greater","value":50}}}`)
 	d.await(backend.ProtocolsPath+"/3303", `"hot"`)
-	for _, value := range []float64{21.5, 60, 22, 61, 62} {
+	check(t, apptest.Eventually(func() error { // the mapping reaches the device's owner a moment later
+		sendValue(t, meter, temperature, 21.5)
+		if events := d.do(http.MethodGet, "/event/events?type=heard", ""); !strings.Contains(string(events), "A value") {
+			return fmt.Errorf("the value makes no event: %s", events)
+		}
+		return nil
+	}))
+	for _, value := range []float64{60, 22, 61, 62} {
 		sendValue(t, meter, temperature, value)
 	}
 	sendValue(t, meter, lwm2m.NewPath(3303, 0, 5601), 1)

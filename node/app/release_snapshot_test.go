@@ -65,6 +65,7 @@ func (s *snapshot) read(m *mate, path string) (any, error) {
 		body, err = readSettled(api, list+"?pageSize=2000&"+query)
 	}
 	body = bytes.ReplaceAll(body, []byte(m.api.Base), []byte(s.origin))
+	body = bytes.ReplaceAll(body, []byte("has never come"), []byte("has never connected")) // a sentence for people, in today's words
 	var answer any
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()
