@@ -18,6 +18,8 @@ type Search struct {
 	// What each found device shall show besides the usual. These are no words.
 	WithValues []lwm2m.Path
 	WithGroups bool
+	// NamesOnly says that only the ID and the name of each device are wanted.
+	NamesOnly bool
 }
 
 // Word is one of the conditions.

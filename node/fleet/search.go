@@ -35,7 +35,7 @@ func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backe
 	if err != nil {
 		return found, err
 	}
-	request := searchRequest{Limit: p.Size, After: after, WithGroups: s.WithGroups}
+	request := searchRequest{Limit: p.Size, After: after, WithGroups: s.WithGroups, NamesOnly: s.NamesOnly}
 	for _, path := range shownResources(&s) {
 		request.Values = append(request.Values, path.String())
 		found.Resources = append(found.Resources, describeResource(f.env.ModelOf(f.whose.tenant), path))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -33,6 +34,7 @@ type searchRequest struct {
 	// From format level 3 on.
 	Values     []string `json:"values,omitempty"`     // add the last values of these resources to each device
 	WithGroups bool     `json:"withGroups,omitempty"` // add the names of its groups
+	NamesOnly  bool     `json:"namesOnly,omitempty"`  // a device may come with only its ID and name
 }
 
 // searchResult is one node's answer to a searchRequest, or several answers merged.
@@ -255,6 +257,10 @@ func (l *searcher) fillPage() error {
 			l.result.Upto = &all[i-1]
 			return nil
 		}
+		if d, enough := l.nameFromTable(place.ID); enough {
+			l.result.Devices = append(l.result.Devices, rankedDevice{Place: place, Device: d})
+			continue
+		}
 		r, found, err := l.records(place.ID.Endpoint())
 		if err != nil {
 			return err
@@ -282,6 +288,18 @@ func (l *searcher) fillPage() error {
 		l.result.Upto = &all[len(all)-1]
 	}
 	return nil
+}
+
+// nameFromTable spares the records of a device where only its name is wanted. enough is false if the
+// search depends on its status, which the table may have from a minute ago.
+func (l *searcher) nameFromTable(id ids.Object) (d backend.FoundDevice, enough bool) {
+	byStatus := []words.Key{words.State, words.Waiting, words.Battery, words.Seen, words.Alarm, words.Refused}
+	if !l.args.NamesOnly || slices.ContainsFunc(byStatus, l.needs.Has) {
+		return d, false
+	}
+	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.OfObject(id)]}
+	entry := l.cursor.Find(id)
+	return backend.FoundDevice{ID: id.String(), Name: strings.Clone(entry.Name())}, entry.Knows("name")
 }
 
 // firstPlaces is a sorted list that keeps only the lowest positions.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"runtime"
 	"slices"
+	"time"
 
 	"dormouse/actors/history"
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/fleetseries"
@@ -51,8 +53,12 @@ func (s *Service) countSeries(ctx context.Context, _ owner.Here, d *fleetseries.
 	if err != nil || !found {
 		return part, err
 	}
+	shared, err := s.isShared(d.In)
+	if err != nil {
+		return part, err
+	}
 	for _, id := range d.IDs {
-		_, shapes, err := loadShapes(ctx, &history.Place{State: s.local(), Shard: d.In, Tenant: tenant, Device: id})
+		_, shapes, err := loadShapes(ctx, &history.Place{State: s.local(), Shard: d.In, Tenant: tenant, Device: id}, shared)
 		if err != nil {
 			return part, err
 		}
@@ -69,11 +75,17 @@ func (s *Service) countSeries(ctx context.Context, _ owner.Here, d *fleetseries.
 	return part, nil
 }
 
+// isShared reports whether a shard has had data of several tenants. Only then can a device borrow shapes.
+func (s *Service) isShared(shard ids.Shard) (bool, error) {
+	tenants, err := (&history.Keeper{State: s.local(), Shard: shard}).Tenants()
+	return len(tenants) > 1, err
+}
+
 // loadShapes returns the table of a device's shapes, and all of them with the borrowed ones.
-func loadShapes(ctx context.Context, p *history.Place) (*history.ShapeTable, []series.Shape, error) {
+func loadShapes(ctx context.Context, p *history.Place, shared bool) (*history.ShapeTable, []series.Shape, error) {
 	table, err := p.ShapeTable()
-	if err = cmpErr(err, ctx.Err()); err != nil {
-		return nil, nil, err
+	if err = cmpErr(err, ctx.Err()); err != nil || !shared {
+		return table, table.Own, err
 	}
 	all, err := table.All()
 	return table, all, err
@@ -98,13 +110,17 @@ func (s *Service) readBands(ctx context.Context, _ owner.Here, r *fleetseries.Re
 	if err != nil || !found {
 		return part, err
 	}
+	shared, err := s.isShared(r.In)
+	if err != nil {
+		return part, err
+	}
 	kept := s.kept()
 	for _, id := range r.IDs {
 		device := bandReader{
 			request: r, part: &part, kept: &kept, oldest: max(kept.Oldest(Measurements), first.Start()), end: last.End(),
 			place: history.Place{State: all.State, Shard: r.In, Tenant: tenant, Device: id},
 		}
-		if err := device.read(ctx); err != nil {
+		if err := device.read(ctx, shared); err != nil {
 			return fleetseries.Part{}, err
 		}
 	}
@@ -131,8 +147,8 @@ type trackedColumn struct {
 	track *fleetseries.Track
 }
 
-func (b *bandReader) read(ctx context.Context) error {
-	table, shapes, err := loadShapes(ctx, &b.place)
+func (b *bandReader) read(ctx context.Context, shared bool) error {
+	table, shapes, err := loadShapes(ctx, &b.place, shared)
 	if err != nil {
 		return err
 	}
@@ -142,11 +158,6 @@ func (b *bandReader) read(ctx context.Context) error {
 	}
 	if len(b.tracks) == 0 && len(table.Own) < history.MaxShapes { // beyond that, rows carry their shapes
 		return nil
-	}
-	if b.request.HoldUntil > 0 {
-		if err := b.recall(); err != nil {
-			return err
-		}
 	}
 	if err := b.readRange(ctx); err != nil {
 		return err
@@ -196,10 +207,27 @@ func (b *bandReader) wantedColumns(p *series.Point) (columns []trackedColumn, er
 	return columns, nil
 }
 
-// recall gives each track its last values before the range.
-func (b *bandReader) recall() error {
-	from, read := b.request.Edges.From(), int64(0)
-	for p, err := range b.place.Points(max(from-fleetseries.Lookback, b.oldest), min(from, b.end), true, nil) {
+// earlierValue is a value from shortly before the range.
+type earlierValue struct {
+	track *fleetseries.Track
+	at    int64
+	value series.Number
+}
+
+// recall gives each track its last values before the range. It takes those that were read since start,
+// and looks for older ones if they are not enough.
+func (b *bandReader) recall(recent []earlierValue, start int64) error {
+	for _, v := range slices.Backward(recent) {
+		v.track.Recall(v.at, v.value)
+	}
+	allRecalled := func() bool {
+		return len(b.tracks) > 0 && !slices.ContainsFunc(b.tracks, func(t *fleetseries.Track) bool { return !t.Recalled() })
+	}
+	if allRecalled() {
+		return nil
+	}
+	read := int64(0)
+	for p, err := range b.place.Points(max(b.request.Edges.From()-fleetseries.Lookback, b.oldest), min(start, b.end), true, nil) {
 		if err != nil {
 			return err
 		}
@@ -210,18 +238,28 @@ func (b *bandReader) recall() error {
 		for _, c := range columns {
 			c.track.Recall(p.Time, p.Values[c.at])
 		}
-		done := len(columns) > 0 && !slices.ContainsFunc(b.tracks, func(t *fleetseries.Track) bool { return !t.Recalled() })
-		if read++; done || read == maxRecalled {
+		if read++; allRecalled() || read == maxRecalled {
 			break
 		}
 	}
 	return b.part.CountRead(read)
 }
 
+// readRange begins a little before the range if values are held. Mostly that finds the last values, in a chunk
+// that is parsed anyway.
 func (b *bandReader) readRange(ctx context.Context) error {
-	for p, err := range b.place.Points(max(b.request.Edges.From(), b.oldest), min(b.request.Edges.To(), b.end), false, nil) {
+	from, to, recalled := b.request.Edges.From(), b.request.Edges.To(), b.request.HoldUntil == 0
+	start := from
+	if !recalled {
+		start -= min(time.Hour.Milliseconds(), (to-from)/24)
+	}
+	var recent []earlierValue
+	for p, err := range b.place.Points(max(start, b.oldest), min(to, b.end), false, nil) {
 		if err = cmpErr(err, b.part.CountRead(1)); err == nil && b.part.Read%4096 == 0 {
 			err = ctx.Err()
+		}
+		if err == nil && !recalled && p.Time >= from {
+			recalled, err = true, b.recall(recent, start)
 		}
 		if err != nil {
 			return err
@@ -231,10 +269,15 @@ func (b *bandReader) readRange(ctx context.Context) error {
 			return err
 		}
 		for _, c := range columns {
-			if err := c.track.Add(p.Time, p.Values[c.at]); err != nil {
+			if !recalled {
+				recent = append(recent, earlierValue{c.track, p.Time, p.Values[c.at]})
+			} else if err := c.track.Add(p.Time, p.Values[c.at]); err != nil {
 				return err
 			}
 		}
+	}
+	if !recalled {
+		return b.recall(recent, start)
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (s *Service) selectDevices(ctx context.Context, search words.Search) (selec
 	if len(search.Unknown) > 0 {
 		return all, backend.Refuse(backend.ErrBadRequest, "The filter cannot be read. %s", search.Unknown[0].Text)
 	}
-	search = words.Search{Words: search.Words, Order: words.New} // no device changes its place in this order
+	search = words.Search{Words: search.Words, Order: words.New, NamesOnly: true} // no device changes its place in this order
 	for page := (backend.Page{Size: platform.MaxPageSize}); ; {
 		found, err := s.Finder.Find(ctx, search, page)
 		if err != nil {
