@@ -202,10 +202,9 @@ func TestOMA105(t *testing.T) {
 	each(t, since10, func(t *testing.T, c *client) {
 		_, err := c.node.api.Expect(http.StatusNoContent, http.MethodDelete, platform.ObjectsPath+"/"+c.id.String(), "")
 		check(t, err)
-		old, _ := c.location()
 		c.pass(86400 * time.Second) // its Update
 		c.awaitEvent(device.Registered, 2)
-		location, _ := c.location()
+		location, _ := c.location() // it is drawn at random, so 1 time in 256 it is the old one
 		if refused := locked(c, func() (codes []coap.Code) {
 			for _, e := range c.events {
 				if e.Kind == device.Refused {
@@ -213,8 +212,8 @@ func TestOMA105(t *testing.T) {
 				}
 			}
 			return codes
-		}); !slices.Equal(refused, []coap.Code{coap.NotFound}) || location == old {
-			t.Errorf("refused with %v, registered at %s after %s", refused, location, old)
+		}); !slices.Equal(refused, []coap.Code{coap.NotFound}) {
+			t.Errorf("refused with %v, want one 4.04", refused)
 		}
 		if h := c.node.handleOf(t, location, c.name); !h.registration().Registered {
 			t.Error("not registered")
