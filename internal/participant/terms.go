@@ -1,0 +1,46 @@
+package participant
+
+import "time"
+
+// Kind is what a campaign changes.
+type Kind string
+
+// Kinds. A device follows only the newest campaign of Firmware, and the newest of Profile.
+const (
+	Firmware Kind = "firmware"
+	Command  Kind = "command"
+	Profile  Kind = "profile"
+)
+
+// Terms are what an endpoint must know of a campaign. They do not change after its start.
+type Terms struct {
+	Campaign int64     `json:"campaign"`
+	Kind     Kind      `json:"kind"`
+	Started  time.Time `json:"started"` // it orders campaigns; the ID breaks a tie
+
+	Watch       time.Duration   `json:"watch"` // 0: a success is not watched, and passes at once
+	SilentAfter time.Duration   `json:"silentAfter"`
+	FailAfter   time.Duration   `json:"failAfter"`
+	RetryAfter  []time.Duration `json:"retryAfter,omitempty"` // one for each retry after a network fault
+
+	Keep *Keep `json:"keep,omitempty"` // what the device keeps once it has succeeded
+}
+
+// Keep binds a device to a revision of a profile.
+type Keep struct {
+	Profile    string `json:"profile"`
+	Revision   int64  `json:"revision"`
+	ReportOnly bool   `json:"reportOnly,omitempty"` // drift is shown, and never repaired
+}
+
+// Dismissal takes a device out of a campaign. One that was told to install goes on to its verdict,
+// but is not told again and gets no retry.
+type Dismissal struct {
+	State  State  `json:"state"` // Skipped, Cancelled or Removed
+	Cause  Cause  `json:"cause"`
+	Reason string `json:"reason,omitempty"`
+	// UnlessBegun leaves a device alone that has begun.
+	UnlessBegun bool `json:"unlessBegun,omitempty"`
+	// Forget ends all reports and the watch, because the campaign is being deleted.
+	Forget bool `json:"forget,omitempty"`
+}
