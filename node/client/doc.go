@@ -17,7 +17,7 @@
 //		fmt.Println(m.Time, m.Values)
 //	}
 //
-// Devices, operations, bulk operations, firmware packages and measurements have typed calls.
+// Devices, operations, bulk operations, campaigns, firmware packages and measurements have typed calls.
 // [Client.Get], [Client.Do] and [List] reach every other JSON route, and [Client.Send] streams
 // files.
 //
