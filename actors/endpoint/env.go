@@ -113,6 +113,10 @@ type Env struct {
 	Files func(FileRequest)
 	// Firmware serves firmware jobs; nil: there are no updates.
 	Firmware FirmwareHost
+	// AskPermit asks a campaign for a permit: a *PermitAnswered is posted to the endpoint. It is
+	// called after the commit, concurrently, and must not block. A question may be dropped, because
+	// the endpoint asks again. nil: nothing is permitted.
+	AskPermit func(PermitAsk)
 	// Protocols are the device protocols in force for a tenant, by the name that records
 	// have for it; nil: those built in, with the types of Model. It is called concurrently
 	// and must not block.

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
+	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/fleet"
 	"dormouse/node/internal/quota"
@@ -79,11 +80,24 @@ func (f jobFleet) withinQuota(ctx context.Context, bytes int, store func() error
 
 // QueueWithReceipt implements bulkops.Fleet.
 func (f jobFleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error {
+	return f.withinQuota(ctx, sizeOfOperation(&n), func() error { return f.Fleet.QueueWithReceipt(ctx, at, n, r) })
+}
+
+// JoinCampaign is that of the fleet, within the quota.
+func (f jobFleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error {
+	return f.withinQuota(ctx, sizeOfOperation(n), func() error { return f.Fleet.JoinCampaign(ctx, at, device, n, t, check) })
+}
+
+// sizeOfOperation is what a job reserves for an operation, which may be nil.
+func sizeOfOperation(n *platform.NewOperation) int {
+	if n == nil {
+		return operationBytes
+	}
 	bytes := operationBytes + len(n.Text)
 	for _, fragment := range n.Fragments {
 		bytes += len(fragment.Name) + len(fragment.Raw)
 	}
-	return f.withinQuota(ctx, bytes, func() error { return f.Fleet.QueueWithReceipt(ctx, at, n, r) })
+	return bytes
 }
 
 // RegisterAs implements connector.Devices.

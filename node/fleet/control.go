@@ -109,18 +109,13 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 			err = backend.Refuse(backend.ErrUnprocessable, "deviceId %s is no device.", n.Device)
 		}
 	} else if err == nil {
-		if n, err = n.ForLwM2M(); err == nil {
-			err = f.checkCommandFiles(n)
-		}
-		if err == nil {
-			n, err = f.completeFirmware(ctx, n, false)
-		}
+		n, err = f.prepareForLwM2M(ctx, n)
+	}
+	if err == nil {
+		err = f.checkTenantQueue()
 	}
 	if err != nil {
 		return platform.Operation{}, err
-	}
-	if !f.tenants.Queue(f.whose.tenant, false) {
-		return platform.Operation{}, backend.Refuse(backend.ErrLimit, "The tenant has as many operations that have not ended as it may have.")
 	}
 	if other {
 		if err := format.Require(f.level(), format.Second, "keep operations for agents"); err != nil {
@@ -132,10 +127,8 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		held.passed = true
 		return f.createAgentOperation(ctx, at, n, once(key, time.Now()), receipt, held.release)
 	}
-	submit := &endpoint.Submit{Text: n.Text, Retry: n.Retry, Creator: n.Creator, Once: once(key, time.Now()), Receipt: receipt}
-	if len(n.Fragments) > 0 {
-		submit.Extra = string(n.Fragments.Append(nil))
-	}
+	submit := newSubmit(n)
+	submit.Once, submit.Receipt = once(key, time.Now()), receipt
 	answer := make(chan operationAnswer, 1)
 	submit.Reply = func(op operations.Operation, err error) {
 		if err == nil {
@@ -147,6 +140,33 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 	err = at.Post(e, f.restrictToTenant(submit))
 	held.passed = err == nil
 	return f.awaitOperation(ctx, answer, err)
+}
+
+// prepareForLwM2M turns an operation into a command, and checks its files and firmware.
+func (f *Fleet) prepareForLwM2M(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error) {
+	n, err := n.ForLwM2M()
+	if err == nil {
+		err = f.checkCommandFiles(n)
+	}
+	if err != nil {
+		return n, err
+	}
+	return f.completeFirmware(ctx, n, false)
+}
+
+func (f *Fleet) checkTenantQueue() error {
+	if !f.tenants.Queue(f.whose.tenant, false) {
+		return backend.Refuse(backend.ErrLimit, "The tenant has as many operations that have not ended as it may have.")
+	}
+	return nil
+}
+
+func newSubmit(n platform.NewOperation) *endpoint.Submit {
+	submit := &endpoint.Submit{Text: n.Text, Retry: n.Retry, Creator: n.Creator}
+	if len(n.Fragments) > 0 {
+		submit.Extra = string(n.Fragments.Append(nil))
+	}
+	return submit
 }
 
 type operationAnswer struct {

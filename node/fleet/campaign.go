@@ -1,0 +1,94 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// JoinCampaign hands a device of a shard that this node leads to a campaign. n is nil where the
+// device needs no change. check runs in the device's turn, and its error is returned.
+//
+// If the result is nil, the endpoint has written a report. ErrNotFound means that the device is
+// deleted or another tenant's, and ErrLimit that the tenant may have no further operation now.
+// It waits for the outcome even if ctx ends.
+func (f *Fleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error {
+	if err := format.Require(f.level(), format.Third, "run campaigns"); err != nil {
+		return err
+	}
+	e, err := f.participantOf(device)
+	if err != nil {
+		return err
+	}
+	join := &endpoint.JoinCampaign{Terms: t, Check: check}
+	if n != nil {
+		if join.Operation, err = f.campaignOperation(context.WithoutCancel(ctx), device, *n); err != nil {
+			return err
+		}
+	}
+	answer := make(chan error, 1)
+	join.Reply = func(created bool, err error) {
+		if created {
+			f.tenants.Queue(f.whose.tenant, true)
+		}
+		answer <- err
+	}
+	if err := at.Post(e, f.restrictToTenant(join)); err != nil {
+		return owner.Translate(err)
+	}
+	if err = <-answer; errors.Is(err, endpoint.ErrQueue) { // a limit of this device must not hold up the others
+		return backend.Refuse(backend.ErrConflict, "The device has as many operations that have not ended as it may have.")
+	}
+	return owner.Answered(err)
+}
+
+// participantOf is endpointOf, but refuses a managed object that exists and is no LwM2M device.
+func (f *Fleet) participantOf(device ids.Object) (ids.Endpoint, error) {
+	e, err := f.endpointOf(device)
+	if !errors.Is(err, backend.ErrNotFound) {
+		return e, err
+	}
+	_, exists, unread := f.other(device)
+	switch {
+	case unread != nil:
+		return 0, unread
+	case exists || f.isConnector(device):
+		return 0, backend.Refuse(backend.ErrUnprocessable, "Only LwM2M devices take part in campaigns.")
+	}
+	return 0, err
+}
+
+// campaignOperation checks and completes an operation for one device.
+func (f *Fleet) campaignOperation(ctx context.Context, device ids.Object, n platform.NewOperation) (*endpoint.Submit, error) {
+	n.Device = device
+	n, err := f.prepareForLwM2M(ctx, n)
+	if err == nil {
+		err = f.checkTenantQueue()
+	}
+	return newSubmit(n), err
+}
+
+// DismissFromCampaign takes a device of a shard that this node leads out of a campaign. takesPart
+// is false if its endpoint has no part in the campaign, so no report will follow. It waits for the
+// outcome even if ctx ends.
+func (f *Fleet) DismissFromCampaign(_ context.Context, at owner.Here, device ids.Object, campaign int64, d participant.Dismissal) (takesPart bool, err error) {
+	answer := make(chan error, 1)
+	dismiss := &endpoint.DismissFromCampaign{Campaign: campaign, Dismissal: d, Reply: func(had bool, err error) {
+		takesPart = had
+		answer <- err
+	}}
+	if err := at.Post(device.Endpoint(), f.restrictToTenant(dismiss)); err != nil {
+		return false, owner.Translate(err)
+	}
+	if err = <-answer; errors.Is(err, endpoint.ErrNotFound) {
+		return false, nil
+	}
+	return takesPart, owner.Answered(err)
+}
