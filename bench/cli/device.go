@@ -80,6 +80,7 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.IntVar(&o.Send.History, "send-samples", 1, "samples in each of these, with their times")
 	flags.StringVar((*string)(&o.Fault), "fault", "", fmt.Sprintf("break the specification in one way, for dormouse test-device to find: %v", device.Faults))
 	defineArea(flags, &o.Area)
+	defineTraits(flags, &o.Options)
 	defineFirmware(flags, &o.Firmware)
 	flags.DurationVar(&o.Ramp, "ramp", 0, "time over which the devices start (default: 2ms each)")
 	flags.Uint64Var(&o.Seed, "seed", 0, "repeat the random choices of this seed (default: others each time)")
@@ -119,6 +120,9 @@ func (f *deviceFlags) apply(o *device.FleetOptions) (err error) {
 	}
 	if len(o.Send.Paths) == 0 {
 		o.Send = device.Report{}
+	}
+	if err := checkTraits(&o.Options); err != nil {
+		return err
 	}
 	o.Verbose = o.N <= talkative
 	return f.secure(o)

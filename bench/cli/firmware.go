@@ -24,6 +24,13 @@ func defineFirmware(flags *flag.FlagSet, o *fota.Options) {
 		return nil
 	})
 	flags.IntVar(&o.Times, "firmware-fail-times", 0, "how often it fails so (default: always)")
+	defineShare(flags, "firmware-fail-share", "share of the devices that fail so", &o.Share)
+	flags.Func("firmware-fail-models", "those of --models that fail so, like C (default: all)", func(s string) error {
+		o.Models = splitNames(s)
+		return nil
+	})
+	flags.DurationVar(&o.FaultAfter, "firmware-fail-after", 0, "how long new firmware runs before rolls-back, boot-loop or mute-later (default 20s)")
+	flags.DurationVar(&o.MuteFor, "firmware-mute-for", 0, "after how long a mute device registers again (default: never)")
 	flags.StringVar((*string)(&o.Dialect), "firmware-like", "", fmt.Sprintf("habits of a real client in an update, one of %v (default: that of --like, else as specified)", fota.Dialects))
 	flags.DurationVar(&o.EraseTime, "firmware-erase", 0, "how long the answer to the first block of a push takes")
 	flags.DurationVar(&o.InstallTime, "firmware-install", 0, "how long a device is silent while it installs")

@@ -158,7 +158,7 @@ func (c *Client) finishBootstrap(now time.Time) exchange.Answer {
 	if !c.enrolled {
 		c.enrolled, c.bare, c.attempts = true, false, 0
 		c.at = now.Add(actDelay)
-		c.tell(Event{Kind: Bootstrapped})
+		c.tell(now, Event{Kind: Bootstrapped})
 	}
 	return exchange.Answer{Code: coap.Changed}
 }

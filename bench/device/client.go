@@ -33,6 +33,9 @@ type Client struct {
 	watches    []*watch
 	firmware   *firmware // nil until it is used
 
+	overwritten []overwritten // what drift will undo
+	driftAt     time.Time
+
 	mids    exchange.MIDs
 	answers exchange.Answers
 	upload  exchange.Upload
@@ -88,6 +91,7 @@ func (c *Client) become(v lwm2m.Version) {
 		c.tree.Set(pathMaxPeriod, lwm2m.Integer(int64(max(o.Every, time.Second)/time.Second)))
 	}
 	c.zeroUnset()
+	c.setTraits()
 	c.announceFirmware()
 	if o.Bootstrap != "" {
 		c.becomeBare()
@@ -178,6 +182,9 @@ func (c *Client) Tick(now time.Time) [][]byte {
 // finish does what follows from a changed state, and hands over what is to be
 // sent: answers before notifications, those before requests of our own.
 func (c *Client) finish(now time.Time) [][]byte {
+	if !c.driftAt.IsZero() && !now.Before(c.driftAt) {
+		c.drift(now)
+	}
 	if c.firmware != nil {
 		c.runFirmware(now)
 	}
@@ -192,7 +199,7 @@ func (c *Client) finish(now time.Time) [][]byte {
 
 // Deadline is when Tick must be called, the zero time for never.
 func (c *Client) Deadline() time.Time {
-	next := c.firmwareDeadline()
+	next := earlier(c.firmwareDeadline(), c.driftAt)
 	if c.pushed() {
 		return next
 	}
@@ -231,9 +238,9 @@ func (c *Client) sendEncoded(now time.Time, b []byte) {
 	}
 }
 
-func (c *Client) tell(e Event) {
+func (c *Client) tell(now time.Time, e Event) {
 	if f := c.product.options.Listen; f != nil {
-		e.Endpoint = c.endpoint
+		e.Endpoint, e.Time, e.Cell = c.endpoint, now, c.cell()
 		f(e)
 	}
 }

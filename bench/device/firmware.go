@@ -30,12 +30,15 @@ type firmware struct {
 	*fota.Object
 	held      *coap.Message // the response to a first block, while the flash is erased
 	heldUntil time.Time
+	transfers int  // that were reported as begun
+	receiving bool // the end of the last one is not reported yet
 }
 
 // Firmware is object 5, for those who look at it between two calls.
 func (c *Client) Firmware() *fota.Object {
 	if c.firmware == nil {
-		c.firmware = &firmware{Object: fota.New(&c.product.options.Firmware, c.tree.Value(pathVersion, time.Time{}).Text())}
+		options := c.product.options.Firmware.For(c.seed, c.tree.Value(pathModel, time.Time{}).Text())
+		c.firmware = &firmware{Object: fota.New(options, c.tree.Value(pathVersion, time.Time{}).Text())}
 	}
 	return c.firmware.Object
 }
@@ -141,7 +144,9 @@ func (c *Client) firmwareWritten(now time.Time, nodes []lwm2m.Node) coap.Code {
 func (c *Client) firmwareExecuted(r request) coap.Code {
 	switch r.path {
 	case pathInstall:
-		return c.Firmware().Execute(r.now)
+		code := c.Firmware().Execute(r.now)
+		c.tell(r.now, Event{Kind: ToldToInstall, Code: code})
+		return code
 	case pathCancel:
 		return c.Firmware().Cancel()
 	}
@@ -160,13 +165,31 @@ func (c *Client) runFirmware(now time.Time) {
 	case f.Installing() && o.Deregister:
 		f.Reboot(now)
 		c.watches = nil
-		c.depart(bootTime + o.InstallTime)
+		c.depart(bootTime + max(o.InstallTime, f.MuteFor(now)))
 	default:
 		c.reboot(now, false)
 	}
+	c.reportTransfer(now)
 	c.show(now, pathResult, lwm2m.Integer(int64(f.Result)))
 	c.show(now, pathState, lwm2m.Integer(int64(f.State)))
 	c.show(now, pathVersion, lwm2m.String(f.Version))
+}
+
+// reportTransfer tells the listener when a push or a pull begins or ends.
+func (c *Client) reportTransfer(now time.Time) {
+	f := c.firmware
+	began := f.transfers != f.Transfers
+	if began && f.receiving {
+		c.tell(now, Event{Kind: TransferEnded})
+	}
+	if began {
+		f.transfers, f.receiving = f.Transfers, true
+		c.tell(now, Event{Kind: TransferBegan})
+	}
+	if f.receiving && !f.Receiving() {
+		f.receiving = false
+		c.tell(now, Event{Kind: TransferEnded})
+	}
 }
 
 func (c *Client) show(now time.Time, p lwm2m.Path, v lwm2m.Value) {
@@ -186,7 +209,7 @@ func (c *Client) rebootFirmware(now time.Time) (longer time.Duration) {
 	}
 	f.held, f.heldUntil = nil, time.Time{}
 	f.Reboot(now)
-	return longer
+	return max(longer, f.MuteFor(now))
 }
 
 func (c *Client) firmwareDeadline() time.Time {

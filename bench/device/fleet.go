@@ -19,7 +19,7 @@ import (
 
 // FleetOptions say which devices to run and where.
 type FleetOptions struct {
-	Options               // Listen belongs to the fleet
+	Options               // several goroutines call its Listen
 	Address string        // host and port of the server; of several, between commas, each device has one
 	N       int           // devices; 0: one
 	Prefix  string        // of their names, which go on with a number from 0
@@ -93,7 +93,7 @@ func (o *FleetOptions) endpoint(i int) string {
 // open makes the devices and their sockets.
 func (f *Fleet) open() error {
 	o := f.options
-	o.Listen = f.tally.listen
+	o.Listen = f.listen
 	first, _, _ := strings.Cut(o.Address, ",")
 	o.Server = "coap://" + first
 	if o.Security != nil {
@@ -117,7 +117,7 @@ func (f *Fleet) open() error {
 		return err
 	}
 	if o.Security != nil || o.Bootstrap != "" {
-		f.guard = newGuard(o.Security, &f.readers, f.tally.listen)
+		f.guard = newGuard(o.Security, &f.readers, f.listen)
 	}
 	for range min(runtime.GOMAXPROCS(0), o.N) {
 		w := newWorker()
@@ -135,6 +135,14 @@ func (f *Fleet) open() error {
 		f.workers[i%len(f.workers)].add(client, conn)
 	}
 	return nil
+}
+
+// listen hands an event to the tally, and to the caller's listener.
+func (f *Fleet) listen(e Event) {
+	f.tally.listen(e)
+	if f.options.Listen != nil {
+		f.options.Listen(e)
+	}
 }
 
 // resolve finds the servers of a list.

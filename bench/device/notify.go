@@ -136,7 +136,7 @@ func (c *Client) sendNotification(now time.Time, w *watch, con bool, r report.Re
 		c.watchAcknowledgement(now, m, w, r)
 	}
 	c.counters.Notifications++
-	c.tell(Event{Kind: Notified, Path: w.Paths[0].String()})
+	c.tell(now, Event{Kind: Notified, Path: w.Paths[0].String()})
 }
 
 // end tells of the end of an observation by an error (RFC 7641 section 4.2).

@@ -23,8 +23,10 @@ func (c *Client) write(r request, replace bool) exchange.Answer {
 	if code != coap.Empty {
 		return exchange.Answer{Code: code}
 	}
+	before := c.snapshot(nodes)
 	if code = access.Write(c.tree, r.path, nodes, replace, r.now); code == coap.Changed {
 		access.Received(c.tree, nodes)
+		c.settingsWritten(r.now, nodes, before)
 		code = c.firmwareWritten(r.now, nodes)
 	}
 	return exchange.Answer{Code: code}
@@ -36,8 +38,10 @@ func (c *Client) writeComposite(r request) exchange.Answer {
 	if code != coap.Empty {
 		return exchange.Answer{Code: code}
 	}
+	before := c.snapshot(nodes)
 	if code = access.WriteComposite(c.tree, nodes, r.now); code == coap.Changed {
 		access.Received(c.tree, nodes)
+		c.settingsWritten(r.now, nodes, before)
 		code = c.firmwareWritten(r.now, nodes)
 	}
 	return exchange.Answer{Code: code}

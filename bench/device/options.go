@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -58,6 +59,15 @@ type Options struct {
 	Every time.Duration
 	// Area is where the devices are, as their object 6 reports it.
 	Area objects.Area
+	// Models are values of /3/0/1, of which each device draws one by its seed; nil: "Simulated Sensor".
+	Models []string
+	// Cells is how many radio cells the devices share. Each draws its /4/0/8, from 1 to Cells,
+	// by its seed; 0: all are in cell 26230.
+	Cells int
+	// Zone is /3/0/15, like "Europe/Berlin". One like "+02:00" is /3/0/14, with an empty /3/0/15.
+	Zone string
+	// Drift is when the device undoes written settings; zero: never.
+	Drift Drift
 	// Confirmable: notifications are CON where no attribute says otherwise.
 	Confirmable bool
 	// ObservesOnlyResources: an Observe of an object or an instance gets 4.05, and so does
@@ -149,8 +159,15 @@ func (o Options) validate() error {
 		return fmt.Errorf("device: blocks of %d bytes, want 16 to 1024", o.BlockSize)
 	case o.Root != "" && (o.Root[0] != '/' || strings.HasSuffix(o.Root, "/")):
 		return fmt.Errorf("device: root %q, want one like /lwm2m", o.Root)
+	case o.Cells < 0:
+		return fmt.Errorf("device: %d radio cells, want 0 or more", o.Cells)
 	}
-	if err := o.Firmware.Validate(); err != nil {
+	for _, model := range o.Firmware.Models {
+		if !slices.Contains(o.Models, model) {
+			return fmt.Errorf("device: firmware fails on model %q, but the devices have the models %q", model, o.Models)
+		}
+	}
+	if err := cmp.Or(o.Firmware.Validate(), o.Drift.validate()); err != nil {
 		return err
 	}
 	return o.Send.validate(o.Version)
@@ -178,8 +195,11 @@ type Event struct {
 	Kind     EventKind
 	Endpoint string
 	Method   coap.Code // Served
-	Path     string    // Served: what was asked for; Registered: the location; Notified: what was observed; Shaken, ShakeFailed: more in words
-	Code     coap.Code // Served: of the answer; Refused: of the server, Empty for none
+	Path     string    // Served: what was asked for; Registered: the location; Notified: what was observed; Shaken, ShakeFailed: more in words; Written, Drifted: the setting
+	Code     coap.Code // Served, ToldToInstall: of the answer; Refused: of the server, Empty for none
+	Value    string    // Written
+	Time     time.Time // by the device's clock; zero in the events of DTLS
+	Cell     int       // the device's number among Options.Cells, 0 without
 }
 
 // EventKind tells events apart.
@@ -204,10 +224,17 @@ const (
 	NonceReused // the server used a nonce twice
 
 	Lost // the server that a bootstrap named cannot be found
+
+	TransferBegan // of a firmware package, by push or pull
+	TransferEnded // with the whole package, or without
+	ToldToInstall // an Execute of /5/0/2, also a refused one
+	Written       // the server wrote a setting
+	Drifted       // the device undid that
 )
 
 var eventNames = [...]string{"", "registered", "updated", "de-registered", "refused", "served", "notified", "sent", "rebooted", "bootstrapped",
-	"handshake done", "handshake failed", "rebound", "nonce used twice", "server not found"}
+	"handshake done", "handshake failed", "rebound", "nonce used twice", "server not found",
+	"began a transfer", "ended a transfer", "told to install", "written", "drifted"}
 
 // String is the event in words.
 func (k EventKind) String() string { return eventNames[k] }

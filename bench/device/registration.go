@@ -106,6 +106,9 @@ func (c *Client) depart(d time.Duration) {
 // void: it has no observations any more.
 func (c *Client) register(now time.Time) {
 	c.watches, c.notice, c.location, c.offline = nil, nil, "", false
+	if c.product.options.Drift.AtRegister {
+		c.drift(now)
+	}
 	c.offered = c.terms(now)
 	m := c.product.manner
 	r := query.Registration{

@@ -107,7 +107,7 @@ func (c *Client) sendAnswered(now time.Time, code coap.Code) {
 	switch {
 	case code.IsSuccess():
 		c.counters.Sends++
-		c.tell(Event{Kind: Sent})
+		c.tell(now, Event{Kind: Sent})
 	case code == coap.NotFound && c.phase == registered:
 		c.wait(now, 0)
 	}

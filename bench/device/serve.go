@@ -39,7 +39,7 @@ func (c *Client) serve(now time.Time, m *coap.Message) {
 	if !c.forgetsAnswer(m) {
 		c.answers.Remember(now, serverPeer, m.MessageID, m.Type == coap.Confirmable, encoded)
 	}
-	c.tell(Event{Kind: Served, Method: m.Code, Path: "/" + m.Path(), Code: code})
+	c.tell(now, Event{Kind: Served, Method: m.Code, Path: "/" + m.Path(), Code: code})
 }
 
 // request is a request of the server with its whole body.

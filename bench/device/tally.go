@@ -88,6 +88,10 @@ func (e Event) String() string {
 		return fmt.Sprintf("%s: %s: %s", e.Endpoint, e.Kind, e.Path)
 	case Notified:
 		return fmt.Sprintf("%s: %s of %s", e.Endpoint, e.Kind, e.Path)
+	case Written:
+		return fmt.Sprintf("%s: %s %s = %s", e.Endpoint, e.Kind, e.Path, e.Value)
+	case Drifted:
+		return fmt.Sprintf("%s: %s at %s", e.Endpoint, e.Kind, e.Path)
 	case Refused:
 		if e.Code == coap.Empty {
 			return fmt.Sprintf("%s: no answer", e.Endpoint)

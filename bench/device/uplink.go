@@ -95,7 +95,7 @@ func (c *Client) reboot(now time.Time, factory bool) {
 	}
 	c.wait(now, bootTime+c.rebootFirmware(now))
 	c.counters.Reboots++
-	c.tell(Event{Kind: Rebooted})
+	c.tell(now, Event{Kind: Rebooted})
 }
 
 // wait makes the device register after a while.
@@ -142,7 +142,7 @@ func (c *Client) take(now time.Time, out exchange.Out) {
 	}
 	if !code.IsSuccess() {
 		c.counters.Refused++
-		c.tell(Event{Kind: Refused, Code: code})
+		c.tell(now, Event{Kind: Refused, Code: code})
 	}
 	switch c.asked {
 	case toRegister:
@@ -153,7 +153,7 @@ func (c *Client) take(now time.Time, out exchange.Out) {
 		c.bootstrapAnswered(now, code, &out.Result.Response)
 	case toLeave:
 		if code.IsSuccess() {
-			c.tell(Event{Kind: Deregistered})
+			c.tell(now, Event{Kind: Deregistered})
 		}
 		c.left(now)
 	case toReport:
@@ -187,7 +187,7 @@ func (c *Client) becomeRegistered(now time.Time, location string) {
 		c.sendAt = now.Add(s.Every)
 	}
 	c.counters.Registrations++
-	c.tell(Event{Kind: Registered, Path: location})
+	c.tell(now, Event{Kind: Registered, Path: location})
 }
 
 // updateAnswered registers again where the registration is lost. A server that
@@ -197,7 +197,7 @@ func (c *Client) updateAnswered(now time.Time, code coap.Code) {
 		c.agreed, c.offline = c.offered, false
 		c.scheduleUpdate(now)
 		c.counters.Updates++
-		c.tell(Event{Kind: Updated, Path: c.location})
+		c.tell(now, Event{Kind: Updated, Path: c.location})
 		return
 	}
 	c.wait(now, 0)

@@ -1,6 +1,7 @@
 package fota
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"hash"
 	"strings"
@@ -36,6 +37,7 @@ const (
 const (
 	rebootDelay = time.Second      // after Execute, so that its answer is out first
 	crashAfter  = 20 * time.Second // of a firmware that does not stay up
+	forever     = 100 * 365 * 24 * time.Hour
 )
 
 // Object is /5/0 of one device. It reads no clock.
@@ -43,6 +45,7 @@ type Object struct {
 	State, Result int
 	Version       string     // of the firmware that runs
 	Executed      [][32]byte // SHA-256 of each image that it was told to install
+	Transfers     int        // pushes and pulls that it has begun
 
 	options *Options
 	strikes int
@@ -61,6 +64,8 @@ type Object struct {
 	rebootAt   time.Time
 	rollBackTo string
 	loops      bool
+	fallsMute  bool // at the next reboot
+	muteUntil  time.Time
 }
 
 // New is the object of a device that runs a version.
@@ -123,6 +128,12 @@ func (o *Object) Cancel() coap.Code {
 // Installing reports that the next reboot installs the package.
 func (o *Object) Installing() bool { return o.State == stateUpdating }
 
+// Receiving reports a push or a pull that is under way.
+func (o *Object) Receiving() bool { return o.State == stateDownloading || o.Busy() }
+
+// MuteFor is how much longer the device says and hears nothing. Ask after each Reboot.
+func (o *Object) MuteFor(now time.Time) time.Duration { return max(o.muteUntil.Sub(now), 0) }
+
 // Reboot loses a download under way, and installs what was executed.
 func (o *Object) Reboot(now time.Time) {
 	o.rebootAt, o.nextBlock, o.appending, o.body = time.Time{}, 0, false, nil
@@ -130,6 +141,11 @@ func (o *Object) Reboot(now time.Time) {
 	case o.Installing():
 		o.install()
 		now = now.Add(o.options.InstallTime)
+		if o.has(Mute) {
+			o.muteUntil = now.Add(cmp.Or(o.options.MuteFor, forever))
+		}
+	case o.fallsMute:
+		o.fallsMute, o.muteUntil = false, now.Add(cmp.Or(o.options.MuteFor, forever))
 	case o.rollBackTo != "":
 		o.Version, o.rollBackTo = o.rollBackTo, ""
 	case o.State == stateDownloading:
@@ -138,8 +154,8 @@ func (o *Object) Reboot(now time.Time) {
 	if o.zephyr() {
 		o.idle(resultNone)
 	}
-	if o.loops || o.rollBackTo != "" {
-		o.rebootAt = now.Add(crashAfter)
+	if o.loops || o.fallsMute || o.rollBackTo != "" {
+		o.rebootAt = now.Add(cmp.Or(o.options.FaultAfter, crashAfter))
 	}
 }
 
@@ -154,7 +170,7 @@ func (o *Object) install() {
 	case o.has(RollsBack):
 		o.rollBackTo = o.Version
 	}
-	o.loops = o.has(BootLoop)
+	o.loops, o.fallsMute = o.has(BootLoop), o.has(MuteLater)
 	line, _, _ := strings.Cut(o.head, "\n")
 	if version, named := strings.CutPrefix(line, "version="); named {
 		o.Version = strings.TrimSpace(version)

@@ -6,9 +6,12 @@
 package fota
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"dormouse/bench/internal/lot"
 )
 
 // Options say how the object behaves. The zero value takes a push and installs it.
@@ -20,6 +23,11 @@ type Options struct {
 	Fail  int // the result that an update ends with, 2 to 11; 0: none
 	Fault Fault
 	Times int // that Fail and Fault strike; 0: always
+
+	Share      float64       // of the devices that Fail and Fault strike, drawn by their seeds; 0: all
+	Models     []string      // that they strike, by /3/0/1; nil: all
+	FaultAfter time.Duration // how long new firmware runs before RollsBack, BootLoop or MuteLater; 0: 20 s
+	MuteFor    time.Duration // after which a mute device registers again; 0: never
 
 	EraseTime   time.Duration // between the empty ACK of the first block and its response
 	InstallTime time.Duration // in which the device is silent, beyond a reboot
@@ -73,12 +81,14 @@ const (
 	BootsOld       Fault = "boots-old"       // result 0 and the old version
 	RollsBack      Fault = "rolls-back"      // success, then a reboot into the old version
 	BootLoop       Fault = "boot-loop"       // success, then reboots without end
+	Mute           Fault = "mute"            // 2.04 for Execute, and is not heard again
+	MuteLater      Fault = "mute-later"      // success, then is not heard again
 )
 
 // Faults are all of them.
 var Faults = []Fault{
 	NeverFetches, Stalls, Misfit, IgnoresReset, RefusesExecute, IgnoresExecute,
-	InstallsAlone, Hangs, KeepsVersion, BootsOld, RollsBack, BootLoop,
+	InstallsAlone, Hangs, KeepsVersion, BootsOld, RollsBack, BootLoop, Mute, MuteLater,
 }
 
 // Validate answers with a sentence about what cannot be.
@@ -94,8 +104,22 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("device: firmware fault %q, want a result from 2 to 11 or one of %v", o.Fault, Faults)
 	case o.Fail != 0 && (o.Fail < resultNoRoom || o.Fail > resultDeferred):
 		return fmt.Errorf("device: firmware result %d, want 2 to 11", o.Fail)
+	case !(o.Share >= 0 && o.Share <= 1):
+		return fmt.Errorf("device: firmware fails in a share of %v, want 0 to 1", o.Share)
+	case o.FaultAfter < 0 || o.MuteFor < 0:
+		return errors.New("device: the times of a firmware fault must be positive")
 	}
 	return nil
+}
+
+// For returns the options of one device. They have no failure if Share or Models spare it.
+func (o *Options) For(seed uint64, model string) *Options {
+	if lot.Fails.Hits(seed, o.Share) && (len(o.Models) == 0 || slices.Contains(o.Models, model)) {
+		return o
+	}
+	spared := *o
+	spared.Fail, spared.Fault = 0, ""
+	return &spared
 }
 
 // Method is the value of /5/0/9.

@@ -99,6 +99,7 @@ func (o *Object) outOfOrder(offset int) coap.Code {
 func (o *Object) begin() {
 	o.State, o.Result, o.size, o.head, o.download = stateDownloading, resultNone, 0, "", nil
 	o.image.Reset()
+	o.Transfers++
 }
 
 // failsWith drops the package where the options ask for one of the results.
