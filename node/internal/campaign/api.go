@@ -115,7 +115,7 @@ type CauseCount struct {
 
 // Shared is a trait that most devices of a cause have, and most of the others have not.
 type Shared struct {
-	Word   string `json:"word"` // hw, fw, type or cell
+	Word   string `json:"word"` // hw, hwrev, fw, type or cell
 	Value  string `json:"value"`
 	Filter string `json:"filter"` // for exclude
 	// Count of the Of devices that were looked at have it.

@@ -10,6 +10,7 @@ import (
 // not known.
 type Traits struct {
 	Hardware string `json:"hw,omitempty"`
+	Revision string `json:"hwrev,omitempty"` // of the hardware, /3/0/18
 	Firmware string `json:"fw,omitempty"`
 	Type     string `json:"type,omitempty"`
 	Cell     string `json:"cell,omitempty"`
