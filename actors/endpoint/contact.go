@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
+	"dormouse/internal/desired"
 )
 
 // Contact is the record of an endpoint that is written with every message
@@ -45,6 +46,9 @@ type Contact struct {
 	SignedOff  bool // the device ended its registration by itself
 	Updating   bool // it has a firmware job
 
+	Desired    desired.State // of the profile that it keeps
+	DesiredDue bool          // that profile asks for a Read, a repair or a change of its alarm
+
 	// Of endpoints that DTLS protects.
 	Bare     bool        // there is no registration record: the endpoint has credentials, and perhaps a session
 	Secured  bool        // it has credentials: plain CoAP is refused
@@ -56,11 +60,12 @@ type Contact struct {
 }
 
 // Versions of the record. A later one is written where there is something that the one
-// before it cannot say; the third belongs to the second format level.
+// before it cannot say; the third belongs to the second format level, and the fourth to the third.
 const (
 	contactVersion1 = 1
 	contactVersion2 = 2
 	contactVersion3 = 3
+	contactVersion4 = 4
 )
 
 // Second byte of flags, from version 2 on.
@@ -87,6 +92,14 @@ const (
 	contactUpdating
 
 	contactKeyPairShift = iota // the two highest bits are the KeyPairMode; from format level 3 on
+)
+
+// Fourth byte of flags, of version 4.
+const (
+	contactDesired    byte = 7 // the three lowest bits are a desired.State
+	contactDesiredDue byte = 8
+
+	contactFourth = contactDesired | contactDesiredDue // all that are known
 )
 
 const (
@@ -132,7 +145,9 @@ func (c *Contact) Append(dst []byte) []byte {
 	if len(c.Marks) > 0 {
 		flags |= contactMarks
 	}
-	if more, last := c.more(), c.last(); more&contactData != 0 || last != 0 {
+	if more, last, fourth := c.more(), c.last(), c.fourth(); fourth != 0 {
+		dst = append(dst, contactVersion4, flags, more, last, fourth)
+	} else if more&contactData != 0 || last != 0 {
 		dst = append(dst, contactVersion3, flags, more, last)
 	} else if more != 0 {
 		dst = append(dst, contactVersion2, flags, more)
@@ -211,6 +226,21 @@ func (c *Contact) last() (flags byte) {
 	return flags | byte(c.KeyPair)<<contactKeyPairShift
 }
 
+// fourth is the fourth byte of flags, 0 where version 3 says all.
+func (c *Contact) fourth() byte {
+	flags := byte(c.Desired)
+	if c.DesiredDue {
+		flags |= contactDesiredDue
+	}
+	return flags
+}
+
+// parseFourth reports whether it knows all flags.
+func (c *Contact) parseFourth(flags byte) bool {
+	c.Desired, c.DesiredDue = desired.State(flags&contactDesired), flags&contactDesiredDue != 0
+	return flags&^contactFourth == 0 && c.Desired.Valid()
+}
+
 // Parse reads what Append wrote into c. Answers, Data, Session and Secret alias b.
 func (c *Contact) Parse(b []byte) error {
 	*c = Contact{}
@@ -219,16 +249,19 @@ func (c *Contact) Parse(b []byte) error {
 	if version != contactVersion1 {
 		more = f.Byte()
 	}
-	if version < contactVersion1 || version > contactVersion3 || version < contactVersion3 && more&^contactMore != 0 {
+	if version < contactVersion1 || version > contactVersion4 || version < contactVersion3 && more&^contactMore != 0 {
 		return ErrRecord
 	}
-	if version == contactVersion3 {
+	if version >= contactVersion3 {
 		last = f.Byte()
 		if c.KeyPair = KeyPairMode(last >> contactKeyPairShift); c.KeyPair != 0 && more&contactSecured == 0 {
 			return ErrRecord
 		}
 		c.Unread, c.Missing, c.SignedOff = last&contactUnread != 0, last&contactMissing != 0, last&contactSignedOff != 0
 		c.Updating = last&contactUpdating != 0
+	}
+	if version == contactVersion4 && !c.parseFourth(f.Byte()) {
+		return ErrRecord
 	}
 	c.Bare, c.Secured, c.Unproven = more&contactBare != 0, more&contactSecured != 0, more&contactUnproven != 0
 	c.Suspended, c.Verbose = more&contactSuspended != 0, more&contactVerbose != 0

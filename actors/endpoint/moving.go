@@ -32,7 +32,7 @@ func (e *Endpoint) heardFrom(d *Datagram, contents []session.Content, fx *Effect
 		return false
 	}
 	fx.notice(AddressMoved, e.name(), d.Path.Peer.String())
-	e.secure.left = e.at.Path.Peer
+	e.secure.left = new(e.at.Path.Peer)
 	e.at.Path, e.at.Unproven = d.Path, true
 	e.secure.heard, e.secure.sent = int32(len(d.Buffer)), 0
 	return false

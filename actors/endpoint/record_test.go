@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
+	"dormouse/internal/desired"
 )
 
 // at is a time as records keep it: whole milliseconds.
@@ -199,6 +200,7 @@ func contacts() []struct {
 		{"registered by DTLS", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Secured: true, Session: []byte{0x12, 64, 0}, Secret: []byte{1}}, "02100af4dbd8efb268000000c0000201163300003c000000031240000101"},
 		{"to be read, and missing", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Unread: true, Missing: true}, "03100003f4dbd8efb268000000c0000201163300003c000000"},
 		{"signed off, with beats", Contact{LastContact: at, LastUpdate: at, Path: v4, Lifetime: 60, SignedOff: true, Beats: busyBeats()}, "0300000cf4dbd8efb268000000c0000201163300003c0000007f589d627589d62704081627ff7f"},
+		{"drifted from its profile", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Desired: desired.Drifted, DesiredDue: true}, "041000000bf4dbd8efb268000000c0000201163300003c000000"},
 		{"with what it reported", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Missing: true, Data: []byte{1, 2}}, "03108002f4dbd8efb268000000c0000201163300003c000000020102"},
 	}
 }
@@ -220,7 +222,9 @@ func TestContactBothWaysAndCut(t *testing.T) {
 			t.Errorf("%s: %+v\nwant %+v", tc.name, got, tc.contact)
 		}
 		version := byte(contactVersion1)
-		if tc.contact.last() != 0 || len(tc.contact.Data) > 0 {
+		if tc.contact.fourth() != 0 {
+			version = contactVersion4
+		} else if tc.contact.last() != 0 || len(tc.contact.Data) > 0 {
 			version = contactVersion3
 		} else if tc.contact.more() != 0 {
 			version = contactVersion2

@@ -21,9 +21,9 @@ type secure struct {
 	// Since the peer is Unproven at its path: bytes of datagrams. A node that was
 	// restarted does not know, and begins at none.
 	heard, sent int32
-	left        netip.AddrPort // where it was before, until an Update is told of
-	withheld    bool           // the request under way is too long for what was heard
-	ping        uint16         // message ID of the newest probe
+	left        *netip.AddrPort // where it was before, until an Update is told of; nil: it has not moved
+	withheld    bool            // the request under way is too long for what was heard
+	ping        uint16          // message ID of the newest probe
 	pinging     bool
 }
 

@@ -1,7 +1,6 @@
 package endpoint
 
 import (
-	"net/netip"
 	"slices"
 	"time"
 
@@ -33,8 +32,8 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	changed, before := "", e.at.Path.Peer
-	if e.secure.left.IsValid() {
-		before, e.secure.left = e.secure.left, netip.AddrPort{}
+	if left := e.secure.left; left != nil && left.IsValid() {
+		before, e.secure.left = *left, nil
 	}
 	if len(m.Payload) > 0 || hasQuery(m) {
 		was := e.outline()
