@@ -2,9 +2,9 @@ package words
 
 import "strings"
 
-// nearest is the name that somebody may have meant, "" for none: one letter is wrong, too
+// Nearest is the name that somebody may have meant, "" for none: one letter is wrong, too
 // many, missing or in its neighbour's place; in long names two.
-func nearest(said string, list []string) (best string) {
+func Nearest(said string, list []string) (best string) {
 	said = strings.ToLower(said)
 	least := 3
 	for _, name := range list {

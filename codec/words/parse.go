@@ -83,7 +83,7 @@ func keyOf(t *token) (Key, *Unknown) {
 	meant, known := others[name]
 	suggest := names[meant]
 	if !known {
-		suggest = nearest(name, names[1:])
+		suggest = Nearest(name, names[1:])
 	}
 	if suggest == "" {
 		t.values[0].said = t.key + ":" + t.values[0].said
@@ -158,7 +158,7 @@ func choose(said string, list []string) (place int, suggest string, ok bool) {
 			return i, "", true
 		}
 	}
-	return 0, nearest(said, list), false
+	return 0, Nearest(said, list), false
 }
 
 // parseAge reads 90s, 30m, 12h, 2d, 1w.

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
 )
 
 // selector finds the devices of a selection, a page at a time. A device may come twice.
@@ -41,27 +42,11 @@ func (s selector) run(ctx context.Context, what *platform.BulkSelection) error {
 	return nil
 }
 
-// parseFilter is stricter than the list of devices, which leaves a wrong word out: here that
-// would send the operation to more devices than were meant.
-func parseFilter(text string) (search words.Search, err error) {
-	if text == platform.AllDevices {
-		return search, nil
-	}
-	switch search, err = words.Parse(text); {
-	case err != nil:
-	case len(search.Unknown) > 0:
-		err = backend.Refuse(backend.ErrUnprocessable, "filter: %s", search.Unknown[0].Text)
-	case len(search.Words) == 0:
-		err = backend.Refuse(backend.ErrUnprocessable, "The filter has no condition. Use %q for all devices.", platform.AllDevices)
-	}
-	return search, err
-}
-
 // askAgain is the pause before a page is asked for again that lacked some shards.
 const askAgain = 200 * time.Millisecond
 
 func (s selector) filter(ctx context.Context, text string) error {
-	search, err := parseFilter(text)
+	search, err := campaign.ParseFilter(text)
 	if err != nil {
 		return err
 	}

@@ -109,8 +109,13 @@ type Wave struct {
 
 // Bounds of a plan.
 const (
-	MaxWaves  = 20 // after the canary, and before the one that is added for the rest
-	MaxCanary = 1000
+	MaxWaves          = 20 // after the canary, and before the one that is added for the rest
+	MaxCanary         = 1000
+	MaxName           = 100 // characters
+	MaxRetries        = 10
+	MaxWait           = 365 * 24 * time.Hour // of each duration
+	MaxLimit          = 1_000_000            // of each limit but BytesPerSecond
+	MaxBytesPerSecond = 1 << 40
 )
 
 // StopRule pauses a campaign when the bad devices of a wave are at least Least plus Percent of the

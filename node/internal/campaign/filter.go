@@ -1,0 +1,51 @@
+package campaign
+
+import (
+	"regexp"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+// ParseFilter is stricter than the list of devices, which leaves a wrong word out: here that
+// would send the operation to more devices than were meant.
+func ParseFilter(text string) (search words.Search, err error) {
+	if text == platform.AllDevices {
+		return search, nil
+	}
+	switch search, err = words.Parse(text); {
+	case err != nil:
+	case len(search.Unknown) > 0:
+		err = backend.Refuse(backend.ErrUnprocessable, "filter: %s", search.Unknown[0].Text)
+	case len(search.Words) == 0:
+		err = backend.Refuse(backend.ErrUnprocessable, "The filter has no condition. Use %q for all devices.", platform.AllDevices)
+	}
+	return search, err
+}
+
+// falseCondition is what people mean as a condition, but filter words take for a part of a name:
+// battery<30, >=4.2, region:north, or.
+var falseCondition = regexp.MustCompile(`(?i)^(?:[a-z]*!?[<>=].*|!?[a-z]+:[^:]+|and|or|not|&&|\|\|)$`)
+
+// checkFilter refuses the filter words of a member, unless they are right or empty. It also refuses
+// a false condition: -battery<30 would hold for every device.
+func checkFilter(member, text string) error {
+	if text == "" {
+		return nil
+	}
+	search, err := ParseFilter(text)
+	if err != nil {
+		_, sentence := backend.Judge(err)
+		return backend.Refuse(backend.ErrUnprocessable, "%s: %s", member, strings.TrimPrefix(sentence, "filter: "))
+	}
+	for _, w := range search.Words {
+		for _, v := range w.Values {
+			if w.Key == words.Free && falseCondition.MatchString(v.Text) && !words.HasPrefix(v.Text, "urn:") && !strings.Contains(text, `"`+v.Text) {
+				return invalid(member, "%.60q is no condition such as battery:<30 or hw:A,B; put it in double quotes to look for it in names", v.Text)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+package campaign
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"dormouse/actors/command"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// check returns the first fault of a plan.
+func (p *Plan) check() error {
+	return cmp.Or(p.checkTexts(), p.checkChange(), p.Targets.check(), checkFilter("requires", p.Requires), p.Canary.check(), p.checkWaves(), p.checkWaits(), p.checkRules())
+}
+
+func checkRange[T int | int64 | float64 | Duration](member string, value, least, most T) error {
+	if value < least || value > most {
+		return invalid(member, "expected %v to %v, found %v", least, most, value)
+	}
+	return nil
+}
+
+func checkChoice[T ~string](member string, value, first, second T) error {
+	if value != first && value != second {
+		return invalid(member, "expected %q or %q, found %.40q", first, second, value)
+	}
+	return nil
+}
+
+func countTrue(all ...bool) int {
+	return len(slices.DeleteFunc(all, func(b bool) bool { return !b }))
+}
+
+func (p *Plan) checkTexts() error {
+	switch {
+	case utf8.RuneCountInString(p.Name) > MaxName || strings.ContainsFunc(p.Name, unicode.IsControl):
+		return invalid("name", "expected one line of at most %d characters", MaxName)
+	case len(p.Note) > platform.MaxBulkNote:
+		return invalid("note", "expected at most %d bytes", platform.MaxBulkNote)
+	}
+	return nil
+}
+
+func (p *Plan) checkChange() error {
+	switch {
+	case countTrue(p.Firmware != nil, p.Profile != nil, p.Prototype != nil) != 1:
+		return backend.Refuse(backend.ErrUnprocessable, "Name the change by exactly one of firmware, profile and operationPrototype.")
+	case p.Prototype != nil:
+		return p.checkPrototype()
+	case p.Profile != nil && (p.Profile.Name == "" || strings.ContainsFunc(p.Profile.Name, unicode.IsControl)):
+		return invalid("profile.name", "expected the name of a profile")
+	case p.Profile != nil:
+		return nil
+	case p.Firmware.Version == "":
+		return invalid("firmware.version", "it is missing; the campaign tells by it which devices have the firmware")
+	}
+	if err := p.FirmwareUpdate().Check(); err != nil {
+		return invalid("firmware", "%v", err)
+	}
+	return nil
+}
+
+func (p *Plan) checkPrototype() error {
+	const member = "operationPrototype"
+	if len(p.Prototype) > platform.MaxBulkPrototype {
+		return invalid(member, "expected at most %d bytes", platform.MaxBulkPrototype)
+	}
+	_, lines, err := parsePrototype(p.Prototype)
+	switch {
+	case err != nil:
+		return invalid(member, "%s", backend.SentenceOf(err))
+	case len(lines) > 1 && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }):
+		return invalid(member, "%s cannot stand among other lines; make a campaign of each", command.FirmwareUpdate)
+	}
+	return nil
+}
+
+func (t *Targets) check() error {
+	switch {
+	case countTrue(t.Filter != "", t.Group != 0, len(t.Devices) > 0, t.FailedParent != 0) != 1:
+		return invalid("targets", "name the devices by exactly one of groupId, failedParentId, deviceIds and filter (%q for all)", platform.AllDevices)
+	case t.Dynamic && t.Filter == "" && t.Group == 0:
+		return invalid("targets.dynamic", "only a filter or a groupId can be looked up again")
+	case !t.Dynamic && t.Every != 0:
+		return invalid("targets.every", `it needs "dynamic":true`)
+	case t.Dynamic && t.Every < Duration(time.Second):
+		return invalid("targets.every", "expected at least 1s, found %s", t.Every)
+	}
+	return checkFilter("targets.filter", t.Filter)
+}
+
+func (c *Canary) check() error {
+	if c.Devices != nil {
+		if err := checkRange("canary.devices", *c.Devices, 0, MaxCanary); err != nil {
+			return err
+		}
+	}
+	return checkChoice("canary.gate", c.Gate, Manual, Auto)
+}
+
+func (p *Plan) checkWaves() error {
+	if len(p.Waves) > MaxWaves+1 {
+		return invalid("waves", "expected at most %d before the one of 100 percent", MaxWaves)
+	}
+	share := 0.0
+	for i, w := range p.Waves {
+		member := fmt.Sprintf("waves[%d]", i)
+		switch {
+		case share == 100:
+			return invalid(member, "no device is left after the wave of 100 percent")
+		case (w.Filter == "") == (w.Percent == 0):
+			return invalid(member, "expected either a filter or a percent above 0")
+		case w.Percent < 0 || w.Percent > 100:
+			return invalid(member+".percent", "expected more than 0 and at most 100, found %v", w.Percent)
+		case w.Filter == "" && w.Percent <= share:
+			return invalid(member+".percent", "%v is not above the %v before it; shares are cumulative, as in 10, 50, 100", w.Percent, share)
+		}
+		share = max(share, w.Percent)
+		if err := cmp.Or(checkFilter(member+".filter", w.Filter), checkChoice(member+".gate", cmp.Or(w.Gate, Auto), Manual, Auto)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Plan) checkWaits() error {
+	switch {
+	case p.SilentAfter == 0:
+		return invalid("silentAfter", "with 0s each device would be silent as soon as it is told to install")
+	case p.FailAfter < p.SilentAfter:
+		return invalid("failAfter", "%s is less than silentAfter, which is %s", p.FailAfter, p.SilentAfter)
+	case len(p.RetryAfter) > MaxRetries:
+		return invalid("retryAfter", "expected at most %d durations", MaxRetries)
+	case p.Retries > 0 && len(p.RetryAfter) == 0:
+		return invalid("retryAfter", `it is empty; give a duration, or "retries":0`)
+	}
+	return checkRange("retries", p.Retries, 0, MaxRetries)
+}
+
+func (p *Plan) checkRules() error {
+	if !p.End.IsZero() && !p.End.After(p.Start) {
+		return invalid("end", "it is not after start")
+	}
+	return cmp.Or(
+		checkRange("stop.percent", p.Stop.Percent, 0, 100),
+		checkRange("stop.least", p.Stop.Least, 1, MaxLimit),
+		checkRange("limits.startsPerMinute", p.Limits.StartsPerMinute, 1, MaxLimit),
+		checkRange("limits.running", p.Limits.Running, 1, MaxLimit),
+		checkRange("limits.perCell", p.Limits.PerCell, 0, MaxLimit),
+		checkRange("limits.bytesPerSecond", p.Limits.BytesPerSecond, 0, MaxBytesPerSecond),
+		checkRange("limits.unheard", p.Limits.Unheard, 1, MaxLimit),
+		p.Window.check(),
+	)
+}

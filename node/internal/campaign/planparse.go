@@ -1,0 +1,252 @@
+package campaign
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+// DefaultPlan returns the plan that a body changes. It names no change and no devices.
+func DefaultPlan() Plan {
+	return Plan{
+		Canary: Canary{Gate: Manual}, Waves: []Wave{{Percent: 10}, {Percent: 50}, {Percent: 100}},
+		Soak: Duration(day), Watch: Duration(time.Hour), SilentAfter: Duration(30 * time.Minute), FailAfter: Duration(day),
+		Retries: 2, RetryAfter: []Duration{Duration(time.Hour), Duration(12 * time.Hour)},
+		Rules: Rules{Stop: StopRule{Percent: 5, Least: 3}, Limits: Limits{StartsPerMinute: 60, Running: 500, PerCell: 5, Unheard: 50}},
+	}
+}
+
+// defaultEvery is how often dynamic targets are looked up.
+const defaultEvery = Duration(10 * time.Minute)
+
+// ParsePlan reads the body of a POST, fills in the defaults, and checks it. Each refusal names the
+// member. It wraps backend.ErrUnprocessable, or ErrBadRequest for broken JSON.
+func ParsePlan(body []byte) (Plan, error) { return DefaultPlan().Changed(body, false) }
+
+// Changed returns the plan after a PUT. The members that the body names replace those of p, and
+// null stands for the default. Those of stop, limits and canary are replaced one by one. The body
+// may be what a GET gave. Once started, only Rules, name and note may differ: anything else is a
+// backend.ErrConflict.
+func (p Plan) Changed(body []byte, started bool) (Plan, error) {
+	next := p
+	err := readBody(body, next.read)
+	switch {
+	case err != nil:
+	case started:
+		next, err = p.withRulesOf(&next)
+		err = cmp.Or(err, next.checkTexts(), next.checkRules())
+	default:
+		err = next.check()
+	}
+	if err != nil {
+		return Plan{}, err
+	}
+	next.Name = cmp.Or(next.Name, next.defaultName())
+	return next, nil
+}
+
+// withRulesOf returns p with the name, note and Rules of next, which must differ in nothing else.
+func (p Plan) withRulesOf(next *Plan) (Plan, error) {
+	p.Name, p.Note, p.Rules = next.Name, next.Note, next.Rules
+	if p.Profile != nil && next.Profile != nil && next.Profile.Revision == 0 {
+		next.Profile.Revision = p.Profile.Revision
+	}
+	is, wanted := membersOf(&p), membersOf(next)
+	for _, m := range slices.Concat(wanted, is) {
+		if !SameJSON(is.Get(m.Name), wanted.Get(m.Name)) {
+			return p, backend.Refuse(backend.ErrConflict, "%s cannot be changed after the start. Only name, note, stop, limits, window and end can.", m.Name)
+		}
+	}
+	return p, nil
+}
+
+func membersOf(p *Plan) (members platform.Fragments) {
+	raw, _ := json.Marshal(p) // it was read from JSON
+	var byName map[string]json.RawMessage
+	_ = json.Unmarshal(raw, &byName)
+	for _, name := range memberNames(reflect.TypeFor[Plan]()) {
+		members = append(members, platform.Fragment{Name: name, Raw: byName[name]})
+	}
+	return members
+}
+
+// memberNames lists the JSON names of a struct's own fields, without those that it embeds.
+func memberNames(t reflect.Type) (names []string) {
+	for field := range t.Fields() {
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// SameJSON compares values, whatever their order of members and their escapes.
+func SameJSON(a, b []byte) bool {
+	var values [2]any
+	for i, text := range [][]byte{a, b} {
+		d := json.NewDecoder(bytes.NewReader(text))
+		if d.UseNumber(); len(text) > 0 && d.Decode(&values[i]) != nil {
+			return false
+		}
+	}
+	return reflect.DeepEqual(values[0], values[1])
+}
+
+func (p *Plan) read(r *reader) {
+	// Only a whole campaign may have the server's members. Elsewhere "endTime" is meant as "end".
+	if r.gives("self", "counts") {
+		r.members = r.members.Without(memberNames(reflect.TypeFor[Campaign]())...)
+	}
+	r.members = r.members.Without("id")
+	defaults := DefaultPlan()
+	r.text("name", &p.Name)
+	r.text("note", &p.Note)
+	p.readChange(r)
+	mergeObject(r, "targets", &p.Targets, Targets{}, (*Targets).read)
+	r.text("requires", &p.Requires)
+	mergeObject(r, "canary", &p.Canary, defaults.Canary, (*Canary).read)
+	p.readWaves(r, defaults.Waves)
+	readValue(r, "soak", &p.Soak, defaults.Soak)
+	readValue(r, "watch", &p.Watch, defaults.Watch)
+	readValue(r, "silentAfter", &p.SilentAfter, defaults.SilentAfter)
+	readValue(r, "failAfter", &p.FailAfter, defaults.FailAfter)
+	readValue(r, "retries", &p.Retries, defaults.Retries)
+	readValue(r, "retryAfter", &p.RetryAfter, defaults.RetryAfter)
+	r.time("start", &p.Start)
+	mergeObject(r, "stop", &p.Stop, defaults.Stop, (*StopRule).read)
+	mergeObject(r, "limits", &p.Limits, defaults.Limits, (*Limits).read)
+	replaceObject(r, "window", &p.Window, (*Window).read)
+	r.time("end", &p.End)
+}
+
+// readChange reads what the devices get. A change of one kind replaces that of another.
+func (p *Plan) readChange(r *reader) {
+	for _, name := range []string{"components", "software"} {
+		if r.gives(name) {
+			r.fail(name, "campaigns for these are not built yet; use firmware, profile or operationPrototype")
+		}
+	}
+	if r.gives("firmware", "profile", "operationPrototype") {
+		p.Firmware, p.Profile, p.Prototype = nil, nil, nil
+	}
+	replaceObject(r, "firmware", &p.Firmware, (*Firmware).read)
+	replaceObject(r, "profile", &p.Profile, (*Profile).read)
+	readValue(r, "operationPrototype", &p.Prototype, nil)
+}
+
+func (f *Firmware) read(r *reader) {
+	r.text("name", &f.Name)
+	r.text("version", &f.Version)
+	r.text("url", &f.URL)
+}
+
+func (p *Profile) read(r *reader) {
+	r.text("name", &p.Name)
+	readValue(r, "revision", &p.Revision, 0)
+	readValue(r, "keep", &p.Keep, WriteOnce)
+}
+
+func (t *Targets) read(r *reader) {
+	*t = Targets{}
+	r.text("filter", &t.Filter)
+	readValue(r, "groupId", &t.Group, 0)
+	t.Devices = readDeviceIDs(r, "deviceIds")
+	var parent ObjectID
+	if readValue(r, "failedParentId", &parent, 0); parent > math.MaxInt64 {
+		r.fail("failedParentId", "%s is no ID of a campaign or a bulk operation", parent)
+	}
+	t.FailedParent = int64(parent)
+	if readValue(r, "dynamic", &t.Dynamic, false); t.Dynamic {
+		t.Every = defaultEvery
+	}
+	readValue(r, "every", &t.Every, t.Every)
+}
+
+func readDeviceIDs(r *reader, name string) (list []ObjectID) {
+	if readValue(r, name, &list, nil); len(list) > platform.MaxBulkDevices {
+		r.fail(name, "at most %d IDs; use a filter for more", platform.MaxBulkDevices)
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	return list
+}
+
+func (c *Canary) read(r *reader) {
+	readValue(r, "devices", &c.Devices, nil)
+	readValue(r, "gate", &c.Gate, Manual)
+}
+
+// readWaves adds a last wave of 100 percent where it is missing.
+func (p *Plan) readWaves(r *reader, byDefault []Wave) {
+	var list []json.RawMessage
+	if readValue(r, "waves", &list, nil); !r.gives("waves") {
+		if r.members.Get("waves") != nil {
+			p.Waves = byDefault
+		}
+		return
+	}
+	p.Waves = make([]Wave, len(list))
+	for i, raw := range list {
+		r.object(fmt.Sprintf("waves[%d]", i), raw, p.Waves[i].read)
+	}
+	if !slices.ContainsFunc(p.Waves, func(w Wave) bool { return w.Percent == 100 }) {
+		p.Waves = append(p.Waves, Wave{Percent: 100})
+	}
+}
+
+func (w *Wave) read(r *reader) {
+	r.text("filter", &w.Filter)
+	readValue(r, "percent", &w.Percent, 0)
+	readValue(r, "gate", &w.Gate, "")
+}
+
+func (s *StopRule) read(r *reader) {
+	defaults := DefaultPlan().Stop
+	readValue(r, "percent", &s.Percent, defaults.Percent)
+	readValue(r, "least", &s.Least, defaults.Least)
+}
+
+func (l *Limits) read(r *reader) {
+	defaults := DefaultPlan().Limits
+	readValue(r, "startsPerMinute", &l.StartsPerMinute, defaults.StartsPerMinute)
+	readValue(r, "running", &l.Running, defaults.Running)
+	readValue(r, "perCell", &l.PerCell, defaults.PerCell)
+	readValue(r, "bytesPerSecond", &l.BytesPerSecond, defaults.BytesPerSecond)
+	readValue(r, "unheard", &l.Unheard, defaults.Unheard)
+}
+
+func (w *Window) read(r *reader) {
+	r.text("from", &w.From)
+	r.text("to", &w.To)
+	r.text("zone", &w.Zone)
+	r.text("covers", &w.Covers)
+	w.Zone, w.Covers = cmp.Or(w.Zone, "UTC"), cmp.Or(w.Covers, CoversInstall)
+}
+
+// ParseExclusion reads the body of POST …/exclude, which has filter or deviceIds.
+func ParseExclusion(body []byte) (e Exclusion, err error) {
+	err = readBody(body, func(r *reader) {
+		r.text("filter", &e.Filter)
+		e.Devices = objectIDs(readDeviceIDs(r, "deviceIds"))
+	})
+	switch {
+	case err != nil:
+	case (e.Filter == "") == (len(e.Devices) == 0):
+		err = backend.Refuse(backend.ErrUnprocessable, "Name the devices by exactly one of filter and deviceIds.")
+	case e.Filter == platform.AllDevices:
+		err = invalid("filter", "%q would exclude all devices; stop the campaign instead", e.Filter)
+	default:
+		err = checkFilter("filter", e.Filter)
+	}
+	return e, err
+}

@@ -1,0 +1,81 @@
+package campaign
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"strings"
+
+	"dormouse/codec/words"
+	"dormouse/internal/participant"
+)
+
+// Searches returns what Facts.Misses must answer for Dismissal and WaveOf: the requirements, then
+// the filter of each wave, then the exclusions. Where there is no filter, the search is empty.
+func (p *Plan) Searches(exclusions []string) ([]words.Search, error) {
+	filters := []string{p.Requires}
+	for _, w := range p.Waves {
+		filters = append(filters, w.Filter)
+	}
+	filters = append(filters, exclusions...)
+	searches := make([]words.Search, len(filters))
+	for i, text := range filters {
+		if text == "" {
+			continue
+		}
+		var err error
+		if searches[i], err = ParseFilter(text); err != nil {
+			return nil, err
+		}
+	}
+	return searches, nil
+}
+
+// miss returns the word of a search that the device does not meet. asked is false if the facts
+// have no answer for that search.
+func (f *Facts) miss(search int) (word string, asked bool) {
+	if search >= len(f.Misses) {
+		return "", false
+	}
+	return f.Misses[search], true
+}
+
+func (f *Facts) meets(search int) bool {
+	word, asked := f.miss(search)
+	return asked && word == ""
+}
+
+// Dismissal says why a device is skipped, or returns nil if it fits.
+func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
+	for i, filter := range exclusions {
+		if f.meets(1 + len(p.Waves) + i) {
+			return skip(participant.Excluded, "It was excluded by "+filter+".")
+		}
+	}
+	switch word, _ := f.miss(0); {
+	case !f.LwM2M:
+		return skip(participant.Unfit, "It is no LwM2M device.")
+	case f.NoFirmware && p.Kind() == participant.Firmware:
+		return skip(participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off.")
+	case word != "":
+		return skip(participant.Unfit, "It does not meet "+word+".")
+	}
+	return nil
+}
+
+func skip(cause participant.Cause, reason string) *participant.Dismissal {
+	reason = strings.ToValidUTF8(reason[:min(len(reason), participant.MaxReason)], "")
+	return &participant.Dismissal{State: participant.Skipped, Cause: cause, Reason: reason}
+}
+
+// WaveOf returns the wave of a device that is not in the canary, from 1. That is the first whose
+// filter it meets, or whose cumulative share holds the hash of the campaign's ID and its own.
+func (p *Plan) WaveOf(id int64, f *Facts) int {
+	hash := sha256.Sum256(f.ID.Append(binary.BigEndian.AppendUint64(nil, uint64(id))))
+	percentile := 100 * float64(binary.BigEndian.Uint32(hash[:])) / (1 << 32)
+	for i, w := range p.Waves {
+		if w.Filter != "" && f.meets(1+i) || percentile < w.Percent {
+			return 1 + i
+		}
+	}
+	return len(p.Waves)
+}
