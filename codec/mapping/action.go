@@ -29,6 +29,8 @@ func (m *mapper) builtIn(n *lwm2m.Node, when Time) (done string) {
 		done = protocol.UpdateSerialNumber
 	case [2]uint16{3, 3}:
 		done = protocol.UpdateFirmwareVersion
+	case [2]uint16{3, 18}:
+		m.change(n, "c8y_Hardware", "hardwareVersion")
 	case [2]uint16{4, 2}:
 		done = protocol.UpdateRssi
 	case [2]uint16{4, 8}:

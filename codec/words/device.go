@@ -21,6 +21,7 @@ var States = func() (names []string) {
 type Device struct {
 	Name, Endpoint, Serial         string
 	Type, Firmware, Hardware, Cell string
+	Revision                       string // of the hardware
 	Node                           string // that leads its shard
 	State                          int    // in States
 	Refused                        string // one of Causes, where its last attempt to connect failed
@@ -43,6 +44,16 @@ func (s *Search) Match(d *Device, groups Groups, now time.Time) bool {
 		}
 	}
 	return true
+}
+
+// FirstMiss returns the first word that a device does not meet, or "" if it meets all.
+func (s *Search) FirstMiss(d *Device, groups Groups, now time.Time) string {
+	for i := range s.Words {
+		if !s.Words[i].match(d, groups, now) {
+			return string(s.Words[i].append(nil))
+		}
+	}
+	return ""
 }
 
 func (w *Word) match(d *Device, groups Groups, now time.Time) bool {
@@ -74,6 +85,8 @@ func (v *Value) holds(key Key, d *Device, groups Groups, now time.Time) bool {
 		return like(d.Node, v)
 	case Hardware:
 		return like(d.Hardware, v)
+	case Revision:
+		return like(d.Revision, v)
 	case Firmware:
 		if v.Op == Equal {
 			return like(d.Firmware, v)

@@ -95,7 +95,7 @@ func keyOf(t *token) (Key, *Unknown) {
 
 // examples of each key.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
-	Firmware: "fw:<4.2", Hardware: "hw:M200", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", sorted: "sort:name"}
+	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", sorted: "sort:name"}
 
 // read is a value as its key takes it, or a sentence that says what is wrong, and what may
 // have been meant.
@@ -146,7 +146,7 @@ func read(key Key, t text) (v Value, suggest, why string) {
 	return v, "", fmt.Sprintf("%q is no value of %s: write it as in %s.", t.typed(), names[key], examples[key])
 }
 
-func takesStar(k Key) bool { return k <= Hardware && k != State }
+func takesStar(k Key) bool { return k <= Hardware && k != State || k == Revision }
 
 // choose finds a name in a list, whatever its case and signs.
 func choose(said string, list []string) (place int, suggest string, ok bool) {

@@ -64,13 +64,14 @@ const (
 	Waiting
 	Alarm
 	Refused
-	sorted // sort:name is no condition
+	Revision // of the hardware
+	sorted   // sort:name is no condition
 	keys
 )
 
 // names of the keys, as they are typed.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
-	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", sorted: "sort"}
+	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", sorted: "sort"}
 
 func (k Key) String() string { return names[k] }
 

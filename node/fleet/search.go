@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -93,6 +94,11 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searchRequest) (all searchResult, gaps backend.Gaps, err error) {
 	if f.roster == nil {
 		return all, gaps, errors.New("fleet: there is no table of devices")
+	}
+	if s.Needs().Has(words.Revision) { // an older node would look for the word in names
+		if err := format.Require(f.env.FormatLevel(), format.Third, "find devices by hwrev"); err != nil {
+			return all, gaps, err
+		}
 	}
 	request.Tenant, request.Words, request.Wait = f.whose.tenant, s.String(), tableWait
 	if !isBasicOrder(s.Order) || request.After != nil {

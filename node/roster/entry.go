@@ -177,6 +177,9 @@ func (e *Entry) Device(needs words.Needs, d *words.Device) {
 	if needs.Has(words.Hardware) {
 		d.Hardware = e.shared(sharedHardware)
 	}
+	if needs.Has(words.Revision) {
+		d.Revision = e.shared(sharedHardwareVersion)
+	}
 	if needs.Has(words.Group) {
 		d.Groups = e.table.groups(e.ID(), d.Groups[:0])
 	}

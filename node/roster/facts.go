@@ -15,6 +15,7 @@ type facts struct {
 	name, endpoint, serial         []byte // name: "" where it is the endpoint's
 	tenant                         []byte
 	kind, firmware, hardware, cell []byte // kind: the type, "" for that of all devices
+	hardwareVersion                []byte
 	interval                       []byte // after how many minutes it is lost, "" where nobody said
 	position                       geo.Point
 	others                         [][]byte
@@ -42,7 +43,7 @@ func (f *facts) read(g *endpoint.Glimpse) {
 			f.kind = f.string(value)
 		case "owner":
 		case "c8y_Hardware":
-			f.members(value, member{"serialNumber", &f.serial}, member{"model", &f.hardware}, member{"revision", &f.revision})
+			f.members(value, member{"serialNumber", &f.serial}, member{"model", &f.hardware}, member{"revision", &f.revision}, member{"hardwareVersion", &f.hardwareVersion})
 		case "c8y_Firmware":
 			f.members(value, member{"version", &f.firmware})
 		case "c8y_Position":
@@ -131,7 +132,7 @@ func (f *facts) cellName() []byte {
 
 // shorten keeps what has room in a table.
 func (f *facts) shorten() {
-	for _, text := range []*[]byte{&f.name, &f.endpoint, &f.serial, &f.tenant, &f.kind, &f.firmware, &f.hardware, &f.cell} {
+	for _, text := range []*[]byte{&f.name, &f.endpoint, &f.serial, &f.tenant, &f.kind, &f.firmware, &f.hardware, &f.hardwareVersion, &f.cell} {
 		if len(*text) > maxText {
 			*text, f.cut = (*text)[:maxText], true
 		}
@@ -151,7 +152,7 @@ func (f *facts) appendOwn(dst []byte) []byte {
 }
 
 func (f *facts) appendShared(dst []byte) []byte {
-	dst = appendTexts(dst, f.tenant, f.kind, f.firmware, f.hardware, f.cell, f.interval)
+	dst = appendTexts(dst, f.tenant, f.kind, f.firmware, f.hardware, f.cell, f.interval, f.hardwareVersion)
 	return appendTexts(append(dst, byte(len(f.others))), f.others...)
 }
 
@@ -196,5 +197,6 @@ const (
 	sharedHardware
 	sharedCell
 	sharedInterval
+	sharedHardwareVersion
 	sharedOthers
 )

@@ -19,9 +19,9 @@ func compareLinks(a, b link) int {
 	return cmp.Or(cmp.Compare(a.object, b.object), cmp.Compare(a.group, b.group))
 }
 
-// links are those of a shard, in order.
-func links(s State, shard ids.Shard) (list []link, err error) {
-	err = s.Scan(shard, wire.ClassRelation, nil, nil, false, func(key, _ []byte) bool {
+// linksBetween returns those of a range of keys, in order. Without bounds they are all of the shard.
+func linksBetween(s State, shard ids.Shard, from, to []byte) (list []link, err error) {
+	err = s.Scan(shard, wire.ClassRelation, from, to, false, func(key, _ []byte) bool {
 		if l, ok := relations.ParseKey(key); ok && l.Relation == platform.AssetParents {
 			list = append(list, link{l.Object, l.Other})
 		}

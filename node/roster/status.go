@@ -161,7 +161,7 @@ func (t *Table) seen(a *account) (*Table, error) {
 		err = failed
 	}
 	if err == nil && a.columns&Groups != 0 {
-		next.links, err = links(a.state, a.shard)
+		next.links, err = linksBetween(a.state, a.shard, nil, nil)
 	}
 	return &next, err
 }

@@ -1,0 +1,143 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/rhythm"
+	"dormouse/codec/wire"
+	"dormouse/codec/words"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
+	"dormouse/node/roster"
+)
+
+// The resources that campaigns look at.
+var utcOffset, timeZone, automaticUpgrade = lwm2m.NewPath(3, 0, 14), lwm2m.NewPath(3, 0, 15), lwm2m.NewPath(5, 0, 14)
+
+const (
+	// traitNeeds are the words of campaign.Traits.
+	traitNeeds words.Needs = 1<<words.Hardware | 1<<words.Revision | 1<<words.Firmware | 1<<words.Type | 1<<words.Cell
+	// maxZoneBytes is more than the name of any time zone has.
+	maxZoneBytes = 64
+)
+
+// CampaignFacts returns what the records of a shard say now of some of its devices, in their order.
+// It leaves out those that are deleted or another tenant's.
+func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []words.Search) ([]campaign.Facts, error) {
+	if f.roster == nil {
+		return nil, errors.New("fleet: there is no table of devices")
+	}
+	var all words.Search
+	for _, s := range searches {
+		all.Words = append(all.Words, s.Words...)
+	}
+	groups, _, err := f.resolveGroups(ctx, &all, false)
+	if err != nil {
+		return nil, err
+	}
+	r := factsReader{view: f.view, shard: at.Shard(), searches: searches, groups: groups, now: time.Now()}
+	r.state, r.device.Node, r.describer = f.env.State, f.nodeName(0), f.roster.NewReader(r.shard, all.Needs()|traitNeeds)
+	list := make([]campaign.Facts, 0, len(devices))
+	for _, id := range devices {
+		facts, found, err := r.read(id)
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		if found {
+			list = append(list, facts)
+		}
+	}
+	return list, nil
+}
+
+// factsReader is the state of one call of CampaignFacts.
+type factsReader struct {
+	view
+	shard     ids.Shard
+	searches  []words.Search
+	groups    words.Groups
+	now       time.Time
+	describer *roster.Reader
+	device    words.Device
+}
+
+func (r *factsReader) read(id ids.Object) (facts campaign.Facts, found bool, err error) {
+	key := wire.EndpointKey(id.Endpoint())
+	registration, found, err := r.get(r.shard, wire.ClassRegistration, key)
+	if err != nil {
+		return facts, false, err
+	}
+	if !found {
+		m, found, err := r.other(id)
+		return campaign.Facts{ID: id, Traits: campaign.Traits{Type: m.Type}}, found, err
+	}
+	contact, found, err := r.get(r.shard, wire.ClassContact, key)
+	if err != nil || !found {
+		return facts, false, err
+	}
+	records, err := parseRecords(id.Endpoint(), registration, contact)
+	if err != nil || !r.whose.has(records.registration.Tenant) {
+		return facts, false, err
+	}
+	d := &r.device
+	if err := r.describer.Describe(records.id, registration, contact, d); err != nil {
+		return facts, false, err
+	}
+	var defaults *endpoint.Defaults
+	if r.env.Defaults != nil {
+		defaults = r.env.Defaults(records.registration.Tenant)
+	}
+	facts = campaign.Facts{
+		ID: id, Traits: campaign.Traits{Hardware: d.Hardware, Revision: d.Revision, Firmware: d.Firmware, Type: d.Type, Cell: d.Cell},
+		LwM2M: true, NoFirmware: records.registration.TakesNoFirmware(defaults), Misses: make([]string, len(r.searches)),
+	}
+	d.Heard = records.contact.LastContact // a table has whole seconds
+	for i := range r.searches {
+		facts.Misses[i] = r.searches[i].FirstMiss(d, r.groups, r.now)
+	}
+	r.addCheckIns(&facts, &records)
+	if records.contact.Values > 0 {
+		err = r.addValues(&facts)
+	}
+	return facts, err == nil, err
+}
+
+// addCheckIns says when the device listens. Where its check-ins are irregular, it goes by their median.
+func (r *factsReader) addCheckIns(facts *campaign.Facts, records *records) {
+	known := r.rhythmFacts(records, r.now)
+	status := rhythm.At(&known, r.now)
+	median, _ := known.Beats.Usual()
+	switch status.State {
+	case rhythm.AlwaysOn:
+	case rhythm.Awake:
+		facts.Interval = cmp.Or(status.Usual, median)
+	case rhythm.Asleep:
+		facts.Interval = cmp.Or(status.Usual, median)
+		facts.Next = cmp.Or(status.Next, known.Last.Add(facts.Interval)).UTC()
+	default:
+		facts.Absent = true
+	}
+}
+
+func (r *factsReader) addValues(facts *campaign.Facts) (err error) {
+	text := func(path lwm2m.Path) string {
+		last, found, fault := r.readLastValue(facts.ID.Endpoint(), path)
+		if err = cmp.Or(err, fault); !found || len(last.Value.Text()) > maxZoneBytes {
+			return ""
+		}
+		return strings.Trim(last.Value.String(), " \x00")
+	}
+	facts.Offset, facts.Zone = text(utcOffset), text(timeZone)
+	switch text(automaticUpgrade) {
+	case "true", "1", "01": // without a definition of the resource, the value is as it came
+		facts.SelfInstalls = true
+	}
+	return err
+}
