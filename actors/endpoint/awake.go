@@ -151,6 +151,7 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 	e.saveContact = true
 	end := e.expiry()
 	e.misses(now, fx)
+	e.clearMovedAlarm(now, fx)
 	e.tellJob(now, firmware.Tick{}, fx)
 	if end.IsZero() || end.After(now) {
 		if e.at.Registered {

@@ -41,7 +41,8 @@ type Endpoint struct {
 	recording *history.Recorder // nil: nothing was reported since it is in memory
 	backlog   *backlog          // the oldest one that is being stored, nil for none
 
-	sides *[]*sideSession // nil: not read yet
+	sides   *[]*sideSession // nil: not read yet
+	keeping *keeping        // nil: there is no kept profile, or it is not read yet; see kept
 
 	secure secure       // what DTLS needs, nothing for others
 	proof  *Credentials // as changed, or read by a handshake, since it is in memory; nil: what is stored counts
@@ -154,6 +155,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	if e.at.Updating {
 		e.saveJob(now, fx)
 	}
+	e.saveDesired(now, fx)
 	e.rearm(now, fx)
 	e.save(now, fx)
 	if e.recording != nil {

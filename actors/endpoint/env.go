@@ -21,6 +21,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/desired"
 )
 
 // Errors that events are answered with.
@@ -68,6 +69,8 @@ type Config struct {
 	StarvedAfter time.Duration
 	// FirmwareProbation is how long a device is watched after an update; 0: not at all.
 	FirmwareProbation time.Duration
+	// RepairEvery is the least time between two repairs of a kept profile; 0: a day.
+	RepairEvery time.Duration
 	// ServerKnown: bootstrap knows the server of devices whose registration names none.
 	ServerKnown bool
 	// Off and Bootstrap are as those of provision.Rules.
@@ -134,6 +137,10 @@ type Env struct {
 	// After are the commands that a tenant has run on each device after a Register, "" for
 	// none, by the name that records have for it; nil: none. It must not block.
 	After func(tenant string) string
+
+	// Revision returns a revision of a tenant's profile. It is asked when a device has succeeded in a
+	// campaign that it is to keep, and may read the store; nil: nothing is kept then.
+	Revision func(tenant string, number int64) (r desired.Revision, found bool, err error)
 
 	// KeepsStarved reports that a tenant has switched the sweep of starved operations off. It
 	// is asked only when one has starved, and may read the store; nil: no tenant has.

@@ -13,7 +13,7 @@ import (
 )
 
 // Move gives the device with all that it has to another tenant. What the old tenant wanted of
-// it ends: operations that wait, its firmware update, its groups and external IDs, values that
+// it ends: operations that wait, its firmware update, its kept profile, its groups and external IDs, values that
 // wait for its decoders, and the log of its messages. The old tenant's secrets are blanked.
 type Move struct {
 	Tenant string // "" is management
@@ -97,6 +97,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	}
 	e.adoptKeptAlarms(ev.Tenant, now)
 	e.endRequests(now, oldModel, leaving, fx)
+	e.dropDesiredOnMove(now, fx)
 	if e.at.KeyPair != 0 {
 		e.closeSession(now, whyMoved, fx)
 	}

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/desired"
 )
 
 // Remove deletes the device with all its records, its credentials and its session: who
@@ -44,6 +45,7 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	if err == nil && ev.Also != nil {
 		if _, err = e.writeAlso(now, e.reg().Tenant, ev.Also, &also); err == nil {
 			e.at.Missing, e.reg().Settings.Log = false, provision.LogNone // its end adds no alarm or event
+			e.at.Desired = min(e.at.Desired, desired.Drifted)
 		}
 	}
 	if err == nil {
@@ -84,6 +86,7 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	if e.at.Missing { // nobody would clear it later
 		e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
+	e.dropDesired(now, fx)
 	e.closeSession(now, "the device was removed", fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})

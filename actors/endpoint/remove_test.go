@@ -21,6 +21,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassOnce: "ends by itself", wire.ClassMeta: "of the shard",
 		wire.ClassMeasurement: "goes by its age", wire.ClassChunk: "goes by its age", wire.ClassReport: "goes by its age", wire.ClassFile: "goes with its event",
 		wire.ClassFirmware: "where the contact says that there is a job",
+		wire.ClassDesired:  "where the contact says that there is a profile",
 		wire.ClassDecoding: "by the shard's count of them",
 		wire.ClassShape:    "of the tenant's history", wire.ClassAlarm: "of the tenant's history",
 		wire.ClassChange: "of the tenant's log", wire.ClassReader: "of the tenant's log", wire.ClassDeadLetter: "of a subscription", wire.ClassRealtime: "of a user",

@@ -59,7 +59,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 		e.fetchLostRest()
 	}
 	e.giveWay(now)
-	for e.task == nil && (e.waits() || len(e.fetches) > 0 || e.at.Unread) && (e.awake(now) || e.knocks) && !e.Suspended() {
+	for e.task == nil && (e.waits() || len(e.fetches) > 0 || e.at.Unread || e.concernsDesired()) && (e.awake(now) || e.knocks) && !e.Suspended() {
 		if !e.proofHolds(now, fx) || !e.startNext(now, fx) {
 			break
 		}
@@ -72,12 +72,13 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 }
 
 // startNext reports that it started or ended something. Order: what the device sent already,
-// what it forgot, its firmware job, operations, what it says of itself.
+// what it forgot, its firmware job, operations, its kept profile, what it says of itself.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
 	if e.pushing() {
 		return e.firmwareNext(now, fx)
 	}
-	return e.fetchNext(now, fx) || e.restoreNext(now, fx) || e.firmwareNext(now, fx) || e.operationNext(now, fx) || e.basicNext(now, fx)
+	return e.fetchNext(now, fx) || e.restoreNext(now, fx) || e.firmwareNext(now, fx) || e.operationNext(now, fx) ||
+		e.desiredNext(now, fx) || e.basicNext(now, fx)
 }
 
 // ask starts the request of a task. Its message ID is durable with this

@@ -199,9 +199,11 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 	case e.isOld(now, n.Path, &v, from), from.lists != nil && from.lists.ended(n.Path):
 		return
 	case !known && len(e.values) >= maxValues:
+		e.seeDesired(n.Path, &v, from)
 		e.valueNotKept(now, n.Path, fx)
 		return
 	}
+	e.seeDesired(n.Path, &v, from)
 	if n.Path == firmwareVersionPath && strings.Contains(e.reg().Settings.Fragments, platform.FirmwareFragment) {
 		e.noteRunningVersion(n.Value)
 	}
@@ -223,6 +225,9 @@ func (e *Endpoint) know(p lwm2m.Path, v *LastValue) {
 }
 
 func (e *Endpoint) dropValue(p lwm2m.Path, fx *Effects) {
+	if k := e.kept(); k != nil {
+		k.Forget(p)
+	}
 	delete(e.values, p)
 	delete(e.ahead, p)
 	e.countValues()

@@ -76,7 +76,7 @@ func obeyed(c config.Config) (endpoint.Config, error) {
 		AcceptUnknown: c.AcceptUnknown, UnknownTenant: c.UnknownTenant, AwakeTime: c.AwakeTime,
 		ReadAfterRegister: c.ReadAfterRegister, RequestTimeout: c.RequestTimeout, MaxRequestTimeout: c.MaxRequestTimeout,
 		LifetimeGrace: c.LifetimeGrace, MaxPending: c.MaxPendingOperations, MaxQueued: c.MaxQueuedOperations,
-		StarvedAfter: c.StarvedAfter, FirmwareProbation: c.FirmwareProbation, Profiles: profiles, ServerKnown: c.PublicHost != "",
+		StarvedAfter: c.StarvedAfter, RepairEvery: c.RepairEvery, FirmwareProbation: c.FirmwareProbation, Profiles: profiles, ServerKnown: c.PublicHost != "",
 		Off:       provision.Listeners{CoAP: len(c.CoAP) == 0, CoAPS: len(c.CoAPS) == 0, BootstrapCoAP: len(c.BootstrapCoAP) == 0, BootstrapCoAPS: len(c.BootstrapCoAPS) == 0},
 		Bootstrap: bootstrapAddresses(c),
 	}, nil

@@ -10,7 +10,7 @@ import (
 // others need a restart.
 var Live = []string{
 	"log-level", "accept-unknown", "awake-time", "read-after-register", "request-timeout", "max-request-timeout", "lifetime-grace",
-	"max-pending-operations", "max-queued-operations", "starved-after", "firmware-probation", "max-awake", "max-handshakes", "handshake-rate", "low-space", "full-space", "finalize-after", profilesKey,
+	"max-pending-operations", "max-queued-operations", "starved-after", "repair-every", "firmware-probation", "max-awake", "max-handshakes", "handshake-rate", "low-space", "full-space", "finalize-after", profilesKey,
 }
 
 // Change is a setting that differs between two configurations, as Print shows its
@@ -45,6 +45,7 @@ func (c Config) TakeLive(other Config) Config {
 	c.AcceptUnknown, c.UnknownTenant = other.AcceptUnknown, other.UnknownTenant
 	c.RequestTimeout, c.MaxRequestTimeout, c.LifetimeGrace = other.RequestTimeout, other.MaxRequestTimeout, other.LifetimeGrace
 	c.MaxPendingOperations, c.MaxQueuedOperations, c.StarvedAfter = other.MaxPendingOperations, other.MaxQueuedOperations, other.StarvedAfter
+	c.RepairEvery = other.RepairEvery
 	c.FirmwareProbation = other.FirmwareProbation
 	c.MaxAwake, c.MaxHandshakes, c.HandshakeRate = other.MaxAwake, other.MaxHandshakes, other.HandshakeRate
 	c.FinalizeAfter = other.FinalizeAfter

@@ -118,6 +118,8 @@ type Config struct {
 	// StarvedAfter fails operations that are EXECUTING without change for so
 	// long (§10), 0 never.
 	StarvedAfter time.Duration
+	// RepairEvery is the least time between two repairs of a profile that a device keeps.
+	RepairEvery time.Duration
 	// FirmwareProbation is how long a device is watched for a rollback after an update, 0 not at all.
 	FirmwareProbation time.Duration
 	// AdminPassword is that of management/admin, whom the first start of a cluster makes;
@@ -198,6 +200,7 @@ func Default() Config {
 		RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,
 		LifetimeGrace:        14400 * time.Second,
 		MaxPendingOperations: 10, MaxQueuedOperations: 1000, StarvedAfter: 48 * time.Hour,
+		RepairEvery:       24 * time.Hour,
 		FirmwareProbation: 10 * time.Minute,
 		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
 		SingleSignOn: SingleSignOn{Scopes: "profile,email", GroupsClaim: "groups", Session: 12 * time.Hour},

@@ -73,6 +73,7 @@ var settings = slices.Concat(
 		numbers("max-pending-operations", "maximum number of operations that are sent again each time a device wakes up", func(c *Config) *int { return &c.MaxPendingOperations }),
 		numbers("max-queued-operations", "maximum number of unfinished operations per device", func(c *Config) *int { return &c.MaxQueuedOperations }),
 		durations("starved-after", "fail an operation that has been EXECUTING without a change for this long; 0 means never", func(c *Config) *time.Duration { return &c.StarvedAfter }),
+		durations("repair-every", "the least time between two repairs of a profile that a device keeps; seven times as long without drift forgives its strikes", func(c *Config) *time.Duration { return &c.RepairEvery }),
 		durations("firmware-probation", "how long to watch a device for a rollback after a firmware update, unless it sends an Update sooner; 0 disables it", func(c *Config) *time.Duration { return &c.FirmwareProbation }),
 		setting{name: "decoder-targets", form: "NETS", help: "private networks or addresses where decoder services may be, such as 10.0.0.0/8,127.0.0.1; any allows all, and off allows only the public Internet",
 			set: setDecoderTargets, show: func(c *Config) string { return orOff(c.DecoderTargets) }},

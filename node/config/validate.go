@@ -46,6 +46,7 @@ func (l *Loaded) validate() error {
 		{"lifetime-grace", between(l.Config.LifetimeGrace, 0, 365*24*time.Hour)},
 		{"max-pending-operations", atLeast(l.Config.MaxPendingOperations, 1)},
 		{"max-queued-operations", atLeast(l.Config.MaxQueuedOperations, 1)},
+		{"repair-every", between(l.Config.RepairEvery, time.Second, 30*24*time.Hour)},
 		{"firmware-probation", between(l.Config.FirmwareProbation, 0, 12*time.Hour)},
 		{"changes-keep-read", between(l.Config.Changes.KeepRead, time.Minute, max(l.Config.Changes.KeepUnread, time.Minute))},
 		{"changes-keep-unread", between(l.Config.Changes.KeepUnread, time.Minute, 365*24*time.Hour)},

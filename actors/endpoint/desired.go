@@ -1,0 +1,154 @@
+package endpoint
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/desired"
+)
+
+// A device may keep a profile. Package desired decides, and the files desired*.go connect it to the
+// endpoint. The contact record says whether there is a profile and whether it has work, so that the
+// profile's own record is read only when values come or something is due.
+
+// DriftAlarm is the type of the alarm of a device that is given up.
+const DriftAlarm = "dormouse_DesiredStateAlarm"
+
+// keeping is the kept profile of an endpoint in memory.
+type keeping struct {
+	*desired.Kept
+	stored   []byte // its record
+	admitted bool   // Shard.spare has given a place to the requests that are due
+}
+
+// kept returns the profile that the device keeps, nil for none. It panics as reg does.
+func (e *Endpoint) kept() *keeping {
+	if e.keeping != nil || e.at.Desired == desired.None {
+		return e.keeping
+	}
+	record, _, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassDesired, wire.EndpointKey(e.id), nil)
+	var k *desired.Kept
+	if err == nil {
+		k, err = desired.Parse(record)
+	}
+	if err != nil {
+		panic(fmt.Sprintf("endpoint %016x: read kept profile: %v", uint64(e.id), err))
+	}
+	e.keeping = &keeping{Kept: k, stored: record}
+	return e.keeping
+}
+
+// concernsDesired reports that the device keeps a profile, and that this event may change something
+// about it.
+func (e *Endpoint) concernsDesired() bool {
+	return e.keeping != nil || e.at.Desired != desired.None && (e.at.DesiredDue || e.saveRegistration)
+}
+
+// RepairPace is RepairEvery, or its default.
+func (c *Config) RepairPace() desired.Pace {
+	return cmp.Or(desired.Pace(c.RepairEvery), desired.DefaultPace)
+}
+
+// judgeDesired follows the object list and the end of a repair, and has the values judged. It does
+// not while a write is under way: the device may notify the new value before it answers.
+func (e *Endpoint) judgeDesired(now time.Time, k *keeping) (judged bool) {
+	if e.saveRegistration {
+		k.List(now, e.reg().Objects.Objects)
+	}
+	if t, isLine := e.task.(*lineTask); isLine && len(writtenPaths(&t.line)) > 0 {
+		return false
+	}
+	if k.Repair != 0 && e.readQueue() && e.active(k.Repair) == nil {
+		k.EndRepair(now)
+	}
+	k.Judge(now, e.shard.Env.Settings().RepairPace())
+	return true
+}
+
+// saveDesired ends an event: it writes the record if that has changed, and arms the timer.
+func (e *Endpoint) saveDesired(now time.Time, fx *Effects) {
+	if !e.concernsDesired() {
+		return
+	}
+	k := e.kept()
+	due := !e.judgeDesired(now, k) || k.HasWork()
+	if record := k.Append(nil); !bytes.Equal(record, k.stored) {
+		k.stored = record
+		fx.Batch.Put(wire.ClassDesired, wire.EndpointKey(e.id), record)
+	}
+	e.setDesired(now, k.State(), due, fx)
+	e.remindOfDesired(now, k, fx)
+}
+
+// setDesired changes the contact record. The alarm is raised as long as the state is GivenUp.
+func (e *Endpoint) setDesired(now time.Time, state desired.State, due bool, fx *Effects) {
+	switch was := e.at.Desired; {
+	case was == state:
+	case state == desired.GivenUp:
+		e.driftAlarm(now, series.Active, givenUpText(e.keeping.Kept), fx)
+	case was == desired.GivenUp:
+		e.driftAlarm(now, series.Cleared, "", fx)
+	}
+	e.saveContact = e.saveContact || e.at.Desired != state || e.at.DesiredDue != due
+	e.at.Desired, e.at.DesiredDue = state, due
+}
+
+func (e *Endpoint) driftAlarm(now time.Time, status series.Status, text string, fx *Effects) {
+	a := mapping.Alarm{Severity: "MINOR", Status: status.String(), Text: text}
+	a.Type, a.At, a.Count = DriftAlarm, now, 1
+	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
+		fx.notice(ReportFailed, e.name(), err.Error())
+	}
+}
+
+// maxAlarmPaths bounds the paths that the alarm names.
+const maxAlarmPaths = 5
+
+func givenUpText(k *desired.Kept) string {
+	var paths []string
+	for s := range k.At(lwm2m.NewPath()) {
+		if s.Status == desired.Differs {
+			paths = append(paths, s.Path().String())
+		}
+	}
+	if len(paths) > maxAlarmPaths {
+		paths = append(paths[:maxAlarmPaths], "…")
+	}
+	return fmt.Sprintf("The device does not keep %s of the profile %q. It gets no more repairs after %d writes.",
+		strings.Join(paths, ", "), k.Profile, desired.MaxStrikes)
+}
+
+// dropDesired deletes the kept profile, if there is one, and clears its alarm.
+func (e *Endpoint) dropDesired(now time.Time, fx *Effects) {
+	if e.at.Desired != desired.None {
+		fx.Batch.Delete(wire.ClassDesired, wire.EndpointKey(e.id))
+	}
+	e.keeping = nil
+	e.setDesired(now, desired.None, false, fx)
+}
+
+// dropDesiredOnMove leaves the alarm to clearMovedAlarm, because alarms move with this very batch.
+func (e *Endpoint) dropDesiredOnMove(now time.Time, fx *Effects) {
+	if e.at.Desired != desired.GivenUp {
+		e.dropDesired(now, fx)
+		return
+	}
+	fx.Batch.Delete(wire.ClassDesired, wire.EndpointKey(e.id))
+	e.keeping, e.at.Desired, e.at.DesiredDue, e.saveContact = nil, desired.None, true, true
+	e.armFor(now, now, fx)
+}
+
+// clearMovedAlarm runs when the durable timer fires.
+func (e *Endpoint) clearMovedAlarm(now time.Time, fx *Effects) {
+	if e.at.Desired == desired.None && e.at.DesiredDue {
+		e.at.DesiredDue = false
+		e.driftAlarm(now, series.Cleared, "", fx)
+	}
+}

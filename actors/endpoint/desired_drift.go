@@ -1,0 +1,99 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/operations"
+	"dormouse/codec/coap"
+	"dormouse/codec/compare"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/desired"
+)
+
+// seeDesired holds a value that has come against the kept profile. It ignores one that the device
+// has stored from before the last write. Devices stamp whole seconds.
+func (e *Endpoint) seeDesired(p lwm2m.Path, v *LastValue, from *origin) {
+	isAnswer := from.current && !from.unprompted
+	if k := e.kept(); k != nil && (isAnswer || !v.Time().Before(k.Written.Truncate(time.Second))) {
+		k.See(p, v.Value, isAnswer)
+	}
+}
+
+// recheckDesired plans to read the settings after a Register: the device may have lost them. A write
+// that makes the device restart before it answers would be sent for ever, so it counts as a silence.
+func (e *Endpoint) recheckDesired(now time.Time, fx *Effects) {
+	k := e.kept()
+	if k == nil {
+		return
+	}
+	k.Recheck(lwm2m.NewPath())
+	k.admitted = false
+	if op := e.active(k.Repair); op != nil && !op.Attempt.Sent.IsZero() && op.Attempt.Count == e.reg().Count-1 {
+		if op.Attempt.Silences++; op.Attempt.Silences >= operations.MaxSilences {
+			e.end(now, op, operations.Failed, "the device registered again and again, and never answered", fx)
+		} else {
+			e.putOperation(op, fx)
+		}
+	}
+}
+
+// followLine takes a successful line of an operation that is no repair. What it writes is exempt from
+// then on, so that the profile fights nobody. What else it may have changed is read again.
+func (e *Endpoint) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
+	changed, written := changedPaths(&t.line, change), writtenPaths(&t.line)
+	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.keeping.Repair {
+		return
+	}
+	k := e.keeping
+	if len(written) == 0 || t.op.ID <= k.LastBefore {
+		for _, p := range slices.Concat(changed, written) {
+			k.Recheck(p)
+		}
+		return
+	}
+	for _, p := range written {
+		for s := range k.At(p) {
+			if s.Overwritten(now, writtenValues(&t.line, s)); s.Status == desired.Exempt {
+				e.cancelRepair(now, "another operation has written "+s.Path().String(), fx)
+			}
+		}
+	}
+}
+
+// writtenPaths returns the paths at and below which a line sets values. The payload of a raw request
+// is not looked into.
+func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
+	switch line.Verb {
+	case command.Write, command.WriteComposite, command.WriteBinary:
+		return changedPaths(line, command.InstanceChange{})
+	case command.Create:
+		for _, v := range line.Values {
+			paths = append(paths, v.Path)
+		}
+	case command.Coap:
+		p, err := lwm2m.ParsePath("/" + line.Raw.Path)
+		method := line.Raw.Method
+		if err == nil && line.Raw.Payload != nil && (method == coap.PUT || method == coap.IPATCH || method == coap.POST && p.IsInstance()) {
+			return []lwm2m.Path{p}
+		}
+	}
+	return paths
+}
+
+// writtenValues returns the values that a line gives a setting, as far as the line spells them out.
+func writtenValues(line *command.Line, s *desired.Setting) (values compare.Values) {
+	for _, v := range line.Values {
+		if !s.Path().Contains(v.Path) {
+			continue
+		}
+		value, err := command.ParseValue(s.Wanted[0].Value.Kind(), v.Text)
+		if err != nil || v.Empty {
+			return nil
+		}
+		values = append(values, compare.Setting{Path: v.Path, Value: value})
+	}
+	slices.SortFunc(values, func(a, b compare.Setting) int { return a.Path.Compare(b.Path) })
+	return values
+}

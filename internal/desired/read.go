@@ -1,0 +1,59 @@
+package desired
+
+import "dormouse/codec/lwm2m"
+
+// maxSilences is how many Reads in a row may get no answer. The others are then dropped.
+const maxSilences = 3
+
+// Recheck plans to read the instances of the settings at a path, which may have changed.
+func (k *Kept) Recheck(p lwm2m.Path) {
+	for s := range k.At(p) {
+		s.reading = withInstance
+	}
+}
+
+// RecheckUnseen plans to read only what was not seen.
+func (k *Kept) RecheckUnseen() {
+	for s := range k.all() {
+		if s.reading = noReading; s.Status == Unseen {
+			s.reading = withInstance
+		}
+	}
+}
+
+// NextRead returns the instance or resource that is to be read, if there is one.
+func (k *Kept) NextRead() (p lwm2m.Path, found bool) {
+	for s := range k.all() {
+		switch {
+		case !s.isKept(), k.State() == GivenUp:
+		case s.reading == withInstance:
+			return s.Path().Parent(), true
+		case s.reading == alone:
+			return s.Path(), true
+		}
+	}
+	return p, false
+}
+
+// ReadAnswered ends a Read, after See has got its values. The settings that the answer lacks are
+// not known any more. If the device failed for a whole instance, they are read one by one: many
+// clients fail for one bad value, or for too many.
+func (k *Kept) ReadAnswered(p lwm2m.Path, serverError bool) {
+	k.silences = 0
+	for s := range k.At(p) {
+		switch {
+		case s.reading == noReading:
+		case serverError && p.IsInstance():
+			s.reading = alone
+		default:
+			s.Seen, s.reading = nil, noReading
+		}
+	}
+}
+
+// ReadLost ends a Read that got no answer.
+func (k *Kept) ReadLost() {
+	if k.silences++; k.silences >= maxSilences {
+		k.ReadAnswered(lwm2m.NewPath(), false)
+	}
+}
