@@ -169,14 +169,19 @@ func (s *site) exportDevices(w http.ResponseWriter, r *http.Request) {
 // stream sends a file as it is written. What fails before the first byte is refused;
 // later the connection is cut, so that nobody takes a part for the whole.
 func (s *site) stream(w http.ResponseWriter, r *http.Request, name string, write func(io.Writer) error) {
+	s.streamCSV(w, r, "lwm2m", name, csvPrefix(r), write)
+}
+
+// streamCSV is stream for any area of the API. The file begins with prefix.
+func (s *site) streamCSV(w http.ResponseWriter, r *http.Request, area, name, prefix string, write func(io.Writer) error) {
 	out := &streamed{w: w, control: http.NewResponseController(w), head: func() {
 		w.Header().Set("Content-Type", "text/csv;charset=UTF-8")
 		w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
-		_, _ = io.WriteString(w, csvPrefix(r)) // the next write fails too
+		_, _ = io.WriteString(w, prefix) // the next write fails too
 	}}
 	switch err := write(out); {
 	case err != nil && !out.begun:
-		s.refuse(w, r, "lwm2m", err)
+		s.refuse(w, r, area, err)
 	case err != nil:
 		s.logger.Warn("a file was not sent to its end", "path", r.URL.Path, "error", err)
 		panic(http.ErrAbortHandler)

@@ -82,7 +82,7 @@ type CampaignCause struct {
 
 // A SharedTrait is one that most devices of a cause have, and most of the others have not.
 type SharedTrait struct {
-	Word   string `json:"word"` // hw, fw, type or cell
+	Word   string `json:"word"` // hw, hwrev, fw, type or cell
 	Value  string `json:"value"`
 	Filter string `json:"filter"` // for CampaignExclusion
 	// Count of the Of devices that were looked at have it.
@@ -151,6 +151,7 @@ type CampaignDevice struct {
 
 	// What the device was when it was selected.
 	Hardware string `json:"hw,omitempty"`
+	Revision string `json:"hwrev,omitempty"` // of the hardware
 	Firmware string `json:"fw,omitempty"`
 	Type     string `json:"type,omitempty"`
 	Cell     string `json:"cell,omitempty"`

@@ -1,0 +1,178 @@
+package admin
+
+import (
+	"context"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/table"
+)
+
+// maxCauseBytes bounds the parameter cause. The codes of causes are shorter.
+const maxCauseBytes = 100
+
+var (
+	campaignStateNames = []string{
+		string(campaign.Draft), string(campaign.Scheduled), string(campaign.Running),
+		string(campaign.Paused), string(campaign.Stopping), string(campaign.Ended),
+	}
+	campaignParameters       = []parameter{stateParameter(campaignStateNames)}
+	campaignDeviceParameters = []parameter{
+		stateParameter(participant.StateNames[:]),
+		{name: "wave", schema: tree{"type": "integer", "minimum": 0}, description: "The canary is 0."},
+		{name: "cause", schema: tree{"type": "string"}, description: "The code of one of the campaign's causes."},
+	}
+)
+
+func stateParameter(names []string) parameter {
+	return parameter{name: "state", schema: tree{"type": "array", "items": tree{"type": "string", "enum": names}},
+		description: "One or more, between commas or each as a parameter."}
+}
+
+// parseStrictQuery faults every parameter that is neither declared nor in shared, which has names
+// with blanks between them. A misspelt filter would else widen the list.
+func parseStrictQuery(w http.ResponseWriter, r *http.Request, declared []parameter, shared string) *parameters {
+	w.Header().Del(ignoredHeader)
+	q, known := parseQuery(r.URL.RawQuery), (&route{query: shared, parameters: declared}).parameterNames()
+	for _, name := range slices.Sorted(maps.Keys(q.values)) {
+		if !slices.Contains(known, name) {
+			q.fault("the parameter %.64s is not known here: there are %s", name, strings.Join(known, ", "))
+		}
+	}
+	return q
+}
+
+// choices returns the index in names of each value of a parameter. Letter case does not matter.
+func (p *parameters) choices(name string, names []string) (indexes []int) {
+	for _, text := range p.list(name) {
+		at := slices.IndexFunc(names, func(known string) bool { return strings.EqualFold(known, text) })
+		if at < 0 {
+			p.fault("%s=%.40s is none of %s", name, text, strings.Join(names, ", "))
+			return nil
+		}
+		indexes = append(indexes, at)
+	}
+	return indexes
+}
+
+func (h campaignHandlers) list(w http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseStrictQuery(w, r, campaignParameters, pagingParams)
+	g := q.paging(platform.DefaultPageSize)
+	var states []campaign.State
+	for _, i := range q.choices("state", campaignStateNames) {
+		states = append(states, campaign.State(campaignStateNames[i]))
+	}
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	list, err := h.of(r).List(r.Context(), states, g.page())
+	return pageOf(r, campaign.ListName, "campaigncollection", g, list, appendCampaign), err
+}
+
+func (p *parameters) campaignDeviceFilter() (f campaign.DeviceFilter) {
+	for _, i := range p.choices("state", participant.StateNames[:]) {
+		f.States = append(f.States, participant.State(i))
+	}
+	if wave := int(p.integer("wave", -1, 0, campaign.MaxWaves+1)); wave >= 0 {
+		f.Wave = &wave
+	}
+	if f.Cause = participant.Cause(p.text("cause")); len(f.Cause) > maxCauseBytes {
+		p.fault("cause=%.40s… is no code of a cause", f.Cause)
+	}
+	return f
+}
+
+// listDevices answers one page as JSON, or all pages as CSV. A file may take long, so the time
+// limit of requests holds for each page.
+func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) error {
+	id, err := campaignID(r)
+	if err != nil {
+		return err
+	}
+	q := parseStrictQuery(w, r, campaignDeviceParameters, pagingParams+"format")
+	f, g, form := q.campaignDeviceFilter(), q.paging(defaultDevicePageSize), q.format(r)
+	if p := g.page(); p.Total || p.Skip > 0 {
+		q.fault("this list goes by cursor: follow next; the campaign has the totals")
+	}
+	readPage := func(p backend.Page) (backend.List[campaign.Device], error) {
+		ctx, cancel := context.WithTimeout(r.Context(), h.site.timeout)
+		defer cancel()
+		return h.of(r).Devices(ctx, id, f, p)
+	}
+	switch takesJSON, _ := acceptable(r.Header.Values("Accept")); {
+	case q.err != nil:
+		return q.err
+	case form == mediaCSV:
+		h.site.streamCSV(w, r, "campaigns", "campaign-"+strconv.FormatInt(id, 10)+".csv", "", func(to io.Writer) error {
+			if csvPrefix(r) != "" { // a person will open it
+				return writeCampaignDevices(table.Download(to), readPage)
+			}
+			return writeCampaignDevices(table.CSV(to), readPage)
+		})
+		return nil
+	case form == mediaExcel || !takesJSON:
+		return backend.Refuse(backend.ErrNotAcceptable, "This list comes as JSON or as CSV.")
+	}
+	list, err := readPage(g.page())
+	if err != nil {
+		return err
+	}
+	a := pageOf(r, "devices", mediaFound, g, list, appendJSON)
+	if a.refusal == nil {
+		a.write(w, r)
+	}
+	return a.refusal
+}
+
+// campaignColumns are named like the members of a device's JSON.
+var campaignColumns = strings.Fields("id name wave state already watched unheard setAside since attempt operationId cause reason phase waiting hw hwrev fw type cell")
+
+func campaignRow(d *campaign.Device) []table.Cell {
+	text := table.Text
+	number := func(n int) table.Cell { return table.Number(strconv.Itoa(n)) }
+	flag := func(set bool) table.Cell { return text(strconv.FormatBool(set)) }
+	since := ""
+	if !d.Since.IsZero() {
+		since = d.Since.UTC().Format(time.RFC3339)
+	}
+	return []table.Cell{
+		text(d.ID), text(d.Name), number(d.Wave), text(d.State), flag(d.Already), flag(d.Watched), flag(d.Unheard), flag(d.SetAside),
+		text(since), number(d.Attempt), text(d.Operation), text(string(d.Cause)), text(d.Reason), text(d.Phase), text(d.Waiting),
+		text(d.Hardware), text(d.Revision), text(d.Firmware), text(d.Type), text(d.Cell),
+	}
+}
+
+// writeCampaignDevices writes the devices of all pages. The header stays in the buffer of t, so a
+// fault of the first page can still be answered as one.
+func writeCampaignDevices(t table.Writer, readPage func(backend.Page) (backend.List[campaign.Device], error)) error {
+	var header []table.Cell
+	for _, name := range campaignColumns {
+		header = append(header, table.Text(name))
+	}
+	if err := t.Row(header...); err != nil {
+		return err
+	}
+	for p := (backend.Page{Size: platform.MaxPageSize}); ; {
+		list, err := readPage(p)
+		if err != nil {
+			return err
+		}
+		for i := range list.Items {
+			if err := t.Row(campaignRow(&list.Items[i])...); err != nil {
+				return err
+			}
+		}
+		if p.Cursor = list.Cursor; p.Cursor == "" {
+			return t.Close()
+		}
+	}
+}

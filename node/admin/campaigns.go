@@ -1,0 +1,352 @@
+package admin
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"strconv"
+	"unicode/utf8"
+
+	"dormouse/actors/access"
+	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
+)
+
+// campaignHandlers serve the routes of campaigns. They write their audit entries themselves: the
+// answer is mostly counts, which change without the caller.
+type campaignHandlers struct {
+	site *site
+	in   func(tenant string) campaign.Service
+}
+
+func (h campaignHandlers) of(r *http.Request) campaign.Service { return h.in(callerOf(r).Tenant) }
+
+// CampaignRoutes serves the campaigns that in returns for the caller's tenant. They need the
+// permissions of bulk operations.
+func CampaignRoutes(in func(tenant string) campaign.Service) RouteSet {
+	return RouteSet{func(s *site) []route { return campaignHandlers{s, in}.routes() }}
+}
+
+const (
+	campaignExample = `{"name":"Report hourly","operationPrototype":{"c8y_Command":{"text":"write /1/0/1 3600"}},"targets":{"filter":"*"},` +
+		`"canary":{"devices":10,"gate":"manual"},"waves":[{"percent":25},{"percent":100}]}`
+	reasonExample   = `{"reason":"Ticket 4711"}`
+	nextWaveExample = `{"wave":1}`
+
+	// maxCampaignReason bounds the reason of an action, in characters.
+	maxCampaignReason = 200
+	// choosesDevices is what a request needs that looks devices up.
+	choosesDevices = access.InventoryRead | access.OperationCreate
+)
+
+func (h campaignHandlers) routes() []route {
+	const one = campaign.Path + "/{campaign}"
+	action := func(verb string, do handler, quotaFree bool, summary string) route {
+		return route{id: verb + "Campaign", method: "POST", path: one + "/" + verb, serve: need(access.OperationCreate, do), quotaFree: quotaFree,
+			summary: summary, body: campaignActionSchema, example: reasonExample, answer: campaignSchema}
+	}
+	return inArea("campaigns", []route{
+		{id: "listCampaigns", method: "GET", path: campaign.Path, serve: need(access.OperationRead, h.list),
+			summary: "List the campaigns, the newest first", query: pagingParams, parameters: campaignParameters, answer: pageSchema(campaign.ListName, campaignSchema)},
+		{id: "createCampaign", method: "POST", path: campaign.Path, serve: need(choosesDevices, h.create),
+			summary: "Make the draft of a campaign", body: campaignRequestSchema, example: campaignExample, status: http.StatusCreated, answer: campaignSchema},
+		{id: "previewCampaign", method: "POST", path: campaign.Path + "/preview", serve: need(choosesDevices, h.preview), quotaFree: true,
+			summary: "Say how many devices fit a plan, and when it would end", body: campaignRequestSchema, example: campaignExample, answer: campaignPreviewSchema},
+		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, h.get),
+			summary: "Show a campaign with its counts, causes and forecast", answer: campaignSchema},
+		{id: "updateCampaign", method: "PUT", path: one, serve: need(access.OperationCreate, h.update), freeMembers: "limits window stop end",
+			summary: "Change a plan; after the start only name, note, limits, window, stop and end", body: campaignRequestSchema,
+			example: `{"limits":{"startsPerMinute":120}}`, answer: campaignSchema},
+		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, h.remove),
+			summary: "Remove a draft, or a campaign that has ended"},
+
+		action("start", h.act("campaign.started", withoutReason(campaign.Service.Start)), false, "Look the devices of a draft up, and open its canary"),
+		action("pause", h.act("campaign.paused", campaign.Service.Pause), true, "Hold a campaign; after 10 s no device is told to install"),
+		action("resume", h.act("campaign.resumed", withoutReason(campaign.Service.Resume)), true, "Go on; the stop rule no longer counts the devices that are bad so far"),
+		action("stop", h.act("campaign.stopped", withoutReason(campaign.Service.Stop)), true, "Cancel all devices that were not told to install"),
+		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, h.openWave),
+			summary: "Open a wave, whatever its gate waits for; 409 unless it is the next", body: nextWaveSchema, example: nextWaveExample, answer: campaignSchema},
+		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, h.exclude), quotaFree: true,
+			summary: "Take devices out of a campaign", body: exclusionSchema, example: `{"filter":"hw:C"}`, answer: campaignSchema},
+		{id: "retryCampaign", method: "POST", path: one + "/retry", serve: need(choosesDevices, h.retry),
+			summary: "Make a new draft with the same plan, for the devices that have failed", status: http.StatusCreated, answer: campaignSchema},
+
+		{id: "listCampaignDevices", method: "GET", path: one + "/devices", serve: needRaw(access.OperationRead, h.site.selfAnswering("campaigns", h.listDevices)),
+			summary: "List the devices of a campaign, by cursor; with Accept: text/csv, or by format, all of them as a table", limit: noTimeout,
+			query: pagingParams + "format", parameters: campaignDeviceParameters, answer: pageSchema("devices", campaignDeviceSchema), text: mediaCSV},
+	})
+}
+
+func campaignID(r *http.Request) (int64, error) {
+	id, err := strconv.ParseInt(r.PathValue("campaign"), 10, 64)
+	if err != nil {
+		return 0, backend.Refuse(backend.ErrNotFound, "There is no campaign %.40q.", r.PathValue("campaign"))
+	}
+	return id, nil
+}
+
+func campaignAddress(id int64) string { return campaign.Path + "/" + strconv.FormatInt(id, 10) }
+
+func appendCampaign(dst []byte, c *campaign.Campaign, base string) []byte {
+	c.Self = base + campaignAddress(c.ID)
+	return appendJSON(dst, c, base)
+}
+
+func campaignAnswer(r *http.Request, c *campaign.Campaign) answer {
+	return answer{status: http.StatusOK, media: "campaign", body: appendCampaign(nil, c, baseOf(r))}
+}
+
+// current reads the campaign that the path names.
+func (h campaignHandlers) current(r *http.Request) (campaign.Campaign, error) {
+	id, err := campaignID(r)
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	return h.of(r).Get(r.Context(), id)
+}
+
+// audited writes the audit entry of a change, and returns its answer.
+func (h campaignHandlers) audited(r *http.Request, c *campaign.Campaign, change access.Record) answer {
+	change.What = campaignAddress(c.ID)
+	h.site.audit(r, change)
+	return campaignAnswer(r, c)
+}
+
+// auditedPlan is the plan of a campaign as the audit has it. The service has blanked its secrets.
+// A list of devices would make the entry too long to be shown.
+func auditedPlan(c *campaign.Campaign) json.RawMessage {
+	plan := c.Plan
+	plan.Targets.Devices = nil
+	return appendJSON(nil, &plan, "")
+}
+
+// checkPlan refuses a plan with a profile unless the caller may read profiles. The operations of
+// the campaign show its values.
+func checkPlan(r *http.Request, p *campaign.Plan) error {
+	if p.Profile == nil {
+		return nil
+	}
+	return callerOf(r).Must(access.DataRead)
+}
+
+// readPlan returns the plan of a request, and the body that it was read from.
+func readPlan(w http.ResponseWriter, r *http.Request) (p campaign.Plan, body []byte, err error) {
+	if body, err = readBody(w, r); err != nil {
+		return p, nil, err
+	}
+	if p, err = campaign.ParsePlan(body); err != nil {
+		return p, nil, err
+	}
+	return p, body, checkPlan(r, &p)
+}
+
+// readOptionalJSON is readStrictJSON for a request that may have no body.
+func readOptionalJSON(w http.ResponseWriter, r *http.Request, example string, into any) error {
+	if r.Body == nil {
+		return nil
+	}
+	body := bufio.NewReader(r.Body)
+	if _, err := body.Peek(1); err == io.EOF {
+		return nil
+	}
+	r.Body = io.NopCloser(body)
+	return readStrictJSON(w, r, example, into)
+}
+
+func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answer, error) {
+	plan, _, err := readPlan(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	preview, err := h.of(r).Preview(r.Context(), plan)
+	return jsonAnswer("campaignpreview", preview, err)
+}
+
+func (h campaignHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
+	plan, body, err := readPlan(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	key, err := keyOf(r, campaign.Path, body)
+	if err != nil {
+		return answer{}, err
+	}
+	made, err := h.of(r).Create(r.Context(), callerOf(r), plan, key)
+	if err != nil {
+		return answer{}, err
+	}
+	return h.created(r, &made), nil
+}
+
+func (h campaignHandlers) retry(w http.ResponseWriter, r *http.Request) (answer, error) {
+	if err := readOptionalJSON(w, r, "{}", new(struct{})); err != nil {
+		return answer{}, err
+	}
+	failed, err := h.current(r)
+	if err == nil {
+		err = checkPlan(r, &failed.Plan)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	key, err := keyOf(r, campaign.Path, []byte(campaignAddress(failed.ID))) // the key suits no other campaign
+	if err != nil {
+		return answer{}, err
+	}
+	made, err := h.of(r).Retry(r.Context(), callerOf(r), failed.ID, key)
+	if err != nil {
+		return answer{}, err
+	}
+	return h.created(r, &made), nil
+}
+
+func (h campaignHandlers) created(r *http.Request, c *campaign.Campaign) answer {
+	a := h.audited(r, c, access.Record{Activity: "campaign.created", After: auditedPlan(c)})
+	a.status, a.location = http.StatusCreated, c.Self
+	return a
+}
+
+func (h campaignHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	c, err := h.current(r)
+	if err != nil {
+		return answer{}, err
+	}
+	return campaignAnswer(r, &c), nil
+}
+
+func (h campaignHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {
+	body, err := readBody(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	was, err := h.current(r)
+	if err == nil && was.State == campaign.Draft {
+		err = checkDraftChange(r, &was.Plan, body)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	now, err := h.of(r).Update(r.Context(), callerOf(r), was.ID, body)
+	if err != nil {
+		return answer{}, err
+	}
+	change := access.Record{Activity: "campaign.changed"}
+	change.Before, change.After = changedMembers(auditedPlan(&was), auditedPlan(&now))
+	return h.audited(r, &now, change), nil
+}
+
+// checkDraftChange asks for what the creation of the changed draft would need.
+func checkDraftChange(r *http.Request, was *campaign.Plan, body []byte) error {
+	if err := callerOf(r).Must(choosesDevices); err != nil {
+		return err
+	}
+	wanted, err := was.Changed(body, false)
+	if err != nil {
+		return err
+	}
+	return checkPlan(r, &wanted)
+}
+
+func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	c, err := h.current(r)
+	if err == nil {
+		err = h.of(r).Remove(r.Context(), c.ID)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	h.audited(r, &c, access.Record{Activity: "campaign.removed", Before: auditedPlan(&c)})
+	return answer{}, nil
+}
+
+// campaignAction is a method of campaign.Service that changes the state of a campaign.
+type campaignAction func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, reason string) (campaign.Campaign, error)
+
+// withoutReason adapts an action whose reason goes to the audit alone.
+func withoutReason(do func(campaign.Service, context.Context, *access.Principal, int64) (campaign.Campaign, error)) campaignAction {
+	return func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, _ string) (campaign.Campaign, error) {
+		return do(s, ctx, by, id)
+	}
+}
+
+// actionRequest is the body of start, pause, resume and stop.
+type actionRequest struct {
+	Reason string `json:"reason,omitempty"`
+}
+
+// auditedAction is what the audit has of an action.
+type auditedAction struct {
+	Name    string `json:"name"`
+	Reason  string `json:"reason,omitempty"`
+	Wave    int    `json:"wave,omitempty"`
+	Filter  string `json:"filter,omitempty"`
+	Devices int    `json:"devices,omitempty"` // how many were excluded by ID
+}
+
+// act returns the handler of an action. activity is that of its audit entry.
+func (h campaignHandlers) act(activity string, do campaignAction) handler {
+	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		var body actionRequest
+		id, err := campaignID(r)
+		if err == nil {
+			err = readOptionalJSON(w, r, reasonExample, &body)
+		}
+		if err != nil {
+			return answer{}, err
+		}
+		if utf8.RuneCountInString(body.Reason) > maxCampaignReason {
+			return answer{}, backend.Refuse(backend.ErrUnprocessable, "reason: it has at most %d characters.", maxCampaignReason)
+		}
+		c, err := do(h.of(r), r.Context(), callerOf(r), id, body.Reason)
+		if err != nil {
+			return answer{}, err
+		}
+		return h.audited(r, &c, access.Record{Activity: activity, After: auditedAction{Name: c.Name, Reason: body.Reason}}), nil
+	}
+}
+
+// nextWaveRequest names the wave, so that a request that is repeated or late opens no further one.
+type nextWaveRequest struct {
+	Wave *int `json:"wave"`
+}
+
+func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var body nextWaveRequest
+	id, err := campaignID(r)
+	if err == nil {
+		err = readOptionalJSON(w, r, nextWaveExample, &body)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	if body.Wave == nil {
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "wave: name the wave to open, as in %s. The campaign has it as nextWave.", nextWaveExample)
+	}
+	c, err := h.of(r).Next(r.Context(), callerOf(r), id, *body.Wave)
+	if err != nil {
+		return answer{}, err
+	}
+	return h.audited(r, &c, access.Record{Activity: "campaign.advanced", After: auditedAction{Name: c.Name, Wave: *body.Wave}}), nil
+}
+
+func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request) (answer, error) {
+	id, err := campaignID(r)
+	if err != nil {
+		return answer{}, err
+	}
+	body, err := readBody(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	e, err := campaign.ParseExclusion(body)
+	if err != nil {
+		return answer{}, err
+	}
+	c, err := h.of(r).Exclude(r.Context(), callerOf(r), id, e)
+	if err != nil {
+		return answer{}, err
+	}
+	return h.audited(r, &c, access.Record{Activity: "campaign.narrowed", After: auditedAction{Name: c.Name, Filter: e.Filter, Devices: len(e.Devices)}}), nil
+}
