@@ -188,7 +188,7 @@ var homes = []home{
 	{module: "github.com/prometheus/client_golang", home: []string{"node"}},
 	{module: "github.com/prometheus/client_model", tests: []string{"node"}},
 	{module: "github.com/prometheus/common", tests: []string{"node"}},
-	{module: "go.yaml.in/yaml/v3", home: []string{"node/config", "bench/scenario"}, tests: []string{"deploy"}},
+	{module: "go.yaml.in/yaml/v3", home: []string{"node/config", "node/internal/yamlfile", "bench/scenario"}, tests: []string{"deploy"}},
 	{module: "github.com/KimMachineGun/automemlimit", home: []string{"node"}},
 	{module: "github.com/HdrHistogram/hdrhistogram-go", home: []string{"bench"}},
 	{module: "github.com/xuri/excelize/v2", home: []string{"node/table"}},

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"dormouse/node/internal/yamlfile"
 )
 
 // maxFile bounds the configuration file, in bytes.
@@ -36,7 +38,7 @@ func (l *Loaded) parseFile(data []byte) error {
 	if len(data) > maxFile {
 		return fmt.Errorf("%d bytes are more than a configuration has", len(data))
 	}
-	root, err := parseYAML(data)
+	root, err := yamlfile.Parse(data)
 	if root == nil {
 		return err
 	}

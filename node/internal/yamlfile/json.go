@@ -1,0 +1,138 @@
+package yamlfile
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"dormouse/codec/provision"
+)
+
+// ReadObject reads a file with one object, as JSON if it begins with a brace, and else as YAML.
+// Values are maps, slices, strings, booleans, json.Numbers and nil. In YAML, the value of one of the
+// textKeys is a string also where it looks like a number. A key that occurs twice is an error.
+func ReadObject(data []byte, textKeys ...string) (map[string]any, error) {
+	data, err := io.ReadAll(provision.Decode(bytes.NewReader(data)))
+	if err != nil {
+		return nil, err
+	}
+	data = bytes.TrimPrefix(data, []byte("\ufeff"))
+	var value any
+	if bytes.HasPrefix(bytes.TrimSpace(data), []byte("{")) {
+		value, err = readJSON(data)
+	} else {
+		value, err = readYAML(data, textKeys)
+	}
+	object, isObject := value.(map[string]any)
+	if err == nil && !isObject {
+		err = errors.Join(errors.New("it holds no object: neither {…} nor lines of key: value"), likelyCause(data))
+	}
+	return object, err
+}
+
+func readYAML(data []byte, textKeys []string) (any, error) {
+	root, err := Parse(data)
+	if err != nil || root == nil {
+		return nil, err
+	}
+	return convertNode(root, false, textKeys)
+}
+
+// convertNode returns the JSON value of a node. isText says that its key is one of the textKeys.
+func convertNode(n *yaml.Node, isText bool, textKeys []string) (_ any, err error) {
+	switch {
+	case n.Kind == yaml.AliasNode || n.Anchor != "" || n.Style&yaml.TaggedStyle != 0 && n.Tag != "!!str":
+		return nil, fmt.Errorf("line %d: a value begins with *, & or !: put it in quotes", n.Line)
+	case n.Kind == yaml.ScalarNode:
+		return convertScalar(n, isText)
+	case n.Kind == yaml.SequenceNode:
+		items := make([]any, len(n.Content))
+		for i, item := range n.Content {
+			if items[i], err = convertNode(item, isText, textKeys); err != nil {
+				return nil, err
+			}
+		}
+		return items, nil
+	}
+	members := map[string]any{}
+	for pair := range slices.Chunk(n.Content, 2) {
+		key := pair[0].Value
+		if _, twice := members[key]; twice {
+			return nil, fmt.Errorf("line %d: %.40q is there twice", pair[0].Line, key)
+		}
+		if members[key], err = convertNode(pair[1], slices.Contains(textKeys, key), textKeys); err != nil {
+			return nil, err
+		}
+	}
+	return members, nil
+}
+
+// convertScalar makes a number only of what JSON spells as one. So 010 and 0x10 stay texts, which
+// the reader of the object refuses where it needs a number.
+func convertScalar(n *yaml.Node, isText bool) (any, error) {
+	switch {
+	case n.Style == 0 && strings.IndexAny(n.Value, "“”„‘’") == 0:
+		return nil, fmt.Errorf(`line %d: the value stands in typographic quotes: use " or '`, n.Line)
+	case n.Tag == "!!null":
+		return nil, nil
+	case isText:
+	case n.Tag == "!!bool":
+		return strings.EqualFold(n.Value, "true"), nil
+	case (n.Tag == "!!int" || n.Tag == "!!float") && json.Valid([]byte(n.Value)):
+		return json.Number(n.Value), nil
+	}
+	return n.Value, nil
+}
+
+// readJSON names the line of a fault.
+func readJSON(data []byte) (any, error) {
+	lineAt := func(offset int64) int { return 1 + bytes.Count(data[:offset], []byte("\n")) }
+	if fault, found := errors.AsType[*json.SyntaxError](json.Unmarshal(data, new(json.RawMessage))); found {
+		return nil, fmt.Errorf("line %d: %w", lineAt(fault.Offset), fault)
+	}
+	if !utf8.Valid(data) { // encoding/json would replace the letter
+		return nil, errors.New("it is not UTF-8: save the file as UTF-8")
+	}
+	decoder := json.NewDecoder(bytes.NewReader(data))
+	decoder.UseNumber()
+	value, err := decodeValue(decoder)
+	if err != nil {
+		return nil, fmt.Errorf("line %d: %w", lineAt(decoder.InputOffset()), err)
+	}
+	return value, nil
+}
+
+// decodeValue reads the next value of valid JSON. Unlike Decode, it refuses a key that occurs twice.
+func decodeValue(d *json.Decoder) (any, error) {
+	first, err := d.Token()
+	if _, opens := first.(json.Delim); !opens {
+		return first, err
+	}
+	isObject, members, items := first == json.Delim('{'), map[string]any{}, []any{}
+	for d.More() {
+		var key string
+		if isObject {
+			token, _ := d.Token() // the JSON is valid
+			key, _ = token.(string)
+			if _, twice := members[key]; twice {
+				return nil, fmt.Errorf("%.40q is there twice", key)
+			}
+		}
+		value, err := decodeValue(d)
+		if err != nil {
+			return nil, err
+		}
+		members[key], items = value, append(items, value)
+	}
+	if _, err = d.Token(); isObject {
+		return members, err
+	}
+	return items, err
+}

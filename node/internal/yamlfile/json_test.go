@@ -1,0 +1,65 @@
+package yamlfile
+
+import (
+	"encoding/json"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+var files = []struct{ file, want, fault string }{
+	{file: `{"id": 18446744073709551615, "list": [1.50, {"a": null}, []]}`, want: `{"id":18446744073709551615,"list":[1.50,{"a":null},[]]}`},
+	{file: "\ufeff\r\n{\r\n\t\"name\": \"\\ud83d\\ude00\"\r\n}\r\n", want: `{"name":"😀"}`},
+	{file: "\xff\xfea\x00:\x00 \x001\x00", want: `{"a":1}`},
+	{file: "\ufeff---\r\nversion: 4.10\r\nshare: 4.10 # of all\r\n", want: `{"share":4.10,"version":"4.10"}`},
+	{file: "a: [010, 0x10, 01:00, 2027-03-01, yes, True, '5', ~, 1e3]", want: `{"a":["010","0x10","01:00","2027-03-01","yes",true,"5",null,1e3]}`},
+	{file: "b:\n  version: true\n  id: 18446744073709551615", want: `{"b":{"id":18446744073709551615,"version":"true"}}`},
+
+	{file: "", fault: "no object"},
+	{file: "- a", fault: "no object"},
+	{file: "name=a", fault: "line 1 must be key: value"},
+	{file: "a: 1\na: 2", fault: `line 2: "a" is there twice`},
+	{file: "{\"b\": {\"a\": 1,\n\"a\": 2}}", fault: `line 2: "a" is there twice`},
+	{file: "{\"a\": 1,\n}", fault: "line 2: invalid character '}'"},
+	{file: `{"a": 1} {"a": 2}`, fault: "line 1: invalid character '{'"},
+	{file: "{\"a\": \"Z\xe4hler\"}", fault: "not UTF-8"},
+	{file: "a: 1\n---\na: 2", fault: "second document"},
+	{file: "a:\n\tb: 1", fault: "line 2 is indented with a tab"},
+	{file: "filter: *", fault: "line 1 has a lone *"},
+	{file: "filter: !old hw:A", fault: "put it in quotes"},
+	{file: "a: &x [*x]", fault: "put it in quotes"},
+	{file: "version: “4.2”", fault: "typographic quotes"},
+}
+
+func TestReadObject(t *testing.T) {
+	for _, c := range files {
+		object, err := ReadObject([]byte(c.file), "version")
+		if c.fault != "" {
+			if err == nil || !strings.Contains(err.Error(), c.fault) {
+				t.Errorf("%q: %v, want %q", c.file, err, c.fault)
+			}
+		} else if got, _ := json.Marshal(object); err != nil || string(got) != c.want {
+			t.Errorf("%q: %s, %v; want %s", c.file, got, err, c.want)
+		}
+	}
+}
+
+// Whatever is read can be written as JSON, and reads the same again.
+func FuzzReadObject(f *testing.F) {
+	for _, c := range files {
+		f.Add([]byte(c.file))
+	}
+	f.Fuzz(func(t *testing.T, file []byte) {
+		object, err := ReadObject(file, "version")
+		if err != nil {
+			return
+		}
+		text, err := json.Marshal(object)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again, err := ReadObject(text); err != nil || !reflect.DeepEqual(again, object) {
+			t.Errorf("%s is read as %v, %v", text, again, err)
+		}
+	})
+}
