@@ -128,14 +128,11 @@ func (b *bulkCommand) start(fragment string, members map[string]string) error {
 		}
 		b.body["groupId"] = group.ID
 	}
-	for i, name := range b.devices {
-		d, err := b.findDevice(name)
-		if err != nil {
-			return err
-		}
-		b.devices[i] = d.id.String()
+	devices, err := b.findDeviceIDs(b.devices)
+	if err != nil {
+		return err
 	}
-	b.body["deviceIds"], b.body["operationPrototype"] = b.devices, map[string]any{fragment: members}
+	b.body["deviceIds"], b.body["operationPrototype"] = devices, map[string]any{fragment: members}
 	return b.create()
 }
 

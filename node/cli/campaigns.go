@@ -1,0 +1,296 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/cmdtree"
+)
+
+// campaignsCommand holds the flags of `dormouse campaigns`.
+type campaignsCommand struct {
+	*invocation
+	plan planFlags
+	id   int64 // of the campaign that the first argument names
+
+	json, csv, dryRun, start bool
+	states                   []string
+	reason, wave, cause      string
+	filter                   string // of exclude
+	wait                     bool
+	waitLimit                time.Duration // 0: none
+}
+
+func init() { register(declareCampaigns) }
+
+func declareCampaigns(inv *invocation) command {
+	c := &campaignsCommand{invocation: inv, plan: planFlags{members: map[string]any{}}}
+	withID := func(do func() error) func() error {
+		return func() (err error) {
+			if c.id, err = strconv.ParseInt(c.arguments[0], 10, 64); err != nil || c.id < 0 {
+				return wrong("%q is not an ID of a campaign; dormouse campaigns list shows them", c.arguments[0])
+			}
+			return do()
+		}
+	}
+	action := func(verb, short string) command {
+		return command{Use: verb + " ID", Short: short, Run: withID(func() error { return c.act(verb) }), Flags: c.actionFlags}
+	}
+	return command{
+		Use: "campaigns", Short: "change many devices in waves that stop at a bad release", Topic: cmdtree.Operations, Once: "reason wave cause",
+		Long: `A campaign changes a few devices first, and then more in waves. It pauses itself when too many fail or fall silent.
+docs/campaigns.md has the details.
+
+  dormouse campaigns create --firmware meter --version 4.2.1 --group North --dry-run
+  dormouse campaigns create plan.yaml --start
+  dormouse campaigns show 1 --wait
+  dormouse campaigns exclude 1 --filter hw:C
+  dormouse campaigns resume 1`,
+		Verbs: []command{
+			{Use: "create [FILE]", Short: "make a draft, and print its ID", Run: c.create, Flags: c.createFlags,
+				Long: "FILE has the plan as JSON or YAML; - is the standard input. A flag replaces that member of the file."},
+			{Use: "list", Short: "list the campaigns, newest first", Run: c.list, Flags: c.listFlags},
+			{Use: "show ID [DURATION]", Short: "show the counts, waves and causes of a campaign", Run: withID(c.show), Flags: c.showFlags,
+				Long: `With --wait, the exit status is 0 if the campaign is complete and no device has failed, and 1 if it has ended otherwise.
+It is 3 if it goes on after DURATION, 4 if it is paused, and 5 if it waits for a person to start it or to open a wave.`},
+			{Use: "set ID [FILE]", Short: "change the limits, window, stop rule or end", Run: withID(c.set), Flags: c.setFlags,
+				Long: "FILE has the members to change, as JSON or YAML. In a draft it can change any member."},
+			{Use: "start ID", Short: "start a draft", Run: withID(c.startDraft), Flags: func(f *flagSet) { c.actionFlags(f); c.yesFlag(f) }},
+			action("pause", "hold a campaign; after 10 s no device is told to install"),
+			action("resume", "go on after a pause; the devices that are bad so far no longer count"),
+			action("stop", "cancel all devices that were not told to install, for good"),
+			{Use: "retry ID", Short: "make a draft for the devices that have failed, and print its ID", Run: withID(c.retry), Flags: c.draftFlags},
+			{Use: "next ID [WAVE]", Short: "open the wave that waits for a person; with WAVE, whatever its gate waits for", Run: withID(c.openWave), Flags: c.jsonFlag},
+			{Use: "exclude ID [DEVICE...]", Short: "take devices out of a campaign", Run: withID(c.exclude), Flags: c.excludeFlags},
+			{Use: "devices ID [STATE...]", Short: "list the devices of a campaign, or only those in a state such as failed", Run: withID(c.listDevices), Flags: c.deviceFlags},
+			{Use: "remove ID", Short: "remove a draft, or a campaign that has ended", Run: withID(c.remove)},
+		},
+	}
+}
+
+func (c *campaignsCommand) jsonFlag(f *flagSet) {
+	f.BoolVar(&c.json, "json", false, "print the API's answer as JSON")
+}
+
+func (c *campaignsCommand) actionFlags(f *flagSet) {
+	f.StringVar(&c.reason, "reason", "", "a `TEXT` that says why, for the audit")
+	c.jsonFlag(f)
+}
+
+func (c *campaignsCommand) draftFlags(f *flagSet) {
+	f.BoolVar(&c.start, "start", false, "also start the draft")
+	c.yesFlag(f)
+	c.jsonFlag(f)
+}
+
+func (c *campaignsCommand) createFlags(f *flagSet) {
+	f.BoolVar(&c.dryRun, "dry-run", false, "only say how many devices fit, and when the campaign would end")
+	c.draftFlags(f)
+	c.plan.declareChange(f)
+	c.plan.declareTargets(f)
+	c.plan.declareWaves(f)
+	c.plan.declareRules(f)
+}
+
+func (c *campaignsCommand) setFlags(f *flagSet) {
+	c.plan.declareRules(f)
+	c.jsonFlag(f)
+}
+
+func (c *campaignsCommand) excludeFlags(f *flagSet) {
+	f.StringVar(&c.filter, "filter", "", "take out the devices that these filter `WORDS` find, also those that join later")
+	c.jsonFlag(f)
+}
+
+func (c *campaignsCommand) path(below string) string {
+	return campaign.Path + "/" + strconv.FormatInt(c.id, 10) + below
+}
+
+// receivedCampaign is a campaign with the JSON that it came as.
+type receivedCampaign struct {
+	campaign.Campaign
+	raw json.RawMessage
+}
+
+// call sends a request whose answer is a campaign.
+func (c *campaignsCommand) call(method, path string, body any) (got receivedCampaign, err error) {
+	if err = c.ask(method, path, body, &got.raw); err != nil {
+		return got, err
+	}
+	if err := json.Unmarshal(got.raw, &got.Campaign); err != nil {
+		return got, fmt.Errorf("reading the answer: %w", err)
+	}
+	return got, nil
+}
+
+func (c *campaignsCommand) get() (receivedCampaign, error) {
+	return c.call(http.MethodGet, c.path(""), nil)
+}
+
+func (c *campaignsCommand) printJSON(raw []byte) error {
+	_, err := fmt.Fprintf(c.Out, "%s\n", raw)
+	return err
+}
+
+// report says where a campaign stands after a change, unless that has failed with err.
+func (c *campaignsCommand) report(got receivedCampaign, err error) error {
+	switch {
+	case err != nil:
+		return err
+	case c.json:
+		return c.printJSON(got.raw)
+	}
+	return c.say("Campaign %d is %s. %s", got.ID, got.State, got.Text)
+}
+
+func (c *campaignsCommand) create() error {
+	if c.dryRun {
+		c.warnUnused("with --dry-run", "start")
+	}
+	plan, err := c.plan.merged(c.invocation, c.arguments)
+	switch {
+	case err != nil:
+		return err
+	case len(c.arguments) == 0 && plan["firmware"] == nil && plan["operationPrototype"] == nil && plan["profile"] == nil:
+		return wrong("name a file with the plan, or the change by one of --firmware, --command and --profile")
+	case len(c.arguments) == 0 && plan["targets"] == nil:
+		return wrong("name the devices by one of --filter, --group and --device")
+	case c.dryRun:
+		return c.preview(plan)
+	}
+	return c.reportDraft(c.call(http.MethodPost, campaign.Path, plan))
+}
+
+func (c *campaignsCommand) retry() error {
+	return c.reportDraft(c.call(http.MethodPost, c.path("/retry"), nil))
+}
+
+// reportDraft prints the ID of a new draft, alone on the standard output. With --start it starts it.
+func (c *campaignsCommand) reportDraft(made receivedCampaign, err error) error {
+	if err != nil {
+		return err
+	}
+	if c.id = made.ID; !c.json {
+		fmt.Fprintln(c.Out, made.ID)
+	}
+	switch {
+	case c.start:
+		c.warnOfHazards(commandOfPlan(&made.Plan), true)
+		if err := c.act("start"); err != nil {
+			return fmt.Errorf("the draft %d is made, but starting it failed: %w", made.ID, err)
+		}
+		return nil
+	case c.json:
+		return c.printJSON(made.raw)
+	}
+	return c.say("Campaign %d is a draft. dormouse campaigns start %d starts it.", made.ID, made.ID)
+}
+
+// commandOfPlan returns the commands that a plan sends, or "" if it has no operationPrototype.
+func commandOfPlan(p *campaign.Plan) string {
+	n, err := platform.ParsePrototype(p.Prototype)
+	if err != nil {
+		return ""
+	}
+	n, _ = n.ForLwM2M() // the node has checked it
+	return n.Text
+}
+
+func (c *campaignsCommand) startDraft() error {
+	got, err := c.get()
+	if err != nil {
+		return err
+	}
+	if got.State == campaign.Draft {
+		c.warnOfHazards(commandOfPlan(&got.Plan), true)
+	}
+	return c.act("start")
+}
+
+func (c *campaignsCommand) act(verb string) error {
+	return c.report(c.call(http.MethodPost, c.path("/"+verb), map[string]string{"reason": c.reason}))
+}
+
+func (c *campaignsCommand) set() error {
+	change, err := c.plan.merged(c.invocation, c.arguments[1:])
+	if err != nil {
+		return err
+	}
+	if len(change) == 0 {
+		return wrong("a file or a flag must say what to change")
+	}
+	// The API replaces a window as a whole, so --window alone would lose its zone.
+	if window, byFlags := c.plan.members["window"].(map[string]any); byFlags && len(c.arguments) == 1 {
+		var present struct{ Window map[string]any }
+		if err := c.ask(http.MethodGet, c.path(""), nil, &present); err != nil {
+			return err
+		}
+		change["window"] = mergeMembers(present.Window, window)
+	}
+	return c.report(c.call(http.MethodPut, c.path(""), change))
+}
+
+// openWave skips a gate only if the wave is named. So a command that is repeated opens no second wave.
+func (c *campaignsCommand) openWave() error {
+	var wave int
+	var err error
+	if len(c.arguments) == 1 {
+		wave, err = c.waitingWave()
+	} else if wave, err = strconv.Atoi(c.arguments[1]); err != nil {
+		err = wrong("%q is not the number of a wave", c.arguments[1])
+	}
+	if err != nil {
+		return err
+	}
+	return c.report(c.call(http.MethodPost, c.path("/next"), map[string]int{"wave": wave}))
+}
+
+// waitingWave returns the wave that waits for a person.
+func (c *campaignsCommand) waitingWave() (int, error) {
+	got, err := c.get()
+	switch {
+	case err != nil || got.WaitsForPerson:
+		return got.NextWave, err
+	case got.NextWave == 0:
+		return 0, errors.New("no wave can be opened. " + got.Text)
+	}
+	return 0, fmt.Errorf("no wave waits for a person. %s To open wave %d anyway: dormouse campaigns next %d %d", got.Text, got.NextWave, c.id, got.NextWave)
+}
+
+func (c *campaignsCommand) exclude() error {
+	names := c.arguments[1:]
+	if (c.filter == "") == (len(names) == 0) {
+		return wrong("name the devices, or give --filter")
+	}
+	found, err := c.findDeviceIDs(names)
+	if err != nil {
+		return err
+	}
+	return c.report(c.call(http.MethodPost, c.path("/exclude"), client.CampaignExclusion{Filter: c.filter, DeviceIDs: found}))
+}
+
+// findDeviceIDs returns the ID for each endpoint name or ID.
+func (inv *invocation) findDeviceIDs(names []string) (found []string, err error) {
+	for _, name := range names {
+		d, err := inv.findDevice(name)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, d.id.String())
+	}
+	return found, nil
+}
+
+func (c *campaignsCommand) remove() error {
+	if err := c.ask(http.MethodDelete, c.path(""), nil, nil); err != nil {
+		return err
+	}
+	return c.say("Campaign %d is removed.", c.id)
+}

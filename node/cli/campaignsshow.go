@@ -1,0 +1,360 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/node/internal/campaign"
+)
+
+// Exit statuses of `show --wait`, beside Done, Failed and Waits.
+const (
+	statusPaused         = 4
+	statusWaitsForPerson = 5
+)
+
+// maxCampaignOutage is how long --wait goes on without an answer. A node may be restarted meanwhile.
+const maxCampaignOutage = 5 * time.Minute
+
+func (c *campaignsCommand) showFlags(f *flagSet) {
+	f.BoolFunc("wait", "follow the campaign until it ends, pauses or waits for a person, or for DURATION", func(text string) (err error) {
+		if c.wait, err = strconv.ParseBool(text); err != nil {
+			return c.limitWait(text)
+		}
+		return nil
+	})
+	c.jsonFlag(f)
+}
+
+func (c *campaignsCommand) limitWait(text string) error {
+	d, err := campaign.ParseDuration(text)
+	if err != nil || d == 0 {
+		return wrong("%q is no duration such as 10m or 2d", text)
+	}
+	c.wait, c.waitLimit = true, time.Duration(d)
+	return nil
+}
+
+func (c *campaignsCommand) listFlags(f *flagSet) {
+	f.StringSliceVar(&c.states, "state", nil, "only those in one of these `STATES`, with commas")
+	f.BoolVar(&c.json, "json", false, "print each as a line of JSON")
+}
+
+func (c *campaignsCommand) deviceFlags(f *flagSet) {
+	c.listFlags(f)
+	f.StringVar(&c.wave, "wave", "", "only those of wave `N`; the canary is 0")
+	f.StringVar(&c.cause, "cause", "", "only those with this `CAUSE`, as show prints it")
+	f.BoolVar(&c.csv, "csv", false, "print all columns as CSV")
+}
+
+func (c *campaignsCommand) show() error {
+	if len(c.arguments) > 1 && !c.wait {
+		return wrong("a DURATION needs --wait")
+	} else if len(c.arguments) > 1 {
+		if err := c.limitWait(c.arguments[1]); err != nil {
+			return err
+		}
+	}
+	got, err := c.get()
+	if err == nil && c.wait {
+		got, err = c.follow(got)
+	}
+	switch {
+	case err != nil:
+		return err
+	case c.json:
+		err = c.printJSON(got.raw)
+	default:
+		err = c.printCampaign(&got.Campaign)
+	}
+	if status := waitStatus(&got.Campaign); err == nil && c.wait && status != Done {
+		return ending(status)
+	}
+	return err
+}
+
+// waitStatus returns the exit status of --wait for a campaign.
+func waitStatus(c *campaign.Campaign) int {
+	switch {
+	case c.State == campaign.Paused:
+		return statusPaused
+	case c.State == campaign.Draft, c.State == campaign.Running && c.WaitsForPerson:
+		return statusWaitsForPerson
+	case c.State != campaign.Ended:
+		return Waits
+	case c.Outcome != campaign.Completed || c.Counts.Failed+c.Counts.Silent > 0:
+		return Failed
+	}
+	return Done
+}
+
+// follow asks each second while the campaign goes on by itself, and says when its counts change.
+func (c *campaignsCommand) follow(got receivedCampaign) (receivedCampaign, error) {
+	began, answered, said := time.Now(), time.Now(), ""
+	for waitStatus(&got.Campaign) == Waits {
+		if line := fmt.Sprintf("%s, %s", got.State, describeCounts(&got.Counts)); line != said {
+			said, _ = line, c.say("%s %s", time.Now().Format(time.TimeOnly), line)
+		}
+		left := cmp.Or(c.waitLimit, 1<<62) - time.Since(began)
+		if left <= 0 {
+			break
+		}
+		time.Sleep(min(time.Second, left))
+		switch next, err := c.get(); {
+		case err == nil:
+			got, answered = next, time.Now()
+		case !mayPass(err) || time.Since(answered) > maxCampaignOutage:
+			return got, err
+		}
+	}
+	return got, nil
+}
+
+// mayPass reports that a request has failed because a node is away or busy.
+func mayPass(err error) bool {
+	failed, isAPIError := errors.AsType[apiError](err)
+	return isAPIError && (failed.status == 0 || failed.status == http.StatusTooManyRequests || failed.status >= http.StatusBadGateway)
+}
+
+// describeCounts names the counts that are not 0.
+func describeCounts(n *campaign.Counts) string {
+	text := fmt.Sprintf("%d in all", n.Total)
+	for _, count := range []struct {
+		n    int64
+		name string
+	}{
+		{n.Planned, "planned"}, {n.Asleep, "asleep"}, {n.Running, "running"}, {n.Silent, "silent"}, {n.Succeeded, "succeeded"},
+		{n.Already, "of them had it already"}, {n.Watched, "of them watched"},
+		{n.Failed, "failed"}, {n.Skipped, "skipped"}, {n.Cancelled, "cancelled"}, {n.Removed, "removed"},
+	} {
+		if count.n > 0 {
+			text += fmt.Sprintf(", %d %s", count.n, count.name)
+		}
+	}
+	return text
+}
+
+func describeTargets(t *campaign.Targets) string {
+	text := cmp.Or(t.Filter, "a list of devices")
+	if t.Group != 0 {
+		text = "the group " + t.Group.String()
+	} else if t.FailedParent != 0 {
+		text = fmt.Sprintf("those that failed in %d", t.FailedParent)
+	}
+	if t.Dynamic {
+		text += ", looked up every " + t.Every.String()
+	}
+	return text
+}
+
+func describePlanChange(p *campaign.Plan) string {
+	if f := p.Firmware; f != nil {
+		return strings.Join(strings.Fields("firmware "+f.Name+" "+f.Version+" "+f.URL), " ")
+	}
+	if f := p.Profile; f != nil {
+		return "profile " + f.Name + map[campaign.KeepMode]string{campaign.KeepRepaired: ", kept", campaign.KeepReported: ", drift is reported"}[f.Keep]
+	}
+	return cmp.Or(strings.ReplaceAll(commandOfPlan(p), "\n", "; "), string(p.Prototype))
+}
+
+func describeLimits(l *campaign.Limits) string {
+	text := fmt.Sprintf("%d starts a minute, %d running, %d unheard", l.StartsPerMinute, l.Running, l.Unheard)
+	if l.PerCell > 0 {
+		text += fmt.Sprintf(", %d in a cell", l.PerCell)
+	}
+	if l.BytesPerSecond > 0 {
+		text += fmt.Sprintf(", %d bytes a second", l.BytesPerSecond)
+	}
+	return text
+}
+
+func localTime(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.Local().Format(time.RFC3339)
+}
+
+// describePlan returns labels with their texts.
+func describePlan(p *campaign.Plan) [][]string {
+	var window string
+	if w := p.Window; w != nil {
+		window = fmt.Sprintf("%s-%s for %s, by default in %s", w.From, w.To, w.Covers, w.Zone)
+	}
+	return [][]string{
+		{"name", p.Name}, {"note", p.Note}, {"change", describePlanChange(p)}, {"targets", describeTargets(&p.Targets)}, {"requires", p.Requires},
+		{"pauses at", fmt.Sprintf("%d bad devices plus %v %% of the judged", p.Stop.Least, p.Stop.Percent)},
+		{"limits", describeLimits(&p.Limits)}, {"window", window}, {"not before", localTime(p.Start)}, {"end", localTime(p.End)},
+	}
+}
+
+func describeForecast(f *campaign.Forecast) []string {
+	return []string{"forecast", cmp.Or(f, new(campaign.Forecast)).Text}
+}
+
+// printFacts prints labels with their texts, except those whose text is empty.
+func (c *campaignsCommand) printFacts(facts [][]string) error {
+	return c.printRows(slices.DeleteFunc(facts, func(fact []string) bool { return fact[1] == "" }))
+}
+
+// printSection prints a table after an empty line, unless it has only its header.
+func (c *campaignsCommand) printSection(rows [][]string) error {
+	if len(rows) == 1 {
+		return nil
+	}
+	fmt.Fprintln(c.Out)
+	return c.printRows(rows)
+}
+
+func (c *campaignsCommand) printRows(rows [][]string) (err error) {
+	out := columns{out: c.Out}
+	for _, row := range rows {
+		err = cmp.Or(err, out.row(row...))
+	}
+	return out.end(err)
+}
+
+func (c *campaignsCommand) printCampaign(got *campaign.Campaign) error {
+	fmt.Fprintf(c.Out, "%s: %s\n\n", got.State, got.Text)
+	facts := append(describePlan(&got.Plan), []string{"excluded", strings.Join(got.Exclusions, "; ")})
+	if got.State != campaign.Draft {
+		facts = append(facts, []string{"devices", describeCounts(&got.Counts)})
+	}
+	waves := [][]string{{"WAVE", "STATE", "BAD", "PAUSES AT", "DEVICES"}}
+	for _, w := range got.Progress {
+		waves = append(waves, []string{fmt.Sprint(w.Wave), string(w.State), fmt.Sprint(w.Bad), fmt.Sprint(w.PausesAt), describeCounts(&w.Counts)})
+		facts = append(facts, []string{fmt.Sprintf("gate after %d", w.Wave), w.Waits})
+	}
+	causes := [][]string{{"CAUSE", "DEVICES", "WHY"}}
+	for _, cause := range got.Causes {
+		why := cause.Text + "."
+		if s := cause.Shared; s != nil {
+			why += fmt.Sprintf(" %d of %d have %s.", s.Count, s.Of, s.Filter)
+		}
+		causes = append(causes, []string{string(cause.Cause), fmt.Sprint(cause.Count), strings.TrimSpace(why + " " + cause.Advice)})
+	}
+	return cmp.Or(c.printFacts(append(facts, describeForecast(got.Forecast))), c.printSection(waves), c.printSection(causes))
+}
+
+func (c *campaignsCommand) preview(plan map[string]any) error {
+	var raw json.RawMessage
+	if err := c.ask(http.MethodPost, campaign.Path+"/preview", plan, &raw); err != nil {
+		return err
+	}
+	if c.json {
+		return c.printJSON(raw)
+	}
+	var p campaign.Preview
+	if err := json.Unmarshal(raw, &p); err != nil {
+		return fmt.Errorf("reading the answer: %w", err)
+	}
+	devices := fmt.Sprintf("%d in all, %d fit, %d have it already", p.Total, p.Fit, p.Already)
+	if p.Estimated {
+		devices += ", by a sample"
+	}
+	facts := append(describePlan(&p.Plan), []string{"devices", devices})
+	addCount := func(label string, n int64, why string) {
+		if n > 0 {
+			facts = append(facts, []string{label, fmt.Sprintf("%d: %s", n, why)})
+		}
+	}
+	for _, unfit := range p.Unfit {
+		addCount("do not fit", unfit.Count, unfit.Reason)
+	}
+	addCount("absent", p.Absent, "late, lost, suspended or never seen")
+	addCount("outside", p.OutsideWindow, "they never wake inside the window")
+	addCount("not held", p.SelfInstalls, "they install by themselves")
+	sizes := strings.ReplaceAll(strings.Trim(fmt.Sprint(p.Waves), "[]"), " ", ", ")
+	facts = append(facts, []string{"canary, waves", sizes}, describeForecast(p.Forecast))
+	for _, warning := range p.Warnings {
+		facts = append(facts, []string{"warning", warning})
+	}
+	return c.printFacts(facts)
+}
+
+// printJSONLines prints each item of a list as a line.
+func (c *campaignsCommand) printJSONLines(path string, query url.Values, list string) error {
+	for item, err := range listed[json.RawMessage](c.api, path, query, list, all) {
+		if err == nil {
+			err = c.printJSON(item)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listQuery returns the filters of a list. It refuses an empty one, which would widen the list.
+func (c *campaignsCommand) listQuery(states ...string) (url.Values, error) {
+	query := url.Values{"state": append(states, c.states...)}
+	for name, value := range map[string]string{"state": strings.Join(c.states, ""), "wave": c.wave, "cause": c.cause} {
+		switch given := c.flags.Changed(name); {
+		case given && strings.TrimSpace(value) == "":
+			return nil, wrong("--%s has an empty value", name)
+		case given && name != "state":
+			query.Set(name, value)
+		}
+	}
+	return query, nil
+}
+
+func (c *campaignsCommand) list() error {
+	query, err := c.listQuery()
+	switch {
+	case err != nil:
+		return err
+	case c.json:
+		return c.printJSONLines(campaign.Path, query, campaign.ListName)
+	}
+	const head = "ID\tSTATE\tSTARTED\tALL\tSUCCEEDED\tSILENT\tFAILED\tNAME"
+	return filteredTable(c.invocation, campaign.Path, query, campaign.ListName, head, all, func(o campaign.Campaign) []string {
+		n := &o.Counts
+		return []string{fmt.Sprint(o.ID), string(o.State), orNone(localTime(o.Started)), fmt.Sprint(n.Total), fmt.Sprint(n.Succeeded), fmt.Sprint(n.Silent), fmt.Sprint(n.Failed), o.Name}
+	})
+}
+
+func (c *campaignsCommand) listDevices() error {
+	path := c.path("/devices")
+	query, err := c.listQuery(c.arguments[1:]...)
+	switch {
+	case err != nil:
+		return err
+	case c.json && c.csv:
+		return wrong("choose one of --json and --csv")
+	case c.json:
+		return c.printJSONLines(path, query, "devices")
+	case c.csv:
+		query.Set("format", "csv")
+		return c.printCSV(path + "?" + query.Encode())
+	}
+	return filteredTable(c.invocation, path, query, "devices", "DEVICE\tNAME\tWAVE\tSTATE\tCAUSE\tDETAIL", all, func(d campaign.Device) []string {
+		detail := cmp.Or(d.Reason, d.Waiting, d.Phase)
+		if d.Already {
+			detail = cmp.Or(detail, "It had the change already.")
+		} else if d.Watched {
+			detail = cmp.Or(detail, "It is watched.")
+		}
+		return []string{d.ID, orNone(shown(d.Name)), fmt.Sprint(d.Wave), d.State, orNone(string(d.Cause)), orNone(detail)}
+	})
+}
+
+// printCSV copies a file as it is. A terminal gets it whole, so that its escaping splits no character.
+func (c *campaignsCommand) printCSV(path string) error {
+	out, isTerminal := c.fileOutput()
+	if !isTerminal {
+		return c.api.copy(path, out)
+	}
+	var text strings.Builder
+	err := c.api.copy(path, &text)
+	fmt.Fprint(c.Out, strings.ReplaceAll(text.String(), "\r\n", "\n"))
+	return err
+}
