@@ -66,6 +66,7 @@ func (e *Endpoint) wakesUp() {
 // contacted takes note of a message from the device. A new wake-up begins if
 // it was not awake.
 func (e *Endpoint) contacted(now time.Time) {
+	e.campaignsHeard(now)
 	if !e.awake(now) {
 		e.wakesUp()
 	}

@@ -43,6 +43,19 @@ func (ev *JoinCampaign) refuse(err error)        { ev.Reply(false, err) }
 func (ev *DismissFromCampaign) refuse(err error) { ev.Reply(false, err) }
 func (*PermitAnswered) refuse(error)             {}
 
-func (ev *JoinCampaign) handle(*Endpoint, time.Time, *Effects)        { ev.refuse(ErrBusy) }
-func (ev *DismissFromCampaign) handle(*Endpoint, time.Time, *Effects) { ev.refuse(ErrBusy) }
-func (*PermitAnswered) handle(*Endpoint, time.Time, *Effects)         {}
+func (ev *JoinCampaign) handle(e *Endpoint, now time.Time, fx *Effects) {
+	created, err := e.joinCampaign(now, ev, fx)
+	replyError(func(err error) { ev.Reply(created && err == nil, err) }, err, fx)
+}
+
+func (ev *DismissFromCampaign) handle(e *Endpoint, now time.Time, fx *Effects) {
+	p := e.partIn(ev.Campaign)
+	if p != nil {
+		e.dismiss(now, p, ev.Dismissal, fx)
+	}
+	replyError(func(err error) { ev.Reply(p != nil, err) }, nil, fx)
+}
+
+func (ev *PermitAnswered) handle(e *Endpoint, now time.Time, fx *Effects) {
+	e.permitAnswered(now, ev, fx)
+}

@@ -45,6 +45,7 @@ type Contact struct {
 	Asleep     bool // a request timed out since the last message
 	SignedOff  bool // the device ended its registration by itself
 	Updating   bool // it has a firmware job
+	Campaigns  bool // it takes part in any
 
 	Desired    desired.State // of the profile that it keeps
 	DesiredDue bool          // that profile asks for a Read, a repair or a change of its alarm
@@ -98,8 +99,9 @@ const (
 const (
 	contactDesired    byte = 7 // the three lowest bits are a desired.State
 	contactDesiredDue byte = 8
+	contactCampaigns  byte = 16
 
-	contactFourth = contactDesired | contactDesiredDue // all that are known
+	contactFourth = contactDesired | contactDesiredDue | contactCampaigns // all that are known
 )
 
 const (
@@ -232,12 +234,16 @@ func (c *Contact) fourth() byte {
 	if c.DesiredDue {
 		flags |= contactDesiredDue
 	}
+	if c.Campaigns {
+		flags |= contactCampaigns
+	}
 	return flags
 }
 
 // parseFourth reports whether it knows all flags.
 func (c *Contact) parseFourth(flags byte) bool {
 	c.Desired, c.DesiredDue = desired.State(flags&contactDesired), flags&contactDesiredDue != 0
+	c.Campaigns = flags&contactCampaigns != 0
 	return flags&^contactFourth == 0 && c.Desired.Valid()
 }
 

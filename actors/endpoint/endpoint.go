@@ -38,6 +38,7 @@ type Endpoint struct {
 	ahead  map[lwm2m.Path]int64      // those of them whose stamp is that of a fast clock: LastValue.ahead
 
 	firmware  *firmwareRun      // nil: there is no job, or it is not read yet; see job
+	campaigns *campaignRun      // nil: nothing of them is read or written yet; see parts
 	recording *history.Recorder // nil: nothing was reported since it is in memory
 	backlog   *backlog          // the oldest one that is being stored, nil for none
 
@@ -151,7 +152,13 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	e.finds(now, fx)
 	e.followProtocols(now, heard, fx)
 	e.summarize()
+	if e.at.Campaigns {
+		e.followCampaigns(now, fx)
+	}
 	e.kick(now, fx)
+	if e.at.Campaigns {
+		e.saveCampaigns(now, fx)
+	}
 	if e.at.Updating {
 		e.saveJob(now, fx)
 	}

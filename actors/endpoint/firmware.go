@@ -105,6 +105,9 @@ func (e *Endpoint) changeJob(now time.Time, fx *Effects, change func(*firmware.J
 	j := e.job()
 	before := *j
 	change(j, e.firmwareDevice())
+	if e.at.Campaigns {
+		e.jobChanged(now, j, before.Stage)
+	}
 	if j.Stage != before.Stage || j.Verdict != before.Verdict {
 		e.logJob(now, j, fx)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
@@ -72,6 +73,7 @@ func (e *Endpoint) startFirmware(now time.Time, op *operations.Operation, u *pla
 		e.newJob(now, op, u, fx)
 		return
 	}
+	e.permitsJob(now, participation.Begin) // untried has checked that it does
 	e.tellJob(now, firmware.Start{}, fx)
 }
 

@@ -18,7 +18,7 @@ type firmwareTask struct {
 }
 
 // pushing reports that nothing but the job may ask the device.
-func (e *Endpoint) pushing() bool { return e.at.Updating && e.job().Exclusive() }
+func (e *Endpoint) pushing() bool { return e.at.Updating && e.job().Exclusive() && !e.holdsPush() }
 
 // firmwareNext sends the job's next request. false: there is no job, or it waits.
 func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
@@ -36,6 +36,9 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 	})
 	if t.asked.Step == firmware.None {
 		return !e.at.Updating // what waited for it goes on
+	}
+	if !e.permitsJob(now, stepOfJob(t.asked.Step)) {
+		return false
 	}
 	if e.skipsVersion(now, t) {
 		e.tellJob(now, firmware.Answer{Code: coap.NotFound}, fx)

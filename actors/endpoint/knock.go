@@ -14,7 +14,7 @@ const (
 
 // waits reports that something is to be asked of the device.
 func (e *Endpoint) waits() bool {
-	return e.at.Active > 0 || e.at.Restore || e.at.Updating && !e.job().Dormant()
+	return e.at.Active > 0 || e.at.Restore || e.at.Updating && !e.job().Dormant() || e.at.Campaigns && e.partToRead() != nil
 }
 
 // remind arms the timer for what is left when nothing is under way.

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/participant"
 )
 
 // Move gives the device with all that it has to another tenant. What the old tenant wanted of
@@ -74,6 +75,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		e.shard.Decoding().Forget()
 		return err
 	}
+	e.leaveCampaigns(now, participant.Moved, fx)
 	leaving := e.subject(now)
 	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // before its alarms
 	fx.Batch.Append(&batch)

@@ -39,8 +39,11 @@ func (e *Endpoint) heardFrom(d *Datagram, contents []session.Content, fx *Effect
 }
 
 // approach sends a message of a request of ours, or asks the device first
-// whether it is where it seems to be.
+// whether it is where it seems to be. A campaign may withhold the message.
 func (e *Endpoint) approach(m *coap.Message, fx *Effects) {
+	if e.at.Campaigns && e.withholds(m) {
+		return
+	}
 	if !e.at.Secured || !e.at.Unproven || !m.Code.IsRequest() || e.affordable(m) {
 		e.transmit(e.at.Path, m, fx)
 		return

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/internal/desired"
+	"dormouse/internal/participant"
 )
 
 // Remove deletes the device with all its records, its credentials and its session: who
@@ -83,6 +84,7 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	if err := e.deleteOperations(fx); err != nil {
 		return err
 	}
+	e.leaveCampaigns(now, participant.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later
 		e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}

@@ -72,7 +72,7 @@ func (e *Endpoint) untried() *operations.Operation {
 		return nil
 	}
 	for _, op := range e.queue {
-		if !slices.Contains(e.tried, op.ID) && !e.waitsForJob(op) {
+		if !slices.Contains(e.tried, op.ID) && !e.waitsForJob(op) && !e.heldByCampaign(op) {
 			return op
 		}
 	}
@@ -273,6 +273,7 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)
+	e.operationEnded(now, op, fx)
 	kind := OperationSuccessful
 	if s == operations.Failed {
 		kind = OperationFailed

@@ -25,6 +25,7 @@ func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
 		e.replyOperation(ev.Reply, nil, err, fx)
 		return
 	}
+	e.claimForUpdate(now, ev.Text, fx)
 	op := e.newOperation(now, ev, fx)
 	e.planFirmware(now, op, fx)
 	e.replyOperation(ev.Reply, op, nil, fx)
@@ -131,6 +132,7 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 	case !e.cancelJob(now, op, fx):
 		e.replyOperation(ev.Reply, nil, errTooLate, fx)
 	default:
+		e.operationWithdrawn(op)
 		e.abandon(op)
 		reason := ev.Reason
 		if reason == "" {
@@ -162,6 +164,7 @@ func (e *Endpoint) abandon(op *operations.Operation) {
 func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) {
 	if op := e.active(ev.ID); op != nil {
 		e.cancelJob(now, op, fx) // one that installs goes on without its operation
+		e.operationWithdrawn(op)
 		e.abandon(op)
 		e.unqueue(op.ID)
 	} else if _, err := e.stored(ev.ID); err != nil {

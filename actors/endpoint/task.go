@@ -59,11 +59,14 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 		e.fetchLostRest()
 	}
 	e.giveWay(now)
-	for e.task == nil && (e.waits() || len(e.fetches) > 0 || e.at.Unread || e.concernsDesired()) && (e.awake(now) || e.knocks) && !e.Suspended() {
+	for e.task == nil && (e.waits() || len(e.fetches) > 0 || e.at.Unread || e.concernsDesired()) && e.mayAsk(now) {
 		if !e.proofHolds(now, fx) || !e.startNext(now, fx) {
 			break
 		}
 		e.summarize()
+	}
+	if e.at.Campaigns {
+		e.askPermits(now, fx)
 	}
 	if e.task == nil && e.waits() {
 		e.knocks = false
@@ -71,14 +74,18 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	}
 }
 
+// mayAsk reports that a request may go to the device now.
+func (e *Endpoint) mayAsk(now time.Time) bool { return (e.awake(now) || e.knocks) && !e.Suspended() }
+
 // startNext reports that it started or ended something. Order: what the device sent already,
-// what it forgot, its firmware job, operations, its kept profile, what it says of itself.
+// what it forgot, its firmware job, operations, watches of campaigns, its kept profile,
+// what it says of itself.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
 	if e.pushing() {
 		return e.firmwareNext(now, fx)
 	}
 	return e.fetchNext(now, fx) || e.restoreNext(now, fx) || e.firmwareNext(now, fx) || e.operationNext(now, fx) ||
-		e.desiredNext(now, fx) || e.basicNext(now, fx)
+		e.watchNext(now, fx) || e.desiredNext(now, fx) || e.basicNext(now, fx)
 }
 
 // ask starts the request of a task. Its message ID is durable with this

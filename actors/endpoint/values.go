@@ -207,6 +207,7 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 	if n.Path == firmwareVersionPath && strings.Contains(e.reg().Settings.Fragments, platform.FirmwareFragment) {
 		e.noteRunningVersion(n.Value)
 	}
+	e.campaignsSaw(now, &n)
 	e.know(n.Path, &v)
 	e.countValues()
 	fx.Batch.Put(wire.ClassValue, wire.ValueKey(e.id, n.Path), v.Append(nil))

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/participant"
 )
 
 // Event is something that happens to a job: one of the types of this file.
@@ -27,7 +28,7 @@ func (Created) apply(m machine) {
 		m.Package.URL = m.device.url
 	}
 	if m.allowed() && m.Package.URL == "" {
-		m.fail("The package has no URL, and the device has no fwUpdateURL.")
+		m.failFor(participant.NoImage, "The package has no URL, and the device has no fwUpdateURL.")
 	}
 }
 
@@ -48,6 +49,7 @@ func (Cancel) apply(m machine) {
 		m.stopped = true
 		return
 	}
+	m.cause = participant.Withdrawn
 	m.end(Cancelled, "Cancelled.")
 	if m.touched {
 		m.Verdict = "Cancelled. The package is cleared from the device at its next contact."
@@ -92,7 +94,7 @@ func (ev Resolved) apply(m machine) {
 	case ev.Err != nil:
 		ImageFailed{ev.Err}.apply(m)
 	case ev.Image.Size == 0 && (ev.Fetch || !ev.Image.IsZero()):
-		m.fail("The package is empty.")
+		m.failFor(participant.NoImage, "The package is empty.")
 	default:
 		m.Image, m.resolved = ev.Image, true
 		m.imageFailing, m.waiting, m.due = time.Time{}, "", time.Time{}
@@ -117,9 +119,9 @@ func (ev ImageFailed) apply(m machine) {
 	switch {
 	case !m.Cancellable():
 	case errors.As(ev.Err, &permanent):
-		m.fail("%s %.1000s.", m.lastFailure, reason)
+		m.failFor(participant.NoImage, "%s %.1000s.", m.lastFailure, reason)
 	case m.now.Sub(m.imageFailing) >= imagePatience:
-		m.fail("The server could not get the package for an hour: %.1000s.", reason)
+		m.failFor(participant.NoImage, "The server could not get the package for an hour: %.1000s.", reason)
 	default:
 		m.due = m.now.Add(imagePause)
 		m.waitFor("The server cannot get the package and tries again: %.1000s.", reason)

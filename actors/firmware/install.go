@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/participant"
 )
 
 const (
@@ -85,7 +86,7 @@ func (m machine) verify(r reading) {
 	case r.state == stateDownloaded && m.overdue:
 		m.fail("The device is back, and has not installed the package.")
 	case r.state == stateDownloaded && m.stopped && (result == resultDeferred || !m.accepted || !m.mayReboot(lateAfter)):
-		m.fail("Cancelled. The device has the package, and has not installed it.")
+		m.failFor(participant.Withdrawn, "Cancelled. The device has the package, and has not installed it.")
 	case r.state == stateDownloaded && result == resultDeferred:
 		m.putOff(r)
 	case r.state == stateDownloaded:
@@ -118,7 +119,7 @@ func (m machine) verifySameVersion(r reading) {
 	case mustChange && !r.settled:
 		m.read(settleTime)
 	case mustChange:
-		m.fail("The device reports success, but still runs %s.", m.versionNow)
+		m.failFor(participant.OldVersion, "The device reports success, but still runs %s.", m.versionNow)
 	default:
 		m.installed()
 	}
@@ -135,11 +136,11 @@ func (m machine) verifyWithoutResult(r reading) {
 	case !r.settled:
 		m.read(settleTime)
 	case m.versionNow == "":
-		m.fail("The device reports neither a result nor a version (%s). It is not known whether it installed the package.", m.versionPath())
+		m.failFor(participant.Unverified, "The device reports neither a result nor a version (%s). It is not known whether it installed the package.", m.VersionPath())
 	case m.isOtherPackage(m.device):
-		m.fail("The device reports no result, and /3/0/3 shows the version of %s. It is not known whether it installed the package.", m.device.firmwareName)
+		m.failFor(participant.Unverified, "The device reports no result, and /3/0/3 shows the version of %s. It is not known whether it installed the package.", m.device.firmwareName)
 	default:
-		m.fail("The device came back with the old firmware %s.", m.versionNow)
+		m.failFor(participant.OldVersion, "The device came back with the old firmware %s.", m.versionNow)
 	}
 }
 
@@ -189,12 +190,12 @@ func (m machine) watchProbation(r reading) {
 	left := m.began[reportPhase].Add(m.device.Probation).Sub(m.now)
 	switch {
 	case m.versionNow != "" && m.versionNow == m.versionBefore && m.versionNow != m.versionInstalled:
-		m.fail("The device took %s and went back to %s.", m.versionInstalled, m.versionBefore)
+		m.failFor(participant.Rollback, "The device took %s and went back to %s.", m.versionInstalled, m.versionBefore)
 	case r.result == resultNotInstalled && r.result != m.resultBefore:
 		m.result = r.result
-		m.fail("The device reported success and took it back. %s", resultText(r.result))
+		m.failFor(participant.Rollback, "The device reported success and took it back. %s", resultText(r.result))
 	case m.registers >= maxRegisters:
-		m.fail("The device installed the package, but restarts again and again: %d registrations since.", m.registers)
+		m.failFor(participant.BootLoop, "The device installed the package, but restarts again and again: %d registrations since.", m.registers)
 	case left <= 0 || m.idle >= m.device.Probation:
 		m.end(Done, "%s", m.successText(m.device))
 	default:
@@ -227,7 +228,7 @@ func (m machine) silentTooLong() {
 		m.fail("The device has not finished the installation in %s (state %d).", about(silentAfter), m.last.state)
 		return
 	}
-	m.fail("%s at %s.", silentText, clock(m.began[installPhase]))
+	m.failFor(participant.Silence, "%s at %s.", silentText, clock(m.began[installPhase]))
 	m.overdue, m.errors = true, 0
 	m.read(0)
 }

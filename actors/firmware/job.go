@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/participant"
 )
 
 // Stage is the state of the machine. The numbers are stored.
@@ -48,6 +49,8 @@ type Job struct {
 	Stage   Stage
 	Image   Image
 	Verdict string // once it has ended
+
+	cause participant.Cause // of the verdict; not stored
 
 	step    Step      // the next request
 	due     time.Time // not before; zero: at once

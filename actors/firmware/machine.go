@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/participant"
 )
 
 // machine is a job while it handles one event.
@@ -80,7 +81,12 @@ func (m machine) end(s Stage, format string, args ...any) {
 	m.Verdict = strings.TrimSpace(fmt.Sprintf(format, args...))
 }
 
-func (m machine) fail(format string, args ...any) { m.end(Failed, format, args...) }
+func (m machine) fail(format string, args ...any) { m.failFor(m.usualCause(), format, args...) }
+
+func (m machine) failFor(cause participant.Cause, format string, args ...any) {
+	m.cause = cause
+	m.end(Failed, format, args...)
+}
 
 // versionRead takes the version, which a device need not have.
 func (m machine) versionRead(a Answer) {

@@ -1,6 +1,10 @@
 package firmware
 
-import "time"
+import (
+	"time"
+
+	"dormouse/internal/participant"
+)
 
 const (
 	batteryPause = 15 * time.Minute
@@ -11,9 +15,9 @@ const (
 func (m machine) allowed() bool {
 	switch {
 	case m.device.disabled:
-		m.fail("Firmware updates are switched off for this device (disableFirmwareStateMachine).")
+		m.failFor(participant.Unfit, "Firmware updates are switched off for this device (disableFirmwareStateMachine).")
 	case m.device.fault != "":
-		m.fail("%s", m.device.fault)
+		m.failFor(participant.BadSetting, "%s", m.device.fault)
 	}
 	return !m.Ended()
 }

@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/participant"
 )
 
 // Step is a kind of request to the device. The numbers are stored.
@@ -75,7 +76,7 @@ func (j *Job) Next(now time.Time, d *Device) Request {
 	}
 	switch {
 	case j.Stage == Check && !d.HasObject:
-		m.fail("The device has no firmware object: its registration does not list /5.")
+		m.failFor(participant.Unfit, "The device has no firmware object: its registration does not list /5.")
 	case j.stopped && j.step == Execute:
 		m.read(0)
 	case j.sent.Token != "" && now.Sub(j.sent.at) >= exchange.ExchangeLifetime:
@@ -94,7 +95,7 @@ func (j *Job) request() Request {
 	r := Request{Step: j.step, Method: targets[j.step].method, Path: targets[j.step].path}
 	switch j.step {
 	case ReadVersion:
-		r.Path = j.versionPath()
+		r.Path = j.VersionPath()
 	case WriteURI:
 		r.URI = j.uri
 	case WriteBlock:

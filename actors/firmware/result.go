@@ -1,6 +1,10 @@
 package firmware
 
-import "fmt"
+import (
+	"fmt"
+
+	"dormouse/internal/participant"
+)
 
 // Values of /5/0/5.
 const (
@@ -18,33 +22,19 @@ const (
 	resultDeferred
 )
 
-// results say what a failure means, and what an operator can do.
-var results = map[int]struct{ meaning, advice string }{
-	resultNoRoom: {"The device has no room for the package",
-		"Use a smaller or a delta package, or free space on the device."},
-	resultNoMemory: {"The device ran out of memory while it downloaded",
-		"Try a smaller fwUpdateBlockSize, or reboot the device first."},
-	resultConnectionLost: {"The connection broke during the download",
-		"Check the signal, and that the device can reach the download port."},
-	resultDamaged: {"The package arrived damaged, or its signature is not accepted",
-		"Compare the SHA-256 with that of your build, and check the signing key."},
-	resultBadType: {"The device does not know this kind of package",
-		"Check that it is the right file for this model."},
-	resultBadURI: {"The device cannot use the download address",
-		"Check the host name, the port and the length of the address."},
-	resultNotInstalled: {"The device could not install it and keeps the old firmware",
-		"Read the device's log, and try the package on another device."},
-	resultBadProtocol: {"The device does not know this protocol",
-		"Set fwUpdateSupportedDeviceProtocol to one that it knows."},
-	resultCancelled: {"The update was cancelled on the device",
-		"Start it again when the device is ready."},
-	resultDeferred: {"The device puts the installation off",
-		"Find out what the device or its user waits for."},
+func resultText(code int) string {
+	cause := participant.OfResult(code)
+	if cause == participant.UnknownResult {
+		return fmt.Sprintf("The device reports result %d, which object 5 does not have.", code)
+	}
+	meaning, _ := cause.Text()
+	return fmt.Sprintf("%s (result %d).", meaning, code)
 }
 
-func resultText(code int) string {
-	if r, known := results[code]; known {
-		return fmt.Sprintf("%s (result %d).", r.meaning, code)
+// resultAdvice says what an operator can do about a result, "" if nothing is known.
+func resultAdvice(code int) (advice string) {
+	if cause := participant.OfResult(code); cause != participant.UnknownResult {
+		_, advice = cause.Text()
 	}
-	return fmt.Sprintf("The device reports result %d, which object 5 does not have.", code)
+	return advice
 }

@@ -47,7 +47,7 @@ func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareSta
 	case s.Late:
 		s.Advice = "Visit the device, or cycle its power. Its return gives the update its verdict."
 	case j.Stage == Failed:
-		s.Advice = results[j.result].advice
+		s.Advice = resultAdvice(j.result)
 	}
 	if !j.Ended() {
 		why, until := j.whyWaits(now, away)

@@ -16,24 +16,25 @@ func VersionText(v lwm2m.Value) string { return text(v) }
 // KnowsVersion reports whether the device showed a version before the update.
 func (j *Job) KnowsVersion() bool { return j.versionBefore != "" }
 
-func (j *Job) versionPath() lwm2m.Path { return cmp.Or(j.VersionResource, pathVersion) }
+// VersionPath is the resource from which the job reads the version.
+func (j *Job) VersionPath() lwm2m.Path { return cmp.Or(j.VersionResource, pathVersion) }
 
 // isOtherPackage reports that the job reads /3/0/3, which is known to tell of another package.
 func (j *Job) isOtherPackage(d *Device) bool {
 	named := d != nil && d.firmwareName != "" && j.Package.Name != ""
-	return named && j.versionPath() == pathVersion && d.firmwareName != j.Package.Name
+	return named && j.VersionPath() == pathVersion && d.firmwareName != j.Package.Name
 }
 
 // mustShowVersion reports that an unchanged version means a failure, whatever the result is.
 func (m machine) mustShowVersion() bool {
-	return m.versionPath() != pathVersion || m.device.verifyVersion && !m.isOtherPackage(m.device)
+	return m.VersionPath() != pathVersion || m.device.verifyVersion && !m.isOtherPackage(m.device)
 }
 
 // RunningVersion is what the device runs after a success. isFirmware is false where the
 // package is not the one that /3/0/3 tells of.
 func (j *Job) RunningVersion(d *Device) (version string, isFirmware bool) {
 	shown := j.ChangedVersion() || j.runsPackage() && !j.isOtherPackage(d)
-	return cmp.Or(j.versionNow, j.Package.Version), j.versionPath() == pathVersion && (shown || j.versionNow == "")
+	return cmp.Or(j.versionNow, j.Package.Version), j.VersionPath() == pathVersion && (shown || j.versionNow == "")
 }
 
 // successText has a remark where the version does not prove the update. d may be nil.
@@ -41,13 +42,13 @@ func (j *Job) successText(d *Device) string {
 	unchanged := j.versionNow == j.versionBefore
 	switch {
 	case j.versionNow == "":
-		return fmt.Sprintf("Installed. The device reports no version (%s).", j.versionPath())
+		return fmt.Sprintf("Installed. The device reports no version (%s).", j.VersionPath())
 	case unchanged && j.isOtherPackage(d):
 		return fmt.Sprintf("Installed, says the device. Version %s is not verified: /3/0/3 shows %s, the version of %s.", j.Package.Version, j.versionNow, d.firmwareName)
 	case j.runsPackage() && unchanged:
 		return fmt.Sprintf("Installed %s again.", j.versionNow)
-	case j.runsPackage() && j.versionPath() != pathVersion:
-		return fmt.Sprintf("Installed. The device reports %s in %s.", j.versionNow, j.versionPath())
+	case j.runsPackage() && j.VersionPath() != pathVersion:
+		return fmt.Sprintf("Installed. The device reports %s in %s.", j.versionNow, j.VersionPath())
 	case j.runsPackage() || j.Package.Version == "":
 		return fmt.Sprintf("Installed. The device runs %s.", j.versionNow)
 	case unchanged:

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/series"
@@ -70,6 +73,14 @@ func (r *Recorder) Alarm(kind string) (*series.Alarm, error) {
 		r.alarms = alarms
 	}
 	return r.alarms[kind], nil
+}
+
+// OpenAlarms returns the alarms that are not cleared, by their types. They must not be changed.
+func (r *Recorder) OpenAlarms() ([]*series.Alarm, error) {
+	if _, err := r.Alarm(""); err != nil {
+		return nil, err
+	}
+	return slices.SortedFunc(maps.Values(r.alarms), func(a, b *series.Alarm) int { return strings.Compare(a.Type, b.Type) }), nil
 }
 
 // Raise writes an alarm. Where there is one of its type that is not cleared, that one counts

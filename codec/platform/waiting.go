@@ -24,6 +24,7 @@ const (
 	WaitsForReturn     WaitingReason = "NOT_REGISTERED" // it is not registered any more
 	WaitsForResumption WaitingReason = "SUSPENDED"      // it was suspended
 	WaitsForAgent      WaitingReason = "AGENT"          // whoever speaks for the device has not taken it
+	WaitsForCampaign   WaitingReason = "CAMPAIGN"       // its campaign gives no permit now
 	WaitsForStart      WaitingReason = "NEXT"           // nothing: it is about to begin
 )
 

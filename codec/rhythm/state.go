@@ -92,6 +92,22 @@ func At(f *Facts, now time.Time) View {
 	return v
 }
 
+// MissedAt is when a device that says nothing more is late or lost, zero for never. Unlike At, it
+// counts the usual gap from the last message: a device that has restarted begins its rhythm anew.
+func (f *Facts) MissedAt() (at time.Time) {
+	if f.Last.IsZero() {
+		return at
+	}
+	var v View
+	if f.estimate(&v); v.Usual > 0 {
+		at = f.put(f.Last.Add(v.Usual + tolerance(v.Usual)))
+	}
+	if lost := f.put(f.Last.Add(f.Silence)); f.Silence > 0 && (at.IsZero() || lost.Before(at)) {
+		at = lost
+	}
+	return at
+}
+
 // estimate sets what is known of the next check-in.
 func (f *Facts) estimate(v *View) {
 	median, steady := f.Beats.Usual()

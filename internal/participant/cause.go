@@ -1,44 +1,112 @@
 package participant
 
+import (
+	"strconv"
+	"strings"
+)
+
 // Cause is a code for why a device is silent, has failed or was taken out. Devices are counted by
 // it, so it holds no time, version or other text of a device.
 type Cause string
 
-// Why a device is bad.
+// Why a device is bad. OfResult and OfCode give further causes.
 const (
 	Silence Cause = "silent"   // the return of the device corrects it
 	Network Cause = "result-4" // the connection broke during the download
 	Refused Cause = "refused"  // the server could not make the operation for this device
+
+	NoImage       Cause = "no-image"
+	BadSetting    Cause = "bad-setting"
+	NotReady      Cause = "not-ready"
+	NotDelivered  Cause = "not-delivered"
+	NotInstalled  Cause = "not-installed"
+	UnknownResult Cause = "result-unknown"
+	OldVersion    Cause = "old-version"
+	Rollback      Cause = "rollback"
+	BootLoop      Cause = "boot-loop"
+	Alarm         Cause = "alarm"
+	Unverified    Cause = "unverified"
+	CommandFailed Cause = "command-failed"
 )
 
 // Why a device was taken out.
 const (
-	Unfit    Cause = "unfit"
-	Excluded Cause = "excluded"
-	Taken    Cause = "taken" // by a newer campaign or a single update
-	Stopped  Cause = "stopped"
-	Deleted  Cause = "deleted"
-	Moved    Cause = "moved"
-	Left     Cause = "left" // a dynamic target
+	Unfit     Cause = "unfit"
+	Excluded  Cause = "excluded"
+	Taken     Cause = "taken" // by a newer campaign or a single update
+	Stopped   Cause = "stopped"
+	Withdrawn Cause = "withdrawn" // a person cancelled or deleted its operation
+	Deleted   Cause = "deleted"
+	Moved     Cause = "moved"
+	Left      Cause = "left" // a dynamic target
 )
 
+const readReason = "Read the reason of one of the devices."
+
 var causeTexts = map[Cause]struct{ text, advice string }{
-	Silence:  {"Not heard since the change", "Visit a device, or cycle its power. A device that returns gets its verdict."},
-	Network:  {"The connection broke during the download", "Check the signal, and that devices can reach the download port."},
-	Refused:  {"The operation could not be made", "Read the reason of one of the devices."},
-	Unfit:    {"Does not meet the requirements", ""},
-	Excluded: {"Excluded", ""},
-	Taken:    {"Taken by a newer campaign or update", ""},
-	Stopped:  {"The campaign was stopped", ""},
-	Deleted:  {"Deleted", ""},
-	Moved:    {"Moved to another tenant", ""},
-	Left:     {"No longer among the targets", ""},
+	Silence: {"Not heard since the change", "Visit a device, or cycle its power. A device that returns gets its verdict."},
+	Refused: {"The operation could not be made", readReason},
+
+	// The values of /5/0/5 (OMA Core E.6).
+	"result-2":  {"The device has no room for the package", "Use a smaller or a delta package, or free space on the device."},
+	"result-3":  {"The device ran out of memory while it downloaded", "Try a smaller fwUpdateBlockSize, or reboot the device first."},
+	Network:     {"The connection broke during the download", "Check the signal, and that the device can reach the download port."},
+	"result-5":  {"The package arrived damaged, or its signature is not accepted", "Compare the SHA-256 with that of your build, and check the signing key."},
+	"result-6":  {"The device does not know this kind of package", "Check that it is the right file for this model."},
+	"result-7":  {"The device cannot use the download address", "Check the host name, the port and the length of the address."},
+	"result-8":  {"The device could not install it and keeps the old firmware", "Read the device's log, and try the package on another device."},
+	"result-9":  {"The device does not know this protocol", "Set fwUpdateSupportedDeviceProtocol to one that it knows."},
+	"result-10": {"The update was cancelled on the device", "Start it again when the device is ready."},
+	"result-11": {"The device puts the installation off", "Find out what the device or its user waits for."},
+
+	NoImage:       {"The server could not get the package", "Check the file or the URL of this version."},
+	BadSetting:    {"A firmware setting of the device cannot be read", "The reason names the setting. Correct it, and retry."},
+	NotReady:      {"The device was not ready for a package", readReason},
+	NotDelivered:  {"The package did not reach the device", "Check the signal. Try another fwUpdateDeliveryMethod, or a smaller fwUpdateBlockSize."},
+	NotInstalled:  {"The device did not install the package", "Read the device's log, and try the package on another device."},
+	UnknownResult: {"The device reports a result that object 5 does not have", "The reason has the number. Ask the maker what it means."},
+	OldVersion:    {"The device came back with the old version", "Check the version inside the package, and that the bootloader accepts it."},
+	Rollback:      {"The device went back to the old version", "The new firmware may fail its own check after the start. Read the device's log."},
+	BootLoop:      {"The device restarts again and again", "Read the device's log before more devices get this release."},
+	Alarm:         {"A major or critical alarm came after the change", "Read the alarms of one of the devices."},
+	Unverified:    {"It is not known whether the change was made", "Look at one of the devices before you retry."},
+	CommandFailed: {"The command failed", readReason},
+
+	Unfit:     {"Does not meet the requirements", ""},
+	Excluded:  {"Excluded", ""},
+	Taken:     {"Taken by a newer campaign or update", ""},
+	Stopped:   {"The campaign was stopped", ""},
+	Withdrawn: {"Its operation was cancelled", ""},
+	Deleted:   {"Deleted", ""},
+	Moved:     {"Moved to another tenant", ""},
+	Left:      {"No longer among the targets", ""},
+}
+
+// OfResult is the cause for a failure that a device reports in /5/0/5.
+func OfResult(result int) Cause {
+	c := Cause("result-" + strconv.Itoa(result))
+	if _, known := causeTexts[c]; !known {
+		return UnknownResult
+	}
+	return c
+}
+
+// OfCode is the cause for a command that was answered with a code such as "4.05". Without the code
+// of an error it is CommandFailed.
+func OfCode(code string) Cause {
+	if len(code) == len("4.05") && (strings.HasPrefix(code, "4.") || strings.HasPrefix(code, "5.")) {
+		return Cause(code)
+	}
+	return CommandFailed
 }
 
 // Text says the cause in plain words, without a full stop. advice is a sentence, or "".
 func (c Cause) Text() (text, advice string) {
 	if t, known := causeTexts[c]; known {
 		return t.text, t.advice
+	}
+	if OfCode(string(c)) == c {
+		return "The device answers the command with " + string(c), "Try the command on one of these devices, and check that this model has the resource."
 	}
 	return string(c), ""
 }

@@ -56,8 +56,8 @@ func (a *App) listServices() serviceList {
 			Records: records{
 				wire.ClassRegistration: ofDevice, wire.ClassContact: ofDevice, wire.ClassValue: ofDevice, wire.ClassEvent: ofDevice,
 				wire.ClassProvision: ofDevice, wire.ClassBootstrap: ofDevice, wire.ClassSideSessions: ofDevice,
-				wire.ClassFirmware: ofOwnership, wire.ClassDesired: ofOwnership,
-				wire.ClassAddress:  ofHint, wire.ClassSecure: ofHint, wire.ClassCID: ofHint, wire.ClassTimer: ofHint,
+				wire.ClassFirmware: ofOwnership, wire.ClassCampaigns: ofOwnership, wire.ClassDesired: ofOwnership,
+				wire.ClassAddress: ofHint, wire.ClassSecure: ofHint, wire.ClassCID: ofHint, wire.ClassTimer: ofHint,
 			},
 			Caches: caches{
 				"cells": ofDevice, "contact records": ofDevice, "message logs": ofOwnership,

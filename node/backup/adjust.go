@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -175,6 +176,10 @@ func (r *restore) contact(shard ids.Shard, key, value []byte) error {
 	}
 	if c.Session != nil {
 		r.session(key, &c)
+	}
+	if c.Campaigns { // its endpoint reports what the restore has done, also while the device sleeps
+		c.Timer = r.Now.UnixMilli()
+		r.batch(shard).Put(wire.ClassTimer, wire.TimerKey(r.Now, ids.Endpoint(binary.BigEndian.Uint64(key))), nil)
 	}
 	r.batch(shard).Put(wire.ClassContact, key, c.Append(nil))
 	return nil

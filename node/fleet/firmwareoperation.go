@@ -229,6 +229,9 @@ func (v view) addFirmwareStatus(p *platform.Operation, op *operations.Operation,
 	waiting := p.Waiting
 	if waiting == nil || job.Stage != firmware.Planned {
 		waiting = v.findWaitReason(0, op, r, now)
+		if err := v.explainHold(waiting, op, r); err != nil {
+			return err
+		}
 	}
 	if waiting.Reason == platform.WaitsForStart {
 		waiting = nil

@@ -23,7 +23,19 @@ func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (
 	}
 	w := v.findWaitReason(older, op, r, now)
 	w.Position = older + 1
-	return w, nil
+	return w, v.explainHold(w, op, r)
+}
+
+// explainHold changes the reason to wait of a device that listens, if a campaign holds op.
+func (v view) explainHold(w *platform.Waiting, op *operations.Operation, r *records) error {
+	if !r.contact.Campaigns || w.Reason != platform.WaitsForStart && w.Reason != platform.WaitsForTurn {
+		return nil
+	}
+	why, err := endpoint.CampaignHold(v.state, v.env.Shards, r.id, op.ID)
+	if why != "" {
+		w.Reason, w.Text = platform.WaitsForCampaign, why
+	}
+	return err
 }
 
 // findWaitReason returns the most fundamental reason why an operation cannot be sent now. older

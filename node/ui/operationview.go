@@ -109,6 +109,8 @@ func describeWaiting(w *platform.Waiting, c words.Clock) phrase {
 		return phrase{Before: "Waits until the device registers again."}
 	case platform.WaitsForAgent:
 		return phrase{Before: "Waits until the agent of the device takes it."}
+	case platform.WaitsForCampaign:
+		return phrase{Before: "Its campaign holds it. " + w.Text}
 	case platform.WaitsForResumption:
 		return phrase{Before: "Waits until somebody resumes the device."}
 	}

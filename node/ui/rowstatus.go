@@ -131,6 +131,8 @@ func describePending(what string, w *platform.Waiting, c words.Clock) phrase {
 		p = phrase{what + " about ", c.Moment(w.Until), asTime, ""}
 	case w.Reason == platform.WaitsForDevice:
 		p.Before += " when the device wakes"
+	case w.Reason == platform.WaitsForCampaign:
+		p.Before += " when its campaign permits"
 	case w.Reason == platform.WaitsForFirst, w.Reason == platform.WaitsForReturn, w.Reason == platform.WaitsForResumption:
 		p.Before += " when the device connects"
 	}

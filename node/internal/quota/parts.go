@@ -29,7 +29,7 @@ var parts = [...]part{
 	{kind: "inventory", count: countObjects, classes: []wire.Class{
 		wire.ClassObject, wire.ClassRegistration, wire.ClassProvision, wire.ClassCredentials, wire.ClassRelation, wire.ClassExternal}},
 	{kind: "deviceState", count: countObjects, classes: []wire.Class{
-		wire.ClassContact, wire.ClassValue, wire.ClassDesired, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassSideSessions}},
+		wire.ClassContact, wire.ClassValue, wire.ClassDesired, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassCampaigns, wire.ClassSideSessions}},
 	{kind: "operations", classes: []wire.Class{wire.ClassOperation}, count: countOperations},
 	{kind: "operations", classes: []wire.Class{wire.ClassBulk}, count: countBulk},
 	{kind: "imports", classes: []wire.Class{wire.ClassJob, wire.ClassPiece}, count: countOperations},
@@ -73,7 +73,7 @@ func partsOfWrite(w *wire.Write) partSet {
 // isRoutine reports whether devices delete small records of a class all the time. Such a deletion
 // is no reason to read a large part early.
 func isRoutine(class wire.Class) bool {
-	return class == wire.ClassBootstrap || class == wire.ClassFirmware || class == wire.ClassSideSessions
+	return class == wire.ClassBootstrap || class == wire.ClassFirmware || class == wire.ClassCampaigns || class == wire.ClassSideSessions
 }
 
 // parseOwned reads the end of a key of wire.ClassOwned.

@@ -1,0 +1,173 @@
+package endpoint
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/actors/internal/participation"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/participant"
+)
+
+// A device has one part in each campaign that it has joined (actors/internal/participation).
+// Contact.Campaigns says that there are any, so other devices read nothing for them.
+
+// campaignRun is the parts of a device while its endpoint is in memory.
+type campaignRun struct {
+	parts  []*participation.Part // in the order of joining
+	stored []byte                // the record as it was last written; nil: it is not read
+
+	claims   map[participant.Kind]participation.Claim // that were written, and may not be committed yet
+	withheld task                                     // whose datagram waits for a permit; nil: none
+}
+
+// campaignState returns the run without reading anything.
+func (e *Endpoint) campaignState() *campaignRun {
+	if e.campaigns == nil {
+		e.campaigns = new(campaignRun)
+	}
+	return e.campaigns
+}
+
+// parts are those of the device. Like reg, it panics where the record cannot be read.
+func (e *Endpoint) parts() []*participation.Part {
+	if !e.at.Campaigns {
+		return nil
+	}
+	run := e.campaignState()
+	if run.parts == nil {
+		var err error
+		if run.parts, err = loadParts(e.shard.Env.State, e.shard.ID, e.id); err != nil || run.parts == nil {
+			panic(fmt.Sprintf("endpoint %016x: read campaigns: %v", uint64(e.id), err))
+		}
+		run.stored = participation.Append(nil, run.parts)
+	}
+	return run.parts
+}
+
+func loadParts(s State, shard ids.Shard, id ids.Endpoint) ([]*participation.Part, error) {
+	raw, found, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
+	if err != nil || !found {
+		return nil, err
+	}
+	return participation.Parse(raw)
+}
+
+func (e *Endpoint) findPart(is func(*participation.Part) bool) *participation.Part {
+	if i := slices.IndexFunc(e.parts(), is); i >= 0 {
+		return e.parts()[i]
+	}
+	return nil
+}
+
+// partIn is the device's part in a campaign, nil for none.
+func (e *Endpoint) partIn(campaign int64) *participation.Part {
+	return e.findPart(func(p *participation.Part) bool { return p.Terms.Campaign == campaign })
+}
+
+// partOf is the open part that an operation belongs to, nil for none.
+func (e *Endpoint) partOf(op ids.Operation) *participation.Part {
+	return e.findPart(func(p *participation.Part) bool { return p.Open() && p.Progress.Operation == op })
+}
+
+// jobOf is the firmware job of a part while that may still send requests, else nil.
+func (e *Endpoint) jobOf(p *participation.Part) *firmware.Job {
+	if p.Terms.Kind != participant.Firmware {
+		return nil
+	}
+	if j := e.job(); j != nil && j.Operation == p.Progress.Operation && !j.Dormant() {
+		return j
+	}
+	return nil
+}
+
+// campaignDevice is what a part must know of the device.
+func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *participation.Device {
+	node, outages := e.shard.Env.Settings(), e.shard.Served.Outages
+	rhythm := e.at.Rhythm(node, outages)
+	rhythm.Silence = time.Duration(max(e.reg().RequiredMinutes(), 0)) * time.Minute
+	d := &participation.Device{
+		Listens: e.mayAsk(now), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
+		LastHeard: e.at.LastContact, MissedAt: rhythm.MissedAt(), Defer: outages.Defer,
+	}
+	if d.Listens && rhythm.Window > 0 {
+		d.SleepsAt = e.at.LastContact.Add(rhythm.Window + time.Millisecond)
+	}
+	if j := e.jobOf(p); j != nil {
+		d.Job = new(j.Summary())
+	}
+	return d
+}
+
+// followCampaigns brings the parts up to date before anything is sent.
+func (e *Endpoint) followCampaigns(now time.Time, fx *Effects) {
+	for _, p := range e.parts() {
+		switch {
+		case p.RetryIsDue(now):
+			e.retry(now, p, fx)
+		case p.Open():
+			e.followOperation(now, p, fx)
+		case p.Watching():
+			e.followWatch(now, p, fx)
+		}
+		p.Advance(now, e.campaignDevice(now, p))
+	}
+}
+
+// saveCampaigns ends an event of a device that has parts: it writes their reports and their
+// record, and arms the timer.
+func (e *Endpoint) saveCampaigns(now time.Time, fx *Effects) {
+	for _, p := range e.parts() {
+		d := e.campaignDevice(now, p)
+		p.Advance(now, d)
+		e.reportProgress(now, p, fx)
+		e.armForPart(now, p.Wake(now, d), fx)
+	}
+	e.storeParts(fx)
+}
+
+func (e *Endpoint) armForPart(now, at time.Time, fx *Effects) {
+	if !at.IsZero() {
+		e.armFor(now, at.Add(time.Millisecond), fx) // timers round down
+	}
+}
+
+func (e *Endpoint) reportProgress(now time.Time, p *participation.Part, fx *Effects) {
+	if number := p.Report(now); number != 0 {
+		participant.Report(&fx.Batch, e.reg().Tenant, p.Terms.Campaign, e.id.Object(), number, &p.Progress)
+	}
+}
+
+// storeParts drops the parts that have ended, and writes the record if it has changed.
+func (e *Endpoint) storeParts(fx *Effects) {
+	run := e.campaigns
+	if run.parts = slices.DeleteFunc(run.parts, (*participation.Part).Ended); len(run.parts) == 0 {
+		if run.stored != nil {
+			fx.Batch.Delete(wire.ClassCampaigns, wire.EndpointKey(e.id))
+		}
+		run.parts, run.stored, e.at.Campaigns, e.saveContact = nil, nil, false, true
+		return
+	}
+	record := participation.Append(e.shard.scratch[:0], run.parts)
+	if !bytes.Equal(record, run.stored) {
+		run.stored = append(run.stored[:0], record...)
+		fx.Batch.Put(wire.ClassCampaigns, wire.EndpointKey(e.id), record)
+	}
+	e.shard.scratch = record[:0]
+}
+
+// CampaignHold reads why a campaign holds an operation of a device with Contact.Campaigns. It
+// returns "" if none does.
+func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (why string, err error) {
+	parts, err := loadParts(s, shards.Of(id), id)
+	for _, p := range parts {
+		if p.Progress.Operation == op {
+			why = p.Why
+		}
+	}
+	return why, err
+}

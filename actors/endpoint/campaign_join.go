@@ -1,0 +1,217 @@
+package endpoint
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/firmware"
+	"dormouse/actors/internal/participation"
+	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+	"dormouse/internal/errortext"
+	"dormouse/internal/participant"
+)
+
+// joinCampaign first does all that can fail.
+func (e *Endpoint) joinCampaign(now time.Time, ev *JoinCampaign, fx *Effects) (created bool, err error) {
+	if !e.known {
+		return false, ErrNotFound
+	}
+	if ev.Check != nil {
+		if err := ev.Check(); err != nil {
+			return false, err
+		}
+	}
+	if p := e.partIn(ev.Terms.Campaign); p != nil {
+		p.RepeatReport()
+		return false, nil
+	}
+	p := participation.New(ev.Terms)
+	if p.Terms.Kind, err = kindOfCampaign(ev); err != nil {
+		return false, err
+	}
+	newest, err := e.newestClaim(p.Terms.Kind)
+	if err != nil {
+		return false, err
+	}
+	if newest.NewerThan(participation.ClaimOf(&p.Terms)) {
+		p.Dismiss(participation.Taken)
+		e.reportProgress(now, p, fx)
+		return false, nil
+	}
+	if len(e.parts()) >= participation.MaxParts {
+		return false, fmt.Errorf("%w: The device takes part in %d campaigns already.", ErrStatus, participation.MaxParts)
+	}
+	if ev.Operation != nil {
+		if err := e.admit(now, ev.Operation); err != nil {
+			return false, err
+		}
+	}
+	if p.Terms.Kind != participant.Command {
+		e.claim(now, p.Terms.Kind, participation.ClaimOf(&p.Terms), fx)
+	}
+	e.campaignState().parts = append(e.parts(), p)
+	e.at.Campaigns, e.saveContact = true, true
+	if ev.Operation == nil {
+		p.Already()
+		e.partSucceeded(now, p, fx)
+		return false, nil
+	}
+	e.beginAttempt(now, p, ev.Operation, fx)
+	return true, nil
+}
+
+// kindOfCampaign goes by the command, because only the job of a single update can be held.
+func kindOfCampaign(ev *JoinCampaign) (participant.Kind, error) {
+	if ev.Operation == nil {
+		return ev.Terms.Kind, nil
+	}
+	switch updates, lines := countUpdates(ev.Operation.Text); {
+	case updates == 0 && ev.Terms.Kind != participant.Firmware:
+		return ev.Terms.Kind, nil
+	case updates == 1 && lines == 1:
+		return participant.Firmware, nil
+	}
+	return "", fmt.Errorf("%w: a campaign that updates firmware has one line %s, and no other", ErrCommand, command.FirmwareUpdate)
+}
+
+// countUpdates counts the firmware updates of a command. It counts its lines only if it has any.
+func countUpdates(text string) (updates, lines int) {
+	if !strings.Contains(text, command.FirmwareUpdate.String()) {
+		return 0, 0
+	}
+	parsed, _ := command.Parse(text) // an error gives no lines
+	for _, l := range parsed {
+		if l.Firmware != nil {
+			updates++
+		}
+	}
+	return updates, len(parsed)
+}
+
+func (e *Endpoint) beginAttempt(now time.Time, p *participation.Part, s *Submit, fx *Effects) {
+	op := e.newOperation(now, s, fx)
+	fx.Batch.Put(wire.ClassBulk, append(wire.BulkKey(wire.BulkOperation, e.reg().Tenant, p.Terms.Campaign), wire.OperationKey(op.ID)...), nil)
+	p.Attempt(op.ID, participation.Command{Text: s.Text, Extra: s.Extra, Creator: s.Creator})
+	if !e.awaitsOverdueJob(p) {
+		e.planFirmware(now, op, fx)
+	}
+}
+
+// retryPause is how long the next attempt waits if the queue or the disk is full.
+const retryPause = 10 * time.Minute
+
+func (e *Endpoint) retry(now time.Time, p *participation.Part, fx *Effects) {
+	s := &Submit{Text: p.Command.Text, Extra: p.Command.Extra, Creator: p.Command.Creator}
+	switch err := e.admit(now, s); {
+	case err == nil:
+		e.beginAttempt(now, p, s, fx)
+	case errors.Is(err, ErrCommand):
+		p.Fail(participant.Refused, errortext.Plain(err.Error()))
+	default:
+		p.PostponeRetry(now.Add(retryPause))
+	}
+}
+
+// claimedKinds are those of which a device follows only the newest campaign.
+var claimedKinds = []participant.Kind{participant.Firmware, participant.Profile}
+
+func (e *Endpoint) claimKey(k participant.Kind) []byte { return append(wire.EndpointKey(e.id), k[0]) }
+
+// newestClaim is the zero Claim if there is none.
+func (e *Endpoint) newestClaim(k participant.Kind) (participation.Claim, error) {
+	if c, written := e.campaignState().claims[k]; written || !slices.Contains(claimedKinds, k) {
+		return c, nil
+	}
+	raw, found, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassCampaigns, e.claimKey(k), nil)
+	if err != nil || !found {
+		return participation.Claim{}, err
+	}
+	return participation.ParseClaim(raw)
+}
+
+// claim takes the device from the older campaigns of a kind. It reads nothing if there are none.
+func (e *Endpoint) claim(now time.Time, k participant.Kind, c participation.Claim, fx *Effects) {
+	e.rememberClaim(k, c)
+	fx.Batch.Put(wire.ClassCampaigns, e.claimKey(k), c.Append(nil))
+	for _, p := range e.parts() {
+		if p.Terms.Kind == k && p.Supersede() {
+			e.dismiss(now, p, participation.Taken, fx)
+		}
+	}
+}
+
+func (e *Endpoint) rememberClaim(k participant.Kind, c participation.Claim) {
+	run := e.campaignState()
+	if run.claims == nil {
+		run.claims = map[participant.Kind]participation.Claim{}
+	}
+	run.claims[k] = c
+}
+
+// claimForUpdate lets a command that belongs to no campaign take the device, if it updates firmware.
+func (e *Endpoint) claimForUpdate(now time.Time, text string, fx *Effects) {
+	if updates, _ := countUpdates(text); updates > 0 && e.shard.Env.level() >= format.Third {
+		e.claim(now, participant.Firmware, participation.Claim{At: now.UnixMilli()}, fx)
+	}
+}
+
+// dismiss takes the device out of a campaign.
+func (e *Endpoint) dismiss(now time.Time, p *participation.Part, d participant.Dismissal, fx *Effects) {
+	if d.Forget {
+		d.UnlessBegun = false
+	}
+	if p.Dismiss(d) {
+		e.stopOperation(now, p, d, fx)
+	}
+	if d.Forget {
+		p.Leave(participant.Stopped)
+		p.Report(now) // it counts as written
+	}
+}
+
+// stopOperation cancels the operation of a part that was dismissed, unless the device may be
+// installing. A command whose first request is open waits for followOperation, if the part stays.
+func (e *Endpoint) stopOperation(now time.Time, p *participation.Part, d participant.Dismissal, fx *Effects) {
+	op, j := e.active(p.Progress.Operation), e.jobOf(p)
+	stops := !p.Open() || d.Forget && op != nil && p.Installs(op.Line)
+	if j != nil {
+		e.tellJob(now, firmware.Cancel{}, fx)
+		stops = j.Stage == firmware.Cancelled
+	}
+	if stops && op != nil {
+		e.cancelForCampaign(now, op, d.Reason, fx)
+	}
+}
+
+func (e *Endpoint) cancelForCampaign(now time.Time, op *operations.Operation, reason string, fx *Effects) {
+	failure := "cancelled: " + cmp.Or(reason, "its campaign has taken the device out")
+	if !op.Attempt.Sent.IsZero() {
+		failure = operations.Unknown + "; " + failure
+	}
+	e.abandon(op)
+	e.end(now, op, operations.Failed, failure, fx)
+}
+
+// leaveCampaigns reports to the device's present tenant that it is deleted or moved, and deletes
+// its records. The caller ends the operations.
+func (e *Endpoint) leaveCampaigns(now time.Time, cause participant.Cause, fx *Effects) {
+	if e.shard.Env.level() < format.Third {
+		return
+	}
+	for _, k := range claimedKinds {
+		e.rememberClaim(k, participation.Claim{})
+		fx.Batch.Delete(wire.ClassCampaigns, e.claimKey(k))
+	}
+	for _, p := range e.parts() {
+		p.Leave(cause)
+		e.reportProgress(now, p, fx)
+	}
+	e.storeParts(fx)
+}

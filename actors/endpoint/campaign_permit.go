@@ -1,0 +1,190 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/actors/internal/participation"
+	"dormouse/actors/operations"
+	"dormouse/codec/coap"
+	"dormouse/internal/participant"
+)
+
+// Permits are checked in three places. heldByCampaign keeps an operation from its turn, permitsJob
+// keeps a firmware job from its next request, and withholds looks at each datagram. So no way of
+// repeating a request gets around them.
+
+// heldByCampaign reports an operation that must let younger ones pass.
+func (e *Endpoint) heldByCampaign(op *operations.Operation) bool {
+	p, now := e.partOf(op.ID), e.shard.handling.now
+	return p != nil && (e.waitsBehindOlder(p) || !p.Allows(now, e.stepOfOperation(now, p, op)))
+}
+
+// waitsBehindOlder reports that an older campaign of the same kind has begun on the device, and
+// has no verdict yet.
+func (e *Endpoint) waitsBehindOlder(p *participation.Part) bool {
+	if p.Terms.Kind != participant.Profile { // waitsForJob keeps the order of updates
+		return e.awaitsOverdueJob(p)
+	}
+	return p != e.findPart(func(o *participation.Part) bool { return o.Open() && o.Terms.Kind == participant.Profile })
+}
+
+// awaitsOverdueJob reports that a new job would replace one whose verdict needs the device's return.
+func (e *Endpoint) awaitsOverdueJob(p *participation.Part) bool {
+	return p.Terms.Kind == participant.Firmware && e.at.Updating && e.job().Summary().Installing
+}
+
+// stepOfOperation is what an operation does when its turn comes.
+func (e *Endpoint) stepOfOperation(now time.Time, p *participation.Part, op *operations.Operation) participation.Step {
+	if p.Terms.Kind == participant.Firmware {
+		if e.jobOf(p) == nil { // its turn makes the job
+			return participation.NoStep
+		}
+		return participation.Begin
+	}
+	lines := e.lines(op)
+	if op.Line >= len(lines) || !p.Installs(op.Line) {
+		return participation.NoStep
+	}
+	if a := op.Attempt; !a.Sent.IsZero() && !a.Repeats(now, e.reg().Count) && !op.Retry && !lines[op.Line].Idempotent() {
+		return participation.NoStep // it fails without a request
+	}
+	return participation.Install
+}
+
+func stepOfJob(s firmware.Step) participation.Step {
+	switch s {
+	case firmware.WriteBlock, firmware.WriteURI:
+		return participation.Transfer
+	case firmware.Execute:
+		return participation.Install
+	}
+	return participation.NoStep
+}
+
+// permitsJob reports that the firmware job may take a step, and uses the permit for it.
+func (e *Endpoint) permitsJob(now time.Time, s participation.Step) bool {
+	p := e.partOf(e.job().Operation)
+	return p == nil || p.Take(now, s, 0)
+}
+
+// holdsPush reports a push that has lost its slot and gets no other for now.
+func (e *Endpoint) holdsPush() bool {
+	p := e.partOf(e.job().Operation)
+	return p != nil && p.Why != "" && !p.Allows(e.shard.handling.now, participation.Transfer)
+}
+
+// installingPart is the part that the request under way tells to install, and the line of that
+// request. It is nil for any other request.
+func (e *Endpoint) installingPart() (p *participation.Part, line int) {
+	switch t := e.task.(type) {
+	case *firmwareTask:
+		if t.asked.Step == firmware.Execute {
+			return e.partOf(t.job.Operation), 0
+		}
+	case *lineTask:
+		if p := e.partOf(t.op.ID); p != nil && p.Installs(t.op.Line) {
+			return p, t.op.Line
+		}
+	}
+	return nil, 0
+}
+
+// withholds reports that a datagram tells to install, and has no permit. It goes out when one
+// comes. The further blocks of a request that the device has begun to take need none.
+func (e *Endpoint) withholds(m *coap.Message) bool {
+	p, line := e.installingPart()
+	if p == nil {
+		return false
+	}
+	for _, option := range [...]coap.OptionID{coap.OptBlock1, coap.OptBlock2} {
+		if b, _, _ := m.Block(option); b.Num > 0 {
+			p.Moved(e.shard.handling.now)
+			return false
+		}
+	}
+	e.campaigns.withheld = nil
+	if !p.Take(e.shard.handling.now, participation.Install, line) {
+		e.campaigns.withheld = e.task
+	}
+	return e.campaigns.withheld != nil
+}
+
+// isWithheld reports that the request under way waits for a permit of p.
+func (e *Endpoint) isWithheld(p *participation.Part) bool {
+	installing, _ := e.installingPart()
+	return p == installing && e.campaigns.withheld == e.task && !e.client.Acknowledged()
+}
+
+// waitingStep is what a part could do at once if it had a permit.
+func (e *Endpoint) waitingStep(now time.Time, p *participation.Part) participation.Step {
+	j := e.jobOf(p)
+	switch {
+	case e.isWithheld(p):
+		return participation.Install
+	case !p.Open(), e.task != nil, !e.mayAsk(now), j != nil && !j.Summary().Resolved:
+		return participation.NoStep
+	case j != nil && j.Stage != firmware.Planned:
+		return stepOfJob(j.DueStep(now))
+	}
+	op := e.active(p.Progress.Operation)
+	if op == nil || slices.Contains(e.tried, op.ID) || e.pushing() || e.waitsBehindOlder(p) || e.untried() != nil ||
+		op.Attempt.Delivered && e.at.Redelivered >= uint32(e.shard.Env.Settings().MaxPending) {
+		return participation.NoStep
+	}
+	return e.stepOfOperation(now, p, op)
+}
+
+// askPermits asks for each part that waits for nothing else.
+func (e *Endpoint) askPermits(now time.Time, fx *Effects) {
+	for _, p := range e.parts() {
+		step := e.waitingStep(now, p)
+		if step == participation.NoStep {
+			continue
+		}
+		request, due, again := p.Ask(now, step)
+		if e.armForPart(now, again, fx); due {
+			e.askPermit(now, p, request, fx)
+		}
+	}
+}
+
+func (e *Endpoint) askPermit(now time.Time, p *participation.Part, r participant.PermitRequest, fx *Effects) {
+	r.Tenant, r.Device = e.reg().Tenant, e.id.Object()
+	if j := e.jobOf(p); j != nil && r.Start {
+		r.Bytes = j.Image.Size
+	}
+	if window := e.at.awakeFor(e.shard.Env.Settings()); window > 0 {
+		r.Listens = max(e.at.LastContact.Add(window).Sub(now), time.Millisecond)
+	}
+	ask, question := e.shard.Env.AskPermit, PermitAsk{Endpoint: e.id, Asked: now, PermitRequest: r}
+	fx.Replies = append(fx.Replies, func(failed error) {
+		if failed == nil && ask != nil {
+			ask(question)
+		}
+	})
+}
+
+func (e *Endpoint) permitAnswered(now time.Time, ev *PermitAnswered, fx *Effects) {
+	p := e.partIn(ev.Campaign)
+	if p == nil || ev.Tenant != e.reg().Tenant {
+		return
+	}
+	granted := p.Answered(now, ev.Asked, ev.PermitRequest, ev.Permit)
+	if d := ev.Permit.Dismissal; d != nil {
+		e.dismiss(now, p, *d, fx)
+	}
+	if !granted {
+		return
+	}
+	if e.isWithheld(p) && !e.task.out().stale(now) {
+		e.repeat(fx)
+	}
+	if e.jobOf(p) != nil {
+		e.tellJob(now, firmware.Permitted{}, fx)
+	}
+	if e.at.Asleep {
+		e.knock(now) // the knock that asked for the permit is over
+	}
+}

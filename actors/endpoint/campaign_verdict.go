@@ -1,0 +1,210 @@
+package endpoint
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/firmware"
+	"dormouse/actors/history"
+	"dormouse/actors/internal/participation"
+	"dormouse/actors/operations"
+	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/participant"
+)
+
+// campaignsHeard tells the parts of a message, before it counts as the last one.
+func (e *Endpoint) campaignsHeard(now time.Time) {
+	for _, p := range e.parts() {
+		p.Heard(now, !e.awake(now) && !e.knocks)
+	}
+}
+
+// campaignsCheckedIn tells the parts of an Update, or of a Register.
+func (e *Endpoint) campaignsCheckedIn(registered bool) {
+	for _, p := range e.parts() {
+		if registered {
+			p.Registered()
+		}
+		if !e.at.online(e.shard.Env.Settings()) { // it may have slept, though its window was open
+			p.AskSoon()
+		}
+	}
+}
+
+// jobChanged tells the parts of a change of the firmware job, whose stage was another or the same.
+func (e *Endpoint) jobChanged(now time.Time, j *firmware.Job, before firmware.Stage) {
+	installs := before < firmware.Install && j.Stage >= firmware.Install && j.Stage <= firmware.Done
+	for _, p := range e.parts() {
+		if p.Progress.Operation == j.Operation {
+			p.FollowJob(now, new(j.Summary()), j.VersionPath())
+		} else if installs {
+			p.EndWatch()
+		}
+	}
+}
+
+// operationEnded gives the part of an operation its verdict, unless a firmware job does that.
+func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation, fx *Effects) {
+	switch p := e.partOf(op.ID); {
+	case p == nil, e.jobOf(p) != nil:
+	case op.Status == operations.Successful:
+		p.Succeed(now)
+		e.partSucceeded(now, p, fx)
+	default:
+		p.Fail(causeOfFailure(op), op.Failure)
+	}
+}
+
+// operationWithdrawn tells the part of an operation that a person cancels or deletes it. A firmware
+// job that installs goes on to its verdict.
+func (e *Endpoint) operationWithdrawn(op *operations.Operation) {
+	if p := e.partOf(op.ID); p != nil && e.jobOf(p) == nil {
+		p.Withdraw()
+	}
+}
+
+// partSucceeded binds the device to the profile of a campaign, if it has one to keep.
+func (e *Endpoint) partSucceeded(now time.Time, p *participation.Part, fx *Effects) {
+	if k := p.Keeps(); k != nil {
+		e.keepProfile(now, k, p.Progress.Has(participant.Told), fx)
+	}
+}
+
+// causeOfFailure goes by the first line that failed.
+func causeOfFailure(op *operations.Operation) participant.Cause {
+	var results []struct{ Code, Error string }
+	_ = json.Unmarshal([]byte(op.Results), &results) // there may be none
+	for _, r := range results {
+		if r.Error != "" && !strings.HasPrefix(r.Error, operations.Unknown) {
+			return participant.OfCode(r.Code)
+		} else if r.Error != "" {
+			break
+		}
+	}
+	return participant.Unverified
+}
+
+// followOperation handles what happens to the operation of an open part without a verdict of the
+// endpoint.
+func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Effects) {
+	if e.jobOf(p) != nil || !e.readQueue() {
+		return
+	}
+	op, unheard := e.active(p.Progress.Operation), p.Progress.Has(participant.Unheard)
+	switch {
+	case op == nil && unheard && p.Terms.Kind == participant.Firmware: // a single update has replaced its overdue job
+		if e.at.LastContact.Equal(now) {
+			p.Dismiss(participation.Taken)
+			p.Withdraw()
+		}
+	case op == nil: // the restore of a backup has ended it
+		if op, err := e.stored(p.Progress.Operation); err == nil {
+			e.operationEnded(now, op, fx)
+		} else if errors.Is(err, ErrNotFound) {
+			p.Withdraw()
+		}
+	case p.Dismissed() && p.Installs(op.Line) && !unheard && (e.task == nil || e.task.operation() != op):
+		p.Withdraw() // the device is back, and is not told again
+		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
+	case op.Status == operations.Executing && op.Updated.Equal(now):
+		p.Moved(now)
+	}
+	if p.Terms.Kind == participant.Profile && p.Progress.Has(participant.Told) {
+		e.endOlderProfileWatches(p)
+	}
+}
+
+func (e *Endpoint) endOlderProfileWatches(newer *participation.Part) {
+	for _, p := range e.parts()[:slices.Index(e.parts(), newer)] {
+		if p.Terms.Kind == participant.Profile {
+			p.EndWatch()
+		}
+	}
+}
+
+// followWatch shows the device's alarms to a part. At the end of the watch it lets the job finish
+// its probation, as an Update would.
+func (e *Endpoint) followWatch(now time.Time, p *participation.Part, fx *Effects) {
+	if e.jobOf(p) != nil && p.WatchIsOver(now) && e.mayAsk(now) {
+		e.tellJob(now, firmware.Updated{}, fx)
+	}
+	if mark, _ := history.ParseMark(e.at.Data); mark.Alarms == 0 {
+		return
+	}
+	opens := e.recording == nil
+	r, err := e.recorder(fx)
+	if err != nil {
+		fx.fail(err)
+		return
+	}
+	alarms, err := r.OpenAlarms()
+	if fx.fail(err); opens {
+		e.recorded()
+	}
+	for _, a := range alarms {
+		if a.Type != UnavailabilityAlarm { // that makes the device silent
+			p.SawAlarm(a)
+		}
+	}
+}
+
+// campaignsSaw shows the newest value of a resource to the parts that watch it.
+func (e *Endpoint) campaignsSaw(now time.Time, n *lwm2m.Node) {
+	for _, p := range e.parts() {
+		if p.WatchesVersion(n.Path) {
+			p.SawVersion(now, firmware.VersionText(n.Value))
+		}
+	}
+}
+
+// partToRead is a part whose watch wants to read the version, nil for none.
+func (e *Endpoint) partToRead() *participation.Part {
+	return e.findPart(func(p *participation.Part) bool {
+		_, wanted := p.WantsRead(e.shard.handling.now)
+		return wanted
+	})
+}
+
+// watchTask is the Read of the version for a watch.
+type watchTask struct {
+	outgoing
+	part *participation.Part
+	path lwm2m.Path
+}
+
+// watchNext sends that Read, if one is wanted.
+func (e *Endpoint) watchNext(now time.Time, fx *Effects) bool {
+	p := e.partToRead()
+	if p == nil {
+		return false
+	}
+	t := &watchTask{part: p}
+	if t.path, _ = p.WantsRead(now); t.path == (lwm2m.Path{}) {
+		t.path = firmwareVersionPath
+	}
+	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{t.path}, Format: lwm2m.FormatNone, Depth: -1}
+	var err error
+	if t.request, err = line.Request(e.device(now)); err != nil {
+		p.ReadAnswered(now) // no format is left to ask in
+		return true
+	}
+	t.request.Token = e.newToken()
+	e.ask(now, t, fx)
+	return true
+}
+
+func (t *watchTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+	m, answered := &r.Response, r.Outcome == exchange.Answered
+	if r.Outcome == exchange.NotAcknowledged || answered && e.refusedFormat(t.request.Accept, m.Code) {
+		return // it is read at the next wake-up, or in the next format
+	}
+	if answered && m.Code.IsSuccess() {
+		e.store(now, e.readableValues(t.path, t.request.Accept, m, fx), readOf(t.path), fx)
+	}
+	t.part.ReadAnswered(now)
+}

@@ -1,0 +1,73 @@
+package firmware
+
+import (
+	"time"
+
+	"dormouse/internal/participant"
+)
+
+// Summary is what a campaign must know of a job.
+type Summary struct {
+	Stage Stage
+	// Cause says why the job failed or was cancelled. It is not stored: it is set only in the event
+	// that brings the verdict.
+	Cause   participant.Cause
+	Verdict string
+
+	Resolved   bool      // the size of the image is known, or cannot be known
+	Delivered  bool      // the device needs no more bytes
+	Pulls      bool      // the device has the address, and downloads by itself
+	Progressed time.Time // when the transfer last moved
+	Installing bool      // the device may have begun to install, and has not shown the outcome
+
+	// OldVersion is what the version resource showed before an update that has changed it, else "".
+	OldVersion string
+}
+
+// Summary tells where the job stands.
+func (j *Job) Summary() Summary {
+	s := Summary{
+		Stage: j.Stage, Cause: j.cause, Verdict: j.Verdict, Resolved: j.resolved,
+		Delivered:  j.Stage >= Ready || j.delivered(),
+		Pulls:      j.Stage == Pull && (j.uriTaken || j.bytes > 0),
+		Progressed: j.rate.at, Installing: j.Stage == Install || j.overdue,
+	}
+	if j.delivery == byForeignURL && j.last.state == stateDownloading { // its bytes are not seen
+		s.Progressed = j.lastRead
+	}
+	if j.ChangedVersion() {
+		s.OldVersion = j.versionBefore
+	}
+	return s
+}
+
+// DueStep is the step that waits to be sent, None if the job pauses.
+func (j *Job) DueStep(now time.Time) Step {
+	if now.Before(j.due) {
+		return None
+	}
+	return j.step
+}
+
+// Permitted says that a job which was held before Execute may go on. After a long hold it reads
+// first, because the device may have lost the package or installed it.
+type Permitted struct{}
+
+func (Permitted) apply(m machine) {
+	if m.Stage == Ready && m.step == Execute && m.now.Sub(m.lastRead) > pollEvery {
+		m.read(0)
+	}
+}
+
+// usualCause is that of a failure for which the job names no other.
+func (j *Job) usualCause() participant.Cause {
+	switch {
+	case j.result > resultInstalled:
+		return participant.OfResult(j.result)
+	case j.Stage >= Ready:
+		return participant.NotInstalled
+	case j.attempts > 0:
+		return participant.NotDelivered
+	}
+	return participant.NotReady
+}

@@ -1,0 +1,145 @@
+package participation
+
+import (
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/internal/participant"
+)
+
+// Device is what a part must know of its device after an event.
+type Device struct {
+	Listens    bool
+	SleepsAt   time.Time // when it stops listening; zero: never, or it does not listen
+	AlwaysOn   bool      // it can be asked at any time, as far as anybody says
+	Suspended  bool
+	Registered bool
+	LastHeard  time.Time
+	MissedAt   time.Time // when it is late or lost, unless it says something; zero: never
+	// Defer puts off a deadline by the time since from in which nobody could hear the device.
+	Defer func(from, deadline time.Time) time.Time
+
+	Job *firmware.Summary // of the part's own job, nil for none
+}
+
+// slotPatience is how long a transfer keeps its slot without progress.
+const slotPatience = 2 * time.Minute
+
+// Advance derives the progress.
+func (p *Part) Advance(now time.Time, d *Device) {
+	switch {
+	case p.Open():
+		p.advanceOperation(now, d)
+	case !p.Watching():
+		return
+	case p.checkedIn && !p.reread && !p.probation:
+		p.EndWatch()
+		p.Progress.Flags |= participant.Passed
+		return
+	default:
+		p.set(participant.Succeeded, "", "")
+	}
+	p.judgeSilence(now, d)
+	p.setFlag(participant.Watched, p.Progress.State == participant.Succeeded)
+}
+
+func (p *Part) advanceOperation(now time.Time, d *Device) {
+	pulls := d.Job != nil && d.Job.Pulls
+	switch {
+	case d.Job != nil && d.Job.Delivered, !now.Before(p.slotEnd(d)):
+		p.slot = false
+	case pulls: // it cannot be held, so it is counted
+		p.slot = true
+	case !d.Listens:
+		p.slot = false
+	}
+	if p.Progress.Cell = ""; p.slot {
+		p.Progress.Cell = p.cell
+	}
+	p.setFlag(participant.Transferring, p.slot)
+	if p.set(participant.Asleep, "", ""); d.Listens || p.slot {
+		p.Progress.State = participant.Running
+	}
+	away := d.Suspended || reached(now, d.MissedAt) || !d.Registered && d.MissedAt.IsZero()
+	p.setFlag(participant.Absent, away && p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun))
+}
+
+func (p *Part) slotEnd(d *Device) time.Time {
+	if d.Job != nil && d.Job.Progressed.After(p.movedAt) {
+		return d.Job.Progressed.Add(slotPatience)
+	}
+	return p.movedAt.Add(slotPatience)
+}
+
+func (p *Part) judgeSilence(now time.Time, d *Device) {
+	silent, fails := p.silenceLimits(d)
+	if !reached(now, silent) {
+		return
+	}
+	reason := "The device has not come back since it was told to install."
+	if !p.Progress.Has(participant.Unheard) {
+		p.silentAt, reason = silent, "The device answered after the change, and then missed its check-in."
+	}
+	if p.set(participant.Silent, participant.Silence, reason); reached(now, fails) {
+		p.Progress.State = participant.Failed
+	}
+}
+
+// silenceLimits are when the device counts as Silent and as Failed, if it says nothing. They are
+// zero where silence is no fault.
+func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
+	after := func(from time.Time, wait time.Duration) time.Time { return d.Defer(from, from.Add(wait)) }
+	switch {
+	case p.Progress.Has(participant.Unheard):
+		return after(p.unheardAt, p.Terms.SilentAfter), after(p.unheardAt, p.Terms.FailAfter)
+	case !p.silentAt.IsZero(): // only a message ends it
+		silent = p.silentAt
+	case d.Suspended, !p.Watching() && !p.Progress.Has(participant.Told):
+	case p.Watching() && d.AlwaysOn: // it is asked at the end of the watch
+		asked := p.watchEnd
+		if d.LastHeard.After(asked) {
+			asked = d.LastHeard
+		}
+		silent = earliest(time.Time{}, d.MissedAt, after(asked, p.Terms.SilentAfter))
+	default:
+		silent = d.MissedAt
+	}
+	if silent.IsZero() {
+		return silent, fails
+	}
+	return silent, after(silent, p.Terms.FailAfter)
+}
+
+// Wake is when the time alone changes the part, zero for never.
+func (p *Part) Wake(now time.Time, d *Device) time.Time {
+	switch p.phase {
+	case ended:
+		return time.Time{}
+	case retrying:
+		return p.retryAt
+	}
+	at := func(t time.Time, matters bool) time.Time {
+		if !matters {
+			return time.Time{}
+		}
+		return t
+	}
+	silent, fails := p.silenceLimits(d)
+	return earliest(now, silent, fails,
+		at(d.SleepsAt, p.Open()),
+		at(p.slotEnd(d), p.slot),
+		at(d.MissedAt, p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun|participant.Absent)),
+		at(p.watchEnd, p.Watching() && (d.AlwaysOn || d.SleepsAt.After(p.watchEnd))))
+}
+
+func reached(now, t time.Time) bool { return !t.IsZero() && !now.Before(t) }
+
+// earliest is the first of the times that lie after now, zero for none.
+func earliest(now time.Time, times ...time.Time) (first time.Time) {
+	for _, t := range times {
+		if t.After(now) && (first.IsZero() || t.Before(first)) {
+			first = t
+		}
+	}
+	return first
+}

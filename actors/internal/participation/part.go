@@ -1,0 +1,149 @@
+package participation
+
+import (
+	"strings"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/participant"
+)
+
+// phase is the state of the machine. The numbers are stored.
+type phase uint8
+
+const (
+	waiting  phase = iota // its operation has used no permit
+	underWay              // its operation has used one
+	retrying              // it waits for its next attempt
+	watching              // it has succeeded
+	ended
+	phases
+)
+
+// Part is where a device stands in a campaign. Only its methods change it.
+type Part struct {
+	Terms    participant.Terms
+	Progress participant.Progress
+	// Command makes the operation of the next attempt. It is empty if there can be none.
+	Command Command
+	// Why is the sentence of the campaign while that holds the device, else "".
+	Why string
+
+	phase      phase
+	reports    uint32 // written so far
+	reported   participant.Progress
+	superseded bool                   // something newer waits behind it
+	dismissal  *participant.Dismissal // that came after it was told to install
+	retryAt    time.Time
+
+	toldAt    time.Time // for the first time
+	toldLine  int       // the line of a command that counts as the installation
+	unheardAt time.Time // since when it is Unheard
+	silentAt  time.Time // since when it is silent while it is not Unheard; zero: it is not
+
+	permits
+	watch
+}
+
+// Command is what an operation is made of.
+type Command struct{ Text, Extra, Creator string }
+
+// watch is what a part knows after its success.
+type watch struct {
+	watchEnd    time.Time
+	versionPath lwm2m.Path
+	oldVersion  string // "": the version shows no rollback
+	probation   bool   // the firmware job has not ended
+	reread      bool   // the device has registered since its version was read
+	checkedIn   bool   // at watchEnd or later
+}
+
+// New makes the part of a device that joins. The caller goes on with Attempt, Already or Dismiss.
+func New(t participant.Terms) *Part { return &Part{Terms: t} }
+
+// Attempt says that an operation was made.
+func (p *Part) Attempt(op ids.Operation, c Command) {
+	p.phase, p.permits = waiting, permits{}
+	p.Progress.Operation = op
+	p.Progress.Attempt++
+	p.Progress.Flags &= participant.Begun
+	p.Command = Command{}
+	if p.Terms.Kind == participant.Firmware && int(p.Progress.Attempt) <= len(p.Terms.RetryAfter) {
+		p.Command = c
+	}
+}
+
+// Already ends a part whose device needs no change.
+func (p *Part) Already() {
+	p.end(participant.Succeeded, "", "")
+	p.Progress.Flags |= participant.Already
+}
+
+// Open reports that the operation or its firmware job has no verdict yet.
+func (p *Part) Open() bool { return p.phase <= underWay }
+
+// Watching reports that the device has succeeded and is watched.
+func (p *Part) Watching() bool { return p.phase == watching }
+
+// Ended reports that the part may be deleted once it is reported.
+func (p *Part) Ended() bool { return p.phase == ended }
+
+// Keeps returns the profile that the device is to keep after its success, or nil.
+func (p *Part) Keeps() *participant.Keep {
+	if p.superseded {
+		return nil
+	}
+	return p.Terms.Keep
+}
+
+// RetryIsDue reports that the endpoint is to make the operation of the next attempt.
+func (p *Part) RetryIsDue(now time.Time) bool { return p.phase == retrying && !now.Before(p.retryAt) }
+
+// PostponeRetry tries later to make that operation.
+func (p *Part) PostponeRetry(until time.Time) { p.retryAt = until }
+
+// Fail ends the part with a cause.
+func (p *Part) Fail(cause participant.Cause, reason string) { p.end(participant.Failed, cause, reason) }
+
+func (p *Part) end(s participant.State, cause participant.Cause, reason string) {
+	p.phase, p.permits, p.Command, p.Why = ended, permits{}, Command{}, ""
+	p.Progress.Flags &= participant.Begun | participant.Told
+	p.Progress.Cell = ""
+	p.set(s, cause, reason)
+}
+
+func (p *Part) set(s participant.State, cause participant.Cause, reason string) {
+	p.Progress.State, p.Progress.Cause, p.Progress.Reason = s, cause, clip(reason)
+}
+
+func (p *Part) setFlag(f participant.Flags, on bool) {
+	if p.Progress.Flags &^= f; on {
+		p.Progress.Flags |= f
+	}
+}
+
+// clip cuts a sentence to participant.MaxReason, between runes.
+func clip(s string) string {
+	const more = "…"
+	if len(s) <= participant.MaxReason {
+		return s
+	}
+	return strings.ToValidUTF8(s[:participant.MaxReason-len(more)], "") + more
+}
+
+// Report returns the number of the report to write, or 0 if the progress is that of the last one.
+func (p *Part) Report(now time.Time) (number uint32) {
+	if p.Progress == p.reported {
+		return 0
+	}
+	if p.Progress.State != p.reported.State || p.Progress.Since.IsZero() {
+		p.Progress.Since = time.UnixMilli(now.UnixMilli())
+	}
+	p.reported = p.Progress
+	p.reports++
+	return p.reports
+}
+
+// RepeatReport has Report return a number even if nothing has changed.
+func (p *Part) RepeatReport() { p.reported.Attempt = ^p.Progress.Attempt }

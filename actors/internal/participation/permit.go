@@ -1,0 +1,136 @@
+package participation
+
+import (
+	"time"
+
+	"dormouse/internal/participant"
+)
+
+// Step is something that a device may do only with a permit.
+type Step uint8
+
+// Steps.
+const (
+	NoStep   Step = iota
+	Begin         // a firmware job asks the device for the first time
+	Transfer      // a block or a download address goes out
+	Install       // Execute goes out, or the first request of a command
+)
+
+// permits is what a part knows of its questions and its slot.
+type permits struct {
+	asked      time.Time // of the question that has no answer, zero for none
+	askAt      time.Time // no question before
+	unanswered uint8     // questions in a row
+
+	slot    bool
+	cell    string
+	movedAt time.Time // when it took the slot, or its command last went on
+
+	// The permit that it holds is not stored. Whoever loses it asks again.
+	granted participant.PermitRequest // what is left of it
+	permit  participant.Permit
+	validAt time.Time
+}
+
+// A question without an answer is repeated when a permit would be void. The pause doubles maxBackoff times.
+const maxBackoff = 3
+
+// needs is what a step needs a permit for. It is zero for nothing.
+func (p *Part) needs(s Step) (r participant.PermitRequest) {
+	switch s {
+	case Begin:
+		r.Start, r.Slot = true, true
+	case Transfer:
+		r.Slot = !p.slot
+	case Install:
+		r.Start, r.Slot = p.phase == waiting, p.phase == waiting
+		// It keeps its place until a report gives that up.
+		r.Install, r.Place = true, !p.Progress.Has(participant.Unheard) && !p.reported.Has(participant.Unheard)
+	}
+	return r
+}
+
+// Allows reports that a step may be taken now.
+func (p *Part) Allows(now time.Time, s Step) bool {
+	need, has := p.needs(s), p.granted
+	if need == (participant.PermitRequest{}) {
+		return true
+	}
+	valid := !now.Before(p.validAt) && now.Before(p.validAt.Add(participant.PermitLifetime))
+	return valid && !p.Dismissed() &&
+		(has.Start || !need.Start) && (has.Slot || !need.Slot) && (has.Install || !need.Install) && (has.Place || !need.Place)
+}
+
+// Take notes that a step is taken, if that is allowed. line is that of the operation. The caller
+// stores the part before the request leaves.
+func (p *Part) Take(now time.Time, s Step, line int) (allowed bool) {
+	need := p.needs(s)
+	if allowed = p.Allows(now, s); !allowed || need == (participant.PermitRequest{}) {
+		return allowed
+	}
+	p.phase = underWay
+	p.Progress.Flags |= participant.Begun
+	if p.permit.Number != 0 {
+		p.Progress.Permit = p.permit.Number
+	}
+	if need.Slot {
+		p.slot, p.cell, p.movedAt = true, p.permit.Cell, now
+	}
+	if need.Install {
+		p.tell(now)
+		p.toldLine = line
+	}
+	p.granted = participant.PermitRequest{Install: p.granted.Install} // that is good for retransmissions
+	return true
+}
+
+// Installs reports that a line of a command counts as the installation. Later ones need no permit.
+func (p *Part) Installs(line int) bool {
+	return !p.Progress.Has(participant.Told) || line <= p.toldLine
+}
+
+// Moved says that a command has gone on, so it keeps its slot.
+func (p *Part) Moved(at time.Time) { p.movedAt = at }
+
+// Ask returns the question for a step that waits, if one is due. again is when to call it next.
+func (p *Part) Ask(now time.Time, s Step) (r participant.PermitRequest, due bool, again time.Time) {
+	switch {
+	case p.Dismissed():
+		return r, false, again
+	case p.Allows(now, s):
+		return r, false, earliest(now, p.validAt.Add(participant.PermitLifetime))
+	case now.Before(p.askAt):
+		return r, false, p.askAt
+	}
+	if !p.asked.IsZero() {
+		p.unanswered, p.Why = min(p.unanswered+1, maxBackoff), "The campaign has not answered the request for a permit."
+	}
+	p.asked, p.askAt = now, now.Add(participant.PermitLifetime<<p.unanswered)
+	r = p.needs(s)
+	r.Campaign = p.Terms.Campaign
+	return r, true, p.askAt
+}
+
+// AskSoon ends the pause after a refusal.
+func (p *Part) AskSoon() {
+	if p.asked.IsZero() {
+		p.askAt = time.Time{}
+	}
+}
+
+// Answered takes the answer to a question, and reports that the part holds a permit now. It
+// ignores the answer to any but the last question.
+func (p *Part) Answered(now, asked time.Time, r participant.PermitRequest, permit participant.Permit) (granted bool) {
+	if p.asked.IsZero() || asked.UnixMilli() != p.asked.UnixMilli() {
+		return false
+	}
+	p.asked, p.unanswered = time.Time{}, 0
+	if !permit.Granted {
+		p.askAt, p.Why = now.Add(max(permit.Wait, time.Second)), clip(permit.Why)
+		return false
+	}
+	p.askAt, p.Why = time.Time{}, ""
+	p.granted, p.permit, p.validAt = r, permit, asked
+	return true
+}

@@ -1,0 +1,168 @@
+package participation
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+	"dormouse/internal/participant"
+)
+
+// MaxParts bounds the campaigns in which a device takes part at once.
+const MaxParts = 32
+
+const recordVersion = 1
+
+var errRecord = fmt.Errorf("participation: the record of a device's campaigns: %w", wire.ErrFields)
+
+// Append appends the stored form of a device's parts.
+func Append(dst []byte, parts []*Part) []byte {
+	dst = append(dst, recordVersion)
+	for _, p := range parts {
+		dst = p.append(dst)
+	}
+	return dst
+}
+
+// Parse reads what Append wrote. It copies what it keeps.
+func Parse(b []byte) (parts []*Part, err error) {
+	f := wire.NewFields(b)
+	if f.Byte() != recordVersion {
+		return nil, errRecord
+	}
+	for f.Len() > 0 && len(parts) < MaxParts {
+		parts = append(parts, parsePart(&f))
+	}
+	if f.Err() != nil {
+		return nil, errRecord
+	}
+	return parts, nil
+}
+
+// optional are the members that a part need not have, and a flag for each.
+type optional struct {
+	keeps, dismissed bool
+	keep             participant.Keep
+	dismissal        participant.Dismissal
+	versionPath      string
+}
+
+// fields lists the members in their stored order, for both directions.
+func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*time.Time, texts []*string) {
+	t := &p.Terms
+	return []*bool{&p.superseded, &p.slot, &p.probation, &p.reread, &p.checkedIn, &o.keeps, &o.keep.ReportOnly, &o.dismissed},
+		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &o.keep.Revision},
+		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd},
+		[]*string{
+			(*string)(&t.Kind), &o.keep.Profile, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
+			(*string)(&o.dismissal.Cause), &o.dismissal.Reason, &o.versionPath, &p.oldVersion,
+		}
+}
+
+func (p *Part) append(dst []byte) []byte {
+	var o optional
+	if o.keeps = p.Terms.Keep != nil; o.keeps {
+		o.keep = *p.Terms.Keep
+	}
+	if o.dismissed = p.Dismissed(); o.dismissed {
+		o.dismissal = *p.dismissal
+	}
+	if p.versionPath != (lwm2m.Path{}) {
+		o.versionPath = p.versionPath.String()
+	}
+	flags, numbers, times, texts := p.fields(&o)
+	var bits byte
+	for i, on := range flags {
+		if *on {
+			bits |= 1 << i
+		}
+	}
+	dst = append(p.Progress.Append(dst), byte(p.phase), bits, p.unanswered, byte(o.dismissal.State), byte(len(p.Terms.RetryAfter)))
+	for _, wait := range p.Terms.RetryAfter {
+		dst = binary.AppendUvarint(dst, uint64(wait))
+	}
+	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(p.reports)), uint64(p.toldLine))
+	for _, n := range numbers {
+		dst = binary.AppendUvarint(dst, uint64(*n))
+	}
+	for _, t := range times {
+		dst = wire.AppendTime(dst, *t)
+	}
+	for _, s := range texts {
+		dst = wire.AppendText(dst, *s)
+	}
+	return dst
+}
+
+// parsePart makes f fail if its bytes are no part.
+func parsePart(f *wire.Fields) *Part {
+	progress, rest, err := participant.ParseProgress(f.Peek())
+	f.Cut(f.Len() - len(rest))
+	p, o := &Part{Progress: progress, reported: progress, phase: phase(f.Byte())}, optional{}
+	bits := f.Byte()
+	p.unanswered, o.dismissal.State = f.Byte(), participant.State(f.Byte())
+	for range f.Byte() {
+		p.Terms.RetryAfter = append(p.Terms.RetryAfter, time.Duration(f.Uvarint()))
+	}
+	p.reports, p.toldLine = uint32(f.Uvarint()), int(f.Uvarint())
+	flags, numbers, times, texts := p.fields(&o)
+	for i, on := range flags {
+		*on = bits&(1<<i) != 0
+	}
+	for _, n := range numbers {
+		*n = int64(f.Uvarint())
+	}
+	for _, t := range times {
+		*t = f.Time()
+	}
+	for _, s := range texts {
+		*s = f.Text()
+	}
+	if o.keeps {
+		p.Terms.Keep = &o.keep
+	}
+	if o.dismissed {
+		p.dismissal = &o.dismissal
+	}
+	if o.versionPath != "" && err == nil {
+		p.versionPath, err = lwm2m.ParsePath(o.versionPath)
+	}
+	hasPause := p.Command.Text == "" || progress.Attempt > 0 && int(progress.Attempt) <= len(p.Terms.RetryAfter)
+	if err != nil || !hasPause || p.phase >= phases || p.unanswered > maxBackoff || o.dismissal.State >= participant.States {
+		f.Fail()
+	}
+	return p
+}
+
+// Claim is the newest campaign of one kind that has wanted a device, or its last single update.
+// No older campaign of that kind may follow it.
+type Claim struct {
+	At       int64 // Unix milliseconds: when the campaign started, or the update was made
+	Campaign int64 // 0: a single update
+}
+
+// ClaimOf is that of a campaign.
+func ClaimOf(t *participant.Terms) Claim { return Claim{t.Started.UnixMilli(), t.Campaign} }
+
+// NewerThan orders claims by time, and then by campaign.
+func (c Claim) NewerThan(other Claim) bool {
+	return cmp.Or(cmp.Compare(c.At, other.At), cmp.Compare(c.Campaign, other.Campaign)) > 0
+}
+
+// Append appends the stored form.
+func (c Claim) Append(dst []byte) []byte {
+	return binary.AppendVarint(binary.AppendVarint(append(dst, recordVersion), c.At), c.Campaign)
+}
+
+// ParseClaim reads what Claim.Append wrote.
+func ParseClaim(b []byte) (Claim, error) {
+	f := wire.NewFields(b)
+	version, c := f.Byte(), Claim{f.Varint(), f.Varint()}
+	if version != recordVersion || f.Err() != nil {
+		return Claim{}, errRecord
+	}
+	return c, nil
+}

@@ -1,0 +1,127 @@
+package participation
+
+import (
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/participant"
+)
+
+// FollowJob takes a change of the part's own firmware job. versionPath is where the job reads the
+// version.
+func (p *Part) FollowJob(now time.Time, s *firmware.Summary, versionPath lwm2m.Path) {
+	switch {
+	case !p.Open() && !p.Watching():
+	case s.Installing:
+		p.tell(now)
+	case s.Stage == firmware.Already:
+		p.Already()
+	case s.Stage == firmware.Probation, s.Stage == firmware.Done:
+		if p.Open() {
+			p.tell(now) // it may have installed by itself, between two readings
+			p.Succeed(now)
+			p.versionPath, p.oldVersion = versionPath, s.OldVersion
+		}
+		p.probation = s.Stage == firmware.Probation
+	case s.Stage == firmware.Failed, s.Stage == firmware.Cancelled:
+		p.jobFailed(now, s.Cause, s.Verdict)
+	default:
+		p.setFlag(participant.Unheard, false) // it is back with the package, or was never told
+	}
+}
+
+func (p *Part) jobFailed(now time.Time, cause participant.Cause, verdict string) {
+	switch mayRetry := cause == participant.Network && p.Command.Text != "" && !p.Progress.Has(participant.Told); {
+	case cause == participant.Withdrawn:
+		p.Withdraw()
+	case cause == participant.Unfit:
+		p.end(participant.Skipped, cause, verdict)
+	case mayRetry && p.superseded:
+		p.Dismiss(Taken)
+	case mayRetry:
+		p.phase, p.permits, p.Why = retrying, permits{}, ""
+		p.retryAt = now.Add(p.Terms.RetryAfter[p.Progress.Attempt-1])
+		p.Progress.Flags, p.Progress.Cell = participant.Begun|participant.Retrying, ""
+		p.set(participant.Planned, cause, verdict)
+	default:
+		p.Fail(cause, verdict)
+	}
+}
+
+// tell notes that the device is told to install, and holds a place.
+func (p *Part) tell(now time.Time) {
+	if !p.Progress.Has(participant.Told) {
+		p.toldAt = now
+	}
+	if !p.Progress.Has(participant.Unheard) {
+		p.unheardAt = now
+	}
+	p.Progress.Flags |= participant.Begun | participant.Told | participant.Unheard
+}
+
+// Succeed begins the watch of an open part.
+func (p *Part) Succeed(now time.Time) {
+	p.end(participant.Succeeded, "", "")
+	if p.Terms.Watch == 0 {
+		p.Progress.Flags |= participant.Passed
+		return
+	}
+	if p.toldAt.IsZero() { // the command asked nothing of the device
+		p.toldAt = now
+	}
+	p.phase, p.watchEnd = watching, now.Add(p.Terms.Watch)
+	p.Progress.Flags |= participant.Watched
+}
+
+// Withdraw ends a part whose operation was cancelled.
+func (p *Part) Withdraw() {
+	if d := p.dismissal; d != nil {
+		p.end(d.State, d.Cause, d.Reason)
+		return
+	}
+	p.end(participant.Cancelled, participant.Withdrawn, "Somebody cancelled or deleted its operation.")
+}
+
+// Taken is the dismissal by something newer.
+var Taken = participant.Dismissal{State: participant.Skipped, Cause: participant.Taken, Reason: "A newer campaign or update has taken the device."}
+
+// Dismiss takes the device out. It reports that the endpoint is to stop the operation, as far as
+// that is still possible. A device that was told to install goes on to its verdict.
+func (p *Part) Dismiss(d participant.Dismissal) (stops bool) {
+	switch open := p.Open(); {
+	case d.UnlessBegun && p.Progress.Has(participant.Begun), !open && p.phase != retrying:
+		return false
+	case p.Progress.Has(participant.Told):
+		if p.dismissal == nil {
+			p.dismissal = &participant.Dismissal{State: d.State, Cause: d.Cause, Reason: clip(d.Reason)}
+		}
+		p.Why = "The campaign does not tell the device again."
+		return true
+	default:
+		p.end(d.State, d.Cause, d.Reason)
+		return open
+	}
+}
+
+// Dismissed reports that the device must not be told to install again.
+func (p *Part) Dismissed() bool { return p.dismissal != nil }
+
+// Supersede says that a newer campaign or a single update wants the device. It reports that this
+// takes the device at once, so the caller dismisses the part as Taken.
+func (p *Part) Supersede() (taken bool) {
+	p.superseded = true
+	return p.phase == waiting || p.phase == retrying
+}
+
+// Leave ends the part of a device that is deleted or moved.
+func (p *Part) Leave(cause participant.Cause) {
+	switch {
+	case p.Ended():
+	case p.Watching() && p.Progress.State == participant.Succeeded:
+		p.EndWatch()
+	default:
+		text, _ := cause.Text()
+		p.end(participant.Removed, cause, text+".")
+	}
+}

@@ -1,0 +1,70 @@
+package participation
+
+import (
+	"fmt"
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
+	"dormouse/internal/participant"
+)
+
+// Heard takes any message of the device. wokeUp says that it slept before.
+func (p *Part) Heard(now time.Time, wokeUp bool) {
+	p.silentAt = time.Time{}
+	if p.Terms.Kind != participant.Firmware { // the job knows when firmware is back
+		p.setFlag(participant.Unheard, false)
+	}
+	if wokeUp {
+		p.slot = false
+		p.AskSoon()
+	}
+	if p.WatchIsOver(now) && p.oldVersion == "" {
+		p.checkedIn = true
+	}
+}
+
+// Registered says that the device sent a full Register. It may have started its old firmware.
+func (p *Part) Registered() { p.reread = p.Watching() && p.oldVersion != "" }
+
+// WatchIsOver reports that a check-in is all that the watch still needs.
+func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Before(p.watchEnd) }
+
+// WantsRead reports that the watch wants the version of a device that listens. path is zero where
+// any answer will do.
+func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
+	return p.versionPath, p.Watching() && p.reread || p.WatchIsOver(now) && !p.checkedIn
+}
+
+// ReadAnswered says that the device has answered that Read, whatever it said.
+func (p *Part) ReadAnswered(now time.Time) {
+	p.reread, p.checkedIn = false, p.checkedIn || p.WatchIsOver(now)
+}
+
+// WatchesVersion reports that a value of this resource can show a rollback.
+func (p *Part) WatchesVersion(path lwm2m.Path) bool {
+	return p.Watching() && p.oldVersion != "" && path == p.versionPath
+}
+
+// SawVersion takes the newest value of that resource.
+func (p *Part) SawVersion(now time.Time, version string) {
+	if p.ReadAnswered(now); version == p.oldVersion {
+		p.Fail(participant.Rollback, fmt.Sprintf("The device installed the package, and went back to %s.", version))
+	}
+}
+
+// SawAlarm takes an alarm of the device that is not cleared. A grave one fails the watch if it is
+// newer than the installation.
+func (p *Part) SawAlarm(a *series.Alarm) {
+	grave := a.Severity == series.Critical || a.Severity == series.Major
+	if p.Watching() && grave && a.Created.UnixMilli() >= p.toldAt.UnixMilli() {
+		p.Fail(participant.Alarm, fmt.Sprintf("The %s alarm %s came after the change.", a.Severity, a.Type))
+	}
+}
+
+// EndWatch ends a watch that can prove nothing any more. The success stays.
+func (p *Part) EndWatch() {
+	if p.Watching() {
+		p.end(participant.Succeeded, "", "")
+	}
+}
