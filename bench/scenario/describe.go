@@ -18,6 +18,9 @@ func (s *Scenario) String() string {
 		if p.KillServer {
 			b.WriteString("  kill the server and start it again\n")
 		}
+		if p.Campaign != nil {
+			fmt.Fprintf(&b, "  campaign: %v\n", p.Campaign)
+		}
 		for _, l := range p.Loads {
 			fmt.Fprintf(&b, "  %s.%s: %v\n", l.Group.Name, l.Action, l)
 		}
@@ -37,6 +40,8 @@ func (c *clauses) add(applies bool, format string, args ...any) {
 	}
 }
 
+func (c clauses) String() string { return strings.Join(c, ", ") }
+
 // String describes the devices.
 func (g *Group) String() string {
 	c := clauses{fmt.Sprintf("%s devices, LwM2M %v, lifetime %v", digits(float64(g.Devices)), g.Version, g.Lifetime)}
@@ -47,7 +52,8 @@ func (g *Group) String() string {
 	c.add(g.NATTimeout > 0, "NAT timeout %v", g.NATTimeout)
 	c.add(g.Loss > 0, "%s loss", Share.Format(g.Loss))
 	c.add(g.NonConfirm, "Non-confirmable notifications")
-	return strings.Join(c, ", ")
+	g.Traits.describe(&c)
+	return c.String()
 }
 
 // String describes the pace.
@@ -60,5 +66,5 @@ func (l *Load) String() string {
 	c.add(l.Random, "random arrivals")
 	c.add(l.Burst > 0, "a burst every %v", l.Burst)
 	c.add(l.Action == Firmware, "image of %s", Bytes.Format(float64(l.ImageSize)))
-	return strings.Join(c, ", ")
+	return c.String()
 }

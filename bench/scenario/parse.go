@@ -52,7 +52,7 @@ func Parse(text []byte) (*Scenario, error) {
 
 func (s *Scenario) readGroup(n *yaml.Node) error {
 	g := &Group{Security: Plain, Suite: dtlsrec.CCM8, Version: lwm2m.V1_1, Lifetime: 24 * time.Hour}
-	given, err := mapping(n, []field{
+	given, err := mapping(n, append([]field{
 		value("name", &g.Name, identifier),
 		value("devices", &g.Devices, whole(Count, 1, MaxDevices)),
 		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID, X509, X509CID)),
@@ -63,7 +63,7 @@ func (s *Scenario) readGroup(n *yaml.Node) error {
 		value("nat-timeout", &g.NATTimeout, period),
 		value("loss", &g.Loss, Share.between(0, 0.9)),
 		value("notifications", &g.NonConfirm, choice(map[string]bool{"con": false, "non": true})),
-	})
+	}, g.Traits.fields()...))
 	switch _, unknown := s.group(g.Name); {
 	case err != nil:
 		return err
@@ -81,7 +81,7 @@ func (s *Scenario) readGroup(n *yaml.Node) error {
 		return errors.New("lifetime must be whole seconds")
 	}
 	s.Groups = append(s.Groups, g)
-	return nil
+	return g.Traits.checkKeys(given)
 }
 
 func (s *Scenario) group(name string) (*Group, error) {
@@ -102,6 +102,7 @@ func (s *Scenario) readPhase(n *yaml.Node) error {
 		value("duration", &p.Duration, period),
 		value("timeout", &p.Timeout, period),
 		value("kill-server", &p.KillServer, boolean),
+		{"campaign", func(n *yaml.Node) error { return s.readCampaign(p, n) }},
 		list("load", func(n *yaml.Node) error { return s.readLoad(p, n) }),
 		list("expect", func(n *yaml.Node) error {
 			t, err := s.parseThreshold(n.Value)
@@ -116,7 +117,7 @@ func (s *Scenario) readPhase(n *yaml.Node) error {
 		return errors.New("a phase needs a name")
 	case s.hasPhase(p.Name):
 		return fmt.Errorf("two phases have the name %q", p.Name)
-	case p.Duration == 0 && !slices.ContainsFunc(p.Loads, func(l *Load) bool { return l.Once }):
+	case p.Duration == 0 && p.Campaign == nil && !slices.ContainsFunc(p.Loads, func(l *Load) bool { return l.Once }):
 		return fmt.Errorf("%q never ends: give it a duration, or a load that runs once", p.Name)
 	case planned > cmp.Or(p.Timeout, maxDuration).Seconds():
 		return fmt.Errorf("%q takes %s, and may take %v", p.Name, Seconds.Format(planned), cmp.Or(p.Timeout, maxDuration))

@@ -51,6 +51,7 @@ type Group struct {
 	NATTimeout time.Duration // the silence after which a device has a new address; 0: no NAT
 	Loss       float64       // share of the datagrams, in each direction
 	NonConfirm bool          // notifications are Non-confirmable
+	Traits
 }
 
 // Security is how devices protect their messages.
@@ -75,12 +76,13 @@ func (s Security) UsesCertificates() bool { return s == X509 || s == X509CID }
 func (s Security) UsesCID() bool { return s == DTLSCID || s == X509CID }
 
 // Phase is a part of the test with figures of its own. It ends when Duration is
-// over and all loads that run once are done, or at its Timeout.
+// over, all loads that run once are done and its campaign has halted, or at its Timeout.
 type Phase struct {
 	Name              string
 	Duration, Timeout time.Duration
 	KillServer        bool // at its start, and start the server again
 	Loads             []*Load
+	Campaign          *CampaignStep // nil: none
 	Thresholds        []Threshold
 }
 
@@ -109,11 +111,12 @@ const (
 	Notify     Action = "notify"
 	Deregister Action = "deregister"
 	Observe    Action = "observe"   // wait until the server observes the sensor
+	Read       Action = "read"      // wait until the server reads the device's objects 3 and 4
 	Firmware   Action = "firmware"  // wait for an image, install it, and register again
 	Handshake  Action = "handshake" // only in results: a part of other actions
 )
 
-var actions = []Action{Register, Update, Send, Notify, Deregister, Observe, Firmware}
+var actions = []Action{Register, Update, Send, Notify, Deregister, Observe, Read, Firmware}
 
 // ByServer reports an action that the server has to begin.
-func (a Action) ByServer() bool { return a == Observe || a == Firmware }
+func (a Action) ByServer() bool { return a == Observe || a == Read || a == Firmware }

@@ -32,7 +32,19 @@ func TestParse(t *testing.T) {
 		{"rate: 5/s", "every: 50s", "a.update: 2/s"},
 		{"rate: 5/s", "within: 50s", "a.update: each device once, 2/s"},
 		{"5/s", "0, ramp-to: 9", "a.update: 0/s, ramp to 9/s"},
+		{"100", "9, model: C, cells: 3, firmware-fail: Mute, firmware-fail-share: 2%", "model C, in 3 cells, firmware fault mute, in 2 % of them"},
+		{"100", "9, firmware-fail: 4, zone: Asia/Tokyo, drift: register", "zone Asia/Tokyo, updates end with result 4, drift at each Register"},
+		{"duration: 10s", "campaign: {start: {soak: 5s}, until: gate}", `campaign: start {"soak":"5s"} with an image of 64 KiB, until gate`},
 
+		{"100", "9, firmware-fail: 0", "not a result of a push"},
+		{"100", "9, firmware-fail: dies", "rolls-back, or a result"},
+		{"100", "9, firmware-fail-share: 2%", "needs firmware-fail"},
+		{"100", "9, firmware-fail: mute, firmware-fail-after: 1s", "needs firmware-fail: mute-later"},
+		{"100", "9, drift: 5s", "drift needs zone"},
+		{"duration: 10s", "campaign: {do: resume}", "line 7: campaign: the first phase with a campaign needs start"},
+		{"duration: 10s", "campaign: {start: {targets: {filter: '*'}}}", "the bench sets targets itself"},
+		{"duration: 10s", "campaign: {start: {soak: .nan}}", "cannot be sent as JSON"},
+		{"name: join", "name: join\n    campaign: {start: {}}", "must register in an earlier phase"},
 		{"100", "100.000", `line 2: devices: "100.000" is ambiguous`},
 		{"100", "'100,000'", "is not a number like"},
 		{"100", "1.5", "not a whole number"},
@@ -90,6 +102,7 @@ func TestExamplesAndManual(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(sample))
+	f.Add([]byte(strings.Replace(sample, "duration: 10s", "campaign: {start: {waves: [{percent: 5}]}, do: next}", 1)))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if s, err := Parse(text); err == nil && (s.Devices() < 1 || s.Devices() > MaxDevices || s.String() == "") {
 			t.Errorf("accepted:\n%v", s)

@@ -28,11 +28,11 @@ var ActionMetrics = map[string]Unit{
 }
 
 // PhaseMetrics are the figures of a whole phase.
-var PhaseMetrics = map[string]Unit{
+var PhaseMetrics = withCampaignCounts(map[string]Unit{
 	"duration": Seconds, "ok": Count, "failed": Count, "handshakes": Count, "rebinds": Count, "requests": Count,
 	"server.cpu": Seconds, "server.memory": Bytes, "server.disk": Bytes, "server.disk-per-device": Bytes,
 	"generator.cpu": Seconds, "generator.memory": Bytes, "generator.lag": Seconds,
-}
+})
 
 var (
 	thresholdPattern = regexp.MustCompile(`^([\w.-]+)\s*(<=|>=|==?|[<>≤≥])\s*(.+)$`)

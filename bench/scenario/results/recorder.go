@@ -39,6 +39,8 @@ type phaseRecord struct {
 	counters          map[key]*Counter
 	lag               histogram
 	rebinds, requests int
+	campaignCounts    map[string]float64
+	campaignText      string
 }
 
 // NewRecorder prepares for a run. BeginPhase must be its first call.
@@ -86,6 +88,11 @@ func (r *Recorder) Rebind() { r.current.rebinds++ }
 // Request counts a request of the server.
 func (r *Recorder) Request() { r.current.requests++ }
 
+// Campaign records where a campaign stands at the end of the phase. counts is nil for none.
+func (r *Recorder) Campaign(counts map[string]float64, text string) {
+	r.current.campaignCounts, r.current.campaignText = counts, text
+}
+
 // Sample adds what happened since the last sample to the timeline.
 func (r *Recorder) Sample(u Usage, pending int) Sample {
 	seconds := max(u.At-r.sampled.At, 1).Seconds()
@@ -118,7 +125,10 @@ func (r *Recorder) Report() *Report {
 func (p *phaseRecord) sum(devices int) Phase {
 	length := p.end.At - p.start.At
 	f := Figures{"duration": length.Seconds(), "ok": 0, "failed": 0, "handshakes": 0, "rebinds": float64(p.rebinds), "requests": float64(p.requests)}
-	sum := Phase{Name: p.name, Start: p.start.At.Seconds(), TimedOut: p.timedOut, Figures: f, Actions: []Action{}}
+	sum := Phase{Name: p.name, Start: p.start.At.Seconds(), TimedOut: p.timedOut, Figures: f, Actions: []Action{}, Campaign: p.campaignText}
+	for name, n := range p.campaignCounts {
+		f["campaign."+name] = n
+	}
 	var inTime float64
 	for k, c := range p.counters {
 		sum.Actions = append(sum.Actions, Action{actionName(k.group, k.action), c.figures(length), c.failures})

@@ -45,6 +45,7 @@ type Phase struct {
 	TimedOut bool     `json:"timedOut,omitempty"`
 	Figures  Figures  `json:"figures"`
 	Actions  []Action `json:"actions"`
+	Campaign string   `json:"campaign,omitempty"` // where it stood at the end, in the server's words
 }
 
 // Action is one action of one group in one phase.

@@ -3,6 +3,7 @@ package results
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"dormouse/bench/scenario"
 )
@@ -42,17 +43,44 @@ func union[T any, K comparable](all runs, items func(*Report) []T, name func(T) 
 	return names
 }
 
-// tables are one for each phase, and one of what the phases cost.
+// tables are one for each phase, one of the campaign if there is one, and one of what the phases cost.
 func (all runs) tables() (tables []table) {
 	cost := all.newTable("Resources", "phase", phaseColumns)
 	cost.Notes = []string{"CPU is per successful action. Memory and disk are those at the end of the phase."}
+	campaign := all.newTable("Campaign, at the end of each phase", "phase", scenario.CampaignCounts)
 	for _, phase := range union(all, func(r *Report) []Phase { return r.Phases }, func(p Phase) string { return p.Name }) {
 		all.addRows(&cost, phase, scenario.PhaseMetrics, func(r *Report) Figures { return r.phase(phase).Figures })
+		all.addCampaign(&campaign, phase)
 		if t := all.phaseTable(phase); len(t.Rows) > 0 {
 			tables = append(tables, t)
 		}
 	}
+	if len(campaign.Rows) > 0 {
+		tables = append(tables, campaign)
+	}
 	return append(tables, cost)
+}
+
+// addCampaign adds the counts of a phase that had a campaign.
+func (all runs) addCampaign(t *table, phase string) {
+	notes := len(t.Notes)
+	for _, r := range all {
+		if text := r.phase(phase).Campaign; text != "" {
+			t.Notes = append(t.Notes, all.prefix(r)+phase+": "+text)
+		}
+	}
+	if len(t.Notes) == notes {
+		return
+	}
+	all.addRows(t, phase, nil, func(r *Report) Figures {
+		counts := Figures{}
+		for metric, v := range r.phase(phase).Figures {
+			if name, is := strings.CutPrefix(metric, "campaign."); is {
+				counts[name] = v
+			}
+		}
+		return counts
+	})
 }
 
 func (all runs) phaseTable(phase string) table {

@@ -40,6 +40,9 @@ func (r *run) check() error {
 		if p.KillServer && r.Process == nil {
 			return fmt.Errorf("phase %q has kill-server, which needs --spawn", p.Name)
 		}
+		if p.Campaign != nil && r.API == "" {
+			return fmt.Errorf("phase %q has a campaign, which needs --spawn or --api", p.Name)
+		}
 	}
 	if len(r.Prefix) > maxPrefix {
 		return fmt.Errorf("--prefix has %d bytes, at most %d fit", len(r.Prefix), maxPrefix)
@@ -113,7 +116,7 @@ func (r *run) provision(ctx context.Context) error {
 	return nil
 }
 
-// order has a dormouse begin the observations and updates that a phase waits for.
+// order has a dormouse begin the observations, reads and updates that a phase waits for.
 // With another server that is left to the user.
 func (r *run) order(ctx context.Context, p *scenario.Phase) {
 	for _, l := range p.Loads {
@@ -134,19 +137,39 @@ func (r *run) order(ctx context.Context, p *scenario.Phase) {
 
 func (r *run) orderLoad(ctx context.Context, l *scenario.Load) error {
 	command := "observe " + virtual.Sensor.String()
-	if l.Action == scenario.Firmware {
-		version := fmt.Sprintf("2.%d", time.Now().UnixMilli()) // one that no device runs
-		url, err := api.Upload(ctx, r.API, "dormouse-bench.bin", image(version, l.ImageSize))
+	switch {
+	case l.Action == scenario.Read && l.Group.Cells > 0:
+		command = "read /4/0\nread /3/0"
+	case l.Action == scenario.Read:
+		command = "read /3/0"
+	case l.Action == scenario.Firmware:
+		version, url, err := r.uploadImage(ctx, l.ImageSize)
 		if err != nil {
 			return err
 		}
-		command = "fwupdate dormouse-bench;" + version + ";" + url
+		command = "fwupdate " + firmwareName + ";" + version + ";" + url
 	}
-	names := make(map[string]bool, l.Group.Devices)
-	for n := range l.Group.Devices {
-		names[r.naming.Endpoint(l.Group, n)] = true
+	return api.Order(ctx, r.API, r.endpoints(l.Group), command)
+}
+
+// endpoints are the names of the devices of some groups.
+func (r *run) endpoints(groups ...*scenario.Group) map[string]bool {
+	names := map[string]bool{}
+	for _, g := range groups {
+		for n := range g.Devices {
+			names[r.naming.Endpoint(g, n)] = true
+		}
 	}
-	return api.Order(ctx, r.API, names, command)
+	return names
+}
+
+const firmwareName = "dormouse-bench"
+
+// uploadImage stores a firmware at the server, in a version that no device runs.
+func (r *run) uploadImage(ctx context.Context, size int) (version, url string, err error) {
+	version = fmt.Sprintf("2.%d", time.Now().UnixMilli())
+	url, err = api.Upload(ctx, r.API, firmwareName+".bin", image(version, size))
+	return version, url, err
 }
 
 // image is a firmware that names its version and does not compress.

@@ -53,6 +53,7 @@ type run struct {
 	fleet    *virtual.Fleet
 	recorder *results.Recorder
 	usage    usage
+	campaign campaign // as last read; steerCampaign owns it
 
 	began, nextSample time.Time
 	firstSent         time.Time
@@ -124,14 +125,18 @@ func (r *run) runPhase(ctx context.Context, p *scenario.Phase) (err error) {
 		err = errors.Join(r.Process.Kill(), r.Process.Launch())
 		r.usage.restarted(r.Process.PID())
 	}
+	timedOut := false
 	if err == nil {
 		r.order(ctx, p)
+		steered, finish := r.steerCampaign(ctx, p.Campaign)
 		r.fleet.Begin(start, p)
 		err = r.loop(ctx, p.Name, func(now time.Time) bool {
-			return now.Sub(start) >= p.Duration && r.fleet.Done() || now.Sub(start) >= p.Timeout
+			return now.Sub(start) >= p.Duration && r.fleet.Done() && steered() || now.Sub(start) >= p.Timeout
 		})
+		timedOut = err == nil && !(r.fleet.Done() && steered())
+		finish()
 	}
-	r.recorder.EndPhase(r.usage.read(time.Since(r.began)), err == nil && !r.fleet.Done())
+	r.recorder.EndPhase(r.usage.read(time.Since(r.began)), timedOut)
 	r.fleet.End()
 	return err
 }

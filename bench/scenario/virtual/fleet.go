@@ -151,6 +151,7 @@ func (f *Fleet) Abandon() {
 			f.record(d.job, unfinished)
 		}
 		f.settle(d, scenario.Observe, unfinished)
+		f.settle(d, scenario.Read, unfinished)
 		f.settle(d, scenario.Firmware, unfinished)
 	}
 }

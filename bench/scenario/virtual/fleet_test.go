@@ -12,6 +12,7 @@ import (
 	"dormouse/bench/scenario/results"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
 )
 
 // server gets each message with its usual reply, and returns what it sends. The
@@ -126,6 +127,7 @@ func request(id uint16, method coap.Code, path, payload string) *coap.Message {
 func TestFleet(t *testing.T) {
 	const once, and = "do: update, once: true", "}, {group: a, "
 	reboot := request(1, coap.POST, "3/0/4", "")
+	updating := requesting(request(1, coap.PUT, "5/0/0", "version=2\n"), request(2, coap.POST, "5/0/2", ""))
 	for _, tt := range []struct {
 		name, group, load, expect string
 		serve                     server
@@ -149,7 +151,12 @@ func TestFleet(t *testing.T) {
 		{"notify", "", once + and + "do: observe" + and + "do: notify, rate: 10", "a.observe.ok = 100, a.notify.ok >= 99", requesting(request(1, coap.GET, "3303/0", ""))},
 		{"a repeated Execute", "", once, "requests = 200, a.register.ok = 100", requesting(reboot, reboot)},
 		{"firmware", "", once + and + "do: firmware", "a.firmware.ok = 100, a.register.ok = 100",
-			requesting(request(1, coap.PUT, "5/0/0", "version=2\n"), request(2, coap.POST, "5/0/2", ""))},
+			updating},
+		{"mute", "firmware-fail: mute", once + and + "do: firmware", "a.firmware.failed = 100, ok = 100", updating},
+		{"mute by share", "firmware-fail: mute, firmware-fail-share: 30%", once + and + "do: firmware", "failed > 15, failed < 45", updating},
+		{"mute later", "firmware-fail: mute-later, firmware-fail-after: 2s", once + and + "do: send, rate: 20", "a.register.ok = 100, a.send.failed > 90, a.send.ok > 50", updating},
+		{"rollback", "firmware-fail: rolls-back, firmware-fail-after: 2s", once, "a.register.ok = 200", updating},
+		{"read", "", once + and + "do: read", "a.read.ok = 100", requesting(request(1, coap.GET, "3/0", ""))},
 	} {
 		t.Run(tt.name, func(t *testing.T) { play(t, tt.group, tt.load, tt.expect, tt.serve) })
 	}
@@ -162,6 +169,28 @@ func TestSleepersHearNothing(t *testing.T) {
 		f.Receive(time.Unix(int64(step.second), 0), firstSource, encode(&coap.Message{Type: coap.Confirmable}))
 		if got := len(f.Outgoing()); got != step.answers {
 			t.Errorf("a ping at %d s got %d answers", step.second, got)
+		}
+	}
+}
+
+func TestZoneDrifts(t *testing.T) {
+	g := &scenario.Group{Devices: 1, Security: scenario.Plain, Traits: scenario.Traits{Zone: "Etc/UTC", DriftAfter: time.Minute}}
+	s := &scenario.Scenario{Groups: []*scenario.Group{g}}
+	r := results.NewRecorder(s)
+	r.BeginPhase("run", results.Usage{})
+	f := New(time.Unix(0, 0), s, Options{Plain: []crowd.Server{0}}, r)
+	for i, step := range []struct {
+		second      int64
+		write, want string
+	}{{0, "", "Etc/UTC"}, {1, "Asia/Tokyo", "Asia/Tokyo"}, {60, "", "Asia/Tokyo"}, {61, "", "Etc/UTC"}, {62, "Asia/Tokyo", "Asia/Tokyo"}, {122, "", "Etc/UTC"}} {
+		f.Tick(time.Unix(step.second, 0))
+		if step.write != "" {
+			m := request(uint16(i), coap.PUT, "3/0/15", step.write)
+			m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatText))
+			f.Receive(f.clock(), firstSource, encode(m))
+		}
+		if got := string(f.read(&f.devices[0], pathZone, lwm2m.FormatText).Payload); got != step.want {
+			t.Errorf("at %d s the zone is %q, want %q", step.second, got, step.want)
 		}
 	}
 }

@@ -23,6 +23,7 @@ const (
 	noLocation    = "2.01 without a location"
 	sessionEnded  = "the server ended the session"
 	notRegistered = "not registered"
+	mute          = "mute since an update"
 	notObserved   = "not observed"
 	overrun       = "too many actions wait at the device"
 	notBegun      = "not begun when the phase ended"
@@ -101,6 +102,8 @@ func (f *Fleet) attempt(d *device) {
 		d.powerOff()
 	}
 	switch {
+	case f.isMute(d):
+		f.finish(d, mute)
 	case j.action != scenario.Register && d.location == "":
 		f.finish(d, notRegistered)
 	case d.group.Security != scenario.Plain && d.session == nil:
@@ -116,6 +119,9 @@ func (d *device) powerOff() {
 	d.location, d.session = "", nil
 	if d.managed != nil {
 		d.managed.observations = nil
+		if d.group.DriftAtRegister {
+			d.managed.zone = ""
+		}
 	}
 }
 

@@ -67,7 +67,7 @@ func (f *Fleet) rebind(d *device) {
 
 // hears reports a device that is awake and that its NAT still knows.
 func (f *Fleet) hears(d *device) bool {
-	return d.job != nil || !f.silentFor(d, d.group.Awake) && !f.silentFor(d, d.group.NATTimeout)
+	return d.job != nil || !f.isMute(d) && !f.silentFor(d, d.group.Awake) && !f.silentFor(d, d.group.NATTimeout)
 }
 
 // Receive takes a datagram that a server sent to an address.

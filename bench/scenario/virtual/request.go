@@ -60,7 +60,9 @@ func (f *Fleet) writeRegister(d *device, m *coap.Message) {
 	if g.Awake > 0 && g.Version != lwm2m.V1_0 {
 		m.AddString(coap.OptUriQuery, "Q")
 	}
-	m.Payload = objectLinks
+	if m.Payload = objectLinks; g.Cells > 0 {
+		m.Payload = cellularLinks
+	}
 }
 
 func (g *group) binding() string {

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"slices"
 
 	"dormouse/bench/device/fota"
@@ -14,8 +15,10 @@ import (
 var Sensor = lwm2m.NewPath(3303, 0, 5700)
 
 var (
-	objectLinks = []byte(`</1/0>,</3/0>,</5/0>,</3303/0>`)
+	objectLinks   = []byte(`</1/0>,</3/0>,</5/0>,</3303/0>`)
+	cellularLinks = []byte(`</1/0>,</3/0>,</4/0>,</5/0>,</3303/0>`)
 
+	pathDevice     = lwm2m.NewPath(3, 0)
 	pathTrigger    = lwm2m.NewPath(1, 0, 8)
 	pathReboot     = lwm2m.NewPath(3, 0, 4)
 	pathPackage    = lwm2m.NewPath(5, 0, 0)
@@ -37,13 +40,13 @@ func (f *Fleet) values(d *device, p lwm2m.Path) []lwm2m.Node {
 	if d.managed != nil && d.managed.firmware != nil {
 		firmware = d.managed.firmware
 	}
-	return slices.DeleteFunc([]lwm2m.Node{
+	nodes := append(f.traitValues(d), []lwm2m.Node{
 		{Path: lwm2m.NewPath(1, 0, 0), Value: lwm2m.Integer(1)},
 		{Path: lwm2m.NewPath(1, 0, 1), Value: lwm2m.Integer(int64(d.group.Lifetime.Seconds()))},
 		{Path: lwm2m.NewPath(1, 0, 6), Value: lwm2m.Boolean(false)},
 		{Path: lwm2m.NewPath(1, 0, 7), Value: lwm2m.String(d.group.binding())},
 		{Path: lwm2m.NewPath(3, 0, 0), Value: lwm2m.String("dormouse-bench")},
-		{Path: lwm2m.NewPath(3, 0, 1), Value: lwm2m.String(d.group.Name)},
+		{Path: lwm2m.NewPath(3, 0, 1), Value: lwm2m.String(cmp.Or(d.group.Model, d.group.Name))},
 		{Path: lwm2m.NewPath(3, 0, 3), Value: lwm2m.String(firmware.Version)},
 		{Path: lwm2m.NewPath(3, 0, 11, 0), Value: lwm2m.Integer(0)},
 		{Path: lwm2m.NewPath(3, 0, 16), Value: lwm2m.String(d.group.binding())},
@@ -51,7 +54,10 @@ func (f *Fleet) values(d *device, p lwm2m.Path) []lwm2m.Node {
 		{Path: lwm2m.NewPath(5, 0, 5), Value: lwm2m.Integer(int64(firmware.Result))},
 		{Path: lwm2m.NewPath(5, 0, 9), Value: lwm2m.Integer(pushOnly.Method())},
 		sample,
-	}, func(n lwm2m.Node) bool { return !p.Contains(n.Path) })
+	}...)
+	nodes = slices.DeleteFunc(nodes, func(n lwm2m.Node) bool { return !p.Contains(n.Path) })
+	slices.SortFunc(nodes, func(a, b lwm2m.Node) int { return a.Path.Compare(b.Path) })
+	return nodes
 }
 
 // read answers a Read. If the server names no format, the device takes text for

@@ -1,6 +1,8 @@
 package virtual
 
 import (
+	"time"
+
 	"dormouse/bench/device/fota"
 	"dormouse/bench/scenario"
 	"dormouse/codec/coap"
@@ -14,7 +16,9 @@ type managed struct {
 	answers      *exchange.Answers // to repeat; a Read is just done again
 	awaited      []*job            // that the server has to begin
 	firmware     *fota.Object
-	installed    bool // and not yet registered again
+	installed    bool   // and not yet registered again
+	zone         string // that the server wrote; "": none
+	zoneWritten  time.Duration
 }
 
 func (d *device) manage() *managed {
@@ -35,6 +39,9 @@ func (f *Fleet) serve(d *device, m *coap.Message) {
 		reply := exchange.Reply(m, f.read(d, p, m.Accept()), &d.mids)
 		f.observe(d, p, m, reply)
 		f.reply(d, reply)
+		if p == pathDevice {
+			f.settle(d, scenario.Read, succeeded)
+		}
 	default:
 		f.serveChange(d, p, m)
 	}
@@ -60,7 +67,7 @@ func (f *Fleet) serveChange(d *device, p lwm2m.Path, m *coap.Message) {
 		}
 		return
 	}
-	before := d.firmware().State
+	before := f.firmwareOf(d).State
 	code, then := f.change(d, p, m)
 	reply := exchange.Reply(m, exchange.Answer{Code: code}, &d.mids)
 	if block, _, _ := m.Block(coap.OptBlock1); code == coap.Continue && reply != nil {
@@ -68,7 +75,7 @@ func (f *Fleet) serveChange(d *device, p lwm2m.Path, m *coap.Message) {
 		reply.AddBlock(coap.OptBlock1, block)
 	}
 	state.answers.Remember(f.clock(), 0, m.MessageID, m.Type == coap.Confirmable, f.reply(d, reply))
-	if d.firmware().State != before {
+	if f.firmwareOf(d).State != before {
 		f.notifyObject(d, pathPackage.Object())
 	}
 	if then != "" {
@@ -83,13 +90,15 @@ func (f *Fleet) change(d *device, p lwm2m.Path, m *coap.Message) (code coap.Code
 	case write && len(m.Queries()) > 0: // attributes: the scenario sets the pace of notifications
 		return coap.Changed, ""
 	case write && p == pathPackage && inBlocks:
-		return d.firmware().WriteBlock(f.clock(), block, m.Payload), ""
+		return f.firmwareOf(d).WriteBlock(f.clock(), block, m.Payload), ""
 	case write && p == pathPackage:
-		return d.firmware().WritePackage(f.clock(), m.Payload), ""
+		return f.firmwareOf(d).WritePackage(f.clock(), m.Payload), ""
 	case write && p == pathPackageURI:
-		return d.firmware().WriteURI(string(m.Payload)), ""
+		return f.firmwareOf(d).WriteURI(string(m.Payload)), ""
+	case write && p == pathZone && d.group.Zone != "":
+		return f.writeZone(d, m), ""
 	case execute && p == pathInstall:
-		if code = d.firmware().Execute(f.clock()); code.IsSuccess() {
+		if code = f.firmwareOf(d).Execute(f.clock()); code.IsSuccess() {
 			f.updating[d] = true
 		}
 		return code, ""
@@ -101,22 +110,25 @@ func (f *Fleet) change(d *device, p lwm2m.Path, m *coap.Message) (code coap.Code
 	return coap.MethodNotAllowed, ""
 }
 
-func (d *device) firmware() *fota.Object {
-	if d.manage().firmware == nil {
-		d.managed.firmware = fota.New(&pushOnly, factoryVersion)
-	}
-	return d.managed.firmware
-}
-
-// install reboots a device into its new firmware when it is time.
+// install reboots a device when its firmware wants that: to install, to roll back or to fall mute.
 func (f *Fleet) install(d *device) {
-	if !d.firmware().Tick(f.clock()) {
-		return
+	firmware := f.firmwareOf(d)
+	reboots := firmware.Tick(f.clock())
+	if reboots {
+		firmware.Reboot(f.clock())
 	}
-	delete(f.updating, d)
-	d.firmware().Reboot(f.clock())
-	d.managed.installed = true
-	f.submit(d, f.newJob(d, scenario.Register))
+	if firmware.Deadline().IsZero() {
+		delete(f.updating, d)
+	}
+	switch {
+	case !reboots:
+	case f.isMute(d):
+		d.powerOff()
+		f.settle(d, scenario.Firmware, mute)
+	default:
+		d.managed.installed = true
+		f.submit(d, f.newJob(d, scenario.Register))
+	}
 }
 
 // await keeps a job until the server has done its part.
