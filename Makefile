@@ -152,6 +152,17 @@ firmware-walk:
 firmware-kill:
 	FIRMWARE_KILL=yes $(GO) test -count=1 -v -run '^TestMegabyteInRealTime$$' -timeout 40m ./node/updates
 
+## campaign-kill: a campaign for 10 000 devices, or DEVICES=n, on three nodes in real time. Its deciding
+## node is killed twice, and the devices judge it (10 minutes)
+.PHONY: campaign-kill campaign-million
+campaign-kill: DEVICES = 10000
+campaign-kill:
+	CAMPAIGN_KILL=$(DEVICES) $(GO) test -count=1 -v -run '^TestCampaignInRealTime$$' -timeout 60m ./node/updates
+
+## campaign-million: times of a campaign for FLEET devices and of its pages, and what it adds to an Update
+campaign-million:
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestCampaignTimes$$' -timeout 90m ./node/browser
+
 ## outage: of 5000 devices on three nodes 400 fall silent and 30 get a wrong key; a browser
 ## follows them from the overview (7 minutes)
 .PHONY: outage million

@@ -31,35 +31,16 @@ func TestMillion(t *testing.T) {
 	if err != nil {
 		t.Skip("make million measures this")
 	}
-	must := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Setenv("DORMOUSE_PASSWORD", apptest.AdminPassword)
-	process, err := server.Start(t.Context(), server.Options{Program: servertest.Build(t), Dir: t.TempDir()})
-	must(err)
-	defer process.Close()
-	fleet, err := load.Open(load.Options{Target: process.CoAP(), Devices: devices, Values: fleetValues, Watch: process.Meter()})
-	must(err)
-	defer fleet.Close()
-	_, err = fleet.Register(t.Context(), 0, devices, 256)
-	must(err)
-	sent, err := fleet.Once(t.Context(), load.Send, 0, devices, 256)
-	if must(err); sent.Failed() > 0 {
-		t.Fatalf("not all devices have values: %v", &sent)
-	}
-
-	address := strings.TrimPrefix(process.API(), "http://")
-	n := &node{API: apptest.NewAPI(address), address: address}
+	n, process, fleet := startFleet(t, devices)
 	r := reader(t, n)
 	timeFleetPages(t, n, r, process.Meter())
 
 	update := func(pages ...string) float64 {
 		before := cpuOf(t, process.Meter())
 		defer r.keepOpen(t, pages...)()
-		_, err := fleet.Once(t.Context(), load.Update, 0, devices, 256)
-		must(err)
+		if _, err := fleet.Once(t.Context(), load.Update, 0, devices, 256); err != nil {
+			t.Fatal(err)
+		}
 		return (cpuOf(t, process.Meter()) - before) * 1000 / float64(devices)
 	}
 	pages := []string{"/ui/", "/ui/devices", "/ui/alarms", "/ui/operations", "/ui/cluster"}
@@ -76,6 +57,30 @@ func TestMillion(t *testing.T) {
 	}
 	slices.Sort(ratios)
 	fmt.Printf("open / closed, median: %.3f\n", (ratios[4]+ratios[5])/2)
+}
+
+// startFleet starts a node process, at which devices of the load generator register and send their values.
+func startFleet(t *testing.T, devices int) (*node, *server.Process, *load.Generator) {
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("DORMOUSE_PASSWORD", apptest.AdminPassword)
+	process, err := server.Start(t.Context(), server.Options{Program: servertest.Build(t), Dir: t.TempDir()})
+	must(err)
+	t.Cleanup(func() { process.Close() })
+	fleet, err := load.Open(load.Options{Target: process.CoAP(), Devices: devices, Values: fleetValues, Watch: process.Meter()})
+	must(err)
+	t.Cleanup(func() { fleet.Close() })
+	_, err = fleet.Register(t.Context(), 0, devices, 256)
+	must(err)
+	sent, err := fleet.Once(t.Context(), load.Send, 0, devices, 256)
+	if must(err); sent.Failed() > 0 {
+		t.Fatalf("not all devices have values: %v", &sent)
+	}
+	address := strings.TrimPrefix(process.API(), "http://")
+	return &node{API: apptest.NewAPI(address), address: address}, process, fleet
 }
 
 func timeFleetPages(t *testing.T, n *node, r *plainReader, meter server.Meter) {

@@ -1,0 +1,137 @@
+package browser
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"testing"
+	"time"
+
+	"dormouse/bench/load"
+	"dormouse/node/app/apptest"
+	"dormouse/node/client"
+	"dormouse/node/internal/campaign"
+)
+
+// Goals of a large campaign.
+const (
+	campaignPageGoal   = 500 // ms, the median
+	campaignUpdateGoal = time.Second
+)
+
+// TestCampaignTimes prints how long each step of a campaign for FLEET sleeping devices takes, and
+// its pages. Devices send Updates all the while. It fails if they stall, or if a page is slow.
+// It needs no browser.
+func TestCampaignTimes(t *testing.T) {
+	devices, err := strconv.Atoi(os.Getenv("FLEET"))
+	if err != nil {
+		t.Skip("make campaign-million measures this")
+	}
+	n, process, fleet := startFleet(t, devices)
+	api, err := client.New(client.Config{URL: process.API(), User: "management/admin", Password: apptest.AdminPassword})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var c *client.Campaign
+	steer := func(next *client.Campaign, err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+		c = next
+	}
+	await := func(holds func() bool) {
+		for began, tick := time.Now(), time.Tick(250*time.Millisecond); !holds(); <-tick {
+			if steer(api.Campaign(t.Context(), c.ID)); time.Since(began) > 45*time.Minute || c.Pause != nil {
+				t.Fatalf("stuck at %+v: %s", c.Counts, c.Text)
+			}
+		}
+	}
+	openWave := func(wave int) func() {
+		return func() {
+			steer(api.OpenCampaignWave(t.Context(), c.ID, wave))
+			await(func() bool { return c.Progress[wave].Counts.Planned == 0 })
+		}
+	}
+	step := func(name string, do func()) { timeUnderUpdates(t, fleet, name, do) }
+
+	url, err := n.UploadFile(make([]byte, 64<<10))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// These devices cannot install. A closed window holds them, so each that wakes asks for a permit in vain.
+	hour := func(ahead int) string { return time.Now().UTC().Add(time.Duration(ahead) * time.Hour).Format("15:04") }
+	plan := fields{
+		"window": fields{"from": hour(6), "to": hour(7), "zone": "UTC", "covers": "all"},
+		"name":   "Meter 5.0", "firmware": fields{"name": "meter", "version": "5.0", "url": url},
+		"targets": fields{"filter": "fw:<5.0"}, "requires": "-battery:<10", "waves": []fields{{"percent": 10}, {"percent": 100}},
+	}
+	fmt.Println("     took    worst round's p99     max  node's memory")
+	step("before", func() { <-time.After(10 * time.Second) })
+	step("preview", func() {
+		if p, err := api.PreviewCampaign(t.Context(), plan); err != nil || p.Total != int64(devices) {
+			t.Errorf("the preview: %+v, %v", p, err)
+		}
+	})
+	step("create, start and select", func() {
+		steer(api.CreateCampaign(t.Context(), plan, ""))
+		steer(api.StartCampaign(t.Context(), c.ID))
+		await(func() bool { return !c.Selecting && c.Counts.Total > 0 })
+	})
+	if c.Counts.Total != int64(devices) {
+		t.Fatalf("selected %+v", c.Counts)
+	}
+	step("open a wave of 10 %", openWave(1))
+	step("open the rest", openWave(2))
+	step("pages", func() { timeCampaignPages(t, n, c.ID) })
+	step("stop", func() {
+		steer(api.StopCampaign(t.Context(), c.ID))
+		await(func() bool { return c.State == string(campaign.Ended) })
+	})
+	fmt.Printf("%+v\n", c.Counts)
+}
+
+// timeUnderUpdates runs a step while the devices send 1000 Updates a second, in rounds of two seconds.
+func timeUnderUpdates(t *testing.T, fleet *load.Generator, name string, step func()) {
+	var worst load.Latency
+	var memory int64
+	stepDone, loadDone := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(loadDone)
+		for {
+			r, err := fleet.Run(t.Context(), load.Traffic{Kind: load.Update, Rate: 1000, Duration: 2 * time.Second})
+			if err != nil || r.Failed() > 0 {
+				t.Errorf("%s: %v, %v", name, &r, err)
+				return
+			}
+			worst.P99, worst.Max, memory = max(worst.P99, r.Latency.P99), max(worst.Max, r.Latency.Max), max(memory, r.ServerRSS)
+			select {
+			case <-stepDone:
+				return
+			default:
+			}
+		}
+	}()
+	began := time.Now()
+	defer func() { // also if the step fails
+		took := time.Since(began)
+		close(stepDone)
+		<-loadDone
+		fmt.Printf("%7.1f s %18.1f ms %4d ms %10d MiB  %s\n", took.Seconds(), worst.P99.Seconds()*1000, worst.Max.Milliseconds(), memory>>20, name)
+		if worst.P99 > campaignUpdateGoal {
+			t.Errorf("%s stalls the devices", name)
+		}
+	}()
+	step()
+}
+
+func timeCampaignPages(t *testing.T, n *node, id int64) {
+	r, api, page := reader(t, n), fmt.Sprint(campaign.Path, "/", id), fmt.Sprint("/ui/campaigns/", id)
+	for _, path := range []string{campaign.Path, api, api + "/devices", api + "/devices?state=failed", api + "/devices?state=skipped&wave=2", api + "/devices?wave=0",
+		"/ui/campaigns", page, page + "?state=failed", page + "?state=asleep"} {
+		first, median, slowest := r.times(t, path)
+		fmt.Printf("    first %6.1f ms, median %6.1f ms, slowest %6.1f ms  %s\n", first, median, slowest, path)
+		if median > campaignPageGoal {
+			t.Errorf("%s takes %.0f ms", path, median)
+		}
+	}
+}
