@@ -1,0 +1,55 @@
+package campaign
+
+import (
+	"fmt"
+	"time"
+
+	"dormouse/internal/participant"
+)
+
+// A wave is passed when gatePercent of its devices are decided, and gateProofs have passed the watch.
+const (
+	gatePercent = 95
+	gateProofs  = 3
+)
+
+// gate is the state of the gate behind a wave.
+type gate struct {
+	passed bool
+	person bool      // only a person can open it
+	waits  string    // for what, unless it opens by itself now
+	until  time.Time // when the soak is over, if nothing else is missing
+}
+
+// gateOf judges an open wave. Devices that were absent before they began, and silent ones that were
+// set aside, hold up nothing.
+func (c *Course) gateOf(wave int, now time.Time) gate {
+	w := c.Tally.Wave(wave)
+	awaited := w.undecided() - w.Absent - w.SilentAside
+	decided := w.Of[participant.Succeeded] - w.Watched + w.Of[participant.Failed]
+	toCome := w.Open() - w.Absent + w.Watched
+	proofs := min(gateProofs, w.Passed+toCome+w.Bad)
+	soaked := c.Opened[wave].Add(time.Duration(c.Plan.Soak))
+	switch lacking := ((awaited+decided)*gatePercent+99)/100 - decided; {
+	case wave == 0 && c.Plan.Canary.Devices != nil && *c.Plan.Canary.Devices == 0:
+		return gate{passed: true}
+	case lacking > 0:
+		return gate{waits: fmt.Sprintf("It waits for the verdict of %s, with the watch over.", more(lacking))}
+	case w.Passed < proofs && toCome > 0:
+		return gate{waits: fmt.Sprintf("It waits for %s to pass the watch.", more(proofs-w.Passed))}
+	case w.Passed < proofs, w.Passed == 0 && wave == 0:
+		return gate{person: true, waits: fmt.Sprintf("%s passed the watch, which proves too little: a person must open the next wave.", devices(w.Passed))}
+	case w.Passed > 0 && now.Before(soaked):
+		return gate{until: soaked, waits: fmt.Sprintf("It soaks until %s.", soaked.UTC().Format("2006-01-02 15:04 UTC"))}
+	case wave == 0 && c.Plan.Canary.Gate != Auto, wave > 0 && c.Plan.Waves[wave-1].Gate == Manual:
+		return gate{passed: true, person: true, waits: "It has passed: a person must open the next wave."}
+	}
+	return gate{passed: true}
+}
+
+func more(n int64) string {
+	if n == 1 {
+		return "1 more device"
+	}
+	return fmt.Sprintf("%d more devices", n)
+}

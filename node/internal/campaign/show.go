@@ -1,0 +1,131 @@
+package campaign
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/internal/participant"
+)
+
+// Show is the campaign in the shape of the API, without what its bulk operation knows.
+func (c *Course) Show(now time.Time) Campaign {
+	v := Campaign{
+		State: c.State, Kind: c.Plan.Kind(), Plan: c.Plan, Counts: c.Tally.All().Counts(), Progress: []WaveProgress{},
+		NextWave: c.NextWave(), Selecting: !c.Started.IsZero() && !c.Selected,
+		Causes: append(c.causes(c.Tally.Bad, true), c.causes(c.Tally.TakenOut, false)...),
+		Pause:  c.Pause, Exclusions: c.Exclusions, Outcome: c.Outcome, Started: c.Started, Ended: c.Ended,
+	}
+	if c.Selected && !c.Started.IsZero() {
+		for wave := range len(c.Plan.Waves) + 1 {
+			v.Progress = append(v.Progress, c.showWave(wave, now))
+		}
+	}
+	if v.NextWave > 0 && c.State == Running {
+		v.WaitsForPerson = c.gateOf(v.NextWave-1, now).person
+	}
+	v.Text = c.describe(&v)
+	return v
+}
+
+func (c *Course) showWave(wave int, now time.Time) WaveProgress {
+	w := c.Tally.Wave(wave)
+	p := WaveProgress{
+		Wave: wave, Name: "Canary", State: WaveClosed, Counts: w.Counts(),
+		Bad: w.Bad, Judged: w.Bad + w.installed(), PausesAt: c.Plan.Stop.PausesAt(w.installed()),
+	}
+	if wave > 0 {
+		p.Name = fmt.Sprintf("Wave %d", wave)
+	}
+	if wave >= len(c.Opened) {
+		return p
+	}
+	g := c.gateOf(wave, now)
+	p.State, p.Opened = WaveOpen, c.Opened[wave]
+	if g.passed || wave < len(c.Opened)-1 || c.Outcome == Completed {
+		p.State = WavePassed
+	}
+	if wave+1 == c.NextWave() {
+		p.Waits = g.waits
+	}
+	return p
+}
+
+// causes lists the commonest first.
+func (c *Course) causes(counts map[participant.Cause]int64, bad bool) []CauseCount {
+	list := []CauseCount{}
+	for _, cause := range slices.Sorted(maps.Keys(counts)) {
+		entry := CauseCount{Cause: cause, Count: counts[cause], Bad: bad}
+		if entry.Text, entry.Advice = cause.Text(); bad {
+			entry.Shared = c.Shared[cause]
+		}
+		list = append(list, entry)
+	}
+	slices.SortStableFunc(list, func(a, b CauseCount) int { return cmp.Compare(b.Count, a.Count) })
+	return list
+}
+
+// namedCauses is how many causes the reason of a pause names.
+const namedCauses = 3
+
+// commonestCauses are sentences, each with a blank before it.
+func (c *Course) commonestCauses() string {
+	var text strings.Builder
+	list := c.causes(c.Tally.Bad, true)
+	for _, cause := range list[:min(len(list), namedCauses)] {
+		fmt.Fprintf(&text, " %s: %s", cause.Text, devices(cause.Count))
+		if s := cause.Shared; s != nil {
+			fmt.Fprintf(&text, "; %d of %d that were examined have %s", s.Count, s.Of, s.Filter)
+		}
+		text.WriteString(".")
+	}
+	return text.String()
+}
+
+func (c *Course) describe(v *Campaign) string {
+	n := &v.Counts
+	result := fmt.Sprintf("%d of %s succeeded, and %d failed.", n.Succeeded, devices(n.Total), n.Failed)
+	switch c.State {
+	case Draft:
+		return "A draft. No device is changed before it is started."
+	case Scheduled:
+		return "It starts at " + c.Plan.Start.UTC().Format("2006-01-02 15:04 UTC") + "."
+	case Paused:
+		return c.Pause.Sentence()
+	case Stopping:
+		return "It stops. Devices that were told to install go on to their verdict."
+	case Ended:
+		return map[Outcome]string{
+			Completed: "Done. " + result, Stopped: "Stopped. " + result, OutOfTime: "It stopped at its end. " + result,
+			Broken: "Its devices could not be looked up. " + c.Failure,
+		}[c.Outcome]
+	}
+	if len(c.Opened) == 0 {
+		return "Its devices are being looked up."
+	}
+	wave := &v.Progress[len(c.Opened)-1]
+	text := fmt.Sprintf("%s is open. %s", wave.Name, wave.Waits)
+	if v.NextWave == 0 {
+		text = "All waves are open. " + result
+	} else if wave.Wave == 0 {
+		text = "The canary is open. " + wave.Waits
+	}
+	if limit, taken := c.Tally.Places(c.Plan.Limits); taken >= limit {
+		text += fmt.Sprintf(" No more devices install until one of the %d unheard ones is back.", taken)
+	}
+	return strings.TrimSpace(text)
+}
+
+// Sentence says by whom and why.
+func (p *Pause) Sentence() string {
+	switch p.Kind {
+	case ByPerson:
+		return strings.TrimSpace(fmt.Sprintf("Paused by %s. %s", cmp.Or(p.By, "a person"), p.Reason))
+	case ByRestore:
+		return "Paused by a restore. " + p.Reason
+	}
+	return "It paused itself. " + p.Reason
+}

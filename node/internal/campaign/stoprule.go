@@ -1,0 +1,64 @@
+package campaign
+
+import (
+	"fmt"
+	"math"
+)
+
+// networkPercent takes the place of StopRule.Percent for network faults.
+const networkPercent = 30
+
+// PausesAt is the least number of bad devices that pauses a wave in which some have installed.
+// Bad ones are judged too, so each of them raises the limit a little. 0 stands for never.
+func (r StopRule) PausesAt(installed int64) int64 {
+	if r.Percent >= 100 {
+		return 0
+	}
+	const roundingError = 1e-9
+	bad := (100*float64(r.Least) + r.Percent*float64(installed)) / (100 - r.Percent)
+	return max(1, int64(math.Ceil(bad-roundingError)))
+}
+
+func (r StopRule) trips(bad, others int64) bool {
+	limit := r.PausesAt(others)
+	return limit > 0 && bad >= limit
+}
+
+// findPause applies the stop rule to each open wave. It returns nil if the campaign may go on.
+func (c *Course) findPause() *Pause {
+	rule := c.Plan.Stop
+	for wave := range c.Opened {
+		w, name := c.Tally.Wave(wave), waveInSentence(wave)
+		judged := w.Bad + w.installed()
+		switch {
+		case rule.trips(w.Bad, w.installed()):
+			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, %d of %s failed or fell silent.", name, w.Bad, devices(judged))}
+		case StopRule{networkPercent, rule.Least}.trips(w.Network, judged):
+			return &Pause{Kind: ByNetwork, Wave: wave, Reason: fmt.Sprintf("In %s, %d of %s lost the connection during the download.", name, w.Network, devices(judged+w.Network))}
+		case w.Bad+w.Network > 0 && w.installed() == 0 && w.Open() == w.Absent:
+			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, no device succeeded, and %s failed or fell silent.", name, devices(w.Bad+w.Network))}
+		}
+	}
+	// The places grow as watches pass. If that cannot free one, the campaign would wait for ever.
+	all := c.Tally.All()
+	held := all.UnheardBad + all.failedInPlace()
+	if all.Open() > 0 && held >= max(c.Plan.Limits.Unheard, (all.Passed+all.Watched)/10) {
+		reason := fmt.Sprintf("%s failed or fell silent, and the limit of unheard devices lets no more install.", devices(held))
+		return &Pause{Kind: ByUnheard, Wave: len(c.Opened) - 1, Reason: reason}
+	}
+	return nil
+}
+
+func waveInSentence(wave int) string {
+	if wave == 0 {
+		return "the canary"
+	}
+	return fmt.Sprintf("wave %d", wave)
+}
+
+func devices(n int64) string {
+	if n == 1 {
+		return "1 device"
+	}
+	return fmt.Sprintf("%d devices", n)
+}
