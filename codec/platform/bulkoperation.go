@@ -221,6 +221,8 @@ type BulkDetails struct {
 	Removed   int64            `json:"removed"`                  // device or operation was deleted; not in All
 	Reasons   map[string]int64 `json:"failureReasons,omitempty"` // the commonest, with their devices
 	Failure   string           `json:"failure,omitempty"`        // why the devices could not be looked up
+	// Campaign says that it is one, with the same ID.
+	Campaign bool `json:"campaign,omitempty"`
 }
 
 // BulkDevice is what became of one device of a bulk operation.

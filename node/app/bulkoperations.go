@@ -15,9 +15,14 @@ func (a *App) newBulkOperations() serviceEntry {
 	s := bulkops.New(bulkops.Options{
 		Door: a.door, State: a.allShards(), Logger: a.logger,
 		Fleet: func(tenant string) bulkops.Fleet { return a.jobFleet(tenant) },
+		Campaigns: bulkops.CampaignOptions{
+			Fleet:  func(tenant string) bulkops.CampaignFleet { return a.jobFleet(tenant) },
+			Alarms: func(tenant string) bulkops.Alarms { return a.telemetry.In(tenant) },
+		},
 	})
+	a.env.AskPermit = s.Campaigns().AskPermit
 	return serviceEntry{
-		Name: "bulk operations", Methods: s, Run: s.Run,
+		Name: "bulk operations", Methods: s, Run: s.Run, ChangeOwner: s.Campaigns().ChangeOwner,
 		Routes:       admin.BulkOperationRoutes(func(tenant string) backend.BulkOperations { return s.In(actors.Stored(tenant)) }),
 		RemoveTenant: func(ctx context.Context, tenant string) error { return s.In(tenant).DropAll(ctx) },
 		Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},

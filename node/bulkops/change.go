@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 )
 
@@ -30,6 +31,7 @@ type requestArgs struct {
 	Request platform.BulkRequest   `json:"request"`
 	By      string                 `json:"by,omitempty"`
 	Key     backend.IdempotencyKey `json:"key,omitzero"`
+	Plan    *campaign.Plan         `json:"plan,omitempty"` // of a new campaign
 }
 
 func (a requestArgs) HasKey() bool { return !a.Key.IsZero() }
@@ -47,6 +49,9 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 		if err != nil {
 			return b, err
 		}
+		if r.Prototype == nil && parent.Campaign != nil {
+			return b, backend.Refuse(backend.ErrUnprocessable, "failedParentId %d is a campaign: use its retry, or give an operationPrototype.", id)
+		}
 		if r.Prototype == nil || s.isShownPrototype(r.Prototype, parent) {
 			r.Prototype = parent.Prototype
 		}
@@ -61,7 +66,7 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 	if err != nil {
 		return b, err
 	}
-	j, err := createJob.Call(ctx, s, requestArgs{address{In: s.home()}, r, by, once})
+	j, err := createJob.Call(ctx, s, requestArgs{address{In: s.home()}, r, by, once, nil})
 	if err != nil {
 		return b, err
 	}
@@ -76,12 +81,15 @@ func (s *Service) create(ctx context.Context, at owner.Here, a *requestArgs) (j 
 			return nil, err
 		}
 		if i := slices.IndexFunc(all, func(j *job) bool { return a.HasKey() && j.Key.Name == a.Key.Name }); i >= 0 {
-			if j = all[i]; j.Key != a.Key {
+			if j = all[i]; j.Key != a.Key || (j.Campaign == nil) != (a.Plan == nil) {
 				return nil, backend.ErrKeyReused
 			}
 			return nil, nil
 		}
 		j = &job{Created: now, Creator: a.By, Key: a.Key, Selection: a.Request.Selection, Start: now}
+		if a.Plan != nil {
+			j.Campaign = &campaign.Course{Plan: *a.Plan, State: campaign.Draft}
+		}
 		j.apply(&a.Request)
 		if i := slices.IndexFunc(all, func(parent *job) bool { return parent.ID == j.Selection.FailedParent }); i >= 0 {
 			j.Secrets = all[i].Secrets
@@ -116,6 +124,9 @@ func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, 
 	j, err := s.readJob(s.o.State, id)
 	if err != nil {
 		return b, err
+	}
+	if j.Campaign != nil {
+		return b, backend.Refuse(backend.ErrConflict, "Bulk operation %d is a campaign: change it at %s/%d.", id, campaign.Path, id)
 	}
 	if changesDevices(&r.Selection, &j.Selection) {
 		return b, backend.Refuse(backend.ErrUnprocessable, "The devices of a bulk operation cannot be changed: cancel it, and create another one.")
@@ -187,7 +198,11 @@ func sameJSON(a, b []byte) bool {
 
 // Cancel implements backend.BulkOperations.
 func (s *Service) Cancel(ctx context.Context, id int64) error {
-	if _, err := s.Get(ctx, id); err != nil { // it may turn out to have finished
+	switch b, err := s.Get(ctx, id); { // it may turn out to have finished
+	case err != nil:
+		return err
+	case b.Details.Campaign:
+		_, err := s.Campaigns().change(ctx, id, courseChange{Action: stopCampaign})
 		return err
 	}
 	j, err := cancelJob.Call(ctx, s, address{s.home(), id})

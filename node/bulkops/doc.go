@@ -11,4 +11,13 @@
 // leader or by two nodes at once: a target leaves PLANNED in the same commit that creates its
 // operation, so a device gets exactly one. The devices are those that the selection finds
 // when the job is created. docs/formats/bulk-operations.md has the records.
+//
+// A campaign is a job with a plan (node/internal/campaign), and its files begin with that word.
+//
+//	home shard                                 shard of a device
+//	  chores: select, join, sweep ───────────▶ books: targets, their index and tally
+//	  judge: stop rule, gate, end ◀── tally ──   ▲ reports
+//	  ledger ──────────── permits ───────────▶ endpoint
+//
+// docs/formats/campaigns.md has its records.
 package bulkops

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 )
 
@@ -42,6 +43,11 @@ type job struct {
 	Stopped  bool        `json:"stopped,omitempty"` // every shard has carried Stop out
 	Failure  string      `json:"failure,omitempty"`
 	Deleted  bool        `json:"deleted,omitempty"` // hidden from lists
+
+	// Campaign is nil for a plain bulk operation. A campaign follows it alone; see mirrorCampaign.
+	Campaign *campaign.Course `json:"campaign,omitempty"`
+	// Alarmed is the time of the campaign's pause for which an alarm is open.
+	Alarmed time.Time `json:"alarmed,omitzero"`
 }
 
 // stopReason says why a job creates no more operations.
@@ -66,6 +72,8 @@ const (
 
 func (j *job) step() step {
 	switch {
+	case j.Campaign != nil:
+		return j.campaignStep()
 	case j.Stop != "" && !j.Stopped:
 		return stopping
 	case !j.Selected:
@@ -162,18 +170,35 @@ func (j *job) show() platform.BulkOperation {
 			Planned: n[planned], Skipped: n[skipped], Removed: n[removed],
 		},
 	}
+	if j.Campaign != nil {
+		b.Details.Campaign = true
+	}
 	if j.Selection.Group != 0 {
 		b.Group = j.Selection.Group.String()
 	}
 	return b
 }
 
-// recordVersion is the first byte of jobs and targets.
-const recordVersion = 1
+// The first byte of jobs and targets. That of a campaign differs, so that an older node cannot
+// take it for a plain job and send it to all devices.
+const (
+	recordVersion   = 1
+	campaignVersion = 2
+)
+
+func (j *job) version() byte {
+	if j.Campaign != nil {
+		return campaignVersion
+	}
+	return recordVersion
+}
 
 // record is version(1) finished(1) JSON. The second byte spares Run the JSON.
 func (j *job) record() ([]byte, error) {
-	head := []byte{recordVersion, 0}
+	head := []byte{j.version(), 0}
+	if j.Campaign != nil {
+		j.mirrorCampaign()
+	}
 	if j.step() == finished {
 		head[1] = 1
 	}
@@ -182,9 +207,11 @@ func (j *job) record() ([]byte, error) {
 
 func isFinished(record []byte) bool { return len(record) > 1 && record[1] == 1 }
 
+func isCampaign(record []byte) bool { return len(record) > 0 && record[0] == campaignVersion }
+
 func parseJob(record []byte) (*job, error) {
 	j := new(job)
-	if len(record) < 2 || record[0] != recordVersion || json.Unmarshal(record[2:], j) != nil {
+	if len(record) < 2 || json.Unmarshal(record[2:], j) != nil || record[0] != j.version() {
 		return nil, fmt.Errorf("bulkops: the record of a job: %w", wire.ErrFields)
 	}
 	return j, nil

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
@@ -37,7 +38,9 @@ func (s *Service) Get(ctx context.Context, id int64) (platform.BulkOperation, er
 	if err != nil {
 		return platform.BulkOperation{}, err
 	}
-	if j.begun() && (j.step() != finished || j.awaitsCorrection()) && j.Counts.total() <= countNow {
+	if j.Campaign != nil {
+		j = s.Campaigns().withFreshCounts(ctx, j)
+	} else if j.begun() && (j.step() != finished || j.awaitsCorrection()) && j.Counts.total() <= countNow {
 		ctx, cancel := context.WithTimeout(ctx, countFor)
 		defer cancel()
 		if counted, err := recountJob.Call(ctx, s, address{s.home(), id}); err == nil {
@@ -74,6 +77,8 @@ func matches(j *job, f *backend.BulkFilter) bool {
 	status := j.generalStatus()
 	askedFor := slices.Contains(f.GeneralStatus, status)
 	switch {
+	case j.Campaign != nil && (j.Campaign.State == campaign.Draft || j.Campaign.Removed):
+		return false
 	case len(f.GeneralStatus) > 0 && !askedFor, j.Start.Before(f.From), !f.To.IsZero() && !j.Start.Before(f.To):
 		return false
 	}
@@ -126,7 +131,7 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 func (s *Service) targets(ctx context.Context, j *job, after ids.Object, limit int, in []state) (list []target, err error) {
 	stored := j.Counts.total() > countNow && len(in) > 0
 	for _, shard := range s.shardsBehind(j, after) {
-		some, err := listTargets.Call(ctx, s, listArgs{address{shard, j.ID}, after, limit - len(list), in, stored})
+		some, err := listTargets.Call(ctx, s, listArgs{address{shard, j.ID}, after, limit - len(list), in, stored, j.Campaign != nil})
 		if list = append(list, some...); err != nil || len(list) == limit {
 			return list, err
 		}

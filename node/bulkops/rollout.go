@@ -41,8 +41,13 @@ func (j *job) updates() []platform.FirmwareUpdate {
 	return updatesIn(n.Text)
 }
 
-// awaitsCorrection reports a rollout with devices that may return and correct their verdict.
-func (j *job) awaitsCorrection() bool { return j.Counts.hasOverdue() && len(j.updates()) > 0 }
+// awaitsCorrection reports a rollout or a campaign with devices that may return and correct their verdict.
+func (j *job) awaitsCorrection() bool {
+	if j.Campaign != nil {
+		return j.Campaign.Tally.MayChange()
+	}
+	return j.Counts.hasOverdue() && len(j.updates()) > 0
+}
 
 // needsImages reports that the job, or a retry of it, may still ask for its packages.
 func (j *job) needsImages(now time.Time) bool {
@@ -60,7 +65,7 @@ type Rollout struct {
 
 // EachRollout visits the packages that the bulk operations of a shard need. It needs format level 2.
 func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func(Rollout)) error {
-	return eachRolloutJob(from, shard, func(tenant string, j *job) {
+	return eachJob(from, shard, mentionsUpdate, func(tenant string, j *job) {
 		if !j.needsImages(now) {
 			return
 		}
@@ -69,7 +74,7 @@ func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func
 		case selecting:
 			r.Planned = 1
 		case creating:
-			r.Planned = j.Counts.Of[planned]
+			r.Planned = max(j.Counts.Of[planned], 1)
 		}
 		for _, r.Package = range j.updates() {
 			visit(r)
@@ -77,12 +82,16 @@ func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func
 	})
 }
 
-// eachRolloutJob visits the jobs of a shard that mention a firmware update.
-func eachRolloutJob(from endpoint.State, shard ids.Shard, visit func(tenant string, j *job)) (err error) {
+func mentionsUpdate(record []byte) bool {
+	return bytes.Contains(record, []byte(platform.FirmwareFragment)) || bytes.Contains(record, []byte(command.FirmwareUpdate.String()))
+}
+
+// eachJob visits the jobs of a shard whose records are wanted.
+func eachJob(from endpoint.State, shard ids.Shard, wanted func(record []byte) bool, visit func(tenant string, j *job)) (err error) {
 	prefix := []byte{byte(wire.BulkJob)}
 	scanned := from.Scan(shard, wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
 		name, ok := parseJobKey(key)
-		if !ok || !bytes.Contains(record, []byte(platform.FirmwareFragment)) && !bytes.Contains(record, []byte(command.FirmwareUpdate.String())) {
+		if !ok || !wanted(record) {
 			return true
 		}
 		var j *job
@@ -98,7 +107,7 @@ func eachRolloutJob(from endpoint.State, shard ids.Shard, visit func(tenant stri
 // It leaves old ones to Get.
 func (s *Service) recountOverdue(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	overdue := map[*job]string{}
-	err = eachRolloutJob(s.env.State, at.Shard(), func(tenant string, j *job) {
+	err = eachJob(s.env.State, at.Shard(), func(record []byte) bool { return isCampaign(record) || mentionsUpdate(record) }, func(tenant string, j *job) {
 		if j.step() == finished && j.awaitsCorrection() && time.Since(j.nextBatch()) < keepForRetry {
 			overdue[j] = tenant
 		}

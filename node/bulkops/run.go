@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// keepFinished is how many finished jobs of a tenant are kept. Their operations stay.
+	// keepFinished is how many finished jobs of a tenant are kept, and how many campaigns beside
+	// them. Their operations stay.
 	keepFinished = 200
 	// callsAtOnce is how many calls of one job are under way at a time.
 	callsAtOnce = 8
@@ -27,21 +28,28 @@ func (s *Service) Led(shard ids.Shard) { s.runner.Wake(shard) }
 func (s *Service) Run(ctx context.Context) {
 	defer s.working.Wait()
 	s.working.Go(func() { s.correct.Run(ctx) })
+	for range askBatchesAtOnce {
+		s.working.Go(func() { s.forwardAsks(ctx) })
+	}
 	s.runner.Run(ctx)
 }
 
 // look starts a worker for each unfinished job of a shard, and drops the oldest finished ones.
 func (s *Service) look(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	var old []jobName
-	kept := map[string]int{}
+	type kind struct {
+		tenant   string
+		campaign bool
+	}
+	kept := map[kind]int{}
 	prefix := []byte{byte(wire.BulkJob)}
 	err = s.env.State.Scan(at.Shard(), wire.ClassBulk, prefix, wire.PrefixEnd(prefix), true, func(key, record []byte) bool {
 		switch name, ok := parseJobKey(key); {
 		case !ok:
 		case !isFinished(record):
 			s.startWorker(ctx, at, name)
-		case kept[name.tenant] < keepFinished:
-			kept[name.tenant]++
+		case kept[kind{name.tenant, isCampaign(record)}] < keepFinished:
+			kept[kind{name.tenant, isCampaign(record)}]++
 		default:
 			old = append(old, name)
 		}

@@ -28,7 +28,7 @@ type Fleet interface {
 	UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error)
 }
 
-// Options are all mandatory.
+// Options are mandatory, but for Campaigns.
 type Options struct {
 	Door *owner.Door
 	// State reads all shards, wherever they are led.
@@ -36,6 +36,8 @@ type Options struct {
 	// Fleet is that of a tenant, by the name that records have for it.
 	Fleet  func(tenant string) Fleet
 	Logger *slog.Logger
+
+	Campaigns CampaignOptions
 }
 
 // Service implements backend.BulkOperations for one tenant. Its methods may be called
@@ -60,13 +62,18 @@ type shared struct {
 	// shard from its read to its commit.
 	jobLocks, targetLocks []lock
 
-	mu      sync.Mutex                // guards workers
+	mu      sync.Mutex                // guards workers and judges, with their ledgers
 	workers map[jobName]chan struct{} // one token: the job was changed
+	judges  map[jobName]*judge        // of the campaigns among them
+
+	asks      chan endpoint.PermitAsk
+	forecasts forecastCache
 }
 
 // New makes the service as management sees it. Run drives the jobs.
 func New(o Options) *Service {
 	s := &shared{o: o, env: o.Door.Env, workers: map[jobName]chan struct{}{}}
+	s.judges, s.asks = map[jobName]*judge{}, make(chan endpoint.PermitAsk, maxWaitingAsks)
 	for range s.env.Shards {
 		s.jobLocks, s.targetLocks = append(s.jobLocks, make(lock, 1)), append(s.targetLocks, make(lock, 1))
 	}

@@ -62,12 +62,19 @@ type listArgs struct {
 	// Stored passes over targets that were in another state at the last count, without reading
 	// their operations.
 	Stored bool `json:"stored,omitempty"`
+	// Campaign says that the job is one.
+	Campaign bool `json:"campaign,omitempty"`
 }
+
+func (a *listArgs) wants(s state) bool { return len(a.States) == 0 || slices.Contains(a.States, s) }
 
 func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (found []target, err error) {
 	p, err := s.current(ctx, at, a.Job)
 	if err != nil {
 		return nil, err
+	}
+	if a.Campaign {
+		return p.listAsPlainTargets(a)
 	}
 	err = p.chunks(ctx, a.After, func(list []target) (bool, error) {
 		for _, t := range list {
@@ -77,7 +84,7 @@ func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (
 			if err := p.refresh(&t); err != nil {
 				return false, err
 			}
-			if len(a.States) == 0 || slices.Contains(a.States, t.State) {
+			if a.wants(t.State) {
 				found = append(found, t)
 			}
 			if len(found) == a.Limit {
@@ -100,7 +107,7 @@ type startArgs struct {
 // A device that refuses its operation has failed.
 func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs) (devices []ids.Object, err error) {
 	p := part{s, at, a.Job}
-	targets, err := s.listTargets(ctx, at, &listArgs{a.address, a.After, a.Limit, []state{planned}, true})
+	targets, err := s.listTargets(ctx, at, &listArgs{a.address, a.After, a.Limit, []state{planned}, true, false})
 	if err != nil {
 		return nil, err
 	}
@@ -207,7 +214,7 @@ func (p part) cancelOperation(ctx context.Context, t target) error {
 func (s *Service) dropRecords(ctx context.Context, at owner.Here, a *address) error {
 	return s.jobLocks[at.Shard()].hold(ctx, func(ctx context.Context) error {
 		return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-			for _, kind := range []wire.BulkKind{wire.BulkJob, wire.BulkOperation, wire.BulkTarget} {
+			for _, kind := range append([]wire.BulkKind{wire.BulkJob, wire.BulkTarget}, campaignKinds...) {
 				prefix := wire.BulkKey(kind, s.tenant, a.Job)
 				if a.Job == 0 {
 					prefix = wire.BulkPrefix(kind, s.tenant)

@@ -25,7 +25,9 @@ func (s *Service) readJob(from endpoint.State, id int64) (*job, error) {
 			return nil, err
 		}
 		if found {
-			return parseJob(record)
+			if j, err := parseJob(record); err != nil || j.Campaign == nil || !j.Campaign.Removed || j.step() != finished {
+				return j, err
+			}
 		}
 	}
 	return nil, backend.Refuse(backend.ErrNotFound, "There is no bulk operation %d.", id)

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 )
 
@@ -34,6 +35,21 @@ const (
 )
 
 func (w *worker) run(ctx context.Context) {
+	w.repeat(ctx, w.changed, func(ctx context.Context, j *job) (time.Duration, error) {
+		if j.Campaign == nil {
+			return w.advance(ctx, j)
+		}
+		if j.Campaign.State == campaign.Draft {
+			return time.Hour, nil
+		}
+		w.runCampaign(ctx, j)
+		return 0, nil
+	})
+}
+
+// repeat takes steps until the job has finished or the lead has ended. Between them it waits as long
+// as the step says, or for a signal.
+func (w *worker) repeat(ctx context.Context, signal <-chan struct{}, step func(context.Context, *job) (wait time.Duration, err error)) {
 	for retry := firstRetry; ; {
 		j, err := w.readJob(w.env.State, w.id)
 		if _, led := w.o.Door.Led(w.at.Shard()); !led || errors.Is(err, backend.ErrNotFound) || err == nil && j.step() == finished {
@@ -41,14 +57,14 @@ func (w *worker) run(ctx context.Context) {
 		}
 		var wait time.Duration
 		if err == nil {
-			wait, err = w.advance(ctx, j)
+			wait, err = step(ctx, j)
 		}
 		if err == nil {
 			retry = firstRetry
 		} else if wait, retry = retry, min(2*retry, lastRetry); wait == lastRetry {
 			w.o.Logger.Warn("a bulk operation is held up", "tenant", w.tenant, "id", w.id, "error", err)
 		}
-		if !pause(ctx, wait, w.changed) {
+		if !pause(ctx, wait, signal) {
 			return
 		}
 	}
@@ -175,6 +191,9 @@ func (w *worker) count(ctx context.Context, j *job) error {
 
 // recount brings the counts of a job up to date.
 func (s *Service) recount(ctx context.Context, at owner.Here, j *job) (*job, error) {
+	if j.Campaign != nil {
+		return s.Campaigns().recount(ctx, at, j)
+	}
 	sum, _, err := s.countShards(ctx, j)
 	if err != nil || sum.Of == j.Counts.Of && maps.Equal(sum.Reasons, j.Counts.Reasons) {
 		return j, err

@@ -131,7 +131,7 @@ func (t *Target) Record() []byte {
 		flags |= flagExcluded
 	}
 	b := []byte{targetVersion, byte(t.Wave), flags}
-	for _, text := range []string{t.Traits.Hardware, t.Traits.Firmware, t.Traits.Type, t.Traits.Cell} {
+	for _, text := range []string{t.Traits.Hardware, t.Traits.Revision, t.Traits.Firmware, t.Traits.Type, t.Traits.Cell} {
 		b = wire.AppendText(b, text)
 	}
 	return t.Progress.Append(b)
@@ -143,7 +143,7 @@ func ParseTarget(device ids.Object, record []byte) (t Target, err error) {
 	version, wave, flags := f.Byte(), f.Byte(), f.Byte()
 	t = Target{
 		Device: device, Wave: int(wave), SetAside: flags&flagSetAside != 0, Excluded: flags&flagExcluded != 0,
-		Traits: Traits{Hardware: f.Text(), Firmware: f.Text(), Type: f.Text(), Cell: f.Text()},
+		Traits: Traits{Hardware: f.Text(), Revision: f.Text(), Firmware: f.Text(), Type: f.Text(), Cell: f.Text()},
 	}
 	if t.Progress, _, err = participant.ParseProgress(f.Rest()); err != nil || f.CutOff() || version != targetVersion {
 		return Target{}, fmt.Errorf("campaign: the record of device %s: %w", device, wire.ErrFields)

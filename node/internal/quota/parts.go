@@ -109,8 +109,9 @@ func countBulk(r *reader, tenant string, classes []wire.Class) {
 	r.scan(wire.ClassBulk, jobs, wire.PrefixEnd(jobs), false, func(key, value []byte) bool {
 		return bulkops.IsDeleted(value) || r.add(key, value)
 	})
-	r.addPrefix(wire.BulkPrefix(wire.BulkTarget, tenant), classes...)
-	r.addPrefix(wire.BulkPrefix(wire.BulkOperation, tenant), classes...)
+	for _, kind := range []wire.BulkKind{wire.BulkTarget, wire.BulkOperation, wire.BulkParticipant, wire.BulkByState} {
+		r.addPrefix(wire.BulkPrefix(kind, tenant), classes...)
+	}
 }
 
 // countObjects counts classes whose keys begin with the ID of a device or another object.

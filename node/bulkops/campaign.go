@@ -1,0 +1,46 @@
+package bulkops
+
+import (
+	"context"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/words"
+	"dormouse/internal/participant"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
+)
+
+// CampaignOptions are what campaigns need beyond plain bulk operations. Tenants are named as in records.
+type CampaignOptions struct {
+	Fleet    func(tenant string) CampaignFleet
+	Alarms   func(tenant string) Alarms
+	Profiles Profiles
+}
+
+// CampaignFleet is the devices of a tenant in a shard that is led here (node/fleet).
+type CampaignFleet interface {
+	CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []words.Search) ([]campaign.Facts, error)
+	JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error
+	DismissFromCampaign(ctx context.Context, at owner.Here, device ids.Object, campaign int64, d participant.Dismissal) (takesPart bool, err error)
+}
+
+// Profiles are the revisions of profiles.
+type Profiles interface {
+	// Revise returns the revision that has the profile's present values, and stores it if it is new.
+	// It refuses a profile that cannot be kept so. With a nil principal it only checks.
+	Revise(ctx context.Context, by *access.Principal, tenant string, p campaign.Profile) (revision int64, err error)
+	// Writes returns the command that writes what differs or is not known on a device, "" for nothing.
+	Writes(ctx context.Context, tenant string, p campaign.Profile, device ids.Object) (text string, err error)
+}
+
+// Campaigns implements campaign.Service for one tenant.
+type Campaigns struct{ s *Service }
+
+var _ campaign.Service = Campaigns{}
+
+// Campaigns returns those of the service's tenant.
+func (s *Service) Campaigns() Campaigns { return Campaigns{s} }
+
+func (s *Service) campaignFleet() CampaignFleet { return s.o.Campaigns.Fleet(s.tenant) }

@@ -1,0 +1,232 @@
+package bulkops
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/participant"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
+)
+
+// The books of a campaign in one shard: a target for each device, an index of them by bin and
+// wave, and their tally. The three change in one batch, under the shard's lock of targets.
+
+// campaignKinds are the records that a campaign has in the shards of its devices.
+var campaignKinds = []wire.BulkKind{wire.BulkOperation, wire.BulkParticipant, wire.BulkByState, wire.BulkReport, wire.BulkTally}
+
+// targetsPerTurn is how many targets one turn changes, so that datagrams need not wait long.
+const targetsPerTurn = 250
+
+const tallyVersion = 1
+
+func (p part) prefix(kind wire.BulkKind) []byte { return wire.BulkKey(kind, p.tenant, p.job) }
+
+func (p part) indexKey(t *campaign.Target) []byte {
+	return t.Device.Append(append(p.prefix(wire.BulkByState), byte(t.Bin()), byte(t.Wave)))
+}
+
+// scan visits the records of a kind whose key goes on with from or more. visit gets that rest of the key.
+func (p part) scan(kind wire.BulkKind, from []byte, visit func(rest, record []byte) (more bool, err error)) error {
+	var failure error
+	prefix := p.prefix(kind)
+	err := p.env.State.Scan(p.at.Shard(), wire.ClassBulk, slices.Concat(prefix, from), wire.PrefixEnd(prefix), false, func(key, record []byte) (more bool) {
+		more, failure = visit(key[len(prefix):], record)
+		return more && failure == nil
+	})
+	return errors.Join(err, failure)
+}
+
+func deviceAt(b []byte) ids.Object { return ids.Object(binary.BigEndian.Uint64(b)) }
+
+// eachParticipant visits the targets behind a device, in the order of their IDs.
+func (p part) eachParticipant(after ids.Object, visit func(campaign.Target) (more bool)) error {
+	return p.scan(wire.BulkParticipant, append(after.Append(nil), 0), func(rest, record []byte) (bool, error) {
+		t, err := campaign.ParseTarget(deviceAt(rest), record)
+		return err == nil && visit(t), err
+	})
+}
+
+// readParticipant returns nil for a device that is no target.
+func (p part) readParticipant(device ids.Object) (*campaign.Target, error) {
+	record, found, err := p.env.State.Get(p.at.Shard(), wire.ClassBulk, device.Append(p.prefix(wire.BulkParticipant)), nil)
+	if err != nil || !found {
+		return nil, err
+	}
+	t, err := campaign.ParseTarget(device, record)
+	return &t, err
+}
+
+// readParticipants leaves out devices that are no targets.
+func (p part) readParticipants(devices []ids.Object) (targets []campaign.Target, err error) {
+	for _, device := range devices {
+		t, err := p.readParticipant(device)
+		if err != nil {
+			return nil, err
+		}
+		if t != nil {
+			targets = append(targets, *t)
+		}
+	}
+	return targets, nil
+}
+
+// inBin returns the first devices of a bin that are in the waves below a number.
+func (p part) inBin(bin campaign.Bin, waves, limit int) (devices []ids.Object, err error) {
+	err = p.scan(wire.BulkByState, []byte{byte(bin)}, func(rest, _ []byte) (bool, error) {
+		wanted := campaign.Bin(rest[0]) == bin && int(rest[1]) < waves && len(devices) < limit
+		if wanted {
+			devices = append(devices, deviceAt(rest[2:]))
+		}
+		return wanted, nil
+	})
+	return devices, err
+}
+
+func (p part) readTally() (t campaign.Tally, err error) {
+	record, found, err := p.env.State.Get(p.at.Shard(), wire.ClassBulk, p.prefix(wire.BulkTally), nil)
+	if found && (len(record) == 0 || record[0] != tallyVersion || json.Unmarshal(record[1:], &t) != nil) {
+		err = fmt.Errorf("bulkops: the tally of campaign %d: %w", p.job, wire.ErrFields)
+	}
+	return t, err
+}
+
+// edit changes the targets of some devices, which differ from each other. change gets a target that
+// has only its Device where there is none, and reports whether to write it. more may add to the
+// batch of each turn. The caller holds the lock.
+func (p part) edit(ctx context.Context, devices []ids.Object, change func(now time.Time, t *campaign.Target, exists bool) bool, more func(ids.Object, *wire.Batch)) error {
+	for some := range slices.Chunk(devices, targetsPerTurn) {
+		err := p.at.Write(ctx, func(now time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+			tally, err := p.readTally()
+			if err != nil {
+				return err
+			}
+			for _, device := range some {
+				old, err := p.readParticipant(device)
+				if err != nil {
+					return err
+				}
+				t := campaign.Target{Device: device}
+				if old != nil {
+					t = *old
+				}
+				if change(now, &t, old != nil) {
+					p.put(&fx.Batch, &tally, old, &t)
+				}
+				if more != nil {
+					more(device, &fx.Batch)
+				}
+			}
+			record, err := owner.Encode([]byte{tallyVersion}, tally)
+			fx.Batch.Put(wire.ClassBulk, p.prefix(wire.BulkTally), record)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// put replaces a target, which is nil for a new one.
+func (p part) put(b *wire.Batch, tally *campaign.Tally, old, t *campaign.Target) {
+	moves := old == nil || old.Bin() != t.Bin() || old.Wave != t.Wave
+	if old != nil {
+		if tally.Add(old, -1); moves {
+			b.Delete(wire.ClassBulk, p.indexKey(old))
+		}
+	}
+	if tally.Add(t, 1); moves {
+		b.Put(wire.ClassBulk, p.indexKey(t), nil)
+	}
+	b.Put(wire.ClassBulk, t.Device.Append(p.prefix(wire.BulkParticipant)), t.Record())
+}
+
+// withBooks runs f under the lock, once this node has all that was committed and the reports are
+// in the books.
+func (s *Service) withBooks(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p part) error) error {
+	p, err := s.current(ctx, at, job)
+	if err != nil {
+		return err
+	}
+	return s.targetLocks[at.Shard()].hold(ctx, func(ctx context.Context) error {
+		if err := p.foldReports(ctx); err != nil {
+			return err
+		}
+		return f(ctx, p)
+	})
+}
+
+// report is a record that an endpoint has written.
+type report struct {
+	key []byte // behind the prefix
+	participant.Progress
+}
+
+// foldReports moves what endpoints have reported into the books. The caller holds the lock.
+func (p part) foldReports(ctx context.Context) error {
+	for from := []byte(nil); ; {
+		var devices []ids.Object
+		reports := map[ids.Object][]report{}
+		err := p.scan(wire.BulkReport, from, func(rest, record []byte) (bool, error) {
+			device := deviceAt(rest)
+			if reports[device] == nil {
+				if len(devices) == targetsPerTurn {
+					return false, nil
+				}
+				devices = append(devices, device)
+			}
+			progress, _, err := participant.ParseProgress(record)
+			from = append(slices.Clone(rest), 0)
+			reports[device] = append(reports[device], report{from[:len(rest)], progress})
+			return true, err
+		})
+		if err != nil {
+			return err
+		}
+		err = p.edit(ctx, devices, func(_ time.Time, t *campaign.Target, exists bool) bool {
+			for _, r := range reports[t.Device] {
+				t.Apply(r.Progress)
+			}
+			return exists
+		}, func(device ids.Object, b *wire.Batch) {
+			for _, r := range reports[device] {
+				if b.Delete(wire.ClassBulk, append(p.prefix(wire.BulkReport), r.key...)); r.Operation != 0 {
+					b.Put(wire.ClassBulk, r.Operation.Append(p.prefix(wire.BulkOperation)), nil)
+				}
+			}
+		})
+		if err != nil || len(devices) < targetsPerTurn {
+			return err
+		}
+	}
+}
+
+var errJoined = errors.New("bulkops: the device has joined, or was taken out")
+
+// checkUnjoined fails unless the committed state has a device wait for its turn. It reads the
+// reports first, because they may move into the target meanwhile.
+func (p part) checkUnjoined(device ids.Object) error {
+	err := p.scan(wire.BulkReport, device.Append(nil), func(rest, _ []byte) (bool, error) {
+		if deviceAt(rest) == device {
+			return false, errJoined
+		}
+		return false, nil
+	})
+	if err != nil {
+		return err
+	}
+	t, err := p.readParticipant(device)
+	if err == nil && (t == nil || t.Joined()) {
+		err = errJoined
+	}
+	return err
+}

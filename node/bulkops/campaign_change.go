@@ -1,0 +1,335 @@
+package bulkops
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
+)
+
+// What clients change of a campaign, in the home shard.
+
+var changeCampaign = owner.New("changeCampaign", owner.Keyed, (*Service).changeCourse)
+
+// action is what a client wants of a campaign.
+type action string
+
+const (
+	setPlan        action = "plan"
+	startCampaign  action = "start"
+	pauseCampaign  action = "pause"
+	resumeCampaign action = "resume"
+	stopCampaign   action = "stop"
+	openWave       action = "next"
+	excludeFilter  action = "exclude"
+	removeCampaign action = "remove"
+)
+
+type courseChange struct {
+	address
+	Action action `json:"action"`
+	By     string `json:"by,omitempty"`
+	Text   string `json:"text,omitempty"` // the reason of a pause, or the filter to exclude
+	Wave   int    `json:"wave,omitempty"`
+
+	// A plan, or a prototype whose package is pinned, and the revision that they were made from.
+	Plan      *campaign.Plan  `json:"plan,omitempty"`
+	Prototype json.RawMessage `json:"prototype,omitempty"`
+	Revision  int64           `json:"revision,omitempty"`
+}
+
+// HasKey implements owner.Key: these actions may be repeated when their outcome is unknown.
+func (a courseChange) HasKey() bool {
+	return a.Action == pauseCampaign || a.Action == stopCampaign || a.Action == excludeFilter
+}
+
+// errChanged has a text of its own, because only the kind and the text of an error reach another node.
+var errChanged = backend.Refuse(backend.ErrConflict, "The campaign was changed at the same time: try again.")
+
+func (a *courseChange) apply(now time.Time, j *job) error {
+	c := j.Campaign
+	if (a.Action == setPlan || a.Action == startCampaign && c.State == campaign.Draft) && a.Revision != c.Revision {
+		return errChanged
+	}
+	if c.State == campaign.Draft && (a.Action == setPlan || a.Action == startCampaign) {
+		j.Prototype, j.Creator = a.Prototype, a.By
+	}
+	switch a.Action {
+	case setPlan:
+		c.SetPlan(*a.Plan)
+	case startCampaign:
+		return c.Start(now)
+	case pauseCampaign:
+		return c.SetPaused(campaign.Pause{Kind: campaign.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text})
+	case resumeCampaign:
+		return c.Resume(now)
+	case stopCampaign:
+		return c.Stop(campaign.Stopped)
+	case openWave:
+		return c.Next(now, a.Wave)
+	case excludeFilter:
+		return c.Exclude(a.Text)
+	case removeCampaign:
+		return c.Remove()
+	default:
+		return owner.RequestError("an unknown change of a campaign")
+	}
+	return nil
+}
+
+func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChange) (j *job, err error) {
+	defer s.wake(a.Job)
+	err = s.writeJobs(ctx, at, func(now time.Time) (_ []*job, err error) {
+		if j, err = s.Campaigns().read(s.env.State, a.Job); err == nil {
+			err = a.apply(now, j)
+		}
+		if err == nil && a.Action == setPlan {
+			s.rememberSecrets(j)
+		}
+		return []*job{j}, err
+	})
+	return j, err
+}
+
+// change makes a change, and gives the worker a moment, so that the answer about a small campaign has
+// what follows from it.
+func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campaign.Campaign, error) {
+	if _, err := c.read(c.s.o.State, id); err != nil { // an older leader would not know the call
+		return campaign.Campaign{}, err
+	}
+	a.address = address{c.s.home(), id}
+	j, err := changeCampaign.Call(ctx, c.s, a)
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	busy := func(c *campaign.Course) bool {
+		return !c.Started.IsZero() && !c.Selected || len(c.Sweeps) > 0
+	}
+	waiting, cancel := context.WithTimeout(ctx, awaitFor)
+	defer cancel()
+	for a.Action != pauseCampaign && busy(j.Campaign) && pause(waiting, 20*time.Millisecond, nil) {
+		now, err := c.s.readJob(c.s.o.State, id)
+		if err != nil {
+			break
+		}
+		j = now
+	}
+	return c.show(c.countedSince(ctx, j, 0)), nil
+}
+
+// prepare refuses a plan that cannot be carried out, and pins its package or its profile. by is nil
+// where nothing may be stored. It returns the prototype of the operations, nil for a profile.
+func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaign.Plan) (prototype json.RawMessage, err error) {
+	if err := format.Require(c.s.env.FormatLevel(), format.Third, "run campaigns"); err != nil {
+		return nil, err
+	}
+	what := p.Selection()
+	if what.FailedParent != 0 {
+		if _, err = c.s.readJob(c.s.o.State, what.FailedParent); errors.Is(err, backend.ErrNotFound) {
+			err = backend.Refuse(backend.ErrUnprocessable, "targets.failedParentId %d is no campaign or bulk operation.", what.FailedParent)
+		}
+	}
+	if err == nil {
+		err = c.s.checkIDs(ctx, what.Devices)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if p.Profile == nil {
+		return c.pin(ctx, p, p.Operation())
+	}
+	if p.Profile.Revision == 0 {
+		profile := *p.Profile
+		if profile.Revision, err = c.s.o.Campaigns.Profiles.Revise(ctx, by, c.s.tenant, profile); err != nil {
+			return nil, err
+		}
+		p.Profile = &profile
+	}
+	enough := errors.New("the selection can be looked up")
+	if err = (selector{c.s, 1, func([]ids.Object) error { return enough }}).run(ctx, &what); errors.Is(err, enough) {
+		err = nil
+	}
+	return nil, err
+}
+
+// pin is checkOperation for the devices that meet the requirements.
+func (c Campaigns) pin(ctx context.Context, p *campaign.Plan, prototype json.RawMessage) (json.RawMessage, error) {
+	what := p.Selection()
+	if what.Filter != "" && p.Requires != "" && p.Requires != platform.AllDevices {
+		what.Filter = strings.TrimPrefix(what.Filter, platform.AllDevices) + " " + p.Requires
+	}
+	return c.s.checkOperation(ctx, prototype, func(sample selector) error { return sample.run(ctx, &what) })
+}
+
+// Create implements campaign.Service.
+func (c Campaigns) Create(ctx context.Context, by *access.Principal, p campaign.Plan, once backend.IdempotencyKey) (campaign.Campaign, error) {
+	if p.Profile != nil {
+		p.Profile = &campaign.Profile{Name: p.Profile.Name, Keep: p.Profile.Keep}
+	}
+	prototype, err := c.prepare(ctx, by, &p)
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	return c.create(ctx, by, &p, prototype, once)
+}
+
+func (c Campaigns) create(ctx context.Context, by *access.Principal, p *campaign.Plan, prototype json.RawMessage, once backend.IdempotencyKey) (campaign.Campaign, error) {
+	r := platform.BulkRequest{Selection: platform.BulkSelection{FailedParent: p.Targets.FailedParent}, Prototype: prototype}
+	j, err := createJob.Call(ctx, c.s, requestArgs{address{In: c.s.home()}, r, by.Actor(), once, p})
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	return c.show(j), nil
+}
+
+// Retry implements campaign.Service. The new campaign has the very bytes, or the revision, of the old one.
+func (c Campaigns) Retry(ctx context.Context, by *access.Principal, id int64, once backend.IdempotencyKey) (campaign.Campaign, error) {
+	j, err := c.read(c.s.o.State, id)
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	if j = c.withFreshCounts(ctx, j); j.Counts.Of[failed] == 0 {
+		return campaign.Campaign{}, backend.Refuse(backend.ErrConflict, "No device of campaign %d has failed.", id)
+	}
+	p := j.Campaign.Plan
+	p.Targets, p.Start, p.End = campaign.Targets{FailedParent: id}, time.Time{}, time.Time{}
+	if !strings.HasSuffix(p.Name, retrySuffix) && len(p.Name+retrySuffix) <= campaign.MaxName {
+		p.Name += retrySuffix
+	}
+	return c.create(ctx, by, &p, j.Prototype, once)
+}
+
+const retrySuffix = " (retry)"
+
+// Update implements campaign.Service.
+func (c Campaigns) Update(ctx context.Context, by *access.Principal, id int64, body []byte) (v campaign.Campaign, err error) {
+	for range 3 {
+		var a courseChange
+		if a, err = c.changedPlan(ctx, by, id, body); err == nil {
+			v, err = c.change(ctx, id, a)
+		}
+		if _, sentence := backend.Judge(errChanged); err == nil || !strings.Contains(err.Error(), sentence) {
+			break
+		}
+	}
+	return v, err
+}
+
+func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int64, body []byte) (a courseChange, err error) {
+	j, err := c.read(c.s.o.State, id)
+	if err != nil {
+		return a, err
+	}
+	if j.Campaign.IsOver() {
+		return a, backend.Refuse(backend.ErrConflict, "The campaign is %s, so it cannot be changed.", j.Campaign.State)
+	}
+	old, shown, draft := j.Campaign.Plan, c.show(j).Plan, j.Campaign.State == campaign.Draft
+	p, err := shown.Changed(body, !draft)
+	if err != nil {
+		return a, err
+	}
+	// What comes back as it was shown stands for what is stored, with its secrets.
+	if campaign.SameJSON(p.Prototype, shown.Prototype) {
+		p.Prototype = old.Prototype
+	}
+	if p.Note == shown.Note {
+		p.Note = old.Note
+	}
+	a = courseChange{Action: setPlan, By: by.Actor(), Plan: &p, Prototype: j.Prototype, Revision: j.Campaign.Revision}
+	if !draft {
+		return a, nil
+	}
+	if p.Profile != nil && (old.Profile == nil || *p.Profile != *old.Profile) {
+		p.Profile = &campaign.Profile{Name: p.Profile.Name, Keep: p.Profile.Keep}
+	}
+	prototype, err := c.prepare(ctx, by, &p)
+	if string(p.Operation()) != string(old.Operation()) { // else the bytes stay those of the creation
+		a.Prototype = prototype
+	}
+	return a, err
+}
+
+// Start implements campaign.Service. It pins a package that no device was there for at the creation.
+func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (campaign.Campaign, error) {
+	j, err := c.read(c.s.o.State, id)
+	if err == nil && j.Campaign.State == campaign.Draft && j.Campaign.Plan.Profile == nil {
+		j.Prototype, err = c.pin(ctx, &j.Campaign.Plan, j.Prototype)
+	}
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	return c.change(ctx, id, courseChange{Action: startCampaign, By: by.Actor(), Prototype: j.Prototype, Revision: j.Campaign.Revision})
+}
+
+// Pause implements campaign.Service.
+func (c Campaigns) Pause(ctx context.Context, by *access.Principal, id int64, reason string) (campaign.Campaign, error) {
+	return c.change(ctx, id, courseChange{Action: pauseCampaign, By: by.Actor(), Text: shorten(reason)})
+}
+
+// Resume implements campaign.Service.
+func (c Campaigns) Resume(ctx context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
+	return c.change(ctx, id, courseChange{Action: resumeCampaign})
+}
+
+// Stop implements campaign.Service.
+func (c Campaigns) Stop(ctx context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
+	return c.change(ctx, id, courseChange{Action: stopCampaign})
+}
+
+// Next implements campaign.Service.
+func (c Campaigns) Next(ctx context.Context, _ *access.Principal, id int64, wave int) (campaign.Campaign, error) {
+	return c.change(ctx, id, courseChange{Action: openWave, Wave: wave})
+}
+
+// Remove implements campaign.Service.
+func (c Campaigns) Remove(ctx context.Context, id int64) error {
+	_, err := c.change(ctx, id, courseChange{Action: removeCampaign})
+	return err
+}
+
+// Exclude implements campaign.Service.
+func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e campaign.Exclusion) (v campaign.Campaign, err error) {
+	if e.Filter != "" {
+		return c.change(ctx, id, courseChange{Action: excludeFilter, Text: e.Filter})
+	}
+	j, err := c.read(c.s.o.State, id)
+	if err != nil {
+		return v, err
+	}
+	if !j.Campaign.Selected || j.Campaign.IsOver() {
+		return v, backend.Refuse(backend.ErrConflict, "Devices can be excluded by ID only between the lookup of the campaign's devices and its stop.")
+	}
+	devices, byShard := slices.Compact(slices.Sorted(slices.Values(e.Devices))), map[ids.Shard][]ids.Object{}
+	for _, device := range devices {
+		shard := c.s.env.Shards.OfObject(device)
+		byShard[shard] = append(byShard[shard], device)
+	}
+	err = inParallel(devices, callsAtOnce, func(_ int, device ids.Object) error {
+		_, found, err := c.s.o.State.Get(c.s.env.Shards.OfObject(device), wire.ClassBulk, device.Append(wire.BulkKey(wire.BulkParticipant, c.s.tenant, id)), nil)
+		if err == nil && !found {
+			err = backend.Refuse(backend.ErrUnprocessable, "deviceIds: %s is no device of this campaign.", device)
+		}
+		return err
+	})
+	if err == nil {
+		err = inParallel(slices.Collect(maps.Keys(byShard)), callsAtOnce, func(_ int, shard ids.Shard) error {
+			return excludeParticipants.Do(ctx, c.s, addArgs{address{shard, id}, byShard[shard]})
+		})
+	}
+	if err != nil {
+		return v, err
+	}
+	return c.show(c.countedSince(ctx, j, 0)), nil
+}

@@ -1,0 +1,132 @@
+package bulkops
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/node/internal/campaign"
+)
+
+// runCampaign drives a campaign while this node leads its home shard. Chores may take minutes, so the
+// judge runs beside them.
+func (w *worker) runCampaign(ctx context.Context, j *job) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+
+	name, c := jobName{w.tenant, w.id}, &chores{worker: w, due: make(chan struct{}, 1)}
+	jd := &judge{worker: w, chores: c.due, done: ctx.Done(), ledger: campaign.NewLedger(time.Now(), j.Campaign), judged: make(chan struct{})}
+	w.mu.Lock()
+	w.judges[name] = jd
+	w.mu.Unlock()
+	running.Go(func() { w.repeat(ctx, c.due, c.advance) })
+	w.repeat(ctx, w.changed, jd.advance)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.judges, name)
+}
+
+// chores are the work of a campaign that grows with its devices. Like those of the worker, the fields
+// only save work.
+type chores struct {
+	*worker
+	due chan struct{} // one token: the judge has counted
+
+	lookedUp time.Time
+	swept    time.Time
+	// joining are the shards that may have devices to join in the waves that are open.
+	joining []ids.Shard
+	waves   int
+}
+
+// sweepAgain is how soon a campaign that is stopping looks for devices that its sweep has missed.
+const sweepAgain = time.Minute
+
+// advance does the next chore, and returns how long to rest.
+func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err error) {
+	c := j.Campaign
+	toLookUp := time.Until(w.lookedUp.Add(time.Duration(c.Plan.Targets.Every)))
+	switch {
+	case !c.Selected && c.IsOver():
+		return 0, w.commit(ctx, func(c *campaign.Course) { c.EndSelection() })
+	case !c.Selected && !c.Started.IsZero(), c.Plan.Targets.Dynamic && c.Selected && !c.IsOver() && toLookUp <= 0 && len(c.Sweeps) == 0:
+		return 0, w.lookUp(ctx, j)
+	case len(c.Sweeps) > 0:
+		if err := w.sweep(ctx, j, c.Sweeps[0]); err != nil {
+			return 0, err
+		}
+		w.swept = time.Now()
+		return 0, w.commit(ctx, func(now *campaign.Course) { now.EndSweep(c.Sweeps[0]) })
+	case c.State == campaign.Stopping && time.Since(w.swept) >= sweepAgain:
+		w.swept = time.Now()
+		return 0, w.sweep(ctx, j, campaign.Sweep{Kind: campaign.SweepStop})
+	case c.State == campaign.Running && (w.waves != len(c.Opened) || len(w.joining) > 0):
+		return 0, w.join(ctx, j)
+	case c.Plan.Targets.Dynamic && toLookUp > 0:
+		return toLookUp, nil
+	}
+	return time.Hour, nil
+}
+
+// commit changes the course, and has the judge count.
+func (w *chores) commit(ctx context.Context, change func(*campaign.Course)) error {
+	defer signal(w.changed)
+	_, err := w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) { change(j.Campaign) })
+	return err
+}
+
+// lookUp selects devices. A refusal ends a campaign that has none yet, and leaves a dynamic one as it is.
+func (w *chores) lookUp(ctx context.Context, j *job) error {
+	defer signal(w.changed)
+	err := w.selectDevices(ctx, j)
+	switch sentence, refused := isRefusal(err); {
+	case errors.Is(err, errStopped):
+		return nil
+	case refused && !j.Campaign.Selected:
+		return w.commit(ctx, func(c *campaign.Course) {
+			if !c.IsOver() {
+				c.Failure, _ = sentence, c.Stop(campaign.Broken)
+			}
+		})
+	case refused:
+		w.o.Logger.Warn("the devices of a campaign cannot be looked up", "tenant", w.tenant, "id", w.id, "error", err)
+	case err != nil:
+		return err
+	}
+	w.lookedUp, w.waves = time.Now(), 0
+	return nil
+}
+
+// join hands some devices of each shard to their endpoints. Then it rests as long as that took, so that
+// a large wave leaves room for the messages of devices.
+func (w *chores) join(ctx context.Context, j *job) error {
+	if w.waves != len(j.Campaign.Opened) {
+		w.waves, w.joining = len(j.Campaign.Opened), slices.Clone(j.Shards)
+	}
+	began, more := time.Now(), make([]bool, len(w.joining))
+	err := inParallel(w.joining, callsAtOnce, func(i int, shard ids.Shard) error {
+		found, err := joinParticipants.Call(ctx, w.Service, address{shard, w.id})
+		more[i] = err != nil || found == devicesAtOnce
+		return err
+	})
+	if now, unread := w.readJob(w.env.State, w.id); unread != nil || now.Campaign.Revision != j.Campaign.Revision || now.Campaign.State != campaign.Running {
+		w.waves = 0 // a shard may have found none because of a pause
+	}
+	left := w.joining[:0]
+	for i, shard := range w.joining {
+		if more[i] {
+			left = append(left, shard)
+		}
+	}
+	w.joining = left
+	signal(w.changed)
+	if len(left) > 0 {
+		pause(ctx, min(time.Since(began), time.Second), nil)
+	}
+	return err
+}

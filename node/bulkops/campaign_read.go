@@ -1,0 +1,241 @@
+package bulkops
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/listing"
+	"dormouse/node/owner"
+)
+
+var (
+	recountCampaign  = owner.New("countCampaign", owner.Again, (*Service).recountCampaign)
+	listParticipants = owner.New("listCampaignTargets", owner.Again, (*Service).listParticipants)
+)
+
+const (
+	// shownCountAge is how old a count may be that Get shows.
+	shownCountAge = 250 * time.Millisecond
+	// awaitCountFor is how long an answer waits for a newer one.
+	awaitCountFor = 250 * time.Millisecond
+)
+
+func (c Campaigns) read(from endpoint.State, id int64) (*job, error) {
+	j, err := c.s.readJob(from, id)
+	if errors.Is(err, backend.ErrNotFound) || err == nil && (j.Campaign == nil || j.Campaign.Removed) {
+		return nil, backend.Refuse(backend.ErrNotFound, "There is no campaign %d.", id)
+	}
+	return j, err
+}
+
+// show is a campaign as clients see it: without the secrets that its command writes.
+func (c Campaigns) show(j *job) campaign.Campaign {
+	v, registry := j.Campaign.Show(time.Now()), c.s.modelOf(j)
+	v.ID, v.Creator, v.Created = j.ID, j.Creator, j.Created
+	v.Name, v.Note = command.BlankNote(v.Name, j.commandText(), registry), command.BlankNote(v.Note, j.commandText(), registry)
+	if v.Prototype != nil {
+		v.Prototype = command.BlankJSON(v.Prototype, registry)
+	}
+	return v
+}
+
+// Get implements campaign.Service.
+func (c Campaigns) Get(ctx context.Context, id int64) (campaign.Campaign, error) {
+	j, err := c.read(c.s.o.State, id)
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	j = c.withFreshCounts(ctx, j)
+	v := c.show(j)
+	v.Forecast = c.forecast(ctx, j)
+	return v, nil
+}
+
+func (c Campaigns) withFreshCounts(ctx context.Context, j *job) *job {
+	return c.countedSince(ctx, j, shownCountAge)
+}
+
+// countedSince returns a campaign with a count of at most an age, if that can be had in a moment. Else
+// it returns the job as it is.
+func (c Campaigns) countedSince(ctx context.Context, j *job, age time.Duration) *job {
+	if j.Campaign.Removed || j.Campaign.State == campaign.Draft || j.step() == finished && !j.awaitsCorrection() {
+		return j
+	}
+	ctx, cancel := context.WithTimeout(ctx, countFor)
+	defer cancel()
+	if counted, err := recountCampaign.Call(ctx, c.s, recountArgs{address{c.s.home(), j.ID}, age}); err == nil {
+		return counted
+	}
+	return j
+}
+
+type recountArgs struct {
+	address
+	Age time.Duration `json:"age,omitempty"`
+}
+
+func (s *Service) recountCampaign(ctx context.Context, at owner.Here, a *recountArgs) (*job, error) {
+	if w := s.judgeOf(a.Job); w != nil {
+		patience := awaitCountFor
+		if a.Age == 0 { // the caller has changed the campaign, and wants to see that
+			patience = countFor / 2
+		}
+		waiting, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		w.awaitCount(waiting, time.Now().Add(-a.Age))
+	}
+	if _, err := s.current(ctx, at, a.Job); err != nil {
+		return nil, err
+	}
+	j, err := s.Campaigns().read(s.env.State, a.Job)
+	if err != nil || j.step() != finished || !j.awaitsCorrection() {
+		return j, err
+	}
+	return s.recount(ctx, at, j)
+}
+
+// List implements campaign.Service.
+func (c Campaigns) List(_ context.Context, states []campaign.State, p backend.Page) (list backend.List[campaign.Campaign], err error) {
+	after, err := parseCursor(p.Cursor)
+	if err != nil {
+		return list, err
+	}
+	all, err := c.s.readJobs(c.s.o.State)
+	pager := listing.Pager[campaign.Campaign]{Page: p, List: &list}
+	for _, j := range slices.Backward(all) {
+		switch {
+		case j.Campaign == nil || j.Campaign.Removed || len(states) > 0 && !slices.Contains(states, j.Campaign.State):
+		case after != 0 && uint64(j.ID) >= after:
+			pager.Before()
+		default:
+			pager.Add(c.show(j), func() string { return strconv.FormatInt(j.ID, 10) })
+		}
+	}
+	return list, err
+}
+
+// listed is a target with the place behind which a list goes on.
+type listed struct {
+	campaign.Target
+	Place []byte `json:"place"`
+}
+
+// Devices implements campaign.Service. A cursor is a shard and a place in it.
+func (c Campaigns) Devices(ctx context.Context, id int64, f campaign.DeviceFilter, p backend.Page) (list backend.List[campaign.Device], err error) {
+	j, err := c.read(c.s.o.State, id)
+	if err != nil {
+		return list, err
+	}
+	first, after, err := parseDeviceCursor(p.Cursor)
+	if err != nil {
+		return list, err
+	}
+	var found []listed
+	for _, shard := range j.Shards {
+		if shard < first || len(found) > p.Size {
+			continue
+		}
+		if shard > first {
+			after = nil
+		}
+		some, err := listParticipants.Call(ctx, c.s, participantsArgs{address{shard, id}, f, after, p.Size + 1 - len(found)})
+		if err != nil {
+			return list, err
+		}
+		found = append(found, some...)
+	}
+	if len(found) > p.Size {
+		last := found[p.Size-1]
+		found, list.Cursor = found[:p.Size], fmt.Sprintf("%d.%x", c.s.env.Shards.OfObject(last.Device), last.Place)
+	}
+	list.Items = make([]campaign.Device, len(found))
+	text, registry := j.commandText(), c.s.modelOf(j)
+	return list, inParallel(found, callsAtOnce, func(i int, t listed) (err error) {
+		t.Reason = command.BlankReason(t.Reason, text, registry)
+		list.Items[i], err = c.describe(ctx, &t.Target)
+		return err
+	})
+}
+
+func parseDeviceCursor(cursor string) (shard ids.Shard, place []byte, err error) {
+	if cursor == "" {
+		return 0, nil, nil
+	}
+	number, digits, _ := strings.Cut(cursor, ".")
+	n, badNumber := strconv.ParseUint(number, 10, 16)
+	if place, err = hex.DecodeString(digits); err != nil || badNumber != nil || len(place) == 0 {
+		return 0, nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
+	}
+	return ids.Shard(n), place, nil
+}
+
+// describe adds the name of the device, and what its open operation says.
+func (c Campaigns) describe(ctx context.Context, t *campaign.Target) (campaign.Device, error) {
+	d := t.Show()
+	if t.IsOpen() && t.Operation != 0 && !t.IsBad() {
+		if op, err := c.s.fleet().Operation(ctx, t.Operation); !errors.Is(err, backend.ErrNotFound) {
+			status, _ := op.Fragments.FirmwareStatus()
+			if d.Name, d.Phase, d.Waiting = op.DeviceName, status.Text, status.Waiting; op.Waiting != nil {
+				d.Waiting = op.Waiting.Text
+			}
+			return d, err
+		}
+	}
+	m, err := c.s.fleet().Object(ctx, t.Device)
+	if d.Name = m.Name; errors.Is(err, backend.ErrNotFound) {
+		err = nil
+	}
+	return d, err
+}
+
+type participantsArgs struct {
+	address
+	Filter campaign.DeviceFilter `json:"filter"`
+	After  []byte                `json:"after,omitempty"`
+	Limit  int                   `json:"limit"`
+}
+
+// listParticipants lists all targets by ID, or those of a filter by the index.
+func (s *Service) listParticipants(ctx context.Context, at owner.Here, a *participantsArgs) (found []listed, err error) {
+	p, err := s.current(ctx, at, a.Job)
+	if err != nil {
+		return nil, err
+	}
+	from, f := append(a.After, 0), &a.Filter
+	if len(f.States) == 0 && f.Wave == nil && f.Cause == "" {
+		err = p.scan(wire.BulkParticipant, from, func(rest, record []byte) (bool, error) {
+			t, err := campaign.ParseTarget(deviceAt(rest), record)
+			found = append(found, listed{t, slices.Clone(rest)})
+			return len(found) < a.Limit, err
+		})
+		return found, err
+	}
+	for from != nil && err == nil { // each scan ends at a bin or wave that is not wanted, and the next skips it
+		next := from
+		from = nil
+		err = p.scan(wire.BulkByState, next, func(rest, _ []byte) (bool, error) {
+			if !f.MayMatch(campaign.Bin(rest[0])) || f.Wave != nil && *f.Wave != int(rest[1]) {
+				from = []byte{rest[0], rest[1] + 1}
+				return false, nil
+			}
+			t, err := p.readParticipant(deviceAt(rest[2:]))
+			if t != nil && f.Matches(t) {
+				found = append(found, listed{*t, slices.Clone(rest)})
+			}
+			return len(found) < a.Limit, errors.Join(err, ctx.Err())
+		})
+	}
+	return found, err
+}

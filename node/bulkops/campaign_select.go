@@ -1,0 +1,226 @@
+package bulkops
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
+)
+
+// Looking up the devices of a campaign: at its start, and again and again if they are dynamic.
+
+var (
+	selectParticipants = owner.New("selectCampaignTargets", owner.Again, (*Service).selectParticipants)
+	setCanary          = owner.NewVoid("setCampaignCanary", owner.Again, (*Service).setCanary)
+)
+
+// selectionsAtOnce is how many shards look up their devices at a time. Each keeps a core busy.
+const selectionsAtOnce = 2
+
+// lookUp returns the devices of a selection by shard, in the order of their IDs.
+func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, wanted func() error) (map[ids.Shard][]ids.Object, error) {
+	byShard := map[ids.Shard][]ids.Object{}
+	err := selector{c.s, platform.MaxPageSize, func(devices []ids.Object) error {
+		for _, device := range devices {
+			shard := c.s.env.Shards.OfObject(device)
+			byShard[shard] = append(byShard[shard], device)
+		}
+		return wanted()
+	}}.run(ctx, &what)
+	for shard, devices := range byShard {
+		slices.Sort(devices)
+		byShard[shard] = slices.Compact(devices)
+	}
+	return byShard, err
+}
+
+// selectDevices gives each device of the selection a target, and chooses the canary. Once that is
+// done, it adds newcomers and takes out those that have left.
+func (w *chores) selectDevices(ctx context.Context, j *job) error {
+	wanted := func() error {
+		now, err := w.readJob(w.env.State, w.id)
+		if err == nil && now.Campaign.IsOver() {
+			err = errStopped
+		}
+		return err
+	}
+	byShard, err := w.Campaigns().lookUp(ctx, j.Campaign.Plan.Selection(), wanted)
+	if err != nil {
+		return err
+	}
+	shards := slices.DeleteFunc(w.allShards(), func(shard ids.Shard) bool { return byShard[shard] == nil && !slices.Contains(j.Shards, shard) })
+	if !slices.Equal(shards, j.Shards) { // before a shard has a target, so that no count or sweep misses it
+		if _, err := w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) { j.Shards = shards }); err != nil {
+			return err
+		}
+	}
+	var mu sync.Mutex // guards the next two
+	var picker campaign.Picker
+	var fit int64
+	err = inParallel(shards, selectionsAtOnce, func(_ int, shard ids.Shard) error {
+		for after, rest := ids.Object(0), byShard[shard]; after != math.MaxUint64; {
+			a := selectArgs{address{shard, w.id}, after, math.MaxUint64, rest[:min(len(rest), chunk)]}
+			if rest = rest[len(a.Devices):]; len(rest) > 0 {
+				a.UpTo = a.Devices[chunk-1]
+			}
+			found, err := selectParticipants.Call(ctx, w.Service, a)
+			if err != nil {
+				return err
+			}
+			mu.Lock()
+			for _, f := range found.Candidates {
+				picker.Add(f)
+			}
+			fit, after = fit+found.Fit, a.UpTo
+			mu.Unlock()
+		}
+		return wanted()
+	})
+	if err != nil || j.Campaign.Selected {
+		return err
+	}
+	canary := picker.Candidates(j.Campaign.Plan.Canary.Size(fit))
+	err = inParallel(shards, callsAtOnce, func(_ int, shard ids.Shard) error {
+		a := addArgs{address: address{shard, w.id}}
+		for _, f := range canary {
+			if w.env.Shards.OfObject(f.ID) == shard {
+				a.Devices = append(a.Devices, f.ID)
+			}
+		}
+		return setCanary.Do(ctx, w.Service, a)
+	})
+	if err == nil {
+		_, err = w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) { j.Campaign.EndSelection() })
+	}
+	return err
+}
+
+// selectArgs are all devices of the selection behind After, up to UpTo.
+type selectArgs struct {
+	address
+	After   ids.Object   `json:"after,omitempty"`
+	UpTo    ids.Object   `json:"upTo"`
+	Devices []ids.Object `json:"devices,omitempty"`
+}
+
+// selected is empty once the first lookup is done.
+type selected struct {
+	Fit        int64            `json:"fit,omitempty"`        // devices that fit and need the change
+	Candidates []campaign.Facts `json:"candidates,omitempty"` // the best of them for the canary
+}
+
+func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *selectArgs) (found selected, err error) {
+	j, err := s.readJob(s.o.State, a.Job)
+	if err != nil {
+		return found, err
+	}
+	c, p, fresh := j.Campaign, part{s, at, a.Job}, a.Devices
+	var left []ids.Object
+	if c.Selected {
+		if fresh, left, err = p.compareSelection(a); err != nil || len(fresh)+len(left) == 0 {
+			return found, err
+		}
+	}
+	facts, err := p.factsOf(ctx, c, fresh)
+	if err != nil {
+		return found, err
+	}
+	var picker campaign.Picker
+	for _, f := range facts {
+		if !c.Selected && c.Plan.Dismissal(f, c.Exclusions) == nil && c.Plan.NeedsChange(f) {
+			found.Fit++
+			picker.Add(*f)
+		}
+	}
+	found.Candidates = picker.Candidates(c.Plan.Canary.Size(math.MaxInt32))
+	return found, s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) error {
+		err := p.edit(ctx, fresh, func(now time.Time, t *campaign.Target, exists bool) bool {
+			if !exists {
+				*t = newParticipant(now, j, t.Device, facts[t.Device])
+			}
+			return !exists
+		}, nil)
+		if err != nil {
+			return err
+		}
+		return p.dismiss(ctx, left, participant.Dismissal{State: participant.Removed, Cause: participant.Left, UnlessBegun: true})
+	})
+}
+
+// compareSelection returns the devices that have no target, and the targets that are no longer
+// selected and have not begun.
+func (p part) compareSelection(a *selectArgs) (fresh, left []ids.Object, err error) {
+	known := map[ids.Object]bool{}
+	err = p.eachParticipant(a.After, func(t campaign.Target) bool {
+		if _, stays := slices.BinarySearch(a.Devices, t.Device); stays {
+			known[t.Device] = true
+		} else if t.Device <= a.UpTo && t.IsOpen() && !t.Has(participant.Begun) {
+			left = append(left, t.Device)
+		}
+		return t.Device < a.UpTo
+	})
+	return slices.DeleteFunc(slices.Clone(a.Devices), func(device ids.Object) bool { return known[device] }), left, err
+}
+
+// factsOf answers the searches of a campaign. It has nothing for a device that is gone.
+func (p part) factsOf(ctx context.Context, c *campaign.Course, devices []ids.Object) (map[ids.Object]*campaign.Facts, error) {
+	searches, err := c.Plan.Searches(c.Exclusions)
+	if err != nil {
+		return nil, err
+	}
+	list, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, searches)
+	facts := make(map[ids.Object]*campaign.Facts, len(list))
+	for i := range list {
+		facts[list[i].ID] = &list[i]
+	}
+	return facts, err
+}
+
+// newParticipant makes the target of a device. f is nil for one that is gone.
+func newParticipant(now time.Time, j *job, device ids.Object, f *campaign.Facts) campaign.Target {
+	c, t := j.Campaign, campaign.Target{Device: device}
+	t.Since = now
+	if f == nil {
+		t.Wave, t.State, t.Cause = len(c.Plan.Waves), participant.Removed, participant.Deleted
+		return t
+	}
+	if t.Wave, t.Traits = c.Plan.WaveOf(j.ID, f), f.Traits; c.Selected {
+		t.Wave = c.WaveOfNewcomers()
+	}
+	if d := c.Plan.Dismissal(f, c.Exclusions); d != nil {
+		t.State, t.Cause, t.Reason = d.State, d.Cause, d.Reason
+	}
+	return t
+}
+
+// setCanary makes some devices the whole canary of their shard. An earlier leader may have chosen others.
+func (s *Service) setCanary(ctx context.Context, at owner.Here, a *addArgs) error {
+	j, err := s.readJob(s.o.State, a.Job)
+	if err != nil || j.Campaign.Selected {
+		return err
+	}
+	return s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) error {
+		earlier, err := p.inBin(campaign.Unjoined, 1, math.MaxInt)
+		if err != nil {
+			return err
+		}
+		earlier = slices.DeleteFunc(earlier, func(device ids.Object) bool { return slices.Contains(a.Devices, device) })
+		facts, err := p.factsOf(ctx, j.Campaign, earlier)
+		if err != nil {
+			return err
+		}
+		return p.edit(ctx, append(earlier, a.Devices...), func(now time.Time, t *campaign.Target, exists bool) bool {
+			if t.Wave = 0; slices.Contains(earlier, t.Device) {
+				*t = newParticipant(now, j, t.Device, facts[t.Device])
+			}
+			return exists
+		}, nil)
+	})
+}
