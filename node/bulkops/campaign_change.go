@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
@@ -205,7 +206,7 @@ func (c Campaigns) Retry(ctx context.Context, by *access.Principal, id int64, on
 	}
 	p := j.Campaign.Plan
 	p.Targets, p.Start, p.End = campaign.Targets{FailedParent: id}, time.Time{}, time.Time{}
-	if !strings.HasSuffix(p.Name, retrySuffix) && len(p.Name+retrySuffix) <= campaign.MaxName {
+	if !strings.HasSuffix(p.Name, retrySuffix) && utf8.RuneCountInString(p.Name+retrySuffix) <= campaign.MaxName {
 		p.Name += retrySuffix
 	}
 	return c.create(ctx, by, &p, j.Prototype, once)

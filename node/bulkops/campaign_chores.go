@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 )
 
@@ -24,7 +25,7 @@ func (w *worker) runCampaign(ctx context.Context, j *job) {
 	w.mu.Lock()
 	w.judges[name] = jd
 	w.mu.Unlock()
-	running.Go(func() { w.repeat(ctx, c.due, c.advance) })
+	running.Go(func() { w.repeat(ctx, c.due, c.step) })
 	w.repeat(ctx, w.changed, jd.advance)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -46,6 +47,22 @@ type chores struct {
 
 // sweepAgain is how soon a campaign that is stopping looks for devices that its sweep has missed.
 const sweepAgain = time.Minute
+
+// step is advance, and tells people why it fails where they can do something about that.
+func (w *chores) step(ctx context.Context, j *job) (rest time.Duration, err error) {
+	rest, err = w.advance(ctx, j)
+	var held string
+	if errors.Is(err, backend.ErrLimit) || errors.Is(err, backend.ErrFull) {
+		_, held = backend.Judge(err)
+	}
+	if held != j.Campaign.Held {
+		err = errors.Join(err, w.commit(ctx, func(c *campaign.Course) { c.Held = held }))
+	}
+	if err != nil {
+		pause(ctx, time.Second, nil) // each count would end a longer wait
+	}
+	return rest, err
+}
 
 // advance does the next chore, and returns how long to rest.
 func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err error) {

@@ -27,6 +27,9 @@ type Node struct {
 	Fleet *fleet.Fleet
 	// Latency is how long an event waits for its turn. It is set while no service runs.
 	Latency time.Duration
+	// Profiles serve campaigns. It is set while no service runs.
+	Profiles bulkops.Profiles
+	Alarms   Alarms
 
 	t       testing.TB
 	door    *owner.Door
@@ -68,6 +71,11 @@ func (n *Node) Start() (s *bulkops.Service, stop func()) {
 	s = bulkops.New(bulkops.Options{
 		Door: n.door, State: n.records, Logger: n.door.Logger,
 		Fleet: func(tenant string) bulkops.Fleet { return n.Fleet.In(tenant) },
+		Campaigns: bulkops.CampaignOptions{
+			Fleet:    func(tenant string) bulkops.CampaignFleet { return n.Fleet.In(tenant) },
+			Alarms:   func(string) bulkops.Alarms { return &n.Alarms },
+			Profiles: n.Profiles,
+		},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

@@ -19,6 +19,7 @@ type Course struct {
 	Selected bool        `json:"selected,omitempty"` // each device has its target and its wave
 	Opened   []time.Time `json:"opened,omitempty"`   // of each wave that is open
 	Pause    *Pause      `json:"pause,omitempty"`
+	Held     string      `json:"held,omitempty"` // why devices of open waves get no operation
 	Outcome  Outcome     `json:"outcome,omitempty"`
 	Failure  string      `json:"failure,omitempty"` // of Broken
 	Ended    time.Time   `json:"ended,omitzero"`

@@ -116,7 +116,10 @@ func (c *Course) describe(v *Campaign) string {
 	if limit, taken := c.Tally.Places(c.Plan.Limits); taken >= limit {
 		text += fmt.Sprintf(" No more devices install until one of the %d unheard ones is back.", taken)
 	}
-	return strings.TrimSpace(text)
+	if c.Held != "" {
+		text += " Some devices stay planned. " + c.Held
+	}
+	return strings.Join(strings.Fields(text), " ")
 }
 
 // Sentence says by whom and why.
