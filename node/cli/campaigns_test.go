@@ -1,0 +1,122 @@
+package cli
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"dormouse/node/internal/campaign"
+)
+
+// runCampaigns runs `dormouse campaigns` against a server that answers each request with one campaign.
+// The words have | between them. sent is the last request that changes something.
+func runCampaigns(t *testing.T, answer, in, words string) (status int, said, sent string) {
+	requests := make(chan string, 10)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); r.Method != http.MethodGet {
+			requests <- r.Method + " " + strings.TrimPrefix(r.URL.Path, campaign.Path) + " " + string(body)
+		}
+		_, _ = io.WriteString(w, answer)
+	}))
+	defer server.Close()
+	var out strings.Builder
+	status = Commands["campaigns"](strings.Split(words, "|"), System{In: strings.NewReader(in), Out: &out, Err: &out, Getenv: func(name string) string {
+		return map[string]string{APIVariable: server.URL}[name]
+	}})
+	for len(requests) > 0 {
+		sent = <-requests
+	}
+	return status, out.String(), sent
+}
+
+func TestCampaignFlagsAndFilesBecomeRequests(t *testing.T) {
+	t.Parallel()
+	const answer = `{"id":1,"state":"RUNNING","nextWave":2,"waitsForPerson":true,"window":{"from":"01:00","to":"04:00","zone":"Asia/Tokyo"}}`
+	for _, c := range []struct{ in, words, sent string }{
+		{"", "create|--firmware|meter|--version|4.10|--filter|*|--canary|010|--waves|10%, 100|--dynamic|--window|23:00–04:00|--zone|+02:00",
+			`POST  {"canary":{"devices":10},"firmware":{"name":"meter","version":"4.10"},"targets":{"dynamic":true,"filter":"*"},` +
+				`"waves":[{"percent":10},{"percent":100}],"window":{"from":"23:00","to":"04:00","zone":"+02:00"}}`},
+		{"", "create|--command|read /3|--command|read /4|--filter|a|--dry-run|--start",
+			`POST /preview {"operationPrototype":{"c8y_Command":{"text":"read /3\nread /4"}},"targets":{"filter":"a"}}`},
+		{"", "create|--profile|b|--keep|report|--filter|a", `POST  {"profile":{"keep":"report","name":"b"},"targets":{"filter":"a"}}`},
+		{"\ufefffirmware:\r\n  version: 4.10\r\nlimits: {running: 1, perCell: 2}\r\n", "create|-|--running|3",
+			`POST  {"firmware":{"version":"4.10"},"limits":{"perCell":2,"running":3}}`},
+		{`{"targets":{"groupId":18446744073709551615}}`, "create|-", `POST  {"targets":{"groupId":18446744073709551615}}`},
+		{"name: a", "create|-|--start", `POST /1/start {"reason":""}`},
+		{"", "set|1|--window|02:00-03:00", `PUT /1 {"window":{"from":"02:00","to":"03:00","zone":"Asia/Tokyo"}}`},
+		{"", "set|1|--window|off|--stop-percent|2.5", `PUT /1 {"stop":{"percent":2.5},"window":null}`},
+		{"", "pause|1|--reason|too slow", `POST /1/pause {"reason":"too slow"}`},
+		{"", "next|1", `POST /1/next {"wave":2}`},
+		{"", "next|1|3", `POST /1/next {"wave":3}`},
+		{"", "exclude|1|--filter|hw:C", `POST /1/exclude {"filter":"hw:C"}`},
+	} {
+		if status, said, sent := runCampaigns(t, answer, c.in, c.words); status != Done || sent != c.sent {
+			t.Errorf("%s: status %d, sent\n%s, want\n%s\n%s", c.words, status, sent, c.sent, said)
+		}
+	}
+}
+
+func TestCampaignCommandsRefuseBeforeTheySend(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		in, words string
+		status    int
+		says      string
+	}{
+		{"", "create|--filter|*", Usage, "one of --firmware"},
+		{"", "create|--profile|a", Usage, "one of --filter"},
+		{"", "create|--profile|a|--filter|a|--filter|b", Usage, "set that already"},
+		{"", "create|--profile|a|--filter|a|--requires| ", Usage, "it is empty"},
+		{"", "create|--profile|a|--filter|a|--group|", Usage, "empty value"},
+		{"", "create|--profile|a|--filter|a|--start|2100-01-01", Failed, "reading a file"},
+		{"", "create|--waves|10,group:Kiel", Usage, "need a file"},
+		{"", "create|--running|1.000", Usage, "no whole number"},
+		{"", "create|--stop-percent|NaN", Usage, "no percentage"},
+		{"soak: 1h\nsoak: 2h", "create|-", Failed, `line 2: "soak" is there twice`},
+		{"", "set|1", Usage, "what to change"},
+		{"", "set|1|--window|off|--zone|UTC", Usage, "set that already"},
+		{"", "set|1|--canary|3", Usage, "set has no --canary"},
+		{"", "stop|1|--dry-run", Usage, "stop has no --dry-run"},
+		{"", "next|1", Failed, "dormouse campaigns next 1 2"},
+		{"", "exclude|1", Usage, "name the devices"},
+		{"", "exclude|1|a|--filter|b", Usage, "name the devices"},
+		{"", "devices|1|--cause|", Usage, "empty value"},
+		{"", "show|first", Usage, "not an ID"},
+		{"", "show|1|--wait|10", Usage, "no duration"},
+	} {
+		if status, said, sent := runCampaigns(t, `{"id":1,"state":"RUNNING","nextWave":2}`, c.in, c.words); status != c.status || sent != "" || !strings.Contains(said, c.says) {
+			t.Errorf("%s: status %d, sent %q, want %d and %q:\n%s", c.words, status, sent, c.status, c.says, said)
+		}
+	}
+}
+
+func TestExitStatusTellsHowTheWaitEnded(t *testing.T) {
+	t.Parallel()
+	for answer, want := range map[string]int{
+		`{"state":"ENDED","outcome":"completed","counts":{"skipped":1}}`: Done,
+		`{"state":"ENDED","outcome":"completed","counts":{"failed":1}}`:  Failed,
+		`{"state":"ENDED","outcome":"stopped"}`:                          Failed,
+		`{"state":"RUNNING"}`:                                            Waits,
+		`{"state":"STOPPING","outcome":"stopped"}`:                       Waits,
+		`{"state":"PAUSED"}`:                                             statusPaused,
+		`{"state":"RUNNING","waitsForPerson":true}`:                      statusWaitsForPerson,
+		`{"state":"DRAFT"}`:                                              statusWaitsForPerson,
+	} {
+		for words, want := range map[string]int{"show|1": Done, "show|1|--wait|1ms": want, "show|--wait=1ms|1|--json": want} {
+			if status, said, _ := runCampaigns(t, answer, "", words); status != want {
+				t.Errorf("%s for %s: status %d, want %d\n%s", words, answer, status, want, said)
+			}
+		}
+	}
+}
+
+func TestStartOfACampaignWarnsOfItsCommand(t *testing.T) {
+	t.Parallel()
+	for _, words := range []string{"start|1", "retry|1|--start"} {
+		if _, said, _ := runCampaigns(t, `{"id":1,"state":"DRAFT","operationPrototype":{"c8y_Restart":{}}}`, "", words); !strings.Contains(said, "is Reboot") {
+			t.Errorf("%s says:\n%s", words, said)
+		}
+	}
+}
