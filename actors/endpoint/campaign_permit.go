@@ -104,11 +104,14 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 			return false
 		}
 	}
-	e.campaigns.withheld = nil
 	if !p.Take(e.shard.handling.now, participation.Install, line) {
 		e.campaigns.withheld = e.task
+		return true
 	}
-	return e.campaigns.withheld != nil
+	if e.campaigns.withheld = nil; p.Terms.Kind == participant.Profile {
+		e.endProfileWatches()
+	}
+	return false
 }
 
 // isWithheld reports that the request under way waits for a permit of p.

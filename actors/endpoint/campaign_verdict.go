@@ -3,7 +3,6 @@ package endpoint
 import (
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -36,7 +35,7 @@ func (e *Endpoint) campaignsCheckedIn(registered bool) {
 	}
 }
 
-// jobChanged tells the parts of a change of the firmware job, whose stage was another or the same.
+// jobChanged tells the parts of a change of the firmware job. Its installation ends all other watches.
 func (e *Endpoint) jobChanged(now time.Time, j *firmware.Job, before firmware.Stage) {
 	installs := before < firmware.Install && j.Stage >= firmware.Install && j.Stage <= firmware.Done
 	for _, p := range e.parts() {
@@ -80,10 +79,11 @@ func causeOfFailure(op *operations.Operation) participant.Cause {
 	var results []struct{ Code, Error string }
 	_ = json.Unmarshal([]byte(op.Results), &results) // there may be none
 	for _, r := range results {
-		if r.Error != "" && !strings.HasPrefix(r.Error, operations.Unknown) {
-			return participant.OfCode(r.Code)
-		} else if r.Error != "" {
+		if strings.HasPrefix(r.Error, operations.Unknown) {
 			break
+		}
+		if r.Error != "" {
+			return participant.OfCode(r.Code)
 		}
 	}
 	return participant.Unverified
@@ -114,13 +114,11 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 	case op.Status == operations.Executing && op.Updated.Equal(now):
 		p.Moved(now)
 	}
-	if p.Terms.Kind == participant.Profile && p.Progress.Has(participant.Told) {
-		e.endOlderProfileWatches(p)
-	}
 }
 
-func (e *Endpoint) endOlderProfileWatches(newer *participation.Part) {
-	for _, p := range e.parts()[:slices.Index(e.parts(), newer)] {
+// endProfileWatches ends the watches of older profiles, because a newer one is written.
+func (e *Endpoint) endProfileWatches() {
+	for _, p := range e.parts() {
 		if p.Terms.Kind == participant.Profile {
 			p.EndWatch()
 		}

@@ -38,6 +38,7 @@ type world struct {
 	disk       *storetest.Store
 	id         ids.Endpoint
 	endpoint   *endpoint.Endpoint // nil: not in memory
+	forgets    bool               // it leaves the memory whenever it may
 	wake       time.Time
 	downUntil  time.Time
 	files      map[string][]byte // by URL
