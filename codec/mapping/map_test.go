@@ -128,6 +128,7 @@ func TestBuiltIn(t *testing.T) {
 	for _, c := range []struct{ name, message, want string }{
 		{"manufacturer", "/3/0/0='Acme_Inc.", `change c8y_Hardware.manufacturer "Acme Inc."`},
 		{"device", "/3/0/0='Acme /3/0/1='M1 /3/0/2='007 /3/0/3='1.2 /3/0/9=80", "change c8y_Hardware.manufacturer \"Acme\"\n change c8y_Hardware.model \"M1\"\n change c8y_Hardware.serialNumber \"007\"\n change c8y_Hardware.revision \"1.2\""},
+		{"the version of the hardware", "/3/0/18='C", `change c8y_Hardware.hardwareVersion "C"`},
 		{"an empty text says nothing", "/3/0/0=' /5/0/6='", ""},
 		{"cell", "/4/0/8=4711 /4/0/9=1 /4/0/10=262", "change c8y_Mobile.cellId \"4711\"\n change c8y_Mobile.mnc \"1\"\n change c8y_Mobile.mcc \"262\""},
 		{"signal", "/4/0/2=-85", "measurement c8y_SignalStrength rssi.rssi=-85dBm"},

@@ -26,6 +26,9 @@ type reader struct {
 
 // invalid refuses a member.
 func invalid(member, format string, args ...any) error {
+	if member == "firmware" { // errortext would remove it as the name of a package
+		member = "The firmware"
+	}
 	return backend.Refuse(backend.ErrUnprocessable, "%s: %s.", member, strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
 }
 

@@ -1,0 +1,301 @@
+package campaign
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"dormouse/internal/participant"
+)
+
+// Outlook is what a forecast starts from.
+type Outlook struct {
+	Now    time.Time
+	Bytes  int64         // of the image; 0: not known
+	Opened []time.Time   // of each wave that is open
+	Waves  []WaveOutlook // the canary first
+	Passed int64         // devices that have passed the watch
+}
+
+// WaveOutlook is the devices of one wave.
+type WaveOutlook struct {
+	ToChange  int64   // they still need the change
+	Sample    []Facts // of those; if it is empty, the samples of the other waves stand in
+	Succeeded int64
+	Watched   int64 // of Succeeded
+}
+
+// What a forecast assumes of devices, because their records do not tell.
+const (
+	assumedListening      = 90 * time.Second // after a check-in
+	assumedAnswer         = time.Second      // to a command
+	assumedTransfer       = time.Minute      // of an image whose size is not known
+	assumedBytesPerSecond = 20_000           // of one transfer
+	assumedInstallation   = 30 * time.Second // until the device is back
+)
+
+const (
+	// maxStandIns bounds the devices that a forecast follows in each wave. Its work grows with their square.
+	maxStandIns = 500
+	// maxPoints bounds the points of a forecast after the first.
+	maxPoints = 50
+	// mostPercent is the share that Forecast.Most is about.
+	mostPercent = 95
+)
+
+// Forecast follows a sample of the devices through the waves, one after another. It returns nil
+// if no device that checks in needs the change.
+func (p *Plan) Forecast(o *Outlook) *Forecast {
+	f := newForecaster(p, o)
+	waves, have, expected := make([][]*standIn, len(o.Waves)), 0.0, 0.0
+	for i, w := range o.Waves {
+		waves[i] = f.standInsOf(&w)
+		have, expected = have+float64(w.Succeeded), expected+weightOf(waves[i])
+	}
+	if expected == 0 {
+		return nil
+	}
+	opens, before := later(o.Now, p.Start), delays{}
+	before[forStart] = opens.Sub(o.Now)
+	for i, standIns := range waves {
+		f.runWave(standIns, opens, before)
+		if i+1 >= len(o.Opened) && i+1 < len(waves) {
+			opens, before = f.passGate(i, standIns, opens, before)
+		}
+	}
+	all := slices.Concat(waves...)
+	forecast := f.describe(all, have)
+	if absent := f.toChange() - int64(math.Round(expected)); absent > 0 {
+		forecast.Text += fmt.Sprintf(" This leaves out %s not expected to check in.", thatAre(absent))
+	}
+	return forecast
+}
+
+func thatAre(n int64) string {
+	if n == 1 {
+		return "1 device that is"
+	}
+	return fmt.Sprintf("%d devices that are", n)
+}
+
+// forecaster is the state of one forecast.
+type forecaster struct {
+	*Outlook
+	plan       *Plan
+	end        time.Time // of the campaign; a stand-in that reaches it gets no further
+	isFirmware bool
+	pooled     []Facts // the samples of all waves
+
+	transfer, installation time.Duration
+	installed              []*standIn
+}
+
+func newForecaster(p *Plan, o *Outlook) *forecaster {
+	f := &forecaster{Outlook: o, plan: p, end: p.End, isFirmware: p.Kind() == participant.Firmware, installation: assumedAnswer}
+	if f.end.IsZero() {
+		f.end = later(o.Now, p.Start).Add(DefaultLifetime)
+	}
+	if f.isFirmware {
+		f.transfer = cmp.Or(time.Duration(o.Bytes)*(time.Second/assumedBytesPerSecond), assumedTransfer)
+		f.installation = assumedInstallation
+	}
+	for _, w := range o.Waves {
+		f.pooled = append(f.pooled, w.Sample...)
+	}
+	return f
+}
+
+func (f *forecaster) toChange() (n int64) {
+	for _, w := range f.Waves {
+		n += w.ToChange
+	}
+	return n
+}
+
+// standInsOf returns the stand-ins of a wave's devices, but for absent ones.
+func (f *forecaster) standInsOf(w *WaveOutlook) (standIns []*standIn) {
+	sample := w.Sample
+	if len(sample) == 0 {
+		sample = f.pooled
+	}
+	n := int(min(int64(len(sample)), maxStandIns, w.ToChange))
+	for i := range n {
+		if facts := &sample[i*len(sample)/n]; !facts.Absent {
+			standIns = append(standIns, newStandIn(facts, float64(w.ToChange)/float64(n), f.plan.Window, f.Now))
+		}
+	}
+	return standIns
+}
+
+// runWave takes the stand-ins of a wave from its opening to the end of their watch.
+func (f *forecaster) runWave(standIns []*standIn, opens time.Time, before delays) {
+	for _, s := range standIns {
+		s.at, s.delays = opens, before
+	}
+	limit, distance := f.startDistance(standIns)
+	starts := queue{limit: limit, end: f.end, distance: func(time.Time) time.Duration { return distance }}
+	starts.inWindow = !f.isFirmware || f.plan.Window != nil && f.plan.Window.Covers == CoversAll
+	starts.admit(standIns, func(s *standIn) { s.stayAwake(f.transfer) })
+
+	installs := queue{limit: forUnheard, end: f.end, distance: f.installDistance, inWindow: true}
+	installs.admit(standIns, func(s *standIn) {
+		s.stayAwake(f.installation)
+		s.changed = s.at
+		s.watchedUntil = s.nextListening(s.at.Add(time.Duration(f.plan.Watch)))
+		f.installed = append(f.installed, s)
+	})
+}
+
+// startDistance returns the limit that allows the fewest starts, and the time between two of them.
+func (f *forecaster) startDistance(standIns []*standIn) (limit delay, distance time.Duration) {
+	l, slot := f.plan.Limits, cmp.Or(f.transfer, assumedAnswer)
+	distances := delays{
+		forStarts:  time.Minute / time.Duration(l.StartsPerMinute),
+		forRunning: slot / time.Duration(l.Running),
+	}
+	if l.BytesPerSecond > 0 {
+		distances[forBytes] = time.Duration(float64(f.Bytes) / float64(l.BytesPerSecond) * float64(time.Second))
+	}
+	if l.PerCell > 0 {
+		distances[forCell] = time.Duration(float64(slot) / float64(l.PerCell) * shareOfFullestCell(standIns))
+	}
+	limit = distances.longest()
+	return limit, distances[limit]
+}
+
+// shareOfFullestCell does not count a cell's first stand-in, or a small sample would overrate each cell.
+func shareOfFullestCell(standIns []*standIn) float64 {
+	cells, most := map[string]int{}, 1
+	for _, s := range standIns {
+		if s.Cell != "" {
+			cells[s.Cell]++
+			most = max(most, cells[s.Cell])
+		}
+	}
+	return float64(most-1) / float64(max(len(standIns)-1, 1))
+}
+
+// installDistance is the time between two installations. The places grow as Tally.Places says.
+func (f *forecaster) installDistance(at time.Time) time.Duration {
+	passed := float64(f.Passed)
+	for _, s := range f.installed {
+		if !s.watchedUntil.After(at) {
+			passed += s.weight
+		}
+	}
+	return f.installation / time.Duration(max(f.plan.Limits.Unheard, int64(passed/10)))
+}
+
+// passGate returns when the next wave opens, and what has delayed it.
+func (f *forecaster) passGate(wave int, standIns []*standIn, opens time.Time, waited delays) (time.Time, delays) {
+	w, watch := &f.Waves[wave], time.Duration(f.plan.Watch)
+	if len(standIns) == 0 && w.Watched == 0 && (wave >= len(f.Opened) || w.Succeeded == 0) {
+		return opens, waited
+	}
+	if w.Watched > 0 {
+		watched := &standIn{weight: float64(w.Watched), changed: opens, watchedUntil: opens.Add(watch), delays: waited}
+		standIns = append(slices.Clone(standIns), watched)
+	}
+	next := opens
+	watchEnd := func(s *standIn) time.Time { return cmp.Or(s.watchedUntil, f.end) }
+	if last := lastOfMost(standIns, float64(w.Succeeded-w.Watched), watchEnd); last != nil {
+		next, waited = watchEnd(last), last.delays
+		if !last.changed.IsZero() {
+			waited[forWatch] += watch
+			waited[forCheckIn] += next.Sub(last.changed) - watch
+		}
+	}
+	if wave < len(f.Opened) {
+		opens = f.Opened[wave]
+	}
+	soaked := later(next, opens.Add(time.Duration(f.plan.Soak)))
+	waited[forSoak] += soaked.Sub(next)
+	return soaked, waited
+}
+
+// lastOfMost sorts the stand-ins by a time, and returns the one with which mostPercent are reached.
+// It returns nil if those that are done already make so many.
+func lastOfMost(standIns []*standIn, done float64, timeOf func(*standIn) time.Time) (last *standIn) {
+	slices.SortStableFunc(standIns, func(a, b *standIn) int { return timeOf(a).Compare(timeOf(b)) })
+	const rounding = 1e-6
+	most := (done+weightOf(standIns))*mostPercent/100 - rounding
+	for i := 0; i < len(standIns) && done < most; i++ {
+		last, done = standIns[i], done+standIns[i].weight
+	}
+	return last
+}
+
+// describe sums up the stand-ins. have counts the devices that have the change now.
+func (f *forecaster) describe(standIns []*standIn, have float64) *Forecast {
+	last := lastOfMost(standIns, have, func(s *standIn) time.Time { return cmp.Or(s.changed, f.end) })
+	forecast, all := &Forecast{Points: []ForecastPoint{{f.Now.UTC(), int64(have)}}}, have+weightOf(standIns)
+	changed := slices.DeleteFunc(slices.Clone(standIns), func(s *standIn) bool { return s.changed.IsZero() })
+	for i, s := range changed {
+		if have += s.weight; (i+1)*maxPoints/len(changed) > i*maxPoints/len(changed) {
+			forecast.Points = append(forecast.Points, ForecastPoint{ceilSecond(s.changed), int64(math.Round(have))})
+		}
+	}
+	switch {
+	case last == nil:
+		forecast.Most, forecast.Text = f.Now.UTC(), fmt.Sprintf("%d %% have it already.", mostPercent)
+	case last.changed.IsZero():
+		forecast.Text = fmt.Sprintf("Only %.0f %% by the end on %s, limited by %s.", math.Floor(100*have/all), f.dateOf(f.end), f.nameLimit(last))
+	default:
+		forecast.Most = ceilSecond(last.changed)
+		forecast.Text = fmt.Sprintf("%d %% by %s, limited by %s.", mostPercent, f.dateOf(forecast.Most), f.nameLimit(last))
+	}
+	return forecast
+}
+
+func ceilSecond(t time.Time) time.Time { return t.Add(time.Second - 1).Truncate(time.Second).UTC() }
+
+// dateOf has the time of day for what is near, and the year for what is far.
+func (f *forecaster) dateOf(t time.Time) string {
+	switch ahead := t.Sub(f.Now); {
+	case ahead < 2*day:
+		return t.Add(time.Minute - 1).UTC().Format("2 January 15:04 UTC")
+	case ahead < 180*day:
+		return t.UTC().Format("2 January")
+	}
+	return t.UTC().Format("2 January 2006")
+}
+
+// nameLimit names what has delayed a stand-in most, in its own wave and at the gates before it.
+func (f *forecaster) nameLimit(s *standIn) string {
+	p := f.plan
+	switch s.delays.longest() {
+	case forStart:
+		return "the time of its start"
+	case forCheckIn:
+		return "the check-ins of devices that sleep" + forAbout(s.Interval)
+	case forWindow:
+		return fmt.Sprintf("the window from %s to %s", p.Window.From, p.Window.To)
+	case forWatch:
+		return fmt.Sprintf("the watch of %s in each wave", p.Watch)
+	case forSoak:
+		return fmt.Sprintf("the soak of %s in each wave", p.Soak)
+	case forStarts:
+		return fmt.Sprintf("the starts a minute (%d)", p.Limits.StartsPerMinute)
+	case forRunning:
+		return fmt.Sprintf("the transfers at once (%d)", p.Limits.Running)
+	case forCell:
+		return fmt.Sprintf("the transfers in a radio cell (%d)", p.Limits.PerCell)
+	case forBytes:
+		return fmt.Sprintf("the bytes a second (%d)", p.Limits.BytesPerSecond)
+	case forUnheard:
+		return fmt.Sprintf("the devices that may be unheard (%d)", p.Limits.Unheard)
+	}
+	return "the time that a device takes"
+}
+
+// forAbout says how long devices sleep, with a blank before it.
+func forAbout(interval time.Duration) string {
+	for _, unit := range []time.Duration{day, time.Hour, time.Minute} {
+		if interval >= unit*9/10 {
+			return " for " + Duration(interval.Round(unit)).String()
+		}
+	}
+	return ""
+}
