@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/internal/participant"
+	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 )
@@ -24,6 +25,8 @@ type CampaignFleet interface {
 	CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []words.Search) ([]campaign.Facts, error)
 	JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error
 	DismissFromCampaign(ctx context.Context, at owner.Here, device ids.Object, campaign int64, d participant.Dismissal) (takesPart bool, err error)
+	// Binary reads a file, in any shard.
+	Binary(ctx context.Context, id ids.Object) (backend.Binary, error)
 }
 
 // Profiles are the revisions of profiles.

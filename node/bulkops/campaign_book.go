@@ -80,8 +80,13 @@ func (p part) readParticipants(devices []ids.Object) (targets []campaign.Target,
 }
 
 // inBin returns the first devices of a bin that are in the waves below a number.
-func (p part) inBin(bin campaign.Bin, waves, limit int) (devices []ids.Object, err error) {
-	err = p.scan(wire.BulkByState, []byte{byte(bin)}, func(rest, _ []byte) (bool, error) {
+func (p part) inBin(bin campaign.Bin, waves, limit int) ([]ids.Object, error) {
+	return p.inBinFrom(bin, 0, waves, limit)
+}
+
+// inBinFrom is inBin without the waves below first.
+func (p part) inBinFrom(bin campaign.Bin, first, waves, limit int) (devices []ids.Object, err error) {
+	err = p.scan(wire.BulkByState, []byte{byte(bin), byte(first)}, func(rest, _ []byte) (bool, error) {
 		wanted := campaign.Bin(rest[0]) == bin && int(rest[1]) < waves && len(devices) < limit
 		if wanted {
 			devices = append(devices, deviceAt(rest[2:]))

@@ -2,19 +2,146 @@ package bulkops
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
 
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/codec/words"
+	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
 )
 
-type forecastCache struct{}
+var examineDevices = owner.New("examineCampaignDevices", owner.Again, (*Service).examineDevices)
+
+const (
+	// previewSample bounds the devices that a preview examines.
+	previewSample = 2000
+	// maxNamedRivals bounds the other campaigns of which a preview warns.
+	maxNamedRivals = 3
+)
 
 // Preview implements campaign.Service.
-func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (campaign.Preview, error) {
-	if _, err := c.prepare(ctx, nil, &p); err != nil {
-		return campaign.Preview{}, err
+func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (v campaign.Preview, err error) {
+	if p.Profile != nil { // as Create does
+		p.Profile = &campaign.Profile{Name: p.Profile.Name, Keep: p.Profile.Keep}
 	}
-	return campaign.Preview{}, backend.Refuse(backend.ErrUnprocessable, "There is no preview.")
+	prototype, err := c.prepare(ctx, nil, &p)
+	if err != nil {
+		return v, err
+	}
+	jobs, err := c.s.readJobs(c.s.o.State)
+	if err != nil {
+		return v, err
+	}
+	sample := campaign.Sample{Now: time.Now(), Campaign: 1}
+	if len(jobs) > 0 {
+		sample.Campaign = jobs[len(jobs)-1].ID + 1
+	}
+	sample.URL, sample.Bytes = c.imageOf(ctx, prototype)
+	devices, total, err := c.sampleTargets(ctx, p.Selection())
+	if err != nil {
+		return v, err
+	}
+	if sample.Facts, err = c.examine(ctx, &p, devices); err != nil {
+		return v, err
+	}
+	sample.Total = total - int64(len(devices)-len(sample.Facts)) // without those that are gone
+	v = p.Preview(&sample)
+	v.Warnings = append(v.Warnings, c.warnOfRivals(p.Kind(), jobs)...)
+	return v, nil
 }
 
-func (c Campaigns) forecast(context.Context, *job) *campaign.Forecast { return nil }
+// imageOf returns the URL and the size of a firmware update's image. Each is zero if it is not known.
+func (c Campaigns) imageOf(ctx context.Context, prototype json.RawMessage) (url string, size int64) {
+	update := (&campaign.Plan{Prototype: prototype}).FirmwareUpdate()
+	if update == nil {
+		return "", 0
+	}
+	if id, isFile := platform.BinaryOfURL(update.URL); isFile {
+		if file, err := c.s.campaignFleet().Binary(ctx, id); err == nil {
+			size, _ = file.Bytes.Seek(0, io.SeekEnd)
+		}
+	}
+	return update.URL, size
+}
+
+// sampleTargets counts the devices of a selection, and returns a fair part of them.
+func (c Campaigns) sampleTargets(ctx context.Context, what platform.BulkSelection) (sample []ids.Object, total int64, err error) {
+	if what.Filter != "" {
+		return c.sampleFilter(ctx, what.Filter)
+	}
+	byShard, err := c.lookUp(ctx, what, ctx.Err)
+	all := slices.Concat(slices.Collect(maps.Values(byShard))...)
+	slices.Sort(all)
+	for i := range min(len(all), previewSample) {
+		sample = append(sample, all[i*max(len(all), previewSample)/previewSample])
+	}
+	return sample, int64(len(all)), err
+}
+
+// sampleFilter takes the first devices by ID, which is a hash.
+func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.Object, total int64, err error) {
+	search, err := campaign.ParseFilter(text)
+	if err != nil {
+		return nil, 0, err
+	}
+	search.NamesOnly = true
+	found, err := c.s.findInAllShards(ctx, search.SortedBy(words.ByID, lwm2m.Path{}), backend.Page{Size: previewSample})
+	if err != nil {
+		return nil, 0, err
+	}
+	if sample, err = idsOf(found.Devices); found.Cursor == "" {
+		return sample, int64(len(sample)), err
+	}
+	return sample, found.Count.Total, err
+}
+
+type examineArgs struct {
+	address
+	Devices  []ids.Object    `json:"devices"`
+	Requires string          `json:"requires,omitempty"`
+	Waves    []campaign.Wave `json:"waves,omitempty"`
+}
+
+// examine has the leader of each shard answer the searches of a plan.
+func (c Campaigns) examine(ctx context.Context, p *campaign.Plan, devices []ids.Object) ([]campaign.Facts, error) {
+	byShard := map[ids.Shard][]ids.Object{}
+	for _, device := range devices {
+		shard := c.s.env.Shards.OfObject(device)
+		byShard[shard] = append(byShard[shard], device)
+	}
+	facts := make([][]campaign.Facts, len(byShard))
+	err := inParallel(slices.Sorted(maps.Keys(byShard)), callsAtOnce, func(i int, shard ids.Shard) (err error) {
+		facts[i], err = examineDevices.Call(ctx, c.s, examineArgs{address{In: shard}, byShard[shard], p.Requires, p.Waves})
+		return err
+	})
+	return slices.Concat(facts...), err
+}
+
+func (s *Service) examineDevices(ctx context.Context, at owner.Here, a *examineArgs) ([]campaign.Facts, error) {
+	searches, err := (&campaign.Plan{Requires: a.Requires, Waves: a.Waves}).Searches(nil)
+	if err != nil {
+		return nil, err
+	}
+	return s.campaignFleet().CampaignFacts(ctx, at, a.Devices, searches)
+}
+
+// warnOfRivals names the newest campaigns from which a new one of this kind would take devices.
+func (c Campaigns) warnOfRivals(kind participant.Kind, jobs []*job) (warnings []string) {
+	for _, j := range slices.Backward(jobs) {
+		other := j.Campaign
+		underWay := other != nil && other.State != campaign.Draft && !other.IsOver()
+		if underWay && kind != participant.Command && other.Plan.Kind() == kind && len(warnings) < maxNamedRivals {
+			warnings = append(warnings, fmt.Sprintf("The %s campaign %d, %q, is under way. A device in both follows the one that starts later.", kind, j.ID, c.show(j).Name))
+		}
+	}
+	return warnings
+}

@@ -52,27 +52,42 @@ func (s selector) filter(ctx context.Context, text string) error {
 	}
 	search.Order = words.New // the one order in which no device moves
 	for page := (backend.Page{Size: s.pageSize}); ; {
-		list, err := s.fleet().Find(ctx, search, page)
+		list, err := s.findInAllShards(ctx, search, page)
 		if err != nil {
 			return err
 		}
-		if list.Counting > 0 || len(list.Missing) > 0 {
-			if !pause(ctx, askAgain, nil) {
-				return ctx.Err()
-			}
-			continue
-		}
-		devices := make([]ids.Object, len(list.Devices))
-		for i := range list.Devices {
-			if devices[i], err = ids.ParseObject(list.Devices[i].ID); err != nil {
-				return err
-			}
+		devices, err := idsOf(list.Devices)
+		if err != nil {
+			return err
 		}
 		if err := s.found(devices); err != nil || list.Cursor == "" {
 			return err
 		}
 		page.Cursor = list.Cursor
 	}
+}
+
+// findInAllShards asks for a page until no shard is missing from it.
+func (s *Service) findInAllShards(ctx context.Context, search words.Search, page backend.Page) (backend.Found, error) {
+	for {
+		list, err := s.fleet().Find(ctx, search, page)
+		if err != nil || list.None() {
+			return list, err
+		}
+		if !pause(ctx, askAgain, nil) {
+			return list, ctx.Err()
+		}
+	}
+}
+
+func idsOf(found []backend.FoundDevice) (devices []ids.Object, err error) {
+	devices = make([]ids.Object, len(found))
+	for i := range found {
+		if devices[i], err = ids.ParseObject(found[i].ID); err != nil {
+			return nil, err
+		}
+	}
+	return devices, nil
 }
 
 func isSmartGroup(m *platform.ManagedObject) bool {

@@ -73,6 +73,19 @@ func (p *Plan) Forecast(o *Outlook) *Forecast {
 	return forecast
 }
 
+// Forecast is that of a campaign under way. samples has, for each wave, some of the devices that may
+// still be told to install. bytes is the size of the image, or 0.
+func (c *Course) Forecast(now time.Time, samples [][]Facts, bytes int64) *Forecast {
+	o := Outlook{Now: now, Bytes: bytes, Opened: c.Opened, Passed: c.Tally.All().Passed}
+	for wave, sample := range samples {
+		w := c.Tally.Wave(wave)
+		needing := slices.DeleteFunc(slices.Clone(sample), func(f Facts) bool { return !c.Plan.NeedsChange(&f) })
+		already := apportion(w.Open(), []int{len(sample) - len(needing), len(needing)})[0]
+		o.Waves = append(o.Waves, WaveOutlook{ToChange: w.Open() - already, Sample: needing, Succeeded: w.Of[participant.Succeeded] + already, Watched: w.Watched})
+	}
+	return c.Plan.Forecast(&o)
+}
+
 func thatAre(n int64) string {
 	if n == 1 {
 		return "1 device that is"

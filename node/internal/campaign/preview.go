@@ -14,13 +14,12 @@ import (
 // Sample is what a preview knows of the targets.
 type Sample struct {
 	Now      time.Time
-	Campaign int64   // the ID that it has or would get, on which the shares of its waves depend
+	Campaign int64   // the ID that it would get, on which the shares of its waves depend
 	Total    int64   // all targets
-	Facts    []Facts // of all targets or of a fair part, for Searches(Exclusions)
+	Facts    []Facts // of all targets or of a fair part, for the searches of the plan
 
-	Exclusions []string
-	Bytes      int64  // of the image; 0: not known
-	URL        string // of the image, as it was looked up
+	Bytes int64  // of the image; 0: not known
+	URL   string // of the image, with its pin; "": not known
 }
 
 // examined is a sample, sorted by what the plan would do.
@@ -37,9 +36,12 @@ type examined struct {
 // counts up so that their sum is exact.
 func (p *Plan) Preview(s *Sample) Preview {
 	e := examined{Sample: s, plan: p, unfit: map[string]int{}}
+	_, pin, _ := platform.CutPin(s.URL)
 	for _, f := range s.Facts {
-		if d := p.Dismissal(&f, s.Exclusions); d != nil {
+		if d := p.Dismissal(&f, nil); d != nil {
 			e.unfit[d.Reason]++
+		} else if len(pin.DeviceTypes) > 0 && !slices.Contains(pin.DeviceTypes, f.Type) {
+			e.unfit["The package is for another type of device."]++
 		} else if p.NeedsChange(&f) {
 			e.fit = append(e.fit, f)
 		} else {
@@ -170,7 +172,7 @@ func (e *examined) warnOfDevices(v *Preview) warnings {
 func (e *examined) warnOfPlan(v *Preview) (w warnings) {
 	p := e.plan
 	_, isFile := platform.BinaryOfURL(e.URL)
-	w.add(p.Kind() == participant.Firmware && !isFile,
+	w.add(e.URL != "" && !isFile,
 		"The image is at a foreign URL. Its bytes cannot be pinned, so devices get whatever is there, and bytesPerSecond does not meter them.")
 	w.add(v.Fit > 0 && v.Waves[0] == 0, "There is no canary: the first wave opens at once.")
 	w.add(p.Watch == 0, "Without a watch, a device that falls back or falls silent after the change counts as a success.")

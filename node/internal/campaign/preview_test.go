@@ -70,6 +70,7 @@ func TestPreviewWarnings(t *testing.T) {
 		"No device of the canary": {"", func(_ *Sample, f *Facts) { f.Absent = true }},
 		"for more than a day":     {"", func(_ *Sample, f *Facts) { f.Next = previewTime.Add(2 * day) }},
 		"foreign URL":             {"", func(s *Sample, _ *Facts) { s.URL = "https://example.com/a.bin" }},
+		"fits.":                   {"", func(s *Sample, _ *Facts) { s.URL += "#sha256=00&type=valve" }},
 		"There is no canary":      {`"canary":{"devices":0}`, func(*Sample, *Facts) {}},
 		"Without a watch":         {`"watch":"0s"`, func(*Sample, *Facts) {}},
 	} {
@@ -144,6 +145,18 @@ func TestForecastTexts(t *testing.T) {
 	}
 	if got := p.Forecast(&Outlook{Now: previewTime, Waves: []WaveOutlook{{Succeeded: 3}, {}}}); got != nil {
 		t.Errorf("with nothing to do: %+v", got)
+	}
+}
+
+func TestForecastOfACourseLeavesOutThoseThatHaveTheChange(t *testing.T) {
+	c, sample := Course{Plan: parsedWith(t, `"waves":[]`), Opened: []time.Time{previewTime, previewTime}}, sampleOf(100, 100, 0).Facts
+	c.Tally.Add(&Target{Wave: 1}, 12_000)
+	for i := range 50 {
+		sample[i].Firmware = "2"
+	}
+	f := c.Forecast(previewTime, [][]Facts{nil, sample}, 0)
+	if took := f.Most.Sub(previewTime); f.Points[0].Devices != 6000 || (took-90*time.Minute).Abs() > 9*time.Minute {
+		t.Errorf("%s from %d devices, want 5400 starts from 6000. %s", took, f.Points[0].Devices, f.Text)
 	}
 }
 

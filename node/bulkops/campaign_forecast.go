@@ -1,0 +1,106 @@
+package bulkops
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"dormouse/codec/ids"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/listing"
+	"dormouse/node/owner"
+)
+
+var sampleWaves = owner.New("sampleCampaignWaves", owner.Again, (*Service).sampleWaves)
+
+const (
+	// forecastSample is about how many devices of each wave a forecast examines.
+	forecastSample = 250
+	// awaitForecastFor is how long Get waits for a forecast. One that takes longer, up to
+	// forecastTimeout, is there for the next Get.
+	awaitForecastFor = 150 * time.Millisecond
+	forecastTimeout  = 10 * time.Second
+	// forecastCost is the work of a forecast in the items of listing.Counts, which keeps it for 5 s or more.
+	forecastCost = 25_000
+)
+
+type forecastCache struct {
+	kept    listing.Counts[*campaign.Forecast]
+	running singleflight.Group
+}
+
+// forecast returns that of a campaign under way, or nil if there is none or it cannot be had in a moment.
+func (c Campaigns) forecast(ctx context.Context, j *job) *campaign.Forecast {
+	course, cache := j.Campaign, &c.s.forecasts
+	if !course.Selected || course.IsOver() {
+		return nil
+	}
+	key := fmt.Sprintf("%s %d %d %d", c.s.tenant, j.ID, course.Revision, len(course.Opened))
+	if kept, found := cache.kept.Get(key); found {
+		return kept
+	}
+	made := cache.running.DoChan(key, func() (any, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), forecastTimeout)
+		defer cancel()
+		forecast, err := c.makeForecast(ctx, j)
+		if err == nil {
+			cache.kept.Put(key, forecast, forecastCost+course.Tally.All().Open())
+		}
+		return forecast, err
+	})
+	select {
+	case result := <-made:
+		return result.Val.(*campaign.Forecast)
+	case <-time.After(awaitForecastFor):
+		return nil
+	}
+}
+
+type waveSampleArgs struct {
+	address
+	Waves int `json:"waves"` // with the canary
+	Limit int `json:"limit"` // for each wave
+}
+
+func (c Campaigns) makeForecast(ctx context.Context, j *job) (*campaign.Forecast, error) {
+	samples, ofShards := make([][]campaign.Facts, 1+len(j.Campaign.Plan.Waves)), make([][][]campaign.Facts, len(j.Shards))
+	err := inParallel(j.Shards, callsAtOnce, func(i int, shard ids.Shard) (err error) {
+		ofShards[i], err = sampleWaves.Call(ctx, c.s, waveSampleArgs{address{shard, j.ID}, len(samples), 1 + forecastSample/len(j.Shards)})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, ofShard := range ofShards {
+		for wave, facts := range ofShard {
+			samples[wave] = append(samples[wave], facts...)
+		}
+	}
+	_, size := c.imageOf(ctx, j.Prototype)
+	return j.Campaign.Forecast(time.Now(), samples, size), nil
+}
+
+// sampleWaves returns, for each wave, the facts of some devices that may still be told to install.
+func (s *Service) sampleWaves(ctx context.Context, at owner.Here, a *waveSampleArgs) ([][]campaign.Facts, error) {
+	p, err := s.current(ctx, at, a.Job)
+	if err != nil {
+		return nil, err
+	}
+	samples := make([][]campaign.Facts, a.Waves)
+	for wave := range samples {
+		var devices []ids.Object
+		for _, bin := range campaign.UntriedBins {
+			more, err := p.inBinFrom(bin, wave, wave+1, a.Limit-len(devices))
+			if err != nil {
+				return nil, err
+			}
+			devices = append(devices, more...)
+		}
+		if samples[wave], err = s.campaignFleet().CampaignFacts(ctx, at, devices, nil); err != nil {
+			return nil, err
+		}
+	}
+	return samples, nil
+}

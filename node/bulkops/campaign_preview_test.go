@@ -1,0 +1,64 @@
+package bulkops_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
+)
+
+func (w *world) previewOf(targets, more string) (campaign.Preview, error) {
+	p, err := campaign.ParsePlan(fmt.Appendf(nil, `{%s,"targets":%s%s}`, read, targets, more))
+	w.ok(err)
+	return w.jobs.Campaigns().Preview(w.Context(), p)
+}
+
+func TestPreviewExaminesEachKindOfTargets(t *testing.T) {
+	scenario(t, func(w *world) {
+		north, south, relays := w.meters("north", 8), w.meters("south", 2), w.relays(1)
+		group := w.group(slices.Concat(north[:4], south, relays)...)
+		for targets, want := range map[string]string{
+			`{"filter":"*"}`:                                  "10 = 8 + [{It does not meet north. 2}]",
+			`{"filter":"west"}`:                               "0 = 0 + []",
+			fmt.Sprintf(`{"groupId":%s}`, group):              "7 = 4 + [{It does not meet north. 2} {It is no LwM2M device. 1}]",
+			fmt.Sprintf(`{"deviceIds":[%s,%[1]s]}`, north[0]): "1 = 1 + []",
+		} {
+			v, err := w.previewOf(targets, `,"requires":"north"`)
+			if got := fmt.Sprintf("%d = %d + %v", v.Total, v.Fit, v.Unfit); err != nil || got != want || v.Estimated || v.Absent != v.Fit {
+				t.Errorf("%s: %s, want %s; %+v, %v", targets, got, want, v, err)
+			}
+		}
+		for _, targets := range []string{`{"groupId":5}`, `{"deviceIds":[5]}`, `{"failedParentId":5}`} {
+			if _, err := w.previewOf(targets, ""); !errors.Is(err, backend.ErrUnprocessable) {
+				t.Errorf("%s: %v", targets, err)
+			}
+		}
+	})
+}
+
+func TestPreviewOfManyDevicesIsAnEstimate(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.meters("north", 1500)
+		w.meters("south", 600)
+		v, err := w.previewOf(`{"filter":"*"}`, `,"requires":"north"`)
+		if err != nil || !v.Estimated || v.Total != 2100 || v.Fit < 1400 || v.Fit > 1600 || v.Fit+v.Unfit[0].Count != v.Total {
+			t.Errorf("%+v, %v", v, err)
+		}
+	})
+}
+
+func TestPreviewWarnsOfAForeignURL(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.meters("north", 1)
+		p, err := campaign.ParsePlan([]byte(`{"firmware":{"version":"2","url":"coap://images.example/2.bin"},"targets":{"filter":"*"}}`))
+		w.ok(err)
+		v, err := w.jobs.Campaigns().Preview(w.Context(), p)
+		if err != nil || !strings.Contains(strings.Join(v.Warnings, " "), "foreign URL") {
+			t.Errorf("%q, %v", v.Warnings, err)
+		}
+	})
+}
