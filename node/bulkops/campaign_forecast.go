@@ -78,8 +78,7 @@ func (c Campaigns) makeForecast(ctx context.Context, j *job) (*campaign.Forecast
 			samples[wave] = append(samples[wave], facts...)
 		}
 	}
-	_, size := c.imageOf(ctx, j.Prototype)
-	return j.Campaign.Forecast(time.Now(), samples, size), nil
+	return j.Campaign.Forecast(time.Now(), samples, c.imageSize(ctx, imageURL(j.Prototype))), nil
 }
 
 // sampleWaves returns, for each wave, the facts of some devices that may still be told to install.

@@ -41,11 +41,11 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (v campaign.Pre
 	if err != nil {
 		return v, err
 	}
-	sample := campaign.Sample{Now: time.Now(), Campaign: 1}
+	sample := campaign.Sample{Now: time.Now(), Campaign: 1, URL: imageURL(prototype)}
 	if len(jobs) > 0 {
 		sample.Campaign = jobs[len(jobs)-1].ID + 1
 	}
-	sample.URL, sample.Bytes = c.imageOf(ctx, prototype)
+	sample.Bytes = c.imageSize(ctx, sample.URL)
 	devices, total, err := c.sampleTargets(ctx, p.Selection())
 	if err != nil {
 		return v, err
@@ -59,18 +59,22 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (v campaign.Pre
 	return v, nil
 }
 
-// imageOf returns the URL and the size of a firmware update's image. Each is zero if it is not known.
-func (c Campaigns) imageOf(ctx context.Context, prototype json.RawMessage) (url string, size int64) {
-	update := (&campaign.Plan{Prototype: prototype}).FirmwareUpdate()
-	if update == nil {
-		return "", 0
+// imageURL returns the URL of a firmware update, or "" for another operation.
+func imageURL(prototype json.RawMessage) string {
+	if update := (&campaign.Plan{Prototype: prototype}).FirmwareUpdate(); update != nil {
+		return update.URL
 	}
-	if id, isFile := platform.BinaryOfURL(update.URL); isFile {
+	return ""
+}
+
+// imageSize returns 0 if the URL is not that of a stored file.
+func (c Campaigns) imageSize(ctx context.Context, url string) (size int64) {
+	if id, isFile := platform.BinaryOfURL(url); isFile {
 		if file, err := c.s.campaignFleet().Binary(ctx, id); err == nil {
 			size, _ = file.Bytes.Seek(0, io.SeekEnd)
 		}
 	}
-	return update.URL, size
+	return size
 }
 
 // sampleTargets counts the devices of a selection, and returns a fair part of them.

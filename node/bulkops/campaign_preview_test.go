@@ -6,7 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 )
@@ -47,6 +51,30 @@ func TestPreviewOfManyDevicesIsAnEstimate(t *testing.T) {
 		v, err := w.previewOf(`{"filter":"*"}`, `,"requires":"north"`)
 		if err != nil || !v.Estimated || v.Total != 2100 || v.Fit < 1400 || v.Fit > 1600 || v.Fit+v.Unfit[0].Count != v.Total {
 			t.Errorf("%+v, %v", v, err)
+		}
+	})
+}
+
+func TestForecastOfACampaignUnderWayAgreesWithItsPreview(t *testing.T) {
+	scenario(t, func(w *world) {
+		for _, id := range w.meters("north", 20) {
+			w.ok(w.Do(w.Env.Shards.OfObject(id), func(now time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
+				asleep := endpoint.Contact{LastContact: now, LastUpdate: now, Registered: true, Asleep: true, Lifetime: 3600}
+				fx.Batch.Put(wire.ClassContact, wire.EndpointKey(id.Endpoint()), asleep.Append(nil))
+			}, nil))
+		}
+		preview, err := w.previewOf(`{"filter":"*"}`, `,"waves":[]`)
+		w.ok(err)
+		campaigns, by := w.jobs.Campaigns(), &access.Principal{}
+		c, err := campaigns.Create(w.Context(), by, preview.Plan, noKey)
+		w.ok(err)
+		_, err = campaigns.Start(w.Context(), by, c.ID)
+		w.ok(err)
+		pass(10 * time.Second)
+		c, err = campaigns.Get(w.Context(), c.ID)
+		w.ok(err)
+		if c.Forecast == nil || c.Forecast.Most.Sub(preview.Forecast.Most).Abs() > time.Minute || !strings.Contains(c.Forecast.Text, "the soak of 24h") {
+			t.Errorf("%+v, but the preview had %+v", c.Forecast, preview.Forecast)
 		}
 	})
 }

@@ -133,8 +133,9 @@ func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *sele
 		return found, err
 	}
 	var picker campaign.Picker
+	image := imageURL(j.Prototype)
 	for _, f := range facts {
-		if !c.Selected && c.Plan.Dismissal(f, c.Exclusions) == nil && c.Plan.NeedsChange(f) {
+		if !c.Selected && c.Plan.Dismissal(f, c.Exclusions) == nil && c.Plan.NeedsChange(f) && f.TakesImage(image) {
 			found.Fit++
 			picker.Add(*f)
 		}

@@ -36,11 +36,10 @@ type examined struct {
 // counts up so that their sum is exact.
 func (p *Plan) Preview(s *Sample) Preview {
 	e := examined{Sample: s, plan: p, unfit: map[string]int{}}
-	_, pin, _ := platform.CutPin(s.URL)
 	for _, f := range s.Facts {
 		if d := p.Dismissal(&f, nil); d != nil {
 			e.unfit[d.Reason]++
-		} else if len(pin.DeviceTypes) > 0 && !slices.Contains(pin.DeviceTypes, f.Type) {
+		} else if !f.TakesImage(s.URL) {
 			e.unfit["The package is for another type of device."]++
 		} else if p.NeedsChange(&f) {
 			e.fit = append(e.fit, f)

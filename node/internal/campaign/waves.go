@@ -3,8 +3,10 @@ package campaign
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 	"strings"
 
+	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/internal/participant"
 )
@@ -60,6 +62,12 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 		return skip(participant.Unfit, "It does not meet "+word+".")
 	}
 	return nil
+}
+
+// TakesImage reports that the pin in an image's URL, if it has one, allows the device's type.
+func (f *Facts) TakesImage(url string) bool {
+	_, pin, _ := platform.CutPin(url)
+	return len(pin.DeviceTypes) == 0 || slices.Contains(pin.DeviceTypes, f.Type)
 }
 
 func skip(cause participant.Cause, reason string) *participant.Dismissal {
