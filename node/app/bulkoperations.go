@@ -8,10 +8,12 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
+	"dormouse/node/internal/campaign"
 )
 
-// newBulkOperations joins bulk operations to the fleet, and returns their entry for listServices.
-func (a *App) newBulkOperations() serviceEntry {
+// newBulkOperations joins bulk operations to the fleet, and returns the entries for listServices.
+// Campaigns are bulk operations, so the first entry has their work and their records too.
+func (a *App) newBulkOperations() (bulk, campaigns serviceEntry) {
 	s := bulkops.New(bulkops.Options{
 		Door: a.door, State: a.allShards(), Logger: a.logger,
 		Fleet: func(tenant string) bulkops.Fleet { return a.jobFleet(tenant) },
@@ -21,10 +23,12 @@ func (a *App) newBulkOperations() serviceEntry {
 		},
 	})
 	a.env.AskPermit = s.Campaigns().AskPermit
-	return serviceEntry{
+	bulk = serviceEntry{
 		Name: "bulk operations", Methods: s, Run: s.Run, ChangeOwner: s.Campaigns().ChangeOwner,
 		Routes:       admin.BulkOperationRoutes(func(tenant string) backend.BulkOperations { return s.In(actors.Stored(tenant)) }),
 		RemoveTenant: func(ctx context.Context, tenant string) error { return s.In(tenant).DropAll(ctx) },
 		Records:      records{wire.ClassBulk: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 	}
+	routes := admin.CampaignRoutes(func(tenant string) campaign.Service { return s.In(actors.Stored(tenant)).Campaigns() })
+	return bulk, serviceEntry{Name: "campaigns", Routes: routes}
 }

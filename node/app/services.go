@@ -50,6 +50,7 @@ var (
 // A tenant's records are deleted in this order: data comes last, as others may still add some.
 func (a *App) listServices() serviceList {
 	hub := a.newStreamHub()
+	bulkOperations, campaigns := a.newBulkOperations()
 	return serviceList{
 		{
 			Name: "endpoints", Run: a.registers.Run, ChangeOwner: a.forgetRefusal,
@@ -91,7 +92,7 @@ func (a *App) listServices() serviceList {
 		},
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
-		a.newBulkOperations(),
+		bulkOperations, campaigns,
 		a.newObserveNow(),
 		{
 			Name: "imports", Methods: a.connector, Run: a.connector.Run, RemoveTenant: a.connector.Retire,
