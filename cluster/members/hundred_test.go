@@ -137,13 +137,27 @@ func (c *census) of(name string) (n, others int) {
 	return n, others
 }
 
-// A hundred nodes with the profile of members, in virtual time: all know all within
-// some seconds; for half a minute nobody is taken for dead though one datagram in a
+// informed counts the nodes that know all.
+func informed(all []*memberlist.Memberlist) (n int) {
+	for _, m := range all {
+		if m.NumMembers() == len(all) {
+			n++
+		}
+	}
+	return n
+}
+
+// A hundred nodes with the profile of members, in virtual time: nearly all know all within
+// seconds, and the rest later; for half a minute nobody is taken for dead though one datagram in a
 // hundred is lost; one that dies is noticed by all others in time, and nobody else.
 func TestAHundredNodes(t *testing.T) {
 	const (
 		nodes = 100
 		calm  = 30 * time.Second
+		// Gossip goes to random nodes, so now and then one misses the news of another. It learns
+		// that when it compares its list, which memberlist does three times less often at this size.
+		byGossip = 3 * time.Second
+		bySync   = syncEvery + 2*3*syncEvery + time.Second
 		// Probed once by somebody within three rounds; suspicion lasts suspicionMult
 		// times log10(n) = 2 rounds where others confirm it, at most suspicionMax times
 		// that; and all are told by gossip.
@@ -179,15 +193,17 @@ func TestAHundredNodes(t *testing.T) {
 			}
 		}
 		began := time.Now()
-		for _, m := range all {
-			for m.NumMembers() != nodes {
+		awaitInformed := func(want int, within time.Duration) {
+			for informed(all) < want {
 				<-time.After(50 * time.Millisecond)
-				if time.Since(began) > calm {
-					t.Fatalf("%s knows %d of %d nodes", m.LocalNode().Name, m.NumMembers(), nodes)
+				if time.Since(began) > within {
+					t.Fatalf("%d of %d nodes know all after %v", informed(all), nodes, within)
 				}
 			}
+			t.Logf("%d nodes know all after %v", informed(all), time.Since(began))
 		}
-		t.Logf("all know all after %v", time.Since(began))
+		awaitInformed(nodes*9/10, byGossip)
+		awaitInformed(nodes, bySync)
 		<-time.After(calm)
 		const victim = "node-42"
 		if n, others := c.of(victim); n+others > 0 {
