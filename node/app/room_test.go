@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/node/app"
+	"dormouse/node/app/apptest"
 	"dormouse/persistence/store"
 )
 
@@ -57,9 +58,19 @@ func TestWhoHasRoomLeads(t *testing.T) {
 	for i, n := range nodes { // every shard takes what is new, whoever hears of it
 		for k := range 4 {
 			stranger := dial(t, n.CoAP()[0])
-			if m := ask(t, stranger, stranger.Registration(fmt.Sprintf("new-%d-%d", i, k))); m.Code != coap.Created {
-				t.Errorf("a Register at node %d: %v %s", i, m.Code, m.Payload)
-			}
+			check(t, apptest.Eventually(func() error {
+				m := ask(t, stranger, stranger.Registration(fmt.Sprintf("new-%d-%d", i, k)))
+				if m.Code == coap.Created {
+					return nil
+				}
+				err := fmt.Errorf("a Register at node %d: %v %s", i, m.Code, m.Payload)
+				// The full node may win an election, or get a shard from a node that has not heard
+				// of its disk yet. It then refuses until it has handed the shard over.
+				if m.Code != coap.ServiceUnavailable {
+					t.Fatal(err)
+				}
+				return err
+			}))
 		}
 	}
 	d.available.Store(1 << 30)
