@@ -255,16 +255,14 @@ func (w *window) lacks(text string) {
 func (w *window) press(name string) {
 	w.t.Helper()
 	find := `[...document.querySelectorAll("a, button, summary, label")].find(e => e.checkVisibility() && ((e.getAttribute("aria-label") || e.innerText).trim() === ` + quoted(name) + `))`
-	w.until("a button "+name, find)
-	ask[bool](w, find+".click(), true")
+	w.until("a button "+name, find+".click(), true") // in one step, because a live page may replace the button
 }
 
 // fill types into the field with that label.
 func (w *window) fill(label, value string) {
 	w.t.Helper()
 	find := `[...document.querySelectorAll("input, select, textarea")].find(e => e.type !== "hidden" && (e.getAttribute("aria-label") === ` + quoted(label) + ` || [...(e.labels || [])].some(l => l.innerText.trim() === ` + quoted(label) + `)))`
-	w.until("a field "+label, find)
-	ask[bool](w, `(() => { const e = `+find+`; e.focus(); e.value = `+quoted(value)+`; e.dispatchEvent(new Event("input", {bubbles: true})); e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
+	w.until("a field "+label, `(() => { const e = `+find+`; e.focus(); e.value = `+quoted(value)+`; e.dispatchEvent(new Event("input", {bubbles: true})); e.dispatchEvent(new Event("change", {bubbles: true})); return true })()`)
 }
 
 // signIn is what everybody does first.
