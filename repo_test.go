@@ -151,12 +151,12 @@ func TestImportDiamond(t *testing.T) {
 
 // sharedPackage reports that a file may import a package of the top folder "internal".
 func sharedPackage(pkg string, by source) bool {
-	return pkg == "internal/storetest" || pkg == "internal/errortext" || pkg == "internal/pemfile" || (pkg == "internal/changelog" || pkg == "internal/participant") && inside(by.dir(), "actors", "node")
+	return pkg == "internal/storetest" || pkg == "internal/errortext" || pkg == "internal/pemfile" || inside(pkg, "internal/ports") || (pkg == "internal/changelog" || pkg == "internal/participant") && inside(by.dir(), "actors", "node")
 }
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/storetest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataouttest"}
+	fakes := []string{"dormouse/internal/ports/portstest", "dormouse/internal/storetest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {

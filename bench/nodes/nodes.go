@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dormouse/bench/server"
+	"dormouse/internal/ports"
 )
 
 // Options of Start. Program and Count are needed.
@@ -40,6 +41,8 @@ const Most = 9
 type Nodes struct {
 	list []*server.Process
 	dir  string
+
+	reserved []*ports.Block
 }
 
 // patience is how long a cluster may take until it stands.
@@ -117,7 +120,7 @@ func (n *Nodes) flags(o Options) (all [][]string, err error) {
 	}
 	within := o.Addresses
 	if within == nil {
-		if within, err = addresses(o.Count); err != nil {
+		if within, err = n.reserveAddresses(o.Count); err != nil {
 			return nil, err
 		}
 	}
@@ -164,7 +167,10 @@ func (n *Nodes) CoAP() (list []netip.AddrPort) {
 // Close ends all nodes and removes what they wrote.
 func (n *Nodes) Close() (err error) {
 	for _, p := range n.list {
-		err = errors.Join(err, p.Kill())
+		err = errors.Join(err, p.Kill(), p.Close())
+	}
+	for _, block := range n.reserved {
+		block.Release()
 	}
 	if n.dir == "" {
 		return err

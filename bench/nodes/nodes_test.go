@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"context"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -103,7 +102,8 @@ func TestUnsettled(t *testing.T) {
 // The flags of a cluster: the first node founds it, the others know all others.
 func TestFlags(t *testing.T) {
 	n := &Nodes{dir: t.TempDir()}
-	within, err := addresses(3)
+	defer n.Close()
+	within, err := n.reserveAddresses(3)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,18 +129,6 @@ func TestFlags(t *testing.T) {
 	}
 	if alone, err := n.flags(Options{Count: 1}); err != nil || len(alone) != 1 || len(alone[0]) > 0 {
 		t.Errorf("one alone: %q, %v", alone, err)
-	}
-}
-
-func TestAddresses(t *testing.T) {
-	list, err := addresses(5)
-	if err != nil || len(list) != 5 {
-		t.Fatalf("%v, %v", list, err)
-	}
-	for i, a := range list {
-		if a.Addr() != netip.MustParseAddr("127.0.0.1") || !apart(list[:i], int(a.Port())) {
-			t.Errorf("%v among %v", a, list)
-		}
 	}
 }
 

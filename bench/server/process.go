@@ -2,11 +2,11 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"dormouse/bench/api"
+	"dormouse/internal/ports"
 )
 
 // stopPatience is how long a server may take to end by itself.
@@ -40,6 +41,7 @@ type Options struct {
 // concurrently.
 type Process struct {
 	options   Options
+	reserved  *ports.Block
 	coap      netip.AddrPort
 	coaps     netip.AddrPort
 	api       string // host:port
@@ -56,12 +58,13 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 	p := &Process{options: o, ended: make(chan struct{})}
 	close(p.ended)
 	var err error
-	if err = p.freePorts(); err != nil {
+	if err = p.reservePorts(); err != nil {
 		return nil, err
 	}
 	if o.Data == "" {
 		p.temporary = true
 		if p.options.Data, err = os.MkdirTemp(o.Dir, "dormouse-bench-"); err != nil {
+			p.reserved.Release()
 			return nil, fmt.Errorf("server: making a data directory: %w", err)
 		}
 	}
@@ -71,28 +74,16 @@ func Start(ctx context.Context, o Options) (*Process, error) {
 	return p, nil
 }
 
-// freePorts are ports that nobody has now; somebody else could take them
-// before the server does, which then does not start.
-func (p *Process) freePorts() (err error) {
-	for _, port := range []*netip.AddrPort{&p.coap, &p.coaps} {
-		udp, listenErr := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-		if listenErr != nil {
-			return fmt.Errorf("server: looking for a free port: %w", listenErr)
-		}
-		defer func() { err = errors.Join(err, udp.Close()) }() // at the end: each has another
-		local := udp.LocalAddr().(*net.UDPAddr).AddrPort()
-		*port = netip.AddrPortFrom(local.Addr().Unmap(), local.Port())
+// reservePorts chooses ports that stay free while the server is down.
+func (p *Process) reservePorts() (err error) {
+	if p.reserved, err = ports.Reserve(ports.Loopback); err != nil {
+		return err
 	}
-	tcp, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		return fmt.Errorf("server: looking for a free port: %w", err)
+	address := func(i int) netip.AddrPort {
+		return netip.AddrPortFrom(cmp.Or(p.options.Host, ports.Loopback), p.reserved.Address(i).Port())
 	}
-	p.api = tcp.Addr().String()
-	if host := p.options.Host; host.IsValid() {
-		p.coap, p.coaps = netip.AddrPortFrom(host, p.coap.Port()), netip.AddrPortFrom(host, p.coaps.Port())
-		p.api = netip.AddrPortFrom(host, uint16(tcp.Addr().(*net.TCPAddr).Port)).String()
-	}
-	return tcp.Close()
+	p.coap, p.coaps, p.api = address(0), address(1), address(2).String()
+	return nil
 }
 
 // CoAP is where it serves devices, CoAPS where it does so over DTLS, API the base
@@ -204,6 +195,7 @@ func (p *Process) running() bool {
 // Close stops it and removes what Start made.
 func (p *Process) Close() error {
 	err := p.Stop()
+	p.reserved.Release()
 	if p.temporary {
 		err = errors.Join(err, os.RemoveAll(p.options.Data))
 	}

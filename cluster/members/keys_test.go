@@ -3,23 +3,11 @@ package members
 import (
 	"bytes"
 	"errors"
-	"net"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 )
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
-}
 
 // A stranger asks, is refused, and learns something of it; those asked count it.
 func TestStrangers(t *testing.T) {

@@ -2,7 +2,6 @@ package members
 
 import (
 	"errors"
-	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +10,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/ports/portstest"
 )
 
 func TestThreeNodesMeet(t *testing.T) {
@@ -73,7 +73,7 @@ func TestAloneNodeLeaves(t *testing.T) {
 
 // Whether the death was noticed or not: the old life ends, the next begins.
 func TestNodeComesBack(t *testing.T) {
-	a, b, c := three(t, nil)
+	a, b, c := three(t, func(o *Options) { o.Bind = portstest.Reserve(t).Address(0) })
 	a.forget()
 	o := options("c", b)
 	o.Bind, o.Incarnation = c.Addr(), 2
@@ -239,9 +239,9 @@ func TestJoinGoesOn(t *testing.T) {
 
 // Being found by c does not keep b from looking for a, whom c does not know.
 func TestJoinGoesOnWhenFound(t *testing.T) {
-	a := begin(t, options("a"))
 	o := options("a")
-	o.Bind = a.Addr()
+	o.Bind = portstest.Reserve(t).Address(0)
+	a := begin(t, o)
 	a.kill(t)
 	b := begin(t, options("b", a))
 	c := begin(t, options("c", b))
@@ -255,7 +255,7 @@ func TestJoinGoesOnWhenFound(t *testing.T) {
 // Its own address in the join list is no peer.
 func TestJoinSelf(t *testing.T) {
 	o := options("a")
-	o.Bind = netip.MustParseAddrPort("127.0.0.1:" + freePort(t))
+	o.Bind = portstest.Reserve(t).Address(0)
 	o.Join = []string{o.Bind.String(), "localhost:" + strings.Split(o.Bind.String(), ":")[1]}
 	a := begin(t, o)
 	a.awaitList(t, "a")

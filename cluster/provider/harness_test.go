@@ -12,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/ports/portstest"
 )
 
 const (
@@ -195,20 +196,9 @@ func (w *wire) pass(from, to net.Conn) {
 	w.mu.Unlock()
 }
 
-// freeAddress is where a node listens, behind what it advertises.
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
 // behind makes options of a node that is reached through a wire.
 func behind(t testing.TB, o Options, w *wire) Options {
-	o.Listen, o.Advertise = freeAddress(t), w.address()
+	o.Listen, o.Advertise = portstest.Reserve(t).Address(0).String(), w.address()
 	return o
 }
 

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/netip"
 	"os"
@@ -22,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/internal/ports/portstest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -88,16 +87,13 @@ type mate struct {
 	bootstraps string // and with DTLS
 }
 
-// portsOfMate is how many ports in a row one has.
-const portsOfMate = 6
-
 func (m *mate) address(n uint16) string { return fmt.Sprintf("127.0.0.1:%d", m.port+n) }
 func (m *mate) gossip() string          { return m.address(0) }
 func (m *mate) coap() netip.AddrPort    { return netip.MustParseAddrPort(m.address(4)) }
 
 // newMate makes one that does not run yet.
 func newMate(t *testing.T, name string, flags ...string) *mate {
-	m := &mate{t: t, name: name, binary: os.Args[0], data: filepath.Join(t.TempDir(), "data"), flags: flags, port: freePorts(t), words: &words{}}
+	m := &mate{t: t, name: name, binary: os.Args[0], data: filepath.Join(t.TempDir(), "data"), flags: flags, port: portstest.Reserve(t).Address(0).Port(), words: &words{}}
 	m.api = apptest.NewAPI(m.address(3))
 	t.Cleanup(func() {
 		m.api.Close()
@@ -123,37 +119,6 @@ func keyFile(t *testing.T, of byte) string {
 	check(t, os.WriteFile(name, []byte(keyOf(of)+"\n"), 0o600))
 	return name
 }
-
-// freePorts are below those that the kernel gives to clients, so that no client
-// takes them while a node is down. No two tests get the same.
-func freePorts(t testing.TB) uint16 {
-	t.Helper()
-	for range 1000 {
-		port := 20000 + uint16(rand.IntN(12000/portsOfMate)*portsOfMate)
-		_, taken := portsTaken.LoadOrStore(port, true)
-		free := !taken
-		for p := port; p < port+portsOfMate; p++ {
-			address := fmt.Sprintf("127.0.0.1:%d", p)
-			l, err := net.Listen("tcp4", address)
-			if err == nil {
-				l.Close()
-			}
-			u, err2 := net.ListenPacket("udp4", address)
-			if err2 == nil {
-				u.Close()
-			}
-			free = free && err == nil && err2 == nil
-		}
-		if free {
-			return port
-		}
-	}
-	t.Fatal("there are no free ports")
-	return 0
-}
-
-// portsTaken are those that freePorts gave to a test of this process.
-var portsTaken sync.Map
 
 // start starts the process, and does not wait for anything. Where not alone, it
 // has a cluster address, and joins who is given.

@@ -10,6 +10,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"dormouse/internal/ports/portstest"
 )
 
 // process is a node in a process of its own, which can be killed.
@@ -31,9 +33,9 @@ func (p *process) addresses() []string {
 // standing are free addresses for a node that stops and starts again at them.
 func standing(t testing.TB) (addresses []string) {
 	t.Helper()
-	port := freePorts(t)
-	for n := range uint16(5) {
-		addresses = append(addresses, fmt.Sprintf("127.0.0.1:%d", port+n))
+	block := portstest.Reserve(t)
+	for i := range 5 {
+		addresses = append(addresses, block.Address(i).String())
 	}
 	return addresses
 }

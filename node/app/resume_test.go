@@ -110,10 +110,10 @@ func TestARequestGoesOutAgainFromTheNextLeader(t *testing.T) {
 func TestARequestGoesOutAgainAfterARestart(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	c := settings(t.TempDir())
+	c.CoAP = standing(t)[:1]
 	n := start(t, c, app.Options{})
 	d := newDeaf(t, n.CoAP()[0], "deaf")
 	op, request := d.execute(n)
-	c.CoAP = []string{d.server.String()}
 	check(t, n.Stop())
 	n = start(t, c, app.Options{})
 	d.again(request, n, n, op)

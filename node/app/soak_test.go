@@ -48,6 +48,7 @@ func TestSoak(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d, for %v", seed, duration)
 	c := settings(t.TempDir())
+	c.CoAP = standing(t)[:1]
 	words := new(complaints)
 	n := start(t, c, app.Options{Idle: 200 * time.Millisecond, Logger: slog.New(slog.NewTextHandler(words, &slog.HandlerOptions{Level: slog.LevelError}))})
 	s := newSoak(t, n, seed)
@@ -71,7 +72,6 @@ func TestSoak(t *testing.T) {
 
 	n.api.Close()
 	check(t, n.Stop())
-	c.CoAP = []string{n.CoAP()[0].String()}
 	s.nothingLost(t, start(t, c, app.Options{}))
 }
 

@@ -35,6 +35,7 @@ func (n node) settled(t *testing.T) {
 func TestThreeNodesInOneProcess(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	a := memberOf(t.TempDir(), "a")
+	a.Cluster = standing(t)[0]
 	first := start(t, a, app.Options{})
 	join := first.ClusterAddress().String()
 	nodes := []node{first}
@@ -54,7 +55,6 @@ func TestThreeNodesInOneProcess(t *testing.T) {
 	if _, all := refusals(t, nodes[1].api); len(all.Missing) != 1 || all.Missing[0].Node != "a" || len(all.List) == 0 {
 		t.Errorf("without a node the refusals are %+v", all)
 	}
-	a.Cluster = join
 	nodes[0] = start(t, a, app.Options{})
 	for _, n := range nodes {
 		n.settled(t)

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/ports"
 )
 
 // Peers is a node's place among others. Its methods may be called concurrently.
@@ -25,6 +26,8 @@ type Peers struct {
 	o      Options
 	engine Engine      // set by Start
 	ready  atomic.Bool // it is
+
+	reserved *ports.Block // nil unless Options.Bind left the port open
 
 	ports   members.Ports
 	mesh    *stream.Mesh
@@ -331,5 +334,6 @@ func (p *Peers) Close() error {
 	if p.mesh != nil {
 		faults = append(faults, p.mesh.Close())
 	}
+	p.reserved.Release()
 	return errors.Join(faults...)
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -45,34 +44,6 @@ func newNode(program, dir, address string) node {
 		return &process{program: program, dir: dir, address: address}
 	}
 	return &embedded{dir: dir, address: address, disk: vfs.NewCrashableMem()}
-}
-
-var addressesInUse sync.Map
-
-// reserveAddress finds a free port below those that the kernel hands out, so that a node can
-// come back to it.
-func reserveAddress() (address string, release func(), err error) {
-	for range 1000 {
-		address := fmt.Sprintf("127.0.0.1:%d", 29500+rand.IntN(500))
-		if _, taken := addressesInUse.LoadOrStore(address, true); taken {
-			continue
-		}
-		if isFree(address) {
-			return address, func() { addressesInUse.Delete(address) }, nil
-		}
-		addressesInUse.Delete(address)
-	}
-	return "", nil, errors.New("there is no free port")
-}
-
-func isFree(address string) bool {
-	tcp, err := net.Listen("tcp4", address)
-	if err != nil {
-		return false
-	}
-	defer tcp.Close()
-	udp, err := net.ListenPacket("udp4", address)
-	return err == nil && udp.Close() == nil
 }
 
 // embedded is a node in this process, on a disk that forgets what was not synced.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/ports"
 	"dormouse/node/app/apptest"
 )
 
@@ -61,11 +62,12 @@ func run(program string, steps []step) (err error) {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	address, release, err := reserveAddress()
+	block, err := ports.Reserve(ports.Loopback)
 	if err != nil {
 		return err
 	}
-	defer release()
+	defer block.Release()
+	address := block.Address(0).String()
 	w := &world{
 		model: newModel(), node: newNode(program, dir, address), api: apptest.NewAPI(address),
 		devices: map[*object]*device{}, start: time.Now().Truncate(time.Second).UnixMilli(),

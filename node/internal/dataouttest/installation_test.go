@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/ports/portstest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
@@ -35,7 +36,7 @@ func install(t *testing.T, nodes int, mail config.Mail) *installation {
 		c.Shards, c.Cache, c.LowSpace, c.FullSpace = 8, 8<<20, 2, 1
 		c.OutboundTargets, c.PublicURL, c.Mail = "127.0.0.1", "https://iot.example.com", mail
 		if nodes > 1 {
-			c.Node, c.Cluster, c.SealKey = fmt.Sprint("n", i), "127.0.0.1:0", config.Secret(strings.Repeat("5e", 32))
+			c.Node, c.Cluster, c.SealKey = fmt.Sprint("n", i), portstest.Reserve(t).Address(0).String(), config.Secret(strings.Repeat("5e", 32))
 		}
 		if i > 0 {
 			c.Join = []string{in.settings[0].Cluster}
@@ -51,9 +52,7 @@ func (in *installation) start(i int) {
 	must(in.t, err)
 	in.t.Cleanup(func() { must(in.t, a.Stop()) })
 	must(in.t, a.Start())
-	if in.nodes[i] = a; in.settings[i].Cluster != "" {
-		in.settings[i].Cluster = a.ClusterAddress().String()
-	}
+	in.nodes[i] = a
 	in.use(i)
 	Eventually(in.t, func() error {
 		_, err := in.api.Expect(http.StatusOK, http.MethodGet, "/readyz", "")

@@ -47,9 +47,10 @@ func (k *Kafka) Config() target.Config {
 
 // Start implements Server.
 func (k *Kafka) Start() {
-	cluster, err := kfake.NewCluster(k.options...)
-	must(k.t, err)
-	k.Cluster = cluster
+	Eventually(k.t, func() (err error) { // after Stop, a child process that is starting may still hold the sockets
+		k.Cluster, err = kfake.NewCluster(k.options...)
+		return err
+	})
 }
 
 // Stop implements Server.

@@ -5,12 +5,11 @@ package dataouttest
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"sync"
 	"testing"
 	"time"
 
+	"dormouse/internal/ports/portstest"
 	"dormouse/node/internal/target"
 )
 
@@ -84,24 +83,8 @@ func patient(t testing.TB) context.Context {
 	return ctx
 }
 
-var takenPorts sync.Map
-
-// freePort returns a port below those that the system gives to connections, so that it is still
-// free when its server comes back.
-func freePort(t testing.TB) int {
-	for range 1000 {
-		port := 10000 + rand.N(10000)
-		if _, taken := takenPorts.LoadOrStore(port, true); taken {
-			continue
-		}
-		if l, err := net.Listen("tcp", loopback(port)); err == nil {
-			l.Close()
-			return port
-		}
-	}
-	t.Fatal("no port is free")
-	return 0
-}
+// freePort returns a port that is still free when its server comes back.
+func freePort(t testing.TB) int { return int(portstest.Reserve(t).Address(0).Port()) }
 
 func loopback(port int) string { return fmt.Sprint("127.0.0.1:", port) }
 

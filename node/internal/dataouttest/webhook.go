@@ -52,8 +52,11 @@ func (w *Webhook) Config() target.Config {
 
 // Start implements Server.
 func (w *Webhook) Start() {
-	listener, err := net.Listen("tcp", loopback(w.port))
-	must(w.t, err)
+	var listener net.Listener
+	Eventually(w.t, func() (err error) { // after Stop, a child process that is starting may still hold the socket
+		listener, err = net.Listen("tcp", loopback(w.port))
+		return err
+	})
 	if w.certificates != nil {
 		listener = tls.NewListener(listener, w.certificates.serverTLS(w.t))
 	}
