@@ -46,7 +46,7 @@ func (e *Endpoint) joinCampaign(now time.Time, ev *JoinCampaign, fx *Effects) (c
 		return false, nil
 	}
 	if len(e.parts()) >= participation.MaxParts {
-		return false, fmt.Errorf("%w: The device takes part in %d campaigns already.", ErrStatus, participation.MaxParts)
+		return false, fmt.Errorf("%w: the device takes part in %d campaigns already", ErrStatus, participation.MaxParts)
 	}
 	if ev.Operation != nil {
 		if err := e.admit(now, ev.Operation); err != nil {
@@ -97,7 +97,6 @@ func countUpdates(text string) (updates, lines int) {
 
 func (e *Endpoint) beginAttempt(now time.Time, p *participation.Part, s *Submit, fx *Effects) {
 	op := e.newOperation(now, s, fx)
-	fx.Batch.Put(wire.ClassBulk, append(wire.BulkKey(wire.BulkOperation, e.reg().Tenant, p.Terms.Campaign), wire.OperationKey(op.ID)...), nil)
 	p.Attempt(op.ID, participation.Command{Text: s.Text, Extra: s.Extra, Creator: s.Creator})
 	if !e.awaitsOverdueJob(p) {
 		e.planFirmware(now, op, fx)

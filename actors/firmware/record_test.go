@@ -40,7 +40,7 @@ const goldenResource = "072f332f302f3139"
 
 func TestRecord(t *testing.T) {
 	for field, value := range reflect.ValueOf(*full()).Fields() {
-		if value.IsZero() {
+		if value.IsZero() && field.Name != "cause" { // that lasts for one event
 			t.Errorf("%s has no value here: is it stored?", field.Name)
 		}
 	}

@@ -97,3 +97,21 @@ func TestHours(t *testing.T) {
 		t.Error(hours)
 	}
 }
+
+func TestMissedAt(t *testing.T) {
+	last := time.UnixMilli(1_800_000_000_000)
+	for _, c := range []struct {
+		facts Facts
+		after time.Duration // 0: never
+	}{
+		{Facts{Last: last, Lifetime: time.Hour, Silence: 2 * time.Hour}, 66 * time.Minute},
+		{Facts{Last: last, Lifetime: time.Hour, Silence: 62 * time.Minute}, 62 * time.Minute},
+		{Facts{Last: last, Silence: time.Hour}, time.Hour},
+		{Facts{Last: last}, 0},
+		{Facts{Lifetime: time.Hour}, 0},
+	} {
+		if at := c.facts.MissedAt(); at.IsZero() != (c.after == 0) || c.after != 0 && at.Sub(last) != c.after {
+			t.Errorf("%+v is missed at %v", c.facts, at)
+		}
+	}
+}

@@ -73,6 +73,22 @@ func TestRestoredOperations(t *testing.T) {
 	}
 }
 
+// Its endpoint then reports what the restore has done to its operations.
+func TestRestoredParticipantGetsATimer(t *testing.T) {
+	p := newPair(t)
+	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Campaigns: true}).Append(nil))
+	o := RestoreOptions{Dir: t.TempDir(), Ring: ring, Now: time.Now()}
+	must(Restore(t.Context(), p.backup(t), o))
+	s := must(store.Open(store.Options{Dir: o.Dir, BallastBytes: -1}))
+	defer s.Close()
+	var c endpoint.Contact
+	record, _, err := s.Get(0, wire.ClassContact, deviceKey, nil)
+	check(c.Parse(must(record, err)))
+	if _, armed, err := s.Get(0, wire.ClassTimer, wire.TimerKey(o.Now, device), nil); !armed || c.Timer != o.Now.UnixMilli() {
+		t.Errorf("the contact names the timer %d; it is stored: %t, %v", c.Timer, armed, err)
+	}
+}
+
 // TestDeviceBetweenTwoMoments has a key and a session, but its claim and its signpost were
 // written after the snapshot of their shard.
 func TestDeviceBetweenTwoMoments(t *testing.T) {

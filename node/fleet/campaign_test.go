@@ -1,0 +1,72 @@
+package fleet
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+	"dormouse/node/backend"
+)
+
+func joinCampaign(t *testing.T, f *Fleet, n *node, device ids.Object, campaign int64, text string, check func() error) error {
+	terms := participant.Terms{Campaign: campaign, Kind: participant.Command, Started: time.Now()}
+	return f.JoinCampaign(t.Context(), n.at(n.env.Shards.OfObject(device)), device, &platform.NewOperation{Text: text}, terms, check)
+}
+
+func TestJoinCampaignRefuses(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		device, unwanted := n.device("meter", nil).Object(), errors.New("not wanted")
+		if err := joinCampaign(t, n.Fleet, n, device, 1, "read /3", nil); err == nil {
+			t.Error("it joins below the third format level")
+		}
+		n.env.Level = func() format.Level { return format.Third }
+		for campaign := range int64(n.env.Config.MaxQueued) {
+			if err := joinCampaign(t, n.Fleet, n, device, campaign+1, "read /3", nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for want, got := range map[error]error{
+			backend.ErrNotFound:      joinCampaign(t, n.In("other"), n, device, 9, "read /3", nil),
+			backend.ErrUnprocessable: joinCampaign(t, n.Fleet, n, device, 9, "jump", nil),
+			backend.ErrConflict:      joinCampaign(t, n.Fleet, n, device, 9, "read /3", nil), // its queue is full
+			unwanted:                 joinCampaign(t, n.Fleet, n, device, 9, "read /3", func() error { return unwanted }),
+		} {
+			if !errors.Is(got, want) {
+				t.Errorf("got %v, want %v", got, want)
+			}
+		}
+		at, stop := n.at(n.env.Shards.OfObject(device)), participant.Dismissal{State: participant.Cancelled}
+		for i, f := range []*Fleet{n.In("other"), n.Fleet, n.Fleet} {
+			if takesPart, err := f.DismissFromCampaign(t.Context(), at, device, 1, stop); err != nil || takesPart != (i == 1) {
+				t.Errorf("dismissal %d: takes part %t, %v", i, takesPart, err)
+			}
+		}
+	})
+}
+
+func TestAHeldOperationSaysWhy(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		asks := make(chan endpoint.PermitAsk, 1)
+		n.env.Level, n.env.AskPermit = func() format.Level { return format.Third }, func(ask endpoint.PermitAsk) { asks <- ask }
+		id := n.device("meter", nil)
+		if err := joinCampaign(t, n.Fleet, n, id.Object(), 1, "read /3", nil); err != nil {
+			t.Fatal(err)
+		}
+		const why = "The campaign is paused."
+		if err := n.Post(id, &endpoint.PermitAnswered{PermitAsk: <-asks, Permit: participant.Permit{Wait: time.Minute, Why: why}}); err != nil {
+			t.Fatal(err)
+		}
+		list, err := n.Operations(t.Context(), backend.OperationFilter{}, backend.Page{Size: 5})
+		if err != nil || len(list.Items) != 1 {
+			t.Fatal(list, err)
+		}
+		if w := list.Items[0].Waiting; w == nil || w.Reason != platform.WaitsForCampaign || w.Text != why {
+			t.Errorf("it waits for %+v", w)
+		}
+	})
+}
