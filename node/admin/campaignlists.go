@@ -17,9 +17,6 @@ import (
 	"dormouse/node/table"
 )
 
-// maxCauseBytes bounds the parameter cause. The codes of causes are shorter.
-const maxCauseBytes = 100
-
 var (
 	campaignStateNames = []string{
 		string(campaign.Draft), string(campaign.Scheduled), string(campaign.Running),
@@ -85,8 +82,9 @@ func (p *parameters) campaignDeviceFilter() (f campaign.DeviceFilter) {
 	if wave := int(p.integer("wave", -1, 0, campaign.MaxWaves+1)); wave >= 0 {
 		f.Wave = &wave
 	}
-	if f.Cause = participant.Cause(p.text("cause")); len(f.Cause) > maxCauseBytes {
-		p.fault("cause=%.40s… is no code of a cause", f.Cause)
+	f.Cause = participant.Cause(p.text("cause"))
+	if text, _ := f.Cause.Text(); f.Cause != "" && text == string(f.Cause) { // only an unknown code is its own text
+		p.fault("cause=%.40s is no code such as silent, result-5 or 4.04; the campaign lists its causes", f.Cause)
 	}
 	return f
 }

@@ -170,6 +170,8 @@ func TestCampaignRequestsReachTheServiceOrAreRefused(t *testing.T) {
 		{"GET /1/devices", "", 200, "devices [] any"},
 		{"GET /1/devices?state=FAILED,silent&wave=0&cause=result-5", "", 200, "devices [failed silent] 0 result-5"},
 		{"GET /1/devices?state=watched", "", 400, "none of planned"},
+		{"GET /1/devices?cause=4.04", "", 200, "devices [] any 4.04"},
+		{"GET /1/devices?cause=result5", "", 400, "no code"},
 		{"GET /1/devices?wave=canary", "", 400, "no number"},
 		{"GET /1/devices?wave=1&wave=2", "", 400, "wave"},
 		{"GET /1/devices?status=failed", "", 400, "status"},

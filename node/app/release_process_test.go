@@ -134,6 +134,7 @@ func upgradeFrom(t *testing.T, r release) {
 	for _, m := range []*mate{one, two} {
 		m.refuses("doctor", "NOT CHECKED", "An upgrade is not finished")
 	}
+	one.refuses("campaigns create --firmware meter --version 2.0 --filter *", "cannot run campaigns before its upgrade is finished")
 	refusal := must[apptest.Reply](t)(one.api.Expect(http.StatusConflict, http.MethodPost, "/cluster/format/finalize", ""))
 	if !strings.Contains(string(refusal.Body), "the program of node two "+r.reads()) {
 		t.Errorf("finalize: %s", refusal.Body)

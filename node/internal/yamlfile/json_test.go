@@ -25,6 +25,7 @@ var files = []struct{ file, want, fault string }{
 	{file: "{\"a\": \"Z\xe4hler\"}", fault: "not UTF-8"},
 	{file: "a: 1\n---\na: 2", fault: "second document"},
 	{file: "a:\n\tb: 1", fault: "line 2 is indented with a tab"},
+	{file: "// plan\n{\n\"a\": 1\n}", fault: "line 1 is a comment"},
 	{file: "filter: *", fault: "line 1 has a lone *"},
 	{file: "filter: !old hw:A", fault: "put it in quotes"},
 	{file: "a: &x [*x]", fault: "put it in quotes"},

@@ -43,6 +43,7 @@ var usualMistakes = []struct {
 }{
 	{regexp.MustCompile(`^ *\t\s*\S`), "is indented with a tab: YAML wants spaces"},
 	{regexp.MustCompile("^```"), "is a fence of Markdown: remove it"},
+	{regexp.MustCompile(`^\s*/[/*]`), "is a comment that neither JSON nor YAML knows: remove it"},
 	{regexp.MustCompile(`^[^#]*\x{A0}`), "has a no-break space: type it again"},
 	{regexp.MustCompile(`^[^#"']*: +\*\s*$`), "has a lone *: put it in quotes"},
 	{regexp.MustCompile(`^[a-z-]+(:\S| *=)`), "must be key: value, with a space after the colon"},
