@@ -41,3 +41,11 @@ func TestCampaignTypesHaveTheServersMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestCampaignHasItsOptionalMembers(t *testing.T) {
+	var c client.Campaign
+	err := c.UnmarshalJSON([]byte(`{"nextWave":2,"waitsForPerson":true,"pause":{"kind":"person"},"startTime":"2027-03-01T12:00:00Z"}`))
+	if err != nil || c.NextWave != 2 || !c.WaitsForPerson || c.Pause == nil || c.Started.IsZero() {
+		t.Errorf("%+v, %v", c, err)
+	}
+}

@@ -163,7 +163,7 @@ func decodeObject(text []byte, object any, members *map[string]json.RawMessage) 
 		return err
 	}
 	for field, value := range fields.Fields() {
-		if name := field.Tag.Get("json"); name != "-" && (*members)[name] != nil {
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "-" && (*members)[name] != nil {
 			_ = json.Unmarshal((*members)[name], value.Addr().Interface()) // what does not fit stays empty
 		}
 	}
