@@ -25,6 +25,7 @@ type Device struct {
 	Node                           string // that leads its shard
 	State                          int    // in States
 	Refused                        string // one of Causes, where its last attempt to connect failed
+	Desired                        int    // in DesiredStates
 	Heard                          time.Time
 	Waiting                        int64 // operations that have not ended
 	Battery                        int64 // percent, below 0: not known
@@ -100,6 +101,8 @@ func (v *Value) holds(key Key, d *Device, groups Groups, now time.Time) bool {
 		return !d.Heard.IsZero() && v.Op.allows(cmp.Compare(now.Sub(d.Heard), v.Age))
 	case Refused:
 		return d.Refused != "" && (v.Open || d.Refused == Causes[v.Place])
+	case Desired:
+		return v.Open && d.Desired != 0 || !v.Open && d.Desired == v.Place
 	case Alarm:
 		return d.Alarms&(1<<v.Place) != 0
 	}

@@ -95,7 +95,7 @@ func keyOf(t *token) (Key, *Unknown) {
 
 // examples of each key.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
-	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", sorted: "sort:name"}
+	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", Desired: "desired:drifted", sorted: "sort:name"}
 
 // read is a value as its key takes it, or a sentence that says what is wrong, and what may
 // have been meant.
@@ -123,6 +123,11 @@ func read(key Key, t text) (v Value, suggest, why string) {
 			return v, "", ""
 		}
 		v.Place, suggest, ok = choose(v.Text, Causes[:])
+	case Desired:
+		if v.Open && v.Text == "" && v.Op == Equal {
+			return v, "", ""
+		}
+		v.Place, suggest, ok = choose(v.Text, DesiredStates[:])
 	case Battery, Waiting:
 		n, err := strconv.ParseInt(strings.TrimSuffix(v.Text, "%"), 10, 32)
 		v.Count, ok = n, err == nil

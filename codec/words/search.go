@@ -36,7 +36,7 @@ type Value struct {
 	Op    Op
 	Count int64         // of Battery and Waiting
 	Age   time.Duration // of Seen
-	Place int           // of State in States, of Alarm in Severities, of Refused in Causes
+	Place int           // of State in States, of Alarm in Severities, of Refused in Causes, of Desired in DesiredStates
 }
 
 // Unknown is a word that means nothing here, and was left out.
@@ -65,13 +65,14 @@ const (
 	Alarm
 	Refused
 	Revision // of the hardware
+	Desired  // the state of a kept profile
 	sorted   // sort:name is no condition
 	keys
 )
 
 // names of the keys, as they are typed.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
-	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", sorted: "sort"}
+	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired", sorted: "sort"}
 
 func (k Key) String() string { return names[k] }
 
@@ -94,6 +95,9 @@ var Severities = [...]string{"critical", "major", "minor", "warning"}
 
 // Causes are why a known device can be refused, by the names that refusals have.
 var Causes = [...]string{"wrong_key", "no_key", "plain_coap", "bootstrap_plain", "bootstrap_secure"}
+
+// DesiredStates say how a device stands to the profile that it keeps.
+var DesiredStates = [...]string{"none", "same", "unknown", "drifted", "givenUp"}
 
 // Op compares.
 type Op uint8

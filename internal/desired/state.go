@@ -1,5 +1,7 @@
 package desired
 
+import "dormouse/codec/words"
+
 // State says how a device stands to its profile. The numbers are stored.
 type State uint8
 
@@ -12,10 +14,8 @@ const (
 	GivenUp // it gets no more repairs
 )
 
-var stateNames = [...]string{"none", "same", "unknown", "drifted", "givenUp"}
-
 // String returns the name that the API has for the state.
-func (s State) String() string { return stateNames[s] }
+func (s State) String() string { return words.DesiredStates[s] }
 
 // Valid reports whether a stored number is that of a state.
 func (s State) Valid() bool { return s <= GivenUp }

@@ -33,6 +33,7 @@ import (
 	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/preferences"
 	"dormouse/node/internal/quota"
+	"dormouse/node/internal/revisions"
 	"dormouse/node/internal/servercerts"
 	"dormouse/node/internal/subscriptions"
 	"dormouse/node/internal/trust"
@@ -130,6 +131,7 @@ type App struct {
 	backups     *backup.Service
 	lastBackup  *lastbackup.Service
 	preferences *preferences.Store
+	revisions   *revisions.Store
 	downloads   downloads
 	web         *certs.Web       // nil: HTTP is without TLS
 	front       *dtlsfront.Front // nil: no DTLS listener
@@ -268,6 +270,7 @@ func (a *App) openFleet(Options) error {
 	if err := a.openSubscriptions(); err != nil {
 		return err
 	}
+	a.revisions = &revisions.Store{Group: a.access.System(), Env: a.env}
 	a.services = a.listServices()
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
 	a.door.Open(a.shell, a.services.Methods()...)

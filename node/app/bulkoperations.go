@@ -18,11 +18,13 @@ func (a *App) newBulkOperations() (bulk, campaigns serviceEntry) {
 		Door: a.door, State: a.allShards(), Logger: a.logger,
 		Fleet: func(tenant string) bulkops.Fleet { return a.jobFleet(tenant) },
 		Campaigns: bulkops.CampaignOptions{
-			Fleet:  func(tenant string) bulkops.CampaignFleet { return a.jobFleet(tenant) },
-			Alarms: func(tenant string) bulkops.Alarms { return a.telemetry.In(tenant) },
+			Fleet:    func(tenant string) bulkops.CampaignFleet { return a.jobFleet(tenant) },
+			Alarms:   func(tenant string) bulkops.Alarms { return a.telemetry.In(tenant) },
+			Profiles: a.revisions,
 		},
 	})
 	a.env.AskPermit = s.Campaigns().AskPermit
+	a.revisions.Needed = neededRevisions(s)
 	bulk = serviceEntry{
 		Name: "bulk operations", Methods: s, Run: s.Run, ChangeOwner: s.Campaigns().ChangeOwner,
 		Routes:       admin.BulkOperationRoutes(func(tenant string) backend.BulkOperations { return s.In(actors.Stored(tenant)) }),

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
+	"dormouse/internal/desired"
 	"dormouse/node/backup"
 	"dormouse/node/config"
 	"dormouse/node/internal/datadir"
@@ -112,7 +113,10 @@ func (a *App) environment() (*endpoint.Env, error) {
 		ProtocolsChanged: func(now time.Time) time.Time { return a.protocols.LastChange(now) },
 		Backlog:          func() int { return a.shell.Backlog() },
 		CheckProof:       func(now time.Time, proof []byte) (string, error) { return a.trust.CheckProof(now, proof) },
-		Tracer:           tracer.New(),
+		Revision: func(tenant string, number int64) (desired.Revision, bool, error) {
+			return a.revisions.Get(tenant, number)
+		},
+		Tracer: tracer.New(),
 	}, nil
 }
 

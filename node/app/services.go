@@ -93,6 +93,7 @@ func (a *App) listServices() serviceList {
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
 		bulkOperations, campaigns,
+		a.desiredStateEntry(),
 		a.newObserveNow(),
 		{
 			Name: "imports", Methods: a.connector, Run: a.connector.Run, RemoveTenant: a.connector.Retire,

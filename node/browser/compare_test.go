@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
+	"dormouse/node/backend"
 )
 
 // A setting is copied from a reference device to one that sleeps: it waits, goes out, and the
@@ -96,4 +97,30 @@ func TestProfiles(t *testing.T) {
 	w.press("Delete " + name)
 	w.press("Delete it for good")
 	w.see("No profile is saved yet.")
+}
+
+func TestKeepItSo(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	offset, meter := lwm2m.NewPath(3, 0, 14), n.device(t, "meter")
+	meter.Set(offset, lwm2m.String("Z"))
+	n.store(t, http.MethodPost, backend.ProfilesPath, fields{"name": "East <b>", "values": []fields{{"path": "/3/0/14", "type": "String", "value": "+09:00"}}})
+	page := n.page(t, meter)
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit(page + "/compare")
+	w.press("East <b>")
+	w.press("Keep it so")
+	w.within("desired", "The device keeps the profile East <b>")
+
+	meter.Set(offset, lwm2m.String("Z"))
+	n.carryOut(t, page, "read /3/0")
+	w.within("desired", "It has 1 of 3 strikes")
+	w.visit(page)
+	w.see("has drifted from the profile East <b> in 1 value")
+	w.press("Show the desired state")
+	w.press("Begin anew")
+	w.within("desired", "The device keeps the profile")
+	w.press("Stop keeping")
+	w.see("The device keeps no profile")
 }

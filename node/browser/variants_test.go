@@ -21,6 +21,8 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 	var log struct{ Messages []struct{ ID string } }
 	n.readJSON(t, platform.DeviceAddress(path.Base(device), "messages"), &log)
 	n.store(t, http.MethodPost, backend.ProfilesPath, fields{"name": "Meter, hardware B", "device": townEndpoint(1)})
+	n.store(t, http.MethodPost, backend.ProfilesPath, fields{"name": "Meter, east", "values": []fields{{"path": "/3/0/14", "type": "String", "value": "+09:00"}}})
+	n.store(t, http.MethodPut, platform.DeviceAddress(path.Base(device), "desired"), fields{"profile": "Meter, east", "keep": "report"})
 	keyed := n.keyedDevice(t, "devkit-07")
 	n.knock(t, "devkit-07")
 	n.store(t, http.MethodPost, platform.OperationsPath, fields{"deviceId": path.Base(keyed), "c8y_Command": fields{"text": "read /3/0"}})

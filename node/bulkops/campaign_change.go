@@ -151,13 +151,11 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 	if p.Profile == nil {
 		return c.pin(ctx, p, p.Operation())
 	}
-	if p.Profile.Revision == 0 {
-		profile := *p.Profile
-		if profile.Revision, err = c.s.o.Campaigns.Profiles.Revise(ctx, by, c.s.tenant, profile); err != nil {
-			return nil, err
-		}
-		p.Profile = &profile
+	profile := *p.Profile
+	if profile.Revision, err = c.s.o.Campaigns.Profiles.Revise(ctx, by, c.s.tenant, profile); err != nil {
+		return nil, err
 	}
+	p.Profile = &profile
 	enough := errors.New("the selection can be looked up")
 	if err = (selector{c.s, 1, func([]ids.Object) error { return enough }}).run(ctx, &what); errors.Is(err, enough) {
 		err = nil

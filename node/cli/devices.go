@@ -27,7 +27,7 @@ func declareDevices(p *people) command {
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
 		Long: "DEVICE is an endpoint name or an ID.",
-		Verbs: []command{
+		Verbs: append([]command{
 			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags, Ignores: harmless + " keys",
 				Long: "PATTERN is a part of the endpoint name or the display name. With * for any characters, it must match the whole name."},
 			{Use: "find [WORD...]", Short: "list devices by filter words, in any order and with any columns", Long: deviceSearchHelp, Run: func() error { return search.find(p) }, Flags: search.flags},
@@ -56,7 +56,7 @@ With securityMode=X509, RPK or EST it uses a key pair. @FILE reads a certificate
 			}},
 			{Use: "remove-all FILE", Short: "delete the devices that a CSV file names", Long: "A dash reads standard input.",
 				Run: func() error { return p.sendFile(http.MethodDelete, files{form: "csv"}) }, Ignores: "format=csv json generate update"},
-		},
+		}, desiredVerbs(p)...),
 	}
 }
 

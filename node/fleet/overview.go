@@ -110,7 +110,7 @@ func (s *overviewPart) addClass(class *roster.Class, groups []string, node strin
 	}
 	c := triage.Cohort{Kind: triage.Kind(class.State()), Count: class.Count, Since: apiTime(class.Since())}
 	addTrait := func(key words.Key, value string) {
-		if key != words.State {
+		if key != words.State && key != words.Desired {
 			c.Traits = append(c.Traits, triage.Trait{Word: key.String(), Value: value})
 		}
 	}

@@ -95,8 +95,8 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 	if f.roster == nil {
 		return all, gaps, errors.New("fleet: there is no table of devices")
 	}
-	if s.Needs().Has(words.Revision) { // an older node would look for the word in names
-		if err := format.Require(f.env.FormatLevel(), format.Third, "find devices by hwrev"); err != nil {
+	for _, key := range []words.Key{words.Revision, words.Desired} { // an older node would look for these words in names
+		if err := format.Require(f.env.FormatLevel(), format.Third, "find devices by "+key.String()); err != nil && s.Needs().Has(key) {
 			return all, gaps, err
 		}
 	}

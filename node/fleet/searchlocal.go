@@ -293,7 +293,7 @@ func (l *searcher) fillPage() error {
 // nameFromTable spares the records of a device where only its name is wanted. enough is false if the
 // search depends on its status, which the table may have from a minute ago.
 func (l *searcher) nameFromTable(id ids.Object) (d backend.FoundDevice, enough bool) {
-	byStatus := []words.Key{words.State, words.Waiting, words.Battery, words.Seen, words.Alarm, words.Refused}
+	byStatus := []words.Key{words.State, words.Waiting, words.Battery, words.Seen, words.Alarm, words.Refused, words.Desired}
 	if !l.args.NamesOnly || slices.ContainsFunc(byStatus, l.needs.Has) {
 		return d, false
 	}

@@ -23,13 +23,13 @@ type Classes struct {
 }
 
 type classKey struct {
-	traits uint64 // shared card, state and refusal
+	traits uint64 // shared card, desired state, state and refusal
 	groups uint64 // a hash of their IDs
 }
 
 // Add counts a device.
 func (c *Classes) Add(e *Entry) {
-	key := classKey{traits: uint64(e.row.shared)<<16 | uint64(e.row.state)<<8 | uint64(e.row.refused)}
+	key := classKey{traits: uint64(e.row.shared)<<24 | uint64(e.row.desired)<<16 | uint64(e.row.state)<<8 | uint64(e.row.refused)}
 	c.groups = e.table.groups(e.ID(), c.groups[:0])
 	for _, g := range c.groups {
 		key.groups = (key.groups + uint64(g)) * 0x9e3779b97f4a7c15

@@ -188,6 +188,7 @@ func (e *Entry) Device(needs words.Needs, d *words.Device) {
 	}
 	s := &e.row.status
 	d.State, d.Waiting, d.Battery, d.Alarms = int(s.state), int64(s.waiting), int64(s.battery), s.alarms
+	d.Desired = int(s.desired)
 	if needs.Has(words.Seen) {
 		d.Heard = fromSeconds(s.heard)
 	}
@@ -212,6 +213,9 @@ func (e *Entry) Each(visit func(words.Key, string)) {
 	visit(words.Type, e.kind())
 	if cause := e.Refused(); cause != "" {
 		visit(words.Refused, cause)
+	}
+	if e.row.desired != 0 {
+		visit(words.Desired, words.DesiredStates[e.row.desired])
 	}
 	for key, place := range counted {
 		if place > 0 {

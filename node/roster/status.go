@@ -23,6 +23,7 @@ type status struct {
 	heardMillis        uint16 // within that second
 	waiting            uint16
 	openAlarms         uint16
+	desired            uint8 // in words.DesiredStates
 	outlook            rhythm.Outlook
 	refused            uint8 // 1 + its place in words.Causes; 0: it was not
 	state              uint8 // in rhythm.States
@@ -70,7 +71,7 @@ func (a *account) statusOf(e *Entry, record []byte) (s status, err error) {
 	s = status{
 		heard: seconds(c.LastContact), since: seconds(v.Since), next: seconds(v.Next),
 		waiting: uint16(min(c.Active, math.MaxUint16)), state: uint8(slices.Index(rhythm.States, v.State)), battery: -1,
-		outlook: outlook, refused: a.refusedSince(e.row.id, c.LastContact),
+		outlook: outlook, desired: uint8(c.Desired), refused: a.refusedSince(e.row.id, c.LastContact),
 	}
 	s.heardMillis = uint16(c.LastContact.Nanosecond() / 1e6)
 	if len(c.Data) > 0 {

@@ -16,6 +16,7 @@ import (
 func init() {
 	pages["devices/{id}/compare"] = page{show: showCompare, actions: map[string]formAction{
 		"sync": writeChosenValues, "refresh": refreshComparedValues, "back": cancelOperation, "profile": saveAsProfile, "forget": deleteProfile,
+		"keep": keepProfile,
 	}}
 	deviceTabs.add(menuItem{order: 110, name: "Compare", address: "compare", needs: access.DataRead})
 }

@@ -32,6 +32,7 @@ type deviceHeader struct {
 	Tabs    []deviceTab
 
 	Certificate *sessionCertificate
+	Desired     *desiredView // nil: it keeps no profile
 
 	next                          time.Time // estimated time of the next check-in
 	Suspended                     bool
@@ -64,6 +65,9 @@ func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
 		CanName: v.can(access.InventoryWrite), CanAdmin: v.can(access.DeviceAdmin), CanOperate: v.can(access.OperationCreate),
 	}
 	top.Certificate = v.loadSessionCertificate(d)
+	if top.Desired, err = v.loadDesiredState(d.ID); err != nil {
+		return nil, err
+	}
 	if r.State == "neverSeen" {
 		if top.Status.First, err = v.loadFirstContact(d); err != nil {
 			return nil, err
@@ -75,7 +79,7 @@ func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
 		top.Groups = append(top.Groups, pageLink{p.Object.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
 	}
 	for _, t := range deviceTabs {
-		if !v.can(t.needs) || t.address == "location" && tab != "location" && !d.hasObject("6") && !d.Position.known() {
+		if !v.can(t.needs) || t.address != tab && !top.offers(t.address) {
 			continue
 		}
 		shown := deviceTab{Name: t.name, Part: t.address, Address: deviceAddress(d.ID, t.address), Here: t.address == tab}
@@ -88,6 +92,17 @@ func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
 		top.Tabs = append(top.Tabs, shown)
 	}
 	return top, nil
+}
+
+// offers reports whether a tab has anything to show of the device.
+func (top *deviceHeader) offers(tab string) bool {
+	switch tab {
+	case "location":
+		return top.Device.hasObject("6") || top.Device.Position.known()
+	case "desired":
+		return top.Desired != nil
+	}
+	return true
 }
 
 // device reads a device by its ID. The status is 404 also if the managed object is no LwM2M device.

@@ -11,7 +11,7 @@ import (
 )
 
 // completedKeys lists the filter keys whose values the filter field suggests.
-var completedKeys = []filter.Key{filter.State, filter.Refused, filter.Cell, filter.Group, filter.Firmware, filter.Hardware, filter.Type}
+var completedKeys = []filter.Key{filter.State, filter.Refused, filter.Desired, filter.Cell, filter.Group, filter.Firmware, filter.Hardware, filter.Type}
 
 // maxSuggestedValues limits the suggested values of a key to the most frequent ones.
 const maxSuggestedValues = 8

@@ -30,6 +30,7 @@ var helpTopics = map[string]string{
 	"cluster/{node}/remove":     "cluster#removing-a-node",
 	"cluster/{node}/stop":       "cluster#restarting",
 	"connector":                 "devices#many-devices",
+	"devices/{id}/desired":      "desired-state",
 	"data":                      "many-devices",
 	"devices":                   "web#finding-devices",
 	"devices.csv":               "web#finding-devices",

@@ -1,0 +1,158 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/desired"
+	"dormouse/node/backend"
+)
+
+// KeepingDevices are the devices of one tenant, as far as they keep profiles. node/fleet implements it.
+type KeepingDevices interface {
+	KeepProfile(ctx context.Context, id ids.Object, r desired.Revision, reportOnly bool) error
+	StopKeeping(ctx context.Context, id ids.Object) error
+	DesiredState(ctx context.Context, id ids.Object) (platform.DesiredState, error)
+}
+
+// ProfileRevisions stores the present values of a profile as a revision.
+type ProfileRevisions interface {
+	Current(ctx context.Context, by *access.Principal, tenant, profile string) (desired.Revision, error)
+}
+
+// DesiredStateRoutes serves the desired state of devices. Both arguments name tenants as records do.
+func DesiredStateRoutes(devices func(tenant string) KeepingDevices, revisions ProfileRevisions) RouteSet {
+	return RouteSet{func(s *site) []route { return desiredStates{s, devices, revisions}.routes() }}
+}
+
+// desiredStates has the handlers.
+type desiredStates struct {
+	site      *site
+	devices   func(tenant string) KeepingDevices
+	revisions ProfileRevisions
+}
+
+const keepExample = `{"profile":"meter","keep":true}`
+
+func (d desiredStates) routes() []route {
+	const path = platform.DevicesPath + "/{id}/desired"
+	return inArea("lwm2m", []route{
+		{id: "getDesiredState", method: "GET", path: path, serve: need(access.InventoryRead|access.DataRead, d.get),
+			summary: "Show the profile that a device keeps, with its drift", answer: desiredStateSchema},
+		{id: "keepProfile", method: "PUT", path: path, serve: need(access.OperationCreate|access.DataRead, d.keep),
+			summary: "Have a device keep the present values of a profile; strikes and exemptions end", body: keepRequestSchema,
+			example: keepExample, answer: desiredStateSchema},
+		{id: "stopKeepingProfile", method: "DELETE", path: path, serve: need(access.OperationCreate, d.stop),
+			summary: "End the desired state of a device; its values stay as they are"},
+	})
+}
+
+var (
+	keepSchema        = schemaFromJSON("", `{"enum": [true, "report"], "description": "report: drift is shown, and never repaired."}`)
+	keepRequestSchema = schemaFromJSON("KeepRequest", `{"type": "object", "required": ["profile"], "properties": {
+		"profile": {"type": "string"}, "keep": {}}}`).member("keep", keepSchema)
+	desiredStateSchema = schemaOf[platform.DesiredState]("DesiredState", notes{
+		"nextRepair":   "The earliest time of a repair that is needed. One that is past waits for the device.",
+		"operationId":  "Of the repair that is under way.",
+		"values.state": "missing: the device lacks the instance. exempt: another operation has written another value.",
+		"values.since": "When it got that state.",
+	}).member("keep", keepSchema).enum("state", "same unknown drifted givenUp").enum("values.state", "same unknown drifted missing exempt")
+)
+
+// device finds the device of the path, by its endpoint name or its ID.
+func (d desiredStates) device(r *http.Request) (KeepingDevices, ids.Object, error) {
+	id, err := d.site.deviceCalled(r, r.PathValue("id"))
+	return d.devices(access.Stored(callerOf(r).Tenant)), id, err
+}
+
+func (d desiredStates) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	devices, id, err := d.device(r)
+	if err != nil {
+		return answer{}, err
+	}
+	state, err := devices.DesiredState(r.Context(), id)
+	return jsonAnswer("", state, err)
+}
+
+func (d desiredStates) keep(w http.ResponseWriter, r *http.Request) (answer, error) {
+	profile, keep, err := readKeepRequest(w, r)
+	if err != nil {
+		return answer{}, err
+	}
+	devices, id, err := d.device(r)
+	if err == nil {
+		_, err = d.site.in(r).Object(r.Context(), id) // a wrong ID is to store no revision
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	revision, err := d.revisions.Current(r.Context(), callerOf(r), access.Stored(callerOf(r).Tenant), profile)
+	if err == nil {
+		err = devices.KeepProfile(r.Context(), id, revision, keep.ReportOnly)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	d.audit(r, id, access.Record{Activity: "desiredState.set", After: map[string]any{"profile": profile, "revision": revision.Number, "keep": keep}})
+	state, err := devices.DesiredState(r.Context(), id)
+	return jsonAnswer("", state, err)
+}
+
+func (d desiredStates) stop(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	devices, id, err := d.device(r)
+	if err != nil {
+		return answer{}, err
+	}
+	was, err := devices.DesiredState(r.Context(), id)
+	if err == nil {
+		err = devices.StopKeeping(r.Context(), id)
+	}
+	if err == nil {
+		d.audit(r, id, access.Record{Activity: "desiredState.ended", Before: map[string]any{"profile": was.Profile, "revision": was.Revision}})
+	}
+	return answer{}, err
+}
+
+// audit writes an entry that names the device by its ID. It has no values, which may become secrets.
+func (d desiredStates) audit(r *http.Request, id ids.Object, record access.Record) {
+	record.What = platform.DeviceAddress(id.String(), "desired")
+	d.site.audit(r, record)
+}
+
+// readKeepRequest reads the body of a PUT. It also takes the form that a campaign has for a profile,
+// as the whole body or as its member "profile".
+func readKeepRequest(w http.ResponseWriter, r *http.Request) (profile string, keep platform.Keep, err error) {
+	type named struct {
+		Name string
+		Keep *platform.Keep
+	}
+	var body struct {
+		named
+		Profile json.RawMessage
+	}
+	if err := readStrictJSON(w, r, keepExample, &body); err != nil {
+		return "", keep, err
+	}
+	var inner named
+	if bytes.HasPrefix(body.Profile, []byte("{")) {
+		strict := json.NewDecoder(bytes.NewReader(body.Profile))
+		strict.DisallowUnknownFields()
+		err = strict.Decode(&inner)
+	} else if body.Profile != nil {
+		err = json.Unmarshal(body.Profile, &inner.Name)
+	}
+	switch profile = strings.TrimSpace(inner.Name + body.Name); {
+	case err != nil:
+		return "", keep, backend.Refuse(backend.ErrUnprocessable, "The profile is not given as in %s: %s.", keepExample, explainJSONError(err))
+	case profile == "" || inner.Name != "" && body.Name != "" || inner.Keep != nil && body.Keep != nil:
+		return "", keep, backend.Refuse(backend.ErrUnprocessable, "Name one profile, as in %s.", keepExample)
+	}
+	return profile, *cmp.Or(inner.Keep, body.Keep, &keep), nil
+}

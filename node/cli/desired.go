@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/desired"
+)
+
+// desiredVerbs are the verbs of "dormouse devices" for desired state.
+func desiredVerbs(inv *invocation) []command {
+	var keep platform.Keep
+	var asJSON bool
+	return []command{
+		{Use: "keep DEVICE PROFILE", Short: "have a device keep the values of a profile", Run: func() error { return inv.keepProfile(keep) },
+			Long:  "The server writes what differs, and repairs later drift. Run it again to end strikes and exemptions, or to take the profile's new values.",
+			Flags: func(f *flagSet) { f.BoolVar(&keep.ReportOnly, "report", false, "show drift, and never write") }},
+		{Use: "desired DEVICE", Short: "show the profile that a device keeps, with its drift", Run: func() error { return inv.showDesiredState(asJSON) },
+			Flags: func(f *flagSet) { f.BoolVar(&asJSON, "json", false, "print the answer of the API") }},
+		{Use: "stop-keeping DEVICE", Short: "end the desired state of a device; its values stay", Run: inv.stopKeeping},
+	}
+}
+
+func (inv *invocation) desiredAddress() string {
+	return platform.DeviceAddress(inv.arguments[0], "desired")
+}
+
+func (inv *invocation) keepProfile(keep platform.Keep) error {
+	var s platform.DesiredState
+	if err := inv.ask(http.MethodPut, inv.desiredAddress(), map[string]any{"profile": inv.arguments[1], "keep": keep}, &s); err != nil {
+		return err
+	}
+	return inv.say("%s keeps revision %d of the profile %s.", shown(inv.arguments[0]), s.Revision, shown(s.Profile))
+}
+
+func (inv *invocation) stopKeeping() error {
+	if err := inv.ask(http.MethodDelete, inv.desiredAddress(), nil, nil); err != nil {
+		return err
+	}
+	return inv.say("%s keeps no profile.", shown(inv.arguments[0]))
+}
+
+func (inv *invocation) showDesiredState(asJSON bool) error {
+	body, err := inv.api.do(http.MethodGet, inv.desiredAddress(), nil)
+	if err != nil || asJSON {
+		return inv.printJSON(body, err)
+	}
+	var s platform.DesiredState
+	if err := json.Unmarshal(body, &s); err != nil {
+		return fmt.Errorf("reading the answer: %w", err)
+	}
+	fmt.Fprintf(inv.Out, "Profile %s, revision %d: %s, with %d of %d strikes.\n", shown(s.Profile), s.Revision, s.State, s.Strikes, desired.MaxStrikes)
+	switch {
+	case s.Keep.ReportOnly:
+		fmt.Fprintln(inv.Out, "Drift is shown, and never repaired.")
+	case s.Operation != "":
+		fmt.Fprintf(inv.Out, "Operation %s repairs it.\n", s.Operation)
+	case !s.NextRepair.IsZero():
+		fmt.Fprintf(inv.Out, "It is repaired when it listens, from %s on.\n", s.NextRepair.Format(time.RFC3339))
+	}
+	fmt.Fprintln(inv.Out)
+	out := columns{out: inv.Out}
+	_ = out.row("PATH", "WANTED", "SEEN", "STATE", "SINCE") // only buffered, so it cannot fail
+	for _, v := range s.Values {
+		if err := out.row(v.Path, shown(string(v.Wanted)), orNone(shown(string(v.Seen))), v.State, v.Since.Format(time.RFC3339)); err != nil {
+			return err
+		}
+	}
+	return out.end(nil)
+}

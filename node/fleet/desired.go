@@ -1,0 +1,111 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/compare"
+	"dormouse/codec/ids"
+	"dormouse/codec/link"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/desired"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+type keepArgs struct {
+	ID         ids.Object       `json:"id"`
+	Revision   desired.Revision `json:"revision"`
+	ReportOnly bool             `json:"reportOnly,omitempty"`
+}
+
+func (a keepArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+
+// A repetition could cost the device a further write.
+var keepProfile = owner.NewVoid("keepProfile", owner.Once, (*Fleet).keepProfile)
+
+// KeepProfile binds a device to a revision of a profile. The caller has checked for format level 3.
+func (f *Fleet) KeepProfile(ctx context.Context, id ids.Object, r desired.Revision, reportOnly bool) error {
+	return keepProfile.Do(ctx, f, keepArgs{id, r, reportOnly})
+}
+
+func (f *Fleet) keepProfile(ctx context.Context, at owner.Here, a *keepArgs) error {
+	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event {
+		return &endpoint.KeepProfile{Revision: a.Revision, ReportOnly: a.ReportOnly, Reply: reply}
+	})
+}
+
+var stopKeeping = owner.NewVoid("stopKeeping", owner.Once, (*Fleet).stopKeeping)
+
+// StopKeeping ends the desired state of a device. It returns backend.ErrNotFound if there is none.
+func (f *Fleet) StopKeeping(ctx context.Context, id ids.Object) error {
+	if _, _, err := f.keptProfile(id); err != nil { // so a node of an older release is never asked
+		return err
+	}
+	return stopKeeping.Do(ctx, f, objectArgs{ID: id})
+}
+
+func (f *Fleet) stopKeeping(ctx context.Context, at owner.Here, a *objectArgs) error {
+	return f.tell(ctx, at, a.ID, func(reply func(error)) endpoint.Event { return &endpoint.StopKeeping{Reply: reply} })
+}
+
+// DesiredState shows the profile that a device keeps. It returns backend.ErrNotFound if there is none.
+func (f *Fleet) DesiredState(_ context.Context, id ids.Object) (platform.DesiredState, error) {
+	k, r, err := f.keptProfile(id)
+	if err != nil {
+		return platform.DesiredState{}, err
+	}
+	pace := f.env.Settings().RepairPace()
+	shown := platform.DesiredState{
+		Profile: k.Profile, Revision: k.Revision, Keep: platform.Keep{ReportOnly: k.ReportOnly}, Since: k.Since.UTC(),
+		State: k.State().String(), Strikes: k.Strikes(time.Now(), pace), LastWrite: k.Written.UTC(),
+		Values: []platform.DesiredValue{}, Exempt: []string{},
+	}
+	if k.NeedsRepair() {
+		shown.NextRepair = k.RepairAt(pace).UTC()
+	}
+	if k.Repair != 0 {
+		shown.Operation = k.Repair.String()
+	}
+	definitions := f.env.ModelOf(r.Tenant)
+	for _, s := range k.Settings {
+		p := s.Path()
+		if compare.Excluded(p, definitions) { // it may have become a secret since
+			continue
+		}
+		v := platform.DesiredValue{Path: p.String(), State: s.Status.String(), Since: s.Since.UTC(), Wanted: s.Wanted.JSON(), Seen: s.Seen.JSON()}
+		if d := definitions.Resource(p.Object(), link.VersionOf(p.Object(), r.Objects.Version(p.Object()), r.Version), p.Resource()); d != nil {
+			v.Name, v.Unit = d.Name, d.Units
+		}
+		if shown.Values = append(shown.Values, v); s.Status == desired.Exempt {
+			shown.Exempt = append(shown.Exempt, v.Path)
+		}
+	}
+	return shown, nil
+}
+
+// keptProfile reads the profile that a device keeps, and its registration.
+func (v view) keptProfile(id ids.Object) (*desired.Kept, *endpoint.Registration, error) {
+	r, found, err := v.records(id.Endpoint())
+	if err != nil || !found {
+		return nil, nil, missing(err, found, id)
+	}
+	var record []byte
+	if found = r.contact.Desired != desired.None; found {
+		record, found, err = v.get(v.env.Shards.OfObject(id), wire.ClassDesired, wire.EndpointKey(r.id))
+	}
+	if err == nil && !found {
+		err = backend.Refuse(backend.ErrNotFound, "The device keeps no profile.")
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	k, err := desired.Parse(record)
+	if err != nil {
+		return nil, nil, fmt.Errorf("fleet: device %s: %w", id, err)
+	}
+	return k, r.registration, nil
+}
