@@ -81,6 +81,9 @@ func example(pattern, device string) (string, error) {
 	if strings.Contains(pattern, "{package}") {
 		return ui.Root + "firmware", nil // the pages of a package are among the variants
 	}
+	if strings.Contains(pattern, "{campaign}") {
+		return ui.Root + "firmware/campaigns", nil // and so are those of a campaign
+	}
 	for from, to := range map[string]string{
 		"{$}": "", "{node}": "node-1", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
 		"{page...}": "device-types", "{tag}": "alarm", "{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",

@@ -2,6 +2,7 @@ package browser
 
 import (
 	"encoding/json"
+	"maps"
 	"net/http"
 	"path"
 	"testing"
@@ -29,7 +30,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 	n.store(t, http.MethodPost, platform.TenantsPath, fields{"id": "harbour", "company": "Harbour works"})
 	n.store(t, http.MethodPost, platform.BulkOperationsPath, fields{"filter": "Deich,School,pool,hall", "creationRamp": 3600, "operationPrototype": fields{"c8y_Command": fields{"text": "read /3/0/77"}}})
 	firmware, updating := firmwareVariants(t, n)
-	return addSubscriptionVariants(t, n, device, map[string]string{
+	pages := addSubscriptionVariants(t, n, device, map[string]string{
 		"firmware-package":   firmware,
 		"firmware-delete":    firmware + "/delete",
 		"firmware-update":    updating,
@@ -48,6 +49,8 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"devices-as-json":    "/ui/devices?as=json",
 		"settings-edit":      keyed + "/settings?edit",
 	})
+	maps.Copy(pages, campaignVariants(t, n))
+	return pages
 }
 
 // carryOut waits for the end of a command to the device of a page, and returns its operation.

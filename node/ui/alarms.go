@@ -46,6 +46,7 @@ type alarmRow struct {
 	First, Last    words.Moment
 	MappingAddress string // link to the mapping that the alarm is about
 	MappingLabel   string
+	Campaign       pageLink // link to the campaign whose pause has raised it
 }
 
 // severities holds the look of each alarm severity.
@@ -137,6 +138,7 @@ func alarmSentence(n int, more bool) string {
 // newRow builds the row of an alarm. An alarm about a mapping gets a link to that mapping.
 func (p *alarmsPage) newRow(v *visit, a *alarm) alarmRow {
 	r := newAlarmRow(a, v.clock)
+	r.Campaign = v.pausedCampaignLink(a.Type)
 	if path, is := mappingAlarmPath(a.Type); is && v.can(access.ProtocolRead) {
 		r.MappingAddress, r.MappingLabel = v.mappingLink(path, p.Top.Device)
 	}

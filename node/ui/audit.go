@@ -21,7 +21,7 @@ var auditTopics = []struct{ id, name, activities string }{
 	{"", "All", ""},
 	{"deleted", "Deleted devices", "device.removed,devices.removed,object.removed"},
 	{"devices", "Devices and keys", "device.,devices.,object.,child.,externalId.,credentials.,messages.,trustedCertificate.,certificate,server certificate."},
-	{"operations", "Operations", "operation.,operations.,bulkOperation.,firmware"},
+	{"operations", "Operations", "operation.,operations.,bulkOperation.,campaign.,firmware"},
 	{"people", "People", "user.,token.,session.,tenant."},
 	{"settings", "Settings", "retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option.,device profile."},
 	{"out", "Data out", "subscription.,deadLetters."},

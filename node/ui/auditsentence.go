@@ -157,6 +157,9 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 	if kind == "subscription" {
 		r.rewordSubscription(verb, &line)
 	}
+	if kind == "campaign" {
+		r.rewordCampaign(verb, &line)
+	}
 	if kind == "trustedCertificate" {
 		r.rewordTrustedCA(verb, &line)
 	}

@@ -18,7 +18,7 @@ import (
 func init() {
 	pages["bulk"] = page{show: showBulkList}
 	pages["bulk/{bulk}"] = page{show: showBulk, actions: map[string]formAction{"cancel": changeAction(cancelBulk), "retry": changeAction(retryBulk)}}
-	searchItems.add(menuItem{order: 90, name: "Bulk operations", address: "bulk", needs: access.OperationRead, keywords: "many jobs campaigns"})
+	searchItems.add(menuItem{order: 90, name: "Bulk operations", address: "bulk", needs: access.OperationRead, keywords: "many jobs"})
 }
 
 func bulkAddress(id int64) string { return fmt.Sprint(Root, "bulk/", id) }
@@ -143,6 +143,9 @@ func showBulk(v *visit) (view, error) {
 	b, status := new(platform.BulkOperation), v.URL.Query().Get("status")
 	if err := v.get(bulkPath(v), nil, b); err != nil {
 		return view{}, err
+	}
+	if b.Details.Campaign {
+		return view{redirect: campaignAddress(b.ID)}, nil
 	}
 	devices, pager, err := getPagedList[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
 	p := &bulkPage{bulkRow: newBulkRow(v, b), Source: bulkSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}

@@ -214,6 +214,11 @@ func createdBulkAddress(answer []byte) (string, error) {
 	return bulkAddress(made.ID), err
 }
 
+// packageChoice returns the value by which a form names a version of a package.
+func packageChoice(name string, version *platform.FirmwareVersion) string {
+	return url.Values{"name": {name}, "version": {version.Version}, "url": {version.URL}}.Encode()
+}
+
 // packageOptions returns an option for each version in the firmware repository.
 func (v *visit) packageOptions() (list []inputOption, err error) {
 	repository, err := v.api().FirmwarePackages(v.Context(), "")
@@ -222,7 +227,7 @@ func (v *visit) packageOptions() (list []inputOption, err error) {
 	}
 	for _, p := range repository.Packages {
 		for _, version := range p.Versions {
-			o := inputOption{Value: url.Values{"name": {p.Name}, "version": {version.Version}, "url": {version.URL}}.Encode(), Label: p.Name + " " + version.Version}
+			o := inputOption{Value: packageChoice(p.Name, &version), Label: p.Name + " " + version.Version}
 			if p.DeviceType != "" {
 				o.Label += ", for the type " + p.DeviceType
 			}

@@ -43,6 +43,7 @@ type comparePage struct {
 
 type compareProfile struct {
 	Name, Source, Address string
+	Campaign              string // link to the form that sends it to many devices, or ""
 	Saved                 words.Moment
 }
 
@@ -136,7 +137,8 @@ func (p *comparePage) listReferences(v *visit) error {
 	typed := strings.TrimPrefix(p.With, compare.ProfilePrefix)
 	for _, f := range profiles {
 		if strings.Contains(strings.ToLower(f.Name), strings.ToLower(typed)) {
-			p.Profiles = append(p.Profiles, compareProfile{f.Name, f.Source, "?with=" + url.QueryEscape(compare.ProfilePrefix+f.Name), v.clock.Moment(f.Time)})
+			rollout := v.newCampaignAddress(url.Values{"kind": {"profile"}, "profile": {f.Name}})
+			p.Profiles = append(p.Profiles, compareProfile{f.Name, f.Source, "?with=" + url.QueryEscape(compare.ProfilePrefix+f.Name), rollout, v.clock.Moment(f.Time)})
 		}
 	}
 	found, err := v.findDevices(typed, "", maxSearchHits+1)

@@ -212,7 +212,7 @@ func (p *fleetAlarmsPage) addRows(v *visit) error {
 			continue
 		}
 		row := fleetAlarmRow{newAlarmRow(&a.alarm, v.clock), v.sourceLink(a.Source.ID, a.Source.Name, "alarms")}
-		row.Text = clipText(row.Text, 300)
+		row.Text, row.Campaign = clipText(row.Text, 300), v.pausedCampaignLink(a.Type)
 		if path, is := mappingAlarmPath(a.Type); is && v.can(access.ProtocolRead) && streamOf(v.Request) == nil {
 			if d, err := v.device(a.Source.ID); err == nil {
 				row.MappingAddress, row.MappingLabel = v.mappingLink(path, d)

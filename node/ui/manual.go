@@ -52,6 +52,7 @@ var helpTopics = map[string]string{
 	"e":                         "web#finding-devices",
 	"find":                      "web#finding-devices",
 	"firmware":                  "firmware-packages",
+	"firmware/campaigns":        "web#campaigns",
 	"firmware/new":              "firmware-packages#add-a-package",
 	"help":                      manual.Index,
 	"help/openapi":              "api",

@@ -14,10 +14,11 @@ type menuItem struct {
 	needs   access.Permissions // the item is hidden from users who lack these
 
 	// These are for the main menu.
-	icon    string // of static/icons.svg
-	section string // the item is highlighted on views of this section
-	onPhone bool   // the bar at the bottom of a phone has it
-	gap     bool   // it begins a new group
+	icon    string              // of static/icons.svg
+	section string              // the item is highlighted on views of this section
+	onPhone bool                // the bar at the bottom of a phone has it
+	gap     bool                // it begins a new group
+	count   func(*visit) string // what stands beside the name; may be nil
 
 	keywords string // for searchItems: further words that find the page
 }
@@ -44,13 +45,24 @@ type menuLink struct {
 	Here                bool // the page belongs to its section
 	OnPhone             bool // the bar at the bottom of a phone has it
 	Gap                 bool
+
+	count func(*visit) string
+}
+
+// CountOf returns the count beside an item of the main menu, or "". A stream sends no menu, and so
+// reads none.
+func (f *frame) CountOf(item menuLink) string {
+	if item.count == nil || f.forStream {
+		return ""
+	}
+	return item.count(f.visit)
 }
 
 // menuLinks returns the items of the main menu that the user may open, and highlights one section.
 func menuLinks(v *visit, section string) (list []menuLink) {
 	for _, m := range mainMenu {
 		if v.user != nil && v.can(m.needs) {
-			list = append(list, menuLink{m.name, m.icon, Root + m.address, m.section == section, m.onPhone, m.gap})
+			list = append(list, menuLink{m.name, m.icon, Root + m.address, m.section == section, m.onPhone, m.gap, m.count})
 		}
 	}
 	return list

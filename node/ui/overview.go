@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -33,6 +34,7 @@ type overviewPage struct {
 	Problems, Aside []problemRow
 	UnknownDevices  string // how many unknown devices were refused, "" for none
 	Pinned          pinnedList
+	Campaigns       activeCampaigns
 	CheckIns        checkInChart
 	Only            *onlyDevice // set if the tenant has exactly one device
 	Changes         []changeLine
@@ -102,13 +104,13 @@ func showOverview(v *visit) (view, error) {
 	p.CanAudit, p.CanOperateCluster = v.can(access.AuditRead), v.can(access.PlatformAdmin)
 	p.Pinned = newPinnedList(v)
 	p.readSidebars(v, o.Total == 1 && o.Gaps.None())
-	title := "Overview"
+	title, urgent := "Overview", cmp.Or(p.severeAlarms, p.Campaigns.describeWaiting())
 	if n := countProblemDevices(&o); n > 0 {
 		title = words.Count(n, "device") + oneOrMany(n, " needs", " need") + " attention"
-	} else if p.severeAlarms != "" {
-		title = p.severeAlarms
+	} else if urgent != "" {
+		title = urgent
 	}
-	p.Sentence = headline(&o, p.severeAlarms)
+	p.Sentence = headline(&o, urgent)
 	return view{template: "overview", title: title, section: "overview", data: p}, nil
 }
 
@@ -127,6 +129,7 @@ func (p *overviewPage) readSidebars(v *visit, single bool) {
 		{"The device", single, p.readOnlyDevice},
 		{"The list of refusals", true, p.readUnknownDevices},
 		{"The alarms", v.can(access.DataRead), p.readAlarms},
+		{"The campaigns", true, p.readCampaigns},
 	} {
 		if !side.wanted {
 			continue
@@ -207,6 +210,11 @@ func (p *overviewPage) readUnknownDevices(v *visit) error {
 	if n := int64(len(unknown)); n > 0 {
 		p.UnknownDevices = words.Count(n, "unknown device") + oneOrMany(n, " was", " were") + " refused lately."
 	}
+	return err
+}
+
+func (p *overviewPage) readCampaigns(v *visit) (err error) {
+	p.Campaigns, err = v.activeCampaigns()
 	return err
 }
 

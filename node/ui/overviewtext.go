@@ -65,16 +65,16 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	return p
 }
 
-// headline returns the heading of the overview. Open critical and major alarms replace a sentence that
-// says that all is well, and join any other.
-func headline(o *backend.Overview, severeAlarms string) string {
+// headline returns the heading of the overview. The urgent text is about severe alarms or waiting
+// campaigns. It replaces a sentence that says that all is well, and joins any other.
+func headline(o *backend.Overview, urgent string) string {
 	switch {
-	case severeAlarms == "":
+	case urgent == "":
 		return overviewSentence(o)
 	case countProblemDevices(o) > 0 || !o.Gaps.None():
-		return overviewSentence(o) + ", and " + severeAlarms
+		return overviewSentence(o) + ", and " + urgent
 	}
-	return severeAlarms
+	return urgent
 }
 
 // describeSevereAlarms returns a text such as "6 critical and 2 major alarms are open", or "" if

@@ -22,6 +22,7 @@ type packagePage struct {
 	platform.FirmwarePackage
 	Address                        string
 	Rollout                        string // link to the form that updates many devices, or ""
+	Campaign                       string // link to the form of a campaign for the newest version, or ""
 	Rows                           []versionRow
 	Running                        runningVersions
 	CanAdd, CanChange, CanDownload bool
@@ -54,6 +55,7 @@ func showPackage(v *visit) (view, error) {
 	if v.can(access.OperationCreate) && len(pkg.Versions) > 0 && census.Total > 0 {
 		fitting := firmwareSearch(pkg.DeviceType, "")
 		p.Rollout = Root + "bulk/new?" + url.Values{"kind": {"firmware"}, "q": {fitting.String()}}.Encode()
+		p.Campaign = v.newCampaignAddress(url.Values{"q": {fitting.String()}, "package": {packageChoice(pkg.Name, &pkg.Versions[0])}})
 	}
 	for _, version := range pkg.Versions {
 		row := versionRow{FirmwareVersion: version, Added: v.clock.Moment(version.Created), Source: withoutSecrets(version.URL)}

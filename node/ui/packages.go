@@ -15,7 +15,7 @@ import (
 
 func init() {
 	pages["firmware"] = page{show: showPackages}
-	mainMenu.add(menuItem{order: 50, name: "Firmware", address: "firmware", needs: access.InventoryRead, icon: "firmware", section: "firmware", onPhone: true})
+	mainMenu.add(menuItem{order: 50, name: "Firmware", address: "firmware", needs: access.InventoryRead, icon: "firmware", section: "firmware", onPhone: true, count: countActiveCampaigns})
 }
 
 // packagesPage lists the firmware packages, and the versions that devices run.
@@ -25,6 +25,9 @@ type packagesPage struct {
 	Truncated bool
 	Running   runningVersions
 	CanAdd    bool
+
+	CanSeeCampaigns bool
+	Campaigns       activeCampaigns
 }
 
 type packageRow struct {
@@ -64,6 +67,7 @@ func showPackages(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := packagesPage{Sentence: "No firmware package yet", Truncated: all.Truncated, Running: newRunningVersions(census, ""), CanAdd: v.can(addPackagePermissions)}
+	p.CanSeeCampaigns, p.Campaigns = v.can(access.OperationRead), v.activeCampaignsWithin(sidebarTimeout)
 	var versions int64
 	for _, one := range all.Packages {
 		row := packageRow{FirmwarePackage: one, Address: packageAddress(one.ID)}

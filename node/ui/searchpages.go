@@ -32,6 +32,9 @@ func (v *visit) findPages(typed string) (hits []pageLink) {
 			offer(p.name, Root+p.address, p.keywords)
 		}
 	}
+	for _, c := range v.newestCampaigns() {
+		offer(c.Name+", campaign "+strconv.FormatInt(c.ID, 10), campaignAddress(c.ID), "")
+	}
 	// If the user may not read device types, the search leaves them out.
 	types, _, _ := getListPage[listedType](v, backend.ProtocolsPath, "deviceProtocols", url.Values{"pageSize": {"2000"}})
 	for _, t := range typeRows(types, v.clock) {

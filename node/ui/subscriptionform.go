@@ -6,8 +6,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"dormouse/actors/access"
 	"dormouse/node/client"
@@ -62,22 +60,6 @@ type subscriptionFormPage struct {
 	Unsigned        bool // the test was signed with a secret that the receiver cannot know
 }
 
-// fieldFold is a group of fields that is folded away, unless one has a value or an error.
-type fieldFold struct {
-	Name   string
-	Open   bool
-	Fields []fieldView
-}
-
-// fieldView is a field as the template "subscription-field" shows it.
-type fieldView struct {
-	subscriptionField
-	Name, Value, Problem string
-	Type                 string          // of the HTML input
-	Chosen               map[string]bool // the kinds
-	Removable, Remove    bool            // stored headers can be, and are to be, removed
-}
-
 // madeSubscriptionPage shows a secret that the node has made, once.
 type madeSubscriptionPage struct{ Name, Address, Secret string }
 
@@ -113,8 +95,7 @@ func (d *subscriptionDraft) locateError(e *pageError) (field, problem string) {
 	if e.Status != http.StatusUnprocessableEntity || !slices.Contains(d.fieldNames(), field) {
 		return "", ""
 	}
-	first, size := utf8.DecodeRuneInString(problem)
-	return field, string(unicode.ToUpper(first)) + problem[size:]
+	return field, failureSentence(problem)
 }
 
 // fieldNames lists all fields that the form has.
@@ -177,7 +158,7 @@ func (d *subscriptionDraft) hasSecret(name string) bool {
 // fieldView returns a field with what was typed. That includes a secret that is not saved yet, or
 // "Try it" would lose it. The API never returns a stored one.
 func (d *subscriptionDraft) fieldView(name string) fieldView {
-	f := fieldView{subscriptionField: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
+	f := fieldView{fieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
 	switch {
 	case name == "kinds":
 		f.Options, f.Chosen = kindOptions, map[string]bool{}

@@ -72,27 +72,7 @@ func (f *targetForm) fieldNames() []string {
 	return strings.Fields(f.main + " " + f.tls + " " + f.more + " " + f.commands)
 }
 
-// valueKind is how the text of a field becomes JSON.
-type valueKind int
-
-const (
-	textValue valueKind = iota
-	numberValue
-	switchValue
-	listValue    // a line or a comma separates its texts
-	headersValue // a line "Name: value" for each member
-)
-
-// subscriptionField describes one field of the form of a subscription.
-type subscriptionField struct {
-	Label, Hint, Placeholder string
-	Lines                    bool // it is a text area
-	Options                  []inputOption
-	kind                     valueKind
-	secret                   bool // the API never returns it
-}
-
-var subscriptionFields = map[string]subscriptionField{
+var subscriptionFields = map[string]fieldSpec{
 	"name":      {Label: "Name", Hint: "Letters, digits, dots, hyphens and underscores. It cannot change later."},
 	"kinds":     {Label: "What to send"},
 	"filter":    {Label: "Filter", Lines: true, Placeholder: "endpoint eq 'meter-*'", Hint: "A condition on the message's data, endpoint, deviceId, kind or action. Empty: all pass."},
@@ -135,7 +115,7 @@ var subscriptionFields = map[string]subscriptionField{
 }
 
 // field returns the description of a field, with the words of this type of target.
-func (f *targetForm) field(name string) subscriptionField {
+func (f *targetForm) field(name string) fieldSpec {
 	field := subscriptionFields[name]
 	switch name {
 	case "url":
@@ -186,7 +166,7 @@ func normalizeText(text string) string {
 }
 
 // parse returns the JSON value for a text that is not empty. Its error repeats no secret.
-func (f *subscriptionField) parse(text string) (any, error) {
+func (f *fieldSpec) parse(text string) (any, error) {
 	switch f.kind {
 	case numberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)

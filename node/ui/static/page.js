@@ -77,6 +77,8 @@
       at.innerHTML = parts[id];
       const cookie = at.querySelector("[data-cookie]");
       if (cookie) document.cookie = cookie.getAttribute("data-cookie") || "";
+      const titled = at.querySelector("[data-title]");
+      if (titled) document.title = titled.getAttribute("data-title") + " · dormouse";
       const again = focus && byID(focus);
       if (again) again.focus({ preventScroll: true });
       at.classList.add("fresh");

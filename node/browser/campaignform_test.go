@@ -1,0 +1,80 @@
+package browser
+
+import (
+	"html"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"dormouse/node/internal/campaign"
+)
+
+var fieldIn = regexp.MustCompile(`<input [^>]*?value="([^"]*)"[^>]*? name="([^"]+)"|<input type="hidden" name="([^"]+)" value="([^"]*)"`)
+
+// plainForm is a form of a browser without scripts. It knows only its input elements.
+type plainForm struct {
+	t       *testing.T
+	r       *plainReader
+	address string
+	values  url.Values
+}
+
+func (f *plainForm) read(page string) {
+	for _, found := range fieldIn.FindAllStringSubmatch(page, -1) {
+		if !strings.Contains(found[0], `type="checkbox"`) {
+			f.values.Set(found[2]+found[3], html.UnescapeString(found[1]+found[4]))
+		}
+	}
+}
+
+// press posts the form. The answer must have the status and the text.
+func (f *plainForm) press(do string, status int, text string) (page string) {
+	f.t.Helper()
+	f.values.Set("do", do)
+	a, err := f.r.PostForm(f.r.base+f.address, f.values)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	defer a.Body.Close()
+	body, err := io.ReadAll(a.Body)
+	if page = string(body); err != nil || a.StatusCode != status || !strings.Contains(html.UnescapeString(page), text) {
+		f.t.Fatalf("%s: %s, %v; want %d with %q:\n%s", do, a.Status, err, status, text, page)
+	}
+	return page
+}
+
+// Without scripts, the form marks a wrong field, starts only what was previewed and confirmed, and
+// makes one campaign of a double click.
+func TestCampaignFormWithoutScripts(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	ticked := "&device=" + n.absentDevice(t, "pump-1") + "&device=" + n.absentDevice(t, "pump-2")
+	f := &plainForm{t, reader(t, n), "/ui/firmware/campaigns/new?kind=command" + ticked, url.Values{}}
+	f.read(f.r.text(t, f.address))
+	f.press("preview", http.StatusUnprocessableEntity, "See the field “Commands, a line each”")
+
+	f.values.Set("operationPrototype", "execute /3/0/4")
+	f.values.Set("requires", "batery:>30")
+	page := f.press("preview", http.StatusUnprocessableEntity, "See the field “Requirements”")
+	if !strings.Contains(page, `name="requires" aria-describedby="say-requires" aria-invalid="true"`) || !strings.Contains(page, "execute /3/0/4</textarea>") {
+		t.Errorf("the field is not marked, or the command is lost:\n%s", page)
+	}
+
+	f.values.Set("requires", "")
+	f.read(f.press("preview", http.StatusOK, "2 of 2 devices would get it"))
+	f.press("start", http.StatusUnprocessableEntity, "Type the number of devices, 2, to confirm.")
+	f.values.Set("confirm", "2")
+	f.values.Set("operationPrototype", "execute /3/0/5")
+	f.read(f.press("start", http.StatusConflict, "you have changed the plan since its preview"))
+	f.values.Set("confirm", "2")
+	f.press("start", http.StatusOK, "The plan")
+	f.press("start", http.StatusOK, "The plan")
+
+	var list struct{ Campaigns []campaign.Campaign }
+	if n.readJSON(t, campaign.Path, &list); len(list.Campaigns) != 1 || list.Campaigns[0].State == campaign.Draft || !strings.Contains(string(list.Campaigns[0].Prototype), "/3/0/5") {
+		t.Errorf("%+v", list.Campaigns)
+	}
+}

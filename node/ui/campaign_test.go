@@ -1,0 +1,103 @@
+package ui
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/internal/participant"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/ui/words"
+)
+
+var campaignClock = words.Clock{Now: time.Date(2027, 3, 1, 14, 0, 0, 0, time.UTC)}
+
+// Each campaign has the heading and the buttons that suit its state. The main button has a star.
+func TestCampaignHeadlineAndButtons(t *testing.T) {
+	type c = campaign.Campaign
+	hardwareC := campaign.CauseCount{Cause: "result-5", Count: 4, Bad: true, Shared: &campaign.Shared{Word: "hw", Value: "C", Filter: "hw:C", Count: 4, Of: 4}}
+	paused := func(kind campaign.PauseKind, excluded []string, causes ...campaign.CauseCount) c {
+		return c{State: campaign.Paused, Pause: &campaign.Pause{Kind: kind, By: "north/ann", Wave: 2}, Exclusions: excluded, Causes: causes}
+	}
+	counts := campaign.Counts{Total: 10, Succeeded: 6, Failed: 1, Cancelled: 3}
+	const stop = "Stop for good…; "
+	for _, test := range []struct {
+		c
+		headline, buttons string
+	}{
+		{c{State: campaign.Draft}, "M is a draft", "Remove…; Preview and start…*"},
+		{c{State: campaign.Scheduled, Plan: campaign.Plan{Start: campaignClock.Now.Add(time.Hour)}}, "M starts 1 Mar 2027, 15:00", stop + "Pause"},
+		{c{State: campaign.Running, Selecting: true}, "M is looking up its devices", stop + "Pause"},
+		{c{State: campaign.Running, NextWave: 1, Counts: campaign.Counts{Total: 5, Succeeded: 1, Silent: 1, Planned: 3}}, "M is running: 1 of 5 devices updated, 1 silent", stop + "Open wave 1 now…; Pause"},
+		{c{State: campaign.Running, NextWave: 1, WaitsForPerson: true}, "M waits for you to open wave 1", stop + "Pause; Open wave 1*"},
+		{paused(campaign.ByPerson, nil, hardwareC), "M was paused by ann", stop + "Go on*"},
+		{paused(campaign.ByRestore, nil), "M is paused, because a backup was restored", stop + "Go on*"},
+		{paused(campaign.ByStopRule, nil, hardwareC), "M paused itself: wave 2 fails on hardware C", stop + "Go on with all; Go on without hardware C*"},
+		{paused(campaign.ByStopRule, []string{"hw:C"}, hardwareC), "M paused itself: too many devices fail in wave 2", stop + "Go on anyway"},
+		{paused(campaign.ByStopRule, nil, campaign.CauseCount{Count: 40, Bad: true}, hardwareC), "M paused itself: too many devices fail in wave 2", stop + "Go on anyway"},
+		{c{State: campaign.Stopping, Outcome: campaign.Stopped, Counts: counts}, "M is stopping: 6 of 10 devices updated, 1 failed, 3 taken out", ""},
+		{c{State: campaign.Ended, Outcome: campaign.Stopped, Counts: counts}, "M was stopped: 6 of 10 devices updated, 1 failed, 3 taken out", "Remove…; Try the failed ones again"},
+		{c{State: campaign.Ended, Outcome: campaign.Completed}, "M is done: no device", "Remove…"},
+	} {
+		test.Name, test.Kind = "M", participant.Firmware
+		var buttons []string
+		for _, b := range campaignButtons(&test.c, campaignClock.Now) {
+			buttons = append(buttons, b.Label+map[string]string{"main": "*"}[b.Style])
+		}
+		headline := campaignHeadline(&visit{clock: campaignClock, user: &access.Principal{Tenant: "north"}}, &test.c)
+		if got := strings.Join(buttons, "; "); headline != test.headline || got != test.buttons {
+			t.Errorf("got  %s [%s]\nwant %s [%s]", headline, got, test.headline, test.buttons)
+		}
+	}
+}
+
+// Each state is in one figure, whose link names it. So the figures add up.
+func TestCountGroupsHoldEachStateOnce(t *testing.T) {
+	n := campaign.Counts{Planned: 1, Asleep: 2, Running: 4, Silent: 8, Succeeded: 16, Failed: 32, Skipped: 64, Cancelled: 128, Removed: 256, Total: 511}
+	var sum int64
+	for _, g := range countGroups {
+		var linked int64
+		for _, name := range g.states {
+			linked += 1 << slices.Index(participant.StateNames[:], name)
+			if participantStates[name].Icon == "" {
+				t.Errorf("%s has no look", name)
+			}
+		}
+		if sum += g.count(&n); linked != g.count(&n) {
+			t.Errorf("%s counts %b, and links to %b", g.Word, g.count(&n), linked)
+		}
+	}
+	if sum != n.Total {
+		t.Errorf("the figures add up to %d of %d", sum, n.Total)
+	}
+}
+
+func TestOneFailureInAMillionIsVisible(t *testing.T) {
+	bar := campaignBar(&campaign.Counts{Total: 1_000_000, Succeeded: 999_999, Failed: 1})
+	percent := func(text string) float64 { f, _ := strconv.ParseFloat(strings.TrimSuffix(text, "%"), 64); return f }
+	if len(bar) != 2 || percent(bar[1].Width) < 0.5 || percent(bar[1].X)+percent(bar[1].Width) > 100.01 {
+		t.Errorf("%v", bar)
+	}
+}
+
+func TestForecastChart(t *testing.T) {
+	at := func(hours int, devices int64) campaign.ForecastPoint {
+		return campaign.ForecastPoint{Time: campaignClock.Now.Add(time.Duration(hours) * time.Hour), Devices: devices}
+	}
+	ch := newForecastChart(&campaign.Forecast{Points: []campaign.ForecastPoint{at(0, 0), at(1, 50), at(2, 50), at(4, 200)}}, 200, campaignClock)
+	if want := "M0 100.0H0V100.0H227V75.0H455V75.0H909V0.0H1000"; ch.Line != want {
+		t.Errorf("line %s, want %s", ch.Line, want)
+	}
+	if got, want := fmt.Sprint(ch.Rows), "[{1 Mar 2027, 14:00 0} {1 Mar 2027, 15:00 50} {1 Mar 2027, 18:00 200}]"; got != want {
+		t.Errorf("rows %s, want %s", got, want)
+	}
+	for _, points := range [][]campaign.ForecastPoint{nil, {at(0, 1)}, {at(0, 1), at(0, 2)}} {
+		if ch := newForecastChart(&campaign.Forecast{Points: points}, 2, campaignClock); ch.Line != "" {
+			t.Errorf("%v gives the line %s", points, ch.Line)
+		}
+	}
+}

@@ -1,0 +1,290 @@
+package ui
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/hazard"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	const below = "firmware/campaigns/{campaign}/"
+	pages[below+"start"] = page{show: confirmCampaignStart, actions: map[string]formAction{"start": startDraft}}
+	pages[below+"next"] = page{show: confirmNextWave, actions: map[string]formAction{"confirm": openNextWave}}
+	pages[below+"stop"] = page{show: confirmCampaignStop, actions: map[string]formAction{"confirm": campaignAction("stop")}}
+	pages[below+"remove"] = page{show: confirmCampaignRemoval, actions: map[string]formAction{"confirm": removeCampaign}}
+	pages[below+"exclude"] = page{show: showExclusionForm, actions: map[string]formAction{"exclude": changeAction(excludeFromCampaign)}}
+}
+
+// campaignButton is a link to a page that asks first, or else posts the action Do.
+type campaignButton struct {
+	Label, Style string
+	Address, Do  string
+	Inputs       []input // hidden ones
+}
+
+// campaignButtons returns the buttons that suit the state of a campaign, the main one last. The
+// time at which the page was loaded makes the key against a double click.
+func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignButton) {
+	link := func(label, style, below string) {
+		list = append(list, campaignButton{Label: label, Style: style, Address: campaignAddress(c.ID) + below})
+	}
+	post := func(label, style, do string, inputs ...input) {
+		list = append(list, campaignButton{Label: label, Style: style, Do: do, Inputs: inputs})
+	}
+	switch c.State {
+	case campaign.Draft:
+		link("Remove…", "danger", "/remove")
+		link("Preview and start…", "main", "/start")
+	case campaign.Scheduled, campaign.Running:
+		link("Stop for good…", "danger", "/stop")
+		if c.NextWave > 0 && !c.WaitsForPerson && c.State == campaign.Running {
+			link("Open "+waveName(c.NextWave)+" now…", "", fmt.Sprint("/next?wave=", c.NextWave))
+		}
+		post("Pause", "", "pause")
+		if c.NextWave > 0 && c.WaitsForPerson {
+			post("Open "+waveName(c.NextWave), "main", "next", hiddenInput("wave", strconv.Itoa(c.NextWave)))
+		}
+	case campaign.Paused:
+		link("Stop for good…", "danger", "/stop")
+		seen := hiddenInput("pause", pauseStamp(c))
+		switch cause := suspectCause(c); {
+		case c.Pause == nil || c.Pause.Kind == campaign.ByPerson || c.Pause.Kind == campaign.ByRestore:
+			post("Go on", "main", "resume", seen)
+		case cause == nil: // nothing speaks for going on, so it is no main button
+			post("Go on anyway", "", "resume", seen)
+		default:
+			post("Go on with all", "", "resume", seen)
+			post("Go on without "+traitName(cause.Shared), "main", "resume", seen, hiddenInput("without", cause.Shared.Filter))
+		}
+	case campaign.Ended:
+		link("Remove…", "danger", "/remove")
+		if c.Counts.Failed > 0 {
+			post("Try the failed ones again", "", "retry", hiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
+		}
+	}
+	return list
+}
+
+// pauseStamp identifies the pause of a campaign. It is "" for none.
+func pauseStamp(c *campaign.Campaign) string {
+	if c.State != campaign.Paused || c.Pause == nil {
+		return ""
+	}
+	return strconv.FormatInt(c.Pause.Time.UnixMilli(), 10)
+}
+
+func (v *visit) campaignPageAddress() string {
+	return campaignsAddress + strings.TrimPrefix(campaignPath(v), campaign.Path)
+}
+
+// campaignAction returns the action that posts a verb without a body, and leads to the campaign.
+func campaignAction(verb string) formAction {
+	return func(v *visit) (string, error) {
+		return v.campaignPageAddress(), v.do(http.MethodPost, campaignPath(v)+"/"+verb, nil, nil)
+	}
+}
+
+// resumeCampaign ends the pause that the user has seen. It first excludes the devices that the field
+// "without" names, so that none of them gets a permit.
+func resumeCampaign(v *visit) (string, error) {
+	c, err := v.campaign()
+	if err != nil {
+		return "", err
+	}
+	if now := pauseStamp(c); now != "" && now != v.formText("pause") {
+		return "", &pageError{Status: http.StatusConflict, Message: "Nothing was changed: the campaign has paused again since you saw it. Read why first."}
+	}
+	if without := v.formText("without"); without != "" {
+		if err := v.do(http.MethodPost, campaignPath(v)+"/exclude", map[string]string{"filter": without}, nil); err != nil {
+			return "", err
+		}
+	}
+	return campaignAction("resume")(v)
+}
+
+// openNextWave opens the wave that the form or the URL names. It is no error if that wave is open
+// already, as after a double click.
+func openNextWave(v *visit) (string, error) {
+	wave, err := strconv.Atoi(v.FormValue("wave"))
+	if err != nil {
+		return "", invalidInput("The form names no wave.")
+	}
+	err = v.do(http.MethodPost, campaignPath(v)+"/next", map[string]int{"wave": wave}, nil)
+	if err != nil && asPageError(err).Status == http.StatusConflict {
+		if c, _ := v.campaign(); wave > 0 && wave < len(c.Progress) && c.Progress[wave].State != campaign.WaveClosed {
+			err = nil
+		}
+	}
+	return v.campaignPageAddress(), err
+}
+
+// retryCampaign makes a draft for the devices that have failed, and leads to it.
+var retryCampaign = changeAction(func(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodPost, path: campaignPath(v) + "/retry", onAnswer: createdCampaignAddress}, nil
+})
+
+func createdCampaignAddress(answer []byte) (string, error) {
+	var made struct{ ID int64 }
+	err := json.Unmarshal(answer, &made)
+	return campaignAddress(made.ID), err
+}
+
+func removeCampaign(v *visit) (string, error) {
+	if err := v.do(http.MethodDelete, campaignPath(v), nil, nil); err != nil && !isNotFound(err) {
+		return "", err
+	}
+	return campaignsAddress, nil
+}
+
+// confirmOnCampaign returns a page that asks before an action on the campaign of the URL.
+func confirmOnCampaign(ask func(*visit, *campaign.Campaign) confirmation) func(*visit) (view, error) {
+	return func(v *visit) (view, error) {
+		c, err := v.campaign()
+		if err != nil {
+			return view{}, err
+		}
+		asked := ask(v, c)
+		asked.Back = pageLink{c.Name, campaignAddress(c.ID)}
+		return v.confirmationView(access.OperationCreate, "firmware", asked)
+	}
+}
+
+var confirmCampaignStop = confirmOnCampaign(func(v *visit, c *campaign.Campaign) confirmation {
+	asked := confirmation{
+		Question: "Stop " + c.Name + " for good?", Button: "Stop for good", Command: v.cliCommand(fmt.Sprint("campaigns stop ", c.ID)),
+		Effect: "This cancels it for up to " + words.Count(c.Counts.Planned+underWayGroup.count(&c.Counts), "device") +
+			". Devices that were told to install finish whatever you press. A pause can be taken back, and this cannot.",
+	}
+	if c.State == campaign.Draft || c.State == campaign.Stopping || c.State == campaign.Ended {
+		asked.Obstacle = "It is not running."
+	}
+	return asked
+})
+
+var confirmCampaignRemoval = confirmOnCampaign(func(v *visit, c *campaign.Campaign) confirmation {
+	asked := confirmation{
+		Question: "Remove " + c.Name + "?", Button: "Remove the campaign", Command: v.cliCommand(fmt.Sprint("campaigns remove ", c.ID)),
+		Effect: "This deletes its plan and its results. Devices keep what they have. It cannot be undone.",
+	}
+	if c.State != campaign.Draft && c.State != campaign.Ended {
+		asked.Obstacle = "Only a draft or a campaign that has ended can be removed. Stop it first."
+	}
+	return asked
+})
+
+var confirmNextWave = confirmOnCampaign(func(v *visit, c *campaign.Campaign) confirmation {
+	wave := c.NextWave
+	if wave < 1 || wave >= len(c.Progress) || v.URL.Query().Get("wave") != strconv.Itoa(wave) {
+		return confirmation{Question: "Open a wave of " + c.Name + "?", Obstacle: "That wave is not the next one. The page of the campaign shows where it stands."}
+	}
+	return confirmation{
+		Question: "Open " + waveName(wave) + " of " + c.Name + " now?", Button: "Open " + waveName(wave),
+		Effect:  strings.TrimSpace(c.Progress[wave-1].Waits + " If you open it now, up to " + words.Count(c.Progress[wave].Counts.Planned, "more device") + " begin without that proof."),
+		Command: v.curlCommand(http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
+	}
+})
+
+// campaignStepPage is a form about one campaign, with a preview if it starts a draft.
+type campaignStepPage struct {
+	Back            pageLink
+	Heading, Effect string
+	Form            *changeForm // nil if the state of the campaign does not allow it
+	Preview         *campaignPreview
+}
+
+// confirmCampaignStart shows what a draft would do now, and asks before it starts it.
+func confirmCampaignStart(v *visit) (view, error) {
+	v.setRefreshPause(maxRefreshPause) // it has no live part
+	c, err := v.campaignToChange()
+	if err != nil || c.State != campaign.Draft {
+		return view{redirect: campaignAddress(c.ID)}, err
+	}
+	p := campaignStepPage{Back: pageLink{c.Name, campaignAddress(c.ID)}, Heading: "Start " + c.Name + "?", Effect: "It sends " + describePlanChange(&c.Plan) + ". " + describeWaves(&c.Plan)}
+	var preview campaign.Preview
+	if streamOf(v.Request) == nil {
+		if err := v.do(http.MethodPost, campaign.Path+"/preview", c.Plan, &preview); err != nil {
+			return view{}, err
+		}
+	}
+	p.Preview, p.Form = newCampaignPreview(&preview, v.clock), v.newChangeForm("start", "Start", "main", startInputs(&c.Plan, preview.Fit)...)
+	return view{template: "campaign-step", title: p.Heading, section: "firmware", data: p}, nil
+}
+
+// campaignToChange reads the campaign of the URL, for a user who may change it.
+func (v *visit) campaignToChange() (*campaign.Campaign, error) {
+	c, err := v.campaign()
+	if err == nil {
+		err = v.user.Must(access.OperationCreate)
+	}
+	return c, err
+}
+
+// planWarning returns the warnings about the hazardous commands of a plan, or "".
+func planWarning(p *campaign.Plan) string {
+	if len(p.Prototype) == 0 {
+		return ""
+	}
+	operation, _ := platform.ParsePrototype(p.Prototype) // the API has checked it
+	return clipText(strings.Join(hazard.Warnings(operation.Text, hazard.Unknown), " "), 500)
+}
+
+// startInputs returns the fields that checkStart reads. The user must type the number of devices if
+// it is large, or if a command is hazardous.
+func startInputs(p *campaign.Plan, devices int64) []input {
+	warning := planWarning(p)
+	if warning == "" {
+		return confirmInputs(devices)
+	}
+	hint := warning + " Type " + words.Number(devices) + " to confirm."
+	return []input{hiddenInput("count", strconv.FormatInt(devices, 10)), {Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: hint}}
+}
+
+// checkStart returns an error unless the user has typed what startInputs asks for.
+func checkStart(v *visit, p *campaign.Plan) error {
+	warning := planWarning(p)
+	shown, err := v.formNumber("count", "count")
+	if err != nil || v.wantsCommand() || warning == "" && shown < minCountToConfirm {
+		return err
+	}
+	if typed, err := v.formNumber("confirm", ""); err != nil || typed != shown {
+		return invalidInput("Nothing was started. %s", strings.TrimSpace(warning+" Type the number of devices, "+words.Number(shown)+", to confirm."))
+	}
+	return nil
+}
+
+var startDraft = changeAction(func(v *visit) (apiChange, error) {
+	c, err := v.campaign()
+	if err == nil {
+		err = checkStart(v, &c.Plan)
+	}
+	return apiChange{method: http.MethodPost, path: campaignPath(v) + "/start", next: v.campaignPageAddress()}, err
+})
+
+func showExclusionForm(v *visit) (view, error) {
+	v.setRefreshPause(maxRefreshPause) // it has no live part
+	c, err := v.campaignToChange()
+	if err != nil {
+		return view{}, err
+	}
+	p := campaignStepPage{
+		Back: pageLink{c.Name, campaignAddress(c.ID)}, Heading: "Exclude devices from " + c.Name,
+		Effect: "They are taken out for good, in all waves. One that was told to install goes on to its verdict. A paused campaign stays paused.",
+		Form: v.newChangeForm("exclude", "Exclude them", "main", input{
+			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"), Hint: "Words as in the list of devices, such as hw:C or cell:31007.",
+		}),
+	}
+	return view{template: "campaign-step", title: p.Heading, section: "firmware", data: p}, nil
+}
+
+func excludeFromCampaign(v *visit) (apiChange, error) {
+	return apiChange{method: http.MethodPost, path: campaignPath(v) + "/exclude", body: map[string]any{"filter": v.formText("filter")}, next: v.campaignPageAddress()}, nil
+}

@@ -1,0 +1,88 @@
+package ui
+
+import (
+	"fmt"
+
+	"dormouse/node/internal/campaign"
+	"dormouse/node/ui/chart"
+	"dormouse/node/ui/words"
+)
+
+// forecastChart shows how many devices will have the change, over time.
+type forecastChart struct {
+	Text       string
+	Line, Area string // SVG paths; "" if there is nothing to draw
+	Y          []string
+	Hours      timeAxis
+	Rows       []forecastRow
+}
+
+type forecastRow struct{ Time, Devices string }
+
+// newForecastChart draws a forecast as a share of the devices that can get the change. It returns
+// nil for no forecast.
+func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *forecastChart {
+	if f == nil {
+		return nil
+	}
+	ch := &forecastChart{Text: f.Text, Y: []string{formatPercent(100), formatPercent(50), "0"}}
+	if len(f.Points) < 2 || devices == 0 {
+		return ch
+	}
+	span := timeRange{From: f.Points[0].Time, To: f.Points[len(f.Points)-1].Time}
+	if !span.To.After(span.From) {
+		return ch
+	}
+	span.To = span.To.Add(span.To.Sub(span.From) / 10) // so the last step is not on the edge
+	y := func(p campaign.ForecastPoint) float64 {
+		return chart.Height * (1 - min(1, float64(p.Devices)/float64(devices)))
+	}
+	ch.Line = fmt.Sprintf("M0 %.1f", y(f.Points[0]))
+	for _, p := range f.Points { // in steps, because nothing happens while a wave soaks
+		ch.Line += fmt.Sprintf("H%.0fV%.1f", chart.Window{From: span.From, To: span.To}.X(p.Time), y(p))
+		row := forecastRow{clock.Stamp(p.Time), words.Number(p.Devices)}
+		if last := len(ch.Rows) - 1; last >= 0 && ch.Rows[last].Time == row.Time {
+			ch.Rows[last] = row
+		} else if last < 0 || ch.Rows[last].Devices != row.Devices {
+			ch.Rows = append(ch.Rows, row)
+		}
+	}
+	ch.Line, ch.Hours = fmt.Sprint(ch.Line, "H", chart.Width), newTimeAxis(span, clock)
+	ch.Area = fmt.Sprintf("%sV%dH0z", ch.Line, chart.Height)
+	return ch
+}
+
+// campaignPreview says what a plan would do.
+type campaignPreview struct {
+	Sentence  string
+	Parts     []bulkReason // the devices that would not get it
+	Warnings  []string
+	Waves     []bulkReason
+	Forecast  *forecastChart
+	Estimated bool
+}
+
+func newCampaignPreview(p *campaign.Preview, clock words.Clock) *campaignPreview {
+	about := ""
+	if p.Estimated {
+		about = "About "
+	}
+	shown := &campaignPreview{
+		Sentence: about + words.Number(p.Fit) + " of " + words.Count(p.Total, "device") + " would get it",
+		Warnings: p.Warnings, Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock), Estimated: p.Estimated,
+	}
+	if p.Already > 0 {
+		shown.Parts = append(shown.Parts, bulkReason{words.Number(p.Already), oneOrMany(p.Already, "Has", "Have") + " it already"})
+	}
+	for _, unfit := range p.Unfit {
+		shown.Parts = append(shown.Parts, bulkReason{words.Number(unfit.Count), unfit.Reason})
+	}
+	for wave, n := range p.Waves {
+		if wave > 0 && wave <= len(p.Plan.Waves) {
+			shown.Waves = append(shown.Waves, bulkReason{words.Number(n), fmt.Sprintf("Wave %d: %s", wave, describeWave(p.Plan.Waves[wave-1]))})
+		} else if n > 0 {
+			shown.Waves = append(shown.Waves, bulkReason{words.Number(n), "Canary"})
+		}
+	}
+	return shown
+}

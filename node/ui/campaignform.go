@@ -1,0 +1,316 @@
+package ui
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/compare"
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+	"dormouse/node/backend"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/ui/words"
+)
+
+func init() {
+	pages["firmware/campaigns/new"] = page{show: showCampaignForm, actions: map[string]formAction{
+		"preview": func(*visit) (string, error) { return "", errShowFormAgain }, "save": saveCampaign, "start": startNewCampaign,
+	}}
+	pages["firmware/campaigns/{campaign}/edit"] = page{show: showCampaignForm, actions: map[string]formAction{"save": saveCampaign}}
+}
+
+// campaignKinds are the tabs of the form, each with the fields that name its change.
+var campaignKinds = []struct {
+	kind         participant.Kind
+	name, fields string
+	needs        access.Permissions
+}{
+	{participant.Firmware, "Firmware", "firmware", 0},
+	{participant.Command, "Command", "operationPrototype", 0},
+	{participant.Profile, "Profile", "profile.name profile.keep", access.DataRead},
+}
+
+// campaignDraft is a plan in its form: what the form was filled with, and what the user has typed.
+type campaignDraft struct {
+	stored       *campaign.Campaign // nil for a new one
+	kind         int                // of campaignKinds, for a new one
+	ticked       []string           // the IDs of devices that were chosen one by one
+	main, names  []string           // the fields outside the folds, and all fields
+	shown, typed url.Values
+	zone         *time.Location
+}
+
+// campaignDraft reads the campaign of the URL, or begins a new one from the URL's parameters.
+func (v *visit) campaignDraft() (d *campaignDraft, err error) {
+	d = &campaignDraft{zone: zoneOf(v.clock), main: []string{"requires", "name", "note"}}
+	plan, params := campaign.DefaultPlan(), v.URL.Query()
+	if v.PathValue("campaign") != "" {
+		if d.stored, err = v.campaignToChange(); err != nil {
+			return nil, err
+		}
+		plan = d.stored.Plan
+	} else if err := v.user.Must(createCampaignPermissions); err != nil {
+		return nil, err
+	} else {
+		d.readNew(params)
+	}
+	d.names = slices.Clone(d.main)
+	for _, fold := range campaignFolds {
+		d.names = append(d.names, strings.Fields(fold.fields)...)
+	}
+	if d.started() {
+		d.names = slices.DeleteFunc(d.names, func(name string) bool { return !isRuleField(name) })
+	}
+	if v.Method == http.MethodPost {
+		d.typed = v.PostForm
+		d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // without it, each field counts as changed
+		return d, nil
+	}
+	d.shown = planTexts(plan, d.names, d.zone)
+	d.shown.Del("targets.dynamic")
+	d.typed = maps.Clone(d.shown)
+	if d.stored == nil {
+		d.typed.Set("firmware", params.Get("package"))
+		d.typed.Set("profile.name", params.Get("profile"))
+		if filter, err := bulkFilter(v); err != nil { // the preview will say what is wrong
+			d.typed.Set("targets.filter", params.Get("q"))
+		} else if filter != platform.AllDevices {
+			d.typed.Set("targets.filter", filter)
+		}
+	}
+	return d, nil
+}
+
+func (d *campaignDraft) started() bool { return d.stored != nil && d.stored.State != campaign.Draft }
+
+// readNew chooses the fields that say what a new campaign sends, and to which devices.
+func (d *campaignDraft) readNew(params url.Values) {
+	for i, k := range campaignKinds {
+		if string(k.kind) == params.Get("kind") {
+			d.kind = i
+		}
+	}
+	first := strings.Fields(campaignKinds[d.kind].fields)
+	if d.ticked = params["device"]; len(d.ticked) == 0 {
+		first = append(first, "targets.filter", "targets.dynamic")
+	}
+	d.main = append(first, d.main...)
+}
+
+// body returns the plan of a new campaign for the API, or the changes of a stored one.
+func (d *campaignDraft) body() (map[string]any, error) {
+	body, err := planChanges(d.names, d.shown, d.typed, d.zone)
+	switch {
+	case err != nil || d.stored != nil:
+		return body, err
+	case normalizeText(d.typed.Get(d.main[0])) == "":
+		return nil, invalidInput("%s: say what the devices get.", d.main[0])
+	case len(d.ticked) > 0:
+		setMember(body, "targets.deviceIds", d.ticked)
+	case normalizeText(d.typed.Get("targets.filter")) == "":
+		setMember(body, "targets.filter", platform.AllDevices)
+	}
+	return body, nil
+}
+
+// postedPlan returns the draft of a posted form, and its body for the API.
+func (v *visit) postedPlan() (*campaignDraft, map[string]any, error) {
+	d, err := v.campaignDraft()
+	if err != nil {
+		return nil, nil, err
+	}
+	body, err := d.body()
+	return d, body, err
+}
+
+// digestOf identifies a plan.
+func digestOf(body map[string]any) string {
+	sum := sha256.Sum256([]byte(readableJSON(body)))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// saveCampaign makes a draft, or changes a campaign.
+func saveCampaign(v *visit) (string, error) {
+	d, body, err := v.postedPlan()
+	if err != nil {
+		return "", err
+	}
+	change := apiChange{method: http.MethodPut, path: campaignPath(v), body: body, onAnswer: createdCampaignAddress}
+	if d.stored == nil {
+		change.method, change.path = http.MethodPost, campaign.Path
+		v.PostForm.Set("once", v.formText("form")+digestOf(body)) // after Back, another plan makes another campaign
+	}
+	return changeAction(func(*visit) (apiChange, error) { return change, nil })(v)
+}
+
+// startNewCampaign makes a draft and starts it, if the user has seen the preview of exactly this plan.
+// Both steps can be repeated, so a double click makes one campaign.
+func startNewCampaign(v *visit) (string, error) {
+	_, body, err := v.postedPlan()
+	if err != nil {
+		return "", err
+	}
+	plan, err := campaign.ParsePlan([]byte(readableJSON(body)))
+	if err != nil {
+		return "", err
+	}
+	if digestOf(body) != v.formText("previewed") {
+		return "", &pageError{Status: http.StatusConflict, Message: "Nothing was started: you have changed the plan since its preview. Look at the new one, and start again."}
+	}
+	if err := checkStart(v, &plan); err != nil {
+		return "", err
+	}
+	address, err := saveCampaign(v)
+	if err != nil {
+		return "", err
+	}
+	if err := v.do(http.MethodPost, campaign.Path+strings.TrimPrefix(address, campaignsAddress)+"/start", nil, nil); err != nil {
+		refusal := *asPageError(err)
+		refusal.Message = "The campaign is saved, and its start has failed. " + refusal.Message
+		return "", &refusal
+	}
+	return address, nil
+}
+
+// campaignFormPage is the form that makes or changes a campaign.
+type campaignFormPage struct {
+	Heading, Effect string
+	Back            *pageLink // nil for a new one
+	Kinds           []tab
+	Lacks           *missingChoice
+	Ticked          string
+	Hidden          []input
+	Main            []fieldView
+	Folds           []fieldFold
+	Preview         *campaignPreview
+	Confirm         []fieldView
+}
+
+// missingChoice says that there is nothing to send yet, and where to get it.
+type missingChoice struct {
+	Text string
+	pageLink
+}
+
+// showCampaignForm shows the form. For a posted new plan it adds the preview.
+func showCampaignForm(v *visit) (view, error) {
+	v.setRefreshPause(maxRefreshPause) // it has no live part
+	d, err := v.campaignDraft()
+	if err != nil {
+		return view{}, err
+	}
+	p := &campaignFormPage{Hidden: []input{hiddenInput("shown", d.shown.Encode()), hiddenInput("form", cmp.Or(v.formText("form"), idempotencyInput().Value))}}
+	plan := new(campaign.DefaultPlan())
+	var choices []inputOption
+	if d.stored != nil {
+		plan, p.Heading, p.Back = &d.stored.Plan, "Change "+d.stored.Name, &pageLink{d.stored.Name, campaignAddress(d.stored.ID)}
+		p.Effect = "It sends " + describePlanChange(plan) + ". An empty field takes the default."
+	} else if choices, err = p.offerChanges(v, d); err != nil {
+		return view{}, err
+	} else if v.Method == http.MethodPost {
+		plan = p.addPreview(v, d)
+	}
+	p.addFields(v, d, choices, plan)
+	return view{template: "campaign-form", title: p.Heading, section: "firmware", data: p}, nil
+}
+
+// offerChanges fills in the head of the form for a new campaign. It returns the packages or profiles
+// to choose from.
+func (p *campaignFormPage) offerChanges(v *visit, d *campaignDraft) (choices []inputOption, err error) {
+	p.Heading, p.Effect = "New campaign", "A few devices get it first. Waves follow, and it pauses itself when devices fail or fall silent."
+	for i, k := range campaignKinds {
+		if v.can(k.needs) {
+			p.Kinds = append(p.Kinds, tab{Name: k.name, Address: v.addressWith("kind", string(k.kind)), Here: i == d.kind})
+		}
+	}
+	if n := int64(len(d.ticked)); n > 0 {
+		p.Ticked = "It is for the " + words.Count(n, "device") + " that you have selected."
+	}
+	var lacks missingChoice
+	switch campaignKinds[d.kind].kind {
+	case participant.Command:
+		return nil, nil
+	case participant.Firmware:
+		lacks = missingChoice{"There is no firmware package yet.", pageLink{"Upload one", Root + "firmware"}}
+		choices, err = v.packageOptions()
+	case participant.Profile:
+		lacks = missingChoice{"There is no profile yet. The tab Compare of a device saves one.", pageLink{"Choose a device", Root + "devices"}}
+		var profiles []compare.Profile
+		profiles, _, err = getListPage[compare.Profile](v, backend.ProfilesPath, "profiles", url.Values{"pageSize": {"100"}})
+		for _, profile := range profiles {
+			choices = append(choices, inputOption{Value: profile.Name, Label: profile.Name})
+		}
+	}
+	if len(choices) == 0 {
+		p.Lacks = &lacks
+	}
+	return append([]inputOption{{Label: "Choose one"}}, choices...), err
+}
+
+// addPreview asks the API what the posted plan would do, and returns the plan with its defaults. A
+// refusal becomes the error of the form, and the plan is nil then.
+func (p *campaignFormPage) addPreview(v *visit, d *campaignDraft) *campaign.Plan {
+	var preview campaign.Preview
+	body, err := d.body()
+	if err == nil {
+		err = v.do(http.MethodPost, campaign.Path+"/preview", body, &preview)
+	}
+	if err != nil {
+		v.formError = cmp.Or(v.formError, asPageError(err))
+		return nil
+	}
+	p.Preview, p.Hidden = newCampaignPreview(&preview, v.clock), append(p.Hidden, hiddenInput("previewed", digestOf(body)))
+	for _, in := range startInputs(&preview.Plan, preview.Fit) {
+		if in.Type == "hidden" {
+			p.Hidden = append(p.Hidden, in)
+		} else {
+			p.Confirm = append(p.Confirm, fieldView{fieldSpec: fieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type})
+		}
+	}
+	return &preview.Plan
+}
+
+// addFields adds the fields with what was typed, and moves the error of the form to its field. The folds
+// sum up the plan, unless that is nil.
+func (p *campaignFormPage) addFields(v *visit, d *campaignDraft, choices []inputOption, plan *campaign.Plan) {
+	var wrong, problem string
+	if v.formError != nil {
+		wrong, problem = locatePlanError(d.names, v.formError)
+	}
+	if wrong != "" {
+		v.formError = &pageError{Status: v.formError.Status, Message: "Nothing was saved. See the field “" + campaignFields[wrong].Label + "”."}
+	}
+	views := func(names []string) (list []fieldView) {
+		for _, name := range names {
+			f := fieldView{fieldSpec: campaignFields[name], Name: name, Value: d.typed.Get(name)}
+			f.Type = map[valueKind]string{switchValue: "checkbox", numberValue: "number", timeValue: "datetime-local"}[f.kind]
+			if f.Type = cmp.Or(f.Type, "text"); name == wrong {
+				f.Problem = problem
+			}
+			if slices.Contains(d.names, name) {
+				list = append(list, f)
+			}
+		}
+		return list
+	}
+	p.Main = views(d.main)
+	p.Main[0].Options = choices
+	for _, fold := range campaignFolds {
+		f := fieldFold{Name: fold.name, Fields: views(strings.Fields(fold.fields))}
+		f.Open = d.started() || slices.Contains(strings.Fields(fold.fields), wrong)
+		if plan != nil {
+			f.Summary = fold.describe(plan)
+		}
+		if f.Fields != nil {
+			p.Folds = append(p.Folds, f)
+		}
+	}
+}

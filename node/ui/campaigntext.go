@@ -1,0 +1,253 @@
+package ui
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/ui/words"
+)
+
+// needsPerson reports whether a campaign goes on only when somebody acts.
+func needsPerson(c *campaign.Campaign) bool {
+	return c.State == campaign.Paused || c.State == campaign.Running && c.WaitsForPerson
+}
+
+// campaignState returns the look of the state of a campaign.
+func campaignState(c *campaign.Campaign) state {
+	switch {
+	case c.State == campaign.Draft:
+		return state{Icon: "s-never", Kind: "idle", Word: "Draft"}
+	case c.State == campaign.Scheduled:
+		return state{Icon: "s-wait", Kind: "sleep", Word: "Scheduled"}
+	case c.State == campaign.Paused:
+		return state{Icon: "s-late", Kind: "late", Word: "Paused"}
+	case needsPerson(c):
+		return state{Icon: "s-held", Kind: "late", Word: "Waits for you"}
+	case c.State == campaign.Running:
+		return state{Icon: "s-sent", Kind: "ok", Word: "Running"}
+	case c.State == campaign.Stopping:
+		return state{Icon: "s-left", Kind: "idle", Word: "Stopping"}
+	case c.Outcome == campaign.Completed && c.Counts.Failed > 0:
+		return state{Icon: "s-unknown", Kind: "late", Word: "Done, with failures"}
+	case c.Outcome == campaign.Completed:
+		return state{Icon: "s-done", Kind: "ok", Word: "Done"}
+	case c.Outcome == campaign.Broken:
+		return state{Icon: "s-failed", Kind: "bad", Word: "Failed"}
+	}
+	return state{Icon: "s-left", Kind: "idle", Word: "Stopped"}
+}
+
+// campaignHeadline says where a campaign stands, and why.
+func campaignHeadline(v *visit, c *campaign.Campaign) string {
+	switch {
+	case c.State == campaign.Draft:
+		return c.Name + " is a draft"
+	case c.State == campaign.Paused && c.Pause != nil:
+		return pauseHeadline(c, v.shortActor(c.Pause.By))
+	case c.State == campaign.Scheduled && c.Start.After(v.clock.Now):
+		return c.Name + " starts " + v.clock.Stamp(c.Start)
+	case c.State == campaign.Stopping:
+		return c.Name + " is stopping: " + campaignSum(c)
+	case c.Outcome == campaign.Completed:
+		return c.Name + " is done: " + campaignSum(c)
+	case c.Outcome == campaign.OutOfTime:
+		return c.Name + " ran out of time: " + campaignSum(c)
+	case c.Outcome == campaign.Broken:
+		return c.Name + " could not look up its devices"
+	case c.Outcome == campaign.Stopped:
+		return c.Name + " was stopped: " + campaignSum(c)
+	case c.Selecting || c.State == campaign.Scheduled:
+		return c.Name + " is looking up its devices"
+	case needsPerson(c):
+		return c.Name + " waits for you to open " + waveName(c.NextWave)
+	}
+	return c.Name + " is running: " + campaignSum(c)
+}
+
+func pauseHeadline(c *campaign.Campaign, person string) string {
+	itself := c.Name + " paused itself: "
+	switch c.Pause.Kind {
+	case campaign.ByPerson:
+		return c.Name + " was paused by " + person
+	case campaign.ByRestore:
+		return c.Name + " is paused, because a backup was restored"
+	case campaign.ByNetwork:
+		return itself + "downloads break off in " + waveName(c.Pause.Wave)
+	case campaign.ByUnheard:
+		return itself + "too many devices have not come back"
+	}
+	if cause := suspectCause(c); cause != nil {
+		return itself + waveName(c.Pause.Wave) + " fails on " + traitName(cause.Shared)
+	}
+	return itself + "too many devices fail in " + waveName(c.Pause.Wave)
+}
+
+// campaignDetail returns the text below the headline. That of the API would repeat the headline, and
+// has its times in UTC.
+func campaignDetail(c *campaign.Campaign, clock words.Clock) string {
+	switch cause := suspectCause(c); {
+	case c.State == campaign.Paused && c.Pause != nil && c.Pause.Kind == campaign.ByStopRule && cause != nil:
+		return fmt.Sprintf("%s: %s. %s No other device is told to install.", cause.Text, words.Count(cause.Count, "device"), describeShared(cause))
+	case c.State == campaign.Paused && c.Pause != nil:
+		return cmp.Or(c.Pause.Reason, "No device is told to install until somebody lets it go on.")
+	case c.State == campaign.Draft || c.State == campaign.Scheduled:
+		return "It will send " + describePlanChange(&c.Plan) + ". No device is changed before its start."
+	case c.State == campaign.Ended && c.Outcome != campaign.Broken:
+		return "It sent " + describePlanChange(&c.Plan) + ", and ended " + clock.Stamp(c.Ended) + "."
+	}
+	return c.Text
+}
+
+// suspectCause returns the commonest cause of bad devices that no exclusion explains yet, if its
+// devices share a trait. Otherwise it returns nil: to exclude the trait of a rarer cause would not
+// help.
+func suspectCause(c *campaign.Campaign) *campaign.CauseCount {
+	for i, cause := range c.Causes {
+		switch {
+		case !cause.Bad, cause.Shared != nil && slices.Contains(c.Exclusions, cause.Shared.Filter):
+		case cause.Shared != nil:
+			return &c.Causes[i]
+		default:
+			return nil
+		}
+	}
+	return nil
+}
+
+// traitName returns a text such as "hardware C".
+func traitName(s *campaign.Shared) string {
+	if s.Word == "hwrev" {
+		return "hardware revision " + s.Value
+	}
+	return strings.ToLower(cmp.Or(traitLabels[s.Word].name, s.Word)) + " " + s.Value
+}
+
+// describeShared says how many devices of a cause have the trait.
+func describeShared(cause *campaign.CauseCount) string {
+	s := cause.Shared
+	switch {
+	case s == nil:
+		return ""
+	case s.Of < cause.Count:
+		return fmt.Sprintf("%s of a sample of %s have %s.", words.Number(s.Count), words.Number(s.Of), traitName(s))
+	case s.Count == s.Of:
+		return fmt.Sprintf("All %s have %s.", words.Number(s.Count), traitName(s))
+	}
+	return fmt.Sprintf("%s of them have %s.", words.Number(s.Count), traitName(s))
+}
+
+// waveName returns the name of a wave inside a sentence.
+func waveName(wave int) string {
+	if wave == 0 {
+		return "the canary"
+	}
+	return "wave " + strconv.Itoa(wave)
+}
+
+// successWord is what pages call a device that has succeeded.
+func successWord(kind participant.Kind) string {
+	if kind == participant.Firmware {
+		return "Updated"
+	}
+	return "Succeeded"
+}
+
+// campaignSum sums up the counts of a campaign.
+func campaignSum(c *campaign.Campaign) string {
+	n := &c.Counts
+	if n.Total == 0 {
+		return "no device"
+	}
+	text := words.Number(n.Succeeded) + " of " + words.Count(n.Total, "device") + " " + strings.ToLower(successWord(c.Kind))
+	for _, g := range countGroups {
+		if count := g.count(n); count > 0 && g.inSum {
+			text += ", " + words.Number(count) + " " + strings.ToLower(g.Word)
+		}
+	}
+	return text
+}
+
+// describePlanChange says what a plan does to its devices.
+func describePlanChange(p *campaign.Plan) string {
+	switch {
+	case p.Firmware != nil:
+		return strings.Join(strings.Fields("firmware "+p.Firmware.Name+" "+p.Firmware.Version), " ")
+	case p.Profile != nil:
+		return "profile " + p.Profile.Name + [...]string{"", ", kept", ", drift reported"}[p.Profile.Keep]
+	}
+	return clipText((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
+}
+
+// formatPercent formats a share without needless digits.
+func formatPercent(percent float64) string {
+	return strconv.FormatFloat(percent, 'f', -1, 64) + "\u00a0%"
+}
+
+// describeWave says which devices a wave after the canary takes.
+func describeWave(w campaign.Wave) string {
+	switch {
+	case w.Filter != "":
+		return w.Filter
+	case w.Percent >= 100:
+		return "the rest"
+	}
+	return "up to " + formatPercent(w.Percent)
+}
+
+func describeWaves(p *campaign.Plan) string {
+	parts := []string{"Canary of 1\u00a0%"}
+	if size := p.Canary.Devices; size != nil && *size == 0 {
+		parts[0] = "No canary"
+	} else if size != nil {
+		parts[0] = "Canary of " + strconv.Itoa(*size)
+	}
+	for _, w := range p.Waves {
+		parts = append(parts, describeWave(w))
+	}
+	text := strings.Join(parts, ", then ") + "."
+	if size := p.Canary.Devices; p.Canary.Gate == campaign.Manual && (size == nil || *size > 0) {
+		text += " A person opens wave 1."
+	}
+	if p.Watch > 0 {
+		text += " A success is watched for " + words.Duration(time.Duration(p.Watch)) + "."
+	}
+	if p.Soak > 0 {
+		text += " A wave soaks for " + words.Duration(time.Duration(p.Soak)) + "."
+	}
+	return text
+}
+
+func describeStopRule(p *campaign.Plan) string {
+	return fmt.Sprintf("It pauses at %s plus %s of a wave.", words.Count(p.Stop.Least, "bad device"), formatPercent(p.Stop.Percent))
+}
+
+func describeLimits(p *campaign.Plan) string {
+	l := &p.Limits
+	text := words.Count(l.StartsPerMinute, "start") + " a minute, " + words.Number(l.Running) + " at once"
+	if l.PerCell > 0 {
+		text += ", " + words.Number(l.PerCell) + " in a radio cell"
+	}
+	if l.BytesPerSecond > 0 {
+		text += ", " + words.Bytes(l.BytesPerSecond) + " a second"
+	}
+	return text + ", " + words.Number(l.Unheard) + " unheard."
+}
+
+func describeWindow(p *campaign.Plan) string {
+	w := p.Window
+	if w == nil {
+		return "At any hour."
+	}
+	what := "Installs"
+	if w.Covers == campaign.CoversAll {
+		what = "Downloads and installs"
+	}
+	return fmt.Sprintf("%s from %s to %s, in the device's zone or else %s.", what, w.From, w.To, w.Zone)
+}
