@@ -120,6 +120,7 @@ func TestCampaignWalk(t *testing.T) {
 	}
 	n := start(t, acceptUnknown, noProbation)
 	w := open(t, n, desktop)
+	w.colours("light") // also ends the transitions, in which axe-core would judge mixed colours
 	w.signIn("admin", apptest.AdminPassword)
 	w.press("Firmware")
 	w.press("Campaigns")

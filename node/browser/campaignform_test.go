@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 )
 
@@ -77,4 +78,19 @@ func TestCampaignFormWithoutScripts(t *testing.T) {
 	if n.readJSON(t, campaign.Path, &list); len(list.Campaigns) != 1 || list.Campaigns[0].State == campaign.Draft || !strings.Contains(string(list.Campaigns[0].Prototype), "/3/0/5") {
 		t.Errorf("%+v", list.Campaigns)
 	}
+}
+
+// A profile leads to the form, which saves a draft that keeps it.
+func TestCampaignFormForProfile(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	page := n.meter(t, 1, "Town hall")
+	n.store(t, http.MethodPost, backend.ProfilesPath, fields{"name": "Meter, B", "device": townEndpoint(1)})
+	f := &plainForm{t, reader(t, n), "/ui/firmware/campaigns/new?kind=profile&profile=Meter%2C+B", url.Values{"profile.name": {"Meter, B"}, "profile.keep": {"true"}}}
+	if !strings.Contains(html.UnescapeString(f.r.text(t, page+"/compare")), f.address) {
+		t.Errorf("the profile has no link to %s", f.address)
+	}
+	f.read(f.r.text(t, f.address))
+	f.read(f.press("preview", http.StatusOK, "of 1 device would get it"))
+	f.press("save", http.StatusOK, "It will send profile Meter, B, kept.")
 }

@@ -125,9 +125,9 @@ func timeUnderUpdates(t *testing.T, fleet *load.Generator, name string, step fun
 }
 
 func timeCampaignPages(t *testing.T, n *node, id int64) {
-	r, api, page := reader(t, n), fmt.Sprint(campaign.Path, "/", id), fmt.Sprint("/ui/campaigns/", id)
+	r, api, page := reader(t, n), fmt.Sprint(campaign.Path, "/", id), fmt.Sprint("/ui/firmware/campaigns/", id)
 	for _, path := range []string{campaign.Path, api, api + "/devices", api + "/devices?state=failed", api + "/devices?state=skipped&wave=2", api + "/devices?wave=0",
-		"/ui/campaigns", page, page + "?state=failed", page + "?state=asleep"} {
+		"/ui/firmware/campaigns", page, page + "/devices?state=failed", page + "/devices?state=asleep"} {
 		first, median, slowest := r.times(t, path)
 		fmt.Printf("    first %6.1f ms, median %6.1f ms, slowest %6.1f ms  %s\n", first, median, slowest, path)
 		if median > campaignPageGoal {

@@ -24,8 +24,8 @@ const (
 	campaignsAddress = Root + "firmware/campaigns"
 	// createCampaignPermissions are the permissions that the form of a new campaign needs.
 	createCampaignPermissions = access.InventoryRead | access.OperationRead | access.OperationCreate
-	// maxActiveCampaigns limits the campaigns under way that other pages show or count.
-	maxActiveCampaigns = 10
+	// maxActiveCampaigns is how many campaigns a tenant can have under way.
+	maxActiveCampaigns = 100
 	// maxSearchedCampaigns is how many of the newest campaigns the search field knows by name.
 	maxSearchedCampaigns = 50
 	// menuCountTimeout limits how long a page waits for the count in its menu.
@@ -92,36 +92,32 @@ func showCampaigns(v *visit) (view, error) {
 	return view{template: "campaigns", title: "Campaigns", section: "firmware", data: p}, err
 }
 
-// activeCampaigns are the newest campaigns that were started and have not ended.
-type activeCampaigns struct {
-	Rows []campaignRow
-	More bool // there are older ones
-}
+// activeCampaigns are those that were started and have not ended, the newest first.
+type activeCampaigns []campaignRow
 
 // activeCampaigns reads the campaigns under way. A user who may not see them gets none. It returns by
 // the deadline of the visit even if the store does not, so that no page waits for an election.
 func (v *visit) activeCampaigns() (activeCampaigns, error) {
 	if !v.can(access.OperationRead) || v.campaignObstacle() != "" {
-		return activeCampaigns{}, nil
+		return nil, nil
 	}
 	var list []campaign.Campaign
-	var next string
 	api, ctx, read := v.api(), v.Context(), make(chan error, 1)
 	go func() {
 		states := fmt.Sprintf("%s,%s,%s,%s", campaign.Scheduled, campaign.Running, campaign.Paused, campaign.Stopping)
 		page, err := client.GetPage[campaign.Campaign](ctx, api, campaign.Path, campaign.ListName, url.Values{"state": {states}, "pageSize": {strconv.Itoa(maxActiveCampaigns)}})
 		if err == nil {
-			list, next = page.Items, page.Next.Get("cursor")
+			list = page.Items
 		}
 		read <- err
 	}()
 	select {
 	case <-ctx.Done():
-		return activeCampaigns{}, ctx.Err()
+		return nil, ctx.Err()
 	case err := <-read:
-		active := activeCampaigns{More: next != ""}
+		var active activeCampaigns
 		for i := range list {
-			active.Rows = append(active.Rows, newCampaignRow(v, &list[i]))
+			active = append(active, newCampaignRow(v, &list[i]))
 		}
 		return active, err
 	}
@@ -132,7 +128,7 @@ func (v *visit) campaignObstacle() string { return v.formatObstacle("have campai
 
 // Waiting returns the campaigns that go on only when a person acts.
 func (a activeCampaigns) Waiting() []campaignRow {
-	return slices.DeleteFunc(slices.Clone(a.Rows), func(r campaignRow) bool { return !r.NeedsPerson })
+	return slices.DeleteFunc(slices.Clone(a), func(r campaignRow) bool { return !r.NeedsPerson })
 }
 
 // describeWaiting returns a text such as "2 campaigns wait for you", or "".
@@ -145,9 +141,7 @@ func (a activeCampaigns) describeWaiting() string {
 }
 
 func (a activeCampaigns) sentence() string {
-	switch n := int64(len(a.Rows)); {
-	case a.More:
-		return "More than " + words.Count(n, "campaign") + " are under way"
+	switch n := int64(len(a)); {
 	case n == 0:
 		return "No campaign is under way"
 	case len(a.Waiting()) > 0:
@@ -167,11 +161,8 @@ func (v *visit) activeCampaignsWithin(d time.Duration) activeCampaigns {
 
 // countActiveCampaigns returns the count for the main menu. It is "" for none, and if the answer is late.
 func countActiveCampaigns(v *visit) string {
-	switch active := v.activeCampaignsWithin(menuCountTimeout); {
-	case active.More:
-		return strconv.Itoa(len(active.Rows)) + "+"
-	case len(active.Rows) > 0:
-		return strconv.Itoa(len(active.Rows))
+	if n := len(v.activeCampaignsWithin(menuCountTimeout)); n > 0 {
+		return strconv.Itoa(n)
 	}
 	return ""
 }

@@ -225,7 +225,7 @@ func describeWaves(p *campaign.Plan) string {
 }
 
 func describeStopRule(p *campaign.Plan) string {
-	return fmt.Sprintf("It pauses at %s plus %s of a wave.", words.Count(p.Stop.Least, "bad device"), formatPercent(p.Stop.Percent))
+	return fmt.Sprintf("It pauses at %s plus %s of those judged in a wave.", words.Count(p.Stop.Least, "bad device"), formatPercent(p.Stop.Percent))
 }
 
 func describeLimits(p *campaign.Plan) string {

@@ -68,7 +68,7 @@ type waveTable struct {
 	Totals []countCell // one for each column
 	Rows   []waveRow
 	Judged bool   // the stop rule is in force
-	Notes  string // about parts of the devices that have succeeded
+	Notes  string // what the figures do not show
 }
 
 type waveRow struct {
@@ -91,8 +91,10 @@ type countCell struct {
 
 func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
 	t.Totals, t.Judged = countCells(c, &c.Counts, nil), c.State == campaign.Running || c.State == campaign.Paused
+	var counted int64 // by the stop rule
 	for i := range c.Progress {
 		w := &c.Progress[i]
+		counted += w.Bad
 		if w.Wave == 0 && w.Counts.Total == 0 {
 			continue // it has no canary
 		}
@@ -116,6 +118,9 @@ func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
 	}
 	if n := c.Counts.Watched; n > 0 {
 		t.Notes += words.Count(n, "device") + oneOrMany(n, " is", " are") + " still watched, and can still fail."
+	}
+	if t.Judged && counted < c.Counts.Failed+c.Counts.Silent {
+		t.Notes += " The stop rule leaves out devices that were bad before a person let it go on, and counts broken downloads apart."
 	}
 	t.Notes = strings.TrimSpace(t.Notes)
 	return t
