@@ -9,9 +9,11 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	simulated "dormouse/bench/device"
 	"dormouse/bench/device/fota"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
@@ -29,6 +31,8 @@ func (n *node) releaseFleet(t *testing.T, good, bad int) (packagePage string) {
 		ended := make(chan error)
 		go func() {
 			o := simulated.Options{Models: []string{model}, Firmware: fota.Options{Fail: map[string]int{"C": 5}[model]}}
+			// A node reads only a few models of a crowd that registers, and the others when they speak again.
+			o.Send = simulated.Report{Paths: []lwm2m.Path{lwm2m.NewPath(3, 0, 1)}, Every: 2 * time.Second}
 			ended <- simulated.RunFleet(ctx, simulated.FleetOptions{Options: o, Address: n.coap.String(), N: count, Prefix: "flow-" + model, Seed: uint64(model[0])}, io.Discard)
 		}()
 		t.Cleanup(func() {
