@@ -65,7 +65,7 @@ func TestCampaignTimes(t *testing.T) {
 		"name":   "Meter 5.0", "firmware": fields{"name": "meter", "version": "5.0", "url": url},
 		"targets": fields{"filter": "fw:<5.0"}, "requires": "-battery:<10", "waves": []fields{{"percent": 10}, {"percent": 100}},
 	}
-	fmt.Println("     took    worst round's p99     max  node's memory")
+	fmt.Println("     took    worst round's p99     max  node's memory  its cores")
 	step("before", func() { <-time.After(10 * time.Second) })
 	step("preview", func() {
 		if p, err := api.PreviewCampaign(t.Context(), plan); err != nil || p.Total != int64(devices) {
@@ -94,6 +94,7 @@ func TestCampaignTimes(t *testing.T) {
 func timeUnderUpdates(t *testing.T, fleet *load.Generator, name string, step func()) {
 	var worst load.Latency
 	var memory int64
+	var cpu, elapsed float64 // seconds, of the node and of the rounds
 	stepDone, loadDone := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(loadDone)
@@ -104,6 +105,7 @@ func timeUnderUpdates(t *testing.T, fleet *load.Generator, name string, step fun
 				return
 			}
 			worst.P99, worst.Max, memory = max(worst.P99, r.Latency.P99), max(worst.Max, r.Latency.Max), max(memory, r.ServerRSS)
+			cpu, elapsed = cpu+r.ServerShare*r.Elapsed.Seconds(), elapsed+r.Elapsed.Seconds()
 			select {
 			case <-stepDone:
 				return
@@ -116,7 +118,7 @@ func timeUnderUpdates(t *testing.T, fleet *load.Generator, name string, step fun
 		took := time.Since(began)
 		close(stepDone)
 		<-loadDone
-		fmt.Printf("%7.1f s %18.1f ms %4d ms %10d MiB  %s\n", took.Seconds(), worst.P99.Seconds()*1000, worst.Max.Milliseconds(), memory>>20, name)
+		fmt.Printf("%7.1f s %18.1f ms %4d ms %10d MiB %10.2f  %s\n", took.Seconds(), worst.P99.Seconds()*1000, worst.Max.Milliseconds(), memory>>20, cpu/elapsed, name)
 		if worst.P99 > campaignUpdateGoal {
 			t.Errorf("%s stalls the devices", name)
 		}
