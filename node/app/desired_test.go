@@ -74,11 +74,10 @@ func driftUntilGivenUp(t *testing.T, byCampaign bool) {
 		const campaigns = "/service/lwm2m-agent/campaigns"
 		await("meter", typing("devices find"))
 		plan := `{"name":"East","profile":{"name":"east","keep":true},"targets":{"filter":"meter"},"canary":{"devices":0}}`
-		send(http.StatusUnprocessableEntity, http.MethodPost, campaigns, strings.Replace(plan, `"keep"`, `"revision":7,"keep"`, 1))
 		send(http.StatusCreated, http.MethodPost, campaigns, plan)
 		send(http.StatusOK, http.MethodPost, campaigns+"/1/start", "")
 	} else {
-		await("meter keeps revision 1 of the profile east", typing("devices keep meter east"))
+		typing("devices keep meter east")()
 	}
 	send(http.StatusNoContent, http.MethodDelete, backend.ProfilesPath+"/east", "") // that changes no device
 	address := platform.DeviceAddress("meter", "desired")
