@@ -81,8 +81,20 @@ func driftUntilGivenUp(t *testing.T, byCampaign bool) {
 	}
 	send(http.StatusNoContent, http.MethodDelete, backend.ProfilesPath+"/east", "") // that changes no device
 	address := platform.DeviceAddress("meter", "desired")
-	await(`"state":"givenUp"`, getting(address))
-	await(`givenUp, with 3 of 3 strikes.*/3/0/14 +"\+09:00" .* drifted`, typing("devices desired meter"))
+	await(`"state":"givenUp"`, func() string {
+		state := getting(address)()
+		if strings.Contains(state, `"state":"same"`) { // the value was read back before the device undid it
+			id, err := n.api.Do(http.MethodGet, platform.ExternalIDAddress(platform.Serial, "meter"), "")
+			check(t, err)
+			device, _ := platform.ParseExternalID(id.Body) // a wrong ID fails below
+			read, err := n.api.Submit(device.Object, "read /3/0/14", "")
+			check(t, err)
+			_, err = n.api.Ended(read.ID)
+			check(t, err)
+		}
+		return state
+	})
+	await(`givenUp, with 3 of 3 strikes.*/3/0/14 +\+09:00 .* drifted`, typing("devices desired meter"))
 	await("meter", typing("devices find desired:givenup"))
 	await(`does not keep /3/0/14`, getting(platform.AlarmsPath+"?status=ACTIVE"))
 	if got := writes.Load(); got != 3 {

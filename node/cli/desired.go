@@ -65,9 +65,18 @@ func (inv *invocation) showDesiredState(asJSON bool) error {
 	out := columns{out: inv.Out}
 	_ = out.row("PATH", "WANTED", "SEEN", "STATE", "SINCE") // only buffered, so it cannot fail
 	for _, v := range s.Values {
-		if err := out.row(v.Path, shown(string(v.Wanted)), orNone(shown(string(v.Seen))), v.State, v.Since.Format(time.RFC3339)); err != nil {
+		if err := out.row(v.Path, desiredText(v.Wanted), desiredText(v.Seen), v.State, v.Since.Format(time.RFC3339)); err != nil {
 			return err
 		}
 	}
 	return out.end(nil)
+}
+
+// desiredText shows a value of the API, a text without the quotes of JSON.
+func desiredText(value json.RawMessage) string {
+	var text string
+	if json.Unmarshal(value, &text) != nil {
+		text = string(value)
+	}
+	return orNone(shown(text))
 }
