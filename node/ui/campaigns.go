@@ -2,6 +2,7 @@ package ui
 
 import (
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -113,7 +114,7 @@ func (v *visit) activeCampaigns() (activeCampaigns, error) {
 	}()
 	select {
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return nil, &pageError{Status: http.StatusServiceUnavailable, Kind: "campaigns/Timeout", Message: "The campaigns were not read in time."}
 	case err := <-read:
 		var active activeCampaigns
 		for i := range list {
