@@ -26,7 +26,7 @@ type judge struct {
 	rested time.Time // not before may the next count begin
 	// The service's mutex guards these.
 	ledger *campaign.Ledger
-	active time.Time     // when a count last changed, or a permit was given
+	active time.Time     // when the campaign last got on, or a permit was given
 	judged chan struct{} // is closed and replaced after each count
 }
 
@@ -52,14 +52,14 @@ func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err er
 	}
 	signal(w.chores)
 	w.rested = time.Now().Add(min(restPerCount*time.Since(began), 2*time.Second))
-	changed := !reflect.DeepEqual(judged.Campaign, j.Campaign)
+	changed := !reflect.DeepEqual(withoutSleep(judged.Campaign), withoutSleep(j.Campaign))
 
 	w.mu.Lock()
 	w.ledger.Observe(began, j.Campaign.Revision, judged.Campaign.Tally, used)
 	if changed || w.active.IsZero() {
 		w.active = began
 	}
-	wait = min(max(time.Since(w.active)/10, countSoonest), countLatest)
+	wait = min(max(time.Since(w.active)/2, countSoonest), countLatest)
 	close(w.judged)
 	w.judged = make(chan struct{})
 	w.mu.Unlock()
@@ -73,6 +73,18 @@ func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err er
 		w.o.Logger.Warn("the alarm of a campaign's pause", "tenant", w.tenant, "id", w.id, "error", err)
 	}
 	return wait, nil
+}
+
+// withoutSleep returns a copy that counts running devices as asleep. Sleepers wake all the time, also
+// while a campaign stands still, and that must not keep the judge from resting.
+func withoutSleep(c *campaign.Course) campaign.Course {
+	same := *c
+	same.Tally.Waves = slices.Clone(c.Tally.Waves)
+	for i := range same.Tally.Waves {
+		n := &same.Tally.Waves[i].Of
+		n[participant.Asleep], n[participant.Running] = n[participant.Asleep]+n[participant.Running], 0
+	}
+	return same
 }
 
 // awaitCount returns when a count has been judged that began at a time or later, or when ctx ends.

@@ -180,7 +180,7 @@ func (s *Service) givePermits(ctx context.Context, at owner.Here, a *permitArgs)
 	}
 	permits := w.ledger.Decide(time.Now(), j.Campaign, a.Requests, others)
 	if slices.ContainsFunc(permits, func(p participant.Permit) bool { return p.Granted }) {
-		if time.Since(w.active) > 10*countSoonest {
+		if time.Since(w.active) > 4*countSoonest {
 			signal(w.changed) // it has begun a long rest
 		}
 		w.active = time.Now()

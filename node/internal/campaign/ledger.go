@@ -116,7 +116,7 @@ func (l *Ledger) Decide(now time.Time, c *Course, requests []Request, others []*
 		old := l.grants[r.Device]
 		u.add(old, -1) // a device does not compete with itself
 		if why := l.refusal(now, c, r, &u, places); why != "" {
-			permits[i] = participant.Permit{Why: why, Wait: l.waitOf(now, c.Plan.Limits, r)}
+			permits[i] = participant.Permit{Why: why, Wait: max(l.waitOf(now, c.Plan.Limits, r), standstillWait(now, c, r))}
 		} else {
 			permits[i] = l.grant(now, c.Plan.Limits, r)
 		}
@@ -168,6 +168,19 @@ const (
 	minWait, maxWait               = time.Second, time.Hour
 	minAskDistance, maxAskDistance = 2 * time.Millisecond, 20 * time.Millisecond
 )
+
+// maxStandstillWait is how late a device that listens may notice a resume, or a window that was moved.
+const maxStandstillWait = 30 * time.Second
+
+// standstillWait is the least wait during a pause or a closed window. Those last for hours, and each
+// question costs its endpoint two commits.
+func standstillWait(now time.Time, c *Course, r *Request) time.Duration {
+	wait := r.Closed
+	if c.Pause != nil {
+		wait = max(wait, now.Sub(c.Pause.Time)/10)
+	}
+	return min(wait, maxStandstillWait)
+}
 
 // waitOf gives a refused device the next free time to ask. So a million that wait cost no more
 // than some hundred. Nobody sleeps until a window opens, because a person may move it.
