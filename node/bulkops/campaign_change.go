@@ -83,7 +83,11 @@ func (a *courseChange) apply(now time.Time, j *job) error {
 	case excludeFilter:
 		return c.Exclude(a.Text)
 	case removeCampaign:
-		return c.Remove()
+		if err := c.Remove(); err != nil {
+			return err
+		}
+		// The record may stay for its ID, so it must not keep a command with its secrets.
+		c.Plan, j.Prototype, j.Key = campaign.DefaultPlan(), nil, backend.IdempotencyKey{}
 	default:
 		return owner.RequestError("an unknown change of a campaign")
 	}

@@ -1,6 +1,7 @@
 package bulkops
 
 import (
+	"bytes"
 	"cmp"
 
 	"dormouse/internal/participant"
@@ -47,6 +48,11 @@ func (j *job) mirrorCampaign() {
 		text, _ := cause.Text()
 		j.Counts.addReason(text, n)
 	}
+}
+
+// isRemovedCampaign parses only the records that may be one.
+func isRemovedCampaign(record []byte) bool {
+	return isCampaign(record) && bytes.Contains(record, []byte(`"removed":true`)) && IsDeleted(record)
 }
 
 // listAsPlainTargets is listTargets for a campaign.

@@ -34,20 +34,26 @@ func (s *Service) Run(ctx context.Context) {
 	s.runner.Run(ctx)
 }
 
-// look starts a worker for each unfinished job of a shard, and drops the oldest finished ones.
+// look starts a worker for each unfinished job of a shard, and drops the oldest finished ones. It
+// also drops removed campaigns, but never the newest job of a tenant: see nextID.
 func (s *Service) look(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	var old []jobName
 	type kind struct {
 		tenant   string
 		campaign bool
 	}
-	kept := map[kind]int{}
+	kept, seen := map[kind]int{}, map[string]bool{}
 	prefix := []byte{byte(wire.BulkJob)}
 	err = s.env.State.Scan(at.Shard(), wire.ClassBulk, prefix, wire.PrefixEnd(prefix), true, func(key, record []byte) bool {
-		switch name, ok := parseJobKey(key); {
+		name, ok := parseJobKey(key)
+		newest := !seen[name.tenant]
+		seen[name.tenant] = true
+		switch {
 		case !ok:
 		case !isFinished(record):
 			s.startWorker(ctx, at, name)
+		case !newest && isRemovedCampaign(record):
+			old = append(old, name)
 		case kept[kind{name.tenant, isCampaign(record)}] < keepFinished:
 			kept[kind{name.tenant, isCampaign(record)}]++
 		default:
