@@ -59,15 +59,15 @@ const (
 
 // Progress is where a device stands in a campaign. The zero value is a device that has not joined.
 type Progress struct {
-	State     State
-	Flags     Flags
-	Attempt   uint8         // from 1
-	Operation ids.Operation // of the last attempt; 0: it needed none
-	Permit    uint64        // the Number of the last one that it has used
-	Since     time.Time     // when it came into State, in whole milliseconds
-	Cell      string        // while Transferring; "": not known
-	Cause     Cause         // from Silent on, but for Succeeded; also while Retrying
-	Reason    string        // a sentence of at most MaxReason bytes
+	State     State         `json:"state"`
+	Flags     Flags         `json:"flags,omitempty"`
+	Attempt   uint8         `json:"attempt,omitempty"`   // from 1
+	Operation ids.Operation `json:"operation,omitempty"` // of the last attempt; 0: it needed none
+	Permit    uint64        `json:"permit,omitempty"`    // the Number of the last one that it has used
+	Since     time.Time     `json:"since,omitzero"`      // when it came into State, in whole milliseconds
+	Cell      string        `json:"cell,omitempty"`      // while Transferring; "": not known
+	Cause     Cause         `json:"cause,omitempty"`     // from Silent on, but for Succeeded; also while Retrying
+	Reason    string        `json:"reason,omitempty"`    // a sentence of at most MaxReason bytes
 }
 
 // MaxReason bounds Progress.Reason, in bytes.

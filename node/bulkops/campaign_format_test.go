@@ -1,0 +1,114 @@
+package bulkops
+
+import (
+	"encoding/json"
+	"math"
+	"reflect"
+	"testing"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/participant"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
+)
+
+func goldenTally() campaign.Tally {
+	return campaign.Tally{
+		Waves: []campaign.WaveTally{{
+			Of:       [participant.States]int64{1, 2, 3, 4, 5, 6, 7, 8, 9},
+			Unjoined: 1, Absent: 2, Already: 3, Watched: 4, Passed: 5, Slots: 6, SilentAside: 7, Bad: 8, Network: 9, Unheard: 10, UnheardBad: 11, HeardBad: 12,
+		}},
+		Bad: map[participant.Cause]int64{participant.Silence: 4}, TakenOut: map[participant.Cause]int64{participant.Unfit: 7}, Cells: map[string]int64{"c": 1},
+	}
+}
+
+const goldenTallyJSON = `{"waves":[{"of":[1,2,3,4,5,6,7,8,9],"unjoined":1,"absent":2,"already":3,"watched":4,"passed":5,"slots":6,"silentAside":7,` +
+	`"bad":8,"network":9,"unheard":10,"unheardBad":11,"heardBad":12}],"bad":{"silent":4},"takenOut":{"unfit":7},"cells":{"c":1}}`
+
+// The bytes are those of docs/formats/campaigns.md.
+func TestCampaignRecordIsGolden(t *testing.T) {
+	plan, err := campaign.ParsePlan([]byte(`{"name":"n","firmware":{"name":"m","version":"2"},"targets":{"filter":"fw:<2"},"waves":[{"percent":100}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
+	j := &job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &campaign.Course{
+		Plan: plan, State: campaign.Paused, Revision: 4, Started: at, Selected: true, Opened: []time.Time{at},
+		Pause: &campaign.Pause{Kind: campaign.ByPerson, By: "t/u", Time: at, Reason: "r"}, Held: "h",
+		Exclusions: []string{"hw:B"}, Sweeps: []campaign.Sweep{{Kind: campaign.SweepExclude, Filter: "hw:B"}}, Tally: goldenTally(),
+		Shared: map[participant.Cause]*campaign.Shared{participant.Silence: {Word: "hw", Value: "B", Filter: "hw:B", Count: 3, Of: 4}},
+	}}
+	const record = "\x02\x00" + `{"id":7,"created":"2026-11-01T12:00:00Z","creator":"t/u","selection":{"filter":"fw:<2"},"start":"2026-11-01T12:00:00Z","ramp":1,` +
+		`"prototype":{"c8y_Firmware":{"version":"2"}},"note":"n","selected":true,"shards":[3],"due":"2026-11-01T12:00:00Z",` +
+		`"counts":{"of":[1,2,7,5,6,15,9],"reasons":{"Not heard since the change":4}},` +
+		`"campaign":{"plan":{"name":"n","firmware":{"name":"m","version":"2"},"targets":{"filter":"fw:<2","dynamic":false},"canary":{"gate":"manual"},"waves":[{"percent":100}],` +
+		`"soak":"24h","watch":"1h","silentAfter":"30m","failAfter":"24h","retries":2,"retryAfter":["1h","12h"],"stop":{"percent":5,"least":3},` +
+		`"limits":{"startsPerMinute":60,"running":500,"perCell":5,"bytesPerSecond":0,"unheard":50}},` +
+		`"state":"PAUSED","revision":4,"started":"2026-11-01T12:00:00Z","selected":true,"opened":["2026-11-01T12:00:00Z"],` +
+		`"pause":{"kind":"person","by":"t/u","time":"2026-11-01T12:00:00Z","wave":0,"reason":"r"},"held":"h",` +
+		`"exclusions":["hw:B"],"sweeps":[{"kind":"exclude","filter":"hw:B"}],"tally":` + goldenTallyJSON + `,` +
+		`"shared":{"silent":{"word":"hw","value":"B","filter":"hw:B","count":3,"of":4}}},"alarmed":"2026-11-01T12:00:00Z"}` + "\n"
+	if got, err := j.record(); err != nil || string(got) != record {
+		t.Errorf("%s, %v", got, err)
+	}
+	if got, err := parseJob([]byte(record)); err != nil || !reflect.DeepEqual(got, j) {
+		t.Errorf("%+v, %v", got, err)
+	}
+	if _, err := parseJob([]byte("\x01" + record[1:])); err == nil {
+		t.Error("a campaign is read with the version of a plain job")
+	}
+}
+
+// The JSON is that of docs/formats/calls.md.
+func TestCampaignCallsAreGolden(t *testing.T) {
+	to, grants, traits := address{3, 7}, []campaign.Grant{{Device: 5, Number: 1<<60 + 1}}, campaign.Traits{Hardware: "B"}
+	ask := participant.PermitRequest{Device: 5, Start: true, Slot: true, Install: true, Place: true, Bytes: 9, Listens: 2}
+	target := campaign.Target{Device: 5, Wave: 1, Traits: traits, SetAside: true, Excluded: true, Progress: participant.Progress{
+		State: participant.Failed, Flags: participant.Told, Attempt: 1, Operation: 9, Permit: 2, Cell: "c", Cause: participant.Alarm, Reason: "r",
+	}}
+	for _, row := range []struct {
+		value any
+		want  string
+	}{
+		{
+			courseChange{address: to, Action: startCampaign, By: "t/u", Text: "r", Wave: 2, Prototype: []byte("{}"), Revision: 4},
+			`{"shard":3,"job":7,"action":"start","by":"t/u","text":"r","wave":2,"prototype":{},"revision":4}`,
+		},
+		{recountArgs{to, time.Second}, `{"shard":3,"job":7,"age":1000000000}`},
+		{
+			permitArgs{to, []campaign.Request{{PermitRequest: ask, Cell: "c", Closed: 3}}},
+			`{"shard":3,"job":7,"requests":[{"device":5,"start":true,"slot":true,"install":true,"place":true,"bytes":9,"listens":2,"cell":"c","closed":3}]}`,
+		},
+		{
+			[]participant.Permit{{Granted: true, Number: 2, Cell: "c"}, {Dismissal: &stopDismissal}, {Wait: 3, Why: "w"}},
+			`[{"granted":true,"number":2,"cell":"c"},{"dismissal":{"state":7,"cause":"stopped"}},{"wait":3,"why":"w"}]`,
+		},
+		{selectArgs{to, 4, math.MaxUint64, []ids.Object{5}}, `{"shard":3,"job":7,"after":4,"upTo":18446744073709551615,"devices":[5]}`},
+		{selected{1, []campaign.Facts{{ID: 5, Traits: traits, LwM2M: true}}}, `{"fit":1,"candidates":[{"id":5,"hw":"B","lwm2m":true}]}`},
+		{censusArgs{to, grants, true}, `{"shard":3,"job":7,"grants":[{"device":5,"number":1152921504606846977}],"sample":true}`},
+		{
+			census{goldenTally(), grants, []badDevice{{participant.Alarm, traits}}, []campaign.Traits{traits}, []campaign.Traits{traits}},
+			`{"tally":` + goldenTallyJSON + `,"used":[{"device":5,"number":1152921504606846977}],` +
+				`"bad":[{"cause":"alarm","traits":{"hw":"B"}}],"succeeded":[{"hw":"B"}],"untried":[{"hw":"B"}]}`,
+		},
+		{
+			participantsArgs{to, campaign.DeviceFilter{States: []participant.State{participant.Failed}, Wave: new(0), Cause: participant.Alarm}, []byte{1}, 9},
+			`{"shard":3,"job":7,"filter":{"states":"BQ==","wave":0,"cause":"alarm"},"after":"AQ==","limit":9}`,
+		},
+		{
+			listed{target, []byte{1}},
+			`{"device":5,"wave":1,"traits":{"hw":"B"},"setAside":true,"excluded":true,` +
+				`"state":5,"flags":2,"attempt":1,"operation":9,"permit":2,"cell":"c","cause":"alarm","reason":"r","place":"AQ=="}`,
+		},
+		{sweepArgs{to, campaign.Sweep{Kind: campaign.SweepExclude, Filter: "hw:B"}, 5}, `{"shard":3,"job":7,"kind":"exclude","filter":"hw:B","after":5}`},
+	} {
+		if got, err := owner.Encode(nil, row.value); err != nil || string(got) != row.want+"\n" {
+			t.Errorf("%s, %v; want %s", got, err, row.want)
+		}
+		read := reflect.New(reflect.TypeOf(row.value))
+		if err := json.Unmarshal([]byte(row.want), read.Interface()); err != nil || !reflect.DeepEqual(read.Elem().Interface(), row.value) {
+			t.Errorf("%s is read as %+v, %v", row.want, read.Elem(), err)
+		}
+	}
+}
