@@ -118,6 +118,8 @@ func TestImportDiamond(t *testing.T) {
 		"node/app": {"bench/device", "bench/load", "bench/provision"},
 		// And its firmware updates.
 		"node/updates": {"bench/api", "bench/device", "bench/nodes", "bench/server"},
+		// And its campaigns.
+		"node/internal/campaignsim": {"bench/device"},
 		// The goals of data out are measured with nodes as processes.
 		"node/internal/dataouttest": {"bench/api", "bench/chaos", "bench/load", "bench/server"},
 		// Its cases must find the faults of simulated devices.
