@@ -159,8 +159,10 @@ func (c *Client) receive(now time.Time, m *coap.Message) {
 	switch m.Type {
 	case coap.Acknowledgement:
 		c.acknowledged(m.MessageID)
+		c.settleHeld(m.MessageID)
 	case coap.Reset:
 		c.rejected(m.MessageID)
+		c.settleHeld(m.MessageID)
 	case coap.Confirmable: // a ping, or an answer to nothing
 		c.send(now, exchange.Rst(m))
 	}

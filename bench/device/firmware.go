@@ -28,8 +28,9 @@ var (
 // firmware is object 5 of a device that has been sent a package.
 type firmware struct {
 	*fota.Object
-	held      *coap.Message // the response to a first block, while the flash is erased
+	held      *coap.Message // the response to a first block, from the erasing of the flash until its ACK
 	heldUntil time.Time
+	heldSent  int  // how often
 	transfers int  // that were reported as begun
 	receiving bool // the end of the last one is not reported yet
 }
@@ -109,7 +110,7 @@ func (c *Client) serveBlock(now time.Time, m *coap.Message) (reply *coap.Message
 	}
 	if b.Num == 0 && o.Firmware.EraseTime > 0 {
 		reply.Type, reply.MessageID = coap.Confirmable, c.mids.Next()
-		c.firmware.held, c.firmware.heldUntil = reply, now.Add(o.Firmware.EraseTime)
+		c.firmware.held, c.firmware.heldUntil, c.firmware.heldSent = reply, now.Add(o.Firmware.EraseTime), 0
 		return exchange.Ack(m), code
 	}
 	return reply, code
@@ -157,8 +158,11 @@ func (c *Client) firmwareExecuted(r request) coap.Code {
 func (c *Client) runFirmware(now time.Time) {
 	f, o := c.firmware, &c.product.options.Firmware
 	if f.held != nil && !now.Before(f.heldUntil) {
-		c.send(now, f.held)
-		f.held, f.heldUntil = nil, time.Time{}
+		c.send(now, f.held) // it is Confirmable, so it is repeated (RFC 7252 section 4.2)
+		f.heldUntil = now.Add(exchange.DefaultAckTimeout << f.heldSent)
+		if f.heldSent++; f.heldSent > exchange.DefaultMaxRetransmit {
+			f.held, f.heldUntil = nil, time.Time{}
+		}
 	}
 	switch {
 	case !f.Tick(now):
@@ -173,6 +177,13 @@ func (c *Client) runFirmware(now time.Time) {
 	c.show(now, pathResult, lwm2m.Integer(int64(f.Result)))
 	c.show(now, pathState, lwm2m.Integer(int64(f.State)))
 	c.show(now, pathVersion, lwm2m.String(f.Version))
+}
+
+// settleHeld ends the repetition of the response that an ACK or a Reset names.
+func (c *Client) settleHeld(id uint16) {
+	if f := c.firmware; f != nil && f.held != nil && f.held.MessageID == id {
+		f.held, f.heldUntil = nil, time.Time{}
+	}
 }
 
 // reportTransfer tells the listener when a push or a pull begins or ends.
