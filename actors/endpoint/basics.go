@@ -122,7 +122,7 @@ type basicTask struct {
 
 // basicNext asks for the next one.
 func (e *Endpoint) basicNext(now time.Time, fx *Effects) bool {
-	if !e.at.Unread || e.unread.silent || !e.shard.spare(now) { // before anything is read: a storm passes by here
+	if !e.at.Unread || e.unread.silent || !e.campaignNeedsBasics() && !e.shard.spare(now) { // before anything is read: a storm passes by here
 		return false
 	}
 	set := e.unreadBasics()

@@ -21,6 +21,12 @@ func (e *Endpoint) heldByCampaign(op *operations.Operation) bool {
 	return p != nil && (e.waitsBehindOlder(p) || !p.Allows(now, e.stepOfOperation(now, p, op)))
 }
 
+// campaignNeedsBasics reports a part that has not begun. Its permit goes by the device's model, cell
+// and time zone, so these are read first, however many devices have just registered.
+func (e *Endpoint) campaignNeedsBasics() bool {
+	return e.at.Campaigns && e.findPart(func(p *participation.Part) bool { return p.Open() && !p.Progress.Has(participant.Begun) }) != nil
+}
+
 // waitsBehindOlder reports that an older campaign of the same kind has begun on the device, and
 // has no verdict yet.
 func (e *Endpoint) waitsBehindOlder(p *participation.Part) bool {

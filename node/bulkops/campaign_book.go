@@ -204,9 +204,7 @@ func (p part) foldReports(ctx context.Context) error {
 			return exists
 		}, func(device ids.Object, b *wire.Batch) {
 			for _, r := range reports[device] {
-				if b.Delete(wire.ClassBulk, append(p.prefix(wire.BulkReport), r.key...)); r.Operation != 0 {
-					b.Put(wire.ClassBulk, r.Operation.Append(p.prefix(wire.BulkOperation)), nil)
-				}
+				b.Delete(wire.ClassBulk, append(p.prefix(wire.BulkReport), r.key...))
 			}
 		})
 		if err != nil || len(devices) < targetsPerTurn {

@@ -192,7 +192,7 @@ type badDevice struct {
 const samplePerShard = 16
 
 func (s *Service) countParticipants(ctx context.Context, at owner.Here, a *censusArgs) (c census, err error) {
-	err = s.withBooks(ctx, at, a.Job, func(_ context.Context, p part) (err error) {
+	err = s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) (err error) {
 		for _, g := range a.Grants {
 			t, err := p.readParticipant(g.Device)
 			if err != nil {
@@ -205,18 +205,21 @@ func (s *Service) countParticipants(ctx context.Context, at owner.Here, a *censu
 		if c.Tally, err = p.readTally(); err != nil || !a.Sample {
 			return err
 		}
-		return p.sample(&c)
+		return p.sample(ctx, &c)
 	})
 	return c, err
 }
 
-func (p part) sample(c *census) error {
+func (p part) sample(ctx context.Context, c *census) error {
 	for _, bin := range slices.Concat(campaign.BadBins, campaign.SucceededBins, campaign.UntriedBins) {
 		devices, err := p.inBin(bin, math.MaxInt, samplePerShard)
 		if err != nil {
 			return err
 		}
 		targets, err := p.readParticipants(devices)
+		if err == nil {
+			err = p.completeTraits(ctx, targets)
+		}
 		if err != nil {
 			return err
 		}
@@ -232,6 +235,24 @@ func (p part) sample(c *census) error {
 		}
 	}
 	return nil
+}
+
+// completeTraits looks up the traits of devices that had not been read when they were selected. The
+// firmware stays that of before.
+func (p part) completeTraits(ctx context.Context, targets []campaign.Target) error {
+	var devices []ids.Object
+	unknown := map[ids.Object]*campaign.Traits{}
+	for i := range targets {
+		if t := &targets[i]; t.Traits.Hardware == "" {
+			devices, unknown[t.Device] = append(devices, t.Device), &t.Traits
+		}
+	}
+	facts, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, nil)
+	for _, f := range facts {
+		f.Firmware = unknown[f.ID].Firmware
+		*unknown[f.ID] = f.Traits
+	}
+	return err
 }
 
 // sharedTraits compares the devices of each cause with those that succeeded, or else with those that

@@ -97,6 +97,7 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 		if f == nil {
 			continue
 		}
+		f.Unread = false // the endpoint has read what it could
 		if d := plan.Dismissal(f, j.Campaign.Exclusions); d != nil && (ask.Slot || ask.Place) {
 			s.answer(ask, participant.Permit{Dismissal: d})
 			continue

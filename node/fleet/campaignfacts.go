@@ -98,6 +98,7 @@ func (r *factsReader) read(id ids.Object) (facts campaign.Facts, found bool, err
 		ID: id, Traits: campaign.Traits{Hardware: d.Hardware, Revision: d.Revision, Firmware: d.Firmware, Type: d.Type, Cell: d.Cell},
 		LwM2M: true, NoFirmware: records.registration.TakesNoFirmware(defaults), Misses: make([]string, len(r.searches)),
 	}
+	facts.Unread = d.Hardware == "" && (records.contact.Unread || records.contact.LastContact.IsZero())
 	d.Heard = records.contact.LastContact // a table has whole seconds
 	for i := range r.searches {
 		facts.Misses[i] = r.searches[i].FirstMiss(d, r.groups, r.now)

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
+	"dormouse/actors/overload"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/series"
@@ -271,4 +272,17 @@ func TestCampaignWalk(t *testing.T) {
 		w.checkPermits(execute)
 		w.checkCampaigns()
 	}
+}
+
+// Few devices of a shard are read at a time after they have registered. One in a campaign does not wait for that.
+func TestCampaignReadsTheDeviceBeforeItsPermit(t *testing.T) {
+	w := newCampaignWorld(t, device.Options{}, 1)
+	w.env.Config.ReadAfterRegister, w.env.Backlog = true, func() int { return overload.PostponeReads }
+	w.device.PowerCut(w.now)
+	w.run(10 * time.Minute)
+	w.check(w.count("GET 3/0") == 0, "a busy node puts the reading off")
+	w.rollOut(func(participant.PermitRequest) *participant.Permit {
+		w.check(w.count("GET 3/0") > 0, "the device is read before the campaign is asked")
+		return granted
+	}).becomes(watched)
 }

@@ -154,6 +154,9 @@ func (e *examined) warnOfDevices(v *Preview) warnings {
 	w.add(v.Total == 0, "The targets have no device.")
 	w.add(v.Total > 0 && v.Fit+v.Already == 0, "No device fits.")
 	w.add(v.Fit == 0 && v.Already > 0, "All devices that fit have the change already.")
+	if n := e.countFit(v, func(f *Facts) bool { return f.Unread }); p.Requires != "" {
+		w.add(n > 0, "The requirements are checked later for %s not read yet.", thatAre(n))
+	}
 	w.add(v.SelfInstalls > 0, "Neither a pause nor the window holds back %s set to install after the download (/5/0/14).", thatAre(v.SelfInstalls))
 	w.add(v.OutsideWindow > 0, "The change will not reach %s never awake inside the window.", thatAre(v.OutsideWindow))
 	if n := e.countFit(v, func(f *Facts) bool { return cmp.Or(findZone(f.Zone), findZone(f.Offset)) == nil }); p.Window != nil {

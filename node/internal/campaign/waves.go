@@ -46,7 +46,8 @@ func (f *Facts) meets(search int) bool {
 	return asked && word == ""
 }
 
-// Dismissal says why a device is skipped, or returns nil if it fits.
+// Dismissal says why a device is skipped, or returns nil if it fits. One that is Unread is taken to
+// meet the requirements, until it asks for a permit.
 func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 	for i, filter := range exclusions {
 		if f.meets(1 + len(p.Waves) + i) {
@@ -58,7 +59,7 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 		return skip(participant.Unfit, "It is no LwM2M device.")
 	case f.NoFirmware && p.Kind() == participant.Firmware:
 		return skip(participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off.")
-	case word != "":
+	case word != "" && !f.Unread:
 		return skip(participant.Unfit, "It does not meet "+word+".")
 	}
 	return nil
