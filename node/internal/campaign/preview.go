@@ -154,7 +154,7 @@ func (e *examined) warnOfDevices(v *Preview) warnings {
 	w.add(v.Total == 0, "The targets have no device.")
 	w.add(v.Total > 0 && v.Fit+v.Already == 0, "No device fits.")
 	w.add(v.Fit == 0 && v.Already > 0, "All devices that fit have the change already.")
-	if n := e.countFit(v, func(f *Facts) bool { return f.Unread }); p.Requires != "" {
+	if n := e.countFit(v, func(f *Facts) bool { return !f.meets(0) }); p.Requires != "" {
 		w.add(n > 0, "The requirements are checked later for %s not read yet.", thatAre(n))
 	}
 	w.add(v.SelfInstalls > 0, "Neither a pause nor the window holds back %s set to install after the download (/5/0/14).", thatAre(v.SelfInstalls))

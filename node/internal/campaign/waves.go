@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
+	"regexp"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -46,8 +47,8 @@ func (f *Facts) meets(search int) bool {
 	return asked && word == ""
 }
 
-// Dismissal says why a device is skipped, or returns nil if it fits. One that is Unread is taken to
-// meet the requirements, until it asks for a permit.
+// Dismissal says why a device is skipped, or returns nil if it fits. One that is Unread gets the
+// benefit of the doubt, until it asks for a permit.
 func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 	for i, filter := range exclusions {
 		if f.meets(1 + len(p.Waves) + i) {
@@ -59,7 +60,7 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 		return skip(participant.Unfit, "It is no LwM2M device.")
 	case f.NoFirmware && p.Kind() == participant.Firmware:
 		return skip(participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off.")
-	case word != "" && !f.Unread:
+	case word != "" && !(f.Unread && wordOfBasics.MatchString(word)):
 		return skip(participant.Unfit, "It does not meet "+word+".")
 	}
 	return nil
@@ -70,6 +71,9 @@ func (f *Facts) TakesImage(url string) bool {
 	_, pin, _ := platform.CutPin(url)
 	return len(pin.DeviceTypes) == 0 || slices.Contains(pin.DeviceTypes, f.Type)
 }
+
+// wordOfBasics matches the filter words whose values are read from a device after its Register.
+var wordOfBasics = regexp.MustCompile(`(?i)^(hw|hwrev|fw|cell|battery):`)
 
 func skip(cause participant.Cause, reason string) *participant.Dismissal {
 	reason = strings.ToValidUTF8(reason[:min(len(reason), participant.MaxReason)], "")
