@@ -30,7 +30,7 @@ type meter struct {
 	receiving bool
 	served    time.Time   // the last request that it got
 	told      []time.Time // each Execute of /5/0/2, and each of resetPath
-	unheard   bool        // it was told, and has not registered since
+	unheard   bool        // it was told, and no Register has reached a node since
 }
 
 const (
@@ -120,6 +120,10 @@ func (w *world) fromDevice(m *meter, datagrams [][]byte) {
 			if err := ev.Parse(wire.ReturnPath{Peer: m.address}, raw); err != nil {
 				panic(err)
 			}
+			// The node hears a Register even if its answer is lost.
+			if request := new(coap.Message); coap.Parse(raw, request) == nil && request.Code == coap.POST && request.Path() == "rd" {
+				m.unheard = false
+			}
 			w.leaderOf(shards.Of(m.id)).handle(m.id, ev)
 		})
 	}
@@ -140,8 +144,6 @@ func (w *world) fromDevice(m *meter, datagrams [][]byte) {
 func (w *world) listen(e device.Event) {
 	m := w.meters[e.Endpoint]
 	switch m.cell = e.Cell; e.Kind {
-	case device.Registered:
-		m.unheard = false
 	case device.Served:
 		if m.served = e.Time; e.Method == coap.POST && e.Path == resetPath {
 			m.told = append(m.told, e.Time)
