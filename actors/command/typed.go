@@ -100,6 +100,17 @@ func (l *Line) holdsInstances(d *Device, v Value) bool {
 	return err == nil && !list[0].Empty
 }
 
+// InstancesOf returns the instances that one of the line's values names, if its resource is a multiple
+// one. A value that is no JSON object of instances is returned as it is.
+func (l *Line) InstancesOf(v Value) []Value {
+	if v.Path.IsResource() && v.Kind == lwm2m.KindNone && !v.Empty {
+		if instances, err := l.expand(v); err == nil {
+			return instances
+		}
+	}
+	return []Value{v}
+}
+
 // expand reads a bare word as the JSON object of a resource's instances, which
 // only the model shows it to be.
 func (l *Line) expand(v Value) ([]Value, error) {

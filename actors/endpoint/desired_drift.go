@@ -39,8 +39,8 @@ func (e *Endpoint) recheckDesired(now time.Time, fx *Effects) {
 	}
 }
 
-// followLine takes a successful line of an operation that is no repair. What it writes is exempt from
-// then on, so that the profile fights nobody. What else it may have changed is read again.
+// followLine takes a successful line of an operation that is no repair. What it writes or deletes is
+// exempt from then on, so that the profile fights nobody. What else it may have changed is read again.
 func (e *Endpoint) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed, written := changedPaths(&t.line, change), writtenPaths(&t.line)
 	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.keeping.Repair {
@@ -55,18 +55,37 @@ func (e *Endpoint) followLine(now time.Time, t *lineTask, change command.Instanc
 	}
 	for _, p := range written {
 		for s := range k.At(p) {
-			if s.Overwritten(now, writtenValues(&t.line, s)); s.Status == desired.Exempt {
-				e.cancelRepair(now, "another operation has written "+s.Path().String(), fx)
+			values := writtenValues(&t.line, s)
+			if agreesInPart(&t.line, p, values, s.Wanted) {
+				if values.Equal(s.Wanted) {
+					s.Overwritten(now, values)
+				}
+				k.Recheck(s.Path()) // for its other instances
+			} else if s.Overwritten(now, values); s.Status == desired.Exempt {
+				e.cancelRepair(now, "another operation has changed "+s.Path().String(), fx)
 			}
 		}
 	}
 }
 
-// writtenPaths returns the paths at and below which a line sets values. The payload of a raw request
-// is not looked into.
+// agreesInPart reports a line that changes single instances of a multiple resource at p, and only
+// towards the wanted ones. It has written the values.
+func agreesInPart(line *command.Line, p lwm2m.Path, values, wanted compare.Values) bool {
+	if line.Verb == command.Delete {
+		return p.IsResourceInstance() && !slices.ContainsFunc(wanted, func(w compare.Setting) bool { return w.Path == p })
+	}
+	isUnwanted := func(v compare.Setting) bool {
+		return !slices.ContainsFunc(wanted, func(w compare.Setting) bool { return compare.Values{v}.Equal(compare.Values{w}) })
+	}
+	replacesAll := line.Replace && !p.IsResourceInstance()
+	return len(values) > 0 && values[0].Path.IsResourceInstance() && !replacesAll && !slices.ContainsFunc(values, isUnwanted)
+}
+
+// writtenPaths returns the paths at and below which a line sets or deletes values. The payload of a
+// raw request is not looked into.
 func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 	switch line.Verb {
-	case command.Write, command.WriteComposite, command.WriteBinary:
+	case command.Write, command.WriteComposite, command.WriteBinary, command.Delete:
 		return changedPaths(line, command.InstanceChange{})
 	case command.Create:
 		for _, v := range line.Values {
@@ -75,7 +94,8 @@ func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 	case command.Coap:
 		p, err := lwm2m.ParsePath("/" + line.Raw.Path)
 		method := line.Raw.Method
-		if err == nil && line.Raw.Payload != nil && (method == coap.PUT || method == coap.IPATCH || method == coap.POST && p.IsInstance()) {
+		writes := line.Raw.Payload != nil && (method == coap.PUT || method == coap.IPATCH || method == coap.POST && p.IsInstance())
+		if err == nil && (writes || method == coap.DELETE) {
 			return []lwm2m.Path{p}
 		}
 	}
@@ -84,10 +104,17 @@ func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 
 // writtenValues returns the values that a line gives a setting, as far as the line spells them out.
 func writtenValues(line *command.Line, s *desired.Setting) (values compare.Values) {
+	var given []command.Value
 	for _, v := range line.Values {
-		if !s.Path().Contains(v.Path) {
-			continue
+		switch {
+		case !s.Path().Contains(v.Path):
+		case s.Wanted[0].Path.IsResourceInstance():
+			given = append(given, line.InstancesOf(v)...)
+		default:
+			given = append(given, v)
 		}
+	}
+	for _, v := range given {
 		value, err := command.ParseValue(s.Wanted[0].Value.Kind(), v.Text)
 		if err != nil || v.Empty {
 			return nil

@@ -52,7 +52,7 @@ func changedPaths(line *command.Line, change command.InstanceChange) []lwm2m.Pat
 			paths = append(paths, v.Path)
 		}
 		for _, p := range line.Paths {
-			if p.IsResource() { // a write replaces all its instances
+			if p.IsResource() { // some clients replace all its instances, although they should merge
 				paths = append(paths, p)
 			}
 		}

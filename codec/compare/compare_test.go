@@ -59,7 +59,7 @@ func TestDevices(t *testing.T) {
 		"no UTF-8":          {nil, values{"/3/0/15": text("\xff")}, Unknown, ""},
 		"no number":         {nil, values{"/40000/0/1": lwm2m.Float(math.NaN())}, Unknown, ""},
 		"undefined bytes":   {nil, values{"/40000/0/1": lwm2m.Opaque([]byte{1})}, Unknown, ""},
-		"multiple resource": {values{"/11/0/7/0": one}, values{"/11/0/7/0": one, "/11/0/7/10": two}, Different, `write /11/0/7 {"0":1,"10":2}`},
+		"multiple resource": {values{"/11/0/7/0": one}, values{"/11/0/7/0": one, "/11/0/7/10": two}, Different, `write -r /11/0/7 {"0":1,"10":2}`},
 		"private":           {nil, values{"/0/0/5": one, "/3/0/2": one, "/3/0/13": one, "/5/0/1": one, "/11/0/6": text("x")}, "", ""},
 	} {
 		var got Property

@@ -66,7 +66,11 @@ func (r resource) command(path lwm2m.Path, defined bool) string {
 		}
 	}
 	text, _ := r.shown()
-	return "write " + path.String() + " " + string(text) + "\nread " + path.String()
+	verb := "write "
+	if r[0].Path.IsResourceInstance() {
+		verb = "write -r " // without it, the device merges these instances with those that it has
+	}
+	return verb + path.String() + " " + string(text) + "\nread " + path.String()
 }
 
 // copyable reports a value that JSON and commands carry unchanged.

@@ -18,7 +18,7 @@ const (
 	Equal
 	Differs // it has another value, or a repair has not brought the wanted one
 	Missing // the device has not registered its instance, so it cannot be written
-	Exempt  // another operation has written another value
+	Exempt  // another operation has written another value, or deleted it
 )
 
 var statusNames = [...]string{"unknown", "same", "drifted", "missing", "exempt"}

@@ -45,10 +45,11 @@ var (
 		"most": "When 95 % have the change; absent if that is not before the end.",
 	})
 	campaignPreviewSchema = schemaOf[campaign.Preview]("CampaignPreview", notes{
-		"total":     "The sum of fit, already and unfit.",
-		"absent":    "Of those that fit: late, lost, suspended or never seen.",
-		"waves":     "The devices of each wave, the canary first.",
-		"estimated": "Only a sample was examined. total is exact.",
+		"total":       "The sum of fit, already and unfit.",
+		"absent":      "Of those that fit: late, lost, suspended or never seen.",
+		"waves":       "The devices of each wave, the canary first.",
+		"estimated":   "Only a sample was examined. total is exact.",
+		"fingerprint": "Changes with what devices would get: the bytes of the package, or the values of the profile.",
 	}).member("plan", campaignRequestSchema).member("forecast", forecastSchema)
 	campaignDeviceSchema = schemaOf[campaign.Device]("CampaignDevice", notes{
 		"name":     "Absent if the device was deleted or moved.",

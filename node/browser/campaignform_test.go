@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 )
@@ -93,4 +94,58 @@ func TestCampaignFormForProfile(t *testing.T) {
 	f.read(f.r.text(t, f.address))
 	f.read(f.press("preview", http.StatusOK, "of 1 device would get it"))
 	f.press("save", http.StatusOK, "It will send profile Meter, B, kept.")
+}
+
+// Start shows the preview again if the profile, the package or the draft was replaced since.
+func TestCampaignStartsOnlyWhatWasPreviewed(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	ticked := "&device=" + n.absentDevice(t, "pump-1")
+	saveProfile := func(zone string) {
+		n.store(t, http.MethodPost, backend.ProfilesPath, fields{"name": "east", "replace": true, "values": []fields{{"path": "/3/0/14", "type": "String", "value": zone}}})
+	}
+	saveProfile("+08:00")
+	file, err := n.UploadFile([]byte("the first image"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pump := n.store(t, http.MethodPost, platform.ObjectsPath, fields{"type": platform.PackageType, "name": "Pump"})
+	n.store(t, http.MethodPost, platform.ObjectsPath+"/"+pump+"/childAdditions", fields{"type": platform.VersionType, platform.FirmwareFragment: fields{"version": "2", "url": file}})
+	r := reader(t, n)
+	for _, c := range []struct {
+		kind, field, value, told string
+		replace                  func()
+	}{
+		{"profile", "profile.name", "east", "the profile was replaced", func() { saveProfile("+09:00") }},
+		{"firmware", "firmware", url.Values{"name": {"Pump"}, "version": {"2"}, "url": {file}}.Encode(), "the firmware package was replaced", func() {
+			id, _ := platform.BinaryOfURL(file)
+			if _, err := n.Expect(http.StatusCreated, http.MethodPut, platform.BinaryAddress(id), "the second image", "Content-Type", "application/octet-stream"); err != nil {
+				t.Fatal(err)
+			}
+		}},
+	} {
+		f := &plainForm{t, r, "/ui/firmware/campaigns/new?kind=" + c.kind + ticked, url.Values{}}
+		f.read(r.text(t, f.address))
+		f.values.Set(c.field, c.value)
+		f.read(f.press("preview", http.StatusOK, "would get it"))
+		c.replace()
+		f.press("save", http.StatusConflict, c.told)
+		f.read(f.press("start", http.StatusConflict, c.told))
+		f.press("start", http.StatusOK, "The plan")
+	}
+	var list struct{ Campaigns []campaign.Campaign }
+	if n.readJSON(t, campaign.Path, &list); len(list.Campaigns) != 2 {
+		t.Fatalf("%+v", list.Campaigns)
+	}
+
+	if _, err := n.Expect(http.StatusCreated, http.MethodPost, campaign.Path, `{"profile":{"name":"east"},"targets":{"filter":"*"}}`); err != nil {
+		t.Fatal(err)
+	}
+	f := &plainForm{t, r, "/ui/firmware/campaigns/3/start", url.Values{}}
+	f.read(r.text(t, f.address))
+	if _, err := n.Expect(http.StatusOK, http.MethodPut, campaign.Path+"/3", `{"profile":{"name":"east","keep":true}}`); err != nil {
+		t.Fatal(err)
+	}
+	f.read(f.press("start", http.StatusConflict, "the draft was changed since its preview"))
+	f.press("start", http.StatusOK, "The plan")
 }

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
+	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -31,6 +32,8 @@ type CampaignFleet interface {
 
 // Profiles are the revisions of profiles.
 type Profiles interface {
+	// Values returns the revision that a plan names. Without one, it has the profile's present values.
+	Values(tenant string, p campaign.Profile) (desired.Revision, error)
 	// Revise returns the revision that has the profile's present values, and stores it if it is new.
 	// It refuses a profile that cannot be kept so. With a nil principal it only checks.
 	Revise(ctx context.Context, by *access.Principal, tenant string, p campaign.Profile) (revision int64, err error)

@@ -178,9 +178,6 @@ func (c Campaigns) pin(ctx context.Context, p *campaign.Plan, prototype json.Raw
 
 // Create implements campaign.Service.
 func (c Campaigns) Create(ctx context.Context, by *access.Principal, p campaign.Plan, once backend.IdempotencyKey) (campaign.Campaign, error) {
-	if p.Profile != nil {
-		p.Profile = &campaign.Profile{Name: p.Profile.Name, Keep: p.Profile.Keep}
-	}
 	prototype, err := c.prepare(ctx, by, &p)
 	if err != nil {
 		return campaign.Campaign{}, err
@@ -253,9 +250,6 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 	a = courseChange{Action: setPlan, By: by.Actor(), Plan: &p, Prototype: j.Prototype, Revision: j.Campaign.Revision}
 	if !draft {
 		return a, nil
-	}
-	if p.Profile != nil && (old.Profile == nil || *p.Profile != *old.Profile) {
-		p.Profile = &campaign.Profile{Name: p.Profile.Name, Keep: p.Profile.Keep}
 	}
 	prototype, err := c.prepare(ctx, by, &p)
 	if string(p.Operation()) != string(old.Operation()) { // else the bytes stay those of the creation

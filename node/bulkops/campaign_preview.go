@@ -2,6 +2,7 @@ package bulkops
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -9,10 +10,13 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/codec/words"
+	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -30,9 +34,6 @@ const (
 
 // Preview implements campaign.Service.
 func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (v campaign.Preview, err error) {
-	if p.Profile != nil { // as Create does
-		p.Profile = &campaign.Profile{Name: p.Profile.Name, Keep: p.Profile.Keep}
-	}
 	prototype, err := c.prepare(ctx, nil, &p)
 	if err != nil {
 		return v, err
@@ -56,7 +57,24 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (v campaign.Pre
 	sample.Total = total - int64(len(devices)-len(sample.Facts)) // without those that are gone
 	v = p.Preview(&sample)
 	v.Warnings = append(v.Warnings, c.warnOfRivals(p.Kind(), jobs)...)
-	return v, nil
+	v.Fingerprint, err = c.fingerprint(p.Profile, prototype)
+	return v, err
+}
+
+// fingerprint identifies the values of a profile, or else a prototype with the pin of its package.
+func (c Campaigns) fingerprint(profile *campaign.Profile, prototype json.RawMessage) (string, error) {
+	content := []byte(prototype)
+	if profile != nil {
+		r, err := c.s.o.Campaigns.Profiles.Values(c.s.tenant, *profile)
+		if err == nil {
+			content, err = json.Marshal(r.Values)
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	sum := sha256.Sum256(content)
+	return fmt.Sprintf("%x", sum[:8]), nil
 }
 
 // imageURL returns the URL of a firmware update, or "" for another operation.
@@ -110,9 +128,10 @@ func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.
 
 type examineArgs struct {
 	address
-	Devices  []ids.Object    `json:"devices"`
-	Requires string          `json:"requires,omitempty"`
-	Waves    []campaign.Wave `json:"waves,omitempty"`
+	Devices  []ids.Object      `json:"devices"`
+	Requires string            `json:"requires,omitempty"`
+	Waves    []campaign.Wave   `json:"waves,omitempty"`
+	Profile  *campaign.Profile `json:"profile,omitempty"`
 }
 
 // examine has the leader of each shard answer the searches of a plan.
@@ -124,18 +143,54 @@ func (c Campaigns) examine(ctx context.Context, p *campaign.Plan, devices []ids.
 	}
 	facts := make([][]campaign.Facts, len(byShard))
 	err := inParallel(slices.Sorted(maps.Keys(byShard)), callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		facts[i], err = examineDevices.Call(ctx, c.s, examineArgs{address{In: shard}, byShard[shard], p.Requires, p.Waves})
+		facts[i], err = examineDevices.Call(ctx, c.s, examineArgs{address{In: shard}, byShard[shard], p.Requires, p.Waves, p.Profile})
 		return err
 	})
 	return slices.Concat(facts...), err
 }
 
 func (s *Service) examineDevices(ctx context.Context, at owner.Here, a *examineArgs) ([]campaign.Facts, error) {
-	searches, err := (&campaign.Plan{Requires: a.Requires, Waves: a.Waves}).Searches(nil)
+	return s.factsForPlan(ctx, at, &campaign.Plan{Requires: a.Requires, Waves: a.Waves, Profile: a.Profile}, nil, a.Devices)
+}
+
+// factsForPlan answers the searches of a plan, and says which instance of its profile a device lacks.
+// A profile that is only reported suits every device: it writes nothing.
+func (s *Service) factsForPlan(ctx context.Context, at owner.Here, p *campaign.Plan, exclusions []string, devices []ids.Object) ([]campaign.Facts, error) {
+	searches, err := p.Searches(exclusions)
 	if err != nil {
 		return nil, err
 	}
-	return s.campaignFleet().CampaignFacts(ctx, at, a.Devices, searches)
+	facts, err := s.campaignFleet().CampaignFacts(ctx, at, devices, searches)
+	if err != nil || len(facts) == 0 || p.Profile == nil || p.Profile.Keep == campaign.KeepReported {
+		return facts, err
+	}
+	r, err := s.o.Campaigns.Profiles.Values(s.tenant, *p.Profile)
+	for i := 0; i < len(facts) && err == nil; i++ {
+		if facts[i].LwM2M {
+			facts[i].Lacks, err = s.missingInstance(at, facts[i].ID, &r)
+		}
+	}
+	return facts, err
+}
+
+// missingInstance returns the first instance of a revision that a device has not registered, or "".
+func (s *Service) missingInstance(at owner.Here, device ids.Object, r *desired.Revision) (string, error) {
+	record, found, err := s.env.State.Get(at.Shard(), wire.ClassRegistration, wire.EndpointKey(device.Endpoint()), nil)
+	if err != nil || !found {
+		return "", err
+	}
+	registration, err := endpoint.ParseRegistration(record)
+	if err != nil {
+		return "", err
+	}
+	k := desired.New(time.Time{}, r, false)
+	k.List(time.Time{}, registration.Objects.Objects)
+	for _, setting := range k.Settings {
+		if setting.Status == desired.Missing {
+			return setting.Path().Parent().String(), nil
+		}
+	}
+	return "", nil
 }
 
 // warnOfRivals names the newest campaigns from which a new one of this kind would take devices.

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -87,6 +88,31 @@ func TestPreviewWarnsOfAForeignURL(t *testing.T) {
 		v, err := w.jobs.Campaigns().Preview(w.Context(), p)
 		if err != nil || !strings.Contains(strings.Join(v.Warnings, " "), "foreign URL") {
 			t.Errorf("%q, %v", v.Warnings, err)
+		}
+	})
+}
+
+// The records that it must not parse are broken here.
+func TestListOfCampaignsUnderWayParsesNoOtherJob(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.meters("north", 1)
+		preview, err := w.previewOf(`{"filter":"*"}`, "")
+		w.ok(err)
+		campaigns := w.jobs.Campaigns()
+		_, err = campaigns.Create(w.Context(), &access.Principal{}, preview.Plan, noKey)
+		w.ok(err)
+		for shard := range w.Env.Shards {
+			w.ok(w.Do(ids.Shard(shard), func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
+				fx.Batch.Put(wire.ClassBulk, wire.BulkKey(wire.BulkJob, "", 2), []byte("\x01\x01plain"))
+				fx.Batch.Put(wire.ClassBulk, wire.BulkKey(wire.BulkJob, "", 3), []byte("\x02\x01finished"))
+			}, nil))
+		}
+		list, err := campaigns.List(w.Context(), []campaign.State{campaign.Draft, campaign.Running}, backend.Page{Size: 10})
+		if err != nil || len(list.Items) != 1 {
+			t.Errorf("%+v, %v", list.Items, err)
+		}
+		if _, err := campaigns.List(w.Context(), []campaign.State{campaign.Ended}, backend.Page{Size: 10}); !errors.Is(err, wire.ErrFields) {
+			t.Errorf("the list of ended ones has not met the broken record: %v", err)
 		}
 	})
 }

@@ -106,17 +106,18 @@ func (s *Service) recountCampaign(ctx context.Context, at owner.Here, a *recount
 	return s.recount(ctx, at, j)
 }
 
-// List implements campaign.Service.
+// List implements campaign.Service. Each web page asks for those under way, so it parses no other job.
 func (c Campaigns) List(_ context.Context, states []campaign.State, p backend.Page) (list backend.List[campaign.Campaign], err error) {
 	after, err := parseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
-	all, err := c.s.readJobs(c.s.o.State)
+	wantsEnded := len(states) == 0 || slices.Contains(states, campaign.Ended)
+	all, err := c.s.readJobsWhere(c.s.o.State, func(record []byte) bool { return isCampaign(record) && (wantsEnded || !isFinished(record)) })
 	pager := listing.Pager[campaign.Campaign]{Page: p, List: &list}
 	for _, j := range slices.Backward(all) {
 		switch {
-		case j.Campaign == nil || j.Campaign.Removed || len(states) > 0 && !slices.Contains(states, j.Campaign.State):
+		case j.Campaign.Removed || len(states) > 0 && !slices.Contains(states, j.Campaign.State):
 		case after != 0 && uint64(j.ID) >= after:
 			pager.Before()
 		default:

@@ -172,11 +172,7 @@ func (p part) compareSelection(a *selectArgs) (fresh, left []ids.Object, err err
 
 // factsOf answers the searches of a campaign. It has nothing for a device that is gone.
 func (p part) factsOf(ctx context.Context, c *campaign.Course, devices []ids.Object) (map[ids.Object]*campaign.Facts, error) {
-	searches, err := c.Plan.Searches(c.Exclusions)
-	if err != nil {
-		return nil, err
-	}
-	list, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, searches)
+	list, err := p.factsForPlan(ctx, p.at, &c.Plan, c.Exclusions, devices)
 	facts := make(map[ids.Object]*campaign.Facts, len(list))
 	for i := range list {
 		facts[list[i].ID] = &list[i]

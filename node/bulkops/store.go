@@ -34,12 +34,20 @@ func (s *Service) readJob(from endpoint.State, id int64) (*job, error) {
 }
 
 // readJobs returns all of the tenant, the oldest first.
-func (s *Service) readJobs(from endpoint.State) (list []*job, err error) {
+func (s *Service) readJobs(from endpoint.State) ([]*job, error) {
+	return s.readJobsWhere(from, func([]byte) bool { return true })
+}
+
+// readJobsWhere is readJobs that parses only the wanted records.
+func (s *Service) readJobsWhere(from endpoint.State, wanted func(record []byte) bool) (list []*job, err error) {
 	if !s.available() {
 		return nil, nil
 	}
 	prefix := wire.BulkPrefix(wire.BulkJob, s.tenant)
 	scanned := from.Scan(s.home(), wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(_, record []byte) bool {
+		if !wanted(record) {
+			return true
+		}
 		var j *job
 		if j, err = parseJob(record); err == nil {
 			list = append(list, j)

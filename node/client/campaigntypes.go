@@ -129,6 +129,8 @@ type CampaignPreview struct {
 	Estimated bool              `json:"estimated,omitempty"` // only a sample was examined; Total is exact
 	Forecast  *CampaignForecast `json:"forecast,omitempty"`
 	Warnings  []string          `json:"warnings"`
+	// Fingerprint changes with what devices would get: the bytes of the package, or the values of the profile.
+	Fingerprint string `json:"fingerprint"`
 }
 
 // A CampaignDevice is where one device stands in a campaign.

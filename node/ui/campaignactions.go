@@ -215,7 +215,8 @@ func confirmCampaignStart(v *visit) (view, error) {
 			return view{}, err
 		}
 	}
-	p.Preview, p.Form = newCampaignPreview(&preview, v.clock), v.newChangeForm("start", "Start", "main", startInputs(&c.Plan, preview.Fit)...)
+	inputs := append(startInputs(&c.Plan, preview.Fit), hiddenInput("previewed", digestOfDraft(c)))
+	p.Preview, p.Form = newCampaignPreview(&preview, v.clock), v.newChangeForm("start", "Start", "main", inputs...)
 	return view{template: "campaign-step", title: p.Heading, section: "firmware", data: p}, nil
 }
 
@@ -261,8 +262,14 @@ func checkStart(v *visit, p *campaign.Plan) error {
 	return nil
 }
 
+// digestOfDraft identifies the plan of a stored campaign.
+func digestOfDraft(c *campaign.Campaign) string { return digestOf(map[string]any{"plan": c.Plan}) }
+
 var startDraft = changeAction(func(v *visit) (apiChange, error) {
 	c, err := v.campaign()
+	if err == nil && c.State == campaign.Draft && digestOfDraft(c) != v.formText("previewed") && !v.wantsCommand() {
+		err = &pageError{Status: http.StatusConflict, Message: "Nothing was started: the draft was changed since its preview. Look at the new one, and start again."}
+	}
 	if err == nil {
 		err = checkStart(v, &c.Plan)
 	}

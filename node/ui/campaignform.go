@@ -137,6 +137,23 @@ func digestOf(body map[string]any) string {
 	return fmt.Sprintf("%x", sum[:8])
 }
 
+// checkFingerprint refuses a previewed plan whose package or profile was replaced since. The refusal
+// begins with the outcome.
+func (v *visit) checkFingerprint(body map[string]any, outcome string) error {
+	if digestOf(body) != v.formText("previewed") || body["operationPrototype"] != nil || v.wantsCommand() {
+		return nil
+	}
+	var preview campaign.Preview
+	if err := v.do(http.MethodPost, campaign.Path+"/preview", body, &preview); err != nil || preview.Fingerprint == v.formText("fingerprint") {
+		return err
+	}
+	what := "firmware package"
+	if preview.Plan.Profile != nil {
+		what = "profile"
+	}
+	return &pageError{Status: http.StatusConflict, Message: outcome + ": the " + what + " was replaced since the preview. Check it, look at the new preview, and try again."}
+}
+
 // saveCampaign makes a draft, or changes a campaign.
 func saveCampaign(v *visit) (string, error) {
 	d, body, err := v.postedPlan()
@@ -146,7 +163,11 @@ func saveCampaign(v *visit) (string, error) {
 	change := apiChange{method: http.MethodPut, path: campaignPath(v), body: body, onAnswer: createdCampaignAddress}
 	if d.stored == nil {
 		change.method, change.path = http.MethodPost, campaign.Path
-		v.PostForm.Set("once", v.formText("form")+digestOf(body)) // after Back, another plan makes another campaign
+		// After Back, another plan or another content makes another campaign.
+		v.PostForm.Set("once", v.formText("form")+digestOf(body)+v.formText("fingerprint"))
+		if err := v.checkFingerprint(body, "Nothing was saved or started"); err != nil {
+			return "", err
+		}
 	}
 	return changeAction(func(*visit) (apiChange, error) { return change, nil })(v)
 }
@@ -170,6 +191,9 @@ func startNewCampaign(v *visit) (string, error) {
 	}
 	address, err := saveCampaign(v)
 	if err != nil {
+		return "", err
+	}
+	if err := v.checkFingerprint(body, "The campaign is saved as a draft, and was not started"); err != nil { // while it was being saved
 		return "", err
 	}
 	if err := v.do(http.MethodPost, campaign.Path+strings.TrimPrefix(address, campaignsAddress)+"/start", nil, nil); err != nil {
@@ -267,7 +291,8 @@ func (p *campaignFormPage) addPreview(v *visit, d *campaignDraft) *campaign.Plan
 		v.formError = cmp.Or(v.formError, asPageError(err))
 		return nil
 	}
-	p.Preview, p.Hidden = newCampaignPreview(&preview, v.clock), append(p.Hidden, hiddenInput("previewed", digestOf(body)))
+	p.Preview = newCampaignPreview(&preview, v.clock)
+	p.Hidden = append(p.Hidden, hiddenInput("previewed", digestOf(body)), hiddenInput("fingerprint", preview.Fingerprint))
 	for _, in := range startInputs(&preview.Plan, preview.Fit) {
 		if in.Type == "hidden" {
 			p.Hidden = append(p.Hidden, in)

@@ -89,7 +89,7 @@ func writeValue(v *visit) (string, error) {
 func formValues(v *visit) map[string]string {
 	typed := map[string]string{}
 	for name := range v.PostForm {
-		if instance, is := strings.CutPrefix(name, "value."); is && v.PostFormValue(name) != "" {
+		if instance, is := strings.CutPrefix(name, "value."); is {
 			typed[instance] = v.PostFormValue(name)
 		} else if name == "value" {
 			typed[""] = v.PostFormValue(name)
@@ -110,16 +110,27 @@ func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words
 		}
 		return "write " + path.String() + " " + text, nil
 	}
-	members := map[string]json.RawMessage{}
+	verb, members := "write ", map[string]json.RawMessage{}
+	var last int // the form's spare field, for a new instance
+	for instance := range typed {
+		n, _ := strconv.Atoi(instance)
+		last = max(last, n)
+	}
 	for instance, value := range typed {
+		if value == "" {
+			if instance != strconv.Itoa(last) {
+				verb = "write -r " // only a replacement removes an instance
+			}
+			continue
+		}
 		text, err := commandValue(kind, value, c)
 		if err != nil {
 			return "", err
 		}
 		members[instance] = jsonValue(kind, text)
 	}
-	body, err := json.Marshal(members) // this write replaces all instances of the resource
-	return "write " + path.String() + " " + string(body), err
+	body, err := json.Marshal(members)
+	return verb + path.String() + " " + string(body), err
 }
 
 // commandValue checks the user's input against a data type, and returns it in the form that

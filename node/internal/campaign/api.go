@@ -207,6 +207,8 @@ type Preview struct {
 	Estimated bool      `json:"estimated,omitempty"`
 	Forecast  *Forecast `json:"forecast,omitempty"`
 	Warnings  []string  `json:"warnings"`
+	// Fingerprint changes with what devices would get: the bytes of the package, or the values of the profile.
+	Fingerprint string `json:"fingerprint"`
 }
 
 // UnfitCount is the devices that do not fit for one reason.

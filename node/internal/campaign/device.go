@@ -32,6 +32,8 @@ type Facts struct {
 	Zone     string        `json:"zone,omitempty"`     // /3/0/15
 	Offset   string        `json:"offset,omitempty"`   // /3/0/14
 
+	// Lacks is an instance of the plan's profile that the device has not registered, such as "/3303/1".
+	Lacks string `json:"lacks,omitempty"`
 	// Misses has, for each search that was asked about, the first word that the device does not
 	// meet, as it is typed. It is "" where the device meets all.
 	Misses []string `json:"misses,omitempty"`

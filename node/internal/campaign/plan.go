@@ -55,7 +55,7 @@ type Firmware struct {
 // Profile names the settings that devices are to have.
 type Profile struct {
 	Name     string   `json:"name"`
-	Revision int64    `json:"revision,omitempty"` // set by the server
+	Revision int64    `json:"revision,omitempty"` // 0: the present values, whose revision the server sets
 	Keep     KeepMode `json:"keep"`
 }
 

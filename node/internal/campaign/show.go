@@ -35,7 +35,7 @@ func (c *Course) showWave(wave int, now time.Time) WaveProgress {
 	w := c.Tally.Wave(wave)
 	p := WaveProgress{
 		Wave: wave, Name: "Canary", State: WaveClosed, Counts: w.Counts(),
-		Bad: w.Bad, Judged: w.Bad + w.installed(), PausesAt: c.Plan.Stop.PausesAt(w.installed()),
+		Bad: w.Bad, Judged: w.Bad + w.installed(), PausesAt: c.Plan.Stop.pausesWaveAt(w),
 	}
 	if wave > 0 {
 		p.Name = fmt.Sprintf("Wave %d", wave)

@@ -19,6 +19,15 @@ func (r StopRule) PausesAt(installed int64) int64 {
 	return max(1, int64(math.Ceil(bad-roundingError)))
 }
 
+// pausesWaveAt is PausesAt for a wave. One that may still turn out all bad pauses then at the latest.
+func (r StopRule) pausesWaveAt(w WaveTally) int64 {
+	limit, all := r.PausesAt(w.installed()), w.Bad+w.Watched+w.Open()-w.Absent
+	if all > 0 && w.installed() <= w.Watched && (limit == 0 || all < limit) {
+		return all
+	}
+	return limit
+}
+
 func (r StopRule) trips(bad, others int64) bool {
 	limit := r.PausesAt(others)
 	return limit > 0 && bad >= limit

@@ -3,8 +3,8 @@ package campaign
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"slices"
 	"regexp"
+	"slices"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -60,6 +60,8 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 		return skip(participant.Unfit, "It is no LwM2M device.")
 	case f.NoFirmware && p.Kind() == participant.Firmware:
 		return skip(participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off.")
+	case f.Lacks != "":
+		return skip(participant.Unfit, "It lacks the instance "+f.Lacks+" of the profile.")
 	case word != "" && !(f.Unread && wordOfBasics.MatchString(word)):
 		return skip(participant.Unfit, "It does not meet "+word+".")
 	}

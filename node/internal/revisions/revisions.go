@@ -151,6 +151,18 @@ func (s *Store) makeRoom(ctx context.Context, by *access.Principal, tenant strin
 	return err
 }
 
+// Values implements bulkops.Profiles.
+func (s *Store) Values(tenant string, p campaign.Profile) (desired.Revision, error) {
+	if p.Revision == 0 {
+		return s.presentValues(tenant, p.Name)
+	}
+	r, found, err := s.Get(tenant, p.Revision)
+	if err == nil && !found {
+		err = backend.Refuse(backend.ErrBusy, "Revision %d of the profile has not reached this node.", p.Revision)
+	}
+	return r, err
+}
+
 // Revise implements bulkops.Profiles. A plan that names a revision of its profile keeps that one.
 func (s *Store) Revise(ctx context.Context, by *access.Principal, tenant string, p campaign.Profile) (revision int64, err error) {
 	if p.Revision == 0 {
