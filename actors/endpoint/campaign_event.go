@@ -11,7 +11,7 @@ import (
 // A device that takes part already gets no second operation.
 type JoinCampaign struct {
 	Terms participant.Terms
-	// Operation has the command and its fragments. It is nil where the device needs no change.
+	// Operation has the command and its fragments. For a profile, the endpoint makes the command.
 	Operation *Submit
 	// Check fails if the committed state says that the device is not wanted any more. It may be nil.
 	Check func() error

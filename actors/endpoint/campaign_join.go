@@ -48,30 +48,25 @@ func (e *Endpoint) joinCampaign(now time.Time, ev *JoinCampaign, fx *Effects) (c
 	if len(e.parts()) >= participation.MaxParts {
 		return false, fmt.Errorf("%w: the device takes part in %d campaigns already", ErrStatus, participation.MaxParts)
 	}
-	if ev.Operation != nil {
-		if err := e.admit(now, ev.Operation); err != nil {
+	if p.Terms.Kind == participant.Profile {
+		if err := e.beginRollout(now, p, ev.Operation); err != nil {
 			return false, err
 		}
+	}
+	if err := e.admit(now, ev.Operation); err != nil {
+		return false, err
 	}
 	if p.Terms.Kind != participant.Command {
 		e.claim(now, p.Terms.Kind, participation.ClaimOf(&p.Terms), fx)
 	}
 	e.campaignState().parts = append(e.parts(), p)
 	e.at.Campaigns, e.saveContact = true, true
-	if ev.Operation == nil {
-		p.Already()
-		e.partSucceeded(now, p, fx)
-		return false, nil
-	}
 	e.beginAttempt(now, p, ev.Operation, fx)
 	return true, nil
 }
 
 // kindOfCampaign goes by the command, because only the job of a single update can be held.
 func kindOfCampaign(ev *JoinCampaign) (participant.Kind, error) {
-	if ev.Operation == nil {
-		return ev.Terms.Kind, nil
-	}
 	switch updates, lines := countUpdates(ev.Operation.Text); {
 	case updates == 0 && ev.Terms.Kind != participant.Firmware:
 		return ev.Terms.Kind, nil

@@ -51,7 +51,7 @@ func (e *Endpoint) stepOfOperation(now time.Time, p *participation.Part, op *ope
 	}
 	lines := e.lines(op)
 	if op.Line >= len(lines) || !p.Installs(op.Line) {
-		return participation.NoStep
+		return p.StepOfReads()
 	}
 	if a := op.Attempt; !a.Sent.IsZero() && !a.Repeats(now, e.reg().Count) && !op.Retry && !lines[op.Line].Idempotent() {
 		return participation.NoStep // it fails without a request

@@ -48,14 +48,13 @@ func (e *Endpoint) jobChanged(now time.Time, j *firmware.Job, before firmware.St
 }
 
 // operationEnded gives the part of an operation its verdict, unless a firmware job does that.
-func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation, fx *Effects) {
+func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation) {
 	switch p := e.partOf(op.ID); {
 	case p == nil, e.jobOf(p) != nil:
 	case op.Status == operations.Successful:
 		p.Succeed(now)
-		e.partSucceeded(now, p, fx)
 	default:
-		p.Fail(causeOfFailure(op), op.Failure)
+		p.Fail(causeOfFailure(op, p.InstallationLine()), op.Failure)
 	}
 }
 
@@ -67,18 +66,11 @@ func (e *Endpoint) operationWithdrawn(op *operations.Operation) {
 	}
 }
 
-// partSucceeded binds the device to the profile of a campaign, if it has one to keep.
-func (e *Endpoint) partSucceeded(now time.Time, p *participation.Part, fx *Effects) {
-	if k := p.Keeps(); k != nil {
-		e.keepProfile(now, k, p.Progress.Has(participant.Told), fx)
-	}
-}
-
-// causeOfFailure goes by the first line that failed.
-func causeOfFailure(op *operations.Operation) participant.Cause {
+// causeOfFailure goes by the first line that failed, from a line on.
+func causeOfFailure(op *operations.Operation, from int) participant.Cause {
 	var results []struct{ Code, Error string }
 	_ = json.Unmarshal([]byte(op.Results), &results) // there may be none
-	for _, r := range results {
+	for _, r := range results[min(from, len(results)):] {
 		if strings.HasPrefix(r.Error, operations.Unknown) {
 			break
 		}
@@ -104,7 +96,7 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 		}
 	case op == nil: // the restore of a backup has ended it
 		if op, err := e.stored(p.Progress.Operation); err == nil {
-			e.operationEnded(now, op, fx)
+			e.operationEnded(now, op)
 		} else if errors.Is(err, ErrNotFound) {
 			p.Withdraw()
 		}
@@ -116,21 +108,13 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 	}
 }
 
-// endProfileWatches ends the watches of older profiles, because a newer one is written.
-func (e *Endpoint) endProfileWatches() {
-	for _, p := range e.parts() {
-		if p.Terms.Kind == participant.Profile {
-			p.EndWatch()
-		}
-	}
-}
-
-// followWatch shows the device's alarms to a part. At the end of the watch it lets the job finish
-// its probation, as an Update would.
+// followWatch shows the device's drift and alarms to a part. At the end of the watch it lets the job
+// finish its probation, as an Update would.
 func (e *Endpoint) followWatch(now time.Time, p *participation.Part, fx *Effects) {
 	if e.jobOf(p) != nil && p.WatchIsOver(now) && e.mayAsk(now) {
 		e.tellJob(now, firmware.Updated{}, fx)
 	}
+	e.watchKeptProfile(now, p)
 	if mark, _ := history.ParseMark(e.at.Data); mark.Alarms == 0 {
 		return
 	}

@@ -9,11 +9,11 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/desired"
-	"dormouse/internal/participant"
 )
 
 // KeepProfile binds the device to a revision, in place of the one that it has kept. Strikes and
-// exemptions end. The device is read and written as soon as it listens. It needs format level 3.
+// exemptions end. The device is read and written as soon as it listens, and older campaigns for
+// profiles lose it. It needs format level 3.
 type KeepProfile struct {
 	Revision   desired.Revision
 	ReportOnly bool
@@ -29,7 +29,11 @@ func (ev *StopKeeping) refuse(err error) { ev.Reply(err) }
 func (ev *KeepProfile) handle(e *Endpoint, now time.Time, fx *Effects) {
 	err := e.admitProfile(now, ev)
 	if err == nil {
-		e.bindProfile(now, &ev.Revision, ev.ReportOnly, fx).Ask()
+		k := desired.New(now, &ev.Revision, ev.ReportOnly)
+		e.claimForPerson(now, fx)
+		e.bindProfile(now, k, fx)
+		e.seeLastValues(k, fx)
+		k.Ask()
 	}
 	replyError(ev.Reply, err, fx)
 }
@@ -55,32 +59,16 @@ func (e *Endpoint) admitProfile(now time.Time, ev *KeepProfile) error {
 	return e.admit(now, &Submit{Text: desired.New(now, &ev.Revision, false).FullCommand()})
 }
 
-// keepProfile binds a device that has succeeded in a campaign. If the campaign wrote to it, that is
-// the first of the three writes.
-func (e *Endpoint) keepProfile(now time.Time, keep *participant.Keep, wrote bool, fx *Effects) {
-	if e.shard.Env.Revision == nil {
-		return
-	}
-	r, found, err := e.shard.Env.Revision(e.reg().Tenant, keep.Revision)
-	if !found {
-		fx.fail(err)
-		fx.notice(OperationFailed, e.name(), fmt.Sprintf("there is no revision %d of the profile to keep", keep.Revision))
-		return
-	}
-	k := e.bindProfile(now, &r, keep.ReportOnly, fx)
-	if wrote {
-		k.Wrote(now)
-	}
-	k.Judge(now, e.shard.Env.Settings().RepairPace())
-	k.RecheckUnseen()
-}
-
-// bindProfile begins to keep a revision, with the last values as what was seen.
-func (e *Endpoint) bindProfile(now time.Time, r *desired.Revision, reportOnly bool, fx *Effects) *desired.Kept {
+// bindProfile begins to keep a profile.
+func (e *Endpoint) bindProfile(now time.Time, k *desired.Kept, fx *Effects) {
 	e.cancelRepair(now, "the device keeps a profile anew", fx)
-	k := desired.New(now, r, reportOnly)
 	k.LastBefore = e.shard.lastOperation
 	k.List(now, e.reg().Objects.Objects)
+	e.keeping = &keeping{Kept: k}
+}
+
+// seeLastValues gives a profile something to show until the device is read.
+func (e *Endpoint) seeLastValues(k *desired.Kept, fx *Effects) {
 	stored, err := keptValues(e.shard.Env.State, e.shard.ID, e.id, k)
 	if fx.fail(err); !e.readValues() {
 		fx.fail(errValues)
@@ -95,8 +83,6 @@ func (e *Endpoint) bindProfile(now time.Time, r *desired.Revision, reportOnly bo
 			k.See(p, v.Value, false)
 		}
 	}
-	e.keeping = &keeping{Kept: k}
-	return k
 }
 
 // cancelRepair ends the open repair, if there is one.
@@ -125,28 +111,4 @@ func keptValues(state State, shard ids.Shard, id ids.Endpoint, k *desired.Kept) 
 		return true
 	})
 	return values, err
-}
-
-// ProfileCommand returns the command that writes the values of a revision which a device is not
-// known to have, and reads them back. It is "" if the device has them all. It reads what this node
-// has committed.
-func (e *Env) ProfileCommand(now time.Time, id ids.Endpoint, r *desired.Revision) (string, error) {
-	k, shard := desired.New(now, r, false), e.Shards.Of(id)
-	record, found, err := e.State.Get(shard, wire.ClassRegistration, wire.EndpointKey(id), nil)
-	if err != nil || !found {
-		return k.FullCommand(), err
-	}
-	registration, err := ParseRegistration(record)
-	if err != nil {
-		return "", err
-	}
-	k.List(now, registration.Objects.Objects)
-	stored, err := keptValues(e.State, shard, id, k)
-	for p, v := range stored {
-		if !v.Outdated {
-			k.See(p, v.Value, false)
-		}
-	}
-	k.Judge(now, e.Settings().RepairPace())
-	return k.FullCommand(), err
 }

@@ -21,7 +21,7 @@ func (e *Endpoint) seeDesired(p lwm2m.Path, v *LastValue, from *origin) {
 	}
 }
 
-// recheckDesired plans to read the settings after a Register: the device may have lost them. A write
+// recheckDesired plans to read the settings after a Register: the device may have lost them. A request
 // that makes the device restart before it answers would be sent for ever, so it counts as a silence.
 func (e *Endpoint) recheckDesired(now time.Time, fx *Effects) {
 	k := e.kept()
@@ -37,6 +37,12 @@ func (e *Endpoint) recheckDesired(now time.Time, fx *Effects) {
 			e.putOperation(op, fx)
 		}
 	}
+}
+
+// isSpentRepair reports a write of a repair after which the device has restarted or kept silent. It is
+// not sent again, because the Read that follows it tells what it did.
+func (e *Endpoint) isSpentRepair(op *operations.Operation, line *command.Line) bool {
+	return op.Attempt.Silences > 0 && line.Verb != command.Read && e.kept() != nil && e.keeping.Repair == op.ID
 }
 
 // followLine takes a successful line of an operation that is no repair. What it writes or deletes is

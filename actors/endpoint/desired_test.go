@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/internal/desired"
-	"dormouse/internal/participant"
 )
 
 // keeper is a device with two periods, /1/0/2 and /1/0/3. Its profile wants them to be 60 and 90.
@@ -167,31 +166,6 @@ func TestDeviceThatRefusesGetsThreeWrites(t *testing.T) {
 	}
 }
 
-func TestWriteOfACampaignIsTheFirst(t *testing.T) {
-	k := newKeeper(t, "")
-	k.env.Revision = func(string, int64) (desired.Revision, bool, error) { return meterProfile, true, nil }
-	k.do("read /1/0")
-	text, err := k.env.ProfileCommand(k.now, k.e.id, &meterProfile)
-	if want := "write /1/0/2 60\nread /1/0/2"; text != want || err != nil {
-		t.Fatalf("%q, %v; want %q", text, err, want)
-	}
-	k.do(text)
-	k.handle(succeeded{})
-	k.expect(desired.Same, checkRequest, repairRequests)
-	for range 5 {
-		k.undo()
-		k.wait(25 * time.Hour)
-	}
-	k.expect(desired.GivenUp, repairRequests, repairRequests)
-}
-
-// succeeded stands for the end of a campaign's operation.
-type succeeded struct{ Tick }
-
-func (succeeded) handle(e *Endpoint, now time.Time, fx *Effects) {
-	e.keepProfile(now, &participant.Keep{Profile: "meter", Revision: 1}, true, fx)
-}
-
 func TestSleeperIsRepairedWhenItWakes(t *testing.T) {
 	k := newKeeper(t, "&Q")
 	k.wait(time.Hour)
@@ -286,7 +260,7 @@ func TestWriteThatRestartsTheDevice(t *testing.T) {
 		k.advance(time.Second)
 		k.register()
 	}
-	k.expect(desired.Drifted, checkRequest, "PUT 1/0/2", "PUT 1/0/2", "PUT 1/0/2", checkRequest, checkRequest)
+	k.expect(desired.Drifted, checkRequest, repairRequests, checkRequest, checkRequest, checkRequest, checkRequest)
 }
 
 func TestDesiredStateEnds(t *testing.T) {

@@ -138,8 +138,8 @@ type Env struct {
 	// none, by the name that records have for it; nil: none. It must not block.
 	After func(tenant string) string
 
-	// Revision returns a revision of a tenant's profile. It is asked when a device has succeeded in a
-	// campaign that it is to keep, and may read the store; nil: nothing is kept then.
+	// Revision returns a revision of a tenant's profile. It is asked when a device joins a campaign
+	// for that profile, and may read the store.
 	Revision func(tenant string, number int64) (r desired.Revision, found bool, err error)
 
 	// KeepsStarved reports that a tenant has switched the sweep of starved operations off. It

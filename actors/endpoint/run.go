@@ -60,6 +60,7 @@ func (e *Endpoint) operationNext(now time.Time, fx *Effects) bool {
 		e.at.Redelivered++
 		e.saveContact = true
 	}
+	e.rolloutLineStarts(now, op)
 	e.startLine(now, op, line, fx)
 	return true
 }
@@ -96,6 +97,9 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 		return
 	case op.Attempt.Repeats(now, e.reg().Count):
 		t.repeat()
+	case e.isSpentRepair(op, &line), e.restartsEachTime(op):
+		e.answerLine(now, t, line.Failed(operations.Unknown), fx)
+		return
 	case op.Attempt.Sent.IsZero() || op.Retry || line.Idempotent():
 		t.request.Token = e.lineToken(&line)
 	default:
@@ -229,6 +233,9 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 	if !result.OK && observes(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
+	if e.rolloutLineEnded(now, t, &result, fx) {
+		return
+	}
 	if op.Line < len(e.lines(op)) {
 		e.executing(now, op, fx)
 		return
@@ -273,7 +280,7 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)
-	e.operationEnded(now, op, fx)
+	e.operationEnded(now, op)
 	kind := OperationSuccessful
 	if s == operations.Failed {
 		kind = OperationFailed

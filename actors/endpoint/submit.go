@@ -65,17 +65,7 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 	case !e.readQueue():
 		return ErrBusy
 	}
-	lines, err := command.Parse(ev.Text)
-	if err == nil {
-		err = e.admitFirmware(lines)
-	}
-	if err == nil {
-		d := e.device(now)
-		if err = command.Check(lines, d); err == nil {
-			err = e.obeysRules(lines, d)
-		}
-	}
-	if err != nil {
+	if err := e.checkCommand(now, ev.Text); err != nil {
 		return fmt.Errorf("%w: %w", ErrCommand, err)
 	}
 	if most := e.shard.Env.Settings().MaxQueued; len(e.queue) >= most {
@@ -89,6 +79,20 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 		return fmt.Errorf("%w: its commands would be %d bytes, at most %d are kept", ErrQueue, total, maxQueuedText)
 	}
 	return nil
+}
+
+func (e *Endpoint) checkCommand(now time.Time, text string) error {
+	lines, err := command.Parse(text)
+	if err == nil {
+		err = e.admitFirmware(lines)
+	}
+	if err == nil {
+		d := e.device(now)
+		if err = command.Check(lines, d); err == nil {
+			err = e.obeysRules(lines, d)
+		}
+	}
+	return err
 }
 
 // replyOperation answers a caller with a copy, after the commit.

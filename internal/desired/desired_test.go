@@ -214,7 +214,7 @@ func TestRecord(t *testing.T) {
 	k.Wrote(start.Add(time.Second))
 	k.See(period, lwm2m.Integer(5), true)
 	k.Judge(start.Add(time.Minute), DefaultPace)
-	k.RecheckUnseen()
+	k.Recheck(lwm2m.NewPath(3))
 	k.BeginRepair(9)
 	record := k.Append(nil)
 	if got := hex.EncodeToString(record); got != golden {

@@ -9,6 +9,8 @@
 // within a week. So a device gets at most three writes without a week of peace, and never two
 // within a day.
 //
+// A Rollout is how a campaign gives a profile to a device, which may keep it afterwards.
+//
 // The package reads no clock and asks no device. The endpoint tells it what it sees, and makes the
 // requests. docs/formats/desired.md has the record.
 package desired

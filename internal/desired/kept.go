@@ -58,6 +58,24 @@ func (k *Kept) has(status Status) bool {
 	return slices.ContainsFunc(k.Settings, func(s Setting) bool { return s.Status == status })
 }
 
+// find returns the first setting that fits, nil for none.
+func (k *Kept) find(fits func(*Setting) bool) *Setting {
+	for s := range k.all() {
+		if fits(s) {
+			return s
+		}
+	}
+	return nil
+}
+
+// Difference is a sentence about the first value that differs, "" if none does.
+func (k *Kept) Difference() string {
+	if s := k.find(func(s *Setting) bool { return s.Status == Differs }); s != nil {
+		return s.difference()
+	}
+	return ""
+}
+
 // At visits the settings that lie below a path, and the one to which the path belongs.
 func (k *Kept) At(p lwm2m.Path) iter.Seq[*Setting] {
 	return func(yield func(*Setting) bool) {

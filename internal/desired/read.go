@@ -12,15 +12,6 @@ func (k *Kept) Recheck(p lwm2m.Path) {
 	}
 }
 
-// RecheckUnseen plans to read only what was not seen.
-func (k *Kept) RecheckUnseen() {
-	for s := range k.all() {
-		if s.reading = noReading; s.Status == Unseen {
-			s.reading = withInstance
-		}
-	}
-}
-
 // NextRead returns the instance or resource that is to be read, if there is one.
 func (k *Kept) NextRead() (p lwm2m.Path, found bool) {
 	for s := range k.all() {

@@ -1,6 +1,7 @@
 package desired
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -49,7 +50,7 @@ type Setting struct {
 	Since  time.Time // when it got that status
 
 	reading reading
-	writing bool // the open repair writes it
+	writing bool // the open repair writes it, or a Rollout has
 }
 
 // Path is that of the resource.
@@ -77,6 +78,15 @@ func (s *Setting) judge(now time.Time) {
 	case s.Status != Differs:
 		s.become(now, Unseen)
 	}
+}
+
+// difference names the path, the wanted value and the one that was seen.
+func (s *Setting) difference() string {
+	seen := "no value"
+	if len(s.Seen) > 0 {
+		seen = string(s.Seen.JSON())
+	}
+	return fmt.Sprintf("%s should be %.100s, and the device has %.100s.", s.Path(), s.Wanted.JSON(), seen)
 }
 
 // see notes the value of the resource, or of one of its instances.

@@ -27,6 +27,7 @@ const (
 	Alarm         Cause = "alarm"
 	Unverified    Cause = "unverified"
 	CommandFailed Cause = "command-failed"
+	NotKept       Cause = "not-kept"
 )
 
 // Why a device was taken out.
@@ -71,6 +72,7 @@ var causeTexts = map[Cause]struct{ text, advice string }{
 	Alarm:         {"A major or critical alarm came after the change", "Read the alarms of one of the devices."},
 	Unverified:    {"It is not known whether the change was made", "Look at one of the devices before you retry."},
 	CommandFailed: {"The command failed", readReason},
+	NotKept:       {"The device does not keep a value of the profile", "The reason names the value. Check that this model allows it, and does not round it."},
 
 	Unfit:     {"Does not meet the requirements", ""},
 	Excluded:  {"Excluded", ""},

@@ -13,9 +13,9 @@ const PermitLifetime = 8 * time.Second
 // PermitRequest asks for the next step of a device that listens.
 //
 //	                                         Start  Slot  Install  Place
-//	firmware begins                            x     x
+//	firmware or a profile begins               x     x
 //	a transfer goes on after a sleep                 x
-//	Execute                                                  x       x
+//	Execute, or the first write of a profile                 x       x
 //	the first request of a command             x     x       x       x
 //	the same request again, while unheard                    x
 type PermitRequest struct {

@@ -23,14 +23,9 @@ type Terms struct {
 	FailAfter   time.Duration   `json:"failAfter"`
 	RetryAfter  []time.Duration `json:"retryAfter,omitempty"` // one for each retry after a network fault
 
-	Keep *Keep `json:"keep,omitempty"` // what the device keeps once it has succeeded
-}
-
-// Keep binds a device to a revision of a profile.
-type Keep struct {
-	Profile    string `json:"profile"`
-	Revision   int64  `json:"revision"`
-	ReportOnly bool   `json:"reportOnly,omitempty"` // drift is shown, and never repaired
+	Revision   int64 `json:"revision,omitempty"`   // of the profile
+	Keep       bool  `json:"keep,omitempty"`       // the device keeps it once it has succeeded
+	ReportOnly bool  `json:"reportOnly,omitempty"` // with Keep: nothing is ever written
 }
 
 // Dismissal takes a device out of a campaign. One that was told to install goes on to its verdict,

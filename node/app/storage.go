@@ -88,11 +88,8 @@ func (f jobFleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Ob
 	return f.withinQuota(ctx, sizeOfOperation(n), func() error { return f.Fleet.JoinCampaign(ctx, at, device, n, t, check) })
 }
 
-// sizeOfOperation is what a job reserves for an operation, which may be nil.
+// sizeOfOperation is what a job reserves for an operation.
 func sizeOfOperation(n *platform.NewOperation) int {
-	if n == nil {
-		return operationBytes
-	}
 	bytes := operationBytes + len(n.Text)
 	for _, fragment := range n.Fragments {
 		bytes += len(fragment.Name) + len(fragment.Raw)

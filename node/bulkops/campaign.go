@@ -37,8 +37,6 @@ type Profiles interface {
 	// Revise returns the revision that has the profile's present values, and stores it if it is new.
 	// It refuses a profile that cannot be kept so. With a nil principal it only checks.
 	Revise(ctx context.Context, by *access.Principal, tenant string, p campaign.Profile) (revision int64, err error)
-	// Writes returns the command that writes what differs or is not known on a device, "" for nothing.
-	Writes(ctx context.Context, tenant string, p campaign.Profile, device ids.Object) (text string, err error)
 }
 
 // Campaigns implements campaign.Service for one tenant.

@@ -53,29 +53,16 @@ func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *addres
 }
 
 func (p part) join(ctx context.Context, j *job, device ids.Object) error {
-	n, err := p.operationFor(ctx, j, device)
-	if err != nil {
-		return err
+	var n platform.NewOperation // for a profile, the endpoint makes the command
+	if j.Campaign.Plan.Profile == nil {
+		var err error
+		if n, err = platform.ParsePrototype(j.Prototype); err != nil {
+			return err
+		}
 	}
-	if n != nil {
-		n.Creator, n.Fragments = j.Creator, n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
-	}
+	n.Creator, n.Fragments = j.Creator, n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	terms := j.Campaign.Plan.Terms(j.ID, j.Campaign.Started)
-	return p.campaignFleet().JoinCampaign(ctx, p.at, device, n, terms, func() error { return p.checkUnjoined(device) })
-}
-
-// operationFor returns nil for a device that has the campaign's profile already.
-func (p part) operationFor(ctx context.Context, j *job, device ids.Object) (*platform.NewOperation, error) {
-	profile := j.Campaign.Plan.Profile
-	if profile == nil {
-		n, err := platform.ParsePrototype(j.Prototype)
-		return &n, err
-	}
-	text, err := p.o.Campaigns.Profiles.Writes(ctx, p.tenant, *profile, device)
-	if err != nil || text == "" {
-		return nil, err
-	}
-	return &platform.NewOperation{Text: text}, nil
+	return p.campaignFleet().JoinCampaign(ctx, p.at, device, &n, terms, func() error { return p.checkUnjoined(device) })
 }
 
 // verdictOfJoin turns a refusal that will come again into the state of its device. Other errors

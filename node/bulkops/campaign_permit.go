@@ -103,7 +103,7 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 			continue
 		}
 		r := campaign.Request{PermitRequest: ask.PermitRequest, Cell: f.Cell}
-		if plan.Window != nil && (ask.Install || plan.Window.Covers == campaign.CoversAll) {
+		if plan.Window != nil && (ask.Install || plan.Profile != nil || plan.Window.Covers == campaign.CoversAll) {
 			r.Closed = plan.Window.Wait(now, f)
 		}
 		a.Requests, forwarded = append(a.Requests, r), append(forwarded, ask)

@@ -13,8 +13,8 @@ import (
 	"dormouse/node/owner"
 )
 
-// JoinCampaign hands a device of a shard that this node leads to a campaign. n is nil where the
-// device needs no change. check runs in the device's turn, and its error is returned.
+// JoinCampaign hands a device of a shard that this node leads to a campaign. For a profile, n
+// has no command. check runs in the device's turn, and its error is returned.
 //
 // If the result is nil, the endpoint has written a report. ErrNotFound means that the device is
 // deleted or another tenant's, and ErrLimit that the tenant may have no further operation now.
@@ -27,12 +27,17 @@ func (f *Fleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Obje
 	if err != nil {
 		return err
 	}
-	join := &endpoint.JoinCampaign{Terms: t, Check: check}
-	if n != nil {
-		if join.Operation, err = f.campaignOperation(context.WithoutCancel(ctx), device, *n); err != nil {
-			return err
-		}
+	prepared := *n
+	if prepared.Device = device; t.Kind != participant.Profile {
+		prepared, err = f.prepareForLwM2M(context.WithoutCancel(ctx), prepared)
 	}
+	if err == nil {
+		err = f.checkTenantQueue()
+	}
+	if err != nil {
+		return err
+	}
+	join := &endpoint.JoinCampaign{Terms: t, Operation: newSubmit(prepared), Check: check}
 	answer := make(chan error, 1)
 	join.Reply = func(created bool, err error) {
 		if created {
@@ -63,16 +68,6 @@ func (f *Fleet) participantOf(device ids.Object) (ids.Endpoint, error) {
 		return 0, backend.Refuse(backend.ErrUnprocessable, "Only LwM2M devices take part in campaigns.")
 	}
 	return 0, err
-}
-
-// campaignOperation checks and completes an operation for one device.
-func (f *Fleet) campaignOperation(ctx context.Context, device ids.Object, n platform.NewOperation) (*endpoint.Submit, error) {
-	n.Device = device
-	n, err := f.prepareForLwM2M(ctx, n)
-	if err == nil {
-		err = f.checkTenantQueue()
-	}
-	return newSubmit(n), err
 }
 
 // DismissFromCampaign takes a device of a shard that this node leads out of a campaign. takesPart

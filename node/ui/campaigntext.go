@@ -180,7 +180,7 @@ func describePlanChange(p *campaign.Plan) string {
 	case p.Firmware != nil:
 		return strings.Join(strings.Fields("firmware "+p.Firmware.Name+" "+p.Firmware.Version), " ")
 	case p.Profile != nil:
-		return "profile " + p.Profile.Name + [...]string{"", ", kept", ", drift reported"}[p.Profile.Keep]
+		return "profile " + p.Profile.Name + [...]string{"", ", kept", ", drift reported and nothing written"}[p.Profile.Keep]
 	}
 	return clipText((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
 }

@@ -77,9 +77,6 @@ func TestJoinCampaign(t *testing.T) {
 		c := w.rollOut(paused).joinUpdate("2.0")
 		w.check(len(c.reports()) == 2 && w.disk.Count(wire.ClassOperation) == 1, "it reports again, and has one operation")
 	})
-	play(t, "nothing to write", device.Options{}, func(w *campaignWorld) {
-		w.start(participant.Profile).join("").is("succeeded already")
-	})
 	play(t, "refused", device.Options{}, func(w *campaignWorld) {
 		c := w.start(participant.Command)
 		for _, text := range []string{"jump", "read /3/0\nfwupdate a;2;" + repository + "2"} {
@@ -159,11 +156,11 @@ func TestTwoCampaigns(t *testing.T) {
 	})
 	play(t, "profiles", device.Options{}, func(w *campaignWorld) {
 		update := w.rollOut(paused)
-		older := w.start(participant.Profile).join("write /1/0/2 5")
+		older := w.joinProfile(5)
 		older.becomes(watched)
 		w.start(participant.Command).join("read /3/0/0").becomes(watched)
 		older.is(watched)
-		w.start(participant.Profile).join("write /1/0/2 6").becomes(watched)
+		w.joinProfile(6).becomes(watched)
 		older.is("succeeded begun told")
 		update.is("running")
 	})

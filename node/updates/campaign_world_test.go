@@ -13,9 +13,12 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/bench/device"
+	"dormouse/codec/compare"
 	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 )
 
@@ -103,11 +106,7 @@ func (w *campaignWorld) start(kind participant.Kind) *campaign {
 }
 
 func (c *campaign) tryJoin(text string) (refused error) {
-	ev := &endpoint.JoinCampaign{Terms: c.terms, Reply: func(_ bool, err error) { refused = err }}
-	if text != "" {
-		ev.Operation = &endpoint.Submit{Text: text}
-	}
-	c.w.post(ev)
+	c.w.post(&endpoint.JoinCampaign{Terms: c.terms, Operation: &endpoint.Submit{Text: text}, Reply: func(_ bool, err error) { refused = err }})
 	return refused
 }
 
@@ -121,6 +120,14 @@ func (c *campaign) joinUpdate(version string) *campaign {
 	c.w.image = imageOf(version, 20_000)
 	c.w.files[repository+version] = c.w.image
 	return c.join("fwupdate meter;" + version + ";" + repository + version)
+}
+
+// joinProfile starts a campaign for a profile with this minimum period, and lets the device join.
+func (w *campaignWorld) joinProfile(period int64) *campaign {
+	w.env.Revision = func(string, int64) (desired.Revision, bool, error) {
+		return desired.Revision{Values: []compare.Setting{{Path: lwm2m.NewPath(1, 0, 2), Value: lwm2m.Integer(period)}}}, true, nil
+	}
+	return w.start(participant.Profile).join("")
 }
 
 // rollOut starts a campaign for version 2.0, and lets the device join.

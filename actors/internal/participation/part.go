@@ -6,6 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 )
 
@@ -27,6 +28,8 @@ type Part struct {
 	Progress participant.Progress
 	// Command makes the operation of the next attempt. It is empty if there can be none.
 	Command Command
+	// Rollout decides on the lines of the operation. Only an open part of a profile has one.
+	Rollout *desired.Rollout
 	// Why is the sentence of the campaign while that holds the device, else "".
 	Why string
 
@@ -59,7 +62,7 @@ type watch struct {
 	checkedIn   bool   // at watchEnd or later
 }
 
-// New makes the part of a device that joins. The caller goes on with Attempt, Already or Dismiss.
+// New makes the part of a device that joins. The caller goes on with Attempt or Dismiss.
 func New(t participant.Terms) *Part { return &Part{Terms: t} }
 
 // Attempt says that an operation was made.
@@ -74,8 +77,8 @@ func (p *Part) Attempt(op ids.Operation, c Command) {
 	}
 }
 
-// Already ends a part whose device needs no change.
-func (p *Part) Already() {
+// already ends a part whose device needs no change.
+func (p *Part) already() {
 	p.end(participant.Succeeded, "", "")
 	p.Progress.Flags |= participant.Already
 }
@@ -89,13 +92,8 @@ func (p *Part) Watching() bool { return p.phase == watching }
 // Ended reports that the part may be deleted once it is reported.
 func (p *Part) Ended() bool { return p.phase == ended }
 
-// Keeps returns the profile that the device is to keep after its success, or nil.
-func (p *Part) Keeps() *participant.Keep {
-	if p.superseded {
-		return nil
-	}
-	return p.Terms.Keep
-}
+// Keeps reports that the device is to keep the profile after its success.
+func (p *Part) Keeps() bool { return p.Terms.Keep && !p.superseded }
 
 // RetryIsDue reports that the endpoint is to make the operation of the next attempt.
 func (p *Part) RetryIsDue(now time.Time) bool { return p.phase == retrying && !now.Before(p.retryAt) }
@@ -107,7 +105,7 @@ func (p *Part) PostponeRetry(until time.Time) { p.retryAt = until }
 func (p *Part) Fail(cause participant.Cause, reason string) { p.end(participant.Failed, cause, reason) }
 
 func (p *Part) end(s participant.State, cause participant.Cause, reason string) {
-	p.phase, p.permits, p.Command, p.Why = ended, permits{}, Command{}, ""
+	p.phase, p.permits, p.Command, p.Rollout, p.Why = ended, permits{}, Command{}, nil, ""
 	p.Progress.Flags &= participant.Begun | participant.Told
 	p.Progress.Cell = ""
 	p.set(s, cause, reason)

@@ -9,7 +9,9 @@ import (
 	"unicode/utf8"
 
 	"dormouse/actors/firmware"
+	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 )
 
@@ -135,21 +137,26 @@ func TestALongReasonIsCut(t *testing.T) {
 
 // storedParts have a value in most fields.
 func storedParts() []*Part {
-	dismissed, watched := joined(participant.Firmware), joined(participant.Profile)
+	dismissed, watched := joined(participant.Firmware), joined(participant.Firmware)
 	take(dismissed, Install)
 	dismissed.Dismiss(participant.Dismissal{State: participant.Cancelled, Cause: participant.Stopped, Reason: "r"})
 	dismissed.Report(start)
-	watched.Terms.Keep = &participant.Keep{Profile: "p", Revision: 2, ReportOnly: true}
+	reading := joined(participant.Profile)
+	reading.Terms.Revision, reading.Terms.Keep, reading.Terms.ReportOnly = 2, true, true
+	values := []compare.Setting{{Path: lwm2m.NewPath(1, 0, 2), Value: lwm2m.Integer(60)}}
+	reading.Rollout, _ = desired.NewRollout(start, &desired.Revision{Profile: "p", Number: 2, Values: values}, true, nil)
 	watched.FollowJob(start, &firmware.Summary{Stage: firmware.Probation, OldVersion: "1"}, lwm2m.NewPath(3, 0, 3))
 	watched.Report(start)
-	return []*Part{dismissed, watched}
+	return []*Part{dismissed, watched, reading}
 }
 
 const goldenParts = "010100010b090380c0e285e368000000018200070180c0e285e36801000780c0e285e36880a0f1c2b1348080bc8ac9d2130080c0e285e368" +
 	"0080c0e285e36880c0e285e36800000080c0e285e36800086669726d77617265000e667775706461746520613b323b7500002c5468652063" +
 	"616d706169676e20646f6573206e6f742074656c6c207468652064657669636520616761696e2e01630773746f7070656401720000010401" +
-	"43090080c0e285e368000000036400000180c0e285e36801000780c0e285e36880a0f1c2b1348080bc8ac9d2130280c0e285e3680080c0e2" +
-	"85e36880c0e285e3680000000080fa9989e3680770726f66696c65017000000000000000062f332f302f330131"
+	"43090080c0e285e368000000030400000180c0e285e36801000780c0e285e36880a0f1c2b1348080bc8ac9d2130080c0e285e3680080c0e2" +
+	"85e36880c0e285e3680000000080fa9989e368086669726d776172650000000000000000062f332f302f3301310100010009000000000000" +
+	"6000000180c0e285e36800000780c0e285e36880a0f1c2b1348080bc8ac9d2130280c0e285e36800000000000000000770726f66696c652c" +
+	"0001010000017002000080c0e285e3680080c0e285e3680100010080c0e285e3680103000100000002027800000000000000000000"
 
 func TestRecord(t *testing.T) {
 	record := Append(nil, storedParts())

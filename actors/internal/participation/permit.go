@@ -12,9 +12,9 @@ type Step uint8
 // Steps.
 const (
 	NoStep   Step = iota
-	Begin         // a firmware job asks the device for the first time
+	Begin         // a firmware job or a rollout asks the device for the first time
 	Transfer      // a block or a download address goes out
-	Install       // Execute goes out, or the first request of a command
+	Install       // Execute goes out, the first request of a command, or the first write of a rollout
 )
 
 // permits is what a part knows of its questions and its slot.
@@ -87,7 +87,20 @@ func (p *Part) Take(now time.Time, s Step, line int) (allowed bool) {
 
 // Installs reports that a line of a command counts as the installation. Later ones need no permit.
 func (p *Part) Installs(line int) bool {
-	return !p.Progress.Has(participant.Told) || line <= p.toldLine
+	return !p.onlyReads() && (!p.Progress.Has(participant.Told) || line <= p.toldLine)
+}
+
+// InstallationLine is the line that has counted as the installation, 0 before that.
+func (p *Part) InstallationLine() int { return p.toldLine }
+
+func (p *Part) onlyReads() bool { return p.Rollout != nil && !p.Rollout.HasWritten() }
+
+// StepOfReads is Begin for the first Read of a rollout, and NoStep for any other line.
+func (p *Part) StepOfReads() Step {
+	if p.onlyReads() && p.phase == waiting {
+		return Begin
+	}
+	return NoStep
 }
 
 // Moved says that a command has gone on, so it keeps its slot.

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 )
 
@@ -42,30 +43,30 @@ func Parse(b []byte) (parts []*Part, err error) {
 	return parts, nil
 }
 
-// optional are the members that a part need not have, and a flag for each.
+// optional are the members that a part need not have.
 type optional struct {
-	keeps, dismissed bool
-	keep             participant.Keep
-	dismissal        participant.Dismissal
-	versionPath      string
+	dismissed   bool
+	dismissal   participant.Dismissal
+	versionPath string
+	rollout     string
 }
 
 // fields lists the members in their stored order, for both directions.
 func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*time.Time, texts []*string) {
 	t := &p.Terms
-	return []*bool{&p.superseded, &p.slot, &p.probation, &p.reread, &p.checkedIn, &o.keeps, &o.keep.ReportOnly, &o.dismissed},
-		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &o.keep.Revision},
+	return []*bool{&p.superseded, &p.slot, &p.probation, &p.reread, &p.checkedIn, &t.Keep, &t.ReportOnly, &o.dismissed},
+		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &t.Revision},
 		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd},
 		[]*string{
-			(*string)(&t.Kind), &o.keep.Profile, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
+			(*string)(&t.Kind), &o.rollout, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
 			(*string)(&o.dismissal.Cause), &o.dismissal.Reason, &o.versionPath, &p.oldVersion,
 		}
 }
 
 func (p *Part) append(dst []byte) []byte {
 	var o optional
-	if o.keeps = p.Terms.Keep != nil; o.keeps {
-		o.keep = *p.Terms.Keep
+	if p.Rollout != nil {
+		o.rollout = string(p.Rollout.Append(nil))
 	}
 	if o.dismissed = p.Dismissed(); o.dismissed {
 		o.dismissal = *p.dismissal
@@ -121,8 +122,8 @@ func parsePart(f *wire.Fields) *Part {
 	for _, s := range texts {
 		*s = f.Text()
 	}
-	if o.keeps {
-		p.Terms.Keep = &o.keep
+	if o.rollout != "" && err == nil {
+		p.Rollout, err = desired.ParseRollout([]byte(o.rollout))
 	}
 	if o.dismissed {
 		p.dismissal = &o.dismissal
@@ -137,11 +138,12 @@ func parsePart(f *wire.Fields) *Part {
 	return p
 }
 
-// Claim is the newest campaign of one kind that has wanted a device, or its last single update.
+// Claim is the newest campaign of one kind that has wanted a device, or the last single
+// update or KeepProfile.
 // No older campaign of that kind may follow it.
 type Claim struct {
 	At       int64 // Unix milliseconds: when the campaign started, or the update was made
-	Campaign int64 // 0: a single update
+	Campaign int64 // 0: none
 }
 
 // ClaimOf is that of a campaign.

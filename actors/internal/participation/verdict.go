@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 )
 
@@ -16,7 +17,7 @@ func (p *Part) FollowJob(now time.Time, s *firmware.Summary, versionPath lwm2m.P
 	case s.Installing:
 		p.tell(now)
 	case s.Stage == firmware.Already:
-		p.Already()
+		p.already()
 	case s.Stage == firmware.Probation, s.Stage == firmware.Done:
 		if p.Open() {
 			p.tell(now) // it may have installed by itself, between two readings
@@ -46,6 +47,25 @@ func (p *Part) jobFailed(now time.Time, cause participant.Cause, verdict string)
 		p.set(participant.Planned, cause, verdict)
 	default:
 		p.Fail(cause, verdict)
+	}
+}
+
+// EndRollout takes the verdict of the part's rollout.
+func (p *Part) EndRollout(now time.Time, v desired.Verdict, reason string) {
+	switch v {
+	case desired.Had:
+		p.already()
+	case desired.Changed:
+		p.Succeed(now)
+	case desired.Reported: // there is no change to watch
+		p.end(participant.Succeeded, "", "")
+		p.Progress.Flags |= participant.Passed
+	case desired.Unfit:
+		p.end(participant.Skipped, participant.Unfit, reason)
+	case desired.Unreadable:
+		p.Fail(participant.Unverified, reason)
+	default:
+		p.Fail(participant.NotKept, reason)
 	}
 }
 
@@ -111,7 +131,7 @@ func (p *Part) Dismissed() bool { return p.dismissal != nil }
 // takes the device at once, so the caller dismisses the part as Taken.
 func (p *Part) Supersede() (taken bool) {
 	p.superseded = true
-	return p.phase == waiting || p.phase == retrying
+	return p.phase == waiting || p.phase == retrying || p.Rollout != nil && !p.Progress.Has(participant.Told)
 }
 
 // Leave ends the part of a device that is deleted or moved.

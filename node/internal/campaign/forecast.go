@@ -252,7 +252,7 @@ func (f *forecaster) describe(standIns []*standIn, have float64) *Forecast {
 	}
 	switch {
 	case last == nil:
-		forecast.Most, forecast.Text = f.Now.UTC(), fmt.Sprintf("%d %% have it already.", mostPercent)
+		forecast.Most, forecast.Text = f.Now.UTC(), fmt.Sprintf("%d %% are done already.", mostPercent)
 	case last.changed.IsZero():
 		forecast.Text = fmt.Sprintf("Only %.0f %% by the end on %s, limited by %s.", math.Floor(100*have/all), f.dateOf(f.end), f.nameLimit(last))
 	default:

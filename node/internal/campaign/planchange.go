@@ -88,8 +88,8 @@ func (p *Plan) Terms(id int64, started time.Time) participant.Terms {
 	for i := range p.Retries {
 		t.RetryAfter = append(t.RetryAfter, time.Duration(p.RetryAfter[min(i, len(p.RetryAfter)-1)]))
 	}
-	if k := p.Profile; k != nil && k.Keep != WriteOnce {
-		t.Keep = &participant.Keep{Profile: k.Name, Revision: k.Revision, ReportOnly: k.Keep == KeepReported}
+	if k := p.Profile; k != nil {
+		t.Revision, t.Keep, t.ReportOnly = k.Revision, k.Keep != WriteOnce, k.Keep == KeepReported
 	}
 	return t
 }

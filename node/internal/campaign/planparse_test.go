@@ -251,7 +251,7 @@ func TestPlanTerms(t *testing.T) {
 	p := parsedWith(t, `"firmware":null,"profile":{"name":"b","revision":4,"keep":"report"},"retries":3`)
 	want := participant.Terms{
 		Campaign: 7, Kind: participant.Profile, Started: time.Unix(9, 0), Watch: time.Hour, SilentAfter: 30 * time.Minute, FailAfter: day,
-		RetryAfter: []time.Duration{time.Hour, 12 * time.Hour, 12 * time.Hour}, Keep: &participant.Keep{Profile: "b", Revision: 4, ReportOnly: true},
+		RetryAfter: []time.Duration{time.Hour, 12 * time.Hour, 12 * time.Hour}, Revision: 4, Keep: true, ReportOnly: true,
 	}
 	if got := p.Terms(7, want.Started); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)

@@ -133,7 +133,7 @@ func TestForecastTexts(t *testing.T) {
 			Opened: []time.Time{previewTime.Add(-20 * time.Hour)}, Waves: []WaveOutlook{{Succeeded: 3}, {ToChange: 100, Sample: devices}}},
 		"95 % by 1 December 13:04 UTC, limited by the watch of 1h in each wave.": {
 			Opened: []time.Time{previewTime.Add(-day)}, Waves: []WaveOutlook{{Succeeded: 3, Watched: 3}, {ToChange: 100, Sample: devices}}},
-		"95 % have it already. This leaves out 1 device that is not expected to check in.": {
+		"95 % are done already. This leaves out 1 device that is not expected to check in.": {
 			Opened: []time.Time{{}, {}}, Waves: []WaveOutlook{{ToChange: 1, Sample: []Facts{{Absent: true}}}, {Succeeded: 99, ToChange: 1, Sample: devices}}},
 		"Only 43 % by the end on 11 December, limited by the starts a minute (60).": {
 			Opened: []time.Time{{}, {}}, Passed: 1e6, Waves: []WaveOutlook{{}, {ToChange: 2e6, Sample: sampleOf(500, 500, 0).Facts}}},

@@ -16,7 +16,6 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/compare"
 	"dormouse/codec/format"
-	"dormouse/codec/ids"
 	"dormouse/internal/desired"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -174,22 +173,4 @@ func (s *Store) Revise(ctx context.Context, by *access.Principal, tenant string,
 		err = backend.Refuse(backend.ErrUnprocessable, "The profile %.80q has no revision %d: leave profile.revision out.", p.Name, p.Revision)
 	}
 	return p.Revision, err
-}
-
-// Writes implements bulkops.Profiles. Without a revision it takes the present values of the profile.
-func (s *Store) Writes(_ context.Context, tenant string, p campaign.Profile, device ids.Object) (text string, err error) {
-	if p.Keep == campaign.KeepReported {
-		return "", nil
-	}
-	r, found, err := s.Get(tenant, p.Revision)
-	switch {
-	case p.Revision == 0:
-		r, err = s.presentValues(tenant, p.Name)
-	case err == nil && !found:
-		err = backend.Refuse(backend.ErrBusy, "Revision %d of the profile has not reached this node.", p.Revision)
-	}
-	if err != nil {
-		return "", err
-	}
-	return s.Env.ProfileCommand(time.Now(), device.Endpoint(), &r)
 }

@@ -1,0 +1,140 @@
+package endpoint
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/internal/participation"
+	"dormouse/actors/operations"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/desired"
+	"dormouse/internal/errortext"
+	"dormouse/internal/participant"
+)
+
+// The operation of a campaign for a profile begins with Reads. When its last line has ended, its
+// desired.Rollout adds further lines or gives the verdict.
+
+// beginRollout gives a part its rollout, and the operation its first lines.
+func (e *Endpoint) beginRollout(now time.Time, p *participation.Part, s *Submit) error {
+	r, found, err := e.shard.Env.Revision(e.reg().Tenant, p.Terms.Revision)
+	if !found {
+		return cmp.Or(err, fmt.Errorf("%w: revision %d of the profile has not reached this node", ErrBusy, p.Terms.Revision))
+	}
+	p.Rollout, s.Text = desired.NewRollout(now, &r, p.Terms.ReportOnly, e.reg().Objects.Objects)
+	return nil
+}
+
+// rolloutOf is the part whose rollout an operation carries out, nil for none.
+func (e *Endpoint) rolloutOf(op *operations.Operation) *participation.Part {
+	if p := e.partOf(op.ID); p != nil && p.Rollout != nil {
+		return p
+	}
+	return nil
+}
+
+// rolloutLineStarts uses the permit for the first Read.
+func (e *Endpoint) rolloutLineStarts(now time.Time, op *operations.Operation) {
+	if p := e.rolloutOf(op); p != nil {
+		p.Take(now, p.StepOfReads(), op.Line)
+	}
+}
+
+// restartsEachTime counts a Register after the request of a rollout as a silence, and reports that
+// there were too many. A write that restarts the device before it answers would be sent for ever.
+func (e *Endpoint) restartsEachTime(op *operations.Operation) bool {
+	if op.Attempt.Sent.IsZero() || op.Attempt.Count == e.reg().Count || e.rolloutOf(op) == nil {
+		return false
+	}
+	op.Attempt.Silences++
+	return op.Attempt.Silences >= operations.MaxSilences
+}
+
+// rolloutLineEnded takes the result of a line that the operation has counted. It reports that it has
+// ended the operation.
+func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.Result, fx *Effects) (ended bool) {
+	op, p := t.op, e.rolloutOf(t.op)
+	if p == nil {
+		return false
+	}
+	if t.line.Verb == command.Read {
+		values := slices.DeleteFunc(slices.Clone(result.Nodes), isUnreadable)
+		lwm2m.SortNodes(values)
+		p.Rollout.ReadAnswered(now, t.line.Paths[0], result.Code, values)
+	}
+	if op.Line < len(e.lines(op)) {
+		return false
+	}
+	verdict, text := p.Rollout.Next(now, e.reg().Objects.Objects)
+	if verdict == desired.NotTaken && op.Faults { // the line that failed says more
+		return false
+	}
+	op.Faults, op.Failure = false, ""
+	if verdict != desired.GoesOn {
+		e.endRollout(now, p, op, verdict, text, fx)
+		return true
+	}
+	if p.Dismissed() && p.Rollout.Writes() { // it is not told again
+		p.Withdraw()
+		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
+		return true
+	}
+	if err := e.checkCommand(now, text); err != nil {
+		reason := errortext.Plain(err.Error())
+		p.Fail(participant.Refused, reason)
+		e.end(now, op, operations.Failed, reason, fx)
+		return true
+	}
+	op.Text, e.script = op.Text+"\n"+text, nil
+	return false
+}
+
+// endRollout ends part and operation. A device that has had the values keeps the profile, also if it
+// has undone one since.
+func (e *Endpoint) endRollout(now time.Time, p *participation.Part, op *operations.Operation, v desired.Verdict, reason string, fx *Effects) {
+	if p.Keeps() && (reason == "" || v == desired.Undone) {
+		e.bindProfile(now, p.Rollout.Keep(now), fx)
+	}
+	p.EndRollout(now, v, reason)
+	status := operations.Successful
+	if reason != "" {
+		status = operations.Failed
+	}
+	e.end(now, op, status, reason, fx)
+}
+
+// watchKeptProfile fails the watch of a part whose device drifts from the profile that it has got.
+func (e *Endpoint) watchKeptProfile(now time.Time, p *participation.Part) {
+	if !p.Keeps() || !e.concernsDesired() || !e.judgeDesired(now, e.kept()) {
+		return
+	}
+	if reason := e.kept().Difference(); reason != "" {
+		p.Fail(participant.NotKept, reason)
+	}
+}
+
+// endProfileWatches ends the watches of older profiles, because a newer one is written.
+func (e *Endpoint) endProfileWatches() {
+	for _, p := range e.parts() {
+		if p.Terms.Kind == participant.Profile {
+			p.EndWatch()
+		}
+	}
+}
+
+// claimForPerson takes the device from all campaigns for profiles that have started by now. One
+// that has begun to write gets its verdict, but does not repeat its first write and binds nothing.
+func (e *Endpoint) claimForPerson(now time.Time, fx *Effects) {
+	taken := participation.Taken
+	taken.Reason = "Somebody has given the device a profile to keep since the campaign started."
+	for _, p := range e.parts() {
+		if p.Terms.Kind == participant.Profile {
+			p.EndWatch()
+			e.dismiss(now, p, taken, fx)
+		}
+	}
+	e.claim(now, participant.Profile, participation.Claim{At: now.UnixMilli()}, fx)
+}

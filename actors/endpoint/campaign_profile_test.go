@@ -1,0 +1,210 @@
+package endpoint
+
+import (
+	"testing"
+	"time"
+
+	"dormouse/actors/operations"
+	"dormouse/codec/wire"
+	"dormouse/internal/desired"
+	"dormouse/internal/participant"
+)
+
+// profileCampaign gives meterProfile to a keeper.
+type profileCampaign struct {
+	*keeper
+	terms participant.Terms
+	asks  []PermitAsk
+}
+
+func newProfileCampaign(t *testing.T, keep bool) *profileCampaign {
+	c := &profileCampaign{keeper: newKeeper(t, "")}
+	c.env.Revision = func(string, int64) (desired.Revision, bool, error) { return meterProfile, true, nil }
+	c.env.AskPermit = func(ask PermitAsk) { c.asks = append(c.asks, ask) }
+	c.terms = participant.Terms{
+		Campaign: 1, Kind: participant.Profile, Started: c.now, Revision: 1, Keep: keep,
+		Watch: time.Hour, SilentAfter: time.Hour, FailAfter: 24 * time.Hour,
+	}
+	c.advance(time.Second)
+	return c
+}
+
+func (c *profileCampaign) join() {
+	c.handle(&JoinCampaign{Terms: c.terms, Operation: new(Submit), Reply: func(_ bool, err error) { c.reply(err) }})
+}
+
+// grant answers the last question, if there is one. The endpoint is loaded anew for it.
+func (c *profileCampaign) grant() {
+	if n := len(c.asks); n > 0 {
+		ask := c.asks[n-1]
+		c.asks, c.e = nil, nil
+		c.handle(&PermitAnswered{PermitAsk: ask, Permit: participant.Permit{Granted: true}})
+		c.serve()
+	}
+}
+
+func (c *profileCampaign) run() {
+	c.join()
+	c.grant()
+	c.grant()
+}
+
+// is compares the last report. Of the flags it looks at Told and Already.
+func (c *profileCampaign) is(state participant.State, flags participant.Flags, cause participant.Cause, reason string) (p participant.Progress) {
+	c.t.Helper()
+	prefix := wire.BulkKey(wire.BulkReport, "", c.terms.Campaign)
+	c.reply(c.env.State.Scan(c.shard.ID, wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(_, value []byte) bool {
+		p, _, _ = participant.ParseProgress(value)
+		return true
+	}))
+	if p.State != state || p.Flags&(participant.Told|participant.Already) != flags || p.Cause != cause || p.Reason != reason {
+		c.t.Fatalf("the device is %+v after %q", p, c.log)
+	}
+	return p
+}
+
+const keepsFive = "/1/0/2 should be 60, and the device has 5."
+
+func TestVerdictOfAProfile(t *testing.T) {
+	const written = checkRequest + ", " + repairRequests
+	for name, want := range map[string]struct {
+		period   string
+		answers  map[string]string
+		state    participant.State
+		flags    participant.Flags
+		cause    participant.Cause
+		reason   string
+		requests string
+	}{
+		"has it":  {"60", nil, participant.Succeeded, participant.Already, "", "", checkRequest},
+		"takes":   {"5", nil, participant.Succeeded, participant.Told, "", "", written + ", " + checkRequest},
+		"ignores": {"5", map[string]string{"PUT 1/0/2": "2.04"}, participant.Failed, participant.Told, participant.NotKept, keepsFive, written},
+		"lacks":   {"5", map[string]string{checkRequest: "4.04"}, participant.Skipped, 0, participant.Unfit, "The device has no instance /1/0.", checkRequest},
+		"has it, one by one": {
+			"60", map[string]string{checkRequest: "5.00"}, participant.Succeeded, participant.Already, "", "", checkRequest + ", GET 1/0/2, GET 1/0/3",
+		},
+		"refuses": {
+			"5", map[string]string{checkRequest: "5.00", "PUT 1/0/2": "4.05"}, participant.Failed, participant.Told, "4.05", "4.05 Method Not Allowed",
+			checkRequest + ", GET 1/0/2, GET 1/0/3, " + repairRequests,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, keep := range []bool{false, true} {
+				c := newProfileCampaign(t, keep)
+				c.send("/1/0/2=60 /1/0/3=1") // both are stale
+				c.periods["2"], c.answers = want.period, want.answers
+				c.run()
+				op, err := c.e.stored(c.is(want.state, want.flags, want.cause, want.reason).Operation)
+				c.reply(err)
+				succeeded, state := want.state == participant.Succeeded, desired.None
+				if (op.Status == operations.Successful) != succeeded || op.Failure != want.reason {
+					t.Errorf("the operation is %s: %s", op.Status, op.Failure)
+				}
+				if keep && succeeded {
+					state = desired.Same
+				}
+				c.expect(state, want.requests)
+			}
+		})
+	}
+}
+
+func TestValueThatChangesBeforeThePermitIsWritten(t *testing.T) {
+	c := newProfileCampaign(t, true)
+	c.join()
+	c.expect(desired.None)
+	c.grant()
+	c.expect(desired.None, checkRequest)
+	c.is(participant.Running, 0, "", "")
+	c.periods["3"] = "1"
+	c.grant()
+	c.is(participant.Succeeded, participant.Told, "", "")
+	c.expect(desired.Same, repairRequests, checkRequest, "PUT 1/0/3, GET 1/0/3")
+}
+
+func TestDismissedDeviceGetsNoFurtherRoundOfWrites(t *testing.T) {
+	c := newProfileCampaign(t, true)
+	c.answers["GET 1/0/2"] = ""
+	c.run()
+	stop := participant.Dismissal{State: participant.Cancelled, Cause: participant.Stopped}
+	c.handle(&DismissFromCampaign{Campaign: 1, Dismissal: stop, Reply: func(_ bool, err error) { c.reply(err) }})
+	c.periods["3"], c.answers = "1", nil
+	c.register()
+	c.is(participant.Cancelled, participant.Told, participant.Stopped, "")
+	c.expect(desired.None, checkRequest, repairRequests, "GET 1/0/2", checkRequest)
+}
+
+func TestWriteOfACampaignIsTheFirst(t *testing.T) {
+	c := newProfileCampaign(t, true)
+	c.run()
+	c.expect(desired.Same, checkRequest, repairRequests, checkRequest)
+	for range 5 {
+		c.undo()
+		c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+		c.wait(25 * time.Hour)
+	}
+	c.expect(desired.GivenUp, repairRequests, repairRequests)
+}
+
+func TestCampaignThatOnlyReports(t *testing.T) {
+	for period, want := range map[string]struct {
+		flags participant.Flags
+		state desired.State
+	}{"60": {participant.Already, desired.Same}, "5": {0, desired.Drifted}} {
+		c := newProfileCampaign(t, true)
+		c.terms.ReportOnly, c.periods["2"] = true, period
+		c.run()
+		c.wait(900 * time.Hour)
+		c.is(participant.Succeeded, want.flags, "", "")
+		c.expect(want.state, checkRequest)
+	}
+}
+
+func TestKeepProfileTakesTheDevice(t *testing.T) {
+	const reason = "Somebody has given the device a profile to keep since the campaign started."
+	for permits := range 2 {
+		c := newProfileCampaign(t, true)
+		c.join()
+		for range permits {
+			c.grant()
+		}
+		c.log = nil
+		c.keep(true)
+		c.grant()
+		c.is(participant.Skipped, 0, participant.Taken, reason)
+		c.expect(desired.Drifted, checkRequest)
+	}
+	c := newProfileCampaign(t, true)
+	c.keep(true)
+	c.e = nil
+	c.run() // its wave opens later
+	c.is(participant.Skipped, 0, participant.Taken, "A newer campaign or update has taken the device.")
+	c.terms.Campaign, c.terms.Started = 2, c.now
+	c.run()
+	c.is(participant.Succeeded, participant.Told, "", "")
+}
+
+func TestNewerProfileTakesADeviceThatWasOnlyRead(t *testing.T) {
+	c := newProfileCampaign(t, true)
+	c.join()
+	c.grant()
+	c.terms.Campaign = 2
+	c.run()
+	c.is(participant.Succeeded, participant.Told, "", "")
+	c.terms.Campaign = 1
+	c.is(participant.Skipped, 0, participant.Taken, "A newer campaign or update has taken the device.")
+}
+
+func TestWriteOfACampaignThatRestartsTheDevice(t *testing.T) {
+	c := newProfileCampaign(t, false)
+	c.answers["PUT 1/0/2"] = ""
+	c.run()
+	c.periods["2"] = "60"
+	for range 5 {
+		c.advance(time.Second)
+		c.register()
+		c.grant()
+	}
+	c.is(participant.Succeeded, participant.Told, "", "")
+	c.expect(desired.None, checkRequest, "PUT 1/0/2, PUT 1/0/2", repairRequests, checkRequest)
+}
