@@ -37,6 +37,8 @@ func TestDismissal(t *testing.T) {
 		{Facts{LwM2M: true, Traits: Traits{Hardware: "A"}}, participant.Unfit, "It does not meet fw:>=1."},
 		{Facts{LwM2M: true, Traits: Traits{Hardware: "B"}}, participant.Unfit, "It does not meet hw:A,C."},
 		{Facts{LwM2M: true, Traits: Traits{Hardware: "C"}}, participant.Excluded, "It was excluded by hw:C."},
+		{Facts{LwM2M: true}, participant.Unfit, "It does not meet hw:A,C."},
+		{Facts{LwM2M: true, Unread: true}, "", ""},
 		{Facts{}, participant.Unfit, "It is no LwM2M device."},
 		{Facts{LwM2M: true, NoFirmware: true}, participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off."},
 	} {
