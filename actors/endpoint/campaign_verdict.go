@@ -3,6 +3,7 @@ package endpoint
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,10 +53,20 @@ func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation) {
 	switch p := e.partOf(op.ID); {
 	case p == nil, e.jobOf(p) != nil:
 	case op.Status == operations.Successful:
-		p.Succeed(now)
+		if p.Succeed(now); p.Progress.Has(participant.Told) && changesDevice(op) {
+			p.AwaitReturn(now)
+		}
 	default:
 		p.Fail(causeOfFailure(op, p.InstallationLine()), op.Failure)
 	}
+}
+
+// changesDevice reports that an operation does more than read.
+func changesDevice(op *operations.Operation) bool {
+	lines, _ := command.ParseBlanked(op.Text) // it was parsed before it was sent
+	return slices.ContainsFunc(lines, func(l command.Line) bool {
+		return l.Verb != command.Read && l.Verb != command.ReadComposite && l.Verb != command.Discover
+	})
 }
 
 // operationWithdrawn tells the part of an operation that a person cancels or deletes it. A firmware

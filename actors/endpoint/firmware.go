@@ -70,6 +70,7 @@ func (e *Endpoint) firmwareDevice() *firmware.Device {
 		run.fragments, run.defaults = fragments, defaults
 	}
 	run.device.HasObject, run.device.Probation = e.lists(firmwareObject), e.shard.Env.Settings().FirmwareProbation
+	run.device.InCampaign = e.at.Campaigns && e.partOf(run.job.Operation) != nil
 	return &run.device
 }
 

@@ -20,8 +20,8 @@ type Summary struct {
 	Progressed time.Time // when the transfer last moved
 	Installing bool      // the device may have begun to install, and has not shown the outcome
 
-	// OldVersion is what the version resource showed before an update that has changed it, else "".
-	OldVersion string
+	// NewVersion is what the version resource shows after an update that has changed it, else "".
+	NewVersion string
 }
 
 // Summary tells where the job stands.
@@ -36,7 +36,7 @@ func (j *Job) Summary() Summary {
 		s.Progressed = j.lastRead
 	}
 	if j.ChangedVersion() {
-		s.OldVersion = j.versionBefore
+		s.NewVersion = j.versionNow
 	}
 	return s
 }
@@ -53,8 +53,11 @@ func (j *Job) DueStep(now time.Time) Step {
 // first, because the device may have lost the package or installed it.
 type Permitted struct{}
 
+// freshReading is longer than a permit takes that is granted at once, so the job cannot read for ever.
+const freshReading = 5 * time.Second
+
 func (Permitted) apply(m machine) {
-	if m.Stage == Ready && m.step == Execute && m.now.Sub(m.lastRead) > pollEvery {
+	if m.Stage == Ready && m.step == Execute && m.now.Sub(m.lastRead) > freshReading {
 		m.read(0)
 	}
 }

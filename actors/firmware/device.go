@@ -14,6 +14,8 @@ type Device struct {
 	HasObject bool          // the registration lists object 5
 	Probation time.Duration // 0: none
 	MaxBlock  int           // the largest block that its session carries, a power of two; 0: any
+	// InCampaign says that a success lets other devices follow, so it must show in the version.
+	InCampaign bool
 	// URL is where the device downloads from us by a scheme, "" where it cannot.
 	URL func(scheme string, t Token) string
 }

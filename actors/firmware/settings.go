@@ -25,6 +25,7 @@ type Settings struct {
 	minBattery    int // per cent
 	noReboot      bool
 	verifyVersion bool
+	fixedVersion  bool   // its operator says that the version does not follow the firmware
 	firmwareName  string // of the package whose version /3/0/3 shows; "": not known
 
 	fault string // a sentence about a setting that cannot be read
@@ -44,6 +45,7 @@ func ReadSettings(f platform.Fragments) Settings {
 		keepOlder:     r.choice("fwResetStateMachineOnStart", "true", "false") == "false",
 		noReboot:      r.choice("fwUpdateAllowReboot", "true", "false") == "false",
 		verifyVersion: r.choice(VerifyVersionSetting, "true", "false") == "true",
+		fixedVersion:  r.choice(VerifyVersionSetting, "true", "false") == "false",
 		url:           r.url("fwUpdateURL"),
 		minBattery:    r.percent("fwUpdateMinBattery"),
 		blockSize:     defaultBlockSize,

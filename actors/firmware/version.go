@@ -27,7 +27,8 @@ func (j *Job) isOtherPackage(d *Device) bool {
 
 // mustShowVersion reports that an unchanged version means a failure, whatever the result is.
 func (m machine) mustShowVersion() bool {
-	return m.VersionPath() != pathVersion || m.device.verifyVersion && !m.isOtherPackage(m.device)
+	follows := m.device.verifyVersion || m.device.InCampaign && !m.device.fixedVersion
+	return m.VersionPath() != pathVersion || follows && !m.isOtherPackage(m.device)
 }
 
 // RunningVersion is what the device runs after a success. isFirmware is false where the

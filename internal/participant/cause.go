@@ -66,7 +66,7 @@ var causeTexts = map[Cause]struct{ text, advice string }{
 	NotDelivered:  {"The package did not reach the device", "Check the signal. Try another fwUpdateDeliveryMethod, or a smaller fwUpdateBlockSize."},
 	NotInstalled:  {"The device did not install the package", "Read the device's log, and try the package on another device."},
 	UnknownResult: {"The device reports a result that object 5 does not have", "The reason has the number. Ask the maker what it means."},
-	OldVersion:    {"The device came back with the old version", "Check the version inside the package, and that the bootloader accepts it."},
+	OldVersion:    {"The device came back with the old version", "Check the version inside the package, and that the bootloader accepts it. Devices whose version is a fixed text need fwUpdateVerifyVersion set to false."},
 	Rollback:      {"The device went back to the old version", "The new firmware may fail its own check after the start. Read the device's log."},
 	BootLoop:      {"The device restarts again and again", "Read the device's log before more devices get this release."},
 	Alarm:         {"A major or critical alarm came after the change", "Read the alarms of one of the devices."},

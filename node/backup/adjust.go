@@ -116,7 +116,11 @@ func (r *restore) bulkOperation(shard ids.Shard, key, value []byte) error {
 	})
 	if stopped != nil {
 		r.batch(shard).Put(wire.ClassBulk, key, stopped)
-		r.counts.BulkStopped++
+		if bulkops.IsCampaign(stopped) {
+			r.counts.CampaignsPaused++
+		} else {
+			r.counts.BulkStopped++
+		}
 	}
 	return err
 }

@@ -35,6 +35,7 @@ type Restored struct {
 	BulkStopped      int `json:"bulkOperationsStopped"`
 
 	SubscriptionsPaused int `json:"subscriptionsPaused,omitempty"`
+	CampaignsPaused     int `json:"campaignsPaused,omitempty"`
 
 	// MissingKey is the fingerprint of a seal key that some devices need and the ring lacks.
 	MissingKey string `json:"missingSealKey,omitempty"`

@@ -23,6 +23,7 @@ type CampaignOptions struct {
 
 // CampaignFleet is the devices of a tenant in a shard that is led here (node/fleet).
 type CampaignFleet interface {
+	CheckGroups(ctx context.Context, s words.Search) error
 	CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []words.Search) ([]campaign.Facts, error)
 	JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error
 	DismissFromCampaign(ctx context.Context, at owner.Here, device ids.Object, campaign int64, d participant.Dismissal) (takesPart bool, err error)

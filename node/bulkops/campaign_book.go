@@ -205,6 +205,9 @@ func (p part) foldReports(ctx context.Context) error {
 		}, func(device ids.Object, b *wire.Batch) {
 			for _, r := range reports[device] {
 				b.Delete(wire.ClassBulk, append(p.prefix(wire.BulkReport), r.key...))
+				if r.Operation != 0 {
+					b.Put(wire.ClassBulk, r.Operation.Append(p.prefix(wire.BulkOperation)), nil)
+				}
 			}
 		})
 		if err != nil || len(devices) < targetsPerTurn {

@@ -1,6 +1,7 @@
 package bulkops
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -120,7 +121,7 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campai
 		return campaign.Campaign{}, err
 	}
 	busy := func(c *campaign.Course) bool {
-		return !c.Started.IsZero() && !c.Selected || len(c.Sweeps) > 0
+		return !c.Started.IsZero() && !c.Counted || len(c.Sweeps) > 0
 	}
 	waiting, cancel := context.WithTimeout(ctx, awaitFor)
 	defer cancel()
@@ -147,7 +148,7 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 		}
 	}
 	if err == nil {
-		err = c.s.checkIDs(ctx, what.Devices)
+		err = cmp.Or(c.s.checkIDs(ctx, what.Devices), c.checkGroups(ctx, p, p.Targets.Filter))
 	}
 	if err != nil {
 		return nil, err
@@ -165,6 +166,16 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 		err = nil
 	}
 	return nil, err
+}
+
+// checkGroups refuses an unknown group in the searches of a plan, or in one more filter. A mistyped
+// group would protect nobody.
+func (c Campaigns) checkGroups(ctx context.Context, p *campaign.Plan, filter string) error {
+	searches, err := p.Searches([]string{filter})
+	for _, search := range searches {
+		err = cmp.Or(err, c.s.campaignFleet().CheckGroups(ctx, search))
+	}
+	return err
 }
 
 // pin is checkOperation for the devices that meet the requirements.
@@ -261,6 +272,9 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 // Start implements campaign.Service. It pins a package that no device was there for at the creation.
 func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (campaign.Campaign, error) {
 	j, err := c.read(c.s.o.State, id)
+	if err == nil && j.Campaign.State == campaign.Draft {
+		err = c.checkGroups(ctx, &j.Campaign.Plan, j.Campaign.Plan.Targets.Filter)
+	}
 	if err == nil && j.Campaign.State == campaign.Draft && j.Campaign.Plan.Profile == nil {
 		j.Prototype, err = c.pin(ctx, &j.Campaign.Plan, j.Prototype)
 	}
@@ -299,6 +313,9 @@ func (c Campaigns) Remove(ctx context.Context, id int64) error {
 // Exclude implements campaign.Service.
 func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e campaign.Exclusion) (v campaign.Campaign, err error) {
 	if e.Filter != "" {
+		if err := c.checkGroups(ctx, &campaign.Plan{}, e.Filter); err != nil {
+			return v, err
+		}
 		return c.change(ctx, id, courseChange{Action: excludeFilter, Text: e.Filter})
 	}
 	j, err := c.read(c.s.o.State, id)

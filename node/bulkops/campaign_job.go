@@ -52,7 +52,7 @@ func (j *job) mirrorCampaign() {
 
 // isRemovedCampaign parses only the records that may be one.
 func isRemovedCampaign(record []byte) bool {
-	return isCampaign(record) && bytes.Contains(record, []byte(`"removed":true`)) && IsDeleted(record)
+	return IsCampaign(record) && bytes.Contains(record, []byte(`"removed":true`)) && IsDeleted(record)
 }
 
 // listAsPlainTargets is listTargets for a campaign.

@@ -113,7 +113,7 @@ func (c Campaigns) List(_ context.Context, states []campaign.State, p backend.Pa
 		return list, err
 	}
 	wantsEnded := len(states) == 0 || slices.Contains(states, campaign.Ended)
-	all, err := c.s.readJobsWhere(c.s.o.State, func(record []byte) bool { return isCampaign(record) && (wantsEnded || !isFinished(record)) })
+	all, err := c.s.readJobsWhere(c.s.o.State, func(record []byte) bool { return IsCampaign(record) && (wantsEnded || !isFinished(record)) })
 	pager := listing.Pager[campaign.Campaign]{Page: p, List: &list}
 	for _, j := range slices.Backward(all) {
 		switch {

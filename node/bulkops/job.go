@@ -207,7 +207,8 @@ func (j *job) record() ([]byte, error) {
 
 func isFinished(record []byte) bool { return len(record) > 1 && record[1] == 1 }
 
-func isCampaign(record []byte) bool { return len(record) > 0 && record[0] == campaignVersion }
+// IsCampaign reports whether a stored job is a campaign.
+func IsCampaign(record []byte) bool { return len(record) > 0 && record[0] == campaignVersion }
 
 func parseJob(record []byte) (*job, error) {
 	j := new(job)

@@ -107,7 +107,7 @@ func eachJob(from endpoint.State, shard ids.Shard, wanted func(record []byte) bo
 // It leaves old ones to Get.
 func (s *Service) recountOverdue(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	overdue := map[*job]string{}
-	err = eachJob(s.env.State, at.Shard(), func(record []byte) bool { return isCampaign(record) || mentionsUpdate(record) }, func(tenant string, j *job) {
+	err = eachJob(s.env.State, at.Shard(), func(record []byte) bool { return IsCampaign(record) || mentionsUpdate(record) }, func(tenant string, j *job) {
 		if j.step() == finished && j.awaitsCorrection() && time.Since(j.nextBatch()) < keepForRetry {
 			overdue[j] = tenant
 		}

@@ -54,8 +54,8 @@ func (s *Service) look(ctx context.Context, at owner.Here) (next time.Time, err 
 			s.startWorker(ctx, at, name)
 		case !newest && isRemovedCampaign(record):
 			old = append(old, name)
-		case kept[kind{name.tenant, isCampaign(record)}] < keepFinished:
-			kept[kind{name.tenant, isCampaign(record)}]++
+		case kept[kind{name.tenant, IsCampaign(record)}] < keepFinished:
+			kept[kind{name.tenant, IsCampaign(record)}]++
 		default:
 			old = append(old, name)
 		}

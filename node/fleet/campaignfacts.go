@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
+	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 	"dormouse/node/roster"
@@ -55,6 +56,19 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 		}
 	}
 	return list, nil
+}
+
+// CheckGroups refuses a search that names a group which does not exist.
+func (f *Fleet) CheckGroups(ctx context.Context, s words.Search) error {
+	groups, _, err := f.resolveGroups(ctx, &s, false)
+	for _, w := range s.Words {
+		for _, v := range w.Values {
+			if err == nil && w.Key == words.Group && len(groups[v.Name()]) == 0 {
+				err = backend.Refuse(backend.ErrUnprocessable, "There is no group %.100q.", v.Text)
+			}
+		}
+	}
+	return err
 }
 
 // factsReader is the state of one call of CampaignFacts.

@@ -222,3 +222,23 @@ func TestDeviceOutsideCampaignsReadsNothingOfThem(t *testing.T) {
 		live("3.0")
 	})
 }
+
+// The answer to a command comes before its harm.
+func TestCommandKeepsItsPlaceUntilTheDeviceIsHeardAgain(t *testing.T) {
+	const command, probed = "write /1/0/2 5", "succeeded begun told unheard watched"
+	for name, o := range map[string]device.Options{"online": {}, "sleeper": sleeper} {
+		play(t, name+" lives", o, func(w *campaignWorld) {
+			c := w.start(participant.Command).join(command)
+			c.becomes(probed)
+			w.check(c.becomes(watched).Round(time.Second) == 2*time.Second, "a Read shows that it lives")
+		})
+		play(t, name+" dies", o, func(w *campaignWorld) {
+			c := w.start(participant.Command).join(command)
+			c.becomes(probed)
+			w.darkUntil = w.now.Add(5 * time.Hour)
+			took := c.becomes("silent begun told unheard (silent)")
+			w.check((took > 59*time.Minute) == o.Queue, "a sleeper has time until its check-in")
+			c.becomes(passed)
+		})
+	}
+}

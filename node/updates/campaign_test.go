@@ -1,6 +1,7 @@
 package updates
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 	"testing"
@@ -285,4 +286,22 @@ func TestCampaignReadsTheDeviceBeforeItsPermit(t *testing.T) {
 		w.check(w.count("GET 3/0") > 0, "the device is read before the campaign is asked")
 		return granted
 	}).becomes(watched)
+}
+
+func TestCampaignWantsTheInstalledVersion(t *testing.T) {
+	play(t, "a third version", device.Options{}, func(w *campaignWorld) {
+		c := w.rollOut(grantAll)
+		c.becomes(watched)
+		w.run(20 * time.Minute)
+		w.meddle = func(d *datagram) { d.Payload = bytes.ReplaceAll(d.Payload, []byte("2.0"), []byte("0.9")) }
+		c.becomes("failed begun told (rollback)")
+	})
+	for setting, want := range map[string]string{"": "failed begun told (old-version)", `"fwUpdateVerifyVersion":false`: passed} {
+		play(t, "unchanged "+setting, device.Options{}, func(w *campaignWorld) {
+			w.set(setting)
+			c := w.start(participant.Firmware)
+			w.files[repository+"2.0"] = imageOf("1.0.0", 2000)
+			c.join("fwupdate meter;2.0;" + repository + "2.0").becomes(want)
+		})
+	}
 }

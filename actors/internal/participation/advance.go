@@ -32,7 +32,7 @@ func (p *Part) Advance(now time.Time, d *Device) {
 		p.advanceOperation(now, d)
 	case !p.Watching():
 		return
-	case p.checkedIn && !p.reread && !p.probation:
+	case p.checkedIn && !p.reread && !p.probation && !p.Progress.Has(participant.Unheard):
 		p.EndWatch()
 		p.Progress.Flags |= participant.Passed
 		return
@@ -90,7 +90,7 @@ func (p *Part) judgeSilence(now time.Time, d *Device) {
 func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 	after := func(from time.Time, wait time.Duration) time.Time { return d.Defer(from, from.Add(wait)) }
 	switch {
-	case p.Progress.Has(participant.Unheard):
+	case p.Progress.Has(participant.Unheard) && (p.Open() || d.AlwaysOn): // a sleeper may have missed the probe
 		return after(p.unheardAt, p.Terms.SilentAfter), after(p.unheardAt, p.Terms.FailAfter)
 	case !p.silentAt.IsZero(): // only a message ends it
 		silent = p.silentAt
@@ -128,6 +128,7 @@ func (p *Part) Wake(now time.Time, d *Device) time.Time {
 	return earliest(now, silent, fails,
 		at(d.SleepsAt, p.Open()),
 		at(p.slotEnd(d), p.slot),
+		at(p.probeAt(), p.Watching() && p.Progress.Has(participant.Unheard)),
 		at(d.MissedAt, p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun|participant.Absent)),
 		at(p.watchEnd, p.Watching() && (d.AlwaysOn || d.SleepsAt.After(p.watchEnd))))
 }

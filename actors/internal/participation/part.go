@@ -56,7 +56,7 @@ type Command struct{ Text, Extra, Creator string }
 type watch struct {
 	watchEnd    time.Time
 	versionPath lwm2m.Path
-	oldVersion  string // "": the version shows no rollback
+	newVersion  string // "": the version shows no rollback
 	probation   bool   // the firmware job has not ended
 	reread      bool   // the device has registered since its version was read
 	checkedIn   bool   // at watchEnd or later

@@ -145,7 +145,7 @@ func storedParts() []*Part {
 	reading.Terms.Revision, reading.Terms.Keep, reading.Terms.ReportOnly = 2, true, true
 	values := []compare.Setting{{Path: lwm2m.NewPath(1, 0, 2), Value: lwm2m.Integer(60)}}
 	reading.Rollout, _ = desired.NewRollout(start, &desired.Revision{Profile: "p", Number: 2, Values: values}, true, nil)
-	watched.FollowJob(start, &firmware.Summary{Stage: firmware.Probation, OldVersion: "1"}, lwm2m.NewPath(3, 0, 3))
+	watched.FollowJob(start, &firmware.Summary{Stage: firmware.Probation, NewVersion: "1"}, lwm2m.NewPath(3, 0, 3))
 	watched.Report(start)
 	return []*Part{dismissed, watched, reading}
 }

@@ -59,7 +59,7 @@ func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*ti
 		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd},
 		[]*string{
 			(*string)(&t.Kind), &o.rollout, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
-			(*string)(&o.dismissal.Cause), &o.dismissal.Reason, &o.versionPath, &p.oldVersion,
+			(*string)(&o.dismissal.Cause), &o.dismissal.Reason, &o.versionPath, &p.newVersion,
 		}
 }
 

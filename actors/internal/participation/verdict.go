@@ -22,7 +22,7 @@ func (p *Part) FollowJob(now time.Time, s *firmware.Summary, versionPath lwm2m.P
 		if p.Open() {
 			p.tell(now) // it may have installed by itself, between two readings
 			p.Succeed(now)
-			p.versionPath, p.oldVersion = versionPath, s.OldVersion
+			p.versionPath, p.newVersion = versionPath, s.NewVersion
 		}
 		p.probation = s.Stage == firmware.Probation
 	case s.Stage == firmware.Failed, s.Stage == firmware.Cancelled:
@@ -57,6 +57,7 @@ func (p *Part) EndRollout(now time.Time, v desired.Verdict, reason string) {
 		p.already()
 	case desired.Changed:
 		p.Succeed(now)
+		p.AwaitReturn(now)
 	case desired.Reported: // there is no change to watch
 		p.end(participant.Succeeded, "", "")
 		p.Progress.Flags |= participant.Passed

@@ -12,20 +12,33 @@ import (
 // Heard takes any message of the device. wokeUp says that it slept before.
 func (p *Part) Heard(now time.Time, wokeUp bool) {
 	p.silentAt = time.Time{}
-	if p.Terms.Kind != participant.Firmware { // the job knows when firmware is back
+	if p.Terms.Kind != participant.Firmware && (!p.Watching() || !now.Before(p.probeAt())) { // the job knows when firmware is back
 		p.setFlag(participant.Unheard, false)
 	}
 	if wokeUp {
 		p.slot = false
 		p.AskSoon()
 	}
-	if p.WatchIsOver(now) && p.oldVersion == "" {
+	if p.WatchIsOver(now) && p.newVersion == "" {
 		p.checkedIn = true
 	}
 }
 
+// probeAfter lets a command take effect before its device is asked whether it still answers.
+const probeAfter = 2 * time.Second
+
+// AwaitReturn keeps the place of a device that has answered a command which changes it. That answer
+// comes before the harm, so only a later message shows that the device lives.
+func (p *Part) AwaitReturn(now time.Time) {
+	if p.Watching() {
+		p.tell(now)
+	}
+}
+
+func (p *Part) probeAt() time.Time { return p.unheardAt.Add(probeAfter) }
+
 // Registered says that the device sent a full Register. It may have started its old firmware.
-func (p *Part) Registered() { p.reread = p.Watching() && p.oldVersion != "" }
+func (p *Part) Registered() { p.reread = p.Watching() && p.newVersion != "" }
 
 // WatchIsOver reports that a check-in is all that the watch still needs.
 func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Before(p.watchEnd) }
@@ -33,7 +46,8 @@ func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Bef
 // WantsRead reports that the watch wants the version of a device that listens. path is zero where
 // any answer will do.
 func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
-	return p.versionPath, p.Watching() && p.reread || p.WatchIsOver(now) && !p.checkedIn
+	probes := p.Progress.Has(participant.Unheard) && !now.Before(p.probeAt())
+	return p.versionPath, p.Watching() && (p.reread || probes) || p.WatchIsOver(now) && !p.checkedIn
 }
 
 // ReadAnswered says that the device has answered that Read, whatever it said.
@@ -43,13 +57,13 @@ func (p *Part) ReadAnswered(now time.Time) {
 
 // WatchesVersion reports that a value of this resource can show a rollback.
 func (p *Part) WatchesVersion(path lwm2m.Path) bool {
-	return p.Watching() && p.oldVersion != "" && path == p.versionPath
+	return p.Watching() && p.newVersion != "" && path == p.versionPath
 }
 
 // SawVersion takes the newest value of that resource.
 func (p *Part) SawVersion(now time.Time, version string) {
-	if p.ReadAnswered(now); version == p.oldVersion {
-		p.Fail(participant.Rollback, fmt.Sprintf("The device installed the package, and went back to %s.", version))
+	if p.ReadAnswered(now); version != "" && version != p.newVersion {
+		p.Fail(participant.Rollback, fmt.Sprintf("The device installed %s, and went back to %s.", p.newVersion, version))
 	}
 }
 

@@ -17,6 +17,7 @@ type Course struct {
 
 	Started  time.Time   `json:"started,omitzero"`
 	Selected bool        `json:"selected,omitempty"` // each device has its target and its wave
+	Counted  bool        `json:"counted,omitempty"`  // and Tally has them all
 	Opened   []time.Time `json:"opened,omitempty"`   // of each wave that is open
 	Pause    *Pause      `json:"pause,omitempty"`
 	Held     string      `json:"held,omitempty"` // why devices of open waves get no operation
@@ -216,6 +217,7 @@ func (c *Course) Judge(now time.Time, revision int64, t Tally) {
 	if !c.IsCurrent(revision) {
 		return
 	}
+	c.Counted = true
 	switch all := t.All(); {
 	case c.State == Stopping && all.Open() == 0:
 		c.State, c.Ended = Ended, now

@@ -15,11 +15,11 @@ import (
 func (c *Course) Show(now time.Time) Campaign {
 	v := Campaign{
 		State: c.State, Kind: c.Plan.Kind(), Plan: c.Plan, Counts: c.Tally.All().Counts(), Progress: []WaveProgress{},
-		NextWave: c.NextWave(), Selecting: !c.Started.IsZero() && !c.Selected,
+		NextWave: c.NextWave(), Selecting: !c.Started.IsZero() && !c.Counted,
 		Causes: append(c.causes(c.Tally.Bad, true), c.causes(c.Tally.TakenOut, false)...),
 		Pause:  c.Pause, Exclusions: c.Exclusions, Outcome: c.Outcome, Started: c.Started, Ended: c.Ended,
 	}
-	if c.Selected && !c.Started.IsZero() {
+	if len(c.Opened) > 0 || c.Counted && !c.Started.IsZero() {
 		for wave := range len(c.Plan.Waves) + 1 {
 			v.Progress = append(v.Progress, c.showWave(wave, now))
 		}

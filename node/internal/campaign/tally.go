@@ -38,7 +38,9 @@ func (t *Tally) Add(target *Target, n int64) {
 		t.Waves = append(t.Waves, WaveTally{})
 	}
 	w, bad, counted := &t.Waves[target.Wave], target.IsBad(), !target.isAside()
-	unheard, network := target.Has(participant.Unheard), target.Cause == participant.Network
+	// A command keeps its place from its first line to its last.
+	unheard := target.Has(participant.Unheard) || target.Has(participant.Told) && target.Has(participant.Transferring)
+	network := target.Cause == participant.Network
 	count := func(sum *int64, applies bool) {
 		if applies {
 			*sum += n
