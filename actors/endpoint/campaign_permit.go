@@ -21,6 +21,16 @@ func (e *Endpoint) heldByCampaign(op *operations.Operation) bool {
 	return p != nil && (e.waitsBehindOlder(p) || !p.Allows(now, e.stepOfOperation(now, p, op)))
 }
 
+// waitsOnlyForPermit reports a device that listens, and has nothing to do before a campaign lets it
+// begin. The question for that permit has a timer of its own.
+func (e *Endpoint) waitsOnlyForPermit() bool {
+	if !e.at.Campaigns || e.at.Asleep || e.at.Active != 1 || !e.readQueue() || len(e.queue) != 1 {
+		return false
+	}
+	p := e.partOf(e.queue[0].ID)
+	return p != nil && p.Why != "" && !p.Progress.Has(participant.Begun)
+}
+
 // campaignNeedsBasics reports a part that has not begun. Its permit goes by the device's model, cell
 // and time zone, so these are read first, however many devices have just registered.
 func (e *Endpoint) campaignNeedsBasics() bool {

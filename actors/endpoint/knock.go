@@ -24,7 +24,7 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 			e.armFor(now, at, fx)
 		}
 	}
-	if !e.at.online(e.shard.Env.Settings()) {
+	if !e.at.online(e.shard.Env.Settings()) || e.waitsOnlyForPermit() {
 		return
 	}
 	since := e.at.LastContact

@@ -46,12 +46,6 @@ func TestCampaignTimes(t *testing.T) {
 			}
 		}
 	}
-	openWave := func(wave int) func() {
-		return func() {
-			steer(api.OpenCampaignWave(t.Context(), c.ID, wave))
-			await(func() bool { return c.Progress[wave].Counts.Planned == 0 })
-		}
-	}
 	step := func(name string, do func()) { timeUnderUpdates(t, fleet, name, do) }
 
 	url, err := n.UploadFile(make([]byte, 64<<10))
@@ -80,8 +74,11 @@ func TestCampaignTimes(t *testing.T) {
 	if c.Counts.Total != int64(devices) {
 		t.Fatalf("selected %+v", c.Counts)
 	}
-	step("open a wave of 10 %", openWave(1))
-	step("open the rest", openWave(2))
+	step("open a wave of 10 %", func() {
+		steer(api.OpenCampaignWave(t.Context(), c.ID, 1))
+		await(func() bool { return c.Progress[1].Counts.Planned == 0 })
+	})
+	step("the wave waits", func() { <-time.After(10 * time.Second) })
 	step("pages", func() { timeCampaignPages(t, n, c.ID) })
 	step("stop", func() {
 		steer(api.StopCampaign(t.Context(), c.ID))

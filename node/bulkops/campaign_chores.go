@@ -126,9 +126,9 @@ func (w *chores) join(ctx context.Context, j *job) error {
 		w.waves, w.joining = len(j.Campaign.Opened), slices.Clone(j.Shards)
 	}
 	began, more := time.Now(), make([]bool, len(w.joining))
-	err := inParallel(w.joining, callsAtOnce, func(i int, shard ids.Shard) error {
+	err := inParallel(w.joining, shardsAtOnce, func(i int, shard ids.Shard) error {
 		found, err := joinParticipants.Call(ctx, w.Service, address{shard, w.id})
-		more[i] = err != nil || found == devicesAtOnce
+		more[i] = err != nil || found == endpointsAtOnce
 		return err
 	})
 	if now, unread := w.readJob(w.env.State, w.id); unread != nil || now.Campaign.Revision != j.Campaign.Revision || now.Campaign.State != campaign.Running {

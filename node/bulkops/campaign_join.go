@@ -17,6 +17,13 @@ import (
 
 var joinParticipants = owner.New("joinCampaignTargets", owner.Again, (*Service).joinParticipants)
 
+// A campaign gives endpointsAtOnce devices of shardsAtOnce shards an event at a time. Datagrams wait
+// behind them.
+const (
+	endpointsAtOnce = 32
+	shardsAtOnce    = 2
+)
+
 // joinParticipants hands some devices of the open waves to their endpoints, and returns how many
 // it has found. Where the quota or the disk is full, they stay planned.
 func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *address) (found int, err error) {
@@ -25,7 +32,7 @@ func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *addres
 		return 0, err
 	}
 	err = s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) error {
-		devices, err := p.inBin(campaign.Unjoined, len(j.Campaign.Opened), devicesAtOnce)
+		devices, err := p.inBin(campaign.Unjoined, len(j.Campaign.Opened), endpointsAtOnce)
 		if err != nil {
 			return err
 		}
@@ -33,7 +40,7 @@ func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *addres
 		var mu sync.Mutex // guards the next two
 		var refused []ids.Object
 		verdicts := map[ids.Object]participant.Progress{}
-		err = inParallel(devices, devicesAtOnce, func(_ int, device ids.Object) error {
+		err = inParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
 			verdict, err := verdictOfJoin(j.Campaign.Plan.Kind(), p.join(ctx, j, device))
 			if verdict.Joined() {
 				mu.Lock()

@@ -21,9 +21,6 @@ var (
 	setCanary          = owner.NewVoid("setCampaignCanary", owner.Again, (*Service).setCanary)
 )
 
-// selectionsAtOnce is how many shards look up their devices at a time. Each keeps a core busy.
-const selectionsAtOnce = 2
-
 // lookUp returns the devices of a selection by shard, in the order of their IDs.
 func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, wanted func() error) (map[ids.Shard][]ids.Object, error) {
 	byShard := map[ids.Shard][]ids.Object{}
@@ -64,7 +61,7 @@ func (w *chores) selectDevices(ctx context.Context, j *job) error {
 	var mu sync.Mutex // guards the next two
 	var picker campaign.Picker
 	var fit int64
-	err = inParallel(shards, selectionsAtOnce, func(_ int, shard ids.Shard) error {
+	err = inParallel(shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
 		for after, rest := ids.Object(0), byShard[shard]; after != math.MaxUint64; {
 			a := selectArgs{address{shard, w.id}, after, math.MaxUint64, rest[:min(len(rest), chunk)]}
 			if rest = rest[len(a.Devices):]; len(rest) > 0 {

@@ -29,7 +29,7 @@ var stopDismissal = participant.Dismissal{State: participant.Cancelled, Cause: p
 
 // sweep makes one pass over the targets of all shards.
 func (w *chores) sweep(ctx context.Context, j *job, sweep campaign.Sweep) error {
-	return inParallel(j.Shards, callsAtOnce, func(_ int, shard ids.Shard) (err error) {
+	return inParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) (err error) {
 		for a := (sweepArgs{address: address{shard, w.id}, Sweep: sweep}); ; {
 			if a.After, err = sweepParticipants.Call(ctx, w.Service, a); err != nil || a.After == 0 {
 				return err
@@ -143,7 +143,7 @@ func (p part) dismiss(ctx context.Context, devices []ids.Object, d participant.D
 		return err
 	}
 	takesPart := make([]bool, len(targets))
-	err = inParallel(targets, devicesAtOnce, func(i int, t campaign.Target) (err error) {
+	err = inParallel(targets, endpointsAtOnce, func(i int, t campaign.Target) (err error) {
 		if t.Joined() && !t.Final() {
 			takesPart[i], err = p.campaignFleet().DismissFromCampaign(ctx, p.at, t.Device, p.job, d)
 		}

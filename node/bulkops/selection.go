@@ -51,6 +51,7 @@ func (s selector) filter(ctx context.Context, text string) error {
 		return err
 	}
 	search.Order = words.New // the one order in which no device moves
+	search.NamesOnly = true
 	for page := (backend.Page{Size: s.pageSize}); ; {
 		list, err := s.findInAllShards(ctx, search, page)
 		if err != nil {
