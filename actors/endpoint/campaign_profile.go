@@ -69,6 +69,9 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 		return false
 	}
 	verdict, text := p.Rollout.Next(now, e.reg().Objects.Objects)
+	if p.Keeps() && verdict != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) { // a write that failed is the first strike
+		e.bindProfile(now, p.Rollout.Keep(now), fx)
+	}
 	if verdict == desired.NotTaken && op.Faults { // the line that failed says more
 		return false
 	}
@@ -92,12 +95,8 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 	return false
 }
 
-// endRollout ends part and operation. A device that has had the values keeps the profile, also if it
-// has undone one since.
+// endRollout ends part and operation.
 func (e *Endpoint) endRollout(now time.Time, p *participation.Part, op *operations.Operation, v desired.Verdict, reason string, fx *Effects) {
-	if p.Keeps() && (reason == "" || v == desired.Undone) {
-		e.bindProfile(now, p.Rollout.Keep(now), fx)
-	}
 	p.EndRollout(now, v, reason)
 	status := operations.Successful
 	if reason != "" {

@@ -102,6 +102,8 @@ func TestVerdictOfAProfile(t *testing.T) {
 				}
 				if keep && succeeded {
 					state = desired.Same
+				} else if keep && want.state == participant.Failed {
+					state = desired.Drifted
 				}
 				c.expect(state, want.requests)
 			}

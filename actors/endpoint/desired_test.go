@@ -87,6 +87,10 @@ var keeperRequest = regexp.MustCompile(`(GET|PUT) .*path=(1/0/?(\d?))(?:.*payloa
 func (k *keeper) serve() {
 	for ; k.served < len(k.asked); k.served++ {
 		request := k.asked[k.served]
+		if strings.Contains(request.text, "path=3/0/3") { // a campaign asks whether it still answers
+			k.receive(k.peer, fmt.Sprintf("ACK 4.04 mid=%d token=%s", request.mid, hex.EncodeToString([]byte(request.token))))
+			continue
+		}
 		m := keeperRequest.FindStringSubmatch(request.text)
 		if m == nil || len(k.log) > 100 {
 			k.t.Fatalf("the device is asked %s after %s", request.text, k.log)

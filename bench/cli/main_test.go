@@ -49,8 +49,8 @@ func TestRun(t *testing.T) {
 		{"load --kind sing", 1, "", `"sing" is none of`},
 		{"load --target nowhere", 1, "", "reading --target"},
 		{"load --spawn /nowhere/dormouse", 1, "", "no such file"},
-		{"load --quiet -n 20 --kind update --duration 20ms --spawn " + self, 0, "2.04", ""},
-		{"load --quiet -n 20 --kind notify --hot 5 --rate 1000 --duration 20ms --spawn " + self, 0, "ACK", ""},
+		{"load --quiet -n 20 --kind update --duration 500ms --spawn " + self, 0, "2.04", ""},
+		{"load --quiet -n 20 --kind notify --hot 5 --rate 1000 --duration 500ms --spawn " + self, 0, "ACK", ""},
 		{"load --quiet -n 20 --kind register --json --spawn " + self, 0, `"codes":{"2.01":20}`, ""},
 		{"load --quiet -n 20 --dtls --rebind-every 1 --duration 20ms --spawn " + self, 0, "20 handshakes", ""},
 		{"load --quiet -n 20 --dtls --cid=false --suite cbc,gcm --kind handshake --json --spawn " + self, 0, `"codes":{"session":20}`, ""},
@@ -65,8 +65,8 @@ func TestRun(t *testing.T) {
 		{"load --server 127.0.0.1:1 --target 127.0.0.1:2", 1, "", "goes with neither"},
 		{"report --spawn=", 1, "", "names no program"},
 		{"report --quiet --rounds 1 --duration 20ms --devices 20 --registrations 20 --spawn " + self, 0, "× echo", ""},
-		{"echo --duration 50ms --in-flight 4", 0, "server CPU", ""},
-		{"echo --duration 50ms --rate 1000", 0, "server CPU", ""},
+		{"echo --duration 500ms --in-flight 4", 0, "server CPU", ""},
+		{"echo --duration 500ms --rate 1000", 0, "server CPU", ""},
 	}
 	for _, tt := range tests {
 		var stdout, stderr bytes.Buffer

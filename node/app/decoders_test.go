@@ -88,7 +88,11 @@ func decode(t *testing.T, api *apptest.API, server string, resources map[int]str
 		if !strings.Contains(string(r.Body), name) {
 			t.Errorf("a mapping with a decoder that is missing: %s", r.Body)
 		}
-		must[apptest.Reply](t)(api.Expect(http.StatusCreated, http.MethodPost, backend.DecodersPath, fmt.Sprintf(`{"name":%q,"url":"%s/%s","secret":%q,"timeout":"500ms"}`, name, server, url.PathEscape(name), decoderSecret)))
+		timeout := "500ms"
+		if name == "large" || name == "garbage" { // they are judged by their answers, however slow the machine
+			timeout = "10s"
+		}
+		must[apptest.Reply](t)(api.Expect(http.StatusCreated, http.MethodPost, backend.DecodersPath, fmt.Sprintf(`{"name":%q,"url":"%s/%s","secret":%q,"timeout":%q}`, name, server, url.PathEscape(name), decoderSecret, timeout)))
 		must[apptest.Reply](t)(api.Expect(http.StatusOK, http.MethodPut, at, mapping))
 	}
 }

@@ -46,9 +46,9 @@ func TestNobodySeesAnotherTenant(t *testing.T) {
 	}
 	lacks := map[string]string{"id": "12345", "tenant": "nowhere", "endpointId...": "no-secret", "externalId...": "no-device", "id...": "no-registered", "/tenant/tenants/{id}": "nowhere", "/service/lwm2m-agent/tokens/{id}": "0123456789abcdef"}
 
-	check(t, apptest.Eventually(func() error { // which is written behind the change
-		if all := everything(t, theirs); !strings.Contains(all, "credentials.created") {
-			return fmt.Errorf("the audit has no credentials: %s", all)
+	check(t, apptest.Eventually(func() error { // both are written behind the change
+		if all := everything(t, theirs); !strings.Contains(all, "credentials.created") || !strings.Contains(all, "c8y_lwm2m_connector") {
+			return fmt.Errorf("the audit has no credentials, or there is no connector device: %s", all)
 		}
 		return nil
 	}))

@@ -184,7 +184,7 @@ func TestPeopleAndTheGateOpenOneWave(t *testing.T) {
 		var answers [3]error
 		for i := range answers {
 			people.Go(func() {
-				time.Sleep(time.Until(opened.Add(time.Hour)))
+				<-time.After(time.Until(opened.Add(time.Hour)))
 				_, answers[i] = w.campaigns().Next(w.Context(), ann, r.id, 1)
 			})
 		}

@@ -54,7 +54,7 @@ type world struct {
 func simulate(t *testing.T, seed uint64, play func(w *world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
+		<-time.After(time.Until(time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)))
 		w := &world{T: t, seed: seed, disk: new(storetest.Store), random: rand.New(rand.NewPCG(seed, 0)), meters: map[string]*meter{}}
 		defer w.end()
 		w.startNodes()
@@ -97,7 +97,7 @@ func (w *world) after(d time.Duration, f func()) *time.Timer {
 }
 
 func (w *world) pass(d time.Duration) {
-	time.Sleep(d)
+	<-time.After(d)
 	synctest.Wait()
 }
 
