@@ -107,9 +107,14 @@ func (e *Endpoint) endRollout(now time.Time, p *participation.Part, op *operatio
 
 // watchKeptProfile fails the watch of a part whose device drifts from the profile that it has got.
 func (e *Endpoint) watchKeptProfile(now time.Time, p *participation.Part) {
-	if !p.Keeps() || !e.concernsDesired() || !e.judgeDesired(now, e.kept()) {
+	if p.Terms.Kind != participant.Profile {
 		return
 	}
+	if p.AwaitReads(false); !p.Keeps() || !e.concernsDesired() || !e.judgeDesired(now, e.kept()) {
+		return
+	}
+	_, reads := e.kept().NextRead()
+	p.AwaitReads(reads)
 	if reason := e.kept().Difference(); reason != "" {
 		p.Fail(participant.NotKept, reason)
 	}

@@ -210,3 +210,14 @@ func TestWriteOfACampaignThatRestartsTheDevice(t *testing.T) {
 	c.is(participant.Succeeded, participant.Told, "", "")
 	c.expect(desired.None, checkRequest, "PUT 1/0/2, PUT 1/0/2", repairRequests, checkRequest)
 }
+
+func TestDriftAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {
+	c := newProfileCampaign(t, true)
+	c.run()
+	c.advance(5 * time.Second)
+	c.serve()
+	c.periods["2"], c.now = "5", c.now.Add(2*time.Hour)
+	c.register()
+	c.serve()
+	c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+}

@@ -25,10 +25,10 @@ func (e *Endpoint) campaignsHeard(now time.Time) {
 }
 
 // campaignsCheckedIn tells the parts of an Update, or of a Register.
-func (e *Endpoint) campaignsCheckedIn(registered bool) {
+func (e *Endpoint) campaignsCheckedIn(now time.Time, registered bool) {
 	for _, p := range e.parts() {
 		if registered {
-			p.Registered()
+			p.Registered(now, e.at.online(e.shard.Env.Settings()))
 		}
 		if !e.at.online(e.shard.Env.Settings()) { // it may have slept, though its window was open
 			p.AskSoon()

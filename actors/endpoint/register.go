@@ -74,7 +74,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.objectChanged()
 	e.logStep(now, changelog.Registered, text, fx)
 	e.tellJob(now, firmware.Registered{}, fx)
-	e.campaignsCheckedIn(true)
+	e.campaignsCheckedIn(now, true)
 	e.recheckDesired(now, fx)
 	e.runAfter(now, fx)
 }

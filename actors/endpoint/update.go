@@ -54,7 +54,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	e.repeatSlept(now, fx)
 	e.tellJob(now, firmware.Updated{}, fx)
-	e.campaignsCheckedIn(false)
+	e.campaignsCheckedIn(now, false)
 	fx.notice(Updated, e.name(), "")
 }
 

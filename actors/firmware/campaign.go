@@ -28,7 +28,7 @@ type Summary struct {
 func (j *Job) Summary() Summary {
 	s := Summary{
 		Stage: j.Stage, Cause: j.cause, Verdict: j.Verdict, Resolved: j.resolved,
-		Delivered:  j.Stage >= Ready || j.delivered(),
+		Delivered:  j.Stage >= Ready || j.Stage != Pull && j.delivered(), // served bytes may wait in a socket
 		Pulls:      j.Stage == Pull && (j.uriTaken || j.bytes > 0),
 		Progressed: j.rate.at, Installing: j.Stage == Install || j.overdue,
 	}

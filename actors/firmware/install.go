@@ -79,6 +79,8 @@ func (m machine) verify(r reading) {
 		m.fail("%s", resultText(result))
 	case r.state == stateUpdating:
 		m.awaitInstallation()
+	case m.bootedOtherImage(result):
+		m.failFor(participant.Rollback, "The device came back with %s, and the package is %s.", m.versionNow, m.Package.Version)
 	case m.ChangedVersion():
 		m.installed()
 	case result == resultInstalled:

@@ -3,8 +3,10 @@ package firmware
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/words"
 )
 
 // One object 5 may take several packages, such as an application and the firmware of a modem.
@@ -29,6 +31,16 @@ func (j *Job) isOtherPackage(d *Device) bool {
 func (m machine) mustShowVersion() bool {
 	follows := m.device.verifyVersion || m.device.InCampaign && !m.device.fixedVersion
 	return m.VersionPath() != pathVersion || follows && !m.isOtherPackage(m.device)
+}
+
+// bootedOtherImage reports a device of a campaign that shows a third version, and either reports no
+// success or has gone down where the package goes up. Otherwise the package may just be named differently.
+func (m machine) bootedOtherImage(result int) bool {
+	if !m.device.InCampaign || m.device.fixedVersion || !m.ChangedVersion() || strings.Contains(m.versionNow, m.Package.Version) {
+		return false
+	}
+	down := words.CompareVersions(m.versionNow, m.versionBefore) < 0 && words.CompareVersions(m.Package.Version, m.versionBefore) > 0
+	return down || result != resultInstalled
 }
 
 // RunningVersion is what the device runs after a success. isFirmware is false where the

@@ -1,11 +1,13 @@
 package bulkops
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -99,7 +101,7 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 	defer s.wake(a.Job)
 	err = s.writeJobs(ctx, at, func(now time.Time) (_ []*job, err error) {
 		if j, err = s.Campaigns().read(s.env.State, a.Job); err == nil {
-			err = a.apply(now, j)
+			err = cmp.Or(s.followParents(j, a.Action), a.apply(now, j))
 		}
 		if err == nil && a.Action == setPlan {
 			s.rememberSecrets(j)
@@ -107,6 +109,27 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 		return []*job{j}, err
 	})
 	return j, err
+}
+
+// followParents keeps a retry and its parent together. A retry of the same change is no newer than its
+// parent, or it would undo what a later campaign has installed. The parent stays until its retries have
+// their devices.
+func (s *Service) followParents(j *job, a action) error {
+	if a != startCampaign && a != removeCampaign {
+		return nil
+	}
+	all, err := s.readJobs(s.env.State)
+	for _, other := range all {
+		c := other.Campaign
+		switch {
+		case a == removeCampaign && other.Selection.FailedParent == j.ID && other.step() == selecting:
+			return backend.Refuse(backend.ErrConflict, "Campaign %d retries its failed devices: start or remove that one first.", other.ID)
+		case a == startCampaign && other.ID == j.Selection.FailedParent && c != nil &&
+			bytes.Equal(other.Prototype, j.Prototype) && reflect.DeepEqual(c.Plan.Profile, j.Campaign.Plan.Profile):
+			j.Campaign.Rank = cmp.Or(c.Rank, c.Started)
+		}
+	}
+	return err
 }
 
 // change makes a change, and gives the worker a moment, so that the answer about a small campaign has

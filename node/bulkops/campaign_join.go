@@ -1,6 +1,7 @@
 package bulkops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -68,7 +69,7 @@ func (p part) join(ctx context.Context, j *job, device ids.Object) error {
 		}
 	}
 	n.Creator, n.Fragments = j.Creator, n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
-	terms := j.Campaign.Plan.Terms(j.ID, j.Campaign.Started)
+	terms := j.Campaign.Plan.Terms(j.ID, cmp.Or(j.Campaign.Rank, j.Campaign.Started))
 	return p.campaignFleet().JoinCampaign(ctx, p.at, device, &n, terms, func() error { return p.checkUnjoined(device) })
 }
 

@@ -45,7 +45,7 @@ func (o *outline) List(flags []cmdtree.Entry) { o.flags[o.section] = flags }
 
 // fillIn replaces the placeholders of a synopsis with values, and leaves out what is optional.
 func fillIn(synopsis string) string {
-	values := map[string]string{"FILE": "-", "MAPPING": "-", "DURATION": "1ms", "NAME=NUMBER...": "devices=1"}
+	values := map[string]string{"FILE": "-", "MAPPING": "-", "DURATION": "1ms", "NAME=NUMBER...": "devices=1", "MODE": "report", "HOURS": "01:00-04:00"}
 	var words []string
 	for _, word := range strings.Fields(synopsis) {
 		switch {

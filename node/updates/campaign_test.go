@@ -296,6 +296,21 @@ func TestCampaignWantsTheInstalledVersion(t *testing.T) {
 		w.meddle = func(d *datagram) { d.Payload = bytes.ReplaceAll(d.Payload, []byte("2.0"), []byte("0.9")) }
 		c.becomes("failed begun told (rollback)")
 	})
+	for shown, want := range map[string]string{"0.9": "failed begun told (rollback)", "v2.0-prod": passed} {
+		play(t, "comes back with "+shown, device.Options{}, func(w *campaignWorld) {
+			c := w.start(participant.Firmware)
+			w.files[repository+"2.0"] = imageOf(shown, 2000)
+			c.join("fwupdate meter;2.0;" + repository + "2.0").becomes(want)
+		})
+	}
+	play(t, "a boot loop after the probation", device.Options{}, func(w *campaignWorld) {
+		c := w.rollOut(grantAll)
+		c.becomes(watched)
+		for w.run(20 * time.Minute); c.progress().Flags&participant.Watched != 0; w.run(2 * time.Minute) {
+			w.device.PowerCut(w.now)
+		}
+		c.is("failed begun told (boot-loop)")
+	})
 	for setting, want := range map[string]string{"": "failed begun told (old-version)", `"fwUpdateVerifyVersion":false`: passed} {
 		play(t, "unchanged "+setting, device.Options{}, func(w *campaignWorld) {
 			w.set(setting)

@@ -57,9 +57,11 @@ type watch struct {
 	watchEnd    time.Time
 	versionPath lwm2m.Path
 	newVersion  string // "": the version shows no rollback
-	probation   bool   // the firmware job has not ended
-	reread      bool   // the device has registered since its version was read
-	checkedIn   bool   // at watchEnd or later
+	probation   bool   // the firmware job has not ended, or the kept profile is being read
+	registers   int64  // since registered
+	registered  time.Time
+	reread      bool // the device has registered since its version was read
+	checkedIn   bool // at watchEnd or later
 }
 
 // New makes the part of a device that joins. The caller goes on with Attempt or Dismiss.

@@ -38,7 +38,27 @@ func (p *Part) AwaitReturn(now time.Time) {
 func (p *Part) probeAt() time.Time { return p.unheardAt.Add(probeAfter) }
 
 // Registered says that the device sent a full Register. It may have started its old firmware.
-func (p *Part) Registered() { p.reread = p.Watching() && p.newVersion != "" }
+func (p *Part) Registered(now time.Time, alwaysOn bool) {
+	p.reread = p.Watching() && p.newVersion != ""
+	if !p.Watching() || !alwaysOn { // some sleepers register at each check-in
+		return
+	}
+	if now.Sub(p.registered) > bootLoopTime {
+		p.registered, p.registers = now, 0
+	}
+	if p.registers++; p.registers >= bootLoopRegisters {
+		p.Fail(participant.BootLoop, fmt.Sprintf("The device restarts again and again: %d registrations within %.0f min.", p.registers, bootLoopTime.Minutes()))
+	}
+}
+
+// So many Registers within that time fail the watch of a device that is always online.
+const (
+	bootLoopRegisters = 4
+	bootLoopTime      = 10 * time.Minute
+)
+
+// AwaitReads says whether the watch must wait for Reads of the kept profile.
+func (p *Part) AwaitReads(pending bool) { p.probation = pending }
 
 // WatchIsOver reports that a check-in is all that the watch still needs.
 func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Before(p.watchEnd) }

@@ -15,7 +15,9 @@ type Course struct {
 	// Revision rises with each change that makes an earlier count unfit to judge by.
 	Revision int64 `json:"revision"`
 
-	Started  time.Time   `json:"started,omitzero"`
+	Started time.Time `json:"started,omitzero"`
+	// Rank takes the place of Started among rival campaigns. A retry has that of its parent.
+	Rank     time.Time   `json:"rank,omitzero"`
 	Selected bool        `json:"selected,omitempty"` // each device has its target and its wave
 	Counted  bool        `json:"counted,omitempty"`  // and Tally has them all
 	Opened   []time.Time `json:"opened,omitempty"`   // of each wave that is open

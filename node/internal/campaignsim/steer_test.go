@@ -253,8 +253,14 @@ func TestRetries(t *testing.T) {
 		w.expect(failed[0].Attempt == 3 && len(r.operations()) == 6, "each attempt has an operation: %+v", failed)
 
 		again := rollout{w, r.must(w.campaigns().Retry(w.Context(), ann, r.id, noKey)).ID}
+		w.expect(errors.Is(w.campaigns().Remove(w.Context(), r.id), backend.ErrConflict), "the draft needs its parent")
 		again.must(w.campaigns().Start(w.Context(), ann, again.id))
 		again.becomes(time.Hour, "ENDED succeeded=1")
 		w.expect(w.running("2.0", stubborn...) == 1, "the fourth attempt succeeds")
+
+		w.start(oneWave, noWatch).becomes(time.Hour, "ENDED succeeded=3 already=3")
+		late := rollout{w, r.must(w.campaigns().Retry(w.Context(), ann, r.id, noKey)).ID}
+		late.must(w.campaigns().Start(w.Context(), ann, late.id))
+		late.becomes(time.Hour, "ENDED skipped=1")
 	})
 }
