@@ -21,10 +21,10 @@ const (
 
 // journal is what the devices of a trial have noted. It knows nothing from the server.
 type journal struct {
-	mu         sync.Mutex
-	devices    map[string]notes
-	installs   int64
-	lastServed time.Time
+	mu           sync.Mutex
+	devices      map[string]notes
+	installs     int64
+	lastRegister time.Time
 }
 
 // notes are those of one device.
@@ -41,10 +41,8 @@ func (j *journal) note(e device.Event) {
 	defer j.mu.Unlock()
 	n := j.devices[e.Endpoint]
 	switch {
-	case e.Kind == device.Served:
-		j.lastServed = e.Time
 	case e.Kind == device.Registered:
-		n.cell = e.Cell
+		n.cell, j.lastRegister = e.Cell, e.Time
 	case e.Kind == device.TransferBegan:
 		n.transfers = append(n.transfers, e.Time)
 	case e.Kind == device.ToldToInstall:
@@ -64,11 +62,11 @@ func (j *journal) note(e device.Event) {
 	j.devices[e.Endpoint] = n
 }
 
-// settled reports that n devices have registered, and that the server has since left them alone.
+// settled reports that n devices have registered, and that the last one has had time to fall asleep.
 func (j *journal) settled(n int64, quiet time.Duration) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return int64(len(j.devices)) == n && time.Since(j.lastServed) > quiet
+	return int64(len(j.devices)) == n && time.Since(j.lastRegister) > quiet
 }
 
 // told counts the devices that have accepted an Execute.

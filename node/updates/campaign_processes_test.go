@@ -136,7 +136,7 @@ func startTrial(t *testing.T, devices int64) *trial {
 }
 
 // startDevices runs lamps that always listen, meters that sleep between their check-ins, and
-// dormant devices that do not wake. It returns when the server has read them all.
+// dormant devices that do not wake. The server has not read all of them when it returns.
 func (c *trial) startDevices() {
 	var addresses []string
 	for _, address := range c.nodes.CoAP() {
