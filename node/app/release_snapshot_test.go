@@ -89,13 +89,22 @@ func readSettled(api *apptest.API, path string) (body []byte, err error) {
 	return body, err
 }
 
+// lastMessage is that of a device's managed object, else "". A device whose update waits is asked
+// again after a minute, and answers.
+func lastMessage(object map[string]any) string {
+	availability, _ := object["c8y_Availability"].(map[string]any)
+	at, _ := availability["lastMessage"].(string)
+	return at
+}
+
 // differences lists where got does not have what want has. An object may have more members.
 func (s *snapshot) differences(at string, want, got any) (found []string) {
 	switch want := want.(type) {
 	case map[string]any:
 		if got, ok := got.(map[string]any); ok {
+			spoke := lastMessage(want) != "" && lastMessage(got) > lastMessage(want)
 			for name, member := range want {
-				if !slices.Contains(s.ignored, name) {
+				if !slices.Contains(s.ignored, name) && !(spoke && (name == "lastUpdated" || name == "c8y_Availability")) {
 					found = append(found, s.differences(at+"."+name, member, got[name])...)
 				}
 			}
