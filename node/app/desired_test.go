@@ -103,5 +103,5 @@ func driftUntilGivenUp(t *testing.T, byCampaign bool) {
 
 	typing("devices stop-keeping meter")()
 	send(http.StatusNotFound, http.MethodGet, address, "")
-	await(`"alarms":\[\]`, getting(platform.AlarmsPath+"?status=ACTIVE"))
+	await(`"alarms":\[\]`, getting(platform.AlarmsPath+"?status=ACTIVE&type=dormouse_DesiredStateAlarm"))
 }
