@@ -19,7 +19,7 @@ const (
 	workers = 8 // connections that are kept to a server
 )
 
-var client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleConnsPerHost: workers}}
+var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: workers}}
 
 // Call is one request of the API, whose answer must be a success. body is nil
 // for none.
@@ -28,6 +28,12 @@ func Call(ctx context.Context, method, url string, body []byte) ([]byte, error) 
 }
 
 func call(ctx context.Context, method, url, contentType string, body []byte) ([]byte, error) {
+	return callWithin(ctx, timeout, method, url, contentType, body)
+}
+
+func callWithin(ctx context.Context, patience time.Duration, method, url, contentType string, body []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("api: %s %s: %w", method, url, err)

@@ -3,8 +3,11 @@ package api
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
+	"time"
 
 	"dormouse/codec/platform"
 )
@@ -41,4 +44,21 @@ func ExpectTemperatures(ctx context.Context, base string) error {
 		return errors.New("api: the server has stored no temperature")
 	}
 	return err
+}
+
+// countPatience is how long a server may take to count millions of measurements.
+const countPatience = 10 * time.Minute
+
+// CountTemperatures counts such measurements from a time on.
+func CountTemperatures(ctx context.Context, base string, from time.Time) (int, error) {
+	url := base + platform.MeasurementsPath + "?pageSize=1&withTotalElements=true&type=c8y_Temperature&dateFrom=" + from.UTC().Format("2006-01-02T15:04:05.000Z")
+	body, err := callWithin(ctx, countPatience, http.MethodGet, url, "application/json", nil)
+	if err != nil {
+		return 0, err
+	}
+	var page struct{ Statistics struct{ TotalElements *int } }
+	if err := json.Unmarshal(body, &page); err != nil || page.Statistics.TotalElements == nil {
+		return 0, fmt.Errorf("api: the server did not count its measurements: %.200s", body)
+	}
+	return *page.Statistics.TotalElements, nil
 }

@@ -1,7 +1,15 @@
 // Package speed holds dormouse to its goals of CPU time per exchange. It measures a program
-// and, in turns with it, another one, with a bare UDP echo of the same load between them:
+// and, in turns with it, another one, with a bare UDP echo at full load beside them.
 //
-//	round 1   program ─ echo ─ other        for each row, on new data
+// The first rows are of sleepers: DTLS devices whose endpoints have left the node's memory.
+// One fleet serves all their rows and rounds, unless Options.Fresh is set:
+//
+//	round 1   program ─ other ─ echo ─ all sleep again
+//	round 2   other ─ program ─ echo ─ all sleep again
+//
+// The other rows are of plain devices that stay awake. Each round has new data:
+//
+//	round 1   program ─ echo ─ other
 //	round 2   other ─ echo ─ program
 //
 // Medians of the rounds count. Package report has more kinds of exchanges, for one program.
@@ -16,7 +24,7 @@ import (
 	"dormouse/bench/load"
 )
 
-// Options of Run. All but Against and Dir are needed.
+// Options of Run. Program, Goals, Rounds, Duration, Echo and Progress are always needed.
 type Options struct {
 	Program, Against []string // each with its flags
 	Dir              string   // where data directories are made
@@ -27,6 +35,13 @@ type Options struct {
 	Duration         time.Duration // of a measurement; the echo takes half of it
 	Echo             func(context.Context, echo.Options) (echo.Report, error)
 	Progress         io.Writer
+
+	// The rest is for the rows of sleepers.
+	Sleepers        int           // the size of the fleet
+	AgainstSleepers int           // that of the other program's fleet; 0: the same
+	Sleep           time.Duration // the silence before each message; 0: the endpoints stay in memory
+	Fresh           bool          // each round of each row has new nodes and a new fleet
+	Profiles        string        // the directory for the nodes' CPU profiles; "": none are taken
 }
 
 // Goal is an exchange under a load, and the CPU time that it may take on all nodes together.
@@ -34,21 +49,34 @@ type Goal struct {
 	Name     string        `json:"name"`
 	Nodes    int           `json:"nodes"`
 	Kind     load.Kind     `json:"-"`
+	Asleep   bool          `json:"asleep,omitempty"` // each device of a sleeping DTLS fleet sends one message
 	InFlight int           `json:"inFlight,omitempty"`
 	Rate     int           `json:"rate,omitempty"`
-	Multiple float64       `json:"mostMultiple,omitempty"` // of the echo; 0: CPU is the goal
-	CPU      time.Duration `json:"mostCPU,omitempty"`
+	Multiple float64       `json:"mostMultiple,omitempty"` // of the echo; 0: no such goal
+	CPU      time.Duration `json:"mostCPU,omitempty"`      // 0: no such goal
+	Quotient float64       `json:"mostQuotient,omitempty"` // of the other program's; 0: no worse, beyond noise
 }
 
-// Goals are those of the project, in the order of their measurements. Datagrams go to any
-// node, so that two thirds of them arrive at a wrong one of three.
+// Goals are those of the project, in the order of their measurements. Their quotients are set
+// against the release bc5157f. Two thirds of the datagrams arrive at a wrong node of three.
+// Notifications come last in a fleet, so that no other row pays for observations.
 var Goals = []Goal{
+	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.5},
+	{Name: "Update from sleep", Nodes: 1, Kind: load.Update, Asleep: true, InFlight: 512, Quotient: 0.7},
+	{Name: "notification from sleep, stored", Nodes: 1, Kind: load.Notify, Asleep: true, InFlight: 512},
+	{Name: "3 nodes: Send from sleep, stored", Nodes: 3, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.6},
+	{Name: "3 nodes: Update from sleep", Nodes: 3, Kind: load.Update, Asleep: true, InFlight: 512},
+	{Name: "3 nodes: notification from sleep, stored", Nodes: 3, Kind: load.Notify, Asleep: true, InFlight: 512},
+
 	{Name: "Register", Nodes: 1, Kind: load.Register, InFlight: 256, CPU: 35 * time.Microsecond},
 	{Name: "Update, 256 in flight", Nodes: 1, Kind: load.Update, InFlight: 256, Multiple: 2.2},
-	{Name: "Update, 12000/s", Nodes: 1, Kind: load.Update, Rate: 12_000, Multiple: 2.5},
-	{Name: "Update, 2000/s", Nodes: 1, Kind: load.Update, Rate: 2000, Multiple: 3},
-	{Name: "notification, stored, 10000/s", Nodes: 1, Kind: load.Notify, Rate: 10_000, Multiple: 5},
+	{Name: "Update, 12000/s", Nodes: 1, Kind: load.Update, Rate: 12_000},
+	{Name: "Update, 2000/s", Nodes: 1, Kind: load.Update, Rate: 2000},
+	{Name: "notification, stored, 10000/s", Nodes: 1, Kind: load.Notify, Rate: 10_000},
 	{Name: "3 nodes: Register", Nodes: 3, Kind: load.Register, InFlight: 256, CPU: 110 * time.Microsecond},
 	{Name: "3 nodes: Update, 1024 in flight", Nodes: 3, Kind: load.Update, InFlight: 1024, Multiple: 7},
 	{Name: "3 nodes: Update, 256 in flight", Nodes: 3, Kind: load.Update, InFlight: 256, Multiple: 11},
 }
+
+// mostGrowth is the goal of the quotient where the fleets of the two programs differ in size.
+const mostGrowth = 1.5

@@ -15,7 +15,7 @@ import (
 func TestRunWithRealNodes(t *testing.T) {
 	program := []string{servertest.Build(t)}
 	table, err := Run(t.Context(), Options{
-		Program: program, Against: program, Dir: t.TempDir(), Goals: []Goal{Goals[0], Goals[4]},
+		Program: program, Against: program, Dir: t.TempDir(), Goals: []Goal{Goals[6], Goals[10]},
 		Rounds: 1, Devices: 50, Hot: 10, Duration: 200 * time.Millisecond, Progress: io.Discard,
 		Echo: func(context.Context, echo.Options) (echo.Report, error) { return echo.Report{CPUPerExchange: 5}, nil },
 	})

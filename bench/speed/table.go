@@ -1,10 +1,13 @@
 package speed
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"slices"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -27,38 +30,69 @@ type Round struct {
 	Against *load.Result  `json:"against"`
 }
 
-// figures are the medians of one program, times in µs.
-type figures struct{ echo, cpu, multiple, p50 float64 }
+// figures are the medians of one program. Times are in µs, rounded as the table shows them,
+// so that a reader who divides them gets the table's quotients.
+type figures struct {
+	echo, cpu, p50 float64
+	noise          float64 // half the range of the rounds' CPU times, as a share of their median
+	rounds         int     // 0: not measured
+}
 
-// figures sets each result against the echo of its own round.
-func (r *Row) figures(of func(Round) *load.Result) (f figures, measured bool) {
-	var echo, cpu, multiple, p50 []float64
+// fewestRounds say something about noise.
+const fewestRounds = 3
+
+func (r *Row) figures(of func(Round) *load.Result) figures {
+	var echo, cpu, p50 []float64
 	for _, round := range r.Rounds {
+		echo = append(echo, micros(round.Echo))
 		if result := of(round); result != nil {
-			echo, cpu = append(echo, micros(round.Echo)), append(cpu, micros(result.ServerCPU))
-			multiple = append(multiple, float64(result.ServerCPU)/float64(round.Echo))
-			p50 = append(p50, micros(result.Latency.Median))
+			cpu, p50 = append(cpu, micros(result.ServerCPU)), append(p50, micros(result.Latency.Median))
 		}
 	}
 	if len(cpu) == 0 {
-		return f, false
+		return figures{}
 	}
-	return figures{median(echo), median(cpu), median(multiple), median(p50)}, true
+	noise := (slices.Max(cpu) - slices.Min(cpu)) / 2 / median(cpu)
+	return figures{rounded(median(echo), 1), rounded(median(cpu), 1), median(p50), noise, len(cpu)}
 }
+
+func (f figures) multiple() float64 { return rounded(f.cpu/f.echo, 2) }
 
 func (f figures) String() string {
-	return fmt.Sprintf("%.1f\t%.2f\t%.1f", f.cpu, f.multiple, f.p50/1000)
+	if f.rounds == 0 {
+		return "-\t-\t-"
+	}
+	return fmt.Sprintf("%.1f\t%.2f\t%.1f", f.cpu, f.multiple(), f.p50/1000)
 }
 
-func (g *Goal) verdict(f figures) string {
-	goal, met := fmt.Sprintf("%g ×", g.Multiple), f.multiple <= g.Multiple
-	if g.Multiple == 0 {
-		goal, met = fmt.Sprintf("%g µs", micros(g.CPU)), f.cpu <= micros(g.CPU)
+func quotient(program, against figures) float64 { return rounded(program.cpu/against.cpu, 2) }
+
+// verdicts judges each goal of a row for which there are figures.
+func (g *Goal) verdicts(program, against figures) (list []string) {
+	judge := func(goal string, met bool) {
+		if met {
+			list = append(list, goal+": met")
+		} else {
+			list = append(list, goal+": MISSED")
+		}
 	}
-	if met {
-		return goal + ": met"
+	switch {
+	case against.rounds == 0:
+	case g.Quotient > 0:
+		judge(fmt.Sprintf("quotient %g", g.Quotient), quotient(program, against) <= g.Quotient)
+	case min(program.rounds, against.rounds) < fewestRounds:
+		list = append(list, "no worse: too few rounds")
+	default:
+		most := rounded(1+max(program.noise, against.noise), 2)
+		judge(fmt.Sprintf("no worse (%.2f)", most), quotient(program, against) <= most)
 	}
-	return goal + ": MISSED"
+	if g.Multiple > 0 {
+		judge(fmt.Sprintf("%g × echo", g.Multiple), program.multiple() <= g.Multiple)
+	}
+	if g.CPU > 0 {
+		judge(fmt.Sprintf("%g µs", micros(g.CPU)), program.cpu <= micros(g.CPU))
+	}
+	return list
 }
 
 // WriteText writes the medians.
@@ -67,16 +101,18 @@ func (t Table) WriteText(w io.Writer) error {
 		return nil
 	}
 	out := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(out, "exchange\techo µs\tµs\t× echo\tp50 ms\tgoal\tagainst: µs\t× echo\tp50 ms")
+	fmt.Fprintln(out, "exchange\techo µs\tµs\t× echo\tp50 ms\tagainst: µs\t× echo\tp50 ms\tquotient\tgoals")
 	for _, row := range t {
-		program, against := "-\t-\t-\t-\tnot measured", "-\t-\t-"
-		if f, ok := row.figures(func(r Round) *load.Result { return r.Program }); ok {
-			program = fmt.Sprintf("%.1f\t%s\t%s", f.echo, f, row.verdict(f))
+		program := row.figures(func(r Round) *load.Result { return r.Program })
+		against := row.figures(func(r Round) *load.Result { return r.Against })
+		echo, share, goals := "-", "-", "not measured"
+		if program.rounds > 0 {
+			echo, goals = fmt.Sprintf("%.1f", program.echo), cmp.Or(strings.Join(row.verdicts(program, against), "; "), "-")
+			if against.rounds > 0 {
+				share = fmt.Sprintf("%.2f", quotient(program, against))
+			}
 		}
-		if f, ok := row.figures(func(r Round) *load.Result { return r.Against }); ok {
-			against = f.String()
-		}
-		fmt.Fprintf(out, "%s\t%s\t%s\n", row.Name, program, against)
+		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s\n", row.Name, echo, program, against, share, goals)
 	}
 	return out.Flush()
 }
@@ -94,3 +130,7 @@ func median(list []float64) float64 {
 }
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
+
+func rounded(x float64, digits int) float64 {
+	return math.Round(x*math.Pow10(digits)) / math.Pow10(digits)
+}

@@ -1,0 +1,188 @@
+package speed
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"dormouse/bench/api"
+	"dormouse/bench/load"
+	"dormouse/bench/nodes"
+	"dormouse/bench/provision"
+)
+
+// fleet is a program under measurement with its sleepers: devices in queue mode, with a
+// pre-shared key and a Connection ID. Each keeps to one node.
+type fleet struct {
+	subject
+	role string // names its profiles
+	size int
+
+	lastMessage time.Time
+	rowBegan    time.Time
+	values      int     // that the nodes have acknowledged in this row
+	handshakes  float64 // that the nodes had made before this row
+}
+
+const (
+	joinBatch     = 5000 // devices that make their handshakes, and then register
+	joinInFlight  = 128
+	settleTime    = time.Second // after a burst, for what the nodes still write
+	askEvery      = time.Second // whether all sleep; each question costs the nodes about 1 ms
+	sleepPatience = 2 * time.Minute
+
+	awakeMetric      = "dormouse_awake_endpoints"
+	handshakesMetric = "dormouse_dtls_handshakes_total"
+)
+
+func (f *fleet) base() string { return f.nodes.List()[0].API() }
+
+// blame names the program in an error.
+func (f *fleet) blame(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", f.command[0], err)
+}
+
+// prepare brings the fleet to the start of a row: registered, observed if need be, and asleep.
+func (f *fleet) prepare(ctx context.Context, g Goal) (err error) {
+	if f.nodes == nil {
+		if err := f.join(ctx, g.Nodes); err != nil {
+			return err
+		}
+	}
+	if g.Kind == load.Notify {
+		if err := f.observe(ctx); err != nil {
+			return err
+		}
+	}
+	if err := f.awaitSleep(ctx); err != nil {
+		return err
+	}
+	f.rowBegan, f.values = time.Now(), 0
+	f.handshakes, err = f.nodes.Counter(ctx, handshakesMetric)
+	return err
+}
+
+// join starts the nodes, maps the temperature, and registers the devices.
+func (f *fleet) join(ctx context.Context, count int) (err error) {
+	if f.nodes, err = nodes.Start(ctx, nodes.Options{Program: f.command[0], Flags: f.command[1:], Count: count, Dir: f.options.Dir}); err != nil {
+		return err
+	}
+	var addresses []netip.AddrPort
+	for _, p := range f.nodes.List() {
+		addresses = append(addresses, p.CoAPS())
+	}
+	f.devices, err = load.Open(load.Options{Target: addresses[0], Others: addresses[1:], Devices: f.size, Security: &load.Security{Memory: 1}, Watch: f.nodes})
+	if err != nil {
+		return err
+	}
+	if err := api.MapTemperature(ctx, f.base()); err != nil {
+		return err
+	}
+	if err := provision.Post(ctx, f.base(), f.size, f.devices.Credential); err != nil {
+		return err
+	}
+	for from := 0; from < f.size && err == nil; from += joinBatch {
+		to := min(from+joinBatch, f.size)
+		if _, err = f.devices.Handshake(ctx, from, to, joinInFlight); err == nil {
+			_, err = f.devices.Register(ctx, from, to, setupInFlight)
+		}
+	}
+	f.lastMessage = time.Now()
+	return err
+}
+
+// observe has the nodes observe the temperature of each device.
+func (f *fleet) observe(ctx context.Context) error {
+	defer func() { f.lastMessage = time.Now() }()
+	if _, err := f.devices.Once(ctx, load.Update, 0, f.size, setupInFlight); err != nil { // wakes them
+		return err
+	}
+	return f.devices.Observe(ctx, f.base(), f.size)
+}
+
+// burst is one message of each device. Its result lacks the CPU time of falling asleep.
+type burst struct {
+	result    load.Result
+	cpuBefore time.Duration
+}
+
+// awaitSilence returns when the devices have slept for Options.Sleep.
+func (f *fleet) awaitSilence(ctx context.Context) error {
+	return pause(ctx, time.Until(f.lastMessage.Add(f.options.Sleep)))
+}
+
+// wake has each device send one message, and fails unless the nodes acknowledge them all.
+func (f *fleet) wake(ctx context.Context, g Goal) (b burst, err error) {
+	if b.cpuBefore, err = f.nodes.CPU(); err != nil {
+		return b, err
+	}
+	if b.result, err = f.devices.Once(ctx, g.Kind, 0, f.size, g.InFlight); err != nil {
+		return b, err
+	}
+	f.lastMessage = time.Now()
+	if b.result.Failed() > 0 || b.result.Exchanges != uint64(f.size) {
+		return b, fmt.Errorf("not all of %d messages were acknowledged: %s", f.size, &b.result)
+	}
+	if g.Kind != load.Update {
+		f.values += f.size
+	}
+	return b, nil
+}
+
+// finish counts the nodes' CPU time from the start of a burst until all sleep again.
+func (f *fleet) finish(ctx context.Context, b burst) (*load.Result, error) {
+	if err := f.awaitSleep(ctx); err != nil {
+		return nil, err
+	}
+	cpu, err := f.nodes.CPU()
+	b.result.ServerCPU = (cpu - b.cpuBefore) / time.Duration(f.size)
+	return &b.result, err
+}
+
+// awaitSleep returns when no node has an endpoint in memory.
+func (f *fleet) awaitSleep(ctx context.Context) error {
+	if f.options.Sleep == 0 {
+		return nil
+	}
+	for {
+		awake, err := f.nodes.Counter(ctx, awakeMetric)
+		if err != nil || awake == 0 {
+			return err
+		}
+		if time.Since(f.lastMessage) > sleepPatience {
+			return fmt.Errorf("%.0f endpoints are still in memory after %v of silence", awake, sleepPatience)
+		}
+		if err := pause(ctx, askEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// checkWork fails unless each value of the row is a measurement, and no session is new.
+func (f *fleet) checkWork(ctx context.Context) error {
+	handshakes, err := f.nodes.Counter(ctx, handshakesMetric)
+	if err != nil {
+		return err
+	}
+	if handshakes != f.handshakes {
+		return fmt.Errorf("the nodes made %.0f new handshakes", handshakes-f.handshakes)
+	}
+	stored, err := api.CountTemperatures(ctx, f.base(), f.rowBegan)
+	if err == nil && stored != f.values {
+		return fmt.Errorf("the nodes acknowledged %d values, and stored %d measurements", f.values, stored)
+	}
+	return err
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

@@ -1,0 +1,116 @@
+package speed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"dormouse/bench/load"
+)
+
+// measureSleepers measures rows of sleepers on the same number of nodes.
+func (o *Options) measureSleepers(ctx context.Context, rows Table) error {
+	if !o.Fresh {
+		return o.measureFleets(ctx, rows, o.Rounds)
+	}
+	for i := range rows {
+		for range o.Rounds {
+			if err := o.measureFleets(ctx, rows[i:i+1], 1); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// measureFleets gives each program one fleet, and adds so many rounds to each row.
+func (o *Options) measureFleets(ctx context.Context, rows Table, rounds int) (err error) {
+	fleets := []*fleet{{subject: subject{options: o, command: o.Program}, role: "program", size: o.Sleepers}}
+	if len(o.Against) > 0 {
+		fleets = append(fleets, &fleet{subject: subject{options: o, command: o.Against}, role: "against", size: cmp.Or(o.AgainstSleepers, o.Sleepers)})
+	}
+	defer func() { err = errors.Join(err, together(fleets, (*fleet).close)) }()
+	for i := range rows {
+		if err := o.measureRow(ctx, fleets, &rows[i], rounds); err != nil {
+			return fmt.Errorf("%s: %w", rows[i].Name, err)
+		}
+	}
+	return nil
+}
+
+func (o *Options) measureRow(ctx context.Context, fleets []*fleet, row *Row, rounds int) error {
+	fmt.Fprintf(o.Progress, "preparing %d sleepers: %s\n", o.Sleepers, row.Name)
+	if err := together(fleets, func(f *fleet) error { return f.prepare(ctx, row.Goal) }); err != nil {
+		return err
+	}
+	for range rounds {
+		r, err := o.sleepersRound(ctx, fleets, row.Goal, len(row.Rounds))
+		if err != nil {
+			return fmt.Errorf("round %d: %w", len(row.Rounds)+1, err)
+		}
+		o.addRound(row, r)
+	}
+	err := together(fleets, func(f *fleet) error { return f.checkWork(ctx) })
+	if err != nil {
+		row.Rounds = nil // work that was not done would flatter
+	}
+	return err
+}
+
+// sleepersRound wakes one fleet after the other. A fleet takes seconds to fall asleep again,
+// in which its nodes do next to nothing, so the other fleet and the echo use that time.
+func (o *Options) sleepersRound(ctx context.Context, fleets []*fleet, g Goal, number int) (r Round, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var background sync.WaitGroup
+	start := func(task func() error) {
+		background.Go(func() {
+			if err := task(); err != nil {
+				cancel(err)
+			}
+		})
+	}
+	results := []**load.Result{&r.Program, &r.Against}[:len(fleets)]
+	if number%2 == 1 {
+		fleets = slices.Clone(fleets)
+		slices.Reverse(fleets)
+		slices.Reverse(results)
+	}
+	for i, f := range fleets {
+		if err = f.awaitSilence(ctx); err != nil {
+			break
+		}
+		f.startProfiles(ctx, g, number, start)
+		var b burst
+		if b, err = f.wake(ctx, g); err != nil {
+			err = f.blame(err)
+			break
+		}
+		start(func() (err error) { *results[i], err = f.finish(ctx, b); return f.blame(err) })
+		if err = pause(ctx, min(o.Sleep, settleTime)); err != nil {
+			break
+		}
+	}
+	if err == nil {
+		r.Echo, err = o.measureEcho(ctx)
+	}
+	if err != nil {
+		cancel(err)
+	}
+	background.Wait()
+	return r, context.Cause(ctx)
+}
+
+// together does work that is not measured, for all fleets at the same time.
+func together(fleets []*fleet, do func(*fleet) error) error {
+	errs := make([]error, len(fleets))
+	var running sync.WaitGroup
+	for i, f := range fleets {
+		running.Go(func() { errs[i] = f.blame(do(f)) })
+	}
+	running.Wait()
+	return errors.Join(errs...)
+}
