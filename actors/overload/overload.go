@@ -9,12 +9,12 @@ import (
 	"dormouse/codec/coap"
 )
 
-// The backlog from which each step holds. Updates, notifications and answers are taken until
-// the inbox is full, and what was acknowledged is never given up.
+// The backlog from which each step holds. What was acknowledged is never given up.
 const (
 	SlowHandshakes = 512  // node/dtlsfront begins a tenth as many
 	PostponeReads  = 768  // those that nobody waits for
 	QueueRegisters = 1024 // plain ones wait, tenant by tenant; node/route
+	ShareTurns     = 2048 // the datagrams of tenants take turns, and get Shares of the room; actors/shell
 	LimitSends     = 4096 // each tenant keeps to its Allowance
 )
 

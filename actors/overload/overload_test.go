@@ -41,3 +41,42 @@ func TestLinesTakeTurns(t *testing.T) {
 		t.Errorf("%s, and left are %v", got, q)
 	}
 }
+
+func TestSharesLeaveRoomForAShortLine(t *testing.T) {
+	for _, c := range []struct{ lines, each int }{{1, 600}, {2, 400}, {11, 100}} {
+		s := Shares[int, int]{Room: 1200}
+		for i := range 10 * s.Room {
+			s.Push(i%c.lines, i)
+		}
+		if s.Len() != c.lines*c.each || !s.Push(-1, -1) {
+			t.Errorf("%d long lines hold %d, want %d each and room for another", c.lines, s.Len(), c.each)
+		}
+		for range c.lines {
+			s.Pop()
+		}
+		if v, _ := s.Pop(); v != -1 {
+			t.Errorf("%d long lines: the short one waits for more than one round", c.lines)
+		}
+	}
+}
+
+func TestCommitWindowFollowsTheDisk(t *testing.T) {
+	var w CommitWindow
+	for _, c := range []struct {
+		at            time.Duration
+		commits, want int
+	}{
+		{0, 0, leastCommits},
+		{500 * time.Millisecond, 3000, 3000},
+		{1100 * time.Millisecond, 1000, 3000},
+		{2100 * time.Millisecond, 900, 1000},
+		{4100 * time.Millisecond, 0, leastCommits},
+	} {
+		for range c.commits {
+			w.Committed(c.at)
+		}
+		if got := w.Size(c.at); got != c.want {
+			t.Errorf("at %v: %d, want %d", c.at, got, c.want)
+		}
+	}
+}

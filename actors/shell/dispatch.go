@@ -132,35 +132,44 @@ func (l *loop) namesakes(s *shard, handle uint32) (found []ids.Endpoint, err err
 	return found, nil
 }
 
-// toSign follows a signpost, if need be to another loop or node.
 func (l *loop) toSign(m *message) {
+	if l.followSign(m) {
+		l.toEndpoint(ids.Endpoint(m.to.value), m)
+	}
+}
+
+// followSign follows a signpost. It reports that m now names an endpoint of this loop.
+// Otherwise it has passed m to another loop or node, or disposed of it.
+func (l *loop) followSign(m *message) (here bool) {
 	at := l.options.Env.SignShard(m.to.sign)
 	s := l.shards[at]
 	if s == nil {
 		l.elsewhere(at, m)
-		return
+		return false
 	}
 	id, found, err := l.signpost(s, m.to.sign)
 	if err != nil {
 		l.loadFailed(0, err)
 		l.discard(m, err)
-		return
+		return false
 	}
 	if !found {
 		l.stray(s, m)
-		return
+		return false
 	}
 	m.to = m.to.Found(id, false)
 	signposted(m, id)
 	shard := l.options.Env.Shards.Of(id)
 	target := l.shell.loopOf(shard)
 	if target == l {
-		l.toEndpoint(id, m)
-	} else if !l.shell.Leads(shard) {
+		return true
+	}
+	if !l.shell.Leads(shard) {
 		l.elsewhere(shard, m)
 	} else if err := target.inbox.put(*m); err != nil {
 		l.discard(m, err)
 	}
+	return false
 }
 
 // elsewhere is for a message whose shard is not led here: a datagram goes to

@@ -26,4 +26,7 @@
 // of that leadership is released, however its commits end; a datagram whose effects
 // were lost with the leadership goes to Options.Elsewhere. It does not
 // retransmit, and it drops datagrams when it is full: a device sends again.
+//
+// While a loop is behind, tenants take turns (Options.Tenant). Then a datagram may
+// overtake other events of its endpoint, or be overtaken, as on the network.
 package shell

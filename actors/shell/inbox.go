@@ -64,6 +64,13 @@ func (in *inbox) hold(n int) {
 	in.waiting.Store(int64(len(in.outside) + n))
 }
 
+// holdNothing says that the loop has put all that it took into its lines.
+func (in *inbox) holdNothing() {
+	in.mu.Lock()
+	in.hold(0)
+	in.mu.Unlock()
+}
+
 // post hands f to the loop. After its end f is forgotten.
 func (in *inbox) post(f func()) {
 	in.mu.Lock()

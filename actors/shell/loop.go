@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/actors/contactcache"
+	"dormouse/actors/overload"
 	"dormouse/codec/wire"
 )
 
@@ -49,6 +50,9 @@ type loop struct {
 	rest   []message // of taken, not handled yet
 	again  []message // waited for a cell to be loaded again
 
+	lines   overload.Shares[line, message] // see shares.go
+	commits overload.CommitWindow
+
 	dirty      []*shard // with a proposal of this turn
 	released   []*group
 	outs       []Out
@@ -76,6 +80,7 @@ func newLoop(s *Shell, contacts *contactcache.Pool) *loop {
 		shell: s, options: &s.options, inbox: newInbox(s.options.Inbox), contacts: contacts,
 		shards: make([]*shard, s.options.Env.Shards), clears: make(map[wire.Sign][]func()), epoch: time.Now().Add(-1), nextMarks: math.MaxInt64,
 	}
+	l.lines.Room = 2 * s.options.Inbox // a tenant alone has as much as the inbox
 	l.regulars.idle, l.visitors.idle = s.options.Idle, s.options.Idle/visitShare
 	l.props = actor.PropsFromProducer(
 		func() actor.Actor { return l.spawning },
@@ -125,7 +130,11 @@ func (l *loop) turn() (more bool) {
 	}
 	l.flush() // answers that are committed do not wait for the work of this turn
 	l.handleAgain()
-	l.handleRest()
+	if l.behind() {
+		l.handleByTurns()
+	} else {
+		l.handleRest()
+	}
 	if !l.closing {
 		more = l.tick()
 		l.markShards()
@@ -141,7 +150,7 @@ func (l *loop) turn() (more bool) {
 	l.left = l.left[:0]
 	l.stats.inFlight.Store(int64(l.inFlight))
 	stalled := len(l.rest) > 0 && l.inFlight >= l.options.Inbox
-	if more || len(l.again) > 0 || len(l.rest) > 0 && !stalled || !l.inbox.sleep(len(l.rest)) {
+	if more || len(l.again) > 0 || len(l.rest) > 0 && !stalled || l.linesReady() || !l.inbox.sleep(len(l.rest)) {
 		return true
 	}
 	l.report()

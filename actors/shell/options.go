@@ -119,6 +119,11 @@ type Options struct {
 	// Loops call it concurrently. nil: nobody listens.
 	Notify func([]endpoint.Notice)
 
+	// Tenant names the tenant of the endpoint with a handle. Only a loop that is behind asks,
+	// and a wrong answer costs a place in a queue. It must not block. Loops call it
+	// concurrently. nil: messages are always handled in the order of arrival.
+	Tenant func(handle uint32) string
+
 	Events Events
 
 	// System runs the actors. Default: one of the shell's own, which logs nothing.

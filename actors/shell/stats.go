@@ -10,6 +10,7 @@ type Stats struct {
 	ContactMisses int64 // loads that asked the store
 
 	Dropped       uint64 // datagrams: inbox full, no memory, endpoint not loadable, not taken elsewhere
+	Shed          uint64 // those of Dropped that exceeded their tenant's share
 	Forwarded     uint64 // datagrams that Options.Elsewhere took
 	Hinted        uint64 // datagrams that went by what was remembered of their sign
 	Disowned      uint64 // datagrams that came by a hint, and whose endpoint did not know them
@@ -25,9 +26,9 @@ type Stats struct {
 
 // counters are written by one loop, dropped, forwarded and hinted by those who deliver too.
 type counters struct {
-	awake, inFlight                                                           atomic.Int64
+	awake, inFlight, inLines                                                  atomic.Int64
 	forwarded, dropped, hinted, disowned, refused, loaded, passivated, panics atomic.Uint64
-	commitsFailed, loadsFailed, timers, strays                                atomic.Uint64
+	commitsFailed, loadsFailed, timers, strays, shed                          atomic.Uint64
 }
 
 // Stats may be called at any time.
@@ -41,6 +42,7 @@ func (s *Shell) Stats() Stats {
 		sum.ContactMisses += misses
 		sum.Forwarded += c.forwarded.Load()
 		sum.Dropped += c.dropped.Load()
+		sum.Shed += c.shed.Load()
 		sum.Hinted += c.hinted.Load()
 		sum.Disowned += c.disowned.Load()
 		sum.Refused += c.refused.Load()
@@ -59,7 +61,7 @@ func (s *Shell) Stats() Stats {
 // writes are not committed yet. It takes no lock.
 func (s *Shell) Backlog() (most int) {
 	for _, l := range s.loops {
-		most = max(most, int(l.inbox.waiting.Load()+l.stats.inFlight.Load()))
+		most = max(most, int(l.inbox.waiting.Load()+l.stats.inLines.Load()+l.stats.inFlight.Load()))
 	}
 	return most
 }

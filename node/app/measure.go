@@ -67,6 +67,8 @@ func (a *App) measureShell() {
 			func(s shell.Stats) uint64 { return s.Disowned }},
 		{"shell_dropped_total", "Datagrams dropped because the node was overloaded or could not pass them on.",
 			func(s shell.Stats) uint64 { return s.Dropped }},
+		{"shell_shed_total", "Datagrams dropped because their tenant exceeded its share of an overloaded node.",
+			func(s shell.Stats) uint64 { return s.Shed }},
 		{"shell_loaded_total", "Endpoints loaded into memory.",
 			func(s shell.Stats) uint64 { return s.Loaded }},
 		{"shell_passivated_total", "Endpoints that left the memory.",

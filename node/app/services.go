@@ -62,9 +62,10 @@ func (a *App) listServices() serviceList {
 			},
 			Caches: caches{
 				"cells": ofDevice, "contact records": ofDevice, "message logs": ofOwnership,
-				"refusals": ofOwnership, "tenants of waiting Registers": ofHint,
+				"refusals": ofOwnership,
 			},
 		},
+		{Name: "shares of tenants", Run: a.tenantReader.Run, Caches: caches{"tenants of endpoints": ofHint}},
 		{Name: "handshakes", Run: func(ctx context.Context) { a.hellos.Run(ctx, a.front) }},
 		{Name: "server certificates", Routes: admin.ServerCertificateRoutes(a.serverCertificates), Caches: caches{"server certificates": ofNode}},
 		{Name: "failed handshakes", Run: a.keepFailures},

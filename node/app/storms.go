@@ -28,8 +28,15 @@ func (a *App) logStorm(begins bool) {
 	}
 }
 
-func (a *App) newRegisterQueue() *route.RegisterQueue {
-	tenants := &route.TenantCache{State: a.store, Shards: a.env.Shards}
+// tenantOfHandle spares a node with one tenant the reading of its devices.
+func (a *App) tenantOfHandle(handle uint32) string {
+	if a.onlyManagement() {
+		return ""
+	}
+	return a.tenantReader.Tenant(handle)
+}
+
+func (a *App) newRegisterQueue(tenants *route.TenantCache) *route.RegisterQueue {
 	return route.NewRegisterQueue(route.RegisterOptions{
 		Shell: a.shell, Backlog: a.shell.Backlog, Tenant: tenants.Tenant, Answer: a.answer, Count: a.counts.fault,
 		Leads: func(id ids.Endpoint) bool { return a.shell.Leads(a.env.Shards.Of(id)) },

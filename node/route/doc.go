@@ -14,5 +14,5 @@
 //	any other record                               whose signpost the peer's address is
 //
 // It keeps nothing of a peer, but for the Registers that wait in a storm (RegisterQueue)
-// and their tenants (TenantCache).
+// and the tenants of endpoints under overload (TenantCache).
 package route

@@ -22,7 +22,7 @@ const (
 	rangeLife = time.Minute
 )
 
-// TenantCache tells a RegisterQueue whose the endpoints are. One look-up in the store for each
+// TenantCache knows whose the endpoints are. One look-up in the store for each
 // Register is too slow for a storm: the queue would overflow before it knows whom to refuse.
 // So the cache reads a whole range of IDs at once, from this node's own replica. It does not
 // follow changes, because a wrong answer only costs a place in a queue.
@@ -38,29 +38,42 @@ type idRange struct {
 	first ids.Endpoint
 }
 
-// owners has the endpoints of a range in order, and the tenant of each.
+// owners has the handles of a range's endpoints in order, and the tenant of each.
 type owners struct {
-	endpoints []ids.Endpoint
-	tenants   []unique.Handle[string]
+	read    time.Time
+	handles []uint32
+	tenants []unique.Handle[string]
 }
 
 // Tenant names the line in which an endpoint waits.
 func (c *TenantCache) Tenant(id ids.Endpoint) string {
-	o := c.owners(idRange{c.Shards.Of(id), id &^ rangeMask})
-	if i, found := slices.BinarySearch(o.endpoints, id); found {
-		return o.tenants[i].Value()
+	r := c.rangeOf(id.Handle())
+	o := c.cached(r)
+	if o == nil {
+		o = c.read(r)
 	}
-	return strangers
+	return o.tenant(id.Handle())
 }
 
-func (c *TenantCache) owners(r idRange) *owners {
-	if o, found := c.ranges.Load(r); found {
-		return o.(*owners)
-	}
-	o := new(owners)
+func (c *TenantCache) rangeOf(handle uint32) idRange {
+	return idRange{c.Shards.OfHandle(handle), ids.Endpoint(handle) << 32 &^ rangeMask}
+}
+
+// cached returns nil for a range that is not in memory.
+func (c *TenantCache) cached(r idRange) *owners {
+	o, _ := c.ranges.Load(r)
+	found, _ := o.(*owners)
+	return found
+}
+
+// read keeps the range only if the store has returned all of it.
+func (c *TenantCache) read(r idRange) *owners {
+	o := &owners{read: time.Now()}
 	from, to := wire.EndpointKey(r.first), wire.PrefixEnd(wire.EndpointKey(r.first|rangeMask))
-	if err := c.State.Scan(r.shard, wire.ClassRegistration, from, to, false, o.add); err == nil {
-		c.ranges.Store(r, o)
+	if err := c.State.Scan(r.shard, wire.ClassRegistration, from, to, false, o.add); err != nil {
+		return o
+	}
+	if _, renewed := c.ranges.Swap(r, o); !renewed {
 		time.AfterFunc(rangeLife+rand.N(rangeLife), func() { c.ranges.Delete(r) })
 	}
 	return o
@@ -70,7 +83,15 @@ func (c *TenantCache) owners(r idRange) *owners {
 func (o *owners) add(key, record []byte) (more bool) {
 	var g endpoint.Glimpse
 	if id, err := ids.ParseEndpoint(key); err == nil && g.Parse(record) == nil {
-		o.endpoints, o.tenants = append(o.endpoints, id), append(o.tenants, unique.Make(string(g.Tenant)))
+		o.handles, o.tenants = append(o.handles, id.Handle()), append(o.tenants, unique.Make(string(g.Tenant)))
 	}
 	return true
+}
+
+// tenant takes the first of the endpoints that share a handle, which few do.
+func (o *owners) tenant(handle uint32) string {
+	if i, found := slices.BinarySearch(o.handles, handle); found {
+		return o.tenants[i].Value()
+	}
+	return strangers
 }

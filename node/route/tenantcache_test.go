@@ -48,7 +48,7 @@ func TestTenantsAreReadByRanges(t *testing.T) {
 	}}
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range 1000 {
-		store.tenants[ids.Endpoint(random.Uint64())&rangeMask] = []string{"", "acme", "other"}[i%3]
+		store.tenants[ids.Endpoint(i+3)<<40|ids.Endpoint(random.Uint32())] = []string{"", "acme", "other"}[i%3]
 	}
 	cache := TenantCache{State: store, Shards: oddShards}
 	for id, want := range store.tenants {
@@ -56,7 +56,7 @@ func TestTenantsAreReadByRanges(t *testing.T) {
 			t.Errorf("%x belongs to %q, want %q", uint64(id), got, want)
 		}
 	}
-	if got := cache.Tenant(2); got != strangers || store.scans != 5 {
+	if got := cache.Tenant(2 << 32); got != strangers || store.scans != 5 {
 		t.Errorf("a stranger belongs to %q after %d scans, want 5", got, store.scans)
 	}
 }
@@ -74,9 +74,36 @@ func TestTenantsAreReadAgain(t *testing.T) {
 		want("while the store fails", 1, strangers)
 		store.failure = nil
 		want("after the failure", 1, "acme")
-		store.tenants[2] = "acme"
-		want("just added", 2, strangers)
+		store.tenants[2<<32] = "acme"
+		want("just added", 2<<32, strangers)
 		<-time.After(2 * time.Minute)
-		want("two minutes later", 2, "acme")
+		want("two minutes later", 2<<32, "acme")
+	})
+}
+
+func TestTenantsAreReadInTheBackground(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := &registrations{tenants: map[ids.Endpoint]string{1<<32 + 7: "acme"}}
+		reader := NewTenantReader(&TenantCache{State: store, Shards: oddShards})
+		want := func(when string, handle uint32, tenant string, scans int) {
+			t.Helper()
+			got := reader.Tenant(handle)
+			if synctest.Wait(); got != tenant || store.scans != scans {
+				t.Errorf("%s: %q and %d scans, want %q and %d", when, got, store.scans, tenant, scans)
+			}
+		}
+		want("before the reader runs", 1, unread, 0)
+		want("asked again", 1, unread, 0)
+		go reader.Run(t.Context())
+		synctest.Wait()
+		want("read", 1, "acme", 1)
+		store.tenants[2<<32] = "new"
+		want("just added", 2, strangers, 1)
+		<-time.After(2 * rereadAfter)
+		want("a known device causes no read", 1, "acme", 1)
+		want("a missing one does", 2, strangers, 2)
+		want("read again", 2, "new", 2)
+		<-time.After(2 * rangeLife)
+		want("forgotten", 1, unread, 3)
 	})
 }

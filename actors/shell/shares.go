@@ -1,0 +1,98 @@
+package shell
+
+import (
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/overload"
+	"dormouse/codec/ids"
+)
+
+// A loop that is behind empties its inbox into lines in each turn, and serves the lines by
+// turns. A datagram beyond its line's share is dropped before its endpoint is loaded or its
+// record opened, at about a hundredth of the cost of handling it. So the inbox, which cannot
+// tell tenants apart, does not fill up.
+
+// line is where a message waits while its loop is behind. The zero line has all that is no
+// datagram, so that keeps its order.
+type line struct {
+	kind   lineKind
+	tenant string
+}
+
+type lineKind uint8
+
+const (
+	// unasked are Updates, notifications and Sends.
+	unasked lineKind = iota + 1
+	// awaited are the datagrams of devices with which an exchange is under way. Our requests
+	// would time out if their answers were dropped with a loud tenant's Updates.
+	awaited
+)
+
+// behind reports that messages go through the lines.
+func (l *loop) behind() bool {
+	return l.lines.Len() > 0 || len(l.rest)+l.inFlight >= overload.ShareTurns && l.options.Tenant != nil
+}
+
+// handleByTurns is handleRest for a loop that is behind.
+func (l *loop) handleByTurns() {
+	for i := range l.rest {
+		l.enqueue(&l.rest[i])
+	}
+	clear(l.rest)
+	l.rest = nil
+	l.stats.inLines.Store(int64(l.lines.Len()))
+	l.inbox.holdNothing()
+	for n := 0; n < maxTurn && l.linesReady(); n++ {
+		m, _ := l.lines.Pop()
+		l.dispatch(&m)
+	}
+	l.stats.inLines.Store(int64(l.lines.Len()))
+}
+
+// linesReady reports that a message waits in a line, and that there is room for its commit.
+func (l *loop) linesReady() bool {
+	return l.lines.Len() > 0 && l.inFlight < min(l.options.Inbox, l.commits.Size(time.Duration(l.clock)))
+}
+
+// enqueue puts a message into its line. A datagram for another loop or node goes on at once,
+// because its owner decides on it.
+func (l *loop) enqueue(m *message) {
+	var in line
+	_, isDatagram := m.event.(*endpoint.Datagram)
+	if isDatagram {
+		if m.to.kind == toSign && !l.followSign(m) {
+			return
+		}
+		shard := l.shell.shardOf(m.to)
+		s := l.shards[shard]
+		if s == nil {
+			l.elsewhere(shard, m)
+			return
+		}
+		in = l.lineOf(s, ids.Endpoint(m.to.value).Handle()) // a token begins with the handle, too
+	}
+	if l.lines.Push(in, *m) {
+		return
+	}
+	if isDatagram {
+		l.stats.shed.Add(1)
+	}
+	l.discard(m, endpoint.ErrBusy)
+}
+
+func (l *loop) lineOf(s *shard, handle uint32) line {
+	in := line{unasked, l.options.Tenant(handle)}
+	if c := s.cells.first(handle); c != nil && c.state != nil && c.state.Busy() {
+		in.kind = awaited
+	}
+	return in
+}
+
+// discardLines answers what still waits when the loop ends.
+func (l *loop) discardLines() {
+	for m, found := l.lines.Pop(); found; m, found = l.lines.Pop() {
+		l.discard(&m, endpoint.ErrClosed)
+	}
+}
