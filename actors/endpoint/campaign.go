@@ -105,6 +105,7 @@ func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *partici
 
 // followCampaigns brings the parts up to date before anything is sent.
 func (e *Endpoint) followCampaigns(now time.Time, fx *Effects) {
+	e.followEscalation()
 	for _, p := range e.parts() {
 		switch {
 		case p.RetryIsDue(now):

@@ -171,8 +171,12 @@ func (e *Endpoint) askPermits(now time.Time, fx *Effects) {
 
 func (e *Endpoint) askPermit(now time.Time, p *participation.Part, r participant.PermitRequest, fx *Effects) {
 	r.Tenant, r.Device = e.reg().Tenant, e.id.Object()
-	if j := e.jobOf(p); j != nil && r.Start {
+	switch j := e.jobOf(p); {
+	case j == nil:
+	case r.Start:
 		r.Bytes = j.Image.Size
+	case j.Summary().Lost: // outside the window it would lose the package again, and use up its retries
+		r.Install = true
 	}
 	if window := e.at.awakeFor(e.shard.Env.Settings()); window > 0 {
 		r.Listens = max(e.at.LastContact.Add(window).Sub(now), time.Millisecond)

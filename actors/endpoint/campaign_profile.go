@@ -68,11 +68,12 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 	if op.Line < len(e.lines(op)) {
 		return false
 	}
+	writeFailed := p.Rollout.Writes() && op.Faults
 	verdict, text := p.Rollout.Next(now, e.reg().Objects.Objects)
 	if p.Keeps() && verdict != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) { // a write that failed is the first strike
 		e.bindProfile(now, p.Rollout.Keep(now), fx)
 	}
-	if verdict == desired.NotTaken && op.Faults { // the line that failed says more
+	if verdict == desired.NotKept && writeFailed { // the line that failed says more
 		return false
 	}
 	op.Faults, op.Failure = false, ""

@@ -66,7 +66,7 @@ func (c *profileCampaign) is(state participant.State, flags participant.Flags, c
 const keepsFive = "/1/0/2 should be 60, and the device has 5."
 
 func TestVerdictOfAProfile(t *testing.T) {
-	const written = checkRequest + ", " + repairRequests
+	const written = checkRequest + ", " + writeRequests
 	for name, want := range map[string]struct {
 		period   string
 		answers  map[string]string
@@ -85,7 +85,7 @@ func TestVerdictOfAProfile(t *testing.T) {
 		},
 		"refuses": {
 			"5", map[string]string{checkRequest: "5.00", "PUT 1/0/2": "4.05"}, participant.Failed, participant.Told, "4.05", "4.05 Method Not Allowed",
-			checkRequest + ", GET 1/0/2, GET 1/0/3, " + repairRequests,
+			checkRequest + ", GET 1/0/2, GET 1/0/3, " + writeRequests,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestValueThatChangesBeforeThePermitIsWritten(t *testing.T) {
 	c.periods["3"] = "1"
 	c.grant()
 	c.is(participant.Succeeded, participant.Told, "", "")
-	c.expect(desired.Same, repairRequests, checkRequest, "PUT 1/0/3, GET 1/0/3")
+	c.expect(desired.Same, writeRequests, checkRequest, "PUT 1/0/3, GET 1/0/3", checkRequest)
 }
 
 func TestDismissedDeviceGetsNoFurtherRoundOfWrites(t *testing.T) {
@@ -133,13 +133,13 @@ func TestDismissedDeviceGetsNoFurtherRoundOfWrites(t *testing.T) {
 	c.periods["3"], c.answers = "1", nil
 	c.register()
 	c.is(participant.Cancelled, participant.Told, participant.Stopped, "")
-	c.expect(desired.None, checkRequest, repairRequests, "GET 1/0/2", checkRequest)
+	c.expect(desired.None, checkRequest, writeRequests, "GET 1/0/2", checkRequest)
 }
 
 func TestWriteOfACampaignIsTheFirst(t *testing.T) {
 	c := newProfileCampaign(t, true)
 	c.run()
-	c.expect(desired.Same, checkRequest, repairRequests, checkRequest)
+	c.expect(desired.Same, checkRequest, writeRequests, checkRequest)
 	for range 5 {
 		c.undo()
 		c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
@@ -208,7 +208,7 @@ func TestWriteOfACampaignThatRestartsTheDevice(t *testing.T) {
 		c.grant()
 	}
 	c.is(participant.Succeeded, participant.Told, "", "")
-	c.expect(desired.None, checkRequest, "PUT 1/0/2, PUT 1/0/2", repairRequests, checkRequest)
+	c.expect(desired.None, checkRequest, "PUT 1/0/2, PUT 1/0/2", writeRequests, checkRequest)
 }
 
 func TestDriftAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {

@@ -146,6 +146,18 @@ func (e *Endpoint) followWatch(now time.Time, p *participation.Part, fx *Effects
 	}
 }
 
+// followEscalation shows the parts an alarm whose severity has risen in this event.
+func (e *Endpoint) followEscalation() {
+	if e.recording == nil {
+		return
+	}
+	if a := e.recording.TakeEscalated(); a != nil && a.Type != UnavailabilityAlarm {
+		for _, p := range e.parts() {
+			p.SawEscalation(a)
+		}
+	}
+}
+
 // campaignsSaw shows the newest value of a resource to the parts that watch it.
 func (e *Endpoint) campaignsSaw(now time.Time, n *lwm2m.Node) {
 	for _, p := range e.parts() {

@@ -22,6 +22,7 @@ type keeper struct {
 	query   string
 	periods map[string]string
 	answers map[string]string // other answers by request, such as "PUT 1/0/2"; "" for none at all
+	resets  map[string]string // the period that a write to another one sets to 1
 	served  int
 	log     []string
 }
@@ -101,7 +102,7 @@ func (k *keeper) serve() {
 		switch {
 		case isOther:
 		case m[1] == "PUT":
-			k.periods[resource], answer = m[4], "2.04"
+			k.periods[resource], k.periods[k.resets[resource]], answer = m[4], "1", "2.04"
 		case resource == "":
 			answer = "2.05 ct=110 payload=" + k.pack("/1/0/2="+k.periods["2"]+" /1/0/3="+k.periods["3"])
 		default:
@@ -125,7 +126,11 @@ func (k *keeper) expect(state desired.State, requests ...string) {
 	k.log = nil
 }
 
-const checkRequest, repairRequests = "GET 1/0", "PUT 1/0/2, GET 1/0/2"
+const (
+	checkRequest   = "GET 1/0"
+	writeRequests  = "PUT 1/0/2, GET 1/0/2"
+	repairRequests = writeRequests + ", " + checkRequest
+)
 
 func keptKeeper(t *testing.T, query string) *keeper {
 	k := newKeeper(t, query)
@@ -166,7 +171,7 @@ func TestDeviceThatRefusesGetsThreeWrites(t *testing.T) {
 		k.answers["PUT 1/0/2"] = answer
 		k.keep(false)
 		k.wait(900 * time.Hour)
-		k.expect(desired.GivenUp, checkRequest, repairRequests, repairRequests, repairRequests)
+		k.expect(desired.GivenUp, checkRequest, repairRequests, repairRequests, writeRequests)
 	}
 }
 
@@ -264,7 +269,7 @@ func TestWriteThatRestartsTheDevice(t *testing.T) {
 		k.advance(time.Second)
 		k.register()
 	}
-	k.expect(desired.Drifted, checkRequest, repairRequests, checkRequest, checkRequest, checkRequest, checkRequest)
+	k.expect(desired.Drifted, checkRequest, repairRequests, checkRequest, checkRequest, checkRequest)
 }
 
 func TestDesiredStateEnds(t *testing.T) {

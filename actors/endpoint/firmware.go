@@ -70,7 +70,10 @@ func (e *Endpoint) firmwareDevice() *firmware.Device {
 		run.fragments, run.defaults = fragments, defaults
 	}
 	run.device.HasObject, run.device.Probation = e.lists(firmwareObject), e.shard.Env.Settings().FirmwareProbation
-	run.device.InCampaign = e.at.Campaigns && e.partOf(run.job.Operation) != nil
+	run.device.InCampaign, run.device.InstallWithin = false, 0
+	if p := e.partOf(run.job.Operation); p != nil {
+		run.device.InCampaign, run.device.InstallWithin = true, p.Terms.FailAfter
+	}
 	return &run.device
 }
 

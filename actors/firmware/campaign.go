@@ -19,6 +19,8 @@ type Summary struct {
 	Pulls      bool      // the device has the address, and downloads by itself
 	Progressed time.Time // when the transfer last moved
 	Installing bool      // the device may have begun to install, and has not shown the outcome
+	Lingers    bool      // it was told to install, and has neither left state 2 nor registered, as far as is known
+	Lost       bool      // the device has had the package, and this attempt replaces it
 
 	// NewVersion is what the version resource shows after an update that has changed it, else "".
 	NewVersion string
@@ -31,6 +33,8 @@ func (j *Job) Summary() Summary {
 		Delivered:  j.Stage >= Ready || j.Stage != Pull && j.delivered(), // served bytes may wait in a socket
 		Pulls:      j.Stage == Pull && (j.uriTaken || j.bytes > 0),
 		Progressed: j.rate.at, Installing: j.Stage == Install || j.overdue,
+		Lingers: j.Stage == Install && j.last.state == stateDownloaded && j.registers == 0,
+		Lost:    j.lastFailure == lostPackageText,
 	}
 	if j.delivery == byForeignURL && j.last.state == stateDownloading { // its bytes are not seen
 		s.Progressed = j.lastRead
@@ -60,6 +64,11 @@ func (Permitted) apply(m machine) {
 	if m.Stage == Ready && m.step == Execute && m.now.Sub(m.lastRead) > freshReading {
 		m.read(0)
 	}
+}
+
+// isOutOfTime reports that the campaign's time for the installation is over.
+func (m machine) isOutOfTime() bool {
+	return m.Stage == Install && m.device.InstallWithin > 0 && m.now.Sub(m.began[installPhase]) >= m.device.InstallWithin
 }
 
 // usualCause is that of a failure for which the job names no other.

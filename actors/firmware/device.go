@@ -16,6 +16,8 @@ type Device struct {
 	MaxBlock  int           // the largest block that its session carries, a power of two; 0: any
 	// InCampaign says that a success lets other devices follow, so it must show in the version.
 	InCampaign bool
+	// InstallWithin is how long after Execute the device may stay in state 2; 0: as the job decides.
+	InstallWithin time.Duration
 	// URL is where the device downloads from us by a scheme, "" where it cannot.
 	URL func(scheme string, t Token) string
 }

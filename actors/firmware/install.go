@@ -23,6 +23,8 @@ const (
 
 	// maxRegisters during the probation are a boot loop.
 	maxRegisters = 3
+
+	lostPackageText = "The device lost the package before it was installed."
 )
 
 func (m machine) execute(r reading) {
@@ -38,7 +40,7 @@ func (m machine) watchReady(r reading) {
 		m.becomeInstall()
 		m.verify(r)
 	case r.state != stateDownloaded || !m.mayHoldPackage(r):
-		m.retry("The device lost the package before it was installed.", 0)
+		m.retry(lostPackageText, 0)
 	case !m.deferred.IsZero() && m.now.Before(nextTry):
 		m.read(nextTry.Sub(m.now))
 		m.waitFor("%s", resultText(resultDeferred))
@@ -78,6 +80,7 @@ func (m machine) verify(r reading) {
 		m.result = result
 		m.fail("%s", resultText(result))
 	case r.state == stateUpdating:
+		m.refusal = coap.Empty // it has refused a repetition
 		m.awaitInstallation()
 	case m.bootedOtherImage(result):
 		m.failFor(participant.Rollback, "The device came back with %s, and the package is %s.", m.versionNow, m.Package.Version)
@@ -93,6 +96,8 @@ func (m machine) verify(r reading) {
 		m.putOff(r)
 	case r.state == stateDownloaded:
 		m.notInstalled(r)
+	case m.refusal.Class() == 4 && m.registers == 0 && !m.overdue:
+		m.refusedWithoutPackage()
 	default:
 		m.verifyWithoutResult(r)
 	}
@@ -149,6 +154,8 @@ func (m machine) verifyWithoutResult(r reading) {
 // notInstalled handles a device that still holds the package.
 func (m machine) notInstalled(r reading) {
 	switch {
+	case m.isOutOfTime():
+		m.fail("The device has the package and answers reads, but has not begun to install it.")
 	case m.accepted && m.mayReboot(lateAfter):
 		m.awaitInstallation()
 	case !m.mayHoldPackage(r):
@@ -160,6 +167,15 @@ func (m machine) notInstalled(r reading) {
 	default:
 		m.fail("The device has the package and accepted Execute twice, but does not install it.")
 	}
+}
+
+// refusedWithoutPackage handles a device that has refused Execute, and is back in state 0 or 1.
+func (m machine) refusedWithoutPackage() {
+	if m.stopped {
+		m.failFor(participant.Withdrawn, "Cancelled. %s", lostPackageText)
+		return
+	}
+	m.retry(lostPackageText, 0)
 }
 
 // putOff asks again every hour, for as long as the device may defer.

@@ -79,7 +79,7 @@ func (j *Job) Next(now time.Time, d *Device) Request {
 		m.failFor(participant.Unfit, "The device has no firmware object: its registration does not list /5.")
 	case j.stopped && j.step == Execute:
 		m.read(0)
-	case j.sent.Token != "" && now.Sub(j.sent.at) >= exchange.ExchangeLifetime:
+	case j.sent.Token != "" && (now.Sub(j.sent.at) >= exchange.ExchangeLifetime || m.isOutOfTime()):
 		m.giveUpWrite()
 	case j.step == WriteBlock && d.MaxBlock > 0 && j.blockSize > d.MaxBlock:
 		j.blockSize, j.ahead = d.MaxBlock, 0

@@ -37,9 +37,10 @@ type Recorder struct {
 	mark   Mark
 	packer *Packer // of the shard: it says which buckets are closed
 
-	shapes  []series.Shape // nil: not read
-	reports taken
-	alarms  map[string]*series.Alarm // that are not cleared; nil: not read
+	shapes    []series.Shape // nil: not read
+	reports   taken
+	alarms    map[string]*series.Alarm // that are not cleared; nil: not read
+	escalated *series.Alarm            // see TakeEscalated
 
 	log     *changelog.Subject // nil: nothing is logged
 	pending pending

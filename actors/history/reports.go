@@ -109,6 +109,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 	case old != nil && stamped && ms <= old.Time:
 		return old, true, nil
 	case old != nil:
+		r.noteSeverity(old, a)
 		old.Count += max(1, a.Count)
 		old.Time, old.Updated = max(old.Time, ms), a.Updated
 		r.keep(old, b)
@@ -130,6 +131,21 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 	r.alarms[a.Type] = &fresh
 	r.keep(&fresh, b)
 	return &fresh, false, nil
+}
+
+// noteSeverity remembers an open alarm that is raised again, or changed, with a graver severity.
+func (r *Recorder) noteSeverity(old, a *series.Alarm) {
+	isGraver := func(than *series.Alarm) bool { return a.Severity < than.Severity }
+	if a.Status != series.Cleared && a.Severity >= series.Critical && isGraver(old) && (r.escalated == nil || isGraver(r.escalated)) {
+		r.escalated = new(*a)
+	}
+}
+
+// TakeEscalated returns the gravest of those alarms since the last call, nil for none. The records
+// do not show it, because Raise keeps the old severity.
+func (r *Recorder) TakeEscalated() (a *series.Alarm) {
+	a, r.escalated = r.escalated, nil
+	return a
 }
 
 // alarmID is a key that no report has, nor an alarm that is not cleared.
@@ -164,6 +180,7 @@ func (r *Recorder) Change(kind string, change func(*series.Alarm), b *wire.Batch
 	changed := *a
 	change(&changed)
 	if changed.Status != series.Cleared {
+		r.noteSeverity(a, &changed)
 		r.logAlarmUpdate(a, &changed, b)
 		*a = changed
 		r.keep(a, b)

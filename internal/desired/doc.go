@@ -5,9 +5,9 @@
 //	  ▲ ◀── repair: write, read back ──┘
 //	  └── unknown: a value was not seen yet
 //
-// A write earns a strike if the device refuses it, reads another value back, or drifts again
-// within a week. So a device gets at most three writes without a week of peace, and never two
-// within a day.
+// A write earns a strike if the device refuses it, reads another value back, loses another kept
+// value by it, or drifts again within a week. So a device gets at most three writes without a week
+// of peace, and never two within a day.
 //
 // A Rollout is how a campaign gives a profile to a device, which may keep it afterwards.
 //

@@ -1,6 +1,10 @@
 package desired
 
-import "dormouse/codec/lwm2m"
+import (
+	"time"
+
+	"dormouse/codec/lwm2m"
+)
 
 // maxSilences is how many Reads in a row may get no answer. The others are then dropped.
 const maxSilences = 3
@@ -9,6 +13,22 @@ const maxSilences = 3
 func (k *Kept) Recheck(p lwm2m.Path) {
 	for s := range k.At(p) {
 		s.reading = withInstance
+	}
+}
+
+// recheckAfterWrites plans to read all settings again, because a write may have reset another value.
+// What was equal counts as unseen until then. If just one setting was written, its read-back stands.
+func (k *Kept) recheckAfterWrites(now time.Time) {
+	first := k.find(func(s *Setting) bool { return s.writing })
+	several := k.find(func(s *Setting) bool { return s.writing && s != first }) != nil
+	for s := range k.all() {
+		if !s.isKept() || s == first && !several {
+			continue
+		}
+		if s.reading = withInstance; s.Seen.Equal(s.Wanted) {
+			s.Seen = nil
+			s.become(now, Unseen)
+		}
 	}
 }
 

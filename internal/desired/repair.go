@@ -116,14 +116,22 @@ func (k *Kept) BeginRepair(op ids.Operation) {
 	k.Repair, k.asked = op, false
 }
 
-// EndRepair notes that the operation has ended, however. Only what was read back counts.
+// EndRepair notes that the operation has ended, however. Only what was read back counts, and the
+// other values are read again.
 func (k *Kept) EndRepair(now time.Time) {
 	for s := range k.all() {
 		if s.writing && s.isKept() && !s.Seen.Equal(s.Wanted) {
 			s.become(now, Differs)
 		}
-		s.writing = false
 	}
+	k.recheckAfterWrites(now)
+	k.endWrites()
 	k.Repair = 0
 	k.Wrote(now)
+}
+
+func (k *Kept) endWrites() {
+	for s := range k.all() {
+		s.writing = false
+	}
 }

@@ -18,7 +18,7 @@ import (
 //	  └──▶ verdict           └──── another value differs ──┘
 //
 // Only the answers to these Reads count. The rest is read again because a write may wait long for
-// its permit. Each setting is written once at most, so the rounds end.
+// its permit, and may reset another value. Each setting is written once at most, so the rounds end.
 type Rollout struct {
 	kept   *Kept // Setting.writing marks all that were written
 	writes bool  // the present round does
@@ -34,9 +34,8 @@ const (
 	Reported           // it lacks some, and nothing may be written
 	Changed            // it has them now
 	Unfit              // it lacks an instance, and nothing was written
-	NotTaken           // a value that was written is not read back
+	NotKept            // a value that was written is not read back, or has changed since
 	Unreadable         // what was read back cannot be compared
-	Undone             // a value was read back, and has changed since
 )
 
 // NewRollout returns one for a device with these objects, and the Reads of its first round.
@@ -103,18 +102,14 @@ func (r *Rollout) Next(now time.Time, objects []link.Object) (v Verdict, text st
 		if s := k.find(func(s *Setting) bool { return s.writing && s.Status != Equal }); s != nil {
 			return s.readBack()
 		}
-		for s := range k.all() {
-			if !s.writing {
-				s.reading = withInstance
-			}
-		}
+		k.recheckAfterWrites(now)
 		r.writes = false
 	}
 	if reads := k.readCommand(); reads != "" {
 		return GoesOn, reads
 	}
 	if s := k.find(func(s *Setting) bool { return s.writing && s.Status == Differs }); s != nil {
-		return Undone, s.difference()
+		return NotKept, s.difference()
 	}
 	isDue := func(s *Setting) bool { return s.Status == Differs || first && s.Status != Equal }
 	switch done := k.find(isDue) == nil; {
@@ -139,7 +134,7 @@ func (s *Setting) readBack() (Verdict, string) {
 	if s.Status == Unseen && len(s.Seen) > 0 {
 		return Unreadable, fmt.Sprintf("%s was written, and needs a device type before it can be compared.", s.Path())
 	}
-	return NotTaken, s.difference()
+	return NotKept, s.difference()
 }
 
 // Keep returns the profile as the device keeps it after the verdict. The writes of the rollout are
@@ -149,9 +144,7 @@ func (r *Rollout) Keep(now time.Time) *Kept {
 	if k.Since, k.peace = now, now; r.HasWritten() {
 		k.Wrote(now)
 	}
-	for s := range k.all() {
-		s.writing = false
-	}
+	k.endWrites()
 	return k
 }
 

@@ -15,6 +15,7 @@ const PermitLifetime = 8 * time.Second
 //	                                         Start  Slot  Install  Place
 //	firmware or a profile begins               x     x
 //	a transfer goes on after a sleep                 x
+//	a lost package is sent again                     x       x
 //	Execute, or the first write of a profile                 x       x
 //	the first request of a command             x     x       x       x
 //	the same request again, while unheard                    x

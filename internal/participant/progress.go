@@ -3,6 +3,7 @@ package participant
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -72,6 +73,15 @@ type Progress struct {
 
 // MaxReason bounds Progress.Reason, in bytes.
 const MaxReason = 300
+
+// ClipReason cuts a sentence to MaxReason, between runes.
+func ClipReason(s string) string {
+	const more = "…"
+	if len(s) <= MaxReason {
+		return s
+	}
+	return strings.ToValidUTF8(s[:MaxReason-len(more)], "") + more
+}
 
 // Has reports that one of the flags is set.
 func (p *Progress) Has(f Flags) bool { return p.Flags&f != 0 }

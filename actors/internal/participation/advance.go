@@ -22,6 +22,8 @@ type Device struct {
 	Job *firmware.Summary // of the part's own job, nil for none
 }
 
+func (d *Device) inProbation() bool { return d.Job != nil && d.Job.Stage == firmware.Probation }
+
 // slotPatience is how long a transfer keeps its slot without progress.
 const slotPatience = 2 * time.Minute
 
@@ -32,7 +34,10 @@ func (p *Part) Advance(now time.Time, d *Device) {
 		p.advanceOperation(now, d)
 	case !p.Watching():
 		return
-	case p.checkedIn && !p.reread && !p.probation && !p.Progress.Has(participant.Unheard):
+	case p.escalation != "":
+		p.Fail(participant.Alarm, p.escalation)
+		return
+	case p.checkedIn && !p.reread && !p.readsProfile && !p.Progress.Has(participant.Unheard) && !d.inProbation():
 		p.EndWatch()
 		p.Progress.Flags |= participant.Passed
 		return
@@ -91,16 +96,16 @@ func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 	after := func(from time.Time, wait time.Duration) time.Time { return d.Defer(from, from.Add(wait)) }
 	switch {
 	case p.Progress.Has(participant.Unheard) && (p.Open() || d.AlwaysOn): // a sleeper may have missed the probe
-		return after(p.unheardAt, p.Terms.SilentAfter), after(p.unheardAt, p.Terms.FailAfter)
+		from := p.unheardAt
+		if d.Job != nil && d.Job.Lingers { // while it speaks, its job finds out why it does not install
+			from = latest(from, d.LastHeard)
+		}
+		return after(from, p.Terms.SilentAfter), after(from, p.Terms.FailAfter)
 	case !p.silentAt.IsZero(): // only a message ends it
 		silent = p.silentAt
 	case d.Suspended, !p.Watching() && !p.Progress.Has(participant.Told):
 	case p.Watching() && d.AlwaysOn: // it is asked at the end of the watch
-		asked := p.watchEnd
-		if d.LastHeard.After(asked) {
-			asked = d.LastHeard
-		}
-		silent = earliest(time.Time{}, d.MissedAt, after(asked, p.Terms.SilentAfter))
+		silent = earliest(time.Time{}, d.MissedAt, after(latest(p.watchEnd, d.LastHeard), p.Terms.SilentAfter))
 	default:
 		silent = d.MissedAt
 	}
@@ -143,4 +148,11 @@ func earliest(now time.Time, times ...time.Time) (first time.Time) {
 		}
 	}
 	return first
+}
+
+func latest(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }

@@ -1,7 +1,6 @@
 package participation
 
 import (
-	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -52,16 +51,17 @@ type Part struct {
 // Command is what an operation is made of.
 type Command struct{ Text, Extra, Creator string }
 
-// watch is what a part knows after its success.
+// watch is what decides whether a success stays one.
 type watch struct {
-	watchEnd    time.Time
-	versionPath lwm2m.Path
-	newVersion  string // "": the version shows no rollback
-	probation   bool   // the firmware job has not ended, or the kept profile is being read
-	registers   int64  // since registered
-	registered  time.Time
-	reread      bool // the device has registered since its version was read
-	checkedIn   bool // at watchEnd or later
+	watchEnd     time.Time
+	versionPath  lwm2m.Path
+	newVersion   string // "": the version shows no rollback
+	readsProfile bool   // the kept profile is being read
+	escalation   string // the reason to fail for an alarm that has become grave, "" for none
+	registers    int64  // since registered
+	registered   time.Time
+	reread       bool // the device has registered since its version was read
+	checkedIn    bool // at watchEnd or later
 }
 
 // New makes the part of a device that joins. The caller goes on with Attempt or Dismiss.
@@ -114,22 +114,13 @@ func (p *Part) end(s participant.State, cause participant.Cause, reason string) 
 }
 
 func (p *Part) set(s participant.State, cause participant.Cause, reason string) {
-	p.Progress.State, p.Progress.Cause, p.Progress.Reason = s, cause, clip(reason)
+	p.Progress.State, p.Progress.Cause, p.Progress.Reason = s, cause, participant.ClipReason(reason)
 }
 
 func (p *Part) setFlag(f participant.Flags, on bool) {
 	if p.Progress.Flags &^= f; on {
 		p.Progress.Flags |= f
 	}
-}
-
-// clip cuts a sentence to participant.MaxReason, between runes.
-func clip(s string) string {
-	const more = "…"
-	if len(s) <= participant.MaxReason {
-		return s
-	}
-	return strings.ToValidUTF8(s[:participant.MaxReason-len(more)], "") + more
 }
 
 // Report returns the number of the report to write, or 0 if the progress is that of the last one.

@@ -140,7 +140,7 @@ func (p *Part) Answered(now, asked time.Time, r participant.PermitRequest, permi
 	}
 	p.asked, p.unanswered = time.Time{}, 0
 	if !permit.Granted {
-		p.askAt, p.Why = now.Add(max(permit.Wait, time.Second)), clip(permit.Why)
+		p.askAt, p.Why = now.Add(max(permit.Wait, time.Second)), participant.ClipReason(permit.Why)
 		return false
 	}
 	p.askAt, p.Why = time.Time{}, ""

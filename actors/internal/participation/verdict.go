@@ -24,7 +24,6 @@ func (p *Part) FollowJob(now time.Time, s *firmware.Summary, versionPath lwm2m.P
 			p.Succeed(now)
 			p.versionPath, p.newVersion = versionPath, s.NewVersion
 		}
-		p.probation = s.Stage == firmware.Probation
 	case s.Stage == firmware.Failed, s.Stage == firmware.Cancelled:
 		p.jobFailed(now, s.Cause, s.Verdict)
 	default:
@@ -115,7 +114,7 @@ func (p *Part) Dismiss(d participant.Dismissal) (stops bool) {
 		return false
 	case p.Progress.Has(participant.Told):
 		if p.dismissal == nil {
-			p.dismissal = &participant.Dismissal{State: d.State, Cause: d.Cause, Reason: clip(d.Reason)}
+			p.dismissal = &participant.Dismissal{State: d.State, Cause: d.Cause, Reason: participant.ClipReason(d.Reason)}
 		}
 		p.Why = "The campaign does not tell the device again."
 		return true

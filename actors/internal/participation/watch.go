@@ -58,7 +58,7 @@ const (
 )
 
 // AwaitReads says whether the watch must wait for Reads of the kept profile.
-func (p *Part) AwaitReads(pending bool) { p.probation = pending }
+func (p *Part) AwaitReads(pending bool) { p.readsProfile = pending }
 
 // WatchIsOver reports that a check-in is all that the watch still needs.
 func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Before(p.watchEnd) }
@@ -90,10 +90,21 @@ func (p *Part) SawVersion(now time.Time, version string) {
 // SawAlarm takes an alarm of the device that is not cleared. A grave one fails the watch if it is
 // newer than the installation.
 func (p *Part) SawAlarm(a *series.Alarm) {
-	grave := a.Severity == series.Critical || a.Severity == series.Major
-	if p.Watching() && grave && a.Created.UnixMilli() >= p.toldAt.UnixMilli() {
+	if p.Watching() && isGrave(a) && a.Created.UnixMilli() >= p.toldAt.UnixMilli() {
 		p.Fail(participant.Alarm, fmt.Sprintf("The %s alarm %s came after the change.", a.Severity, a.Type))
 	}
+}
+
+// SawEscalation takes an open alarm whose severity has just risen. If it is grave now, and the device
+// was told to install, that fails the watch, also one that has yet to begin.
+func (p *Part) SawEscalation(a *series.Alarm) {
+	if isGrave(a) && p.escalation == "" && (p.Watching() || p.Progress.Has(participant.Told)) {
+		p.escalation = participant.ClipReason(fmt.Sprintf("The alarm %s rose to %s after the change.", a.Type, a.Severity))
+	}
+}
+
+func isGrave(a *series.Alarm) bool {
+	return a.Severity == series.Critical || a.Severity == series.Major
 }
 
 // EndWatch ends a watch that can prove nothing any more. The success stays.

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"regexp"
 	"slices"
-	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
@@ -78,8 +77,7 @@ func (f *Facts) TakesImage(url string) bool {
 var wordOfBasics = regexp.MustCompile(`(?i)^(hw|hwrev|fw|cell|battery):`)
 
 func skip(cause participant.Cause, reason string) *participant.Dismissal {
-	reason = strings.ToValidUTF8(reason[:min(len(reason), participant.MaxReason)], "")
-	return &participant.Dismissal{State: participant.Skipped, Cause: cause, Reason: reason}
+	return &participant.Dismissal{State: participant.Skipped, Cause: cause, Reason: participant.ClipReason(reason)}
 }
 
 // WaveOf returns the wave of a device that is not in the canary, from 1. That is the first whose

@@ -1,0 +1,134 @@
+package updates
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
+	"dormouse/bench/device"
+	"dormouse/bench/device/fota"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/participant"
+)
+
+func TestCampaignWatchSeesAlarmsRise(t *testing.T) {
+	change := func(w *campaignWorld, kind string, s series.Severity) {
+		w.post(&endpoint.Record{Reply: w.must, Do: func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
+			_, err := r.Change(kind, func(a *series.Alarm) { a.Severity = s }, b)
+			return err
+		}})
+	}
+	for how, escalate := range map[string]func(*campaignWorld, string, series.Severity){"raised": (*campaignWorld).raise, "changed": change} {
+		for _, state := range []string{unheard, watched} {
+			play(t, how+" while "+state, device.Options{}, func(w *campaignWorld) {
+				for _, kind := range []string{"early", "small", "valve"} {
+					w.raise(kind, series.Warning)
+				}
+				c := w.rollOut(grantAll)
+				c.becomes("running begun transferring")
+				escalate(w, "early", series.Major)
+				c.becomes(state)
+				escalate(w, "small", series.Minor)
+				c.is(state)
+				escalate(w, "valve", series.Critical)
+				c.becomes("failed begun told (alarm)")
+				w.check(c.progress().Reason == "The alarm valve rose to CRITICAL after the change.", c.progress().Reason)
+			})
+		}
+	}
+}
+
+func TestCampaignFailsADeviceThatIgnoresExecute(t *testing.T) {
+	type terms struct{ silentAfter, failAfter, within time.Duration }
+	for _, terms := range []terms{{30 * time.Minute, 24 * time.Hour, 65 * time.Minute}, {30 * time.Second, time.Minute, 3 * time.Minute}} {
+		for how, answers := range map[string]bool{"answers": true, "never answers": false} {
+			o := device.Options{Lifetime: 20, Firmware: fota.Options{Fault: fota.IgnoresExecute}}
+			play(t, how+" within "+terms.within.String(), o, func(w *campaignWorld) {
+				w.meddle = func(d *datagram) { d.lost = !answers && d.is(execute) }
+				c := w.start(participant.Firmware)
+				c.terms.SilentAfter, c.terms.FailAfter = terms.silentAfter, terms.failAfter
+				c.joinUpdate("2.0").becomes(unheard)
+				took := c.becomes("failed begun told (not-installed)")
+				w.check(took < terms.within, "it fails in time, not after "+took.String())
+				w.check(!strings.Contains(c.story(), "silent"), "it is never silent:\n"+c.story())
+				w.checkPermits(execute)
+			})
+		}
+	}
+	play(t, "and falls mute", device.Options{Lifetime: 60, Firmware: fota.Options{Fault: fota.IgnoresExecute}}, func(w *campaignWorld) {
+		c := w.rollOut(grantAll)
+		c.becomes(unheard)
+		w.run(10 * time.Minute)
+		w.darkUntil = w.now.Add(time.Hour)
+		took := c.becomes("silent begun told unheard (silent)")
+		w.check(took > 29*time.Minute && took <= 30*time.Minute, "its silence counts from its last message")
+	})
+}
+
+// losePackage makes the device drop its package, and tells the server nothing.
+func (w *world) losePackage() { w.device.Firmware().WriteURI("") }
+
+func TestCampaignSendsALostPackageAgain(t *testing.T) {
+	for name, o := range map[string]device.Options{"push": {}, "sleeper": sleeper, "pull": {Firmware: fota.Options{Pull: byCoAP}}} {
+		play(t, name+" while it waits", o, func(w *campaignWorld) {
+			c := w.rollOut(refuseInstall)
+			w.untilState("READY")
+			w.run(10 * time.Minute)
+			w.losePackage()
+			c.answer = grantAll
+			c.becomes(passed)
+			w.check(w.count(execute) == 1, "it is told once")
+			w.ends(installed)
+		})
+		play(t, name+" just before Execute", o, func(w *campaignWorld) {
+			w.meddle = func(d *datagram) {
+				if d.is(execute) && w.count(execute) == 1 {
+					w.losePackage()
+				}
+			}
+			w.rollOut(grantAll).becomes(passed)
+			w.check(len(w.device.Firmware().Executed) == 1, "it installs once")
+			w.checkPermits(execute)
+		})
+	}
+	play(t, "each time", device.Options{}, func(w *campaignWorld) {
+		w.meddle = func(d *datagram) {
+			if d.is(execute) {
+				w.losePackage()
+			}
+		}
+		c := w.rollOut(grantAll)
+		c.becomes("failed begun told (not-installed)")
+		w.check(c.progress().Reason == "The device lost the package before it was installed. Given up after 4 attempts.", c.progress().Reason)
+	})
+	play(t, "not before the window opens", device.Options{}, func(w *campaignWorld) {
+		c := w.rollOut(refuseInstall)
+		w.untilState("READY")
+		blocks := w.count("PUT 5/0/0")
+		for range 6 {
+			w.losePackage()
+			w.device.PowerCut(w.now)
+			w.run(time.Hour)
+		}
+		w.check(w.count("PUT 5/0/0") == blocks, "it gets no package that it would lose again")
+		c.answer = grantAll
+		c.becomes(passed)
+	})
+}
+
+// Over HTTP the node has served all bytes long before a slow device has them.
+func TestPullKeepsItsSlotUntilTheDeviceHasThePackage(t *testing.T) {
+	play(t, "slow", device.Options{Firmware: fota.Options{Pull: []string{"http"}, NoPush: true}}, func(w *campaignWorld) {
+		w.latency = time.Second
+		c := w.rollOut(refuseInstall)
+		w.untilPercent(1)
+		w.post(&endpoint.DownloadProgress{Token: w.job().Token, Bytes: int64(len(w.image)), Reply: w.must})
+		c.is("running begun transferring")
+		w.check(c.progress().Cell == "7", "it counts in its cell")
+		c.becomes("running begun")
+		w.check(w.status().State == "READY", "the slot ends when the device shows state 2")
+	})
+}
