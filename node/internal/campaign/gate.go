@@ -34,9 +34,9 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	case wave == 0 && c.Plan.Canary.Devices != nil && *c.Plan.Canary.Devices == 0:
 		return gate{passed: true}
 	case lacking > 0:
-		return gate{waits: fmt.Sprintf("It waits for the verdict of %s, with the watch over.", more(lacking))}
+		return gate{waits: fmt.Sprintf("The next wave waits for %s to fail, or to succeed and pass the watch.", more(lacking))}
 	case w.Passed < proofs && toCome > 0:
-		return gate{waits: fmt.Sprintf("It waits for %s to pass the watch.", more(proofs-w.Passed))}
+		return gate{waits: fmt.Sprintf("The next wave waits for %s to pass the watch.", more(proofs-w.Passed))}
 	case w.Passed < proofs, w.Passed == 0 && wave == 0:
 		return gate{person: true, waits: fmt.Sprintf("%s passed the watch, which proves too little: a person must open the next wave.", devices(w.Passed))}
 	case w.Passed > 0 && now.Before(soaked):

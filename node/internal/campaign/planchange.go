@@ -51,6 +51,15 @@ func parsePrototype(raw json.RawMessage) (n platform.NewOperation, lines []comma
 	return n, lines, err
 }
 
+// Commands returns the lines that each device gets, or "" if the plan has no prototype.
+func (p *Plan) Commands() string {
+	if p.Prototype == nil {
+		return ""
+	}
+	n, _, _ := parsePrototype(p.Prototype) // ParsePlan has checked it
+	return n.Text
+}
+
 // Operation returns the prototype of each device's operation, or nil for a profile.
 func (p *Plan) Operation() json.RawMessage {
 	if p.Firmware != nil {

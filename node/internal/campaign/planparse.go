@@ -50,7 +50,9 @@ func (p Plan) Changed(body []byte, started bool) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	next.Name = cmp.Or(next.Name, next.defaultName())
+	if next.Name == "" || next.Name == p.Name && p.Name == p.defaultName() { // such a name follows the change
+		next.Name = next.defaultName()
+	}
 	return next, nil
 }
 
