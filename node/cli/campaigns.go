@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/internal/cmdtree"
@@ -134,18 +133,13 @@ func (c *campaignsCommand) get() (receivedCampaign, error) {
 	return c.call(http.MethodGet, c.path(""), nil)
 }
 
-func (c *campaignsCommand) printJSON(raw []byte) error {
-	_, err := fmt.Fprintf(c.Out, "%s\n", raw)
-	return err
-}
-
 // report says where a campaign stands after a change, unless that has failed with err.
 func (c *campaignsCommand) report(got receivedCampaign, err error) error {
 	switch {
 	case err != nil:
 		return err
 	case c.json:
-		return c.printJSON(got.raw)
+		return c.printJSON(got.raw, nil)
 	}
 	return c.say("Campaign %d is %s. %s", got.ID, got.State, got.Text)
 }
@@ -182,25 +176,15 @@ func (c *campaignsCommand) reportDraft(made receivedCampaign, err error) error {
 	}
 	switch {
 	case c.start:
-		c.warnOfHazards(commandOfPlan(&made.Plan), true)
+		c.warnOfHazards(made.Commands(), true)
 		if err := c.act("start"); err != nil {
 			return fmt.Errorf("the draft %d is made, but starting it failed: %w", made.ID, err)
 		}
 		return nil
 	case c.json:
-		return c.printJSON(made.raw)
+		return c.printJSON(made.raw, nil)
 	}
 	return c.say("Campaign %d is a draft. dormouse campaigns start %d starts it.", made.ID, made.ID)
-}
-
-// commandOfPlan returns the commands that a plan sends, or "" if it has no operationPrototype.
-func commandOfPlan(p *campaign.Plan) string {
-	n, err := platform.ParsePrototype(p.Prototype)
-	if err != nil {
-		return ""
-	}
-	n, _ = n.ForLwM2M() // the node has checked it
-	return n.Text
 }
 
 func (c *campaignsCommand) startDraft() error {
@@ -209,7 +193,7 @@ func (c *campaignsCommand) startDraft() error {
 		return err
 	}
 	if got.State == campaign.Draft {
-		c.warnOfHazards(commandOfPlan(&got.Plan), true)
+		c.warnOfHazards(got.Commands(), true)
 	}
 	return c.act("start")
 }

@@ -71,7 +71,7 @@ func (c *campaignsCommand) show() error {
 	case err != nil:
 		return err
 	case c.json:
-		err = c.printJSON(got.raw)
+		err = c.printJSON(got.raw, nil)
 	default:
 		err = c.printCampaign(&got.Campaign)
 	}
@@ -101,7 +101,8 @@ func (c *campaignsCommand) follow(got receivedCampaign) (receivedCampaign, error
 	began, answered, said := time.Now(), time.Now(), ""
 	for waitStatus(&got.Campaign) == Waits {
 		if line := fmt.Sprintf("%s, %s", got.State, describeCounts(&got.Counts)); line != said {
-			said, _ = line, c.say("%s %s", time.Now().Format(time.TimeOnly), line)
+			said = line
+			_ = c.say("%s %s", time.Now().Format(time.TimeOnly), line) // the wait goes on without its notes
 		}
 		left := cmp.Or(c.waitLimit, 1<<62) - time.Since(began)
 		if left <= 0 {
@@ -111,15 +112,15 @@ func (c *campaignsCommand) follow(got receivedCampaign) (receivedCampaign, error
 		switch next, err := c.get(); {
 		case err == nil:
 			got, answered = next, time.Now()
-		case !mayPass(err) || time.Since(answered) > maxCampaignOutage:
+		case !isTransient(err) || time.Since(answered) > maxCampaignOutage:
 			return got, err
 		}
 	}
 	return got, nil
 }
 
-// mayPass reports that a request has failed because a node is away or busy.
-func mayPass(err error) bool {
+// isTransient reports that a request has failed because a node is away or busy.
+func isTransient(err error) bool {
 	failed, isAPIError := errors.AsType[apiError](err)
 	return isAPIError && (failed.status == 0 || failed.status == http.StatusTooManyRequests || failed.status >= http.StatusBadGateway)
 }
@@ -162,7 +163,7 @@ func describePlanChange(p *campaign.Plan) string {
 	if f := p.Profile; f != nil {
 		return "profile " + f.Name + map[campaign.KeepMode]string{campaign.KeepRepaired: ", kept", campaign.KeepReported: ", drift is reported"}[f.Keep]
 	}
-	return cmp.Or(strings.ReplaceAll(commandOfPlan(p), "\n", "; "), string(p.Prototype))
+	return cmp.Or(strings.ReplaceAll(p.Commands(), "\n", "; "), string(p.Prototype))
 }
 
 func describeLimits(l *campaign.Limits) string {
@@ -250,7 +251,7 @@ func (c *campaignsCommand) preview(plan map[string]any) error {
 		return err
 	}
 	if c.json {
-		return c.printJSON(raw)
+		return c.printJSON(raw, nil)
 	}
 	var p campaign.Preview
 	if err := json.Unmarshal(raw, &p); err != nil {
@@ -283,10 +284,7 @@ func (c *campaignsCommand) preview(plan map[string]any) error {
 // printJSONLines prints each item of a list as a line.
 func (c *campaignsCommand) printJSONLines(path string, query url.Values, list string) error {
 	for item, err := range listed[json.RawMessage](c.api, path, query, list, all) {
-		if err == nil {
-			err = c.printJSON(item)
-		}
-		if err != nil {
+		if err := c.printJSON(item, err); err != nil {
 			return err
 		}
 	}

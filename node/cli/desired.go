@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/internal/desired"
@@ -59,13 +58,13 @@ func (inv *invocation) showDesiredState(asJSON bool) error {
 	case s.Operation != "":
 		fmt.Fprintf(inv.Out, "Operation %s repairs it.\n", s.Operation)
 	case !s.NextRepair.IsZero():
-		fmt.Fprintf(inv.Out, "It is repaired when it listens, from %s on.\n", s.NextRepair.Format(time.RFC3339))
+		fmt.Fprintf(inv.Out, "It is repaired when it listens, from %s on.\n", localTime(s.NextRepair))
 	}
 	fmt.Fprintln(inv.Out)
 	out := columns{out: inv.Out}
 	_ = out.row("PATH", "WANTED", "SEEN", "STATE", "SINCE") // only buffered, so it cannot fail
 	for _, v := range s.Values {
-		if err := out.row(v.Path, desiredText(v.Wanted), desiredText(v.Seen), v.State, v.Since.Format(time.RFC3339)); err != nil {
+		if err := out.row(v.Path, desiredText(v.Wanted), desiredText(v.Seen), v.State, orNone(localTime(v.Since))); err != nil {
 			return err
 		}
 	}
@@ -74,6 +73,9 @@ func (inv *invocation) showDesiredState(asJSON bool) error {
 
 // desiredText shows a value of the API, a text without the quotes of JSON.
 func desiredText(value json.RawMessage) string {
+	if string(value) == `""` { // an empty text differs from a value that was not seen
+		return `""`
+	}
 	var text string
 	if json.Unmarshal(value, &text) != nil {
 		text = string(value)
