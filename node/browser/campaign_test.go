@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -118,10 +117,6 @@ func campaignVariants(t *testing.T, n *node) map[string]string {
 // sees it finish. The page is never loaded again to learn of a change.
 func TestCampaignWalk(t *testing.T) {
 	t.Parallel()
-	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
-	if err != nil {
-		missing(t, "axe-core is not installed (npm ci in node/browser): %v", err)
-	}
 	n := start(t, acceptUnknown, noProbation)
 	w := open(t, n, desktop)
 	w.colours("light") // also ends the transitions, in which axe-core would judge mixed colours
@@ -139,9 +134,8 @@ func TestCampaignWalk(t *testing.T) {
 	}
 	w.press("Preview")
 	w.see("20 of 20 devices would get it")
-	w.picture("campaign-preview")
-	w.suits(string(axe))
-	w.resize(desktop)
+	w.see("95 % by about ")
+	w.inspectInPlace("campaign-preview")
 	w.press("Start")
 
 	w.see("Meter <4.2.1> paused itself: the canary fails on hardware C")
@@ -163,6 +157,7 @@ func TestCampaignWalk(t *testing.T) {
 	w.visit(page)
 	w.press("Go on without hardware C")
 	w.see("waits for you to open wave 1")
+	w.see("the canary has passed: 4 of 8 devices updated, 4 failed.")
 	w.picture("campaign-waiting")
 	w.press("Open wave 1")
 	w.see("Meter <4.2.1> is done: 14 of 20 devices updated, 4 failed, 2 taken out")
@@ -207,6 +202,11 @@ func TestCampaignControls(t *testing.T) {
 	w.press("Preview")
 	w.see("6 of 6 devices would get it")
 	w.press("Save as draft")
+	w.press("Edit")
+	w.fill("Commands, a line each", "read /3/0/10")
+	w.press("Save")
+	w.see("It will send command “read /3/0/10”")
+	w.see("the devices that match “pump”")
 	w.press("Preview and start…")
 	w.press("Start")
 	w.press("Pause")

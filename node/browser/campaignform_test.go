@@ -3,6 +3,7 @@ package browser
 import (
 	"html"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -16,7 +17,7 @@ import (
 
 var fieldIn = regexp.MustCompile(`<input [^>]*?value="([^"]*)"[^>]*? name="([^"]+)"|<input type="hidden" name="([^"]+)" value="([^"]*)"`)
 
-// plainForm is a form of a browser without scripts. It knows only its input elements.
+// plainForm is a form of a browser without scripts. It reads only its input elements.
 type plainForm struct {
 	t       *testing.T
 	r       *plainReader
@@ -93,7 +94,7 @@ func TestCampaignFormForProfile(t *testing.T) {
 	}
 	f.read(f.r.text(t, f.address))
 	f.read(f.press("preview", http.StatusOK, "of 1 device would get it"))
-	f.press("save", http.StatusOK, "It will send profile Meter, B, kept.")
+	f.press("save", http.StatusOK, "It will send profile “Meter, B”, to be kept.")
 }
 
 // Start shows the preview again if the profile, the package or the draft was replaced since.
@@ -148,4 +149,60 @@ func TestCampaignStartsOnlyWhatWasPreviewed(t *testing.T) {
 	}
 	f.read(f.press("start", http.StatusConflict, "the draft was changed since its preview"))
 	f.press("start", http.StatusOK, "The plan")
+}
+
+// The start of a draft warns of its command in any spelling, and also works if that has a secret.
+func TestStartOfDraftWithCommand(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	device, r := n.absentDevice(t, "pump-1"), reader(t, n)
+	for _, prototype := range []string{`{"c8y_Restart":{}}`, `{"c8y_Command":{"text":"write /0/1/5 00112233445566778899aabbccddeeff\nexecute /3/0/4"}}`} {
+		page := n.campaignAt(t, campaign.Draft, `{"operationPrototype":`+prototype+`,"targets":{"deviceIds":["`+device+`"]}}`)
+		f := &plainForm{t, r, page + "/start", url.Values{}}
+		f.read(r.text(t, f.address))
+		if refusal := f.press("start", http.StatusUnprocessableEntity, "Type the number of devices, 1,"); !strings.Contains(refusal, "is Reboot") || strings.Contains(refusal, "aabbcc") {
+			t.Errorf("%s: the page lacks the warning, or shows the secret:\n%s", prototype, refusal)
+		}
+		f.values.Set("confirm", "1")
+		f.press("start", http.StatusOK, "The plan")
+	}
+}
+
+// A form that was opened before the start does not drop in silence what it can no longer change.
+func TestDraftStartedWhileEdited(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.absentDevice(t, "pump-1")
+	n.searchable(t, "pump")
+	page := n.campaignAt(t, campaign.Draft, `{"operationPrototype":{"c8y_Command":{"text":"read /3"}},"targets":{"filter":"pump"}}`)
+	f := &plainForm{t, reader(t, n), page + "/edit", url.Values{}}
+	f.read(f.r.text(t, f.address))
+	shown, _ := url.ParseQuery(f.values.Get("shown"))
+	maps.Copy(f.values, shown)
+	n.expect(t, http.StatusOK, http.MethodPost, campaign.Path+"/1/start", "")
+	f.values.Set("targets.filter", "meter")
+	f.press("save", http.StatusConflict, "cannot be changed after the start")
+}
+
+// A reader sees campaigns and desired state, and nothing that would be refused.
+func TestReaderOfCampaignsHasNoButtons(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown)
+	device := n.page(t, n.device(t, "meter"))
+	n.searchable(t, "meter")
+	n.store(t, http.MethodPost, backend.ProfilesPath, fields{"name": "east", "values": []fields{{"path": "/3/0/14", "type": "String", "value": "+09:00"}}})
+	const plan = `{"profile":{"name":"east"},"targets":{"filter":"meter"}}`
+	pages := []string{"/ui/firmware/campaigns", n.campaignAt(t, campaign.Draft, plan), n.campaignAt(t, campaign.Running, plan), device + "/desired", device + "/compare", device + "/compare?with=profile:east"}
+	n.store(t, http.MethodPut, platform.DeviceAddress("meter", "desired"), fields{"profile": "east", "keep": "report"})
+	n.expect(t, http.StatusCreated, http.MethodPost, "/user/management/users", `{"userName":"bob","password":"`+bobPassword+`","accessRoles":["reader"]}`)
+	changes := regexp.MustCompile(`campaigns/new|campaigns/\d+/(edit|start|stop|remove|exclude|next)|value="(pause|resume)"|Keep it so|Stop keeping|Begin anew`)
+	admin, bob := reader(t, n), readerAs(t, n, "bob", bobPassword)
+	for _, page := range pages {
+		if !changes.MatchString(admin.text(t, page)) {
+			t.Errorf("%s offers the admin no change", page)
+		}
+		if found := changes.FindString(bob.text(t, page)); found != "" {
+			t.Errorf("%s offers a reader %q", page, found)
+		}
+	}
 }

@@ -1,8 +1,10 @@
 package browser
 
 import (
+	"errors"
 	"net/http"
 	"path"
+	"strings"
 	"testing"
 
 	"dormouse/codec/lwm2m"
@@ -111,13 +113,26 @@ func TestKeepItSo(t *testing.T) {
 	w.visit(page + "/compare")
 	w.press("East <b>")
 	w.press("Keep it so")
-	w.within("desired", "The device keeps the profile East <b>")
+	w.within("desired", "The device keeps the profile “East <b>”")
 
 	meter.Set(offset, lwm2m.String("Z"))
 	n.carryOut(t, page, "read /3/0")
-	w.within("desired", "It has 1 of 3 strikes")
+	w.within("desired", "It has undone or refused 1 write; after 3 the repairs end.")
+	plain := reader(t, n)
+	if err := apptest.Eventually(func() error {
+		if !strings.Contains(plain.text(t, page+"/compare"), ">1 drifted<") {
+			return errors.New("the search has not counted the drift")
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	w.visit(page + "/compare")
+	w.picture("compare-profiles")
+	w.press("1 drifted")
+	w.until("the devices that have drifted", `new URLSearchParams(location.search).get("q") === "desired:drifted"`)
 	w.visit(page)
-	w.see("has drifted from the profile East <b> in 1 value")
+	w.see("1 value has drifted from the profile “East <b>”")
 	w.press("Show the desired state")
 	w.press("Begin anew")
 	w.within("desired", "The device keeps the profile")

@@ -41,6 +41,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"messages-open":      device + "/messages?open=" + log.Messages[0].ID,
 		"messages-refused":   keyed + "/messages",
 		"compare-devices":    device + "/compare?with=" + townEndpoint(1),
+		"compare-profile":    device + "/compare?with=profile:Meter,+east",
 		"objects-several":    device + "?several",
 		"help-commands":      "/ui/help/command-line",
 		"signin":             "/ui/signin",

@@ -96,11 +96,8 @@ func newCampaignPage(v *visit, c *campaign.Campaign) *campaignPage {
 	if mayChange {
 		p.Buttons = campaignButtons(c, v.loadTime())
 	}
-	if mayChange && c.State != campaign.Ended && c.State != campaign.Stopping {
+	if mayChange && mayChangePlan(c) && c.State != campaign.Draft {
 		p.Changes = []pageLink{{"Change limits", p.Address + "/edit"}, {"Exclude devices", p.Address + "/exclude"}}
-	}
-	if mayChange && c.State == campaign.Draft {
-		p.Changes = []pageLink{{"Change the plan", p.Address + "/edit"}}
 	}
 	for i := range c.Causes {
 		cause := &c.Causes[i]
@@ -156,10 +153,13 @@ func planFacts(v *visit, c *campaign.Campaign) (facts []planFact) {
 		return v.clock.Stamp(t)
 	}
 	add("Sends", describePlanChange(&c.Plan), "")
+	if c.Profile != nil {
+		add("Revision", fmt.Sprint(c.Profile.Revision, ". Later changes of the profile are not sent."), "")
+	}
 	targets := describeTargets(v, &c.Targets)
-	add("Devices", targets.Name, targets.Address)
+	add("To", targets.Name, targets.Address)
 	if c.Targets.Dynamic {
-		add("Newcomers", "They join until the end.", "")
+		add("Newcomers", "Devices that match later join until the end.", "")
 	}
 	add("Requires", c.Requires, "")
 	for _, filter := range c.Exclusions {
@@ -186,7 +186,13 @@ func planFacts(v *visit, c *campaign.Campaign) (facts []planFact) {
 // describeTargets says how the devices were selected, with a link if there is a page for that.
 func describeTargets(v *visit, t *campaign.Targets) pageLink {
 	if t.FailedParent != 0 { // the page of a bulk operation leads on to its campaign
-		return pageLink{fmt.Sprint("those that failed in no. ", t.FailedParent), bulkAddress(t.FailedParent)}
+		return pageLink{fmt.Sprint("the devices that failed in no. ", t.FailedParent), bulkAddress(t.FailedParent)}
+	}
+	if t.Filter == "" && t.Group == 0 {
+		return pageLink{Name: "devices that were chosen one by one"}
+	}
+	if t.Filter != "" && t.Filter != platform.AllDevices {
+		return pageLink{"the devices that match “" + t.Filter + "”", devicesAddress("", t.Filter, "")}
 	}
 	b := platform.BulkOperation{Filter: t.Filter}
 	if t.Group != 0 {

@@ -29,7 +29,7 @@ func TestCampaignHeadlineAndButtons(t *testing.T) {
 		c
 		headline, buttons string
 	}{
-		{c{State: campaign.Draft}, "M is a draft", "Remove…; Preview and start…*"},
+		{c{State: campaign.Draft}, "M is a draft", "Remove…; Edit; Preview and start…*"},
 		{c{State: campaign.Scheduled, Plan: campaign.Plan{Start: campaignClock.Now.Add(time.Hour)}}, "M starts 1 Mar 2027, 15:00", stop + "Pause"},
 		{c{State: campaign.Running, Selecting: true}, "M is looking up its devices", stop + "Pause"},
 		{c{State: campaign.Running, NextWave: 1, Counts: campaign.Counts{Total: 5, Succeeded: 1, Silent: 1, Planned: 3}}, "M is running: 1 of 5 devices updated, 1 silent", stop + "Open wave 1 now…; Pause"},
@@ -99,5 +99,29 @@ func TestForecastChart(t *testing.T) {
 		if ch := newForecastChart(&campaign.Forecast{Points: points}, 2, campaignClock); ch.Line != "" {
 			t.Errorf("%v gives the line %s", points, ch.Line)
 		}
+	}
+}
+
+// The sentences of the API have their times in UTC.
+func TestCampaignTimesAreInTheUsersZone(t *testing.T) {
+	clock := words.Clock{Now: campaignClock.Now, Zone: berlin}
+	c := &campaign.Campaign{State: campaign.Running, Plan: campaign.DefaultPlan(), Text: "It soaks until 2027-03-02 14:00 UTC.", Progress: []campaign.WaveProgress{{Opened: clock.Now}}}
+	if got, want := campaignDetail(c, clock), "It soaks until 2 Mar 2027, 15:00."; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	f := &campaign.Forecast{Text: "95 % by 1 March 23:30 UTC, limited by the window.", Most: clock.Now.Add(570 * time.Minute)}
+	if got, want := describeForecast(f, clock), "95 % by about 2 Mar 2027, 00:30, limited by the window."; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestDeviceOfCampaignSaysWhyItWaits(t *testing.T) {
+	c := &campaign.Campaign{Progress: []campaign.WaveProgress{{State: campaign.WaveOpen}, {State: campaign.WaveClosed}}}
+	var got []string
+	for _, row := range campaignDeviceRows(c, []campaign.Device{{State: "planned"}, {State: "planned", Wave: 1}, {State: "running", Waiting: "The cell is full."}}, campaignClock) {
+		got = append(got, row.State.Word+": "+row.Says)
+	}
+	if want := []string{"Not begun: It waits for its turn, or for a retry.", "Not begun: Its wave is not open.", "Waits: The cell is full."}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

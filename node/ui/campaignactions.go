@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/platform"
+	"dormouse/internal/participant"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/internal/hazard"
 	"dormouse/node/ui/words"
@@ -43,6 +43,7 @@ func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignBut
 	switch c.State {
 	case campaign.Draft:
 		link("Remove…", "danger", "/remove")
+		link("Edit", "", "/edit")
 		link("Preview and start…", "main", "/start")
 	case campaign.Scheduled, campaign.Running:
 		link("Stop for good…", "danger", "/stop")
@@ -162,9 +163,9 @@ var confirmCampaignStop = confirmOnCampaign(func(v *visit, c *campaign.Campaign)
 	asked := confirmation{
 		Question: "Stop " + c.Name + " for good?", Button: "Stop for good", Command: v.cliCommand(fmt.Sprint("campaigns stop ", c.ID)),
 		Effect: "This cancels it for up to " + words.Count(c.Counts.Planned+underWayGroup.count(&c.Counts), "device") +
-			". Devices that were told to install finish whatever you press. A pause can be taken back, and this cannot.",
+			". Devices that were told to install finish anyway. Unlike a pause, this cannot be undone.",
 	}
-	if c.State == campaign.Draft || c.State == campaign.Stopping || c.State == campaign.Ended {
+	if c.State == campaign.Draft || !mayChangePlan(c) {
 		asked.Obstacle = "It is not running."
 	}
 	return asked
@@ -188,7 +189,8 @@ var confirmNextWave = confirmOnCampaign(func(v *visit, c *campaign.Campaign) con
 	}
 	return confirmation{
 		Question: "Open " + waveName(wave) + " of " + c.Name + " now?", Button: "Open " + waveName(wave),
-		Effect:  strings.TrimSpace(c.Progress[wave-1].Waits + " If you open it now, up to " + words.Count(c.Progress[wave].Counts.Planned, "more device") + " begin without that proof."),
+		Effect: strings.TrimSpace(localizeSoak(c.Progress[wave-1].Waits, c, v.clock) +
+			" If you do not wait, the change goes to up to " + words.Count(c.Progress[wave].Counts.Planned, "more device") + " now."),
 		Command: v.curlCommand(http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
 	}
 })
@@ -197,7 +199,7 @@ var confirmNextWave = confirmOnCampaign(func(v *visit, c *campaign.Campaign) con
 type campaignStepPage struct {
 	Back            pageLink
 	Heading, Effect string
-	Form            *changeForm // nil if the state of the campaign does not allow it
+	Form            *changeForm
 	Preview         *campaignPreview
 }
 
@@ -208,16 +210,34 @@ func confirmCampaignStart(v *visit) (view, error) {
 	if err != nil || c.State != campaign.Draft {
 		return view{redirect: campaignAddress(c.ID)}, err
 	}
-	p := campaignStepPage{Back: pageLink{c.Name, campaignAddress(c.ID)}, Heading: "Start " + c.Name + "?", Effect: "It sends " + describePlanChange(&c.Plan) + ". " + describeWaves(&c.Plan)}
+	p := campaignStepPage{
+		Back: pageLink{c.Name, campaignAddress(c.ID)}, Heading: "Start " + c.Name + "?",
+		Effect: "It sends " + describePlanChange(&c.Plan) + ". It is for " + describeTargets(v, &c.Targets).Name + ". " + describeWaves(&c.Plan),
+	}
 	var preview campaign.Preview
 	if streamOf(v.Request) == nil {
-		if err := v.do(http.MethodPost, campaign.Path+"/preview", c.Plan, &preview); err != nil {
+		if err := v.do(http.MethodPost, campaign.Path+"/preview", planToPreview(c), &preview); err != nil {
 			return view{}, err
 		}
 	}
 	inputs := append(startInputs(&c.Plan, preview.Fit), hiddenInput("previewed", digestOfDraft(c)))
 	p.Preview, p.Form = newCampaignPreview(&preview, v.clock), v.newChangeForm("start", "Start", "main", inputs...)
 	return view{template: "campaign-step", title: p.Heading, section: "firmware", data: p}, nil
+}
+
+// planToPreview returns the plan of a draft for the API's preview. That would refuse a command whose
+// secrets are blanked. All commands have the same preview, so a Read takes its place.
+func planToPreview(c *campaign.Campaign) campaign.Plan {
+	p := c.Plan
+	if c.Kind == participant.Command {
+		p.Prototype = json.RawMessage(`{"c8y_Command":{"text":"read /3"}}`)
+	}
+	return p
+}
+
+// mayChangePlan reports whether the state of a campaign allows changes and exclusions.
+func mayChangePlan(c *campaign.Campaign) bool {
+	return c.State != campaign.Stopping && c.State != campaign.Ended
 }
 
 // campaignToChange reads the campaign of the URL, for a user who may change it.
@@ -231,11 +251,7 @@ func (v *visit) campaignToChange() (*campaign.Campaign, error) {
 
 // planWarning returns the warnings about the hazardous commands of a plan, or "".
 func planWarning(p *campaign.Plan) string {
-	if len(p.Prototype) == 0 {
-		return ""
-	}
-	operation, _ := platform.ParsePrototype(p.Prototype) // the API has checked it
-	return clipText(strings.Join(hazard.Warnings(operation.Text, hazard.Unknown), " "), 500)
+	return clipText(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
 }
 
 // startInputs returns the fields that checkStart reads. The user must type the number of devices if
@@ -279,12 +295,12 @@ var startDraft = changeAction(func(v *visit) (apiChange, error) {
 func showExclusionForm(v *visit) (view, error) {
 	v.setRefreshPause(maxRefreshPause) // it has no live part
 	c, err := v.campaignToChange()
-	if err != nil {
-		return view{}, err
+	if err != nil || v.Method != http.MethodPost && !mayChangePlan(c) {
+		return view{redirect: campaignAddress(c.ID)}, err
 	}
 	p := campaignStepPage{
 		Back: pageLink{c.Name, campaignAddress(c.ID)}, Heading: "Exclude devices from " + c.Name,
-		Effect: "They are taken out for good, in all waves. One that was told to install goes on to its verdict. A paused campaign stays paused.",
+		Effect: "They are taken out for good, in all waves. One that was told to install finishes anyway. A paused campaign stays paused.",
 		Form: v.newChangeForm("exclude", "Exclude them", "main", input{
 			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"), Hint: "Words as in the list of devices, such as hw:C or cell:31007.",
 		}),

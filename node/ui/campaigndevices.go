@@ -39,10 +39,10 @@ type campaignDeviceRow struct {
 
 // participantStates holds the look of each state of a device in a campaign.
 var participantStates = map[string]state{
-	"planned":   {"s-never", "idle", "Not begun", "Its wave is not open"},
-	"asleep":    {"s-asleep", "sleep", "Asleep", "Goes on at its next check-in"},
+	"planned":   {"s-never", "idle", "Not begun", "Its wave is not open."},
+	"asleep":    {"s-asleep", "sleep", "Asleep", "Goes on at its next check-in."},
 	"running":   {"s-sent", "ok", "Running", ""},
-	"silent":    {"s-late", "late", "Silent", "Not heard since the change"},
+	"silent":    {"s-late", "late", "Silent", "Not heard since the change."},
 	"succeeded": {"s-done", "ok", "", ""},
 	"failed":    {"s-failed", "bad", "Failed", ""},
 	"skipped":   {"s-held", "idle", "Skipped", ""},
@@ -53,19 +53,24 @@ var participantStates = map[string]state{
 func campaignDeviceRows(c *campaign.Campaign, devices []campaign.Device, clock words.Clock) (rows []campaignDeviceRow) {
 	for _, d := range devices {
 		row := campaignDeviceRow{
-			Device: pageLink{Name: "Device " + d.ID}, Wave: waveName(d.Wave), State: participantStates[d.State],
+			Device: pageLink{Name: "Device " + d.ID}, Wave: strings.TrimPrefix(waveName(d.Wave), "the "), State: participantStates[d.State],
 			Phase: d.Phase, Since: clock.Moment(d.Since), Operation: d.Operation,
 		}
 		if d.Name != "" {
 			row.Device = pageLink{d.Name, deviceAddress(d.ID, "")}
 		}
+		if d.State == "running" && d.Waiting != "" {
+			row.State = state{Icon: "s-wait", Kind: "sleep", Word: "Waits"}
+		} else if d.State == "planned" && d.Wave < len(c.Progress) && c.Progress[d.Wave].State != campaign.WaveClosed {
+			row.State.Means = "It waits for its turn, or for a retry."
+		}
 		cause, _ := d.Cause.Text()
 		row.State.Word, row.Says = cmp.Or(row.State.Word, successWord(c.Kind)), cmp.Or(d.Waiting, d.Reason, cause, row.State.Means)
 		switch {
 		case d.Already:
-			row.Says = "It needed no change"
+			row.Says = "It needed no change."
 		case d.Watched:
-			row.Says = "It is still watched"
+			row.Says = "It is being watched, and can still fail."
 		case d.Attempt > 1:
 			row.Attempt = "attempt " + strconv.Itoa(d.Attempt)
 		}

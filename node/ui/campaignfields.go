@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/ui/words"
 )
@@ -28,23 +29,23 @@ var campaignFields = map[string]fieldSpec{
 	"name":            {Label: "Name", Hint: "Empty: it is named after what it sends."},
 	"note":            {Label: "Note", Hint: "Tells others what it is for."},
 
-	"canary.devices": {Label: "Devices in the canary", kind: numberValue, Hint: "Empty: 1 %, from 3 to 50. With 0 there is no canary."},
+	"canary.devices": {Label: "Devices in the canary", kind: numberValue, Hint: "The canary is the few that get it first. Empty: 1 %, from 3 to 50. With 0 there is no canary."},
 	"canary.gate":    {Label: "After the canary", Options: []inputOption{{Value: "manual", Label: "A person opens wave 1"}, {Value: "auto", Label: "Wave 1 opens by itself"}}},
-	"waves":          {Label: "Waves, a line each", Lines: true, kind: wavesValue, Hint: "A share of all devices so far, such as 50 %, or filter words. A last wave takes the rest. For a gate by hand, end a line with “" + manualGateMark + "”."},
+	"waves":          {Label: "Waves, a line each", Lines: true, kind: wavesValue, Hint: "A share of all devices so far, such as 50 %, or filter words. A last wave takes the rest. To open the next wave by hand, end a line with “" + manualGateMark + "”."},
 	"watch":          {Label: "Watch a success for", Hint: "The device must be heard again after this time. Write 90s, 30m, 1h or 7d."},
-	"soak":           {Label: "Soak time of a wave", Hint: "The next wave opens no sooner."},
+	"soak":           {Label: "Soak time of a wave", Hint: "The next wave opens no sooner than this after it."},
 
 	"stop.least":   {Label: "Bad devices that pause it", kind: numberValue, Hint: "A device is bad if it has failed or is silent."},
-	"stop.percent": {Label: "Plus this share of the judged ones", kind: percentValue, Hint: "In percent. Each wave is judged alone."},
-	"silentAfter":  {Label: "Silent after", Hint: "So long a device may be unheard after it was told to install."},
-	"failAfter":    {Label: "Failed after", Hint: "A device that is unheard for so long has failed."},
+	"stop.percent": {Label: "Plus this share of those with a result", kind: percentValue, Hint: "In percent. Each wave is counted alone."},
+	"silentAfter":  {Label: "Silent after", Hint: "A device that was told to install is silent if it is not heard for this long."},
+	"failAfter":    {Label: "Failed after", Hint: "It has failed if it is not heard for this long."},
 	"retries":      {Label: "Retries after a broken download", kind: numberValue},
 
 	"limits.startsPerMinute": {Label: "Starts a minute", kind: numberValue},
 	"limits.running":         {Label: "Transfers at once", kind: numberValue},
 	"limits.perCell":         {Label: "Transfers in one radio cell", kind: numberValue, Hint: "0: no limit."},
 	"limits.bytesPerSecond":  {Label: "Bytes a second", kind: numberValue, Hint: "0: no limit."},
-	"limits.unheard":         {Label: "Unheard devices", kind: numberValue, Hint: "Those that were told to install and have not come back. A release that kills reaches no more. It grows to a tenth of those that passed the watch."},
+	"limits.unheard":         {Label: "Unheard devices", kind: numberValue, Hint: "Those that were told to install and have not come back. A release that makes devices mute reaches no more than these. The limit grows to a tenth of those that passed the watch."},
 
 	"window.from": {Label: "Each day from", Hint: "Such as 01:00, by the clock of each device. Empty: at any hour."},
 	"window.to":   {Label: "Until"},
@@ -92,12 +93,18 @@ func planTexts(p campaign.Plan, names []string, zone *time.Location) url.Values 
 			value = object[inner]
 		}
 		text := formatOption(value)
-		switch campaignFields[name].kind {
-		case timeValue:
+		switch kind := campaignFields[name].kind; {
+		case value == false:
+			text = ""
+		case name == "firmware" && p.Firmware != nil:
+			text = packageChoice(p.Firmware.Name, &platform.FirmwareVersion{Version: p.Firmware.Version, URL: p.Firmware.URL})
+		case name == "operationPrototype":
+			text = p.Commands()
+		case kind == timeValue:
 			if t, err := time.Parse(time.RFC3339, text); err == nil {
 				text = t.In(zone).Format(minuteLayout)
 			}
-		case wavesValue:
+		case kind == wavesValue:
 			text = formatWaves(p.Waves)
 		}
 		texts.Set(name, text)
@@ -191,12 +198,15 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 // the API do.
 func planChanges(names []string, shown, typed url.Values, zone *time.Location) (map[string]any, error) {
 	text := func(of url.Values, name string) string { return normalizeText(of.Get(name)) }
-	differs := func(name string) bool { return text(shown, name) != text(typed, name) }
-	inWindow := func(name string) bool { return strings.HasPrefix(name, "window.") }
-	windowDiffers := slices.ContainsFunc(names, func(name string) bool { return inWindow(name) && differs(name) })
+	changed := map[string]bool{}
+	for _, name := range names {
+		if text(shown, name) != text(typed, name) {
+			changed[changeUnit(name)] = true
+		}
+	}
 	body := map[string]any{}
 	for _, name := range names {
-		if !differs(name) && (!inWindow(name) || !windowDiffers) { // the API takes a window only as a whole
+		if !changed[changeUnit(name)] {
 			continue
 		}
 		value, err := parseCampaignField(name, text(typed, name), zone)
@@ -205,10 +215,19 @@ func planChanges(names []string, shown, typed url.Values, zone *time.Location) (
 		}
 		setMember(body, name, value)
 	}
-	if windowDiffers && text(typed, "window.from")+text(typed, "window.to") == "" {
+	if changed["window"] && text(typed, "window.from")+text(typed, "window.to") == "" {
 		body["window"] = nil
 	}
 	return body, nil
+}
+
+// changeUnit returns the member that must be sent for a change of a field. The API takes some objects
+// only as a whole.
+func changeUnit(name string) string {
+	if outer, _, _ := strings.Cut(name, "."); outer == "window" || outer == "profile" || outer == "targets" {
+		return outer
+	}
+	return name
 }
 
 // setMember sets a member such as "soak" or "stop.least".

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"fmt"
+	"strings"
 
 	"dormouse/node/internal/campaign"
 	"dormouse/node/ui/chart"
@@ -10,14 +11,24 @@ import (
 
 // forecastChart shows how many devices will have the change, over time.
 type forecastChart struct {
-	Text       string
-	Line, Area string // SVG paths; "" if there is nothing to draw
-	Y          []string
-	Hours      timeAxis
-	Rows       []forecastRow
+	Text  string
+	Line  string // an SVG path; "" if there is nothing to draw
+	Y     []string
+	Hours timeAxis
+	Rows  []forecastRow
 }
 
 type forecastRow struct{ Time, Devices string }
+
+// describeForecast returns the sentence of a forecast with its time in the user's zone. The API has it in UTC.
+func describeForecast(f *campaign.Forecast, clock words.Clock) string {
+	share, _, _ := strings.Cut(f.Text, " by ")
+	_, limit, found := strings.Cut(f.Text, ", limited by ")
+	if !found || f.Most.IsZero() {
+		return f.Text
+	}
+	return share + " by about " + clock.Stamp(f.Most) + ", limited by " + limit
+}
 
 // newForecastChart draws a forecast as a share of the devices that can get the change. It returns
 // nil for no forecast.
@@ -25,7 +36,7 @@ func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *f
 	if f == nil {
 		return nil
 	}
-	ch := &forecastChart{Text: f.Text, Y: []string{formatPercent(100), formatPercent(50), "0"}}
+	ch := &forecastChart{Text: describeForecast(f, clock), Y: []string{formatPercent(100), formatPercent(50), "0"}}
 	if len(f.Points) < 2 || devices == 0 {
 		return ch
 	}
@@ -48,7 +59,6 @@ func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *f
 		}
 	}
 	ch.Line, ch.Hours = fmt.Sprint(ch.Line, "H", chart.Width), newTimeAxis(span, clock)
-	ch.Area = fmt.Sprintf("%sV%dH0z", ch.Line, chart.Height)
 	return ch
 }
 
@@ -60,6 +70,7 @@ type campaignPreview struct {
 	Waves     []bulkReason
 	Forecast  *forecastChart
 	Estimated bool
+	Already   bool // the waves also count devices that have the change
 }
 
 func newCampaignPreview(p *campaign.Preview, clock words.Clock) *campaignPreview {
@@ -69,10 +80,10 @@ func newCampaignPreview(p *campaign.Preview, clock words.Clock) *campaignPreview
 	}
 	shown := &campaignPreview{
 		Sentence: about + words.Number(p.Fit) + " of " + words.Count(p.Total, "device") + " would get it",
-		Warnings: p.Warnings, Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock), Estimated: p.Estimated,
+		Warnings: p.Warnings, Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock), Estimated: p.Estimated, Already: p.Already > 0,
 	}
 	if p.Already > 0 {
-		shown.Parts = append(shown.Parts, bulkReason{words.Number(p.Already), oneOrMany(p.Already, "Has", "Have") + " it already"})
+		shown.Parts = append(shown.Parts, bulkReason{words.Number(p.Already), "It has the change already."})
 	}
 	for _, unfit := range p.Unfit {
 		shown.Parts = append(shown.Parts, bulkReason{words.Number(unfit.Count), unfit.Reason})

@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/compare"
-	"dormouse/codec/platform"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -25,110 +21,6 @@ func init() {
 		"preview": func(*visit) (string, error) { return "", errShowFormAgain }, "save": saveCampaign, "start": startNewCampaign,
 	}}
 	pages["firmware/campaigns/{campaign}/edit"] = page{show: showCampaignForm, actions: map[string]formAction{"save": saveCampaign}}
-}
-
-// campaignKinds are the tabs of the form, each with the fields that name its change.
-var campaignKinds = []struct {
-	kind         participant.Kind
-	name, fields string
-	needs        access.Permissions
-}{
-	{participant.Firmware, "Firmware", "firmware", 0},
-	{participant.Command, "Command", "operationPrototype", 0},
-	{participant.Profile, "Profile", "profile.name profile.keep", access.DataRead},
-}
-
-// campaignDraft is a plan in its form: what the form was filled with, and what the user has typed.
-type campaignDraft struct {
-	stored       *campaign.Campaign // nil for a new one
-	kind         int                // of campaignKinds, for a new one
-	ticked       []string           // the IDs of devices that were chosen one by one
-	main, names  []string           // the fields outside the folds, and all fields
-	shown, typed url.Values
-	zone         *time.Location
-}
-
-// campaignDraft reads the campaign of the URL, or begins a new one from the URL's parameters.
-func (v *visit) campaignDraft() (d *campaignDraft, err error) {
-	d = &campaignDraft{zone: zoneOf(v.clock), main: []string{"requires", "name", "note"}}
-	plan, params := campaign.DefaultPlan(), v.URL.Query()
-	if v.PathValue("campaign") != "" {
-		if d.stored, err = v.campaignToChange(); err != nil {
-			return nil, err
-		}
-		plan = d.stored.Plan
-	} else if err := v.user.Must(createCampaignPermissions); err != nil {
-		return nil, err
-	} else {
-		d.readNew(params)
-	}
-	d.names = slices.Clone(d.main)
-	for _, fold := range campaignFolds {
-		d.names = append(d.names, strings.Fields(fold.fields)...)
-	}
-	if d.started() {
-		d.names = slices.DeleteFunc(d.names, func(name string) bool { return !isRuleField(name) })
-	}
-	if v.Method == http.MethodPost {
-		d.typed = v.PostForm
-		d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // without it, each field counts as changed
-		return d, nil
-	}
-	d.shown = planTexts(plan, d.names, d.zone)
-	d.shown.Del("targets.dynamic")
-	d.typed = maps.Clone(d.shown)
-	if d.stored == nil {
-		d.typed.Set("firmware", params.Get("package"))
-		d.typed.Set("profile.name", params.Get("profile"))
-		if filter, err := bulkFilter(v); err != nil { // the preview will say what is wrong
-			d.typed.Set("targets.filter", params.Get("q"))
-		} else if filter != platform.AllDevices {
-			d.typed.Set("targets.filter", filter)
-		}
-	}
-	return d, nil
-}
-
-func (d *campaignDraft) started() bool { return d.stored != nil && d.stored.State != campaign.Draft }
-
-// readNew chooses the fields that say what a new campaign sends, and to which devices.
-func (d *campaignDraft) readNew(params url.Values) {
-	for i, k := range campaignKinds {
-		if string(k.kind) == params.Get("kind") {
-			d.kind = i
-		}
-	}
-	first := strings.Fields(campaignKinds[d.kind].fields)
-	if d.ticked = params["device"]; len(d.ticked) == 0 {
-		first = append(first, "targets.filter", "targets.dynamic")
-	}
-	d.main = append(first, d.main...)
-}
-
-// body returns the plan of a new campaign for the API, or the changes of a stored one.
-func (d *campaignDraft) body() (map[string]any, error) {
-	body, err := planChanges(d.names, d.shown, d.typed, d.zone)
-	switch {
-	case err != nil || d.stored != nil:
-		return body, err
-	case normalizeText(d.typed.Get(d.main[0])) == "":
-		return nil, invalidInput("%s: say what the devices get.", d.main[0])
-	case len(d.ticked) > 0:
-		setMember(body, "targets.deviceIds", d.ticked)
-	case normalizeText(d.typed.Get("targets.filter")) == "":
-		setMember(body, "targets.filter", platform.AllDevices)
-	}
-	return body, nil
-}
-
-// postedPlan returns the draft of a posted form, and its body for the API.
-func (v *visit) postedPlan() (*campaignDraft, map[string]any, error) {
-	d, err := v.campaignDraft()
-	if err != nil {
-		return nil, nil, err
-	}
-	body, err := d.body()
-	return d, body, err
 }
 
 // digestOf identifies a plan.
@@ -231,14 +123,21 @@ func showCampaignForm(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	p := &campaignFormPage{Hidden: []input{hiddenInput("shown", d.shown.Encode()), hiddenInput("form", cmp.Or(v.formText("form"), idempotencyInput().Value))}}
+	if d.stored != nil && v.Method != http.MethodPost && !mayChangePlan(d.stored) {
+		return view{redirect: campaignAddress(d.stored.ID)}, nil
+	}
+	p := &campaignFormPage{
+		Heading: "New campaign", Effect: "A few devices get it first. Waves follow, and it pauses itself when devices fail or fall silent.",
+		Hidden: []input{hiddenInput("shown", d.shown.Encode()), hiddenInput("form", cmp.Or(v.formText("form"), idempotencyInput().Value))},
+	}
+	choices, err := p.offerChanges(v, d)
+	if err != nil {
+		return view{}, err
+	}
 	plan := new(campaign.DefaultPlan())
-	var choices []inputOption
 	if d.stored != nil {
 		plan, p.Heading, p.Back = &d.stored.Plan, "Change "+d.stored.Name, &pageLink{d.stored.Name, campaignAddress(d.stored.ID)}
 		p.Effect = "It sends " + describePlanChange(plan) + ". An empty field takes the default."
-	} else if choices, err = p.offerChanges(v, d); err != nil {
-		return view{}, err
 	} else if v.Method == http.MethodPost {
 		plan = p.addPreview(v, d)
 	}
@@ -246,20 +145,21 @@ func showCampaignForm(v *visit) (view, error) {
 	return view{template: "campaign-form", title: p.Heading, section: "firmware", data: p}, nil
 }
 
-// offerChanges fills in the head of the form for a new campaign. It returns the packages or profiles
-// to choose from.
+// offerChanges adds the tabs for the kinds of changes. It returns the packages or profiles to choose from.
 func (p *campaignFormPage) offerChanges(v *visit, d *campaignDraft) (choices []inputOption, err error) {
-	p.Heading, p.Effect = "New campaign", "A few devices get it first. Waves follow, and it pauses itself when devices fail or fall silent."
-	for i, k := range campaignKinds {
+	if d.rulesOnly {
+		return nil, nil
+	}
+	for _, k := range campaignKinds {
 		if v.can(k.needs) {
-			p.Kinds = append(p.Kinds, tab{Name: k.name, Address: v.addressWith("kind", string(k.kind)), Here: i == d.kind})
+			p.Kinds = append(p.Kinds, tab{Name: k.name, Address: v.addressWith("kind", string(k.kind)), Here: k == d.tab})
 		}
 	}
 	if n := int64(len(d.ticked)); n > 0 {
 		p.Ticked = "It is for the " + words.Count(n, "device") + " that you have selected."
 	}
 	var lacks missingChoice
-	switch campaignKinds[d.kind].kind {
+	switch d.tab.kind {
 	case participant.Command:
 		return nil, nil
 	case participant.Firmware:
@@ -272,6 +172,10 @@ func (p *campaignFormPage) offerChanges(v *visit, d *campaignDraft) (choices []i
 		for _, profile := range profiles {
 			choices = append(choices, inputOption{Value: profile.Name, Label: profile.Name})
 		}
+	}
+	// The package or profile of a draft may be gone, or be named without its URL.
+	if own := d.shown.Get(d.main[0]); d.stored != nil && own != "" && !slices.ContainsFunc(choices, func(o inputOption) bool { return o.Value == own }) {
+		return append([]inputOption{{Value: own, Label: "Unchanged: " + describePlanChange(&d.stored.Plan)}}, choices...), err
 	}
 	if len(choices) == 0 {
 		p.Lacks = &lacks
@@ -320,6 +224,9 @@ func (p *campaignFormPage) addFields(v *visit, d *campaignDraft, choices []input
 			if f.Type = cmp.Or(f.Type, "text"); name == wrong {
 				f.Problem = problem
 			}
+			if name == "targets.filter" && d.keepsTargets() {
+				f.Hint = "Words as in the list of devices. Empty: it stays for " + describeTargets(v, &d.stored.Targets).Name + "."
+			}
 			if slices.Contains(d.names, name) {
 				list = append(list, f)
 			}
@@ -330,7 +237,7 @@ func (p *campaignFormPage) addFields(v *visit, d *campaignDraft, choices []input
 	p.Main[0].Options = choices
 	for _, fold := range campaignFolds {
 		f := fieldFold{Name: fold.name, Fields: views(strings.Fields(fold.fields))}
-		f.Open = d.started() || slices.Contains(strings.Fields(fold.fields), wrong)
+		f.Open = d.rulesOnly || slices.Contains(strings.Fields(fold.fields), wrong)
 		if plan != nil {
 			f.Summary = fold.describe(plan)
 		}

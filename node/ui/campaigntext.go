@@ -94,15 +94,26 @@ func pauseHeadline(c *campaign.Campaign, person string) string {
 func campaignDetail(c *campaign.Campaign, clock words.Clock) string {
 	switch cause := suspectCause(c); {
 	case c.State == campaign.Paused && c.Pause != nil && c.Pause.Kind == campaign.ByStopRule && cause != nil:
-		return fmt.Sprintf("%s: %s. %s No other device is told to install.", cause.Text, words.Count(cause.Count, "device"), describeShared(cause))
+		return fmt.Sprintf("%s (%s). %s During the pause no device is told to install.", cause.Text, words.Count(cause.Count, "device"), describeShared(cause))
 	case c.State == campaign.Paused && c.Pause != nil:
 		return cmp.Or(c.Pause.Reason, "No device is told to install until somebody lets it go on.")
 	case c.State == campaign.Draft || c.State == campaign.Scheduled:
 		return "It will send " + describePlanChange(&c.Plan) + ". No device is changed before its start."
 	case c.State == campaign.Ended && c.Outcome != campaign.Broken:
 		return "It sent " + describePlanChange(&c.Plan) + ", and ended " + clock.Stamp(c.Ended) + "."
+	case needsPerson(c) && c.NextWave > 0 && c.NextWave <= len(c.Progress) && c.Progress[c.NextWave-1].State == campaign.WavePassed:
+		return "It can go on, because " + waveName(c.NextWave-1) + " has passed: " + sumOfCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
 	}
-	return c.Text
+	return localizeSoak(c.Text, c, clock)
+}
+
+// localizeSoak puts the end of a soak, which a sentence of the API has in UTC, into the user's zone.
+func localizeSoak(text string, c *campaign.Campaign, clock words.Clock) string {
+	for _, w := range c.Progress {
+		end := w.Opened.Add(time.Duration(c.Soak))
+		text = strings.Replace(text, end.UTC().Format("2006-01-02 15:04 UTC"), clock.Stamp(end), 1)
+	}
+	return text
 }
 
 // suspectCause returns the commonest cause of bad devices that no exclusion explains yet, if its
@@ -160,12 +171,13 @@ func successWord(kind participant.Kind) string {
 }
 
 // campaignSum sums up the counts of a campaign.
-func campaignSum(c *campaign.Campaign) string {
-	n := &c.Counts
+func campaignSum(c *campaign.Campaign) string { return sumOfCounts(&c.Counts, c.Kind) }
+
+func sumOfCounts(n *campaign.Counts, kind participant.Kind) string {
 	if n.Total == 0 {
 		return "no device"
 	}
-	text := words.Number(n.Succeeded) + " of " + words.Count(n.Total, "device") + " " + strings.ToLower(successWord(c.Kind))
+	text := words.Number(n.Succeeded) + " of " + words.Count(n.Total, "device") + " " + strings.ToLower(successWord(kind))
 	for _, g := range countGroups {
 		if count := g.count(n); count > 0 && g.inSum {
 			text += ", " + words.Number(count) + " " + strings.ToLower(g.Word)
@@ -180,9 +192,13 @@ func describePlanChange(p *campaign.Plan) string {
 	case p.Firmware != nil:
 		return strings.Join(strings.Fields("firmware "+p.Firmware.Name+" "+p.Firmware.Version), " ")
 	case p.Profile != nil:
-		return "profile " + p.Profile.Name + [...]string{"", ", kept", ", drift reported and nothing written"}[p.Profile.Keep]
+		return "profile “" + p.Profile.Name + "”" + [...]string{"", ", to be kept", ", only to report drift"}[p.Profile.Keep]
 	}
-	return clipText((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
+	summary := clipText((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
+	if p.Kind() == participant.Firmware {
+		return summary
+	}
+	return "command “" + summary + "”"
 }
 
 // formatPercent formats a share without needless digits.
@@ -202,11 +218,11 @@ func describeWave(w campaign.Wave) string {
 }
 
 func describeWaves(p *campaign.Plan) string {
-	parts := []string{"Canary of 1\u00a0%"}
+	parts := []string{"Canary of 1\u00a0% (3 to 50 devices)"}
 	if size := p.Canary.Devices; size != nil && *size == 0 {
 		parts[0] = "No canary"
 	} else if size != nil {
-		parts[0] = "Canary of " + strconv.Itoa(*size)
+		parts[0] = "Canary of " + words.Count(int64(*size), "device")
 	}
 	for _, w := range p.Waves {
 		parts = append(parts, describeWave(w))
@@ -215,29 +231,34 @@ func describeWaves(p *campaign.Plan) string {
 	if size := p.Canary.Devices; p.Canary.Gate == campaign.Manual && (size == nil || *size > 0) {
 		text += " A person opens wave 1."
 	}
+	for i, w := range p.Waves {
+		if w.Gate == campaign.Manual && i+1 < len(p.Waves) {
+			text += " A person opens " + waveName(i+2) + "."
+		}
+	}
 	if p.Watch > 0 {
-		text += " A success is watched for " + words.Duration(time.Duration(p.Watch)) + "."
+		text += " A device is watched for " + words.Duration(time.Duration(p.Watch)) + " after its change."
 	}
 	if p.Soak > 0 {
-		text += " A wave soaks for " + words.Duration(time.Duration(p.Soak)) + "."
+		text += " Waves open at least " + words.Duration(time.Duration(p.Soak)) + " apart."
 	}
 	return text
 }
 
 func describeStopRule(p *campaign.Plan) string {
-	return fmt.Sprintf("It pauses at %s plus %s of those judged in a wave.", words.Count(p.Stop.Least, "bad device"), formatPercent(p.Stop.Percent))
+	return fmt.Sprintf("It pauses when a wave has %s, plus %s of those that have a result.", words.Count(p.Stop.Least, "failed or silent device"), formatPercent(p.Stop.Percent))
 }
 
 func describeLimits(p *campaign.Plan) string {
 	l := &p.Limits
-	text := words.Count(l.StartsPerMinute, "start") + " a minute, " + words.Number(l.Running) + " at once"
+	text := "At most " + words.Count(l.StartsPerMinute, "start") + " a minute, " + words.Count(l.Running, "transfer") + " at once"
 	if l.PerCell > 0 {
-		text += ", " + words.Number(l.PerCell) + " in a radio cell"
+		text += ", " + words.Number(l.PerCell) + " in one radio cell"
 	}
 	if l.BytesPerSecond > 0 {
 		text += ", " + words.Bytes(l.BytesPerSecond) + " a second"
 	}
-	return text + ", " + words.Number(l.Unheard) + " unheard."
+	return text + ", and " + words.Count(l.Unheard, "device") + " not yet heard after the change."
 }
 
 func describeWindow(p *campaign.Plan) string {

@@ -79,7 +79,7 @@ type waveRow struct {
 	Bad, Limit    string // of the stop rule; "" while the wave is closed
 	OverLimit     bool
 	State         state
-	Waits         string
+	Paused        bool // the pause is about this wave
 }
 
 // countCell is a figure with a link to the devices that it counts.
@@ -99,7 +99,7 @@ func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
 			continue // it has no canary
 		}
 		row := waveRow{
-			Name: w.Name, Bar: campaignBar(&w.Counts), Cells: countCells(c, &w.Counts, &w.Wave), State: waveState(c, w, clock),
+			Name: w.Name, Bar: campaignBar(&w.Counts), Cells: countCells(c, &w.Counts, &w.Wave), State: waveState(c, w, clock), Paused: isPausedAt(c, w),
 			All: pageLink{words.Count(w.Counts.Total, "device"), campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{Wave: &w.Wave})},
 		}
 		if w.Wave > 0 && w.Wave <= len(c.Waves) {
@@ -108,19 +108,16 @@ func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
 		if w.State != campaign.WaveClosed {
 			row.Bad, row.Limit, row.OverLimit = words.Number(w.Bad), words.Number(w.PausesAt), w.PausesAt > 0 && w.Bad >= w.PausesAt
 		}
-		if c.State == campaign.Running {
-			row.Waits = w.Waits
-		}
 		t.Rows = append(t.Rows, row)
 	}
 	if n := c.Counts.Already; n > 0 {
 		t.Notes = words.Count(n, "device") + " needed no change. "
 	}
 	if n := c.Counts.Watched; n > 0 {
-		t.Notes += words.Count(n, "device") + oneOrMany(n, " is", " are") + " still watched, and can still fail."
+		t.Notes += words.Count(n, "device") + oneOrMany(n, " is", " are") + " being watched after the change, and can still fail."
 	}
 	if t.Judged && counted < c.Counts.Failed+c.Counts.Silent {
-		t.Notes += " The stop rule leaves out devices that were bad before a person let it go on, and counts broken downloads apart."
+		t.Notes += " The stop rule no longer counts devices that failed before somebody let the campaign go on. It counts broken downloads separately."
 	}
 	t.Notes = strings.TrimSpace(t.Notes)
 	return t
@@ -143,11 +140,15 @@ func countCells(c *campaign.Campaign, n *campaign.Counts, wave *int) (cells []co
 	return cells
 }
 
+func isPausedAt(c *campaign.Campaign, w *campaign.WaveProgress) bool {
+	return c.State == campaign.Paused && c.Pause != nil && c.Pause.Wave == w.Wave
+}
+
 // waveState returns the look of the state of a wave.
 func waveState(c *campaign.Campaign, w *campaign.WaveProgress, clock words.Clock) state {
 	over := c.State == campaign.Ended || c.State == campaign.Stopping
 	switch {
-	case c.State == campaign.Paused && c.Pause != nil && c.Pause.Wave == w.Wave:
+	case isPausedAt(c, w):
 		return state{Icon: "s-late", Kind: "late", Word: "Paused " + clock.At(c.Pause.Time)}
 	case w.State == campaign.WaveClosed && over:
 		return state{Icon: "s-never", Kind: "idle", Word: "Never opened"}

@@ -31,9 +31,10 @@ type comparePage struct {
 
 	Devices  []deviceRow // devices that can be chosen as the reference
 	Profiles []compareProfile
-	Known    string // how many settings a profile of this device would have
-	Name     string // the name that the user typed for a new profile
-	Taken    bool   // a profile already has that name
+	Keeping  []pageLink // the devices that keep any profile, by state
+	Known    string     // how many settings a profile of this device would have
+	Name     string     // the name that the user typed for a new profile
+	Taken    bool       // a profile already has that name
 	Saved    bool
 
 	Reading         []pendingRefresh
@@ -134,6 +135,7 @@ func (p *comparePage) listReferences(v *visit) error {
 	if err != nil {
 		return err
 	}
+	p.Keeping = v.countKeepingDevices()
 	typed := strings.TrimPrefix(p.With, compare.ProfilePrefix)
 	for _, f := range profiles {
 		if strings.Contains(strings.ToLower(f.Name), strings.ToLower(typed)) {

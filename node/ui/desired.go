@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"time"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/codec/compare"
 	"dormouse/codec/platform"
+	filter "dormouse/codec/words"
 	"dormouse/internal/desired"
 	"dormouse/node/ui/words"
 )
@@ -39,7 +40,7 @@ type desiredView struct {
 	Headline         string
 	Says             phrase
 	Rows             []desiredRow // those that need attention come first
-	Drifted          int
+	Drifted          int64
 	CanKeep          bool
 }
 
@@ -84,20 +85,20 @@ func (v *visit) loadDesiredState(device string) (*desiredView, error) {
 func (d *desiredView) headline() string {
 	switch d.State {
 	case "givenUp":
-		return fmt.Sprintf("The device does not keep the profile %s", d.Profile)
+		return fmt.Sprintf("The device does not keep the profile “%s”", d.Profile)
 	case "drifted":
-		return fmt.Sprintf("The device has drifted from the profile %s in %s", d.Profile, words.Count(int64(d.Drifted), "value"))
+		return fmt.Sprintf("%s drifted from the profile “%s”", words.Count(d.Drifted, "value")+oneOrMany(d.Drifted, " has", " have"), d.Profile)
 	case "unknown":
-		return fmt.Sprintf("Some values of the profile %s are not known", d.Profile)
+		return fmt.Sprintf("Some values of the profile “%s” are not known", d.Profile)
 	}
-	return fmt.Sprintf("The device keeps the profile %s", d.Profile)
+	return fmt.Sprintf("The device keeps the profile “%s”", d.Profile)
 }
 
 // outlook says what the server does next.
 func (d *desiredView) outlook(c words.Clock) phrase {
 	strikes := ""
 	if d.Strikes > 0 {
-		strikes = fmt.Sprintf("It has %d of %d strikes. ", d.Strikes, desired.MaxStrikes)
+		strikes = fmt.Sprintf("It has undone or refused %s; after %d the repairs end. ", words.Count(int64(d.Strikes), "write"), desired.MaxStrikes)
 	}
 	switch {
 	case d.State == "givenUp":
@@ -106,14 +107,29 @@ func (d *desiredView) outlook(c words.Clock) phrase {
 		return phrase{Before: "Drift is shown, and never repaired."}
 	case d.Operation != "":
 		return phrase{Before: strikes + "A repair is under way."}
-	case d.NextRepair.After(time.Now()):
+	case d.NextRepair.After(c.Now):
 		return phrase{Before: strikes + "The next repair is due ", At: c.Moment(d.NextRepair), After: "."}
 	case !d.NextRepair.IsZero():
-		return phrase{Before: strikes + "It is written to as soon as it listens."}
+		return phrase{Before: strikes + "It is repaired as soon as it listens."}
 	case d.State == "drifted":
-		return phrase{Before: strikes + "A repair creates no instance: create it by hand."}
+		return phrase{Before: strikes + "The device lacks an instance, and a repair creates none. Create it by hand."}
 	}
 	return phrase{Before: strikes + "A value that drifts is repaired."}
+}
+
+// countKeepingDevices returns a link for each state that devices with a profile are in. The search
+// knows no profile's name, so they are those of all profiles. A page can do without them.
+func (v *visit) countKeepingDevices() (links []pageLink) {
+	v, cancel := withTimeout(v, sidebarTimeout)
+	defer cancel()
+	keeping, _ := filter.Parse("desired:*")
+	census, _ := v.countDevices(keeping)
+	for _, name := range filter.DesiredStates {
+		if n := census.By["desired"][name]; n > 0 {
+			links = append(links, pageLink{words.Number(n) + " " + strings.ToLower(desiredStates[name].Word), devicesAddress("", "desired:"+name, "")})
+		}
+	}
+	return links
 }
 
 // desiredPage shows the profile that a device keeps, value by value.
