@@ -22,7 +22,8 @@ const (
 <MultipleInstances>Multiple</MultipleInstances><Mandatory>Optional</Mandatory><Resources>
 <Item ID="5700"><Name>Sensor Value</Name><Operations>R</Operations><MultipleInstances>Single</MultipleInstances>
 <Mandatory>Mandatory</Mandatory><Type>Float</Type></Item></Resources></Object></LWM2M>`
-	temperatureMapping = `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}}`
+	temperatureResource = deviceTypes + "/3303/resources/5700"
+	temperatureMapping  = `"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}`
 )
 
 // MapTemperature has the server store each value of /3303/*/5700 as a measurement.
@@ -32,8 +33,14 @@ func MapTemperature(ctx context.Context, base string) error {
 		return ErrNoDeviceTypes
 	}
 	if err == nil {
-		_, err = Call(ctx, http.MethodPut, base+deviceTypes+"/3303/resources/5700", []byte(temperatureMapping))
+		_, err = Call(ctx, http.MethodPut, base+temperatureResource, []byte("{"+temperatureMapping+"}"))
 	}
+	return err
+}
+
+// ObserveTemperature has the server observe the mapped temperature of each device, from its next check-in on.
+func ObserveTemperature(ctx context.Context, base string) error {
+	_, err := Call(ctx, http.MethodPut, base+temperatureResource, []byte(`{"autoObserve":true,`+temperatureMapping+"}"))
 	return err
 }
 
@@ -49,9 +56,9 @@ func ExpectTemperatures(ctx context.Context, base string) error {
 // countPatience is how long a server may take to count millions of measurements.
 const countPatience = 10 * time.Minute
 
-// CountTemperatures counts such measurements from a time on.
-func CountTemperatures(ctx context.Context, base string, from time.Time) (int, error) {
-	url := base + platform.MeasurementsPath + "?pageSize=1&withTotalElements=true&type=c8y_Temperature&dateFrom=" + from.UTC().Format("2006-01-02T15:04:05.000Z")
+// CountTemperatures counts such measurements.
+func CountTemperatures(ctx context.Context, base string) (int, error) {
+	url := base + platform.MeasurementsPath + "?pageSize=1&withTotalElements=true&type=c8y_Temperature&dateFrom=1970-01-01"
 	body, err := callWithin(ctx, countPatience, http.MethodGet, url, "application/json", nil)
 	if err != nil {
 		return 0, err

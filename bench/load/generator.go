@@ -103,6 +103,9 @@ func (l *loop) through(ctx context.Context, list *work) (Result, error) {
 	}); err != nil {
 		return Result{}, err
 	}
+	if err := l.flush(); err != nil { // what the devices answered last
+		return Result{}, err
+	}
 	return m.result(time.Now(), l.exchanges.kind, l.tally)
 }
 

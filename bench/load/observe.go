@@ -34,6 +34,16 @@ func (g *Generator) Observe(ctx context.Context, base string, n int) error {
 	return err
 }
 
+// Answer has the devices answer for a time, and ask nothing: for a server that begins
+// observations by itself.
+func (g *Generator) Answer(ctx context.Context, d time.Duration) error {
+	l := g.newLoop(Notify, 1)
+	l.work = once(0, 0)
+	end := l.began.Add(d)
+	err := l.run(ctx, func(now time.Time) (time.Time, bool) { return end, !now.Before(end) })
+	return errors.Join(err, l.flush())
+}
+
 // answerObserves has the devices answer until the first n are observed, an
 // order fails, or nothing more comes. waiting says that orders was not read.
 func (g *Generator) answerObserves(ctx context.Context, n int, orders <-chan error) (waiting bool, err error) {

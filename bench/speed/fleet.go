@@ -16,21 +16,23 @@ import (
 // pre-shared key and a Connection ID. Each keeps to one node.
 type fleet struct {
 	subject
-	role string // names its profiles
+	role string
 	size int
 
 	lastMessage time.Time
-	rowBegan    time.Time
-	values      int     // that the nodes have acknowledged in this row
+	values      int     // that the devices have reported
 	handshakes  float64 // that the nodes had made before this row
 }
 
 const (
-	joinBatch     = 5000 // devices that make their handshakes, and then register
-	joinInFlight  = 128
-	settleTime    = time.Second // after a burst, for what the nodes still write
-	askEvery      = time.Second // whether all sleep; each question costs the nodes about 1 ms
-	sleepPatience = 2 * time.Minute
+	joinBatch    = 5000 // devices that make their handshakes, and then register
+	joinInFlight = 128
+	settleTime   = time.Second     // after a burst, for what the nodes still write
+	askEvery     = time.Second     // whether all sleep; each question costs the nodes about 1 ms
+	patience     = 2 * time.Minute // until all are observed, or asleep
+
+	// Between two counts of the observations, the devices answer for so long.
+	firstAnswers, longestAnswers = 50 * time.Millisecond, 5 * time.Second
 
 	awakeMetric      = "dormouse_awake_endpoints"
 	handshakesMetric = "dormouse_dtls_handshakes_total"
@@ -47,7 +49,7 @@ func (f *fleet) blame(err error) error {
 }
 
 // prepare brings the fleet to the start of a row: registered, observed if need be, and asleep.
-func (f *fleet) prepare(ctx context.Context, g Goal) (err error) {
+func (f *fleet) prepare(ctx context.Context, g Goal) error {
 	if f.nodes == nil {
 		if err := f.join(ctx, g.Nodes); err != nil {
 			return err
@@ -61,8 +63,8 @@ func (f *fleet) prepare(ctx context.Context, g Goal) (err error) {
 	if err := f.awaitSleep(ctx); err != nil {
 		return err
 	}
-	f.rowBegan, f.values = time.Now(), 0
-	f.handshakes, err = f.nodes.Counter(ctx, handshakesMetric)
+	counted, err := f.nodes.Counter(ctx, handshakesMetric)
+	f.handshakes = max(counted, float64(f.size)) // a node may count the last ones a moment later
 	return err
 }
 
@@ -97,11 +99,27 @@ func (f *fleet) join(ctx context.Context, count int) (err error) {
 
 // observe has the nodes observe the temperature of each device.
 func (f *fleet) observe(ctx context.Context) error {
-	defer func() { f.lastMessage = time.Now() }()
-	if _, err := f.devices.Once(ctx, load.Update, 0, f.size, setupInFlight); err != nil { // wakes them
+	if err := api.ObserveTemperature(ctx, f.base()); err != nil {
 		return err
 	}
-	return f.devices.Observe(ctx, f.base(), f.size)
+	if _, err := f.devices.Once(ctx, load.Update, 0, f.size, setupInFlight); err != nil {
+		return err
+	}
+	f.values += f.size // an observation begins with a value
+	began := time.Now()
+	for wait := firstAnswers; ; wait = min(2*wait, longestAnswers) {
+		if err := f.devices.Answer(ctx, wait); err != nil {
+			return err
+		}
+		f.lastMessage = time.Now()
+		stored, err := api.CountTemperatures(ctx, f.base())
+		if err != nil || stored >= f.values {
+			return err
+		}
+		if time.Since(began) > patience {
+			return fmt.Errorf("%d devices are not observed after %v", f.values-stored, patience)
+		}
+	}
 }
 
 // burst is one message of each device. Its result lacks the CPU time of falling asleep.
@@ -153,8 +171,8 @@ func (f *fleet) awaitSleep(ctx context.Context) error {
 		if err != nil || awake == 0 {
 			return err
 		}
-		if time.Since(f.lastMessage) > sleepPatience {
-			return fmt.Errorf("%.0f endpoints are still in memory after %v of silence", awake, sleepPatience)
+		if time.Since(f.lastMessage) > patience {
+			return fmt.Errorf("%.0f endpoints are still in memory after %v of silence", awake, patience)
 		}
 		if err := pause(ctx, askEvery); err != nil {
 			return err
@@ -162,18 +180,18 @@ func (f *fleet) awaitSleep(ctx context.Context) error {
 	}
 }
 
-// checkWork fails unless each value of the row is a measurement, and no session is new.
+// checkWork fails unless each value is a measurement, and no session is new.
 func (f *fleet) checkWork(ctx context.Context) error {
 	handshakes, err := f.nodes.Counter(ctx, handshakesMetric)
 	if err != nil {
 		return err
 	}
-	if handshakes != f.handshakes {
+	if handshakes > f.handshakes {
 		return fmt.Errorf("the nodes made %.0f new handshakes", handshakes-f.handshakes)
 	}
-	stored, err := api.CountTemperatures(ctx, f.base(), f.rowBegan)
+	stored, err := api.CountTemperatures(ctx, f.base())
 	if err == nil && stored != f.values {
-		return fmt.Errorf("the nodes acknowledged %d values, and stored %d measurements", f.values, stored)
+		return fmt.Errorf("the devices reported %d values, and the nodes stored %d measurements", f.values, stored)
 	}
 	return err
 }

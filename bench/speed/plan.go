@@ -4,8 +4,7 @@
 // The first rows are of sleepers: DTLS devices whose endpoints have left the node's memory.
 // One fleet serves all their rows and rounds, unless Options.Fresh is set:
 //
-//	round 1   program ─ other ─ echo ─ all sleep again
-//	round 2   other ─ program ─ echo ─ all sleep again
+//	each round   other ─ program ─ echo ─ all sleep again
 //
 // The other rows are of plain devices that stay awake. Each round has new data:
 //

@@ -11,6 +11,9 @@ import (
 	"dormouse/bench/load"
 )
 
+// The roles of fleets.
+const programRole, againstRole = "program", "against"
+
 // measureSleepers measures rows of sleepers on the same number of nodes.
 func (o *Options) measureSleepers(ctx context.Context, rows Table) error {
 	if !o.Fresh {
@@ -28,9 +31,9 @@ func (o *Options) measureSleepers(ctx context.Context, rows Table) error {
 
 // measureFleets gives each program one fleet, and adds so many rounds to each row.
 func (o *Options) measureFleets(ctx context.Context, rows Table, rounds int) (err error) {
-	fleets := []*fleet{{subject: subject{options: o, command: o.Program}, role: "program", size: o.Sleepers}}
+	fleets := []*fleet{{subject: subject{options: o, command: o.Program}, role: programRole, size: o.Sleepers}}
 	if len(o.Against) > 0 {
-		fleets = append(fleets, &fleet{subject: subject{options: o, command: o.Against}, role: "against", size: cmp.Or(o.AgainstSleepers, o.Sleepers)})
+		fleets = append(fleets, &fleet{subject: subject{options: o, command: o.Against}, role: againstRole, size: cmp.Or(o.AgainstSleepers, o.Sleepers)})
 	}
 	defer func() { err = errors.Join(err, together(fleets, (*fleet).close)) }()
 	for i := range rows {
@@ -62,6 +65,7 @@ func (o *Options) measureRow(ctx context.Context, fleets []*fleet, row *Row, rou
 
 // sleepersRound wakes one fleet after the other. A fleet takes seconds to fall asleep again,
 // in which its nodes do next to nothing, so the other fleet and the echo use that time.
+// The program comes second, so that what is left of the first burst cannot favour it.
 func (o *Options) sleepersRound(ctx context.Context, fleets []*fleet, g Goal, number int) (r Round, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -73,13 +77,8 @@ func (o *Options) sleepersRound(ctx context.Context, fleets []*fleet, g Goal, nu
 			}
 		})
 	}
-	results := []**load.Result{&r.Program, &r.Against}[:len(fleets)]
-	if number%2 == 1 {
-		fleets = slices.Clone(fleets)
-		slices.Reverse(fleets)
-		slices.Reverse(results)
-	}
-	for i, f := range fleets {
+	results := map[string]**load.Result{programRole: &r.Program, againstRole: &r.Against}
+	for _, f := range slices.Backward(fleets) {
 		if err = f.awaitSilence(ctx); err != nil {
 			break
 		}
@@ -89,7 +88,7 @@ func (o *Options) sleepersRound(ctx context.Context, fleets []*fleet, g Goal, nu
 			err = f.blame(err)
 			break
 		}
-		start(func() (err error) { *results[i], err = f.finish(ctx, b); return f.blame(err) })
+		start(func() (err error) { *results[f.role], err = f.finish(ctx, b); return f.blame(err) })
 		if err = pause(ctx, min(o.Sleep, settleTime)); err != nil {
 			break
 		}

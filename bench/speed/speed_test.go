@@ -2,7 +2,9 @@ package speed
 
 import (
 	"context"
+	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,12 +14,29 @@ import (
 	"dormouse/bench/server/servertest"
 )
 
+func goal(t *testing.T, name string) Goal {
+	i := slices.IndexFunc(Goals, func(g Goal) bool { return g.Name == name })
+	if i < 0 {
+		t.Fatalf("no goal %q", name)
+	}
+	return Goals[i]
+}
+
+// fullLoadEcho takes 5 ns, and refuses to run at a rate.
+func fullLoadEcho(_ context.Context, o echo.Options) (echo.Report, error) {
+	if o.Rate != 0 {
+		return echo.Report{}, errors.New("an echo at a rate")
+	}
+	return echo.Report{CPUPerExchange: 5}, nil
+}
+
 func TestRunWithRealNodes(t *testing.T) {
+	t.Parallel()
 	program := []string{servertest.Build(t)}
 	table, err := Run(t.Context(), Options{
-		Program: program, Against: program, Dir: t.TempDir(), Goals: []Goal{Goals[6], Goals[10]},
+		Program: program, Against: program, Dir: t.TempDir(), Goals: []Goal{goal(t, "Register"), goal(t, "notification, stored, 10000/s")},
 		Rounds: 1, Devices: 50, Hot: 10, Duration: 200 * time.Millisecond, Progress: io.Discard,
-		Echo: func(context.Context, echo.Options) (echo.Report, error) { return echo.Report{CPUPerExchange: 5}, nil },
+		Echo: fullLoadEcho,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -28,20 +47,84 @@ func TestRunWithRealNodes(t *testing.T) {
 	}
 }
 
-func TestMediansAndVerdicts(t *testing.T) {
-	took := func(cpu time.Duration) *load.Result { return &load.Result{ServerCPU: cpu * time.Microsecond} }
-	rounds := []Round{{4000, took(8), took(12)}, {20_000, took(42), took(60)}, {5000, took(40), nil}}
-	var text strings.Builder
-	if err := (Table{{Goals[0], rounds}, {Goals[1], rounds}, {Goals[2], nil}}).WriteText(&text); err != nil {
+// The endpoints stay in memory here: each sleep would take 10 s.
+func TestSleepersWithRealNodes(t *testing.T) {
+	t.Parallel()
+	program := []string{servertest.Build(t)}
+	table, err := Run(t.Context(), Options{
+		Program: program, Against: program, Dir: t.TempDir(), Goals: Goals[:3],
+		Rounds: 2, Sleepers: 50, AgainstSleepers: 20, Duration: time.Second, Progress: io.Discard, Echo: fullLoadEcho,
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
-	lines := strings.Split(text.String(), "\n")[1:]
-	for i, want := range []string{
-		"Register 5.0 40.0 2.10 0.0 35 µs: MISSED 36.0 3.00 0.0",
-		"Update, 256 in flight 5.0 40.0 2.10 0.0 2.2 ×: met 36.0 3.00 0.0",
-		"Update, 12000/s - - - - not measured - - -",
+	for i, code := range []string{"2.04", "2.04", "ACK"} {
+		row := table[i]
+		if len(row.Rounds) != 2 || row.Quotient != mostGrowth {
+			t.Fatalf("%+v", row)
+		}
+		for _, r := range row.Rounds {
+			if r.Program.Kind != row.Kind.String() || r.Program.Codes[code] != 50 || r.Against.Codes[code] != 20 || r.Program.Sessions == nil || r.Program.ServerCPU <= 0 {
+				t.Errorf("%s: %v against %v", row.Name, r.Program, r.Against)
+			}
+		}
+	}
+}
+
+func TestWorkThatWasNotDoneFails(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	f := &fleet{subject: subject{options: &Options{Dir: t.TempDir()}, command: []string{servertest.Build(t)}}, size: 5}
+	t.Cleanup(func() { _ = f.close() })
+	if err := f.prepare(ctx, Goals[0]); err != nil {
+		t.Fatal(err)
+	}
+	expect := func(err error, want string) {
+		t.Helper()
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	f.values++
+	expect(f.checkWork(ctx), "reported 1 values, and the nodes stored 0")
+	f.handshakes = -1
+	expect(f.checkWork(ctx), "new handshakes")
+}
+
+func TestMediansAndVerdicts(t *testing.T) {
+	// rounds takes µs; the echo's median is 5.04.
+	rounds := func(program, against []float64) (list []Round) {
+		took := func(cpu []float64, i int) *load.Result {
+			if i >= len(cpu) {
+				return nil
+			}
+			return &load.Result{ServerCPU: time.Duration(cpu[i] * 1000)}
+		}
+		for i := range program {
+			list = append(list, Round{[]time.Duration{5040, 20_000, 4000}[i], took(program, i), took(against, i)})
+		}
+		return list
+	}
+	type cpu = []float64
+	for _, tt := range []struct {
+		name             string
+		program, against cpu
+		want             string
+	}{
+		{"Send from sleep, stored", cpu{8, 52, 50}, cpu{100, 90, 110}, "5.0 50.0 10.00 0.0 100.0 20.00 0.0 0.50 quotient 0.5: met"},
+		{"Send from sleep, stored", cpu{51}, cpu{100}, "5.0 51.0 10.20 0.0 100.0 20.00 0.0 0.51 quotient 0.5: MISSED"},
+		{"Send from sleep, stored", cpu{51}, nil, "5.0 51.0 10.20 0.0 - - - - -"},
+		{"Register", cpu{41, 42, 43}, cpu{38, 40, 42}, "5.0 42.0 8.40 0.0 40.0 8.00 0.0 1.05 no worse (1.05): met; 35 µs: MISSED"},
+		{"Update, 256 in flight", cpu{11, 11, 11}, cpu{9.5, 10, 10.5}, "5.0 11.0 2.20 0.0 10.0 2.00 0.0 1.10 no worse (1.05): MISSED; 2.2 × echo: met"},
+		{"Update, 2000/s", cpu{30}, cpu{60}, "5.0 30.0 6.00 0.0 60.0 12.00 0.0 0.50 no worse: too few rounds"},
+		{"Update, 2000/s", nil, nil, "- - - - - - - - not measured"},
 	} {
-		if got := strings.Join(strings.Fields(lines[i]), " "); got != want {
+		var text strings.Builder
+		if err := (Table{{goal(t, tt.name), rounds(tt.program, tt.against)}}).WriteText(&text); err != nil {
+			t.Fatal(err)
+		}
+		line := strings.Split(text.String(), "\n")[1]
+		if got, want := strings.Join(strings.Fields(line), " "), tt.name+" "+tt.want; got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
