@@ -112,14 +112,37 @@ race:
 	fi
 
 ## bench: the goals of CPU per exchange, in turns with the last release or the commit AGAINST,
-## which is built from the history of git (7 minutes). With ARGS it is `make report`
+## which is built from the history of git (18 minutes). ONLY="Send|Update from" chooses rows, ROUNDS=n and
+## SLEEPERS=n set the size, PROFILES=folder saves the nodes' CPU profiles. With ARGS it is `make report`
+SPEED = bin/dormouse-bench speed --spawn bin/dormouse --duration 2s \
+	$(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(PROFILES),--profiles "$(PROFILES)")
 ifeq ($(ARGS),)
 bench: build
 	against=$$(GO="$(GO)" .ci/build-release $(AGAINST)) && \
-		bin/dormouse-bench speed --spawn bin/dormouse --against "$$against/dormouse" --json bin/speed.json
+		$(SPEED) --against "$$against/dormouse" --only "$(ONLY)" $(if $(SLEEPERS),--sleepers $(SLEEPERS)) --json bin/speed.json
 else
 bench: report
 endif
+
+## bench-million: a Send from sleep with a million devices, or SLEEPERS, in turns with 60 000 (20 minutes)
+.PHONY: bench-million
+bench-million: build
+	$(SPEED) --only Send --sleepers $(or $(SLEEPERS),1000000) --against bin/dormouse --against-sleepers 60000 --json bin/speed-million.json
+
+## bench-sends: 10 000 Sends a second from a million sleepers, or SLEEPERS, for 30 minutes (45 minutes)
+.PHONY: bench-sends
+bench-sends:
+	$(MAKE) scenario SCENARIO=sends ARGS="$(if $(SLEEPERS),--devices $(SLEEPERS)) $(ARGS)"
+
+## bench-five-million: memory, disk and the first answer after kill -9 with five times a million sleepers,
+## or SLEEPERS, against those with a million (an hour)
+.PHONY: bench-five-million
+AT_REST = bin/dormouse-bench run bench/scenario/examples/sleepers.yaml --spawn bin/dormouse
+bench-five-million: build
+	$(AT_REST) --devices $(or $(SLEEPERS),1000000) --json bin/sleepers-1x.json
+	$(AT_REST) --devices $$((5 * $(or $(SLEEPERS),1000000))) --json bin/sleepers-5x.json
+	bin/dormouse-bench compare bin/sleepers-1x.json bin/sleepers-5x.json --growth asleep.server.memory=5.5 \
+		--growth asleep.server.disk=5.5 --growth crash.sleepers.update.first-answer=5.5
 
 ## report: more kinds of exchanges, of this build alone; large fleets by ARGS="--million --long"
 .PHONY: report

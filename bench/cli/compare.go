@@ -22,7 +22,8 @@ that of the first. One file alone is shown as it is.
   dormouse-bench compare before.json after.json --html both.html --tolerance 20%
 
 Exit status 3: with --tolerance, the rate, the p99 or the share of failures of an
-action is worse than in the first file by more than that.`,
+action is worse than in the first file by more than that. Or a figure has grown by
+more than --growth allows.`,
 	define: defineCompare,
 }
 
@@ -33,17 +34,37 @@ func defineCompare(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		tolerance, err = scenario.Share.Parse(s)
 		return err
 	})
+	var growths []results.Growth
+	flags.Func("growth", "fail if a figure is above a multiple of the first run's: `PHASE.FIGURE=FACTOR`, like asleep.server.memory=5.5; may be repeated", func(s string) error {
+		g, err := results.ParseGrowth(s)
+		growths = append(growths, g)
+		return err
+	})
 	return func(_ context.Context, stdout io.Writer) error {
 		reports, err := readReports(flags.Args())
+		if len(growths) > 0 && len(reports) == 1 {
+			err = errors.New("--growth needs two files or more")
+		}
 		if err = errors.Join(err, checkOutputs(flags.Args(), *html)); err != nil {
 			return statusError{statusUsage, err}
 		}
-		if err := errors.Join(writeHTML(*html, reports...), results.WriteText(stdout, reports...)); err != nil || tolerance < 0 {
+		if err := errors.Join(writeHTML(*html, reports...), results.WriteText(stdout, reports...)); err != nil {
 			return err
 		}
 		var worse []string
 		for _, r := range reports[1:] {
-			worse = append(worse, results.Regressions(reports[0], r, tolerance)...)
+			if tolerance >= 0 {
+				worse = append(worse, results.Regressions(reports[0], r, tolerance)...)
+			}
+			for _, g := range growths {
+				v := g.Judge(reports[0], r)
+				line := fmt.Sprintf("%s: %s: %s in %s", v.Phase, v.Threshold, v.Got, r.Label)
+				if v.Met {
+					fmt.Fprintln(stdout, "met:", line)
+				} else {
+					worse = append(worse, line)
+				}
+			}
 		}
 		if len(worse) > 0 {
 			return statusError{statusMissed, errors.New("worse than the baseline:\n  " + strings.Join(worse, "\n  "))}

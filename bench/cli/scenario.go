@@ -49,6 +49,7 @@ type runFlags struct {
 	dtls                     dtlsFlags
 	certificates             certificateFlags
 	spawn, label, json, html string
+	devices                  int
 	check, keys, quiet       bool
 }
 
@@ -61,6 +62,7 @@ func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.IntVar(&o.Meter.PID, "pid", 0, "the server's process on this machine, to measure its CPU and memory")
 	flags.StringVar(&o.Meter.Data, "data", "", "the server's data `directory`, to measure its size (default with --spawn: a temporary one)")
 	flags.BoolVar(&o.OwnPorts, "own-ports", false, "a socket for each device on loopback too, as a server in a container needs it")
+	flags.Func("devices", "the first group has this `number` of devices, whatever the file says", f.setDevices)
 	flags.StringVar(&o.Prefix, "prefix", "bench-", "of endpoint names, before group and number")
 	f.dtls.defineKeys(flags)
 	f.certificates.define(flags)
@@ -105,6 +107,14 @@ func (f *runFlags) addServers(list string) error {
 	return nil
 }
 
+func (f *runFlags) setDevices(text string) error {
+	n, err := scenario.Count.Parse(text)
+	if f.devices = int(n); err == nil && (n < 1 || n > scenario.MaxFleet || n != float64(f.devices)) {
+		return fmt.Errorf("want a whole number from 1 to %d", scenario.MaxFleet)
+	}
+	return err
+}
+
 // read checks the command line and reads the scenario.
 func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
 	o := &f.options
@@ -123,19 +133,19 @@ func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
 	if o.Certificates, _, err = f.certificates.read(); err != nil {
 		return nil, err
 	}
-	if s, err = readFile(files[0], readScenario); err != nil {
+	if s, err = readFile(files[0], f.readScenario); err != nil {
 		return nil, err
 	}
 	s.Name = cmp.Or(s.Name, baseName(files[0]))
 	return s, checkOutputs(files, f.json, f.html)
 }
 
-func readScenario(r io.Reader) (*scenario.Scenario, error) {
+func (f *runFlags) readScenario(r io.Reader) (*scenario.Scenario, error) {
 	text, err := io.ReadAll(io.LimitReader(r, scenario.MaxFileSize+1))
 	if err != nil {
 		return nil, err
 	}
-	return scenario.Parse(text)
+	return scenario.ParseResized(text, f.devices)
 }
 
 func (f *runFlags) printKeys(stdout io.Writer, s *scenario.Scenario) error {

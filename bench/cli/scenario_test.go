@@ -17,6 +17,7 @@ func TestScenarioCommands(t *testing.T) {
 		"missed.yaml": plain + "expect: [ok = 6]}",
 		"broken.yaml": plain + "expect: [fast]}",
 		"crash.yaml":  plain + "}\n- {name: crash, kill-server: yes, load: [{group: a, do: update, once: yes}], expect: [ok = 5]}",
+		"stored.yaml": "map-temperature: yes\n" + plain + "}\n- {name: send, load: [{group: a, do: send, once: yes}]}",
 		"nat.yaml": `
 groups:
   - {name: cid, devices: 5, security: dtls-cid, nat-timeout: 1ms}
@@ -43,6 +44,9 @@ phases:
 		{"run --own-ports nat.yaml" + spawn, 0, "met: 10"},
 		{"run crash.yaml" + spawn, 0, "met: 5"},
 		{"run missed.yaml --json b.json" + spawn, 3, "MISSED: 5"},
+		{"run stored.yaml" + spawn, 1, "the server has no device types"},
+		{"run stored.yaml --devices 7 --check", 0, "group a: 7 devices"},
+		{"run stored.yaml --devices 0 --check", 2, "want a whole number"},
 		{"run nat.yaml --check", 0, "group cid: 5 devices"},
 		{"run nat.yaml --keys --psk-key 00ff", 0, "bench-classic-2,bench-classic-2,00ff\n"},
 		{"run broken.yaml" + spawn, 2, "broken.yaml: line 3: expect:"},
@@ -52,6 +56,9 @@ phases:
 		{"run nat.yaml --html nowhere/a.html" + spawn, 2, "no such file"},
 		{"compare a.json a.json --tolerance 1%", 0, "×1.00"},
 		{"compare a.json b.json --tolerance 1%", 3, "cid.update.rate is 0/s in b"},
+		{"compare a.json b.json --growth join.ok=0.5", 0, "met: join: ok <= 0.5x a: 5 (a: 10) in b"},
+		{"compare b.json a.json --growth join.ok=1.5", 3, "join: ok <= 1.5x b: 10 (b: 5) in a"},
+		{"compare a.json --growth join.ok=1", 2, "needs two files"},
 		{"compare a.html", 2, "a.html: not a report"},
 	} {
 		var out strings.Builder

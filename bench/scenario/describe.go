@@ -10,6 +10,9 @@ import (
 // String says what the scenario will do, with the defaults filled in.
 func (s *Scenario) String() string {
 	var b strings.Builder
+	if s.MapTemperature {
+		b.WriteString("temperatures are stored as measurements\n")
+	}
 	for _, g := range s.Groups {
 		fmt.Fprintf(&b, "group %s: %v\n", g.Name, g)
 	}

@@ -26,7 +26,10 @@ var (
 )
 
 // Parse reads and checks a scenario. An error names the line and the key.
-func Parse(text []byte) (*Scenario, error) {
+func Parse(text []byte) (*Scenario, error) { return ParseResized(text, 0) }
+
+// ParseResized is Parse as if the first group had so many devices; 0 leaves it as it is.
+func ParseResized(text []byte, devices int) (*Scenario, error) {
 	if len(text) > MaxFileSize {
 		return nil, fmt.Errorf("the file is larger than %s", Bytes.Format(MaxFileSize))
 	}
@@ -38,7 +41,8 @@ func Parse(text []byte) (*Scenario, error) {
 	_, err = mapping(root, []field{
 		value("name", &s.Name, anyText),
 		value("description", &s.Description, anyText),
-		list("groups", s.readGroup),
+		value("map-temperature", &s.MapTemperature, boolean),
+		list("groups", func(n *yaml.Node) error { return s.readGroup(n, devices) }),
 		list("phases", s.readPhase),
 	})
 	if err == nil && (len(s.Groups) == 0 || len(s.Phases) == 0) {
@@ -50,11 +54,11 @@ func Parse(text []byte) (*Scenario, error) {
 	return s, nil
 }
 
-func (s *Scenario) readGroup(n *yaml.Node) error {
+func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 	g := &Group{Security: Plain, Suite: dtlsrec.CCM8, Version: lwm2m.V1_1, Lifetime: 24 * time.Hour}
 	given, err := mapping(n, append([]field{
 		value("name", &g.Name, identifier),
-		value("devices", &g.Devices, whole(Count, 1, MaxDevices)),
+		value("devices", &g.Devices, whole(Count, 1, MaxFleet)),
 		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID, X509, X509CID)),
 		value("suite", &g.Suite, choice(secure.SuiteNames)),
 		value("version", &g.Version, choice(versions)),
@@ -64,6 +68,9 @@ func (s *Scenario) readGroup(n *yaml.Node) error {
 		value("loss", &g.Loss, Share.between(0, 0.9)),
 		value("notifications", &g.NonConfirm, choice(map[string]bool{"con": false, "non": true})),
 	}, g.Traits.fields()...))
+	if len(s.Groups) == 0 && firstSize > 0 {
+		g.Devices = firstSize
+	}
 	switch _, unknown := s.group(g.Name); {
 	case err != nil:
 		return err
@@ -71,8 +78,8 @@ func (s *Scenario) readGroup(n *yaml.Node) error {
 		return errors.New("a group needs name and devices")
 	case unknown == nil:
 		return fmt.Errorf("two groups have the name %q", g.Name)
-	case s.Devices()+g.Devices > MaxDevices:
-		return fmt.Errorf("the groups have more than %d devices together", MaxDevices)
+	case s.Devices()+g.Devices > MaxFleet:
+		return fmt.Errorf("the groups have more than %d devices together", MaxFleet)
 	case given["suite"] && g.Security == Plain:
 		return errors.New("suite needs security: dtls, dtls-cid, x509 or x509-cid")
 	case g.Suite == dtlsrec.CBCSHA256 && g.Security.UsesCID():
@@ -149,7 +156,7 @@ func (s *Scenario) readLoad(p *Phase, n *yaml.Node) error {
 		value("ramp-to", &l.EndRate, PerSecond.between(0, maxRate)),
 		value("every", &round, period),
 		value("within", &round, period),
-		value("in-flight", &l.InFlight, whole(Count, 1, MaxDevices)),
+		value("in-flight", &l.InFlight, whole(Count, 1, MaxFleet)),
 		value("once", &l.Once, boolean),
 		value("arrivals", &l.Random, choice(map[string]bool{"even": false, "random": true})),
 		value("burst", &l.Burst, period),

@@ -17,16 +17,22 @@ import (
 // Limits of a scenario.
 const (
 	MaxFileSize = 1 << 20
-	MaxDevices  = 4_000_000 // so that each has four addresses in 127.0.0.0/8
+	MaxFleet    = 8_000_000 // devices, so that each has two addresses in 127.0.0.0/8
 	maxItems    = 64        // of each list
 	maxRate     = 1_000_000 // per second
 	maxDuration = 24 * time.Hour
 	maxImage    = 64 << 20
 )
 
+// MaxDevices is a fleet in which each device has four addresses.
+//
+// Deprecated: MaxFleet is the limit of a scenario.
+const MaxDevices = 4_000_000
+
 // Scenario is one load test.
 type Scenario struct {
 	Name, Description string
+	MapTemperature    bool // the server stores each temperature as a measurement
 	Groups            []*Group
 	Phases            []*Phase
 }

@@ -23,6 +23,8 @@ func TestParse(t *testing.T) {
 	for _, tt := range []struct{ old, new, want string }{
 		{"", "\ufeff---\n", "a.register: each device once, 100 in flight"},
 		{"100", "100 000", "100 000 devices"},
+		{"100", "5_000_000", "5 000 000 devices"},
+		{"", "map-temperature: true\n", "temperatures are stored as measurements"},
 		{"100", "010", ": 10 devices"},
 		{"100", "1, security: x509-cid, suite: gcm", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, Connection ID"},
 		{"100", "1, version: 1.0, security: DTLS-CID, loss: 0.5 %", "LwM2M 1.0, lifetime 24h0m0s, TLS_PSK_WITH_AES_128_CCM_8, Connection ID, 0.5 % loss"},
@@ -48,7 +50,7 @@ func TestParse(t *testing.T) {
 		{"100", "100.000", `line 2: devices: "100.000" is ambiguous`},
 		{"100", "'100,000'", "is not a number like"},
 		{"100", "1.5", "not a whole number"},
-		{"100", "5000000", "not between 1 and 4 000 000"},
+		{"100", "9000000", "not between 1 and 8 000 000"},
 		{"100", "1, loss: 0.1", "is not a share like 0.5%"},
 		{"100", "1, devices: 2", "already defined"},
 		{"100", "1, security: x509-cid, suite: cbc", "without Connection ID"},
@@ -84,6 +86,17 @@ func TestParse(t *testing.T) {
 	}
 }
 
+func TestParseResized(t *testing.T) {
+	text := []byte(strings.Replace(sample, "rate: 5/s", "every: 10s", 1))
+	s, err := ParseResized(text, 30)
+	if err != nil || s.Devices() != 30 || s.Phases[0].Loads[0].InFlight != 30 || s.Phases[1].Loads[0].Rate != 3 {
+		t.Errorf("the paces do not follow the size: %v, %v", s, err)
+	}
+	if _, err := ParseResized(text, MaxFleet+1); err == nil {
+		t.Error("too large a fleet is accepted")
+	}
+}
+
 func TestExamplesAndManual(t *testing.T) {
 	files, _ := filepath.Glob("examples/*.yaml")
 	for _, name := range append(files, "../../docs/load-tests.md") {
@@ -104,7 +117,7 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte(sample))
 	f.Add([]byte(strings.Replace(sample, "duration: 10s", "campaign: {start: {waves: [{percent: 5}]}, do: next}", 1)))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if s, err := Parse(text); err == nil && (s.Devices() < 1 || s.Devices() > MaxDevices || s.String() == "") {
+		if s, err := Parse(text); err == nil && (s.Devices() < 1 || s.Devices() > MaxFleet || s.String() == "") {
 			t.Errorf("accepted:\n%v", s)
 		}
 	})

@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -30,7 +29,7 @@ var ActionMetrics = map[string]Unit{
 // PhaseMetrics are the figures of a whole phase.
 var PhaseMetrics = withCampaignCounts(map[string]Unit{
 	"duration": Seconds, "ok": Count, "failed": Count, "handshakes": Count, "rebinds": Count, "requests": Count,
-	"server.cpu": Seconds, "server.memory": Bytes, "server.disk": Bytes, "server.disk-per-device": Bytes,
+	"server.cpu": Seconds, "server.memory": Bytes, "server.memory-peak": Bytes, "server.disk": Bytes, "server.disk-per-device": Bytes,
 	"generator.cpu": Seconds, "generator.memory": Bytes, "generator.lag": Seconds,
 })
 
@@ -39,23 +38,34 @@ var (
 	baselinePattern  = regexp.MustCompile(`^([\d.]+)\s*[x×*]\s*(\S+)$`)
 )
 
-func (s *Scenario) parseThreshold(text string) (t Threshold, err error) {
-	parts := thresholdPattern.FindStringSubmatch(strings.TrimSpace(text))
-	if parts == nil {
-		return t, fmt.Errorf("%q is not a threshold like \"meters.update.p99 < 50ms\" or \"failed = 0\"", text)
-	}
-	t = Threshold{Text: parts[0], Metric: strings.ToLower(parts[1]), Operator: parts[2]}
+// ParseFigure reads a name like "server.memory" or "meters.update.p99" into a threshold without a limit.
+func ParseFigure(name string) (t Threshold, err error) {
+	t.Metric = strings.ToLower(name)
 	metrics := PhaseMetrics
-	if names := strings.Split(parts[1], "."); len(names) == 3 {
+	if names := strings.Split(name, "."); len(names) == 3 && names[0] != "" {
 		t.Group, t.Metric, metrics = names[0], strings.ToLower(names[2]), ActionMetrics
-		t.Action, err = oneOf(append(slices.Clone(actions), Handshake)...)(names[1])
-		if _, unknown := s.group(t.Group); unknown != nil || err != nil {
-			return t, cmp.Or(unknown, err)
+		if t.Action, err = oneOf(append(slices.Clone(actions), Handshake)...)(names[1]); err != nil {
+			return t, err
 		}
 	}
 	if t.Unit, err = choice(metrics)(t.Metric); err != nil {
 		return t, fmt.Errorf("%w (the figure of an action is written GROUP.ACTION.FIGURE)", err)
 	}
+	return t, nil
+}
+
+func (s *Scenario) parseThreshold(text string) (t Threshold, err error) {
+	parts := thresholdPattern.FindStringSubmatch(strings.TrimSpace(text))
+	if parts == nil {
+		return t, fmt.Errorf("%q is not a threshold like \"meters.update.p99 < 50ms\" or \"failed = 0\"", text)
+	}
+	if t, err = ParseFigure(parts[1]); err != nil {
+		return t, err
+	}
+	if _, unknown := s.group(t.Group); t.Group != "" && unknown != nil {
+		return t, unknown
+	}
+	t.Text, t.Operator = parts[0], parts[2]
 	relative := baselinePattern.FindStringSubmatch(parts[3])
 	if relative == nil {
 		t.Limit, err = t.Unit.Parse(parts[3])

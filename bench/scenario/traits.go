@@ -31,7 +31,7 @@ var faults = oneOf(fota.Mute, fota.MuteLater, fota.RollsBack, fota.KeepsVersion,
 func (t *Traits) fields() []field {
 	return []field{
 		value("model", &t.Model, anyText),
-		value("cells", &t.Cells, whole(Count, 1, MaxDevices)),
+		value("cells", &t.Cells, whole(Count, 1, MaxFleet)),
 		value("zone", &t.Zone, anyText),
 		value("firmware-fail", new(string), t.readFailure),
 		value("firmware-fail-share", &t.FailShare, Share.between(0.000001, 1)),

@@ -36,6 +36,7 @@ type phaseRecord struct {
 	name              string
 	start, end        Usage
 	timedOut          bool
+	peakMemory        int64 // of the samples
 	counters          map[key]*Counter
 	lag               histogram
 	rebinds, requests int
@@ -107,6 +108,7 @@ func (r *Recorder) Sample(u Usage, pending int) Sample {
 			c.latency.Reset()
 		}
 	}
+	r.current.peakMemory = max(r.current.peakMemory, u.Memory)
 	r.timeline, r.sampled = append(r.timeline, s), u
 	return s
 }
@@ -143,6 +145,7 @@ func (p *phaseRecord) sum(devices int) Phase {
 	slices.SortFunc(sum.Actions, func(a, b Action) int { return cmp.Compare(a.Name, b.Name) })
 	f.setKnown("server.cpu", (p.end.CPU - p.start.CPU).Seconds(), inTime)
 	f.setKnown("server.memory", float64(p.end.Memory), 1)
+	f.setKnown("server.memory-peak", float64(max(p.peakMemory, p.end.Memory)), 1)
 	f.setKnown("server.disk", float64(p.end.Disk), 1)
 	f.setKnown("server.disk-per-device", float64(p.end.Disk), float64(devices))
 	f.setKnown("generator.cpu", (p.end.OwnCPU - p.start.OwnCPU).Seconds(), inTime)

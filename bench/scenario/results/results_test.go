@@ -2,6 +2,7 @@ package results
 
 import (
 	"bytes"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -85,6 +86,44 @@ func TestComparison(t *testing.T) {
 	} {
 		if strings.Contains(page.String(), part) != want {
 			t.Errorf("%q in the page: want %t", part, want)
+		}
+	}
+}
+
+func TestPeakMemoryIsThatOfThePhase(t *testing.T) {
+	r := NewRecorder(&scenario.Scenario{})
+	for name, samples := range map[string][]int64{"peak": {5, 9, 6}, "calm": {5, 7}} {
+		r.BeginPhase(name, Usage{})
+		for _, memory := range samples {
+			r.Sample(Usage{Memory: memory}, 0)
+		}
+		r.EndPhase(Usage{Memory: 6}, false)
+	}
+	report := r.Report()
+	if peak, calm := report.phase("peak").Figures["server.memory-peak"], report.phase("calm").Figures["server.memory-peak"]; peak != 9 || calm != 7 {
+		t.Errorf("peaks %v and %v, want 9 and 7", peak, calm)
+	}
+}
+
+func TestGrowth(t *testing.T) {
+	fast, slow := recorded(t, "fast", time.Millisecond), recorded(t, "slow", 2*time.Millisecond)
+	for text, want := range map[string]string{
+		"storm.a.update.p99=2.5":   "2 ms (fast: 1 ms) true",
+		"storm.a.update.p99 = 1.5": "2 ms (fast: 1 ms) false",
+		"storm.server.disk=9":      "not measured false",
+		"strom.a.update.p99=9":     "not measured false",
+		"storm.a.update.p98=2":     `"p98" is not one of`,
+		"storm.server.disk":        "is not PHASE.FIGURE=FACTOR",
+		"storm.server.disk=much":   "is not a number",
+	} {
+		g, err := ParseGrowth(text)
+		got := fmt.Sprint(err)
+		if err == nil {
+			v := g.Judge(fast, slow)
+			got = fmt.Sprint(v.Got, " ", v.Met)
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -43,6 +44,9 @@ func (r *run) check() error {
 		if p.Campaign != nil && r.API == "" {
 			return fmt.Errorf("phase %q has a campaign, which needs --spawn or --api", p.Name)
 		}
+	}
+	if r.scenario.MapTemperature && r.Process == nil {
+		return errors.New("map-temperature changes the server's device types, and so needs --spawn")
 	}
 	if len(r.Prefix) > maxPrefix {
 		return fmt.Errorf("--prefix has %d bytes, at most %d fit", len(r.Prefix), maxPrefix)

@@ -86,10 +86,17 @@ func Run(ctx context.Context, s *scenario.Scenario, o Options) (*results.Report,
 	if err := r.provision(ctx); err != nil {
 		return nil, err
 	}
+	storedBefore, err := r.mapTemperature(ctx)
+	if err != nil {
+		return nil, err
+	}
 	err = r.runPhases(ctx)
 	r.Live.Clear()
 	r.fleet.Abandon()
 	report := r.recorder.Report()
+	if err == nil {
+		err = r.judgeMeasurements(ctx, report, storedBefore)
+	}
 	report.Started, report.Seed = r.began, o.Seed
 	report.Machine = fmt.Sprintf("%s/%s, %d cores", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 	if err != nil {

@@ -1,0 +1,44 @@
+package runner
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"dormouse/bench/scenario"
+	"dormouse/bench/scenario/results"
+	"dormouse/bench/server"
+	"dormouse/bench/server/servertest"
+)
+
+func TestSendsAreStored(t *testing.T) {
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, err := scenario.Parse([]byte(`
+map-temperature: true
+groups: [{name: a, devices: 7, security: dtls-cid}]
+phases:
+  - {name: join, load: [{group: a, do: register}]}
+  - {name: send, load: [{group: a, do: send, once: true}]}`))
+	must(err)
+	node, err := server.Start(t.Context(), server.Options{Program: servertest.Build(t), Dir: t.TempDir()})
+	must(err)
+	defer node.Close()
+	o := Options{CoAPS: []netip.AddrPort{node.CoAPS()}, API: node.API()}
+	if _, err := Run(t.Context(), s, o); err == nil || !strings.Contains(err.Error(), "needs --spawn") {
+		t.Errorf("at a server of somebody else: %v", err)
+	}
+	o.Process = node
+	for range 2 { // the second run does not count the measurements of the first
+		report, err := Run(t.Context(), s, o)
+		must(err)
+		want := []results.Verdict{{Phase: "send", Threshold: "each Send is stored", Got: "7 measurements of 7 Sends", Met: true}}
+		if !slices.Equal(report.Verdicts, want) {
+			t.Errorf("got %v, want %v", report.Verdicts, want)
+		}
+	}
+}
