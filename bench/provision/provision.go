@@ -21,6 +21,9 @@ const (
 	workers    = 128 // requests at the same time: a server commits together what comes together
 	timeout    = 30 * time.Second
 	maxRefusal = 200 // bytes of an answer that are shown
+
+	// A cluster answers 503 while a shard changes its leader. The waits between tries double.
+	firstWait, longestWait = 50 * time.Millisecond, 30 * time.Second
 )
 
 var client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleConnsPerHost: workers}}
@@ -28,13 +31,24 @@ var client = &http.Client{Timeout: timeout, Transport: &http.Transport{MaxIdleCo
 // Post posts the credentials of n devices to the API at base
 // ("http://127.0.0.1:8080"). Those that the server has already change nothing;
 // where it has others of the same name or identity, and for all else that is no
-// success, the first error ends it. It names no key.
+// success, the first error ends it.
+// A 503 is tried again for about a minute. It names no key.
 func Post(ctx context.Context, base string, n int, of func(i int) secure.Credential) error {
 	url := strings.TrimSuffix(base, "/") + platform.CredentialsPath
 	return forEach(ctx, n, func(ctx context.Context, i int) error {
 		c := of(i)
-		_, err := post(ctx, url, c.Endpoint, platform.NewCredentials{Endpoint: c.Endpoint, Identity: c.Identity, Key: c.Key}.Append(nil))
-		return err
+		body := platform.NewCredentials{Endpoint: c.Endpoint, Identity: c.Identity, Key: c.Key}.Append(nil)
+		for wait := firstWait; ; wait *= 2 {
+			status, err := post(ctx, url, c.Endpoint, body)
+			if status != http.StatusServiceUnavailable || wait > longestWait {
+				return err
+			}
+			select {
+			case <-time.After(wait):
+			case <-ctx.Done():
+				return err
+			}
+		}
 	})
 }
 

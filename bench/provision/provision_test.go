@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -58,5 +61,19 @@ func TestPost(t *testing.T) {
 	defer cancel()
 	if err := provision.Post(ctx, s.API(), 100, of(good)); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("without time: %v", err)
+	}
+}
+
+func TestPostTriesAgainAfter503(t *testing.T) {
+	var tries atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if tries.Add(1) == 1 {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
+	defer server.Close()
+	err := provision.Post(t.Context(), server.URL, 1, of(secure.Credentials{}))
+	if err != nil || tries.Load() != 2 {
+		t.Errorf("%d tries: %v", tries.Load(), err)
 	}
 }

@@ -48,6 +48,16 @@ func (f *fleet) blame(err error) error {
 	return fmt.Errorf("%s: %w", f.command[0], err)
 }
 
+// showLogs shows the end of each node's log, which goes with the node.
+func (f *fleet) showLogs() {
+	if f.nodes == nil {
+		return
+	}
+	for i, node := range f.nodes.List() {
+		fmt.Fprintf(f.options.Progress, "node %d of %s logged:\n%s\n", i, f.command[0], node.Said())
+	}
+}
+
 // prepare brings the fleet to the start of a row: registered, observed if need be, and asleep.
 func (f *fleet) prepare(ctx context.Context, g Goal) error {
 	if f.nodes == nil {
@@ -100,6 +110,9 @@ func (f *fleet) join(ctx context.Context, count int) (err error) {
 // observe has the nodes observe the temperature of each device.
 func (f *fleet) observe(ctx context.Context) error {
 	if err := api.ObserveTemperature(ctx, f.base()); err != nil {
+		return err
+	}
+	if err := pause(ctx, min(f.options.Sleep, settleTime)); err != nil { // until all nodes know the mapping
 		return err
 	}
 	if _, err := f.devices.Once(ctx, load.Update, 0, f.size, setupInFlight); err != nil {

@@ -38,6 +38,9 @@ func (o *Options) measureFleets(ctx context.Context, rows Table, rounds int) (er
 	defer func() { err = errors.Join(err, together(fleets, (*fleet).close)) }()
 	for i := range rows {
 		if err := o.measureRow(ctx, fleets, &rows[i], rounds); err != nil {
+			for _, f := range fleets {
+				f.showLogs()
+			}
 			return fmt.Errorf("%s: %w", rows[i].Name, err)
 		}
 	}
