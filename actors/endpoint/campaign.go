@@ -94,13 +94,21 @@ func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *partici
 		Listens: e.mayAsk(now), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
 		LastHeard: e.at.LastContact, MissedAt: rhythm.MissedAt(), Defer: outages.Defer,
 	}
-	if d.Listens && rhythm.Window > 0 {
-		d.SleepsAt = e.at.LastContact.Add(rhythm.Window + time.Millisecond)
+	if end := e.sleepsAt(); d.Listens && !end.IsZero() {
+		d.SleepsAt = end.Add(time.Millisecond)
 	}
 	if j := e.jobOf(p); j != nil {
 		d.Job = new(j.Summary())
 	}
 	return d
+}
+
+// sleepsAt is the last moment in which the device listens, zero for one that does not sleep.
+func (e *Endpoint) sleepsAt() time.Time {
+	if window := e.at.awakeFor(e.shard.Env.Settings()); window > 0 {
+		return e.at.LastContact.Add(window)
+	}
+	return time.Time{}
 }
 
 // followCampaigns brings the parts up to date before anything is sent.

@@ -163,7 +163,10 @@ func (e *Endpoint) askPermits(now time.Time, fx *Effects) {
 			continue
 		}
 		request, due, again := p.Ask(now, step)
-		if e.armForPart(now, again, fx); due {
+		if end := e.sleepsAt(); end.IsZero() || again.Before(end) { // a sleeper asks when it wakes
+			e.armForPart(now, again, fx)
+		}
+		if due {
 			e.askPermit(now, p, request, fx)
 		}
 	}
@@ -178,8 +181,8 @@ func (e *Endpoint) askPermit(now time.Time, p *participation.Part, r participant
 	case j.Summary().Lost: // outside the window it would lose the package again, and use up its retries
 		r.Install = true
 	}
-	if window := e.at.awakeFor(e.shard.Env.Settings()); window > 0 {
-		r.Listens = max(e.at.LastContact.Add(window).Sub(now), time.Millisecond)
+	if end := e.sleepsAt(); !end.IsZero() {
+		r.Listens = max(end.Sub(now), time.Millisecond)
 	}
 	ask, question := e.shard.Env.AskPermit, PermitAsk{Endpoint: e.id, Asked: now, PermitRequest: r}
 	fx.Replies = append(fx.Replies, func(failed error) {

@@ -50,7 +50,7 @@ type Setting struct {
 	Since  time.Time // when it got that status
 
 	reading reading
-	writing bool // the open repair writes it, or a Rollout has
+	writing bool // the open repair writes it, or a Rollout has written it
 }
 
 // Path is that of the resource.

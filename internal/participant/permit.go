@@ -26,7 +26,7 @@ type PermitRequest struct {
 
 	Start   bool  `json:"start,omitempty"`   // it counts for startsPerMinute and bytesPerSecond
 	Slot    bool  `json:"slot,omitempty"`    // it needs one of running, and of perCell
-	Install bool  `json:"install,omitempty"` // the device is about to be told to install
+	Install bool  `json:"install,omitempty"` // the device is about to be told to install, so the window must be open
 	Place   bool  `json:"place,omitempty"`   // it needs one of unheard
 	Bytes   int64 `json:"bytes,omitempty"`   // of the image, with Start; 0: not known
 	// Listens is how much longer the device listens; 0: for ever.

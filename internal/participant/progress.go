@@ -16,7 +16,7 @@ type State uint8
 // States.
 const (
 	Planned State = iota // it has no operation: its wave is closed, or a retry waits
-	Asleep               // it has an open operation, and does not listen
+	Asleep               // it has an open operation, and does not listen, or is a sleeper that waits to begin
 	Running              // it has an open operation, and listens or downloads
 	Silent               // unheard since it was told to install, or late or lost while watched
 	Succeeded

@@ -61,11 +61,13 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 	if err := format.Require(f.level(), format.Second, "update firmware"); err != nil {
 		return nil, err
 	}
-	device, err := f.Object(ctx, id)
-	if err != nil {
-		return nil, err
-	}
 	_, pin, pinned := platform.CutPin(u.URL)
+	var device platform.ManagedObject
+	if fitsAll := pinned && len(pin.DeviceTypes) == 0; !fitsAll { // a campaign checks each of its devices
+		if device, err = f.Object(ctx, id); err != nil {
+			return nil, err
+		}
+	}
 	switch file, isFile := platform.BinaryOfURL(u.URL); {
 	case pinned:
 		_, err = f.findPinned(file, pin.SHA256)

@@ -61,9 +61,9 @@ func TestCampaignKnowsWhoIsAway(t *testing.T) {
 	play(t, "late", sleeper, func(w *campaignWorld) {
 		c := w.rollOut(paused)
 		w.darkUntil = w.now.Add(3 * time.Hour)
-		w.check(c.becomes("asleep") < 94*time.Second, "it sleeps when its window is over")
-		w.check(c.becomes("asleep absent") < 62*time.Minute, "it has missed its check-in")
-		c.becomes("running")
+		c.is("asleep")
+		w.check(c.becomes("asleep absent") < 64*time.Minute, "it has missed its check-in")
+		c.becomes("asleep")
 	})
 	play(t, "suspended", device.Options{}, func(w *campaignWorld) {
 		c := w.rollOut(paused)

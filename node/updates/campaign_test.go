@@ -26,6 +26,9 @@ func TestCampaignUpdatesAndWatches(t *testing.T) {
 			took := c.becomes(passed)
 			w.check(took >= time.Hour && took < 2*time.Hour, "the watch takes an hour")
 			want := "running\nrunning begun transferring\nrunning begun\n" + unheard + "\n" + watched + "\n" + passed + "\n"
+			if o.Queue {
+				want = strings.Replace(want, "running", "asleep", 1)
+			}
 			w.check(c.story() == want, "it reports each change once:\n"+c.story())
 			start, install := c.asked[0], c.asked[len(c.asked)-1]
 			w.check(len(c.asked) == 2 && start.Start && start.Slot && start.Bytes == 20_000 && install.Install && install.Place, "it asks twice")

@@ -132,3 +132,33 @@ func TestPullKeepsItsSlotUntilTheDeviceHasThePackage(t *testing.T) {
 		w.check(w.status().State == "READY", "the slot ends when the device shows state 2")
 	})
 }
+
+func TestWaitingForAPermitIsCheap(t *testing.T) {
+	for name, want := range map[string]struct {
+		device  device.Options
+		wait    time.Duration
+		commits int // of a question, beyond those of a device outside campaigns
+	}{"sleeper": {sleeper, 2 * time.Minute, 1}, "online": {device.Options{}, 30 * time.Second, 2}} {
+		play(t, name, want.device, func(w *campaignWorld) {
+			const span = 6 * time.Hour
+			w.run(span)
+			idle := w.commits
+			c := w.rollOut(func(participant.PermitRequest) *participant.Permit {
+				return &participant.Permit{Wait: want.wait, Why: refusal.Why}
+			})
+			w.run(time.Hour)
+			w.commits, c.asked = 0, nil
+			w.run(span)
+			each := float64(w.commits-idle) / float64(len(c.asked))
+			w.t.Logf("%.2f commits for each of %d questions, %d reports", each, len(c.asked), len(c.reports()))
+			w.check(each < float64(want.commits)+1 && len(c.reports()) == 1, "it writes little, and reports nothing")
+		})
+	}
+	play(t, "a question is lost after a refusal", device.Options{}, func(w *campaignWorld) {
+		c := w.rollOut(paused)
+		w.run(time.Second)
+		c.answer = func(participant.PermitRequest) *participant.Permit { c.answer = grantAll; return nil }
+		took := c.becomes("running begun transferring")
+		w.check(len(c.asked) == 3 && took < 3*refusal.Wait+time.Second, "it asks again after twice its last wait")
+	})
+}

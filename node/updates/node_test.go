@@ -34,6 +34,7 @@ func (w *world) post(ev endpoint.Event) {
 	}
 	var fx endpoint.Effects
 	w.endpoint.Handle(w.now, ev, &fx)
+	w.commits += min(fx.Batch.Len(), 1)
 	w.disk.Apply(0, &fx.Batch)
 	if w.wake = fx.Wake; !w.endpoint.Busy() && (w.random.IntN(2) == 0 || w.forgets) {
 		w.endpoint = nil

@@ -44,6 +44,7 @@ type world struct {
 	files      map[string][]byte // by URL
 	imageError error
 	reported   time.Time
+	commits    int // batches that were not empty
 
 	latency   time.Duration
 	loss      float64         // in each direction

@@ -62,7 +62,9 @@ func (p *Part) advanceOperation(now time.Time, d *Device) {
 		p.Progress.Cell = p.cell
 	}
 	p.setFlag(participant.Transferring, p.slot)
-	if p.set(participant.Asleep, "", ""); d.Listens || p.slot {
+	// A sleeper is Asleep until it begins, so that waking in vain costs no report and no timer.
+	wakesInVain := p.phase == waiting && !d.SleepsAt.IsZero()
+	if p.set(participant.Asleep, "", ""); d.Listens && !wakesInVain || p.slot {
 		p.Progress.State = participant.Running
 	}
 	away := d.Suspended || reached(now, d.MissedAt) || !d.Registered && d.MissedAt.IsZero()
@@ -131,7 +133,7 @@ func (p *Part) Wake(now time.Time, d *Device) time.Time {
 	}
 	silent, fails := p.silenceLimits(d)
 	return earliest(now, silent, fails,
-		at(d.SleepsAt, p.Open()),
+		at(d.SleepsAt, p.phase == underWay),
 		at(p.slotEnd(d), p.slot),
 		at(p.probeAt(), p.Watching() && p.Progress.Has(participant.Unheard)),
 		at(d.MissedAt, p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun|participant.Absent)),

@@ -19,9 +19,10 @@ const (
 
 // permits is what a part knows of its questions and its slot.
 type permits struct {
-	asked      time.Time // of the question that has no answer, zero for none
-	askAt      time.Time // no question before
-	unanswered uint8     // questions in a row
+	asked      time.Time     // of the question that has no answer, zero for none
+	askAt      time.Time     // no question before
+	unanswered uint8         // questions in a row
+	lastWait   time.Duration // of the last answer, if that was a refusal
 
 	slot    bool
 	cell    string
@@ -114,7 +115,7 @@ func (p *Part) Ask(now time.Time, s Step) (r participant.PermitRequest, due bool
 	case p.Allows(now, s):
 		return r, false, earliest(now, p.validAt.Add(participant.PermitLifetime))
 	case now.Before(p.askAt):
-		return r, false, p.askAt
+		return r, false, p.remindAt()
 	}
 	if !p.asked.IsZero() {
 		p.unanswered, p.Why = min(p.unanswered+1, maxBackoff), "The campaign has not answered the request for a permit."
@@ -122,7 +123,16 @@ func (p *Part) Ask(now time.Time, s Step) (r participant.PermitRequest, due bool
 	p.asked, p.askAt = now, now.Add(participant.PermitLifetime<<p.unanswered)
 	r = p.needs(s)
 	r.Campaign = p.Terms.Campaign
-	return r, true, p.askAt
+	return r, true, p.remindAt()
+}
+
+// remindAt is when a timer should bring the next question. Most questions get their answer, so the
+// timer of an open one mostly fires in vain. A device that was told to wait long spares that.
+func (p *Part) remindAt() time.Time {
+	if p.asked.IsZero() {
+		return p.askAt
+	}
+	return latest(p.askAt, p.asked.Add(2*p.lastWait))
 }
 
 // AskSoon ends the pause after a refusal.
@@ -140,10 +150,11 @@ func (p *Part) Answered(now, asked time.Time, r participant.PermitRequest, permi
 	}
 	p.asked, p.unanswered = time.Time{}, 0
 	if !permit.Granted {
-		p.askAt, p.Why = now.Add(max(permit.Wait, time.Second)), participant.ClipReason(permit.Why)
+		p.lastWait = max(permit.Wait, time.Second)
+		p.askAt, p.Why = now.Add(p.lastWait), participant.ClipReason(permit.Why)
 		return false
 	}
-	p.askAt, p.Why = time.Time{}, ""
+	p.askAt, p.lastWait, p.Why = time.Time{}, 0, ""
 	p.granted, p.permit, p.validAt = r, permit, asked
 	return true
 }
