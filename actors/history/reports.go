@@ -133,21 +133,6 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 	return &fresh, false, nil
 }
 
-// noteSeverity remembers an open alarm that is raised again, or changed, with a graver severity.
-func (r *Recorder) noteSeverity(old, a *series.Alarm) {
-	isGraver := func(than *series.Alarm) bool { return a.Severity < than.Severity }
-	if a.Status != series.Cleared && a.Severity >= series.Critical && isGraver(old) && (r.escalated == nil || isGraver(r.escalated)) {
-		r.escalated = new(*a)
-	}
-}
-
-// TakeEscalated returns the gravest of those alarms since the last call, nil for none. The records
-// do not show it, because Raise keeps the old severity.
-func (r *Recorder) TakeEscalated() (a *series.Alarm) {
-	a, r.escalated = r.escalated, nil
-	return a
-}
-
 // alarmID is a key that no report has, nor an alarm that is not cleared.
 func (r *Recorder) alarmID(ms int64) (k series.Key, err error) {
 	n, err := r.view().freeReport(ms)
