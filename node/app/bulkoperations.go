@@ -19,7 +19,7 @@ func (a *App) newBulkOperations() (bulk, campaigns serviceEntry) {
 		Fleet: func(tenant string) bulkops.Fleet { return a.jobFleet(tenant) },
 		Campaigns: bulkops.CampaignOptions{
 			Fleet:    func(tenant string) bulkops.CampaignFleet { return a.jobFleet(tenant) },
-			Alarms:   func(tenant string) bulkops.Alarms { return a.telemetry.In(tenant) },
+			Alarms:   func(tenant string) backend.AlarmRaiser { return a.telemetry.In(tenant) },
 			Profiles: a.revisions,
 		},
 	})

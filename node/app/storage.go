@@ -20,7 +20,7 @@ import (
 func (a *App) newStorage() *quota.Service {
 	return quota.New(quota.Options{
 		Door: a.door, Meter: a.meter, Quota: a.storedQuota, Tenants: a.allTenants, Logger: a.logger,
-		Alarms: func(tenant string) quota.Alarms { return a.telemetry.In(tenant) },
+		Alarms: func(tenant string) backend.AlarmRaiser { return a.telemetry.In(tenant) },
 		DeleteExpired: func(ctx context.Context, at owner.Here, tenant string) error {
 			return a.telemetry.In(tenant).DeleteExpired(ctx, at)
 		},

@@ -56,6 +56,13 @@ type Telemetry interface {
 	AlarmGroups(ctx context.Context) (AlarmGroups, error)
 }
 
+// AlarmRaiser is the part of Telemetry with which a service raises and clears alarms of its own.
+type AlarmRaiser interface {
+	Alarms(ctx context.Context, f AlarmFilter, p Page) (List[platform.Alarm], error)
+	CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error)
+	UpdateAlarms(ctx context.Context, f AlarmFilter, to series.Status) error
+}
+
 // EventFile is bytes on their way to an event. Writes are as for Upload.
 type EventFile interface {
 	io.Writer

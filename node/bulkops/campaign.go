@@ -17,7 +17,7 @@ import (
 // CampaignOptions are what campaigns need beyond plain bulk operations. Tenants are named as in records.
 type CampaignOptions struct {
 	Fleet    func(tenant string) CampaignFleet
-	Alarms   func(tenant string) Alarms
+	Alarms   func(tenant string) backend.AlarmRaiser
 	Profiles Profiles
 }
 

@@ -14,13 +14,6 @@ import (
 	"dormouse/node/internal/campaign"
 )
 
-// Alarms are those of a tenant (node/telemetry).
-type Alarms interface {
-	Alarms(ctx context.Context, f backend.AlarmFilter, p backend.Page) (backend.List[platform.Alarm], error)
-	CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error)
-	UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error
-}
-
 // followPause raises one alarm for each pause, and clears it when the pause is over. A person who
 // clears it earlier does not get it again.
 func (w *judge) followPause(ctx context.Context, j *job) error {

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
@@ -148,7 +149,7 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campai
 	}
 	waiting, cancel := context.WithTimeout(ctx, awaitFor)
 	defer cancel()
-	for a.Action != pauseCampaign && busy(j.Campaign) && pause(waiting, 20*time.Millisecond, nil) {
+	for a.Action != pauseCampaign && busy(j.Campaign) && timing.Sleep(waiting, 20*time.Millisecond) {
 		now, err := c.s.readJob(c.s.o.State, id)
 		if err != nil {
 			break

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 )
@@ -59,7 +60,7 @@ func (w *chores) step(ctx context.Context, j *job) (rest time.Duration, err erro
 		err = errors.Join(err, w.commit(ctx, func(c *campaign.Course) { c.Held = held }))
 	}
 	if err != nil {
-		pause(ctx, time.Second, nil) // each count would end a longer wait
+		timing.Sleep(ctx, time.Second) // each count would end a longer wait
 	}
 	return rest, err
 }
@@ -143,7 +144,7 @@ func (w *chores) join(ctx context.Context, j *job) error {
 	w.joining = left
 	signal(w.changed)
 	if len(left) > 0 {
-		pause(ctx, min(time.Since(began), time.Second), nil)
+		timing.Sleep(ctx, min(time.Since(began), time.Second))
 	}
 	return err
 }

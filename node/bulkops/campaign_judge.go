@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/participant"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 )
@@ -39,7 +40,7 @@ const (
 
 func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err error) {
 	if rest := time.Until(w.rested); rest > 0 {
-		pause(ctx, rest, nil)
+		timing.Sleep(ctx, rest)
 		return 0, nil
 	}
 	began := time.Now()

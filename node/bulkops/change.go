@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
@@ -235,7 +236,7 @@ const awaitFor = 3 * time.Second
 func (s *Service) await(ctx context.Context, j *job) platform.BulkOperation {
 	ctx, cancel := context.WithTimeout(ctx, awaitFor)
 	defer cancel()
-	for j.step() < creating && pause(ctx, 20*time.Millisecond, nil) {
+	for j.step() < creating && timing.Sleep(ctx, 20*time.Millisecond) {
 		if now, err := s.readJob(s.o.State, j.ID); err == nil {
 			j = now
 		}

@@ -126,13 +126,3 @@ func signal(c chan<- struct{}) {
 	default:
 	}
 }
-
-// pause waits for a time or a signal. It returns false when ctx is done.
-func pause(ctx context.Context, d time.Duration, signal <-chan struct{}) bool {
-	select {
-	case <-time.After(d):
-	case <-signal:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}

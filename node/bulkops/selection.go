@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 )
@@ -75,7 +76,7 @@ func (s *Service) findInAllShards(ctx context.Context, search words.Search, page
 		if err != nil || list.None() {
 			return list, err
 		}
-		if !pause(ctx, askAgain, nil) {
+		if !timing.Sleep(ctx, askAgain) {
 			return list, ctx.Err()
 		}
 	}
@@ -161,7 +162,7 @@ func (s selector) members(ctx context.Context, group *platform.ManagedObject, vi
 func (s selector) earlierJob(ctx context.Context, id int64, in state) error {
 	parent, err := s.readJob(s.o.State, id)
 	for ; err == nil && parent.step() == stopping; parent, err = s.readJob(s.o.State, id) {
-		if !pause(ctx, askAgain, nil) {
+		if !timing.Sleep(ctx, askAgain) {
 			return ctx.Err()
 		}
 	}

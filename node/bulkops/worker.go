@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
@@ -64,7 +65,7 @@ func (w *worker) repeat(ctx context.Context, signal <-chan struct{}, step func(c
 		} else if wait, retry = retry, min(2*retry, lastRetry); wait == lastRetry {
 			w.o.Logger.Warn("a bulk operation is held up", "tenant", w.tenant, "id", w.id, "error", err)
 		}
-		if !pause(ctx, wait, signal) {
+		if !timing.SleepOrWake(ctx, wait, signal) {
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 )
 
 const (
@@ -57,11 +58,9 @@ func (a *askCommand) awaitOperation(ctx context.Context, q *deviceOperation) {
 				_ = a.say("%s %s; waiting for up to %s.", shown(q.endpoint), q.absent, a.timeout)
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, pause) {
 			q.absent = ""
 			return
-		case <-time.After(pause):
 		}
 		q.err = a.requestOperation(ctx, q, poll)
 	}
@@ -92,10 +91,8 @@ func (a *askCommand) requestOperation(ctx context.Context, q *deviceOperation, d
 		if neverAnswered || time.Now().After(end) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, maxPollInterval) {
 			return err
-		case <-time.After(maxPollInterval):
 		}
 	}
 }

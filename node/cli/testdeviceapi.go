@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"time"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
+	"dormouse/internal/timing"
 	"dormouse/node/devicecheck"
 )
 
@@ -73,10 +73,8 @@ func (d *testedDevice) Run(ctx context.Context, command string) (devicecheck.Ans
 	d.createOperation(ctx, &q)
 	address := platform.OperationsPath + "/" + q.op.ID.String()
 	for pause := minPollInterval / 10; q.err == nil && !hasEnded(q.op.Status); pause = min(2*pause, maxPollInterval) {
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, pause) {
 			return devicecheck.Answer{Operation: q.op.ID.String()}, d.cancelOperation(address)
-		case <-time.After(pause):
 		}
 		q.err = d.requestOperation(ctx, &q, func() ([]byte, error) { return d.api.do(http.MethodGet, address, nil) })
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 )
 
 // The statuses of an operation.
@@ -116,10 +117,8 @@ func (c *Client) WaitForOperation(ctx context.Context, id string) (*Operation, e
 		if err != nil || o.Ended() {
 			return o, err
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, pause) {
 			return nil, ctx.Err()
-		case <-time.After(pause):
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 const (
@@ -77,10 +79,7 @@ func (c *Client) Stream(ctx context.Context, o StreamOptions) iter.Seq2[Change, 
 				return
 			}
 			s.options.OnState(err)
-			select {
-			case <-ctx.Done():
-			case <-time.After(reconnectPause):
-			}
+			timing.Sleep(ctx, reconnectPause)
 		}
 	}
 }

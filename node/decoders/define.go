@@ -281,8 +281,7 @@ func (s *Service) Reseal(ctx context.Context, tenants []string) (count int, err 
 			}
 			err := errors.Join(s.sealAgain(&d.Record.Secret, sealPlace(tenant, name)), s.sealAgain(&d.Record.Authorization, authorizationPlace(tenant, name)))
 			if err == nil {
-				node := &access.Principal{Tenant: tenant, Home: access.Management, User: "node", Permissions: access.ProtocolWrite}
-				_, err = kind.Put(ctx, s.o.Group, node, name, d.Record, d.Revision)
+				_, err = kind.Put(ctx, s.o.Group, system.NodeIn(tenant), name, d.Record, d.Revision)
 			}
 			changedMeanwhile := errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrNotFound)
 			if err != nil && !changedMeanwhile {

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -178,9 +179,7 @@ func (s *Service) deliverAnswer(ctx context.Context, at owner.Here, device ids.O
 		if !temporary || errors.Is(err, endpoint.ErrElsewhere) || time.Now().After(end) {
 			return err
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, time.Second) {
 			return fmt.Errorf("%w (%w)", err, ctx.Err())
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 // maxSilences ends a run whose device has gone.
@@ -70,9 +72,7 @@ func (t *test) pause(d time.Duration) {
 	if !t.running() {
 		return
 	}
-	select {
-	case <-time.After(d):
-	case <-t.ctx.Done():
+	if !timing.Sleep(t.ctx, d) {
 		t.abort(t.ctx.Err())
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/internal/timing"
 )
 
 const (
@@ -59,7 +60,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func retry(ctx context.Context, f func() error) error {
 	for began := time.Now(); ; {
 		err := f()
-		if err == nil || gone(err) || time.Since(began) > maxStall || !sleep(ctx, retryPause) {
+		if err == nil || gone(err) || time.Since(began) > maxStall || !timing.Sleep(ctx, retryPause) {
 			return err
 		}
 	}

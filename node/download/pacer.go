@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 // slack is how far a pacer may be ahead of its rate before it waits. It spares most timers.
@@ -29,16 +31,6 @@ func (p *pacer) wait(ctx context.Context, n int, most time.Duration) {
 	p.free = now.Add(delay + time.Duration(n)*time.Second/time.Duration(p.rate))
 	p.mu.Unlock()
 	if delay > slack {
-		sleep(ctx, delay)
-	}
-}
-
-// sleep reports false when ctx is done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
+		timing.Sleep(ctx, delay)
 	}
 }

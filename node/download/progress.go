@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 )
 
@@ -24,7 +25,7 @@ const (
 
 // reportProgress tells jobs how far their downloads are, away from the path of blocks.
 func (s *Server) reportProgress() {
-	for sleep(s.life, reportTick) {
+	for timing.Sleep(s.life, reportTick) {
 		var reports errgroup.Group
 		reports.SetLimit(maxReports)
 		for _, t := range s.transfers.due(time.Now()) {

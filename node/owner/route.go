@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 )
 
@@ -79,7 +80,7 @@ func (d *Door) Route(ctx context.Context, shard ids.Shard, t Trip) (doubtful boo
 		}
 		if hint == 0 {
 			outOfTime := time.Until(deadline) <= pause
-			if outOfTime || !sleep(ctx, pause) {
+			if outOfTime || !timing.Sleep(ctx, pause) {
 				return doubtful, giveUpError(shard, doubtful, err)
 			}
 			pause = min(2*pause, maxPause)
@@ -116,18 +117,6 @@ func giveUpError(shard ids.Shard, doubtful bool, last error) error {
 		return fmt.Errorf("%w: shard %d: %v", backend.ErrUnknown, shard, last)
 	}
 	return fmt.Errorf("%w (shard %d: %v)", backend.Refuse(backend.ErrBusy, "No node serves this data at the moment: try again."), shard, last)
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // Barrier waits until the local store holds everything that was committed to a shard. It returns

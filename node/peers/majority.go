@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 )
 
@@ -61,10 +62,7 @@ func (p *Peers) ForgetLostLeader(ctx context.Context, shard ids.Shard) {
 		return
 	}
 	p.engine.Forget(s.Leader)
-	select {
-	case <-time.After(leaderSilence):
-	case <-ctx.Done():
-	}
+	timing.Sleep(ctx, leaderSilence)
 }
 
 // hasLeader is stricter than Owner, which guesses where this node has no replica.

@@ -10,6 +10,12 @@ import (
 	"dormouse/node/owner"
 )
 
+// NodeIn returns the node itself as the author of a change in a tenant. The empty name, which records
+// have for management, will do too.
+func NodeIn(tenant string) *access.Principal {
+	return &access.Principal{Tenant: access.Named(tenant), Home: access.Management, User: "node", Permissions: access.AllPermissions}
+}
+
 // Caller is an access.Principal as it is sent between nodes.
 type Caller struct {
 	Tenant      string     `json:"tenant"`

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/owner"
 )
 
@@ -66,9 +67,7 @@ func (s *Service) KeepShard(ctx context.Context, at owner.Here) error {
 		if err != nil {
 			return err
 		}
-		select {
-		case <-time.After(packPause):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, packPause) {
 			return ctx.Err()
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/fleetseries"
 	"dormouse/node/ui/words"
 )
@@ -203,7 +204,7 @@ func (v *visit) loadChart(search filter.Search, q url.Values, span *timeRange) (
 		if err != nil || !fit || narrowed == 2 || len(c.Rows) == 0 {
 			return c, err
 		}
-		narrow := fitted(earlier(c.Rows[0].Time, v.clock.Now), v.clock.Now)
+		narrow := fitted(timing.Earlier(c.Rows[0].Time, v.clock.Now), v.clock.Now)
 		if narrow.From.Sub(span.From) < span.To.Sub(span.From)/4 {
 			return c, nil
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 	"dormouse/node/ui/chart"
 )
 
@@ -55,16 +56,9 @@ func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesT
 	}
 	t.interval = interval
 	for i := range t.rows { // draw each aggregate in the middle of its interval
-		t.rows[i].at = earlier(t.rows[i].at.Add(interval/2), s.To)
+		t.rows[i].at = timing.Earlier(t.rows[i].at.Add(interval/2), s.To)
 	}
 	return t, nil
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }
 
 // aggregationIntervals lists the intervals over which values may be aggregated.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/signin"
 )
@@ -163,10 +164,8 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 			}
 			lastEvent = time.Now()
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, min(time.Until(nextRefresh), heartbeatInterval)) {
 			return
-		case <-time.After(min(time.Until(nextRefresh), heartbeatInterval)):
 		}
 	}
 }

@@ -20,7 +20,7 @@ func matches(a *platform.Alarm, f *backend.AlarmFilter) bool {
 	return (f.Types == nil || slices.Contains(f.Types, a.Type)) && (f.Statuses == nil || slices.Contains(f.Statuses, a.Status))
 }
 
-// Alarms implements bulkops.Alarms.
+// Alarms implements backend.AlarmRaiser.
 func (s *Alarms) Alarms(_ context.Context, f backend.AlarmFilter, _ backend.Page) (list backend.List[platform.Alarm], err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -28,7 +28,7 @@ func (s *Alarms) Alarms(_ context.Context, f backend.AlarmFilter, _ backend.Page
 	return list, nil
 }
 
-// CreateAlarm implements bulkops.Alarms.
+// CreateAlarm implements backend.AlarmRaiser.
 func (s *Alarms) CreateAlarm(_ context.Context, a platform.Alarm) (platform.Alarm, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -36,7 +36,7 @@ func (s *Alarms) CreateAlarm(_ context.Context, a platform.Alarm) (platform.Alar
 	return a, nil
 }
 
-// UpdateAlarms implements bulkops.Alarms.
+// UpdateAlarms implements backend.AlarmRaiser.
 func (s *Alarms) UpdateAlarms(_ context.Context, f backend.AlarmFilter, to series.Status) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

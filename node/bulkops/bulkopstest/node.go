@@ -73,7 +73,7 @@ func (n *Node) Start() (s *bulkops.Service, stop func()) {
 		Fleet: func(tenant string) bulkops.Fleet { return n.Fleet.In(tenant) },
 		Campaigns: bulkops.CampaignOptions{
 			Fleet:    func(tenant string) bulkops.CampaignFleet { return n.Fleet.In(tenant) },
-			Alarms:   func(string) bulkops.Alarms { return &n.Alarms },
+			Alarms:   func(string) backend.AlarmRaiser { return &n.Alarms },
 			Profiles: n.Profiles,
 		},
 	})

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/feed"
 )
@@ -128,10 +129,7 @@ func (m *Mailer) Run(ctx context.Context) {
 		if errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrNotFound) {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(min(passPause, m.Server.Period)):
-		}
+		timing.Sleep(ctx, min(passPause, m.Server.Period))
 		if err == nil && m.summary.messages() == 0 && len(m.deferred) == 0 {
 			select {
 			case <-ctx.Done():

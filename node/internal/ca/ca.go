@@ -53,11 +53,6 @@ type Store struct {
 	Env   *endpoint.Env
 }
 
-// NodeIn is the node itself as the author of a change in a tenant.
-func NodeIn(tenant string) *access.Principal {
-	return &access.Principal{Tenant: tenant, Home: access.Management, User: "node", Permissions: access.AllPermissions}
-}
-
 // Get returns an authority, or nil if there is none.
 func (s Store) Get(tenant string, use Use) (*Authority, error) {
 	d, found, err := kind.Get(s.Group, tenant, string(use))
@@ -173,7 +168,7 @@ func Reseal[T any](ctx context.Context, s Store, k *system.Kind[T], tenant strin
 	for name, d := range all {
 		changed, err := pairOf(&d.Record).Reseal(s.Env.Seal)
 		if changed {
-			_, err = k.Put(ctx, s.Group, NodeIn(tenant), name, d.Record, d.Revision)
+			_, err = k.Put(ctx, s.Group, system.NodeIn(tenant), name, d.Record, d.Revision)
 			count++
 		}
 		if err != nil {

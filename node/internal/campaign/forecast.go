@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/internal/participant"
+	"dormouse/internal/timing"
 )
 
 // Outlook is what a forecast starts from.
@@ -57,7 +58,7 @@ func (p *Plan) Forecast(o *Outlook) *Forecast {
 	if expected == 0 {
 		return nil
 	}
-	opens, before := later(o.Now, p.Start), delays{}
+	opens, before := timing.Later(o.Now, p.Start), delays{}
 	before[forStart] = opens.Sub(o.Now)
 	for i, standIns := range waves {
 		f.runWave(standIns, opens, before)
@@ -108,7 +109,7 @@ type forecaster struct {
 func newForecaster(p *Plan, o *Outlook) *forecaster {
 	f := &forecaster{Outlook: o, plan: p, end: p.End, isFirmware: p.Kind() == participant.Firmware, installation: assumedAnswer}
 	if f.end.IsZero() {
-		f.end = later(o.Now, p.Start).Add(DefaultLifetime)
+		f.end = timing.Later(o.Now, p.Start).Add(DefaultLifetime)
 	}
 	if f.isFirmware {
 		f.transfer = cmp.Or(time.Duration(o.Bytes)*(time.Second/assumedBytesPerSecond), assumedTransfer)
@@ -223,7 +224,7 @@ func (f *forecaster) passGate(wave int, standIns []*standIn, opens time.Time, wa
 	if wave < len(f.Opened) {
 		opens = f.Opened[wave]
 	}
-	soaked := later(next, opens.Add(time.Duration(f.plan.Soak)))
+	soaked := timing.Later(next, opens.Add(time.Duration(f.plan.Soak)))
 	waited[forSoak] += soaked.Sub(next)
 	return soaked, waited
 }

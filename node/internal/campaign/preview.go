@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/participant"
+	"dormouse/internal/timing"
 )
 
 // Sample is what a preview knows of the targets.
@@ -164,7 +165,7 @@ func (e *examined) warnOfDevices(v *Preview) warnings {
 	}
 	if len(e.canary) > 0 {
 		present := slices.DeleteFunc(slices.Clone(e.canary), func(f Facts) bool { return f.Absent })
-		asleep := slices.DeleteFunc(slices.Clone(present), func(f Facts) bool { return f.Next.Sub(later(e.Now, p.Start)) <= day })
+		asleep := slices.DeleteFunc(slices.Clone(present), func(f Facts) bool { return f.Next.Sub(timing.Later(e.Now, p.Start)) <= day })
 		w.add(len(present) == 0, "No device of the canary is expected to check in, so a person must open the next wave.")
 		w.add(len(asleep) > 0, "The canary waits for %s asleep for more than a day.", thatAre(int64(len(asleep))))
 	}

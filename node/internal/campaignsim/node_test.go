@@ -104,7 +104,7 @@ func (w *world) newNode(number int) *node {
 		Fleet: func(tenant string) bulkops.Fleet { return n.fleet.In(tenant) },
 		Campaigns: bulkops.CampaignOptions{
 			Fleet:  func(tenant string) bulkops.CampaignFleet { return quotaFleet{n.fleet.In(tenant), &w.quotaFull} },
-			Alarms: func(tenant string) bulkops.Alarms { return n.telemetry.In(tenant) },
+			Alarms: func(tenant string) backend.AlarmRaiser { return n.telemetry.In(tenant) },
 		},
 	})
 	n.env.AskPermit = n.jobs.Campaigns().AskPermit

@@ -20,6 +20,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/target"
@@ -120,10 +121,8 @@ func (s *Submitter) Submit(ctx context.Context, c target.Command) (*feed.Message
 		if !throttled {
 			s.Delayed(answer.message)
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, pause) {
 			return nil, ctx.Err()
-		case <-time.After(pause):
 		}
 	}
 }

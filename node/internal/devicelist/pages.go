@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/client"
 )
@@ -99,10 +100,8 @@ func readWholePage(ctx context.Context, get Getter, query url.Values) (backend.F
 		if try == maxCountingTries || missed == maxMissingTries {
 			return page, &client.Error{Status: http.StatusServiceUnavailable, Message: "The list would lack some devices. " + reason}
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, retryPause) {
 			return page, fmt.Errorf("waiting for all devices: %w", ctx.Err())
-		case <-time.After(retryPause):
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/owner"
 )
 
@@ -141,10 +142,7 @@ func (s *Service) tellDevices(ctx context.Context, at owner.Here) (next time.Tim
 		for _, id := range devices {
 			_ = at.Post(id, endpoint.Replan{}) // a busy node leaves it to the next check-in
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Duration(len(devices)) * pausePerDevice):
-		}
+		timing.Sleep(ctx, time.Duration(len(devices))*pausePerDevice)
 	}
 	return next, err
 }

@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 const (
@@ -258,7 +259,7 @@ func (m *Meter) run(ctx context.Context, failed func(error)) {
 		m.mu.Lock()
 		c.queued = false
 		m.mu.Unlock()
-		sleep(ctx, pauseFactor*time.Since(begun))
+		timing.Sleep(ctx, pauseFactor*time.Since(begun))
 	}
 }
 
@@ -275,11 +276,4 @@ func (m *Meter) forgetUnused() {
 		}
 	}
 	m.watching.Store(len(m.tenants) > 0)
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/owner"
 	"dormouse/node/telemetry/telemetrytest"
@@ -92,7 +93,7 @@ func (w *world) service(cluster owner.Cluster) *Service {
 		Door: door, Meter: w.meter, Logger: logger,
 		Quota:         func(tenant string) int64 { return map[string]int64{"acme": w.quota.Load()}[tenant] },
 		Tenants:       func() ([]string, error) { return []string{"", "acme"}, nil },
-		Alarms:        func(tenant string) Alarms { return w.In(tenant) },
+		Alarms:        func(tenant string) backend.AlarmRaiser { return w.In(tenant) },
 		DeleteExpired: func(context.Context, owner.Here, string) error { return nil },
 	})
 	door.Open(w.Node, s)

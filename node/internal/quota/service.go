@@ -29,7 +29,7 @@ type Options struct {
 	// Tenants lists all tenants.
 	Tenants func() ([]string, error)
 	// Alarms are those of a tenant.
-	Alarms func(tenant string) Alarms
+	Alarms func(tenant string) backend.AlarmRaiser
 	// DeleteExpired deletes what a tenant's retention rules hide in a shard.
 	DeleteExpired func(ctx context.Context, at owner.Here, tenant string) error
 	Logger        *slog.Logger

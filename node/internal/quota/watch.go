@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 )
 
@@ -32,13 +33,6 @@ const (
 	expireRest  = 20
 )
 
-// Alarms is the part of backend.Telemetry with which the service tells a tenant.
-type Alarms interface {
-	Alarms(ctx context.Context, f backend.AlarmFilter, p backend.Page) (backend.List[platform.Alarm], error)
-	CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error)
-	UpdateAlarms(ctx context.Context, f backend.AlarmFilter, to series.Status) error
-}
-
 // Run counts large tenants, watches those with a quota, and deletes the expired data of those
 // that are full, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
@@ -55,10 +49,10 @@ func (s *Service) Run(ctx context.Context) {
 			for _, tenant := range tenants {
 				begun := time.Now()
 				alarms[tenant] = s.watch(ctx, tenant, alarms[tenant])
-				sleep(ctx, min(watchRest*time.Since(begun), maxWatchRest))
+				timing.Sleep(ctx, min(watchRest*time.Since(begun), maxWatchRest))
 			}
 		}
-		sleep(ctx, watchEvery)
+		timing.Sleep(ctx, watchEvery)
 	}
 }
 
@@ -110,7 +104,7 @@ func (s *Service) watch(ctx context.Context, tenant string, known alarmState) al
 }
 
 // setAlarm makes sure that the device has an open alarm if, and only if, the quota is used up.
-func setAlarm(ctx context.Context, alarms Alarms, device ids.Object, use backend.StorageUse) error {
+func setAlarm(ctx context.Context, alarms backend.AlarmRaiser, device ids.Object, use backend.StorageUse) error {
 	filter := backend.AlarmFilter{
 		ReportFilter: backend.ReportFilter{Sources: []ids.Object{device}, Types: []string{AlarmType}},
 		Statuses:     []series.Status{series.Active, series.Acknowledged},
@@ -165,6 +159,6 @@ func (s *Service) expire(ctx context.Context) {
 				}
 			}
 		}
-		sleep(ctx, min(max(expireEvery, expireRest*time.Since(begun)), time.Hour))
+		timing.Sleep(ctx, min(max(expireEvery, expireRest*time.Since(begun)), time.Hour))
 	}
 }

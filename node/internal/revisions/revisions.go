@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/codec/format"
 	"dormouse/internal/desired"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/profiles"
@@ -56,22 +57,17 @@ func (s *Store) Get(tenant string, number int64) (r desired.Revision, found bool
 // Without a principal it stores nothing, and a new revision has the number 0.
 func (s *Store) Current(ctx context.Context, by *access.Principal, tenant, profile string) (desired.Revision, error) {
 	r, err := s.presentValues(tenant, profile)
-	for attempt := 1; err == nil; attempt++ {
+	if err != nil {
+		return r, err
+	}
+	for attempt := 1; ; attempt++ {
 		r.Number, err = s.numberOf(ctx, by, tenant, r)
 		if !errors.Is(err, backend.ErrConflict) || attempt == maxAttempts {
-			break
+			return r, err
 		}
-		err = sleep(ctx, time.Duration(attempt)*10*time.Millisecond) // the other's record is on its way here
-	}
-	return r, err
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
+		if !timing.Sleep(ctx, time.Duration(attempt)*10*time.Millisecond) { // the other's record is on its way here
+			return r, ctx.Err()
+		}
 	}
 }
 

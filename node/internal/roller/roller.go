@@ -14,6 +14,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 const (
@@ -58,10 +60,8 @@ func (r *Roller) Run(ctx context.Context, log *slog.Logger) {
 			log.Log(ctx, level, state)
 			last = state
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, pollInterval) {
 			return
-		case <-time.After(pollInterval):
 		}
 	}
 }

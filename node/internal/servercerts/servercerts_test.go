@@ -17,9 +17,10 @@ import (
 	"dormouse/node/internal/ca"
 	"dormouse/node/internal/ca/catest"
 	"dormouse/node/internal/servercerts"
+	"dormouse/node/system"
 )
 
-var operator = ca.NodeIn(access.Management)
+var operator = system.NodeIn(access.Management)
 
 func must[T any](v T, err error) T {
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/ca"
 	"dormouse/node/system"
@@ -132,7 +133,7 @@ func (s *Service) change(ctx context.Context, f func(Set) error) error {
 
 // makeFirst stores the cluster's CA and the default of each server, all or none.
 func (s *Service) makeFirst(ctx context.Context) (Set, error) {
-	now, by := time.Now(), ca.NodeIn(access.Management)
+	now, by := time.Now(), system.NodeIn(access.Management)
 	authority, err := s.store.New(ca.Servers, "dormouse servers", now, now.AddDate(years, 0, 0))
 	if err != nil {
 		return nil, err
@@ -161,9 +162,7 @@ func (s *Service) awaitFirst(ctx context.Context) (Set, error) {
 		if set, err := s.Stored(); err != nil || len(set) > 0 {
 			return set, err
 		}
-		select {
-		case <-time.After(awaitInterval):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, awaitInterval) {
 			return nil, ctx.Err()
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/commands"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/target"
@@ -30,7 +31,7 @@ func (s *shared) awaitCommands(ctx context.Context, shard ids.Shard, tenant stri
 		if d.tenant != tenant || d.Revision != revision || !d.Record.Target.Commands || e.stop == nil || s.homeOf(d) != shard {
 			continue
 		}
-		for e.health.commandsTried.Load() < revision && sleep(ctx, revisionPoll) {
+		for e.health.commandsTried.Load() < revision && timing.Sleep(ctx, revisionPoll) {
 		}
 	}
 }
@@ -79,7 +80,7 @@ func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) 
 		if report(err.Error(), true); time.Since(start) > maxBackoff {
 			pause = firstBackoff
 		}
-		if !sleep(ctx, pause) {
+		if !timing.Sleep(ctx, pause) {
 			return
 		}
 	}
@@ -94,7 +95,7 @@ func whileValid(ctx context.Context, check func() error, run func(context.Contex
 	checked := make(chan struct{})
 	go func() {
 		defer close(checked)
-		for sleep(ctx, tokenPoll) {
+		for timing.Sleep(ctx, tokenPoll) {
 			if err := check(); err != nil {
 				cancel(err)
 			}

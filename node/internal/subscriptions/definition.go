@@ -141,11 +141,6 @@ func (s *shared) allDefinitions() (all []definition, err error) {
 	return all, err
 }
 
-// nodeIn is the node itself as the author of a change in a tenant.
-func nodeIn(tenant string) *access.Principal {
-	return &access.Principal{Tenant: access.Named(tenant), Home: access.Management, User: "node", Permissions: access.TenantAdmin}
-}
-
 // PauseRestored returns a record of wire.ClassDefinition with its subscription paused, or nil if it
 // is no running subscription. Otherwise a restored copy of a cluster would publish to production.
 func PauseRestored(key, value []byte) ([]byte, error) {

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/alarmmail"
 	"dormouse/node/internal/feed"
@@ -41,7 +42,7 @@ func (s *shared) mailAlarms(ctx context.Context, d *definition, h *health) {
 	saved, err := s.loadTally(home, r)
 	if err != nil {
 		s.reportFromHome(d, h, err.Error(), true)
-		sleep(ctx, maxBackoff)
+		timing.Sleep(ctx, maxBackoff)
 		return
 	}
 	filter, _ := feed.ParseFilter(d.Record.Filter) // record.check has read it

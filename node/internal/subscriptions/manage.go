@@ -56,7 +56,7 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (S
 func (s *shared) undoCreate(ctx context.Context, d *definition) {
 	ctx, cancel := context.WithTimeout(ctx, stopPatience)
 	defer cancel()
-	if err := kind.Remove(ctx, s.o.Group, nodeIn(d.tenant), d.Name, d.Revision); err != nil {
+	if err := kind.Remove(ctx, s.o.Group, system.NodeIn(d.tenant), d.Name, d.Revision); err != nil {
 		s.logger.Warn("a subscription stays, although its creation has failed", "tenant", access.Named(d.tenant), "subscription", d.Name, "error", err)
 	}
 }
@@ -183,7 +183,7 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 // pauseForTarget pauses a subscription whose target wants no more, unless it has been changed.
 func (s *shared) pauseForTarget(ctx context.Context, d definition, reason string) {
 	d.Record.PauseReason = reason
-	_, err := kind.Put(ctx, s.o.Group, nodeIn(d.tenant), d.Name, d.Record, d.Revision)
+	_, err := kind.Put(ctx, s.o.Group, system.NodeIn(d.tenant), d.Name, d.Record, d.Revision)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound) {
 		s.logger.Warn("a subscription cannot be paused", "tenant", access.Named(d.tenant), "subscription", d.Name, "error", err)
 	}
@@ -200,7 +200,7 @@ func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
 	for _, d := range list {
 		edits = append(edits, kind.Removing(d.Name, 0))
 	}
-	revision, err := s.o.Group.Define(ctx, nodeIn(tenant), edits...)
+	revision, err := s.o.Group.Define(ctx, system.NodeIn(tenant), edits...)
 	if err == nil {
 		s.notifyShards(ctx, tenant, revision)
 	}

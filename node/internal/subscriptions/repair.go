@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/feed"
 	"dormouse/node/owner"
@@ -103,7 +104,7 @@ func (s *shared) awaitRevision(ctx context.Context, tenant string, revision uint
 		if have, err := s.localRevision(tenant); err != nil || have >= revision {
 			return err
 		}
-		if !sleep(ctx, revisionPoll) {
+		if !timing.Sleep(ctx, revisionPoll) {
 			return backend.Refuse(backend.ErrBusy, "A node is behind with the definitions: try again.")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/feed"
 	"dormouse/node/internal/target"
 )
@@ -102,14 +103,14 @@ func (s *schedule) begin(now time.Time) (a *attempt, again time.Time) {
 	if s.probing && s.isFailing() {
 		return nil, again
 	}
-	earliest := later(later(s.retryAt, s.busyUntil), s.pacedTo)
+	earliest := timing.Later(timing.Later(s.retryAt, s.busyUntil), s.pacedTo)
 	for i := range s.lanes {
 		index := (s.turn + i) % len(s.lanes)
 		l := s.lanes[index]
 		if !l.wantsAttempt() {
 			continue
 		}
-		due := later(earliest, l.retryAt)
+		due := timing.Later(earliest, l.retryAt)
 		if !due.After(now) {
 			s.turn = index + 1
 			return s.beginIn(now, l), time.Time{}
@@ -234,12 +235,12 @@ func (s *schedule) finish(now time.Time, a *attempt, n int, err error) verdict {
 		return s.handleRefusal(now, a, a.messages[n:], refused)
 	}
 	if busy, ok := errors.AsType[*target.BusyError](err); ok {
-		s.busyUntil = later(s.busyUntil, now.Add(min(busy.Wait, maxBusyWait)))
+		s.busyUntil = timing.Later(s.busyUntil, now.Add(min(busy.Wait, maxBusyWait)))
 		s.backOff(now, a)
 		return verdict{problem: busy.Reason}
 	}
 	if gone, ok := errors.AsType[*target.GoneError](err); ok {
-		s.busyUntil = later(s.busyUntil, now.Add(maxBackoff)) // in case the pause cannot be stored
+		s.busyUntil = timing.Later(s.busyUntil, now.Add(maxBackoff)) // in case the pause cannot be stored
 		s.backOff(now, a)
 		return verdict{problem: gone.Reason, gone: true}
 	}
@@ -303,11 +304,4 @@ func (s *schedule) backOff(now time.Time, a *attempt) {
 		l.pace = 1 // a target that comes back may be slower than it was
 	}
 	s.retryAt = now.Add(max(firstBackoff, wait-time.Duration(s.jitter()*float64(wait/2))))
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

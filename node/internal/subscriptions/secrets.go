@@ -11,6 +11,7 @@ import (
 
 	"dormouse/node/backend"
 	"dormouse/node/internal/target"
+	"dormouse/node/system"
 )
 
 // sealPlace binds sealed secrets to their subscription.
@@ -79,7 +80,7 @@ func (s *Service) Reseal(ctx context.Context) (count int, err error) {
 		if found.Record.Sealed == nil || s.env.Seal.Current(found.Record.Sealed) {
 			continue
 		}
-		_, err := s.edit(ctx, nodeIn(found.tenant), found.Name, func(d *definition) error {
+		_, err := s.edit(ctx, system.NodeIn(found.tenant), found.Name, func(d *definition) error {
 			c, err := s.openTarget(d)
 			s.sealTarget(d, c)
 			return err

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/alarmmail"
 	"dormouse/node/internal/commands"
 	"dormouse/node/internal/feed"
@@ -109,20 +110,8 @@ func (s *Service) Run(ctx context.Context) {
 
 // repeat calls f now and after each pause, until ctx is done.
 func repeat(ctx context.Context, pause time.Duration, f func()) {
-	for f(); sleep(ctx, pause); {
+	for f(); timing.Sleep(ctx, pause); {
 		f()
-	}
-}
-
-// sleep returns false if ctx ends before d has passed.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
 	}
 }
 

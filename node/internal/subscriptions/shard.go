@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/feed"
 )
@@ -67,7 +68,7 @@ func (s *sender) followShard(led *ledShard, before chan struct{}) {
 		<-before
 	}
 	for pause := firstLoadRetry; s.loadLane(led) != nil; pause = min(2*pause, time.Second) {
-		if !sleep(led.ctx, pause) {
+		if !timing.Sleep(led.ctx, pause) {
 			return
 		}
 	}
@@ -78,7 +79,7 @@ func (s *sender) followShard(led *ledShard, before chan struct{}) {
 		select {
 		case <-led.ctx.Done():
 		case <-led.moved:
-			if sleep(led.ctx, saveEvery) {
+			if timing.Sleep(led.ctx, saveEvery) {
 				s.saveLane(led.ctx, led)
 			}
 		}

@@ -76,7 +76,7 @@ func (s *Service) storeOwnCA(ctx context.Context, by *access.Principal, a *ca.Au
 // certificates that it issues would be refused.
 func (s *Service) EnsureOwnCA(ctx context.Context, tenant string) (own *ca.Authority, trusted bool, err error) {
 	if own, err = s.authorities().Get(tenant, ca.Devices); own == nil && err == nil {
-		_, failed := s.CreateOwnCA(ctx, ca.NodeIn(tenant))
+		_, failed := s.CreateOwnCA(ctx, system.NodeIn(tenant))
 		if own, err = s.authorities().Get(tenant, ca.Devices); own == nil && err == nil { // else somebody has made it
 			err = errors.Join(errors.New("trust: the tenant's own CA cannot be made now"), failed)
 		}

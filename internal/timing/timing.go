@@ -1,0 +1,37 @@
+// Package timing has what the services of a node miss in package time: a sleep that a context ends,
+// and the earlier and the later of two times. It keeps no clock of its own.
+package timing
+
+import (
+	"context"
+	"time"
+)
+
+// Sleep waits for d, or until ctx ends. It returns false if ctx has ended.
+func Sleep(ctx context.Context, d time.Duration) bool { return SleepOrWake(ctx, d, nil) }
+
+// SleepOrWake is Sleep, but also returns when it receives from wake.
+func SleepOrWake(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
+	select {
+	case <-time.After(d):
+	case <-wake:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// Earlier returns the earlier of two times. The zero time is earlier than all others.
+func Earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

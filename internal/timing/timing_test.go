@@ -1,0 +1,38 @@
+package timing
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSleepEndsWithWhatComesFirst(t *testing.T) {
+	for name, c := range map[string]struct {
+		timeout, wake, took time.Duration
+		goesOn              bool
+	}{
+		"the time":    {time.Hour, time.Hour, time.Minute, true},
+		"the signal":  {time.Hour, time.Second, time.Second, true},
+		"the context": {time.Second, time.Hour, time.Second, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), c.timeout)
+			defer cancel()
+			began, wake := time.Now(), make(chan struct{})
+			defer time.AfterFunc(c.wake, func() { close(wake) }).Stop()
+			if goesOn := SleepOrWake(ctx, time.Minute, wake); goesOn != c.goesOn || time.Since(began) != c.took {
+				t.Errorf("%s: %t after %v", name, goesOn, time.Since(began))
+			}
+		})
+	}
+}
+
+func TestEarlierAndLater(t *testing.T) {
+	first, second := time.Time{}, time.Unix(1, 0)
+	for _, pair := range [][2]time.Time{{first, second}, {second, first}} {
+		if a, b := Earlier(pair[0], pair[1]), Later(pair[0], pair[1]); !a.Equal(first) || !b.Equal(second) {
+			t.Errorf("%v: %v, %v", pair, a, b)
+		}
+	}
+}
