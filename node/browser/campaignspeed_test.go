@@ -19,6 +19,12 @@ const (
 	campaignUpdateGoal = time.Second
 )
 
+// The trial is bounded where more would only take longer.
+const (
+	campaignSenders = 20_000           // devices that have values; a first Send costs ten Registers
+	campaignOpening = 45 * time.Second // for which devices join the last wave
+)
+
 // TestCampaignTimes prints how long each step of a campaign for FLEET sleeping devices takes, and
 // its pages. Devices send Updates all the while. It fails if they stall, or if a page is slow.
 // It needs no browser.
@@ -27,7 +33,7 @@ func TestCampaignTimes(t *testing.T) {
 	if err != nil {
 		t.Skip("make campaign-million measures this")
 	}
-	n, process, fleet := startFleet(t, devices)
+	n, process, fleet := startFleet(t, devices, min(devices, campaignSenders))
 	api, err := client.New(client.Config{URL: process.API(), User: "management/admin", Password: apptest.AdminPassword})
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +63,7 @@ func TestCampaignTimes(t *testing.T) {
 	plan := fields{
 		"window": fields{"from": hour(6), "to": hour(7), "zone": "UTC", "covers": "all"},
 		"name":   "Meter 5.0", "firmware": fields{"name": "meter", "version": "5.0", "url": url},
-		"targets": fields{"filter": "fw:<5.0"}, "requires": "-battery:<10", "waves": []fields{{"percent": 10}, {"percent": 100}},
+		"targets": fields{"filter": "-fw:5.0"}, "requires": "-battery:<10", "waves": []fields{{"percent": 1}, {"percent": 100}},
 	}
 	fmt.Println("     took    worst round's p99     max  node's memory  its cores")
 	step("before", func() { <-time.After(10 * time.Second) })
@@ -74,11 +80,16 @@ func TestCampaignTimes(t *testing.T) {
 	if c.Counts.Total != int64(devices) {
 		t.Fatalf("selected %+v", c.Counts)
 	}
-	step("open a wave of 10 %", func() {
+	step("open a wave of 1 %", func() {
 		steer(api.OpenCampaignWave(t.Context(), c.ID, 1))
 		await(func() bool { return c.Progress[1].Counts.Planned == 0 })
 	})
-	step("the wave waits", func() { <-time.After(10 * time.Second) })
+	step("open the rest, or a part of it", func() {
+		began, before := time.Now(), c.Counts.Planned
+		steer(api.OpenCampaignWave(t.Context(), c.ID, 2))
+		await(func() bool { return c.Counts.Planned == 0 || time.Since(began) > campaignOpening })
+		fmt.Printf("    %d of %d devices have joined\n", before-c.Counts.Planned, before)
+	})
 	step("pages", func() { timeCampaignPages(t, n, c.ID) })
 	step("stop", func() {
 		steer(api.StopCampaign(t.Context(), c.ID))
@@ -126,6 +137,7 @@ func timeUnderUpdates(t *testing.T, fleet *load.Generator, name string, step fun
 func timeCampaignPages(t *testing.T, n *node, id int64) {
 	r, api, page := reader(t, n), fmt.Sprint(campaign.Path, "/", id), fmt.Sprint("/ui/firmware/campaigns/", id)
 	for _, path := range []string{campaign.Path, api, api + "/devices", api + "/devices?state=failed", api + "/devices?state=skipped&wave=2", api + "/devices?wave=0",
+		api + "/devices?state=running", api + "/devices?state=planned",
 		"/ui/firmware/campaigns", page, page + "/devices?state=failed", page + "/devices?state=asleep"} {
 		first, median, slowest := r.times(t, path)
 		fmt.Printf("    first %6.1f ms, median %6.1f ms, slowest %6.1f ms  %s\n", first, median, slowest, path)

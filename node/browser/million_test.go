@@ -31,7 +31,7 @@ func TestMillion(t *testing.T) {
 	if err != nil {
 		t.Skip("make million measures this")
 	}
-	n, process, fleet := startFleet(t, devices)
+	n, process, fleet := startFleet(t, devices, devices)
 	r := reader(t, n)
 	timeFleetPages(t, n, r, process.Meter())
 
@@ -59,8 +59,10 @@ func TestMillion(t *testing.T) {
 	fmt.Printf("open / closed, median: %.3f\n", (ratios[4]+ratios[5])/2)
 }
 
-// startFleet starts a node process, at which devices of the load generator register and send their values.
-func startFleet(t *testing.T, devices int) (*node, *server.Process, *load.Generator) {
+// startFleet starts a node process, at which devices of the load generator register. The first of them,
+// the senders, then send their values. It prints what each tenth costs the node, which shows work that
+// grows faster than the fleet.
+func startFleet(t *testing.T, devices, senders int) (*node, *server.Process, *load.Generator) {
 	must := func(err error) {
 		if t.Helper(); err != nil {
 			t.Fatal(err)
@@ -73,12 +75,21 @@ func startFleet(t *testing.T, devices int) (*node, *server.Process, *load.Genera
 	fleet, err := load.Open(load.Options{Target: process.CoAP(), Devices: devices, Values: fleetValues, Watch: process.Meter()})
 	must(err)
 	t.Cleanup(func() { fleet.Close() })
-	_, err = fleet.Register(t.Context(), 0, devices, 256)
-	must(err)
-	sent, err := fleet.Once(t.Context(), load.Send, 0, devices, 256)
-	if must(err); sent.Failed() > 0 {
-		t.Fatalf("not all devices have values: %v", &sent)
+	fmt.Println("the node is at", process.API())
+	inTenths := func(name string, devices int, do func(from, to int) (load.Result, error)) {
+		began := time.Now()
+		fmt.Printf("%s of %d devices, µs of the node for each:", name, devices)
+		for tenth := range 10 {
+			r, err := do(devices*tenth/10, devices*(tenth+1)/10)
+			if must(err); r.Kind == load.Send.String() && r.Failed() > 0 {
+				t.Fatalf("not all devices have values: %v", &r)
+			}
+			fmt.Print(" ", r.ServerCPU.Microseconds())
+		}
+		fmt.Printf("; took %.0f s\n", time.Since(began).Seconds())
 	}
+	inTenths("Register", devices, func(from, to int) (load.Result, error) { return fleet.Register(t.Context(), from, to, 256) })
+	inTenths("Send", senders, func(from, to int) (load.Result, error) { return fleet.Once(t.Context(), load.Send, from, to, 256) })
 	address := strings.TrimPrefix(process.API(), "http://")
 	return &node{API: apptest.NewAPI(address), address: address}, process, fleet
 }

@@ -21,13 +21,14 @@ type CampaignOptions struct {
 	Profiles Profiles
 }
 
-// CampaignFleet is the devices of a tenant in a shard that is led here (node/fleet).
+// CampaignFleet is the devices of a tenant (node/fleet).
 type CampaignFleet interface {
 	CheckGroups(ctx context.Context, s words.Search) error
+	FindInShard(ctx context.Context, shard ids.Shard, s words.Search, p backend.Page) (backend.Found, error)
+	GroupMembers(ctx context.Context, group ids.Object) (devices []ids.Object, others []platform.ManagedObject, err error)
 	CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []words.Search) ([]campaign.Facts, error)
 	JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error
 	DismissFromCampaign(ctx context.Context, at owner.Here, device ids.Object, campaign int64, d participant.Dismissal) (takesPart bool, err error)
-	// Binary reads a file, in any shard.
 	Binary(ctx context.Context, id ids.Object) (backend.Binary, error)
 }
 

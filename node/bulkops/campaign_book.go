@@ -1,6 +1,7 @@
 package bulkops
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -30,15 +31,24 @@ const tallyVersion = 1
 
 func (p part) prefix(kind wire.BulkKind) []byte { return wire.BulkKey(kind, p.tenant, p.job) }
 
+func indexPrefix(bin campaign.Bin, wave int) []byte { return []byte{byte(bin), byte(wave)} }
+
 func (p part) indexKey(t *campaign.Target) []byte {
-	return t.Device.Append(append(p.prefix(wire.BulkByState), byte(t.Bin()), byte(t.Wave)))
+	return t.Device.Append(append(p.prefix(wire.BulkByState), indexPrefix(t.Bin(), t.Wave)...))
 }
 
-// scan visits the records of a kind whose key goes on with from or more. visit gets that rest of the key.
-func (p part) scan(kind wire.BulkKind, from []byte, visit func(rest, record []byte) (more bool, err error)) error {
-	var failure error
+// scan visits the records of a kind whose key goes on with within, and with from or more. visit gets
+// that rest of the key. The store steps over each record that was deleted lately, and reports and the
+// index are deleted all the time. So both bounds should be as narrow as they can be.
+func (p part) scan(kind wire.BulkKind, within, from []byte, visit func(rest, record []byte) (more bool, err error)) error {
 	prefix := p.prefix(kind)
-	err := p.env.State.Scan(p.at.Shard(), wire.ClassBulk, slices.Concat(prefix, from), wire.PrefixEnd(prefix), false, func(key, record []byte) (more bool) {
+	if bytes.Compare(from, within) < 0 {
+		from = within
+	} else if !bytes.HasPrefix(from, within) {
+		return nil
+	}
+	var failure error
+	err := p.env.State.Scan(p.at.Shard(), wire.ClassBulk, slices.Concat(prefix, from), wire.PrefixEnd(slices.Concat(prefix, within)), false, func(key, record []byte) (more bool) {
 		more, failure = visit(key[len(prefix):], record)
 		return more && failure == nil
 	})
@@ -49,7 +59,7 @@ func deviceAt(b []byte) ids.Object { return ids.Object(binary.BigEndian.Uint64(b
 
 // eachParticipant visits the targets behind a device, in the order of their IDs.
 func (p part) eachParticipant(after ids.Object, visit func(campaign.Target) (more bool)) error {
-	return p.scan(wire.BulkParticipant, append(after.Append(nil), 0), func(rest, record []byte) (bool, error) {
+	return p.scan(wire.BulkParticipant, nil, append(after.Append(nil), 0), func(rest, record []byte) (bool, error) {
 		t, err := campaign.ParseTarget(deviceAt(rest), record)
 		return err == nil && visit(t), err
 	})
@@ -79,19 +89,18 @@ func (p part) readParticipants(devices []ids.Object) (targets []campaign.Target,
 	return targets, nil
 }
 
-// inBin returns the first devices of a bin that are in the waves below a number.
-func (p part) inBin(bin campaign.Bin, waves, limit int) ([]ids.Object, error) {
-	return p.inBinFrom(bin, 0, waves, limit)
-}
-
-// inBinFrom is inBin without the waves below first.
-func (p part) inBinFrom(bin campaign.Bin, first, waves, limit int) (devices []ids.Object, err error) {
-	err = p.scan(wire.BulkByState, []byte{byte(bin), byte(first)}, func(rest, _ []byte) (bool, error) {
-		wanted := campaign.Bin(rest[0]) == bin && int(rest[1]) < waves && len(devices) < limit
-		if wanted {
-			devices = append(devices, deviceAt(rest[2:]))
-		}
-		return wanted, nil
+// firstInIndex returns the first devices of a bin, or those of an indexPrefix that are behind a device.
+func (p part) firstInIndex(within []byte, after ids.Object, limit int) (devices []ids.Object, err error) {
+	if limit == 0 {
+		return nil, nil
+	}
+	var from []byte
+	if after != 0 {
+		from = append(after.Append(slices.Clone(within)), 0)
+	}
+	err = p.scan(wire.BulkByState, within, from, func(rest, _ []byte) (bool, error) {
+		devices = append(devices, deviceAt(rest[2:]))
+		return len(devices) < limit, nil
 	})
 	return devices, err
 }
@@ -155,14 +164,18 @@ func (p part) put(b *wire.Batch, tally *campaign.Tally, old, t *campaign.Target)
 	b.Put(wire.ClassBulk, t.Device.Append(p.prefix(wire.BulkParticipant)), t.Record())
 }
 
-// withBooks runs f under the lock, once this node has all that was committed and the reports are
-// in the books.
-func (s *Service) withBooks(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p part) error) error {
+// withLock runs f under the lock, once this node has all that was committed.
+func (s *Service) withLock(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p part) error) error {
 	p, err := s.current(ctx, at, job)
 	if err != nil {
 		return err
 	}
-	return s.targetLocks[at.Shard()].hold(ctx, func(ctx context.Context) error {
+	return s.targetLocks[at.Shard()].hold(ctx, func(ctx context.Context) error { return f(ctx, p) })
+}
+
+// withBooks is withLock, once the reports are in the books.
+func (s *Service) withBooks(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p part) error) error {
+	return s.withLock(ctx, at, job, func(ctx context.Context, p part) error {
 		if err := p.foldReports(ctx); err != nil {
 			return err
 		}
@@ -181,7 +194,7 @@ func (p part) foldReports(ctx context.Context) error {
 	for from := []byte(nil); ; {
 		var devices []ids.Object
 		reports := map[ids.Object][]report{}
-		err := p.scan(wire.BulkReport, from, func(rest, record []byte) (bool, error) {
+		err := p.scan(wire.BulkReport, nil, from, func(rest, record []byte) (bool, error) {
 			device := deviceAt(rest)
 			if reports[device] == nil {
 				if len(devices) == targetsPerTurn {
@@ -221,12 +234,7 @@ var errJoined = errors.New("bulkops: the device has joined, or was taken out")
 // checkUnjoined fails unless the committed state has a device wait for its turn. It reads the
 // reports first, because they may move into the target meanwhile.
 func (p part) checkUnjoined(device ids.Object) error {
-	err := p.scan(wire.BulkReport, device.Append(nil), func(rest, _ []byte) (bool, error) {
-		if deviceAt(rest) == device {
-			return false, errJoined
-		}
-		return false, nil
-	})
+	err := p.scan(wire.BulkReport, device.Append(nil), nil, func(_, _ []byte) (bool, error) { return false, errJoined })
 	if err != nil {
 		return err
 	}

@@ -349,11 +349,8 @@ func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e
 	if !j.Campaign.Selected || j.Campaign.IsOver() {
 		return v, backend.Refuse(backend.ErrConflict, "Devices can be excluded by ID only between the lookup of the campaign's devices and its stop.")
 	}
-	devices, byShard := slices.Compact(slices.Sorted(slices.Values(e.Devices))), map[ids.Shard][]ids.Object{}
-	for _, device := range devices {
-		shard := c.s.env.Shards.OfObject(device)
-		byShard[shard] = append(byShard[shard], device)
-	}
+	devices := slices.Compact(slices.Sorted(slices.Values(e.Devices)))
+	byShard := c.s.devicesByShard(devices)
 	err = inParallel(devices, callsAtOnce, func(_ int, device ids.Object) error {
 		_, found, err := c.s.o.State.Get(c.s.env.Shards.OfObject(device), wire.ClassBulk, device.Append(wire.BulkKey(wire.BulkParticipant, c.s.tenant, id)), nil)
 		if err == nil && !found {

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/codec/ids"
 	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -41,8 +40,8 @@ type chores struct {
 
 	lookedUp time.Time
 	swept    time.Time
-	// joining are the shards that may have devices to join in the waves that are open.
-	joining []ids.Shard
+	// joining has a place for each shard that may have devices to join in the waves that are open.
+	joining []joinArgs
 	waves   int
 }
 
@@ -123,27 +122,23 @@ func (w *chores) lookUp(ctx context.Context, j *job) error {
 // join hands some devices of each shard to their endpoints. Then it rests as long as that took, so that
 // a large wave leaves room for the messages of devices.
 func (w *chores) join(ctx context.Context, j *job) error {
-	if w.waves != len(j.Campaign.Opened) {
-		w.waves, w.joining = len(j.Campaign.Opened), slices.Clone(j.Shards)
-	}
-	began, more := time.Now(), make([]bool, len(w.joining))
-	err := inParallel(w.joining, shardsAtOnce, func(i int, shard ids.Shard) error {
-		found, err := joinParticipants.Call(ctx, w.Service, address{shard, w.id})
-		more[i] = err != nil || found == endpointsAtOnce
-		return err
-	})
-	if now, unread := w.readJob(w.env.State, w.id); unread != nil || now.Campaign.Revision != j.Campaign.Revision || now.Campaign.State != campaign.Running {
-		w.waves = 0 // a shard may have found none because of a pause
-	}
-	left := w.joining[:0]
-	for i, shard := range w.joining {
-		if more[i] {
-			left = append(left, shard)
+	if w.waves != len(j.Campaign.Opened) { // from the start: a lookup may have added devices anywhere
+		w.waves, w.joining = len(j.Campaign.Opened), nil
+		for _, shard := range j.Shards {
+			w.joining = append(w.joining, joinArgs{address: address{shard, w.id}})
 		}
 	}
-	w.joining = left
+	began := time.Now()
+	err := inParallel(w.joining, shardsAtOnce, func(i int, a joinArgs) error {
+		next, err := joinParticipants.Call(ctx, w.Service, a)
+		if err == nil {
+			w.joining[i] = next
+		}
+		return err
+	})
+	w.joining = slices.DeleteFunc(w.joining, func(a joinArgs) bool { return a.Wave >= w.waves })
 	signal(w.changed)
-	if len(left) > 0 {
+	if len(w.joining) > 0 {
 		timing.Sleep(ctx, min(time.Since(began), time.Second))
 	}
 	return err

@@ -91,7 +91,7 @@ func (s *Service) sampleWaves(ctx context.Context, at owner.Here, a *waveSampleA
 	for wave := range samples {
 		var devices []ids.Object
 		for _, bin := range campaign.UntriedBins {
-			more, err := p.inBinFrom(bin, wave, wave+1, a.Limit-len(devices))
+			more, err := p.firstInIndex(indexPrefix(bin, wave), 0, a.Limit-len(devices))
 			if err != nil {
 				return nil, err
 			}

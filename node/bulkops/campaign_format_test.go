@@ -86,11 +86,12 @@ func TestCampaignCallsAreGolden(t *testing.T) {
 		},
 		{selectArgs{to, 4, math.MaxUint64, []ids.Object{5}}, `{"shard":3,"job":7,"after":4,"upTo":18446744073709551615,"devices":[5]}`},
 		{selected{1, []campaign.Facts{{ID: 5, Traits: traits, LwM2M: true}}}, `{"fit":1,"candidates":[{"id":5,"hw":"B","lwm2m":true}]}`},
-		{censusArgs{to, grants, true}, `{"shard":3,"job":7,"grants":[{"device":5,"number":1152921504606846977}],"sample":true}`},
+		{joinArgs{to, 2, 5}, `{"shard":3,"job":7,"wave":2,"after":5}`},
+		{censusArgs{to, grants}, `{"shard":3,"job":7,"grants":[{"device":5,"number":1152921504606846977}]}`},
+		{census{goldenTally(), grants}, `{"tally":` + goldenTallyJSON + `,"used":[{"device":5,"number":1152921504606846977}]}`},
 		{
-			census{goldenTally(), grants, []badDevice{{participant.Alarm, traits}}, []campaign.Traits{traits}, []campaign.Traits{traits}},
-			`{"tally":` + goldenTallyJSON + `,"used":[{"device":5,"number":1152921504606846977}],` +
-				`"bad":[{"cause":"alarm","traits":{"hw":"B"}}],"succeeded":[{"hw":"B"}],"untried":[{"hw":"B"}]}`,
+			traitSample{[]badDevice{{participant.Alarm, traits}}, []campaign.Traits{traits}, []campaign.Traits{traits}},
+			`{"bad":[{"cause":"alarm","traits":{"hw":"B"}}],"succeeded":[{"hw":"B"}],"untried":[{"hw":"B"}]}`,
 		},
 		{
 			participantsArgs{to, campaign.DeviceFilter{States: []participant.State{participant.Failed}, Wave: new(0), Cause: participant.Alarm}, []byte{1}, 9},

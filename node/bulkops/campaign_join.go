@@ -25,52 +25,69 @@ const (
 	shardsAtOnce    = 2
 )
 
-// joinParticipants hands some devices of the open waves to their endpoints, and returns how many
-// it has found. Where the quota or the disk is full, they stay planned.
-func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *address) (found int, err error) {
-	j, err := s.readJob(s.o.State, a.Job)
-	if err != nil || j.Campaign.State != campaign.Running {
-		return 0, err
-	}
-	err = s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) error {
-		devices, err := p.inBin(campaign.Unjoined, len(j.Campaign.Opened), endpointsAtOnce)
-		if err != nil {
-			return err
-		}
-		found = len(devices)
-		var mu sync.Mutex // guards the next two
-		var refused []ids.Object
-		verdicts := map[ids.Object]participant.Progress{}
-		err = inParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
-			verdict, err := verdictOfJoin(j.Campaign.Plan.Kind(), p.join(ctx, j, device))
-			if verdict.Joined() {
-				mu.Lock()
-				defer mu.Unlock()
-				refused, verdicts[device] = append(refused, device), verdict
-			}
-			return err
-		})
-		return errors.Join(err, p.edit(ctx, refused, func(now time.Time, t *campaign.Target, exists bool) bool {
-			verdict := verdicts[t.Device]
-			verdict.Since = now
-			t.Apply(verdict)
-			return exists
-		}, nil))
-	})
-	return found, err
+// joinArgs is how far the devices of a shard have joined: the waves before Wave, and that one up to After.
+type joinArgs struct {
+	address
+	Wave  int        `json:"wave,omitempty"`
+	After ids.Object `json:"after,omitempty"`
 }
 
-func (p part) join(ctx context.Context, j *job, device ids.Object) error {
+// joinParticipants hands the next devices of the open waves to their endpoints, and returns how far that
+// has come. Where the quota or the disk is full, they stay planned. It leaves their reports to the judge,
+// so its cost does not depend on how many have joined.
+func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *joinArgs) (next joinArgs, err error) {
+	next = *a
+	j, err := s.readJob(s.o.State, a.Job)
+	if err != nil || j.Campaign.State != campaign.Running {
+		return next, err
+	}
+	err = s.withLock(ctx, at, a.Job, func(ctx context.Context, p part) error {
+		var devices []ids.Object
+		for ; next.Wave < len(j.Campaign.Opened); next.Wave, next.After = next.Wave+1, 0 {
+			more, err := p.firstInIndex(indexPrefix(campaign.Unjoined, next.Wave), next.After, endpointsAtOnce-len(devices))
+			if err != nil {
+				return err
+			}
+			if devices = append(devices, more...); len(devices) == endpointsAtOnce {
+				next.After = devices[len(devices)-1]
+				break
+			}
+		}
+		return p.join(ctx, j, devices)
+	})
+	return next, err
+}
+
+// join hands devices to their endpoints, and writes down those that are refused. The caller holds the lock.
+func (p part) join(ctx context.Context, j *job, devices []ids.Object) (err error) {
 	var n platform.NewOperation // for a profile, the endpoint makes the command
 	if j.Campaign.Plan.Profile == nil {
-		var err error
 		if n, err = platform.ParsePrototype(j.Prototype); err != nil {
 			return err
 		}
 	}
 	n.Creator, n.Fragments = j.Creator, n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	terms := j.Campaign.Plan.Terms(j.ID, cmp.Or(j.Campaign.Rank, j.Campaign.Started))
-	return p.campaignFleet().JoinCampaign(ctx, p.at, device, &n, terms, func() error { return p.checkUnjoined(device) })
+
+	var mu sync.Mutex // guards the next two
+	var refused []ids.Object
+	verdicts := map[ids.Object]participant.Progress{}
+	err = inParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
+		check := func() error { return p.checkUnjoined(device) }
+		verdict, err := verdictOfJoin(terms.Kind, p.campaignFleet().JoinCampaign(ctx, p.at, device, &n, terms, check))
+		if verdict.Joined() && !errors.Is(check(), errJoined) { // a report knows better, such as that of a move
+			mu.Lock()
+			defer mu.Unlock()
+			refused, verdicts[device] = append(refused, device), verdict
+		}
+		return err
+	})
+	return errors.Join(err, p.edit(ctx, refused, func(now time.Time, t *campaign.Target, exists bool) bool {
+		verdict := verdicts[t.Device]
+		verdict.Since = now
+		t.Apply(verdict)
+		return exists
+	}, nil))
 }
 
 // verdictOfJoin turns a refusal that will come again into the state of its device. Other errors

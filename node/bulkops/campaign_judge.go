@@ -2,8 +2,6 @@ package bulkops
 
 import (
 	"context"
-	"maps"
-	"math"
 	"reflect"
 	"slices"
 	"time"
@@ -116,16 +114,15 @@ func (c Campaigns) recount(ctx context.Context, at owner.Here, j *job) (*job, er
 
 // countAndJudge returns the job as it is committed, and the grants whose use the count has seen.
 func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *job, grants []campaign.Grant) (*job, []campaign.Grant, error) {
-	sum, err := c.count(ctx, j, grants, false)
+	sum, err := c.count(ctx, j, grants)
 	if err != nil {
 		return nil, nil, err
 	}
 	shared := j.Campaign.Shared
 	if needsSample(&j.Campaign.Tally, &sum.Tally) {
-		if sum, err = c.count(ctx, j, grants, true); err != nil {
+		if shared, err = c.findSharedTraits(ctx, j, sum.Tally.Bad); err != nil {
 			return nil, nil, err
 		}
-		shared = sum.sharedTraits(shared)
 	}
 	decide := func(now time.Time, course *campaign.Course) {
 		course.Shared = shared
@@ -140,30 +137,17 @@ func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *job, gra
 	return judged, sum.Used, err
 }
 
-// needsSample reports that what the bad devices share may have changed: by them, or by the first
-// successes that they are compared with.
-func needsSample(before, now *campaign.Tally) bool {
-	had, has := before.All().Of[participant.Succeeded], now.All().Of[participant.Succeeded]
-	return !maps.Equal(before.Bad, now.Bad) || len(now.Bad) > 0 && has != had && had < 4*samplePerShard
-}
-
 // count sums the books of all shards.
-func (c Campaigns) count(ctx context.Context, j *job, grants []campaign.Grant, sample bool) (sum census, err error) {
-	byShard := map[ids.Shard][]campaign.Grant{}
-	for _, g := range grants {
-		shard := c.s.env.Shards.OfObject(g.Device)
-		byShard[shard] = append(byShard[shard], g)
-	}
+func (c Campaigns) count(ctx context.Context, j *job, grants []campaign.Grant) (sum census, err error) {
+	byShard := groupByShard(c.s.env.Shards, grants, func(g campaign.Grant) ids.Object { return g.Device })
 	parts := make([]census, len(j.Shards))
 	err = inParallel(j.Shards, callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		parts[i], err = countParticipants.Call(ctx, c.s, censusArgs{address{shard, j.ID}, byShard[shard], sample})
+		parts[i], err = countParticipants.Call(ctx, c.s, censusArgs{address{shard, j.ID}, byShard[shard]})
 		return err
 	})
 	for i := range parts {
-		p := &parts[i]
-		sum.Tally.Merge(&p.Tally)
-		sum.Used, sum.Bad = append(sum.Used, p.Used...), append(sum.Bad, p.Bad...)
-		sum.Succeeded, sum.Untried = append(sum.Succeeded, p.Succeeded...), append(sum.Untried, p.Untried...)
+		sum.Tally.Merge(&parts[i].Tally)
+		sum.Used = append(sum.Used, parts[i].Used...)
 	}
 	return sum, err
 }
@@ -171,26 +155,13 @@ func (c Campaigns) count(ctx context.Context, j *job, grants []campaign.Grant, s
 type censusArgs struct {
 	address
 	Grants []campaign.Grant `json:"grants,omitempty"`
-	Sample bool             `json:"sample,omitempty"`
 }
 
 // census is the count of a shard, or of all.
 type census struct {
 	Tally campaign.Tally   `json:"tally"`
 	Used  []campaign.Grant `json:"used,omitempty"` // the tally has their devices
-	// Samples, to find what the bad devices share.
-	Bad       []badDevice       `json:"bad,omitempty"`
-	Succeeded []campaign.Traits `json:"succeeded,omitempty"`
-	Untried   []campaign.Traits `json:"untried,omitempty"`
 }
-
-type badDevice struct {
-	Cause  participant.Cause `json:"cause"`
-	Traits campaign.Traits   `json:"traits"`
-}
-
-// samplePerShard is how many targets of each bin a shard adds to a sample.
-const samplePerShard = 16
 
 func (s *Service) countParticipants(ctx context.Context, at owner.Here, a *censusArgs) (c census, err error) {
 	err = s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) (err error) {
@@ -203,80 +174,8 @@ func (s *Service) countParticipants(ctx context.Context, at owner.Here, a *censu
 				c.Used = append(c.Used, g)
 			}
 		}
-		if c.Tally, err = p.readTally(); err != nil || !a.Sample {
-			return err
-		}
-		return p.sample(ctx, &c)
+		c.Tally, err = p.readTally()
+		return err
 	})
 	return c, err
-}
-
-func (p part) sample(ctx context.Context, c *census) error {
-	for _, bin := range slices.Concat(campaign.BadBins, campaign.SucceededBins, campaign.UntriedBins) {
-		devices, err := p.inBin(bin, math.MaxInt, samplePerShard)
-		if err != nil {
-			return err
-		}
-		targets, err := p.readParticipants(devices)
-		if err == nil {
-			err = p.completeTraits(ctx, targets)
-		}
-		if err != nil {
-			return err
-		}
-		for _, t := range targets {
-			switch {
-			case t.IsBad():
-				c.Bad = append(c.Bad, badDevice{t.Cause, t.Traits})
-			case t.State == participant.Succeeded && !t.Has(participant.Already):
-				c.Succeeded = append(c.Succeeded, t.Traits)
-			case t.IsOpen():
-				c.Untried = append(c.Untried, t.Traits)
-			}
-		}
-	}
-	return nil
-}
-
-// completeTraits looks up the traits of devices that had not been read when they were selected. The
-// firmware stays that of before.
-func (p part) completeTraits(ctx context.Context, targets []campaign.Target) error {
-	var devices []ids.Object
-	unknown := map[ids.Object]*campaign.Traits{}
-	for i := range targets {
-		if t := &targets[i]; t.Traits.Hardware == "" {
-			devices, unknown[t.Device] = append(devices, t.Device), &t.Traits
-		}
-	}
-	facts, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, nil)
-	for _, f := range facts {
-		f.Firmware = unknown[f.ID].Firmware
-		*unknown[f.ID] = f.Traits
-	}
-	return err
-}
-
-// sharedTraits compares the devices of each cause with those that succeeded, or else with those that
-// were not tried. A cause whose devices were all set aside keeps its finding.
-func (c *census) sharedTraits(before map[participant.Cause]*campaign.Shared) (found map[participant.Cause]*campaign.Shared) {
-	others, byCause := c.Succeeded, map[participant.Cause][]campaign.Traits{}
-	if len(others) == 0 {
-		others = c.Untried
-	}
-	for _, d := range c.Bad {
-		byCause[d.Cause] = append(byCause[d.Cause], d.Traits)
-	}
-	for cause := range c.Tally.Bad {
-		shared := before[cause]
-		if bad := byCause[cause]; len(bad) > 0 {
-			shared = campaign.SharedTrait(bad, others)
-		}
-		if shared != nil && found == nil {
-			found = map[participant.Cause]*campaign.Shared{}
-		}
-		if shared != nil {
-			found[cause] = shared
-		}
-	}
-	return found
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/internal/participant"
@@ -26,7 +28,7 @@ const (
 	asksPerBatch     = 1000
 	askBatchesAtOnce = 4
 	// gatherAsks is how long questions gather, so that they share a call.
-	gatherAsks = 10 * time.Millisecond
+	gatherAsks = 50 * time.Millisecond
 	// answerWithin leaves the endpoint half of the permit's lifetime.
 	answerWithin = participant.PermitLifetime / 2
 )
@@ -39,8 +41,12 @@ func (c Campaigns) AskPermit(ask endpoint.PermitAsk) {
 	}
 }
 
-// forwardAsks answers batches of questions until ctx is done.
+// forwardAsks answers batches of questions until ctx is done. One goroutine gathers them, so batches grow
+// with the rate of questions, and while the leader is slow.
 func (s *Service) forwardAsks(ctx context.Context) {
+	var answering errgroup.Group
+	answering.SetLimit(askBatchesAtOnce)
+	defer answering.Wait()
 	for {
 		byJob := map[jobName][]endpoint.PermitAsk{}
 		add := func(ask endpoint.PermitAsk) {
@@ -62,14 +68,17 @@ func (s *Service) forwardAsks(ctx context.Context) {
 				n = asksPerBatch
 			}
 		}
-		err := inParallel(slices.Collect(maps.Keys(byJob)), callsAtOnce, func(_ int, name jobName) error {
-			ctx, cancel := context.WithTimeout(ctx, answerWithin)
-			defer cancel()
-			return s.In(name.tenant).answerAsks(ctx, name.id, byJob[name])
+		answering.Go(func() error {
+			err := inParallel(slices.Collect(maps.Keys(byJob)), callsAtOnce, func(_ int, name jobName) error {
+				ctx, cancel := context.WithTimeout(ctx, answerWithin)
+				defer cancel()
+				return s.In(name.tenant).answerAsks(ctx, name.id, byJob[name])
+			})
+			if err != nil {
+				s.o.Logger.Debug("asking a campaign for permits", "error", err)
+			}
+			return nil
 		})
-		if err != nil {
-			s.o.Logger.Debug("asking a campaign for permits", "error", err)
-		}
 	}
 }
 
@@ -117,13 +126,12 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 
 // factsOfAsks has nothing for a device whose shard is no longer led here.
 func (s *Service) factsOfAsks(ctx context.Context, j *job, asks []endpoint.PermitAsk) (map[ids.Object]*campaign.Facts, error) {
-	byShard := map[ids.Shard][]ids.Object{}
-	for _, ask := range asks {
-		shard := s.env.Shards.Of(ask.Endpoint)
-		byShard[shard] = append(byShard[shard], ask.Device)
+	devices := make([]ids.Object, len(asks))
+	for i, ask := range asks {
+		devices[i] = ask.Device
 	}
 	facts := map[ids.Object]*campaign.Facts{}
-	for shard, devices := range byShard {
+	for shard, devices := range s.devicesByShard(devices) {
 		if at, led := s.o.Door.Led(shard); led {
 			some, err := part{s, at, j.ID}.factsOf(ctx, j.Campaign, devices)
 			if err != nil {

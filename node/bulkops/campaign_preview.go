@@ -12,10 +12,8 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/codec/words"
 	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
@@ -97,26 +95,52 @@ func (c Campaigns) imageSize(ctx context.Context, url string) (size int64) {
 
 // sampleTargets counts the devices of a selection, and returns a fair part of them.
 func (c Campaigns) sampleTargets(ctx context.Context, what platform.BulkSelection) (sample []ids.Object, total int64, err error) {
-	if what.Filter != "" {
+	var all []ids.Object
+	switch {
+	case what.Filter != "":
 		return c.sampleFilter(ctx, what.Filter)
+	case what.Group != 0:
+		all, err = c.linkedDevices(ctx, what.Group)
+	default:
+		all, err = c.lookUp(ctx, what, ctx.Err)
 	}
-	byShard, err := c.lookUp(ctx, what, ctx.Err)
-	all := slices.Concat(slices.Collect(maps.Values(byShard))...)
-	slices.Sort(all)
 	for i := range min(len(all), previewSample) {
 		sample = append(sample, all[i*max(len(all), previewSample)/previewSample])
 	}
 	return sample, int64(len(all)), err
 }
 
+// linkedDevices is lookUp for a group. It goes by the links of the groups, and so reads no LwM2M device
+// unless there is a smart group. It may differ from lookUp while a link is being changed.
+func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []ids.Object, err error) {
+	s, visited := selector{c.s, platform.MaxPageSize, collectInto(&all, ctx.Err)}, map[ids.Object]bool{}
+	top, err := s.readGroup(ctx, group)
+	if err != nil {
+		return nil, err
+	}
+	for waiting := []platform.ManagedObject{top}; len(waiting) > 0 && err == nil; waiting = waiting[1:] {
+		switch m := &waiting[0]; {
+		case visited[m.ID], m.ID == c.s.env.Key.Connector(c.s.tenant):
+		case m.ID != group && m.Has("c8y_IsDevice"):
+			all = append(all, m.ID)
+		case isSmartGroup(m):
+			err = s.members(ctx, m, visited)
+		case isGroup(m):
+			devices, others, failed := c.s.campaignFleet().GroupMembers(ctx, m.ID)
+			visited[m.ID], all, waiting, err = true, append(all, devices...), append(waiting, others...), failed
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all), err
+}
+
 // sampleFilter takes the first devices by ID, which is a hash.
 func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.Object, total int64, err error) {
-	search, err := campaign.ParseFilter(text)
+	search, err := searchByID(text)
 	if err != nil {
 		return nil, 0, err
 	}
-	search.NamesOnly = true
-	found, err := c.s.findInAllShards(ctx, search.SortedBy(words.ByID, lwm2m.Path{}), backend.Page{Size: previewSample})
+	found, err := findWithoutGaps(ctx, c.s.fleet().Find, search, backend.Page{Size: previewSample})
 	if err != nil {
 		return nil, 0, err
 	}
@@ -136,11 +160,7 @@ type examineArgs struct {
 
 // examine has the leader of each shard answer the searches of a plan.
 func (c Campaigns) examine(ctx context.Context, p *campaign.Plan, devices []ids.Object) ([]campaign.Facts, error) {
-	byShard := map[ids.Shard][]ids.Object{}
-	for _, device := range devices {
-		shard := c.s.env.Shards.OfObject(device)
-		byShard[shard] = append(byShard[shard], device)
-	}
+	byShard := c.s.devicesByShard(devices)
 	facts := make([][]campaign.Facts, len(byShard))
 	err := inParallel(slices.Sorted(maps.Keys(byShard)), callsAtOnce, func(i int, shard ids.Shard) (err error) {
 		facts[i], err = examineDevices.Call(ctx, c.s, examineArgs{address{In: shard}, byShard[shard], p.Requires, p.Waves, p.Profile})

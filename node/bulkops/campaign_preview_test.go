@@ -26,7 +26,9 @@ func TestPreviewExaminesEachKindOfTargets(t *testing.T) {
 	scenario(t, func(w *world) {
 		north, south, relays := w.meters("north", 8), w.meters("south", 2), w.relays(1)
 		group := w.group(slices.Concat(north[:4], south, relays)...)
+		nested := w.group(group, north[0], north[7])
 		for targets, want := range map[string]string{
+			fmt.Sprintf(`{"groupId":%s}`, nested):             "8 = 5 + [{It does not meet north. 2} {It is no LwM2M device. 1}]",
 			`{"filter":"*"}`:                                  "10 = 8 + [{It does not meet north. 2}]",
 			`{"filter":"west"}`:                               "0 = 0 + []",
 			fmt.Sprintf(`{"groupId":%s}`, group):              "7 = 4 + [{It does not meet north. 2} {It is no LwM2M device. 1}]",

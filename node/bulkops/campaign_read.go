@@ -216,27 +216,33 @@ func (s *Service) listParticipants(ctx context.Context, at owner.Here, a *partic
 	}
 	from, f := append(a.After, 0), &a.Filter
 	if len(f.States) == 0 && f.Wave == nil && f.Cause == "" {
-		err = p.scan(wire.BulkParticipant, from, func(rest, record []byte) (bool, error) {
+		err = p.scan(wire.BulkParticipant, nil, from, func(rest, record []byte) (bool, error) {
 			t, err := campaign.ParseTarget(deviceAt(rest), record)
 			found = append(found, listed{t, slices.Clone(rest)})
 			return len(found) < a.Limit, err
 		})
 		return found, err
 	}
-	for from != nil && err == nil { // each scan ends at a bin or wave that is not wanted, and the next skips it
-		next := from
-		from = nil
-		err = p.scan(wire.BulkByState, next, func(rest, _ []byte) (bool, error) {
-			if !f.MayMatch(campaign.Bin(rest[0])) || f.Wave != nil && *f.Wave != int(rest[1]) {
-				from = []byte{rest[0], rest[1] + 1}
-				return false, nil
-			}
+	if f.Cause != "" {
+		if tally, err := p.readTally(); err != nil || tally.Bad[f.Cause]+tally.TakenOut[f.Cause] == 0 {
+			return nil, err
+		}
+	}
+	for _, bin := range f.Bins() {
+		within := []byte{byte(bin)}
+		if f.Wave != nil {
+			within = indexPrefix(bin, *f.Wave)
+		}
+		err = p.scan(wire.BulkByState, within, from, func(rest, _ []byte) (bool, error) {
 			t, err := p.readParticipant(deviceAt(rest[2:]))
 			if t != nil && f.Matches(t) {
 				found = append(found, listed{*t, slices.Clone(rest)})
 			}
 			return len(found) < a.Limit, errors.Join(err, ctx.Err())
 		})
+		if err != nil || len(found) == a.Limit {
+			break
+		}
 	}
 	return found, err
 }

@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/codec/words"
 	"dormouse/internal/participant"
+	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 )
@@ -21,21 +24,42 @@ var (
 	setCanary          = owner.NewVoid("setCampaignCanary", owner.Again, (*Service).setCanary)
 )
 
-// lookUp returns the devices of a selection by shard, in the order of their IDs.
-func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, wanted func() error) (map[ids.Shard][]ids.Object, error) {
-	byShard := map[ids.Shard][]ids.Object{}
-	err := selector{c.s, platform.MaxPageSize, func(devices []ids.Object) error {
-		for _, device := range devices {
-			shard := c.s.env.Shards.OfObject(device)
-			byShard[shard] = append(byShard[shard], device)
-		}
-		return wanted()
-	}}.run(ctx, &what)
-	for shard, devices := range byShard {
-		slices.Sort(devices)
-		byShard[shard] = slices.Compact(devices)
+// lookUp returns the devices of a selection, in the order of their IDs. An error of wanted ends it.
+func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, wanted func() error) (all []ids.Object, err error) {
+	s := selector{c.s, platform.MaxPageSize, collectInto(&all, wanted)}
+	if what.Filter != "" {
+		err = s.filterByShard(ctx, what.Filter)
+	} else {
+		err = s.run(ctx, &what)
 	}
-	return byShard, err
+	slices.Sort(all)
+	return slices.Compact(all), err
+}
+
+func collectInto(all *[]ids.Object, wanted func() error) func([]ids.Object) error {
+	return func(devices []ids.Object) error {
+		*all = append(*all, devices...)
+		return wanted()
+	}
+}
+
+// filterByShard is filter for a whole fleet. Each page of a search looks at all devices of its shards,
+// so it asks one shard at a time.
+func (s selector) filterByShard(ctx context.Context, text string) error {
+	search, err := searchByID(text)
+	for shard := ids.Shard(0); err == nil && shard < ids.Shard(s.env.Shards); shard++ {
+		err = s.search(ctx, func(ctx context.Context, search words.Search, p backend.Page) (backend.Found, error) {
+			return s.campaignFleet().FindInShard(ctx, shard, search, p)
+		}, search)
+	}
+	return err
+}
+
+// searchByID is a filter as a search that wants only IDs, in their order.
+func searchByID(filter string) (words.Search, error) {
+	search, err := campaign.ParseFilter(filter)
+	search.NamesOnly = true
+	return search.SortedBy(words.ByID, lwm2m.Path{}), err
 }
 
 // selectDevices gives each device of the selection a target, and chooses the canary. Once that is
@@ -48,10 +72,11 @@ func (w *chores) selectDevices(ctx context.Context, j *job) error {
 		}
 		return err
 	}
-	byShard, err := w.Campaigns().lookUp(ctx, j.Campaign.Plan.Selection(), wanted)
+	devices, err := w.Campaigns().lookUp(ctx, j.Campaign.Plan.Selection(), wanted)
 	if err != nil {
 		return err
 	}
+	byShard := w.devicesByShard(devices)
 	shards := slices.DeleteFunc(w.allShards(), func(shard ids.Shard) bool { return byShard[shard] == nil && !slices.Contains(j.Shards, shard) })
 	if !slices.Equal(shards, j.Shards) { // before a shard has a target, so that no count or sweep misses it
 		if _, err := w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) { j.Shards = shards }); err != nil {
@@ -201,7 +226,7 @@ func (s *Service) setCanary(ctx context.Context, at owner.Here, a *addArgs) erro
 		return err
 	}
 	return s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) error {
-		earlier, err := p.inBin(campaign.Unjoined, 1, math.MaxInt)
+		earlier, err := p.firstInIndex(indexPrefix(campaign.Unjoined, 0), 0, math.MaxInt)
 		if err != nil {
 			return err
 		}

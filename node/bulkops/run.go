@@ -28,9 +28,7 @@ func (s *Service) Led(shard ids.Shard) { s.runner.Wake(shard) }
 func (s *Service) Run(ctx context.Context) {
 	defer s.working.Wait()
 	s.working.Go(func() { s.correct.Run(ctx) })
-	for range askBatchesAtOnce {
-		s.working.Go(func() { s.forwardAsks(ctx) })
-	}
+	s.working.Go(func() { s.forwardAsks(ctx) })
 	s.runner.Run(ctx)
 }
 

@@ -53,8 +53,15 @@ func (s selector) filter(ctx context.Context, text string) error {
 	}
 	search.Order = words.New // the one order in which no device moves
 	search.NamesOnly = true
+	return s.search(ctx, s.fleet().Find, search)
+}
+
+// finder is Fleet.Find, for all shards or for one.
+type finder func(context.Context, words.Search, backend.Page) (backend.Found, error)
+
+func (s selector) search(ctx context.Context, find finder, search words.Search) error {
 	for page := (backend.Page{Size: s.pageSize}); ; {
-		list, err := s.findInAllShards(ctx, search, page)
+		list, err := findWithoutGaps(ctx, find, search, page)
 		if err != nil {
 			return err
 		}
@@ -69,10 +76,10 @@ func (s selector) filter(ctx context.Context, text string) error {
 	}
 }
 
-// findInAllShards asks for a page until no shard is missing from it.
-func (s *Service) findInAllShards(ctx context.Context, search words.Search, page backend.Page) (backend.Found, error) {
+// findWithoutGaps asks for a page until no shard is missing from it.
+func findWithoutGaps(ctx context.Context, find finder, search words.Search, page backend.Page) (backend.Found, error) {
 	for {
-		list, err := s.fleet().Find(ctx, search, page)
+		list, err := find(ctx, search, page)
 		if err != nil || list.None() {
 			return list, err
 		}
@@ -117,14 +124,19 @@ func membersOf(group *platform.ManagedObject) (filter.Selection, error) {
 
 // group finds the devices of a group and of the groups in it.
 func (s selector) group(ctx context.Context, id ids.Object) error {
-	top, err := s.fleet().Object(ctx, id)
-	if errors.Is(err, backend.ErrNotFound) || err == nil && !isGroup(&top) {
-		err = backend.Refuse(backend.ErrUnprocessable, "groupId %s is no group.", id)
-	}
+	top, err := s.readGroup(ctx, id)
 	if err != nil {
 		return err
 	}
 	return s.members(ctx, &top, map[ids.Object]bool{})
+}
+
+func (s *Service) readGroup(ctx context.Context, id ids.Object) (platform.ManagedObject, error) {
+	m, err := s.fleet().Object(ctx, id)
+	if errors.Is(err, backend.ErrNotFound) || err == nil && !isGroup(&m) {
+		err = backend.Refuse(backend.ErrUnprocessable, "groupId %s is no group.", id)
+	}
+	return m, err
 }
 
 func (s selector) members(ctx context.Context, group *platform.ManagedObject, visited map[ids.Object]bool) error {

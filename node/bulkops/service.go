@@ -129,6 +129,20 @@ func inParallel[T any](items []T, atOnce int, f func(i int, item T) error) error
 	return running.Wait()
 }
 
+// groupByShard sorts items by the shard of their device, and keeps their order.
+func groupByShard[T any](shards ids.Shards, items []T, device func(T) ids.Object) map[ids.Shard][]T {
+	groups := map[ids.Shard][]T{}
+	for _, item := range items {
+		shard := shards.OfObject(device(item))
+		groups[shard] = append(groups[shard], item)
+	}
+	return groups
+}
+
+func (s *Service) devicesByShard(devices []ids.Object) map[ids.Shard][]ids.Object {
+	return groupByShard(s.env.Shards, devices, func(device ids.Object) ids.Object { return device })
+}
+
 // isRefusal tells an error that will come again from one that may pass.
 func isRefusal(err error) (sentence string, is bool) {
 	if err == nil {

@@ -99,11 +99,7 @@ func (w *worker) selectDevices(ctx context.Context, j *job) error {
 		if now, err := w.readJob(w.env.State, w.id); err != nil || now.step() != selecting {
 			return errStopped
 		}
-		byShard := map[ids.Shard][]ids.Object{}
-		for _, device := range devices {
-			shard := w.env.Shards.OfObject(device)
-			byShard[shard] = append(byShard[shard], device)
-		}
+		byShard := w.devicesByShard(devices)
 		return inParallel(slices.Collect(maps.Keys(byShard)), callsAtOnce, func(_ int, shard ids.Shard) error {
 			return addTargets.Do(ctx, w.Service, addArgs{address{shard, w.id}, byShard[shard]})
 		})

@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"maps"
+	"math"
 	"net/url"
 	"slices"
 
@@ -102,21 +103,45 @@ func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, tree := f.request(), groupTree{}
-	for lastID := ids.Object(0); ; {
+	groups, err := f.request().allThings(ctx, s, maxGroups)
+	if err != nil {
+		return nil, err
+	}
+	if len(groups) > maxGroups {
+		return nil, backend.Refuse(backend.ErrUnprocessable, "The tenant has more than %d groups: devices cannot be found or counted by them.", maxGroups)
+	}
+	tree := groupTree{}
+	for _, m := range groups {
+		tree[m.ID] = groupNode{m.Name, parentGroupIDs(&m)}
+	}
+	return tree, nil
+}
+
+// GroupMembers returns the child assets of a group: the IDs of the LwM2M devices, of which it reads no
+// record, and the other objects.
+func (f *Fleet) GroupMembers(ctx context.Context, group ids.Object) (devices []ids.Object, others []platform.ManagedObject, err error) {
+	s, err := filter.Language{Groups: true}.Selection(url.Values{"query": {"bygroupid(" + group.String() + ")"}})
+	if err == nil {
+		others, err = f.request().allThings(ctx, s, math.MaxInt)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	isOther := make(map[ids.Object]bool, len(others))
+	for i := range others {
+		isOther[others[i].ID] = true
+	}
+	devices, err = f.graph().Related(group, platform.ChildAssets)
+	return slices.DeleteFunc(devices, func(id ids.Object) bool { return isOther[id] }), others, err
+}
+
+// allThings reads the selected objects that are no LwM2M devices. It stops once it has more than limit.
+func (v view) allThings(ctx context.Context, s filter.Selection, limit int) (all []platform.ManagedObject, err error) {
+	for lastID := ids.Object(0); ; lastID = all[len(all)-1].ID {
 		w := walk{view: v, what: s, page: backend.Page{Size: platform.MaxPageSize}, things: true}
-		if err := w.inOrderOfIDs(ctx, lastID); err != nil {
-			return nil, err
-		}
-		for _, m := range w.list.Items {
-			tree[m.ID] = groupNode{m.Name, parentGroupIDs(&m)}
-			lastID = m.ID
-		}
-		switch {
-		case len(tree) > maxGroups:
-			return nil, backend.Refuse(backend.ErrUnprocessable, "The tenant has more than %d groups: devices cannot be found or counted by them.", maxGroups)
-		case w.list.Cursor == "":
-			return tree, nil
+		err := w.inOrderOfIDs(ctx, lastID)
+		if all = append(all, w.list.Items...); err != nil || len(all) > limit || w.list.Cursor == "" {
+			return all, err
 		}
 	}
 }

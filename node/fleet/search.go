@@ -28,6 +28,16 @@ const (
 
 // Find implements backend.Search. It returns one page of the matching devices of all nodes.
 func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backend.Found, error) {
+	return f.find(ctx, nil, s, p)
+}
+
+// FindInShard is Find for the devices of one shard, wherever it is led.
+func (f *Fleet) FindInShard(ctx context.Context, shard ids.Shard, s words.Search, p backend.Page) (backend.Found, error) {
+	return f.find(ctx, []ids.Shard{shard}, s, p)
+}
+
+// find searches all shards if shards is nil.
+func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s words.Search, p backend.Page) (backend.Found, error) {
 	found := backend.Found{Devices: []backend.FoundDevice{}, Unknown: s.Unknown}
 	if err := f.checkSearch(&s); err != nil {
 		return found, err
@@ -36,7 +46,7 @@ func (f *Fleet) Find(ctx context.Context, s words.Search, p backend.Page) (backe
 	if err != nil {
 		return found, err
 	}
-	request := searchRequest{Limit: p.Size, After: after, WithGroups: s.WithGroups, NamesOnly: s.NamesOnly}
+	request := searchRequest{Shards: shards, Limit: p.Size, After: after, WithGroups: s.WithGroups, NamesOnly: s.NamesOnly}
 	for _, path := range shownResources(&s) {
 		request.Values = append(request.Values, path.String())
 		found.Resources = append(found.Resources, describeResource(f.env.ModelOf(f.whose.tenant), path))
@@ -90,7 +100,7 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 
 // searchCluster has each node search the shards that it leads, and merges the results. It asks
 // once more for shards whose leader moved or did not answer. gaps names those that are still
-// missing then, and counts those whose tables are not ready.
+// missing then, and counts those whose tables are not ready. A request without Shards is for all.
 func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searchRequest) (all searchResult, gaps backend.Gaps, err error) {
 	if f.roster == nil {
 		return all, gaps, errors.New("fleet: there is no table of devices")
@@ -115,9 +125,11 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 	if request.Summary {
 		all.Summary = newOverviewPart()
 	}
-	remaining := make([]ids.Shard, f.env.Shards)
-	for i := range remaining {
-		remaining[i] = ids.Shard(i)
+	remaining := request.Shards
+	if remaining == nil {
+		for shard := range ids.Shard(f.env.Shards) {
+			remaining = append(remaining, shard)
+		}
 	}
 	for try := range 2 {
 		lastTry := try == 1

@@ -55,6 +55,17 @@ func (g Graph) Parents(o ids.Object) (list []Link, err error) {
 	return list, err
 }
 
+// Related returns all objects that an object has a relation to, in the order of their IDs.
+func (g Graph) Related(o ids.Object, r platform.Relation) (others []ids.Object, err error) {
+	err = g.each(o, r, func(l Link) bool {
+		if l.Relation == r {
+			others = append(others, l.Other)
+		}
+		return l.Relation == r
+	})
+	return others, err
+}
+
 // References are what an object is shown with, without names.
 func (g Graph) References(o ids.Object) (all platform.References, err error) {
 	const end = platform.AdditionParents + 1

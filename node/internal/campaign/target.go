@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"fmt"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -42,8 +43,7 @@ func (t *Target) Apply(p participant.Progress) {
 // Bin is where a target stands in the index of its shard. The numbers are stored.
 type Bin byte
 
-// A Bin is a participant.State with these bits. Running shares that of Asleep, because devices
-// change between the two all the time.
+// A Bin is a participant.State with these bits.
 const (
 	binWaits Bin = 0x10 // Retrying or Watched
 	binAside Bin = 0x20 // bad, and the stop rule does not count it
@@ -56,12 +56,12 @@ const (
 var (
 	BadBins       = []Bin{Bin(participant.Silent), Bin(participant.Failed), Bin(participant.Planned) | binWaits}
 	SucceededBins = []Bin{Bin(participant.Succeeded) | binWaits, Bin(participant.Succeeded)}
-	UntriedBins   = []Bin{Bin(participant.Asleep), Unjoined}
+	UntriedBins   = []Bin{Bin(participant.Asleep), Bin(participant.Running), Unjoined}
 )
 
 // Bin returns the target's place in the index.
 func (t *Target) Bin() Bin {
-	b := binOf(t.State)
+	b := Bin(t.State)
 	if t.Has(participant.Retrying | participant.Watched) {
 		b |= binWaits
 	}
@@ -71,34 +71,26 @@ func (t *Target) Bin() Bin {
 	return b
 }
 
-func binOf(s participant.State) Bin {
-	if s == participant.Running {
-		s = participant.Asleep
-	}
-	return Bin(s)
-}
-
-// MayMatch reports that a bin may hold devices which the filter wants.
-func (f *DeviceFilter) MayMatch(b Bin) bool {
-	state := b &^ (binWaits | binAside)
-	if f.Cause != "" && (b == Unjoined || state == Bin(participant.Asleep) || state == Bin(participant.Succeeded)) {
-		return false
-	}
-	for _, s := range f.States {
-		if binOf(s) == state {
-			return true
+// Bins returns those that may hold devices which the filter wants, in ascending order.
+func (f *DeviceFilter) Bins() (bins []Bin) {
+	for _, bits := range []Bin{0, binWaits, binAside, binAside | binWaits} {
+		for s := range participant.States {
+			hasNoCause := Bin(s)|bits == Unjoined || s == participant.Asleep || s == participant.Running || s == participant.Succeeded
+			if f.wantsState(s) && (f.Cause == "" || !hasNoCause) {
+				bins = append(bins, Bin(s)|bits)
+			}
 		}
 	}
-	return len(f.States) == 0
+	return bins
+}
+
+func (f *DeviceFilter) wantsState(s participant.State) bool {
+	return len(f.States) == 0 || slices.Contains(f.States, s)
 }
 
 // Matches reports that the filter wants a target.
 func (f *DeviceFilter) Matches(t *Target) bool {
-	inState := len(f.States) == 0
-	for _, s := range f.States {
-		inState = inState || s == t.State
-	}
-	return inState && (f.Wave == nil || *f.Wave == t.Wave) && (f.Cause == "" || f.Cause == t.Cause)
+	return f.wantsState(t.State) && (f.Wave == nil || *f.Wave == t.Wave) && (f.Cause == "" || f.Cause == t.Cause)
 }
 
 // Show is the target in the shape of the API, without what its operation says.

@@ -1,0 +1,124 @@
+package bulkops
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/participant"
+	"dormouse/node/internal/campaign"
+	"dormouse/node/owner"
+)
+
+// Finding what the bad devices of a campaign share.
+
+var sampleTraits = owner.New("sampleCampaignTraits", owner.Again, (*Service).sampleTraits)
+
+// traitSample is that of a shard, or of all.
+type traitSample struct {
+	Bad       []badDevice       `json:"bad,omitempty"`
+	Succeeded []campaign.Traits `json:"succeeded,omitempty"`
+	Untried   []campaign.Traits `json:"untried,omitempty"`
+}
+
+type badDevice struct {
+	Cause  participant.Cause `json:"cause"`
+	Traits campaign.Traits   `json:"traits"`
+}
+
+// samplePerShard is how many targets of each bin a shard adds to a sample.
+const samplePerShard = 16
+
+// needsSample reports that what the bad devices share may have changed: by them, or by the first
+// successes that they are compared with.
+func needsSample(before, now *campaign.Tally) bool {
+	had, has := before.All().Of[participant.Succeeded], now.All().Of[participant.Succeeded]
+	return !maps.Equal(before.Bad, now.Bad) || len(now.Bad) > 0 && has != had && had < 4*samplePerShard
+}
+
+// findSharedTraits samples all shards, for the causes that a count has found.
+func (c Campaigns) findSharedTraits(ctx context.Context, j *job, causes map[participant.Cause]int64) (map[participant.Cause]*campaign.Shared, error) {
+	parts := make([]traitSample, len(j.Shards))
+	err := inParallel(j.Shards, callsAtOnce, func(i int, shard ids.Shard) (err error) {
+		parts[i], err = sampleTraits.Call(ctx, c.s, address{shard, j.ID})
+		return err
+	})
+	var all traitSample
+	for _, p := range parts {
+		all.Bad, all.Succeeded, all.Untried = append(all.Bad, p.Bad...), append(all.Succeeded, p.Succeeded...), append(all.Untried, p.Untried...)
+	}
+	return all.sharedTraits(causes, j.Campaign.Shared), err
+}
+
+// sampleTraits follows a count, so it takes the books as they are, without the lock.
+func (s *Service) sampleTraits(ctx context.Context, at owner.Here, a *address) (sample traitSample, err error) {
+	p := part{s, at, a.Job}
+	var devices []ids.Object
+	for _, bin := range slices.Concat(campaign.BadBins, campaign.SucceededBins, campaign.UntriedBins) {
+		more, err := p.firstInIndex([]byte{byte(bin)}, 0, samplePerShard)
+		if err != nil {
+			return sample, err
+		}
+		devices = append(devices, more...)
+	}
+	slices.Sort(devices) // one that changes its bin meanwhile may come twice
+	targets, err := p.readParticipants(slices.Compact(devices))
+	if err == nil {
+		err = p.completeTraits(ctx, targets)
+	}
+	for _, t := range targets {
+		switch {
+		case t.IsBad():
+			sample.Bad = append(sample.Bad, badDevice{t.Cause, t.Traits})
+		case t.State == participant.Succeeded && !t.Has(participant.Already):
+			sample.Succeeded = append(sample.Succeeded, t.Traits)
+		case t.IsOpen():
+			sample.Untried = append(sample.Untried, t.Traits)
+		}
+	}
+	return sample, err
+}
+
+// completeTraits looks up the traits of devices that had not been read when they were selected. The
+// firmware stays that of before.
+func (p part) completeTraits(ctx context.Context, targets []campaign.Target) error {
+	var devices []ids.Object
+	unknown := map[ids.Object]*campaign.Traits{}
+	for i := range targets {
+		if t := &targets[i]; t.Traits.Hardware == "" {
+			devices, unknown[t.Device] = append(devices, t.Device), &t.Traits
+		}
+	}
+	facts, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, nil)
+	for _, f := range facts {
+		f.Firmware = unknown[f.ID].Firmware
+		*unknown[f.ID] = f.Traits
+	}
+	return err
+}
+
+// sharedTraits compares the devices of each cause with those that succeeded, or else with those that
+// were not tried. A cause whose devices were all set aside keeps its finding.
+func (s *traitSample) sharedTraits(causes map[participant.Cause]int64, before map[participant.Cause]*campaign.Shared) (found map[participant.Cause]*campaign.Shared) {
+	others, byCause := s.Succeeded, map[participant.Cause][]campaign.Traits{}
+	if len(others) == 0 {
+		others = s.Untried
+	}
+	for _, d := range s.Bad {
+		byCause[d.Cause] = append(byCause[d.Cause], d.Traits)
+	}
+	for cause := range causes {
+		shared := before[cause]
+		if bad := byCause[cause]; len(bad) > 0 {
+			shared = campaign.SharedTrait(bad, others)
+		}
+		if shared != nil && found == nil {
+			found = map[participant.Cause]*campaign.Shared{}
+		}
+		if shared != nil {
+			found[cause] = shared
+		}
+	}
+	return found
+}
