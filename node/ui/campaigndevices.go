@@ -59,7 +59,7 @@ func campaignDeviceRows(c *campaign.Campaign, devices []campaign.Device, clock w
 		if d.Name != "" {
 			row.Device = pageLink{d.Name, deviceAddress(d.ID, "")}
 		}
-		if d.State == "running" && d.Waiting != "" {
+		if d.Waiting != "" && slices.Contains(underWayGroup.states, d.State) {
 			row.State = state{Icon: "s-wait", Kind: "sleep", Word: "Waits"}
 		} else if d.State == "planned" && d.Wave < len(c.Progress) && c.Progress[d.Wave].State != campaign.WaveClosed {
 			row.State.Means = "It waits for its turn, or for a retry."

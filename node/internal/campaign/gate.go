@@ -34,7 +34,7 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	case wave == 0 && c.Plan.Canary.Devices != nil && *c.Plan.Canary.Devices == 0:
 		return gate{passed: true}
 	case lacking > 0:
-		return gate{waits: fmt.Sprintf("The next wave waits for %s to fail, or to succeed and pass the watch.", more(lacking))}
+		return gate{waits: fmt.Sprintf("The next wave waits for the result of %s. A success counts when its watch is over.", more(lacking))}
 	case w.Passed < proofs && toCome > 0:
 		return gate{waits: fmt.Sprintf("The next wave waits for %s to pass the watch.", more(proofs-w.Passed))}
 	case w.Passed < proofs, w.Passed == 0 && wave == 0:
