@@ -214,6 +214,7 @@ func (w *window) until(what, expression string) {
 	w.t.Helper()
 	deadline := time.Now().Add(patience)
 	for {
+		last := time.Now().After(deadline) // on a busy machine one look can outlast the patience
 		// The browser refuses to evaluate while it goes from one page to the next.
 		ctx, cancel := context.WithTimeout(w.ctx, patience)
 		is, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("(() => { try { return "+settled+" && !!("+expression+") } catch { return false } })()"))
@@ -221,7 +222,7 @@ func (w *window) until(what, expression string) {
 		if is {
 			return
 		}
-		if time.Now().After(deadline) {
+		if last {
 			w.t.Fatalf("%s did not come (%v); the page says:\n%s", what, err, w.text())
 		}
 		w.pause()
