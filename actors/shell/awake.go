@@ -53,6 +53,7 @@ func (l *loop) handle(c *cell, m *message) {
 	var path wire.ReturnPath
 	if d != nil {
 		path = d.Path
+		c.leaving = c.leaving || l.beginsVisit(c)
 	}
 	l.call = call{l.now, m.event, &g.fx}
 	c.run(&l.call)

@@ -28,7 +28,7 @@ type hint struct {
 }
 
 const (
-	hintWays   = 8
+	hintWays   = 16
 	leastHints = 1 << 10
 	maxHints   = 1 << 21 // 64 MiB a loop, whose shards share them
 )
@@ -81,7 +81,7 @@ func (h *hints) learn(one hint) {
 func (h *hints) put(one hint) {
 	places := h.places(one.sign)
 	at := -1
-	for i := range places {
+	for i := len(places) - 1; i >= 0; i-- { // the first free place is found soonest
 		switch places[i].sign {
 		case one.sign:
 			places[i] = one

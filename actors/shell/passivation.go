@@ -2,7 +2,8 @@ package shell
 
 // A device that was silent for longer than Options.Idle will hardly speak again within it,
 // and each cell in memory is work for the garbage collector. So beyond crowded cells in a
-// loop, such a visitor stays for one in visitShare of that time.
+// loop, such a visitor stays for one in visitShare of that time. After its first datagram it
+// does not stay at all: most send only one, and it is cheapest to drop what was just used.
 const (
 	crowded    = 4096
 	visitShare = 20
@@ -10,10 +11,18 @@ const (
 
 // agesOf is the list for a cell that was just loaded.
 func (l *loop) agesOf(c *cell) *ages {
-	if l.awake() >= crowded && l.now.Sub(c.state.LastHeard()) > l.options.Idle {
+	if l.awake() < crowded {
+		return &l.regulars
+	}
+	if silent := l.now.Sub(c.state.LastHeard()); silent > l.options.Idle || silent < l.visitors.idle { // it comes, or its visit goes on
 		return &l.visitors
 	}
 	return &l.regulars
+}
+
+// beginsVisit is asked before a cell handles a datagram.
+func (l *loop) beginsVisit(c *cell) bool {
+	return c.ages == &l.visitors && l.now.Sub(c.state.LastHeard()) > l.options.Idle
 }
 
 func (l *loop) awake() int { return l.regulars.awake + l.visitors.awake }

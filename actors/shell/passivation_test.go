@@ -192,7 +192,13 @@ func TestVisitorsOfACrowdedLoopLeaveEarly(t *testing.T) {
 		r.tell(ToEndpoint(device(crowded+10)), "b") // a visitor that is busy
 		r.heard = time.Now().Add(-5 * time.Second)
 		r.tell(ToEndpoint(device(crowded+11)), "r") // a regular
-		r.awake(crowded + 12)
+		r.awake(crowded + 2)
+		r.heard = time.Now()
+		r.tell(ToEndpoint(device(crowded)), "r") // its visit goes on
+		r.heard = time.Time{}
+		r.submit(device(crowded+1), "r")
+		synctest.Wait()
+		r.awake(crowded + 4)
 		pass(2 * time.Second)
 		r.awake(crowded + 2)
 		pass(8 * time.Second)

@@ -18,24 +18,26 @@ type aead struct {
 	aead       cipher.AEAD
 	nonce      [nonceLen]byte // begins with the salt
 	additional []byte         // scratch
+	room       [32]byte       // for additional, up to a Connection ID of 9 bytes
+	ccm        ccm            // where aead is that, it lies here
 }
 
-func newAEAD(s Suite, k keys) (*aead, error) {
+func (a *aead) setKeys(s Suite, k keys) error {
 	block, err := aes.NewCipher(k.key)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	a := &aead{}
 	copy(a.nonce[:], k.salt)
+	a.additional = a.room[:0]
 	switch s.records() {
 	case CCM8:
-		a.aead = newCCM(block, 8)
+		a.ccm, a.aead = *newCCM(block, 8), &a.ccm
 	case CCM:
-		a.aead = newCCM(block, 16)
+		a.ccm, a.aead = *newCCM(block, 16), &a.ccm
 	default:
 		a.aead, err = cipher.NewGCM(block)
 	}
-	return a, err
+	return err
 }
 
 func (a *aead) open(dst []byte, h Header, fragment []byte) ([]byte, error) {

@@ -10,6 +10,7 @@ import (
 // keep their Secrets instead.
 type Cipher struct {
 	read, write protection
+	aeads       [2]aead // these, unless the suite is CBC: one allocation for a device that wakes
 }
 
 // protection is one direction in one suite. Both functions work on the inner
@@ -33,22 +34,21 @@ func NewCipher(s Secrets, server bool) (*Cipher, error) {
 	if !server {
 		theirs, ours = ours, theirs
 	}
-	read, err := newProtection(s.Suite, theirs)
-	if err != nil {
+	c := new(Cipher)
+	if c.read, err = newProtection(s.Suite, theirs, &c.aeads[0]); err != nil {
 		return nil, fmt.Errorf("keys of the peer for %v: %w", s.Suite, err)
 	}
-	write, err := newProtection(s.Suite, ours)
-	if err != nil {
+	if c.write, err = newProtection(s.Suite, ours, &c.aeads[1]); err != nil {
 		return nil, fmt.Errorf("own keys for %v: %w", s.Suite, err)
 	}
-	return &Cipher{read, write}, nil
+	return c, nil
 }
 
-func newProtection(s Suite, k keys) (protection, error) {
+func newProtection(s Suite, k keys, a *aead) (protection, error) {
 	if s.records() == CBCSHA256 {
 		return newCBC(k)
 	}
-	return newAEAD(s, k)
+	return a, a.setKeys(s, k)
 }
 
 // Open appends the plaintext of a record to dst, which must not overlap the
