@@ -137,6 +137,9 @@ func (c *Client) Waiting() bool { return c.endpoint.Waiting() }
 // LastHeard is that of the endpoint.
 func (c *Client) LastHeard() time.Time { return c.endpoint.LastHeard() }
 
+// Template is that of the endpoint.
+func (c *Client) Template() uint64 { return c.endpoint.Template() }
+
 // Left is that of the endpoint.
 func (c *Client) Left() { c.endpoint.Left() }
 

@@ -7,6 +7,8 @@
 package contactcache
 
 import (
+	"bytes"
+
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -72,21 +74,53 @@ func (c *Cache) readAhead() {
 	c.scanned = err == nil && !more // after an error, the next miss tries again
 }
 
+// Template returns what SetTemplate was told of an endpoint, or 0 if its registration or a last value has
+// changed since.
+func (c *Cache) Template(id ids.Endpoint) uint64 { return c.records.template(id) }
+
+// SetTemplate notes the ID of an endpoint's template beside its contact, if that is here. 0 changes nothing.
+func (c *Cache) SetTemplate(id ids.Endpoint, template uint64) {
+	if template != 0 {
+		c.records.setTemplate(id, template)
+	}
+}
+
 // Committed takes over what a batch has changed. Batches come in the order of their commits.
 func (c *Cache) Committed(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // the store has accepted it
-		if w.Class != wire.ClassContact {
-			return nil
-		}
-		switch id, err := ids.ParseEndpoint(w.Key); {
-		case w.Kind == wire.DeleteRange || err != nil:
-			c.records.clear()
-			c.next, c.scanned = nil, false
-		case w.Kind == wire.Delete:
-			c.records.remove(id)
-		default:
-			c.records.put(id, w.Value)
+		switch w.Class {
+		case wire.ClassContact:
+			c.changeContact(&w)
+		case wire.ClassRegistration, wire.ClassValue:
+			c.dropTemplate(&w)
 		}
 		return nil
 	})
+}
+
+func (c *Cache) changeContact(w *wire.Write) {
+	switch id, err := ids.ParseEndpoint(w.Key); {
+	case w.Kind == wire.DeleteRange || err != nil:
+		c.clear()
+	case w.Kind == wire.Delete:
+		c.records.remove(id)
+	default:
+		c.records.put(id, w.Value)
+	}
+}
+
+// dropTemplate takes a write whose key begins with an endpoint.
+func (c *Cache) dropTemplate(w *wire.Write) {
+	prefix := w.Key[:min(8, len(w.Key))]
+	id, err := ids.ParseEndpoint(prefix)
+	if err != nil || w.Kind == wire.DeleteRange && !bytes.Equal(w.Value, wire.PrefixEnd(prefix)) {
+		c.clear()
+		return
+	}
+	c.records.setTemplate(id, 0)
+}
+
+func (c *Cache) clear() {
+	c.records.clear()
+	c.next, c.scanned = nil, false
 }

@@ -159,3 +159,34 @@ func TestNewShardGetsItsShare(t *testing.T) {
 		t.Errorf("%d misses", misses)
 	}
 }
+
+func TestWritesThatOutdateATemplate(t *testing.T) {
+	value := append(key(1), 3, 0, 3)
+	for name, c := range map[string]struct {
+		write func(*wire.Batch)
+		want  [2]uint64
+	}{
+		"contact":            {func(b *wire.Batch) { b.Put(wire.ClassContact, key(1), make([]byte, 200)) }, [2]uint64{7, 8}},
+		"longer contact":     {func(b *wire.Batch) { b.Put(wire.ClassContact, key(0), make([]byte, 400)) }, [2]uint64{7, 8}},
+		"registration":       {func(b *wire.Batch) { b.Put(wire.ClassRegistration, key(1), nil) }, [2]uint64{7, 0}},
+		"value":              {func(b *wire.Batch) { b.Put(wire.ClassValue, value, nil) }, [2]uint64{7, 0}},
+		"deleted value":      {func(b *wire.Batch) { b.Delete(wire.ClassValue, value) }, [2]uint64{7, 0}},
+		"values of a device": {func(b *wire.Batch) { b.DeleteRange(wire.ClassValue, key(1), wire.PrefixEnd(key(1))) }, [2]uint64{7, 0}},
+		"all values":         {func(b *wire.Batch) { b.DeleteRange(wire.ClassValue, nil, nil) }, [2]uint64{0, 0}},
+		"new device": {func(b *wire.Batch) {
+			b.Delete(wire.ClassContact, key(1))
+			b.Put(wire.ClassContact, key(1), make([]byte, 200))
+		}, [2]uint64{7, 0}},
+	} {
+		s := newShard(t, newPool(t, 8), 2)
+		s.wake(0, 2)
+		s.cache.SetTemplate(device(0), 7)
+		s.cache.SetTemplate(device(1), 8)
+		var b wire.Batch
+		c.write(&b)
+		s.cache.Committed(&b)
+		if got := [2]uint64{s.cache.Template(device(0)), s.cache.Template(device(1))}; got != c.want {
+			t.Errorf("%s: templates %v, want %v", name, got, c.want)
+		}
+	}
+}

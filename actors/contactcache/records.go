@@ -8,10 +8,10 @@ import (
 	"dormouse/codec/ids"
 )
 
-// A record lies in a slot: endpoint(8) length(2) contact. Slots have up to maxSteps times step
+// A record lies in a slot: endpoint(8) length(2) template(8) contact. Slots have up to maxSteps times step
 // bytes, and a longer record is not kept.
 const (
-	slotHeader = 10
+	slotHeader = 18
 	step       = 16
 	maxSteps   = 128
 )
@@ -52,6 +52,19 @@ func (r *records) get(id ids.Endpoint) ([]byte, bool) {
 	return bytes.Clone(slot[slotHeader:][:binary.LittleEndian.Uint16(slot[8:])]), true
 }
 
+func (r *records) template(id ids.Endpoint) uint64 {
+	if p, found := r.places[id]; found {
+		return binary.LittleEndian.Uint64(r.slot(p)[10:])
+	}
+	return 0
+}
+
+func (r *records) setTemplate(id ids.Endpoint, template uint64) {
+	if p, found := r.places[id]; found {
+		binary.LittleEndian.PutUint64(r.slot(p)[10:], template)
+	}
+}
+
 func (r *records) put(id ids.Endpoint, contact []byte) {
 	if r.pages > r.pool.share() { // another cache has come: two go for each new one
 		r.evict()
@@ -60,6 +73,7 @@ func (r *records) put(id ids.Endpoint, contact []byte) {
 	steps := uint32((slotHeader + len(contact) + step - 1) / step)
 	p, found := r.places[id]
 	if p.steps != steps {
+		defer r.setTemplate(id, r.template(id))
 		if found {
 			r.remove(id)
 		}

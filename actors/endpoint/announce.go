@@ -138,7 +138,7 @@ func (e *Endpoint) announceAs(now time.Time, ev *Announce, fx *Effects) error {
 	}
 	if !e.known {
 		e.create(now, ev.Device.Endpoint, ev.Tenant, fx)
-		e.adoptKeptAlarms(ev.Tenant, now)
+		e.adoptKeptAlarms(ev.Tenant, now.After)
 	}
 	if settings != e.reg().Settings {
 		settings.Changed = now.Truncate(time.Millisecond)

@@ -43,7 +43,7 @@ type unread struct {
 // than before.
 func (e *Endpoint) readBasics(now time.Time, relisted bool) {
 	r := e.reg()
-	if !e.shard.Env.Settings().ReadAfterRegister || e.shard.Env.level() < format.Second || e.flag("disableInternalObjectInstanceActions") {
+	if !e.shard.Env.Settings().ReadAfterRegister || e.shard.Env.level() < format.Second || e.flag(builtInOffSetting) {
 		e.unread, e.at.Unread = unread{known: true}, false
 		return
 	}

@@ -7,17 +7,18 @@ import (
 	"dormouse/internal/changelog"
 )
 
-// handling is what the log of changes needs of the event that an endpoint of the shard handles.
+// handling is what is known of the event that an endpoint of the shard handles.
 type handling struct {
 	now      time.Time
 	object   changelog.Action // what the event has done to the managed object; 0: nothing that is not logged
 	readings readings         // of the values that are being stored, if they are logged
+	noAlarms bool             // the store was just found to have no open alarm of the device
 }
 
 // wants reports that the device's tenant has a reader of one of the kinds of changes. In a shard
 // without such readers it does not read the registration.
 func (e *Endpoint) wants(kinds changelog.Kinds) bool {
-	return e.shard.Log.MayWant(kinds) && e.known && e.shard.Log.Wants(e.reg().Tenant, kinds)
+	return e.shard.Log.MayWant(kinds) && e.known && e.shard.Log.Wants(e.common().Tenant, kinds)
 }
 
 // subject is the device for the log of changes, nil in a shard without readers.

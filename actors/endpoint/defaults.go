@@ -37,7 +37,7 @@ func (e *Endpoint) defaults() *Defaults {
 	if e.shard.Env.Defaults == nil {
 		return nil
 	}
-	return e.shard.Env.Defaults(e.reg().Tenant)
+	return e.shard.Env.Defaults(e.common().Tenant)
 }
 
 // has reports that a setting is given. An empty text gives none.
@@ -58,9 +58,9 @@ func (e *Endpoint) settingsFor(name string) *Settings {
 	return own
 }
 
-// flag is a setting that is off unless the device or its tenant says otherwise.
+// flag is one of the settings in mappingFragments. It is off unless the device or its tenant says otherwise.
 func (e *Endpoint) flag(name string) bool {
-	own, d := &e.reg().Settings, e.defaults()
+	own, d := &e.common().Settings, e.defaults()
 	return own.flag(name) || d != nil && d.on[name] && !own.has(name)
 }
 

@@ -24,7 +24,7 @@ func (e *Endpoint) device(now time.Time) *command.Device {
 // reader is what of device must be known to read what the client says of itself; asked
 // is the format that it was asked for, if any.
 func (e *Endpoint) reader(asked lwm2m.Format) *command.Device {
-	r := e.reg()
+	r := e.common()
 	registry := e.shard.Env.ModelOf(r.Tenant)
 	return &command.Device{Version: r.Version, Root: r.Objects.Root, Types: registry.Types(e.versionOf), Model: registry, BlankSecrets: true, Accepted: asked}
 }
@@ -36,5 +36,5 @@ func (e *Endpoint) types() lwm2m.Types {
 
 // lists reports whether the client registered the object.
 func (e *Endpoint) lists(object uint16) bool {
-	return slices.ContainsFunc(e.reg().Objects.Objects, func(o link.Object) bool { return o.Path.Object() == object })
+	return slices.ContainsFunc(e.common().Objects.Objects, func(o link.Object) bool { return o.Path.Object() == object })
 }

@@ -21,6 +21,9 @@ type Endpoint struct {
 	at    Contact
 	whole *Registration // nil: not read yet; see reg
 
+	template *template // of its kind when it woke, nil for none; see common
+	learned  *learned  // with a copy of the template's owners, until the registration is read; nil: not needed yet
+
 	answers exchange.Answers
 	upload  *exchange.Upload // nil until a body comes in blocks
 	client  *exchange.Client // nil until something is asked
@@ -36,6 +39,7 @@ type Endpoint struct {
 
 	values map[lwm2m.Path]knownValue // stored resources and when they were said; nil: not read yet
 	ahead  map[lwm2m.Path]int64      // those of them whose stamp is that of a fast clock: LastValue.ahead
+	listed listing                   // zero once values are read
 
 	firmware  *firmwareRun      // nil: there is no job, or it is not read yet; see job
 	campaigns *campaignRun      // nil: nothing of them is read or written yet; see parts
@@ -82,6 +86,11 @@ func Load(s *Shard, id ids.Endpoint, contact []byte) (e *Endpoint, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("endpoint %016x: answers: %w", uint64(id), err)
 	}
+	if s.Template != nil && e.known {
+		if e.template = s.templates.find(s.Template(id)); e.template != nil {
+			e.listed.resources = e.template.resources
+		}
+	}
 	e.at.Answers = nil
 	e.mids.Last = e.at.MessageID
 	return e, nil
@@ -119,6 +128,9 @@ func (e *Endpoint) readRegistration() {
 	}
 	if err != nil {
 		panic(fmt.Sprintf("endpoint %016x: read registration: %v", uint64(e.id), err))
+	}
+	if e.learned != nil {
+		e.whole.learned, e.learned = e.learned.with(e.whole.learned), nil
 	}
 }
 

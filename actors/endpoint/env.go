@@ -222,6 +222,11 @@ type Shard struct {
 	// Contact reads the contact record of an endpoint. Whoever runs the shard may put a cache here.
 	Contact func(ids.Endpoint) (record []byte, found bool, err error)
 
+	// Template returns what Endpoint.Template last said, or 0 if the registration or a last value of
+	// that endpoint was written since. It may always return 0, or be nil.
+	Template  func(ids.Endpoint) uint64
+	templates templates
+
 	// Log adds changes to the batches of the shard, for data out.
 	Log changelog.Writer
 
@@ -240,9 +245,10 @@ type Shard struct {
 	spread    overload.Spread
 
 	lastOperation ids.Operation
-	scratch       []byte // of save
-	plain         []byte // of transmit: the message that is sealed next
-	uploads       int    // bytes of bodies that are not whole
+	scratch       []byte    // of save
+	plain         []byte    // of transmit: the message that is sealed next
+	opened        [160]byte // of readSession
+	uploads       int       // bytes of bodies that are not whole
 
 	file     *File    // the one that has come, while its event is handled
 	backlogs int      // that the endpoints are storing

@@ -22,6 +22,14 @@ func (r *Registration) learn() *learned {
 	return r.learned
 }
 
+// with completes l, which has only owners, by what is stored. Somebody may be changing its owners.
+func (l *learned) with(stored *learned) *learned {
+	if stored != nil {
+		l.refusals, l.observe = stored.refusals, stored.observe
+	}
+	return l
+}
+
 // appendSections appends the stored form.
 func (l *learned) appendSections(dst []byte) []byte {
 	if l == nil {

@@ -134,7 +134,7 @@ func (e *Endpoint) mayEndInstances(nodes []lwm2m.Node, paths []lwm2m.Path) bool 
 	if len(paths) == 0 {
 		return false
 	}
-	for p := range e.values {
+	for p := range e.resources() {
 		if p.Len() == 4 && covers(paths, p) {
 			return true
 		}

@@ -27,6 +27,7 @@ import (
 type sortedStore struct {
 	classes [256][]wire.Write
 	work    int // a look-up counts 10, a record 1, and each 64 bytes of its value 1
+	reads   int
 	broken  wire.Class
 }
 
@@ -55,6 +56,7 @@ func (s *sortedStore) apply(w wire.Write) error {
 }
 
 func (s *sortedStore) Get(_ ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
+	s.reads++
 	if s.work += 10; c == s.broken {
 		return nil, false, errDisk
 	}
@@ -65,6 +67,7 @@ func (s *sortedStore) Get(_ ids.Shard, c wire.Class, key, dst []byte) ([]byte, b
 }
 
 func (s *sortedStore) Scan(_ ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
+	s.reads++
 	if s.work += 10; c == s.broken {
 		return errDisk
 	}

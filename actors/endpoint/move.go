@@ -97,7 +97,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		e.recorded()
 		e.recording = nil // it remembers records that are rewritten
 	}
-	e.adoptKeptAlarms(ev.Tenant, now)
+	e.adoptKeptAlarms(ev.Tenant, now.After)
 	e.endRequests(now, oldModel, leaving, fx)
 	e.dropDesiredOnMove(now, fx)
 	if e.at.KeyPair != 0 {

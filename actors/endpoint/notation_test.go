@@ -109,7 +109,10 @@ func (w *world) setField(m *coap.Message, name, value string) {
 		}
 		m.Token, _ = hex.DecodeString(value)
 	case "path":
-		m.AddPath(strings.NewReplacer("$loc", w.e.reg().Location(w.e.id).String(), "$other", another()).Replace(value))
+		if strings.Contains(value, "$") { // only then, for it reads the registration
+			value = strings.NewReplacer("$loc", w.e.reg().Location(w.e.id).String(), "$other", another()).Replace(value)
+		}
+		m.AddPath(value)
 	case "query":
 		for _, q := range strings.Split(value, "&") {
 			m.AddString(coap.OptUriQuery, q)

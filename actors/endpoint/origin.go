@@ -51,9 +51,8 @@ func originOf(o *observe.Observation) origin {
 // device's clock is trusted: its notifications are as old as they say. Of an overtaken one, only
 // values with a time have a place in the history.
 func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
-	timed := func(n lwm2m.Node) bool { return n.At != 0 || mapping.IsTimestamp(n.Path) }
-	if e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, timed) {
-		deviceTime := e.flag("enableResourceLevelTimestamp")
+	if e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed) {
+		deviceTime := e.flag(deviceTimeSetting)
 		from.current = from.current && !(deviceTime && from.unprompted)
 		nodes = mapping.ApplyTimestamps(now, nodes, deviceTime || from.overtaken)
 	}

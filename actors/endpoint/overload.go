@@ -19,7 +19,7 @@ const returnGap = 5 * time.Millisecond
 // that has begun to come in blocks is paid for, and goes on.
 func (e *Endpoint) shed(now time.Time, d *Datagram, fx *Effects) bool {
 	s := e.shard
-	if !s.Env.behind(overload.LimitSends) || s.allowance.Spend(now, e.reg().Tenant, len(d.Message.Payload)) || e.Waiting() {
+	if !s.Env.behind(overload.LimitSends) || s.allowance.Spend(now, e.common().Tenant, len(d.Message.Payload)) || e.Waiting() {
 		return false
 	}
 	e.contacted(now)

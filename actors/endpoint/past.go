@@ -16,31 +16,44 @@ type mappedDevice struct {
 	fx *Effects
 }
 
+// currentOwners returns the device's owners for a change.
+func (e *Endpoint) currentOwners() *mapping.Owners {
+	r := e.common()
+	if e.whole != nil {
+		return &r.learn().owners
+	}
+	if e.learned == nil {
+		if e.learned = new(learned); r.learned != nil {
+			e.learned.owners = r.learned.owners.Clone()
+		}
+	}
+	return &e.learned.owners
+}
+
+func (e *Endpoint) endpointName() string { return e.reg().Name }
+
 // mappedDevice describes the device to codec/mapping.
 func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
-	r := e.reg()
+	r := e.common()
 	d := &mappedDevice{e: e, fx: fx}
 	d.Device = mapping.Device{
-		Endpoint: r.Name, Protocols: e.protocols(),
+		Named: e.endpointName, Protocols: e.protocols(),
 		Version:    e.versionOf,
-		DeviceTime: e.flag("enableResourceLevelTimestamp"),
-		BuiltInOff: e.flag("disableInternalObjectInstanceActions"),
-		NoPosition: !strings.Contains(r.Settings.Fragments, `"c8y_Position":`),
+		DeviceTime: e.flag(deviceTimeSetting),
+		BuiltInOff: e.flag(builtInOffSetting),
+		NoPosition: !strings.Contains(r.Settings.Fragments, positionMember),
 		Last:       func(p lwm2m.Path) (lwm2m.Value, bool) { return e.readLastValue(p, fx.fail) },
 		Objects:    r.Objects.Objects,
-		Owners:     &r.learn().owners,
+		Owners:     e.currentOwners(),
 		Past:       d,
-	}
-	if e.shard.Env.Oldest != nil {
-		d.Oldest = e.shard.Env.Oldest(r.Tenant)
 	}
 	return &d.Device
 }
 
 // AppendPaths implements mapping.Past.
 func (d *mappedDevice) AppendPaths(dst []lwm2m.Path) []lwm2m.Path {
-	for p, v := range d.e.values {
-		if v.value.Kind() != lwm2m.KindNone {
+	for p, empty := range d.e.resources() {
+		if !empty {
 			dst = append(dst, p)
 		}
 	}
@@ -49,6 +62,9 @@ func (d *mappedDevice) AppendPaths(dst []lwm2m.Path) []lwm2m.Path {
 
 // Compare implements mapping.Past.
 func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
+	if !d.e.readValues() {
+		d.fx.fail(errValues)
+	}
 	last, known := d.e.values[p]
 	return known, known && last == newKnownValue(last.moment, v)
 }
@@ -67,6 +83,7 @@ func (d *mappedDevice) Shapes() []series.Shape {
 // saveOwners has the registration written after its Owners have changed. Below the third
 // format level they stay in memory.
 func (e *Endpoint) saveOwners() {
+	e.reg() // takes them over
 	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
 }
 

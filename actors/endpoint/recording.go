@@ -32,7 +32,8 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 			return nil, err
 		}
 	}
-	r, err := e.shard.Data().Recorder(e.reg().Tenant, e.id.Object(), mark, &fx.Batch)
+	mark.Counted = e.shard.handling.noAlarms
+	r, err := e.shard.Data().Recorder(e.common().Tenant, e.id.Object(), mark, &fx.Batch)
 	if err == nil {
 		e.recording = r
 	}
@@ -42,7 +43,7 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 // recorded keeps what the recorder must know when the device was asleep.
 func (e *Endpoint) recorded() {
 	mark := e.recording.Mark()
-	e.at.Data = mark.Append(nil)
+	e.at.Data = mark.Append(make([]byte, 0, 24))
 	e.saveContact = true
 }
 
@@ -67,7 +68,7 @@ func (e *Endpoint) recordWithTies(now time.Time, out *mapping.Result, t ties, fx
 	if b := e.shard.storing; b != nil {
 		message = &b.message
 	}
-	message.Mixed = !e.flag("enableResourceLevelTimestamp")
+	message.Mixed = !e.flag(deviceTimeSetting)
 	var refused refusals
 	if len(out.Measurements) > 0 {
 		var few [2]history.Measurement

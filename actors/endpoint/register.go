@@ -214,7 +214,7 @@ func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
 	if e.at.LastContact.IsZero() && e.shard.Env.Tracer != nil && e.shard.Env.level() >= format.Second {
 		e.at.Traced = traceFirst
 	}
-	e.queued, e.values = true, map[lwm2m.Path]knownValue{}
+	e.queued, e.values, e.listed = true, map[lwm2m.Path]knownValue{}, listing{}
 }
 
 // begin sets what a Register says, and forgets what held for the one before:

@@ -9,7 +9,7 @@ import (
 
 // versionOf is the version of an object on the device.
 func (e *Endpoint) versionOf(object uint16) lwm2m.Version {
-	r := e.reg()
+	r := e.common()
 	return link.VersionOf(object, r.Objects.Version(object), r.Version)
 }
 

@@ -32,7 +32,7 @@ func (s *secure) keep(c *Contact, save *bool) {
 	if s.session == nil || c.Session == nil || !s.session.Dirty() {
 		return
 	}
-	c.Session = s.session.AppendState(nil)
+	c.Session = s.session.AppendState(make([]byte, 0, session.MaxState))
 	*save = true
 }
 
@@ -57,10 +57,12 @@ func (e *Endpoint) readable() (s *session.Session, err error) {
 // be read the endpoint cannot go on, as in reg: a handshake replaces it.
 func (e *Endpoint) readSession() (*session.Session, error) {
 	env := e.shard.Env
-	secret, err := env.Seal.Open(nil, e.at.Secret, SealPlace(wire.ClassContact, wire.EndpointKey(e.id)))
+	place := e.id.Append(append(e.shard.opened[:0], byte(wire.ClassContact))) // SealPlace
+	secret, err := env.Seal.Open(place[len(place):], e.at.Secret, place)
 	if err != nil {
 		return nil, err
 	}
+	defer clear(secret)
 	s, err := session.ParseSecret(secret)
 	if err == nil {
 		err = s.ParseState(e.at.Session)

@@ -27,23 +27,24 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 }
 
 // adoptKeptAlarms looks for open alarms that a tenant has kept from an earlier device of this
-// name: those that were made before a time. The mapping does not know which values raised them,
-// so from then on any value outside of its rule clears. If the store fails, they stay open.
-func (e *Endpoint) adoptKeptAlarms(tenant string, before time.Time) {
+// name. The mapping does not know which values raised them, so from then on any value outside of
+// its rule clears. If the store fails, they stay open. none: it has no open alarm of the device at all.
+func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Time) bool) (none bool) {
 	number, found, err := history.TenantOf(e.shard.Env.State, e.shard.ID, tenant)
 	if err != nil || !found {
-		return
+		return err == nil
 	}
 	place := history.Place{State: e.shard.Env.State, Shard: e.shard.ID, Tenant: number, Device: e.id.Object()}
 	open, err := place.Alarms()
-	if err != nil || !slices.ContainsFunc(open, func(a *series.Alarm) bool { return a.Created.Before(before) }) {
-		return
+	if err != nil || !slices.ContainsFunc(open, func(a *series.Alarm) bool { return isEarlier(a.Created) }) {
+		return err == nil && len(open) == 0
 	}
 	e.reg().Mapped.Lost, e.saveRegistration = true, true
 	if len(e.at.Data) == 0 { // the managed object counts alarms only if the mark has some
 		mark := history.Mark{Alarms: uint16(len(open))}
 		e.at.Data, e.saveContact = mark.Append(nil), true
 	}
+	return false
 }
 
 func (e *Endpoint) hasMappedAlarms() bool {

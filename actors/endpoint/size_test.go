@@ -11,7 +11,7 @@ func TestSizes(t *testing.T) {
 	if size := unsafe.Sizeof(Registration{}); size > 512 {
 		t.Errorf("a Registration takes %d bytes, at most 512 wanted", size)
 	}
-	if size := unsafe.Sizeof(Endpoint{}); size > 640-8 {
-		t.Errorf("an Endpoint takes %d bytes, at most 632 wanted", size)
+	if size := unsafe.Sizeof(Endpoint{}); size > 704-8 {
+		t.Errorf("an Endpoint takes %d bytes, at most 696 wanted", size)
 	}
 }

@@ -22,7 +22,7 @@ import (
 var builtIn = protocol.NewSet(nil, nil)
 
 // protocols are those in force for the device's tenant.
-func (e *Endpoint) protocols() *protocol.Set { return e.shard.Env.ProtocolsOf(e.reg().Tenant) }
+func (e *Endpoint) protocols() *protocol.Set { return e.shard.Env.ProtocolsOf(e.common().Tenant) }
 
 // ProtocolsOf returns the protocols in force for a tenant.
 func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
@@ -39,14 +39,16 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	if len(nodes)+len(from.unreadable) == 0 || e.shard.Env.level() < format.Second {
 		return
 	}
-	r := e.reg()
-	if len(e.values) == 0 { // the first values of this device
-		e.adoptKeptAlarms(r.Tenant, r.Created)
+	if e.at.Values == 0 { // the first values of this device
+		e.shard.handling.noAlarms = e.adoptKeptAlarms(e.common().Tenant, func(at time.Time) bool { return at.Before(e.reg().Created) })
 	}
 	d := e.mappedDevice(fx)
 	d.Cause, d.Asked, d.Unreadable = from.cause, from.paths, from.unreadable
 	d.Old = func(p lwm2m.Path, at time.Time) bool {
 		return e.isOld(now, p, &LastValue{At: at, Stamped: true, Received: now}, from)
+	}
+	if oldest := e.shard.Env.Oldest; oldest != nil && slices.ContainsFunc(nodes, isTimed) {
+		d.Oldest = oldest(e.common().Tenant)
 	}
 	if from.lists != nil {
 		d.Gone = from.lists.gone
@@ -58,8 +60,8 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	if from.ties = e.findTies(now, nodes, from); from.ties != nil {
 		e.settleTies(now, d, nodes, from.ties, fx)
 	}
-	if r.Mapped = mapping.Map(now, d, nodes, r.Mapped, out); out.Changed {
-		e.saveRegistration = true
+	if state := mapping.Map(now, d, nodes, e.common().Mapped, out); out.Changed {
+		e.reg().Mapped, e.saveRegistration = state, true
 	}
 	if from.ties != nil { // they are recorded
 		out.Measurements, out.Events = out.Measurements[:0], out.Events[:0]
@@ -91,13 +93,19 @@ func (s *Settings) flag(name string) bool {
 // lastValue is the last value of a resource. A long one is read as it is committed.
 func (e *Endpoint) lastValue(p lwm2m.Path) (lwm2m.Value, bool) {
 	v, ok := e.readLastValue(p, func(error) {})
-	return e.shard.Env.ModelOf(e.reg().Tenant).Blank(p, v), ok // a rule must not confirm the guess of a secret
+	return e.shard.Env.ModelOf(e.common().Tenant).Blank(p, v), ok // a rule must not confirm the guess of a secret
 }
 
 // readLastValue is lastValue, and passes an error of the store to failed.
 func (e *Endpoint) readLastValue(p lwm2m.Path, failed func(error)) (lwm2m.Value, bool) {
 	if known, ok := e.values[p]; e.values != nil && !known.long {
 		return known.value, ok
+	}
+	if v, found, certain := e.listed.lastValue(p); certain {
+		return v, found
+	}
+	if e.values == nil && e.wrote && e.readValues() { // it stays awake, and may ask again and again
+		return e.readLastValue(p, failed)
 	}
 	raw, found, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassValue, wire.ValueKey(e.id, p), nil)
 	if failed(err); err != nil || !found {

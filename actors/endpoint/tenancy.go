@@ -40,7 +40,7 @@ func (e *Endpoint) BelongsTo(tenant string) bool { return !e.known || e.reg().Te
 // is "" for one that nobody knows.
 func (e *Endpoint) tenant() (string, error) {
 	if e.known {
-		return e.reg().Tenant, nil
+		return e.common().Tenant, nil
 	}
 	c, _, err := e.credentials()
 	return c.Tenant, err

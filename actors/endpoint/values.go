@@ -135,7 +135,7 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 // history that comes late never overwrites what is newer. A backlog is stored in later turns.
 func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
 	nodes = e.applyTimes(now, nodes, &from)
-	if len(nodes) > 0 && !e.readValues() {
+	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.readValues() {
 		fx.fail(errValues)
 	}
 	from.lists = e.readLists(now, nodes, &from)
@@ -175,6 +175,10 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 	if len(nodes) == 0 {
 		return
 	}
+	if len(nodes) == 1 && nodes[0].Path.Len() >= 3 {
+		e.storeOne(now, nodes[0], &from, fx)
+		return
+	}
 	nodes = append([]lwm2m.Node(nil), nodes...)
 	lwm2m.SortNodes(nodes)
 	newest := make(map[lwm2m.Path]lwm2m.Node, min(len(nodes), 64))
@@ -208,9 +212,13 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 		e.noteRunningVersion(n.Value)
 	}
 	e.campaignsSaw(now, &n)
-	e.know(n.Path, &v)
+	if e.values == nil {
+		e.listed.put(n.Path, &v)
+	} else {
+		e.know(n.Path, &v)
+	}
 	e.countValues()
-	fx.Batch.Put(wire.ClassValue, wire.ValueKey(e.id, n.Path), v.Append(nil))
+	fx.Batch.Put(wire.ClassValue, wire.ValueKey(e.id, n.Path), v.Append(make([]byte, 0, 64)))
 }
 
 // know notes when a value was said.
@@ -236,7 +244,7 @@ func (e *Endpoint) dropValue(p lwm2m.Path, fx *Effects) {
 }
 
 func (e *Endpoint) countValues() {
-	e.at.Values = uint32(len(e.values))
+	e.at.Values = uint32(len(e.values) + len(e.listed.resources))
 	e.saveContact = true
 }
 
@@ -250,6 +258,10 @@ func (e *Endpoint) readValues() bool {
 		e.values, e.ahead = nil, nil
 		return false
 	}
+	for i := range e.listed.recent {
+		e.know(e.listed.recent[i].path, &e.listed.recent[i].LastValue)
+	}
+	e.listed = listing{}
 	return true
 }
 

@@ -14,12 +14,14 @@ func (r *Recorder) checkMark(b *wire.Batch) error {
 	if _, err := r.Shapes(); err != nil {
 		return err
 	}
-	alarms, err := r.place.Alarms()
-	if err != nil {
-		return err
+	if !r.mark.Counted {
+		alarms, err := r.place.Alarms()
+		if err != nil {
+			return err
+		}
+		// A number that is too high only costs a read. It may count alarms that are in flight.
+		r.mark.Alarms = max(r.mark.Alarms, uint16(min(len(alarms), math.MaxUint16)))
 	}
-	// A number that is too high only costs a read. It may count alarms that are in flight.
-	r.mark.Alarms = max(r.mark.Alarms, uint16(min(len(alarms), math.MaxUint16)))
 	if r.mark.Last == 0 && len(r.shapes) > 0 {
 		newest, _, err := r.place.newestPoint()
 		if err != nil {

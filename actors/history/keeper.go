@@ -168,5 +168,6 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 		}
 		r.mark.Checked = k.Level != nil && k.Level() >= format.Third
 	}
+	r.mark.Counted = false
 	return r, nil
 }

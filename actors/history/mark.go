@@ -21,6 +21,8 @@ type Mark struct {
 	// Checked: a recorder has made the mark agree with the data of the device's present tenant.
 	// It is stored from format level 3 on.
 	Checked bool
+	// Counted tells a new recorder that its caller has just counted the alarms. It is not stored.
+	Counted bool
 }
 
 // known is how many shapes a Mark names: a message mostly has the same ones as the last.

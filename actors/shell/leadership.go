@@ -98,7 +98,7 @@ func (l *loop) open(id ids.Shard) error {
 		l.unserved(s, gap)
 	}
 	s.contacts = contactcache.New(l.contacts, l.options.Env.State, id)
-	s.Contact = s.contacts.Get
+	s.Contact, s.Template = s.contacts.Get, s.contacts.Template
 	s.clean = l.clock + int64(cleanupEvery)
 	l.nextTimers = min(l.nextTimers, s.next())
 	l.shards[id] = s

@@ -84,5 +84,8 @@ func (l *loop) passivate(c *cell, need bool) {
 		return
 	}
 	l.stats.passivated.Add(1)
+	if state, ok := c.state.(interface{ Template() uint64 }); ok {
+		l.guard(c.id, func() { c.shard.contacts.SetTemplate(c.id, state.Template()) })
+	}
 	l.drop(c)
 }

@@ -56,7 +56,11 @@ func (m *mapper) action(n *lwm2m.Node, when Time, name string) {
 	switch name {
 	case protocol.UpdateManufacturer:
 		if m.describesDevice(n) {
-			words := strings.Fields("LWM2M " + n.Value.String() + " " + m.device.Endpoint)
+			name := m.device.Endpoint
+			if m.device.Named != nil {
+				name = m.device.Named()
+			}
+			words := strings.Fields("LWM2M " + n.Value.String() + " " + name)
 			m.set(Change{Fragment: "name", Raw: jsontext.AppendString(nil, strings.Join(words, " "))})
 		}
 	case protocol.UpdateModelNumber:

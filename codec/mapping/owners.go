@@ -62,6 +62,9 @@ func (o *Owners) Append(dst []byte) []byte {
 	return dst
 }
 
+// Clone returns owners that change on their own.
+func (o *Owners) Clone() Owners { return Owners{slices.Clone(o.list), o.stored} }
+
 // ParseOwners reads what Append wrote. Malformed bytes are ErrState.
 func ParseOwners(b []byte) (*Owners, error) {
 	if len(b)%8 != 0 || len(b) > 8*MaxOwners {

@@ -1,0 +1,121 @@
+package endpoint
+
+import (
+	"iter"
+	"slices"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/protocol"
+)
+
+// resource is a path that has a last value. Most messages need to know no more of the past.
+type resource struct {
+	path  lwm2m.Path
+	given bool        // value is the last one: it is empty or a unit, and so the same on many devices
+	value lwm2m.Value // zero unless given
+}
+
+func newResource(p lwm2m.Path, v knownValue) resource {
+	if v.value.Kind() == lwm2m.KindNone || p.Resource() == protocol.SensorUnits && !v.long {
+		return resource{p, true, v.value}
+	}
+	return resource{path: p}
+}
+
+func compareResource(r resource, p lwm2m.Path) int { return r.path.Compare(p) }
+
+// Bounds of a listing.
+const (
+	maxListed = 512 // resources
+	maxRecent = 32  // values
+)
+
+// listing stands in for the last values of an endpoint until they are read.
+type listing struct {
+	resources []resource    // ascending; nil: not known. They are the template's until one changes
+	recent    []recentValue // written since the endpoint is in memory, perhaps not committed
+}
+
+type recentValue struct {
+	path lwm2m.Path
+	LastValue
+}
+
+func (l *listing) find(p lwm2m.Path) (int, bool) {
+	return slices.BinarySearchFunc(l.resources, p, compareResource)
+}
+
+func (l *listing) findRecent(p lwm2m.Path) int {
+	return slices.IndexFunc(l.recent, func(r recentValue) bool { return r.path == p })
+}
+
+// put notes a new last value.
+func (l *listing) put(p lwm2m.Path, v *LastValue) {
+	if i := l.findRecent(p); i >= 0 {
+		l.recent[i].LastValue = *v
+	} else {
+		l.recent = append(l.recent, recentValue{p, *v})
+	}
+	r := newResource(p, newKnownValue(0, v.Value))
+	i, found := l.find(p)
+	if found && l.resources[i] == r {
+		return
+	}
+	rest := l.resources[i:]
+	if found {
+		rest = rest[1:]
+	}
+	l.resources = slices.Concat(l.resources[:i], []resource{r}, rest)
+}
+
+// lastValue returns the value of a resource. certain is false if only the store has it.
+func (l *listing) lastValue(p lwm2m.Path) (v lwm2m.Value, found, certain bool) {
+	if i := l.findRecent(p); i >= 0 {
+		return l.recent[i].Value, true, true
+	}
+	if i, found := l.find(p); found {
+		return l.resources[i].value, true, l.resources[i].given
+	}
+	return v, false, l.resources != nil
+}
+
+// listingSuffices reports that a message can be stored without reading the last values. A value without a
+// time is of now, so none of them is newer.
+func (e *Endpoint) listingSuffices(nodes []lwm2m.Node, from *origin) bool {
+	l := &e.listed
+	return l.resources != nil && len(l.recent)+len(nodes) <= maxRecent && len(l.resources) <= maxListed &&
+		!slices.ContainsFunc(nodes, isTimed) && !e.mayEndInstances(nodes, from.paths)
+}
+
+func isTimed(n lwm2m.Node) bool { return n.At != 0 || mapping.IsTimestamp(n.Path) }
+
+// resources yields the paths that have a last value, and whether that is empty. The last values must be
+// read, or listed.
+func (e *Endpoint) resources() iter.Seq2[lwm2m.Path, bool] {
+	return func(yield func(lwm2m.Path, bool) bool) {
+		for p, v := range e.values {
+			if !yield(p, v.value.Kind() == lwm2m.KindNone) {
+				return
+			}
+		}
+		for i := range e.listed.resources {
+			if r := &e.listed.resources[i]; !yield(r.path, r.given && r.value.Kind() == lwm2m.KindNone) {
+				return
+			}
+		}
+	}
+}
+
+// resourceList returns the resources for a template, nil if they are not known or too many.
+func (e *Endpoint) resourceList() []resource {
+	if e.values == nil && e.at.Values > 0 || len(e.values) > maxListed {
+		return e.listed.resources
+	}
+	list := make([]resource, 0, len(e.values))
+	for p, v := range e.values {
+		list = append(list, newResource(p, v))
+	}
+	slices.SortFunc(list, func(a, b resource) int { return a.path.Compare(b.path) })
+	return list
+}

@@ -1,0 +1,130 @@
+package endpoint
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+)
+
+// template is what devices of one kind have in common, as far as a Send needs it. A device that wakes
+// with one reads neither its registration nor its last values. Templates are not stored, and never change.
+type template struct {
+	id           uint64
+	size         int
+	registration *Registration // see common
+	resources    []resource    // nil: not known
+}
+
+// common returns the registration, or one that has only its tenant, version, objects, mapping state,
+// owners and mappingFragments. It must not be changed.
+func (e *Endpoint) common() *Registration {
+	if e.whole == nil && e.template != nil {
+		return e.template.registration
+	}
+	return e.reg()
+}
+
+// Settings that decide how values are mapped.
+const (
+	deviceTimeSetting = "enableResourceLevelTimestamp"
+	builtInOffSetting = "disableInternalObjectInstanceActions"
+)
+
+// positionMember is in the fragments of a device that has a position.
+const positionMember = `"c8y_Position":`
+
+// mappingFragments returns those settings, and an empty position if there is any.
+func (s *Settings) mappingFragments() string {
+	var kept platform.Fragments
+	for _, name := range [...]string{deviceTimeSetting, builtInOffSetting} {
+		if s.has(name) {
+			kept = kept.With(name, storedFragments(s.Fragments).Get(name))
+		}
+	}
+	if strings.Contains(s.Fragments, positionMember) {
+		kept = kept.With("c8y_Position", []byte("{}"))
+	}
+	if kept == nil {
+		return ""
+	}
+	return string(kept.Append(nil))
+}
+
+// Template returns the ID of a template for the endpoint as it is now. Whoever runs the shard asks
+// when all is committed and the endpoint leaves memory, and gives the answer back by Shard.Template.
+// 0: the endpoint has nothing to add to what was known when it woke.
+func (e *Endpoint) Template() uint64 {
+	switch {
+	case !e.known || e.failed || e.whole == nil && e.template == nil:
+		return 0
+	case e.whole == nil && e.values == nil && slices.Equal(e.listed.resources, e.template.resources):
+		return e.template.id
+	}
+	r := e.common()
+	common := Registration{
+		Tenant: r.Tenant, Version: r.Version, Objects: r.Objects, Mapped: r.Mapped,
+		Settings: Settings{Format: lwm2m.FormatNone, Fragments: r.Settings.mappingFragments()},
+	}
+	b := common.Append(e.shard.scratch[:0])
+	if r.learned != nil && e.shard.Env.level() >= format.Third { // below it, owners end with the stay in memory
+		b = section(b, tagOwners, r.learned.owners.Append)
+	}
+	id := e.shard.templates.add(b, e.resourceList())
+	e.shard.scratch = b[:0]
+	return id
+}
+
+// maxTemplateBytes bounds each generation of a shard's templates.
+const maxTemplateBytes = 256 << 10
+
+// templates are those of a shard, by the hash of their content. One that nobody has used for two
+// generations is forgotten.
+type templates struct {
+	young, old map[uint64]*template
+	bytes      int // of young
+}
+
+func (t *templates) find(id uint64) *template {
+	found := t.young[id]
+	if found == nil {
+		if found = t.old[id]; found != nil {
+			t.keep(found)
+		}
+	}
+	return found
+}
+
+func (t *templates) keep(one *template) {
+	if t.young == nil || t.bytes+one.size > maxTemplateBytes {
+		t.young, t.old, t.bytes = map[uint64]*template{}, t.young, 0
+	}
+	t.young[one.id] = one
+	t.bytes += one.size
+}
+
+// add returns the ID of the template with a stored registration and resources, 0 if that is too large.
+func (t *templates) add(registration []byte, resources []resource) uint64 {
+	var hash maphash.Hash
+	hash.SetSeed(valueSeed) // it is secret, so nobody can aim at another tenant's template
+	_, _ = hash.Write(registration)
+	maphash.WriteComparable(&hash, resources == nil)
+	size := 1024 + 4*len(registration) + 48*len(resources)
+	for i := range resources {
+		maphash.WriteComparable(&hash, resources[i])
+		size += len(resources[i].value.Text())
+	}
+	id := hash.Sum64()
+	if t.find(id) != nil {
+		return id
+	}
+	r, err := ParseRegistration(registration)
+	if err != nil || size > maxTemplateBytes/8 {
+		return 0
+	}
+	t.keep(&template{id, size, r, resources})
+	return id
+}
