@@ -17,8 +17,11 @@ func environment(name, otherwise string) string {
 }
 
 // Authorize logs a request in as the environment says: with the token in DORMOUSE_TOKEN,
-// or as DORMOUSE_USER, management/admin, with DORMOUSE_PASSWORD.
+// or as DORMOUSE_USER, management/admin, with DORMOUSE_PASSWORD. It obeys InTenant.
 func Authorize(r *http.Request) {
+	if tenant, _ := r.Context().Value(tenantKey{}).(string); tenant != "" {
+		r.Header.Set("X-Dormouse-Tenant", tenant)
+	}
 	if token := os.Getenv("DORMOUSE_TOKEN"); token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 		return

@@ -88,21 +88,3 @@ func callJSON(ctx context.Context, method, address string, body []byte, answer a
 	}
 	return json.Unmarshal(b, answer)
 }
-
-// RegisterX509 registers n devices with the mode X509 at the server and the bootstrap server.
-// A device that the tenant has with that mode stays as it is.
-func RegisterX509(ctx context.Context, base string, n int, endpoint func(i int) string) error {
-	all := strings.TrimSuffix(base, "/") + platform.RegistrationsPath
-	return forEach(ctx, n, func(ctx context.Context, i int) error {
-		name := endpoint(i)
-		body, _ := json.Marshal(map[string]string{"endpointId": name, "securityMode": "X509", "bootstrapSecurityMode": "X509"})
-		status, err := post(ctx, all, name, body)
-		if status == http.StatusConflict {
-			var old struct{ ServerSecurity struct{ SecurityMode string } }
-			if callJSON(ctx, http.MethodGet, all+"/"+url.PathEscape(name), nil, &old) == nil && old.ServerSecurity.SecurityMode == "X509" {
-				return nil
-			}
-		}
-		return err
-	})
-}

@@ -48,6 +48,7 @@ func (c clauses) String() string { return strings.Join(c, ", ") }
 // String describes the devices.
 func (g *Group) String() string {
 	c := clauses{fmt.Sprintf("%s devices, LwM2M %v, lifetime %v", digits(float64(g.Devices)), g.Version, g.Lifetime)}
+	c.add(g.Tenant != "", "tenant %s", g.Tenant)
 	c.add(g.Security.UsesPSK(), "%v", g.Suite)
 	c.add(g.Security.UsesCertificates(), "%v", secure.ECDSASuite(g.Suite))
 	c.add(g.Security.UsesCID(), "Connection ID")

@@ -59,6 +59,7 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 	given, err := mapping(n, append([]field{
 		value("name", &g.Name, identifier),
 		value("devices", &g.Devices, whole(Count, 1, MaxFleet)),
+		value("tenant", &g.Tenant, identifier),
 		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID, X509, X509CID)),
 		value("suite", &g.Suite, choice(secure.SuiteNames)),
 		value("version", &g.Version, choice(versions)),
@@ -84,6 +85,8 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 		return errors.New("suite needs security: dtls, dtls-cid, x509 or x509-cid")
 	case g.Suite == dtlsrec.CBCSHA256 && g.Security.UsesCID():
 		return errors.New("suite: cbc needs security: dtls or x509, without Connection ID")
+	case given["tenant"] && g.Security.UsesCertificates():
+		return errors.New("tenant needs security: none, dtls or dtls-cid")
 	case g.Lifetime%time.Second != 0:
 		return errors.New("lifetime must be whole seconds")
 	}

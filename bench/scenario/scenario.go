@@ -48,6 +48,7 @@ func (s *Scenario) Devices() (n int) {
 // Group is devices that behave alike.
 type Group struct {
 	Name       string
+	Tenant     string // of a dormouse; "": that of the login
 	Devices    int
 	Security   Security
 	Suite      dtlsrec.Suite

@@ -54,6 +54,7 @@ func TestParse(t *testing.T) {
 		{"100", "1, loss: 0.1", "is not a share like 0.5%"},
 		{"100", "1, devices: 2", "already defined"},
 		{"100", "1, security: x509-cid, suite: cbc", "without Connection ID"},
+		{"100", "1, tenant: a, security: x509", "tenant needs security"},
 		{"100", "1, suite: gcm", "suite needs security"},
 		{"devices", "devises", `line 2: unknown key "devises"`},
 		{"10s", "10", `line 7: duration: "10" is not a time`},

@@ -36,6 +36,9 @@ func (r *run) check() error {
 		if g.Security != scenario.Plain && len(r.CoAPS) == 0 {
 			return fmt.Errorf("group %q needs --server coaps://HOST:PORT", g.Name)
 		}
+		if err := r.checkTenant(g); err != nil {
+			return err
+		}
 	}
 	for _, p := range r.scenario.Phases {
 		if p.KillServer && r.Process == nil {
@@ -101,6 +104,10 @@ func (r *run) prepareCertificates(ctx context.Context) (removeCA func(), err err
 // provision tells a dormouse the keys of the DTLS devices, and the names of those with certificates.
 func (r *run) provision(ctx context.Context) error {
 	for _, g := range r.scenario.Groups {
+		ctx, err := r.prepareTenant(ctx, g)
+		if err != nil {
+			return err
+		}
 		if r.API == "" || g.Security == scenario.Plain {
 			continue
 		}
@@ -140,6 +147,7 @@ func (r *run) order(ctx context.Context, p *scenario.Phase) {
 }
 
 func (r *run) orderLoad(ctx context.Context, l *scenario.Load) error {
+	ctx = api.InTenant(ctx, l.Group.Tenant)
 	command := "observe " + virtual.Sensor.String()
 	switch {
 	case l.Action == scenario.Read && l.Group.Cells > 0:
