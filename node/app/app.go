@@ -30,6 +30,7 @@ import (
 	"dormouse/node/ingress"
 	"dormouse/node/internal/certwatch"
 	"dormouse/node/internal/feed"
+	"dormouse/node/internal/handshakerate"
 	"dormouse/node/internal/lastbackup"
 	"dormouse/node/internal/preferences"
 	"dormouse/node/internal/quota"
@@ -97,50 +98,51 @@ type App struct {
 	refused refused
 	vitals  vitals.Recorder
 
-	store        *store.Store
-	formats      *formats.Formats
-	self         wire.Node
-	founder      bool // its data began a cluster: it makes groups that are not there
-	engine       *shards.Engine
-	leading      chan error   // an answer for each shard that is led
-	peers        *peers.Peers // nil: the node is alone
-	door         *owner.Door
-	router       *remote.Router // nil: the node is alone
-	room         *waiting.Room  // likewise
-	identity     *certs.Identity
-	welcome      *peers.Welcome // what the cluster told new data, nil for old
-	ring         *seal.Ring
-	ownKey       []byte // the text of seal.key in the data directory; nil if the keys come from elsewhere
-	resealing    bool   // secrets are stored under a key that does not seal any more
-	env          *endpoint.Env
-	shell        *shell.Shell
-	services     serviceList
-	fleet        *fleet.Fleet
-	roster       *roster.Roster // set before the engine starts
-	telemetry    *telemetry.Service
-	retention    *retention.Service
-	credentials  *credentials.Store
-	access       *access.Service
-	connector    *connector.Service
-	protocols    *protocols.Service
-	decoders     *decoders.Service
-	changes      *feed.Log
-	tenants      tenants
-	meter        *quota.Meter // set before the engine opens
-	storage      *quota.Service
-	backups      *backup.Service
-	lastBackup   *lastbackup.Service
-	preferences  *preferences.Store
-	revisions    *revisions.Store
-	downloads    downloads
-	web          *certs.Web       // nil: HTTP is without TLS
-	front        *dtlsfront.Front // nil: no DTLS listener
-	hellos       route.Hellos     // likewise
-	sockets      *ingress.Sockets // nil: no CoAP listener
-	registers    *route.RegisterQueue
-	tenantReader *route.TenantReader
-	links        *links        // of forwarded
-	admin        *admin.Server // nil: no HTTP listener
+	store         *store.Store
+	formats       *formats.Formats
+	self          wire.Node
+	founder       bool // its data began a cluster: it makes groups that are not there
+	engine        *shards.Engine
+	leading       chan error   // an answer for each shard that is led
+	peers         *peers.Peers // nil: the node is alone
+	door          *owner.Door
+	router        *remote.Router // nil: the node is alone
+	room          *waiting.Room  // likewise
+	identity      *certs.Identity
+	welcome       *peers.Welcome // what the cluster told new data, nil for old
+	ring          *seal.Ring
+	ownKey        []byte // the text of seal.key in the data directory; nil if the keys come from elsewhere
+	resealing     bool   // secrets are stored under a key that does not seal any more
+	env           *endpoint.Env
+	shell         *shell.Shell
+	services      serviceList
+	fleet         *fleet.Fleet
+	roster        *roster.Roster // set before the engine starts
+	telemetry     *telemetry.Service
+	retention     *retention.Service
+	credentials   *credentials.Store
+	access        *access.Service
+	connector     *connector.Service
+	protocols     *protocols.Service
+	decoders      *decoders.Service
+	changes       *feed.Log
+	tenants       tenants
+	meter         *quota.Meter // set before the engine opens
+	storage       *quota.Service
+	backups       *backup.Service
+	lastBackup    *lastbackup.Service
+	preferences   *preferences.Store
+	revisions     *revisions.Store
+	downloads     downloads
+	web           *certs.Web              // nil: HTTP is without TLS
+	front         *dtlsfront.Front        // nil: no DTLS listener
+	hellos        route.Hellos            // likewise
+	handshakeRate *handshakerate.Governor // likewise
+	sockets       *ingress.Sockets        // nil: no CoAP listener
+	registers     *route.RegisterQueue
+	tenantReader  *route.TenantReader
+	links         *links        // of forwarded
+	admin         *admin.Server // nil: no HTTP listener
 
 	subscriptions *subscriptions.Service
 

@@ -89,6 +89,7 @@ func (a *App) measureShell() {
 func (a *App) measureHandshakes() {
 	a.metrics.Gauge("dtls_handshakes_half_open", "DTLS handshakes under way.", func() float64 { return float64(a.front.HalfOpen()) })
 	a.metrics.Gauge("dtls_handshakes_waiting", "ClientHellos that wait for their turn.", func() float64 { return float64(a.front.Waiting()) })
+	a.metrics.Gauge("dtls_handshake_rate", "DTLS handshakes that may begin in a second of a storm.", func() float64 { return float64(a.front.Rate()) })
 	a.metrics.Counter("dtls_handshakes_total", "DTLS handshakes done.", func() float64 { return float64(a.counts.handshakes.Load()) })
 	a.metrics.Counter("dtls_handshakes_seconds_total", "Time that those took, from the ClientHello with a cookie.",
 		func() float64 { return time.Duration(a.counts.handshaking.Load()).Seconds() })

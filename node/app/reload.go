@@ -74,7 +74,7 @@ func (a *App) obey(c config.Config) error {
 	a.shell.SetMaxAwake(c.MaxAwake)
 	if a.front != nil {
 		a.front.SetMaxHalfOpen(c.MaxHandshakes)
-		a.front.SetRate(handshakeRate(c))
+		a.handshakeRate.Fix(c.HandshakeRate)
 	}
 	if a.level != nil {
 		a.level.Set(c.LogLevel)

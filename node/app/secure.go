@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/overload"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
@@ -23,8 +22,7 @@ func (a *App) openFront(o Options) (err error) {
 	a.hellos = route.NewHellos()
 	options := dtlsfront.Options{
 		Keys: a.keys, Send: a.answer, Commit: a.establish, MaxHalfOpen: a.config.MaxHandshakes,
-		Rate: handshakeRate(a.config), QueueBytes: helloQueueBytes(),
-		Busy:   func() bool { return a.shell.Backlog() >= overload.SlowHandshakes },
+		QueueBytes: helloQueueBytes(), Busy: a.slowsHandshakes,
 		Events: a.frontEvents(), Audit: o.Audit, Level: a.formats.Level, Certificate: a.handshakeCertificate, Authenticate: a.authenticate,
 	}
 	if a.config.ConnectionIDs {
@@ -34,6 +32,7 @@ func (a *App) openFront(o Options) (err error) {
 	if a.front, err = dtlsfront.New(options); err != nil {
 		return fmt.Errorf("app: prepare for DTLS handshakes: %w", err)
 	}
+	a.handshakeRate = a.newHandshakeRate()
 	return nil
 }
 

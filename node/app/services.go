@@ -67,6 +67,7 @@ func (a *App) listServices() serviceList {
 		},
 		{Name: "shares of tenants", Run: a.tenantReader.Run, Caches: caches{"tenants of endpoints": ofHint}},
 		{Name: "handshakes", Run: func(ctx context.Context) { a.hellos.Run(ctx, a.front) }},
+		{Name: "rate of handshakes", Run: a.governHandshakes},
 		{Name: "server certificates", Routes: admin.ServerCertificateRoutes(a.serverCertificates), Caches: caches{"server certificates": ofNode}},
 		{Name: "failed handshakes", Run: a.keepFailures},
 		{

@@ -1,23 +1,34 @@
 package app
 
 import (
-	"cmp"
+	"context"
+	"os"
 	"runtime"
 	"runtime/debug"
 
+	"dormouse/actors/overload"
 	"dormouse/codec/ids"
-	"dormouse/node/config"
+	"dormouse/node/internal/handshakerate"
 	"dormouse/node/route"
 )
 
 // helloQueueBytes hold about 200 000 ClientHellos, but are at most an eighth of the memory limit.
 func helloQueueBytes() int { return int(min(128<<20, debug.SetMemoryLimit(-1)/8)) }
 
-// handshakesPerProcessor and their Registers take a third to a half of it.
-const handshakesPerProcessor = 1000
+// slowsHandshakes reports that the node's backlog leaves room for few handshakes.
+func (a *App) slowsHandshakes() bool { return a.shell.Backlog() >= overload.SlowHandshakes }
 
-func handshakeRate(c config.Config) int {
-	return cmp.Or(c.HandshakeRate, handshakesPerProcessor*runtime.GOMAXPROCS(0))
+func (a *App) newHandshakeRate() *handshakerate.Governor {
+	meter := handshakerate.Meter{Root: os.DirFS("/"), Processors: func() int { return runtime.GOMAXPROCS(0) }}
+	g := &handshakerate.Governor{Front: a.front, Meter: meter, Behind: a.slowsHandshakes}
+	g.Fix(a.config.HandshakeRate)
+	return g
+}
+
+func (a *App) governHandshakes(ctx context.Context) {
+	if a.front != nil {
+		a.handshakeRate.Run(ctx)
+	}
 }
 
 func (a *App) logStorm(begins bool) {

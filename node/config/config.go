@@ -48,7 +48,7 @@ type Config struct {
 	SealKey Secret
 	// MaxHandshakes bounds the DTLS handshakes under way; each takes about 1 kB.
 	MaxHandshakes int
-	// HandshakeRate is how many begin in a second of a storm; 0: by the number of processors.
+	// HandshakeRate is how many begin in a second of a storm; 0: by the CPU that is free.
 	HandshakeRate int
 	// Cluster is where the node speaks with others: gossip on the port, UDP and
 	// TCP; streams and datagrams on the next one, TCP and UDP; commands on the

@@ -56,7 +56,7 @@ var settings = slices.Concat(
 		secrets("seal-key", "the keys of --seal-key-file, separated by commas; prefer the variable, because flags show in the list of processes", func(c *Config) *Secret { return &c.SealKey }),
 	),
 	under(devicesTopic,
-		numbers("handshake-rate", "new DTLS handshakes per second under overload, and twice as many while few wait; 0 means 1000 per processor", func(c *Config) *int { return &c.HandshakeRate }),
+		numbers("handshake-rate", "new DTLS handshakes per second under overload, and twice as many while few wait; 0 follows the CPU that is free", func(c *Config) *int { return &c.HandshakeRate }),
 		numbers("max-handshakes", "maximum number of DTLS handshakes in progress", func(c *Config) *int { return &c.MaxHandshakes }),
 		setting{name: "accept-unknown", help: "let devices register that nobody has added; they join the tenant management, or another one with --accept-unknown=TENANT",
 			set: setUnknown, show: showUnknown},

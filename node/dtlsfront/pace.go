@@ -58,6 +58,18 @@ func (f *Front) SetRate(perSecond int) {
 	f.pace.rate = perSecond
 }
 
+// Rate is how many handshakes may begin in a second while many wait: Options.Rate, or a
+// tenth of it while the node is busy.
+func (f *Front) Rate() float64 {
+	busy := f.o.Busy()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if busy {
+		return float64(f.pace.rate) / busySlowdown
+	}
+	return float64(f.pace.rate)
+}
+
 // Waiting is how many hellos wait for their turn.
 func (f *Front) Waiting() int {
 	f.mu.Lock()
