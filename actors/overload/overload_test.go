@@ -46,9 +46,9 @@ func TestSharesLeaveRoomForAShortLine(t *testing.T) {
 	for _, c := range []struct{ lines, each int }{{1, 600}, {2, 400}, {11, 100}} {
 		s := Shares[int, int]{Room: 1200}
 		for i := range 10 * s.Room {
-			s.Push(i%c.lines, i)
+			s.Offer(i%c.lines, i)
 		}
-		if s.Len() != c.lines*c.each || !s.Push(-1, -1) {
+		if s.Len() != c.lines*c.each || !s.Offer(-1, -1) {
 			t.Errorf("%d long lines hold %d, want %d each and room for another", c.lines, s.Len(), c.each)
 		}
 		for range c.lines {

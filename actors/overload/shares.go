@@ -16,14 +16,22 @@ type Shares[K comparable, V any] struct {
 // Len is how many wait in all lines.
 func (s *Shares[K, V]) Len() int { return s.waiting }
 
-// Push adds to the end of a line. It returns false if the line has used up its share.
-func (s *Shares[K, V]) Push(key K, v V) bool {
-	if s.queue.Len(key) >= s.Room-s.waiting {
+// LenOf is how many wait in one line.
+func (s *Shares[K, V]) LenOf(key K) int { return s.queue.Len(key) }
+
+// Offer adds to the end of a line. It returns false if the line has used up its share.
+func (s *Shares[K, V]) Offer(key K, v V) bool {
+	if s.LenOf(key) >= s.Room-s.waiting {
 		return false
 	}
+	s.Push(key, v)
+	return true
+}
+
+// Push adds to the end of a line whatever its share. The caller must bound that line.
+func (s *Shares[K, V]) Push(key K, v V) {
 	s.queue.Push(key, v)
 	s.waiting++
-	return true
 }
 
 // Pop takes the head of the line whose turn it is.

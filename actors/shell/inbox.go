@@ -15,6 +15,11 @@ type message struct {
 	timer *shard // whose durable timer this is, nil: it is none
 }
 
+func (m *message) isDatagram() bool {
+	_, is := m.event.(*endpoint.Datagram)
+	return is
+}
+
 // order is a change of what the loop owns. One of its functions is called: ended
 // where the loop has ended before.
 type order struct{ run, ended func() }
@@ -24,12 +29,14 @@ type order struct{ run, ended func() }
 // is bounded by what is in flight, which is bounded by the loop.
 type inbox struct {
 	limit   int
+	burst   int           // datagrams are admitted so far beyond limit
 	wake    chan struct{} // one token: the loop sleeps and has work
 	waiting atomic.Int64  // len(outside) + held, for those without the lock
 
 	mu      sync.Mutex // never held while a function of others runs
 	outside []message
 	held    int // messages that the loop took and has not handled yet
+	lined   int // commands that wait in their line
 	inside  []func()
 	orders  []order
 	asleep  bool
@@ -43,12 +50,16 @@ func newInbox(limit int) *inbox {
 
 // put admits a message: endpoint.ErrBusy when full, endpoint.ErrClosed.
 func (in *inbox) put(m message) error {
+	limit := in.limit
+	if m.isDatagram() {
+		limit += in.burst
+	}
 	in.mu.Lock()
 	if in.closed {
 		in.mu.Unlock()
 		return endpoint.ErrClosed
 	}
-	if len(in.outside)+in.held >= in.limit {
+	if len(in.outside)+in.held+in.lined >= limit {
 		in.mu.Unlock()
 		return endpoint.ErrBusy
 	}
@@ -64,9 +75,11 @@ func (in *inbox) hold(n int) {
 	in.waiting.Store(int64(len(in.outside) + n))
 }
 
-// holdNothing says that the loop has put all that it took into its lines.
-func (in *inbox) holdNothing() {
+// sorted says that the loop has put all that it took into its lines, where so many commands
+// still wait.
+func (in *inbox) sorted(commands int) {
 	in.mu.Lock()
+	in.lined = commands
 	in.hold(0)
 	in.mu.Unlock()
 }

@@ -80,7 +80,7 @@ func newLoop(s *Shell, contacts *contactcache.Pool) *loop {
 		shell: s, options: &s.options, inbox: newInbox(s.options.Inbox), contacts: contacts,
 		shards: make([]*shard, s.options.Env.Shards), clears: make(map[wire.Sign][]func()), epoch: time.Now().Add(-1), nextMarks: math.MaxInt64,
 	}
-	l.lines.Room = 2 * s.options.Inbox // a tenant alone has as much as the inbox
+	l.prepareLines()
 	l.regulars.idle, l.visitors.idle = s.options.Idle, s.options.Idle/visitShare
 	l.props = actor.PropsFromProducer(
 		func() actor.Actor { return l.spawning },

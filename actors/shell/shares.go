@@ -10,15 +10,17 @@ import (
 
 // A loop that is behind empties its inbox into lines in each turn, and serves the lines by
 // turns. A datagram beyond its line's share is dropped before its endpoint is loaded or its
-// record opened, at about a hundredth of the cost of handling it. So the inbox, which cannot
-// tell tenants apart, does not fill up.
+// record opened, which costs little. So the inbox, which cannot tell tenants apart,
+// does not fill up.
 
-// line is where a message waits while its loop is behind. The zero line has all that is no
-// datagram, so that keeps its order.
+// line is where a message waits while its loop is behind.
 type line struct {
 	kind   lineKind
 	tenant string
 }
+
+// commands has all that is no datagram, in order. None of it is dropped: the inbox bounds it.
+var commands line
 
 type lineKind uint8
 
@@ -30,9 +32,17 @@ const (
 	awaited
 )
 
+// prepareLines gives a tenant alone as many places as Options.Inbox. The inbox gets room for
+// more than a socket's buffer, which a reader can empty while the loop waits for a processor.
+func (l *loop) prepareLines() {
+	if l.options.Tenant != nil {
+		l.lines.Room, l.inbox.burst = 2*l.options.Inbox, 3*l.options.Inbox
+	}
+}
+
 // behind reports that messages go through the lines.
 func (l *loop) behind() bool {
-	return l.lines.Len() > 0 || len(l.rest)+l.inFlight >= overload.ShareTurns && l.options.Tenant != nil
+	return l.lines.Len() > 0 || len(l.rest)+l.inFlight >= overload.ShareTurns && l.lines.Room > 0
 }
 
 // handleByTurns is handleRest for a loop that is behind.
@@ -42,13 +52,12 @@ func (l *loop) handleByTurns() {
 	}
 	clear(l.rest)
 	l.rest = nil
-	l.stats.inLines.Store(int64(l.lines.Len()))
-	l.inbox.holdNothing()
 	for n := 0; n < maxTurn && l.linesReady(); n++ {
 		m, _ := l.lines.Pop()
 		l.dispatch(&m)
 	}
 	l.stats.inLines.Store(int64(l.lines.Len()))
+	l.inbox.sorted(l.lines.LenOf(commands))
 }
 
 // linesReady reports that a message waits in a line, and that there is room for its commit.
@@ -59,27 +68,24 @@ func (l *loop) linesReady() bool {
 // enqueue puts a message into its line. A datagram for another loop or node goes on at once,
 // because its owner decides on it.
 func (l *loop) enqueue(m *message) {
-	var in line
-	_, isDatagram := m.event.(*endpoint.Datagram)
-	if isDatagram {
-		if m.to.kind == toSign && !l.followSign(m) {
-			return
-		}
-		shard := l.shell.shardOf(m.to)
-		s := l.shards[shard]
-		if s == nil {
-			l.elsewhere(shard, m)
-			return
-		}
-		in = l.lineOf(s, ids.Endpoint(m.to.value).Handle()) // a token begins with the handle, too
-	}
-	if l.lines.Push(in, *m) {
+	if !m.isDatagram() {
+		l.lines.Push(commands, *m)
 		return
 	}
-	if isDatagram {
-		l.stats.shed.Add(1)
+	if m.to.kind == toSign && !l.followSign(m) {
+		return
 	}
-	l.discard(m, endpoint.ErrBusy)
+	shard := l.shell.shardOf(m.to)
+	s := l.shards[shard]
+	if s == nil {
+		l.elsewhere(shard, m)
+		return
+	}
+	handle := ids.Endpoint(m.to.value).Handle() // a token begins with it, too
+	if !l.lines.Offer(l.lineOf(s, handle), *m) {
+		l.stats.shed.Add(1)
+		l.discard(m, endpoint.ErrBusy)
+	}
 }
 
 func (l *loop) lineOf(s *shard, handle uint32) line {

@@ -236,3 +236,41 @@ func TestCommandsHaveALineOfTheirOwn(t *testing.T) {
 		})
 	}
 }
+
+func TestBurstOfALoudTenantLeavesRoomForAQuietOne(t *testing.T) {
+	tenant := func(handle uint32) string { return fmt.Sprint(handle == device(1).Handle()) }
+	in(t, Options{Loops: 1, Inbox: 1024, Tenant: tenant}, func(r *rig) {
+		release := r.hold()
+		for range 3 * 1024 {
+			r.deliver(byLocation(2), "r")
+		}
+		r.deliver(byLocation(1), "r")
+		release()
+		if len(r.sent) != 1024+1 || r.sent[1] != said("read", 0, device(1)) {
+			t.Errorf("%d were answered, the first with %q", len(r.sent), r.sent[:2])
+		}
+	})
+}
+
+func TestCommandsInTheirLineAreBoundedByTheInbox(t *testing.T) {
+	in(t, Options{Loops: 1, Inbox: 1024, Tenant: func(uint32) string { return "" }}, func(r *rig) {
+		release := r.hold()
+		for n := range overload.ShareTurns {
+			r.deliver(byLocation(n+2), "w")
+		}
+		release()
+		var admitted []*answers
+		for range 1024 {
+			admitted = append(admitted, r.submit(device(1), "r"))
+			synctest.Wait()
+		}
+		r.submit(device(1), "r").want(t, endpoint.ErrBusy)
+		r.automatic()
+		for _, a := range admitted {
+			a.want(t, nil)
+		}
+		again := r.submit(device(1), "r")
+		synctest.Wait()
+		again.want(t, nil)
+	})
+}
