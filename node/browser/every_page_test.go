@@ -213,11 +213,10 @@ const tooWide = `(() => {
     .map(e => e.tagName.toLowerCase() + (e.id ? "#" + e.id : "") + "." + (e.getAttribute("class") || "") + " " + Math.round(e.getBoundingClientRect().right)).join(", ") || "something";
 })()`
 
-// judge asks axe-core. It leaves out the later rows of a track: they are like the first ones, and
-// 500 of them take most of the patience on a busy machine.
+// judge asks axe-core.
 func (w *window) judge(what string) {
 	w.t.Helper()
-	ask[bool](w, `window.judged = undefined, axe.run({exclude: "#track tbody tr:nth-child(n+21)"}, {resultTypes: ["violations"]}).then(r => window.judged = r.violations.map(v => v.id + ": " + v.help + ": " + v.nodes.slice(0, 3).map(n => n.html.slice(0, 160)).join(" | ")), e => window.judged = [String(e)]), true`)
+	ask[bool](w, `window.judged = undefined, axe.run(document, {resultTypes: ["violations"]}).then(r => window.judged = r.violations.map(v => v.id + ": " + v.help + ": " + v.nodes.slice(0, 3).map(n => n.html.slice(0, 160)).join(" | ")), e => window.judged = [String(e)]), true`)
 	w.until("the judgement of axe-core", "window.judged")
 	for _, violation := range ask[[]string](w, "window.judged") {
 		w.t.Errorf("%s: %s", what, violation)
