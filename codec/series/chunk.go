@@ -187,21 +187,29 @@ func (n Number) scaled(places uint8) (m int64, ok bool) {
 // ParseChunk reads the rows of a chunk whose first one has the time first, in order; they
 // alias b. wanted says which columns are: of those that are not the values are 0. nil: all.
 func ParseChunk(b []byte, first int64, wanted func(shape uint32, column int) bool) ([]Point, error) {
+	return ParseChunkBetween(b, first, math.MinInt64, math.MaxInt64, wanted)
+}
+
+// ParseChunkBetween is ParseChunk for the rows from a time on and before another. It allocates
+// nothing for the other rows, and may miss damage among them.
+func ParseChunkBetween(b []byte, first, from, to int64, wanted func(shape uint32, column int) bool) ([]Point, error) {
 	f := wire.NewFields(b)
 	if f.Byte() != chunkVersion {
 		return nil, ErrRecord
 	}
 	count := f.Uvarint() + 1
-	if f.CutOff() || count > MaxChunk {
+	if f.CutOff() || count == 0 || count > MaxChunk {
 		return nil, ErrRecord
 	}
-	points := make([]Point, count)
+	c := columns{count: int(count)}
 	times, ns, kinds, others, device := f.Bytes(), f.Bytes(), f.Bytes(), f.Bytes(), f.Bytes()
-	if f.CutOff() || !readTimes(points, first, times) || !readNs(points, ns) {
+	if f.CutOff() || !c.readTimes(times, first, from, to) {
 		return nil, ErrRecord
 	}
-	c := columns{points: points}
-	if !c.readKinds(kinds) || !readOthers(points, others) || !readDevice(points, device) {
+	if len(c.points) == 0 {
+		return nil, nil
+	}
+	if !c.readNs(ns) || !c.readKinds(kinds) || !c.readOthers(others) || !c.readDevice(device) {
 		return nil, ErrRecord
 	}
 	for k := range c.kinds {
@@ -215,57 +223,7 @@ func ParseChunk(b []byte, first int64, wanted func(shape uint32, column int) boo
 	if f.Err() != nil {
 		return nil, ErrRecord
 	}
-	return points, nil
-}
-
-func readTimes(points []Point, first int64, b []byte) bool {
-	f, delta := wire.NewFields(b), int64(0)
-	points[0].Time = first
-	for i := 1; i < len(points); i++ {
-		delta += unzigzag(f.Uvarint())
-		points[i].Time = points[i-1].Time + delta
-	}
-	return f.Err() == nil
-}
-
-func readNs(points []Point, b []byte) bool {
-	if len(b) == 0 {
-		return true
-	}
-	f := wire.NewFields(b)
-	for i := range points {
-		points[i].N = uint16(f.Uvarint())
-	}
-	return f.Err() == nil
-}
-
-func readOthers(points []Point, b []byte) bool {
-	f := wire.NewFields(b)
-	for f.Len() > 0 {
-		i, other := f.Uvarint(), f.Bytes()
-		if f.CutOff() || i >= uint64(len(points)) {
-			return false
-		}
-		points[i].Other = other
-	}
-	return true
-}
-
-func readDevice(points []Point, b []byte) bool {
-	f := wire.NewFields(b)
-	for row, ahead := uint64(0), int64(0); f.Len() > 0; row++ {
-		skip := f.Uvarint()
-		ahead += f.Varint()
-		if f.CutOff() || skip >= uint64(len(points))-row {
-			return false
-		}
-		row += skip
-		points[row].Device = points[row].Time + ahead
-		if row+1 == uint64(len(points)) {
-			return f.Len() == 0
-		}
-	}
-	return !f.CutOff()
+	return c.points, nil
 }
 
 // ChunkLen is how many rows a chunk has, 0 where it is none.

@@ -1,12 +1,18 @@
 package series
 
-import "dormouse/codec/wire"
+import (
+	"encoding/binary"
 
-// columns puts the columns of a chunk back into its rows.
+	"dormouse/codec/wire"
+)
+
+// columns puts the columns of a chunk back into some of its rows, which follow one another.
 type columns struct {
-	points []Point
-	kinds  []kind
-	values int
+	count   int // of all rows
+	skipped int // rows before points
+	points  []Point
+	kinds   []kind
+	values  int
 }
 
 // kind is what the rows of a chunk that have one shape share.
@@ -14,13 +20,114 @@ type kind struct {
 	shape  uint32
 	inline []byte
 	values int
-	rows   []int // their places
+	rows   []int // their places in points
+	before int   // how many lie before points
+	after  int   // and behind them
+}
+
+// point is the row at a place in the chunk, nil for one that is left out.
+func (c *columns) point(row int) *Point {
+	if row -= c.skipped; row < 0 || row >= len(c.points) {
+		return nil
+	}
+	return &c.points[row]
+}
+
+// cutDelta reads a zigzag varint. rest is nil if there is none.
+func cutDelta(b []byte) (delta int64, rest []byte) {
+	u, n := binary.Uvarint(b)
+	if n <= 0 {
+		return 0, nil
+	}
+	return unzigzag(u), b[n:]
+}
+
+// shortDelta reads a zigzag varint of one or two bytes, and tells its length. Noisy data mixes
+// the two at random, so it takes no branch.
+func shortDelta(first, second byte) (delta int64, length int) {
+	long := first >> 7
+	return unzigzag(uint64(first&0x7f) | uint64(second&-long)<<7), 1 + int(long)
+}
+
+// readTimes makes points of the rows from a time on and before another.
+func (c *columns) readTimes(b []byte, time, from, to int64) bool {
+	row, at, delta := 0, 0, int64(0)
+	for ; time < to; time += delta {
+		if time < from && c.points == nil {
+			c.skipped++
+		} else {
+			if c.points == nil && to > MaxTime {
+				c.points = make([]Point, 0, c.count-row)
+			}
+			c.points = append(c.points, Point{Time: time})
+		}
+		if row++; row == c.count {
+			return at == len(b)
+		}
+		if at+1 < len(b) && b[at]&b[at+1] < 0x80 {
+			change, length := shortDelta(b[at], b[at+1])
+			delta, at = delta+change, at+length
+			continue
+		}
+		change, rest := cutDelta(b[at:])
+		if rest == nil {
+			return false
+		}
+		delta, at = delta+change, len(b)-len(rest)
+	}
+	return true
+}
+
+func (c *columns) readNs(b []byte) bool {
+	if len(b) == 0 {
+		return true
+	}
+	f := wire.NewFields(b)
+	for row := range c.count {
+		if p, n := c.point(row), f.Uvarint(); p != nil {
+			p.N = uint16(n)
+		}
+	}
+	return f.Err() == nil
+}
+
+func (c *columns) readOthers(b []byte) bool {
+	f := wire.NewFields(b)
+	for f.Len() > 0 {
+		row, other := f.Uvarint(), f.Bytes()
+		if f.CutOff() || row >= uint64(c.count) {
+			return false
+		}
+		if p := c.point(int(row)); p != nil {
+			p.Other = other
+		}
+	}
+	return true
+}
+
+func (c *columns) readDevice(b []byte) bool {
+	f := wire.NewFields(b)
+	for row, ahead := uint64(0), int64(0); f.Len() > 0; row++ {
+		skip := f.Uvarint()
+		ahead += f.Varint()
+		if f.CutOff() || skip >= uint64(c.count)-row {
+			return false
+		}
+		row += skip
+		if p := c.point(int(row)); p != nil {
+			p.Device = p.Time + ahead
+		}
+		if row+1 == uint64(c.count) {
+			return f.Len() == 0
+		}
+	}
+	return !f.CutOff()
 }
 
 func (c *columns) readKinds(b []byte) bool {
 	f := wire.NewFields(b)
 	n := f.Uvarint()
-	if n == 0 || n > uint64(len(c.points)) {
+	if n == 0 || n > uint64(c.count) {
 		return false
 	}
 	c.kinds = make([]kind, n)
@@ -40,12 +147,12 @@ func (c *columns) readKinds(b []byte) bool {
 		c.kinds[i].values = int(values)
 	}
 	if n == 1 {
-		return c.take(0, 0, len(c.points)) && f.Err() == nil
+		return c.take(0, 0, c.count) && f.Err() == nil
 	}
 	at := 0
-	for at < len(c.points) {
+	for at < c.count {
 		k, run := f.Uvarint(), f.Uvarint()
-		if f.CutOff() || k >= n || run == 0 || run > uint64(len(c.points)-at) || !c.take(int(k), at, int(run)) {
+		if f.CutOff() || k >= n || run == 0 || run > uint64(c.count-at) || !c.take(int(k), at, int(run)) {
 			return false
 		}
 		at += int(run)
@@ -59,6 +166,10 @@ func (c *columns) take(k, at, run int) bool {
 	if c.values += run * kind.values; c.values > MaxChunkValues {
 		return false
 	}
+	before := min(max(c.skipped-at, 0), run)
+	after := min(max(at+run-c.skipped-len(c.points), 0), run)
+	kind.before, kind.after = kind.before+before, kind.after+after
+	at, run = at+before-c.skipped, run-before-after
 	values := make([]Number, run*kind.values)
 	for i := at; i < at+run; i++ {
 		kind.rows = append(kind.rows, i)
@@ -70,33 +181,56 @@ func (c *columns) take(k, at, run int) bool {
 }
 
 func (c *columns) read(k, column int, b []byte) bool {
+	kind := &c.kinds[k]
 	if len(b) == 0 {
-		return len(c.kinds[k].rows) == 0
+		return len(kind.rows) == 0
 	}
 	places, b := b[0], b[1:]
 	if places == float {
-		return c.readEach(k, column, b)
+		return c.readEach(kind, column, b)
 	}
 	if places > maxPlaces {
 		return false
 	}
-	f, last := wire.NewFields(b), int64(0)
-	for _, i := range c.kinds[k].rows {
-		last += unzigzag(f.Uvarint())
+	last, b := sumDeltas(b, kind.before)
+	for _, i := range kind.rows {
+		var delta int64
+		delta, b = cutDelta(b)
+		last += delta
 		c.points[i].Values[column] = reduced(last, places)
 	}
-	return f.Err() == nil
+	return b != nil && (len(b) == 0 || kind.after > 0)
 }
 
-func (c *columns) readEach(k, column int, b []byte) bool {
-	for _, i := range c.kinds[k].rows {
+// sumDeltas adds up n zigzag varints. rest is nil if there are fewer.
+func sumDeltas(b []byte, n int) (sum int64, rest []byte) {
+	at := 0
+	for range n {
+		if at+1 < len(b) && b[at]&b[at+1] < 0x80 {
+			delta, length := shortDelta(b[at], b[at+1])
+			sum, at = sum+delta, at+length
+			continue
+		}
+		delta, rest := cutDelta(b[at:])
+		if rest == nil {
+			return 0, nil
+		}
+		sum, at = sum+delta, len(b)-len(rest)
+	}
+	return sum, b[at:]
+}
+
+func (c *columns) readEach(kind *kind, column int, b []byte) bool {
+	for i := -kind.before; i < len(kind.rows); i++ {
 		v, rest, err := cutNumber(b)
 		if err != nil {
 			return false
 		}
-		c.points[i].Values[column], b = v, rest
+		if b = rest; i >= 0 {
+			c.points[kind.rows[i]].Values[column] = v
+		}
 	}
-	return len(b) == 0
+	return len(b) == 0 || kind.after > 0
 }
 
 // reduced is m / 10^places with as few places as it needs: so equal numbers are equal.

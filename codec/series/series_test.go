@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -154,6 +155,25 @@ func TestChunksKeepAll(t *testing.T) {
 			if cut > 50 {
 				break
 			}
+		}
+	}
+}
+
+// A part of a chunk is that part of the whole chunk.
+func TestChunkBetween(t *testing.T) {
+	for seed := range uint64(300) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		points := randomPoints(r)
+		chunk, first := AppendChunk(nil, points), points[0].Time
+		from, to := points[r.IntN(len(points))].Time+r.Int64N(2), points[r.IntN(len(points))].Time+r.Int64N(2)
+		want, err := ParseChunk(chunk, first, nil)
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		want = slices.DeleteFunc(want, func(p Point) bool { return p.Time < from || p.Time >= to })
+		got, err := ParseChunkBetween(chunk, first, from, to, nil)
+		if err != nil || len(got) != len(want) || len(got) > 0 && !reflect.DeepEqual(got, want) {
+			t.Fatalf("seed %d: %d rows, %v; want %d equal ones", seed, len(got), err, len(want))
 		}
 	}
 }
