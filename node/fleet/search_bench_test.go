@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -88,6 +89,25 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
+// keepTables runs the roster's Keep until stop is called.
+func (n *node) keepTables(t testing.TB) (stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	r, dir := n.roster, t.TempDir()
+	running.Go(func() { r.Keep(ctx, dir, n.logger) })
+	return func() { cancel(); running.Wait() }
+}
+
+// awaitSavedTables waits until the table of each shard is saved.
+func (n *node) awaitSavedTables(b *testing.B) {
+	for tick := time.Tick(100 * time.Millisecond); ; <-tick {
+		if saved, bytes := n.roster.Saved(); saved == int(shards) {
+			b.ReportMetric(float64(bytes), "disk-B")
+			return
+		}
+	}
+}
+
 // BenchmarkSearch measures the first search, which builds the tables, and the searches after it.
 func BenchmarkSearch(b *testing.B) {
 	for _, devices := range []int{100_000, 300_000} {
@@ -117,6 +137,20 @@ func BenchmarkSearch(b *testing.B) {
 			for _, parameters := range []string{"query=name+eq+'Lindenallee+77*'", "text=lindenallee+77", "text=nobody", "query=$orderby%3Dname"} {
 				runWithCPUTime(b, "list-"+parameters, list(parameters))
 			}
+			b.Run("list-after-a-pause", func(b *testing.B) {
+				var spent time.Duration
+				for b.Loop() {
+					anew()
+					stop := n.keepTables(b)
+					n.awaitSavedTables(b)
+					begun := cpuTime(b)
+					list("query=name+eq+'Lindenallee+77*'")(b)
+					spent += cpuTime(b) - begun
+					stop()
+				}
+				b.ReportMetric(spent.Seconds()*1000/float64(b.N), "CPU-ms")
+				b.ReportMetric(0, "ns/op")
+			})
 			runWithCPUTime(b, "first-page", func(b *testing.B) { anew(); find("")(b) })
 			anew()
 			for found := (backend.Found{}); !found.Count.Exact; { // until all are counted

@@ -39,9 +39,10 @@ type Options struct {
 type Roster struct {
 	Options
 	slots []slot
-	kept  atomic.Int32  // tables and columns that are followed
-	ahead atomic.Bool   // Ahead is at work
-	looks chan struct{} // a place for each pass over contact records
+	kept  atomic.Int32           // tables and columns that are followed
+	ahead atomic.Bool            // Ahead is at work
+	dir   atomic.Pointer[string] // for saved tables; nil while Keep does not run
+	looks chan struct{}          // a place for each pass over contact records
 }
 
 // New makes a Roster without tables.
@@ -57,22 +58,25 @@ func New(o Options) *Roster {
 type slot struct {
 	work  chan struct{} // of one: who has put a token in may change table
 	table *Table        // nil: nobody asked lately
+	saved *savedTable   // the table while it is not in memory; nil: none
 	timer *time.Timer   // of rest
 	asked atomic.Int64  // when, Unix ms
 
 	values valueColumns
 
+	loaded   atomic.Bool // the table is in memory, or on its way there
 	counted  atomic.Bool // the table has statuses
 	followed atomic.Bool // writes are taken note of
 	mu       sync.Mutex  // guards what follows
 	changed  map[ids.Endpoint]struct{}
 	all      bool
+	writes   int // of registrations, since the start
 	refused  map[ids.Endpoint]Refusal
 	look     *look // the pass that is under way, nil for none
 }
 
 // Wrote takes note of what was committed. It is called behind each commit, before anybody is
-// told of it, and costs a glance where nobody asks.
+// told of it, and costs a glance at each write.
 func (r *Roster) Wrote(batches []wire.ShardBatch) {
 	if r.kept.Load() == 0 {
 		return
@@ -102,6 +106,7 @@ func (s *slot) note(b *wire.Batch) {
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		s.writes++
 		if !single || len(s.changed) >= maxChanged {
 			s.all, s.changed = true, nil
 		}
@@ -146,13 +151,16 @@ func (s *slot) take(ctx context.Context) error {
 func (s *slot) atHand() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.counted.Load() && !s.all && len(s.changed) <= maxChanged/16
+	return s.counted.Load() && !s.isBehindLocked()
 }
+
+// isBehindLocked reports that many rows must be read again.
+func (s *slot) isBehindLocked() bool { return s.all || len(s.changed) > maxChanged/16 }
 
 func (s *slot) leave() { <-s.work }
 
 // Table is that of a shard, with all that was committed before the call but for states. The
-// first question builds it.
+// first question loads it, or builds it if none is saved.
 func (r *Roster) Table(ctx context.Context, shard ids.Shard) (*Table, error) {
 	s := &r.slots[shard]
 	s.asked.Store(time.Now().UnixMilli())
@@ -173,6 +181,10 @@ func (r *Roster) current(s *slot, shard ids.Shard) (t *Table, err error) {
 		r.follow(s)
 	}
 	changed, all := s.news()
+	if s.saved != nil && !all {
+		t = s.saved.load()
+	}
+	s.dropSaved()
 	switch {
 	case t == nil || all || t.spent():
 		t, err = r.rebuilt(shard, t)
@@ -197,10 +209,10 @@ func (r *Roster) rebuilt(shard ids.Shard, old *Table) (*Table, error) {
 
 // follow begins to take note of what is written; the table is read behind it.
 func (r *Roster) follow(s *slot) {
-	if s.followed.Swap(true) {
-		return
+	if !s.followed.Swap(true) {
+		r.kept.Add(1)
 	}
-	r.kept.Add(1)
+	s.loaded.Store(true)
 	if s.timer == nil {
 		s.timer = time.AfterFunc(Idle, func() { r.rest(s) })
 	} else {
@@ -208,28 +220,37 @@ func (r *Roster) follow(s *slot) {
 	}
 }
 
-// forget drops the table.
-func (r *Roster) forget(s *slot) {
+func (s *slot) dropTable() {
 	s.table = nil
+	s.loaded.Store(false)
 	s.counted.Store(false)
+}
+
+// forget drops the table, also a saved one, and takes no more note of writes.
+func (r *Roster) forget(s *slot) {
+	s.dropTable()
+	s.dropSaved()
 	if s.followed.Swap(false) {
 		r.kept.Add(-1)
 	}
 	s.news()
 }
 
-// rest drops a table that nobody asked for.
+// rest unloads a table that nobody asked for.
 func (r *Roster) rest(s *slot) {
 	s.work <- struct{}{}
 	defer s.leave()
+	if s.table == nil {
+		return
+	}
 	if left := Idle - time.Since(time.UnixMilli(s.asked.Load())); left > 0 {
 		s.timer.Reset(left)
 		return
 	}
-	r.forget(s)
+	_ = r.unload(s) // Keep tries again, and logs the failure
 }
 
-// Ahead builds the tables of the other shards that are asked for here, the last one first, while
+// Ahead loads the tables of the other shards that are asked for here, the last one first, while
 // who asked begins with the first. get is how he gets them, counted says with statuses.
 func (r *Roster) Ahead(ctx context.Context, counted bool, get func(context.Context, ids.Shard) (*Table, error)) {
 	if r.ahead.Swap(true) {
@@ -239,7 +260,7 @@ func (r *Roster) Ahead(ctx context.Context, counted bool, get func(context.Conte
 		defer r.ahead.Store(false)
 		for shard := len(r.slots) - 1; shard >= 0; shard-- {
 			s := &r.slots[shard]
-			if there := s.followed.Load() && (s.counted.Load() || !counted); !there && r.Leads(ids.Shard(shard)) {
+			if there := s.loaded.Load() && (s.counted.Load() || !counted); !there && r.Leads(ids.Shard(shard)) {
 				if _, err := get(ctx, ids.Shard(shard)); err != nil {
 					return
 				}

@@ -1,0 +1,104 @@
+package roster
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+
+	"dormouse/codec/ids"
+	"dormouse/node/internal/geo"
+)
+
+const (
+	// savedRowLen is id(8) created(4) own(4) shared(4) position(8) cut(1).
+	savedRowLen = 29
+	// maxUnwritten is up to how many bytes a saved table stays in memory, and needs no file.
+	maxUnwritten = 32 << 10
+)
+
+// savedTable is a Table without statuses that has left memory: its rows, then its cards. The file
+// has no name, so it ends with the process and no other version ever reads it.
+type savedTable struct {
+	data              io.ReaderAt
+	rows, size, waste int
+	checksum          uint32
+}
+
+// save writes a table to a file in dir.
+func save(t *Table, dir string) (*savedTable, error) {
+	b, order := make([]byte, 0, len(t.rows)*savedRowLen+len(t.cards)), binary.LittleEndian
+	for i := range t.rows {
+		r := &t.rows[i]
+		b = order.AppendUint64(b, uint64(r.id))
+		for _, field := range [...]uint32{r.created, r.own, r.shared, uint32(r.position.Lat), uint32(r.position.Lng)} {
+			b = order.AppendUint32(b, field)
+		}
+		if b = append(b, 0); r.cut {
+			b[len(b)-1] = 1
+		}
+	}
+	b = append(b, t.cards...)
+	s := &savedTable{rows: len(t.rows), size: len(b), waste: t.waste, checksum: crc32.ChecksumIEEE(b)}
+	if len(b) <= maxUnwritten {
+		s.data = bytes.NewReader(b)
+		return s, nil
+	}
+	f, err := os.CreateTemp(dir, "search-table-")
+	if err != nil {
+		return nil, fmt.Errorf("roster: saving a table: %w", err)
+	}
+	if err = os.Remove(f.Name()); err == nil {
+		_, err = f.Write(b)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("roster: saving a table: %w", errors.Join(err, f.Close()))
+	}
+	s.data = f
+	return s, nil
+}
+
+// load reads the table again. It returns nil if the file is unreadable or damaged: the caller then
+// builds the table from the store.
+func (s *savedTable) load() *Table {
+	b, order := make([]byte, s.size), binary.LittleEndian
+	if n, _ := s.data.ReadAt(b, 0); n < len(b) || crc32.ChecksumIEEE(b) != s.checksum {
+		return nil
+	}
+	t := &Table{rows: make([]row, s.rows), cards: string(b[s.rows*savedRowLen:]), waste: s.waste}
+	for i := range t.rows {
+		t.rows[i] = row{
+			id: ids.Endpoint(order.Uint64(b)), created: order.Uint32(b[8:]), own: order.Uint32(b[12:]), shared: order.Uint32(b[16:]),
+			position: geo.Point{Lat: int32(order.Uint32(b[20:])), Lng: int32(order.Uint32(b[24:]))}, cut: b[28] == 1,
+		}
+		b = b[savedRowLen:]
+	}
+	return t
+}
+
+// dropSaved frees the slot's saved table, if it has one.
+func (s *slot) dropSaved() {
+	if s.saved == nil {
+		return
+	}
+	if f, ok := s.saved.data.(io.Closer); ok {
+		_ = f.Close() // nobody reads it any more
+	}
+	s.saved = nil
+}
+
+// Saved is how many tables are saved, and how many bytes they take.
+func (r *Roster) Saved() (tables, bytes int) {
+	for i := range r.slots {
+		s := &r.slots[i]
+		s.work <- struct{}{}
+		if s.saved != nil {
+			tables, bytes = tables+1, bytes+s.saved.size
+		}
+		s.leave()
+	}
+	return tables, bytes
+}
