@@ -265,6 +265,14 @@ DEVICES ?= 100000
 pages:
 	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^Test(Page|Chart)Times$$' -timeout 30m ./node/browser
 
+## newest: the newest 100 measurements of all devices among a million values and among VALUES, and
+## the ratio of their costs. PAGES=. adds the oldest 100, and those of half an hour
+VALUES ?= 100000000
+PAGES  ?= newest
+.PHONY: newest
+newest:
+	VALUES=$(VALUES) $(GO) test -run '^$$' -bench 'Growth/././$(PAGES)' -benchtime 51x -timeout 2h ./node/telemetry
+
 ## bulk-operation: times of a bulk operation for DEVICES devices, and of its pages
 .PHONY: bulk-operation
 bulk-operation:

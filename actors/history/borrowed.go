@@ -36,6 +36,20 @@ func (p *Place) ShapeTable() (*ShapeTable, error) {
 	return &ShapeTable{Own: own, place: *p}, err
 }
 
+// ShapeOf is ShapeTable.Of for a reader of few rows: it reads only that shape.
+func (p *Place) ShapeOf(row *series.Row) (*series.Shape, error) {
+	if row.Shape != 0 {
+		if s, err := p.shape(row.Shape); err != nil || s != nil && len(s.Series) == len(row.Values) {
+			return s, err
+		}
+	}
+	table, err := p.ShapeTable()
+	if err != nil {
+		return nil, err
+	}
+	return table.Of(row)
+}
+
 // IsOwn reports that the shape of the row is Own[row.Shape-1].
 func (t *ShapeTable) IsOwn(row *series.Row) bool {
 	return hasShape(t.Own, row.Shape) && len(t.Own[row.Shape-1].Series) == len(row.Values)

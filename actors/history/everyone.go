@@ -1,9 +1,8 @@
 package history
 
 import (
-	"bytes"
 	"fmt"
-	"slices"
+	"math"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -50,71 +49,57 @@ func (a *Everyone) Span(classes ...wire.Class) (first, last series.Bucket, found
 // Points visits the measurements in a bucket, device by device, until visit says no more. One
 // that is packed in this very moment may come twice. A point is valid until visit returns.
 func (a *Everyone) Points(b series.Bucket, wanted Wanted, visit func(ids.Object, *series.Point) bool) error {
-	from := b.Append(nil, a.Tenant)
-	packer := Packer{State: a.State, Shard: a.Shard}
-	if err := packer.Load(); err != nil {
+	return a.PointsIn(b, &Window{To: math.MaxInt64}, wanted, visit)
+}
+
+// PointsIn is Points for those in a window.
+func (a *Everyone) PointsIn(b series.Bucket, w *Window, wanted Wanted, visit func(ids.Object, *series.Point) bool) error {
+	leaving, err := a.leaving()
+	if err != nil {
 		return err
 	}
-	going := true
-	var point series.Point
-	err := a.each(wire.ClassMeasurement, from, packer.at, func(k series.Key, value []byte) error {
-		if err := series.ParseRow(value, &point.Row); err != nil {
-			return err
-		}
-		point.Time, point.N = k.Time, k.N
-		going = visit(k.Device, &point)
-		return nil
-	}, &going)
-	if err != nil || !going {
-		return err
-	}
-	return a.each(wire.ClassChunk, from, nil, func(k series.Key, value []byte) error {
-		points, err := series.ParseChunk(slices.Clone(value), k.Time, wanted)
-		for i := range points {
-			if going = visit(k.Device, &points[i]); !going {
-				break
-			}
-		}
-		return err
-	}, &going)
+	return (&sweep{Everyone: a, bucket: b, window: w, without: leaving}).points(wanted, visit)
 }
 
 // Reports visits the events and cleared alarms in a bucket, device by device.
 func (a *Everyone) Reports(b series.Bucket, visit func(Report) bool) error {
-	going := true
-	return a.each(wire.ClassReport, b.Append(nil, a.Tenant), nil, func(k series.Key, value []byte) error {
-		r := Report{Key: k}
-		var err error
-		if r.Event, r.Alarm, r.Moved, err = series.ParseReport(k, value); err == nil {
-			going = visit(r)
-		}
-		return err
-	}, &going)
+	return a.ReportsIn(b, &Window{To: math.MaxInt64}, visit)
 }
 
-// each visits the records with a prefix, behind a key where that has the prefix, too.
-func (a *Everyone) each(class wire.Class, prefix, behind []byte, visit func(k series.Key, value []byte) error, going *bool) error {
-	leaving, failed := a.leaving()
-	if failed != nil {
-		return failed
+// ReportsIn is Reports for those in a window.
+func (a *Everyone) ReportsIn(b series.Bucket, w *Window, visit func(Report) bool) error {
+	leaving, err := a.leaving()
+	if err != nil {
+		return err
 	}
-	from := prefix
-	if bytes.HasPrefix(behind, prefix) {
-		from = append(bytes.Clone(behind), 0)
-	}
-	scan := a.State.Scan(a.Shard, class, from, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
-		k, _, err := series.ParseKey(key)
-		if err == nil && !leaving[k.Device] {
-			err = visit(k, value)
+	s := sweep{Everyone: a, bucket: b, window: w, without: leaving}
+	return s.each(wire.ClassReport, nil, func(k series.Key, value []byte) (err error) {
+		r := Report{Key: k}
+		if r.Event, r.Alarm, r.Moved, err = series.ParseReport(k, value); err == nil {
+			s.stopped = !visit(r)
 		}
-		failed = err
-		return err == nil && *going
+		return err
 	})
-	if failed == nil {
-		failed = scan
+}
+
+// PointsAt visits the measurement at each key, or nil where there is none, until visit says no
+// more. A point is valid until visit returns.
+func (a *Everyone) PointsAt(keys []series.Key, visit func(series.Key, *series.Point) bool) error {
+	leaving, err := a.leaving()
+	if err != nil {
+		return err
 	}
-	if failed != nil {
-		return fmt.Errorf("history: %c records of shard %d: %w", class, a.Shard, failed)
+	for _, k := range keys {
+		if leaving[k.Device] {
+			continue
+		}
+		point, err := (&Place{a.State, a.Shard, a.Tenant, k.Device}).pointAt(k)
+		if err != nil {
+			return fmt.Errorf("history: measurement %s: %w", k.ID(), err)
+		}
+		if !visit(k, point) {
+			break
+		}
 	}
 	return nil
 }

@@ -179,3 +179,28 @@ func (p *Place) groupStart(bucket, from int64) (key []byte, err error) {
 	})
 	return key, scan
 }
+
+// pointAt is the measurement with a key, nil for none.
+func (p *Place) pointAt(at series.Key) (point *series.Point, err error) {
+	key := p.key(at.Time, at.N)
+	value, found, err := p.State.Get(p.Shard, wire.ClassMeasurement, key, nil)
+	if err != nil {
+		return nil, err
+	}
+	if found {
+		point = &series.Point{Time: at.Time, N: at.N}
+		return point, series.ParseRow(value, &point.Row)
+	}
+	scan := p.State.Scan(p.Shard, wire.ClassChunk, p.key(series.BucketOf(at.Time).Start(), 0), append(key, 0), true, func(key, value []byte) bool {
+		var k series.Key
+		var points []series.Point
+		if k, _, err = series.ParseKey(key); err == nil {
+			points, err = series.ParseChunkBetween(slices.Clone(value), k.Time, at.Time, at.Time+1, nil)
+		}
+		if i := slices.IndexFunc(points, func(p series.Point) bool { return p.N == at.N }); i >= 0 {
+			point = &points[i]
+		}
+		return err == nil && point == nil && series.ChunkLen(value) == 1
+	})
+	return point, cmp.Or(err, scan)
+}

@@ -117,7 +117,8 @@ type App struct {
 	shell         *shell.Shell
 	services      serviceList
 	fleet         *fleet.Fleet
-	roster        *roster.Roster // set before the engine starts
+	roster        *roster.Roster          // set before the engine starts
+	noteNewest    func([]wire.ShardBatch) // likewise
 	telemetry     *telemetry.Service
 	retention     *retention.Service
 	credentials   *credentials.Store
@@ -270,6 +271,7 @@ func (a *App) openFleet(Options) error {
 		a.router.Join(a.shell, a.fleet)
 	}
 	a.telemetry = a.newTelemetry()
+	a.noteNewest = a.telemetry.Follow()
 	a.storage = a.newStorage()
 	a.changes = a.newChangeLog()
 	if err := a.openSubscriptions(); err != nil {

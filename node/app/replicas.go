@@ -142,11 +142,15 @@ func (a *App) propose(id ids.Shard, b *wire.Batch, done func(error)) {
 	})
 }
 
-// wrote has the counts of stored bytes and the tables of devices know what was committed.
+// wrote tells the counts of stored bytes, the tables of devices and the index of the newest
+// measurements what was committed.
 func (a *App) wrote(batches []wire.ShardBatch) {
 	a.meter.Wrote(batches)
 	if a.roster != nil {
 		a.roster.Wrote(batches)
+	}
+	if a.noteNewest != nil {
+		a.noteNewest(batches)
 	}
 }
 

@@ -77,6 +77,7 @@ func (a *App) listServices() serviceList {
 				wire.ClassClaim:       {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
 			},
 		},
+		{Name: "tables for the search of devices", Run: func(ctx context.Context) { a.roster.Keep(ctx, a.config.Data, a.logger) }},
 		{
 			Name: "inventory and operations", Methods: a.fleet, Run: a.fleet.Sweep,
 			Records: records{
@@ -120,7 +121,10 @@ func (a *App) listServices() serviceList {
 				wire.ClassMeasurement: ofHistory, wire.ClassChunk: ofHistory, wire.ClassShape: ofHistory,
 				wire.ClassReport: ofHistory, wire.ClassAlarm: ofHistory, wire.ClassFile: ofHistory, wire.ClassBytes: ofHistory,
 			},
-			Caches: caches{"counts of alarms": {Moved: expires, Removed: expires, CleanedUp: stays, TenantRemoved: deleted}},
+			Caches: caches{
+				"counts of alarms":                {Moved: expires, Removed: expires, CleanedUp: stays, TenantRemoved: deleted},
+				"keys of the newest measurements": ofHint,
+			},
 		},
 		{Name: "series of many devices", Routes: admin.FleetSeriesRoutes(a.fleetSeries)},
 		a.subscriptionsEntry(),

@@ -29,6 +29,7 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"items":[{"id":"a","shape":0,"row":null,"size":9}]}`:                                    part{Items: []item{{ID: "a", Size: 9}}},
 		`{"shard":0,"from":0,"to":0,"after":"a","tie":2,"limit":1,"inline":9,"only":["b"]}`:       reportArgs{After: "a", Tie: 2, Limit: 1, Inline: 9, Only: []string{"b"}},
 		`{"shard":0,"from":0,"to":0,"limit":1,"inline":9,"only":["b"]}`:                           findArgs{Limit: 1, Inline: 9, Only: []string{"b"}},
+		`{"shard":0,"from":0,"to":0,"until":"a","limit":1,"peek":true}`:                           findArgs{Until: "a", Limit: 1, Peek: true},
 		`{"device":7,"from":0,"to":0,"zone":"UTC","values":9}`:                                    tableArgs{Device: 7, Zone: "UTC", Values: 9},
 		`{"series":null,"rows":null,"zone":"UTC","next":5}`:                                       tablePart{Zone: "UTC", Next: new(int64(5))},
 	} {

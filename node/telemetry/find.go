@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/newest"
 	"dormouse/node/owner"
 )
 
@@ -23,11 +24,16 @@ type findArgs struct {
 	To       int64      `json:"to"`
 	Revert   bool       `json:"revert,omitempty"`
 	After    string     `json:"after,omitempty"` // the ID of the last one that is known
+	Until    string     `json:"until,omitempty"` // an ID behind which the caller needs none
 	Limit    int        `json:"limit"`
 	Count    bool       `json:"count,omitempty"`  // all that match, also those before After
 	Inline   int        `json:"inline,omitempty"` // larger rows come as their size alone; 0: all come whole
 	Only     []string   `json:"only,omitempty"`   // IDs
+	Peek     bool       `json:"peek,omitempty"`   // IDs alone will do, also of measurements that are gone
 }
+
+// usesIndex reports that the index of the newest measurements may serve the call.
+func (a *findArgs) usesIndex() bool { return a.Revert && a.Device == 0 && !a.Count }
 
 // Shard implements owner.Args.
 func (a findArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
@@ -47,20 +53,59 @@ type item struct {
 	Size  int    `json:"size,omitempty"` // of row and shape, where those are left out
 }
 
-var findMeasurements = owner.New("findMeasurements", owner.Again, onSnapshot((*Service).findMeasurements))
+var findMeasurements = owner.New("findMeasurements", owner.Again, (*Service).findMeasurements)
 
-func (s *Service) findMeasurements(ctx context.Context, _ owner.Here, a *findArgs) (part, error) {
-	tenant, found, err := history.TenantOf(s.local(), a.In, s.tenant)
+func (s *Service) findMeasurements(ctx context.Context, at owner.Here, a *findArgs) (part, error) {
+	tenant, found, err := history.TenantOf(s.Env.State, a.In, s.tenant)
 	if err != nil || !found {
 		return part{}, err
 	}
-	f := finder{args: a, only: setOf(a.Only), ctx: ctx, kept: s.kept(), list: ordered[item]{limit: a.Limit, revert: a.Revert}, all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, places: map[string]int{}}
-	if a.After != "" {
-		f.after.Key, f.behind = series.ParseID(a.After)
+	var recent *newest.Keys // read before the snapshot, so that a key which the snapshot lacks was deleted
+	if s.newest != nil && a.usesIndex() {
+		if recent, err = s.newest.Keys(ctx, a.In, tenant); err != nil {
+			return part{}, err
+		}
 	}
-	err = f.run()
+	if recent != nil && a.Peek {
+		return s.newFinder(ctx, a, tenant).peek(recent), nil
+	}
+	return onSnapshot(func(s *Service, ctx context.Context, _ owner.Here, a *findArgs) (part, error) {
+		if recent != nil {
+			f := s.newFinder(ctx, a, tenant)
+			if complete, err := f.lookUp(recent); complete || err != nil {
+				return f.result(), err
+			}
+		}
+		f := s.newFinder(ctx, a, tenant)
+		err := f.run()
+		return f.result(), err
+	})(s, ctx, at, a)
+}
+
+func (s *Service) newFinder(ctx context.Context, a *findArgs, tenant series.Tenant) *finder {
+	f := &finder{
+		args: a, only: setOf(a.Only), ctx: ctx, kept: s.kept(), list: ordered[item]{limit: a.Limit, revert: a.Revert},
+		all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, places: map[string]int{}, shapes: map[shapeUse]*kind{},
+	}
+	f.window = history.Window{From: max(a.From, f.kept.Oldest(Measurements)), To: a.To, Reverse: a.Revert}
+	if f.after.Key, f.behind = series.ParseID(a.After); f.behind && !a.Count {
+		f.window.BeginAt(f.after.Time)
+	}
+	f.list.worst.Key, f.list.whole = series.ParseID(a.Until)
+	f.narrow()
+	return f
+}
+
+// narrow takes the times out of the window for which the list has no room any more.
+func (f *finder) narrow() {
+	if f.list.whole && !f.args.Count {
+		f.window.EndAt(f.list.worst.Time)
+	}
+}
+
+func (f *finder) result() part {
 	f.part.Items = f.list.items
-	return f.part, err
+	return f.part
 }
 
 // finder makes a part of a list.
@@ -68,6 +113,7 @@ type finder struct {
 	args       *findArgs
 	ctx        context.Context
 	all        history.Everyone
+	window     history.Window // the times that are still of interest
 	after      position
 	behind     bool // after counts
 	kept       Kept
@@ -77,10 +123,15 @@ type finder struct {
 	only       map[string]bool
 
 	device ids.Object // whose shapes they are
-	table  *history.ShapeTable
-	shapes []kind
+	shapes map[shapeUse]*kind
 	list   ordered[item]
 	seen   int
+}
+
+// shapeUse is what a row says of its shape.
+type shapeUse struct {
+	number uint32
+	values int
 }
 
 // kind is a shape of a device and where it stands in the part.
@@ -88,7 +139,7 @@ type kind struct {
 	stored []byte
 	fits   bool
 	place  int // -1: nowhere yet
-	shape  series.Shape
+	shape  *series.Shape
 }
 
 func (f *finder) run() error {
@@ -96,14 +147,7 @@ func (f *finder) run() error {
 	if err != nil || !found {
 		return err
 	}
-	from, to := max(f.args.From, f.kept.Oldest(Measurements), first.Start()), min(f.args.To, last.End())
-	if f.behind && !f.args.Count { // what is before it is not looked at
-		if f.args.Revert {
-			to = min(to, f.after.Time+1)
-		} else {
-			from = max(from, f.after.Time)
-		}
-	}
+	from, to := max(f.window.From, first.Start()), min(f.window.To, last.End())
 	if from >= to {
 		return nil
 	}
@@ -116,7 +160,7 @@ func (f *finder) run() error {
 		if f.args.Revert {
 			b = last - series.Bucket(i)
 		}
-		if err := f.bucket(b, from, to); err != nil {
+		if err := f.bucket(b); err != nil {
 			return err
 		}
 	}
@@ -140,13 +184,12 @@ func (f *finder) one(from, to int64) error {
 	return nil
 }
 
-// bucket reads those of all devices in a span.
-func (f *finder) bucket(b series.Bucket, from, to int64) error {
+// bucket reads those of all devices in a bucket.
+func (f *finder) bucket(b series.Bucket) error {
 	var failed error
-	err := f.all.Points(b, nil, func(device ids.Object, p *series.Point) bool {
-		if p.Time >= from && p.Time < to {
-			failed = f.add(device, p)
-		}
+	err := f.all.PointsIn(b, &f.window, nil, func(device ids.Object, p *series.Point) bool {
+		failed = f.add(device, p)
+		f.narrow()
 		return failed == nil
 	})
 	f.list.end()
@@ -161,13 +204,17 @@ func (f *finder) add(device ids.Object, p *series.Point) error {
 	if f.seen++; f.seen%1024 == 0 && f.ctx.Err() != nil {
 		return f.ctx.Err()
 	}
+	key := position{Key: series.Key{Device: device, Time: p.Time, N: p.N}}
+	unwanted := f.isKnown(key) || f.args.Device != 0 && f.list.full() || f.list.beyond(key)
+	if unwanted && !f.args.Count {
+		return nil
+	}
 	k, err := f.kind(device, p)
-	if err != nil || !k.fits || p.Time < f.kept.measured(device, &k.shape, p.Other) {
+	if err != nil || !k.fits || p.Time < f.kept.measured(device, k.shape, p.Other) {
 		return err
 	}
 	f.part.Total++
-	key := position{Key: series.Key{Device: device, Time: p.Time, N: p.N}}
-	if f.behind && compare(key, f.after, f.args.Revert) <= 0 || f.args.Device != 0 && f.list.full() || f.list.beyond(key) || f.only != nil && !f.only[key.ID()] {
+	if unwanted || f.only != nil && !f.only[key.ID()] {
 		return nil
 	}
 	row := p.Row
@@ -190,36 +237,38 @@ func (f *finder) add(device ids.Object, p *series.Point) error {
 	return nil
 }
 
+// isKnown reports that a position lies on an earlier page.
+func (f *finder) isKnown(at position) bool {
+	return f.behind && compare(at, f.after, f.args.Revert) <= 0
+}
+
 // kind is the shape of a row, and whether the filter wants it.
 func (f *finder) kind(device ids.Object, p *series.Point) (*kind, error) {
 	if p.Shape == 0 {
-		k := f.judge(slices.Clone(p.Inline))
-		return &k, nil
-	}
-	if f.shapes == nil || f.device != device {
-		place := history.Place{State: f.all.State, Shard: f.all.Shard, Tenant: f.all.Tenant, Device: device}
-		table, err := place.ShapeTable()
+		shape, err := series.ParseShape(p.Inline)
 		if err != nil {
-			return nil, err
+			return &kind{}, nil // one damaged row does not fail the list
 		}
-		f.device, f.table, f.shapes = device, table, make([]kind, len(table.Own))
-		for i := range table.Own {
-			f.shapes[i] = f.judge(table.Own[i].Append(nil))
-		}
+		return f.judge(&shape, slices.Clone(p.Inline)), nil
 	}
-	if f.table.IsOwn(&p.Row) {
-		return &f.shapes[p.Shape-1], nil
+	if f.device != device {
+		f.device = device
+		clear(f.shapes)
 	}
-	shape, err := f.table.Of(&p.Row)
+	use := shapeUse{p.Shape, len(p.Values)}
+	if k := f.shapes[use]; k != nil {
+		return k, nil
+	}
+	place := history.Place{State: f.all.State, Shard: f.all.Shard, Tenant: f.all.Tenant, Device: device}
+	shape, err := place.ShapeOf(&p.Row)
 	if err != nil || shape == nil {
 		return &kind{}, err
 	}
-	k := f.judge(shape.Append(nil))
-	return &k, nil
+	f.shapes[use] = f.judge(shape, shape.Append(nil))
+	return f.shapes[use], nil
 }
 
-func (f *finder) judge(stored []byte) kind {
-	s, err := series.ParseShape(stored)
-	fits := err == nil && (f.args.Type == "" || f.args.Type == s.Type) && hasSeries(&s, f.args.Fragment, f.args.Series)
-	return kind{stored, fits, -1, s}
+func (f *finder) judge(s *series.Shape, stored []byte) *kind {
+	fits := (f.args.Type == "" || f.args.Type == s.Type) && hasSeries(s, f.args.Fragment, f.args.Series)
+	return &kind{stored, fits, -1, s}
 }

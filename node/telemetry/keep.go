@@ -36,10 +36,13 @@ func (s *Service) Keep(ctx context.Context, _ *slog.Logger) {
 		return time.Now().Add(keepEvery), err
 	})
 	r.Delay = time.Minute
-	var both sync.WaitGroup
-	both.Go(func() { r.Run(ctx) })
-	both.Go(func() { s.transfers.Run(ctx) })
-	both.Wait()
+	var all sync.WaitGroup
+	all.Go(func() { r.Run(ctx) })
+	all.Go(func() { s.transfers.Run(ctx) })
+	if s.newest != nil {
+		all.Go(func() { s.Options.Door.NewRunner("finding the newest measurements", s.prepareNewest).Run(ctx) })
+	}
+	all.Wait()
 }
 
 // KeepShard packs and removes what there is to be of a shard.

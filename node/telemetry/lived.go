@@ -20,6 +20,18 @@ func (f *reportFinder) lived(s *Service) error {
 			return err
 		}
 		device := id.Object()
+		e, err := lifecycle.Parse(value)
+		if err != nil {
+			return err
+		}
+		stored := series.Event{Report: series.Report{Type: e.Type.String(), Text: e.Text, Created: e.At, Updated: e.At}}
+		k := position{series.Key{Device: device, Time: e.At.UnixMilli(), N: 1<<15 | uint16(e.Type.Ring())<<8 | uint16(e.Number%lifecycle.Places)}, lifeTie}
+		if k.Time < max(f.args.From, f.kept.reported(Events, device, &stored.Report)) || k.Time >= f.args.To || !f.common(&stored.Report) {
+			return nil
+		}
+		if !f.args.Count && f.list.beyond(k) { // asking whose device it is costs a read
+			return nil
+		}
 		mine, known := owned[device]
 		if !known {
 			if _, _, mine, err = s.Sources.Source(s.tenant, device); err != nil {
@@ -27,13 +39,7 @@ func (f *reportFinder) lived(s *Service) error {
 			}
 			owned[device] = mine
 		}
-		e, err := lifecycle.Parse(value)
-		if err != nil || !mine {
-			return err
-		}
-		stored := series.Event{Report: series.Report{Type: e.Type.String(), Text: e.Text, Created: e.At, Updated: e.At}}
-		k := position{series.Key{Device: device, Time: e.At.UnixMilli(), N: 1<<15 | uint16(e.Type.Ring())<<8 | uint16(e.Number%lifecycle.Places)}, lifeTie}
-		if k.Time < max(f.args.From, f.kept.reported(Events, device, &stored.Report)) || k.Time >= f.args.To || !f.common(&stored.Report) {
+		if !mine {
 			return nil
 		}
 		f.take(k, func() string { return fmt.Sprintf("%s-%d-%d", device, e.Type.Ring(), e.Number) }, stored.Append)

@@ -56,18 +56,9 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 	}
 	a.Limit += skip
 	a.Inline = inlineSize(a.Limit)
-	var all []listed
-	for a.In = first; a.In < end; a.In++ {
-		part, err := findMeasurements.Call(ctx, s, a)
-		if err != nil {
-			return list, err
-		}
-		list.Total += part.Total
-		if all, err = part.appendTo(all); err != nil {
-			return list, err
-		}
-		slices.SortFunc(all, func(a, b listed) int { return compare(a.key, b.key, f.Revert) })
-		all = all[:min(len(all), a.Limit)]
+	all, total, err := s.gatherPage(ctx, a, first, end)
+	if list.Total = total; err != nil {
+		return list, err
 	}
 	all = all[min(skip, len(all)):]
 	n, cut := pageLength(all, p, func(m *listed) int { return m.Size + len(m.Row) + len(m.shape) })
@@ -79,6 +70,46 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 	}
 	list.Items, err = s.showMeasurements(all)
 	return list, err
+}
+
+// gatherPage is gather, which for the newest of all devices first asks the indexes where the page
+// ends. Then the shards read only what is on it. That guess is too short if measurements are gone.
+func (s *Service) gatherPage(ctx context.Context, a findArgs, first, end ids.Shard) (all []listed, total int64, err error) {
+	if a.usesIndex() && a.Type == "" && a.Fragment == "" && a.Series == "" {
+		guess := a
+		guess.Peek = true
+		if all, _, err = s.gather(ctx, guess, first, end); err == nil && len(all) == a.Limit {
+			guess.Peek, guess.Until = false, all[a.Limit-1].ID
+			all, total, err = s.gather(ctx, guess, first, end)
+		}
+		if err != nil || len(all) == a.Limit {
+			return all, total, err
+		}
+	}
+	return s.gather(ctx, a, first, end)
+}
+
+// gather merges the parts of the shards from first on and before end. It tells each shard where
+// the page ends so far.
+func (s *Service) gather(ctx context.Context, a findArgs, first, end ids.Shard) (all []listed, total int64, err error) {
+	for i := range end - first {
+		// At equal times the list follows the devices' IDs, as the shards do.
+		if a.In = first + i; a.Revert {
+			a.In = end - 1 - i
+		}
+		part, err := findMeasurements.Call(ctx, s, a)
+		if err == nil {
+			all, err = part.appendTo(all)
+		}
+		if total += part.Total; err != nil {
+			return nil, 0, err
+		}
+		slices.SortFunc(all, func(x, y listed) int { return compare(x.key, y.key, a.Revert) })
+		if len(all) >= a.Limit {
+			all, a.Until = all[:a.Limit], all[a.Limit-1].ID
+		}
+	}
+	return all, total, nil
 }
 
 // loadMeasurements gives their rows to the measurements that came without; source is 0 for any.

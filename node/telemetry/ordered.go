@@ -11,7 +11,7 @@ type ordered[T any] struct {
 	items  []T
 	done   int // items of earlier spans, which stay
 	worst  position
-	whole  bool // there are limit items, none behind worst
+	whole  bool // nothing behind worst has room
 }
 
 // slack is how many items more than it needs a list takes before it puts them in order.
@@ -54,7 +54,7 @@ func (o *ordered[T]) cut() {
 		keys, items = append(keys, o.keys[i]), append(items, o.items[i])
 	}
 	o.keys, o.items = append(o.keys[:o.done], keys...), append(o.items[:o.done], items...)
-	if o.whole = len(o.keys) > 0 && len(o.keys) >= o.limit; o.whole {
-		o.worst = o.keys[len(o.keys)-1]
+	if len(o.keys) > 0 && len(o.keys) >= o.limit {
+		o.whole, o.worst = true, o.keys[len(o.keys)-1]
 	}
 }

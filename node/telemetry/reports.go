@@ -135,7 +135,11 @@ func (f *reportFinder) run() error {
 	if err != nil {
 		return err
 	}
-	from, to := max(f.args.From, first.Start()), min(f.args.To, last.End())
+	window := history.Window{From: max(f.args.From, first.Start()), To: min(f.args.To, last.End()), Reverse: f.args.Revert}
+	if f.behind && !f.args.Count {
+		window.BeginAt(f.after.Time)
+	}
+	from, to := window.From, window.To
 	if !found || from >= to {
 		return nil
 	}
@@ -153,15 +157,19 @@ func (f *reportFinder) run() error {
 }
 
 func (f *reportFinder) bucket(b series.Bucket, from, to int64) error {
+	window := history.Window{From: from, To: to, Reverse: f.args.Revert}
 	visit := func(r history.Report) bool {
 		if r.Key.Time >= from && r.Key.Time < to {
 			f.add(r)
+		}
+		if f.list.whole && !f.args.Count {
+			window.EndAt(f.list.worst.Time)
 		}
 		f.seen++
 		return f.seen%1024 != 0 || f.ctx.Err() == nil
 	}
 	if len(f.args.Devices) == 0 {
-		if err := f.all.Reports(b, visit); err != nil {
+		if err := f.all.ReportsIn(b, &window, visit); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
+	"dormouse/node/internal/newest"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
@@ -64,6 +65,7 @@ type Service struct {
 	frozen Snapshot // that this call reads, nil for none
 
 	transfers *owner.Runner
+	newest    *newest.Index // nil: see Follow
 
 	thinned     *sync.Map                            // by thinKey: the Kept.buckets of the last complete thin
 	alarmCounts *listing.Counts[backend.AlarmGroups] // by tenant

@@ -31,6 +31,7 @@ type Node struct {
 
 	records storetest.Store
 	gate    *nodetest.Node
+	wrote   func([]wire.ShardBatch)
 }
 
 // Disk is a persistence/store.
@@ -42,9 +43,15 @@ type Disk interface {
 // New is a node of some shards, whose sources are told by sources and whose events in the
 // lives of devices are lives. Data of the last year is shown.
 func New(sources telemetry.Sources, lives func(tenant string) backend.Events) *Node {
+	return NewSharded(4, sources, lives)
+}
+
+// NewSharded is New with a number of shards.
+func NewSharded(shards ids.Shards, sources telemetry.Sources, lives func(tenant string) backend.Events) *Node {
 	n := &Node{}
 	n.gate = nodetest.New(n, n.commit)
 	n.Env = n.gate.Env
+	n.Env.Shards = shards
 	logger := slog.New(slog.NewTextHandler(io.Discard, nil))
 	door := owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
 	n.Service = telemetry.New(telemetry.Options{
@@ -54,6 +61,7 @@ func New(sources telemetry.Sources, lives func(tenant string) backend.Events) *N
 			return k
 		},
 	})
+	n.wrote = n.Follow()
 	door.Open(n, n.Service)
 	return n
 }
@@ -117,8 +125,10 @@ func (n *Node) Do(shard ids.Shard, f func(now time.Time, s *endpoint.Shard, fx *
 }
 
 func (n *Node) commit(shard ids.Shard, b *wire.Batch) error {
+	batches := []wire.ShardBatch{{Shard: shard, Batch: b}}
+	defer n.wrote(batches)
 	if n.Disk != nil {
-		return n.Disk.Commit([]wire.ShardBatch{{Shard: shard, Batch: b}}, false)
+		return n.Disk.Commit(batches, false)
 	}
 	n.records.Apply(shard, b)
 	return nil

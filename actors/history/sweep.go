@@ -1,0 +1,166 @@
+package history
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+// Window is the times that a reader of all devices wants, in Unix ms. The reader may narrow it
+// while it reads. The cost then grows with the devices, and not with their data.
+type Window struct {
+	From, To int64 // To is not included
+	Reverse  bool  // the newest of each device come first, by and large
+}
+
+// BeginAt drops the times that come before ms in the window's order.
+func (w *Window) BeginAt(ms int64) {
+	if w.Reverse {
+		w.To = min(w.To, ms+1)
+	} else {
+		w.From = max(w.From, ms)
+	}
+}
+
+// EndAt drops the times that come after ms in the window's order.
+func (w *Window) EndAt(ms int64) {
+	if w.Reverse {
+		w.From = max(w.From, ms)
+	} else {
+		w.To = min(w.To, ms+1)
+	}
+}
+
+// maxPassed is how many records of a device outside the window are cheaper to pass than to seek over.
+const maxPassed = 24
+
+// sweep is one pass over the records of all devices in a bucket.
+type sweep struct {
+	*Everyone
+	bucket  series.Bucket
+	window  *Window
+	without map[ids.Object]bool
+	stopped bool // the reader has enough
+}
+
+// points visits the rows, and then the points of the chunks.
+func (s *sweep) points(wanted Wanted, visit func(ids.Object, *series.Point) bool) error {
+	packer := Packer{State: s.State, Shard: s.Shard}
+	if err := packer.Load(); err != nil {
+		return err
+	}
+	var point series.Point
+	err := s.each(wire.ClassMeasurement, packer.at, func(k series.Key, value []byte) error {
+		if err := series.ParseRow(value, &point.Row); err != nil {
+			return err
+		}
+		point.Time, point.N = k.Time, k.N
+		s.stopped = !visit(k.Device, &point)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return s.each(wire.ClassChunk, nil, func(k series.Key, value []byte) error {
+		points, err := series.ParseChunkBetween(slices.Clone(value), k.Time, s.window.From, s.window.To, wanted)
+		if s.window.Reverse {
+			slices.Reverse(points)
+		}
+		for i := 0; i < len(points) && !s.stopped; i++ {
+			s.stopped = !visit(k.Device, &points[i])
+		}
+		return err
+	})
+}
+
+// each visits the records of a class that may reach into the window. It leaves out those up to the
+// key packed, if that lies in the bucket.
+func (s *sweep) each(class wire.Class, packed []byte, visit func(k series.Key, value []byte) error) error {
+	from := s.bucket.Append(nil, s.Tenant)
+	to := wire.PrefixEnd(from)
+	if bytes.HasPrefix(packed, from) {
+		from = append(bytes.Clone(packed), 0)
+	}
+	for !s.stopped && max(s.window.From, s.bucket.Start()) < min(s.window.To, s.bucket.End()) && (to == nil || bytes.Compare(from, to) < 0) {
+		next, err := s.scan(class, from, to, visit)
+		switch {
+		case err != nil:
+			return fmt.Errorf("history: %c records of shard %d: %w", class, s.Shard, err)
+		case next == nil:
+			return nil
+		case s.window.Reverse:
+			to = next
+		default:
+			from = next
+		}
+	}
+	return nil
+}
+
+// scan is each between two keys. It ends at a long run of records outside the window, and then
+// returns the key at which to go on.
+func (s *sweep) scan(class wire.Class, from, to []byte, visit func(k series.Key, value []byte) error) (next []byte, err error) {
+	var (
+		device ids.Object
+		passed int
+		ended  bool // a chunk of the device has begun before the window, so the older ones end before it
+	)
+	scan := s.State.Scan(s.Shard, class, from, to, s.window.Reverse, func(key, value []byte) bool {
+		var k series.Key
+		if k, _, err = series.ParseKey(key); err != nil {
+			return false
+		}
+		if k.Device != device {
+			device, passed, ended = k.Device, 0, false
+		}
+		early := k.Time < s.window.From
+		if early && class == wire.ClassChunk && !ended {
+			// A chunk's key has its first time only. Those of one row may lie within another.
+			early, ended = false, s.window.Reverse && series.ChunkLen(value) > 1
+		}
+		if !early && k.Time < s.window.To {
+			if passed = 0; !s.without[device] {
+				err = visit(k, value)
+			}
+		} else if passed++; passed > maxPassed {
+			next = s.seek(device, early)
+		}
+		return err == nil && next == nil && !s.stopped
+	})
+	return next, cmp.Or(err, scan)
+}
+
+// seek is where a scan goes on after a record of a device that lies before the window, or else behind it.
+func (s *sweep) seek(device ids.Object, early bool) []byte {
+	p := Place{Tenant: s.Tenant, Device: device}
+	first, end := p.bucketRange(s.bucket)
+	switch w := s.window; {
+	case w.Reverse && early, w.Reverse && w.To <= s.bucket.Start():
+		return first
+	case w.Reverse:
+		return p.key(w.To, 0)
+	case early && w.From < s.bucket.End():
+		return p.key(w.From, 0)
+	}
+	return end
+}
+
+// NewestKeys visits the keys of the tenant's measurements, also those of devices that are
+// leaving. It begins with the newest bucket. visit returns the time from which on it still wants
+// keys, and ends the scan with one behind series.MaxTime.
+func (a *Everyone) NewestKeys(visit func(series.Key) (from int64)) error {
+	first, last, found, err := a.Span(wire.ClassMeasurement, wire.ClassChunk)
+	w := Window{To: series.MaxTime + 1, Reverse: true}
+	for b := int(last); found && err == nil && b >= int(first) && series.Bucket(b).End() > w.From; b-- {
+		err = (&sweep{Everyone: a, bucket: series.Bucket(b), window: &w}).points(noColumns, func(device ids.Object, p *series.Point) bool {
+			w.EndAt(visit(series.Key{Device: device, Time: p.Time, N: p.N}))
+			return w.From < w.To
+		})
+	}
+	return err
+}
