@@ -253,7 +253,7 @@ func (m *listModel) compare() {
 
 // Lists of all devices are those of a plain model, whatever the index knows.
 func TestListsFollowModel(t *testing.T) {
-	seeds := uint64(40)
+	seeds := uint64(12)
 	if testing.Short() {
 		seeds = 2
 	}

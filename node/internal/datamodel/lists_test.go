@@ -133,10 +133,20 @@ type page struct {
 
 // readList reads all pages of a list, by their links or by their numbers. It checks the size
 // of each page and the totals.
-func (w *world) readList(t *tenant, k *kind, path string, pageSize int, byNumber bool) (list []*record) {
+func (w *world) readList(t *tenant, k *kind, path string, pageSize int, byNumber bool) []*record {
+	list, first := w.readPages(t, k, path, "&withTotalElements=true&withTotalPages=true", pageSize, byNumber)
+	s := first.Statistics
+	if s.TotalElements == nil || s.TotalPages == nil || *s.TotalElements != len(list) || max(1, *s.TotalPages) != max(1, (len(list)+pageSize-1)/pageSize) {
+		totals, _ := json.Marshal(s)
+		w.failf("%s: GET %s lists %d %s, but its totals are %s", t.name, path, len(list), k.name, totals)
+	}
+	return list
+}
+
+// readPages is readList without the check of the totals. The first request ends with extra.
+func (w *world) readPages(t *tenant, k *kind, path, extra string, pageSize int, byNumber bool) (list []*record, first page) {
 	path += fmt.Sprintf("pageSize=%d", pageSize)
-	var first page
-	for number, next := 1, path+"&withTotalElements=true&withTotalPages=true"; next != ""; number++ {
+	for number, next := 1, path+extra; next != ""; number++ {
 		p := decode[page](w, w.call(t, http.MethodGet, next, nil).Body)
 		if number == 1 {
 			first = p
@@ -152,12 +162,7 @@ func (w *world) readList(t *tenant, k *kind, path string, pageSize int, byNumber
 			next = fmt.Sprintf("%s&currentPage=%d", path, number+1)
 		}
 	}
-	s := first.Statistics
-	if s.TotalElements == nil || s.TotalPages == nil || *s.TotalElements != len(list) || max(1, *s.TotalPages) != max(1, (len(list)+pageSize-1)/pageSize) {
-		totals, _ := json.Marshal(s)
-		w.failf("%s: GET %s lists %d %s, but its totals are %s", t.name, path, len(list), k.name, totals)
-	}
-	return list
+	return list, first
 }
 
 // withoutLifecycle drops the events of registrations, which the model does not have. A tenant
@@ -234,6 +239,12 @@ func (w *world) compareTenant(t *tenant) {
 	t.markExpired()
 	for _, k := range kinds {
 		path := filter{kind: k}.path()
+		if k == measurements { // without totals, the newest come from an index
+			path := path + "dateFrom=1970-01-02&revert=true&" // revert needs a date
+			newest, _ := w.readPages(t, k, path, "", 100, false)
+			w.checkOrder(t, path, newest, true)
+			w.match(t, path, newest, t.visible(k))
+		}
 		shown := w.readList(t, k, path, 2000, false)
 		w.checkOrder(t, path, shown, k != measurements)
 		partners := w.match(t, path, w.withoutLifecycle(t, shown), t.visible(k))
