@@ -24,12 +24,16 @@ func (e *Endpoint) campaignsHeard(now time.Time) {
 	}
 }
 
-// campaignsCheckedIn tells the parts of an Update, or of a Register.
-func (e *Endpoint) campaignsCheckedIn(now time.Time, registered bool) {
+func (e *Endpoint) campaignsRegistered(now time.Time, ev firmware.Registered) {
 	for _, p := range e.parts() {
-		if registered {
-			p.Registered(now, e.at.online(e.shard.Env.Settings()))
-		}
+		p.Registered(now, ev)
+	}
+	e.campaignsCheckedIn()
+}
+
+// campaignsCheckedIn tells the parts of an Update, or of a Register.
+func (e *Endpoint) campaignsCheckedIn() {
+	for _, p := range e.parts() {
 		if !e.at.online(e.shard.Env.Settings()) { // it may have slept, though its window was open
 			p.AskSoon()
 		}

@@ -39,6 +39,21 @@ func (e *Endpoint) recheckDesired(now time.Time, fx *Effects) {
 	}
 }
 
+// recheckServerSettings plans to read the kept lifetime or binding that an Update has changed. It does
+// so in each Server instance, because the Update does not say which one is ours.
+func (e *Endpoint) recheckServerSettings(was, is outline) {
+	const server, lifetime, binding = 1, 1, 7
+	changed := map[uint16]bool{lifetime: was.lifetime != is.lifetime, binding: was.binding != is.binding || was.queue != is.queue}
+	if !changed[lifetime] && !changed[binding] || e.kept() == nil {
+		return
+	}
+	for s := range e.keeping.At(lwm2m.NewPath(server)) {
+		if changed[s.Path().Resource()] {
+			e.keeping.Recheck(s.Path())
+		}
+	}
+}
+
 // isSpentRepair reports a write of a repair after which the device has restarted or kept silent. It is
 // not sent again, because the Read that follows it tells what it did.
 func (e *Endpoint) isSpentRepair(op *operations.Operation, line *command.Line) bool {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
@@ -70,6 +71,9 @@ func (e *Endpoint) firmwareDevice() *firmware.Device {
 		run.fragments, run.defaults = fragments, defaults
 	}
 	run.device.HasObject, run.device.Probation = e.lists(firmwareObject), e.shard.Env.Settings().FirmwareProbation
+	if e.shard.Env.level() >= format.Third { // the job stores it
+		run.device.UsualGap, _ = e.at.Beats.Usual()
+	}
 	run.device.InCampaign, run.device.InstallWithin = false, 0
 	if p := e.partOf(run.job.Operation); p != nil {
 		run.device.InCampaign, run.device.InstallWithin = true, p.Terms.FailAfter
@@ -78,6 +82,18 @@ func (e *Endpoint) firmwareDevice() *firmware.Device {
 }
 
 const firmwareObject = 5
+
+// slept is firmware.Registered.Slept, before a Register changes the contact. A device that is
+// otherwise always online sleeps while it is signed off.
+func (e *Endpoint) slept(now time.Time) time.Duration {
+	switch {
+	case e.at.awakeFor(e.shard.Env.Settings()) > 0:
+		return now.Sub(e.at.LastUpdate)
+	case e.at.SignedOff:
+		return now.Sub(e.at.LastContact)
+	}
+	return 0
+}
 
 // storedFragments reads a JSON object that was checked before it was stored, or "".
 func storedFragments(text string) platform.Fragments {

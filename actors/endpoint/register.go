@@ -56,6 +56,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, coap.ServiceUnavailable, RegisterRefused, "its records cannot be read", fx)
 		return
 	}
+	slept := e.slept(now)
 	e.begin(now, &q, list, fx)
 	if !d.noted {
 		e.hears(d, fx) // it is recorded from this message on
@@ -73,8 +74,9 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.tell(now, lifecycle.Registration, text, fx)
 	e.objectChanged()
 	e.logStep(now, changelog.Registered, text, fx)
-	e.tellJob(now, firmware.Registered{}, fx)
-	e.campaignsCheckedIn(now, true)
+	registered := firmware.Registered{Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
+	e.tellJob(now, registered, fx)
+	e.campaignsRegistered(now, registered)
 	e.recheckDesired(now, fx)
 	e.runAfter(now, fx)
 }

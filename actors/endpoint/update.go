@@ -41,6 +41,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 			return
 		}
 		changed = was.difference(e.outline())
+		e.recheckServerSettings(was, e.outline())
 	}
 	e.at.LastUpdate = now
 	e.wakesUp()
@@ -54,7 +55,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	e.repeatSlept(now, fx)
 	e.tellJob(now, firmware.Updated{}, fx)
-	e.campaignsCheckedIn(now, false)
+	e.campaignsCheckedIn()
 	fx.notice(Updated, e.name(), "")
 }
 

@@ -14,13 +14,17 @@ type Summary struct {
 	Cause   participant.Cause
 	Verdict string
 
-	Resolved   bool      // the size of the image is known, or cannot be known
-	Delivered  bool      // the device needs no more bytes
-	Pulls      bool      // the device has the address, and downloads by itself
-	Progressed time.Time // when the transfer last moved
-	Installing bool      // the device may have begun to install, and has not shown the outcome
-	Lingers    bool      // it was told to install, and has neither left state 2 nor registered, as far as is known
-	Lost       bool      // the device has had the package, and this attempt replaces it
+	Resolved   bool          // the size of the image is known, or cannot be known
+	Delivered  bool          // the device needs no more bytes
+	Pulls      bool          // the device has the address, and downloads by itself
+	Progressed time.Time     // when the transfer last moved
+	Installing bool          // the device may have begun to install, and has not shown the outcome
+	Lingers    bool          // it was told to install, and has neither left states 2 and 3 nor registered, as far as is known
+	Updating   bool          // it was told to install, and its last reading showed state 3
+	Unreadable bool          // it was told to install, and has failed the last Read
+	LastRead   time.Time     // when it last showed /5/0
+	UsualGap   time.Duration // between its check-ins before the installation; 0: not known
+	Lost       bool          // the device has had the package, and this attempt replaces it
 
 	// NewVersion is what the version resource shows after an update that has changed it, else "".
 	NewVersion string
@@ -33,8 +37,10 @@ func (j *Job) Summary() Summary {
 		Delivered:  j.Stage >= Ready || j.Stage != Pull && j.delivered(), // served bytes may wait in a socket
 		Pulls:      j.Stage == Pull && (j.uriTaken || j.bytes > 0),
 		Progressed: j.rate.at, Installing: j.Stage == Install || j.overdue,
-		Lingers: j.Stage == Install && j.last.state == stateDownloaded && j.registers == 0,
-		Lost:    j.lastFailure == lostPackageText,
+		Lingers:  j.Stage == Install && j.last.state >= stateDownloaded && j.registers == 0,
+		Updating: j.Stage == Install && j.last.state == stateUpdating, Unreadable: j.Stage == Install && j.errors > 0,
+		LastRead: j.lastRead, UsualGap: j.usualGap,
+		Lost: j.lastFailure == lostPackageText,
 	}
 	if j.delivery == byForeignURL && j.last.state == stateDownloading { // its bytes are not seen
 		s.Progressed = j.lastRead

@@ -18,6 +18,8 @@ type Device struct {
 	InCampaign bool
 	// InstallWithin is how long after Execute the device may stay in state 2; 0: as the job decides.
 	InstallWithin time.Duration
+	// UsualGap is the time between its check-ins, 0 where that is not known.
+	UsualGap time.Duration
 	// URL is where the device downloads from us by a scheme, "" where it cannot.
 	URL func(scheme string, t Token) string
 }

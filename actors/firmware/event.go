@@ -1,6 +1,7 @@
 package firmware
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"time"
@@ -199,13 +200,28 @@ func (NoAnswer) apply(m machine) {
 }
 
 // Registered says that the device sent a full Register. It may have rebooted.
-type Registered struct{}
+type Registered struct {
+	Slept    time.Duration // since its last check-in; 0 for a device that does not sleep
+	Lifetime time.Duration // 0: for ever
+}
 
-func (Registered) apply(m machine) {
+// unknownGap stands for the usual gap of a device that has neither a rhythm nor a lifetime.
+const unknownGap = 5 * time.Minute
+
+// IsCheckIn reports a Register that is no sign of a restart: some sleepers send one whenever they
+// wake. usualGap is Device.UsualGap from before the update, because a boot loop has a rhythm, too.
+func (ev Registered) IsCheckIn(usualGap time.Duration) bool {
+	gap := cmp.Or(usualGap, ev.Lifetime, unknownGap)
+	return ev.Slept >= min(gap, cmp.Or(ev.Lifetime, gap))/3
+}
+
+func (ev Registered) apply(m machine) {
 	if m.Stage == Planned {
 		return
 	}
-	m.registers++
+	if m.registers++; m.Stage == Probation && ev.IsCheckIn(m.usualGap) {
+		m.registers = 0
+	}
 	if m.sent.Token != "" {
 		m.giveUpWrite()
 	}

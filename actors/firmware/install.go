@@ -21,7 +21,7 @@ const (
 	deferPause   = time.Hour
 	defaultDefer = 72 * time.Hour // where /5/0/13 says nothing
 
-	// maxRegisters during the probation are a boot loop.
+	// maxRegisters during the probation are a boot loop, unless a check-in lies between them.
 	maxRegisters = 3
 
 	lostPackageText = "The device lost the package before it was installed."
@@ -51,6 +51,7 @@ func (m machine) watchReady(r reading) {
 
 func (m machine) becomeInstall() {
 	m.Stage, m.registers, m.accepted, m.bytes = Install, 0, false, m.Image.Size
+	m.usualGap = m.device.UsualGap
 	m.noteCleared()
 	m.enter(checkPhase)
 	m.began[installPhase] = m.now
@@ -78,7 +79,7 @@ func (m machine) verify(r reading) {
 	switch {
 	case result > resultInstalled && result != resultDeferred:
 		m.result = result
-		m.fail("%s", resultText(result))
+		m.fail("%s%s", resultText(result), m.versionRemark())
 	case r.state == stateUpdating:
 		m.refusal = coap.Empty // it has refused a repetition
 		m.awaitInstallation()
@@ -110,7 +111,7 @@ func (m machine) mayReboot(within time.Duration) bool {
 
 func (m machine) awaitInstallation() {
 	if m.overdue {
-		m.fail("The device stays in state 3 (updating).")
+		m.fail("The device stays in state 3 (updating).%s", m.versionRemark())
 		return
 	}
 	m.read(min(max(m.now.Sub(m.began[installPhase])/2, installPoll), lateAfter))
@@ -211,7 +212,7 @@ func (m machine) watchProbation(r reading) {
 		m.failFor(participant.Rollback, "The device took %s and went back to %s.", m.versionInstalled, m.versionBefore)
 	case r.result == resultNotInstalled && r.result != m.resultBefore:
 		m.result = r.result
-		m.failFor(participant.Rollback, "The device reported success and took it back. %s", resultText(r.result))
+		m.fail("The device reported success and took it back. %s%s", resultText(r.result), m.versionRemark())
 	case m.registers >= maxRegisters:
 		m.failFor(participant.BootLoop, "The device installed the package, but restarts again and again: %d registrations since.", m.registers)
 	case left <= 0 || m.idle >= m.device.Probation:
@@ -243,7 +244,7 @@ func (m machine) silentTooLong() {
 		return
 	}
 	if m.now.Sub(m.lastRead) <= 2*lateAfter {
-		m.fail("The device has not finished the installation in %s (state %d).", about(silentAfter), m.last.state)
+		m.fail("The device has not finished the installation in %s (state %d).%s", about(silentAfter), m.last.state, m.versionRemark())
 		return
 	}
 	m.failFor(participant.Silence, "%s at %s.", silentText, clock(m.began[installPhase]))

@@ -71,6 +71,7 @@ type Job struct {
 	resultBefore     int           // /5/0/5 before the transfer, or before Execute
 	idle             time.Duration // awake and without progress
 	registers        int           // since the transfer, the installation or the probation began
+	usualGap         time.Duration // between check-ins, when the installation began; 0: not known
 
 	touched    bool // a package on the device may be ours
 	leftover   bool // an earlier job may have left a part of a push on the device

@@ -21,6 +21,11 @@ func (j *Job) Append(dst []byte) []byte {
 	j.code(&c)
 	if j.VersionResource != (lwm2m.Path{}) {
 		c.out = wire.AppendText(c.out, j.VersionResource.String())
+	} else if j.usualGap != 0 {
+		c.out = wire.AppendText(c.out, "")
+	}
+	if j.usualGap != 0 {
+		numbers(&c, &j.usualGap)
 	}
 	return c.out
 }
@@ -33,7 +38,12 @@ func Parse(b []byte) (*Job, error) {
 	j.code(&coder{in: &in})
 	var err error
 	if len(in.Peek()) > 0 {
-		j.VersionResource, err = lwm2m.ParsePath(in.Text())
+		if path := in.Text(); path != "" {
+			j.VersionResource, err = lwm2m.ParsePath(path)
+		}
+	}
+	if len(in.Peek()) > 0 {
+		numbers(&coder{in: &in}, &j.usualGap)
 	}
 	if version != recordVersion || err != nil || in.Err() != nil || !j.valid() {
 		return nil, ErrRecord

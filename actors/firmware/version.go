@@ -50,6 +50,14 @@ func (j *Job) RunningVersion(d *Device) (version string, isFirmware bool) {
 	return cmp.Or(j.versionNow, j.Package.Version), j.VersionPath() == pathVersion && (shown || j.versionNow == "")
 }
 
+// versionRemark ends the verdict of a failure after which the device does not run its old version.
+func (j *Job) versionRemark() string {
+	if !j.ChangedVersion() {
+		return ""
+	}
+	return fmt.Sprintf(" Yet its version has changed from %s to %s.", j.versionBefore, j.versionNow)
+}
+
 // successText has a remark where the version does not prove the update. d may be nil.
 func (j *Job) successText(d *Device) string {
 	unchanged := j.versionNow == j.versionBefore

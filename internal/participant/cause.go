@@ -12,6 +12,7 @@ type Cause string
 // Why a device is bad. OfResult and OfCode give further causes.
 const (
 	Silence Cause = "silent"   // the return of the device corrects it
+	Stuck   Cause = "stuck"    // it speaks, and installs for too long; its verdict corrects it
 	Network Cause = "result-4" // the connection broke during the download
 	Refused Cause = "refused"  // the server could not make the operation for this device
 
@@ -46,16 +47,17 @@ const readReason = "Read the reason of one of the devices."
 
 var causeTexts = map[Cause]struct{ text, advice string }{
 	Silence: {"Not heard since the change", "Visit a device, or cycle its power. A device that returns gets its verdict."},
+	Stuck:   {"The device is heard, but does not finish the installation", "Read the device's log, or reboot it. A device that finishes gets its verdict. If installations take so long, raise silentAfter."},
 	Refused: {"The operation could not be made", readReason},
 
 	// The values of /5/0/5 (OMA Core E.6).
 	"result-2":  {"The device has no room for the package", "Use a smaller or a delta package, or free space on the device."},
 	"result-3":  {"The device ran out of memory while it downloaded", "Try a smaller fwUpdateBlockSize, or reboot the device first."},
-	Network:     {"The connection broke during the download", "Check the signal, and that the device can reach the download port."},
+	Network:     {"The connection broke during the download", "Check the signal, and that the device can reach the download port. By https, a device also says this if it does not trust the server's certificate."},
 	"result-5":  {"The package arrived damaged, or its signature is not accepted", "Compare the SHA-256 with that of your build, and check the signing key."},
 	"result-6":  {"The device does not know this kind of package", "Check that it is the right file for this model."},
 	"result-7":  {"The device cannot use the download address", "Check the host name, the port and the length of the address."},
-	"result-8":  {"The device could not install it and keeps the old firmware", "Read the device's log, and try the package on another device."},
+	"result-8":  {"The device reports that the installation failed", "Read the device's log, and try the package on another device."},
 	"result-9":  {"The device does not know this protocol", "Set fwUpdateSupportedDeviceProtocol to one that it knows."},
 	"result-10": {"The update was cancelled on the device", "Start it again when the device is ready."},
 	"result-11": {"The device puts the installation off", "Find out what the device or its user waits for."},

@@ -44,7 +44,7 @@ const (
 	// Transferring: it holds a slot.
 	Transferring
 	// Unheard: it was told to install and has not come back. It holds a place, also while it is
-	// Silent, and after it has Failed for that.
+	// Silent, and after it has Failed for that or as Stuck.
 	Unheard
 	// Absent: it is Asleep, has not Begun, and is late, lost, suspended or never seen.
 	Absent

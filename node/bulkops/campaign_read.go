@@ -28,6 +28,8 @@ var (
 const (
 	// shownCountAge is how old a count may be that Get shows.
 	shownCountAge = 250 * time.Millisecond
+	// listedCountAge is that for Devices. It is longer, so that a page which calls both waits once.
+	listedCountAge = 2 * time.Second
 	// awaitCountFor is how long an answer waits for a newer one.
 	awaitCountFor = 250 * time.Millisecond
 )
@@ -142,6 +144,9 @@ func (c Campaigns) Devices(ctx context.Context, id int64, f campaign.DeviceFilte
 	first, after, err := parseDeviceCursor(p.Cursor)
 	if err != nil {
 		return list, err
+	}
+	if p.Cursor == "" { // only a count moves the reports of endpoints into the books
+		j = c.countedSince(ctx, j, listedCountAge)
 	}
 	var found []listed
 	for _, shard := range j.Shards {

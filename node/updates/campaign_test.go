@@ -105,7 +105,7 @@ func TestCampaignAndMuteDevices(t *testing.T) {
 			c := w.start(participant.Firmware)
 			c.terms.FailAfter = failAfter
 			c.joinUpdate("2.0").becomes(unheard)
-			w.check(c.becomes(silent).Round(time.Second) == 30*time.Minute, "it is silent after 30 min")
+			w.check(c.becomes(silent).Round(10*time.Second) == 30*time.Minute, "it is silent 30 min after its last message")
 			w.check(c.dismiss(stopped), "it still takes part")
 			w.check(c.becomes(failed).Round(time.Second) == failAfter-30*time.Minute, "it fails by the terms")
 			c.becomes(passed)

@@ -112,7 +112,7 @@ func TestResultDoesNotFitState(t *testing.T) {
 func TestDeviceThatOnlyPulls(t *testing.T) {
 	w := with(t, fota.Options{Pull: byCoAP, NoPush: true, Fail: 8, Times: 1})
 	w.update("2.0", 2000)
-	w.ends("FAILED: The device could not install it")
+	w.ends("FAILED: The device reports that the installation failed")
 	w.expect(w.count("PUT 5/0/1") == 1, "there is no reset in state 0")
 	w.update("2.0", 2000)
 	w.ends(installed)

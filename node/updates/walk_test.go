@@ -35,7 +35,7 @@ var endings = []struct {
 	{fail: 5, want: "FAILED: The package arrived damaged, or its signature is not accepted (result 5)."},
 	{fail: 6, want: "FAILED: The device does not know this kind of package (result 6)."},
 	{fail: 7, pullOnly: true, want: "FAILED: The device cannot use the download address (result 7)."},
-	{fail: 8, want: "FAILED: The device could not install it and keeps the old firmware (result 8)."},
+	{fail: 8, want: "FAILED: The device reports that the installation failed (result 8)."},
 	{fail: 9, pullOnly: true, want: "FAILED: The device does not know this protocol (result 9)."},
 	{fail: 10, want: "FAILED: The update was cancelled on the device (result 10)."},
 	{fail: 11, want: "FAILED: The device puts the installation off (result 11)."},

@@ -44,6 +44,10 @@ func (p *Part) Advance(now time.Time, d *Device) {
 	default:
 		p.set(participant.Succeeded, "", "")
 	}
+	if reason := p.whyStuck(d); reason != "" {
+		p.set(participant.Failed, participant.Stuck, reason)
+		return
+	}
 	p.judgeSilence(now, d)
 	p.setFlag(participant.Watched, p.Progress.State == participant.Succeeded)
 }
@@ -78,6 +82,21 @@ func (p *Part) slotEnd(d *Device) time.Time {
 	return p.movedAt.Add(slotPatience)
 }
 
+// whyStuck is the reason to fail a device that speaks, and is not through its installation in the
+// time that a silent one has. Its job goes on, and the verdict corrects this.
+func (p *Part) whyStuck(d *Device) string {
+	if d.Job == nil || !p.Progress.Has(participant.Unheard) {
+		return ""
+	}
+	switch late := d.Defer(p.unheardAt, p.unheardAt.Add(p.Terms.SilentAfter)); {
+	case d.Job.Updating && reached(d.Job.LastRead, late):
+		return "The device answers, but stays in state 3 (updating)."
+	case d.Job.Unreadable && reached(d.LastHeard, late):
+		return "The device is heard, but does not let the result of the installation be read."
+	}
+	return ""
+}
+
 func (p *Part) judgeSilence(now time.Time, d *Device) {
 	silent, fails := p.silenceLimits(d)
 	if !reached(now, silent) {
@@ -101,6 +120,8 @@ func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 		from := p.unheardAt
 		if d.Job != nil && d.Job.Lingers { // while it speaks, its job finds out why it does not install
 			from = latest(from, d.LastHeard)
+		} else if d.Job != nil { // a Register alone shows nothing
+			from = latest(from, d.Job.LastRead)
 		}
 		return after(from, p.Terms.SilentAfter), after(from, p.Terms.FailAfter)
 	case !p.silentAt.IsZero(): // only a message ends it

@@ -60,8 +60,9 @@ type watch struct {
 	escalation   string // the reason to fail for an alarm that has become grave, "" for none
 	registers    int64  // since registered
 	registered   time.Time
-	reread       bool // the device has registered since its version was read
-	checkedIn    bool // at watchEnd or later
+	usualGap     time.Duration // between check-ins before the update; 0: not known
+	reread       bool          // the device has registered since its version was read
+	checkedIn    bool          // at watchEnd or later
 }
 
 // New makes the part of a device that joins. The caller goes on with Attempt or Dismiss.

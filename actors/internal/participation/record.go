@@ -55,7 +55,7 @@ type optional struct {
 func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*time.Time, texts []*string) {
 	t := &p.Terms
 	return []*bool{&p.superseded, &p.slot, &p.readsProfile, &p.reread, &p.checkedIn, &t.Keep, &t.ReportOnly, &o.dismissed},
-		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &t.Revision, &p.registers, (*int64)(&p.lastWait)},
+		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &t.Revision, &p.registers, (*int64)(&p.lastWait), (*int64)(&p.usualGap)},
 		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd, &p.registered},
 		[]*string{
 			(*string)(&t.Kind), &o.rollout, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,

@@ -22,7 +22,7 @@ func (p *Part) FollowJob(now time.Time, s *firmware.Summary, versionPath lwm2m.P
 		if p.Open() {
 			p.tell(now) // it may have installed by itself, between two readings
 			p.Succeed(now)
-			p.versionPath, p.newVersion = versionPath, s.NewVersion
+			p.versionPath, p.newVersion, p.usualGap = versionPath, s.NewVersion, s.UsualGap
 		}
 	case s.Stage == firmware.Failed, s.Stage == firmware.Cancelled:
 		p.jobFailed(now, s.Cause, s.Verdict)

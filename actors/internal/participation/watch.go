@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/participant"
@@ -38,9 +39,11 @@ func (p *Part) AwaitReturn(now time.Time) {
 func (p *Part) probeAt() time.Time { return p.unheardAt.Add(probeAfter) }
 
 // Registered says that the device sent a full Register. It may have started its old firmware.
-func (p *Part) Registered(now time.Time, alwaysOn bool) {
+// A command or a profile may be meant to wake a sleeper more often, so only firmware is blamed for that.
+func (p *Part) Registered(now time.Time, ev firmware.Registered) {
 	p.reread = p.Watching() && p.newVersion != ""
-	if !p.Watching() || !alwaysOn { // some sleepers register at each check-in
+	if !p.Watching() || ev.IsCheckIn(p.usualGap) || ev.Slept > 0 && p.Terms.Kind != participant.Firmware {
+		p.registered, p.registers = time.Time{}, 0
 		return
 	}
 	if now.Sub(p.registered) > bootLoopTime {
@@ -51,7 +54,7 @@ func (p *Part) Registered(now time.Time, alwaysOn bool) {
 	}
 }
 
-// So many Registers within that time fail the watch of a device that is always online.
+// So many Registers within that time fail the watch, unless a check-in lies between them.
 const (
 	bootLoopRegisters = 4
 	bootLoopTime      = 10 * time.Minute

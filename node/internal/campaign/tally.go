@@ -160,7 +160,9 @@ func (w WaveTally) Open() int64 {
 func (w WaveTally) undecided() int64 { return w.Open() + w.Of[participant.Silent] + w.Watched }
 
 // MayChange reports that endpoints may still report.
-func (t *Tally) MayChange() bool { return t.All().undecided() > 0 || t.Bad[participant.Silence] > 0 }
+func (t *Tally) MayChange() bool {
+	return t.All().undecided() > 0 || t.Bad[participant.Silence]+t.Bad[participant.Stuck] > 0
+}
 
 // Counts are the sums as the API shows them.
 func (w WaveTally) Counts() Counts {

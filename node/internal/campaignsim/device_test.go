@@ -236,3 +236,19 @@ func states(names ...string) (list []participant.State) {
 	}
 	return list
 }
+
+func TestTheListOfDevicesShowsALateVerdict(t *testing.T) {
+	scenario(t, func(w *world) {
+		m := w.add(1, with(online, "B", fota.Options{Fault: fota.Hangs}))[0]
+		r := w.start(oneWave, `"silentAfter":"1m"`)
+		r.until(time.Hour, "failed", func(c campaign.Campaign) bool { return c.Counts.Failed == 1 })
+		r.hasCauses("stuck=1")
+		if r.get().State != campaign.Ended {
+			r.stop()
+		}
+		w.locked(func() { m.Firmware().State, m.Firmware().Result = 2, 8 })
+		w.pass(5 * time.Minute)
+		w.expect(len(r.devices(campaign.DeviceFilter{Cause: "result-8"})) == 1, "the list has the verdict")
+		r.hasCauses("result-8=1")
+	})
+}

@@ -77,7 +77,7 @@ func TestResumeSetsTheBadDevicesAside(t *testing.T) {
 		r := w.start(oneWave, oneAMinute, `"stop":{"least":2,"percent":0}`)
 		c := r.becomes(time.Hour, "PAUSED open=4 failed=2")
 		text := r.hasAlarms("MAJOR ACTIVE")[0].Text
-		w.expect(c.Pause.Kind == campaign.ByStopRule && strings.Contains(text, "keeps the old firmware: 2 devices"), "the alarm names the cause: %s", text)
+		w.expect(c.Pause.Kind == campaign.ByStopRule && strings.Contains(text, "the installation failed: 2 devices"), "the alarm names the cause: %s", text)
 		r.resume()
 		for _, d := range r.devices(campaign.DeviceFilter{Cause: "result-8"}) {
 			w.expect(d.SetAside, "%+v is set aside", d)
