@@ -143,6 +143,7 @@ func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventL
 	// short scans, and a read should cost the same whether or not it was made before.
 	p.Experimental.ReadSamplingMultiplier = -1
 	p.Experimental.EnableColumnarBlocks = func() bool { return true }
+	p.Experimental.SpanPolicyFunc = tablesByClass
 	for i := range p.Levels {
 		p.Levels[i].BlockSize = blockSize
 		p.Levels[i].IndexBlockSize = indexBlockSize
@@ -150,6 +151,15 @@ func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventL
 		p.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.SnappyCompression }
 	}
 	return p
+}
+
+// tablesByClass ends a table where its class of records ends. Each message rewrites a contact, and
+// compactions would otherwise also rewrite the registrations and keys that lie around it.
+func tablesByClass(first []byte) (_ pebble.SpanPolicy, end []byte, _ error) {
+	if len(first) > 0 && first[0] < 0xff {
+		end = []byte{first[0] + 1}
+	}
+	return pebble.SpanPolicy{}, end, nil
 }
 
 const (
