@@ -111,6 +111,10 @@ func (d *Device) formats(base lwm2m.Path, m *coap.Message) (list []lwm2m.Format)
 // match tells which of the paths have no node, and refuses nodes outside all
 // of them.
 func match(paths []lwm2m.Path, nodes []lwm2m.Node) (absent []lwm2m.Path, err error) {
+	outside := func(n lwm2m.Node) bool { return !paths[0].Contains(n.Path) }
+	if len(paths) == 1 && len(nodes) > 0 && !slices.ContainsFunc(nodes, outside) { // as most are
+		return nil, nil
+	}
 	wanted := make(map[lwm2m.Path]bool, len(paths))
 	for _, p := range paths {
 		wanted[p] = false

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// load brings an endpoint into memory: a state, an actor, a place.
+// load brings an endpoint into memory: a state, a place and, unless it is a visitor, an actor.
 func (l *loop) load(s *shard, id ids.Endpoint) (*cell, error) {
 	if !l.makeRoom() {
 		l.stats.refused.Add(1)
@@ -19,6 +19,9 @@ func (l *loop) load(s *shard, id ids.Endpoint) (*cell, error) {
 	err := error(ErrPanic)
 	l.guard(id, func() { c.state, err = l.options.Load(s.Shard, id) })
 	if err == nil {
+		c.ages = l.agesOf(c)
+	}
+	if err == nil && c.ages != &l.visitors {
 		err = l.spawn(c)
 	}
 	if err != nil {
@@ -27,7 +30,6 @@ func (l *loop) load(s *shard, id ids.Endpoint) (*cell, error) {
 		return nil, err
 	}
 	s.cells.add(c)
-	c.ages = l.agesOf(c)
 	c.ages.enlist(c, l.clock)
 	l.stats.awake.Add(1)
 	l.stats.loaded.Add(1)

@@ -77,13 +77,20 @@ func (m *mailbox) Start() {}
 func (m *mailbox) UserMessageCount() int { return 0 }
 
 // run invokes a call. A panic goes to the supervisor, which tells the loop.
-func (m *mailbox) run(c *call) {
+// A visitor has no actor: starting and stopping one costs more than its message.
+func (c *cell) run(m *call) {
 	defer func() {
-		if r := recover(); r != nil {
-			m.invoker.EscalateFailure(r, c)
+		if r := recover(); r != nil && c.invoker == nil {
+			c.loop.noteFailure(r)
+		} else if r != nil {
+			c.invoker.EscalateFailure(r, m)
 		}
 	}()
-	m.invoker.InvokeUserMessage(c)
+	if c.invoker == nil {
+		c.state.Handle(m.now, m.event, m.fx)
+	} else {
+		c.invoker.InvokeUserMessage(m)
+	}
 }
 
 // PostUserMessage implements actor.Mailbox for those who send to a cell by
@@ -150,7 +157,11 @@ func (l *loop) spawn(c *cell) error {
 
 // stopActor ends the actor at once: its message Stopped comes before the
 // return. It may be called twice.
-func (c *cell) stopActor() { c.invoker.InvokeSystemMessage(stopMessage) }
+func (c *cell) stopActor() {
+	if c.invoker != nil {
+		c.invoker.InvokeSystemMessage(stopMessage)
+	}
+}
 
 // supervisor stops every cell that fails. The loop carries it out itself when
 // the call has returned (crashed), because the cell's groups fail with it.
@@ -158,5 +169,9 @@ type supervisor struct{ loop *loop }
 
 // HandleFailure implements actor.SupervisorStrategy.
 func (s *supervisor) HandleFailure(_ *actor.ActorSystem, _ actor.Supervisor, _ *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
-	s.loop.failure = &Panic{Reason: fmt.Sprint(reason), Stack: debug.Stack()}
+	s.loop.noteFailure(reason)
+}
+
+func (l *loop) noteFailure(reason any) {
+	l.failure = &Panic{Reason: fmt.Sprint(reason), Stack: debug.Stack()}
 }

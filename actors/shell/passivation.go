@@ -81,6 +81,9 @@ func (l *loop) passivate(c *cell, need bool) {
 		c.ages.delist(c)
 		c.ages = &l.regulars // it has more to do than a visitor
 		c.ages.enlist(c, l.clock)
+		if c.invoker == nil {
+			_ = l.spawn(c) // it fails only if the name is taken, and the cell runs without an actor then
+		}
 		return
 	}
 	l.stats.passivated.Add(1)

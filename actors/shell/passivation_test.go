@@ -205,3 +205,16 @@ func TestVisitorsOfACrowdedLoopLeaveEarly(t *testing.T) {
 		r.awake(1)
 	})
 }
+
+func TestAVisitorThatPanicsIsDropped(t *testing.T) {
+	in(t, Options{Idle: 8 * time.Second, Loops: 1}, func(r *rig) {
+		for i := range crowded {
+			r.tell(ToEndpoint(device(i)), "r")
+		}
+		r.tell(ToEndpoint(device(crowded)), "p")
+		r.tell(ToEndpoint(device(crowded)), "r")
+		if r.awake(crowded); r.shell.Stats().Panics != 1 || r.shell.Stats().Loaded != crowded+2 {
+			t.Errorf("%+v", r.shell.Stats())
+		}
+	})
+}
