@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 )
 
 const (
@@ -34,7 +35,7 @@ func (r *Roster) Keep(ctx context.Context, dir string, log *slog.Logger) {
 		}
 	}()
 	shards := make([]upkeep, len(r.slots))
-	for sleep(ctx, keepEvery) {
+	for timing.Sleep(ctx, keepEvery) {
 		for shard := range ids.Shard(len(shards)) {
 			s, u := &r.slots[shard], &shards[shard]
 			if !r.Leads(shard) {
@@ -46,19 +47,9 @@ func (r *Roster) Keep(ctx context.Context, dir string, log *slog.Logger) {
 				if u.failed = err != nil; u.failed && ctx.Err() == nil {
 					log.Warn("the next search must build its table of devices", "shard", shard, "error", err)
 				}
-				sleep(ctx, time.Since(u.refreshed)) // devices get half of the core
+				timing.Sleep(ctx, time.Since(u.refreshed)) // devices get half of the core
 			}
 		}
-	}
-}
-
-// sleep waits for d, and reports that ctx has not ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 
