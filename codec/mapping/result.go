@@ -14,7 +14,7 @@ import (
 type Device struct {
 	Endpoint string
 	// Named stands in for Endpoint, for a caller who would have to read the name. It may be nil.
-	Named func() string
+	Named     func() string
 	Protocols *protocol.Set
 	// Version is the version of an object on the device (link.VersionOf); nil: not known.
 	Version func(object uint16) lwm2m.Version
