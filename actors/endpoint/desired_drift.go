@@ -40,16 +40,20 @@ func (e *Endpoint) recheckDesired(now time.Time, fx *Effects) {
 }
 
 // recheckServerSettings plans to read the kept lifetime or binding that an Update has changed. It does
-// so in each Server instance, because the Update does not say which one is ours.
+// so in each Server instance, because the Update does not say which one is ours. For the same reason an
+// Update that only differs from the kept lifetime counts just after a write: it may never agree.
 func (e *Endpoint) recheckServerSettings(was, is outline) {
 	const server, lifetime, binding = 1, 1, 7
-	changed := map[uint16]bool{lifetime: was.lifetime != is.lifetime, binding: was.binding != is.binding || was.queue != is.queue}
-	if !changed[lifetime] && !changed[binding] || e.kept() == nil {
+	k := e.kept()
+	if k == nil {
 		return
 	}
-	for s := range e.keeping.At(lwm2m.NewPath(server)) {
-		if changed[s.Path().Resource()] {
-			e.keeping.Recheck(s.Path())
+	changed := map[uint16]bool{lifetime: was.lifetime != is.lifetime, binding: was.binding != is.binding || was.queue != is.queue}
+	justWritten := e.at.LastUpdate.Before(k.Written.Add(time.Hour))
+	for s := range k.At(lwm2m.NewPath(server)) {
+		contradicted := s.Path().Resource() == lifetime && s.Status == desired.Equal && s.Wanted[0].Value.Int() != is.lifetime
+		if changed[s.Path().Resource()] || contradicted && justWritten {
+			k.Recheck(s.Path())
 		}
 	}
 }

@@ -37,3 +37,27 @@ func TestUpdateChangesAKeptSetting(t *testing.T) {
 		}
 	}
 }
+
+func TestUpdateContradictsAWrittenLifetime(t *testing.T) {
+	k := newKeeper(t, "")
+	has := func(lifetime string) { k.answers[checkRequest] = "2.05 ct=110 payload=" + k.pack("/1/0/1="+lifetime) }
+	update := func() {
+		k.advance(spareEvery)
+		k.message(`CON POST mid=# token=a1 path=rd/$loc query=lt=60000000`)
+		k.serve()
+	}
+	has("60000000")
+	k.handle(&KeepProfile{Reply: k.reply, Revision: desired.Revision{
+		Profile: "p", Number: 1, Values: []compare.Setting{{Path: lwm2m.NewPath(1, 0, 1), Value: lwm2m.Integer(600)}},
+	}})
+	k.serve()
+	k.expect(desired.Same, checkRequest, "PUT 1/0/1", "GET 1/0/1")
+	has("600") // the instance may be that of another server
+	update()
+	k.expect(desired.Same, checkRequest)
+	has("60000000")
+	update()
+	k.expect(desired.Drifted, checkRequest)
+	update()
+	k.expect(desired.Drifted)
+}
