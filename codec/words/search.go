@@ -18,6 +18,9 @@ type Search struct {
 	// What each found device shall show besides the usual. These are no words.
 	WithValues []lwm2m.Path
 	WithGroups bool
+	// Pinned has the groups that a name stands for, whatever they are called now, without the groups
+	// below them. The search is refused if one of them is gone. String leaves it out.
+	Pinned Groups
 	// NamesOnly says that only the ID and the name of each device are wanted.
 	NamesOnly bool
 }

@@ -22,8 +22,9 @@ var (
 		string(campaign.Draft), string(campaign.Scheduled), string(campaign.Running),
 		string(campaign.Paused), string(campaign.Stopping), string(campaign.Ended),
 	}
-	campaignParameters       = []parameter{stateParameter(campaignStateNames)}
-	campaignDeviceParameters = []parameter{
+	campaignParameters        = []parameter{stateParameter(campaignStateNames)}
+	campaignPreviewParameters = []parameter{{name: "draft", schema: tree{"type": "integer", "minimum": 1}, description: "The ID of a draft whose exclusions apply."}}
+	campaignDeviceParameters  = []parameter{
 		stateParameter(participant.StateNames[:]),
 		{name: "wave", schema: tree{"type": "integer", "minimum": 0}, description: "The canary is 0."},
 		{name: "cause", schema: tree{"type": "string"}, description: "The code of one of the campaign's causes."},

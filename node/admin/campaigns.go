@@ -53,7 +53,8 @@ func (h campaignHandlers) routes() []route {
 		{id: "createCampaign", method: "POST", path: campaign.Path, serve: need(choosesDevices, h.create),
 			summary: "Make the draft of a campaign", body: campaignRequestSchema, example: campaignExample, status: http.StatusCreated, answer: campaignSchema},
 		{id: "previewCampaign", method: "POST", path: campaign.Path + "/preview", serve: need(choosesDevices, h.preview), quotaFree: true,
-			summary: "Say how many devices fit a plan, and when it would end", body: campaignRequestSchema, example: campaignExample, answer: campaignPreviewSchema},
+			summary: "Say how many devices fit a plan, and when it would end", parameters: campaignPreviewParameters,
+			body: campaignRequestSchema, example: campaignExample, answer: campaignPreviewSchema},
 		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, h.get),
 			summary: "Show a campaign with its counts, causes and forecast", answer: campaignSchema},
 		{id: "updateCampaign", method: "PUT", path: one, serve: need(access.OperationCreate, h.update), freeMembers: "limits window stop end",
@@ -160,7 +161,13 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 	if err != nil {
 		return answer{}, err
 	}
-	preview, err := h.of(r).Preview(r.Context(), plan)
+	var draft int64
+	if text := r.URL.Query().Get("draft"); text != "" {
+		if draft, err = strconv.ParseInt(text, 10, 64); err != nil || draft < 1 {
+			return answer{}, backend.Refuse(backend.ErrUnprocessable, "draft: %.40q is not the ID of a campaign.", text)
+		}
+	}
+	preview, err := h.of(r).Preview(r.Context(), plan, draft)
 	return jsonAnswer("campaignpreview", preview, err)
 }
 

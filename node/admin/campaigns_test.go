@@ -64,7 +64,7 @@ func (s *campaignStub) note(id int64, call ...any) (campaign.Campaign, error) {
 	return s.Get(context.Background(), id)
 }
 
-func (s *campaignStub) Preview(_ context.Context, p campaign.Plan) (campaign.Preview, error) {
+func (s *campaignStub) Preview(_ context.Context, p campaign.Plan, _ int64) (campaign.Preview, error) {
 	return campaign.Preview{Plan: p, Unfit: []campaign.UnfitCount{}, Waves: []int64{}, Warnings: []string{}}, nil
 }
 

@@ -34,7 +34,7 @@ var (
 		"selecting":      "The devices are being looked up, so the counts may still grow.",
 		"forecast":       "Absent in lists.",
 	})).enum("state", strings.Join(campaignStateNames, " ")).enum("kind", "firmware command profile").
-		enum("progress.state", "CLOSED OPEN PASSED").enum("pause.kind", "person stopRule network unheard restore").
+		enum("progress.state", "CLOSED OPEN PASSED").enum("pause.kind", "person stopRule network unheard restore group").
 		enum("outcome", "completed stopped outOfTime failed").
 		member("counts", campaignCountsSchema).member("progress.counts", campaignCountsSchema).member("forecast", forecastSchema)
 	campaignCountsSchema = schemaOf[campaign.Counts]("CampaignCounts", notes{

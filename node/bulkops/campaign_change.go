@@ -6,9 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"maps"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -17,7 +15,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -48,6 +45,9 @@ type courseChange struct {
 	By     string `json:"by,omitempty"`
 	Text   string `json:"text,omitempty"` // the reason of a pause, or the filter to exclude
 	Wave   int    `json:"wave,omitempty"`
+
+	Pins      campaign.Pins `json:"pins,omitempty"`
+	GroupName string        `json:"groupName,omitempty"`
 
 	// A plan, or a prototype whose package is pinned, and the revision that they were made from.
 	Plan      *campaign.Plan  `json:"plan,omitempty"`
@@ -103,6 +103,10 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 	err = s.writeJobs(ctx, at, func(now time.Time) (_ []*job, err error) {
 		if j, err = s.Campaigns().read(s.env.State, a.Job); err == nil {
 			err = cmp.Or(s.followParents(j, a.Action), a.apply(now, j))
+		}
+		if err == nil {
+			j.Campaign.Pin(a.Pins)
+			j.Campaign.GroupName = cmp.Or(a.GroupName, j.Campaign.GroupName)
 		}
 		if err == nil && a.Action == setPlan {
 			s.rememberSecrets(j)
@@ -172,7 +176,8 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 		}
 	}
 	if err == nil {
-		err = cmp.Or(c.s.checkIDs(ctx, what.Devices), c.checkGroups(ctx, p, p.Targets.Filter))
+		_, err = c.pinGroups(ctx, nil, append(p.Filters(nil), p.Targets.Filter)...)
+		err = cmp.Or(c.s.checkIDs(ctx, what.Devices), err)
 	}
 	if err != nil {
 		return nil, err
@@ -190,16 +195,6 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 		err = nil
 	}
 	return nil, err
-}
-
-// checkGroups refuses an unknown group in the searches of a plan, or in one more filter. A mistyped
-// group would protect nobody.
-func (c Campaigns) checkGroups(ctx context.Context, p *campaign.Plan, filter string) error {
-	searches, err := p.Searches([]string{filter})
-	for _, search := range searches {
-		err = cmp.Or(err, c.s.campaignFleet().CheckGroups(ctx, search))
-	}
-	return err
 }
 
 // pin is checkOperation for the devices that meet the requirements.
@@ -296,8 +291,9 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 // Start implements campaign.Service. It pins a package that no device was there for at the creation.
 func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (campaign.Campaign, error) {
 	j, err := c.read(c.s.o.State, id)
+	a := courseChange{Action: startCampaign, By: by.Actor()}
 	if err == nil && j.Campaign.State == campaign.Draft {
-		err = c.checkGroups(ctx, &j.Campaign.Plan, j.Campaign.Plan.Targets.Filter)
+		a, err = c.withGroups(ctx, j.Campaign, a)
 	}
 	if err == nil && j.Campaign.State == campaign.Draft && j.Campaign.Plan.Profile == nil {
 		j.Prototype, err = c.pin(ctx, &j.Campaign.Plan, j.Prototype)
@@ -305,7 +301,8 @@ func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (c
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	return c.change(ctx, id, courseChange{Action: startCampaign, By: by.Actor(), Prototype: j.Prototype, Revision: j.Campaign.Revision})
+	a.Prototype, a.Revision = j.Prototype, j.Campaign.Revision
+	return c.change(ctx, id, a)
 }
 
 // Pause implements campaign.Service.
@@ -313,9 +310,17 @@ func (c Campaigns) Pause(ctx context.Context, by *access.Principal, id int64, re
 	return c.change(ctx, id, courseChange{Action: pauseCampaign, By: by.Actor(), Text: shorten(reason)})
 }
 
-// Resume implements campaign.Service.
+// Resume implements campaign.Service. The place of a group that is gone goes to one that has its name.
 func (c Campaigns) Resume(ctx context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
-	return c.change(ctx, id, courseChange{Action: resumeCampaign})
+	j, err := c.read(c.s.o.State, id)
+	a := courseChange{Action: resumeCampaign}
+	if err == nil && j.Campaign.State == campaign.Paused {
+		a, err = c.withGroups(ctx, j.Campaign, a)
+	}
+	if err != nil {
+		return campaign.Campaign{}, err
+	}
+	return c.change(ctx, id, a)
 }
 
 // Stop implements campaign.Service.
@@ -332,39 +337,4 @@ func (c Campaigns) Next(ctx context.Context, _ *access.Principal, id int64, wave
 func (c Campaigns) Remove(ctx context.Context, id int64) error {
 	_, err := c.change(ctx, id, courseChange{Action: removeCampaign})
 	return err
-}
-
-// Exclude implements campaign.Service.
-func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e campaign.Exclusion) (v campaign.Campaign, err error) {
-	if e.Filter != "" {
-		if err := c.checkGroups(ctx, &campaign.Plan{}, e.Filter); err != nil {
-			return v, err
-		}
-		return c.change(ctx, id, courseChange{Action: excludeFilter, Text: e.Filter})
-	}
-	j, err := c.read(c.s.o.State, id)
-	if err != nil {
-		return v, err
-	}
-	if !j.Campaign.Selected || j.Campaign.IsOver() {
-		return v, backend.Refuse(backend.ErrConflict, "Devices can be excluded by ID only between the lookup of the campaign's devices and its stop.")
-	}
-	devices := slices.Compact(slices.Sorted(slices.Values(e.Devices)))
-	byShard := c.s.devicesByShard(devices)
-	err = inParallel(devices, callsAtOnce, func(_ int, device ids.Object) error {
-		_, found, err := c.s.o.State.Get(c.s.env.Shards.OfObject(device), wire.ClassBulk, device.Append(wire.BulkKey(wire.BulkParticipant, c.s.tenant, id)), nil)
-		if err == nil && !found {
-			err = backend.Refuse(backend.ErrUnprocessable, "deviceIds: %s is no device of this campaign.", device)
-		}
-		return err
-	})
-	if err == nil {
-		err = inParallel(slices.Collect(maps.Keys(byShard)), callsAtOnce, func(_ int, shard ids.Shard) error {
-			return excludeParticipants.Do(ctx, c.s, addArgs{address{shard, id}, byShard[shard]})
-		})
-	}
-	if err != nil {
-		return v, err
-	}
-	return c.show(c.countedSince(ctx, j, 0)), nil
 }

@@ -1,6 +1,7 @@
 package bulkops
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -51,6 +52,9 @@ const sweepAgain = time.Minute
 // step is advance, and tells people why it fails where they can do something about that.
 func (w *chores) step(ctx context.Context, j *job) (rest time.Duration, err error) {
 	rest, err = w.advance(ctx, j)
+	if errors.Is(err, errGroupGone) {
+		rest, err = time.Hour, nil
+	}
 	var held string
 	if errors.Is(err, backend.ErrLimit) || errors.Is(err, backend.ErrFull) {
 		_, held = backend.Judge(err)
@@ -75,7 +79,7 @@ func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err e
 		return 0, w.lookUp(ctx, j)
 	case len(c.Sweeps) > 0:
 		if err := w.sweep(ctx, j, c.Sweeps[0]); err != nil {
-			return 0, err
+			return 0, w.blameGroups(ctx, j, err)
 		}
 		w.swept = time.Now()
 		return 0, w.commit(ctx, func(now *campaign.Course) { now.EndSweep(c.Sweeps[0]) })
@@ -90,6 +94,21 @@ func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err e
 	return time.Hour, nil
 }
 
+// errGroupGone makes the chores rest until the next count.
+var errGroupGone = errors.New("bulkops: a group of the campaign is gone")
+
+// blameGroups turns the refusal of a chore into a pause and errGroupGone, if a group is gone.
+func (w *chores) blameGroups(ctx context.Context, j *job, err error) error {
+	if _, refused := isRefusal(err); !refused {
+		return err
+	}
+	gone, failure := w.pauseForGroups(ctx, j)
+	if gone {
+		err = errGroupGone
+	}
+	return cmp.Or(failure, err)
+}
+
 // commit changes the course, and has the judge count.
 func (w *chores) commit(ctx context.Context, change func(*campaign.Course)) error {
 	defer signal(w.changed)
@@ -99,8 +118,11 @@ func (w *chores) commit(ctx context.Context, change func(*campaign.Course)) erro
 
 // lookUp selects devices. A refusal ends a campaign that has none yet, and leaves a dynamic one as it is.
 func (w *chores) lookUp(ctx context.Context, j *job) error {
+	err := w.blameGroups(ctx, j, w.selectDevices(ctx, j))
+	if errors.Is(err, errGroupGone) {
+		return err
+	}
 	defer signal(w.changed)
-	err := w.selectDevices(ctx, j)
 	switch sentence, refused := isRefusal(err); {
 	case errors.Is(err, errStopped):
 		return nil

@@ -42,6 +42,11 @@ func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err er
 		return 0, nil
 	}
 	began := time.Now()
+	if j.Campaign.State != campaign.Paused {
+		if gone, err := w.pauseForGroups(ctx, j); gone || err != nil {
+			return 0, err
+		}
+	}
 	w.mu.Lock()
 	grants := w.ledger.Grants()
 	w.mu.Unlock()

@@ -31,7 +31,7 @@ const (
 )
 
 // Preview implements campaign.Service.
-func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (v campaign.Preview, err error) {
+func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v campaign.Preview, err error) {
 	prototype, err := c.prepare(ctx, nil, &p)
 	if err != nil {
 		return v, err
@@ -44,12 +44,23 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan) (v campaign.Pre
 	if len(jobs) > 0 {
 		sample.Campaign = jobs[len(jobs)-1].ID + 1
 	}
+	var pins campaign.Pins
+	if draft != 0 {
+		j, err := c.read(c.s.o.State, draft)
+		if err == nil {
+			pins, err = c.pinGroups(ctx, j.Campaign.Pins, j.Campaign.Exclusions...)
+		}
+		if err != nil {
+			return v, err
+		}
+		sample.Campaign, sample.Exclusions = draft, j.Campaign.Exclusions
+	}
 	sample.Bytes = c.imageSize(ctx, sample.URL)
 	devices, total, err := c.sampleTargets(ctx, p.Selection())
 	if err != nil {
 		return v, err
 	}
-	if sample.Facts, err = c.examine(ctx, &p, devices); err != nil {
+	if sample.Facts, err = c.examine(ctx, &campaign.Course{Plan: p, Exclusions: sample.Exclusions, Pins: pins}, devices); err != nil {
 		return v, err
 	}
 	sample.Total = total - int64(len(devices)-len(sample.Facts)) // without those that are gone
@@ -102,7 +113,7 @@ func (c Campaigns) sampleTargets(ctx context.Context, what platform.BulkSelectio
 	case what.Group != 0:
 		all, err = c.linkedDevices(ctx, what.Group)
 	default:
-		all, err = c.lookUp(ctx, what, ctx.Err)
+		all, err = c.lookUp(ctx, what, nil, ctx.Err)
 	}
 	for i := range min(len(all), previewSample) {
 		sample = append(sample, all[i*max(len(all), previewSample)/previewSample])
@@ -156,27 +167,32 @@ type examineArgs struct {
 	Requires string            `json:"requires,omitempty"`
 	Waves    []campaign.Wave   `json:"waves,omitempty"`
 	Profile  *campaign.Profile `json:"profile,omitempty"`
+
+	Exclusions []string      `json:"exclusions,omitempty"`
+	Pins       campaign.Pins `json:"pins,omitempty"`
 }
 
 // examine has the leader of each shard answer the searches of a plan.
-func (c Campaigns) examine(ctx context.Context, p *campaign.Plan, devices []ids.Object) ([]campaign.Facts, error) {
-	byShard := c.s.devicesByShard(devices)
+func (c Campaigns) examine(ctx context.Context, course *campaign.Course, devices []ids.Object) ([]campaign.Facts, error) {
+	p, byShard := &course.Plan, c.s.devicesByShard(devices)
 	facts := make([][]campaign.Facts, len(byShard))
 	err := inParallel(slices.Sorted(maps.Keys(byShard)), callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		facts[i], err = examineDevices.Call(ctx, c.s, examineArgs{address{In: shard}, byShard[shard], p.Requires, p.Waves, p.Profile})
+		facts[i], err = examineDevices.Call(ctx, c.s, examineArgs{address{In: shard}, byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Pins})
 		return err
 	})
 	return slices.Concat(facts...), err
 }
 
 func (s *Service) examineDevices(ctx context.Context, at owner.Here, a *examineArgs) ([]campaign.Facts, error) {
-	return s.factsForPlan(ctx, at, &campaign.Plan{Requires: a.Requires, Waves: a.Waves, Profile: a.Profile}, nil, a.Devices)
+	p := campaign.Plan{Requires: a.Requires, Waves: a.Waves, Profile: a.Profile}
+	return s.factsForPlan(ctx, at, &campaign.Course{Plan: p, Exclusions: a.Exclusions, Pins: a.Pins}, a.Devices)
 }
 
 // factsForPlan answers the searches of a plan, and says which instance of its profile a device lacks.
 // A profile that is only reported suits every device: it writes nothing.
-func (s *Service) factsForPlan(ctx context.Context, at owner.Here, p *campaign.Plan, exclusions []string, devices []ids.Object) ([]campaign.Facts, error) {
-	searches, err := p.Searches(exclusions)
+func (s *Service) factsForPlan(ctx context.Context, at owner.Here, c *campaign.Course, devices []ids.Object) ([]campaign.Facts, error) {
+	p := &c.Plan
+	searches, err := c.Pins.Searches(p.Filters(c.Exclusions))
 	if err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ import (
 func (w *world) previewOf(targets, more string) (campaign.Preview, error) {
 	p, err := campaign.ParsePlan(fmt.Appendf(nil, `{%s,"targets":%s%s}`, read, targets, more))
 	w.ok(err)
-	return w.jobs.Campaigns().Preview(w.Context(), p)
+	return w.jobs.Campaigns().Preview(w.Context(), p, 0)
 }
 
 func TestPreviewExaminesEachKindOfTargets(t *testing.T) {
@@ -87,7 +87,7 @@ func TestPreviewWarnsOfAForeignURL(t *testing.T) {
 		w.meters("north", 1)
 		p, err := campaign.ParsePlan([]byte(`{"firmware":{"version":"2","url":"coap://images.example/2.bin"},"targets":{"filter":"*"}}`))
 		w.ok(err)
-		v, err := w.jobs.Campaigns().Preview(w.Context(), p)
+		v, err := w.jobs.Campaigns().Preview(w.Context(), p, 0)
 		if err != nil || !strings.Contains(strings.Join(v.Warnings, " "), "foreign URL") {
 			t.Errorf("%q, %v", v.Warnings, err)
 		}

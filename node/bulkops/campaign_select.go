@@ -25,10 +25,10 @@ var (
 )
 
 // lookUp returns the devices of a selection, in the order of their IDs. An error of wanted ends it.
-func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, wanted func() error) (all []ids.Object, err error) {
+func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, pins campaign.Pins, wanted func() error) (all []ids.Object, err error) {
 	s := selector{c.s, platform.MaxPageSize, collectInto(&all, wanted)}
 	if what.Filter != "" {
-		err = s.filterByShard(ctx, what.Filter)
+		err = s.filterByShard(ctx, what.Filter, pins[what.Filter])
 	} else {
 		err = s.run(ctx, &what)
 	}
@@ -45,8 +45,9 @@ func collectInto(all *[]ids.Object, wanted func() error) func([]ids.Object) erro
 
 // filterByShard is filter for a whole fleet. Each page of a search looks at all devices of its shards,
 // so it asks one shard at a time.
-func (s selector) filterByShard(ctx context.Context, text string) error {
+func (s selector) filterByShard(ctx context.Context, text string, pinned words.Groups) error {
 	search, err := searchByID(text)
+	search.Pinned = pinned
 	for shard := ids.Shard(0); err == nil && shard < ids.Shard(s.env.Shards); shard++ {
 		err = s.search(ctx, func(ctx context.Context, search words.Search, p backend.Page) (backend.Found, error) {
 			return s.campaignFleet().FindInShard(ctx, shard, search, p)
@@ -72,7 +73,7 @@ func (w *chores) selectDevices(ctx context.Context, j *job) error {
 		}
 		return err
 	}
-	devices, err := w.Campaigns().lookUp(ctx, j.Campaign.Plan.Selection(), wanted)
+	devices, err := w.Campaigns().lookUp(ctx, j.Campaign.Plan.Selection(), j.Campaign.Pins, wanted)
 	if err != nil {
 		return err
 	}
@@ -194,7 +195,7 @@ func (p part) compareSelection(a *selectArgs) (fresh, left []ids.Object, err err
 
 // factsOf answers the searches of a campaign. It has nothing for a device that is gone.
 func (p part) factsOf(ctx context.Context, c *campaign.Course, devices []ids.Object) (map[ids.Object]*campaign.Facts, error) {
-	list, err := p.factsForPlan(ctx, p.at, &c.Plan, c.Exclusions, devices)
+	list, err := p.factsForPlan(ctx, p.at, c, devices)
 	facts := make(map[ids.Object]*campaign.Facts, len(list))
 	for i := range list {
 		facts[list[i].ID] = &list[i]

@@ -100,7 +100,11 @@ func (p part) deleteBooks(ctx context.Context) error {
 }
 
 func (p part) excludeMatching(ctx context.Context, devices []ids.Object, filter string) error {
-	search, err := campaign.ParseFilter(filter)
+	j, err := p.readJob(p.o.State, p.job)
+	if err != nil {
+		return err
+	}
+	search, err := j.Campaign.Pins.Search(filter)
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ type SharedTrait struct {
 
 // A CampaignPause says by whom and why a campaign was paused.
 type CampaignPause struct {
-	Kind   string    `json:"kind"` // person, stopRule, network, unheard or restore
+	Kind   string    `json:"kind"` // person, stopRule, network, unheard, restore or group
 	By     string    `json:"by,omitempty"`
 	Time   time.Time `json:"time"`
 	Wave   int       `json:"wave"`

@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
-	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 	"dormouse/node/owner"
 	"dormouse/node/roster"
@@ -39,7 +38,7 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 	for _, s := range searches {
 		all.Words = append(all.Words, s.Words...)
 	}
-	groups, _, err := f.resolveGroups(ctx, &all, false)
+	groups, err := f.groupsOfEach(ctx, searches)
 	if err != nil {
 		return nil, err
 	}
@@ -58,17 +57,20 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 	return list, nil
 }
 
-// CheckGroups refuses a search that names a group which does not exist.
-func (f *Fleet) CheckGroups(ctx context.Context, s words.Search) error {
-	groups, _, err := f.resolveGroups(ctx, &s, false)
-	for _, w := range s.Words {
-		for _, v := range w.Values {
-			if err == nil && w.Key == words.Group && len(groups[v.Name()]) == 0 {
-				err = backend.Refuse(backend.ErrUnprocessable, "There is no group %.100q.", v.Text)
-			}
-		}
-	}
+// CheckGroups refuses searches of which a pinned group is gone.
+func (f *Fleet) CheckGroups(ctx context.Context, searches []words.Search) error {
+	_, err := f.groupsOfEach(ctx, searches)
 	return err
+}
+
+// groupsOfEach is resolveGroups for several searches. One name may be pinned to other groups in each.
+func (f *Fleet) groupsOfEach(ctx context.Context, searches []words.Search) ([]words.Groups, error) {
+	t, err := f.treeFor(ctx, searches...)
+	groups := make([]words.Groups, len(searches))
+	for i := 0; i < len(searches) && err == nil; i++ {
+		groups[i], err = t.resolve(&searches[i])
+	}
+	return groups, err
 }
 
 // factsReader is the state of one call of CampaignFacts.
@@ -76,7 +78,7 @@ type factsReader struct {
 	view
 	shard     ids.Shard
 	searches  []words.Search
-	groups    words.Groups
+	groups    []words.Groups // of each search
 	now       time.Time
 	describer *roster.Reader
 	device    words.Device
@@ -115,7 +117,7 @@ func (r *factsReader) read(id ids.Object) (facts campaign.Facts, found bool, err
 	facts.Unread = d.Hardware == "" && (records.contact.Unread || records.contact.LastContact.IsZero())
 	d.Heard = records.contact.LastContact // a table has whole seconds
 	for i := range r.searches {
-		facts.Misses[i] = r.searches[i].FirstMiss(d, r.groups, r.now)
+		facts.Misses[i] = r.searches[i].FirstMiss(d, r.groups[i], r.now)
 	}
 	r.addCheckIns(&facts, &records)
 	if records.contact.Values > 0 {

@@ -26,6 +26,15 @@ type groupNode struct {
 	Parents []ids.Object `json:"parents,omitempty"`
 }
 
+func (g groupNode) isCalled(v *words.Value) bool {
+	return slices.ContainsFunc(provision.GroupSpellings(g.Name), v.Like)
+}
+
+func (t groupTree) lacks(id ids.Object) bool {
+	_, known := t[id]
+	return !known
+}
+
 // namesWithAncestors returns the names of the groups and of all their ancestors, sorted and
 // without duplicates.
 func (t groupTree) namesWithAncestors(groups []ids.Object) (names []string) {
@@ -53,9 +62,13 @@ func (t groupTree) ancestorNames(group ids.Object) (names []string) {
 }
 
 // matchGroups returns the sorted IDs of the groups whose name matches v, and of all their
-// subgroups.
-func (t groupTree) matchGroups(v *words.Value) []ids.Object {
+// subgroups. Pinned groups take the place of the name, but a pattern still finds further ones.
+func (t groupTree) matchGroups(v *words.Value, pinned []ids.Object) []ids.Object {
 	matched := map[ids.Object]bool{}
+	for _, id := range pinned {
+		matched[id] = true
+	}
+	byName := len(pinned) == 0 || v.Open
 	isMatched := func(id ids.Object) bool { return matched[id] }
 	for grown := true; grown; { // each pass reaches at least one more level of subgroups
 		grown = false
@@ -63,7 +76,7 @@ func (t groupTree) matchGroups(v *words.Value) []ids.Object {
 			if matched[id] {
 				continue
 			}
-			if slices.ContainsFunc(provision.GroupSpellings(group.Name), v.Like) || slices.ContainsFunc(group.Parents, isMatched) {
+			if byName && group.isCalled(v) || slices.ContainsFunc(group.Parents, isMatched) {
 				matched[id], grown = true, true
 			}
 		}
@@ -82,19 +95,68 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree boo
 	if err != nil || !named {
 		return nil, t, err
 	}
-	groups := words.Groups{}
-	for i := range s.Words {
-		if s.Words[i].Key != words.Group {
-			continue
-		}
-		for _, v := range s.Words[i].Values {
-			groups[v.Name()] = t.matchGroups(&v)
-		}
-	}
+	groups, err := t.resolve(s)
 	if !withTree {
 		t = nil
 	}
-	return groups, t, nil
+	return groups, t, err
+}
+
+// resolve returns the group IDs for each group that a search names.
+func (t groupTree) resolve(s *words.Search) (words.Groups, error) {
+	groups := words.Groups{}
+	for _, v := range groupValues(s) {
+		pinned := s.Pinned[v.Name()]
+		if slices.ContainsFunc(pinned, t.lacks) {
+			return nil, backend.Refuse(backend.ErrUnprocessable, "The group %.100q is gone.", v.Text)
+		}
+		groups[v.Name()] = t.matchGroups(&v, pinned)
+	}
+	return groups, nil
+}
+
+func groupValues(s *words.Search) (values []words.Value) {
+	for _, w := range s.Words {
+		if w.Key == words.Group {
+			values = append(values, w.Values...)
+		}
+	}
+	return values
+}
+
+// treeFor returns nil unless a search names a group.
+func (f *Fleet) treeFor(ctx context.Context, searches ...words.Search) (groupTree, error) {
+	if !slices.ContainsFunc(searches, func(s words.Search) bool { return s.Needs().Has(words.Group) }) {
+		return nil, nil
+	}
+	return f.loadGroupTree(ctx)
+}
+
+// PinGroups returns the value for s.Pinned. A name keeps the groups that it has there, and is looked up
+// if it has none or one is gone. It refuses a name that stands for no group.
+func (f *Fleet) PinGroups(ctx context.Context, s words.Search) (words.Groups, error) {
+	t, err := f.treeFor(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	groups := words.Groups{}
+	for _, v := range groupValues(&s) {
+		pinned := slices.Clone(s.Pinned[v.Name()])
+		if len(pinned) == 0 || slices.ContainsFunc(pinned, t.lacks) {
+			pinned = slices.DeleteFunc(pinned, t.lacks)
+			for id, group := range t {
+				if group.isCalled(&v) {
+					pinned = append(pinned, id)
+				}
+			}
+		}
+		if len(pinned) == 0 {
+			return nil, backend.Refuse(backend.ErrUnprocessable, "There is no group %.100q.", v.Text)
+		}
+		slices.Sort(pinned)
+		groups[v.Name()] = slices.Compact(pinned)
+	}
+	return groups, nil
 }
 
 // loadGroupTree reads all groups of the tenant, page by page. It refuses more than maxGroups.

@@ -35,6 +35,7 @@ func TestCampaignHeadlineAndButtons(t *testing.T) {
 		{c{State: campaign.Running, NextWave: 1, Counts: campaign.Counts{Total: 5, Succeeded: 1, Silent: 1, Planned: 3}}, "M is running: 1 of 5 devices updated, 1 silent", stop + "Open wave 1 now…; Pause"},
 		{c{State: campaign.Running, NextWave: 1, WaitsForPerson: true}, "M waits for you to open wave 1", stop + "Pause; Open wave 1*"},
 		{paused(campaign.ByPerson, nil, hardwareC), "M was paused by ann", stop + "Go on*"},
+		{paused(campaign.ByGroup, nil), "M paused itself: one of its groups is gone", stop + "Go on*"},
 		{paused(campaign.ByRestore, nil), "M is paused, because a backup was restored", stop + "Go on*"},
 		{paused(campaign.ByStopRule, nil, hardwareC), "M paused itself: wave 2 fails on hardware C", stop + "Go on with all; Go on without hardware C*"},
 		{paused(campaign.ByStopRule, []string{"hw:C"}, hardwareC), "M paused itself: too many devices fail in wave 2", stop + "Go on anyway"},

@@ -58,7 +58,7 @@ func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignBut
 		link("Stop for good…", "danger", "/stop")
 		seen := hiddenInput("pause", pauseStamp(c))
 		switch cause := suspectCause(c); {
-		case c.Pause == nil || c.Pause.Kind == campaign.ByPerson || c.Pause.Kind == campaign.ByRestore:
+		case c.Pause == nil || c.Pause.Kind == campaign.ByPerson || c.Pause.Kind == campaign.ByRestore || c.Pause.Kind == campaign.ByGroup:
 			post("Go on", "main", "resume", seen)
 		case cause == nil: // nothing speaks for going on, so it is no main button
 			post("Go on anyway", "", "resume", seen)
@@ -216,7 +216,7 @@ func confirmCampaignStart(v *visit) (view, error) {
 	}
 	var preview campaign.Preview
 	if streamOf(v.Request) == nil {
-		if err := v.do(http.MethodPost, campaign.Path+"/preview", planToPreview(c), &preview); err != nil {
+		if err := v.do(http.MethodPost, campaign.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c), &preview); err != nil {
 			return view{}, err
 		}
 	}
@@ -279,7 +279,9 @@ func checkStart(v *visit, p *campaign.Plan) error {
 }
 
 // digestOfDraft identifies the plan of a stored campaign.
-func digestOfDraft(c *campaign.Campaign) string { return digestOf(map[string]any{"plan": c.Plan}) }
+func digestOfDraft(c *campaign.Campaign) string {
+	return digestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
+}
 
 var startDraft = changeAction(func(v *visit) (apiChange, error) {
 	c, err := v.campaign()

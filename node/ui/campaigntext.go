@@ -80,6 +80,8 @@ func pauseHeadline(c *campaign.Campaign, person string) string {
 		return c.Name + " is paused, because a backup was restored"
 	case campaign.ByNetwork:
 		return itself + "downloads break off in " + waveName(c.Pause.Wave)
+	case campaign.ByGroup:
+		return itself + "one of its groups is gone"
 	case campaign.ByUnheard:
 		return itself + "too many devices have not come back"
 	}

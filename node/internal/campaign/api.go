@@ -133,6 +133,7 @@ const (
 	ByNetwork  PauseKind = "network"
 	ByUnheard  PauseKind = "unheard" // bad devices hold all places
 	ByRestore  PauseKind = "restore"
+	ByGroup    PauseKind = "group" // a group that decides about devices is gone
 )
 
 // Pause says by whom and why a campaign was paused.

@@ -29,6 +29,8 @@ type Course struct {
 	Removed  bool        `json:"removed,omitempty"`
 
 	Exclusions []string `json:"exclusions,omitempty"`
+	Pins       Pins     `json:"pins,omitempty"`
+	GroupName  string   `json:"groupName,omitempty"` // of targets.groupId, at the start
 	// Sweeps are still to be made, in this order. Meanwhile nothing is judged or permitted.
 	Sweeps []Sweep `json:"sweeps,omitempty"`
 
@@ -131,6 +133,7 @@ func (c *Course) Stop(why Outcome) error {
 	}
 	if !c.IsOver() {
 		c.State, c.Outcome, c.Pause = Stopping, why, nil
+		c.Pin(nil) // a group that is gone must not hold up the sweeps
 		c.addSweep(Sweep{Kind: SweepStop})
 	}
 	return nil
@@ -206,6 +209,7 @@ func (c *Course) EndSweep(s Sweep) {
 // EndSelection notes that no more targets will come of the first lookup.
 func (c *Course) EndSelection() {
 	c.Selected, c.Plan.Targets.Devices = true, nil
+	c.Pin(nil)
 	c.Revision++
 }
 

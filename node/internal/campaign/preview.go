@@ -19,6 +19,8 @@ type Sample struct {
 	Total    int64   // all targets
 	Facts    []Facts // of all targets or of a fair part, for the searches of the plan
 
+	Exclusions []string // of a draft
+
 	Bytes int64  // of the image; 0: not known
 	URL   string // of the image, with its pin; "": not known
 }
@@ -38,7 +40,7 @@ type examined struct {
 func (p *Plan) Preview(s *Sample) Preview {
 	e := examined{Sample: s, plan: p, unfit: map[string]int{}}
 	for _, f := range s.Facts {
-		if d := p.Dismissal(&f, nil); d != nil {
+		if d := p.Dismissal(&f, s.Exclusions); d != nil {
 			e.unfit[d.Reason]++
 		} else if !f.TakesImage(s.URL) {
 			e.unfit["The package is for another type of device."]++

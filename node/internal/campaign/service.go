@@ -11,7 +11,8 @@ import (
 // Refusals wrap the errors of node/backend. An action that does not suit the state is a conflict.
 // Start, Pause, Resume and Stop may be repeated.
 type Service interface {
-	Preview(ctx context.Context, p Plan) (Preview, error)
+	// Preview takes the exclusions of a draft into account, or of none for 0.
+	Preview(ctx context.Context, p Plan, draft int64) (Preview, error)
 	// Create makes a draft.
 	Create(ctx context.Context, by *access.Principal, p Plan, once backend.IdempotencyKey) (Campaign, error)
 	Get(ctx context.Context, id int64) (Campaign, error)

@@ -7,29 +7,17 @@ import (
 	"slices"
 
 	"dormouse/codec/platform"
-	"dormouse/codec/words"
 	"dormouse/internal/participant"
 )
 
-// Searches returns what Facts.Misses must answer for Dismissal and WaveOf: the requirements, then
-// the filter of each wave, then the exclusions. Where there is no filter, the search is empty.
-func (p *Plan) Searches(exclusions []string) ([]words.Search, error) {
+// Filters returns what Facts.Misses must answer for Dismissal and WaveOf: the requirements, then
+// the filter of each wave, then the exclusions. Some may be empty.
+func (p *Plan) Filters(exclusions []string) []string {
 	filters := []string{p.Requires}
 	for _, w := range p.Waves {
 		filters = append(filters, w.Filter)
 	}
-	filters = append(filters, exclusions...)
-	searches := make([]words.Search, len(filters))
-	for i, text := range filters {
-		if text == "" {
-			continue
-		}
-		var err error
-		if searches[i], err = ParseFilter(text); err != nil {
-			return nil, err
-		}
-	}
-	return searches, nil
+	return append(filters, exclusions...)
 }
 
 // miss returns the word of a search that the device does not meet. asked is false if the facts

@@ -16,7 +16,7 @@ import (
 // withMisses answers the plan's searches by a device's traits.
 func withMisses(t *testing.T, p *Plan, exclusions []string, f Facts) *Facts {
 	t.Helper()
-	searches, err := p.Searches(exclusions)
+	searches, err := Pins{}.Searches(p.Filters(exclusions))
 	if err != nil {
 		t.Fatal(err)
 	}
