@@ -191,6 +191,25 @@ func TestFind(t *testing.T) {
 	})
 }
 
+// States may be a while old. Groups may not, because a filter spares devices by them.
+func TestSearchFollowsGroupsAtOnce(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		n.useTables()
+		all, ctx := n.addVariedDevices(), context.Background()
+		ward, err := n.EnsureGroup(ctx, "Ward")
+		for members := 0; members < 3 && err == nil; members++ {
+			found, failed := n.Find(ctx, mustParseSearch(t, "-group:Ward"), backend.Page{Size: 1})
+			if failed != nil || found.Count.Total != int64(50-members) {
+				t.Errorf("with %d members: %+v, %v", members, found.Count, failed)
+			}
+			err = n.AddChild(ctx, ward, platform.ChildAssets, all[members].Object())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
 // Census counts devices by each word and by group, and a search by group finds them.
 func TestCensus(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {

@@ -8,6 +8,6 @@
 //	no question for some minutes ──▶ the table lies in a file, and the next question loads it
 //
 // It promises that a table shows at least what was committed before the call, names that
-// changed a moment ago too; that states are no older than AsOf says; and that an Update of a
+// changed a moment ago and groups too; that states are no older than AsOf says; and that an Update of a
 // device writes and reads nothing for it. It knows no query, no node and no HTTP.
 package roster

@@ -30,6 +30,15 @@ func linksBetween(s State, shard ids.Shard, from, to []byte) (list []link, err e
 	return list, err
 }
 
+// relinked is the table with the links as they are now. Unlike a status they must never be old: a filter
+// that spares a group decides who gets an operation.
+func (t *Table) relinked(s State, shard ids.Shard, writes int64) (_ *Table, err error) {
+	next := *t
+	next.linkWrites = writes
+	next.links, err = linksBetween(s, shard, nil, nil)
+	return &next, err
+}
+
 // groups are those in which an object is.
 func (t *Table) groups(o ids.Object, dst []ids.Object) []ids.Object {
 	at, _ := slices.BinarySearchFunc(t.links, link{object: o}, compareLinks)

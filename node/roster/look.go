@@ -124,6 +124,6 @@ func (r *Roster) lookAt(s *slot, shard ids.Shard, columns Columns) error {
 }
 
 func (r *Roster) account(shard ids.Shard, columns Columns) *account {
-	now := time.Now()
-	return &account{state: r.State, shard: shard, pace: r.Pace, columns: columns, now: now, refused: r.slots[shard].refusals(now)}
+	now, s := time.Now(), &r.slots[shard]
+	return &account{state: r.State, shard: shard, pace: r.Pace, columns: columns, now: now, linkWrites: s.linkWrites.Load(), refused: s.refusals(now)}
 }

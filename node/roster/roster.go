@@ -62,7 +62,8 @@ type slot struct {
 	timer *time.Timer   // of rest
 	asked atomic.Int64  // when, Unix ms
 
-	values valueColumns
+	values     valueColumns
+	linkWrites atomic.Int64 // since the start
 
 	loaded   atomic.Bool // the table is in memory, or on its way there
 	counted  atomic.Bool // the table has statuses
@@ -97,6 +98,9 @@ func (r *Roster) Wrote(batches []wire.ShardBatch) {
 
 func (s *slot) note(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // it was written, so it is whole
+		if w.Class == wire.ClassRelation {
+			s.linkWrites.Add(1)
+		}
 		if w.Class != wire.ClassRegistration {
 			return nil
 		}
@@ -190,6 +194,9 @@ func (r *Roster) current(s *slot, shard ids.Shard) (t *Table, err error) {
 		t, err = r.rebuilt(shard, t)
 	case len(changed) > 0:
 		t, err = t.renewed(r.account(shard, t.columns), changed)
+	}
+	if writes := s.linkWrites.Load(); err == nil && t.columns&Groups != 0 && t.linkWrites != writes {
+		t, err = t.relinked(r.State, shard, writes)
 	}
 	if err != nil { // what was noted is gone
 		r.forget(s)

@@ -47,14 +47,15 @@ type Pace func(id ids.Endpoint, c *endpoint.Contact, tenant string, interval int
 
 // account is the status of a device of one shard.
 type account struct {
-	state   State
-	shard   ids.Shard
-	pace    Pace
-	columns Columns
-	now     time.Time
-	refused map[ids.Endpoint]Refusal
-	tenants map[string]*history.Place // nil: it has no data
-	contact endpoint.Contact          // of the device at hand
+	state      State
+	shard      ids.Shard
+	pace       Pace
+	columns    Columns
+	now        time.Time
+	linkWrites int64 // of the slot, before anything was read
+	refused    map[ids.Endpoint]Refusal
+	tenants    map[string]*history.Place // nil: it has no data
+	contact    endpoint.Contact          // of the device at hand
 }
 
 // statusOf reads what belongs to a row.
@@ -162,7 +163,7 @@ func (t *Table) seen(a *account) (*Table, error) {
 		err = failed
 	}
 	if err == nil && a.columns&Groups != 0 {
-		next.links, err = linksBetween(a.state, a.shard, nil, nil)
+		return next.relinked(a.state, a.shard, a.linkWrites)
 	}
 	return &next, err
 }
@@ -170,7 +171,7 @@ func (t *Table) seen(a *account) (*Table, error) {
 // adopt takes the statuses of another table over, and reads those of devices that are not in
 // it. Of too many it knows nothing then, until they are read together.
 func (t *Table) adopt(other *Table, a *account) error {
-	t.AsOf, t.columns, t.links = other.AsOf, other.columns, other.links
+	t.AsOf, t.columns, t.links, t.linkWrites = other.AsOf, other.columns, other.links, other.linkWrites
 	var strange []ids.Endpoint
 	at := 0
 	for i := range t.rows {

@@ -22,9 +22,10 @@ type Table struct {
 	waste int    // bytes of cards that belong to no row any more
 
 	// AsOf is when the contact records were read, zero where none were.
-	AsOf    time.Time
-	columns Columns // that were read then
-	links   []link  // of Groups
+	AsOf       time.Time
+	columns    Columns // that were read then
+	links      []link  // of Groups
+	linkWrites int64   // slot.linkWrites before they were read
 }
 
 // row is one device.
