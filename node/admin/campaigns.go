@@ -164,7 +164,7 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 	var draft int64
 	if text := r.URL.Query().Get("draft"); text != "" {
 		if draft, err = strconv.ParseInt(text, 10, 64); err != nil || draft < 1 {
-			return answer{}, backend.Refuse(backend.ErrUnprocessable, "draft: %.40q is not the ID of a campaign.", text)
+			return answer{}, backend.Refuse(backend.ErrBadRequest, "draft: %.40q is not the ID of a campaign.", text)
 		}
 	}
 	preview, err := h.of(r).Preview(r.Context(), plan, draft)

@@ -52,6 +52,8 @@ func TestOneLineAMinute(t *testing.T) {
 			if got := strings.TrimSpace(log.String()); got != strings.Join(want, "\n") {
 				t.Errorf("the log has\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 			}
+			b.mu.Lock() // a timer writes the next line
+			defer b.mu.Unlock()
 			log.Reset()
 		}
 		b.Note(UnknownEndpoint, from("192.0.2.1:1", "a"))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,16 +34,16 @@ func (o owners) Source(tenant string, id ids.Object) (name string, device, found
 // countingDisk is records in memory that count how many of them are read.
 type countingDisk struct {
 	storetest.Store
-	read int
+	read atomic.Int64
 }
 
 func (d *countingDisk) Get(s ids.Shard, c wire.Class, key, dst []byte) ([]byte, bool, error) {
-	d.read++
+	d.read.Add(1)
 	return d.Store.Get(s, c, key, dst)
 }
 
 func (d *countingDisk) Scan(s ids.Shard, c wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	return d.Store.Scan(s, c, from, to, reverse, func(key, value []byte) bool { d.read++; return f(key, value) })
+	return d.Store.Scan(s, c, from, to, reverse, func(key, value []byte) bool { d.read.Add(1); return f(key, value) })
 }
 
 func (d *countingDisk) Commit(batches []wire.ShardBatch, _ bool) error {
@@ -280,10 +281,10 @@ func TestNewestPageReadsLittle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newListModel(t, 1, 400)
 		expect := func(when string) {
-			m.disk.read = 0
+			m.disk.read.Store(0)
 			got, err := listed(m.node.Measurements(t.Context(), backend.MeasurementFilter{Revert: true}, backend.Page{Size: 20}))
-			if when != "" && (err != nil || got != 20 || m.disk.read > 5*20) {
-				t.Errorf("%s: %d measurements, %v, from %d records", when, got, err, m.disk.read)
+			if when != "" && (err != nil || got != 20 || m.disk.read.Load() > 5*20) {
+				t.Errorf("%s: %d measurements, %v, from %d records", when, got, err, m.disk.read.Load())
 			}
 		}
 		expect("")
