@@ -41,14 +41,15 @@ func (n *node) releaseFleet(t *testing.T, good, bad int) (packagePage string) {
 			}
 		})
 	}
+	// The canary mixes the models that are known. "requires" would also pass a device that is not read yet.
 	if err := apptest.Eventually(func() error {
 		var preview campaign.Preview
-		a, err := n.Expect(http.StatusOK, http.MethodPost, campaign.Path+"/preview", `{"operationPrototype":{"c8y_Command":{"text":"read /3"}},"targets":{"filter":"flow"},"requires":"hw:A,C"}`)
+		a, err := n.Expect(http.StatusOK, http.MethodPost, campaign.Path+"/preview", `{"operationPrototype":{"c8y_Command":{"text":"read /3"}},"targets":{"filter":"flow hw:A,C"}}`)
 		if err == nil {
 			err = json.Unmarshal(a.Body, &preview)
 		}
 		if err == nil && preview.Fit < int64(good+bad) {
-			err = fmt.Errorf("%d devices have registered, and the hardware of %d is known", preview.Total, preview.Fit)
+			err = fmt.Errorf("the hardware of %d devices is known", preview.Fit)
 		}
 		return err
 	}); err != nil {
