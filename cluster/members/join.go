@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -140,6 +141,9 @@ func (j *joiner) try(ctx context.Context, host string) (answered bool, err error
 	return answered, errors.Join(errs...)
 }
 
+// hangUps are what a closed connection gives. It is reset if the peer has left a part of the request unread.
+var hangUps = []string{"EOF", "connection reset", "broken pipe"}
+
 // explain makes memberlist's list of errors one line, and says what a peer may
 // have had in mind that hung up: it answers a foreign label with silence.
 func explain(err error) error {
@@ -147,7 +151,7 @@ func explain(err error) error {
 		return nil
 	}
 	text := strings.TrimPrefix(strings.Join(strings.Fields(err.Error()), " "), "1 error occurred: * ")
-	if strings.Contains(text, "EOF") {
+	if slices.ContainsFunc(hangUps, func(s string) bool { return strings.Contains(text, s) }) {
 		text += " (it hung up: perhaps it belongs to a cluster of another name)"
 	}
 	return errors.New(text)
