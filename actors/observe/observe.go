@@ -56,8 +56,8 @@ func (s Set) ByPaths(paths []lwm2m.Path, composite bool) int {
 }
 
 func sameSet(a, b []lwm2m.Path) bool {
-	if len(a) != len(b) {
-		return false
+	if len(a) != len(b) || len(a) == 1 {
+		return slices.Equal(a, b)
 	}
 	a, b = slices.Clone(a), slices.Clone(b)
 	slices.SortFunc(a, lwm2m.Path.Compare)
