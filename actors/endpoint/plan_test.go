@@ -279,7 +279,11 @@ func TestPlanAtTheSecondLevel(t *testing.T) {
 // Whatever the device's bounds are and whatever happens, each marked resource is observed or named
 // in an alarm, the status is true, and the server stops asking.
 func TestPlanWithRandomDevices(t *testing.T) {
-	for seed := range uint64(150) {
+	seeds := uint64(150)
+	if testing.Short() {
+		seeds = 40
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { playRandomDevice(t, seed) })
 	}
 }

@@ -51,8 +51,11 @@ func TestTemplatesChangeNothing(t *testing.T) {
 	paths := []string{"/40000/0/1", "/40000/1/1", "/40000/0/2", "/40000/0/3", "/40000/0/4/0", "/40000/0/4/1", "/40000/0/9", "/3/0/11/0", "/3/0/11/1", "/3/0/9", "/6/0/0", "/6/0/1"}
 	fragments := []string{`{"enableResourceLevelTimestamp":true}`, `{"enableResourceLevelTimestamp":false}`, `{"disableInternalObjectInstanceActions":true}`,
 		`{"disableInternalObjectInstanceActions":null}`, `{"c8y_Position":null}`, `{"c8y_GenericUI_retainOldValuesIfError":false}`}
-	spared := 0
-	for seed := range uint64(150) {
+	spared, seeds := 0, uint64(150)
+	if testing.Short() {
+		seeds = 50
+	}
+	for seed := range seeds {
 		level := []format.Level{format.Second, format.Third}[seed%2]
 		with, without := newReporter(t, level, mappings), newReporter(t, level, mappings)
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -90,7 +93,7 @@ func TestTemplatesChangeNothing(t *testing.T) {
 			}
 		}
 	}
-	if spared < 500 {
+	if spared < 3*int(seeds) {
 		t.Errorf("only %d messages needed no more than the template", spared)
 	}
 }

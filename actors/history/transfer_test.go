@@ -176,7 +176,11 @@ func (s *tenants) transfer(t Transfer, sieve Sieve) (steps int) {
 // A transfer brings all data with its IDs, and leaves the devices beside it alone. Where the new
 // tenant has data of the same times, both stay.
 func TestTransfer(t *testing.T) {
-	for seed := range uint64(6) {
+	seeds := uint64(6)
+	if testing.Short() {
+		seeds = 4 // the others need several steps, and seconds
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s, rng, clashes := newTenants(t), rand.New(rand.NewPCG(seed, 0)), seed%2 == 1
 			for _, device := range []ids.Object{6, 8} {

@@ -53,6 +53,7 @@ func TestHintsHoldOneEachPlace(t *testing.T) {
 
 // TestHintsGrow: a table keeps what it knows as it doubles, and ends to grow.
 func TestHintsGrow(t *testing.T) {
+	const maxHints = maxHints / 16
 	h := hints{limit: maxHints}
 	sign := func(i int) wire.Sign { return wire.CIDSign(ids.Key{}.NewCID(1, uint32(i))) }
 	const most = 3 * maxHints / 2

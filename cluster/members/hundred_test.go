@@ -151,6 +151,9 @@ func informed(all []*memberlist.Memberlist) (n int) {
 // seconds, and the rest later; for half a minute nobody is taken for dead though one datagram in a
 // hundred is lost; one that dies is noticed by all others in time, and nobody else.
 func TestAHundredNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it is long: make test SHORT= runs it")
+	}
 	const (
 		nodes = 100
 		calm  = 30 * time.Second

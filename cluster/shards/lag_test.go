@@ -65,6 +65,9 @@ func TestAMemberThatLagsFetchesWhatDiffers(t *testing.T) {
 		{"to a node of the first release", 1, false, true, 1.5},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if testing.Short() && c.level == 1 {
+				t.Skip("it is long: make test SHORT= runs it")
+			}
 			in(t, 1, func(w *net) {
 				var travelled atomic.Int64
 				options := func(old bool) func(*shards.Options) {

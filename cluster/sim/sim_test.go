@@ -85,7 +85,7 @@ func TestLongSimulation(t *testing.T) {
 
 // TestASeedIsARun: chance comes from nowhere else.
 func TestASeedIsARun(t *testing.T) {
-	for seed := uint64(1); seed <= 5; seed++ {
+	for seed := uint64(1); seed <= 5 && (seed == 1 || !testing.Short()); seed++ {
 		a, b := simulate(seed, none, false), simulate(seed, none, false)
 		a.stats.unjudged, b.stats.unjudged = 0, 0 // by the time that it takes
 		if a.trace != b.trace || a.stats != b.stats {
@@ -100,7 +100,7 @@ func TestASeedIsARun(t *testing.T) {
 // TestMutationsAreFound: what the simulation checks, it would see.
 func TestMutationsAreFound(t *testing.T) {
 	// The search begins at seeds that find the mutation soon.
-	first := map[mutation]uint64{forgetfulDisk: 2, earlyEffects: 1, localReads: 14, earlyNumbers: 7, hopefulAnswers: 9}
+	first := map[mutation]uint64{forgetfulDisk: 3, earlyEffects: 1, localReads: 58, earlyNumbers: 7, hopefulAnswers: 18}
 	for m := none + 1; m <= hopefulAnswers; m++ {
 		t.Run(m.String(), func(t *testing.T) {
 			const most = 200

@@ -21,7 +21,7 @@ import (
 )
 
 // openAccess joins logins, and what tenants define, to the system group.
-func (a *App) openAccess(Options) error {
+func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = lastbackup.New(group)
 	a.preferences = preferences.New(group, a.formats.Level)
@@ -29,7 +29,7 @@ func (a *App) openAccess(Options) error {
 	if err := a.newDecoders(group); err != nil {
 		return err
 	}
-	o := access.Options{Group: group, Log: a.logger, Level: a.formats.Level, ClearTenantName: a.clearTenantName}
+	o := access.Options{Group: group, Log: a.logger, Level: a.formats.Level, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
 	if err := a.config.SingleSignOn.Check(a.config.OIDCIssuer); err != nil {
 		return fmt.Errorf("app: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	actors "dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/actors/shell"
@@ -74,6 +75,9 @@ type Options struct {
 
 	// Store, where set, may change what the store is opened with.
 	Store func(*store.Options)
+
+	// PasswordCost is that of the hash of a new password, for tests; zero is the default.
+	PasswordCost actors.Cost
 
 	// Announce shows somebody the random password of the first administrator, this once;
 	// nil: nobody, and the settings must have one. It may be called from any goroutine.

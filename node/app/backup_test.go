@@ -21,6 +21,7 @@ import (
 // TestBackupDrill: three nodes are backed up under load, live on, and are lost. The backup
 // becomes a cluster of two, and when that is lost too, a single node.
 func TestBackupDrill(t *testing.T) {
+	long(t)
 	t.Parallel()
 	key, backups := keyFile(t, 7), t.TempDir()
 	member := func(name string) *mate { return newMate(t, name, "--seal-key-file", key) }

@@ -14,6 +14,7 @@ import (
 // Each of three nodes is killed in turn while a bulk operation creates its operations.
 // In the end each device has exactly one.
 func TestBulkOperationSurvivesKills(t *testing.T) {
+	long(t)
 	t.Parallel()
 	const devices = 120
 	all := []*mate{newMate(t, "one"), newMate(t, "two"), newMate(t, "three")}

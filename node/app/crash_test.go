@@ -72,7 +72,7 @@ func (a *acknowledged) snapshot() *acknowledged {
 func TestCrash(t *testing.T) {
 	t.Parallel()
 	crashes := 3
-	if raced {
+	if testing.Short() || raced {
 		crashes = 1
 	}
 	for range crashes {

@@ -63,13 +63,20 @@ type node struct {
 	api *apptest.API
 }
 
+// long leaves a test out of a short run, unless the race detector watches.
+func long(t *testing.T) {
+	if testing.Short() && !raced {
+		t.Skip("it is long: make test SHORT= runs it")
+	}
+}
+
 // start runs a node until the end of the test, which it must reach in peace.
 func start(t *testing.T, c config.Config, o app.Options) node {
 	t.Helper()
 	if o.Store == nil {
 		o.Store = small
 	}
-	o.Audit, o.Sending = allNodes.Seal, allNodes.Leave
+	o.Audit, o.Sending, o.PasswordCost = allNodes.Seal, allNodes.Leave, apptest.PasswordCost
 	a, err := app.New(c, o)
 	if err != nil {
 		t.Fatal(err)
@@ -185,7 +192,7 @@ func child(data string, addresses []string) int {
 		c.CoAP, c.HTTP, c.CoAPS = addresses[:1], addresses[1], addresses[2:3]
 		c.BootstrapCoAP, c.BootstrapCoAPS = addresses[3:4], addresses[4:]
 	}
-	o := app.Options{Store: small}
+	o := app.Options{Store: small, PasswordCost: apptest.PasswordCost}
 	if name := os.Getenv(auditVariable); name != "" {
 		file, err := os.OpenFile(name, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		if err != nil {

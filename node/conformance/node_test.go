@@ -70,7 +70,7 @@ func begin(data string, change func(*config.Config)) (*node, error) {
 	}
 	small := func(o *store.Options) { o.MemTableBytes, o.BallastBytes = 4<<20, -1 }
 	audit := apptest.NewAudit(nil)
-	a, err := app.New(c, app.Options{Store: small, Audit: audit.Seal, Sending: audit.Leave})
+	a, err := app.New(c, app.Options{Store: small, Audit: audit.Seal, Sending: audit.Leave, PasswordCost: apptest.PasswordCost})
 	if err != nil {
 		return nil, err
 	}

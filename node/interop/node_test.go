@@ -78,7 +78,7 @@ func start(t *testing.T) node {
 		}
 	})
 	a, err := app.New(c, app.Options{
-		Audit: audit.Seal, Sending: audit.Leave,
+		Audit: audit.Seal, Sending: audit.Leave, PasswordCost: apptest.PasswordCost,
 		Logger: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Store:  func(o *store.Options) { o.MemTableBytes, o.BallastBytes = 4<<20, -1 },
 	})

@@ -58,7 +58,7 @@ func TestWalkWithCancel(t *testing.T) {
 	for _, c := range clients {
 		for _, pull := range [][]string{nil, byCoAP} {
 			for _, pause := range []time.Duration{0, time.Minute, time.Hour} {
-				for at := 1; at < 18; at++ {
+				for at := 1; at < 18; at += stride(3) {
 					w := withClient(t, c, fota.Options{Pull: pull})
 					w.label = fmt.Sprint(c, pull, ", cancelled at datagram ", at, ", pause of ", pause)
 					w.set(`"fwUpdateDeliveryMethod":"PUSH"`)
@@ -83,7 +83,7 @@ func TestTwoGaps(t *testing.T) {
 	for _, c := range slices.Concat(wholeClients, []client{{dialect: fota.AnjayLiteNoCache}}) {
 		for _, gap := range []time.Duration{time.Second, 70 * time.Second, 270 * time.Second} {
 			for first := 8; first < 18; first++ {
-				for second := first + 1; second < first+12; second++ {
+				for second := first + 1; second < first+12; second += stride(4) {
 					w := withClient(t, c, fota.Options{})
 					w.label = fmt.Sprint(c, ", gaps of ", gap, " at datagrams ", first, " and ", second)
 					arrived := 0

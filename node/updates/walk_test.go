@@ -79,6 +79,14 @@ var gaps = []mishap{
 // walksAll asks for every combination (make firmware-walk).
 var walksAll = os.Getenv("WALK") == "all"
 
+// stride is 1, or in a short run n: that takes each nth case.
+func stride(n int) int {
+	if testing.Short() {
+		return n
+	}
+	return 1
+}
+
 // A client is the plain device with a dialect of object 5, or a device with all manners of a real client.
 type client struct {
 	like    device.Like
@@ -153,6 +161,9 @@ func walk(t *testing.T, c client, o fota.Options, want string) (runs int) {
 	}
 	for at := range min(len(calm.sent), maxWalked) {
 		for i, m := range mishaps {
+			if !failing && (at+i)%stride(4) != 0 {
+				continue
+			}
 			if failing && !walksAll && i != (at+o.Fail)%len(mishaps) {
 				continue
 			}

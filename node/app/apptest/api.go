@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 )
@@ -26,6 +27,9 @@ type API struct {
 
 // AdminPassword is what settings of nodes under test have as AdminPassword.
 const AdminPassword = "of a node under test"
+
+// PasswordCost spares nodes under test the time that a real hash takes.
+var PasswordCost = access.Cost{Memory: 64, Time: 1, Threads: 1}
 
 // NewAPI is a client with connections of its own. Close gives them back.
 func NewAPI(address string) *API {
