@@ -25,6 +25,16 @@ type Search struct {
 	NamesOnly bool
 }
 
+// GroupValues returns the values of all words for groups.
+func (s *Search) GroupValues() (values []Value) {
+	for _, w := range s.Words {
+		if w.Key == Group {
+			values = append(values, w.Values...)
+		}
+	}
+	return values
+}
+
 // Word is one of the conditions.
 type Word struct {
 	Key    Key

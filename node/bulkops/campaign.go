@@ -23,8 +23,7 @@ type CampaignOptions struct {
 
 // CampaignFleet is the devices of a tenant (node/fleet).
 type CampaignFleet interface {
-	PinGroups(ctx context.Context, s words.Search) (words.Groups, error)
-	CheckGroups(ctx context.Context, searches []words.Search) error
+	GroupNames(ctx context.Context) (map[ids.Object]string, error)
 	FindInShard(ctx context.Context, shard ids.Shard, s words.Search, p backend.Page) (backend.Found, error)
 	GroupMembers(ctx context.Context, group ids.Object) (devices []ids.Object, others []platform.ManagedObject, err error)
 	CampaignFacts(ctx context.Context, at owner.Here, devices []ids.Object, searches []words.Search) ([]campaign.Facts, error)

@@ -46,9 +46,6 @@ type courseChange struct {
 	Text   string `json:"text,omitempty"` // the reason of a pause, or the filter to exclude
 	Wave   int    `json:"wave,omitempty"`
 
-	Pins      campaign.Pins `json:"pins,omitempty"`
-	GroupName string        `json:"groupName,omitempty"`
-
 	// A plan, or a prototype whose package is pinned, and the revision that they were made from.
 	Plan      *campaign.Plan  `json:"plan,omitempty"`
 	Prototype json.RawMessage `json:"prototype,omitempty"`
@@ -98,15 +95,29 @@ func (a *courseChange) apply(now time.Time, j *job) error {
 	return nil
 }
 
+// pinGroups pins those that a start, a resume or an exclusion names. At a resume, a group that is gone is
+// replaced only if the pause has told of it.
+func (a *courseChange) pinGroups(c *campaign.Course, all campaign.GroupNames) error {
+	switch {
+	case a.Action == excludeFilter && !c.IsOver():
+		return c.PinExclusion(all, a.Text)
+	case a.Action == startCampaign && c.State == campaign.Draft, a.Action == resumeCampaign && c.IsPausedForGroup():
+		return c.RenewGroups(all)
+	case a.Action == resumeCampaign && c.State == campaign.Paused:
+		return c.FollowGroups(all)
+	}
+	return nil
+}
+
 func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChange) (j *job, err error) {
 	defer s.wake(a.Job)
+	groups, err := s.groupsOfChange(ctx, a)
+	if err != nil {
+		return nil, err
+	}
 	err = s.writeJobs(ctx, at, func(now time.Time) (_ []*job, err error) {
 		if j, err = s.Campaigns().read(s.env.State, a.Job); err == nil {
-			err = cmp.Or(s.followParents(j, a.Action), a.apply(now, j))
-		}
-		if err == nil {
-			j.Campaign.Pin(a.Pins)
-			j.Campaign.GroupName = cmp.Or(a.GroupName, j.Campaign.GroupName)
+			err = cmp.Or(s.followParents(j, a.Action), a.pinGroups(j.Campaign, groups), a.apply(now, j))
 		}
 		if err == nil && a.Action == setPlan {
 			s.rememberSecrets(j)
@@ -164,8 +175,9 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campai
 }
 
 // prepare refuses a plan that cannot be carried out, and pins its package or its profile. by is nil
-// where nothing may be stored. It returns the prototype of the operations, nil for a profile.
-func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaign.Plan) (prototype json.RawMessage, err error) {
+// where nothing may be stored. draft is what the plan would replace. It returns the prototype of the operations, nil
+// for a profile.
+func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaign.Plan, draft *campaign.Course) (prototype json.RawMessage, err error) {
 	if err := format.Require(c.s.env.FormatLevel(), format.Third, "run campaigns"); err != nil {
 		return nil, err
 	}
@@ -176,7 +188,7 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 		}
 	}
 	if err == nil {
-		_, err = c.pinGroups(ctx, nil, append(p.Filters(nil), p.Targets.Filter)...)
+		_, err = c.s.tryGroups(ctx, &campaign.Course{Pins: draft.Pins, GroupNames: draft.GroupNames}, p)
 		err = cmp.Or(c.s.checkIDs(ctx, what.Devices), err)
 	}
 	if err != nil {
@@ -208,7 +220,7 @@ func (c Campaigns) pin(ctx context.Context, p *campaign.Plan, prototype json.Raw
 
 // Create implements campaign.Service.
 func (c Campaigns) Create(ctx context.Context, by *access.Principal, p campaign.Plan, once backend.IdempotencyKey) (campaign.Campaign, error) {
-	prototype, err := c.prepare(ctx, by, &p)
+	prototype, err := c.prepare(ctx, by, &p, &campaign.Course{})
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
@@ -281,7 +293,7 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 	if !draft {
 		return a, nil
 	}
-	prototype, err := c.prepare(ctx, by, &p)
+	prototype, err := c.prepare(ctx, by, &p, j.Campaign)
 	if string(p.Operation()) != string(old.Operation()) { // else the bytes stay those of the creation
 		a.Prototype = prototype
 	}
@@ -292,9 +304,6 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (campaign.Campaign, error) {
 	j, err := c.read(c.s.o.State, id)
 	a := courseChange{Action: startCampaign, By: by.Actor()}
-	if err == nil && j.Campaign.State == campaign.Draft {
-		a, err = c.withGroups(ctx, j.Campaign, a)
-	}
 	if err == nil && j.Campaign.State == campaign.Draft && j.Campaign.Plan.Profile == nil {
 		j.Prototype, err = c.pin(ctx, &j.Campaign.Plan, j.Prototype)
 	}
@@ -312,15 +321,7 @@ func (c Campaigns) Pause(ctx context.Context, by *access.Principal, id int64, re
 
 // Resume implements campaign.Service. The place of a group that is gone goes to one that has its name.
 func (c Campaigns) Resume(ctx context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
-	j, err := c.read(c.s.o.State, id)
-	a := courseChange{Action: resumeCampaign}
-	if err == nil && j.Campaign.State == campaign.Paused {
-		a, err = c.withGroups(ctx, j.Campaign, a)
-	}
-	if err != nil {
-		return campaign.Campaign{}, err
-	}
-	return c.change(ctx, id, a)
+	return c.change(ctx, id, courseChange{Action: resumeCampaign})
 }
 
 // Stop implements campaign.Service.

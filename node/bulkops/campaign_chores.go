@@ -40,6 +40,7 @@ type chores struct {
 	due chan struct{} // one token: the judge has counted
 
 	lookedUp time.Time
+	opened   int // the waves that were open at that lookup
 	swept    time.Time
 	// joining has a place for each shard that may have devices to join in the waves that are open.
 	joining []joinArgs
@@ -72,12 +73,18 @@ func (w *chores) step(ctx context.Context, j *job) (rest time.Duration, err erro
 func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err error) {
 	c := j.Campaign
 	toLookUp := time.Until(w.lookedUp.Add(time.Duration(c.Plan.Targets.Every)))
+	looksAgain := c.Plan.Targets.Dynamic && c.Selected && !c.IsOver()
 	switch {
 	case !c.Selected && c.IsOver():
 		return 0, w.commit(ctx, func(c *campaign.Course) { c.EndSelection() })
-	case !c.Selected && !c.Started.IsZero(), c.Plan.Targets.Dynamic && c.Selected && !c.IsOver() && toLookUp <= 0 && len(c.Sweeps) == 0:
+	case !c.Selected && !c.Started.IsZero(), looksAgain && (toLookUp <= 0 || len(c.Opened) > max(w.opened, 1)) && len(c.Sweeps) == 0:
 		return 0, w.lookUp(ctx, j)
 	case len(c.Sweeps) > 0:
+		if looksAgain && c.Sweeps[0].Kind == campaign.SweepSetAside { // a resume: no permit is given until the sweep ends
+			if err := w.lookUp(ctx, j); err != nil {
+				return 0, err
+			}
+		}
 		if err := w.sweep(ctx, j, c.Sweeps[0]); err != nil {
 			return 0, w.blameGroups(ctx, j, err)
 		}
@@ -137,7 +144,7 @@ func (w *chores) lookUp(ctx context.Context, j *job) error {
 	case err != nil:
 		return err
 	}
-	w.lookedUp, w.waves = time.Now(), 0
+	w.lookedUp, w.opened, w.waves = time.Now(), len(j.Campaign.Opened), 0
 	return nil
 }
 

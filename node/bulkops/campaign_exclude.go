@@ -15,11 +15,7 @@ import (
 // Exclude implements campaign.Service.
 func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e campaign.Exclusion) (v campaign.Campaign, err error) {
 	if e.Filter != "" {
-		pins, err := c.pinGroups(ctx, nil, e.Filter)
-		if err != nil {
-			return v, err
-		}
-		return c.change(ctx, id, courseChange{Action: excludeFilter, Text: e.Filter, Pins: pins})
+		return c.change(ctx, id, courseChange{Action: excludeFilter, Text: e.Filter})
 	}
 	j, err := c.read(c.s.o.State, id)
 	if err != nil {

@@ -36,6 +36,7 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 	j := &job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &campaign.Course{
 		Plan: plan, State: campaign.Paused, Revision: 4, Started: at, Selected: true, Opened: []time.Time{at},
 		Pause: &campaign.Pause{Kind: campaign.ByPerson, By: "t/u", Time: at, Reason: "r"}, Held: "h",
+		Pins: campaign.Pins{"-group:V*": {"v*": {5, 6}}}, GroupNames: campaign.GroupNames{5: "V1", 6: "W"},
 		Exclusions: []string{"hw:B"}, Sweeps: []campaign.Sweep{{Kind: campaign.SweepExclude, Filter: "hw:B"}}, Tally: goldenTally(),
 		Shared: map[participant.Cause]*campaign.Shared{participant.Silence: {Word: "hw", Value: "B", Filter: "hw:B", Count: 3, Of: 4}},
 	}}
@@ -47,7 +48,8 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 		`"limits":{"startsPerMinute":60,"running":500,"perCell":5,"bytesPerSecond":0,"unheard":50}},` +
 		`"state":"PAUSED","revision":4,"started":"2026-11-01T12:00:00Z","selected":true,"opened":["2026-11-01T12:00:00Z"],` +
 		`"pause":{"kind":"person","by":"t/u","time":"2026-11-01T12:00:00Z","wave":0,"reason":"r"},"held":"h",` +
-		`"exclusions":["hw:B"],"sweeps":[{"kind":"exclude","filter":"hw:B"}],"tally":` + goldenTallyJSON + `,` +
+		`"exclusions":["hw:B"],"pins":{"-group:V*":{"v*":[5,6]}},"groupNames":{"5":"V1","6":"W"},` +
+		`"sweeps":[{"kind":"exclude","filter":"hw:B"}],"tally":` + goldenTallyJSON + `,` +
 		`"shared":{"silent":{"word":"hw","value":"B","filter":"hw:B","count":3,"of":4}}},"alarmed":"2026-11-01T12:00:00Z"}` + "\n"
 	if got, err := j.record(); err != nil || string(got) != record {
 		t.Errorf("%s, %v", got, err)

@@ -3,9 +3,12 @@ package bulkops
 import (
 	"context"
 	"errors"
+	"maps"
+	"reflect"
+	"slices"
 	"time"
 
-	"dormouse/codec/ids"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
 )
@@ -13,62 +16,81 @@ import (
 // The groups that a campaign depends on. One that is unknown must never mean "nobody", because it may
 // be there to protect devices.
 
-// pinGroups keeps the pins that still hold, and looks up the other groups of the filters by name. It
-// refuses an unknown group.
-func (c Campaigns) pinGroups(ctx context.Context, old campaign.Pins, filters ...string) (campaign.Pins, error) {
-	searches, err := old.Searches(filters)
-	pins := campaign.Pins{}
-	for i := 0; i < len(searches) && err == nil; i++ {
-		pins[filters[i]], err = c.s.campaignFleet().PinGroups(ctx, searches[i])
+// groupsFor returns the groups that a course and further filters may need: all of the tenant if a filter
+// names one, and that of targets.groupId unless it is gone.
+func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...string) (campaign.GroupNames, error) {
+	all := campaign.GroupNames{}
+	searches, err := c.Pins.Searches(append(c.Filters(), more...))
+	if err == nil && slices.ContainsFunc(searches, func(s words.Search) bool { return s.Needs().Has(words.Group) }) {
+		all, err = s.campaignFleet().GroupNames(ctx)
 	}
-	return pins, err
+	id := c.TargetGroup()
+	if err != nil || id == 0 {
+		return all, err
+	}
+	group, err := s.readGroup(ctx, id)
+	if err == nil {
+		all[id] = group.Name
+	} else if errors.Is(err, backend.ErrUnprocessable) && c.State != campaign.Draft {
+		err = nil
+	}
+	return all, err
 }
 
-// withGroups adds all groups of a campaign to its start or its resume.
-func (c Campaigns) withGroups(ctx context.Context, course *campaign.Course, a courseChange) (_ courseChange, err error) {
-	if a.Pins, err = c.pinGroups(ctx, course.Pins, course.Filters()...); err == nil {
-		a.GroupName, err = c.targetGroup(ctx, course)
+// groupsOfChange is groupsFor where a change pins groups.
+func (s *Service) groupsOfChange(ctx context.Context, a *courseChange) (campaign.GroupNames, error) {
+	if a.Action != startCampaign && a.Action != resumeCampaign && a.Action != excludeFilter {
+		return nil, nil
 	}
-	return a, err
+	j, err := s.Campaigns().read(s.env.State, a.Job)
+	if err != nil {
+		return nil, err
+	}
+	return s.groupsFor(ctx, j.Campaign, a.Text)
 }
 
-// targetGroup returns the name of targets.groupId, or "" if no group is to be looked up.
-func (c Campaigns) targetGroup(ctx context.Context, course *campaign.Course) (string, error) {
-	id := ids.Object(course.Plan.Targets.Group)
-	if id == 0 || !course.LooksUp() {
-		return "", nil
+// tryGroups returns a draft with another plan, and with the groups that its start would pin.
+func (s *Service) tryGroups(ctx context.Context, from *campaign.Course, p *campaign.Plan) (*campaign.Course, error) {
+	draft := &campaign.Course{Plan: *p, State: campaign.Draft, Exclusions: from.Exclusions, Pins: from.Pins, GroupNames: from.GroupNames}
+	all, err := s.groupsFor(ctx, draft)
+	if err == nil {
+		err = draft.RenewGroups(all)
 	}
-	group, err := c.s.readGroup(ctx, id)
-	if errors.Is(err, backend.ErrUnprocessable) && course.State != campaign.Draft {
-		err = backend.Refuse(backend.ErrUnprocessable, "The group %.100q (groupId %s) is gone.", course.GroupName, id)
-	}
-	return shorten(group.Name), err
+	return draft, err
 }
 
-// pauseForGroups pauses a campaign under way if one of its groups is gone, and reports that one is.
+// pauseForGroups follows the groups of a campaign under way. If one is gone, it pauses and reports that.
 func (w *worker) pauseForGroups(ctx context.Context, j *job) (gone bool, err error) {
-	c := j.Campaign
+	c := *j.Campaign
 	if c.State == campaign.Draft || c.IsOver() {
 		return false, nil
 	}
-	searches, err := c.Pins.Searches(c.Filters())
+	all, err := w.groupsFor(ctx, &c)
 	if err == nil {
-		err = w.campaignFleet().CheckGroups(ctx, searches)
+		err = c.FollowGroups(all)
 	}
-	if err == nil {
-		_, err = w.Campaigns().targetGroup(ctx, c)
-	}
-	if !errors.Is(err, backend.ErrUnprocessable) {
+	gone = errors.Is(err, backend.ErrUnprocessable)
+	switch {
+	case gone && c.IsPausedForGroup():
+		return true, nil
+	case !gone && (err != nil || samePins(&c, j.Campaign)):
 		return false, err
 	}
-	if c.State == campaign.Paused {
-		return true, nil
-	}
-	_, sentence := backend.Judge(err)
+	refusal := err
 	defer signal(w.changed)
-	_, err = w.changeJob(ctx, w.at, w.id, func(now time.Time, j *job) {
-		pause := campaign.Pause{Kind: campaign.ByGroup, Time: now, Wave: max(len(j.Campaign.Opened)-1, 0), Reason: sentence}
-		_ = j.Campaign.SetPaused(pause) // it refuses only one that is over by now
+	_, err = w.changeJob(ctx, w.at, w.id, func(now time.Time, stored *job) {
+		switch course := stored.Campaign; {
+		case !samePins(course, j.Campaign): // a person has changed them meanwhile
+		case gone:
+			_, sentence := backend.Judge(refusal)
+			course.PauseForGroup(now, sentence)
+		default:
+			course.Pins, course.GroupNames = c.Pins, c.GroupNames
+		}
 	})
-	return true, err
+	return gone, err
+}
+
+func samePins(a, b *campaign.Course) bool {
+	return reflect.DeepEqual(a.Pins, b.Pins) && maps.Equal(a.GroupNames, b.GroupNames)
 }

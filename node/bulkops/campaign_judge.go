@@ -42,7 +42,7 @@ func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err er
 		return 0, nil
 	}
 	began := time.Now()
-	if j.Campaign.State != campaign.Paused {
+	if !j.Campaign.IsPausedForGroup() {
 		if gone, err := w.pauseForGroups(ctx, j); gone || err != nil {
 			return 0, err
 		}

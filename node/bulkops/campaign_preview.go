@@ -1,6 +1,7 @@
 package bulkops
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -32,7 +33,18 @@ const (
 
 // Preview implements campaign.Service.
 func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v campaign.Preview, err error) {
-	prototype, err := c.prepare(ctx, nil, &p)
+	course := &campaign.Course{}
+	if draft != 0 {
+		j, err := c.read(c.s.o.State, draft)
+		if err != nil {
+			return v, err
+		}
+		course = j.Campaign
+	}
+	prototype, err := c.prepare(ctx, nil, &p, course)
+	if err == nil {
+		course, err = c.s.tryGroups(ctx, course, &p)
+	}
 	if err != nil {
 		return v, err
 	}
@@ -40,27 +52,16 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v
 	if err != nil {
 		return v, err
 	}
-	sample := campaign.Sample{Now: time.Now(), Campaign: 1, URL: imageURL(prototype)}
-	if len(jobs) > 0 {
+	sample := campaign.Sample{Now: time.Now(), Campaign: cmp.Or(draft, 1), URL: imageURL(prototype), Exclusions: course.Exclusions}
+	if len(jobs) > 0 && draft == 0 {
 		sample.Campaign = jobs[len(jobs)-1].ID + 1
-	}
-	var pins campaign.Pins
-	if draft != 0 {
-		j, err := c.read(c.s.o.State, draft)
-		if err == nil {
-			pins, err = c.pinGroups(ctx, j.Campaign.Pins, j.Campaign.Exclusions...)
-		}
-		if err != nil {
-			return v, err
-		}
-		sample.Campaign, sample.Exclusions = draft, j.Campaign.Exclusions
 	}
 	sample.Bytes = c.imageSize(ctx, sample.URL)
 	devices, total, err := c.sampleTargets(ctx, p.Selection())
 	if err != nil {
 		return v, err
 	}
-	if sample.Facts, err = c.examine(ctx, &campaign.Course{Plan: p, Exclusions: sample.Exclusions, Pins: pins}, devices); err != nil {
+	if sample.Facts, err = c.examine(ctx, course, devices); err != nil {
 		return v, err
 	}
 	sample.Total = total - int64(len(devices)-len(sample.Facts)) // without those that are gone
@@ -192,7 +193,7 @@ func (s *Service) examineDevices(ctx context.Context, at owner.Here, a *examineA
 // A profile that is only reported suits every device: it writes nothing.
 func (s *Service) factsForPlan(ctx context.Context, at owner.Here, c *campaign.Course, devices []ids.Object) ([]campaign.Facts, error) {
 	p := &c.Plan
-	searches, err := c.Pins.Searches(p.Filters(c.Exclusions))
+	searches, err := c.ActivePins().Searches(p.Filters(c.Exclusions))
 	if err != nil {
 		return nil, err
 	}

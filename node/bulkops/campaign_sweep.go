@@ -104,7 +104,7 @@ func (p part) excludeMatching(ctx context.Context, devices []ids.Object, filter 
 	if err != nil {
 		return err
 	}
-	search, err := j.Campaign.Pins.Search(filter)
+	search, err := j.Campaign.ActivePins().Search(filter)
 	if err != nil {
 		return err
 	}

@@ -94,6 +94,9 @@ func (s *Service) create(ctx context.Context, at owner.Here, a *requestArgs) (j 
 		j.apply(&a.Request)
 		if i := slices.IndexFunc(all, func(parent *job) bool { return parent.ID == j.Selection.FailedParent }); i >= 0 {
 			j.Secrets = all[i].Secrets
+			if parent := all[i].Campaign; parent != nil && j.Campaign != nil {
+				j.Campaign.Pins, j.Campaign.GroupNames = parent.Pins, parent.GroupNames
+			}
 		}
 		s.rememberSecrets(j)
 		j.ID, err = s.nextID(all)

@@ -57,12 +57,6 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 	return list, nil
 }
 
-// CheckGroups refuses searches of which a pinned group is gone.
-func (f *Fleet) CheckGroups(ctx context.Context, searches []words.Search) error {
-	_, err := f.groupsOfEach(ctx, searches)
-	return err
-}
-
 // groupsOfEach is resolveGroups for several searches. One name may be pinned to other groups in each.
 func (f *Fleet) groupsOfEach(ctx context.Context, searches []words.Search) ([]words.Groups, error) {
 	t, err := f.treeFor(ctx, searches...)

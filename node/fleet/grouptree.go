@@ -105,7 +105,7 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree boo
 // resolve returns the group IDs for each group that a search names.
 func (t groupTree) resolve(s *words.Search) (words.Groups, error) {
 	groups := words.Groups{}
-	for _, v := range groupValues(s) {
+	for _, v := range s.GroupValues() {
 		pinned := s.Pinned[v.Name()]
 		if slices.ContainsFunc(pinned, t.lacks) {
 			return nil, backend.Refuse(backend.ErrUnprocessable, "The group %.100q is gone.", v.Text)
@@ -113,15 +113,6 @@ func (t groupTree) resolve(s *words.Search) (words.Groups, error) {
 		groups[v.Name()] = t.matchGroups(&v, pinned)
 	}
 	return groups, nil
-}
-
-func groupValues(s *words.Search) (values []words.Value) {
-	for _, w := range s.Words {
-		if w.Key == words.Group {
-			values = append(values, w.Values...)
-		}
-	}
-	return values
 }
 
 // treeFor returns nil unless a search names a group.
@@ -132,31 +123,14 @@ func (f *Fleet) treeFor(ctx context.Context, searches ...words.Search) (groupTre
 	return f.loadGroupTree(ctx)
 }
 
-// PinGroups returns the value for s.Pinned. A name keeps the groups that it has there, and is looked up
-// if it has none or one is gone. It refuses a name that stands for no group.
-func (f *Fleet) PinGroups(ctx context.Context, s words.Search) (words.Groups, error) {
-	t, err := f.treeFor(ctx, s)
-	if err != nil {
-		return nil, err
+// GroupNames returns the names of all groups of the tenant.
+func (f *Fleet) GroupNames(ctx context.Context) (map[ids.Object]string, error) {
+	t, err := f.loadGroupTree(ctx)
+	names := make(map[ids.Object]string, len(t))
+	for id, group := range t {
+		names[id] = group.Name
 	}
-	groups := words.Groups{}
-	for _, v := range groupValues(&s) {
-		pinned := slices.Clone(s.Pinned[v.Name()])
-		if len(pinned) == 0 || slices.ContainsFunc(pinned, t.lacks) {
-			pinned = slices.DeleteFunc(pinned, t.lacks)
-			for id, group := range t {
-				if group.isCalled(&v) {
-					pinned = append(pinned, id)
-				}
-			}
-		}
-		if len(pinned) == 0 {
-			return nil, backend.Refuse(backend.ErrUnprocessable, "There is no group %.100q.", v.Text)
-		}
-		slices.Sort(pinned)
-		groups[v.Name()] = slices.Compact(pinned)
-	}
-	return groups, nil
+	return names, err
 }
 
 // loadGroupTree reads all groups of the tenant, page by page. It refuses more than maxGroups.

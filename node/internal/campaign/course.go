@@ -30,7 +30,8 @@ type Course struct {
 
 	Exclusions []string `json:"exclusions,omitempty"`
 	Pins       Pins     `json:"pins,omitempty"`
-	GroupName  string   `json:"groupName,omitempty"` // of targets.groupId, at the start
+	// GroupNames are the last known ones of the groups of Pins, and of targets.groupId.
+	GroupNames GroupNames `json:"groupNames,omitempty"`
 	// Sweeps are still to be made, in this order. Meanwhile nothing is judged or permitted.
 	Sweeps []Sweep `json:"sweeps,omitempty"`
 
@@ -133,7 +134,6 @@ func (c *Course) Stop(why Outcome) error {
 	}
 	if !c.IsOver() {
 		c.State, c.Outcome, c.Pause = Stopping, why, nil
-		c.Pin(nil) // a group that is gone must not hold up the sweeps
 		c.addSweep(Sweep{Kind: SweepStop})
 	}
 	return nil
@@ -209,7 +209,6 @@ func (c *Course) EndSweep(s Sweep) {
 // EndSelection notes that no more targets will come of the first lookup.
 func (c *Course) EndSelection() {
 	c.Selected, c.Plan.Targets.Devices = true, nil
-	c.Pin(nil)
 	c.Revision++
 }
 
