@@ -95,13 +95,19 @@ func (a *courseChange) apply(now time.Time, j *job) error {
 	return nil
 }
 
-// pinGroups pins those that a start, a resume or an exclusion names. At a resume, a group that is gone is
-// replaced only if the pause has told of it.
+// pinGroups pins those that a start, a resume or an exclusion names. A group that is gone is replaced
+// only after a pause has told of it.
 func (a *courseChange) pinGroups(c *campaign.Course, all campaign.GroupNames) error {
 	switch {
 	case a.Action == excludeFilter && !c.IsOver():
 		return c.PinExclusion(all, a.Text)
-	case a.Action == startCampaign && c.State == campaign.Draft, a.Action == resumeCampaign && c.IsPausedForGroup():
+	case a.Action == startCampaign && c.State == campaign.Draft:
+		if c.FollowGroups(all) == nil {
+			return nil
+		}
+		trial := *c // if it can be replaced, the campaign starts and pauses
+		return trial.RenewGroups(all)
+	case a.Action == resumeCampaign && c.IsPausedForGroup():
 		return c.RenewGroups(all)
 	case a.Action == resumeCampaign && c.State == campaign.Paused:
 		return c.FollowGroups(all)

@@ -120,6 +120,25 @@ func TestChangesOfGroupsSpareNoFewerDevices(t *testing.T) {
 	}
 }
 
+func TestDraftWhoseGroupWasReplacedPausesAtItsStart(t *testing.T) {
+	scenario(t, func(w *world) {
+		meters := w.add(2, online)
+		group := w.group("V", meters[0])
+		r := w.draft(oneWave, noWatch)
+		r.exclude(campaign.Exclusion{Filter: "group:V"})
+		w.deleteGroup(group)
+		_, err := w.campaigns().Start(w.Context(), ann, r.id)
+		w.expect(errors.Is(err, backend.ErrUnprocessable), "a start without the group: %v", err)
+		group = w.group("V")
+		r.must(w.campaigns().Start(w.Context(), ann, r.id))
+		r.pausesWith("another has its name")
+		w.addToGroup(group, meters[0])
+		r.resume()
+		r.becomes(time.Hour, "ENDED succeeded=1 skipped=1")
+		w.wereTold(0, meters[0])
+	})
+}
+
 func TestResumeLooksUpDynamicTargets(t *testing.T) {
 	scenario(t, func(w *world) {
 		sleepers, group := w.add(2, hourly), w.group("V")
