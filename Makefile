@@ -19,7 +19,7 @@ export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 # each, run at a time, however few processors there are. Those that take longest come first.
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
-LONGEST  ?= ./node/app ./bench/chaos ./cluster/members ./node/conformance ./node/interop ./bench/nodes ./deploy ./cluster/sim
+LONGEST  ?= ./node/app ./bench/chaos ./node/conformance ./node/admin ./node/peers ./node/interop ./bench/nodes ./deploy ./cluster/members ./cluster/sim
 TESTED    = $(if $(filter ./...,$(PACKAGES)),$(LONGEST) $$($(GO) list ./... | grep -v -e /node/browser -e /dataouttest),$(PACKAGES))
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test
@@ -71,10 +71,11 @@ deb: build
 	@deploy/debian/build.sh
 
 ## test: all tests but those in a browser; less by PACKAGES="./node/...". Long tests
-## run in a short form, and three not at all; SHORT= runs them whole, as CI does
+## run in a short form, and the longest not at all; SHORT= runs them whole, as CI does.
+## Fewer collections of garbage spare the short form a tenth of its time
 SHORT ?= -short
 test:
-	$(GOTEST) $(SHORT) -timeout 15m $(TOGETHER) $(TESTED)
+	$(if $(SHORT),GOGC=300) $(GOTEST) $(SHORT) -timeout 15m $(TOGETHER) $(TESTED)
 
 ## browser: the tests of the web interface in Chromium
 .PHONY: browser

@@ -160,6 +160,7 @@ func TestBulkRegistration(t *testing.T) {
 // tells of each line what this file did, though the first life had done some of it and
 // kept no outcome.
 func TestBulkAfterKill(t *testing.T) {
+	long(t)
 	t.Parallel()
 	last := 4000
 	data := t.TempDir()

@@ -89,6 +89,7 @@ func (m *mate) replace(join *mate) {
 const oneDown = "node_down not_asked short_of_copies"
 
 func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
+	long(t)
 	t.Parallel() // it waits more than it works
 	a, b, _ := threeWithDevice(t)
 	backup := filepath.Join(t.TempDir(), "backup.tar")
@@ -116,6 +117,7 @@ func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
 }
 
 func TestDisasterTwoNodesOfOneName(t *testing.T) {
+	long(t)
 	t.Parallel() // it waits more than it works
 	a, b, c := threeWithDevice(t)
 	double := newMate(t, "c", c.flags...)
@@ -141,6 +143,7 @@ func TestDisasterTwoNodesOfOneName(t *testing.T) {
 }
 
 func TestDisasterDiskSetBack(t *testing.T) {
+	long(t)
 	t.Parallel() // it waits more than it works
 	a, b, c := threeWithDevice(t)
 	snapshot := filepath.Join(t.TempDir(), "snapshot")
@@ -169,6 +172,7 @@ func TestDisasterDiskSetBack(t *testing.T) {
 }
 
 func TestDisasterMajorityLost(t *testing.T) {
+	long(t)
 	t.Parallel() // it waits more than it works
 	a, b, c := threeWithDevice(t)
 	const recoverAll = "unsafe-recover all --i-accept-data-loss"

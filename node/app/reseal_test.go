@@ -11,6 +11,7 @@ import (
 // TestSealKeyRotationInACluster: a node that starts does not lead all shards, and still
 // learns when the old key may go.
 func TestSealKeyRotationInACluster(t *testing.T) {
+	long(t)
 	t.Parallel()
 	file := keyFile(t, 1)
 	one, two := newMate(t, "one", "--seal-key-file", file), newMate(t, "two", "--seal-key-file", file)

@@ -331,9 +331,7 @@ func eventually(t *testing.T, f func() error) {
 func eventuallyWithin(t *testing.T, most time.Duration, f func() error) {
 	t.Helper()
 	deadline := time.Now().Add(most)
-	again := time.NewTicker(interval)
-	defer again.Stop()
-	for {
+	for pause := interval; ; pause = min(2*pause, 50*time.Millisecond) {
 		err := f()
 		if err == nil {
 			return
@@ -341,7 +339,7 @@ func eventuallyWithin(t *testing.T, most time.Duration, f func() error) {
 		if time.Now().After(deadline) {
 			t.Fatal(err)
 		}
-		<-again.C
+		<-time.After(pause)
 	}
 }
 

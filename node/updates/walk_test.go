@@ -161,10 +161,7 @@ func walk(t *testing.T, c client, o fota.Options, want string) (runs int) {
 	}
 	for at := range min(len(calm.sent), maxWalked) {
 		for i, m := range mishaps {
-			if !failing && (at+i)%stride(4) != 0 {
-				continue
-			}
-			if failing && !walksAll && i != (at+o.Fail)%len(mishaps) {
+			if failing && !walksAll && i != (at+o.Fail)%len(mishaps) || !failing && (at+i)%stride(10) != 0 {
 				continue
 			}
 			if b, carries := calm.sent[at].block(); o.Fault == fota.InstallsAlone && m.name == "late repetition" && carries && b.Num == 0 {
