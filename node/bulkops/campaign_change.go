@@ -146,12 +146,16 @@ func (s *Service) followParents(j *job, a action) error {
 		switch {
 		case a == removeCampaign && other.Selection.FailedParent == j.ID && other.step() == selecting:
 			return backend.Refuse(backend.ErrConflict, "Campaign %d retries its failed devices: start or remove that one first.", other.ID)
-		case a == startCampaign && other.ID == j.Selection.FailedParent && c != nil &&
-			bytes.Equal(other.Prototype, j.Prototype) && reflect.DeepEqual(c.Plan.Profile, j.Campaign.Plan.Profile):
+		case a == startCampaign && other.ID == j.Selection.FailedParent && sameChange(other, j):
 			j.Campaign.Rank = cmp.Or(c.Rank, c.Started)
 		}
 	}
 	return err
+}
+
+// sameChange reports that other is a campaign, too, and does to a device what the campaign j does.
+func sameChange(other, j *job) bool {
+	return other.Campaign != nil && bytes.Equal(other.Prototype, j.Prototype) && reflect.DeepEqual(other.Campaign.Plan.Profile, j.Campaign.Plan.Profile)
 }
 
 // change makes a change, and gives the worker a moment, so that the answer about a small campaign has

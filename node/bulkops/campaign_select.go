@@ -2,6 +2,7 @@ package bulkops
 
 import (
 	"context"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -152,6 +153,9 @@ func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *sele
 		}
 	}
 	facts, err := p.factsOf(ctx, c, fresh)
+	if err == nil {
+		err = p.markRetried(j, facts)
+	}
 	if err != nil {
 		return found, err
 	}
@@ -176,6 +180,27 @@ func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *sele
 		}
 		return p.dismiss(ctx, left, participant.Dismissal{State: participant.Removed, Cause: participant.Left, UnlessBegun: true})
 	})
+}
+
+// markRetried marks the devices that another retry of the same campaign has changed, or may yet change.
+func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
+	if j.Selection.FailedParent == 0 {
+		return nil
+	}
+	all, err := p.readJobs(p.o.State)
+	for _, other := range all {
+		if err != nil || other.ID == j.ID || other.Selection.FailedParent != j.Selection.FailedParent || !sameChange(other, j) {
+			continue
+		}
+		var targets []campaign.Target
+		targets, err = part{p.Service, p.at, other.ID}.readParticipants(slices.Collect(maps.Keys(facts)))
+		for _, t := range targets {
+			if t.State <= participant.Succeeded {
+				facts[t.Device].RetriedBy = other.ID
+			}
+		}
+	}
+	return err
 }
 
 // compareSelection returns the devices that have no target, and the targets that are no longer
@@ -212,7 +237,7 @@ func newParticipant(now time.Time, j *job, device ids.Object, f *campaign.Facts)
 		return t
 	}
 	if t.Wave, t.Traits = c.Plan.WaveOf(j.ID, f), f.Traits; c.Selected {
-		t.Wave = c.WaveOfNewcomers()
+		t.Wave = c.WaveOfNewcomer(f)
 	}
 	if d := c.Plan.Dismissal(f, c.Exclusions); d != nil {
 		t.State, t.Cause, t.Reason = d.State, d.Cause, d.Reason

@@ -95,7 +95,7 @@ func (s *Service) create(ctx context.Context, at owner.Here, a *requestArgs) (j 
 		if i := slices.IndexFunc(all, func(parent *job) bool { return parent.ID == j.Selection.FailedParent }); i >= 0 {
 			j.Secrets = all[i].Secrets
 			if parent := all[i].Campaign; parent != nil && j.Campaign != nil {
-				j.Campaign.Pins, j.Campaign.GroupNames = parent.Pins, parent.GroupNames
+				j.Campaign.Pins, j.Campaign.GroupNames = parent.Pins.Of(a.Plan.Filters(nil)), parent.GroupNames
 			}
 		}
 		s.rememberSecrets(j)

@@ -267,5 +267,12 @@ func (c *Course) Due(now time.Time) time.Time {
 	return due
 }
 
-// WaveOfNewcomers is the last open wave, but never the canary.
-func (c *Course) WaveOfNewcomers() int { return max(1, len(c.Opened)-1) }
+// WaveOfNewcomer is the last open wave, but never the canary. If the device misses the filter of that
+// one, it is the next that takes it.
+func (c *Course) WaveOfNewcomer(f *Facts) int {
+	wave := max(1, len(c.Opened)-1)
+	for wave < len(c.Plan.Waves) && c.Plan.Waves[wave-1].Filter != "" && !f.meets(wave) {
+		wave++
+	}
+	return wave
+}

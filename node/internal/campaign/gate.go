@@ -30,6 +30,7 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	toCome := w.Open() - w.Absent + w.Watched
 	proofs := min(gateProofs, w.Passed+toCome+w.Bad)
 	soaked := c.Opened[wave].Add(time.Duration(c.Plan.Soak))
+	isPilot := wave > 0 && c.Plan.Waves[wave-1].Filter != ""
 	switch lacking := ((awaited+decided)*gatePercent+99)/100 - decided; {
 	case wave == 0 && c.Plan.Canary.Devices != nil && *c.Plan.Canary.Devices == 0:
 		return gate{passed: true}
@@ -37,7 +38,7 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 		return gate{waits: fmt.Sprintf("The next wave waits for the result of %s. A success counts when its watch is over.", more(lacking))}
 	case w.Passed < proofs && toCome > 0:
 		return gate{waits: fmt.Sprintf("The next wave waits for %s to pass the watch.", more(proofs-w.Passed))}
-	case w.Passed < proofs, w.Passed == 0 && wave == 0:
+	case w.Passed < proofs, w.Passed == 0 && wave == 0, isPilot && c.Tally.All().Passed == 0:
 		return gate{person: true, waits: fmt.Sprintf("%s passed the watch, which proves too little: a person must open the next wave.", devices(w.Passed))}
 	case w.Passed > 0 && now.Before(soaked):
 		return gate{until: soaked, waits: fmt.Sprintf("It soaks until %s.", soaked.UTC().Format("2006-01-02 15:04 UTC"))}

@@ -21,6 +21,13 @@ type GroupNames map[ids.Object]string
 // follows a group that is renamed, and notices one that is gone.
 type Pins map[string]words.Groups
 
+// Of returns the pins of some filters.
+func (p Pins) Of(filters []string) Pins {
+	pins := maps.Clone(p)
+	maps.DeleteFunc(pins, func(filter string, _ words.Groups) bool { return !slices.Contains(filters, filter) })
+	return pins
+}
+
 // Search is ParseFilter with the groups of that filter. Without a filter, the search is empty.
 func (p Pins) Search(filter string) (search words.Search, err error) {
 	if filter != "" {
@@ -52,21 +59,18 @@ func (c *Course) TargetGroup() ids.Object {
 
 // Filters returns those that may still decide about a device.
 func (c *Course) Filters() []string {
-	filters := append([]string{c.Plan.Requires}, c.Exclusions...)
-	if !c.Selected { // newcomers get their wave without a filter
-		filters = c.Plan.Filters(c.Exclusions)
-	}
 	if c.LooksUp() {
-		filters = append(filters, c.Plan.Targets.Filter)
+		return append(c.Plan.Filters(c.Exclusions), c.Plan.Targets.Filter)
 	}
-	return filters
+	return append([]string{c.Plan.Requires}, c.Exclusions...)
 }
 
 // ActivePins returns the pins of Filters. Another group that is gone must hold up nothing.
 func (c *Course) ActivePins() Pins {
-	pins, filters := maps.Clone(c.Pins), c.Filters()
-	maps.DeleteFunc(pins, func(filter string, _ words.Groups) bool { return c.IsOver() || !slices.Contains(filters, filter) })
-	return pins
+	if c.IsOver() {
+		return nil
+	}
+	return c.Pins.Of(c.Filters())
 }
 
 // FollowGroups pins the names that have no groups yet, adds the new groups that fit a name with *, and

@@ -3,6 +3,7 @@ package campaign
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -43,6 +44,8 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 		}
 	}
 	switch word, _ := f.miss(0); {
+	case f.RetriedBy != 0:
+		return skip(participant.Taken, fmt.Sprintf("Campaign %d has retried it.", f.RetriedBy))
 	case !f.LwM2M:
 		return skip(participant.Unfit, "It is no LwM2M device.")
 	case f.NoFirmware && p.Kind() == participant.Firmware:

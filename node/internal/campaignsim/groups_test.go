@@ -139,6 +139,24 @@ func TestDraftWhoseGroupWasReplacedPausesAtItsStart(t *testing.T) {
 	})
 }
 
+func TestPilotWaveHoldsBackOtherDevices(t *testing.T) {
+	scenario(t, func(w *world) {
+		meters, pilots := w.add(2, online), w.group("Pilots")
+		r := w.start(noWatch, `"canary":{"devices":0},"waves":[{"filter":"group:Pilots"},{"percent":100}],"targets":{"filter":"type:c8y_lwm2m","dynamic":true}`)
+		w.pass(time.Hour)
+		text := r.is("RUNNING planned=2").Text
+		w.expect(strings.Contains(text, "proves too little"), "an empty pilot wave waits for a person: %s", text)
+		r.pause()
+		newcomers := w.add(2, online)
+		w.pass(time.Second)
+		w.addToGroup(pilots, newcomers[0])
+		r.resume()
+		w.pass(time.Hour)
+		w.wereTold(1, newcomers[0])
+		w.wereTold(0, append(meters, newcomers[1])...)
+	})
+}
+
 func TestResumeLooksUpDynamicTargets(t *testing.T) {
 	scenario(t, func(w *world) {
 		sleepers, group := w.add(2, hourly), w.group("V")

@@ -258,6 +258,11 @@ func TestRetries(t *testing.T) {
 		again.becomes(time.Hour, "ENDED succeeded=1")
 		w.expect(w.running("2.0", stubborn...) == 1, "the fourth attempt succeeds")
 
+		twice := rollout{w, r.must(w.campaigns().Retry(w.Context(), ann, r.id, noKey)).ID}
+		twice.must(w.campaigns().Start(w.Context(), ann, twice.id))
+		twice.becomes(time.Hour, "ENDED skipped=1")
+		w.ok(w.campaigns().Remove(w.Context(), again.id))
+
 		w.start(oneWave, noWatch).becomes(time.Hour, "ENDED succeeded=3 already=3")
 		late := rollout{w, r.must(w.campaigns().Retry(w.Context(), ann, r.id, noKey)).ID}
 		late.must(w.campaigns().Start(w.Context(), ann, late.id))
