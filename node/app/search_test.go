@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -16,14 +17,21 @@ import (
 	"dormouse/node/backend"
 )
 
-// find is one page of devices.
+// find is one page of devices. It asks again while a shard is still being read.
 func (n node) find(typed, cursor string) (found backend.Found, err error) {
 	query := url.Values{"q": {typed}, "pageSize": {"5"}, "cursor": {cursor}}
-	r, err := n.api.Expect(http.StatusOK, http.MethodGet, platform.DevicesPath+"?"+query.Encode(), "")
-	if err == nil {
-		err = json.Unmarshal(r.Body, &found)
-	}
-	return found, err
+	counted := apptest.Eventually(func() error {
+		var r apptest.Reply
+		if r, err = n.api.Expect(http.StatusOK, http.MethodGet, platform.DevicesPath+"?"+query.Encode(), ""); err == nil {
+			found = backend.Found{}
+			err = json.Unmarshal(r.Body, &found)
+		}
+		if err == nil && found.Counting > 0 {
+			return fmt.Errorf("%d shards are still being read", found.Counting)
+		}
+		return nil
+	})
+	return found, errors.Join(err, counted)
 }
 
 // sameDevices asks every node for the devices of everyToEvery by filter words, in pages, and

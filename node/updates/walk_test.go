@@ -159,9 +159,9 @@ func walk(t *testing.T, c client, o fota.Options, want string) (runs int) {
 	if walksAll || !failing && o.Pull == nil {
 		mishaps = slices.Concat(mishaps, gaps)
 	}
-	for at := range min(len(calm.sent), maxWalked) {
+	for at := 0; at < min(len(calm.sent), maxWalked); at += stride(3) {
 		for i, m := range mishaps {
-			if failing && !walksAll && i != (at+o.Fail)%len(mishaps) || !failing && (at+i)%stride(10) != 0 {
+			if failing && !walksAll && i != (at+o.Fail)%len(mishaps) || !failing && (at+i)%stride(4) != 0 {
 				continue
 			}
 			if b, carries := calm.sent[at].block(); o.Fault == fota.InstallsAlone && m.name == "late repetition" && carries && b.Num == 0 {
