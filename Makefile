@@ -19,7 +19,7 @@ export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 # each, run at a time, however few processors there are. Those that take longest come first.
 PACKAGES ?= ./...
 TOGETHER ?= -p 4 -parallel 8
-LONGEST  ?= ./node/app ./bench/chaos ./node/conformance ./node/admin ./node/peers ./node/interop ./bench/nodes ./deploy ./cluster/members ./cluster/sim
+LONGEST  ?= ./node/app ./bench/chaos ./node/conformance ./node/admin ./node/peers ./node/interop ./deploy ./bench/nodes ./cluster/members ./cluster/sim ./node/updates
 TESTED    = $(if $(filter ./...,$(PACKAGES)),$(LONGEST) $$($(GO) list ./... | grep -v -e /node/browser -e /dataouttest),$(PACKAGES))
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test

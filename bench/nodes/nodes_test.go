@@ -16,6 +16,9 @@ import (
 // Three nodes are started; updates that are aimed at owners cross no link, and
 // those that go astray cross two each, there and back.
 func TestAimedUpdates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it is long: make test SHORT= runs it")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	dir := t.TempDir()

@@ -49,6 +49,9 @@ func TestRunWithRealNodes(t *testing.T) {
 
 // The endpoints stay in memory here: each sleep would take 10 s.
 func TestSleepersWithRealNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it is long: make test SHORT= runs it")
+	}
 	t.Parallel()
 	program := []string{servertest.Build(t)}
 	table, err := Run(t.Context(), Options{

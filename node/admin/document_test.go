@@ -227,7 +227,9 @@ func TestDocument(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := documented{T: t, name: name, method: r.Method, pattern: r.Pattern}
 			d.success()
-			d.parameters(known)
+			if r.Method == "GET" || !testing.Short() { // each change needs a new world
+				d.parameters(known)
+			}
 		})
 	}
 }

@@ -99,6 +99,7 @@ func (n node) outcomes(t testing.TB, op platform.Operation) map[int][]string {
 // line, the same file again changes nothing, and a file of names deletes what was made.
 // BULK is the number of lines: 100000 are 10 MB.
 func TestBulkRegistration(t *testing.T) {
+	long(t)
 	last, _ := strconv.Atoi(os.Getenv("BULK"))
 	if last == 0 {
 		last = 3000
