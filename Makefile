@@ -130,13 +130,13 @@ endif
 bench-million: build
 	$(SPEED) --only Send --sleepers $(or $(SLEEPERS),1000000) --against bin/dormouse --against-sleepers 60000 --json bin/speed-million.json
 
-## bench-sends: 10 000 Sends a second from a million sleepers, or SLEEPERS, for 30 minutes (45 minutes)
+## bench-sends: 10 000 Sends a second from a million sleepers, or SLEEPERS, for 30 minutes (an hour)
 .PHONY: bench-sends
 bench-sends:
 	$(MAKE) scenario SCENARIO=sends ARGS="$(if $(SLEEPERS),--devices $(SLEEPERS)) $(ARGS)"
 
 ## bench-five-million: memory, disk and the first answer after kill -9 with five times a million sleepers,
-## or SLEEPERS, against those with a million (an hour)
+## or SLEEPERS, against those with a million (two hours)
 .PHONY: bench-five-million
 AT_REST = bin/dormouse-bench run bench/scenario/examples/sleepers.yaml --spawn bin/dormouse
 bench-five-million: build

@@ -19,6 +19,14 @@ phases:
     expect:
       - failed = 0
 
+  # A device's first value also makes its series, and costs more than later ones.
+  - name: first
+    timeout: 1h
+    load:
+      - {group: sleepers, do: send, once: true, in-flight: 200}
+    expect:
+      - failed = 0
+
   - name: asleep
     duration: 30s
 
