@@ -93,7 +93,7 @@ func TestTemplatesChangeNothing(t *testing.T) {
 			}
 		}
 	}
-	if spared < 3*int(seeds) {
+	if spared < 500*int(seeds)/150 {
 		t.Errorf("only %d messages needed no more than the template", spared)
 	}
 }
