@@ -146,8 +146,11 @@ func (s *Service) followParents(j *job, a action) error {
 		switch {
 		case a == removeCampaign && other.Selection.FailedParent == j.ID && other.step() == selecting:
 			return backend.Refuse(backend.ErrConflict, "Campaign %d retries its failed devices: start or remove that one first.", other.ID)
-		case a == startCampaign && other.ID == j.Selection.FailedParent && sameChange(other, j):
-			j.Campaign.Rank = cmp.Or(c.Rank, c.Started)
+		case a != startCampaign || other.ID != j.Selection.FailedParent:
+		case sameChange(other, j):
+			j.Campaign.Rank, j.Campaign.Origin = cmp.Or(c.Rank, c.Started), cmp.Or(c.Origin, other.ID)
+		default:
+			j.Campaign.Origin = other.ID
 		}
 	}
 	return err

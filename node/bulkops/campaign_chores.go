@@ -40,7 +40,6 @@ type chores struct {
 	due chan struct{} // one token: the judge has counted
 
 	lookedUp time.Time
-	opened   int // the waves that were open at that lookup
 	swept    time.Time
 	// joining has a place for each shard that may have devices to join in the waves that are open.
 	joining []joinArgs
@@ -77,18 +76,18 @@ func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err e
 	switch {
 	case !c.Selected && c.IsOver():
 		return 0, w.commit(ctx, func(c *campaign.Course) { c.EndSelection() })
-	case !c.Selected && !c.Started.IsZero(), looksAgain && (toLookUp <= 0 || len(c.Opened) > max(w.opened, 1)) && len(c.Sweeps) == 0:
+	case !c.Selected && !c.Started.IsZero(), looksAgain && toLookUp <= 0 && len(c.Sweeps) == 0:
 		return 0, w.lookUp(ctx, j)
 	case len(c.Sweeps) > 0:
-		if looksAgain && c.Sweeps[0].Kind == campaign.SweepSetAside { // a resume: no permit is given until the sweep ends
-			if err := w.lookUp(ctx, j); err != nil {
-				return 0, err
-			}
+		if c.Sweeps[0].Kind != campaign.SweepLookUp {
+			err = w.blameGroups(ctx, j, w.sweep(ctx, j, c.Sweeps[0]))
+			w.swept = time.Now()
+		} else if looksAgain {
+			err = w.lookUp(ctx, j)
 		}
-		if err := w.sweep(ctx, j, c.Sweeps[0]); err != nil {
-			return 0, w.blameGroups(ctx, j, err)
+		if err != nil {
+			return 0, err
 		}
-		w.swept = time.Now()
 		return 0, w.commit(ctx, func(now *campaign.Course) { now.EndSweep(c.Sweeps[0]) })
 	case c.State == campaign.Stopping && time.Since(w.swept) >= sweepAgain:
 		w.swept = time.Now()
@@ -144,7 +143,7 @@ func (w *chores) lookUp(ctx context.Context, j *job) error {
 	case err != nil:
 		return err
 	}
-	w.lookedUp, w.opened, w.waves = time.Now(), len(j.Campaign.Opened), 0
+	w.lookedUp, w.waves = time.Now(), 0
 	return nil
 }
 

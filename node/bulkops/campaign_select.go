@@ -1,6 +1,7 @@
 package bulkops
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
@@ -182,15 +183,21 @@ func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *sele
 	})
 }
 
-// markRetried marks the devices that another retry of the same campaign has changed, or may yet change.
+var errRetryLooksUp = backend.Refuse(backend.ErrBusy, "An earlier retry of the same devices is still looking them up.")
+
+// markRetried marks the devices that another retry of the same origin has changed, or may yet change.
 func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
-	if j.Selection.FailedParent == 0 {
+	c := j.Campaign
+	if c.Origin == 0 {
 		return nil
 	}
 	all, err := p.readJobs(p.o.State)
 	for _, other := range all {
-		if err != nil || other.ID == j.ID || other.Selection.FailedParent != j.Selection.FailedParent || !sameChange(other, j) {
+		if err != nil || other.ID == j.ID || !sameChange(other, j) || other.Campaign.Origin != c.Origin {
 			continue
+		}
+		if looksUpFirst(other, j) {
+			return errRetryLooksUp
 		}
 		var targets []campaign.Target
 		targets, err = part{p.Service, p.at, other.ID}.readParticipants(slices.Collect(maps.Keys(facts)))
@@ -201,6 +208,16 @@ func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
 		}
 	}
 	return err
+}
+
+// looksUpFirst reports that other has begun its lookup before j, or is about to begin it. Of two that
+// look up together, each would miss the targets of the other.
+func looksUpFirst(other, j *job) bool {
+	o, started := other.Campaign, j.Campaign.Started
+	if o.State == campaign.Scheduled {
+		return !o.Plan.Start.After(started)
+	}
+	return o.State == campaign.Running && !o.Selected && cmp.Or(o.Started.Compare(started), cmp.Compare(other.ID, j.ID)) < 0
 }
 
 // compareSelection returns the devices that have no target, and the targets that are no longer
@@ -237,7 +254,7 @@ func newParticipant(now time.Time, j *job, device ids.Object, f *campaign.Facts)
 		return t
 	}
 	if t.Wave, t.Traits = c.Plan.WaveOf(j.ID, f), f.Traits; c.Selected {
-		t.Wave = c.WaveOfNewcomer(f)
+		t.Wave = c.WaveOfNewcomer(j.ID, f)
 	}
 	if d := c.Plan.Dismissal(f, c.Exclusions); d != nil {
 		t.State, t.Cause, t.Reason = d.State, d.Cause, d.Reason

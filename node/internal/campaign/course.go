@@ -17,7 +17,10 @@ type Course struct {
 
 	Started time.Time `json:"started,omitzero"`
 	// Rank takes the place of Started among rival campaigns. A retry has that of its parent.
-	Rank     time.Time   `json:"rank,omitzero"`
+	Rank time.Time `json:"rank,omitzero"`
+	// Origin is the first campaign or bulk operation of a line of retries that all make the same change.
+	Origin int64 `json:"origin,omitempty"`
+
 	Selected bool        `json:"selected,omitempty"` // each device has its target and its wave
 	Counted  bool        `json:"counted,omitempty"`  // and Tally has them all
 	Opened   []time.Time `json:"opened,omitempty"`   // of each wave that is open
@@ -50,6 +53,7 @@ type SweepKind string
 
 // Kinds of sweeps.
 const (
+	SweepLookUp   SweepKind = "lookUp"   // dynamic targets, before a wave begins or a pause ends
 	SweepSetAside SweepKind = "setAside" // the bad devices, for a resume
 	SweepExclude  SweepKind = "exclude"
 	SweepStop     SweepKind = "stop"
@@ -122,6 +126,7 @@ func (c *Course) Resume(now time.Time) error {
 		c.runIfDue(now)
 	default:
 		c.State, c.Pause = Running, nil
+		c.lookUpAgain()
 		c.addSweep(Sweep{Kind: SweepSetAside})
 	}
 	return nil
@@ -159,8 +164,21 @@ func (c *Course) Next(now time.Time, wave int) error {
 	case wave != next:
 		return backend.Refuse(backend.ErrConflict, "Wave %d is not the next one; that is wave %d.", wave, next)
 	}
-	c.Opened = append(c.Opened, now)
+	c.openWave(now)
 	return nil
+}
+
+func (c *Course) openWave(now time.Time) {
+	if c.Opened = append(c.Opened, now); len(c.Opened) > 1 {
+		c.lookUpAgain()
+	}
+}
+
+// lookUpAgain keeps gates and permits waiting until dynamic targets are up to date.
+func (c *Course) lookUpAgain() {
+	if c.Plan.Targets.Dynamic && c.Selected {
+		c.addSweep(Sweep{Kind: SweepLookUp})
+	}
 }
 
 // Exclude takes the devices of a filter out, also those that come to meet it later.
@@ -231,8 +249,8 @@ func (c *Course) Judge(now time.Time, revision int64, t Tally) {
 	case all.undecided() == 0 && !c.Plan.Targets.Dynamic:
 		c.State, c.Outcome, c.Ended = Ended, Completed, now
 	default:
-		for len(c.Opened) == 0 || c.NextWave() > 0 && c.gateOf(len(c.Opened)-1, now).waits == "" {
-			c.Opened = append(c.Opened, now)
+		for len(c.Opened) == 0 || c.IsCurrent(revision) && c.NextWave() > 0 && c.gateOf(len(c.Opened)-1, now).waits == "" {
+			c.openWave(now)
 		}
 	}
 }
@@ -267,12 +285,11 @@ func (c *Course) Due(now time.Time) time.Time {
 	return due
 }
 
-// WaveOfNewcomer is the last open wave, but never the canary. If the device misses the filter of that
-// one, it is the next that takes it.
-func (c *Course) WaveOfNewcomer(f *Facts) int {
-	wave := max(1, len(c.Opened)-1)
-	for wave < len(c.Plan.Waves) && c.Plan.Waves[wave-1].Filter != "" && !f.meets(wave) {
-		wave++
+// WaveOfNewcomer is the last open wave, if that has a share and has begun. Else the device gets the wave
+// that it would have got at the start, so that no closed wave grows beyond its share.
+func (c *Course) WaveOfNewcomer(id int64, f *Facts) int {
+	if last := len(c.Opened) - 1; last > 0 && c.Plan.Waves[last-1].Filter == "" && len(c.Sweeps) == 0 {
+		return last
 	}
-	return wave
+	return c.Plan.WaveOf(id, f)
 }

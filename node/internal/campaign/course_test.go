@@ -50,10 +50,12 @@ func runningCourse() *Course {
 func many(letter string, n int) string { return strings.Repeat(letter, n) }
 
 func TestJudge(t *testing.T) {
+	noCanary := func(p *Plan) { p.Canary = Canary{Devices: new(0), Gate: Manual} }
 	for _, c := range []struct {
 		name, waves string
 		after       time.Duration
 		change      func(*Plan)
+		byHand      int // the wave that a person opens
 		state       State
 		opened      int
 		text        string
@@ -81,7 +83,14 @@ func TestJudge(t *testing.T) {
 		{name: "all of fewer than three", waves: "++ p", after: 24 * time.Hour, state: Running, opened: 2},
 		{name: "two of three", waves: "++f p", after: 24 * time.Hour, state: Running, opened: 1, text: "proves too little"},
 		{name: "already proves nothing", waves: "=== p", after: 24 * time.Hour, state: Running, opened: 1, text: "proves too little"},
-		{name: "no canary", waves: " p", change: func(p *Plan) { p.Canary = Canary{Devices: new(0), Gate: Manual} }, state: Running, opened: 2},
+		{name: "no canary", waves: " p", change: noCanary, state: Running, opened: 2},
+		{name: "no canary, and empty shares", waves: " = x p", change: noCanary, state: Running, opened: 4},
+		{name: "a first share that failed, after a resume", waves: " FF p p", after: 24 * time.Hour, change: noCanary, state: Running, opened: 2, text: "proves too little"},
+		{name: "a later share that failed, after a resume", waves: "+++ FS p p", after: 24 * time.Hour, state: Running, opened: 2, text: "proves too little"},
+		{name: "an empty share behind a failed canary", waves: "FF  p p", byHand: 1, state: Running, opened: 2, text: "proves too little"},
+		{name: "an empty share behind a watched canary", waves: "ww  p p", byHand: 1, state: Running, opened: 2, text: "a first device to pass"},
+		{name: "shares that had the change already", waves: "=== = = p", byHand: 1, state: Running, opened: 4},
+		{name: "dynamic targets are looked up before an empty wave passes", waves: "+++   p", after: 24 * time.Hour, change: func(p *Plan) { p.Targets.Dynamic = true }, state: Running, opened: 2},
 
 		{name: "all have a verdict", waves: "+++ +f=x", state: Ended, opened: 1, text: "Done. 5 of 7 devices succeeded, and 1 failed."},
 		{name: "one is watched", waves: "++w", state: Running, opened: 1},
@@ -91,6 +100,9 @@ func TestJudge(t *testing.T) {
 		course := runningCourse()
 		if c.change != nil {
 			c.change(&course.Plan)
+		}
+		if c.byHand > 0 {
+			_ = course.Next(evening, c.byHand) // opened shows a refusal
 		}
 		course.Judge(evening.Add(c.after), course.Revision, tallyOf(c.waves))
 		if v := course.Show(evening.Add(c.after)); v.State != c.state || len(course.Opened) != c.opened || !strings.Contains(v.Text, c.text) {

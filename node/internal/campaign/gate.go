@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/internal/participant"
@@ -30,7 +31,10 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	toCome := w.Open() - w.Absent + w.Watched
 	proofs := min(gateProofs, w.Passed+toCome+w.Bad)
 	soaked := c.Opened[wave].Add(time.Duration(c.Plan.Soak))
-	isPilot := wave > 0 && c.Plan.Waves[wave-1].Filter != ""
+	all := c.Tally.All()
+	underWay := all.Of[participant.Asleep] + all.Of[participant.Running] - all.Absent + all.Watched
+	// Shares in which no device needs the change pass without proof. A small fleet has many.
+	needsProof := c.Plan.hasPilots(wave) || all.failedOrSilent() > 0
 	switch lacking := ((awaited+decided)*gatePercent+99)/100 - decided; {
 	case wave == 0 && c.Plan.Canary.Devices != nil && *c.Plan.Canary.Devices == 0:
 		return gate{passed: true}
@@ -38,7 +42,9 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 		return gate{waits: fmt.Sprintf("The next wave waits for the result of %s. A success counts when its watch is over.", more(lacking))}
 	case w.Passed < proofs && toCome > 0:
 		return gate{waits: fmt.Sprintf("The next wave waits for %s to pass the watch.", more(proofs-w.Passed))}
-	case w.Passed < proofs, w.Passed == 0 && wave == 0, isPilot && c.Tally.All().Passed == 0:
+	case all.Passed == 0 && underWay > 0:
+		return gate{waits: "The next wave waits for a first device to pass the watch."}
+	case w.Passed < proofs, w.Passed == 0 && (wave == 0 || w.failedOrSilent() > 0), all.Passed == 0 && needsProof:
 		return gate{person: true, waits: fmt.Sprintf("%s passed the watch, which proves too little: a person must open the next wave.", devices(w.Passed))}
 	case w.Passed > 0 && now.Before(soaked):
 		return gate{until: soaked, waits: fmt.Sprintf("It soaks until %s.", soaked.UTC().Format("2006-01-02 15:04 UTC"))}
@@ -46,6 +52,11 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 		return gate{passed: true, person: true, waits: "It has passed: a person must open the next wave."}
 	}
 	return gate{passed: true}
+}
+
+// hasPilots reports that a wave up to this one has a filter.
+func (p *Plan) hasPilots(wave int) bool {
+	return slices.ContainsFunc(p.Waves[:wave], func(w Wave) bool { return w.Filter != "" })
 }
 
 func more(n int64) string {

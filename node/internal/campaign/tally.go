@@ -151,6 +151,9 @@ func (w WaveTally) failedInPlace() int64 {
 // installed counts those that were changed and are well so far.
 func (w WaveTally) installed() int64 { return w.Of[participant.Succeeded] - w.Already }
 
+// failedOrSilent includes those that were set aside.
+func (w WaveTally) failedOrSilent() int64 { return w.Of[participant.Failed] + w.Of[participant.Silent] }
+
 // Open counts those that may still be told to install.
 func (w WaveTally) Open() int64 {
 	return w.Of[participant.Planned] + w.Of[participant.Asleep] + w.Of[participant.Running]

@@ -187,3 +187,24 @@ func TestRetryKeepsThePinsOfGroups(t *testing.T) {
 		again.until(time.Hour, "one is spared", func(c campaign.Campaign) bool { return c.Counts.Failed == 1 && c.Counts.Skipped == 1 })
 	})
 }
+
+// Newcomers are found by the periodic lookup while the pilots' wave is open, or only by that of next.
+func TestNewcomersKeepTheSharesOfClosedWaves(t *testing.T) {
+	for _, every := range []string{"10m", "24h"} {
+		t.Run(every, func(t *testing.T) {
+			scenario(t, func(w *world) {
+				pilot := w.add(1, online)
+				w.group("Pilots", pilot...)
+				r := w.start(noWatch, `"canary":{"devices":0},"waves":[{"filter":"group:Pilots","gate":"manual"},{"percent":25},{"percent":100}]`,
+					fmt.Sprintf(`"targets":{"filter":"type:c8y_lwm2m","dynamic":true,"every":%q}`, every))
+				r.becomes(time.Hour, "RUNNING succeeded=1")
+				newcomers := w.add(24, online)
+				w.pass(time.Hour)
+				r.next(2)
+				w.pass(time.Hour)
+				told, next := len(w.told(newcomers...)), r.get().NextWave
+				w.expect(told > 0 && told <= 12 && next == 3, "%d of 24 were told, and the next wave is %d", told, next)
+			})
+		})
+	}
+}

@@ -269,3 +269,31 @@ func TestRetries(t *testing.T) {
 		late.becomes(time.Hour, "ENDED skipped=1")
 	})
 }
+
+// Each retry is of the first campaign or of an earlier retry. Two of them start at the same time.
+func TestRetriesOfOneOriginChangeADeviceOnce(t *testing.T) {
+	scenario(t, func(w *world) {
+		meters := w.add(1, with(online, "A", fota.Options{Fail: 8, Times: 2}))
+		retry := func(of rollout) rollout {
+			return rollout{w, of.must(w.campaigns().Retry(w.Context(), ann, of.id, noKey)).ID}
+		}
+		start := func(r rollout) rollout { r.must(w.campaigns().Start(w.Context(), ann, r.id)); return r }
+		first := w.start(oneWave, noWatch, tolerant)
+		hasFailed := func(c campaign.Campaign) bool { return c.Counts.Failed == 1 }
+		first.until(time.Hour, "it has failed", hasFailed)
+		second := start(retry(first))
+		second.until(time.Hour, "it has failed again", hasFailed)
+
+		later := fmt.Sprintf(`"start":%q`, time.Now().Add(time.Hour).Format(time.RFC3339))
+		third, fourth := retry(second), retry(first)
+		for _, r := range []rollout{third, fourth} {
+			r.set(later)
+			start(r)
+		}
+		w.pass(2 * time.Hour)
+		third.is("ENDED succeeded=1")
+		fourth.is("ENDED skipped=1")
+		start(retry(first)).becomes(time.Hour, "ENDED skipped=1")
+		w.expect(w.running("2.0", meters...) == 1, "the third attempt succeeds")
+	})
+}
