@@ -285,10 +285,10 @@ func (c *Course) Due(now time.Time) time.Time {
 	return due
 }
 
-// WaveOfNewcomer is the last open wave, if that has a share and has begun. Else the device gets the wave
-// that it would have got at the start, so that no closed wave grows beyond its share.
+// WaveOfNewcomer is the last open wave, if that has a share and has begun, and the change is proven.
+// Else the device gets the wave that it would have got at the start, which keeps the shares.
 func (c *Course) WaveOfNewcomer(id int64, f *Facts) int {
-	if last := len(c.Opened) - 1; last > 0 && c.Plan.Waves[last-1].Filter == "" && len(c.Sweeps) == 0 {
+	if last := len(c.Opened) - 1; last > 0 && c.Plan.Waves[last-1].Filter == "" && len(c.Sweeps) == 0 && c.Tally.All().Passed > 0 {
 		return last
 	}
 	return c.Plan.WaveOf(id, f)

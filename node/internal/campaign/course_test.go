@@ -25,6 +25,7 @@ var standings = map[rune]participant.Progress{
 	'f': {State: participant.Failed, Flags: participant.Told, Cause: "result-8"},
 	'n': {Flags: participant.Retrying, Cause: participant.Network},
 	'x': {State: participant.Removed, Cause: participant.Deleted},
+	'd': {State: participant.Removed, Flags: participant.Told, Cause: participant.Deleted},
 }
 
 // tallyOf has a letter of standings for each device, and a word for each wave. A capital is set aside.
@@ -87,6 +88,8 @@ func TestJudge(t *testing.T) {
 		{name: "no canary, and empty shares", waves: " = x p", change: noCanary, state: Running, opened: 4},
 		{name: "a first share that failed, after a resume", waves: " FF p p", after: 24 * time.Hour, change: noCanary, state: Running, opened: 2, text: "proves too little"},
 		{name: "a later share that failed, after a resume", waves: "+++ FS p p", after: 24 * time.Hour, state: Running, opened: 2, text: "proves too little"},
+		{name: "a share whose dead devices were deleted", waves: "+++ dd p p", after: 24 * time.Hour, state: Running, opened: 2, text: "proves too little"},
+		{name: "dynamic targets without a device", waves: " ", change: func(p *Plan) { noCanary(p); p.Targets.Dynamic = true }, byHand: 1, state: Running, opened: 2, text: "waits for newcomers"},
 		{name: "an empty share behind a failed canary", waves: "FF  p p", byHand: 1, state: Running, opened: 2, text: "proves too little"},
 		{name: "an empty share behind a watched canary", waves: "ww  p p", byHand: 1, state: Running, opened: 2, text: "a first device to pass"},
 		{name: "shares that had the change already", waves: "=== = = p", byHand: 1, state: Running, opened: 4},
@@ -103,6 +106,7 @@ func TestJudge(t *testing.T) {
 		}
 		if c.byHand > 0 {
 			_ = course.Next(evening, c.byHand) // opened shows a refusal
+			course.EndSweep(Sweep{Kind: SweepLookUp})
 		}
 		course.Judge(evening.Add(c.after), course.Revision, tallyOf(c.waves))
 		if v := course.Show(evening.Add(c.after)); v.State != c.state || len(course.Opened) != c.opened || !strings.Contains(v.Text, c.text) {

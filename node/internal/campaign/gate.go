@@ -34,7 +34,7 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	all := c.Tally.All()
 	underWay := all.Of[participant.Asleep] + all.Of[participant.Running] - all.Absent + all.Watched
 	// Shares in which no device needs the change pass without proof. A small fleet has many.
-	needsProof := c.Plan.hasPilots(wave) || all.failedOrSilent() > 0
+	needsProof := c.Plan.hasPilots(wave) || all.hasTried()
 	switch lacking := ((awaited+decided)*gatePercent+99)/100 - decided; {
 	case wave == 0 && c.Plan.Canary.Devices != nil && *c.Plan.Canary.Devices == 0:
 		return gate{passed: true}
@@ -44,8 +44,10 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 		return gate{waits: fmt.Sprintf("The next wave waits for %s to pass the watch.", more(proofs-w.Passed))}
 	case all.Passed == 0 && underWay > 0:
 		return gate{waits: "The next wave waits for a first device to pass the watch."}
-	case w.Passed < proofs, w.Passed == 0 && (wave == 0 || w.failedOrSilent() > 0), all.Passed == 0 && needsProof:
+	case w.Passed < proofs, w.Passed == 0 && (wave == 0 || w.hasTried()), all.Passed == 0 && needsProof:
 		return gate{person: true, waits: fmt.Sprintf("%s passed the watch, which proves too little: a person must open the next wave.", devices(w.Passed))}
+	case all.Passed == 0 && all.Unjoined == 0 && c.Plan.Targets.Dynamic:
+		return gate{waits: "The next wave waits for newcomers."}
 	case w.Passed > 0 && now.Before(soaked):
 		return gate{until: soaked, waits: fmt.Sprintf("It soaks until %s.", soaked.UTC().Format("2006-01-02 15:04 UTC"))}
 	case wave == 0 && c.Plan.Canary.Gate != Auto, wave > 0 && c.Plan.Waves[wave-1].Gate == Manual:

@@ -22,6 +22,8 @@ type WaveTally struct {
 	Watched  int64 `json:"watched,omitempty"`
 	Passed   int64 `json:"passed,omitempty"`
 	Slots    int64 `json:"slots,omitempty"`
+	// Told has all that were told to install, whatever became of them.
+	Told int64 `json:"told,omitempty"`
 	// SilentAside is the part of Silent that was set aside. The further sums leave such devices out.
 	SilentAside int64 `json:"silentAside,omitempty"`
 
@@ -53,6 +55,7 @@ func (t *Tally) Add(target *Target, n int64) {
 	count(&w.Watched, target.Has(participant.Watched))
 	count(&w.Passed, target.Has(participant.Passed))
 	count(&w.Slots, target.Has(participant.Transferring))
+	count(&w.Told, target.Has(participant.Told))
 	count(&w.SilentAside, !counted && target.State == participant.Silent)
 	count(&w.Bad, counted && bad && !network)
 	count(&w.Network, counted && bad && network)
@@ -109,6 +112,7 @@ func (w *WaveTally) merge(other *WaveTally) {
 	w.Watched += other.Watched
 	w.Passed += other.Passed
 	w.Slots += other.Slots
+	w.Told += other.Told
 	w.SilentAside += other.SilentAside
 	w.Bad += other.Bad
 	w.Network += other.Network
@@ -151,8 +155,9 @@ func (w WaveTally) failedInPlace() int64 {
 // installed counts those that were changed and are well so far.
 func (w WaveTally) installed() int64 { return w.Of[participant.Succeeded] - w.Already }
 
-// failedOrSilent includes those that were set aside.
-func (w WaveTally) failedOrSilent() int64 { return w.Of[participant.Failed] + w.Of[participant.Silent] }
+// hasTried reports that the change has reached a device, or failed on the way. That one may have been
+// set aside or deleted since.
+func (w WaveTally) hasTried() bool { return w.Told+w.Of[participant.Failed] > 0 }
 
 // Open counts those that may still be told to install.
 func (w WaveTally) Open() int64 {

@@ -208,3 +208,14 @@ func TestNewcomersKeepTheSharesOfClosedWaves(t *testing.T) {
 		})
 	}
 }
+
+func TestCampaignThatStartsEmptyKeepsItsWaves(t *testing.T) {
+	scenario(t, func(w *world) {
+		r := w.start(noWatch, `"canary":{"devices":0},"waves":[{"percent":25},{"percent":100}],"targets":{"filter":"type:c8y_lwm2m","dynamic":true}`)
+		w.pass(time.Hour)
+		newcomers := w.add(24, online)
+		w.pass(time.Hour)
+		told, next := len(w.told(newcomers...)), r.get().NextWave
+		w.expect(told > 0 && told <= 12 && next == 2, "%d of 24 were told, and the next wave is %d", told, next)
+	})
+}
