@@ -17,13 +17,13 @@ func goldenTally() campaign.Tally {
 	return campaign.Tally{
 		Waves: []campaign.WaveTally{{
 			Of:       [participant.States]int64{1, 2, 3, 4, 5, 6, 7, 8, 9},
-			Unjoined: 1, Absent: 2, Already: 3, Watched: 4, Passed: 5, Slots: 6, Told: 13, SilentAside: 7, Bad: 8, Network: 9, Unheard: 10, UnheardBad: 11, HeardBad: 12,
+			Unjoined: 1, Absent: 2, Already: 3, Watched: 4, Passed: 5, Slots: 6, Told: 13, Aside: 14, SilentAside: 7, Bad: 8, Network: 9, Unheard: 10, UnheardBad: 11, HeardBad: 12,
 		}},
 		Bad: map[participant.Cause]int64{participant.Silence: 4}, TakenOut: map[participant.Cause]int64{participant.Unfit: 7}, Cells: map[string]int64{"c": 1},
 	}
 }
 
-const goldenTallyJSON = `{"waves":[{"of":[1,2,3,4,5,6,7,8,9],"unjoined":1,"absent":2,"already":3,"watched":4,"passed":5,"slots":6,"told":13,"silentAside":7,` +
+const goldenTallyJSON = `{"waves":[{"of":[1,2,3,4,5,6,7,8,9],"unjoined":1,"absent":2,"already":3,"watched":4,"passed":5,"slots":6,"told":13,"aside":14,"silentAside":7,` +
 	`"bad":8,"network":9,"unheard":10,"unheardBad":11,"heardBad":12}],"bad":{"silent":4},"takenOut":{"unfit":7},"cells":{"c":1}}`
 
 // The bytes are those of docs/formats/campaigns.md.

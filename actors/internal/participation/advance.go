@@ -41,6 +41,9 @@ func (p *Part) Advance(now time.Time, d *Device) {
 		p.EndWatch()
 		p.Progress.Flags |= participant.Passed
 		return
+	case d.Suspended && p.WatchIsOver(now) && !p.Progress.Has(participant.Unheard) && p.silentAt.IsZero(): // it cannot check in
+		p.EndWatch()
+		return
 	default:
 		p.set(participant.Succeeded, "", "")
 	}
@@ -116,7 +119,7 @@ func (p *Part) judgeSilence(now time.Time, d *Device) {
 func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 	after := func(from time.Time, wait time.Duration) time.Time { return d.Defer(from, from.Add(wait)) }
 	switch {
-	case p.Progress.Has(participant.Unheard) && (p.Open() || d.AlwaysOn): // a sleeper may have missed the probe
+	case p.Progress.Has(participant.Unheard) && (p.Open() || d.AlwaysOn || d.Suspended): // a sleeper may have missed the probe
 		from := p.unheardAt
 		if d.Job != nil && d.Job.Lingers { // while it speaks, its job finds out why it does not install
 			from = latest(from, d.LastHeard)
@@ -158,7 +161,7 @@ func (p *Part) Wake(now time.Time, d *Device) time.Time {
 		at(p.slotEnd(d), p.slot),
 		at(p.probeAt(), p.Watching() && p.Progress.Has(participant.Unheard)),
 		at(d.MissedAt, p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun|participant.Absent)),
-		at(p.watchEnd, p.Watching() && (d.AlwaysOn || d.SleepsAt.After(p.watchEnd))))
+		at(p.watchEnd, p.Watching() && (d.AlwaysOn || d.Suspended || d.SleepsAt.After(p.watchEnd))))
 }
 
 func reached(now, t time.Time) bool { return !t.IsZero() && !now.Before(t) }

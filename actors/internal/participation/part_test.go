@@ -107,7 +107,6 @@ func TestSilence(t *testing.T) {
 		"unheard, an outage": {false, Device{}, time.Hour, 90 * time.Minute},
 		"watched, late":      {true, Device{MissedAt: missed}, 0, 2 * time.Hour},
 		"watched, online":    {true, Device{MissedAt: missed, AlwaysOn: true}, 0, 90 * time.Minute},
-		"watched, suspended": {true, Device{MissedAt: missed, Suspended: true}, 0, 0},
 		"watched, no rhythm": {true, Device{}, 0, 0},
 	} {
 		p, d := joined(participant.Command), &c.device

@@ -23,6 +23,7 @@ var standings = map[rune]participant.Progress{
 	'+': {State: participant.Succeeded, Flags: participant.Told | participant.Passed},
 	'=': {State: participant.Succeeded, Flags: participant.Already},
 	'f': {State: participant.Failed, Flags: participant.Told, Cause: "result-8"},
+	'e': {State: participant.Failed, Flags: participant.Told, Cause: "result-8"}, // and excluded
 	'n': {Flags: participant.Retrying, Cause: participant.Network},
 	'x': {State: participant.Removed, Cause: participant.Deleted},
 	'd': {State: participant.Removed, Flags: participant.Told, Cause: participant.Deleted},
@@ -32,7 +33,7 @@ var standings = map[rune]participant.Progress{
 func tallyOf(waves string) (t Tally) {
 	for wave, letters := range strings.Split(waves, " ") {
 		for i, letter := range strings.ToLower(letters) {
-			t.Add(&Target{Wave: wave, Progress: standings[letter], SetAside: rune(letters[i]) != letter}, 1)
+			t.Add(&Target{Wave: wave, Progress: standings[letter], SetAside: rune(letters[i]) != letter, Excluded: letter == 'e'}, 1)
 		}
 	}
 	return t
@@ -83,6 +84,9 @@ func TestJudge(t *testing.T) {
 		{name: "absent and removed hold up nothing", waves: "+++aaxS p", after: 24 * time.Hour, state: Running, opened: 2},
 		{name: "all of fewer than three", waves: "++ p", after: 24 * time.Hour, state: Running, opened: 2},
 		{name: "two of three", waves: "++f p", after: 24 * time.Hour, state: Running, opened: 1, text: "proves too little"},
+		{name: "one of three, after a resume", waves: "+FS p", after: 24 * time.Hour, state: Running, opened: 1, text: "proves too little"},
+		{name: "one of three, and two dead ones deleted", waves: "+DD p", after: 24 * time.Hour, state: Running, opened: 1, text: "proves too little"},
+		{name: "one of three, and two excluded", waves: "+ee p", after: 24 * time.Hour, state: Running, opened: 2},
 		{name: "already proves nothing", waves: "=== p", after: 24 * time.Hour, state: Running, opened: 1, text: "proves too little"},
 		{name: "no canary", waves: " p", change: noCanary, state: Running, opened: 2},
 		{name: "no canary, and empty shares", waves: " = x p", change: noCanary, state: Running, opened: 4},

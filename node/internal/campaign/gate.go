@@ -29,7 +29,7 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	awaited := w.undecided() - w.Absent - w.SilentAside
 	decided := w.Of[participant.Succeeded] - w.Watched + w.Of[participant.Failed]
 	toCome := w.Open() - w.Absent + w.Watched
-	proofs := min(gateProofs, w.Passed+toCome+w.Bad)
+	proofs := min(gateProofs, w.Passed+toCome+w.Bad+w.Aside)
 	soaked := c.Opened[wave].Add(time.Duration(c.Plan.Soak))
 	all := c.Tally.All()
 	underWay := all.Of[participant.Asleep] + all.Of[participant.Running] - all.Absent + all.Watched

@@ -24,6 +24,8 @@ type WaveTally struct {
 	Slots    int64 `json:"slots,omitempty"`
 	// Told has all that were told to install, whatever became of them.
 	Told int64 `json:"told,omitempty"`
+	// Aside has the bad ones that a resume has set aside or that were removed, but not the excluded ones.
+	Aside int64 `json:"aside,omitempty"`
 	// SilentAside is the part of Silent that was set aside. The further sums leave such devices out.
 	SilentAside int64 `json:"silentAside,omitempty"`
 
@@ -56,6 +58,7 @@ func (t *Tally) Add(target *Target, n int64) {
 	count(&w.Passed, target.Has(participant.Passed))
 	count(&w.Slots, target.Has(participant.Transferring))
 	count(&w.Told, target.Has(participant.Told))
+	count(&w.Aside, target.SetAside && !target.Excluded)
 	count(&w.SilentAside, !counted && target.State == participant.Silent)
 	count(&w.Bad, counted && bad && !network)
 	count(&w.Network, counted && bad && network)
@@ -113,6 +116,7 @@ func (w *WaveTally) merge(other *WaveTally) {
 	w.Passed += other.Passed
 	w.Slots += other.Slots
 	w.Told += other.Told
+	w.Aside += other.Aside
 	w.SilentAside += other.SilentAside
 	w.Bad += other.Bad
 	w.Network += other.Network

@@ -14,7 +14,8 @@ type Target struct {
 	Device ids.Object `json:"device"`
 	Wave   int        `json:"wave"`
 	Traits Traits     `json:"traits"`
-	// SetAside says that a resume has accepted its present failure. Excluded accepts all that may come.
+	// SetAside says that a resume has accepted its present failure, or that it was removed while silent.
+	// Excluded accepts all that may come.
 	SetAside bool `json:"setAside,omitempty"`
 	Excluded bool `json:"excluded,omitempty"`
 	participant.Progress
@@ -36,8 +37,9 @@ func (t *Target) Apply(p participant.Progress) {
 	if p.Attempt == 0 && t.Joined() {
 		return
 	}
+	removedBad := p.State == participant.Removed && (t.State == participant.Silent || t.SetAside)
 	t.Progress = p
-	t.SetAside = t.SetAside && t.IsBad()
+	t.SetAside = t.SetAside && t.IsBad() || removedBad
 }
 
 // Bin is where a target stands in the index of its shard. The numbers are stored.

@@ -252,3 +252,36 @@ func TestTheListOfDevicesShowsALateVerdict(t *testing.T) {
 		r.hasCauses("result-8=1")
 	})
 }
+
+func TestDeletingDeadDevicesOpensNoGate(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.add(1, with(online, "A", fota.Options{}))
+		dead, rest := w.add(2, with(online, "A", fota.Options{InstallTime: 10 * time.Minute})), w.add(1, with(online, "B", fota.Options{}))
+		r := w.start(noWatch, `"canary":{"devices":0},"waves":[{"filter":"hw:A"},{"percent":100}],"soak":"0s"`)
+		w.pass(time.Minute)
+		w.cut(true, dead...)
+		r.becomes(time.Hour, "RUNNING planned=1 silent=2 succeeded=1")
+		for _, id := range idsOf(dead) {
+			w.ok(w.api().fleet.DeleteObject(w.Context(), id, backend.Cascade{}))
+		}
+		w.pass(time.Hour)
+		w.expect(r.is("RUNNING planned=1 succeeded=1 removed=2").WaitsForPerson, "it waits for a person")
+		w.wereTold(0, rest...)
+	})
+}
+
+// One device is suspended after it has answered the Read that follows its command, and one before.
+func TestSuspendedDevicesDoNotStayWatched(t *testing.T) {
+	scenario(t, func(w *world) {
+		meters := w.add(2, online)
+		suspend := func(m *meter) { w.ok(w.api().fleet.Suspend(w.Context(), m.id.Object(), true)) }
+		r := w.start(oneWave, commandOf("execute "+resetPath), `"limits":{"startsPerMinute":6000}`)
+		r.until(time.Minute, "both have answered", func(c campaign.Campaign) bool { return c.Counts.Succeeded == 2 })
+		suspend(meters[0])
+		w.pass(time.Minute)
+		suspend(meters[1])
+		w.pass(2 * time.Hour)
+		c := r.get().Counts
+		w.expect(c.Silent == 1 && c.Succeeded == 1 && c.Watched == 0, "one is silent, and none is watched: %+v", c)
+	})
+}
