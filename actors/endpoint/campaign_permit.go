@@ -112,6 +112,7 @@ func (e *Endpoint) installingPart() (p *participation.Part, line int) {
 func (e *Endpoint) withholds(m *coap.Message) bool {
 	p, line := e.installingPart()
 	if p == nil {
+		e.awaitLaterLine()
 		return false
 	}
 	for _, option := range [...]coap.OptionID{coap.OptBlock1, coap.OptBlock2} {
@@ -128,6 +129,15 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 		e.endProfileWatches()
 	}
 	return false
+}
+
+// awaitLaterLine tells the part of the line under way that its request goes out.
+func (e *Endpoint) awaitLaterLine() {
+	if t, isLine := e.task.(*lineTask); isLine {
+		if p := e.partOf(t.op.ID); p != nil {
+			p.AwaitAnswer(e.shard.handling.now)
+		}
+	}
 }
 
 // isWithheld reports that the request under way waits for a permit of p.

@@ -221,3 +221,16 @@ func TestDriftAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {
 	c.serve()
 	c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
 }
+
+func TestDeviceThatDiesOfAWriteKeepsItsPlaceAndFallsSilent(t *testing.T) {
+	c := newProfileCampaign(t, false)
+	c.answers["GET 1/0/2"] = "" // the read-back
+	c.run()
+	for range 8 {
+		c.advance(10 * time.Minute)
+	}
+	p := c.is(participant.Silent, participant.Told, participant.Silence, "The device has not come back since it was told to install.")
+	if !p.Has(participant.Unheard) {
+		t.Errorf("it holds no place: %+v", p)
+	}
+}

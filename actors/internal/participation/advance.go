@@ -118,8 +118,10 @@ func (p *Part) judgeSilence(now time.Time, d *Device) {
 // zero where silence is no fault.
 func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 	after := func(from time.Time, wait time.Duration) time.Time { return d.Defer(from, from.Add(wait)) }
+	// A sleeper may have missed a later line, or the probe. Then its next check-in decides.
+	installs := p.Open() && (p.Terms.Kind == participant.Firmware || !p.unheardAt.After(p.toldAt) || d.MissedAt.IsZero())
 	switch {
-	case p.Progress.Has(participant.Unheard) && (p.Open() || d.AlwaysOn || d.Suspended): // a sleeper may have missed the probe
+	case p.Progress.Has(participant.Unheard) && (installs || d.AlwaysOn || d.Suspended):
 		from := p.unheardAt
 		if d.Job != nil && d.Job.Lingers { // while it speaks, its job finds out why it does not install
 			from = latest(from, d.LastHeard)

@@ -36,6 +36,14 @@ func (p *Part) AwaitReturn(now time.Time) {
 	}
 }
 
+// AwaitAnswer says that a later line of a command or a rollout goes out. The line before it may have
+// killed the device, so that keeps its place until it is heard again.
+func (p *Part) AwaitAnswer(now time.Time) {
+	if p.Open() && p.Progress.Has(participant.Told) {
+		p.tell(now)
+	}
+}
+
 func (p *Part) probeAt() time.Time { return p.unheardAt.Add(probeAfter) }
 
 // Registered says that the device sent a full Register. It may have started its old firmware.
