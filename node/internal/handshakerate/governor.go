@@ -58,8 +58,8 @@ func (g *Governor) Run(ctx context.Context) {
 func (g *Governor) decide(now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	waiting, from := g.Front.Waiting() > 0, g.last
-	if g.fixed != 0 || !waiting && from.At.IsZero() {
+	waiting, from := g.Front.Waiting(), g.last
+	if g.fixed != 0 || waiting == 0 && from.At.IsZero() {
 		return
 	}
 	g.last = g.Meter.Read(now)
@@ -69,7 +69,7 @@ func (g *Governor) decide(now time.Time) {
 	cores := g.Meter.Cores()
 	g.rate = Next(g.rate, Load{Cores: cores, Free: Free(from, g.last, cores), Waiting: waiting, Behind: g.Behind()})
 	g.Front.SetRate(g.rate)
-	if !waiting {
+	if waiting == 0 {
 		g.last = Reading{}
 	}
 }

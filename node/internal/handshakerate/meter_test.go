@@ -93,7 +93,7 @@ func FuzzMeter(f *testing.F) {
 		m := meterOf("proc/stat", stat, "proc/self/status", status, "proc/self/stat", own, "proc/self/cgroup", cgroup, "sys/fs/cgroup/cpu.max", quota)
 		cores, to := m.Cores(), m.Read(time.Unix(1, 0))
 		free := Free(Reading{At: time.Unix(0, 0), CPUs: to.CPUs}, to, cores)
-		if rate := Next(1000, Load{Cores: cores, Free: free, Waiting: true}); !(free >= 0 && free <= 1) || rate < 1 {
+		if rate := Next(1000, Load{Cores: cores, Free: free, Waiting: 1}); !(free >= 0 && free <= 1) || rate < 1 {
 			t.Errorf("%v of %v cores are free, and the rate is %d", free, cores, rate)
 		}
 	})

@@ -20,6 +20,9 @@ const (
 	span = 4
 	// maxRaise bounds one step upwards, because the work of a handshake comes after its start.
 	maxRaise = 1.5
+	// Below the base rate, a hello may wait for longestWait seconds. Waiting clients repeat their hellos,
+	// which takes the CPU that a lower rate would spare, and at last they give up.
+	longestWait = 2
 )
 
 // Load is what a node has seen since the last decision.
@@ -27,7 +30,7 @@ type Load struct {
 	Cores float64 // that the node may use; a container's limit can be a fraction
 	Free  float64 // the share of Cores that nobody has used, 0 to 1
 
-	Waiting bool // hellos wait for their turn
+	Waiting int  // hellos that wait for their turn
 	Behind  bool // the node's backlog slows handshakes already
 }
 
@@ -39,7 +42,7 @@ func Base(cores float64) int { return max(span, int(cores*perCore)) }
 func Next(rate int, l Load) int {
 	base := Base(l.Cores)
 	switch {
-	case !l.Waiting:
+	case l.Waiting == 0:
 		return base
 	case l.Behind:
 		return rate
@@ -49,5 +52,5 @@ func Next(rate int, l Load) int {
 	next := min(max(current, full*raiseBelow), full*lowerAbove)
 	next = max(next, min(float64(base), full*scarceAbove))
 	next = min(next, current*maxRaise)
-	return min(max(int(next+0.5), base/span), base*span)
+	return min(max(int(next+0.5), base/span, min(base, l.Waiting/longestWait)), base*span)
 }

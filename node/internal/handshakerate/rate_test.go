@@ -6,7 +6,7 @@ import (
 )
 
 func TestNext(t *testing.T) {
-	storm := func(free float64) Load { return Load{Cores: 2, Free: free, Waiting: true} }
+	storm := func(free float64) Load { return Load{Cores: 2, Free: free, Waiting: 1} }
 	for _, c := range []struct {
 		name       string
 		rate, want int
@@ -23,7 +23,9 @@ func TestNext(t *testing.T) {
 		{"nothing is free", 2000, 1600, storm(0)},
 		{"the lowest rate", 550, 500, storm(0)},
 		{"back towards the base rate", 600, 800, storm(0.4)},
-		{"the backlog rules", 2000, 2000, Load{Cores: 2, Waiting: true, Behind: true}},
+		{"a long queue keeps the base rate", 500, 2000, Load{Cores: 2, Waiting: 40_000}},
+		{"a shorter one is served in time", 500, 1000, Load{Cores: 2, Waiting: 2000}},
+		{"the backlog rules", 2000, 2000, Load{Cores: 2, Waiting: 1, Behind: true}},
 	} {
 		if got := Next(c.rate, c.load); got != c.want {
 			t.Errorf("%s: %d after %d, want %d", c.name, got, c.rate, c.want)
@@ -49,7 +51,7 @@ func TestRateSettles(t *testing.T) {
 		rate, random := Base(c.cores), rand.New(rand.NewPCG(1, 2))
 		for step := range 100 {
 			used := (c.others+c.cost*float64(rate))/c.cores + (random.Float64()-0.5)*0.06
-			rate = Next(rate, Load{Cores: c.cores, Free: max(0, 1-used), Waiting: true})
+			rate = Next(rate, Load{Cores: c.cores, Free: max(0, 1-used), Waiting: 1})
 			if step >= 12 && (rate < c.least || rate > c.most) {
 				t.Errorf("%s: %d at step %d, want %d to %d", c.name, rate, step, c.least, c.most)
 				break
