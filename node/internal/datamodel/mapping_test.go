@@ -84,6 +84,7 @@ type deviceState struct {
 	plainName     map[int]path   // by resource: the instance whose series has no suffix
 	newest        map[path]value // of resources with alarm rules
 	reported      map[path]bool
+	foundAlarms   bool // it has moved to a tenant that had kept an open alarm of its name
 }
 
 func newDeviceState() deviceState {
@@ -262,7 +263,8 @@ func (d *delivery) applyRule(values []value, to mapping) {
 		last, matches := newest[v.path], v.number > threshold
 		switch {
 		case v.time != 0 && v == last:
-			// A repetition does not bring back an alarm that a user cleared.
+			// A repetition does not bring back an alarm that a user cleared. It clears one that was kept.
+			changed = changed || d.from.device.foundAlarms && !matches
 		case v.time >= last.time:
 			newest[v.path], changed = v, true
 			if matches {

@@ -259,6 +259,9 @@ func (o *object) delete() {
 // tenant may have kept data of the device from before.
 func (o *object) move(to *tenant) {
 	from, kept := o.tenant, slices.Clone(to.records)
+	if slices.ContainsFunc(kept, func(r *record) bool { return r.source == o.id && r.isOpenAlarm() }) {
+		o.device.foundAlarms = true
+	}
 	for _, r := range from.records {
 		if r.source != o.id || from.expired(r) {
 			continue
@@ -279,7 +282,9 @@ func (o *object) move(to *tenant) {
 }
 
 // mayShareID reports whether two records have one ID, or may have: the model does not know the
-// ID of a record that retention has hidden from the start.
+// ID of a record that retention has hidden from the start. An alarm that was raised again also takes
+// the ID of its last time.
 func (r *record) mayShareID(other *record) bool {
-	return r.id == other.id || other.id == "" && r.source == other.source && r.time == other.time
+	raisedAgain := other.kind == alarms && other.count.max > 1 && r.kind != measurements
+	return r.id == other.id || r.source == other.source && (raisedAgain || other.id == "" && r.time == other.time)
 }
