@@ -222,6 +222,22 @@ func TestDriftAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {
 	c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
 }
 
+func TestDeviceThatRefusesAWriteKeepsItsPlaceUntilItAnswersAgain(t *testing.T) {
+	c := newProfileCampaign(t, false)
+	c.answers["PUT 1/0/2"] = "4.05"
+	c.run()
+	for _, unheard := range []bool{true, false} {
+		if p := c.is(participant.Failed, participant.Told, "4.05", "4.05 Method Not Allowed"); p.Has(participant.Unheard) != unheard {
+			t.Errorf("want unheard %t: %+v", unheard, p)
+		}
+		c.advance(3 * time.Second)
+		c.serve()
+	}
+	if c.e.at.Campaigns {
+		t.Error("its part stays")
+	}
+}
+
 func TestDeviceThatDiesOfAWriteKeepsItsPlaceAndFallsSilent(t *testing.T) {
 	c := newProfileCampaign(t, false)
 	c.answers["GET 1/0/2"] = "" // the read-back

@@ -60,6 +60,8 @@ func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation) {
 		if p.Succeed(now); p.Progress.Has(participant.Told) && changesDevice(op) {
 			p.AwaitReturn(now)
 		}
+	case changesDevice(op):
+		p.FailChange(now, causeOfFailure(op, p.InstallationLine()), op.Failure)
 	default:
 		p.Fail(causeOfFailure(op, p.InstallationLine()), op.Failure)
 	}

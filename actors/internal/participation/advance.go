@@ -32,6 +32,9 @@ func (p *Part) Advance(now time.Time, d *Device) {
 	switch {
 	case p.Open():
 		p.advanceOperation(now, d)
+	case p.phase == failing:
+		p.advanceFailure(now, d)
+		return
 	case !p.Watching():
 		return
 	case p.escalation != "":
@@ -76,6 +79,15 @@ func (p *Part) advanceOperation(now time.Time, d *Device) {
 	}
 	away := d.Suspended || reached(now, d.MissedAt) || !d.Registered && d.MissedAt.IsZero()
 	p.setFlag(participant.Absent, away && p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun))
+}
+
+// advanceFailure names the silence of a failed device as the cause, for that is the graver news.
+func (p *Part) advanceFailure(now time.Time, d *Device) {
+	if !p.Progress.Has(participant.Unheard) {
+		p.Withdraw()
+	} else if silent, _ := p.silenceLimits(d); reached(now, silent) {
+		p.set(participant.Failed, participant.Silence, "The device has not come back since this failure: "+p.dismissal.Reason)
+	}
 }
 
 func (p *Part) slotEnd(d *Device) time.Time {
@@ -161,7 +173,7 @@ func (p *Part) Wake(now time.Time, d *Device) time.Time {
 	return earliest(now, silent, fails,
 		at(d.SleepsAt, p.phase == underWay),
 		at(p.slotEnd(d), p.slot),
-		at(p.probeAt(), p.Watching() && p.Progress.Has(participant.Unheard)),
+		at(p.probeAt(), p.awaitsProbe()),
 		at(d.MissedAt, p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun|participant.Absent)),
 		at(p.watchEnd, p.Watching() && (d.AlwaysOn || d.Suspended || d.SleepsAt.After(p.watchEnd))))
 }

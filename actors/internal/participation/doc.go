@@ -6,6 +6,8 @@
 //	   └───── retrying ◀──────┘   └──────────── failure, dismissal ──────────┘
 //	                   result 4
 //
+// A failed command or profile passes through one more phase, failing, until the device is heard.
+//
 // The endpoint tells a Part what happens to the operation, the firmware job and the device. After
 // each event it calls Advance, which derives the participant.Progress from that and from the time.
 // Silence is derived too, so the return of a device corrects it without a rule of its own.

@@ -18,6 +18,7 @@ const (
 	retrying              // it waits for its next attempt
 	watching              // it has succeeded
 	ended
+	failing // its command or profile has failed, and it was not heard since
 	phases
 )
 
@@ -36,7 +37,7 @@ type Part struct {
 	reports    uint32 // written so far
 	reported   participant.Progress
 	superseded bool                   // something newer waits behind it
-	dismissal  *participant.Dismissal // that came after it was told to install
+	dismissal  *participant.Dismissal // how it ends when it is back, if it was told to install
 	retryAt    time.Time
 
 	toldAt    time.Time // for the first time
@@ -104,8 +105,22 @@ func (p *Part) RetryIsDue(now time.Time) bool { return p.phase == retrying && !n
 // PostponeRetry tries later to make that operation.
 func (p *Part) PostponeRetry(until time.Time) { p.retryAt = until }
 
-// Fail ends the part with a cause.
-func (p *Part) Fail(cause participant.Cause, reason string) { p.end(participant.Failed, cause, reason) }
+// Fail gives the verdict Failed. What has failed may also have killed the device, so one that is
+// unheard after a command or a profile keeps its place until it is back.
+func (p *Part) Fail(cause participant.Cause, reason string) {
+	unheard := p.Terms.Kind != participant.Firmware && p.Progress.Has(participant.Unheard)
+	if p.end(participant.Failed, cause, reason); unheard {
+		p.phase, p.dismissal = failing, &participant.Dismissal{State: participant.Failed, Cause: cause, Reason: p.Progress.Reason}
+		p.Progress.Flags |= participant.Unheard
+	}
+}
+
+// FailChange is Fail for a command or a rollout whose lines may have changed the device. Their
+// answers come before the harm, so they do not show that it lives.
+func (p *Part) FailChange(now time.Time, cause participant.Cause, reason string) {
+	p.AwaitAnswer(now)
+	p.Fail(cause, reason)
+}
 
 func (p *Part) end(s participant.State, cause participant.Cause, reason string) {
 	p.phase, p.permits, p.Command, p.Rollout, p.Why = ended, permits{}, Command{}, nil, ""

@@ -132,7 +132,7 @@ func parsePart(f *wire.Fields) *Part {
 		p.versionPath, err = lwm2m.ParsePath(o.versionPath)
 	}
 	hasPause := p.Command.Text == "" || progress.Attempt > 0 && int(progress.Attempt) <= len(p.Terms.RetryAfter)
-	if err != nil || !hasPause || p.phase >= phases || p.unanswered > maxBackoff || o.dismissal.State >= participant.States {
+	if err != nil || !hasPause || p.phase >= phases || p.phase == failing && !o.dismissed || p.unanswered > maxBackoff || o.dismissal.State >= participant.States {
 		f.Fail()
 	}
 	return p

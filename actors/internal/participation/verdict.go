@@ -63,9 +63,9 @@ func (p *Part) EndRollout(now time.Time, v desired.Verdict, reason string) {
 	case desired.Unfit:
 		p.end(participant.Skipped, participant.Unfit, reason)
 	case desired.Unreadable:
-		p.Fail(participant.Unverified, reason)
+		p.FailChange(now, participant.Unverified, reason)
 	default:
-		p.Fail(participant.NotKept, reason)
+		p.FailChange(now, participant.NotKept, reason)
 	}
 }
 
@@ -94,7 +94,7 @@ func (p *Part) Succeed(now time.Time) {
 	p.Progress.Flags |= participant.Watched
 }
 
-// Withdraw ends a part whose operation was cancelled.
+// Withdraw ends a part as its dismissal says, or else as one whose operation was cancelled.
 func (p *Part) Withdraw() {
 	if d := p.dismissal; d != nil {
 		p.end(d.State, d.Cause, d.Reason)
@@ -138,6 +138,8 @@ func (p *Part) Supersede() (taken bool) {
 func (p *Part) Leave(cause participant.Cause) {
 	switch {
 	case p.Ended():
+	case p.phase == failing:
+		p.Withdraw()
 	case p.Watching() && p.Progress.State == participant.Succeeded:
 		p.EndWatch()
 	default:

@@ -13,7 +13,7 @@ import (
 // Heard takes any message of the device. wokeUp says that it slept before.
 func (p *Part) Heard(now time.Time, wokeUp bool) {
 	p.silentAt = time.Time{}
-	if p.Terms.Kind != participant.Firmware && (!p.Watching() || !now.Before(p.probeAt())) { // the job knows when firmware is back
+	if p.Terms.Kind != participant.Firmware && (p.Open() || !now.Before(p.probeAt())) { // the job knows when firmware is back
 		p.setFlag(participant.Unheard, false)
 	}
 	if wokeUp {
@@ -43,6 +43,9 @@ func (p *Part) AwaitAnswer(now time.Time) {
 		p.tell(now)
 	}
 }
+
+// awaitsProbe reports a device that has a verdict, and must still show that it lives.
+func (p *Part) awaitsProbe() bool { return !p.Open() && p.Progress.Has(participant.Unheard) }
 
 func (p *Part) probeAt() time.Time { return p.unheardAt.Add(probeAfter) }
 
@@ -77,8 +80,8 @@ func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Bef
 // WantsRead reports that the watch wants the version of a device that listens. path is zero where
 // any answer will do.
 func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
-	probes := p.Progress.Has(participant.Unheard) && !now.Before(p.probeAt())
-	return p.versionPath, p.Watching() && (p.reread || probes) || p.WatchIsOver(now) && !p.checkedIn
+	probes := p.awaitsProbe() && !now.Before(p.probeAt())
+	return p.versionPath, probes || p.Watching() && p.reread || p.WatchIsOver(now) && !p.checkedIn
 }
 
 // ReadAnswered says that the device has answered that Read, whatever it said.

@@ -32,7 +32,7 @@ type WaveTally struct {
 	Bad        int64 `json:"bad,omitempty"`     // silent or failed, but not by the network
 	Network    int64 `json:"network,omitempty"` // failed or retrying for a network fault
 	Unheard    int64 `json:"unheard,omitempty"`
-	UnheardBad int64 `json:"unheardBad,omitempty"` // of Unheard
+	UnheardBad int64 `json:"unheardBad,omitempty"` // of Unheard: silent or stuck
 	HeardBad   int64 `json:"heardBad,omitempty"`   // told to install, heard, and bad
 }
 
@@ -45,6 +45,7 @@ func (t *Tally) Add(target *Target, n int64) {
 	// A command keeps its place from its first line to its last.
 	unheard := target.Has(participant.Unheard) || target.Has(participant.Told) && target.Has(participant.Transferring)
 	network := target.Cause == participant.Network
+	overdue := target.Cause == participant.Silence || target.Cause == participant.Stuck
 	count := func(sum *int64, applies bool) {
 		if applies {
 			*sum += n
@@ -63,7 +64,7 @@ func (t *Tally) Add(target *Target, n int64) {
 	count(&w.Bad, counted && bad && !network)
 	count(&w.Network, counted && bad && network)
 	count(&w.Unheard, counted && unheard)
-	count(&w.UnheardBad, counted && bad && unheard)
+	count(&w.UnheardBad, counted && overdue && unheard)
 	count(&w.HeardBad, counted && bad && !unheard && target.Has(participant.Told))
 
 	switch {
@@ -173,7 +174,8 @@ func (w WaveTally) undecided() int64 { return w.Open() + w.Of[participant.Silent
 
 // MayChange reports that endpoints may still report.
 func (t *Tally) MayChange() bool {
-	return t.All().undecided() > 0 || t.Bad[participant.Silence]+t.Bad[participant.Stuck] > 0
+	all := t.All()
+	return all.undecided()+all.Unheard > 0 || t.Bad[participant.Silence]+t.Bad[participant.Stuck] > 0
 }
 
 // Counts are the sums as the API shows them.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -154,6 +155,50 @@ func TestCommands(t *testing.T) {
 		r.becomes(time.Hour, "PAUSED planned=3 failed=3")
 		r.hasCauses("4.05=3")
 	})
+}
+
+// Only the device of the first wave has a location, so it alone succeeds.
+func TestFailedCommandKeepsItsPlaceUntilTheDeviceIsHeard(t *testing.T) {
+	t.Parallel()
+	listener, sleeper := device.Options{Lifetime: 300}, device.Options{Lifetime: 300, Queue: true}
+	const reset, locate = "execute " + resetPath, "read /6/0/0"
+	for name, c := range map[string]struct {
+		text string
+		kind device.Options
+		dies bool
+	}{
+		"refused, then killed": {locate + "\n" + reset, listener, true},
+		"killed, then refused": {reset + "\n" + locate, listener, true},
+		"sleepers are killed":  {reset + "\n" + locate, sleeper, true},
+		"only refused":         {reset + "\n" + locate, listener, false},
+		"sleepers only refuse": {reset + "\n" + locate, sleeper, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scenario(t, func(w *world) {
+				w.add(1, device.Options{Models: []string{"A"}, Objects: []uint16{6}})
+				meters := w.add(8, with(c.kind, "B", fota.Options{}))
+				w.locked(func() {
+					for _, m := range meters {
+						m.dies = c.dies
+					}
+				})
+				r := w.start(commandOf(c.text), tolerant, `"canary":{"devices":0},"waves":[{"filter":"hw:A","gate":"auto"},{"percent":100}]`,
+					`"soak":"0s","watch":"1m","silentAfter":"2m","limits":{"unheard":2}`)
+				if !c.dies {
+					r.becomes(time.Hour, "PAUSED succeeded=1 failed=8") // for all of a wave have failed
+					r.hasCauses("4.04=8")
+					return
+				}
+				r.until(time.Hour, "a pause", isPaused)
+				w.pass(5 * time.Minute)
+				w.wereTold(2, meters...)
+				r.hasCauses("silent=2")
+				w.cut(false, meters...)
+				w.pass(10 * time.Minute)
+				r.hasCauses("4.04=2")
+			})
+		})
+	}
 }
 
 func TestDevicesThatNeedNothingOrDoNotFit(t *testing.T) {

@@ -24,6 +24,7 @@ type meter struct {
 	download *fota.Download
 	arrival  time.Time // of its last datagram in either direction, so that none overtakes another
 	cut      bool      // all its datagrams are lost
+	dies     bool      // it is cut a second after an Execute of resetPath
 
 	cell      int
 	began     []time.Time // each transfer
@@ -68,7 +69,7 @@ func spreadOf(n int, o device.Options) time.Duration {
 
 func (w *world) switchOn(n int, o device.Options) (meters []*meter) {
 	spread := spreadOf(n, o)
-	o.Objects, o.Every, o.Listen, o.Cells = []uint16{4, 5}, 365*day, w.listen, cmp.Or(o.Cells, 1000)
+	o.Objects, o.Every, o.Listen, o.Cells = append(o.Objects, 4, 5), 365*day, w.listen, cmp.Or(o.Cells, 1000)
 	product, err := device.NewProduct(o)
 	w.ok(err)
 	w.locked(func() {
@@ -147,6 +148,7 @@ func (w *world) listen(e device.Event) {
 	case device.Served:
 		if m.served = e.Time; e.Method == coap.POST && e.Path == resetPath {
 			m.told = append(m.told, e.Time)
+			w.after(time.Second, func() { m.cut = m.cut || m.dies })
 		}
 	case device.TransferBegan:
 		m.began, m.receiving, m.served = append(m.began, e.Time), true, e.Time
