@@ -92,6 +92,7 @@ func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *partici
 	rhythm.Silence = time.Duration(max(e.reg().RequiredMinutes(), 0)) * time.Minute
 	d := &participation.Device{
 		Listens: e.mayAsk(now), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
+		SignedOff: !e.at.Registered && e.at.SignedOff && e.at.awakeFor(node) == 0,
 		LastHeard: e.at.LastContact, MissedAt: rhythm.MissedAt(), Defer: outages.Defer,
 	}
 	if end := e.sleepsAt(); d.Listens && !end.IsZero() {

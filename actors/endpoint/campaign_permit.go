@@ -125,6 +125,7 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 		e.campaigns.withheld = e.task
 		return true
 	}
+	p.Requested()
 	if e.campaigns.withheld = nil; p.Terms.Kind == participant.Profile {
 		e.endProfileWatches()
 	}
@@ -135,7 +136,7 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 func (e *Endpoint) awaitLaterLine() {
 	if t, isLine := e.task.(*lineTask); isLine {
 		if p := e.partOf(t.op.ID); p != nil {
-			p.AwaitAnswer(e.shard.handling.now)
+			p.Requested()
 		}
 	}
 }

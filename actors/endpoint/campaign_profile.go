@@ -88,7 +88,7 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 	}
 	if err := e.checkCommand(now, text); err != nil {
 		reason := errortext.Plain(err.Error())
-		p.FailChange(now, participant.Refused, reason)
+		p.Fail(participant.Refused, reason)
 		e.end(now, op, operations.Failed, reason, fx)
 		return true
 	}

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -28,13 +29,19 @@ func (e *Endpoint) campaignsRegistered(now time.Time, ev firmware.Registered) {
 	for _, p := range e.parts() {
 		p.Registered(now, ev)
 	}
-	e.campaignsCheckedIn()
+	e.campaignsCheckedIn(now)
+}
+
+func (e *Endpoint) campaignsDeregistered() {
+	for _, p := range e.parts() {
+		p.Deregistered()
+	}
 }
 
 // campaignsCheckedIn tells the parts of an Update, or of a Register.
-func (e *Endpoint) campaignsCheckedIn() {
+func (e *Endpoint) campaignsCheckedIn(now time.Time) {
 	for _, p := range e.parts() {
-		if !e.at.online(e.shard.Env.Settings()) { // it may have slept, though its window was open
+		if p.CheckedIn(now); !e.at.online(e.shard.Env.Settings()) { // it may have slept, though its window was open
 			p.AskSoon()
 		}
 	}
@@ -60,8 +67,6 @@ func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation) {
 		if p.Succeed(now); p.Progress.Has(participant.Told) && changesDevice(op) {
 			p.AwaitReturn(now)
 		}
-	case changesDevice(op):
-		p.FailChange(now, causeOfFailure(op, p.InstallationLine()), op.Failure)
 	default:
 		p.Fail(causeOfFailure(op, p.InstallationLine()), op.Failure)
 	}
@@ -105,6 +110,7 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 		return
 	}
 	op, unheard := e.active(p.Progress.Operation), p.Progress.Has(participant.Unheard)
+	underWay := e.task != nil && e.task.operation() == op
 	switch {
 	case op == nil && unheard && p.Terms.Kind == participant.Firmware: // a single update has replaced its overdue job
 		if e.at.LastContact.Equal(now) {
@@ -117,8 +123,11 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 		} else if errors.Is(err, ErrNotFound) {
 			p.Withdraw()
 		}
-	case p.Dismissed() && p.Installs(op.Line) && !unheard && (e.task == nil || e.task.operation() != op):
-		p.Withdraw() // the device is back, and is not told again
+	case p.Dismissed() && p.Installs(op.Line) && (!unheard || p.IsBack()) && !underWay:
+		p.GiveUp()
+		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
+	case p.IgnoresLine(now) && !underWay:
+		p.Fail(participant.Unverified, fmt.Sprintf("The device checks in, but does not answer line %d.", op.Line+1))
 		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
 	case op.Status == operations.Executing && op.Updated.Equal(now):
 		p.Moved(now)

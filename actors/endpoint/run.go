@@ -233,6 +233,9 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 	if !result.OK && observes(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
+	if p := e.partOf(op.ID); p != nil {
+		p.LineEnded()
+	}
 	if e.rolloutLineEnded(now, t, &result, fx) {
 		return
 	}

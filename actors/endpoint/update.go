@@ -55,7 +55,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	e.repeatSlept(now, fx)
 	e.tellJob(now, firmware.Updated{}, fx)
-	e.campaignsCheckedIn()
+	e.campaignsCheckedIn(now)
 	fx.notice(Updated, e.name(), "")
 }
 
@@ -168,6 +168,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	e.contacted(now)
+	e.campaignsDeregistered()
 	e.countInterrupted(now)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second

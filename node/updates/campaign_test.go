@@ -245,7 +245,11 @@ func TestCampaignRepeatsOnlyWithAPermit(t *testing.T) {
 					c.becomes(passed)
 				} else {
 					c.dismiss(stopped)
-					c.becomes("cancelled begun told (stopped)")
+					if request == execute { // its state shows that it has not installed
+						c.becomes("cancelled begun told (stopped)")
+					} else {
+						c.becomes("failed begun told (unverified)")
+					}
 					w.run(3 * time.Hour)
 					w.check(w.count(request) == sent && w.operation(w.op).Status == operations.Failed, "it is never told again")
 				}

@@ -12,6 +12,7 @@ type Device struct {
 	Listens    bool
 	SleepsAt   time.Time // when it stops listening; zero: never, or it does not listen
 	AlwaysOn   bool      // it can be asked at any time, as far as anybody says
+	SignedOff  bool      // it is no sleeper, and has deregistered
 	Suspended  bool
 	Registered bool
 	LastHeard  time.Time
@@ -32,8 +33,8 @@ func (p *Part) Advance(now time.Time, d *Device) {
 	switch {
 	case p.Open():
 		p.advanceOperation(now, d)
-	case p.phase == failing:
-		p.advanceFailure(now, d)
+	case p.phase == returning:
+		p.advanceReturn(now, d)
 		return
 	case !p.Watching():
 		return
@@ -81,15 +82,6 @@ func (p *Part) advanceOperation(now time.Time, d *Device) {
 	p.setFlag(participant.Absent, away && p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun))
 }
 
-// advanceFailure names the silence of a failed device as the cause, for that is the graver news.
-func (p *Part) advanceFailure(now time.Time, d *Device) {
-	if !p.Progress.Has(participant.Unheard) {
-		p.Withdraw()
-	} else if silent, _ := p.silenceLimits(d); reached(now, silent) {
-		p.set(participant.Failed, participant.Silence, "The device has not come back since this failure: "+p.dismissal.Reason)
-	}
-}
-
 func (p *Part) slotEnd(d *Device) time.Time {
 	if d.Job != nil && d.Job.Progressed.After(p.movedAt) {
 		return d.Job.Progressed.Add(slotPatience)
@@ -133,7 +125,9 @@ func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 	// A sleeper may have missed a later line, or the probe. Then its next check-in decides.
 	installs := p.Open() && (p.Terms.Kind == participant.Firmware || !p.unheardAt.After(p.toldAt) || d.MissedAt.IsZero())
 	switch {
-	case p.Progress.Has(participant.Unheard) && (installs || d.AlwaysOn || d.Suspended):
+	case p.Open() && p.IsBack(): // it owes no answer
+		silent = d.MissedAt
+	case p.Progress.Has(participant.Unheard) && (installs || d.AlwaysOn || d.SignedOff || d.Suspended):
 		from := p.unheardAt
 		if d.Job != nil && d.Job.Lingers { // while it speaks, its job finds out why it does not install
 			from = latest(from, d.LastHeard)

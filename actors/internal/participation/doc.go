@@ -6,7 +6,8 @@
 //	   └───── retrying ◀──────┘   └──────────── failure, dismissal ──────────┘
 //	                   result 4
 //
-// A failed command or profile passes through one more phase, failing, until the device is heard.
+// A command or a profile that fails or is cancelled passes through one more phase, returning, until the
+// device is heard.
 //
 // The endpoint tells a Part what happens to the operation, the firmware job and the device. After
 // each event it calls Advance, which derives the participant.Progress from that and from the time.

@@ -18,7 +18,7 @@ const (
 	retrying              // it waits for its next attempt
 	watching              // it has succeeded
 	ended
-	failing // its command or profile has failed, and it was not heard since
+	returning // its command or profile has failed or was cancelled, and it was not heard since
 	phases
 )
 
@@ -42,8 +42,10 @@ type Part struct {
 
 	toldAt    time.Time // for the first time
 	toldLine  int       // the line of a command that counts as the installation
-	unheardAt time.Time // since when it is Unheard
+	unheardAt time.Time // since when it is Unheard; while a command is open, its last message
 	silentAt  time.Time // since when it is silent while it is not Unheard; zero: it is not
+	backAt    time.Time // when it checked in after the last request of its command; zero: it has not
+	misses    int64     // such check-ins since a line was answered
 
 	permits
 	watch
@@ -105,21 +107,19 @@ func (p *Part) RetryIsDue(now time.Time) bool { return p.phase == retrying && !n
 // PostponeRetry tries later to make that operation.
 func (p *Part) PostponeRetry(until time.Time) { p.retryAt = until }
 
-// Fail gives the verdict Failed. What has failed may also have killed the device, so one that is
-// unheard after a command or a profile keeps its place until it is back.
+// Fail gives the verdict Failed.
 func (p *Part) Fail(cause participant.Cause, reason string) {
-	unheard := p.Terms.Kind != participant.Firmware && p.Progress.Has(participant.Unheard)
-	if p.end(participant.Failed, cause, reason); unheard {
-		p.phase, p.dismissal = failing, &participant.Dismissal{State: participant.Failed, Cause: cause, Reason: p.Progress.Reason}
-		p.Progress.Flags |= participant.Unheard
-	}
+	p.conclude(participant.Dismissal{State: participant.Failed, Cause: cause, Reason: reason})
 }
 
-// FailChange is Fail for a command or a rollout whose lines may have changed the device. Their
-// answers come before the harm, so they do not show that it lives.
-func (p *Part) FailChange(now time.Time, cause participant.Cause, reason string) {
-	p.AwaitAnswer(now)
-	p.Fail(cause, reason)
+// conclude gives a verdict that is no success. The lines so far may have killed the device, so one
+// that is unheard after a command or a profile keeps its place until it is back.
+func (p *Part) conclude(d participant.Dismissal) {
+	unheard := p.awaitsSignOfLife()
+	if p.end(d.State, d.Cause, d.Reason); unheard {
+		p.phase, p.dismissal = returning, &participant.Dismissal{State: d.State, Cause: d.Cause, Reason: p.Progress.Reason}
+		p.Progress.Flags |= participant.Unheard
+	}
 }
 
 func (p *Part) end(s participant.State, cause participant.Cause, reason string) {

@@ -55,8 +55,8 @@ type optional struct {
 func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*time.Time, texts []*string) {
 	t := &p.Terms
 	return []*bool{&p.superseded, &p.slot, &p.readsProfile, &p.reread, &p.checkedIn, &t.Keep, &t.ReportOnly, &o.dismissed},
-		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &t.Revision, &p.registers, (*int64)(&p.lastWait), (*int64)(&p.usualGap)},
-		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd, &p.registered},
+		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &t.Revision, &p.registers, (*int64)(&p.lastWait), (*int64)(&p.usualGap), &p.misses},
+		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd, &p.registered, &p.backAt},
 		[]*string{
 			(*string)(&t.Kind), &o.rollout, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
 			(*string)(&o.dismissal.Cause), &o.dismissal.Reason, &o.versionPath, &p.newVersion, &p.escalation,
@@ -132,7 +132,7 @@ func parsePart(f *wire.Fields) *Part {
 		p.versionPath, err = lwm2m.ParsePath(o.versionPath)
 	}
 	hasPause := p.Command.Text == "" || progress.Attempt > 0 && int(progress.Attempt) <= len(p.Terms.RetryAfter)
-	if err != nil || !hasPause || p.phase >= phases || p.phase == failing && !o.dismissed || p.unanswered > maxBackoff || o.dismissal.State >= participant.States {
+	if err != nil || !hasPause || p.phase >= phases || p.phase == returning && !o.dismissed || p.unanswered > maxBackoff || o.dismissal.State >= participant.States {
 		f.Fail()
 	}
 	return p

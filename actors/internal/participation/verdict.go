@@ -63,9 +63,9 @@ func (p *Part) EndRollout(now time.Time, v desired.Verdict, reason string) {
 	case desired.Unfit:
 		p.end(participant.Skipped, participant.Unfit, reason)
 	case desired.Unreadable:
-		p.FailChange(now, participant.Unverified, reason)
+		p.Fail(participant.Unverified, reason)
 	default:
-		p.FailChange(now, participant.NotKept, reason)
+		p.Fail(participant.NotKept, reason)
 	}
 }
 
@@ -97,10 +97,10 @@ func (p *Part) Succeed(now time.Time) {
 // Withdraw ends a part as its dismissal says, or else as one whose operation was cancelled.
 func (p *Part) Withdraw() {
 	if d := p.dismissal; d != nil {
-		p.end(d.State, d.Cause, d.Reason)
+		p.conclude(*d)
 		return
 	}
-	p.end(participant.Cancelled, participant.Withdrawn, "Somebody cancelled or deleted its operation.")
+	p.conclude(participant.Dismissal{State: participant.Cancelled, Cause: participant.Withdrawn, Reason: "Somebody cancelled or deleted its operation."})
 }
 
 // Taken is the dismissal by something newer.
@@ -138,8 +138,8 @@ func (p *Part) Supersede() (taken bool) {
 func (p *Part) Leave(cause participant.Cause) {
 	switch {
 	case p.Ended():
-	case p.phase == failing:
-		p.Withdraw()
+	case p.phase == returning:
+		p.end(p.dismissal.State, p.dismissal.Cause, p.dismissal.Reason)
 	case p.Watching() && p.Progress.State == participant.Succeeded:
 		p.EndWatch()
 	default:

@@ -10,45 +10,6 @@ import (
 	"dormouse/internal/participant"
 )
 
-// Heard takes any message of the device. wokeUp says that it slept before.
-func (p *Part) Heard(now time.Time, wokeUp bool) {
-	p.silentAt = time.Time{}
-	if p.Terms.Kind != participant.Firmware && (p.Open() || !now.Before(p.probeAt())) { // the job knows when firmware is back
-		p.setFlag(participant.Unheard, false)
-	}
-	if wokeUp {
-		p.slot = false
-		p.AskSoon()
-	}
-	if p.WatchIsOver(now) && p.newVersion == "" {
-		p.checkedIn = true
-	}
-}
-
-// probeAfter lets a command take effect before its device is asked whether it still answers.
-const probeAfter = 2 * time.Second
-
-// AwaitReturn keeps the place of a device that has answered a command which changes it. That answer
-// comes before the harm, so only a later message shows that the device lives.
-func (p *Part) AwaitReturn(now time.Time) {
-	if p.Watching() {
-		p.tell(now)
-	}
-}
-
-// AwaitAnswer says that a later line of a command or a rollout goes out. The line before it may have
-// killed the device, so that keeps its place until it is heard again.
-func (p *Part) AwaitAnswer(now time.Time) {
-	if p.Open() && p.Progress.Has(participant.Told) {
-		p.tell(now)
-	}
-}
-
-// awaitsProbe reports a device that has a verdict, and must still show that it lives.
-func (p *Part) awaitsProbe() bool { return !p.Open() && p.Progress.Has(participant.Unheard) }
-
-func (p *Part) probeAt() time.Time { return p.unheardAt.Add(probeAfter) }
-
 // Registered says that the device sent a full Register. It may have started its old firmware.
 // A command or a profile may be meant to wake a sleeper more often, so only firmware is blamed for that.
 func (p *Part) Registered(now time.Time, ev firmware.Registered) {

@@ -42,9 +42,7 @@ func (t *Tally) Add(target *Target, n int64) {
 		t.Waves = append(t.Waves, WaveTally{})
 	}
 	w, bad, counted := &t.Waves[target.Wave], target.IsBad(), !target.isAside()
-	// A command keeps its place from its first line to its last.
-	unheard := target.Has(participant.Unheard) || target.Has(participant.Told) && target.Has(participant.Transferring)
-	network := target.Cause == participant.Network
+	unheard, network := target.Has(participant.Unheard), target.Cause == participant.Network
 	overdue := target.Cause == participant.Silence || target.Cause == participant.Stuck
 	count := func(sum *int64, applies bool) {
 		if applies {

@@ -1,0 +1,96 @@
+package updates
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/operations"
+	"dormouse/bench/device"
+	"dormouse/codec/coap"
+	"dormouse/internal/participant"
+)
+
+const twoWrites = "write /1/0/2 5\nwrite /1/0/3 50"
+
+// diesAt lets the device send one more message when a request comes. It gets nothing from then on.
+func (w *world) diesAt(request string, lastWords func(*datagram) [][]byte) {
+	dead := false
+	w.meddle = func(d *datagram) {
+		if d.lost = dead; !dead && d.is(request) {
+			w.fromDevice(lastWords(d))
+			d.lost, dead = true, true
+		}
+	}
+}
+
+// keptItsPlace checks that each report since the device was told says that it is unheard.
+func (c *campaign) keptItsPlace(w *campaignWorld) {
+	w.check(!slices.ContainsFunc(c.reports(), func(p participant.Progress) bool {
+		return p.Has(participant.Told) && !p.Has(participant.Unheard)
+	}), "it keeps its place:\n"+c.story())
+}
+
+func TestLastWordsAreNoSignOfLife(t *testing.T) {
+	for name, lastWords := range map[string]func(*campaignWorld, *datagram) [][]byte{
+		"an empty ACK": func(w *campaignWorld, d *datagram) [][]byte {
+			return [][]byte{w.encode(&coap.Message{Type: coap.Acknowledgement, MessageID: d.MessageID})}
+		},
+		"a Deregister": func(w *campaignWorld, _ *datagram) [][]byte { return w.device.Stop(w.now) },
+	} {
+		for _, request := range []string{"PUT 1/0/2", "PUT 1/0/3"} {
+			for kind, o := range map[string]device.Options{"listener": {}, "sleeper": sleeper} {
+				play(t, name+" of a "+kind+" to "+request, o, func(w *campaignWorld) {
+					w.diesAt(request, func(d *datagram) [][]byte { return lastWords(w, d) })
+					c := w.start(participant.Command).join(twoWrites)
+					w.run(time.Second)
+					c.dismiss(stopped)
+					w.run(90 * time.Minute)
+					c.keptItsPlace(w)
+					w.check(c.progress().Cause == participant.Silence, "it is silent:\n"+c.story())
+				})
+			}
+		}
+	}
+}
+
+func TestDeregisterAfterACommandIsNoReturn(t *testing.T) {
+	play(t, "listener", device.Options{}, func(w *campaignWorld) {
+		c := w.start(participant.Command).join(twoWrites)
+		c.becomes("succeeded begun told unheard watched")
+		w.diesAt("GET 3/0/3", func(*datagram) [][]byte { return w.device.Stop(w.now) })
+		w.check(c.becomes("silent begun told unheard (silent)").Round(time.Minute) == 30*time.Minute, "it has until silentAfter")
+		c.keptItsPlace(w)
+	})
+}
+
+func TestDeletedOperationHidesNoSilence(t *testing.T) {
+	play(t, "listener", device.Options{}, func(w *campaignWorld) {
+		w.diesAt("PUT 1/0/3", func(*datagram) [][]byte { return nil })
+		c := w.start(participant.Command).join(twoWrites)
+		w.run(time.Minute)
+		w.post(&endpoint.DropOperation{ID: w.op, Reply: w.must})
+		c.is("cancelled begun told unheard (withdrawn)")
+		c.becomes("failed begun told unheard (silent)")
+		c.keptItsPlace(w)
+		w.meddle = nil
+		w.device.PowerCut(w.now)
+		c.becomes("cancelled begun told (withdrawn)")
+	})
+}
+
+func TestDeviceThatIgnoresALineFails(t *testing.T) {
+	for kind, o := range map[string]device.Options{"listener": {Lifetime: 60}, "sleeper": sleeper} {
+		play(t, kind, o, func(w *campaignWorld) {
+			w.meddle = func(d *datagram) { d.lost = d.is("PUT 1/0/3") }
+			c := w.start(participant.Command).join(twoWrites)
+			took := c.becomes("failed begun told (unverified)")
+			w.check(took >= 30*time.Minute && took < 4*time.Hour, "it has silentAfter, and three check-ins: "+took.String())
+			w.check(!strings.Contains(c.story(), "silent"), "it is never silent:\n"+c.story())
+			w.check(c.progress().Reason == "The device checks in, but does not answer line 2.", c.progress().Reason)
+			w.check(w.operation(w.op).Status == operations.Failed, "the line does not go out again")
+		})
+	}
+}
