@@ -74,6 +74,9 @@ const namedCauses = 3
 // commonestCauses are sentences, each with a blank before it.
 func (c *Course) commonestCauses() string {
 	var text strings.Builder
+	if c.Tally.All().Aside > 0 {
+		text.WriteString(" These causes include devices that were set aside.")
+	}
 	list := c.causes(c.Tally.Bad, true)
 	for _, cause := range list[:min(len(list), namedCauses)] {
 		fmt.Fprintf(&text, " %s: %s", cause.Text, devices(cause.Count))

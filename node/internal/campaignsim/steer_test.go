@@ -82,7 +82,8 @@ func TestResumeSetsTheBadDevicesAside(t *testing.T) {
 		for _, d := range r.devices(campaign.DeviceFilter{Cause: "result-8"}) {
 			w.expect(d.SetAside, "%+v is set aside", d)
 		}
-		r.becomes(time.Hour, "PAUSED open=2 failed=4")
+		text = r.becomes(time.Hour, "PAUSED open=2 failed=4").Pause.Reason
+		w.expect(strings.Contains(text, "2 of 2 devices") && strings.Contains(text, "include devices that were set aside"), "it says why its numbers differ: %s", text)
 		r.hasAlarms("MAJOR ACTIVE, MAJOR CLEARED")
 		r.stop()
 		r.becomes(5*time.Second, "ENDED failed=4 cancelled=2")
