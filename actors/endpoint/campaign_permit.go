@@ -125,7 +125,7 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 		e.campaigns.withheld = e.task
 		return true
 	}
-	p.Requested()
+	p.Requested(e.shard.handling.now)
 	if e.campaigns.withheld = nil; p.Terms.Kind == participant.Profile {
 		e.endProfileWatches()
 	}
@@ -136,7 +136,7 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 func (e *Endpoint) awaitLaterLine() {
 	if t, isLine := e.task.(*lineTask); isLine {
 		if p := e.partOf(t.op.ID); p != nil {
-			p.Requested()
+			p.Requested(e.shard.handling.now)
 		}
 	}
 }

@@ -43,16 +43,6 @@ func (e *Endpoint) rolloutLineStarts(now time.Time, op *operations.Operation) {
 	}
 }
 
-// restartsEachTime counts a Register after the request of a rollout as a silence, and reports that
-// there were too many. A write that restarts the device before it answers would be sent for ever.
-func (e *Endpoint) restartsEachTime(op *operations.Operation) bool {
-	if op.Attempt.Sent.IsZero() || op.Attempt.Count == e.reg().Count || e.rolloutOf(op) == nil {
-		return false
-	}
-	op.Attempt.Silences++
-	return op.Attempt.Silences >= operations.MaxSilences
-}
-
 // rolloutLineEnded takes the result of a line that the operation has counted. It reports that it has
 // ended the operation.
 func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.Result, fx *Effects) (ended bool) {

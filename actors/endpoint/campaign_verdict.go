@@ -72,6 +72,16 @@ func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation) {
 	}
 }
 
+// restartsEachTime counts a Register after the request of a campaign as a silence, and reports that
+// there were too many. A write that restarts the device before it answers would be sent for ever.
+func (e *Endpoint) restartsEachTime(op *operations.Operation) bool {
+	if op.Attempt.Sent.IsZero() || op.Attempt.Count == e.reg().Count || e.partOf(op.ID) == nil {
+		return false
+	}
+	op.Attempt.Silences++
+	return op.Attempt.Silences >= operations.MaxSilences
+}
+
 // changesDevice reports that an operation does more than read.
 func changesDevice(op *operations.Operation) bool {
 	lines, _ := command.ParseBlanked(op.Text) // it was parsed before it was sent
@@ -127,7 +137,7 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 		p.GiveUp()
 		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
 	case p.IgnoresLine(now) && !underWay:
-		p.Fail(participant.Unverified, fmt.Sprintf("The device checks in, but does not answer line %d.", op.Line+1))
+		p.Fail(participant.Unverified, fmt.Sprintf("The device checks in, but does not answer line %d of its operation.", op.Line+1))
 		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
 	case op.Status == operations.Executing && op.Updated.Equal(now):
 		p.Moved(now)

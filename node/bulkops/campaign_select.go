@@ -185,7 +185,8 @@ func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *sele
 
 var errRetryLooksUp = backend.Refuse(backend.ErrBusy, "An earlier retry of the same devices is still looking them up.")
 
-// markRetried marks the devices that another retry of the same origin has changed, or may yet change.
+// markRetried marks the devices that the origin or another of its retries has changed, or may yet change.
+// A silent device goes on with its command when it returns, and a retry would repeat that.
 func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
 	c := j.Campaign
 	if c.Origin == 0 {
@@ -193,7 +194,7 @@ func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
 	}
 	all, err := p.readJobs(p.o.State)
 	for _, other := range all {
-		if err != nil || other.ID == j.ID || !sameChange(other, j) || other.Campaign.Origin != c.Origin {
+		if err != nil || other.ID == j.ID || !sameChange(other, j) || cmp.Or(other.Campaign.Origin, other.ID) != c.Origin {
 			continue
 		}
 		if looksUpFirst(other, j) {
@@ -202,7 +203,7 @@ func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
 		var targets []campaign.Target
 		targets, err = part{p.Service, p.at, other.ID}.readParticipants(slices.Collect(maps.Keys(facts)))
 		for _, t := range targets {
-			if t.State <= participant.Succeeded {
+			if t.State <= participant.Succeeded || t.Cause == participant.Silence && c.Plan.Kind() == participant.Command {
 				facts[t.Device].RetriedBy = other.ID
 			}
 		}

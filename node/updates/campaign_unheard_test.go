@@ -89,8 +89,52 @@ func TestDeviceThatIgnoresALineFails(t *testing.T) {
 			took := c.becomes("failed begun told (unverified)")
 			w.check(took >= 30*time.Minute && took < 4*time.Hour, "it has silentAfter, and three check-ins: "+took.String())
 			w.check(!strings.Contains(c.story(), "silent"), "it is never silent:\n"+c.story())
-			w.check(c.progress().Reason == "The device checks in, but does not answer line 2.", c.progress().Reason)
+			w.check(c.progress().Reason == "The device checks in, but does not answer line 2 of its operation.", c.progress().Reason)
 			w.check(w.operation(w.op).Status == operations.Failed, "the line does not go out again")
 		})
 	}
+}
+
+func TestLineThatRestartsTheDeviceGoesOutThreeTimes(t *testing.T) {
+	for _, request := range []string{"PUT 1/0/2", "PUT 1/0/3"} {
+		play(t, request, device.Options{}, func(w *campaignWorld) {
+			attempts := map[uint16]bool{}
+			w.meddle = func(d *datagram) {
+				if d.lost = d.is(request); d.lost && !attempts[d.MessageID] {
+					attempts[d.MessageID] = true
+					w.after(time.Second, func() { w.device.PowerCut(w.now) })
+				}
+			}
+			w.start(participant.Command).join(twoWrites).becomes("failed begun told (unverified)")
+			w.check(len(attempts) == 3, "it is not restarted for ever")
+		})
+	}
+}
+
+func TestSilenceCountsFromTheRequestAfterAPause(t *testing.T) {
+	play(t, "listener", device.Options{}, func(w *campaignWorld) {
+		w.meddle = func(d *datagram) { d.lost = d.is("PUT 1/0/2") }
+		c := w.start(participant.Command).join(twoWrites)
+		w.run(time.Second)
+		c.answer = paused
+		w.run(5 * time.Minute)
+		w.meddle = nil
+		w.device.PowerCut(w.now)
+		w.run(2 * time.Hour)
+		c.answer = grantAll
+		c.becomes(watched)
+		w.check(!strings.Contains(c.story(), "silent"), "it is never silent:\n"+c.story())
+	})
+}
+
+func TestExcludedDeviceThatMayHaveTheLineIsNotSkipped(t *testing.T) {
+	play(t, "listener", device.Options{}, func(w *campaignWorld) {
+		w.diesAt("PUT 1/0/2", func(*datagram) [][]byte { return nil })
+		c := w.start(participant.Command).join(twoWrites)
+		w.run(5 * time.Minute)
+		c.dismiss(participant.Dismissal{State: participant.Skipped, Cause: participant.Excluded})
+		w.meddle = nil
+		w.device.PowerCut(w.now)
+		c.becomes("failed begun told (unverified)")
+	})
 }

@@ -61,7 +61,11 @@ func (p *Part) Deregistered() {
 }
 
 // Requested says that a datagram of a line goes out.
-func (p *Part) Requested() { p.backAt = time.Time{} }
+func (p *Part) Requested(now time.Time) {
+	if p.IsBack() { // it owed no answer until now
+		p.backAt, p.unheardAt = time.Time{}, now
+	}
+}
 
 // LineEnded says that a line has its result.
 func (p *Part) LineEnded() { p.misses = 0 }
@@ -75,13 +79,13 @@ func (p *Part) IgnoresLine(now time.Time) bool {
 }
 
 // GiveUp ends an open command whose first line has no answer, because the campaign does not tell the
-// device again. It may have got that line, so a stop does not call it cancelled.
+// device again. It may have got that line, so it is not spared, unless something newer takes it.
 func (p *Part) GiveUp() {
-	if p.dismissal.State == participant.Cancelled {
-		p.Fail(participant.Unverified, "The device was told before the campaign stopped, and has not answered.")
+	if p.dismissal.Cause == participant.Taken {
+		p.Withdraw()
 		return
 	}
-	p.Withdraw()
+	p.Fail(participant.Unverified, "The device has not answered, and was not told again. "+p.dismissal.Reason)
 }
 
 // AwaitReturn keeps the place of a device that has answered a command which changes it.

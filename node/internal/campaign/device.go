@@ -34,7 +34,7 @@ type Facts struct {
 
 	// Lacks is an instance of the plan's profile that the device has not registered, such as "/3303/1".
 	Lacks string `json:"lacks,omitempty"`
-	// RetriedBy is another retry of the same origin that has the device. Only a lookup knows it.
+	// RetriedBy is the origin, or another retry of it, that has the device. Only a lookup knows it.
 	RetriedBy int64 `json:"-"`
 	// Misses has, for each search that was asked about, the first word that the device does not
 	// meet, as it is typed. It is "" where the device meets all.

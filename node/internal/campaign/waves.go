@@ -45,7 +45,7 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 	}
 	switch word, _ := f.miss(0); {
 	case f.RetriedBy != 0:
-		return skip(participant.Taken, fmt.Sprintf("Campaign %d has retried it.", f.RetriedBy))
+		return skip(participant.Taken, fmt.Sprintf("It has succeeded in campaign %d, or may yet succeed there.", f.RetriedBy))
 	case !f.LwM2M:
 		return skip(participant.Unfit, "It is no LwM2M device.")
 	case f.NoFirmware && p.Kind() == participant.Firmware:

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
@@ -296,5 +297,20 @@ func TestRetriesOfOneOriginChangeADeviceOnce(t *testing.T) {
 		fourth.is("ENDED skipped=1")
 		start(retry(first)).becomes(time.Hour, "ENDED skipped=1")
 		w.expect(w.running("2.0", meters...) == 1, "the third attempt succeeds")
+	})
+}
+
+func TestRetrySkipsASilentDeviceThatHasTheCommand(t *testing.T) {
+	scenario(t, func(w *world) {
+		meters := w.add(1, device.Options{Lifetime: 300})
+		w.locked(func() { meters[0].dies = true })
+		first := w.start(commandOf("execute "+resetPath), oneWave, tolerant, `"watch":"1m","silentAfter":"1m","failAfter":"2m"`)
+		first.until(time.Hour, "it has failed", func(c campaign.Campaign) bool { return c.Counts.Failed == 1 })
+		second := rollout{w, first.must(w.campaigns().Retry(w.Context(), ann, first.id, noKey)).ID}
+		second.must(w.campaigns().Start(w.Context(), ann, second.id))
+		second.becomes(time.Minute, "ENDED skipped=1")
+		w.cut(false, meters...)
+		first.until(time.Hour, "it is back", func(c campaign.Campaign) bool { return c.Counts.Succeeded == 1 })
+		w.wereTold(1, meters...)
 	})
 }
