@@ -198,17 +198,22 @@ func TestNewerProfileTakesADeviceThatWasOnlyRead(t *testing.T) {
 }
 
 func TestWriteOfACampaignThatRestartsTheDevice(t *testing.T) {
-	c := newProfileCampaign(t, false)
-	c.answers["PUT 1/0/2"] = ""
-	c.run()
-	c.periods["2"] = "60"
-	for range 5 {
-		c.advance(time.Second)
-		c.register()
-		c.grant()
+	for keep, restarts := range map[bool]int{false: 3, true: 1} {
+		c := newProfileCampaign(t, keep)
+		c.terms.SilentAfter, c.answers["PUT 1/0/2"] = time.Second, ""
+		c.run()
+		c.periods["2"] = "60"
+		for range restarts {
+			c.advance(time.Second)
+			c.register()
+			c.grant()
+		}
+		if c.is(participant.Succeeded, participant.Told, "", ""); keep {
+			c.expect(desired.Same, checkRequest, writeRequests, checkRequest)
+		} else {
+			c.expect(desired.None, checkRequest, "PUT 1/0/2, PUT 1/0/2", writeRequests, checkRequest)
+		}
 	}
-	c.is(participant.Succeeded, participant.Told, "", "")
-	c.expect(desired.None, checkRequest, "PUT 1/0/2, PUT 1/0/2", writeRequests, checkRequest)
 }
 
 func TestDriftAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {

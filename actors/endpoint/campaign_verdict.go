@@ -72,14 +72,18 @@ func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation) {
 	}
 }
 
-// restartsEachTime counts a Register after the request of a campaign as a silence, and reports that
+// isSpentInCampaign counts a Register after the request of a campaign as a silence, and reports that
 // there were too many. A write that restarts the device before it answers would be sent for ever.
-func (e *Endpoint) restartsEachTime(op *operations.Operation) bool {
-	if op.Attempt.Sent.IsZero() || op.Attempt.Count == e.reg().Count || e.partOf(op.ID) == nil {
+// That of a kept profile goes out once, like a repair, for it is the first of three.
+func (e *Endpoint) isSpentInCampaign(op *operations.Operation, line *command.Line) bool {
+	p := e.partOf(op.ID)
+	if p == nil || op.Attempt.Sent.IsZero() {
 		return false
 	}
-	op.Attempt.Silences++
-	return op.Attempt.Silences >= operations.MaxSilences
+	if op.Attempt.Count != e.reg().Count {
+		op.Attempt.Silences++
+	}
+	return op.Attempt.Silences >= operations.MaxSilences || op.Attempt.Silences > 0 && p.Keeps() && line.Verb != command.Read
 }
 
 // changesDevice reports that an operation does more than read.
@@ -121,6 +125,7 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 	}
 	op, unheard := e.active(p.Progress.Operation), p.Progress.Has(participant.Unheard)
 	underWay := e.task != nil && e.task.operation() == op
+	mayAnswer := underWay && e.client.Acknowledged()
 	switch {
 	case op == nil && unheard && p.Terms.Kind == participant.Firmware: // a single update has replaced its overdue job
 		if e.at.LastContact.Equal(now) {
@@ -133,10 +138,10 @@ func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Eff
 		} else if errors.Is(err, ErrNotFound) {
 			p.Withdraw()
 		}
-	case p.Dismissed() && p.Installs(op.Line) && (!unheard || p.IsBack()) && !underWay:
+	case p.Dismissed() && p.Installs(op.Line) && (!unheard && !underWay || p.IsBack() && !mayAnswer):
 		p.GiveUp()
 		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
-	case p.IgnoresLine(now) && !underWay:
+	case p.IgnoresLine(now) && !underWay && op.Attempt.Count == e.reg().Count: // restarts have their own bound
 		p.Fail(participant.Unverified, fmt.Sprintf("The device checks in, but does not answer line %d of its operation.", op.Line+1))
 		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
 	case op.Status == operations.Executing && op.Updated.Equal(now):

@@ -97,7 +97,7 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 		return
 	case op.Attempt.Repeats(now, e.reg().Count):
 		t.repeat()
-	case e.isSpentRepair(op, &line), e.restartsEachTime(op):
+	case e.isSpentRepair(op, &line), e.isSpentInCampaign(op, &line):
 		e.answerLine(now, t, line.Failed(operations.Unknown), fx)
 		return
 	case op.Attempt.Sent.IsZero() || op.Retry || line.Idempotent():

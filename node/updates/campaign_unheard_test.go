@@ -138,3 +138,13 @@ func TestExcludedDeviceThatMayHaveTheLineIsNotSkipped(t *testing.T) {
 		c.becomes("failed begun told (unverified)")
 	})
 }
+
+func TestUpdateAfterAStopGivesTheVerdict(t *testing.T) {
+	play(t, "listener", device.Options{Lifetime: 30}, func(w *campaignWorld) {
+		w.meddle = func(d *datagram) { d.lost = d.is("PUT 1/0/2") }
+		c := w.start(participant.Command).join(twoWrites)
+		w.run(time.Second)
+		c.dismiss(stopped)
+		w.check(c.becomes("failed begun told (unverified)") < 35*time.Second, "it does not wait for the end of the exchange")
+	})
+}
