@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -58,7 +59,7 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 	if op.Line < len(e.lines(op)) {
 		return false
 	}
-	writeFailed := p.Rollout.Writes() && op.Faults
+	writeFailed := p.Rollout.Writes() && op.Faults && !strings.HasPrefix(op.Failure, operations.Unknown)
 	verdict, text := p.Rollout.Next(now, e.reg().Objects.Objects)
 	if p.Keeps() && verdict != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) { // a write that failed is the first strike
 		e.bindProfile(now, p.Rollout.Keep(now), fx)

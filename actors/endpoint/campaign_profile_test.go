@@ -216,6 +216,32 @@ func TestWriteOfACampaignThatRestartsTheDevice(t *testing.T) {
 	}
 }
 
+func TestReadBackNamesAValueThatARestartHasLost(t *testing.T) {
+	c := newProfileCampaign(t, true)
+	c.answers["PUT 1/0/2"] = ""
+	c.run()
+	c.advance(time.Second)
+	c.register()
+	c.grant()
+	c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+}
+
+func TestEndOfTheWatchReadsAKeptProfile(t *testing.T) {
+	for _, period := range []string{"60", "5"} {
+		c := newProfileCampaign(t, true)
+		c.run()
+		c.advance(5 * time.Second)
+		c.serve()
+		c.periods["2"] = period
+		c.advance(time.Hour)
+		if c.serve(); period == "5" {
+			c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+		} else if p := c.is(participant.Succeeded, participant.Told, "", ""); !p.Has(participant.Passed) {
+			t.Errorf("it has not passed: %+v", p)
+		}
+	}
+}
+
 func TestDriftAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {
 	c := newProfileCampaign(t, true)
 	c.run()

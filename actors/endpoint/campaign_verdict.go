@@ -21,6 +21,9 @@ import (
 // campaignsHeard tells the parts of a message, before it counts as the last one.
 func (e *Endpoint) campaignsHeard(now time.Time) {
 	for _, p := range e.parts() {
+		if p.Keeps() && p.AwaitsCheckIn(now) && e.kept() != nil { // a device may undo a setting without a word
+			e.keeping.Recheck(lwm2m.NewPath())
+		}
 		p.Heard(now, !e.awake(now) && !e.knocks)
 	}
 }

@@ -38,11 +38,14 @@ func (p *Part) AwaitReads(pending bool) { p.readsProfile = pending }
 // WatchIsOver reports that a check-in is all that the watch still needs.
 func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Before(p.watchEnd) }
 
+// AwaitsCheckIn reports that the next message is that check-in.
+func (p *Part) AwaitsCheckIn(now time.Time) bool { return p.WatchIsOver(now) && !p.checkedIn }
+
 // WantsRead reports that the watch wants the version of a device that listens. path is zero where
 // any answer will do.
 func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
 	probes := p.awaitsProbe() && !now.Before(p.probeAt())
-	return p.versionPath, probes || p.Watching() && p.reread || p.WatchIsOver(now) && !p.checkedIn
+	return p.versionPath, probes || p.Watching() && p.reread || p.AwaitsCheckIn(now)
 }
 
 // ReadAnswered says that the device has answered that Read, whatever it said.
