@@ -28,11 +28,19 @@ const marksIn = 10
 func (l *loop) markStep() int64 { return max(1, int64(l.options.MarkEvery)/marksIn) }
 
 // resume begins the marks of a leadership. Shards take turns from the beginning,
-// as all may be led at the same moment.
+// as all may be led at the same moment. The mark that the last leader would have
+// written is not put off, or a few quick moves would look like an outage.
 func (l *loop) resume(s *shard) (gap time.Duration, err error) {
+	stored, err := endpoint.ReadServed(s.Env.State, s.ID)
+	if err != nil {
+		return 0, err
+	}
 	gap, s.inUse, err = s.Resume(l.now)
 	s.along = l.clock
 	s.alone = l.clock + l.markStep()*(1+int64(s.ID)%(marksIn-1))
+	if gap == 0 && !stored.Until.IsZero() {
+		s.alone = min(s.alone, l.clock+int64(l.options.MarkEvery-l.now.Sub(stored.Until))-l.markStep())
+	}
 	l.expectMark(s)
 	return gap, err
 }

@@ -156,6 +156,27 @@ func TestALeaderFindsTheOutage(t *testing.T) {
 	})
 }
 
+// TestAShardThatMovesOftenHasNoOutage: leaders that follow each other at once keep the mark young.
+func TestAShardThatMovesOftenHasNoOutage(t *testing.T) {
+	marked(t, func(r *rig) {
+		for n := 1; n <= 20; n++ {
+			r.tell(ToEndpoint(device(n)), "w")
+		}
+		for range 20 {
+			pass(3 * time.Second)
+			for n := 1; n <= 20; n++ {
+				shard := r.shardOf(device(n))
+				r.yield(shard)
+				r.lead(shard)
+				if served := r.mark(shard); time.Since(served.Until) > 10*time.Second || len(served.Outages) != 0 {
+					t.Fatalf("shard %d at %v: %+v", shard, time.Now(), served)
+				}
+			}
+		}
+		r.wantEvents()
+	})
+}
+
 func wholeMs(d time.Duration) time.Duration { return d.Truncate(time.Millisecond) }
 
 func same(a, b endpoint.Outage) bool { return a.Begin.Equal(b.Begin) && a.End.Equal(b.End) }

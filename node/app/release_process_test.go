@@ -168,7 +168,6 @@ func upgradeFrom(t *testing.T, r release) {
 	restored.tell("restore", backups, "--data", restored.data, "--seal-key-file", key)
 	restored.startWith()
 	restored.serves()
-	data.ignored = append(data.ignored, "expires") // the time since the backup does not count
 	data.compare("the backup is restored", restored)
 	restored.tell("members", "finalize")
 	restored.format(backend.Format{Level: levelNow})

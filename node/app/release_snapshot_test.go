@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/node/app/apptest"
 )
@@ -97,6 +98,14 @@ func lastMessage(object map[string]any) string {
 	return at
 }
 
+// isPutOff reports the end of a lifetime that an outage has moved. A slow change of leaders is one, and so
+// is the time between a backup and its restore.
+func isPutOff(want, got any) bool {
+	before, err := time.Parse(time.RFC3339, fmt.Sprint(want))
+	after, _ := time.Parse(time.RFC3339, fmt.Sprint(got)) // the zero time is not later
+	return err == nil && after.After(before) && after.Sub(before) < time.Hour
+}
+
 // differences lists where got does not have what want has. An object may have more members.
 func (s *snapshot) differences(at string, want, got any) (found []string) {
 	switch want := want.(type) {
@@ -104,7 +113,8 @@ func (s *snapshot) differences(at string, want, got any) (found []string) {
 		if got, ok := got.(map[string]any); ok {
 			spoke := lastMessage(want) != "" && lastMessage(got) > lastMessage(want)
 			for name, member := range want {
-				if !slices.Contains(s.ignored, name) && !(spoke && (name == "lastUpdated" || name == "c8y_Availability")) {
+				moved := spoke && (name == "lastUpdated" || name == "c8y_Availability") || name == "expires" && isPutOff(member, got[name])
+				if !moved && !slices.Contains(s.ignored, name) {
 					found = append(found, s.differences(at+"."+name, member, got[name])...)
 				}
 			}
