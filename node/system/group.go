@@ -42,6 +42,9 @@ type Group struct {
 	o       Options
 	turns   chan struct{} // a lock, held during a turn
 	waiting chan struct{} // limits the callers that wait for the lock
+	// pruned has the key at which each full audit log began when a turn last pruned it. A scan that begins there
+	// need not step over all ranges that were deleted before. Only a turn uses it.
+	pruned map[string][]byte
 }
 
 // New returns a Group. A node must have only one.
@@ -52,7 +55,7 @@ func New(o Options) *Group {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	return &Group{o, make(chan struct{}, 1), make(chan struct{}, maxWaiting)}
+	return &Group{o, make(chan struct{}, 1), make(chan struct{}, maxWaiting), map[string][]byte{}}
 }
 
 // Door implements owner.Service. The door routes calls to the group's leader.

@@ -123,7 +123,11 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 
 // makeRoom prunes a tenant's audit log if it is full, and returns its newest entry.
 func (c *Change) makeRoom(tenant string) (last access.Entry, err error) {
-	first, found, err := c.Edge(tenant, false)
+	first, found, err := c.firstEntry(tenant, c.pruned[tenant], false)
+	if err == nil && !found && c.pruned[tenant] != nil { // the log was emptied, and the clock may have gone back
+		delete(c.pruned, tenant)
+		return c.makeRoom(tenant)
+	}
 	if err != nil || !found {
 		return last, err
 	}
@@ -139,7 +143,12 @@ func (c *Change) makeRoom(tenant string) (last access.Entry, err error) {
 // Edge returns the oldest or the newest entry of a tenant's audit log. found is false if the log is
 // empty.
 func (g *Group) Edge(tenant string, newest bool) (e access.Entry, found bool, err error) {
-	err = g.Scan(wire.ClassAudit, access.AuditOf(tenant), nil, newest, func(key, value []byte) (bool, error) {
+	return g.firstEntry(tenant, nil, newest)
+}
+
+// firstEntry returns the first entry that a Scan of a tenant's audit log finds.
+func (g *Group) firstEntry(tenant string, from []byte, reverse bool) (e access.Entry, found bool, err error) {
+	err = g.Scan(wire.ClassAudit, access.AuditOf(tenant), from, reverse, func(key, value []byte) (bool, error) {
 		_, id, ok := access.AuditOfKey(key)
 		if !ok {
 			return false, access.ErrRecord
@@ -158,8 +167,9 @@ const pruneBatch = 64
 // the prefix, because overlapping deleted ranges would slow every read.
 func (c *Change) prune(tenant string, oldest []byte, over int) error {
 	left := over + min(pruneBatch, c.o.AuditMost)
+	c.pruned[tenant] = oldest
 	var end []byte
-	err := c.Scan(wire.ClassAudit, access.AuditOf(tenant), nil, false, func(key, _ []byte) (bool, error) {
+	err := c.Scan(wire.ClassAudit, access.AuditOf(tenant), oldest, false, func(key, _ []byte) (bool, error) {
 		end = append(end[:0], key...)
 		left--
 		return left >= 0, nil
