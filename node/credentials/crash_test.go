@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"dormouse/actors/claim"
 	"dormouse/codec/ids"
@@ -107,6 +108,19 @@ func TestSweep(t *testing.T) {
 		}
 		if failed != 1 {
 			t.Errorf("%d shards told of what cannot be read", failed)
+		}
+	})
+}
+
+func TestSweepPausesBetweenClaims(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		for i := range 2*scanned + 1 {
+			c := claim.Claim{Identity: fmt.Sprint(i), Endpoint: "late", Until: begin(t).Add(claim.ReserveFor)}
+			n.disk.Put(0, wire.ClassClaim, []byte(c.Identity), c.Append(nil))
+		}
+		began := time.Now()
+		if err := n.Sweep(background, n.at(0)); err != nil || time.Since(began) != 2*sweepPause {
+			t.Errorf("it took %v: %v", time.Since(began), err)
 		}
 	})
 }

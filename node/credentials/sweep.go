@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/claim"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/owner"
 )
 
@@ -31,8 +32,12 @@ func (s *Store) Sweep(ctx context.Context, at owner.Here) error {
 	return errors.Join(faults...)
 }
 
-// scanned is how many claims are read before their endpoints are looked at.
-const scanned = 512
+// A sweep reads so many claims, looks at their endpoints, and pauses. It begins when a lead does, and
+// without pauses a million claims would take a processor from the devices for a minute.
+const (
+	scanned    = 256
+	sweepPause = 100 * time.Millisecond
+)
 
 // left are the identities of claims that a sweep would change now. One that
 // cannot be read is told of, and passed over.
@@ -62,7 +67,7 @@ func (s *Store) left(ctx context.Context, shard ids.Shard, now time.Time) (ident
 				identities = append(identities, c.Identity)
 			}
 		}
-		more = more && len(identities) < maxSwept
+		more = more && len(identities) < maxSwept && timing.Sleep(ctx, sweepPause)
 	}
 	return identities, errors.Join(append(faults, err)...)
 }

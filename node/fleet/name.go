@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/names"
 	"dormouse/node/owner"
@@ -145,7 +146,9 @@ func (f *Fleet) sweepNames(ctx context.Context, at owner.Here) error {
 		if err != nil {
 			return err
 		}
-		from = next
+		if from = next; next != nil {
+			timing.Sleep(ctx, sweepPause)
+		}
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/owner"
 )
 
@@ -70,14 +71,14 @@ func (f *Fleet) sweepOperations(ctx context.Context, at owner.Here) error {
 			return err
 		}
 		for _, id := range owners {
-			for at.Post(id, endpoint.Sweep{}) == endpoint.ErrBusy && pause(ctx, time.Second) {
+			for at.Post(id, endpoint.Sweep{}) == endpoint.ErrBusy && timing.Sleep(ctx, time.Second) {
 			}
 		}
 		if next == nil {
 			return nil
 		}
 		from = next
-		pause(ctx, sweepPause)
+		timing.Sleep(ctx, sweepPause)
 	}
 	return nil
 }
@@ -108,16 +109,4 @@ func (f *Fleet) executing(shard ids.Shard, from []byte) (owners []ids.Endpoint, 
 		return true
 	})
 	return owners, next, errors.Join(err, failed)
-}
-
-// pause waits, and reports false when ctx is done.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
