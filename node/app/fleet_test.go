@@ -123,6 +123,15 @@ func (f *fleet) worker(c *apptest.Client) error {
 func (f *fleet) register(c *apptest.Client, name string) (*member, error) {
 	d := &member{name: name, client: c, register: c.Registration(name)}
 	a, err := c.Exchange(d.register)
+	if err == nil && a.Code == coap.ServiceUnavailable { // a node that falls behind puts Registers off
+		err = apptest.Eventually(func() (err error) {
+			d.register = c.Registration(name)
+			if a, err = c.Exchange(d.register); err == nil && a.Code == coap.ServiceUnavailable {
+				err = fmt.Errorf("register of %s: %s", name, a.Code)
+			}
+			return err
+		})
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,8 @@ func (n *node) releaseFleet(t *testing.T, good, bad int) (packagePage string) {
 		go func() {
 			o := simulated.Options{Models: []string{model}, Firmware: fota.Options{Fail: map[string]int{"C": 5}[model]}}
 			// A node reads only a few models of a crowd that registers, and the others when they speak again.
-			o.Send = simulated.Report{Paths: []lwm2m.Path{lwm2m.NewPath(3, 0, 1)}, Every: 2 * time.Second}
+			// The revision comes with the model, for the canary would take an unknown one for further hardware.
+			o.Send = simulated.Report{Paths: []lwm2m.Path{lwm2m.NewPath(3, 0, 1), lwm2m.NewPath(3, 0, 18)}, Every: 2 * time.Second}
 			ended <- simulated.RunFleet(ctx, simulated.FleetOptions{Options: o, Address: n.coap.String(), N: count, Prefix: "flow-" + model, Seed: uint64(model[0])}, io.Discard)
 		}()
 		t.Cleanup(func() {

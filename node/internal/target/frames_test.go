@@ -85,6 +85,9 @@ func TestOddBrokers(t *testing.T) {
 				defer broker.Close()
 				packets.ReadPacket(broker)
 				io.WriteString(broker, answer)
+				if strings.Contains(want, "QoS") { // this one has accepted the client, and its hanging up would be a second cause
+					_, _ = io.Copy(io.Discard, broker)
+				}
 			}()
 			return ours, nil
 		}}
