@@ -2,13 +2,13 @@ name: A million sleepers send
 description: >
   One node stores 10 000 temperatures a second from 1 000 000 sleeping DTLS devices, for 30 minutes.
   A node packs a device's values when they fill a chunk of 1024, and no sleeper sends that many.
-  So 50 busy devices add 1000 values a second, which the node packs all the time. Needs --spawn.
+  So 200 busy devices add 1000 values a second, which the node packs all the time. Needs --spawn.
 
 map-temperature: true
 
 groups:
   - {name: sleepers, devices: 1_000_000, security: dtls-cid, awake: 5s}
-  - {name: busy, devices: 50, security: dtls-cid}
+  - {name: busy, devices: 200, security: dtls-cid}
 
 phases:
   - name: join
