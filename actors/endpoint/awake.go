@@ -66,7 +66,12 @@ func (e *Endpoint) wakesUp() {
 // contacted takes note of a message from the device. A new wake-up begins if
 // it was not awake.
 func (e *Endpoint) contacted(now time.Time) {
-	e.campaignsHeard(now)
+	e.campaignsHeard(now, false)
+	e.noteContact(now)
+}
+
+// noteContact is contacted without the campaigns.
+func (e *Endpoint) noteContact(now time.Time) {
 	if !e.awake(now) {
 		e.wakesUp()
 	}

@@ -156,8 +156,7 @@ func sortByTime(now time.Time, nodes []lwm2m.Node) []lwm2m.Node {
 	}
 	keys := make([]key, len(nodes))
 	for i := range nodes {
-		at, _ := nodes[i].At.Resolve(now)
-		keys[i] = key{at.UnixNano(), instanceOf(nodes[i].Path), uint32(i)}
+		keys[i] = key{nodes[i].At.Order(now), instanceOf(nodes[i].Path), uint32(i)}
 	}
 	slices.SortFunc(keys, func(a, b key) int {
 		if a.time != b.time {

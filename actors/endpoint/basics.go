@@ -132,6 +132,7 @@ func (e *Endpoint) basicNext(now time.Time, fx *Effects) bool {
 		}
 		e.plan(i, false)
 		if !e.paused(now, readText(p)) && e.readBasic(now, &basicTask{index: i}, p, fx) {
+			e.at.Unread = true // until its answer, so that a crash does not lose the last one
 			return true
 		}
 	}
@@ -222,6 +223,9 @@ func (t *basicTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx 
 	default:
 		e.countRefusals(now, readText(path), 1)
 		e.refusedValue([]lwm2m.Path{path}, m.Code, fx)
+	}
+	if e.task != t && e.unread.set == 0 {
+		e.at.Unread, e.saveContact = false, true
 	}
 }
 

@@ -91,7 +91,7 @@ func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *partici
 	rhythm := e.at.Rhythm(node, outages)
 	rhythm.Silence = time.Duration(max(e.reg().RequiredMinutes(), 0)) * time.Minute
 	d := &participation.Device{
-		Listens: e.mayAsk(now), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
+		Listens: e.mayAsk(now), Asked: e.asksFor(p), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
 		SignedOff: !e.at.Registered && e.at.SignedOff && e.at.awakeFor(node) == 0,
 		LastHeard: e.at.LastContact, MissedAt: rhythm.MissedAt(), Defer: outages.Defer,
 	}
@@ -102,6 +102,17 @@ func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *partici
 		d.Job = new(j.Summary())
 	}
 	return d
+}
+
+// asksFor reports that a request of a part's operation or firmware job has gone out, and has not ended.
+func (e *Endpoint) asksFor(p *participation.Part) bool {
+	switch t := e.task.(type) {
+	case *firmwareTask:
+		return t.job.Operation == p.Progress.Operation && !e.isWithheld(p)
+	case *lineTask:
+		return t.op.ID == p.Progress.Operation && !e.isWithheld(p)
+	}
+	return false
 }
 
 // sleepsAt is the last moment in which the device listens, zero for one that does not sleep.

@@ -112,7 +112,6 @@ func (e *Endpoint) installingPart() (p *participation.Part, line int) {
 func (e *Endpoint) withholds(m *coap.Message) bool {
 	p, line := e.installingPart()
 	if p == nil {
-		e.awaitLaterLine()
 		return false
 	}
 	for _, option := range [...]coap.OptionID{coap.OptBlock1, coap.OptBlock2} {
@@ -125,18 +124,17 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 		e.campaigns.withheld = e.task
 		return true
 	}
-	p.Requested(e.shard.handling.now)
 	if e.campaigns.withheld = nil; p.Terms.Kind == participant.Profile {
 		e.endProfileWatches()
 	}
 	return false
 }
 
-// awaitLaterLine tells the part of the line under way that its request goes out.
-func (e *Endpoint) awaitLaterLine() {
+// campaignsRequested tells the part of the line under way, if there is one, that a datagram goes out.
+func (e *Endpoint) campaignsRequested(now time.Time) {
 	if t, isLine := e.task.(*lineTask); isLine {
 		if p := e.partOf(t.op.ID); p != nil {
-			p.Requested(e.shard.handling.now)
+			p.Requested(now)
 		}
 	}
 }

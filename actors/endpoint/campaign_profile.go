@@ -55,14 +55,17 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 		values := slices.DeleteFunc(slices.Clone(result.Nodes), isUnreadable)
 		lwm2m.SortNodes(values)
 		p.Rollout.ReadAnswered(now, t.line.Paths[0], result.Code, values)
+	} else if result.Code == "" {
+		p.Rollout.WriteUnanswered()
 	}
 	if op.Line < len(e.lines(op)) {
 		return false
 	}
-	writeFailed := p.Rollout.Writes() && op.Faults && !strings.HasPrefix(op.Failure, operations.Unknown)
+	wrote := p.Rollout.Writes()
+	writeFailed := wrote && op.Faults && !strings.HasPrefix(op.Failure, operations.Unknown)
 	verdict, text := p.Rollout.Next(now, e.reg().Objects.Objects)
 	if p.Keeps() && verdict != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) { // a write that failed is the first strike
-		e.bindProfile(now, p.Rollout.Keep(now), fx)
+		e.bindProfile(now, p.Rollout.Keep(now), op.ID, fx)
 	}
 	if verdict == desired.NotKept && writeFailed { // the line that failed says more
 		return false
@@ -72,8 +75,8 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 		e.endRollout(now, p, op, verdict, text, fx)
 		return true
 	}
-	if p.Dismissed() && p.Rollout.Writes() { // it is not told again
-		p.Withdraw()
+	if p.Dismissed() && p.Rollout.Writes() {
+		p.GiveUp(participant.NotKept, "The device lacks values of the profile, and was not written to again.")
 		e.cancelForCampaign(now, op, p.Progress.Reason, fx)
 		return true
 	}
@@ -82,6 +85,9 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 		p.Fail(participant.Refused, reason)
 		e.end(now, op, operations.Failed, reason, fx)
 		return true
+	}
+	if wrote && p.Rollout.Writes() { // the device may have got none of the writes
+		p.InstallsAgainAt(op.Line)
 	}
 	op.Text, e.script = op.Text+"\n"+text, nil
 	return false
@@ -99,16 +105,29 @@ func (e *Endpoint) endRollout(now time.Time, p *participation.Part, op *operatio
 
 // watchKeptProfile fails the watch of a part whose device drifts from the profile that it has got.
 func (e *Endpoint) watchKeptProfile(now time.Time, p *participation.Part) {
-	if p.Terms.Kind != participant.Profile {
+	if !p.Keeps() || !e.concernsDesired() || !e.judgeDesired(now, e.kept()) {
 		return
 	}
-	if p.AwaitReads(false); !p.Keeps() || !e.concernsDesired() || !e.judgeDesired(now, e.kept()) {
-		return
-	}
-	_, reads := e.kept().NextRead()
-	p.AwaitReads(reads)
 	if reason := e.kept().Difference(); reason != "" {
 		p.Fail(participant.NotKept, reason)
+	}
+}
+
+// watchesFollowLine is followLine for the watches. A campaign does not answer for what the line has written.
+func (e *Endpoint) watchesFollowLine(now time.Time, line *command.Line, changed, written []lwm2m.Path) {
+	for _, part := range e.parts() {
+		check := part.Check()
+		if check == nil {
+			continue
+		}
+		for _, p := range changed {
+			check.Recheck(p)
+		}
+		for _, p := range written {
+			for s := range check.At(p) {
+				overwrite(now, s, line, p)
+			}
+		}
 	}
 }
 

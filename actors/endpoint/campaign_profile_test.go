@@ -83,6 +83,12 @@ func TestVerdictOfAProfile(t *testing.T) {
 		"has it, one by one": {
 			"60", map[string]string{checkRequest: "5.00"}, participant.Succeeded, participant.Already, "", "", checkRequest + ", GET 1/0/2, GET 1/0/3",
 		},
+		"has it, and too much": {
+			"60", map[string]string{checkRequest: "4.13"}, participant.Succeeded, participant.Already, "", "", checkRequest + ", GET 1/0/2, GET 1/0/3",
+		},
+		"has it, and shows one only alone": {
+			"60", map[string]string{checkRequest: `2.05 ct=110 payload=[{"n":"/1/0/3","v":90}]`}, participant.Succeeded, participant.Already, "", "", checkRequest + ", GET 1/0/2",
+		},
 		"refuses": {
 			"5", map[string]string{checkRequest: "5.00", "PUT 1/0/2": "4.05"}, participant.Failed, participant.Told, "4.05", "4.05 Method Not Allowed",
 			checkRequest + ", GET 1/0/2, GET 1/0/3, " + writeRequests,
@@ -132,7 +138,7 @@ func TestDismissedDeviceGetsNoFurtherRoundOfWrites(t *testing.T) {
 	c.handle(&DismissFromCampaign{Campaign: 1, Dismissal: stop, Reply: func(_ bool, err error) { c.reply(err) }})
 	c.periods["3"], c.answers = "1", nil
 	c.register()
-	c.is(participant.Cancelled, participant.Told, participant.Stopped, "")
+	c.is(participant.Failed, participant.Told, participant.NotKept, "The device lacks values of the profile, and was not written to again.")
 	c.expect(desired.None, checkRequest, writeRequests, "GET 1/0/2", checkRequest)
 }
 
@@ -197,60 +203,61 @@ func TestNewerProfileTakesADeviceThatWasOnlyRead(t *testing.T) {
 	c.is(participant.Skipped, 0, participant.Taken, "A newer campaign or update has taken the device.")
 }
 
-func TestWriteOfACampaignThatRestartsTheDevice(t *testing.T) {
-	for keep, restarts := range map[bool]int{false: 3, true: 1} {
-		c := newProfileCampaign(t, keep)
-		c.terms.SilentAfter, c.answers["PUT 1/0/2"] = time.Second, ""
-		c.run()
-		c.periods["2"] = "60"
-		for range restarts {
-			c.advance(time.Second)
-			c.register()
-			c.grant()
-		}
-		if c.is(participant.Succeeded, participant.Told, "", ""); keep {
-			c.expect(desired.Same, checkRequest, writeRequests, checkRequest)
-		} else {
-			c.expect(desired.None, checkRequest, "PUT 1/0/2, PUT 1/0/2", writeRequests, checkRequest)
-		}
-	}
+// missesFirstWrite is a campaign whose device has not answered its first write.
+func missesFirstWrite(t *testing.T, keep bool) *profileCampaign {
+	c := newProfileCampaign(t, keep)
+	c.terms.SilentAfter, c.answers["PUT 1/0/2"] = time.Second, ""
+	c.run()
+	return c
 }
 
-func TestReadBackNamesAValueThatARestartHasLost(t *testing.T) {
-	c := newProfileCampaign(t, true)
-	c.answers["PUT 1/0/2"] = ""
-	c.run()
+func (c *profileCampaign) restart() {
 	c.advance(time.Second)
 	c.register()
 	c.grant()
-	c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
 }
 
-func TestEndOfTheWatchReadsAKeptProfile(t *testing.T) {
-	for _, period := range []string{"60", "5"} {
-		c := newProfileCampaign(t, true)
-		c.run()
-		c.advance(5 * time.Second)
-		c.serve()
-		c.periods["2"] = period
-		c.advance(time.Hour)
-		if c.serve(); period == "5" {
-			c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
-		} else if p := c.is(participant.Succeeded, participant.Told, "", ""); !p.Has(participant.Passed) {
-			t.Errorf("it has not passed: %+v", p)
-		}
+func TestWriteOfACampaignThatRestartsTheDevice(t *testing.T) {
+	for keep, state := range map[bool]desired.State{false: desired.None, true: desired.Same} {
+		c := missesFirstWrite(t, keep)
+		c.periods["2"] = "60"
+		c.restart()
+		c.is(participant.Succeeded, participant.Told, "", "")
+		c.expect(state, checkRequest, writeRequests, checkRequest)
 	}
 }
 
-func TestDriftAtTheRegisterThatEndsTheWatchFailsIt(t *testing.T) {
-	c := newProfileCampaign(t, true)
-	c.run()
-	c.advance(5 * time.Second)
-	c.serve()
-	c.periods["2"], c.now = "5", c.now.Add(2*time.Hour)
+func TestWriteThatRestartsTheDeviceInVainGoesOutThreeTimes(t *testing.T) {
+	for keep, state := range map[bool]desired.State{false: desired.None, true: desired.GivenUp} {
+		c := missesFirstWrite(t, keep)
+		for range 6 {
+			c.restart()
+		}
+		c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+		c.expect(state, checkRequest, writeRequests, writeRequests, writeRequests)
+	}
+}
+
+func TestLostWriteGoesOutAgainAndEarnsNoStrike(t *testing.T) {
+	c := missesFirstWrite(t, true)
+	delete(c.answers, "PUT 1/0/2")
+	c.restart()
+	c.is(participant.Succeeded, participant.Told, "", "")
+	c.expect(desired.Same, checkRequest, writeRequests, writeRequests, checkRequest)
+	if strikes := c.e.kept().Strikes(c.now, desired.DefaultPace); strikes != 0 {
+		t.Errorf("%d strikes", strikes)
+	}
+}
+
+func TestLostWriteNeedsAPermitToGoOutAgain(t *testing.T) {
+	c := missesFirstWrite(t, false)
+	c.answers = map[string]string{"GET 1/0/2": ""}
+	c.restart()
+	c.answers, c.now = nil, c.now.Add(participant.PermitLifetime)
 	c.register()
-	c.serve()
-	c.is(participant.Failed, participant.Told, participant.NotKept, keepsFive)
+	c.expect(desired.None, checkRequest, writeRequests, "GET 1/0/2")
+	c.grant()
+	c.expect(desired.None, writeRequests, checkRequest)
 }
 
 func TestDeviceThatRefusesAWriteKeepsItsPlaceUntilItAnswersAgain(t *testing.T) {

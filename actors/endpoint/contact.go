@@ -34,7 +34,7 @@ type Contact struct {
 	Beats       rhythm.Beats // when it was heard; zero before format level 2
 	Suspended   bool         // the device is refused
 	Verbose     bool         // each Update is an event
-	Unread      bool         // it registered, and not all of basics is asked for yet
+	Unread      bool         // it registered, and the Reads of basics are not over
 	Missing     bool         // the alarm for its silence is raised
 	Traced      int64        // Unix milliseconds until which its messages are recorded; 0: they are not
 	Timer       int64        // Unix milliseconds of the durable timer, 0 for none

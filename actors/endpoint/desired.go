@@ -62,7 +62,7 @@ func (e *Endpoint) judgeDesired(now time.Time, k *keeping) (judged bool) {
 	if e.saveRegistration {
 		k.List(now, e.reg().Objects.Objects)
 	}
-	if t, isLine := e.task.(*lineTask); isLine && len(writtenPaths(&t.line)) > 0 {
+	if e.awaitsWrite() {
 		return false
 	}
 	if k.Repair != 0 && e.readQueue() && e.active(k.Repair) == nil {

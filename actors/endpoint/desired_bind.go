@@ -31,7 +31,7 @@ func (ev *KeepProfile) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if err == nil {
 		k := desired.New(now, &ev.Revision, ev.ReportOnly)
 		e.claimForPerson(now, fx)
-		e.bindProfile(now, k, fx)
+		e.bindProfile(now, k, e.shard.lastOperation, fx)
 		e.seeLastValues(k, fx)
 		k.Ask()
 	}
@@ -59,10 +59,10 @@ func (e *Endpoint) admitProfile(now time.Time, ev *KeepProfile) error {
 	return e.admit(now, &Submit{Text: desired.New(now, &ev.Revision, false).FullCommand()})
 }
 
-// bindProfile begins to keep a profile.
-func (e *Endpoint) bindProfile(now time.Time, k *desired.Kept, fx *Effects) {
+// bindProfile begins to keep a profile. Operations up to lastBefore exempt nothing from it.
+func (e *Endpoint) bindProfile(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *Effects) {
 	e.cancelRepair(now, "the device keeps a profile anew", fx)
-	k.LastBefore = e.shard.lastOperation
+	k.LastBefore = lastBefore
 	k.List(now, e.reg().Objects.Objects)
 	e.keeping = &keeping{Kept: k}
 }

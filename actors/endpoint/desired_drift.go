@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/compare"
@@ -21,21 +22,16 @@ func (e *Endpoint) seeDesired(p lwm2m.Path, v *LastValue, from *origin) {
 	}
 }
 
-// recheckDesired plans to read the settings after a Register: the device may have lost them. A request
-// that makes the device restart before it answers would be sent for ever, so it counts as a silence.
-func (e *Endpoint) recheckDesired(now time.Time, fx *Effects) {
+// recheckDesired plans to read the settings after a Register: the device may have lost them.
+func (e *Endpoint) recheckDesired(now time.Time, ev firmware.Registered, fx *Effects) {
 	k := e.kept()
 	if k == nil {
 		return
 	}
-	k.Recheck(lwm2m.NewPath())
+	k.Registered(now, ev.IsCheckIn(0))
 	k.admitted = false
-	if op := e.active(k.Repair); op != nil && !op.Attempt.Sent.IsZero() && op.Attempt.Count == e.reg().Count-1 {
-		if op.Attempt.Silences++; op.Attempt.Silences >= operations.MaxSilences {
-			e.end(now, op, operations.Failed, "the device registered again and again, and never answered", fx)
-		} else {
-			e.putOperation(op, fx)
-		}
+	if op := e.active(k.Repair); e.countRestart(op, fx) >= operations.MaxSilences {
+		e.end(now, op, operations.Failed, "the device registered again and again, and never answered", fx)
 	}
 }
 
@@ -58,16 +54,11 @@ func (e *Endpoint) recheckServerSettings(was, is outline) {
 	}
 }
 
-// isSpentRepair reports a write of a repair after which the device has restarted or kept silent. It is
-// not sent again, because the Read that follows it tells what it did.
-func (e *Endpoint) isSpentRepair(op *operations.Operation, line *command.Line) bool {
-	return op.Attempt.Silences > 0 && line.Verb != command.Read && e.kept() != nil && e.keeping.Repair == op.ID
-}
-
 // followLine takes a successful line of an operation that is no repair. What it writes or deletes is
 // exempt from then on, so that the profile fights nobody. What else it may have changed is read again.
 func (e *Endpoint) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed, written := changedPaths(&t.line, change), writtenPaths(&t.line)
+	e.watchesFollowLine(now, &t.line, changed, written)
 	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.keeping.Repair {
 		return
 	}
@@ -80,17 +71,44 @@ func (e *Endpoint) followLine(now time.Time, t *lineTask, change command.Instanc
 	}
 	for _, p := range written {
 		for s := range k.At(p) {
-			values := writtenValues(&t.line, s)
-			if agreesInPart(&t.line, p, values, s.Wanted) {
-				if values.Equal(s.Wanted) {
-					s.Overwritten(now, values)
-				}
+			if inPart := overwrite(now, s, &t.line, p); inPart {
 				k.Recheck(s.Path()) // for its other instances
-			} else if s.Overwritten(now, values); s.Status == desired.Exempt {
+			} else if s.Status == desired.Exempt {
 				e.cancelRepair(now, "another operation has changed "+s.Path().String(), fx)
 			}
 		}
 	}
+}
+
+// followUnansweredLine takes a line that went out, and ends without an answer. The device may have carried it out.
+func (e *Endpoint) followUnansweredLine(now time.Time, t *lineTask, fx *Effects) {
+	e.followLine(now, t, command.InstanceChange{}, fx)
+	for _, p := range writtenPaths(&t.line) {
+		if k := e.kept(); k != nil && t.op.ID != k.Repair {
+			k.Recheck(p)
+		}
+	}
+}
+
+// awaitsWrite reports that a line which writes or deletes went out, and has no result yet. Until it
+// has, nobody knows whether a value that differs is exempt.
+func (e *Endpoint) awaitsWrite() bool {
+	return e.at.Active > 0 && e.readQueue() && slices.ContainsFunc(e.queue, func(op *operations.Operation) bool {
+		if op.Attempt.Sent.IsZero() {
+			return false
+		}
+		lines := e.lines(op)
+		return op.Line < len(lines) && len(writtenPaths(&lines[op.Line])) > 0
+	})
+}
+
+// overwrite shows a setting what a line has written at p. A line that agrees in part exempts nothing.
+func overwrite(now time.Time, s *desired.Setting, line *command.Line, p lwm2m.Path) (inPart bool) {
+	values := writtenValues(line, s)
+	if inPart = agreesInPart(line, p, values, s.Wanted); !inPart || values.Equal(s.Wanted) {
+		s.Overwritten(now, values)
+	}
+	return inPart
 }
 
 // agreesInPart reports a line that changes single instances of a multiple resource at p, and only

@@ -67,10 +67,11 @@ func (e *Endpoint) readDesired(now time.Time, path lwm2m.Path, fx *Effects) {
 	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{path}, Format: lwm2m.FormatNone, Depth: -1}
 	request, err := line.Request(e.device(now))
 	if err != nil || slices.Contains(e.reg().Refused, request.Accept) {
-		e.keeping.ReadAnswered(path, false)
+		e.keeping.ReadAnswered(now, path, false)
 		return
 	}
 	request.Token = e.newToken()
+	e.keeping.ReadSent()
 	e.ask(now, &desiredTask{outgoing{request: request, idle: true}, path}, fx)
 }
 
@@ -87,9 +88,9 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, r *exchange.Result, f
 			e.plan(i, false)
 		}
 		e.store(now, e.readableValues(t.path, t.request.Accept, m, fx), readOf(t.path), fx)
-		k.ReadAnswered(t.path, false)
+		k.ReadAnswered(now, t.path, false)
 	default:
-		k.ReadAnswered(t.path, m.Code == coap.InternalServerError)
+		k.ReadAnswered(now, t.path, m.Code == coap.NotFound)
 	}
 }
 
@@ -111,4 +112,19 @@ func (e *Endpoint) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 		e.end(now, op, operations.Failed, strings.TrimPrefix(err.Error(), ErrCommand.Error()+": "), fx)
 	}
 	return true
+}
+
+// repairMissed takes an Update. A sleeper would get a line that it ignores at each check-in for ever.
+func (e *Endpoint) repairMissed(now time.Time, fx *Effects) {
+	if !e.concernsDesired() || e.kept().Repair == 0 {
+		return
+	}
+	op := e.active(e.keeping.Repair)
+	if op == nil || op.Attempt.Sent.IsZero() || now.Sub(op.Attempt.Sent) < exchange.MaxTransmitWait {
+		return
+	}
+	if e.keeping.LineMissed() {
+		e.abandon(op)
+		e.end(now, op, operations.Failed, "the device checked in again and again, and never answered", fx)
+	}
 }

@@ -19,12 +19,13 @@ import (
 // keeper is a device with two periods, /1/0/2 and /1/0/3. Its profile wants them to be 60 and 90.
 type keeper struct {
 	*reporter
-	query   string
-	periods map[string]string
-	answers map[string]string // other answers by request, such as "PUT 1/0/2"; "" for none at all
-	resets  map[string]string // the period that a write to another one sets to 1
-	served  int
-	log     []string
+	query    string
+	periods  map[string]string
+	answers  map[string]string // other answers by request, such as "PUT 1/0/2"; "" for none at all
+	resets   map[string]string // the period that a write to another one sets to 1
+	served   int
+	instance int // of the Server object
+	log      []string
 }
 
 var meterProfile = desired.Revision{Profile: "meter", Number: 1, Values: []compare.Setting{
@@ -39,7 +40,7 @@ func newKeeper(t *testing.T, query string) *keeper {
 }
 
 func (k *keeper) register() {
-	k.message(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=60000000&lwm2m=1.1%s payload=</>;ct=110,</1/0>`, k.query)
+	k.message(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=60000000&lwm2m=1.1%s payload=</>;ct=110,</1/%d>`, k.query, k.instance)
 	k.serve()
 }
 
@@ -83,7 +84,7 @@ func (k *keeper) wait(d time.Duration) {
 	}
 }
 
-var keeperRequest = regexp.MustCompile(`(GET|PUT) .*path=(1/0/?(\d?))(?:.*payload=.*?(\d+)\D*$)?`)
+var keeperRequest = regexp.MustCompile(`(GET|PUT) .*path=(1/\d/?(\d?))(?:.*payload=.*?(\d+)\D*$)?`)
 
 func (k *keeper) serve() {
 	for ; k.served < len(k.asked); k.served++ {
@@ -104,9 +105,9 @@ func (k *keeper) serve() {
 		case m[1] == "PUT":
 			k.periods[resource], k.periods[k.resets[resource]], answer = m[4], "1", "2.04"
 		case resource == "":
-			answer = "2.05 ct=110 payload=" + k.pack("/1/0/2="+k.periods["2"]+" /1/0/3="+k.periods["3"])
+			answer = "2.05 ct=110 payload=" + k.pack(fmt.Sprintf("/%s/2=%s /%[1]s/3=%[3]s", m[2], k.periods["2"], k.periods["3"]))
 		default:
-			answer = "2.05 ct=110 payload=" + k.pack("/1/0/"+resource+"="+k.periods[resource])
+			answer = "2.05 ct=110 payload=" + k.pack("/"+m[2]+"="+k.periods[resource])
 		}
 		if code, rest, _ := strings.Cut(answer, " "); code != "" {
 			k.now = k.now.Add(10 * time.Millisecond)
@@ -248,9 +249,12 @@ func TestReadsAfterRegisterAreBounded(t *testing.T) {
 	k.answers[checkRequest] = "5.00"
 	k.register()
 	k.expect(desired.Same, checkRequest, "GET 1/0/2", "GET 1/0/3")
-	k.answers[checkRequest] = "4.01"
+	k.answers = map[string]string{checkRequest: "4.01", "GET 1/0/2": "4.01"}
 	k.register()
 	k.wait(900 * time.Hour)
+	k.expect(desired.Unknown, checkRequest, "GET 1/0/2", "GET 1/0/3")
+	k.answers[checkRequest] = "4.04"
+	k.register()
 	k.expect(desired.Unknown, checkRequest)
 	k.answers[checkRequest] = ""
 	k.register()
@@ -259,6 +263,28 @@ func TestReadsAfterRegisterAreBounded(t *testing.T) {
 		k.update()
 	}
 	k.expect(desired.Unknown, checkRequest, checkRequest, checkRequest)
+}
+
+func TestRepairThatASleeperIgnoresEarnsAStrike(t *testing.T) {
+	k := newKeeper(t, "&Q")
+	k.answers["PUT 1/0/2"] = ""
+	k.keep(false)
+	for range 3 {
+		if k.e.kept().Repair == 0 {
+			t.Fatalf("the repair has ended after %q", k.log)
+		}
+		k.wait(time.Hour)
+		k.update()
+	}
+	if got := k.e.kept(); got.Repair != 0 || got.Strikes(k.now, desired.DefaultPace) != 1 {
+		t.Fatalf("no strike after %q: %+v", k.log, got.Kept)
+	}
+	for range 4 * 24 {
+		k.wait(time.Hour)
+		k.log = nil
+		k.update()
+	}
+	k.expect(desired.GivenUp)
 }
 
 func TestWriteThatRestartsTheDevice(t *testing.T) {

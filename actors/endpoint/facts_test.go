@@ -136,6 +136,26 @@ func TestOldValueChangesNothingCurrent(t *testing.T) {
 	}
 }
 
+func TestRuleAndLastValueAgreeOnTheNewestOfAMessage(t *testing.T) {
+	times := []string{"", "@-500", "@-400", "@5", "@3600", "@200000", "@-900000000"} // the last two are not trusted
+	for _, before := range times {
+		for _, hot := range times {
+			for _, cold := range times {
+				for _, message := range []string{"/40000/0/1=90%[1]s /40000/0/1=10%[2]s", "/40000/0/1=10%[2]s /40000/0/1=90%[1]s"} {
+					r := newReporter(t, format.Third, `{"1":{`+hotAlarm+`}}`)
+					r.send("/40000/0/1=90" + before)
+					r.advance(time.Second)
+					r.send(fmt.Sprintf(message, hot, cold))
+					last, alarms := r.stored("/40000/0/1")[0], r.stored("alarms")
+					if (last == "90") != (len(alarms) == 1) || cold == "" && hot != "" && last != "10" {
+						t.Errorf("%q after 90%s: the last value is %s, with the alarms %q", fmt.Sprintf(message, hot, cold), before, last, alarms)
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestOldValueDoesNotUndoAnotherResource(t *testing.T) {
 	const alarm = `"alarm":{"severity":"MAJOR","type":"smoke","text":"S","status":`
 	r := newReporter(t, format.Third, `{"1":{`+alarm+`"ACTIVE"}},"2":{`+alarm+`"CLEARED"}}}`)

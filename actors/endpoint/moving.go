@@ -41,8 +41,11 @@ func (e *Endpoint) heardFrom(d *Datagram, contents []session.Content, fx *Effect
 // approach sends a message of a request of ours, or asks the device first
 // whether it is where it seems to be. A campaign may withhold the message.
 func (e *Endpoint) approach(m *coap.Message, fx *Effects) {
-	if e.at.Campaigns && e.withholds(m) {
-		return
+	if e.at.Campaigns {
+		if e.withholds(m) {
+			return
+		}
+		e.campaignsRequested(e.shard.handling.now)
 	}
 	if !e.at.Secured || !e.at.Unproven || !m.Code.IsRequest() || e.affordable(m) {
 		e.transmit(e.at.Path, m, fx)

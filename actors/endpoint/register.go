@@ -76,8 +76,8 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.logStep(now, changelog.Registered, text, fx)
 	registered := firmware.Registered{Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
 	e.tellJob(now, registered, fx)
-	e.campaignsRegistered(now, registered)
-	e.recheckDesired(now, fx)
+	e.campaignsRegistered(now, registered, fx)
+	e.recheckDesired(now, registered, fx)
 	e.runAfter(now, fx)
 }
 

@@ -97,7 +97,7 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 		return
 	case op.Attempt.Repeats(now, e.reg().Count):
 		t.repeat()
-	case e.isSpentRepair(op, &line), e.isSpentInCampaign(op, &line):
+	case e.isSpent(op, &line):
 		e.answerLine(now, t, line.Failed(operations.Unknown), fx)
 		return
 	case op.Attempt.Sent.IsZero() || op.Retry || line.Idempotent():
@@ -229,12 +229,17 @@ func (e *Endpoint) runLocal(now time.Time, op *operations.Operation, line *comma
 // answerLine adds a line's result, and ends the operation after its last line.
 func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result, fx *Effects) {
 	op := t.op
+	if !result.OK && result.Code == "" && !op.Attempt.Sent.IsZero() {
+		e.followUnansweredLine(now, t, fx)
+	}
 	op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK)
 	if !result.OK && observes(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
 	if p := e.partOf(op.ID); p != nil {
 		p.LineEnded()
+	} else if e.concernsDesired() && e.kept().Repair == op.ID {
+		e.keeping.LineEnded()
 	}
 	if e.rolloutLineEnded(now, t, &result, fx) {
 		return

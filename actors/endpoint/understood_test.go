@@ -263,6 +263,31 @@ func TestReadAfterRegisterGetsWhatItCan(t *testing.T) {
 	}
 }
 
+// TestReadAfterRegisterSurvivesACrash: the node dies before an answer is stored. The next check-in brings what is missing.
+func TestReadAfterRegisterSurvivesACrash(t *testing.T) {
+	for _, lost := range []string{"3/0", "4/0", ""} {
+		answers := map[string]string{
+			"GET path=3/0": `2.05 ct=110 payload=[{"n":"/3/0/0","vs":"Acme"}]`,
+			"GET path=4/0": `2.05 ct=110 payload=[{"n":"/4/0/8","v":97}]`,
+		}
+		r := newResponder(t, func(request string) string {
+			if strings.HasPrefix(request, "GET path="+lost+" ") {
+				return ""
+			}
+			return answerBy(answers)(request)
+		})
+		r.env.Config.ReadAfterRegister = true
+		r.join("lwm2m=1.1&Q", `</>;ct=110,</3/0>,</4/0>`)
+		r.e, r.respond = nil, answerBy(answers)
+		r.advance(time.Minute)
+		r.message("CON POST mid=# token=a1 path=rd/$loc")
+		again := r.serve()
+		if got := r.lastValues(); got != "/3/0/0=Acme /4/0/8=97" || r.e.at.Unread || lost == "" && len(again) > 0 {
+			t.Errorf("%q was lost: %q gave %q; unread: %t", lost, again, got, r.e.at.Unread)
+		}
+	}
+}
+
 // TestRefusedRequestsAreRare: a device that sleeps refuses all requests, and registers or
 // updates every two minutes for three hours.
 func TestRefusedRequestsAreRare(t *testing.T) {

@@ -55,7 +55,8 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	e.repeatSlept(now, fx)
 	e.tellJob(now, firmware.Updated{}, fx)
-	e.campaignsCheckedIn(now)
+	e.campaignsCheckedIn()
+	e.repairMissed(now, fx)
 	fx.notice(Updated, e.name(), "")
 }
 
@@ -167,8 +168,8 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 		e.misplaced(now, d, fx)
 		return
 	}
-	e.contacted(now)
-	e.campaignsDeregistered()
+	e.campaignsHeard(now, true)
+	e.noteContact(now)
 	e.countInterrupted(now)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second

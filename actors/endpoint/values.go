@@ -179,20 +179,26 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 		e.storeOne(now, nodes[0], &from, fx)
 		return
 	}
-	nodes = append([]lwm2m.Node(nil), nodes...)
-	lwm2m.SortNodes(nodes)
-	newest := make(map[lwm2m.Path]lwm2m.Node, min(len(nodes), 64))
-	for _, n := range nodes { // oldest first: the last one stays
-		if n.Path.Len() >= 3 {
-			newest[n.Path] = n
-		}
+	for _, n := range e.newestValues(now, nodes, &from) {
+		e.storeOne(now, n, &from, fx)
 	}
+}
+
+// newestValues returns the value of each resource that its alarm rule has seen last, in the order of paths.
+func (e *Endpoint) newestValues(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
+	newest, places := make([]lwm2m.Node, 0, min(len(nodes), 64)), make(map[lwm2m.Path]int, min(len(nodes), 64))
+	isOld := func(n *lwm2m.Node) bool { return e.isOld(now, n.Path, stampedAt(now, n.At), from) }
 	for _, n := range nodes {
-		if last, ok := newest[n.Path]; ok {
-			delete(newest, n.Path)
-			e.storeOne(now, last, &from, fx)
+		switch i, found := places[n.Path]; {
+		case n.Path.Len() < 3:
+		case !found:
+			places[n.Path], newest = len(newest), append(newest, n)
+		case !isOld(&n) && (n.At.Order(now) >= newest[i].At.Order(now) || isOld(&newest[i])):
+			newest[i] = n
 		}
 	}
+	lwm2m.SortNodes(newest)
+	return newest
 }
 
 func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effects) {

@@ -2,6 +2,7 @@ package lwm2m
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 )
@@ -25,6 +26,18 @@ func (s Stamp) Resolve(now time.Time) (at time.Time, ok bool) {
 		return now.Add(time.Duration(s)), true
 	}
 	return time.Unix(0, int64(s)), true
+}
+
+// Order is a number by which the values of a message that came at now are sorted, oldest first. A value
+// without a time is the newest, also if the device's clock is fast.
+func (s Stamp) Order(now time.Time) int64 {
+	switch {
+	case s == 0:
+		return math.MaxInt64
+	case s < RelativeBelow:
+		return now.UnixNano() + int64(s)
+	}
+	return int64(s)
 }
 
 // Node is one value at a resource or resource instance, or an empty container

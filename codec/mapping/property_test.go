@@ -156,7 +156,7 @@ func orderIsKept(t *testing.T, message []lwm2m.Node, r *Result) {
 		t.Errorf("%d jobs too many", len(jobs))
 	}
 	for i := 1; i < len(sorted); i++ {
-		if nanos(sorted[i].At, noon.UnixNano()) < nanos(sorted[i-1].At, noon.UnixNano()) {
+		if sorted[i].At.Order(noon) < sorted[i-1].At.Order(noon) {
 			t.Error("not by time")
 		}
 	}

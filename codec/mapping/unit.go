@@ -46,9 +46,8 @@ func (m *mapper) unitsAround(p lwm2m.Path, at lwm2m.Stamp) (before, after *lwm2m
 		}
 		slices.SortStableFunc(m.units, func(a, b int) int { return m.nodes[a].Path.Compare(m.nodes[b].Path) })
 	}
-	now := m.now.UnixNano()
 	i, _ := slices.BinarySearchFunc(m.units, p, func(k int, p lwm2m.Path) int {
-		return cmp.Or(m.nodes[k].Path.Compare(p), cmp.Compare(nanos(m.nodes[k].At, now), nanos(at, now)), -1)
+		return cmp.Or(m.nodes[k].Path.Compare(p), cmp.Compare(m.nodes[k].At.Order(m.now), at.Order(m.now)), -1)
 	})
 	if i > 0 && m.nodes[m.units[i-1]].Path == p {
 		before = &m.nodes[m.units[i-1]]

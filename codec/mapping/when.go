@@ -90,25 +90,16 @@ func (m *mapper) findStamp(p lwm2m.Path) (int, bool) {
 	return slices.BinarySearchFunc(m.stamps, p.Prefix(2), func(s stamp, p lwm2m.Path) int { return s.instance.Compare(p) })
 }
 
-// inOrder is the oldest value first, by the stamps of the device; what has none is of now.
+// inOrder is the oldest value first, by the stamps of the device; what has none is the newest.
 // Devices send a history in either direction.
 func (m *mapper) inOrder(nodes []lwm2m.Node) []lwm2m.Node {
-	now := m.now.UnixNano()
-	order := func(a, b lwm2m.Node) int { return cmp.Compare(nanos(a.At, now), nanos(b.At, now)) }
+	order := func(a, b lwm2m.Node) int { return cmp.Compare(a.At.Order(m.now), b.At.Order(m.now)) }
 	if slices.IsSortedFunc(nodes, order) {
 		return nodes
 	}
 	nodes = slices.Clone(nodes)
 	slices.SortStableFunc(nodes, order)
 	return nodes
-}
-
-// nanos is Stamp.Resolve as a number.
-func nanos(s lwm2m.Stamp, now int64) int64 {
-	if s < lwm2m.RelativeBelow {
-		return now + int64(s)
-	}
-	return int64(s)
 }
 
 // findRepeated notes the resources that have several values.

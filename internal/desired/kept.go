@@ -18,7 +18,8 @@ type Kept struct {
 	Revision   int64
 	ReportOnly bool // it is never repaired
 	Since      time.Time
-	// LastBefore is the newest operation of the shard at that time. Up to it, none exempts a path.
+	// LastBefore is the newest operation of the shard at that time, or else that of the campaign which has
+	// brought the profile. Up to it, none exempts a path.
 	LastBefore ids.Operation
 	Settings   []Setting // in the order of paths
 
@@ -30,6 +31,13 @@ type Kept struct {
 	asked    bool      // a person waits for the first write
 	onTrial  bool      // the last write has earned no strike yet
 	silences uint8     // Reads in a row that got no answer
+	misses   uint8     // check-ins in the place of an answer to a line of the repair
+
+	unanswered bool  // the last Read has got no answer, and the device has not registered since
+	evasions   uint8 // how often it has registered in the place of an answer
+
+	answered time.Time // when a Read has last got an answer; zero: the device has registered since
+	restarts uint8     // Registers in a row that came soon after an answer, with no write between them
 }
 
 // New returns a revision as a device keeps it of which nothing was seen yet.
@@ -68,9 +76,9 @@ func (k *Kept) find(fits func(*Setting) bool) *Setting {
 	return nil
 }
 
-// Difference is a sentence about the first value that differs, "" if none does.
+// Difference is a sentence about the first value that differs or lacks its instance, "" if none does.
 func (k *Kept) Difference() string {
-	if s := k.find(func(s *Setting) bool { return s.Status == Differs }); s != nil {
+	if s := k.find(func(s *Setting) bool { return s.Status == Differs || s.Status == Missing }); s != nil {
 		return s.difference()
 	}
 	return ""

@@ -15,10 +15,12 @@ const recordVersion = 1
 // Append appends the record of wire.ClassDesired (docs/formats/desired.md). Times are whole
 // milliseconds.
 func (k *Kept) Append(dst []byte) []byte {
-	dst = append(dst, recordVersion, bit(k.ReportOnly)|bit(k.asked)<<1|bit(k.onTrial)<<2, k.strikes, k.silences)
+	flags := bit(k.ReportOnly) | bit(k.asked)<<1 | bit(k.onTrial)<<2 | bit(k.unanswered)<<3 | k.evasions<<4 | k.misses<<6
+	dst = append(dst, recordVersion, flags, k.strikes, k.silences, k.restarts)
 	dst = binary.AppendUvarint(wire.AppendText(dst, k.Profile), uint64(k.Revision))
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(k.LastBefore)), uint64(k.Repair))
-	dst = wire.AppendTime(wire.AppendTime(wire.AppendTime(dst, k.Since), k.Written), k.peace)
+	dst = wire.AppendTime(wire.AppendTime(dst, k.Since), k.Written)
+	dst = wire.AppendTime(wire.AppendTime(dst, k.peace), k.answered)
 	dst = append(dst, byte(len(k.Settings)))
 	for s := range k.all() {
 		dst = wire.AppendTime(append(dst, byte(s.Status), byte(s.reading), bit(s.writing)), s.Since)
@@ -47,9 +49,10 @@ func Parse(b []byte) (*Kept, error) {
 	f := wire.NewFields(b)
 	version, flags := f.Byte(), f.Byte()
 	k := &Kept{
-		ReportOnly: flags&1 != 0, asked: flags&2 != 0, onTrial: flags&4 != 0, strikes: f.Byte(), silences: f.Byte(),
+		ReportOnly: flags&1 != 0, asked: flags&2 != 0, onTrial: flags&4 != 0, unanswered: flags&8 != 0,
+		evasions: flags >> 4 & 3, misses: flags >> 6, strikes: f.Byte(), silences: f.Byte(), restarts: f.Byte(),
 		Profile: f.Text(), Revision: int64(f.Uvarint()), LastBefore: ids.Operation(f.Uvarint()), Repair: ids.Operation(f.Uvarint()),
-		Since: f.Time(), Written: f.Time(), peace: f.Time(),
+		Since: f.Time(), Written: f.Time(), peace: f.Time(), answered: f.Time(),
 	}
 	for range f.Byte() {
 		s := Setting{

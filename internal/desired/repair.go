@@ -32,7 +32,7 @@ func (k *Kept) Asked() bool { return k.asked }
 
 // Wrote notes that the values were written, by a repair or by a campaign.
 func (k *Kept) Wrote(now time.Time) {
-	k.Written, k.peace, k.onTrial = now, now, true
+	k.Written, k.peace, k.onTrial, k.restarts = now, now, true, 0
 }
 
 // Judge gives each setting its status, and the last write a strike if a value has begun to differ.
@@ -113,8 +113,18 @@ func (k *Kept) BeginRepair(op ids.Operation) {
 	for s := range k.all() {
 		s.writing = k.isToBeWritten(s)
 	}
-	k.Repair, k.asked = op, false
+	k.Repair, k.asked, k.misses = op, false, 0
 }
+
+// LineMissed notes that the device checks in, and has not answered a line of the repair. It reports that
+// the repair is to fail, for other operations wait behind it.
+func (k *Kept) LineMissed() (fails bool) {
+	k.misses = min(k.misses+1, maxSilences)
+	return k.misses == maxSilences
+}
+
+// LineEnded notes that a line of the repair has its result.
+func (k *Kept) LineEnded() { k.misses = 0 }
 
 // EndRepair notes that the operation has ended, however. Only what was read back counts, and the
 // other values are read again.

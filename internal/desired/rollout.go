@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/compare"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 )
@@ -18,13 +17,17 @@ import (
 //	  └──▶ verdict           └──── another value differs ──┘
 //
 // Only the answers to these Reads count. The rest is read again because a write may wait long for
-// its permit, and may reset another value. Each setting is written once at most, so the rounds end.
+// its permit, and may reset another value. A setting that has changed again is not written again.
+//
+// A write without an answer was lost, or has restarted the device. If the value is not there, the next
+// round repeats it, MaxStrikes times in all. That is a strike, unless the device then answers and keeps the value.
 type Rollout struct {
-	kept   *Kept // Setting.writing marks all that were written
-	writes bool  // the present round does
+	kept       *Kept // Setting.writing marks all that were written
+	writes     bool  // the present round does
+	unanswered bool  // one of its writes has got no answer
 }
 
-// Verdict is how a Rollout ends.
+// Verdict is how a Rollout or a Check ends.
 type Verdict uint8
 
 // Verdicts.
@@ -35,7 +38,8 @@ const (
 	Changed            // it has them now
 	Unfit              // it lacks an instance, and nothing was written
 	NotKept            // a value that was written is not read back, or has changed since
-	Unreadable         // what was read back cannot be compared
+	Unreadable         // a value cannot be read or compared
+	Later              // a Check goes on after a pause
 )
 
 // NewRollout returns one for a device with these objects, and the Reads of its first round.
@@ -69,20 +73,18 @@ func (r *Rollout) HasWritten() bool {
 // Writes reports that the present round writes.
 func (r *Rollout) Writes() bool { return r.writes }
 
+// WriteUnanswered notes that a write of the present round has ended without an answer.
+func (r *Rollout) WriteUnanswered() { r.unanswered = true }
+
 // ReadAnswered takes the end of a Read: its code, such as "2.05", and the values, oldest first.
 func (r *Rollout) ReadAnswered(now time.Time, p lwm2m.Path, code string, values []lwm2m.Node) {
-	for s := range r.kept.At(p) {
-		s.Seen = slices.DeleteFunc(s.Seen, func(v compare.Setting) bool { return p.Contains(v.Path) })
-		if code == "4.04" && p.IsInstance() && !r.HasWritten() {
+	if code == "4.04" && p.IsInstance() && !r.HasWritten() {
+		for s := range r.kept.At(p) {
 			s.become(now, Missing)
 		}
 	}
-	for _, n := range values {
-		if n.Path.Len() >= 3 && p.Contains(n.Path) {
-			r.kept.See(n.Path, n.Value, true)
-		}
-	}
-	r.kept.ReadAnswered(p, code == "5.00")
+	r.kept.seeAnswer(p, values)
+	r.kept.ReadAnswered(now, p, code == "4.04")
 }
 
 // Next ends a round. It returns the command of the next one, or the verdict. A bad verdict has a
@@ -96,11 +98,18 @@ func (r *Rollout) Next(now time.Time, objects []link.Object) (v Verdict, text st
 		s.judge(now)
 	}
 	if s := k.find(func(s *Setting) bool { return s.Status == Missing }); s != nil && !k.ReportOnly {
-		return Unfit, fmt.Sprintf("The device has no instance %s.", s.Path().Parent())
+		return Unfit, s.difference()
 	}
 	if r.writes {
-		if s := k.find(func(s *Setting) bool { return s.writing && s.Status != Equal }); s != nil {
+		isLacking := func(s *Setting) bool { return s.writing && s.Status != Equal }
+		switch s := k.find(isLacking); {
+		case s != nil && r.unanswered && k.strikes+1 < MaxStrikes:
+			k.strikes++
+			return GoesOn, r.beginWrites(isLacking)
+		case s != nil:
 			return s.readBack()
+		case !r.unanswered:
+			k.strikes = 0
 		}
 		k.recheckAfterWrites(now)
 		r.writes = false
@@ -120,13 +129,18 @@ func (r *Rollout) Next(now time.Time, objects []link.Object) (v Verdict, text st
 	case k.ReportOnly:
 		return Reported, ""
 	}
-	text, r.writes = k.command(isDue), true
-	for s := range k.all() {
+	return GoesOn, r.beginWrites(isDue)
+}
+
+// beginWrites returns the command of a round that writes some settings.
+func (r *Rollout) beginWrites(isDue func(*Setting) bool) (command string) {
+	command, r.writes, r.unanswered = r.kept.command(isDue), true, false
+	for s := range r.kept.all() {
 		if isDue(s) {
 			s.writing, s.Seen, s.Status = true, nil, Unseen
 		}
 	}
-	return GoesOn, text
+	return command
 }
 
 // readBack is the verdict on a setting that was written, and is not equal.
@@ -140,7 +154,8 @@ func (s *Setting) readBack() (Verdict, string) {
 // Keep returns the profile as the device keeps it after the verdict. The writes of the rollout are
 // the first of the three.
 func (r *Rollout) Keep(now time.Time) *Kept {
-	k := r.kept
+	k := new(*r.kept)
+	k.Settings = slices.Clone(k.Settings) // a Check needs to know which were written
 	if k.Since, k.peace = now, now; r.HasWritten() {
 		k.Wrote(now)
 	}
@@ -149,7 +164,9 @@ func (r *Rollout) Keep(now time.Time) *Kept {
 }
 
 // Append appends the stored form (docs/formats/participant.md).
-func (r *Rollout) Append(dst []byte) []byte { return r.kept.Append(append(dst, bit(r.writes))) }
+func (r *Rollout) Append(dst []byte) []byte {
+	return r.kept.Append(append(dst, bit(r.writes)|bit(r.unanswered)<<1))
+}
 
 // ParseRollout reads what Append wrote, which is not empty.
 func ParseRollout(b []byte) (*Rollout, error) {
@@ -157,5 +174,5 @@ func ParseRollout(b []byte) (*Rollout, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Rollout{kept: k, writes: b[0] != 0}, nil
+	return &Rollout{kept: k, writes: b[0]&1 != 0, unanswered: b[0]&2 != 0}, nil
 }

@@ -80,8 +80,11 @@ func (s *Setting) judge(now time.Time) {
 	}
 }
 
-// difference names the path, the wanted value and the one that was seen.
+// difference names the path, the wanted value and the one that was seen, or else the missing instance.
 func (s *Setting) difference() string {
+	if s.Status == Missing {
+		return fmt.Sprintf("The device has no instance %s.", s.Path().Parent())
+	}
 	seen := "no value"
 	if len(s.Seen) > 0 {
 		seen = string(s.Seen.JSON())

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -196,9 +197,9 @@ func (m *mouse) serve(r *coap.Message) {
 	m.write(m.link.Seal(nil, raw))
 }
 
-// serveOne waits for a request of the node and answers it.
+// serveOne waits for a request of the node and answers it. The Read after a Register does not count.
 func (m *mouse) serveOne() error {
-	r, err := m.wait(time.Minute, func(r *coap.Message) bool { return r.Code.IsRequest() })
+	r, err := m.wait(time.Minute, func(r *coap.Message) bool { return r.Code.IsRequest() && strings.Trim(r.Path(), "/") != "3/0" })
 	if err == nil && r == nil {
 		err = fmt.Errorf("%s was asked nothing", m.name)
 	}

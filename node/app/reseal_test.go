@@ -14,7 +14,8 @@ func TestSealKeyRotationInACluster(t *testing.T) {
 	long(t)
 	t.Parallel()
 	file := keyFile(t, 1)
-	one, two := newMate(t, "one", "--seal-key-file", file), newMate(t, "two", "--seal-key-file", file)
+	flags := []string{"--seal-key-file", file, "--read-after-register", "off"} // a mouse takes no request during a handshake
+	one, two := newMate(t, "one", flags...), newMate(t, "two", flags...)
 	startWith := func(keys string) {
 		one.kill()
 		two.kill()

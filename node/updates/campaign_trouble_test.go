@@ -133,6 +133,18 @@ func TestPullKeepsItsSlotUntilTheDeviceHasThePackage(t *testing.T) {
 	})
 }
 
+// The device erases its flash for longer than it counts as awake.
+func TestSleeperKeepsItsSlotWhileABlockIsUnderWay(t *testing.T) {
+	w := newCampaignWorld(t, device.Options{Queue: true, Awake: time.Hour, Firmware: fota.Options{EraseTime: 100 * time.Second}}, 1)
+	c := w.rollOut(refuseInstall)
+	c.becomes("running begun transferring")
+	w.run(97 * time.Second)
+	w.check(w.count("PUT 5/0/0") == 1, "the first block has no answer yet")
+	c.is("running begun transferring")
+	w.untilState("READY")
+	w.check(c.story() == "asleep\nrunning begun transferring\nrunning begun\n", "it has held one slot:\n"+c.story())
+}
+
 func TestWaitingForAPermitIsCheap(t *testing.T) {
 	for name, want := range map[string]struct {
 		device  device.Options

@@ -11,6 +11,7 @@ import (
 type Device struct {
 	Listens    bool
 	SleepsAt   time.Time // when it stops listening; zero: never, or it does not listen
+	Asked      bool      // a request of the part is under way
 	AlwaysOn   bool      // it can be asked at any time, as far as anybody says
 	SignedOff  bool      // it is no sleeper, and has deregistered
 	Suspended  bool
@@ -41,9 +42,10 @@ func (p *Part) Advance(now time.Time, d *Device) {
 	case p.escalation != "":
 		p.Fail(participant.Alarm, p.escalation)
 		return
-	case p.checkedIn && !p.reread && !p.readsProfile && !p.Progress.Has(participant.Unheard) && !d.inProbation():
+	case p.checkedIn && !p.reread && !p.readsProfile() && !p.Progress.Has(participant.Unheard) && !d.inProbation():
+		passed := p.check == nil || p.check.Proves()
 		p.EndWatch()
-		p.Progress.Flags |= participant.Passed
+		p.setFlag(participant.Passed, passed)
 		return
 	case d.Suspended && p.WatchIsOver(now) && !p.Progress.Has(participant.Unheard) && p.silentAt.IsZero(): // it cannot check in
 		p.EndWatch()
@@ -66,7 +68,7 @@ func (p *Part) advanceOperation(now time.Time, d *Device) {
 		p.slot = false
 	case pulls: // it cannot be held, so it is counted
 		p.slot = true
-	case !d.Listens:
+	case !d.Listens && !d.Asked: // a block may keep a sleeper busy beyond its awake time
 		p.slot = false
 	}
 	if p.Progress.Cell = ""; p.slot {

@@ -44,7 +44,7 @@ type Part struct {
 	toldLine  int       // the line of a command that counts as the installation
 	unheardAt time.Time // since when it is Unheard; while a command is open, its last message
 	silentAt  time.Time // since when it is silent while it is not Unheard; zero: it is not
-	backAt    time.Time // when it checked in after the last request of its command; zero: it has not
+	back      bool      // it has checked in since the last request of its command
 	misses    int64     // such check-ins since a line was answered
 
 	permits
@@ -56,16 +56,16 @@ type Command struct{ Text, Extra, Creator string }
 
 // watch is what decides whether a success stays one.
 type watch struct {
-	watchEnd     time.Time
-	versionPath  lwm2m.Path
-	newVersion   string // "": the version shows no rollback
-	readsProfile bool   // the kept profile is being read
-	escalation   string // the reason to fail for an alarm that has become grave, "" for none
-	registers    int64  // since registered
-	registered   time.Time
-	usualGap     time.Duration // between check-ins before the update; 0: not known
-	reread       bool          // the device has registered since its version was read
-	checkedIn    bool          // at watchEnd or later
+	watchEnd    time.Time
+	check       *desired.Check // of the values of a profile; nil for other kinds
+	versionPath lwm2m.Path
+	newVersion  string // "": the version shows no rollback
+	escalation  string // the reason to fail for an alarm that has become grave, "" for none
+	registers   int64  // since registered
+	registered  time.Time
+	usualGap    time.Duration // between check-ins before the update; 0: not known
+	reread      bool          // the device has registered since its version was read
+	checkedIn   bool          // at watchEnd or later
 }
 
 // New makes the part of a device that joins. The caller goes on with Attempt or Dismiss.
@@ -123,7 +123,7 @@ func (p *Part) conclude(d participant.Dismissal) {
 }
 
 func (p *Part) end(s participant.State, cause participant.Cause, reason string) {
-	p.phase, p.permits, p.Command, p.Rollout, p.Why = ended, permits{}, Command{}, nil, ""
+	p.phase, p.permits, p.Command, p.Rollout, p.check, p.Why = ended, permits{}, Command{}, nil, nil, ""
 	p.Progress.Flags &= participant.Begun | participant.Told
 	p.Progress.Cell = ""
 	p.set(s, cause, reason)

@@ -91,6 +91,9 @@ func (p *Part) Installs(line int) bool {
 	return !p.onlyReads() && (!p.Progress.Has(participant.Told) || line <= p.toldLine)
 }
 
+// InstallsAgainAt says that a later line repeats the installation, and needs a permit too.
+func (p *Part) InstallsAgainAt(line int) { p.toldLine = line }
+
 // InstallationLine is the line that has counted as the installation, 0 before that.
 func (p *Part) InstallationLine() int { return p.toldLine }
 

@@ -48,17 +48,17 @@ type optional struct {
 	dismissed   bool
 	dismissal   participant.Dismissal
 	versionPath string
-	rollout     string
+	profile     string // the rollout, or the check of a part that is watched
 }
 
 // fields lists the members in their stored order, for both directions.
 func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*time.Time, texts []*string) {
 	t := &p.Terms
-	return []*bool{&p.superseded, &p.slot, &p.readsProfile, &p.reread, &p.checkedIn, &t.Keep, &t.ReportOnly, &o.dismissed},
+	return []*bool{&p.superseded, &p.slot, &p.back, &p.reread, &p.checkedIn, &t.Keep, &t.ReportOnly, &o.dismissed},
 		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &t.Revision, &p.registers, (*int64)(&p.lastWait), (*int64)(&p.usualGap), &p.misses},
-		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd, &p.registered, &p.backAt},
+		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd, &p.registered},
 		[]*string{
-			(*string)(&t.Kind), &o.rollout, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
+			(*string)(&t.Kind), &o.profile, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
 			(*string)(&o.dismissal.Cause), &o.dismissal.Reason, &o.versionPath, &p.newVersion, &p.escalation,
 		}
 }
@@ -66,7 +66,9 @@ func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*ti
 func (p *Part) append(dst []byte) []byte {
 	var o optional
 	if p.Rollout != nil {
-		o.rollout = string(p.Rollout.Append(nil))
+		o.profile = string(p.Rollout.Append(nil))
+	} else if p.check != nil {
+		o.profile = string(p.check.Append(nil))
 	}
 	if o.dismissed = p.Dismissed(); o.dismissed {
 		o.dismissal = *p.dismissal
@@ -122,8 +124,12 @@ func parsePart(f *wire.Fields) *Part {
 	for _, s := range texts {
 		*s = f.Text()
 	}
-	if o.rollout != "" && err == nil {
-		p.Rollout, err = desired.ParseRollout([]byte(o.rollout))
+	switch {
+	case o.profile == "" || err != nil:
+	case p.Watching():
+		p.check, err = desired.ParseCheck([]byte(o.profile))
+	default:
+		p.Rollout, err = desired.ParseRollout([]byte(o.profile))
 	}
 	if o.dismissed {
 		p.dismissal = &o.dismissal

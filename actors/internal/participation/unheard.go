@@ -1,6 +1,7 @@
 package participation
 
 import (
+	"strings"
 	"time"
 
 	"dormouse/internal/participant"
@@ -26,10 +27,11 @@ func (p *Part) awaitsProbe() bool { return !p.Open() && p.awaitsSignOfLife() }
 
 func (p *Part) probeAt() time.Time { return p.unheardAt.Add(probeAfter) }
 
-// Heard takes any message of the device. wokeUp says that it slept before.
-func (p *Part) Heard(now time.Time, wokeUp bool) {
+// Heard takes any message of the device. wokeUp says that it slept before, and deregisters that this is
+// its last word.
+func (p *Part) Heard(now time.Time, wokeUp, deregisters bool) {
 	p.silentAt = time.Time{}
-	if p.awaitsProbe() && !now.Before(p.probeAt()) {
+	if p.awaitsProbe() && !now.Before(p.probeAt()) && !deregisters {
 		p.setFlag(participant.Unheard, false)
 	} else if p.awaitsSignOfLife() && p.Open() {
 		p.unheardAt = now
@@ -37,33 +39,29 @@ func (p *Part) Heard(now time.Time, wokeUp bool) {
 	if wokeUp {
 		p.slot = false
 		p.AskSoon()
-		p.CheckedIn(now)
+		p.CheckedIn()
 	}
+	p.back = p.back && !deregisters
 	if p.WatchIsOver(now) && p.newVersion == "" {
 		p.checkedIn = true
 	}
 }
 
 // CheckedIn says that the message that was just heard is a Register or an Update.
-func (p *Part) CheckedIn(now time.Time) {
-	if p.Open() && p.awaitsSignOfLife() && !p.IsBack() {
-		p.backAt = now
+func (p *Part) CheckedIn() {
+	if p.Open() && p.awaitsSignOfLife() && !p.back {
+		p.back = true
 		p.misses++
 	}
-}
-
-// Deregistered says that the message that was just heard is a Deregister.
-func (p *Part) Deregistered() {
-	if p.Terms.Kind != participant.Firmware && p.reported.Has(participant.Unheard) && !p.Ended() {
-		p.Progress.Flags |= participant.Unheard
-		p.backAt = time.Time{}
+	if p.check != nil {
+		p.failProfile(p.check.CheckedIn())
 	}
 }
 
 // Requested says that a datagram of a line goes out.
 func (p *Part) Requested(now time.Time) {
-	if p.IsBack() { // it owed no answer until now
-		p.backAt, p.unheardAt = time.Time{}, now
+	if p.back { // it owed no answer until now
+		p.back, p.unheardAt = false, now
 	}
 }
 
@@ -71,21 +69,21 @@ func (p *Part) Requested(now time.Time) {
 func (p *Part) LineEnded() { p.misses = 0 }
 
 // IsBack reports that the device has checked in since the last request of its command.
-func (p *Part) IsBack() bool { return !p.backAt.IsZero() }
+func (p *Part) IsBack() bool { return p.back }
 
 // IgnoresLine reports a device that checks in again and again, and does not answer its line.
 func (p *Part) IgnoresLine(now time.Time) bool {
 	return p.misses >= maxMisses && reached(now, p.toldAt.Add(p.Terms.SilentAfter))
 }
 
-// GiveUp ends an open command whose first line has no answer, because the campaign does not tell the
-// device again. It may have got that line, so it is not spared, unless something newer takes it.
-func (p *Part) GiveUp() {
+// GiveUp ends an open command or profile, because the campaign does not tell the device again. The
+// lines so far may have changed it, so it fails, unless something newer takes it.
+func (p *Part) GiveUp(cause participant.Cause, reason string) {
 	if p.dismissal.Cause == participant.Taken {
 		p.Withdraw()
 		return
 	}
-	p.Fail(participant.Unverified, "The device has not answered, and was not told again. "+p.dismissal.Reason)
+	p.Fail(cause, strings.TrimSpace(reason+" "+p.dismissal.Reason))
 }
 
 // AwaitReturn keeps the place of a device that has answered a command which changes it.

@@ -55,16 +55,27 @@ func (p *Part) EndRollout(now time.Time, v desired.Verdict, reason string) {
 	case desired.Had:
 		p.already()
 	case desired.Changed:
-		p.Succeed(now)
+		check := p.Rollout.Check()
+		if p.Succeed(now); p.Watching() {
+			p.check = check
+		}
 		p.AwaitReturn(now)
 	case desired.Reported: // there is no change to watch
 		p.end(participant.Succeeded, "", "")
 		p.Progress.Flags |= participant.Passed
 	case desired.Unfit:
 		p.end(participant.Skipped, participant.Unfit, reason)
+	default:
+		p.failProfile(v, reason)
+	}
+}
+
+// failProfile fails the part if a verdict says that the values are not there, or cannot be seen.
+func (p *Part) failProfile(v desired.Verdict, reason string) {
+	switch v {
 	case desired.Unreadable:
 		p.Fail(participant.Unverified, reason)
-	default:
+	case desired.NotKept:
 		p.Fail(participant.NotKept, reason)
 	}
 }

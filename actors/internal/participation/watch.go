@@ -13,6 +13,9 @@ import (
 // Registered says that the device sent a full Register. It may have started its old firmware.
 // A command or a profile may be meant to wake a sleeper more often, so only firmware is blamed for that.
 func (p *Part) Registered(now time.Time, ev firmware.Registered) {
+	if p.check != nil {
+		p.failProfile(p.check.Registered())
+	}
 	p.reread = p.Watching() && p.newVersion != ""
 	if !p.Watching() || ev.IsCheckIn(p.usualGap) || ev.Slept > 0 && p.Terms.Kind != participant.Firmware {
 		p.registered, p.registers = time.Time{}, 0
@@ -32,20 +35,17 @@ const (
 	bootLoopTime      = 10 * time.Minute
 )
 
-// AwaitReads says whether the watch must wait for Reads of the kept profile.
-func (p *Part) AwaitReads(pending bool) { p.readsProfile = pending }
-
 // WatchIsOver reports that a check-in is all that the watch still needs.
 func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Before(p.watchEnd) }
 
-// AwaitsCheckIn reports that the next message is that check-in.
-func (p *Part) AwaitsCheckIn(now time.Time) bool { return p.WatchIsOver(now) && !p.checkedIn }
-
-// WantsRead reports that the watch wants the version of a device that listens. path is zero where
-// any answer will do.
+// WantsRead reports that the watch wants the version or the profile of a device that listens. path is zero
+// where any answer will do.
 func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
+	if p.ChecksProfile(now) {
+		return p.check.NextRead()
+	}
 	probes := p.awaitsProbe() && !now.Before(p.probeAt())
-	return p.versionPath, probes || p.Watching() && p.reread || p.AwaitsCheckIn(now)
+	return p.versionPath, probes || p.Watching() && p.reread || p.WatchIsOver(now) && !p.checkedIn
 }
 
 // ReadAnswered says that the device has answered that Read, whatever it said.

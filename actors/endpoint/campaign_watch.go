@@ -1,0 +1,129 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/firmware"
+	"dormouse/actors/history"
+	"dormouse/actors/internal/participation"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
+)
+
+// followWatch shows the device's objects, drift and alarms to a part. At the end of the watch it lets the
+// job finish its probation, as an Update would.
+func (e *Endpoint) followWatch(now time.Time, p *participation.Part, fx *Effects) {
+	if e.jobOf(p) != nil && p.WatchIsOver(now) && e.mayAsk(now) {
+		e.tellJob(now, firmware.Updated{}, fx)
+	}
+	if check := p.Check(); check != nil {
+		check.List(e.reg().Objects.Objects)
+	}
+	e.watchKeptProfile(now, p)
+	if mark, _ := history.ParseMark(e.at.Data); mark.Alarms == 0 {
+		return
+	}
+	opens := e.recording == nil
+	r, err := e.recorder(fx)
+	if err != nil {
+		fx.fail(err)
+		return
+	}
+	alarms, err := r.OpenAlarms()
+	if fx.fail(err); opens {
+		e.recorded()
+	}
+	for _, a := range alarms {
+		if a.Type != UnavailabilityAlarm { // that makes the device silent
+			p.SawAlarm(a)
+		}
+	}
+}
+
+// followEscalation shows the parts an alarm whose severity has risen in this event.
+func (e *Endpoint) followEscalation() {
+	if e.recording == nil {
+		return
+	}
+	if a := e.recording.TakeEscalated(); a != nil && a.Type != UnavailabilityAlarm {
+		for _, p := range e.parts() {
+			p.SawEscalation(a)
+		}
+	}
+}
+
+// campaignsSaw shows the newest value of a resource to the parts that watch it.
+func (e *Endpoint) campaignsSaw(now time.Time, n *lwm2m.Node) {
+	for _, p := range e.parts() {
+		if p.WatchesVersion(n.Path) {
+			p.SawVersion(now, firmware.VersionText(n.Value))
+		}
+	}
+}
+
+// partToRead is a part whose watch wants a Read, nil for none.
+func (e *Endpoint) partToRead() *participation.Part {
+	return e.findPart(func(p *participation.Part) bool {
+		now := e.shard.handling.now
+		_, wanted := p.WantsRead(now)
+		return wanted && (!p.ChecksProfile(now) || !e.awaitsWrite())
+	})
+}
+
+// watchTask is a Read for a watch: of the version, or of a profile's values.
+type watchTask struct {
+	outgoing
+	part          *participation.Part
+	path          lwm2m.Path
+	checksProfile bool
+}
+
+// watchNext sends that Read, if one is wanted.
+func (e *Endpoint) watchNext(now time.Time, fx *Effects) bool {
+	p := e.partToRead()
+	if p == nil {
+		return false
+	}
+	t := &watchTask{part: p, checksProfile: p.ChecksProfile(now)}
+	if t.path, _ = p.WantsRead(now); t.path == (lwm2m.Path{}) {
+		t.path = firmwareVersionPath
+	}
+	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{t.path}, Format: lwm2m.FormatNone, Depth: -1}
+	var err error
+	if t.request, err = line.Request(e.device(now)); err != nil {
+		t.end(e, now, false, nil) // no format is left to ask in
+		return true
+	}
+	if t.checksProfile {
+		p.ProfileReadSent()
+	}
+	t.request.Token = e.newToken()
+	e.ask(now, t, fx)
+	return true
+}
+
+func (t *watchTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+	m, answered := &r.Response, r.Outcome == exchange.Answered
+	if r.Outcome == exchange.NotAcknowledged || answered && e.refusedFormat(t.request.Accept, m.Code) {
+		return // it is read at the next wake-up, or in the next format
+	}
+	var values []lwm2m.Node
+	if answered && m.Code.IsSuccess() {
+		values = e.readableValues(t.path, t.request.Accept, m, fx)
+		e.store(now, slices.Clone(values), readOf(t.path), fx)
+		lwm2m.SortNodes(values)
+	}
+	t.end(e, now, answered && m.Code == coap.NotFound, values)
+}
+
+func (t *watchTask) end(e *Endpoint, now time.Time, notFound bool, values []lwm2m.Node) {
+	if t.part.ReadAnswered(now); !t.checksProfile {
+		return
+	}
+	if t.part.ProfileReadAnswered(now, t.path, notFound, values); notFound && e.kept() != nil {
+		e.keeping.Recheck(t.path) // it must not stay "same"
+	}
+}
