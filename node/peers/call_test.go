@@ -29,8 +29,9 @@ func ask(t *testing.T, p *Peers, to ids.Node, request string) string {
 // Each node asks each other one by protoactor; calls and states go over the mesh.
 func TestCommandsFromEachToEach(t *testing.T) {
 	nodes := three(t)
+	connected(t, nodes...)
 	for _, p := range nodes {
-		before := p.mesh.Stats().Calls
+		before, commands := p.mesh.Stats().Calls, p.actors.Stats().Calls
 		for _, other := range nodes {
 			if other == p {
 				continue
@@ -39,7 +40,7 @@ func TestCommandsFromEachToEach(t *testing.T) {
 				t.Errorf("%q, want %q", got, want)
 			}
 		}
-		if s := p.actors.Stats(); s.Calls != 2 {
+		if s := p.actors.Stats(); s.Calls != commands+2 {
 			t.Errorf("%+v", s)
 		}
 		other := nodes[0].o.Self.ID
@@ -61,6 +62,7 @@ func TestCommandsFromEachToEach(t *testing.T) {
 // The gate of a shard is found by its name, at whoever leads the shard.
 func TestGatesAreFound(t *testing.T) {
 	nodes := three(t)
+	connected(t, nodes...)
 	for _, p := range nodes {
 		for shard := range ids.Shard(6) {
 			p.System().ProcessRegistry.Add(p.Gate(), shell.GateName(shard))
@@ -116,7 +118,7 @@ func TestErrorsKeepTheirMeaning(t *testing.T) {
 	}
 	a := start(t, o)
 	b := start(t, options(2, identity("node-0000000000000002"), a.o.Bind.String()))
-	met(t, a, b)
+	connected(t, a, b)
 	for _, older := range []bool{false, true} {
 		if older {
 			forgetActors(b, 1)
@@ -227,12 +229,13 @@ func TestRestart(t *testing.T) {
 				return n != nil && n.alive && n.Incarnation == life
 			})
 		}
-		met(t, nodes...)
+		connected(t, nodes...)
+		before := nodes[2].actors.Stats()
 		for _, p := range nodes[:2] {
 			ask(t, p, o.Self.ID, "x")
 			ask(t, nodes[2], p.o.Self.ID, "x")
 		}
-		if calls := nodes[2].actors.Stats(); calls.Served != 2 || calls.Calls != 2 {
+		if calls := nodes[2].actors.Stats(); calls.Served != before.Served+2 || calls.Calls != before.Calls+2 {
 			t.Errorf("life %d: %+v", life, calls)
 		}
 	}

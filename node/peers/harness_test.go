@@ -141,6 +141,20 @@ func met(t *testing.T, list ...*Peers) {
 	}
 }
 
+// connected also waits for the lines of protoactor. A first call gives up if its line takes more than
+// actorPatience, as it may on a busy machine.
+func connected(t *testing.T, list ...*Peers) {
+	t.Helper()
+	met(t, list...)
+	for _, p := range list {
+		for _, other := range list {
+			if other != p {
+				until(t, "a line", func() bool { _, err := p.Command(within(t), other.o.Self.ID, kind, nil); return !isNotSent(err) })
+			}
+		}
+	}
+}
+
 // within ends a test that would hang.
 func within(t *testing.T) context.Context {
 	t.Helper()
