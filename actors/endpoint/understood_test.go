@@ -240,6 +240,24 @@ func TestEveryMessageOfASleeperWakesItsQueue(t *testing.T) {
 	}
 }
 
+func TestUpdatesInThePlaceOfAnswersBringFewRepetitions(t *testing.T) {
+	r := newResponder(t, func(string) string { return "" })
+	r.join("lwm2m=1.1&Q", `</3/0>`)
+	r.command("submit", "read /3/0/9")
+	asked := 0
+	for mid := range 600 { // three minutes
+		requests := strings.Count(r.out.String(), "send CON GET")
+		r.out.Reset()
+		r.advance(300 * time.Millisecond)
+		if asked += requests; requests > 0 {
+			r.message("CON POST mid=%d token=a1 path=rd/$loc", 100+mid)
+		}
+	}
+	if asked != 9 {
+		t.Errorf("%d requests, want one, four retransmissions, and four for Updates", asked)
+	}
+}
+
 func TestReadAfterRegisterGetsWhatItCan(t *testing.T) {
 	value := func(path, v string) string { return `2.05 ct=110 payload=[{"n":"` + path + `",` + v + `}]` }
 	for _, c := range []struct {

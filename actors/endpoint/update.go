@@ -66,8 +66,11 @@ func (e *Endpoint) repeatSlept(now time.Time, fx *Effects) {
 	if e.task == nil || !e.at.Queue {
 		return
 	}
-	if a := e.task.out(); now.Sub(a.since) >= exchange.DefaultAckTimeout && !a.stale(now) {
-		e.repeat(fx)
+	if a := e.task.out(); now.Sub(a.since) < exchange.DefaultAckTimeout || a.stale(now) {
+		return
+	}
+	if m := e.client.RepeatEarly(); m != nil {
+		e.approach(m, fx)
 	}
 }
 

@@ -104,6 +104,20 @@ func (c *Client) Repeat() *coap.Message {
 	return c.active.tx.message
 }
 
+// maxEarly bounds the repetitions of a message that are not due. A device that takes each
+// for a reason to wake up would else be asked without a pause.
+const maxEarly = 4
+
+// RepeatEarly is Repeat for a device that may have slept through the message. It returns
+// nil after maxEarly times.
+func (c *Client) RepeatEarly() *coap.Message {
+	if c.active == nil || c.active.tx.early == maxEarly {
+		return nil
+	}
+	c.active.tx.early++
+	return c.Repeat()
+}
+
 // Abort forgets the outstanding request: no result will come.
 func (c *Client) Abort() { c.active = nil }
 

@@ -12,6 +12,7 @@ type transmission struct {
 	message  *coap.Message
 	timeout  time.Duration // the current one
 	left     int           // repetitions that are left
+	early    uint8         // repetitions so far that were not due
 	acked    bool
 	repeated bool
 	deadline time.Time
