@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/participant"
+	"dormouse/internal/radiocell"
 )
 
 // A device has one part in each campaign that it has joined (actors/internal/participation).
@@ -97,6 +98,9 @@ func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *partici
 	}
 	if end := e.sleepsAt(); d.Listens && !end.IsZero() {
 		d.SleepsAt = end.Add(time.Millisecond)
+	}
+	if p.Open() && p.Progress.Has(participant.Begun) {
+		d.Cell = radiocell.Of([]byte(e.reg().Settings.Fragments))
 	}
 	if j := e.jobOf(p); j != nil {
 		d.Job = new(j.Summary())

@@ -39,7 +39,7 @@ type Permit struct {
 	// Number goes into Progress.Permit when the permit is used. It is 0 for one that takes
 	// neither a slot nor a place, and Progress.Permit then stays.
 	Number uint64 `json:"number,omitempty"`
-	// Cell goes into Progress.Cell while the slot is held.
+	// Cell goes into Progress.Cell while the slot is held, unless the device reports another.
 	Cell string `json:"cell,omitempty"`
 
 	Dismissal *Dismissal `json:"dismissal,omitempty"`

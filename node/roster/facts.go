@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/filter"
+	"dormouse/internal/radiocell"
 	"dormouse/node/internal/geo"
 )
 
@@ -21,9 +22,8 @@ type facts struct {
 	others                         [][]byte
 	cut                            bool // something was too long, and is here in part
 
-	buf           []byte
-	revision      []byte // of c8y_Hardware: the firmware of a device without c8y_Firmware
-	mcc, mnc, lac []byte
+	buf      []byte
+	revision []byte // of c8y_Hardware: the firmware of a device without c8y_Firmware
 }
 
 // Bounds of what is kept of a device; what is longer is looked up in its record.
@@ -51,8 +51,10 @@ func (f *facts) read(g *endpoint.Glimpse) {
 			if text := f.string(value); text != nil {
 				f.others = append(f.others, text)
 			}
-		case "c8y_Mobile":
-			f.members(value, member{"mcc", &f.mcc}, member{"mnc", &f.mnc}, member{"cellId", &f.lac})
+		case radiocell.Fragment:
+			at := len(f.buf)
+			f.buf = radiocell.AppendName(f.buf, value)
+			f.cell = f.buf[at:len(f.buf):len(f.buf)]
 		default:
 			if text := f.string(value); text != nil {
 				f.others = append(f.others, text)
@@ -71,7 +73,6 @@ func (f *facts) read(g *endpoint.Glimpse) {
 	if len(f.firmware) == 0 {
 		f.firmware = f.revision
 	}
-	f.cell = f.cellName()
 	f.shorten()
 }
 
@@ -109,25 +110,6 @@ func (f *facts) string(raw []byte) []byte {
 		return nil
 	}
 	return f.text(raw)
-}
-
-// cellName is country, network and cell, as far as they are known: 262-01-4711.
-func (f *facts) cellName() []byte {
-	if len(f.lac) == 0 {
-		return nil
-	}
-	at := len(f.buf)
-	for _, part := range [][]byte{f.mcc, f.mnc} {
-		if len(part) == 0 {
-			continue
-		}
-		if len(part) == 1 {
-			f.buf = append(f.buf, '0')
-		}
-		f.buf = append(append(f.buf, part...), '-')
-	}
-	f.buf = append(f.buf, f.lac...)
-	return f.buf[at:len(f.buf):len(f.buf)]
 }
 
 // shorten keeps what has room in a table.

@@ -133,6 +133,24 @@ func TestPullKeepsItsSlotUntilTheDeviceHasThePackage(t *testing.T) {
 	})
 }
 
+func TestTransferCountsInTheCellThatItMovesTo(t *testing.T) {
+	for name, o := range map[string]fota.Options{"push": {}, "pull": {Pull: []string{"coap"}, NoPush: true}} {
+		play(t, name, device.Options{Firmware: o}, func(w *campaignWorld) {
+			w.latency = time.Second
+			c := w.rollOut(refuseInstall)
+			w.untilPercent(10)
+			w.check(c.progress().Cell == "7", "it counts in the cell of its permit")
+			asked := len(c.asked)
+			w.set(`"c8y_Mobile":{"mcc":262,"mnc":1,"cellId":8}`)
+			w.check(c.progress().Cell == "262-01-8", "it counts in its new cell: "+c.progress().Cell)
+			w.untilPercent(80)
+			w.check(len(c.asked) == asked, "it goes on without another permit")
+			c.becomes("running begun")
+			w.check(c.progress().Cell == "", "it leaves no cell taken")
+		})
+	}
+}
+
 // The device erases its flash for longer than it counts as awake.
 func TestSleeperKeepsItsSlotWhileABlockIsUnderWay(t *testing.T) {
 	w := newCampaignWorld(t, device.Options{Queue: true, Awake: time.Hour, Firmware: fota.Options{EraseTime: 100 * time.Second}}, 1)

@@ -1,6 +1,7 @@
 package participation
 
 import (
+	"cmp"
 	"time"
 
 	"dormouse/actors/firmware"
@@ -16,6 +17,7 @@ type Device struct {
 	SignedOff  bool      // it is no sleeper, and has deregistered
 	Suspended  bool
 	Registered bool
+	Cell       string // the last one that it has reported; "": not known
 	LastHeard  time.Time
 	MissedAt   time.Time // when it is late or lost, unless it says something; zero: never
 	// Defer puts off a deadline by the time since from in which nobody could hear the device.
@@ -72,7 +74,7 @@ func (p *Part) advanceOperation(now time.Time, d *Device) {
 		p.slot = false
 	}
 	if p.Progress.Cell = ""; p.slot {
-		p.Progress.Cell = p.cell
+		p.Progress.Cell = cmp.Or(d.Cell, p.cell) // a transfer that moves is counted, not held: many clients would lose it
 	}
 	p.setFlag(participant.Transferring, p.slot)
 	// A sleeper is Asleep until it begins, so that waking in vain costs no report and no timer.
