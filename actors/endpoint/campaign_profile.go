@@ -67,7 +67,7 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 	if p.Keeps() && verdict != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) { // a write that failed is the first strike
 		e.bindProfile(now, p.Rollout.Keep(now), op.ID, fx)
 	}
-	if verdict == desired.NotKept && writeFailed { // the line that failed says more
+	if (verdict == desired.NotKept || verdict == desired.Unreadable) && writeFailed { // the line that failed says more
 		return false
 	}
 	op.Faults, op.Failure = false, ""

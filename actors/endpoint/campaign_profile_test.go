@@ -238,6 +238,16 @@ func TestWriteThatRestartsTheDeviceInVainGoesOutThreeTimes(t *testing.T) {
 	}
 }
 
+func TestReadBackWithoutAnAnswerProvesNoLoss(t *testing.T) {
+	c := newProfileCampaign(t, false)
+	c.answers["GET 1/0/2"] = ""
+	c.run()
+	for range 3 {
+		c.restart()
+	}
+	c.is(participant.Failed, participant.Told, participant.Unverified, "/1/0/2 was written, and the device does not answer a Read of it.")
+}
+
 func TestLostWriteGoesOutAgainAndEarnsNoStrike(t *testing.T) {
 	c := missesFirstWrite(t, true)
 	delete(c.answers, "PUT 1/0/2")

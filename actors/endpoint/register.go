@@ -51,6 +51,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		fx.notice(Replaced, e.name(), "")
 	}
 	e.countInterrupted(now)
+	cutOff := e.cutsOffFirmwareRead()
 	e.interrupt(now, fx)
 	if err := e.welcome(now, q.Endpoint, fx); err != nil {
 		e.refuse(now, d, coap.ServiceUnavailable, RegisterRefused, "its records cannot be read", fx)
@@ -74,7 +75,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.tell(now, lifecycle.Registration, text, fx)
 	e.objectChanged()
 	e.logStep(now, changelog.Registered, text, fx)
-	registered := firmware.Registered{Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
+	registered := firmware.Registered{CutOffRead: cutOff, Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
 	e.tellJob(now, registered, fx)
 	e.campaignsRegistered(now, registered, fx)
 	e.recheckDesired(now, registered, fx)

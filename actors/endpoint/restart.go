@@ -3,6 +3,7 @@ package endpoint
 import (
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
+	"dormouse/codec/coap"
 )
 
 // A request that restarts the device before it answers would be sent for ever. Nobody watches the
@@ -17,6 +18,13 @@ func (e *Endpoint) countRestart(op *operations.Operation, fx *Effects) (silences
 	op.Attempt.Silences++
 	e.putOperation(op, fx)
 	return op.Attempt.Silences
+}
+
+// cutsOffFirmwareRead reports that a Register now comes in the place of the answer to a Read of the firmware
+// job. A Read that did not follow a message of the device at once may have met its sleep, or its installation.
+func (e *Endpoint) cutsOffFirmwareRead() bool {
+	t, asks := e.task.(*firmwareTask)
+	return asks && t.prompt && t.job == e.job() && t.asked.Method == coap.GET
 }
 
 // isSpent reports a line of a campaign or a repair that has met too many silences to go out again.

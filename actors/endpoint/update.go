@@ -173,7 +173,9 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	}
 	e.campaignsHeard(now, true)
 	e.noteContact(now)
-	e.countInterrupted(now)
+	if e.task != nil && now.Sub(e.task.out().since) >= exchange.DefaultAckTimeout { // else the two may have crossed
+		e.countInterrupted(now)
+	}
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
 	e.reg().Observations, e.at.Marks = nil, nil

@@ -203,6 +203,8 @@ func (NoAnswer) apply(m machine) {
 type Registered struct {
 	Slept    time.Duration // since its last check-in; 0 for a device that does not sleep
 	Lifetime time.Duration // 0: for ever
+	// CutOffRead says that it comes in the place of the answer to a Read, which may have restarted the device.
+	CutOffRead bool
 }
 
 // unknownGap stands for the usual gap of a device that has neither a rhythm nor a lifetime.
@@ -224,6 +226,8 @@ func (ev Registered) apply(m machine) {
 	}
 	if m.sent.Token != "" {
 		m.giveUpWrite()
+	} else if ev.CutOffRead && m.step != None {
+		m.readFailed("it registers anew in the place of an answer")
 	}
 	if refuses := m.errors > 0 && m.registers > 1 && !m.silenceLimit().IsZero(); m.step != None && !refuses {
 		m.read(0)

@@ -76,7 +76,7 @@ func (r *Rollout) Writes() bool { return r.writes }
 // WriteUnanswered notes that a write of the present round has ended without an answer.
 func (r *Rollout) WriteUnanswered() { r.unanswered = true }
 
-// ReadAnswered takes the end of a Read: its code, such as "2.05", and the values, oldest first.
+// ReadAnswered takes the end of a Read: its code, such as "2.05" or "" for no answer, and the values, oldest first.
 func (r *Rollout) ReadAnswered(now time.Time, p lwm2m.Path, code string, values []lwm2m.Node) {
 	if code == "4.04" && p.IsInstance() && !r.HasWritten() {
 		for s := range r.kept.At(p) {
@@ -85,6 +85,11 @@ func (r *Rollout) ReadAnswered(now time.Time, p lwm2m.Path, code string, values 
 	}
 	r.kept.seeAnswer(p, values)
 	r.kept.ReadAnswered(now, p, code == "4.04")
+	if r.writes && code == "" {
+		for s := range r.kept.At(p) {
+			s.reading = alone // it is still to be read back
+		}
+	}
 }
 
 // Next ends a round. It returns the command of the next one, or the verdict. A bad verdict has a
@@ -137,7 +142,7 @@ func (r *Rollout) beginWrites(isDue func(*Setting) bool) (command string) {
 	command, r.writes, r.unanswered = r.kept.command(isDue), true, false
 	for s := range r.kept.all() {
 		if isDue(s) {
-			s.writing, s.Seen, s.Status = true, nil, Unseen
+			s.writing, s.Seen, s.Status, s.reading = true, nil, Unseen, noReading
 		}
 	}
 	return command
@@ -145,8 +150,11 @@ func (r *Rollout) beginWrites(isDue func(*Setting) bool) (command string) {
 
 // readBack is the verdict on a setting that was written, and is not equal.
 func (s *Setting) readBack() (Verdict, string) {
-	if s.Status == Unseen && len(s.Seen) > 0 {
+	switch {
+	case s.Status == Unseen && len(s.Seen) > 0:
 		return Unreadable, fmt.Sprintf("%s was written, and needs a device type before it can be compared.", s.Path())
+	case s.Status == Unseen && s.reading != noReading:
+		return Unreadable, fmt.Sprintf("%s was written, and the device does not answer a Read of it.", s.Path())
 	}
 	return NotKept, s.difference()
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/operations"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
@@ -42,6 +43,53 @@ func TestRefusedPollsAreRare(t *testing.T) {
 		w.meddle = nil
 		w.run(2 * time.Hour)
 		w.ends(installed)
+	}
+}
+
+// restartsAt cuts the power whenever a request comes.
+func (w *world) restartsAt(request string) {
+	w.meddle = func(d *datagram) {
+		if d.is(request) {
+			d.lost = true
+			w.after(200*time.Millisecond, func() { w.device.PowerCut(w.now) })
+		}
+	}
+}
+
+func TestReadThatRestartsTheDeviceIsGivenUp(t *testing.T) {
+	for _, path := range []string{"3/0/3", "5/0"} {
+		w := with(t, fota.Options{})
+		w.run(time.Minute)
+		w.restartsAt("GET " + path)
+		w.update("2.0", 2000)
+		w.run(time.Hour)
+		w.ends("FAILED: The device does not let /" + path + " be read: it registers anew in the place of an answer.")
+		if n := w.count("GET " + path); n > 12 { // six, and their retransmissions
+			w.fatalf("%d reads of %s", n, path)
+		}
+	}
+}
+
+func TestReadThatRestartsTheNewFirmwareIsRare(t *testing.T) {
+	w := with(t, fota.Options{InstallTime: 20 * time.Second})
+	w.update("2.0", 2000)
+	w.until("Execute", func() bool { return w.count("POST 5/0/2") > 0 })
+	w.restartsAt("GET 5/0")
+	w.sent = nil
+	w.run(3 * time.Hour)
+	if n := w.count("GET 5/0"); n > 20 {
+		w.fatalf("%d reads of /5/0 in three hours", n)
+	}
+}
+
+func TestObserveThatRestartsTheDeviceDoesNotHoldTheUpdate(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.env.Level = func() format.Level { return format.Third }
+	w.restartsAt("GET 5/0/3")
+	w.update("2.0", 2000)
+	w.run(time.Hour)
+	if n := w.count("GET 5/0/3"); n > 6 || w.operation(w.op).Status < operations.Successful {
+		w.fatalf("%d requests to observe the state, and %s", n, w.verdict())
 	}
 }
 
