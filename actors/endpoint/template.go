@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 )
@@ -76,6 +77,16 @@ func (e *Endpoint) Template() uint64 {
 	id := e.shard.templates.add(b, e.resourceList())
 	e.shard.scratch = b[:0]
 	return id
+}
+
+// RememberedTenant returns the tenant of an endpoint that has a template. It reads nothing from the store.
+func (s *Shard) RememberedTenant(id ids.Endpoint) (tenant string, found bool) {
+	if s.Template != nil {
+		if t := s.templates.find(s.Template(id)); t != nil {
+			return t.registration.Tenant, true
+		}
+	}
+	return "", false
 }
 
 // maxTemplateBytes bounds each generation of a shard's templates.

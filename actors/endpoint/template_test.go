@@ -45,6 +45,18 @@ func TestSendFromSleepReadsOnlyTheContact(t *testing.T) {
 	}
 }
 
+func TestTenantOfASleeperIsRemembered(t *testing.T) {
+	m := newMeter(t, `"measurement":{"type":"t","series":"a.b"}`)
+	m.e.reg().Tenant = "acme"
+	for _, withTemplate := range []bool{true, false} {
+		shard := reloaded(t, m.e, withTemplate).shard
+		m.store.reads = 0
+		if tenant, found := shard.RememberedTenant(m.e.id); found != withTemplate || found && tenant != "acme" || m.store.reads != 0 {
+			t.Errorf("with a template %v: %q, %v after %d reads", withTemplate, tenant, found, m.store.reads)
+		}
+	}
+}
+
 // Two endpoints get the same events and sleep at the same times. Only one wakes with a template.
 func TestTemplatesChangeNothing(t *testing.T) {
 	const mappings = `{"1":{` + heatSeries + `,` + hotAlarm + `},"2":{` + doorEvent + `,"customActions":["device:updateManufacturer"]},"4":{"measurement":{"type":"l","series":"l.L"}}}`

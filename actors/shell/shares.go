@@ -81,16 +81,21 @@ func (l *loop) enqueue(m *message) {
 		l.elsewhere(shard, m)
 		return
 	}
-	handle := ids.Endpoint(m.to.value).Handle() // a token begins with it, too
-	if !l.lines.Offer(l.lineOf(s, handle), *m) {
+	if !l.lines.Offer(l.lineOf(s, ids.Endpoint(m.to.value)), *m) {
 		l.stats.shed.Add(1)
 		l.discard(m, endpoint.ErrBusy)
 	}
 }
 
-func (l *loop) lineOf(s *shard, handle uint32) line {
-	in := line{unasked, l.options.Tenant(handle)}
-	if c := s.cells.first(handle); c != nil && c.state != nil && c.state.Busy() {
+// lineOf takes an endpoint, or a token, which begins with the same handle. Options.Tenant needs a second
+// or more to learn a large fleet, so what the shard remembers comes first.
+func (l *loop) lineOf(s *shard, id ids.Endpoint) line {
+	tenant, found := s.RememberedTenant(id)
+	if !found {
+		tenant = l.options.Tenant(id.Handle())
+	}
+	in := line{unasked, tenant}
+	if c := s.cells.first(id.Handle()); c != nil && c.state != nil && c.state.Busy() {
 		in.kind = awaited
 	}
 	return in
