@@ -170,6 +170,9 @@ const checkEvery = 16
 // drive goes on while more says so.
 func (s *Swarm) drive(ctx context.Context, m mode, more func() bool) error {
 	s.mode, s.began, s.taken = m, time.Now(), 0
+	if err := s.catchUp(); err != nil {
+		return err
+	}
 	for turn := 0; turn%checkEvery != 0 || more(); turn++ {
 		now := time.Now()
 		s.tick(now)
@@ -189,6 +192,21 @@ func (s *Swarm) drive(ctx context.Context, m mode, more func() bool) error {
 		}
 	}
 	return s.flush()
+}
+
+// catchUp takes the answers that came while nobody drove the swarm. Their tries were not in vain.
+func (s *Swarm) catchUp() error {
+	for came := true; came; {
+		came = false
+		err := s.socket.Receive(0, func(from crowd.Server, to crowd.Source, payload []byte) {
+			came = true
+			s.take(from, to, payload)
+		})
+		if err != nil {
+			return fmt.Errorf("swarm: %w", err)
+		}
+	}
+	return nil
 }
 
 // wait is until the next thing that is due.

@@ -2,6 +2,8 @@ package swarm
 
 import (
 	"context"
+	"errors"
+	"net"
 	"net/netip"
 	"slices"
 	"testing"
@@ -240,6 +242,39 @@ func TestRepetitions(t *testing.T) {
 	}
 	if c := s.counts; c.Tries != 3 || c.Repeated != 2 || c.Exchanges != 1 || c.Strays != 1 {
 		t.Errorf("%+v", c)
+	}
+}
+
+// Nobody reads the socket while the nodes are audited.
+func TestAnswerThatWaitsInTheSocketIsNoSilence(t *testing.T) {
+	node, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Close()
+	s, log := open(t, Options{CoAP: []netip.AddrPort{netip.MustParseAddrPort(node.LocalAddr().String())}, CoAPS: nobody(1), Devices: 1, Rate: 1})
+	before := time.Now().Add(-5 * time.Second)
+	s.wheel.Advance(before, nil)
+	s.act(before, 0)
+	if err := errors.Join(s.flush(), node.SetDeadline(time.Now().Add(time.Minute))); err != nil {
+		t.Fatal(err)
+	}
+	var request coap.Message
+	buffer := make([]byte, 1500)
+	n, device, err := node.ReadFromUDPAddrPort(buffer)
+	if err != nil || coap.Parse(buffer[:n], &request) != nil {
+		t.Fatalf("%x: %v", buffer[:n], err)
+	}
+	answer := reply(coap.Created)(&request)
+	answer.Options = location()
+	if _, err := node.WriteToUDPAddrPort(encoded(t, answer), device); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.drive(t.Context(), rollCall, func() bool { return s.devices[0].location == nil }); err != nil {
+		t.Fatal(err)
+	}
+	if got := kinds(t, log); !slices.Equal(got, []history.Kind{history.Registered}) {
+		t.Errorf("%v", got)
 	}
 }
 
