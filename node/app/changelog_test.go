@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -58,7 +59,11 @@ func (f *logFollower) next(count int) (messages []feed.Message) {
 func (n node) postEvent(t *testing.T, source ids.Object, text string) {
 	t.Helper()
 	body := fmt.Sprintf(`{"source":{"id":"%s"},"type":"count","text":%q,"time":%q}`, source, text, time.Now().Format(time.RFC3339))
-	must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, "/event/events", body))
+	key := rand.Text()
+	check(t, apptest.Eventually(func() error { // a change of the leader may leave the outcome unknown
+		_, err := n.api.Expect(http.StatusCreated, http.MethodPost, "/event/events", body, "Idempotency-Key", key)
+		return err
+	}))
 }
 
 // A reader at one node gets the events of all shards in order, while their leaders change.

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -168,7 +169,8 @@ func (w *wanderer) asked() string {
 		}
 	}
 	w.events = nil
-	return strings.Join(list, ", ")
+	isRetransmission := func(a, b string) bool { return a == b && strings.HasPrefix(a, "GET ") } // a device serves such a Read again
+	return strings.Join(slices.CompactFunc(list, isRetransmission), ", ")
 }
 
 // has checks what the device has at a path.
