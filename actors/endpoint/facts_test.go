@@ -74,6 +74,17 @@ func TestAlarmIsOpenWhileAnyInstanceMatches(t *testing.T) {
 	r.want("alarms", "")
 }
 
+func TestAlarmClearsWhenItsObjectGetsAVersionWithoutTheRule(t *testing.T) {
+	for _, request := range []string{"path=rd/$loc", "path=rd query=ep=urn:dev:1&lt=60000&lwm2m=1.1"} {
+		for version, want := range map[string]string{"1.0": "hot/40000/0/1*1", "2.0": ""} {
+			r := newReporter(t, format.Third, `{"1":{`+hotAlarm+`}}`)
+			r.send("/40000/0/1=31")
+			r.message(`CON POST mid=# token=a1 %s payload=</40000>;ver=%s,</40000/0>`, request, version)
+			r.want("alarms", want)
+		}
+	}
+}
+
 func TestAlarmClearsWhenItsListShrinks(t *testing.T) {
 	for name, c := range map[string]struct {
 		then func(*reporter)

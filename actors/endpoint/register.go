@@ -226,7 +226,6 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	r := e.reg()
 	relisted := r.Version != q.EnablerVersion() || !slices.Equal(r.Objects.Objects, list.Objects)
 	if relisted {
-		e.settleUnlisted(now, list, fx)
 		r.Dialect = 0
 	}
 	e.retryFormats(now, relisted || !slices.Equal(r.Objects.Formats, list.Formats))
@@ -243,7 +242,11 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	}
 	r.Queue, r.SMS, r.Profile = q.Queue, q.SMS, q.ProfileID
 	r.AwakeTime, r.HasAwake = q.AwakeTime, q.HasAwakeTime
+	old := r.Objects
 	r.Extra, r.Objects, r.Restless = q.Extra, list, false
+	if relisted {
+		e.settleRelisted(now, old, fx)
+	}
 	for i := range r.Observations {
 		r.Observations[i].Pending = true
 	}

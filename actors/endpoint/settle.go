@@ -52,10 +52,9 @@ func (e *Endpoint) hasMappedAlarms() bool {
 	return len(s.Raised)+len(s.Problems) > 0 && e.shard.Env.level() >= format.Second
 }
 
-// settleUnlisted clears the alarms of the object instances that the new list does not have any more.
-func (e *Endpoint) settleUnlisted(now time.Time, list link.ObjectList, fx *Effects) {
-	if e.hasMappedAlarms() {
-		old := e.reg().Objects
-		e.settleAlarms(now, func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(&list, p.Prefix(2)) }, fx)
-	}
+// settleRelisted follows a new object list. It clears the alarms of the instances that are gone, and
+// those that the new version of an object has no rule for.
+func (e *Endpoint) settleRelisted(now time.Time, old link.ObjectList, fx *Effects) {
+	list := &e.reg().Objects
+	e.settleAlarms(now, func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(list, p.Prefix(2)) }, fx)
 }

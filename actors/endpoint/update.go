@@ -120,16 +120,16 @@ func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
 // setObjects replaces the object list. Formats stay where the new list does
 // not repeat the root link: clients leave it out.
 func (e *Endpoint) setObjects(now time.Time, list link.ObjectList, fx *Effects) {
-	old := &e.reg().Objects
+	old := e.reg().Objects
 	if list.Formats == nil {
 		list.Formats = old.Formats
 	}
 	if list.Root == old.Root && slices.Equal(list.Formats, old.Formats) && slices.Equal(list.Objects, old.Objects) {
 		return
 	}
-	e.settleUnlisted(now, list, fx)
 	e.endUnlisted(&list)
 	e.reg().Objects = list
+	e.settleRelisted(now, old, fx)
 	e.saveRegistration = true
 	e.relisted++
 	e.reg().history().Hasten()
@@ -173,9 +173,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	}
 	e.campaignsHeard(now, true)
 	e.noteContact(now)
-	if e.task != nil && now.Sub(e.task.out().since) >= exchange.DefaultAckTimeout { // else the two may have crossed
-		e.countInterrupted(now)
-	}
+	e.countInterrupted(now)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
 	e.reg().Observations, e.at.Marks = nil, nil
