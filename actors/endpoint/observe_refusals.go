@@ -60,7 +60,7 @@ func (e *Endpoint) counts(t *outgoing, r *exchange.Result) bool {
 // or signed off. Otherwise a device that does so often would be asked for ever.
 func (e *Endpoint) countInterrupted(now time.Time) {
 	r := &exchange.Result{Outcome: exchange.NotAcknowledged}
-	if e.task == nil || !e.keepsRefusals() {
+	if e.task == nil || !e.keepsRefusals() || now.Sub(e.task.out().since) < exchange.DefaultAckTimeout {
 		return
 	}
 	if e.client.Acknowledged() {

@@ -212,7 +212,11 @@ func (r *Refusal) lasting() bool {
 
 // Accepted notes that the device took a request. held is how many observations it has now.
 func (h *History) Accepted(now time.Time, k Key, held int) {
-	for i := 0; h != nil && i < len(h.Refusals); i++ {
+	if h == nil {
+		return
+	}
+	h.forget(func(r Refusal) bool { return r.Key == k && r.Reason == Silent }) // lost datagrams do not add up
+	for i := range h.Refusals {
 		switch r := &h.Refusals[i]; {
 		case r.Key == k:
 			r.Resolved = true

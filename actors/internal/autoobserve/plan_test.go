@@ -111,6 +111,19 @@ func TestPausesGrow(t *testing.T) {
 	}
 }
 
+func TestOnlyLostRequestsAreForgottenAfterASuccess(t *testing.T) {
+	for reason, tries := range map[Reason]int{Silent: 1, Busy: 4} {
+		h, r := &History{}, Refusal{Key: Key{Path: path("/7/0/1")}, Reason: reason, At: start}
+		for range 3 {
+			h.Add(r, 0)
+			h.Accepted(start, r.Key, 1)
+		}
+		if got := h.Add(r, 0).Tries; got != tries {
+			t.Errorf("reason %d: %d tries, want %d", reason, got, tries)
+		}
+	}
+}
+
 func TestFullHistoryRests(t *testing.T) {
 	h := &History{}
 	for i := range maxRefusals + 10 {
