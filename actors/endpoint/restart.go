@@ -4,6 +4,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
+	"dormouse/codec/format"
 )
 
 // A request that restarts the device before it answers would be sent for ever. Nobody watches the
@@ -24,7 +25,8 @@ func (e *Endpoint) countRestart(op *operations.Operation, fx *Effects) (silences
 // job. A Read that did not follow a message of the device at once may have met its sleep, or its installation.
 func (e *Endpoint) cutsOffFirmwareRead() bool {
 	t, asks := e.task.(*firmwareTask)
-	return asks && t.prompt && t.job == e.job() && t.asked.Method == coap.GET
+	return asks && t.prompt && t.job == e.job() && t.asked.Method == coap.GET &&
+		e.shard.Env.level() >= format.Third // the job stores their number
 }
 
 // isSpent reports a line of a campaign or a repair that has met too many silences to go out again.

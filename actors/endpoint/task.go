@@ -79,12 +79,14 @@ func (e *Endpoint) mayAsk(now time.Time) bool { return (e.awake(now) || e.knocks
 
 // startNext reports that it started or ended something. Order: what the device sent already,
 // what it forgot, its firmware job, operations, watches of campaigns, its kept profile,
-// what it says of itself.
+// what it says of itself. A job that resumes comes before what it forgot, which could fill
+// each wake-up of a sleeper that always registers anew.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
 	if e.pushing() {
 		return e.firmwareNext(now, fx)
 	}
-	return e.fetchNext(now, fx) || e.restoreNext(now, fx) || e.firmwareNext(now, fx) || e.operationNext(now, fx) ||
+	resumes := e.at.Restore && e.at.Updating && e.job().Resumes()
+	return e.fetchNext(now, fx) || resumes && e.firmwareNext(now, fx) || e.restoreNext(now, fx) || e.firmwareNext(now, fx) || e.operationNext(now, fx) ||
 		e.watchNext(now, fx) || e.desiredNext(now, fx) || e.basicNext(now, fx)
 }
 

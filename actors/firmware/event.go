@@ -227,7 +227,7 @@ func (ev Registered) apply(m machine) {
 	if m.sent.Token != "" {
 		m.giveUpWrite()
 	} else if ev.CutOffRead && m.step != None {
-		m.readFailed("it registers anew in the place of an answer")
+		m.readCutOff()
 	}
 	if refuses := m.errors > 0 && m.registers > 1 && !m.silenceLimit().IsZero(); m.step != None && !refuses {
 		m.read(0)

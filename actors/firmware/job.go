@@ -80,6 +80,7 @@ type Job struct {
 	resets     int  // tried in this attempt
 	errors     int  // in a row
 	unanswered int  // writes in a row that had to be given up
+	cutOffs    int  // Reads that a Register has cut off since /5/0 was read
 	executes   int  // that the device answered
 	stopped    bool // cancelled after Execute: the device is not told again
 	accepted   bool // the last Execute
@@ -132,6 +133,9 @@ func (j *Job) Begun() bool { return !j.began[preparePhase].IsZero() }
 
 // Cancellable reports that the device has not been told to install.
 func (j *Job) Cancellable() bool { return j.Stage < Install }
+
+// Resumes reports that the device has registered during the transfer or the installation.
+func (j *Job) Resumes() bool { return j.registers > 0 && j.Stage >= Push && j.Stage <= Install }
 
 // NeedsImage reports that the bytes of Image must be kept.
 func (j *Job) NeedsImage() bool { return j.Stage <= Install }

@@ -115,7 +115,7 @@ func (m machine) objectRead(a Answer) {
 		m.idle += min(max(m.now.Sub(m.lastRead), 0), pollEvery)
 	}
 	r.settled = r.state == m.last.state && r.result == m.last.result
-	m.last, m.lastRead, m.errors = reading{state: r.state, result: r.result}, m.now, 0
+	m.last, m.lastRead, m.errors, m.cutOffs = reading{state: r.state, result: r.result}, m.now, 0, 0
 	if r.state != stateIdle && (m.Stage != Push || r.state != stateDownloading) {
 		m.noteCleared()
 	}
@@ -154,6 +154,19 @@ func (m machine) objectUnreadable(a Answer) {
 	default:
 		m.fail("The device refuses a Read of /5/0 with %s.", a.Code)
 	}
+}
+
+// maxCutOffs is high, because a sleeper that registers at each wake-up also misses Reads, several in a
+// row if its link is bad.
+const maxCutOffs = 15
+
+// readCutOff counts a Register in the place of an answer. After maxCutOffs, each is a failed Read.
+func (m machine) readCutOff() {
+	if m.cutOffs < maxCutOffs {
+		m.cutOffs++
+		return
+	}
+	m.readFailed("it registers anew in the place of an answer")
 }
 
 // readFailed reads again after a pause. A device that installs may take its time.

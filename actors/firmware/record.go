@@ -21,11 +21,14 @@ func (j *Job) Append(dst []byte) []byte {
 	j.code(&c)
 	if j.VersionResource != (lwm2m.Path{}) {
 		c.out = wire.AppendText(c.out, j.VersionResource.String())
-	} else if j.usualGap != 0 {
+	} else if j.usualGap != 0 || j.cutOffs != 0 {
 		c.out = wire.AppendText(c.out, "")
 	}
-	if j.usualGap != 0 {
+	if j.usualGap != 0 || j.cutOffs != 0 {
 		numbers(&c, &j.usualGap)
+	}
+	if j.cutOffs != 0 {
+		numbers(&c, &j.cutOffs)
 	}
 	return c.out
 }
@@ -44,6 +47,9 @@ func Parse(b []byte) (*Job, error) {
 	}
 	if len(in.Peek()) > 0 {
 		numbers(&coder{in: &in}, &j.usualGap)
+	}
+	if len(in.Peek()) > 0 {
+		numbers(&coder{in: &in}, &j.cutOffs)
 	}
 	if version != recordVersion || err != nil || in.Err() != nil || !j.valid() {
 		return nil, ErrRecord

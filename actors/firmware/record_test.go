@@ -21,7 +21,7 @@ func full() *Job {
 		step: WriteBlock, due: at(1), sent: Sent{5, "sent", at(2)}, ended: at(3), waiting: "waiting",
 		began:    [phases]time.Time{at(4), at(5), at(6), at(7), at(8)},
 		resolved: true, fetch: true, imageFailing: at(9),
-		last: reading{state: 1, result: 4}, lastRead: at(10), resultBefore: 6, idle: 7, registers: 8, usualGap: 20,
+		last: reading{state: 1, result: 4}, lastRead: at(10), resultBefore: 6, idle: 7, registers: 8, usualGap: 20, cutOffs: 21,
 		versionBefore: "1.0", versionNow: "1.1", versionInstalled: "1.2",
 		touched: true, leftover: true, stopped: true, rebooted: true, overdue: true, accepted: true, deferred: at(11),
 		resets: 9, errors: 10, unanswered: 11, executes: 12, attempts: 13, retries: 14,
@@ -33,10 +33,10 @@ func full() *Job {
 const golden = "0103090688018080808080808080800102ffff0101000000000000000000000000000002030000000000000000000000000000" +
 	"000000000000000000000000000000000480208008800c12800401010406110d0e090a0b0c080f1005071302041418121606" +
 	"080a0c0e100461636d65056d6574657203322e30022f75037265660375726905746f6b656e0473656e7403312e3003312e31" +
-	"03312e320777616974696e67076661696c7572650776657264696374" + goldenResource + goldenGap
+	"03312e320777616974696e67076661696c7572650776657264696374" + goldenResource + goldenGap + goldenCutOffs
 
 // The last fields are optional.
-const goldenResource, goldenGap = "072f332f302f3139", "14"
+const goldenResource, goldenGap, goldenCutOffs = "072f332f302f3139", "14", "15"
 
 func TestRecord(t *testing.T) {
 	for field, value := range reflect.ValueOf(*full()).Fields() {
@@ -52,7 +52,9 @@ func TestRecord(t *testing.T) {
 		t.Errorf("read as %+v, %v", j, err)
 	}
 	for n := range record {
-		if _, err := Parse(record[:n]); (err == nil) != (n == len(record)-len(goldenResource+goldenGap)/2 || n == len(record)-len(goldenGap)/2) {
+		rest := golden[2*n:]
+		isOptional := rest == goldenResource+goldenGap+goldenCutOffs || rest == goldenGap+goldenCutOffs || rest == goldenCutOffs
+		if _, err := Parse(record[:n]); (err == nil) != isOptional {
 			t.Errorf("the first %d bytes: %v", n, err)
 		}
 	}

@@ -48,9 +48,11 @@ func TestRefusedPollsAreRare(t *testing.T) {
 
 // restartsAt cuts the power whenever a request comes.
 func (w *world) restartsAt(request string) {
+	w.env.Level = func() format.Level { return format.Third }
+	var last uint16
 	w.meddle = func(d *datagram) {
-		if d.is(request) {
-			d.lost = true
+		if d.lost = d.is(request); d.lost && d.MessageID != last { // a retransmission meets the device while it starts
+			last = d.MessageID
 			w.after(200*time.Millisecond, func() { w.device.PowerCut(w.now) })
 		}
 	}
@@ -64,7 +66,7 @@ func TestReadThatRestartsTheDeviceIsGivenUp(t *testing.T) {
 		w.update("2.0", 2000)
 		w.run(time.Hour)
 		w.ends("FAILED: The device does not let /" + path + " be read: it registers anew in the place of an answer.")
-		if n := w.count("GET " + path); n > 12 { // six, and their retransmissions
+		if n := w.count("GET " + path); n > 42 { // 21, and their retransmissions
 			w.fatalf("%d reads of %s", n, path)
 		}
 	}
@@ -77,14 +79,25 @@ func TestReadThatRestartsTheNewFirmwareIsRare(t *testing.T) {
 	w.restartsAt("GET 5/0")
 	w.sent = nil
 	w.run(3 * time.Hour)
-	if n := w.count("GET 5/0"); n > 20 {
+	if n := w.count("GET 5/0"); n > 50 {
 		w.fatalf("%d reads of /5/0 in three hours", n)
 	}
 }
 
+// Its observations alone could fill each wake-up of a sleeper that always registers anew.
+func TestInstallationComesBeforeObservations(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.run(time.Second)
+	w.submit("observe /3/0/9")
+	w.update("2.0", 2000)
+	w.until("Execute", func() bool { return w.count("POST 5/0/2") > 0 })
+	w.sent = nil
+	w.until("it is observed again", func() bool { return w.count("GET 3/0/9") > 0 })
+	w.expect(w.status().State == "PROBATION", "the result was read first: "+w.status().State)
+}
+
 func TestObserveThatRestartsTheDeviceDoesNotHoldTheUpdate(t *testing.T) {
 	w := with(t, fota.Options{})
-	w.env.Level = func() format.Level { return format.Third }
 	w.restartsAt("GET 5/0/3")
 	w.update("2.0", 2000)
 	w.run(time.Hour)
