@@ -91,7 +91,10 @@ func TestInstallationComesBeforeObservations(t *testing.T) {
 	w.submit("observe /3/0/9")
 	w.update("2.0", 2000)
 	w.until("Execute", func() bool { return w.count("POST 5/0/2") > 0 })
-	w.sent = nil
+	w.meddle = func(d *datagram) { d.lost = d.down && d.Code.IsRequest() }
+	w.run(time.Minute) // it has restarted, and has heard nothing
+	w.meddle, w.sent = nil, nil
+	w.device.PowerCut(w.now)
 	w.until("it is observed again", func() bool { return w.count("GET 3/0/9") > 0 })
 	w.expect(w.status().State == "PROBATION", "the result was read first: "+w.status().State)
 }
