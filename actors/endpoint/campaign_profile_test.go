@@ -248,13 +248,13 @@ func TestReadBackWithoutAnAnswerProvesNoLoss(t *testing.T) {
 	c.is(participant.Failed, participant.Told, participant.Unverified, "/1/0/2 was written, and the device does not answer a Read of it.")
 }
 
-func TestLostWriteGoesOutAgainAndEarnsNoStrike(t *testing.T) {
+func TestLostWriteGoesOutAgainAndIsOneOfThree(t *testing.T) {
 	c := missesFirstWrite(t, true)
 	delete(c.answers, "PUT 1/0/2")
 	c.restart()
 	c.is(participant.Succeeded, participant.Told, "", "")
 	c.expect(desired.Same, checkRequest, writeRequests, writeRequests, checkRequest)
-	if strikes := c.e.kept().Strikes(c.now, desired.DefaultPace); strikes != 0 {
+	if strikes := c.e.kept().Strikes(c.now, desired.DefaultPace); strikes != 1 {
 		t.Errorf("%d strikes", strikes)
 	}
 }

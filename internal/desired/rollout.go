@@ -20,7 +20,7 @@ import (
 // its permit, and may reset another value. A setting that has changed again is not written again.
 //
 // A write without an answer was lost, or has restarted the device. If the value is not there, the next
-// round repeats it, MaxStrikes times in all. That is a strike, unless the device then answers and keeps the value.
+// round repeats it, MaxStrikes times in all. That is a strike, because the device may have taken the value and undone it.
 type Rollout struct {
 	kept       *Kept // Setting.writing marks all that were written
 	writes     bool  // the present round does
@@ -113,8 +113,6 @@ func (r *Rollout) Next(now time.Time, objects []link.Object) (v Verdict, text st
 			return GoesOn, r.beginWrites(isLacking)
 		case s != nil:
 			return s.readBack()
-		case !r.unanswered:
-			k.strikes = 0
 		}
 		k.recheckAfterWrites(now)
 		r.writes = false

@@ -153,6 +153,18 @@ func TestCampaignWatchSeesAlarms(t *testing.T) {
 		w.raise("valve", series.Major)
 		c.is("failed begun told (alarm)")
 	})
+	for lag, want := range map[time.Duration]string{5 * time.Second: "failed begun told (alarm)", 12 * time.Second: passed} {
+		play(t, "after the last check-in of a sleeper by "+lag.String(), sleeper, func(w *campaignWorld) {
+			c := w.rollOut(grantAll)
+			c.becomes(watched)
+			w.run(c.terms.Watch)
+			reads := w.count("GET 3/0/3")
+			w.until("the last Read", func() bool { return w.count("GET 3/0/3") > reads })
+			w.run(lag)
+			w.raise("valve", series.Major)
+			c.is(want)
+		})
+	}
 	play(t, "a short watch ends the probation", device.Options{}, func(w *campaignWorld) {
 		c := w.start(participant.Firmware)
 		c.terms.Watch = 5 * time.Second

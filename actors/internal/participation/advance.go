@@ -44,7 +44,7 @@ func (p *Part) Advance(now time.Time, d *Device) {
 	case p.escalation != "":
 		p.Fail(participant.Alarm, p.escalation)
 		return
-	case p.checkedIn && !p.reread && !p.readsProfile() && !p.Progress.Has(participant.Unheard) && !d.inProbation():
+	case p.checkedIn && !p.reread && !p.readsProfile() && !p.Progress.Has(participant.Unheard) && !d.inProbation() && p.hasReported(now, d):
 		passed := p.check == nil || p.check.Proves()
 		p.EndWatch()
 		p.setFlag(participant.Passed, passed)
@@ -168,7 +168,7 @@ func (p *Part) Wake(now time.Time, d *Device) time.Time {
 		return t
 	}
 	silent, fails := p.silenceLimits(d)
-	return earliest(now, silent, fails,
+	return earliest(now, silent, fails, at(p.passAt, p.Watching()),
 		at(d.SleepsAt, p.phase == underWay),
 		at(p.slotEnd(d), p.slot),
 		at(p.probeAt(), p.awaitsProbe()),

@@ -66,6 +66,7 @@ type watch struct {
 	usualGap    time.Duration // between check-ins before the update; 0: not known
 	reread      bool          // the device has registered since its version was read
 	checkedIn   bool          // at watchEnd or later
+	passAt      time.Time     // see hasReported
 }
 
 // New makes the part of a device that joins. The caller goes on with Attempt or Dismiss.

@@ -56,7 +56,7 @@ func (p *Part) fields(o *optional) (flags []*bool, numbers []*int64, times []*ti
 	t := &p.Terms
 	return []*bool{&p.superseded, &p.slot, &p.back, &p.reread, &p.checkedIn, &t.Keep, &t.ReportOnly, &o.dismissed},
 		[]*int64{&t.Campaign, (*int64)(&t.Watch), (*int64)(&t.SilentAfter), (*int64)(&t.FailAfter), &t.Revision, &p.registers, (*int64)(&p.lastWait), (*int64)(&p.usualGap), &p.misses},
-		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd, &p.registered},
+		[]*time.Time{&t.Started, &p.retryAt, &p.toldAt, &p.unheardAt, &p.silentAt, &p.asked, &p.askAt, &p.movedAt, &p.watchEnd, &p.registered, &p.passAt},
 		[]*string{
 			(*string)(&t.Kind), &o.profile, &p.Command.Text, &p.Command.Extra, &p.Command.Creator, &p.Why, &p.cell,
 			(*string)(&o.dismissal.Cause), &o.dismissal.Reason, &o.versionPath, &p.newVersion, &p.escalation,

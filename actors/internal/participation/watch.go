@@ -38,6 +38,18 @@ const (
 // WatchIsOver reports that a check-in is all that the watch still needs.
 func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Before(p.watchEnd) }
 
+// reportsWithin is how long a sleeper may take after its check-in to send what it has kept.
+const reportsWithin = 10 * time.Second
+
+// hasReported is asked of a device that would pass. A sleeper's last wake-up may still bring an alarm, so
+// the first call sets a time to wait for. A shorter watch or awake time shortens that.
+func (p *Part) hasReported(now time.Time, d *Device) bool {
+	if p.passAt.IsZero() && !d.SleepsAt.IsZero() {
+		p.passAt = now.Add(min(reportsWithin, p.Terms.Watch, d.SleepsAt.Sub(now)))
+	}
+	return !now.Before(p.passAt)
+}
+
 // WantsRead reports that the watch wants the version or the profile of a device that listens. path is zero
 // where any answer will do.
 func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
