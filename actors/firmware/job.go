@@ -134,8 +134,14 @@ func (j *Job) Begun() bool { return !j.began[preparePhase].IsZero() }
 // Cancellable reports that the device has not been told to install.
 func (j *Job) Cancellable() bool { return j.Stage < Install }
 
-// Resumes reports that the device has registered more than once during the transfer or the installation.
-func (j *Job) Resumes() bool { return j.registers > 1 && j.Stage >= Push && j.Stage <= Install }
+// Resumes reports that the device has registered during the transfer or the installation. The restart
+// that follows an accepted Execute does not count.
+func (j *Job) Resumes() bool {
+	if j.Stage == Install && j.accepted {
+		return j.registers > 1
+	}
+	return j.registers > 0 && j.Stage >= Push && j.Stage <= Install
+}
 
 // NeedsImage reports that the bytes of Image must be kept.
 func (j *Job) NeedsImage() bool { return j.Stage <= Install }

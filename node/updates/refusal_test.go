@@ -99,6 +99,17 @@ func TestInstallationComesBeforeObservations(t *testing.T) {
 	w.expect(w.status().State == "PROBATION", "the result was read first: "+w.status().State)
 }
 
+func TestLostExecuteComesBeforeObservations(t *testing.T) {
+	w := with(t, fota.Options{})
+	w.meddle = func(d *datagram) { d.lost = d.is("POST 5/0/2") }
+	w.update("2.0", 2000)
+	w.until("Execute", func() bool { return w.count("POST 5/0/2") > 0 })
+	w.meddle, w.sent = nil, nil
+	w.device.PowerCut(w.now)
+	w.until("its state is read", func() bool { return w.count("GET 5/0") > 0 })
+	w.expect(w.count("GET 5/0/3") == 0, "no observation came first")
+}
+
 func TestObserveThatRestartsTheDeviceDoesNotHoldTheUpdate(t *testing.T) {
 	w := with(t, fota.Options{})
 	w.restartsAt("GET 5/0/3")
