@@ -259,6 +259,16 @@ func TestLostWriteGoesOutAgainAndIsOneOfThree(t *testing.T) {
 	}
 }
 
+func TestWriteWhoseAnswerIsLostIsReadBackFirst(t *testing.T) {
+	c := missesFirstWrite(t, true)
+	c.log, c.periods["2"] = nil, "60"
+	c.now, c.e = c.now.Add(5*time.Minute), nil // it has slept, and has forgotten its message IDs
+	c.update()
+	c.grant()
+	c.is(participant.Succeeded, participant.Told, "", "")
+	c.expect(desired.Same, "GET 1/0/2", checkRequest)
+}
+
 func TestLostWriteNeedsAPermitToGoOutAgain(t *testing.T) {
 	c := missesFirstWrite(t, false)
 	c.answers = map[string]string{"GET 1/0/2": ""}

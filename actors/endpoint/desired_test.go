@@ -269,6 +269,26 @@ func TestRepairThatASleeperIgnoresEarnsAStrike(t *testing.T) {
 	k := newKeeper(t, "&Q")
 	k.answers["PUT 1/0/2"] = ""
 	k.keep(false)
+	k.wait(time.Hour)
+	k.update()
+	if got := k.e.kept(); got.Repair != 0 || got.Strikes(k.now, desired.DefaultPace) != 1 {
+		t.Fatalf("no strike after %q: %+v", k.log, got.Kept)
+	}
+	for range 4 * 24 {
+		k.wait(time.Hour)
+		k.update()
+	}
+	if writes := strings.Count(strings.Join(k.log, " "), "PUT"); writes != 3 {
+		t.Errorf("%d writes: %q", writes, k.log)
+	}
+	k.log = nil
+	k.expect(desired.GivenUp)
+}
+
+func TestRepairWhoseReadBackASleeperIgnoresEnds(t *testing.T) {
+	k := newKeeper(t, "&Q")
+	k.answers["GET 1/0/2"] = ""
+	k.keep(false)
 	for range 3 {
 		if k.e.kept().Repair == 0 {
 			t.Fatalf("the repair has ended after %q", k.log)
@@ -276,15 +296,9 @@ func TestRepairThatASleeperIgnoresEarnsAStrike(t *testing.T) {
 		k.wait(time.Hour)
 		k.update()
 	}
-	if got := k.e.kept(); got.Repair != 0 || got.Strikes(k.now, desired.DefaultPace) != 1 {
-		t.Fatalf("no strike after %q: %+v", k.log, got.Kept)
+	if k.e.kept().Repair != 0 {
+		t.Errorf("the repair goes on after %q", k.log)
 	}
-	for range 4 * 24 {
-		k.wait(time.Hour)
-		k.log = nil
-		k.update()
-	}
-	k.expect(desired.GivenUp)
 }
 
 func TestWriteThatRestartsTheDevice(t *testing.T) {

@@ -29,10 +29,10 @@ func (e *Endpoint) cutsOffFirmwareRead() bool {
 		e.shard.Env.level() >= format.Third // the job stores their number
 }
 
-// isSpent reports a line of a campaign or a repair that has met too many silences to go out again.
-// A write for a profile may meet none: it is one of three, and the Read after it tells what it did.
+// isSpent reports a line of a campaign or a repair that must not go out as a new message again.
+// A write for a profile never does: it is one of three, and the Read after it tells what it did.
 func (e *Endpoint) isSpent(op *operations.Operation, line *command.Line) bool {
-	if op.Attempt.Silences == 0 {
+	if op.Attempt.Sent.IsZero() {
 		return false
 	}
 	if p := e.partOf(op.ID); p != nil {

@@ -42,10 +42,10 @@ func (p *Part) WatchIsOver(now time.Time) bool { return p.Watching() && !now.Bef
 const reportsWithin = 10 * time.Second
 
 // hasReported is asked of a device that would pass. A sleeper's last wake-up may still bring an alarm, so
-// the first call sets a time to wait for. A shorter watch or awake time shortens that.
+// the first call sets a time to wait for. A shorter watch shortens that.
 func (p *Part) hasReported(now time.Time, d *Device) bool {
 	if p.passAt.IsZero() && !d.SleepsAt.IsZero() {
-		p.passAt = now.Add(min(reportsWithin, p.Terms.Watch, d.SleepsAt.Sub(now)))
+		p.passAt = now.Add(min(reportsWithin, p.Terms.Watch))
 	}
 	return !now.Before(p.passAt)
 }
