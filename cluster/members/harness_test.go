@@ -193,7 +193,11 @@ func (w *network) apart(a, b string) bool {
 // attach puts a node into the network.
 func (w *network) attach(t *testing.T) func(*memberlist.Config) {
 	return func(c *memberlist.Config) {
-		under, err := memberlist.NewNetTransport(&memberlist.NetTransportConfig{BindAddrs: []string{c.BindAddr}, Logger: c.Logger})
+		config := &memberlist.NetTransportConfig{BindAddrs: []string{c.BindAddr}, Logger: c.Logger}
+		under, err := memberlist.NewNetTransport(config)
+		for tries := 1; err != nil && tries < 10; tries++ { // the port that TCP gets may be taken for UDP
+			under, err = memberlist.NewNetTransport(config)
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
