@@ -33,6 +33,19 @@ func (c *campaign) keptItsPlace(w *campaignWorld) {
 	}), "it keeps its place:\n"+c.story())
 }
 
+func TestDeregisterPassesNoWatch(t *testing.T) {
+	play(t, "of a command", sleeper, func(w *campaignWorld) {
+		c := w.start(participant.Command)
+		c.terms.Watch = 3 * time.Minute
+		c.join(twoWrites).becomes(watched)
+		w.run(5 * time.Minute)
+		c.is(watched)
+		w.fromDevice(w.device.Stop(w.now))
+		w.run(time.Minute)
+		c.is(watched)
+	})
+}
+
 func TestLastWordsAreNoSignOfLife(t *testing.T) {
 	for name, lastWords := range map[string]func(*campaignWorld, *datagram) [][]byte{
 		"an empty ACK": func(w *campaignWorld, d *datagram) [][]byte {

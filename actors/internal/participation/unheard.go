@@ -42,7 +42,7 @@ func (p *Part) Heard(now time.Time, wokeUp, deregisters bool) {
 		p.CheckedIn()
 	}
 	p.back = p.back && !deregisters
-	if p.WatchIsOver(now) && p.newVersion == "" {
+	if p.WatchIsOver(now) && p.newVersion == "" && !deregisters {
 		p.checkedIn = true
 	}
 }
