@@ -18,10 +18,12 @@ const (
 	Second Level = 2
 	// Third is likewise that of the formats whose pages say so.
 	Third Level = 3
+	// Fourth is likewise that of the formats whose pages say so.
+	Fourth Level = 4
 )
 
 // newest is the highest level of this source.
-const newest = Third
+const newest = Fourth
 
 // Synthetic is the level behind the newest. No release has it: it stands for the
 // next one in tests of upgrades, and is read and written by programs that were linked
