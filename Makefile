@@ -130,10 +130,21 @@ endif
 bench-million: build
 	$(SPEED) --only Send --sleepers $(or $(SLEEPERS),1000000) --against bin/dormouse --against-sleepers 60000 --json bin/speed-million.json
 
-## bench-sends: 10 000 Sends a second from a million sleepers, or SLEEPERS, for 30 minutes (an hour)
-.PHONY: bench-sends
-bench-sends:
-	$(MAKE) scenario SCENARIO=sends ARGS="$(if $(SLEEPERS),--devices $(SLEEPERS)) $(ARGS)"
+## bench-herd: 100 000 sleepers send within 2 s, beside notifications, a quiet tenant and a Read (3 minutes)
+## bench-herd-cluster: the same on three nodes, which share all processors with the bench
+## bench-overload: a million sleepers offer twice the node's pace, and then all they can (20 minutes)
+## bench-sends: a million sleepers send at 60 % of the pace for 30 minutes (an hour)
+## bench-costs: the first Send after kill -9, and a Send that keeps an alarm open (5 minutes)
+## In each, SLEEPERS=n sets the size and SERVER=path the program; NODE_CPU and BENCH_CPU choose the processors
+NODE_CPU  ?= 0
+BENCH_CPU ?= 1
+SERVER    ?= bin/dormouse
+SLEEPING = --spawn "$(SERVER)" $(if $(SLEEPERS),--devices $(SLEEPERS)) --json bin/$(@:bench-%=%).json --html bin/$(@:bench-%=%).html $(ARGS)
+.PHONY: bench-herd bench-herd-cluster bench-overload bench-sends bench-costs
+bench-herd bench-overload bench-sends bench-costs: build
+	taskset -c $(BENCH_CPU) bin/dormouse-bench run bench/scenario/examples/$(@:bench-%=%).yaml --spawn-cpu $(NODE_CPU) $(SLEEPING)
+bench-herd-cluster: build
+	bin/dormouse-bench run bench/scenario/examples/herd.yaml --nodes 3 $(SLEEPING)
 
 ## bench-five-million: memory, disk and the first answer after kill -9 with five times a million sleepers,
 ## or SLEEPERS, against those with a million (two hours)

@@ -9,6 +9,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"sync"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -17,13 +18,24 @@ import (
 // Order queues a command for each of the named devices, a few at a time. The
 // first error ends it.
 func Order(ctx context.Context, base string, names map[string]bool, command string) error {
-	devices, err := Objects(ctx, base, names)
+	devices, err := Find(ctx, base, names)
 	if err != nil {
 		return err
 	}
-	if len(devices) < len(names) {
-		return fmt.Errorf("api: the inventory at %s has %d of %d devices", base, len(devices), len(names))
+	return OrderEach(ctx, base, devices, command, false)
+}
+
+// Find is Objects, but fails unless all names are there.
+func Find(ctx context.Context, base string, names map[string]bool) (map[string]ids.Object, error) {
+	devices, err := Objects(ctx, base, names)
+	if err == nil && len(devices) < len(names) {
+		return nil, fmt.Errorf("api: the inventory at %s has %d of %d devices", base, len(devices), len(names))
 	}
+	return devices, err
+}
+
+// OrderEach is Order for devices that were found. With await, it returns when all operations have succeeded.
+func OrderEach(ctx context.Context, base string, devices map[string]ids.Object, command string, await bool) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	next := make(chan ids.Object)
@@ -32,7 +44,7 @@ func Order(ctx context.Context, base string, names map[string]bool, command stri
 		posting.Go(func() {
 			for id := range next {
 				body := platform.NewOperation{Device: id, Text: command}.Append(nil)
-				if _, err := Call(ctx, http.MethodPost, base+"/devicecontrol/operations", body); err != nil {
+				if err := postOperation(ctx, base, body, await); err != nil {
 					cancel(err)
 				}
 			}
@@ -47,6 +59,28 @@ func Order(ctx context.Context, base string, names map[string]bool, command stri
 	close(next)
 	posting.Wait()
 	return context.Cause(ctx)
+}
+
+// askEvery is how often an awaited operation is read.
+const askEvery = 50 * time.Millisecond
+
+func postOperation(ctx context.Context, base string, body []byte, await bool) error {
+	url := base + "/devicecontrol/operations"
+	answer, err := Call(ctx, http.MethodPost, url, body)
+	for await && err == nil {
+		var o struct{ ID, Status, FailureReason string }
+		switch err = json.Unmarshal(answer, &o); {
+		case err != nil:
+			return fmt.Errorf("api: reading an operation: %w", err)
+		case o.Status == "SUCCESSFUL":
+			return nil
+		case o.Status == "FAILED":
+			return fmt.Errorf("api: operation %s failed: %s", o.ID, o.FailureReason)
+		}
+		time.Sleep(askEvery)
+		answer, err = Call(ctx, http.MethodGet, url+"/"+o.ID, nil)
+	}
+	return err
 }
 
 // Upload stores a file at the server and returns its URL.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 
 	"dormouse/codec/platform"
@@ -44,6 +45,16 @@ func ObserveTemperature(ctx context.Context, base string) error {
 	return err
 }
 
+// TooHot is the type of the alarm of AlarmAbove.
+const TooHot = "too_hot"
+
+// AlarmAbove has a mapped temperature above the limit keep an alarm open.
+func AlarmAbove(ctx context.Context, base string, limit int) error {
+	body := fmt.Appendf(nil, `{%s,"alarm":{"severity":"MAJOR","type":%q,"status":"ACTIVE","text":"Too hot","when":{"type":"number","rule":"greater","value":%d}}}`, temperatureMapping, TooHot, limit)
+	_, err := Call(ctx, http.MethodPut, base+temperatureResource, body)
+	return err
+}
+
 // ExpectTemperatures fails unless the server has such a measurement.
 func ExpectTemperatures(ctx context.Context, base string) error {
 	body, err := Call(ctx, http.MethodGet, base+platform.MeasurementsPath+"?pageSize=1&type=c8y_Temperature", nil)
@@ -58,14 +69,22 @@ const countPatience = 10 * time.Minute
 
 // CountTemperatures counts such measurements.
 func CountTemperatures(ctx context.Context, base string) (int, error) {
-	url := base + platform.MeasurementsPath + "?pageSize=1&withTotalElements=true&type=c8y_Temperature&dateFrom=1970-01-01"
-	body, err := callWithin(ctx, countPatience, http.MethodGet, url, "application/json", nil)
+	return count(ctx, base+platform.MeasurementsPath+"?type=c8y_Temperature")
+}
+
+// CountAlarms counts the active alarms of a type.
+func CountAlarms(ctx context.Context, base, alarmType string) (int, error) {
+	return count(ctx, base+"/alarm/alarms?status=ACTIVE&type="+url.QueryEscape(alarmType))
+}
+
+func count(ctx context.Context, query string) (int, error) {
+	body, err := callWithin(ctx, countPatience, http.MethodGet, query+"&pageSize=1&withTotalElements=true&dateFrom=1970-01-01", "application/json", nil)
 	if err != nil {
 		return 0, err
 	}
 	var page struct{ Statistics struct{ TotalElements *int } }
 	if err := json.Unmarshal(body, &page); err != nil || page.Statistics.TotalElements == nil {
-		return 0, fmt.Errorf("api: the server did not count its measurements: %.200s", body)
+		return 0, fmt.Errorf("api: the server did not count %s: %.200s", query, body)
 	}
 	return *page.Statistics.TotalElements, nil
 }

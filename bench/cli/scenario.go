@@ -21,6 +21,7 @@ import (
 
 	"golang.org/x/term"
 
+	"dormouse/bench/nodes"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
 	"dormouse/bench/scenario/runner"
@@ -49,7 +50,7 @@ type runFlags struct {
 	dtls                     dtlsFlags
 	certificates             certificateFlags
 	spawn, label, json, html string
-	devices                  int
+	devices, nodes, cpu      int
 	check, keys, quiet       bool
 }
 
@@ -58,6 +59,8 @@ func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	o := &f.options
 	flags.Func("server", "`URI` like coap://host:5683 or coaps://host:5684; repeat it for both, and for the nodes of a cluster", f.addServers)
 	flags.StringVar(&f.spawn, "spawn", "", "start a dormouse instead: program and flags, separated by blanks")
+	flags.IntVar(&f.nodes, "nodes", 1, "--spawn starts a cluster of so many; CPU, memory and disk are their sums")
+	flags.IntVar(&f.cpu, "spawn-cpu", -1, "--spawn starts the server on this one processor, from 0; -1: on those of the bench")
 	flags.StringVar(&o.API, "api", "", "`URL` of a dormouse's API: post the keys, and order observations and firmware updates")
 	flags.IntVar(&o.Meter.PID, "pid", 0, "the server's process on this machine, to measure its CPU and memory")
 	flags.StringVar(&o.Meter.Data, "data", "", "the server's data `directory`, to measure its size (default with --spawn: a temporary one)")
@@ -124,6 +127,10 @@ func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
 		return nil, errors.New("want one scenario file")
 	case f.spawn != "" && (named || o.API != "" || o.Meter.PID != 0):
 		return nil, errors.New("--spawn goes with none of --server, --api and --pid")
+	case f.nodes < 1 || f.nodes > nodes.Most || f.nodes > 1 && o.Meter.Data != "":
+		return nil, fmt.Errorf("--nodes is 1 to %d, and 1 with --data", nodes.Most)
+	case named && (f.nodes != 1 || f.cpu >= 0):
+		return nil, errors.New("--nodes and --spawn-cpu need --spawn")
 	case f.spawn == "" && !named && !f.check && !f.keys:
 		return nil, errors.New("name the server with --server, or start a dormouse with --spawn")
 	}
@@ -170,12 +177,24 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 		_, o.Live.Height, _ = term.GetSize(int(os.Stderr.Fd())) // 0 if it is no terminal
 	}
 	if words := strings.Fields(f.spawn); len(words) > 0 {
-		if o.Process, err = server.Start(ctx, server.Options{Program: words[0], Flags: words[1:], Data: o.Meter.Data}); err != nil {
+		node := server.Options{Data: o.Meter.Data}
+		if f.cpu >= 0 {
+			node.Begin = server.OnCPU(f.cpu)
+		}
+		var cluster *nodes.Nodes
+		cluster, err = nodes.Start(ctx, nodes.Options{Program: words[0], Flags: words[1:], Count: f.nodes, Node: func(int) (server.Options, error) { return node, nil }})
+		defer func() { err = errors.Join(err, cluster.Close()) }()
+		if err != nil {
 			return err
 		}
-		p := o.Process
-		defer func() { err = errors.Join(err, p.Close()) }()
-		o.CoAP, o.CoAPS, o.API, o.Meter = []netip.AddrPort{p.CoAP()}, []netip.AddrPort{p.CoAPS()}, p.API(), p.Meter()
+		o.Process, o.Others = cluster.List()[0], cluster.List()[1:]
+		if f.nodes == 1 { // its data may be kept
+			defer func() { err = errors.Join(err, o.Process.Stop()) }()
+		}
+		for _, p := range cluster.List() {
+			o.CoAP, o.CoAPS = append(o.CoAP, p.CoAP()), append(o.CoAPS, p.CoAPS())
+		}
+		o.API, o.Meter = o.Process.API(), o.Process.Meter()
 		f.label = cmp.Or(f.label, filepath.Base(words[0]))
 	}
 	// The generator's own garbage collections show as the server's latency. A block that is

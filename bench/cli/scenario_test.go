@@ -43,6 +43,8 @@ phases:
 		{"run nat.yaml --json a.json --html a.html" + spawn, 0, "met: 10"},
 		{"run --own-ports nat.yaml" + spawn, 0, "met: 10"},
 		{"run crash.yaml" + spawn, 0, "met: 5"},
+		{"run crash.yaml --spawn-cpu 100000" + spawn, 1, "choosing processor 100000"},
+		{"run crash.yaml --nodes 3 --server coap://127.0.0.1", 2, "need --spawn"},
 		{"run missed.yaml --json b.json" + spawn, 3, "MISSED: 5"},
 		{"run stored.yaml" + spawn, 1, "the server has no device types"},
 		{"run stored.yaml --devices 7 --check", 0, "group a: 7 devices"},

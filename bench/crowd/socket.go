@@ -128,6 +128,14 @@ func (s *Socket) wire() {
 // Close gives the socket back.
 func (s *Socket) Close() error { return unix.Close(s.fd) }
 
+// Drops counts the datagrams that the kernel dropped because the socket was full.
+func (s *Socket) Drops() (n int, known bool) {
+	var info [unix.SK_MEMINFO_VARS]uint32
+	size := uint32(unsafe.Sizeof(info))
+	_, _, err := unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(s.fd), unix.SOL_SOCKET, unix.SO_MEMINFO, uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
+	return int(info[unix.SK_MEMINFO_DROPS]), err == 0
+}
+
 // Send sends all. What the kernel has no room for, or has no way for, is lost
 // as it would be on a network: it is repeated in time.
 func (s *Socket) Send(list []Datagram) error {

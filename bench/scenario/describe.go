@@ -21,6 +21,9 @@ func (s *Scenario) String() string {
 		if p.KillServer {
 			b.WriteString("  kill the server and start it again\n")
 		}
+		if p.UntilPending > 0 {
+			fmt.Fprintf(&b, "  until at most %d actions are under way\n", p.UntilPending)
+		}
 		if p.Campaign != nil {
 			fmt.Fprintf(&b, "  campaign: %v\n", p.Campaign)
 		}
@@ -65,10 +68,16 @@ func (l *Load) String() string {
 	var c clauses
 	c.add(l.Once, "each device once")
 	c.add(l.InFlight > 0 && !l.Action.ByServer(), "%d in flight", l.InFlight)
-	c.add(l.InFlight == 0, "%s", PerSecond.Format(l.Rate))
+	c.add(l.Count > 0 && l.CountOf == "", "at most %s devices", Count.Format(l.Count))
+	c.add(l.CountOf != "", "at most those of %s at the rate of %s", Seconds.Format(l.Count), l.CountOf)
+	c.add(l.InFlight == 0 && l.RateOf == "", "%s", PerSecond.Format(l.Rate))
+	c.add(l.RateOf != "", "%g times the rate of %s", l.Rate, l.RateOf)
 	c.add(l.EndRate != l.Rate, "ramp to %s", PerSecond.Format(l.EndRate))
 	c.add(l.Random, "random arrivals")
 	c.add(l.Burst > 0, "a burst every %v", l.Burst)
+	c.add(l.Spread > 0, "spread over %v", l.Spread)
+	c.add(l.After > 0, "after %v", l.After)
+	c.add(l.Alarm, "with an alarm")
 	c.add(l.Action == Firmware, "image of %s", Bytes.Format(float64(l.ImageSize)))
 	return c.String()
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
+	"regexp"
 	"slices"
 	"time"
 
@@ -21,8 +23,10 @@ const (
 )
 
 var (
-	period   = duration(time.Millisecond, maxDuration)
-	versions = map[string]lwm2m.Version{"1.0": lwm2m.V1_0, "1.1": lwm2m.V1_1, "1.2": lwm2m.V1_2}
+	period       = duration(time.Millisecond, maxDuration)
+	timesPattern = regexp.MustCompile(`^([\d.]+)\s*[x×*]\s*(\S.*)$`) // 2x pace
+	atPattern    = regexp.MustCompile(`^(.+?)\s+at\s+(\S+)$`)        // 45s at pace
+	versions     = map[string]lwm2m.Version{"1.0": lwm2m.V1_0, "1.1": lwm2m.V1_1, "1.2": lwm2m.V1_2}
 )
 
 // Parse reads and checks a scenario. An error names the line and the key.
@@ -58,7 +62,7 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 	g := &Group{Security: Plain, Suite: dtlsrec.CCM8, Version: lwm2m.V1_1, Lifetime: 24 * time.Hour}
 	given, err := mapping(n, append([]field{
 		value("name", &g.Name, identifier),
-		value("devices", &g.Devices, whole(Count, 1, MaxFleet)),
+		value("devices", &g.Devices, s.groupSize),
 		value("tenant", &g.Tenant, identifier),
 		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID, X509, X509CID)),
 		value("suite", &g.Suite, choice(secure.SuiteNames)),
@@ -94,6 +98,14 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 	return g.Traits.checkKeys(given)
 }
 
+// groupSize reads a number of devices, or a share of the first group's.
+func (s *Scenario) groupSize(text string) (int, error) {
+	if share, err := Share.between(1e-9, 1)(text); err == nil && len(s.Groups) > 0 {
+		return max(1, int(math.Round(share*float64(s.Groups[0].Devices)))), nil
+	}
+	return whole(Count, 1, MaxFleet)(text)
+}
+
 func (s *Scenario) group(name string) (*Group, error) {
 	if i := slices.IndexFunc(s.Groups, func(g *Group) bool { return g.Name == name }); i >= 0 {
 		return s.Groups[i], nil
@@ -112,10 +124,11 @@ func (s *Scenario) readPhase(n *yaml.Node) error {
 		value("duration", &p.Duration, period),
 		value("timeout", &p.Timeout, period),
 		value("kill-server", &p.KillServer, boolean),
+		value("until-pending", &p.UntilPending, whole(Count, 1, MaxFleet)),
 		{"campaign", func(n *yaml.Node) error { return s.readCampaign(p, n) }},
 		list("load", func(n *yaml.Node) error { return s.readLoad(p, n) }),
 		list("expect", func(n *yaml.Node) error {
-			t, err := s.parseThreshold(n.Value)
+			t, err := s.parseThreshold(p, n.Value)
 			p.Thresholds = append(p.Thresholds, t)
 			return err
 		}),
@@ -127,7 +140,7 @@ func (s *Scenario) readPhase(n *yaml.Node) error {
 		return errors.New("a phase needs a name")
 	case s.hasPhase(p.Name):
 		return fmt.Errorf("two phases have the name %q", p.Name)
-	case p.Duration == 0 && p.Campaign == nil && !slices.ContainsFunc(p.Loads, func(l *Load) bool { return l.Once }):
+	case p.Duration == 0 && p.UntilPending == 0 && p.Campaign == nil && !slices.ContainsFunc(p.Loads, func(l *Load) bool { return l.Once }):
 		return fmt.Errorf("%q never ends: give it a duration, or a load that runs once", p.Name)
 	case planned > cmp.Or(p.Timeout, maxDuration).Seconds():
 		return fmt.Errorf("%q takes %s, and may take %v", p.Name, Seconds.Format(planned), cmp.Or(p.Timeout, maxDuration))
@@ -142,8 +155,8 @@ func (s *Scenario) readPhase(n *yaml.Node) error {
 func (p *Phase) plannedSeconds() float64 {
 	planned := p.Duration.Seconds()
 	for _, l := range p.Loads {
-		if l.Once && l.Rate > 0 {
-			planned = max(planned, float64(l.Group.Devices-1)/l.Rate)
+		if l.Once && l.Rate > 0 && l.RateOf == "" && l.Count == 0 {
+			planned = max(planned, l.After.Seconds()+float64(l.Group.Devices-1)/l.Rate)
 		}
 	}
 	return planned
@@ -155,7 +168,7 @@ func (s *Scenario) readLoad(p *Phase, n *yaml.Node) error {
 	given, err := mapping(n, []field{
 		value("group", &l.Group, s.group),
 		value("do", &l.Action, oneOf(actions...)),
-		value("rate", &l.Rate, PerSecond.between(0, maxRate)),
+		value("rate", &l.Rate, s.orRelative(PerSecond.between(0, maxRate), timesPattern, Count, &l.RateOf)),
 		value("ramp-to", &l.EndRate, PerSecond.between(0, maxRate)),
 		value("every", &round, period),
 		value("within", &round, period),
@@ -163,6 +176,10 @@ func (s *Scenario) readLoad(p *Phase, n *yaml.Node) error {
 		value("once", &l.Once, boolean),
 		value("arrivals", &l.Random, choice(map[string]bool{"even": false, "random": true})),
 		value("burst", &l.Burst, period),
+		value("spread", &l.Spread, period),
+		value("after", &l.After, period),
+		value("count", &l.Count, s.orRelative(Count.between(1, MaxFleet), atPattern, Seconds, &l.CountOf)),
+		value("alarm", &l.Alarm, boolean),
 		value("size", &l.ImageSize, whole(Bytes, 64, maxImage)),
 	})
 	if err != nil {
@@ -174,6 +191,20 @@ func (s *Scenario) readLoad(p *Phase, n *yaml.Node) error {
 	l.setPace(given, round)
 	p.Loads = append(p.Loads, l)
 	return cmp.Or(l.checkKeys(given), l.checkRamp(p, given), s.checkAction(l))
+}
+
+// orRelative reads an absolute value, or a factor and the earlier phase whose rate it multiplies.
+func (s *Scenario) orRelative(absolute func(string) (float64, error), pattern *regexp.Regexp, factor Unit, phase *string) func(string) (float64, error) {
+	return func(text string) (float64, error) {
+		parts := pattern.FindStringSubmatch(text)
+		if parts == nil {
+			return absolute(text)
+		}
+		if *phase = parts[2]; !s.hasPhase(*phase) {
+			return 0, fmt.Errorf("there is no earlier phase %q", *phase)
+		}
+		return factor.between(0.001, 1000)(parts[1])
+	}
 }
 
 // setPace fills in what the file leaves to the defaults.
@@ -190,7 +221,7 @@ func (l *Load) setPace(given map[string]bool, round time.Duration) {
 		l.EndRate = l.Rate
 	}
 	if !given["once"] && !given["every"] && !given["ramp-to"] {
-		l.Once = given["within"] || l.Action == Register || l.Action == Deregister || l.Action.ByServer()
+		l.Once = given["within"] || given["count"] || l.Action == Register || l.Action == Deregister || l.Action.ByServer()
 	}
 }
 
@@ -204,6 +235,10 @@ func (l *Load) checkKeys(given map[string]bool) error {
 		return fmt.Errorf("%s happens once, and the server sets its pace", l.Action)
 	case l.InFlight > 0 && (given["ramp-to"] || given["arrivals"] || given["burst"]):
 		return errors.New("ramp-to, arrivals and burst need rate, every or within")
+	case l.Spread > l.Burst:
+		return errors.New("spread needs a burst that is at least as long")
+	case given["count"] && (!l.Once || given["within"] || l.Action.ByServer()):
+		return errors.New("count needs a load that devices begin once, and does not go with within")
 	case given["size"] && l.Action != Firmware:
 		return errors.New("size needs do: firmware")
 	}
@@ -214,6 +249,8 @@ func (l *Load) checkRamp(p *Phase, given map[string]bool) error {
 	switch {
 	case given["ramp-to"] && (p.Duration == 0 || l.Once || given["within"]):
 		return errors.New("ramp-to needs a phase with a duration, and goes with neither once nor within")
+	case given["ramp-to"] && (l.RateOf != "" || l.After > 0):
+		return errors.New("ramp-to goes with neither after nor the rate of another phase")
 	case l.InFlight == 0 && l.Rate == 0 && l.EndRate == 0:
 		return errors.New("a rate of 0 needs ramp-to")
 	}
@@ -228,6 +265,8 @@ func (s *Scenario) checkAction(l *Load) error {
 	switch {
 	case l.Action != Register && !registered:
 		return fmt.Errorf("group %q must register in an earlier phase", l.Group.Name)
+	case l.Alarm && (l.Action != Send || !s.MapTemperature):
+		return errors.New("alarm needs do: send, and map-temperature")
 	case l.Action == Send && l.Group.Version == lwm2m.V1_0:
 		return fmt.Errorf("group %q speaks LwM2M 1.0, which has no Send", l.Group.Name)
 	}

@@ -8,6 +8,7 @@
 package scenario
 
 import (
+	"math"
 	"time"
 
 	"dormouse/codec/dtlsrec"
@@ -83,11 +84,12 @@ func (s Security) UsesCertificates() bool { return s == X509 || s == X509CID }
 func (s Security) UsesCID() bool { return s == DTLSCID || s == X509CID }
 
 // Phase is a part of the test with figures of its own. It ends when Duration is
-// over, all loads that run once are done and its campaign has halted, or at its Timeout.
+// over, all loads that run once are done, its backlog is gone and its campaign has halted, or at its Timeout.
 type Phase struct {
 	Name              string
 	Duration, Timeout time.Duration
 	KillServer        bool // at its start, and start the server again
+	UntilPending      int  // it lasts until at most so many actions are under way; 0: any number
 	Loads             []*Load
 	Campaign          *CampaignStep // nil: none
 	Thresholds        []Threshold
@@ -103,8 +105,30 @@ type Load struct {
 	Rate, EndRate float64       // per second, at the start and at the end of the phase's Duration
 	Random        bool          // arrivals are a Poisson process; else evenly spaced
 	Burst         time.Duration // all arrivals of such a period come at its start
+	Spread        time.Duration // or evenly in so much of its start
+	After         time.Duration // the load begins so long after its phase
 
-	ImageSize int // of Firmware, bytes
+	RateOf  string  // an earlier phase, whose rate Rate and EndRate multiply; "": none
+	Count   float64 // only so many devices act once; 0: all
+	CountOf string  // an earlier phase, whose rate Count multiplies; "": none
+
+	ImageSize int  // of Firmware, bytes
+	Alarm     bool // of Send: the temperature is one that raises an alarm
+}
+
+// Resolve returns the load in absolute numbers, given the rates of earlier phases.
+func (l Load) Resolve(rate func(phase string) float64) *Load {
+	if l.RateOf != "" {
+		l.Rate *= rate(l.RateOf)
+		l.EndRate, l.RateOf = l.Rate, ""
+	}
+	if l.CountOf != "" {
+		l.Count, l.CountOf = max(1, math.Round(l.Count*rate(l.CountOf))), ""
+	}
+	if all := float64(l.Group.Devices); l.Count == 0 || l.Count > all {
+		l.Count = all
+	}
+	return &l
 }
 
 // Action is what a device does.

@@ -19,24 +19,44 @@ var client = &http.Client{Timeout: 10 * time.Second}
 
 // Counter reads a metric without labels from the API at base.
 func Counter(ctx context.Context, base, name string) (float64, error) {
+	page, err := readMetrics(ctx, base)
+	if err != nil {
+		return 0, err
+	}
+	return parseMetric(page, name)
+}
+
+// Metrics reads those of the named metrics without labels that the API at base has.
+func Metrics(ctx context.Context, base string, names []string) (map[string]float64, error) {
+	page, err := readMetrics(ctx, base)
+	values := map[string]float64{}
+	for _, name := range names {
+		if v, err := parseMetric(page, name); err == nil {
+			values[name] = v
+		}
+	}
+	return values, err
+}
+
+func readMetrics(ctx context.Context, base string) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, base+"/metrics", nil)
 	if err != nil {
-		return 0, fmt.Errorf("server: reading metrics: %w", err)
+		return nil, fmt.Errorf("server: reading metrics: %w", err)
 	}
 	api.Authorize(r)
 	answer, err := client.Do(r)
 	if err != nil {
-		return 0, fmt.Errorf("server: reading metrics: %w", err)
+		return nil, fmt.Errorf("server: reading metrics: %w", err)
 	}
 	defer answer.Body.Close()
 	page, err := io.ReadAll(io.LimitReader(answer.Body, maxMetrics))
 	if err != nil {
-		return 0, fmt.Errorf("server: reading metrics: %w", err)
+		return nil, fmt.Errorf("server: reading metrics: %w", err)
 	}
 	if answer.StatusCode != http.StatusOK {
-		return 0, fmt.Errorf("server: reading metrics: %s", answer.Status)
+		return nil, fmt.Errorf("server: reading metrics: %s", answer.Status)
 	}
-	return parseMetric(page, name)
+	return page, nil
 }
 
 // parseMetric finds "name value" in the text format of Prometheus.

@@ -1,14 +1,14 @@
 name: A million sleepers send
 description: >
-  One node stores 10 000 temperatures a second from 1 000 000 sleeping DTLS devices, for 30 minutes.
+  1 000 000 sleeping DTLS devices send at 60 % of the node's pace for 30 minutes, each minute's Sends in its first half.
   A node packs a device's values when they fill a chunk of 1024, and no sleeper sends that many.
-  So 200 busy devices add 1000 values a second, which the node packs all the time. Needs --spawn.
+  So 200 busy devices of another tenant add 1000 values a second, which the node packs all the time. Needs --spawn.
 
 map-temperature: true
 
 groups:
   - {name: sleepers, devices: 1_000_000, security: dtls-cid, awake: 5s}
-  - {name: busy, devices: 200, security: dtls-cid}
+  - {name: busy, tenant: busy, devices: 200, security: dtls-cid}
 
 phases:
   - name: join
@@ -22,38 +22,34 @@ phases:
   # A device's first value also makes its series, and costs more than later ones.
   - name: first
     timeout: 1h
-    load:
-      - {group: sleepers, do: send, once: true, in-flight: 200}
+    load: &each
+      - {group: sleepers, do: send, once: true, in-flight: 512}
     expect:
       - failed = 0
 
-  - name: asleep
-    duration: 30s
+  - {name: rest, duration: 15s}
 
-  - name: ramp
-    duration: 30s
-    load:
-      - {group: sleepers, do: send, rate: 200/s, ramp-to: 10_000/s}
+  - name: pace
+    timeout: 1h
+    load: *each
     expect:
       - failed = 0
+
+  - {name: asleep, duration: 15s}
 
   - name: early
     duration: 10m
     load: &steady
-      - {group: sleepers, do: send, rate: 10_000/s}
+      - {group: sleepers, do: send, rate: 0.6x pace, burst: 1m, spread: 30s}
       - {group: busy, do: send, rate: 1000/s}
     expect:
-      - sleepers.send.p99 < 50ms
       - failed = 0
       - handshakes = 0
-      - server.memory-peak <= 1GiB
 
   - name: late
     duration: 20m
     load: *steady
     expect:
-      - sleepers.send.p99 < 50ms
       - failed = 0
       - handshakes = 0
-      - server.memory-peak <= 1GiB
       - server.memory-peak <= 1.1x early

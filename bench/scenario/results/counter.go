@@ -30,6 +30,8 @@ var percentiles = map[string]float64{"p50": 50, "p90": 90, "p99": 99, "p999": 99
 type series struct {
 	ok, failed int
 	latency    histogram
+
+	allOK, allOffered int // since the start of the run
 }
 
 // Counter counts one action of one group in one phase.
@@ -43,6 +45,9 @@ type Counter struct {
 	inTime                          int           // successes before the end of the phase
 	first                           time.Duration // the first success, since start
 	perSecond                       []int         // successes
+
+	offered, repeated       int
+	firstOffer, latestOffer time.Duration
 }
 
 // Succeed counts an action that ended well, at a time since the start of the run.
@@ -64,7 +69,21 @@ func (c *Counter) Succeed(at, latency time.Duration) {
 func (c *Counter) Sent() {
 	c.ok++
 	c.series.ok++
+	c.series.allOK++
 }
+
+// Offer counts the first attempt at an action, at a time since the start of the run.
+func (c *Counter) Offer(at time.Duration) {
+	if c.offered == 0 {
+		c.firstOffer = at
+	}
+	c.latestOffer = at
+	c.offered++
+	c.series.allOffered++
+}
+
+// Repeat counts a success that took a retransmission or a second attempt.
+func (c *Counter) Repeat() { c.repeated++ }
 
 // Fail counts an action that ended badly.
 func (c *Counter) Fail(cause string) {
@@ -86,6 +105,8 @@ func (c *Counter) figures(length time.Duration) Figures {
 		"ok": float64(c.ok), "failed": float64(c.failed), "failed-share": float64(c.failed) / float64(max(c.ok+c.failed, 1)),
 		"busy": float64(c.busy), "retransmitted": float64(c.retransmitted), "rate": float64(c.inTime) / max(length, 1).Seconds(),
 	}
+	f["first-try"] = float64(c.ok-c.repeated) / float64(max(c.ok+c.failed, 1))
+	f.setKnown("offered", float64(c.offered-1), (c.latestOffer - c.firstOffer).Seconds())
 	if c.latency.TotalCount() == 0 {
 		return f
 	}

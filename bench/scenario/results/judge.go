@@ -28,6 +28,13 @@ func (r *Report) check(phase string, t scenario.Threshold) (text string, met boo
 	if !measured {
 		return "not measured", false
 	}
+	if t.Times != nil {
+		limit, measured := r.computeLimit(t)
+		if !measured {
+			return t.Unit.Format(got) + " (the limit is not measured)", false
+		}
+		return fmt.Sprintf("%s (limit: %s)", t.Unit.Format(got), t.Unit.Format(limit)), t.Holds(got, limit)
+	}
 	if t.Baseline == "" {
 		return t.Unit.Format(got), t.Holds(got, t.Limit)
 	}
@@ -36,6 +43,16 @@ func (r *Report) check(phase string, t scenario.Threshold) (text string, met boo
 		return "not measured in " + t.Baseline, false
 	}
 	return fmt.Sprintf("%s (%s: %s)", t.Unit.Format(got), t.Baseline, t.Unit.Format(base)), t.Holds(got, t.Limit*base)
+}
+
+// computeLimit works out a limit that refers to other figures.
+func (r *Report) computeLimit(t scenario.Threshold) (limit float64, measured bool) {
+	times, measured := r.phase(t.Times.Phase).figure(t.Times.Figure)
+	per := 1.0
+	if t.Per != nil {
+		per, _ = r.phase(t.Per.Phase).figure(t.Per.Figure)
+	}
+	return t.Limit * times / per, measured && per > 0
 }
 
 func (p Phase) figure(t scenario.Threshold) (v float64, measured bool) {

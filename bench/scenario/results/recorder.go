@@ -2,6 +2,7 @@ package results
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -42,6 +43,22 @@ type phaseRecord struct {
 	rebinds, requests int
 	campaignCounts    map[string]float64
 	campaignText      string
+
+	before, after totals
+	datagrams     int
+	others        Figures
+}
+
+// totals count the actions of the run so far, without handshakes.
+type totals struct{ ok, offered int }
+
+func (r *Recorder) totals() (t totals) {
+	for k, s := range r.series {
+		if k.action != scenario.Handshake {
+			t.ok, t.offered = t.ok+s.allOK, t.offered+s.allOffered
+		}
+	}
+	return t
 }
 
 // NewRecorder prepares for a run. BeginPhase must be its first call.
@@ -54,13 +71,13 @@ func (r *Recorder) BeginPhase(name string, u Usage) {
 	if r.current == nil {
 		r.sampled = u
 	}
-	r.current = &phaseRecord{name: name, start: u, counters: map[key]*Counter{}, lag: newHistogram(2)}
+	r.current = &phaseRecord{name: name, start: u, counters: map[key]*Counter{}, lag: newHistogram(2), before: r.totals(), others: Figures{}}
 	r.phases = append(r.phases, r.current)
 }
 
 // EndPhase ends the current phase. Its actions may still end later.
 func (r *Recorder) EndPhase(u Usage, timedOut bool) {
-	r.current.end, r.current.timedOut = u, timedOut
+	r.current.end, r.current.timedOut, r.current.after = u, timedOut, r.totals()
 	for _, c := range r.current.counters {
 		c.inTime = c.ok
 	}
@@ -88,6 +105,30 @@ func (r *Recorder) Rebind() { r.current.rebinds++ }
 
 // Request counts a request of the server.
 func (r *Recorder) Request() { r.current.requests++ }
+
+// Datagrams counts datagrams that the devices sent.
+func (r *Recorder) Datagrams(n int) {
+	if r.current.end.At == 0 {
+		r.current.datagrams += n
+	}
+}
+
+// Add gives figures that were measured elsewhere to a phase that has begun.
+func (r *Recorder) Add(phase string, f Figures) { maps.Copy(r.phase(phase).others, f) }
+
+// Rate is the successes per second during a phase that has ended, whenever they were due.
+func (r *Recorder) Rate(phase string) float64 {
+	p := r.phase(phase)
+	return p.perSecond(p.after.ok - p.before.ok)
+}
+
+func (r *Recorder) phase(name string) *phaseRecord {
+	return r.phases[slices.IndexFunc(r.phases, func(p *phaseRecord) bool { return p.name == name })]
+}
+
+func (p *phaseRecord) perSecond(n int) float64 {
+	return float64(n) / max(p.end.At-p.start.At, 1).Seconds()
+}
 
 // Campaign records where a campaign stands at the end of the phase. counts is nil for none.
 func (r *Recorder) Campaign(counts map[string]float64, text string) {
@@ -131,6 +172,9 @@ func (p *phaseRecord) sum(devices int) Phase {
 	for name, n := range p.campaignCounts {
 		f["campaign."+name] = n
 	}
+	maps.Copy(f, p.others)
+	f["rate"], f["offered"] = p.perSecond(p.after.ok-p.before.ok), p.perSecond(p.after.offered-p.before.offered)
+	f["datagrams"] = p.perSecond(p.datagrams)
 	var inTime float64
 	for k, c := range p.counters {
 		sum.Actions = append(sum.Actions, Action{actionName(k.group, k.action), c.figures(length), c.failures})

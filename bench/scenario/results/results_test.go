@@ -56,6 +56,35 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+func TestRateCountsLateAnswers(t *testing.T) {
+	s, err := scenario.Parse([]byte(`
+groups: [{name: a, devices: 1}]
+phases:
+  - {name: one, duration: 1s}
+  - {name: two, duration: 2s, expect: [rate = 3, ok = 0, duration <= 0.5x one.ok / two.rate, ok < 1x one.ok / one.rate]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := NewRecorder(s)
+	r.BeginPhase("one", Usage{})
+	early := r.Counter("a", scenario.Send)
+	r.EndPhase(Usage{At: time.Second}, false)
+	r.BeginPhase("two", Usage{At: time.Second})
+	for range 6 {
+		early.Succeed(2*time.Second, time.Second)
+	}
+	r.EndPhase(Usage{At: 3 * time.Second}, false)
+	want := []Verdict{
+		{"two", "rate = 3", "3/s", true},
+		{"two", "ok = 0", "0", true},
+		{"two", "duration <= 0.5x one.ok / two.rate", "2 s (limit: 1 s)", false},
+		{"two", "ok < 1x one.ok / one.rate", "0 (the limit is not measured)", false},
+	}
+	if got := r.Report().Verdicts; !slices.Equal(got, want) {
+		t.Errorf("got %v\nwant %v", got, want)
+	}
+}
+
 func TestJSONRoundTrip(t *testing.T) {
 	var b bytes.Buffer
 	r := recorded(t, "old", time.Second)

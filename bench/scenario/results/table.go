@@ -24,8 +24,9 @@ type cell struct {
 }
 
 var (
-	actionColumns = []string{"ok", "failed", "busy", "retransmitted", "rate", "p50", "p99", "max"}
-	phaseColumns  = []string{"duration", "server.cpu", "server.memory", "server.disk", "generator.cpu", "generator.memory"}
+	actionColumns  = []string{"ok", "failed", "busy", "retransmitted", "offered", "rate", "p50", "p99", "max"}
+	trafficColumns = []string{"offered", "datagrams", "rate", "pending", "server.drops", "generator.drops"}
+	phaseColumns   = []string{"duration", "server.cpu", "server.memory", "server.disk", "generator.cpu", "generator.memory"}
 )
 
 // runs are reports side by side. The first is the baseline.
@@ -43,13 +44,16 @@ func union[T any, K comparable](all runs, items func(*Report) []T, name func(T) 
 	return names
 }
 
-// tables are one for each phase, one of the campaign if there is one, and one of what the phases cost.
+// tables are one for each phase, one of the campaign if there is one, one of their traffic, and one of what they cost.
 func (all runs) tables() (tables []table) {
 	cost := all.newTable("Resources", "phase", phaseColumns)
 	cost.Notes = []string{"CPU is per successful action. Memory and disk are those at the end of the phase."}
+	traffic := all.newTable("Traffic", "phase", trafficColumns)
+	traffic.Notes = []string{"Offered are first attempts; datagrams include retransmissions. Drops are the kernel's, at a full socket."}
 	campaign := all.newTable("Campaign, at the end of each phase", "phase", scenario.CampaignCounts)
 	for _, phase := range union(all, func(r *Report) []Phase { return r.Phases }, func(p Phase) string { return p.Name }) {
 		all.addRows(&cost, phase, scenario.PhaseMetrics, func(r *Report) Figures { return r.phase(phase).Figures })
+		all.addRows(&traffic, phase, scenario.PhaseMetrics, func(r *Report) Figures { return r.phase(phase).Figures })
 		all.addCampaign(&campaign, phase)
 		if t := all.phaseTable(phase); len(t.Rows) > 0 {
 			tables = append(tables, t)
@@ -58,7 +62,7 @@ func (all runs) tables() (tables []table) {
 	if len(campaign.Rows) > 0 {
 		tables = append(tables, campaign)
 	}
-	return append(tables, cost)
+	return append(tables, traffic, cost)
 }
 
 // addCampaign adds the counts of a phase that had a campaign.

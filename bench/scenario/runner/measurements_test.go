@@ -36,7 +36,10 @@ phases:
 	for range 2 { // the second run does not count the measurements of the first
 		report, err := Run(t.Context(), s, o)
 		must(err)
-		want := []results.Verdict{{Phase: "send", Threshold: "each Send is stored", Got: "7 measurements of 7 Sends", Met: true}}
+		want := []results.Verdict{
+			{Phase: "send", Threshold: "each Send is stored", Got: "7 measurements of 7 Sends", Met: true},
+			{Phase: "send", Threshold: "each value is stored once", Got: "7 measurements of 7 values", Met: true},
+		}
 		if !slices.Equal(report.Verdicts, want) {
 			t.Errorf("got %v, want %v", report.Verdicts, want)
 		}

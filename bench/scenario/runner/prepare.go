@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"dormouse/bench/api"
@@ -15,6 +16,7 @@ import (
 	"dormouse/bench/provision"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/virtual"
+	"dormouse/codec/ids"
 )
 
 // network is a crowd.Socket or crowd.Ports.
@@ -127,9 +129,24 @@ func (r *run) provision(ctx context.Context) error {
 	return nil
 }
 
+// orders are the loads of a phase whose operations are followed to their success.
+type orders struct {
+	awaited atomic.Int32 // that have not ended
+	longest atomic.Int64 // time that one took
+}
+
+func (o *orders) end(took time.Duration) {
+	for old := o.longest.Load(); int64(took) > old && !o.longest.CompareAndSwap(old, int64(took)); {
+		old = o.longest.Load()
+	}
+	o.awaited.Add(-1)
+}
+
 // order has a dormouse begin the observations, reads and updates that a phase waits for.
 // With another server that is left to the user.
-func (r *run) order(ctx context.Context, p *scenario.Phase) {
+func (r *run) order(ctx context.Context, p *scenario.Phase) *orders {
+	o, start := new(orders), time.Now()
+	await := slices.ContainsFunc(p.Thresholds, func(t scenario.Threshold) bool { return t.Metric == scenario.OperationsMax })
 	for _, l := range p.Loads {
 		switch {
 		case !l.Action.ByServer():
@@ -137,16 +154,27 @@ func (r *run) order(ctx context.Context, p *scenario.Phase) {
 			r.Live.Clear()
 			fmt.Fprintf(r.Live.To, "%s.%s waits until you begin it at the server\n", l.Group.Name, l.Action)
 		default:
+			if await {
+				o.awaited.Add(1)
+			}
 			r.background.Go(func() {
-				if err := r.orderLoad(ctx, l); err != nil {
+				if err := r.orderLoad(ctx, l, await); err != nil {
 					r.abort(err)
+				} else if await {
+					o.end(time.Since(start) - l.After)
 				}
 			})
 		}
 	}
+	return o
 }
 
-func (r *run) orderLoad(ctx context.Context, l *scenario.Load) error {
+func (r *run) orderLoad(ctx context.Context, l *scenario.Load, await bool) error {
+	select {
+	case <-time.After(l.After):
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 	ctx = api.InTenant(ctx, l.Group.Tenant)
 	command := "observe " + virtual.Sensor.String()
 	switch {
@@ -161,7 +189,15 @@ func (r *run) orderLoad(ctx context.Context, l *scenario.Load) error {
 		}
 		command = "fwupdate " + firmwareName + ";" + version + ";" + url
 	}
-	return api.Order(ctx, r.API, r.endpoints(l.Group), command)
+	devices, known := r.found.Load(l.Group) // a search of a large inventory takes seconds
+	if !known {
+		found, err := api.Find(ctx, r.API, r.endpoints(l.Group))
+		if err != nil {
+			return err
+		}
+		devices, _ = r.found.LoadOrStore(l.Group, found)
+	}
+	return api.OrderEach(ctx, r.API, devices.(map[string]ids.Object), command, await)
 }
 
 // endpoints are the names of the devices of some groups.

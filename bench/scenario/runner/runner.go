@@ -26,9 +26,10 @@ type Options struct {
 	CoAP, CoAPS []netip.AddrPort
 	OwnPorts    bool // a socket for each device, also where one for all would do
 
-	API     string          // of a dormouse, for keys and operations; "": none is used
-	Meter   server.Meter    // zero: nothing is known of the server's process
-	Process *server.Process // nil: the server cannot be killed
+	API     string            // of a dormouse, for keys and operations; "": none is used
+	Meter   server.Meter      // zero: nothing is known of the server's process
+	Process *server.Process   // nil: the server cannot be killed
+	Others  []*server.Process // further nodes of its cluster; their CPU, memory, disk and metrics are added
 
 	Prefix       string // of endpoint names
 	Credentials  secure.Credentials
@@ -53,6 +54,8 @@ type run struct {
 	fleet    *virtual.Fleet
 	recorder *results.Recorder
 	usage    usage
+	metrics  *metrics
+	found    sync.Map // the devices of each *scenario.Group at the API
 	campaign campaign // as last read; steerCampaign owns it
 
 	began, nextSample time.Time
@@ -109,7 +112,8 @@ func (r *run) runPhases(ctx context.Context) error {
 	ctx, r.abort = context.WithCancelCause(ctx)
 	defer r.background.Wait()
 	defer r.abort(nil)
-	r.usage.meter = r.Meter
+	r.usage.meter, r.usage.others = r.Meter, r.Others
+	defer r.watchMetrics(ctx)()
 	r.usage.readDisk()
 	r.background.Go(func() { r.usage.watchDisk(ctx) })
 	r.began = time.Now()
@@ -125,6 +129,29 @@ func (r *run) runPhases(ctx context.Context) error {
 	return r.loop(ctx, "(last answers)", func(now time.Time) bool { return r.fleet.Pending() == 0 || now.After(limit) })
 }
 
+// watchMetrics begins to read the nodes' metrics. finish gives them to the recorder.
+func (r *run) watchMetrics(ctx context.Context) (finish func()) {
+	r.metrics = r.newMetrics()
+	r.metrics.read(ctx, results.Figures{}) // what was counted before the run
+	var watching sync.WaitGroup
+	watching.Go(func() { r.metrics.watch(ctx) })
+	return func() {
+		close(r.metrics.ended)
+		watching.Wait()
+		for phase, figures := range r.metrics.phases {
+			r.recorder.Add(phase, figures)
+		}
+	}
+}
+
+// drops counts what the kernel has dropped at the devices' one socket.
+func (r *run) drops() (n int, known bool) {
+	if socket, shared := r.network.(*crowd.Socket); shared {
+		return socket.Drops()
+	}
+	return 0, false
+}
+
 func (r *run) runPhase(ctx context.Context, p *scenario.Phase) (err error) {
 	start := time.Now()
 	r.recorder.BeginPhase(p.Name, r.usage.read(start.Sub(r.began)))
@@ -132,17 +159,30 @@ func (r *run) runPhase(ctx context.Context, p *scenario.Phase) (err error) {
 		err = errors.Join(r.Process.Kill(), r.Process.Launch())
 		r.usage.restarted(r.Process.PID())
 	}
-	timedOut := false
+	timedOut, figures := false, results.Figures{}
+	dropsBefore, _ := r.drops()
 	if err == nil {
-		r.order(ctx, p)
+		orders := r.order(ctx, p)
 		steered, finish := r.steerCampaign(ctx, p.Campaign)
 		r.fleet.Begin(start, p)
+		done := func() bool {
+			return r.fleet.Done() && steered() && orders.awaited.Load() == 0 && (p.UntilPending == 0 || r.fleet.Pending() <= p.UntilPending)
+		}
 		err = r.loop(ctx, p.Name, func(now time.Time) bool {
-			return now.Sub(start) >= p.Duration && r.fleet.Done() && steered() || now.Sub(start) >= p.Timeout
+			return now.Sub(start) >= p.Duration && done() || now.Sub(start) >= p.Timeout
 		})
-		timedOut = err == nil && !(r.fleet.Done() && steered())
+		timedOut = err == nil && !done()
 		finish()
+		if took := orders.longest.Load(); took > 0 && orders.awaited.Load() == 0 {
+			figures[scenario.OperationsMax] = time.Duration(took).Seconds()
+		}
 	}
+	if drops, known := r.drops(); known {
+		figures["generator.drops"] = float64(drops - dropsBefore)
+	}
+	figures["pending"] = float64(r.fleet.Pending())
+	r.recorder.Add(p.Name, figures)
+	r.metrics.ended <- p.Name
 	r.recorder.EndPhase(r.usage.read(time.Since(r.began)), timedOut)
 	r.fleet.End()
 	return err
@@ -172,6 +212,7 @@ func (r *run) send() error {
 	if len(out) > 0 && r.firstSent.IsZero() {
 		r.firstSent = time.Now()
 	}
+	r.recorder.Datagrams(len(out))
 	return r.network.Send(out)
 }
 

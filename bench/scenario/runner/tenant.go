@@ -16,8 +16,6 @@ func (r *run) checkTenant(g *scenario.Group) error {
 		return nil
 	case r.API == "":
 		return fmt.Errorf("group %q has a tenant, which needs --spawn or --api", g.Name)
-	case r.scenario.MapTemperature:
-		return fmt.Errorf("group %q has a tenant, but map-temperature maps only in the login's tenant", g.Name)
 	case slices.ContainsFunc(r.scenario.Phases, func(p *scenario.Phase) bool { return p.Campaign != nil }):
 		return fmt.Errorf("group %q has a tenant, but a campaign takes only devices of the login's tenant", g.Name)
 	}

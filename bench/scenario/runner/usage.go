@@ -14,8 +14,9 @@ import (
 // zero, which a report shows as not measured.
 type usage struct {
 	meter   server.Meter
-	cpu     time.Duration // at the last reading
-	earlier time.Duration // CPU time of the processes that were killed
+	others  []*server.Process // further nodes, which add to it
+	cpu     time.Duration     // at the last reading
+	earlier time.Duration     // CPU time of the processes that were killed
 	disk    atomic.Int64
 }
 
@@ -26,6 +27,11 @@ func (u *usage) read(at time.Duration) results.Usage {
 	own := server.Meter{PID: os.Getpid()}
 	now := results.Usage{At: at, CPU: u.cpu, Disk: u.disk.Load()}
 	now.Memory, _ = u.meter.Memory()
+	for _, p := range u.others {
+		cpu, _ := p.Meter().CPU()
+		memory, _ := p.Meter().Memory()
+		now.CPU, now.Memory = now.CPU+cpu, now.Memory+memory
+	}
 	now.OwnCPU, _ = own.CPU()
 	now.OwnMemory, _ = own.Memory()
 	return now
@@ -46,5 +52,9 @@ func (u *usage) watchDisk(ctx context.Context) {
 
 func (u *usage) readDisk() {
 	size, _ := server.Meter{Data: u.meter.Data}.Disk()
+	for _, p := range u.others {
+		more, _ := server.Meter{Data: p.Data()}.Disk()
+		size += more
+	}
 	u.disk.Store(size)
 }

@@ -38,6 +38,7 @@ type job struct {
 	stream   *stream          // nil: the device does it by itself
 	next     *job
 	attempts int
+	repeated bool // a datagram was sent again
 
 	state       jobState
 	deadline    time.Duration
@@ -100,6 +101,9 @@ func (f *Fleet) attempt(d *device) {
 	f.rebind(d)
 	if j.attempts++; j.attempts == 1 && j.action == scenario.Register {
 		d.powerOff()
+	}
+	if j.attempts == 1 {
+		j.counter.Offer(f.now)
 	}
 	switch {
 	case f.isMute(d):
@@ -166,6 +170,9 @@ func (f *Fleet) record(j *job, failure string) {
 		j.counter.Sent()
 	default:
 		j.counter.Succeed(f.now, f.now-j.due)
+		if j.repeated || j.attempts > 1 {
+			j.counter.Repeat()
+		}
 	}
 }
 
@@ -184,7 +191,7 @@ func (f *Fleet) ring(d *device) {
 		f.attempt(d)
 	case j.retransmits > 0:
 		j.retransmits--
-		j.timeout *= 2
+		j.timeout, j.repeated = 2*j.timeout, true
 		j.counter.Retransmit()
 		f.transmit(d)
 	default:

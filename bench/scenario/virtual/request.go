@@ -30,7 +30,7 @@ func (f *Fleet) ask(d *device) {
 	case scenario.Send:
 		m.AddPath("dp")
 		m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
-		m.Payload = f.read(d, Sensor, lwm2m.FormatSenMLCBOR).Payload
+		m.Payload = f.sendPayload(j.stream.Alarm)
 	case scenario.Notify:
 		o := d.observationOf(Sensor)
 		if o == nil {

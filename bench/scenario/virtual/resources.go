@@ -30,9 +30,26 @@ var (
 
 const factoryVersion = "1.0"
 
+// The lowest temperatures of a device that is calm, and of one with an alarm.
+const calm, hot = 20, 90
+
+func (f *Fleet) sample(least float64) lwm2m.Node {
+	return lwm2m.Node{Path: Sensor, Value: lwm2m.Float(least + float64(f.random.IntN(64))/8)}
+}
+
+// sendPayload is a temperature as SenML CBOR.
+func (f *Fleet) sendPayload(alarm bool) []byte {
+	least := float64(calm)
+	if alarm {
+		least = hot
+	}
+	payload, _ := content.Append(nil, lwm2m.FormatSenMLCBOR, Sensor, []lwm2m.Node{f.sample(least)}, content.Options{}) // a float always fits
+	return payload
+}
+
 // values are the resources of a device at or below a path.
 func (f *Fleet) values(d *device, p lwm2m.Path) []lwm2m.Node {
-	sample := lwm2m.Node{Path: Sensor, Value: lwm2m.Float(20 + float64(f.random.IntN(64))/8)}
+	sample := f.sample(calm)
 	if p == Sensor {
 		return []lwm2m.Node{sample}
 	}

@@ -32,14 +32,15 @@ func (f *Fleet) Begin(now time.Time, p *scenario.Phase) {
 	f.End()
 	for _, l := range p.Loads {
 		g := f.groups[slices.IndexFunc(f.groups, func(g *group) bool { return g.Group == l.Group })]
-		f.streams = append(f.streams, &stream{Load: l, group: g, start: now.Sub(f.epoch), ramp: p.Duration})
+		l = l.Resolve(f.recorder.Rate)
+		f.streams = append(f.streams, &stream{Load: l, group: g, start: now.Sub(f.epoch) + l.After, ramp: p.Duration})
 	}
 }
 
 // End stops the loads. Devices that were to act once and have not count as failed.
 func (f *Fleet) End() {
 	for _, s := range f.streams {
-		for ; s.Once && s.begun < s.group.Devices; s.begun++ {
+		for ; s.Once && s.begun < int(s.Count); s.begun++ {
 			f.recorder.Counter(s.group.Name, s.Action).Fail(notBegun)
 		}
 	}
@@ -48,7 +49,7 @@ func (f *Fleet) End() {
 
 // Done reports that all loads which run once have ended.
 func (f *Fleet) Done() bool {
-	return !slices.ContainsFunc(f.streams, func(s *stream) bool { return s.Once && s.ended < s.group.Devices })
+	return !slices.ContainsFunc(f.streams, func(s *stream) bool { return s.Once && s.ended < int(s.Count) })
 }
 
 // feed begins the jobs that are due, and returns the time until the next.
@@ -96,13 +97,18 @@ func (s *stream) nextDevice() *device {
 // due is when the next job is to begin.
 func (s *stream) due(now time.Duration) time.Duration {
 	switch {
-	case s.Once && s.begun == s.group.Devices, s.InFlight > 0 && s.begun-s.ended >= s.InFlight:
+	case s.Once && s.begun == int(s.Count), s.InFlight > 0 && s.begun-s.ended >= s.InFlight:
 		return never
 	case s.InFlight > 0:
-		return now
+		return max(now, s.start)
 	}
 	after := time.Duration(min(s.arrival()*float64(time.Second), float64(never)))
-	return s.start + after.Round(time.Microsecond).Truncate(max(s.Burst, grid))
+	after = after.Round(time.Microsecond)
+	burst := after.Truncate(max(s.Burst, grid))
+	if s.Spread > 0 {
+		burst += time.Duration(float64(after-burst) * float64(s.Spread) / float64(s.Burst)).Truncate(grid)
+	}
+	return s.start + burst
 }
 
 // arrival is the second at which the integral of the rate reaches position. The

@@ -1,0 +1,61 @@
+name: No slow ways
+description: >
+  A device's first Send after kill -9, and a Send that keeps an alarm open, against the usual Send from sleep.
+  Needs --spawn.
+
+map-temperature: true
+
+groups:
+  - {name: sleepers, devices: 200_000, security: dtls-cid, awake: 5s}
+
+phases:
+  - name: join
+    timeout: 1h
+    load:
+      - {group: sleepers, do: register, in-flight: 200}
+    expect:
+      - failed = 0
+
+  # A device's first value also makes its series, and costs more than later ones.
+  - name: first
+    timeout: 1h
+    load: &each
+      - {group: sleepers, do: send, once: true, in-flight: 512}
+    expect:
+      - failed = 0
+
+  - {name: rest, duration: 15s}
+
+  - name: usual
+    timeout: 1h
+    load: *each
+    expect:
+      - failed = 0
+
+  - {name: asleep, duration: 15s}
+
+  # The start itself is no cost of a Send.
+  - {name: crash, kill-server: true, duration: 20s}
+
+  - name: restarted
+    load: *each
+    expect:
+      - server.cpu <= 1.5x usual
+      - failed = 0
+      - handshakes = 0
+
+  - {name: calm, duration: 15s}
+
+  - name: raise
+    load: &hot
+      - {group: sleepers, do: send, once: true, in-flight: 512, alarm: true}
+    expect:
+      - failed = 0
+
+  - {name: open, duration: 15s}
+
+  - name: alarm
+    load: *hot
+    expect:
+      - server.cpu <= 1.5x usual
+      - failed = 0

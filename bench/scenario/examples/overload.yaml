@@ -1,0 +1,76 @@
+name: A million sleepers overload a node
+description: >
+  The devices offer twice the node's pace for 15 s, and then half of it until the node is level again.
+  Then as many as it serves in 45 s send as fast as the bench can. Needs --spawn.
+
+map-temperature: true
+
+groups:
+  - {name: sleepers, devices: 1_000_000, security: dtls-cid, awake: 5s}
+
+phases:
+  - name: join
+    timeout: 1h
+    load:
+      - {group: sleepers, do: register, in-flight: 200}
+    expect:
+      - failed = 0
+
+  # A device's first value also makes its series, and costs more than later ones.
+  - name: first
+    timeout: 1h
+    load: &each
+      - {group: sleepers, do: send, once: true, in-flight: 512}
+    expect:
+      - failed = 0
+
+  - {name: rest, duration: 15s}
+
+  - name: pace
+    timeout: 1h
+    load: *each
+    expect:
+      - failed = 0
+
+  - {name: asleep, duration: 15s}
+
+  - name: overload
+    duration: 15s
+    load:
+      - {group: sleepers, do: send, rate: 2x pace}
+    expect:
+      - offered >= 1.95x pace.rate
+      - rate >= 0.9x pace
+      - sleepers.send.busy = 0
+      - failed = 0
+      - generator.drops = 0
+
+  # Half the pace is left for the backlog: that takes 2 x pending / pace, and may take 1.3 times as long.
+  - name: level
+    until-pending: 512
+    load:
+      - {group: sleepers, do: send, rate: 0.5x pace}
+    expect:
+      - duration <= 2.6x overload.pending / pace.rate
+      - failed = 0
+      - handshakes = 0
+
+  - {name: before, duration: 15s}
+
+  - name: flood
+    load:
+      - {group: sleepers, do: send, count: 45s at pace, rate: 1_000_000/s}
+    expect:
+      - sleepers.send.offered >= 1.5x pace.rate
+      - failed = 0
+      - handshakes = 0
+      - dormouse_waiting_room_bytes.peak <= 512MiB
+      - generator.drops = 0
+
+  - name: after
+    duration: 1m
+    expect:
+      - handshakes = 0
+      - dormouse_waiting_room_datagrams = 0
+      - dormouse_waiting_room_bytes = 0
+      - server.memory <= 1.2x asleep

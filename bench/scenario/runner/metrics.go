@@ -1,0 +1,90 @@
+package runner
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/bench/scenario"
+	"dormouse/bench/scenario/results"
+	"dormouse/bench/server"
+)
+
+const dropsMetric = "dormouse_datagrams_kernel_drops_total"
+
+// metrics reads the nodes' metrics beside the devices, which a slow API would delay.
+type metrics struct {
+	apis, names []string
+	ended       chan string                // the name of each phase as it ends
+	counted     map[[2]string]float64      // each counter as last read, by API and name
+	phases      map[string]results.Figures // complete when watch has returned
+}
+
+func (r *run) newMetrics() *metrics {
+	m := &metrics{
+		names: []string{dropsMetric, "dormouse_waiting_room_datagrams", "dormouse_waiting_room_bytes"},
+		ended: make(chan string, len(r.scenario.Phases)), counted: map[[2]string]float64{}, phases: map[string]results.Figures{},
+	}
+	if r.API != "" {
+		m.apis = append(m.apis, r.API)
+	}
+	for _, p := range r.Others {
+		m.apis = append(m.apis, p.API())
+	}
+	for _, p := range r.scenario.Phases {
+		for _, t := range p.Thresholds {
+			if name := t.NodeMetric(); name != "" && !slices.Contains(m.names, name) {
+				m.names = append(m.names, name)
+			}
+		}
+	}
+	return m
+}
+
+// watch reads once a second and at the end of each phase, until ended is closed.
+func (m *metrics) watch(ctx context.Context) {
+	for f, ticks := (results.Figures{}), time.Tick(time.Second); ; {
+		select {
+		case <-ticks:
+			m.read(ctx, f)
+		case phase, open := <-m.ended:
+			if !open {
+				return
+			}
+			m.read(ctx, f)
+			if drops, known := f[dropsMetric]; known {
+				f["server.drops"] = drops
+			}
+			m.phases[phase], f = f, results.Figures{}
+		}
+	}
+}
+
+// read brings the figures of a phase up to date: how much each counter has grown,
+// and each gauge with its peak. They are sums over the nodes.
+func (m *metrics) read(ctx context.Context, f results.Figures) {
+	gauges, complete := results.Figures{}, true
+	for _, base := range m.apis {
+		values, err := server.Metrics(ctx, base, m.names)
+		complete = complete && err == nil
+		for name, v := range values {
+			if !strings.HasSuffix(name, "_total") {
+				gauges[name] += v
+				continue
+			}
+			key := [2]string{base, name}
+			if v < m.counted[key] { // the node has restarted
+				m.counted[key] = 0
+			}
+			f[name], m.counted[key] = f[name]+v-m.counted[key], v
+		}
+	}
+	for _, name := range m.names {
+		if v, known := gauges[name]; known && complete {
+			f[name], f[name+scenario.PeakSuffix] = v, max(v, f[name+scenario.PeakSuffix])
+		} else if !strings.HasSuffix(name, "_total") {
+			delete(f, name)
+		}
+	}
+}
