@@ -97,6 +97,10 @@ const (
 // keepAccess makes the first administrator and sweeps what is over, where the system
 // group is led.
 func (a *App) keepAccess(ctx context.Context) {
+	if _, leads := (systemStore{a}).Lead(); a.config.ResetAdmin && !leads {
+		a.logger.Warn("--reset-admin has not changed the password: this node resets it only when it comes to lead the system group. " +
+			"To reset it now, start all nodes with that flag and the same --admin-password; otherwise restart this one without it")
+	}
 	for {
 		next := sweepAccessEvery
 		if _, leads := (systemStore{a}).Lead(); leads {
@@ -133,6 +137,9 @@ func (a *App) firstAdmin(ctx context.Context) error {
 		a.announce(actors.Management+"/"+access.AdminName, string(password))
 	}
 	if err == nil {
+		if a.config.ResetAdmin && !a.adminReset {
+			a.logger.Warn("--reset-admin has reset the password of management/admin, for all nodes: remove the flag before the next start")
+		}
 		a.adminReset = true
 		a.administered.Do(func() { close(a.hasAdmin) })
 	}

@@ -115,8 +115,7 @@ type App struct {
 	identity      *certs.Identity
 	welcome       *peers.Welcome // what the cluster told new data, nil for old
 	ring          *seal.Ring
-	ownKey        []byte // the text of seal.key in the data directory; nil if the keys come from elsewhere
-	resealing     bool   // secrets are stored under a key that does not seal any more
+	sealKeys      sealKeys
 	env           *endpoint.Env
 	shell         *shell.Shell
 	services      serviceList

@@ -10,11 +10,13 @@ import (
 // openBackups lets clients and other nodes ask for backups.
 func (a *App) openBackups(Options) error {
 	a.backups = backup.New(backup.Options{
-		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck,
+		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck, ClusterKeys: a.requiredSealKeys,
 	})
 	a.backups.UseHistory(backupHistory{a})
-	a.metrics.Gauge("backup_last_success_timestamp_seconds", "When this node last sent a whole backup; 0 for none since its start.",
-		func() float64 { return float64(a.backups.LastSuccess()) })
+	a.metrics.Gauge("backup_last_success_timestamp_seconds", "When the last backup of the cluster was stored; 0 for none.", func() float64 {
+		last, _ := a.lastBackup.Time() // zero if it cannot be read, which doctor reports
+		return float64(max(0, last.Unix()))
+	})
 	return backup.Started(a.config.Data)
 }
 

@@ -242,5 +242,12 @@ func (o among) Recover(ctx context.Context, shard ids.Shard) error {
 }
 
 func (o among) Reload(ctx context.Context) (map[string]string, error) {
-	return o.a.peers.ReloadAll(ctx), nil
+	nodes, err := o.Nodes(ctx)
+	faults := o.a.peers.ReloadAll(ctx)
+	for _, n := range nodes {
+		if n.State == "down" {
+			faults[n.Name] = "the node is down or cut off, and was not asked; the others were"
+		}
+	}
+	return faults, err
 }

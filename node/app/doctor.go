@@ -37,6 +37,7 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 			asked := time.Now()
 			answer := processes(e).ask(ctx, n, processRequest{Report: true})
 			facts.Nodes[i] = doctor.Node{Node: n, Status: answer.NodeStatus, Report: answer.Report, Asked: asked, Answered: time.Now()}
+			facts.Nodes[i].SealKeys = e.a.sealKeysOf(ctx, n, answer)
 		})
 	}
 	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })
@@ -119,6 +120,7 @@ func (a *App) report() *doctor.Report {
 		Received: time.Now(),
 		Program:  fmt.Sprintf("%s (commit %.12s, formats %s)", build.Version, cmp.Or(build.Revision, "unknown"), levels(a.formats.Program())),
 	}
+	r.Settings = a.sharedSettings()
 	add := func(use string, chain []*x509.Certificate, own bool) {
 		for i, c := range chain {
 			r.Certificates = append(r.Certificates, doctor.Certificate{Use: use, CA: i > 0, Own: own, Until: c.NotAfter})

@@ -83,7 +83,7 @@ func TestDoctorOnCertificatesAndBackups(t *testing.T) {
 	}
 	a.start()
 	b.start(a)
-	mentions(t, a.diagnosed(3, "certificate_expiring certificate_expiring"),
+	mentions(t, a.diagnosed(3, "two_nodes certificate_expiring certificate_expiring"),
 		"The cluster certificate of nodes a and b expires in 4 days", "The CA of the cluster certificate of nodes a and b expires in 19 days")
 
 	a.tell("certs", "init", "--dir", next)
@@ -91,13 +91,13 @@ func TestDoctorOnCertificatesAndBackups(t *testing.T) {
 	a.tell("reload")
 	issue(next)
 	a.tell("reload")
-	mentions(t, a.isWell(), "None yet")
+	mentions(t, a.diagnosed(3, "two_nodes"), "None yet")
 
 	a.tell("backup", filepath.Join(files, "backup.tar"))
 	b.answers(backend.DoctorPath, http.StatusOK, "The last one was saved on")
 	b.terminate()
 	b.start(a)
-	mentions(t, b.isWell(), "The last one was saved on")
+	mentions(t, b.diagnosed(3, "two_nodes"), "The last one was saved on")
 }
 
 func TestDoctorOnDownloadsAndRights(t *testing.T) {

@@ -91,6 +91,7 @@ func (a *App) openPeers(Options) error {
 	if err != nil {
 		return err
 	}
+	a.again.clusterKeys, a.again.clusterCAs = a.digestKeys(keys), a.digestClusterCAs()
 	host, port, _ := net.SplitHostPort(a.config.Cluster) // an IPv4 address may stand in brackets, too
 	bind, err := netip.ParseAddrPort(net.JoinHostPort(host, port))
 	if err != nil {
@@ -126,7 +127,10 @@ func httpPort(address string) uint16 {
 
 // welcomed is what a node that joins must know.
 func (a *App) welcomed() peers.Welcome {
-	return peers.Welcome{Shards: a.store.Shards(), Key: a.store.Key(), Check: a.ring.Seal(nil, nil, sealCheck)}
+	a.sealKeys.mu.Lock()
+	defer a.sealKeys.mu.Unlock()
+	checks := sealChecks(a.ring, a.sealKeys.now.Required)
+	return peers.Welcome{Shards: a.store.Shards(), Key: a.store.Key(), Check: checks[0], MoreChecks: checks[1:]}
 }
 
 func (a *App) serveOther(ctx context.Context, from ids.Node, kind byte, request []byte) ([]byte, error) {

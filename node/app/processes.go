@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/doctor"
+	"dormouse/node/internal/rotation"
 	"dormouse/node/owner"
 	"dormouse/node/vitals"
 )
@@ -56,10 +57,11 @@ type processRequest struct {
 	Report  bool `json:"report,omitempty"`
 }
 
-// processAnswer answers a processRequest. Earlier releases send no report.
+// processAnswer answers a processRequest. Earlier releases send no report, or no keys.
 type processAnswer struct {
 	backend.NodeStatus
-	Report *doctor.Report `json:"report,omitempty"`
+	Report   *doctor.Report `json:"report,omitempty"`
+	SealKeys *rotation.Keys `json:"sealKeys,omitempty"`
 }
 
 func noAnswer(n backend.Node, why string) processAnswer {
@@ -177,7 +179,7 @@ func (p processes) answer(r processRequest) processAnswer {
 	if !r.Details {
 		status.Day, status.Warnings = nil, nil
 	}
-	answer := processAnswer{NodeStatus: status}
+	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.state())}
 	switch {
 	case r.Report && p.a.serves.Load():
 		answer.Report = p.a.report()

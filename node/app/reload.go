@@ -16,6 +16,8 @@ type reloading struct {
 
 	mu      sync.Mutex // one at a time; guards what follows
 	inForce config.Config
+
+	clusterKeys, clusterCAs string // digests of those in force
 }
 
 // Reload reads the configuration anew, and what it names: settings that can change
@@ -26,7 +28,7 @@ type reloading struct {
 func (a *App) Reload() error {
 	a.again.mu.Lock()
 	defer a.again.mu.Unlock()
-	err := errors.Join(a.reloadSettings(), a.reloadCertificate(), a.reloadWeb(), a.reloadDownloads(), a.reloadClusterKeys())
+	err := errors.Join(a.reloadSettings(), a.reloadCertificate(), a.reloadWeb(), a.reloadDownloads(), a.reloadClusterKeys(), a.reloadSealKeys())
 	if err != nil {
 		a.logger.Error("not all could be read anew", "error", err)
 		return err
@@ -89,6 +91,7 @@ func (a *App) reloadCertificate() error {
 	if err := a.identity.Reload(); err != nil {
 		return fmt.Errorf("app: the node goes on with the certificate that it has, good until %s: %w", a.identity.Until().Format(time.DateOnly), err)
 	}
+	a.again.clusterCAs = a.digestClusterCAs()
 	return nil
 }
 
@@ -103,5 +106,6 @@ func (a *App) reloadClusterKeys() error {
 	if err != nil {
 		return fmt.Errorf("app: the node goes on with the cluster keys that it has: %w", err)
 	}
+	a.again.clusterKeys = a.digestKeys(keys)
 	return nil
 }

@@ -14,43 +14,6 @@ import (
 	"dormouse/codec/wire"
 )
 
-// reseal seals again, under the first key of the ring, what older ones sealed.
-// When nothing is left it says so: then the older keys may go.
-func (a *App) reseal(ctx context.Context) {
-	if !a.resealing {
-		return
-	}
-	a.logger.Info("stored secrets are sealed under a new key: the old one is needed until all are sealed again")
-	count, err := a.resealAll(ctx)
-	// In a cluster each leader seals its own shards, and the others wait for that.
-	for pause := resealPause; err != nil && a.peers != nil; pause = min(2*pause, resealLongestPause) {
-		if pause == resealLongestPause {
-			a.logger.Warn("the old seal key is still needed: do all nodes have the new one as their first?", "reason", err)
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return
-		}
-		var n int
-		n, err = a.resealAll(ctx)
-		count += n
-	}
-	if err != nil {
-		a.logger.Error("sealing stored secrets again: the next start tries once more", "error", err)
-		return
-	}
-	if err := a.writeSealCheck([][]byte{a.ring.Seal(nil, nil, sealCheck)}); err != nil {
-		a.logger.Error("sealing stored secrets again", "error", err)
-		return
-	}
-	done := "all stored secrets are sealed under the new key: the old one may be removed"
-	if a.peers != nil {
-		done += " when every node has said this"
-	}
-	a.logger.Info(done, "sealed", count)
-}
-
 // resealLongestPause is between two passes while other nodes have secrets under the old key.
 const resealLongestPause = 5 * time.Minute
 

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backup"
+	"dormouse/node/internal/rotation"
 	"dormouse/persistence/keyfile"
 	"dormouse/persistence/seal"
 )
@@ -20,46 +23,115 @@ const sealFile = "seal.key"
 
 // sealCheck names the record of the node (wire.ClassNode) by which a wrong key is
 // noticed at once: a known text for every key that secrets may be sealed under.
+// The node seals with the key of the first.
 // Before there were replicas it lay in shard 0 (wire.ClassMeta).
 var sealCheck = []byte(backup.SealCheckKey)
 
 // ErrSealKey says that the data was sealed under a key that is not here.
 var ErrSealKey = errors.New("app: the stored secrets were sealed under another key")
 
+// sealKeys are the keys as the node was given them. App.ring has the same keys, but seals with the
+// one that all members have agreed on.
+type sealKeys struct {
+	reloaded chan struct{} // wakes rotateSealKeys
+
+	mu    sync.Mutex // guards what follows, and the record sealCheck
+	given *seal.Ring
+	now   rotation.Keys
+	file  []byte // the text of seal.key in the data directory; nil if the keys come from elsewhere
+}
+
+func (k *sealKeys) state() rotation.Keys {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.now
+}
+
 // openSeal takes the keys, and refuses those which the data was not sealed under.
-func (a *App) openSeal(Options) (err error) {
+func (a *App) openSeal(Options) error {
 	checks, err := a.readSealCheck()
 	if err != nil {
 		return err
 	}
-	if a.ring, err = a.loadRing(len(checks) > 0); err != nil {
+	given, err := a.loadRing(len(checks) > 0)
+	if err != nil {
 		return err
 	}
+	a.ring, a.sealKeys.reloaded = given.Clone(), make(chan struct{}, 1)
 	switch {
 	case a.welcome != nil: // kept, so that the next start is held to it as well
-		checks = append(checks, a.welcome.Check)
+		checks = append([][]byte{a.welcome.Check}, a.welcome.MoreChecks...)
 		if err := a.writeSealCheck(checks); err != nil {
 			return err
 		}
-		if _, err := a.ring.Open(nil, a.welcome.Check, sealCheck); err != nil {
-			return fmt.Errorf("%w (%w): all nodes of a cluster need the same keys; name their file by --seal-key-file", ErrSealKey, err)
+		if _, err := keysOfChecks(given, checks); err != nil {
+			return fmt.Errorf("%w: all nodes of a cluster need the same keys; name their file by --seal-key-file", err)
 		}
 	case len(checks) == 0 && !a.founder:
 		return fmt.Errorf("app: the node ended while it joined for the first time: start again with an empty data directory in place of %s", a.config.Data)
 	}
+	return a.takeSealKeysLocked(given) // nothing else runs yet
+}
+
+// takeSealKeysLocked puts keys into force, unless one is missing that the node requires.
+func (a *App) takeSealKeysLocked(given *seal.Ring) error {
+	checks, err := a.readSealCheck()
+	if err != nil {
+		return err
+	}
+	next := rotation.Keys{Given: given.Keys(), First: given.First()}
+	if next.Required, err = keysOfChecks(given, checks); err != nil {
+		return fmt.Errorf("%w: use the key file of this data; in a rotation the old key stays in it, behind the new one, until the log says that it may be removed", err)
+	}
+	if len(checks) == 0 {
+		next.Required = []string{next.First}
+	}
+	if err := a.putSealKeysLocked(given, next); err != nil {
+		return err
+	}
+	if a.config.SealKey == "" && a.config.SealKeyFile == "" {
+		a.sealKeys.file, _ = os.ReadFile(filepath.Join(a.config.Data, sealFile)) // loadRing has just read it
+	}
+	if next.First != next.Sealing() && a.config.Cluster != "" {
+		a.logger.Info("the node seals with the old key until all nodes have the new one as their first", "old", next.Sealing(), "new", next.First)
+	}
+	return nil
+}
+
+// putSealKeysLocked stores which keys are required before the node seals with one, or tells others.
+func (a *App) putSealKeysLocked(given *seal.Ring, next rotation.Keys) error {
+	stored, err := a.readSealCheck()
+	if err == nil && !slices.EqualFunc(stored, next.Required, func(check []byte, key string) bool { return seal.KeyOf(check) == key }) {
+		err = a.writeSealCheck(sealChecks(given, next.Required))
+	}
+	if err != nil {
+		return err
+	}
+	a.ring.Replace(given.WithFirst(next.Sealing()))
+	a.sealKeys.given, a.sealKeys.now = given, next
+	return nil
+}
+
+// sealChecks seals the known text under each of some keys of a ring.
+func sealChecks(ring *seal.Ring, keys []string) (checks [][]byte) {
+	for _, key := range keys {
+		checks = append(checks, ring.WithFirst(key).Seal(nil, nil, sealCheck))
+	}
+	return checks
+}
+
+// keysOfChecks returns the fingerprint of each check, or ErrSealKey if the ring cannot open one.
+func keysOfChecks(ring *seal.Ring, checks [][]byte) (keys []string, err error) {
 	for _, sealed := range checks {
-		if _, err := a.ring.Open(nil, sealed, sealCheck); err != nil {
-			return fmt.Errorf("%w (%w): start with the key file of this data; after a rotation the old key stays in it, behind the new one", ErrSealKey, err)
+		key := seal.KeyOf(sealed)
+		if _, err := ring.Open(nil, sealed, sealCheck); err != nil {
+			return nil, fmt.Errorf("%w (%w; its fingerprint is %s)", ErrSealKey, err, key)
+		}
+		if !slices.Contains(keys, key) {
+			keys = append(keys, key)
 		}
 	}
-	for _, sealed := range checks {
-		if a.ring.Current(sealed) {
-			a.resealing = len(checks) > 1
-			return nil
-		}
-	}
-	a.resealing = len(checks) > 0
-	return a.writeSealCheck(append(checks, a.ring.Seal(nil, nil, sealCheck)))
+	return keys, nil
 }
 
 // loadRing reads the keys from where the configuration says. known: there is data
@@ -76,7 +148,6 @@ func (a *App) loadRing(known bool) (*seal.Ring, error) {
 		return seal.Load(a.config.SealKeyFile)
 	}
 	name := filepath.Join(a.config.Data, sealFile)
-	defer func() { a.ownKey, _ = os.ReadFile(name) }()
 	if known {
 		ring, err := seal.Load(name)
 		if err != nil {
@@ -97,11 +168,13 @@ func (a *App) loadRing(known bool) (*seal.Ring, error) {
 // keepSealFile writes seal.key again if it was deleted from the data directory, because nobody
 // could restore a backup without it.
 func (a *App) keepSealFile() {
+	a.sealKeys.mu.Lock()
+	defer a.sealKeys.mu.Unlock()
 	name := filepath.Join(a.config.Data, sealFile)
-	if _, err := os.Stat(name); a.ownKey == nil || !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(name); a.sealKeys.file == nil || !errors.Is(err, os.ErrNotExist) {
 		return
 	}
-	err := errors.Join(os.MkdirAll(a.config.Data, 0o700), keyfile.Write(name, a.ownKey, 0o600))
+	err := errors.Join(os.MkdirAll(a.config.Data, 0o700), keyfile.Write(name, a.sealKeys.file, 0o600))
 	a.logger.Warn("the seal key was deleted, and is written again for a backup", "file", name, "error", err)
 }
 

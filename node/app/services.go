@@ -160,6 +160,6 @@ func (a *App) listServices() serviceList {
 		{Name: "format level", Run: a.keepFormat, Records: records{wire.ClassMeta: ofNode}},
 		{Name: "time of the last backup", Methods: a.lastBackup},
 		{Name: "figures of the node", Run: a.keepVitals},
-		{Name: "keys at rest", Run: a.reseal},
+		{Name: "keys at rest", Run: a.rotateSealKeys},
 	}
 }

@@ -182,3 +182,24 @@ func (l *Layout) AgainstDrain(name string) string {
 	}
 	return ""
 }
+
+// CountMembers counts the nodes that hold data or are meant to, without one node.
+func (l *Layout) CountMembers(without string) (n int) {
+	for _, m := range l.Nodes {
+		if m.Name != without && m.ID != without && !slices.Contains([]string{"draining", "joining", "foreign"}, m.State) {
+			n++
+		}
+	}
+	return n
+}
+
+// CostOfFailure says what the failure of one node costs a cluster of so many; "" if it bears that.
+func CostOfFailure(nodes int) string {
+	switch nodes {
+	case 1:
+		return "With one node, all data is on one disk. If that node fails, nothing is served, and a lost disk loses all since the last backup."
+	case 2:
+		return "With two nodes, each shard has one vote, and an acknowledged write is on one disk. If either node fails, its shards stop, and a lost disk can lose acknowledged writes."
+	}
+	return ""
+}

@@ -22,7 +22,6 @@ import (
 	"dormouse/node/internal/realtime"
 	"dormouse/node/internal/subscriptions"
 	"dormouse/node/peers"
-	"dormouse/persistence/seal"
 )
 
 // adjustment changes the restored records of one class.
@@ -230,10 +229,6 @@ func (r *restore) credentials(_ ids.Shard, _, value []byte) error {
 	c, err := endpoint.ParseCredentials(value)
 	if err != nil {
 		return err
-	}
-	// During a rotation, other nodes may have needed a key that the manifest does not name.
-	if key := seal.KeyOf(c.Key); key != "" && !slices.Contains(r.Ring.Keys(), key) {
-		r.counts.MissingKey = key
 	}
 	return r.claim(c.Endpoint, c.Identities())
 }

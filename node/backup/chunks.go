@@ -42,6 +42,10 @@ type listed struct {
 type listing struct {
 	Chunks []listed  `json:"chunks"`
 	Next   *position `json:"next,omitempty"` // nil: the shard is at its end
+
+	// Fingerprints of seal keys, which earlier releases leave out.
+	ChunkKey   string   `json:"chunkKey,omitempty"`
+	RecordKeys []string `json:"recordKeys,omitempty"`
 }
 
 // beginsChunk decides by the record itself whether a chunk of size bytes ends before it.
@@ -75,7 +79,8 @@ func readChunk(s scanner, shard ids.Shard, at position, records *wire.Batch) (ne
 // which change with every message do not share it with those that never do.
 func listChunks(s scanner, ring *seal.Ring, shard ids.Shard, from position) (l listing, err error) {
 	var records wire.Batch
-	read := 0
+	read, keys := 0, keySet{}
+	defer func() { l.ChunkKey, l.RecordKeys = ring.First(), keys.sorted() }()
 	for _, class := range stateClasses {
 		at := position{Class: class}
 		if class == from.Class {
@@ -93,6 +98,7 @@ func listChunks(s scanner, ring *seal.Ring, shard ids.Shard, from position) (l l
 			if size := len(records.Bytes()); size > 0 {
 				l.Chunks = append(l.Chunks, listed{archive.IDOf(ring, &records), at, records.Len(), size})
 				read += size
+				keys.addRecords(&records)
 			}
 			at.Key = next
 		}

@@ -24,6 +24,8 @@ type RestoreOptions struct {
 
 	DropSessions    bool // devices make new DTLS handshakes
 	RerunOperations bool // operations stay queued although they may have run since the backup
+
+	IgnoreMissingKeys bool // the secrets under seal keys that Ring lacks are given up
 }
 
 // Restored counts what a restore did.
@@ -37,7 +39,7 @@ type Restored struct {
 	SubscriptionsPaused int `json:"subscriptionsPaused,omitempty"`
 	CampaignsPaused     int `json:"campaignsPaused,omitempty"`
 
-	// MissingKey is the fingerprint of a seal key that some devices need and the ring lacks.
+	// MissingKey is the fingerprint of a seal key that the ring lacks, with IgnoreMissingKeys.
 	MissingKey string `json:"missingSealKey,omitempty"`
 }
 
@@ -49,7 +51,11 @@ const clockSlack = time.Minute
 
 // admit refuses a backup that this program, key or clock cannot restore.
 func admit(b *archive.Backup, o RestoreOptions) (archive.Secrets, error) {
-	secrets, err := b.Unseal(o.Ring)
+	m := *b.Manifest
+	if o.IgnoreMissingKeys {
+		m.Keys = nil
+	}
+	secrets, err := m.Unseal(o.Ring)
 	switch {
 	case err != nil:
 	case !format.Program().Has(b.Level):
@@ -66,20 +72,29 @@ func DryRun(ctx context.Context, b *archive.Backup, o RestoreOptions) error {
 	if _, err := admit(b, o); err != nil {
 		return err
 	}
-	return eachChunk(ctx, b, o.Ring, func(ids.Shard, *wire.Batch) error { return nil })
+	needed, err := eachChunk(ctx, b, o.Ring, func(ids.Shard, *wire.Batch) error { return nil })
+	if err == nil {
+		_, _, err = o.checkKeys(needed)
+	}
+	return err
 }
 
-func eachChunk(ctx context.Context, b *archive.Backup, ring *seal.Ring, f func(ids.Shard, *wire.Batch) error) error {
+// eachChunk returns the seal keys that the backup needs. The manifest of an earlier release may
+// name too few.
+func eachChunk(ctx context.Context, b *archive.Backup, ring *seal.Ring, f func(ids.Shard, *wire.Batch) error) (keySet, error) {
+	needed := keySet{}
+	needed.add(b.Keys...)
 	for shard, id := range b.Chunks() {
 		records, err := b.Records(ring, id)
 		if err == nil {
+			needed.addRecords(records)
 			err = f(shard, records)
 		}
 		if err = errors.Join(err, context.Cause(ctx)); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return needed, nil
 }
 
 // Restore makes the data of a node that founds a cluster. After an error the directory
@@ -99,7 +114,7 @@ func Restore(ctx context.Context, b *archive.Backup, o RestoreOptions) (Restored
 		Create: func() (ids.Shards, ids.Key, error) { return b.DeviceShards(), secrets.Key, nil },
 	})
 	if err == nil {
-		err = errors.Join(r.fill(ctx, secrets), r.store.Close())
+		err = errors.Join(r.fill(ctx), r.store.Close())
 	}
 	if err != nil {
 		return Restored{}, errors.Join(err, target.undo())
@@ -119,8 +134,13 @@ type restore struct {
 }
 
 // fill copies the records, adjusts them, and syncs.
-func (r *restore) fill(ctx context.Context, secrets archive.Secrets) error {
-	if err := eachChunk(ctx, r.backup, r.Ring, r.write); err != nil {
+func (r *restore) fill(ctx context.Context) error {
+	needed, err := eachChunk(ctx, r.backup, r.Ring, r.write)
+	if err != nil {
+		return err
+	}
+	var sealCheck []byte
+	if sealCheck, r.counts.MissingKey, err = r.checkKeys(needed); err != nil {
 		return err
 	}
 	for _, a := range adjustments {
@@ -131,7 +151,7 @@ func (r *restore) fill(ctx context.Context, secrets archive.Secrets) error {
 		}
 	}
 	var last wire.Batch
-	last.Put(wire.ClassNode, []byte(SealCheckKey), secrets.SealCheck)
+	last.Put(wire.ClassNode, []byte(SealCheckKey), sealCheck)
 	if r.backup.Level >= format.Third {
 		lastbackup.Put(&last, r.backup.Time)
 	}

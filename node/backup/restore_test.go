@@ -3,6 +3,7 @@ package backup
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
 )
@@ -212,12 +214,47 @@ func TestRestoredBulkOperations(t *testing.T) {
 	}
 }
 
-func TestDeviceKeyUnderAnotherSealKeyIsReported(t *testing.T) {
-	p, old := newPair(t), must(seal.New(bytes.Repeat([]byte{1}, seal.KeySize)))
-	c := endpoint.Credentials{Endpoint: "name", Identity: "identity", Key: old.Seal(nil, []byte("psk"), nil)}
+// No node requires the key that one device's secret lies under.
+func TestBackupNamesTheKeysOfItsRecords(t *testing.T) {
+	key := bytes.Repeat([]byte{1}, seal.KeySize)
+	p, other, both := newPair(t), must(seal.New(key)), must(seal.New(make([]byte, seal.KeySize), key))
+	c := endpoint.Credentials{Endpoint: "name", Identity: "identity", Key: other.Seal(nil, []byte("psk"), nil)}
 	p.put(0, wire.ClassCredentials, deviceKey, c.Append(nil))
-	if _, counts := p.restored(t, RestoreOptions{}); counts.MissingKey != old.Keys()[0] {
+	b := p.backup(t)
+	if !slices.Equal(b.Keys, both.Keys()) {
+		t.Errorf("the backup names %v, want %v", b.Keys, both.Keys())
+	}
+	for _, named := range [][]string{b.Keys, ring.Keys()} { // an earlier release names too few
+		b.Keys = named
+		o := RestoreOptions{Dir: t.TempDir(), Ring: ring, Now: time.Now()}
+		_, err := Restore(t.Context(), b, o)
+		for _, err := range []error{err, DryRun(t.Context(), b, o)} {
+			if !errors.Is(err, archive.ErrKey) || !strings.Contains(err.Error(), other.First()) {
+				t.Errorf("named %v: %v", named, err)
+			}
+		}
+		o.Ring = both
+		check(DryRun(t.Context(), b, o))
+	}
+	if _, counts := p.restored(t, RestoreOptions{IgnoreMissingKeys: true}); counts.MissingKey != other.First() {
 		t.Errorf("the restore reports %+v", counts)
+	}
+}
+
+// The leader changes over to another key between the list of a shard and its chunk.
+func TestBackupDuringASwitchOfKeys(t *testing.T) {
+	p, both := newPair(t), must(seal.New(bytes.Repeat([]byte{1}, seal.KeySize), make([]byte, seal.KeySize)))
+	p.put(0, wire.ClassContact, deviceKey, new(endpoint.Contact).Append(nil))
+	p.leader.o.Ring = ring.Clone()
+	p.onCall = func(c call) error {
+		if c.Step == stepRead {
+			p.leader.o.Ring.Replace(both)
+		}
+		return nil
+	}
+	b := p.backup(t)
+	if err := DryRun(t.Context(), b, RestoreOptions{Ring: both, Now: time.Now()}); err != nil || !slices.Equal(b.Keys, both.Keys()) {
+		t.Errorf("it names %v: %v", b.Keys, err)
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 	"dormouse/persistence/store"
 )
 
-// Options of a Service. All are required.
+// Options of a Service. All but ClusterKeys are required.
 type Options struct {
 	Door  *owner.Door
 	Store *store.Store
@@ -25,6 +25,8 @@ type Options struct {
 	Level func() format.Level
 	// SealChecks has a sealed text for each key that stored secrets may lie under.
 	SealChecks func() ([][]byte, error)
+	// ClusterKeys returns the fingerprints of such keys at all nodes that answer.
+	ClusterKeys func(context.Context) []string
 }
 
 // Service takes backups, and serves this node's shards to the backups of other nodes. Its
@@ -63,6 +65,7 @@ func (s *Service) Close() {
 }
 
 // LastSuccess is when this node last sent a whole backup, in Unix seconds; 0 for never.
+// The client may have refused it, or failed to store it.
 func (s *Service) LastSuccess() int64 { return s.succeeded.Load() }
 
 // call is a request to the node that has, or is to take, a snapshot (docs/formats/backup.md).
@@ -116,12 +119,13 @@ func (s *Service) serveOther(ctx context.Context, request, dst []byte) (ids.Shar
 }
 
 func (s *Service) serve(ctx context.Context, c call) (answer []byte, err error) {
+	ring := s.o.Ring.Clone() // a rotation must not come between an ID and its chunk
 	switch c.Step {
 	case stepOpen:
 		err = s.open(ctx, c)
 	case stepList:
 		err = s.snapshots.read(c.Backup, c.Shard, func(from scanner) error {
-			l, err := listChunks(from, s.o.Ring, c.Shard, c.From)
+			l, err := listChunks(from, ring, c.Shard, c.From)
 			if err == nil {
 				answer, err = json.Marshal(l)
 			}
@@ -131,7 +135,7 @@ func (s *Service) serve(ctx context.Context, c call) (answer []byte, err error) 
 		err = s.snapshots.read(c.Backup, c.Shard, func(from scanner) error {
 			var records wire.Batch
 			_, err := readChunk(from, c.Shard, c.From, &records)
-			answer = archive.Pack(s.o.Ring, archive.IDOf(s.o.Ring, &records), &records)
+			answer = archive.Pack(ring, archive.IDOf(ring, &records), &records)
 			return err
 		})
 	case stepRenew:

@@ -42,6 +42,7 @@ type run struct {
 	have    map[archive.ID]bool    // by the client, or sent
 	holders map[ids.Shard]ids.Node // of the snapshots
 	asked   sync.Map               // of ids.Node: all that may hold one
+	keys    keySet                 // that a restore needs
 	out     *archive.Writer
 	marked  time.Time // when out last had a mark
 }
@@ -59,7 +60,7 @@ func (s *Service) Take(ctx context.Context, request io.Reader, to io.Writer) err
 	if err != nil {
 		return err
 	}
-	r := &run{Service: s, id: rand.Uint64(), follows: follows, have: have, marked: time.Now(), holders: map[ids.Shard]ids.Node{}}
+	r := &run{Service: s, id: rand.Uint64(), follows: follows, have: have, keys: keySet{}, marked: time.Now(), holders: map[ids.Shard]ids.Node{}}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer context.AfterFunc(s.alive, func() { cancel(errStopping) })()
 	var renewing sync.WaitGroup
@@ -134,6 +135,7 @@ func (r *run) write(ctx context.Context, to io.Writer) error {
 	if err != nil {
 		return err
 	}
+	r.addClusterKeys(ctx)
 	shards := slices.Sorted(slices.Values(r.o.Store.Shards().All()))
 	for _, shard := range shards {
 		if err := r.openShard(ctx, shard); err != nil {
@@ -150,8 +152,18 @@ func (r *run) write(ctx context.Context, to io.Writer) error {
 		}
 		m.Shards = append(m.Shards, copied)
 	}
-	m.Level = r.o.Level()
-	return r.out.Finish(r.o.Ring, m, secrets)
+	r.addClusterKeys(ctx) // a rotation may have begun meanwhile
+	ring := r.o.Ring.Clone()
+	r.keys.add(ring.First())
+	m.Level, m.Keys = r.o.Level(), r.keys.sorted()
+	return r.out.Finish(ring, m, secrets)
+}
+
+// addClusterKeys covers the secrets that listings do not look at, such as those of subscriptions.
+func (r *run) addClusterKeys(ctx context.Context) {
+	if r.o.ClusterKeys != nil {
+		r.keys.add(r.o.ClusterKeys(ctx)...)
+	}
 }
 
 func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
@@ -161,7 +173,7 @@ func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
 	checks, err := r.o.SealChecks()
 	for _, check := range checks {
 		secrets.SealCheck = wire.AppendText(secrets.SealCheck, string(check))
-		m.Keys = append(m.Keys, seal.KeyOf(check))
+		r.keys.add(seal.KeyOf(check))
 	}
 	return m, secrets, err
 }
@@ -217,8 +229,9 @@ func (r *run) copyShard(ctx context.Context, shard ids.Shard) (archive.Shard, er
 		if err := json.Unmarshal(answer, &l); err != nil {
 			return copied, fmt.Errorf("%w: %w", owner.ErrAnswer, err)
 		}
+		r.keys.add(append(l.RecordKeys, l.ChunkKey)...)
 		for _, chunk := range l.Chunks {
-			if err := r.copyChunk(ctx, shard, chunk); err != nil {
+			if err := r.copyChunk(ctx, shard, chunk, l.ChunkKey); err != nil {
 				return copied, err
 			}
 			copied.Chunks = append(copied.Chunks, chunk.ID)
@@ -232,7 +245,7 @@ func (r *run) copyShard(ctx context.Context, shard ids.Shard) (archive.Shard, er
 	return copied, nil
 }
 
-func (r *run) copyChunk(ctx context.Context, shard ids.Shard, chunk listed) error {
+func (r *run) copyChunk(ctx context.Context, shard ids.Shard, chunk listed, listedKey string) error {
 	if r.have[chunk.ID] {
 		return r.keepAlive()
 	}
@@ -240,6 +253,11 @@ func (r *run) copyChunk(ctx context.Context, shard ids.Shard, chunk listed) erro
 	if err != nil {
 		return err
 	}
+	key := seal.KeyOf(packed)
+	if listedKey != "" && key != listedKey { // the chunk has another ID now
+		return errors.New("its node has changed over to another seal key")
+	}
+	r.keys.add(key)
 	if err := r.out.Chunk(chunk.ID, packed); err != nil {
 		return fmt.Errorf("%w: %w", errClient, err)
 	}

@@ -103,7 +103,7 @@ func (p *pair) backup(t testing.TB) *archive.Backup {
 // recordsOf has the values of a backup by class and key.
 func recordsOf(b *archive.Backup) map[string]string {
 	all := map[string]string{}
-	check(eachChunk(context.Background(), b, ring, func(_ ids.Shard, records *wire.Batch) error {
+	must(eachChunk(context.Background(), b, ring, func(_ ids.Shard, records *wire.Batch) error {
 		return records.Each(func(w wire.Write) error {
 			all[string(w.Class)+string(w.Key)] += string(w.Value)
 			return nil
@@ -219,9 +219,9 @@ func TestSnapshotsAreBoundedAndExpire(t *testing.T) {
 
 func TestCallsAreGolden(t *testing.T) {
 	at := position{wire.ClassContact, []byte{1}}
-	got := must(json.Marshal([]any{owner.KindBackup, call{stepList, 7, 3, at}, listing{[]listed{{archive.ID{0xab}, at, 2, 90}}, &at}}))
+	got := must(json.Marshal([]any{owner.KindBackup, call{stepList, 7, 3, at}, listing{[]listed{{archive.ID{0xab}, at, 2, 90}}, &at, "0a", []string{"0b"}}}))
 	const want = `[10,{"step":"list","backup":7,"shard":3,"from":{"class":104,"key":"AQ=="}},` +
-		`{"chunks":[{"id":"ab000000000000000000000000000000","from":{"class":104,"key":"AQ=="},"records":2,"bytes":90}],"next":{"class":104,"key":"AQ=="}}]`
+		`{"chunks":[{"id":"ab000000000000000000000000000000","from":{"class":104,"key":"AQ=="},"records":2,"bytes":90}],"next":{"class":104,"key":"AQ=="},"chunkKey":"0a","recordKeys":["0b"]}]`
 	if string(got) != want {
 		t.Errorf("got %s", got)
 	}

@@ -121,7 +121,11 @@ func (s System) backupToDirectory(node *api, path string, keep int) error {
 // count it as its last backup.
 func (s System) reportSavedBackup(node *api, saved archive.Received, to string) {
 	fmt.Fprintf(s.Err, "Saved %s to %s; %s written.\n", describeBackup(saved.Manifest), to, formatSize(saved.Bytes))
-	fmt.Fprintf(s.Err, "A restore needs the seal key (fingerprint %s), which is not in the backup.\n", strings.Join(saved.Keys, ", "))
+	needs := "A restore needs the seal key (fingerprint %s), which is not in the backup.\n"
+	if len(saved.Keys) > 1 {
+		needs = "A restore needs each of the seal keys (fingerprints %s), which are not in the backup.\n"
+	}
+	fmt.Fprintf(s.Err, needs, strings.Join(saved.Keys, ", "))
 	// Earlier releases answer 404, and count the backup by their audit.
 	if _, err := node.do(http.MethodPost, backend.BackupSavedPath, nil); err != nil && statusOf(err) != http.StatusNotFound {
 		fmt.Fprintf(s.Err, "The backup is good, but dormouse doctor will not know of it: %v\n", err)

@@ -49,7 +49,7 @@ func declareMembers(p *people) command {
 			{Use: "drain NODE", Short: "move all data off a node", Run: act("drain")},
 			{Use: "keep NODE", Short: "undo a drain", Run: act("keep")},
 			{Use: "stop NODE", Short: "stop a node's process, unless a shard would lose its majority", Run: act("stop")},
-			{Use: "remove NODE", Short: "remove a drained or lost node permanently", Run: act("remove"),
+			{Use: "remove NODE", Short: "remove a drained or lost node permanently", Run: func() error { return c.remove(p.arguments[0]) },
 				Long: "Other nodes rebuild its replicas, and its data directory becomes useless. This is refused while a shard needs the node's vote."},
 			{Use: "finalize", Short: "finish an upgrade, when all nodes run the new release", Run: c.finalize,
 				Long: "The cluster then writes the new data formats, and cannot go back to the previous release."},
@@ -119,6 +119,19 @@ func (c *clusterCommand) act(what, name string) error {
 	}
 	fmt.Fprintf(c.Err, request.done, shown(name))
 	return nil
+}
+
+// remove also says what a further failure would cost. It counts first, because a node that has
+// removed itself answers no more.
+func (c *clusterCommand) remove(name string) error {
+	nodes, _, err := c.nodes()
+	if err == nil {
+		err = c.act("remove", name)
+	}
+	if cost := backend.CostOfFailure((&backend.Layout{Nodes: nodes}).CountMembers(name)); err == nil && cost != "" {
+		fmt.Fprintln(c.Err, cost, "Let empty nodes join until there are three.")
+	}
+	return err
 }
 
 func (c *clusterCommand) list() error {

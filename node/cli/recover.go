@@ -97,8 +97,8 @@ func declareReload(p *people) command {
 		Use: "reload", Short: "make all nodes reread settings, keys and certificates", Topic: cmdtree.Cluster, Run: c.reload,
 		Long: `Limits apply at once. The log of each node names the settings that need a restart.
 
-To replace the cluster key, edit its file on every node three times, and reload after each: add the new key after the old one,
-then move it to the front, then remove the old key.`,
+To replace the cluster key or the seal key, edit its file on every node three times, and reload after each: add the new key after the old one,
+then move it to the front, then remove the old key. Go on only when dormouse doctor finds nothing.`,
 	}
 }
 
@@ -106,6 +106,6 @@ func (c *clusterCommand) reload() error {
 	if _, err := c.api.do(http.MethodPost, "/cluster/keys", nil); err != nil {
 		return err
 	}
-	fmt.Fprintln(c.Err, "All nodes have read their settings, keys and certificates.")
+	fmt.Fprintln(c.Err, "All nodes have read their settings, keys and certificates. The log of each names the settings that need a restart.")
 	return nil
 }

@@ -36,6 +36,7 @@ A dash reads a backup file from standard input; the data directory then needs ro
 			f.String("config", "", "take both settings from the node's YAML `FILE`; by default DORMOUSE_CONFIG")
 			f.BoolVar(&dry, "dry-run", false, "decrypt and read the whole backup, and write nothing")
 			f.BoolVar(&o.DropSessions, "drop-sessions", false, "leave out DTLS sessions, so that devices make new handshakes; use it for a copy of a cluster that still runs")
+			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "give up the secrets that lie under a seal key which is lost; their devices cannot connect until they get new keys")
 			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep queued execute, create, delete and coap commands, and all bulk operations. "+
 				"Without this flag they fail, because they may have run after the backup")
 		},
@@ -64,8 +65,12 @@ func (s System) restore(path string, settings config.Sources, o backup.RestoreOp
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if dry {
+		fits := "The key fits"
+		if o.IgnoreMissingKeys {
+			fits = "The key opens the backup"
+		}
 		if err = backup.DryRun(ctx, b, o); err == nil {
-			fmt.Fprintf(s.Out, "The key fits, and %s is whole. Nothing was written.\n", describeBackup(b.Manifest))
+			fmt.Fprintf(s.Out, "%s, and %s is whole. Nothing was written.\n", fits, describeBackup(b.Manifest))
 		}
 		return err
 	}
@@ -138,8 +143,7 @@ func loadSealKeys(c config.Config, b *archive.Backup) (*seal.Ring, error) {
 func (s System) printRestoreSummary(b *archive.Backup, done backup.Restored, l *config.Loaded) {
 	fmt.Fprintf(s.Out, "Restored %s into %s.\n", describeBackup(b.Manifest), l.Config.Data)
 	if done.MissingKey != "" {
-		fmt.Fprintf(s.Err, "Some devices cannot connect: their keys are sealed under the key with fingerprint %s. "+
-			"Add it to the key file, and restore again.\n", done.MissingKey)
+		fmt.Fprintf(s.Err, "The seal key with fingerprint %s is missing. Devices whose keys lie under it cannot connect until they get new ones.\n", done.MissingKey)
 	}
 	fmt.Fprintf(s.Out, "DTLS sessions: %d go on, %d dropped.\n", done.Sessions, done.SessionsDropped)
 	fmt.Fprintf(s.Out, "Queued operations: %d stay queued", done.Operations)

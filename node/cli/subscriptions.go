@@ -85,14 +85,25 @@ func describeLag(status *client.SubscriptionStatus) string {
 	if status.Trend != subscriptions.Steady {
 		lag += ", " + status.Trend
 	}
+	if status.UnreachableShards > 0 {
+		return "at least " + lag
+	}
 	return lag
+}
+
+// describeState calls a subscription active only if all shards say so.
+func describeState(status *client.SubscriptionStatus) string {
+	if status.State == subscriptions.Active && status.UnreachableShards > 0 {
+		return fmt.Sprintf("unknown (shards without answer: %d)", status.UnreachableShards)
+	}
+	return status.State
 }
 
 func (s *subscriptionsCommand) list() error {
 	return table(s.invocation, subscriptions.Path, "subscriptions", "NAME\tSTATE\tLAG\tDELIVERED\tDEAD\tGAPS\tKINDS\tTARGET", all, func(o client.Subscription) []string {
 		status := cmp.Or(o.Status, new(client.SubscriptionStatus))
 		return []string{
-			shown(o.Name), status.State, describeLag(status), strconv.FormatUint(status.Delivered, 10), strconv.Itoa(status.DeadLetters),
+			shown(o.Name), describeState(status), describeLag(status), strconv.FormatUint(status.Delivered, 10), strconv.Itoa(status.DeadLetters),
 			strconv.FormatUint(status.Gaps, 10), strings.Join(o.Kinds, ","), describeTarget(o.Target),
 		}
 	})
@@ -209,7 +220,7 @@ func describeSubscription(s *client.Subscription) [][2]string {
 	return [][2]string{
 		{"name", s.Name}, {"kinds", strings.Join(s.Kinds, ",")}, {"filter", s.Filter},
 		{"target", describeTarget(s.Target)}, {"options", describeTargetOptions(s.Target)}, {"secrets", strings.Join(s.Secrets, ", ")}, {"rate limit", rate},
-		{"state", status.State}, {"paused because", status.PauseReason}, {"lag", describeLag(status)}, {"log left", describeLogLeft(status.HoursLeft)},
+		{"state", describeState(status)}, {"paused because", status.PauseReason}, {"lag", describeLag(status)}, {"log left", describeLogLeft(status.HoursLeft)},
 		{"delivered", fmt.Sprint(status.Delivered)}, {"dead letters", fmt.Sprint(status.DeadLetters)}, {"gaps", fmt.Sprint(status.Gaps)},
 		{"last error", lastError}, {"no answer from", unreachable},
 	}

@@ -1,6 +1,7 @@
 package credentials
 
 import (
+	"bytes"
 	"encoding/hex"
 	"errors"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/persistence/seal"
 )
 
 // begin is now, in a bubble of time in which none has passed yet.
@@ -50,6 +52,18 @@ func TestUnknownIdentitiesTakeTheSameSteps(t *testing.T) {
 			}
 			if known := identity == "known"; ok != known || !known && (key != nil || name != "" || serial != 0) {
 				t.Errorf("%.20q: %x, %q, %d, %v", identity, key, name, serial, ok)
+			}
+		}
+	})
+}
+
+// A reload may remove the seal key that the decoy was made under.
+func TestUnknownIdentityAfterARotation(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		for key := range byte(2) {
+			n.env.Seal, _ = seal.New(bytes.Repeat([]byte{key}, seal.KeySize))
+			if keys, err := n.Keys([]byte("unknown")); keys != nil || err != nil {
+				t.Errorf("under key %d: %v, %v", key, keys, err)
 			}
 		}
 	})

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/claim"
@@ -39,7 +40,8 @@ type common struct {
 	state  endpoint.State // of all shards; env.State is what is here
 	door   *owner.Door
 	logger *slog.Logger
-	decoy  func() decoy
+
+	lastDecoy atomic.Pointer[decoy]
 
 	notice notice
 
@@ -55,7 +57,6 @@ var _ backend.Credentials = (*Store)(nil)
 func New(env *endpoint.Env, state endpoint.State, door *owner.Door, logger *slog.Logger) *Store {
 	return &Store{common: &common{
 		env: env, state: state, door: door, logger: logger, tables: make([]claim.Table, env.Shards), busy: map[ids.Endpoint]struct{}{},
-		decoy: sync.OnceValue(func() decoy { return newDecoy(env.Seal) }),
 	}}
 }
 

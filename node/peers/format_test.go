@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"bytes"
 	"encoding/hex"
 	"net/netip"
 	"reflect"
@@ -47,6 +48,15 @@ func TestFormats(t *testing.T) {
 	}
 	if got, err := parseWelcome(raw); err != nil || !reflect.DeepEqual(got, w) {
 		t.Errorf("%+v, %v", got, err)
+	}
+	w.MoreChecks = [][]byte{[]byte("d"), []byte("e")}
+	if !bytes.Equal(w.append(nil), raw) {
+		t.Error("an earlier release is sent further checks")
+	}
+	w.Level = format.Fourth
+	raw = w.append(nil)
+	if got, err := parseWelcome(raw); err != nil || !reflect.DeepEqual(got, w) || hex.EncodeToString(raw[:1])+hex.EncodeToString(raw[19:]) != "03"+"0163"+"04"+"0164"+"0165" {
+		t.Errorf("%x: %+v, %v", raw, got, err)
 	}
 }
 

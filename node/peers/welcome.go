@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,16 +17,20 @@ import (
 
 // Welcome is what a node that joins must know before it has any data:
 // version(1) shards(2) key(16) check(bytes), and behind that in version 2 level(1).
+// Version 3 adds further checks(bytes) up to the end.
 type Welcome struct {
 	Shards ids.Shards
 	Key    ids.Key
 	Check  []byte       // sealed under the cluster's keys for stored secrets; nil: nothing was
 	Level  format.Level // at which the cluster writes
+
+	MoreChecks [][]byte // one for each further key that a rotation requires; sent from format.Fourth on
 }
 
 const (
 	welcomeVersion1 = 1 // of a cluster that writes at the first level
 	welcomeVersion2 = 2
+	welcomeVersion3 = 3 // during a rotation of the seal key
 )
 
 func (w Welcome) append(dst []byte) []byte {
@@ -33,10 +38,18 @@ func (w Welcome) append(dst []byte) []byte {
 	if w.Level > format.First {
 		version = welcomeVersion2
 	}
+	if w.Level >= format.Fourth && len(w.MoreChecks) > 0 {
+		version = welcomeVersion3
+	}
 	dst = append(dst, version, byte(w.Shards>>8), byte(w.Shards))
 	dst = wire.AppendText(append(dst, w.Key[:]...), string(w.Check))
-	if version == welcomeVersion2 {
+	if version >= welcomeVersion2 {
 		dst = append(dst, byte(w.Level))
+	}
+	if version == welcomeVersion3 {
+		for _, check := range w.MoreChecks {
+			dst = wire.AppendText(dst, string(check))
+		}
 	}
 	return dst
 }
@@ -48,10 +61,13 @@ func parseWelcome(b []byte) (w Welcome, err error) {
 	copy(w.Key[:], f.Cut(len(w.Key)))
 	w.Check = append([]byte(nil), f.Bytes()...)
 	w.Level = format.First
-	if version == welcomeVersion2 {
+	if version >= welcomeVersion2 {
 		w.Level = format.Level(f.Byte())
 	}
-	if f.Err() != nil || version != welcomeVersion1 && version != welcomeVersion2 || w.Level == 0 || w.Shards == 0 || w.Shards > ids.MaxShards {
+	for version == welcomeVersion3 && f.Len() > 0 {
+		w.MoreChecks = append(w.MoreChecks, bytes.Clone(f.Bytes()))
+	}
+	if f.Err() != nil || version < welcomeVersion1 || version > welcomeVersion3 || w.Level == 0 || w.Shards == 0 || w.Shards > ids.MaxShards {
 		return Welcome{}, fmt.Errorf("peers: the welcome of a cluster: %w", wire.ErrFields)
 	}
 	return w, nil
@@ -112,6 +128,16 @@ func callWelcome(ctx context.Context, c *stream.Client) (Welcome, error) {
 	answer, err := c.Call(ctx, kindWelcome, []byte{byte(program.Oldest), byte(program.Newest)})
 	if err != nil {
 		return Welcome{}, retold(err)
+	}
+	return parseWelcome(answer)
+}
+
+// WelcomeOf returns what a member tells a node that joins.
+func (p *Peers) WelcomeOf(ctx context.Context, n ids.Node) (Welcome, error) {
+	program := format.Program()
+	answer, err := p.mesh.Call(ctx, n, kindWelcome, []byte{byte(program.Oldest), byte(program.Newest)})
+	if err != nil {
+		return Welcome{}, err
 	}
 	return parseWelcome(answer)
 }

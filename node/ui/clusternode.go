@@ -153,6 +153,9 @@ func removeQuestion(c *clusterState, name string) confirmation {
 	if copies > 0 {
 		q.Effect = "The other nodes take its place in " + words.Count(copies, "shard") + ". " + q.Effect
 	}
+	if cost := backend.CostOfFailure(c.CountMembers(name)); cost != "" {
+		q.Effect += " " + cost
+	}
 	return q
 }
 

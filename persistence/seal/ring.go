@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 )
 
 // KeySize is the length of a key in bytes (AES-256).
@@ -33,12 +34,38 @@ var (
 	ErrRing = errors.New("seal: malformed key ring")
 )
 
-// Ring holds the keys. It is not changed after it was made, and may be used
-// concurrently.
-type Ring struct {
+// Ring holds the keys. Only Replace changes it, and it may be used concurrently.
+type Ring struct{ now atomic.Pointer[keySet] }
+
+// keySet is never changed once a Ring has it.
+type keySet struct {
 	first keyID
 	keys  map[keyID]cipher.AEAD
-	sums  []byte // derived from the first key, for Sum
+	sums  map[keyID][]byte // derived from each key, for Sum
+}
+
+func ringOf(s *keySet) *Ring {
+	r := new(Ring)
+	r.now.Store(s)
+	return r
+}
+
+// Replace gives the ring the keys of another, all at once.
+func (r *Ring) Replace(other *Ring) { r.now.Store(other.now.Load()) }
+
+// Clone returns a ring that a Replace of this one does not change.
+func (r *Ring) Clone() *Ring { return ringOf(r.now.Load()) }
+
+// WithFirst returns a ring of the same keys that seals with the key of a fingerprint; nil if
+// the ring lacks that key.
+func (r *Ring) WithFirst(fingerprint string) *Ring {
+	s := r.now.Load()
+	for id := range s.keys {
+		if hex.EncodeToString(id[:]) == fingerprint {
+			return ringOf(&keySet{id, s.keys, s.sums})
+		}
+	}
+	return nil
 }
 
 // keyID is the beginning of the key's SHA-256: it tells keys apart and nothing
@@ -50,7 +77,7 @@ func New(keys ...[]byte) (*Ring, error) {
 	if len(keys) == 0 {
 		return nil, fmt.Errorf("%w: it holds no key", ErrRing)
 	}
-	r := &Ring{keys: make(map[keyID]cipher.AEAD, len(keys))}
+	r := &keySet{keys: map[keyID]cipher.AEAD{}, sums: map[keyID][]byte{}}
 	for i, key := range keys {
 		if len(key) != KeySize {
 			return nil, fmt.Errorf("%w: key %d has %d bytes, not %d", ErrRing, i+1, len(key), KeySize)
@@ -66,11 +93,11 @@ func New(keys ...[]byte) (*Ring, error) {
 		sum := sha256.Sum256(key)
 		id := keyID(sum[:idSize])
 		if i == 0 {
-			r.first, r.sums = id, mac(key, []byte("sums"))
+			r.first = id
 		}
-		r.keys[id] = aead
+		r.keys[id], r.sums[id] = aead, mac(key, []byte("sums"))
 	}
-	return r, nil
+	return ringOf(r), nil
 }
 
 // Parse reads a key file: one key of 64 hex digits a line, the first seals.
@@ -96,12 +123,13 @@ func Parse(text string) (*Ring, error) {
 // Seal appends text, sealed for the place that data names. Nonces are random:
 // under one key 2^32 texts may be sealed (NIST SP 800-38D, 8.3).
 func (r *Ring) Seal(dst, text, data []byte) []byte {
+	s := r.now.Load()
 	dst = append(dst, version)
-	dst = append(dst, r.first[:]...)
+	dst = append(dst, s.first[:]...)
 	var nonce [nonceSize]byte
 	rand.Read(nonce[:]) // never fails (crypto/rand)
 	dst = append(dst, nonce[:]...)
-	return r.keys[r.first].Seal(dst, nonce[:], text, data)
+	return s.keys[s.first].Seal(dst, nonce[:], text, data)
 }
 
 // Open appends the text that was sealed for the place that data names.
@@ -109,7 +137,7 @@ func (r *Ring) Open(dst, sealed, data []byte) ([]byte, error) {
 	if len(sealed) < Overhead || sealed[0] != version {
 		return dst, ErrSealed
 	}
-	aead, known := r.keys[keyID(sealed[1:1+idSize])]
+	aead, known := r.now.Load().keys[keyID(sealed[1:1+idSize])]
 	if !known {
 		return dst, ErrKey
 	}
@@ -123,5 +151,5 @@ func (r *Ring) Open(dst, sealed, data []byte) ([]byte, error) {
 
 // Current reports whether the text was sealed under the key that seals now.
 func (r *Ring) Current(sealed []byte) bool {
-	return len(sealed) >= Overhead && keyID(sealed[1:1+idSize]) == r.first
+	return len(sealed) >= Overhead && keyID(sealed[1:1+idSize]) == r.now.Load().first
 }

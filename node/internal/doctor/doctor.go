@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/internal/rotation"
 )
 
 // Facts are what one node has found out about its cluster.
@@ -34,6 +35,8 @@ type Node struct {
 	Status backend.NodeStatus // Missing says why it has no answer
 	Report *Report            // nil: no answer, or that of an earlier release
 
+	SealKeys *rotation.Keys // nil: not known
+
 	Asked, Answered time.Time // by the clock of the asking node
 }
 
@@ -50,6 +53,8 @@ type Report struct {
 	LockedKeys   []string      `json:"lockedKeys,omitempty"` // server certificates whose keys it cannot open
 	LockedCAs    []string      `json:"lockedCAs,omitempty"`  // tenants whose own CA has such a key
 	UnnamedHosts []UnnamedHost `json:"unnamedHosts,omitempty"`
+
+	Settings map[string]string `json:"settings,omitempty"` // that all nodes should have alike
 }
 
 // Topics of findings and checks.
@@ -60,6 +65,7 @@ const (
 	topicClocks        = "clocks"
 	topicCertificates  = "certificates"
 	topicUpgrade       = "upgrade"
+	topicSettings      = "settings"
 	topicDownloads     = "downloads"
 	topicBackup        = "backup"
 	topicSubscriptions = "subscriptions"
@@ -86,6 +92,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 		{topicClocks, true, e.checkClocks},
 		{topicCertificates, true, e.checkCertificates},
 		{topicUpgrade, false, e.checkUpgrade},
+		{topicSettings, true, e.checkSettings},
 		{topicDownloads, true, e.checkDownloads},
 		{topicBackup, false, e.checkBackup},
 		{topicSubscriptions, false, e.checkSubscriptions},

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/cluster/stream"
 	"dormouse/node/backend"
+	"dormouse/node/internal/rotation"
 )
 
 var now = time.Date(2027, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -27,10 +28,10 @@ func healthy(names ...string) Facts {
 				Load:       backend.NodeLoad{Time: now, Free: int64(i+5) * 1e9},
 			},
 			Report: &Report{
-				Received: now, Sent: now, Program: "0.3.0", Certificates: []Certificate{{Use: UseCluster, Until: now.Add(100 * day)}},
+				Received: now, Sent: now, Program: "0.3.0", Settings: map[string]string{"public-host": "h"}, Certificates: []Certificate{{Use: UseCluster, Until: now.Add(100 * day)}},
 				Downloads: Downloads{Offers: []Offer{{Scheme: "coap"}}},
 			},
-			Asked: now, Answered: now,
+			SealKeys: sealKeys("old", "old", "old"), Asked: now, Answered: now,
 		})
 	}
 	holders := names[:min(3, len(names))]
@@ -41,8 +42,14 @@ func healthy(names ...string) Facts {
 	return f
 }
 
-func silence(n *Node) { n.Status, n.Report = backend.NodeStatus{Missing: "No answer."}, nil }
-func stop(n *Node)    { silence(n); n.State = "down" }
+func sealKeys(first, given, required string) *rotation.Keys {
+	return &rotation.Keys{First: first, Given: strings.Fields(given), Required: strings.Fields(required)}
+}
+
+func silence(n *Node) {
+	n.Status, n.Report, n.SealKeys = backend.NodeStatus{Missing: "No answer."}, nil, nil
+}
+func stop(n *Node) { silence(n); n.State = "down" }
 func setClock(n *Node, by time.Duration) {
 	n.Report.Received, n.Report.Sent = now.Add(by), now.Add(by)
 }
@@ -57,7 +64,7 @@ func offer(local bool, o Offer) func(*Facts) {
 }
 
 func TestDiagnose(t *testing.T) {
-	const ofReports = "clocks certificates upgrade downloads"
+	const ofReports = "clocks certificates upgrade settings downloads"
 	const ofDown = "shards nodes disks " + ofReports
 	for name, tc := range map[string]struct {
 		change func(*Facts)
@@ -65,7 +72,7 @@ func TestDiagnose(t *testing.T) {
 		notOK  string   // the topics that must not be called well
 	}{
 		"well": {change: func(*Facts) {}},
-		"a fresh single node": {change: func(f *Facts) {
+		"a fresh single node": {notOK: "settings", change: func(f *Facts) {
 			*f = healthy("a")
 			f.Nodes[0].State, f.Backup = "alone", &Backup{Founded: now.Add(-time.Hour)}
 		}},
@@ -90,7 +97,7 @@ func TestDiagnose(t *testing.T) {
 		}, []string{"fault node_down|never start each with its old data|members remove NODE", "unchecked not_asked", "warning short_of_copies|3 of 3 shards lack"}, ofDown},
 		"one hangs": {func(f *Facts) { silence(&f.Nodes[1]) }, []string{"fault node_silent|Node b seems to run, but does not answer", "unchecked not_asked"}, ofDown},
 		"an election": {func(f *Facts) { f.Shards[0].Leader, f.Nodes[1].Status.Conditions[1].Ready = "", false },
-			[]string{"fault no_leader|The system group, which has users and settings, has no leader and serves"}, "shards"},
+			[]string{"fault no_leader|The system group, which has users and settings, has no leader and serves"}, "shards nodes"},
 		"a node sees what the others do not": {func(f *Facts) {
 			f.Nodes[1].Status.Conditions[1] = backend.Condition{Name: "cluster", Detail: "nobody is known to lead shard 1"}
 		}, []string{"fault not_ready|Node b is not ready: nobody is known to lead shard 1."}, "nodes"},
@@ -133,11 +140,11 @@ func TestDiagnose(t *testing.T) {
 		"disks": {func(f *Facts) {
 			f.Nodes[0].Status.Conditions[0].Detail, f.Nodes[2].Status.Conditions[0].Detail = "The disk is getting full.", "The disk is getting full."
 			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Detail: "The disk is full."}
-		}, []string{"fault disk_full|of node b is full", "warning disk_low|of nodes a and c is nearly full"}, "disks"},
+		}, []string{"fault disk_full|of node b is full", "warning disk_low|of nodes a and c is nearly full"}, "disks nodes"},
 		"a disk hangs": {func(f *Facts) {
 			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Detail: "The disk hangs: …"}
 		},
-			[]string{"fault disk_hangs|node b"}, "disks"},
+			[]string{"fault disk_hangs|node b"}, "disks nodes"},
 
 		"clocks 7 s apart": {func(f *Facts) { setClock(&f.Nodes[1], 4*time.Second); setClock(&f.Nodes[2], -3*time.Second) },
 			[]string{"warning clock_skew|node b is 7 s ahead of that of node c"}, "clocks"},
@@ -179,6 +186,27 @@ func TestDiagnose(t *testing.T) {
 		"leads nowhere": {offer(false, Offer{Scheme: "http", Address: "fw.example:80", Setting: "firmware-url", ProbeError: "no such host"}),
 			[]string{"warning download_unreachable|http://fw.example:80|no such host"}, "downloads"},
 		"all on one machine": {change: offer(true, Offer{Scheme: "http", Address: "127.0.0.1:8773", Setting: "public-host"})},
+
+		"two nodes": {func(f *Facts) { *f = healthy("a", "b") }, []string{"warning two_nodes|one vote|either node fails|third node"}, "nodes"},
+		"a setting differs": {func(f *Facts) { f.Nodes[2].Report.Settings["public-host"] = "" },
+			[]string{"warning settings_differ|public-host differs: nodes a and b have h; node c has none."}, "settings"},
+		"settings of an earlier release": {func(f *Facts) { f.Nodes[2].Report.Settings = nil }, []string{"unchecked old_release|settings of node c"}, "settings"},
+		"a second seal key at one node": {func(f *Facts) { f.Nodes[2].SealKeys = sealKeys("old", "new old", "old") },
+			[]string{"warning seal_keys_differ|node c has new,old; nodes a and b have old"}, "settings"},
+		"a first seal key that others lack": {func(f *Facts) { f.Nodes[2].SealKeys = sealKeys("new", "new old", "old") },
+			[]string{"fault seal_key_missing|Nodes a and b lack the seal key new, which node c seals|file of nodes a and b"}, "settings"},
+		"an earlier release seals with a key that others lack": {func(f *Facts) { f.Nodes[2].SealKeys = new(rotation.OfEarlierRelease("new")) },
+			[]string{"fault seal_key_missing|Nodes a and b lack the seal key new"}, "settings"},
+		"the new seal key is not first everywhere": {func(f *Facts) {
+			for i, first := range []string{"new", "new", "old"} {
+				f.Nodes[i].SealKeys = sealKeys(first, "new old", "old")
+			}
+		}, []string{"warning seal_keys_differ|nodes a and b have new; node c has old|Remove no key"}, "settings"},
+		"secrets are being sealed again": {func(f *Facts) {
+			for i, required := range []string{"new", "new old", "new"} {
+				f.Nodes[i].SealKeys = sealKeys("new", "new old", required)
+			}
+		}, []string{"warning seal_key_rotating|Node b still needs the old seal key"}, "settings"},
 
 		"an old backup":  {func(f *Facts) { f.Backup.Last = now.Add(-5 * day) }, []string{"warning old_backup|5 days old, of 2027-02-24|dormouse backup"}, "backup"},
 		"never a backup": {func(f *Facts) { f.Backup.Last = time.Time{} }, []string{"warning no_backup"}, "backup"},
@@ -243,11 +271,11 @@ func TestReportBytes(t *testing.T) {
 		`"certificates":[{"use":"http","ca":true,"own":true,"until":"2027-03-02T12:00:00Z"}],` +
 		`"downloads":{"localDevices":true,"offers":[{"scheme":"http","address":"h:1","setting":"public-host","listenError":"l","probeError":"p"}]},` +
 		`"doubles":[{"name":"b","id":"2","address":"h:2","state":"joining","replicas":0,"leads":0}],"votes":["0"],` +
-		`"lockedKeys":["k"],"lockedCAs":["t"],"unnamedHosts":[{"server":"lwm2m","host":"h"}]}`
+		`"lockedKeys":["k"],"lockedCAs":["t"],"unnamedHosts":[{"server":"lwm2m","host":"h"}],"settings":{"egress":"direct"}}`
 	got, err := json.Marshal(Report{
 		now, now.Add(time.Second), "p", []Certificate{{UseHTTP, true, true, now.Add(day)}},
 		Downloads{true, []Offer{{"http", "h:1", "public-host", "l", "p"}}}, []backend.Node{{Name: "b", ID: "2", Address: "h:2", State: "joining"}},
-		[]string{"0"}, []string{"k"}, []string{"t"}, []UnnamedHost{{"lwm2m", "h"}},
+		[]string{"0"}, []string{"k"}, []string{"t"}, []UnnamedHost{{"lwm2m", "h"}}, map[string]string{"egress": "direct"},
 	})
 	if err != nil || string(got) != golden {
 		t.Errorf("got %s, %v", got, err)

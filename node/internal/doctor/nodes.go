@@ -46,13 +46,20 @@ func (e *exam) checkNodes() string {
 		e.add(fault, backend.FindingRemovedNode, "The node that was asked is no member: it was removed, or has not joined yet. What it knows may be out of date.",
 			"Ask another node with --api. Stop a removed node; to make it a member, start it empty with --join.")
 	}
-	switch len(e.Nodes) {
-	case 1:
-		return "The only node is up and ready."
-	case 2:
-		return "Both nodes are up and ready. It takes three to bear the loss of one."
+	if len(e.members) == 2 {
+		e.add(warning, "two_nodes", backend.CostOfFailure(2), "Let a third node join.")
+	}
+	switch {
+	case slices.ContainsFunc(e.members, Node.isUnready): // another topic has the cause
+		return ""
+	case len(e.Nodes) == 1:
+		return "The only node is up and ready. It takes three to bear the loss of one."
 	}
 	return fmt.Sprintf("All %d nodes are up and ready.", len(e.Nodes))
+}
+
+func (n Node) isUnready() bool {
+	return n.State == "full" || slices.ContainsFunc(n.Status.Conditions, func(c backend.Condition) bool { return !c.Ready })
 }
 
 // RecoveredTerm is the least term of a shard after unsafe-recover.

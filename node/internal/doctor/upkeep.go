@@ -2,15 +2,13 @@ package doctor
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 )
 
 // checkUpgrade tells programs apart by their commit, and those of earlier releases by their format levels.
 func (e *exam) checkUpgrade() string {
-	programs := map[string][]string{}
+	programs := groups{}
 	for _, n := range e.members {
 		program := "a release with format levels " + n.Formats
 		if len(e.reported) == len(e.members) {
@@ -20,11 +18,7 @@ func (e *exam) checkUpgrade() string {
 	}
 	switch f := e.Format; {
 	case len(programs) > 1:
-		var parts []string
-		for _, program := range slices.Sorted(maps.Keys(programs)) {
-			parts = append(parts, fillIn("{nodes} run{s} "+program, programs[program]))
-		}
-		e.add(warning, "mixed_programs", "An upgrade is not finished: "+strings.Join(parts, "; ")+".",
+		e.add(warning, "mixed_programs", "An upgrade is not finished: "+programs.describe("run{s}")+".",
 			"Restart the nodes that have the older program with the newer one, one at a time.")
 	case f.Level == 0:
 		e.add(unchecked, "not_asked", "The format level was not checked: the node could not read it.", "Read its log, or ask another node with --api.")

@@ -1,0 +1,37 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// shared are the settings that all nodes of a cluster should have alike. Otherwise what happens
+// to a device or a request depends on the node that has it. A name that ends with a dash stands
+// for all that begin with it.
+var shared = []string{
+	"accept-unknown", "awake-time", "read-after-register", "public-host", "public-url", "dtls-cid", "est-validity",
+	"request-timeout", "max-request-timeout", "lifetime-grace", "max-pending-operations", "max-queued-operations",
+	"starved-after", "repair-every", "firmware-probation", "max-binary", "decoder-targets", "firmware-targets", "outbound-targets",
+	"changes-", "oidc-", "mail-server", "mail-tls", "mail-user", "mail-from", "mail-domains", "mail-period",
+	"cluster-cert-names", "egress", "finalize-after",
+}
+
+// Shared returns the settings that all nodes of a cluster should have alike, as Print shows them.
+// A secret, and the profiles, are replaced by their digest.
+func (c Config) Shared(digest func(text string) string) map[string]string {
+	values := map[string]string{profilesKey: digest(fmt.Sprint(c.Profiles))}
+	for _, s := range settings {
+		if !slices.ContainsFunc(shared, s.isNamedBy) {
+			continue
+		}
+		if values[s.name] = s.show(&c); s.secret != nil && *s.secret(&c) != "" {
+			values[s.name] = digest(s.secret(&c).Reveal())
+		}
+	}
+	return values
+}
+
+func (s setting) isNamedBy(name string) bool {
+	return s.name == name || strings.HasSuffix(name, "-") && strings.HasPrefix(s.name, name)
+}
