@@ -113,7 +113,7 @@ race:
 	fi
 
 ## bench: the goals of CPU per exchange, in turns with the last release or the commit AGAINST,
-## which is built from the history of git (25 minutes). ONLY="Send|Update from" chooses rows, ROUNDS=n and
+## which is built from the history of git (35 minutes). ONLY="Send|Update from" chooses rows, ROUNDS=n and
 ## SLEEPERS=n set the size, PROFILES=folder saves the nodes' CPU profiles. With ARGS it is `make report`
 SPEED = bin/dormouse-bench speed --spawn bin/dormouse --duration 2s \
 	$(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(PROFILES),--profiles "$(PROFILES)")

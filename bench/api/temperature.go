@@ -21,20 +21,34 @@ const (
 
 	temperatureDefinition = `<LWM2M><Object ObjectType="MODefinition"><Name>Temperature</Name><ObjectID>3303</ObjectID>
 <MultipleInstances>Multiple</MultipleInstances><Mandatory>Optional</Mandatory><Resources>
-<Item ID="5700"><Name>Sensor Value</Name><Operations>R</Operations><MultipleInstances>Single</MultipleInstances>
-<Mandatory>Mandatory</Mandatory><Type>Float</Type></Item></Resources></Object></LWM2M>`
+%s</Resources></Object></LWM2M>`
+	floatDefinition = `<Item ID="%d"><Name>%s</Name><Operations>R</Operations><MultipleInstances>Single</MultipleInstances>
+<Mandatory>Mandatory</Mandatory><Type>Float</Type></Item>`
 	temperatureResource = deviceTypes + "/3303/resources/5700"
 	temperatureMapping  = `"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"}`
 )
 
 // MapTemperature has the server store each value of /3303/*/5700 as a measurement.
-func MapTemperature(ctx context.Context, base string) error {
-	_, err := call(ctx, http.MethodPost, base+deviceTypes, "application/xml", []byte(temperatureDefinition))
+func MapTemperature(ctx context.Context, base string) error { return MapTemperatures(ctx, base, nil) }
+
+// MapTemperatures is MapTemperature with more resources of the object, each a series of the same measurement.
+func MapTemperatures(ctx context.Context, base string, more []uint16) error {
+	items := fmt.Sprintf(floatDefinition, 5700, "Sensor Value")
+	for _, id := range more {
+		items += fmt.Sprintf(floatDefinition, id, fmt.Sprint("Value ", id))
+	}
+	_, err := call(ctx, http.MethodPost, base+deviceTypes, "application/xml", fmt.Appendf(nil, temperatureDefinition, items))
 	if refused, ok := errors.AsType[statusError](err); ok && refused.status == http.StatusNotFound {
 		return ErrNoDeviceTypes
 	}
 	if err == nil {
 		_, err = Call(ctx, http.MethodPut, base+temperatureResource, []byte("{"+temperatureMapping+"}"))
+	}
+	for _, id := range more {
+		if err == nil {
+			mapping := fmt.Appendf(nil, `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T%d","unit":"C"}}`, id)
+			_, err = Call(ctx, http.MethodPut, fmt.Sprint(base, deviceTypes, "/3303/resources/", id), mapping)
+		}
 	}
 	return err
 }

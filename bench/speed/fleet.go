@@ -1,9 +1,12 @@
 package speed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"dormouse/bench/api"
@@ -16,11 +19,15 @@ import (
 // pre-shared key and a Connection ID. Each keeps to one node.
 type fleet struct {
 	subject
-	role string
-	size int
+	role  string
+	size  int
+	sends Case
+
+	webhook   *http.Server // nil: none
+	delivered atomic.Int64
 
 	lastMessage time.Time
-	values      int     // that the devices have reported
+	values      int     // that the devices have reported, counted in measurements
 	handshakes  float64 // that the nodes had made before this row
 }
 
@@ -61,6 +68,7 @@ func (f *fleet) showLogs() {
 // prepare brings the fleet to the start of a row: registered, observed if need be, and asleep.
 func (f *fleet) prepare(ctx context.Context, g Goal) error {
 	if f.nodes == nil {
+		f.sends = g.Case
 		if err := f.join(ctx, g.Nodes); err != nil {
 			return err
 		}
@@ -80,18 +88,22 @@ func (f *fleet) prepare(ctx context.Context, g Goal) error {
 
 // join starts the nodes, maps the temperature, and registers the devices.
 func (f *fleet) join(ctx context.Context, count int) (err error) {
-	if f.nodes, err = nodes.Start(ctx, nodes.Options{Program: f.command[0], Flags: f.command[1:], Count: count, Dir: f.options.Dir}); err != nil {
+	flags := f.command[1:]
+	if f.sends == Webhook {
+		flags = append([]string{"--outbound-targets", webhookHost}, flags...)
+	}
+	if f.nodes, err = nodes.Start(ctx, nodes.Options{Program: f.command[0], Flags: flags, Count: count, Dir: f.options.Dir}); err != nil {
 		return err
 	}
 	var addresses []netip.AddrPort
 	for _, p := range f.nodes.List() {
 		addresses = append(addresses, p.CoAPS())
 	}
-	f.devices, err = load.Open(load.Options{Target: addresses[0], Others: addresses[1:], Devices: f.size, Security: &load.Security{Memory: 1}, Watch: f.nodes})
+	f.devices, err = load.Open(load.Options{Target: addresses[0], Others: addresses[1:], Devices: f.size, Values: f.sendValues(), Security: &load.Security{Memory: 1}, Watch: f.nodes})
 	if err != nil {
 		return err
 	}
-	if err := api.MapTemperature(ctx, f.base()); err != nil {
+	if err := f.configure(ctx); err != nil {
 		return err
 	}
 	if err := provision.Post(ctx, f.base(), f.size, f.devices.Credential); err != nil {
@@ -159,9 +171,9 @@ func (f *fleet) wake(ctx context.Context, g Goal) (b burst, err error) {
 		return b, fmt.Errorf("not all of %d messages were acknowledged: %s", f.size, &b.result)
 	}
 	if g.Kind != load.Update {
-		f.values += f.size
+		f.values += f.size * f.sends.measurements()
 	}
-	return b, nil
+	return b, f.awaitDeliveries(ctx)
 }
 
 // finish counts the nodes' CPU time from the start of a burst until all sleep again.
@@ -206,7 +218,7 @@ func (f *fleet) checkWork(ctx context.Context) error {
 	if err == nil && stored != f.values {
 		return fmt.Errorf("the devices reported %d values, and the nodes stored %d measurements", f.values, stored)
 	}
-	return err
+	return cmp.Or(err, f.checkAlarms(ctx))
 }
 
 func pause(ctx context.Context, d time.Duration) error {

@@ -2,7 +2,7 @@
 // and, in turns with it, another one, with a bare UDP echo at full load beside them.
 //
 // The first rows are of sleepers: DTLS devices whose endpoints have left the node's memory.
-// One fleet serves all their rows and rounds, unless Options.Fresh is set:
+// One fleet serves all their rows and rounds of a Case, unless Options.Fresh is set:
 //
 //	each round   other ─ program ─ echo ─ all sleep again
 //
@@ -49,6 +49,7 @@ type Goal struct {
 	Nodes    int           `json:"nodes"`
 	Kind     load.Kind     `json:"-"`
 	Asleep   bool          `json:"asleep,omitempty"` // each device of a sleeping DTLS fleet sends one message
+	Case     Case          `json:"case,omitempty"`   // of a Send from sleep; "": one calm value
 	InFlight int           `json:"inFlight,omitempty"`
 	Rate     int           `json:"rate,omitempty"`
 	Multiple float64       `json:"mostMultiple,omitempty"` // of the echo; 0: no such goal
@@ -57,13 +58,18 @@ type Goal struct {
 }
 
 // Goals are those of the project, in the order of their measurements. Their quotients are set
-// against the release bc5157f. Two thirds of the datagrams arrive at a wrong node of three.
+// against the release 5cdf58e. Two thirds of the datagrams arrive at a wrong node of three.
 // Notifications come last in a fleet, so that no other row pays for observations.
 var Goals = []Goal{
-	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.5},
-	{Name: "Update from sleep", Nodes: 1, Kind: load.Update, Asleep: true, InFlight: 512, Quotient: 0.7},
+	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.8},
+	{Name: "Update from sleep", Nodes: 1, Kind: load.Update, Asleep: true, InFlight: 512},
 	{Name: "notification from sleep, stored", Nodes: 1, Kind: load.Notify, Asleep: true, InFlight: 512},
-	{Name: "3 nodes: Send from sleep, stored", Nodes: 3, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.6},
+	{Name: "alarm kept open by a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OpenAlarm},
+	{Name: "values of 4 resources in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: SeveralValues},
+	{Name: "times of 4 readings in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OwnTimes},
+	{Name: "webhook gets a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Webhook},
+	{Name: "undefined resource in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Undefined},
+	{Name: "3 nodes: Send from sleep, stored", Nodes: 3, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.7},
 	{Name: "3 nodes: Update from sleep", Nodes: 3, Kind: load.Update, Asleep: true, InFlight: 512},
 	{Name: "3 nodes: notification from sleep, stored", Nodes: 3, Kind: load.Notify, Asleep: true, InFlight: 512},
 

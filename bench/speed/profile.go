@@ -1,6 +1,7 @@
 package speed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -23,7 +24,7 @@ func (f *fleet) startProfiles(ctx context.Context, g Goal, round int, start func
 	}
 	length := f.options.Sleep + time.Duration(1+f.size/slowestBurst)*time.Second
 	for i, node := range f.nodes.List() {
-		name := fmt.Sprintf("%v-%dnodes-%s-round%d-node%d.pprof", g.Kind, g.Nodes, f.role, round+1, i)
+		name := fmt.Sprintf("%v-%dnodes-%s-round%d-node%d.pprof", cmp.Or(string(g.Case), g.Kind.String()), g.Nodes, f.role, round+1, i)
 		start(func() error {
 			if err := os.MkdirAll(dir, 0o777); err != nil {
 				return err

@@ -27,7 +27,7 @@ func Run(ctx context.Context, o Options) (Table, error) {
 	}
 	for rest := table; len(rest) > 0; {
 		n := 1
-		for n < len(rest) && rest[n].Nodes == rest[0].Nodes && rest[n].Asleep == rest[0].Asleep {
+		for n < len(rest) && rest[n].Nodes == rest[0].Nodes && rest[n].Asleep == rest[0].Asleep && rest[n].Case == rest[0].Case {
 			n++
 		}
 		measure := o.measureAwake

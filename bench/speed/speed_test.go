@@ -74,6 +74,27 @@ func TestSleepersWithRealNodes(t *testing.T) {
 	}
 }
 
+// Run fails unless the node has the measurements, alarms and deliveries of each case.
+func TestCasesWithRealNodes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it is long: make test SHORT= runs it")
+	}
+	t.Parallel()
+	cases := slices.DeleteFunc(slices.Clone(Goals), func(g Goal) bool { return g.Case == "" })
+	table, err := Run(t.Context(), Options{
+		Program: []string{servertest.Build(t)}, Dir: t.TempDir(), Goals: cases,
+		Rounds: 2, Sleepers: 20, Duration: time.Second, Progress: io.Discard, Echo: fullLoadEcho,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, row := range table {
+		if len(row.Rounds) != 2 || row.Rounds[1].Program.Codes["2.04"] != 20 {
+			t.Errorf("%+v", row)
+		}
+	}
+}
+
 func TestWorkThatWasNotDoneFails(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -114,8 +135,8 @@ func TestMediansAndVerdicts(t *testing.T) {
 		program, against cpu
 		want             string
 	}{
-		{"Send from sleep, stored", cpu{8, 52, 50}, cpu{100, 90, 110}, "5.0 50.0 10.00 0.0 100.0 20.00 0.0 0.50 quotient 0.5: met"},
-		{"Send from sleep, stored", cpu{51}, cpu{100}, "5.0 51.0 10.20 0.0 100.0 20.00 0.0 0.51 quotient 0.5: MISSED"},
+		{"Send from sleep, stored", cpu{8, 82, 80}, cpu{100, 90, 110}, "5.0 80.0 16.00 0.0 100.0 20.00 0.0 0.80 quotient 0.8: met"},
+		{"Send from sleep, stored", cpu{81}, cpu{100}, "5.0 81.0 16.20 0.0 100.0 20.00 0.0 0.81 quotient 0.8: MISSED"},
 		{"Send from sleep, stored", cpu{51}, nil, "5.0 51.0 10.20 0.0 - - - - -"},
 		{"Register", cpu{41, 42, 43}, cpu{38, 40, 42}, "5.0 42.0 8.40 0.0 40.0 8.00 0.0 1.05 no worse (1.05): met; 35 µs: MISSED"},
 		{"Update, 256 in flight", cpu{11, 11, 11}, cpu{9.5, 10, 10.5}, "5.0 11.0 2.20 0.0 10.0 2.00 0.0 1.10 no worse (1.05): MISSED; 2.2 × echo: met"},
