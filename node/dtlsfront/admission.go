@@ -39,9 +39,14 @@ func (a *admission) admit(p netip.Prefix, now time.Time) (Refusal, bool) {
 	case s != nil && a.level(s, now)+1 > float64(a.failuresPerMinute):
 		return TooManyFails, false
 	}
+	a.count(p, now)
+	return 0, true
+}
+
+// count counts a handshake that begins.
+func (a *admission) count(p netip.Prefix, now time.Time) {
 	a.halfOpen++
 	a.source(p, now).halfOpen++
-	return 0, true
 }
 
 func (a *admission) full() bool { return a.halfOpen >= a.maxHalfOpen }

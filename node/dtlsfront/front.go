@@ -124,9 +124,8 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 		return
 	}
 	again, err := r.receive(datagram, time.Now())
-	if err == nil && r.stage == talking && r.flight.ready() {
-		r.stage = verifying
-		f.verifyAside(r)
+	if err == nil {
+		f.verifyIfReadyLocked(r)
 	}
 	var send func()
 	if again {
@@ -157,6 +156,7 @@ func (f *Front) receiveHello(path wire.ReturnPath, h dtlsrec.Header, fragment []
 		if len(c.cookie) > 0 {
 			f.o.Events.refused(path, BadCookie)
 		}
+		f.suspectRestart(path, c)
 		f.o.Send(path, f.secrets.helloVerifyRequest(path, c, now))
 		return
 	}
@@ -194,6 +194,12 @@ func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
 		return
 	}
 	if f.closed {
+		f.mu.Unlock()
+		return
+	}
+	if old.passesTurn() && f.queue.byPath[path] == nil {
+		f.pace.take(now, c.agreedSuite(), len(f.queue.byPath), busy)
+		f.wait.Go(f.inheritLocked(old, c.clone(), now))
 		f.mu.Unlock()
 		return
 	}

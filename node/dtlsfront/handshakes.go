@@ -46,6 +46,11 @@ type running struct {
 	ownRepeats int         // how often of these by repeater
 	repeater   *time.Timer // repeatUnasked; nil while our flight is one datagram
 
+	held      bool        // the client seems to have begun anew
+	holder    *time.Timer // release; nil if it was never held
+	inherited bool        // it has the turn of the handshake before it
+	earlier   *hellos     // of that one, if our answer is to be the same; set before greet, which reads it
+
 	next    uint64 // number of our next record in epoch 0
 	cid     []byte // the client's records carry it, if there is one
 	dropped bool   // not in Front.handshakes any more

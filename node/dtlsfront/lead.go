@@ -29,7 +29,7 @@ func (f *Front) greet(r *running, c *clientHello) {
 		f.mu.Unlock()
 		return
 	}
-	r.stage, r.hellos, r.cid, r.flight = talking, h, h.cid, newClientFlight(h)
+	r.stage, r.hellos, r.cid, r.flight, r.earlier = talking, h, h.cid, newClientFlight(h), nil
 	datagrams := f.helloFlightLocked(r)
 	f.mu.Unlock()
 	f.sendAll(r, datagrams)
@@ -42,6 +42,12 @@ func (f *Front) answerHello(r *running, c *clientHello) (*hellos, error) {
 	if c.hasCID && f.o.NewCID != nil && (f.o.Stays == nil || !f.o.Stays(r.path)) {
 		cid := f.o.NewCID()
 		h.cid = cid[:]
+	}
+	if e := r.earlier; e != nil {
+		h.random = e.random
+		if h.cid != nil && e.cid != nil {
+			h.cid = e.cid
+		}
 	}
 	if c.limit.limit() > 0 && f.o.Level() >= format.Third {
 		h.limit = c.limit

@@ -36,6 +36,9 @@ func (f *Front) drop(r *running) {
 	if r.repeater != nil {
 		r.repeater.Stop()
 	}
+	if r.holder != nil {
+		r.holder.Stop()
+	}
 	r.last, r.hello = nil, nil // it may wait in finals for long
 	if f.handshakes[r.path] == r {
 		delete(f.handshakes, r.path)

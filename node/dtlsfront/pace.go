@@ -127,6 +127,9 @@ func (f *Front) dequeue(now time.Time, busy bool) (do func(), empty bool) {
 	c := w.hello()
 	f.pace.take(now, c.agreedSuite(), len(f.queue.byPath), busy)
 	greet := f.start(w.path, c, now)
+	if w.suspect {
+		f.holdLocked(f.handshakes[w.path])
+	}
 	if c.agreedSuite().ECDSA() { // the queue must not wait for a certificate and a signature
 		return func() { f.wait.Go(greet) }, false
 	}

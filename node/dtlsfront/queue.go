@@ -26,6 +26,7 @@ type queued struct {
 	message      []byte
 	record       uint64
 	since, heard time.Time
+	suspect      bool // a hello of another attempt has come after it, without a cookie
 }
 
 func (w *queued) hello() *clientHello {
@@ -57,7 +58,7 @@ func (q *queue) add(now time.Time, path wire.ReturnPath, c *clientHello) bool {
 			q.bytes += more
 			w.message, w.record, w.since = bytes.Clone(c.message), c.record, now
 		}
-		w.record, w.heard = max(w.record, c.record), now
+		w.record, w.heard, w.suspect = max(w.record, c.record), now, false
 		return true
 	}
 	prefix, size, room := prefixOf(path.Peer.Addr()), queuedBytes+len(c.message), q.limit
@@ -70,7 +71,7 @@ func (q *queue) add(now time.Time, path wire.ReturnPath, c *clientHello) bool {
 	if q.byPath == nil {
 		q.byPath = map[wire.ReturnPath]*queued{}
 	}
-	q.byPath[path] = &queued{path, bytes.Clone(c.message), c.record, now, now}
+	q.byPath[path] = &queued{path, bytes.Clone(c.message), c.record, now, now, false}
 	q.byPrefix.Push(prefix, q.byPath[path])
 	q.bytes += size
 	return true

@@ -18,6 +18,9 @@ const (
 // helloFlightLocked returns the datagrams that answer the hello. If they are several, it sets
 // a timer: clients such as GnuTLS stop repeating their hello as soon as one of them arrives.
 func (f *Front) helloFlightLocked(r *running) [][]byte {
+	if r.held {
+		return nil
+	}
 	datagrams := r.helloFlight()
 	if len(datagrams) > 1 && r.ownRepeats < maxOwnRepeats {
 		if pause := firstRepeat << r.ownRepeats; r.repeater == nil {
@@ -47,7 +50,7 @@ func (f *Front) repeatLocked(r *running, record uint64, now time.Time) [][]byte 
 	if r.stage != talking || r.sent >= maxHelloFlights {
 		return nil
 	}
-	r.next, r.heard = max(r.next, record), now
+	r.next, r.heard, r.held = max(r.next, record), now, false
 	return f.helloFlightLocked(r)
 }
 

@@ -6,6 +6,14 @@ import "time"
 // would have to grow its stack again.
 const verifierPatience = 50 * time.Millisecond
 
+// verifyIfReadyLocked has the client's last flight verified if it is whole, unless r is held.
+func (f *Front) verifyIfReadyLocked(r *running) {
+	if r.stage == talking && !r.held && r.flight.ready() {
+		r.stage = verifying
+		f.verifyAside(r)
+	}
+}
+
 // verifyAside calls verify on a goroutine, because looking up the key may block. mu is held.
 func (f *Front) verifyAside(r *running) {
 	select {
