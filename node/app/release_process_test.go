@@ -48,12 +48,18 @@ func forEachRelease(t *testing.T, test func(*testing.T, release)) {
 // laterFlags are for all programs but the first release, which does not know them.
 var laterFlags = []string{"--firmware-http", "127.0.0.1:0", "--firmware-https", "off", "--read-after-register", "off", "--decoder-targets", "127.0.0.1"}
 
+// currentFlags are for the programs that have data out.
+var currentFlags = slices.Concat(laterFlags, []string{"--outbound-targets", "127.0.0.1"})
+
 // flags are those that a node of the release gets.
 func (r release) flags() []string {
-	if r.level == int(format.First) {
+	switch format.Level(r.level) {
+	case format.First:
 		return nil
+	case format.Second:
+		return laterFlags
 	}
-	return laterFlags
+	return currentFlags
 }
 
 // reads is how the release words its range of format levels.
@@ -78,7 +84,7 @@ func upgradeFrom(t *testing.T, r release) {
 		after = "never"
 	}
 	upgrade := func(m *mate) {
-		install(m, os.Args[0], slices.Concat(laterFlags, []string{"--finalize-after", after})...)
+		install(m, os.Args[0], slices.Concat(currentFlags, []string{"--finalize-after", after})...)
 		m.become(m.binary, all...)
 	}
 	for _, m := range all {
@@ -131,10 +137,14 @@ func upgradeFrom(t *testing.T, r release) {
 	two.become(two.binary, all...)
 	h.progress("the second one went back")
 	data.compare("the second one went back", two)
-	for _, m := range []*mate{one, two} {
-		m.refuses("doctor", "NOT CHECKED", "An upgrade is not finished")
+	if r.level < int(format.Third) { // those releases have neither doctor nor campaigns
+		for _, m := range []*mate{one, two} {
+			m.refuses("doctor", "NOT CHECKED", "An upgrade is not finished")
+		}
+		one.refuses("campaigns create --firmware meter --version 2.0 --filter *", "cannot run campaigns before its upgrade is finished")
+	} else {
+		one.refuses("doctor", "An upgrade is not finished")
 	}
-	one.refuses("campaigns create --firmware meter --version 2.0 --filter *", "cannot run campaigns before its upgrade is finished")
 	refusal := must[apptest.Reply](t)(one.api.Expect(http.StatusConflict, http.MethodPost, "/cluster/format/finalize", ""))
 	if !strings.Contains(string(refusal.Body), "the program of node two "+r.reads()) {
 		t.Errorf("finalize: %s", refusal.Body)

@@ -121,7 +121,7 @@ func (s *snapshot) differences(at string, want, got any) (found []string) {
 			return found
 		}
 	case []any:
-		if roles, ok := got.([]any); ok && strings.HasSuffix(at, ".roles.references") {
+		if roles, ok := got.([]any); ok && strings.HasSuffix(at, ".roles.references") && !slices.ContainsFunc(want, isNewRole) {
 			got = slices.DeleteFunc(roles, isNewRole)
 		}
 		if got, ok := got.([]any); ok && len(got) == len(want) {
@@ -140,7 +140,7 @@ func (s *snapshot) differences(at string, want, got any) (found []string) {
 	return []string{fmt.Sprintf("%s is %.200s, not %.200s", at, fmt.Sprint(got), fmt.Sprint(want))}
 }
 
-// isNewRole recognizes the role of the platform that administrators have gained since the releases.
+// isNewRole recognizes the role of the platform that administrators have from release 0.2.0 on.
 func isNewRole(reference any) bool {
 	return strings.Contains(fmt.Sprint(reference), "ROLE_NOTIFICATION_2_ADMIN")
 }

@@ -2,6 +2,7 @@ package peers
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -17,6 +18,8 @@ import (
 var (
 	release = format.Range{Oldest: 1, Newest: 1}
 	next    = format.Range{Oldest: 1, Newest: format.Synthetic}
+
+	writesSynthetic = fmt.Sprintf("the cluster writes format level %d", format.Synthetic)
 )
 
 // TestLevelOnTheWire: what a node sends is of the level that was agreed on, not of
@@ -36,14 +39,14 @@ func TestProgramThatDoesNotFit(t *testing.T) {
 	o, heard := on(t, options(1, nil), at(format.First), release)
 	newPuppet(t, next, format.Synthetic, start(t, o))
 	until(t, "the end", func() bool {
-		return heard.heard("unfit: peers: node puppet: formats: the program does not fit: the cluster writes format level 4, and this program reads level 1")
+		return heard.heard("unfit: peers: node puppet: formats: the program does not fit: " + writesSynthetic + ", and this program reads level 1")
 	})
 
 	o, heard = on(t, options(2, nil), at(format.Synthetic), next)
 	p := start(t, o)
 	old := newPuppet(t, release, format.First, p)
 	until(t, "words", func() bool {
-		return heard.heard("the cluster writes format level 4, and the program of node puppet reads level 1")
+		return heard.heard(writesSynthetic + ", and the program of node puppet reads level 1")
 	})
 	until(t, "the refusal", func() bool { return old.wasRefused("is no peer of node") })
 	if len(p.Others()) > 0 || old.got("") {
@@ -168,7 +171,7 @@ func TestJoinAtAnotherLevel(t *testing.T) {
 	if format.Program().Has(format.Synthetic) {
 		t.Skip("this program reads the synthetic level")
 	}
-	if !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), "the cluster writes format level 4, and the program of node 0000000000000008 reads levels 1 to 3") {
+	if !errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), writesSynthetic+", and the program of node 0000000000000008 reads "+format.Program().String()) {
 		t.Error(err)
 	}
 	until(t, "words", func() bool { return heard.heard("a node may not join") })
