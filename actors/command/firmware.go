@@ -10,6 +10,16 @@ import (
 	"dormouse/codec/platform"
 )
 
+// UpdatesFirmware reports that a line of the text is a firmware update. The verb in a value or a
+// comment is none.
+func UpdatesFirmware(text string) bool {
+	if !strings.Contains(text, FirmwareUpdate.String()) {
+		return false
+	}
+	lines, _ := ParseBlanked(text) // an error gives no lines
+	return slices.ContainsFunc(lines, func(l Line) bool { return l.Firmware != nil })
+}
+
 // firmwareUpdate reads [-f] name;version[;url]. The URL may hold semicolons; a name or
 // a version that holds one stands in quotes.
 func (s *scanner) firmwareUpdate(l *Line) (err error) {

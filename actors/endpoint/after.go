@@ -67,8 +67,10 @@ func (e *Endpoint) waitsAfter() *operations.Operation {
 	return nil
 }
 
-// isAfter reports whether a Register has made the operation.
-func isAfter(op *operations.Operation) bool { return strings.Contains(op.Extra, `"`+afterMark+`"`) }
+// isAfter reports whether a Register has made the operation. A user's copy of one has a creator.
+func isAfter(op *operations.Operation) bool {
+	return op.Creator == "" && strings.Contains(op.Extra, afterMark) && storedFragments(op.Extra).Get(afterMark) != nil
+}
 
 // countAfterRefusal counts a request of such an operation that has failed. retryFormats counts
 // those for which another format is left.

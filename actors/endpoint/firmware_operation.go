@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -34,7 +33,7 @@ func (e *Endpoint) admitFirmware(lines []command.Line) error {
 // planFirmware makes the job of a new operation at once, if no other update is before it.
 // So it keeps the package as it is now, however long the device sleeps.
 func (e *Endpoint) planFirmware(now time.Time, op *operations.Operation, fx *Effects) {
-	updates := func(o *operations.Operation) bool { return strings.Contains(o.Text, command.FirmwareUpdate.String()) }
+	updates := func(o *operations.Operation) bool { return command.UpdatesFirmware(o.Text) }
 	if !updates(op) || e.queue[slices.IndexFunc(e.queue, updates)] != op || e.runningJob() != nil {
 		return
 	}

@@ -1,8 +1,6 @@
 package endpoint
 
 import (
-	"strings"
-
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -41,7 +39,7 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 		Version:    e.versionOf,
 		DeviceTime: e.flag(deviceTimeSetting),
 		BuiltInOff: e.flag(builtInOffSetting),
-		NoPosition: !strings.Contains(r.Settings.Fragments, positionMember),
+		NoPosition: !r.Settings.has(positionFragment),
 		Last:       func(p lwm2m.Path) (lwm2m.Value, bool) { return e.readLastValue(p, fx.fail) },
 		Objects:    r.Objects.Objects,
 		Owners:     e.currentOwners(),

@@ -3,9 +3,11 @@ package endpoint
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
@@ -138,13 +140,21 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 	default:
 		e.operationWithdrawn(op)
 		e.abandon(op)
-		reason := ev.Reason
-		if reason == "" {
-			reason = "cancelled"
-		}
-		e.end(now, op, operations.Failed, reason, fx)
+		e.end(now, op, operations.Failed, cancelReason(ev.Reason), fx)
 		e.replyOperation(ev.Reply, op, nil, fx)
 	}
+}
+
+// cancelReason returns the failure of an operation that a person cancels. Two beginnings of a failure
+// are codes, by which bulk operations, campaigns and pages decide. Only the server writes those.
+func cancelReason(given string) string {
+	switch {
+	case given == "":
+		return "cancelled"
+	case strings.HasPrefix(given, operations.Unknown), firmware.IsOverdue(given):
+		return "cancelled: " + given
+	}
+	return given
 }
 
 // setEnded answers a change of an operation that has ended, or never was.

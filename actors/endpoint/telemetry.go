@@ -133,7 +133,7 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 	for _, c := range changes {
 		raw := json.RawMessage(c.Raw)
 		if c.Fragment == "name" {
-			if name, _ := stored.Text("name"); name != "" && name != e.reg().Name && !strings.HasPrefix(name, "LWM2M ") {
+			if name, _ := stored.Text("name"); isChosenName(name, e.reg().Name) {
 				continue
 			}
 		}
@@ -212,4 +212,11 @@ func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, f
 		Severity: severity, Status: status, Count: uint64(x.Count),
 	}, &fx.Batch)
 	return err
+}
+
+// isChosenName reports that a device's name is a person's: it is neither the endpoint name, nor what
+// protocol.UpdateManufacturer makes of that.
+func isChosenName(name, endpoint string) bool {
+	made := strings.HasPrefix(name, "LWM2M ") && strings.HasSuffix(name, " "+strings.Join(strings.Fields(endpoint), " "))
+	return name != "" && name != endpoint && !made
 }

@@ -3,7 +3,6 @@ package endpoint
 import (
 	"hash/maphash"
 	"slices"
-	"strings"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -35,8 +34,7 @@ const (
 	builtInOffSetting = "disableInternalObjectInstanceActions"
 )
 
-// positionMember is in the fragments of a device that has a position.
-const positionMember = `"c8y_Position":`
+const positionFragment = "c8y_Position"
 
 // mappingFragments returns those settings, and an empty position if there is any.
 func (s *Settings) mappingFragments() string {
@@ -46,8 +44,8 @@ func (s *Settings) mappingFragments() string {
 			kept = kept.With(name, storedFragments(s.Fragments).Get(name))
 		}
 	}
-	if strings.Contains(s.Fragments, positionMember) {
-		kept = kept.With("c8y_Position", []byte("{}"))
+	if s.has(positionFragment) {
+		kept = kept.With(positionFragment, []byte("{}"))
 	}
 	if kept == nil {
 		return ""

@@ -275,11 +275,21 @@ func (c Campaigns) Update(ctx context.Context, by *access.Principal, id int64, b
 		if a, err = c.changedPlan(ctx, by, id, body); err == nil {
 			v, err = c.change(ctx, id, a)
 		}
-		if _, sentence := backend.Judge(errChanged); err == nil || !strings.Contains(err.Error(), sentence) {
+		if !isChanged(err) {
 			break
 		}
 	}
 	return v, err
+}
+
+// isChanged recognises errChanged, also from another node.
+func isChanged(err error) bool {
+	if !errors.Is(err, backend.ErrConflict) {
+		return false
+	}
+	_, got := backend.Judge(err)
+	_, want := backend.Judge(errChanged)
+	return got == want
 }
 
 func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int64, body []byte) (a courseChange, err error) {

@@ -124,7 +124,8 @@ func (w *worker) command(ctx context.Context, j *connector.Job, c *connector.Com
 // invalidate ends a registration if it is still the one of that ID.
 func (w *worker) invalidate(ctx context.Context, l ids.Location) error {
 	m, err := w.devices.Object(ctx, l.Endpoint.Object())
-	if errors.Is(err, backend.ErrNotFound) || err == nil && !strings.Contains(string(m.Fragments.Get("c8y_LwM2MRegistration")), `"location":"/rd/`+l.String()+`"`) {
+	registration, _ := platform.ParseFragments(m.Fragments.Get("c8y_LwM2MRegistration")) // there may be none
+	if location, _ := registration.Text("location"); errors.Is(err, backend.ErrNotFound) || err == nil && location != "/rd/"+l.String() {
 		return backend.Refuse(backend.ErrNotFound, "There is no registration with the ID %s.", l)
 	}
 	if err != nil {

@@ -161,10 +161,13 @@ func (f *Fleet) checkTenantQueue() error {
 	return nil
 }
 
+// serverFragments say what the server has made of an operation. A copy of that operation has them too.
+var serverFragments = []string{"dormouse_PostOperations", "dormouse_Repair", platform.FirmwareStatusFragment}
+
 func newSubmit(n platform.NewOperation) *endpoint.Submit {
 	submit := &endpoint.Submit{Text: n.Text, Retry: n.Retry, Creator: n.Creator}
-	if len(n.Fragments) > 0 {
-		submit.Extra = string(n.Fragments.Append(nil))
+	if given := n.Fragments.Without(serverFragments...); len(given) > 0 {
+		submit.Extra = string(given.Append(nil))
 	}
 	return submit
 }

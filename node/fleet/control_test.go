@@ -181,3 +181,19 @@ func (silence) Post(ids.Endpoint, endpoint.Event) error { return nil }
 func (silence) Do(ids.Shard, func(time.Time, *endpoint.Shard, *endpoint.Effects), func(error)) error {
 	return nil
 }
+
+// A copy of an operation does not pass for one that the server has made or ended.
+func TestUserWritesNoMarkOfTheServer(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		extra, _ := platform.ParseFragments([]byte(`{"note":"x","dormouse_PostOperations":{},"dormouse_Repair":{}}`))
+		copied := platform.NewOperation{Device: n.device("d", sleeper).Object(), Text: "read /3/0/0", Fragments: extra}
+		op, err := n.CreateOperation(t.Context(), copied, backend.IdempotencyKey{})
+		if got := string(op.Fragments.Append(nil)); err != nil || got != `{"note":"x"}` {
+			t.Fatalf("%s, %v", got, err)
+		}
+		op, err = n.UpdateOperation(t.Context(), op.ID, platform.OperationChange{Status: "FAILED", Reason: operations.Unknown})
+		if err != nil || op.Failure != "cancelled: "+operations.Unknown {
+			t.Errorf("%+v, %v", op, err)
+		}
+	})
+}

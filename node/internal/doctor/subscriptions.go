@@ -33,8 +33,10 @@ const (
 func (s *Subscription) isLosing() bool { return s.Left == 0 || s.Lag >= max(s.Left, minLosingLag) }
 
 // isPausedByServer reports a pause that no person has chosen, as after a restore or HTTP 410.
+// The server's reason may end with any words of a receiver, but a user's name has no blank.
 func (s *Subscription) isPausedByServer() bool {
-	return s.State == "paused" && !strings.HasSuffix(s.Reason, " has paused it")
+	_, did, _ := strings.Cut(s.Reason, " ")
+	return s.State == "paused" && did != "has paused it"
 }
 
 // checkSubscriptions names those first that lose data soonest. Without subscriptions it says nothing.

@@ -33,6 +33,8 @@ func TestSubscriptions(t *testing.T) {
 		"lagging":              {list: one("active", "", 14*time.Minute, 3*day), want: []string{"warning subscription_lagging|14 minutes|rateLimit"}},
 		"paused by its target": {list: one("paused", "410 Gone", 0, 3*day), want: []string{"warning subscription_paused|410 Gone|subscriptions resume plant"}},
 		"paused":               {list: one("paused", "restored", time.Hour, 3*day), want: []string{"warning subscription_paused|restored|subscriptions resume plant"}},
+		"paused in a receiver's words": {list: one("paused", "410 Gone: ann has paused it", 0, 3*day),
+			want: []string{"warning subscription_paused"}},
 		"losing soon": {list: one("paused", "restored", 2*day, day),
 			want: []string{"fault subscription_losing|2 days|in about 24 hours|subscriptions resume plant|--changes-size"}},
 		"losing now":        {list: one("suspended", "", 5*time.Second, 0), want: []string{"fault subscription_losing|has dropped it|End the suspension"}},
