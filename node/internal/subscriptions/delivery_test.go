@@ -197,7 +197,7 @@ func TestMessageThatAlwaysFailsIsSetAsideOnlyWhileOthersSucceed(t *testing.T) {
 		w.add("a")
 		w.judge(func(m *feed.Message) error {
 			if m.Endpoint == "poison" {
-				return errDown
+				return &target.CrashError{Reason: "500"}
 			}
 			return nil
 		})
@@ -212,6 +212,63 @@ func TestMessageThatAlwaysFailsIsSetAsideOnlyWhileOthersSucceed(t *testing.T) {
 			t.Errorf("the dead letters are %q", dead)
 		}
 	})
+}
+
+func TestMessagesWaitForAPartOfTheTargetThatIsAway(t *testing.T) {
+	scenario(t, feed.Retention{}, func(w *world) {
+		w.add("a")
+		w.judge(func(m *feed.Message) error {
+			if m.Shard == 0 {
+				return errDown
+			}
+			return nil
+		})
+		w.alarms(0, "one two")
+		for range 600 {
+			w.alarms(1, "other")
+			w.wait(time.Second)
+		}
+		if s := w.status("a"); s.State != subscriptions.Failing || s.DeadLetters != 0 || len(w.takeAccepted("a")) != 600 {
+			t.Errorf("%+v", s)
+		}
+		w.judge(nil)
+		w.want(time.Minute, "a", "one two")
+	})
+}
+
+func TestWrongSecretHaltsAQuietSubscription(t *testing.T) {
+	scenario(t, feed.Retention{}, func(w *world) {
+		w.add("a")
+		w.refuse("")
+		w.alarms(0, "a b")
+		w.alarms(1, "c")
+		w.wait(time.Hour)
+		if s, calls := w.status("a"), len(w.takeCalls()); s.State != subscriptions.Failing || s.Lag != 3600 || calls > 400 {
+			t.Errorf("%d calls, %+v", calls, s)
+		}
+		w.judge(nil)
+		w.alarms(0, "d")
+		w.want(2*time.Minute, "a", "a b d c")
+		if s := w.status("a"); s.State != subscriptions.Active || s.DeadLetters != 0 {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
+func TestBadMessagesInARowStandOnceAnotherIsAccepted(t *testing.T) {
+	for shard := range ids.Shard(2) {
+		scenario(t, feed.Retention{}, func(w *world) {
+			w.add("a")
+			w.refuse("bad")
+			w.alarms(0, "bad1 bad2")
+			w.wait(time.Minute)
+			w.alarms(shard, "good")
+			w.want(2*time.Minute, "a", "good")
+			if s := w.status("a"); s.State != subscriptions.Active || s.Lag != 0 || s.DeadLetters != 2 {
+				t.Errorf("%+v", s)
+			}
+		})
+	}
 }
 
 func TestRateLimit(t *testing.T) {

@@ -27,13 +27,15 @@ type lane struct {
 
 	failed     bool   // the target failed in the last attempt
 	acceptedAt uint64 // schedule.accepted at that failure
-	strikes    int    // how often the next message has failed alone, while other shards succeeded
+	stalls     int    // how often the lane has failed while other shards succeeded, up to maxStrikes
+	strikes    int    // how often the target has crashed at the next message meanwhile
 
 	// A refusal is in doubt until the target accepts another message, because the target may be at
 	// fault. The saved cursor stays before it, so that any leader can go back.
 	doubtSince  time.Time        // zero if no refusal is in doubt
 	beforeDoubt changelog.Cursor // the cursor before the first of them
 	goBack      bool             // the target was at fault: the next attempt begins at beforeDoubt
+	lastTry     bool             // the target has accepted others since: what it refuses again is at fault
 
 	resendable  map[changelog.Cursor]bool // dead letters that may still be delivered
 	edits       []letterEdit              // not saved yet
@@ -76,7 +78,7 @@ func (l *lane) acknowledge(messages []feed.Message) {
 	}
 	l.cursor = messages[len(messages)-1].Cursor
 	l.tally.delivered += uint64(len(messages))
-	l.failed, l.goBack = false, false
+	l.failed, l.stalls, l.goBack = false, 0, false
 }
 
 // setAside makes a dead letter of the next message.
@@ -84,7 +86,7 @@ func (l *lane) setAside(now time.Time, m *feed.Message, reason string) {
 	dead := newLetter(now, m, reason)
 	l.edits, l.editedBytes = append(l.edits, letterEdit{m.Cursor, dead}), l.editedBytes+dead.size()
 	l.cursor, l.narrowUntil = m.Cursor, m.Cursor
-	l.failed, l.strikes = false, 0
+	l.failed, l.stalls, l.strikes = false, 0, 0
 }
 
 // doubtRefusal notes that the next message is about to be set aside, perhaps wrongly.

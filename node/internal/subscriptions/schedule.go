@@ -25,9 +25,10 @@ const (
 	maxBackoff   = time.Minute
 	maxBusyWait  = time.Hour // however long a Retry-After is
 
+	minRefusals = 2                // in a row count as a failing target, if no further message is there to try
 	maxRefusals = 10               // in a row count as a failing target
 	maxDoubt    = 10 * time.Minute // after which a refusal stands
-	maxStrikes  = 5                // failures of one message, while other shards succeed
+	maxStrikes  = 5                // crashes of the target at one message that has failed before, while other shards succeed
 
 	burstsPerSecond = 20 // into which a rate limit is divided
 
@@ -52,6 +53,7 @@ type schedule struct {
 
 	accepted  uint64    // counts the attempts in which the target accepted something
 	refusals  int       // since the last of them
+	halted    bool      // since then the refused messages were tried again
 	failures  int       // in a row; while it is above 0, one attempt at a time probes the target
 	outage    uint64    // counts all failures that raised failures
 	probing   bool      // a probe is under way
@@ -202,8 +204,9 @@ func (s *schedule) release(a *attempt, n int) {
 	}
 	recovered := a.lane.failed
 	a.lane.acknowledge(a.messages[:n])
-	s.accepted, s.refusals, s.failures, s.retryAt = s.accepted+1, 0, 0, time.Time{}
+	s.accepted, s.refusals, s.halted, s.failures, s.retryAt = s.accepted+1, 0, false, 0, time.Time{}
 	for _, l := range s.lanes {
+		l.lastTry = l.lastTry || l.goBack
 		l.confirmRefusals()
 		if recovered { // the target fails now and then, so a failure proves nothing about a message
 			l.strikes = 0
@@ -228,6 +231,7 @@ func (s *schedule) finish(now time.Time, a *attempt, n int, err error) verdict {
 		if n > 0 && l.cursor.Compare(l.narrowUntil) >= 0 {
 			l.limit = min(2*l.limit, maxBatch)
 		}
+		s.haltIfAllWasRefused(now, a)
 		return verdict{}
 	}
 	l.unread = true
@@ -244,7 +248,7 @@ func (s *schedule) finish(now time.Time, a *attempt, n int, err error) verdict {
 		s.backOff(now, a)
 		return verdict{problem: gone.Reason, gone: true}
 	}
-	return s.handleFailure(now, a, a.messages[n:], fmt.Sprint(err))
+	return s.handleFailure(now, a, a.messages[n:], err)
 }
 
 // handleRefusal halves a refused batch, or sets a single message aside. rest is what the target
@@ -255,41 +259,68 @@ func (s *schedule) handleRefusal(now time.Time, a *attempt, rest []feed.Message,
 		l.limit, l.narrowUntil = among/2, rest[among-1].Cursor
 		return verdict{}
 	}
+	again := l.resendable[rest[0].Cursor]
+	if l.lastTry = l.lastTry && again; l.lastTry {
+		delete(l.resendable, rest[0].Cursor)
+		l.setAside(now, &rest[0], refused.Reason)
+		return verdict{}
+	}
 	if s.refusals = min(s.refusals+1, maxRefusals); s.refusals == maxRefusals {
-		for _, other := range s.lanes {
-			if !other.doubtSince.IsZero() {
-				other.goBack, other.unread = true, true
-			}
-		}
+		s.retryRefused()
 		l.limit = 1
 		s.backOff(now, a)
 		return verdict{problem: fmt.Sprintf("the target has refused %d messages in a row, so they are tried again: %s", maxRefusals, refused.Reason)}
 	}
-	s.failures, s.retryAt = 0, time.Time{} // the target has answered
+	if !s.halted {
+		s.failures, s.retryAt = 0, time.Time{} // the target has answered
+	}
 	// What follows a refused message is read again, and may be sent again, so batches get shorter.
 	l.limit = len(a.messages) - len(rest) + 1
 	l.doubtRefusal(now, rest[0].Cursor)
 	l.setAside(now, &rest[0], refused.Reason)
-	return verdict{problem: refused.Reason, setAside: true}
+	return verdict{problem: refused.Reason, setAside: !s.halted || !again}
 }
 
-// handleFailure backs off. If the lane has failed before and other lanes have succeeded since, its
-// next message is suspect: only the lane backs off, and sends that message alone.
-func (s *schedule) handleFailure(now time.Time, a *attempt, rest []feed.Message, reason string) verdict {
-	l := a.lane
-	suspect := l.failed && s.accepted > l.acceptedAt && !s.isFailing()
+// haltIfAllWasRefused backs off when the target has refused several messages, and no lane has another
+// one that could show that it works. Each probe then begins with the first of them.
+func (s *schedule) haltIfAllWasRefused(now time.Time, a *attempt) {
+	busy := func(l *lane) bool { return l.unread || l.inFlight }
+	if s.refusals < minRefusals || slices.ContainsFunc(s.lanes, busy) || !s.retryRefused() {
+		return
+	}
+	s.refusals, s.halted = 0, true
+	s.backOff(now, a)
+}
+
+// retryRefused makes the lanes go back whose refusals are in doubt, and reports whether there are any.
+func (s *schedule) retryRefused() (found bool) {
+	for _, l := range s.lanes {
+		if l.lastTry = false; !l.doubtSince.IsZero() {
+			l.goBack, l.unread, found = true, true, true
+		}
+	}
+	return found
+}
+
+// handleFailure backs off. If the lane has failed before and other lanes have succeeded since, only the
+// lane backs off, and sends its next message alone. That message is set aside only if the target keeps
+// crashing at it: any other failure is that of a part of the target, or of the way there.
+func (s *schedule) handleFailure(now time.Time, a *attempt, rest []feed.Message, err error) verdict {
+	l, reason := a.lane, fmt.Sprint(err)
+	_, crashed := errors.AsType[*target.CrashError](err)
+	alone := l.failed && s.accepted > l.acceptedAt && !s.isFailing()
 	l.failed, l.acceptedAt = true, s.accepted
-	if !suspect {
+	if !alone {
 		s.backOff(now, a)
-	} else if l.limit = 1; len(rest) == 1 {
+	} else if l.limit, l.stalls = 1, min(l.stalls+1, maxStrikes); crashed && len(rest) == 1 {
 		l.strikes++
 	}
 	if l.strikes == maxStrikes {
-		reason = fmt.Sprintf("it failed %d times while other messages were delivered: %s", maxStrikes, reason)
+		reason = fmt.Sprintf("it failed %d times while other messages were delivered: %s", 1+maxStrikes, reason)
 		l.setAside(now, &rest[0], reason)
 		return verdict{problem: reason, setAside: true}
 	}
-	l.retryAt = now.Add(firstBackoff << l.strikes)
+	l.retryAt = now.Add(firstBackoff << l.stalls)
 	return verdict{problem: reason}
 }
 

@@ -38,6 +38,11 @@ type RefusedError struct {
 
 func (e *RefusedError) Error() string { return e.Reason }
 
+// CrashError says that the server has failed while it handled a request. A message may be the cause.
+type CrashError struct{ Reason string }
+
+func (e *CrashError) Error() string { return e.Reason }
+
 // BusyError says that the server has asked not to be called for a while.
 type BusyError struct {
 	Reason string

@@ -216,6 +216,9 @@ func (w *webhook) statusError(response *http.Response, words string, count int) 
 	if wait := parseRetryAfter(response.Header.Get("Retry-After"), time.Now()); wait > 0 {
 		return &BusyError{reason, wait}
 	}
+	if status == http.StatusInternalServerError {
+		return &CrashError{reason}
+	}
 	return errors.New(reason)
 }
 
