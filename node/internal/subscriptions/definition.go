@@ -3,6 +3,7 @@ package subscriptions
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
 	"strconv"
 	"time"
@@ -56,9 +57,13 @@ func (r *record) check() error {
 	return nil
 }
 
-// auditView leaves out the sealed secrets, and the long text of certificates.
+// auditView leaves out the sealed secrets, and the long text of certificates. It hides the path and the
+// query of a webhook, which are the secret of many receivers.
 func (r *record) auditView() any {
 	to := r.Target
+	if u, err := url.Parse(to.URL); to.Type == "webhook" && err == nil && (len(u.Path) > 1 || u.RawQuery != "") {
+		to.URL = u.Scheme + "://" + u.Host + "/…"
+	}
 	for _, pem := range []*string{&to.CA, &to.Certificate} {
 		if *pem != "" {
 			*pem = fmt.Sprintf("%d bytes", len(*pem))

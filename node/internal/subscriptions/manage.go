@@ -116,6 +116,12 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 	if err := r.check(); err != nil {
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
 	}
+	if c.Filter != nil || c.Kinds != nil { // one that is stored may still be paused or get another target
+		filter, _ := feed.ParseFilter(r.Filter) // check has read it
+		if err := filter.CheckFor(r.Kinds); err != nil {
+			return "", backend.Refuse(backend.ErrUnprocessable, "filter: %v.", err)
+		}
+	}
 	if c.Target == nil {
 		return "", r.checkMail()
 	}
