@@ -65,7 +65,7 @@ func TestConnectorDevice(t *testing.T) {
 		{"migrateLwm2mDevices -sr 12345", platform.Failed, "There is no managed object with ID 12345."},
 		{"invalidateRegistrationById AAAAAAAAAAAA\nhelp", platform.Failed, "There is no registration with the ID AAAAAAAAAAAA."},
 		{"invalidateRegistrationsForEndpoint meter", platform.Successful, "registers anew"},
-		{"cleanupClusterTenantObjectsForEndpoint nobody", platform.Failed, `"nobody"`},
+		{"cleanupClusterTenantObjectsForEndpoint nobody", platform.Successful, "nothing is left"},
 		{"cleanupClusterTenantObjectsForEndpoint meter", platform.Successful, "The name is free"},
 	} {
 		if op := n.command(t, c.ID, tc.text); op.Status != tc.status || !strings.Contains(op.Result, tc.result) || op.DeviceName != c.Name {

@@ -102,6 +102,9 @@ func (w *worker) command(ctx context.Context, j *connector.Job, c *connector.Com
 	case connector.Cleanup:
 		err = patiently(ctx, func() error { return w.devices.Release(ctx, c.Endpoint) })
 		text = "The name is free: its credentials, session and registration have ended."
+		if errors.Is(err, backend.ErrNotFound) {
+			return "The tenant has no device and no credentials of that name: nothing is left to clean up.", nil
+		}
 	case connector.Invalidate:
 		var e platform.ExternalID
 		err = patiently(ctx, func() (err error) {
