@@ -293,8 +293,5 @@ func (c *session) explain(refused string, err error) error {
 
 // excerpt makes words of the server fit for a status that tenants read.
 func (c *session) excerpt(words string) string {
-	if c.password != "" {
-		words = strings.ReplaceAll(words, c.password, "…")
-	}
-	return oneLine(words, 160)
+	return oneLine(outbound.Blank(words, c.password), 160)
 }

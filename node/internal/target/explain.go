@@ -87,9 +87,7 @@ func (c *Config) excerpt(text string) string {
 	}
 	slices.SortFunc(secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 	for _, secret := range secrets {
-		if secret != "" {
-			text = strings.ReplaceAll(text, secret, "…")
-		}
+		text = outbound.Blank(text, secret)
 	}
 	words := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == utf8.RuneError || !unicode.IsPrint(r) })
 	line := []rune(strings.Join(words, " "))
