@@ -151,7 +151,7 @@ type Test struct {
 
 // TestResult is the outcome of a test.
 type TestResult struct {
-	URL       string          `json:"url,omitempty"` // of the target
+	URL       string          `json:"url,omitempty"` // of the target, as the audit log may have it
 	Delivered bool            `json:"delivered"`
 	Error     string          `json:"error,omitempty"`
 	Duration  int64           `json:"duration"` // milliseconds

@@ -57,13 +57,10 @@ func (r *record) check() error {
 	return nil
 }
 
-// auditView leaves out the sealed secrets, and the long text of certificates. It hides the path and the
-// query of a webhook, which are the secret of many receivers.
+// auditView leaves out the sealed secrets, and the long text of certificates.
 func (r *record) auditView() any {
 	to := r.Target
-	if u, err := url.Parse(to.URL); to.Type == "webhook" && err == nil && (len(u.Path) > 1 || u.RawQuery != "") {
-		to.URL = u.Scheme + "://" + u.Host + "/…"
-	}
+	to.URL = auditURL(&to)
 	for _, pem := range []*string{&to.CA, &to.Certificate} {
 		if *pem != "" {
 			*pem = fmt.Sprintf("%d bytes", len(*pem))
@@ -78,6 +75,14 @@ func (r *record) auditView() any {
 		Paused    string        `json:"paused,omitempty"`
 		RewoundTo time.Time     `json:"rewoundTo,omitzero"`
 	}{r.Kinds.Names(), r.Filter, to, r.SecretNames, r.RateLimit, r.PauseReason, r.RewoundTo}
+}
+
+// auditURL hides the path and the query of a webhook, which are the secret of many receivers.
+func auditURL(c *target.Config) string {
+	if u, err := url.Parse(c.URL); c.Type == "webhook" && err == nil && (len(u.Path) > 1 || u.RawQuery != "") {
+		return u.Scheme + "://" + u.Host + "/…"
+	}
+	return c.URL
 }
 
 // definition is a subscription of a tenant, which is named as in records.

@@ -51,7 +51,7 @@ func (s *Service) Test(ctx context.Context, by *access.Principal, name string, o
 	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
 	n, err := to.Send(ctx, []feed.Message{m})
-	result := TestResult{URL: c.URL, Delivered: n == 1, Duration: time.Since(start).Milliseconds(), Message: formatMessage(&c, &m)}
+	result := TestResult{URL: auditURL(&c), Delivered: n == 1, Duration: time.Since(start).Milliseconds(), Message: formatMessage(&c, &m)}
 	if !result.Delivered {
 		result.Error = err.Error()
 	}
