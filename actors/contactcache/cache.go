@@ -1,6 +1,6 @@
 // Package contactcache keeps the contact records of a shard in memory while the node leads it.
 // A device that wakes needs this one record. Devices wake in no order, so the store would read
-// and unpack a whole block for each.
+// and unpack a whole block for each. Beside the contacts it keeps the IDs of templates, and open alarms.
 //
 // A cache stays true because all writes of the shard pass its owner, who calls Committed. It has
 // no lock: one goroutine uses a Pool and all its caches.
@@ -26,17 +26,23 @@ type Cache struct {
 	records records
 	next    []byte // the key at which reading ahead goes on
 	scanned bool   // it has reached the end
+
+	nextTemplate     []byte // likewise for templates, which follow the contacts
+	scannedTemplates bool
+
+	alarms records // see Alarm
 }
 
 // New makes an empty cache, which must be closed.
 func New(pool *Pool, state State, shard ids.Shard) *Cache {
 	pool.users++
-	return &Cache{state: state, shard: shard, records: records{pool: pool, places: map[ids.Endpoint]place{}}}
+	return &Cache{state: state, shard: shard, records: newRecords(pool), alarms: newRecords(pool)}
 }
 
 // Close gives the memory back to the pool.
 func (c *Cache) Close() {
 	c.records.clear()
+	c.alarms.clear()
 	c.records.pool.users--
 }
 
@@ -46,6 +52,7 @@ func (c *Cache) Get(id ids.Endpoint) (contact []byte, found bool, err error) {
 		return contact, found, nil
 	}
 	c.records.pool.misses.Add(1)
+	c.evictAlarms()
 	c.readAhead()
 	if contact, found, err = c.state.Get(c.shard, wire.ClassContact, wire.EndpointKey(id), nil); found {
 		c.records.put(id, contact)
@@ -85,12 +92,33 @@ func (c *Cache) SetTemplate(id ids.Endpoint, template uint64) {
 	}
 }
 
+// TemplateScan calls note for some endpoints from a key on and before another, nil for the end. It
+// returns the key at which to go on, or nil if none is left.
+type TemplateScan func(from, to []byte, note func(ids.Endpoint, uint64)) (next []byte)
+
+// ReadTemplatesAhead scans on through the endpoints whose contacts were read ahead, so that a new leader
+// soon has their templates too. A write that the scan has missed drops the template when it is Committed.
+func (c *Cache) ReadTemplatesAhead(scan TemplateScan) {
+	switch {
+	case c.scannedTemplates:
+	case c.scanned:
+		c.nextTemplate = scan(c.nextTemplate, nil, c.SetTemplate)
+		c.scannedTemplates = c.nextTemplate == nil
+	case bytes.Compare(c.nextTemplate, c.next) < 0:
+		if c.nextTemplate = scan(c.nextTemplate, c.next, c.SetTemplate); c.nextTemplate == nil {
+			c.nextTemplate = c.next
+		}
+	}
+}
+
 // Committed takes over what a batch has changed. Batches come in the order of their commits.
 func (c *Cache) Committed(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // the store has accepted it
 		switch w.Class {
 		case wire.ClassContact:
 			c.changeContact(&w)
+		case wire.ClassAlarm:
+			c.changeAlarm(&w)
 		case wire.ClassRegistration, wire.ClassValue:
 			c.dropTemplate(&w)
 		}
@@ -105,6 +133,7 @@ func (c *Cache) changeContact(w *wire.Write) {
 	case w.Kind == wire.Delete:
 		c.records.remove(id)
 	default:
+		c.evictAlarms()
 		c.records.put(id, w.Value)
 	}
 }
@@ -123,4 +152,5 @@ func (c *Cache) dropTemplate(w *wire.Write) {
 func (c *Cache) clear() {
 	c.records.clear()
 	c.next, c.scanned = nil, false
+	c.nextTemplate, c.scannedTemplates = nil, false
 }

@@ -26,6 +26,8 @@ type records struct {
 	lost   bool // a record was given up, or found no room
 }
 
+func newRecords(pool *Pool) records { return records{pool: pool, places: map[ids.Endpoint]place{}} }
+
 type list struct {
 	pages []uint32
 	count uint32
@@ -146,5 +148,5 @@ func (r *records) clear() {
 	for i := range r.lists {
 		r.pool.give(r.lists[i].pages...)
 	}
-	*r = records{pool: r.pool, places: map[ids.Endpoint]place{}}
+	*r = newRecords(r.pool)
 }

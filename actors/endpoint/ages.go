@@ -28,7 +28,7 @@ func (e *Endpoint) restampOld(now time.Time, out *mapping.Result) {
 	isOld := func(t *mapping.Time) bool {
 		old := t.Stamped && now.Sub(t.At) > shortestAge
 		if old && ages == nil {
-			ages = e.shard.Env.Ages(e.reg().Tenant, e.id.Object())
+			ages = e.shard.Env.Ages(e.common().Tenant, e.id.Object())
 		}
 		return old
 	}

@@ -89,7 +89,9 @@ func (r *Registration) wanted(marked []protocol.Marked, said *Provision) *autoob
 func (e *Endpoint) followProtocols(now, heard time.Time, fx *Effects) {
 	changed := e.shard.Env.ProtocolsChanged
 	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {
-		e.replan(now, fx)
+		if !e.templateFollowsProtocols() { // a node that starts takes all protocols for changed
+			e.replan(now, fx)
+		}
 		e.settleAlarms(now, nil, fx)
 	}
 }

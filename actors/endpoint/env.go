@@ -226,6 +226,9 @@ type Shard struct {
 	// that endpoint was written since. It may always return 0, or be nil.
 	Template  func(ids.Endpoint) uint64
 	templates templates
+	// TemplateMissed is called when an endpoint reads its registration for want of a template.
+	// It may call ScanTemplates, or be nil.
+	TemplateMissed func()
 
 	// Log adds changes to the batches of the shard, for data out.
 	Log changelog.Writer

@@ -139,7 +139,7 @@ func (e *Endpoint) mayEndInstances(nodes []lwm2m.Node, paths []lwm2m.Path) bool 
 			return true
 		}
 	}
-	mapped := &e.reg().Mapped
+	mapped := &e.common().Mapped
 	return len(mapped.Raised)+len(mapped.Problems) > 0 && slices.ContainsFunc(paths, lwm2m.Path.IsObject)
 }
 

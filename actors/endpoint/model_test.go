@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"dormouse/actors/contactcache"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -26,9 +27,9 @@ func TestModel(t *testing.T) {
 		runs = 20
 	}
 	for seed := range uint64(runs) {
-		first := runModel(t, seed, steps)
-		if again := runModel(t, seed, steps); first != again {
-			t.Fatalf("seed %d: two runs differ: %x, %x", seed, first, again)
+		first := runModel(t, seed, steps, nil)
+		if again := runModel(t, seed, steps, newPool(t)); first != again {
+			t.Fatalf("seed %d: the runs without and with a cache differ: %x, %x", seed, first, again)
 		}
 	}
 }
@@ -36,7 +37,7 @@ func TestModel(t *testing.T) {
 // FuzzModel looks for other seeds.
 func FuzzModel(f *testing.F) {
 	f.Add(uint64(1), uint16(400))
-	f.Fuzz(func(t *testing.T, seed uint64, steps uint16) { runModel(t, seed, int(steps%2000)) })
+	f.Fuzz(func(t *testing.T, seed uint64, steps uint16) { runModel(t, seed, int(steps%2000), nil) })
 }
 
 // trial is one endpoint with all that it deals with.
@@ -57,11 +58,11 @@ type trial struct {
 }
 
 // runModel returns a hash of all that the endpoint wanted.
-func runModel(t *testing.T, seed uint64, steps int) uint64 {
+func runModel(t *testing.T, seed uint64, steps int, pool *contactcache.Pool) uint64 {
 	random := rand.New(rand.NewPCG(seed, 1))
 	m := &trial{world: newWorld(t), seed: seed, random: random, device: newSimulated(random),
 		twice: map[string]bool{}, before: map[ids.Operation]operations.Operation{}}
-	m.env.Random = random.Uint32
+	m.env.Random, m.pool = random.Uint32, pool
 	m.loss = random.IntN(40)
 	if seed%2 == 1 {
 		m.byItself()

@@ -18,10 +18,10 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 	if !e.hasMappedAlarms() {
 		return
 	}
-	r, d, out := e.reg(), e.mappedDevice(fx), &e.shard.mapped
+	d, out := e.mappedDevice(fx), &e.shard.mapped
 	d.Gone = gone
-	if r.Mapped = mapping.Settle(now, d, r.Mapped, out); out.Changed {
-		e.saveRegistration = true
+	if state := mapping.Settle(now, d, e.common().Mapped, out); out.Changed {
+		e.reg().Mapped, e.saveRegistration = state, true
 	}
 	fx.fail(e.record(now, out, fx))
 }
@@ -48,7 +48,7 @@ func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Ti
 }
 
 func (e *Endpoint) hasMappedAlarms() bool {
-	s := &e.reg().Mapped
+	s := &e.common().Mapped
 	return len(s.Raised)+len(s.Problems) > 0 && e.shard.Env.level() >= format.Second
 }
 

@@ -169,7 +169,7 @@ func (e *Endpoint) signalMembers(x *mapping.Measurement) string {
 // hasSiblings reports whether the device may have the resource of p more than once.
 func (e *Endpoint) hasSiblings(p lwm2m.Path) bool {
 	other := func(o link.Object) bool { return o.Path.Object() == p.Object() && o.Path.Instance() != 0 }
-	return p.Len() == 4 || p.Len() == 3 && (p.Instance() != 0 || slices.ContainsFunc(e.reg().Objects.Objects, other))
+	return p.Len() == 4 || p.Len() == 3 && (p.Instance() != 0 || slices.ContainsFunc(e.common().Objects.Objects, other))
 }
 
 // others are the further members of an event or alarm, nil for none. They name the value at p
@@ -200,11 +200,13 @@ func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, f
 		_, err := r.Change(x.Type, func(a *series.Alarm) { a.Status, a.Updated = series.Cleared, now }, &fx.Batch)
 		return err
 	}
-	if e.reg().Settings.Interval < 0 { // under maintenance
+	if e.common().Settings.Interval < 0 { // under maintenance
 		return nil
 	}
-	if open, err := r.Alarm(x.Type); err != nil || open != nil && x.Count == 0 { // the mapping tells repetitions by their paths
-		return err
+	if x.Count == 0 { // the mapping tells repetitions by their paths
+		if open, err := r.Alarm(x.Type); err != nil || open != nil {
+			return err
+		}
 	}
 	severity, _ := series.ParseSeverity(x.Severity)
 	_, _, err := r.Raise(x.At, false, &series.Alarm{

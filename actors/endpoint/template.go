@@ -17,13 +17,19 @@ type template struct {
 	size         int
 	registration *Registration // see common
 	resources    []resource    // nil: not known
+	observed     bool          // the registration has observations or attributes, or a history of them
 }
 
 // common returns the registration, or one that has only its tenant, version, objects, mapping state,
-// owners and mappingFragments. It must not be changed.
+// owners, awake times, mappingFragments, and the interval -1 under maintenance. It must not be changed.
 func (e *Endpoint) common() *Registration {
-	if e.whole == nil && e.template != nil {
+	switch {
+	case e.whole != nil:
+		return e.whole
+	case e.template != nil:
 		return e.template.registration
+	case e.shard.TemplateMissed != nil:
+		e.shard.TemplateMissed()
 	}
 	return e.reg()
 }
@@ -63,18 +69,46 @@ func (e *Endpoint) Template() uint64 {
 	case e.whole == nil && e.values == nil && slices.Equal(e.listed.resources, e.template.resources):
 		return e.template.id
 	}
-	r := e.common()
-	common := Registration{
-		Tenant: r.Tenant, Version: r.Version, Objects: r.Objects, Mapped: r.Mapped,
-		Settings: Settings{Format: lwm2m.FormatNone, Fragments: r.Settings.mappingFragments()},
+	return e.shard.templateOf(e.common(), e.observed(), e.resourceList())
+}
+
+func (e *Endpoint) observed() bool {
+	if e.whole == nil {
+		return e.template.observed
 	}
-	b := common.Append(e.shard.scratch[:0])
-	if r.learned != nil && e.shard.Env.level() >= format.Third { // below it, owners end with the stay in memory
+	return e.whole.observed()
+}
+
+func (r *Registration) observed() bool {
+	return len(r.Observations)+len(r.Attributes) > 0 || r.history() != nil
+}
+
+// templateFollowsProtocols reports that the template shows the registration and the contact to agree with
+// the tenant's protocols and defaults: there is nothing to observe, and the awake time is the same.
+func (e *Endpoint) templateFollowsProtocols() bool {
+	r := e.common()
+	if e.whole != nil || e.template.observed || e.at.Updating || e.at.Restore {
+		return false
+	}
+	window, given := r.window(e.defaults())
+	return window == e.at.Window && given == e.at.HasWindow && len(e.protocols().Marked(r.Objects, r.Version)) == 0
+}
+
+// templateOf returns the ID of the template for a registration and resources, 0 if that is too large.
+func (s *Shard) templateOf(r *Registration, observed bool, resources []resource) uint64 {
+	common := Registration{
+		Tenant: r.Tenant, Version: r.Version, Objects: r.Objects, Mapped: r.Mapped, HasAwake: r.HasAwake, AwakeTime: r.AwakeTime,
+		Settings: Settings{Format: lwm2m.FormatNone, Fragments: r.Settings.mappingFragments(), HasAwake: r.Settings.HasAwake, AwakeTime: r.Settings.AwakeTime},
+	}
+	if r.Settings.Interval < 0 {
+		common.Settings.Interval = -1
+	}
+	b := common.Append(s.templates.scratch[:0])
+	if r.learned != nil && s.Env.level() >= format.Third { // below it, owners end with the stay in memory
 		b = section(b, tagOwners, r.learned.owners.Append)
 	}
-	id := e.shard.templates.add(b, e.resourceList())
-	e.shard.scratch = b[:0]
-	return id
+	s.templates.scratch = b
+	return s.templates.add(b, observed, resources)
 }
 
 // RememberedTenant returns the tenant of an endpoint that has a template. It reads nothing from the store.
@@ -94,7 +128,8 @@ const maxTemplateBytes = 256 << 10
 // generations is forgotten.
 type templates struct {
 	young, old map[uint64]*template
-	bytes      int // of young
+	bytes      int    // of young
+	scratch    []byte // of templateOf
 }
 
 func (t *templates) find(id uint64) *template {
@@ -116,11 +151,11 @@ func (t *templates) keep(one *template) {
 }
 
 // add returns the ID of the template with a stored registration and resources, 0 if that is too large.
-func (t *templates) add(registration []byte, resources []resource) uint64 {
+func (t *templates) add(registration []byte, observed bool, resources []resource) uint64 {
 	var hash maphash.Hash
 	hash.SetSeed(valueSeed) // it is secret, so nobody can aim at another tenant's template
 	_, _ = hash.Write(registration)
-	maphash.WriteComparable(&hash, resources == nil)
+	maphash.WriteComparable(&hash, [2]bool{observed, resources == nil})
 	size := 1024 + 4*len(registration) + 48*len(resources)
 	for i := range resources {
 		maphash.WriteComparable(&hash, resources[i])
@@ -134,6 +169,6 @@ func (t *templates) add(registration []byte, resources []resource) uint64 {
 	if err != nil || size > maxTemplateBytes/8 {
 		return 0
 	}
-	t.keep(&template{id, size, r, resources})
+	t.keep(&template{id, size, r, resources, observed})
 	return id
 }

@@ -7,10 +7,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"dormouse/actors/contactcache"
+	"dormouse/actors/history"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
 )
 
 // reloaded returns an endpoint as it wakes next, with its template or without.
@@ -24,6 +29,48 @@ func reloaded(t testing.TB, e *Endpoint, withTemplate bool) *Endpoint {
 		t.Fatal(err)
 	}
 	return woken
+}
+
+func newPool(t testing.TB) *contactcache.Pool {
+	pool, err := contactcache.NewPool(1 << 20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(pool.Close)
+	return pool
+}
+
+// useCache gives a shard a cache, as the shell does.
+func useCache(pool *contactcache.Pool, s *Shard) *contactcache.Cache {
+	cache := contactcache.New(pool, s.Env.State, s.ID)
+	s.Contact, s.Template, s.Data().CachedAlarm = cache.Get, cache.Template, cache.Alarm
+	s.TemplateMissed = func() { cache.ReadTemplatesAhead(s.ScanTemplates) }
+	return cache
+}
+
+// renewCache gives a world with a pool the cache of a new leader that has read ahead for another device.
+func (w *world) renewCache() {
+	if w.cache != nil {
+		w.cache.Close()
+	}
+	if w.pool != nil {
+		w.cache = useCache(w.pool, w.shard)
+		_, _, _ = w.cache.Get(0)
+		w.shard.TemplateMissed()
+	}
+}
+
+// sleep loads the endpoint again, perhaps with a new cache.
+func (w *world) sleep(newLeader bool) {
+	if newLeader {
+		w.renewCache()
+	} else if w.cache != nil {
+		w.cache.SetTemplate(w.e.id, w.e.Template())
+	}
+	var err error
+	if w.e, err = LoadFrom(w.shard, w.e.id); err != nil {
+		w.t.Fatal(err)
+	}
 }
 
 func TestSendFromSleepReadsOnlyTheContact(t *testing.T) {
@@ -57,31 +104,37 @@ func TestTenantOfASleeperIsRemembered(t *testing.T) {
 	}
 }
 
-// Two endpoints get the same events and sleep at the same times. Only one wakes with a template.
+// Two endpoints get the same events and sleep at the same times. Only one has a cache, with its
+// template and its alarms.
 func TestTemplatesChangeNothing(t *testing.T) {
 	const mappings = `{"1":{` + heatSeries + `,` + hotAlarm + `},"2":{` + doorEvent + `,"customActions":["device:updateManufacturer"]},"4":{"measurement":{"type":"l","series":"l.L"}}}`
 	paths := []string{"/40000/0/1", "/40000/1/1", "/40000/0/2", "/40000/0/3", "/40000/0/4/0", "/40000/0/4/1", "/40000/0/9", "/3/0/11/0", "/3/0/11/1", "/3/0/9", "/6/0/0", "/6/0/1"}
 	fragments := []string{`{"enableResourceLevelTimestamp":true}`, `{"enableResourceLevelTimestamp":false}`, `{"disableInternalObjectInstanceActions":true}`,
-		`{"disableInternalObjectInstanceActions":null}`, `{"c8y_Position":null}`, `{"c8y_GenericUI_retainOldValuesIfError":false}`}
+		`{"disableInternalObjectInstanceActions":null}`, `{"c8y_Position":null}`, `{"c8y_GenericUI_retainOldValuesIfError":false}`,
+		`{"c8y_RequiredAvailability":{"responseInterval":-5}}`, `{"c8y_RequiredAvailability":null}`, `{"awakeTimeRegistrationParameter":70000}`}
+	redefined := []string{mappings, mappings, `{"1":{` + heatSeries + `}}`, `{"1":{` + hotAlarm + `,"autoObserve":true}}`}
 	spared, seeds := 0, uint64(150)
 	if testing.Short() {
-		seeds = 50
+		seeds = 30
 	}
 	for seed := range seeds {
 		level := []format.Level{format.Second, format.Third}[seed%2]
 		with, without := newReporter(t, level, mappings), newReporter(t, level, mappings)
+		with.pool = newPool(t)
+		with.renewCache()
 		random := rand.New(rand.NewPCG(seed, 0))
-		for step := range 40 {
+		for step := range 60 {
 			var values string
 			for range 1 + random.IntN(3) {
 				if values += fmt.Sprint(" ", paths[random.IntN(len(paths))], "=", 20*random.IntN(3)); random.IntN(8) == 0 {
 					values += fmt.Sprint("@", random.IntN(9)-4)
 				}
 			}
-			choice, fragment, sleeps := random.IntN(12), fragments[random.IntN(len(fragments))], random.IntN(4) > 0
+			choice, fragment, sleeps := random.IntN(24), fragments[random.IntN(len(fragments))], random.IntN(4) > 0
+			newLeader := random.IntN(4) == 0
 			for _, r := range []*reporter{with, without} {
 				switch choice {
-				case 0:
+				case 0, 4:
 					r.command("fragments", fragment)
 				case 1:
 					r.answer("read /40000/0", "/40000/0/4/1=5")
@@ -90,14 +143,31 @@ func TestTemplatesChangeNothing(t *testing.T) {
 					r.message(`ACK 4.04 mid=$ token=$`)
 				case 3:
 					r.register(`</3/0>,</6/0>,</40000/1>` + strings.Repeat(",</40000/0>", step%2))
+				case 5, 6:
+					r.define(redefined[step%len(redefined)])
+				case 7:
+					defaults, _ := NewDefaults(storedFragments(fmt.Sprintf(`{"awakeTimeRegistrationParameter":%d}`, 60_000+step)))
+					r.env.Defaults = func(string) *Defaults { return defaults }
+					r.define(mappings)
+					r.send(values) // the default counts from this check-in at the latest
+				case 8:
+					r.handle(&Record{Reply: func(error) {}, Do: func(_ time.Time, recorder *history.Recorder, b *wire.Batch) error {
+						_, err := recorder.Change("hot", func(a *series.Alarm) { a.Status = []series.Status{series.Acknowledged, series.Cleared}[step%2] }, b)
+						return err
+					}})
+				case 9:
+					r.message(`CON POST mid=# token=a3 path=rd/$loc`)
 				default:
 					r.send(values)
 				}
-				if r.e.whole == nil && r.e.values == nil {
+				if r.e.task != nil { // an observation or its end
+					r.message(`ACK 2.05 mid=$ token=$ observe=1 ct=110 payload=[{"n":"/40000/0/1","v":35}]`)
+				}
+				if r == with && r.e.whole == nil && r.e.values == nil {
 					spared++
 				}
 				if sleeps && !r.e.Busy() {
-					r.e = reloaded(t, r.e, r == with)
+					r.sleep(newLeader)
 				}
 			}
 			if !reflect.DeepEqual(with.store.Records(), without.store.Records()) || with.out.String() != without.out.String() {
@@ -112,7 +182,7 @@ func TestTemplatesChangeNothing(t *testing.T) {
 
 func TestTemplatesAreSharedAndBounded(t *testing.T) {
 	var all templates
-	add := func(n int) uint64 { return all.add((&Registration{Tenant: fmt.Sprint(n)}).Append(nil), nil) }
+	add := func(n int) uint64 { return all.add((&Registration{Tenant: fmt.Sprint(n)}).Append(nil), false, nil) }
 	common, rare := add(0), add(1)
 	for n := range 10_000 {
 		if add(2 + n); add(0) != common {
@@ -122,7 +192,7 @@ func TestTemplatesAreSharedAndBounded(t *testing.T) {
 	if held := len(all.young) + len(all.old); all.find(common) == nil || all.find(rare) != nil || held > 2*maxTemplateBytes/1024 {
 		t.Errorf("%d templates, the common one %v, the rare one %v", held, all.find(common), all.find(rare))
 	}
-	if id := all.add((&Registration{}).Append(nil), slices.Repeat([]resource{{}}, 1000)); id != 0 {
+	if id := all.add((&Registration{}).Append(nil), false, slices.Repeat([]resource{{}}, 1000)); id != 0 {
 		t.Error("a large template is kept")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/contactcache"
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
@@ -39,6 +40,9 @@ type world struct {
 	audit    *auditor
 
 	recordLimit int // of the next DTLS session
+
+	pool  *contactcache.Pool // nil: the shard has no cache
+	cache *contactcache.Cache
 }
 
 // crash is what happens to the next event that writes.
@@ -81,6 +85,7 @@ func (w *world) start() {
 	if _, _, err = w.shard.Resume(w.now); err != nil {
 		w.t.Fatal(err)
 	}
+	w.renewCache()
 	if w.e, err = LoadFrom(w.shard, id); err != nil {
 		w.t.Fatal(err)
 	}
@@ -137,7 +142,9 @@ func (w *world) handle(ev Event) (committed bool) {
 func (w *world) commit(fx *Effects) {
 	defer fx.Committed()
 	var written []string
-	w.store.Apply(w.shard.ID, &fx.Batch)
+	if w.store.Apply(w.shard.ID, &fx.Batch); w.cache != nil {
+		w.cache.Committed(&fx.Batch)
+	}
 	_ = changelog.EachAppended(&fx.Batch, func(_ string, c changelog.Change) { w.logged = append(w.logged, c) })
 	_ = fx.Batch.Each(func(wr wire.Write) error {
 		if wr.Class == wire.ClassOperation && wr.Kind == wire.Put {

@@ -20,6 +20,9 @@ type Keeper struct {
 	Shard ids.Shard
 	// Level is the format level to write at; nil: the second.
 	Level func() format.Level
+	// CachedAlarm returns a copy of the committed record of wire.ClassAlarm at a key, if it has one in
+	// memory. It may be nil.
+	CachedAlarm func(key []byte) (record []byte, found bool)
 
 	packer  *Packer                  // nil: not read
 	tenants map[string]series.Tenant // committed numbers
@@ -161,7 +164,7 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 	if err != nil {
 		return nil, err
 	}
-	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p}
+	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm}
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {
 			return nil, fmt.Errorf("history: check the mark of device %s: %w", device, err)

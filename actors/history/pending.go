@@ -184,7 +184,7 @@ func (r *Recorder) Atomically(b *wire.Batch, write func(*wire.Batch) error) erro
 	mark, position := r.mark, r.pending.end()
 	var own wire.Batch
 	if err := write(&own); err != nil {
-		r.mark, r.shapes, r.alarms = mark, nil, nil
+		r.mark, r.shapes, r.alarms, r.cachedAlarm = mark, nil, nil, nil
 		r.pending.undo(position)
 		return err
 	}

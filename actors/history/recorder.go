@@ -42,6 +42,9 @@ type Recorder struct {
 	alarms    map[string]*series.Alarm // that are not cleared; nil: not read
 	escalated *series.Alarm            // see TakeEscalated
 
+	cachedAlarm func(key []byte) ([]byte, bool) // that of the Keeper, until all alarms are read
+	recounted   []*series.Alarm                 // those that came from it, as they are now
+
 	log     *changelog.Subject // nil: nothing is logged
 	pending pending
 	scratch []byte

@@ -70,7 +70,7 @@ func (r *Recorder) Alarm(kind string) (*series.Alarm, error) {
 				r.reserveID(a)
 			}
 		}
-		r.alarms = alarms
+		r.alarms, r.cachedAlarm, r.recounted = alarms, nil, nil
 	}
 	return r.alarms[kind], nil
 }
@@ -102,7 +102,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 	if ms < 0 || ms > series.MaxTime {
 		return nil, false, ErrTime
 	}
-	old, err := r.Alarm(a.Type)
+	old, err := r.alarmToRecount(a.Type)
 	switch {
 	case err != nil:
 		return nil, false, err
@@ -152,7 +152,9 @@ func (r *Recorder) alarmID(ms int64) (k series.Key, err error) {
 
 func (r *Recorder) keep(a *series.Alarm, b *wire.Batch) {
 	r.pending.put(b, wire.ClassAlarm, r.place.alarmKey(a.Type), a.Append(nil))
-	r.mark.Alarms = uint16(min(len(r.alarms), math.MaxUint16))
+	if r.alarms != nil { // else it is only recounted
+		r.mark.Alarms = uint16(min(len(r.alarms), math.MaxUint16))
+	}
 }
 
 // Change writes an alarm that is not cleared as change leaves it. One that it clears goes to

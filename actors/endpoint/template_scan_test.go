@@ -1,0 +1,81 @@
+package endpoint
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+	"time"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+)
+
+// cloneMeter stores further devices like the meter, each with count(n) more last values.
+func cloneMeter(m *meter, devices int, count func(n int) int) (all []ids.Endpoint) {
+	var b wire.Batch
+	for n := range devices {
+		id, at, r := m.env.Key.Endpoint(fmt.Sprint("clone-", n)), m.e.at, *m.e.reg()
+		at.Values, r.Tenant = uint32(count(n)), fmt.Sprint("t", n%3)
+		b.Put(wire.ClassContact, wire.EndpointKey(id), at.Append(nil))
+		b.Put(wire.ClassRegistration, wire.EndpointKey(id), r.Append(nil))
+		for i := range count(n) {
+			b.Put(wire.ClassValue, wire.ValueKey(id, lwm2m.NewPath(3303, 0, uint16(5700+i))), (&LastValue{Value: lwm2m.String(fmt.Sprint(n % 2))}).Append(nil))
+		}
+		all = append(all, id)
+	}
+	_ = b.Each(m.store.apply)
+	return all
+}
+
+func TestScannedTemplatesAreThoseOfTheEndpoints(t *testing.T) {
+	m := newMeter(t, measured)
+	counts := []int{0, 1, 2, 2, 0, 30, maxListed, maxListed + 1}
+	all := cloneMeter(m, 200, func(n int) int {
+		if n%70 == 0 {
+			return maxScannedValues
+		}
+		return counts[n%len(counts)]
+	})
+	shard, scanned := m.e.shard, map[ids.Endpoint]*template{}
+	for next, steps := []byte{}, 0; next != nil; steps++ {
+		m.store.work = 0
+		next = shard.ScanTemplates(next, nil, func(id ids.Endpoint, template uint64) { scanned[id] = shard.templates.find(template) })
+		if m.store.work > maxScannedValues+4*maxScannedDevices || steps > len(all) {
+			t.Fatalf("step %d costs %d", steps, m.store.work)
+		}
+	}
+	for n, id := range all {
+		e, _ := LoadFrom(shard, id)
+		e.reg()
+		e.readValues()
+		if want := shard.templates.find(e.Template()); n%70 != 0 && (want == nil || !reflect.DeepEqual(scanned[id], want)) || n%70 == 0 && scanned[id] != nil {
+			t.Errorf("device %d: %+v, want %+v", n, scanned[id], want)
+		}
+	}
+}
+
+func TestNewLeaderReadsLittleForFirstSends(t *testing.T) {
+	m := newMeter(t, measured)
+	m.env.Level = func() format.Level { return format.Third }
+	m.receive(m.post("dp", lwm2m.FormatSenMLJSON, []byte(`[{"n":"/3303/0/5700","v":1}]`)))
+	all := cloneMeter(m, 2000, func(int) int { return 1 })
+	started := m.now.Add(time.Millisecond)
+	m.env.ProtocolsChanged = func(time.Time) time.Time { return started }
+	m.restart()
+	shard := m.e.shard
+	useCache(newPool(t), shard)
+	m.answers()
+	m.store.reads = 0
+	for _, n := range rand.New(rand.NewPCG(1, 2)).Perm(len(all)) {
+		m.e, _ = LoadFrom(shard, all[n])
+		if m.receive(m.post("dp", lwm2m.FormatSenMLJSON, []byte(`[{"n":"/3303/0/5700","v":2}]`))); m.answers() != "2.04 " {
+			t.Fatal("a Send is not confirmed")
+		}
+	}
+	if m.store.reads > len(all)/8 {
+		t.Errorf("%d reads for %d devices", m.store.reads, len(all))
+	}
+}
