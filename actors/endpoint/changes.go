@@ -10,6 +10,8 @@ import (
 // handling is what is known of the event that an endpoint of the shard handles.
 type handling struct {
 	now      time.Time
+	datagram *Datagram        // nil: the event is none
+	message  []byte           // the last one that another datagram follows in this event, without DTLS
 	object   changelog.Action // what the event has done to the managed object; 0: nothing that is not logged
 	readings readings         // of the values that are being stored, if they are logged
 	noAlarms bool             // the store was just found to have no open alarm of the device

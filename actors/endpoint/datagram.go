@@ -33,6 +33,10 @@ func (e *Endpoint) datagram(now time.Time, d *Datagram, fx *Effects) bool {
 // message sorts requests of the device from answers to ours.
 func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	d.noted = e.hears(d, fx)
+	if e.retransmitted(d) {
+		fx.notice(Duplicate, e.name(), "")
+		return
+	}
 	if e.Suspended() {
 		e.forbid(d, fx)
 		return
@@ -83,6 +87,9 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		}
 		e.wakeBy(now, d)
 		fx.notice(Duplicate, e.name(), "")
+		return
+	}
+	if target != intake.Send && e.superseded(now, d) {
 		return
 	}
 	switch target {

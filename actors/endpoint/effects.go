@@ -143,7 +143,7 @@ const (
 	ObservationEnded // by an error notification, or refused when re-made
 	Sent             // a Send was taken
 	SendRefused
-	SendPostponed // 5.03: its tenant has had its share of an overloaded node
+	SendPostponed // never noticed: an overloaded node lets Sends wait
 	RequestSent
 	RequestTimedOut
 	OperationSuccessful

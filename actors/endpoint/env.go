@@ -244,8 +244,7 @@ type Shard struct {
 
 	handling handling
 
-	allowance overload.Allowance
-	spread    overload.Spread
+	spread overload.Spread
 
 	lastOperation ids.Operation
 	scratch       []byte    // of save

@@ -43,6 +43,13 @@ type Datagram struct {
 	// Buffer is the receiver's: the bytes that Message aliases, or the records.
 	Buffer []byte
 
+	// Arrived is when the cluster received it; zero: now. Values without a time get this one.
+	Arrived time.Time
+	// Late: it has waited before it was sent on to this node, so later ones may have overtaken it.
+	Late bool
+	// Next came later by the same path, and is handled in the same event; nil for none.
+	Next *Datagram
+
 	print uint32 // of Message, where it is a request: see fingerprint
 	raw   []byte // of Message, without DTLS
 	noted bool   // it is recorded
@@ -118,7 +125,12 @@ type Once struct {
 }
 
 func (ev *Datagram) handle(e *Endpoint, now time.Time, fx *Effects) {
-	e.strange = !e.datagram(now, ev, fx)
+	accepted := false
+	for d := ev; d != nil && fx.Failed == nil; d = d.Next {
+		e.shard.handling.datagram = d
+		accepted = e.datagram(now, d, fx) || accepted
+	}
+	e.strange, e.shard.handling.datagram = !accepted, nil
 }
 func (ev Deadline) handle(e *Endpoint, now time.Time, fx *Effects)      { e.deadline(now, ev, fx) }
 func (Tick) handle(e *Endpoint, now time.Time, fx *Effects)             { e.tick(now, fx) }

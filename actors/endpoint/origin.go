@@ -65,6 +65,9 @@ func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, from *origin) [
 // isOld reports whether a newer value of p is known than v, which has just come.
 func (e *Endpoint) isOld(now time.Time, p lwm2m.Path, v *LastValue, from *origin) bool {
 	before, known := e.values[p]
+	if e.shard.handling.late() {
+		now = e.shard.handling.now // what has come since its arrival is newer
+	}
 	switch {
 	case from.overtaken, from.ties.isRepeat(p, v.At):
 		return true

@@ -16,7 +16,7 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, coap.NotFound, SendRefused, "not registered", fx)
 		return
 	}
-	if e.mustWait(&d.Message) || e.shed(now, d, fx) {
+	if e.mustWait(&d.Message) {
 		return
 	}
 	body, done := e.uploaded(now, d, fx)

@@ -134,6 +134,7 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 // store maps the values of a message, and keeps the newest one of each resource (isOld): a
 // history that comes late never overwrites what is newer. A backlog is stored in later turns.
 func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
+	now = e.shard.handling.arrival(now)
 	nodes = e.applyTimes(now, nodes, &from)
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.readValues() {
 		fx.fail(errValues)
@@ -170,7 +171,7 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 		e.dropValues(fx, from.lists.ended)
 	}
 	if e.at.Updating {
-		e.tellJob(now, firmware.Reported{Nodes: nodes}, fx)
+		e.tellJob(e.shard.handling.now, firmware.Reported{Nodes: nodes}, fx)
 	}
 	if len(nodes) == 0 {
 		return

@@ -13,9 +13,8 @@ import (
 const (
 	SlowHandshakes = 512  // node/dtlsfront begins a tenth as many
 	PostponeReads  = 768  // those that nobody waits for
-	QueueRegisters = 1024 // plain ones wait, tenant by tenant; node/route
-	ShareTurns     = 2048 // the datagrams of tenants take turns, and get Shares of the room; actors/shell
-	LimitSends     = 4096 // each tenant keeps to its Allowance
+	QueueRegisters = 1024 // plain ones of unknown devices wait, or get 5.03; node/route
+	ShareTurns     = 2048 // datagrams wait in a room, where tenants take turns; actors/shell
 )
 
 // Bounds of Max-Age.
@@ -37,29 +36,4 @@ func (s *Spread) MaxAge(now time.Time, each time.Duration, random uint32) coap.O
 	var m coap.Message
 	m.AddUint(coap.OptMaxAge, uint32(leastAge.Seconds())+random%uint32(max(window, leastWindow).Seconds()+1))
 	return m.Options[0]
-}
-
-// A message costs its payload and messageCost, in bytes. Each tenant may spend
-// allowancePerSecond in a shard: about 200 small Sends, or 30 of a kilobyte.
-const (
-	messageCost        = 128
-	allowancePerSecond = 32 << 10
-)
-
-// Allowance gives all tenants the same share of a shard. The zero value is ready.
-type Allowance struct {
-	second int64
-	spent  map[string]int
-}
-
-// Spend reports that the tenant may have a message with so many bytes of payload.
-func (a *Allowance) Spend(now time.Time, tenant string, payload int) bool {
-	if a.spent == nil || a.second != now.Unix() {
-		a.second, a.spent = now.Unix(), map[string]int{}
-	}
-	if a.spent[tenant] >= allowancePerSecond {
-		return false
-	}
-	a.spent[tenant] += messageCost + payload
-	return true
 }

@@ -50,6 +50,9 @@ func (l *loop) handle(c *cell, m *message) {
 	default:
 		c.ages.touch(c, l.clock)
 	}
+	if _, is := m.event.(*endpoint.Establish); is || m.isDatagram() {
+		c.greeted = is
+	}
 	g.news = learned(c, m)
 	d, _ := m.event.(*endpoint.Datagram)
 	var path wire.ReturnPath

@@ -29,6 +29,7 @@ type cell struct {
 	waiting []message
 	lane    lane
 	held    bool // events wait until its lane is empty: see endpoint.IsExclusive
+	greeted bool // a handshake is done, and the device's first message is awaited
 	leaving bool // it is passivated as soon as its lane is empty
 
 	sibling      *cell // the next one with the same handle

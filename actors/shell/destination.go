@@ -49,6 +49,9 @@ func (to Destination) Found(id ids.Endpoint, hinted bool) Destination {
 	return Destination{kind: toEndpoint, value: uint64(id), sign: to.sign, hint: hinted}
 }
 
+// signposted reports that the destination is, or was found by, a signpost.
+func (to Destination) signposted() bool { return to.sign != wire.Sign{} }
+
 // shard is where the destination is looked up; for ToSign not where the
 // endpoint lives.
 func (s *Shell) shardOf(to Destination) ids.Shard {

@@ -38,6 +38,9 @@ func (l *loop) toEndpoint(id ids.Endpoint, m *message) {
 		l.elsewhere(shard, m)
 		return
 	}
+	if !m.isDatagram() {
+		l.serveWaiting(id)
+	}
 	c := s.cells.find(id)
 	if c == nil {
 		var err error
@@ -133,14 +136,14 @@ func (l *loop) namesakes(s *shard, handle uint32) (found []ids.Endpoint, err err
 }
 
 func (l *loop) toSign(m *message) {
-	if l.followSign(m) {
+	if l.followSign(m, l.stray) {
 		l.toEndpoint(ids.Endpoint(m.to.value), m)
 	}
 }
 
 // followSign follows a signpost. It reports that m now names an endpoint of this loop.
-// Otherwise it has passed m to another loop or node, or disposed of it.
-func (l *loop) followSign(m *message) (here bool) {
+// Otherwise it has passed m to another loop or node, or disposed of it. missing takes m if there is no signpost.
+func (l *loop) followSign(m *message, missing func(*shard, *message)) (here bool) {
 	at := l.options.Env.SignShard(m.to.sign)
 	s := l.shards[at]
 	if s == nil {
@@ -154,7 +157,7 @@ func (l *loop) followSign(m *message) (here bool) {
 		return false
 	}
 	if !found {
-		l.stray(s, m)
+		missing(s, m)
 		return false
 	}
 	m.to = m.to.Found(id, false)
@@ -228,7 +231,9 @@ func (l *loop) discard(m *message, err error) {
 			m.do.failed(err)
 		}
 	case *endpoint.Datagram:
-		l.stats.dropped.Add(1)
+		for d := ev; d != nil; d = d.Next {
+			l.stats.dropped.Add(1)
+		}
 		l.shell.release(ev)
 	case endpoint.Deadline:
 		if m.timer != nil {

@@ -27,6 +27,6 @@
 // were lost with the leadership goes to Options.Elsewhere. It does not
 // retransmit, and it drops datagrams when it is full: a device sends again.
 //
-// While a loop is behind, tenants take turns (Options.Tenant). Then a datagram may
-// overtake other events of its endpoint, or be overtaken, as on the network.
+// While a loop is behind, datagrams wait in a room, where tenants take turns (Options.Tenant).
+// Then a datagram may overtake other events of its endpoint, but nothing overtakes it.
 package shell

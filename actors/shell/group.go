@@ -132,7 +132,7 @@ func (l *loop) settled(g *group, err error) {
 	}
 	for !n.empty() && n.head.pending == 0 {
 		l.inFlight--
-		l.commits.Committed(time.Duration(l.clock))
+		l.lines.commits.Committed(time.Duration(l.clock))
 		l.release(n.pop())
 	}
 	if owner != nil && owner.state == nil && n.empty() {

@@ -130,6 +130,7 @@ func (l *loop) close(id ids.Shard) {
 	})
 	l.loseLane(&s.lane)
 	s.contacts.Close()
+	l.lines.room.Advance(func(handle uint32) bool { return l.options.Env.Shards.OfHandle(handle) == id }) // to the next leader
 	for i := range waiting {
 		l.dispatch(&waiting[i]) // the shard is not led: they go elsewhere
 	}
@@ -168,14 +169,16 @@ func (s *shard) landed(p *proposal) {
 	s.flying = slices.Delete(s.flying, i, i+1)
 }
 
-// forward hands a datagram to the node that leads the shard, and releases it.
-func (s *Shell) forward(l *loop, id ids.Shard, d *endpoint.Datagram) bool {
-	ok := s.options.Elsewhere(id, d)
-	if ok {
-		l.stats.forwarded.Add(1)
-	} else {
-		l.stats.dropped.Add(1)
+// forward hands a datagram and those that follow it to the node that leads the shard, and releases them.
+func (s *Shell) forward(l *loop, id ids.Shard, first *endpoint.Datagram) (ok bool) {
+	for d := first; d != nil; d = d.Next {
+		d.Path, d.Endpoint, d.Hinted = first.Path, first.Endpoint, first.Hinted
+		if ok = s.options.Elsewhere(id, d); ok {
+			l.stats.forwarded.Add(1)
+		} else {
+			l.stats.dropped.Add(1)
+		}
 	}
-	s.release(d)
+	s.release(first)
 	return ok
 }

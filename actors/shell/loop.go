@@ -7,7 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/actors/contactcache"
-	"dormouse/actors/overload"
+	"dormouse/actors/internal/waitingroom"
 	"dormouse/codec/wire"
 )
 
@@ -50,8 +50,7 @@ type loop struct {
 	rest   []message // of taken, not handled yet
 	again  []message // waited for a cell to be loaded again
 
-	lines   overload.Shares[line, message] // see shares.go
-	commits overload.CommitWindow
+	lines lines // see waiting.go
 
 	dirty      []*shard // with a proposal of this turn
 	released   []*group
@@ -75,12 +74,14 @@ type loop struct {
 	closing        bool
 }
 
-func newLoop(s *Shell, contacts *contactcache.Pool) *loop {
+func newLoop(s *Shell, contacts *contactcache.Pool, room *waitingroom.Room) *loop {
 	l := &loop{
 		shell: s, options: &s.options, inbox: newInbox(s.options.Inbox), contacts: contacts,
 		shards: make([]*shard, s.options.Env.Shards), clears: make(map[wire.Sign][]func()), epoch: time.Now().Add(-1), nextMarks: math.MaxInt64,
 	}
-	l.prepareLines()
+	if l.lines.room = room; s.options.Tenant != nil {
+		l.inbox.burst = 3 * s.options.Inbox // more than a socket's buffer, which a reader can empty while the loop waits for a processor
+	}
 	l.regulars.idle, l.visitors.idle = s.options.Idle, s.options.Idle/visitShare
 	l.props = actor.PropsFromProducer(
 		func() actor.Actor { return l.spawning },
@@ -149,6 +150,7 @@ func (l *loop) turn() (more bool) {
 	}
 	l.left = l.left[:0]
 	l.stats.inFlight.Store(int64(l.inFlight))
+	l.publishLines()
 	stalled := len(l.rest) > 0 && l.inFlight >= l.options.Inbox
 	if more || len(l.again) > 0 || len(l.rest) > 0 && !stalled || l.linesReady() || !l.inbox.sleep(len(l.rest)) {
 		return true
@@ -192,11 +194,14 @@ func (l *loop) handleRest() {
 // pause is how long nothing will be due.
 func (l *loop) pause() time.Duration {
 	next := int64(math.MaxInt64)
+	if l.lines.room.Devices() > 0 {
+		next = l.lines.next(l.clock)
+	}
 	if l.closing {
-		return time.Hour
+		return max(0, time.Duration(min(next-l.clock, int64(time.Hour))))
 	}
 	if at := l.wakes.next(); at != 0 {
-		next = at
+		next = min(next, at)
 	}
 	if c := l.nextToSleep(); c != nil {
 		next = min(next, c.bedtime()+int64(sweepSlack))

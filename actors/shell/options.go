@@ -124,6 +124,16 @@ type Options struct {
 	// concurrently. nil: messages are always handled in the order of arrival.
 	Tenant func(handle uint32) string
 
+	// Known reports that an endpoint with the handle may be stored. It is asked like Tenant.
+	// Default: true.
+	Known func(handle uint32) bool
+
+	// RoomBytes is the most memory for datagrams that wait; default 8 MiB.
+	RoomBytes int
+
+	// Chains says that cells handle Datagram.Next. Otherwise each datagram that has waited is an event.
+	Chains bool
+
 	Events Events
 
 	// System runs the actors. Default: one of the shell's own, which logs nothing.
@@ -189,6 +199,10 @@ func (o Options) withDefaults() (Options, error) {
 	o.TimerStep = orDefault(o.TimerStep, time.Second)
 	o.MarkEvery = orDefault(o.MarkEvery, 10*time.Second)
 	o.Drain = orDefault(o.Drain, 10*time.Second)
+	o.RoomBytes = orDefault(o.RoomBytes, 8<<20)
+	if o.Known == nil {
+		o.Known = func(uint32) bool { return true }
+	}
 	if o.Stray == nil {
 		o.Stray = func(*endpoint.Datagram) []byte { return nil }
 	}

@@ -170,8 +170,10 @@ func (c *toy) Owns(token []byte) bool { return c.token == string(token) }
 func (c *toy) Handle(now time.Time, ev endpoint.Event, fx *endpoint.Effects) {
 	switch ev := ev.(type) {
 	case *endpoint.Datagram:
-		for _, command := range strings.Fields(string(ev.Buffer)) {
-			c.obey(now, command, ev.Path, fx)
+		for d := ev; d != nil; d = d.Next {
+			for _, command := range strings.Fields(string(d.Buffer)) {
+				c.obey(now, command, d.Path, fx)
+			}
 		}
 		ev.Path = wire.ReturnPath{} // as an endpoint may that opens a record
 	case *endpoint.Submit:

@@ -4,11 +4,13 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/actors/contactcache"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/internal/waitingroom"
 	"dormouse/codec/ids"
 )
 
@@ -51,7 +53,12 @@ func New(o Options) (*Shell, error) {
 			s.free()
 			return nil, err
 		}
-		s.loops = append(s.loops, newLoop(s, contacts))
+		room, err := waitingroom.New(o.RoomBytes / o.Loops)
+		s.loops = append(s.loops, newLoop(s, contacts, room))
+		if err != nil {
+			s.free()
+			return nil, err
+		}
 	}
 	for id := range ids.Shard(o.Env.Shards) {
 		if err := s.addGate(id); err != nil {
@@ -67,6 +74,7 @@ func (s *Shell) free() {
 	s.removeGates()
 	for _, l := range s.loops {
 		l.contacts.Close()
+		l.lines.room.Close()
 	}
 }
 
@@ -90,9 +98,14 @@ func (s *Shell) Take() *endpoint.Datagram { return s.pool.Get().(*endpoint.Datag
 // maxBuffer is the buffer that a datagram keeps for the next use.
 const maxBuffer = 4 << 10
 
+// release gives back a datagram, and those that follow it.
 func (s *Shell) release(d *endpoint.Datagram) {
-	if cap(d.Buffer) <= maxBuffer {
-		s.pool.Put(d)
+	for d != nil {
+		next := d.Next
+		if d.Next, d.Arrived, d.Late = nil, (time.Time{}), false; cap(d.Buffer) <= maxBuffer {
+			s.pool.Put(d)
+		}
+		d = next
 	}
 }
 
@@ -101,6 +114,9 @@ func (s *Shell) release(d *endpoint.Datagram) {
 // loop is full (counted), Elsewhere did not take it (counted) or the shell is
 // stopping.
 func (s *Shell) Deliver(to Destination, d *endpoint.Datagram) bool {
+	if d.Arrived.IsZero() {
+		d.Arrived = time.Now()
+	}
 	to = s.recalled(to, d)
 	shard := s.shardOf(to)
 	l := s.loopOf(shard)

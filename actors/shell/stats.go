@@ -10,7 +10,9 @@ type Stats struct {
 	ContactMisses int64 // loads that asked the store
 
 	Dropped       uint64 // datagrams: inbox full, no memory, endpoint not loadable, not taken elsewhere
-	Shed          uint64 // those of Dropped that exceeded their tenant's share
+	Shed          uint64 // those of Dropped for which the waiting room, their tenant's share or their place was full
+	Expired       uint64 // those of Dropped that have waited for MaxWait
+	StrangersShed uint64 // those of Dropped for which the line of unknown senders was full
 	Forwarded     uint64 // datagrams that Options.Elsewhere took
 	Hinted        uint64 // datagrams that went by what was remembered of their sign
 	Disowned      uint64 // datagrams that came by a hint, and whose endpoint did not know them
@@ -27,6 +29,8 @@ type Stats struct {
 // counters are written by one loop, dropped, forwarded and hinted by those who deliver too.
 type counters struct {
 	awake, inFlight, inLines                                                  atomic.Int64
+	roomDevices, roomDatagrams, roomBytes, longestWait                        atomic.Int64
+	expired, strangersShed                                                    atomic.Uint64
 	forwarded, dropped, hinted, disowned, refused, loaded, passivated, panics atomic.Uint64
 	commitsFailed, loadsFailed, timers, strays, shed                          atomic.Uint64
 }
@@ -43,6 +47,8 @@ func (s *Shell) Stats() Stats {
 		sum.Forwarded += c.forwarded.Load()
 		sum.Dropped += c.dropped.Load()
 		sum.Shed += c.shed.Load()
+		sum.Expired += c.expired.Load()
+		sum.StrangersShed += c.strangersShed.Load()
 		sum.Hinted += c.hinted.Load()
 		sum.Disowned += c.disowned.Load()
 		sum.Refused += c.refused.Load()

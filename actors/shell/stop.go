@@ -66,7 +66,7 @@ func (s *Shell) drain() {
 
 // report answers drain when nothing is left to do.
 func (l *loop) report() {
-	if l.leaving == nil || l.inFlight > 0 || l.committing > 0 || len(l.rest) > 0 || l.lines.Len() > 0 {
+	if l.leaving == nil || l.inFlight > 0 || l.committing > 0 || len(l.rest) > 0 || l.lines.len() > 0 {
 		return
 	}
 	l.leaving <- tally{l.sent, l.received}

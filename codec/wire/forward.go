@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"time"
 
 	"dormouse/codec/ids"
 )
@@ -51,15 +52,16 @@ const (
 // too, it says that what was told before is wrong.
 type Forward struct {
 	Kind     Kind
-	DTLS     bool         // a DTLS record of the secure listener; else CoAP
-	Hops     uint8        // links crossed, 1 to MaxHops on the wire
-	Topology uint64       // version of the placement that the sender looked at
-	Ingress  Node         // has the socket; zero: the frame's sender (ToOwner), its receiver (ToIngress)
-	Path     ReturnPath   // at the ingress node
-	Endpoint ids.Endpoint // to which a signpost led; 0: none did yet, or the ingress node knows
-	Hinted   bool         // ToOwner: Endpoint is what the ingress node was told once, and may be wrong
-	CID      ids.CID      // ToIngress: the sign's, where it is one; else zero
-	Datagram []byte       // 0 to MaxForwarded bytes, as the device sent or will get them
+	DTLS     bool          // a DTLS record of the secure listener; else CoAP
+	Hops     uint8         // links crossed, 1 to MaxHops on the wire
+	Topology uint64        // version of the placement that the sender looked at
+	Ingress  Node          // has the socket; zero: the frame's sender (ToOwner), its receiver (ToIngress)
+	Path     ReturnPath    // at the ingress node
+	Endpoint ids.Endpoint  // to which a signpost led; 0: none did yet, or the ingress node knows
+	Hinted   bool          // ToOwner: Endpoint is what the ingress node was told once, and may be wrong
+	CID      ids.CID       // ToIngress: the sign's, where it is one; else zero
+	Waited   time.Duration // ToOwner, from format level 4 on: since it arrived, in whole ms up to an hour; 0: hardly
+	Datagram []byte        // 0 to MaxForwarded bytes, as the device sent or will get them
 }
 
 // Bits of the first byte. The hop count is the lowest two.
@@ -71,6 +73,12 @@ const (
 	forwardOwner   = 1 << 5
 	forwardHinted  = 1 << 6
 	forwardCID     = 1 << 7
+)
+
+// An envelope with Waited begins with a zero, which no first byte is, and that time.
+const (
+	maxWaited      = time.Hour
+	waitedOverhead = 1 + 4
 )
 
 // Sign is what the news of an answer is about: the signpost's of the device's
@@ -97,6 +105,9 @@ func (f *Forward) SetSign(s Sign) {
 // 7 the Connection ID(8), the datagram's length(varint) and the datagram. Hops must
 // be 1 to MaxHops and the path's peer valid.
 func (f *Forward) Append(dst []byte) []byte {
+	if ms := min(f.Waited, maxWaited).Milliseconds(); ms > 0 {
+		dst = binary.AppendUvarint(append(dst, 0), uint64(ms))
+	}
 	flags := f.Hops & forwardHops
 	if f.Kind == ToIngress {
 		flags |= forwardAnswer
@@ -132,13 +143,25 @@ func (f *Forward) Append(dst []byte) []byte {
 }
 
 // MaxLen is a bound of what Append appends, in bytes.
-func (f *Forward) MaxLen() int { return forwardOverhead + len(f.Datagram) }
+func (f *Forward) MaxLen() int {
+	if f.Waited > 0 {
+		return waitedOverhead + forwardOverhead + len(f.Datagram) // the room that is left for the frame has these bytes
+	}
+	return forwardOverhead + len(f.Datagram)
+}
 
 // ParseForward reads what Append wrote and returns the bytes used; more may
 // follow. The datagram aliases b.
 func ParseForward(b []byte) (fwd Forward, n int, err error) {
 	f := NewFields(b)
 	flags := f.Byte()
+	if flags == 0 {
+		ms := f.Uvarint()
+		if ms == 0 || ms > uint64(maxWaited.Milliseconds()) {
+			return Forward{}, 0, fmt.Errorf("%w: a wait of %d ms", ErrForward, ms)
+		}
+		fwd.Waited, flags = time.Duration(ms)*time.Millisecond, f.Byte()
+	}
 	fwd.Hops = flags & forwardHops
 	if fwd.Hops == 0 || flags&(forwardHinted|forwardAnswer) == forwardHinted|forwardAnswer ||
 		flags&(forwardHinted|forwardOwner) == forwardHinted || flags&(forwardCID|forwardAnswer) == forwardCID {

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"reflect"
 	"testing"
+	"time"
 
 	"dormouse/codec/ids"
 )
@@ -18,6 +19,8 @@ var forwards = []struct {
 }{
 	{"towards its owner", Forward{Hops: 1, Topology: 7, Path: paths[0].path, Datagram: []byte{0x40, 1, 2, 3}},
 		"01" + "07" + "0000c00002011633" + "04" + "40010203"},
+	{"after a wait", Forward{Hops: 1, Topology: 7, Path: paths[0].path, Waited: 45 * time.Second, Datagram: []byte{0x60}},
+		"00" + "c8df02" + "01" + "07" + "0000c00002011633" + "01" + "60"},
 	{"an answer", Forward{Kind: ToIngress, Hops: 2, Topology: 300, Path: paths[1].path, Datagram: []byte{0xaa}},
 		"06" + "ac02" + "0203c00002011633c6336407" + "01" + "aa"},
 	{"a DTLS record on its third link", Forward{DTLS: true, Hops: 3, Ingress: Node{0x0102030405060708, 9}, Path: paths[2].path, Datagram: []byte{}},

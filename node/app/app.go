@@ -234,6 +234,9 @@ func (a *App) openShell(o Options) (err error) {
 		Idle:     o.Idle,
 
 		ContactBytes: int(a.memory.Contacts),
+		RoomBytes:    int(a.memory.WaitingRoom),
+		Known:        a.knowsHandle,
+		Chains:       true,
 	}
 	door := owner.Options{Env: a.env, Logger: a.logger}
 	if a.peers != nil {

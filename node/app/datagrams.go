@@ -1,11 +1,14 @@
 package app
 
 import (
+	"math"
 	"sync"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/ingress"
@@ -146,15 +149,35 @@ func (a *App) told(f *wire.Forward) (nothing bool) {
 // elsewhere gives a datagram to the node that leads the shard, or lets it wait until
 // there is one.
 func (a *App) elsewhere(shard ids.Shard, d *endpoint.Datagram) bool {
-	return a.room.Pass(shard, wire.Forward{Kind: wire.ToOwner, DTLS: d.Sealed, Hops: d.Hops, Path: d.Path, Endpoint: d.Endpoint, Hinted: d.Hinted, Datagram: d.Raw()})
+	f := wire.Forward{Kind: wire.ToOwner, DTLS: d.Sealed, Hops: d.Hops, Path: d.Path, Endpoint: d.Endpoint, Hinted: d.Hinted, Datagram: d.Raw()}
+	if waited := time.Since(d.Arrived); waited >= waiting.NotableWait {
+		f.Waited, f.Hops = waited, 0 // it does not go in a circle: its shard has moved meanwhile
+	}
+	return a.room.Pass(shard, f)
 }
+
+// forward sends a datagram to the leader of its shard. Below format level 4 its wait cannot travel with
+// it. Then an old one of plain CoAP is dropped, because it could bring back an old address.
+func (a *App) forward(to ids.Node, f wire.Forward) bool {
+	if f.Waited > 0 && a.formats.Level() < format.Fourth {
+		if !f.DTLS && f.Waited > waiting.DefaultPatience {
+			return false
+		}
+		f.Waited = 0
+	}
+	return a.peers.Forward(to, f)
+}
+
+// Datagrams that wait for a leader may take one in leaderlessShare of the waiting room's bytes.
+const leaderlessShare = 8
 
 // newRoom is where datagrams wait for a leader of their shard.
 func (a *App) newRoom() *waiting.Room {
 	var own *links // made by the room's goroutine, which alone uses it
 	return waiting.New(waiting.Options{
-		Owner:   others{a}.Owner,
-		Forward: a.peers.Forward,
+		Owner:    others{a}.Owner,
+		Forward:  a.forward,
+		Patience: shell.MaxWait, Bytes: int(a.memory.WaitingRoom / leaderlessShare), Datagrams: math.MaxInt,
 		Here: func(f *wire.Forward) {
 			if own == nil {
 				own = a.newLinks()

@@ -47,9 +47,11 @@ func (a *App) tenantOfHandle(handle uint32) string {
 	return a.tenantReader.Tenant(handle)
 }
 
+func (a *App) knowsHandle(handle uint32) bool { return a.tenantReader.Knows(handle) }
+
 func (a *App) newRegisterQueue(tenants *route.TenantCache) *route.RegisterQueue {
 	return route.NewRegisterQueue(route.RegisterOptions{
-		Shell: a.shell, Backlog: a.shell.Backlog, Tenant: tenants.Tenant, Answer: a.answer, Count: a.counts.fault,
+		Shell: a.shell, Backlog: a.shell.Backlog, Known: a.knowsHandle, Tenant: tenants.Tenant, Answer: a.answer, Count: a.counts.fault,
 		Leads: func(id ids.Endpoint) bool { return a.shell.Leads(a.env.Shards.Of(id)) },
 	})
 }

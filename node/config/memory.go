@@ -10,11 +10,12 @@ import (
 
 // Memory is how the memory of a node is divided.
 type Memory struct {
-	Limit    int64 // of the control group in bytes, 0 for none
-	GoLimit  int64 // GOMEMLIMIT, 0 for none
-	Cache    int64 // blocks of the store
-	Contacts int64 // contact records of sleeping devices, outside of Go's heap
-	MemTable int64 // one memtable of the store; it keeps up to three
+	Limit       int64 // of the control group in bytes, 0 for none
+	GoLimit     int64 // GOMEMLIMIT, 0 for none
+	Cache       int64 // blocks of the store
+	Contacts    int64 // contact records of sleeping devices, outside of Go's heap
+	WaitingRoom int64 // datagrams that wait under overload, outside of Go's heap
+	MemTable    int64 // one memtable of the store; it keeps up to three
 }
 
 // Shares of the limit, and what they are between.
@@ -27,6 +28,9 @@ const (
 	memTableShare            = 32 // likewise, each
 	contactShare             = 4  // likewise, at most
 	contactsPerCache         = 3
+	waitingRoomShare         = 8 // of the limit
+	// maxWaitingRoom holds a million devices with five datagrams each, of one tenant.
+	maxWaitingRoom = 768 << 20
 )
 
 // Plan divides limit bytes, 0 for no limit, around a cache of that size, 0 to
@@ -35,7 +39,7 @@ const (
 // the limit to stacks of other libraries and the kernel's pages, and what is
 // outside to the store.
 func Plan(limit int64, cache Size) Memory {
-	m := Memory{Limit: limit, Cache: int64(cache), MemTable: freeMemTable}
+	m := Memory{Limit: limit, Cache: int64(cache), MemTable: freeMemTable, WaitingRoom: maxWaitingRoom}
 	if m.Cache == 0 {
 		m.Cache = freeCache
 	}
@@ -49,7 +53,8 @@ func Plan(limit int64, cache Size) Memory {
 	m.MemTable = min(max(limit/memTableShare, minMemTable), maxMemTable)
 	excess := max(m.Cache-limit/cacheShare, 0) // of a cache that was set
 	m.Contacts = max(min(contactsPerCache*m.Cache, limit/contactShare-excess), 0)
-	m.GoLimit = limit - limit/10 - m.Contacts
+	m.WaitingRoom = min(limit/waitingRoomShare, maxWaitingRoom)
+	m.GoLimit = limit - limit/10 - m.Contacts - m.WaitingRoom
 	if storeOutsideHeap {
 		m.GoLimit -= m.Cache + 3*m.MemTable
 	}

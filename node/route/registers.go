@@ -32,11 +32,12 @@ const (
 	registerStep = 2 * time.Millisecond
 )
 
-// RegisterOptions are all needed. All but Tenant are called concurrently and must not block.
+// RegisterOptions are all needed, but for Known. All but Tenant are called concurrently and must not block.
 type RegisterOptions struct {
 	Shell   Shell
 	Backlog func() int
 	Leads   func(ids.Endpoint) bool
+	Known   func(handle uint32) bool // such a device waits in the shell's room instead; nil: none does
 	Tenant  func(ids.Endpoint) string
 	Answer  func(path wire.ReturnPath, payload []byte)
 	Count   func(intake.Fault)
@@ -79,6 +80,9 @@ func (q *RegisterQueue) hold(key ids.Key, d *endpoint.Datagram) bool {
 	id, _ := named(key, &d.Message)
 	if !q.o.Leads(id) {
 		return false // its owner decides
+	}
+	if q.o.Known != nil && q.o.Known(id.Handle()) {
+		return false
 	}
 	q.held.Add(1)
 	select {

@@ -2,6 +2,7 @@ package route
 
 import (
 	"errors"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
@@ -66,9 +67,6 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 		}
 		to, fault = shell.ToSign(wire.AddressSign(path.Peer)), intake.None
 	}
-	if fault == intake.None && f != nil {
-		to = forwarded(d, to, f)
-	}
 	if fault != intake.None {
 		if r.Download != nil && intake.IsDownload(&d.Message, fault) {
 			r.Download(path, &d.Message)
@@ -76,6 +74,9 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 		}
 		r.refuse(path, &d.Message, fault)
 		return
+	}
+	if f != nil {
+		to = forwarded(d, to, f)
 	}
 	r.spare = nil
 	if !r.Registers.hold(r.Key, d) && !r.Shell.Deliver(to, d) {
@@ -86,6 +87,9 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 // forwarded keeps with d what the nodes before found out, and says where it goes.
 func forwarded(d *endpoint.Datagram, to shell.Destination, f *wire.Forward) shell.Destination {
 	d.Hops, d.Endpoint, d.Hinted = f.Hops, f.Endpoint, f.Hinted
+	if f.Waited > 0 {
+		d.Arrived, d.Late = time.Now().Add(-f.Waited), true
+	}
 	if f.Endpoint == 0 {
 		return to
 	}

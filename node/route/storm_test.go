@@ -42,6 +42,7 @@ func newBusyNode(t *testing.T) *busyNode {
 		},
 		Backlog: func() (b int) { n.with(func() { b = n.backlog }); return b },
 		Leads:   func(id ids.Endpoint) bool { return id != key.Endpoint("elsewhere") },
+		Known:   func(handle uint32) bool { return handle == key.Endpoint("known").Handle() },
 		Tenant:  func(id ids.Endpoint) string { return fmt.Sprint(id) },
 		Answer: func(_ wire.ReturnPath, payload []byte) {
 			n.stalled.Wait()
@@ -101,9 +102,10 @@ func TestRegistersOfAStorm(t *testing.T) {
 		n.register("loud", maxRegisters+5)
 		n.register("quiet", 2)
 		n.register("elsewhere", 1)
+		n.register("known", 1)
 		n.register("begun", 1, option(coap.OptBlock1, 0x1e))
 		n.router.Receive(path, build(coap.Confirmable, coap.POST, "dp"))
-		n.want(t, 5, "rd elsewhere", "rd begun", "dp ")
+		n.want(t, 5, "rd elsewhere", "rd known", "rd begun", "dp ")
 
 		n.with(func() { n.backlog = overload.QueueRegisters - 5 })
 		<-time.After(time.Second)

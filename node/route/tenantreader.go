@@ -45,6 +45,9 @@ func (r *TenantReader) Tenant(handle uint32) string {
 	return tenant
 }
 
+// Knows reports that an endpoint with the handle is stored, or that this is not known yet. It does not block.
+func (r *TenantReader) Knows(handle uint32) bool { return r.Tenant(handle) != strangers }
+
 func (r *TenantReader) request(in idRange) {
 	if _, pending := r.pending.LoadOrStore(in, nil); pending {
 		return

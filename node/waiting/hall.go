@@ -18,8 +18,8 @@ type hall struct {
 	count, using int // datagrams, and their bytes
 }
 
-// line is what waits for one shard, the oldest first. All wait equally long, so the
-// oldest is also the first to give up. It may be empty while it is leaving: what
+// line is what waits for one shard, in the order in which it came here. A datagram gives up
+// when its time is over, and none is before it. It may be empty while it is leaving: what
 // comes then stands behind those that were taken.
 type line struct {
 	list    []waiter
@@ -50,7 +50,7 @@ func (h *hall) add(now time.Time, shard ids.Shard, fwd wire.Forward) bool {
 		l = new(line)
 		h.lines[shard] = l
 	}
-	l.list = append(l.list, waiter{fwd, now.Add(h.patience)})
+	l.list = append(l.list, waiter{fwd, now.Add(h.patience - fwd.Waited)})
 	h.count++
 	h.using += weight(&fwd)
 	return true

@@ -19,6 +19,16 @@ const (
 	DefaultBytes     = 2 << 20
 )
 
+// NotableWait is the least wait that a datagram takes along (wire.Forward.Waited). After a shorter
+// one its device has hardly sent another.
+const NotableWait = time.Second
+
+// At most leaveAtOnce datagrams leave in each leaveEvery, so that they overflow no link or inbox.
+const (
+	leaveAtOnce = 1024
+	leaveEvery  = 5 * time.Millisecond
+)
+
 // lookEvery is how often a room in which something waits asks who leads, where
 // nothing says that there are news: those may be lost, as all between nodes.
 const lookEvery = 50 * time.Millisecond
@@ -55,6 +65,7 @@ type Room struct {
 	news  chan struct{} // one token: look
 	ended chan struct{} // closed when run has returned; nil before Start
 
+	left  int          // datagrams that run has let go
 	lines atomic.Int32 // of hall, so that nobody locks while nothing waits
 
 	mu      sync.Mutex // guards what follows; never held during a call of Options
@@ -118,7 +129,7 @@ func (r *Room) Yielded(shard ids.Shard) {
 func (r *Room) justYielded(shard ids.Shard) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return time.Since(r.yielded[shard]) < r.o.Patience
+	return time.Since(r.yielded[shard]) < DefaultPatience
 }
 
 // News says that somebody leads another shard, here or elsewhere. It does not wait.
@@ -144,7 +155,7 @@ func (r *Room) Start() {
 }
 
 // Close takes nothing more, and returns when all that waits has left, or was
-// dropped when its time was over. It may be called again, and before Start.
+// dropped after DefaultPatience or its own. It may be called again, and before Start.
 func (r *Room) Close() {
 	r.mu.Lock()
 	r.closed = true
@@ -198,7 +209,11 @@ func (r *Room) look() (shards []ids.Shard, closed bool) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.expired.Add(uint64(r.hall.expire(time.Now())))
+	now := time.Now()
+	if r.closed {
+		now = now.Add(max(0, r.o.Patience-DefaultPatience))
+	}
+	r.expired.Add(uint64(r.hall.expire(now)))
 	r.count()
 	return r.hall.shards(), r.closed
 }
@@ -221,7 +236,7 @@ func (r *Room) release(shard ids.Shard) {
 			return
 		}
 		for i := range list {
-			r.send(&list[i].fwd, to, here)
+			r.send(&list[i], to, here)
 		}
 		r.released.Add(uint64(len(list)))
 	}
@@ -229,8 +244,15 @@ func (r *Room) release(shard ids.Shard) {
 
 // send lets a datagram go. Its links are counted anew: what waited did so for news
 // of a leader, so nothing goes in a circle faster than leaders change.
-func (r *Room) send(fwd *wire.Forward, to ids.Node, here bool) {
-	fwd.Hops = 0
+func (r *Room) send(w *waiter, to ids.Node, here bool) {
+	if r.left++; r.left%leaveAtOnce == 0 {
+		time.Sleep(leaveEvery)
+	}
+	fwd := &w.fwd
+	fwd.Hops, fwd.Waited = 0, r.o.Patience-time.Until(w.until)
+	if fwd.Waited < NotableWait {
+		fwd.Waited = 0
+	}
 	if here {
 		r.o.Here(fwd)
 	} else {

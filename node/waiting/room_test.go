@@ -225,3 +225,30 @@ func TestClose(t *testing.T) {
 	})
 	New(Options{}).Close()
 }
+
+// The wait travels with a datagram, and counts against its patience.
+func TestTheWaitIsPassedOn(t *testing.T) {
+	in(t, Options{Patience: time.Minute}, func(p *place) {
+		var waits []time.Duration
+		p.here = func(fwd *wire.Forward) { waits = append(waits, fwd.Waited) }
+		for _, before := range []time.Duration{55 * time.Second, 20 * time.Second, 0} {
+			p.Pass(3, wire.Forward{Waited: before})
+		}
+		<-time.After(10 * time.Second)
+		p.Pass(3, wire.Forward{})
+		p.lead(3, self)
+		if want := []time.Duration{30 * time.Second, 10 * time.Second, 0}; !slices.Equal(waits, want) {
+			t.Errorf("they have waited for %v, want %v", waits, want)
+		}
+	})
+}
+
+func TestALongPatienceDoesNotHoldUpTheClose(t *testing.T) {
+	in(t, Options{Patience: time.Minute}, func(p *place) {
+		began := time.Now()
+		p.comes(3, "a")
+		if p.Close(); time.Since(began) > DefaultPatience+lookEvery {
+			t.Errorf("the close took %v", time.Since(began))
+		}
+	})
+}

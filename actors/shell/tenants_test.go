@@ -20,6 +20,7 @@ const (
 	// diskRate messages a second are committed. The inbox holds more than firstTry of them.
 	diskRate  = 1500
 	crowdTime = 10 * time.Second
+	smallRoom = 256 << 10
 )
 
 // senders are devices that write at a steady rate and never repeat a datagram.
@@ -61,10 +62,10 @@ func tokenOf(n int) (token ids.Token) {
 }
 
 // playCrowd returns the shell's figures after all is answered.
-func playCrowd(t *testing.T, fair bool, groups ...*senders) (stats Stats) {
+func playCrowd(t *testing.T, fair bool, room int, groups ...*senders) (stats Stats) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &crowd{tenantOf: map[uint32]string{}, batches: make(chan func(), 1<<16)}
-		o := Options{Loops: 1, Idle: time.Hour}
+		o := Options{Loops: 1, Idle: time.Hour, RoomBytes: room}
 		if fair {
 			o.Tenant = func(handle uint32) string { return c.tenantOf[handle] }
 		}
@@ -166,11 +167,11 @@ func TestQuietTenantsAreAnsweredAtTheFirstTry(t *testing.T) {
 		"forwarded":             {senders{devices: 1000, rate: twice, by: asForwarded}, senders{devices: 50, rate: 100, by: asForwarded}},
 		"few loud devices":      {senders{devices: 3, rate: twice, by: byLocation}, senders{devices: 1000, rate: 600, by: byLocation}},
 		"many quiet tenants":    {senders{devices: 100, rate: twice, by: byLocation}, senders{tenants: 500, devices: 500, rate: 1000, by: byLocation}},
-		"many loud tenants":     {senders{tenants: 50, devices: 100, rate: twice, by: byLocation}, senders{devices: 10, rate: 20, by: byLocation}},
+		"many loud tenants":     {senders{tenants: 50, devices: 1000, rate: twice, by: byLocation}, senders{devices: 10, rate: 20, by: byLocation}},
 		"answers of a loud one": {senders{devices: 100, rate: twice, by: bySignpost}, senders{devices: 50, rate: 100, by: bySignpost, busy: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			stats := playCrowd(t, true, &c.loud, &c.quiet)
+			stats := playCrowd(t, true, smallRoom, &c.loud, &c.quiet)
 			if c.quiet.inTime != c.quiet.sent {
 				t.Errorf("%d of %d quiet messages were answered in time", c.quiet.inTime, c.quiet.sent)
 			}
@@ -184,18 +185,16 @@ func TestQuietTenantsAreAnsweredAtTheFirstTry(t *testing.T) {
 // Without turns the crowd is too much for the quiet tenant, so the test above cannot pass for lack of load.
 func TestQuietTenantSuffersWithoutTurns(t *testing.T) {
 	quiet := senders{devices: 50, rate: 100, by: byLocation}
-	playCrowd(t, false, &senders{devices: 1000, rate: 2 * diskRate, by: byLocation}, &quiet)
+	playCrowd(t, false, smallRoom, &senders{devices: 1000, rate: 2 * diskRate, by: byLocation}, &quiet)
 	if quiet.inTime > quiet.sent/2 {
 		t.Errorf("%d of %d were answered in time", quiet.inTime, quiet.sent)
 	}
 }
 
-func TestTenantAloneKeepsTheDiskBusy(t *testing.T) {
-	alone := senders{devices: 1000, rate: 2 * diskRate, by: byLocation}
-	stats := playCrowd(t, true, &alone)
-	// All that the disk could take meanwhile, and a full line after that.
-	if want := diskRate*int(crowdTime/time.Second) + 8192; alone.answered < want || stats.Shed == 0 {
-		t.Errorf("%d were answered and %d shed, want %d and some", alone.answered, stats.Shed, want)
+func TestTenantAloneIsDelayedAndLosesNothing(t *testing.T) {
+	alone := senders{devices: 30_000, rate: 2 * diskRate, by: bySignpost}
+	if stats := playCrowd(t, true, 8<<20, &alone); alone.answered != alone.sent || stats.Dropped != 0 {
+		t.Errorf("%d of %d were answered, and %d dropped", alone.answered, alone.sent, stats.Dropped)
 	}
 }
 
@@ -241,12 +240,12 @@ func TestBurstOfALoudTenantLeavesRoomForAQuietOne(t *testing.T) {
 	tenant := func(handle uint32) string { return fmt.Sprint(handle == device(1).Handle()) }
 	in(t, Options{Loops: 1, Inbox: 1024, Tenant: tenant}, func(r *rig) {
 		release := r.hold()
-		for range 3 * 1024 {
-			r.deliver(byLocation(2), "r")
+		for n := range 3 * 1024 {
+			r.deliver(byLocation(n+2), "r")
 		}
 		r.deliver(byLocation(1), "r")
 		release()
-		if len(r.sent) != 1024+1 || r.sent[1] != said("read", 0, device(1)) {
+		if len(r.sent) != 3*1024+1 || r.sent[1] != said("read", 0, device(1)) {
 			t.Errorf("%d were answered, the first with %q", len(r.sent), r.sent[:2])
 		}
 	})

@@ -2,10 +2,44 @@ package overload
 
 import "time"
 
+// LimitSends is a backlog from which a tenant may be held to its Allowance.
+//
+// Deprecated: A node lets Sends wait.
+const LimitSends = 4096
+
+// A message costs its payload and messageCost, in bytes. Each tenant may spend
+// allowancePerSecond in a shard: about 200 small Sends, or 30 of a kilobyte.
+const (
+	messageCost        = 128
+	allowancePerSecond = 32 << 10
+)
+
+// Allowance gives all tenants the same share of a shard. The zero value is ready.
+//
+// Deprecated: A node lets Sends wait.
+type Allowance struct {
+	second int64
+	spent  map[string]int
+}
+
+// Spend reports that the tenant may have a message with so many bytes of payload.
+func (a *Allowance) Spend(now time.Time, tenant string, payload int) bool {
+	if a.spent == nil || a.second != now.Unix() {
+		a.second, a.spent = now.Unix(), map[string]int{}
+	}
+	if a.spent[tenant] >= allowancePerSecond {
+		return false
+	}
+	a.spent[tenant] += messageCost + payload
+	return true
+}
+
 // Shares is a FairQueue with bounded room. A line may grow as long as it is shorter than the
 // room that is free (Choudhury and Hahne, "Dynamic queue length thresholds"). So one line
 // alone takes half of the room, n long lines take 1/(n+1) each, and a short line always finds
 // a place.
+//
+// Deprecated: The shell has a waiting room, which is bounded in bytes.
 type Shares[K comparable, V any] struct {
 	Room int // for all lines together
 
@@ -40,40 +74,4 @@ func (s *Shares[K, V]) Pop() (v V, found bool) {
 		s.waiting--
 	}
 	return v, found
-}
-
-const (
-	// commitPeriod is half the time after which a device repeats a request (RFC 7252 ACK_TIMEOUT).
-	commitPeriod = time.Second
-	leastCommits = 512
-)
-
-// CommitWindow limits the messages that wait for their commit to those that the disk takes in
-// a second. Commits keep their order, so a longer queue there would make the answers of all
-// tenants late. The zero value is ready.
-type CommitWindow struct {
-	period        time.Duration // the number of the current one
-	last, current int           // commits of the period before it, and of this one
-}
-
-// Committed counts a message. now is the time since any fixed instant.
-func (w *CommitWindow) Committed(now time.Duration) {
-	w.advance(now)
-	w.current++
-}
-
-// Size is how many messages may wait for their commit.
-func (w *CommitWindow) Size(now time.Duration) int {
-	w.advance(now)
-	return max(leastCommits, w.last, w.current)
-}
-
-func (w *CommitWindow) advance(now time.Duration) {
-	switch period := now / commitPeriod; period {
-	case w.period:
-	case w.period + 1:
-		*w = CommitWindow{period: period, last: w.current}
-	default:
-		*w = CommitWindow{period: period}
-	}
 }

@@ -1,0 +1,40 @@
+package endpoint
+
+import (
+	"bytes"
+	"time"
+)
+
+// Under overload a datagram waits for up to a minute. Its values count at its arrival. All else
+// counts from now, because the device waits for the answer.
+
+// arrival is when the message under way has come, or now if the event is none.
+func (h *handling) arrival(now time.Time) time.Time {
+	if d := h.datagram; d != nil && !d.Arrived.IsZero() && d.Arrived.Before(now) {
+		return d.Arrived
+	}
+	return now
+}
+
+// late reports that later messages may have overtaken the one under way.
+func (h *handling) late() bool { return h.datagram != nil && h.datagram.Late }
+
+// retransmitted reports that the message before it in this event was the same. One answer serves both.
+func (e *Endpoint) retransmitted(d *Datagram) bool {
+	h := &e.shard.handling
+	same := len(h.message) > 0 && bytes.Equal(h.message, d.raw)
+	if d.Next != nil {
+		h.message = append(h.message[:0], d.raw...)
+	}
+	return same
+}
+
+// superseded reports a late Register, Update or De-register that has come before the last one of
+// these was handled. It would undo that one. A device that still waits for it repeats it.
+func (e *Endpoint) superseded(now time.Time, d *Datagram) bool {
+	last := e.at.LastUpdate
+	if e.at.SignedOff {
+		last = e.at.LastContact
+	}
+	return d.Late && d.Arrived.Before(last) && !last.After(now)
+}

@@ -1,0 +1,99 @@
+package waitingroom
+
+import (
+	"encoding/binary"
+	"fmt"
+	"syscall"
+)
+
+// A cell is the number of the next one, and a piece of a chain's bytes.
+const (
+	cellSize    = 64
+	cellPayload = cellSize - 4
+)
+
+// keptBytes stay in memory while the room is empty, so that short waits cost no system call.
+const keptBytes = 1 << 20
+
+// cells are memory outside of Go's heap, where the garbage collector would need as much again.
+type cells struct {
+	memory []byte
+	used   int
+	fresh  uint32 // the first cell that was never used
+	spare  uint32 // the first of those that were freed, if there are any
+}
+
+// chain is a string of bytes in cells. The zero value is empty.
+type chain struct{ first, last, size uint32 }
+
+func cellsFor(bytes int) int { return (bytes + cellPayload - 1) / cellPayload }
+
+func newCells(bytes int) (cells, error) {
+	if bytes < cellSize {
+		return cells{}, nil
+	}
+	memory, err := syscall.Mmap(-1, 0, bytes, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON|syscall.MAP_NORESERVE)
+	if err != nil {
+		return cells{}, fmt.Errorf("reserving %d bytes for datagrams that wait: %w", bytes, err)
+	}
+	return cells{memory: memory}, nil
+}
+
+func (c *cells) close() {
+	_ = syscall.Munmap(c.memory) // it fails only if nothing is mapped
+	*c = cells{}
+}
+
+// reset returns the memory to the system. No cell is in use.
+func (c *cells) reset() {
+	if int(c.fresh)*cellSize > keptBytes {
+		_ = syscall.Madvise(c.memory[keptBytes:], syscall.MADV_DONTNEED) // if it fails, the memory is used again
+	}
+	c.fresh = 0
+}
+
+func (c *cells) cell(n uint32) []byte { return c.memory[int(n)*cellSize:][:cellSize] }
+
+func (c *cells) next(n uint32) uint32 { return binary.LittleEndian.Uint32(c.cell(n)) }
+
+func (c *cells) link(n, next uint32) { binary.LittleEndian.PutUint32(c.cell(n), next) }
+
+func (c *cells) allocate() (n uint32) {
+	if c.used++; c.used > int(c.fresh) {
+		c.fresh++
+		return c.fresh - 1
+	}
+	n, c.spare = c.spare, c.next(c.spare)
+	return n
+}
+
+// append needs enough free cells.
+func (c *cells) append(to *chain, b []byte) {
+	for len(b) > 0 {
+		offset := to.size % cellPayload
+		if offset == 0 {
+			n := c.allocate()
+			if to.size == 0 {
+				to.first = n
+			} else {
+				c.link(to.last, n)
+			}
+			to.last = n
+		}
+		copied := copy(c.cell(to.last)[4+offset:], b)
+		b, to.size = b[copied:], to.size+uint32(copied)
+	}
+}
+
+func (c *cells) read(dst []byte, from chain) []byte {
+	for n, left := from.first, int(from.size); left > 0; n, left = c.next(n), left-cellPayload {
+		dst = append(dst, c.cell(n)[4:][:min(left, cellPayload)]...)
+	}
+	return dst
+}
+
+func (c *cells) free(all chain) {
+	c.link(all.last, c.spare)
+	c.spare = all.first
+	c.used -= cellsFor(int(all.size))
+}

@@ -1,0 +1,82 @@
+package shell
+
+import (
+	"encoding/binary"
+	"net/netip"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// A datagram waits as a record, which never leaves the process:
+//
+//	flags(1) destination(8) arrival(varint) [sign's class(1) key(field)] [path zone(field)] datagram(field)
+//
+// The lowest two bits of the flags are the hops.
+const (
+	waitingHops   = 3
+	waitingSealed = 1 << (iota + 1)
+	waitingLate
+	waitingToken
+	waitingHint
+	waitingSign
+	waitingPath
+)
+
+func flagIf(set bool, flag byte) byte {
+	if set {
+		return flag
+	}
+	return 0
+}
+
+// appendWaiting takes a datagram for an endpoint or a token. arrived is on the loop's clock.
+func appendWaiting(dst []byte, to Destination, d *endpoint.Datagram, arrived time.Duration) []byte {
+	dst = append(dst, d.Hops&waitingHops|flagIf(d.Sealed, waitingSealed)|flagIf(d.Late, waitingLate)|
+		flagIf(to.kind == toHandle, waitingToken)|flagIf(to.hint, waitingHint)|flagIf(to.signposted(), waitingSign)|flagIf(!d.Path.IsZero(), waitingPath))
+	dst = binary.AppendVarint(binary.BigEndian.AppendUint64(dst, to.value), int64(arrived))
+	if to.signposted() {
+		dst = appendField(append(dst, byte(to.sign.Class)), to.sign.Key())
+	}
+	if !d.Path.IsZero() {
+		dst = appendField(d.Path.Append(dst), []byte(d.Path.Peer.Addr().Zone()))
+	}
+	return appendField(dst, d.Raw())
+}
+
+func appendField(dst, field []byte) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
+}
+
+// parseWaiting fills d from the first record. All of it was parsed once before, so nothing fails.
+func parseWaiting(records []byte, d *endpoint.Datagram, epoch time.Time) (to Destination, rest []byte) {
+	f := wire.NewFields(records)
+	flags := f.Byte()
+	to.value, to.hint = f.Uint64(), flags&waitingHint != 0
+	arrived := epoch.Add(time.Duration(f.Varint()))
+	if flags&waitingToken != 0 {
+		to.kind = toHandle
+	}
+	if flags&waitingSign != 0 {
+		to.sign, _ = wire.ParseSign(wire.Class(f.Byte()), f.Bytes())
+	}
+	var path wire.ReturnPath
+	if flags&waitingPath != 0 {
+		var n int
+		path, n, _ = wire.ParseReturnPath(f.Peek())
+		f.Cut(n)
+		path.Peer = netip.AddrPortFrom(path.Peer.Addr().WithZone(f.Text()), path.Peer.Port())
+	}
+	if flags&waitingSealed != 0 {
+		d.TakeSealed(path, f.Bytes())
+	} else {
+		_ = d.Parse(path, f.Bytes())
+	}
+	d.Hops, d.Arrived, d.Late = flags&waitingHops, arrived, flags&waitingLate != 0
+	if flags&waitingSign != 0 {
+		d.Endpoint, d.Hinted = ids.Endpoint(to.value), to.hint
+	}
+	return to, f.Rest()
+}

@@ -1,0 +1,163 @@
+package shell
+
+import (
+	"net/netip"
+	"reflect"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/overload"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+const herd = 2 * overload.ShareTurns
+
+// behindAHerd runs f while nothing is committed, and devices 100 and up wait. Device 1 is in an exchange.
+func behindAHerd(t *testing.T, o Options, f func(r *rig)) {
+	o.Loops, o.Idle, o.Chains, o.Tenant = 1, time.Hour, true, func(uint32) string { return "" }
+	in(t, o, func(r *rig) {
+		r.tell(byLocation(1), "b")
+		release := r.hold()
+		for n := range herd {
+			r.deliver(byLocation(100+n), "w")
+		}
+		release()
+		f(r)
+	})
+}
+
+func (r *rig) wantAmongFirst(n int, answers ...string) {
+	r.t.Helper()
+	if at := slices.Index(r.sent, answers[0]); at < 0 || at > n || !slices.Equal(r.sent[at:at+len(answers)], answers) {
+		r.t.Errorf("%q is answer %d of %d, want it among the first %d, with %q", answers[0], at, len(r.sent), n, answers[1:])
+	}
+}
+
+// commitInOrder ends one proposal at a time, so that answers leave in about the order of the turns.
+func (r *rig) commitInOrder() {
+	for r.desk.commitAll(nil) {
+		synctest.Wait()
+	}
+}
+
+func TestAPlaceIsOneLoadAndOneEvent(t *testing.T) {
+	behindAHerd(t, Options{}, func(r *rig) {
+		for range 3 {
+			r.tell(byLocation(2), "w")
+			r.tell(byLocation(3), "r")
+		}
+		if w := r.shell.Waiting(); w.Datagrams != w.Devices+4 || w.Bytes == 0 {
+			t.Errorf("%+v", w)
+		}
+		r.commitInOrder()
+		r.wantAmongFirst(2*herd, said("wrote", 1, device(2)), said("wrote", 2, device(2)), said("wrote", 3, device(2)))
+		if w := r.shell.Waiting(); w != (Waiting{MaxBytes: 8 << 20}) || len(r.sent) != herd+6 {
+			t.Errorf("%d were answered, and then: %+v", len(r.sent), w)
+		}
+	})
+}
+
+func TestAnAwaitedAnswerOvertakesTheHerd(t *testing.T) {
+	behindAHerd(t, Options{}, func(r *rig) {
+		r.tell(byLocation(1), "r")
+		r.commitInOrder()
+		r.wantAmongFirst(herd/2, said("read", 0, device(1)))
+	})
+}
+
+// So an Update that waits is handled before the timer that would end its registration.
+func TestNoEventOvertakesTheDatagramsOfItsDevice(t *testing.T) {
+	for name, ev := range map[string]endpoint.Event{
+		"a timer":   endpoint.Deadline{},
+		"a command": &endpoint.Submit{Text: "w", Reply: func(endpoint.OperationView, error) {}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			behindAHerd(t, Options{}, func(r *rig) {
+				r.tell(byLocation(2), "r")
+				if err := r.shell.Post(device(2), ev); err != nil {
+					t.Fatal(err)
+				}
+				synctest.Wait()
+				r.commitInOrder()
+				r.wantAmongFirst(herd/2, said("read", 0, device(2)))
+			})
+		})
+	}
+}
+
+func TestDatagramsWaitForAMinute(t *testing.T) {
+	behindAHerd(t, Options{}, func(r *rig) {
+		waiting := r.shell.Waiting().Datagrams
+		pass(MaxWait - time.Second)
+		r.tell(byLocation(2), "r")
+		if w := r.shell.Waiting(); w.Datagrams != waiting+1 || w.Longest < MaxWait-2*time.Second {
+			t.Errorf("%+v", w)
+		}
+		pass(2 * time.Second)
+		if w, s := r.shell.Waiting(), r.shell.Stats(); w.Datagrams != 1 || s.Expired != uint64(waiting) || s.Dropped != s.Expired {
+			t.Errorf("%+v, %+v", w, s)
+		}
+	})
+}
+
+func TestUnknownSendersShareOneSmallLine(t *testing.T) {
+	known := map[uint32]bool{device(1).Handle(): true, device(2).Handle(): true}
+	for n := range herd {
+		known[device(100+n).Handle()] = true
+	}
+	behindAHerd(t, Options{Known: func(handle uint32) bool { return known[handle] }}, func(r *rig) {
+		before := r.shell.Waiting()
+		for n := range maxStrangers {
+			r.deliver(byLocation(10_000+n), "r")
+			r.deliver(bySignpost(n), "r")
+		}
+		r.tell(byLocation(2), "r")
+		if w, s := r.shell.Waiting(), r.shell.Stats(); w.Devices != before.Devices+1 || s.StrangersShed != maxStrangers || s.Shed != 0 {
+			t.Errorf("%+v, %+v", w, s)
+		}
+	})
+}
+
+func TestWhatWaitsGoesToTheNextLeader(t *testing.T) {
+	began, forwarded := time.Time{}, 0
+	elsewhere := func(_ ids.Shard, d *endpoint.Datagram) bool {
+		if forwarded++; !d.Arrived.Equal(began) {
+			t.Errorf("it arrived at %v, not at %v", d.Arrived, began)
+		}
+		return true
+	}
+	behindAHerd(t, Options{Elsewhere: elsewhere}, func(r *rig) {
+		began = time.Now()
+		r.tell(byLocation(100+herd-1), "w")
+		pass(time.Second)
+		for shard := range ids.Shard(8) {
+			r.yield(shard)
+		}
+		atOnce := forwarded
+		pass(time.Second)
+		if atOnce > herd*3/4 || forwarded != herd+1 {
+			t.Errorf("%d of %d were sent on, %d of them at once", forwarded, herd+1, atOnce)
+		}
+	})
+}
+
+func TestWaitingRecordsKeepAllOfADatagram(t *testing.T) {
+	epoch := time.Now()
+	linkLocal := wire.ReturnPath{Peer: netip.MustParseAddrPort("[fe80::1%eth0]:9"), Local: netip.MustParseAddr("fe80::2"), Listener: 1, Node: 7, Port: 5683}
+	for to, want := range map[Destination]*endpoint.Datagram{
+		byLocation(1):  {Path: linkLocal, Arrived: epoch.Add(-time.Second), Late: true},
+		byToken(2):     {Path: wire.ReturnPath{Peer: peer(2)}, Arrived: epoch.Add(time.Hour), Hops: 3},
+		asForwarded(3): {Path: wire.ReturnPath{Peer: peer(3)}, Arrived: epoch, Endpoint: device(3), Hinted: true},
+	} {
+		want.Sealed, want.Buffer = true, []byte("records")
+		got := new(endpoint.Datagram)
+		gotTo, rest := parseWaiting(append(appendWaiting(nil, to, want, want.Arrived.Sub(epoch)), 0xee), got, epoch)
+		if gotTo != to || len(rest) != 1 || !reflect.DeepEqual(got, want) {
+			t.Errorf("%+v for %+v, want %+v", got, gotTo, want)
+		}
+	}
+}
