@@ -132,7 +132,7 @@ func (s *Store) add(b *pebble.Batch, sb wire.ShardBatch) error {
 	if sb.Batch == nil {
 		return nil
 	}
-	return sb.Batch.Each(func(w wire.Write) error {
+	return eachSorted(sb.Batch, func(w wire.Write) error {
 		if !storable(w.Class) {
 			return ErrClass
 		}

@@ -9,9 +9,11 @@ import (
 
 // A compaction takes a whole processor for seconds, and Go has no priorities: on a small
 // machine devices would wait for it. So whoever writes a table rests after each slice of
-// work, unless the store is falling behind.
+// work, unless the store is falling behind. On a busy processor a rest lasts much longer than
+// asked for. The next slice is then longer too, so that tables keep their share of the time.
 const (
 	workSlice      = time.Millisecond
+	maxWorkSlice   = 50 * time.Millisecond
 	flushRest      = time.Millisecond
 	compactionRest = 2 * time.Millisecond
 	// hurryFrom is the number of tables that a read may have to ask from which nobody rests.
@@ -33,7 +35,7 @@ func (p paced) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	if c == "pebble-compaction" {
 		rest = compactionRest
 	}
-	return &pacedFile{f, p.hurry, rest, time.Now()}, nil
+	return &pacedFile{f, p.hurry, rest, time.Now().Add(workSlice), time.Sleep}, nil
 }
 
 // Unwrap is for vfs.Root.
@@ -41,15 +43,17 @@ func (p paced) Unwrap() vfs.FS { return p.FS }
 
 type pacedFile struct {
 	vfs.File
-	hurry  func() bool
-	rest   time.Duration
-	rested time.Time
+	hurry func() bool
+	rest  time.Duration
+	until time.Time // the end of this slice of work
+	sleep func(time.Duration)
 }
 
 func (f *pacedFile) Write(p []byte) (int, error) {
-	if time.Since(f.rested) >= workSlice && !f.hurry() {
-		time.Sleep(f.rest)
-		f.rested = time.Now()
+	if began := time.Now(); !began.Before(f.until) && !f.hurry() {
+		f.sleep(f.rest)
+		rested := time.Since(began)
+		f.until = began.Add(rested + min(rested/(f.rest/workSlice), maxWorkSlice))
 	}
 	return f.File.Write(p)
 }

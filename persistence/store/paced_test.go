@@ -33,3 +33,24 @@ func TestOnlyTablesArePaced(t *testing.T) {
 		}
 	})
 }
+
+// On a busy processor a goroutine that sleeps 2 ms may wait 20 ms more.
+func TestLongRestsLeaveTablesTheirShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for category, want := range map[vfs.DiskWriteCategory]time.Duration{"pebble-memtable-flush": 2 * time.Second, "pebble-compaction": 3 * time.Second} {
+			f, err := paced{vfs.NewMem(), func() bool { return false }}.Create("1.sst", category)
+			if err != nil {
+				t.Fatal(err)
+			}
+			f.(*pacedFile).sleep = func(d time.Duration) { <-time.After(d + 20*time.Millisecond) }
+			began := time.Now()
+			for i := 0; i < 10_000 && err == nil; i++ {
+				<-time.After(100 * time.Microsecond)
+				_, err = f.Write([]byte("block"))
+			}
+			if took := time.Since(began); err != nil || (took-want).Abs() > want/20 {
+				t.Errorf("%s: a second of work took %v, want %v: %v", category, took, want, err)
+			}
+		}
+	})
+}

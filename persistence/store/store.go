@@ -107,7 +107,7 @@ func newStore(o Options) *Store {
 	s.space = newMeter(marks{o.LowSpace, o.FullSpace}, usage, s.ballast, s.spaceChanged)
 	s.pulse = newPulse()
 	s.stamps = newStamps(o)
-	s.guard = &guard{FS: vfs.OnDiskFull(paced{felt{o.FS, s.pulse}, s.hurries}, s.space.exhaust), space: s.space, fatal: s.fail}
+	s.guard = &guard{FS: paced{buffered{vfs.OnDiskFull(felt{o.FS, s.pulse}, s.space.exhaust)}, s.hurries}, space: s.space, fatal: s.fail}
 	return s
 }
 
