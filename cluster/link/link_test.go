@@ -168,6 +168,7 @@ func TestAStalledSocketHoldsUpNobody(t *testing.T) {
 		n := newSimnet(t)
 		a, b := pair(t, n)
 		a.socket.full = make(chan struct{})
+		a.o.QueueBytes = 256 << 10
 		accepted := 0
 		for i := range 10_000 {
 			if a.Send(nodeB.ID, fresh(strings.Repeat("x", 100)+fmt.Sprint(i))) {
@@ -190,6 +191,23 @@ func TestAStalledSocketHoldsUpNobody(t *testing.T) {
 		}
 		if s := a.Stats(); s.Sent < 8*s.SentFrames {
 			t.Errorf("few datagrams a frame: %v", s)
+		}
+	})
+}
+
+// Half a second of 60 000 datagrams a second waits for a sender that gets no processor.
+func TestABurstWaitsAndItsMemoryComesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t, newSimnet(t))
+		a.socket.full = make(chan struct{})
+		for range 30_000 {
+			a.Send(nodeB.ID, fresh(strings.Repeat("x", 100)))
+		}
+		close(a.socket.full)
+		settle()
+		q := &(*a.peers.Load())[nodeB.ID].tx.queue
+		if got, kept := len(b.texts()), cap(q.text)+cap(q.spare); got != 30_000 || kept > 2*keepBytes {
+			t.Errorf("%d came, and the queue keeps %d bytes", got, kept)
 		}
 	})
 }

@@ -44,9 +44,9 @@ type Options struct {
 	// datagram that is longer by itself goes alone, in fragments of IP.
 	FrameSize int
 
-	// QueueBytes may wait for one peer; default 256 KiB, at least 128 KiB. What
-	// is beyond is dropped: an overloaded path delivers late what nobody waits
-	// for any more.
+	// QueueBytes may wait for one peer; default 8 MiB, at least 128 KiB. That is
+	// about a second of a busy node's datagrams, and takes memory only while they
+	// wait. What is beyond is dropped.
 	QueueBytes int
 
 	// Linger is how long a datagram may wait for company when frames have just
@@ -67,7 +67,7 @@ const minQueueBytes = 128 << 10 // one datagram of any length, and as much again
 
 func (o Options) withDefaults() (Options, error) {
 	o.FrameSize = orDefault(o.FrameSize, 1400)
-	o.QueueBytes = max(orDefault(o.QueueBytes, 256<<10), minQueueBytes)
+	o.QueueBytes = max(orDefault(o.QueueBytes, 8<<20), minQueueBytes)
 	o.MaxPeers = orDefault(o.MaxPeers, 1024)
 	switch {
 	case o.Linger == 0:
