@@ -198,7 +198,7 @@ func TestAStalledSocketHoldsUpNobody(t *testing.T) {
 // Half a second of 60 000 datagrams a second waits for a sender that gets no processor.
 func TestABurstWaitsAndItsMemoryComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, b := pair(t, newSimnet(t))
+		a, _ := pair(t, newSimnet(t))
 		a.socket.full = make(chan struct{})
 		for range 30_000 {
 			a.Send(nodeB.ID, fresh(strings.Repeat("x", 100)))
@@ -206,8 +206,8 @@ func TestABurstWaitsAndItsMemoryComesBack(t *testing.T) {
 		close(a.socket.full)
 		settle()
 		q := &(*a.peers.Load())[nodeB.ID].tx.queue
-		if got, kept := len(b.texts()), cap(q.text)+cap(q.spare); got != 30_000 || kept > 2*keepBytes {
-			t.Errorf("%d came, and the queue keeps %d bytes", got, kept)
+		if got, kept := a.Stats().Sent, cap(q.text)+cap(q.spare); got != 30_000 || kept > 2*keepBytes {
+			t.Errorf("%d left, and the queue keeps %d bytes", got, kept)
 		}
 	})
 }

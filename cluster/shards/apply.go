@@ -39,12 +39,17 @@ func (g *group) apply(entries []pb.Entry, b *wire.Batch) (sync bool, err error) 
 			if err != nil {
 				return true, fmt.Errorf("shards: entry %d of shard %d: %w", e.Index, g.shard, err)
 			}
-			b.Append(writes)
+			if g.deferred.Len() == 0 {
+				g.deferredAfter = g.log.applied.index
+			}
+			g.deferred.Append(writes)
 		}
 		g.log.applied = mark{e.Index, e.Term}
 	}
 	if sync || g.log.applied.index >= g.kept+keepEvery {
 		g.keep(b)
+	} else if !g.defers() {
+		g.release(b)
 	}
 	return sync, nil
 }
@@ -53,7 +58,9 @@ func (g *group) apply(entries []pb.Entry, b *wire.Batch) (sync bool, err error) 
 // applied before ends in the same state, so it may be behind.
 const keepEvery = 256
 
+// keep adds the applied index, and all writes up to it that are not stored yet.
 func (g *group) keep(b *wire.Batch) {
+	g.release(b)
 	b.Put(wire.ClassRaft, keyApplied, g.log.applied.append(nil))
 	g.kept = g.log.applied.index
 }
@@ -82,37 +89,4 @@ func (g *group) settle(entries []pb.Entry) {
 			}
 		}
 	}
-}
-
-// cut is how far the log may be forgotten, 0 for not now. A member that lags
-// behind is waited for up to LogBytes. What is kept without need costs: entries
-// that are forgotten before the storage writes its tables are never in them. A
-// replica that follows keeps some, for it does not know who lags.
-func (g *group) cut() uint64 {
-	l, most := g.log, g.engine.o.LogBytes
-	least := most / 16
-	if g.leads || g.single() {
-		least = most / 64
-	}
-	if l.bytes < 2*least {
-		return 0
-	}
-	to := l.applied.index
-	if g.leads && l.bytes < most {
-		g.node.WithProgress(func(id uint64, _ raft.ProgressType, pr progress) {
-			if id != uint64(g.engine.o.Self) && (pr.RecentActive || pr.Match > l.cut.index) {
-				to = min(to, pr.Match)
-			}
-		})
-	}
-	left := l.bytes
-	var index uint64
-	for i := range l.entries {
-		if left <= least || l.entries[i].Index > to {
-			break
-		}
-		left -= size(&l.entries[i])
-		index = l.entries[i].Index
-	}
-	return index
 }

@@ -339,7 +339,9 @@ func (e *Engine) tellAll() {
 // none. The engine's goroutine may ask, from a callback, and who calls Turn.
 func (e *Engine) Applied(shard ids.Shard) (index uint64) {
 	if g := e.groups[shard]; g != nil && !g.away {
-		index = g.log.applied.index
+		if index = g.log.applied.index; g.deferred.Len() > 0 {
+			index = g.deferredAfter
+		}
 	}
 	return index
 }

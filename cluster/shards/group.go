@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 )
 
 // group is this node's replica of a shard's group. The engine's goroutine alone
@@ -18,6 +19,9 @@ type group struct {
 	node   *raft.RawNode
 	log    *entryLog
 	kept   uint64 // applied index that is stored
+
+	deferred      wire.Batch // writes of applied entries that are not stored yet (deferred.go)
+	deferredAfter uint64     // the entry before the first of those
 
 	leads   bool   // raft says so
 	term    uint64 // in which it does

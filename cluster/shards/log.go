@@ -11,13 +11,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// entryLog is what raft reads of a replica (raft.Storage): all of it is in the
-// storage, and its end in memory, too. What is in the storage is written by the
+// entryLog is what raft reads of a replica (raft.Storage): each entry is in the
+// storage, in memory or in both. What is in the storage is written by the
 // engine, in the batch of its turn, and taken over here when that is on the disk.
 //
 //	cut ─── on the disk alone ─── head ─── entries ─── last
 //
-// cut and head differ while a member takes over a state (see hold.go).
+// cut and head differ while a member takes over a state (see hold.go). Otherwise the first
+// entries may be in memory alone, up to erased.
 type entryLog struct {
 	hard    pb.HardState
 	conf    pb.ConfState // of the applied entry
@@ -28,6 +29,9 @@ type entryLog struct {
 	bytes   int  // of the entries' data
 	stored  int  // of those on the disk alone
 	applied mark // what a snapshot would have
+
+	erased      mark // of the entry before the first on the disk; never before cut
+	erasedBytes int  // of the entries in memory alone
 
 	storage Storage
 	shard   ids.Shard
@@ -155,25 +159,30 @@ func (l *entryLog) append(entries []pb.Entry) {
 	}
 }
 
-// unload leaves the entries up to one that was applied to the disk alone.
+// unload takes the entries up to one that was applied out of memory. Those on the disk stay in the log.
 func (l *entryLog) unload(m mark) {
 	n := int(m.index - l.head.index)
+	if n == 0 {
+		return
+	}
 	for i := range n {
-		l.bytes -= size(&l.entries[i])
-		l.stored += size(&l.entries[i])
+		e := &l.entries[i]
+		if l.bytes -= size(e); e.Index > l.erased.index {
+			l.stored += size(e)
+		} else {
+			l.cut, l.erasedBytes = mark{e.Index, e.Term}, l.erasedBytes-size(e)
+		}
 	}
 	l.entries = append([]pb.Entry(nil), l.entries[n:]...) // to free the others
 	l.head = m
 }
 
-// cutTo forgets the entries up to one that was applied.
-func (l *entryLog) cutTo(m mark) {
-	if m.index > l.head.index {
-		l.unload(m)
+// eraseTo notes that the disk has no entries up to m, which is head or behind it.
+func (l *entryLog) eraseTo(m mark) {
+	for i := max(l.erased.index, l.head.index); i < m.index; i++ {
+		l.erasedBytes += size(&l.entries[i-l.head.index])
 	}
-	if l.cut = m; l.cut == l.head {
-		l.stored = 0
-	}
+	l.cut, l.erased, l.stored = l.head, m, 0
 }
 
 // setConf takes over who is in the group.
@@ -185,6 +194,7 @@ func (l *entryLog) setConf(c pb.ConfState) {
 // restore begins anew behind a snapshot.
 func (l *entryLog) restore(m mark, c pb.ConfState) {
 	l.cut, l.head, l.applied, l.entries, l.bytes, l.stored = m, m, m, nil, 0, 0
+	l.erased, l.erasedBytes = m, 0
 	l.setConf(c)
 }
 
@@ -210,7 +220,7 @@ func readLog(s Storage, shard ids.Shard, most int) (l *entryLog, found bool, err
 	if err != nil || !found {
 		return nil, false, wrapShard(shard, err)
 	}
-	l.head = l.cut
+	l.head, l.erased = l.cut, l.cut
 	if l.applied.index < l.cut.index {
 		l.applied = l.cut
 	}

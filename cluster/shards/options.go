@@ -129,7 +129,7 @@ type Options struct {
 
 	// LogBytes is what a group keeps of its log for members that lag behind, per
 	// replica: of those beyond the state is copied. Default 4 MiB; where nobody
-	// lags it keeps a 64th, and followers a 16th.
+	// lags it keeps a 64th, and followers a 16th. The disk has less of it than memory.
 	LogBytes int
 
 	// HoldBytes is what a leader keeps of its log, on the disk alone, for members that take

@@ -178,6 +178,9 @@ func (e *Engine) openSession(shard ids.Shard, from ids.Node) (id uint64, s *sess
 	if g == nil || g.away || g.log.applied.index == 0 {
 		return 0, nil, ErrNoReplica
 	}
+	if err := e.catchUp(g); err != nil {
+		panic(err) // run ends the engine by it
+	}
 	m, err := e.o.Storage.Moment()
 	if err != nil {
 		return 0, nil, err

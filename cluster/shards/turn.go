@@ -53,6 +53,9 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 	}
 	if ticks > 0 {
 		e.fetches.expire(e.ticks.Add(int64(ticks)))
+		if err := e.catchUpDue(ticks); err != nil {
+			return false, err
+		}
 	}
 	for range ticks {
 		for _, g := range e.list {
@@ -67,7 +70,7 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 	}
 	if t.closed {
 		e.closeGroups()
-		return false, nil
+		return false, e.catchUpDue(deferTicks)
 	}
 	return true, nil
 }
@@ -120,6 +123,9 @@ func (e *Engine) step(r *received) error {
 		}
 	}
 	if r.msg.Type == pb.MsgSnap {
+		if err := e.catchUp(g); err != nil { // a transfer compares the stored state
+			return err
+		}
 		e.takeState(g, r)
 		return nil
 	}
@@ -286,33 +292,4 @@ func (e *Engine) after(w *ready) error {
 	g.finishReads()
 	g.touch()
 	return e.trimLog(g)
-}
-
-// trimLog forgets what nobody needs of the log. It is written behind what was
-// applied, so a crash never leaves a state without the entries that it lacks.
-func (e *Engine) trimLog(g *group) error {
-	index := g.cut()
-	if index == 0 && len(g.holds) == 0 && g.log.stored > 0 {
-		index = g.log.head.index
-	}
-	if index == 0 {
-		return nil
-	}
-	term, err := g.log.Term(index)
-	if err != nil {
-		return fmt.Errorf("shards: trim the log of shard %d: %w", g.shard, err)
-	}
-	m, b := mark{index, term}, new(wire.Batch)
-	if len(g.holds) > 0 {
-		g.log.unload(m)
-		return nil
-	}
-	b.DeleteRange(wire.ClassLog, nil, logKey(index+1))
-	b.Put(wire.ClassRaft, keyCut, m.append(nil))
-	g.keep(b)
-	if err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, false); err != nil {
-		return fmt.Errorf("shards: trim the log of shard %d: %w", g.shard, err)
-	}
-	g.log.cutTo(m)
-	return nil
 }

@@ -1,0 +1,99 @@
+package shards_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/cluster/shards"
+	"dormouse/cluster/sim/disk"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// trio starts three voters of shard 0. The first leads.
+func (w *net) trio() (a, b, c *member) {
+	a, b, c = w.start(1, disk.New(), true), w.start(2, disk.New(), false), w.start(3, disk.New(), false)
+	w.grow(2)
+	w.grow(3)
+	return a, b, c
+}
+
+// write commits so many records of 1 KiB, one after the other, and lets followers hear of it.
+func (w *net) write(m *member, s ids.Shard, from, to int) {
+	w.t.Helper()
+	for i := from; i < to; i++ {
+		if err := m.propose(s, put(fmt.Sprint(i), strings.Repeat("v", 1<<10))); err != nil {
+			w.t.Fatal(err)
+		}
+		synctest.Wait()
+	}
+}
+
+func (m *member) records(s ids.Shard, class wire.Class) (n int) {
+	_ = m.disk.Scan(s, class, nil, nil, false, func(_, _ []byte) bool { n++; return true })
+	return n
+}
+
+func TestAFollowerStoresLateWithinBounds(t *testing.T) {
+	in(t, 1, func(w *net) {
+		a, b, _ := w.trio()
+		most := 0
+		for i := range 300 {
+			w.write(a, 0, i, i+1)
+			most = max(most, i+1-b.records(0, wire.ClassMeta))
+		}
+		if most < 32 || most > 65 {
+			t.Errorf("the follower lacked up to %d KiB, want about 64", most)
+		}
+		<-time.After(1300 * time.Millisecond) // a heartbeat, and ten ticks
+		if n := b.records(0, wire.ClassMeta); n != 300 {
+			t.Errorf("the follower has %d records of 300", n)
+		}
+		w.write(a, ids.System, 0, 1)
+		if b.get(ids.System, "0") == "" {
+			t.Error("the system group is late")
+		}
+	})
+}
+
+func TestAFollowerStoresAllBeforeItLeadsOrCloses(t *testing.T) {
+	in(t, 1, func(w *net) {
+		a, b, c := w.trio()
+		w.write(a, 0, 0, 10)
+		if b.records(0, wire.ClassMeta) > 8 || c.records(0, wire.ClassMeta) > 8 {
+			t.Fatal("nothing is deferred")
+		}
+		c.engine.Close()
+		if n := c.records(0, wire.ClassMeta); n < 9 { // it has not heard that the last is committed
+			t.Errorf("a closed follower has %d records of 10", n)
+		}
+		if err := a.change(0, shards.Transfer, b.id); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if n := b.records(0, wire.ClassMeta); w.leader(0) != b || n != 10 {
+			t.Errorf("the new leader has %d records of 10", n)
+		}
+	})
+}
+
+func TestALaggardGetsEntriesThatItsNewLeaderHasInMemoryAlone(t *testing.T) {
+	in(t, 1, func(w *net) {
+		a, b, c := w.trio()
+		w.write(a, 0, 0, 1)
+		d := w.crash(c, 0)
+		w.write(a, 0, 1, 200)
+		if n := b.records(0, wire.ClassLog); n > 100 {
+			t.Errorf("the follower's disk has %d entries of 200", n)
+		}
+		w.crash(a, 0)
+		c = w.start(c.id, d, false)
+		w.until("the laggard has all", func() bool { return c.records(0, wire.ClassMeta) == 200 })
+		if c.engine.Stats().Installed != 0 {
+			t.Error("it had to copy the state")
+		}
+	})
+}

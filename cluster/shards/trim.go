@@ -1,0 +1,85 @@
+package shards
+
+import (
+	"fmt"
+
+	"go.etcd.io/raft/v3"
+
+	"dormouse/codec/wire"
+)
+
+// When the disk has the first of these shares of LogBytes, it keeps the second.
+const (
+	eraseShare = 128
+	tailShare  = 512
+)
+
+// trimLog forgets what nobody needs of the log. Memory keeps entries for members that lag. The disk
+// keeps fewer, because entries that are erased before the storage writes its tables are never in them.
+func (e *Engine) trimLog(g *group) error {
+	l, most := g.log, e.o.LogBytes
+	least := most / 16 // a follower does not know who lags, nor does a leader at first
+	if g.serving || g.single() {
+		least = most / 64
+	}
+	cut := l.head
+	if l.bytes >= 2*least {
+		cut = g.trimPoint(l.head, l.bytes-least)
+	}
+	if len(g.holds) > 0 {
+		l.unload(cut)
+		return nil
+	}
+	erase := cut
+	if onDisk := l.bytes - l.erasedBytes; onDisk >= most/eraseShare && g.deferred.Len() == 0 {
+		erase = later(cut, g.trimPoint(later(l.head, l.erased), onDisk-most/tailShare))
+	}
+	if err := e.eraseLog(g, erase); err != nil {
+		return err
+	}
+	l.unload(cut)
+	return nil
+}
+
+func later(a, b mark) mark {
+	if b.index > a.index {
+		return b
+	}
+	return a
+}
+
+// trimPoint is the entry that comes so many bytes after from, or an earlier one that is applied.
+// A leader waits for a member that lags behind, up to LogBytes.
+func (g *group) trimPoint(from mark, bytes int) mark {
+	l := g.log
+	to := l.applied.index
+	if g.leads && l.bytes < g.engine.o.LogBytes {
+		g.node.WithProgress(func(id uint64, _ raft.ProgressType, pr progress) {
+			if id != uint64(g.engine.o.Self) && (pr.RecentActive || pr.Match > l.cut.index) {
+				to = min(to, pr.Match)
+			}
+		})
+	}
+	for bytes > 0 && from.index < to {
+		e := &l.entries[from.index-l.head.index]
+		from, bytes = mark{e.Index, e.Term}, bytes-size(e)
+	}
+	return from
+}
+
+// eraseLog removes the entries up to m from the disk. The same write stores all that was applied,
+// so a crash never leaves a state without the entries that it lacks.
+func (e *Engine) eraseLog(g *group, m mark) error {
+	if m.index <= g.log.erased.index {
+		return nil
+	}
+	b := new(wire.Batch)
+	g.keep(b)
+	b.Put(wire.ClassRaft, keyCut, m.append(nil))
+	b.DeleteRange(wire.ClassLog, logKey(g.log.erased.index+1), logKey(m.index+1))
+	if err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, false); err != nil {
+		return fmt.Errorf("shards: trim the log of shard %d: %w", g.shard, err)
+	}
+	g.log.eraseTo(m)
+	return nil
+}
