@@ -3,6 +3,9 @@ package endpoint
 import (
 	"bytes"
 	"time"
+
+	"dormouse/actors/intake"
+	"dormouse/codec/coap"
 )
 
 // Under overload a datagram waits for up to a minute. Its values count at its arrival. All else
@@ -29,12 +32,19 @@ func (e *Endpoint) retransmitted(d *Datagram) bool {
 	return same
 }
 
-// superseded reports a late Register, Update or De-register that has come before the last one of
-// these was handled. It would undo that one. A device that still waits for it repeats it.
-func (e *Endpoint) superseded(now time.Time, d *Datagram) bool {
+// superseded reports a late request that must be dropped. A device that still waits for it repeats it.
+// A Register, Update or De-register would undo one of these that was handled since its arrival. A
+// confirmable Send may be the retransmission of one whose answer is forgotten.
+func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) bool {
+	if !d.Late {
+		return false
+	}
+	if target == intake.Send {
+		return d.Message.Type == coap.Confirmable && e.answers.Between(d.Arrived, now) >= storedAnswers
+	}
 	last := e.at.LastUpdate
 	if e.at.SignedOff {
 		last = e.at.LastContact
 	}
-	return d.Late && d.Arrived.Before(last) && !last.After(now)
+	return d.Arrived.Before(last) && !last.After(now)
 }

@@ -3,11 +3,13 @@ package endpoint
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
@@ -128,6 +130,21 @@ func TestALateValueIsTheLastOnlyIfItIsTheNewest(t *testing.T) {
 	}
 	w.handle(late(w.send(47, 10*time.Second)))
 	w.wantValue(47, 10*time.Second)
+}
+
+func TestALateRetransmissionIsNotStoredAgain(t *testing.T) {
+	for later := range 2 * exchange.MaxAnswers {
+		w := newWaiter(t)
+		stuck := late(w.send(50, time.Second))
+		w.mid--
+		for battery := range later + 1 {
+			w.handle(w.send(50-battery, 0))
+			w.now = w.now.Add(time.Second)
+		}
+		if w.handle(stuck); slices.ContainsFunc(w.fx.Notices, func(n Notice) bool { return n.Kind == Sent }) {
+			t.Errorf("it is taken again after %d further Sends", later)
+		}
+	}
 }
 
 func TestALateRequestUndoesNothing(t *testing.T) {

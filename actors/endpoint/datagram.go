@@ -89,7 +89,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		fx.notice(Duplicate, e.name(), "")
 		return
 	}
-	if target != intake.Send && e.superseded(now, d) {
+	if e.superseded(now, d, target) {
 		return
 	}
 	switch target {
