@@ -23,16 +23,21 @@ func (e *Endpoint) wants(kinds changelog.Kinds) bool {
 	return e.shard.Log.MayWant(kinds) && e.known && e.shard.Log.Wants(e.common().Tenant, kinds)
 }
 
-// subject is the device for the log of changes, nil in a shard without readers.
+// subject is the device for the log of changes, nil in a shard without readers. It reads the
+// registration only when a change is logged.
 func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 	if !e.shard.Log.HasReaders() {
 		return nil
 	}
-	r := e.reg()
-	return &changelog.Subject{
+	r := e.common()
+	s := &changelog.Subject{
 		Log: &e.shard.Log, Tenant: r.Tenant, Device: e.id.Object(), Endpoint: r.Name, Time: now,
 		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant), Home: e.shard.logOf(r.Tenant),
 	}
+	if e.whole == nil {
+		s.Named, s.Name = e.endpointName, func() string { return e.reg().objectName() }
+	}
+	return s
 }
 
 // objectName is the name of the device's managed object.

@@ -121,7 +121,7 @@ func fingerprint(d *Datagram) uint32 {
 func (e *Endpoint) reply(now time.Time, d *Datagram, a exchange.Answer, fx *Effects) {
 	m := &d.Message
 	var answer []byte
-	if r := exchange.Reply(m, a, &e.mids); r != nil { // nil: a NON that wants no response
+	if r := e.shard.replier.Reply(m, a, &e.mids); r != nil { // nil: a NON that wants no response
 		answer = append(answer, e.transmit(d.Path, r, fx)...)
 	}
 	e.answers.Remember(now, d.print, m.MessageID, m.Type == coap.Confirmable, answer)

@@ -60,8 +60,38 @@ func (e *Endpoint) settingsFor(name string) *Settings {
 
 // flag is one of the settings in mappingFragments. It is off unless the device or its tenant says otherwise.
 func (e *Endpoint) flag(name string) bool {
-	own, d := &e.common().Settings, e.defaults()
-	return own.flag(name) || d != nil && d.on[name] && !own.has(name)
+	if own := e.shard.flags.read(&e.common().Settings, name); own.given {
+		return own.on
+	}
+	d := e.defaults()
+	return d != nil && d.on[name]
+}
+
+// flagCache has the flags of the fragments that a shard looked at last. A message asks for them several
+// times, and the devices of a template have the same ones.
+type flagCache struct {
+	fragments string
+	flags     map[string]ownFlag
+}
+
+type ownFlag struct{ given, on bool }
+
+func (c *flagCache) read(s *Settings, name string) ownFlag {
+	if !strings.Contains(s.Fragments, name) {
+		return ownFlag{}
+	}
+	if c.fragments != s.Fragments {
+		*c = flagCache{s.Fragments, map[string]ownFlag{}}
+	}
+	f, found := c.flags[name]
+	if !found {
+		members := storedFragments(s.Fragments)
+		raw := members.Get(name)
+		on, err := members.Bool(name)
+		f = ownFlag{given: raw != nil && string(raw) != `""`, on: on && err == nil}
+		c.flags[name] = f
+	}
+	return f
 }
 
 // preferredFormat is the device's, which the command `serialization` sets too, or its tenant's.

@@ -22,11 +22,22 @@ func (e *Endpoint) device(now time.Time) *command.Device {
 }
 
 // reader is what of device must be known to read what the client says of itself; asked
-// is the format that it was asked for, if any.
+// is the format that it was asked for, if any. It is valid until the next call in the shard.
 func (e *Endpoint) reader(asked lwm2m.Format) *command.Device {
 	r := e.common()
-	registry := e.shard.Env.ModelOf(r.Tenant)
-	return &command.Device{Version: r.Version, Root: r.Objects.Root, Types: registry.Types(e.versionOf), Model: registry, BlankSecrets: true, Accepted: asked}
+	registry, d := e.shard.Env.ModelOf(r.Tenant), &e.shard.reader
+	if d.e = e; d.types == nil || d.Model != registry {
+		d.types = registry.Types(func(object uint16) lwm2m.Version { return d.e.versionOf(object) })
+	}
+	d.Device = command.Device{Version: r.Version, Root: r.Objects.Root, Types: d.types, Model: registry, BlankSecrets: true, Accepted: asked}
+	return &d.Device
+}
+
+// reader is the memory of Endpoint.reader.
+type reader struct {
+	command.Device
+	e     *Endpoint
+	types lwm2m.Types // of Model, for the object versions of e
 }
 
 // types are those of the object versions that the client listed.

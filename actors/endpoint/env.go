@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/overload"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
@@ -239,8 +240,12 @@ type Shard struct {
 	spared  time.Time // up to when places are taken: spare
 	data    *history.Keeper
 	room    *decoding.Room
-	mapped  mapping.Result  // scratch
-	message history.Message // scratch
+	mapped  mapping.Result   // scratch
+	message history.Message  // scratch
+	device  *mappedDevice    // scratch
+	reader  reader           // scratch
+	replier exchange.Replier // scratch
+	flags   flagCache
 
 	handling handling
 

@@ -1,17 +1,35 @@
 package endpoint
 
 import (
+	"time"
+
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 )
 
-// mappedDevice is the endpoint as codec/mapping sees it during one event.
+// mappedDevice is the endpoint as codec/mapping sees it during one event. A shard has one, so that
+// no message has to make its functions.
 type mappedDevice struct {
 	mapping.Device
 	e  *Endpoint
 	fx *Effects
+
+	now   time.Time // of the values that are reported
+	from  origin    // likewise
+	isOld func(lwm2m.Path, time.Time) bool
+}
+
+func newMappedDevice() *mappedDevice {
+	d := new(mappedDevice)
+	d.Named = func() string { return d.e.endpointName() }
+	d.Version = func(object uint16) lwm2m.Version { return d.e.versionOf(object) }
+	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.fail) }
+	d.isOld = func(p lwm2m.Path, at time.Time) bool {
+		return d.e.isOld(d.now, p, &LastValue{At: at, Stamped: true, Received: d.now}, &d.from)
+	}
+	return d
 }
 
 // currentOwners returns the device's owners for a change.
@@ -30,22 +48,35 @@ func (e *Endpoint) currentOwners() *mapping.Owners {
 
 func (e *Endpoint) endpointName() string { return e.reg().Name }
 
-// mappedDevice describes the device to codec/mapping.
+// mappedDevice describes the device to codec/mapping, until the next call in the shard.
 func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
-	r := e.common()
-	d := &mappedDevice{e: e, fx: fx}
+	if e.shard.device == nil {
+		e.shard.device = newMappedDevice()
+	}
+	r, d := e.common(), e.shard.device
+	d.e, d.fx, d.from = e, fx, origin{}
 	d.Device = mapping.Device{
-		Named: e.endpointName, Protocols: e.protocols(),
-		Version:    e.versionOf,
+		Named: d.Named, Version: d.Version, Last: d.Last,
+		Protocols:  e.protocols(),
 		DeviceTime: e.flag(deviceTimeSetting),
 		BuiltInOff: e.flag(builtInOffSetting),
-		NoPosition: !r.Settings.has(positionFragment),
-		Last:       func(p lwm2m.Path) (lwm2m.Value, bool) { return e.readLastValue(p, fx.fail) },
+		NoPosition: !e.shard.flags.read(&r.Settings, positionFragment).given,
 		Objects:    r.Objects.Objects,
 		Owners:     e.currentOwners(),
 		Past:       d,
 	}
 	return &d.Device
+}
+
+// reportingDevice is mappedDevice for the values of a message.
+func (e *Endpoint) reportingDevice(now time.Time, from *origin, fx *Effects) *mapping.Device {
+	d := e.mappedDevice(fx)
+	e.shard.device.now, e.shard.device.from = now, *from
+	d.Cause, d.Asked, d.Unreadable, d.Old = from.cause, from.paths, from.unreadable, e.shard.device.isOld
+	if from.lists != nil {
+		d.Gone = from.lists.gone
+	}
+	return d
 }
 
 // AppendPaths implements mapping.Past.

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/senml"
+	"dormouse/internal/changelog"
 )
 
 // sleeper is a meter in a DTLS session, whose endpoint leaves memory after each message.
@@ -89,6 +90,7 @@ var commonSends = map[string][]lwm2m.Node{
 func TestCommonSendsReadNothing(t *testing.T) {
 	for name, nodes := range commonSends {
 		s := newSleeper(t, measured+","+hotAlarm)
+		s.e.shard.Log.Want("", changelog.Operations)
 		send := s.sender(nodes...)
 		send()
 		s.store.reads = 0

@@ -42,22 +42,16 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	if e.at.Values == 0 { // the first values of this device
 		e.shard.handling.noAlarms = e.adoptKeptAlarms(e.common().Tenant, func(at time.Time) bool { return at.Before(e.reg().Created) })
 	}
-	d := e.mappedDevice(fx)
-	d.Cause, d.Asked, d.Unreadable = from.cause, from.paths, from.unreadable
-	d.Old = func(p lwm2m.Path, at time.Time) bool {
-		return e.isOld(now, p, &LastValue{At: at, Stamped: true, Received: now}, from)
-	}
+	from.ties = e.findTies(now, nodes, from)
+	d := e.reportingDevice(now, from, fx)
 	if oldest := e.shard.Env.Oldest; oldest != nil && slices.ContainsFunc(nodes, isTimed) {
 		d.Oldest = oldest(e.common().Tenant)
-	}
-	if from.lists != nil {
-		d.Gone = from.lists.gone
 	}
 	out := &e.shard.mapped
 	if b := e.shard.storing; b != nil {
 		d.Whole, d.Units = b.counts, b.units
 	}
-	if from.ties = e.findTies(now, nodes, from); from.ties != nil {
+	if from.ties != nil {
 		e.settleTies(now, d, nodes, from.ties, fx)
 	}
 	if state := mapping.Map(now, d, nodes, e.common().Mapped, out); out.Changed {

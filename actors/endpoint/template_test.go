@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
 )
 
 // reloaded returns an endpoint as it wakes next, with its template or without.
@@ -120,6 +121,10 @@ func TestTemplatesChangeNothing(t *testing.T) {
 	for seed := range seeds {
 		level := []format.Level{format.Second, format.Third}[seed%2]
 		with, without := newReporter(t, level, mappings), newReporter(t, level, mappings)
+		if seed%3 == 0 {
+			with.shard.Log.Want("", changelog.Measurements|changelog.Alarms)
+			without.shard.Log.Want("", changelog.Measurements|changelog.Alarms)
+		}
 		with.pool = newPool(t)
 		with.renewCache()
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -170,7 +175,7 @@ func TestTemplatesChangeNothing(t *testing.T) {
 					r.sleep(newLeader)
 				}
 			}
-			if !reflect.DeepEqual(with.store.Records(), without.store.Records()) || with.out.String() != without.out.String() {
+			if !reflect.DeepEqual(with.store.Records(), without.store.Records()) || with.out.String() != without.out.String() || !reflect.DeepEqual(with.logged, without.logged) {
 				t.Fatalf("seed %d, step %d (%d,%s):\n%s\nwithout templates:\n%s", seed, step, choice, values, &with.out, &without.out)
 			}
 		}

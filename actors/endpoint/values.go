@@ -176,17 +176,20 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 	if len(nodes) == 0 {
 		return
 	}
-	if len(nodes) == 1 && nodes[0].Path.Len() >= 3 {
-		e.storeOne(now, nodes[0], &from, fx)
-		return
+	newest := e.newestValues(now, nodes, &from)
+	if e.values == nil {
+		e.listed.recent = slices.Grow(e.listed.recent, len(newest))
 	}
-	for _, n := range e.newestValues(now, nodes, &from) {
+	for _, n := range newest {
 		e.storeOne(now, n, &from, fx)
 	}
 }
 
 // newestValues returns the value of each resource that its alarm rule has seen last, in the order of paths.
 func (e *Endpoint) newestValues(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
+	if areDistinctResources(nodes) {
+		return nodes
+	}
 	newest, places := make([]lwm2m.Node, 0, min(len(nodes), 64)), make(map[lwm2m.Path]int, min(len(nodes), 64))
 	isOld := func(n *lwm2m.Node) bool { return e.isOld(now, n.Path, stampedAt(now, n.At), from) }
 	for _, n := range nodes {
@@ -200,6 +203,16 @@ func (e *Endpoint) newestValues(now time.Time, nodes []lwm2m.Node, from *origin)
 	}
 	lwm2m.SortNodes(newest)
 	return newest
+}
+
+// areDistinctResources reports that nodes are values of resources in the order of their paths, one of each.
+func areDistinctResources(nodes []lwm2m.Node) bool {
+	for i := range nodes {
+		if nodes[i].Path.Len() < 3 || i > 0 && nodes[i-1].Path.Compare(nodes[i].Path) >= 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effects) {

@@ -28,6 +28,7 @@ type Keeper struct {
 	tenants map[string]series.Tenant // committed numbers
 	given   map[string]series.Tenant // that may not be committed yet
 	next    int                      // the next number; 0: not known
+	scratch [512]byte                // of all recorders: none keeps anything there between its calls
 }
 
 // tenantPrefix begins the names of records (wire.ClassMeta) that have the number of a
@@ -164,7 +165,7 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 	if err != nil {
 		return nil, err
 	}
-	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm}
+	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {
 			return nil, fmt.Errorf("history: check the mark of device %s: %w", device, err)

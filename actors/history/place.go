@@ -29,6 +29,8 @@ func (p *Place) key(ms int64, n uint16) []byte {
 }
 
 // prefix begins the keys that have the device behind the tenant: shapes and alarms.
-func (p *Place) prefix() []byte {
-	return p.Device.Append(binary.BigEndian.AppendUint16(nil, uint16(p.Tenant)))
+func (p *Place) prefix() []byte { return p.appendPrefix(nil) }
+
+func (p *Place) appendPrefix(dst []byte) []byte {
+	return p.Device.Append(binary.BigEndian.AppendUint16(dst, uint16(p.Tenant)))
 }

@@ -151,7 +151,9 @@ func (r *Recorder) alarmID(ms int64) (k series.Key, err error) {
 }
 
 func (r *Recorder) keep(a *series.Alarm, b *wire.Batch) {
-	r.pending.put(b, wire.ClassAlarm, r.place.alarmKey(a.Type), a.Append(nil))
+	key := r.alarmKey(a.Type)
+	r.scratch = a.Append(key)
+	r.pending.put(b, wire.ClassAlarm, key, r.scratch[len(key):])
 	if r.alarms != nil { // else it is only recounted
 		r.mark.Alarms = uint16(min(len(r.alarms), math.MaxUint16))
 	}

@@ -82,9 +82,9 @@ func decoder(f lwm2m.Format, base lwm2m.Path) decodeFunc {
 			return omajson.DecodeUnder(o.Root, base, b, o.Types)
 		}
 	case lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLEtchJSON:
-		return named(senml.DecodeJSON)
+		return decodeSenMLJSON
 	case lwm2m.FormatSenMLCBOR, lwm2m.FormatSenMLEtchCBOR:
-		return named(senml.DecodeCBOR)
+		return decodeSenMLCBOR
 	}
 	return nil
 }
@@ -93,6 +93,8 @@ func decoder(f lwm2m.Format, base lwm2m.Path) decodeFunc {
 func typed(f func(lwm2m.Path, []byte, lwm2m.Types) ([]lwm2m.Node, error)) decodeFunc {
 	return func(base lwm2m.Path, b []byte, o Options) ([]lwm2m.Node, error) { return f(base, b, o.Types) }
 }
+
+var decodeSenMLJSON, decodeSenMLCBOR = named(senml.DecodeJSON), named(senml.DecodeCBOR)
 
 // named adapts the two forms of SenML.
 func named(f func(lwm2m.Path, []byte, string, lwm2m.Types) ([]lwm2m.Node, error)) decodeFunc {

@@ -10,6 +10,7 @@ import (
 // keep their Secrets instead.
 type Cipher struct {
 	read, write protection
+	aeads       [2]aead // where they are those, they lie here: each device that wakes needs a Cipher
 }
 
 // protection is one direction in one suite. Both functions work on the inner
@@ -33,11 +34,11 @@ func NewCipher(s Secrets, server bool) (*Cipher, error) {
 	if !server {
 		theirs, ours = ours, theirs
 	}
-	c, aeads := new(Cipher), new([2]aead) // one allocation for both, as each device that wakes needs them
-	if c.read, err = newProtection(s.Suite, theirs, &aeads[0]); err != nil {
+	c := new(Cipher)
+	if c.read, err = newProtection(s.Suite, theirs, &c.aeads[0]); err != nil {
 		return nil, fmt.Errorf("keys of the peer for %v: %w", s.Suite, err)
 	}
-	if c.write, err = newProtection(s.Suite, ours, &aeads[1]); err != nil {
+	if c.write, err = newProtection(s.Suite, ours, &c.aeads[1]); err != nil {
 		return nil, fmt.Errorf("own keys for %v: %w", s.Suite, err)
 	}
 	return c, nil

@@ -18,10 +18,10 @@ type Answer struct {
 	Payload []byte
 }
 
-// reply is a message with the memory of its token and of few options: the two
+// Replier is a message with the memory of its token and of few options: the two
 // of a location are the most that is common.
-type reply struct {
-	coap.Message
+type Replier struct {
+	message coap.Message
 	token   [8]byte
 	options [2]coap.Option
 }
@@ -30,11 +30,16 @@ type reply struct {
 // one, Non-confirmable otherwise. It is nil where a Non-confirmable request
 // wants no such response (RFC 7967). A request with Block1 gets it back.
 func Reply(req *coap.Message, a Answer, mids *MIDs) *coap.Message {
+	return new(Replier).Reply(req, a, mids)
+}
+
+// Reply is the function Reply without an allocation. The message is valid until the next call.
+func (r *Replier) Reply(req *coap.Message, a Answer, mids *MIDs) *coap.Message {
 	if req.Type != coap.Confirmable && unwanted(req, a.Code) {
 		return nil
 	}
-	r := new(reply)
-	m := &r.Message
+	*r = Replier{}
+	m := &r.message
 	m.Type, m.Code, m.MessageID, m.Payload = coap.Acknowledgement, a.Code, req.MessageID, a.Payload
 	m.Token, m.Options = append(r.token[:0], req.Token...), r.options[:0]
 	if req.Type != coap.Confirmable {

@@ -3,6 +3,7 @@ package mapping
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -70,7 +71,7 @@ func (m *mapper) problem(kind bool, n *lwm2m.Node, when Time, what string) {
 func (p Problem) alarm(n *lwm2m.Node, when Time, what string) Alarm {
 	a := Alarm{Time: when, Path: p.Path, Type: p.alarmType(), Status: "ACTIVE", Count: 1}
 	if !p.Failed {
-		a.Severity, a.Text = "MINOR", fmt.Sprintf("No device type defines the resource %s. Its values are kept; upload the definition of object %d to map them.", p.Path, p.Path.Object())
+		a.Severity, a.Text = "MINOR", "No device type defines the resource "+p.Path.String()+". Its values are kept; upload the definition of object "+strconv.Itoa(int(p.Path.Object()))+" to map them."
 		return a
 	}
 	if what == "" {
@@ -122,8 +123,8 @@ func (m *mapper) fine(kind bool, p lwm2m.Path) {
 // settle clears the alarms whose cause is gone: of a resource with several values or
 // instances, all must be fine.
 func (m *mapper) settle() {
-	var left []Problem
-	gone := false
+	var few [MaxProblems]Problem
+	left, gone := few[:0], false
 	for i, p := range m.state.Problems {
 		if m.marks[i].fine && !m.marks[i].bad {
 			m.clear(p.Path, Time{At: m.now}, p.alarmType())
@@ -133,7 +134,7 @@ func (m *mapper) settle() {
 		left = append(left, p)
 	}
 	if gone {
-		m.state.Problems, m.Changed = left, true
+		m.state.Problems, m.Changed = append([]Problem(nil), left...), true
 	}
 	if m.state.More && m.summary < 0 && len(m.state.Problems) < MaxProblems { // who is left gets an alarm of its own with its next value
 		m.clear(lwm2m.Path{}, Time{At: m.now}, MappingProblems)

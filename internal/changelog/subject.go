@@ -19,6 +19,8 @@ type Subject struct {
 	Endpoint string // empty for a managed object that is no LwM2M device
 	Time     time.Time
 
+	// Named stands in for Endpoint, for a caller who would have to read the name. It may be nil.
+	Named func() string
 	// Name returns the name of the managed object. It is called only for changes that show it.
 	Name func() string
 	// Model says which resources hold secrets; nil is the built-in one.
@@ -84,6 +86,9 @@ func (s *Subject) In(tenant string) *Subject {
 // Append logs a change with a finished body. The caller has asked Wants.
 func (s *Subject) Append(b *wire.Batch, kind Kinds, action Action, body []byte) {
 	c := Change{Kind: kind, Action: action, Device: s.Device, Endpoint: s.Endpoint, Time: s.Time, Body: body}
+	if s.Named != nil {
+		c.Endpoint = s.Named()
+	}
 	if kind&withParents != 0 {
 		c.Parents = s.readParents()
 	}
