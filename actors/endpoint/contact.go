@@ -115,6 +115,9 @@ const (
 	contactQueue
 )
 
+// seenMarksTag is that of marks with fingerprints, from format level 4 on.
+const seenMarksTag = 1
+
 // storedAnswers is how many answers the record keeps: a device has one or two
 // exchanges under way. The memory keeps more while the device is awake.
 const storedAnswers = 2
@@ -173,7 +176,9 @@ func (c *Contact) Append(dst []byte) []byte {
 		dst = binary.AppendUvarint(dst, uint64(c.Redelivered))
 		dst = binary.AppendUvarint(dst, uint64(c.Values))
 	}
-	if flags&contactMarks != 0 {
+	if observe.AnySeen(c.Marks) {
+		dst = section(dst, seenMarksTag, func(b []byte) []byte { return observe.AppendSeenMarks(b, c.Marks) })
+	} else if flags&contactMarks != 0 {
 		dst = section(dst, 0, func(b []byte) []byte { return observe.AppendMarks(b, c.Marks) })
 	}
 	if !c.Beats.IsZero() {
@@ -293,8 +298,13 @@ func (c *Contact) Parse(b []byte) error {
 		c.Active, c.Redelivered, c.Values = uint32(f.Uvarint()), uint32(f.Uvarint()), uint32(f.Uvarint())
 	}
 	if flags&contactMarks != 0 {
-		_, body, ok := f.Section()
-		if c.Marks = observe.ParseMarks(&body); !ok || body.Err() != nil {
+		tag, body, ok := f.Section()
+		if tag == seenMarksTag {
+			c.Marks = observe.ParseSeenMarks(&body)
+		} else {
+			c.Marks = observe.ParseMarks(&body)
+		}
+		if !ok || body.Err() != nil {
 			return ErrRecord
 		}
 	}

@@ -138,7 +138,7 @@ const (
 	UpdateRefused    // 4.00, 4.04
 	Duplicate        // a repeated message was answered from memory
 	Notified         // a notification was taken
-	NotificationOld  // not fresh, dropped
+	NotificationOld  // a repeat, or overtaken by a later one
 	NotificationBad  // undecodable, or holding what was not asked for
 	ObservationEnded // by an error notification, or refused when re-made
 	Sent             // a Send was taken

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
 )
@@ -99,8 +100,12 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	case m.BadOption != 0:
 		e.transmit(d.Path, exchange.Rst(m), fx)
 		return
-	case !e.fresh(i, sequence, now):
-		e.overtaken(now, d, i, sequence, fx)
+	case e.repeats(now, i, m):
+		e.acknowledge(d, fx)
+		fx.notice(NotificationOld, e.name(), "")
+		return
+	case !e.fresh(i, sequence, now) && sequence != e.markOf(i).Sequence:
+		e.overtaken(now, d, i, fx)
 		return
 	case !e.takesNotification(m):
 		return
@@ -112,7 +117,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		e.reg().history().Accepted(now, autoobserve.KeyOf(o), e.held())
 		defer e.replan(now, fx)
 	}
-	e.mark(i, observe.Mark{Sequence: sequence, At: now})
+	e.mark(i, observe.Mark{Sequence: sequence, At: now, Seen: e.withSeen(e.seen(now, i), m)})
 	if b, ok, err := m.Block(coap.OptBlock2); err == nil && ok && b.More {
 		f := fetch{observation: i}
 		if !e.reg().Restless {
@@ -151,6 +156,30 @@ func (e *Endpoint) fresh(i int, sequence uint32, now time.Time) bool {
 	return last.At.IsZero() || last.At.After(now) && e.reg().Observations[i].Pending || exchange.Fresher(last.Sequence, last.At, sequence, now)
 }
 
+// repeats reports a notification that came before. Below format level 4 only its number can tell.
+func (e *Endpoint) repeats(now time.Time, i int, m *coap.Message) bool {
+	if e.shard.Env.level() >= format.Fourth {
+		return e.seen(now, i).Has(m)
+	}
+	sequence, _ := m.Observe()
+	return sequence == e.markOf(i).Sequence && !e.fresh(i, sequence, now)
+}
+
+// seen are the messages of an observation that the device may still repeat.
+func (e *Endpoint) seen(now time.Time, i int) observe.Seen {
+	if last := e.markOf(i); now.Sub(last.At) < exchange.ExchangeLifetime {
+		return last.Seen
+	}
+	return observe.Seen{}
+}
+
+func (e *Endpoint) withSeen(seen observe.Seen, m *coap.Message) observe.Seen {
+	if e.shard.Env.level() < format.Fourth {
+		return seen
+	}
+	return seen.With(m)
+}
+
 func (e *Endpoint) mark(i int, m observe.Mark) {
 	for len(e.at.Marks) <= i {
 		e.at.Marks = append(e.at.Marks, observe.Mark{})
@@ -171,16 +200,17 @@ func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bo
 	}
 }
 
-// overtaken takes a notification that is not newer than the last one. Its values that have a
-// time enter the history. Of one that comes in blocks the rest is not to be had any more.
-func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, sequence uint32, fx *Effects) {
+// overtaken takes a notification that is older than the last one. Its values enter the history.
+// Of one that comes in blocks the rest is not to be had any more.
+func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 	m, o := &d.Message, &e.reg().Observations[i]
-	if block, _, _ := m.Block(coap.OptBlock2); sequence != e.markOf(i).Sequence && !block.More {
+	if block, _, _ := m.Block(coap.OptBlock2); !block.More {
 		if !e.takesNotification(m) {
 			return
 		}
-		from := originOf(o)
-		from.overtaken = true
+		from, last := originOf(o), e.markOf(i)
+		from.overtaken, last.Seen = true, e.withSeen(last.Seen, m)
+		e.mark(i, last)
 		e.storeNotification(now, o, m, from, fx)
 	}
 	e.acknowledge(d, fx)

@@ -48,18 +48,27 @@ func originOf(o *observe.Observation) origin {
 }
 
 // applyTimes gives the values of a message the times at which they count. With the setting, the
-// device's clock is trusted: its notifications are as old as they say. Of an overtaken one, only
-// values with a time have a place in the history.
+// device's clock is trusted: its notifications are as old as they say. Below format level 4, an
+// overtaken one may be a repeat, and only its values with a time have a place in the history.
 func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
 	if e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed) {
 		deviceTime := e.flag(deviceTimeSetting)
 		from.current = from.current && !(deviceTime && from.unprompted)
 		nodes = mapping.ApplyTimestamps(now, nodes, deviceTime || from.overtaken)
 	}
-	if from.overtaken {
-		return slices.DeleteFunc(nodes, func(n lwm2m.Node) bool { return stampedAt(now, n.At).Time().Equal(now) })
+	if from.overtaken && e.shard.Env.level() < format.Fourth {
+		return from.placed(now, nodes)
 	}
 	return nodes
+}
+
+// placed returns the values whose time tells their order. That of an overtaken value without a
+// time does not: a reader of the log would take it for the newest.
+func (from *origin) placed(now time.Time, nodes []lwm2m.Node) []lwm2m.Node {
+	if !from.overtaken {
+		return nodes
+	}
+	return slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return stampedAt(now, n.At).Time().Equal(now) })
 }
 
 // isOld reports whether a newer value of p is known than v, which has just come.

@@ -155,7 +155,7 @@ func (t *observeTask) answered(e *Endpoint, now time.Time, r *exchange.Result, f
 	}
 	o.Pending, o.Since, o.Format = false, now, t.request.Accept
 	e.saveRegistration = true
-	e.mark(i, observe.Mark{Sequence: sequence, At: now})
+	e.mark(i, observe.Mark{Sequence: sequence, At: now, Seen: e.withSeen(observe.Seen{}, m)})
 	e.notified(now, i, m, false, fx)
 	e.reg().history().Accepted(now, key, e.held())
 	if e.reg().history() != nil || e.due(now) < 0 {

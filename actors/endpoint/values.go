@@ -161,7 +161,7 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 	}
 	e.report(now, nodes, &from, fx)
 	if logged {
-		e.logValues(now, nodes, from.source, e.shard.handling.readings, fx)
+		e.logValues(now, from.placed(now, nodes), from.source, e.shard.handling.readings, fx)
 		e.shard.handling.readings = nil
 	}
 	if from.overtaken {

@@ -36,6 +36,7 @@ type Observation struct {
 type Mark struct {
 	Sequence uint32
 	At       time.Time
+	Seen     Seen // zero below format level 4
 }
 
 // Set holds the observations of a device, oldest first.
@@ -130,7 +131,7 @@ func AppendMarks(dst []byte, marks []Mark) []byte {
 // ParseMarks reads what AppendMarks wrote, to the end of f.
 func ParseMarks(f *wire.Fields) (marks []Mark) {
 	for f.Len() > 0 {
-		marks = append(marks, Mark{uint32(f.Uvarint()), f.Time()})
+		marks = append(marks, Mark{Sequence: uint32(f.Uvarint()), At: f.Time()})
 	}
 	return marks
 }

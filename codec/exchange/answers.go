@@ -93,10 +93,11 @@ func (a *Answers) Remember(now time.Time, peer uint32, mid uint16, con bool, ans
 // Len is the number of messages that are remembered.
 func (a *Answers) Len() int { return len(a.entries) }
 
-// Between is the number of remembered messages that were answered after one time and before another.
+// Between is the number of remembered messages that were answered from the second of one time on, and
+// before another. Stored times are whole seconds.
 func (a *Answers) Between(from, to time.Time) (n int) {
 	for i := range a.entries {
-		if at := a.entries[i].at; from.UnixMilli() < at && at < to.UnixMilli() {
+		if at := a.entries[i].at; from.Unix() <= at/1000 && at < to.UnixMilli() {
 			n++
 		}
 	}

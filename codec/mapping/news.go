@@ -58,7 +58,7 @@ func (m *mapper) newsOf(n *lwm2m.Node, r *protocol.Resource) news {
 // A stamp that retention has passed still tells that its value is old.
 func (m *mapper) outdated(p lwm2m.Path, s lwm2m.Stamp, lead time.Duration) bool {
 	at, stamped := s.Resolve(m.now)
-	return stamped && m.device.Old != nil && plausible(at, m.now) && m.device.Old(p, at.Add(-lead))
+	return m.device.Overtaken || stamped && m.device.Old != nil && plausible(at, m.now) && m.device.Old(p, at.Add(-lead))
 }
 
 // hasNeighbours reports whether a message has values of several paths, apart from their times.

@@ -37,6 +37,8 @@ type Device struct {
 	// history that comes late raises and clears no alarm, and changes no
 	// fragment. It is asked about stamped values alone; nil: none is old.
 	Old func(p lwm2m.Path, at time.Time) bool
+	// Overtaken says that a later message came first. So all values are old, also those without a time.
+	Overtaken bool
 	// Whole counts the values of each path in a long message, of which Map gets one part
 	// after the other. It is nil if Map gets all values at once.
 	Whole map[lwm2m.Path]int

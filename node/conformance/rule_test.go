@@ -455,7 +455,7 @@ func TestRule21(t *testing.T) {
 		value    int64
 		shown    int64
 	}{
-		{10, 10, 10}, {9, 9, 10}, {10, 8, 10}, {11, 11, 11}, // newer ones count
+		{10, 10, 10}, {9, 9, 10}, {10, 8, 8}, {11, 11, 11}, // newer ones count, and so does a new message with the same number
 		{0xfffff0, 12, 11}, {0x600000, 13, 13}, {0xc00000, 14, 14}, {0xfffff0, 15, 15}, {3, 16, 16}, // across the end of 24 bits
 	} {
 		if got := p.notify(token, c.sequence, lwm2m.FormatText, fmt.Sprint(c.value)); got != coap.Acknowledgement {

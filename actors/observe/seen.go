@@ -1,0 +1,69 @@
+package observe
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/wire"
+)
+
+// Seen has the fingerprints of an observation's last messages: one Non-confirmable, and two
+// Confirmable ones, newest first. 0 is none. An equal Observe number does not prove a repeat,
+// because Leshan's client uses a number for several notifications.
+type Seen [3]uint32
+
+func fingerprint(m *coap.Message) uint32 { return exchange.Fingerprint(uint32(m.MessageID), m) | 1 }
+
+// Has reports that the message came before, byte for byte.
+func (s Seen) Has(m *coap.Message) bool { return slices.Contains(s[:], fingerprint(m)) }
+
+// With returns s after a message. An answer within an ACK is never taken for a notification.
+func (s Seen) With(m *coap.Message) Seen {
+	switch m.Type {
+	case coap.NonConfirmable:
+		s[0] = fingerprint(m)
+	case coap.Confirmable:
+		s[1], s[2] = fingerprint(m), s[1]
+	}
+	return s
+}
+
+// AnySeen reports that the marks need AppendSeenMarks.
+func AnySeen(marks []Mark) bool {
+	return slices.ContainsFunc(marks, func(m Mark) bool { return m.Seen != Seen{} })
+}
+
+// AppendSeenMarks is AppendMarks with the fingerprints, from format level 4 on.
+func AppendSeenMarks(dst []byte, marks []Mark) []byte {
+	for i := range marks {
+		dst = append(AppendMarks(dst, marks[i:i+1]), 0)
+		present := len(dst) - 1
+		for bit, print := range marks[i].Seen {
+			if print != 0 {
+				dst[present] |= 1 << bit
+				dst = binary.BigEndian.AppendUint32(dst, print)
+			}
+		}
+	}
+	return dst
+}
+
+// ParseSeenMarks reads what AppendSeenMarks wrote, to the end of f.
+func ParseSeenMarks(f *wire.Fields) (marks []Mark) {
+	for f.Len() > 0 {
+		m := Mark{Sequence: uint32(f.Uvarint()), At: f.Time()}
+		present := f.Byte()
+		if present>>len(m.Seen) != 0 {
+			f.Fail()
+		}
+		for bit := range m.Seen {
+			if present&(1<<bit) != 0 {
+				m.Seen[bit] = uint32(f.Uint16())<<16 | uint32(f.Uint16())
+			}
+		}
+		marks = append(marks, m)
+	}
+	return marks
+}
