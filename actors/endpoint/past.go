@@ -73,6 +73,7 @@ func (e *Endpoint) reportingDevice(now time.Time, from *origin, fx *Effects) *ma
 	d := e.mappedDevice(fx)
 	e.shard.device.now, e.shard.device.from = now, *from
 	d.Cause, d.Asked, d.Unreadable, d.Old = from.cause, from.paths, from.unreadable, e.shard.device.isOld
+	d.Overtaken = from.overtaken
 	if from.lists != nil {
 		d.Gone = from.lists.gone
 	}

@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/nodes"
 )
 
 // send handles POST /dp, the Send operation (OMA Core 6.4.4): from the
@@ -26,13 +27,13 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 	e.contacted(now) // whatever it says
 	m := d.Message
 	m.Payload = body
-	nodes, code, reason := e.pushed(&m)
+	values, code, reason := e.pushed(&m, fx)
 	if reason != "" {
 		e.refuse(now, d, code, SendRefused, reason, fx)
 		return
 	}
 	backlogs := e.shard.backlogs
-	e.store(now, nodes, origin{}, fx)
+	e.store(now, values, origin{}, fx)
 	if e.shard.backlogs > backlogs {
 		e.confirmSendWhenStored(d)
 		return
@@ -45,8 +46,11 @@ func (e *Endpoint) confirmSend(now time.Time, d *Datagram, fx *Effects) {
 	fx.notice(Sent, e.name(), "")
 }
 
-// pushed decodes and checks what a Send carries.
-func (e *Endpoint) pushed(m *coap.Message) (nodes []lwm2m.Node, code coap.Code, reason string) {
+// gatewayObject lists the end devices of an LwM2M gateway.
+const gatewayObject = 25
+
+// pushed decodes and checks what a Send carries. Of a gateway it returns only its own values.
+func (e *Endpoint) pushed(m *coap.Message, fx *Effects) (values []lwm2m.Node, code coap.Code, reason string) {
 	switch m.ContentFormat() {
 	case lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLCBOR, lwm2m.FormatLwM2MCBOR, lwm2m.FormatNone:
 	default:
@@ -55,17 +59,27 @@ func (e *Endpoint) pushed(m *coap.Message) (nodes []lwm2m.Node, code coap.Code, 
 	if e.shard.Env.Full() {
 		return nil, coap.ServiceUnavailable, "no space for data"
 	}
-	nodes, _, err := e.reader(lwm2m.FormatNone).Decode([]lwm2m.Path{{}}, m)
+	reader := e.reader(lwm2m.FormatNone)
+	if e.lists(gatewayObject) {
+		gateway := &nodes.Gateway{Types: reader.Types}
+		reader.Types = gateway
+		defer func() {
+			if gateway.LeftOut > 0 {
+				fx.notice(ReportFailed, e.name(), "values of a gateway's end devices are not understood")
+			}
+		}()
+	}
+	values, _, err := reader.Decode([]lwm2m.Path{{}}, m)
 	switch {
 	case err != nil:
 		return nil, coap.BadRequest, err.Error()
-	case len(nodes) == 0 || len(nodes) == 1 && nodes[0].Path.IsRoot():
+	case len(values) == 0 || len(values) == 1 && values[0].Path.IsRoot():
 		return nil, coap.BadRequest, "nothing in it"
 	}
-	for _, n := range nodes {
+	for _, n := range values {
 		if n.Path.IsRoot() || !e.lists(n.Path.Object()) {
 			return nil, coap.NotFound, "object of " + n.Path.String() + " is not registered"
 		}
 	}
-	return nodes, 0, ""
+	return values, 0, ""
 }

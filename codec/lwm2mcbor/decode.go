@@ -19,6 +19,7 @@ var (
 // styles of keys may be mixed, lengths may be indefinite. null is KindNone.
 func Decode(base lwm2m.Path, payload []byte, types lwm2m.Types) ([]lwm2m.Node, error) {
 	d := decoder{r: cbor.NewReader(payload), list: nodes.NewList(base, types)}
+	d.gateway, _ = types.(*nodes.Gateway)
 	root, err := d.r.Next()
 	if err == nil && root.Kind != cbor.KindMap {
 		err = fmt.Errorf("%w: no map", ErrMalformed)
@@ -36,8 +37,9 @@ func Decode(base lwm2m.Path, payload []byte, types lwm2m.Types) ([]lwm2m.Node, e
 }
 
 type decoder struct {
-	r    *cbor.Reader
-	list *nodes.List
+	r       *cbor.Reader
+	list    *nodes.List
+	gateway *nodes.Gateway // nil: a prefix is an error
 }
 
 // pairs reads the map m, whose keys continue the path at. Each level adds an
@@ -48,11 +50,17 @@ func (d decoder) pairs(m cbor.Item, at lwm2m.Path) error {
 		if err != nil || !more {
 			return err
 		}
+		before := *d.r
 		p, err := d.key(at)
-		if err != nil {
-			return err
+		switch {
+		case err == nil:
+			err = d.value(p)
+		case d.gateway != nil && p.IsRoot() && errors.Is(err, ErrGateway):
+			*d.r = before
+			d.gateway.LeftOut++
+			err = errors.Join(d.r.Skip(), d.r.Skip())
 		}
-		if err := d.value(p); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -81,7 +89,7 @@ func (d decoder) key(at lwm2m.Path) (lwm2m.Path, error) {
 			return at, err
 		}
 		if p, err = child(p, id); err != nil {
-			return at, err
+			return p, err
 		}
 	}
 	if p == at {

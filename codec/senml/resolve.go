@@ -42,6 +42,10 @@ func values(read reader, at lwm2m.Path, payload []byte, root string, types lwm2m
 		if !r.hasValue && (!r.hasName || r.hasSum) {
 			return nil // sets the base only, or is a sum
 		}
+		if g, is := types.(*nodes.Gateway); is && names.HasPrefix(r.base.name, r.name) {
+			g.LeftOut++
+			return nil
+		}
 		if !last.known || last.name != r.name || last.baseName != r.base.name {
 			if last.path, err = names.Resolve(r.base.name, r.name); err != nil {
 				return err
