@@ -57,3 +57,28 @@ func TestOnlyProposalsLinger(t *testing.T) {
 		}
 	})
 }
+
+func TestProposalsWaitAWhileForEntriesInFlight(t *testing.T) {
+	const ms = time.Millisecond
+	for roundTrip, want := range map[time.Duration]time.Duration{4 * ms: 10 * ms, 17 * ms: 17 * ms, 70 * ms: 30 * ms} {
+		in(t, 1, func(w *net) {
+			m := w.start(1, disk.New(), true, func(o *shards.Options) {
+				send := o.Send
+				o.Linger = 10 * ms
+				o.Send = func(to ids.Node, frame []byte) { time.AfterFunc(roundTrip, func() { send(to, frame) }) }
+			})
+			w.start(2, disk.New(), false)
+			w.grow(2)
+			<-time.After(time.Second)
+			start := time.Now()
+			m.engine.Propose(0, put("k", "first"), func(error) {})
+			synctest.Wait()
+			if err := m.propose(0, put("k", "second")); err != nil {
+				t.Fatal(err)
+			}
+			if waited := time.Since(start) - roundTrip; waited != want {
+				t.Errorf("with a round trip of %v the second waited %v, want %v", roundTrip, waited, want)
+			}
+		})
+	}
+}

@@ -111,6 +111,7 @@ type Options struct {
 
 	// Linger is how long proposals wait from the start of a turn that made entries, so that
 	// they share the next entries and one sync. A proposal after a pause goes at once.
+	// While those entries are not committed, proposals wait up to three times as long.
 	// Messages and reads never wait. Default 5 ms; negative: none.
 	Linger time.Duration
 	// LingerPerEntry shortens that after a turn with few entries. Default: Linger.

@@ -3,6 +3,7 @@ package shards
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -23,11 +24,17 @@ func (e *Engine) run() {
 		return
 	}
 	var lingered <-chan time.Time
+	var grace time.Duration // how much longer proposals wait then, while the entries before are in flight
+	inGrace := false
 	for {
 		ticks := 0
 		select {
 		case <-e.inbox.wake:
 		case <-lingered:
+			if inGrace = grace > 0 && e.inFlight(); inGrace {
+				lingered, grace = time.After(grace), 0
+				continue
+			}
 			e.inbox.linger(false)
 		case <-ticker.C:
 			ticks = 1
@@ -36,11 +43,24 @@ func (e *Engine) run() {
 		if !e.Turn(ticks) {
 			return
 		}
-		if wait := e.o.lingerAfter(e.entries-before) - time.Since(began); wait > 0 {
+		linger := e.o.lingerAfter(e.entries - before)
+		switch wait := linger - time.Since(began); {
+		case wait > 0, linger > 0 && e.inFlight():
 			e.inbox.linger(true)
-			lingered = time.After(wait)
+			lingered, grace, inGrace = time.After(wait), graceLingers*linger, false
+		case inGrace && !e.inFlight():
+			lingered, inGrace = time.After(0), false
 		}
 	}
+}
+
+// graceLingers bounds the wait for entries in flight, in lingers. Where a round takes longer than
+// the linger, the nodes are busy as a rule, and more rounds would only add to their work.
+const graceLingers = 2
+
+// inFlight reports that an entry of this node waits for its majority.
+func (e *Engine) inFlight() bool {
+	return slices.ContainsFunc(e.list, func(g *group) bool { return len(g.flights) > 0 })
 }
 
 // lingerAfter is the time from the start of a turn that made so many entries to the next entries.
