@@ -1,6 +1,7 @@
 // Package contactcache keeps the contact records of a shard in memory while the node leads it.
 // A device that wakes needs this one record. Devices wake in no order, so the store would read
-// and unpack a whole block for each. Beside the contacts it keeps the IDs of templates, and open alarms.
+// and unpack a whole block for each. Beside the contacts it keeps the IDs of templates, open alarms,
+// and some last values.
 //
 // A cache stays true because all writes of the shard pass its owner, who calls Committed. It has
 // no lock: one goroutine uses a Pool and all its caches.
@@ -30,19 +31,20 @@ type Cache struct {
 	nextTemplate     []byte // likewise for templates, which follow the contacts
 	scannedTemplates bool
 
-	alarms records // see Alarm
+	borrowed records    // open alarms and last values, by borrowedID
+	scratch  wire.Batch // of changeValue
 }
 
 // New makes an empty cache, which must be closed.
 func New(pool *Pool, state State, shard ids.Shard) *Cache {
 	pool.users++
-	return &Cache{state: state, shard: shard, records: newRecords(pool), alarms: newRecords(pool)}
+	return &Cache{state: state, shard: shard, records: newRecords(pool), borrowed: newRecords(pool)}
 }
 
 // Close gives the memory back to the pool.
 func (c *Cache) Close() {
 	c.records.clear()
-	c.alarms.clear()
+	c.borrowed.clear()
 	c.records.pool.users--
 }
 
@@ -52,7 +54,7 @@ func (c *Cache) Get(id ids.Endpoint) (contact []byte, found bool, err error) {
 		return contact, found, nil
 	}
 	c.records.pool.misses.Add(1)
-	c.evictAlarms()
+	c.evictBorrowed()
 	c.readAhead()
 	if contact, found, err = c.state.Get(c.shard, wire.ClassContact, wire.EndpointKey(id), nil); found {
 		c.records.put(id, contact)
@@ -119,8 +121,11 @@ func (c *Cache) Committed(b *wire.Batch) {
 			c.changeContact(&w)
 		case wire.ClassAlarm:
 			c.changeAlarm(&w)
-		case wire.ClassRegistration, wire.ClassValue:
+		case wire.ClassRegistration:
 			c.dropTemplate(&w)
+		case wire.ClassValue:
+			c.dropTemplate(&w) // clears the cache unless the write is of one endpoint
+			c.changeValue(&w)
 		}
 		return nil
 	})
@@ -133,7 +138,7 @@ func (c *Cache) changeContact(w *wire.Write) {
 	case w.Kind == wire.Delete:
 		c.records.remove(id)
 	default:
-		c.evictAlarms()
+		c.evictBorrowed()
 		c.records.put(id, w.Value)
 	}
 }
@@ -151,6 +156,7 @@ func (c *Cache) dropTemplate(w *wire.Write) {
 
 func (c *Cache) clear() {
 	c.records.clear()
+	c.borrowed.clear()
 	c.next, c.scanned = nil, false
 	c.nextTemplate, c.scannedTemplates = nil, false
 }

@@ -14,6 +14,7 @@ type handling struct {
 	message  []byte           // the last one that another datagram follows in this event, without DTLS
 	object   changelog.Action // what the event has done to the managed object; 0: nothing that is not logged
 	readings readings         // of the values that are being stored, if they are logged
+	timed    bool             // it has values with times of the device
 	noAlarms bool             // the store was just found to have no open alarm of the device
 }
 

@@ -230,6 +230,9 @@ type Shard struct {
 	// TemplateMissed is called when an endpoint reads its registration for want of a template.
 	// It may call ScanTemplates, or be nil.
 	TemplateMissed func()
+	// ScanValues reads all last values of an endpoint that will need them again. Whoever runs the shard
+	// may put a cache here.
+	ScanValues func(ids.Endpoint, func(key, value []byte)) error
 
 	// Log adds changes to the batches of the shard, for data out.
 	Log changelog.Writer

@@ -52,6 +52,7 @@ func originOf(o *observe.Observation) origin {
 // overtaken one may be a repeat, and only its values with a time have a place in the history.
 func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
 	if e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed) {
+		e.shard.handling.timed = true
 		deviceTime := e.flag(deviceTimeSetting)
 		from.current = from.current && !(deviceTime && from.unprompted)
 		nodes = mapping.ApplyTimestamps(now, nodes, deviceTime || from.overtaken)

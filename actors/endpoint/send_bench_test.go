@@ -105,6 +105,17 @@ func TestCommonSendsReadNothing(t *testing.T) {
 	}
 }
 
+func TestSendsWithTimesReadOnce(t *testing.T) {
+	s := newSleeper(t, measured)
+	for n := range 4 {
+		reading := temperature(5700, float64(n))
+		reading.At, s.store.reads = lwm2m.Stamp(s.now.UnixNano()), 0
+		if s.sender(reading)(); n >= 2 && s.store.reads != 0 {
+			t.Errorf("Send %d: %d reads", n, s.store.reads)
+		}
+	}
+}
+
 func BenchmarkSendFromSleep(b *testing.B) {
 	for name, nodes := range commonSends {
 		b.Run(name, func(b *testing.B) {

@@ -44,7 +44,7 @@ func newPool(t testing.TB) *contactcache.Pool {
 // useCache gives a shard a cache, as the shell does.
 func useCache(pool *contactcache.Pool, s *Shard) *contactcache.Cache {
 	cache := contactcache.New(pool, s.Env.State, s.ID)
-	s.Contact, s.Template, s.Data().CachedAlarm = cache.Get, cache.Template, cache.Alarm
+	s.Contact, s.Template, s.Data().CachedAlarm, s.ScanValues = cache.Get, cache.Template, cache.Alarm, cache.ScanValues
 	s.TemplateMissed = func() { cache.ReadTemplatesAhead(s.ScanTemplates) }
 	return cache
 }

@@ -287,14 +287,17 @@ func (e *Endpoint) readValues() bool {
 
 func (e *Endpoint) scanValues() error {
 	prefix := wire.EndpointKey(e.id)
-	return e.shard.Env.State.Scan(e.shard.ID, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
-		p, _, err := lwm2m.ParseStoredPath(key[len(prefix):])
-		if err != nil {
-			return true
-		}
-		if v, err := ParseLastValue(value); err == nil {
+	add := func(key, value []byte) {
+		p, _, malformed := lwm2m.ParseStoredPath(key[len(prefix):])
+		if v, err := ParseLastValue(value); err == nil && malformed == nil {
 			e.know(p, &v)
 		}
+	}
+	if e.shard.ScanValues != nil && e.shard.handling.timed { // as its next message will be
+		return e.shard.ScanValues(e.id, add)
+	}
+	return e.shard.Env.State.Scan(e.shard.ID, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
+		add(key, value)
 		return true
 	})
 }

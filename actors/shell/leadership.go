@@ -100,7 +100,7 @@ func (l *loop) open(id ids.Shard) error {
 	s.contacts = contactcache.New(l.contacts, l.options.Env.State, id)
 	s.Contact, s.Template = s.contacts.Get, s.contacts.Template
 	s.TemplateMissed = func() { s.contacts.ReadTemplatesAhead(s.ScanTemplates) }
-	s.Data().CachedAlarm = s.contacts.Alarm
+	s.Data().CachedAlarm, s.ScanValues = s.contacts.Alarm, s.contacts.ScanValues
 	s.clean = l.clock + int64(cleanupEvery)
 	l.nextTimers = min(l.nextTimers, s.next())
 	l.shards[id] = s
