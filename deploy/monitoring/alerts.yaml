@@ -91,6 +91,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} drops more than 1 % of its datagrams."
 
+      - alert: DormouseDevicesWaitLong
+        expr: dormouse_waiting_room_peak_wait_seconds >= 30
+        labels: {severity: warning}
+        annotations:
+          summary: "Within the last day, devices have waited 30 s or more for {{ $labels.instance }}."
+
+      - alert: DormouseDatagramsExpired
+        expr: increase(dormouse_waiting_room_expired_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped datagrams that had waited for 60 s."
+
       - alert: DormouseDevicesSilent
         expr: |
           sum by (job) (rate(dormouse_datagrams_received_total[15m])) == 0

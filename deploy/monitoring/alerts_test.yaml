@@ -158,6 +158,27 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: dormouse_waiting_room_peak_wait_seconds{job="dormouse", instance="n1"}
+        values: 29x60 60x120
+      - series: dormouse_waiting_room_expired_total{job="dormouse", instance="n1"}
+        values: 0x60 500x120
+    alert_rule_test:
+      - {alertname: DormouseDevicesWaitLong, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDevicesWaitLong
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "Within the last day, devices have waited 30 s or more for n1."}
+      - {alertname: DormouseDatagramsExpired, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDatagramsExpired
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 has dropped datagrams that had waited for 60 s."}
+      - {alertname: DormouseDatagramsExpired, eval_time: 3h, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
       - series: dormouse_datagrams_received_total{job="dormouse", instance="n1"}
         values: 0+6000x60 360000x60
     alert_rule_test:

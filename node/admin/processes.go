@@ -40,7 +40,14 @@ var (
 		"data":      "Bytes on the disk.",
 		"free":      "Bytes that the disk has left; -1: not known.",
 	})
+	waitingRoomSchema = schemaOf[backend.WaitingRoom]("WaitingRoom", notes{
+		"devices":     "Devices that wait now because the node is overloaded. Peaks and drops are those of the last 24 hours.",
+		"waitSeconds": "How long the oldest datagram has waited.",
+		"shed":        "Datagrams that found no place.",
+		"expired":     "Datagrams that waited too long.",
+	})
 	nodeStatusSchema = schemaOf[backend.NodeStatus]("NodeStatus", notes{"missing": "Why the node did not answer."}).
 				member("load", nodeLoadSchema).
-				member("day", nodeLoadSchema)
+				member("day", nodeLoadSchema).
+				member("waitingRoom", waitingRoomSchema)
 )

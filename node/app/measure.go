@@ -25,6 +25,7 @@ func (a *App) measure() {
 			func() float64 { return float64(a.counts.faults[fault].Load()) })
 	}
 	a.measureShell()
+	a.measureWaitingRoom()
 	a.measureStore()
 	a.measureDecoders()
 	a.measureSubscriptions()
@@ -67,7 +68,7 @@ func (a *App) measureShell() {
 			func(s shell.Stats) uint64 { return s.Disowned }},
 		{"shell_dropped_total", "Datagrams dropped because the node was overloaded or could not pass them on.",
 			func(s shell.Stats) uint64 { return s.Dropped }},
-		{"shell_shed_total", "Datagrams dropped because their tenant exceeded its share of an overloaded node.",
+		{"shell_shed_total", "Datagrams dropped because the waiting room, their tenant's share of it or their device's place was full.",
 			func(s shell.Stats) uint64 { return s.Shed }},
 		{"shell_loaded_total", "Endpoints loaded into memory.",
 			func(s shell.Stats) uint64 { return s.Loaded }},

@@ -175,7 +175,7 @@ func (p processes) answer(r processRequest) processAnswer {
 	}
 	status := p.a.vitals.Status()
 	status.Name, status.Version, status.Conditions = p.a.name(), p.a.version, p.a.ready()
-	status.Cluster = p.a.config.ClusterName
+	status.Cluster, status.WaitingRoom = p.a.config.ClusterName, new(p.a.vitals.WaitingRoom())
 	if !r.Details {
 		status.Day, status.Warnings = nil, nil
 	}

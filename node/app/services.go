@@ -160,6 +160,7 @@ func (a *App) listServices() serviceList {
 		{Name: "format level", Run: a.keepFormat, Records: records{wire.ClassMeta: ofNode}},
 		{Name: "time of the last backup", Methods: a.lastBackup},
 		{Name: "figures of the node", Run: a.keepVitals},
+		{Name: "figures of the waiting room", Run: a.sampleWaitingRoom},
 		{Name: "keys at rest", Run: a.rotateSealKeys},
 	}
 }

@@ -29,6 +29,8 @@ type NodeStatus struct {
 	Day        []NodeLoad  `json:"day,omitempty"`      // the oldest first
 	Warnings   []Note      `json:"warnings,omitempty"` // of its log, the newest first
 	Changes    []Note      `json:"changes,omitempty"`  // of the cluster as it saw them, likewise
+
+	WaitingRoom *WaitingRoom `json:"waitingRoom,omitempty"` // nil: the node's release has none
 }
 
 // NodeLoad is what a node did and used in the span that ends at Time.

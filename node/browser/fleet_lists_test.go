@@ -100,7 +100,7 @@ func TestFleetPagesOfAReader(t *testing.T) {
 	n.store(t, http.MethodPost, platform.AlarmsPath, fields{"source": fields{"id": id}, "type": "t", "severity": "MAJOR", "text": "x", "time": time.Now()})
 	n.store(t, http.MethodPost, "/user/management/users", fields{"userName": "rita", "password": goodPassword, "accessRoles": []string{"reader"}})
 	r := readerAs(t, n, "rita", goodPassword)
-	unwanted := regexp.MustCompile(`method="post"|Cancel it|takeback|alarms/clear|/ui/cluster|cannot be read`)
+	unwanted := regexp.MustCompile(`method="post"|Cancel it|takeback|alarms/clear|/ui/cluster|Waiting room|cannot be read`)
 	for _, page := range []string{"/ui/", "/ui/alarms", "/ui/operations", "/ui/operations?show=neverSeen"} {
 		if html := r.text(t, page); !strings.Contains(html, "meter-1") || unwanted.MatchString(html) {
 			t.Errorf("%s lacks the device, or has %q", page, unwanted.FindString(html))

@@ -29,6 +29,7 @@ type nodePage struct {
 	AlsoStop    bool // offer "Stop" beside the next step
 	Started     words.Moment
 	Charts      []loadChart
+	WaitingRoom *waitingRoomView
 	Warnings    []changeLine
 	CancelDrain string // the command that cancels the drain, or "" if the node is not draining
 }
@@ -68,7 +69,7 @@ func showNode(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := &nodePage{
-		nodeRow: c.newNodeRow(n), Node: n, Started: v.clock.Moment(status.Started),
+		nodeRow: c.newNodeRow(n), Node: n, Started: v.clock.Moment(status.Started), WaitingRoom: newWaitingRoomView(v.clock, status),
 		Warnings: noteLines(status.Warnings, v.clock), Charts: loadCharts(status.Day, v.clock),
 	}
 	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"

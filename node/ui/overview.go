@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -43,6 +44,7 @@ type overviewPage struct {
 	States, Alarms, Operations []countRow // nil if the user may not see them
 	Cluster                    string
 	CanOperateCluster          bool
+	WaitingRoom                *waitingRoomView // nil if the user may not see it
 
 	severeAlarms string // see describeSevereAlarms
 }
@@ -176,7 +178,7 @@ func (p *overviewPage) readCluster(v *visit) error {
 	if err := c.readNodes(v); err != nil {
 		return err
 	}
-	p.Cluster = c.summary()
+	p.Cluster, p.WaitingRoom = c.summary(), newWaitingRoomView(v.clock, slices.Collect(maps.Values(c.statuses))...)
 	for _, note := range c.changes() {
 		if note.Time.After(midnight(v.clock, 0)) {
 			p.Changes = append(p.Changes, changeLine{At: v.clock.Moment(note.Time), Text: note.Text, time: note.Time})

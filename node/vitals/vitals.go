@@ -1,6 +1,6 @@
-// Package vitals is what a node remembers of itself for the cluster pages: its load over a
-// day, the last warnings of its log, and the changes of the cluster that it saw. All of it is
-// in memory and bounded. It does not replace metrics or the log.
+// Package vitals is what a node remembers of itself for the cluster pages: its load and its
+// waiting room over a day, the last warnings of its log, and the changes of the cluster that it
+// saw. All of it is in memory and bounded. It does not replace metrics or the log.
 package vitals
 
 import (
@@ -37,6 +37,7 @@ type Recorder struct {
 	mu         sync.Mutex
 	last, step Reading // step began the present entry of the day
 	status     backend.NodeStatus
+	room       roomHistory
 }
 
 // Record takes the next reading.

@@ -62,6 +62,7 @@ const (
 	topicNodes         = "nodes"
 	topicShards        = "shards"
 	topicDisks         = "disks"
+	topicOverload      = "overload"
 	topicClocks        = "clocks"
 	topicCertificates  = "certificates"
 	topicUpgrade       = "upgrade"
@@ -89,6 +90,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 		{topicShards, false, e.checkShards},
 		{topicNodes, false, e.checkNodes},
 		{topicDisks, false, e.checkDisks},
+		{topicOverload, false, e.checkOverload},
 		{topicClocks, true, e.checkClocks},
 		{topicCertificates, true, e.checkCertificates},
 		{topicUpgrade, false, e.checkUpgrade},

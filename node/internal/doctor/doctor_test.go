@@ -24,8 +24,9 @@ func healthy(names ...string) Facts {
 		f.Nodes = append(f.Nodes, Node{
 			Node: backend.Node{Name: name, ID: "id-" + name, Address: fmt.Sprintf("192.0.2.%d:7946", i+1), State: "up", Replicas: 3, Self: i == 0, Formats: "1-3"},
 			Status: backend.NodeStatus{
-				Conditions: []backend.Condition{{Name: "disk", Ready: true}, {Name: "cluster", Ready: true}},
-				Load:       backend.NodeLoad{Time: now, Free: int64(i+5) * 1e9},
+				Conditions:  []backend.Condition{{Name: "disk", Ready: true}, {Name: "cluster", Ready: true}},
+				Load:        backend.NodeLoad{Time: now, Free: int64(i+5) * 1e9},
+				WaitingRoom: &backend.WaitingRoom{},
 			},
 			Report: &Report{
 				Received: now, Sent: now, Program: "0.3.0", Settings: map[string]string{"public-host": "h"}, Certificates: []Certificate{{Use: UseCluster, Until: now.Add(100 * day)}},

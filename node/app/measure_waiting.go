@@ -1,0 +1,49 @@
+package app
+
+import (
+	"context"
+	"time"
+
+	"dormouse/actors/shell"
+	"dormouse/node/vitals"
+)
+
+// sampleWaitingEvery is how often the node looks for the peaks of its waiting room.
+const sampleWaitingEvery = 500 * time.Millisecond
+
+// sampleWaitingRoom runs until ctx is done. It is no part of keepVitals, which reads the store and
+// so can be late just when devices wait.
+func (a *App) sampleWaitingRoom(ctx context.Context) {
+	next := time.NewTicker(sampleWaitingEvery)
+	defer next.Stop()
+	for {
+		select {
+		case <-next.C:
+			room, stats := a.shell.Waiting(), a.shell.Stats()
+			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (a *App) measureWaitingRoom() {
+	register(a.metrics.Gauge, a.shell.Waiting, []metric[shell.Waiting, int64]{
+		{"waiting_room_devices", "Devices whose datagrams wait because the node is overloaded.",
+			func(w shell.Waiting) int64 { return int64(w.Devices) }},
+		{"waiting_room_datagrams", "Datagrams in the waiting room.",
+			func(w shell.Waiting) int64 { return int64(w.Datagrams) }},
+		{"waiting_room_bytes", "Memory that the waiting room takes.",
+			func(w shell.Waiting) int64 { return int64(w.Bytes) }},
+		{"waiting_room_limit_bytes", "Memory that the waiting room may take.",
+			func(w shell.Waiting) int64 { return int64(w.MaxBytes) }},
+	})
+	a.metrics.Gauge("waiting_room_wait_seconds", "How long the oldest datagram in the waiting room has waited.",
+		func() float64 { return a.shell.Waiting().Longest.Seconds() })
+	a.metrics.Gauge("waiting_room_peak_devices", "Most devices in the waiting room within the last 24 hours, or since the start.",
+		func() float64 { return a.vitals.WaitingRoom().PeakDevices.Value })
+	a.metrics.Gauge("waiting_room_peak_wait_seconds", "Longest wait in the waiting room within the last 24 hours, or since the start.",
+		func() float64 { return a.vitals.WaitingRoom().PeakWaitSeconds.Value })
+	a.metrics.Counter("waiting_room_expired_total", "Datagrams dropped because they had waited too long in the waiting room.",
+		func() float64 { return float64(a.shell.Stats().Expired) })
+}

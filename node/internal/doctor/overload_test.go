@@ -1,0 +1,60 @@
+package doctor
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"dormouse/node/backend"
+)
+
+func TestOverload(t *testing.T) {
+	type room = backend.WaitingRoom
+	hourAgo := now.Add(-time.Hour)
+	peaked := func(devices, seconds float64) *room {
+		return &room{PeakDevices: backend.Peak{Value: devices, Time: hourAgo}, PeakWaitSeconds: backend.Peak{Value: seconds, Time: hourAgo}}
+	}
+	waiting := func(devices int64, seconds float64) *room {
+		r := peaked(float64(devices), seconds)
+		r.Devices, r.WaitSeconds = devices, seconds
+		return r
+	}
+	expired := func(last time.Time) *room {
+		r := peaked(900_000, 60)
+		r.Expired = backend.Drops{Count: 20, Last: last}
+		return r
+	}
+	for name, tc := range map[string]struct {
+		a, b     *room
+		findings []string
+		well     string
+	}{
+		"calm": {a: &room{}, b: &room{}, well: "No device waits, and the last day has no peak."},
+		"a short wait": {a: peaked(5000, 29), b: peaked(7000, 2),
+			well: "No device waits now. The last day's peak at one node was 7000 on 2027-03-01 11:00 UTC, and its longest wait 29 s."},
+		"waiting now": {a: waiting(100, 3), b: waiting(200, 2),
+			well: "Devices that wait now: 300, for up to 3 s. The last day's peak at one node was 200 on 2027-03-01 11:00 UTC, and its longest wait 3 s."},
+		"a long wait": {a: peaked(5000, 29), b: peaked(700_000, 30), findings: []string{"warning long_wait|for node b,|700000|30 s|add CPU or nodes"}},
+		"expired earlier": {a: expired(hourAgo), b: expired(hourAgo.Add(-time.Hour)),
+			findings: []string{"warning datagrams_expired|Nodes a and b dropped|40 within a day, the last on 2027-03-01 11:00 UTC"}},
+		"expiring now": {a: expired(now.Add(-time.Second)), b: peaked(500_000, 40),
+			findings: []string{"fault datagrams_expired|Node a dropped", "warning long_wait|for node b,"}},
+		"shed": {a: &room{}, b: &room{Shed: backend.Drops{Count: 5, Last: now}},
+			findings: []string{"warning datagrams_shed|Node b dropped|5 within a day|memory limit"}},
+		"an earlier release": {a: &room{}, findings: []string{"unchecked old_release|overload of node b"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			facts := healthy("a", "b", "c")
+			facts.Nodes[0].Status.WaitingRoom, facts.Nodes[1].Status.WaitingRoom = tc.a, tc.b
+			d := Diagnose(facts)
+			expectFindings(t, d, tc.findings...)
+			well := ""
+			if at := slices.IndexFunc(d.Checked, func(c backend.Check) bool { return c.Topic == topicOverload }); at >= 0 {
+				well = d.Checked[at].Sentence
+			}
+			if well != tc.well {
+				t.Errorf("got %q, want %q", well, tc.well)
+			}
+		})
+	}
+}

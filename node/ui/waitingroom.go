@@ -1,0 +1,58 @@
+package ui
+
+import (
+	"cmp"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// waitingRoomView tells how many devices wait for overloaded nodes, and the last day's peak.
+type waitingRoomView struct {
+	Rows    []countRow // nil if no device has waited
+	Unknown string     // says how many nodes the rows leave out, or ""
+	Late    bool       // clients came near giving up, or lost datagrams
+}
+
+// newWaitingRoomView merges the waiting rooms of some nodes. It returns nil if no node reports one.
+func newWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *waitingRoomView {
+	var room backend.WaitingRoom
+	var unknown int64
+	for _, n := range nodes {
+		if n.WaitingRoom == nil {
+			unknown++
+		} else {
+			room.Merge(n.WaitingRoom)
+		}
+	}
+	if unknown == int64(len(nodes)) {
+		return nil
+	}
+	view := &waitingRoomView{}
+	if unknown > 0 {
+		view.Unknown = words.Count(unknown, "node") + oneOrMany(unknown, " is", " are") + " not counted: no answer, or an earlier release."
+	}
+	add := func(name, value, note string, late bool) {
+		row := countRow{State: state{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note}
+		if late {
+			row.State.Icon, row.State.Kind, view.Late = "s-late", "late", true
+		}
+		view.Rows = append(view.Rows, row)
+	}
+	if peak := room.PeakDevices; peak.Value > 0 {
+		wait, where := "", ""
+		if room.Devices > 0 {
+			wait = "for up to " + words.Duration(room.Wait())
+		}
+		if len(nodes) > 1 {
+			where = ", at one node"
+		}
+		add("Devices that wait now", words.Number(room.Devices), wait, room.Wait() >= backend.LongWait)
+		add("Most in 24 hours", words.Number(int64(peak.Value)), c.At(peak.Time)+where, false)
+		add("Longest wait in 24 hours", words.Duration(room.PeakWait()), c.At(cmp.Or(room.PeakWaitSeconds.Time, peak.Time)), room.PeakWait() >= backend.LongWait)
+	}
+	if dropped := room.Dropped(); dropped.Count > 0 {
+		add("Dropped in 24 hours", words.Number(dropped.Count), "datagrams; the last: "+c.At(dropped.Last), true)
+	}
+	return view
+}

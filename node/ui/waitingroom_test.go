@@ -1,0 +1,41 @@
+package ui
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+func TestWaitingRoomOfAllNodes(t *testing.T) {
+	clock := words.Clock{Now: time.Date(2027, 1, 15, 8, 0, 0, 0, time.UTC)}
+	earlier := clock.Now.Add(-time.Hour)
+	calm, old := backend.NodeStatus{WaitingRoom: &backend.WaitingRoom{}}, backend.NodeStatus{}
+	busy := backend.NodeStatus{WaitingRoom: &backend.WaitingRoom{
+		Devices: 300, WaitSeconds: 4, PeakDevices: backend.Peak{Value: 500, Time: clock.Now}, PeakWaitSeconds: backend.Peak{Value: 5, Time: clock.Now},
+	}}
+	overrun := backend.NodeStatus{WaitingRoom: &backend.WaitingRoom{
+		Devices: 20, WaitSeconds: 2, PeakDevices: backend.Peak{Value: 900, Time: earlier}, PeakWaitSeconds: backend.Peak{Value: 60, Time: earlier},
+		Shed: backend.Drops{Count: 3, Last: earlier}, Expired: backend.Drops{Count: 4, Last: earlier.Add(time.Minute)},
+	}}
+	const title = "Waiting room "
+	for want, nodes := range map[string][]backend.NodeStatus{
+		"": {old},
+		title + "No device waits, and the last 24 hours have no peak.":                                                          {calm, calm},
+		title + "No device waits, and the last 24 hours have no peak. 1 node is not counted: no answer, or an earlier release.": {calm, old},
+		title + "Devices that wait now 300 for up to 4 s Most in 24 hours 500 08:00 Longest wait in 24 hours 5 s 08:00":         {busy},
+		title + "Devices that wait now 320 for up to 4 s Most in 24 hours 900 07:00, at one node " +
+			"! Longest wait in 24 hours 60 s 07:00 ! Dropped in 24 hours 7 datagrams; the last: 07:01": {busy, overrun, calm},
+	} {
+		var html strings.Builder
+		err := templates.ExecuteTemplate(&html, "waiting-room", newWaitingRoomView(clock, nodes...))
+		text := regexp.MustCompile(`<use [^>]*s-late[^>]*>`).ReplaceAllString(html.String(), "!")
+		text = regexp.MustCompile(`<[^>]*>`).ReplaceAllString(text, " ")
+		if got := strings.Join(strings.Fields(text), " "); err != nil || got != want {
+			t.Errorf("%v\n got %q\nwant %q", err, got, want)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package vitals
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/node/backend"
+)
+
+// RoomSample is the waiting room at one moment.
+type RoomSample struct {
+	Devices       int
+	Longest       time.Duration // how long the oldest datagram has waited
+	Shed, Expired uint64        // datagrams since the start
+}
+
+// roomHistory is the waiting room now, and over the last day.
+type roomHistory struct {
+	last RoomSample
+	day  []roomStep // the oldest first
+}
+
+// roomStep has the peaks and drops of one dayStep.
+type roomStep struct {
+	start time.Time
+	backend.WaitingRoom
+}
+
+// RecordWaiting takes the next sample of the waiting room.
+func (r *Recorder) RecordWaiting(now time.Time, sample RoomSample) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	h, at := &r.room, now.UTC()
+	if len(h.day) == 0 || now.Sub(h.day[len(h.day)-1].start) >= dayStep {
+		h.day = slices.DeleteFunc(h.day, func(s roomStep) bool { return now.Sub(s.start) > 24*time.Hour })
+		h.day = append(h.day, roomStep{start: now})
+	}
+	h.day[len(h.day)-1].Merge(&backend.WaitingRoom{
+		PeakDevices:     backend.Peak{Value: float64(sample.Devices), Time: at},
+		PeakWaitSeconds: backend.Peak{Value: sample.Longest.Seconds(), Time: at},
+		Shed:            backend.Drops{Count: int64(sample.Shed - h.last.Shed), Last: at},
+		Expired:         backend.Drops{Count: int64(sample.Expired - h.last.Expired), Last: at},
+	})
+	h.last = sample
+}
+
+// WaitingRoom is the last sample, with the peaks and drops of the last day.
+func (r *Recorder) WaitingRoom() backend.WaitingRoom {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	room := backend.WaitingRoom{Devices: int64(r.room.last.Devices), WaitSeconds: r.room.last.Longest.Seconds()}
+	for i := range r.room.day {
+		room.Merge(&r.room.day[i].WaitingRoom)
+	}
+	return room
+}
