@@ -139,6 +139,7 @@ func TestBuiltIn(t *testing.T) {
 		{"a track", "/6/0/0=1.5@-20 /6/0/1=2.5@-20 /6/0/0=3.5@-10 /6/0/1=4.5@-10",
 			"event c8y_LocationUpdate \"Location updated\"{\"lat\":1.5,\"lng\":2.5,\"alt\":34} at -20s\n event c8y_LocationUpdate \"Location updated\"{\"lat\":3.5,\"lng\":4.5,\"alt\":34} at -10s\n change c8y_Position {\"lat\":3.5,\"lng\":4.5,\"alt\":34}"},
 		{"no position", "/6/0/0=91.5", "alarm c8y_LWM2MMappingFailed_/6/0/0 ACTIVE MAJOR x1"},
+		{"bytes of another type", "/6/0/0=2.1e-52", "alarm c8y_LWM2MMappingFailed_/6/0/0 ACTIVE MAJOR x1"},
 		{"radius", "/6/0/3=5", ""},
 		{"another instance", "/4/1/2=-85 /6/1/0=1.5", ""},
 	} {

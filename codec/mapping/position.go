@@ -24,6 +24,10 @@ var coordinates = [3]struct {
 	bounds float64
 }{{"latitude", 90}, {"longitude", 180}, {"altitude", 1e9}}
 
+// finest is the smallest angle that a receiver tells from 0. Less is what the bytes of an integer
+// or of a text come to as a Float.
+const finest = 1e-12
+
 // degrees reads a coordinate, which some devices send as text. Its leading zeros mean
 // nothing.
 func degrees(v lwm2m.Value, i int) (float64, bool) {
@@ -42,6 +46,9 @@ func degrees(v lwm2m.Value, i int) (float64, bool) {
 			return 0, false
 		}
 		f, _ = float(notation.Stored(v))
+	}
+	if f != 0 && math.Abs(f) < finest && i < 2 {
+		return 0, false
 	}
 	return f, f >= -coordinates[i].bounds && f <= coordinates[i].bounds // no NaN is
 }

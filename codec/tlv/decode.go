@@ -89,7 +89,13 @@ func (d decoder) entry(e entry, p lwm2m.Path) error {
 	case container, len(e.value) == 0 && e.kind == kindResource && d.list.Multiple(p):
 		return d.list.Add(p, lwm2m.Value{}, 0)
 	}
-	v, err := parseValue(e.value, d.list.KindOf(p))
+	kind := d.list.KindOf(p)
+	if kind == lwm2m.KindFloat {
+		if f, ok := spelledFloat(e.value, p); ok {
+			return d.list.Add(p, lwm2m.Float(f), 0)
+		}
+	}
+	v, err := parseValue(e.value, kind)
 	if err != nil {
 		return d.list.AddUnreadable(p, 0, fmt.Errorf("%s: %w", p, err))
 	}

@@ -144,6 +144,7 @@ func TestTolerated(t *testing.T) {
 		{"an empty number", "/3/0", "c009", `/3/0/9 None`},
 		{"a Float as an integer", "/32769/0", "c10412", `/32769/0/4 Float 18`},
 		{"a Float of 8 bytes that needs 4", "/32769/0", "c804083ff8000000000000", `/32769/0/4 Float 1.5`},
+		{"a Float as eight characters", "/32769/0", "c80408 2d31322e35303030", `/32769/0/4 Float -12.5`},
 		{"text that is no UTF-8", "/3/0/14", "c30e4de97a", "/3/0/14 String \"M\uFFFDz\""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -300,4 +301,22 @@ func FuzzDecode(f *testing.F) {
 		typed.RoundTrip(t, base, payload)
 		untyped.RoundTrip(t, base, payload)
 	})
+}
+
+func TestSpelledFloat(t *testing.T) {
+	latitude, altitude, other := lwm2m.NewPath(6, 0, 0), lwm2m.NewPath(6, 0, 2), lwm2m.NewPath(3303, 0, 5700)
+	for _, c := range []struct {
+		text string
+		path lwm2m.Path
+		want float64
+		is   bool
+	}{
+		{"54.32330", latitude, 54.3233, true}, {"54.3", latitude, 54.3, true}, {"-4.323", latitude, -4.323, true}, {"0", latitude, 0, true},
+		{"34", altitude, 34, true}, {"   21.50", other, 21.5, true},
+		{"4", altitude, 0, false}, {"54.3", other, 0, false}, {"54.3233N", latitude, 0, false}, {"1.2.3.45", other, 0, false}, {"BYKb", latitude, 0, false},
+	} {
+		if got, is := spelledFloat([]byte(c.text), c.path); got != c.want || is != c.is {
+			t.Errorf("%q at %s: %v, %v", c.text, c.path, got, is)
+		}
+	}
 }

@@ -1,9 +1,11 @@
 package tlv
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
+	"strconv"
 
 	"dormouse/codec/lwm2m"
 )
@@ -57,6 +59,23 @@ func parseFloat(b []byte) (lwm2m.Value, error) {
 	}
 	i, err := parseSigned(b)
 	return lwm2m.Float(float64(i)), err
+}
+
+// spelledFloat reads a Float that came as decimal text. Eight such characters are below 1e-28 as
+// IEEE 754, which nobody measures. Fewer can be a true value. They count as text only for the
+// latitude, longitude and altitude of object 6, which its first definition has as strings.
+func spelledFloat(b []byte, p lwm2m.Path) (float64, bool) {
+	const location, altitude = 6, 2
+	coordinate := p.Object() == location && (p.Resource() < altitude || p.Resource() == altitude && len(b) > 1)
+	if len(b) != 8 && !coordinate {
+		return 0, false
+	}
+	b = bytes.Trim(b, " ")
+	if len(b) == 0 || bytes.ContainsFunc(b, func(c rune) bool { return (c < '0' || c > '9') && c != '.' && c != '-' && c != '+' }) {
+		return 0, false
+	}
+	f, err := strconv.ParseFloat(string(b), 64)
+	return f, err == nil
 }
 
 // parseUnsigned reads 1, 2, 4 or 8 bytes, the largest first.
