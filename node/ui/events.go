@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"encoding/json"
 	"net/url"
 	"slices"
 	"time"
@@ -46,6 +47,7 @@ type event struct {
 	ID, Type, Text     string
 	ResourcePath       string
 	Time, CreationTime time.Time
+	DeviceTime         json.RawMessage // any client may write it, so it need not be a time
 	File               *struct {
 		Name   string
 		Length int64

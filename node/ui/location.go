@@ -166,11 +166,7 @@ func (p *locationPage) loadTrack(v *visit) error {
 		}
 		p.Earlier, events = queryWith(nil, "from", from.UTC().Format(time.RFC3339Nano), "to", to.UTC().Format(time.RFC3339Nano)), events[:maxTrack]
 	}
-	for _, e := range events {
-		if e.Position.known() {
-			p.Rows = append(p.Rows, e.Position.row(e.Time, v.clock))
-		}
-	}
+	p.Rows = trackOf(events, v.clock)
 	switch count := words.Count(int64(len(p.Rows)), "position"); {
 	case len(p.Rows) == 0 && limited:
 		p.Heading = "No track in this time"
@@ -182,6 +178,30 @@ func (p *locationPage) loadTrack(v *visit) error {
 		p.Heading = "Track: " + count
 	}
 	return nil
+}
+
+// trackOf orders location events by the times of their fixes, the newest first. Those of one time keep their order.
+func trackOf(events []event, c words.Clock) (rows []placeRow) {
+	for i := range events {
+		events[i].Time = events[i].takenAt()
+	}
+	slices.SortStableFunc(events, func(a, b event) int { return b.Time.Compare(a.Time) })
+	for _, e := range events {
+		if e.Position.known() {
+			rows = append(rows, e.Position.row(e.Time, c))
+		}
+	}
+	return rows
+}
+
+// takenAt returns the device's time of an event if its clock can be believed, which is from the
+// year 2000 to a day ahead. Otherwise it returns the event's time.
+func (e *event) takenAt() time.Time {
+	var own time.Time
+	if json.Unmarshal(e.DeviceTime, &own) != nil || own.Year() < 2000 || own.Sub(e.Time) > 24*time.Hour {
+		return e.Time
+	}
+	return own
 }
 
 // accuracy returns the radius in metres that a device reported with its position (/6/0/3), or 0 if
