@@ -78,6 +78,8 @@ type Job struct {
 	// Unknown are the columns of the file that were passed over. The record has none of
 	// them: whoever works the file off reads its header.
 	Unknown []string
+	// Warnings say what was passed over in cells. The record has none of them either.
+	Warnings []string
 }
 
 // Add takes the outcome of the next line; rows gets it for the file of results.
@@ -147,6 +149,9 @@ func (j *Job) Show(op *operations.Operation, now time.Time, address string) {
 	if len(j.Unknown) > 0 {
 		op.Output += "; unknown columns, passed over: " + strings.Join(j.Unknown, ", ")
 	}
+	for _, warning := range j.Warnings {
+		op.Output += "; warning: " + warning
+	}
 	op.Results = string(j.faults())
 	if op.Status == operations.Pending {
 		op.Status = operations.Executing
@@ -164,21 +169,27 @@ func (j *Job) fragment(address string) []byte {
 	if j.Differing > 0 {
 		b = strconv.AppendUint(jsontext.AppendMember(b, "differing"), j.Differing, 10)
 	}
-	if len(j.Unknown) > 0 {
-		b = append(jsontext.AppendMember(b, "unknownColumns"), '[')
-		for i, name := range j.Unknown {
-			if i > 0 {
-				b = append(b, ',')
-			}
-			b = jsontext.AppendString(b, name)
-		}
-		b = append(b, ']')
-	}
+	b = appendTexts(appendTexts(b, "unknownColumns", j.Unknown), "warnings", j.Warnings)
 	if j.File != "" {
 		b = jsontext.AppendString(jsontext.AppendMember(b, "file"), j.File)
 	}
 	b = jsontext.AppendString(jsontext.AppendMember(b, "results"), address)
 	return platform.Fragments{{Name: BulkName, Raw: append(b, '}')}}.Append(nil)
+}
+
+// appendTexts appends a member with a list, unless that is empty.
+func appendTexts(b []byte, name string, list []string) []byte {
+	if len(list) == 0 {
+		return b
+	}
+	b = append(jsontext.AppendMember(b, name), '[')
+	for i, text := range list {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = jsontext.AppendString(b, text)
+	}
+	return append(b, ']')
 }
 
 // faults is a JSON array of the first ones, nil for none.

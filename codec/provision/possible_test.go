@@ -55,3 +55,17 @@ func TestColumnsAsPeopleWriteThem(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// The platform's guide has true and false for disableTimeout.
+func TestBooleanDisableTimeout(t *testing.T) {
+	for cell, seconds := range map[string]bool{"true": false, "FALSE": false, "0": true, "1": true, "86400": true} {
+		r, err := NewReader(strings.NewReader("endpoint id;securityMode;disableTimeout\ne;NO_SEC;"+cell+"\n"), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		line, err := r.Next()
+		if given := line.Device.DisableTimeout != (Device{}).DisableTimeout; err != nil || len(line.Faults) > 0 || given != seconds || (len(r.Warnings()) == 0) != seconds {
+			t.Errorf("%s: %v, %v, given %v, warnings %q", cell, err, line.Faults, given, r.Warnings())
+		}
+	}
+}

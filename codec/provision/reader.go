@@ -55,6 +55,7 @@ type Reader struct {
 	cells     cells
 	builder   builder
 	earlier   earlier
+	warnings  []string
 }
 
 // NewReader reads the header. ErrHeader says in a sentence what is wrong with
@@ -90,6 +91,9 @@ func (r *Reader) HeaderEnd() int { return r.headerEnd }
 // sent the file should be told. A column without a name is one of them once a line with text in it was read;
 // RemarkColumn is none.
 func (r *Reader) Unknown() []string { return r.header.unknown }
+
+// Warnings say what was passed over in the cells of the lines that were read, each once.
+func (r *Reader) Warnings() []string { return r.warnings }
 
 // Columns are those that are fields, by their names in the table, in order.
 func (r *Reader) Columns() (names []string) {
@@ -243,6 +247,10 @@ func (r *Reader) fill(b *builder) {
 			continue
 		}
 		c := &devices.columns[field]
+		if c.Name == "disableTimeout" && isBooleanWord(s) { // as the platform's guide has it
+			r.warnings = []string{"disableTimeout is true or false, and no number of seconds, so /1/x/5 is left unwritten"}
+			continue
+		}
 		if given&(1<<field) == 0 {
 			given |= 1 << field
 			if reason := damaged(&c.Field, s); reason != "" {

@@ -137,7 +137,6 @@ func TestBadLines(t *testing.T) {
 	long := strings.Repeat("x", MaxLine)
 	for _, tc := range []struct{ line, want string }{
 		{"e;PSK;i;0g;x\n", "lwm2m psk_key has characters that are no hex digits; disableTimeout must be a whole number of seconds from 0 to 4294967295"},
-		{"e;NO_SEC;;;true\n", "disableTimeout is a number of seconds, not true or false"},
 		{"e;NO_SEC;;\n", "has too few columns: 4, and the header has 5"},
 		{"e;NO_SEC;;;;\n", "has too many columns: 6, and the header has 5"},
 		{"e\xff;NO_SEC;;;\n", "endpoint id is not UTF-8: save the file as UTF-8"},

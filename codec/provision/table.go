@@ -104,7 +104,7 @@ var devices = newTable(
 		Description: "The device stores notifications while it is disabled or offline, /1/x/6; not written where it is not given."},
 		boolean(func(d *Device) *Optional[bool] { return &d.NotificationStoring })},
 	column[Device]{Field{Column: "disableTimeout", Name: "disableTimeout", Kind: KindInteger, Unit: "s", Max: maxPeriod, tag: 21, Example: "86400",
-		Description: "Time that a disabled server stays disabled, /1/x/5; not written where it is not given."},
+		Description: "Time that a disabled server stays disabled, /1/x/5; not written where it is not given. In a file, true and false count as not given, with a warning."},
 		timeout(period(time.Second, func(d *Device) *Optional[time.Duration] { return &d.DisableTimeout }))},
 	column[Device]{Field{Column: "lwm2mRequestTimeout", Name: "lwm2mRequestTimeout", Object: true, Kind: KindInteger, Unit: "ms", Min: leastTimeout, Max: mostTimeout, tag: 22, Example: "180000",
 		Description: "Time that a request of an operation may take; the node's setting where none is given, and another setting of it is the most."},
@@ -186,12 +186,18 @@ const (
 func timeout[T any](o ops[T]) ops[T] {
 	parse := o.parse
 	o.parse = func(c check, t *T, s string) string {
-		if strings.EqualFold(s, "true") || strings.EqualFold(s, "false") {
+		if isBooleanWord(s) {
 			return "is a number of seconds, not true or false"
 		}
 		return parse(c, t, s)
 	}
 	return o
+}
+
+// isBooleanWord reports true or false, also in the words of a spreadsheet. 0 and 1 are numbers.
+func isBooleanWord(s string) bool {
+	plain := plainBoolean(s)
+	return len(s) > 1 && (strings.EqualFold(plain, "true") || strings.EqualFold(plain, "false"))
 }
 
 // serversName is the member that has a list of servers, each by the table below;

@@ -19,10 +19,11 @@ const maxCheckedLines = 20
 
 // fileCheck is the answer to a dry run of an import.
 type fileCheck struct {
-	Columns []string    `json:"columns,omitempty"`
-	Unknown []string    `json:"unknownColumns,omitempty"`
-	Lines   int         `json:"lines"`
-	Faults  []lineFault `json:"faults"`
+	Columns  []string    `json:"columns,omitempty"`
+	Unknown  []string    `json:"unknownColumns,omitempty"`
+	Warnings []string    `json:"warnings,omitempty"`
+	Lines    int         `json:"lines"`
+	Faults   []lineFault `json:"faults"`
 }
 
 type lineFault struct {
@@ -71,7 +72,7 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 		return answer{}, refuseFile(err)
 	}
 	if csv != nil {
-		c.Columns, c.Unknown = csv.Columns(), csv.Unknown()
+		c.Columns, c.Unknown, c.Warnings = csv.Columns(), csv.Unknown(), csv.Warnings()
 	}
 	body, err := json.Marshal(c)
 	return answer{status: http.StatusOK, media: mediaRegistration, body: body, signed: true}, err

@@ -70,7 +70,7 @@ func (w *worker) begin(ctx context.Context, j *connector.Job, under chan<- slot,
 	from, err := open(j, f, w.devices.Rules())
 	if csv, is := from.(*provision.Reader); is && err == nil {
 		w.unknown = few(csv.Unknown())
-		defer func() { w.all = few(csv.Unknown()) }()
+		defer func() { w.all, w.warned = few(csv.Unknown()), csv.Warnings() }()
 	}
 	for err == nil {
 		var line provision.Line
@@ -178,7 +178,7 @@ func (w *worker) end(failure string) error {
 		if j.State != connector.Waiting {
 			return errOver
 		}
-		j.Unknown = w.unknown
+		j.Unknown, j.Warnings = w.unknown, w.warned
 		w.show(now, j)
 		j.End(j.op, failure)
 		w.show(now, j)

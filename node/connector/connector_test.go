@@ -75,6 +75,22 @@ func TestUnknownColumns(t *testing.T) {
 	})
 }
 
+// TestWarnings: a cell that is passed over is told once, and its line is done.
+func TestWarnings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		s := w.service()
+		id := w.upload(t, s, "endpoint id;securityMode;disableTimeout\na;NO_SEC;true\nb;NO_SEC;false\n")
+		defer w.run(t, s)()
+		synctest.Wait()
+		const warning = "disableTimeout is true or false, and no number of seconds, so /1/x/5 is left unwritten"
+		j, _, err := s.read(w, id)
+		if err != nil || j.op.Output != "2 created; warning: "+warning || !strings.Contains(j.op.Extra, `"warnings":["`+warning+`"]`) {
+			t.Errorf("%+v, %v", j.op, err)
+		}
+	})
+}
+
 // TestLostLeadership: who led the shard before writes nothing more.
 func TestLostLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -138,4 +138,5 @@ type worker struct {
 	groups  groups
 	unknown []string // columns of the file, set before its first line is handed over
 	all     []string // of them, when the last line is read
+	warned  []string // warnings about its cells, set with all
 }

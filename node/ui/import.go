@@ -35,10 +35,11 @@ type importPage struct {
 
 // importPreview is the API's dry run of the first lines of a file.
 type importPreview struct {
-	Columns []string
-	Unknown []string `json:"unknownColumns"`
-	Lines   int
-	Faults  []failedLine
+	Columns  []string
+	Unknown  []string `json:"unknownColumns"`
+	Warnings []string
+	Lines    int
+	Faults   []failedLine
 }
 
 // failedLine is a line of a file of devices that the API refused.

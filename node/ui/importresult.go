@@ -26,6 +26,7 @@ type importResultPage struct {
 	Lines     []failedLine   // the first failed lines
 	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
 	Unknown   string         // columns that the import ignored
+	Warnings  []string       // about cells that it ignored
 	Differing string         // how many devices differ from their lines, "" for none
 	Results   string         // link to the file with the outcome of each line
 	Failure   string         // why the whole import failed
@@ -44,7 +45,7 @@ type importProgress struct {
 	Progress, Bytes, Lines                      int64
 	Created, Duplicate, Deleted, Missing, Error int64
 	Updated, Differing                          int64
-	UnknownColumns                              []string
+	UnknownColumns, Warnings                    []string
 	File, Results                               string
 }
 
@@ -70,6 +71,7 @@ func showImportResult(v *visit) (view, error) {
 // the first ones of the file.
 func newImportResultPage(op *operation, done *importProgress, failed []failedLine, c words.Clock) importResultPage {
 	p := importResultPage{ID: op.ID, When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(), Unknown: strings.Join(done.UnknownColumns, ", ")}
+	p.Warnings = done.Warnings
 	name := done.File
 	if name == "" {
 		name = "The file"
