@@ -166,7 +166,7 @@ type uploadedType struct {
 type definitionChange struct{ Resource, Member, Old, New string }
 
 func (t *typesCommand) add() error {
-	failed := false
+	var refused []string
 	for _, name := range t.arguments {
 		add := t.addFile
 		if isObjectID(name) {
@@ -176,19 +176,19 @@ func (t *typesCommand) add() error {
 			if len(t.arguments) == 1 {
 				return err
 			}
-			failed = true
+			refused = append(refused, shown(name))
 			_ = t.say("%s: %v", shown(name), err)
 		}
 	}
-	if failed {
-		if t.dryRun {
-			_ = t.say("Nothing of what is named above would be stored. That would not affect the others.")
-		} else {
-			_ = t.say("Nothing of what is named above was stored. That did not affect the others.")
-		}
-		return ending(Failed)
+	if len(refused) == 0 {
+		return nil
 	}
-	return nil
+	verb := "Not stored"
+	if t.dryRun {
+		verb = "Would not be stored"
+	}
+	_ = t.say("%s, %d of %d: %s.", verb, len(refused), len(t.arguments), strings.Join(refused, ", "))
+	return ending(Failed)
 }
 
 // isObjectID reports whether an argument is a number that no file has as its name.

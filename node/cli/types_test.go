@@ -47,7 +47,7 @@ func TestTypes(t *testing.T) {
 	says(recorded, "3303 Temperature 1.1: would be created")
 	recorded, refused := types(Failed, "", "add", "3303", "39999", "16", "--version", "1.0")
 	says(recorded, "3303 Temperature 1.0: created", "records Sensor Value as Temperature.SensorValue")
-	says(refused, "39999: ", "no object 39999", "did not affect the others")
+	says(refused, "39999: ", "no object 39999", "Not stored, 1 of 3: 39999.")
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("3304", []byte(protocolstest.Pump), 0o600); err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestTypes(t *testing.T) {
 	types(Failed, "", "show", "40000")
 	out, told := types(Failed, "", "add", file("bad.xml", "<LWM2M/>"), pump)
 	says(out, "40000 Pump 1.0: created\n")
-	says(told, "bad.xml: Nothing was stored")
+	says(told, "bad.xml: Nothing was stored", "Not stored, 1 of 2: ")
 	out, told = types(Done, strings.NewReplacer("outlet", "inlet", "<Operations>RW<", "<Operations>WR?<").Replace(protocolstest.Pump), "add", "-")
 	says(out, "changed", `resource 1 "Pressure": description "at the inlet", was "at the outlet"`)
 	says(told, "line ", `resource 2 "Set Point"`)
