@@ -74,7 +74,9 @@ var others = map[string]Key{
 // keyOf finds the key of a word. What is none, and none of ours misspelt, belongs to the text.
 func keyOf(t *token) (Key, *Unknown) {
 	if t.key == "" {
-		return Free, nil
+		if fault := cutCondition(t); t.key == "" {
+			return Free, fault
+		}
 	}
 	name := strings.ToLower(t.key)
 	if i := slices.Index(names[1:], name); i >= 0 {
@@ -91,6 +93,29 @@ func keyOf(t *token) (Key, *Unknown) {
 		return Free, nil
 	}
 	return Free, &Unknown{Word: t.typed, Suggest: suggest, Text: fmt.Sprintf("%q is no word; did you mean %q?", t.key, suggest)}
+}
+
+// cutCondition finds the key of a word without a colon, such as battery<30 or state!=late. Another
+// word with < or > is a fault, unless it is quoted. Another one with = is a text, such as CN=pump.
+func cutCondition(t *token) *Unknown {
+	first := &t.values[0]
+	i := strings.IndexAny(first.said, "<>=")
+	if first.quoted || i < 0 {
+		return nil
+	}
+	name, negated := first.said[:i], false
+	if first.said[i] == '=' {
+		name, negated = strings.CutSuffix(name, "!")
+	}
+	if _, other := others[strings.ToLower(name)]; other || slices.Contains(names[1:], strings.ToLower(name)) {
+		t.key, t.not, first.said = name, t.not != negated, strings.TrimPrefix(first.said[i:], "=")
+		return nil
+	}
+	if first.said[i] == '=' {
+		return nil
+	}
+	return &Unknown{Word: t.typed, Suggest: Nearest(strings.ToLower(name), names[1:]),
+		Text: fmt.Sprintf("%q is no condition: write one as in battery:<10, without blanks, or put a text in quotes.", t.typed)}
 }
 
 // examples of each key.

@@ -37,6 +37,7 @@ func TestSearch(t *testing.T) {
 		"type:gateway": "b", "type:C8Y*": "ac", "type:c8y": "", "cell:262-01-4711": "a", "cell:*": "a", "-cell:*": "bc", "fw:*": "abc", "node:n2": "bc", "node:n1,n2": "abc", "hw:m200": "a", `hw:"G1 Pro"`: "b",
 		"fw:<4.2": "c", "fw:>=4.2": "ab", "fw:>4.2": "b", "fw:>4.9": "b", "fw:4.2.0": "a", "fw:=4.2.0": "a", "fw:4.2*": "ac", "fw:<=4.2": "ac", "-fw:<4.10": "b",
 		"battery:<10": "c", "battery:>=81%": "a", "battery:81": "a", "-battery:<10": "ab", "seen:>2h": "a", "seen:<2m": "b", "-seen:<1d": "c", "seen:>1w": "",
+		"battery<10": "c", "Battery>=81%": "a", "battery=81": "a", "-battery<10": "ab", "fw<4.2": "c", "state=late,alwaysOn": "ab", "state!=late": "bc", "CN=x": "", `"battery<10"`: "",
 		"waiting:>0": "a", "waiting:0": "bc", "alarm:major": "b", "alarm:critical,Warning": "b", "alarm:minor": "", "-alarm:major": "ac",
 		"state:late sort:name": "a", "sort:new": "abc", "state:late,": "a", ",": "abc", `""`: "abc", "state:late  type:gateway": "", "a:b": "", "'": "", "-": "",
 	} {
@@ -72,6 +73,7 @@ func TestUnknownWords(t *testing.T) {
 		"batery:<10": "battery", "stat:late": "state", "statE:lat": "late", "state:sleep": "asleep", "state:aslep": "asleep", "gruop:x": "group", "firmware:4": "fw", "version:>4": "fw", "status:late": "state",
 		"battery:low": "", "battery:": "", "battery:<": "", "fw:": "", "fw:<": "", "fw:<4*": "", "seen:2d": "", "seen:>2": "", "seen:>2y": "", "seen:>99999999999w": "", "seen:>-2d": "", "waiting:>x": "",
 		"sort:batery": "battery", "sort:-batery": "-battery", "sort:/3/0": "", "sort:/3/0/x": "", "sort:--name": "", "sort:name*": "name", "sort:-": "", "sort:<name": "name",
+		"batery<10": "battery", "firmware<4": "fw", "temperature>30": "", "<": "", "<30": "", "battery<": "",
 		"sort:nam": "name", "alarm:mayor": "major", "alarm:>major": "", "type:<x": "", "state:late*": "", "node:>n1": "", "waiting:>0,x": "",
 	} {
 		s, err := Parse("lin " + typed + " 14")
