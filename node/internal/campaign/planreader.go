@@ -91,7 +91,7 @@ func readValue[T any](r *reader, name string, into *T, byDefault T) {
 		return
 	}
 	var value T
-	err := json.Unmarshal(raw, &value)
+	err := json.Unmarshal(plainly(name, raw, value), &value)
 	if wrong, isType := errors.AsType[*json.UnmarshalTypeError](err); isType {
 		r.fail(name, "expected %s, found %.40s", cmp.Or(kindNames[wrong.Type.Kind()], "a whole number"), raw)
 	} else if err != nil {
@@ -99,6 +99,24 @@ func readValue[T any](r *reader, name string, into *T, byDefault T) {
 	}
 	*into = value
 }
+
+// plainly returns the JSON for what people write in a text: 50% for a percent, and yes or no for a
+// member whose type is that of zero, if that is bool. It returns anything else as it is.
+func plainly(name string, raw []byte, zero any) []byte {
+	var text string
+	if json.Unmarshal(raw, &text) != nil {
+		return raw
+	}
+	if number, has := strings.CutSuffix(text, "%"); has && name == "percent" && json.Unmarshal([]byte(number), new(json.Number)) == nil && number != "null" {
+		return []byte(number)
+	}
+	if word, has := booleanWords[strings.ToLower(text)]; has && zero == false {
+		return []byte(word)
+	}
+	return raw
+}
+
+var booleanWords = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
 
 var kindNames = map[reflect.Kind]string{reflect.String: "a text", reflect.Bool: "true or false", reflect.Float64: "a number", reflect.Slice: "a list"}
 
