@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,9 +21,10 @@ var bayeuxSchema = schemaFromJSON("BayeuxMessages", `{"type": "array", "items": 
 // RealtimeRoutes serves the platform's realtime notifications.
 func RealtimeRoutes(service *realtime.Service) RouteSet {
 	return RouteSet{func(s *site) []route {
-		return inArea("notification", append(
+		return inArea("notification", slices.Concat(
 			bayeux{s, service, false}.routes(realtime.Path, "Realtime", "realtime notifications"),
-			bayeux{s, service, true}.routes(realtime.AgentPath, "Agent", "the new operations of agents")...))
+			bayeux{s, service, true}.routes(realtime.AgentPath, "Agent", "the new operations of agents"),
+			bayeux{s, service, false}.routes(realtime.OlderPath, "OlderRealtime", "realtime notifications of older clients")))
 	}}
 }
 

@@ -15,7 +15,7 @@ import (
 
 // endless are the routes whose answers never end. The tests of node/internal/streams cover them.
 var endless = []string{
-	"GET " + streams.Path, "GET " + realtime.Path, "GET " + realtime.AgentPath,
+	"GET " + streams.Path, "GET " + realtime.Path, "GET " + realtime.AgentPath, "GET " + realtime.OlderPath,
 	"GET " + notification2.ConsumerPath, "GET " + notification2.ConsumerPath + "/{empty...}",
 }
 
@@ -50,7 +50,7 @@ func init() {
 			return fill
 		},
 	}
-	for _, path := range []string{realtime.Path, realtime.AgentPath} {
+	for _, path := range []string{realtime.Path, realtime.AgentPath, realtime.OlderPath} {
 		signed["POST "+path], signed["POST "+path+"/{messageType...}"] = "it only reads", "it only reads"
 		openWhenFull = append(openWhenFull, "POST "+path, "POST "+path+"/{messageType...}")
 	}

@@ -3,6 +3,7 @@ package notification2
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -31,6 +32,13 @@ type Source struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"`
 	Self string `json:"self,omitempty"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler. It passes over other members, because the platform's
+// clients send the whole managed object.
+func (s *Source) UnmarshalJSON(b []byte) error {
+	type source Source
+	return json.Unmarshal(b, (*source)(s))
 }
 
 // Filter narrows a subscription.

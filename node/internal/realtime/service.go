@@ -26,6 +26,7 @@ import (
 const (
 	Path      = "/notification/realtime"
 	AgentPath = "/notification/operations"
+	OlderPath = "/cep/realtime" // the same as Path, for older clients
 )
 
 // requestTimeout bounds the work for one request, but for the waiting of a connect.

@@ -220,6 +220,7 @@ func TestNotificationRefusals(t *testing.T) {
 			w.want(422, "acme/ann", "POST", notification2.TokenPath, `{"subscriber":"c","subscription":"s",`+member+`}`)
 		}
 		w.want(404, "acme/ann", "POST", subscriptions, `{"context":"mo","source":{"id":"100"},"subscription":"s"}`)
+		w.want(404, "acme/ann", "POST", subscriptions, `{"context":"mo","source":{"id":"100","type":"pump","c8y_IsDevice":{}},"subscription":"s"}`) // a whole object is read
 		w.want(201, "acme/ann", "POST", subscriptions, allAlarms)
 		w.want(409, "acme/ann", "POST", subscriptions, allAlarms)
 		w.want(400, "acme/ann", "DELETE", subscriptions, "")

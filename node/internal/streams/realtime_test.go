@@ -199,6 +199,8 @@ func TestSessionBelongsToItsUser(t *testing.T) {
 			}
 		}
 		w.want(401, "", "POST", realtime.Path, meta("connect", id, ""))
+		w.want(401, "", "POST", realtime.OlderPath, meta("connect", id, ""))
+		w.contains(w.want(200, "acme/ann", "POST", realtime.OlderPath, meta("subscribe", id, "/alarms/*")), `"successful":true`)
 		s, _ := w.dial(realtime.Path)
 		s.say(meta("connect", id, ""))
 		w.equal(w.sum(s.take()...), "402::Unknown client")
