@@ -26,11 +26,11 @@ func ParseFilter(text string) (search words.Search, err error) {
 }
 
 // falseCondition is what people mean as a condition, but filter words take for a part of a name:
-// battery<30, >=4.2, region:north, or.
+// region=north, region:north, or.
 var falseCondition = regexp.MustCompile(`(?i)^(?:[a-z]*!?[<>=].*|!?[a-z]+:[^:]+|and|or|not|&&|\|\|)$`)
 
 // checkFilter refuses the filter words of a member, unless they are right or empty. It also refuses
-// a false condition: -battery<30 would hold for every device.
+// a false condition: -region:north would hold for every device.
 func checkFilter(member, text string) error {
 	if text == "" {
 		return nil

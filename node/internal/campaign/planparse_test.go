@@ -126,7 +126,7 @@ func TestPlanRefusals(t *testing.T) {
 		`"targets":{"filter":"*","every":"1m"}`:                  `targets.every: it needs`,
 		`"targets":{"filter":"*","dynamic":true,"every":"10ms"}`: `targets.every: expected at least 1s`,
 		`"targets":{"filter":"firmware:1"}`:                      `targets.filter: "firmware" is no word; did you mean "fw"?`,
-		`"requires":"-battery<30"`:                               `requires: "battery<30" is no condition`,
+		`"requires":"-pressure<30"`:                              `requires: "-pressure<30" is no condition`,
 		`"requires":"-region:north"`:                             `requires: "region:north" is no condition`,
 		`"requires":"hw:A or hw:B"`:                              `requires: "or" is no condition`,
 		`"requires":"sort:name"`:                                 `requires: The filter has no condition`,
