@@ -64,7 +64,18 @@ func parseDiscover(payload []byte, a *Account) (found, error) {
 			return found{}, errTooMany
 		}
 	}
+	if f.version.Less(lwm2m.V1_1) && slices.ContainsFunc(list, isObjectOf11) {
+		f.version = lwm2m.V1_1
+	}
 	return f, nil
+}
+
+// isObjectOf11 reports a version of /0 or /1 that LwM2M 1.0 does not have. Leshan's client for
+// 1.1 lists these, and says lwm2m=1.0.
+func isObjectOf11(d link.Discovered) bool {
+	text, _ := param(d.Attributes, "ver")
+	v, err := lwm2m.ParseVersion(text)
+	return err == nil && d.Path.Len() == 1 && d.Path.Object() <= objectServer && !v.Less(lwm2m.V1_1)
 }
 
 // shared reports an object whose instances belong to all servers of a device: neither

@@ -20,6 +20,7 @@ type KeyPair struct {
 // Certificate usages of /0/x/15 (RFC 6698 section 2.1.1).
 const (
 	usageCAConstraint = 0
+	usageDomainIssued = 3 // what a device of 1.0 does
 	usageTrustAnchor  = 2
 )
 
@@ -96,4 +97,25 @@ func (s *Security) trustAnchor(version lwm2m.Version) (serverKey []byte, usage *
 		return s.ServerCA, s.Usage
 	}
 	return s.ServerKey, s.Usage
+}
+
+// withheld names the settings that a device before 1.1 cannot be given, or is "".
+func (s *Session) withheld() (text string) {
+	if !s.r.Found.version.Less(lwm2m.V1_1) {
+		return ""
+	}
+	var usage, certificate bool
+	for i := range s.config.Servers {
+		if k := &s.config.Servers[i].Security; k.Mode.usesKeyPair() {
+			usage = usage || k.Mode != RPK && k.Usage != nil && *k.Usage != usageDomainIssued
+			certificate = certificate || k.UnnamedKey != nil && !slices.Equal(k.UnnamedKey, k.ServerKey)
+		}
+	}
+	if usage {
+		text += "; the certificate usage was not written, because the device counts as LwM2M 1.0"
+	}
+	if certificate {
+		text += "; the device got the server certificate of its URI's host, not the chosen one, because it counts as LwM2M 1.0"
+	}
+	return text
 }

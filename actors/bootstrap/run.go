@@ -228,6 +228,9 @@ func (s *Session) discovered(now time.Time, r *exchange.Result, fx *Effects) {
 		return
 	}
 	f.version = cmp.Or(f.version, s.r.Found.version)
+	if f.version.Less(lwm2m.V1_1) && s.r.Format.Canonical() != lwm2m.FormatTLV { // it has asked for a format of 1.1
+		f.version = lwm2m.V1_1
+	}
 	s.r.Found = f
 	if len(f.accounts) > 0 {
 		s.r.Known = f.accounts
@@ -340,10 +343,11 @@ func (s *Session) finished(now time.Time, r *exchange.Result, fx *Effects) {
 	case r.Outcome == exchange.Answered && r.Response.Code.IsSuccess() && !s.served():
 		s.fail(now, "the device took no server"+s.refusals(), fx)
 	case r.Outcome == exchange.Answered && r.Response.Code.IsSuccess():
+		withheld := s.withheld() // end drops the configuration
 		s.end(now, Done, "", fx)
-		s.notice(End, fmt.Sprintf("%d instances written, %d requests refused", len(s.r.Taken), len(s.r.Refused)), fx)
+		s.notice(End, fmt.Sprintf("%d instances written, %d requests refused%s", len(s.r.Taken), len(s.r.Refused), withheld), fx)
 	case r.Outcome == exchange.Answered && r.Response.Code == coap.NotAcceptable:
-		s.fail(now, "the device finds the configuration inconsistent: Finish was answered 4.06"+s.refusals()+s.missingKey(), fx)
+		s.fail(now, "the device finds the configuration inconsistent: Finish was answered 4.06"+s.refusals()+s.withheld()+s.missingKey(), fx)
 	default:
 		s.fail(now, "Finish: "+ending(r)+s.refusals(), fx)
 	}

@@ -27,6 +27,10 @@ func TestConfigurationSuitsTheVersion(t *testing.T) {
 		{"", `</>;lwm2m=1.1,</0/0>`, false, "U", true},
 		{"pct=110", `</>;lwm2m=1.2,</0/0>`, false, "U", true},
 		{"pct=11542", `</>;lwm2m=1.0,</0/0>`, false, "UQ", false},
+		{"pct=112", `</>;lwm2m=1.0,</0>;ver=1.2,</0/0>`, false, "U", true},
+		{"pct=110", `</>;lwm2m=1.0,</0/0>`, false, "U", true},
+		{"", `</>;lwm2m=1.0,</0/0>,</1>;ver="1.1"`, false, "U", true},
+		{"", `</>;lwm2m=1.0,</0>;ver=1.0,</0/0>,</3303>;ver=1.1`, false, "UQ", false},
 		{"pct=11542", `</0/0>`, false, "U", true},
 		{"pct=112", ``, false, "U", true},
 		{"", `</0/0>`, true, "U", true},
@@ -85,6 +89,31 @@ func TestClientWithoutSecurityGetsNoKeys(t *testing.T) {
 				t.Errorf("the second try has %s", payload)
 			}
 			h.want("after another 5.00", h.answer(coap.InternalServerError, ""), "PUT /1/0")
+		}
+	}
+}
+
+func TestResultNamesWhatADeviceOf10DidNotGet(t *testing.T) {
+	for _, c := range []struct {
+		version, unnamed   string
+		usage              uint8
+		noUsage, otherCert bool
+	}{
+		{"1.0", "ours", 2, true, false}, {"1.0", "other", 3, false, true}, {"1.1", "other", 2, false, false},
+	} {
+		config := queueConfig()
+		config.ReadBack = false
+		config.Servers[0].URI = "coaps://a"
+		config.Servers[0].Security = Security{Mode: X509, ServerKey: []byte("ours"), KeyPair: KeyPair{UnnamedKey: []byte(c.unnamed), Usage: &c.usage}}
+		h := newHand(t, config)
+		h.begin(1)
+		h.answer(coap.Content, "</>;lwm2m="+c.version+",</0/0>")
+		for i := 0; i < 9 && h.fx.Result == nil; i++ {
+			h.answer(coap.Changed, "")
+		}
+		end := h.fx.Notices[len(h.fx.Notices)-1]
+		if end.Kind != End || strings.Contains(end.Detail, "usage") != c.noUsage || strings.Contains(end.Detail, "chosen") != c.otherCert {
+			t.Errorf("%+v: %+v", c, end)
 		}
 	}
 }
