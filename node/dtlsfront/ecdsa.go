@@ -34,9 +34,16 @@ const (
 var errBadPoint = errors.New("dtlsfront: the ClientKeyExchange has no point of P-256")
 
 // certificateRequest names no CAs: they are the tenants', and the client is not known yet.
+// It lists each signature that a chain may have, or a strict client holds its certificate back
+// (RFC 5246 section 7.4.6). Clients take the first that fits for their own signature.
 var certificateRequest = &handshake.MessageCertificateRequest{
-	CertificateTypes:        []clientcertificate.Type{clientcertificate.ECDSASign},
-	SignatureHashAlgorithms: []signaturehash.Algorithm{{Hash: hash.SHA256, Signature: signature.ECDSA}},
+	CertificateTypes: []clientcertificate.Type{clientcertificate.ECDSASign},
+	SignatureHashAlgorithms: []signaturehash.Algorithm{
+		{Hash: hash.SHA256, Signature: signature.ECDSA}, {Hash: hash.SHA384, Signature: signature.ECDSA}, {Hash: hash.SHA512, Signature: signature.ECDSA},
+		{Hash: hash.SHA256, Signature: signature.RSA}, {Hash: hash.SHA384, Signature: signature.RSA}, {Hash: hash.SHA512, Signature: signature.RSA},
+		{Hash: 8, Signature: 4}, {Hash: 8, Signature: 5}, {Hash: 8, Signature: 6}, // RSA-PSS (RFC 8446 section 4.2.3)
+		{Hash: hash.Ed25519, Signature: signature.Ed25519},
+	},
 }
 
 // addECDSA appends Certificate, ServerKeyExchange and CertificateRequest to our flight.
@@ -90,7 +97,7 @@ func (h *hellos) serverKeyExchange(signer crypto.Signer) ([]byte, error) {
 }
 
 // ecdsaCandidates checks that the client has the private key of what it has sent, and returns
-// the one candidate. digest is the hash of all messages up to the ClientKeyExchange.
+// the one candidate. digest is the SHA-256 of all messages up to the ClientKeyExchange.
 func (f *Front) ecdsaCandidates(r *running, digest []byte) ([]candidate, error) {
 	client, key, err := parseCertificate(r.flight.body(dtlsrec.Certificate), r.hellos.client.ecdsa.client.value)
 	subject := client.subject()
@@ -100,7 +107,7 @@ func (f *Front) ecdsaCandidates(r *running, digest []byte) ([]candidate, error) 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadCertificate, err)
 	}
-	if !isSigned(r.flight.body(dtlsrec.CertificateVerify), key, digest) {
+	if !isSigned(r.flight.body(dtlsrec.CertificateVerify), key, digest, r.signedMessages) {
 		return nil, errWrongSignature
 	}
 	premaster, err := sharedSecret(r.flight.body(dtlsrec.ClientKeyExchange), r.hellos.ephemeral)
@@ -159,11 +166,27 @@ func asP256(public crypto.PublicKey) *ecdsa.PublicKey {
 	return nil
 }
 
-// isSigned reports that the body of a CertificateVerify has the signature that we asked for.
-func isSigned(body []byte, key *ecdsa.PublicKey, digest []byte) bool {
+// signedMessages returns all messages before the CertificateVerify.
+func (r *running) signedMessages() []byte {
+	theirs := r.flight.messages[:len(r.flight.messages)-1]
+	return slices.Concat(r.hellos.client.message, slices.Concat(r.hellos.ours...), slices.Concat(theirs...))
+}
+
+// isSigned reports that the body of a CertificateVerify has a signature of ECDSA that we asked for.
+// digest is the SHA-256 of messages, which only another hash needs.
+func isSigned(body []byte, key *ecdsa.PublicKey, digest []byte, messages func() []byte) bool {
 	var m handshake.MessageCertificateVerify
-	return m.Unmarshal(body) == nil && m.HashAlgorithm == hash.SHA256 && m.SignatureAlgorithm == signature.ECDSA &&
-		ecdsa.VerifyASN1(key, digest, m.Signature)
+	if m.Unmarshal(body) != nil || m.SignatureAlgorithm != signature.ECDSA {
+		return false
+	}
+	switch m.HashAlgorithm {
+	case hash.SHA256:
+	case hash.SHA384, hash.SHA512:
+		digest = m.HashAlgorithm.Digest(messages())
+	default:
+		return false
+	}
+	return ecdsa.VerifyASN1(key, digest, m.Signature)
 }
 
 // sharedSecret returns the premaster secret for the body of a ClientKeyExchange. pion checks

@@ -130,6 +130,22 @@ func TestClientsWithoutProof(t *testing.T) {
 	}
 }
 
+func TestClientSignsWithEachHashThatWeList(t *testing.T) {
+	for code, h := range map[byte]crypto.Hash{2: crypto.SHA1, 4: crypto.SHA256, 5: crypto.SHA384, 6: crypto.SHA512} {
+		inBubble(t, withCertificates, func(t *testing.T, n *network) {
+			s := newScript(t, n, "certificate")
+			changeBody(dtlsrec.CertificateVerify, func([]byte) []byte {
+				digest := h.New()
+				digest.Write(s.transcript)
+				return appendVector([]byte{code, 3}, must(s.signer.Sign(rand.Reader, digest.Sum(nil), h)))
+			})(s)
+			if s.finished(s.run()) == (h == crypto.SHA1) {
+				t.Errorf("%v: failed %+v", h, n.failed)
+			}
+		})
+	}
+}
+
 // A refusal counts against the prefix. Our own fault does not, and tells the client to try again.
 func TestVerdictsOfAuthenticate(t *testing.T) {
 	for _, v := range []verdict{
@@ -248,7 +264,7 @@ func TestSizesOfOurFlight(t *testing.T) {
 				}
 				flight = s.repeatHello()
 			}
-			if request := first[3][dtlsrec.HandshakeHeaderLen:]; !bytes.Equal(request, []byte{1, 64, 0, 2, 4, 3, 0, 0}) {
+			if request := first[3][dtlsrec.HandshakeHeaderLen:]; !bytes.Equal(request, []byte{1, 64, 0, 20, 4, 3, 5, 3, 6, 3, 4, 1, 5, 1, 6, 1, 8, 4, 8, 5, 8, 6, 8, 7, 0, 0}) {
 				t.Errorf("CertificateRequest % x", request)
 			}
 			for range maxHelloFlights {
@@ -323,7 +339,7 @@ func FuzzKeyExchangeAndSignature(f *testing.F) {
 		if secret, err := sharedSecret(body, must(key.Bytes())); err == nil && (len(secret) != 32 || len(body) != 66 || body[1] != 4) {
 			t.Errorf("secret % x", secret)
 		}
-		if isSigned(body, &key.PublicKey, make([]byte, 32)) {
+		if isSigned(body, &key.PublicKey, make([]byte, 32), func() []byte { return nil }) {
 			t.Error("it is taken as a signature")
 		}
 	})
