@@ -2,17 +2,21 @@ package words
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 )
 
 // compareVersions orders versions of firmware as people read them: numbers by their value,
-// what is missing as 0, 4.2-rc1 before 4.2, and a v in front says nothing.
+// what is missing as 0, 4.2-rc1 and 4.2rc1 before 4.2, and a v in front says nothing.
 func compareVersions(a, b string) int {
 	a, b = plain(a), plain(b)
-	for a != "" || b != "" {
+	for first := true; a != "" || b != ""; first = false {
 		var x, y piece
 		x, a = cutPiece(a)
 		y, b = cutPiece(b)
+		if first { // letters in front, as in B12, precede no release
+			x.early, y.early = false, false
+		}
 		if order := x.compare(y); order != 0 {
 			return order
 		}
@@ -35,8 +39,10 @@ func isLetter(c byte) bool { return c|' ' >= 'a' && c|' ' <= 'z' || c >= 0x80 }
 type piece struct {
 	digits  string // without zeros in front
 	letters string
-	early   bool // letters behind a minus, as of a release candidate
+	early   bool // letters behind a minus, or a word for what comes before a release
 }
+
+var prereleases = []string{"alpha", "beta", "dev", "pre", "preview", "rc", "snapshot"}
 
 func cutPiece(s string) (p piece, rest string) {
 	i := 0
@@ -44,7 +50,7 @@ func cutPiece(s string) (p piece, rest string) {
 		p.early = s[i] == '-' || s[i] == '~'
 		i++
 	}
-	s = s[i:]
+	signs, s := s[:i], s[i:]
 	of := isLetter
 	if s != "" && isDigit(s[0]) {
 		of = isDigit
@@ -57,6 +63,8 @@ func cutPiece(s string) (p piece, rest string) {
 		p.digits = strings.TrimLeft(s[:n], "0")
 	} else {
 		p.letters = strings.ToLower(s[:n])
+		short := signs == "" && (p.letters == "a" || p.letters == "b") && n < len(s) && isDigit(s[n]) // 4.2b1, but not 4.2b
+		p.early = p.early || short || signs != "+" && slices.Contains(prereleases, p.letters)
 	}
 	return p, s[n:]
 }

@@ -92,7 +92,7 @@ func TestBounds(t *testing.T) {
 }
 
 func TestVersions(t *testing.T) {
-	ascending := []string{"", "0.9", "4.2-beta", "4.2-rc1", "4.2-rc2", "4.2", "4.2.1", "4.2a", "4.10", "5", "2024.11.3", "20241103", "99999999999999999999999"}
+	ascending := []string{"", "0.9", "4.2a1", "4.2-beta", "4.2.beta2", "4.2-rc1", "4.2-rc2", "v4.2rc3", "4.2_RC4", "4.2 rc 5", "4.2", "4.2.1", "4.2a", "4.2+rc1", "4.10", "5", "2024.11.3", "20241103", "99999999999999999999999", "B12"}
 	for i, a := range ascending {
 		for j, b := range ascending {
 			if got := compareVersions(a, b); (got < 0) != (i < j) || (got > 0) != (i > j) {
