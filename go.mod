@@ -2,6 +2,9 @@ module dormouse
 
 go 1.26.0
 
+// Some CAs issue negative serial numbers (RFC 5280 section 4.1.2.2).
+godebug x509negativeserial=1
+
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/KimMachineGun/automemlimit v1.0.1

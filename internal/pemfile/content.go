@@ -73,7 +73,7 @@ func guessLabel(der []byte) string {
 		return certificateLabel
 	case succeeds(parsePrivateKey(der)):
 		return privateKeyLabel
-	case succeeds(x509.ParsePKIXPublicKey(der)):
+	case succeeds(x509.ParsePKIXPublicKey(Uncompressed(der))):
 		return publicKeyLabel
 	case succeeds(x509.ParseCertificateRequest(der)):
 		return requestLabel

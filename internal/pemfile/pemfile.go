@@ -24,6 +24,9 @@ func Certificates(data []byte) (all []*x509.Certificate, err error) {
 	seen := map[string]bool{}
 	for i, der := range found {
 		parsed, err := x509.ParseCertificates(der)
+		if err != nil && HasCompressedKey(der) {
+			return nil, fmt.Errorf("certificate %d cannot be used: %w", i+1, ErrCompressedKey)
+		}
 		if err != nil || len(parsed) == 0 {
 			return nil, fmt.Errorf("certificate %d cannot be read: %s", i+1, cause(err))
 		}
@@ -45,6 +48,9 @@ func Chain(data []byte) ([]*x509.Certificate, error) {
 	}
 	if len(rest) > MaxChain {
 		return nil, fmt.Errorf("the chain has %d certificates, at most %d", len(rest), MaxChain)
+	}
+	if slices.ContainsFunc(rest, func(c *x509.Certificate) bool { return c.SerialNumber.Sign() < 0 }) {
+		return nil, errors.New("a certificate with a negative serial number cannot be stored here") // earlier releases cannot read it
 	}
 	next := max(0, slices.IndexFunc(rest, func(issuer *x509.Certificate) bool {
 		return !slices.ContainsFunc(rest, func(c *x509.Certificate) bool { return c != issuer && namesIssuer(c, issuer) })
@@ -101,6 +107,7 @@ func PublicKey(data []byte) (key crypto.PublicKey, der []byte, err error) {
 	if der, err = findOne(data, publicKeyLabel); err != nil {
 		return nil, nil, err
 	}
+	der = Uncompressed(der)
 	if key, err = x509.ParsePKIXPublicKey(der); err != nil {
 		return nil, nil, fmt.Errorf("the public key cannot be read: %s", cause(err))
 	}

@@ -136,6 +136,14 @@ func causeOf(f *dtlsfront.Failed) (refusals.Cause, bool) {
 	return cause, is
 }
 
+// certificateFault says why the handshake could not use a certificate or raw key, or is "".
+func certificateFault(f *dtlsfront.Failed) string {
+	if f.Kind != dtlsfront.BadCertificate || f.Err == nil {
+		return ""
+	}
+	return "The cause: " + strings.NewReplacer(dtlsfront.ErrBadCertificate.Error()+": ", "", "x509: ", "").Replace(f.Err.Error())
+}
+
 // maxFailed is how many failed handshakes of known devices wait to be taken note of; more
 // are counted.
 const maxFailed = 1024
@@ -149,7 +157,7 @@ func (a *App) failedHandshake(f dtlsfront.Failed) {
 		return
 	case f.Endpoint == "":
 		a.refused.Note(cause, func() refusals.Refused {
-			return refusals.Refused{Path: f.Path, Identity: string(f.Identity), Subject: f.Subject}
+			return refusals.Refused{Path: f.Path, Identity: string(f.Identity), Subject: f.Subject, Why: certificateFault(&f)}
 		})
 		return
 	}
@@ -177,7 +185,7 @@ func (a *App) keepFailures(ctx context.Context) {
 				continue
 			}
 			a.refused.Note(cause, func() refusals.Refused {
-				return refusals.Refused{Path: f.Path, Endpoint: f.Endpoint, Identity: string(f.Identity), Subject: f.Subject, Device: id.Object().String(), Tenant: tenant}
+				return refusals.Refused{Path: f.Path, Endpoint: f.Endpoint, Identity: string(f.Identity), Subject: f.Subject, Why: certificateFault(&f), Device: id.Object().String(), Tenant: tenant}
 			})
 			a.markRefused(ctx, tenant, id, cause)
 		case <-ctx.Done():

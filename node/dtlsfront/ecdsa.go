@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/pemfile"
 
 	"github.com/pion/dtls/v2/pkg/crypto/clientcertificate"
 	curves "github.com/pion/dtls/v2/pkg/crypto/elliptic"
@@ -120,7 +121,7 @@ func parseCertificate(body []byte, certificateType byte) (c Client, key *ecdsa.P
 	var public crypto.PublicKey
 	if certificateType == typeRawKey {
 		r := reader{rest: body}
-		if c.RawKey = r.vector(3); r.bad || len(r.rest) != 0 {
+		if c.RawKey = pemfile.Uncompressed(r.vector(3)); r.bad || len(r.rest) != 0 {
 			return c, nil, errors.New("the message with the raw key is malformed")
 		}
 		public, err = x509.ParsePKIXPublicKey(c.RawKey)
@@ -147,6 +148,9 @@ func parseChain(body []byte) (chain []*x509.Certificate, err error) {
 	}
 	for _, der := range m.Certificate {
 		certificate, err := x509.ParseCertificate(der)
+		if err != nil && pemfile.HasCompressedKey(der) {
+			err = pemfile.ErrCompressedKey
+		}
 		if err != nil {
 			return chain, err
 		}

@@ -146,6 +146,14 @@ func TestClientSignsWithEachHashThatWeList(t *testing.T) {
 	}
 }
 
+func TestCompressedRawKeyIsReadInItsStoredForm(t *testing.T) {
+	whole := pki().device.Leaf.RawSubjectPublicKeyInfo
+	short := slices.Concat([]byte{0x30, 0x39}, whole[2:23], []byte{3, 0x22, 0, 2 | whole[90]&1}, whole[27:59])
+	if c, _, err := parseCertificate(appendVector([]byte{0}, short), typeRawKey); err != nil || !bytes.Equal(c.RawKey, whole) {
+		t.Errorf("%x, %v", c.RawKey, err)
+	}
+}
+
 // A refusal counts against the prefix. Our own fault does not, and tells the client to try again.
 func TestVerdictsOfAuthenticate(t *testing.T) {
 	for _, v := range []verdict{

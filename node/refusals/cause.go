@@ -83,7 +83,7 @@ var causeTexts = [causes]struct{ name, sentence string }{
 	OtherName:      {"other_name", "The certificate has another name than the device: its common name (CN) must be the endpoint name."},
 	WrongMode:      {"wrong_mode", "The device is registered with another security mode: change securityMode or bootstrapSecurityMode."},
 	OtherKey:       {"other_key", "The device has another public key than its registration says for this server."},
-	BadCertificate: {"bad_certificate", "The certificate of the device cannot be used. It must be for TLS clients, with a key on the curve P-256."},
+	BadCertificate: {"bad_certificate", "The certificate of the device cannot be used."},
 	UnknownKey:     {"unknown_key", "No device has this raw public key: register it with securityMode RPK."},
 	NoCertificate:  {"no_certificate", "The device chose a cipher suite for certificates and sent none."},
 	WrongSignature: {"wrong_signature", "The device does not have the private key of its certificate or raw public key."},

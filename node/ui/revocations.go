@@ -64,6 +64,9 @@ func revokeCertificates(v *visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := trust.CheckTyped(v.formText("text")); err != nil {
+		return "", invalidInput("Nothing was revoked, because %v.", err)
+	}
 	response, err := v.api().Send(v.Context(), http.MethodPut, trust.RevocationsPath, http.Header{"Content-Type": {"application/pkix-crl"}}, bytes.NewReader(data))
 	if err != nil {
 		return "", err

@@ -89,6 +89,9 @@ func (t *tenantTrust) verify(sent []*x509.Certificate, now time.Time) (p Proof, 
 		} else {
 			p.links[p.count] = linkOf(c, findIssuer(c, slices.Concat(t.certificates, sent)))
 		}
+		if t.revoked.hasMagnitude(c.SerialNumber, p.links[p.count]) {
+			return p, nil, refuse(refusals.Revoked, "The serial number is %s, and the issuer %.100q.", c.SerialNumber.Text(16), c.Issuer)
+		}
 		p.count++
 	}
 	if t.isEarly(p.CA, now) {

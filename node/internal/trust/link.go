@@ -24,7 +24,16 @@ type link struct {
 	issuerKey issuerHash
 }
 
-func hashSerial(serial *big.Int) serialHash { return serialHash(hash(serial.Bytes())) }
+func hashSerial(serial *big.Int) serialHash { return serialHash(hash(unsigned(serial).Bytes())) }
+
+// unsigned reads the bytes of a negative serial without a sign, as its CA meant them and many tools print them.
+func unsigned(serial *big.Int) *big.Int {
+	if serial.Sign() >= 0 {
+		return serial
+	}
+	size := new(big.Int).Not(serial).BitLen()/8 + 1
+	return new(big.Int).Add(serial, new(big.Int).Lsh(big.NewInt(1), uint(8*size)))
+}
 
 func hashIssuer(der []byte) issuerHash {
 	h := issuerHash(hash(der))
@@ -70,6 +79,15 @@ func (s linkSet) matches(l link) bool {
 
 // hasSerial reports that the set has the serial under every issuer.
 func (s linkSet) hasSerial(l link) bool { return len(s[serialName{serial: l.serial}]) > 0 }
+
+// hasMagnitude reports that a negative serial is there without its minus, as release 0.2.0 stores it.
+func (s linkSet) hasMagnitude(serial *big.Int, l link) bool {
+	if serial.Sign() >= 0 {
+		return false
+	}
+	l.serial = hashSerial(new(big.Int).Abs(serial))
+	return s.matches(l) || s.hasSerial(l)
+}
 
 func isSignedBy(c, issuer *x509.Certificate) bool {
 	return bytes.Equal(c.RawIssuer, issuer.RawSubject) && issuer.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil

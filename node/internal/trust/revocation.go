@@ -23,6 +23,9 @@ const (
 	chunkSize      = 1000
 	maxConflicts   = 5  // with other requests that revoke at the same time
 	maxIssuerName  = 80 // bytes that are kept of it, for people
+
+	maxSerialDigits  = 64
+	longSerialDigits = 12
 )
 
 // chunk is a stored part of a tenant's revocations. They are only ever added, to the last chunk.
@@ -54,16 +57,50 @@ var revocationKind = system.NewKind("certificateRevocation", access.TenantAdmin,
 
 var serialPattern = regexp.MustCompile(`^([0-9a-f]{1,64}|[0-9a-f]{1,2}(:[0-9a-f]{2}){1,31})$`)
 
-// parseSerial reads hex digits, also with colons between bytes, or behind "0x" or OpenSSL's "serial=".
+// parseSerial reads hex digits, also with colons between bytes, or behind "0x" or OpenSSL's "serial=", and with a minus.
 // It refuses spaces, because they may stand between two serials.
 func parseSerial(text string) (*big.Int, error) {
-	digits := strings.TrimPrefix(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "serial="), "0x")
+	digits, negative := strings.CutPrefix(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "serial="), "-")
+	digits = strings.TrimPrefix(digits, "0x")
 	if !serialPattern.MatchString(digits) {
 		return nil, fmt.Errorf("%.80q is not one serial number of 1 to 64 hex digits without spaces", text)
 	}
 	digits = plainHex(digits)
 	serial, _ := new(big.Int).SetString(digits, 16)
+	if negative {
+		serial.Neg(serial)
+	}
 	return serial, nil
+}
+
+// maybeDecimal matches a serial that is another number in decimal than in hex. No tool prints a decimal one with a zero in front.
+var maybeDecimal = regexp.MustCompile(`^-?[1-9][0-9]+$`)
+
+// CheckTyped refuses lines of serials that a person has typed, if one may be in decimal.
+func CheckTyped(text string) error {
+	if strings.Contains(text, "-----") {
+		return nil
+	}
+	for line := range strings.Lines(text) {
+		if serial, _ := splitSerialLine(line); len(serial) <= maxSerialDigits && maybeDecimal.MatchString(serial) {
+			asHex, _ := new(big.Int).SetString(serial, 16)
+			asDecimal, _ := new(big.Int).SetString(serial, 10)
+			return fmt.Errorf("the serial number %s is ambiguous: type %#x if it is in hex, or %#x if it is in decimal", serial, unsigned(asHex), unsigned(asDecimal))
+		}
+	}
+	return nil
+}
+
+// decimalReadings returns an entry for each long serial of a file that may be in decimal. Revoking both
+// readings is safe, because no other certificate has so long a number by chance.
+func decimalReadings(list []Revocation) (entries []entry) {
+	for _, r := range list {
+		if len(r.Serial) >= longSerialDigits && maybeDecimal.MatchString(r.Serial) {
+			serial, _ := new(big.Int).SetString(r.Serial, 10)
+			entries = append(entries, newEntry(serial, r.Date.Time))
+		}
+	}
+	return entries
 }
 
 // newEntry revokes a serial under every issuer.
@@ -71,7 +108,7 @@ func newEntry(serial *big.Int, date time.Time) entry {
 	if now := time.Now(); date.IsZero() || date.After(now) {
 		date = now
 	}
-	return entry{Serial: new(big.Int).Abs(serial).Text(16), Date: date.UnixMilli()}
+	return entry{Serial: unsigned(serial).Text(16), Date: date.UnixMilli()}
 }
 
 // under limits an entry to the issuer of a link.

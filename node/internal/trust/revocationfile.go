@@ -61,7 +61,8 @@ func (t *tenantTrust) entriesOfFile(file []byte) ([]entry, error) {
 		if err != nil {
 			return nil, err
 		}
-		return entriesOfSerials(list)
+		entries, err := entriesOfSerials(list)
+		return append(entries, decimalReadings(list)...), err
 	case notCertificates != nil && strings.Contains(text, "CERTIFICATE-----"):
 		return nil, unprocessable("The file cannot be used: %v.", notCertificates)
 	case isNeither, notLists != nil && strings.Contains(text, "X509 CRL-----"):

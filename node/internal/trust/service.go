@@ -145,6 +145,11 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Chang
 		if err != nil {
 			return nil, err
 		}
+		if c.SerialNumber.Sign() < 0 { // earlier releases cannot read it
+			if err := format.Require(s.o.Env.FormatLevel(), format.Fourth, "trust a CA with a negative serial number"); err != nil {
+				return nil, err
+			}
+		}
 		a := &authority{record: r, cert: c, identity: identityOf(c)}
 		if old := t.find(a.identity, func(old *authority) bool { return old.revoked }); old != nil {
 			return nil, backend.Refuse(backend.ErrConflict, "The revoked certificate %s has this subject and key, so this one would let its devices in again. If you want that, remove the revoked one first.", old.fingerprint)

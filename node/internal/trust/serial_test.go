@@ -1,0 +1,58 @@
+package trust_test
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/asn1"
+	"testing"
+
+	"dormouse/node/internal/trust"
+	"dormouse/node/internal/trust/trusttest"
+)
+
+// issueNegative returns a certificate with the serial C5A3816F and no sign byte, which crypto/x509 does not make.
+func issueNegative(w *world, root *pair, name string) *pair {
+	p := root.Issue(name, serial(0x45a3816f))
+	var c struct {
+		Signed, Algorithm asn1.RawValue
+		Signature         asn1.BitString
+	}
+	_, err := asn1.Unmarshal(bytes.Replace(p.Raw, []byte{2, 4, 0x45, 0xa3}, []byte{2, 4, 0xc5, 0xa3}, 1), &c)
+	w.must(err)
+	digest := sha256.Sum256(c.Signed.FullBytes)
+	signature, err := ecdsa.SignASN1(rand.Reader, root.Key, digest[:])
+	w.must(err)
+	c.Signature = asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)}
+	der, err := asn1.Marshal(c)
+	w.must(err)
+	p.Certificate, err = x509.ParseCertificate(der)
+	w.must(err)
+	return p
+}
+
+func TestEachSpellingOfASerialRevokes(t *testing.T) {
+	root := trusttest.NewCA("Root", nil)
+	negative, long := issueNegative(newWorld(t), root, "a"), root.Issue("a", serial(0x1a2b3c4d5e6f7a8b))
+	for file, device := range map[string]*pair{
+		"serial=-3A5C7E91": negative, "c5:a3:81:6f": negative, "3A5C7E91": negative, negative.PEM(): negative,
+		string(root.RevocationList(negative.Certificate)): negative, long.SerialNumber.String(): long,
+	} {
+		w := newWorld(t)
+		w.trust("acme", root)
+		w.register("acme", "a", "X509", nil)
+		w.want(atServer, chain(device), "in as a")
+		w.must(w.RevokeFile(t.Context(), admin("acme"), []byte(file)))
+		w.want(atServer, chain(device), "revoked for acme")
+	}
+}
+
+func TestTypedSerialsThatMayBeDecimal(t *testing.T) {
+	for text, ambiguous := range map[string]bool{"4097": true, "1A\r\n13\r\n": true, "-979140241": true, "7\n0x13\n0013\nserial=13\n10:01\n1A": false} {
+		if err := trust.CheckTyped(text); (err != nil) != ambiguous {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
