@@ -227,9 +227,8 @@ func (s *Session) discovered(now time.Time, r *exchange.Result, fx *Effects) {
 		s.fail(now, "Discover: "+why+"; without it or an offset of /0 the account might be overwritten", fx)
 		return
 	}
-	f.version = cmp.Or(f.version, s.r.Found.version)
-	if f.version.Less(lwm2m.V1_1) && s.r.Format.Canonical() != lwm2m.FormatTLV { // it has asked for a format of 1.1
-		f.version = lwm2m.V1_1
+	if f.version = cmp.Or(f.version, s.r.Found.version); f.version.Less(lwm2m.V1_1) && s.r.Format.Canonical() != lwm2m.FormatTLV {
+		f.version = lwm2m.V1_1 // it has asked for a format of 1.1
 	}
 	s.r.Found = f
 	if len(f.accounts) > 0 {
