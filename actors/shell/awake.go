@@ -68,7 +68,7 @@ func (l *loop) handle(c *cell, m *message) {
 		return
 	}
 	if d != nil {
-		g.keep(d, path, l.clock)
+		g.keep(d, path)
 	}
 	if wake := g.fx.Wake; wake.IsZero() {
 		l.wakes.set(c, 0)

@@ -33,15 +33,16 @@ type inbox struct {
 	wake    chan struct{} // one token: the loop sleeps and has work
 	waiting atomic.Int64  // len(outside) + held, for those without the lock
 
-	mu      sync.Mutex // never held while a function of others runs
-	outside []message
-	held    int // messages that the loop took and has not handled yet
-	lined   int // commands that wait in their line
-	inside  []func()
-	orders  []order
-	asleep  bool
-	closed  bool // nothing is taken from outside any more
-	ended   bool // nor from inside: the loop has ended
+	mu       sync.Mutex // never held while a function of others runs
+	outside  []message
+	held     int // messages that the loop took and has not handled yet
+	commands int // in outside
+	lined    int // commands that the loop took, and that may still wait
+	inside   []func()
+	orders   []order
+	asleep   bool
+	closed   bool // nothing is taken from outside any more
+	ended    bool // nor from inside: the loop has ended
 }
 
 func newInbox(limit int) *inbox {
@@ -50,23 +51,32 @@ func newInbox(limit int) *inbox {
 
 // put admits a message: endpoint.ErrBusy when full, endpoint.ErrClosed.
 func (in *inbox) put(m message) error {
-	limit := in.limit
-	if m.isDatagram() {
-		limit += in.burst
-	}
+	datagram := m.isDatagram()
 	in.mu.Lock()
 	if in.closed {
 		in.mu.Unlock()
 		return endpoint.ErrClosed
 	}
-	if len(in.outside)+in.held+in.lined >= limit {
+	if in.full(datagram) {
 		in.mu.Unlock()
 		return endpoint.ErrBusy
+	}
+	if !datagram {
+		in.commands++
 	}
 	in.outside = append(in.outside, m)
 	in.hold(in.held)
 	in.unlock()
 	return nil
+}
+
+// full reports that there is no room for a datagram, or for a command. Where a loop has lines,
+// neither takes the room of the other. mu is held.
+func (in *inbox) full(datagram bool) bool {
+	if in.burst > 0 && !datagram {
+		return in.commands+in.lined >= in.limit
+	}
+	return len(in.outside)+in.held >= in.limit+in.burst
 }
 
 // hold sets how many messages the loop holds. mu is held.
@@ -132,17 +142,19 @@ func (in *inbox) unlock() {
 }
 
 // take swaps what is inside for the empty slices given, and what came from
-// outside too if the loop holds nothing anymore.
-func (in *inbox) take(orders []order, inside []func(), outside []message, held int) ([]order, []func(), []message, bool) {
+// outside too if the loop holds nothing anymore. lined commands wait in their line.
+func (in *inbox) take(orders []order, inside []func(), outside []message, held, lined int) ([]order, []func(), []message, bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.asleep = false
 	orders, in.orders = in.orders, orders
 	inside, in.inside = in.inside, inside
+	in.lined = min(in.lined, held+lined)
 	fresh := held == 0 && len(in.outside) > 0
 	if fresh {
 		outside, in.outside = in.outside, outside
 		held = len(outside)
+		in.lined, in.commands = in.lined+in.commands, 0
 	}
 	in.hold(held)
 	return orders, inside, outside, fresh

@@ -162,7 +162,7 @@ func (l *loop) turn() (more bool) {
 func (l *loop) take() {
 	var fresh bool
 	taken := l.taken[:0]
-	l.orders, l.inside, taken, fresh = l.inbox.take(l.orders[:0], l.inside[:0], taken, len(l.rest))
+	l.orders, l.inside, taken, fresh = l.inbox.take(l.orders[:0], l.inside[:0], taken, len(l.rest), len(l.lines.commands))
 	if fresh {
 		l.taken, l.rest = taken, taken
 	}

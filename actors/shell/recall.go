@@ -2,9 +2,11 @@ package shell
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/overload"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -17,8 +19,9 @@ import (
 // A sign that is an address is recalled for addressHint only. Whoever has the
 // address next cannot be told from who had it before, and would be taken for it.
 type recall struct {
-	start time.Time
-	parts [recallParts]struct {
+	start       time.Time
+	notingUntil atomic.Uint32 // see noteAddress
+	parts       [recallParts]struct {
 		sync.Mutex
 		hints
 	}
@@ -79,10 +82,31 @@ func (s *Shell) Forget(sign wire.Sign) {
 	s.recall.with(sign, func(h *hints) { h.forget(sign) })
 }
 
+// noteAddress takes a plain Register or Update that came in here. While the node is behind, that
+// may wait for a minute before it sets the signpost of its address. What follows from that address
+// must wait behind it, or it would go to the device that had the address before.
+func (s *Shell) noteAddress(to Destination, d *endpoint.Datagram) {
+	if to.kind != toEndpoint || d.Sealed || d.Hops > 0 || d.Late || d.Path.Bootstrap() {
+		return
+	}
+	if s.Backlog() >= overload.ShareTurns {
+		s.recall.notingUntil.Store(s.recall.now() + uint32(MaxWait/time.Second))
+	}
+	if s.recall.noting() {
+		s.Remember(wire.AddressSign(d.Path.Peer), ids.Endpoint(to.value))
+	}
+}
+
+// noting reports that addresses are remembered whoever leads their shards.
+func (r *recall) noting() bool {
+	until := r.notingUntil.Load()
+	return until != 0 && r.now() < until
+}
+
 // recalled is where a datagram of a device goes instead of the signpost: only one
 // that came in here, so that there are links left for the way by the signpost.
 func (s *Shell) recalled(to Destination, d *endpoint.Datagram) Destination {
-	if to.kind != toSign || d.Hops > 0 || s.Leads(s.shardOf(to)) {
+	if to.kind != toSign || d.Hops > 0 || s.Leads(s.shardOf(to)) && (to.sign.Class != wire.ClassAddress || d.Late || !s.recall.noting()) {
 		return to
 	}
 	id, found := s.recall.find(to.sign)

@@ -49,7 +49,7 @@ func TestWhatWasLostIsSentOn(t *testing.T) {
 	in(t, Options{Loops: 1}, func(r *rig) { // and those that are too old
 		a := device(1)
 		r.tell(ToEndpoint(a), "w")
-		<-time.After(fresh + time.Millisecond)
+		<-time.After(MaxWait + time.Millisecond)
 		r.yield(r.shardOf(a))
 		r.wantForeign()
 	})

@@ -89,14 +89,15 @@ func (l *loop) fireShard(s *shard, budget int) (fired int) {
 		return fired
 	}
 	l.noteOutage(s)
-	due, next, err := s.queue.Due(l.now, limit)
+	delay := l.longestWait() // a message may be unread, refused, or on its way from another node
+	due, next, err := s.queue.Due(l.now.Add(-delay), limit)
 	s.poll = l.clock + int64(l.options.TimerStep)
 	if err != nil {
 		if f := l.options.Events.TimersFailed; f != nil {
 			f(s.ID, err)
 		}
 	} else if !next.IsZero() {
-		s.poll = min(s.poll, max(l.clock, l.clockOf(next)))
+		s.poll = min(s.poll, max(l.clock, l.clockOf(next.Add(delay))))
 	}
 	for _, d := range due {
 		l.fire(s, d)

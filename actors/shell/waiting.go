@@ -72,6 +72,14 @@ func (l *loop) handleByTurns() {
 	l.inbox.sorted(len(n.commands))
 }
 
+// longestWait is that of the datagrams in the room.
+func (l *loop) longestWait() time.Duration {
+	if l.lines.room.Devices() == 0 {
+		return 0
+	}
+	return time.Duration(l.stats.longestWait.Load())
+}
+
 // mayCommit reports that there is room for one more commit.
 func (l *loop) mayCommit() bool {
 	return l.inFlight < min(l.options.Inbox, l.lines.commits.Size(time.Duration(l.clock)))
@@ -124,7 +132,7 @@ func (l *loop) enqueue(m *message) {
 	if !l.lines.room.Has(entry.Handle) {
 		var remembered bool // Options.Tenant needs a second or more to learn a large fleet
 		if entry.Tenant, remembered = s.RememberedTenant(id); !remembered {
-			if c == nil && !m.to.signposted() && !l.options.Known(entry.Handle) {
+			if c == nil && (m.to.hint || !m.to.signposted()) && !l.options.Known(entry.Handle) {
 				l.enqueueStranger(s, m)
 				return
 			}

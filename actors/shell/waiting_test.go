@@ -161,3 +161,58 @@ func TestWaitingRecordsKeepAllOfADatagram(t *testing.T) {
 		}
 	}
 }
+
+// An Update from an address that was another device's waits. What follows from there is its device's.
+func TestASendFollowsTheUpdateFromItsAddress(t *testing.T) {
+	behindAHerd(t, Options{}, func(r *rig) {
+		r.desk.post(r.signShard(7), signOf(peer(7)), device(3))
+		for _, m := range []struct {
+			to   Destination
+			text string
+		}{{byLocation(2), "s7"}, {bySignpost(7), "w"}} {
+			r.shell.Deliver(m.to, &endpoint.Datagram{Path: wire.ReturnPath{Peer: peer(7)}, Buffer: []byte(m.text)})
+			synctest.Wait()
+		}
+		r.commitInOrder()
+		if !slices.Contains(r.sent, said("wrote", 1, device(2))) || slices.Contains(r.sent, said("wrote", 1, device(3))) {
+			t.Errorf("the last answers are %q", r.sent[len(r.sent)-3:])
+		}
+	})
+}
+
+func TestDatagramsTakeNoRoomFromCommands(t *testing.T) {
+	behindAHerd(t, Options{Inbox: 4096}, func(r *rig) {
+		release := r.hold()
+		for n := 0; r.deliver(byLocation(100+n), "w"); n++ {
+		}
+		asked := r.submit(device(2), "r")
+		release()
+		r.automatic()
+		asked.want(t, nil)
+	})
+}
+
+// dueAt is a timer queue that notes for which time it was last asked.
+type dueAt struct {
+	Timers
+	asked *time.Time
+}
+
+func (q dueAt) Due(now time.Time, _ int) ([]Due, time.Time, error) {
+	*q.asked = now
+	return nil, time.Time{}, nil
+}
+
+func TestTimersAreAsLateAsTheLongestWait(t *testing.T) {
+	var asked time.Time
+	behindAHerd(t, Options{Timers: func(ids.Shard) Timers { return dueAt{asked: &asked} }}, func(r *rig) {
+		began := time.Now()
+		if pass(30 * time.Second); asked.Sub(began) > time.Second {
+			t.Errorf("timers fire up to %v after the herd came", asked.Sub(began))
+		}
+		r.automatic()
+		if pass(2 * time.Second); time.Since(asked) > time.Second {
+			t.Errorf("timers are %v late, and nothing waits", time.Since(asked))
+		}
+	})
+}

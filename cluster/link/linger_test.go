@@ -52,3 +52,16 @@ func TestNoLingering(t *testing.T) {
 		}
 	})
 }
+
+func TestFlushSendsWhatWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := join(t, newSimnet(t), nodeA, nil, 1)
+		a.SetPeers(peersOf(nodeB))
+		for range 1000 {
+			a.Send(nodeB.ID, fresh("x"))
+		}
+		if a.Flush(t.Context()); a.Stats().Sent != 1000 {
+			t.Errorf("%v", a.Stats())
+		}
+	})
+}

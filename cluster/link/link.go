@@ -23,10 +23,11 @@ type Link struct {
 	mu     sync.Mutex // guards all below; taken before a peer's locks
 	roster roster
 
-	ready  visits
-	closed chan struct{}
-	once   sync.Once
-	done   sync.WaitGroup // the reader and the sender
+	ready   visits
+	flushes chan chan struct{}
+	closed  chan struct{}
+	once    sync.Once
+	done    sync.WaitGroup // the reader and the sender
 }
 
 // Listen binds a UDP socket for a Link, with buffers for a burst where the
@@ -53,7 +54,7 @@ func New(socket Socket, o Options) (*Link, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Link{o: o, socket: socket, ready: newVisits(), closed: make(chan struct{})}
+	l := &Link{o: o, socket: socket, ready: newVisits(), flushes: make(chan chan struct{}), closed: make(chan struct{})}
 	l.roster = roster{self: o.Self, ring: o.Ring, most: o.MaxPeers}
 	l.peers.Store(&map[ids.Node]*peer{})
 	l.done.Go(l.read)

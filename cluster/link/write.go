@@ -1,6 +1,9 @@
 package link
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // sender is what the writing goroutine keeps from one round to the next.
 type sender struct {
@@ -17,12 +20,14 @@ type sender struct {
 func (l *Link) write() {
 	s := &sender{}
 	for {
+		var flushed chan struct{}
 		select {
 		case <-l.ready.wake:
+			l.linger(s.last)
+		case flushed = <-l.flushes:
 		case <-l.closed:
 			return
 		}
-		l.linger(s.last)
 		s.visits = l.ready.take(s.visits)
 		for _, p := range s.visits {
 			l.visit(s, p)
@@ -30,6 +35,24 @@ func (l *Link) write() {
 		if l.o.Linger > 0 {
 			s.last = time.Now()
 		}
+		if flushed != nil {
+			close(flushed)
+		}
+	}
+}
+
+// Flush returns when the socket has all that was sent before, or when ctx ends.
+func (l *Link) Flush(ctx context.Context) {
+	flushed := make(chan struct{})
+	for flushes := l.flushes; ; flushes = nil {
+		select {
+		case flushes <- flushed:
+			continue
+		case <-flushed:
+		case <-l.closed:
+		case <-ctx.Done():
+		}
+		return
 	}
 }
 

@@ -319,6 +319,11 @@ func (p *Peers) alive(n ids.Node) (ok bool, since time.Duration) {
 
 // Close ends all. Peers see a failure where Leave was not called before.
 func (p *Peers) Close() error {
+	if p.link != nil { // first, because other nodes take no frame of one that has left
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		p.link.Flush(ctx)
+		cancel()
+	}
 	p.cancel()
 	p.group.Wait()
 	var faults []error

@@ -68,10 +68,11 @@ type Room struct {
 	left  int          // datagrams that run has let go
 	lines atomic.Int32 // of hall, so that nobody locks while nothing waits
 
-	mu      sync.Mutex // guards what follows; never held during a call of Options
-	hall    hall
-	closed  bool
-	yielded map[ids.Shard]time.Time // when this node last gave up each shard
+	mu       sync.Mutex // guards what follows; never held during a call of Options
+	hall     hall
+	closed   bool
+	closedAt time.Time
+	yielded  map[ids.Shard]time.Time // when this node last gave up each shard
 
 	held, released, expired, full atomic.Uint64
 }
@@ -155,10 +156,10 @@ func (r *Room) Start() {
 }
 
 // Close takes nothing more, and returns when all that waits has left, or was
-// dropped after DefaultPatience or its own. It may be called again, and before Start.
+// dropped, DefaultPatience later at most. It may be called again, and before Start.
 func (r *Room) Close() {
 	r.mu.Lock()
-	r.closed = true
+	r.closed, r.closedAt = true, time.Now()
 	r.mu.Unlock()
 	r.News()
 	if r.ended != nil {
@@ -210,8 +211,8 @@ func (r *Room) look() (shards []ids.Shard, closed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	if r.closed {
-		now = now.Add(max(0, r.o.Patience-DefaultPatience))
+	if r.closed && now.Sub(r.closedAt) >= DefaultPatience {
+		now = now.Add(r.o.Patience)
 	}
 	r.expired.Add(uint64(r.hall.expire(now)))
 	r.count()

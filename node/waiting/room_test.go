@@ -247,6 +247,9 @@ func TestALongPatienceDoesNotHoldUpTheClose(t *testing.T) {
 	in(t, Options{Patience: time.Minute}, func(p *place) {
 		began := time.Now()
 		p.comes(3, "a")
+		p.Pass(4, wire.Forward{Waited: 30 * time.Second, Datagram: []byte("b")})
+		time.AfterFunc(time.Second, func() { p.mu.Lock(); p.leads[4] = 9; p.mu.Unlock() })
+		defer p.want("9 b after 0")
 		if p.Close(); time.Since(began) > DefaultPatience+lookEvery {
 			t.Errorf("the close took %v", time.Since(began))
 		}

@@ -15,15 +15,16 @@ import "time"
 // MaxWait ends before a CoAP client gives up, which is after 62 s at the earliest (RFC 7252 section 4.8).
 const MaxWait = 60 * time.Second
 
-// Bounds of a place. maxDatagrams is below the 64 records of a DTLS replay window.
+// Bounds of a place. It is crowded from an eighth of either on.
 const (
-	maxDatagrams  = 32
-	maxPlaceBytes = 16 << 10
+	maxDatagrams  = 128
+	maxPlaceBytes = 32 << 10
+	crowdedShare  = 8
 )
 
 // tenantShare is how many times the free room a tenant may fill (Choudhury and Hahne, "Dynamic
 // queue length thresholds"). So one tenant alone takes 8/9 of the room, and a quiet one always
-// finds a place.
+// finds a place. Urgent datagrams have twice the share, so a tenant's herd leaves room for them.
 const tenantShare = 8
 
 // Room has a place for each device that waits. A device is named by its handle. Times are
@@ -90,8 +91,12 @@ func (r *Room) Add(e Entry) bool {
 	size := int(p.size) + len(e.Record)
 	more := (cellsFor(size) - cellsFor(int(p.size))) * cellSize
 	free := len(r.cells.memory) - r.Bytes()
+	share := tenantShare
+	if e.Urgent {
+		share *= 2
+	}
 	fits := p.datagrams < maxDatagrams && (!found || size <= maxPlaceBytes) &&
-		(more == 0 || more <= free && r.byIndex[p.tenant].bytes < tenantShare*free)
+		(more == 0 || more <= free && r.byIndex[p.tenant].bytes < share*free)
 	if !fits && !found {
 		return false
 	}
@@ -104,7 +109,7 @@ func (r *Room) Add(e Entry) bool {
 	line := p.line
 	if e.Urgent {
 		line = urgent
-	} else if p.datagrams >= maxDatagrams/2 || size >= maxPlaceBytes/2 {
+	} else if p.datagrams >= maxDatagrams/crowdedShare || size >= maxPlaceBytes/crowdedShare {
 		line = max(line, crowded)
 	}
 	if found && line == p.line {

@@ -35,7 +35,7 @@ func TestOrder(t *testing.T) {
 		"a large place costs as many turns":    {"a1 a1 a1 a2 b3 b4 b5 b6", "a1a1a1 b3 b4 b5 a2 b6"},
 		"an urgent one brings its place":       {"a1 a2 a3 a4 a4!", "a1 a4a4! a2 a3"},
 		"urgent ones take their tenant's turn": {"a1 a2! a3! b4 b5", "a1 b4 a2! b5 a3!"},
-		"a place that is half full":            {"a1 a2 a3" + strings.Repeat(" a4", maxDatagrams/2), "a1 " + strings.Repeat("a4", maxDatagrams/2) + " a2 a3"},
+		"a crowded place":                      {"a1 a2 a3" + strings.Repeat(" a4", maxDatagrams/crowdedShare), "a1 " + strings.Repeat("a4", maxDatagrams/crowdedShare) + " a2 a3"},
 	} {
 		r := newRoom(t, 1<<20)
 		for _, word := range strings.Fields(c.come) {

@@ -46,7 +46,7 @@ func (t *turns[Q]) next() (q Q, found bool) {
 // The lines of a tenant. A place can move to a later one.
 const (
 	usual   = iota
-	crowded // the place is half full; waiting on, its device would lose datagrams
+	crowded // the place fills up; waiting on, its device would lose datagrams
 	urgent
 )
 
