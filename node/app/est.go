@@ -11,7 +11,7 @@ import (
 
 // newEST joins EST to the endpoints, whose sessions carry it.
 func (a *App) newEST() serviceEntry {
-	registrar := &est.Registrar{Trust: a.trust, Validity: a.config.ESTValidity, Record: func(ctx context.Context, tenant string, e platform.Event) error {
+	registrar := &est.Registrar{Trust: a.trust, Validity: a.config.ESTValidity, Servers: a.serverCertificates.Stored, Record: func(ctx context.Context, tenant string, e platform.Event) error {
 		_, err := a.telemetry.In(tenant).CreateEvent(ctx, e)
 		return err
 	}}

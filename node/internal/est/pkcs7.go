@@ -1,6 +1,9 @@
 package est
 
-import "encoding/asn1"
+import (
+	"crypto/x509"
+	"encoding/asn1"
+)
 
 var (
 	oidData       = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 7, 1}
@@ -16,9 +19,12 @@ type signedData struct {
 	Signers          []asn1.RawValue `asn1:"set"`
 }
 
-// certsOnly wraps a certificate in PKCS#7.
-func certsOnly(certificate []byte) []byte {
-	data := signedData{Version: 1, Certificates: []asn1.RawValue{{FullBytes: certificate}}}
+// certsOnly wraps certificates in PKCS#7.
+func certsOnly(certificates []*x509.Certificate) []byte {
+	data := signedData{Version: 1}
+	for _, c := range certificates {
+		data.Certificates = append(data.Certificates, asn1.RawValue{FullBytes: c.Raw})
+	}
 	data.Content.Type = oidData
 	der, err := asn1.Marshal(struct {
 		Type    asn1.ObjectIdentifier

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
+	"slices"
 	"time"
 
 	"dormouse/actors/access"
@@ -16,6 +17,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/internal/pemfile"
 	"dormouse/node/internal/ca"
+	"dormouse/node/internal/servercerts"
 	"dormouse/node/internal/trust"
 )
 
@@ -26,6 +28,7 @@ const EventType = "c8y_LWM2MCertificateIssued"
 type Registrar struct {
 	Trust    *trust.Service
 	Validity time.Duration // of a device's certificate
+	Servers  func() (servercerts.Set, error)
 	// Record stores an event for a tenant, by the name that records have for it.
 	Record func(ctx context.Context, tenant string, e platform.Event) error
 }
@@ -55,6 +58,17 @@ func (g *Registrar) Authority(ctx context.Context, r *endpoint.ESTRequest) (*x50
 		return nil, err
 	}
 	return authority.Certificate, nil
+}
+
+// ServerCAs implements Issuer.
+func (g *Registrar) ServerCAs() (all []*x509.Certificate, err error) {
+	set, err := g.Servers()
+	for _, c := range set {
+		if authority := c.CA(); authority != nil && !slices.ContainsFunc(all, authority.Equal) {
+			all = append(all, authority)
+		}
+	}
+	return all, err
 }
 
 // Enroll implements Issuer. Of the request it uses only the key: the subject is the device's proven name.

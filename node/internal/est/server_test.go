@@ -41,6 +41,10 @@ func (e *echoIssuer) Authority(context.Context, *endpoint.ESTRequest) (*x509.Cer
 	return &x509.Certificate{Raw: []byte{5, 0}}, e.err
 }
 
+func (e *echoIssuer) ServerCAs() ([]*x509.Certificate, error) {
+	return []*x509.Certificate{{Raw: []byte("\x04\x07servers")}}, nil
+}
+
 func (e *echoIssuer) Enroll(_ context.Context, _ *endpoint.ESTRequest, r *x509.CertificateRequest) (*x509.Certificate, error) {
 	e.enrolled++
 	return &x509.Certificate{Raw: r.Raw}, e.err
@@ -128,6 +132,7 @@ func TestAnswers(t *testing.T) {
 		has     string
 	}{
 		{code: coap.GET, path: root + "crts", want: coap.Content, has: "\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02"},
+		{code: coap.GET, path: root + "crts", want: coap.Content, has: "\x04\x07servers\x05\x00"},
 		{code: coap.POST, path: root + "sren", payload: good, option: coap.OptContentFormat, value: formatRequest, want: coap.Changed, has: string(good)},
 		{code: coap.GET, path: discoveryPath, want: coap.Content, has: `</.well-known/est/sren>;rt="ace.est.sren";ct="281 287"`},
 		{code: coap.GET, path: root + "sen", want: coap.MethodNotAllowed},

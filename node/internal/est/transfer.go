@@ -40,6 +40,8 @@ const (
 type Issuer interface {
 	// Authority returns the certificate of the CA that issues the device's certificates.
 	Authority(ctx context.Context, r *endpoint.ESTRequest) (*x509.Certificate, error)
+	// ServerCAs returns the CAs of the servers, which a device needs to check them.
+	ServerCAs() ([]*x509.Certificate, error)
 	// Enroll returns a certificate for the key of a request whose signature is good.
 	Enroll(ctx context.Context, r *endpoint.ESTRequest, request *x509.CertificateRequest) (*x509.Certificate, error)
 }
@@ -90,7 +92,10 @@ func (t *transfer) answer(ctx context.Context, now time.Time, issuer Issuer, r *
 	case path == discoveryPath && m.Code == coap.GET:
 		a = discover(m.Queries())
 	case path == root+"crts" && m.Code == coap.GET:
-		a, err = encode(coap.Content, m.Accept(), func() (*x509.Certificate, error) { return issuer.Authority(ctx, r) })
+		var servers []*x509.Certificate
+		if servers, err = issuer.ServerCAs(); err == nil {
+			a, err = encode(coap.Content, m.Accept(), func() (*x509.Certificate, error) { return issuer.Authority(ctx, r) }, servers...)
+		}
 	case (path == root+"sen" || path == root+"sren") && m.Code == coap.POST:
 		a, err = t.enroll(ctx, now, issuer, r)
 	case path == discoveryPath || path == root+"crts" || path == root+"sen" || path == root+"sren":
@@ -153,7 +158,7 @@ func readRequest(body []byte) (*x509.CertificateRequest, error) {
 }
 
 // encode answers with a certificate in the format that the device accepts. If there is none, it does not call get.
-func encode(code coap.Code, accept lwm2m.Format, get func() (*x509.Certificate, error)) (exchange.Answer, error) {
+func encode(code coap.Code, accept lwm2m.Format, get func() (*x509.Certificate, error), further ...*x509.Certificate) (exchange.Answer, error) {
 	if accept != formatPKCS7 && accept != formatCertificate && accept != lwm2m.FormatNone {
 		return refusal(coap.NotAcceptable, "the formats are 281 and 287"), nil
 	}
@@ -164,7 +169,7 @@ func encode(code coap.Code, accept lwm2m.Format, get func() (*x509.Certificate, 
 	case accept == formatCertificate:
 		return exchange.Answer{Code: code, Format: formatCertificate, Payload: c.Raw}, nil
 	}
-	return exchange.Answer{Code: code, Format: formatPKCS7, Payload: certsOnly(c.Raw)}, nil
+	return exchange.Answer{Code: code, Format: formatPKCS7, Payload: certsOnly(append([]*x509.Certificate{c}, further...))}, nil
 }
 
 // discover lists the resources whose type matches each rt= of the query (RFC 6690 section 4.1).
