@@ -10,7 +10,6 @@ import (
 // keep their Secrets instead.
 type Cipher struct {
 	read, write protection
-	aeads       [2]aead // where they are those, they lie here: each device that wakes needs a Cipher
 }
 
 // protection is one direction in one suite. Both functions work on the inner
@@ -34,11 +33,11 @@ func NewCipher(s Secrets, server bool) (*Cipher, error) {
 	if !server {
 		theirs, ours = ours, theirs
 	}
-	c := new(Cipher)
-	if c.read, err = newProtection(s.Suite, theirs, &c.aeads[0]); err != nil {
+	c, aeads := new(Cipher), new([2]aead) // one allocation for both, as each device that wakes needs them
+	if c.read, err = newProtection(s.Suite, theirs, &aeads[0]); err != nil {
 		return nil, fmt.Errorf("keys of the peer for %v: %w", s.Suite, err)
 	}
-	if c.write, err = newProtection(s.Suite, ours, &c.aeads[1]); err != nil {
+	if c.write, err = newProtection(s.Suite, ours, &aeads[1]); err != nil {
 		return nil, fmt.Errorf("own keys for %v: %w", s.Suite, err)
 	}
 	return c, nil
