@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -123,9 +124,10 @@ func TestUnknownSendersShareOneSmallLine(t *testing.T) {
 }
 
 func TestWhatWaitsGoesToTheNextLeader(t *testing.T) {
-	began, forwarded := time.Time{}, 0
+	var began time.Time
+	var forwarded atomic.Int64
 	elsewhere := func(_ ids.Shard, d *endpoint.Datagram) bool {
-		if forwarded++; !d.Arrived.Equal(began) {
+		if forwarded.Add(1); !d.Arrived.Equal(began) {
 			t.Errorf("it arrived at %v, not at %v", d.Arrived, began)
 		}
 		return true
@@ -137,10 +139,10 @@ func TestWhatWaitsGoesToTheNextLeader(t *testing.T) {
 		for shard := range ids.Shard(8) {
 			r.yield(shard)
 		}
-		atOnce := forwarded
+		atOnce := forwarded.Load()
 		pass(time.Second)
-		if atOnce > herd*3/4 || forwarded != herd+1 {
-			t.Errorf("%d of %d were sent on, %d of them at once", forwarded, herd+1, atOnce)
+		if atOnce > herd*3/4 || forwarded.Load() != herd+1 {
+			t.Errorf("%d of %d were sent on, %d of them at once", forwarded.Load(), herd+1, atOnce)
 		}
 	})
 }
@@ -195,24 +197,24 @@ func TestDatagramsTakeNoRoomFromCommands(t *testing.T) {
 // dueAt is a timer queue that notes for which time it was last asked.
 type dueAt struct {
 	Timers
-	asked *time.Time
+	asked *atomic.Pointer[time.Time]
 }
 
 func (q dueAt) Due(now time.Time, _ int) ([]Due, time.Time, error) {
-	*q.asked = now
+	q.asked.Store(&now)
 	return nil, time.Time{}, nil
 }
 
 func TestTimersAreAsLateAsTheLongestWait(t *testing.T) {
-	var asked time.Time
+	var asked atomic.Pointer[time.Time]
 	behindAHerd(t, Options{Timers: func(ids.Shard) Timers { return dueAt{asked: &asked} }}, func(r *rig) {
 		began := time.Now()
-		if pass(30 * time.Second); asked.Sub(began) > time.Second {
-			t.Errorf("timers fire up to %v after the herd came", asked.Sub(began))
+		if pass(30 * time.Second); asked.Load().Sub(began) > time.Second {
+			t.Errorf("timers fire up to %v after the herd came", asked.Load().Sub(began))
 		}
 		r.automatic()
-		if pass(2 * time.Second); time.Since(asked) > time.Second {
-			t.Errorf("timers are %v late, and nothing waits", time.Since(asked))
+		if pass(2 * time.Second); time.Since(*asked.Load()) > time.Second {
+			t.Errorf("timers are %v late, and nothing waits", time.Since(*asked.Load()))
 		}
 	})
 }
