@@ -16,10 +16,12 @@ const sampleWaitingEvery = 500 * time.Millisecond
 func (a *App) sampleWaitingRoom(ctx context.Context) {
 	next := time.NewTicker(sampleWaitingEvery)
 	defer next.Stop()
+	defer a.store.GiveWay(false)
 	for {
 		select {
 		case <-next.C:
 			room, stats := a.shell.Waiting(), a.shell.Stats()
+			a.store.GiveWay(room.Devices > 0)
 			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
 		case <-ctx.Done():
 			return

@@ -23,7 +23,7 @@ const (
 	minCache, maxCache       = 8 << 20, 16 << 30
 	minMemTable, maxMemTable = 4 << 20, 64 << 20
 	freeCache                = 96 << 20 // where there is no limit
-	freeMemTable             = 16 << 20
+	freeMemTable             = 32 << 20
 	cacheShare               = 8  // of the limit: one in eight
 	memTableShare            = 32 // likewise, each
 	contactShare             = 4  // likewise, at most

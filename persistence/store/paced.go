@@ -16,6 +16,8 @@ const (
 	maxWorkSlice   = 50 * time.Millisecond
 	flushRest      = time.Millisecond
 	compactionRest = 2 * time.Millisecond
+	// pauseStep is how often a compaction that gives way looks whether it may go on.
+	pauseStep = 50 * time.Millisecond
 	// hurryFrom is the number of tables that a read may have to ask from which nobody rests.
 	hurryFrom = 10
 )
@@ -23,7 +25,8 @@ const (
 // paced is a file system on which tables are written with rests.
 type paced struct {
 	vfs.FS
-	hurry func() bool
+	hurry   func() bool
+	giveWay func() bool
 }
 
 func (p paced) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
@@ -31,11 +34,11 @@ func (p paced) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	if err != nil || !strings.HasSuffix(name, ".sst") {
 		return f, err
 	}
-	rest := flushRest
+	file := &pacedFile{f, p.hurry, func() bool { return false }, flushRest, time.Now().Add(workSlice), time.Sleep}
 	if c == "pebble-compaction" {
-		rest = compactionRest
+		file.giveWay, file.rest = p.giveWay, compactionRest
 	}
-	return &pacedFile{f, p.hurry, rest, time.Now().Add(workSlice), time.Sleep}, nil
+	return file, nil
 }
 
 // Unwrap is for vfs.Root.
@@ -43,13 +46,17 @@ func (p paced) Unwrap() vfs.FS { return p.FS }
 
 type pacedFile struct {
 	vfs.File
-	hurry func() bool
-	rest  time.Duration
-	until time.Time // the end of this slice of work
-	sleep func(time.Duration)
+	hurry   func() bool
+	giveWay func() bool
+	rest    time.Duration
+	until   time.Time // the end of this slice of work
+	sleep   func(time.Duration)
 }
 
 func (f *pacedFile) Write(p []byte) (int, error) {
+	for f.giveWay() && !f.hurry() {
+		f.sleep(pauseStep)
+	}
 	if began := time.Now(); !began.Before(f.until) && !f.hurry() {
 		f.sleep(f.rest)
 		rested := time.Since(began)
@@ -57,6 +64,10 @@ func (f *pacedFile) Write(p []byte) (int, error) {
 	}
 	return f.File.Write(p)
 }
+
+// GiveWay pauses compactions while the node needs its processor for a peak. They go on
+// by themselves when the store falls behind.
+func (s *Store) GiveWay(on bool) { s.givesWay.Store(on) }
 
 // hurries reports that somebody waits for tables, or soon will: Open, Close or a writer.
 func (s *Store) hurries() bool {

@@ -8,6 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
+func never() bool { return false }
+
 func TestOnlyTablesArePaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, c := range []struct {
@@ -21,7 +23,7 @@ func TestOnlyTablesArePaced(t *testing.T) {
 			{"3.sst", "pebble-compaction", false, 30 * time.Millisecond},
 			{"4.sst", "pebble-compaction", true, 10 * time.Millisecond},
 		} {
-			f, err := paced{vfs.NewMem(), func() bool { return c.hurry }}.Create(c.name, c.category)
+			f, err := paced{vfs.NewMem(), func() bool { return c.hurry }, never}.Create(c.name, c.category)
 			began := time.Now()
 			for i := 0; i < 100 && err == nil; i++ {
 				<-time.After(100 * time.Microsecond)
@@ -38,7 +40,7 @@ func TestOnlyTablesArePaced(t *testing.T) {
 func TestLongRestsLeaveTablesTheirShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for category, want := range map[vfs.DiskWriteCategory]time.Duration{"pebble-memtable-flush": 2 * time.Second, "pebble-compaction": 3 * time.Second} {
-			f, err := paced{vfs.NewMem(), func() bool { return false }}.Create("1.sst", category)
+			f, err := paced{vfs.NewMem(), never, never}.Create("1.sst", category)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -50,6 +52,30 @@ func TestLongRestsLeaveTablesTheirShare(t *testing.T) {
 			}
 			if took := time.Since(began); err != nil || (took-want).Abs() > want/20 {
 				t.Errorf("%s: a second of work took %v, want %v: %v", category, took, want, err)
+			}
+		}
+	})
+}
+
+func TestCompactionsGiveWay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, c := range []struct {
+			category           vfs.DiskWriteCategory
+			peak, behind, want time.Duration
+		}{
+			{"pebble-compaction", 10 * time.Second, time.Hour, 10 * time.Second},
+			{"pebble-compaction", time.Hour, 20 * time.Second, 20 * time.Second},
+			{"pebble-memtable-flush", time.Hour, time.Hour, 0},
+		} {
+			began := time.Now()
+			hurry := func() bool { return time.Since(began) >= c.behind }
+			giveWay := func() bool { return time.Since(began) < c.peak }
+			f, err := paced{vfs.NewMem(), hurry, giveWay}.Create("1.sst", c.category)
+			if err == nil {
+				_, err = f.Write([]byte("block"))
+			}
+			if took := time.Since(began).Truncate(time.Second); err != nil || took != c.want {
+				t.Errorf("%+v: %v, %v", c, took, err)
 			}
 		}
 	})
