@@ -94,7 +94,7 @@ func (e *Endpoint) judge(now time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origi
 	if !known && p.Len() == 4 { // the resource may have been empty since
 		last, known = e.values[p.Parent()]
 	}
-	r.Last.Time, r.Known = last.Time, known // they may be of an earlier part of a backlog
+	r.Last.Time, r.Last.Distrusted, r.Known = last.Time, last.Distrusted, known // they may be of an earlier part of a backlog
 	m := e.delivery(now, from)
 	m.Overtaken = m.Overtaken || from.lists.bringsBack(p)
 	if s > 0 && s < lwm2m.RelativeBelow { // an uptime, which begins anew with each start

@@ -46,7 +46,8 @@ const (
 // Last is what is known of the last reading of a resource.
 type Last struct {
 	Time
-	Doubt Doubt
+	Doubt      Doubt
+	Distrusted bool // it had a stamp that is not trusted
 }
 
 // Resource is what a message has of one resource, beside its last reading. The zero Resource has

@@ -10,7 +10,7 @@ func TestJudge(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 7, 0, time.UTC)
 	ago := func(seconds float64) int64 { return now.UnixNano() - int64(seconds*1000)*1e6 }
 	stamped := func(seconds float64) Last { return Last{Time: Time{ago(seconds), ago(1)}} }
-	untimed, vague := Last{Time: Time{Arrival: ago(1)}}, Last{stamped(100).Time, Vague}
+	untimed, vague := Last{Time: Time{Arrival: ago(1)}}, Last{Time: stamped(100).Time, Doubt: Vague}
 	for _, c := range []struct {
 		name   string
 		last   Last
@@ -30,8 +30,8 @@ func TestJudge(t *testing.T) {
 		{"another value of that time", stamped(100), []int64{ago(100)}, false, Message{}, Verdict{New, false}},
 		{"twice in one message", stamped(100), []int64{ago(100), ago(100)}, true, Message{}, Verdict{New, false}},
 		{"a clock that stands", vague, []int64{ago(100)}, true, Message{}, Verdict{New, false}},
-		{"a first stamp again", Last{stamped(100).Time, First}, []int64{ago(100)}, true, Message{}, Verdict{New, false}},
-		{"a first stamp in a log", Last{stamped(100).Time, First}, []int64{ago(50), ago(100)}, true, Message{}, Verdict{Repeat, true}},
+		{"a first stamp again", Last{Time: stamped(100).Time, Doubt: First}, []int64{ago(100)}, true, Message{}, Verdict{New, false}},
+		{"a first stamp in a log", Last{Time: stamped(100).Time, Doubt: First}, []int64{ago(50), ago(100)}, true, Message{}, Verdict{Repeat, true}},
 		{"the same second", stamped(1), []int64{ago(1)}, true, Message{}, Verdict{New, false}},
 		{"the same fraction", stamped(1.25), []int64{ago(1.25)}, true, Message{}, Verdict{Repeat, true}},
 		{"the same minute", stamped(7), []int64{ago(7)}, true, Message{}, Verdict{New, false}},
@@ -43,6 +43,8 @@ func TestJudge(t *testing.T) {
 		{"a slow clock in a notification", untimed, []int64{ago(200)}, true, Message{Current: true}, Verdict{New, false}},
 		{"a fast clock, out of order", stamped(-600), []int64{ago(-590.5)}, false, Message{}, Verdict{Old, true}},
 		{"a fast clock that was set, and is slow", stamped(-600), []int64{ago(30)}, false, Message{}, Verdict{New, true}},
+		{"a clock of 1980 that was set, and is slow", Last{Time: untimed.Time, Distrusted: true}, []int64{ago(30)}, false, Message{}, Verdict{New, false}},
+		{"a clock of 1980, and an old reading", Last{Time: untimed.Time, Distrusted: true}, []int64{ago(90)}, false, Message{}, Verdict{Old, false}},
 		{"a fast clock, and an old reading", stamped(-600), []int64{ago(90)}, false, Message{}, Verdict{Old, true}},
 		{"a clock that is a little fast, out of order", stamped(-2), []int64{ago(1.5)}, false, Message{}, Verdict{Old, true}},
 		{"the second of a Read", Last{Time: Time{Arrival: ago(0.5)}}, []int64{ago(1)}, false, Message{}, Verdict{New, false}},

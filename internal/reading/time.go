@@ -42,7 +42,7 @@ func (t Time) ahead() bool    { return t.Stamp > t.Arrival }
 const sameClock = int64(time.Hour)
 
 // Outdates reports that the last reading of a resource is newer than one at t, which has come in m.
-func (last Time) Outdates(t Time, m Message) bool {
+func (last Last) Outdates(t Time, m Message) bool {
 	switch {
 	case last.ahead() && t.ahead() && t.Stamp < last.Stamp && last.Stamp-t.Stamp < sameClock:
 		return true
@@ -53,12 +53,12 @@ func (last Time) Outdates(t Time, m Message) bool {
 }
 
 // slack is by how much a stamp may lie before the arrival of the last reading, and yet be newer.
-func (last Time) slack(t Time) int64 {
+func (last Last) slack(t Time) int64 {
 	switch {
+	case last.Distrusted, last.Stamp-last.Arrival > int64(time.Minute): // a wrong clock has been set, perhaps roughly
+		return int64(time.Minute)
 	case last.Stamp == 0: // a clock that counts seconds cuts the fraction off
 		return min(tick(t.Stamp), int64(time.Second)-1)
-	case last.Stamp-last.Arrival > int64(time.Minute): // a clock that was far ahead has been set, perhaps roughly
-		return int64(time.Minute)
 	}
 	return 0
 }
