@@ -94,6 +94,18 @@ func TestTypes(t *testing.T) {
 	_, told = types(Failed, "", "add", b, "--dry-run")
 	says(told, "would be refused")
 
+	// The files of a folder have no order, so none overwrites another.
+	folder = filepath.Dir(a)
+	for name, text := range map[string]string{"a2.xml": object + "\n", "old.xml": strings.Replace(object, "Float", "String", 1)} {
+		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	out, told = types(Failed, "", "add", folder)
+	if says(told, "a2.xml defines version 1.0 of object 33001 in another way", "Not stored, 1 of 3: "); strings.Count(out, "unchanged") != 2 {
+		t.Error(out)
+	}
+
 	const mapping = `{"event":{"type":"t","text":"x"}}`
 	types(Done, "", "set", "40000", "1", mapping)
 	types(Done, mapping, "set", "40000", "2", "-", "--version", "1.0")

@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"fmt"
+	"maps"
 	"os"
+	"reflect"
 	"strings"
 
+	"dormouse/codec/model"
 	"dormouse/node/internal/ddffiles"
 )
 
@@ -62,8 +66,39 @@ func (t *typesCommand) additionsOf(argument string) (list []addition, err error)
 	} else {
 		err = found.Add(argument, text)
 	}
+	taken := definitions{}
 	for _, f := range found.Files {
-		list = append(list, addition{f.Name, func() error { return t.addFile(f.Name, f.Text) }})
+		list = append(list, addition{f.Name, func() error {
+			return taken.add(f, func() error { return t.addFile(f.Name, f.Text) })
+		}})
 	}
 	return list, err
+}
+
+// definitions are those that were taken from one folder or ZIP file, by object and version.
+type definitions map[string]definition
+
+type definition struct {
+	file   string
+	object *model.Object
+}
+
+// add stores a file, unless it would overwrite what another has defined: their order means nothing.
+func (taken definitions) add(f ddffiles.File, store func() error) error {
+	read, err := model.ReadDDF(f.Text)
+	if err != nil {
+		return store() // the server names the faults
+	}
+	own := definitions{}
+	for _, o := range read.Objects {
+		name := fmt.Sprintf("version %s of object %d", o.Version, o.ID)
+		if other, twice := taken[name]; twice && !reflect.DeepEqual(other.object, o) {
+			return fmt.Errorf("%s defines %s in another way. Add this file by itself if it is the right one", shown(other.file), name)
+		}
+		own[name] = definition{f.Name, o}
+	}
+	if err = store(); err == nil {
+		maps.Copy(taken, own)
+	}
+	return err
 }
