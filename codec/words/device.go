@@ -89,10 +89,13 @@ func (v *Value) holds(key Key, d *Device, groups Groups, now time.Time) bool {
 	case Revision:
 		return like(d.Revision, v)
 	case Firmware:
-		if v.Op == Equal {
+		switch v.Op {
+		case Equal:
 			return like(d.Firmware, v)
+		case Unclear:
+			return !plainlyOrdered(d.Firmware, v.Text)
 		}
-		return d.Firmware != "" && v.Op.allows(compareVersions(d.Firmware, v.Text))
+		return sameScheme(d.Firmware, v.Text) && v.Op.allows(compareVersions(d.Firmware, v.Text))
 	case Battery:
 		return d.Battery >= 0 && v.Op.allows(cmp.Compare(d.Battery, v.Count))
 	case Waiting:

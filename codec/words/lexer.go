@@ -93,7 +93,7 @@ func Quote(s string) string { return string(appendText(nil, s)) }
 
 // appendText writes what cut reads as one value.
 func appendText(dst []byte, s string) []byte {
-	if s != "" && s[0] != '-' && !strings.ContainsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`",:<>=*`, r) }) {
+	if s != "" && strings.TrimLeft(s, "-"+operatorSigns) == s && !strings.ContainsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`",:<>=*`, r) }) {
 		return append(dst, s...)
 	}
 	return append(append(append(dst, '"'), strings.ReplaceAll(s, `"`, `""`)...), '"')

@@ -132,18 +132,13 @@ var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "
 // have been meant.
 func read(key Key, t text) (v Value, suggest, why string) {
 	v.Text, v.Open = t.said, t.star
-	if !t.quoted && key != Free {
-		for _, op := range []Op{LessEqual, GreaterEqual, Less, Greater} {
-			if rest, has := strings.CutPrefix(v.Text, ops[op]); has {
-				v.Op, v.Text = op, rest
-				break
-			}
-		}
-		if v.Op == Equal {
-			v.Text = strings.TrimPrefix(v.Text, "=")
-		}
-	}
 	ok := true
+	if !t.quoted && key != Free {
+		v.Op, v.Text, ok = cutOperator(key, v.Text)
+	}
+	if !ok {
+		return v, "", fmt.Sprintf("%q has no operator that is known. Write it as in %s, or -%[2]s for the opposite.", t.typed(), examples[key])
+	}
 	switch key {
 	case State:
 		v.Place, suggest, ok = choose(v.Text, States)
@@ -166,7 +161,7 @@ func read(key Key, t text) (v Value, suggest, why string) {
 		v.Age, ok = parseAge(v.Text)
 		ok = ok && v.Op != Equal
 	case Firmware:
-		if v.Open && v.Op == Equal || v.Text != "" && !v.Open {
+		if v.Open && v.Op == Equal || v.Text != "" && !v.Open && (v.Op == Equal || !strings.HasSuffix(strings.ToLower(v.Text), ".x")) {
 			return v, "", ""
 		}
 		ok = false
@@ -180,6 +175,21 @@ func read(key Key, t text) (v Value, suggest, why string) {
 		return v, suggest, fmt.Sprintf("%s: has no value %q; did you mean %q?", names[key], v.Text, suggest)
 	}
 	return v, "", fmt.Sprintf("%q is no value of %s: write it as in %s.", t.typed(), names[key], examples[key])
+}
+
+const operatorSigns = "<>=!≤≥≠^~?"
+
+// cutOperator takes the operator off a value. It refuses those of other languages, such as != and ^.
+func cutOperator(key Key, said string) (op Op, rest string, ok bool) {
+	rest = strings.TrimLeft(said, operatorSigns)
+	sign := otherComparisons.Replace(said[:len(said)-len(rest)])
+	switch i := slices.Index(ops[:], sign); {
+	case sign == "=" || sign == "==":
+		return Equal, rest, true
+	case i >= 0 && (Op(i) != Unclear || key == Firmware):
+		return Op(i), rest, true
+	}
+	return Equal, said, key != Firmware && !strings.ContainsAny(sign, "<>=") // a name may begin with other signs
 }
 
 func takesStar(k Key) bool { return k <= Hardware && k != State || k == Revision }

@@ -128,9 +128,10 @@ const (
 	LessEqual
 	Greater
 	GreaterEqual
+	Unclear // of Firmware: the version is not known, or more than numbers decide its order
 )
 
-var ops = [...]string{Equal: "", Less: "<", LessEqual: "<=", Greater: ">", GreaterEqual: ">="}
+var ops = [...]string{Equal: "", Less: "<", LessEqual: "<=", Greater: ">", GreaterEqual: ">=", Unclear: "?"}
 
 // allows is the operator's word on an order of what there is and what was typed.
 func (op Op) allows(order int) bool {

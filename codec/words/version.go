@@ -24,6 +24,29 @@ func compareVersions(a, b string) int {
 	return 0
 }
 
+// sameScheme reports that both versions begin with a number, or both with letters. Others have no order.
+func sameScheme(a, b string) bool {
+	x, _ := cutPiece(plain(a))
+	y, _ := cutPiece(plain(b))
+	return a != "" && (x.letters == "") == (y.letters == "")
+}
+
+// plainlyOrdered reports that numbers alone order a version against another. What follows equal numbers
+// is open to guesses, as in 4.2.M1 and 4.2-fix. So is a version that only begins like a number, as a hash does.
+func plainlyOrdered(version, other string) bool {
+	numbers, rest := cutNumbers(version)
+	otherNumbers, _ := cutNumbers(other)
+	decide := strings.Contains(numbers, ".") && compareVersions(numbers, otherNumbers) != 0
+	return numbers != "" && otherNumbers != "" && (rest == "" || decide) || strings.EqualFold(version, other)
+}
+
+// cutNumbers cuts 4.2-rc1 into 4.2 and -rc1.
+func cutNumbers(version string) (numbers, rest string) {
+	version = plain(strings.TrimSpace(version))
+	rest = strings.TrimLeft(version, "0123456789.")
+	return version[:len(version)-len(rest)], rest
+}
+
 func plain(version string) string {
 	if len(version) > 1 && version[0]|' ' == 'v' && isDigit(version[1]) {
 		return version[1:]

@@ -107,6 +107,34 @@ func TestVersions(t *testing.T) {
 	}
 }
 
+func TestVersionsThatHaveNoOrder(t *testing.T) {
+	for version, want := range map[string]string{
+		"1.9": "<", "v1.9.9+2026": "<", "1.10": "", "1.11-rc1": ">", "1.10.0rc1": "<?", "1.10.0.M1": ">?",
+		"7fa3b21": ">?", "2026-01-05": ">?", "meter_v1.9.0": "?", "abc123f": "?", "": "?",
+	} {
+		got := ""
+		for _, op := range []string{"<", ">", "?"} {
+			if s, _ := Parse("fw:" + op + "1.10.0"); s.Match(&Device{Firmware: version}, nil, time.Time{}) {
+				got += op
+			}
+		}
+		if got != want {
+			t.Errorf("%q: %s, want %s", version, got, want)
+		}
+	}
+}
+
+func TestOperatorsOfOtherLanguages(t *testing.T) {
+	for typed, want := range map[string]string{
+		"fw:=<1.9": "fw:<=1.9", "fw:==1.9": "fw:1.9", "battery:≥10": "battery:>=10", `fw:"^1"`: `fw:"^1"`, "group:!new": `group:"!new"`, "fw:1.x": "fw:1.x",
+		"fw:!=1.9": "", "fw:^1.9": "", "fw:~1.9": "", "fw:<1.10.x": "", "type:!=a": "", "hw:<>a": "", "battery:?1": "",
+	} {
+		if s, _ := Parse(typed); s.String() != want || (want == "") != (len(s.Unknown) == 1) {
+			t.Errorf("%s: %q, want %q; %v", typed, s.String(), want, s.Unknown)
+		}
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	for _, typed := range []string{"state:late -fw:<4.2,5* kiel", `group:"a ""b"" , c" "x`, "urn:imei:3 - --a ,, : :a a: batery:<10 sort:name", "-sort:/3/0/9 sort:-fw,next", "seen:>2d battery:<10% =x <y >=z \xff*", `-"":x "a":b *`} {
 		f.Add(typed)

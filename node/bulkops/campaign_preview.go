@@ -66,7 +66,11 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v
 	}
 	sample.Total = total - int64(len(devices)-len(sample.Facts)) // without those that are gone
 	v = p.Preview(&sample)
-	v.Warnings = append(v.Warnings, c.warnOfRivals(p.Kind(), jobs)...)
+	versions, err := c.warnOfVersions(ctx, p.Selection().Filter)
+	if err != nil {
+		return v, err
+	}
+	v.Warnings = slices.Concat(v.Warnings, versions, c.warnOfRivals(p.Kind(), jobs))
 	err = c.describeContent(&v, p.Profile, prototype)
 	return v, err
 }
@@ -243,4 +247,22 @@ func (c Campaigns) warnOfRivals(kind participant.Kind, jobs []*job) (warnings []
 		}
 	}
 	return warnings
+}
+
+// warnOfVersions names the versions that a comparison in the targets leaves out, although their order is not plain.
+func (c Campaigns) warnOfVersions(ctx context.Context, filter string) (warnings []string, err error) {
+	for comparison, leftOut := range campaign.UnclearVersions(filter) {
+		devices, total, err := c.sampleFilter(ctx, leftOut)
+		if err != nil {
+			return nil, err
+		}
+		facts, err := c.examine(ctx, &campaign.Course{}, devices)
+		if err != nil {
+			return nil, err
+		}
+		if len(facts) > 0 {
+			warnings = append(warnings, campaign.WarnOfVersions(comparison, leftOut, facts, total))
+		}
+	}
+	return warnings, nil
 }

@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaign"
@@ -115,6 +116,25 @@ func TestListOfCampaignsUnderWayParsesNoOtherJob(t *testing.T) {
 		}
 		if _, err := campaigns.List(w.Context(), []campaign.State{campaign.Ended}, backend.Page{Size: 10}); !errors.Is(err, wire.ErrFields) {
 			t.Errorf("the list of ended ones has not met the broken record: %v", err)
+		}
+	})
+}
+
+func TestPreviewNamesVersionsThatTheTargetsCannotOrder(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.meters("south", 1)
+		north := w.meters("north", 5)
+		for i, version := range []string{"1.9", "1.11", "meter_v1.9", "1.10.M1"} {
+			c, err := platform.ParseObjectChange(fmt.Appendf(nil, `{"c8y_Firmware":{"version":%q}}`, version))
+			w.ok(err)
+			_, err = w.Fleet.UpdateObject(w.Context(), north[i], c)
+			w.ok(err)
+		}
+		v, err := w.previewOf(`{"filter":"north fw:<1.10"}`, "")
+		const want = `fw:<1.10 leaves out 3 devices that are at a version that it cannot order for sure: "1.10.M1", "meter_v1.9", not known. ` +
+			"To list them, search for north -fw:<1.10 fw:?1.10"
+		if err != nil || v.Total != 1 || !slices.Contains(v.Warnings, want) {
+			t.Errorf("%d devices, %q, %v", v.Total, v.Warnings, err)
 		}
 	})
 }
