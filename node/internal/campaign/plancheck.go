@@ -154,7 +154,7 @@ func (p *Plan) checkAlarms() error {
 	only, except := p.WatchAlarms.Words()
 	for _, word := range append(only, except...) {
 		isKeyword := slices.Contains(strings.Fields("all any none no off critical major minor warning"), strings.ToLower(word))
-		if word == "" || strings.Contains(strings.TrimSuffix(word, "*"), "*") || isKeyword && p.WatchAlarms != participant.NoAlarms {
+		if word == "" || word[0] == '!' || strings.Contains(strings.TrimSuffix(word, "*"), "*") || isKeyword && p.WatchAlarms != participant.NoAlarms {
 			return invalid(member, "%.40q is no type of alarm. Write types like c8y_Boot* or -c8y_TemperatureAlarm, nothing for all, or only %q", word, participant.NoAlarms)
 		}
 	}

@@ -134,7 +134,7 @@ func TestPlanRefusals(t *testing.T) {
 		`"canary":{"devices":1001}`:                              `canary.devices: expected 0 to 1000`,
 		`"canary":{"devices":1.5}`:                               `canary.devices: expected a whole number`,
 		`"canary":{"gate":"automatic"}`:                          `canary.gate: expected "manual" or "auto"`,
-		`"waves":[10,50]`:                                        `waves[0]: expected an object`,
+		`"waves":[10,50]`:                                        `waves[0]: expected an object, found 10. Its members are `,
 		`"waves":[null]`:                                         `waves[0]: expected an object`,
 		`"waves":[{}]`:                                           `waves[0]: expected either`,
 		`"waves":[{"percent":5,"filter":"a"}]`:                   `waves[0]: expected either`,
@@ -304,7 +304,7 @@ func FuzzParsePlan(f *testing.F) {
 }
 
 func TestPlanChoosesAlarms(t *testing.T) {
-	for choice, isValid := range map[string]bool{"none": true, "c8y_Boot* -c8y_BootTime": true, "all": false, "CRITICAL": false, "none a": false, "- a": false, "*Alarm": false} {
+	for choice, isValid := range map[string]bool{"none": true, "c8y_Boot* -c8y_BootTime": true, "all": false, "CRITICAL": false, "none a": false, "- a": false, "*Alarm": false, "!hot": false} {
 		p, err := ParsePlan([]byte(`{"firmware":{"name":"m","version":"1"},"targets":{"filter":"*"},"watchAlarms":"` + choice + `"}`))
 		if (err == nil) != isValid || isValid && (string(p.Terms(1, evening).WatchAlarms) != choice || p.CheckLevel(format.Third) == nil || p.CheckLevel(format.Fourth) != nil) {
 			t.Errorf("%q: %+v, %v", choice, p, err)

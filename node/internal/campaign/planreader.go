@@ -143,7 +143,9 @@ func (r *reader) time(name string, into *time.Time) {
 // object has read take the members of an inner object.
 func (r *reader) object(name string, raw json.RawMessage, read func(*reader)) {
 	if raw[0] != '{' {
-		r.fail(name, "expected an object, found %.40s", raw)
+		var empty reader // it learns the names
+		read(&empty)
+		r.fail(name, "expected an object, found %.40s. Its members are %s", raw, strings.Join(empty.known, ", "))
 		return
 	}
 	members, err := platform.ParseFragments(raw)
