@@ -50,7 +50,7 @@ func registerOffline(declare func(p *people) command) {
 		p := &people{System: System{s.In, escaper{s.Out}, escaper{s.Err}, s.Getenv}}
 		c := declare(p)
 		c.Prepare = p.prepare
-		c.Once += " device filter group state status" // who repeats one of these means both values
+		c.Once += " device file filter group state status" // who repeats one of these means both values
 		return c
 	}
 	cmdtree.Register(declareFor)

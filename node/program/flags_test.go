@@ -116,6 +116,7 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 		"devices remove m1 --keys", "devices remove m1 --psk id", "devices remove-all - --keys", "devices list --psk id", "devices export --format leshan",
 		"decoders remove a --secret-file f", "decoders remove a --authorization-file f", "decoders try a 00 --timeout 5s",
 		"operations cancel --device m1 --device m2", "devices list --state active --state suspended", "tail --filter a --filter b", "tail --device ~",
+		"certificates revoke --file a --file b",
 		"bulk list --start 2027-03-01T02:00Z", "bulk devices 1 --wait 5s",
 		"bulk cancel 1 --device m1", "bulk cancel 1 --start 2027-03-01T02:00Z", "bulk list --group g", "bulk retry 1 --filter *",
 		"firmware update m1 a 1 --version-resource /3/0/19", "firmware remove a --type t", "firmware list --type t",
@@ -124,6 +125,13 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 		if status, out, errOut, requests := api.call(line, "00\n"); status != cli.Usage || out+requests != "" || !strings.Contains(errOut, " --") {
 			t.Errorf("%s: status %d\n%s%s%s", line, status, out, errOut, requests)
 		}
+	}
+}
+
+func TestLastOfRepeatedFlagsCountsWithAWarning(t *testing.T) {
+	_, _, errOut, requests := newRecordingAPI(t).call("certificates list --tenant north --tenant south", "")
+	if !strings.Contains(errOut, "only the last --tenant counts") || !strings.Contains(requests, "south") {
+		t.Errorf("%s%s", errOut, requests)
 	}
 }
 
