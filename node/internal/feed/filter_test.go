@@ -95,6 +95,9 @@ func TestFilterWithAMistakenNameSaysWhatToType(t *testing.T) {
 	}{
 		{"Severity eq 'MAJOR'", alarms, "in place of Severity, type severity. If you mean a member of your own, add \"and has(Severity)\""},
 		{"count gt 1 or not(source.ID eq 7)", all, "type source.id."},
+		{"severty eq 'MAJOR'", alarms, "type severity."},
+		{"device eq 'k-0'", alarms, "type deviceId."},
+		{"severity ge 'MAJOR'", alarms, "by the alphabet"},
 		{"Endpoint eq 'a*'", changelog.Values, "type endpoint."},
 		{"data.severity eq 'MAJOR'", all, "type severity."},
 		{"data.heat.T.value gt 30", all, "type heat.T.value."},

@@ -1,11 +1,13 @@
 package feed
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"dormouse/codec/words"
 	"dormouse/internal/changelog"
 )
 
@@ -22,8 +24,8 @@ var builtIn = map[changelog.Kinds]string{
 }
 
 var (
-	// comparisons finds the path and the literal of each comparison in the text of a filter.Query.
-	comparisons = regexp.MustCompile(`([^ (),'=]+) (?:eq|ne|gt|ge|lt|le) ('(?:[^'\\]|''|\\(?s:.))*'|[^ )]+)`)
+	// comparisons finds the path, the operator and the literal of each comparison in the text of a filter.Query.
+	comparisons = regexp.MustCompile(`([^ (),'=]+) (eq|ne|gt|ge|lt|le) ('(?:[^'\\]|''|\\(?s:.))*'|[^ )]+)`)
 	idLiteral   = regexp.MustCompile(`^('?[0-9*]+'?|null)$`)
 	// usualPath matches a fragment of the platform or the server, and the value of a series.
 	usualPath = regexp.MustCompile(`^(c8y|dormouse)_|^[^.]+\.[^.]+\.value$`)
@@ -40,7 +42,10 @@ func (f Filter) checkNames(kinds changelog.Kinds) error {
 	}
 	text := f.query.String()
 	for _, c := range comparisons.FindAllStringSubmatch(text, -1) {
-		path, literal := c[1], c[2]
+		path, operator, literal := c[1], c[2], c[3]
+		if path == "severity" && kinds&changelog.Alarms != 0 && operator != "eq" && operator != "ne" && slices.Contains(severities, strings.Trim(literal, "'")) {
+			return fmt.Errorf("%s would order severities by the alphabet: name each, as in severity eq 'CRITICAL' or severity eq 'MAJOR'", operator)
+		}
 		isID := path == "deviceId" || path == "source.id" && slices.Contains(known, path)
 		if isID && !idLiteral.MatchString(literal) {
 			return fmt.Errorf("%s is a number, and never %.80s: for the name of a device, type endpoint", path, literal)
@@ -52,7 +57,7 @@ func (f Filter) checkNames(kinds changelog.Kinds) error {
 	return nil
 }
 
-// meantPath mends the case of a built-in path, and replaces those of the CloudEvent around the data.
+// meantPath mends the spelling of a built-in path, and replaces those of the CloudEvent around the data.
 func meantPath(path, literal string, known []string) string {
 	inner := strings.TrimPrefix(path, "data.")
 	at := slices.IndexFunc(known, func(name string) bool { return strings.EqualFold(name, inner) })
@@ -66,5 +71,5 @@ func meantPath(path, literal string, known []string) string {
 	case usualPath.MatchString(inner):
 		return inner
 	}
-	return path
+	return cmp.Or(words.Nearest(inner, known), path)
 }
