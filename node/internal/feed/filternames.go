@@ -70,6 +70,8 @@ func meantPath(path, literal string, known []string) string {
 		return known[at]
 	case usualPath.MatchString(inner):
 		return inner
+	case strings.Contains(inner, "."): // it may lie below a built-in member
+		return path
 	}
 	return cmp.Or(words.Nearest(inner, known), path)
 }
