@@ -128,13 +128,6 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 	}
 }
 
-func TestLastOfRepeatedFlagsCountsWithAWarning(t *testing.T) {
-	_, _, errOut, requests := newRecordingAPI(t).call("certificates list --tenant north --tenant south", "")
-	if !strings.Contains(errOut, "only the last --tenant counts") || !strings.Contains(requests, "south") {
-		t.Errorf("%s%s", errOut, requests)
-	}
-}
-
 func TestHarmlessFlagsOnlyWarn(t *testing.T) {
 	api := newRecordingAPI(t)
 	for line, flag := range map[string]string{

@@ -86,19 +86,15 @@ func execute(cmd *cobra.Command, words []string) error {
 	return root.Execute()
 }
 
-// refuseRepeats looks at the flags that hold one text in cmd, and are given two. It refuses the named ones.
-// Of the others the last counts, as an alias needs it, and a warning says so.
+// refuseRepeats refuses those of the named flags that hold one text in cmd, and are given two.
 func refuseRepeats(cmd *cobra.Command, given []givenFlag, names []string) error {
 	values := map[string]string{}
 	for _, f := range given {
-		if own := cmd.Flag(f.Name); own == nil || own.Value.Type() != "string" {
+		if own := cmd.Flag(f.Name); own == nil || own.Value.Type() != "string" || !slices.Contains(names, f.Name) {
 			continue
 		}
 		if first, repeated := values[f.Name]; repeated && first != f.value {
-			if slices.Contains(names, f.Name) {
-				return Usagef("%s takes only one --%s, so nothing was done", cmd.Name(), f.Name)
-			}
-			cmd.PrintErrf("%s: warning: only the last --%s counts\n", cmd.CommandPath(), f.Name)
+			return Usagef("%s takes only one --%s, so nothing was done", cmd.Name(), f.Name)
 		}
 		values[f.Name] = f.value
 	}
