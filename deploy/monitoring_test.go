@@ -39,13 +39,13 @@ func dashboardQueries(t *testing.T) (queries []string) {
 
 func TestEveryAlertFires(t *testing.T) {
 	t.Parallel()
-	tests, manual := read(t, "monitoring/alerts_test.yaml"), read(t, "../docs/monitoring.md")
+	tests, manual := read(t, "monitoring/alerts_test.yaml"), read(t, "../docs/alerts.md")
 	for _, r := range alertRules(t) {
 		if !regexp.MustCompile(`alertname: ` + r.Alert + `\s+eval_time: \w+\s+exp_alerts:\s+- exp_labels`).MatchString(tests) {
 			t.Errorf("%s fires in no test", r.Alert)
 		}
 		if !strings.Contains(manual, "`"+r.Alert+"`") {
-			t.Errorf("docs/monitoring.md does not say what to do about %s", r.Alert)
+			t.Errorf("docs/alerts.md does not say what to do about %s", r.Alert)
 		}
 	}
 	run(t, nil, tool(t, "promtool"), "check", "config", "monitoring/prometheus.yaml")

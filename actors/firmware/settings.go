@@ -13,7 +13,7 @@ import (
 // VerifyVersionSetting is the fragment that says whether /3/0/3 follows the firmware.
 const VerifyVersionSetting = "fwUpdateVerifyVersion"
 
-// Settings are the fragments of a device that steer its updates (docs/firmware.md).
+// Settings are the fragments of a device that steer its updates (docs/firmware-reference.md).
 type Settings struct {
 	disabled      bool
 	method        string // PUSH, PULL, BOTH; "": as /5/0/9 says

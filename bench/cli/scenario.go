@@ -34,7 +34,7 @@ var runCommand = command{
 	operands: "SCENARIO.yaml",
 	summary:  "a load test from a scenario file, against any LwM2M server",
 	details: `Runs the groups of devices and the phases of a scenario, shows them while they
-run, and checks the scenario's thresholds. docs/load-tests.md describes the file.
+run, and checks the scenario's thresholds. docs/scenarios.md describes the file.
 
   dormouse-bench run storm.yaml --spawn bin/dormouse --html storm.html
   dormouse-bench run plain.yaml --server coap://127.0.0.1:5683 --pid 4711 --json other.json

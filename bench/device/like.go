@@ -12,7 +12,7 @@ import (
 )
 
 // Like names a real client whose formats, bounds and habits a device has.
-// docs/simulated-devices.md says what each does.
+// docs/simulated-clients.md says what each does.
 type Like string
 
 // Clients that a device can be like.

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/monitoring.md says what to do about each.
+# Alert rules for Prometheus. docs/alerts.md says what to do about each.
 # A job is one cluster, and has "dormouse" in its name.
 groups:
   - name: dormouse

@@ -23,7 +23,7 @@ func (c *Client) PreviewCampaign(ctx context.Context, plan any) (*CampaignPrevie
 }
 
 // CreateCampaign makes a draft. The plan is sent as JSON: pass a map or a json.RawMessage with the
-// members of docs/campaigns.md. The node fills in those that are absent. A call that repeats an
+// members of docs/campaign-reference.md. The node fills in those that are absent. A call that repeats an
 // idempotencyKey makes no second draft; "" is no key.
 func (c *Client) CreateCampaign(ctx context.Context, plan any, idempotencyKey string) (*Campaign, error) {
 	return call[Campaign](ctx, c, http.MethodPost, campaignsPath, idempotencyKey, plan)

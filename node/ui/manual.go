@@ -23,7 +23,7 @@ var helpTopics = map[string]string{
 	"certificates":              "certificates",
 	"certificates/revocations":  "certificates#revoke-a-certificate",
 	"certificates/trusted":      "certificates#trusted-cas",
-	"certificates/servers":      "certificates#the-servers-certificates",
+	"certificates/servers":      "server-certificates",
 	"cluster":                   "cluster",
 	"cluster/nodes/add":         "cluster#setting-up-three-machines",
 	"cluster/{node}/drain":      "cluster#restarting",
@@ -73,9 +73,9 @@ var helpTopics = map[string]string{
 	"settings/retention":        "data#retention",
 	"tenants":                   "logins#tenants",
 	"types":                     "device-types",
-	"types/after":               "devices#after-a-device-registers",
+	"types/after":               "after-register",
 	"types/decoders":            "decoders",
-	"types/{object}":            "device-types#mappings",
+	"types/{object}":            "mappings",
 	"views":                     "web#preferences-and-saved-views",
 }
 

@@ -11,7 +11,7 @@ func TestSearch(t *testing.T) {
 		"silence":              "/check-ins#change-the-limit-of-the-silence-alarm",
 		"glossary":             "/glossary",
 		`"boot loops"`:         "/firmware#boot-loops",
-		"fwUpdateMinBattery":   "/firmware#settings-of-a-device",
+		"fwUpdateMinBattery":   "/firmware-reference#settings-of-a-device",
 	} {
 		if hits := Search(query); len(hits) == 0 || hits[0].Address != Root+want {
 			t.Errorf("%s finds %+v", query, hits)

@@ -1,7 +1,7 @@
 // Package manner says in which ways real LwM2M clients differ from the simulated device:
 // their formats, bounds and habits. It is data only; package device acts on it.
 //
-// docs/simulated-devices.md names the version and the build of each client, and what is left out.
+// docs/simulated-clients.md names the version and the build of each client, and what is left out.
 package manner
 
 import (
