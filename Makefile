@@ -83,9 +83,9 @@ browser:
 	$(GOTEST) -timeout 30m -parallel 2 ./node/browser
 
 ## dataout: the tests of data out against mosquitto, nats-server, PostgreSQL and a fake of Kafka:
-## those in node/internal/dataouttest, and in other files with the build tag "servers".
+## those in node/internal/dataout/dataouttest, and in other files with the build tag "servers".
 ## ARGS="-bench Targets" also measures each target alone
-DATAOUT = $(sort $(wildcard node/internal/dataouttest/*_test.go) $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build servers' node bench))
+DATAOUT = $(sort $(wildcard node/internal/dataout/dataouttest/*_test.go) $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build servers' node bench))
 .PHONY: dataout
 dataout:
 	$(GOTEST) -tags servers -count=1 -timeout 30m -parallel 8 $(ARGS) $(addprefix ./,$(sort $(dir $(DATAOUT)))) \
@@ -96,7 +96,7 @@ dataout:
 .PHONY: bench-dataout
 bench-dataout: bin/dormouse
 	DATAOUT_PROGRAM=$(abspath bin/dormouse) DATAOUT_FOR=$(FOR) DATAOUT_PROFILES=$(abspath $(PROFILES)) \
-		$(GO) test -tags servers -vet=off -run '^$$' -bench 'Goals/$(if $(ONLY),^($(ONLY))$$)' -benchtime 1x -timeout 2h ./node/internal/dataouttest
+		$(GO) test -tags servers -vet=off -run '^$$' -bench 'Goals/$(if $(ONLY),^($(ONLY))$$)' -benchtime 1x -timeout 2h ./node/internal/dataout/dataouttest
 
 vet:
 	$(GO) vet -tags servers $(PACKAGES)
@@ -253,13 +253,13 @@ sim:
 MODEL_TIME ?= 10m
 .PHONY: model model-release
 model:
-	MODEL_TIME=$(MODEL_TIME) MODEL_PROGRAM=$(abspath $(MODEL_PROGRAM)) $(GOTEST) -count=1 -v -run '^TestModel$$' -timeout 0 ./node/internal/datamodel
+	MODEL_TIME=$(MODEL_TIME) MODEL_PROGRAM=$(abspath $(MODEL_PROGRAM)) $(GOTEST) -count=1 -v -run '^TestModel$$' -timeout 0 ./node/internal/devicedata/datamodel
 
 ## model-release: the model test finds three known faults of the second release, which is built
 ## from the history of git
 model-release:
 	release=$$(GO="$(GO)" .ci/build-release bc5157f61abf) && MODEL_RELEASE="$$release/dormouse" \
-		$(GOTEST) -count=1 -v -run '^TestModelFindsFaultsOfRelease$$' ./node/internal/datamodel
+		$(GOTEST) -count=1 -v -run '^TestModelFindsFaultsOfRelease$$' ./node/internal/devicedata/datamodel
 
 ## shots: pictures of every page in the folder SHOTS, desktop and phone, light and dark;
 ## some of them by ONLY=alarms

@@ -119,9 +119,9 @@ func TestImportDiamond(t *testing.T) {
 		// And its firmware updates.
 		"node/updates": {"bench/api", "bench/device", "bench/nodes", "bench/server"},
 		// And its campaigns.
-		"node/internal/campaignsim": {"bench/device"},
+		"node/internal/campaigns/campaignsim": {"bench/device"},
 		// The goals of data out are measured with nodes as processes.
-		"node/internal/dataouttest": {"bench/api", "bench/chaos", "bench/load", "bench/server"},
+		"node/internal/dataout/dataouttest": {"bench/api", "bench/chaos", "bench/load", "bench/server"},
 		// Its cases must find the faults of simulated devices.
 		"node/devicecheck": {"bench/device"},
 		// Pages show simulated devices.
@@ -158,7 +158,7 @@ func sharedPackage(pkg string, by source) bool {
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/ports/portstest", "dormouse/internal/storetest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataouttest"}
+	fakes := []string{"dormouse/internal/ports/portstest", "dormouse/internal/storetest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {
@@ -190,26 +190,26 @@ var homes = []home{
 	{module: "github.com/prometheus/client_golang", home: []string{"node"}},
 	{module: "github.com/prometheus/client_model", tests: []string{"node"}},
 	{module: "github.com/prometheus/common", tests: []string{"node"}},
-	{module: "go.yaml.in/yaml/v3", home: []string{"node/config", "node/internal/yamlfile", "bench/scenario"}, tests: []string{"deploy"}},
+	{module: "go.yaml.in/yaml/v3", home: []string{"node/config", "node/internal/front/yamlfile", "bench/scenario"}, tests: []string{"deploy"}},
 	{module: "github.com/KimMachineGun/automemlimit", home: []string{"node"}},
 	{module: "github.com/HdrHistogram/hdrhistogram-go", home: []string{"bench"}},
 	{module: "github.com/xuri/excelize/v2", home: []string{"node/table"}},
-	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/oidc", "node/internal/sso"}},
-	{module: "golang.org/x/oauth2", home: []string{"node/internal/sso"}},
-	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/oidc", "node/internal/sso"}},
-	{module: "github.com/coder/websocket", home: []string{"node/internal/streams"}, tests: []string{"node"}},
-	{module: "github.com/spf13/cobra", home: []string{"node/internal/cmdtree"}},
-	{module: "github.com/spf13/pflag", home: []string{"node/internal/cmdtree"}},
-	{module: "github.com/eclipse/paho.golang", home: []string{"node/internal/target", "node/internal/dataouttest"}},
-	{module: "github.com/nats-io/nats.go", home: []string{"node/internal/target", "node/internal/dataouttest"}},
-	{module: "github.com/nats-io/nkeys", tests: []string{"node/internal/target"}},
-	{module: "github.com/twmb/franz-go/pkg/kfake", home: []string{"node/internal/dataouttest"}},
-	{module: "github.com/twmb/franz-go", home: []string{"node/internal/target", "node/internal/dataouttest"}},
-	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/target", "node/internal/dataouttest"}},
-	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/internal/dataouttest"}},
-	{module: "github.com/wneessen/go-mail", home: []string{"node/internal/alarmmail"}},
+	{module: "github.com/coreos/go-oidc/v3", home: []string{"node/oidc", "node/internal/front/sso"}},
+	{module: "golang.org/x/oauth2", home: []string{"node/internal/front/sso"}},
+	{module: "github.com/go-jose/go-jose/v4", home: []string{"node/oidc", "node/internal/front/sso"}},
+	{module: "github.com/coder/websocket", home: []string{"node/internal/dataout/streams"}, tests: []string{"node"}},
+	{module: "github.com/spf13/cobra", home: []string{"node/internal/front/cmdtree"}},
+	{module: "github.com/spf13/pflag", home: []string{"node/internal/front/cmdtree"}},
+	{module: "github.com/eclipse/paho.golang", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
+	{module: "github.com/nats-io/nats.go", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
+	{module: "github.com/nats-io/nkeys", tests: []string{"node/internal/dataout/target"}},
+	{module: "github.com/twmb/franz-go/pkg/kfake", home: []string{"node/internal/dataout/dataouttest"}},
+	{module: "github.com/twmb/franz-go", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
+	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
+	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/internal/dataout/dataouttest"}},
+	{module: "github.com/wneessen/go-mail", home: []string{"node/internal/dataout/alarmmail"}},
 	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui"}},
-	{module: "github.com/yuin/goldmark", home: []string{"node/internal/manual"}},
+	{module: "github.com/yuin/goldmark", home: []string{"node/internal/front/manual"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},
@@ -218,7 +218,7 @@ var homes = []home{
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "persistence/store", "bench"}},
 	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},
 	{module: "github.com/chromedp/cdproto", tests: []string{"node/browser"}},
-	{module: "github.com/cockroachdb/datadriven", tests: []string{"actors", "codec", "persistence", "node/internal/feed"}},
+	{module: "github.com/cockroachdb/datadriven", tests: []string{"actors", "codec", "persistence", "node/internal/dataout/feed"}},
 	{module: "github.com/anishathalye/porcupine", tests: []string{"cluster"}},
 	{module: "github.com/santhosh-tekuri/jsonschema/v6", tests: []string{"node/admin"}},
 	{module: "pgregory.net/rapid", tests: []string{"codec", "persistence", "cluster", "actors", "node", "bench"}},

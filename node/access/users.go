@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )

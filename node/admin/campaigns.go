@@ -11,7 +11,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // campaignHandlers serve the routes of campaigns. They write their audit entries themselves: the

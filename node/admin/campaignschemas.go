@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"dormouse/internal/participant"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 var (

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/certwatch"
+	"dormouse/node/internal/pki/certwatch"
 )
 
 type certificateUsageHandlers struct {

@@ -8,10 +8,10 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/storetest"
 	"dormouse/node/admin"
-	"dormouse/node/internal/ca/catest"
-	"dormouse/node/internal/certwatch"
 	"dormouse/node/internal/nodetest"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/ca/catest"
+	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )

@@ -13,7 +13,7 @@ import (
 	"dormouse/internal/desired"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
-	"dormouse/node/internal/revisions"
+	"dormouse/node/internal/campaigns/revisions"
 	"dormouse/node/system"
 )
 

@@ -24,7 +24,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
 	"dormouse/node/defaults"
-	"dormouse/node/internal/doctor"
+	"dormouse/node/internal/upkeep/doctor"
 	tenantoptions "dormouse/node/options"
 	"dormouse/node/profiles"
 	"dormouse/node/protocols/protocolstest"

@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/series"
 	"dormouse/node/backend"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/table"
 )
 

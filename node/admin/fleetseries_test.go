@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/system"
 	"dormouse/node/telemetry/telemetrytest"
 )

@@ -6,7 +6,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/filter"
 	"dormouse/node/backend"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 )
 
 // maxMapPageSize bounds the devices that a map lists beside its clusters.

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/system"
 )
 

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/notification2"
+	"dormouse/node/internal/dataout/notification2"
 	"dormouse/node/listing"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"dormouse/node/backend"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/node/admin"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 	"dormouse/node/system"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/internal/realtime"
-	"dormouse/node/internal/streams"
+	"dormouse/node/internal/dataout/realtime"
+	"dormouse/node/internal/dataout/streams"
 	"dormouse/node/signin"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/servercerts"
+	"dormouse/node/internal/pki/servercerts"
 )
 
 // serverCertificateHandlers serve the routes of our own certificates.

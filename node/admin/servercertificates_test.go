@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/ca/catest"
-	"dormouse/node/internal/servercerts"
+	"dormouse/node/internal/pki/ca/catest"
+	"dormouse/node/internal/pki/servercerts"
 	"dormouse/node/system"
 )
 

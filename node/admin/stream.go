@@ -8,8 +8,8 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
-	"dormouse/node/internal/feed"
-	"dormouse/node/internal/streams"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/streams"
 )
 
 // maxStreamDevices bounds the devices that one stream names.

@@ -6,14 +6,14 @@ import (
 
 	"dormouse/internal/storetest"
 	"dormouse/node/admin"
-	"dormouse/node/internal/notification2"
-	"dormouse/node/internal/realtime"
-	"dormouse/node/internal/streams"
-	"dormouse/node/internal/streams/streamstest"
+	"dormouse/node/internal/dataout/notification2"
+	"dormouse/node/internal/dataout/realtime"
+	"dormouse/node/internal/dataout/streams"
+	"dormouse/node/internal/dataout/streams/streamstest"
 	"dormouse/node/system"
 )
 
-// endless are the routes whose answers never end. The tests of node/internal/streams cover them.
+// endless are the routes whose answers never end. The tests of node/internal/dataout/streams cover them.
 var endless = []string{
 	"GET " + streams.Path, "GET " + realtime.Path, "GET " + realtime.AgentPath, "GET " + realtime.OlderPath,
 	"GET " + notification2.ConsumerPath, "GET " + notification2.ConsumerPath + "/{empty...}",

@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/changelog"
 	"dormouse/node/backend"
-	"dormouse/node/internal/subscriptions"
-	"dormouse/node/internal/target"
+	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/internal/dataout/target"
 )
 
 // subscriptionHandlers serve the routes of subscriptions.

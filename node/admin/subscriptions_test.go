@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/feed"
-	"dormouse/node/internal/subscriptions"
-	"dormouse/node/internal/subscriptions/subscriptionstest"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/internal/dataout/subscriptions/subscriptionstest"
 	"dormouse/node/system"
 )
 

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
 )
 
 var (

@@ -15,7 +15,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/listing"
 )
 

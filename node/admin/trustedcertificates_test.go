@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/ca/catest"
-	"dormouse/node/internal/trust"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/ca/catest"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/pki/trust/trusttest"
 	"dormouse/node/system"
 )
 

@@ -8,7 +8,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // newBulkOperations joins bulk operations to the fleet, and returns the entries for listServices.

@@ -10,7 +10,7 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
 	"dormouse/node/cli"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // answerOf returns the body of an answer that must have the status.

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 	"dormouse/node/client"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // Exit statuses of `dormouse campaigns show --wait`.

@@ -23,9 +23,9 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
-	"dormouse/node/internal/servercerts"
-	"dormouse/node/internal/trust"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 // sendJSON makes a request with a JSON body, and returns the body of its answer.

@@ -5,10 +5,10 @@ import (
 
 	actors "dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/internal/ca"
-	"dormouse/node/internal/certwatch"
-	"dormouse/node/internal/doctor"
-	"dormouse/node/internal/servercerts"
+	"dormouse/node/internal/pki/ca"
+	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/internal/upkeep/doctor"
 )
 
 // newCertificateWatch joins the counts of certificates to the alarms of tenants.

@@ -14,7 +14,7 @@ import (
 	"dormouse/internal/changelog"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/feed"
+	"dormouse/node/internal/dataout/feed"
 )
 
 // logFollower reads the log of management at one node. It reads a shard only when Watch says so.

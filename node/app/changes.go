@@ -1,6 +1,6 @@
 package app
 
-import "dormouse/node/internal/feed"
+import "dormouse/node/internal/dataout/feed"
 
 // newChangeLog makes the log from which subscriptions and streams read.
 func (a *App) newChangeLog() *feed.Log {

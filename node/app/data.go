@@ -18,7 +18,7 @@ import (
 	"dormouse/internal/desired"
 	"dormouse/node/backup"
 	"dormouse/node/config"
-	"dormouse/node/internal/datadir"
+	"dormouse/node/internal/upkeep/datadir"
 	"dormouse/node/tracer"
 	"dormouse/persistence/store"
 	"dormouse/persistence/timers"

@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/certs"
-	"dormouse/node/internal/doctor"
-	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/internal/upkeep/doctor"
 )
 
 // examiner implements backend.Doctor. It gathers the facts that package doctor judges.

@@ -6,7 +6,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/est"
+	"dormouse/node/internal/pki/est"
 )
 
 // newEST joins EST to the endpoints, whose sessions carry it.

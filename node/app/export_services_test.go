@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/feed"
+	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/services"
 	"dormouse/node/owner"
 )

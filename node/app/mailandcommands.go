@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/alarmmail"
-	"dormouse/node/internal/commands"
+	"dormouse/node/internal/dataout/alarmmail"
+	"dormouse/node/internal/dataout/commands"
 )
 
 // mailServer returns the SMTP server of the settings, or nil if mail is off.

@@ -1,6 +1,6 @@
 package app
 
-import "dormouse/node/internal/observenow"
+import "dormouse/node/internal/devicedata/observenow"
 
 // newObserveNow has devices follow a recorded object at once, and returns the entry for listServices.
 func (a *App) newObserveNow() serviceEntry {

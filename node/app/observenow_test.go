@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
 )
 
 // Devices that listen are observed as soon as their object is recorded, whichever node owns them.

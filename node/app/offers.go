@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/node/internal/doctor"
+	"dormouse/node/internal/upkeep/doctor"
 )
 
 const (

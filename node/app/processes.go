@@ -10,8 +10,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
-	"dormouse/node/internal/doctor"
-	"dormouse/node/internal/rotation"
+	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/internal/upkeep/rotation"
 	"dormouse/node/owner"
 	"dormouse/node/vitals"
 )

@@ -10,8 +10,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
-	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/dataout/subscriptions"
 )
 
 // raiseAlarm posts an alarm whose type and text are the same.

@@ -19,7 +19,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
-	"dormouse/node/internal/feed"
+	"dormouse/node/internal/dataout/feed"
 )
 
 // follower reads the messages of a tenant, which is not management.

@@ -9,7 +9,7 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/quota"
+	"dormouse/node/internal/devicedata/quota"
 	"dormouse/node/metrics"
 	"dormouse/persistence/store"
 )

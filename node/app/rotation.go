@@ -12,7 +12,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
-	"dormouse/node/internal/rotation"
+	"dormouse/node/internal/upkeep/rotation"
 	"dormouse/persistence/seal"
 )
 

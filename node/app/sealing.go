@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backup"
-	"dormouse/node/internal/rotation"
+	"dormouse/node/internal/upkeep/rotation"
 	"dormouse/persistence/keyfile"
 	"dormouse/persistence/seal"
 )

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/internal/services"
 )
 

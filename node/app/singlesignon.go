@@ -3,7 +3,7 @@ package app
 import (
 	"strings"
 
-	"dormouse/node/internal/sso"
+	"dormouse/node/internal/front/sso"
 )
 
 // newSingleSignOn returns the sign-in through the OpenID Connect provider, or nil if it is off.

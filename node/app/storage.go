@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/fleet"
-	"dormouse/node/internal/quota"
+	"dormouse/node/internal/devicedata/quota"
 	"dormouse/node/owner"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/overload"
 	"dormouse/codec/ids"
-	"dormouse/node/internal/handshakerate"
+	"dormouse/node/internal/upkeep/handshakerate"
 	"dormouse/node/route"
 )
 

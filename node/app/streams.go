@@ -3,9 +3,9 @@ package app
 import (
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
-	"dormouse/node/internal/notification2"
-	"dormouse/node/internal/realtime"
-	"dormouse/node/internal/streams"
+	"dormouse/node/internal/dataout/notification2"
+	"dormouse/node/internal/dataout/realtime"
+	"dormouse/node/internal/dataout/streams"
 )
 
 // newStreamHub makes what server-sent events, realtime and Notifications 2.0 share.

@@ -6,8 +6,8 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
+	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/outbound"
-	"dormouse/node/internal/subscriptions"
 	"dormouse/node/metrics"
 )
 

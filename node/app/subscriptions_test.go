@@ -15,7 +15,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/client"
-	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/dataout/subscriptions"
 )
 
 // receiver is a webhook that notes the text of each event, or else its type. It refuses the text "bad".

@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/retention"
 	"dormouse/node/telemetry"
 )

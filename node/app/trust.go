@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/node/dtlsfront"
-	"dormouse/node/internal/servercerts"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/refusals"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
-	"dormouse/node/internal/datadir"
+	"dormouse/node/internal/upkeep/datadir"
 )
 
 // unfit ends a node that must not take part in its cluster. A finding is about its data, and

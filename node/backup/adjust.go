@@ -19,8 +19,8 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/node/bulkops"
-	"dormouse/node/internal/realtime"
-	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/dataout/realtime"
+	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/peers"
 )
 

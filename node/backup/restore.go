@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/lastbackup"
+	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"

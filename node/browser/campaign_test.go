@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 func noProbation(c *config.Config) { c.FirmwareProbation = 0 }

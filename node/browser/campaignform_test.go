@@ -12,7 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 var fieldIn = regexp.MustCompile(`<input [^>]*?value="([^"]*)"[^>]*? name="([^"]+)"|<input type="hidden" name="([^"]+)" value="([^"]*)"`)

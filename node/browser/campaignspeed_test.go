@@ -10,7 +10,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/node/app/apptest"
 	"dormouse/node/client"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // Goals of a large campaign.

@@ -13,9 +13,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
-	"dormouse/node/internal/servercerts"
-	"dormouse/node/internal/trust"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 func endingIn(days int) trusttest.Option {

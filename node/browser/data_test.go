@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 )
 
 // storeTemperatures stores a value of c8y_Temperature for each pause between two times.

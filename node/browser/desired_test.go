@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 var utcOffset, timezone = lwm2m.NewPath(3, 0, 14), lwm2m.NewPath(3, 0, 15)

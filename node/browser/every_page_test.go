@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/ui"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 // Somebody registers a device with a certificate and its key, and later gives it a raw public key instead.

@@ -25,7 +25,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/ui"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/internal/timing"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // runCampaign drives a campaign while this node leads its home shard. Chores may take minutes, so the

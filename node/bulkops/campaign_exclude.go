@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // Exclude implements campaign.Service.

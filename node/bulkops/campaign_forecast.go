@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"dormouse/codec/ids"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )

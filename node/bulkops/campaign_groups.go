@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // The groups that a campaign depends on. One that is unknown must never mean "nobody", because it may

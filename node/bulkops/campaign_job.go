@@ -5,7 +5,7 @@ import (
 	"cmp"
 
 	"dormouse/internal/participant"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // What a campaign is to those who know only bulk operations.

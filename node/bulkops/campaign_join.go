@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 )
 

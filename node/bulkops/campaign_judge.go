@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/participant"
 	"dormouse/internal/timing"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 )
 

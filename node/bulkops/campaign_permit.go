@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 )
 

@@ -18,7 +18,7 @@ import (
 	"dormouse/internal/desired"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 )
 

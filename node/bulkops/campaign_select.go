@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 )
 

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
 	"dormouse/internal/participant"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/services"
 	"dormouse/node/owner"
 )

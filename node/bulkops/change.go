@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/timing"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 )
 

@@ -12,7 +12,7 @@
 // operation, so a device gets exactly one. The devices are those that the selection finds
 // when the job is created. docs/formats/bulk-operations.md has the records.
 //
-// A campaign is a job with a plan (node/internal/campaign), and its files begin with that word.
+// A campaign is a job with a plan (node/internal/campaigns/campaign), and its files begin with that word.
 //
 //	home shard                                 shard of a device
 //	  chores: select, join, sweep ───────────▶ books: targets, their index and tally

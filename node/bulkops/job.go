@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 )
 

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // StopRestored takes a record of wire.ClassBulk out of a backup. A job that was due and had

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/internal/timing"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // selector finds the devices of a selection, a page at a time. A device may come twice.

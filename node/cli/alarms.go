@@ -11,7 +11,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // alarmsCommand holds the flags of `dormouse alarms`.

@@ -16,7 +16,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/client"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // APIVariable names the variable that says where the API is, and DefaultAPI is

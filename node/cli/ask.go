@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // askTimeout is the default of --timeout.

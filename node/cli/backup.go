@@ -16,7 +16,7 @@ import (
 
 	"dormouse/node/backend"
 	"dormouse/node/backup"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 	"dormouse/persistence/archive"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // bulkCommand holds the flags of `dormouse bulk`.

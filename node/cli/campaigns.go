@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dormouse/node/client"
-	"dormouse/node/internal/campaign"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // campaignsCommand holds the flags of `dormouse campaigns`.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // runCampaigns runs `dormouse campaigns` against a server that answers each request with one campaign.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/node/internal/yamlfile"
+	"dormouse/node/internal/front/yamlfile"
 )
 
 // planFlags collect members of a campaign's plan. The node checks their values.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // Exit statuses of `show --wait`, beside Done, Failed and Waits.

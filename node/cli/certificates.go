@@ -17,8 +17,8 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/pemfile"
-	"dormouse/node/internal/cmdtree"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/pki/trust"
 )
 
 // certificatesCommand holds the flags of `dormouse certificates`.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/trust"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 func TestABundleAddsOnlyItsNewCAsAndARevocationIsCounted(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/internal/pemfile"
-	"dormouse/node/internal/certwatch"
+	"dormouse/node/internal/pki/certwatch"
 )
 
 // readUsage takes the route of a tenant's trusted certificates. It warns if devices are missing.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/node/certs"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // certsCommand is what `dormouse certs` was asked to do.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // pollEvery is how often drain --wait looks, and pollFaults is how many looks in

@@ -3,7 +3,7 @@ package cli
 import (
 	"io"
 
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // Statuses of a command.

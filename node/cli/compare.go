@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareCompare) }

@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // generated is the length of a key that is made here, in bytes: AES-128's.

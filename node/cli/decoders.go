@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // decodersCommand holds the flags of `dormouse decoders`.

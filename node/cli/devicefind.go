@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/devicelist"
+	"dormouse/node/internal/front/devicelist"
 )
 
 // deviceSearch holds the flags of `dormouse devices find`.

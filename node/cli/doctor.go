@@ -13,9 +13,9 @@ import (
 
 	"dormouse/node/backend"
 	"dormouse/node/config"
-	"dormouse/node/internal/cmdtree"
-	"dormouse/node/internal/datadir"
-	"dormouse/node/internal/doctor"
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/upkeep/datadir"
+	"dormouse/node/internal/upkeep/doctor"
 )
 
 // doctorStatuses are the exit statuses. A diagnosis of any other kind ends with statusUnchecked.

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"dormouse/codec/platform"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareEvents) }

@@ -3,7 +3,7 @@ package cli
 import (
 	"strings"
 
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // This file lets other Go programs run the commands. A new command needs nothing here.

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/client"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // firmwareCommand holds the flags of `dormouse firmware`.

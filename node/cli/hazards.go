@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/front/hazard"
 )
 
 // timeToStop is how long a person has to stop a command that loses data.

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/triage"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareOverview) }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/trust"
 )
 
 // changeOwnCA returns a verb that posts to a route of the tenant's own CA.

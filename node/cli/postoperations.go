@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declarePostOperations) }

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/compare"
 	"dormouse/node/backend"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareProfiles) }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/node/backend"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() {

@@ -14,7 +14,7 @@ import (
 
 	"dormouse/node/backup"
 	"dormouse/node/config"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 )

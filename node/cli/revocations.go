@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/trust"
 )
 
 func (c *certificatesCommand) revoke() error {

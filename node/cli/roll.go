@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"dormouse/node/internal/cmdtree"
-	"dormouse/node/internal/roller"
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/upkeep/roller"
 )
 
 func init() { registerOffline(declareRoll) }

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/internal/pemfile"
-	"dormouse/node/internal/cmdtree"
-	"dormouse/node/internal/servercerts"
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/pki/servercerts"
 )
 
 // serverCertificatesCommand holds the flags of `dormouse server-certificates`.

@@ -13,8 +13,8 @@ import (
 
 	"dormouse/internal/changelog"
 	"dormouse/node/client"
-	"dormouse/node/internal/cmdtree"
-	"dormouse/node/internal/subscriptions"
+	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // subscriptionsCommand holds the flags of `dormouse subscriptions`.

@@ -9,9 +9,9 @@ import (
 
 	"dormouse/node/admin"
 	"dormouse/node/backend/backendtest"
-	"dormouse/node/internal/cmdtree"
-	"dormouse/node/internal/feed"
-	"dormouse/node/internal/subscriptions/subscriptionstest"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/subscriptions/subscriptionstest"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func TestSubscriptions(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	targets "dormouse/node/internal/target"
+	targets "dormouse/node/internal/dataout/target"
 )
 
 // targetFlags set the options of a subscription's target. Secrets come only from files and

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/internal/changelog"
 	"dormouse/node/client"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareTail) }

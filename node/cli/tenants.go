@@ -12,7 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() {

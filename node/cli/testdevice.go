@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"dormouse/node/devicecheck"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // deviceTest holds the flags of `dormouse test-device`.

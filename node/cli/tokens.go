@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 const tokensPath = "/service/lwm2m-agent/tokens"

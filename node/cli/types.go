@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/node/backend"
-	"dormouse/node/internal/cmdtree"
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // typesCommand holds the flags of `dormouse types`.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/model"
-	"dormouse/node/internal/ddffiles"
+	"dormouse/node/internal/front/ddffiles"
 )
 
 // maxTypeFiles bounds the files of one folder or ZIP file. A tenant has no more definitions.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() { register(declareUsers) }

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dormouse/node/client"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // jsonMembers adds the path of each member that a type has in JSON, with the kind of its value.

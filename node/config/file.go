@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"dormouse/node/internal/yamlfile"
+	"dormouse/node/internal/front/yamlfile"
 )
 
 // maxFile bounds the configuration file, in bytes.

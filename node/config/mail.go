@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/alarmmail"
+	"dormouse/node/internal/dataout/alarmmail"
 )
 
 // Mail is the SMTP server through which subscriptions send alarms.

@@ -1,6 +1,6 @@
 package config
 
-import "dormouse/node/internal/geo"
+import "dormouse/node/internal/devicedata/geo"
 
 var mapSettings = under(httpTopic,
 	setting{name: "map-tiles", form: "URL", help: "tile server from which browsers load the background of maps, such as https://tiles.example.com/{z}/{x}/{y}.png; off shows only the built-in outlines of countries",

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/owner"
 	"dormouse/node/roster"
 )

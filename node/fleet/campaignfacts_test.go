@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 func (n *node) campaignFacts(t *testing.T, id ids.Object, searches ...words.Search) []campaign.Facts {

@@ -6,7 +6,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 )
 
 // Map implements geo.Source. Each node clusters the matching devices of the shards that it leads.

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 )
 
 func thirdLevel() format.Level { return format.Third }

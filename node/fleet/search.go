@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/owner"
 	"dormouse/node/roster"
 )

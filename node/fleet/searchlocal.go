@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/roster"
 )
 

@@ -15,9 +15,9 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
-	"dormouse/node/internal/servercerts"
-	"dormouse/node/internal/trust"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 func post(t testing.TB, api *apptest.API, path string, members map[string]string) {

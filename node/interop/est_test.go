@@ -12,9 +12,9 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/pemfile"
-	"dormouse/node/internal/est"
-	"dormouse/node/internal/trust"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/est"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 func openssl(t *testing.T, arguments ...string) string {

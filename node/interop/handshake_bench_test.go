@@ -17,7 +17,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/trust/trusttest"
 
 	"github.com/pion/dtls/v2"
 )

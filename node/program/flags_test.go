@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dormouse/node/cli"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // outline is a cmdtree.Page that collects the verbs and their flags.

@@ -11,7 +11,7 @@ import (
 
 	"dormouse/codec/release"
 	"dormouse/node/cli"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // Main runs the program with the arguments of the process, and exits.

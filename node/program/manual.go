@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/release"
 	"dormouse/node/cli"
 	"dormouse/node/config"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() {

@@ -11,7 +11,7 @@ import (
 
 	"dormouse/node/cli"
 	"dormouse/node/config"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 func init() {

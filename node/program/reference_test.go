@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"dormouse/node/config"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write docs/settings.md and docs/command-line.md anew")

@@ -13,7 +13,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/cli"
 	"dormouse/node/config"
-	"dormouse/node/internal/cmdtree"
+	"dormouse/node/internal/front/cmdtree"
 )
 
 // runNode reads the settings, and runs a node until it stops.

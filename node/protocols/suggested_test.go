@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/node/backend"
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/protocols/protocolstest"
 )
 

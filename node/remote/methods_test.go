@@ -7,12 +7,12 @@ import (
 
 	_ "dormouse/node/access"
 	_ "dormouse/node/connector"
-	_ "dormouse/node/internal/certwatch"
-	_ "dormouse/node/internal/lastbackup"
-	_ "dormouse/node/internal/notification2"
-	_ "dormouse/node/internal/quota"
-	_ "dormouse/node/internal/realtime"
-	_ "dormouse/node/internal/subscriptions"
+	_ "dormouse/node/internal/dataout/notification2"
+	_ "dormouse/node/internal/dataout/realtime"
+	_ "dormouse/node/internal/dataout/subscriptions"
+	_ "dormouse/node/internal/devicedata/quota"
+	_ "dormouse/node/internal/pki/certwatch"
+	_ "dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/owner"
 	_ "dormouse/node/telemetry"
 )

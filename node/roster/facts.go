@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/filter"
 	"dormouse/internal/radiocell"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 )
 
 // facts are what a registration record says of a device. They are read into one buffer, which

@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"dormouse/codec/ids"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 )
 
 // BenchmarkBands reads a day of one series of 1000 devices from a store on the disk, one shard after

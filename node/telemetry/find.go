@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/newest"
+	"dormouse/node/internal/devicedata/newest"
 	"dormouse/node/owner"
 )
 

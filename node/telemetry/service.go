@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
-	"dormouse/node/internal/newest"
+	"dormouse/node/internal/devicedata/newest"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 	"dormouse/node/ui/words"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 )
 
 // baseMap is the background of a map: the built-in outlines, and the operator's tiles if there are

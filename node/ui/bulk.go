@@ -11,7 +11,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/front/hazard"
 	"dormouse/node/ui/words"
 )
 

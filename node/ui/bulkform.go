@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/front/hazard"
 	"dormouse/node/ui/words"
 )
 

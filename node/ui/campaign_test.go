@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/internal/participant"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/internal/participant"
-	"dormouse/node/internal/campaign"
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/front/hazard"
 	"dormouse/node/ui/words"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/node/client"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // The form of a draft changes what the user has changed, and leaves the rest as it is.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 var berlin = loadZone("Europe/Berlin")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/words"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"net/url"
 
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/trust"
 )
 
 func init() {

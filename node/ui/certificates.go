@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/internal/errortext"
 	"dormouse/internal/pemfile"
-	"dormouse/node/internal/certwatch"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/ui/words"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
-	"dormouse/node/internal/trust"
-	"dormouse/node/internal/trust/trusttest"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 // Below format level 3 the API refuses to list the servers' certificates. The page says why, and has no form.

@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
 	"dormouse/internal/timing"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/ui/words"
 )
 

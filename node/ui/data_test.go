@@ -9,7 +9,7 @@ import (
 
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 )
 
 func TestSeriesTitle(t *testing.T) {

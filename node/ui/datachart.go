@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	filter "dormouse/codec/words"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/words"
 )

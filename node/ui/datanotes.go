@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/fleetseries"
+	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/ui/words"
 )
 

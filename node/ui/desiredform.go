@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/desired"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 func init() {

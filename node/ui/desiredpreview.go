@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
 )
 

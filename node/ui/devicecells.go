@@ -8,7 +8,7 @@ import (
 
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/devicelist"
+	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/ui/words"
 )
 

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/devicelist"
+	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/ui/words"
 )
 

@@ -8,8 +8,8 @@ import (
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/devicelist"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/devicelist"
+	"dormouse/node/internal/front/preferences"
 )
 
 func init() {

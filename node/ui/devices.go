@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/internal/devicelist"
+	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/ui/words"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
-	"dormouse/node/internal/certwatch"
+	"dormouse/node/internal/pki/certwatch"
 	"dormouse/node/ui/words"
 )
 

@@ -3,7 +3,7 @@ package ui
 import (
 	"strings"
 
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/front/hazard"
 )
 
 // hazardWarning returns the warning about the hazardous commands of the posted field "text", or "".

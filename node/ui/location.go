@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/internal/reading"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/words"
 )

@@ -5,7 +5,7 @@ import (
 	"html/template"
 	"strings"
 
-	"dormouse/node/internal/manual"
+	"dormouse/node/internal/front/manual"
 )
 
 func init() {

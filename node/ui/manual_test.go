@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/node/internal/manual"
+	"dormouse/node/internal/front/manual"
 )
 
 func TestEveryPageHasHelp(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
-	"dormouse/node/internal/geo"
+	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/ui/words"
 )
 

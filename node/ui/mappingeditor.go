@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/rule"
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
 )
 
 // mappingEditor is the form for the mapping of the selected resource. Fields holds the stored

@@ -9,7 +9,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/front/hazard"
 	"dormouse/node/ui/words"
 )
 

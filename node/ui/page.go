@@ -13,7 +13,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 	"dormouse/node/signin"
 	"dormouse/node/ui/words"
 )

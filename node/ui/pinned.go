@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	filter "dormouse/codec/words"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 )
 
 // The overview shows the user's pinned views. It computes no chart itself: the browser loads each

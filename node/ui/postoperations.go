@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/front/hazard"
 	"dormouse/node/ui/words"
 )
 

@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/node/backend"
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 	"dormouse/node/signin"
 	"dormouse/node/ui/words"
 )

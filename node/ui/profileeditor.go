@@ -15,8 +15,8 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/campaign"
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/front/hazard"
 )
 
 const (

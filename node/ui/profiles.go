@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/compare"
 	"dormouse/node/backend"
-	"dormouse/node/internal/campaign"
+	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/ui/words"
 )
 

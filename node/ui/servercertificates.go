@@ -8,8 +8,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/internal/pemfile"
-	"dormouse/node/internal/certwatch"
-	"dormouse/node/internal/servercerts"
+	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/internal/pki/servercerts"
 )
 
 const serverCertificatesAddress = certificatesAddress + "/servers"

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/command"
-	"dormouse/node/internal/hazard"
+	"dormouse/node/internal/front/hazard"
 )
 
 func init() {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/sso"
+	"dormouse/node/internal/front/sso"
 	"dormouse/node/signin"
 )
 

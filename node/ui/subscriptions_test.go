@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/node/client"
-	"dormouse/node/internal/target"
+	"dormouse/node/internal/dataout/target"
 	"dormouse/node/ui/words"
 )
 

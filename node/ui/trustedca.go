@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/certwatch"
-	"dormouse/node/internal/trust"
+	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/ui/words"
 )
 

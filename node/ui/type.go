@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/rule"
 	"dormouse/node/backend"
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/ui/words"
 )
 

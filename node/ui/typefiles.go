@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dormouse/codec/model"
-	"dormouse/node/internal/ddffiles"
+	"dormouse/node/internal/front/ddffiles"
 	"dormouse/node/ui/words"
 )
 

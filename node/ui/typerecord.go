@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
 )
 
 // registryObjects is the API's list of the built-in registry, which never changes.

@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/node/backend"
-	"dormouse/node/internal/preferences"
-	"dormouse/node/internal/sso"
+	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/front/sso"
 )
 
 // Root is the path prefix of all pages.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/node/internal/suggest"
+	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/ui/words"
 )
 

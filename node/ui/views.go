@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"dormouse/node/internal/preferences"
+	"dormouse/node/internal/front/preferences"
 )
 
 // A page gets saved views with {{template "saved-views" ($.Views "devices")}}. The forms of that

@@ -1,0 +1,132 @@
+package alarmmail
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/dataout/feed"
+)
+
+var (
+	noon         = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	subscription = Subscription{"acme", "on-call", []string{"a@example.com", "b@example.com"}}
+)
+
+func newServer() *Server {
+	return &Server{Period: 5 * time.Minute, BaseURL: "https://iot.example.com"}
+}
+
+// alarmOf is an active major alarm of a device.
+func alarmOf(device int, typ string) platform.Alarm {
+	return platform.Alarm{
+		ID: fmt.Sprint(device, typ), Source: ids.Object(device), Name: fmt.Sprint("pump ", device), Type: typ, Text: "too hot",
+		Severity: series.Major, Status: series.Active, Count: 1, Time: noon.Add(time.Duration(device) * time.Second),
+	}
+}
+
+func messageOf(action changelog.Action, a platform.Alarm) feed.Message {
+	return feed.Message{Kind: changelog.Alarms, Action: action, Device: a.Source, Endpoint: fmt.Sprint("urn:", a.Source), Time: a.Time, Data: platform.AppendAlarm(nil, &a, "")}
+}
+
+func composeOf(messages ...feed.Message) letter {
+	var sum summary
+	for i := range messages {
+		sum.add(&messages[i])
+	}
+	return newServer().compose(&subscription, &sum, true)
+}
+
+func TestSummaryAsPeopleReadIt(t *testing.T) {
+	hot, old, known := alarmOf(2, "heat"), alarmOf(1, "heat"), alarmOf(4, "door")
+	dry := alarmOf(3, "dry")
+	dry.Severity, dry.Other = series.Critical, platform.Fragments{{Name: "Severity", Raw: []byte("7")}}
+	again, over := hot, dry
+	again.Count, over.Status, old.Status, known.Status = 2, series.Cleared, series.Cleared, series.Acknowledged
+	got := composeOf(
+		messageOf(changelog.Updated, old), messageOf(changelog.Created, dry), messageOf(changelog.Created, hot),
+		messageOf(changelog.Updated, again), messageOf(changelog.Updated, over),
+		messageOf(changelog.Updated, known), messageOf(changelog.Deleted, hot),
+		feed.Message{Type: feed.TypeGap, Data: []byte(`{"from":"2026-03-01T10:00:00Z","to":"2026-03-01T11:00:00Z"}`)},
+	)
+	want := letter{"[dormouse acme] CRITICAL: 2 alarms raised, 1 repeated, 2 cleared; more may be missing", `Alarms from 2026-03-01 10:00:00 UTC to 2026-03-01 11:00:00 UTC may be missing from these mails.
+Look for them in the list of alarms.
+
+2 alarms raised, 1 repeated, 2 cleared
+from 2026-03-01 12:00:01 UTC to 2026-03-01 12:00:03 UTC.
+
+  raised repeated  cleared  severity
+       1        0        1  CRITICAL
+       1        1        1  MAJOR
+
+  raised repeated  cleared  type
+       1        1        1  heat
+       1        0        1  dry
+
+The first of them:
+
+MAJOR alarm raised at 2026-03-01 12:00:02 UTC, 2 times in all
+  Device: pump 2 (urn:2)
+  Type:   heat
+  Text:   too hot
+  Page:   https://iot.example.com/ui/devices/2/alarms
+
+CRITICAL alarm raised at 2026-03-01 12:00:03 UTC, and cleared since
+  Device: pump 3 (urn:3)
+  Type:   dry
+  Text:   too hot
+  Page:   https://iot.example.com/ui/devices/3/alarms
+
+MAJOR alarm cleared at 2026-03-01 12:00:01 UTC
+  Device: pump 1 (urn:1)
+  Type:   heat
+  Text:   too hot
+  Page:   https://iot.example.com/ui/devices/1/alarms
+
+All open alarms: https://iot.example.com/ui/alarms
+
+You get this mail by the subscription on-call of the tenant acme.
+It sends at most one in 5 minutes. An acknowledged alarm causes no mail until it is cleared.
+`}
+	if got != want {
+		t.Errorf("%s\n%s", got.subject, got.body)
+	}
+}
+
+func TestWordsOfDevicesStayOnTheirLine(t *testing.T) {
+	const words = "x\r\n.\r\nBcc: e@evil.org\x00\u202e\u2028"
+	a := alarmOf(1, words)
+	a.Text, a.Name = words+strings.Repeat("é", 5000), ""
+	m := messageOf(changelog.Created, a)
+	m.Endpoint = words + "\xff"
+	got, plain := composeOf(m), composeOf(messageOf(changelog.Created, alarmOf(1, "t")))
+	if got.subject != plain.subject || strings.Count(got.body, "\n") != strings.Count(plain.body, "\n") ||
+		strings.ContainsAny(got.body, "\r\x00\u202e\u2028") || strings.Count(got.body, "x  .  Bcc: e@evil.org") != 3 || len(got.body) > 1500 {
+		t.Errorf("%q\n%q", got.subject, got.body)
+	}
+}
+
+func TestSummaryOfManyTypesIsBoundedAndAddsUp(t *testing.T) {
+	var sum summary
+	for i := maxCountedTypes + 50; i > 0; i-- {
+		m := messageOf(changelog.Created, alarmOf(i, fmt.Sprint("t", i)))
+		sum.add(&m)
+	}
+	body := newServer().compose(&subscription, &sum, true).body
+	if len(sum.byType) != maxCountedTypes || len(sum.named) != maxNamed || sum.named[0].device != 1 || sum.named[maxNamed-1].device != maxNamed ||
+		!strings.Contains(body, "1030        0        0  (all others)") || !strings.Contains(body, "1050        0        0  MAJOR") {
+		t.Errorf("%d types:\n%s", len(sum.byType), body)
+	}
+}
+
+func TestUnreadableAlarmIsAnnouncedAsMissing(t *testing.T) {
+	got := composeOf(feed.Message{Kind: changelog.Alarms, Action: changelog.Created, Type: feed.TypeUnreadable, Time: noon, Data: []byte(`{}`)})
+	if got.subject != "[dormouse acme] Alarms may be missing" {
+		t.Errorf("%s\n%s", got.subject, got.body)
+	}
+}

@@ -1,0 +1,88 @@
+//go:build servers
+
+package dataouttest
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"net"
+	"testing"
+	"time"
+
+	"dormouse/node/internal/dataout/target"
+	"dormouse/node/internal/outbound"
+)
+
+// Certificates are a CA, and from it a certificate for 127.0.0.1 and one for User. All are PEM text.
+type Certificates struct{ CA, Server, ServerKey, Client, ClientKey string }
+
+// NewCertificates makes them anew.
+func NewCertificates(t testing.TB) *Certificates {
+	var ca *x509.Certificate
+	var caKey *ecdsa.PrivateKey
+	issue := func(name string, template *x509.Certificate) (certificate, privateKey string) {
+		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+		must(t, err)
+		template.Subject = pkix.Name{CommonName: name}
+		template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(24*time.Hour)
+		if ca == nil {
+			ca, caKey = template, key
+		}
+		der, err := x509.CreateCertificate(rand.Reader, template, ca, &key.PublicKey, caKey)
+		must(t, err)
+		keyDER, err := x509.MarshalPKCS8PrivateKey(key)
+		must(t, err)
+		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
+			string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
+	}
+	c := &Certificates{}
+	c.CA, _ = issue("CA of a test", &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
+	c.Server, c.ServerKey = issue("server", &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
+	c.Client, c.ClientKey = issue(User, &x509.Certificate{})
+	return c
+}
+
+// certificatesFor returns nil for a server without TLS. The methods below accept that.
+func certificatesFor(t testing.TB, o Options) *Certificates {
+	if !o.TLS {
+		return nil
+	}
+	return NewCertificates(t)
+}
+
+func (c *Certificates) addTo(config target.Config) target.Config {
+	if c != nil {
+		config.TLS, config.CA, config.Certificate, config.Key = config.Type != "webhook", c.CA, c.Client, c.ClientKey
+	}
+	return config
+}
+
+func (c *Certificates) clientTLS(t testing.TB) *tls.Config {
+	if c == nil {
+		return nil
+	}
+	config, err := outbound.NewTLS(c.CA, c.Client, c.ClientKey)
+	must(t, err)
+	config.ServerName = "127.0.0.1"
+	return config
+}
+
+func (c *Certificates) serverTLS(t testing.TB) *tls.Config {
+	if c == nil {
+		return nil
+	}
+	config, err := outbound.NewTLS(c.CA, c.Server, c.ServerKey)
+	must(t, err)
+	config.ClientCAs, config.ClientAuth = config.RootCAs, tls.RequireAndVerifyClientCert
+	return config
+}
+
+// writeFiles returns the paths of the CA, and of the server's certificate and key.
+func (c *Certificates) writeFiles(p *process) []any {
+	return []any{p.writeFile("ca.pem", c.CA), p.writeFile("server.pem", c.Server), p.writeFile("server.key", c.ServerKey)}
+}

@@ -1,0 +1,172 @@
+package notification2
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/node/internal/dataout/streams"
+)
+
+// Subscription says which changes go to the subscribers of its name. Its JSON is that of the API, and
+// is stored.
+type Subscription struct {
+	ID              string   `json:"id,omitempty"`
+	Self            string   `json:"self,omitempty"`
+	Context         string   `json:"context"`
+	Source          Source   `json:"source,omitzero"`
+	Name            string   `json:"subscription"`
+	Filter          Filter   `json:"subscriptionFilter,omitzero"`
+	FragmentsToCopy []string `json:"fragmentsToCopy,omitempty"`
+	NonPersistent   bool     `json:"nonPersistent,omitempty"`
+}
+
+// Source is the managed object of a subscription in ContextObject.
+type Source struct {
+	ID   string `json:"id"`
+	Name string `json:"name,omitempty"`
+	Self string `json:"self,omitempty"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler. It passes over other members, because the platform's
+// clients send the whole managed object.
+func (s *Source) UnmarshalJSON(b []byte) error {
+	type source Source
+	return json.Unmarshal(b, (*source)(s))
+}
+
+// Filter narrows a subscription.
+type Filter struct {
+	APIs       []string `json:"apis,omitempty"`
+	TypeFilter string   `json:"typeFilter,omitempty"`
+}
+
+// The contexts of a subscription.
+const (
+	ContextObject = "mo"
+	ContextTenant = "tenant"
+)
+
+// maxRuleBytes bounds the typeFilter of a subscription, and its fragmentsToCopy together.
+const maxRuleBytes = 2048
+
+var validName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,100}$`)
+
+func checkName(member, name string) error {
+	if !validName.MatchString(name) {
+		return fmt.Errorf("%s must have 1 to 100 letters, digits, hyphens or underscores, and is %.40q", member, name)
+	}
+	return nil
+}
+
+// deriveID returns the same ID for the subscriptions that the platform counts as the same.
+func (s *Subscription) deriveID() string {
+	sum := sha256.Sum256([]byte(s.Context + "/" + s.Source.ID + "/" + s.Name))
+	return strconv.FormatUint(binary.BigEndian.Uint64(sum[:])>>12, 10) // JavaScript can hold it as a number
+}
+
+// rule is a subscription that was checked.
+type rule struct {
+	source    ids.Object // 0 for the whole tenant
+	apis      []streams.API
+	types     []string // nil for all
+	fragments []string // nil for all
+}
+
+func (s *Subscription) compile() (r rule, err error) {
+	if err := checkName("subscription", s.Name); err != nil {
+		return r, err
+	}
+	switch s.Context {
+	case ContextObject:
+		if r.source, err = ids.ParseObject(s.Source.ID); err != nil || r.source == 0 || r.source.String() != s.Source.ID {
+			return r, errors.New("the context mo needs the ID of a managed object in source.id")
+		}
+	case ContextTenant:
+		if s.Source.ID != "" {
+			return r, errors.New("the context tenant has no source")
+		}
+	default:
+		return r, fmt.Errorf("context is mo or tenant, and not %.40q", s.Context)
+	}
+	switch {
+	case s.NonPersistent:
+		return r, errors.New("nonPersistent is not supported")
+	case len(s.Filter.TypeFilter) > maxRuleBytes || len(strings.Join(s.FragmentsToCopy, ",")) > maxRuleBytes:
+		return r, fmt.Errorf("typeFilter and fragmentsToCopy have at most %d bytes each", maxRuleBytes)
+	case len(s.FragmentsToCopy) > 0:
+		r.fragments = s.FragmentsToCopy
+	}
+	if r.apis, err = parseAPIs(s.Filter.APIs, r.source == 0); err != nil {
+		return r, err
+	}
+	r.types, err = parseTypeFilter(s.Filter.TypeFilter)
+	return r, err
+}
+
+// checkNames refuses a pattern, a list or a path in place of a name, which would match nothing. A stored
+// subscription may have one, so compile does not check it.
+func (s *Subscription) checkNames() error {
+	if text := s.Filter.TypeFilter; strings.ContainsAny(text, "*,") && !strings.Contains(text, "'") || strings.Contains(text, "*'") {
+		return fmt.Errorf("typeFilter has no wildcards or commas: name each type as in 'a' or 'b', or leave it out for all, and not %.60q", text)
+	}
+	for _, name := range s.FragmentsToCopy {
+		if name == "" || strings.ContainsAny(name, "*,. ") {
+			return fmt.Errorf("each entry of fragmentsToCopy is the name of one whole fragment, and not %.60q", name)
+		}
+	}
+	return nil
+}
+
+// parseAPIs reads subscriptionFilter.apis. None means all, as does *.
+func parseAPIs(names []string, wholeTenant bool) (list []streams.API, err error) {
+	if len(names) == 0 {
+		names = []string{"*"}
+	}
+	if len(names) > 2*len(streams.APIs) {
+		return nil, errors.New("apis has too many entries")
+	}
+	for _, name := range names {
+		var offered []string
+		had := len(list)
+		for _, api := range streams.APIs {
+			if wholeTenant && (api.WithChildren || api.Name == "measurements") {
+				continue
+			}
+			if offered = append(offered, api.Name); name == api.Name || name == "*" && !api.WithChildren {
+				list = append(list, api)
+			}
+		}
+		if len(list) == had {
+			return nil, fmt.Errorf("apis has %.40q, and this context offers %s and *", name, strings.Join(offered, ", "))
+		}
+	}
+	return list, nil
+}
+
+var (
+	quotedType  = regexp.MustCompile(`'((?:[^']|'')+)'`)
+	quotedTypes = regexp.MustCompile(`^` + quotedType.String() + `(?:\s+(?i:or)\s+` + quotedType.String() + `)*$`)
+)
+
+// parseTypeFilter reads one bare type, or 'a' or 'b'. It returns nil for an empty filter.
+func parseTypeFilter(text string) (types []string, err error) {
+	switch text = strings.TrimSpace(text); {
+	case text == "":
+		return nil, nil
+	case !strings.ContainsAny(text, "'\" \t\r\n"):
+		return []string{text}, nil
+	case !quotedTypes.MatchString(text):
+		return nil, fmt.Errorf("typeFilter is one type, or like 'a' or 'b', and not %.60q", text)
+	}
+	for _, found := range quotedType.FindAllStringSubmatch(text, -1) {
+		types = append(types, strings.ReplaceAll(found[1], "''", "'"))
+	}
+	return types, nil
+}

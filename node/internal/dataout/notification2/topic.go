@@ -1,0 +1,98 @@
+package notification2
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/streams"
+)
+
+// topic is the subscriptions of one name. The zero topic has none. Nobody changes one that is in use.
+type topic struct {
+	rules        map[ids.Object][]rule // by source
+	kinds        changelog.Kinds
+	withChildren changelog.Kinds // the kinds that some rule wants from below its source
+}
+
+func (t *topic) add(r rule) {
+	if t.rules == nil {
+		t.rules = map[ids.Object][]rule{}
+	}
+	t.rules[r.source] = append(t.rules[r.source], r)
+	for _, api := range r.apis {
+		if t.kinds |= api.Kind; api.WithChildren {
+			t.withChildren |= api.Kind
+		}
+	}
+}
+
+// frameFor returns the frame of a message, or nil if no subscription wants it. A change that several
+// subscriptions want comes once, with the fragments of all of them.
+func (t *topic) frameFor(m *feed.Message, above *streams.Ancestry) (frame []byte, err error) {
+	if lost := streams.LostKinds(m); lost != 0 || m.Kind == 0 {
+		if lost&t.kinds == 0 {
+			return nil, nil
+		}
+		return fmt.Appendf(nil, "%s\n/%s/gaps/%d\nCREATE\n\n%s", m.ID, m.Tenant, m.Shard, m.Data), nil
+	}
+	sources := []ids.Object{m.Device}
+	if t.withChildren&m.Kind != 0 {
+		if sources, err = above.Of(m); err != nil {
+			return nil, err
+		}
+	}
+	var fragments []string
+	whole := false
+	for _, source := range append([]ids.Object{0}, sources...) {
+		for _, r := range t.rules[source] {
+			if r.wants(m) {
+				fragments, whole = append(fragments, r.fragments...), whole || r.fragments == nil
+			}
+		}
+	}
+	data := m.Data
+	if !whole {
+		if fragments == nil {
+			return nil, nil
+		}
+		data = keepFragments(data, fragments)
+	}
+	api := streams.APIs[slices.IndexFunc(streams.APIs, func(a streams.API) bool { return a.Kind == m.Kind })]
+	return fmt.Appendf(nil, "%s\n/%s/%s/%s\n%s\n\n%s", m.ID, m.Tenant, api.Name, m.Device, streams.ActionName(m.Action), data), nil
+}
+
+// wants decides on a change of the rule's source, or of an object below it.
+func (r *rule) wants(m *feed.Message) bool {
+	own := r.source == 0 || r.source == m.Device
+	if !slices.ContainsFunc(r.apis, func(a streams.API) bool { return a.Kind == m.Kind && (own || a.WithChildren) }) {
+		return false
+	}
+	if m.Kind == changelog.Devices && (r.source == 0) != (m.Action == changelog.Created) {
+		return false // the tenant is told of new objects, and an object's subscription of the rest
+	}
+	if r.types == nil {
+		return true
+	}
+	var typ string
+	return json.Unmarshal(streams.Member(m, "type"), &typ) == nil && slices.Contains(r.types, typ)
+}
+
+// standardMembers are no fragments, so fragmentsToCopy leaves them in.
+var standardMembers = strings.Fields(`id self source time type text name owner creationTime lastUpdated firstOccurrenceTime
+	severity status count deviceId deviceName failureReason`)
+
+func keepFragments(data []byte, fragments []string) []byte {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(data, &members) // it is a JSON object
+	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool {
+		return !slices.Contains(standardMembers, name) && !slices.Contains(fragments, name)
+	})
+	kept, _ := json.Marshal(members)
+	return kept
+}

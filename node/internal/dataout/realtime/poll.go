@@ -1,0 +1,145 @@
+package realtime
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"dormouse/internal/changelog"
+	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/streams"
+	"dormouse/node/relations"
+)
+
+const (
+	// reloadInterval is how often a waiting poll looks whether another node has edited its session.
+	reloadInterval = 2 * time.Second
+	// gatherTime is how long a poll that has messages goes on reading.
+	gatherTime = 20 * time.Millisecond
+	// fullAnswer is the size in bytes from which a poll reads no further page.
+	fullAnswer = 256 << 10
+)
+
+// errTakenOver ends a socket whose session has gone on at another one.
+var errTakenOver = backend.Refuse(backend.ErrForbidden, "The session has gone on at another connection.")
+
+// poll returns the messages that are due, and waits for the first of them for at most hold. It has
+// committed the position behind them. holder is that of a socket, or 0.
+func (s *Service) poll(ctx context.Context, c *client, id clientID, holder uint64, hold time.Duration) ([][]byte, error) {
+	deadline := time.Now().Add(hold)
+	for {
+		edited := s.edits.watch(id)
+		stored, err := s.loadOwn(c, id)
+		if err != nil {
+			return nil, err
+		}
+		if holder != 0 && stored.Holder != holder {
+			return nil, errTakenOver
+		}
+		p := &poll{Service: s, id: id, session: stored, edited: edited}
+		messages, err := p.run(ctx, c, deadline)
+		if !isChanged(err) {
+			return messages, err
+		}
+	}
+}
+
+// poll collects the messages for one revision of a session.
+type poll struct {
+	*Service
+	id      clientID
+	session *session
+	edited  context.Context
+
+	subscriptions []subscription
+	follower      *streams.Follower
+	messages      [][]byte
+	bytes         int
+}
+
+// run returns errChanged, and no messages, if the session was edited meanwhile.
+func (p *poll) run(ctx context.Context, c *client, deadline time.Time) ([][]byte, error) {
+	subscriptions, kinds := p.session.subscriptions()
+	p.subscriptions, p.follower = subscriptions, p.o.Hub.FollowLive(c.grant.Identity, kinds, p.session.Position.unpack())
+	defer p.follower.Close()
+	for {
+		if err := p.permit(c, kinds); err != nil {
+			return nil, err
+		}
+		p.renewLeases(ctx, c, kinds)
+		if err := p.collect(ctx, min(time.Until(deadline), reloadInterval)); err != nil {
+			return nil, err
+		}
+		if len(p.messages) > 0 || !time.Now().Before(deadline) {
+			break
+		}
+		p.edited = p.edits.watch(p.id)
+		if now, err := p.load(p.id); err != nil || now.Revision != p.session.Revision {
+			return nil, errChanged
+		}
+	}
+	if err := p.advance(ctx, p.follower.Position()); err != nil {
+		return nil, err
+	}
+	return p.messages, nil
+}
+
+// renewLeases has the shards log again for a session that was away for long. If that fails, the poll
+// goes on with the shards that it can read, and the hub tries again.
+func (p *poll) renewLeases(ctx context.Context, c *client, kinds changelog.Kinds) {
+	if p.session.idle(time.Now()) > streams.Linger {
+		ctx, cancel := context.WithTimeout(ctx, reloadInterval)
+		defer cancel()
+		_ = p.o.Hub.Lease(ctx, c.grant.Identity, kinds)
+	}
+}
+
+// collect waits for a first message, and then takes what else is there.
+func (p *poll) collect(ctx context.Context, wait time.Duration) error {
+	waiting, stop := context.WithTimeout(p.edited, wait)
+	defer stop()
+	for end := time.Now().Add(reloadInterval); p.bytes < fullAnswer && time.Now().Before(end); {
+		b, ok, err := p.follower.Next(ctx, waiting.Done())
+		if !ok {
+			return err
+		}
+		above := streams.Ancestry{Parents: relations.Graph{State: p.o.State, Shards: p.env.Shards}.Parents, DevicesOnly: p.session.Agent}
+		had := len(p.messages)
+		for i := range b.Messages {
+			if p.messages, err = appendDeliveries(p.messages, p.subscriptions, &b.Messages[i], &above); err != nil {
+				return err
+			}
+		}
+		for _, text := range p.messages[had:] {
+			p.bytes += len(text)
+			stop()
+		}
+		if had > 0 && time.Until(end) > gatherTime { // a steady trickle must not hold the answer back
+			end = time.Now().Add(gatherTime)
+		}
+	}
+	return nil
+}
+
+// advance commits the position if it has moved, and now and then that the session is in use.
+func (p *poll) advance(ctx context.Context, to feed.Position) error {
+	e := edit{Advance: p.session.Revision}
+	if p.session.Position != nil {
+		e.Position = packPosition(to)
+	}
+	if slices.Equal(e.Position, p.session.Position) && p.session.idle(time.Now()) < touchInterval {
+		return nil
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout) // what it passes must be sent
+	defer cancel()
+	err := p.edit(ctx, p.id, e)
+	if errors.Is(err, backend.ErrUnknown) { // rather twice than never
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,67 @@
+// Package streamstest is a node in memory with the three services that stream changes.
+package streamstest
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"testing"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/storetest"
+	"dormouse/node/access"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/notification2"
+	"dormouse/node/internal/dataout/realtime"
+	"dormouse/node/internal/dataout/streams"
+	"dormouse/node/internal/nodetest"
+	"dormouse/node/owner"
+	"dormouse/node/system"
+	"dormouse/persistence/seal"
+)
+
+// Node leads four shards. Its services run until Stop, or the end of the test.
+type Node struct {
+	*nodetest.Node
+	Door          *owner.Door
+	Log           *feed.Log
+	Hub           *streams.Hub
+	Realtime      *realtime.Service
+	Notifications *notification2.Service
+	// Stop returns when all streams have ended. A new Node on the same store is then a restart.
+	Stop func()
+}
+
+// Start makes a node whose users are in group. committed, unless nil, is told of each batch.
+func Start(t *testing.T, store *storetest.Store, group *system.Group, committed func(*wire.Batch)) *Node {
+	logger := slog.New(slog.DiscardHandler)
+	ring, err := seal.New(make([]byte, seal.KeySize))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := &Node{Node: nodetest.New(store, func(shard ids.Shard, b *wire.Batch) error {
+		if store.Apply(shard, b); committed != nil && b.Len() > 0 {
+			committed(b)
+		}
+		return nil
+	})}
+	n.Door = owner.NewDoor(owner.Options{Env: n.Env, Logger: logger})
+	n.Log = feed.New(feed.Options{Door: n.Door, Renderer: feed.Renderer{Cluster: "test"}})
+	n.Hub = streams.New(streams.Options{Log: n.Log, Users: access.New(access.Options{Group: group}), Logger: logger})
+	n.Realtime = realtime.New(realtime.Options{Door: n.Door, State: store, Hub: n.Hub})
+	n.Notifications = notification2.New(notification2.Options{Group: group, Log: n.Log, State: store, Hub: n.Hub, Seal: ring})
+	n.Door.Open(n.Node, n.Log, n.Realtime, n.Notifications)
+
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	for _, run := range []func(context.Context){n.Log.Run, n.Hub.Run, n.Realtime.Run} {
+		running.Go(func() { run(ctx) })
+	}
+	n.Stop = func() {
+		cancel()
+		running.Wait()
+	}
+	t.Cleanup(n.Stop)
+	return n
+}

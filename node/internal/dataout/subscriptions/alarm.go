@@ -1,0 +1,142 @@
+package subscriptions
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/owner"
+)
+
+const (
+	// gapAlarmType is followed by the subscription's name.
+	gapAlarmType = "dormouse_SubscriptionGap_"
+	// gapFragment holds the times of the alarm's text, so that any node can widen them.
+	gapFragment = "dormouse_Gap"
+	checkEvery  = 10 * time.Second
+	// alarmEvery is how often a node repeats the alarm of a loss that goes on.
+	alarmEvery = 30 * time.Second
+)
+
+// Alarms raises and changes alarms on a tenant's connector device.
+type Alarms interface {
+	// Raise returns the alarm as it is stored. One that is open already keeps its text and fragments.
+	Raise(ctx context.Context, tenant string, a platform.Alarm) (platform.Alarm, error)
+	Update(ctx context.Context, tenant, id string, c platform.AlarmChange) error
+}
+
+// gapTimes is the JSON of gapFragment.
+type gapTimes struct {
+	From time.Time `json:"from,omitzero"`
+	To   time.Time `json:"to"`
+}
+
+func (s span) times() gapTimes {
+	t := gapTimes{To: changelog.TimeOf(s.To).UTC()}
+	if s.From != 0 {
+		t.From = changelog.TimeOf(s.From).UTC()
+	}
+	return t
+}
+
+// describe returns the text and the fragments of an alarm.
+func (s span) describe(subscription string) (string, platform.Fragments) {
+	t := s.times()
+	when := "up to " + t.To.Add(time.Second-1).Format(time.RFC3339) // rounded up
+	if s.From != 0 {
+		when = "from " + t.From.Format(time.RFC3339) + " " + when
+	}
+	object, _ := json.Marshal(map[string]gapTimes{gapFragment: t}) // cannot fail: the times are those of rows
+	fragments, _ := platform.ParseFragments(object)
+	return fmt.Sprintf("The subscription %s has missed changes %s (%s).", subscription, when, s.Reason), fragments
+}
+
+// watchLosses calls checkLosses from time to time and when a gap was read, until ctx is done.
+func (s *shared) watchLosses(ctx context.Context) {
+	ticker := time.NewTicker(checkEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		case <-s.gapRead:
+		}
+		s.checkLosses(ctx)
+	}
+}
+
+// checkLosses counts the gaps that wait for subscriptions in the shards that this node leads, and
+// raises their alarms. So a loss shows although nobody reads the log. What fails is tried again by
+// the next call.
+func (s *shared) checkLosses(ctx context.Context) {
+	unraised := map[feed.Reader]map[ids.Shard]span{}
+	s.eachLedReader(func(at owner.Here, p feed.Place) {
+		ctx, cancel := context.WithTimeout(ctx, statusPatience)
+		defer cancel()
+		_ = s.countNextGap(ctx, at, p)
+		if l, _ := s.loadLosses(at.Shard(), p.Reader); l.unraised.To != 0 {
+			if unraised[p.Reader] == nil {
+				unraised[p.Reader] = map[ids.Shard]span{}
+			}
+			unraised[p.Reader][at.Shard()] = l.unraised
+		}
+	})
+	for r, spans := range unraised {
+		if e := s.findEntry(r); e.definition.Name != "" && time.Since(e.health.alarmed) >= alarmEvery && s.raiseLosses(ctx, &e.definition, spans) == nil {
+			e.health.alarmed = time.Now()
+		}
+	}
+}
+
+// raiseLosses raises one alarm for the gaps of some shards, and notes that in each of them.
+func (s *shared) raiseLosses(ctx context.Context, d *definition, spans map[ids.Shard]span) error {
+	ctx, cancel := context.WithTimeout(ctx, statusPatience)
+	defer cancel()
+	var all span
+	for _, gap := range spans {
+		all = all.join(gap)
+	}
+	if err := s.raiseGapAlarm(ctx, d, all); err != nil {
+		return err
+	}
+	s.logger.Warn("a subscription has missed changes", "tenant", access.Named(d.tenant), "subscription", d.Name,
+		"shards", len(spans), "to", all.times().To, "reason", all.Reason)
+	return s.eachShard(func(in inShard) error {
+		at, led := s.o.Door.Led(in.In)
+		if raised, found := spans[in.In]; found && led {
+			return s.changeLosses(ctx, at, d.reader(), func(l *losses, _ feed.Place) {
+				if l.unraised == raised {
+					l.unraised = span{}
+				}
+			})
+		}
+		return nil
+	})
+}
+
+// raiseGapAlarm raises the alarm. If it is open already, it widens its times.
+func (s *shared) raiseGapAlarm(ctx context.Context, d *definition, gap span) error {
+	text, fragments := gap.describe(d.Name)
+	open, err := s.o.Alarms.Raise(ctx, d.tenant, platform.Alarm{
+		Type: gapAlarmType + d.Name, Text: text, Other: fragments, Severity: series.Major, Status: series.Active, Time: time.Now(),
+	})
+	if err != nil || open.Count <= 1 {
+		return err
+	}
+	var told gapTimes
+	if json.Unmarshal(open.Other.Get(gapFragment), &told) == nil && !told.To.IsZero() {
+		text, fragments = gap.join(spanBetween(told.From, told.To, gap.Reason)).describe(d.Name)
+	}
+	if text == open.Text {
+		return nil
+	}
+	return s.o.Alarms.Update(ctx, d.tenant, open.ID, platform.AlarmChange{Text: &text, Other: fragments})
+}

@@ -1,0 +1,108 @@
+package subscriptions
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/internal/timing"
+	"dormouse/node/internal/dataout/commands"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/target"
+)
+
+const (
+	// tokenPoll is how soon an idle connection for commands ends after its token. Each command checks
+	// the token too.
+	tokenPoll = time.Second
+	// brokerPatience is how long a change of a subscription waits for its broker.
+	brokerPatience = 1500 * time.Millisecond
+)
+
+// awaitCommands waits, in its home shard, until a subscription of a revision has subscribed to its
+// commands or has failed to. A broker keeps no command that comes before the first subscription.
+func (s *shared) awaitCommands(ctx context.Context, shard ids.Shard, tenant string, revision uint64) {
+	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	defer cancel()
+	for _, e := range s.listEntries() {
+		d := &e.definition
+		if d.tenant != tenant || d.Revision != revision || !d.Record.Target.Commands || e.stop == nil || s.homeOf(d) != shard {
+			continue
+		}
+		for e.health.commandsTried.Load() < revision && timing.Sleep(ctx, revisionPoll) {
+		}
+	}
+}
+
+// receiveCommands turns the commands at a subscription's broker into operations, until ctx is done.
+// It connects again after each failure.
+func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) {
+	report := func(problem string, failing bool) {
+		if problem != "" {
+			problem = "commands: " + problem
+		}
+		s.reportFromHome(d, h, problem, failing)
+		h.commandsTried.Store(d.Revision)
+	}
+	c, err := s.openTarget(d)
+	if err != nil {
+		report(err.Error(), true)
+		<-ctx.Done()
+		return
+	}
+	submitter := &commands.Submitter{
+		API: s.o.API, Tenant: access.Named(d.tenant), Token: c.CommandToken, Source: s.o.Log.Renderer.Source(d.tenant),
+		Delayed: func(reason string) { report("one is tried again: "+reason, true) },
+	}
+	handler := target.CommandHandler{
+		Tenant:     submitter.Tenant,
+		Connected:  func(resumed bool, expiry time.Duration) { s.noteSession(ctx, d, h, resumed, expiry) },
+		Subscribed: func() { report("", false) },
+		Handle: func(ctx context.Context, c target.Command) (refusal *feed.Message, err error) {
+			if refusal, err = submitter.Submit(ctx, c); err == nil {
+				report("", false)
+			}
+			return refusal, err
+		},
+		Unpublished: func(err error) { report("a refusal was not published: "+err.Error(), false) },
+	}
+	env := s.envOf(d)
+	env.Subscription += fmt.Sprintf("-%08x", d.Record.CommandSession)
+	for pause := firstBackoff; ; pause = min(2*pause, maxBackoff) {
+		start := time.Now()
+		err := whileValid(ctx, submitter.CheckToken, func(ctx context.Context) error {
+			return target.ReceiveCommands(ctx, c, env, handler)
+		})
+		if ctx.Err() != nil {
+			return
+		}
+		if report(err.Error(), true); time.Since(start) > maxBackoff {
+			pause = firstBackoff
+		}
+		if !timing.Sleep(ctx, pause) {
+			return
+		}
+	}
+}
+
+// whileValid calls run unless check fails, and cancels it with the error of check when that fails later.
+func whileValid(ctx context.Context, check func() error, run func(context.Context) error) error {
+	if err := check(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	checked := make(chan struct{})
+	go func() {
+		defer close(checked)
+		for timing.Sleep(ctx, tokenPoll) {
+			if err := check(); err != nil {
+				cancel(err)
+			}
+		}
+	}()
+	cancel(run(ctx))
+	<-checked
+	return context.Cause(ctx)
+}

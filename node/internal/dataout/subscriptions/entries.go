@@ -1,0 +1,162 @@
+package subscriptions
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/owner"
+)
+
+// entry is a subscription at this node. shared.mu guards its fields.
+type entry struct {
+	definition definition
+	health     *health // outlives the senders
+
+	stop    context.CancelFunc // ends the delivery; nil while there is none
+	stopped chan struct{}      // is closed when the last delivery has saved its cursors; nil before the first
+	sender  *sender            // the one that runs or ends, or nil
+}
+
+// refresh makes the senders agree with the definitions that this node has. Senders of older ones
+// begin no batch after it has returned.
+func (s *shared) refresh() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	mark, err := s.o.Group.DefinitionsMark()
+	if err == nil && (s.entries == nil || mark != s.mark) {
+		if err = s.loadEntriesLocked(); err == nil {
+			s.mark = mark
+		}
+	}
+	suspended := s.o.Suspended()
+	for _, e := range s.entries {
+		if e.definition.Record.PauseReason != "" || suspended[e.definition.tenant] {
+			e.stopDelivery()
+		} else if e.stop == nil && s.running != nil {
+			s.startDeliveryLocked(e)
+		}
+	}
+	return err
+}
+
+// loadEntriesLocked reads all definitions, and stops the delivery of those that have changed.
+func (s *shared) loadEntriesLocked() error {
+	all, err := s.allDefinitions()
+	if err != nil {
+		return err
+	}
+	old, changed := s.entries, false
+	s.entries = make(map[feed.Reader]*entry, len(all))
+	for _, d := range all {
+		e := old[d.reader()]
+		if e == nil {
+			e = &entry{health: new(health)}
+		}
+		if e.definition.Revision != d.Revision {
+			e.stopDelivery()
+			e.definition, changed = d, true
+		}
+		s.entries[d.reader()] = e
+		delete(old, d.reader())
+	}
+	for _, gone := range old {
+		gone.stopDelivery()
+	}
+	if changed || len(old) > 0 {
+		s.repairRunner.WakeAll()
+	}
+	return nil
+}
+
+func (e *entry) stopDelivery() {
+	if e.stop != nil {
+		e.stop()
+		e.stop = nil
+	}
+}
+
+// startDeliveryLocked runs senders for the entry's definition, one after the other. The first one
+// waits until the delivery before it has saved its cursors.
+func (s *shared) startDeliveryLocked(e *entry) {
+	ctx, stop := context.WithCancel(s.running)
+	d, before, stopped := e.definition, e.stopped, make(chan struct{})
+	e.stop, e.stopped = stop, stopped
+	s.senders.Go(func() {
+		defer close(stopped)
+		if before != nil {
+			<-before
+		}
+		if d.Record.isMail() {
+			s.runAtHome(ctx, &d, e.health, s.mailAlarms)
+			return
+		}
+		if d.Record.Target.Commands {
+			var receiving sync.WaitGroup
+			receiving.Go(func() { s.runAtHome(ctx, &d, e.health, s.receiveCommands) })
+			defer receiving.Wait()
+		}
+		for generation := uint64(0); ctx.Err() == nil; {
+			next := newSender(s, d, e.health, generation)
+			s.setSender(e, next)
+			generation = next.run(ctx)
+			s.setSender(e, nil)
+		}
+	})
+}
+
+func (s *shared) setSender(e *entry, to *sender) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e.sender = to
+}
+
+// listEntries returns copies of all entries.
+func (s *shared) listEntries() []entry {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	list := make([]entry, 0, len(s.entries))
+	for _, e := range s.entries {
+		list = append(list, *e)
+	}
+	return list
+}
+
+// findEntry returns a copy of an entry. If this node has none yet, the copy is an empty one.
+func (s *shared) findEntry(r feed.Reader) entry {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.entries[r]; e != nil {
+		return *e
+	}
+	return entry{health: new(health)}
+}
+
+// ForgetTenant drops the last messages and errors of a removed tenant's subscriptions.
+func (s *Service) ForgetTenant(string) {
+	_ = s.refresh() // Run tries again, and logs the error
+}
+
+// followLead is the job that tells the senders of a new lead. Its ctx ends with the lead.
+func (s *shared) followLead(ctx context.Context, at owner.Here) (next time.Time, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.leads[at.Shard()] = ctx
+	for _, e := range s.entries {
+		if e.sender != nil {
+			signal(e.sender.leadsChanged)
+		}
+	}
+	return time.Now().Add(24 * time.Hour), nil
+}
+
+// currentLeads returns the shards that this node leads, each with a context that ends with the lead.
+func (s *shared) currentLeads() map[ids.Shard]context.Context {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.leads, func(_ ids.Shard, lead context.Context) bool { return lead.Err() != nil })
+	return maps.Clone(s.leads)
+}

@@ -1,0 +1,90 @@
+package subscriptions
+
+import (
+	"context"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
+	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/alarmmail"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/target"
+)
+
+func (r *record) isMail() bool { return r.Target.Type == target.TypeMail }
+
+// checkMail refuses the options that mail would not obey.
+func (r *record) checkMail() error {
+	switch {
+	case !r.isMail():
+	case r.Kinds != changelog.Alarms:
+		return backend.Refuse(backend.ErrUnprocessable, "kinds: mail is only for alarms.")
+	case r.RateLimit != 0:
+		return backend.Refuse(backend.ErrUnprocessable, "rateLimit: mail has none, as it sends one summary in each period.")
+	}
+	return nil
+}
+
+// mailAlarms runs a Mailer at the leader of the home shard. That shard's tally holds its state.
+func (s *shared) mailAlarms(ctx context.Context, d *definition, h *health) {
+	if s.o.Mail == nil {
+		s.reportFromHome(d, h, alarmmail.ErrNoServer.Error(), true)
+		<-ctx.Done()
+		return
+	}
+	home, r := s.homeOf(d), d.reader()
+	if _, err := s.o.Log.Place(ctx, r, home); err != nil { // after it, the store has all that the last leader saved
+		return
+	}
+	saved, err := s.loadTally(home, r)
+	if err != nil {
+		s.reportFromHome(d, h, err.Error(), true)
+		timing.Sleep(ctx, maxBackoff)
+		return
+	}
+	filter, _ := feed.ParseFilter(d.Record.Filter) // record.check has read it
+	mailer := alarmmail.Mailer{
+		Server: s.o.Mail, Log: s.o.Log, Reader: r, Filter: filter, Home: home,
+		Subscription: alarmmail.Subscription{Tenant: access.Named(d.tenant), Name: d.Name, To: d.Record.Target.To},
+		State:        alarmmail.State{LastMail: saved.lastMail, Delivered: saved.delivered},
+		Store: func(b *wire.Batch, state alarmmail.State) {
+			b.Put(wire.ClassDeadLetter, r.Key(), tally{delivered: state.Delivered, lastMail: state.LastMail}.append(nil))
+		},
+		Report: func(o alarmmail.Outcome) {
+			for i := range o.Last {
+				o.Last[i].Shard = home // each shard's leader is asked for its recent messages
+			}
+			h.addSent(time.Now(), o.Last)
+			h.addUnlisted(o.Delivered - len(o.Last))
+			s.reportFromHome(d, h, o.Problem, o.Failing)
+		},
+		ReportGap: func(ctx context.Context, gap *feed.Message) {
+			_ = s.reportGap(ctx, d, gap.Shard, 0, spanOf(gap)) // the mail announces the gap in any case
+		},
+	}
+	mailer.Run(ctx)
+}
+
+// addUnlisted counts delivered messages that are not kept as recent ones.
+func (h *health) addUnlisted(messages int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.figures.Delivered += uint64(messages)
+}
+
+// isMailing reports that a Mailer reads for the entry at some node. It holds what it has read in its
+// summary, so its stored cursors do not tell what is lost.
+func (s *shared) isMailing(e *entry) bool {
+	return e.definition.Record.isMail() && e.stop != nil && s.o.Mail != nil
+}
+
+// plannedDelay is how long a change may wait without being late.
+func (s *shared) plannedDelay(r feed.Reader) time.Duration {
+	if e := s.findEntry(r); !e.definition.Record.isMail() || s.o.Mail == nil {
+		return 0
+	}
+	return s.o.Mail.Period
+}

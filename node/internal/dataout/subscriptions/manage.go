@@ -1,0 +1,220 @@
+package subscriptions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/internal/changelog"
+	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/target"
+	"dormouse/node/system"
+)
+
+const (
+	maxEditTries = 3           // of a change that meets another one
+	clockSlack   = time.Minute // how far a client's clock may be ahead
+	// stopPatience is how long a pause or a removal waits for the shards. One that is not reached
+	// obeys within refreshEvery.
+	stopPatience = 2 * time.Second
+)
+
+// Create adds a subscription. It returns when every shard logs for it.
+func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (Subscription, error) {
+	if err := format.Require(s.env.FormatLevel(), format.Third, "have subscriptions"); err != nil {
+		return Subscription{}, err
+	}
+	if err := checkName(c.Name); err != nil {
+		return Subscription{}, err
+	}
+	if c.Target == nil {
+		return Subscription{}, backend.Refuse(backend.ErrUnprocessable, `target: one is needed, such as {"type":"webhook","url":"https://example.com/hook"}.`)
+	}
+	d := definition{system.Defined[record]{Name: c.Name, Record: record{ID: rand.Uint64(), Created: time.Now().UTC()}}, access.Stored(by.Tenant)}
+	newSecret, err := s.applyChange(by, &d, &c)
+	if err != nil {
+		return Subscription{}, err
+	}
+	if d.Revision, err = s.o.Group.Define(ctx, by, kind.Creating(d.Name, d.Record)); err != nil {
+		return Subscription{}, err
+	}
+	if err := s.syncShards(ctx, d.tenant, d.Revision); err != nil {
+		s.undoCreate(context.WithoutCancel(ctx), &d)
+		return Subscription{}, err
+	}
+	made := d.present()
+	made.Target.Secret = newSecret
+	return made, nil
+}
+
+// undoCreate frees the name of a subscription that some shard does not log for, so that its
+// client can try again. The leaders remove its readers.
+func (s *shared) undoCreate(ctx context.Context, d *definition) {
+	ctx, cancel := context.WithTimeout(ctx, stopPatience)
+	defer cancel()
+	if err := kind.Remove(ctx, s.o.Group, system.NodeIn(d.tenant), d.Name, d.Revision); err != nil {
+		s.logger.Warn("a subscription stays, although its creation has failed", "tenant", access.Named(d.tenant), "subscription", d.Name, "error", err)
+	}
+}
+
+// Update changes a subscription. It returns when every shard obeys.
+func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change) (Subscription, error) {
+	if c.Name != "" && c.Name != name {
+		return Subscription{}, backend.Refuse(backend.ErrUnprocessable, "name: it cannot change: add another subscription instead.")
+	}
+	var newSecret string
+	d, err := s.edit(ctx, by, name, func(d *definition) (err error) {
+		if err = by.Must(feed.ReadPermissions(d.Record.Kinds)); err == nil {
+			newSecret, err = s.applyChange(by, d, &c)
+		}
+		return err
+	})
+	if err != nil {
+		return Subscription{}, err
+	}
+	if c.Kinds == nil && c.Filter == nil && c.Target == nil {
+		s.notifyShards(ctx, d.tenant, d.Revision)
+	} else if err := s.syncShards(ctx, d.tenant, d.Revision); err != nil {
+		return Subscription{}, fmt.Errorf("%w (%v)", backend.Refuse(backend.ErrBusy, "The change is stored, but some shards have not confirmed it: send it again."), err)
+	}
+	changed := d.present()
+	changed.Target.Secret = newSecret
+	return changed, nil
+}
+
+// applyChange checks the members that c sets, and writes them to the record. It returns the secret
+// that it has made for a webhook, or "".
+func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (newSecret string, err error) {
+	r, before := &d.Record, d.Record
+	if c.Kinds != nil {
+		kinds, err := changelog.ParseKinds(c.Kinds...)
+		if err != nil {
+			return "", backend.Refuse(backend.ErrUnprocessable, "kinds: %v.", err)
+		}
+		r.Kinds, r.FormerKinds = kinds, (r.FormerKinds|r.Kinds)&^kinds
+	}
+	if err := by.Must(feed.ReadPermissions(r.Kinds)); err != nil {
+		return "", err
+	}
+	if c.Filter != nil {
+		r.Filter = *c.Filter
+	}
+	if c.RateLimit != nil {
+		r.RateLimit = *c.RateLimit
+	}
+	switch {
+	case c.Paused == nil:
+	case !*c.Paused:
+		r.PauseReason = ""
+	case r.PauseReason == "":
+		r.PauseReason = by.Actor() + " has paused it"
+	}
+	if err := r.check(); err != nil {
+		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
+	}
+	if r.Filter != before.Filter || r.Kinds != before.Kinds { // one that is stored may still be paused or get another target
+		filter, _ := feed.ParseFilter(r.Filter) // check has read it
+		err := filter.CheckFor(r.Kinds)
+		if err == nil && cmp.Or(c.Target, &r.Target).Type == target.TypeMail {
+			err = filter.CheckForMail()
+		}
+		if err != nil {
+			return "", backend.Refuse(backend.ErrUnprocessable, "filter: %v.", err)
+		}
+	}
+	if c.Target == nil {
+		return "", r.checkMail()
+	}
+	complete, newSecret, err := s.completeTarget(d, *c.Target, c.nullInTarget)
+	if err != nil {
+		return "", err
+	}
+	if old := &r.Target; complete.Commands && (!old.Commands || old.CommandTopic != complete.CommandTopic || old.URL != complete.URL) {
+		r.CommandSession = rand.Uint32()
+	}
+	s.sealTarget(d, complete)
+	return newSecret, r.checkMail()
+}
+
+// edit stores what change makes of a subscription. If somebody else changes it meanwhile, or this
+// node was behind, it starts again.
+func (s *Service) edit(ctx context.Context, by *access.Principal, name string, change func(*definition) error) (d definition, err error) {
+	tenant := access.Stored(by.Tenant)
+	for range maxEditTries {
+		if d, err = s.find(tenant, name); err == nil {
+			err = change(&d)
+		}
+		if err != nil {
+			return d, err
+		}
+		d.Revision, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)
+		if !errors.Is(err, backend.ErrConflict) || s.catchUp(ctx, tenant) != nil {
+			break
+		}
+	}
+	return d, err
+}
+
+// Remove deletes a subscription with its dead letters.
+func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+	d, err := s.findFor(by, name)
+	if err != nil {
+		return err
+	}
+	revision, err := s.o.Group.Define(ctx, by, kind.Removing(name, 0))
+	if err == nil {
+		s.notifyShards(ctx, d.tenant, revision)
+	}
+	return err
+}
+
+// Rewind makes a subscription go on with the changes that were committed from a time on.
+func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string, to time.Time) (Subscription, error) {
+	d, err := s.findFor(by, name)
+	if err != nil {
+		return Subscription{}, err
+	}
+	if to.After(time.Now().Add(clockSlack)) || to.Unix() < 0 {
+		return Subscription{}, backend.Refuse(backend.ErrUnprocessable, "time: it must be from 1970 to now.")
+	}
+	s.findGaps(ctx, &d) // afterwards nothing would show them
+	// Shards that have moved must start again even if others have not, so a failure ends nothing.
+	seekErr := s.o.Log.Seek(ctx, d.reader(), to)
+	if d, err = s.edit(ctx, by, name, func(d *definition) error { d.Record.RewoundTo = to.UTC(); return nil }); err == nil {
+		s.notifyShards(ctx, d.tenant, d.Revision)
+	}
+	return d.present(), errors.Join(seekErr, err)
+}
+
+// pauseForTarget pauses a subscription whose target wants no more, unless it has been changed.
+func (s *shared) pauseForTarget(ctx context.Context, d definition, reason string) {
+	d.Record.PauseReason = reason
+	_, err := kind.Put(ctx, s.o.Group, system.NodeIn(d.tenant), d.Name, d.Record, d.Revision)
+	if err != nil && ctx.Err() == nil && !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound) {
+		s.logger.Warn("a subscription cannot be paused", "tenant", access.Named(d.tenant), "subscription", d.Name, "error", err)
+	}
+}
+
+// RemoveTenant removes the subscriptions of a tenant that goes. It must run before the log is
+// deleted, or the leaders would make their readers again.
+func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
+	list, err := s.definitionsOf(tenant)
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	var edits []system.Edit
+	for _, d := range list {
+		edits = append(edits, kind.Removing(d.Name, 0))
+	}
+	revision, err := s.o.Group.Define(ctx, system.NodeIn(tenant), edits...)
+	if err == nil {
+		s.notifyShards(ctx, tenant, revision)
+	}
+	return err
+}

@@ -1,0 +1,113 @@
+package subscriptions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/owner"
+)
+
+var (
+	messagesMethod      = owner.New("subscriptions.messages", owner.Again, (*Service).readMessages)
+	deleteLettersMethod = owner.NewVoid("subscriptions.deleteLetters", owner.Again, (*Service).deleteLetters)
+)
+
+// readerArgs name a subscription of the tenant in a shard.
+type readerArgs struct {
+	inShard
+	ID uint64 `json:"reader,string"`
+}
+
+func (s *Service) readerOf(a *readerArgs) feed.Reader {
+	return feed.Reader{Tenant: s.tenant, ID: a.ID, Service: changelog.Subscriptions}
+}
+
+// findReadable is findFor for a user who wants messages, which may be of former kinds.
+func (s *shared) findReadable(by *access.Principal, name string) (definition, error) {
+	d, err := s.findFor(by, name)
+	if err == nil {
+		err = by.Must(feed.ReadPermissions(d.Record.FormerKinds))
+	}
+	return d, err
+}
+
+// Messages returns the last messages that the target has acknowledged, the newest first. They are
+// in the memory of the nodes that sent them, so a shard that does not answer adds none.
+func (s *Service) Messages(ctx context.Context, by *access.Principal, name string) (list []Sent, err error) {
+	d, err := s.findReadable(by, name)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusPatience)
+	defer cancel()
+	var mu sync.Mutex
+	_ = s.eachShard(func(in inShard) error {
+		some, err := messagesMethod.Call(ctx, s.In(d.tenant), readerArgs{in, d.Record.ID})
+		mu.Lock()
+		defer mu.Unlock()
+		list = append(list, some...)
+		return err
+	})
+	slices.SortFunc(list, func(a, b Sent) int { return cmp.Or(b.Time.Compare(a.Time), newestFirst(a, b)) })
+	return list[:min(len(list), keptMessages)], nil
+}
+
+func newestFirst(a, b Sent) int { return strings.Compare(b.SortKey(), a.SortKey()) }
+
+func (s *Service) readMessages(_ context.Context, at owner.Here, a *readerArgs) (list []Sent, err error) {
+	e := s.findEntry(s.readerOf(a))
+	for _, l := range e.health.recentIn(at.Shard()) {
+		list = append(list, l.present(&e.definition.Record.Target))
+	}
+	return list, nil
+}
+
+// DeadLetters returns up to limit dead letters, the newest message first. Unless after is "", they
+// follow the one with that SortKey.
+func (s *Service) DeadLetters(by *access.Principal, name, after string, limit int) (list []Sent, err error) {
+	d, err := s.findReadable(by, name)
+	for shard := ids.Shard(0); shard < ids.Shard(s.env.Shards) && err == nil; shard++ {
+		var bad error
+		err = scanLetters(s.o.State, shard, d.reader(), func(_ changelog.Cursor, value []byte) {
+			if l, err := parseLetter(value); err != nil {
+				bad = err
+			} else if sent := l.present(&d.Record.Target); after == "" || sent.SortKey() < after {
+				list = append(list, sent)
+			}
+		})
+		err = errors.Join(err, bad)
+		slices.SortFunc(list, newestFirst)
+		list = slices.Delete(list, min(len(list), limit), len(list))
+	}
+	return list, err
+}
+
+// DeleteDeadLetters deletes all dead letters of a subscription.
+func (s *Service) DeleteDeadLetters(ctx context.Context, by *access.Principal, name string) error {
+	d, err := s.findReadable(by, name)
+	if err != nil {
+		return err
+	}
+	return s.eachShard(func(in inShard) error {
+		return deleteLettersMethod.Do(ctx, s.In(d.tenant), readerArgs{in, d.Record.ID})
+	})
+}
+
+func (s *Service) deleteLetters(ctx context.Context, at owner.Here, a *readerArgs) error {
+	from, to := letterRange(s.readerOf(a))
+	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+		fx.Batch.DeleteRange(wire.ClassDeadLetter, from, to)
+		return nil
+	})
+}

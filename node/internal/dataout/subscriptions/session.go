@@ -1,0 +1,125 @@
+package subscriptions
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/target"
+)
+
+// lostSessionWarning is for how long the status warns of a lost session. It outlasts a weekend.
+const lostSessionWarning = 72 * time.Hour
+
+// brokerSession is what a subscription knows of its session for commands. The home shard stores it,
+// because the node that finds a session gone may not be the one that began it.
+type brokerSession struct {
+	name   uint32        // record.CommandSession
+	expiry time.Duration // as the broker has granted it
+	lostAt time.Time     // when the broker was last found without the session
+}
+
+// sessionKey lies between the losses and the dead letters.
+func sessionKey(r feed.Reader) []byte { return append(r.Key(), 0, 0) }
+
+func (b *brokerSession) append(dst []byte) []byte {
+	dst = binary.AppendUvarint(append(dst, recordVersion), uint64(b.name))
+	return wire.AppendTime(binary.AppendUvarint(dst, uint64(b.expiry/time.Second)), b.lostAt)
+}
+
+func parseSession(value []byte) (*brokerSession, error) {
+	f := wire.NewFields(value)
+	if f.Byte() != recordVersion {
+		f.Fail()
+	}
+	b := &brokerSession{uint32(f.Uvarint()), time.Duration(f.Uvarint()) * time.Second, f.Time()}
+	if err := f.Err(); err != nil {
+		return nil, fmt.Errorf("subscriptions: reading a session: %w", err)
+	}
+	return b, nil
+}
+
+// warning says which commands are or may be lost, or is "". b may be nil.
+func (b *brokerSession) warning(now time.Time) string {
+	var sentences []string
+	switch {
+	case b == nil:
+		return ""
+	case b.expiry == 0:
+		sentences = append(sentences, "The broker keeps no session: commands are lost while no node is connected.")
+	case b.expiry < target.CommandSessionExpiry:
+		sentences = append(sentences, fmt.Sprintf("The broker keeps the session for only %d s: commands are lost if no node is connected for longer.", b.expiry/time.Second))
+	}
+	if now.Sub(b.lostAt) < lostSessionWarning {
+		sentences = append(sentences, fmt.Sprintf("At %s the broker had lost the session, and with it all commands that were published while no node was connected.", b.lostAt.UTC().Format(time.RFC3339)))
+	}
+	return strings.Join(sentences, " ")
+}
+
+// loadSession returns the present session at the leader of the home shard, or nil if none has begun.
+func (s *shared) loadSession(d *definition, h *health) (*brokerSession, error) {
+	b := h.unsavedSession.Load()
+	if b == nil {
+		value, found, err := s.env.State.Get(s.homeOf(d), wire.ClassDeadLetter, sessionKey(d.reader()), nil)
+		if err != nil || !found {
+			return nil, err
+		}
+		if b, err = parseSession(value); err != nil {
+			return nil, err
+		}
+	}
+	if b.name != d.Record.CommandSession {
+		return nil, nil
+	}
+	return b, nil
+}
+
+// noteSession keeps what the broker has said of the session. What cannot be stored stays in memory.
+func (s *shared) noteSession(ctx context.Context, d *definition, h *health, resumed bool, expiry time.Duration) {
+	logger := s.logger.With("tenant", access.Named(d.tenant), "subscription", d.Name)
+	behind := s.o.Door.Barrier(ctx, s.homeOf(d))
+	old, err := s.loadSession(d, h)
+	b := &brokerSession{name: d.Record.CommandSession, expiry: expiry}
+	if old != nil {
+		if b.lostAt = old.lostAt; !resumed {
+			b.lostAt = time.Now()
+			logger.Warn("the broker has lost the session for commands")
+		}
+	}
+	h.unsavedSession.Store(b)
+	if s.env.FormatLevel() < format.Fourth {
+		return
+	}
+	if err = cmp.Or(behind, err); err == nil {
+		err = s.saveSession(ctx, d, b)
+	}
+	if err == nil {
+		h.unsavedSession.Store(nil)
+	} else if ctx.Err() == nil {
+		logger.Warn("the session for commands cannot be stored", "error", err)
+	}
+}
+
+// saveSession stores the session, unless the subscription or the lead is gone.
+func (s *shared) saveSession(ctx context.Context, d *definition, b *brokerSession) error {
+	home := s.homeOf(d)
+	s.repairs[home].Lock() // so the subscription's records are not removed meanwhile
+	defer s.repairs[home].Unlock()
+	now, err := s.find(d.tenant, d.Name)
+	at, led := s.o.Door.Led(home)
+	if err != nil || now.Record.ID != d.Record.ID || !led {
+		return err
+	}
+	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+		fx.Batch.Put(wire.ClassDeadLetter, sessionKey(d.reader()), b.append(nil))
+		return nil
+	})
+}

@@ -1,0 +1,228 @@
+package subscriptions
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
+	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/feed"
+)
+
+const (
+	saveEvery      = time.Second
+	firstLoadRetry = 5 * time.Millisecond // while a shard has no reader yet; it doubles up to a second
+	maxUncounted   = 64                   // gaps of a lane; further ones count as one
+)
+
+// ledShard is one period in which a sender delivers from a shard.
+type ledShard struct {
+	shard    ids.Shard
+	lead     context.Context // of this node in the shard
+	ctx      context.Context // ends with the lead or the sender
+	release  func()          // frees ctx
+	moved    chan struct{}   // the lane may have something to save
+	ended    chan struct{}   // is closed after the last save
+	attempts sync.WaitGroup
+
+	// These are set before the first attempt.
+	place feed.Place
+	lane  *lane
+
+	gaps []span // read, but not counted yet; sender.mu guards them
+}
+
+// noteGap keeps a gap for the next checkpoint.
+func (led *ledShard) noteGap(gap span) {
+	if n := len(led.gaps); n >= maxUncounted || n > 0 && gap.isSameGap(led.gaps[n-1]) {
+		led.gaps[n-1] = led.gaps[n-1].join(gap)
+	} else {
+		led.gaps = append(led.gaps, gap)
+	}
+}
+
+func newLedShard(sending context.Context, shard ids.Shard, lead context.Context) *ledShard {
+	// The sender's context is the parent, so that stopping it takes effect at once.
+	ctx, cancel := context.WithCancel(sending)
+	unlink := context.AfterFunc(lead, cancel)
+	return &ledShard{
+		shard: shard, lead: lead, ctx: ctx, release: func() { unlink(); cancel() },
+		moved: make(chan struct{}, 1), ended: make(chan struct{}),
+	}
+}
+
+// followShard gives a shard a lane, and saves its checkpoints until the lead or the sender ends.
+// before, unless nil, is closed when an earlier lead of the shard has ended.
+func (s *sender) followShard(led *ledShard, before chan struct{}) {
+	defer close(led.ended)
+	defer signal(s.leadsChanged)
+	defer led.release()
+	if before != nil {
+		<-before
+	}
+	for pause := firstLoadRetry; s.loadLane(led) != nil; pause = min(2*pause, time.Second) {
+		if !timing.Sleep(led.ctx, pause) {
+			return
+		}
+	}
+	if !s.addLane(led) {
+		return
+	}
+	for led.ctx.Err() == nil {
+		select {
+		case <-led.ctx.Done():
+		case <-led.moved:
+			if timing.Sleep(led.ctx, saveEvery) {
+				s.saveLane(led.ctx, led)
+			}
+		}
+	}
+	s.mu.Lock()
+	s.schedule.removeLane(led.lane)
+	s.mu.Unlock()
+	led.attempts.Wait()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(led.ctx), saveEvery)
+	defer cancel()
+	s.saveLane(ctx, led) // spares duplicates, unless the lead is lost
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.shards, led.shard)
+}
+
+// loadLane reads what the last leader has saved.
+func (s *sender) loadLane(led *ledShard) (err error) {
+	r := s.definition.reader()
+	if led.place, err = s.o.Log.Place(led.ctx, r, led.shard); err != nil {
+		return err
+	}
+	if led.place.Kinds != s.definition.Record.Kinds {
+		return errors.New("subscriptions: the reader is of another revision than the definition")
+	}
+	saved := checkpoint{cursor: led.place.Cursor}
+	if saved.tally, err = s.loadTally(led.shard, r); err != nil {
+		return err
+	}
+	var letters []changelog.Cursor
+	err = scanLetters(s.env.State, led.shard, r, func(at changelog.Cursor, _ []byte) {
+		if at.Compare(saved.cursor) > 0 {
+			letters = append(letters, at)
+		}
+	})
+	led.lane = newLane(led.shard, saved, letters)
+	return err
+}
+
+func (s *shared) loadTally(shard ids.Shard, r feed.Reader) (tally, error) {
+	value, found, err := s.env.State.Get(shard, wire.ClassDeadLetter, r.Key(), nil)
+	if err != nil || !found {
+		return tally{}, err
+	}
+	return parseTally(value)
+}
+
+// addLane lets the lane's attempts begin. If the shard was rewound since the target was opened, it
+// restarts the sender instead: a server that drops duplicates would drop the replay.
+func (s *sender) addLane(led *ledShard) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	rewound := led.place.Generation > s.generation
+	s.generation = max(s.generation, led.place.Generation)
+	if s.target == nil {
+		s.openTargetLocked()
+	} else if rewound {
+		s.restart()
+		return false
+	}
+	s.shards[led.shard] = led
+	s.schedule.addLane(led.lane)
+	signal(s.changed)
+	return true
+}
+
+// saveLane counts the gaps that the lane has read, and commits its checkpoint. What fails is tried again
+// in a second. Delivery goes on meanwhile, as it must while the store is full.
+func (s *sender) saveLane(ctx context.Context, led *ledShard) {
+	select {
+	case <-led.moved: // this checkpoint covers it
+	default:
+	}
+	s.mu.Lock()
+	c, changed := led.lane.takeCheckpoint(time.Now())
+	gaps, again := led.gaps, !led.lane.doubtSince.IsZero()
+	led.gaps = nil
+	s.mu.Unlock()
+
+	for len(gaps) > 0 && s.reportGap(ctx, &s.definition, led.shard, led.place.Generation, gaps[0]) == nil {
+		gaps = gaps[1:]
+	}
+	var err error
+	if changed {
+		err = s.commitCheckpoint(ctx, led, c)
+	}
+	if errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrNotFound) {
+		s.restart() // the reader was rewound or removed
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	led.gaps = append(gaps, led.gaps...)
+	if changed && err == nil {
+		led.lane.markSaved(c)
+		signal(s.changed)
+	}
+	if again || err != nil || len(gaps) > 0 {
+		signal(led.moved)
+	}
+}
+
+// commitCheckpoint saves the cursor, the tally and the dead letters in one batch.
+func (s *sender) commitCheckpoint(ctx context.Context, led *ledShard, c checkpoint) error {
+	r := s.definition.reader()
+	writes, err := s.planLetters(led.shard, r, c.edits)
+	if err != nil {
+		return err
+	}
+	return s.o.Log.SaveCursor(ctx, r, led.shard, led.place.Generation, c.cursor, func(b *wire.Batch) {
+		b.Put(wire.ClassDeadLetter, r.Key(), c.tally.append(nil))
+		for at, value := range writes {
+			if value == nil {
+				b.Delete(wire.ClassDeadLetter, letterKey(r, at))
+			} else {
+				b.Put(wire.ClassDeadLetter, letterKey(r, at), value)
+			}
+		}
+	})
+}
+
+// planLetters returns the values to write for some edits, with nil for a deletion. It also deletes
+// the oldest dead letters beyond the bounds.
+func (s *shared) planLetters(shard ids.Shard, r feed.Reader, edits []letterEdit) (map[changelog.Cursor][]byte, error) {
+	if len(edits) == 0 {
+		return nil, nil
+	}
+	writes, sizes := map[changelog.Cursor][]byte{}, map[changelog.Cursor]int{}
+	err := scanLetters(s.env.State, shard, r, func(at changelog.Cursor, value []byte) { sizes[at] = len(value) })
+	for _, e := range edits {
+		if e.letter == nil {
+			writes[e.at] = nil
+			delete(sizes, e.at)
+		} else {
+			writes[e.at] = e.letter.append(nil)
+			sizes[e.at] = len(writes[e.at])
+		}
+	}
+	bytes := 0
+	for newer, at := range slices.SortedFunc(maps.Keys(sizes), func(a, b changelog.Cursor) int { return b.Compare(a) }) {
+		if bytes += sizes[at]; newer >= maxLetters || bytes > maxLettersBytes {
+			writes[at] = nil
+		}
+	}
+	return writes, err
+}

@@ -1,0 +1,224 @@
+package subscriptions
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"sync"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/internal/changelog"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/owner"
+)
+
+const (
+	// statusPatience is how long a status waits for a shard. It is longer than a failover.
+	statusPatience = 3 * time.Second
+	minTrend       = 2 // seconds by which the lag must have changed to be rising or falling
+)
+
+var statusMethod = owner.New("subscriptions.status", owner.Again, (*Service).readStatus)
+
+// shardStatus is the status of a subscription in one shard.
+type shardStatus struct {
+	Lag         float64 `json:"lag,omitempty"`
+	Delivered   uint64  `json:"delivered,omitempty"`
+	DeadLetters int     `json:"deadLetters,omitempty"`
+	Gaps        uint64  `json:"gaps,omitempty"`
+	Failing     bool    `json:"failing,omitempty"` // its changes wait for a target that fails
+	Dropped     bool    `json:"dropped,omitempty"` // the log has dropped changes that wait
+	Warning     string  `json:"warning,omitempty"` // only in the home shard
+
+	// These are about all shards of the leader.
+	LastError  *Problem `json:"lastError,omitempty"`
+	EarlierLag *float64 `json:"earlierLag,omitempty"` // nil before the first sample
+}
+
+// add joins the status of another shard.
+func (s *shardStatus) add(other shardStatus) {
+	s.Lag, s.Failing, s.Dropped = max(s.Lag, other.Lag), s.Failing || other.Failing, s.Dropped || other.Dropped
+	s.Delivered, s.DeadLetters, s.Gaps = s.Delivered+other.Delivered, s.DeadLetters+other.DeadLetters, s.Gaps+other.Gaps
+	s.Warning = cmp.Or(s.Warning, other.Warning)
+	if e := other.LastError; e != nil && (s.LastError == nil || e.Time.After(s.LastError.Time)) {
+		s.LastError = e
+	}
+	if lag := other.EarlierLag; lag != nil && (s.EarlierLag == nil || *lag > *s.EarlierLag) {
+		s.EarlierLag = lag
+	}
+}
+
+// readStatus returns the status of each of the tenant's subscriptions in a shard, by its ID.
+func (s *Service) readStatus(_ context.Context, at owner.Here, _ *inShard) (map[uint64]shardStatus, error) {
+	places, err := changelog.Log{State: s.env.State, Shard: at.Shard(), Tenant: s.tenant}.Readers()
+	if err != nil {
+		return nil, err
+	}
+	all := map[uint64]shardStatus{}
+	for _, p := range places {
+		if p.Reader.Service != changelog.Subscriptions {
+			continue
+		}
+		status, _, err := s.measureProgress(at, p)
+		if err == nil {
+			err = scanLetters(s.env.State, at.Shard(), p.Reader, func(changelog.Cursor, []byte) { status.DeadLetters++ })
+		}
+		if err != nil {
+			return nil, err
+		}
+		e := s.findEntry(p.Reader)
+		if d := &e.definition; d.Record.Target.Commands && s.homeOf(d) == at.Shard() {
+			session, err := s.loadSession(d, e.health)
+			if err != nil {
+				return nil, err
+			}
+			status.Warning = session.warning(time.Now())
+		}
+		e.health.describe(&status)
+		all[p.Reader.ID] = status
+	}
+	return all, nil
+}
+
+// measureProgress returns the lag and the counts of a reader, and the gap that it will get next. A
+// running lane is up to a second ahead of what is stored.
+func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatus, gap span, err error) {
+	e := s.findEntry(p.Reader)
+	c, running := checkpoint{cursor: p.Cursor}, false
+	var sendingTo changelog.Cursor // a batch in flight is not lost, whatever the log drops
+	if sender := e.sender; sender != nil {
+		sender.mu.Lock()
+		if led := sender.shards[at.Shard()]; led != nil && led.place.Generation == p.Generation {
+			c.cursor, c.tally, sendingTo, running = led.lane.cursor, led.lane.tally, led.lane.sendingTo, true
+			if status.Failing = led.lane.stalls > 0; led.lane.goBack || sender.schedule.holds > 0 && !led.lane.doubtSince.IsZero() {
+				c.cursor = led.lane.beforeDoubt
+			}
+		}
+		status.Failing = status.Failing || sender.schedule.looksFailing()
+		sender.mu.Unlock()
+	}
+	if !running {
+		if c.tally, err = s.loadTally(at.Shard(), p.Reader); err != nil {
+			return status, gap, err
+		}
+	}
+	lost, err := s.loadLosses(at.Shard(), p.Reader)
+	if err != nil {
+		return status, gap, err
+	}
+	if e.definition.Name != "" && !s.isMailing(&e) {
+		next, err := s.o.Log.GapBehind(at, p.Reader.Tenant, cmp.Or(sendingTo, c.cursor), p.Kinds)
+		if err != nil {
+			return status, gap, err
+		}
+		if next != nil {
+			gap = spanOf(next)
+			lost.add(p.Generation, gap) // it shows before it is stored, which a full disk prevents
+		}
+	}
+	status.Delivered, status.Gaps, status.Dropped = c.tally.delivered, lost.gaps, gap.Reason == changelog.Trimmed.String()
+	oldest, err := s.o.Log.OldestUnread(at, p.Reader.Tenant, c.cursor, p.Kinds)
+	if oldest.IsZero() {
+		status.Failing = false // what has failed may be in a shard that another node leads by now
+	} else {
+		oldest = oldest.Add(s.plannedDelay(p.Reader))
+		status.Lag = float64(max(time.Since(oldest).Round(time.Millisecond).Milliseconds(), 0)) / 1000
+	}
+	return status, gap, err
+}
+
+// List returns the subscriptions of a tenant by name, each with its status.
+func (s *Service) List(ctx context.Context, tenant string) ([]Subscription, error) {
+	list, err := s.definitionsOf(access.Stored(tenant))
+	if err != nil || len(list) == 0 {
+		return nil, err
+	}
+	return s.presentWithStatus(ctx, list), nil
+}
+
+// Get returns a subscription with its status.
+func (s *Service) Get(ctx context.Context, tenant, name string) (Subscription, error) {
+	d, err := s.find(access.Stored(tenant), name)
+	if err != nil {
+		return Subscription{}, err
+	}
+	return s.presentWithStatus(ctx, []definition{d})[0], nil
+}
+
+// presentWithStatus asks all shards about some subscriptions of one tenant. It leaves out the
+// shards that do not answer.
+func (s *Service) presentWithStatus(ctx context.Context, list []definition) (shown []Subscription) {
+	ctx, cancel := context.WithTimeout(ctx, statusPatience)
+	defer cancel()
+	var (
+		tenant      = list[0].tenant
+		reach       = s.o.Log.Retention.Unread
+		asking      sync.WaitGroup
+		mu          sync.Mutex
+		sums        = make([]shardStatus, len(list))
+		unreachable int
+	)
+	asking.Go(func() {
+		if usage, err := s.o.Log.Usage(ctx, tenant); err == nil {
+			reach = usage.Reach
+		}
+	})
+	_ = s.eachShard(func(in inShard) error {
+		answer, err := statusMethod.Call(ctx, s.In(tenant), in)
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			unreachable++
+		}
+		for i := range list {
+			sums[i].add(answer[list[i].Record.ID])
+		}
+		return nil
+	})
+	asking.Wait()
+	for i := range list {
+		one := list[i].present()
+		one.Status = newStatus(&list[i].Record, &sums[i], s.o.Suspended()[tenant], reach)
+		one.Status.UnreachableShards = unreachable
+		shown = append(shown, one)
+	}
+	return shown
+}
+
+// estimateHoursLeft rounds to tenths, and below an hour to thousandths. It returns 0 only for a loss.
+func estimateHoursLeft(sum *shardStatus, reach time.Duration) float64 {
+	hours := (reach.Seconds() - sum.Lag) / 3600
+	switch {
+	case sum.Dropped:
+		return 0
+	case hours < 1:
+		return max(math.Round(hours*1000), 1) / 1000
+	}
+	return math.Round(hours*10) / 10
+}
+
+// newStatus judges the sum of all shards. reach is how long the log keeps an unread row.
+func newStatus(r *record, sum *shardStatus, suspended bool, reach time.Duration) *Status {
+	status := &Status{
+		State: Active, PauseReason: r.PauseReason, Lag: sum.Lag, Trend: Steady, LastError: sum.LastError,
+		Delivered: sum.Delivered, DeadLetters: sum.DeadLetters, Gaps: sum.Gaps,
+		HoursLeft: estimateHoursLeft(sum, reach), Warning: sum.Warning,
+	}
+	switch {
+	case r.PauseReason != "":
+		status.State = Paused
+	case suspended:
+		status.State = Suspended
+	case sum.Failing:
+		status.State = Failing
+	}
+	switch earlier := sum.EarlierLag; {
+	case earlier == nil:
+	case sum.Lag >= *earlier+minTrend:
+		status.Trend = Rising
+	case sum.Lag <= *earlier-minTrend && sum.Lag >= minTrend:
+		status.Trend = Falling
+	}
+	return status
+}

@@ -1,0 +1,216 @@
+// Package subscriptionstest runs subscriptions on a node in memory, with a scripted target.
+package subscriptionstest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+	"dormouse/internal/storetest"
+	"dormouse/node/internal/dataout/alarmmail"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/internal/dataout/target"
+	"dormouse/node/internal/nodetest"
+	"dormouse/node/internal/outbound"
+	"dormouse/node/owner"
+	"dormouse/node/system"
+	"dormouse/node/system/systemtest"
+	"dormouse/persistence/seal"
+)
+
+// Script answers a batch in place of a target's server.
+type Script func(ctx context.Context, to Opened, batch []feed.Message) (n int, err error)
+
+// Opened is what a target was opened with.
+type Opened struct {
+	target.Config
+	target.Env
+}
+
+// Node has four shards and the tenants management and acme. It connects to nothing.
+type Node struct {
+	*subscriptions.Service
+	Log   *feed.Log
+	Store *storetest.Store
+	Group *system.Group
+	Env   *endpoint.Env
+	Door  *owner.Door
+	Mail  *alarmmail.Server // for the next Start
+	// Full makes all commits to the shards fail, and Suspended suspends the tenant acme.
+	Full, Suspended atomic.Bool
+
+	t      *testing.T
+	gate   *nodetest.Node
+	stop   func()
+	script atomic.Pointer[Script]
+	away   [4]atomic.Bool // the shard has no leader
+
+	mu     sync.Mutex
+	alarms []platform.Alarm
+}
+
+// New starts a node that runs until the test ends. Its targets accept everything. If group is nil,
+// it has a system group of its own.
+func New(t *testing.T, group *system.Group, keep feed.Retention) *Node {
+	n := &Node{t: t, Store: new(storetest.Store), Group: group}
+	n.gate = nodetest.New(n.Store, func(shard ids.Shard, b *wire.Batch) error {
+		if n.Full.Load() {
+			return endpoint.ErrFull
+		}
+		if n.away[shard].Load() {
+			return endpoint.ErrElsewhere
+		}
+		n.Store.Apply(shard, b)
+		return nil
+	})
+	n.Env = n.gate.Env
+	n.SealWith(1)
+	n.Door = owner.NewDoor(owner.Options{Cluster: cluster{n}, Env: n.Env, Logger: slog.New(slog.DiscardHandler)})
+	if group == nil {
+		n.Group = system.New(system.Options{Store: systemtest.New(), Door: n.Door})
+	}
+	n.Log = feed.New(feed.Options{Door: n.Door, Retention: keep})
+	n.Answer(func(_ context.Context, _ Opened, batch []feed.Message) (int, error) { return len(batch), nil })
+	n.Start()
+	t.Cleanup(n.Stop)
+	return n
+}
+
+// SealWith sets the seal keys, each made of one byte. The first one seals.
+func (n *Node) SealWith(keys ...byte) {
+	var long [][]byte
+	for _, key := range keys {
+		long = append(long, bytes.Repeat([]byte{key}, 32))
+	}
+	ring, err := seal.New(long...)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	n.Env.Seal = ring
+}
+
+// Start runs a new Service on what is stored.
+func (n *Node) Start() {
+	service := subscriptions.New(subscriptions.Options{
+		Door: n.Door, Group: n.Group, Log: n.Log, State: n.Store, Guard: new(outbound.Guard), Node: "n1",
+		Open:      func(c target.Config, env target.Env) (target.Target, error) { return scripted{n, Opened{c, env}}, nil },
+		Tenants:   func() ([]string, error) { return []string{"", "acme"}, nil },
+		Suspended: func() map[string]bool { return map[string]bool{"acme": n.Suspended.Load()} },
+		Alarms:    alarms{n}, Mail: n.Mail,
+	})
+	n.Service = service
+	n.Door.Open(n.gate, n.Group, n.Log, service)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { service.Run(ctx) })
+	running.Go(func() { n.Log.Run(ctx) })
+	n.stop = func() { cancel(); running.Wait() }
+}
+
+// Stop ends the Service in peace.
+func (n *Node) Stop() { n.stop() }
+
+// Crash ends the Service, and loses what it has not saved.
+func (n *Node) Crash() {
+	full := n.Full.Swap(true)
+	n.stop()
+	n.gate.Restart()
+	n.Full.Store(full)
+}
+
+// Lead makes the node gain or lose the lead of a shard. No other node takes it.
+func (n *Node) Lead(shard ids.Shard, leads bool) {
+	if n.away[shard].Store(!leads); leads {
+		n.Door.LeadGained(shard)
+	} else {
+		n.Door.LeadLost(shard)
+	}
+}
+
+// Answer sets what all targets do from now on. The script is called concurrently.
+func (n *Node) Answer(script Script) { n.script.Store(&script) }
+
+// Alarms returns those that the Service has raised.
+func (n *Node) Alarms() []platform.Alarm {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Clone(n.alarms)
+}
+
+// Commit logs a change for each name, in one row. The name is its endpoint, and the ID in its data.
+// The tenant is named as in records.
+func (n *Node) Commit(tenant string, shard ids.Shard, kind changelog.Kinds, names ...string) {
+	n.t.Helper()
+	at, _ := n.Door.Led(shard)
+	err := at.Write(context.Background(), func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) error {
+		for _, name := range names {
+			subject := changelog.Subject{Log: &s.Log, Tenant: tenant, Device: ids.Object(shard) + 1, Endpoint: name, Time: now}
+			subject.LogDeletion(&fx.Batch, kind, changelog.Deletion{ID: name})
+		}
+		return nil
+	})
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// alarms implements subscriptions.Alarms. The ID of an alarm is its type, and none is ever cleared.
+type alarms struct{ *Node }
+
+func (n alarms) Raise(_ context.Context, _ string, a platform.Alarm) (platform.Alarm, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	i := slices.IndexFunc(n.alarms, func(open platform.Alarm) bool { return open.ID == a.Type })
+	if i < 0 {
+		a.ID, i = a.Type, len(n.alarms)
+		n.alarms = append(n.alarms, a)
+	}
+	n.alarms[i].Count++
+	return n.alarms[i], nil
+}
+
+func (n alarms) Update(_ context.Context, _, id string, c platform.AlarmChange) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	a := &n.alarms[slices.IndexFunc(n.alarms, func(open platform.Alarm) bool { return open.ID == id })]
+	a.Text, a.Other = *c.Text, c.Other
+	return nil
+}
+
+// scripted implements target.Target.
+type scripted struct {
+	node *Node
+	with Opened
+}
+
+func (s scripted) Send(ctx context.Context, batch []feed.Message) (int, error) {
+	return (*s.node.script.Load())(ctx, s.with, batch)
+}
+
+func (scripted) Close() {}
+
+// cluster implements owner.Cluster.
+type cluster struct{ node *Node }
+
+func (c cluster) Owner(shard ids.Shard) (_ ids.Node, self, known bool) {
+	self = shard == ids.System || !c.node.away[shard].Load()
+	return 0, self, self
+}
+
+func (cluster) Read(_ ids.Shard, done func(error)) { done(nil) }
+
+func (cluster) Call(context.Context, ids.Node, byte, []byte) ([]byte, error) {
+	return nil, errors.New("subscriptionstest: there is no other node")
+}

@@ -1,0 +1,75 @@
+package subscriptions
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/dataout/target"
+)
+
+const (
+	maxTests    = 4 // that a node runs at a time
+	testTimeout = 40 * time.Second
+)
+
+// Test sends a test message to the target of a subscription. If other is not nil, the message goes
+// there instead, and the subscription need not exist. That target is checked and gets stored secrets
+// exactly as if it were saved.
+func (s *Service) Test(ctx context.Context, by *access.Principal, name string, other *target.Config) (TestResult, error) {
+	if err := format.Require(s.env.FormatLevel(), format.Third, "have subscriptions"); err != nil {
+		return TestResult{}, err
+	}
+	c, err := s.targetToTest(by, name, other)
+	if err != nil {
+		return TestResult{}, err
+	}
+	select {
+	case s.tests <- struct{}{}:
+		defer func() { <-s.tests }()
+	default:
+		return TestResult{}, backend.Refuse(backend.ErrBusy, "The node is testing %d targets: try again.", maxTests)
+	}
+	// The test has a client ID of its own, or a broker would close the sender's connection.
+	id := "test-" + strings.ToLower(rand.Text()[:16])
+	to, err := s.o.Open(c, target.Env{Guard: s.o.Guard, Node: s.o.Node, Subscription: id, Generation: 1, Mail: s.o.Mail, Name: name})
+	if err != nil {
+		return TestResult{}, backend.Refuse(backend.ErrUnprocessable, "target.%v.", err)
+	}
+	defer to.Close()
+
+	start := time.Now()
+	m := feed.Message{ID: id, Source: s.o.Log.Renderer.Source(access.Stored(by.Tenant)), Tenant: by.Tenant, Type: feed.TypeTest, Time: start.Truncate(time.Millisecond)}
+	m.Data, _ = json.Marshal(map[string]string{"subscription": name}) // cannot fail
+	ctx, cancel := context.WithTimeout(ctx, testTimeout)
+	defer cancel()
+	n, err := to.Send(ctx, []feed.Message{m})
+	result := TestResult{URL: auditURL(&c), Delivered: n == 1, Duration: time.Since(start).Milliseconds(), Message: formatMessage(&c, &m)}
+	if !result.Delivered {
+		result.Error = err.Error()
+	}
+	return result, nil
+}
+
+// targetToTest returns a target with its secrets.
+func (s *shared) targetToTest(by *access.Principal, name string, other *target.Config) (c target.Config, err error) {
+	d, err := s.findFor(by, name)
+	if other != nil && errors.Is(err, backend.ErrNotFound) {
+		err = checkName(name)
+	}
+	switch {
+	case err != nil:
+	case other != nil:
+		c, _, err = s.completeTarget(&d, *other, nil)
+	default:
+		c, err = s.openTarget(&d)
+	}
+	return c, err
+}

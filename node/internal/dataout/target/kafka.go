@@ -1,0 +1,230 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/outbound"
+)
+
+const (
+	maxBrokers = 8
+	// maxRecord is the largest payload, in bytes. With its headers it fits the library's batch
+	// of 1 000 012 bytes, which is what brokers take by default.
+	maxRecord = 998_000
+	// maxKafkaResponse limits what a broker can make the node allocate, in bytes.
+	maxKafkaResponse = 4 << 20
+)
+
+func init() {
+	targetTypes["kafka"] = &targetType{
+		fields:  "url brokers user password sasl topic format compression tls ca certificate key",
+		schemes: []scheme{{"kafka", "9092", false}},
+		example: "kafka://kafka.example.com:9092",
+		check:   checkKafka, open: openKafka,
+	}
+}
+
+var kafkaTopic = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+
+var kafkaCodecs = map[string]kgo.CompressionCodec{
+	"": kgo.NoCompression(), "none": kgo.NoCompression(), "gzip": kgo.GzipCompression(),
+	"snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
+}
+
+func checkKafka(c *Config) error {
+	switch _, known := kafkaCodecs[c.Compression]; {
+	case !known:
+		return fieldError("compression", "%.40q is none of none, gzip, snappy, lz4, zstd", c.Compression)
+	case len(c.Brokers) > maxBrokers:
+		return fieldError("brokers", "there are more than %d", maxBrokers)
+	case c.Topic != "" && (!kafkaTopic.MatchString(c.Topic) || c.Topic == "." || c.Topic == ".."):
+		return fieldError("topic", "it must be a name of at most 249 letters, digits, '.', '_' and '-', without placeholders")
+	case c.User == "" && (c.SASL != "" || c.Password != ""):
+		return fieldError("user", "it is needed beside sasl and password")
+	case c.User != "" && c.saslMechanism() == nil:
+		return fieldError("sasl", "beside user it must be plain, scram-sha-256 or scram-sha-512")
+	case c.User != "" && c.Password == "":
+		return fieldError("password", "it is needed beside user")
+	}
+	return c.checkBareURL()
+}
+
+func (c *Config) saslMechanism() sasl.Mechanism {
+	switch c.SASL {
+	case "plain":
+		return plain.Auth{User: c.User, Pass: c.Password}.AsMechanism()
+	case "scram-sha-256":
+		return scram.Auth{User: c.User, Pass: c.Password}.AsSha256Mechanism()
+	case "scram-sha-512":
+		return scram.Auth{User: c.User, Pass: c.Password}.AsSha512Mechanism()
+	}
+	return nil
+}
+
+// kafkaTarget produces to one topic, with the device ID as key, and waits for all replicas in sync.
+//
+// When a record fails, the library fails all that wait behind it in its partition, but would send
+// one that is added a moment later. So a batch is buffered whole before any of it leaves. Batches
+// take turns, or a refused record would also fail those of other shards.
+type kafkaTarget struct {
+	*Config
+	*redialer[*kafkaClient]
+	env   Env
+	topic string
+}
+
+type kafkaClient struct {
+	*kgo.Client
+	// knowsTopic says that a record has been delivered. Until then the library lacks the topic's
+	// partitions, and buffers records one by one while it already sends.
+	knowsTopic bool
+}
+
+func openKafka(c *Config, env Env) Target {
+	t := &kafkaTarget{Config: c, env: env, topic: cmp.Or(c.Topic, "dormouse")}
+	t.redialer = newRedialer(true, t.connectKafka)
+	return t
+}
+
+func (t *kafkaTarget) connectKafka(l *link) (*kafkaClient, error) {
+	seeds, config := append([]string{t.address()}, t.Brokers...), t.tlsConfig()
+	options := []kgo.Opt{
+		kgo.SeedBrokers(seeds...), kgo.ClientID(t.env.clientName()), kgo.DefaultProduceTopic(t.topic),
+		kgo.ManualFlushing(), kgo.ProducerBatchCompression(kafkaCodecs[t.Compression]), kgo.DisableClientMetrics(),
+		kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(2), kgo.MetadataMinAge(250 * time.Millisecond),
+		kgo.RecordRetries(5), kgo.BrokerMaxReadBytes(maxKafkaResponse), kgo.FetchMaxBytes(maxKafkaResponse),
+		kgo.Dialer(func(ctx context.Context, _, address string) (net.Conn, error) {
+			conn, err := t.env.Guard.DialTLS(ctx, address, config)
+			if err == nil {
+				return l.own(conn), nil
+			}
+			// The library would try such an address until the time-out, and lose the reason.
+			switch _, barred := errors.AsType[*outbound.TargetError](err); {
+			case ctx.Err() == context.Canceled || !barred && !errors.Is(err, outbound.ErrHandshake):
+			case slices.Contains(seeds, address):
+				l.end(t.explain(err))
+			default:
+				l.end(fmt.Errorf("the cluster announces the broker %s: %w", t.excerpt(address), t.explain(err)))
+			}
+			return nil, err
+		}),
+	}
+	if t.User != "" {
+		options = append(options, kgo.SASL(t.saslMechanism()))
+	}
+	client, err := kgo.NewClient(options...)
+	if err != nil {
+		return nil, t.explain(err)
+	}
+	context.AfterFunc(l.life, client.Close)
+	if err := client.Ping(l.life); err != nil {
+		if err = t.explainKafka(err); err == errHungUp {
+			err = errors.New("the broker closed the connection: check the login, and whether it needs TLS or SASL")
+		}
+		return nil, err
+	}
+	return &kafkaClient{Client: client}, nil
+}
+
+func (t *kafkaTarget) Send(ctx context.Context, batch []feed.Message) (int, error) {
+	records, refusal := t.encodeRecords(batch)
+	return t.use(ctx, func(ctx context.Context, l *link, client *kafkaClient) (n int, err error) {
+		if !client.knowsTopic && len(records) > 0 {
+			if n, err = t.produce(l, client, records[:1]); err != nil {
+				return n, err
+			}
+			client.knowsTopic = true
+		}
+		more, err := t.produce(l, client, records[n:])
+		return n + more, cmp.Or(err, refusal)
+	})
+}
+
+// encodeRecords stops before a message that is too large, and returns its refusal. The library
+// would fail it alone, and send those behind it.
+func (t *kafkaTarget) encodeRecords(batch []feed.Message) (records []*kgo.Record, refusal error) {
+	contentType := kgo.RecordHeader{Key: "content-type", Value: []byte(t.contentType())}
+	for i := range batch {
+		m := &batch[i]
+		r := &kgo.Record{Key: []byte(m.Device.String()), Value: t.payload(m), Headers: []kgo.RecordHeader{contentType}}
+		if len(r.Value) > maxRecord {
+			return records, &RefusedError{fmt.Sprintf("the message has %d bytes, and Kafka takes %d", len(r.Value), maxRecord), 1}
+		}
+		for name, value := range t.attributes(m) {
+			r.Headers = append(r.Headers, kgo.RecordHeader{Key: "ce_" + name, Value: []byte(value)})
+		}
+		records = append(records, r)
+	}
+	return records, nil
+}
+
+// produce returns when each record has its outcome, or the link has ended. It leaves nothing
+// buffered in a client that is used again.
+func (t *kafkaTarget) produce(l *link, client *kafkaClient, records []*kgo.Record) (int, error) {
+	defer l.expectAnswer().Stop()
+	outcomes := make([]error, len(records))
+	var pending sync.WaitGroup
+	pending.Add(len(records))
+	for i, r := range records {
+		client.Produce(l.life, r, func(_ *kgo.Record, err error) {
+			outcomes[i] = err
+			pending.Done()
+		})
+	}
+	if err := client.Flush(l.life); err != nil {
+		return 0, l.fail(t.explainKafka(err))
+	}
+	pending.Wait()
+
+	n := slices.IndexFunc(outcomes, func(err error) bool { return err != nil })
+	if n < 0 {
+		return len(records), nil
+	}
+	refusal := &RefusedError{}
+	for i, err := range outcomes[n:] {
+		switch {
+		case err == nil:
+			continue
+		case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge):
+			refusal.Reason = "the message is too large for the topic"
+		case errors.Is(err, kerr.InvalidRecord):
+			refusal.Reason = "the broker finds the record invalid"
+		default:
+			return n, l.fail(t.explainKafka(err))
+		}
+		refusal.Among = i + 1
+	}
+	return n, refusal
+}
+
+func (t *kafkaTarget) explainKafka(err error) error {
+	switch code, answered := errors.AsType[*kerr.Error](err); {
+	case !answered:
+		return t.explain(err)
+	case code == kerr.SaslAuthenticationFailed:
+		return errors.New("the broker refused the login")
+	case code == kerr.UnsupportedSaslMechanism, code == kerr.IllegalSaslState:
+		return fmt.Errorf("the broker does not offer SASL %s at this port", t.SASL)
+	case code == kerr.UnknownTopicOrPartition:
+		return fmt.Errorf("the topic %s does not exist: create it", t.topic)
+	case code == kerr.TopicAuthorizationFailed, code == kerr.ClusterAuthorizationFailed:
+		return fmt.Errorf("the broker does not allow the user to write to the topic %s", t.topic)
+	default:
+		return fmt.Errorf("the broker answered %s: %s", code.Message, code.Description)
+	}
+}

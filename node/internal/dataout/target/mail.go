@@ -1,0 +1,43 @@
+package target
+
+import (
+	"context"
+
+	"dormouse/node/internal/dataout/alarmmail"
+	"dormouse/node/internal/dataout/feed"
+)
+
+// TypeMail is the Config.Type of mail. Its Target only sends test messages: alarms go by an
+// alarmmail.Mailer, which sums up all shards.
+const TypeMail = "mail"
+
+func init() {
+	targetTypes[TypeMail] = &targetType{
+		fields: "to",
+		check: func(c *Config) error {
+			if err := alarmmail.CheckAddresses(c.To); err != nil {
+				return &FieldError{"to", err.Error()}
+			}
+			return nil
+		},
+		open: func(c *Config, env Env) Target { return mailTarget{c.To, env} },
+	}
+}
+
+type mailTarget struct {
+	to  []string
+	env Env
+}
+
+// Send sends the whole batch as one mail.
+func (t mailTarget) Send(ctx context.Context, batch []feed.Message) (int, error) {
+	if len(batch) == 0 {
+		return 0, nil
+	}
+	if err := t.env.Mail.SendNow(ctx, &alarmmail.Subscription{Tenant: batch[0].Tenant, Name: t.env.Name, To: t.to}, batch); err != nil {
+		return 0, err
+	}
+	return len(batch), nil
+}
+
+func (mailTarget) Close() {}

@@ -1,0 +1,102 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/eclipse/paho.golang/packets"
+	"github.com/eclipse/paho.golang/paho"
+
+	"dormouse/node/internal/dataout/feed"
+)
+
+// mqttLanes is how many messages of a batch may wait for their PUBACK. The library also obeys
+// the broker's Receive Maximum.
+const mqttLanes = 32
+
+func init() {
+	targetTypes["mqtt"] = &targetType{
+		fields:  "url user password topic format tls ca certificate key commands commandTopic commandToken",
+		schemes: []scheme{{"mqtts", "8883", true}, {"mqtt", "1883", false}},
+		example: "mqtts://broker.example.com:8883",
+		check:   (*Config).checkMQTT, open: openMQTT,
+	}
+}
+
+func (c *Config) checkMQTT() error {
+	if err := c.checkBroker(mqttSyntax); err != nil {
+		return err
+	}
+	return c.checkCommands()
+}
+
+// checkBroker checks what MQTT and NATS have in common.
+func (c *Config) checkBroker(syntax topicSyntax) error {
+	if _, err := syntax.parse(c.Topic); err != nil {
+		return err
+	}
+	return c.checkBareURL()
+}
+
+// mqttTarget publishes with QoS 1 and without retain, in a session that ends with its connection.
+type mqttTarget struct {
+	*Config
+	*redialer[*mqttClient]
+	topic template
+}
+
+func openMQTT(c *Config, env Env) Target {
+	topic, _ := mqttSyntax.parse(c.Topic)
+	// With the random end, a test of a subscription does not throw its sender off the broker.
+	clientID := env.clientName() + "-" + rand.Text()[:6]
+	return &mqttTarget{c, newRedialer(false, func(l *link) (*mqttClient, error) {
+		return c.connectMQTT(l, env.Guard, paho.ClientConfig{}, paho.Connect{
+			ClientID: clientID, CleanStart: true,
+			Properties: &paho.ConnectProperties{ReceiveMaximum: new(uint16(1)), RequestProblemInfo: true},
+		})
+	}), topic}
+}
+
+func (t *mqttTarget) Send(ctx context.Context, batch []feed.Message) (int, error) {
+	return t.use(ctx, func(ctx context.Context, l *link, client *mqttClient) (int, error) {
+		return sendInLanes(batch, mqttLanes, func(m *feed.Message) error { return t.publish(ctx, l, client, m) })
+	})
+}
+
+func (t *mqttTarget) publish(ctx context.Context, l *link, client *mqttClient, m *feed.Message) error {
+	topic, err := t.topic.fill(m)
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return err
+	}
+	p := &paho.Publish{QoS: 1, Topic: topic, Payload: t.payload(m), Properties: &paho.PublishProperties{ContentType: t.contentType()}}
+	// The library sends too large a packet, and the broker then ends the connection for all.
+	const overhead = 16 // at most, for the fixed header, the packet ID and the lengths
+	size := overhead + len(topic) + len(p.Payload) + len(p.Properties.ContentType)
+	for name, value := range t.attributes(m) {
+		p.Properties.User.Add(name, value)
+		size += 5 + len(name) + len(value)
+	}
+	if size > client.maxPacket {
+		return &RefusedError{fmt.Sprintf("the message has %d bytes, and the broker takes %d", size, client.maxPacket), 1}
+	}
+
+	defer l.expectAnswer().Stop()
+	ack, err := client.Publish(ctx, p)
+	switch {
+	case err == nil:
+		return nil
+	case ack == nil:
+		<-ctx.Done() // the library is about to end the link with the reason
+		return err
+	}
+	switch ack.ReasonCode {
+	case packets.PubackTopicNameInvalid, packets.PubackPayloadFormatInvalid, packets.DisconnectPacketTooLarge:
+		return &RefusedError{mqttReason("the broker refused the message", ack.ReasonCode), 1}
+	case packets.PubackNotAuthorized:
+		return fmt.Errorf("the broker does not allow the user to publish to %s", t.excerpt(topic))
+	}
+	return errors.New(mqttReason("the broker did not take the message", ack.ReasonCode))
+}

@@ -1,0 +1,188 @@
+package target
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/outbound"
+)
+
+// natsLanes is how many messages of a batch may wait for their acknowledgement.
+const natsLanes = 128
+
+// Errors of JetStream.
+const (
+	natsMessageTooLarge jetstream.ErrorCode = 10054
+	natsStoreFailed     jetstream.ErrorCode = 10077
+)
+
+func init() {
+	targetTypes["nats"] = &targetType{
+		fields:  "url user password token credentials topic format tls ca certificate key",
+		schemes: []scheme{{"nats", "4222", false}, {"tls", "4222", true}},
+		example: "nats://nats.example.com:4222",
+		check:   checkNATS, open: openNATS,
+	}
+}
+
+func checkNATS(c *Config) error {
+	switch {
+	case c.Password != "" && c.User == "":
+		return fieldError("user", "it is needed beside password")
+	case c.Token != "" && c.User != "":
+		return fieldError("token", "give only one of user, token and credentials")
+	case c.Credentials != "" && (c.User != "" || c.Token != ""):
+		return fieldError("credentials", "give only one of user, token and credentials")
+	case c.Credentials != "" && !(strings.Contains(c.Credentials, "NATS USER JWT") && strings.Contains(c.Credentials, "NKEY SEED")):
+		return fieldError("credentials", "it must be the text of a .creds file, with a JWT and a seed")
+	}
+	return c.checkBroker(natsSyntax)
+}
+
+// natsTarget publishes to JetStream, and waits for the stream's acknowledgement.
+type natsTarget struct {
+	*Config
+	*redialer[jetstream.JetStream]
+	env     Env
+	subject template
+	// idPrefix begins each Nats-Msg-Id. A stream drops duplicates across its subjects, and must
+	// not drop what another subscription sends, or this one after it went back in time.
+	idPrefix string
+}
+
+func openNATS(c *Config, env Env) Target {
+	t := &natsTarget{Config: c, env: env, idPrefix: fmt.Sprintf("%s-%d-", appendLevel(nil, env.Subscription), env.Generation)}
+	t.subject, _ = natsSyntax.parse(c.Topic)
+	t.redialer = newRedialer(false, t.connectNATS)
+	return t
+}
+
+// connectNATS hands the library a connection that is open already. So it dials nothing itself,
+// whichever other servers this one announces.
+func (t *natsTarget) connectNATS(l *link) (jetstream.JetStream, error) {
+	conn, err := t.dialNATS(l, t.env.Guard)
+	if err != nil {
+		return nil, err
+	}
+	options := []nats.Option{
+		nats.SetCustomDialer(conn), nats.SkipHostLookup(), nats.NoReconnect(), nats.IgnoreDiscoveredServers(),
+		nats.Name(t.env.clientName()), nats.Timeout(answerTimeout), nats.UserInfo(t.User, t.Password), nats.Token(t.Token),
+		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { l.end(t.explainNATS(err)) }),
+		nats.ClosedHandler(func(nc *nats.Conn) { l.end(t.explainNATS(cmp.Or(nc.LastError(), io.EOF))) }),
+	}
+	if t.tlsConfig() != nil {
+		options = append(options, nats.Secure())
+	}
+	if t.Credentials != "" {
+		options = append(options, nats.UserCredentialBytes([]byte(t.Credentials)))
+	}
+	nc, err := nats.Connect("nats://"+t.address(), options...)
+	if err != nil {
+		return nil, t.explainNATS(err)
+	}
+	context.AfterFunc(l.life, nc.Close)
+	return jetstream.New(nc)
+}
+
+// dialNATS reads the server's first line, which comes before TLS, and then shakes hands. The
+// library could do both, but then the sizes of packets could not be checked.
+func (c *Config) dialNATS(l *link, guard *outbound.Guard) (*natsConn, error) {
+	conn, err := guard.DialContext(l.life, "tcp", c.address())
+	if err != nil {
+		return nil, c.explain(err)
+	}
+	framed := newFramedConn(l.own(conn), measureNATS)
+	info, err := peekLine(framed.reader)
+	config := c.tlsConfig()
+	required := bytes.Contains(info, []byte(`"tls_required":true`))
+	switch {
+	case err != nil:
+		return nil, c.explain(err)
+	case !bytes.HasPrefix(info, []byte("INFO ")):
+		return nil, errors.New("the server at this port is not NATS")
+	case config == nil && required:
+		return nil, errors.New("the server needs TLS: set tls to true")
+	case config == nil:
+		return &natsConn{framed, framed}, nil
+	case !required && !bytes.Contains(info, []byte(`"tls_available":true`)):
+		return nil, errNoTLS
+	}
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(l.life); err != nil {
+		return nil, c.explain(err)
+	}
+	return &natsConn{secure, io.MultiReader(bytes.NewReader(info), newFramedConn(secure, measureNATS))}, nil
+}
+
+// natsConn is an open connection, and the library's dialer that returns it.
+type natsConn struct {
+	net.Conn
+	reader io.Reader
+}
+
+func (c *natsConn) Read(p []byte) (int, error)            { return c.reader.Read(p) }
+func (c *natsConn) Dial(string, string) (net.Conn, error) { return c, nil }
+func (c *natsConn) SkipTLSHandshake() bool                { return true }
+
+func (t *natsTarget) Send(ctx context.Context, batch []feed.Message) (int, error) {
+	return t.use(ctx, func(ctx context.Context, l *link, js jetstream.JetStream) (int, error) {
+		// Without a deadline the library would set one of 5 seconds. The link's comes first.
+		ctx, cancel := context.WithTimeout(ctx, answerTimeout*time.Duration(len(batch)+1))
+		defer cancel()
+		return sendInLanes(batch, natsLanes, func(m *feed.Message) error { return t.publish(ctx, l, js, m) })
+	})
+}
+
+func (t *natsTarget) publish(ctx context.Context, l *link, js jetstream.JetStream, m *feed.Message) error {
+	subject, err := t.subject.fill(m)
+	if err = cmp.Or(ctx.Err(), err); err != nil {
+		return err
+	}
+	header := nats.Header{jetstream.MsgIDHeader: {t.idPrefix + m.ID}, "Content-Type": {t.contentType()}}
+	for name, value := range t.attributes(m) {
+		header.Set("ce-"+name, value)
+	}
+	defer l.expectAnswer().Stop()
+	payload := t.payload(m)
+	_, err = js.PublishMsg(ctx, &nats.Msg{Subject: subject, Header: header, Data: payload})
+	switch api, answered := errors.AsType[*jetstream.APIError](err); {
+	case err == nil:
+		return nil
+	case errors.Is(err, nats.ErrMaxPayload):
+		return &RefusedError{fmt.Sprintf("the message has %d bytes without its headers, and the server takes %d with them", len(payload), js.Conn().MaxPayload()), 1}
+	case errors.Is(err, jetstream.ErrNoStreamResponse):
+		return fmt.Errorf("no stream takes the subject %s", t.excerpt(subject))
+	case answered && api.ErrorCode == natsMessageTooLarge:
+		return &RefusedError{fmt.Sprintf("the message has %d bytes, which is too large for the stream", len(payload)), 1}
+	case answered && api.ErrorCode == natsStoreFailed:
+		return errors.New(t.withExcerpt("the stream is full, or cannot store", api.Description))
+	case answered:
+		return errors.New(t.withExcerpt("the stream did not take the message", api.Description))
+	}
+	return t.explainNATS(err)
+}
+
+func (c *Config) explainNATS(err error) error {
+	switch {
+	case errors.Is(err, nats.ErrAuthorization), errors.Is(err, nats.ErrAuthExpired), errors.Is(err, nats.ErrAuthRevoked):
+		return errors.New("the server refused the login")
+	case errors.Is(err, nats.ErrPermissionViolation):
+		_, what, _ := strings.Cut(err.Error(), " for ")
+		return errors.New(c.withExcerpt("the user lacks a permission at the server", what))
+	case errors.Is(err, nats.ErrConnectionClosed):
+		return errHungUp
+	}
+	return c.explain(err)
+}

@@ -1,0 +1,176 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"dormouse/node/internal/dataout/feed"
+)
+
+// maxPostgresResponse limits what a server can make the node allocate, in bytes.
+const maxPostgresResponse = 4 << 20
+
+// verifyCA is the value of Config.Verify that leaves out the name of the host.
+const verifyCA = "ca"
+
+func init() {
+	targetTypes["postgresql"] = &targetType{
+		fields:  "url user password schema tls ca verify certificate key",
+		schemes: []scheme{{"postgresql", "5432", false}, {"postgres", "5432", false}},
+		example: "postgresql://db.example.com:5432/iot",
+		check:   checkPostgres, open: openPostgres,
+	}
+}
+
+var schemaName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
+
+func checkPostgres(c *Config) error {
+	switch u, _ := c.parseURL(); {
+	case u.RawQuery != "":
+		return fieldError("url", "it is no connection string, and takes no parameters: there are fields such as tls and ca")
+	case c.database() == "" || strings.Contains(c.database(), "/") || !isPlainText(c.database()):
+		return fieldError("url", "it must end with the name of the database, as in postgresql://db.example.com:5432/iot")
+	case c.User == "":
+		return fieldError("user", "it is needed")
+	case c.Verify != "" && c.Verify != "full" && c.Verify != verifyCA:
+		return fieldError("verify", "%.40q is neither full nor ca", c.Verify)
+	case c.Verify == verifyCA && c.CA == "":
+		return fieldError("verify", "ca needs the server's own CA in the field ca")
+	case c.Verify != "" && !c.TLS:
+		return fieldError("tls", "verify needs TLS: set it to true")
+	case c.Schema != "" && !schemaName.MatchString(c.Schema):
+		return fieldError("schema", "it must be a name of at most 63 letters, digits, '_' and '-'")
+	}
+	return nil
+}
+
+func (c *Config) database() string {
+	u, _ := c.parseURL()
+	return strings.TrimPrefix(u.Path, "/")
+}
+
+// postgresTarget inserts each batch in one transaction. It makes its tables when it misses them.
+type postgresTarget struct {
+	*Config
+	*redialer[*postgresConn]
+	env    Env
+	prefix string // of the tables: the schema and a dot, or nothing
+}
+
+type postgresConn struct {
+	*pgconn.PgConn
+	insert string // the statement that fits the tables
+}
+
+func openPostgres(c *Config, env Env) Target {
+	t := &postgresTarget{Config: c, env: env}
+	if c.Schema != "" {
+		t.prefix = `"` + c.Schema + `".`
+	}
+	t.redialer = newRedialer(true, t.connectPostgres)
+	return t
+}
+
+// neutralSettings give a value to each setting that the library would take from the node's
+// environment and home folder. The password keeps it from reading .pgpass.
+const neutralSettings = `host=unused port=5432 dbname=unused user=unused password=unused connect_timeout=0
+	sslmode=disable sslcert='' sslkey='' sslrootcert='' sslpassword='' sslcertmode=allow sslsni=1 sslnegotiation=postgres
+	target_session_attrs=any min_protocol_version=3.0 max_protocol_version=3.0 channel_binding=prefer require_auth=''`
+
+func (t *postgresTarget) connectPostgres(l *link) (*postgresConn, error) {
+	config, err := pgconn.ParseConfig(neutralSettings)
+	if err != nil {
+		return nil, errors.New("the node's environment has a PGSERVICE that cannot be read: unset it")
+	}
+	config.Database, config.User, config.Password, config.TLSConfig = t.database(), t.User, t.Password, t.tlsConfig()
+	config.RuntimeParams = map[string]string{"application_name": t.env.clientName(), "client_encoding": "UTF8"}
+	config.MaxProtocolMessageBodyLen = maxPostgresResponse
+	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
+	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		if err := l.life.Err(); err != nil {
+			return nil, err // the library dials again to cancel a statement
+		}
+		conn, err := t.env.Guard.DialContext(ctx, "tcp", t.address())
+		if err != nil {
+			return nil, err
+		}
+		return l.own(conn), nil
+	}
+	conn, err := pgconn.ConnectConfig(l.life, config)
+	if err != nil {
+		return nil, t.explainPostgres(err)
+	}
+	return &postgresConn{conn, fmt.Sprintf(insertRows, t.prefix, ", device_time", ", "+deviceTime)}, nil
+}
+
+func (t *postgresTarget) Send(ctx context.Context, batch []feed.Message) (int, error) {
+	columns, count, refusal := encodeRows(batch)
+	return t.use(ctx, func(_ context.Context, l *link, conn *postgresConn) (int, error) {
+		defer l.expectAnswer().Stop()
+		err := execute(l.life, conn, columns, conn.insert)
+		if sqlState(err) == "42P01" { // undefined_table
+			if err = execute(l.life, conn, nil, strings.Split(fmt.Sprintf(createTables, t.prefix), ";")...); sqlState(err) != "" {
+				return 0, l.fail(fmt.Errorf("the tables are missing, and cannot be made: %w", t.explainPostgres(err)))
+			}
+			if err == nil {
+				err = execute(l.life, conn, columns, conn.insert)
+			}
+		}
+		if sqlState(err) == "42703" { // undefined_column: the table of release 0.2.0 has no device_time
+			conn.insert = fmt.Sprintf(insertRows, t.prefix, "", "")
+			err = execute(l.life, conn, columns, conn.insert)
+		}
+		switch state := sqlState(err); {
+		case err == nil:
+			return count, refusal
+		case count > 0 && (strings.HasPrefix(state, "22") || state == "54001"): // a data exception; JSON that is nested too deeply
+			return 0, &RefusedError{t.explainPostgres(err).Error(), count}
+		}
+		return 0, l.fail(t.explainPostgres(err)) // a new connection may reach a new primary
+	})
+}
+
+// execute runs statements in one transaction. The server gives up before the node does, or each
+// new try would leave one more process waiting there for a lock. It reads and drops all results.
+func execute(ctx context.Context, conn *postgresConn, parameters [][]byte, statements ...string) error {
+	var batch pgconn.Batch
+	batch.ExecParams(`SELECT set_config('statement_timeout', '12s', true)`, nil, nil, nil, nil)
+	for _, statement := range statements {
+		batch.ExecParams(statement, parameters, nil, nil, nil)
+	}
+	return conn.ExecBatch(ctx, &batch).Close()
+}
+
+func sqlState(err error) string {
+	if answer, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return cmp.Or(answer.Code, "?")
+	}
+	return ""
+}
+
+func (t *postgresTarget) explainPostgres(err error) error {
+	switch answer, answered := errors.AsType[*pgconn.PgError](err); {
+	case answered && strings.HasPrefix(answer.Code, "28"):
+		return errors.New(t.withExcerpt("the server refused the login", answer.Message))
+	case answered:
+		return errors.New(t.withExcerpt("PostgreSQL answered", answer.Message+" (SQLSTATE "+answer.Code+")"))
+	case errors.As(err, new(x509.HostnameError)):
+		return fmt.Errorf("%w; if its CA is for this server alone, set verify to ca", t.explain(err))
+	case strings.Contains(err.Error(), "server refused TLS connection"):
+		return errNoTLS
+	case errors.Is(err, pgconn.ErrConnClosed):
+		return errHungUp
+	}
+	if failed, ok := errors.AsType[*pgconn.ConnectError](err); ok {
+		err = failed.Unwrap()
+	}
+	return t.explain(err)
+}

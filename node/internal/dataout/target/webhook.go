@@ -1,0 +1,234 @@
+package target
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/decoder"
+	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/internal/outbound"
+)
+
+const (
+	maxConnections = 8
+	maxBatch       = 500     // messages of a request
+	maxBatchBytes  = 1 << 20 // of a request with more than one message
+	maxHeaders     = 16
+	maxHeaderValue = 4096     // bytes
+	maxResponse    = 16 << 10 // bytes that are read of a response's header, and of its body
+	minKey         = 16       // bytes of a secret
+	maxRetryAfter  = time.Hour
+)
+
+func init() {
+	targetTypes["webhook"] = &targetType{
+		fields:  "url secret previousSecret headers format batch connections ca certificate key",
+		schemes: []scheme{{"https", "443", true}, {"http", "80", false}},
+		example: "https://example.com/hook",
+		check:   checkWebhook, open: openWebhook,
+	}
+}
+
+// headerName is a token of RFC 9110 section 5.6.2. ownHeader matches the names that the node or
+// HTTP itself sets.
+var (
+	headerName = regexp.MustCompile("^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$")
+	ownHeader  = regexp.MustCompile(`(?i)^((webhook|ce|content|proxy)[-_].*|host|connection|keep-alive|transfer-encoding|te|trailer|upgrade|expect)$`)
+)
+
+func checkWebhook(c *Config) error {
+	const form = "it must be whsec_ and at least %d bytes in base64, as from: echo whsec_$(openssl rand -base64 32)"
+	switch {
+	case c.Secret != "" && signingKey(c.Secret) == nil:
+		return fieldError("secret", form, minKey)
+	case c.PreviousSecret != "" && signingKey(c.PreviousSecret) == nil:
+		return fieldError("previousSecret", form, minKey)
+	case c.PreviousSecret != "" && c.Secret == "":
+		return fieldError("secret", "it is needed beside previousSecret")
+	case c.Batch < 0 || c.Batch > maxBatch:
+		return fieldError("batch", "it must be from 1 to %d", maxBatch)
+	case c.Batch > 0 && c.Format == formatData:
+		return fieldError("batch", "with the format data its messages would have no ID and no type: leave out one of the two")
+	case c.Connections < 0 || c.Connections > maxConnections:
+		return fieldError("connections", "it must be from 1 to %d", maxConnections)
+	case len(c.Headers) > maxHeaders:
+		return fieldError("headers", "there are more than %d", maxHeaders)
+	}
+	seen := map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(c.Headers)) {
+		switch value := c.Headers[name]; {
+		case !headerName.MatchString(name):
+			return fieldError("headers", "a name is empty, too long, or has a character such as a space or a colon")
+		case ownHeader.MatchString(name):
+			return fieldError("headers", "the node sets %s itself", name)
+		case seen[strings.ToLower(name)]:
+			return fieldError("headers", "%s is there twice", name)
+		case len(value) > maxHeaderValue || !isPlainText(value):
+			return fieldError("headers", "the value of %s has a control character, or more than %d bytes", name, maxHeaderValue)
+		}
+		seen[strings.ToLower(name)] = true
+	}
+	return nil
+}
+
+// signingKey returns the bytes of a secret, or nil if it is malformed or too short.
+func signingKey(secret string) []byte {
+	encoded, prefixed := strings.CutPrefix(secret, "whsec_")
+	key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(encoded, "="))
+	if !prefixed || err != nil || len(key) < minKey {
+		return nil
+	}
+	return key
+}
+
+// webhook posts messages as Standard Webhooks 1.0 says. It follows no redirect.
+type webhook struct {
+	*Config
+	client           *http.Client
+	key, previousKey []byte
+	header           http.Header
+	slots            chan struct{} // has an element for each running request
+}
+
+func openWebhook(c *Config, env Env) Target {
+	connections := cmp.Or(c.Connections, maxConnections)
+	w := &webhook{
+		Config: c, key: signingKey(c.Secret), previousKey: signingKey(c.PreviousSecret),
+		client: outbound.NewClient(env.Guard, outbound.ClientOptions{
+			MaxIdle: connections, MaxIdlePerHost: connections, MaxHeaderBytes: maxResponse, TLS: c.tlsConfig(),
+		}),
+		header: http.Header{"User-Agent": {"dormouse"}, "Content-Type": {c.contentType()}},
+		slots:  make(chan struct{}, connections),
+	}
+	w.client.Transport.(*http.Transport).MaxConnsPerHost = connections
+	if c.Batch > 0 {
+		w.header.Set("Content-Type", "application/cloudevents-batch+json")
+	}
+	for name, value := range c.Headers {
+		w.header.Set(name, value)
+	}
+	return w
+}
+
+func (w *webhook) Close() { w.client.CloseIdleConnections() }
+
+func (w *webhook) Send(ctx context.Context, batch []feed.Message) (n int, err error) {
+	if w.Batch == 0 {
+		return sendInLanes(batch, cap(w.slots), func(m *feed.Message) error {
+			header := w.header.Clone()
+			for name, value := range w.attributes(m) {
+				header.Set("ce-"+name, value)
+			}
+			return w.post(ctx, header, m.ID, w.payload(m), 1)
+		})
+	}
+	for n < len(batch) {
+		id, body, count := w.encodeArray(batch[n:min(n+w.Batch, len(batch))])
+		if err := w.post(ctx, w.header.Clone(), id, body, count); err != nil {
+			return n, err
+		}
+		n += count
+	}
+	return n, nil
+}
+
+// encodeArray puts as many messages into one body as fit. The ID is a hash of their IDs, because
+// a repeated request may hold more of them, and the receiver must not drop it as a duplicate.
+func (w *webhook) encodeArray(messages []feed.Message) (id string, body []byte, count int) {
+	hash := sha256.New()
+	for ; count < len(messages); count++ {
+		m := &messages[count]
+		longer := w.appendPayload(append(body, ','), m)
+		if count > 0 && len(longer) >= maxBatchBytes {
+			break
+		}
+		body = longer
+		io.WriteString(hash, m.Source+" "+m.ID+" ")
+	}
+	body[0] = '['
+	return hex.EncodeToString(hash.Sum(nil)[:16]), append(body, ']'), count
+}
+
+// post sends one request with count messages, and signs it when its turn has come.
+func (w *webhook) post(ctx context.Context, header http.Header, id string, body []byte, count int) error {
+	select {
+	case w.slots <- struct{}{}:
+		defer func() { <-w.slots }()
+	case <-ctx.Done():
+		return w.explain(ctx.Err())
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, w.URL, bytes.NewReader(body))
+	if err != nil {
+		return w.explain(err)
+	}
+	now := time.Now()
+	outbound.Sign(header, w.key, id, now, body)
+	if w.previousKey != nil {
+		header.Set(decoder.HeaderSignature, header.Get(decoder.HeaderSignature)+" "+decoder.Sign(w.previousKey, id, now, body))
+	}
+	// With this key net/http repeats a request whose idle connection the server has just closed.
+	// The key has no value, and so is not sent.
+	if _, set := header["Idempotency-Key"]; !set {
+		header["Idempotency-Key"] = nil
+	}
+	request.Header = header
+	response, err := w.client.Do(request)
+	if err != nil {
+		return w.explain(err)
+	}
+	defer response.Body.Close()
+	words, _ := io.ReadAll(io.LimitReader(response.Body, maxResponse)) // the status alone decides
+	if response.StatusCode/100 == 2 {
+		return nil
+	}
+	return w.statusError(response, string(words), count)
+}
+
+func (w *webhook) statusError(response *http.Response, words string, count int) error {
+	status := response.StatusCode
+	reason := strings.TrimSpace(fmt.Sprintf("the webhook answered %d %s", status, http.StatusText(status)))
+	if status/100 == 3 {
+		return errors.New(reason + ", and redirects are not followed: enter the final URL")
+	}
+	reason = w.withExcerpt(reason, words)
+	switch status {
+	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+		return &RefusedError{reason, count}
+	case http.StatusGone:
+		return &GoneError{reason}
+	}
+	if wait := parseRetryAfter(response.Header.Get("Retry-After"), time.Now()); wait > 0 {
+		return &BusyError{reason, wait}
+	}
+	if status == http.StatusInternalServerError {
+		return &CrashError{reason}
+	}
+	return errors.New(reason)
+}
+
+// parseRetryAfter reads seconds or a date (RFC 9110 section 10.2.3). It returns 0 for all else.
+func parseRetryAfter(value string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	}
+	if at, err := http.ParseTime(value); err == nil {
+		return min(max(at.Sub(now), 0), maxRetryAfter)
+	}
+	return 0
+}

@@ -1,0 +1,114 @@
+package certwatch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/internal/pki/trust"
+)
+
+const (
+	day        = 24 * time.Hour
+	timeLayout = "2006-01-02 15:04 UTC"
+)
+
+// How long before its end a certificate is noticed. A server's comes first, because each device
+// that has pinned it needs a new bootstrap.
+const (
+	ServerNotice = 180 * day
+	CANotice     = 90 * day
+	DeviceNotice = 60 * day
+
+	// A certificate from EST is noticed in the last twentieth of its life, and at most 14 days ahead.
+	maxESTNotice     = 14 * day
+	estNoticeDivisor = 20
+)
+
+// The types of the alarms. A tenant has at most one of each.
+const (
+	TrustedCAAlarm = "dormouse_TrustedCertificateExpiry"
+	OwnCAAlarm     = "dormouse_CertificateAuthorityExpiry"
+	ServerAlarm    = "dormouse_ServerCertificateExpiry"
+	DevicesAlarm   = "dormouse_DeviceCertificateExpiry"
+)
+
+// Finding is a certificate that ends soon or has ended. One finding covers all devices of a tenant.
+type Finding struct {
+	Type           string // of its alarm
+	End            time.Time
+	Sentence, Cure string // they have no relative time, so they stay the same from day to day
+}
+
+func describeEnd(end, now time.Time) string {
+	verb := "ends on "
+	if now.After(end) {
+		verb = "ended on "
+	}
+	return verb + end.UTC().Format(timeLayout)
+}
+
+// followRenewals returns the last certificate that continues a CA without a gap, and a sentence if
+// another one begins after a gap. all is sorted by the beginnings.
+func followRenewals(c trust.Certificate, all []trust.Certificate) (last trust.Certificate, gap string) {
+	for _, next := range all {
+		if next.CA != c.CA || !isUsable(&next) || !next.NotAfter.After(c.NotAfter.Time) {
+			continue
+		}
+		if !trust.Continues(next.NotBefore.Time, c.NotAfter.Time) {
+			return c, " Its renewal is not valid before " + next.NotBefore.UTC().Format(timeLayout) + "."
+		}
+		c = next
+	}
+	return c, ""
+}
+
+// Findings returns those of a tenant, the first end first. The servers' certificates belong to the
+// management tenant. If complete is false, a shard has not answered and devices may be missing.
+func (s *Service) Findings(ctx context.Context, tenant string) (list []Finding, complete bool, err error) {
+	all, err := s.o.Trust.List(tenant)
+	if err != nil {
+		return nil, false, err
+	}
+	now := time.Now()
+	authorities := inForce(all, now)
+	slices.SortStableFunc(all, func(a, b trust.Certificate) int { return a.NotBefore.Compare(b.NotBefore.Time) })
+	for _, c := range authorities {
+		c, gap := followRenewals(c, all)
+		switch end := c.NotAfter.Time; {
+		case end.Sub(now) >= CANotice:
+		case c.Own:
+			list = append(list, Finding{OwnCAAlarm, end, "The tenant's own CA " + describeEnd(end, now) + ".",
+				"Renew it on the page Certificates, or with: dormouse certificates renew-ca"})
+		default:
+			list = append(list, Finding{TrustedCAAlarm, end, fmt.Sprintf("The trusted CA %.80q %s.%s", c.Name, describeEnd(end, now), gap),
+				"Devices do not get in under a CA that has ended. Add its renewed certificate, or disable it when no device needs it."})
+		}
+	}
+	if tenant == access.Management {
+		servers, err := s.o.Servers()
+		if err != nil {
+			return nil, false, err
+		}
+		for _, c := range servers {
+			if end := c.End(); end.Sub(now) < ServerNotice {
+				list = append(list, Finding{ServerAlarm, end, fmt.Sprintf("The server certificate %q %s.", c.Name, describeEnd(end, now)),
+					"Devices may have pinned it. Add a new one with dormouse server-certificates add, bootstrap them to it, and remove the old one."})
+			}
+		}
+	}
+	sum, missing := s.count(ctx, tenant, authorities, true)
+	if len(sum.First) > 0 {
+		end := sum.First[0].NotAfter
+		sentence := fmt.Sprintf("For each of %d devices, its certificate, or an intermediate CA that it sends, ends soon. The first %s.", sum.Ending, describeEnd(end, now))
+		if sum.Ending == 1 {
+			sentence = "For 1 device, its certificate, or an intermediate CA that it sends, " + describeEnd(end, now) + "."
+		}
+		list = append(list, Finding{DevicesAlarm, end, sentence, "The page Certificates lists the devices. Each needs a new certificate or chain, and a handshake with it."})
+	}
+	slices.SortFunc(list, func(a, b Finding) int { return cmp.Or(a.End.Compare(b.End), cmp.Compare(a.Sentence, b.Sentence)) })
+	return list, missing == 0, nil
+}

@@ -1,0 +1,179 @@
+package certwatch
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/owner"
+)
+
+// askTimeout is how long a count waits for the leaders of shards.
+const askTimeout = 3 * time.Second
+
+// Usage says how a tenant's devices use its trusted certificates.
+type Usage struct {
+	Certificates  []CertificateUsage `json:"certificates"`
+	Ending        int64              `json:"endingCount"`
+	EndingDevices []EndingDevice     `json:"endingDevices"`
+	MissingShards int                `json:"missingShards"`
+}
+
+// CertificateUsage is the number of devices with a session under a trusted certificate.
+type CertificateUsage struct {
+	Fingerprint string `json:"fingerprint"`
+	Devices     int64  `json:"devices"`
+}
+
+// EndingDevice is a device whose certificate ends soon, or has ended.
+type EndingDevice struct {
+	ID          string    `json:"id"`
+	Endpoint    string    `json:"endpoint"`
+	NotAfter    time.Time `json:"notAfter"`
+	Fingerprint string    `json:"caFingerprint"`
+}
+
+// Devices returns the number of devices under a trusted certificate.
+func (u *Usage) Devices(fingerprint string) int64 {
+	for _, c := range u.Certificates {
+		if c.Fingerprint == fingerprint {
+			return c.Devices
+		}
+	}
+	return 0
+}
+
+func isUsable(c *trust.Certificate) bool {
+	return c.Status == trust.Enabled && c.DisabledAbove == "" && !c.Revoked
+}
+
+// inForce returns the certificate that counts for each CA, by caKey. Of a CA that was renewed with the same
+// key, that is an enabled one that is valid now, or else one that has ended. Of several it is the one with the last end.
+func inForce(all []trust.Certificate, now time.Time) map[string]trust.Certificate {
+	rank := func(c *trust.Certificate) int {
+		switch {
+		case now.Before(c.NotBefore.Time):
+			return 0
+		case now.After(c.NotAfter.Time), c.HasEndedAbove(now):
+			return 1
+		}
+		return 2
+	}
+	found := map[string]trust.Certificate{}
+	for _, c := range all {
+		other, known := found[caKey(c.CA)]
+		if isUsable(&c) && (!known || cmp.Or(rank(&c)-rank(&other), c.NotAfter.Compare(other.NotAfter.Time)) > 0) {
+			found[caKey(c.CA)] = c
+		}
+	}
+	return found
+}
+
+// count adds up the counts of all shards, and returns how many of them have not answered.
+func (s *Service) count(ctx context.Context, tenant string, authorities map[string]trust.Certificate, forAlarms bool) (sum shardCount, missing int) {
+	if len(authorities) == 0 {
+		return sum, 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	counts, _ := owner.AskShards(s.o.Door.Env.Shards, func(shard ids.Shard) (*shardCount, error) {
+		c, err := countCertificates.Call(ctx, s, countArgs{shard, tenant, forAlarms})
+		if err != nil {
+			s.o.Logger.Debug("the leader of a shard does not count certificates", "shard", shard, "error", err)
+			return nil, nil
+		}
+		return &c, nil
+	})
+	sum.Devices = map[string]int64{}
+	for _, c := range counts {
+		if c == nil {
+			missing++
+			continue
+		}
+		for ca, n := range c.Devices {
+			sum.Devices[ca] += n
+		}
+		sum.Ending, sum.First = sum.Ending+c.Ending, keepFirst(append(sum.First, c.First...))
+	}
+	return sum, missing
+}
+
+// Usage counts a tenant's devices by CA, and names those whose certificates end first.
+func (s *Service) Usage(ctx context.Context, tenant string) (Usage, error) {
+	all, err := s.o.Trust.List(tenant)
+	if err != nil {
+		return Usage{}, err
+	}
+	authorities := inForce(all, time.Now())
+	sum, missing := s.count(ctx, tenant, authorities, false)
+	u := Usage{Certificates: make([]CertificateUsage, len(all)), Ending: sum.Ending, EndingDevices: []EndingDevice{}, MissingShards: missing}
+	for i, c := range all {
+		if u.Certificates[i].Fingerprint = c.Fingerprint; authorities[caKey(c.CA)].Fingerprint == c.Fingerprint {
+			u.Certificates[i].Devices = sum.Devices[caKey(c.CA)]
+		}
+	}
+	for _, session := range sum.First {
+		value, found, err := s.readRecord(wire.ClassCredentials, session.Device)
+		if err != nil {
+			return Usage{}, err
+		}
+		// The device may have left the tenant since the count.
+		if c, err := endpoint.ParseCredentials(value); found && err == nil && access.Named(c.Tenant) == tenant {
+			u.EndingDevices = append(u.EndingDevices, EndingDevice{session.Device.String(), c.Endpoint, session.NotAfter, authorities[session.CA].Fingerprint})
+		}
+	}
+	return u, nil
+}
+
+func (s *Service) readRecord(class wire.Class, device ids.Object) (value []byte, found bool, err error) {
+	id := device.Endpoint()
+	if value, found, err = s.o.State.Get(s.o.Door.Env.Shards.Of(id), class, wire.EndpointKey(id), nil); err != nil {
+		err = fmt.Errorf("certwatch: reading the device %s: %w", device, err)
+	}
+	return value, found, err
+}
+
+// The kinds of a Session.
+const (
+	NoKeyPair   = "none"
+	RawKey      = "rawPublicKey"
+	Certificate = "certificate"
+)
+
+// Session says what a device has proven its present session with.
+type Session struct {
+	Kind        string    `json:"kind"`
+	NotAfter    time.Time `json:"notAfter,omitzero"`
+	EndsSoon    bool      `json:"endsSoon,omitempty"`
+	CA          string    `json:"caName,omitempty"`
+	Fingerprint string    `json:"caFingerprint,omitempty"`
+}
+
+// Session describes the session of a device. The caller has checked that the tenant has the device.
+func (s *Service) Session(tenant string, device ids.Object) (Session, error) {
+	value, found, err := s.readRecord(wire.ClassContact, device)
+	var p trust.Proof
+	if found && err == nil {
+		p, found, err = trust.ReadProof(s.o.Door.Env.Seal, wire.EndpointKey(device.Endpoint()), value)
+	}
+	if err != nil || !found {
+		return Session{Kind: NoKeyPair}, err
+	} else if p.Kind == trust.RawKey {
+		return Session{Kind: RawKey}, nil
+	}
+	all, err := s.o.Trust.List(tenant)
+	now := time.Now()
+	p.NotAfter = s.o.Trust.EndOf(&p, now)
+	session := Session{Kind: Certificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, now)}
+	if of, inUse := s.o.Trust.TenantOf(&p); inUse && of == tenant {
+		ca := inForce(all, now)[caKey(p.CA)]
+		session.CA, session.Fingerprint = ca.Name, ca.Fingerprint
+	}
+	return session, err
+}

@@ -1,0 +1,114 @@
+package est
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"slices"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/internal/pemfile"
+	"dormouse/node/internal/pki/ca"
+	"dormouse/node/internal/pki/servercerts"
+	"dormouse/node/internal/pki/trust"
+)
+
+// EventType is that of the event which a device gets with each certificate. Its fragment has the same name.
+const EventType = "c8y_LWM2MCertificateIssued"
+
+// Registrar is the Issuer that uses the tenants' own CAs. It makes a tenant's CA when its first device asks.
+type Registrar struct {
+	Trust    *trust.Service
+	Validity time.Duration // of a device's certificate
+	Servers  func() (servercerts.Set, error)
+	// Record stores an event for a tenant, by the name that records have for it.
+	Record func(ctx context.Context, tenant string, e platform.Event) error
+}
+
+// authorityFor returns the CA of a device that may enrol.
+//
+// The mode EST is needed because a certificate from here outlives the revocation of the factory's one.
+func (g *Registrar) authorityFor(ctx context.Context, r *endpoint.ESTRequest) (*ca.Authority, error) {
+	proof, err := trust.ParseProof(r.Proof)
+	switch {
+	case err != nil || proof.Kind == trust.RawKey:
+		return nil, &Refusal{"EST needs a session with a certificate"}
+	case r.Mode != provision.EST && proof.Kind != trust.ByTenantsOwnCA:
+		return nil, &Refusal{"the securityMode of this device is not EST"}
+	}
+	authority, trusted, err := g.Trust.EnsureOwnCA(ctx, access.Named(r.Tenant))
+	if err == nil && !trusted {
+		err = &Refusal{"the CA of this tenant is disabled, revoked or expired"}
+	}
+	return authority, err
+}
+
+// Authority implements Issuer.
+func (g *Registrar) Authority(ctx context.Context, r *endpoint.ESTRequest) (*x509.Certificate, error) {
+	authority, err := g.authorityFor(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return authority.Certificate, nil
+}
+
+// ServerCAs implements Issuer.
+func (g *Registrar) ServerCAs() (all []*x509.Certificate, err error) {
+	set, err := g.Servers()
+	for _, c := range set {
+		if authority := c.CA(); authority != nil && !slices.ContainsFunc(all, authority.Equal) {
+			all = append(all, authority)
+		}
+	}
+	return all, err
+}
+
+// Enroll implements Issuer. Of the request it uses only the key: the subject is the device's proven name.
+// The certificate leaves after its event is stored, so that an operator can find and revoke each one.
+func (g *Registrar) Enroll(ctx context.Context, r *endpoint.ESTRequest, request *x509.CertificateRequest) (*x509.Certificate, error) {
+	authority, err := g.authorityFor(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	now := time.Now()
+	c, err := issue(authority, r.Name, request, now, g.Validity)
+	if err != nil {
+		return nil, err
+	}
+	if revoked, err := g.Trust.IsRevoked(access.Named(r.Tenant), c); err != nil {
+		return nil, err
+	} else if revoked {
+		return nil, &Refusal{"the certificate of this key is revoked: make a new key"}
+	}
+	serial := c.SerialNumber.Text(16)
+	fragment, _ := json.Marshal(map[string]string{"serialNumberInHex": serial, "certInPemFormat": pemfile.Encode(c)}) // texts cannot fail
+	event := platform.Event{
+		Type: EventType, Source: r.Endpoint.Object(), Time: now, Other: platform.Fragments{{Name: EventType, Raw: fragment}},
+		Text: fmt.Sprintf("The device got a certificate with the serial number %s. It ends at %s.", serial, c.NotAfter.Format(time.RFC3339)),
+	}
+	if err := g.Record(ctx, r.Tenant, event); err != nil {
+		return nil, fmt.Errorf("recording its certificate: %w", err)
+	}
+	return c, nil
+}
+
+// issue returns the same certificate for the same name and key throughout a period, at any node. So a request
+// that is repeated gets no second one. The period is a day, or a 16th of a short validity.
+func issue(authority *ca.Authority, name string, request *x509.CertificateRequest, now time.Time, validity time.Duration) (*x509.Certificate, error) {
+	start := now.Truncate(max(time.Second, min(24*time.Hour, validity/16)))
+	end := start.Add(validity)
+	serial := sha256.Sum256(fmt.Appendf(nil, "%x %q %x %d %d", authority.Certificate.Raw, name, request.RawSubjectPublicKeyInfo, start.Unix(), end.Unix()))
+	serial[0] = serial[0]&0x7f | 0x40 // positive, and always of 16 bytes
+	return authority.Issue(x509.Certificate{
+		SerialNumber: new(big.Int).SetBytes(serial[:16]), Subject: pkix.Name{CommonName: name}, NotAfter: end,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}, request.PublicKey, start)
+}

@@ -1,0 +1,108 @@
+package servercerts
+
+import (
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/pem"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/internal/pemfile"
+	"dormouse/node/backend"
+	"dormouse/node/internal/pki/ca"
+)
+
+// Path is that of the routes.
+const Path = "/service/lwm2m-agent/serverCertificates"
+
+// NewCertificate is a certificate to add. It has either Hosts, or Certificate and PrivateKey.
+type NewCertificate struct {
+	Name        string   `json:"name"`
+	Server      Server   `json:"server"`
+	Default     bool     `json:"default,omitempty"`
+	Hosts       []string `json:"hosts,omitempty"`
+	Certificate string   `json:"certificate,omitempty"`
+	PrivateKey  string   `json:"privateKey,omitempty"`
+}
+
+// View is a certificate as the API shows it.
+type View struct {
+	Name        string    `json:"name"`
+	Server      Server    `json:"server"`
+	Default     bool      `json:"default"`
+	Hosts       []string  `json:"hosts"`
+	Subject     string    `json:"subject"`
+	Issuer      string    `json:"issuer"`
+	NotBefore   time.Time `json:"notBefore"`
+	NotAfter    time.Time `json:"notAfter"`
+	SHA256      string    `json:"sha256"`
+	Certificate string    `json:"certificate"`
+	CA          string    `json:"ca,omitempty"`
+	Object0     Object0   `json:"object0"`
+	Warnings    []string  `json:"warnings,omitempty"`
+}
+
+// Object0 has the values for a device's Security object. Bytes are in hex.
+type Object0 struct {
+	Certificate  string `json:"certificate"`
+	CA           string `json:"ca,omitempty"`
+	RawPublicKey string `json:"rawPublicKey"`
+	SNI          string `json:"sni,omitempty"`
+}
+
+// View describes one certificate of the set.
+func (s Set) View(c *Certificate, now time.Time) View {
+	leaf := c.Leaf()
+	v := View{
+		Name: c.Name, Server: c.Server, Default: c.Default, Hosts: append([]string{}, c.Hosts()...), Subject: leaf.Subject.String(), Issuer: leaf.Issuer.String(),
+		NotBefore: leaf.NotBefore, NotAfter: c.End(), SHA256: ca.Fingerprint(leaf), Certificate: pemfile.Encode(leaf),
+		Object0:  Object0{Certificate: hex.EncodeToString(leaf.Raw), RawPublicKey: hex.EncodeToString(leaf.RawSubjectPublicKeyInfo), SNI: s.SNI(c, now)},
+		Warnings: s.warnings(c, now),
+	}
+	if issuer := c.CA(); issuer != nil {
+		v.CA, v.Object0.CA = pemfile.Encode(issuer), hex.EncodeToString(issuer.Raw)
+	}
+	return v
+}
+
+// warnings say why devices may not get the certificate, or may not accept it (RFC 7925 section 4.4).
+func (s Set) warnings(c *Certificate, now time.Time) (list []string) {
+	warnIf := func(applies bool, warning string) {
+		if applies {
+			list = append(list, warning)
+		}
+	}
+	isChosen := func(host string) bool { return !isAddress(host) && s.Choose(c.Server, host, now) == c }
+	warnIf(c.keyErr != nil, "Its private key cannot be opened with this node's seal keys, so handshakes with it fail.")
+	warnIf(now.Before(c.Leaf().NotBefore), "It is not valid yet.")
+	warnIf(now.After(c.End()), "It has expired.")
+	warnIf(!c.Default && !slices.ContainsFunc(c.Hosts(), isChosen), "No device gets it until it is the default, because it has no host name of its own.")
+	warnIf(slices.ContainsFunc(c.Chain, func(c *x509.Certificate) bool { return c.PublicKeyAlgorithm == x509.RSA }), "Its chain has an RSA key, which small devices cannot check.")
+	warnIf(len(c.Chain) > 3, "Its chain has more than three certificates, which small devices need not accept.")
+	return list
+}
+
+// Files are the names that File takes.
+var Files = []string{"certificate.pem", "certificate.der", "ca.pem", "ca.der", "public-key.pem", "public-key.der"}
+
+// File returns a public part of the certificate, as PEM or DER.
+func (c *Certificate) File(name string) ([]byte, error) {
+	if !slices.Contains(Files, name) {
+		return nil, backend.Refuse(backend.ErrNotFound, "A server certificate has the files %s.", strings.Join(Files, ", "))
+	}
+	part, encoding, _ := strings.Cut(name, ".")
+	block := pem.Block{Type: "CERTIFICATE", Bytes: c.Leaf().Raw}
+	switch {
+	case part == "public-key":
+		block = pem.Block{Type: "PUBLIC KEY", Bytes: c.Leaf().RawSubjectPublicKeyInfo}
+	case part == "ca" && c.CA() == nil:
+		return nil, backend.Refuse(backend.ErrNotFound, "The certificate %q was added without its CA.", c.Name)
+	case part == "ca":
+		block.Bytes = c.CA().Raw
+	}
+	if encoding == "der" {
+		return block.Bytes, nil
+	}
+	return pem.EncodeToMemory(&block), nil
+}

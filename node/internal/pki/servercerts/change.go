@@ -1,0 +1,209 @@
+package servercerts
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/internal/pemfile"
+	"dormouse/node/backend"
+	"dormouse/node/internal/pki/ca"
+	"dormouse/node/system"
+)
+
+const (
+	// years is the life of what the cluster makes. It outlasts a meter, because a device that has pinned it cannot be told of another.
+	years        = 20
+	maxHosts     = 16
+	maxSentBytes = 4096 // of the chain in a handshake
+)
+
+var (
+	validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+	validHost = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]{1,63}(\.[A-Za-z0-9_-]{1,63})*$`)
+)
+
+func refuse(format string, args ...any) error {
+	return backend.Refuse(backend.ErrUnprocessable, format, args...)
+}
+
+// inManagement returns the caller as the author of a change in the management tenant.
+func inManagement(by *access.Principal) *access.Principal {
+	there := *by
+	there.Tenant = access.Management
+	return &there
+}
+
+// Add stores a certificate that the operator brings, or one that the cluster's CA makes for the hosts.
+func (s *Service) Add(ctx context.Context, by *access.Principal, n NewCertificate) error {
+	switch {
+	case !validName.MatchString(n.Name):
+		return refuse("name: it has 1 to 64 letters, digits, dots, hyphens and underscores, and begins with a letter or digit.")
+	case n.Server != LwM2M && n.Server != Bootstrap:
+		return refuse("server: it is %s or %s.", LwM2M, Bootstrap)
+	case (len(n.Hosts) > 0) == (n.Certificate != "" || n.PrivateKey != ""):
+		return refuse("Give either a certificate with its private key, or the hosts for which the cluster makes one.")
+	}
+	return s.change(ctx, func(set Set) error {
+		now := time.Now()
+		chain, key, err := s.obtain(n, now)
+		if err != nil {
+			return err
+		}
+		if other := set.first(func(c *Certificate) bool { return c.Server != n.Server && pemfile.Matches(key, c.Leaf().PublicKey) }); other != nil {
+			return refuse("privateKey: the certificate %q has this key. The bootstrap server and the LwM2M server need different keys.", other.Name)
+		}
+		pair, err := ca.SealKeyPair(s.store.Env.Seal, chain, key)
+		if err != nil {
+			return err
+		}
+		edits := []system.Edit{kind.Creating(n.Name, record{pair, n.Server, n.Default, now})}
+		if old := set.Default(n.Server); n.Default && old.Name != n.Name {
+			edits = append(edits, old.asDefault(false))
+		}
+		_, err = s.store.Group.Define(ctx, inManagement(by), edits...)
+		return err
+	})
+}
+
+// obtain reads or makes the chain and key of a new certificate.
+func (s *Service) obtain(n NewCertificate, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
+	if len(n.Hosts) == 0 {
+		return read(n, now)
+	}
+	authority, err := s.store.Get(access.Management, ca.Servers)
+	if err != nil {
+		return nil, nil, err
+	} else if authority == nil {
+		return nil, nil, errors.New("servercerts: the cluster has certificates, but no CA")
+	}
+	return generate(authority, n.Hosts, now)
+}
+
+// generate makes a key, and a certificate for the hosts. The first host is also its CN, which some devices check alone.
+func generate(authority *ca.Authority, hosts []string, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
+	if len(hosts) > maxHosts {
+		return nil, nil, refuse("hosts: there are %d, at most %d.", len(hosts), maxHosts)
+	}
+	template := x509.Certificate{NotAfter: now.AddDate(years, 0, 0), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
+	for i, host := range hosts {
+		host = strings.TrimSuffix(strings.Trim(host, " []"), ".")
+		if ip, err := netip.ParseAddr(host); err == nil {
+			template.IPAddresses = append(template.IPAddresses, ip.AsSlice())
+		} else if validHost.MatchString(host) && len(host) <= 253 {
+			template.DNSNames = append(template.DNSNames, host)
+		} else {
+			return nil, nil, refuse("hosts: %.100q is neither a host name nor an address. Leave out the scheme and the port.", host)
+		}
+		if i == 0 {
+			template.Subject = pkix.Name{CommonName: host}
+		}
+	}
+	key, err := ca.NewKey()
+	if err != nil {
+		return nil, nil, err
+	}
+	leaf, err := authority.Issue(template, key.Public(), now)
+	return []*x509.Certificate{leaf, authority.Certificate}, key, err
+}
+
+// read returns the chain and key that an operator brings. The key may stand in the certificate's file.
+func read(n NewCertificate, now time.Time) ([]*x509.Certificate, crypto.Signer, error) {
+	chain, err := pemfile.Chain([]byte(n.Certificate))
+	if err == nil {
+		err = checkChain(chain, now)
+	}
+	if err != nil {
+		return nil, nil, refuse("certificate: %v.", err)
+	}
+	if n.PrivateKey == "" && strings.Contains(n.Certificate, "PRIVATE KEY") {
+		n.PrivateKey = n.Certificate
+	}
+	key, err := pemfile.PrivateKey([]byte(n.PrivateKey))
+	if err != nil {
+		return nil, nil, refuse("privateKey: %v.", err)
+	}
+	if !pemfile.Matches(key, chain[0].PublicKey) {
+		return nil, nil, refuse("privateKey: it is not the key of the certificate %q.", chain[0].Subject)
+	}
+	return chain, key, nil
+}
+
+// checkChain refuses a chain that no device could accept.
+func checkChain(chain []*x509.Certificate, now time.Time) error {
+	leaf := chain[0]
+	if err := pemfile.RequireP256(leaf.PublicKey); err != nil {
+		return err
+	}
+	servesTLS := func(u x509.ExtKeyUsage) bool { return u == x509.ExtKeyUsageServerAuth || u == x509.ExtKeyUsageAny }
+	switch size := len(bytes.Join(sentChain(chain), nil)); {
+	case len(leaf.ExtKeyUsage) > 0 && !slices.ContainsFunc(leaf.ExtKeyUsage, servesTLS):
+		return errors.New("its extended key usage lacks serverAuth")
+	case leaf.KeyUsage != 0 && leaf.KeyUsage&x509.KeyUsageDigitalSignature == 0:
+		return errors.New("its key usage lacks digitalSignature")
+	case size > maxSentBytes:
+		return fmt.Errorf("the chain has %d bytes without its root, at most %d", size, maxSentBytes)
+	}
+	for i, c := range chain {
+		if now.After(c.NotAfter) {
+			return fmt.Errorf("%q expired on %s", c.Subject, c.NotAfter.Format(time.DateOnly))
+		}
+		if i > 0 && chain[i-1].CheckSignatureFrom(c) != nil {
+			return fmt.Errorf("%q is not signed by %q, or that is no CA", chain[i-1].Subject, c.Subject)
+		}
+	}
+	return nil
+}
+
+func (c *Certificate) asDefault(is bool) system.Edit {
+	r := c.record
+	r.Default = is
+	return kind.Storing(c.Name, r, c.revision)
+}
+
+// Get returns the certificate with a name, or backend.ErrNotFound.
+func (s Set) Get(name string) (*Certificate, error) {
+	if c := s.Find(name); c != nil {
+		return c, nil
+	}
+	return nil, backend.Refuse(backend.ErrNotFound, "There is no server certificate %q.", name)
+}
+
+// MakeDefault makes a certificate the default of its server.
+func (s *Service) MakeDefault(ctx context.Context, by *access.Principal, name string) error {
+	return s.change(ctx, func(set Set) error {
+		c, err := set.Get(name)
+		if err != nil {
+			return err
+		}
+		edits := []system.Edit{c.asDefault(true)}
+		if !c.Default {
+			edits = append(edits, set.Default(c.Server).asDefault(false))
+		}
+		_, err = s.store.Group.Define(ctx, inManagement(by), edits...)
+		return err
+	})
+}
+
+// Remove removes a certificate with its key. Sessions that were made with it go on.
+func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+	return s.change(ctx, func(set Set) error {
+		c, err := set.Get(name)
+		if err != nil {
+			return err
+		} else if c.Default {
+			return backend.Refuse(backend.ErrConflict, "The certificate %q is the default of its server. Make another one the default first.", name)
+		}
+		return kind.Remove(ctx, s.store.Group, inManagement(by), name, c.revision)
+	})
+}

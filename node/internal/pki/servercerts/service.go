@@ -1,0 +1,190 @@
+// Package servercerts keeps the certificates that the LwM2M server and the bootstrap server show to devices.
+// The cluster makes one for each server when it is first needed, and an operator may add others. They are
+// definitions of the management tenant, with sealed keys, so all nodes show the same ones.
+//
+// Devices may have pinned a certificate. So a new one never replaces a valid older one until an operator
+// says so.
+package servercerts
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/internal/timing"
+	"dormouse/node/backend"
+	"dormouse/node/internal/pki/ca"
+	"dormouse/node/system"
+)
+
+const (
+	maxCertificates = 32
+	// makeTimeout bounds the making of the first certificates for a handshake.
+	makeTimeout   = 10 * time.Second
+	awaitInterval = 20 * time.Millisecond
+)
+
+// record is the stored form of a Certificate.
+type record struct {
+	ca.KeyPair
+	Server  Server    `json:"server"`
+	Default bool      `json:"default,omitempty"`
+	Added   time.Time `json:"added"`
+}
+
+var kind = system.NewKind("server certificate", access.PlatformAdmin, maxCertificates, func(r *record) error {
+	_, err := r.Certificates()
+	return err
+}).Showing(func(r *record) any {
+	view := r.AuditView()
+	view["server"], view["default"] = r.Server, r.Default
+	return view
+})
+
+// Service reads and changes our certificates. It may be used concurrently.
+type Service struct {
+	store ca.Store
+	hosts []string      // that the first certificates name
+	turn  chan struct{} // held while this node changes a certificate
+	cache atomic.Pointer[cachedSet]
+}
+
+type cachedSet struct {
+	mark string // system.Group.DefinitionsMark before it was read
+	set  Set
+}
+
+// New returns the service. hosts are the names and addresses at which devices reach the cluster.
+func New(store ca.Store, hosts []string) *Service {
+	return &Service{store: store, hosts: hosts, turn: make(chan struct{}, 1)}
+}
+
+// Stored returns the certificates of this node's copy, without waiting. There are none before the first call of All.
+func (s *Service) Stored() (Set, error) {
+	mark, err := s.store.Group.DefinitionsMark()
+	if err != nil {
+		return nil, err
+	}
+	if cached := s.cache.Load(); cached != nil && cached.mark == mark {
+		return cached.set, nil
+	}
+	list, err := kind.List(s.store.Group, access.Management, "", maxCertificates)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(list, func(a, b system.Defined[record]) int { return a.Record.Added.Compare(b.Record.Added) })
+	set := make(Set, len(list))
+	for i, d := range list {
+		if set[i], err = s.open(d); err != nil {
+			return nil, err
+		}
+	}
+	s.cache.Store(&cachedSet{mark, set})
+	return set, nil
+}
+
+func (s *Service) open(d system.Defined[record]) (*Certificate, error) {
+	chain, err := d.Record.Certificates()
+	if err != nil {
+		return nil, err
+	}
+	c := &Certificate{Name: d.Name, Server: d.Record.Server, Default: d.Record.Default, Chain: chain, revision: d.Revision, record: d.Record}
+	key, err := d.Record.OpenKey(s.store.Env.Seal)
+	if c.keyErr = err; err == nil {
+		c.tls = &tls.Certificate{Certificate: sentChain(chain), PrivateKey: key, Leaf: chain[0]}
+	}
+	return c, nil
+}
+
+// All returns the certificates. If there are none, it makes the default of each server first.
+func (s *Service) All(ctx context.Context) (Set, error) {
+	if set, err := s.Stored(); err != nil || len(set) > 0 {
+		return set, err
+	}
+	if err := s.change(ctx, func(Set) error { return nil }); err != nil {
+		return nil, err
+	}
+	return s.Stored()
+}
+
+// change runs f with the present certificates, while this node makes no other change.
+func (s *Service) change(ctx context.Context, f func(Set) error) error {
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	set, err := s.Stored()
+	if err == nil && len(set) == 0 {
+		set, err = s.makeFirst(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return f(set)
+}
+
+// makeFirst stores the cluster's CA and the default of each server, all or none.
+func (s *Service) makeFirst(ctx context.Context) (Set, error) {
+	now, by := time.Now(), system.NodeIn(access.Management)
+	authority, err := s.store.New(ca.Servers, "dormouse servers", now, now.AddDate(years, 0, 0))
+	if err != nil {
+		return nil, err
+	}
+	edits := []system.Edit{authority.Edit()}
+	for _, server := range []Server{LwM2M, Bootstrap} {
+		chain, key, err := generate(authority, s.hosts, now)
+		if err != nil {
+			return nil, err
+		}
+		pair, err := ca.SealKeyPair(s.store.Env.Seal, chain, key)
+		if err != nil {
+			return nil, err
+		}
+		edits = append(edits, kind.Creating(string(server), record{pair, server, true, now}))
+	}
+	if _, err := s.store.Group.Define(ctx, by, edits...); err != nil && !errors.Is(err, backend.ErrConflict) {
+		return nil, err
+	}
+	return s.awaitFirst(ctx) // after a conflict, those of a node that was quicker
+}
+
+// awaitFirst waits until the first certificates have reached this node's copy.
+func (s *Service) awaitFirst(ctx context.Context) (Set, error) {
+	for {
+		if set, err := s.Stored(); err != nil || len(set) > 0 {
+			return set, err
+		}
+		if !timing.Sleep(ctx, awaitInterval) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// ForHandshake returns the certificate that a server shows to a client with an SNI. It returns nil
+// below format level 3.
+func (s *Service) ForHandshake(server Server, sni string) (*tls.Certificate, error) {
+	if s.store.Env.FormatLevel() < format.Third {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), makeTimeout)
+	defer cancel()
+	set, err := s.All(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("servercerts: %w", err)
+	}
+	c := set.Choose(server, sni, time.Now())
+	return c.tls, c.keyErr
+}
+
+// Reseal seals the keys again that are under an old seal key, and returns their number.
+func (s *Service) Reseal(ctx context.Context) (int, error) {
+	return ca.Reseal(ctx, s.store, kind, access.Management, func(r *record) *ca.KeyPair { return &r.KeyPair })
+}
