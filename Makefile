@@ -77,6 +77,13 @@ SHORT ?= -short
 test:
 	$(if $(SHORT),GOGC=300) $(GOTEST) $(SHORT) -timeout 15m $(TOGETHER) $(TESTED)
 
+## cover: the share of statements that each package's own tests reach; less by PACKAGES.
+## `go tool cover -html bin/cover.out` shows the lines
+.PHONY: cover
+cover:
+	@mkdir -p bin
+	$(GOTEST) $(SHORT) -timeout 30m $(TOGETHER) -coverprofile bin/cover.out $(TESTED)
+
 ## browser: the tests of the web interface in Chromium
 .PHONY: browser
 browser:

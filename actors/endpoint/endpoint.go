@@ -167,11 +167,11 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 		e.followCampaigns(now, fx)
 	}
 	e.kick(now, fx)
-	if e.at.Campaigns {
-		e.saveCampaigns(now, fx)
-	}
 	if e.at.Updating {
 		e.saveJob(now, fx)
+	}
+	if e.at.Campaigns {
+		e.saveCampaigns(now, fx)
 	}
 	e.saveDesired(now, fx)
 	e.rearm(now, fx)

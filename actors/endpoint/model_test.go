@@ -1,18 +1,20 @@
 package endpoint
 
 import (
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/cockroachdb/datadriven"
-
 	"dormouse/actors/contactcache"
+	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -21,15 +23,31 @@ import (
 // whatever they like, in an order that a seed gives, over a network that loses
 // and repeats. After every event it looks at what must hold always; at the end
 // all become well-behaved, and everything must come to its end.
+//
+// testdata/model.sums has a hash of all effects for each seed, so that a change of
+// structure can show that it changes nothing else. After any other change:
+//
+//	go test ./actors/endpoint -run 'TestModel$' -rewrite
 func TestModel(t *testing.T) {
-	runs, steps := 120, 400
-	if testing.Short() {
+	const file, steps = "testdata/model.sums", 400
+	stored, err := os.ReadFile(file)
+	runs, rewrite, sums := 120, flag.Lookup("rewrite").Value.String() == "true", ""
+	if testing.Short() && !rewrite {
 		runs = 20
 	}
 	for seed := range uint64(runs) {
 		first := runModel(t, seed, steps, nil)
 		if again := runModel(t, seed, steps, newPool(t)); first != again {
 			t.Fatalf("seed %d: the runs without and with a cache differ: %x, %x", seed, first, again)
+		}
+		sum := fmt.Sprintf("%03d %016x\n", seed, first)
+		if sums += sum; !rewrite && !strings.Contains(string(stored), sum) {
+			t.Errorf("seed %d: the endpoint does something else than %s says (%v)", seed, file, err)
+		}
+	}
+	if rewrite {
+		if err := os.WriteFile(file, []byte(sums), 0o644); err != nil {
+			t.Fatal(err)
 		}
 	}
 }
@@ -53,6 +71,10 @@ type trial struct {
 	number int            // of the newest deed
 	twice  map[string]bool
 
+	mail      []Event // answers of the node that have not arrived
+	campaigns int64   // that were started
+	download  firmware.Token
+
 	waiting int // replies that were not called
 	before  map[ids.Operation]operations.Operation
 }
@@ -61,11 +83,11 @@ type trial struct {
 func runModel(t *testing.T, seed uint64, steps int, pool *contactcache.Pool) uint64 {
 	random := rand.New(rand.NewPCG(seed, 1))
 	m := &trial{world: newWorld(t), seed: seed, random: random, device: newSimulated(random),
-		twice: map[string]bool{}, before: map[ids.Operation]operations.Operation{}}
+		twice: map[string]bool{"delete 1/0": true}, before: map[ids.Operation]operations.Operation{}}
 	m.env.Random, m.pool = random.Uint32, pool
 	m.loss = random.IntN(40)
-	if seed%2 == 1 {
-		m.byItself()
+	if level := []format.Level{format.First, format.Second, format.Third, format.Fourth, format.Fourth}[seed%5]; level > format.First {
+		m.allowOwnWork(level)
 	}
 	defer func() {
 		if r := recover(); r != nil {
@@ -78,13 +100,6 @@ func runModel(t *testing.T, seed uint64, steps int, pool *contactcache.Pool) uin
 	}
 	m.heal()
 	return m.sum
-}
-
-// byItself has the server do all that it does by itself, as of the second format level.
-func (m *trial) byItself() {
-	m.env.Config.ReadAfterRegister = true
-	m.env.After = func(string) string { return "read /3/0/9\nwrite /1/0/3 60\nread /1/0/1" }
-	m.protocols(&datadriven.TestData{Input: `Device {"9":{"event":{"type":"b","text":"b"},"autoObserve":true}}`})
 }
 
 func (m *trial) fail(format string, args ...any) {
@@ -101,7 +116,11 @@ func (m *trial) note(format string, args ...any) {
 
 // step is one thing that happens.
 func (m *trial) step() {
-	m.start()
+	m.deliver()
+	if m.start(); m.env.Firmware != nil && m.device.chance(20) {
+		m.ownWork()
+		return
+	}
 	switch n := m.random.IntN(100); {
 	case n < 30:
 		for range m.random.IntN(8) {
@@ -245,7 +264,7 @@ func (m *trial) deed(ev Event) (committed bool) {
 			}
 			return false
 		}
-		m.waiting -= len(fx.Replies) // nobody is left to be told
+		m.waiting = 0 // nobody is left to be told
 		m.commitModel(&fx)
 		return true
 	}
@@ -287,7 +306,11 @@ func (m *trial) commitModel(fx *Effects) {
 
 // comeToRest lets messages fly until nothing is under way.
 func (m *trial) comeToRest() {
-	for i := 0; len(m.air) > 0 || m.e.task != nil; i++ {
+	for i := 0; ; i++ {
+		m.deliver()
+		if m.start(); len(m.air) == 0 && m.e.task == nil {
+			return
+		}
 		if i > 2000 {
 			m.fail("it does not come to an end")
 		}
@@ -309,7 +332,13 @@ func (m *trial) heal() {
 	for wakeUps := 0; wakeUps == 0 || len(m.e.queue) > 0 && wakeUps < 20; wakeUps++ {
 		m.register() // again, where the cap of redeliveries was reached
 		m.comeToRest()
+		for i := 0; (m.e.at.Updating || m.e.at.Campaigns) && i < 10; i++ {
+			m.pass(time.Minute)
+			m.checkIn()
+		}
 	}
+	m.register() // an automatic observation that a command has cancelled waits for it
+	m.comeToRest()
 	m.eachStored(func(op *operations.Operation) {
 		if !op.Status.Ended() {
 			m.fail("operation %q is %s for ever", op.Text, op.Status)

@@ -2,7 +2,7 @@ package endpoint
 
 import (
 	"bytes"
-	"encoding/binary"
+	"fmt"
 	"hash/fnv"
 	"strings"
 
@@ -14,16 +14,31 @@ import (
 	"dormouse/codec/wire"
 )
 
+// hash adds something that the endpoint wants to the sum.
+func (m *trial) hash(values ...any) {
+	h := fnv.New64a()
+	fmt.Fprint(h, m.sum)
+	for _, v := range values {
+		if raw, isBytes := v.([]byte); isBytes {
+			h.Write(raw)
+		} else {
+			fmt.Fprint(h, v)
+		}
+	}
+	m.sum = h.Sum64()
+}
+
 // checkEffects looks at one Handle: at most one request leaves, a Confirmable
 // request of the device has one answer, and the sum is the same in every run.
 func (m *trial) checkEffects(ev Event, fx *Effects) {
-	h := fnv.New64a()
-	h.Write(binary.BigEndian.AppendUint64(nil, m.sum))
-	h.Write(fx.Batch.Bytes())
+	m.hash(fx.Batch.Bytes(), fx.Signposts, fx.Wake.UnixNano(), fx.Wake.IsZero())
+	for _, n := range fx.Notices {
+		m.hash(n.Kind, n.Detail)
+	}
 	requests, answers := 0, 0
 	d, _ := ev.(*Datagram)
 	for _, s := range fx.Sends {
-		h.Write(s.Payload)
+		m.hash(s.Payload)
 		var sent coap.Message
 		if err := coap.Parse(s.Payload, &sent); err != nil {
 			m.fail("sent % x: %v", s.Payload, err)
@@ -35,7 +50,6 @@ func (m *trial) checkEffects(ev Event, fx *Effects) {
 			answers++
 		}
 	}
-	m.sum = h.Sum64()
 	if requests > 1 {
 		m.fail("%d requests at once", requests)
 	}
@@ -72,6 +86,7 @@ func (m *trial) checkMemory() {
 	if a, b := stored.Append(nil), kept.Append(nil); !bytes.Equal(a, b) {
 		m.fail("the contact that is stored differs:\n%x\n%x", a, b)
 	}
+	m.checkOwnRecords(loaded)
 }
 
 // checkStore looks at what is committed: counts and indexes agree, operations
@@ -120,6 +135,7 @@ func (m *trial) checkMove(was, is *operations.Operation) {
 		return // it begins anew with each Register
 	}
 	switch {
+	case was.Status == operations.Failed && strings.HasPrefix(is.Text, "fwupdate"): // a device that is back corrects its verdict
 	case was.Status.Ended() && was.Status != is.Status:
 		m.fail("operation moved from %s to %s", was.Status, is.Status)
 	case is.Line < was.Line || was.Status.Ended() && is.Line != was.Line:

@@ -31,7 +31,7 @@ func (m *trial) register() {
 	if m.random.IntN(4) == 0 {
 		q = append(q, "at=20000")
 	}
-	body := `</>;rt="oma.lwm2m";ct="110",</1/0>,</3/0>,</16/0>,</3303/0>`
+	body := `</>;rt="oma.lwm2m";ct="110",</1/0>,</3/0>,</4/0>,</5/0>,</16/0>,</3303/0>`
 	if m.device.kind || m.random.IntN(3) > 0 {
 		msg := m.request(coap.POST, "rd", q...)
 		msg.AddUint(coap.OptContentFormat, 40)
@@ -66,13 +66,17 @@ func (m *trial) uplink() {
 	case 2:
 		m.say(m.request(coap.DELETE, location))
 	case 3, 4:
-		msg := m.request(coap.POST, "dp")
-		msg.AddUint(coap.OptContentFormat, 110)
-		msg.Payload = m.device.value("3303/0/5700")
-		m.say(msg)
+		m.say(m.send("3303/0/5700"))
 	default:
 		m.say(m.request(coap.POST, location))
 	}
+}
+
+func (m *trial) send(path string) *coap.Message {
+	msg := m.request(coap.POST, "dp")
+	msg.AddUint(coap.OptContentFormat, 110)
+	msg.Payload = m.device.value(path)
+	return msg
 }
 
 // garbage is what no device should say.

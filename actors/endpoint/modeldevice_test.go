@@ -29,6 +29,9 @@ type simulated struct {
 	echoed map[string]bool // requests that were asked for an Echo
 	did    map[string]int
 
+	resources map[string]string // see newResources
+	offered   string            // the version of the newest package
+
 	tokens   []coap.Message  // requests that made observations: token and Accept
 	separate []*coap.Message // Confirmable responses that are not acknowledged
 }
@@ -39,7 +42,8 @@ type answered struct {
 }
 
 func newSimulated(random *rand.Rand) *simulated {
-	return &simulated{random: random, seen: map[uint16]answered{}, echoed: map[string]bool{}, did: map[string]int{}}
+	return &simulated{random: random, seen: map[uint16]answered{}, echoed: map[string]bool{}, did: map[string]int{},
+		resources: newResources(random.IntN(3))}
 }
 
 func (s *simulated) chance(percent int) bool { return s.random.IntN(100) < percent }
@@ -123,12 +127,16 @@ func (s *simulated) answer(m *coap.Message) *coap.Message {
 	case coap.GET, coap.FETCH:
 		s.read(m, a)
 	case coap.PUT, coap.IPATCH:
+		s.write(m.Path(), body)
 		a.Code = coap.Changed
 	case coap.DELETE:
 		s.did["delete "+m.Path()]++
 		a.Code = coap.Deleted
 	case coap.POST:
 		s.did[what(m.Path(), string(body))]++
+		if m.Path() == "5/0/2" && s.resources["5/0/3"] == "2" {
+			s.setFirmware("3", "0")
+		}
 		a.Code = coap.Changed
 	}
 	return a
@@ -195,6 +203,9 @@ func (s *simulated) value(path string) []byte {
 			}
 		}
 		return append(bytes.TrimSuffix(list, []byte(",")), ']')
+	}
+	if list := s.records(path); list != nil {
+		return []byte("[" + strings.Join(list, ",") + "]")
 	}
 	if strings.Count(path, "/") == 1 { // an instance
 		path += "/9"

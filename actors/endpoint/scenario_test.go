@@ -49,8 +49,9 @@ import (
 //	show [device] [operations] [values] [id=n] [events] [telemetry] [decoding]
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		w := newWorld(t)
-		datadriven.RunTest(t, path, w.run)
+		if strings.HasSuffix(path, ".txt") {
+			datadriven.RunTest(t, path, newWorld(t).run)
+		}
 	})
 }
 
