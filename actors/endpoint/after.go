@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 )
 
@@ -74,9 +74,9 @@ func isAfter(op *operations.Operation) bool {
 
 // countAfterRefusal counts a request of such an operation that has failed. retryFormats counts
 // those for which another format is left.
-func (e *Endpoint) countAfterRefusal(now time.Time, t *lineTask, r *exchange.Result) {
-	code := r.Response.Code
-	if !isAfter(t.op) || r.Outcome == exchange.NotAcknowledged || r.Outcome == exchange.Answered && code.IsSuccess() {
+func (e *Endpoint) countAfterRefusal(now time.Time, t *lineTask, end agenda.End) {
+	code := end.Response.Code
+	if !isAfter(t.op) || end.Unheard() || end.Succeeded() {
 		return
 	}
 	switch _, _, goesOn := t.line.Fallback(t.device, t.request, code); {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
-	"dormouse/codec/exchange"
 	"dormouse/codec/query"
 )
 
@@ -39,15 +39,15 @@ func (e *Endpoint) restoreAttributes(now time.Time, i int, fx *Effects) {
 	e.ask(now, t, fx)
 }
 
-func (t *attributesTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+func (t *attributesTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	i := slices.Index(e.reg().Attributes, t.sent)
-	if i < 0 || !e.counts(&t.outgoing, r) {
+	if i < 0 || !e.counts(end) {
 		return // they stay Pending
 	}
-	a, values, refusal := &e.reg().Attributes[i], attributes(t.sent.Values()), judgeRefusal(now, r)
+	a, values, refusal := &e.reg().Attributes[i], attributes(t.sent.Values()), judgeRefusal(now, end)
 	refusal.Key = autoobserve.AttributesKey(a.Path, values)
 	e.saveRegistration = true
-	accepted := r.Outcome == exchange.Answered && r.Response.Code.IsSuccess()
+	accepted := end.Succeeded()
 	switch periods := autoobserve.Periods(a.removals()); {
 	case t.prepares && accepted:
 		a.onDevice = true
@@ -61,10 +61,10 @@ func (t *attributesTask) answered(e *Endpoint, now time.Time, r *exchange.Result
 		a.Pending = false
 		e.reg().history().Accepted(now, refusal.Key, 0)
 	default:
-		fx.notice(ObservationEnded, e.name(), "attributes of "+a.Path.String()+" were not set again: "+ending(r))
+		fx.notice(ObservationEnded, e.name(), "attributes of "+a.Path.String()+" were not set again: "+ending(end))
 		if e.keepsRefusals() {
-			e.changeHistory().Add(refusal, pauseAfter(r))
-		} else if e.attributesAt = again(now, r).UnixNano(); e.attributesAt == nextRegister.UnixNano() {
+			e.changeHistory().Add(refusal, pauseAfter(end))
+		} else if e.attributesAt = again(now, end).UnixNano(); e.attributesAt == nextRegister.UnixNano() {
 			e.attributesAt, a.Pending = 0, false
 		}
 	}

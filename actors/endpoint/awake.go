@@ -78,7 +78,7 @@ func (e *Endpoint) noteContact(now time.Time) {
 	e.beat(now)
 	e.at.LastContact = now
 	e.at.Asleep, e.knocks = false, false
-	e.unread.silent = false
+	e.silent = false
 	e.saveContact = true
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -36,7 +37,6 @@ type unread struct {
 	set     uint8 // a bit for each that is to be asked for
 	yielded uint8 // asked for, and given up once for an operation
 	known   bool  // set is that of the contact's Unread
-	silent  bool  // the last one was not acknowledged: the others wait for the next message
 }
 
 // readBasics plans to read them after a Register. listed says that the objects are others
@@ -122,7 +122,7 @@ type basicTask struct {
 
 // basicNext asks for the next one.
 func (e *Endpoint) basicNext(now time.Time, fx *Effects) bool {
-	if !e.at.Unread || e.unread.silent || !e.campaignNeedsBasics() && !e.shard.spare(now) { // before anything is read: a storm passes by here
+	if !e.at.Unread || e.silent || !e.campaignNeedsBasics() && !e.shard.spare(now) { // before anything is read: a storm passes by here
 		return false
 	}
 	set := e.unreadBasics()
@@ -190,9 +190,11 @@ func (e *Endpoint) giveWay(now time.Time) {
 		t.stays = true
 		return
 	}
-	e.client.Abort()
-	e.task = nil
-	if e.unread.yielded&(1<<t.index) == 0 {
+	e.stop(agenda.Yielded)
+}
+
+func (t *basicTask) stopped(e *Endpoint, _ time.Time, end agenda.End) {
+	if end.Stop == agenda.Yielded && e.unread.yielded&(1<<t.index) == 0 {
 		e.unread.yielded |= 1 << t.index
 		e.plan(t.index, true)
 	}
@@ -206,12 +208,11 @@ func (e *Endpoint) givesWay() (at time.Time) {
 	return at
 }
 
-func (t *basicTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	path, m := basics[t.index], &r.Response
-	e.unread.silent = lost(r.Outcome)
-	switch answered := r.Outcome == exchange.Answered; {
+func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	path, m := basics[t.index], &end.Response
+	switch answered := end.Answered(); {
 	case t.parts != nil:
-		t.partAnswered(e, now, r, fx)
+		t.partAnswered(e, now, end, fx)
 	case answered && e.refusedFormat(t.request.Accept, m.Code):
 		e.plan(t.index, true) // with the next one
 	case answered && m.Code.IsSuccess():
@@ -231,8 +232,8 @@ func (t *basicTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx 
 
 // partAnswered reads the next part. It stores all parts at the end, because those of a position
 // belong together. A device that fails for its first value, too, gets no more requests.
-func (t *basicTask) partAnswered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	path, m, answered := basics[t.index], &r.Response, r.Outcome == exchange.Answered
+func (t *basicTask) partAnswered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	path, m, answered := basics[t.index], &end.Response, end.Answered()
 	if answered && m.Code.IsSuccess() {
 		t.nodes = append(t.nodes, e.readableValues(path.Child(t.parts[0]), t.request.Accept, m, fx)...)
 	}

@@ -7,9 +7,9 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/history"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 )
 
@@ -107,9 +107,9 @@ func (e *Endpoint) watchNext(now time.Time, fx *Effects) bool {
 	return true
 }
 
-func (t *watchTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	m, answered := &r.Response, r.Outcome == exchange.Answered
-	if r.Outcome == exchange.NotAcknowledged || answered && e.refusedFormat(t.request.Accept, m.Code) {
+func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	m, answered := &end.Response, end.Answered()
+	if end.Unheard() || answered && e.refusedFormat(t.request.Accept, m.Code) {
 		return // it is read at the next wake-up, or in the next format
 	}
 	var values []lwm2m.Node

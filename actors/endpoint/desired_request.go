@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -18,7 +19,7 @@ import (
 // desiredNext starts the next Read or the repair of the kept profile. It runs only while the device
 // listens and no operation can go out. So a repair is never stale, and never waits behind another.
 func (e *Endpoint) desiredNext(now time.Time, fx *Effects) bool {
-	if !e.concernsDesired() || e.unread.silent {
+	if !e.concernsDesired() || e.silent {
 		return false
 	}
 	k := e.kept()
@@ -75,13 +76,12 @@ func (e *Endpoint) readDesired(now time.Time, path lwm2m.Path, fx *Effects) {
 	e.ask(now, &desiredTask{outgoing{request: request, idle: true}, path}, fx)
 }
 
-func (t *desiredTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	k, m, answered := e.kept(), &r.Response, r.Outcome == exchange.Answered
+func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	k, m, answered := e.kept(), &end.Response, end.Answered()
 	switch {
 	case k == nil:
-	case lost(r.Outcome):
+	case end.Lost():
 		k.ReadLost()
-		e.unread.silent = true
 	case answered && e.refusedFormat(t.request.Accept, m.Code): // it is asked for in the next format
 	case answered && m.Code.IsSuccess():
 		if i := slices.Index(basics[:], t.path); i >= 0 && e.unreadBasics() != 0 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/history"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -59,6 +60,7 @@ type Endpoint struct {
 	known                         bool // there is a record
 	queued                        bool // queue is read
 	knocks                        bool // a device that seems to sleep, and should not, is asked again
+	silent                        bool // an idle request got no answer: others wait for the next message
 	signed                        bool // the signpost of the address was set since it is in memory, or is about to be
 	saveRegistration, saveContact bool
 	strange                       bool // the event under way is nothing of the device's: it sets nothing going
@@ -282,17 +284,11 @@ func (e *Endpoint) tick(now time.Time, fx *Effects) {
 		return
 	}
 	if !now.Before(e.task.out().deadline) {
-		outcome := exchange.NotAcknowledged
-		if e.client.Acknowledged() {
-			outcome = exchange.NotAnswered
-		}
-		e.client.Abort()
-		e.finish(now, &exchange.Result{Outcome: outcome, Err: errRequestTimeout}, fx)
+		e.endRequest(now, agenda.End{Result: e.silence(errRequestTimeout)}, fx)
 		return
 	}
 	out := e.client.Tick(now)
 	if len(out.Send) > 0 && e.task.out().stale(now) {
-		e.client.Abort()
 		out = exchange.Out{Result: &exchange.Result{Outcome: exchange.NotAcknowledged}}
 	}
 	e.exchanged(now, out, e.at.Path, fx)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -139,8 +140,7 @@ func (e *Endpoint) changeJob(now time.Time, fx *Effects, change func(*firmware.J
 	}
 	if j.Verdict != before.Verdict {
 		if _, asks := e.task.(*firmwareTask); asks {
-			e.client.Abort()
-			e.task = nil
+			e.stop(agenda.Withdrawn)
 		}
 		e.reportVerdict(now, j, fx)
 	} else if j.Begun() && !before.Begun() {

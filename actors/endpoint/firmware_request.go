@@ -5,8 +5,10 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
@@ -93,18 +95,25 @@ func (e *Endpoint) addBlock(now time.Time, t *firmwareTask, fx *Effects) bool {
 	return t.request.Payload != nil
 }
 
-func (t *firmwareTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+func (t *firmwareTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	switch {
-	case t.job != e.job(), r.Outcome == exchange.NotAcknowledged:
-	case r.Outcome != exchange.Answered:
+	case t.job != e.job(), end.Unheard():
+	case !end.Answered():
 		e.tellJob(now, firmware.NoAnswer{}, fx)
 	case t.asked.Method == coap.GET:
-		t.read(e, now, &r.Response, fx)
-	case t.request.Format != lwm2m.FormatOpaque && e.refusedFormat(t.request.Format, r.Response.Code):
+		t.read(e, now, &end.Response, fx)
+	case t.request.Format != lwm2m.FormatOpaque && e.refusedFormat(t.request.Format, end.Response.Code):
 		e.tellJob(now, firmware.NoAnswer{}, fx) // it is written again, in the next format
 	default:
-		e.firmwareWritten(now, t.asked, &r.Response, r.Repeated, fx)
+		e.firmwareWritten(now, t.asked, &end.Response, end.Repeated, fx)
 	}
+}
+
+// stopped notes a Register that comes in the place of the answer to a Read. A Read that did not follow
+// a message of the device at once may have met its sleep, or its installation.
+func (t *firmwareTask) stopped(e *Endpoint, _ time.Time, end agenda.End) {
+	e.shard.handling.cutOffRead = end.Stop == agenda.Registered && end.Prompt && t.job == e.job() && t.asked.Method == coap.GET &&
+		e.shard.Env.level() >= format.Third // the job stores their number
 }
 
 func (t *firmwareTask) read(e *Endpoint, now time.Time, m *coap.Message, fx *Effects) {

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 )
@@ -65,10 +65,10 @@ func (t *instancesTask) operation() *operations.Operation {
 	return t.line.op
 }
 
-func (t *instancesTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+func (t *instancesTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	var present []lwm2m.Path
-	if r.Outcome == exchange.Answered && r.Response.Code.IsSuccess() {
-		links, _ := link.ParseDiscover(r.Response.Payload, e.reg().Objects.Root) // an error gives no links
+	if end.Succeeded() {
+		links, _ := link.ParseDiscover(end.Response.Payload, e.reg().Objects.Root) // an error gives no links
 		for _, l := range links {
 			if l.Path.Len() >= 2 && t.path.Contains(l.Path) {
 				present = append(present, l.Path.Prefix(2))

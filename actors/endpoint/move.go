@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/history"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/model"
@@ -140,8 +141,7 @@ func detachOperation(op *operations.Operation, oldModel *model.Registry) (change
 // device at the tenant that waits for it.
 func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving *changelog.Subject, fx *Effects) {
 	if _, asks := e.task.(*firmwareTask); asks {
-		e.client.Abort()
-		e.task = nil
+		e.stop(agenda.Withdrawn)
 	}
 	j := e.job()
 	if e.dropJob(fx); j != nil && j.HasLeftover() {

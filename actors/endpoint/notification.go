@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -249,7 +250,6 @@ func (e *Endpoint) dropFetch(i int) {
 	}
 	e.fetches = kept
 	if t, ok := e.task.(*restTask); ok && t.token == e.reg().Observations[i].Token {
-		e.client.Abort()
-		e.task = nil
+		e.stop(agenda.Withdrawn)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -52,41 +53,36 @@ func (e *Endpoint) forgetRefusals(now time.Time, fx *Effects) {
 
 // counts reports whether the end of a request says something of the device. A missing ACK does
 // only if the request followed a message of the device at once: otherwise the device may sleep.
-func (e *Endpoint) counts(t *outgoing, r *exchange.Result) bool {
-	return r.Outcome != exchange.NotAcknowledged || e.keepsRefusals() && t.prompt
+func (e *Endpoint) counts(end agenda.End) bool {
+	return !end.Unheard() || e.keepsRefusals() && end.Prompt
 }
 
-// countInterrupted counts a request that the device has left unanswered until it registered again
-// or signed off. Otherwise a device that does so often would be asked for ever.
-func (e *Endpoint) countInterrupted(now time.Time) {
-	r := &exchange.Result{Outcome: exchange.NotAcknowledged}
-	if e.task == nil || !e.keepsRefusals() || now.Sub(e.task.out().since) < exchange.DefaultAckTimeout {
-		return
+// countsCutOff reports a request that the device has left unanswered until it registered again or
+// signed off. That counts, or a device that does so often would be asked for ever.
+func (e *Endpoint) countsCutOff(end agenda.End) bool {
+	return end.CutOff() && e.keepsRefusals() && e.counts(end)
+}
+
+func (t *observeTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
+	if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 && e.countsCutOff(end) {
+		e.refusedObservation(i, judgeRefusal(now, end), pauseAfter(end))
 	}
-	if e.client.Acknowledged() {
-		r.Outcome = exchange.NotAnswered
-	}
-	if !e.counts(e.task.out(), r) {
-		return
-	}
-	refusal := judgeRefusal(now, r)
-	switch t := e.task.(type) {
-	case *observeTask:
-		if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 {
-			e.refusedObservation(i, refusal, pauseAfter(r))
-		}
-	case *attributesTask:
+}
+
+func (t *attributesTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
+	if e.countsCutOff(end) {
+		refusal := judgeRefusal(now, end)
 		refusal.Key = autoobserve.AttributesKey(t.sent.Path, attributes(t.sent.Text))
-		e.changeHistory().Add(refusal, pauseAfter(r))
+		e.changeHistory().Add(refusal, pauseAfter(end))
 	}
 }
 
 // judgeRefusal judges the end of a request that has not succeeded.
-func judgeRefusal(now time.Time, r *exchange.Result) autoobserve.Refusal {
+func judgeRefusal(now time.Time, end agenda.End) autoobserve.Refusal {
 	refusal := autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}
-	switch r.Outcome {
+	switch end.Outcome {
 	case exchange.Answered:
-		refusal.Code, refusal.Reason = r.Response.Code, autoobserve.ReasonOf(r.Response.Code)
+		refusal.Code, refusal.Reason = end.Response.Code, autoobserve.ReasonOf(end.Response.Code)
 	case exchange.NotAnswered:
 		refusal.Reason = autoobserve.Busy
 	case exchange.NotAcknowledged:
@@ -97,10 +93,10 @@ func judgeRefusal(now time.Time, r *exchange.Result) autoobserve.Refusal {
 
 // pauseAfter is the first pause after a temporary refusal. A silent device has none: it is asked
 // when it speaks again.
-func pauseAfter(r *exchange.Result) time.Duration {
-	switch r.Outcome {
+func pauseAfter(end agenda.End) time.Duration {
+	switch end.Outcome {
 	case exchange.Answered:
-		return maxAge(&r.Response)
+		return maxAge(&end.Response)
 	case exchange.NotAnswered:
 		return silentFor
 	}
@@ -167,9 +163,9 @@ func (e *Endpoint) readRefused(now time.Time, key autoobserve.Key, fx *Effects) 
 	return true
 }
 
-func (t *readTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	if !lost(r.Outcome) {
-		e.changeHistory().ReadEnded(t.key, r.Outcome == exchange.Answered && r.Response.Code.IsSuccess())
+func (t *readTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	if !end.Lost() {
+		e.changeHistory().ReadEnded(t.key, end.Succeeded())
 	}
 	e.replan(now, fx)
 }
@@ -189,7 +185,7 @@ func (e *Endpoint) hasCancels() bool {
 // answer, the observation's next notification gets a Reset.
 type endTask struct{ outgoing }
 
-func (*endTask) answered(*Endpoint, time.Time, *exchange.Result, *Effects) {}
+func (*endTask) answered(*Endpoint, time.Time, agenda.End, *Effects) {}
 
 func (e *Endpoint) cancelNext(now time.Time, fx *Effects) {
 	h := e.changeHistory()

@@ -4,11 +4,11 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/mapping"
 	"dormouse/internal/changelog"
 )
@@ -128,6 +128,6 @@ func (t *cancelTask) operation() *operations.Operation { return t.line.op }
 
 // answered ends the line whatever came of it: a device that did not hear
 // is told by a reset to its next notification.
-func (t *cancelTask) answered(e *Endpoint, now time.Time, _ *exchange.Result, fx *Effects) {
+func (t *cancelTask) answered(e *Endpoint, now time.Time, _ agenda.End, fx *Effects) {
 	e.answerLine(now, t.line, t.result, fx)
 }

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -26,10 +27,10 @@ const (
 )
 
 // again is when to try once more what ended so.
-func again(now time.Time, r *exchange.Result) time.Time {
-	switch r.Outcome {
+func again(now time.Time, end agenda.End) time.Time {
+	switch end.Outcome {
 	case exchange.Answered:
-		return againAfter(now, &r.Response)
+		return againAfter(now, &end.Response)
 	case exchange.NotAnswered:
 		return now.Add(silentFor)
 	}

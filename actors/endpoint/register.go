@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -50,9 +51,8 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	if e.reg().Registered {
 		fx.notice(Replaced, e.name(), "")
 	}
-	e.countInterrupted(now)
-	cutOff := e.cutsOffFirmwareRead()
-	e.interrupt(now, fx)
+	e.stop(agenda.Registered)
+	e.shelve(now, fx)
 	if err := e.welcome(now, q.Endpoint, fx); err != nil {
 		e.refuse(now, d, coap.ServiceUnavailable, RegisterRefused, "its records cannot be read", fx)
 		return
@@ -75,7 +75,8 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.tell(now, lifecycle.Registration, text, fx)
 	e.objectChanged()
 	e.logStep(now, changelog.Registered, text, fx)
-	registered := firmware.Registered{CutOffRead: cutOff, Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
+	registered := firmware.Registered{Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
+	registered.CutOffRead, e.shard.handling.cutOffRead = e.shard.handling.cutOffRead, false
 	e.tellJob(now, registered, fx)
 	e.campaignsRegistered(now, registered, fx)
 	e.recheckDesired(now, registered, fx)

@@ -3,8 +3,6 @@ package endpoint
 import (
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
-	"dormouse/codec/coap"
-	"dormouse/codec/format"
 )
 
 // A request that restarts the device before it answers would be sent for ever. Nobody watches the
@@ -19,14 +17,6 @@ func (e *Endpoint) countRestart(op *operations.Operation, fx *Effects) (silences
 	op.Attempt.Silences++
 	e.putOperation(op, fx)
 	return op.Attempt.Silences
-}
-
-// cutsOffFirmwareRead reports that a Register now comes in the place of the answer to a Read of the firmware
-// job. A Read that did not follow a message of the device at once may have met its sleep, or its installation.
-func (e *Endpoint) cutsOffFirmwareRead() bool {
-	t, asks := e.task.(*firmwareTask)
-	return asks && t.prompt && t.job == e.job() && t.asked.Method == coap.GET &&
-		e.shard.Env.level() >= format.Third // the job stores their number
 }
 
 // isSpent reports a line of a campaign or a repair that must not go out as a new message again.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -60,29 +61,29 @@ func lineOf(o *observe.Observation, f lwm2m.Format) *command.Line {
 	return line
 }
 
-func (t *restTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	i := e.reg().Observations.ByToken(t.token[:])
 	switch {
 	case i < 0:
-	case r.Outcome != exchange.Answered || !r.Response.Code.IsSuccess():
-		fx.notice(NotificationBad, e.name(), "its rest was not received: "+ending(r))
+	case !end.Succeeded():
+		fx.notice(NotificationBad, e.name(), "its rest was not received: "+ending(end))
 		if t.first != nil {
-			if lost(r.Outcome) {
+			if end.Lost() {
 				e.reg().Restless, e.saveRegistration = true, true
 			}
 			e.fetches = slices.Insert(e.fetches, 0, fetch{observation: i})
 		}
 	default:
-		e.storeRest(now, i, &r.Response, t.first != nil, fx)
+		e.storeRest(now, i, &end.Response, t.first != nil, fx)
 	}
 }
 
 // ending is how a request ended, in words.
-func ending(r *exchange.Result) string {
-	if r.Outcome != exchange.Answered {
-		return failureText(r)
+func ending(end agenda.End) string {
+	if !end.Answered() {
+		return failureText(end)
 	}
-	return "answered " + r.Response.Code.String()
+	return "answered " + end.Response.Code.String()
 }
 
 // observeTask is an observation that is made again after a Register.
@@ -138,19 +139,19 @@ func (e *Endpoint) restoreObservation(now time.Time, i int, fx *Effects) {
 	e.ask(now, t, fx)
 }
 
-func (t *observeTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
+func (t *observeTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	i := e.reg().Observations.ByToken(t.token[:])
-	if i < 0 || !e.counts(&t.outgoing, r) {
+	if i < 0 || !e.counts(end) {
 		return // stays Pending: made again when the device is heard of
 	}
 	o := &e.reg().Observations[i]
-	m, key := &r.Response, autoobserve.KeyOf(o)
-	if r.Outcome == exchange.Answered && e.hasOtherFormat(now, o, t.request.Accept, m.Code) {
+	m, key := &end.Response, autoobserve.KeyOf(o)
+	if end.Answered() && e.hasOtherFormat(now, o, t.request.Accept, m.Code) {
 		return // Pending still: with the next format
 	}
 	sequence, observed := m.Observe()
-	if r.Outcome != exchange.Answered || !m.Code.IsSuccess() || !observed {
-		t.refused(e, now, i, r, fx)
+	if !end.Succeeded() || !observed {
+		t.refused(e, now, i, end, fx)
 		return
 	}
 	o.Pending, o.Since, o.Format = false, now, t.request.Accept
@@ -164,24 +165,24 @@ func (t *observeTask) answered(e *Endpoint, now time.Time, r *exchange.Result, f
 }
 
 // refused takes an end of the request that has made no observation.
-func (t *observeTask) refused(e *Endpoint, now time.Time, i int, r *exchange.Result, fx *Effects) {
-	fx.notice(ObservationEnded, e.name(), "was not made again: "+ending(r))
-	switch m := &r.Response; {
-	case r.Outcome != exchange.Answered:
+func (t *observeTask) refused(e *Endpoint, now time.Time, i int, end agenda.End, fx *Effects) {
+	fx.notice(ObservationEnded, e.name(), "was not made again: "+ending(end))
+	switch m := &end.Response; {
+	case !end.Answered():
 	case m.Code.IsSuccess():
 		e.notified(now, i, m, false, fx)
 	default:
 		e.refusedValue(e.reg().Observations[i].Paths, m.Code, fx)
 	}
 	if !e.keepsRefusals() {
-		e.mark(i, observe.Mark{At: again(now, r)})
+		e.mark(i, observe.Mark{At: again(now, end)})
 		return
 	}
-	refusal := judgeRefusal(now, r)
+	refusal := judgeRefusal(now, end)
 	if refusal.Code == coap.NotAcceptable || refusal.Code == coap.UnsupportedContentFormat {
 		refusal.Tries = len(e.reg().Refused) // it was asked in each of them
 	}
-	refusal = e.refusedObservation(i, refusal, pauseAfter(r))
+	refusal = e.refusedObservation(i, refusal, pauseAfter(end))
 	if mayStillObserve(&refusal) {
 		e.cancelLater(e.reg().Observations[i])
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -129,27 +130,27 @@ func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 }
 
 // answered takes the end of a line's request.
-func (t *lineTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects) {
-	e.countAfterRefusal(now, t, r)
+func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	e.countAfterRefusal(now, t, end)
 	switch {
-	case r.Outcome == exchange.NotAnswered && t.op.Attempt.Silences+1 >= operations.MaxSilences:
+	case end.Outcome == exchange.NotAnswered && t.op.Attempt.Silences+1 >= operations.MaxSilences:
 		e.answerLine(now, t, t.line.Failed(errSilent.Error()), fx)
 		return
-	case lost(r.Outcome):
-		if r.Outcome == exchange.NotAnswered {
+	case end.Lost():
+		if end.Outcome == exchange.NotAnswered {
 			t.op.Attempt.Silences++
 		}
 		e.tried = append(e.tried, t.op.ID)
 		return // back to PENDING
-	case r.Outcome != exchange.Answered:
-		e.answerLine(now, t, t.line.Failed(failureText(r)), fx)
+	case !end.Answered():
+		e.answerLine(now, t, t.line.Failed(failureText(end)), fx)
 		return
 	}
-	if t.busy(r.Response.Code) {
+	if t.busy(end.Response.Code) {
 		e.holdBack(now, t, fx)
 		return
 	}
-	again, refused, ok := t.line.Fallback(t.device, t.request, r.Response.Code)
+	again, refused, ok := t.line.Fallback(t.device, t.request, end.Response.Code)
 	e.refuses(refused)
 	if ok {
 		again.Token = e.lineToken(&t.line)
@@ -158,7 +159,7 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, r *exchange.Result, fx *
 		e.attempt(now, t, fx)
 		return
 	}
-	t.settle(e, now, &r.Response, fx)
+	t.settle(e, now, &end.Response, fx)
 }
 
 // settle keeps what an answer says, and goes on to the next line.
@@ -204,11 +205,11 @@ func (e *Endpoint) unknown() string {
 	return fmt.Sprintf("%s: the device counts as awake for %v after each message; if it sleeps sooner, set its awakeTimeRegistrationParameter", operations.Unknown, window)
 }
 
-func failureText(r *exchange.Result) string {
-	if r.Err != nil {
-		return r.Err.Error()
+func failureText(end agenda.End) string {
+	if end.Err != nil {
+		return end.Err.Error()
 	}
-	return r.Outcome.String()
+	return end.Outcome.String()
 }
 
 // runLocal does a line that asks nothing of the device.

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
@@ -169,8 +170,7 @@ func (e *Endpoint) setEnded(ev *SetOperation, status operations.Status, fx *Effe
 // abandon forgets the request of an operation that is under way.
 func (e *Endpoint) abandon(op *operations.Operation) {
 	if e.task != nil && e.task.operation() == op {
-		e.client.Abort()
-		e.task = nil
+		e.stop(agenda.Withdrawn)
 	}
 }
 

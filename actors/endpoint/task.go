@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -24,9 +25,11 @@ type task interface {
 	out() *outgoing
 	// operation is the one that waits for the answer, nil for none.
 	operation() *operations.Operation
-	// answered takes the end of the request. Where that is lost (see there) the
-	// operation goes back to PENDING right after.
-	answered(e *Endpoint, now time.Time, r *exchange.Result, fx *Effects)
+	// answered takes the end of the exchange. Where that is lost, the operation goes back to
+	// PENDING right after.
+	answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects)
+	// stopped takes its place if the server ends the request first. It can only take note.
+	stopped(e *Endpoint, now time.Time, end agenda.End)
 }
 
 // outgoing is the one request under way (NSTART 1).
@@ -44,6 +47,8 @@ type outgoing struct {
 func (o *outgoing) out() *outgoing { return o }
 
 func (*outgoing) operation() *operations.Operation { return nil }
+
+func (*outgoing) stopped(*Endpoint, time.Time, agenda.End) {}
 
 // stale reports a request that was delivered again and must not be repeated any
 // more: the device may have forgotten its message ID, and would do it twice.
@@ -192,7 +197,7 @@ func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPa
 		e.saveContact = true // a repetition has the ID that is stored
 	}
 	if out.Result != nil && e.task != nil {
-		e.finish(now, out.Result, fx)
+		e.endRequest(now, agenda.End{Result: out.Result}, fx)
 	}
 }
 
@@ -205,29 +210,47 @@ func (e *Endpoint) goesOn(fx *Effects) {
 	}
 }
 
-// finish takes the end of a request to what it was asked for.
-func (e *Endpoint) finish(now time.Time, r *exchange.Result, fx *Effects) {
-	t := e.task
+// endRequest is the only way in which the request under way ends.
+func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
+	t, a := e.task, e.task.out()
 	e.task = nil
-	missed := lost(r.Outcome) && !t.out().idle
-	if missed && !t.out().request.Once {
-		// Who acknowledged listens to the next request, until its window is over.
-		e.at.Asleep, e.knocks = r.Outcome == exchange.NotAcknowledged, false
-		e.saveContact = true
-		fx.notice(RequestTimedOut, e.name(), r.Outcome.String())
+	e.client.Abort()
+	if end.Waited, end.Prompt = now.Sub(a.since), a.prompt; end.Stop != 0 {
+		t.stopped(e, now, end)
+		return
 	}
-	t.answered(e, now, r, fx)
+	missed := end.Lost() && !a.idle
+	if missed && !a.request.Once {
+		// Who acknowledged listens to the next request, until its window is over.
+		e.at.Asleep, e.knocks = end.Unheard(), false
+		e.saveContact = true
+		fx.notice(RequestTimedOut, e.name(), end.Outcome.String())
+	}
+	e.silent = e.silent || end.Lost() && a.idle
+	t.answered(e, now, end, fx)
 	if missed {
 		e.shelve(now, fx)
 	}
 }
 
+// silence is the result of the request under way if nothing more comes.
+func (e *Endpoint) silence(err error) *exchange.Result {
+	if e.client.Acknowledged() {
+		return &exchange.Result{Outcome: exchange.NotAnswered, Err: err}
+	}
+	return &exchange.Result{Outcome: exchange.NotAcknowledged, Err: err}
+}
+
+// stop ends the request under way, if there is one. That has no effects.
+func (e *Endpoint) stop(why agenda.Stop) {
+	if e.task != nil {
+		e.endRequest(e.shard.handling.now, agenda.End{Result: e.silence(nil), Stop: why}, nil)
+	}
+}
+
 // interrupt ends what is under way: the registration it belongs to is over.
 func (e *Endpoint) interrupt(now time.Time, fx *Effects) {
-	if e.task != nil {
-		e.client.Abort()
-		e.task = nil
-	}
+	e.stop(agenda.Withdrawn)
 	e.shelve(now, fx)
 }
 
@@ -243,9 +266,4 @@ func (e *Endpoint) shelve(now time.Time, fx *Effects) {
 			e.putBack(now, op, fx)
 		}
 	}
-}
-
-// lost reports an end after which the request may go out again.
-func lost(o exchange.Outcome) bool {
-	return o == exchange.NotAcknowledged || o == exchange.NotAnswered
 }

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/intake"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -173,7 +174,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	}
 	e.campaignsHeard(now, true)
 	e.noteContact(now)
-	e.countInterrupted(now)
+	e.stop(agenda.SignedOff)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
 	e.reg().Observations, e.at.Marks = nil, nil
