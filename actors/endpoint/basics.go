@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/command"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
@@ -12,7 +11,6 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/nodes"
 )
 
 // basics is what a device says of itself: manufacturer, serial number, firmware and
@@ -112,7 +110,7 @@ func (s *Shard) spare(now time.Time) bool {
 
 // basicTask is the reading of one of basics.
 type basicTask struct {
-	outgoing
+	ownRead
 	index int
 	stays bool // it gives way to nothing any more
 
@@ -147,15 +145,11 @@ func readText(p lwm2m.Path) string { return "read " + p.String() }
 
 // readBasic sends a Read of p, unless the device has refused all formats.
 func (e *Endpoint) readBasic(now time.Time, t *basicTask, p lwm2m.Path, fx *Effects) (sent bool) {
-	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{p}, Format: lwm2m.FormatNone, Depth: -1}
-	request, err := line.Request(e.device(now))
-	if err != nil || slices.Contains(e.reg().Refused, request.Accept) {
+	began := t.since
+	if !t.prepare(e, now, agenda.Read{Path: p, Idle: true, Stores: t.parts == nil}) {
 		e.countRefusals(now, readText(basics[t.index]), maxRefusals)
 		return false
 	}
-	began := t.since
-	t.outgoing = outgoing{request: request, idle: true}
-	t.request.Token = e.newToken()
 	if e.ask(now, t, fx); !began.IsZero() {
 		t.since = began // an operation waits no longer for the parts than for the whole
 	}
@@ -169,6 +163,13 @@ func (e *Endpoint) plan(i int, wanted bool) {
 		e.unread.set |= 1 << i
 	}
 	e.at.Unread, e.saveContact = e.unread.set != 0, true
+}
+
+// haveRead takes a path out of the plan that other work has just read.
+func (e *Endpoint) haveRead(p lwm2m.Path) {
+	if i := slices.Index(basics[:], p); i >= 0 && e.unreadBasics() != 0 {
+		e.plan(i, false)
+	}
 }
 
 // giveWayAfter is how long an operation waits for the answer to a reading that nobody waits
@@ -209,21 +210,20 @@ func (e *Endpoint) givesWay() (at time.Time) {
 }
 
 func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
-	path, m := basics[t.index], &end.Response
-	switch answered := end.Answered(); {
+	path := basics[t.index]
+	switch values, otherFormat := t.take(e, now, end, fx); {
 	case t.parts != nil:
-		t.partAnswered(e, now, end, fx)
-	case answered && e.refusedFormat(t.request.Accept, m.Code):
-		e.plan(t.index, true) // with the next one
-	case answered && m.Code.IsSuccess():
-		e.store(now, e.readableValues(path, t.request.Accept, m, fx), readOf(path), fx)
-	case answered && m.Code == coap.InternalServerError:
+		t.partAnswered(e, now, end, values, fx)
+	case otherFormat:
+		e.plan(t.index, true)
+	case end.Succeeded():
+	case end.Is(coap.InternalServerError):
 		e.countRefusals(now, readText(path), 1)
 		t.parts = basicParts[t.index]
 		e.readBasic(now, t, path.Child(t.parts[0]), fx)
 	default:
 		e.countRefusals(now, readText(path), 1)
-		e.refusedValue([]lwm2m.Path{path}, m.Code, fx)
+		e.refusedValue([]lwm2m.Path{path}, end.Response.Code, fx)
 	}
 	if e.task != t && e.unread.set == 0 {
 		e.at.Unread, e.saveContact = false, true
@@ -232,13 +232,10 @@ func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 
 // partAnswered reads the next part. It stores all parts at the end, because those of a position
 // belong together. A device that fails for its first value, too, gets no more requests.
-func (t *basicTask) partAnswered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
-	path, m, answered := basics[t.index], &end.Response, end.Answered()
-	if answered && m.Code.IsSuccess() {
-		t.nodes = append(t.nodes, e.readableValues(path.Child(t.parts[0]), t.request.Accept, m, fx)...)
-	}
-	t.parts = t.parts[1:]
-	goesOn := answered && (len(t.nodes) > 0 || m.Code == coap.NotFound)
+func (t *basicTask) partAnswered(e *Endpoint, now time.Time, end agenda.End, values []lwm2m.Node, fx *Effects) {
+	path := basics[t.index]
+	t.nodes, t.parts = append(t.nodes, values...), t.parts[1:]
+	goesOn := end.Answered() && len(t.nodes) > 0 || end.Is(coap.NotFound)
 	switch {
 	case goesOn && len(t.parts) > 0 && e.readBasic(now, t, path.Child(t.parts[0]), fx):
 	case len(t.nodes) == 0:
@@ -249,16 +246,4 @@ func (t *basicTask) partAnswered(e *Endpoint, now time.Time, end agenda.End, fx 
 		from.paths = nil // the other resources were not read
 		e.store(now, t.nodes, from, fx)
 	}
-}
-
-// readableValues decodes the answer to a Read, and leaves out values that are not of their type.
-func (e *Endpoint) readableValues(path lwm2m.Path, accept lwm2m.Format, m *coap.Message, fx *Effects) []lwm2m.Node {
-	reader := e.reader(accept)
-	values, _, err := reader.Decode([]lwm2m.Path{path}, m)
-	if err != nil {
-		fx.notice(ReportFailed, e.name(), path.String()+": "+err.Error())
-		reader.Types = nodes.Lenient{Types: reader.Types}
-		values, _, _ = reader.Decode([]lwm2m.Path{path}, m) // an error gives no values
-	}
-	return slices.DeleteFunc(values, isUnreadable)
 }

@@ -1,10 +1,9 @@
 package endpoint
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
-	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/history"
 	"dormouse/actors/internal/agenda"
@@ -77,9 +76,8 @@ func (e *Endpoint) partToRead() *participation.Part {
 
 // watchTask is a Read for a watch: of the version, or of a profile's values.
 type watchTask struct {
-	outgoing
+	ownRead
 	part          *participation.Part
-	path          lwm2m.Path
 	checksProfile bool
 }
 
@@ -90,42 +88,31 @@ func (e *Endpoint) watchNext(now time.Time, fx *Effects) bool {
 		return false
 	}
 	t := &watchTask{part: p, checksProfile: p.ChecksProfile(now)}
-	if t.path, _ = p.WantsRead(now); t.path == (lwm2m.Path{}) {
-		t.path = firmwareVersionPath
-	}
-	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{t.path}, Format: lwm2m.FormatNone, Depth: -1}
-	var err error
-	if t.request, err = line.Request(e.device(now)); err != nil {
+	path, _ := p.WantsRead(now)
+	if !t.prepare(e, now, agenda.Read{Path: cmp.Or(path, firmwareVersionPath), Stores: true}) {
 		t.end(e, now, false, nil) // no format is left to ask in
 		return true
 	}
 	if t.checksProfile {
 		p.ProfileReadSent()
 	}
-	t.request.Token = e.newToken()
 	e.ask(now, t, fx)
 	return true
 }
 
 func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
-	m, answered := &end.Response, end.Answered()
-	if end.Unheard() || answered && e.refusedFormat(t.request.Accept, m.Code) {
-		return // it is read at the next wake-up, or in the next format
-	}
-	var values []lwm2m.Node
-	if answered && m.Code.IsSuccess() {
-		values = e.readableValues(t.path, t.request.Accept, m, fx)
-		e.store(now, slices.Clone(values), readOf(t.path), fx)
+	values, otherFormat := t.take(e, now, end, fx)
+	if !end.Unheard() && !otherFormat { // else it is read at the next wake-up, or in the next format
 		lwm2m.SortNodes(values)
+		t.end(e, now, end.Is(coap.NotFound), values)
 	}
-	t.end(e, now, answered && m.Code == coap.NotFound, values)
 }
 
 func (t *watchTask) end(e *Endpoint, now time.Time, notFound bool, values []lwm2m.Node) {
 	if t.part.ReadAnswered(now); !t.checksProfile {
 		return
 	}
-	if t.part.ProfileReadAnswered(now, t.path, notFound, values); notFound && e.kept() != nil {
-		e.keeping.Recheck(t.path) // it must not stay "same"
+	if t.part.ProfileReadAnswered(now, t.Path, notFound, values); notFound && e.kept() != nil {
+		e.keeping.Recheck(t.Path) // it must not stay "same"
 	}
 }

@@ -3,11 +3,9 @@ package endpoint
 import (
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
-	"dormouse/actors/command"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
@@ -59,38 +57,31 @@ func (e *Endpoint) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 }
 
 // desiredTask is a Read for the kept profile.
-type desiredTask struct {
-	outgoing
-	path lwm2m.Path
-}
+type desiredTask struct{ ownRead }
 
 func (e *Endpoint) readDesired(now time.Time, path lwm2m.Path, fx *Effects) {
-	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{path}, Format: lwm2m.FormatNone, Depth: -1}
-	request, err := line.Request(e.device(now))
-	if err != nil || slices.Contains(e.reg().Refused, request.Accept) {
-		e.keeping.ReadAnswered(now, path, false)
+	t := new(desiredTask)
+	if !t.prepare(e, now, agenda.Read{Path: path, Idle: true, Stores: true}) {
+		e.kept().ReadAnswered(now, path, false)
 		return
 	}
-	request.Token = e.newToken()
-	e.keeping.ReadSent()
-	e.ask(now, &desiredTask{outgoing{request: request, idle: true}, path}, fx)
+	e.kept().ReadSent()
+	e.ask(now, t, fx)
 }
 
 func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
-	k, m, answered := e.kept(), &end.Response, end.Answered()
-	switch {
-	case k == nil:
+	k := e.kept()
+	if k == nil {
+		return
+	}
+	if end.Succeeded() {
+		e.haveRead(t.Path)
+	}
+	switch _, otherFormat := t.take(e, now, end, fx); {
 	case end.Lost():
 		k.ReadLost()
-	case answered && e.refusedFormat(t.request.Accept, m.Code): // it is asked for in the next format
-	case answered && m.Code.IsSuccess():
-		if i := slices.Index(basics[:], t.path); i >= 0 && e.unreadBasics() != 0 {
-			e.plan(i, false)
-		}
-		e.store(now, e.readableValues(t.path, t.request.Accept, m, fx), readOf(t.path), fx)
-		k.ReadAnswered(now, t.path, false)
-	default:
-		k.ReadAnswered(now, t.path, m.Code == coap.NotFound)
+	case !otherFormat:
+		k.ReadAnswered(now, t.Path, end.Is(coap.NotFound))
 	}
 }
 

@@ -47,7 +47,7 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 		return true
 	}
 	var err error
-	if t.request, err = firmwareLine(t.asked).Request(e.device(now)); err != nil {
+	if t.request, err = e.jobRequest(now, t.asked); err != nil {
 		e.tellJob(now, firmware.Answer{Code: coap.UnsupportedContentFormat}, fx)
 		return true
 	}
@@ -73,9 +73,9 @@ func (e *Endpoint) skipsVersion(now time.Time, t *firmwareTask) bool {
 	return c.count == maxRefusals || c.count == maxRefusals-1 && !e.reg().Since.After(c.last)
 }
 
-// firmwareLine is the command that makes a request, so that formats are chosen as for any other.
-func firmwareLine(r firmware.Request) *command.Line {
-	line := &command.Line{Verb: command.Read, Paths: []lwm2m.Path{r.Path}, Format: lwm2m.FormatNone, Depth: -1}
+// jobRequest goes by a command, so that formats are chosen as for any other.
+func (e *Endpoint) jobRequest(now time.Time, r firmware.Request) (exchange.Request, error) {
+	line := command.Line{Paths: []lwm2m.Path{r.Path}, Format: lwm2m.FormatNone, Depth: -1}
 	switch {
 	case r.Step == firmware.WriteBlock, r.Step == firmware.ResetByPackage:
 		line.Verb, line.Payload, line.Format = command.WriteBinary, []byte{0}, lwm2m.FormatOpaque
@@ -83,8 +83,10 @@ func firmwareLine(r firmware.Request) *command.Line {
 		line.Verb, line.Values = command.Write, []command.Value{{Path: r.Path, Text: r.URI, Kind: lwm2m.KindString}}
 	case r.Method == coap.POST:
 		line.Verb = command.Execute
+	default:
+		return e.readRequest(now, r.Path)
 	}
-	return line
+	return line.Request(e.device(now))
 }
 
 // addBlock puts the bytes into the request, and reports that they are here.

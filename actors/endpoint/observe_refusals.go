@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/command"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
@@ -147,19 +146,17 @@ func (e *Endpoint) pauseObservation(now time.Time, i int, until time.Time, fx *E
 
 // readTask reads a resource whose Observe has failed, to learn whether the device lacks room.
 type readTask struct {
-	outgoing
+	ownRead
 	key autoobserve.Key
 }
 
 // readRefused starts a readTask, and reports whether it has.
 func (e *Endpoint) readRefused(now time.Time, key autoobserve.Key, fx *Effects) bool {
-	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{key.Path}, Format: lwm2m.FormatNone, Depth: -1}
-	request, err := line.Request(e.device(now))
-	if err != nil {
+	t := &readTask{key: key}
+	if !t.prepare(e, now, agenda.Read{Path: key.Path}) {
 		return false
 	}
-	request.Token = e.newToken()
-	e.ask(now, &readTask{outgoing{request: request}, key}, fx)
+	e.ask(now, t, fx)
 	return true
 }
 
