@@ -8,6 +8,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
@@ -385,6 +386,33 @@ func TestCodecIsPure(t *testing.T) {
 			return true
 		})
 	})
+}
+
+// In an endpoint, only the methods of firmwareWork touch own.firmware, and so on.
+func TestOwnWorkKeepsItsBorders(t *testing.T) {
+	touched := 0
+	each(t, func(s source) {
+		if s.dir() != "actors/endpoint" || s.test {
+			return
+		}
+		for _, declaration := range s.file.Decls {
+			receiver := ""
+			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil {
+				receiver = types.ExprString(f.Recv.List[0].Type)
+			}
+			ast.Inspect(declaration, func(n ast.Node) bool {
+				if field, ok := n.(*ast.SelectorExpr); ok && strings.HasSuffix(types.ExprString(field.X), ".own") {
+					if touched++; receiver != field.Sel.Name+"Work" {
+						t.Errorf("%s: only %sWork may touch own.%[2]s", positions.Position(n.Pos()), field.Sel.Name)
+					}
+				}
+				return true
+			})
+		}
+	})
+	if touched == 0 {
+		t.Error("no field of ownWork was found")
+	}
 }
 
 // A file is one concept. Tests may be longer: a table is as long as what it

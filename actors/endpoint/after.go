@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
@@ -22,8 +23,13 @@ const afterMark = "dormouse_PostOperations"
 
 const afterExtra = `{"description":"After registration: commands of the tenant","` + afterMark + `":{}}`
 
-// runAfter makes the operation of a Register, in the batch that answers it.
-func (e *Endpoint) runAfter(now time.Time, fx *Effects) {
+// postOperationWork makes that operation. operationWork sends it.
+type postOperationWork struct{ adapter }
+
+func (e *Endpoint) postOperations() postOperationWork { return postOperationWork{adapter{e}} }
+
+// registered makes the operation of a Register, in the batch that answers it.
+func (e postOperationWork) registered(now time.Time, _ firmware.Registered, fx *Effects) {
 	if e.shard.Env.After == nil || e.shard.Env.level() < format.Second {
 		return
 	}
@@ -31,8 +37,8 @@ func (e *Endpoint) runAfter(now time.Time, fx *Effects) {
 	if text == "" {
 		return
 	}
-	if op := e.waitsAfter(); op != nil {
-		if e.runByJob(op) {
+	if op := e.waiting(); op != nil {
+		if e.firmware().runByJob(op) {
 			return // this Register is a part of its firmware update
 		}
 		if op.Text != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // begun under the registration before
@@ -54,8 +60,8 @@ func (e *Endpoint) runAfter(now time.Time, fx *Effects) {
 	}
 }
 
-// waitsAfter is the one that has not ended, nil for none.
-func (e *Endpoint) waitsAfter() *operations.Operation {
+// waiting is the one that has not ended, nil for none.
+func (e postOperationWork) waiting() *operations.Operation {
 	if e.at.Active == 0 || !e.readQueue() {
 		return nil
 	}
@@ -72,9 +78,9 @@ func isAfter(op *operations.Operation) bool {
 	return op.Creator == "" && strings.Contains(op.Extra, afterMark) && storedFragments(op.Extra).Get(afterMark) != nil
 }
 
-// countAfterRefusal counts a request of such an operation that has failed. retryFormats counts
+// countRefusal counts a request of such an operation that has failed. retryFormats counts
 // those for which another format is left.
-func (e *Endpoint) countAfterRefusal(now time.Time, t *lineTask, end agenda.End) {
+func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.End) {
 	code := end.Response.Code
 	if !isAfter(t.op) || end.Unheard() || end.Succeeded() {
 		return
@@ -89,7 +95,7 @@ func (e *Endpoint) countAfterRefusal(now time.Time, t *lineTask, end agenda.End)
 }
 
 // pausedText says why a line of such an operation was not sent.
-func (e *Endpoint) pausedText(now time.Time, line string) string {
+func (e postOperationWork) pausedText(now time.Time, line string) string {
 	until := e.refusalsOf(now, line).last.Add(refusalPause).UTC().Format(time.RFC3339)
 	return fmt.Sprintf("not sent: the device has refused this line again and again; the first Register after %s sends it", until)
 }

@@ -171,23 +171,6 @@ func (e *Endpoint) wantAttributes(now time.Time, a *Attributes, planned []query.
 	a.Pending = a.Pending && a.Text != ""
 }
 
-// dueAttributes returns the entry to write now, -1 for none. Removals go first, because a device
-// has room for the attributes of few paths.
-func (e *Endpoint) dueAttributes(now time.Time) (due int) {
-	due = -1
-	for i := range e.reg().Attributes {
-		if a := &e.reg().Attributes[i]; e.waitsToBeWritten(a) && now.UnixNano() >= e.attributesAt {
-			if len(a.removals()) > 0 {
-				return i
-			}
-			if due < 0 {
-				due = i
-			}
-		}
-	}
-	return due
-}
-
 // waitsToBeWritten is false for the attributes of an observation that has a pause.
 func (e *Endpoint) waitsToBeWritten(a *Attributes) bool {
 	if !a.Pending || !a.Auto {

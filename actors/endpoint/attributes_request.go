@@ -21,7 +21,7 @@ type attributesTask struct {
 	prepares bool       // it sets pmin=0
 }
 
-func (e *Endpoint) restoreAttributes(now time.Time, i int, fx *Effects) {
+func (e observeWork) restoreAttributes(now time.Time, i int, fx *Effects) {
 	a := &e.reg().Attributes[i]
 	t, write := &attributesTask{}, a.removals()
 	switch {
@@ -41,7 +41,7 @@ func (e *Endpoint) restoreAttributes(now time.Time, i int, fx *Effects) {
 
 func (t *attributesTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	i := slices.Index(e.reg().Attributes, t.sent)
-	if i < 0 || !e.counts(end) {
+	if i < 0 || !e.observer().counts(end) {
 		return // they stay Pending
 	}
 	a, values, refusal := &e.reg().Attributes[i], attributes(t.sent.Values()), judgeRefusal(now, end)
@@ -64,8 +64,8 @@ func (t *attributesTask) answered(e *Endpoint, now time.Time, end agenda.End, fx
 		fx.notice(ObservationEnded, e.name(), "attributes of "+a.Path.String()+" were not set again: "+ending(end))
 		if e.keepsRefusals() {
 			e.changeHistory().Add(refusal, pauseAfter(end))
-		} else if e.attributesAt = again(now, end).UnixNano(); e.attributesAt == nextRegister.UnixNano() {
-			e.attributesAt, a.Pending = 0, false
+		} else if !e.observer().pauseAttributes(again(now, end)) {
+			a.Pending = false
 		}
 	}
 	if e.reg().history() != nil {

@@ -24,7 +24,7 @@ import (
 func (e *Endpoint) replan(now time.Time, fx *Effects) {
 	w, steps := e.followPlan(now, fx)
 	r := e.reg()
-	if w == nil || e.due(now) >= 0 || e.dueAttributes(now) >= 0 {
+	if w == nil || e.observer().dueObservation(now) >= 0 || e.observer().dueAttributes(now) >= 0 {
 		return // alarms wait for the device's answers
 	}
 	if r.history().Conclude(e.held()) {
@@ -32,7 +32,7 @@ func (e *Endpoint) replan(now time.Time, fx *Effects) {
 		e.replan(now, fx)
 		return
 	}
-	e.alarmForPlan(now, w, steps, fx)
+	e.observer().alarmForPlan(now, w, steps, fx)
 }
 
 // followPlan is replan without the alarms. It returns nil where there is nothing to plan.
@@ -43,7 +43,7 @@ func (e *Endpoint) followPlan(now time.Time, fx *Effects) (*autoobserve.Wanted, 
 	}
 	marked := e.protocols().Marked(r.Objects, r.Version)
 	var extra []lwm2m.Path
-	if j := e.job(); j != nil && j.Observes() {
+	if j := e.firmware().job(); j != nil && j.Observes() {
 		extra = firmware.Observed()
 	}
 	if len(marked)+len(extra)+len(r.Observations)+len(r.Attributes) == 0 && r.history() == nil {
@@ -125,11 +125,11 @@ func (e *Endpoint) followObservations(now time.Time, steps []autoobserve.Step, f
 		}
 		switch s := planned[o.Paths[0]]; {
 		case !o.Auto:
-			e.pauseObservation(now, i, r.history().NotBefore(autoobserve.KeyOf(o)), fx)
+			e.observer().pauseObservation(now, i, r.history().NotBefore(autoobserve.KeyOf(o)), fx)
 		case s.Probe && r.history().HasRoom(e.held()): // it would show nothing
-			e.pauseObservation(now, i, nextRegister, fx)
+			e.observer().pauseObservation(now, i, nextRegister, fx)
 		default:
-			e.pauseObservation(now, i, s.NotBefore, fx)
+			e.observer().pauseObservation(now, i, s.NotBefore, fx)
 		}
 		if !e.markOf(i).At.After(now) || r.history().IsBusy(autoobserve.KeyOf(o)) {
 			coming = append(coming, o.Paths...)
@@ -174,7 +174,7 @@ func (e *Endpoint) addAutoObservation(p lwm2m.Path) {
 // notification would do, but until then the observation would take room.
 func (e *Endpoint) endAutoObservation(i int) {
 	if o := &e.reg().Observations[i]; !o.Pending && e.hasPath(o.Paths[0]) {
-		e.cancelLater(*o)
+		e.observer().cancelLater(*o)
 	}
 	e.dropObservation(i)
 }

@@ -3,7 +3,6 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/firmware"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
@@ -66,7 +65,7 @@ func (e *Endpoint) wakesUp() {
 // contacted takes note of a message from the device. A new wake-up begins if
 // it was not awake.
 func (e *Endpoint) contacted(now time.Time) {
-	e.campaignsHeard(now, false)
+	e.campaigns().heard(now, false)
 	e.noteContact(now)
 }
 
@@ -157,8 +156,9 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 	e.saveContact = true
 	end := e.expiry()
 	e.misses(now, fx)
-	e.clearMovedAlarm(now, fx)
-	e.tellJob(now, firmware.Tick{}, fx)
+	for _, w := range e.agenda() {
+		w.timerFired(now, fx)
+	}
 	if end.IsZero() || end.After(now) {
 		if e.at.Registered {
 			e.replan(now, fx) // protocols may have changed, or a pause is over
@@ -181,7 +181,7 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 		e.logStep(now, step, why, fx)
 	}
 	e.saveRegistration = true
-	e.fetches = nil
+	e.rests().forget()
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
 		e.at.Signposted = false

@@ -30,6 +30,13 @@ var basicParts = [len(basics)][]uint16{{0, 1, 2, 3, 9}, {2, 8, 9, 10}, {0, 1, 2,
 // objects.
 const basicsFor = time.Hour
 
+// basicsWork reads them.
+type basicsWork struct{ adapter }
+
+func (e *Endpoint) basics() basicsWork { return basicsWork{adapter{e}} }
+
+func (e basicsWork) due() agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
+
 // unread is a set of basics.
 type unread struct {
 	set     uint8 // a bit for each that is to be asked for
@@ -37,25 +44,25 @@ type unread struct {
 	known   bool  // set is that of the contact's Unread
 }
 
-// readBasics plans to read them after a Register. listed says that the objects are others
+// planAll plans to read them after a Register. listed says that the objects are others
 // than before.
-func (e *Endpoint) readBasics(now time.Time, relisted bool) {
+func (e basicsWork) planAll(now time.Time, relisted bool) {
 	r := e.reg()
 	if !e.shard.Env.Settings().ReadAfterRegister || e.shard.Env.level() < format.Second || e.flag(builtInOffSetting) {
-		e.unread, e.at.Unread = unread{known: true}, false
+		e.own.basics, e.at.Unread = unread{known: true}, false
 		return
 	}
-	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.justUpdated(now) {
+	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.firmware().justUpdated(now) {
 		return // what is left of the plan before goes on
 	}
 	r.Looked = now
-	e.unread = unread{known: true}
+	e.own.basics = unread{known: true}
 	for i, p := range basics {
 		if listed(&r.Objects, p) {
-			e.unread.set |= 1 << i
+			e.own.basics.set |= 1 << i
 		}
 	}
-	e.at.Unread = e.unread.set != 0
+	e.at.Unread = e.own.basics.set != 0
 }
 
 func listed(list *link.ObjectList, p lwm2m.Path) bool {
@@ -63,14 +70,14 @@ func listed(list *link.ObjectList, p lwm2m.Path) bool {
 }
 
 // unreadBasics is what is to be asked for. After a restart it is all of which no value came.
-func (e *Endpoint) unreadBasics() uint8 {
-	if e.unread.known || !e.at.Unread {
-		return e.unread.set
+func (e basicsWork) unreadBasics() uint8 {
+	if e.own.basics.known || !e.at.Unread {
+		return e.own.basics.set
 	}
 	if !e.readValues() {
 		return 0
 	}
-	e.unread.known = true
+	e.own.basics.known = true
 	since := e.reg().Looked.UnixNano()
 	for i, p := range basics {
 		came := false
@@ -79,10 +86,10 @@ func (e *Endpoint) unreadBasics() uint8 {
 		}
 		refused := !e.refusalsOf(e.reg().Looked, readText(p)).last.Before(e.reg().Looked.Truncate(time.Millisecond))
 		if !came && !refused && listed(&e.reg().Objects, p) {
-			e.unread.set |= 1 << i
+			e.own.basics.set |= 1 << i
 		}
 	}
-	return e.unread.set
+	return e.own.basics.set
 }
 
 // What nobody waits for is asked of few devices at a time, so that a fleet that registers
@@ -118,9 +125,9 @@ type basicTask struct {
 	nodes []lwm2m.Node // of the parts so far
 }
 
-// basicNext asks for the next one.
-func (e *Endpoint) basicNext(now time.Time, fx *Effects) bool {
-	if !e.at.Unread || e.silent || !e.campaignNeedsBasics() && !e.shard.spare(now) { // before anything is read: a storm passes by here
+// next asks for the next one.
+func (e basicsWork) next(now time.Time, fx *Effects) bool {
+	if !e.at.Unread || e.silent || !e.campaigns().needBasics() && !e.shard.spare(now) { // before anything is read: a storm passes by here
 		return false
 	}
 	set := e.unreadBasics()
@@ -134,7 +141,7 @@ func (e *Endpoint) basicNext(now time.Time, fx *Effects) bool {
 			return true
 		}
 	}
-	if e.unread.known {
+	if e.own.basics.known {
 		e.at.Unread, e.saveContact = false, true
 	}
 	return false
@@ -144,9 +151,9 @@ func (e *Endpoint) basicNext(now time.Time, fx *Effects) bool {
 func readText(p lwm2m.Path) string { return "read " + p.String() }
 
 // readBasic sends a Read of p, unless the device has refused all formats.
-func (e *Endpoint) readBasic(now time.Time, t *basicTask, p lwm2m.Path, fx *Effects) (sent bool) {
+func (e basicsWork) readBasic(now time.Time, t *basicTask, p lwm2m.Path, fx *Effects) (sent bool) {
 	began := t.since
-	if !t.prepare(e, now, agenda.Read{Path: p, Idle: true, Stores: t.parts == nil}) {
+	if !t.prepare(e.Endpoint, now, agenda.Read{Path: p, Idle: true, Stores: t.parts == nil}) {
 		e.countRefusals(now, readText(basics[t.index]), maxRefusals)
 		return false
 	}
@@ -157,16 +164,16 @@ func (e *Endpoint) readBasic(now time.Time, t *basicTask, p lwm2m.Path, fx *Effe
 }
 
 // plan takes one into the plan, or out of it.
-func (e *Endpoint) plan(i int, wanted bool) {
-	e.unread.set &^= 1 << i
+func (e basicsWork) plan(i int, wanted bool) {
+	e.own.basics.set &^= 1 << i
 	if wanted {
-		e.unread.set |= 1 << i
+		e.own.basics.set |= 1 << i
 	}
-	e.at.Unread, e.saveContact = e.unread.set != 0, true
+	e.at.Unread, e.saveContact = e.own.basics.set != 0, true
 }
 
 // haveRead takes a path out of the plan that other work has just read.
-func (e *Endpoint) haveRead(p lwm2m.Path) {
+func (e basicsWork) haveRead(p lwm2m.Path) {
 	if i := slices.Index(basics[:], p); i >= 0 && e.unreadBasics() != 0 {
 		e.plan(i, false)
 	}
@@ -181,13 +188,13 @@ const idlePatience = 10 * time.Second
 
 // giveWay gives up such a reading for an operation, or for the rest of a notification. It is
 // asked for once more afterwards.
-func (e *Endpoint) giveWay(now time.Time) {
+func (e basicsWork) giveWay(now time.Time) {
 	at := e.givesWay()
 	if at.IsZero() || now.Before(at) {
 		return
 	}
 	t := e.task.(*basicTask)
-	if len(e.fetches) == 0 && e.untried() == nil {
+	if !e.rests().any() && e.untried() == nil {
 		t.stays = true
 		return
 	}
@@ -195,25 +202,36 @@ func (e *Endpoint) giveWay(now time.Time) {
 }
 
 func (t *basicTask) stopped(e *Endpoint, _ time.Time, end agenda.End) {
-	if end.Stop == agenda.Yielded && e.unread.yielded&(1<<t.index) == 0 {
-		e.unread.yielded |= 1 << t.index
-		e.plan(t.index, true)
+	if end.Stop == agenda.Yielded {
+		e.basics().planAgain(t.index)
+	}
+}
+
+// planAgain plans one that has given way, unless it has done so before.
+func (e basicsWork) planAgain(i int) {
+	if e.own.basics.yielded&(1<<i) == 0 {
+		e.own.basics.yielded |= 1 << i
+		e.plan(i, true)
 	}
 }
 
 // givesWay is when giveWay is due, zero for never.
-func (e *Endpoint) givesWay() (at time.Time) {
-	if t, reading := e.task.(*basicTask); reading && !t.stays && (e.at.Active > 0 || len(e.fetches) > 0) {
+func (e basicsWork) givesWay() (at time.Time) {
+	if t, reading := e.task.(*basicTask); reading && !t.stays && (e.at.Active > 0 || e.rests().any()) {
 		at = t.since.Add(giveWayAfter)
 	}
 	return at
 }
 
 func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	e.basics().basicAnswered(now, t, end, fx)
+}
+
+func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, fx *Effects) {
 	path := basics[t.index]
-	switch values, otherFormat := t.take(e, now, end, fx); {
+	switch values, otherFormat := t.take(e.Endpoint, now, end, fx); {
 	case t.parts != nil:
-		t.partAnswered(e, now, end, values, fx)
+		e.partAnswered(now, t, end, values, fx)
 	case otherFormat:
 		e.plan(t.index, true)
 	case end.Succeeded():
@@ -225,14 +243,14 @@ func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 		e.countRefusals(now, readText(path), 1)
 		e.refusedValue([]lwm2m.Path{path}, end.Response.Code, fx)
 	}
-	if e.task != t && e.unread.set == 0 {
+	if e.task != t && e.own.basics.set == 0 {
 		e.at.Unread, e.saveContact = false, true
 	}
 }
 
 // partAnswered reads the next part. It stores all parts at the end, because those of a position
 // belong together. A device that fails for its first value, too, gets no more requests.
-func (t *basicTask) partAnswered(e *Endpoint, now time.Time, end agenda.End, values []lwm2m.Node, fx *Effects) {
+func (e basicsWork) partAnswered(now time.Time, t *basicTask, end agenda.End, values []lwm2m.Node, fx *Effects) {
 	path := basics[t.index]
 	t.nodes, t.parts = append(t.nodes, values...), t.parts[1:]
 	goesOn := end.Answered() && len(t.nodes) > 0 || end.Is(coap.NotFound)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -16,6 +17,15 @@ import (
 
 // A device has one part in each campaign that it has joined (actors/internal/participation).
 // Contact.Campaigns says that there are any, so other devices read nothing for them.
+
+// campaignWork connects the parts to the endpoint. Its own requests are the Reads of their watches.
+type campaignWork struct{ adapter }
+
+func (e *Endpoint) campaigns() campaignWork { return campaignWork{adapter{e}} }
+
+func (e campaignWork) due() agenda.Due {
+	return agenda.Awaited.If(e.at.Campaigns && e.partToRead() != nil)
+}
 
 // campaignRun is the parts of a device while its endpoint is in memory.
 type campaignRun struct {
@@ -27,15 +37,15 @@ type campaignRun struct {
 }
 
 // campaignState returns the run without reading anything.
-func (e *Endpoint) campaignState() *campaignRun {
-	if e.campaigns == nil {
-		e.campaigns = new(campaignRun)
+func (e campaignWork) campaignState() *campaignRun {
+	if e.own.campaign == nil {
+		e.own.campaign = new(campaignRun)
 	}
-	return e.campaigns
+	return e.own.campaign
 }
 
 // parts are those of the device. Like reg, it panics where the record cannot be read.
-func (e *Endpoint) parts() []*participation.Part {
+func (e campaignWork) parts() []*participation.Part {
 	if !e.at.Campaigns {
 		return nil
 	}
@@ -58,7 +68,7 @@ func loadParts(s State, shard ids.Shard, id ids.Endpoint) ([]*participation.Part
 	return participation.Parse(raw)
 }
 
-func (e *Endpoint) findPart(is func(*participation.Part) bool) *participation.Part {
+func (e campaignWork) findPart(is func(*participation.Part) bool) *participation.Part {
 	if i := slices.IndexFunc(e.parts(), is); i >= 0 {
 		return e.parts()[i]
 	}
@@ -66,28 +76,28 @@ func (e *Endpoint) findPart(is func(*participation.Part) bool) *participation.Pa
 }
 
 // partIn is the device's part in a campaign, nil for none.
-func (e *Endpoint) partIn(campaign int64) *participation.Part {
+func (e campaignWork) partIn(campaign int64) *participation.Part {
 	return e.findPart(func(p *participation.Part) bool { return p.Terms.Campaign == campaign })
 }
 
 // partOf is the open part that an operation belongs to, nil for none.
-func (e *Endpoint) partOf(op ids.Operation) *participation.Part {
+func (e campaignWork) partOf(op ids.Operation) *participation.Part {
 	return e.findPart(func(p *participation.Part) bool { return p.Open() && p.Progress.Operation == op })
 }
 
 // jobOf is the firmware job of a part while that may still send requests, else nil.
-func (e *Endpoint) jobOf(p *participation.Part) *firmware.Job {
+func (e campaignWork) jobOf(p *participation.Part) *firmware.Job {
 	if p.Terms.Kind != participant.Firmware {
 		return nil
 	}
-	if j := e.job(); j != nil && j.Operation == p.Progress.Operation && !j.Dormant() {
+	if j := e.firmware().job(); j != nil && j.Operation == p.Progress.Operation && !j.Dormant() {
 		return j
 	}
 	return nil
 }
 
 // campaignDevice is what a part must know of the device.
-func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *participation.Device {
+func (e campaignWork) campaignDevice(now time.Time, p *participation.Part) *participation.Device {
 	node, outages := e.shard.Env.Settings(), e.shard.Served.Outages
 	rhythm := e.at.Rhythm(node, outages)
 	rhythm.Silence = time.Duration(max(e.reg().RequiredMinutes(), 0)) * time.Minute
@@ -109,7 +119,7 @@ func (e *Endpoint) campaignDevice(now time.Time, p *participation.Part) *partici
 }
 
 // asksFor reports that a request of a part's operation or firmware job has gone out, and has not ended.
-func (e *Endpoint) asksFor(p *participation.Part) bool {
+func (e campaignWork) asksFor(p *participation.Part) bool {
 	switch t := e.task.(type) {
 	case *firmwareTask:
 		return t.job.Operation == p.Progress.Operation && !e.isWithheld(p)
@@ -120,15 +130,15 @@ func (e *Endpoint) asksFor(p *participation.Part) bool {
 }
 
 // sleepsAt is the last moment in which the device listens, zero for one that does not sleep.
-func (e *Endpoint) sleepsAt() time.Time {
+func (e campaignWork) sleepsAt() time.Time {
 	if window := e.at.awakeFor(e.shard.Env.Settings()); window > 0 {
 		return e.at.LastContact.Add(window)
 	}
 	return time.Time{}
 }
 
-// followCampaigns brings the parts up to date before anything is sent.
-func (e *Endpoint) followCampaigns(now time.Time, fx *Effects) {
+// follow brings the parts up to date before anything is sent.
+func (e campaignWork) follow(now time.Time, fx *Effects) {
 	e.followEscalation()
 	for _, p := range e.parts() {
 		switch {
@@ -143,9 +153,11 @@ func (e *Endpoint) followCampaigns(now time.Time, fx *Effects) {
 	}
 }
 
-// saveCampaigns ends an event of a device that has parts: it writes their reports and their
-// record, and arms the timer.
-func (e *Endpoint) saveCampaigns(now time.Time, fx *Effects) {
+// commit writes the reports and the record of the parts, and arms the timer.
+func (e campaignWork) commit(now time.Time, fx *Effects) {
+	if !e.at.Campaigns {
+		return
+	}
 	for _, p := range e.parts() {
 		d := e.campaignDevice(now, p)
 		p.Advance(now, d)
@@ -155,21 +167,21 @@ func (e *Endpoint) saveCampaigns(now time.Time, fx *Effects) {
 	e.storeParts(fx)
 }
 
-func (e *Endpoint) armForPart(now, at time.Time, fx *Effects) {
+func (e campaignWork) armForPart(now, at time.Time, fx *Effects) {
 	if !at.IsZero() {
 		e.armFor(now, at.Add(time.Millisecond), fx) // timers round down
 	}
 }
 
-func (e *Endpoint) reportProgress(now time.Time, p *participation.Part, fx *Effects) {
+func (e campaignWork) reportProgress(now time.Time, p *participation.Part, fx *Effects) {
 	if number := p.Report(now); number != 0 {
 		participant.Report(&fx.Batch, e.reg().Tenant, p.Terms.Campaign, e.id.Object(), number, &p.Progress)
 	}
 }
 
 // storeParts drops the parts that have ended, and writes the record if it has changed.
-func (e *Endpoint) storeParts(fx *Effects) {
-	run := e.campaigns
+func (e campaignWork) storeParts(fx *Effects) {
+	run := e.own.campaign
 	if run.parts = slices.DeleteFunc(run.parts, (*participation.Part).Ended); len(run.parts) == 0 {
 		if run.stored != nil {
 			fx.Batch.Delete(wire.ClassCampaigns, wire.EndpointKey(e.id))

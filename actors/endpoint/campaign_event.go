@@ -44,18 +44,18 @@ func (ev *DismissFromCampaign) refuse(err error) { ev.Reply(false, err) }
 func (*PermitAnswered) refuse(error)             {}
 
 func (ev *JoinCampaign) handle(e *Endpoint, now time.Time, fx *Effects) {
-	created, err := e.joinCampaign(now, ev, fx)
+	created, err := e.campaigns().join(now, ev, fx)
 	replyError(func(err error) { ev.Reply(created && err == nil, err) }, err, fx)
 }
 
 func (ev *DismissFromCampaign) handle(e *Endpoint, now time.Time, fx *Effects) {
-	p := e.partIn(ev.Campaign)
+	p := e.campaigns().partIn(ev.Campaign)
 	if p != nil {
-		e.dismiss(now, p, ev.Dismissal, fx)
+		e.campaigns().dismiss(now, p, ev.Dismissal, fx)
 	}
 	replyError(func(err error) { ev.Reply(p != nil, err) }, nil, fx)
 }
 
 func (ev *PermitAnswered) handle(e *Endpoint, now time.Time, fx *Effects) {
-	e.permitAnswered(now, ev, fx)
+	e.campaigns().permitAnswered(now, ev, fx)
 }

@@ -18,8 +18,8 @@ import (
 	"dormouse/internal/participant"
 )
 
-// joinCampaign first does all that can fail.
-func (e *Endpoint) joinCampaign(now time.Time, ev *JoinCampaign, fx *Effects) (created bool, err error) {
+// join first does all that can fail.
+func (e campaignWork) join(now time.Time, ev *JoinCampaign, fx *Effects) (created bool, err error) {
 	if !e.known {
 		return false, ErrNotFound
 	}
@@ -90,18 +90,18 @@ func countUpdates(text string) (updates, lines int) {
 	return updates, len(parsed)
 }
 
-func (e *Endpoint) beginAttempt(now time.Time, p *participation.Part, s *Submit, fx *Effects) {
+func (e campaignWork) beginAttempt(now time.Time, p *participation.Part, s *Submit, fx *Effects) {
 	op := e.newOperation(now, s, fx)
 	p.Attempt(op.ID, participation.Command{Text: s.Text, Extra: s.Extra, Creator: s.Creator})
 	if !e.awaitsOverdueJob(p) {
-		e.planFirmware(now, op, fx)
+		e.firmware().planJob(now, op, fx)
 	}
 }
 
 // retryPause is how long the next attempt waits if the queue or the disk is full.
 const retryPause = 10 * time.Minute
 
-func (e *Endpoint) retry(now time.Time, p *participation.Part, fx *Effects) {
+func (e campaignWork) retry(now time.Time, p *participation.Part, fx *Effects) {
 	s := &Submit{Text: p.Command.Text, Extra: p.Command.Extra, Creator: p.Command.Creator}
 	switch err := e.admit(now, s); {
 	case err == nil:
@@ -116,10 +116,12 @@ func (e *Endpoint) retry(now time.Time, p *participation.Part, fx *Effects) {
 // claimedKinds are those of which a device follows only the newest campaign.
 var claimedKinds = []participant.Kind{participant.Firmware, participant.Profile}
 
-func (e *Endpoint) claimKey(k participant.Kind) []byte { return append(wire.EndpointKey(e.id), k[0]) }
+func (e campaignWork) claimKey(k participant.Kind) []byte {
+	return append(wire.EndpointKey(e.id), k[0])
+}
 
 // newestClaim is the zero Claim if there is none.
-func (e *Endpoint) newestClaim(k participant.Kind) (participation.Claim, error) {
+func (e campaignWork) newestClaim(k participant.Kind) (participation.Claim, error) {
 	if c, written := e.campaignState().claims[k]; written || !slices.Contains(claimedKinds, k) {
 		return c, nil
 	}
@@ -131,7 +133,7 @@ func (e *Endpoint) newestClaim(k participant.Kind) (participation.Claim, error) 
 }
 
 // claim takes the device from the older campaigns of a kind. It reads nothing if there are none.
-func (e *Endpoint) claim(now time.Time, k participant.Kind, c participation.Claim, fx *Effects) {
+func (e campaignWork) claim(now time.Time, k participant.Kind, c participation.Claim, fx *Effects) {
 	e.rememberClaim(k, c)
 	fx.Batch.Put(wire.ClassCampaigns, e.claimKey(k), c.Append(nil))
 	for _, p := range e.parts() {
@@ -141,7 +143,7 @@ func (e *Endpoint) claim(now time.Time, k participant.Kind, c participation.Clai
 	}
 }
 
-func (e *Endpoint) rememberClaim(k participant.Kind, c participation.Claim) {
+func (e campaignWork) rememberClaim(k participant.Kind, c participation.Claim) {
 	run := e.campaignState()
 	if run.claims == nil {
 		run.claims = map[participant.Kind]participation.Claim{}
@@ -150,14 +152,14 @@ func (e *Endpoint) rememberClaim(k participant.Kind, c participation.Claim) {
 }
 
 // claimForUpdate lets a command that belongs to no campaign take the device, if it updates firmware.
-func (e *Endpoint) claimForUpdate(now time.Time, text string, fx *Effects) {
+func (e campaignWork) claimForUpdate(now time.Time, text string, fx *Effects) {
 	if updates, _ := countUpdates(text); updates > 0 && e.shard.Env.level() >= format.Third {
 		e.claim(now, participant.Firmware, participation.Claim{At: now.UnixMilli()}, fx)
 	}
 }
 
 // dismiss takes the device out of a campaign.
-func (e *Endpoint) dismiss(now time.Time, p *participation.Part, d participant.Dismissal, fx *Effects) {
+func (e campaignWork) dismiss(now time.Time, p *participation.Part, d participant.Dismissal, fx *Effects) {
 	if d.Forget {
 		d.UnlessBegun = false
 	}
@@ -172,11 +174,11 @@ func (e *Endpoint) dismiss(now time.Time, p *participation.Part, d participant.D
 
 // stopOperation cancels the operation of a part that was dismissed, unless the device may be
 // installing. A command whose first request is open waits for followOperation, if the part stays.
-func (e *Endpoint) stopOperation(now time.Time, p *participation.Part, d participant.Dismissal, fx *Effects) {
+func (e campaignWork) stopOperation(now time.Time, p *participation.Part, d participant.Dismissal, fx *Effects) {
 	op, j := e.active(p.Progress.Operation), e.jobOf(p)
 	stops := !p.Open() || d.Forget && op != nil && p.Installs(op.Line)
 	if j != nil {
-		e.tellJob(now, firmware.Cancel{}, fx)
+		e.firmware().tellJob(now, firmware.Cancel{}, fx)
 		stops = j.Stage == firmware.Cancelled
 	}
 	if stops && op != nil {
@@ -184,7 +186,7 @@ func (e *Endpoint) stopOperation(now time.Time, p *participation.Part, d partici
 	}
 }
 
-func (e *Endpoint) cancelForCampaign(now time.Time, op *operations.Operation, reason string, fx *Effects) {
+func (e campaignWork) cancelForCampaign(now time.Time, op *operations.Operation, reason string, fx *Effects) {
 	failure := "cancelled: " + cmp.Or(reason, "its campaign has taken the device out")
 	if !op.Attempt.Sent.IsZero() {
 		failure = operations.Unknown + "; " + failure
@@ -193,9 +195,9 @@ func (e *Endpoint) cancelForCampaign(now time.Time, op *operations.Operation, re
 	e.end(now, op, operations.Failed, failure, fx)
 }
 
-// leaveCampaigns reports to the device's present tenant that it is deleted or moved, and deletes
+// leave reports to the device's present tenant that it is deleted or moved, and deletes
 // its records. The caller ends the operations.
-func (e *Endpoint) leaveCampaigns(now time.Time, cause participant.Cause, fx *Effects) {
+func (e campaignWork) leave(now time.Time, cause participant.Cause, fx *Effects) {
 	if e.shard.Env.level() < format.Third {
 		return
 	}

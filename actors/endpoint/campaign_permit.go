@@ -11,19 +11,19 @@ import (
 	"dormouse/internal/participant"
 )
 
-// Permits are checked in three places. heldByCampaign keeps an operation from its turn, permitsJob
+// Permits are checked in three places. holdsOperation keeps an operation from its turn, permitsJob
 // keeps a firmware job from its next request, and withholds looks at each datagram. So no way of
 // repeating a request gets around them.
 
-// heldByCampaign reports an operation that must let younger ones pass.
-func (e *Endpoint) heldByCampaign(op *operations.Operation) bool {
+// holdsOperation reports an operation that must let younger ones pass.
+func (e campaignWork) holdsOperation(op *operations.Operation) bool {
 	p, now := e.partOf(op.ID), e.shard.handling.now
 	return p != nil && (e.waitsBehindOlder(p) || !p.Allows(now, e.stepOfOperation(now, p, op)))
 }
 
 // waitsOnlyForPermit reports a device that listens, and has nothing to do before a campaign lets it
 // begin. The question for that permit has a timer of its own.
-func (e *Endpoint) waitsOnlyForPermit() bool {
+func (e campaignWork) waitsOnlyForPermit() bool {
 	if !e.at.Campaigns || e.at.Asleep || e.at.Active != 1 || !e.readQueue() || len(e.queue) != 1 {
 		return false
 	}
@@ -31,15 +31,15 @@ func (e *Endpoint) waitsOnlyForPermit() bool {
 	return p != nil && p.Why != "" && !p.Progress.Has(participant.Begun)
 }
 
-// campaignNeedsBasics reports a part that has not begun. Its permit goes by the device's model, cell
+// needBasics reports a part that has not begun. Its permit goes by the device's model, cell
 // and time zone, so these are read first, however many devices have just registered.
-func (e *Endpoint) campaignNeedsBasics() bool {
+func (e campaignWork) needBasics() bool {
 	return e.at.Campaigns && e.findPart(func(p *participation.Part) bool { return p.Open() && !p.Progress.Has(participant.Begun) }) != nil
 }
 
 // waitsBehindOlder reports that an older campaign of the same kind has begun on the device, and
 // has no verdict yet.
-func (e *Endpoint) waitsBehindOlder(p *participation.Part) bool {
+func (e campaignWork) waitsBehindOlder(p *participation.Part) bool {
 	if p.Terms.Kind != participant.Profile { // waitsForJob keeps the order of updates
 		return e.awaitsOverdueJob(p)
 	}
@@ -47,12 +47,12 @@ func (e *Endpoint) waitsBehindOlder(p *participation.Part) bool {
 }
 
 // awaitsOverdueJob reports that a new job would replace one whose verdict needs the device's return.
-func (e *Endpoint) awaitsOverdueJob(p *participation.Part) bool {
-	return p.Terms.Kind == participant.Firmware && e.at.Updating && e.job().Summary().Installing
+func (e campaignWork) awaitsOverdueJob(p *participation.Part) bool {
+	return p.Terms.Kind == participant.Firmware && e.at.Updating && e.firmware().job().Summary().Installing
 }
 
 // stepOfOperation is what an operation does when its turn comes.
-func (e *Endpoint) stepOfOperation(now time.Time, p *participation.Part, op *operations.Operation) participation.Step {
+func (e campaignWork) stepOfOperation(now time.Time, p *participation.Part, op *operations.Operation) participation.Step {
 	if p.Terms.Kind == participant.Firmware {
 		if e.jobOf(p) == nil { // its turn makes the job
 			return participation.NoStep
@@ -80,20 +80,20 @@ func stepOfJob(s firmware.Step) participation.Step {
 }
 
 // permitsJob reports that the firmware job may take a step, and uses the permit for it.
-func (e *Endpoint) permitsJob(now time.Time, s participation.Step) bool {
-	p := e.partOf(e.job().Operation)
+func (e campaignWork) permitsJob(now time.Time, s participation.Step) bool {
+	p := e.partOf(e.firmware().job().Operation)
 	return p == nil || p.Take(now, s, 0)
 }
 
 // holdsPush reports a push that has lost its slot and gets no other for now.
-func (e *Endpoint) holdsPush() bool {
-	p := e.partOf(e.job().Operation)
+func (e campaignWork) holdsPush() bool {
+	p := e.partOf(e.firmware().job().Operation)
 	return p != nil && p.Why != "" && !p.Allows(e.shard.handling.now, participation.Transfer)
 }
 
 // installingPart is the part that the request under way tells to install, and the line of that
 // request. It is nil for any other request.
-func (e *Endpoint) installingPart() (p *participation.Part, line int) {
+func (e campaignWork) installingPart() (p *participation.Part, line int) {
 	switch t := e.task.(type) {
 	case *firmwareTask:
 		if t.asked.Step == firmware.Execute {
@@ -109,7 +109,7 @@ func (e *Endpoint) installingPart() (p *participation.Part, line int) {
 
 // withholds reports that a datagram tells to install, and has no permit. It goes out when one
 // comes. The further blocks of a request that the device has begun to take need none.
-func (e *Endpoint) withholds(m *coap.Message) bool {
+func (e campaignWork) withholds(m *coap.Message) bool {
 	p, line := e.installingPart()
 	if p == nil {
 		return false
@@ -121,17 +121,17 @@ func (e *Endpoint) withholds(m *coap.Message) bool {
 		}
 	}
 	if !p.Take(e.shard.handling.now, participation.Install, line) {
-		e.campaigns.withheld = e.task
+		e.own.campaign.withheld = e.task
 		return true
 	}
-	if e.campaigns.withheld = nil; p.Terms.Kind == participant.Profile {
+	if e.own.campaign.withheld = nil; p.Terms.Kind == participant.Profile {
 		e.endProfileWatches()
 	}
 	return false
 }
 
-// campaignsRequested tells the part of the line under way, if there is one, that a datagram goes out.
-func (e *Endpoint) campaignsRequested(now time.Time) {
+// requested tells the part of the line under way, if there is one, that a datagram goes out.
+func (e campaignWork) requested(now time.Time) {
 	if t, isLine := e.task.(*lineTask); isLine {
 		if p := e.partOf(t.op.ID); p != nil {
 			p.Requested(now)
@@ -140,13 +140,13 @@ func (e *Endpoint) campaignsRequested(now time.Time) {
 }
 
 // isWithheld reports that the request under way waits for a permit of p.
-func (e *Endpoint) isWithheld(p *participation.Part) bool {
+func (e campaignWork) isWithheld(p *participation.Part) bool {
 	installing, _ := e.installingPart()
-	return p == installing && e.campaigns.withheld == e.task && !e.client.Acknowledged()
+	return p == installing && e.own.campaign.withheld == e.task && !e.client.Acknowledged()
 }
 
 // waitingStep is what a part could do at once if it had a permit.
-func (e *Endpoint) waitingStep(now time.Time, p *participation.Part) participation.Step {
+func (e campaignWork) waitingStep(now time.Time, p *participation.Part) participation.Step {
 	j := e.jobOf(p)
 	switch {
 	case e.isWithheld(p):
@@ -157,7 +157,7 @@ func (e *Endpoint) waitingStep(now time.Time, p *participation.Part) participati
 		return stepOfJob(j.DueStep(now))
 	}
 	op := e.active(p.Progress.Operation)
-	if op == nil || slices.Contains(e.tried, op.ID) || e.pushing() || e.waitsBehindOlder(p) || e.untried() != nil ||
+	if op == nil || slices.Contains(e.tried, op.ID) || e.firmware().pushing() || e.waitsBehindOlder(p) || e.untried() != nil ||
 		op.Attempt.Delivered && e.at.Redelivered >= uint32(e.shard.Env.Settings().MaxPending) {
 		return participation.NoStep
 	}
@@ -165,7 +165,7 @@ func (e *Endpoint) waitingStep(now time.Time, p *participation.Part) participati
 }
 
 // askPermits asks for each part that waits for nothing else.
-func (e *Endpoint) askPermits(now time.Time, fx *Effects) {
+func (e campaignWork) askPermits(now time.Time, fx *Effects) {
 	for _, p := range e.parts() {
 		step := e.waitingStep(now, p)
 		if step == participation.NoStep {
@@ -181,7 +181,7 @@ func (e *Endpoint) askPermits(now time.Time, fx *Effects) {
 	}
 }
 
-func (e *Endpoint) askPermit(now time.Time, p *participation.Part, r participant.PermitRequest, fx *Effects) {
+func (e campaignWork) askPermit(now time.Time, p *participation.Part, r participant.PermitRequest, fx *Effects) {
 	r.Tenant, r.Device = e.reg().Tenant, e.id.Object()
 	switch j := e.jobOf(p); {
 	case j == nil:
@@ -201,7 +201,7 @@ func (e *Endpoint) askPermit(now time.Time, p *participation.Part, r participant
 	})
 }
 
-func (e *Endpoint) permitAnswered(now time.Time, ev *PermitAnswered, fx *Effects) {
+func (e campaignWork) permitAnswered(now time.Time, ev *PermitAnswered, fx *Effects) {
 	p := e.partIn(ev.Campaign)
 	if p == nil || ev.Tenant != e.reg().Tenant {
 		return
@@ -217,7 +217,7 @@ func (e *Endpoint) permitAnswered(now time.Time, ev *PermitAnswered, fx *Effects
 		e.repeat(fx)
 	}
 	if e.jobOf(p) != nil {
-		e.tellJob(now, firmware.Permitted{}, fx)
+		e.firmware().tellJob(now, firmware.Permitted{}, fx)
 	}
 	if e.at.Asleep {
 		e.knock(now) // the knock that asked for the permit is over

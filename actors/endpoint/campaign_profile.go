@@ -20,7 +20,7 @@ import (
 // desired.Rollout adds further lines or gives the verdict.
 
 // beginRollout gives a part its rollout, and the operation its first lines.
-func (e *Endpoint) beginRollout(now time.Time, p *participation.Part, s *Submit) error {
+func (e campaignWork) beginRollout(now time.Time, p *participation.Part, s *Submit) error {
 	r, found, err := e.shard.Env.Revision(e.reg().Tenant, p.Terms.Revision)
 	if !found {
 		return cmp.Or(err, fmt.Errorf("%w: revision %d of the profile has not reached this node", ErrBusy, p.Terms.Revision))
@@ -30,7 +30,7 @@ func (e *Endpoint) beginRollout(now time.Time, p *participation.Part, s *Submit)
 }
 
 // rolloutOf is the part whose rollout an operation carries out, nil for none.
-func (e *Endpoint) rolloutOf(op *operations.Operation) *participation.Part {
+func (e campaignWork) rolloutOf(op *operations.Operation) *participation.Part {
 	if p := e.partOf(op.ID); p != nil && p.Rollout != nil {
 		return p
 	}
@@ -38,7 +38,7 @@ func (e *Endpoint) rolloutOf(op *operations.Operation) *participation.Part {
 }
 
 // rolloutLineStarts uses the permit for the first Read.
-func (e *Endpoint) rolloutLineStarts(now time.Time, op *operations.Operation) {
+func (e campaignWork) rolloutLineStarts(now time.Time, op *operations.Operation) {
 	if p := e.rolloutOf(op); p != nil {
 		p.Take(now, p.StepOfReads(), op.Line)
 	}
@@ -46,7 +46,7 @@ func (e *Endpoint) rolloutLineStarts(now time.Time, op *operations.Operation) {
 
 // rolloutLineEnded takes the result of a line that the operation has counted. It reports that it has
 // ended the operation.
-func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.Result, fx *Effects) (ended bool) {
+func (e campaignWork) rolloutLineEnded(now time.Time, t *lineTask, result *command.Result, fx *Effects) (ended bool) {
 	op, p := t.op, e.rolloutOf(t.op)
 	if p == nil {
 		return false
@@ -65,7 +65,7 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 	writeFailed := wrote && op.Faults && !strings.HasPrefix(op.Failure, operations.Unknown)
 	verdict, text := p.Rollout.Next(now, e.reg().Objects.Objects)
 	if p.Keeps() && verdict != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) { // a write that failed is the first strike
-		e.bindProfile(now, p.Rollout.Keep(now), op.ID, fx)
+		e.profile().bind(now, p.Rollout.Keep(now), op.ID, fx)
 	}
 	if (verdict == desired.NotKept || verdict == desired.Unreadable) && writeFailed { // the line that failed says more
 		return false
@@ -94,7 +94,7 @@ func (e *Endpoint) rolloutLineEnded(now time.Time, t *lineTask, result *command.
 }
 
 // endRollout ends part and operation.
-func (e *Endpoint) endRollout(now time.Time, p *participation.Part, op *operations.Operation, v desired.Verdict, reason string, fx *Effects) {
+func (e campaignWork) endRollout(now time.Time, p *participation.Part, op *operations.Operation, v desired.Verdict, reason string, fx *Effects) {
 	p.EndRollout(now, v, reason)
 	status := operations.Successful
 	if reason != "" {
@@ -104,17 +104,17 @@ func (e *Endpoint) endRollout(now time.Time, p *participation.Part, op *operatio
 }
 
 // watchKeptProfile fails the watch of a part whose device drifts from the profile that it has got.
-func (e *Endpoint) watchKeptProfile(now time.Time, p *participation.Part) {
-	if !p.Keeps() || !e.concernsDesired() || !e.judgeDesired(now, e.kept()) {
+func (e campaignWork) watchKeptProfile(now time.Time, p *participation.Part) {
+	if !p.Keeps() || !e.profile().isConcerned() || !e.profile().judgeValues(now, e.profile().kept()) {
 		return
 	}
-	if reason := e.kept().Difference(); reason != "" {
+	if reason := e.profile().kept().Difference(); reason != "" {
 		p.Fail(participant.NotKept, reason)
 	}
 }
 
 // watchesFollowLine is followLine for the watches. A campaign does not answer for what the line has written.
-func (e *Endpoint) watchesFollowLine(now time.Time, line *command.Line, changed, written []lwm2m.Path) {
+func (e campaignWork) watchesFollowLine(now time.Time, line *command.Line, changed, written []lwm2m.Path) {
 	for _, part := range e.parts() {
 		check := part.Check()
 		if check == nil {
@@ -132,7 +132,7 @@ func (e *Endpoint) watchesFollowLine(now time.Time, line *command.Line, changed,
 }
 
 // endProfileWatches ends the watches of older profiles, because a newer one is written.
-func (e *Endpoint) endProfileWatches() {
+func (e campaignWork) endProfileWatches() {
 	for _, p := range e.parts() {
 		if p.Terms.Kind == participant.Profile {
 			p.EndWatch()
@@ -142,7 +142,7 @@ func (e *Endpoint) endProfileWatches() {
 
 // claimForPerson takes the device from all campaigns for profiles that have started by now. One
 // that has begun to write gets its verdict, but does not repeat its first write and binds nothing.
-func (e *Endpoint) claimForPerson(now time.Time, fx *Effects) {
+func (e campaignWork) claimForPerson(now time.Time, fx *Effects) {
 	taken := participation.Taken
 	taken.Reason = "Somebody has given the device a profile to keep since the campaign started."
 	for _, p := range e.parts() {

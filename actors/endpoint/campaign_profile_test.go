@@ -254,7 +254,7 @@ func TestLostWriteGoesOutAgainAndIsOneOfThree(t *testing.T) {
 	c.restart()
 	c.is(participant.Succeeded, participant.Told, "", "")
 	c.expect(desired.Same, checkRequest, writeRequests, writeRequests, checkRequest)
-	if strikes := c.e.kept().Strikes(c.now, desired.DefaultPace); strikes != 1 {
+	if strikes := c.e.profile().kept().Strikes(c.now, desired.DefaultPace); strikes != 1 {
 		t.Errorf("%d strikes", strikes)
 	}
 }

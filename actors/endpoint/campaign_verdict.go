@@ -15,24 +15,24 @@ import (
 	"dormouse/internal/participant"
 )
 
-// campaignsHeard tells the parts of a message, before it counts as the last one.
-func (e *Endpoint) campaignsHeard(now time.Time, deregisters bool) {
+// heard tells the parts of a message, before it counts as the last one.
+func (e campaignWork) heard(now time.Time, deregisters bool) {
 	for _, p := range e.parts() {
 		p.Heard(now, !e.awake(now) && !e.knocks && !e.asksFor(p), deregisters)
 	}
 }
 
-func (e *Endpoint) campaignsRegistered(now time.Time, ev firmware.Registered, fx *Effects) {
+func (e campaignWork) registered(now time.Time, ev firmware.Registered, fx *Effects) {
 	for _, p := range e.parts() {
 		if p.Registered(now, ev); p.Open() && p.Terms.Kind != participant.Firmware {
 			e.countRestart(e.active(p.Progress.Operation), fx)
 		}
 	}
-	e.campaignsCheckedIn()
+	e.updated(now, fx)
 }
 
-// campaignsCheckedIn tells the parts of an Update, or of a Register.
-func (e *Endpoint) campaignsCheckedIn() {
+// updated tells the parts of an Update, or of a Register.
+func (e campaignWork) updated(time.Time, *Effects) {
 	for _, p := range e.parts() {
 		if p.CheckedIn(); !e.at.online(e.shard.Env.Settings()) { // it may have slept, though its window was open
 			p.AskSoon()
@@ -41,7 +41,7 @@ func (e *Endpoint) campaignsCheckedIn() {
 }
 
 // jobChanged tells the parts of a change of the firmware job. Its installation ends all other watches.
-func (e *Endpoint) jobChanged(now time.Time, j *firmware.Job, before firmware.Stage) {
+func (e campaignWork) jobChanged(now time.Time, j *firmware.Job, before firmware.Stage) {
 	installs := before < firmware.Install && j.Stage >= firmware.Install && j.Stage <= firmware.Done
 	for _, p := range e.parts() {
 		if p.Progress.Operation == j.Operation {
@@ -53,7 +53,7 @@ func (e *Endpoint) jobChanged(now time.Time, j *firmware.Job, before firmware.St
 }
 
 // operationEnded gives the part of an operation its verdict, unless a firmware job does that.
-func (e *Endpoint) operationEnded(now time.Time, op *operations.Operation) {
+func (e campaignWork) operationEnded(now time.Time, op *operations.Operation) {
 	switch p := e.partOf(op.ID); {
 	case p == nil, e.jobOf(p) != nil:
 	case op.Status == operations.Successful:
@@ -75,7 +75,7 @@ func changesDevice(op *operations.Operation) bool {
 
 // operationWithdrawn tells the part of an operation that a person cancels or deletes it. A firmware
 // job that installs goes on to its verdict.
-func (e *Endpoint) operationWithdrawn(op *operations.Operation) {
+func (e campaignWork) operationWithdrawn(op *operations.Operation) {
 	if p := e.partOf(op.ID); p != nil && e.jobOf(p) == nil {
 		p.Withdraw()
 	}
@@ -98,7 +98,7 @@ func causeOfFailure(op *operations.Operation, from int) participant.Cause {
 
 // followOperation handles what happens to the operation of an open part without a verdict of the
 // endpoint.
-func (e *Endpoint) followOperation(now time.Time, p *participation.Part, fx *Effects) {
+func (e campaignWork) followOperation(now time.Time, p *participation.Part, fx *Effects) {
 	if e.jobOf(p) != nil || !e.readQueue() {
 		return
 	}

@@ -14,9 +14,9 @@ import (
 
 // followWatch shows the device's objects, drift and alarms to a part. At the end of the watch it lets the
 // job finish its probation, as an Update would.
-func (e *Endpoint) followWatch(now time.Time, p *participation.Part, fx *Effects) {
+func (e campaignWork) followWatch(now time.Time, p *participation.Part, fx *Effects) {
 	if e.jobOf(p) != nil && p.WatchIsOver(now) && e.mayAsk(now) {
-		e.tellJob(now, firmware.Updated{}, fx)
+		e.firmware().tellJob(now, firmware.Updated{}, fx)
 	}
 	if check := p.Check(); check != nil {
 		check.List(e.reg().Objects.Objects)
@@ -43,7 +43,7 @@ func (e *Endpoint) followWatch(now time.Time, p *participation.Part, fx *Effects
 }
 
 // followEscalation shows the parts the alarms whose severity has risen in this event.
-func (e *Endpoint) followEscalation() {
+func (e campaignWork) followEscalation() {
 	if e.recording == nil {
 		return
 	}
@@ -56,8 +56,8 @@ func (e *Endpoint) followEscalation() {
 	}
 }
 
-// campaignsSaw shows the newest value of a resource to the parts that watch it.
-func (e *Endpoint) campaignsSaw(now time.Time, n *lwm2m.Node) {
+// saw shows the newest value of a resource to the parts that watch it.
+func (e campaignWork) saw(now time.Time, n *lwm2m.Node) {
 	for _, p := range e.parts() {
 		if p.WatchesVersion(n.Path) {
 			p.SawVersion(now, firmware.VersionText(n.Value))
@@ -66,7 +66,7 @@ func (e *Endpoint) campaignsSaw(now time.Time, n *lwm2m.Node) {
 }
 
 // partToRead is a part whose watch wants a Read, nil for none.
-func (e *Endpoint) partToRead() *participation.Part {
+func (e campaignWork) partToRead() *participation.Part {
 	return e.findPart(func(p *participation.Part) bool {
 		now := e.shard.handling.now
 		_, wanted := p.WantsRead(now)
@@ -81,16 +81,16 @@ type watchTask struct {
 	checksProfile bool
 }
 
-// watchNext sends that Read, if one is wanted.
-func (e *Endpoint) watchNext(now time.Time, fx *Effects) bool {
+// next sends that Read, if one is wanted.
+func (e campaignWork) next(now time.Time, fx *Effects) bool {
 	p := e.partToRead()
 	if p == nil {
 		return false
 	}
 	t := &watchTask{part: p, checksProfile: p.ChecksProfile(now)}
 	path, _ := p.WantsRead(now)
-	if !t.prepare(e, now, agenda.Read{Path: cmp.Or(path, firmwareVersionPath), Stores: true}) {
-		t.end(e, now, false, nil) // no format is left to ask in
+	if !t.prepare(e.Endpoint, now, agenda.Read{Path: cmp.Or(path, firmwareVersionPath), Stores: true}) {
+		t.end(e.Endpoint, now, false, nil) // no format is left to ask in
 		return true
 	}
 	if t.checksProfile {
@@ -112,7 +112,7 @@ func (t *watchTask) end(e *Endpoint, now time.Time, notFound bool, values []lwm2
 	if t.part.ReadAnswered(now); !t.checksProfile {
 		return
 	}
-	if t.part.ProfileReadAnswered(now, t.Path, notFound, values); notFound && e.kept() != nil {
-		e.keeping.Recheck(t.Path) // it must not stay "same"
+	if t.part.ProfileReadAnswered(now, t.Path, notFound, values); notFound && e.profile().kept() != nil {
+		e.profile().kept().Recheck(t.Path) // it must not stay "same"
 	}
 }

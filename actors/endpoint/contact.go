@@ -341,6 +341,6 @@ func (e *Endpoint) summarize() {
 	e.at.Registered, e.at.Count, e.at.Lifetime = r.Registered, r.Count, r.Lifetime
 	e.at.Queue = r.Queue
 	e.at.Window, e.at.HasWindow = r.window(e.defaults())
-	e.at.Restore = e.restores()
+	e.at.Restore = e.observer().restores()
 	e.at.Verbose = r.Settings.Log == provision.LogVerbose
 }

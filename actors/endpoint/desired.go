@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
@@ -21,6 +22,13 @@ import (
 // DriftAlarm is the type of the alarm of a device that is given up.
 const DriftAlarm = "dormouse_DesiredStateAlarm"
 
+// profileWork reads and repairs the kept profile.
+type profileWork struct{ adapter }
+
+func (e *Endpoint) profile() profileWork { return profileWork{adapter{e}} }
+
+func (e profileWork) due() agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
+
 // keeping is the kept profile of an endpoint in memory.
 type keeping struct {
 	*desired.Kept
@@ -29,9 +37,9 @@ type keeping struct {
 }
 
 // kept returns the profile that the device keeps, nil for none. It panics as reg does.
-func (e *Endpoint) kept() *keeping {
-	if e.keeping != nil || e.at.Desired == desired.None {
-		return e.keeping
+func (e profileWork) kept() *keeping {
+	if e.own.profile != nil || e.at.Desired == desired.None {
+		return e.own.profile
 	}
 	record, _, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassDesired, wire.EndpointKey(e.id), nil)
 	var k *desired.Kept
@@ -41,14 +49,14 @@ func (e *Endpoint) kept() *keeping {
 	if err != nil {
 		panic(fmt.Sprintf("endpoint %016x: read kept profile: %v", uint64(e.id), err))
 	}
-	e.keeping = &keeping{Kept: k, stored: record}
-	return e.keeping
+	e.own.profile = &keeping{Kept: k, stored: record}
+	return e.own.profile
 }
 
-// concernsDesired reports that the device keeps a profile, and that this event may change something
+// isConcerned reports that the device keeps a profile, and that this event may change something
 // about it.
-func (e *Endpoint) concernsDesired() bool {
-	return e.keeping != nil || e.at.Desired != desired.None && (e.at.DesiredDue || e.saveRegistration)
+func (e profileWork) isConcerned() bool {
+	return e.own.profile != nil || e.at.Desired != desired.None && (e.at.DesiredDue || e.saveRegistration)
 }
 
 // RepairPace is RepairEvery, or its default.
@@ -56,9 +64,9 @@ func (c *Config) RepairPace() desired.Pace {
 	return cmp.Or(desired.Pace(c.RepairEvery), desired.DefaultPace)
 }
 
-// judgeDesired follows the object list and the end of a repair, and has the values judged. It does
+// judgeValues follows the object list and the end of a repair, and has the values judged. It does
 // not while a write is under way: the device may notify the new value before it answers.
-func (e *Endpoint) judgeDesired(now time.Time, k *keeping) (judged bool) {
+func (e profileWork) judgeValues(now time.Time, k *keeping) (judged bool) {
 	if e.saveRegistration {
 		k.List(now, e.reg().Objects.Objects)
 	}
@@ -72,13 +80,13 @@ func (e *Endpoint) judgeDesired(now time.Time, k *keeping) (judged bool) {
 	return true
 }
 
-// saveDesired ends an event: it writes the record if that has changed, and arms the timer.
-func (e *Endpoint) saveDesired(now time.Time, fx *Effects) {
-	if !e.concernsDesired() {
+// commit writes the record if that has changed, and arms the timer.
+func (e profileWork) commit(now time.Time, fx *Effects) {
+	if !e.isConcerned() {
 		return
 	}
 	k := e.kept()
-	due := !e.judgeDesired(now, k) || k.HasWork()
+	due := !e.judgeValues(now, k) || k.HasWork()
 	if record := k.Append(nil); !bytes.Equal(record, k.stored) {
 		k.stored = record
 		fx.Batch.Put(wire.ClassDesired, wire.EndpointKey(e.id), record)
@@ -88,11 +96,11 @@ func (e *Endpoint) saveDesired(now time.Time, fx *Effects) {
 }
 
 // setDesired changes the contact record. The alarm is raised as long as the state is GivenUp.
-func (e *Endpoint) setDesired(now time.Time, state desired.State, due bool, fx *Effects) {
+func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx *Effects) {
 	switch was := e.at.Desired; {
 	case was == state:
 	case state == desired.GivenUp:
-		e.driftAlarm(now, series.Active, givenUpText(e.keeping.Kept), fx)
+		e.driftAlarm(now, series.Active, givenUpText(e.own.profile.Kept), fx)
 	case was == desired.GivenUp:
 		e.driftAlarm(now, series.Cleared, "", fx)
 	}
@@ -100,7 +108,7 @@ func (e *Endpoint) setDesired(now time.Time, state desired.State, due bool, fx *
 	e.at.Desired, e.at.DesiredDue = state, due
 }
 
-func (e *Endpoint) driftAlarm(now time.Time, status series.Status, text string, fx *Effects) {
+func (e profileWork) driftAlarm(now time.Time, status series.Status, text string, fx *Effects) {
 	a := mapping.Alarm{Severity: "MINOR", Status: status.String(), Text: text}
 	a.Type, a.At, a.Count = DriftAlarm, now, 1
 	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
@@ -125,28 +133,28 @@ func givenUpText(k *desired.Kept) string {
 		strings.Join(paths, ", "), k.Profile, desired.MaxStrikes)
 }
 
-// dropDesired deletes the kept profile, if there is one, and clears its alarm.
-func (e *Endpoint) dropDesired(now time.Time, fx *Effects) {
+// drop deletes the kept profile, if there is one, and clears its alarm.
+func (e profileWork) drop(now time.Time, fx *Effects) {
 	if e.at.Desired != desired.None {
 		fx.Batch.Delete(wire.ClassDesired, wire.EndpointKey(e.id))
 	}
-	e.keeping = nil
+	e.own.profile = nil
 	e.setDesired(now, desired.None, false, fx)
 }
 
-// dropDesiredOnMove leaves the alarm to clearMovedAlarm, because alarms move with this very batch.
-func (e *Endpoint) dropDesiredOnMove(now time.Time, fx *Effects) {
+// dropOnMove leaves the alarm to timerFired, because alarms move with this very batch.
+func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 	if e.at.Desired != desired.GivenUp {
-		e.dropDesired(now, fx)
+		e.drop(now, fx)
 		return
 	}
 	fx.Batch.Delete(wire.ClassDesired, wire.EndpointKey(e.id))
-	e.keeping, e.at.Desired, e.at.DesiredDue, e.saveContact = nil, desired.None, true, true
+	e.own.profile, e.at.Desired, e.at.DesiredDue, e.saveContact = nil, desired.None, true, true
 	e.armFor(now, now, fx)
 }
 
-// clearMovedAlarm runs when the durable timer fires.
-func (e *Endpoint) clearMovedAlarm(now time.Time, fx *Effects) {
+// timerFired clears the alarm that has moved to another tenant.
+func (e profileWork) timerFired(now time.Time, fx *Effects) {
 	if e.at.Desired == desired.None && e.at.DesiredDue {
 		e.at.DesiredDue = false
 		e.driftAlarm(now, series.Cleared, "", fx)

@@ -27,29 +27,29 @@ func (ev *KeepProfile) refuse(err error) { ev.Reply(err) }
 func (ev *StopKeeping) refuse(err error) { ev.Reply(err) }
 
 func (ev *KeepProfile) handle(e *Endpoint, now time.Time, fx *Effects) {
-	err := e.admitProfile(now, ev)
+	err := e.profile().admitRevision(now, ev)
 	if err == nil {
 		k := desired.New(now, &ev.Revision, ev.ReportOnly)
-		e.claimForPerson(now, fx)
-		e.bindProfile(now, k, e.shard.lastOperation, fx)
-		e.seeLastValues(k, fx)
+		e.campaigns().claimForPerson(now, fx)
+		e.profile().bind(now, k, e.shard.lastOperation, fx)
+		e.profile().seeLastValues(k, fx)
 		k.Ask()
 	}
 	replyError(ev.Reply, err, fx)
 }
 
 func (ev *StopKeeping) handle(e *Endpoint, now time.Time, fx *Effects) {
-	if e.kept() == nil {
+	if e.profile().kept() == nil {
 		replyError(ev.Reply, fmt.Errorf("%w: the device keeps no profile", ErrNotFound), fx)
 		return
 	}
-	e.cancelRepair(now, "the device keeps the profile no more", fx)
-	e.dropDesired(now, fx)
+	e.profile().cancelRepair(now, "the device keeps the profile no more", fx)
+	e.profile().drop(now, fx)
 	replyError(ev.Reply, nil, fx)
 }
 
-// admitProfile refuses a profile that no repair could write, such as one that breaks a validation rule.
-func (e *Endpoint) admitProfile(now time.Time, ev *KeepProfile) error {
+// admitRevision refuses a profile that no repair could write, such as one that breaks a validation rule.
+func (e profileWork) admitRevision(now time.Time, ev *KeepProfile) error {
 	switch {
 	case !e.known:
 		return ErrNotFound
@@ -59,16 +59,16 @@ func (e *Endpoint) admitProfile(now time.Time, ev *KeepProfile) error {
 	return e.admit(now, &Submit{Text: desired.New(now, &ev.Revision, false).FullCommand()})
 }
 
-// bindProfile begins to keep a profile. Operations up to lastBefore exempt nothing from it.
-func (e *Endpoint) bindProfile(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *Effects) {
+// bind begins to keep a profile. Operations up to lastBefore exempt nothing from it.
+func (e profileWork) bind(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *Effects) {
 	e.cancelRepair(now, "the device keeps a profile anew", fx)
 	k.LastBefore = lastBefore
 	k.List(now, e.reg().Objects.Objects)
-	e.keeping = &keeping{Kept: k}
+	e.own.profile = &keeping{Kept: k}
 }
 
 // seeLastValues gives a profile something to show until the device is read.
-func (e *Endpoint) seeLastValues(k *desired.Kept, fx *Effects) {
+func (e profileWork) seeLastValues(k *desired.Kept, fx *Effects) {
 	stored, err := keptValues(e.shard.Env.State, e.shard.ID, e.id, k)
 	if fx.fail(err); !e.readValues() {
 		fx.fail(errValues)
@@ -86,7 +86,7 @@ func (e *Endpoint) seeLastValues(k *desired.Kept, fx *Effects) {
 }
 
 // cancelRepair ends the open repair, if there is one.
-func (e *Endpoint) cancelRepair(now time.Time, why string, fx *Effects) {
+func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 	if k := e.kept(); k != nil && k.Repair != 0 {
 		if op := e.active(k.Repair); op != nil {
 			e.abandon(op)

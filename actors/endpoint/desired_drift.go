@@ -13,17 +13,17 @@ import (
 	"dormouse/internal/desired"
 )
 
-// seeDesired holds a value that has come against the kept profile. It ignores one that the device
+// saw holds a value that has come against the kept profile. It ignores one that the device
 // has stored from before the last write. Devices stamp whole seconds.
-func (e *Endpoint) seeDesired(p lwm2m.Path, v *LastValue, from *origin) {
+func (e profileWork) saw(p lwm2m.Path, v *LastValue, from *origin) {
 	isAnswer := from.current && !from.unprompted
 	if k := e.kept(); k != nil && (isAnswer || !v.Time().Before(k.Written.Truncate(time.Second))) {
 		k.See(p, v.Value, isAnswer)
 	}
 }
 
-// recheckDesired plans to read the settings after a Register: the device may have lost them.
-func (e *Endpoint) recheckDesired(now time.Time, ev firmware.Registered, fx *Effects) {
+// registered plans to read the settings after a Register: the device may have lost them.
+func (e profileWork) registered(now time.Time, ev firmware.Registered, fx *Effects) {
 	k := e.kept()
 	if k == nil {
 		return
@@ -38,7 +38,7 @@ func (e *Endpoint) recheckDesired(now time.Time, ev firmware.Registered, fx *Eff
 // recheckServerSettings plans to read the kept lifetime or binding that an Update has changed. It does
 // so in each Server instance, because the Update does not say which one is ours. For the same reason an
 // Update that only differs from the kept lifetime counts just after a write: it may never agree.
-func (e *Endpoint) recheckServerSettings(was, is outline) {
+func (e profileWork) recheckServerSettings(was, is outline) {
 	const server, lifetime, binding = 1, 1, 7
 	k := e.kept()
 	if k == nil {
@@ -56,13 +56,13 @@ func (e *Endpoint) recheckServerSettings(was, is outline) {
 
 // followLine takes a successful line of an operation that is no repair. What it writes or deletes is
 // exempt from then on, so that the profile fights nobody. What else it may have changed is read again.
-func (e *Endpoint) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
+func (e profileWork) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed, written := changedPaths(&t.line, change), writtenPaths(&t.line)
-	e.watchesFollowLine(now, &t.line, changed, written)
-	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.keeping.Repair {
+	e.campaigns().watchesFollowLine(now, &t.line, changed, written)
+	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.own.profile.Repair {
 		return
 	}
-	k := e.keeping
+	k := e.own.profile
 	if len(written) == 0 || t.op.ID <= k.LastBefore {
 		for _, p := range slices.Concat(changed, written) {
 			k.Recheck(p)
@@ -81,7 +81,7 @@ func (e *Endpoint) followLine(now time.Time, t *lineTask, change command.Instanc
 }
 
 // followUnansweredLine takes a line that went out, and ends without an answer. The device may have carried it out.
-func (e *Endpoint) followUnansweredLine(now time.Time, t *lineTask, fx *Effects) {
+func (e profileWork) followUnansweredLine(now time.Time, t *lineTask, fx *Effects) {
 	e.followLine(now, t, command.InstanceChange{}, fx)
 	for _, p := range writtenPaths(&t.line) {
 		if k := e.kept(); k != nil && t.op.ID != k.Repair {

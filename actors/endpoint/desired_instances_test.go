@@ -74,7 +74,7 @@ func TestChangeOfInstancesByHand(t *testing.T) {
 		k := newListKeeper(t)
 		k.handle(&Submit{Text: text, Reply: func(_ OperationView, err error) { k.reply(err) }})
 		k.serve()
-		if got := k.e.kept().Settings[0].Status; got != want {
+		if got := k.e.profile().kept().Settings[0].Status; got != want {
 			t.Errorf("%s: %s, want %s, after %s", text, got, want, strings.Join(k.log, ", "))
 		}
 	}

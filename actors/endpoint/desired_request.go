@@ -14,14 +14,14 @@ import (
 	"dormouse/internal/desired"
 )
 
-// desiredNext starts the next Read or the repair of the kept profile. It runs only while the device
+// next starts the next Read or the repair of the kept profile. It runs only while the device
 // listens and no operation can go out. So a repair is never stale, and never waits behind another.
-func (e *Endpoint) desiredNext(now time.Time, fx *Effects) bool {
-	if !e.concernsDesired() || e.silent {
+func (e profileWork) next(now time.Time, fx *Effects) bool {
+	if !e.isConcerned() || e.silent {
 		return false
 	}
 	k := e.kept()
-	e.judgeDesired(now, k)
+	e.judgeValues(now, k)
 	path, reads := k.NextRead()
 	repairs := k.NeedsRepair() && !now.Before(k.RepairAt(e.shard.Env.Settings().RepairPace()))
 	k.admitted = k.Repair == 0 && (reads || repairs) && (k.admitted || k.Asked() || e.shard.spare(now))
@@ -37,7 +37,7 @@ func (e *Endpoint) desiredNext(now time.Time, fx *Effects) bool {
 
 // remindOfDesired arms the timer for the next repair, and for requests that got no place while the
 // device listens. Their pause doubles.
-func (e *Endpoint) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
+func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	if e.task != nil || k.Repair != 0 || !e.awake(now) || e.Suspended() {
 		return
 	}
@@ -59,9 +59,9 @@ func (e *Endpoint) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 // desiredTask is a Read for the kept profile.
 type desiredTask struct{ ownRead }
 
-func (e *Endpoint) readDesired(now time.Time, path lwm2m.Path, fx *Effects) {
+func (e profileWork) readDesired(now time.Time, path lwm2m.Path, fx *Effects) {
 	t := new(desiredTask)
-	if !t.prepare(e, now, agenda.Read{Path: path, Idle: true, Stores: true}) {
+	if !t.prepare(e.Endpoint, now, agenda.Read{Path: path, Idle: true, Stores: true}) {
 		e.kept().ReadAnswered(now, path, false)
 		return
 	}
@@ -70,12 +70,12 @@ func (e *Endpoint) readDesired(now time.Time, path lwm2m.Path, fx *Effects) {
 }
 
 func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
-	k := e.kept()
+	k := e.profile().kept()
 	if k == nil {
 		return
 	}
 	if end.Succeeded() {
-		e.haveRead(t.Path)
+		e.basics().haveRead(t.Path)
 	}
 	switch _, otherFormat := t.take(e, now, end, fx); {
 	case end.Lost():
@@ -87,7 +87,7 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 
 // repair makes the operation that writes what differs. One that the server refuses fails at once,
 // where people see it. With a full queue or disk it reports false.
-func (e *Endpoint) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
+func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 	extra, _ := json.Marshal(map[string]any{ // texts and numbers cannot fail
 		"description":     "Keep the profile " + k.Profile,
 		"dormouse_Repair": map[string]any{"profile": k.Profile, "revision": k.Revision},
@@ -105,16 +105,16 @@ func (e *Endpoint) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 	return true
 }
 
-// repairMissed takes an Update. A sleeper would get a line that it ignores at each check-in for ever.
-func (e *Endpoint) repairMissed(now time.Time, fx *Effects) {
-	if !e.concernsDesired() || e.kept().Repair == 0 {
+// updated counts a line of the repair that the device has ignored. Else a sleeper would get it at each check-in for ever.
+func (e profileWork) updated(now time.Time, fx *Effects) {
+	if !e.isConcerned() || e.kept().Repair == 0 {
 		return
 	}
-	op := e.active(e.keeping.Repair)
+	op := e.active(e.own.profile.Repair)
 	if op == nil || op.Attempt.Sent.IsZero() || now.Sub(op.Attempt.Sent) < exchange.MaxTransmitWait {
 		return
 	}
-	if e.keeping.LineMissed() {
+	if e.own.profile.LineMissed() {
 		e.abandon(op)
 		e.end(now, op, operations.Failed, "the device checked in again and again, and never answered", fx)
 	}

@@ -271,7 +271,7 @@ func TestRepairThatASleeperIgnoresEarnsAStrike(t *testing.T) {
 	k.keep(false)
 	k.wait(time.Hour)
 	k.update()
-	if got := k.e.kept(); got.Repair != 0 || got.Strikes(k.now, desired.DefaultPace) != 1 {
+	if got := k.e.profile().kept(); got.Repair != 0 || got.Strikes(k.now, desired.DefaultPace) != 1 {
 		t.Fatalf("no strike after %q: %+v", k.log, got.Kept)
 	}
 	for range 4 * 24 {
@@ -290,13 +290,13 @@ func TestRepairWhoseReadBackASleeperIgnoresEnds(t *testing.T) {
 	k.answers["GET 1/0/2"] = ""
 	k.keep(false)
 	for range 3 {
-		if k.e.kept().Repair == 0 {
+		if k.e.profile().kept().Repair == 0 {
 			t.Fatalf("the repair has ended after %q", k.log)
 		}
 		k.wait(time.Hour)
 		k.update()
 	}
-	if k.e.kept().Repair != 0 {
+	if k.e.profile().kept().Repair != 0 {
 		t.Errorf("the repair goes on after %q", k.log)
 	}
 }

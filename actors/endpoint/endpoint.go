@@ -29,9 +29,7 @@ type Endpoint struct {
 	upload  *exchange.Upload // nil until a body comes in blocks
 	client  *exchange.Client // nil until something is asked
 	task    task             // what client is busy with, nil for nothing
-	fetches []fetch          // notifications whose rest is to be fetched
-
-	attributesAt int64 // Unix nanoseconds; not before are attributes set again that the device refused
+	own     ownWork
 
 	queue  []*operations.Operation // those that have not ended, oldest first; nil: not read yet
 	script *script                 // the command of the oldest one; nil: not parsed
@@ -41,19 +39,15 @@ type Endpoint struct {
 	values map[lwm2m.Path]knownValue // stored resources and when they were said; nil: not read yet
 	listed listing                   // zero once values are read
 
-	firmware  *firmwareRun      // nil: there is no job, or it is not read yet; see job
-	campaigns *campaignRun      // nil: nothing of them is read or written yet; see parts
 	recording *history.Recorder // nil: nothing was reported since it is in memory
 	backlog   *backlog          // the oldest one that is being stored, nil for none
 
-	sides   *[]*sideSession // nil: not read yet
-	keeping *keeping        // nil: there is no kept profile, or it is not read yet; see kept
+	sides *[]*sideSession // nil: not read yet
 
 	secure secure       // what DTLS needs, nothing for others
 	proof  *Credentials // as changed, or read by a handshake, since it is in memory; nil: what is stored counts
 	said   *Provision   // likewise what its operator says of it; nothingSaid: it was deleted
 
-	unread   unread // of basics
 	mids     exchange.MIDs
 	relisted uint8 // changes of the object list since it is in memory
 
@@ -166,16 +160,12 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	e.followProtocols(now, heard, fx)
 	e.summarize()
 	if e.at.Campaigns {
-		e.followCampaigns(now, fx)
+		e.campaigns().follow(now, fx)
 	}
 	e.kick(now, fx)
-	if e.at.Updating {
-		e.saveJob(now, fx)
+	for _, w := range e.agenda() {
+		w.commit(now, fx)
 	}
-	if e.at.Campaigns {
-		e.saveCampaigns(now, fx)
-	}
-	e.saveDesired(now, fx)
 	e.rearm(now, fx)
 	e.save(now, fx)
 	if e.recording != nil {
@@ -200,7 +190,7 @@ func (e *Endpoint) Timer() int64 { return e.at.Timer }
 // Busy reports state that lives in memory alone and is worth keeping: the
 // endpoint must not be passivated.
 func (e *Endpoint) Busy() bool {
-	return e.task != nil || len(e.fetches) > 0 || e.backlog != nil
+	return e.task != nil || e.rests().any() || e.backlog != nil
 }
 
 // Waiting reports a body that comes in blocks and is not whole. It is kept as
@@ -221,7 +211,7 @@ func (e *Endpoint) Left() {
 
 // Owns reports whether a message with that token may be for this endpoint.
 func (e *Endpoint) Owns(token []byte) bool {
-	_, awaited := e.awaitedByJob(token)
+	_, awaited := e.firmware().awaitedByJob(token)
 	return awaited || e.client != nil && e.client.Owns(token) ||
 		e.known && (e.reg().Observations.ByToken(token) >= 0 || e.attempted(token) != nil)
 }
@@ -261,7 +251,7 @@ func (e *Endpoint) wake() time.Time {
 	if e.task != nil {
 		add(e.client.Deadline())
 		add(e.task.out().deadline)
-		add(e.givesWay())
+		add(e.basics().givesWay())
 	}
 	if e.upload != nil {
 		add(e.upload.Deadline())

@@ -46,7 +46,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 func (e *Endpoint) adopt(now time.Time, s *session.Session, path wire.ReturnPath, fx *Effects) {
 	e.interrupt(now, fx)
 	e.voidAttempts(fx)
-	e.tellJob(now, firmware.NewSession{}, fx)
+	e.firmware().tellJob(now, firmware.NewSession{}, fx)
 	e.clearSession(fx)
 	s.Audit = e.shard.Env.Audit
 	e.secure.session = s

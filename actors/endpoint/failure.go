@@ -70,17 +70,3 @@ func (e *Endpoint) storeRest(now time.Time, i int, m *coap.Message, unprompted b
 	}
 	stored(now, fx)
 }
-
-// fetchLostRest plans to read again what storeRest could not store.
-func (e *Endpoint) fetchLostRest() {
-	token, lost := e.shard.lostRests[e.id]
-	if !lost {
-		return
-	}
-	if delete(e.shard.lostRests, e.id); !e.known || !e.at.Registered {
-		return
-	}
-	if i := e.reg().Observations.ByToken(token[:]); i >= 0 {
-		e.fetches = append(e.fetches, fetch{observation: i})
-	}
-}

@@ -31,6 +31,19 @@ type FirmwareHost interface {
 	DownloadURL(scheme string, path wire.ReturnPath, serverURI string, t firmware.Token) string
 }
 
+// firmwareWork connects the job to the endpoint.
+type firmwareWork struct{ adapter }
+
+func (e *Endpoint) firmware() firmwareWork { return firmwareWork{adapter{e}} }
+
+func (e firmwareWork) due() agenda.Due { return agenda.Awaited.If(e.at.Updating && !e.job().Dormant()) }
+
+func (e firmwareWork) registered(now time.Time, ev firmware.Registered, fx *Effects) {
+	e.tellJob(now, ev, fx)
+}
+func (e firmwareWork) updated(now time.Time, fx *Effects)    { e.tellJob(now, firmware.Updated{}, fx) }
+func (e firmwareWork) timerFired(now time.Time, fx *Effects) { e.tellJob(now, firmware.Tick{}, fx) }
+
 // firmwareRun is the job of a device while its endpoint is in memory.
 type firmwareRun struct {
 	job    *firmware.Job
@@ -50,23 +63,23 @@ const firmwareWatchdog = 15 * time.Second
 
 // job is the device's firmware job, nil for none. Like reg, it panics where the record
 // cannot be read.
-func (e *Endpoint) job() *firmware.Job {
+func (e firmwareWork) job() *firmware.Job {
 	if !e.at.Updating {
 		return nil
 	}
-	if e.firmware == nil {
+	if e.own.firmware == nil {
 		j, err := firmware.Load(e.shard.Env.State, e.shard.Env.Shards, e.id)
 		if err != nil || j == nil {
 			panic(fmt.Sprintf("endpoint %016x: read firmware job: %v", uint64(e.id), err))
 		}
-		e.firmware = &firmwareRun{job: j, stored: j.Append(nil)}
+		e.own.firmware = &firmwareRun{job: j, stored: j.Append(nil)}
 	}
-	return e.firmware.job
+	return e.own.firmware.job
 }
 
 // firmwareDevice is what the job must know of the device.
-func (e *Endpoint) firmwareDevice() *firmware.Device {
-	run, fragments, defaults := e.firmware, e.reg().Settings.Fragments, e.defaults()
+func (e firmwareWork) firmwareDevice() *firmware.Device {
+	run, fragments, defaults := e.own.firmware, e.reg().Settings.Fragments, e.defaults()
 	if run.device.URL == nil || run.fragments != fragments || run.defaults != defaults {
 		run.device = firmware.Device{Settings: firmware.ReadSettings(defaults.fill(&e.reg().Settings)), URL: e.downloadURL}
 		run.fragments, run.defaults = fragments, defaults
@@ -76,7 +89,7 @@ func (e *Endpoint) firmwareDevice() *firmware.Device {
 		run.device.UsualGap, _ = e.at.Beats.Usual()
 	}
 	run.device.InCampaign, run.device.InstallWithin = false, 0
-	if p := e.partOf(run.job.Operation); p != nil {
+	if p := e.campaigns().partOf(run.job.Operation); p != nil {
 		run.device.InCampaign, run.device.InstallWithin = true, p.Terms.FailAfter
 	}
 	return &run.device
@@ -102,7 +115,7 @@ func storedFragments(text string) platform.Fragments {
 	return f
 }
 
-func (e *Endpoint) downloadURL(scheme string, t firmware.Token) string {
+func (e firmwareWork) downloadURL(scheme string, t firmware.Token) string {
 	if scheme == "coaps" && !e.at.Secured {
 		return "" // it has no key
 	}
@@ -114,7 +127,7 @@ func (e *Endpoint) downloadURL(scheme string, t firmware.Token) string {
 }
 
 // tellJob gives an event to the job, if there is one.
-func (e *Endpoint) tellJob(now time.Time, ev firmware.Event, fx *Effects) {
+func (e firmwareWork) tellJob(now time.Time, ev firmware.Event, fx *Effects) {
 	if e.at.Updating {
 		e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) { j.Handle(now, d, ev) })
 	}
@@ -122,12 +135,12 @@ func (e *Endpoint) tellJob(now time.Time, ev firmware.Event, fx *Effects) {
 
 // changeJob lets the endpoint follow what a change makes of the job: its request,
 // its observations, its image and its operation.
-func (e *Endpoint) changeJob(now time.Time, fx *Effects, change func(*firmware.Job, *firmware.Device)) {
+func (e firmwareWork) changeJob(now time.Time, fx *Effects, change func(*firmware.Job, *firmware.Device)) {
 	j := e.job()
 	before := *j
 	change(j, e.firmwareDevice())
 	if e.at.Campaigns {
-		e.jobChanged(now, j, before.Stage)
+		e.campaigns().jobChanged(now, j, before.Stage)
 	}
 	if j.Stage != before.Stage || j.Verdict != before.Verdict {
 		e.logJob(now, j, fx)
@@ -149,7 +162,7 @@ func (e *Endpoint) changeJob(now time.Time, fx *Effects, change func(*firmware.J
 		}
 	}
 	if j.Over() {
-		e.firmware, e.at.Updating, e.saveContact = nil, false, true
+		e.own.firmware, e.at.Updating, e.saveContact = nil, false, true
 		fx.Batch.Delete(wire.ClassFirmware, wire.EndpointKey(e.id))
 	}
 }
@@ -157,7 +170,7 @@ func (e *Endpoint) changeJob(now time.Time, fx *Effects, change func(*firmware.J
 // firmwareEvent is the type of the events that tell of each stage.
 const firmwareEvent = "dormouse_FirmwareUpdate"
 
-func (e *Endpoint) logJob(now time.Time, j *firmware.Job, fx *Effects) {
+func (e firmwareWork) logJob(now time.Time, j *firmware.Job, fx *Effects) {
 	if level := e.reg().Settings.Log; level != provision.LogFirmware && level != provision.LogVerbose {
 		return
 	}
@@ -168,11 +181,13 @@ func (e *Endpoint) logJob(now time.Time, j *firmware.Job, fx *Effects) {
 	}
 }
 
-// saveJob ends an event of a device that has a job: it asks for the image, arms the
-// timer and writes the record.
-func (e *Endpoint) saveJob(now time.Time, fx *Effects) {
+// commit asks for the image, arms the timer and writes the record.
+func (e firmwareWork) commit(now time.Time, fx *Effects) {
 	j := e.job()
-	run := e.firmware
+	if j == nil {
+		return
+	}
+	run := e.own.firmware
 	if r, wanted := j.WantsImage(now); wanted {
 		e.askHost(now, fx, func(h FirmwareHost) { h.ResolveImage(r) })
 	}

@@ -20,7 +20,7 @@ var packagePath = lwm2m.NewPath(firmwareObject, 0, 0)
 const uncleanText = "The device may hold a part of an earlier push, and an update that waits keeps the server from clearing it."
 
 // pushesByHand reports a line that writes a package. A single byte is a reset.
-func (e *Endpoint) pushesByHand(line *command.Line) bool {
+func (e firmwareWork) pushesByHand(line *command.Line) bool {
 	if line.Verb != command.Write && line.Verb != command.WriteBinary || e.shard.Env.Firmware == nil || e.shard.Env.level() < format.Second {
 		return false
 	}
@@ -30,7 +30,7 @@ func (e *Endpoint) pushesByHand(line *command.Line) bool {
 
 // clearBeforePush has a job reset a device that may hold bytes, and reports whether the line has
 // to wait or has failed. If that job gives up, the line goes on: the device does not hide bytes.
-func (e *Endpoint) clearBeforePush(now time.Time, op *operations.Operation, line *command.Line, fx *Effects) bool {
+func (e firmwareWork) clearBeforePush(now time.Time, op *operations.Operation, line *command.Line, fx *Effects) bool {
 	j := e.job()
 	if j == nil || !j.HasLeftover() || j.OnlyClears() || !e.pushesByHand(line) {
 		return false
@@ -45,12 +45,12 @@ func (e *Endpoint) clearBeforePush(now time.Time, op *operations.Operation, line
 	return true
 }
 
-func (e *Endpoint) setJob(j *firmware.Job) {
-	e.firmware, e.at.Updating, e.saveContact = &firmwareRun{job: j}, true, true
+func (e firmwareWork) setJob(j *firmware.Job) {
+	e.own.firmware, e.at.Updating, e.saveContact = &firmwareRun{job: j}, true, true
 }
 
 // noteBrokenPush has the next push reset the device, whatever state that shows.
-func (e *Endpoint) noteBrokenPush(now time.Time, fx *Effects) {
+func (e firmwareWork) noteBrokenPush(now time.Time, fx *Effects) {
 	if j := e.job(); j != nil && !j.Dormant() {
 		e.tellJob(now, firmware.PushBrokeOff{}, fx)
 		return

@@ -17,8 +17,8 @@ type ImageResolved struct {
 func (*ImageResolved) refuse(error) {}
 
 func (ev *ImageResolved) handle(e *Endpoint, now time.Time, fx *Effects) {
-	if e.hostAnswered(now, ev.Operation) {
-		e.tellJob(now, ev.Resolved, fx)
+	if e.firmware().hostAnswered(now, ev.Operation) {
+		e.firmware().tellJob(now, ev.Resolved, fx)
 	}
 }
 
@@ -36,20 +36,24 @@ const chunkSize = 16 << 10
 func (*ImageChunk) refuse(error) {}
 
 func (ev *ImageChunk) handle(e *Endpoint, now time.Time, fx *Effects) {
+	e.firmware().takeChunk(now, ev, fx)
+}
+
+func (e firmwareWork) takeChunk(now time.Time, c *ImageChunk, fx *Effects) {
 	switch {
-	case !e.hostAnswered(now, ev.Operation):
-	case ev.Err != nil:
-		e.tellJob(now, firmware.ImageFailed{Err: ev.Err}, fx)
+	case !e.hostAnswered(now, c.Operation):
+	case c.Err != nil:
+		e.tellJob(now, firmware.ImageFailed{Err: c.Err}, fx)
 	default:
-		e.firmware.chunk = ev
+		e.own.firmware.chunk = c
 	}
 }
 
 // blockBytes are those of a block, nil where the node has to bring them first.
-func (e *Endpoint) blockBytes(now time.Time, b coap.Block, fx *Effects) []byte {
+func (e firmwareWork) blockBytes(now time.Time, b coap.Block, fx *Effects) []byte {
 	j, within := e.job(), b.Offset()%chunkSize
 	start := int64(b.Offset() - within)
-	if c := e.firmware.chunk; c != nil && c.Image == j.Image && c.Offset == start {
+	if c := e.own.firmware.chunk; c != nil && c.Image == j.Image && c.Offset == start {
 		return c.Bytes[within:min(within+b.Size(), len(c.Bytes))]
 	}
 	of := firmware.Download{Holder: j.Holder, Image: j.Image}
@@ -60,14 +64,14 @@ func (e *Endpoint) blockBytes(now time.Time, b coap.Block, fx *Effects) []byte {
 }
 
 // askHost calls the node after the commit, unless it was asked a moment ago.
-func (e *Endpoint) askHost(now time.Time, fx *Effects, ask func(FirmwareHost)) {
-	if now.Sub(e.firmware.asked) >= firmwareWatchdog {
-		e.firmware.asked = now
+func (e firmwareWork) askHost(now time.Time, fx *Effects, ask func(FirmwareHost)) {
+	if now.Sub(e.own.firmware.asked) >= firmwareWatchdog {
+		e.own.firmware.asked = now
 		e.callHost(fx, ask)
 	}
 }
 
-func (e *Endpoint) callHost(fx *Effects, call func(FirmwareHost)) {
+func (e firmwareWork) callHost(fx *Effects, call func(FirmwareHost)) {
 	host := e.shard.Env.Firmware
 	fx.Replies = append(fx.Replies, func(failed error) {
 		if failed == nil {
@@ -77,19 +81,19 @@ func (e *Endpoint) callHost(fx *Effects, call func(FirmwareHost)) {
 }
 
 // hostAnswered reports that an answer of the node is for the present job.
-func (e *Endpoint) hostAnswered(now time.Time, op ids.Operation) bool {
+func (e firmwareWork) hostAnswered(now time.Time, op ids.Operation) bool {
 	if j := e.job(); j == nil || j.Operation != op {
 		return false
 	}
-	e.firmware.asked = time.Time{}
+	e.own.firmware.asked = time.Time{}
 	if e.at.Asleep {
 		e.knock(now) // the knock that asked for the bytes is over
 	}
 	return true
 }
 
-func (e *Endpoint) releaseImage(j *firmware.Job, fx *Effects) {
-	e.firmware.chunk = nil
+func (e firmwareWork) releaseImage(j *firmware.Job, fx *Effects) {
+	e.own.firmware.chunk = nil
 	if holder, image := j.Holder, j.Image; !image.IsZero() {
 		e.callHost(fx, func(h FirmwareHost) { h.ReleaseImage(holder, image) })
 	}
@@ -106,16 +110,16 @@ type DownloadProgress struct {
 func (ev *DownloadProgress) refuse(err error) { ev.Reply(err) }
 
 func (ev *DownloadProgress) handle(e *Endpoint, now time.Time, fx *Effects) {
-	if !e.pulling() || !e.job().Grants(ev.Token) {
+	if !e.firmware().pulling() || !e.firmware().job().Grants(ev.Token) {
 		replyError(ev.Reply, ErrNotFound, fx)
 		return
 	}
-	e.tellJob(now, firmware.Downloaded{Bytes: ev.Bytes}, fx)
+	e.firmware().tellJob(now, firmware.Downloaded{Bytes: ev.Bytes}, fx)
 	replyError(ev.Reply, nil, fx)
 }
 
 // pulling reports that the device has a token to download with.
-func (e *Endpoint) pulling() bool {
+func (e firmwareWork) pulling() bool {
 	j := e.job()
 	return j != nil && j.Observes() && j.Grants(j.Token)
 }

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 )
 
 // A line `fwupdate` of an operation is carried out by a job. The operation is EXECUTING
@@ -21,8 +22,8 @@ import (
 
 var errTooLate = fmt.Errorf("%w: It is too late to cancel: the device was told to install the package. It is not told again", ErrStatus)
 
-// admitFirmware refuses an update where no job could be stored.
-func (e *Endpoint) admitFirmware(lines []command.Line) error {
+// admitLines refuses an update where no job could be stored.
+func (e firmwareWork) admitLines(lines []command.Line) error {
 	able := e.shard.Env.Firmware != nil && e.shard.Env.level() >= format.Second
 	if !able && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }) {
 		return errors.New("firmware updates need format level 2")
@@ -30,9 +31,9 @@ func (e *Endpoint) admitFirmware(lines []command.Line) error {
 	return nil
 }
 
-// planFirmware makes the job of a new operation at once, if no other update is before it.
+// planJob makes the job of a new operation at once, if no other update is before it.
 // So it keeps the package as it is now, however long the device sleeps.
-func (e *Endpoint) planFirmware(now time.Time, op *operations.Operation, fx *Effects) {
+func (e firmwareWork) planJob(now time.Time, op *operations.Operation, fx *Effects) {
 	updates := func(o *operations.Operation) bool { return command.UpdatesFirmware(o.Text) }
 	if !updates(op) || e.queue[slices.IndexFunc(e.queue, updates)] != op || e.runningJob() != nil {
 		return
@@ -43,14 +44,14 @@ func (e *Endpoint) planFirmware(now time.Time, op *operations.Operation, fx *Eff
 }
 
 // runningJob is the job unless it has ended.
-func (e *Endpoint) runningJob() *firmware.Job {
+func (e firmwareWork) runningJob() *firmware.Job {
 	if j := e.job(); j != nil && !j.Ended() {
 		return j
 	}
 	return nil
 }
 
-func (e *Endpoint) newJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *Effects) {
+func (e firmwareWork) newJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *Effects) {
 	j := &firmware.Job{
 		Holder:  firmware.Holder{Tenant: e.reg().Tenant, Endpoint: e.id, Operation: op.ID},
 		Package: firmware.Package{Name: u.Name, Version: u.Version, URL: u.URL},
@@ -66,18 +67,18 @@ func (e *Endpoint) newJob(now time.Time, op *operations.Operation, u *platform.F
 	e.tellJob(now, firmware.Created{}, fx)
 }
 
-// startFirmware takes one step for a line whose turn has come: it makes the job, or starts it.
-func (e *Endpoint) startFirmware(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *Effects) {
+// startJob takes one step for a line whose turn has come: it makes the job, or starts it.
+func (e firmwareWork) startJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *Effects) {
 	if e.runningJob() == nil {
 		e.newJob(now, op, u, fx)
 		return
 	}
-	e.permitsJob(now, participation.Begin) // untried has checked that it does
+	e.campaigns().permitsJob(now, participation.Begin) // untried has checked that it does
 	e.tellJob(now, firmware.Start{}, fx)
 }
 
 // runByJob reports that the job carries out the operation's present line.
-func (e *Endpoint) runByJob(op *operations.Operation) bool {
+func (e firmwareWork) runByJob(op *operations.Operation) bool {
 	j := e.runningJob()
 	return j != nil && j.Operation == op.ID && j.Stage != firmware.Planned
 }
@@ -85,7 +86,7 @@ func (e *Endpoint) runByJob(op *operations.Operation) bool {
 // waitsForJob reports an operation that cannot go on before the job has ended: its own,
 // another update, and whatever could put another package on the device. The last also waits
 // while a package is cleared.
-func (e *Endpoint) waitsForJob(op *operations.Operation) bool {
+func (e firmwareWork) waitsForJob(op *operations.Operation) bool {
 	j := e.job()
 	clears := j != nil && j.Stage == firmware.Cancelled && !j.Dormant()
 	if !clears && (j == nil || j.Ended() || j.Operation == op.ID) {
@@ -99,15 +100,15 @@ func (e *Endpoint) waitsForJob(op *operations.Operation) bool {
 	return line.Firmware != nil && !clears || j.Stage != firmware.Planned && e.changesFirmware(line)
 }
 
-func (e *Endpoint) changesFirmware(line *command.Line) bool {
+func (e firmwareWork) changesFirmware(line *command.Line) bool {
 	return line.ChangesObject(&command.Device{Root: e.reg().Objects.Root}, firmwareObject)
 }
 
 // reportVerdict answers the job's line, and keeps the last status with the operation.
-func (e *Endpoint) reportVerdict(now time.Time, j *firmware.Job, fx *Effects) {
+func (e firmwareWork) reportVerdict(now time.Time, j *firmware.Job, fx *Effects) {
 	if j.Succeeded() {
 		e.noteInstalled(now, j)
-		e.forgetRefusals(now, fx)
+		e.observer().forgetRefusals(now, fx)
 	}
 	op := e.active(j.Operation)
 	if op == nil {
@@ -122,7 +123,7 @@ func (e *Endpoint) reportVerdict(now time.Time, j *firmware.Job, fx *Effects) {
 
 // correctVerdict changes an operation that failed for the silence of a device that is back.
 // One of several lines keeps its results, and only gets the new status fragment.
-func (e *Endpoint) correctVerdict(now time.Time, j *firmware.Job, fx *Effects) {
+func (e firmwareWork) correctVerdict(now time.Time, j *firmware.Job, fx *Effects) {
 	op, err := e.stored(j.Operation)
 	if err != nil || op.Status != operations.Failed {
 		return // it was deleted
@@ -152,11 +153,20 @@ func verdictResult(line string, j *firmware.Job) command.Result {
 }
 
 // cancelJob cancels the job of an operation, if it has one. false: it is too late.
-func (e *Endpoint) cancelJob(now time.Time, op *operations.Operation, fx *Effects) bool {
+func (e firmwareWork) cancelJob(now time.Time, op *operations.Operation, fx *Effects) bool {
 	j := e.runningJob()
 	if j == nil || j.Operation != op.ID {
 		return true
 	}
 	e.tellJob(now, firmware.Cancel{}, fx)
 	return j.Ended()
+}
+
+// dropJob deletes the firmware job, if there is one, whatever its stage.
+func (e firmwareWork) dropJob(fx *Effects) {
+	if j := e.job(); j != nil {
+		e.releaseImage(j, fx)
+		e.own.firmware, e.at.Updating, e.saveContact = nil, false, true
+		fx.Batch.Delete(wire.ClassFirmware, wire.EndpointKey(e.id))
+	}
 }

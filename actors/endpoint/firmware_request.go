@@ -12,6 +12,14 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
+// resumedJobWork lets a job that resumes after a Register go before the observations. Those could
+// fill each wake-up of a sleeper that always registers anew.
+type resumedJobWork struct{ adapter }
+
+func (e resumedJobWork) next(now time.Time, fx *Effects) bool {
+	return e.at.Restore && e.at.Updating && e.firmware().job().Resumes() && e.firmware().next(now, fx)
+}
+
 // firmwareTask is a request of the firmware job.
 type firmwareTask struct {
 	outgoing
@@ -20,10 +28,12 @@ type firmwareTask struct {
 }
 
 // pushing reports that nothing but the job may ask the device.
-func (e *Endpoint) pushing() bool { return e.at.Updating && e.job().Exclusive() && !e.holdsPush() }
+func (e firmwareWork) pushing() bool {
+	return e.at.Updating && e.job().Exclusive() && !e.campaigns().holdsPush()
+}
 
-// firmwareNext sends the job's next request. false: there is no job, or it waits.
-func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
+// next sends the job's next request. false: there is no job, or it waits.
+func (e firmwareWork) next(now time.Time, fx *Effects) bool {
 	if !e.at.Updating {
 		return false
 	}
@@ -39,7 +49,7 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 	if t.asked.Step == firmware.None {
 		return !e.at.Updating // what waited for it goes on
 	}
-	if !e.permitsJob(now, stepOfJob(t.asked.Step)) {
+	if !e.campaigns().permitsJob(now, stepOfJob(t.asked.Step)) {
 		return false
 	}
 	if e.skipsVersion(now, t) {
@@ -65,7 +75,7 @@ func (e *Endpoint) firmwareNext(now time.Time, fx *Effects) bool {
 
 // skipsVersion reports a poll of a version that the device has never shown, and has refused too
 // often. The last try of an hour is kept for after a Register, because new firmware may show it.
-func (e *Endpoint) skipsVersion(now time.Time, t *firmwareTask) bool {
+func (e firmwareWork) skipsVersion(now time.Time, t *firmwareTask) bool {
 	if t.asked.Step != firmware.ReadVersion || t.job.KnowsVersion() || !t.job.Begun() {
 		return false
 	}
@@ -74,7 +84,7 @@ func (e *Endpoint) skipsVersion(now time.Time, t *firmwareTask) bool {
 }
 
 // jobRequest goes by a command, so that formats are chosen as for any other.
-func (e *Endpoint) jobRequest(now time.Time, r firmware.Request) (exchange.Request, error) {
+func (e firmwareWork) jobRequest(now time.Time, r firmware.Request) (exchange.Request, error) {
 	line := command.Line{Paths: []lwm2m.Path{r.Path}, Format: lwm2m.FormatNone, Depth: -1}
 	switch {
 	case r.Step == firmware.WriteBlock, r.Step == firmware.ResetByPackage:
@@ -90,7 +100,7 @@ func (e *Endpoint) jobRequest(now time.Time, r firmware.Request) (exchange.Reque
 }
 
 // addBlock puts the bytes into the request, and reports that they are here.
-func (e *Endpoint) addBlock(now time.Time, t *firmwareTask, fx *Effects) bool {
+func (e firmwareWork) addBlock(now time.Time, t *firmwareTask, fx *Effects) bool {
 	b := t.asked.Block
 	t.request.Format, t.request.Payload = lwm2m.FormatOpaque, e.blockBytes(now, b, fx)
 	t.request.Part = &exchange.Part{Block: b, Total: uint32(t.job.Image.Size)}
@@ -99,22 +109,22 @@ func (e *Endpoint) addBlock(now time.Time, t *firmwareTask, fx *Effects) bool {
 
 func (t *firmwareTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	switch {
-	case t.job != e.job(), end.Unheard():
+	case t.job != e.firmware().job(), end.Unheard():
 	case !end.Answered():
-		e.tellJob(now, firmware.NoAnswer{}, fx)
+		e.firmware().tellJob(now, firmware.NoAnswer{}, fx)
 	case t.asked.Method == coap.GET:
 		t.read(e, now, &end.Response, fx)
 	case t.request.Format != lwm2m.FormatOpaque && e.refusedFormat(t.request.Format, end.Response.Code):
-		e.tellJob(now, firmware.NoAnswer{}, fx) // it is written again, in the next format
+		e.firmware().tellJob(now, firmware.NoAnswer{}, fx) // it is written again, in the next format
 	default:
-		e.firmwareWritten(now, t.asked, &end.Response, end.Repeated, fx)
+		e.firmware().firmwareWritten(now, t.asked, &end.Response, end.Repeated, fx)
 	}
 }
 
 // stopped notes a Register that comes in the place of the answer to a Read. A Read that did not follow
 // a message of the device at once may have met its sleep, or its installation.
 func (t *firmwareTask) stopped(e *Endpoint, _ time.Time, end agenda.End) {
-	e.shard.handling.cutOffRead = end.Stop == agenda.Registered && end.Prompt && t.job == e.job() && t.asked.Method == coap.GET &&
+	e.shard.handling.cutOffRead = end.Stop == agenda.Registered && end.Prompt && t.job == e.firmware().job() && t.asked.Method == coap.GET &&
 		e.shard.Env.level() >= format.Third // the job stores their number
 }
 
@@ -132,11 +142,11 @@ func (t *firmwareTask) read(e *Endpoint, now time.Time, m *coap.Message, fx *Eff
 		e.countRefusals(now, readText(t.asked.Path), 1)
 	}
 	e.store(now, a.Nodes, readOf(), fx)
-	e.tellJob(now, a, fx)
+	e.firmware().tellJob(now, a, fx)
 }
 
 // firmwareWritten takes the response to a Write or an Execute.
-func (e *Endpoint) firmwareWritten(now time.Time, asked firmware.Request, m *coap.Message, repeated bool, fx *Effects) {
+func (e firmwareWork) firmwareWritten(now time.Time, asked firmware.Request, m *coap.Message, repeated bool, fx *Effects) {
 	size1, _ := m.Uint(coap.OptSize1)
 	a := firmware.Answer{Code: m.Code, Repeated: repeated, Size1: int(size1)}
 	if b, has, err := m.Block(coap.OptBlock1); has && err == nil {
@@ -149,7 +159,7 @@ func (e *Endpoint) firmwareWritten(now time.Time, asked firmware.Request, m *coa
 }
 
 // noteFirstBlock tells the job of each 2.31 for block 0, also of one that no request waits for.
-func (e *Endpoint) noteFirstBlock(now time.Time, m *coap.Message, fx *Effects) {
+func (e firmwareWork) noteFirstBlock(now time.Time, m *coap.Message, fx *Effects) {
 	if m.Code != coap.Continue {
 		return
 	}
@@ -159,7 +169,7 @@ func (e *Endpoint) noteFirstBlock(now time.Time, m *coap.Message, fx *Effects) {
 }
 
 // awaitedByJob is the job's write with that token, if it has no answer yet.
-func (e *Endpoint) awaitedByJob(token []byte) (firmware.Request, bool) {
+func (e firmwareWork) awaitedByJob(token []byte) (firmware.Request, bool) {
 	if !e.at.Updating {
 		return firmware.Request{}, false
 	}
@@ -169,7 +179,7 @@ func (e *Endpoint) awaitedByJob(token []byte) (firmware.Request, bool) {
 
 // lateForJob takes the response to a write that is not under way in memory: another
 // node sent it, or it timed out.
-func (e *Endpoint) lateForJob(now time.Time, d *Datagram, fx *Effects) bool {
+func (e firmwareWork) lateForJob(now time.Time, d *Datagram, fx *Effects) bool {
 	m := &d.Message
 	r, awaited := e.awaitedByJob(m.Token)
 	if _, asks := e.task.(*firmwareTask); !awaited || asks || m.BadOption != 0 {

@@ -18,7 +18,7 @@ var firmwareVersionPath = lwm2m.NewPath(3, 0, 3)
 
 // noteInstalled sets c8y_Firmware, unless /3/0/3 tells of another package. A device whose version
 // followed an update is expected to show the next one, too, unless its operator has said otherwise.
-func (e *Endpoint) noteInstalled(now time.Time, j *firmware.Job) {
+func (e firmwareWork) noteInstalled(now time.Time, j *firmware.Job) {
 	version, isFirmware := j.RunningVersion(e.firmwareDevice())
 	if !isFirmware {
 		return
@@ -36,14 +36,14 @@ func (e *Endpoint) noteInstalled(now time.Time, j *firmware.Job) {
 
 // justUpdated reports a device that may have had an update within the hour. New firmware that
 // does not work falls back soon, and the device then registers.
-func (e *Endpoint) justUpdated(now time.Time) bool {
+func (e firmwareWork) justUpdated(now time.Time) bool {
 	s := &e.reg().Settings
 	return now.Sub(s.Changed) < basicsFor && storedFragments(s.Fragments).Get(platform.FirmwareFragment) != nil
 }
 
 // noteRunningVersion brings c8y_Firmware into line with a value of /3/0/3. The URL goes, because it
 // is that of another version.
-func (e *Endpoint) noteRunningVersion(v lwm2m.Value) {
+func (e firmwareWork) noteRunningVersion(v lwm2m.Value) {
 	version := firmware.VersionText(v)
 	members, err := platform.ParseFragments(storedFragments(e.reg().Settings.Fragments).Get(platform.FirmwareFragment))
 	if shown, _ := members.Text("version"); err != nil || version == "" || version == shown {

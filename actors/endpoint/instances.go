@@ -18,7 +18,7 @@ func (e *Endpoint) followInstances(now time.Time, t *lineTask, m *coap.Message, 
 	change := t.line.InstanceChange(t.device, t.request, m)
 	if result.OK {
 		e.markOutdated(t, change, fx)
-		e.followLine(now, t, change, fx)
+		e.profile().followLine(now, t, change, fx)
 	}
 	e.changeInstances(now, change, fx)
 	if change.Unsure.IsRoot() || !e.lists(change.Unsure.Object()) || e.task != nil {

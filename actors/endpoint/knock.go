@@ -2,6 +2,8 @@ package endpoint
 
 import (
 	"time"
+
+	"dormouse/actors/internal/agenda"
 )
 
 // A device that is always online may miss a request: its network was gone for a minute.
@@ -12,19 +14,14 @@ const (
 	knockLast  = time.Hour
 )
 
-// waits reports that something is to be asked of the device.
-func (e *Endpoint) waits() bool {
-	return e.at.Active > 0 || e.at.Restore || e.at.Updating && !e.job().Dormant() || e.at.Campaigns && e.partToRead() != nil
-}
-
 // remind arms the timer for what is left when nothing is under way.
 func (e *Endpoint) remind(now time.Time, fx *Effects) {
 	if e.at.Restore {
-		if at := e.restoreAt(); at.After(now) {
+		if at := e.observer().restoreAt(); at.After(now) {
 			e.armFor(now, at, fx)
 		}
 	}
-	if !e.at.online(e.shard.Env.Settings()) || e.waitsOnlyForPermit() {
+	if !e.at.online(e.shard.Env.Settings()) || e.campaigns().waitsOnlyForPermit() {
 		return
 	}
 	since := e.at.LastContact
@@ -37,7 +34,7 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 // knock begins a new wake-up of a device that is always online, and has it asked though
 // it did not answer the last time.
 func (e *Endpoint) knock(now time.Time) {
-	if e.task == nil && e.waits() && e.at.online(e.shard.Env.Settings()) {
+	if e.task == nil && e.isDue(agenda.Awaited) && e.at.online(e.shard.Env.Settings()) {
 		e.wakesUp()
 		e.knocks = true
 	}

@@ -344,7 +344,7 @@ func (m *trial) heal() {
 			m.fail("operation %q is %s for ever", op.Text, op.Status)
 		}
 	})
-	if w := m.e.due(nextRegister); w >= 0 || m.e.at.Active != 0 || len(m.e.queue) != 0 {
+	if w := m.e.observer().dueObservation(nextRegister); w >= 0 || m.e.at.Active != 0 || len(m.e.queue) != 0 {
 		m.fail("observation %d waits, %d operations are active, %d in the queue", w, m.e.at.Active, len(m.e.queue))
 	}
 }

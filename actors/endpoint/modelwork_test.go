@@ -147,13 +147,13 @@ func (m *trial) checkIn() {
 // checkOwnRecords compares the job, the parts and the kept profile with what is stored of them.
 func (m *trial) checkOwnRecords(loaded *Endpoint) {
 	records := func(e *Endpoint) (all []byte) {
-		if j := e.job(); j != nil {
+		if j := e.firmware().job(); j != nil {
 			all = j.Append(all)
 		}
-		if k := e.kept(); k != nil {
+		if k := e.profile().kept(); k != nil {
 			all = k.Append(all)
 		}
-		return participation.Append(all, e.parts())
+		return participation.Append(all, e.campaigns().parts())
 	}
 	// Asking the endpoint itself would load records, and so change what it does next.
 	if held := *m.e; !bytes.Equal(records(&held), records(loaded)) {

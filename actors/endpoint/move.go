@@ -76,7 +76,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		e.shard.Decoding().Forget()
 		return err
 	}
-	e.leaveCampaigns(now, participant.Moved, fx)
+	e.campaigns().leave(now, participant.Moved, fx)
 	leaving := e.subject(now)
 	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // before its alarms
 	fx.Batch.Append(&batch)
@@ -100,7 +100,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	}
 	e.adoptKeptAlarms(ev.Tenant, now.After)
 	e.endRequests(now, oldModel, leaving, fx)
-	e.dropDesiredOnMove(now, fx)
+	e.profile().dropOnMove(now, fx)
 	if e.at.KeyPair != 0 {
 		e.closeSession(now, whyMoved, fx)
 	}
@@ -143,9 +143,9 @@ func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving 
 	if _, asks := e.task.(*firmwareTask); asks {
 		e.stop(agenda.Withdrawn)
 	}
-	j := e.job()
-	if e.dropJob(fx); j != nil && j.HasLeftover() {
-		e.noteBrokenPush(now, fx)
+	j := e.firmware().job()
+	if e.firmware().dropJob(fx); j != nil && j.HasLeftover() {
+		e.firmware().noteBrokenPush(now, fx)
 	}
 	for _, op := range slices.Clone(e.queue) {
 		e.abandon(op)

@@ -42,10 +42,10 @@ func (e *Endpoint) heardFrom(d *Datagram, contents []session.Content, fx *Effect
 // whether it is where it seems to be. A campaign may withhold the message.
 func (e *Endpoint) approach(m *coap.Message, fx *Effects) {
 	if e.at.Campaigns {
-		if e.withholds(m) {
+		if e.campaigns().withholds(m) {
 			return
 		}
-		e.campaignsRequested(e.shard.handling.now)
+		e.campaigns().requested(e.shard.handling.now)
 	}
 	if !e.at.Secured || !e.at.Unproven || !m.Code.IsRequest() || e.affordable(m) {
 		e.transmit(e.at.Path, m, fx)

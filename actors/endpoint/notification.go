@@ -3,7 +3,6 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -29,7 +28,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 		fx.notice(StrayMessage, e.name(), "not from the registered address")
 		return
 	}
-	e.noteFirstBlock(now, m, fx)
+	e.firmware().noteFirstBlock(now, m, fx)
 	resumed := e.resume(now, m)
 	if e.client != nil { // it claims only what belongs to its request
 		if out, mine := e.client.Handle(now, m, &e.mids); mine {
@@ -50,7 +49,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 	} else if m.Code == coap.Empty && m.MessageID == e.mids.Last {
 		e.wakeBy(now, d) // a late ACK or Reset
 	}
-	if !m.Code.IsResponse() || e.late(now, d, fx) || e.lateForJob(now, d, fx) {
+	if !m.Code.IsResponse() || e.late(now, d, fx) || e.firmware().lateForJob(now, d, fx) {
 		return
 	}
 	if i := e.reg().Observations.ByToken(m.Token); i >= 0 && e.at.Registered && m.Type != coap.Acknowledgement {
@@ -112,7 +111,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		return
 	}
 	e.acknowledge(d, fx)
-	e.dropFetch(i)
+	e.rests().drop(i)
 	if o := &e.reg().Observations[i]; o.Pending && e.markOf(i).At.After(now) { // postponed: it observes after all
 		o.Pending, e.saveRegistration = false, true
 		e.reg().history().Accepted(now, autoobserve.KeyOf(o), e.held())
@@ -124,7 +123,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		if !e.reg().Restless {
 			f.first = m.Clone()
 		}
-		e.fetches = append(e.fetches, f)
+		e.rests().add(f)
 		return
 	}
 	e.notified(now, i, m, true, fx)
@@ -138,10 +137,10 @@ func (e *Endpoint) endedByDevice(now time.Time, i int, m *coap.Message, fx *Effe
 	case forGood && !auto:
 		e.dropObservation(i)
 	case !e.keepsRefusals():
-		e.postpone(now, i, m)
+		e.observer().postpone(now, i, m)
 	case !e.reg().Observations[i].Pending: // else it is a repetition
 		// The answer to the next Observe will tell the true reason.
-		e.refusedObservation(i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
+		e.observer().refusedObservation(i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
 	}
 	e.replan(now, fx)
 }
@@ -227,29 +226,11 @@ func (e *Endpoint) takesNotification(m *coap.Message) bool {
 // dropObservation forgets one; those behind it move up, with their marks and
 // fetches.
 func (e *Endpoint) dropObservation(i int) {
-	e.dropFetch(i)
+	e.rests().drop(i)
 	e.reg().Observations = append(e.reg().Observations[:i:i], e.reg().Observations[i+1:]...)
 	if i < len(e.at.Marks) {
 		e.at.Marks = append(e.at.Marks[:i:i], e.at.Marks[i+1:]...)
 	}
-	for k := range e.fetches {
-		if e.fetches[k].observation > i {
-			e.fetches[k].observation--
-		}
-	}
+	e.rests().moveUp(i)
 	e.saveRegistration = true
-}
-
-// dropFetch forgets the rest of an older notification: a newer one is here.
-func (e *Endpoint) dropFetch(i int) {
-	kept := e.fetches[:0]
-	for _, f := range e.fetches {
-		if f.observation != i {
-			kept = append(kept, f)
-		}
-	}
-	e.fetches = kept
-	if t, ok := e.task.(*restTask); ok && t.token == e.reg().Observations[i].Token {
-		e.stop(agenda.Withdrawn)
-	}
 }

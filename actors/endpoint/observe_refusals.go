@@ -43,7 +43,7 @@ func (e *Endpoint) changeHistory() *autoobserve.History {
 }
 
 // forgetRefusals starts the plan afresh for a device that runs new firmware.
-func (e *Endpoint) forgetRefusals(now time.Time, fx *Effects) {
+func (e observeWork) forgetRefusals(now time.Time, fx *Effects) {
 	if !e.reg().history().IsEmpty() {
 		e.changeHistory().Refusals = nil
 		e.replan(now, fx)
@@ -52,24 +52,24 @@ func (e *Endpoint) forgetRefusals(now time.Time, fx *Effects) {
 
 // counts reports whether the end of a request says something of the device. A missing ACK does
 // only if the request followed a message of the device at once: otherwise the device may sleep.
-func (e *Endpoint) counts(end agenda.End) bool {
+func (e observeWork) counts(end agenda.End) bool {
 	return !end.Unheard() || e.keepsRefusals() && end.Prompt
 }
 
 // countsCutOff reports a request that the device has left unanswered until it registered again or
 // signed off. That counts, or a device that does so often would be asked for ever.
-func (e *Endpoint) countsCutOff(end agenda.End) bool {
+func (e observeWork) countsCutOff(end agenda.End) bool {
 	return end.CutOff() && e.keepsRefusals() && e.counts(end)
 }
 
 func (t *observeTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
-	if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 && e.countsCutOff(end) {
-		e.refusedObservation(i, judgeRefusal(now, end), pauseAfter(end))
+	if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 && e.observer().countsCutOff(end) {
+		e.observer().refusedObservation(i, judgeRefusal(now, end), pauseAfter(end))
 	}
 }
 
 func (t *attributesTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
-	if e.countsCutOff(end) {
+	if e.observer().countsCutOff(end) {
 		refusal := judgeRefusal(now, end)
 		refusal.Key = autoobserve.AttributesKey(t.sent.Path, attributes(t.sent.Text))
 		e.changeHistory().Add(refusal, pauseAfter(end))
@@ -103,9 +103,9 @@ func pauseAfter(end agenda.End) time.Duration {
 }
 
 // refusedObservation notes that the device did not make an observation, or has ended it.
-func (e *Endpoint) refusedObservation(i int, refusal autoobserve.Refusal, pause time.Duration) autoobserve.Refusal {
+func (e observeWork) refusedObservation(i int, refusal autoobserve.Refusal, pause time.Duration) autoobserve.Refusal {
 	o := &e.reg().Observations[i]
-	e.dropFetch(i)
+	e.rests().drop(i)
 	o.Pending = true
 	refusal.Key, refusal.Held = autoobserve.KeyOf(o), e.held()
 	return e.changeHistory().Add(refusal, pause)
@@ -113,7 +113,7 @@ func (e *Endpoint) refusedObservation(i int, refusal autoobserve.Refusal, pause 
 
 // hasOtherFormat reports that the device has refused an observation for its format, and that one
 // is left to try. A format in which it sends other observations is not to blame.
-func (e *Endpoint) hasOtherFormat(now time.Time, o *observe.Observation, asked lwm2m.Format, code coap.Code) bool {
+func (e observeWork) hasOtherFormat(now time.Time, o *observe.Observation, asked lwm2m.Format, code coap.Code) bool {
 	r := e.reg()
 	works := func(other observe.Observation) bool {
 		return !other.Pending && other.Format == asked && other.Composite == o.Composite && other.Paths[0].Len() == o.Paths[0].Len()
@@ -128,7 +128,7 @@ func (e *Endpoint) hasOtherFormat(now time.Time, o *observe.Observation, asked l
 // pauseObservation keeps a Pending observation from being asked for before a time. During the
 // pause its mark is nextRegister, so the device's messages cost no more than those of others.
 // The durable timer ends the pause.
-func (e *Endpoint) pauseObservation(now time.Time, i int, until time.Time, fx *Effects) {
+func (e observeWork) pauseObservation(now time.Time, i int, until time.Time, fx *Effects) {
 	if !e.keepsRefusals() {
 		return
 	}
@@ -151,9 +151,9 @@ type readTask struct {
 }
 
 // readRefused starts a readTask, and reports whether it has.
-func (e *Endpoint) readRefused(now time.Time, key autoobserve.Key, fx *Effects) bool {
+func (e observeWork) readRefused(now time.Time, key autoobserve.Key, fx *Effects) bool {
 	t := &readTask{key: key}
-	if !t.prepare(e, now, agenda.Read{Path: key.Path}) {
+	if !t.prepare(e.Endpoint, now, agenda.Read{Path: key.Path}) {
 		return false
 	}
 	e.ask(now, t, fx)
@@ -168,13 +168,13 @@ func (t *readTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 }
 
 // cancelLater has the device told that an observation is over.
-func (e *Endpoint) cancelLater(o observe.Observation) {
+func (e observeWork) cancelLater(o observe.Observation) {
 	if e.keepsRefusals() && len(e.changeHistory().Cancels) < observe.MaxObservations {
 		e.changeHistory().Cancels = append(e.changeHistory().Cancels, o)
 	}
 }
 
-func (e *Endpoint) hasCancels() bool {
+func (e observeWork) hasCancels() bool {
 	return e.reg().history() != nil && len(e.reg().history().Cancels) > 0
 }
 
@@ -184,7 +184,7 @@ type endTask struct{ outgoing }
 
 func (*endTask) answered(*Endpoint, time.Time, agenda.End, *Effects) {}
 
-func (e *Endpoint) cancelNext(now time.Time, fx *Effects) {
+func (e observeWork) cancelNext(now time.Time, fx *Effects) {
 	h := e.changeHistory()
 	o := h.Cancels[0]
 	h.Cancels = slices.Delete(h.Cancels, 0, 1)
@@ -195,7 +195,7 @@ func (e *Endpoint) cancelNext(now time.Time, fx *Effects) {
 }
 
 // alarmForPlan raises, renews or clears the alarms about marked resources.
-func (e *Endpoint) alarmForPlan(now time.Time, w *autoobserve.Wanted, steps []autoobserve.Step, fx *Effects) {
+func (e observeWork) alarmForPlan(now time.Time, w *autoobserve.Wanted, steps []autoobserve.Step, fx *Effects) {
 	r := e.reg()
 	if !e.keepsRefusals() || r.history().IsEmpty() && !slices.ContainsFunc(steps, func(s autoobserve.Step) bool { return s.NoRoom }) {
 		return

@@ -56,14 +56,14 @@ func maxAge(m *coap.Message) time.Duration {
 }
 
 // postpone takes note that the device ended an observation.
-func (e *Endpoint) postpone(now time.Time, i int, m *coap.Message) {
-	e.dropFetch(i)
+func (e observeWork) postpone(now time.Time, i int, m *coap.Message) {
+	e.rests().drop(i)
 	e.reg().Observations[i].Pending, e.saveRegistration = true, true
 	e.mark(i, observe.Mark{At: againAfter(now, m)})
 }
 
-// due is the first observation that is to be made again now, -1 for none.
-func (e *Endpoint) due(now time.Time) int {
+// dueObservation is the first observation that is to be made again now, -1 for none.
+func (e observeWork) dueObservation(now time.Time) int {
 	for i, o := range e.reg().Observations {
 		if o.Pending && !e.markOf(i).At.After(now) {
 			return i
@@ -73,14 +73,14 @@ func (e *Endpoint) due(now time.Time) int {
 }
 
 // retries reports that the next thing to restore is one that the device has refused before.
-func (e *Endpoint) retries(now time.Time) bool {
+func (e observeWork) retries(now time.Time) bool {
 	if i := e.dueAttributes(now); i >= 0 {
 		a := &e.reg().Attributes[i]
-		if e.attributesAt != 0 || e.reg().history().Refused(autoobserve.AttributesKey(a.Path, attributes(a.Text))) != nil {
+		if e.own.observe.attributesAt != 0 || e.reg().history().Refused(autoobserve.AttributesKey(a.Path, attributes(a.Text))) != nil {
 			return true
 		}
 	}
-	i := e.due(now)
+	i := e.dueObservation(now)
 	return i >= 0 && !e.markOf(i).At.IsZero()
 }
 
@@ -92,17 +92,17 @@ func (e *Endpoint) markOf(i int) (m observe.Mark) {
 }
 
 // restores reports that something waits to be made again before the next Register.
-func (e *Endpoint) restores() bool { return !e.restoreAt().Equal(nextRegister) }
+func (e observeWork) restores() bool { return !e.restoreAt().Equal(nextRegister) }
 
 // restoreAt is when the first thing is to be made again, nextRegister for none.
-func (e *Endpoint) restoreAt() time.Time {
+func (e observeWork) restoreAt() time.Time {
 	first := nextRegister
 	if e.hasCancels() {
 		return time.Time{}
 	}
 	for i := range e.reg().Attributes {
 		if e.waitsToBeWritten(&e.reg().Attributes[i]) {
-			first = time.Unix(0, e.attributesAt)
+			first = time.Unix(0, e.own.observe.attributesAt)
 		}
 	}
 	for i, o := range e.reg().Observations {
@@ -111,4 +111,35 @@ func (e *Endpoint) restoreAt() time.Time {
 		}
 	}
 	return first
+}
+
+// dueAttributes returns the entry to write now, -1 for none. Removals go first, because a device
+// has room for the attributes of few paths.
+func (e observeWork) dueAttributes(now time.Time) (due int) {
+	due = -1
+	for i := range e.reg().Attributes {
+		if a := &e.reg().Attributes[i]; e.waitsToBeWritten(a) && now.UnixNano() >= e.own.observe.attributesAt {
+			if len(a.removals()) > 0 {
+				return i
+			}
+			if due < 0 {
+				due = i
+			}
+		}
+	}
+	return due
+}
+
+// forgetPauses lets all go out at once after a Register.
+func (e observeWork) forgetPauses() {
+	e.at.Marks, e.own.observe.attributesAt = make([]observe.Mark, len(e.reg().Observations)), 0
+}
+
+// pauseAttributes keeps all attributes from being written before a time. It reports false, and pauses
+// nothing, for one that waits for the next Register.
+func (e observeWork) pauseAttributes(until time.Time) bool {
+	if e.own.observe.attributesAt = until.UnixNano(); until.Equal(nextRegister) {
+		e.own.observe.attributesAt = 0
+	}
+	return e.own.observe.attributesAt != 0
 }

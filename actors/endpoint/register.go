@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
-	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
@@ -77,10 +76,9 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.logStep(now, changelog.Registered, text, fx)
 	registered := firmware.Registered{Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
 	registered.CutOffRead, e.shard.handling.cutOffRead = e.shard.handling.cutOffRead, false
-	e.tellJob(now, registered, fx)
-	e.campaignsRegistered(now, registered, fx)
-	e.recheckDesired(now, registered, fx)
-	e.runAfter(now, fx)
+	for _, w := range e.agenda() {
+		w.registered(now, registered, fx)
+	}
 }
 
 // hold keeps requests back while a Register comes in blocks: the device may
@@ -254,12 +252,13 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	for i := range r.Attributes {
 		r.Attributes[i].Pending, r.Attributes[i].onDevice = r.Attributes[i].Text != "", false
 	}
-	e.at.Marks, e.attributesAt = make([]observe.Mark, len(r.Observations)), 0
+	e.observer().forgetPauses()
 	e.saveRegistration = true
-	e.client, e.fetches = nil, nil
+	e.client = nil
+	e.rests().forget()
 	r.history().Registered(now)
 	e.replan(now, fx)
-	e.readBasics(now, relisted)
+	e.basics().planAll(now, relisted)
 	e.at.LastUpdate, e.at.SignedOff = now, false
 	e.wakesUp()
 	e.contacted(now)

@@ -84,11 +84,11 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	if err := e.deleteOperations(fx); err != nil {
 		return err
 	}
-	e.leaveCampaigns(now, participant.Deleted, fx)
+	e.campaigns().leave(now, participant.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later
 		e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
-	e.dropDesired(now, fx)
+	e.profile().drop(now, fx)
 	e.closeSession(now, "the device was removed", fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
@@ -103,7 +103,7 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	if err := errors.Join(e.dropRecords(&fx.Batch, manyClasses...), e.dropDecoding(&fx.Batch, fx)); err != nil {
 		return err
 	}
-	e.dropJob(fx)
+	e.firmware().dropJob(fx)
 	e.forgetMessages(fx)
 	fx.Batch.Append(also)
 	if r := e.reg(); r.Registered {
@@ -141,15 +141,6 @@ func (e *Endpoint) dropDecoding(b *wire.Batch, fx *Effects) error {
 		fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 	}
 	return err
-}
-
-// dropJob deletes the firmware job, if there is one, whatever its stage.
-func (e *Endpoint) dropJob(fx *Effects) {
-	if j := e.job(); j != nil {
-		e.releaseImage(j, fx)
-		e.firmware, e.at.Updating, e.saveContact = nil, false, true
-		fx.Batch.Delete(wire.ClassFirmware, wire.EndpointKey(e.id))
-	}
 }
 
 // hasAny says that there are records of the endpoint in a class, or may be: what it wrote

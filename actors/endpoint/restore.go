@@ -10,47 +10,17 @@ import (
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 )
 
-// restTask is the rest of a notification, or a reading of the whole in its place.
-type restTask struct {
-	outgoing
-	token ids.Token // of the observation
-}
+// observeWork cancels observations, and sets the attributes and observations that are Pending.
+type observeWork struct{ adapter }
 
-// fetchNext asks for the blocks behind the first one of a notification, with
-// a new token and without Observe (RFC 7959 section 3.4). Some clients do not serve
-// them, and do not say so: they are asked once, and then for the whole.
-func (e *Endpoint) fetchNext(now time.Time, fx *Effects) bool {
-	if len(e.fetches) == 0 {
-		return false
-	}
-	f := e.fetches[0]
-	e.fetches = slices.Delete(e.fetches, 0, 1)
-	o := &e.reg().Observations[f.observation]
-	t := &restTask{outgoing{first: f.first}, o.Token}
-	format := o.Format
-	if f.first != nil && f.first.ContentFormat() != lwm2m.FormatNone {
-		format = f.first.ContentFormat()
-	}
-	request, err := lineOf(o, format).Request(e.device(now))
-	if err != nil {
-		fx.notice(NotificationBad, e.name(), err.Error())
-		return true
-	}
-	t.request = request
-	if !e.takesObserveAttributes() {
-		t.request.Queries = nil
-	}
-	t.request.Observe, t.request.Once = exchange.NoObserve, f.first != nil
-	t.request.Token = e.newToken()
-	e.ask(now, t, fx)
-	return true
-}
+func (e *Endpoint) observer() observeWork { return observeWork{adapter{e}} }
+
+func (e observeWork) due() agenda.Due { return agenda.Awaited.If(e.at.Restore) }
 
 // lineOf is the command that makes an observation again.
 func lineOf(o *observe.Observation, f lwm2m.Format) *command.Line {
@@ -59,23 +29,6 @@ func lineOf(o *observe.Observation, f lwm2m.Format) *command.Line {
 		line.Verb = command.ObserveComposite
 	}
 	return line
-}
-
-func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
-	i := e.reg().Observations.ByToken(t.token[:])
-	switch {
-	case i < 0:
-	case !end.Succeeded():
-		fx.notice(NotificationBad, e.name(), "its rest was not received: "+ending(end))
-		if t.first != nil {
-			if end.Lost() {
-				e.reg().Restless, e.saveRegistration = true, true
-			}
-			e.fetches = slices.Insert(e.fetches, 0, fetch{observation: i})
-		}
-	default:
-		e.storeRest(now, i, &end.Response, t.first != nil, fx)
-	}
 }
 
 // ending is how a request ended, in words.
@@ -92,9 +45,9 @@ type observeTask struct {
 	token ids.Token // of the observation
 }
 
-// restoreNext sets again what the device may have forgotten when it
+// next sets again what the device may have forgotten when it
 // registered: attributes first, that the observation starts under them.
-func (e *Endpoint) restoreNext(now time.Time, fx *Effects) bool {
+func (e observeWork) next(now time.Time, fx *Effects) bool {
 	// The answer would keep a device awake that is about to sleep, so it is asked only as it speaks.
 	if !e.at.Restore || !e.at.LastContact.Equal(now) && !e.at.online(e.shard.Env.Settings()) && e.retries(now) {
 		return false
@@ -107,7 +60,7 @@ func (e *Endpoint) restoreNext(now time.Time, fx *Effects) bool {
 		e.restoreAttributes(now, i, fx)
 		return true
 	}
-	if i := e.due(now); i >= 0 {
+	if i := e.dueObservation(now); i >= 0 {
 		e.restoreObservation(now, i, fx)
 		return true
 	}
@@ -117,7 +70,7 @@ func (e *Endpoint) restoreNext(now time.Time, fx *Effects) bool {
 // restoreObservation makes one again under a new token: the device forgot the
 // old one, or holds it for a registration that is over. The token is durable
 // before it leaves.
-func (e *Endpoint) restoreObservation(now time.Time, i int, fx *Effects) {
+func (e observeWork) restoreObservation(now time.Time, i int, fx *Effects) {
 	o := &e.reg().Observations[i]
 	e.saveRegistration = true
 	request, err := lineOf(o, o.Format).Request(e.device(now))
@@ -141,12 +94,12 @@ func (e *Endpoint) restoreObservation(now time.Time, i int, fx *Effects) {
 
 func (t *observeTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	i := e.reg().Observations.ByToken(t.token[:])
-	if i < 0 || !e.counts(end) {
+	if i < 0 || !e.observer().counts(end) {
 		return // stays Pending: made again when the device is heard of
 	}
 	o := &e.reg().Observations[i]
 	m, key := &end.Response, autoobserve.KeyOf(o)
-	if end.Answered() && e.hasOtherFormat(now, o, t.request.Accept, m.Code) {
+	if end.Answered() && e.observer().hasOtherFormat(now, o, t.request.Accept, m.Code) {
 		return // Pending still: with the next format
 	}
 	sequence, observed := m.Observe()
@@ -159,7 +112,7 @@ func (t *observeTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	e.mark(i, observe.Mark{Sequence: sequence, At: now, Seen: e.withSeen(observe.Seen{}, m)})
 	e.notified(now, i, m, false, fx)
 	e.reg().history().Accepted(now, key, e.held())
-	if e.reg().history() != nil || e.due(now) < 0 {
+	if e.reg().history() != nil || e.observer().dueObservation(now) < 0 {
 		e.replan(now, fx)
 	}
 }
@@ -182,13 +135,13 @@ func (t *observeTask) refused(e *Endpoint, now time.Time, i int, end agenda.End,
 	if refusal.Code == coap.NotAcceptable || refusal.Code == coap.UnsupportedContentFormat {
 		refusal.Tries = len(e.reg().Refused) // it was asked in each of them
 	}
-	refusal = e.refusedObservation(i, refusal, pauseAfter(end))
+	refusal = e.observer().refusedObservation(i, refusal, pauseAfter(end))
 	if mayStillObserve(&refusal) {
-		e.cancelLater(e.reg().Observations[i])
+		e.observer().cancelLater(e.reg().Observations[i])
 	}
 	if e.reg().history().NeedsRead(refusal.Key) {
 		e.followPlan(now, fx)
-		if e.readRefused(now, refusal.Key, fx) {
+		if e.observer().readRefused(now, refusal.Key, fx) {
 			return
 		}
 	}

@@ -15,6 +15,11 @@ import (
 	"dormouse/internal/changelog"
 )
 
+// operationWork sends the lines of operations, whoever has made them.
+type operationWork struct{ adapter }
+
+func (e operationWork) due() agenda.Due { return agenda.Awaited.If(e.at.Active > 0) }
+
 // lineTask is a line of an operation.
 type lineTask struct {
 	outgoing
@@ -26,10 +31,10 @@ type lineTask struct {
 
 func (t *lineTask) operation() *operations.Operation { return t.op }
 
-// operationNext starts or ends the next line of the oldest operation that was
+// next starts or ends the next line of the oldest operation that was
 // not tried in this wake-up; false: there is none, or the cap of redeliveries
 // is reached.
-func (e *Endpoint) operationNext(now time.Time, fx *Effects) bool {
+func (e operationWork) next(now time.Time, fx *Effects) bool {
 	op := e.untried()
 	if op == nil {
 		return false
@@ -41,14 +46,14 @@ func (e *Endpoint) operationNext(now time.Time, fx *Effects) bool {
 	}
 	line := lines[op.Line]
 	if line.Firmware != nil {
-		e.startFirmware(now, op, line.Firmware, fx)
+		e.firmware().startJob(now, op, line.Firmware, fx)
 		return true
 	}
 	if line.Local() {
 		e.runLocal(now, op, &line, fx)
 		return true
 	}
-	if e.clearBeforePush(now, op, &line, fx) {
+	if e.firmware().clearBeforePush(now, op, &line, fx) {
 		return true
 	}
 	if ready, over := e.loaded(now, op, &line, fx); !ready {
@@ -61,7 +66,7 @@ func (e *Endpoint) operationNext(now time.Time, fx *Effects) bool {
 		e.at.Redelivered++
 		e.saveContact = true
 	}
-	e.rolloutLineStarts(now, op)
+	e.campaigns().rolloutLineStarts(now, op)
 	e.startLine(now, op, line, fx)
 	return true
 }
@@ -74,7 +79,7 @@ func (e *Endpoint) untried() *operations.Operation {
 		return nil
 	}
 	for _, op := range e.queue {
-		if !slices.Contains(e.tried, op.ID) && !e.waitsForJob(op) && !e.heldByCampaign(op) {
+		if !slices.Contains(e.tried, op.ID) && !e.firmware().waitsForJob(op) && !e.campaigns().holdsOperation(op) {
 			return op
 		}
 	}
@@ -94,7 +99,7 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 	t.request = request
 	switch {
 	case op.Attempt.Sent.IsZero() && isAfter(op) && e.paused(now, line.Text):
-		e.answerLine(now, t, line.Failed(e.pausedText(now, line.Text)), fx)
+		e.answerLine(now, t, line.Failed(e.postOperations().pausedText(now, line.Text)), fx)
 		return
 	case op.Attempt.Repeats(now, e.reg().Count):
 		t.repeat()
@@ -114,8 +119,8 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 	op := t.op
 	e.setStatus(now, op, operations.Executing, fx)
-	if e.pushesByHand(&t.line) {
-		e.noteBrokenPush(now, fx)
+	if e.firmware().pushesByHand(&t.line) {
+		e.firmware().noteBrokenPush(now, fx)
 	}
 	e.ask(now, t, fx)
 	if e.task != t {
@@ -131,7 +136,7 @@ func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 
 // answered takes the end of a line's request.
 func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
-	e.countAfterRefusal(now, t, end)
+	e.postOperations().countRefusal(now, t, end)
 	switch {
 	case end.Outcome == exchange.NotAnswered && t.op.Attempt.Silences+1 >= operations.MaxSilences:
 		e.answerLine(now, t, t.line.Failed(errSilent.Error()), fx)
@@ -173,8 +178,8 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 	if result.OK && t.respelt {
 		set(e, &e.reg().Dialect, t.line.DialectOf(t.device, t.request), true)
 	}
-	if result.OK && e.pushesByHand(&t.line) {
-		e.tellJob(now, firmware.PushCompleted{}, fx)
+	if result.OK && e.firmware().pushesByHand(&t.line) {
+		e.firmware().tellJob(now, firmware.PushCompleted{}, fx)
 	}
 	if result.OK && t.line.CancelAfter {
 		if e.task == nil && e.cancelAfter(now, t, result, fx) {
@@ -231,18 +236,18 @@ func (e *Endpoint) runLocal(now time.Time, op *operations.Operation, line *comma
 func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result, fx *Effects) {
 	op := t.op
 	if !result.OK && result.Code == "" && !op.Attempt.Sent.IsZero() {
-		e.followUnansweredLine(now, t, fx)
+		e.profile().followUnansweredLine(now, t, fx)
 	}
 	op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK)
 	if !result.OK && observes(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
-	if p := e.partOf(op.ID); p != nil {
+	if p := e.campaigns().partOf(op.ID); p != nil {
 		p.LineEnded()
-	} else if e.concernsDesired() && e.kept().Repair == op.ID {
-		e.keeping.LineEnded()
+	} else if e.profile().isConcerned() && e.profile().kept().Repair == op.ID {
+		e.profile().kept().LineEnded()
 	}
-	if e.rolloutLineEnded(now, t, &result, fx) {
+	if e.campaigns().rolloutLineEnded(now, t, &result, fx) {
 		return
 	}
 	if op.Line < len(e.lines(op)) {
@@ -289,7 +294,7 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)
-	e.operationEnded(now, op)
+	e.campaigns().operationEnded(now, op)
 	kind := OperationSuccessful
 	if s == operations.Failed {
 		kind = OperationFailed

@@ -53,7 +53,7 @@ func (e *Endpoint) sideOf(sign wire.Sign) *sideSession {
 // establishSide keeps a new session beside the main one where it may be for a download, and
 // reports that. In any case it drops the side sessions that the new one makes obsolete.
 func (e *Endpoint) establishSide(ev *Establish, fx *Effects) bool {
-	pulling := e.job() != nil && e.job().Stage == firmware.Pull
+	pulling := e.firmware().job() != nil && e.firmware().job().Stage == firmware.Pull
 	e.dropSides(fx, func(s *sideSession) bool { return !pulling || !s.downloads || s.path.Peer == ev.Path.Peer })
 	if !pulling || e.at.Session != nil && e.at.Path.Peer == ev.Path.Peer {
 		return false

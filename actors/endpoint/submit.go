@@ -28,9 +28,9 @@ func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
 		e.replyOperation(ev.Reply, nil, err, fx)
 		return
 	}
-	e.claimForUpdate(now, ev.Text, fx)
+	e.campaigns().claimForUpdate(now, ev.Text, fx)
 	op := e.newOperation(now, ev, fx)
-	e.planFirmware(now, op, fx)
+	e.firmware().planJob(now, op, fx)
 	e.replyOperation(ev.Reply, op, nil, fx)
 }
 
@@ -87,7 +87,7 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 func (e *Endpoint) checkCommand(now time.Time, text string) error {
 	lines, err := command.Parse(text)
 	if err == nil {
-		err = e.admitFirmware(lines)
+		err = e.firmware().admitLines(lines)
 	}
 	if err == nil {
 		d := e.device(now)
@@ -136,10 +136,10 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 		e.replyOperation(ev.Reply, op, nil, fx)
 	case status != operations.Failed:
 		e.replyOperation(ev.Reply, nil, fmt.Errorf("%w: from %s a client may only set FAILED", ErrStatus, op.Status), fx)
-	case !e.cancelJob(now, op, fx):
+	case !e.firmware().cancelJob(now, op, fx):
 		e.replyOperation(ev.Reply, nil, errTooLate, fx)
 	default:
-		e.operationWithdrawn(op)
+		e.campaigns().operationWithdrawn(op)
 		e.abandon(op)
 		e.end(now, op, operations.Failed, cancelReason(ev.Reason), fx)
 		e.replyOperation(ev.Reply, op, nil, fx)
@@ -177,8 +177,8 @@ func (e *Endpoint) abandon(op *operations.Operation) {
 // dropOperation deletes an operation whatever its status.
 func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) {
 	if op := e.active(ev.ID); op != nil {
-		e.cancelJob(now, op, fx) // one that installs goes on without its operation
-		e.operationWithdrawn(op)
+		e.firmware().cancelJob(now, op, fx) // one that installs goes on without its operation
+		e.campaigns().operationWithdrawn(op)
 		e.abandon(op)
 		e.unqueue(op.ID)
 	} else if _, err := e.stored(ev.ID); err != nil {
@@ -200,7 +200,7 @@ func (e *Endpoint) sweep(now time.Time, fx *Effects) {
 	for _, op := range slices.Clone(e.queue) {
 		running := e.task != nil && e.task.operation() == op
 		switch {
-		case op.Status != operations.Executing, e.runByJob(op):
+		case op.Status != operations.Executing, e.firmware().runByJob(op):
 		case limit > 0 && now.After(e.shard.Served.Outages.Defer(op.Updated, op.Updated.Add(limit))) && !e.keepsStarved():
 			e.abandon(op)
 			e.end(now, op, operations.Failed, "no change for longer than "+limit.String(), fx)

@@ -54,47 +54,6 @@ func (*outgoing) stopped(*Endpoint, time.Time, agenda.End) {}
 // more: the device may have forgotten its message ID, and would do it twice.
 func (o *outgoing) stale(now time.Time) bool { return !o.once.IsZero() && !now.Before(o.once) }
 
-// kick starts what is to be asked next, if the device is awake and nothing is
-// under way. It runs after every event, so answers to the device come first.
-func (e *Endpoint) kick(now time.Time, fx *Effects) {
-	if e.backlog != nil {
-		return
-	}
-	if len(e.shard.lostRests) > 0 {
-		e.fetchLostRest()
-	}
-	e.giveWay(now)
-	for e.task == nil && (e.waits() || len(e.fetches) > 0 || e.at.Unread || e.concernsDesired()) && e.mayAsk(now) {
-		if !e.proofHolds(now, fx) || !e.startNext(now, fx) {
-			break
-		}
-		e.summarize()
-	}
-	if e.at.Campaigns {
-		e.askPermits(now, fx)
-	}
-	if e.task == nil && e.waits() {
-		e.knocks = false
-		e.remind(now, fx)
-	}
-}
-
-// mayAsk reports that a request may go to the device now.
-func (e *Endpoint) mayAsk(now time.Time) bool { return (e.awake(now) || e.knocks) && !e.Suspended() }
-
-// startNext reports that it started or ended something. Order: what the device sent already,
-// what it forgot, its firmware job, operations, watches of campaigns, its kept profile,
-// what it says of itself. A job that resumes comes before what it forgot, which could fill
-// each wake-up of a sleeper that always registers anew.
-func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
-	if e.pushing() {
-		return e.firmwareNext(now, fx)
-	}
-	resumes := e.at.Restore && e.at.Updating && e.job().Resumes()
-	return e.fetchNext(now, fx) || resumes && e.firmwareNext(now, fx) || e.restoreNext(now, fx) || e.firmwareNext(now, fx) || e.operationNext(now, fx) ||
-		e.watchNext(now, fx) || e.desiredNext(now, fx) || e.basicNext(now, fx)
-}
-
 // ask starts the request of a task. Its message ID is durable with this
 // event's batch, before the datagram leaves.
 func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
@@ -262,7 +221,7 @@ func (e *Endpoint) shelve(now time.Time, fx *Effects) {
 		return
 	}
 	for _, op := range e.queue {
-		if op.Status == operations.Executing && !e.runByJob(op) {
+		if op.Status == operations.Executing && !e.firmware().runByJob(op) {
 			e.putBack(now, op, fx)
 		}
 	}

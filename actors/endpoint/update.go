@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/firmware"
 	"dormouse/actors/intake"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
@@ -42,7 +41,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 			return
 		}
 		changed = was.difference(e.outline())
-		e.recheckServerSettings(was, e.outline())
+		e.profile().recheckServerSettings(was, e.outline())
 	}
 	e.at.LastUpdate = now
 	e.wakesUp()
@@ -55,9 +54,9 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.arm(now, fx)
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	e.repeatSlept(now, fx)
-	e.tellJob(now, firmware.Updated{}, fx)
-	e.campaignsCheckedIn()
-	e.repairMissed(now, fx)
+	for _, w := range e.agenda() {
+		w.updated(now, fx)
+	}
 	fx.notice(Updated, e.name(), "")
 }
 
@@ -172,7 +171,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 		e.misplaced(now, d, fx)
 		return
 	}
-	e.campaignsHeard(now, true)
+	e.campaigns().heard(now, true)
 	e.noteContact(now)
 	e.stop(agenda.SignedOff)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)

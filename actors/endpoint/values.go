@@ -125,7 +125,7 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 		e.dropValues(fx, from.lists.ended)
 	}
 	if e.at.Updating && !from.overtaken {
-		e.tellJob(e.shard.handling.now, firmware.Reported{Nodes: nodes}, fx)
+		e.firmware().tellJob(e.shard.handling.now, firmware.Reported{Nodes: nodes}, fx)
 	}
 	if len(nodes) == 0 {
 		return
@@ -181,15 +181,15 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 	case verdict.Kind == reading.Old, from.lists != nil && from.lists.ended(n.Path):
 		return
 	case !known && len(e.values) >= maxValues:
-		e.seeDesired(n.Path, &v, from)
+		e.profile().saw(n.Path, &v, from)
 		e.valueNotKept(now, n.Path, fx)
 		return
 	}
-	e.seeDesired(n.Path, &v, from)
+	e.profile().saw(n.Path, &v, from)
 	if n.Path == firmwareVersionPath && strings.Contains(e.reg().Settings.Fragments, platform.FirmwareFragment) {
-		e.noteRunningVersion(n.Value)
+		e.firmware().noteRunningVersion(n.Value)
 	}
-	e.campaignsSaw(now, &n)
+	e.campaigns().saw(now, &n)
 	if e.values == nil {
 		e.listed.put(n.Path, &v)
 	} else {
@@ -203,7 +203,7 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 }
 
 func (e *Endpoint) dropValue(p lwm2m.Path, fx *Effects) {
-	if k := e.kept(); k != nil {
+	if k := e.profile().kept(); k != nil {
 		k.Forget(p)
 	}
 	delete(e.values, p)

@@ -1,0 +1,111 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
+)
+
+// work is one kind of what the server asks a device. Its type embeds adapter, and has the methods that it needs.
+type work interface {
+	// due goes by the contact and by memory. It reads a record only if a flag of the contact points to one.
+	due() agenda.Due
+	// next starts a request or ends something, and reports that it has. Nothing is under way, and the device listens.
+	next(now time.Time, fx *Effects) bool
+
+	// These tell of a Register, an Update and the durable timer. A device may check in when a request has long left memory.
+	registered(now time.Time, ev firmware.Registered, fx *Effects)
+	updated(now time.Time, fx *Effects)
+	timerFired(now time.Time, fx *Effects)
+
+	// commit ends each event: it writes what has changed, and arms the timer.
+	commit(now time.Time, fx *Effects)
+}
+
+// agenda is all work, the most urgent first. ARCHITECTURE.md explains each row.
+func (e *Endpoint) agenda() [9]work {
+	a := adapter{e}
+	return [...]work{
+		restWork{a},
+		resumedJobWork{a},
+		observeWork{a},
+		firmwareWork{a},
+		operationWork{a},
+		campaignWork{a},
+		profileWork{a},
+		basicsWork{a},
+		postOperationWork{a},
+	}
+}
+
+// ownWork is what the kinds of work keep in memory. Only the methods of restWork touch the field rest, and so on.
+type ownWork struct {
+	rest     []fetch                      // notifications whose rest is to be fetched
+	observe  struct{ attributesAt int64 } // Unix nanoseconds; not before are attributes set again that the device refused
+	firmware *firmwareRun                 // nil: there is no job, or it is not read yet; see job
+	campaign *campaignRun                 // nil: nothing of them is read or written yet; see parts
+	profile  *keeping                     // nil: there is no kept profile, or it is not read yet; see kept
+	basics   unread
+}
+
+// adapter connects a kind of work to its endpoint. By itself it does nothing.
+type adapter struct{ *Endpoint }
+
+func (adapter) due() agenda.Due                                     { return agenda.Nothing }
+func (adapter) next(time.Time, *Effects) bool                       { return false }
+func (adapter) registered(time.Time, firmware.Registered, *Effects) {}
+func (adapter) updated(time.Time, *Effects)                         {}
+func (adapter) timerFired(time.Time, *Effects)                      {}
+func (adapter) commit(time.Time, *Effects)                          {}
+
+// isDue reports that some work is due at least so much.
+func (e *Endpoint) isDue(least agenda.Due) bool {
+	for _, w := range e.agenda() {
+		if w.due() >= least {
+			return true
+		}
+	}
+	return false
+}
+
+// kick starts what is to be asked next, if the device is awake and nothing is
+// under way. It runs after every event, so answers to the device come first.
+func (e *Endpoint) kick(now time.Time, fx *Effects) {
+	if e.backlog != nil {
+		return
+	}
+	if len(e.shard.lostRests) > 0 {
+		e.rests().addLost()
+	}
+	e.basics().giveWay(now)
+	for e.task == nil && e.isDue(agenda.WhenAwake) && e.mayAsk(now) {
+		if !e.proofHolds(now, fx) || !e.startNext(now, fx) {
+			break
+		}
+		e.summarize()
+	}
+	if e.at.Campaigns {
+		e.campaigns().askPermits(now, fx)
+	}
+	if e.task == nil && e.isDue(agenda.Awaited) {
+		e.knocks = false
+		e.remind(now, fx)
+	}
+}
+
+// mayAsk reports that a request may go to the device now.
+func (e *Endpoint) mayAsk(now time.Time) bool { return (e.awake(now) || e.knocks) && !e.Suspended() }
+
+// startNext reports that it started or ended something.
+func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
+	if e.firmware().pushing() {
+		return e.firmware().next(now, fx)
+	}
+	for _, w := range e.agenda() {
+		if w.next(now, fx) {
+			return true
+		}
+	}
+	return false
+}

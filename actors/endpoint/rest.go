@@ -1,0 +1,106 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/internal/agenda"
+	"dormouse/codec/exchange"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+)
+
+// restWork fetches the rest of notifications that come in blocks.
+type restWork struct{ adapter }
+
+func (e *Endpoint) rests() restWork { return restWork{adapter{e}} }
+
+func (e restWork) any() bool        { return len(e.own.rest) > 0 }
+func (e restWork) due() agenda.Due  { return agenda.WhenAwake.If(e.any()) }
+func (e restWork) add(f fetch)      { e.own.rest = append(e.own.rest, f) }
+func (e restWork) addFirst(f fetch) { e.own.rest = slices.Insert(e.own.rest, 0, f) }
+func (e restWork) forget()          { e.own.rest = nil }
+
+// restTask is the rest of a notification, or a reading of the whole in its place.
+type restTask struct {
+	outgoing
+	token ids.Token // of the observation
+}
+
+// next asks for the blocks behind the first one of a notification, with
+// a new token and without Observe (RFC 7959 section 3.4). Some clients do not serve
+// them, and do not say so: they are asked once, and then for the whole.
+func (e restWork) next(now time.Time, fx *Effects) bool {
+	if len(e.own.rest) == 0 {
+		return false
+	}
+	f := e.own.rest[0]
+	e.own.rest = slices.Delete(e.own.rest, 0, 1)
+	o := &e.reg().Observations[f.observation]
+	t := &restTask{outgoing{first: f.first}, o.Token}
+	format := o.Format
+	if f.first != nil && f.first.ContentFormat() != lwm2m.FormatNone {
+		format = f.first.ContentFormat()
+	}
+	request, err := lineOf(o, format).Request(e.device(now))
+	if err != nil {
+		fx.notice(NotificationBad, e.name(), err.Error())
+		return true
+	}
+	t.request = request
+	if !e.takesObserveAttributes() {
+		t.request.Queries = nil
+	}
+	t.request.Observe, t.request.Once = exchange.NoObserve, f.first != nil
+	t.request.Token = e.newToken()
+	e.ask(now, t, fx)
+	return true
+}
+
+func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	i := e.reg().Observations.ByToken(t.token[:])
+	switch {
+	case i < 0:
+	case !end.Succeeded():
+		fx.notice(NotificationBad, e.name(), "its rest was not received: "+ending(end))
+		if t.first != nil {
+			if end.Lost() {
+				e.reg().Restless, e.saveRegistration = true, true
+			}
+			e.rests().addFirst(fetch{observation: i})
+		}
+	default:
+		e.storeRest(now, i, &end.Response, t.first != nil, fx)
+	}
+}
+
+// addLost plans to read again what storeRest could not store.
+func (e restWork) addLost() {
+	token, lost := e.shard.lostRests[e.id]
+	if !lost {
+		return
+	}
+	if delete(e.shard.lostRests, e.id); !e.known || !e.at.Registered {
+		return
+	}
+	if i := e.reg().Observations.ByToken(token[:]); i >= 0 {
+		e.add(fetch{observation: i})
+	}
+}
+
+// drop forgets the rest of an older notification: a newer one is here.
+func (e restWork) drop(i int) {
+	e.own.rest = slices.DeleteFunc(e.own.rest, func(f fetch) bool { return f.observation == i })
+	if t, ok := e.task.(*restTask); ok && t.token == e.reg().Observations[i].Token {
+		e.stop(agenda.Withdrawn)
+	}
+}
+
+// moveUp follows the observations behind one that is dropped.
+func (e restWork) moveUp(dropped int) {
+	for k := range e.own.rest {
+		if e.own.rest[k].observation > dropped {
+			e.own.rest[k].observation--
+		}
+	}
+}
