@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/backoff"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
@@ -88,7 +89,7 @@ func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.E
 	switch _, _, goesOn := t.line.Fallback(t.device, t.request, code); {
 	case goesOn:
 	case t.respelt, code == coap.NotAcceptable, code == coap.UnsupportedContentFormat:
-		e.countRefusals(now, t.line.Text, maxRefusals) // it took several requests, and would again
+		e.countRefusals(now, t.line.Text, backoff.MaxRefusals) // it took several requests, and would again
 	default:
 		e.countRefusals(now, t.line.Text, 1)
 	}
@@ -96,6 +97,6 @@ func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.E
 
 // pausedText says why a line of such an operation was not sent.
 func (e postOperationWork) pausedText(now time.Time, line string) string {
-	until := e.refusalsOf(now, line).last.Add(refusalPause).UTC().Format(time.RFC3339)
+	until := e.refusalsOf(now, line).Last.Add(backoff.Pause).UTC().Format(time.RFC3339)
 	return fmt.Sprintf("not sent: the device has refused this line again and again; the first Register after %s sends it", until)
 }

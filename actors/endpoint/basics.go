@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/backoff"
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -84,7 +85,7 @@ func (e basicsWork) unreadBasics() uint8 {
 		for value, at := range e.values {
 			came = came || p.Contains(value) && at.Order() >= since
 		}
-		refused := !e.refusalsOf(e.reg().Looked, readText(p)).last.Before(e.reg().Looked.Truncate(time.Millisecond))
+		refused := !e.refusalsOf(e.reg().Looked, readText(p)).Last.Before(e.reg().Looked.Truncate(time.Millisecond))
 		if !came && !refused && listed(&e.reg().Objects, p) {
 			e.own.basics.set |= 1 << i
 		}
@@ -154,7 +155,7 @@ func readText(p lwm2m.Path) string { return "read " + p.String() }
 func (e basicsWork) readBasic(now time.Time, t *basicTask, p lwm2m.Path, fx *Effects) (sent bool) {
 	began := t.since
 	if !t.prepare(e.Endpoint, now, agenda.Read{Path: p, Idle: true, Stores: t.parts == nil}) {
-		e.countRefusals(now, readText(basics[t.index]), maxRefusals)
+		e.countRefusals(now, readText(basics[t.index]), backoff.MaxRefusals)
 		return false
 	}
 	if e.ask(now, t, fx); !began.IsZero() {
@@ -257,7 +258,7 @@ func (e basicsWork) partAnswered(now time.Time, t *basicTask, end agenda.End, va
 	switch {
 	case goesOn && len(t.parts) > 0 && e.readBasic(now, t, path.Child(t.parts[0]), fx):
 	case len(t.nodes) == 0:
-		e.countRefusals(now, readText(path), maxRefusals)
+		e.countRefusals(now, readText(path), backoff.MaxRefusals)
 		e.refusedValue([]lwm2m.Path{path}, coap.InternalServerError, fx)
 	default:
 		from := readOf(path)

@@ -6,6 +6,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/backoff"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
@@ -80,7 +81,7 @@ func (e firmwareWork) skipsVersion(now time.Time, t *firmwareTask) bool {
 		return false
 	}
 	c := e.refusalsOf(now, readText(t.asked.Path))
-	return c.count == maxRefusals || c.count == maxRefusals-1 && !e.reg().Since.After(c.last)
+	return c.N == backoff.MaxRefusals || c.N == backoff.MaxRefusals-1 && !e.reg().Since.After(c.Last)
 }
 
 // jobRequest goes by a command, so that formats are chosen as for any other.

@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/internal/backoff"
 	"dormouse/codec/mapping"
 	"dormouse/codec/wire"
 )
@@ -10,7 +11,7 @@ import (
 // to keep the Registration small. It is stored from the third format level on.
 type learned struct {
 	owners   mapping.Owners // which instances keep the plain series names
-	refusals refusalCounts
+	refusals backoff.Counts
 	observe  autoobserve.History // what it has refused of observations and attributes
 }
 
@@ -36,7 +37,7 @@ func (l *learned) appendSections(dst []byte) []byte {
 		return dst
 	}
 	dst = section(dst, tagOwners, l.owners.Append)
-	dst = section(dst, tagRefusals, l.refusals.append)
+	dst = section(dst, tagRefusals, l.refusals.Append)
 	return section(dst, tagHistory, l.observe.Append)
 }
 
@@ -49,7 +50,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 			l.owners = *owners
 		}
 	case tagRefusals:
-		l.refusals = parseRefusalCounts(f)
+		l.refusals = backoff.Parse(f)
 	case tagHistory:
 		l.observe = autoobserve.Parse(f)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/backoff"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
@@ -379,7 +380,7 @@ func TestPostOperationsGoOnBesideARefusedLine(t *testing.T) {
 func TestRefusalsAndDialectAreStoredFromTheThirdLevelOn(t *testing.T) {
 	r := New(nil, 1).whole
 	second := r.AppendAt(format.Second, nil)
-	r.Dialect, r.learn().refusals = command.TaggedTimes|command.NamedInstances, refusalCounts{{0x01020304, 5, time.UnixMilli(1000)}}
+	r.Dialect, r.learn().refusals = command.TaggedTimes|command.NamedInstances, backoff.Counts{{Request: 0x01020304, N: 5, Last: time.UnixMilli(1000)}}
 	third := r.AppendAt(format.Third, nil)
 	if got := fmt.Sprintf("%x", third[len(second):]); got != "16070102030405d00f170103" || !slices.Equal(r.AppendAt(format.Second, nil), second) {
 		t.Errorf("the third level adds %s", got)
