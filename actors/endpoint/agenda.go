@@ -78,7 +78,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	if len(e.shard.lostRests) > 0 {
 		e.rests().addLost()
 	}
-	e.basics().giveWay(now)
+	e.giveWay(now)
 	for e.task == nil && e.isDue(agenda.WhenAwake) && e.mayAsk(now) {
 		if !e.proofHolds(now, fx) || !e.startNext(now, fx) {
 			break

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/internal/backoff"
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
@@ -120,7 +119,6 @@ func (s *Shard) spare(now time.Time) bool {
 type basicTask struct {
 	ownRead
 	index int
-	stays bool // it gives way to nothing any more
 
 	parts []uint16     // the resources that are left, if they are read one by one
 	nodes []lwm2m.Node // of the parts so far
@@ -153,13 +151,13 @@ func readText(p lwm2m.Path) string { return "read " + p.String() }
 
 // readBasic sends a Read of p, unless the device has refused all formats.
 func (e basicsWork) readBasic(now time.Time, t *basicTask, p lwm2m.Path, fx *Effects) (sent bool) {
-	began := t.since
+	began, stays := t.since, t.stays
 	if !t.prepare(e.Endpoint, now, agenda.Read{Path: p, Idle: true, Stores: t.parts == nil}) {
 		e.countRefusals(now, readText(basics[t.index]), backoff.MaxRefusals)
 		return false
 	}
 	if e.ask(now, t, fx); !began.IsZero() {
-		t.since = began // an operation waits no longer for the parts than for the whole
+		t.since, t.stays = began, stays // an operation waits no longer for the parts than for the whole
 	}
 	return true
 }
@@ -180,28 +178,6 @@ func (e basicsWork) haveRead(p lwm2m.Path) {
 	}
 }
 
-// giveWayAfter is how long an operation waits for the answer to a reading that nobody waits
-// for: devices answer within it, as a rule.
-const giveWayAfter = exchange.DefaultAckTimeout
-
-// idlePatience is how long the answer to such a reading may take that was acknowledged.
-const idlePatience = 10 * time.Second
-
-// giveWay gives up such a reading for an operation, or for the rest of a notification. It is
-// asked for once more afterwards.
-func (e basicsWork) giveWay(now time.Time) {
-	at := e.givesWay()
-	if at.IsZero() || now.Before(at) {
-		return
-	}
-	t := e.task.(*basicTask)
-	if !e.rests().any() && e.untried() == nil {
-		t.stays = true
-		return
-	}
-	e.stop(agenda.Yielded)
-}
-
 func (t *basicTask) stopped(e *Endpoint, _ time.Time, end agenda.End) {
 	if end.Stop == agenda.Yielded {
 		e.basics().planAgain(t.index)
@@ -214,14 +190,6 @@ func (e basicsWork) planAgain(i int) {
 		e.own.basics.yielded |= 1 << i
 		e.plan(i, true)
 	}
-}
-
-// givesWay is when giveWay is due, zero for never.
-func (e basicsWork) givesWay() (at time.Time) {
-	if t, reading := e.task.(*basicTask); reading && !t.stays && (e.at.Active > 0 || e.rests().any()) {
-		at = t.since.Add(giveWayAfter)
-	}
-	return at
 }
 
 func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {

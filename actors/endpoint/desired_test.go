@@ -204,6 +204,18 @@ func TestRepairWaitsForAPlace(t *testing.T) {
 	k.expect(desired.Same, repairRequests)
 }
 
+func TestOperationDoesNotWaitBehindTheReadOfAProfile(t *testing.T) {
+	k := keptKeeper(t, "")
+	k.wait(time.Minute)
+	k.answers[checkRequest] = ""
+	k.register()
+	delete(k.answers, checkRequest)
+	k.do("read /1/0/3")
+	k.advance(giveWayAfter)
+	k.serve()
+	k.expect(desired.Same, checkRequest, "GET 1/0/3", checkRequest)
+}
+
 func TestReportNeverWrites(t *testing.T) {
 	k := newKeeper(t, "")
 	k.keep(true)

@@ -251,7 +251,7 @@ func (e *Endpoint) wake() time.Time {
 	if e.task != nil {
 		add(e.client.Deadline())
 		add(e.task.out().deadline)
-		add(e.basics().givesWay())
+		add(e.givesWay())
 	}
 	if e.upload != nil {
 		add(e.upload.Deadline())

@@ -53,3 +53,28 @@ func (t *ownRead) take(e *Endpoint, now time.Time, end agenda.End, fx *Effects) 
 	}
 	return values, false
 }
+
+// giveWayAfter is how long an operation waits for the answer to an idle Read: devices answer within it, as a rule.
+const giveWayAfter = exchange.DefaultAckTimeout
+
+// idlePatience is how long the answer to an idle Read may take that was acknowledged.
+const idlePatience = 10 * time.Second
+
+// giveWay stops an idle Read for an operation, or for the rest of a notification.
+func (e *Endpoint) giveWay(now time.Time) {
+	switch at := e.givesWay(); {
+	case at.IsZero() || now.Before(at):
+	case e.rests().any() || e.untried() != nil:
+		e.stop(agenda.Yielded)
+	default:
+		e.task.out().stays = true
+	}
+}
+
+// givesWay is when giveWay is due, zero for never.
+func (e *Endpoint) givesWay() (at time.Time) {
+	if e.task != nil && e.task.out().idle && !e.task.out().stays && (e.at.Active > 0 || e.rests().any()) {
+		at = e.task.out().since.Add(giveWayAfter)
+	}
+	return at
+}

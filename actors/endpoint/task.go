@@ -39,6 +39,7 @@ type outgoing struct {
 	since    time.Time
 	deadline time.Time // of the answer as a whole; the client's own is never before it
 	idle     bool      // nobody waits for it: silence says nothing of the device
+	stays    bool      // it is idle, and gives way to nothing any more
 	patient  bool      // it waits for the whole time-out, also in queue mode: the device may erase flash
 	prompt   bool      // it began as the device spoke
 	once     time.Time // when the request must not be repeated any more, zero: it may always
