@@ -45,7 +45,7 @@ cluster: bin/dormouse
 build: bin/dormouse bin/dormouse-bench
 
 # The commit for --version, also where the go tool does not look for it.
-STAMP = -ldflags=-X=dormouse/codec/release.commit=$(shell git rev-parse HEAD 2>/dev/null)
+STAMP = -ldflags="$(STRIP_FLAGS) -X=dormouse/codec/release.commit=$(shell git rev-parse HEAD 2>/dev/null)"
 
 # Go knows best what is up to date.
 .PHONY: bin/dormouse bin/dormouse-bench
@@ -54,7 +54,7 @@ bin/dormouse:
 bin/dormouse-bench:
 	$(GO) build -trimpath $(STAMP) -o $@ ./bench/cmd/dormouse-bench
 
-.PHONY: install uninstall deb
+.PHONY: install uninstall deb dist vulncheck
 
 ## install: both programs, the systemd unit, manual pages and shell completion, below
 ## PREFIX (/usr/local). sudo often has no Go in its path: then it takes what `make build` made
@@ -66,9 +66,20 @@ install: $(if $(shell command -v $(GO)),build)
 uninstall:
 	@deploy/install.sh uninstall
 
-## deb: the same as a Debian package, in bin; needs dpkg-deb
+## deb: the same as a Debian package, in bin, with stripped programs; needs dpkg-deb
+deb: STRIP_FLAGS = -s -w
 deb: build
 	@deploy/debian/build.sh
+
+## dist: a release in bin/dist: programs, Debian packages and SBOMs for amd64 and arm64,
+## and their checksums; needs jq and dpkg-deb
+dist:
+	@GO="$(GO)" deploy/dist.sh
+
+## vulncheck: known flaws in what the programs call; SECURITY.md explains the findings.
+## It asks vuln.go.dev, or the database of ARGS="-db URL"
+vulncheck:
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 $(ARGS) ./node/cmd/dormouse ./bench/cmd/dormouse-bench
 
 ## test: all tests but those in a browser; less by PACKAGES="./node/...". Long tests
 ## run in a short form, and the longest not at all; SHORT= runs them whole, as CI does.

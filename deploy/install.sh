@@ -5,6 +5,7 @@
 #   PREFIX   where the files are when they are used; /usr/local
 #   DESTDIR  a staging directory that is put before all paths
 #   BIN      where the built programs are; bin
+#   NATIVE   a dormouse that runs here, to print the manual page and completion; that of BIN
 set -eu
 cd "$(dirname "$0")/.."
 umask 022
@@ -12,6 +13,7 @@ umask 022
 action=${1:-install}
 prefix=${PREFIX:-/usr/local}
 bin=${BIN:-bin}
+native=${NATIVE:-$bin/dormouse}
 to=${DESTDIR:-}$prefix
 case $prefix in
 /usr) etc=/etc zsh=vendor-completions ;;
@@ -43,12 +45,12 @@ put 755 "$to/bin/dormouse" cat "$bin/dormouse"
 put 755 "$to/bin/dormouse-bench" cat "$bin/dormouse-bench"
 put 644 "$to/lib/systemd/system/dormouse.service" relocate deploy/systemd/dormouse.service
 put 644 "$to/lib/sysctl.d/60-dormouse.conf" cat deploy/systemd/60-dormouse.conf
-put 644 "$to/share/man/man1/dormouse.1" "$bin/dormouse" manual
+put 644 "$to/share/man/man1/dormouse.1" "$native" manual
 put 644 "$to/share/man/man1/dormouse-bench.1" cat deploy/man/dormouse-bench.1
-put 644 "$to/share/bash-completion/completions/dormouse" "$bin/dormouse" completion bash
-put 644 "$to/share/zsh/$zsh/_dormouse" "$bin/dormouse" completion zsh
-put 644 "$to/share/fish/vendor_completions.d/dormouse.fish" "$bin/dormouse" completion fish
-for file in README.md NOTICE docs/*.md deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json; do
+put 644 "$to/share/bash-completion/completions/dormouse" "$native" completion bash
+put 644 "$to/share/zsh/$zsh/_dormouse" "$native" completion zsh
+put 644 "$to/share/fish/vendor_completions.d/dormouse.fish" "$native" completion fish
+for file in README.md SECURITY.md NOTICE docs/*.md deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json; do
 	put 644 "$to/share/doc/dormouse/$file" cat "$file"
 done
 setting 644 "${DESTDIR:-}$etc/dormouse/dormouse.yaml" relocate deploy/systemd/dormouse.yaml

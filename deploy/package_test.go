@@ -1,6 +1,7 @@
 package deploy_test
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -58,6 +59,55 @@ func TestDebianPackage(t *testing.T) {
 	settings := root + "/etc/dormouse/dormouse.yaml"
 	write(t, settings, strings.NewReplacer("# ", "# ", "#", "").Replace(read(t, settings)))
 	contains(t, run(t, nil, root+"/usr/bin/dormouse", "config", "--config", settings), "accept-unknown: true")
+}
+
+// The program of another architecture is packed, and never run.
+func TestDebianPackageForOtherArchitecture(t *testing.T) {
+	t.Parallel()
+	dpkg, bin := tool(t, "dpkg-deb"), t.TempDir()
+	write(t, bin+"/dormouse", "")
+	write(t, bin+"/dormouse-bench", "")
+	env := []string{"BIN=" + bin, "NATIVE=" + dormouse(t), "ARCHITECTURE=arm64", "COMPRESSION=none"}
+	deb := strings.TrimSpace(run(t, env, "debian/build.sh"))
+	contains(t, run(t, nil, dpkg, "--field", deb), "Architecture: arm64\n", "Version: "+release.Version)
+}
+
+// The SBOM names each minified script of the pages, with the version that the script states.
+func TestSBOMNamesScriptsOfPages(t *testing.T) {
+	var components []struct {
+		Name, Version, PURL string
+		Evidence            struct{ Occurrences []struct{ Location string } }
+	}
+	check(t, json.Unmarshal([]byte(read(t, "web-components.json")), &components))
+	versions := map[string]string{} // by file
+	for _, c := range components {
+		if want := "pkg:npm/" + c.Name + "@" + c.Version; c.PURL != want {
+			t.Errorf("the package URL is %s, want %s", c.PURL, want)
+		}
+		for _, o := range c.Evidence.Occurrences {
+			_, err := os.Stat("../" + o.Location)
+			check(t, err)
+			versions["../"+o.Location] = c.Version
+		}
+	}
+	scripts, err := filepath.Glob("../node/ui/static/*.min.js")
+	check(t, err)
+	for _, script := range scripts {
+		if version := versions[script]; version == "" || !strings.Contains(read(t, script), version) {
+			t.Errorf("web-components.json gives %s the version %q, which the script does not state", script, version)
+		}
+	}
+}
+
+// SECURITY.md says that the server is not affected by the known flaws of these packages.
+func TestServerLinksNoFlawedPackage(t *testing.T) {
+	t.Parallel()
+	linked := run(t, nil, "go", "list", "-deps", "../node/cmd/dormouse")
+	for _, flawed := range []string{"github.com/pion/dtls/v2/pkg/crypto/ciphersuite", "golang.org/x/crypto/openpgp"} {
+		if strings.Contains(linked, flawed) {
+			t.Errorf("the server links %s", flawed)
+		}
+	}
 }
 
 func TestManualPagesHaveNoWarnings(t *testing.T) {

@@ -1,9 +1,11 @@
 #!/bin/sh
 # Builds the Debian package from the programs in BIN (bin), puts it there and prints its
-# name. It needs dpkg-deb, and no root.
+# name. It needs dpkg-deb, and no root. For another ARCHITECTURE than this machine's, NATIVE
+# names a dormouse that runs here.
 set -eu
 cd "$(dirname "$0")/../.."
 umask 022
+export LC_ALL=C # the order of sort
 
 command -v dpkg-deb >/dev/null || {
 	echo "The package is built by dpkg-deb: install dpkg." >&2
@@ -11,14 +13,14 @@ command -v dpkg-deb >/dev/null || {
 }
 
 bin=${BIN:-bin}
-version=$("$bin/dormouse" --version | cut -d' ' -f2)
+version=$("${NATIVE:-$bin/dormouse}" --version | cut -d' ' -f2)
 # The time stands before the commit, so that apt sees a newer commit as an upgrade.
 if commit=$(TZ=UTC git log -1 --abbrev=12 --date=format-local:%Y%m%d%H%M%S --format=%cd.%h 2>/dev/null); then
 	version=$version+git$commit
 	SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 	export SOURCE_DATE_EPOCH
 fi
-architecture=$(dpkg --print-architecture)
+architecture=${ARCHITECTURE:-$(dpkg --print-architecture)}
 
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
@@ -31,7 +33,8 @@ gzip -9n <CHANGELOG.md >"$root/usr/share/doc/dormouse/changelog.gz"
 	printf '\nThe license is in /usr/share/common-licenses/Apache-2.0.\n'
 } >"$root/usr/share/doc/dormouse/copyright"
 
-size=$(du -sk "$root" | cut -f1)
+# In KiB. What du says depends on the file system.
+size=$(find "$root" -type f -printf '%s\n' | awk '{ sum += int(($1 + 1023) / 1024) } END { print sum }')
 install -D -m 755 -t "$root/DEBIAN" deploy/debian/postinst deploy/debian/prerm deploy/debian/postrm
 sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/" deploy/debian/control >"$root/DEBIAN/control"
 (cd "$root" && find etc -type f -printf '/%p\n' | sort >DEBIAN/conffiles)
