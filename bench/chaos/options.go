@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -46,15 +47,15 @@ type Options struct {
 }
 
 func (o Options) withDefaults() (Options, error) {
-	o.Nodes = orDefault(o.Nodes, 3)
-	o.Devices = orDefault(o.Devices, 20_000)
-	o.Rate = orDefault(o.Rate, max(o.Devices/20, 1))
-	o.Orders = orDefault(o.Orders, max(o.Rate/20, 1))
-	o.Observe = min(max(orDefault(o.Observe, min(o.Devices/10, 1000)), 0), o.Devices)
-	o.For = orDefault(o.For, 10*time.Minute)
-	o.Every = orDefault(o.Every, 20*time.Second)
-	o.Settle = orDefault(o.Settle, 3*time.Minute)
-	o.Recovery = orDefault(o.Recovery, 5*time.Second)
+	o.Nodes = cmp.Or(o.Nodes, 3)
+	o.Devices = cmp.Or(o.Devices, 20_000)
+	o.Rate = cmp.Or(o.Rate, max(o.Devices/20, 1))
+	o.Orders = cmp.Or(o.Orders, max(o.Rate/20, 1))
+	o.Observe = min(max(cmp.Or(o.Observe, min(o.Devices/10, 1000)), 0), o.Devices)
+	o.For = cmp.Or(o.For, 10*time.Minute)
+	o.Every = cmp.Or(o.Every, 20*time.Second)
+	o.Settle = cmp.Or(o.Settle, 3*time.Minute)
+	o.Recovery = cmp.Or(o.Recovery, 5*time.Second)
 	if o.Faults == nil {
 		o.Faults = []string{"kill", "stop"}
 	}
@@ -82,12 +83,4 @@ func (o Options) withDefaults() (Options, error) {
 		return o, fmt.Errorf("chaos: faults for %v, every %v, settling for %v, repetition after %v", o.For, o.Every, o.Settle, o.AckTimeout)
 	}
 	return o, nil
-}
-
-func orDefault[T comparable](v, otherwise T) T {
-	var zero T
-	if v == zero {
-		return otherwise
-	}
-	return v
 }

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/netip"
@@ -119,10 +120,10 @@ const MaxInFlight = 1 << 16
 const maxRate = 10_000_000
 
 func (o Options) withDefaults() (Options, error) {
-	o.Devices = orDefault(o.Devices, 1)
-	o.DevicesPerAddress = orDefault(o.DevicesPerAddress, 1)
-	o.Lifetime = orDefault(o.Lifetime, 24*time.Hour)
-	o.Every = orDefault(o.Every, time.Second)
+	o.Devices = cmp.Or(o.Devices, 1)
+	o.DevicesPerAddress = cmp.Or(o.DevicesPerAddress, 1)
+	o.Lifetime = cmp.Or(o.Lifetime, 24*time.Hour)
+	o.Every = cmp.Or(o.Every, time.Second)
 	if o.Prefix == "" {
 		o.Prefix = "urn:dev:load-"
 	}
@@ -159,12 +160,12 @@ func (o Options) unlike(a netip.AddrPort) bool {
 func (o *Options) servers() []netip.AddrPort { return append([]netip.AddrPort{o.Target}, o.Others...) }
 
 func (t Traffic) withDefaults(devices int) (Traffic, error) {
-	t.Hot = orDefault(t.Hot, devices)
-	t.Duration = orDefault(t.Duration, 10*time.Second)
+	t.Hot = cmp.Or(t.Hot, devices)
+	t.Duration = cmp.Or(t.Duration, 10*time.Second)
 	if t.Rate > 0 {
-		t.InFlight = orDefault(t.InFlight, MaxInFlight)
+		t.InFlight = cmp.Or(t.InFlight, MaxInFlight)
 	}
-	t.InFlight = orDefault(t.InFlight, 256)
+	t.InFlight = cmp.Or(t.InFlight, 256)
 	switch {
 	case t.Kind == Register || t.Kind >= Handshake:
 		return t, fmt.Errorf("load: %v is nothing to go on with", t.Kind)
@@ -178,12 +179,4 @@ func (t Traffic) withDefaults(devices int) (Traffic, error) {
 		return t, fmt.Errorf("load: duration %v is negative", t.Duration)
 	}
 	return t, nil
-}
-
-func orDefault[T comparable](v, otherwise T) T {
-	var zero T
-	if v == zero {
-		return otherwise
-	}
-	return v
 }

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
 
 	"dormouse/bench/device/secure"
@@ -64,7 +65,7 @@ func (o *Options) handshakeOf(i uint32) secure.Options {
 	s := o.Security
 	c := s.Of(o.endpoint(i))
 	return secure.Options{
-		Identity: c.Identity, Key: c.Key, Suites: s.Suites, Memory: orDefault(s.Memory, defaultMemory),
+		Identity: c.Identity, Key: c.Key, Suites: s.Suites, Memory: cmp.Or(s.Memory, defaultMemory),
 		NoCID: s.classic(i),
 	}
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"time"
@@ -117,16 +118,16 @@ func (r *row) load() string {
 }
 
 func (o Options) withDefaults() (Options, error) {
-	orDefault(&o.Duration, 5*time.Second)
-	orDefault(&o.Rounds, 3)
-	orDefault(&o.Population, 20_000)
-	orDefault(&o.Registrations, 150_000)
-	orDefault(&o.SessionDevices, 100_000)
-	orDefault(&o.MillionDevices, 1_000_000)
-	orDefault(&o.LongDevices, 100_000)
-	orDefault(&o.LongRate, 12_000)
-	orDefault(&o.LongDuration, 10*time.Minute)
-	orDefault(&o.Settle, 2*time.Minute)
+	o.Duration = cmp.Or(o.Duration, 5*time.Second)
+	o.Rounds = cmp.Or(o.Rounds, 3)
+	o.Population = cmp.Or(o.Population, 20_000)
+	o.Registrations = cmp.Or(o.Registrations, 150_000)
+	o.SessionDevices = cmp.Or(o.SessionDevices, 100_000)
+	o.MillionDevices = cmp.Or(o.MillionDevices, 1_000_000)
+	o.LongDevices = cmp.Or(o.LongDevices, 100_000)
+	o.LongRate = cmp.Or(o.LongRate, 12_000)
+	o.LongDuration = cmp.Or(o.LongDuration, 10*time.Minute)
+	o.Settle = cmp.Or(o.Settle, 2*time.Minute)
 	if o.Echo == nil {
 		o.Echo = bareEcho
 	}
@@ -142,11 +143,4 @@ func (o Options) withDefaults() (Options, error) {
 		return o, fmt.Errorf("report: %d rounds of %v, %v long, %v to settle", o.Rounds, o.Duration, o.LongDuration, o.Settle)
 	}
 	return o, nil
-}
-
-func orDefault[T comparable](v *T, otherwise T) {
-	var zero T
-	if *v == zero {
-		*v = otherwise
-	}
 }
