@@ -13,6 +13,7 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/history"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 )
 
 // auditWorkers ask at the same time.
@@ -61,7 +62,7 @@ func (c *cluster) settled(ctx context.Context, list []acknowledged) (left int) {
 			defer mu.Unlock()
 			open = append(open, a)
 		})
-		if list = open; len(list) == 0 || !pause(ctx, time.Second) {
+		if list = open; len(list) == 0 || !timing.Sleep(ctx, time.Second) {
 			return len(list)
 		}
 	}
@@ -90,7 +91,7 @@ func (c *cluster) audit(ctx context.Context, log *history.Log, list []acknowledg
 func (c *cluster) insist(ctx context.Context, node int, a acknowledged) (p platform.Operation, err error) {
 	const times = 10
 	for range times {
-		if p, err = c.look(ctx, node, a); err == nil || errors.Is(err, errMissing) || !pause(ctx, time.Second) {
+		if p, err = c.look(ctx, node, a); err == nil || errors.Is(err, errMissing) || !timing.Sleep(ctx, time.Second) {
 			break
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"dormouse/bench/chaos/swarm"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 )
 
 const (
@@ -144,7 +145,7 @@ func (c *clients) settle(ctx context.Context, o order) {
 			return
 		}
 		c.note(e, history.Unclear)
-		if !pause(ctx, retryAfter) {
+		if !timing.Sleep(ctx, retryAfter) {
 			return
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"dormouse/bench/nodes"
 	"dormouse/bench/server"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 )
 
 // node is a process. It is used by one goroutine at a time, but for alive.
@@ -117,21 +118,9 @@ func until(ctx context.Context, ask func(context.Context) error) error {
 		if err == nil || errors.Is(err, errEnded) {
 			return err
 		}
-		if !pause(ctx, askEvery) {
+		if !timing.Sleep(ctx, askEvery) {
 			return fmt.Errorf("%w, and last: %w", ctx.Err(), err)
 		}
-	}
-}
-
-// pause waits; false: the context has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/history"
+	"dormouse/internal/timing"
 )
 
 // Names of the faults that need Options.DataOut.
@@ -45,7 +46,7 @@ func (r *run) awaitDeliveries(ctx context.Context) {
 	for {
 		events, _ := r.log.Events() // judge reports the error
 		left := history.Check(events, history.Rules{}).Violations[history.Undelivered]
-		if left == 0 || !pause(ctx, time.Second) {
+		if left == 0 || !timing.Sleep(ctx, time.Second) {
 			r.say("%d acknowledged values have not reached the webhook", left)
 			return
 		}
@@ -55,14 +56,14 @@ func (r *run) awaitDeliveries(ctx context.Context) {
 // takeTargetAway has the webhook fail for a while.
 func (t *trouble) takeTargetAway(ctx context.Context, _ int) error {
 	t.webhook.fail()
-	pause(ctx, t.last())
+	timing.Sleep(ctx, t.last())
 	return t.webhook.recover()
 }
 
 // killWhileTargetIsAway kills a node that has changes to deliver, so that other nodes inherit them.
 func (t *trouble) killWhileTargetIsAway(ctx context.Context, node int) error {
 	t.webhook.fail()
-	pause(ctx, t.last()/2)
+	timing.Sleep(ctx, t.last()/2)
 	err := t.kill(ctx, node)
 	return errors.Join(err, t.webhook.recover())
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"dormouse/bench/chaos/history"
+	"dormouse/internal/timing"
 )
 
 // fault is one kind of trouble. A new one is added to the table below.
@@ -72,7 +73,7 @@ func (t *trouble) kill(ctx context.Context, i int) error {
 
 // restart starts a node that has ended, after a while.
 func (t *trouble) restart(ctx context.Context, i int) error {
-	pause(ctx, downLeast+time.Duration(t.random.Int64N(int64(downMost-downLeast))))
+	timing.Sleep(ctx, downLeast+time.Duration(t.random.Int64N(int64(downMost-downLeast))))
 	if err := t.cluster.nodes[i].process.Launch(); err != nil {
 		return err
 	}
@@ -92,7 +93,7 @@ func (t *trouble) stop(ctx context.Context, i int) error {
 	if err := p.Pause(); err != nil {
 		return err
 	}
-	pause(ctx, stopped)
+	timing.Sleep(ctx, stopped)
 	if err := p.Resume(); err != nil {
 		return err
 	}

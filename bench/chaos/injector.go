@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/bench/chaos/history"
+	"dormouse/internal/timing"
 )
 
 // possible are the faults that there can be, and in words those that there
@@ -87,7 +88,7 @@ func (t *trouble) watch(ctx context.Context, until time.Time) error {
 		if left <= 0 {
 			return nil
 		}
-		if !pause(ctx, min(left, watchEvery)) {
+		if !timing.Sleep(ctx, min(left, watchEvery)) {
 			return ctx.Err()
 		}
 	}

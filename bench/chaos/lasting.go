@@ -7,6 +7,7 @@ import (
 
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/chaos/lab"
+	"dormouse/internal/timing"
 )
 
 // Faults that last for a while, in which the process goes on. How long and how
@@ -73,7 +74,7 @@ func (t *trouble) cut(ctx context.Context, i int) error {
 	if err != nil {
 		return err
 	}
-	pause(ctx, t.last())
+	timing.Sleep(ctx, t.last())
 	if err := heal(); err != nil {
 		return err
 	}
@@ -86,7 +87,7 @@ func (t *trouble) slow(ctx context.Context, i int) error {
 	t.begins(i, slowName, "each sync takes %v more", delay.Round(time.Millisecond))
 	gate := t.cluster.nodes[i].gate
 	gate.Delay(delay)
-	pause(ctx, t.last())
+	timing.Sleep(ctx, t.last())
 	gate.Delay(0)
 	return t.over(ctx, i)
 }

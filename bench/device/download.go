@@ -13,6 +13,7 @@ import (
 
 	"dormouse/bench/device/fota"
 	"dormouse/bench/device/secure"
+	"dormouse/internal/timing"
 )
 
 // download carries out the pull of a fleet's device, in a goroutine and with a socket
@@ -147,9 +148,7 @@ func (d *download) overHTTP(ctx context.Context) error {
 		if err == nil || offset == 0 || errors.Is(err, fota.ErrNotFound) || time.Since(heard) > fota.FetchPatience {
 			return err
 		}
-		select {
-		case <-time.After(resumePause):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, resumePause) {
 			return nil
 		}
 	}

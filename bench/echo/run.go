@@ -16,6 +16,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 // Options of Run. The zero value of every field is a default.
@@ -86,15 +88,15 @@ func measure(ctx context.Context, server *process, o Options) (Report, error) {
 	}
 	defer c.close()
 	c.start()
-	if err := pause(ctx, o.Duration/10); err != nil {
-		return Report{}, err
+	if !timing.Sleep(ctx, o.Duration/10) {
+		return Report{}, ctx.Err()
 	}
 	before, err := server.sample(c)
 	if err != nil {
 		return Report{}, err
 	}
-	if err := pause(ctx, o.Duration); err != nil {
-		return Report{}, err
+	if !timing.Sleep(ctx, o.Duration) {
+		return Report{}, ctx.Err()
 	}
 	after, err := server.sample(c)
 	if err != nil {
@@ -151,15 +153,4 @@ func (o Options) withDefaults() (Options, error) {
 		return o, fmt.Errorf("echo: finding the running program: %w", err)
 	}
 	return o, nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

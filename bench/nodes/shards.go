@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"time"
 
 	"dormouse/bench/api"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 )
 
 // group is what /cluster/shards says of a shard: names of nodes.
@@ -44,11 +44,7 @@ func (n *Nodes) settled(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		timer := time.NewTimer(askEvery)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if !timing.Sleep(ctx, askEvery) {
 			return fmt.Errorf("nodes: waiting for the cluster: %w, and last: %w", ctx.Err(), err)
 		}
 	}

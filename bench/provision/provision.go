@@ -15,6 +15,7 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 )
 
 const (
@@ -43,9 +44,7 @@ func Post(ctx context.Context, base string, n int, of func(i int) secure.Credent
 			if status != http.StatusServiceUnavailable || wait > longestWait {
 				return err
 			}
-			select {
-			case <-time.After(wait):
-			case <-ctx.Done():
+			if !timing.Sleep(ctx, wait) {
 				return err
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/server"
 	"dormouse/codec/coap"
+	"dormouse/internal/timing"
 )
 
 // What a million sleeping devices may take.
@@ -76,8 +77,8 @@ func (r *runner) asleep(ctx context.Context, p *server.Process, devices int, emp
 func (r *runner) settle(ctx context.Context, m server.Meter) (rss, disk int64, err error) {
 	same := 0
 	for began := time.Now(); same < settleLooks && time.Since(began) < r.options.Settle; {
-		if err := pause(ctx, min(settlePause, r.options.Settle/8)); err != nil {
-			return 0, 0, err
+		if !timing.Sleep(ctx, min(settlePause, r.options.Settle/8)) {
+			return 0, 0, ctx.Err()
 		}
 		nextRSS, err := m.Memory()
 		if err != nil {
@@ -127,14 +128,3 @@ func (r *runner) restart(ctx context.Context, p *server.Process, g *load.Generat
 }
 
 func mebibytes(n int64) float64 { return float64(n) / (1 << 20) }
-
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

@@ -7,6 +7,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 // ping is an empty Confirmable message, which every CoAP server answers with a
@@ -38,7 +40,7 @@ func (p *Process) Ask(ctx context.Context, datagram []byte) ([]byte, error) {
 			return answer[:n], nil
 		}
 		if sent != nil || !errors.Is(err, os.ErrDeadlineExceeded) { // refused: nobody has the port yet
-			pause(ctx, askEvery)
+			timing.Sleep(ctx, askEvery)
 		}
 	}
 	return nil, fmt.Errorf("server: it ended; it printed: %s", p.log)
@@ -54,17 +56,7 @@ func (p *Process) awaitAPI(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("server: its API is not there: %w; it printed: %s", err, p.log)
 		}
-		pause(ctx, askEvery)
+		timing.Sleep(ctx, askEvery)
 	}
 	return fmt.Errorf("server: it ended; it printed: %s", p.log)
-}
-
-// pause waits, or not so long where the context ends.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/timing"
 )
 
 // Case is a common kind of Send, other than one calm value. Each has a fleet of its own.
@@ -117,8 +118,8 @@ func (f *fleet) awaitDeliveries(ctx context.Context) error {
 		if time.Since(f.lastMessage) > patience {
 			return fmt.Errorf("the webhook has %d of %d measurements after %v", f.delivered.Load(), f.values, patience)
 		}
-		if err := pause(ctx, firstAnswers); err != nil {
-			return err
+		if !timing.Sleep(ctx, firstAnswers) {
+			return context.Cause(ctx)
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/nodes"
 	"dormouse/bench/provision"
+	"dormouse/internal/timing"
 )
 
 // fleet is a program under measurement with its sleepers: devices in queue mode, with a
@@ -124,8 +125,8 @@ func (f *fleet) observe(ctx context.Context) error {
 	if err := api.ObserveTemperature(ctx, f.base()); err != nil {
 		return err
 	}
-	if err := pause(ctx, min(f.options.Sleep, settleTime)); err != nil { // until all nodes know the mapping
-		return err
+	if !timing.Sleep(ctx, min(f.options.Sleep, settleTime)) { // until all nodes know the mapping
+		return context.Cause(ctx)
 	}
 	if _, err := f.devices.Once(ctx, load.Update, 0, f.size, setupInFlight); err != nil {
 		return err
@@ -155,7 +156,8 @@ type burst struct {
 
 // awaitSilence returns when the devices have slept for Options.Sleep.
 func (f *fleet) awaitSilence(ctx context.Context) error {
-	return pause(ctx, time.Until(f.lastMessage.Add(f.options.Sleep)))
+	timing.Sleep(ctx, time.Until(f.lastMessage.Add(f.options.Sleep)))
+	return context.Cause(ctx)
 }
 
 // wake has each device send one message, and fails unless the nodes acknowledge them all.
@@ -199,8 +201,8 @@ func (f *fleet) awaitSleep(ctx context.Context) error {
 		if time.Since(f.lastMessage) > patience {
 			return fmt.Errorf("%.0f endpoints are still in memory after %v of silence", awake, patience)
 		}
-		if err := pause(ctx, askEvery); err != nil {
-			return err
+		if !timing.Sleep(ctx, askEvery) {
+			return context.Cause(ctx)
 		}
 	}
 }
@@ -219,13 +221,4 @@ func (f *fleet) checkWork(ctx context.Context) error {
 		return fmt.Errorf("the devices reported %d values, and the nodes stored %d measurements", f.values, stored)
 	}
 	return cmp.Or(err, f.checkAlarms(ctx))
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"dormouse/bench/load"
+	"dormouse/internal/timing"
 )
 
 // The roles of fleets.
@@ -92,7 +93,8 @@ func (o *Options) sleepersRound(ctx context.Context, fleets []*fleet, g Goal, nu
 			break
 		}
 		start(func() (err error) { *results[f.role], err = f.finish(ctx, b); return f.blame(err) })
-		if err = pause(ctx, min(o.Sleep, settleTime)); err != nil {
+		if !timing.Sleep(ctx, min(o.Sleep, settleTime)) {
+			err = context.Cause(ctx)
 			break
 		}
 	}

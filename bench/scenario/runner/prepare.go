@@ -17,6 +17,7 @@ import (
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/virtual"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 )
 
 // network is a crowd.Socket or crowd.Ports.
@@ -170,9 +171,7 @@ func (r *run) order(ctx context.Context, p *scenario.Phase) *orders {
 }
 
 func (r *run) orderLoad(ctx context.Context, l *scenario.Load, await bool) error {
-	select {
-	case <-time.After(l.After):
-	case <-ctx.Done():
+	if !timing.Sleep(ctx, l.After) {
 		return context.Cause(ctx)
 	}
 	ctx = api.InTenant(ctx, l.Group.Tenant)
