@@ -175,11 +175,7 @@ func alarmAnswer(r *http.Request, status int, a *platform.Alarm) answer {
 }
 
 func (s *site) createAlarm(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	wanted, err := platform.ParseAlarm(body)
+	wanted, err := parseBody(w, r, platform.ParseAlarm)
 	if err != nil {
 		return answer{}, err
 	}

@@ -155,11 +155,7 @@ func (b bulkOperations) update(w http.ResponseWriter, r *http.Request) (answer, 
 	if err != nil {
 		return answer{}, err
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	wanted, err := platform.ParseBulkRequest(body)
+	wanted, err := parseBody(w, r, platform.ParseBulkRequest)
 	if err != nil {
 		return answer{}, err
 	}

@@ -343,11 +343,7 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request) (answe
 	if err != nil {
 		return answer{}, err
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	e, err := campaign.ParseExclusion(body)
+	e, err := parseBody(w, r, campaign.ParseExclusion)
 	if err != nil {
 		return answer{}, err
 	}

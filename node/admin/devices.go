@@ -36,11 +36,7 @@ func (s *site) suspendDevice(w http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	wanted, err := platform.ParseSuspension(body)
+	wanted, err := parseBody(w, r, platform.ParseSuspension)
 	if err != nil {
 		return answer{}, err
 	}
@@ -93,11 +89,7 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	tenant, err := platform.ParseMove(body)
+	tenant, err := parseBody(w, r, platform.ParseMove)
 	if err != nil {
 		return answer{}, err
 	}

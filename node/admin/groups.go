@@ -96,11 +96,7 @@ func (s *site) listGroups(_ http.ResponseWriter, r *http.Request) (answer, error
 
 // joinGroup gives a role to the user whose address is in the body.
 func (s *site) joinGroup(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	self, err := platform.ParseUserReference(body)
+	self, err := parseBody(w, r, platform.ParseUserReference)
 	if err != nil {
 		return answer{}, err
 	}

@@ -29,14 +29,19 @@ func appendJSON[T any](dst []byte, v *T, _ string) []byte {
 	return append(dst, text...)
 }
 
+// parseBody reads the body of a request, and returns what parse makes of it.
+func parseBody[T any](w http.ResponseWriter, r *http.Request, parse func([]byte) (T, error)) (parsed T, err error) {
+	body, err := readBody(w, r)
+	if err != nil {
+		return parsed, err
+	}
+	return parse(body)
+}
+
 // readJSON decodes a body that is a JSON object into a struct, and also returns its members. It
 // ignores unknown members.
 func readJSON(w http.ResponseWriter, r *http.Request, to any) (platform.Fragments, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return nil, err
-	}
-	members, err := platform.ParseFragments(body)
+	members, err := parseBody(w, r, platform.ParseFragments)
 	if err != nil {
 		return nil, err
 	}

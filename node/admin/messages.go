@@ -114,11 +114,7 @@ func (s *site) recordMessages(w http.ResponseWriter, r *http.Request) (answer, e
 	if err != nil {
 		return answer{}, err
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	on, err := platform.ParseRecording(body)
+	on, err := parseBody(w, r, platform.ParseRecording)
 	if err != nil {
 		return answer{}, err
 	}

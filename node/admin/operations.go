@@ -120,11 +120,7 @@ func (s *site) updateOperation(w http.ResponseWriter, r *http.Request) (answer, 
 	if err != nil {
 		return answer{}, err
 	}
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	change, err := platform.ParseOperationChange(body)
+	change, err := parseBody(w, r, platform.ParseOperationChange)
 	if err != nil {
 		return answer{}, err
 	}

@@ -77,11 +77,7 @@ func (s *site) getReportedEvent(_ http.ResponseWriter, r *http.Request) (answer,
 }
 
 func (s *site) createEvent(w http.ResponseWriter, r *http.Request) (answer, error) {
-	body, err := readBody(w, r)
-	if err != nil {
-		return answer{}, err
-	}
-	wanted, err := platform.ParseNewEvent(body)
+	wanted, err := parseBody(w, r, platform.ParseNewEvent)
 	if err != nil {
 		return answer{}, err
 	}
