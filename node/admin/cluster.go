@@ -59,17 +59,9 @@ var (
 	formatSchema = schemaOf[backend.Format]("Format", nil)
 )
 
-func clusterAnswer(v any) (answer, error) {
-	body, err := json.Marshal(v)
-	return answer{status: http.StatusOK, media: mediaNodes, body: body}, err
-}
-
 func (s *site) listNodes(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	list, err := s.cluster.Nodes(r.Context())
-	if err != nil {
-		return answer{}, err
-	}
-	return clusterAnswer(map[string]any{"nodes": list})
+	return jsonAnswer(mediaNodes, map[string]any{"nodes": list}, err)
 }
 
 func (s *site) getNode(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -80,7 +72,7 @@ func (s *site) getNode(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	name := r.PathValue("name")
 	for _, n := range list {
 		if n.Name == name || n.ID == name {
-			return clusterAnswer(n)
+			return jsonAnswer(mediaNodes, n, nil)
 		}
 	}
 	return answer{}, backend.Refuse(backend.ErrNotFound, "There is no node %q.", name)
@@ -88,26 +80,17 @@ func (s *site) getNode(_ http.ResponseWriter, r *http.Request) (answer, error) {
 
 func (s *site) listShards(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	list, err := s.cluster.Shards(r.Context())
-	if err != nil {
-		return answer{}, err
-	}
-	return clusterAnswer(map[string]any{"shards": list})
+	return jsonAnswer(mediaNodes, map[string]any{"shards": list}, err)
 }
 
 func (s *site) getSelf(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	n, err := s.cluster.Self(r.Context())
-	if err != nil {
-		return answer{}, err
-	}
-	return clusterAnswer(n)
+	return jsonAnswer(mediaNodes, n, err)
 }
 
 func (s *site) getFormat(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	f, err := s.cluster.Format(r.Context())
-	if err != nil {
-		return answer{}, err
-	}
-	return clusterAnswer(f)
+	return jsonAnswer(mediaNodes, f, err)
 }
 
 func (s *site) finalize(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -116,7 +99,7 @@ func (s *site) finalize(_ http.ResponseWriter, r *http.Request) (answer, error) 
 		return answer{}, err
 	}
 	s.logger.Warn("the format level was finalized", "level", f.Level, "by", r.RemoteAddr)
-	return clusterAnswer(f)
+	return jsonAnswer(mediaNodes, f, nil)
 }
 
 func (s *site) drainNode(keep bool) handler {

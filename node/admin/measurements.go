@@ -245,7 +245,6 @@ func (s *site) listSupported(member string, name func(series.Series) string) han
 				names = append(names, n)
 			}
 		}
-		body, err := json.Marshal(map[string][]string{member: names})
-		return answer{status: http.StatusOK, media: platform.MediaObject, body: body}, err
+		return jsonAnswer(platform.MediaObject, map[string][]string{member: names}, nil)
 	}
 }

@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 
 	"dormouse/actors/access"
@@ -23,8 +22,7 @@ func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (
 		if all.List == nil {
 			all.List = []backend.Refusal{}
 		}
-		body, err := json.Marshal(all)
-		return answer{status: http.StatusOK, media: mediaRefusals, body: body}, err
+		return jsonAnswer(mediaRefusals, all, nil)
 	}
 	return inArea("lwm2m", []route{
 		{id: "listRefusals", method: "GET", path: platform.RefusalsPath, serve: need(access.InventoryRead, list),
