@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -72,24 +73,15 @@ func (p *people) openAPI() (err error) {
 	return err
 }
 
-func first(list ...string) string {
-	for _, s := range list {
-		if s != "" {
-			return s
-		}
-	}
-	return ""
-}
-
 // newAPI takes what the flags say, else what the environment does.
 func (s System) newAPI(address, user string) (*api, error) {
 	getenv := s.Getenv
-	address = first(address, getenv(APIVariable), DefaultAPI)
+	address = cmp.Or(address, getenv(APIVariable), DefaultAPI)
 	if _, err := client.New(client.Config{URL: address}); err != nil {
 		return nil, wrong("%q is not an address of an API, such as %s", address, DefaultAPI)
 	}
 	a := &api{
-		base: strings.TrimRight(address, "/"), user: first(user, getenv(UserVariable), DefaultUser),
+		base: strings.TrimRight(address, "/"), user: cmp.Or(user, getenv(UserVariable), DefaultUser),
 		token: getenv(TokenVariable),
 		http: http.Client{
 			Timeout: timeout,

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -45,4 +46,4 @@ func (r *listedReport) UnmarshalJSON(text []byte) error {
 }
 
 // device returns the name of the source, or its ID if it has none.
-func (r *listedReport) device() string { return shown(first(r.Source.Name, r.Source.ID)) }
+func (r *listedReport) device() string { return shown(cmp.Or(r.Source.Name, r.Source.ID)) }

@@ -68,7 +68,7 @@ func (p *people) addDevice(psk string) error {
 		name, value, ok := strings.Cut(text, "=")
 		file, isFile := strings.CutPrefix(value, "@")
 		switch {
-		case !ok || !knownField(name):
+		case !ok || !slices.ContainsFunc(provision.Fields(), func(f provision.Field) bool { return f.Name == name }):
 			return wrong("%q is not a FIELD=VALUE with a name of docs/device-fields.md", name)
 		case strings.HasSuffix(name, "PskKey"):
 			return wrong("%s is read from the standard input", name)
@@ -125,15 +125,6 @@ func (p *people) addDevice(psk string) error {
 
 // fileFields are the fields of a registration whose value may be @FILE.
 var fileFields = []string{"x509ClientCertificate", "x509ClientPrivateKey", "rawPublicKey", "bootstrapRawPublicKey", "serverPublicKey"}
-
-func knownField(name string) bool {
-	for _, f := range provision.Fields() {
-		if f.Name == name {
-			return true
-		}
-	}
-	return false
-}
 
 // keys are those of the named fields in hex digits: made here, or lines of the input.
 func (p *people) keys(names []string) (list []string, err error) {

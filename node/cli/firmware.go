@@ -173,7 +173,7 @@ func (f *firmwareCommand) followUpdate(op listedOperation) error {
 func updateStatus(op listedOperation) platform.FirmwareStatus {
 	s, found := op.Fragments.FirmwareStatus()
 	if !found {
-		s.Text = first(op.Failure, "Waits for an older update.")
+		s.Text = cmp.Or(op.Failure, "Waits for an older update.")
 	}
 	return s
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,7 +40,7 @@ func noPackageError(name string) error {
 
 // list prints a row for each version of a package, and one row for a package without versions.
 func (f *firmwareCommand) list() error {
-	name := first(f.arguments...)
+	name := cmp.Or(f.arguments...)
 	packages, err := f.fetchPackages(name)
 	if err != nil {
 		return err
@@ -134,7 +135,7 @@ func (f *firmwareCommand) add() error {
 	case len(versionsNamed(p, u.Version)) > 0:
 		return fmt.Errorf("%s has a version %s already: remove it first", shown(u.Name), shown(u.Version))
 	case p.ID != "" && f.deviceType != "" && f.deviceType != p.DeviceType:
-		return fmt.Errorf("%s is there already, for %s devices: --type is for a new firmware", shown(u.Name), shown(first(p.DeviceType, "all")))
+		return fmt.Errorf("%s is there already, for %s devices: --type is for a new firmware", shown(u.Name), shown(cmp.Or(p.DeviceType, "all")))
 	}
 	made, err := f.addVersion(p.ID, u)
 	if err == nil {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 
@@ -118,7 +119,7 @@ func (m *measurementsCommand) list() error {
 func (inv *invocation) objectName(id string) string {
 	if parsed, err := ids.ParseObject(id); err == nil {
 		if object, err := inv.fetchObject(parsed); err == nil {
-			return first(object.Name, id)
+			return cmp.Or(object.Name, id)
 		}
 	}
 	return id

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -193,7 +194,7 @@ func (o *operationsCommand) show() error {
 	}
 	device := op.Device.String()
 	if d, err := o.fetchObject(op.Device); err == nil {
-		device = shown(first(d.Endpoint, d.Name))
+		device = shown(cmp.Or(d.Endpoint, d.Name))
 		if op.Status == platform.Pending {
 			if away := d.describeAbsence(time.Now()); away != "" {
 				device += ", which " + away

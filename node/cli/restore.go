@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,7 +132,7 @@ func loadSealKeys(c config.Config, b *archive.Backup) (*seal.Ring, error) {
 	if c.SealKey != "" {
 		return seal.Parse(strings.ReplaceAll(c.SealKey.Reveal(), ",", "\n"))
 	}
-	ring, err := seal.Load(first(c.SealKeyFile, filepath.Join(c.Data, "seal.key")))
+	ring, err := seal.Load(cmp.Or(c.SealKeyFile, filepath.Join(c.Data, "seal.key")))
 	if c.SealKeyFile == "" && errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("the backup is encrypted: name the old cluster's seal key (fingerprint %s) with --seal-key-file. "+
 			"A node that was given none made seal.key in its data directory", shown(strings.Join(b.Keys, ", ")))

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -47,7 +48,7 @@ func (t *targetFlags) apply(inv *invocation, saved map[string]any, address []str
 		if !found {
 			return nil, wrong("the URL needs a scheme, as in https://example.com/hook")
 		}
-		typeName := first(typeOfScheme[scheme], scheme)
+		typeName := cmp.Or(typeOfScheme[scheme], scheme)
 		if options["type"] != typeName {
 			clear(options)
 		}
