@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -293,9 +294,9 @@ func (c *campaignsCommand) preview(plan map[string]any) error {
 }
 
 // printJSONLines prints each item of a list as a line.
-func (c *campaignsCommand) printJSONLines(path string, query url.Values, list string) error {
-	for item, err := range listed[json.RawMessage](c.api, path, query, list, all) {
-		if err := c.printJSON(item, err); err != nil {
+func (inv *invocation) printJSONLines(path string, query url.Values, list string) error {
+	for item, err := range listed[json.RawMessage](inv.api, path, query, list, all) {
+		if err := inv.printJSON(item, err); err != nil {
 			return err
 		}
 	}
@@ -357,13 +358,14 @@ func (c *campaignsCommand) listDevices() error {
 }
 
 // printCSV copies a file as it is. A terminal gets it whole, so that its escaping splits no character.
-func (c *campaignsCommand) printCSV(path string) error {
-	out, isTerminal := c.fileOutput()
-	if !isTerminal {
-		return c.api.copy(path, out)
+func (inv *invocation) printCSV(path string) error {
+	if out, isTerminal := inv.fileOutput(); !isTerminal {
+		return inv.api.copy(path, out)
 	}
 	var text strings.Builder
-	err := c.api.copy(path, &text)
-	fmt.Fprint(c.Out, strings.ReplaceAll(text.String(), "\r\n", "\n"))
+	if err := inv.api.copy(path, &text); err != nil {
+		return err
+	}
+	_, err := io.WriteString(inv.Out, strings.ReplaceAll(text.String(), "\r\n", "\n"))
 	return err
 }

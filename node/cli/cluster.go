@@ -95,7 +95,7 @@ func declareShards(p *people) command {
 func (c *clusterCommand) shards() error {
 	groups, body, err := c.groups()
 	if err != nil || c.json {
-		return c.raw(body, err)
+		return c.printJSON(body, err)
 	}
 	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "SHARD\tLEADER\tCOPIES\tWANTED")
@@ -137,7 +137,7 @@ func (c *clusterCommand) remove(name string) error {
 func (c *clusterCommand) list() error {
 	nodes, body, err := c.nodes()
 	if err != nil || c.json {
-		return c.raw(body, err)
+		return c.printJSON(body, err)
 	}
 	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tSTATE\tCOPIES\tLEADS\tADDRESS\tZONE\tFORMATS\tID")
@@ -190,14 +190,6 @@ func flushed(table *tabwriter.Writer) error {
 		return fmt.Errorf("writing the list: %w", err)
 	}
 	return nil
-}
-
-// raw prints what the API answered.
-func (c *clusterCommand) raw(body []byte, err error) error {
-	if err == nil {
-		_, err = fmt.Fprintf(c.Out, "%s\n", body)
-	}
-	return err
 }
 
 const (

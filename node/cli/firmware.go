@@ -187,8 +187,7 @@ func packageLabel(op listedOperation) string {
 
 func (f *firmwareCommand) printUpdate(op listedOperation) error {
 	if f.json {
-		_, err := fmt.Fprintf(f.Out, "%s\n", op.raw)
-		return err
+		return f.printJSON(op.raw, nil)
 	}
 	s, out := updateStatus(op), columns{out: f.Out}
 	row := func(name, text string) {

@@ -143,16 +143,7 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 }
 
 func (p *people) export(keys bool) error {
-	path := bulkPath + "?keys=" + strconv.FormatBool(keys)
-	if out, terminal := p.fileOutput(); !terminal {
-		return p.api.copy(path, out)
-	}
-	var file strings.Builder
-	if err := p.api.copy(path, &file); err != nil {
-		return err
-	}
-	_, err := io.WriteString(p.Out, strings.ReplaceAll(file.String(), "\r\n", "\n"))
-	return err
+	return p.printCSV(bulkPath + "?keys=" + strconv.FormatBool(keys))
 }
 
 // part is a piece of a CSV file with its header.

@@ -189,8 +189,7 @@ func (o *operationsCommand) show() error {
 		return err
 	}
 	if o.json {
-		_, err := fmt.Fprintf(o.Out, "%s\n", op.raw)
-		return err
+		return o.printJSON(op.raw, nil)
 	}
 	device := op.Device.String()
 	if d, err := o.fetchObject(op.Device); err == nil {

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -172,11 +171,7 @@ func (s *subscriptionsCommand) reportSaved(saved *client.Subscription, err error
 
 func (s *subscriptionsCommand) show() error {
 	if s.json {
-		body, err := s.api.do(http.MethodGet, s.path(""), nil)
-		if err == nil {
-			_, err = s.Out.Write(append(body, '\n'))
-		}
-		return err
+		return s.printJSON(s.api.do(http.MethodGet, s.path(""), nil))
 	}
 	one, err := s.api.client().Subscription(context.Background(), s.name())
 	if err != nil {
@@ -282,13 +277,7 @@ func (s *subscriptionsCommand) deadLetters() error {
 	case s.delete:
 		return s.act((*client.Client).DeleteDeadLetters, "without dead letters")
 	case s.json:
-		for letter, err := range listed[json.RawMessage](s.api, s.path("/deadLetters"), nil, "deadLetters", all) {
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(s.Out, "%s\n", letter)
-		}
-		return nil
+		return s.printJSONLines(s.path("/deadLetters"), nil, "deadLetters")
 	}
 	return table(s.invocation, s.path("/deadLetters"), "deadLetters", "REFUSED\tID\tKIND\tDEVICE\tWHY", all, func(m client.SentMessage) []string {
 		return append(describeSent(&m), m.Reason)
