@@ -173,13 +173,9 @@ func (c *clusterCommand) tellUpgrade() {
 }
 
 func (c *clusterCommand) finalize() error {
-	body, err := c.api.do(http.MethodPost, "/cluster/format/finalize", nil)
-	if err != nil {
-		return err
-	}
 	var f backend.Format
-	if err := json.Unmarshal(body, &f); err != nil {
-		return fmt.Errorf("reading the answer of %s: %w", c.api.base, err)
+	if err := c.ask(http.MethodPost, "/cluster/format/finalize", nil, &f); err != nil {
+		return err
 	}
 	fmt.Fprintf(c.Err, "The cluster writes format level %d now; programs that do not read it cannot come back.\n", f.Level)
 	return nil

@@ -165,10 +165,7 @@ func (inv *invocation) printAlarmGroups(alarms *backend.AlarmGroups) error {
 func (inv *invocation) awaitOverview() (backend.Overview, error) {
 	for range 200 {
 		var o backend.Overview
-		text, err := inv.api.do(http.MethodGet, backend.OverviewPath, nil)
-		if err == nil {
-			err = json.Unmarshal(text, &o)
-		}
+		err := inv.ask(http.MethodGet, backend.OverviewPath, nil, &o)
 		if err != nil || o.Counting == 0 {
 			return o, err
 		}

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
-	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -25,13 +23,9 @@ address or device ID. Only users of the tenant management see unknown devices. A
 
 // listRefusals prints the refused connection attempts. An argument keeps only those that contain it.
 func (inv *invocation) listRefusals() error {
-	text, err := inv.api.do(http.MethodGet, platform.RefusalsPath, nil)
-	if err != nil {
-		return err
-	}
 	var all backend.Refusals
-	if err := json.Unmarshal(text, &all); err != nil {
-		return fmt.Errorf("reading the answer: %w", err)
+	if err := inv.ask(http.MethodGet, platform.RefusalsPath, nil, &all); err != nil {
+		return err
 	}
 	for _, m := range all.Missing {
 		_ = inv.say("What node %s refused is missing: %s", shown(m.Node), shown(m.Reason))
