@@ -114,9 +114,7 @@ func listed[T any](a *api, path string, query url.Values, list string, limit int
 		maps.Copy(params, query)
 		for left := limit; params != nil; {
 			page, err := client.GetPage[T](context.Background(), a.client(), path, list, params)
-			if shrinkPage(params, err) {
-				continue
-			} else if err != nil {
+			if err != nil {
 				var none T
 				yield(none, a.explain(err))
 				return
