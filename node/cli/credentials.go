@@ -5,10 +5,8 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
@@ -108,52 +106,17 @@ func (c *credentialsCommand) remove() error {
 }
 
 func (c *credentialsCommand) list() error {
-	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "ENDPOINT\tPSK ID\tCHANGED")
-	for cursor := ""; ; {
-		page, err := c.page(cursor)
-		if err != nil {
-			return err
-		}
-		for _, item := range page.Items {
-			credentials, err := platform.ParseCredentials(item)
-			if err != nil {
-				return fmt.Errorf("reading the list: %w", err)
-			}
-			fmt.Fprintf(table, "%s\t%s\t%s\n", shown(credentials.Endpoint), shown(credentials.Identity), platform.AppendTime(nil, credentials.Updated))
-		}
-		if err := table.Flush(); err != nil {
-			return fmt.Errorf("writing the list: %w", err)
-		}
-		if cursor = cursorOf(page.Next); cursor == "" {
-			return nil
-		}
-	}
+	return table(c.people, platform.CredentialsPath, platform.CredentialsList, "ENDPOINT\tPSK ID\tCHANGED", all, func(l listedCredentials) []string {
+		return []string{shown(l.Endpoint), shown(l.Identity), string(platform.AppendTime(nil, l.Updated))}
+	})
 }
 
-func (c *credentialsCommand) page(cursor string) (platform.Collection, error) {
-	query := url.Values{"pageSize": {strconv.Itoa(platform.MaxPageSize)}}
-	if cursor != "" {
-		query.Set("cursor", cursor)
-	}
-	body, err := c.api.do(http.MethodGet, platform.CredentialsPath+"?"+query.Encode(), nil)
-	if err != nil {
-		return platform.Collection{}, err
-	}
-	page, err := platform.ParseCollection(body, platform.CredentialsList)
-	if err != nil {
-		return page, fmt.Errorf("reading the list: %w", err)
-	}
-	return page, nil
-}
+// listedCredentials is an item of the list of credentials.
+type listedCredentials struct{ platform.Credentials }
 
-// cursorOf takes the cursor out of the link to the next page, "" for none.
-func cursorOf(link string) string {
-	u, err := url.Parse(link)
-	if err != nil {
-		return ""
-	}
-	return u.Query().Get("cursor")
+func (l *listedCredentials) UnmarshalJSON(text []byte) (err error) {
+	l.Credentials, err = platform.ParseCredentials(text)
+	return err
 }
 
 // shown is a name as a terminal may show it: quoted where it could move the

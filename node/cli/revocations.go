@@ -35,13 +35,7 @@ func (c *certificatesCommand) revoke() error {
 }
 
 func (c *certificatesCommand) listRevoked() error {
-	out := columns{out: c.Out}
-	err := out.row("SERIAL", "REVOKED", "UNDER")
-	for r, failed := range listed[trust.Revocation](c.api, trust.RevocationsPath, nil, "crls", all) {
-		if err = cmp.Or(err, failed); err != nil {
-			break
-		}
-		err = out.row(r.Serial, r.Date.Format(time.RFC3339), shown(cmp.Or(r.Issuer, "every CA")))
-	}
-	return out.end(err)
+	return table(c.invocation, trust.RevocationsPath, "crls", "SERIAL\tREVOKED\tUNDER", all, func(r trust.Revocation) []string {
+		return []string{r.Serial, r.Date.Format(time.RFC3339), shown(cmp.Or(r.Issuer, "every CA"))}
+	})
 }
