@@ -32,7 +32,6 @@ type columnsForm struct {
 type columnChoice struct {
 	Name, Title string
 	Chosen      bool
-	Reported    bool // a device has a value
 }
 
 // objectChoices are the resources of one object.
@@ -96,7 +95,7 @@ func (f *columnsForm) offerResources(v *visit, typed string, chosen []string) er
 		if i < 0 {
 			i, f.Objects = len(f.Objects), append(f.Objects, objectChoices{Title: title})
 		}
-		choice := columnChoice{Name: r.Path, Title: r.Name, Chosen: slices.Contains(chosen, r.Path), Reported: r.Devices > 0}
+		choice := columnChoice{Name: r.Path, Title: r.Name, Chosen: slices.Contains(chosen, r.Path)}
 		f.Objects[i].Choices = append(f.Objects[i].Choices, choice)
 	}
 	return nil

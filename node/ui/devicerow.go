@@ -16,7 +16,7 @@ type deviceRow struct {
 	Rhythm                      stateCell
 	Strip                       checkInStrip
 	Waiting                     string
-	Signal, Battery, Firmware   string
+	Signal, Battery             string
 	BatteryLow                  bool
 	Cells                       []deviceCell // after the name
 }
@@ -39,7 +39,7 @@ const lowBattery = 10
 // newDeviceRow formats a device of a search result for the list.
 func newDeviceRow(d *backend.FoundDevice, c words.Clock) deviceRow {
 	r := deviceRow{
-		ID: d.ID, Name: d.Name, Endpoint: d.Endpoint, Address: Root + "devices/" + d.ID, Firmware: d.Firmware,
+		ID: d.ID, Name: d.Name, Endpoint: d.Endpoint, Address: Root + "devices/" + d.ID,
 		Rhythm: newStateCell(d, c), Strip: newCheckInStrip(d, c.Now),
 	}
 	if d.Name == d.Endpoint {

@@ -22,14 +22,13 @@ func init() {
 
 // deviceSettingsPage shows the fields of a registration, grouped as in the form for a new device.
 type deviceSettingsPage struct {
-	Top        *deviceHeader
-	Groups     []settingGroup
-	Registered bool // false if the device came by itself; it then has only the settings of its managed object
-	CanChange  bool
-	Editing    bool
-	Saved      int    // number of settings that were just saved
-	Request    string // the curl command that makes the same change
-	Bootstrap  bool   // the device can be asked to bootstrap
+	Top       *deviceHeader
+	Groups    []settingGroup
+	CanChange bool
+	Editing   bool
+	Saved     int    // number of settings that were just saved
+	Request   string // the curl command that makes the same change
+	Bootstrap bool   // the device can be asked to bootstrap
 }
 
 type settingGroup struct {
@@ -134,7 +133,7 @@ func showDeviceSettings(v *visit) (view, error) {
 		return view{}, err
 	}
 	params, refused := v.URL.Query(), v.formError != nil && v.PostFormValue("do") == "save"
-	p := &deviceSettingsPage{Top: top, Registered: registered, CanChange: v.can(access.DeviceAdmin), Groups: []settingGroup{
+	p := &deviceSettingsPage{Top: top, CanChange: v.can(access.DeviceAdmin), Groups: []settingGroup{
 		{ID: "identity", Name: "Identity", TakesEffect: "A change holds at once. A device with the old key is refused."},
 		{ID: "bootstrap", Name: "Bootstrap", TakesEffect: "A change reaches the device at its next bootstrap."},
 		{ID: "advanced", Name: "Advanced", TakesEffect: "A change holds from the next message on."},

@@ -10,11 +10,10 @@ import (
 
 // rhythm is a device's state and check-in times as the API returns them.
 type rhythm struct {
-	State                                        string
-	Since, LastContact, AwakeUntil, Next, LostAt time.Time
-	Usual                                        int64 // usual time between check-ins, in seconds
-	Regular                                      *bool // nil if there are too few check-ins to tell
-	Hours                                        []struct {
+	State                                string
+	Since, LastContact, AwakeUntil, Next time.Time
+	Usual                                int64 // usual time between check-ins, in seconds
+	Hours                                []struct {
 		From  time.Time
 		Heard bool
 	}

@@ -35,11 +35,10 @@ type objectForm struct {
 
 // formInput is a field of an objectForm.
 type formInput struct {
-	Name, Label, Kind, Mode, Value string
-	Min, Max, Step, Pattern        string
-	Options                        []pageLink // pairs of value and label
-	Size                           int
-	Area                           bool
+	Name, Label, Kind, Value string
+	Min, Max, Step, Pattern  string
+	Options                  []pageLink // pairs of value and label
+	Size                     int
 }
 
 // openForm attaches the form that the URL names to its resource or to the instance.

@@ -66,7 +66,7 @@ type deviceObject struct {
 type resourceDefinition struct {
 	ID                                                int
 	Name, Operations, Type, Range, Units, Description string
-	MultipleInstances, Mandatory                      bool
+	MultipleInstances                                 bool
 }
 
 func (r *resourceDefinition) allows(operation string) bool {

@@ -54,7 +54,7 @@ type typeResource struct {
 	ID                                         int
 	Name, Operations, Type, Units, Range       string
 	Description, MappingOrigin, MappingVersion string
-	MultipleInstances, Mandatory               bool
+	MultipleInstances                          bool
 	Mapping                                    *resourceMapping
 }
 

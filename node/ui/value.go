@@ -15,7 +15,6 @@ type lastValue struct {
 	Value       json.RawMessage
 	Bytes, Text string // set for a value of unknown type
 	Time        time.Time
-	DeviceTime  time.Time
 	Outdated    bool
 }
 
