@@ -129,7 +129,7 @@ func (c *apiChange) curl(v *visit) string {
 
 func singleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
-func readableJSON(body map[string]any) string {
+func readableJSON(body any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)

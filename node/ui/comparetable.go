@@ -180,14 +180,6 @@ func compareText(raw json.RawMessage, unit string) string {
 	return strings.TrimSpace(clipText(text, maxTextLength) + " " + formatUnit(unit))
 }
 
-// differVerb returns "differs" or "differ" to agree with n.
-func differVerb(n int) string {
-	if n == 1 {
-		return "differs"
-	}
-	return "differ"
-}
-
 // compareCounts formats counts as in "1 differs, 6 equal".
 func compareCounts(c compare.Counts) string {
 	var parts []string
@@ -195,7 +187,7 @@ func compareCounts(c compare.Counts) string {
 		n    int
 		word string
 	}{
-		{c.Different, differVerb(c.Different)}, {c.Same, "equal"}, {c.Unknown, "not known here"},
+		{c.Different, oneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"}, {c.Unknown, "not known here"},
 		{c.Missing, "missing here"}, {c.NoReference, "not known for the reference"},
 	} {
 		if count.n > 0 {
@@ -208,7 +200,7 @@ func compareCounts(c compare.Counts) string {
 // compareSentence returns the heading of a comparison, such as "2 of 9 values differ; 1 missing here".
 func compareSentence(c compare.Counts) string {
 	compared := words.Count(int64(c.Same+c.Different), "value")
-	text := words.Number(int64(c.Different)) + " of " + compared + " " + differVerb(c.Different)
+	text := words.Number(int64(c.Different)) + " of " + compared + " " + oneOrMany(int64(c.Different), "differs", "differ")
 	switch {
 	case c.Same+c.Different == 0:
 		text = "No value is known for both"

@@ -87,13 +87,13 @@ func formToMapping(f url.Values) resourceMapping {
 	}
 	if f.Has("actions") {
 		for _, name := range f["action"] {
-			m.Actions = append(m.Actions, jsonString(name))
+			m.Actions = append(m.Actions, json.RawMessage(readableJSON(name)))
 		}
 	}
 	if f.Has("decoding") {
 		for _, name := range f["decoder"] {
 			if name = strings.TrimSpace(name); name != "" {
-				m.Actions = append(m.Actions, json.RawMessage(`{"decoder":`+string(jsonString(name))+`}`))
+				m.Actions = append(m.Actions, json.RawMessage(`{"decoder":`+readableJSON(name)+`}`))
 			}
 		}
 	}
@@ -101,11 +101,6 @@ func formToMapping(f url.Values) resourceMapping {
 		m.Validation = parseRuleGroups(f)
 	}
 	return m
-}
-
-func jsonString(s string) json.RawMessage {
-	b, _ := json.Marshal(s) // a string always encodes
-	return b
 }
 
 // parseRule builds a rule from the value of a select option. It returns nil if none is chosen.

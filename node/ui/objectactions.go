@@ -2,6 +2,7 @@ package ui
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -129,7 +130,7 @@ func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words
 			return "writeb " + path.String() + " " + text, err
 		}
 		if kind == "String" || text == "" || strings.ContainsAny(text, " \t\"") {
-			text = quoteJSON(text)
+			text = readableJSON(text)
 		}
 		return "write " + path.String() + " " + text, nil
 	}
@@ -185,13 +186,6 @@ func withSeconds(text string) string {
 	return text
 }
 
-func zoneOf(c words.Clock) *time.Location {
-	if c.Zone == nil {
-		return time.UTC
-	}
-	return c.Zone
-}
-
 // localTime converts an RFC 3339 time to the user's zone, for a date field. It returns "" if the
 // text is no time.
 func localTime(text string, c words.Clock) string {
@@ -202,21 +196,13 @@ func localTime(text string, c words.Clock) string {
 	return at.In(zoneOf(c)).Format("2006-01-02T15:04:05")
 }
 
-func quoteJSON(text string) string {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(text) // a string always encodes
-	return strings.TrimSpace(b.String())
-}
-
 // jsonValue converts a text to JSON. It is quoted if the data type is String, or if it is no valid
 // JSON.
 func jsonValue(kind, text string) json.RawMessage {
 	if kind != "String" && json.Valid([]byte(text)) {
 		return json.RawMessage(text)
 	}
-	return json.RawMessage(quoteJSON(text))
+	return json.RawMessage(readableJSON(text))
 }
 
 // writeFileCommand stores a file in the inventory, and returns the command that writes it to the
@@ -300,3 +286,5 @@ func createInstance(v *visit) (string, error) {
 	}
 	return submitCommand(v, line)
 }
+
+func zoneOf(c words.Clock) *time.Location { return cmp.Or(c.Zone, time.UTC) }

@@ -137,7 +137,7 @@ func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 		}
 	}
 	if strings.ContainsFunc(text, unicode.IsControl) {
-		row.Type, row.Text = quotedType, quoteJSON(text)
+		row.Type, row.Text = quotedType, readableJSON(text)
 	}
 	row.Hint = cmp.Or(map[string]string{quotedType: "Text in quotes, as in JSON.", "Time": "Like 2027-01-02T03:04:05Z, or seconds since 1970."}[row.Type], row.Hint)
 	at, found := slices.BinarySearchFunc(e.Rows, p, func(r profileRow, p lwm2m.Path) int { return r.Path.Compare(p) })
