@@ -76,15 +76,11 @@ func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := cut(g.page(), func(after string, most int) (list []backend.Decoder, _ error) {
-		all, err := s.decoders.Decoders(callerOf(r).Tenant)
-		for _, d := range all {
-			if d.Name > after && len(list) < most {
-				list = append(list, d)
-			}
-		}
-		return list, err
-	}, func(d *backend.Decoder) string { return d.Name })
+	all, err := s.decoders.Decoders(callerOf(r).Tenant)
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := cutSorted(g.page(), all, func(d *backend.Decoder) string { return d.Name })
 	if err != nil {
 		return answer{}, err
 	}

@@ -72,19 +72,11 @@ func (s *site) listGroups(_ http.ResponseWriter, r *http.Request) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	q := parseQuery(r.URL.RawQuery)
-	g := q.paging(platform.DefaultPageSize)
-	if q.err != nil {
-		return answer{}, q.err
+	g, err := pagingOf(r)
+	if err != nil {
+		return answer{}, err
 	}
-	list, err := cut(g.page(), func(after string, _ int) (list []platform.Group, _ error) {
-		for _, g := range groupsOf(access.AllRoles) {
-			if after == "" || strconv.FormatInt(g.ID, 10) > after {
-				list = append(list, g)
-			}
-		}
-		return list, nil
-	}, func(g *platform.Group) string { return strconv.FormatInt(g.ID, 10) })
+	list, err := cutSorted(g.page(), groupsOf(access.AllRoles), func(g *platform.Group) string { return strconv.FormatInt(g.ID, 10) })
 	if err != nil {
 		return answer{}, err
 	}

@@ -95,10 +95,9 @@ func objectVersion(r *http.Request) (object uint16, v lwm2m.Version, err error) 
 
 // listProtocols lists the definitions in force for the tenant, by object ID and version.
 func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	q := parseQuery(r.URL.RawQuery)
-	g := q.paging(platform.DefaultPageSize)
-	if q.err != nil {
-		return answer{}, q.err
+	g, err := pagingOf(r)
+	if err != nil {
+		return answer{}, err
 	}
 	// The key is the list's cursor. Within an object, built-in definitions (Origin 0) sort last.
 	key := func(p *backend.DeviceProtocol) string {
@@ -109,15 +108,11 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request) (answer, er
 		}
 		return string([]byte{byte(o.ID >> 8), byte(o.ID), builtIn, o.Version.Major, o.Version.Minor})
 	}
-	list, err := cut(g.page(), func(after string, most int) (list []backend.DeviceProtocol, _ error) {
-		all, err := s.protocols.InForce(callerOf(r).Tenant)
-		for i := range all {
-			if key(&all[i]) > after && len(list) < most {
-				list = append(list, all[i])
-			}
-		}
-		return list, err
-	}, key)
+	all, err := s.protocols.InForce(callerOf(r).Tenant)
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := cutSorted(g.page(), all, key)
 	if err != nil {
 		return answer{}, err
 	}

@@ -95,10 +95,9 @@ func registrationAnswer(status int, g *backend.Registration, unknown ...string) 
 var shownBeside = []string{"id", "lastUpdated", "suspended", "unknownMembers"}
 
 func (s *site) listRegistrations(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	q := parseQuery(r.URL.RawQuery)
-	g := q.paging(platform.DefaultPageSize)
-	if q.err != nil {
-		return answer{}, q.err
+	g, err := pagingOf(r)
+	if err != nil {
+		return answer{}, err
 	}
 	list, err := s.in(r).Registrations(r.Context(), g.page())
 	if err != nil {

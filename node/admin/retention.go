@@ -44,15 +44,11 @@ func (s *site) listRetention(_ http.ResponseWriter, r *http.Request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := cut(g.page(), func(after string, _ int) (list []platform.RetentionRule, _ error) {
-		all, err := s.retention.Rules(callerOf(r))
-		for _, rule := range all {
-			if rule.ID > after {
-				list = append(list, rule)
-			}
-		}
-		return list, err
-	}, func(rule *platform.RetentionRule) string { return rule.ID })
+	all, err := s.retention.Rules(callerOf(r))
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := cutSorted(g.page(), all, func(rule *platform.RetentionRule) string { return rule.ID })
 	if err != nil {
 		return answer{}, err
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"dormouse/actors/access"
@@ -128,10 +127,7 @@ func (h subscriptionHandlers) list(_ http.ResponseWriter, r *http.Request) (answ
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := cut(g.page(), func(after string, limit int) ([]subscriptions.Subscription, error) {
-		rest := slices.DeleteFunc(slices.Clone(all), func(s subscriptions.Subscription) bool { return s.Name <= after })
-		return rest[:min(len(rest), limit)], nil
-	}, func(s *subscriptions.Subscription) string { return s.Name })
+	list, err := cutSorted(g.page(), all, func(s *subscriptions.Subscription) string { return s.Name })
 	if err != nil {
 		return answer{}, err
 	}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/base64"
+	"slices"
 
 	"dormouse/node/backend"
 )
@@ -36,4 +37,11 @@ func cut[T any](p backend.Page, read func(after string, limit int) ([]T, error),
 	}
 	l.Items = items
 	return l, nil
+}
+
+// cutSorted is cut for a list that is at hand as a whole, in the order of its keys.
+func cutSorted[T any](p backend.Page, all []T, key func(*T) string) (backend.List[T], error) {
+	return cut(p, func(after string, _ int) ([]T, error) {
+		return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return key(&item) <= after }), nil
+	}, key)
 }
