@@ -92,10 +92,7 @@ func showAlarms(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	q := url.Values{"source": {top.Device.ID}, "resolved": {"true"}, "pageSize": {"50"}}
-	if after != "" {
-		q.Set("cursor", after)
-	}
+	q := nonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
 	past, next, err := getListPage[alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return view{}, err

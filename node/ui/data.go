@@ -217,16 +217,10 @@ func joinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
 
 // chartQuery returns the query to the API for the parameters of the page.
 func chartQuery(search filter.Search, q url.Values, span timeRange, c words.Clock) url.Values {
-	query := url.Values{
-		"series": {q.Get("series")}, "withInstances": {strconv.FormatBool(joinsInstances(q))}, "timeZone": {zoneOf(c).String()},
-		"dateFrom": {span.From.UTC().Format(time.RFC3339Nano)}, "dateTo": {span.To.UTC().Format(time.RFC3339Nano)},
-	}
-	for name, value := range map[string]string{"q": search.String(), "unit": q.Get("unit")} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
-	return query
+	return nonEmptyQuery(
+		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances", strconv.FormatBool(joinsInstances(q)),
+		"timeZone", zoneOf(c).String(), "dateFrom", span.From.UTC().Format(time.RFC3339Nano), "dateTo", span.To.UTC().Format(time.RFC3339Nano),
+	)
 }
 
 // addTimeControls fills in the links and forms that change the time, and the downloads.

@@ -179,17 +179,7 @@ func (p devicesPage) Link(address string) string { return withColumns(address, p
 // devicesAddress returns the URL of the device list with a filter and a cursor. The extension is ""
 // for the page, ".csv" for the file, and "/columns" for the form that chooses the columns.
 func devicesAddress(extension, typed, after string) string {
-	query := url.Values{}
-	if typed != "" {
-		query.Set("q", typed)
-	}
-	if after != "" {
-		query.Set("after", after)
-	}
-	if len(query) == 0 {
-		return Root + "devices" + extension
-	}
-	return Root + "devices" + extension + "?" + query.Encode()
+	return strings.TrimSuffix(Root+"devices"+extension+"?"+nonEmptyQuery("q", typed, "after", after).Encode(), "?")
 }
 
 // findDevices reads one page of the devices that match the filter words.

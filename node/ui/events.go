@@ -2,7 +2,6 @@ package ui
 
 import (
 	"encoding/json"
-	"net/url"
 	"slices"
 	"time"
 
@@ -82,22 +81,13 @@ func showEvents(v *visit) (view, error) {
 	params := v.URL.Query()
 	p := &eventsPage{Top: top, Type: params.Get("type")}
 	since := v.loadTime()
-	q := url.Values{"source": {top.Device.ID}, "pageSize": {"50"}}
-	for name, value := range map[string]string{"type": p.Type, "cursor": params.Get("after")} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
+	q := nonEmptyQuery("source", top.Device.ID, "pageSize", "50", "type", p.Type, "cursor", params.Get("after"))
 	list, next, err := getListPage[event](v, platform.EventsPath, platform.EventsList, q)
 	if err != nil {
 		return view{}, err
 	}
 	if next != "" {
-		nextQuery := url.Values{"after": {next}}
-		if p.Type != "" {
-			nextQuery.Set("type", p.Type)
-		}
-		p.Next = "?" + nextQuery.Encode()
+		p.Next = "?" + nonEmptyQuery("after", next, "type", p.Type).Encode()
 	}
 	for _, e := range list {
 		if e.CreationTime.After(since) {

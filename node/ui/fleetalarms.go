@@ -50,13 +50,7 @@ func parseAlarmFilter(q url.Values) (alarmFilter, error) {
 }
 
 func (c alarmFilter) values() url.Values {
-	q := url.Values{}
-	for name, value := range map[string]string{"status": c.Status, "severity": c.Severity, "type": c.Type} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	return q
+	return nonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type)
 }
 
 // address returns the URL of the alarm list, or of a page below it, with this filter.
