@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -114,25 +113,13 @@ func tryDecoder(v *visit) (string, error) {
 	if err := v.do(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", body, &tried); err != nil {
 		return "", err
 	}
-	answer := indentJSON(tried.Answer)
+	answer := formatMessage(tried.Answer)
 	v.PostForm.Set("answered", describeDecoderCall(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
 	v.PostForm.Set("answer", answer)
 	if tried.Failure != "" {
 		v.PostForm.Set("failed", "yes")
 	}
 	return "", errShowFormAgain
-}
-
-func indentJSON(raw json.RawMessage) string {
-	var value any
-	if len(raw) == 0 || json.Unmarshal(raw, &value) != nil {
-		return string(raw)
-	}
-	b, err := json.MarshalIndent(value, "", "  ")
-	if err != nil {
-		return string(raw)
-	}
-	return string(b)
 }
 
 // describeDecoderCall returns the outcome of a call, such as "200 after 12 ms", with the reason if
