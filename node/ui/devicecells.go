@@ -32,10 +32,7 @@ const maxCellLength = 40
 
 // newValueCell shows a last value with its unit and its age. Its title has what the text leaves out.
 func newValueCell(v *backend.FoundValue, clock words.Clock) plainCell {
-	cell := plainCell{Text: formatFoundValue(v, clock), At: clock.Moment(v.Time), Outdated: v.Outdated}
-	if r := []rune(cell.Text); len(r) > maxCellLength {
-		cell.Text = string(r[:maxCellLength]) + "…"
-	}
+	cell := plainCell{Text: clipText(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated}
 	if exact, _ := devicelist.ValueText(v); exact != cell.Text {
 		cell.Title = exact
 	}

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"strings"
 	"time"
 
 	"dormouse/codec/platform"
@@ -48,7 +49,7 @@ func newDeviceStatus(r *rhythm, c words.Clock) deviceStatus {
 		s.Below = phrase{"Heard ", heard, asSince, "." + waits}
 	case "alwaysOn":
 		s.Says = phrase{"Always on. Heard ", heard, asSince, ""}
-		s.Below = phrase{After: withoutLeadingSpace(waits)}
+		s.Below = phrase{After: strings.TrimSpace(waits)}
 	case "asleep":
 		s.Says = phrase{"Asleep, next check-in about ", c.Moment(r.Next), asTime, ""}
 		s.Below = phrase{"", c.Moment(r.Next), asSince, "." + waits}
@@ -67,7 +68,7 @@ func newDeviceStatus(r *rhythm, c words.Clock) deviceStatus {
 		s.Below = phrase{"Last heard ", heard, asSince, "." + waits}
 	case "neverSeen":
 		s.Says = phrase{Before: "Waiting for its first check-in"}
-		s.Below = phrase{After: withoutLeadingSpace(waits)}
+		s.Below = phrase{After: strings.TrimSpace(waits)}
 	case "suspended":
 		s.Says = phrase{Before: "Suspended: it is refused until somebody resumes it"}
 		if !r.LastContact.IsZero() {
@@ -123,11 +124,4 @@ func describeWaitingCount(n int64) string {
 		return " 1 operation waits for it."
 	}
 	return " " + words.Number(n) + " operations wait for it."
-}
-
-func withoutLeadingSpace(s string) string {
-	if s == "" {
-		return s
-	}
-	return s[1:]
 }

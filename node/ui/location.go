@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/reading"
 	"dormouse/node/internal/devicedata/geo"
@@ -207,17 +208,12 @@ func (e *event) takenAt() time.Time {
 // accuracy returns the radius in metres that a device reported with its position (/6/0/3), or 0 if
 // it reported none.
 func (v *visit) accuracy(device string) (float64, error) {
-	var last struct {
-		Values []struct {
-			Path  string
-			Value any
-		}
-	}
-	if err := v.get(platform.ValuesPath(device), url.Values{"path": {"/6/0"}}, &last); err != nil && !isNotFound(err) {
+	values, err := v.valuesBelow(device, lwm2m.NewPath(6, 0))
+	if err != nil && !isNotFound(err) {
 		return 0, err
 	}
-	for _, value := range last.Values {
-		if radius, is := value.Value.(float64); is && value.Path == "/6/0/3" && radius < 1e6 {
+	for _, value := range values {
+		if radius, err := strconv.ParseFloat(string(value.Value), 64); err == nil && value.Path == "/6/0/3" && radius < 1e6 {
 			return max(radius, 0), nil
 		}
 	}
