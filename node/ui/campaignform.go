@@ -16,7 +16,7 @@ import (
 
 func init() {
 	pages["firmware/campaigns/new"] = page{show: showCampaignForm, actions: map[string]formAction{
-		"preview": func(*visit) (string, error) { return "", errShowFormAgain }, "save": saveCampaign, "start": startNewCampaign,
+		"preview": showFormAgain, "save": saveCampaign, "start": startNewCampaign,
 	}}
 	pages["firmware/campaigns/{campaign}/edit"] = page{show: showCampaignForm, actions: map[string]formAction{"save": saveCampaign}}
 }

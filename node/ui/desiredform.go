@@ -21,7 +21,7 @@ import (
 
 func init() {
 	pages["devices/keep"] = page{show: showDesiredForm, actions: map[string]formAction{
-		"preview": func(*visit) (string, error) { return "", errShowFormAgain }, "keep": setDesiredState, "waves": setDesiredState,
+		"preview": showFormAgain, "keep": setDesiredState, "waves": setDesiredState,
 	}}
 	searchItems.add(menuItem{order: 41, name: "Set and keep a value", address: "devices/keep", needs: keepPermissions, keywords: "write setting configure desired state profile"})
 }

@@ -14,7 +14,7 @@ import (
 
 func init() {
 	pages["devices/columns"] = page{show: showColumnsForm, actions: map[string]formAction{
-		"save": saveColumns, "reset": resetColumns, "find": func(*visit) (string, error) { return "", errShowFormAgain },
+		"save": saveColumns, "reset": resetColumns, "find": showFormAgain,
 	}}
 }
 

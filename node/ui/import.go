@@ -20,7 +20,7 @@ func init() {
 	pages["devices/import"] = page{show: showImport, maxUpload: provision.MaxFile + maxFormBytes, actions: map[string]formAction{
 		"import": importFile,
 		// check imports nothing. The page then shows a preview of the first lines.
-		"check": func(*visit) (string, error) { return "", errShowFormAgain },
+		"check": showFormAgain,
 	}}
 	searchItems.add(menuItem{order: 20, name: "Register a file of devices", address: "devices/import", needs: access.DeviceAdmin, keywords: "import upload csv"})
 }

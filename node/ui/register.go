@@ -20,7 +20,7 @@ func init() {
 	pages["devices/new"] = page{show: showRegister, actions: map[string]formAction{
 		"register": registerDevice,
 		// check adds nothing. The page then shows the errors in the input.
-		"check":            func(*visit) (string, error) { return "", errShowFormAgain },
+		"check":            showFormAgain,
 		"makeKey":          func(v *visit) (string, error) { return generateKey(v, "lwm2mPskKey") },
 		"makeBootstrapKey": func(v *visit) (string, error) { return generateKey(v, "bootstrapPskKey") },
 	}}
