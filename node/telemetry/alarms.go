@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -141,11 +142,11 @@ func (s *Service) changeAlarm(ctx context.Context, at owner.Here, a *alarmArgs) 
 	}
 	p, found, unread := s.place(a.key().Device)
 	if unread != nil || !found {
-		return made, cmpErr(unread, err)
+		return made, cmp.Or(unread, err)
 	}
 	k, unread := p.AlarmKey(a.key()) // which reads all open alarms, and may search
 	if unread != nil || k == a.key() {
-		return made, cmpErr(unread, err)
+		return made, cmp.Or(unread, err)
 	}
 	return s.changeAlarmAt(ctx, at, k, a)
 }

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"slices"
@@ -84,7 +85,7 @@ func (s *Service) isShared(shard ids.Shard) (bool, error) {
 // loadShapes returns the table of a device's shapes, and all of them with the borrowed ones.
 func loadShapes(ctx context.Context, p *history.Place, shared bool) (*history.ShapeTable, []series.Shape, error) {
 	table, err := p.ShapeTable()
-	if err = cmpErr(err, ctx.Err()); err != nil || !shared {
+	if err = cmp.Or(err, ctx.Err()); err != nil || !shared {
 		return table, table.Own, err
 	}
 	all, err := table.All()
@@ -255,7 +256,7 @@ func (b *bandReader) readRange(ctx context.Context) error {
 	}
 	var recent []earlierValue
 	for p, err := range b.place.Points(max(start, b.oldest), min(to, b.end), false, nil) {
-		if err = cmpErr(err, b.part.CountRead(1)); err == nil && b.part.Read%4096 == 0 {
+		if err = cmp.Or(err, b.part.CountRead(1)); err == nil && b.part.Read%4096 == 0 {
 			err = ctx.Err()
 		}
 		if err == nil && !recalled && p.Time >= from {

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -230,17 +231,9 @@ func (s *Service) Measurement(ctx context.Context, id string) (platform.Measurem
 	}
 	all, err := s.showMeasurements(one)
 	if err != nil || len(all) == 0 {
-		return platform.Measurement{}, cmpErr(err, noMeasurement(id))
+		return platform.Measurement{}, cmp.Or(err, noMeasurement(id))
 	}
 	return all[0], nil
-}
-
-// cmpErr is the first of two errors, or the second where there is no first.
-func cmpErr(err, other error) error {
-	if err != nil {
-		return err
-	}
-	return other
 }
 
 func noMeasurement(id string) error {

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"io"
 
@@ -27,7 +28,7 @@ func onSnapshot[A, R any](read func(*Service, context.Context, owner.Here, *A) (
 			return result, err
 		}
 		result, err = read(&in, ctx, at, a)
-		return result, cmpErr(err, in.frozen.Close())
+		return result, cmp.Or(err, in.frozen.Close())
 	}
 }
 

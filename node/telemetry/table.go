@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -184,7 +185,7 @@ func (s *Service) seriesTable(ctx context.Context, _ owner.Here, a *tableArgs) (
 		return m.part, err
 	}
 	m.part.Series = m.columns.list
-	return m.part, cmpErr(m.columns.settleUnits(ctx, &p, m.shapes, a.From, a.To), m.columns.settleUnits(ctx, &p, m.shapes, 0, series.MaxTime+1))
+	return m.part, cmp.Or(m.columns.settleUnits(ctx, &p, m.shapes, a.From, a.To), m.columns.settleUnits(ctx, &p, m.shapes, 0, series.MaxTime+1))
 }
 
 // matrix fills a part of a table.

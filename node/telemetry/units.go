@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 
 	"dormouse/actors/history"
@@ -63,7 +64,7 @@ func (c *columns) settleUnits(ctx context.Context, p *history.Place, shapes *his
 	seen, met := 0, map[uint32]bool{}
 	for point, err := range p.Points(max(from, first.Start()), min(to, last.End()), true, noValues) {
 		if seen++; err != nil || len(c.uncertain) == 0 || seen > maxUnitSearch || ctx.Err() != nil {
-			return cmpErr(err, ctx.Err())
+			return cmp.Or(err, ctx.Err())
 		}
 		if met[point.Shape] {
 			continue
