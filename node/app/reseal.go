@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // resealLongestPause is between two passes while other nodes have secrets under the old key.
@@ -96,9 +97,7 @@ func (a *App) resealOne(ctx context.Context, id ids.Endpoint) error {
 		if !errors.Is(err, endpoint.ErrBusy) {
 			return err
 		}
-		select {
-		case <-time.After(resealPause):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, resealPause) {
 			return ctx.Err()
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/upkeep/rotation"
 	"dormouse/persistence/seal"
@@ -59,9 +60,7 @@ func (a *App) takeRotationStep(ctx context.Context, own rotation.Keys) (rotation
 		return rotation.Wait, nil
 	}
 	if step == rotation.Reseal {
-		select {
-		case <-time.After(resealDelay):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, resealDelay) {
 			return step, ctx.Err()
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/codec/securitystore"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 )
 
@@ -35,11 +36,7 @@ func patiently(ctx context.Context, try func() error) error {
 		if !passing || ctx.Err() != nil || time.Now().After(end) {
 			return err
 		}
-		t := time.NewTimer(pause)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if !timing.Sleep(ctx, pause) {
 			return err
 		}
 	}

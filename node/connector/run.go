@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -120,12 +121,7 @@ func (s *Service) work(ctx context.Context, at owner.Here, j found) {
 	case !errors.Is(err, endpoint.ErrElsewhere) && !errors.Is(err, backend.ErrUnknown):
 		s.o.Logger.Warn("a job of a connector device goes on later", "operation", j.id.String(), "error", err)
 	}
-	t := time.NewTimer(again)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
+	timing.Sleep(ctx, again)
 }
 
 // worker is what works one job off.

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -108,9 +109,7 @@ func patiently(ctx context.Context, try func(again bool) error) error {
 		if !inTheWay || time.Now().After(end) {
 			return err
 		}
-		select {
-		case <-time.After(pause/2 + rand.N(pause)):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, pause/2+rand.N(pause)) {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // Acts on a node, by the leader of the system group.
@@ -163,11 +164,7 @@ func (p *Peers) StepDown(ctx context.Context) {
 		if led == 0 {
 			return
 		}
-		t := time.NewTimer(50 * time.Millisecond)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if !timing.Sleep(ctx, 50*time.Millisecond) {
 			p.o.Log.Warn("not all shards were handed over", "left", led)
 			return
 		}

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // Welcome is what a node that joins must know before it has any data:
@@ -98,11 +99,7 @@ func Ask(ctx context.Context, join []string, o stream.DialOptions, waits func(re
 			last = reason.Error()
 			waits(reason)
 		}
-		t := time.NewTimer(pause)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if !timing.Sleep(ctx, pause) {
 			return Welcome{}, fmt.Errorf("peers: join the cluster: nobody of the join list answers: %w", reason)
 		}
 	}

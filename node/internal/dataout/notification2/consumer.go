@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/streams"
@@ -238,16 +239,12 @@ func (c *consumer) unsubscribe(ctx context.Context) error {
 
 // repeat calls f every saveInterval, until it fails or ctx ends.
 func repeat(ctx context.Context, f func(context.Context) error) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(saveInterval):
-			if err := f(ctx); err != nil {
-				return err
-			}
+	for timing.Sleep(ctx, saveInterval) {
+		if err := f(ctx); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // renew fails if the subscriber or its last subscription is gone, or if it has another consumer.

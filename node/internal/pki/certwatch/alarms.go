@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 )
 
@@ -41,13 +42,8 @@ type Alarms interface {
 // leader of that device's shard does so.
 func (s *Service) Run(ctx context.Context) {
 	var quiet map[string]time.Time
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(watchEvery):
-			quiet = s.watchTenants(ctx, quiet)
-		}
+	for timing.Sleep(ctx, watchEvery) {
+		quiet = s.watchTenants(ctx, quiet)
 	}
 }
 
