@@ -80,9 +80,6 @@ func New(o Options) *Service {
 	return &Service{o: o, client: &http.Client{Timeout: requestTimeout, Transport: boundedTransport{o.Transport}}, inFlight: make(chan struct{}, maxInFlight)}
 }
 
-// SessionLife returns how long a session lasts.
-func (s *Service) SessionLife() time.Duration { return s.o.SessionLife }
-
 // boundedTransport limits the size of answers, which go-oidc reads whole.
 type boundedTransport struct{ next http.RoundTripper }
 
