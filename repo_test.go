@@ -258,6 +258,28 @@ func TestRoomsOfNode(t *testing.T) {
 	})
 }
 
+// The groups of node/internal do not know one another. Nor does a package outside the groups know one.
+func TestGroupsOfNodeStayApart(t *testing.T) {
+	const root = "node/internal/"
+	groups := []string{"campaigns", "dataout", "devicedata", "front", "pki", "upkeep"}
+	ungrouped := []string{"nodetest", "outbound", "present", "services"}
+	each(t, func(s source) {
+		dir, within := strings.CutPrefix(s.dir(), root)
+		if !within || s.test {
+			return
+		}
+		if !inside(dir, groups...) && !inside(dir, ungrouped...) {
+			t.Errorf("%s is in none of the groups %v", s.path, groups)
+		}
+		own, _, _ := strings.Cut(dir, "/")
+		for _, imported := range s.imports() {
+			if pkg, ours := strings.CutPrefix(imported, "dormouse/"+root); ours && inside(pkg, groups...) && !inside(pkg, own) {
+				t.Errorf("%s imports %s, which is in another group", s.path, imported)
+			}
+		}
+	})
+}
+
 func TestThirdPartyHomes(t *testing.T) {
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
