@@ -93,28 +93,28 @@ func (r *factsReader) read(id ids.Object) (facts campaign.Facts, found bool, err
 		return facts, false, err
 	}
 	records, err := parseRecords(id.Endpoint(), registration, contact)
-	if err != nil || !r.whose.has(records.registration.Tenant) {
+	if err != nil || !r.whose.has(records.Record.Tenant) {
 		return facts, false, err
 	}
 	d := &r.device
-	if err := r.describer.Describe(records.id, registration, contact, d); err != nil {
+	if err := r.describer.Describe(records.ID, registration, contact, d); err != nil {
 		return facts, false, err
 	}
 	var defaults *endpoint.Defaults
 	if r.env.Defaults != nil {
-		defaults = r.env.Defaults(records.registration.Tenant)
+		defaults = r.env.Defaults(records.Record.Tenant)
 	}
 	facts = campaign.Facts{
 		ID: id, Traits: campaign.Traits{Hardware: d.Hardware, Revision: d.Revision, Firmware: d.Firmware, Type: d.Type, Cell: d.Cell},
-		LwM2M: true, NoFirmware: records.registration.TakesNoFirmware(defaults), Misses: make([]string, len(r.searches)),
+		LwM2M: true, NoFirmware: records.Record.TakesNoFirmware(defaults), Misses: make([]string, len(r.searches)),
 	}
-	facts.Unread = d.Hardware == "" && (records.contact.Unread || records.contact.LastContact.IsZero())
-	d.Heard = records.contact.LastContact // a table has whole seconds
+	facts.Unread = d.Hardware == "" && (records.Contact.Unread || records.Contact.LastContact.IsZero())
+	d.Heard = records.Contact.LastContact // a table has whole seconds
 	for i := range r.searches {
 		facts.Misses[i] = r.searches[i].FirstMiss(d, r.groups[i], r.now)
 	}
 	r.addCheckIns(&facts, &records)
-	if records.contact.Values > 0 {
+	if records.Contact.Values > 0 {
 		err = r.addValues(&facts)
 	}
 	return facts, err == nil, err

@@ -75,15 +75,15 @@ func (c *candidate) atHand(name string) (v filter.Value, known bool) {
 	case "id":
 		return filter.TextValue(c.id.String()), true
 	case "creationTime":
-		return filter.TimeValue(c.records.registration.Created), true
+		return filter.TimeValue(c.records.Record.Created), true
 	case "lastUpdated":
-		return filter.TimeValue(c.records.updated()), true
+		return filter.TimeValue(c.records.Updated()), true
 	}
 	if raw := c.own().Get(name); raw != nil {
 		v = filter.JSONValue(raw)
 		return v, v.Kind() == filter.Text && string(raw) != `""` // others mean nothing under some names
 	}
-	switch endpoint := c.records.registration.Name; name {
+	switch endpoint := c.records.Record.Name; name {
 	case "type":
 		return filter.TextValue(deviceType), true
 	case "name", "lwm2mEndpoint":
@@ -115,7 +115,7 @@ func (c *candidate) In(group ids.Object, below bool) (in bool) {
 
 // own are the fragments that clients gave the device.
 func (c *candidate) own() platform.Fragments {
-	if text := c.records.registration.Settings.Fragments; !c.parsed && text != "" {
+	if text := c.records.Record.Settings.Fragments; !c.parsed && text != "" {
 		c.fragments, _ = platform.ParseFragments([]byte(text)) // as of managedObject
 	}
 	c.parsed = true

@@ -33,8 +33,8 @@ func (f *Fleet) subject(now time.Time, shard *endpoint.Shard, id ids.Object) *ch
 	}
 	v := f.localView()
 	if r, found, _ := v.records(id.Endpoint()); found {
-		s := shard.SubjectOf(r.registration.Tenant, id, r.registration.Name, now)
-		s.Endpoint = r.registration.Name
+		s := shard.SubjectOf(r.Record.Tenant, id, r.Record.Name, now)
+		s.Endpoint = r.Record.Name
 		return s
 	}
 	record, _, _ := v.get(shard.ID, wire.ClassObject, wire.ObjectKey(id))

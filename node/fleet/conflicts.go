@@ -22,8 +22,8 @@ func (f *Fleet) Taken(_ context.Context, d provision.Device) (list []backend.Tak
 		if err != nil {
 			return nil, err
 		}
-		heldByOtherTenant := found && !f.whose.has(r.registration.Tenant) && !r.registration.Released
-		if found && r.registration.Name == d.Endpoint && (provisioned || heldByOtherTenant) {
+		heldByOtherTenant := found && !f.whose.has(r.Record.Tenant) && !r.Record.Released
+		if found && r.Record.Name == d.Endpoint && (provisioned || heldByOtherTenant) {
 			list = append(list, f.describeConflict("endpointId", &r))
 		}
 	}
@@ -51,7 +51,7 @@ func (f *Fleet) Taken(_ context.Context, d provision.Device) (list []backend.Tak
 // only if it belongs to the caller's tenant.
 func (f *Fleet) describeConflict(field string, r *records) backend.Taken {
 	t := backend.Taken{Field: field}
-	if r.registration == nil || !f.whose.has(r.registration.Tenant) {
+	if r.Record == nil || !f.whose.has(r.Record.Tenant) {
 		return t
 	}
 	m := f.managedObject(*r, time.Now())

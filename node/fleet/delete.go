@@ -112,7 +112,7 @@ func (f *Fleet) removeLocked(ctx context.Context, at owner.Here, id ids.Object) 
 		return missing(err, found, id)
 	}
 	return f.changeOwner(ctx, at, c, func(ctx context.Context, also services.Write) error {
-		return owner.Translate(f.credentials.In(f.whose.tenant).DeleteOwn(ctx, at, r.registration.Name, also))
+		return owner.Translate(f.credentials.In(f.whose.tenant).DeleteOwn(ctx, at, r.Record.Name, also))
 	})
 }
 

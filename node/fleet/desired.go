@@ -94,8 +94,8 @@ func (v view) keptProfile(id ids.Object) (*desired.Kept, *endpoint.Registration,
 		return nil, nil, missing(err, found, id)
 	}
 	var record []byte
-	if found = r.contact.Desired != desired.None; found {
-		record, found, err = v.get(v.env.Shards.OfObject(id), wire.ClassDesired, wire.EndpointKey(r.id))
+	if found = r.Contact.Desired != desired.None; found {
+		record, found, err = v.get(v.env.Shards.OfObject(id), wire.ClassDesired, wire.EndpointKey(r.ID))
 	}
 	if err == nil && !found {
 		err = backend.Refuse(backend.ErrNotFound, "The device keeps no profile.")
@@ -107,5 +107,5 @@ func (v view) keptProfile(id ids.Object) (*desired.Kept, *endpoint.Registration,
 	if err != nil {
 		return nil, nil, fmt.Errorf("fleet: device %s: %w", id, err)
 	}
-	return k, r.registration, nil
+	return k, r.Record, nil
 }

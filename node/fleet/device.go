@@ -14,12 +14,8 @@ import (
 
 const deviceType = present.DeviceType
 
-// records are the two of an endpoint.
-type records struct {
-	id           ids.Endpoint
-	registration *endpoint.Registration
-	contact      endpoint.Contact
-}
+// records are the two of an endpoint. Only view.device fills in their Presence.
+type records = present.Device
 
 // records reads an endpoint; found is false where it was deleted meanwhile, or is
 // not the view's.
@@ -34,49 +30,43 @@ func (v view) records(id ids.Endpoint) (r records, found bool, err error) {
 		return r, false, err
 	}
 	r, err = parseRecords(id, registration, contact)
-	return r, err == nil && v.whose.has(r.registration.Tenant), err
+	return r, err == nil && v.whose.has(r.Record.Tenant), err
 }
 
 func parseRecords(id ids.Endpoint, registration, contact []byte) (r records, err error) {
-	r.id = id
-	if r.registration, err = endpoint.ParseRegistration(registration); err != nil {
+	r.ID = id
+	if r.Record, err = endpoint.ParseRegistration(registration); err != nil {
 		return r, fmt.Errorf("fleet: registration of endpoint %016x: %w", uint64(id), err)
 	}
-	if err := r.contact.Parse(contact); err != nil {
+	if err := r.Contact.Parse(contact); err != nil {
 		return r, fmt.Errorf("fleet: contact of endpoint %016x: %w", uint64(id), err)
 	}
 	return r, nil
 }
 
-// updated is when something about the device last changed.
-func (r *records) updated() time.Time {
-	return (&present.Device{Record: r.registration, Contact: &r.contact}).Updated()
-}
-
 // managedObject shows a device as the platform does.
 func (v view) managedObject(r records, now time.Time) platform.ManagedObject {
 	m := v.device(r, now).ManagedObject()
-	v.addAlarmCounts(&m, r.registration.Tenant, r.contact.Data, true)
+	v.addAlarmCounts(&m, r.Record.Tenant, r.Contact.Data, true)
 	return m
 }
 
 // device adds to the records what follows from the clock.
 func (v view) device(r records, now time.Time) *present.Device {
-	d := &present.Device{ID: r.id, Record: r.registration, Contact: &r.contact}
-	if d.Session = r.contact.Session != nil; r.registration.Registered {
-		d.Silent, d.Listens, d.Expires = v.silent(r, now), r.contact.Listens(now, v.env.Settings()), v.expires(r, now)
+	if r.Session = r.Contact.Session != nil; r.Record.Registered {
+		r.Silent, r.Listens, r.Expires = v.silent(r, now), r.Contact.Listens(now, v.env.Settings()), v.expires(r, now)
 	}
-	return d
+	return &r
 }
 
 // silent reports a device that has said nothing for longer than it may. Outages are asked for
 // where it would be so without them.
 func (v view) silent(r records, now time.Time) bool {
 	late := func(o endpoint.Outages) bool {
-		at := endpoint.Unavailable(r.registration, &r.contact, o)
+		at := endpoint.Unavailable(r.Record, &r.Contact, o)
 		return !at.IsZero() && now.After(at)
 	}
-	return late(nil) && late(v.outagesOf(v.env.Shards.Of(r.id), now))
+	return late(nil) && late(v.outagesOf(v.env.Shards.Of(r.ID), now))
 }
 
 // stamp is a time as the platform writes it, "" for none.

@@ -22,7 +22,7 @@ func (f *Fleet) DeviceObjects(_ context.Context, id ids.Object) (shown backend.D
 	if err != nil {
 		return shown, err
 	}
-	reg := r.registration
+	reg := r.Record
 	registry := v.env.ModelOf(reg.Tenant)
 	for _, o := range reg.Objects.Objects { // in the order of their paths
 		object, last := o.Path.Object(), len(shown.Objects)-1
@@ -47,7 +47,7 @@ func (f *Fleet) DeviceObjects(_ context.Context, id ids.Object) (shown backend.D
 // explainAutoObserved returns the state of the first backend.MaxAutoObserved resources that are
 // marked for auto-observe. marked is the number of all such resources.
 func (v view) explainAutoObserved(r *records) (shown []backend.AutoObserved, marked int, err error) {
-	provisioning, _, provisioned, err := v.provisioned(r.id.Object())
+	provisioning, _, provisioned, err := v.provisioned(r.ID.Object())
 	if err != nil {
 		return nil, 0, err
 	}
@@ -55,11 +55,11 @@ func (v view) explainAutoObserved(r *records) (shown []backend.AutoObserved, mar
 	if !provisioned {
 		entered = nil
 	}
-	all := r.registration.AutoObserved(v.env.ProtocolsOf(r.registration.Tenant), entered)
+	all := r.Record.AutoObserved(v.env.ProtocolsOf(r.Record.Tenant), entered)
 	if len(all) == 0 {
 		return nil, 0, nil
 	}
-	hasValue, err := v.resourcesWithValues(r.id)
+	hasValue, err := v.resourcesWithValues(r.ID)
 	for _, s := range all[:min(len(all), backend.MaxAutoObserved)] {
 		shown = append(shown, backend.AutoObserved{
 			Path: s.Path.String(), State: s.State, Via: s.Via.String(), Text: s.Sentences(hasValue[s.Path]), NextTry: stamp(s.Next),

@@ -59,15 +59,15 @@ func (f *Fleet) Event(_ context.Context, id string) (shown platform.Event, err e
 	if err == nil && (!found || e.Number != number) {
 		err = noEvent(id)
 	}
-	return shownEvent(device, r.name(), &e), err
+	return shownEvent(device, endpointName(&r), &e), err
 }
 
-// name is that of the endpoint.
-func (r *records) name() string {
-	if r.registration == nil {
+// endpointName is "" without records.
+func endpointName(r *records) string {
+	if r.Record == nil {
 		return ""
 	}
-	return r.registration.Name
+	return r.Record.Name
 }
 
 // Events implements backend.Events. There are no more of a device than its rings have
@@ -84,14 +84,14 @@ func (f *Fleet) Events(ctx context.Context, filter backend.EventFilter, p backen
 	if err != nil {
 		return list, err
 	}
-	all, err := v.eventsOf(ctx, r.id, filter)
+	all, err := v.eventsOf(ctx, r.ID, filter)
 	if err != nil {
 		return list, err
 	}
 	begun := p.Cursor == ""
 	pager := listing.Pager[platform.Event]{Page: p, List: &list}
 	for i := range all {
-		shown := shownEvent(filter.Source, r.name(), &all[i])
+		shown := shownEvent(filter.Source, endpointName(&r), &all[i])
 		if !begun {
 			begun = shown.ID == p.Cursor
 			pager.Before()
@@ -144,7 +144,7 @@ func (f *Fleet) ServerInstance(_ context.Context, device ids.Object) (uint16, er
 		return 0, err
 	}
 	var instances []uint16
-	for _, o := range r.registration.Objects.Objects {
+	for _, o := range r.Record.Objects.Objects {
 		if o.Path.Object() == objectServer && o.Path.IsInstance() {
 			instances = append(instances, o.Path.Instance())
 		}
@@ -162,7 +162,7 @@ func (f *Fleet) ServerInstance(_ context.Context, device ids.Object) (uint16, er
 		short = int64(p.Device.ShortServerID.Or(provision.DefaultShortServerID))
 	}
 	for _, instance := range instances {
-		raw, found, err := v.get(v.env.Shards.OfObject(device), wire.ClassValue, wire.ValueKey(r.id, lwm2m.NewPath(objectServer, instance, 0)))
+		raw, found, err := v.get(v.env.Shards.OfObject(device), wire.ClassValue, wire.ValueKey(r.ID, lwm2m.NewPath(objectServer, instance, 0)))
 		if err != nil {
 			return 0, err
 		}

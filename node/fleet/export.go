@@ -62,7 +62,7 @@ func (v view) exported(id ids.Endpoint, class wire.Class, keys bool) (d provisio
 	if err != nil || known != (class == wire.ClassObject) {
 		return d, false, err
 	}
-	if known && !r.registration.Released {
+	if known && !r.Record.Released {
 		p, _, said, err := v.provisioned(id.Object())
 		if err != nil {
 			return d, false, err
@@ -76,12 +76,12 @@ func (v view) exported(id ids.Endpoint, class wire.Class, keys bool) (d provisio
 		}
 	}
 	c, secured, err := v.credentialsOf(id)
-	if err != nil || !known && !secured || known && r.registration.Released && !secured {
+	if err != nil || !known && !secured || known && r.Record.Released && !secured {
 		return d, false, err
 	}
 	d = provision.Device{Endpoint: c.Endpoint, Mode: provision.NoSec}
 	if known {
-		d.Endpoint = r.registration.Name
+		d.Endpoint = r.Record.Name
 		d = asObject(d, &r)
 	}
 	if secured {

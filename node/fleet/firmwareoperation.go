@@ -215,10 +215,10 @@ func (f *Fleet) resolveVersionURL(ctx context.Context, u *platform.FirmwareUpdat
 // addFirmwareStatus adds the progress of the firmware job to an update that has not ended. If the
 // device is still busy with the job of another operation, it gives that as the reason to wait.
 func (v view) addFirmwareStatus(p *platform.Operation, op *operations.Operation, r *records, now time.Time) error {
-	if !r.contact.Updating || op.Status.Ended() || !command.UpdatesFirmware(op.Text) {
+	if !r.Contact.Updating || op.Status.Ended() || !command.UpdatesFirmware(op.Text) {
 		return nil
 	}
-	job, err := firmware.Load(v.state, v.env.Shards, r.id)
+	job, err := firmware.Load(v.state, v.env.Shards, r.ID)
 	if err != nil || job == nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (f *Fleet) ExternalID(_ context.Context, kind, id string) (platform.Externa
 		if err != nil {
 			return platform.ExternalID{}, err
 		}
-		if found && r.registration.Name == id {
+		if found && r.Record.Name == id {
 			return platform.ExternalID{Type: kind, ID: id, Object: e.Object()}, nil
 		}
 	}
@@ -75,7 +75,7 @@ func (f *Fleet) ExternalIDs(_ context.Context, object ids.Object) (list []platfo
 		return nil, err
 	}
 	if device {
-		list = append(list, platform.ExternalID{Type: platform.Serial, ID: r.registration.Name, Object: object})
+		list = append(list, platform.ExternalID{Type: platform.Serial, ID: r.Record.Name, Object: object})
 	} else if _, found, err := v.other(object); err != nil || !found {
 		return nil, missing(err, found, object)
 	}

@@ -58,8 +58,8 @@ func (f *Fleet) readMessages(ctx context.Context, at owner.Here, a *messagesArgs
 	if err != nil || f.env.Tracer == nil {
 		return got, err
 	}
-	got.Endpoint = r.registration.Name
-	got.Until, got.Waits = r.contact.TracedUntil(time.Now())
+	got.Endpoint = r.Record.Name
+	got.Until, got.Waits = r.Contact.TracedUntil(time.Now())
 	done := make(chan error, 1)
 	err = at.Do(func(_ time.Time, s *endpoint.Shard, _ *endpoint.Effects) {
 		got.Since, got.Exchanges, got.More = f.env.Tracer.Of(e, s.Era, a.Before, a.Most)

@@ -151,7 +151,7 @@ func (f *Fleet) migrateObject(ctx context.Context, at owner.Here, id ids.Object,
 		}
 		o.Name = c.Endpoint
 	} else {
-		o.Name = r.registration.Name
+		o.Name = r.Record.Name
 	}
 	type answer struct {
 		written int

@@ -22,7 +22,7 @@ func (v view) presentOperation(op *operations.Operation) (platform.Operation, er
 		return p, err
 	}
 	if found {
-		command.BlankOperation(&p, v.env.ModelOf(r.registration.Tenant))
+		command.BlankOperation(&p, v.env.ModelOf(r.Record.Tenant))
 		p.DeviceName = v.managedObject(r, now).Name
 		if p.Waiting, err = v.explainWait(op, &r, now); err == nil {
 			err = v.addFirmwareStatus(&p, op, &r, now)

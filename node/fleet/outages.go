@@ -28,11 +28,11 @@ type said struct {
 // expires is when a registration ends unless it is updated, outages included as
 // far as they can be read; zero for never.
 func (v view) expires(r records, now time.Time) time.Time {
-	end := endpoint.Expiry(&r.contact, v.env.Settings().LifetimeGrace)
+	end := endpoint.Expiry(&r.Contact, v.env.Settings().LifetimeGrace)
 	if end.IsZero() {
 		return end
 	}
-	return v.outagesOf(v.env.Shards.Of(r.id), now).Defer(r.contact.LastUpdate, end)
+	return v.outagesOf(v.env.Shards.Of(r.ID), now).Defer(r.Contact.LastUpdate, end)
 }
 
 func (v view) outagesOf(shard ids.Shard, now time.Time) endpoint.Outages {

@@ -14,8 +14,8 @@ import (
 func TestExpiresIsPutOffByOutages(t *testing.T) {
 	n := newNode()
 	now := time.UnixMilli(1_793_534_400_000)
-	r := records{id: ids.Endpoint(1), contact: endpoint.Contact{Registered: true, Lifetime: 3600, LastUpdate: now}}
-	shard := n.env.Shards.Of(r.id)
+	r := records{ID: ids.Endpoint(1), Contact: endpoint.Contact{Registered: true, Lifetime: 3600, LastUpdate: now}}
+	shard := n.env.Shards.Of(r.ID)
 	wants := func(at time.Time, want time.Duration) {
 		t.Helper()
 		if got := n.expires(r, at).Sub(now); got != want {
@@ -36,7 +36,7 @@ func TestExpiresIsPutOffByOutages(t *testing.T) {
 	wants(now.Add(3*time.Hour+outagesFor), 2*time.Hour+59*time.Minute)
 	n.FailReads(errors.New("no node leads it"))
 	wants(now.Add(4*time.Hour), 2*time.Hour+59*time.Minute)
-	r.contact.Lifetime = 0
+	r.Contact.Lifetime = 0
 	if end := n.expires(r, now); !end.IsZero() {
 		t.Errorf("without a lifetime: %s", end)
 	}

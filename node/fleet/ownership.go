@@ -140,10 +140,10 @@ func (f *Fleet) readFormerReferences(id ids.Endpoint) (references, error) {
 	here := f.everybodys()
 	here.state = f.env.State // the shard is led here
 	r, found, err := here.records(id)
-	if err != nil || !found || !r.registration.Released || r.registration.Tenant == f.whose.tenant {
+	if err != nil || !found || !r.Record.Released || r.Record.Tenant == f.whose.tenant {
 		return references{}, err
 	}
-	return f.In(r.registration.Tenant).readReferences(id.Object())
+	return f.In(r.Record.Tenant).readReferences(id.Object())
 }
 
 // OwnedSince returns when the tenant's device was created, or the zero time if only its
@@ -151,7 +151,7 @@ func (f *Fleet) readFormerReferences(id ids.Endpoint) (references, error) {
 func (f *Fleet) OwnedSince(id ids.Object) (since time.Time, found bool, err error) {
 	r, found, err := f.records(id.Endpoint())
 	if err == nil && found {
-		return r.registration.Created, true, nil
+		return r.Record.Created, true, nil
 	}
 	_, found, credentialsErr := f.credentialsOf(id.Endpoint())
 	return time.Time{}, found, cmp.Or(err, credentialsErr)
@@ -195,7 +195,7 @@ func (f *Fleet) release(ctx context.Context, at owner.Here, a *releaseArgs) erro
 // clean up. The tenant must have a device or credentials of that name.
 func (f *Fleet) releaseLocked(ctx context.Context, at owner.Here, name string, id ids.Endpoint) error {
 	r, found, err := f.records(id)
-	if err == nil && (!found || r.registration.Name != name) {
+	if err == nil && (!found || r.Record.Name != name) {
 		_, err = f.Credentials().Get(ctx, name) // the tenant may have only credentials of that name
 	}
 	if err != nil {

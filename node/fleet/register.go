@@ -103,12 +103,12 @@ func (v view) provisioned(id ids.Object) (p endpoint.Provision, r records, found
 	if err != nil || !found {
 		return p, r, false, err
 	}
-	value, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassProvision, wire.EndpointKey(r.id))
+	value, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassProvision, wire.EndpointKey(r.ID))
 	if err != nil || !found {
 		return p, r, false, err
 	}
 	if p, err = endpoint.ParseProvision(value); err != nil {
-		return p, r, false, fmt.Errorf("fleet: registration of endpoint %016x by its operator: %w", uint64(r.id), err)
+		return p, r, false, fmt.Errorf("fleet: registration of endpoint %016x by its operator: %w", uint64(r.ID), err)
 	}
 	return p, r, true, nil
 }
@@ -116,12 +116,12 @@ func (v view) provisioned(id ids.Object) (p endpoint.Provision, r records, found
 // registration is what is shown: what the managed object has too is as that says.
 func registration(p *endpoint.Provision, r *records) backend.Registration {
 	return backend.Registration{
-		ID: r.id.Object(), Changed: p.Changed, Suspended: r.contact.Suspended, Device: asObject(p.Device, r),
+		ID: r.ID.Object(), Changed: p.Changed, Suspended: r.Contact.Suspended, Device: asObject(p.Device, r),
 	}
 }
 
 func asObject(d provision.Device, r *records) provision.Device {
-	kept, err := platform.ParseFragments([]byte(r.registration.Settings.Fragments))
+	kept, err := platform.ParseFragments([]byte(r.Record.Settings.Fragments))
 	if err != nil {
 		kept = nil // none are stored
 	}
@@ -159,7 +159,7 @@ func (f *Fleet) Registrations(ctx context.Context, p backend.Page) (list backend
 	pager := listing.Pager[backend.Registration]{Page: p, List: &list}
 	v := f.request()
 	err = v.eachRegistration(ctx, from, func(p *endpoint.Provision, r *records) bool {
-		switch id := r.id.Object(); {
+		switch id := r.ID.Object(); {
 		case pager.Page.Cursor != "" && id <= behind:
 			return pager.Before()
 		case !pager.Wanted():
@@ -222,7 +222,7 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 	if err != nil || p.Serial == uint64(a.Call) {
 		return err
 	}
-	d, err := p.Open(f.env.Seal, wire.EndpointKey(r.id))
+	d, err := p.Open(f.env.Seal, wire.EndpointKey(r.ID))
 	if err != nil {
 		return err
 	}

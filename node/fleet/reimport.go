@@ -58,7 +58,7 @@ func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
 	if err != nil {
 		return provision.Device{}, err
 	}
-	d, err := p.Open(f.env.Seal, wire.EndpointKey(r.id))
+	d, err := p.Open(f.env.Seal, wire.EndpointKey(r.ID))
 	return asObject(d, &r), err
 }
 

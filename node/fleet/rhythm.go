@@ -21,17 +21,17 @@ func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm,
 		return shown, err
 	}
 	facts := v.rhythmFacts(&r, now)
-	shown = platform.Rhythm{View: rhythm.At(&facts, now), LastContact: facts.Last, Hours: facts.Hours(now), Waiting: int(r.contact.Active)}
+	shown = platform.Rhythm{View: rhythm.At(&facts, now), LastContact: facts.Last, Hours: facts.Hours(now), Waiting: int(r.Contact.Active)}
 	if shown.State == rhythm.NeverSeen {
-		shown.Since = r.registration.Created
+		shown.Since = r.Record.Created
 	}
 	return shown, nil
 }
 
 // rhythmFacts collects what rhythm.At needs to tell whether a device is asleep, late or lost.
 func (v view) rhythmFacts(r *records, now time.Time) rhythm.Facts {
-	facts := r.contact.Rhythm(v.env.Settings(), v.outagesOf(v.env.Shards.Of(r.id), now))
-	facts.Silence = time.Duration(max(r.registration.RequiredMinutes(), 0)) * time.Minute
-	facts.Suspended = facts.Suspended || v.env.Suspended != nil && v.env.Suspended()[r.registration.Tenant]
+	facts := r.Contact.Rhythm(v.env.Settings(), v.outagesOf(v.env.Shards.Of(r.ID), now))
+	facts.Silence = time.Duration(max(r.Record.RequiredMinutes(), 0)) * time.Minute
+	facts.Suspended = facts.Suspended || v.env.Suspended != nil && v.env.Suspended()[r.Record.Tenant]
 	return facts
 }

@@ -277,9 +277,9 @@ func (l *searcher) fillPage() error {
 		if !fits {
 			continue
 		}
-		sortedBy, err := l.addValues(r.id, &d)
+		sortedBy, err := l.addValues(r.ID, &d)
 		if err == nil && l.args.WithGroups && len(l.args.Tree) > 0 {
-			d.Groups, err = l.groupNames(r.id)
+			d.Groups, err = l.groupNames(r.ID)
 		}
 		if err != nil {
 			return err

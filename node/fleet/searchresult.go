@@ -23,27 +23,27 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 	facts := l.rhythmFacts(r, l.now)
 	status := rhythm.At(&facts, l.now)
 	if status.State == rhythm.NeverSeen {
-		status.Since = r.registration.Created
+		status.Since = r.Record.Created
 	}
-	contact := &r.contact
+	contact := &r.Contact
 	d = backend.FoundDevice{
-		ID: r.id.Object().String(), Endpoint: r.registration.Name, State: string(status.State),
+		ID: r.ID.Object().String(), Endpoint: r.Record.Name, State: string(status.State),
 		Since: apiTime(status.Since), AwakeUntil: apiTime(status.AwakeUntil), Next: apiTime(status.Next), LastContact: apiTime(contact.LastContact),
 		Usual: int64(status.Usual / time.Second), Hours: formatHours(&facts, l.now), Waiting: int64(contact.Active),
 	}
 	if contact.Values > 0 {
-		if d.Battery, err = l.lastReading(r.id, batteryLevel); err == nil {
-			d.Signal, err = l.lastReading(r.id, signalStrength)
+		if d.Battery, err = l.lastReading(r.ID, batteryLevel); err == nil {
+			d.Signal, err = l.lastReading(r.ID, signalStrength)
 		}
 		if err != nil {
 			return d, false, err
 		}
 	}
 	if mark, malformed := history.ParseMark(contact.Data); malformed == nil && mark.Alarms > 0 {
-		d.Alarms = l.alarmsBySeverity(r.id.Object(), r.registration.Tenant)
+		d.Alarms = l.alarmsBySeverity(r.ID.Object(), r.Record.Tenant)
 	}
-	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.Of(r.id)]}
-	entry := l.cursor.Find(r.id.Object())
+	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.Of(r.ID)]}
+	entry := l.cursor.Find(r.ID.Object())
 	const allFields = ^words.Needs(0)
 	entry.Device(allFields, &l.device)
 
@@ -141,7 +141,7 @@ var lapseCauses = map[string]string{endpoint.WhyRevoked: "revoked", endpoint.Why
 // lapseOfCertificate returns why the next message of the device's session will be refused. It returns ""
 // if it will not, or if that cannot be told now.
 func (l *searcher) lapseOfCertificate(r *records) string {
-	proof, err := r.contact.OpenProof(l.env.Seal, wire.EndpointKey(r.id))
+	proof, err := r.Contact.OpenProof(l.env.Seal, wire.EndpointKey(r.ID))
 	if err != nil || l.env.FormatLevel() < format.Fourth {
 		return ""
 	}

@@ -82,7 +82,7 @@ func (v view) tenantOf(id ids.Object) (tenant string, found bool, err error) {
 	r, found, err := v.records(id.Endpoint())
 	if err != nil || found {
 		if found {
-			tenant = r.registration.Tenant
+			tenant = r.Record.Tenant
 		}
 		return tenant, found, err
 	}

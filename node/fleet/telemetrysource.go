@@ -18,7 +18,7 @@ func (f *Fleet) TenantOf(id ids.Endpoint) (tenant string, known bool, err error)
 	if err != nil || !known {
 		return "", false, err
 	}
-	return r.registration.Tenant, true, nil
+	return r.Record.Tenant, true, nil
 }
 
 // Source implements telemetry.Sources. It returns the name of a managed object, and whether it is

@@ -30,16 +30,16 @@ func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (
 // explainHold changes the reason to wait if a campaign holds op. Only a device that listens asks its
 // campaign, so a pause is read from the campaign itself.
 func (v view) explainHold(w *platform.Waiting, op *operations.Operation, r *records) error {
-	if !r.contact.Campaigns {
+	if !r.Contact.Campaigns {
 		return nil
 	}
-	campaign, err := endpoint.CampaignAwaited(v.state, v.env.Shards, r.id, op.ID)
+	campaign, err := endpoint.CampaignAwaited(v.state, v.env.Shards, r.ID, op.ID)
 	if err != nil {
 		return err
 	}
 	var paused, known bool
 	if campaign != 0 && v.env.CampaignPaused != nil {
-		paused, known = v.env.CampaignPaused(r.registration.Tenant, campaign)
+		paused, known = v.env.CampaignPaused(r.Record.Tenant, campaign)
 	}
 	switch listens := w.Reason == platform.WaitsForStart || w.Reason == platform.WaitsForTurn; {
 	case paused && listens:
@@ -47,7 +47,7 @@ func (v view) explainHold(w *platform.Waiting, op *operations.Operation, r *reco
 	case paused:
 		w.Reason, w.Text, w.Until = platform.WaitsForCampaign, participant.WhyPaused+" "+w.Text, time.Time{}
 	case listens:
-		why, err := endpoint.CampaignHold(v.state, v.env.Shards, r.id, op.ID)
+		why, err := endpoint.CampaignHold(v.state, v.env.Shards, r.ID, op.ID)
 		if known && why == participant.WhyPaused {
 			why = "The pause is over, and the device is about to ask for its turn."
 		}
@@ -62,15 +62,15 @@ func (v view) explainHold(w *platform.Waiting, op *operations.Operation, r *reco
 // findWaitReason returns the most fundamental reason why an operation cannot be sent now. older
 // is the number of operations ahead of it.
 func (v view) findWaitReason(older int, op *operations.Operation, r *records, now time.Time) *platform.Waiting {
-	contact := &r.contact
+	contact := &r.Contact
 	switch {
 	case contact.Suspended:
 		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The device is suspended: it is refused until somebody resumes it."}
-	case v.env.Suspended != nil && v.env.Suspended()[r.registration.Tenant]:
+	case v.env.Suspended != nil && v.env.Suspended()[r.Record.Tenant]:
 		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The tenant is suspended, and its devices are refused."}
 	case contact.LastContact.IsZero():
 		return &platform.Waiting{Reason: platform.WaitsForFirst, Text: "The device has never connected."}
-	case !r.registration.Registered:
+	case !r.Record.Registered:
 		return &platform.Waiting{Reason: platform.WaitsForReturn, Text: "The device is not registered any more; it last came at " + formatMinute(contact.LastContact) + "."}
 	}
 	queueNote := ""
@@ -93,7 +93,7 @@ func (v view) findWaitReason(older int, op *operations.Operation, r *records, no
 func (v view) explainSleep(r *records, now time.Time, why, queueNote string) *platform.Waiting {
 	w := &platform.Waiting{Reason: platform.WaitsForDevice, Text: why}
 	facts := v.rhythmFacts(r, now)
-	switch expected, expiry := rhythm.At(&facts, now), endpoint.Expiry(&r.contact, 0); {
+	switch expected, expiry := rhythm.At(&facts, now), endpoint.Expiry(&r.Contact, 0); {
 	case expected.Regular && expected.Next.After(now):
 		w.Text += " It is expected about " + formatMinute(expected.Next) + "."
 		w.Until = expected.Next
@@ -115,11 +115,11 @@ func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 
 // countOlderOperations counts the device's unfinished operations that are ahead of op in the
 // queue.
 func (v view) countOlderOperations(op *operations.Operation, r *records) (n int, err error) {
-	if r.contact.Active < 2 {
+	if r.Contact.Active < 2 {
 		return 0, nil // it is the only one
 	}
-	prefix := wire.EndpointKey(r.id)
-	err = v.state.Scan(v.env.Shards.Of(r.id), wire.ClassActive, prefix, wire.DeviceOperationKey(r.id, op.ID), false, func([]byte, []byte) bool {
+	prefix := wire.EndpointKey(r.ID)
+	err = v.state.Scan(v.env.Shards.Of(r.ID), wire.ClassActive, prefix, wire.DeviceOperationKey(r.ID, op.ID), false, func([]byte, []byte) bool {
 		n++
 		return true
 	})

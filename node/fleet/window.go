@@ -38,7 +38,7 @@ func (t *turn) device(id ids.Object) (records, bool, error) {
 		return records{}, false, nil
 	}
 	r, err := parseRecords(id.Endpoint(), registration, contact)
-	return r, err == nil && t.whose.has(r.registration.Tenant), err
+	return r, err == nil && t.whose.has(r.Record.Tenant), err
 }
 
 // read moves the window to what begins at an ID.

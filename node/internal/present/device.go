@@ -24,7 +24,7 @@ const (
 type Device struct {
 	ID      ids.Endpoint
 	Record  *endpoint.Registration
-	Contact *endpoint.Contact
+	Contact endpoint.Contact
 	changelog.Presence
 }
 
@@ -141,7 +141,7 @@ type observationView struct {
 
 // Registration is the value of RegistrationFragment.
 func (d *Device) Registration() json.RawMessage {
-	reg, c := d.Record, d.Contact
+	reg, c := d.Record, &d.Contact
 	v := registrationView{
 		Registered: reg.Registered, Lifetime: reg.Lifetime,
 		Binding: reg.Binding, QueueMode: reg.Queue, SMS: reg.SMS, Profile: reg.Profile,

@@ -54,10 +54,9 @@ func deviceMembers(dst []byte, c *changelog.Change) object {
 }
 
 func parseDevice(c *changelog.Change, state *changelog.DeviceState) (*present.Device, error) {
-	var contact endpoint.Contact
 	registration, err := endpoint.ParseRegistration(state.Registration)
-	d := &present.Device{ID: c.Device.Endpoint(), Record: registration, Contact: &contact, Presence: state.Presence}
-	return d, cmp.Or(err, contact.Parse(state.Contact))
+	d := &present.Device{ID: c.Device.Endpoint(), Record: registration, Presence: state.Presence}
+	return d, cmp.Or(err, d.Contact.Parse(state.Contact))
 }
 
 // renderObject renders a change of the kind Devices that is no deletion. typ is its type if it
