@@ -24,7 +24,7 @@ const (
 	// maxRegisters during the probation are a boot loop, unless a check-in lies between them.
 	maxRegisters = 3
 
-	lostPackageText = "The device lost the package before it was installed."
+	lostPackageText = "The device lost the package before it was installed." // stored; Summary reads it
 )
 
 func (m machine) execute(r reading) {

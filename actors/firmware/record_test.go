@@ -91,3 +91,14 @@ func TestToken(t *testing.T) {
 		t.Error("a job grants its own token, and no other")
 	}
 }
+
+// Two stored sentences are read again, so their words must not change.
+func TestStoredSentencesKeepTheirMeaning(t *testing.T) {
+	const lost, silent = "The device lost the package before it was installed.", "The device has been silent since the installation began."
+	for _, text := range []string{lost, silent, "cancelled: " + lost, "cancelled: " + silent} {
+		j := Job{lastFailure: text}
+		if j.Summary().Lost != (text == lost) || IsOverdue(text) != (text == silent) {
+			t.Errorf("%q: lost %t, overdue %t", text, j.Summary().Lost, IsOverdue(text))
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package operations
 
 import (
+	"strings"
 	"time"
 
 	"dormouse/codec/exchange"
@@ -107,3 +108,6 @@ func (o *Operation) Add(result []byte, text, failure string, ok bool) {
 
 // Unknown is the failure of an operation that may have run (platform 10).
 const Unknown = "sent, answer unknown"
+
+// IsUnknown reports that a stored failure, of an operation or of a line, begins with Unknown.
+func IsUnknown(failure string) bool { return strings.HasPrefix(failure, Unknown) }

@@ -20,16 +20,16 @@ func SleepOrWake(ctx context.Context, d time.Duration, wake <-chan struct{}) boo
 	return ctx.Err() == nil
 }
 
-// Earlier returns the earlier of two times. The zero time is earlier than all others.
-func Earlier(a, b time.Time) time.Time {
+// Min returns the earlier of two times. The zero time is earlier than all others.
+func Min(a, b time.Time) time.Time {
 	if b.Before(a) {
 		return b
 	}
 	return a
 }
 
-// Later returns the later of two times.
-func Later(a, b time.Time) time.Time {
+// Max returns the later of two times.
+func Max(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
 	}

@@ -28,10 +28,10 @@ func TestSleepEndsWithWhatComesFirst(t *testing.T) {
 	}
 }
 
-func TestEarlierAndLater(t *testing.T) {
+func TestMinAndMax(t *testing.T) {
 	first, second := time.Time{}, time.Unix(1, 0)
 	for _, pair := range [][2]time.Time{{first, second}, {second, first}} {
-		if a, b := Earlier(pair[0], pair[1]), Later(pair[0], pair[1]); !a.Equal(first) || !b.Equal(second) {
+		if a, b := Min(pair[0], pair[1]), Max(pair[0], pair[1]); !a.Equal(first) || !b.Equal(second) {
 			t.Errorf("%v: %v, %v", pair, a, b)
 		}
 	}

@@ -1,11 +1,8 @@
 package bulkops
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"reflect"
 	"slices"
 	"time"
 
@@ -166,7 +163,7 @@ func (s *Service) update(ctx context.Context, at owner.Here, a *requestArgs) (j 
 		j.apply(&a.Request)
 		s.rememberSecrets(j)
 		switch {
-		case j.Start.Equal(old.Start) && j.Ramp == old.Ramp && sameJSON(j.Prototype, old.Prototype): // the note at most
+		case j.Start.Equal(old.Start) && j.Ramp == old.Ramp && campaign.SameJSON(j.Prototype, old.Prototype): // the note at most
 			return []*job{j}, nil
 		case old.Stop != "" || old.step() >= watching:
 			return nil, backend.Refuse(backend.ErrConflict, "Bulk operation %d creates no more operations: only its note can be changed.", old.ID)
@@ -186,18 +183,6 @@ func (s *Service) update(ctx context.Context, at owner.Here, a *requestArgs) (j 
 		return []*job{old, j}, err
 	})
 	return j, err
-}
-
-// sameJSON compares values, whatever their order of members and their escapes.
-func sameJSON(a, b []byte) bool {
-	var values [2]any
-	for i, text := range [][]byte{a, b} {
-		d := json.NewDecoder(bytes.NewReader(text))
-		if d.UseNumber(); d.Decode(&values[i]) != nil {
-			return false
-		}
-	}
-	return reflect.DeepEqual(values[0], values[1])
 }
 
 // Cancel implements backend.BulkOperations.

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/campaign"
 )
 
 // show is a job as clients see it: without the secrets that its command writes.
@@ -40,7 +41,7 @@ func (j *job) commandText() string {
 // isShownPrototype reports that a client sends the prototype of a job back as it was shown.
 // That stands for the stored one, with its secrets.
 func (s *Service) isShownPrototype(prototype json.RawMessage, j *job) bool {
-	return sameJSON(prototype, s.show(j).Prototype)
+	return campaign.SameJSON(prototype, s.show(j).Prototype)
 }
 
 // checkNotBlanked refuses a prototype that has blanks in place of a secret.

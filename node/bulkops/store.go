@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/present"
 	"dormouse/node/owner"
 )
 
@@ -145,7 +146,7 @@ func (p part) refresh(t *target) error {
 	case err != nil:
 		return err
 	case op != nil && op.Status == operations.Failed:
-		t.State, t.Reason = failed, failureReason(op)
+		t.State, t.Reason = failed, present.WithLines(shorten(op.Failure), op)
 	case op != nil:
 		t.State, t.Reason = state(op.Status), ""
 	case t.State.open():

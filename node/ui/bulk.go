@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/internal/present"
 	"dormouse/node/ui/words"
 )
 
@@ -66,11 +67,8 @@ func bulkSentence(b *platform.BulkOperation, clock words.Clock) string {
 	if p.Failed > 0 {
 		counts += ", " + words.Number(p.Failed) + " failed"
 	}
-	for reason := range b.Details.Reasons {
-		if strings.Contains(reason, ". Succeeded: line ") {
-			counts += ", though some lines succeeded"
-			break
-		}
+	if slices.ContainsFunc(slices.Collect(maps.Keys(b.Details.Reasons)), present.SomeLinesSucceeded) {
+		counts += ", though some lines succeeded"
 	}
 	switch {
 	case b.Details.Failure != "":

@@ -110,7 +110,7 @@ func TestCampaignTimesAreInTheUsersZone(t *testing.T) {
 	if got, want := campaignDetail(c, clock), "It soaks until 2 Mar 2027, 15:00."; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	f := &campaign.Forecast{Text: "95 % by 1 March 23:30 UTC, limited by the window.", Most: clock.Now.Add(570 * time.Minute)}
+	f := &campaign.Forecast{Text: "95 % by 1 March 23:30 UTC, limited by the window.", LimitedBy: "the window", Most: clock.Now.Add(570 * time.Minute)}
 	if got, want := describeForecast(f, clock), "95 % by about 2 Mar 2027, 00:30, limited by the window."; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

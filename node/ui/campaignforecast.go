@@ -2,7 +2,6 @@ package ui
 
 import (
 	"fmt"
-	"strings"
 
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/chart"
@@ -22,12 +21,10 @@ type forecastRow struct{ Time, Devices string }
 
 // describeForecast returns the sentence of a forecast with its time in the user's zone. The API has it in UTC.
 func describeForecast(f *campaign.Forecast, clock words.Clock) string {
-	share, _, _ := strings.Cut(f.Text, " by ")
-	_, limit, found := strings.Cut(f.Text, ", limited by ")
-	if !found || f.Most.IsZero() {
+	if f.LimitedBy == "" || f.Most.IsZero() {
 		return f.Text
 	}
-	return share + " by about " + clock.Stamp(f.Most) + ", limited by " + limit
+	return fmt.Sprintf("%d %% by about %s, limited by %s.", campaign.MostPercent, clock.Stamp(f.Most), f.LimitedBy)
 }
 
 // newForecastChart draws a forecast as a share of the devices that can get the change. It returns

@@ -204,7 +204,7 @@ func (v *visit) loadChart(search filter.Search, q url.Values, span *timeRange) (
 		if err != nil || !fit || narrowed == 2 || len(c.Rows) == 0 {
 			return c, err
 		}
-		narrow := fitted(timing.Earlier(c.Rows[0].Time, v.clock.Now), v.clock.Now)
+		narrow := fitted(timing.Min(c.Rows[0].Time, v.clock.Now), v.clock.Now)
 		if narrow.From.Sub(span.From) < span.To.Sub(span.From)/4 {
 			return c, nil
 		}

@@ -46,6 +46,19 @@ func withLabels(message string) string {
 	return failureSentence(errortext.Plain(emptyText.ReplaceAllString(b.String()+message[done:], "is missing")))
 }
 
+// firmwareSetting matches the names of a device's settings for updates, such as fwUpdateURL.
+var firmwareSetting = regexp.MustCompile(`\bfw[A-Z]\w+`)
+
+// withSettingLabels is withLabels for the text of an update. All else in it may be a user's or a device's words.
+func withSettingLabels(text string) string {
+	return firmwareSetting.ReplaceAllStringFunc(errortext.Plain(text), func(name string) string {
+		if label := fieldLabels[name]; label != "" {
+			return "“" + label + "”"
+		}
+		return name
+	})
+}
+
 // shownFault returns the error of a form as its page shows it, or nil. Errors about an uploaded file keep the
 // names that stand in the file.
 func shownFault(v *visit) *pageError {

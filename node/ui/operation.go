@@ -43,7 +43,7 @@ func (v *visit) queueCommand(device, text string) (string, error) {
 // stateKey returns the operation's key in operationStates: its status, or "unknown" if it failed
 // but the device may have carried it out.
 func (o *operation) stateKey() string {
-	if o.Status == "FAILED" && strings.HasPrefix(o.FailureReason, operations.Unknown) {
+	if o.Status == "FAILED" && operations.IsUnknown(o.FailureReason) {
 		return "unknown"
 	}
 	return o.Status

@@ -145,5 +145,5 @@ const fitRange = "fit"
 func fitted(first, now time.Time) timeRange {
 	step := aggregationInterval(now.Sub(first), rangeSteps)
 	to := now.Truncate(step).Add(step)
-	return timeRange{From: timing.Earlier(first.Truncate(step), to.Add(-15*time.Second)), To: to, Range: fitRange, Open: true}
+	return timeRange{From: timing.Min(first.Truncate(step), to.Add(-15*time.Second)), To: to, Range: fitRange, Open: true}
 }

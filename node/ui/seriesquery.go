@@ -56,7 +56,7 @@ func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesT
 	}
 	t.interval = interval
 	for i := range t.rows { // draw each aggregate in the middle of its interval
-		t.rows[i].at = timing.Earlier(t.rows[i].at.Add(interval/2), s.To)
+		t.rows[i].at = timing.Min(t.rows[i].at.Add(interval/2), s.To)
 	}
 	return t, nil
 }

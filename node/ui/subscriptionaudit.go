@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
+
+	"dormouse/node/internal/dataout/subscriptions"
 )
 
 func init() {
@@ -38,7 +40,7 @@ func (r *auditRecord) rewordSubscription(verb string, line *auditLine) {
 			line.Did, line.Detail = "resumed the subscription", ""
 		case slices.Equal(members, []string{"paused"}):
 			line.Did, line.Detail = "paused the subscription", ""
-			if now != r.User+" has paused it" {
+			if !subscriptions.IsPausedByPerson(now) {
 				line.Detail = clipForSentence(now)
 			}
 		}

@@ -36,8 +36,10 @@ type updateView struct {
 	Progress     platform.FirmwareStatus
 }
 
-// pastTense turns what a verdict says of the device into the past.
-var pastTense = strings.NewReplacer("device runs", "device ran", "still runs", "still ran", "device reports", "device reported", "still reports", "still reported")
+// verdictOpening matches what a verdict says of the device, before any version or name.
+var verdictOpening = regexp.MustCompile(`^(Installed[a-z, ]*\. )?(The device|It still) (runs|reports( success, but still runs)?) `)
+
+var pastTense = strings.NewReplacer("runs", "ran", "reports", "reported")
 
 // isOutdated reports that the update has ended, and that the device has shown another version since.
 func (o *updateOperation) isOutdated(runs string) bool {
@@ -72,7 +74,7 @@ func updateViews(all []updateOperation, runs string, clock words.Clock) (current
 	for i := range all {
 		u := all[i].view(clock)
 		if u.Outdated = all[i].isOutdated(runs); u.Outdated {
-			u.Text = pastTense.Replace(u.Text)
+			u.Text = verdictOpening.ReplaceAllStringFunc(u.Text, pastTense.Replace)
 		}
 		others = append(others, u)
 		if !all[i].Ended() {
@@ -105,7 +107,7 @@ func (o *updateOperation) view(clock words.Clock) updateView {
 	s := o.progress()
 	u := updateView{
 		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version), withoutSecrets(o.Firmware.URL)), By: o.Creator,
-		State: o.state(), Began: clock.Moment(o.Created), Text: withLabels(withLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)), Advice: s.Advice, Phases: o.phases(clock),
+		State: o.state(), Began: clock.Moment(o.Created), Text: withSettingLabels(withLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)), Advice: s.Advice, Phases: o.phases(clock),
 		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waitReason(), clock),
 	}
 	switch s.Delivery {

@@ -87,3 +87,21 @@ func TestCheckVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestTextOfAnUpdateKeepsTheWordsOfOthers(t *testing.T) {
+	for text, want := range map[string]string{
+		"The device reports success, but still runs still runs.":  "The device reported success, but still ran still runs.",
+		"Installed, says the device. It still reports version 2.": "Installed, says the device. It still reported version 2.",
+		"Installed. The device runs startDate.":                   "Installed. The device ran startDate.",
+		"Oops: The device runs hot":                               "Oops: The device runs hot",
+		"The device has no fwUpdateURL.":                          "The device has no “Address of the firmware”.",
+	} {
+		var all []updateOperation
+		if err := json.Unmarshal([]byte(`[{"c8y_Firmware":{},"status":"FAILED","dormouse_Firmware":{"text":"`+text+`","versionNow":"2"}}]`), &all); err != nil {
+			t.Fatal(err)
+		}
+		if u, _ := updateViews(all, "1", words.Clock{Zone: time.UTC}); u.Text != want {
+			t.Errorf("%s\nbecomes %s", text, u.Text)
+		}
+	}
+}

@@ -223,9 +223,10 @@ type UnfitCount struct {
 // Forecast says when devices will have the change, by their check-ins, the gates and the limits.
 // It assumes that none fails, and that a person opens a manual gate at once.
 type Forecast struct {
-	Text   string          `json:"text"`          // "95 % by 21 December, limited by …"
-	Most   time.Time       `json:"most,omitzero"` // when 95 % have it; zero: not before the end
-	Points []ForecastPoint `json:"points"`
+	Text      string          `json:"text"`          // "95 % by 21 December, limited by …"
+	Most      time.Time       `json:"most,omitzero"` // when 95 % have it; zero: not before the end
+	Points    []ForecastPoint `json:"points"`
+	LimitedBy string          `json:"limitedBy,omitempty"` // as Text names it; "" if 95 % are done
 }
 
 // ForecastPoint is how many devices have the change at a time.

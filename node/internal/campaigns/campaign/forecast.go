@@ -42,8 +42,8 @@ const (
 	maxStandIns = 500
 	// maxPoints bounds the points of a forecast after the first.
 	maxPoints = 50
-	// mostPercent is the share that Forecast.Most is about.
-	mostPercent = 95
+	// MostPercent is the share that Forecast.Most is about.
+	MostPercent = 95
 )
 
 // Forecast follows a sample of the devices through the waves, one after another. It returns nil
@@ -58,7 +58,7 @@ func (p *Plan) Forecast(o *Outlook) *Forecast {
 	if expected == 0 {
 		return nil
 	}
-	opens, before := timing.Later(o.Now, p.Start), delays{}
+	opens, before := timing.Max(o.Now, p.Start), delays{}
 	before[forStart] = opens.Sub(o.Now)
 	for i, standIns := range waves {
 		f.runWave(standIns, opens, before)
@@ -109,7 +109,7 @@ type forecaster struct {
 func newForecaster(p *Plan, o *Outlook) *forecaster {
 	f := &forecaster{Outlook: o, plan: p, end: p.End, isFirmware: p.Kind() == participant.Firmware, installation: assumedAnswer}
 	if f.end.IsZero() {
-		f.end = timing.Later(o.Now, p.Start).Add(DefaultLifetime)
+		f.end = timing.Max(o.Now, p.Start).Add(DefaultLifetime)
 	}
 	if f.isFirmware {
 		f.transfer = cmp.Or(time.Duration(o.Bytes)*(time.Second/assumedBytesPerSecond), assumedTransfer)
@@ -224,17 +224,17 @@ func (f *forecaster) passGate(wave int, standIns []*standIn, opens time.Time, wa
 	if wave < len(f.Opened) {
 		opens = f.Opened[wave]
 	}
-	soaked := timing.Later(next, opens.Add(time.Duration(f.plan.Soak)))
+	soaked := timing.Max(next, opens.Add(time.Duration(f.plan.Soak)))
 	waited[forSoak] += soaked.Sub(next)
 	return soaked, waited
 }
 
-// lastOfMost sorts the stand-ins by a time, and returns the one with which mostPercent are reached.
+// lastOfMost sorts the stand-ins by a time, and returns the one with which MostPercent are reached.
 // It returns nil if those that are done already make so many.
 func lastOfMost(standIns []*standIn, done float64, timeOf func(*standIn) time.Time) (last *standIn) {
 	slices.SortStableFunc(standIns, func(a, b *standIn) int { return timeOf(a).Compare(timeOf(b)) })
 	const rounding = 1e-6
-	most := (done+weightOf(standIns))*mostPercent/100 - rounding
+	most := (done+weightOf(standIns))*MostPercent/100 - rounding
 	for i := 0; i < len(standIns) && done < most; i++ {
 		last, done = standIns[i], done+standIns[i].weight
 	}
@@ -253,12 +253,13 @@ func (f *forecaster) describe(standIns []*standIn, have float64) *Forecast {
 	}
 	switch {
 	case last == nil:
-		forecast.Most, forecast.Text = f.Now.UTC(), fmt.Sprintf("%d %% are done already.", mostPercent)
+		forecast.Most, forecast.Text = f.Now.UTC(), fmt.Sprintf("%d %% are done already.", MostPercent)
 	case last.changed.IsZero():
-		forecast.Text = fmt.Sprintf("Only %.0f %% by the end on %s, limited by %s.", math.Floor(100*have/all), f.dateOf(f.end), f.nameLimit(last))
+		forecast.LimitedBy = f.nameLimit(last)
+		forecast.Text = fmt.Sprintf("Only %.0f %% by the end on %s, limited by %s.", math.Floor(100*have/all), f.dateOf(f.end), forecast.LimitedBy)
 	default:
-		forecast.Most = ceilSecond(last.changed)
-		forecast.Text = fmt.Sprintf("%d %% by %s, limited by %s.", mostPercent, f.dateOf(forecast.Most), f.nameLimit(last))
+		forecast.Most, forecast.LimitedBy = ceilSecond(last.changed), f.nameLimit(last)
+		forecast.Text = fmt.Sprintf("%d %% by %s, limited by %s.", MostPercent, f.dateOf(forecast.Most), forecast.LimitedBy)
 	}
 	return forecast
 }

@@ -44,8 +44,8 @@ func (p *pace) refusal(now time.Time, l Limits, bytes int64) string {
 		p.startFree, p.bytesFree = p.inherited.Add(startDistance(l)+burst(l)), p.inherited.Add(transferTime(l, bytes))
 	}
 	// A limit that was raised holds at once.
-	p.startFree = timing.Earlier(p.startFree, now.Add(startDistance(l)+burst(l)))
-	p.bytesFree = timing.Earlier(p.bytesFree, now.Add(transferTime(l, bytes)+time.Second))
+	p.startFree = timing.Min(p.startFree, now.Add(startDistance(l)+burst(l)))
+	p.bytesFree = timing.Min(p.bytesFree, now.Add(transferTime(l, bytes)+time.Second))
 	switch {
 	case int64(len(p.starts)) >= l.StartsPerMinute, p.startFree.After(now.Add(burst(l))):
 		return "The campaign starts as many devices a minute as it may."
@@ -57,6 +57,6 @@ func (p *pace) refusal(now time.Time, l Limits, bytes int64) string {
 
 func (p *pace) charge(now time.Time, l Limits, bytes int64) {
 	p.inherited, p.starts = time.Time{}, append(p.starts, now)
-	p.startFree = timing.Later(p.startFree, now).Add(startDistance(l))
-	p.bytesFree = timing.Later(p.bytesFree, now).Add(transferTime(l, bytes))
+	p.startFree = timing.Max(p.startFree, now).Add(startDistance(l))
+	p.bytesFree = timing.Max(p.bytesFree, now).Add(transferTime(l, bytes))
 }

@@ -311,3 +311,18 @@ func TestPlanChoosesAlarms(t *testing.T) {
 		}
 	}
 }
+
+func TestSameJSON(t *testing.T) {
+	for pair, want := range map[[2]string]bool{
+		{`{"a":1,"b":"<"}`, `{"b":"\u003c", "a":1}`}: true,
+		{`9007199254740992`, `9007199254740993`}:     false, // the same float64
+		{`1`, `1.0`}:                                 false,
+		{``, `null`}:                                 true,
+		{``, `{}`}:                                   false,
+		{`{`, `{`}:                                   false,
+	} {
+		if SameJSON([]byte(pair[0]), []byte(pair[1])) != want {
+			t.Errorf("%q: want %t", pair, want)
+		}
+	}
+}

@@ -167,7 +167,7 @@ func (e *examined) warnOfDevices(v *Preview) warnings {
 	}
 	if len(e.canary) > 0 {
 		present := slices.DeleteFunc(slices.Clone(e.canary), func(f Facts) bool { return f.Absent })
-		asleep := slices.DeleteFunc(slices.Clone(present), func(f Facts) bool { return f.Next.Sub(timing.Later(e.Now, p.Start)) <= day })
+		asleep := slices.DeleteFunc(slices.Clone(present), func(f Facts) bool { return f.Next.Sub(timing.Max(e.Now, p.Start)) <= day })
 		w.add(len(present) == 0, "No device of the canary is expected to check in, so a person must open the next wave.")
 		w.add(len(asleep) > 0, "The canary waits for %s asleep for more than a day.", thatAre(int64(len(asleep))))
 	}
@@ -182,7 +182,7 @@ func (e *examined) warnOfPlan(v *Preview) (w warnings) {
 	w.add(v.Fit > 0 && v.Waves[0] == 0, "There is no canary: the first wave opens at once.")
 	w.add(p.Watch == 0, "Without a watch, a device that falls back or falls silent after the change counts as a success.")
 	w.add(!p.End.IsZero() && !p.End.After(e.Now), "The end has passed, so the campaign cannot be started.")
-	w.add(v.Forecast != nil && v.Forecast.Most.IsZero(), "Fewer than %d %% of the devices will have the change by the end.", mostPercent)
+	w.add(v.Forecast != nil && v.Forecast.Most.IsZero(), "Fewer than %d %% of the devices will have the change by the end.", MostPercent)
 	for i, wave := range p.Waves {
 		w.add(wave.Filter != "" && v.Fit > 0 && v.Waves[1+i] == 0 && !v.Estimated, "Wave %d has no device: none is left that meets %s.", 1+i, wave.Filter)
 	}

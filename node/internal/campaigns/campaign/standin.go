@@ -47,7 +47,7 @@ type standIn struct {
 }
 
 func newStandIn(f *Facts, weight float64, w *Window, now time.Time) *standIn {
-	s := &standIn{Facts: f, weight: weight, checkIn: timing.Later(f.Next, now), at: now}
+	s := &standIn{Facts: f, weight: weight, checkIn: timing.Max(f.Next, now), at: now}
 	if w != nil {
 		s.hours = new(w.hoursOf(f))
 	}
@@ -130,7 +130,7 @@ func (q *queue) admit(standIns []*standIn, admitted func(*standIn)) {
 			continue
 		}
 		distance := float64(q.distance(s.at))
-		free = timing.Later(free, s.at).Add(time.Duration(min(s.weight*distance, float64(MaxWait))))
+		free = timing.Max(free, s.at).Add(time.Duration(min(s.weight*distance, float64(MaxWait))))
 		// The devices that a stand-in stands for do not all wake with it, so they fill gaps that it leaves.
 		slack = time.Duration(min((s.weight-1)*distance, float64(MaxWait)))
 		admitted(s)

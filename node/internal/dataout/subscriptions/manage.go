@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"dormouse/actors/access"
@@ -113,7 +114,7 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 	case !*c.Paused:
 		r.PauseReason = ""
 	case r.PauseReason == "":
-		r.PauseReason = by.Actor() + " has paused it"
+		r.PauseReason = by.Actor() + " " + pausedByPerson
 	}
 	if err := r.check(); err != nil {
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
@@ -217,4 +218,14 @@ func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
 		s.notifyShards(ctx, tenant, revision)
 	}
 	return err
+}
+
+// pausedByPerson follows the user's name in a stored PauseReason.
+const pausedByPerson = "has paused it"
+
+// IsPausedByPerson reads a PauseReason. The server's reason may end with any words of a receiver,
+// but a user's name has no blank.
+func IsPausedByPerson(reason string) bool {
+	_, did, _ := strings.Cut(reason, " ")
+	return did == pausedByPerson
 }

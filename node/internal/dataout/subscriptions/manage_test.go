@@ -255,3 +255,11 @@ func TestRestoredSubscriptionIsPaused(t *testing.T) {
 		})
 	})
 }
+
+func TestIsPausedByPerson(t *testing.T) {
+	for reason, want := range map[string]bool{"acme/ann has paused it": true, "410 Gone: ann has paused it": false, "restored": false, "": false} {
+		if subscriptions.IsPausedByPerson(reason) != want {
+			t.Errorf("%q: want %t", reason, want)
+		}
+	}
+}

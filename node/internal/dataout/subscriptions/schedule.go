@@ -113,14 +113,14 @@ func (s *schedule) begin(now time.Time) (a *attempt, again time.Time) {
 		s.retryHeld()
 	}
 	again = s.heldUntil
-	earliest := timing.Later(timing.Later(s.retryAt, s.busyUntil), s.pacedTo)
+	earliest := timing.Max(timing.Max(s.retryAt, s.busyUntil), s.pacedTo)
 	for i := range s.lanes {
 		index := (s.turn + i) % len(s.lanes)
 		l := s.lanes[index]
 		if !l.wantsAttempt() {
 			continue
 		}
-		due := timing.Later(earliest, l.retryAt)
+		due := timing.Max(earliest, l.retryAt)
 		if !due.After(now) {
 			s.turn = index + 1
 			return s.beginIn(now, l), time.Time{}
@@ -254,12 +254,12 @@ func (s *schedule) finish(now time.Time, a *attempt, n int, err error) verdict {
 		return s.handleRefusal(now, a, a.messages[n:], refused)
 	}
 	if busy, ok := errors.AsType[*target.BusyError](err); ok {
-		s.busyUntil = timing.Later(s.busyUntil, now.Add(min(busy.Wait, maxBusyWait)))
+		s.busyUntil = timing.Max(s.busyUntil, now.Add(min(busy.Wait, maxBusyWait)))
 		s.backOff(now, a)
 		return verdict{problem: busy.Reason}
 	}
 	if gone, ok := errors.AsType[*target.GoneError](err); ok {
-		s.busyUntil = timing.Later(s.busyUntil, now.Add(maxBackoff)) // in case the pause cannot be stored
+		s.busyUntil = timing.Max(s.busyUntil, now.Add(maxBackoff)) // in case the pause cannot be stored
 		s.backOff(now, a)
 		return verdict{problem: gone.Reason, gone: true}
 	}

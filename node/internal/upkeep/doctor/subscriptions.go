@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/node/backend"
@@ -12,13 +11,14 @@ import (
 
 // Subscription is how one subscription of a tenant is doing.
 type Subscription struct {
-	Tenant, Name string
-	State        string        // active, failing, paused or suspended
-	Reason       string        // the last error, or why it is paused
-	Warning      string        // about its session for commands
-	Lag          time.Duration // the age of the oldest change that waits
-	Left         time.Duration // how long the log still keeps that change; 0 if it has dropped it
-	Partial      bool          // some shards did not answer
+	Tenant, Name   string
+	State          string        // active, failing, paused or suspended
+	Reason         string        // the last error, or why it is paused
+	Warning        string        // about its session for commands
+	Lag            time.Duration // the age of the oldest change that waits
+	Left           time.Duration // how long the log still keeps that change; 0 if it has dropped it
+	Partial        bool          // some shards did not answer
+	PausedByServer bool          // no person has chosen its pause, as after a restore or HTTP 410
 }
 
 const (
@@ -33,17 +33,10 @@ const (
 // isLosing reports that the oldest change is dropped, or has waited for half of the time that the log keeps it.
 func (s *Subscription) isLosing() bool { return s.Left == 0 || s.Lag >= max(s.Left, minLosingLag) }
 
-// isPausedByServer reports a pause that no person has chosen, as after a restore or HTTP 410.
-// The server's reason may end with any words of a receiver, but a user's name has no blank.
-func (s *Subscription) isPausedByServer() bool {
-	_, did, _ := strings.Cut(s.Reason, " ")
-	return s.State == "paused" && did != "has paused it"
-}
-
 // checkSubscriptions names those first that lose data soonest. Without subscriptions it says nothing.
 func (e *exam) checkSubscriptions() string {
 	troubled := slices.DeleteFunc(slices.Clone(e.Subscriptions), func(s Subscription) bool {
-		return !s.isLosing() && s.State != "failing" && !s.isPausedByServer() && (s.Lag < maxLag || s.State == "suspended")
+		return !s.isLosing() && s.State != "failing" && !s.PausedByServer && (s.Lag < maxLag || s.State == "suspended")
 	})
 	slices.SortFunc(troubled, func(a, b Subscription) int {
 		return cmp.Or(cmp.Compare(a.Left-a.Lag, b.Left-b.Lag), cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Name, b.Name))

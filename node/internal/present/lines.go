@@ -1,4 +1,4 @@
-package bulkops
+package present
 
 import (
 	"encoding/json"
@@ -12,10 +12,9 @@ import (
 // maxNamedLines is how many lines of one outcome a reason names.
 const maxNamedLines = 4
 
-// failureReason returns why an operation failed. For one of several lines it adds which failed, which
-// ran and which were not answered: the lines that ran have had their effect.
-func failureReason(op *operations.Operation) string {
-	reason := shorten(op.Failure)
+// WithLines adds to the reason of a failed operation with several lines which failed, which ran and
+// which were not answered: the lines that ran have had their effect.
+func WithLines(reason string, op *operations.Operation) string {
 	lines, _ := command.ParseBlanked(op.Text) // it was parsed before it was sent
 	var results []struct{ Error string }
 	if len(lines) < 2 || json.Unmarshal([]byte(op.Results), &results) != nil {
@@ -35,6 +34,9 @@ func failureReason(op *operations.Operation) string {
 	}
 	return strings.TrimSuffix(reason, ".") + "." + listLines("Failed", failed) + listLines("Succeeded", ran) + listLines("Not finished", left)
 }
+
+// SomeLinesSucceeded reads a stored result of WithLines.
+func SomeLinesSucceeded(reason string) bool { return strings.Contains(reason, ". Succeeded: line ") }
 
 // verbAndPath names a line without its values, which may be secrets.
 func verbAndPath(line *command.Line) string {

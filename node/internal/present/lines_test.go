@@ -1,4 +1,4 @@
-package bulkops
+package present
 
 import (
 	"testing"
@@ -14,8 +14,8 @@ func TestReasonSaysWhichLinesRan(t *testing.T) {
 		{two, "[{}]", "cancelled", "cancelled. Succeeded: line 1 (write /3/0/15). Not finished: line 2 (execute /3/0/5)."},
 		{two, "", "cancelled", "cancelled"},
 	} {
-		if got := failureReason(&operations.Operation{Text: c.text, Results: c.results, Failure: c.failure}); got != c.want {
-			t.Errorf("%q, want %q", got, c.want)
+		if got := WithLines(c.failure, &operations.Operation{Text: c.text, Results: c.results}); got != c.want || SomeLinesSucceeded(got) != (got != c.failure) {
+			t.Errorf("%q (lines succeeded: %t), want %q", got, SomeLinesSucceeded(got), c.want)
 		}
 	}
 }
