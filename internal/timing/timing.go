@@ -20,6 +20,14 @@ func SleepOrWake(ctx context.Context, d time.Duration, wake <-chan struct{}) boo
 	return ctx.Err() == nil
 }
 
+// Wake leaves a token in a channel with room for one, unless it has one. It does not wait.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
 // Min returns the earlier of two times. The zero time is earlier than all others.
 func Min(a, b time.Time) time.Time {
 	if b.Before(a) {

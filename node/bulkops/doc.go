@@ -12,12 +12,6 @@
 // operation, so a device gets exactly one. The devices are those that the selection finds
 // when the job is created. docs/formats/bulk-operations.md has the records.
 //
-// A campaign is a job with a plan (node/internal/campaigns/campaign), and its files begin with that word.
-//
-//	home shard                                 shard of a device
-//	  chores: select, join, sweep ───────────▶ books: targets, their index and tally
-//	  judge: stop rule, gate, end ◀── tally ──   ▲ reports
-//	  ledger ──────────── permits ───────────▶ endpoint
-//
-// docs/formats/campaigns.md has its records.
+// The record, the selection and the workers are in node/internal/campaigns/jobs. A job with a plan is a
+// campaign, which the service hands to node/internal/campaigns/driver.
 package bulkops

@@ -2,30 +2,27 @@ package bulkops
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"dormouse/actors/command"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
 
-// Get counts a job of up to countNow devices anew, if that takes less than countFor. Else it
-// shows the worker's last count.
-const (
-	countNow = 10_000
-	countFor = 2 * time.Second
-)
+// countNow bounds the devices of a job that Get counts anew. Else it shows the last count of the worker.
+const countNow = 10_000
 
-var recountJob = owner.New("countBulkOperation", owner.Again, func(s *Service, ctx context.Context, at owner.Here, a *address) (*job, error) {
-	j, err := s.readJob(s.env.State, a.Job)
+var recountJob = owner.New("countBulkOperation", owner.Again, func(s *Service, ctx context.Context, at owner.Here, a *jobs.Address) (*jobs.Job, error) {
+	j, err := s.store.ReadJob(s.store.Env.State, a.Job)
 	if err != nil {
 		return nil, err
 	}
@@ -34,16 +31,16 @@ var recountJob = owner.New("countBulkOperation", owner.Again, func(s *Service, c
 
 // Get implements backend.BulkOperations.
 func (s *Service) Get(ctx context.Context, id int64) (platform.BulkOperation, error) {
-	j, err := s.readJob(s.o.State, id)
+	j, err := s.store.ReadJob(s.store.State, id)
 	if err != nil {
 		return platform.BulkOperation{}, err
 	}
 	if j.Campaign != nil {
-		j = s.Campaigns().withFreshCounts(ctx, j)
-	} else if j.begun() && (j.step() != finished || j.awaitsCorrection()) && j.Counts.total() <= countNow {
-		ctx, cancel := context.WithTimeout(ctx, countFor)
+		j = s.driver.WithFreshCounts(ctx, j)
+	} else if j.Begun() && (j.Step() != jobs.Finished || awaitsCorrection(j)) && j.Counts.Total() <= countNow {
+		ctx, cancel := context.WithTimeout(ctx, jobs.CountFor)
 		defer cancel()
-		if counted, err := recountJob.Call(ctx, s, address{s.home(), id}); err == nil {
+		if counted, err := recountJob.Call(ctx, s, jobs.To(s.store.Home(), id)); err == nil {
 			j = counted
 		}
 	}
@@ -52,11 +49,11 @@ func (s *Service) Get(ctx context.Context, id int64) (platform.BulkOperation, er
 
 // List implements backend.BulkOperations.
 func (s *Service) List(_ context.Context, f backend.BulkFilter, p backend.Page) (list backend.List[platform.BulkOperation], err error) {
-	after, err := parseCursor(p.Cursor)
+	after, err := jobs.ParseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
-	all, err := s.readJobs(s.o.State)
+	all, err := s.store.ReadJobs(s.store.State)
 	if f.Revert {
 		slices.Reverse(all)
 	}
@@ -73,8 +70,8 @@ func (s *Service) List(_ context.Context, f backend.BulkFilter, p backend.Page) 
 	return list, err
 }
 
-func matches(j *job, f *backend.BulkFilter) bool {
-	status := j.generalStatus()
+func matches(j *jobs.Job, f *backend.BulkFilter) bool {
+	status := j.GeneralStatus()
 	askedFor := slices.Contains(f.GeneralStatus, status)
 	switch {
 	case j.Campaign != nil && (j.Campaign.State == campaign.Draft || j.Campaign.Removed):
@@ -85,27 +82,19 @@ func matches(j *job, f *backend.BulkFilter) bool {
 	return !j.Deleted || f.WithDeleted || askedFor && status == platform.BulkCanceled
 }
 
-func parseCursor(cursor string) (uint64, error) {
-	after, err := strconv.ParseUint(cursor, 10, 64)
-	if err != nil && cursor != "" {
-		return 0, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
-	}
-	return after, nil
-}
-
 // Devices implements backend.BulkOperations. It goes by cursor alone.
 func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p backend.Page) (list backend.List[platform.BulkDevice], err error) {
-	wanted := make([]state, len(statuses))
+	wanted := make([]jobs.State, len(statuses))
 	for i, name := range statuses {
-		if wanted[i] = state(slices.Index(stateNames[:], strings.ToUpper(name))); wanted[i] < 0 {
-			return list, backend.Refuse(backend.ErrBadRequest, "status=%.40s is none of %s.", name, strings.Join(stateNames[:], ", "))
+		if wanted[i] = jobs.State(slices.Index(jobs.StateNames[:], strings.ToUpper(name))); wanted[i] < 0 {
+			return list, backend.Refuse(backend.ErrBadRequest, "status=%.40s is none of %s.", name, strings.Join(jobs.StateNames[:], ", "))
 		}
 	}
-	after, err := parseCursor(p.Cursor)
+	after, err := jobs.ParseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
-	j, err := s.readJob(s.o.State, id)
+	j, err := s.store.ReadJob(s.store.State, id)
 	if err != nil {
 		return list, err
 	}
@@ -117,8 +106,8 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 		targets, list.Cursor = targets[:p.Size], targets[p.Size-1].Device.String()
 	}
 	list.Items = make([]platform.BulkDevice, len(targets))
-	text, registry := j.commandText(), s.modelOf(j)
-	return list, inParallel(targets, callsAtOnce, func(i int, t target) (err error) {
+	text, registry := j.CommandText(), s.store.ModelOf(j)
+	return list, jobs.InParallel(targets, jobs.CallsAtOnce, func(i int, t target) (err error) {
 		t.Reason = command.BlankReason(t.Reason, text, registry)
 		if list.Items[i], err = s.describe(ctx, t); errors.Is(err, backend.ErrNotFound) {
 			return nil // the device was deleted
@@ -128,10 +117,10 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 }
 
 // targets lists those behind a device that are in one of the states, over all shards.
-func (s *Service) targets(ctx context.Context, j *job, after ids.Object, limit int, in []state) (list []target, err error) {
-	stored := j.Counts.total() > countNow && len(in) > 0
+func (s *Service) targets(ctx context.Context, j *jobs.Job, after ids.Object, limit int, in []jobs.State) (list []target, err error) {
+	stored := j.Counts.Total() > countNow && len(in) > 0
 	for _, shard := range s.shardsBehind(j, after) {
-		some, err := listTargets.Call(ctx, s, listArgs{address{shard, j.ID}, after, limit - len(list), in, stored, j.Campaign != nil})
+		some, err := listTargets.Call(ctx, s, listArgs{j.In(shard), after, limit - len(list), in, stored, j.Campaign != nil})
 		if list = append(list, some...); err != nil || len(list) == limit {
 			return list, err
 		}
@@ -141,17 +130,45 @@ func (s *Service) targets(ctx context.Context, j *job, after ids.Object, limit i
 
 // describe adds the name of the device, and what its operation says.
 func (s *Service) describe(ctx context.Context, t target) (platform.BulkDevice, error) {
-	d := platform.BulkDevice{ID: t.Device.String(), Status: stateNames[t.State], Failure: t.Reason}
+	d := platform.BulkDevice{ID: t.Device.String(), Status: jobs.StateNames[t.State], Failure: t.Reason}
 	if t.Operation != 0 {
-		if op, err := s.fleet().Operation(ctx, t.Operation); !errors.Is(err, backend.ErrNotFound) {
-			d.Name, d.Operation, d.Result = op.DeviceName, op.ID.String(), shorten(op.Result)
+		if op, err := s.store.Fleet().Operation(ctx, t.Operation); !errors.Is(err, backend.ErrNotFound) {
+			d.Name, d.Operation, d.Result = op.DeviceName, op.ID.String(), jobs.Shorten(op.Result)
 			if op.Waiting != nil {
 				d.Waiting = op.Waiting.Text
 			}
 			return d, err
 		}
 	}
-	m, err := s.fleet().Object(ctx, t.Device)
+	m, err := s.store.Fleet().Object(ctx, t.Device)
 	d.Name = m.Name
 	return d, err
+}
+
+// show is a job as clients see it: without the secrets that its command writes.
+func (s *Service) show(j *jobs.Job) platform.BulkOperation {
+	b, registry, text := j.Show(), s.store.ModelOf(j), j.CommandText()
+	b.Prototype, b.Note = command.BlankJSON(j.Prototype, registry), command.BlankNote(j.Note, text, registry)
+	if len(j.Counts.Reasons) > 0 {
+		b.Details.Reasons = map[string]int64{}
+	}
+	for reason, n := range j.Counts.Reasons {
+		b.Details.Reasons[command.BlankReason(reason, text, registry)] += n
+	}
+	return b
+}
+
+// isShownPrototype reports that a client sends the prototype of a job back as it was shown.
+// That stands for the stored one, with its secrets.
+func (s *Service) isShownPrototype(prototype json.RawMessage, j *jobs.Job) bool {
+	return campaign.SameJSON(prototype, s.show(j).Prototype)
+}
+
+// devicesIn is targets for a selection.
+func (s *Service) devicesIn(ctx context.Context, tenant string, j *jobs.Job, after ids.Object, limit int, in []jobs.State) (devices []ids.Object, err error) {
+	list, err := s.In(tenant).targets(ctx, j, after, limit, in)
+	for _, t := range list {
+		devices = append(devices, t.Device)
+	}
+	return devices, err
 }

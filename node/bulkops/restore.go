@@ -6,6 +6,7 @@ import (
 
 	"dormouse/codec/wire"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 )
 
 // StopRestored takes a record of wire.ClassBulk out of a backup. A job that was due and had
@@ -16,18 +17,18 @@ func StopRestored(key, record []byte, now time.Time, reason string, repeatable f
 	if len(key) == 0 || wire.BulkKind(key[0]) != wire.BulkJob {
 		return nil, nil
 	}
-	j, err := parseJob(record)
+	j, err := jobs.Parse(record)
 	if err == nil && j.Campaign != nil {
 		return pauseRestored(j, now)
 	}
-	if err != nil || j.Stop != "" || j.step() >= watching || j.Start.After(now) || repeatable(j.Prototype) {
+	if err != nil || j.Stop != "" || j.Step() >= jobs.Watching || j.Start.After(now) || repeatable(j.Prototype) {
 		return nil, err
 	}
-	j.Stop, j.Failure = selectionFailed, reason
-	return j.record()
+	j.Stop, j.Failure = jobs.SelectionFailed, reason
+	return j.Record()
 }
 
-func pauseRestored(j *job, now time.Time) ([]byte, error) {
+func pauseRestored(j *jobs.Job, now time.Time) ([]byte, error) {
 	c := j.Campaign
 	pause := campaign.Pause{
 		Kind: campaign.ByRestore, Time: now.UTC().Truncate(time.Millisecond), Wave: max(len(c.Opened)-1, 0),
@@ -36,5 +37,5 @@ func pauseRestored(j *job, now time.Time) ([]byte, error) {
 	if c.State == campaign.Paused || c.SetPaused(pause) != nil {
 		return nil, nil
 	}
-	return j.record()
+	return j.Record()
 }

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -35,25 +36,25 @@ func updatesIn(text string) (list []platform.FirmwareUpdate) {
 	return list
 }
 
-func (j *job) updates() []platform.FirmwareUpdate {
+func updatesOf(j *jobs.Job) []platform.FirmwareUpdate {
 	n, _ := platform.ParsePrototype(j.Prototype) // it was checked at the creation
 	n, _ = n.ForLwM2M()                          // one for agents has no command
 	return updatesIn(n.Text)
 }
 
 // awaitsCorrection reports a rollout or a campaign with devices that may return and correct their verdict.
-func (j *job) awaitsCorrection() bool {
+func awaitsCorrection(j *jobs.Job) bool {
 	if j.Campaign != nil {
 		return j.Campaign.Tally.MayChange()
 	}
-	return j.Counts.hasOverdue() && len(j.updates()) > 0
+	return j.Counts.HasOverdue() && len(updatesOf(j)) > 0
 }
 
 // needsImages reports that the job, or a retry of it, may still ask for its packages.
-func (j *job) needsImages(now time.Time) bool {
-	retriable := j.Counts.Of[failed] > 0 || j.Stop == selectionFailed
-	last := j.nextBatch()
-	return j.step() != finished || retriable && now.Sub(last) < keepForRetry
+func needsImages(j *jobs.Job, now time.Time) bool {
+	retriable := j.Counts.Of[jobs.Failed] > 0 || j.Stop == jobs.SelectionFailed
+	last := j.NextBatch()
+	return j.Step() != jobs.Finished || retriable && now.Sub(last) < keepForRetry
 }
 
 // Rollout is a package that a bulk operation needs.
@@ -63,20 +64,22 @@ type Rollout struct {
 	Planned int64 // devices that are still to get their operation; at least 1 while they are looked up
 }
 
+var allTenants = []byte{byte(wire.BulkJob)}
+
 // EachRollout visits the packages that the bulk operations of a shard need. It needs format level 2.
 func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func(Rollout)) error {
-	return eachJob(from, shard, mentionsUpdate, func(tenant string, j *job) {
-		if !j.needsImages(now) {
+	return jobs.Each(from, shard, allTenants, mentionsUpdate, func(tenant string, j *jobs.Job) {
+		if !needsImages(j, now) {
 			return
 		}
 		r := Rollout{Tenant: tenant}
-		switch j.step() {
-		case selecting:
+		switch j.Step() {
+		case jobs.Selecting:
 			r.Planned = 1
-		case creating:
-			r.Planned = max(j.Counts.Of[planned], 1)
+		case jobs.Creating:
+			r.Planned = max(j.Counts.Of[jobs.Planned], 1)
 		}
-		for _, r.Package = range j.updates() {
+		for _, r.Package = range updatesOf(j) {
 			visit(r)
 		}
 	})
@@ -86,29 +89,12 @@ func mentionsUpdate(record []byte) bool {
 	return bytes.Contains(record, []byte(platform.FirmwareFragment)) || bytes.Contains(record, []byte(command.FirmwareUpdate.String()))
 }
 
-// eachJob visits the jobs of a shard whose records are wanted.
-func eachJob(from endpoint.State, shard ids.Shard, wanted func(record []byte) bool, visit func(tenant string, j *job)) (err error) {
-	prefix := []byte{byte(wire.BulkJob)}
-	scanned := from.Scan(shard, wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
-		name, ok := parseJobKey(key)
-		if !ok || !wanted(record) {
-			return true
-		}
-		var j *job
-		if j, err = parseJob(record); err == nil {
-			visit(name.tenant, j)
-		}
-		return err == nil
-	})
-	return errors.Join(scanned, err)
-}
-
 // recountOverdue counts the finished rollouts of a shard whose verdicts may have been corrected.
 // It leaves old ones to Get.
 func (s *Service) recountOverdue(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	overdue := map[*job]string{}
-	err = eachJob(s.env.State, at.Shard(), func(record []byte) bool { return IsCampaign(record) || mentionsUpdate(record) }, func(tenant string, j *job) {
-		if j.step() == finished && j.awaitsCorrection() && time.Since(j.nextBatch()) < keepForRetry {
+	overdue := map[*jobs.Job]string{}
+	err = jobs.Each(s.store.Env.State, at.Shard(), allTenants, func(record []byte) bool { return IsCampaign(record) || mentionsUpdate(record) }, func(tenant string, j *jobs.Job) {
+		if j.Step() == jobs.Finished && awaitsCorrection(j) && time.Since(j.NextBatch()) < keepForRetry {
 			overdue[j] = tenant
 		}
 	})

@@ -4,30 +4,14 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"sync/atomic"
-
-	"golang.org/x/sync/errgroup"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
-	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/driver"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
-
-// Fleet is the devices of a tenant and their operations (node/fleet).
-type Fleet interface {
-	Find(ctx context.Context, s words.Search, p backend.Page) (backend.Found, error)
-	Objects(ctx context.Context, s filter.Selection, p backend.Page) (backend.List[platform.ManagedObject], error)
-	Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error)
-
-	CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error)
-	QueueWithReceipt(ctx context.Context, at owner.Here, n platform.NewOperation, r endpoint.Receipt) error
-	Operation(ctx context.Context, id ids.Operation) (platform.Operation, error)
-	UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error)
-}
 
 // Options are mandatory, but for Campaigns.
 type Options struct {
@@ -44,113 +28,63 @@ type Options struct {
 // Service implements backend.BulkOperations for one tenant. Its methods may be called
 // concurrently, at any node.
 type Service struct {
-	*shared
-	tenant string
+	store   *jobs.Store
+	driver  *driver.Service
+	correct *owner.Runner
 }
 
 var _ backend.BulkOperations = (*Service)(nil)
 
-// shared is what the services of all tenants have in common.
-type shared struct {
-	o   Options
-	env *endpoint.Env
-
-	runner  *owner.Runner
-	correct *owner.Runner
-	working sync.WaitGroup // the workers
-
-	// A turn of a shard reads committed records only. So a change holds the lock of its
-	// shard from its read to its commit.
-	jobLocks, targetLocks []lock
-
-	mu      sync.Mutex                // guards workers and judges, with their ledgers
-	workers map[jobName]chan struct{} // one token: the job was changed
-	judges  map[jobName]*judge        // of the campaigns among them
-
-	asks      chan endpoint.PermitAsk
-	forecasts forecastCache
-
-	pauseUnknownUntil atomic.Int64 // Unix nanoseconds; see Campaigns.Paused
-}
-
 // New makes the service as management sees it. Run drives the jobs.
 func New(o Options) *Service {
-	s := &shared{o: o, env: o.Door.Env, workers: map[jobName]chan struct{}{}}
-	s.judges, s.asks = map[jobName]*judge{}, make(chan endpoint.PermitAsk, maxWaitingAsks)
-	for range s.env.Shards {
-		s.jobLocks, s.targetLocks = append(s.jobLocks, make(lock, 1)), append(s.targetLocks, make(lock, 1))
-	}
-	service := &Service{shared: s}
-	s.runner = o.Door.NewRunner("looking for bulk operations", service.look)
-	s.correct = o.Door.NewRunner("counting late verdicts of bulk operations", service.recountOverdue)
+	s := new(Service)
+	s.store = jobs.New(jobs.Options{Door: o.Door, State: o.State, Fleet: o.Fleet, Logger: o.Logger, Drive: s.drive, Targets: s.devicesIn})
+	s.driver = driver.New(s.store, o.Campaigns)
+	s.correct = o.Door.NewRunner("counting late verdicts of bulk operations", s.recountOverdue)
 	s.correct.Delay = recountOverdueEvery
-	return service
+	return s
 }
 
 // In is the service of a tenant, by the name that records have for it.
-func (s *Service) In(tenant string) *Service { return &Service{s.shared, tenant} }
+func (s *Service) In(tenant string) *Service {
+	return &Service{s.store.In(tenant), s.driver.In(tenant), s.correct}
+}
 
 // Door implements owner.Service.
-func (s *Service) Door() (*owner.Door, string) { return s.o.Door, s.tenant }
+func (s *Service) Door() (*owner.Door, string) { return s.store.Door() }
 
-func (s *Service) fleet() Fleet { return s.o.Fleet(s.tenant) }
+// Parts lists for owner.Door.Open who else has methods that other nodes call.
+func (s *Service) Parts() []any { return []any{s.store, s.driver} }
 
-// home is the shard of the tenant's jobs: that of its connector device.
-func (s *Service) home() ids.Shard { return s.env.Shards.OfObject(s.env.Key.Connector(s.tenant)) }
+// Led says that a shard is led here from now on. It does not wait.
+func (s *Service) Led(shard ids.Shard) { s.store.Led(shard) }
 
-// address is the part of a call's arguments that says where it goes, and for which job.
-type address struct {
-	In  ids.Shard `json:"shard"`
-	Job int64     `json:"job,omitempty"`
+// Run drives the jobs of all tenants whose home shard is led here, until ctx is done.
+func (s *Service) Run(ctx context.Context) {
+	var working sync.WaitGroup
+	defer working.Wait()
+	working.Go(func() { s.correct.Run(ctx) })
+	working.Go(func() { s.driver.ForwardAsks(ctx) })
+	s.store.Run(ctx)
 }
 
-// Shard implements owner.Args.
-func (a address) Shard(*endpoint.Env) ids.Shard { return a.In }
+// DropAll deletes the jobs of a tenant that is being removed.
+func (s *Service) DropAll(ctx context.Context) error { return s.store.DropAll(ctx) }
 
-// lock is a mutex that one can stop waiting for.
-type lock chan struct{}
+// IsCampaign reports whether a stored job is a campaign.
+func IsCampaign(record []byte) bool { return jobs.IsCampaign(record) }
 
-// hold runs f under the lock. The context of f does not end: a write that nobody waited for
-// could be committed after the lock was released.
-func (l lock) hold(ctx context.Context, f func(context.Context) error) error {
-	select {
-	case l <- struct{}{}:
-		defer func() { <-l }()
-		return f(context.WithoutCancel(ctx))
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
+// IsDeleted reports whether a stored job is one that its tenant has deleted.
+func IsDeleted(record []byte) bool { return jobs.IsDeleted(record) }
 
-// inParallel calls f for each item, some at a time, and returns the first error.
-func inParallel[T any](items []T, atOnce int, f func(i int, item T) error) error {
-	var running errgroup.Group
-	running.SetLimit(atOnce)
-	for i, item := range items {
-		running.Go(func() error { return f(i, item) })
-	}
-	return running.Wait()
-}
+// The campaigns of a tenant, and what the service needs of a node.
+type (
+	Fleet           = jobs.Fleet
+	Campaigns       = driver.Campaigns
+	CampaignOptions = driver.CampaignOptions
+	CampaignFleet   = driver.CampaignFleet
+	Profiles        = driver.Profiles
+)
 
-// groupByShard sorts items by the shard of their device, and keeps their order.
-func groupByShard[T any](shards ids.Shards, items []T, device func(T) ids.Object) map[ids.Shard][]T {
-	groups := map[ids.Shard][]T{}
-	for _, item := range items {
-		shard := shards.OfObject(device(item))
-		groups[shard] = append(groups[shard], item)
-	}
-	return groups
-}
-
-func (s *Service) devicesByShard(devices []ids.Object) map[ids.Shard][]ids.Object {
-	return groupByShard(s.env.Shards, devices, func(device ids.Object) ids.Object { return device })
-}
-
-// isRefusal tells an error that will come again from one that may pass.
-func isRefusal(err error) (sentence string, is bool) {
-	if err == nil {
-		return "", false
-	}
-	verdict, sentence := backend.Judge(err)
-	return sentence, verdict.Status < 500
-}
+// Campaigns returns those of the service's tenant.
+func (s *Service) Campaigns() Campaigns { return s.driver.Campaigns() }

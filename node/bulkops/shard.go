@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -22,43 +21,24 @@ var (
 	startTargets = owner.New("startBulkTargets", owner.Once, (*Service).startTargets) // a repetition would outrun the ramp
 	countTargets = owner.New("countBulkTargets", owner.Again, (*Service).countTargets)
 	stopTargets  = owner.NewVoid("stopBulkTargets", owner.Again, (*Service).stopTargets)
-	dropRecords  = owner.NewVoid("dropBulkRecords", owner.Again, (*Service).dropRecords)
 )
 
 // devicesAtOnce is how many devices of a shard are changed at a time.
 const devicesAtOnce = 100
 
-type addArgs struct {
-	address
-	Devices []ids.Object `json:"devices"`
-}
-
-func (s *Service) addTargets(ctx context.Context, at owner.Here, a *addArgs) error {
+func (s *Service) addTargets(ctx context.Context, at owner.Here, a *jobs.DeviceArgs) error {
 	targets := make([]target, len(a.Devices))
 	for i, device := range a.Devices {
-		targets[i] = target{Device: device, State: planned}
+		targets[i] = target{Device: device, State: jobs.Planned}
 	}
 	return part{s, at, a.Job}.move(ctx, absent, targets)
 }
 
-// current is a job's part of a shard, once this node has all that was committed there. A
-// leader that was cut off must not answer that there are no targets.
-func (s *Service) current(ctx context.Context, at owner.Here, job int64) (part, error) {
-	done := make(chan error, 1)
-	s.o.Door.Cluster.Read(at.Shard(), func(err error) {
-		if err != nil {
-			err = owner.NotRun(endpoint.ErrElsewhere)
-		}
-		done <- err
-	})
-	return part{s, at, job}, owner.Settled(ctx, done, nil)
-}
-
 type listArgs struct {
-	address
-	After  ids.Object `json:"after,omitempty"`
-	Limit  int        `json:"limit"`
-	States []state    `json:"states,omitempty"` // none: all
+	jobs.Address
+	After  ids.Object   `json:"after,omitempty"`
+	Limit  int          `json:"limit"`
+	States []jobs.State `json:"states,omitempty"` // none: all
 	// Stored passes over targets that were in another state at the last count, without reading
 	// their operations.
 	Stored bool `json:"stored,omitempty"`
@@ -66,15 +46,23 @@ type listArgs struct {
 	Campaign bool `json:"campaign,omitempty"`
 }
 
-func (a *listArgs) wants(s state) bool { return len(a.States) == 0 || slices.Contains(a.States, s) }
+func (a *listArgs) wants(s jobs.State) bool {
+	return len(a.States) == 0 || slices.Contains(a.States, s)
+}
 
 func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (found []target, err error) {
-	p, err := s.current(ctx, at, a.Job)
-	if err != nil {
+	p := part{s, at, a.Job}
+	if err = s.store.CatchUp(ctx, at); err != nil {
 		return nil, err
 	}
 	if a.Campaign {
-		return p.listAsPlainTargets(a)
+		err = s.driver.EachTarget(at, a.Job, a.After, func(t campaign.Target) bool {
+			if plain := (target{t.Device, jobs.PlainStates[t.State], t.Operation, t.Reason}); a.wants(plain.State) {
+				found = append(found, plain)
+			}
+			return len(found) < a.Limit
+		})
+		return found, err
 	}
 	err = p.chunks(ctx, a.After, func(list []target) (bool, error) {
 		for _, t := range list {
@@ -97,7 +85,7 @@ func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (
 }
 
 type startArgs struct {
-	address
+	jobs.Address
 	After     ids.Object            `json:"after,omitempty"`
 	Limit     int                   `json:"limit"`
 	Operation platform.NewOperation `json:"operation"`
@@ -107,44 +95,44 @@ type startArgs struct {
 // A device that refuses its operation has failed.
 func (s *Service) startTargets(ctx context.Context, at owner.Here, a *startArgs) (devices []ids.Object, err error) {
 	p := part{s, at, a.Job}
-	targets, err := s.listTargets(ctx, at, &listArgs{a.address, a.After, a.Limit, []state{planned}, true, false})
+	targets, err := s.listTargets(ctx, at, &listArgs{a.Address, a.After, a.Limit, []jobs.State{jobs.Planned}, true, false})
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range targets {
 		devices = append(devices, t.Device)
 	}
-	err = s.targetLocks[at.Shard()].hold(ctx, func(ctx context.Context) error {
-		return inParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation) })
+	err = s.store.HoldTargets(ctx, at, func(ctx context.Context) error {
+		return jobs.InParallel(targets, devicesAtOnce, func(i int, _ target) error { return p.start(ctx, &targets[i], a.Operation) })
 	})
-	refused := slices.DeleteFunc(targets, func(t target) bool { return t.State == planned })
-	return devices, errors.Join(err, p.move(ctx, planned, refused))
+	refused := slices.DeleteFunc(targets, func(t target) bool { return t.State == jobs.Planned })
+	return devices, errors.Join(err, p.move(ctx, jobs.Planned, refused))
 }
 
 // start creates one operation. It changes t only if that is refused.
 func (p part) start(ctx context.Context, t *target, n platform.NewOperation) error {
 	n.Device = t.Device
-	err := p.fleet().QueueWithReceipt(ctx, p.at, n, receipt{p, t.Device})
+	err := p.store.Fleet().QueueWithReceipt(ctx, p.at, n, receipt{p, t.Device})
 	if errors.Is(err, errNotPlanned) {
 		return nil
 	}
-	sentence, refused := isRefusal(err)
+	sentence, refused := jobs.IsRefusal(err)
 	if !refused {
 		return err
 	}
-	if _, err := p.fleet().Object(ctx, t.Device); errors.Is(err, backend.ErrNotFound) {
-		t.State = removed
+	if _, err := p.store.Fleet().Object(ctx, t.Device); errors.Is(err, backend.ErrNotFound) {
+		t.State = jobs.Removed
 	} else {
-		t.State, t.Reason = failed, shorten(sentence)
+		t.State, t.Reason = jobs.Failed, jobs.Shorten(sentence)
 	}
 	return nil
 }
 
 // countTargets also stores the states that it finds. So a list by state reads few operations,
 // and those that have ended may be deleted.
-func (s *Service) countTargets(ctx context.Context, at owner.Here, a *address) (c counts, err error) {
-	p, err := s.current(ctx, at, a.Job)
-	if err != nil {
+func (s *Service) countTargets(ctx context.Context, at owner.Here, a *jobs.Address) (c jobs.Counts, err error) {
+	p := part{s, at, a.Job}
+	if err = s.store.CatchUp(ctx, at); err != nil {
 		return c, err
 	}
 	err = p.chunks(ctx, 0, func(list []target) (bool, error) {
@@ -154,74 +142,58 @@ func (s *Service) countTargets(ctx context.Context, at owner.Here, a *address) (
 			if err := p.refresh(&t); err != nil {
 				return false, err
 			}
-			switch c.add(&t); {
+			switch c.Add(t.State, t.Reason); {
 			case t == stored:
-			case stored.State == failed:
+			case stored.State == jobs.Failed:
 				corrected = append(corrected, t)
 			default:
 				changed = append(changed, t)
 			}
 		}
-		return true, errors.Join(p.move(ctx, pending, changed), p.move(ctx, failed, corrected))
+		return true, errors.Join(p.move(ctx, jobs.Pending, changed), p.move(ctx, jobs.Failed, corrected))
 	})
-	c.trim()
+	c.Trim()
 	return c, err
 }
 
 type stopArgs struct {
-	address
+	jobs.Address
 	Cancel bool `json:"cancel,omitempty"` // operations that are PENDING, and firmware updates
 }
 
 func (s *Service) stopTargets(ctx context.Context, at owner.Here, a *stopArgs) error {
-	p, err := s.current(ctx, at, a.Job)
-	if err != nil {
+	p := part{s, at, a.Job}
+	if err := s.store.CatchUp(ctx, at); err != nil {
 		return err
 	}
-	err = p.chunks(ctx, 0, func(list []target) (bool, error) {
-		list = slices.DeleteFunc(list, func(t target) bool { return t.State != planned })
+	err := p.chunks(ctx, 0, func(list []target) (bool, error) {
+		list = slices.DeleteFunc(list, func(t target) bool { return t.State != jobs.Planned })
 		for i := range list {
-			list[i].State = skipped
+			list[i].State = jobs.Skipped
 		}
-		return true, p.move(ctx, planned, list)
+		return true, p.move(ctx, jobs.Planned, list)
 	})
 	if err != nil || !a.Cancel {
 		return err
 	}
 	// A second pass also sees the operations that were created during the first.
 	return p.chunks(ctx, 0, func(list []target) (bool, error) {
-		return true, inParallel(list, devicesAtOnce, func(_ int, t target) error { return p.cancelOperation(ctx, t) })
+		return true, jobs.InParallel(list, devicesAtOnce, func(_ int, t target) error { return p.cancelOperation(ctx, t) })
 	})
 }
 
 // cancelOperation cancels an operation that waits, or that may still tell its device to install firmware.
 func (p part) cancelOperation(ctx context.Context, t target) error {
-	if !t.State.open() {
+	if !t.State.IsOpen() {
 		return nil
 	}
 	op, err := p.readOperation(t.Operation)
 	if err != nil || op == nil || op.Status.Ended() || op.Status == operations.Executing && len(updatesIn(op.Text)) == 0 {
 		return err
 	}
-	_, err = p.fleet().UpdateOperation(ctx, t.Operation, platform.OperationChange{Status: platform.Failed, Reason: "cancelled"})
-	if _, refused := isRefusal(err); refused { // it has ended meanwhile, or the device installs
+	_, err = p.store.Fleet().UpdateOperation(ctx, t.Operation, platform.OperationChange{Status: platform.Failed, Reason: "cancelled"})
+	if _, refused := jobs.IsRefusal(err); refused { // it has ended meanwhile, or the device installs
 		return nil
 	}
 	return err
-}
-
-// dropRecords deletes all that a shard has of a job, or of the tenant for job 0.
-func (s *Service) dropRecords(ctx context.Context, at owner.Here, a *address) error {
-	return s.jobLocks[at.Shard()].hold(ctx, func(ctx context.Context) error {
-		return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-			for _, kind := range append([]wire.BulkKind{wire.BulkJob, wire.BulkTarget}, campaignKinds...) {
-				prefix := wire.BulkKey(kind, s.tenant, a.Job)
-				if a.Job == 0 {
-					prefix = wire.BulkPrefix(kind, s.tenant)
-				}
-				fx.Batch.DeleteRange(wire.ClassBulk, prefix, wire.PrefixEnd(prefix))
-			}
-			return nil
-		})
-	})
 }

@@ -1,138 +1,161 @@
 package bulkops
 
 import (
-	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
+	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
+	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/campaigns/jobs"
+	"dormouse/node/internal/present"
+	"dormouse/node/owner"
 )
 
-// state is where one device of a job stands. The numbers are stored; from pending to failed
-// they are those of operations.Status.
-type state int
-
-const (
-	planned state = iota
-	pending
-	executing // stored by a count; the operation may become pending again
-	successful
-	failed
-	skipped // the job was stopped before the device got its operation
-	removed // the device or its operation was deleted
-	states
-)
-
-// open reports that the target has an operation which has not ended.
-func (s state) open() bool { return s == pending || s == executing }
-
-var stateNames = [states]string{"PLANNED", "PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "SKIPPED", "REMOVED"}
+const targetVersion = 1
 
 // target is one device of a job.
 type target struct {
 	Device    ids.Object    `json:"device"`
-	State     state         `json:"state"`
+	State     jobs.State    `json:"state"`
 	Operation ids.Operation `json:"operation,omitempty"` // 0: it got none
 	Reason    string        `json:"reason,omitempty"`    // of a failure
 }
 
 // overdue reports a firmware update that failed for silence. The device's return corrects it.
-func (t *target) overdue() bool { return t.State == failed && firmware.IsOverdue(t.Reason) }
+func (t *target) overdue() bool { return t.State == jobs.Failed && firmware.IsOverdue(t.Reason) }
 
 // record is version(1) state(1) operation(8) reason.
 func (t *target) record() []byte {
-	return append(t.Operation.Append([]byte{recordVersion, byte(t.State)}), t.Reason...)
+	return append(t.Operation.Append([]byte{targetVersion, byte(t.State)}), t.Reason...)
 }
 
 func parseTarget(device ids.Object, record []byte) (target, error) {
 	f := wire.NewFields(record)
 	version := f.Byte()
-	t := target{Device: device, State: state(f.Byte()), Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
-	if f.CutOff() || version != recordVersion || t.State >= states {
+	t := target{Device: device, State: jobs.State(f.Byte()), Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
+	if f.CutOff() || version != targetVersion || int(t.State) >= len(jobs.StateNames) {
 		return target{}, fmt.Errorf("bulkops: the record of device %s: %w", device, wire.ErrFields)
 	}
 	return t, nil
 }
 
-const (
-	maxText    = 300 // bytes of a reason or a result
-	maxReasons = 20  // that a job counts one by one
-)
+// part is the targets of one job in a shard that is led here.
+type part struct {
+	*Service
+	at  owner.Here
+	job int64
+}
 
-func shorten(text string) string {
-	if len(text) <= maxText {
-		return text
+func (p part) key(device ids.Object) []byte {
+	return device.Append(wire.BulkKey(wire.BulkTarget, p.store.Tenant, p.job))
+}
+
+// absent is the state of a device that is no target.
+const absent jobs.State = -1
+
+func (p part) stateOf(device ids.Object) (jobs.State, error) {
+	record, found, err := p.store.Env.State.Get(p.at.Shard(), wire.ClassBulk, p.key(device), nil)
+	if err != nil || !found {
+		return absent, err
 	}
-	return strings.ToValidUTF8(text[:maxText], "") + "…"
+	t, err := parseTarget(device, record)
+	return t.State, err
 }
 
-// counts are targets by state, and failed ones by reason.
-type counts struct {
-	Of      [states]int64    `json:"of"`
-	Reasons map[string]int64 `json:"reasons,omitempty"`
-}
-
-func (c *counts) total() (n int64) {
-	for _, some := range c.Of {
-		n += some
-	}
-	return n
-}
-
-// hasOverdue reports failures that may be corrected, as far as their reasons are counted.
-func (c *counts) hasOverdue() bool {
-	unexplained := c.Of[failed]
-	for reason, n := range c.Reasons {
-		if unexplained -= n; firmware.IsOverdue(reason) {
-			return true
+// chunks visits the targets behind a device as they are stored, until visit wants no more.
+func (p part) chunks(ctx context.Context, after ids.Object, visit func([]target) (more bool, err error)) error {
+	end := wire.PrefixEnd(wire.BulkKey(wire.BulkTarget, p.store.Tenant, p.job))
+	for {
+		var list []target
+		var malformed error
+		err := p.store.Env.State.Scan(p.at.Shard(), wire.ClassBulk, append(p.key(after), 0), end, false, func(key, record []byte) bool {
+			var t target
+			after = ids.Object(binary.BigEndian.Uint64(key[len(key)-8:]))
+			t, malformed = parseTarget(after, record)
+			list = append(list, t)
+			return malformed == nil && len(list) < jobs.Chunk
+		})
+		if err = errors.Join(err, malformed, ctx.Err()); err != nil {
+			return err
+		}
+		if more, err := visit(list); err != nil || !more || len(list) < jobs.Chunk {
+			return err
 		}
 	}
-	return unexplained > 0
 }
 
-// ended counts the targets that stay as they are.
-func (c *counts) ended() int64 { return c.total() - c.Of[planned] - c.Of[pending] - c.Of[executing] }
-
-// olderThan reports that other has progress which c has not seen.
-func (c *counts) olderThan(other *counts) bool {
-	return c.ended() < other.ended() || c.total()-c.Of[planned] < other.total()-other.Of[planned]
+// refresh gives an open or overdue target the state that its operation has now.
+func (p part) refresh(t *target) error {
+	if !t.State.IsOpen() && !t.overdue() {
+		return nil
+	}
+	switch op, err := p.readOperation(t.Operation); {
+	case err != nil:
+		return err
+	case op != nil && op.Status == operations.Failed:
+		t.State, t.Reason = jobs.Failed, present.WithLines(jobs.Shorten(op.Failure), op)
+	case op != nil:
+		t.State, t.Reason = jobs.State(op.Status), ""
+	case t.State.IsOpen():
+		t.State = jobs.Removed
+	}
+	return nil
 }
 
-func (c *counts) add(t *target) {
-	c.Of[t.State]++
-	if t.State == failed {
-		c.addReason(t.Reason, 1)
+// readOperation returns nil for one that was deleted.
+func (p part) readOperation(id ids.Operation) (*operations.Operation, error) {
+	record, found, err := p.store.Env.State.Get(p.at.Shard(), wire.ClassOperation, wire.OperationKey(id), nil)
+	if err != nil || !found {
+		return nil, err
 	}
+	return operations.Parse(record)
 }
 
-func (c *counts) merge(other *counts) {
-	for s, n := range other.Of {
-		c.Of[s] += n
+// move commits those of the targets whose stored state is still from. The open states count as one.
+func (p part) move(ctx context.Context, from jobs.State, targets []target) error {
+	if len(targets) == 0 {
+		return nil
 	}
-	for reason, n := range other.Reasons {
-		c.addReason(reason, n)
-	}
-}
-
-func (c *counts) addReason(reason string, n int64) {
-	if c.Reasons == nil {
-		c.Reasons = map[string]int64{}
-	}
-	if c.Reasons[reason] += n; len(c.Reasons) > 50*maxReasons {
-		c.trim()
-	}
-}
-
-// trim keeps the commonest reasons.
-func (c *counts) trim() {
-	byCount := slices.SortedFunc(maps.Keys(c.Reasons), func(a, b string) int {
-		return cmp.Or(cmp.Compare(c.Reasons[b], c.Reasons[a]), cmp.Compare(a, b))
+	return p.store.HoldTargets(ctx, p.at, func(ctx context.Context) error {
+		return p.at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+			for _, t := range targets {
+				stored, err := p.stateOf(t.Device)
+				if err != nil {
+					return err
+				}
+				if stored == from || stored.IsOpen() && from.IsOpen() {
+					fx.Batch.Put(wire.ClassBulk, p.key(t.Device), t.record())
+				}
+			}
+			return nil
+		})
 	})
-	for _, rare := range byCount[min(len(byCount), maxReasons):] {
-		delete(c.Reasons, rare)
+}
+
+// receipt implements endpoint.Receipt for one target.
+type receipt struct {
+	part
+	device ids.Object
+}
+
+var errNotPlanned = errors.New("bulkops: the device has had its turn")
+
+func (r receipt) Check() error {
+	stored, err := r.stateOf(r.device)
+	if err == nil && stored != jobs.Planned {
+		err = errNotPlanned
 	}
+	return err
+}
+
+func (r receipt) Write(b *wire.Batch, created ids.Operation) {
+	t := target{State: jobs.Pending, Operation: created}
+	b.Put(wire.ClassBulk, r.key(r.device), t.record())
+	b.Put(wire.ClassBulk, created.Append(wire.BulkKey(wire.BulkOperation, r.store.Tenant, r.job)), nil)
 }

@@ -10,80 +10,44 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
-	"dormouse/node/backend"
-	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
-// worker drives one job while this node leads its home shard. Its fields only save work: the
-// next worker needs none of them.
+// worker drives a plain job. Its fields only save work: the next worker needs none of them.
 type worker struct {
 	*Service
-	at      owner.Here
-	id      int64
-	changed chan struct{}
+	*jobs.Worker
 
 	after      ids.Object // the last device that had its turn
 	progressed time.Time  // when the counts last changed
 	countAt    time.Time  // when to count next
 }
 
-// A step that failed is tried again after firstRetry, then at doubling distances.
-const (
-	firstRetry = 250 * time.Millisecond
-	lastRetry  = 8 * time.Second
-)
-
-func (w *worker) run(ctx context.Context) {
-	w.repeat(ctx, w.changed, func(ctx context.Context, j *job) (time.Duration, error) {
-		if j.Campaign == nil {
-			return w.advance(ctx, j)
+// drive runs a job of either kind.
+func (s *Service) drive(ctx context.Context, shared *jobs.Worker) {
+	w := &worker{Service: s.In(shared.Store.Tenant), Worker: shared, progressed: time.Now()}
+	w.Repeat(ctx, w.Changed, func(ctx context.Context, j *jobs.Job) (time.Duration, error) {
+		if j.Campaign != nil {
+			return w.driver.Drive(ctx, shared, j), nil
 		}
-		if j.Campaign.State == campaign.Draft {
-			return time.Hour, nil
-		}
-		w.runCampaign(ctx, j)
-		return 0, nil
+		return w.advance(ctx, j)
 	})
 }
 
-// repeat takes steps until the job has finished or the lead has ended. Between them it waits as long
-// as the step says, or for a signal.
-func (w *worker) repeat(ctx context.Context, signal <-chan struct{}, step func(context.Context, *job) (wait time.Duration, err error)) {
-	for retry := firstRetry; ; {
-		j, err := w.readJob(w.env.State, w.id)
-		if _, led := w.o.Door.Led(w.at.Shard()); !led || errors.Is(err, backend.ErrNotFound) || err == nil && j.step() == finished {
-			return
-		}
-		var wait time.Duration
-		if err == nil {
-			wait, err = step(ctx, j)
-		}
-		if err == nil {
-			retry = firstRetry
-		} else if wait, retry = retry, min(2*retry, lastRetry); wait == lastRetry {
-			w.o.Logger.Warn("a bulk operation is held up", "tenant", w.tenant, "id", w.id, "error", err)
-		}
-		if !timing.SleepOrWake(ctx, wait, signal) {
-			return
-		}
-	}
-}
-
 // advance takes the next step, or returns how long there is nothing to do.
-func (w *worker) advance(ctx context.Context, j *job) (wait time.Duration, err error) {
-	step, toBatch, toCount := j.step(), time.Until(j.nextBatch()), time.Until(w.countAt)
+func (w *worker) advance(ctx context.Context, j *jobs.Job) (wait time.Duration, err error) {
+	step, toBatch, toCount := j.Step(), time.Until(j.NextBatch()), time.Until(w.countAt)
 	switch {
-	case step == selecting:
+	case step == jobs.Selecting:
 		return 0, w.selectDevices(ctx, j)
-	case step == stopping:
+	case step == jobs.Stopping:
 		return 0, w.stop(ctx, j)
-	case !j.begun() && toBatch > 0:
+	case !j.Begun() && toBatch > 0:
 		return min(toBatch, time.Minute), nil // the clock may be set meanwhile
-	case j.begun() && toCount <= 0:
+	case j.Begun() && toCount <= 0:
 		return 0, w.count(ctx, j)
-	case step == watching:
+	case step == jobs.Watching:
 		return toCount, nil
 	case toBatch > 0:
 		return min(toBatch, toCount), nil
@@ -94,20 +58,19 @@ func (w *worker) advance(ctx context.Context, j *job) (wait time.Duration, err e
 var errStopped = errors.New("bulkops: the job was stopped")
 
 // selectDevices writes a target for each device.
-func (w *worker) selectDevices(ctx context.Context, j *job) error {
-	err := selector{w.Service, platform.MaxPageSize, func(devices []ids.Object) error {
-		if now, err := w.readJob(w.env.State, w.id); err != nil || now.step() != selecting {
+func (w *worker) selectDevices(ctx context.Context, j *jobs.Job) error {
+	err := w.store.NewSelector(platform.MaxPageSize, func(devices []ids.Object) error {
+		if now, err := w.store.ReadJob(w.store.Env.State, w.ID); err != nil || now.Step() != jobs.Selecting {
 			return errStopped
 		}
-		byShard := w.devicesByShard(devices)
-		return inParallel(slices.Collect(maps.Keys(byShard)), callsAtOnce, func(_ int, shard ids.Shard) error {
-			return addTargets.Do(ctx, w.Service, addArgs{address{shard, w.id}, byShard[shard]})
-		})
-	}}.run(ctx, &j.Selection)
-	if sentence, refused := isRefusal(err); refused {
-		_, err = w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) {
-			if j.step() == selecting {
-				j.Stop, j.Failure = selectionFailed, sentence
+		byShard := w.store.DevicesByShard(devices)
+		_, err := jobs.CallEach(ctx, w.Service, addTargets, slices.Collect(maps.Keys(byShard)), jobs.WithDevices(w.ID, byShard))
+		return err
+	}).Run(ctx, &j.Selection)
+	if sentence, refused := jobs.IsRefusal(err); refused {
+		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) {
+			if j.Step() == jobs.Selecting {
+				j.Stop, j.Failure = jobs.SelectionFailed, sentence
 			}
 		})
 		return err
@@ -118,10 +81,8 @@ func (w *worker) selectDevices(ctx context.Context, j *job) error {
 	return w.endStep(ctx, j)
 }
 
-func (w *worker) stop(ctx context.Context, j *job) error {
-	err := inParallel(w.shardsOf(j), callsAtOnce, func(_ int, shard ids.Shard) error {
-		return stopTargets.Do(ctx, w.Service, stopArgs{address{shard, w.id}, j.Stop == cancelled})
-	})
+func (w *worker) stop(ctx context.Context, j *jobs.Job) error {
+	_, err := jobs.CallEach(ctx, w.Service, stopTargets, w.shardsOf(j), func(shard ids.Shard) stopArgs { return stopArgs{jobs.To(shard, w.ID), j.Stop == jobs.Cancelled} })
 	if err != nil {
 		return err
 	}
@@ -129,13 +90,13 @@ func (w *worker) stop(ctx context.Context, j *job) error {
 }
 
 // endStep notes that selecting or stopping is done, with the counts after it.
-func (w *worker) endStep(ctx context.Context, before *job) error {
+func (w *worker) endStep(ctx context.Context, before *jobs.Job) error {
 	sum, shards, err := w.countShards(ctx, before)
 	if err != nil {
 		return err
 	}
-	_, err = w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) {
-		if j.step() == before.step() && j.Stop == before.Stop {
+	_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) {
+		if j.Step() == before.Step() && j.Stop == before.Stop {
 			j.Selected, j.Stopped, j.Shards, j.Counts, j.Selection.Devices = true, j.Stop != "", shards, sum, nil
 		}
 	})
@@ -146,7 +107,7 @@ func (w *worker) endStep(ctx context.Context, before *job) error {
 // goes through all of them.
 func (w *worker) createBatch(ctx context.Context) error {
 	var left int
-	j, err := w.changeJob(ctx, w.at, w.id, func(now time.Time, j *job) { left = j.takeBatch(now) })
+	j, err := w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *jobs.Job) { left = j.TakeBatch(now) })
 	if err != nil || left == 0 {
 		return err
 	}
@@ -156,7 +117,7 @@ func (w *worker) createBatch(ctx context.Context) error {
 	}
 	n.Creator, n.Fragments = j.Creator, n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	for _, shard := range w.shardsBehind(j, w.after) {
-		started, err := startTargets.Call(ctx, w.Service, startArgs{address{shard, w.id}, w.after, left, n})
+		started, err := startTargets.Call(ctx, w.Service, startArgs{jobs.To(shard, w.ID), w.after, left, n})
 		if err != nil {
 			return err
 		}
@@ -172,9 +133,9 @@ func (w *worker) createBatch(ctx context.Context) error {
 }
 
 // count counts less often the longer nothing changes, and for a tenth of the time at most.
-func (w *worker) count(ctx context.Context, j *job) error {
+func (w *worker) count(ctx context.Context, j *jobs.Job) error {
 	began := time.Now()
-	counted, err := w.recount(ctx, w.at, j)
+	counted, err := w.recount(ctx, w.At, j)
 	if err != nil {
 		return err
 	}
@@ -187,49 +148,45 @@ func (w *worker) count(ctx context.Context, j *job) error {
 }
 
 // recount brings the counts of a job up to date.
-func (s *Service) recount(ctx context.Context, at owner.Here, j *job) (*job, error) {
+func (s *Service) recount(ctx context.Context, at owner.Here, j *jobs.Job) (*jobs.Job, error) {
 	if j.Campaign != nil {
-		return s.Campaigns().recount(ctx, at, j)
+		return s.driver.Recount(ctx, at, j)
 	}
 	sum, _, err := s.countShards(ctx, j)
 	if err != nil || sum.Of == j.Counts.Of && maps.Equal(sum.Reasons, j.Counts.Reasons) {
 		return j, err
 	}
-	return s.changeJob(ctx, at, j.ID, func(_ time.Time, j *job) {
-		if !sum.olderThan(&j.Counts) {
+	return s.store.ChangeJob(ctx, at, j.ID, func(_ time.Time, j *jobs.Job) {
+		if !sum.OlderThan(&j.Counts) {
 			j.Counts = sum
 		}
 	})
 }
 
 // countShards sums the targets of a job, and tells which shards have some.
-func (s *Service) countShards(ctx context.Context, j *job) (sum counts, used []ids.Shard, err error) {
+func (s *Service) countShards(ctx context.Context, j *jobs.Job) (sum jobs.Counts, used []ids.Shard, err error) {
 	shards := s.shardsOf(j)
-	parts := make([]counts, len(shards))
-	err = inParallel(shards, callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		parts[i], err = countTargets.Call(ctx, s, address{shard, j.ID})
-		return err
-	})
+	parts, err := jobs.CallEach(ctx, s, countTargets, shards, j.In)
 	for i := range parts {
-		if sum.merge(&parts[i]); parts[i].total() > 0 {
+		if sum.Merge(&parts[i]); parts[i].Total() > 0 {
 			used = append(used, shards[i])
 		}
 	}
-	sum.trim()
+	sum.Trim()
 	return sum, used, err
 }
 
 // shardsOf are those that may have targets of a job.
-func (s *Service) shardsOf(j *job) []ids.Shard {
+func (s *Service) shardsOf(j *jobs.Job) []ids.Shard {
 	if j.Selected {
 		return j.Shards
 	}
-	return s.allShards()
+	return s.store.AllShards()
 }
 
 // shardsBehind are those that may have targets behind a device.
-func (s *Service) shardsBehind(j *job, device ids.Object) []ids.Shard {
+func (s *Service) shardsBehind(j *jobs.Job, device ids.Object) []ids.Shard {
 	shards := s.shardsOf(j)
-	first, _ := slices.BinarySearch(shards, s.env.Shards.OfObject(device))
+	first, _ := slices.BinarySearch(shards, s.store.Env.Shards.OfObject(device))
 	return shards[first:]
 }

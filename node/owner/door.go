@@ -79,7 +79,8 @@ func NewDoor(o Options) *Door {
 	return &Door{Options: o}
 }
 
-// Open lets methods run on this node. Other nodes may then call the methods of the services.
+// Open lets methods run on this node. Other nodes may then call the methods of the services,
+// and of those that a service lists by a method Parts() []any.
 func (d *Door) Open(gate Gate, services ...any) { d.targets.Store(&targets{gate, services}) }
 
 // IsOpen reports that Open was called.

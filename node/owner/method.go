@@ -186,7 +186,7 @@ func (m *Method[S, A, R]) serve(ctx context.Context, d *Door, tenant string, arg
 	if err := d.Leads(shard); err != nil {
 		return shard, nil, err
 	}
-	s, found := findService[S](d)
+	s, found := findService[S](d.targets.Load().services)
 	if !found {
 		return shard, nil, fmt.Errorf("owner: nobody here carries out %s", m.name)
 	}
@@ -198,11 +198,12 @@ func (m *Method[S, A, R]) serve(ctx context.Context, d *Door, tenant string, arg
 	return shard, answer, err
 }
 
-// findService returns the service of type S among those given to Open.
-func findService[S any](d *Door) (s S, found bool) {
-	for _, service := range d.targets.Load().services {
-		if s, found = service.(S); found {
-			break
+// findService returns the service of type S among those given to Open, and their parts.
+func findService[S any](services []any) (s S, found bool) {
+	for i := 0; i < len(services) && !found; i++ {
+		s, found = services[i].(S)
+		if whole, ok := services[i].(interface{ Parts() []any }); ok && !found {
+			s, found = findService[S](whole.Parts())
 		}
 	}
 	return s, found

@@ -5,5 +5,5 @@
 //	Plan ─▶ waves ─▶ Target of each device ─▶ Tally ─▶ Course: stop rule, gate, end
 //	                                            └────▶ Ledger: permits within the limits
 //
-// node/bulkops stores campaigns and drives them. docs/campaigns.md is the manual.
+// Package driver stores campaigns and drives them. docs/campaigns.md is the manual.
 package campaign

@@ -110,10 +110,7 @@ func (m *Mailer) Run(ctx context.Context) {
 	woken := make(chan struct{}, 1)
 	wake := func(shard ids.Shard) {
 		m.shards[shard].unread.Store(true)
-		select {
-		case woken <- struct{}{}:
-		default:
-		}
+		timing.Wake(woken)
 	}
 	defer m.Log.Watch(m.Reader.Tenant, wake)()
 	for shard := range ids.Shard(len(m.shards)) {

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 )
@@ -142,8 +143,5 @@ func (f *Follower) readShard(ctx context.Context, shard ids.Shard) (b Batch, mov
 }
 
 func (f *Follower) signal() {
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
+	timing.Wake(f.wake)
 }

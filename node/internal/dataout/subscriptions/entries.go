@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/owner"
 )
@@ -147,7 +148,7 @@ func (s *shared) followLead(ctx context.Context, at owner.Here) (next time.Time,
 	s.leads[at.Shard()] = ctx
 	for _, e := range s.entries {
 		if e.sender != nil {
-			signal(e.sender.leadsChanged)
+			timing.Wake(e.sender.leadsChanged)
 		}
 	}
 	return time.Now().Add(24 * time.Hour), nil

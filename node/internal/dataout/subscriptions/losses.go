@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/owner"
 )
@@ -152,7 +153,7 @@ type gapArgs struct {
 
 // countReadGap counts a gap that a sender or a mailer has read.
 func (s *Service) countReadGap(ctx context.Context, at owner.Here, a *gapArgs) error {
-	defer signal(s.gapRead)
+	defer timing.Wake(s.gapRead)
 	return s.countGap(ctx, at, s.readerOf(&a.readerArgs), a.Generation, a.Gap)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
 )
@@ -127,7 +128,7 @@ func (s *sender) noteCommit(shard ids.Shard) {
 	defer s.mu.Unlock()
 	if led := s.shards[shard]; led != nil && !led.lane.unread {
 		led.lane.unread = true
-		signal(s.changed)
+		timing.Wake(s.changed)
 	}
 }
 
@@ -176,8 +177,8 @@ func (s *sender) deliver(led *ledShard, a *attempt, reserved int64) {
 	failing := s.schedule.looksFailing()
 	s.addBytesLocked(-reserved)
 	s.mu.Unlock()
-	signal(s.changed)
-	signal(led.moved)
+	timing.Wake(s.changed)
+	timing.Wake(led.moved)
 
 	if readErr != nil && led.ctx.Err() == nil && s.o.Door.Leads(led.shard) == nil {
 		v.problem = "the log of changes cannot be read: " + readErr.Error()
@@ -211,9 +212,9 @@ func (s *sender) readBatch(led *ledShard, a *attempt, reserved int64) (int64, er
 	s.addBytesLocked(size - reserved)
 	if s.schedule.load(a, messages, page.Next, page.More) {
 		led.noteGap(spanOf(&a.messages[len(a.messages)-1]))
-		signal(led.moved)
+		timing.Wake(led.moved)
 	}
-	signal(s.changed)
+	timing.Wake(s.changed)
 	return size, nil
 }
 

@@ -114,11 +114,3 @@ func repeat(ctx context.Context, pause time.Duration, f func()) {
 		f()
 	}
 }
-
-// signal wakes the one goroutine that waits on a channel with a capacity of 1. It does not block.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

@@ -62,7 +62,7 @@ func newLedShard(sending context.Context, shard ids.Shard, lead context.Context)
 // before, unless nil, is closed when an earlier lead of the shard has ended.
 func (s *sender) followShard(led *ledShard, before chan struct{}) {
 	defer close(led.ended)
-	defer signal(s.leadsChanged)
+	defer timing.Wake(s.leadsChanged)
 	defer led.release()
 	if before != nil {
 		<-before
@@ -142,7 +142,7 @@ func (s *sender) addLane(led *ledShard) bool {
 	}
 	s.shards[led.shard] = led
 	s.schedule.addLane(led.lane)
-	signal(s.changed)
+	timing.Wake(s.changed)
 	return true
 }
 
@@ -175,10 +175,10 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 	led.gaps = append(gaps, led.gaps...)
 	if changed && err == nil {
 		led.lane.markSaved(c)
-		signal(s.changed)
+		timing.Wake(s.changed)
 	}
 	if again || err != nil || len(gaps) > 0 {
-		signal(led.moved)
+		timing.Wake(led.moved)
 	}
 }
 

@@ -196,10 +196,7 @@ func (m *Meter) enqueueLocked(c *partCount) {
 		return
 	}
 	c.queued, m.queue = true, append(m.queue, c)
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	timing.Wake(m.wake)
 }
 
 // read counts a part. If that takes more than maxWork, it queues the part.

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"cmp"
@@ -19,6 +19,7 @@ import (
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -35,7 +36,7 @@ const (
 func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v campaign.Preview, err error) {
 	course := &campaign.Course{}
 	if draft != 0 {
-		j, err := c.read(c.s.o.State, draft)
+		j, err := c.read(c.s.State, draft)
 		if err != nil {
 			return v, err
 		}
@@ -48,13 +49,13 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v
 	if err != nil {
 		return v, err
 	}
-	jobs, err := c.s.readJobs(c.s.o.State)
+	all, err := c.s.ReadJobs(c.s.State)
 	if err != nil {
 		return v, err
 	}
 	sample := campaign.Sample{Now: time.Now(), Campaign: cmp.Or(draft, 1), URL: imageURL(prototype), Exclusions: course.Exclusions}
-	if len(jobs) > 0 && draft == 0 {
-		sample.Campaign = jobs[len(jobs)-1].ID + 1
+	if len(all) > 0 && draft == 0 {
+		sample.Campaign = all[len(all)-1].ID + 1
 	}
 	sample.Bytes = c.imageSize(ctx, sample.URL)
 	devices, total, err := c.sampleTargets(ctx, p.Selection())
@@ -70,7 +71,7 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v
 	if err != nil {
 		return v, err
 	}
-	v.Warnings = slices.Concat(v.Warnings, versions, c.warnOfRivals(p.Kind(), jobs))
+	v.Warnings = slices.Concat(v.Warnings, versions, c.warnOfRivals(p.Kind(), all))
 	err = c.describeContent(&v, p.Profile, prototype)
 	return v, err
 }
@@ -80,14 +81,14 @@ func (c Campaigns) Preview(ctx context.Context, p campaign.Plan, draft int64) (v
 func (c Campaigns) describeContent(v *campaign.Preview, profile *campaign.Profile, prototype json.RawMessage) error {
 	content := []byte(prototype)
 	if profile != nil {
-		r, err := c.s.o.Campaigns.Profiles.Values(c.s.tenant, *profile)
+		r, err := c.s.o.Profiles.Values(c.s.Tenant, *profile)
 		if err == nil {
 			content, err = json.Marshal(r.Values)
 		}
 		if err != nil {
 			return err
 		}
-		v.Settings = campaign.DescribeSettings(r.Values, c.s.env.ModelOf(c.s.tenant))
+		v.Settings = campaign.DescribeSettings(r.Values, c.s.Env.ModelOf(c.s.Tenant))
 	}
 	sum := sha256.Sum256(content)
 	v.Fingerprint = fmt.Sprintf("%x", sum[:8])
@@ -132,21 +133,21 @@ func (c Campaigns) sampleTargets(ctx context.Context, what platform.BulkSelectio
 // linkedDevices is lookUp for a group. It goes by the links of the groups, and so reads no LwM2M device
 // unless there is a smart group. It may differ from lookUp while a link is being changed.
 func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []ids.Object, err error) {
-	s, visited := selector{c.s, platform.MaxPageSize, collectInto(&all, ctx.Err)}, map[ids.Object]bool{}
-	top, err := s.readGroup(ctx, group)
+	s, visited := c.s.NewSelector(platform.MaxPageSize, collectInto(&all, ctx.Err)), map[ids.Object]bool{}
+	top, err := s.ReadGroup(ctx, group)
 	if err != nil {
 		return nil, err
 	}
 	for waiting := []platform.ManagedObject{top}; len(waiting) > 0 && err == nil; waiting = waiting[1:] {
 		switch m := &waiting[0]; {
-		case visited[m.ID], m.ID == c.s.env.Key.Connector(c.s.tenant):
+		case visited[m.ID], m.ID == c.s.Env.Key.Connector(c.s.Tenant):
 		case m.ID != group && m.Has("c8y_IsDevice"):
 			all = append(all, m.ID)
-		case isSmartGroup(m):
-			err = s.members(ctx, m, visited)
-		case isGroup(m):
-			devices, others, failed := c.s.campaignFleet().GroupMembers(ctx, m.ID)
-			visited[m.ID], all, waiting, err = true, append(all, devices...), append(waiting, others...), failed
+		case jobs.IsSmartGroup(m):
+			err = s.Members(ctx, m, visited)
+		case jobs.IsGroup(m):
+			devices, others, failure := c.s.campaignFleet().GroupMembers(ctx, m.ID)
+			visited[m.ID], all, waiting, err = true, append(all, devices...), append(waiting, others...), failure
 		}
 	}
 	slices.Sort(all)
@@ -159,18 +160,18 @@ func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.
 	if err != nil {
 		return nil, 0, err
 	}
-	found, err := findWithoutGaps(ctx, c.s.fleet().Find, search, backend.Page{Size: previewSample})
+	found, err := jobs.FindWithoutGaps(ctx, c.s.Fleet().Find, search, backend.Page{Size: previewSample})
 	if err != nil {
 		return nil, 0, err
 	}
-	if sample, err = idsOf(found.Devices); found.Cursor == "" {
+	if sample, err = jobs.IDsOf(found.Devices); found.Cursor == "" {
 		return sample, int64(len(sample)), err
 	}
 	return sample, found.Count.Total, err
 }
 
 type examineArgs struct {
-	address
+	jobs.Address
 	Devices  []ids.Object      `json:"devices"`
 	Requires string            `json:"requires,omitempty"`
 	Waves    []campaign.Wave   `json:"waves,omitempty"`
@@ -182,11 +183,9 @@ type examineArgs struct {
 
 // examine has the leader of each shard answer the searches of a plan.
 func (c Campaigns) examine(ctx context.Context, course *campaign.Course, devices []ids.Object) ([]campaign.Facts, error) {
-	p, byShard := &course.Plan, c.s.devicesByShard(devices)
-	facts := make([][]campaign.Facts, len(byShard))
-	err := inParallel(slices.Sorted(maps.Keys(byShard)), callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		facts[i], err = examineDevices.Call(ctx, c.s, examineArgs{address{In: shard}, byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Pins})
-		return err
+	p, byShard := &course.Plan, c.s.DevicesByShard(devices)
+	facts, err := jobs.CallEach(ctx, c.s, examineDevices, slices.Sorted(maps.Keys(byShard)), func(shard ids.Shard) examineArgs {
+		return examineArgs{jobs.To(shard, 0), byShard[shard], p.Requires, p.Waves, p.Profile, course.Exclusions, course.Pins}
 	})
 	return slices.Concat(facts...), err
 }
@@ -208,7 +207,7 @@ func (s *Service) factsForPlan(ctx context.Context, at owner.Here, c *campaign.C
 	if err != nil || len(facts) == 0 || p.Profile == nil || p.Profile.Keep == campaign.KeepReported {
 		return facts, err
 	}
-	r, err := s.o.Campaigns.Profiles.Values(s.tenant, *p.Profile)
+	r, err := s.o.Profiles.Values(s.Tenant, *p.Profile)
 	for i := 0; i < len(facts) && err == nil; i++ {
 		if facts[i].LwM2M {
 			facts[i].Lacks, err = s.missingInstance(at, facts[i].ID, &r)
@@ -219,7 +218,7 @@ func (s *Service) factsForPlan(ctx context.Context, at owner.Here, c *campaign.C
 
 // missingInstance returns the first instance of a revision that a device has not registered, or "".
 func (s *Service) missingInstance(at owner.Here, device ids.Object, r *desired.Revision) (string, error) {
-	record, found, err := s.env.State.Get(at.Shard(), wire.ClassRegistration, wire.EndpointKey(device.Endpoint()), nil)
+	record, found, err := s.Env.State.Get(at.Shard(), wire.ClassRegistration, wire.EndpointKey(device.Endpoint()), nil)
 	if err != nil || !found {
 		return "", err
 	}
@@ -238,8 +237,8 @@ func (s *Service) missingInstance(at owner.Here, device ids.Object, r *desired.R
 }
 
 // warnOfRivals names the newest campaigns from which a new one of this kind would take devices.
-func (c Campaigns) warnOfRivals(kind participant.Kind, jobs []*job) (warnings []string) {
-	for _, j := range slices.Backward(jobs) {
+func (c Campaigns) warnOfRivals(kind participant.Kind, all []*jobs.Job) (warnings []string) {
+	for _, j := range slices.Backward(all) {
 		other := j.Campaign
 		underWay := other != nil && other.State != campaign.Draft && !other.IsOver()
 		if underWay && kind != participant.Command && other.Plan.Kind() == kind && len(warnings) < maxNamedRivals {

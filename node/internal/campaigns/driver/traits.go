@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/participant"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -38,12 +39,8 @@ func needsSample(before, now *campaign.Tally) bool {
 }
 
 // findSharedTraits samples all shards, for the causes that a count has found.
-func (c Campaigns) findSharedTraits(ctx context.Context, j *job, causes map[participant.Cause]int64) (map[participant.Cause]*campaign.Shared, error) {
-	parts := make([]traitSample, len(j.Shards))
-	err := inParallel(j.Shards, callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		parts[i], err = sampleTraits.Call(ctx, c.s, address{shard, j.ID})
-		return err
-	})
+func (c Campaigns) findSharedTraits(ctx context.Context, j *jobs.Job, causes map[participant.Cause]int64) (map[participant.Cause]*campaign.Shared, error) {
+	parts, err := jobs.CallEach(ctx, c.s, sampleTraits, j.Shards, j.In)
 	var all traitSample
 	for _, p := range parts {
 		all.Bad, all.Succeeded, all.Untried = append(all.Bad, p.Bad...), append(all.Succeeded, p.Succeeded...), append(all.Untried, p.Untried...)
@@ -52,7 +49,7 @@ func (c Campaigns) findSharedTraits(ctx context.Context, j *job, causes map[part
 }
 
 // sampleTraits follows a count, so it takes the books as they are, without the lock.
-func (s *Service) sampleTraits(ctx context.Context, at owner.Here, a *address) (sample traitSample, err error) {
+func (s *Service) sampleTraits(ctx context.Context, at owner.Here, a *jobs.Address) (sample traitSample, err error) {
 	p := part{s, at, a.Job}
 	var devices []ids.Object
 	for _, bin := range slices.Concat(campaign.BadBins, campaign.SucceededBins, campaign.UntriedBins) {

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"context"
@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"dormouse/codec/words"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 )
 
 // The groups that a campaign depends on. One that is unknown must never mean "nobody", because it may
@@ -28,7 +30,7 @@ func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...str
 	if err != nil || id == 0 {
 		return all, err
 	}
-	group, err := s.readGroup(ctx, id)
+	group, err := s.ReadGroup(ctx, id)
 	if err == nil {
 		all[id] = group.Name
 	} else if errors.Is(err, backend.ErrUnprocessable) && c.State != campaign.Draft {
@@ -42,7 +44,7 @@ func (s *Service) groupsOfChange(ctx context.Context, a *courseChange) (campaign
 	if a.Action != startCampaign && a.Action != resumeCampaign && a.Action != excludeFilter {
 		return nil, nil
 	}
-	j, err := s.Campaigns().read(s.env.State, a.Job)
+	j, err := s.Campaigns().read(s.Env.State, a.Job)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +62,7 @@ func (s *Service) tryGroups(ctx context.Context, from *campaign.Course, p *campa
 }
 
 // pauseForGroups follows the groups of a campaign under way. If one is gone, it pauses and reports that.
-func (w *worker) pauseForGroups(ctx context.Context, j *job) (gone bool, err error) {
+func (w *worker) pauseForGroups(ctx context.Context, j *jobs.Job) (gone bool, err error) {
 	c := *j.Campaign
 	if c.State == campaign.Draft || c.IsOver() {
 		return false, nil
@@ -77,8 +79,8 @@ func (w *worker) pauseForGroups(ctx context.Context, j *job) (gone bool, err err
 		return false, err
 	}
 	refusal := err
-	defer signal(w.changed)
-	_, err = w.changeJob(ctx, w.at, w.id, func(now time.Time, stored *job) {
+	defer timing.Wake(w.Changed)
+	_, err = w.ChangeJob(ctx, w.At, w.ID, func(now time.Time, stored *jobs.Job) {
 		switch course := stored.Campaign; {
 		case !samePins(course, j.Campaign): // a person has changed them meanwhile
 		case gone:

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -27,7 +28,7 @@ const (
 
 // joinArgs is how far the devices of a shard have joined: the waves before Wave, and that one up to After.
 type joinArgs struct {
-	address
+	jobs.Address
 	Wave  int        `json:"wave,omitempty"`
 	After ids.Object `json:"after,omitempty"`
 }
@@ -37,7 +38,7 @@ type joinArgs struct {
 // so its cost does not depend on how many have joined.
 func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *joinArgs) (next joinArgs, err error) {
 	next = *a
-	j, err := s.readJob(s.o.State, a.Job)
+	j, err := s.ReadJob(s.State, a.Job)
 	if err != nil || j.Campaign.State != campaign.Running {
 		return next, err
 	}
@@ -59,7 +60,7 @@ func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *joinAr
 }
 
 // join hands devices to their endpoints, and writes down those that are refused. The caller holds the lock.
-func (p part) join(ctx context.Context, j *job, devices []ids.Object) (err error) {
+func (p part) join(ctx context.Context, j *jobs.Job, devices []ids.Object) (err error) {
 	var n platform.NewOperation // for a profile, the endpoint makes the command
 	if j.Campaign.Plan.Profile == nil {
 		if n, err = platform.ParsePrototype(j.Prototype); err != nil {
@@ -72,7 +73,7 @@ func (p part) join(ctx context.Context, j *job, devices []ids.Object) (err error
 	var mu sync.Mutex // guards the next two
 	var refused []ids.Object
 	verdicts := map[ids.Object]participant.Progress{}
-	err = inParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
+	err = jobs.InParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
 		check := func() error { return p.checkUnjoined(device) }
 		verdict, err := verdictOfJoin(terms.Kind, p.campaignFleet().JoinCampaign(ctx, p.at, device, &n, terms, check))
 		if verdict.Joined() && !errors.Is(check(), errJoined) { // a report knows better, such as that of a move
@@ -93,7 +94,7 @@ func (p part) join(ctx context.Context, j *job, devices []ids.Object) (err error
 // verdictOfJoin turns a refusal that will come again into the state of its device. Other errors
 // leave the device planned.
 func verdictOfJoin(kind participant.Kind, err error) (participant.Progress, error) {
-	sentence, refused := isRefusal(err)
+	sentence, refused := jobs.IsRefusal(err)
 	switch {
 	case errors.Is(err, errJoined):
 		return participant.Progress{}, nil
@@ -102,7 +103,7 @@ func verdictOfJoin(kind participant.Kind, err error) (participant.Progress, erro
 	case errors.Is(err, backend.ErrNotFound):
 		return participant.Progress{State: participant.Removed, Cause: participant.Deleted}, nil
 	case errors.Is(err, backend.ErrUnprocessable) && kind == participant.Firmware: // the package is not for this type of device
-		return participant.Progress{State: participant.Skipped, Cause: participant.Unfit, Reason: shorten(sentence)}, nil
+		return participant.Progress{State: participant.Skipped, Cause: participant.Unfit, Reason: jobs.Shorten(sentence)}, nil
 	}
-	return participant.Progress{State: participant.Failed, Cause: participant.Refused, Reason: shorten(sentence)}, nil
+	return participant.Progress{State: participant.Failed, Cause: participant.Refused, Reason: jobs.Shorten(sentence)}, nil
 }

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"bytes"
@@ -14,9 +14,9 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -39,7 +39,7 @@ const (
 )
 
 type courseChange struct {
-	address
+	jobs.Address
 	Action action `json:"action"`
 	By     string `json:"by,omitempty"`
 	Text   string `json:"text,omitempty"` // the reason of a pause, or the filter to exclude
@@ -59,7 +59,7 @@ func (a courseChange) HasKey() bool {
 // errChanged has a text of its own, because only the kind and the text of an error reach another node.
 var errChanged = backend.Refuse(backend.ErrConflict, "The campaign was changed at the same time: try again.")
 
-func (a *courseChange) apply(now time.Time, j *job) error {
+func (a *courseChange) apply(now time.Time, j *jobs.Job) error {
 	c := j.Campaign
 	if (a.Action == setPlan || a.Action == startCampaign && c.State == campaign.Draft) && a.Revision != c.Revision {
 		return errChanged
@@ -114,20 +114,20 @@ func (a *courseChange) pinGroups(c *campaign.Course, all campaign.GroupNames) er
 	return nil
 }
 
-func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChange) (j *job, err error) {
-	defer s.wake(a.Job)
+func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChange) (j *jobs.Job, err error) {
+	defer s.Wake(a.Job)
 	groups, err := s.groupsOfChange(ctx, a)
 	if err != nil {
 		return nil, err
 	}
-	err = s.writeJobs(ctx, at, func(now time.Time) (_ []*job, err error) {
-		if j, err = s.Campaigns().read(s.env.State, a.Job); err == nil {
+	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*jobs.Job, err error) {
+		if j, err = s.Campaigns().read(s.Env.State, a.Job); err == nil {
 			err = cmp.Or(s.followParents(j, a.Action), a.pinGroups(j.Campaign, groups), a.apply(now, j))
 		}
 		if err == nil && a.Action == setPlan {
-			s.rememberSecrets(j)
+			s.RememberSecrets(j)
 		}
-		return []*job{j}, err
+		return []*jobs.Job{j}, err
 	})
 	return j, err
 }
@@ -135,15 +135,15 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 // followParents keeps a retry and its parent together. A retry of the same change is no newer than its
 // parent, or it would undo what a later campaign has installed. The parent stays until its retries have
 // their devices.
-func (s *Service) followParents(j *job, a action) error {
+func (s *Service) followParents(j *jobs.Job, a action) error {
 	if a != startCampaign && a != removeCampaign {
 		return nil
 	}
-	all, err := s.readJobs(s.env.State)
+	all, err := s.ReadJobs(s.Env.State)
 	for _, other := range all {
 		c := other.Campaign
 		switch {
-		case a == removeCampaign && other.Selection.FailedParent == j.ID && other.step() == selecting:
+		case a == removeCampaign && other.Selection.FailedParent == j.ID && other.Step() == jobs.Selecting:
 			return backend.Refuse(backend.ErrConflict, "Campaign %d retries its failed devices: start or remove that one first.", other.ID)
 		case a != startCampaign || other.ID != j.Selection.FailedParent:
 		case sameChange(other, j):
@@ -156,33 +156,25 @@ func (s *Service) followParents(j *job, a action) error {
 }
 
 // sameChange reports that other is a campaign, too, and does to a device what the campaign j does.
-func sameChange(other, j *job) bool {
+func sameChange(other, j *jobs.Job) bool {
 	return other.Campaign != nil && bytes.Equal(other.Prototype, j.Prototype) && reflect.DeepEqual(other.Campaign.Plan.Profile, j.Campaign.Plan.Profile)
 }
 
 // change makes a change, and gives the worker a moment, so that the answer about a small campaign has
 // what follows from it.
 func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campaign.Campaign, error) {
-	if _, err := c.read(c.s.o.State, id); err != nil { // an older leader would not know the call
+	if _, err := c.read(c.s.State, id); err != nil { // an older leader would not know the call
 		return campaign.Campaign{}, err
 	}
-	a.address = address{c.s.home(), id}
+	a.Address = jobs.To(c.s.Home(), id)
 	j, err := changeCampaign.Call(ctx, c.s, a)
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	busy := func(c *campaign.Course) bool {
-		return !c.Started.IsZero() && !c.Counted || len(c.Sweeps) > 0
-	}
-	waiting, cancel := context.WithTimeout(ctx, awaitFor)
-	defer cancel()
-	for a.Action != pauseCampaign && busy(j.Campaign) && timing.Sleep(waiting, 20*time.Millisecond) {
-		now, err := c.s.readJob(c.s.o.State, id)
-		if err != nil {
-			break
-		}
-		j = now
-	}
+	j = c.s.Await(ctx, j, func(j *jobs.Job) bool {
+		c := j.Campaign
+		return a.Action != pauseCampaign && (!c.Started.IsZero() && !c.Counted || len(c.Sweeps) > 0)
+	})
 	return c.show(c.countedSince(ctx, j, 0)), nil
 }
 
@@ -190,18 +182,18 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campai
 // where nothing may be stored. draft is what the plan would replace. It returns the prototype of the operations, nil
 // for a profile.
 func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaign.Plan, draft *campaign.Course) (prototype json.RawMessage, err error) {
-	if err := p.CheckLevel(c.s.env.FormatLevel()); err != nil {
+	if err := p.CheckLevel(c.s.Env.FormatLevel()); err != nil {
 		return nil, err
 	}
 	what := p.Selection()
 	if what.FailedParent != 0 {
-		if _, err = c.s.readJob(c.s.o.State, what.FailedParent); errors.Is(err, backend.ErrNotFound) {
+		if _, err = c.s.ReadJob(c.s.State, what.FailedParent); errors.Is(err, backend.ErrNotFound) {
 			err = backend.Refuse(backend.ErrUnprocessable, "targets.failedParentId %d is no campaign or bulk operation.", what.FailedParent)
 		}
 	}
 	if err == nil {
 		_, err = c.s.tryGroups(ctx, &campaign.Course{Pins: draft.Pins, GroupNames: draft.GroupNames}, p)
-		err = cmp.Or(c.s.checkIDs(ctx, what.Devices), err)
+		err = cmp.Or(c.s.CheckIDs(ctx, what.Devices), err)
 	}
 	if err != nil {
 		return nil, err
@@ -210,24 +202,24 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 		return c.pin(ctx, p, p.Operation())
 	}
 	profile := *p.Profile
-	if profile.Revision, err = c.s.o.Campaigns.Profiles.Revise(ctx, by, c.s.tenant, profile); err != nil {
+	if profile.Revision, err = c.s.o.Profiles.Revise(ctx, by, c.s.Tenant, profile); err != nil {
 		return nil, err
 	}
 	p.Profile = &profile
 	enough := errors.New("the selection can be looked up")
-	if err = (selector{c.s, 1, func([]ids.Object) error { return enough }}).run(ctx, &what); errors.Is(err, enough) {
+	if err = c.s.NewSelector(1, func([]ids.Object) error { return enough }).Run(ctx, &what); errors.Is(err, enough) {
 		err = nil
 	}
 	return nil, err
 }
 
-// pin is checkOperation for the devices that meet the requirements.
+// pin is CheckOperation for the devices that meet the requirements.
 func (c Campaigns) pin(ctx context.Context, p *campaign.Plan, prototype json.RawMessage) (json.RawMessage, error) {
 	what := p.Selection()
 	if what.Filter != "" && p.Requires != "" && p.Requires != platform.AllDevices {
 		what.Filter = strings.TrimPrefix(what.Filter, platform.AllDevices) + " " + p.Requires
 	}
-	return c.s.checkOperation(ctx, prototype, func(sample selector) error { return sample.run(ctx, &what) })
+	return c.s.CheckOperation(ctx, prototype, func(sample jobs.Selector) error { return sample.Run(ctx, &what) })
 }
 
 // Create implements campaign.Service.
@@ -241,7 +233,7 @@ func (c Campaigns) Create(ctx context.Context, by *access.Principal, p campaign.
 
 func (c Campaigns) create(ctx context.Context, by *access.Principal, p *campaign.Plan, prototype json.RawMessage, once backend.IdempotencyKey) (campaign.Campaign, error) {
 	r := platform.BulkRequest{Selection: platform.BulkSelection{FailedParent: p.Targets.FailedParent}, Prototype: prototype}
-	j, err := createJob.Call(ctx, c.s, requestArgs{address{In: c.s.home()}, r, by.Actor(), once, p})
+	j, err := jobs.Create.Call(ctx, c.s.Store, jobs.RequestArgs{Address: jobs.To(c.s.Home(), 0), Request: r, By: by.Actor(), Key: once, Plan: p})
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
@@ -250,11 +242,11 @@ func (c Campaigns) create(ctx context.Context, by *access.Principal, p *campaign
 
 // Retry implements campaign.Service. The new campaign has the very bytes, or the revision, of the old one.
 func (c Campaigns) Retry(ctx context.Context, by *access.Principal, id int64, once backend.IdempotencyKey) (campaign.Campaign, error) {
-	j, err := c.read(c.s.o.State, id)
+	j, err := c.read(c.s.State, id)
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	if j = c.withFreshCounts(ctx, j); j.Counts.Of[failed] == 0 {
+	if j = c.s.WithFreshCounts(ctx, j); j.Counts.Of[jobs.Failed] == 0 {
 		return campaign.Campaign{}, backend.Refuse(backend.ErrConflict, "No device of campaign %d has failed.", id)
 	}
 	p := j.Campaign.Plan
@@ -292,7 +284,7 @@ func isChanged(err error) bool {
 }
 
 func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int64, body []byte) (a courseChange, err error) {
-	j, err := c.read(c.s.o.State, id)
+	j, err := c.read(c.s.State, id)
 	if err != nil {
 		return a, err
 	}
@@ -324,7 +316,7 @@ func (c Campaigns) changedPlan(ctx context.Context, by *access.Principal, id int
 
 // Start implements campaign.Service. It pins a package that no device was there for at the creation.
 func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (campaign.Campaign, error) {
-	j, err := c.read(c.s.o.State, id)
+	j, err := c.read(c.s.State, id)
 	a := courseChange{Action: startCampaign, By: by.Actor()}
 	if err == nil && j.Campaign.State == campaign.Draft && j.Campaign.Plan.Profile == nil {
 		j.Prototype, err = c.pin(ctx, &j.Campaign.Plan, j.Prototype)
@@ -338,7 +330,7 @@ func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (c
 
 // Pause implements campaign.Service.
 func (c Campaigns) Pause(ctx context.Context, by *access.Principal, id int64, reason string) (campaign.Campaign, error) {
-	return c.change(ctx, id, courseChange{Action: pauseCampaign, By: by.Actor(), Text: shorten(reason)})
+	return c.change(ctx, id, courseChange{Action: pauseCampaign, By: by.Actor(), Text: jobs.Shorten(reason)})
 }
 
 // Resume implements campaign.Service. The place of a group that is gone goes to one that has its name.

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"cmp"
@@ -11,26 +11,38 @@ import (
 	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 )
 
-// runCampaign drives a campaign while this node leads its home shard. Chores may take minutes, so the
-// judge runs beside them.
-func (w *worker) runCampaign(ctx context.Context, j *job) {
+// worker drives a campaign while this node leads its home shard.
+type worker struct {
+	*Service
+	*jobs.Worker
+}
+
+// Drive runs a campaign until it has finished or the lead has ended, and returns how long to rest.
+// Chores may take minutes, so the judge runs beside them.
+func (s *Service) Drive(ctx context.Context, shared *jobs.Worker, j *jobs.Job) time.Duration {
+	if j.Campaign.State == campaign.Draft {
+		return time.Hour
+	}
+	w := &worker{s, shared}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
 
-	name, c := jobName{w.tenant, w.id}, &chores{worker: w, due: make(chan struct{}, 1)}
+	name, c := jobName{w.Tenant, w.ID}, &chores{worker: w, due: make(chan struct{}, 1)}
 	jd := &judge{worker: w, chores: c.due, done: ctx.Done(), ledger: campaign.NewLedger(time.Now(), j.Campaign), judged: make(chan struct{})}
 	w.mu.Lock()
 	w.judges[name] = jd
 	w.mu.Unlock()
-	running.Go(func() { w.repeat(ctx, c.due, c.step) })
-	w.repeat(ctx, w.changed, jd.advance)
+	running.Go(func() { w.Repeat(ctx, c.due, c.step) })
+	w.Repeat(ctx, w.Changed, jd.advance)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.judges, name)
+	return 0
 }
 
 // chores are the work of a campaign that grows with its devices. Like those of the worker, the fields
@@ -50,7 +62,7 @@ type chores struct {
 const sweepAgain = time.Minute
 
 // step is advance, and tells people why it fails where they can do something about that.
-func (w *chores) step(ctx context.Context, j *job) (rest time.Duration, err error) {
+func (w *chores) step(ctx context.Context, j *jobs.Job) (rest time.Duration, err error) {
 	rest, err = w.advance(ctx, j)
 	if errors.Is(err, errGroupGone) {
 		rest, err = time.Hour, nil
@@ -69,7 +81,7 @@ func (w *chores) step(ctx context.Context, j *job) (rest time.Duration, err erro
 }
 
 // advance does the next chore, and returns how long to rest.
-func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err error) {
+func (w *chores) advance(ctx context.Context, j *jobs.Job) (rest time.Duration, err error) {
 	c := j.Campaign
 	toLookUp := time.Until(w.lookedUp.Add(time.Duration(c.Plan.Targets.Every)))
 	looksAgain := c.Plan.Targets.Dynamic && c.Selected && !c.IsOver()
@@ -100,12 +112,14 @@ func (w *chores) advance(ctx context.Context, j *job) (rest time.Duration, err e
 	return time.Hour, nil
 }
 
+var errStopped = errors.New("bulkops: the job was stopped")
+
 // errGroupGone makes the chores rest until the next count.
 var errGroupGone = errors.New("bulkops: a group of the campaign is gone")
 
 // blameGroups turns the refusal of a chore into a pause and errGroupGone, if a group is gone.
-func (w *chores) blameGroups(ctx context.Context, j *job, err error) error {
-	if _, refused := isRefusal(err); !refused {
+func (w *chores) blameGroups(ctx context.Context, j *jobs.Job, err error) error {
+	if _, refused := jobs.IsRefusal(err); !refused {
 		return err
 	}
 	gone, failure := w.pauseForGroups(ctx, j)
@@ -117,19 +131,19 @@ func (w *chores) blameGroups(ctx context.Context, j *job, err error) error {
 
 // commit changes the course, and has the judge count.
 func (w *chores) commit(ctx context.Context, change func(*campaign.Course)) error {
-	defer signal(w.changed)
-	_, err := w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) { change(j.Campaign) })
+	defer timing.Wake(w.Changed)
+	_, err := w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { change(j.Campaign) })
 	return err
 }
 
 // lookUp selects devices. A refusal ends a campaign that has none yet, and leaves a dynamic one as it is.
-func (w *chores) lookUp(ctx context.Context, j *job) error {
+func (w *chores) lookUp(ctx context.Context, j *jobs.Job) error {
 	err := w.blameGroups(ctx, j, w.selectDevices(ctx, j))
 	if errors.Is(err, errGroupGone) {
 		return err
 	}
-	defer signal(w.changed)
-	switch sentence, refused := isRefusal(err); {
+	defer timing.Wake(w.Changed)
+	switch sentence, refused := jobs.IsRefusal(err); {
 	case errors.Is(err, errStopped):
 		return nil
 	case refused && !j.Campaign.Selected:
@@ -139,7 +153,7 @@ func (w *chores) lookUp(ctx context.Context, j *job) error {
 			}
 		})
 	case refused:
-		w.o.Logger.Warn("the devices of a campaign cannot be looked up", "tenant", w.tenant, "id", w.id, "error", err)
+		w.Logger.Warn("the devices of a campaign cannot be looked up", "tenant", w.Tenant, "id", w.ID, "error", err)
 	case err != nil:
 		return err
 	}
@@ -149,15 +163,15 @@ func (w *chores) lookUp(ctx context.Context, j *job) error {
 
 // join hands some devices of each shard to their endpoints. Then it rests as long as that took, so that
 // a large wave leaves room for the messages of devices.
-func (w *chores) join(ctx context.Context, j *job) error {
+func (w *chores) join(ctx context.Context, j *jobs.Job) error {
 	if w.waves != len(j.Campaign.Opened) { // from the start: a lookup may have added devices anywhere
 		w.waves, w.joining = len(j.Campaign.Opened), nil
 		for _, shard := range j.Shards {
-			w.joining = append(w.joining, joinArgs{address: address{shard, w.id}})
+			w.joining = append(w.joining, joinArgs{Address: jobs.To(shard, w.ID)})
 		}
 	}
 	began := time.Now()
-	err := inParallel(w.joining, shardsAtOnce, func(i int, a joinArgs) error {
+	err := jobs.InParallel(w.joining, shardsAtOnce, func(i int, a joinArgs) error {
 		next, err := joinParticipants.Call(ctx, w.Service, a)
 		if err == nil {
 			w.joining[i] = next
@@ -165,7 +179,7 @@ func (w *chores) join(ctx context.Context, j *job) error {
 		return err
 	})
 	w.joining = slices.DeleteFunc(w.joining, func(a joinArgs) bool { return a.Wave >= w.waves })
-	signal(w.changed)
+	timing.Wake(w.Changed)
 	if len(w.joining) > 0 {
 		timing.Sleep(ctx, min(time.Since(began), time.Second))
 	}

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"bytes"
@@ -21,15 +21,24 @@ import (
 // The books of a campaign in one shard: a target for each device, an index of them by bin and
 // wave, and their tally. The three change in one batch, under the shard's lock of targets.
 
-// campaignKinds are the records that a campaign has in the shards of its devices.
-var campaignKinds = []wire.BulkKind{wire.BulkOperation, wire.BulkParticipant, wire.BulkByState, wire.BulkReport, wire.BulkTally}
-
 // targetsPerTurn is how many targets one turn changes, so that datagrams need not wait long.
 const targetsPerTurn = 250
 
 const tallyVersion = 1
 
-func (p part) prefix(kind wire.BulkKind) []byte { return wire.BulkKey(kind, p.tenant, p.job) }
+// part is the books of one campaign in a shard that is led here.
+type part struct {
+	*Service
+	at  owner.Here
+	job int64
+}
+
+// EachTarget visits the targets of a campaign in a shard behind a device, in the order of their IDs.
+func (s *Service) EachTarget(at owner.Here, id int64, after ids.Object, visit func(campaign.Target) (more bool)) error {
+	return part{s, at, id}.eachParticipant(after, visit)
+}
+
+func (p part) prefix(kind wire.BulkKind) []byte { return wire.BulkKey(kind, p.Tenant, p.job) }
 
 func indexPrefix(bin campaign.Bin, wave int) []byte { return []byte{byte(bin), byte(wave)} }
 
@@ -48,7 +57,7 @@ func (p part) scan(kind wire.BulkKind, within, from []byte, visit func(rest, rec
 		return nil
 	}
 	var failure error
-	err := p.env.State.Scan(p.at.Shard(), wire.ClassBulk, slices.Concat(prefix, from), wire.PrefixEnd(slices.Concat(prefix, within)), false, func(key, record []byte) (more bool) {
+	err := p.Env.State.Scan(p.at.Shard(), wire.ClassBulk, slices.Concat(prefix, from), wire.PrefixEnd(slices.Concat(prefix, within)), false, func(key, record []byte) (more bool) {
 		more, failure = visit(key[len(prefix):], record)
 		return more && failure == nil
 	})
@@ -67,7 +76,7 @@ func (p part) eachParticipant(after ids.Object, visit func(campaign.Target) (mor
 
 // readParticipant returns nil for a device that is no target.
 func (p part) readParticipant(device ids.Object) (*campaign.Target, error) {
-	record, found, err := p.env.State.Get(p.at.Shard(), wire.ClassBulk, device.Append(p.prefix(wire.BulkParticipant)), nil)
+	record, found, err := p.Env.State.Get(p.at.Shard(), wire.ClassBulk, device.Append(p.prefix(wire.BulkParticipant)), nil)
 	if err != nil || !found {
 		return nil, err
 	}
@@ -106,7 +115,7 @@ func (p part) firstInIndex(within []byte, after ids.Object, limit int) (devices 
 }
 
 func (p part) readTally() (t campaign.Tally, err error) {
-	record, found, err := p.env.State.Get(p.at.Shard(), wire.ClassBulk, p.prefix(wire.BulkTally), nil)
+	record, found, err := p.Env.State.Get(p.at.Shard(), wire.ClassBulk, p.prefix(wire.BulkTally), nil)
 	if found && (len(record) == 0 || record[0] != tallyVersion || json.Unmarshal(record[1:], &t) != nil) {
 		err = fmt.Errorf("bulkops: the tally of campaign %d: %w", p.job, wire.ErrFields)
 	}
@@ -166,11 +175,10 @@ func (p part) put(b *wire.Batch, tally *campaign.Tally, old, t *campaign.Target)
 
 // withLock runs f under the lock, once this node has all that was committed.
 func (s *Service) withLock(ctx context.Context, at owner.Here, job int64, f func(ctx context.Context, p part) error) error {
-	p, err := s.current(ctx, at, job)
-	if err != nil {
+	if err := s.CatchUp(ctx, at); err != nil {
 		return err
 	}
-	return s.targetLocks[at.Shard()].hold(ctx, func(ctx context.Context) error { return f(ctx, p) })
+	return s.HoldTargets(ctx, at, func(ctx context.Context) error { return f(ctx, part{s, at, job}) })
 }
 
 // withBooks is withLock, once the reports are in the books.

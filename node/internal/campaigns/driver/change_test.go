@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -28,11 +29,11 @@ var (
 
 // lookUp returns the devices of a selection, in the order of their IDs. An error of wanted ends it.
 func (c Campaigns) lookUp(ctx context.Context, what platform.BulkSelection, pins campaign.Pins, wanted func() error) (all []ids.Object, err error) {
-	s := selector{c.s, platform.MaxPageSize, collectInto(&all, wanted)}
+	s := c.s.NewSelector(platform.MaxPageSize, collectInto(&all, wanted))
 	if what.Filter != "" {
-		err = s.filterByShard(ctx, what.Filter, pins[what.Filter])
+		err = c.filterByShard(ctx, s, what.Filter, pins[what.Filter])
 	} else {
-		err = s.run(ctx, &what)
+		err = s.Run(ctx, &what)
 	}
 	slices.Sort(all)
 	return slices.Compact(all), err
@@ -47,12 +48,12 @@ func collectInto(all *[]ids.Object, wanted func() error) func([]ids.Object) erro
 
 // filterByShard is filter for a whole fleet. Each page of a search looks at all devices of its shards,
 // so it asks one shard at a time.
-func (s selector) filterByShard(ctx context.Context, text string, pinned words.Groups) error {
+func (c Campaigns) filterByShard(ctx context.Context, s jobs.Selector, text string, pinned words.Groups) error {
 	search, err := searchByID(text)
 	search.Pinned = pinned
-	for shard := ids.Shard(0); err == nil && shard < ids.Shard(s.env.Shards); shard++ {
-		err = s.search(ctx, func(ctx context.Context, search words.Search, p backend.Page) (backend.Found, error) {
-			return s.campaignFleet().FindInShard(ctx, shard, search, p)
+	for shard := ids.Shard(0); err == nil && shard < ids.Shard(c.s.Env.Shards); shard++ {
+		err = s.Search(ctx, func(ctx context.Context, search words.Search, p backend.Page) (backend.Found, error) {
+			return c.s.campaignFleet().FindInShard(ctx, shard, search, p)
 		}, search)
 	}
 	return err
@@ -67,9 +68,9 @@ func searchByID(filter string) (words.Search, error) {
 
 // selectDevices gives each device of the selection a target, and chooses the canary. Once that is
 // done, it adds newcomers and takes out those that have left.
-func (w *chores) selectDevices(ctx context.Context, j *job) error {
+func (w *chores) selectDevices(ctx context.Context, j *jobs.Job) error {
 	wanted := func() error {
-		now, err := w.readJob(w.env.State, w.id)
+		now, err := w.ReadJob(w.Env.State, w.ID)
 		if err == nil && now.Campaign.IsOver() {
 			err = errStopped
 		}
@@ -79,21 +80,21 @@ func (w *chores) selectDevices(ctx context.Context, j *job) error {
 	if err != nil {
 		return err
 	}
-	byShard := w.devicesByShard(devices)
-	shards := slices.DeleteFunc(w.allShards(), func(shard ids.Shard) bool { return byShard[shard] == nil && !slices.Contains(j.Shards, shard) })
+	byShard := w.DevicesByShard(devices)
+	shards := slices.DeleteFunc(w.AllShards(), func(shard ids.Shard) bool { return byShard[shard] == nil && !slices.Contains(j.Shards, shard) })
 	if !slices.Equal(shards, j.Shards) { // before a shard has a target, so that no count or sweep misses it
-		if _, err := w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) { j.Shards = shards }); err != nil {
+		if _, err := w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { j.Shards = shards }); err != nil {
 			return err
 		}
 	}
 	var mu sync.Mutex // guards the next two
 	var picker campaign.Picker
 	var fit int64
-	err = inParallel(shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
+	err = jobs.InParallel(shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
 		for after, rest := ids.Object(0), byShard[shard]; after != math.MaxUint64; {
-			a := selectArgs{address{shard, w.id}, after, math.MaxUint64, rest[:min(len(rest), chunk)]}
+			a := selectArgs{jobs.To(shard, w.ID), after, math.MaxUint64, rest[:min(len(rest), jobs.Chunk)]}
 			if rest = rest[len(a.Devices):]; len(rest) > 0 {
-				a.UpTo = a.Devices[chunk-1]
+				a.UpTo = a.Devices[jobs.Chunk-1]
 			}
 			found, err := selectParticipants.Call(ctx, w.Service, a)
 			if err != nil {
@@ -111,25 +112,20 @@ func (w *chores) selectDevices(ctx context.Context, j *job) error {
 	if err != nil || j.Campaign.Selected {
 		return err
 	}
-	canary := picker.Candidates(j.Campaign.Plan.Canary.Size(fit))
-	err = inParallel(shards, callsAtOnce, func(_ int, shard ids.Shard) error {
-		a := addArgs{address: address{shard, w.id}}
-		for _, f := range canary {
-			if w.env.Shards.OfObject(f.ID) == shard {
-				a.Devices = append(a.Devices, f.ID)
-			}
-		}
-		return setCanary.Do(ctx, w.Service, a)
-	})
+	var canary []ids.Object
+	for _, f := range picker.Candidates(j.Campaign.Plan.Canary.Size(fit)) {
+		canary = append(canary, f.ID)
+	}
+	_, err = jobs.CallEach(ctx, w.Service, setCanary, shards, jobs.WithDevices(w.ID, w.DevicesByShard(canary)))
 	if err == nil {
-		_, err = w.changeJob(ctx, w.at, w.id, func(_ time.Time, j *job) { j.Campaign.EndSelection() })
+		_, err = w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { j.Campaign.EndSelection() })
 	}
 	return err
 }
 
 // selectArgs are all devices of the selection behind After, up to UpTo.
 type selectArgs struct {
-	address
+	jobs.Address
 	After   ids.Object   `json:"after,omitempty"`
 	UpTo    ids.Object   `json:"upTo"`
 	Devices []ids.Object `json:"devices,omitempty"`
@@ -142,7 +138,7 @@ type selected struct {
 }
 
 func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *selectArgs) (found selected, err error) {
-	j, err := s.readJob(s.o.State, a.Job)
+	j, err := s.ReadJob(s.State, a.Job)
 	if err != nil {
 		return found, err
 	}
@@ -187,12 +183,12 @@ var errRetryLooksUp = backend.Refuse(backend.ErrBusy, "An earlier retry of the s
 
 // markRetried marks the devices that the origin or another of its retries has changed, or may yet change.
 // A silent device goes on with its command when it returns, and a retry would repeat that.
-func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
+func (p part) markRetried(j *jobs.Job, facts map[ids.Object]*campaign.Facts) error {
 	c := j.Campaign
 	if c.Origin == 0 {
 		return nil
 	}
-	all, err := p.readJobs(p.o.State)
+	all, err := p.ReadJobs(p.State)
 	for _, other := range all {
 		if err != nil || other.ID == j.ID || !sameChange(other, j) || cmp.Or(other.Campaign.Origin, other.ID) != c.Origin {
 			continue
@@ -213,7 +209,7 @@ func (p part) markRetried(j *job, facts map[ids.Object]*campaign.Facts) error {
 
 // looksUpFirst reports that other has begun its lookup before j, or is about to begin it. Of two that
 // look up together, each would miss the targets of the other.
-func looksUpFirst(other, j *job) bool {
+func looksUpFirst(other, j *jobs.Job) bool {
 	o, started := other.Campaign, j.Campaign.Started
 	if o.State == campaign.Scheduled {
 		return !o.Plan.Start.After(started)
@@ -247,7 +243,7 @@ func (p part) factsOf(ctx context.Context, c *campaign.Course, devices []ids.Obj
 }
 
 // newParticipant makes the target of a device. f is nil for one that is gone.
-func newParticipant(now time.Time, j *job, device ids.Object, f *campaign.Facts) campaign.Target {
+func newParticipant(now time.Time, j *jobs.Job, device ids.Object, f *campaign.Facts) campaign.Target {
 	c, t := j.Campaign, campaign.Target{Device: device}
 	t.Since = now
 	if f == nil {
@@ -264,8 +260,8 @@ func newParticipant(now time.Time, j *job, device ids.Object, f *campaign.Facts)
 }
 
 // setCanary makes some devices the whole canary of their shard. An earlier leader may have chosen others.
-func (s *Service) setCanary(ctx context.Context, at owner.Here, a *addArgs) error {
-	j, err := s.readJob(s.o.State, a.Job)
+func (s *Service) setCanary(ctx context.Context, at owner.Here, a *jobs.DeviceArgs) error {
+	j, err := s.ReadJob(s.State, a.Job)
 	if err != nil || j.Campaign.Selected {
 		return err
 	}

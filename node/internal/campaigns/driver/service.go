@@ -1,9 +1,20 @@
-package bulkops
+// Package driver stores campaigns and drives them. A campaign is a job (jobs) with a plan (campaign).
+//
+//	home shard                                 shard of a device
+//	  chores: select, join, sweep ───────────▶ books: targets, their index and tally
+//	  judge: stop rule, gate, end ◀── tally ──   ▲ reports
+//	  ledger ──────────── permits ───────────▶ endpoint
+//
+// docs/formats/campaigns.md has its records.
+package driver
 
 import (
 	"context"
+	"sync"
+	"sync/atomic"
 
 	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
@@ -11,6 +22,7 @@ import (
 	"dormouse/internal/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -41,6 +53,40 @@ type Profiles interface {
 	Revise(ctx context.Context, by *access.Principal, tenant string, p campaign.Profile) (revision int64, err error)
 }
 
+// Service drives the campaigns of one tenant, and has the methods that other nodes call.
+type Service struct {
+	*jobs.Store
+	*node
+}
+
+// node is what the services of all tenants have in common.
+type node struct {
+	o    CampaignOptions
+	door *owner.Door
+
+	mu     sync.Mutex         // guards the judges, with their ledgers
+	judges map[jobName]*judge // of the campaigns that this node drives
+
+	asks      chan endpoint.PermitAsk
+	forecasts forecastCache
+
+	pauseUnknownUntil atomic.Int64 // Unix nanoseconds; see Campaigns.Paused
+}
+
+type jobName struct {
+	tenant string
+	id     int64
+}
+
+// New makes the service of the store's tenant.
+func New(store *jobs.Store, o CampaignOptions) *Service {
+	door, _ := store.Door()
+	return &Service{store, &node{o: o, door: door, judges: map[jobName]*judge{}, asks: make(chan endpoint.PermitAsk, maxWaitingAsks)}}
+}
+
+// In implements owner.Service.
+func (s *Service) In(tenant string) *Service { return &Service{s.Store.In(tenant), s.node} }
+
 // Campaigns implements campaign.Service for one tenant.
 type Campaigns struct{ s *Service }
 
@@ -49,4 +95,4 @@ var _ campaign.Service = Campaigns{}
 // Campaigns returns those of the service's tenant.
 func (s *Service) Campaigns() Campaigns { return Campaigns{s} }
 
-func (s *Service) campaignFleet() CampaignFleet { return s.o.Campaigns.Fleet(s.tenant) }
+func (s *Service) campaignFleet() CampaignFleet { return s.o.Fleet(s.Tenant) }

@@ -1,4 +1,4 @@
-package bulkops
+package jobs
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -17,23 +18,33 @@ import (
 	"dormouse/node/internal/campaigns/campaign"
 )
 
-// selector finds the devices of a selection, a page at a time. A device may come twice.
-type selector struct {
-	*Service
+// Selector finds the devices of a selection, a page at a time. A device may come twice.
+type Selector struct {
+	*Store
 	pageSize int
 	found    func(devices []ids.Object) error // its error ends the search
 }
 
-func (s selector) run(ctx context.Context, what *platform.BulkSelection) error {
+// NewSelector calls found for each page.
+func (s *Store) NewSelector(pageSize int, found func(devices []ids.Object) error) Selector {
+	return Selector{s, pageSize, found}
+}
+
+// Run finds the devices of any selection.
+func (s Selector) Run(ctx context.Context, what *platform.BulkSelection) error {
 	switch {
 	case what.Group != 0:
-		return s.group(ctx, what.Group)
+		top, err := s.ReadGroup(ctx, what.Group)
+		if err != nil {
+			return err
+		}
+		return s.Members(ctx, &top, map[ids.Object]bool{})
 	case what.Filter != "":
 		return s.filter(ctx, what.Filter)
 	case what.FailedParent != 0:
-		return s.earlierJob(ctx, what.FailedParent, failed)
+		return s.EarlierJob(ctx, what.FailedParent, Failed)
 	case what.Replaces != 0:
-		return s.earlierJob(ctx, what.Replaces, skipped)
+		return s.EarlierJob(ctx, what.Replaces, Skipped)
 	}
 	for page := range slices.Chunk(what.Devices, s.pageSize) {
 		if err := s.found(page); err != nil {
@@ -46,26 +57,27 @@ func (s selector) run(ctx context.Context, what *platform.BulkSelection) error {
 // askAgain is the pause before a page is asked for again that lacked some shards.
 const askAgain = 200 * time.Millisecond
 
-func (s selector) filter(ctx context.Context, text string) error {
+func (s Selector) filter(ctx context.Context, text string) error {
 	search, err := campaign.ParseFilter(text)
 	if err != nil {
 		return err
 	}
 	search.Order = words.New // the one order in which no device moves
 	search.NamesOnly = true
-	return s.search(ctx, s.fleet().Find, search)
+	return s.Search(ctx, s.Fleet().Find, search)
 }
 
 // finder is Fleet.Find, for all shards or for one.
 type finder func(context.Context, words.Search, backend.Page) (backend.Found, error)
 
-func (s selector) search(ctx context.Context, find finder, search words.Search) error {
+// Search finds the devices of a search.
+func (s Selector) Search(ctx context.Context, find finder, search words.Search) error {
 	for page := (backend.Page{Size: s.pageSize}); ; {
-		list, err := findWithoutGaps(ctx, find, search, page)
+		list, err := FindWithoutGaps(ctx, find, search, page)
 		if err != nil {
 			return err
 		}
-		devices, err := idsOf(list.Devices)
+		devices, err := IDsOf(list.Devices)
 		if err != nil {
 			return err
 		}
@@ -76,8 +88,8 @@ func (s selector) search(ctx context.Context, find finder, search words.Search) 
 	}
 }
 
-// findWithoutGaps asks for a page until no shard is missing from it.
-func findWithoutGaps(ctx context.Context, find finder, search words.Search, page backend.Page) (backend.Found, error) {
+// FindWithoutGaps asks for a page until no shard is missing from it.
+func FindWithoutGaps(ctx context.Context, find finder, search words.Search, page backend.Page) (backend.Found, error) {
 	for {
 		list, err := find(ctx, search, page)
 		if err != nil || list.None() {
@@ -89,7 +101,7 @@ func findWithoutGaps(ctx context.Context, find finder, search words.Search, page
 	}
 }
 
-func idsOf(found []backend.FoundDevice) (devices []ids.Object, err error) {
+func IDsOf(found []backend.FoundDevice) (devices []ids.Object, err error) {
 	devices = make([]ids.Object, len(found))
 	for i := range found {
 		if devices[i], err = ids.ParseObject(found[i].ID); err != nil {
@@ -99,17 +111,17 @@ func idsOf(found []backend.FoundDevice) (devices []ids.Object, err error) {
 	return devices, nil
 }
 
-func isSmartGroup(m *platform.ManagedObject) bool {
+func IsSmartGroup(m *platform.ManagedObject) bool {
 	return m.Has("c8y_IsDynamicGroup") || m.Type == "c8y_DynamicGroup"
 }
 
-func isGroup(m *platform.ManagedObject) bool {
-	return isSmartGroup(m) || m.Has("c8y_IsDeviceGroup") || m.Type == "c8y_DeviceGroup" || m.Type == "c8y_DeviceSubgroup"
+func IsGroup(m *platform.ManagedObject) bool {
+	return IsSmartGroup(m) || m.Has("c8y_IsDeviceGroup") || m.Type == "c8y_DeviceGroup" || m.Type == "c8y_DeviceSubgroup"
 }
 
 // membersOf selects what is in a group: its children, or the devices that its query finds.
 func membersOf(group *platform.ManagedObject) (filter.Selection, error) {
-	if !isSmartGroup(group) {
+	if !IsSmartGroup(group) {
 		return filter.Language{Groups: true}.Selection(url.Values{"query": {"bygroupid(" + group.ID.String() + ")"}})
 	}
 	const member = "c8y_DeviceQueryString"
@@ -122,42 +134,35 @@ func membersOf(group *platform.ManagedObject) (filter.Selection, error) {
 	return s, err
 }
 
-// group finds the devices of a group and of the groups in it.
-func (s selector) group(ctx context.Context, id ids.Object) error {
-	top, err := s.readGroup(ctx, id)
-	if err != nil {
-		return err
-	}
-	return s.members(ctx, &top, map[ids.Object]bool{})
-}
-
-func (s *Service) readGroup(ctx context.Context, id ids.Object) (platform.ManagedObject, error) {
-	m, err := s.fleet().Object(ctx, id)
-	if errors.Is(err, backend.ErrNotFound) || err == nil && !isGroup(&m) {
+// ReadGroup refuses what is no group.
+func (s *Store) ReadGroup(ctx context.Context, id ids.Object) (platform.ManagedObject, error) {
+	m, err := s.Fleet().Object(ctx, id)
+	if errors.Is(err, backend.ErrNotFound) || err == nil && !IsGroup(&m) {
 		err = backend.Refuse(backend.ErrUnprocessable, "groupId %s is no group.", id)
 	}
 	return m, err
 }
 
-func (s selector) members(ctx context.Context, group *platform.ManagedObject, visited map[ids.Object]bool) error {
+// Members finds the devices of a group and of the groups in it.
+func (s Selector) Members(ctx context.Context, group *platform.ManagedObject, visited map[ids.Object]bool) error {
 	visited[group.ID] = true
 	members, err := membersOf(group)
 	if err != nil {
 		return err
 	}
 	for page := (backend.Page{Size: s.pageSize}); ; {
-		list, err := s.fleet().Objects(ctx, members, page)
+		list, err := s.Fleet().Objects(ctx, members, page)
 		if err != nil {
 			return err
 		}
 		var devices []ids.Object
 		for i := range list.Items {
 			switch m := &list.Items[i]; {
-			case m.ID == s.env.Key.Connector(s.tenant):
+			case m.ID == s.Env.Key.Connector(s.Tenant):
 			case m.Has("c8y_IsDevice"):
 				devices = append(devices, m.ID)
-			case isGroup(m) && !visited[m.ID]:
-				if err := s.members(ctx, m, visited); err != nil {
+			case IsGroup(m) && !visited[m.ID]:
+				if err := s.Members(ctx, m, visited); err != nil {
 					return err
 				}
 			}
@@ -169,11 +174,11 @@ func (s selector) members(ctx context.Context, group *platform.ManagedObject, vi
 	}
 }
 
-// earlierJob finds the devices that are in a state in another job. It waits while that one is
+// EarlierJob finds the devices that are in a state in another job. It waits while that one is
 // being stopped.
-func (s selector) earlierJob(ctx context.Context, id int64, in state) error {
-	parent, err := s.readJob(s.o.State, id)
-	for ; err == nil && parent.step() == stopping; parent, err = s.readJob(s.o.State, id) {
+func (s Selector) EarlierJob(ctx context.Context, id int64, in State) error {
+	parent, err := s.ReadJob(s.State, id)
+	for ; err == nil && parent.Step() == Stopping; parent, err = s.ReadJob(s.State, id) {
 		if !timing.Sleep(ctx, askAgain) {
 			return ctx.Err()
 		}
@@ -181,19 +186,16 @@ func (s selector) earlierJob(ctx context.Context, id int64, in state) error {
 	if err != nil {
 		return err
 	}
-	states := []state{in}
-	if in == failed && parent.Stop == selectionFailed { // a restore has stopped it
-		states = append(states, skipped)
+	states := []State{in}
+	if in == Failed && parent.Stop == SelectionFailed { // a restore has stopped it
+		states = append(states, Skipped)
 	}
 	for after := ids.Object(0); ; {
-		list, err := s.targets(ctx, parent, after, s.pageSize, states)
-		if err != nil || len(list) == 0 {
+		devices, err := s.o.Targets(ctx, s.Tenant, parent, after, s.pageSize, states)
+		if err != nil || len(devices) == 0 {
 			return err
 		}
-		devices := make([]ids.Object, len(list))
-		for i, t := range list {
-			devices[i], after = t.Device, t.Device
-		}
+		after = devices[len(devices)-1]
 		if err := s.found(devices); err != nil {
 			return err
 		}
@@ -203,21 +205,23 @@ func (s selector) earlierJob(ctx context.Context, id int64, in state) error {
 // sampleSize is how many devices a new job is checked against.
 const sampleSize = 20
 
-// checkOperation refuses a selection that cannot be looked up, and an operation that none of the
+// CheckOperation refuses a selection that cannot be looked up, and an operation that none of the
 // first devices would take. So a typing error is one refusal, and not a failure for each device.
 // It returns the prototype with its firmware package looked up, once for all devices.
-func (s *Service) checkOperation(ctx context.Context, prototype []byte, find func(sample selector) error) ([]byte, error) {
+func (s *Store) CheckOperation(ctx context.Context, prototype []byte, find func(sample Selector) error) ([]byte, error) {
 	n, err := platform.ParsePrototype(prototype)
 	if err == nil {
-		err = s.checkNotBlanked(n)
+		if err = command.CheckNotBlanked(n.Text, s.Env.ModelOf(s.Tenant)); err != nil {
+			err = backend.Refuse(backend.ErrUnprocessable, "%v", err)
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	complete, taken := n, errors.New("a device takes it")
-	err = find(selector{s, sampleSize, func(devices []ids.Object) (refusal error) {
+	err = find(Selector{s, sampleSize, func(devices []ids.Object) (refusal error) {
 		for _, n.Device = range devices {
-			if complete, refusal = s.fleet().CheckOperation(ctx, n); refusal == nil {
+			if complete, refusal = s.Fleet().CheckOperation(ctx, n); refusal == nil {
 				return taken
 			}
 		}
@@ -233,10 +237,10 @@ func (s *Service) checkOperation(ctx context.Context, prototype []byte, find fun
 	return members.Without("deviceId").Append(nil), err
 }
 
-// checkIDs refuses an ID that names nothing.
-func (s *Service) checkIDs(ctx context.Context, devices []ids.Object) error {
-	return inParallel(devices, callsAtOnce, func(_ int, id ids.Object) error {
-		_, err := s.fleet().Object(ctx, id)
+// CheckIDs refuses an ID that names nothing.
+func (s *Store) CheckIDs(ctx context.Context, devices []ids.Object) error {
+	return InParallel(devices, CallsAtOnce, func(_ int, id ids.Object) error {
+		_, err := s.Fleet().Object(ctx, id)
 		if errors.Is(err, backend.ErrNotFound) {
 			err = backend.Refuse(backend.ErrUnprocessable, "deviceIds: there is no device %s.", id)
 		}

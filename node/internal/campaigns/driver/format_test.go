@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"encoding/json"
@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/participant"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -33,7 +34,7 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
-	j := &job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &campaign.Course{
+	j := &jobs.Job{ID: 7, Created: at, Creator: "t/u", Prototype: []byte(`{"c8y_Firmware":{"version":"2"}}`), Shards: []ids.Shard{3}, Alarmed: at, Campaign: &campaign.Course{
 		Plan: plan, State: campaign.Paused, Revision: 4, Started: at, Selected: true, Opened: []time.Time{at},
 		Pause: &campaign.Pause{Kind: campaign.ByPerson, By: "t/u", Time: at, Reason: "r"}, Held: "h",
 		Pins: campaign.Pins{"-group:V*": {"v*": {5, 6}}}, GroupNames: campaign.GroupNames{5: "V1", 6: "W"},
@@ -51,20 +52,20 @@ func TestCampaignRecordIsGolden(t *testing.T) {
 		`"exclusions":["hw:B"],"pins":{"-group:V*":{"v*":[5,6]}},"groupNames":{"5":"V1","6":"W"},` +
 		`"sweeps":[{"kind":"exclude","filter":"hw:B"}],"tally":` + goldenTallyJSON + `,` +
 		`"shared":{"silent":{"word":"hw","value":"B","filter":"hw:B","count":3,"of":4}}},"alarmed":"2026-11-01T12:00:00Z"}` + "\n"
-	if got, err := j.record(); err != nil || string(got) != record {
+	if got, err := j.Record(); err != nil || string(got) != record {
 		t.Errorf("%s, %v", got, err)
 	}
-	if got, err := parseJob([]byte(record)); err != nil || !reflect.DeepEqual(got, j) {
+	if got, err := jobs.Parse([]byte(record)); err != nil || !reflect.DeepEqual(got, j) {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if _, err := parseJob([]byte("\x01" + record[1:])); err == nil {
+	if _, err := jobs.Parse([]byte("\x01" + record[1:])); err == nil {
 		t.Error("a campaign is read with the version of a plain job")
 	}
 }
 
 // The JSON is that of docs/formats/calls.md.
 func TestCampaignCallsAreGolden(t *testing.T) {
-	to, grants, traits := address{3, 7}, []campaign.Grant{{Device: 5, Number: 1<<60 + 1}}, campaign.Traits{Hardware: "B"}
+	to, grants, traits := jobs.To(3, 7), []campaign.Grant{{Device: 5, Number: 1<<60 + 1}}, campaign.Traits{Hardware: "B"}
 	ask := participant.PermitRequest{Device: 5, Start: true, Slot: true, Install: true, Place: true, Bytes: 9, Listens: 2}
 	target := campaign.Target{Device: 5, Wave: 1, Traits: traits, SetAside: true, Excluded: true, Progress: participant.Progress{
 		State: participant.Failed, Flags: participant.Told, Attempt: 1, Operation: 9, Permit: 2, Cell: "c", Cause: participant.Alarm, Reason: "r",
@@ -74,7 +75,7 @@ func TestCampaignCallsAreGolden(t *testing.T) {
 		want  string
 	}{
 		{
-			courseChange{address: to, Action: startCampaign, By: "t/u", Text: "r", Wave: 2, Prototype: []byte("{}"), Revision: 4},
+			courseChange{Address: to, Action: startCampaign, By: "t/u", Text: "r", Wave: 2, Prototype: []byte("{}"), Revision: 4},
 			`{"shard":3,"job":7,"action":"start","by":"t/u","text":"r","wave":2,"prototype":{},"revision":4}`,
 		},
 		{recountArgs{to, time.Second}, `{"shard":3,"job":7,"age":1000000000}`},

@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
@@ -34,8 +35,8 @@ const (
 	awaitCountFor = 250 * time.Millisecond
 )
 
-func (c Campaigns) read(from endpoint.State, id int64) (*job, error) {
-	j, err := c.s.readJob(from, id)
+func (c Campaigns) read(from endpoint.State, id int64) (*jobs.Job, error) {
+	j, err := c.s.ReadJob(from, id)
 	if errors.Is(err, backend.ErrNotFound) || err == nil && (j.Campaign == nil || j.Campaign.Removed) {
 		return nil, backend.Refuse(backend.ErrNotFound, "There is no campaign %d.", id)
 	}
@@ -43,10 +44,10 @@ func (c Campaigns) read(from endpoint.State, id int64) (*job, error) {
 }
 
 // show is a campaign as clients see it: without the secrets that its command writes.
-func (c Campaigns) show(j *job) campaign.Campaign {
-	v, registry := j.Campaign.Show(time.Now()), c.s.modelOf(j)
+func (c Campaigns) show(j *jobs.Job) campaign.Campaign {
+	v, registry := j.Campaign.Show(time.Now()), c.s.ModelOf(j)
 	v.ID, v.Creator, v.Created = j.ID, j.Creator, j.Created
-	v.Name, v.Note = command.BlankNote(v.Name, j.commandText(), registry), command.BlankNote(v.Note, j.commandText(), registry)
+	v.Name, v.Note = command.BlankNote(v.Name, j.CommandText(), registry), command.BlankNote(v.Note, j.CommandText(), registry)
 	if v.Prototype != nil {
 		v.Prototype = command.BlankJSON(v.Prototype, registry)
 	}
@@ -55,67 +56,68 @@ func (c Campaigns) show(j *job) campaign.Campaign {
 
 // Get implements campaign.Service.
 func (c Campaigns) Get(ctx context.Context, id int64) (campaign.Campaign, error) {
-	j, err := c.read(c.s.o.State, id)
+	j, err := c.read(c.s.State, id)
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	j = c.withFreshCounts(ctx, j)
+	j = c.s.WithFreshCounts(ctx, j)
 	v := c.show(j)
 	v.Forecast = c.forecast(ctx, j)
 	return v, nil
 }
 
-func (c Campaigns) withFreshCounts(ctx context.Context, j *job) *job {
-	return c.countedSince(ctx, j, shownCountAge)
+// WithFreshCounts is countedSince for what a client is shown.
+func (s *Service) WithFreshCounts(ctx context.Context, j *jobs.Job) *jobs.Job {
+	return s.Campaigns().countedSince(ctx, j, shownCountAge)
 }
 
 // countedSince returns a campaign with a count of at most an age, if that can be had in a moment. Else
 // it returns the job as it is.
-func (c Campaigns) countedSince(ctx context.Context, j *job, age time.Duration) *job {
-	if j.Campaign.Removed || j.Campaign.State == campaign.Draft || j.step() == finished && !j.awaitsCorrection() {
+func (c Campaigns) countedSince(ctx context.Context, j *jobs.Job, age time.Duration) *jobs.Job {
+	if j.Campaign.Removed || j.Campaign.State == campaign.Draft || j.Step() == jobs.Finished && !j.Campaign.Tally.MayChange() {
 		return j
 	}
-	ctx, cancel := context.WithTimeout(ctx, countFor)
+	ctx, cancel := context.WithTimeout(ctx, jobs.CountFor)
 	defer cancel()
-	if counted, err := recountCampaign.Call(ctx, c.s, recountArgs{address{c.s.home(), j.ID}, age}); err == nil {
+	if counted, err := recountCampaign.Call(ctx, c.s, recountArgs{jobs.To(c.s.Home(), j.ID), age}); err == nil {
 		return counted
 	}
 	return j
 }
 
 type recountArgs struct {
-	address
+	jobs.Address
 	Age time.Duration `json:"age,omitempty"`
 }
 
-func (s *Service) recountCampaign(ctx context.Context, at owner.Here, a *recountArgs) (*job, error) {
+func (s *Service) recountCampaign(ctx context.Context, at owner.Here, a *recountArgs) (*jobs.Job, error) {
 	if w := s.judgeOf(a.Job); w != nil {
 		patience := awaitCountFor
 		if a.Age == 0 { // the caller has changed the campaign, and wants to see that
-			patience = countFor / 2
+			patience = jobs.CountFor / 2
 		}
 		waiting, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 		w.awaitCount(waiting, time.Now().Add(-a.Age))
 	}
-	if _, err := s.current(ctx, at, a.Job); err != nil {
+	if err := s.CatchUp(ctx, at); err != nil {
 		return nil, err
 	}
-	j, err := s.Campaigns().read(s.env.State, a.Job)
-	if err != nil || j.step() != finished || !j.awaitsCorrection() {
+	j, err := s.Campaigns().read(s.Env.State, a.Job)
+	if err != nil || j.Step() != jobs.Finished || !j.Campaign.Tally.MayChange() {
 		return j, err
 	}
-	return s.recount(ctx, at, j)
+	return s.Recount(ctx, at, j)
 }
 
 // List implements campaign.Service. Each web page asks for those under way, so it parses no other job.
 func (c Campaigns) List(_ context.Context, states []campaign.State, p backend.Page) (list backend.List[campaign.Campaign], err error) {
-	after, err := parseCursor(p.Cursor)
+	after, err := jobs.ParseCursor(p.Cursor)
 	if err != nil {
 		return list, err
 	}
 	wantsEnded := len(states) == 0 || slices.Contains(states, campaign.Ended)
-	all, err := c.s.readJobsWhere(c.s.o.State, func(record []byte) bool { return IsCampaign(record) && (wantsEnded || !isFinished(record)) })
+	all, err := c.s.ReadJobsWhere(c.s.State, func(record []byte) bool { return jobs.IsCampaign(record) && (wantsEnded || !jobs.IsFinished(record)) })
 	pager := listing.Pager[campaign.Campaign]{Page: p, List: &list}
 	for _, j := range slices.Backward(all) {
 		switch {
@@ -137,7 +139,7 @@ type listed struct {
 
 // Devices implements campaign.Service. A cursor is a shard and a place in it.
 func (c Campaigns) Devices(ctx context.Context, id int64, f campaign.DeviceFilter, p backend.Page) (list backend.List[campaign.Device], err error) {
-	j, err := c.read(c.s.o.State, id)
+	j, err := c.read(c.s.State, id)
 	if err != nil {
 		return list, err
 	}
@@ -156,7 +158,7 @@ func (c Campaigns) Devices(ctx context.Context, id int64, f campaign.DeviceFilte
 		if shard > first {
 			after = nil
 		}
-		some, err := listParticipants.Call(ctx, c.s, participantsArgs{address{shard, id}, f, after, p.Size + 1 - len(found)})
+		some, err := listParticipants.Call(ctx, c.s, participantsArgs{jobs.To(shard, id), f, after, p.Size + 1 - len(found)})
 		if err != nil {
 			return list, err
 		}
@@ -164,11 +166,11 @@ func (c Campaigns) Devices(ctx context.Context, id int64, f campaign.DeviceFilte
 	}
 	if len(found) > p.Size {
 		last := found[p.Size-1]
-		found, list.Cursor = found[:p.Size], fmt.Sprintf("%d.%x", c.s.env.Shards.OfObject(last.Device), last.Place)
+		found, list.Cursor = found[:p.Size], fmt.Sprintf("%d.%x", c.s.Env.Shards.OfObject(last.Device), last.Place)
 	}
 	list.Items = make([]campaign.Device, len(found))
-	text, registry := j.commandText(), c.s.modelOf(j)
-	return list, inParallel(found, callsAtOnce, func(i int, t listed) (err error) {
+	text, registry := j.CommandText(), c.s.ModelOf(j)
+	return list, jobs.InParallel(found, jobs.CallsAtOnce, func(i int, t listed) (err error) {
 		t.Reason = command.BlankReason(t.Reason, text, registry)
 		list.Items[i], err = c.describe(ctx, &t.Target)
 		return err
@@ -191,7 +193,7 @@ func parseDeviceCursor(cursor string) (shard ids.Shard, place []byte, err error)
 func (c Campaigns) describe(ctx context.Context, t *campaign.Target) (campaign.Device, error) {
 	d := t.Show()
 	if t.IsOpen() && t.Operation != 0 && !t.IsBad() {
-		if op, err := c.s.fleet().Operation(ctx, t.Operation); !errors.Is(err, backend.ErrNotFound) {
+		if op, err := c.s.Fleet().Operation(ctx, t.Operation); !errors.Is(err, backend.ErrNotFound) {
 			status, _ := op.Fragments.FirmwareStatus()
 			if d.Name, d.Phase, d.Waiting = op.DeviceName, status.Text, status.Waiting; op.Waiting != nil {
 				d.Waiting = op.Waiting.Text
@@ -199,7 +201,7 @@ func (c Campaigns) describe(ctx context.Context, t *campaign.Target) (campaign.D
 			return d, err
 		}
 	}
-	m, err := c.s.fleet().Object(ctx, t.Device)
+	m, err := c.s.Fleet().Object(ctx, t.Device)
 	if d.Name = m.Name; errors.Is(err, backend.ErrNotFound) {
 		err = nil
 	}
@@ -207,7 +209,7 @@ func (c Campaigns) describe(ctx context.Context, t *campaign.Target) (campaign.D
 }
 
 type participantsArgs struct {
-	address
+	jobs.Address
 	Filter campaign.DeviceFilter `json:"filter"`
 	After  []byte                `json:"after,omitempty"`
 	Limit  int                   `json:"limit"`
@@ -215,8 +217,8 @@ type participantsArgs struct {
 
 // listParticipants lists all targets by ID, or those of a filter by the index.
 func (s *Service) listParticipants(ctx context.Context, at owner.Here, a *participantsArgs) (found []listed, err error) {
-	p, err := s.current(ctx, at, a.Job)
-	if err != nil {
+	p := part{s, at, a.Job}
+	if err := s.CatchUp(ctx, at); err != nil {
 		return nil, err
 	}
 	from, f := append(a.After, 0), &a.Filter

@@ -1,15 +1,22 @@
-package bulkops
+package driver
 
 import (
 	"context"
+	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
 	"dormouse/internal/participant"
 	"dormouse/internal/timing"
+	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -36,7 +43,7 @@ const (
 	restPerCount = 4
 )
 
-func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err error) {
+func (w *judge) advance(ctx context.Context, j *jobs.Job) (wait time.Duration, err error) {
 	if rest := time.Until(w.rested); rest > 0 {
 		timing.Sleep(ctx, rest)
 		return 0, nil
@@ -50,11 +57,11 @@ func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err er
 	w.mu.Lock()
 	grants := w.ledger.Grants()
 	w.mu.Unlock()
-	judged, used, err := w.Campaigns().countAndJudge(ctx, w.at, j, grants)
+	judged, used, err := w.Campaigns().countAndJudge(ctx, w.At, j, grants)
 	if err != nil {
 		return 0, err
 	}
-	signal(w.chores)
+	timing.Wake(w.chores)
 	w.rested = time.Now().Add(min(restPerCount*time.Since(began), 2*time.Second))
 	changed := !reflect.DeepEqual(withoutSleep(judged.Campaign), withoutSleep(j.Campaign))
 
@@ -74,7 +81,7 @@ func (w *judge) advance(ctx context.Context, j *job) (wait time.Duration, err er
 		wait = min(wait, max(time.Until(due), 10*time.Millisecond))
 	}
 	if err := w.followPause(ctx, judged); err != nil && ctx.Err() == nil {
-		w.o.Logger.Warn("the alarm of a campaign's pause", "tenant", w.tenant, "id", w.id, "error", err)
+		w.Logger.Warn("the alarm of a campaign's pause", "tenant", w.Tenant, "id", w.ID, "error", err)
 	}
 	return wait, nil
 }
@@ -100,7 +107,7 @@ func (w *judge) awaitCount(ctx context.Context, since time.Time) {
 		if !counted.Before(since) {
 			return
 		}
-		signal(w.changed)
+		timing.Wake(w.Changed)
 		select {
 		case <-judged:
 		case <-w.done:
@@ -111,14 +118,14 @@ func (w *judge) awaitCount(ctx context.Context, since time.Time) {
 	}
 }
 
-// recount brings the counts of a campaign that has ended up to date.
-func (c Campaigns) recount(ctx context.Context, at owner.Here, j *job) (*job, error) {
-	j, _, err := c.countAndJudge(ctx, at, j, nil)
+// Recount brings the counts of a campaign that has ended up to date.
+func (s *Service) Recount(ctx context.Context, at owner.Here, j *jobs.Job) (*jobs.Job, error) {
+	j, _, err := s.Campaigns().countAndJudge(ctx, at, j, nil)
 	return j, err
 }
 
 // countAndJudge returns the job as it is committed, and the grants whose use the count has seen.
-func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *job, grants []campaign.Grant) (*job, []campaign.Grant, error) {
+func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *jobs.Job, grants []campaign.Grant) (*jobs.Job, []campaign.Grant, error) {
 	sum, err := c.count(ctx, j, grants)
 	if err != nil {
 		return nil, nil, err
@@ -138,18 +145,14 @@ func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *job, gra
 	if decide(time.Now(), &tried); reflect.DeepEqual(&tried, j.Campaign) {
 		return j, sum.Used, nil
 	}
-	judged, err := c.s.changeJob(ctx, at, j.ID, func(now time.Time, j *job) { decide(now, j.Campaign) })
+	judged, err := c.s.ChangeJob(ctx, at, j.ID, func(now time.Time, j *jobs.Job) { decide(now, j.Campaign) })
 	return judged, sum.Used, err
 }
 
 // count sums the books of all shards.
-func (c Campaigns) count(ctx context.Context, j *job, grants []campaign.Grant) (sum census, err error) {
-	byShard := groupByShard(c.s.env.Shards, grants, func(g campaign.Grant) ids.Object { return g.Device })
-	parts := make([]census, len(j.Shards))
-	err = inParallel(j.Shards, callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		parts[i], err = countParticipants.Call(ctx, c.s, censusArgs{address{shard, j.ID}, byShard[shard]})
-		return err
-	})
+func (c Campaigns) count(ctx context.Context, j *jobs.Job, grants []campaign.Grant) (sum census, err error) {
+	byShard := jobs.GroupByShard(c.s.Env.Shards, grants, func(g campaign.Grant) ids.Object { return g.Device })
+	parts, err := jobs.CallEach(ctx, c.s, countParticipants, j.Shards, func(shard ids.Shard) censusArgs { return censusArgs{j.In(shard), byShard[shard]} })
 	for i := range parts {
 		sum.Tally.Merge(&parts[i].Tally)
 		sum.Used = append(sum.Used, parts[i].Used...)
@@ -158,7 +161,7 @@ func (c Campaigns) count(ctx context.Context, j *job, grants []campaign.Grant) (
 }
 
 type censusArgs struct {
-	address
+	jobs.Address
 	Grants []campaign.Grant `json:"grants,omitempty"`
 }
 
@@ -183,4 +186,38 @@ func (s *Service) countParticipants(ctx context.Context, at owner.Here, a *censu
 		return err
 	})
 	return c, err
+}
+
+// followPause raises one alarm for each pause, and clears it when the pause is over. A person who
+// clears it earlier does not get it again.
+func (w *judge) followPause(ctx context.Context, j *jobs.Job) error {
+	var paused time.Time
+	if p := j.Campaign.Pause; p != nil {
+		paused = p.Time
+	}
+	if paused.Equal(j.Alarmed) {
+		return nil
+	}
+	alarms, source, kind := w.o.Alarms(w.Tenant), w.Env.Key.Connector(w.Tenant), campaign.AlarmType+strconv.FormatInt(j.ID, 10)
+	open := backend.AlarmFilter{
+		ReportFilter: backend.ReportFilter{Sources: []ids.Object{source}, Types: []string{kind}},
+		Statuses:     []series.Status{series.Active, series.Acknowledged},
+	}
+	list, err := alarms.Alarms(ctx, open, backend.Page{Size: 1})
+	raised := len(list.Items) > 0 && list.Items[0].Time.Equal(paused) // by a leader that could not note it
+	if err == nil && len(list.Items) > 0 && !raised {
+		err = alarms.UpdateAlarms(ctx, open, series.Cleared)
+	}
+	if err == nil && !paused.IsZero() && !raised {
+		a := platform.Alarm{Source: source, Type: kind, Severity: series.Major, Status: series.Active, Time: paused}
+		name := command.BlankNote(j.Campaign.Plan.Name, j.CommandText(), w.ModelOf(j))
+		if a.Text = fmt.Sprintf("Campaign %d, %s: %s", j.ID, name, j.Campaign.Pause.Sentence()); j.Campaign.Pause.Kind == campaign.ByPerson {
+			a.Severity = series.Warning
+		}
+		_, err = alarms.CreateAlarm(ctx, a)
+	}
+	if err == nil {
+		_, err = w.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) { j.Alarmed = paused })
+	}
+	return err
 }

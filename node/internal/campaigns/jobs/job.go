@@ -1,6 +1,8 @@
-package bulkops
+package jobs
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -22,8 +24,8 @@ const (
 	batchTime = 100 * time.Millisecond
 )
 
-// job is the record of a bulk operation. Its methods are pure.
-type job struct {
+// Job is the record of a bulk operation. Its methods are pure.
+type Job struct {
 	ID        int64                  `json:"id"` // counts from 1 in each tenant
 	Created   time.Time              `json:"created"`
 	Creator   string                 `json:"creator,omitempty"`
@@ -38,7 +40,7 @@ type job struct {
 	Selected bool        `json:"selected,omitempty"` // all targets are written
 	Shards   []ids.Shard `json:"shards,omitempty"`   // that have targets, ascending
 	Due      time.Time   `json:"due,omitzero"`       // of the next batch; zero before the first
-	Counts   counts      `json:"counts,omitzero"`
+	Counts   Counts      `json:"counts,omitzero"`
 	Stop     stopReason  `json:"stop,omitempty"`
 	Stopped  bool        `json:"stopped,omitempty"` // every shard has carried Stop out
 	Failure  string      `json:"failure,omitempty"`
@@ -54,54 +56,55 @@ type job struct {
 type stopReason string
 
 const (
-	cancelled       stopReason = "cancelled" // its PENDING operations and its firmware updates are cancelled, too
-	replaced        stopReason = "replaced"
-	selectionFailed stopReason = "failed"
+	Cancelled       stopReason = "cancelled" // its PENDING operations and its firmware updates are cancelled, too
+	Replaced        stopReason = "replaced"
+	SelectionFailed stopReason = "failed"
 )
 
-// step is what a job needs next.
 type step int
 
 const (
-	selecting step = iota
-	stopping
-	creating
-	watching // until all operations have ended
-	finished
+	Selecting step = iota
+	Stopping
+	Creating
+	Watching // until all operations have ended
+	Finished
 )
 
-func (j *job) step() step {
+// Step is what the job needs next.
+func (j *Job) Step() step {
 	switch {
 	case j.Campaign != nil:
 		return j.campaignStep()
 	case j.Stop != "" && !j.Stopped:
-		return stopping
+		return Stopping
 	case !j.Selected:
-		return selecting
-	case j.Counts.Of[planned] > 0 && j.Stop == "":
-		return creating
-	case j.Counts.Of[pending]+j.Counts.Of[executing] > 0:
-		return watching
-	case !j.begun() && j.Stop == "": // without devices, it still waits for its start
-		return creating
+		return Selecting
+	case j.Counts.Of[Planned] > 0 && j.Stop == "":
+		return Creating
+	case j.Counts.Of[Pending]+j.Counts.Of[Executing] > 0:
+		return Watching
+	case !j.Begun() && j.Stop == "": // without devices, it still waits for its start
+		return Creating
 	}
-	return finished
+	return Finished
 }
 
-func (j *job) begun() bool { return !j.Due.IsZero() }
+// Begun reports that the first batch was due.
+func (j *Job) Begun() bool { return !j.Due.IsZero() }
 
-// nextBatch is when operations may be created.
-func (j *job) nextBatch() time.Time {
-	if j.begun() {
+// NextBatch is when operations may be created.
+func (j *Job) NextBatch() time.Time {
+	if j.Begun() {
 		return j.Due
 	}
 	return j.Start
 }
 
-// takeBatch returns how many operations may be created now, and moves Due behind them. Time
+// TakeBatch returns how many operations may be created now, and moves Due behind them. Time
 // that was lost is not made up for: devices get no burst after an outage.
-func (j *job) takeBatch(now time.Time) int {
-	if j.step() != creating || now.Before(j.nextBatch()) {
+func (j *Job) TakeBatch(now time.Time) int {
+	if j.Step() != Creating || now.Before(j.NextBatch()) {
 		return 0
 	}
 	ramp := max(time.Duration(j.Ramp*float64(time.Second)), minRamp)
@@ -110,8 +113,8 @@ func (j *job) takeBatch(now time.Time) int {
 	return int(n)
 }
 
-// apply takes over what a request names, but for the devices.
-func (j *job) apply(r *platform.BulkRequest) {
+// Apply takes over what a request names, but for the devices.
+func (j *Job) Apply(r *platform.BulkRequest) {
 	if !r.Start.IsZero() {
 		j.Start = r.Start.UTC().Truncate(time.Millisecond)
 	}
@@ -126,28 +129,29 @@ func (j *job) apply(r *platform.BulkRequest) {
 	}
 }
 
-func (j *job) status() string {
+func (j *Job) status() string {
 	switch {
 	case j.Deleted:
 		return platform.BulkDeleted
-	case j.step() >= watching:
+	case j.Step() >= Watching:
 		return platform.BulkCompleted
-	case j.begun():
+	case j.Begun():
 		return platform.BulkInProgress
 	}
 	return platform.BulkActive
 }
 
-func (j *job) generalStatus() string {
-	over, failures := j.step() == finished, j.Counts.Of[failed] > 0
+// GeneralStatus is that of the API.
+func (j *Job) GeneralStatus() string {
+	over, failures := j.Step() == Finished, j.Counts.Of[Failed] > 0
 	switch {
-	case j.Stop == cancelled, j.Stop == replaced:
+	case j.Stop == Cancelled, j.Stop == Replaced:
 		return platform.BulkCanceled
-	case j.Stop == selectionFailed, over && failures:
+	case j.Stop == SelectionFailed, over && failures:
 		return platform.BulkFailed
 	case over:
 		return platform.BulkSuccessful
-	case !j.begun():
+	case !j.Begun():
 		return platform.BulkScheduled
 	case failures:
 		return platform.BulkExecutingWithError
@@ -155,19 +159,19 @@ func (j *job) generalStatus() string {
 	return platform.BulkExecuting
 }
 
-// show is the job in the shape of the API.
-func (j *job) show() platform.BulkOperation {
+// Show is the job in the shape of the API.
+func (j *Job) Show() platform.BulkOperation {
 	n := &j.Counts.Of
-	p := platform.BulkProgress{Pending: n[planned] + n[pending], Executing: n[executing], Successful: n[successful], Failed: n[failed]}
+	p := platform.BulkProgress{Pending: n[Planned] + n[Pending], Executing: n[Executing], Successful: n[Successful], Failed: n[Failed]}
 	p.All = p.Pending + p.Executing + p.Successful + p.Failed
 	b := platform.BulkOperation{
 		ID: j.ID, FailedParent: j.Selection.FailedParent, Replaces: j.Selection.Replaces, Filter: j.Selection.Filter,
 		Start: platform.Timestamp{Time: j.Start}, Ramp: j.Ramp, Prototype: j.Prototype, Note: j.Note,
-		Status: j.status(), GeneralStatus: j.generalStatus(), Progress: p,
+		Status: j.status(), GeneralStatus: j.GeneralStatus(), Progress: p,
 		Created: platform.Timestamp{Time: j.Created}, Creator: j.Creator,
 		Details: platform.BulkDetails{
-			Selecting: !j.Selected, Finished: j.step() == finished, Reasons: j.Counts.Reasons, Failure: j.Failure,
-			Planned: n[planned], Skipped: n[skipped], Removed: n[removed],
+			Selecting: !j.Selected, Finished: j.Step() == Finished, Reasons: j.Counts.Reasons, Failure: j.Failure,
+			Planned: n[Planned], Skipped: n[Skipped], Removed: n[Removed],
 		},
 	}
 	if j.Campaign != nil {
@@ -186,32 +190,34 @@ const (
 	campaignVersion = 2
 )
 
-func (j *job) version() byte {
+func (j *Job) version() byte {
 	if j.Campaign != nil {
 		return campaignVersion
 	}
 	return recordVersion
 }
 
-// record is version(1) finished(1) JSON. The second byte spares Run the JSON.
-func (j *job) record() ([]byte, error) {
+// Record is version(1) finished(1) JSON. The second byte spares Run the JSON.
+func (j *Job) Record() ([]byte, error) {
 	head := []byte{j.version(), 0}
 	if j.Campaign != nil {
 		j.mirrorCampaign()
 	}
-	if j.step() == finished {
+	if j.Step() == Finished {
 		head[1] = 1
 	}
 	return owner.Encode(head, j)
 }
 
-func isFinished(record []byte) bool { return len(record) > 1 && record[1] == 1 }
+// IsFinished reports whether a stored job needs no worker.
+func IsFinished(record []byte) bool { return len(record) > 1 && record[1] == 1 }
 
 // IsCampaign reports whether a stored job is a campaign.
 func IsCampaign(record []byte) bool { return len(record) > 0 && record[0] == campaignVersion }
 
-func parseJob(record []byte) (*job, error) {
-	j := new(job)
+// Parse reads a Record.
+func Parse(record []byte) (*Job, error) {
+	j := new(Job)
 	if len(record) < 2 || json.Unmarshal(record[2:], j) != nil || record[0] != j.version() {
 		return nil, fmt.Errorf("bulkops: the record of a job: %w", wire.ErrFields)
 	}
@@ -220,20 +226,53 @@ func parseJob(record []byte) (*job, error) {
 
 // IsDeleted reports whether a stored job is one that its tenant has deleted.
 func IsDeleted(record []byte) bool {
-	j, err := parseJob(record)
+	j, err := Parse(record)
 	return err == nil && j.Deleted
 }
 
-// jobName tells a job from those of all tenants.
-type jobName struct {
-	tenant string
-	id     int64
-}
-
-func parseJobKey(key []byte) (name jobName, ok bool) {
+// ParseKey returns the tenant and the ID from the key of a job or of a tally.
+func ParseKey(key []byte) (tenant string, id int64, ok bool) {
 	end := len(key) - 8
 	if end < 2 {
-		return name, false
+		return "", 0, false
 	}
-	return jobName{string(key[1 : end-1]), int64(binary.BigEndian.Uint64(key[end:]))}, true
+	return string(key[1 : end-1]), int64(binary.BigEndian.Uint64(key[end:])), true
+}
+
+func (j *Job) campaignStep() step {
+	switch c := j.Campaign; {
+	case c.State == campaign.Ended && len(c.Sweeps) == 0 && j.Alarmed.IsZero():
+		return Finished
+	case c.IsOver():
+		return Watching
+	case !c.Selected:
+		return Selecting
+	case c.Tally.All().Unjoined > 0, c.Plan.Targets.Dynamic:
+		return Creating
+	}
+	return Watching
+}
+
+// mirrorCampaign sets the fields of a plain job from the course, before each write.
+func (j *Job) mirrorCampaign() {
+	c := j.Campaign
+	j.Selection, j.Note = c.Plan.Selection(), c.Plan.Name
+	j.Selection.Devices = nil
+	j.Start, j.Due = cmp.Or(c.Started, c.Plan.Start, j.Created), cmp.Or(c.Ended, c.Started)
+	j.Ramp = 60 / float64(c.Plan.Limits.StartsPerMinute)
+	j.Selected, j.Deleted, j.Failure = c.Selected, c.Removed, c.Failure
+	j.Stop = map[campaign.Outcome]stopReason{campaign.Stopped: Cancelled, campaign.OutOfTime: Cancelled, campaign.Broken: SelectionFailed}[c.Outcome]
+	j.Counts = Counts{}
+	for s, n := range c.Tally.All().Of {
+		j.Counts.Of[PlainStates[s]] += n
+	}
+	for cause, n := range c.Tally.Bad {
+		text, _ := cause.Text()
+		j.Counts.addReason(text, n)
+	}
+}
+
+// isRemovedCampaign parses only the records that may be one.
+func isRemovedCampaign(record []byte) bool {
+	return IsCampaign(record) && bytes.Contains(record, []byte(`"removed":true`)) && IsDeleted(record)
 }

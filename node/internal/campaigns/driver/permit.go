@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"context"
@@ -12,8 +12,10 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/internal/participant"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
 
@@ -47,16 +49,16 @@ func (c Campaigns) Paused(tenant string, id int64) (paused, known bool) {
 	if time.Now().UnixNano() < c.s.pauseUnknownUntil.Load() {
 		return false, false
 	}
-	j, err := c.s.In(tenant).readJob(c.s.o.State, id)
+	j, err := c.s.In(tenant).ReadJob(c.s.State, id)
 	if err != nil && !errors.Is(err, backend.ErrNotFound) {
 		c.s.pauseUnknownUntil.Store(time.Now().Add(participant.PermitLifetime).UnixNano())
 	}
 	return err == nil && j.Campaign != nil && j.Campaign.State == campaign.Paused, err == nil
 }
 
-// forwardAsks answers batches of questions until ctx is done. One goroutine gathers them, so batches grow
+// ForwardAsks answers batches of questions until ctx is done. One goroutine gathers them, so batches grow
 // with the rate of questions, and while the leader is slow.
-func (s *Service) forwardAsks(ctx context.Context) {
+func (s *Service) ForwardAsks(ctx context.Context) {
 	var answering errgroup.Group
 	answering.SetLimit(askBatchesAtOnce)
 	defer answering.Wait()
@@ -82,13 +84,13 @@ func (s *Service) forwardAsks(ctx context.Context) {
 			}
 		}
 		answering.Go(func() error {
-			err := inParallel(slices.Collect(maps.Keys(byJob)), callsAtOnce, func(_ int, name jobName) error {
+			err := jobs.InParallel(slices.Collect(maps.Keys(byJob)), jobs.CallsAtOnce, func(_ int, name jobName) error {
 				ctx, cancel := context.WithTimeout(ctx, answerWithin)
 				defer cancel()
 				return s.In(name.tenant).answerAsks(ctx, name.id, byJob[name])
 			})
 			if err != nil {
-				s.o.Logger.Debug("asking a campaign for permits", "error", err)
+				s.Logger.Debug("asking a campaign for permits", "error", err)
 			}
 			return nil
 		})
@@ -96,7 +98,7 @@ func (s *Service) forwardAsks(ctx context.Context) {
 }
 
 func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.PermitAsk) error {
-	j, err := s.readJob(s.o.State, id)
+	j, err := s.ReadJob(s.State, id)
 	if gone := errors.Is(err, backend.ErrNotFound); gone || err == nil && (j.Campaign == nil || j.Campaign.IsOver()) {
 		d := stopDismissal
 		d.Forget = gone || j.Campaign == nil || j.Campaign.Removed
@@ -113,7 +115,7 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 		return err
 	}
 	plan, now := &j.Campaign.Plan, time.Now()
-	a, forwarded := permitArgs{address: address{s.home(), id}}, asks[:0]
+	a, forwarded := permitArgs{Address: jobs.To(s.Home(), id)}, asks[:0]
 	for _, ask := range asks {
 		f := facts[ask.Device]
 		if f == nil {
@@ -138,14 +140,14 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 }
 
 // factsOfAsks has nothing for a device whose shard is no longer led here.
-func (s *Service) factsOfAsks(ctx context.Context, j *job, asks []endpoint.PermitAsk) (map[ids.Object]*campaign.Facts, error) {
+func (s *Service) factsOfAsks(ctx context.Context, j *jobs.Job, asks []endpoint.PermitAsk) (map[ids.Object]*campaign.Facts, error) {
 	devices := make([]ids.Object, len(asks))
 	for i, ask := range asks {
 		devices[i] = ask.Device
 	}
 	facts := map[ids.Object]*campaign.Facts{}
-	for shard, devices := range s.devicesByShard(devices) {
-		if at, led := s.o.Door.Led(shard); led {
+	for shard, devices := range s.DevicesByShard(devices) {
+		if at, led := s.door.Led(shard); led {
 			some, err := part{s, at, j.ID}.factsOf(ctx, j.Campaign, devices)
 			if err != nil {
 				return nil, err
@@ -157,13 +159,13 @@ func (s *Service) factsOfAsks(ctx context.Context, j *job, asks []endpoint.Permi
 }
 
 func (s *Service) answer(ask endpoint.PermitAsk, p participant.Permit) {
-	if at, led := s.o.Door.Led(s.env.Shards.Of(ask.Endpoint)); led {
+	if at, led := s.door.Led(s.Env.Shards.Of(ask.Endpoint)); led {
 		_ = at.Post(ask.Endpoint, &endpoint.PermitAnswered{PermitAsk: ask, Permit: p}) // the endpoint asks again
 	}
 }
 
 type permitArgs struct {
-	address
+	jobs.Address
 	Requests []campaign.Request `json:"requests"`
 }
 
@@ -174,16 +176,16 @@ var errNoJudge = backend.Refuse(backend.ErrBusy, "The campaign is being taken ov
 func (s *Service) givePermits(ctx context.Context, at owner.Here, a *permitArgs) ([]participant.Permit, error) {
 	w := s.judgeOf(a.Job)
 	if w == nil {
-		s.runner.Wake(at.Shard())
+		s.Led(at.Shard())
 		return nil, errNoJudge
 	}
 	fresh, cancel := context.WithTimeout(ctx, answerWithin/2)
 	defer cancel()
 	w.awaitCount(fresh, time.Now().Add(-permitCountAge))
-	if _, err := s.current(ctx, at, a.Job); err != nil {
+	if err := s.CatchUp(ctx, at); err != nil {
 		return nil, err
 	}
-	j, err := s.readJob(s.env.State, a.Job)
+	j, err := s.ReadJob(s.Env.State, a.Job)
 	if err != nil {
 		return nil, err
 	}
@@ -196,14 +198,14 @@ func (s *Service) givePermits(ctx context.Context, at owner.Here, a *permitArgs)
 	}
 	var others []*campaign.Ledger
 	for name, other := range s.judges {
-		if name.tenant == s.tenant && other != w {
+		if name.tenant == s.Tenant && other != w {
 			others = append(others, other.ledger)
 		}
 	}
 	permits := w.ledger.Decide(time.Now(), j.Campaign, a.Requests, others)
 	if slices.ContainsFunc(permits, func(p participant.Permit) bool { return p.Granted }) {
 		if time.Since(w.active) > 4*countSoonest {
-			signal(w.changed) // it has begun a long rest
+			timing.Wake(w.Changed) // it has begun a long rest
 		}
 		w.active = time.Now()
 	}
@@ -217,5 +219,5 @@ const permitCountAge = 5 * time.Second
 func (s *Service) judgeOf(id int64) *judge {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.judges[jobName{s.tenant, id}]
+	return s.judges[jobName{s.Tenant, id}]
 }

@@ -1,19 +1,22 @@
-package bulkops
+package driver
 
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
+	"dormouse/actors/access"
 	"dormouse/actors/history"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
 	"dormouse/internal/participant"
+	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/internal/services"
 	"dormouse/node/owner"
 )
@@ -28,9 +31,9 @@ var (
 var stopDismissal = participant.Dismissal{State: participant.Cancelled, Cause: participant.Stopped}
 
 // sweep makes one pass over the targets of all shards.
-func (w *chores) sweep(ctx context.Context, j *job, sweep campaign.Sweep) error {
-	return inParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) (err error) {
-		for a := (sweepArgs{address: address{shard, w.id}, Sweep: sweep}); ; {
+func (w *chores) sweep(ctx context.Context, j *jobs.Job, sweep campaign.Sweep) error {
+	return jobs.InParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) (err error) {
+		for a := (sweepArgs{Address: jobs.To(shard, w.ID), Sweep: sweep}); ; {
 			if a.After, err = sweepParticipants.Call(ctx, w.Service, a); err != nil || a.After == 0 {
 				return err
 			}
@@ -39,7 +42,7 @@ func (w *chores) sweep(ctx context.Context, j *job, sweep campaign.Sweep) error 
 }
 
 type sweepArgs struct {
-	address
+	jobs.Address
 	campaign.Sweep
 	After ids.Object `json:"after,omitempty"`
 }
@@ -65,7 +68,7 @@ func (s *Service) sweepParticipants(ctx context.Context, at owner.Here, a *sweep
 			if a.concerns(&t) {
 				devices = append(devices, t.Device)
 			}
-			if len(devices) == chunk {
+			if len(devices) == jobs.Chunk {
 				last = t.Device
 			}
 			return last == 0
@@ -85,22 +88,13 @@ func (s *Service) sweepParticipants(ctx context.Context, at owner.Here, a *sweep
 		if err := p.dismiss(ctx, devices, forget); err != nil || last != 0 {
 			return err
 		}
-		return p.deleteBooks(ctx)
+		return p.DeleteRecords(ctx, at, a.Job, jobs.CampaignKinds...)
 	})
 	return last, err
 }
 
-func (p part) deleteBooks(ctx context.Context) error {
-	return p.at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-		for _, kind := range campaignKinds {
-			fx.Batch.DeleteRange(wire.ClassBulk, p.prefix(kind), wire.PrefixEnd(p.prefix(kind)))
-		}
-		return nil
-	})
-}
-
 func (p part) excludeMatching(ctx context.Context, devices []ids.Object, filter string) error {
-	j, err := p.readJob(p.o.State, p.job)
+	j, err := p.ReadJob(p.State, p.job)
 	if err != nil {
 		return err
 	}
@@ -118,10 +112,10 @@ func (p part) excludeMatching(ctx context.Context, devices []ids.Object, filter 
 			matching = append(matching, f.ID)
 		}
 	}
-	return p.exclude(ctx, matching, shorten("It was excluded by "+filter+"."))
+	return p.exclude(ctx, matching, jobs.Shorten("It was excluded by "+filter+"."))
 }
 
-func (s *Service) excludeParticipants(ctx context.Context, at owner.Here, a *addArgs) error {
+func (s *Service) excludeParticipants(ctx context.Context, at owner.Here, a *jobs.DeviceArgs) error {
 	return s.withBooks(ctx, at, a.Job, func(ctx context.Context, p part) error {
 		return p.exclude(ctx, a.Devices, "It was excluded by its ID.")
 	})
@@ -147,7 +141,7 @@ func (p part) dismiss(ctx context.Context, devices []ids.Object, d participant.D
 		return err
 	}
 	takesPart := make([]bool, len(targets))
-	err = inParallel(targets, endpointsAtOnce, func(i int, t campaign.Target) (err error) {
+	err = jobs.InParallel(targets, endpointsAtOnce, func(i int, t campaign.Target) (err error) {
 		if t.Joined() && !t.Final() {
 			takesPart[i], err = p.campaignFleet().DismissFromCampaign(ctx, p.at, t.Device, p.job, d)
 		}
@@ -175,7 +169,7 @@ func (p part) dismiss(ctx context.Context, devices []ids.Object, d participant.D
 // ChangeOwner is a services.Hook. A device that leaves its tenant is removed from the campaigns that it
 // has not joined, in the same batch. Its endpoint reports to those that it has joined.
 func (c Campaigns) ChangeOwner(_ context.Context, at owner.Here, change services.Change, commit func(services.Write) error) error {
-	if c.s.env.FormatLevel() < format.Third {
+	if c.s.Env.FormatLevel() < format.Third {
 		return commit(nil)
 	}
 	s, gone := c.s.In(change.From), participant.Progress{State: participant.Removed, Cause: participant.Deleted}
@@ -185,9 +179,9 @@ func (c Campaigns) ChangeOwner(_ context.Context, at owner.Here, change services
 	var waiting []int64
 	var failure error
 	prefix := wire.BulkPrefix(wire.BulkTally, change.From)
-	err := s.env.State.Scan(at.Shard(), wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
-		name, _ := parseJobKey(key)
-		waiting = append(waiting, name.id)
+	err := s.Env.State.Scan(at.Shard(), wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
+		_, id, _ := jobs.ParseKey(key)
+		waiting = append(waiting, id)
 		return true
 	})
 	waiting = slices.DeleteFunc(waiting, func(id int64) bool {
@@ -208,4 +202,34 @@ func (c Campaigns) ChangeOwner(_ context.Context, at owner.Here, change services
 		}
 		return nil
 	})
+}
+
+// Exclude implements campaign.Service.
+func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e campaign.Exclusion) (v campaign.Campaign, err error) {
+	if e.Filter != "" {
+		return c.change(ctx, id, courseChange{Action: excludeFilter, Text: e.Filter})
+	}
+	j, err := c.read(c.s.State, id)
+	if err != nil {
+		return v, err
+	}
+	if !j.Campaign.Selected || j.Campaign.IsOver() {
+		return v, backend.Refuse(backend.ErrConflict, "Devices can be excluded by ID only between the lookup of the campaign's devices and its stop.")
+	}
+	devices := slices.Compact(slices.Sorted(slices.Values(e.Devices)))
+	byShard := c.s.DevicesByShard(devices)
+	err = jobs.InParallel(devices, jobs.CallsAtOnce, func(_ int, device ids.Object) error {
+		_, found, err := c.s.State.Get(c.s.Env.Shards.OfObject(device), wire.ClassBulk, device.Append(wire.BulkKey(wire.BulkParticipant, c.s.Tenant, id)), nil)
+		if err == nil && !found {
+			err = backend.Refuse(backend.ErrUnprocessable, "deviceIds: %s is no device of this campaign.", device)
+		}
+		return err
+	})
+	if err == nil {
+		_, err = jobs.CallEach(ctx, c.s, excludeParticipants, slices.Collect(maps.Keys(byShard)), jobs.WithDevices(id, byShard))
+	}
+	if err != nil {
+		return v, err
+	}
+	return c.show(c.countedSince(ctx, j, 0)), nil
 }

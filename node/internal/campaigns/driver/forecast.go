@@ -1,4 +1,4 @@
-package bulkops
+package driver
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
@@ -32,12 +33,12 @@ type forecastCache struct {
 }
 
 // forecast returns that of a campaign under way, or nil if there is none or it cannot be had in a moment.
-func (c Campaigns) forecast(ctx context.Context, j *job) *campaign.Forecast {
+func (c Campaigns) forecast(ctx context.Context, j *jobs.Job) *campaign.Forecast {
 	course, cache := j.Campaign, &c.s.forecasts
 	if !course.Selected || course.IsOver() {
 		return nil
 	}
-	key := fmt.Sprintf("%s %d %d %d", c.s.tenant, j.ID, course.Revision, len(course.Opened))
+	key := fmt.Sprintf("%s %d %d %d", c.s.Tenant, j.ID, course.Revision, len(course.Opened))
 	if kept, found := cache.kept.Get(key); found {
 		return kept
 	}
@@ -59,16 +60,15 @@ func (c Campaigns) forecast(ctx context.Context, j *job) *campaign.Forecast {
 }
 
 type waveSampleArgs struct {
-	address
+	jobs.Address
 	Waves int `json:"waves"` // with the canary
 	Limit int `json:"limit"` // for each wave
 }
 
-func (c Campaigns) makeForecast(ctx context.Context, j *job) (*campaign.Forecast, error) {
-	samples, ofShards := make([][]campaign.Facts, 1+len(j.Campaign.Plan.Waves)), make([][][]campaign.Facts, len(j.Shards))
-	err := inParallel(j.Shards, callsAtOnce, func(i int, shard ids.Shard) (err error) {
-		ofShards[i], err = sampleWaves.Call(ctx, c.s, waveSampleArgs{address{shard, j.ID}, len(samples), 1 + forecastSample/len(j.Shards)})
-		return err
+func (c Campaigns) makeForecast(ctx context.Context, j *jobs.Job) (*campaign.Forecast, error) {
+	samples := make([][]campaign.Facts, 1+len(j.Campaign.Plan.Waves))
+	ofShards, err := jobs.CallEach(ctx, c.s, sampleWaves, j.Shards, func(shard ids.Shard) waveSampleArgs {
+		return waveSampleArgs{j.In(shard), len(samples), 1 + forecastSample/len(j.Shards)}
 	})
 	if err != nil {
 		return nil, err
@@ -82,12 +82,12 @@ func (c Campaigns) makeForecast(ctx context.Context, j *job) (*campaign.Forecast
 }
 
 // sampleWaves returns, for each wave, the facts of some devices that may still be told to install.
-func (s *Service) sampleWaves(ctx context.Context, at owner.Here, a *waveSampleArgs) ([][]campaign.Facts, error) {
-	p, err := s.current(ctx, at, a.Job)
-	if err != nil {
+func (s *Service) sampleWaves(ctx context.Context, at owner.Here, a *waveSampleArgs) (samples [][]campaign.Facts, err error) {
+	p := part{s, at, a.Job}
+	if err := s.CatchUp(ctx, at); err != nil {
 		return nil, err
 	}
-	samples := make([][]campaign.Facts, a.Waves)
+	samples = make([][]campaign.Facts, a.Waves)
 	for wave := range samples {
 		var devices []ids.Object
 		for _, bin := range campaign.UntriedBins {
