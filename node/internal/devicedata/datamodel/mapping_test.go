@@ -284,6 +284,13 @@ func (d *delivery) applyRule(values []value, to mapping) {
 		case v.time != 0 && v == last:
 			// A repetition does not bring back an alarm that a user cleared. It clears one that was kept.
 			changed = changed || d.from.device.foundAlarms && !matches
+			if matches && !d.proves(v) { // the node may take it for a new value
+				r, open := d.newAlarm(v, to), t.openAlarm(d.from.id, to.alarm)
+				if r.count.min, r.optional = 0, true; open != nil {
+					r.time.min = open.time.min
+				}
+				t.raise(r)
+			}
 		case v.time >= last.time:
 			newest[v.path], changed = v, true
 			if matches {
