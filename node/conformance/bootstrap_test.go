@@ -130,6 +130,7 @@ func TestOMA7(t *testing.T) {
 	check(t, err)
 	defer nobody.Close()
 	w := announced(t, common, v11, account{}, noSec+fmt.Sprintf(`,"lwm2mServerUri":"coap://%s"`, nobody.LocalAddr()))
+	w.mute = fmt.Sprint("coap://", nobody.LocalAddr())
 	w.until(device.Bootstrapped, 1)
 	_, err = common.api.Expect(http.StatusOK, http.MethodPut, platform.RegistrationsPath+"/"+w.name, `{"lwm2mServerUri":null}`)
 	if err != nil {

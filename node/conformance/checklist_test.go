@@ -30,6 +30,7 @@ func TestTimeouts(t *testing.T) {
 		if acknowledged {
 			p.acknowledge(m)
 		}
+		p.allowTime()
 		eventually(t, func() error {
 			if p.status(op) != platform.Pending {
 				return errNotYet

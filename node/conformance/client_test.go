@@ -31,6 +31,7 @@ type client struct {
 	device *device.Client
 	link   *secure.Link  // its session; nil: plain CoAP
 	ahead  time.Duration // its clock before ours
+	clock  time.Time     // its last reading
 	deaf   bool          // it is switched off
 	open   map[uint16]bool
 	events []device.Event
@@ -40,7 +41,8 @@ type client struct {
 
 // message is one datagram, repetitions excepted.
 type message struct {
-	in bool // for the device
+	in bool      // for the device
+	at time.Time // by the device's clock
 	*coap.Message
 }
 
@@ -111,7 +113,8 @@ func manufactured(t *testing.T, n *node, server netip.AddrPort, o device.Options
 	check(t, err)
 	seed := fnv.New64a()
 	seed.Write([]byte(t.Name() + o.Version.String()))
-	c.device = product.Client(c.name, seed.Sum64(), time.Now())
+	c.clock = time.Now()
+	c.device = product.Client(c.name, seed.Sum64(), c.clock)
 	return c
 }
 
@@ -149,8 +152,18 @@ func (c *client) drive() {
 	}
 }
 
-// now is the device's time. The caller holds mu, as for all below up to pass.
-func (c *client) now() time.Time { return time.Now().Add(c.ahead) }
+// now is the device's time. It waits at what is due until that is done, so the device is punctual
+// on any machine. The caller holds mu, as for all below up to pass.
+func (c *client) now() time.Time {
+	now := time.Now().Add(c.ahead)
+	if due := c.device.Deadline(); !due.IsZero() && due.Before(now) {
+		now = due
+	}
+	if now.After(c.clock) {
+		c.clock = now
+	}
+	return c.clock
+}
 
 // arm makes the reader wake up when something of the device is due.
 func (c *client) arm() {
@@ -178,7 +191,7 @@ func (c *client) took(b []byte) {
 	} else {
 		c.heard[m.MessageID] = true
 	}
-	c.log = append(c.log, message{true, m.Clone()})
+	c.log = append(c.log, message{true, c.clock, m.Clone()})
 }
 
 // gives sends what the device says.
@@ -192,7 +205,7 @@ func (c *client) gives(datagrams [][]byte) {
 		if m.Type == coap.Confirmable {
 			c.open[m.MessageID] = true
 		}
-		c.log = append(c.log, message{false, m.Clone()})
+		c.log = append(c.log, message{false, c.clock, m.Clone()})
 		_, _ = c.conn.Write(sealed(c.link, b)) // a datagram that is lost
 	}
 }
@@ -248,9 +261,7 @@ func (c *client) step(end time.Time) bool {
 }
 
 func (c *client) forward(to time.Time) {
-	if d := to.Sub(c.now()); d > 0 {
-		c.ahead += d
-	}
+	c.ahead = max(c.ahead, time.Until(to))
 }
 
 // switchOff makes the device neither hear nor speak.

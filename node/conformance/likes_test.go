@@ -165,6 +165,13 @@ func TestCompositeWithoutAnswer(t *testing.T) {
 	n := another(t, func(c *config.Config) { c.RequestTimeout = time.Second })
 	c := meet(t, n, device.Options{Like: device.Wakaama})
 	op := c.submit("cread /3/0/0 /1/0/6")
+	eventually(t, func() error {
+		if len(c.asked()) == 0 {
+			return errNotYet
+		}
+		return nil
+	})
+	c.allowTime()
 	holds(t, c.succeeds("read /3/0/0"), `/3/0/0="Dormouse Works"`)
 	if status := c.status(op); status == platform.Successful || !strings.HasPrefix(c.asked()[0], "FETCH") {
 		t.Errorf("the composite read is %s; asked %q", status, c.asked())

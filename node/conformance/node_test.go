@@ -124,6 +124,13 @@ func (n *node) handleOf(t *testing.T, location, name string) handle {
 	return handle{t, n, m.ID}
 }
 
+// allowTime gives the device a minute for each later request, where its node has a short time-out.
+func (h handle) allowTime() {
+	h.t.Helper()
+	_, err := h.node.api.Expect(http.StatusOK, http.MethodPut, platform.ObjectsPath+"/"+h.id.String(), `{"lwm2mRequestTimeout":60000}`)
+	check(h.t, err)
+}
+
 // outcome is an operation that has ended, with the results of its lines.
 type outcome struct {
 	platform.Operation

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,7 @@ type peer struct {
 	location string
 	mids     exchange.MIDs
 	queued   []*coap.Message   // what nobody looked at, in order
+	repeated []uint16          // message IDs of its requests that the node may answer twice
 	answers  map[uint16][]byte // by the node's message ID; nil: not answered yet
 }
 
@@ -91,6 +93,7 @@ func (p *peer) ask(m *coap.Message) *coap.Message {
 		}); a != nil {
 			return a
 		}
+		p.repeated = append(p.repeated, m.MessageID)
 	}
 	p.t.Fatalf("no answer to %s", words(m))
 	return nil
@@ -263,7 +266,9 @@ func (p *peer) silent() {
 	p.t.Helper()
 	p.ask(&coap.Message{Type: coap.Confirmable, MessageID: p.mids.Next()})
 	for _, m := range p.queued {
-		p.t.Errorf("the node sent %s %s", m.Type, words(m))
+		if isAnswer := m.Type == coap.Acknowledgement || m.Type == coap.Reset; !isAnswer || !slices.Contains(p.repeated, m.MessageID) {
+			p.t.Errorf("the node sent %s %s", m.Type, words(m))
+		}
 	}
 }
 

@@ -161,9 +161,9 @@ func TestOMA104(t *testing.T) {
 	t.Parallel()
 	ends := map[*client]time.Time{}
 	for _, c := range together(t, since10) {
-		c.expect("2.04", "write /1/0/1 8")
+		c.expect("2.04", "write /1/0/1 20")
 		c.awaitEvent(device.Updated, 1)
-		before := c.awaits("lifetime 8", func(r registration) bool { return r.Lifetime == 8 })
+		before := c.awaits("lifetime 20", func(r registration) bool { return r.Lifetime == 20 })
 		c.expect("2.04", "execute /1/0/8")
 		c.awaitEvent(device.Updated, 2)
 		c.switchOff()
@@ -176,7 +176,7 @@ func TestOMA104(t *testing.T) {
 		}
 		ends[c] = after.Expires
 	}
-	gone(t, 8*time.Second, ends) // and none before its new end
+	gone(t, 20*time.Second, ends) // and none before its new end
 }
 
 // updateSent is the Update that the device sent i Updates ago, the last one for

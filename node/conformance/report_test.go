@@ -27,7 +27,7 @@ func every(d time.Duration, kinds []device.Options) []device.Options {
 }
 
 // gap lets time go by until the next notification with a token, and returns how
-// long that took for the device.
+// long the device was silent with that token before it.
 func (c *client) gap(token string, most time.Duration) time.Duration {
 	c.t.Helper()
 	before, begin := len(c.notifications(token)), locked(c, c.now)
@@ -37,7 +37,16 @@ func (c *client) gap(token string, most time.Duration) time.Duration {
 			c.t.Fatalf("no notification in %v", most)
 		}
 	}
-	return locked(c, c.now).Sub(begin)
+	return locked(c, func() time.Duration {
+		var times []time.Time
+		seen := map[[2]int]bool{}
+		for _, m := range c.log {
+			if id := [2]int{int(m.Type), int(m.MessageID)}; !m.in && string(m.Token) == token && !seen[id] {
+				times, seen[id] = append(times, m.at), true
+			}
+		}
+		return times[len(times)-1].Sub(times[len(times)-2])
+	})
 }
 
 // within checks that a notification came between two bounds, to a second.
@@ -89,7 +98,7 @@ func TestOMA301(t *testing.T) {
 				c.within(c.gap(a, time.Minute), 5*time.Second, 15*time.Second)
 				c.surfaced("/3/0/7", "/3/0/7/0", "/3/0/7/1")
 			}
-			c.within(c.gap(b, time.Minute), 0, 20*time.Second)
+			c.within(c.gap(b, time.Minute), 10*time.Second, 20*time.Second)
 			c.surfaced("/3/0/8", "/3/0/8/0", "/3/0/8/1")
 			eventually(t, func() error {
 				sent := len(c.notifications(a)) + len(c.notifications(b))
@@ -263,11 +272,11 @@ func TestOMA306(t *testing.T) {
 			}
 		}
 		c.pass(time.Minute)
-		c.send(device.Report{Paths: paths("/3303/0/5700"), Format: lwm2m.FormatSenMLCBOR, History: 5})
 		stamp := locked(c, func() time.Time {
 			s := c.device.Tree().Sensors()
 			return s.SampledAt(s.Sample(c.now()))
 		})
+		c.send(device.Report{Paths: paths("/3303/0/5700"), Format: lwm2m.FormatSenMLCBOR, History: 5})
 		v := c.values()["/3303/0/5700"]
 		want := locked(c, func() lwm2m.Value { return c.device.Tree().Value(path("/3303/0/5700"), v.Device.Add(time.Millisecond)) }) // stamps are shown in whole ms
 		if v.Value != want || stamp.Sub(v.Device) > 2*time.Second || v.Device.IsZero() {

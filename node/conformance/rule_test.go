@@ -617,6 +617,7 @@ func TestRule25(t *testing.T) {
 	p.joins("lt=300&lwm2m=1.1&Q", objects)
 	first, second := p.submit("read /3/0/0"), p.submit("read /3/0/1")
 	m := p.next("GET /3/0/0") // unanswered: one time-out, and the device counts as asleep
+	p.allowTime()
 	eventually(t, func() error {
 		if p.status(first) != platform.Pending {
 			return errNotYet

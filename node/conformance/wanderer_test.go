@@ -34,6 +34,7 @@ type wanderer struct {
 	conn   *net.UDPConn
 	link   *secure.Link
 	events []device.Event
+	mute   string // the URI of a server that never answers, for which nobody need wait
 
 	// lossy: each third datagram is lost, both ways, and time passes as it does.
 	lossy bool
@@ -46,9 +47,12 @@ func (w *wanderer) lost() bool {
 	return w.lossy && w.count%3 == 0
 }
 
-// idle is how long nothing must come for the device's time to go on: an answer that a
-// busy machine has not sent yet is none that the device should give up.
-const idle = 500 * time.Millisecond
+// The device's time goes on when so many reads in a row found nothing. A stall of the process
+// ends only one of them, so the device does not give up an answer that the node could not send yet.
+const (
+	idleReads = 5
+	idleRead  = 100 * time.Millisecond
+)
 
 // account is how a device reaches the bootstrap server.
 type account struct {
@@ -118,8 +122,11 @@ func (w *wanderer) step() {
 		return
 	}
 	buffer := make([]byte, 4096)
-	_ = w.conn.SetReadDeadline(time.Now().Add(idle))
-	n, err := w.conn.Read(buffer)
+	n, err := 0, os.ErrDeadlineExceeded
+	for i := 0; i < idleReads && (w.mute == "" || w.at.URI != w.mute) && errors.Is(err, os.ErrDeadlineExceeded); i++ {
+		_ = w.conn.SetReadDeadline(time.Now().Add(idleRead))
+		n, err = w.conn.Read(buffer)
+	}
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded) && !w.lossy:
 		w.ahead += max(0, time.Until(due)-w.ahead)
