@@ -154,12 +154,12 @@ func TestImportDiamond(t *testing.T) {
 
 // sharedPackage reports that a file may import a package of the top folder "internal".
 func sharedPackage(pkg string, by source) bool {
-	return pkg == "internal/storetest" || pkg == "internal/errortext" || pkg == "internal/pemfile" || pkg == "internal/timing" || pkg == "internal/reading" || inside(pkg, "internal/ports") || (pkg == "internal/changelog" || pkg == "internal/participant" || pkg == "internal/desired" || pkg == "internal/radiocell") && inside(by.dir(), "actors", "node")
+	return pkg == "internal/storetest" || pkg == "internal/seedtest" || pkg == "internal/errortext" || pkg == "internal/pemfile" || pkg == "internal/timing" || pkg == "internal/reading" || inside(pkg, "internal/ports") || (pkg == "internal/changelog" || pkg == "internal/participant" || pkg == "internal/desired" || pkg == "internal/radiocell") && inside(by.dir(), "actors", "node")
 }
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/ports/portstest", "dormouse/internal/storetest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
+	fakes := []string{"dormouse/internal/ports/portstest", "dormouse/internal/seedtest", "dormouse/internal/storetest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {
@@ -380,6 +380,25 @@ func TestNoSleepsInTests(t *testing.T) {
 			return
 		}
 		for _, at := range calls(s, "time", "Sleep") {
+			t.Error(at)
+		}
+	})
+}
+
+// A test that draws from the global generator cannot be repeated: seedtest has seeds that can.
+func TestRandomTestsHaveSeeds(t *testing.T) {
+	excepted := map[string]string{
+		"cluster/sim/sim_test.go":                              "prints SIM_SEED",
+		"node/internal/devicedata/datamodel/datamodel_test.go": "prints MODEL_SEED",
+		"deploy/helm_test.go":                                  "needs addresses that no other run has",
+		"node/app/state_bench_test.go":                         "fills values that nobody reads",
+		"node/updates/processes_test.go":                       "loses datagrams in real time, whose order no seed repeats",
+	}
+	each(t, func(s source) {
+		if !s.test || excepted[s.path] != "" {
+			return
+		}
+		for _, at := range calls(s, "rand", "N", "Int32", "Int64", "IntN", "Int32N", "Int64N", "Uint32", "Uint64", "UintN", "Uint32N", "Uint64N", "Float64", "NormFloat64", "Perm", "Shuffle") {
 			t.Error(at)
 		}
 	})

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"testing"
 	"time"
+
+	"dormouse/internal/seedtest"
 )
 
 // TestGuesser: somebody who tries whenever he may gets as many guesses a day as
@@ -81,7 +83,7 @@ func TestOtherNodesGoOn(t *testing.T) {
 }
 
 func TestMergeIsAJoin(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	some := func() Count {
 		return Count{r.Uint32N(9), now.Add(time.Duration(r.IntN(9))), now.Add(time.Duration(r.IntN(9)))}
@@ -169,7 +171,7 @@ func TestBucket(t *testing.T) {
 		t.Error("no bound is one")
 	}
 	// In any ten seconds no more than eleven seconds' worth.
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r, at, taken := rand.New(rand.NewPCG(seed, 0)), now, 0
 	b = Bucket{}
 	for at.Before(now.Add(10 * time.Second)) {

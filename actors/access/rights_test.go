@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"dormouse/internal/seedtest"
 )
 
 // rights is the whole table, written out: a change of the code must be one here.
@@ -70,7 +72,7 @@ func TestNamesOfPermissions(t *testing.T) {
 
 // TestNobodyHasMoreThanHisRoles: any user, with any token, in any tenant.
 func TestNobodyHasMoreThanHisRoles(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	tenants := []string{Management, "a", "b"}
 	for range 20_000 {

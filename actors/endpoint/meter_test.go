@@ -3,7 +3,6 @@ package endpoint
 import (
 	"bytes"
 	"errors"
-	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"testing"
@@ -20,6 +19,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
+	"dormouse/internal/seedtest"
 )
 
 // sortedStore is a State of one shard whose scans cost what they read. It counts that, and can
@@ -122,7 +122,7 @@ func newMeter(t testing.TB, mapping string) *meter {
 	m := &meter{t: t, store: &sortedStore{}, now: time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)}
 	m.env = &Env{
 		Config: Config{AcceptUnknown: true, RequestTimeout: time.Minute, MaxRequestTimeout: time.Minute, MaxPending: 2, MaxQueued: 5},
-		State:  m.store, Shards: 1, Model: model.Core(), Random: rand.Uint32, Full: func() bool { return false },
+		State:  m.store, Shards: 1, Model: model.Core(), Random: seedtest.Rand(t).Uint32, Full: func() bool { return false },
 		Level:     func() format.Level { return format.Second },
 		Protocols: func(string) *protocol.Set { return set },
 	}
@@ -211,7 +211,7 @@ func (m *meter) pack(count int, last time.Time, step time.Duration) []byte {
 	pack := cbor.AppendMap(cbor.AppendArray(nil, count+1), 2)
 	pack = cbor.AppendText(cbor.AppendInt(pack, baseName), temperaturePath.String())
 	pack = cbor.AppendInt(cbor.AppendInt(pack, baseTime), last.Unix())
-	for _, i := range rand.Perm(count) {
+	for _, i := range seedtest.Rand(m.t).Perm(count) {
 		pack = cbor.AppendInt(cbor.AppendInt(cbor.AppendMap(pack, 2), value), int64((i%2*2-1)*(i+1))) // every other one is too hot
 		pack = cbor.AppendInt(cbor.AppendInt(pack, at), -int64(i)*int64(step/time.Second))
 	}

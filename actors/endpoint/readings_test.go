@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/internal/changelog"
+	"dormouse/internal/seedtest"
 )
 
 // A clock gives the stamp of a reading in SenML, "" for none.
@@ -104,7 +105,7 @@ func TestEachReadingIsStored(t *testing.T) {
 	for _, m := range clocked {
 		t.Run(m.name, func(t *testing.T) {
 			for range 8 {
-				seed := rand.Uint64()
+				seed := seedtest.Next(t)
 				if err := m.play(t, rand.New(rand.NewPCG(seed, 0))); err != nil {
 					t.Fatalf("seed %d: %v", seed, err)
 				}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 // s is an instant of these tests, in seconds.
@@ -73,7 +74,7 @@ func TestNote(t *testing.T) {
 // outages that were merged since, it may come later, and never earlier.
 func TestOutagesAgainstTime(t *testing.T) {
 	for range 200 {
-		seed := rand.Uint64()
+		seed := seedtest.Next(t)
 		r := rand.New(rand.NewPCG(seed, 0))
 		const span = 4000
 		var off [4 * span]bool

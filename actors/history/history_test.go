@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 	"dormouse/internal/storetest"
 )
 
@@ -108,7 +109,7 @@ func TestRepetitions(t *testing.T) {
 
 // Whatever is written, late or in time, packed or not, is read in its order, each once.
 func TestAllIsRead(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range 15 {
 		d := newDisk()

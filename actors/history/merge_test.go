@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 // checkChunks fails if chunks of several rows overlap. It returns how many chunks have one row.
@@ -36,7 +37,7 @@ func checkChunks(d *disk) (singles int, err error) {
 // Messages of any size and order are stored once, while commits lag and buckets are packed.
 func TestMessagesAreMerged(t *testing.T) {
 	for range 6 {
-		seed := rand.Uint64()
+		seed := seedtest.Next(t)
 		if err := mergeMessages(t, rand.New(rand.NewPCG(seed, 0))); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
@@ -128,7 +129,7 @@ func TestLateReadingsAreMerged(t *testing.T) {
 	r := recorder(Place{State: d, Device: 7}, Mark{})
 	var b wire.Batch
 	r.packer.Close(series.BucketOf(end), &b)
-	for _, second := range rand.Perm(2000) {
+	for _, second := range seedtest.Rand(t).Perm(2000) {
 		if _, _, err := r.Measure(temperature(start.Add(time.Duration(second)*time.Second), 1, true), &b); err != nil {
 			t.Fatal(err)
 		}

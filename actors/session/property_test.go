@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/seedtest"
 )
 
 var errTwice = errors.New("twice")
@@ -123,7 +124,7 @@ func run(t *testing.T, seed uint64, careful bool) error {
 // TestNothingTwiceOverCrashes: whatever is lost, repeated or crashes, no number
 // leaves twice and no record has its effect twice.
 func TestNothingTwiceOverCrashes(t *testing.T) {
-	first := rand.Uint64()
+	first := seedtest.Next(t)
 	for i := range uint64(300) {
 		if err := run(t, first+i, true); err != nil {
 			t.Fatalf("seed %d: %v", first+i, err)

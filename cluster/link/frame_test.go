@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 var (
@@ -161,7 +162,7 @@ func (k *clusterKey) seal0(from, to wire.Node) []byte {
 }
 
 func TestGarbageIsRefused(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	l := listener(t, nodeB, 1)
 	raw, _ := hex.DecodeString(golden)

@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 // TestFramesAreFullButNotTooLong: every datagram is in one frame, in order, and
 // no frame of several is longer than it may be.
 func TestFramesAreFullButNotTooLong(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const frame, most = 1400, 128 << 10
 	for range 200 {

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"dormouse/internal/seedtest"
 )
 
 // simnet is a network in memory that loses, doubles and reorders, inside a
@@ -40,12 +42,7 @@ type simSocket struct {
 }
 
 func newSimnet(t testing.TB) *simnet {
-	seed := rand.Uint64()
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("seed %d", seed)
-		}
-	})
+	seed := seedtest.Next(t)
 	return &simnet{rand: rand.New(rand.NewPCG(seed, 0)), at: map[netip.AddrPort]*simSocket{}, nonce: map[string]string{}}
 }
 

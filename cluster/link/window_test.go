@@ -3,12 +3,14 @@ package link
 import (
 	"math/rand/v2"
 	"testing"
+
+	"dormouse/internal/seedtest"
 )
 
 // TestWindowAgainstASet: counters that ascend with gaps, repetitions and
 // stragglers, near the ends of 64 bits as well.
 func TestWindowAgainstASet(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for round := range 100 {
 		var w window

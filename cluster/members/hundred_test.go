@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"dormouse/internal/seedtest"
 )
 
 // air is a network of memberlists in virtual time: a datagram takes a millisecond,
@@ -166,8 +168,7 @@ func TestAHundredNodes(t *testing.T) {
 		// that; and all are told by gossip.
 		inTime = 3*probeEvery + suspicionMax*suspicionMult*2*probeEvery + time.Second
 	)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Next(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := &air{random: rand.New(rand.NewPCG(seed, 1)), ears: map[string]*ear{}}
 		c := &census{deaths: map[string]int{}}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
+
+	"dormouse/internal/seedtest"
 )
 
 func TestWindowAnswersAgain(t *testing.T) {
@@ -68,7 +70,7 @@ func TestWindowBoundsLives(t *testing.T) {
 
 // Whatever comes in whatever order, nothing is served twice.
 func TestWindowServesOnce(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	w := newWindow(16, 200)
 	servedCalls, serving := map[ID]bool{}, map[ID]bool{}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/seedtest"
 )
 
 // sizes of clusters, and the zones that their nodes are dealt out to.
@@ -107,7 +108,7 @@ func TestBalanceAndMovement(t *testing.T) {
 			worst[what] = [2]float64{max(w[0], replicas), max(w[1], leaders)}
 		}
 		for range seeds {
-			seed := rand.Uint64()
+			seed := seedtest.Next(t)
 			r := rand.New(rand.NewPCG(seed, 0))
 			nodes := many(r, size.nodes, size.zones)
 			old := mustPlace(t, nodes, size.shards, 3)
@@ -150,7 +151,7 @@ func TestBalanceAndMovement(t *testing.T) {
 func TestLife(t *testing.T) {
 	seeds := []uint64{5015409837439388549} // a chain that closes its own way
 	for range 40 {
-		seeds = append(seeds, rand.Uint64())
+		seeds = append(seeds, seedtest.Next(t))
 	}
 	for _, seed := range seeds {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -201,7 +202,7 @@ func happen(r *rand.Rand, nodes []Node, zones int) []Node {
 // TestManyChanges: what is left of each change does not add up. A hundred nodes,
 // of which any number up to ten come and go at once, a hundred times.
 func TestManyChanges(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	nodes := many(r, 100, 1)
 	top := mustPlace(t, nodes, 1024, 3)
@@ -231,7 +232,7 @@ func TestManyChanges(t *testing.T) {
 
 // TestWeightsAreObeyed: twice the weight, twice the replicas and leaders.
 func TestWeightsAreObeyed(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	nodes := many(rand.New(rand.NewPCG(seed, 0)), 20, 1)
 	for i := range nodes {
 		nodes[i].Weight = 1 + i%3

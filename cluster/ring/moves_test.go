@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/seedtest"
 )
 
 // group reads "1 2 3": voters, the first leads; "1 2+3": 3 is a learner.
@@ -85,7 +86,7 @@ func TestMovesOfAGroup(t *testing.T) {
 // TestMovesKeepVoters: from any group to any other, under the rules of Next.
 func TestMovesKeepVoters(t *testing.T) {
 	for range 5000 {
-		seed := rand.Uint64()
+		seed := seedtest.Next(t)
 		r := rand.New(rand.NewPCG(seed, 0))
 		node := r.Perm(12)
 		some := func(n int) (list []ids.Node) {

@@ -15,6 +15,7 @@ import (
 	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 // net is some nodes that speak to one another without loss, in the time of a
@@ -365,7 +366,7 @@ func TestALaggardTakesTheState(t *testing.T) {
 // that keep any part of what was not synced.
 func TestCrashesKeepWhatWasAcknowledged(t *testing.T) {
 	for range 10 {
-		seed := rand.Uint64()
+		seed := seedtest.Next(t)
 		in(t, 2, func(w *net) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			w.start(1, disk.New(), true)

@@ -25,9 +25,7 @@ func measured(b *wire.Batch, bucket uint16, n uint32) {
 		key := binary.BigEndian.AppendUint16([]byte{0, 0}, bucket)
 		key = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(key, device), n)
 		value := make([]byte, 24)
-		for i := range value {
-			value[i] = byte(rand.Uint32())
-		}
+		_, _ = rand.NewChaCha8([32]byte(append(make([]byte, 32-len(key)), key...))).Read(value) // does not compress
 		b.Put(wire.ClassMeasurement, key, value)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"hash"
 	"math/rand/v2"
 	"testing"
+
+	"dormouse/internal/seedtest"
 )
 
 // sealPadded is CBCSHA256 as plainly as it can be written, with a padding of
@@ -100,7 +102,7 @@ func TestWrongPadding(t *testing.T) {
 }
 
 func TestHiddenMACIsHMAC(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 3000 {
 		key, head, body := bytesOf(r, macLen), bytesOf(r, 13+r.IntN(270)), bytesOf(r, 1+r.IntN(700))
@@ -125,7 +127,7 @@ func TestHiddenMACIsHMAC(t *testing.T) {
 }
 
 func TestHiddenMACIsCutOut(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 3000 {
 		least := r.IntN(100)

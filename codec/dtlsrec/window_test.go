@@ -3,6 +3,8 @@ package dtlsrec
 import (
 	"math/rand/v2"
 	"testing"
+
+	"dormouse/internal/seedtest"
 )
 
 // naive is a window that forgets nothing.
@@ -25,7 +27,7 @@ func (n *naive) accept(seq uint64) bool {
 // TestWindowAgainstASet: numbers that ascend with gaps, repetitions and
 // stragglers, from anywhere in 48 bits.
 func TestWindowAgainstASet(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 300 {
 		w, n := Window{}, naive{seen: map[uint64]bool{}}

@@ -10,14 +10,14 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/seedtest"
 )
 
 // seeded runs a property with other numbers each time, and names the seed of a
 // failure.
 func seeded(t *testing.T, times int, property func(t *testing.T, random *rand.Rand)) {
 	t.Helper()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range times {
 		if property(t, random); t.Failed() {

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"dormouse/internal/seedtest"
 )
 
 // testKey is that of the reference vectors of SipHash.
@@ -101,7 +103,7 @@ func TestShardsAreSpread(t *testing.T) {
 
 // TestEveryIdentifierFindsTheShardOfItsEndpoint is what the package is for.
 func TestEveryIdentifierFindsTheShardOfItsEndpoint(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 10_000 {
 		e, n := Endpoint(r.Uint64()), Shards(1+r.IntN(MaxShards))

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/seedtest"
 )
 
 func number(t testing.TB, text string) Number {
@@ -130,7 +131,7 @@ func randomPoints(r *rand.Rand) []Point {
 
 // What is packed comes out again, row for row.
 func TestChunksKeepAll(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	for range 300 {
 		points := randomPoints(r)
@@ -213,7 +214,7 @@ func TestGoldenBytes(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	var last []byte
 	for i := range 1000 {

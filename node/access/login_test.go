@@ -14,6 +14,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 func isKind(err, target error) bool { return errors.Is(err, target) }
@@ -351,7 +352,7 @@ func TestTokens(t *testing.T) {
 // TestTokensNeverExceed: what a token allows is what its user has when it is used, and
 // it was given.
 func TestTokensNeverExceed(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	w := newWorld(t, 1, nil)
 	w.user("bob", access.RoleTenantAdmin)

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/seedtest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/persistence/store"
@@ -76,7 +77,7 @@ func TestCrash(t *testing.T) {
 		crashes = 1
 	}
 	for range crashes {
-		seed := rand.Uint64()
+		seed := seedtest.Next(t)
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			t.Parallel()
 			crash(t, rand.New(rand.NewPCG(seed, 0)))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/seedtest"
 	"dormouse/node/app/apptest"
 )
 
@@ -25,8 +26,7 @@ func TestKill(t *testing.T) {
 	if testing.Short() || raced {
 		devices = 1_000
 	}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 
 	data := t.TempDir()

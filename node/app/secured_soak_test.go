@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/seedtest"
 	"dormouse/node/app"
 )
 
@@ -28,7 +29,7 @@ import (
 func TestSoakSecured(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	duration := soakTime(t)
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	t.Logf("seed %d, for %v", seed, duration)
 	words := new(complaints)
 	n := start(t, settings(t.TempDir()), app.Options{

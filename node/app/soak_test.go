@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/seedtest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -45,7 +46,7 @@ const (
 // quiet, after a quarter of the time and at the end.
 func TestSoak(t *testing.T) {
 	duration := soakTime(t)
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	t.Logf("seed %d, for %v", seed, duration)
 	c := settings(t.TempDir())
 	c.CoAP = standing(t)[:1]

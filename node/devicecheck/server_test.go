@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -22,6 +21,7 @@ import (
 	"dormouse/codec/model"
 	attribute "dormouse/codec/query"
 	"dormouse/codec/trace"
+	"dormouse/internal/seedtest"
 )
 
 // memoryServer is a Server with one simulated device and no socket, so that whole
@@ -77,7 +77,7 @@ func newMemoryServer(t *testing.T, o simulated.Options) *memoryServer {
 		t: t, device: product.Client("sensor", 1, time.Now()), book: trace.NewBook(trace.MaxBytes),
 		tokens: map[string][]byte{}, ignores: func(string) bool { return false }, client: exchange.NewClient(exchange.Params{}),
 	}
-	s.session = bootstrap.New(&bootstrap.Env{Configs: s, Random: rand.Uint32}, 1, "sensor")
+	s.session = bootstrap.New(&bootstrap.Env{Configs: s, Random: seedtest.Rand(t).Uint32}, 1, "sensor")
 	s.spoils = func(*coap.Message) bool { return false }
 	if s.catchUp(); o.Bootstrap != "" {
 		s.receive(s.device.Tick(s.device.Deadline())) // it registers a moment after its bootstrap

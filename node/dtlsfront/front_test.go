@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/seedtest"
 
 	"github.com/pion/dtls/v2"
 )
@@ -105,8 +105,7 @@ func TestServerWithoutCID(t *testing.T) {
 // 200 handshakes at the same time where each fifth datagram is lost; then an
 // exchange over each session.
 func TestLossyNetwork(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Next(t)
 	inBubble(t, func(n *network, _ *Options) { n.lose = dropping(seed, 20) }, func(t *testing.T, n *network) {
 		var wait sync.WaitGroup
 		for i := range 200 {

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 
 	"github.com/pion/dtls/v2"
 )
@@ -160,7 +161,7 @@ func TestNetworkDisordersTheServersFlights(t *testing.T) {
 
 // Each message, the Finished too, comes in overlapping fragments, shuffled, and some twice.
 func TestFragmentsInAnyOrder(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	for _, kind := range scriptKinds {
 		for _, size := range []int{4, 7, 11} {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"os"
 	"strconv"
@@ -21,6 +20,7 @@ import (
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/seedtest"
 	"dormouse/node/backend"
 	rest "dormouse/node/client"
 )
@@ -146,7 +146,7 @@ func (c *trial) startDevices() {
 	c.Cleanup(fleets.Wait)
 	lamps := c.devices / 10
 	for prefix, n := range map[string]int64{"lamp-": lamps, "meter-": c.devices - lamps - c.dormant, "dormant-": c.dormant} {
-		o := device.FleetOptions{Address: strings.Join(addresses, ","), N: int(n), Prefix: prefix, Ramp: trialCheckIn, Seed: rand.Uint64(), Grace: time.Millisecond}
+		o := device.FleetOptions{Address: strings.Join(addresses, ","), N: int(n), Prefix: prefix, Ramp: trialCheckIn, Seed: seedtest.Next(c.T), Grace: time.Millisecond}
 		o.Options = device.Options{
 			Lifetime: int64(2 * trialCheckIn.Seconds()), Queue: prefix != "lamp-", Awake: trialAwake + time.Second,
 			Objects: []uint16{4, 5}, Cells: int(c.running), Every: time.Hour, Listen: c.journal.note,

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 // model is what a store should hold: "shard class key" to value.
@@ -98,7 +99,7 @@ func holding(t *testing.T, s *Store) model {
 // before the crash and not younger than the last one begun.
 func TestAcknowledgedIsThereAfterACrash(t *testing.T) {
 	for range 3 {
-		seed := rand.Uint64()
+		seed := seedtest.Next(t)
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
 			rounds := history(r, 400)

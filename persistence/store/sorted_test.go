@@ -8,11 +8,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 // Shard 0 gets a long batch, and shard 1 the same writes one by one.
 func TestASortedBatchHasTheResultOfItsWritesInOrder(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	key := func() []byte { // many are equal, or equal in the prefix by which they are sorted
 		return append([]byte("aaaaa\x00\x00\x00")[:r.IntN(9)], "\x00ab"[:r.IntN(4)]...)

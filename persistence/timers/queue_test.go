@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/seedtest"
 )
 
 // shelf is a Reader over sorted keys that counts what a walk touches.
@@ -247,7 +248,7 @@ func TestTheWalkStepsOverNothing(t *testing.T) {
 // TestNoTimerIsLost arms, fires, cleans and restarts at random, with commits
 // that arrive late, and checks against a plain set.
 func TestNoTimerIsLost(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	s, now := &shelf{}, start
 	q, live := New(s, 0), map[place]bool{}

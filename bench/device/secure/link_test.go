@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/seedtest"
 )
 
 // pair is a Link of a handshake that never was, and the server's cipher.
@@ -77,7 +78,7 @@ func TestAuditForgets(t *testing.T) {
 // Against a model: whatever the order, each number is delivered once, and every
 // second text of a number is found.
 func TestAuditAgainstAModel(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	link, server := pair(t, dtlsrec.GCM, 1<<10)
 	texts, reused, edge := map[uint64]string{}, 0, uint64(0)

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/participant"
+	"dormouse/internal/seedtest"
 )
 
 // withMisses answers the plan's searches by a device's traits.
@@ -114,7 +115,7 @@ func TestPickerMixesModelsAndPrefersThoseDueSoon(t *testing.T) {
 }
 
 func TestPickerIgnoresOrderAndChunks(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	devices := make([]Facts, 5*MaxCanary)
 	for i := range devices {

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
+	"dormouse/internal/seedtest"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -22,7 +22,7 @@ func TestPositionText(t *testing.T) {
 	}
 	worst := make(Position, 32)
 	for i := range worst {
-		worst[i] = changelog.Cursor{Number: uint64(i%2) * (1<<52 + rand.N[uint64](1<<50)), Place: 6000}
+		worst[i] = changelog.Cursor{Number: uint64(i%2) * (1<<52 + seedtest.Rand(t).Uint64N(1<<50)), Place: 6000}
 	}
 	text := worst.Text("acme")
 	if got, err := ParsePosition(text, "acme", 32); err != nil || !slices.Equal(got, worst) || len(text) >= 500 {

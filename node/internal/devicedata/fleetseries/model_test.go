@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,20 +13,18 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/seedtest"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/telemetry"
 )
 
 // TestChartAgreesWithTheListOfMeasurements computes charts of random fleets naively, from what
-// /measurement/measurements lists. SEED=n repeats a run.
+// /measurement/measurements lists.
 func TestChartAgreesWithTheListOfMeasurements(t *testing.T) {
-	seeds := []uint64{1, 2, rand.Uint64()}
+	seeds := []uint64{1, 2, seedtest.Next(t)}
 	for !testing.Short() && len(seeds) < 25 {
-		seeds = append(seeds, rand.Uint64())
-	}
-	if seed, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
-		seeds = []uint64{seed}
+		seeds = append(seeds, seedtest.Next(t))
 	}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint("SEED=", seed), func(t *testing.T) {
