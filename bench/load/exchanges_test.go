@@ -126,7 +126,7 @@ func TestRepetition(t *testing.T) {
 			r.tick(r.now)
 			for _, m := range r.sent() {
 				if m.MessageID != first.MessageID || !m.Is(first.Token) || m.Path() != first.Path() {
-					t.Fatalf("repeated as %+v, first %+v", m, first)
+					t.Fatalf("seed %d: repeated as %+v, first %+v", seed, m, first)
 				}
 				at = append(at, r.now.Sub(zero))
 			}
@@ -146,7 +146,7 @@ func TestRepetition(t *testing.T) {
 		}
 		r.expect(1, 0, maxRetransmit, 1, 0)
 		if len(r.failed) != 1 || r.failed[0] != coap.Empty {
-			t.Errorf("told %v", r.failed)
+			t.Errorf("seed %d: told %v", seed, r.failed)
 		}
 	}
 }

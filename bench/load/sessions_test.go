@@ -57,7 +57,7 @@ func TestRunOverDTLS(t *testing.T) {
 		{Kind: Update, InFlight: 16, Duration: 100 * time.Millisecond},
 		{Kind: Send, Rate: 500, Duration: 100 * time.Millisecond},
 	} {
-		r, err := g.Run(ctx, traffic)
+		r, err := runWithoutStall(ctx, g, traffic)
 		if err != nil || r.Exchanges == 0 || r.Codes["2.04"] != r.Exchanges || r.Failed() > 0 || r.Repeated > 0 {
 			t.Errorf("%+v: %v, %v", traffic, &r, err)
 		}

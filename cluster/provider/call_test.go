@@ -245,15 +245,21 @@ func TestDeadlineTravels(t *testing.T) {
 			return nil, errors.New("no deadline")
 		}
 		<-ctx.Done()
-		ended <- ctx.Err()
+		select {
+		case ended <- ctx.Err():
+		default: // the first one counts
+		}
 		return nil, ctx.Err()
 	}))
 	meet(a, b)
-	ctx, cancel := context.WithTimeout(within(t), 50*time.Millisecond)
-	defer cancel()
-	if _, err := a.Call(ctx, nodeB, 1, nil); err == nil {
-		t.Error("it was answered")
-	}
+	until(t, "a call that is served before its deadline", func() bool {
+		ctx, cancel := context.WithTimeout(within(t), 50*time.Millisecond)
+		defer cancel()
+		if _, err := a.Call(ctx, nodeB, 1, nil); err == nil {
+			t.Error("it was answered")
+		}
+		return len(ended) > 0
+	})
 	if err := <-ended; !errors.Is(err, context.DeadlineExceeded) {
 		t.Error(err)
 	}

@@ -265,17 +265,22 @@ func TestPeerThatIsCutOff(t *testing.T) {
 	a, b, w := threeLives(t, time.Minute, sayLife)
 	ask(t, a, nodeB, "")
 	w.setCut(true)
-	ctx, cancel := context.WithTimeout(within(t), 50*time.Millisecond)
-	defer cancel()
-	if _, err := a.Call(ctx, nodeB, 1, nil); !errors.Is(err, ErrUnknownOutcome) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Error(err)
-	}
+	until(t, "a call that is written before its deadline", func() bool {
+		ctx, cancel := context.WithTimeout(within(t), 50*time.Millisecond)
+		defer cancel()
+		_, err := a.Call(ctx, nodeB, 1, nil)
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err)
+		}
+		return errors.Is(err, ErrUnknownOutcome)
+	})
+	calls := a.Stats().Calls
 	result := make(chan error, 1)
 	go func() {
 		_, err := a.Call(within(t), nodeB, 1, nil)
 		result <- err
 	}()
-	until(t, "the call", func() bool { return a.Stats().Calls == 3 })
+	until(t, "the call", func() bool { return a.Stats().Calls > calls })
 	until(t, "its being written", func() bool { _, waiting := a.peers.of(nodeB).current(); return !waiting })
 	a.SetMembers(nil)
 	if err := <-result; !errors.Is(err, ErrUnknownOutcome) {

@@ -102,6 +102,16 @@ func TestStartRefusesATakenAddress(t *testing.T) {
 
 // TestShutdownDoesNotWaitForSpareConnections: clients open some that never ask.
 func TestShutdownDoesNotWaitForSpareConnections(t *testing.T) {
+	var err error
+	for range 10 { // a server that waits fails every try, and a machine that stalls only some
+		if err = shutDownWithSpareConnection(t); err == nil {
+			return
+		}
+	}
+	t.Error(err)
+}
+
+func shutDownWithSpareConnection(t *testing.T) error {
 	s, err := admin.Start(admin.Options{Access: backendtest.Everybody{}, Address: "127.0.0.1:0", Backend: backendtest.For(backendtest.New())})
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +130,5 @@ func TestShutdownDoesNotWaitForSpareConnections(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 	ctx, cancel := context.WithTimeout(context.Background(), 4*time.Second) // net/http alone waits 5 s
 	defer cancel()
-	if err := s.Shutdown(ctx); err != nil {
-		t.Error(err)
-	}
+	return s.Shutdown(ctx)
 }

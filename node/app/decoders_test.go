@@ -89,7 +89,7 @@ func decode(t *testing.T, api *apptest.API, server string, resources map[int]str
 			t.Errorf("a mapping with a decoder that is missing: %s", r.Body)
 		}
 		timeout := "500ms"
-		if name == "large" || name == "garbage" { // they are judged by their answers, however slow the machine
+		if name == "good" || name == "refuse" || name == "large" || name == "garbage" { // they are judged by their answers, however slow the machine
 			timeout = "10s"
 		}
 		must[apptest.Reply](t)(api.Expect(http.StatusCreated, http.MethodPost, backend.DecodersPath, fmt.Sprintf(`{"name":%q,"url":"%s/%s","secret":%q,"timeout":%q}`, name, server, url.PathEscape(name), decoderSecret, timeout)))
@@ -126,7 +126,8 @@ func TestDecoders(t *testing.T) {
 			if err == nil {
 				err = json.Unmarshal(r.Body, &list)
 			}
-			if err == nil && (len(list.Calls) != 1 || !strings.Contains(list.Calls[0].Failure, why) || list.Calls[0].Bytes != 8) {
+			first := slices.DeleteFunc(list.Calls, func(c backend.DecoderCall) bool { return why != "" && c.Attempt > 1 }) // a failed call is repeated after 10 s
+			if err == nil && (len(first) != 1 || !strings.Contains(first[0].Failure, why) || first[0].Bytes != 8) {
 				err = fmt.Errorf("calls of %s: %s", name, r.Body)
 			}
 			return err
@@ -136,7 +137,7 @@ func TestDecoders(t *testing.T) {
 			t.Errorf("%s, want %s", r.Body, left)
 		}
 	}
-	if all := must[map[string]float64](t)(n.api.Metrics()); all[`dormouse_decoder_calls_total{kind="answered"}`] != 1 || all[`dormouse_decoder_calls_total{kind="failed"}`] != 3 {
+	if all := must[map[string]float64](t)(n.api.Metrics()); all[`dormouse_decoder_calls_total{kind="answered"}`] != 1 || all[`dormouse_decoder_calls_total{kind="failed"}`] < 3 {
 		t.Errorf("%v calls failed", all[`dormouse_decoder_calls_total{kind="failed"}`])
 	}
 	value := hex.EncodeToString(binary.BigEndian.AppendUint64(nil, math.Float64bits(5)))

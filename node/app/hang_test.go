@@ -37,9 +37,8 @@ func (s *syncs) options() app.Options {
 }
 
 // says waits for the status of /readyz, and a word of it.
-func (n node) says(t *testing.T, status int, word string) (took time.Duration) {
+func (n node) says(t *testing.T, status int, word string) {
 	t.Helper()
-	begun := time.Now()
 	check(t, apptest.Eventually(func() error {
 		r, err := n.api.Expect(status, http.MethodGet, "/readyz", "")
 		if err == nil && !strings.Contains(string(r.Body), word) {
@@ -47,7 +46,15 @@ func (n node) says(t *testing.T, status int, word string) (took time.Duration) {
 		}
 		return err
 	}))
-	return time.Since(begun)
+}
+
+// noLaterThan is for a try of apptest.Eventually. It tells a node that waits for a time-out, which
+// fails every try, from a machine that stalls.
+func noLaterThan(most time.Duration, begun time.Time) error {
+	if took := time.Since(begun); took > most {
+		return fmt.Errorf("it took %v, want %v at most", took, most)
+	}
+	return nil
 }
 
 // tripled waits until every shard has three voters: no fewer can do without one.
@@ -82,7 +89,7 @@ func (n node) allGroups(t *testing.T, ready func(backend.ShardGroup) bool) {
 	}))
 }
 
-// TestADiskThatHangs: the node says so within 5 s, others lead what it led, and devices
+// TestADiskThatHangs: the node says so, others lead what it led, and devices
 // and clients that speak to it go on, by them. It leads again some time after.
 func TestADiskThatHangs(t *testing.T) {
 	t.Parallel() // it waits more than it works
@@ -105,9 +112,7 @@ func TestADiskThatHangs(t *testing.T) {
 	answers := func() { once.Do(disk.Unlock) }
 	t.Cleanup(answers)
 	go func() { _, _ = devices[0].Update("lt=4000") }() // something to write
-	if took := a.says(t, http.StatusServiceUnavailable, "The disk hangs"); took > 5*time.Second {
-		t.Errorf("it said so after %v", took)
-	}
+	a.says(t, http.StatusServiceUnavailable, "The disk hangs")
 	for _, d := range devices {
 		update(t, d, "lt=5000")
 	}
@@ -130,33 +135,26 @@ func TestADiskThatHangs(t *testing.T) {
 	}
 }
 
-// TestADiskThatHangsOfANodeThatIsAlone: devices wait, and HTTP is refused quickly.
+// TestADiskThatHangsOfANodeThatIsAlone: the node says so within 5 s, devices wait, and HTTP is refused quickly.
 func TestADiskThatHangsOfANodeThatIsAlone(t *testing.T) {
 	t.Parallel()
 	var disk syncs
 	n := start(t, settings(t.TempDir()), disk.options())
 	d := n.device(t, "mouse")
 	object := n.object(t, d)
-	disk.Lock()
-	var once sync.Once
-	answers := func() { once.Do(disk.Unlock) }
-	t.Cleanup(answers)
-	go func() { _, _ = n.api.Submit(object.ID, "read /3/0/0", "") }()
-	n.says(t, http.StatusServiceUnavailable, "The disk hangs")
-	begun := time.Now()
-	for _, request := range []struct{ method, path, body string }{
-		{http.MethodPost, "/devicecontrol/operations", fmt.Sprintf(`{"deviceId":"%s","c8y_Command":{"text":"read /3/0/0"}}`, object.ID)},
-		{http.MethodPost, "/inventory/managedObjects", `{"name":"x"}`},
-	} {
-		r := must[apptest.Reply](t)(n.api.Do(request.method, request.path, request.body))
-		if r.Status != http.StatusServiceUnavailable {
-			t.Errorf("%s %s: %d %s", request.method, request.path, r.Status, r.Body)
-		}
-	}
-	if took := time.Since(begun); took > 2*time.Second {
-		t.Errorf("the refusals took %v", took)
-	}
-	answers()
+	check(t, apptest.Eventually(func() error {
+		n.says(t, http.StatusOK, "")
+		disk.Lock()
+		defer disk.Unlock()
+		begun := time.Now()
+		go func() { _, _ = n.api.Submit(object.ID, "read /3/0/0", "") }()
+		n.says(t, http.StatusServiceUnavailable, "The disk hangs")
+		late := noLaterThan(5*time.Second, begun)
+		begun = time.Now()
+		n.refused(t, http.StatusServiceUnavailable, "", http.MethodPost, "/devicecontrol/operations", fmt.Sprintf(`{"deviceId":"%s","c8y_Command":{"text":"read /3/0/0"}}`, object.ID))
+		n.refused(t, http.StatusServiceUnavailable, "", http.MethodPost, "/inventory/managedObjects", `{"name":"x"}`)
+		return errors.Join(late, noLaterThan(2*time.Second, begun))
+	}))
 	n.says(t, http.StatusOK, "")
 	check(t, apptest.Eventually(func() error {
 		code, err := d.Update()

@@ -36,6 +36,9 @@ func TestTheOperatorSeesWhoWaited(t *testing.T) {
 		return m
 	}
 	check(t, apptest.Eventually(func() error {
+		if code, err := d.Update(); err != nil || code != coap.Changed { // after an attempt the node must lead again
+			return expected(code, coap.Changed, err)
+		}
 		if m := sendUntilItWaits(); m["dormouse_waiting_room_peak_wait_seconds"] == 0 {
 			return fmt.Errorf("nothing waited: %v", m)
 		}

@@ -3,10 +3,11 @@ package app_test
 import (
 	"context"
 	"errors"
+	"io"
+	"log/slog"
 	"net"
 	"strings"
 	"testing"
-	"time"
 
 	"dormouse/node/app"
 	"dormouse/node/config"
@@ -47,8 +48,13 @@ func TestAPortThatIsTaken(t *testing.T) {
 func TestAStartThatIsInterrupted(t *testing.T) {
 	c := memberOf(t.TempDir(), "late", "127.0.0.1:1")
 	ctx, cancel := context.WithCancel(t.Context())
-	time.AfterFunc(200*time.Millisecond, cancel)
-	if _, err := app.New(c, app.Options{Store: small, Context: ctx}); !errors.Is(err, app.ErrInterrupted) || !strings.Contains(err.Error(), "127.0.0.1:1") {
+	logger := slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if a.Value.String() == "nobody of the join list answers yet" {
+			cancel()
+		}
+		return a
+	}}))
+	if _, err := app.New(c, app.Options{Store: small, Context: ctx, Logger: logger}); !errors.Is(err, app.ErrInterrupted) || !strings.Contains(err.Error(), "127.0.0.1:1") {
 		t.Error(err)
 	}
 }

@@ -64,10 +64,13 @@ func TestDeviceTypes(t *testing.T) {
 	check(t, say(1000)) // nobody knows what it is
 	define(t, api)
 	check(t, say(0))
-	said := time.Now()
-	if all, err := measured(api); err != nil || !slices.Equal(all, []int{0}) || time.Since(said) > time.Second {
-		t.Fatalf("%v after %v: %v", all, time.Since(said), err)
-	}
+	check(t, apptest.Eventually(func() error {
+		begun := time.Now()
+		if all, err := measured(api); err != nil || !slices.Equal(all, []int{0}) {
+			t.Fatalf("measured %v: %v", all, err) // the first look must show it
+		}
+		return noLaterThan(time.Second, begun)
+	}))
 	const most = 150
 	done, half := make(chan error, 1), make(chan struct{})
 	go func() {

@@ -3,6 +3,7 @@ package app_test
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -51,10 +52,20 @@ func TestFirstPassword(t *testing.T) {
 	c := settings(t.TempDir())
 	c.AdminPassword = ""
 	var told []string
-	o := app.Options{Store: small, Announce: func(user, password string) { told = append(told, user, password) }}
+	announced := make(chan []string, 2)
+	o := app.Options{Store: small, Announce: func(user, password string) { announced <- []string{user, password} }}
 	for range 2 {
 		a := must[*app.App](t)(app.New(c, o))
 		check(t, a.Start())
+		check(t, apptest.Eventually(func() error { // Start waits for it only some seconds
+			for len(announced) > 0 {
+				told = append(told, <-announced...)
+			}
+			if told == nil {
+				return errors.New("no password is told")
+			}
+			return nil
+		}))
 		if len(told) != 2 || told[0] != "management/admin" || len(told[1]) != 24 {
 			t.Fatalf("told %q", told)
 		}

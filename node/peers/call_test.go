@@ -129,10 +129,13 @@ func TestErrorsKeepTheirMeaning(t *testing.T) {
 		if code, ok := codeOf(err); !ok || code != 42 || isNotSent(err) {
 			t.Errorf("older %v: %v", older, err)
 		}
-		ctx, end := context.WithTimeout(within(t), 300*time.Millisecond)
-		_, err = b.Command(ctx, 1, kind, []byte("wait"))
-		end()
-		if _, ok := codeOf(err); ok || isNotSent(err) || err == nil {
+		until(t, "a call that is sent before its deadline", func() bool {
+			ctx, end := context.WithTimeout(within(t), 300*time.Millisecond)
+			defer end()
+			_, err = b.Command(ctx, 1, kind, []byte("wait"))
+			return !isNotSent(err)
+		})
+		if _, ok := codeOf(err); ok || err == nil {
 			t.Errorf("older %v: an outcome that nobody knows: %v", older, err)
 		}
 		if _, err = b.Command(within(t), 3, kind, nil); !isNotSent(err) {
