@@ -118,9 +118,9 @@ func (l *loop) run() {
 // turn handles what has come, proposes what was written and sends what is
 // free. It reports that there is more to do at once.
 func (l *loop) turn() (more bool) {
-	l.now = time.Now()
-	l.clock = l.clockOf(l.now)
 	l.take()
+	l.now = time.Now() // after take, so that no message gets a time from before it came
+	l.clock = l.clockOf(l.now)
 	for i, o := range l.orders { // first: see close
 		o.run()
 		l.orders[i] = order{}
