@@ -15,6 +15,10 @@ const (
 	feelEvery     = 500 * time.Millisecond
 )
 
+// leastLooks is how many looks in a row must find a slow operation before the disk hangs. A process
+// that was paused so gets the time to end its operations.
+const leastLooks = 3
+
 // pulse knows how long the operations on the disk that are under way have taken.
 type pulse struct {
 	zero   time.Time
@@ -24,6 +28,7 @@ type pulse struct {
 	since  atomic.Int64 // nanoseconds since zero: of what hangs, or hung last
 	hangs  atomic.Int64 // how often it began
 	uneasy time.Time    // when something took long last; of feel alone
+	looks  int          // in a row that found something slow; of feel alone
 }
 
 func newPulse() *pulse { return &pulse{zero: time.Now().Add(-time.Nanosecond)} }
@@ -70,9 +75,12 @@ func (p *pulse) feel(now time.Time) (changed bool) {
 	}
 	if took >= answersWithin {
 		p.uneasy = now
+		p.looks++
+	} else {
+		p.looks = 0
 	}
 	switch was := p.stuck.Load(); {
-	case !was && took >= stuckAfter:
+	case !was && took >= stuckAfter && p.looks >= leastLooks:
 		p.since.Store(int64(oldest.Sub(p.zero)))
 		p.hangs.Add(1)
 		p.stuck.Store(true)

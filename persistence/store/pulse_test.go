@@ -41,6 +41,20 @@ func TestPulse(t *testing.T) {
 	}
 }
 
+// A process that was paused finds an old operation, which then ends.
+func TestPauseIsNoHang(t *testing.T) {
+	p := newPulse()
+	for _, pause := range []time.Duration{time.Minute, 2 * time.Minute} {
+		place, now := p.begin(), p.zero.Add(pause)
+		p.feel(now)
+		p.feel(now.Add(feelEvery))
+		p.end(place)
+		if p.feel(now.Add(2 * feelEvery)); p.hangs.Load() != 0 {
+			t.Fatalf("the disk hangs after %v", pause)
+		}
+	}
+}
+
 func TestPulseWithoutPlaces(t *testing.T) {
 	p := newPulse()
 	for range p.begun {
@@ -94,6 +108,9 @@ func TestEachOperationThatHangsIsFelt(t *testing.T) {
 			hung <- struct{}{}
 			if s.pulse.feel(time.Now()); s.pulse.stuck.Load() {
 				t.Error("it hangs at once")
+			}
+			for range leastLooks - 1 {
+				s.pulse.feel(time.Now().Add(answersWithin))
 			}
 			if !s.pulse.feel(time.Now().Add(stuckAfter)) {
 				t.Error("nobody feels it")
