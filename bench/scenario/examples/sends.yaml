@@ -2,13 +2,14 @@ name: A million sleepers send
 description: >
   1 000 000 sleeping DTLS devices send at 60 % of the node's pace for 30 minutes, each minute's Sends in its first half.
   A node packs a device's values when they fill a chunk of 1024, and no sleeper sends that many.
-  So 200 busy devices of another tenant add 1000 values a second, which the node packs all the time. Needs --spawn.
+  So 500 busy devices of another tenant add 1000 values a second, which the node packs. Each has half a second for a Send.
+  Needs --spawn.
 
 map-temperature: true
 
 groups:
   - {name: sleepers, devices: 1_000_000, security: dtls-cid, awake: 5s}
-  - {name: busy, tenant: busy, devices: 200, security: dtls-cid}
+  - {name: busy, tenant: busy, devices: 500, security: dtls-cid}
 
 phases:
   - name: join
