@@ -11,7 +11,8 @@ import (
 type work interface {
 	// due goes by the contact and by memory. It reads a record only if a flag of the contact points to one.
 	due() agenda.Due
-	// next starts a request or ends something, and reports that it has. Nothing is under way, and the device listens.
+	// next starts a request or ends something, and reports that it has. Nothing is under way, the device
+	// listens, and some row is due.
 	next(now time.Time, fx *Effects) bool
 
 	// These tell of a Register, an Update and the durable timer. A device may check in when a request has long left memory.

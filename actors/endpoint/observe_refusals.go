@@ -63,7 +63,10 @@ func (e observeWork) countsCutOff(end agenda.End) bool {
 }
 
 func (t *observeTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
-	if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 && e.observer().countsCutOff(end) {
+	if !e.observer().countsCutOff(end) {
+		return
+	}
+	if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 {
 		e.observer().refusedObservation(i, judgeRefusal(now, end), pauseAfter(end))
 	}
 }
