@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
@@ -21,13 +22,13 @@ func (s *site) binaryRoutes() []route {
 		{id: "createBinary", method: "POST", path: platform.BinariesPath, serve: need(access.BinaryWrite, s.createBinary),
 			summary: "Store a file", form: tree{"multipart/form-data": uploadForm}, status: http.StatusCreated, answer: shared("ManagedObject"),
 			audit: "binary.created", limit: fileTransfer},
-		{id: "getBinary", method: "GET", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryRead, s.getBinary),
+		{id: "getBinary", method: "GET", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryRead, onObject(s.getBinary)),
 			summary: "Download a file, or a range of it", text: "*/*", anyAccept: true, limit: fileTransfer},
-		{id: "replaceBinary", method: "PUT", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, s.replaceBinary),
+		{id: "replaceBinary", method: "PUT", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.replaceBinary)),
 			summary: "Replace a file", form: tree{"*/*": tree{}}, status: http.StatusCreated, answer: shared("ManagedObject"),
-			audit: "binary.changed", before: s.getObject, limit: fileTransfer},
-		{id: "deleteBinary", method: "DELETE", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, s.deleteBinary),
-			summary: "Delete a file with its managed object", audit: "binary.removed", before: s.getObject, limit: fileTransfer},
+			audit: "binary.changed", before: onObject(s.getObject), limit: fileTransfer},
+		{id: "deleteBinary", method: "DELETE", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.deleteBinary)),
+			summary: "Delete a file with its managed object", audit: "binary.removed", before: onObject(s.getObject), limit: fileTransfer},
 	})
 }
 
@@ -149,21 +150,13 @@ func brokeOff(err error) error {
 	return fmt.Errorf("%w (%v)", backend.Refuse(backend.ErrBadRequest, "The body broke off, or is no form."), err)
 }
 
-func (s *site) getBinary(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getBinary(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	b, err := s.in(r).Binary(r.Context(), id)
 	return answer{file: &b}, err
 }
 
 // replaceBinary takes the body as the bytes, and its type as theirs.
-func (s *site) replaceBinary(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) replaceBinary(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	u, err := s.in(r).ReplaceBinary(r.Context(), id)
 	if err != nil {
 		return answer{}, err
@@ -181,11 +174,7 @@ func (s *site) replaceBinary(_ http.ResponseWriter, r *http.Request) (answer, er
 	return binaryAnswer(r, &m), nil
 }
 
-func (s *site) deleteBinary(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) deleteBinary(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	if _, err := s.in(r).Binary(r.Context(), id); err != nil {
 		return answer{}, err
 	}

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
@@ -11,7 +12,7 @@ import (
 // cancelFirmwareRoutes cancel a firmware update at the address of the platform's LwM2M agent.
 func (s *site) cancelFirmwareRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "cancelFirmwareUpdate", method: "PUT", path: "/service/lwm2m-agent/shell/{tenant}/{id}/cancelFirmwareUpdate", serve: need(access.OperationCreate, s.cancelFirmware),
+		{id: "cancelFirmwareUpdate", method: "PUT", path: "/service/lwm2m-agent/shell/{tenant}/{id}/cancelFirmwareUpdate", serve: need(access.OperationCreate, onObject(s.cancelFirmware)),
 			summary: "Cancel the firmware update of a device; 409 once it was told to install", answer: operationSchema, audit: "firmware.cancelled",
 			quotaFree: true},
 	})
@@ -19,11 +20,7 @@ func (s *site) cancelFirmwareRoutes() []route {
 
 // cancelFirmware cancels the operation of the device's running firmware update, or else of its next
 // one.
-func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	device, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request, device ids.Object) (answer, error) {
 	if tenant := callerOf(r).Tenant; r.PathValue("tenant") != tenant {
 		return answer{}, backend.Refuse(backend.ErrNotFound, "The address names the tenant %q, and you act in %q.", r.PathValue("tenant"), tenant)
 	}

@@ -21,12 +21,12 @@ func (s *site) deviceRoutes() []route {
 		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint),
 			summary: "Release the name of an endpoint; its measurements, events and alarms stay with the tenant", audit: "device.released",
 			quotaFree: true},
-		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, s.getRhythm),
+		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, onObject(s.getRhythm)),
 			summary: "Show when a device was heard, and when it checks in next", answer: shared("Rhythm")},
 		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, s.suspendDevice),
 			summary: "Suspend a device, or let it in again", body: shared("Suspension"), example: `{"suspended":true}`, answer: shared("Suspension"),
 			audit: "device.suspension", quotaFree: true},
-		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, s.listValues),
+		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, onObject(s.listValues)),
 			summary: "List the last values of a device", query: pagingParams + "path", answer: pageSchema("values", shared("Value"))},
 	})
 }
@@ -47,11 +47,7 @@ func (s *site) suspendDevice(w http.ResponseWriter, r *http.Request) (answer, er
 }
 
 // getRhythm says when the device was heard, and when it will be.
-func (s *site) getRhythm(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getRhythm(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	found, err := s.in(r).Rhythm(r.Context(), id)
 	if err != nil {
 		return answer{}, err

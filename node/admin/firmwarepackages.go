@@ -16,7 +16,7 @@ func (s *site) packageRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "listFirmwarePackages", method: "GET", path: backend.PackagesPath, serve: need(access.InventoryRead, s.listPackages),
 			summary: "List firmware packages with their versions", query: "deviceType", answer: firmwarePackagesSchema},
-		{id: "getFirmwarePackage", method: "GET", path: backend.PackagesPath + "/{id}", serve: need(access.InventoryRead, s.getPackage),
+		{id: "getFirmwarePackage", method: "GET", path: backend.PackagesPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getPackage)),
 			summary: "Show a firmware package with sizes, digests and updates under way", answer: firmwarePackageSchema},
 	})
 }
@@ -42,11 +42,7 @@ func (s *site) listPackages(_ http.ResponseWriter, r *http.Request) (answer, err
 	return jsonAnswer("", list, err)
 }
 
-func (s *site) getPackage(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getPackage(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	p, err := s.in(r).FirmwarePackage(r.Context(), id)
 	return jsonAnswer("", p, err)
 }

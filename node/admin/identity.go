@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 )
 
@@ -15,9 +16,9 @@ func (s *site) identityRoutes() []route {
 			summary: "Find a managed object by an external ID; a device has its endpoint name as c8y_Serial", answer: shared("ExternalID")},
 		{id: "deleteExternalID", method: "DELETE", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryWrite, s.deleteExternalID),
 			summary: "Delete an external ID", audit: "externalId.removed", before: s.getExternalID},
-		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, s.listExternalIDs),
+		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, onObject(s.listExternalIDs)),
 			summary: "List the external IDs of a managed object", answer: shared("ExternalIDs")},
-		{id: "createExternalID", method: "POST", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryWrite, s.createExternalID),
+		{id: "createExternalID", method: "POST", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryWrite, onObject(s.createExternalID)),
 			summary: "Give a managed object an external ID", body: shared("NewExternalID"), example: `{"externalId":"4711","type":"inventory_number"}`,
 			status: http.StatusCreated, answer: shared("ExternalID"), audit: "externalId.created"},
 	})
@@ -40,11 +41,7 @@ func (s *site) externalID(r *http.Request) (platform.ExternalID, error) {
 	return s.in(r).ExternalID(r.Context(), r.PathValue("type"), r.PathValue("externalId"))
 }
 
-func (s *site) listExternalIDs(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listExternalIDs(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	list, err := s.in(r).ExternalIDs(r.Context(), id)
 	if err != nil {
 		return answer{}, err
@@ -52,11 +49,7 @@ func (s *site) listExternalIDs(_ http.ResponseWriter, r *http.Request) (answer, 
 	return answer{status: http.StatusOK, media: mediaExternalIDs, body: platform.AppendExternalIDs(nil, id, list, baseOf(r))}, nil
 }
 
-func (s *site) createExternalID(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) createExternalID(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
 		return answer{}, err

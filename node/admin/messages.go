@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
 	"dormouse/node/backend"
@@ -15,13 +16,13 @@ import (
 // messageRoutes record and show the messages between a device and the server.
 func (s *site) messageRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "listMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DataRead, s.listMessages),
+		{id: "listMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DataRead, onObject(s.listMessages)),
 			summary: "List the recorded messages of a device, the newest first, with the likely cause of refusals; keys are blanked",
 			query:   "after pageSize", answer: messagesSchema},
-		{id: "setMessageRecording", method: "PUT", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DeviceAdmin, s.recordMessages),
+		{id: "setMessageRecording", method: "PUT", path: platform.DevicesPath + "/{id}/messages", serve: need(access.DeviceAdmin, onObject(s.recordMessages)),
 			summary: "Start recording the messages of a device for a day, or stop it", body: shared("NewRecording"), example: `{"recording":true}`,
 			answer: recordingSchema, audit: "messages.recording", quotaFree: true},
-		{id: "exportMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages.pcapng", serve: need(access.MessageExport, s.exportMessages),
+		{id: "exportMessages", method: "GET", path: platform.DevicesPath + "/{id}/messages.pcapng", serve: need(access.MessageExport, onObject(s.exportMessages)),
 			summary: "Export the messages of a device, decrypted, for programs such as Wireshark", text: mediaCapture, anyAccept: true},
 	})
 }
@@ -77,15 +78,12 @@ func formatTime(t time.Time) string {
 
 // listMessages answers a page of a device's recorded exchanges, each explained. The parameter after
 // is the cursor.
-func (s *site) listMessages(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listMessages(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	size := q.integer("pageSize", defaultMessagePageSize, 1, trace.Kept)
 	olderThan := uint64(0)
 	if text := q.text("after"); text != "" {
+		var err error
 		if olderThan, err = strconv.ParseUint(text, 10, 64); err != nil {
 			q.fault("after=%s is no ID of a message", text)
 		}
@@ -109,11 +107,7 @@ func (s *site) listMessages(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 // recordMessages starts or stops the recording of a device's messages.
-func (s *site) recordMessages(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) recordMessages(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	on, err := parseBody(w, r, platform.ParseRecording)
 	if err != nil {
 		return answer{}, err
@@ -127,11 +121,7 @@ func (s *site) recordMessages(w http.ResponseWriter, r *http.Request) (answer, e
 
 // exportMessages answers a capture file. It writes the audit entry first, because the file shows
 // decrypted traffic.
-func (s *site) exportMessages(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) exportMessages(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	m, err := s.in(r).Messages(r.Context(), id, 0, trace.Kept)
 	if err != nil {
 		return answer{}, err

@@ -21,14 +21,14 @@ func (s *site) objectRoutes() []route {
 			audit: "object.created"},
 		{id: "countManagedObjects", method: "GET", path: platform.ObjectsPath + "/count", serve: need(access.InventoryRead, s.countObjects),
 			summary: "Count managed objects", query: selectionParams, answer: shared("Count"), anyAccept: true},
-		{id: "getManagedObject", method: "GET", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryRead, s.getObject),
+		{id: "getManagedObject", method: "GET", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getObject)),
 			summary: "Show a managed object", query: viewParams, answer: shared("ManagedObject")},
-		{id: "updateManagedObject", method: "PUT", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryWrite, s.updateObject),
+		{id: "updateManagedObject", method: "PUT", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryWrite, onObject(s.updateObject)),
 			summary: "Merge fragments into a managed object; null removes one", body: shared("ObjectChange"),
-			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: s.getObject},
-		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, s.deleteObject),
+			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: onObject(s.getObject)},
+		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, onObject(s.deleteObject)),
 			summary: "Delete a managed object, or a device with all its data", query: "cascade forceCascade withDeviceUser",
-			audit: "object.removed", before: s.getObject},
+			audit: "object.removed", before: onObject(s.getObject)},
 	})
 }
 
@@ -39,6 +39,17 @@ func objectID(r *http.Request) (ids.Object, error) {
 		return 0, backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("id"))
 	}
 	return id, nil
+}
+
+// onObject gives a handler the ID of the managed object in its path.
+func onObject(h func(http.ResponseWriter, *http.Request, ids.Object) (answer, error)) handler {
+	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		id, err := objectID(r)
+		if err != nil {
+			return answer{}, err
+		}
+		return h(w, r, id)
+	}
 }
 
 func objectAnswer(r *http.Request, status int, m *platform.ManagedObject) answer {
@@ -105,11 +116,7 @@ func createdObject(r *http.Request, m *platform.ManagedObject) answer {
 	return a
 }
 
-func (s *site) getObject(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getObject(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	view := q.view()
 	if q.err != nil {
@@ -126,11 +133,7 @@ func (s *site) getObject(_ http.ResponseWriter, r *http.Request) (answer, error)
 	return objectAnswer(r, http.StatusOK, &one[0]), nil
 }
 
-func (s *site) updateObject(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) updateObject(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
 		return answer{}, err
@@ -152,11 +155,7 @@ func (s *site) updateObject(w http.ResponseWriter, r *http.Request) (answer, err
 	return objectAnswer(r, http.StatusOK, &m), nil
 }
 
-func (s *site) deleteObject(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	c := backend.Cascade{Children: q.bool("cascade"), Force: q.bool("forceCascade"), DeviceUser: q.bool("withDeviceUser")}
 	c.Children = c.Children || c.Force

@@ -3,16 +3,13 @@ package admin
 import (
 	"net/http"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 )
 
 // listValues lists the last values of a device: all, or those below ?path=.
 // A page holds all that a device usually has unless the client says otherwise.
-func (s *site) listValues(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listValues(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	below, g := q.below(), q.paging(platform.MaxPageSize)
 	if q.err != nil {
