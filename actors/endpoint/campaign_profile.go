@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -62,7 +61,7 @@ func (e campaignWork) rolloutLineEnded(now time.Time, t *lineTask, result *comma
 		return false
 	}
 	wrote := p.Rollout.Writes()
-	writeFailed := wrote && op.Faults && !strings.HasPrefix(op.Failure, operations.Unknown)
+	writeFailed := wrote && op.Faults && !operations.IsUnknown(op.Failure)
 	verdict, text := p.Rollout.Next(now, e.reg().Objects.Objects)
 	if p.Keeps() && verdict != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) { // a write that failed is the first strike
 		e.profile().bind(now, p.Rollout.Keep(now), op.ID, fx)

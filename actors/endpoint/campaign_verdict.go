@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -86,7 +85,7 @@ func causeOfFailure(op *operations.Operation, from int) participant.Cause {
 	var results []struct{ Code, Error string }
 	_ = json.Unmarshal([]byte(op.Results), &results) // there may be none
 	for _, r := range results[min(from, len(results)):] {
-		if strings.HasPrefix(r.Error, operations.Unknown) {
+		if operations.IsUnknown(r.Error) {
 			break
 		}
 		if r.Error != "" {

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/desired"
+	"dormouse/internal/timing"
 )
 
 // next starts the next Read or the repair of the kept profile. It runs only while the device
@@ -46,9 +47,9 @@ func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 		if !k.NeedsRepair() {
 			return
 		}
-		due = later(due, k.RepairAt(e.shard.Env.Settings().RepairPace()))
+		due = timing.Max(due, k.RepairAt(e.shard.Env.Settings().RepairPace()))
 	}
-	if due = later(due, k.Since); !due.After(now) {
+	if due = timing.Max(due, k.Since); !due.After(now) {
 		due = now.Add(min(max(now.Sub(due), spareEvery), knockLast))
 	}
 	if e.at.Listens(due, e.shard.Env.Settings()) {

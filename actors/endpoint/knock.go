@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/internal/timing"
 )
 
 // A device that is always online may miss a request: its network was gone for a minute.
@@ -26,7 +27,7 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 	}
 	since := e.at.LastContact
 	if e.at.Active > 0 && e.readQueue() && len(e.queue) > 0 {
-		since = later(since, e.queue[0].Created())
+		since = timing.Max(since, e.queue[0].Created())
 	}
 	e.armFor(now, now.Add(min(max(now.Sub(since), knockFirst), knockLast)), fx)
 }

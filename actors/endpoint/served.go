@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // ServedKey is the key of a shard's Served (wire.ClassMeta).
@@ -50,7 +51,7 @@ func (s *Served) Note(now time.Time) (gap time.Duration) {
 	}
 	if n := len(s.Outages); n > 0 && !s.Outages[n-1].End.Before(s.Until) {
 		last := &s.Outages[n-1]
-		last.End = later(last.End, now)
+		last.End = timing.Max(last.End, now)
 	} else {
 		s.Outages = append(s.Outages, Outage{s.Until, now})
 	}
@@ -76,7 +77,7 @@ func (o Outages) Defer(from, deadline time.Time) time.Time {
 		return deadline // nearly always: the device spoke since
 	}
 	for _, x := range o {
-		begin := later(x.Begin, from)
+		begin := timing.Max(x.Begin, from)
 		if begin.After(deadline) {
 			break
 		}
@@ -156,10 +157,3 @@ func (s *Shard) Resume(now time.Time) (gap time.Duration, inUse bool, err error)
 // wholeMilliseconds is t as records keep it; it has no monotonic clock, which
 // stands still while a machine sleeps.
 func wholeMilliseconds(t time.Time) time.Time { return time.UnixMilli(t.UnixMilli()) }
-
-func later(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return b
-	}
-	return a
-}

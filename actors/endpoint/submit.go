@@ -3,7 +3,6 @@ package endpoint
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -152,7 +151,7 @@ func cancelReason(given string) string {
 	switch {
 	case given == "":
 		return "cancelled"
-	case strings.HasPrefix(given, operations.Unknown), firmware.IsOverdue(given):
+	case operations.IsUnknown(given), firmware.IsOverdue(given):
 		return "cancelled: " + given
 	}
 	return given
