@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // Count is what is remembered of the failures of a subject, on one node or, as a
@@ -20,15 +21,8 @@ type Count struct {
 // order, in which groups and how often counts are merged.
 func (c Count) Merge(o Count) Count {
 	c.Failures = max(c.Failures, o.Failures)
-	c.Last, c.Until = later(c.Last, o.Last), later(c.Until, o.Until)
+	c.Last, c.Until = timing.Max(c.Last, o.Last), timing.Max(c.Until, o.Until)
 	return c
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // Policy says when failures lock.
@@ -49,7 +43,7 @@ var SourcePolicy = Policy{Free: 50, First: time.Second, Most: 15 * time.Minute, 
 
 // Past says that a count is as good as none.
 func (p Policy) Past(c Count, now time.Time) bool {
-	return !now.Before(later(c.Last, c.Until).Add(p.Forget))
+	return !now.Before(timing.Max(c.Last, c.Until).Add(p.Forget))
 }
 
 // Fail counts one more failure.
@@ -60,9 +54,9 @@ func (p Policy) Fail(c Count, now time.Time) Count {
 	if c.Failures < 1<<31 {
 		c.Failures++
 	}
-	c.Last = later(c.Last, now)
+	c.Last = timing.Max(c.Last, now)
 	if c.Failures > p.Free {
-		c.Until = later(c.Until, now.Add(p.lock(c.Failures-p.Free)))
+		c.Until = timing.Max(c.Until, now.Add(p.lock(c.Failures-p.Free)))
 	}
 	return c
 }

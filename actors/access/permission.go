@@ -2,6 +2,7 @@ package access
 
 import (
 	"math/bits"
+	"slices"
 	"strings"
 )
 
@@ -93,20 +94,11 @@ func (p Permissions) MarshalText() ([]byte, error) { return []byte(p.String()), 
 // ParsePermissions reads names. ErrInvalid is wrapped.
 func ParsePermissions(names ...string) (p Permissions, err error) {
 	for _, name := range names {
-		at := indexOf(permissionNames[:], name)
+		at := slices.Index(permissionNames[:], name)
 		if at < 0 {
 			return 0, invalid("there is no permission of that name; there are %s", strings.Join(permissionNames[:], ", "))
 		}
 		p |= 1 << at
 	}
 	return p, nil
-}
-
-func indexOf(list []string, s string) int {
-	for i, name := range list {
-		if name == s {
-			return i
-		}
-	}
-	return -1
 }

@@ -1,6 +1,9 @@
 package access
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Roles is a set of roles. The numbers are stored with users, and stay.
 type Roles uint16
@@ -61,7 +64,7 @@ func (r Roles) String() string { return strings.Join(r.Names(), " ") }
 // ParseRoles reads names. ErrInvalid is wrapped.
 func ParseRoles(names ...string) (r Roles, err error) {
 	for _, name := range names {
-		at := indexOf(roleNames[:], name)
+		at := slices.Index(roleNames[:], name)
 		if at < 0 {
 			return 0, invalid("there is no role of that name; there are %s", strings.Join(roleNames[:], ", "))
 		}

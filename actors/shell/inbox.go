@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"dormouse/actors/endpoint"
+	"dormouse/internal/timing"
 )
 
 // message is what was admitted for a loop: an event or an errand.
@@ -134,10 +135,7 @@ func (in *inbox) unlock() {
 	in.asleep = false
 	in.mu.Unlock()
 	if wake {
-		select {
-		case in.wake <- struct{}{}:
-		default:
-		}
+		timing.Wake(in.wake)
 	}
 }
 

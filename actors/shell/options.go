@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -196,14 +197,14 @@ func (o Options) withDefaults() (Options, error) {
 	case o.Loops < 0 || o.MaxAwake < 0 || o.Inbox < 0 || o.Idle < 0 || o.TimerStep < 0 || o.MarkEvery < 0 || o.Drain < 0:
 		return o, fmt.Errorf("shell: bounds must not be negative")
 	}
-	o.Loops = min(orDefault(o.Loops, max(1, runtime.NumCPU()/2)), int(o.Env.Shards))
-	o.MaxAwake = orDefault(o.MaxAwake, 100_000)
-	o.Inbox = orDefault(o.Inbox, 8192)
-	o.Idle = orDefault(o.Idle, 10*time.Second)
-	o.TimerStep = orDefault(o.TimerStep, time.Second)
-	o.MarkEvery = orDefault(o.MarkEvery, 10*time.Second)
-	o.Drain = orDefault(o.Drain, 10*time.Second)
-	o.RoomBytes = orDefault(o.RoomBytes, 8<<20)
+	o.Loops = min(cmp.Or(o.Loops, max(1, runtime.NumCPU()/2)), int(o.Env.Shards))
+	o.MaxAwake = cmp.Or(o.MaxAwake, 100_000)
+	o.Inbox = cmp.Or(o.Inbox, 8192)
+	o.Idle = cmp.Or(o.Idle, 10*time.Second)
+	o.TimerStep = cmp.Or(o.TimerStep, time.Second)
+	o.MarkEvery = cmp.Or(o.MarkEvery, 10*time.Second)
+	o.Drain = cmp.Or(o.Drain, 10*time.Second)
+	o.RoomBytes = cmp.Or(o.RoomBytes, 8<<20)
 	if o.Known == nil {
 		o.Known = func(uint32) bool { return true }
 	}
@@ -225,11 +226,4 @@ func (o Options) withDefaults() (Options, error) {
 		o.Notify = func([]endpoint.Notice) {}
 	}
 	return o, nil
-}
-
-func orDefault[T int | time.Duration](v, otherwise T) T {
-	if v == 0 {
-		return otherwise
-	}
-	return v
 }

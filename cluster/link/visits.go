@@ -1,6 +1,10 @@
 package link
 
-import "sync"
+import (
+	"sync"
+
+	"dormouse/internal/timing"
+)
 
 // visits are the peers for whom something waits, in the order in which it came.
 // Each is there once, so that a peer with much to send takes turns with others.
@@ -21,11 +25,11 @@ func (v *visits) add(p *peer) {
 	v.mu.Lock()
 	v.list = append(v.list, p)
 	v.mu.Unlock()
-	signal(v.wake)
+	timing.Wake(v.wake)
 }
 
 // hurry ends the sender's lingering.
-func (v *visits) hurry() { signal(v.enough) }
+func (v *visits) hurry() { timing.Wake(v.enough) }
 
 // take moves the list into dst, which is the list to come.
 func (v *visits) take(dst []*peer) []*peer {
@@ -35,11 +39,4 @@ func (v *visits) take(dst []*peer) []*peer {
 	clear(dst)
 	v.list = dst[:0]
 	return taken
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 // announceWait bounds how long the announcer waits for the gossip of one change
@@ -32,10 +34,7 @@ func (a *announcer) change(f func(*Meta)) {
 	a.mu.Lock()
 	f(&a.meta)
 	a.mu.Unlock()
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
+	timing.Wake(a.wake)
 }
 
 // run gossips changes until ctx ends.

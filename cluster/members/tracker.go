@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"dormouse/internal/timing"
 )
 
 // MaxMembers bounds the names that are known at a time; further nodes are
@@ -110,10 +112,7 @@ func (t *tracker) NotifyConflict(existing, other *memberlist.Node) {
 }
 
 func (t *tracker) ring() {
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
+	timing.Wake(t.wake)
 }
 
 // news is what is to be told.

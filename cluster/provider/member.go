@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 )
 
 // Member is a life of a node, as the membership knows it.
@@ -73,10 +74,7 @@ func (p *Provider) setMembers(all []Member) {
 	p.mu.Lock()
 	p.latest = all
 	p.mu.Unlock()
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
+	timing.Wake(p.wake)
 }
 
 func (p *Provider) feed(stop chan struct{}, update func(cluster.Members)) {

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 )
 
 // peer is one life of another node at one address: what is for it, and the line
@@ -101,10 +102,7 @@ func (p *peer) put(c *call, self *actor.PID) {
 
 func (p *peer) push(m parcel) {
 	p.queue = append(p.queue, m)
-	select {
-	case p.filled <- struct{}{}:
-	default:
-	}
+	timing.Wake(p.filled)
 }
 
 // lost reports that the peer was tried in vain for too long.
@@ -269,10 +267,7 @@ func (p *peer) connected(l *line) {
 
 // kick ends a pause between two attempts to connect.
 func (p *peer) kick() {
-	select {
-	case p.kicked <- struct{}{}:
-	default:
-	}
+	timing.Wake(p.kicked)
 }
 
 // current is the line, and whether something waits for it.

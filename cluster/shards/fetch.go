@@ -6,6 +6,8 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"dormouse/internal/timing"
 )
 
 // A member that lags too far behind, or is new, is sent the name of a state by
@@ -88,10 +90,5 @@ func (e *Engine) wait(d time.Duration) {
 	if e.o.FetchBytes < 0 {
 		return
 	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-e.ctx.Done():
-	}
+	timing.Sleep(e.ctx, d)
 }

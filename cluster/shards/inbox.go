@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // proposal waits for its entry. One that was refused waits for its turn too, with
@@ -73,7 +74,7 @@ func (q *inbox) propose(p proposal, o *Options) bool {
 	}
 	q.proposals = append(q.proposals, p)
 	if q.due() {
-		signal(q.wake)
+		timing.Wake(q.wake)
 	}
 	return true
 }
@@ -87,7 +88,7 @@ func (q *inbox) receive(list []received, bytes, most int) bool {
 	}
 	q.waiting += bytes
 	q.messages = append(q.messages, list...)
-	signal(q.wake)
+	timing.Wake(q.wake)
 	return true
 }
 
@@ -110,7 +111,7 @@ func (q *inbox) put(c call) bool {
 		return false
 	}
 	q.calls = append(q.calls, c)
-	signal(q.wake)
+	timing.Wake(q.wake)
 	return true
 }
 
@@ -175,7 +176,7 @@ func (q *inbox) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
-	signal(q.wake)
+	timing.Wake(q.wake)
 }
 
 // kill drops what waits and what will come.
@@ -184,11 +185,4 @@ func (q *inbox) kill() {
 	defer q.mu.Unlock()
 	q.dead = true
 	q.proposals, q.messages, q.calls = nil, nil, nil
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 const (
@@ -39,7 +41,7 @@ func (m *Mesh) accept() {
 			return
 		case err != nil:
 			m.count.acceptErrors.Add(1)
-			m.pause(acceptPause)
+			timing.Sleep(m.ctx, acceptPause)
 			continue
 		}
 		select {

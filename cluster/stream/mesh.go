@@ -177,16 +177,6 @@ func (m *Mesh) Close() error {
 	return err
 }
 
-// pause waits, unless the Mesh is closed before.
-func (m *Mesh) pause(d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-m.ctx.Done():
-	}
-}
-
 // refused tells of a refusal, unless there were too many in this second: all are
 // counted.
 func (m *Mesh) refused(remote string, err error) {

@@ -3,6 +3,8 @@ package stream
 import (
 	"errors"
 	"sync"
+
+	"dormouse/internal/timing"
 )
 
 var errFull = errors.New("stream: the peer's queue is full")
@@ -76,10 +78,7 @@ func (o *outbox) full(more int) bool {
 
 func (o *outbox) put(head, body []byte) (batch uint64) {
 	o.waiting = append(append(o.waiting, head...), body...)
-	select {
-	case o.wake <- struct{}{}:
-	default:
-	}
+	timing.Wake(o.wake)
 	return o.taken + 1
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 )
 
 // Pauses between attempts to reach a peer: the first, and the longest. Each is
@@ -62,10 +63,7 @@ func (w *way) set(to Peer) {
 	if w.attempt != nil {
 		w.attempt()
 	}
-	select {
-	case w.nudge <- struct{}{}:
-	default:
-	}
+	timing.Wake(w.nudge)
 }
 
 func (w *way) state() (to Peer, failure error, changed chan struct{}) {

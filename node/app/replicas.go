@@ -9,6 +9,7 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/devicedata/quota"
 	"dormouse/node/metrics"
 	"dormouse/persistence/store"
@@ -55,10 +56,7 @@ func (a *App) ledShard(id ids.Shard, _ uint64) {
 		a.peers.LeadsChanged()
 	}
 	if id == ids.System {
-		select {
-		case a.governs <- struct{}{}:
-		default:
-		}
+		timing.Wake(a.governs)
 		return
 	}
 	a.shell.Lead(id, func(err error) {

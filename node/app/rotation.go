@@ -165,9 +165,6 @@ func (a *App) reloadSealKeys() error {
 	if err != nil {
 		return fmt.Errorf("app: the node goes on with the seal keys that it has: %w", err)
 	}
-	select {
-	case k.reloaded <- struct{}{}:
-	default:
-	}
+	timing.Wake(k.reloaded)
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 )
 
 // Job is background work of a service in a shard that this node leads. It returns the time at
@@ -100,10 +101,7 @@ func (r *Runner) WakeAll() {
 
 // wakeLoop makes Run look at all shards again. It does not block.
 func (r *Runner) wakeLoop() {
-	select {
-	case r.changed <- struct{}{}:
-	default:
-	}
+	timing.Wake(r.changed)
 }
 
 // Run calls the job until ctx is done.

@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/ports"
+	"dormouse/internal/timing"
 )
 
 // Peers is a node's place among others. Its methods may be called concurrently.
@@ -270,10 +271,7 @@ func (p *Peers) gossip(events []members.Event, _ []members.Member) {
 
 // wake lets a loop of run go on at once. It does not wait.
 func wake(news chan<- struct{}) {
-	select {
-	case news <- struct{}{}:
-	default:
-	}
+	timing.Wake(news)
 }
 
 func (p *Peers) setPeers() {

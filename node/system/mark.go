@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/internal/timing"
 )
 
 // Mark holds the ID of the newest audit entry of some tenants. A node that has these entries also has
@@ -40,14 +41,7 @@ func (g *Group) Await(ctx context.Context, m Mark) {
 func AwaitLocal(ctx context.Context, arrived func() bool) {
 	ctx, cancel := context.WithTimeout(ctx, awaitTimeout)
 	defer cancel()
-	for !arrived() {
-		t := time.NewTimer(awaitInterval)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
-			return
-		}
+	for !arrived() && timing.Sleep(ctx, awaitInterval) {
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // Defaults of Options.
@@ -135,10 +136,7 @@ func (r *Room) justYielded(shard ids.Shard) bool {
 
 // News says that somebody leads another shard, here or elsewhere. It does not wait.
 func (r *Room) News() {
-	select {
-	case r.news <- struct{}{}:
-	default:
-	}
+	timing.Wake(r.news)
 }
 
 // Stats may be called at any time.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -77,10 +78,10 @@ const (
 
 // withDefaults fills what was left zero.
 func (o Options) withDefaults() Options {
-	o.CacheBytes = orDefault(o.CacheBytes, defaultCache)
-	o.MemTableBytes = orDefault(o.MemTableBytes, defaultMemTable)
+	o.CacheBytes = cmp.Or(o.CacheBytes, defaultCache)
+	o.MemTableBytes = cmp.Or(o.MemTableBytes, defaultMemTable)
 	o.watermarks()
-	o.BallastBytes = max(orDefault(o.BallastBytes, defaultBallast), 0)
+	o.BallastBytes = max(cmp.Or(o.BallastBytes, defaultBallast), 0)
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}
@@ -88,13 +89,6 @@ func (o Options) withDefaults() Options {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	return o
-}
-
-func orDefault(v, def int64) int64 {
-	if v == 0 {
-		return def
-	}
-	return v
 }
 
 // validate answers with a sentence. It is called with the defaults filled in.
@@ -113,8 +107,8 @@ func (o Options) validate() error {
 }
 
 func (o *Options) watermarks() {
-	o.LowSpace = max(orDefault(o.LowSpace, defaultLow), 0)
-	o.FullSpace = max(orDefault(o.FullSpace, defaultFull), 0)
+	o.LowSpace = max(cmp.Or(o.LowSpace, defaultLow), 0)
+	o.FullSpace = max(cmp.Or(o.FullSpace, defaultFull), 0)
 }
 
 func (o *Options) checkWatermarks() error {
