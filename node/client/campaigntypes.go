@@ -107,6 +107,7 @@ type CampaignForecast struct {
 		Time    time.Time `json:"time"`
 		Devices int64     `json:"devices"`
 	} `json:"points"`
+	LimitedBy string `json:"limitedBy,omitempty"` // as Text names it; "" if 95 % are done
 }
 
 // A CampaignPreview says what a plan would do.
