@@ -48,8 +48,16 @@ func TestTheSecondDatagramTakesOneLink(t *testing.T) {
 		return list
 	}
 	tries := 0
-	check(t, apptest.Eventually(func() error {
-		tries++
+	someTry := func(try func() error) (err error) { // only some devices lie where the test needs them
+		for range 200 {
+			tries++
+			if err = try(); err == nil {
+				break
+			}
+		}
+		return err
+	}
+	check(t, someTry(func() error {
 		m := newMouse(t, nodes[1].api, nodes[1].CoAPS()[0], fmt.Sprintf("mouse-%d", tries), secure.Options{})
 		m.server = nodes[0].CoAPS()[0]
 		m.rebind()
@@ -58,8 +66,7 @@ func TestTheSecondDatagramTakesOneLink(t *testing.T) {
 		}
 		return nil
 	}))
-	check(t, apptest.Eventually(func() error {
-		tries++
+	check(t, someTry(func() error {
 		d := must[*apptest.Device](t)(apptest.NewDevice(nodes[0].CoAP()[0], fmt.Sprintf("device-%d", tries)))
 		t.Cleanup(func() { _ = d.Close() })
 		check(t, d.Register())
