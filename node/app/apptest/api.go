@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -87,11 +88,12 @@ func (a *API) Do(method, path, body string, header ...string) (Reply, error) {
 	return Reply{answer.StatusCode, answer.Header, read}, err
 }
 
-// Expect is Do with the status that must come back. It repeats a GET twice at most if the
-// node ran out of time, as it does when the machine stalls.
+// Expect is Do with the status that must come back. It repeats a GET, or a request with an
+// Idempotency-Key, twice at most if the node ran out of time, as it does when the machine stalls.
 func (a *API) Expect(status int, method, path, body string, header ...string) (Reply, error) {
 	r, err := a.Do(method, path, body, header...)
-	for i := 0; i < 2 && method == http.MethodGet && r.Status != status && strings.Contains(string(r.Body), "got no answer in time"); i++ {
+	isSafe := method == http.MethodGet || slices.Contains(header, "Idempotency-Key")
+	for i := 0; i < 2 && isSafe && r.Status != status && strings.Contains(string(r.Body), "got no answer in time"); i++ {
 		r, err = a.Do(method, path, body, header...)
 	}
 	if err == nil && r.Status != status {

@@ -275,8 +275,8 @@ func TestCommandsKeepTheirOrderThroughChangesOfTheLeader(t *testing.T) {
 	t.Parallel()
 	broker, in := newCommander(t), install(t, 3, config.Default().Mail)
 	sent := map[string][]string{}
-	for range 4 {
-		sent[in.create("/inventory/managedObjects", `{"name":"pump","c8y_IsDevice":{},"com_cumulocity_model_Agent":{}}`)["id"]] = nil
+	for i := range 4 { // leaders still move in a young cluster
+		sent[in.create("/inventory/managedObjects", `{"name":"pump","c8y_IsDevice":{},"com_cumulocity_model_Agent":{}}`, "Idempotency-Key", fmt.Sprint("pump-", i))["id"]] = nil
 	}
 	_, token := in.newToken(`"operation:create","inventory:read"`)
 	in.subscribeWithCommands(http.StatusCreated, broker.target(token))
