@@ -205,6 +205,7 @@ func TestFilesAtAnyNode(t *testing.T) {
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}
 	for _, n := range nodes {
 		n.settled(t)
+		n.balanced(t, len(nodes))
 	}
 	for i, n := range nodes {
 		file := strings.ReplaceAll(bulkFile(99), "urn:dev:os:4200", fmt.Sprint("node", i))

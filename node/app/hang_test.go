@@ -63,12 +63,15 @@ func (n node) tripled(t *testing.T) {
 	n.allGroups(t, func(g backend.ShardGroup) bool { return len(g.Voters) == 3 && len(g.Learners) == 0 })
 }
 
-// balanced waits until no leadership of three nodes will move any more.
-func (n node) balanced(t *testing.T) {
+// balanced waits until no leadership among up to three nodes will move any more. While one moves,
+// the outcome of a change may be unknown.
+func (n node) balanced(t *testing.T, nodes int) {
 	t.Helper()
-	n.tripled(t)
+	if nodes == 3 {
+		n.tripled(t)
+	}
 	n.allGroups(t, func(g backend.ShardGroup) bool {
-		return g.Shard == "system" || len(g.Wanted) == 3 && g.Leader == g.Wanted[0]
+		return g.Shard == "system" || len(g.Wanted) == nodes && g.Leader == g.Wanted[0]
 	})
 }
 
