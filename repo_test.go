@@ -154,7 +154,10 @@ func TestImportDiamond(t *testing.T) {
 
 // sharedPackage reports that a file may import a package of the top folder "internal".
 func sharedPackage(pkg string, by source) bool {
-	return pkg == "internal/storetest" || pkg == "internal/seedtest" || pkg == "internal/errortext" || pkg == "internal/pemfile" || pkg == "internal/timing" || pkg == "internal/reading" || inside(pkg, "internal/ports") || (pkg == "internal/changelog" || pkg == "internal/participant" || pkg == "internal/desired" || pkg == "internal/radiocell") && inside(by.dir(), "actors", "node")
+	name, isInternal := strings.CutPrefix(pkg, "internal/")
+	forAll := inside(name, "storetest", "seedtest", "errortext", "pemfile", "timing", "reading", "ports")
+	forServer := inside(name, "changelog", "participant", "desired", "radiocell", "jsonobject", "devicetexts", "alarmrule")
+	return isInternal && (forAll || forServer && inside(by.dir(), "actors", "node", "internal"))
 }
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.

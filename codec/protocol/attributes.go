@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -12,27 +13,34 @@ import (
 // others: a typing error would go to a whole fleet.
 var attributeNames = []string{"pmin", "pmax", "gt", "lt", "st", "epmin", "epmax", "edge", "con", "hqmax"}
 
-// attributes reads "pmin=10&pmax=60". Blanks may stand for the ampersand, or beside it.
-func (b *body) attributes() []query.Attribute {
-	parts := strings.Fields(strings.ReplaceAll(b.text("attributes", false), "&", " "))
+// ParseAttributes reads "pmin=10&pmax=60" for a resource. Blanks may stand for the ampersand, or beside it.
+func ParseAttributes(text string) (list []query.Attribute, faults []string) {
+	parts := strings.Fields(strings.ReplaceAll(text, "&", " "))
 	if len(parts) == 0 {
-		return nil
+		return nil, nil
 	}
 	list, err := query.ParseAttributes(parts)
 	if err == nil {
 		err = query.CheckAttributes(lwm2m.NewPath(0, 0, 0), list)
 	}
 	if err != nil {
-		b.fault("attributes", "%s", strings.TrimPrefix(err.Error(), query.ErrMalformed.Error()+": "))
-		return nil
+		return nil, []string{strings.TrimPrefix(err.Error(), query.ErrMalformed.Error()+": ")}
 	}
 	for _, a := range list {
 		switch {
 		case !slices.Contains(attributeNames, a.Name):
-			b.fault("attributes", "%q is none of %s", a.Name, strings.Join(attributeNames, ", "))
+			faults = append(faults, fmt.Sprintf("%q is none of %s", a.Name, strings.Join(attributeNames, ", ")))
 		case a.Remove:
-			b.fault("attributes", "%s has no value", a.Name)
+			faults = append(faults, fmt.Sprintf("%s has no value", a.Name))
 		}
+	}
+	return list, faults
+}
+
+func (b *body) attributes() []query.Attribute {
+	list, faults := ParseAttributes(b.text("attributes", false))
+	for _, fault := range faults {
+		b.fault("attributes", "%s", fault)
 	}
 	return list
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/jsonobject"
 	"dormouse/node/internal/campaigns/campaign"
 )
 
@@ -36,7 +37,7 @@ func (c *campaignsCommand) showFlags(f *flagSet) {
 }
 
 func (c *campaignsCommand) limitWait(text string) error {
-	d, err := campaign.ParseDuration(text)
+	d, err := jsonobject.ParseDuration(text)
 	if err != nil || d == 0 {
 		return wrong("%q is no duration such as 10m or 2d", text)
 	}

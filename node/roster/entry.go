@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
+	"dormouse/internal/devicetexts"
 )
 
 // Entry is a device of a table, at hand: what it says under the names that it knows is what
@@ -34,7 +35,7 @@ func (e *Entry) Name() string {
 }
 
 // DeviceType is the type of devices to which nobody gave another one.
-const DeviceType = "c8y_lwm2m"
+const DeviceType = devicetexts.DefaultType
 
 func (e *Entry) kind() string {
 	if kind := e.shared(sharedType); kind != "" {

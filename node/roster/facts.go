@@ -5,25 +5,19 @@ import (
 	"strconv"
 
 	"dormouse/actors/endpoint"
-	"dormouse/codec/filter"
-	"dormouse/internal/radiocell"
+	"dormouse/internal/devicetexts"
 	"dormouse/node/internal/devicedata/geo"
 )
 
 // facts are what a registration record says of a device. They are read into one buffer, which
 // serves for the next device again.
 type facts struct {
-	name, endpoint, serial         []byte // name: "" where it is the endpoint's
-	tenant                         []byte
-	kind, firmware, hardware, cell []byte // kind: the type, "" for that of all devices
-	hardwareVersion                []byte
-	interval                       []byte // after how many minutes it is lost, "" where nobody said
-	position                       geo.Point
-	others                         [][]byte
-	cut                            bool // something was too long, and is here in part
-
-	buf      []byte
-	revision []byte // of c8y_Hardware: the firmware of a device without c8y_Firmware
+	devicetexts.Texts // Name is empty where it is the endpoint's
+	endpoint, tenant  []byte
+	interval          []byte // after how many minutes it is lost, "" where nobody said
+	position          geo.Point
+	others            [][]byte
+	cut               bool // something was too long, and is here in part
 }
 
 // Bounds of what is kept of a device; what is longer is looked up in its record.
@@ -34,87 +28,27 @@ const (
 )
 
 func (f *facts) read(g *endpoint.Glimpse) {
-	*f = facts{buf: f.buf[:0], others: f.others[:0], endpoint: g.Name, tenant: g.Tenant}
-	filter.Members(g.Fragments, func(name, value []byte) bool {
-		switch string(name) {
-		case "name":
-			f.name = f.string(value)
-		case "type":
-			f.kind = f.string(value)
-		case "owner":
-		case "c8y_Hardware":
-			f.members(value, member{"serialNumber", &f.serial}, member{"model", &f.hardware}, member{"revision", &f.revision}, member{"hardwareVersion", &f.hardwareVersion})
-		case "c8y_Firmware":
-			f.members(value, member{"version", &f.firmware})
-		case "c8y_Position":
+	*f = facts{Texts: f.Texts, others: f.others[:0], interval: f.interval[:0], endpoint: g.Name, tenant: g.Tenant}
+	f.Read(g.Fragments, func(name, value []byte) {
+		if string(name) == "c8y_Position" {
 			f.position = geo.ParsePosition(value)
-			if text := f.string(value); text != nil {
-				f.others = append(f.others, text)
-			}
-		case radiocell.Fragment:
-			at := len(f.buf)
-			f.buf = radiocell.AppendName(f.buf, value)
-			f.cell = f.buf[at:len(f.buf):len(f.buf)]
-		default:
-			if text := f.string(value); text != nil {
-				f.others = append(f.others, text)
-			}
 		}
-		return true
+		if text := f.Unquote(value); text != nil && string(name) != "owner" {
+			f.others = append(f.others, text)
+		}
 	})
 	if g.Interval != 0 {
-		at := len(f.buf)
-		f.buf = strconv.AppendInt(f.buf, g.Interval, 10)
-		f.interval = f.buf[at:len(f.buf):len(f.buf)]
+		f.interval = strconv.AppendInt(f.interval, g.Interval, 10)
 	}
-	if bytes.Equal(f.name, f.endpoint) {
-		f.name = nil
-	}
-	if len(f.firmware) == 0 {
-		f.firmware = f.revision
+	if bytes.Equal(f.Name, f.endpoint) {
+		f.Name = nil
 	}
 	f.shorten()
 }
 
-// member is a member and where its text goes.
-type member struct {
-	name string
-	to   *[]byte
-}
-
-func (f *facts) members(object []byte, wanted ...member) {
-	filter.Members(object, func(name, value []byte) bool {
-		for _, w := range wanted {
-			if string(name) == w.name {
-				*w.to = f.text(value)
-			}
-		}
-		return true
-	})
-}
-
-// text is a JSON string or number, nil for anything else.
-func (f *facts) text(raw []byte) []byte {
-	at := len(f.buf)
-	text, ok := filter.AppendPlain(f.buf, raw)
-	if !ok {
-		return nil
-	}
-	f.buf = text
-	return text[at:len(text):len(text)]
-}
-
-// string is a JSON string, nil for anything else.
-func (f *facts) string(raw []byte) []byte {
-	if len(raw) == 0 || raw[0] != '"' {
-		return nil
-	}
-	return f.text(raw)
-}
-
 // shorten keeps what has room in a table.
 func (f *facts) shorten() {
-	for _, text := range []*[]byte{&f.name, &f.endpoint, &f.serial, &f.tenant, &f.kind, &f.firmware, &f.hardware, &f.hardwareVersion, &f.cell} {
+	for _, text := range []*[]byte{&f.Name, &f.endpoint, &f.Serial, &f.tenant, &f.Type, &f.Firmware, &f.Hardware, &f.Revision, &f.Cell} {
 		if len(*text) > maxText {
 			*text, f.cut = (*text)[:maxText], true
 		}
@@ -130,11 +64,11 @@ func (f *facts) shorten() {
 // Texts of a device lie in two cards: one of its own, and one that is the same for many.
 
 func (f *facts) appendOwn(dst []byte) []byte {
-	return appendTexts(dst, f.name, f.endpoint, f.serial)
+	return appendTexts(dst, f.Name, f.endpoint, f.Serial)
 }
 
 func (f *facts) appendShared(dst []byte) []byte {
-	dst = appendTexts(dst, f.tenant, f.kind, f.firmware, f.hardware, f.cell, f.interval, f.hardwareVersion)
+	dst = appendTexts(dst, f.tenant, f.Type, f.Firmware, f.Hardware, f.Cell, f.interval, f.Revision)
 	return appendTexts(append(dst, byte(len(f.others))), f.others...)
 }
 

@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"regexp"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -25,10 +24,6 @@ func ParseFilter(text string) (search words.Search, err error) {
 	return search, err
 }
 
-// falseCondition is what people mean as a condition, but filter words take for a part of a name:
-// region=north, region:north, or.
-var falseCondition = regexp.MustCompile(`(?i)^(?:[a-z]*!?[<>=].*|!?[a-z]+:[^:]+|and|or|not|&&|\|\|)$`)
-
 // checkFilter refuses the filter words of a member, unless they are right or empty. It also refuses
 // a false condition: -region:north would hold for every device.
 func checkFilter(member, text string) error {
@@ -40,12 +35,8 @@ func checkFilter(member, text string) error {
 		_, sentence := backend.Judge(err)
 		return backend.Refuse(backend.ErrUnprocessable, "%s: %s", member, strings.TrimPrefix(sentence, "filter: "))
 	}
-	for _, w := range search.Words {
-		for _, v := range w.Values {
-			if w.Key == words.Free && falseCondition.MatchString(v.Text) && !words.HasPrefix(v.Text, "urn:") && !strings.Contains(text, `"`+v.Text) {
-				return invalid(member, "%.60q is no condition such as battery:<30 or hw:A,B; put it in double quotes to look for it in names", v.Text)
-			}
-		}
+	if err := search.CheckFreeWords(text); err != nil {
+		return invalid(member, "%v", err)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/jsonobject"
 	"dormouse/internal/participant"
 )
 
@@ -116,8 +117,8 @@ const (
 	MaxName           = 100 // characters
 	MaxWatchAlarms    = 500 // bytes
 	MaxRetries        = 10
-	MaxWait           = 365 * 24 * time.Hour // of each duration
-	MaxLimit          = 1_000_000            // of each limit but BytesPerSecond
+	MaxWait           = jsonobject.MaxDuration // of each duration
+	MaxLimit          = 1_000_000              // of each limit but BytesPerSecond
 	MaxBytesPerSecond = 1 << 40
 )
 
@@ -155,4 +156,4 @@ const (
 )
 
 // Duration is a text in JSON, such as "30m", "24h" or "90d".
-type Duration time.Duration
+type Duration = jsonobject.Duration

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/jsonobject"
 	"dormouse/node/backend"
 )
 
@@ -103,80 +104,80 @@ func SameJSON(a, b []byte) bool {
 	return reflect.DeepEqual(values[0], values[1])
 }
 
-func (p *Plan) read(r *reader) {
+func (p *Plan) read(r *jsonobject.Reader) {
 	// Only a whole campaign may have the server's members. Elsewhere "endTime" is meant as "end".
-	if r.gives("self", "counts") {
-		r.members = r.members.Without(memberNames(reflect.TypeFor[Campaign]())...)
+	if r.Gives("self", "counts") {
+		r.Members = r.Members.Without(memberNames(reflect.TypeFor[Campaign]())...)
 	}
-	r.members = r.members.Without("id")
+	r.Members = r.Members.Without("id")
 	defaults := DefaultPlan()
-	r.text("name", &p.Name)
-	r.text("note", &p.Note)
+	r.Text("name", &p.Name)
+	r.Text("note", &p.Note)
 	p.readChange(r)
-	mergeObject(r, "targets", &p.Targets, Targets{}, (*Targets).read)
-	r.text("requires", &p.Requires)
-	mergeObject(r, "canary", &p.Canary, defaults.Canary, (*Canary).read)
+	jsonobject.Merge(r, "targets", &p.Targets, Targets{}, (*Targets).read)
+	r.Text("requires", &p.Requires)
+	jsonobject.Merge(r, "canary", &p.Canary, defaults.Canary, (*Canary).read)
 	p.readWaves(r, defaults.Waves)
-	readValue(r, "soak", &p.Soak, defaults.Soak)
-	readValue(r, "watch", &p.Watch, defaults.Watch)
-	r.text("watchAlarms", (*string)(&p.WatchAlarms))
-	readValue(r, "silentAfter", &p.SilentAfter, defaults.SilentAfter)
-	readValue(r, "failAfter", &p.FailAfter, defaults.FailAfter)
-	readValue(r, "retries", &p.Retries, defaults.Retries)
-	readValue(r, "retryAfter", &p.RetryAfter, defaults.RetryAfter)
-	r.time("start", &p.Start)
-	mergeObject(r, "stop", &p.Stop, defaults.Stop, (*StopRule).read)
-	mergeObject(r, "limits", &p.Limits, defaults.Limits, (*Limits).read)
-	replaceObject(r, "window", &p.Window, (*Window).read)
-	r.time("end", &p.End)
+	jsonobject.Value(r, "soak", &p.Soak, defaults.Soak)
+	jsonobject.Value(r, "watch", &p.Watch, defaults.Watch)
+	r.Text("watchAlarms", (*string)(&p.WatchAlarms))
+	jsonobject.Value(r, "silentAfter", &p.SilentAfter, defaults.SilentAfter)
+	jsonobject.Value(r, "failAfter", &p.FailAfter, defaults.FailAfter)
+	jsonobject.Value(r, "retries", &p.Retries, defaults.Retries)
+	jsonobject.Value(r, "retryAfter", &p.RetryAfter, defaults.RetryAfter)
+	r.Time("start", &p.Start)
+	jsonobject.Merge(r, "stop", &p.Stop, defaults.Stop, (*StopRule).read)
+	jsonobject.Merge(r, "limits", &p.Limits, defaults.Limits, (*Limits).read)
+	jsonobject.Replace(r, "window", &p.Window, (*Window).read)
+	r.Time("end", &p.End)
 }
 
 // readChange reads what the devices get. A change of one kind replaces that of another.
-func (p *Plan) readChange(r *reader) {
+func (p *Plan) readChange(r *jsonobject.Reader) {
 	for _, name := range []string{"components", "software"} {
-		if r.gives(name) {
-			r.fail(name, "campaigns for these are not built yet; use firmware, profile or operationPrototype")
+		if r.Gives(name) {
+			r.Fail(name, "campaigns for these are not built yet; use firmware, profile or operationPrototype")
 		}
 	}
-	if r.gives("firmware", "profile", "operationPrototype") {
+	if r.Gives("firmware", "profile", "operationPrototype") {
 		p.Firmware, p.Profile, p.Prototype = nil, nil, nil
 	}
-	replaceObject(r, "firmware", &p.Firmware, (*Firmware).read)
-	replaceObject(r, "profile", &p.Profile, (*Profile).read)
-	readValue(r, "operationPrototype", &p.Prototype, nil)
+	jsonobject.Replace(r, "firmware", &p.Firmware, (*Firmware).read)
+	jsonobject.Replace(r, "profile", &p.Profile, (*Profile).read)
+	jsonobject.Value(r, "operationPrototype", &p.Prototype, nil)
 }
 
-func (f *Firmware) read(r *reader) {
-	r.text("name", &f.Name)
-	r.text("version", &f.Version)
-	r.text("url", &f.URL)
+func (f *Firmware) read(r *jsonobject.Reader) {
+	r.Text("name", &f.Name)
+	r.Text("version", &f.Version)
+	r.Text("url", &f.URL)
 }
 
-func (p *Profile) read(r *reader) {
-	r.text("name", &p.Name)
-	readValue(r, "revision", &p.Revision, 0)
-	readValue(r, "keep", &p.Keep, WriteOnce)
+func (p *Profile) read(r *jsonobject.Reader) {
+	r.Text("name", &p.Name)
+	jsonobject.Value(r, "revision", &p.Revision, 0)
+	jsonobject.Value(r, "keep", &p.Keep, WriteOnce)
 }
 
-func (t *Targets) read(r *reader) {
+func (t *Targets) read(r *jsonobject.Reader) {
 	*t = Targets{}
-	r.text("filter", &t.Filter)
-	readValue(r, "groupId", &t.Group, 0)
+	r.Text("filter", &t.Filter)
+	jsonobject.Value(r, "groupId", &t.Group, 0)
 	t.Devices = readDeviceIDs(r, "deviceIds")
 	var parent ObjectID
-	if readValue(r, "failedParentId", &parent, 0); parent > math.MaxInt64 {
-		r.fail("failedParentId", "%s is no ID of a campaign or a bulk operation", parent)
+	if jsonobject.Value(r, "failedParentId", &parent, 0); parent > math.MaxInt64 {
+		r.Fail("failedParentId", "%s is no ID of a campaign or a bulk operation", parent)
 	}
 	t.FailedParent = int64(parent)
-	if readValue(r, "dynamic", &t.Dynamic, false); t.Dynamic {
+	if jsonobject.Value(r, "dynamic", &t.Dynamic, false); t.Dynamic {
 		t.Every = defaultEvery
 	}
-	readValue(r, "every", &t.Every, t.Every)
+	jsonobject.Value(r, "every", &t.Every, t.Every)
 }
 
-func readDeviceIDs(r *reader, name string) (list []ObjectID) {
-	if readValue(r, name, &list, nil); len(list) > platform.MaxBulkDevices {
-		r.fail(name, "at most %d IDs; use a filter for more", platform.MaxBulkDevices)
+func readDeviceIDs(r *jsonobject.Reader, name string) (list []ObjectID) {
+	if jsonobject.Value(r, name, &list, nil); len(list) > platform.MaxBulkDevices {
+		r.Fail(name, "at most %d IDs; use a filter for more", platform.MaxBulkDevices)
 	}
 	if len(list) == 0 {
 		return nil
@@ -184,62 +185,62 @@ func readDeviceIDs(r *reader, name string) (list []ObjectID) {
 	return list
 }
 
-func (c *Canary) read(r *reader) {
-	readValue(r, "devices", &c.Devices, nil)
-	readValue(r, "gate", &c.Gate, Manual)
+func (c *Canary) read(r *jsonobject.Reader) {
+	jsonobject.Value(r, "devices", &c.Devices, nil)
+	jsonobject.Value(r, "gate", &c.Gate, Manual)
 }
 
 // readWaves adds a last wave of 100 percent where it is missing.
-func (p *Plan) readWaves(r *reader, byDefault []Wave) {
+func (p *Plan) readWaves(r *jsonobject.Reader, byDefault []Wave) {
 	var list []json.RawMessage
-	if readValue(r, "waves", &list, nil); !r.gives("waves") {
-		if r.members.Get("waves") != nil {
+	if jsonobject.Value(r, "waves", &list, nil); !r.Gives("waves") {
+		if r.Members.Get("waves") != nil {
 			p.Waves = byDefault
 		}
 		return
 	}
 	p.Waves = make([]Wave, len(list))
 	for i, raw := range list {
-		r.object(fmt.Sprintf("waves[%d]", i), raw, p.Waves[i].read)
+		r.Object(fmt.Sprintf("waves[%d]", i), raw, p.Waves[i].read)
 	}
 	if !slices.ContainsFunc(p.Waves, func(w Wave) bool { return w.Percent == 100 }) {
 		p.Waves = append(p.Waves, Wave{Percent: 100})
 	}
 }
 
-func (w *Wave) read(r *reader) {
-	r.text("filter", &w.Filter)
-	readValue(r, "percent", &w.Percent, 0)
-	readValue(r, "gate", &w.Gate, "")
+func (w *Wave) read(r *jsonobject.Reader) {
+	r.Text("filter", &w.Filter)
+	jsonobject.Value(r, "percent", &w.Percent, 0)
+	jsonobject.Value(r, "gate", &w.Gate, "")
 }
 
-func (s *StopRule) read(r *reader) {
+func (s *StopRule) read(r *jsonobject.Reader) {
 	defaults := DefaultPlan().Stop
-	readValue(r, "percent", &s.Percent, defaults.Percent)
-	readValue(r, "least", &s.Least, defaults.Least)
+	jsonobject.Value(r, "percent", &s.Percent, defaults.Percent)
+	jsonobject.Value(r, "least", &s.Least, defaults.Least)
 }
 
-func (l *Limits) read(r *reader) {
+func (l *Limits) read(r *jsonobject.Reader) {
 	defaults := DefaultPlan().Limits
-	readValue(r, "startsPerMinute", &l.StartsPerMinute, defaults.StartsPerMinute)
-	readValue(r, "running", &l.Running, defaults.Running)
-	readValue(r, "perCell", &l.PerCell, defaults.PerCell)
-	readValue(r, "bytesPerSecond", &l.BytesPerSecond, defaults.BytesPerSecond)
-	readValue(r, "unheard", &l.Unheard, defaults.Unheard)
+	jsonobject.Value(r, "startsPerMinute", &l.StartsPerMinute, defaults.StartsPerMinute)
+	jsonobject.Value(r, "running", &l.Running, defaults.Running)
+	jsonobject.Value(r, "perCell", &l.PerCell, defaults.PerCell)
+	jsonobject.Value(r, "bytesPerSecond", &l.BytesPerSecond, defaults.BytesPerSecond)
+	jsonobject.Value(r, "unheard", &l.Unheard, defaults.Unheard)
 }
 
-func (w *Window) read(r *reader) {
-	r.text("from", &w.From)
-	r.text("to", &w.To)
-	r.text("zone", &w.Zone)
-	r.text("covers", &w.Covers)
+func (w *Window) read(r *jsonobject.Reader) {
+	r.Text("from", &w.From)
+	r.Text("to", &w.To)
+	r.Text("zone", &w.Zone)
+	r.Text("covers", &w.Covers)
 	w.Zone, w.Covers = cmp.Or(w.Zone, "UTC"), cmp.Or(w.Covers, CoversInstall)
 }
 
 // ParseExclusion reads the body of POST …/exclude, which has filter or deviceIds.
 func ParseExclusion(body []byte) (e Exclusion, err error) {
-	err = readBody(body, func(r *reader) {
-		r.text("filter", &e.Filter)
+	err = readBody(body, func(r *jsonobject.Reader) {
+		r.Text("filter", &e.Filter)
 		e.Devices = objectIDs(readDeviceIDs(r, "deviceIds"))
 	})
 	switch {
