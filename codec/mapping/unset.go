@@ -66,3 +66,13 @@ func float(v lwm2m.Value) (float64, bool) {
 	n, _ = n.As(lwm2m.KindFloat)
 	return n.Float64(), ok
 }
+
+// Float returns the number that a measurement or a position takes from a value. ok is false if it takes none.
+func Float(p lwm2m.Path, v lwm2m.Value) (f float64, ok bool) {
+	if p.Object() == location && int(p.Resource()) < len(coordinates) {
+		return degrees(v, int(p.Resource()))
+	}
+	n, ok := number(v)
+	f = n.Float64()
+	return f, ok && !(p.Object() == connectivity && p.Resource() == signalStrength && SignalUnset(f))
+}

@@ -1,0 +1,78 @@
+package alarmrule
+
+import "math"
+
+// Point is a place in degrees of WGS 84.
+type Point struct {
+	Lat float64 `json:"lat"`
+	Lng float64 `json:"lng"`
+}
+
+// Area is a circle, or a polygon whose edges are straight on a map of latitude and longitude.
+type Area struct {
+	*Point          // the centre; nil for a polygon
+	Radius  float64 `json:"radius,omitzero"` // metres
+	Polygon []Point `json:"polygon,omitempty"`
+}
+
+const (
+	earthRadius = 6_371_008.8 // the mean, in metres
+	radian      = math.Pi / 180
+)
+
+// Distance returns by how many metres a point is outside, to a tenth. It is negative inside.
+func (a *Area) Distance(p Point) float64 {
+	var metres float64
+	if a.Point != nil {
+		metres = a.metresTo(p) - a.Radius
+	} else {
+		metres = a.polygonDistance(p)
+	}
+	return math.Round(metres*10)/10 + 0 // without the sign of a zero
+}
+
+// metresTo is the haversine formula.
+func (p Point) metresTo(q Point) float64 {
+	north, east := math.Sin((q.Lat-p.Lat)*radian/2), math.Sin((q.Lng-p.Lng)*radian/2)
+	return 2 * earthRadius * math.Asin(min(1, math.Sqrt(north*north+math.Cos(p.Lat*radian)*math.Cos(q.Lat*radian)*east*east)))
+}
+
+// unwrap returns p with a longitude within 180° of the first corner, so that a polygon may cross the date line.
+func (a *Area) unwrap(p Point) Point {
+	return Point{p.Lat, a.Polygon[0].Lng + math.Remainder(p.Lng-a.Polygon[0].Lng, 360)}
+}
+
+// polygonDistance finds the nearest point of each edge. p is inside if an odd number of edges lie east of it.
+func (a *Area) polygonDistance(p Point) float64 {
+	p = a.unwrap(p)
+	nearest, sign, squeeze := math.Inf(1), 1.0, math.Pow(math.Cos(p.Lat*radian), 2)
+	for i := range a.Polygon {
+		from, to := a.unwrap(a.Polygon[i]), a.unwrap(a.Polygon[(i+1)%len(a.Polygon)])
+		north, east, along := to.Lat-from.Lat, to.Lng-from.Lng, 0.0
+		if length := north*north + east*east*squeeze; length > 0 {
+			along = min(max(((p.Lat-from.Lat)*north+(p.Lng-from.Lng)*east*squeeze)/length, 0), 1)
+		}
+		nearest = min(nearest, p.metresTo(Point{from.Lat + along*north, from.Lng + along*east}))
+		if (from.Lat > p.Lat) != (to.Lat > p.Lat) && p.Lng < from.Lng+east*(p.Lat-from.Lat)/north {
+			sign = -sign
+		}
+	}
+	return sign * nearest
+}
+
+// hasCrossingEdges finds corners that are out of order: half of such a yard would count as outside.
+func (a *Area) hasCrossingEdges() bool {
+	corner := func(i int) Point { return a.unwrap(a.Polygon[i%len(a.Polygon)]) }
+	side := func(edge, i int) float64 {
+		from, to, p := corner(edge), corner(edge+1), corner(i)
+		return float64((to.Lng-from.Lng)*(p.Lat-from.Lat)) - float64((to.Lat-from.Lat)*(p.Lng-from.Lng)) // not fused: an end of the edge gives 0
+	}
+	for i := range a.Polygon {
+		for k := range i {
+			if side(i, k)*side(i, k+1) < 0 && side(k, i)*side(k, i+1) < 0 {
+				return true
+			}
+		}
+	}
+	return false
+}

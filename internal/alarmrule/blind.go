@@ -1,0 +1,93 @@
+package alarmrule
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"dormouse/codec/lwm2m"
+)
+
+// Blindness says why a rule cannot judge a device. It is "" if it can.
+type Blindness string
+
+// The causes.
+const (
+	NeverSeen        Blindness = "neverSeen"
+	NoObject         Blindness = "noObject"
+	NoValue          Blindness = "noValue"
+	NoNumber         Blindness = "noNumber"
+	Stale            Blindness = "stale"
+	NoLimit          Blindness = "noLimit"
+	NoRhythm         Blindness = "noRhythm"
+	TooManyInstances Blindness = "tooManyInstances"
+)
+
+// staleGaps is for how many usual gaps a value counts that nobody observes.
+const staleGaps = 3
+
+// BlindFor says why the rule cannot judge a device in its scope, and at which path. One instance is enough.
+func (r *Rule) BlindFor(d Device, now time.Time, isObserved func(lwm2m.Path) bool) (Blindness, lwm2m.Path) {
+	facts, source := d.Rhythm(), r.Source()
+	switch _, lacking := r.limitsFor(d); {
+	case facts.Last.IsZero():
+		return NeverSeen, source.path
+	case !r.hasObject(d):
+		return NoObject, source.path
+	case lacking != "":
+		return NoLimit, source.path
+	case r.Measure == OfSilence && !slices.ContainsFunc(r.Levels, func(l Level) bool { return l.silenceLimit(&facts) > 0 }):
+		return NoRhythm, source.path
+	case source.IsZero(), r.Measure == OfSilence && len(r.awaited(d)) > 0:
+		return "", source.path
+	}
+	last := r.lastSamples(d)
+	switch {
+	case len(last) == 0:
+		return NoValue, source.path
+	case len(last) > MaxInstances:
+		return TooManyInstances, source.path
+	}
+	isLeftOver := func(s sample) bool { return isUnlisted(d, s.path) }
+	if countLeading(last, isLeftOver) < len(last) {
+		last = slices.DeleteFunc(last, isLeftOver)
+	}
+	for _, s := range last {
+		if r.Measure == OfDistance {
+			s.path = latitude
+		}
+		switch limit := (&Level{Times: staleGaps}).silenceLimit(&facts); {
+		case math.IsNaN(s.number):
+			return NoNumber, s.path
+		case limit > 0 && now.After(after(&facts, time.Unix(0, s.Arrival), limit)) && !isObserved(s.path):
+			return Stale, s.path
+		}
+	}
+	return "", source.path
+}
+
+// Explain says the result of BlindFor in a sentence.
+func (r *Rule) Explain(b Blindness, p lwm2m.Path, d Subject) string {
+	switch b {
+	case NeverSeen:
+		return "The device has never registered."
+	case NoObject:
+		return fmt.Sprintf("The device does not list the object %d.", p.Object())
+	case NoLimit:
+		_, field := r.limitsFor(d)
+		return "The managed object has no number in " + field + "."
+	case NoRhythm:
+		return "The device has no lifetime, and its usual gap between check-ins is not known yet."
+	case TooManyInstances:
+		return fmt.Sprintf("The device has more than %d instances, and the rule follows only so many at a time.", MaxInstances)
+	case Stale:
+		return fmt.Sprintf("The last value of %s is older than %d usual gaps between check-ins.", p, staleGaps)
+	case NoNumber:
+		if r.Measure == OfDistance {
+			return "The device has no fix."
+		}
+		return fmt.Sprintf("The last value of %s is no number, or means that the device knows none.", p)
+	}
+	return fmt.Sprintf("The device has reported no value of %s.", r.Source())
+}

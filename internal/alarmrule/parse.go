@@ -1,0 +1,213 @@
+package alarmrule
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/protocol"
+	"dormouse/codec/words"
+	"dormouse/internal/jsonobject"
+)
+
+// Parse reads a rule, checks it and fills in the defaults. Its error is a jsonobject.Fault, which names the member.
+func Parse(members platform.Fragments) (d Definition, err error) {
+	if err = jsonobject.Read(members, d.read); err != nil {
+		return Definition{}, err
+	}
+	return d, d.check()
+}
+
+func (d *Definition) read(r *jsonobject.Reader) {
+	var path, measure string
+	r.Text("name", &d.Name)
+	r.Text("filter", &d.Filter)
+	if r.Text("path", &path); path != "" {
+		jsonobject.Value(r, "path", &d.Path, Pattern{})
+	}
+	r.Text("measure", &measure)
+	d.Measure = cmp.Or(Measure(strings.ToLower(measure)), OfValue)
+	readDuration(r, "per", &d.Per)
+	jsonobject.Replace(r, "area", &d.Area, (*Area).read)
+	d.Levels = readList(r, "levels", MaxLevels, (*Level).read)
+	jsonobject.Value(r, "hysteresis", &d.Hysteresis, 0)
+	readDuration(r, "clearAfter", &d.ClearAfter)
+	jsonobject.Value(r, "hold", &d.Hold, false)
+	jsonobject.Value(r, "observe", &d.Observe, Observe{})
+	jsonobject.Value(r, "flood", &d.Flood, nil)
+	r.Text("text", &d.Text)
+
+	if d.Filter == platform.AllDevices {
+		d.Filter = ""
+	}
+	if d.Measure == OfChange && !r.Gives("per") {
+		d.Per = Duration(time.Hour)
+	}
+	if d.Measure == OfSilence && d.Flood == nil {
+		d.Flood = new(DefaultFlood)
+	} else if d.Measure != OfSilence && !d.Floods() {
+		d.Flood = nil
+	}
+}
+
+func readDuration(r *jsonobject.Reader, name string, into *Duration) {
+	if jsonobject.Value(r, name, into, 0); *into != 0 && (*into < Duration(time.Second) || *into > MaxDuration) {
+		r.Fail(name, "%s is not between 1s and %s", *into, MaxDuration)
+	}
+}
+
+func readList[T any](r *jsonobject.Reader, name string, most int, read func(*T, *jsonobject.Reader)) (list []T) {
+	var items []json.RawMessage
+	if jsonobject.Value(r, name, &items, nil); len(items) > most {
+		r.Fail(name, "there are %d, and %d is the most", len(items), most)
+		return nil
+	}
+	for i, raw := range items {
+		var item T
+		r.Object(fmt.Sprintf("%s[%d]", name, i), raw, func(inner *jsonobject.Reader) { read(&item, inner) })
+		list = append(list, item)
+	}
+	return list
+}
+
+func (l *Level) read(r *jsonobject.Reader) {
+	r.Text("severity", &l.Severity)
+	l.Severity = strings.ToUpper(l.Severity)
+	l.Above, l.Below = readLimit(r, "above"), readLimit(r, "below")
+	readDuration(r, "for", &l.For)
+	if jsonobject.Value(r, "times", &l.Times, 0); r.Gives("times") && (l.Times < 1 || l.Times > MaxTimes) {
+		r.Fail("times", "%d is not between 1 and %d", l.Times, MaxTimes)
+	}
+}
+
+var fieldForm = regexp.MustCompile(`^[\pL\pN_-]{1,64}(\.[\pL\pN_-]{1,64}){0,7}$`)
+
+func readLimit(r *jsonobject.Reader, name string) (l *Limit) {
+	if !bytes.HasPrefix(r.Members.Get(name), []byte("{")) {
+		jsonobject.Value(r, name, &l, nil)
+		return l
+	}
+	jsonobject.Replace(r, name, &l, func(l *Limit, r *jsonobject.Reader) {
+		if r.Text("field", &l.Field); !fieldForm.MatchString(l.Field) {
+			r.Fail("field", "%.40q names no member of a managed object, as limits.warm does", l.Field)
+		}
+		jsonobject.Value(r, "default", &l.Default, nil)
+	})
+	return l
+}
+
+func (a *Area) read(r *jsonobject.Reader) {
+	if a.Polygon = readList(r, "polygon", MaxCorners, (*Point).read); r.Gives("polygon") {
+		corners := map[Point]bool{}
+		for _, p := range a.Polygon {
+			corners[p] = true
+		}
+		if len(corners) < 3 || a.hasCrossingEdges() {
+			r.Fail("polygon", "give at least three different corners in their order around the area, so that no edges cross")
+		}
+		return
+	}
+	a.Point = new(Point)
+	a.Point.read(r)
+	if jsonobject.Value(r, "radius", &a.Radius, 0); a.Radius <= 0 || a.Radius > math.Pi*earthRadius {
+		r.Fail("radius", "give it in metres, above 0 and less than half way round the earth")
+	}
+}
+
+func (p *Point) read(r *jsonobject.Reader) {
+	degrees := func(name string, into *float64, most float64) {
+		if jsonobject.Value(r, name, into, 0); !r.Gives(name) || math.Abs(*into) > most {
+			r.Fail(name, "give it in degrees from -%g to %[1]g", most)
+		}
+	}
+	degrees("lat", &p.Lat, 90)
+	degrees("lng", &p.Lng, 180)
+}
+
+var (
+	nameForm    = regexp.MustCompile(`^[A-Za-z0-9-]{1,64}$`)
+	placeholder = regexp.MustCompile(`\{ *\w+ *\}`)
+)
+
+// requirement is what a member must meet.
+type requirement struct {
+	member string
+	broken bool
+	why    string
+}
+
+func firstBroken(all []requirement) error {
+	if i := slices.IndexFunc(all, func(r requirement) bool { return r.broken }); i >= 0 {
+		return jsonobject.Invalid(all[i].member, "%s", all[i].why)
+	}
+	return nil
+}
+
+// check refuses members that do not go together. None is ignored in silence.
+func (d *Definition) check() error {
+	isSilence, isDistance, isChange := d.Measure == OfSilence, d.Measure == OfDistance, d.Measure == OfChange
+	_, badFilter := parseFilter(d.Filter)
+	_, badAttributes := protocol.ParseAttributes(d.Observe.Attributes)
+	const notForSilence = "a rule on silence has none, because any message clears its alarm"
+	err := firstBroken([]requirement{
+		{"name", !nameForm.MatchString(d.Name), "give 1 to 64 of A-Z, a-z, 0-9 and -"},
+		{"name", d.Name == "preview", `"preview" is the name of a route`},
+		{"filter", badFilter != nil, fmt.Sprint(badFilter)},
+		{"measure", !isSilence && !isDistance && !isChange && d.Measure != OfValue, "it is value, change, distance or silence"},
+		{"area", isDistance != (d.Area != nil), `it goes with "measure": "distance", and each needs the other`},
+		{"path", d.Path.IsZero() && !isSilence && !isDistance, "name the resource, as in /3/0/9 or /3303/*/5700"},
+		{"path", !d.Path.IsZero() && isDistance, "a rule on distance has none: it reads the position in /6/0"},
+		{"per", isChange != (d.Per != 0), `it goes with "measure": "change", and is at least 1s`},
+		{"levels", len(d.Levels) == 0, `give one to four, as in [{"severity": "MAJOR", "below": 20}]`},
+		{"hysteresis", d.Hysteresis < 0, "it is 0 or more"},
+		{"hysteresis", isSilence && d.Hysteresis != 0, notForSilence},
+		{"clearAfter", isSilence && d.ClearAfter != 0, notForSilence},
+		{"hold", isSilence && d.Hold, notForSilence},
+		{"observe", badAttributes != nil, strings.Join(badAttributes, "; ")},
+		{"observe", d.Observe.Attributes != "" && d.Source().IsZero(), "attributes need a path"},
+		{"flood", d.Flood != nil && (!isSilence || *d.Flood < 0), `it goes with "measure": "silence", and is a number of devices, or 0 for off`},
+		{"text", len(d.Text) > MaxText, fmt.Sprintf("it has at most %d bytes", MaxText)},
+		{"text", placeholder.MatchString(fillText(d.Text, "", "", "")), "the placeholders are {value}, {limit} and {path}"},
+	})
+	for i := range d.Levels {
+		err = cmp.Or(err, d.checkLevel(i))
+	}
+	return err
+}
+
+func (d *Definition) checkLevel(i int) error {
+	l, member := &d.Levels[i], fmt.Sprintf("levels[%d]", i)
+	isSilence, hasLimit := d.Measure == OfSilence, l.Above != nil || l.Below != nil
+	room := difference(l.Above.byDefault(), l.Below.byDefault())
+	return firstBroken([]requirement{
+		{member + ".severity", l.severity() == 0, "it is WARNING, MINOR, MAJOR or CRITICAL"},
+		{member + ".severity", slices.ContainsFunc(d.Levels[:i], func(o Level) bool { return o.Severity == l.Severity }), "each level needs another one"},
+		{member, isSilence && (hasLimit || l.For == 0 && l.Times == 0), `a level of silence has "for", "times" or both, and no limit`},
+		{member, !isSilence && !hasLimit, `give "above", "below" or both`},
+		{member, room < 0, `every value would pass: "above" is the upper limit of what is fine, and "below" the lower one`},
+		{"hysteresis", room < 2*d.Hysteresis, "no value is that far within both limits of " + member + ", so its alarm would never clear"},
+	})
+}
+
+// scopeKeys are the words that say what a device is. The others change with each message, or with the alarm itself.
+var scopeKeys = []words.Key{words.Free, words.Group, words.Type, words.Hardware, words.Revision, words.Firmware, words.Cell}
+
+func parseFilter(text string) (s words.Search, err error) {
+	switch s, err = words.Parse(text); {
+	case err != nil:
+		return s, err
+	case len(s.Unknown) > 0:
+		return s, errors.New(s.Unknown[0].Text)
+	case s.Sorted, text != "" && len(s.Words) == 0, slices.ContainsFunc(s.Words, func(w words.Word) bool { return !slices.Contains(scopeKeys, w.Key) }):
+		return s, errors.New("a rule chooses devices only by names, and by the words group, type, hw, hwrev, fw and cell")
+	}
+	return s, s.CheckFreeWords(text)
+}

@@ -1,0 +1,81 @@
+package alarmrule
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+)
+
+// Pattern is the path of a resource or resource instance, in which * may stand for one instance.
+// The zero Pattern is none.
+type Pattern struct {
+	path lwm2m.Path // with 0 for the star
+	star int        // 1 or 3: the place of the star; 0: there is none
+}
+
+// ParsePattern reads /3/0/9, /3303/*/5700 or /3/0/7/*.
+func ParsePattern(text string) (p Pattern, err error) {
+	parts := strings.Split(strings.Trim(strings.TrimSpace(text), "/"), "/")
+	if i := slices.Index(parts, "*"); i%2 == 1 {
+		p.star, parts[i] = i, "0"
+	}
+	if p.path, err = lwm2m.ParsePath("/" + strings.Join(parts, "/")); err != nil || p.path.Len() < 3 {
+		return Pattern{}, fmt.Errorf("%.40q is no resource such as /3/0/9, or /3303/*/5700 with one star for an instance", text)
+	}
+	return p, nil
+}
+
+// IsZero reports that there is no path.
+func (p Pattern) IsZero() bool { return p.path.IsRoot() }
+
+// HasStar reports that each instance is judged alone.
+func (p Pattern) HasStar() bool { return p.star != 0 }
+
+// First returns the path with 0 for the star.
+func (p Pattern) First() lwm2m.Path { return p.path }
+
+// Matches reports that a value has this path.
+func (p Pattern) Matches(path lwm2m.Path) bool {
+	return path.Len() == p.path.Len() && path.Object() == p.path.Object() && path.Resource() == p.path.Resource() &&
+		p.hasInstance(path.Instance()) && (p.star == 3 || path.ResourceInstance() == p.path.ResourceInstance())
+}
+
+func (p Pattern) hasInstance(id uint16) bool { return p.star == 1 || id == p.path.Instance() }
+
+// listedInstances returns the instances in an object list that the pattern is about.
+func (p Pattern) listedInstances(objects []link.Object) (list []uint16) {
+	for _, o := range objects {
+		if o.Path.IsInstance() && o.Path.Object() == p.path.Object() && p.hasInstance(o.Path.Instance()) {
+			list = append(list, o.Path.Instance())
+		}
+	}
+	return list
+}
+
+// inInstance returns the first path in an object instance.
+func (p Pattern) inInstance(id uint16) lwm2m.Path {
+	return lwm2m.NewPath(p.path.Object(), id, p.path.Resource(), p.path.ResourceInstance()).Prefix(p.path.Len())
+}
+
+func (p Pattern) String() string {
+	if p.IsZero() {
+		return ""
+	}
+	parts := strings.Split(p.path.String(), "/")
+	if p.HasStar() {
+		parts[p.star+1] = "*"
+	}
+	return strings.Join(parts, "/")
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (p Pattern) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (p *Pattern) UnmarshalText(text []byte) (err error) {
+	*p, err = ParsePattern(string(text))
+	return err
+}

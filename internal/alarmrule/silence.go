@@ -1,0 +1,136 @@
+package alarmrule
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dormouse/codec/rhythm"
+	"dormouse/codec/series"
+	"dormouse/internal/radiocell"
+	"dormouse/internal/reading"
+	"dormouse/internal/timing"
+)
+
+// usualGap is the time between a device's check-ins, or its lifetime while too few are known. It is 0 without both.
+func usualGap(f *rhythm.Facts) time.Duration {
+	median, _ := f.Beats.Usual()
+	return cmp.Or(median, f.Lifetime)
+}
+
+// silenceLimit returns how long a device may be silent under a level, 0 for ever.
+func (l *Level) silenceLimit(f *rhythm.Facts) time.Duration {
+	const longest = 100 * 365 * 24 * time.Hour
+	if l.Times == 0 {
+		return time.Duration(l.For)
+	}
+	times := time.Duration(l.Times)
+	return max(time.Duration(l.For), min(usualGap(f), longest/times)*times)
+}
+
+// after returns when a silence reaches a length. The time in which no server listened does not count.
+func after(f *rhythm.Facts, since time.Time, length time.Duration) time.Time {
+	if f.Defer == nil {
+		return since.Add(length)
+	}
+	return f.Defer(since, since.Add(length))
+}
+
+// overdue is the gravest level that a silence has reached.
+type overdue struct {
+	severity series.Severity // 0: none
+	limit    time.Duration
+	first    int64 // when it reached any
+}
+
+func (r *Rule) overdueAt(now time.Time, f *rhythm.Facts, since time.Time) (o overdue) {
+	for i := range r.Levels {
+		l := &r.Levels[i]
+		limit := l.silenceLimit(f)
+		if due := after(f, since, limit); limit > 0 && !due.After(now) {
+			if o.first = earlier(o.first, due.UnixNano()); isGraver(l.severity(), o.severity) {
+				o.severity, o.limit = l.severity(), limit
+			}
+		}
+	}
+	return o
+}
+
+// IsMissing reports that a device counts towards a flood: it is late or lost, or has said nothing for as long as a level asks.
+func (r *Rule) IsMissing(f *rhythm.Facts, now time.Time) bool {
+	state := rhythm.At(f, now).State
+	return state == rhythm.Late || state == rhythm.Lost || r.overdueAt(now, f, f.Last).severity != 0
+}
+
+// IsFlood reports that so many missing devices are a flood among all.
+func (r *Rule) IsFlood(missing, all int) bool {
+	return r.Floods() && missing >= *r.Flood && 2*missing > all
+}
+
+// afterFloods returns from when a silence counts: anew from the end of a flood, and not at all while one lasts.
+func (r *Rule) afterFloods(d Subject, since, now time.Time) time.Time {
+	if len(r.Flooded) == 0 {
+		return since
+	}
+	_, fragments := d.ManagedObject()
+	for _, cell := range [...]string{WholeScope, radiocell.Of(fragments)} {
+		if end, found := r.Flooded[cell]; found && end.IsZero() {
+			return now
+		} else if found {
+			since = timing.Max(since, end)
+		}
+	}
+	return since
+}
+
+// awaited returns the values that a rule on silence waits for, each with its last arrival. A listed instance
+// that has never reported counts from the creation of the rule or the device.
+func (r *Rule) awaited(d Device) []sample {
+	list := slices.DeleteFunc(r.lastSamples(d), func(s sample) bool { return r.Path.star == 1 && isUnlisted(d, s.path) })
+	for _, id := range r.Path.listedInstances(d.Objects()) {
+		if !slices.ContainsFunc(list, func(s sample) bool { return s.path.Instance() == id }) {
+			list = append(list, sample{path: r.Path.inInstance(id), Time: reading.Time{Arrival: timing.Max(r.Created, d.Created()).UnixNano()}})
+		}
+	}
+	return list
+}
+
+func (j *Judge) reviewSilence(r *Rule) {
+	facts := j.Device.Rhythm()
+	if facts.Last.IsZero() {
+		return
+	}
+	awaited := []sample{{Time: reading.Time{Arrival: facts.Last.UnixNano()}}}
+	if !r.Path.IsZero() {
+		awaited = r.awaited(j.Device)
+	}
+	for i := range awaited {
+		awaited[i].Arrival -= awaited[i].Arrival % int64(time.Millisecond) // as records have it
+	}
+	j.drop(func(t *track) bool {
+		return t.rule == r.Name && !slices.ContainsFunc(awaited, func(s sample) bool { return s.path == t.path && s.Arrival == t.current.at })
+	})
+	for _, s := range awaited {
+		if since := time.Unix(0, s.Arrival); j.State.find(r, s.path) != nil || r.overdueAt(j.Now, &facts, since).severity != 0 {
+			j.follow(r, s.path, nil, func(f *follower) { f.followSilence(&facts, since) })
+		}
+	}
+}
+
+// followSilence raises the alarm or makes it graver. Only other levels make it milder.
+func (f *follower) followSilence(facts *rhythm.Facts, since time.Time) {
+	until := f.Now
+	if f.r.Floods() && f.FloodsKnown.Before(until) {
+		until = f.FloodsKnown
+	}
+	o := f.r.overdueAt(until, facts, f.r.afterFloods(f.Device, since, f.Now))
+	hasNewTerms := f.severity != 0 && f.terms != f.r.terms
+	if hasNewTerms {
+		o = f.r.overdueAt(f.Now, facts, since)
+	}
+	f.terms, f.muted = f.r.terms, f.muted || facts.Suspended
+	if hasNewTerms || isGraver(o.severity, f.severity) {
+		f.setSeverity(o.severity, o.first, hasNewTerms, func() string { return f.r.silenceText(f.path, since, o.limit) })
+	}
+	f.current.at = since.UnixNano()
+}

@@ -1,0 +1,90 @@
+package alarmrule
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"dormouse/codec/lwm2m"
+)
+
+func fillText(text, value, limit, path string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(strings.ReplaceAll(text, "{value}", value), "{limit}", limit), "{path}", path)
+}
+
+func formatNumber(x float64) string {
+	text, _ := json.Marshal(x) // it is finite
+	return string(text)
+}
+
+func (r *Rule) alarmText(path lwm2m.Path, value, limit float64) string {
+	text := "{path} is {value}; the limit is {limit}"
+	switch r.Measure {
+	case OfChange:
+		text, value = "{path} changes by {value} in "+r.Per.String()+"; the limit is {limit}", roundLike(value, 1e8*math.Abs(value)) // six digits
+	case OfDistance:
+		text = "the distance to the area is {value} m; the limit is {limit} m"
+	}
+	return fillText(cmp.Or(r.Text, r.Name+": "+text+"."), formatNumber(value), formatNumber(limit), path.String())
+}
+
+func (r *Rule) silenceText(path lwm2m.Path, since time.Time, limit time.Duration) string {
+	text := "no value of {path} since {value}; the limit is {limit}"
+	if path.IsRoot() {
+		text = "no message since {value}; the limit is {limit}"
+	}
+	return fillText(cmp.Or(r.Text, r.Name+": "+text+"."), since.UTC().Format(time.RFC3339), Duration(limit).String(), Pattern{path: path}.String())
+}
+
+// Sentence says when the rule raises what. resource is the name of the resource at its path, or "".
+func (d *Definition) Sentence(resource string) string {
+	subject := d.Path.String()
+	if resource != "" {
+		subject = resource + " (" + subject + ")"
+	}
+	switch d.Measure {
+	case OfChange:
+		subject = "the change of " + subject + " in " + d.Per.String()
+	case OfDistance:
+		subject = "the distance to the area in metres"
+	case OfSilence:
+		subject = cmp.Or(subject, "a device")
+	}
+	var clauses []string
+	for _, l := range d.Levels {
+		clauses, subject = append(clauses, l.Severity+" when "+subject+" is "+l.condition()), "it"
+	}
+	return strings.Join(clauses, "; ") + "."
+}
+
+func (l *Level) condition() string {
+	var limits, lengths []string
+	if l.Above != nil {
+		limits = append(limits, "above "+l.Above.String())
+	}
+	if l.Below != nil {
+		limits = append(limits, "below "+l.Below.String())
+	}
+	if l.For != 0 {
+		lengths = append(lengths, l.For.String())
+	}
+	if limits == nil && l.Times > 0 {
+		lengths = append(lengths, fmt.Sprintf("%d of its usual gaps", l.Times))
+	} else if l.Times > 1 {
+		lengths = append(lengths, fmt.Sprintf("%d readings", l.Times))
+	}
+	return strings.TrimSuffix(cmp.Or(strings.Join(limits, " or "), "silent")+" for "+strings.Join(lengths, " and "), " for ")
+}
+
+func (l Limit) String() string {
+	switch {
+	case l.Field == "":
+		return formatNumber(*l.Default)
+	case l.Default == nil:
+		return "the device's " + l.Field
+	}
+	return "the device's " + l.Field + " (else " + formatNumber(*l.Default) + ")"
+}
