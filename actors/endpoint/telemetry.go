@@ -196,11 +196,15 @@ func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, f
 		}
 	}
 	severity, _ := series.ParseSeverity(x.Severity)
-	_, _, err := r.Raise(x.At, false, &series.Alarm{
+	var latest mapping.Reading
+	if e.shard.Env.level() >= format.Fourth {
+		latest = x.Latest
+		latest.Value = e.shard.Env.ModelOf(e.common().Tenant).Blank(latest.Path, latest.Value)
+	}
+	return r.RaiseByReading(x.At, &series.Alarm{
 		Report:   series.Report{Type: x.Type, Text: x.Text, Created: now, Updated: now, Other: e.others(x.Time, x.Path, nil)},
 		Severity: severity, Status: status, Count: uint64(x.Count),
-	}, &fx.Batch)
-	return err
+	}, latest, &fx.Batch)
 }
 
 // isChosenName reports that a device's name is a person's: it is neither the endpoint name, nor what

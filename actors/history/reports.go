@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
@@ -87,17 +88,17 @@ func (r *Recorder) OpenAlarms() ([]*series.Alarm, error) {
 // up, by a's count, and takes the new time; all else of it stays. It returns the alarm as it stands now.
 // again: the device sent the same datum anew, and nothing has changed.
 func (r *Recorder) Raise(at time.Time, stamped bool, a *series.Alarm, b *wire.Batch) (now *series.Alarm, again bool, err error) {
-	return r.raise(at, stamped, a, MaxAlarms, b)
+	return r.raise(at, stamped, a, mapping.Reading{}, MaxAlarms, b)
 }
 
 // RaiseBeyondBound is Raise at the server's time for an alarm that tells of a bound, and that
 // MaxAlarms therefore does not refuse. The caller has few types of them.
 func (r *Recorder) RaiseBeyondBound(at time.Time, a *series.Alarm, b *wire.Batch) error {
-	_, _, err := r.raise(at, false, a, math.MaxInt, b)
+	_, _, err := r.raise(at, false, a, mapping.Reading{}, math.MaxInt, b)
 	return err
 }
 
-func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, b *wire.Batch) (now *series.Alarm, again bool, err error) {
+func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest mapping.Reading, most int, b *wire.Batch) (now *series.Alarm, again bool, err error) {
 	ms := at.UnixMilli()
 	if ms < 0 || ms > series.MaxTime {
 		return nil, false, ErrTime
@@ -111,7 +112,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 	case old != nil:
 		r.noteSeverity(old, a)
 		old.Count += max(1, a.Count)
-		old.Time, old.Updated = max(old.Time, ms), a.Updated
+		old.Time, old.Updated, old.Other = max(old.Time, ms), a.Updated, withLatest(old.Other, latest)
 		r.keep(old, b)
 		r.log.LogAlarm(b, changelog.Updated, old)
 		return old, false, nil
@@ -119,7 +120,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, most int, 
 		return nil, false, ErrAlarms
 	}
 	fresh := *a
-	fresh.Count, fresh.Time = max(1, a.Count), ms
+	fresh.Count, fresh.Time, fresh.Other = max(1, a.Count), ms, withLatest(a.Other, latest)
 	if fresh.First, err = r.alarmID(ms); err != nil {
 		return nil, false, err
 	}

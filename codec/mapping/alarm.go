@@ -93,11 +93,21 @@ func (m *mapper) raise(n *lwm2m.Node, when Time, a *protocol.Alarm) {
 	if m.news.counts() {
 		count = 1
 	}
+	latest := Reading{p, n.Value, when.At}
+	if n.At != 0 && m.sane(when.Device) {
+		latest.At = when.Device
+	}
+	if latest.At.After(m.now) {
+		latest.At = m.now
+	}
 	if last := m.lastAlarm(type_); last == nil || last.Status != a.Status {
-		m.Alarms = append(m.Alarms, Alarm{Time: when, Path: p, Type: type_, Severity: a.Severity, Status: a.Status, Text: message(a.Text, n, a), Count: count})
+		m.Alarms = append(m.Alarms, Alarm{Time: when, Path: p, Type: type_, Severity: a.Severity, Status: a.Status, Text: message(a.Text, n, a), Count: count, Latest: latest})
 	} else if count > 0 {
 		last.Count++
 		last.Time = when
+		if !latest.At.Before(last.Latest.At) {
+			last.Latest = latest
+		}
 	}
 }
 

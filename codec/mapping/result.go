@@ -112,8 +112,16 @@ type Event struct {
 type Alarm struct {
 	Time
 	Path                         lwm2m.Path
-	Type, Severity, Status, Text string // a cleared one has its type alone
-	Count                        int    // of the values that raise it: one alarm of a type is open, and counts. 0 only opens it
+	Type, Severity, Status, Text string  // a cleared one has its type alone
+	Count                        int     // of the values that raise it: one alarm of a type is open, and counts. 0 only opens it
+	Latest                       Reading // the newest of those values; zero if the alarm is cleared, or tells of a problem
+}
+
+// Reading is a value with its time: the device's if that is plausible, and else that of its arrival.
+type Reading struct {
+	Path  lwm2m.Path
+	Value lwm2m.Value
+	At    time.Time
 }
 
 // Change sets a fragment of the device's managed object, or one member of it.
