@@ -25,7 +25,7 @@ type work interface {
 }
 
 // agenda is all work, the most urgent first. ARCHITECTURE.md explains each row.
-func (e *Endpoint) agenda() [9]work {
+func (e *Endpoint) agenda() [10]work {
 	a := adapter{e}
 	return [...]work{
 		restWork{a},
@@ -37,6 +37,7 @@ func (e *Endpoint) agenda() [9]work {
 		profileWork{a},
 		basicsWork{a},
 		postOperationWork{a},
+		ruleWork{a},
 	}
 }
 
@@ -47,6 +48,7 @@ type ownWork struct {
 	firmware *firmwareRun                 // nil: there is no job, or it is not read yet; see job
 	campaign *campaignRun                 // nil: nothing of them is read or written yet; see parts
 	profile  *keeping                     // nil: there is no kept profile, or it is not read yet; see kept
+	rule     *ruleState                   // nil: it is not read yet; see state
 	basics   unread
 }
 

@@ -41,7 +41,7 @@ func (e *Endpoint) followPlan(now time.Time, fx *Effects) (*autoobserve.Wanted, 
 	if e.shard.Env.level() < format.Second || !r.Registered {
 		return nil, nil
 	}
-	marked := e.protocols().Marked(r.Objects, r.Version)
+	marked := e.rules().marked(fx)
 	var extra []lwm2m.Path
 	if j := e.firmware().job(); j != nil && j.Observes() {
 		extra = firmware.Observed()
@@ -84,12 +84,19 @@ func (r *Registration) wanted(marked []protocol.Marked, said *Provision) *autoob
 	return w
 }
 
+// LacksPlanned reports that the plan for some marks has an observation that is neither made nor pending.
+func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
+	return slices.ContainsFunc(autoobserve.Plan(r.wanted(marked, nil), r.history()), func(s autoobserve.Step) bool {
+		return !s.Covered && !s.NoRoom && r.Observations.ByPaths([]lwm2m.Path{s.Path}, false) < 0
+	})
+}
+
 // followProtocols looks at the protocols at the device's first check-in after they changed.
 // heard is its last contact before the present event.
 func (e *Endpoint) followProtocols(now, heard time.Time, fx *Effects) {
 	changed := e.shard.Env.ProtocolsChanged
 	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {
-		if !e.templateFollowsProtocols() { // a node that starts takes all protocols for changed
+		if !e.templateFollowsProtocols(fx) { // a node that starts takes all protocols for changed
 			e.replan(now, fx)
 		}
 		e.settleAlarms(now, nil, fx)

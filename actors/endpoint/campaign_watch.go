@@ -10,6 +10,8 @@ import (
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
+	"dormouse/internal/alarmrule"
 )
 
 // followWatch shows the device's objects, drift and alarms to a part. At the end of the watch it lets the
@@ -36,10 +38,15 @@ func (e campaignWork) followWatch(now time.Time, p *participation.Part, fx *Effe
 		e.recorded()
 	}
 	for _, a := range alarms {
-		if a.Type != UnavailabilityAlarm { // that makes the device silent
+		if !tellsOfSilence(a) {
 			p.SawAlarm(a)
 		}
 	}
+}
+
+// tellsOfSilence reports an alarm that makes the device count as silent, and not as failed.
+func tellsOfSilence(a *series.Alarm) bool {
+	return a.Type == UnavailabilityAlarm || alarmrule.IsSilence(a)
 }
 
 // followEscalation shows the parts the alarms whose severity has risen in this event.
@@ -49,7 +56,7 @@ func (e campaignWork) followEscalation() {
 	}
 	for _, a := range e.recording.TakeEscalations() {
 		for _, p := range e.parts() {
-			if a.Type != UnavailabilityAlarm {
+			if !tellsOfSilence(a) {
 				p.SawEscalation(a)
 			}
 		}

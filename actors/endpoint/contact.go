@@ -50,6 +50,9 @@ type Contact struct {
 	Desired    desired.State // of the profile that it keeps
 	DesiredDue bool          // that profile asks for a Read, a repair or a change of its alarm
 
+	Rules        bool // alarm rules remember something of it; from format level 4 on
+	RulesSilence bool // one of them has raised an alarm for silence
+
 	// Of endpoints that DTLS protects.
 	Bare     bool        // there is no registration record: the endpoint has credentials, and perhaps a session
 	Secured  bool        // it has credentials: plain CoAP is refused
@@ -97,11 +100,13 @@ const (
 
 // Fourth byte of flags, of version 4.
 const (
-	contactDesired    byte = 7 // the three lowest bits are a desired.State
-	contactDesiredDue byte = 8
-	contactCampaigns  byte = 16
+	contactDesired      byte = 7 // the three lowest bits are a desired.State
+	contactDesiredDue   byte = 8
+	contactCampaigns    byte = 16
+	contactRules        byte = 32
+	contactRulesSilence byte = 64
 
-	contactFourth = contactDesired | contactDesiredDue | contactCampaigns // all that are known
+	contactFourth = contactDesired | contactDesiredDue | contactCampaigns | contactRules | contactRulesSilence // all that are known
 )
 
 const (
@@ -242,6 +247,12 @@ func (c *Contact) fourth() byte {
 	if c.Campaigns {
 		flags |= contactCampaigns
 	}
+	if c.Rules {
+		flags |= contactRules
+	}
+	if c.RulesSilence {
+		flags |= contactRulesSilence
+	}
 	return flags
 }
 
@@ -249,6 +260,7 @@ func (c *Contact) fourth() byte {
 func (c *Contact) parseFourth(flags byte) bool {
 	c.Desired, c.DesiredDue = desired.State(flags&contactDesired), flags&contactDesiredDue != 0
 	c.Campaigns = flags&contactCampaigns != 0
+	c.Rules, c.RulesSilence = flags&contactRules != 0, flags&contactRulesSilence != 0
 	return flags&^contactFourth == 0 && c.Desired.Valid()
 }
 

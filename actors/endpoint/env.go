@@ -21,6 +21,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/alarmrule"
 	"dormouse/internal/changelog"
 	"dormouse/internal/desired"
 )
@@ -137,6 +138,12 @@ type Env struct {
 	// Ages narrows Oldest for each measurement, event and alarm of a device; nil: it does not.
 	// It must not block.
 	Ages func(tenant string, device ids.Object) Ages
+
+	// AlarmRules are those of a tenant, by the name that records have for it; nil: none has any. It is
+	// called with each message that has values, concurrently, and must not block.
+	AlarmRules func(now time.Time, tenant string) *alarmrule.Set
+	// Groups reads those that hold a device directly. It is asked only for a rule that names a group.
+	Groups func(ids.Object) ([]ids.Object, error)
 
 	// After are the commands that a tenant has run on each device after a Register, "" for
 	// none, by the name that records have for it; nil: none. It must not block.

@@ -28,6 +28,7 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 		e.reg().Settings = changed
 		e.saveRegistration = true
 		e.objectChanged()
+		e.rules().review(time.Time{}, fx)
 	}
 	replyError(ev.Reply, err, fx)
 }

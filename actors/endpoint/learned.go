@@ -1,8 +1,11 @@
 package endpoint
 
 import (
+	"cmp"
+
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/internal/backoff"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/wire"
 )
@@ -21,6 +24,11 @@ func (r *Registration) learn() *learned {
 		r.learned = new(learned)
 	}
 	return r.learned
+}
+
+// IsFirstInstance reports that the measurements of a path have the plain name of their series.
+func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
+	return cmp.Or(r.learned, new(learned)).owners.IsFirst(p)
 }
 
 // with completes l, which has only owners, by what is stored. Somebody may be changing its owners.

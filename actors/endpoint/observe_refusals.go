@@ -237,7 +237,12 @@ type AutoObserved = autoobserve.Status
 // AutoObserved explains each resource of the device that the protocols mark autoObserve. said is
 // what its operator has entered, nil for nothing.
 func (r *Registration) AutoObserved(protocols *protocol.Set, said *Provision) []AutoObserved {
-	w, set := r.wanted(protocols.Marked(r.Objects, r.Version), said), r.Observations
+	return r.ExplainMarked(protocols.Marked(r.Objects, r.Version), said)
+}
+
+// ExplainMarked is AutoObserved for any marks, such as with those of alarm rules.
+func (r *Registration) ExplainMarked(marked []protocol.Marked, said *Provision) []AutoObserved {
+	w, set := r.wanted(marked, said), r.Observations
 	if !r.Registered {
 		set = nil
 	}

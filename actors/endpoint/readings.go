@@ -65,6 +65,14 @@ func timeOf(now time.Time, s lwm2m.Stamp) reading.Time {
 	return reading.Time{Arrival: now.UnixNano()}
 }
 
+// timeOfReading is timeOf, but takes an uptime for no time: that begins anew with each start.
+func timeOfReading(now time.Time, s lwm2m.Stamp) reading.Time {
+	if s > 0 && s < lwm2m.RelativeBelow {
+		s = 0
+	}
+	return timeOf(now, s)
+}
+
 // lastInstanceStamp is the time of its instance that came with the last value of p, 0 for none.
 func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
 	at := mapping.InstanceTime(p, func(p lwm2m.Path) (lwm2m.Value, bool) {
@@ -97,8 +105,5 @@ func (e *Endpoint) judge(now time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origi
 	r.Last.Time, r.Last.Distrusted, r.Known = last.Time, last.Distrusted, known // they may be of an earlier part of a backlog
 	m := e.delivery(now, from)
 	m.Overtaken = m.Overtaken || from.lists.bringsBack(p)
-	if s > 0 && s < lwm2m.RelativeBelow { // an uptime, which begins anew with each start
-		s = 0
-	}
-	return reading.Judge(timeOf(now, s), stamp, &r, m)
+	return reading.Judge(timeOfReading(now, s), stamp, &r, m)
 }

@@ -52,6 +52,7 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 		if e.at.Registered {
 			e.unregister(now, changelog.Deregistered, "its name was given back", fx)
 		}
+		e.rules().keepOnly(nil, fx)
 		e.said, e.reg().Released, e.saveRegistration = &nothingSaid, true, true
 	}
 	replyIdentities(ev.Reply, before, nil, fx)

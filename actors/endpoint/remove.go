@@ -89,6 +89,9 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 		e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
 	e.profile().drop(now, fx)
+	if e.at.Rules {
+		fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))
+	}
 	e.closeSession(now, "the device was removed", fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})

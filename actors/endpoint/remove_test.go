@@ -22,6 +22,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassMeasurement: "goes by its age", wire.ClassChunk: "goes by its age", wire.ClassReport: "goes by its age", wire.ClassFile: "goes with its event",
 		wire.ClassFirmware:  "where the contact says that there is a job",
 		wire.ClassDesired:   "where the contact says that there is a profile",
+		wire.ClassRuleState: "where the contact says that rules remember something",
 		wire.ClassCampaigns: "where the device leaves its campaigns",
 		wire.ClassDecoding:  "by the shard's count of them",
 		wire.ClassShape:     "of the tenant's history", wire.ClassAlarm: "of the tenant's history",

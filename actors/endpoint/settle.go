@@ -56,5 +56,7 @@ func (e *Endpoint) hasMappedAlarms() bool {
 // those that the new version of an object has no rule for.
 func (e *Endpoint) settleRelisted(now time.Time, old link.ObjectList, fx *Effects) {
 	list := &e.reg().Objects
-	e.settleAlarms(now, func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(list, p.Prefix(2)) }, fx)
+	gone := func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(list, p.Prefix(2)) }
+	e.settleAlarms(now, gone, fx)
+	e.rules().dropInstances(gone, fx)
 }

@@ -85,13 +85,13 @@ func (r *Registration) observed() bool {
 
 // templateFollowsProtocols reports that the template shows the registration and the contact to agree with
 // the tenant's protocols and defaults: there is nothing to observe, and the awake time is the same.
-func (e *Endpoint) templateFollowsProtocols() bool {
+func (e *Endpoint) templateFollowsProtocols(fx *Effects) bool {
 	r := e.common()
 	if e.whole != nil || e.template.observed || e.at.Updating || e.at.Restore {
 		return false
 	}
 	window, given := r.window(e.defaults())
-	return window == e.at.Window && given == e.at.HasWindow && len(e.protocols().Marked(r.Objects, r.Version)) == 0
+	return window == e.at.Window && given == e.at.HasWindow && len(e.rules().marked(fx)) == 0
 }
 
 // templateOf returns the ID of the template for a registration and resources, 0 if that is too large.

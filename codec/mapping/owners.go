@@ -62,6 +62,15 @@ func (o *Owners) Append(dst []byte) []byte {
 	return dst
 }
 
+// IsFirst reports that p is the stored owner of its resource, or instance 0 of one that has none.
+func (o *Owners) IsFirst(p lwm2m.Path) bool {
+	s := sourceOf(p)
+	if i := slices.IndexFunc(o.list, func(one owner) bool { return one.resource() == s.resource() }); i >= 0 {
+		return o.list[i].source == s
+	}
+	return s.instance() == 0
+}
+
 // Clone returns owners that change on their own.
 func (o *Owners) Clone() Owners { return Owners{slices.Clone(o.list), o.stored} }
 

@@ -31,6 +31,8 @@ type Judge struct {
 	FloodsKnown time.Time
 
 	Changes []Change
+	// Waiting is since when a silence is due that FloodsKnown holds back, zero for none.
+	Waiting time.Time
 }
 
 // Readings judges the values of one message. Device.LastValues must be those from before it.
@@ -67,9 +69,11 @@ func (j *Judge) Review(r *Rule) {
 		return
 	}
 	last := r.lastSamples(j.Device)
-	j.drop(func(t *track) bool {
-		return t.rule == r.Name && !slices.ContainsFunc(last, func(s sample) bool { return s.path == t.path })
-	})
+	for _, t := range j.State.tracks { // a value that is missing clears nothing
+		if t.rule == r.Name && !slices.ContainsFunc(last, func(s sample) bool { return s.path == t.path }) {
+			last = append(last, sample{path: t.path, number: none})
+		}
+	}
 	for _, s := range last {
 		isNew := j.State.find(r, s.path) == nil
 		j.follow(r, s.path, last, func(f *follower) {
@@ -94,6 +98,17 @@ func (j *Judge) KeepOnly(s *Set) { j.drop(func(t *track) bool { return s.Rule(t.
 // DropInstances does the same for instances that the device does not have any more.
 func (j *Judge) DropInstances(gone func(lwm2m.Path) bool) {
 	j.drop(func(t *track) bool { return !t.path.IsRoot() && gone(t.path) })
+}
+
+// CountOpen counts the alarms of a rule that are open after the Changes.
+func (j *Judge) CountOpen(r *Rule) (n int) {
+	for _, t := range j.State.tracks {
+		raises := func(c Change) bool { return c.Action == Raise && c.Type == t.alarmType() }
+		if t.rule == r.Name && t.severity != 0 && (slices.ContainsFunc(j.Changes, raises) || j.Device.HasOpenAlarm(t.alarmType())) {
+			n++
+		}
+	}
+	return n
 }
 
 func (j *Judge) drop(unwanted func(*track) bool) {

@@ -35,11 +35,11 @@ func (d *Definition) read(r *jsonobject.Reader) {
 	}
 	r.Text("measure", &measure)
 	d.Measure = cmp.Or(Measure(strings.ToLower(measure)), OfValue)
-	readDuration(r, "per", &d.Per)
+	ReadDuration(r, "per", &d.Per)
 	jsonobject.Replace(r, "area", &d.Area, (*Area).read)
 	d.Levels = readList(r, "levels", MaxLevels, (*Level).read)
 	jsonobject.Value(r, "hysteresis", &d.Hysteresis, 0)
-	readDuration(r, "clearAfter", &d.ClearAfter)
+	ReadDuration(r, "clearAfter", &d.ClearAfter)
 	jsonobject.Value(r, "hold", &d.Hold, false)
 	jsonobject.Value(r, "observe", &d.Observe, Observe{})
 	jsonobject.Value(r, "flood", &d.Flood, nil)
@@ -58,7 +58,8 @@ func (d *Definition) read(r *jsonobject.Reader) {
 	}
 }
 
-func readDuration(r *jsonobject.Reader, name string, into *Duration) {
+// ReadDuration reads 0, or one from 1s to MaxDuration.
+func ReadDuration(r *jsonobject.Reader, name string, into *Duration) {
 	if jsonobject.Value(r, name, into, 0); *into != 0 && (*into < Duration(time.Second) || *into > MaxDuration) {
 		r.Fail(name, "%s is not between 1s and %s", *into, MaxDuration)
 	}
@@ -82,7 +83,7 @@ func (l *Level) read(r *jsonobject.Reader) {
 	r.Text("severity", &l.Severity)
 	l.Severity = strings.ToUpper(l.Severity)
 	l.Above, l.Below = readLimit(r, "above"), readLimit(r, "below")
-	readDuration(r, "for", &l.For)
+	ReadDuration(r, "for", &l.For)
 	if jsonobject.Value(r, "times", &l.Times, 0); r.Gives("times") && (l.Times < 1 || l.Times > MaxTimes) {
 		r.Fail("times", "%d is not between 1 and %d", l.Times, MaxTimes)
 	}

@@ -40,17 +40,15 @@ func after(f *rhythm.Facts, since time.Time, length time.Duration) time.Time {
 type overdue struct {
 	severity series.Severity // 0: none
 	limit    time.Duration
-	first    int64 // when it reached any
+	at       time.Time // when it reached it
 }
 
 func (r *Rule) overdueAt(now time.Time, f *rhythm.Facts, since time.Time) (o overdue) {
 	for i := range r.Levels {
 		l := &r.Levels[i]
 		limit := l.silenceLimit(f)
-		if due := after(f, since, limit); limit > 0 && !due.After(now) {
-			if o.first = earlier(o.first, due.UnixNano()); isGraver(l.severity(), o.severity) {
-				o.severity, o.limit = l.severity(), limit
-			}
+		if due := after(f, since, limit); limit > 0 && !due.After(now) && isGraver(l.severity(), o.severity) {
+			o = overdue{l.severity(), limit, due}
 		}
 	}
 	return o
@@ -119,18 +117,38 @@ func (j *Judge) reviewSilence(r *Rule) {
 
 // followSilence raises the alarm or makes it graver. Only other levels make it milder.
 func (f *follower) followSilence(facts *rhythm.Facts, since time.Time) {
-	until := f.Now
-	if f.r.Floods() && f.FloodsKnown.Before(until) {
-		until = f.FloodsKnown
-	}
-	o := f.r.overdueAt(until, facts, f.r.afterFloods(f.Device, since, f.Now))
-	hasNewTerms := f.severity != 0 && f.terms != f.r.terms
-	if hasNewTerms {
+	o := f.r.overdueAt(f.Now, facts, f.r.afterFloods(f.Device, since, f.Now))
+	text := func() string { return f.r.silenceText(f.path, since, o.limit) }
+	switch f.muted = f.muted || facts.Suspended; {
+	case f.severity != 0 && f.terms != f.r.terms:
 		o = f.r.overdueAt(f.Now, facts, since)
+		f.setSeverity(o.severity, f.Now.UnixNano(), true, text)
+	case f.muted, !isGraver(o.severity, f.severity):
+	case !f.r.Floods() || !o.at.After(f.FloodsKnown):
+		f.setSeverity(o.severity, o.at.UnixNano(), true, text)
+	case f.Waiting.IsZero() || o.at.Before(f.Waiting):
+		f.Waiting = o.at
 	}
-	f.terms, f.muted = f.r.terms, f.muted || facts.Suspended
-	if hasNewTerms || isGraver(o.severity, f.severity) {
-		f.setSeverity(o.severity, o.first, hasNewTerms, func() string { return f.r.silenceText(f.path, since, o.limit) })
+	f.terms, f.current.at = f.r.terms, since.UnixNano()
+}
+
+// FloodChange returns what must happen to the alarm of a rule's flood. open is nil if there is no alarm.
+// text is "" if there is no flood, and only then may the rule be nil.
+func FloodChange(now time.Time, name string, r *Rule, open *series.Alarm, text string) (c Change, changes bool) {
+	c = Change{Type: FloodPrefix + name, Text: text, Fragment: Fragment{Name: name, Raised: timestamp(now.UnixNano())}}
+	if open != nil {
+		c.Fragment.Raised, c.Fragment.Worst = timestamp(open.Created.UnixNano()), open.Severity.String()
 	}
-	f.current.at = since.UnixNano()
+	switch isShelved := text != "" && !r.ShelvedUntil(0, now).IsZero(); {
+	case text == "":
+		c.Action, c.Fragment.Cleared = Clear, timestamp(now.UnixNano())
+		return c, open != nil
+	case open == nil:
+		c.Action, c.Severity, c.Fragment.Worst = Raise, r.Gravest(), r.Gravest().String()
+		return c, !isShelved
+	case isShelved && open.Status == series.Active:
+		c.Action = Acknowledge
+		return c, true
+	}
+	return c, open.Text != text
 }

@@ -54,16 +54,6 @@ func (s *State) HasSilence() bool {
 	return slices.ContainsFunc(s.tracks, func(t *track) bool { return t.isSilence })
 }
 
-// CountOpen counts the alarms of a rule that no person has cleared.
-func (s *State) CountOpen(r *Rule, d Device) (n int) {
-	for _, t := range s.tracks {
-		if t.rule == r.Name && t.severity != 0 && d.HasOpenAlarm(t.alarmType()) {
-			n++
-		}
-	}
-	return n
-}
-
 // Deadline returns when a rule with Hold needs a Review, zero for never.
 func (s *State) Deadline(rules *Set) time.Time {
 	var next int64

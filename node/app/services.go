@@ -98,6 +98,7 @@ func (a *App) listServices() serviceList {
 		bulkOperations, campaigns,
 		a.desiredStateEntry(),
 		a.newObserveNow(),
+		a.newAlarmRules(),
 		{
 			Name: "imports", Methods: a.connector, Run: a.connector.Run, RemoveTenant: a.connector.Retire,
 			Records: records{wire.ClassJob: ofTenant, wire.ClassPiece: ofTenant},

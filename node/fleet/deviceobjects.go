@@ -2,10 +2,13 @@ package fleet
 
 import (
 	"context"
+	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -55,7 +58,15 @@ func (v view) explainAutoObserved(r *records) (shown []backend.AutoObserved, mar
 	if !provisioned {
 		entered = nil
 	}
-	all := r.Record.AutoObserved(v.env.ProtocolsOf(r.Record.Tenant), entered)
+	marks := v.env.ProtocolsOf(r.Record.Tenant).Marked(r.Record.Objects, r.Record.Version)
+	if v.env.AlarmRules != nil {
+		groups, err := v.graph().Related(r.ID.Object(), platform.AssetParents)
+		if err != nil {
+			return nil, 0, err
+		}
+		marks = v.env.AlarmRules(time.Now(), r.Record.Tenant).Mark(marks, ruleSubject{r.Record, groups})
+	}
+	all := r.Record.ExplainMarked(marks, entered)
 	if len(all) == 0 {
 		return nil, 0, nil
 	}
@@ -79,4 +90,17 @@ func (v view) resourcesWithValues(e ids.Endpoint) (map[lwm2m.Path]bool, error) {
 		return true
 	})
 	return hasValue, err
+}
+
+// ruleSubject is a device as an alarmrule.Subject.
+type ruleSubject struct {
+	r      *endpoint.Registration
+	groups []ids.Object
+}
+
+func (s ruleSubject) Objects() []link.Object { return s.r.Objects.Objects }
+func (s ruleSubject) Groups() []ids.Object   { return s.groups }
+
+func (s ruleSubject) ManagedObject() (name, fragments []byte) {
+	return []byte(s.r.Name), []byte(s.r.Settings.Fragments)
 }

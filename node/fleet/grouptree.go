@@ -123,6 +123,16 @@ func (f *Fleet) treeFor(ctx context.Context, searches ...words.Search) (groupTre
 	return f.loadGroupTree(ctx)
 }
 
+// ResolveGroups returns the IDs that the groups of each search stand for, with their subgroups.
+func (f *Fleet) ResolveGroups(ctx context.Context, searches ...words.Search) ([]words.Groups, error) {
+	t, err := f.treeFor(ctx, searches...)
+	all := make([]words.Groups, len(searches))
+	for i := 0; i < len(all) && err == nil; i++ {
+		all[i], err = t.resolve(&searches[i])
+	}
+	return all, err
+}
+
 // GroupNames returns the names of all groups of the tenant.
 func (f *Fleet) GroupNames(ctx context.Context) (map[ids.Object]string, error) {
 	t, err := f.loadGroupTree(ctx)

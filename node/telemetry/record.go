@@ -29,6 +29,11 @@ const (
 	asRewrite
 )
 
+// Record commits what another service writes for a managed object, at the leader of its shard.
+func (s *Service) Record(ctx context.Context, at owner.Here, source ids.Object, do services.Write) error {
+	return s.write(ctx, at, source, asNew, do)
+}
+
 // write has what do writes committed, by who writes for the source.
 func (s *Service) write(ctx context.Context, at owner.Here, source ids.Object, mode writeMode, do services.Write) error {
 	if err := format.Require(s.Env.FormatLevel(), format.Second, "keep measurements, events and alarms"); err != nil {

@@ -1,4 +1,3 @@
-// Package alarmrules keeps the alarm rules of tenants (docs/alarm-rules.md).
 package alarmrules
 
 import (

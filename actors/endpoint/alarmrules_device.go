@@ -1,0 +1,63 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/rhythm"
+	"dormouse/internal/alarmrule"
+)
+
+// judgedDevice is an endpoint as an alarmrule.Device. An error of the store fails the event.
+type judgedDevice struct {
+	e  *Endpoint
+	fx *Effects
+}
+
+func (d judgedDevice) ID() ids.Object         { return d.e.id.Object() }
+func (d judgedDevice) Created() time.Time     { return d.e.reg().Created }
+func (d judgedDevice) Objects() []link.Object { return d.e.common().Objects.Objects }
+func (d judgedDevice) UnderMaintenance() bool { return d.e.common().Settings.Interval < 0 }
+
+func (d judgedDevice) ManagedObject() (endpoint, fragments []byte) {
+	return []byte(d.e.reg().Name), []byte(d.e.reg().Settings.Fragments)
+}
+
+func (d judgedDevice) Groups() []ids.Object {
+	groups, err := d.e.shard.Env.Groups(d.ID())
+	d.fx.fail(err)
+	return groups
+}
+
+func (d judgedDevice) Rhythm() rhythm.Facts {
+	facts := d.e.at.Rhythm(d.e.shard.Env.Settings(), d.e.shard.Served.Outages)
+	facts.Suspended = d.e.Suspended()
+	return facts
+}
+
+func (d judgedDevice) LastValues(object uint16) (list []alarmrule.Value) {
+	if !d.e.readValues() {
+		d.fx.fail(errValues)
+	}
+	for p, v := range d.e.values {
+		if v.long { // its hash is no reading
+			v.value = lwm2m.Value{}
+		}
+		if p.Object() == object {
+			list = append(list, alarmrule.Value{Path: p, Value: v.value, Time: v.Time})
+		}
+	}
+	return list
+}
+
+func (d judgedDevice) HasOpenAlarm(kind string) bool {
+	r, err := d.e.recorder(d.fx)
+	if d.fx.fail(err); err != nil {
+		return false
+	}
+	a, err := r.Alarm(kind)
+	d.fx.fail(err)
+	return a != nil
+}

@@ -1,0 +1,39 @@
+package alarmrule
+
+import (
+	"math"
+	"time"
+
+	"dormouse/internal/reading"
+)
+
+// Replay returns the alarms that the rule would have raised on a device's history, which ends at a time.
+// For silence it returns those that are due then, whatever the floods.
+func (r *Rule) Replay(d Device, history []Value, end time.Time) (alarms []Fragment) {
+	j := Judge{Device: d, State: new(State), Now: end, FloodsKnown: end}
+	if r.Measure != OfSilence {
+		for i := range history { // each has its time now, so that a doubled one counts once
+			history[i].Time = reading.Time{Stamp: history[i].Order(), Arrival: math.MaxInt64}
+		}
+		j.Device = withoutPresent{d}
+		j.Readings(r, history)
+	}
+	j.Review(r)
+	open := map[string]int{}
+	for _, c := range j.Changes {
+		if _, found := open[c.Type]; !found {
+			open[c.Type], alarms = len(alarms), append(alarms, Fragment{})
+		}
+		if alarms[open[c.Type]] = c.Fragment; c.Action == Clear {
+			delete(open, c.Type)
+		}
+	}
+	return alarms
+}
+
+// withoutPresent is a device before its first value, whose alarms nobody touches.
+type withoutPresent struct{ Device }
+
+func (withoutPresent) LastValues(uint16) []Value { return nil }
+func (withoutPresent) UnderMaintenance() bool    { return false }
+func (withoutPresent) HasOpenAlarm(string) bool  { return true }

@@ -1,0 +1,25 @@
+package app
+
+import (
+	"context"
+
+	"dormouse/codec/wire"
+	"dormouse/codec/words"
+	"dormouse/node/admin"
+	"dormouse/node/internal/devicedata/alarmrules"
+)
+
+// newAlarmRules gives endpoints the rules of their tenants, and returns the entry for listServices.
+func (a *App) newAlarmRules() serviceEntry {
+	s := alarmrules.New(alarmrules.Options{
+		Group: a.access.System(), Data: a.telemetry, Tenants: a.allTenants,
+		ResolveGroups: func(ctx context.Context, tenant string, searches ...words.Search) ([]words.Groups, error) {
+			return a.fleet.In(tenant).ResolveGroups(ctx, searches...)
+		},
+	})
+	return serviceEntry{
+		Name: "alarm rules", Methods: s, Run: s.Run, Routes: admin.AlarmRuleRoutes(s), ChangeOwner: s.ChangeOwner, ForgetTenant: s.ForgetTenant,
+		Records: records{wire.ClassRuleState: ofOwnership},
+		Caches:  caches{"alarm rules": ofTenant, "counts of alarm rules": ofHint},
+	}
+}

@@ -1,0 +1,107 @@
+package alarmrules
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/alarmrule"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// blindTime is how long a page of blind devices looks for more. It then ends early, with a cursor.
+const blindTime = 5 * time.Second
+
+type blindArgs struct {
+	inShard
+	Rule  ruleRecord   `json:"rule"`
+	From  ids.Endpoint `json:"from"`
+	Limit int          `json:"limit"`
+}
+
+var blindMethod = owner.New("findBlindDevices", owner.Again, (*Service).findBlind)
+
+// Blind returns a page of the devices that a rule cannot judge, shard by shard.
+func (s *Service) Blind(ctx context.Context, name string, p backend.Page) (list backend.List[BlindDevice], err error) {
+	b, stored, err := s.find(name)
+	if err != nil || b.set.Rule(name) == nil {
+		return list, err
+	}
+	a, skip := blindArgs{Rule: stored.Record}, int(min(p.Skip, math.MaxInt32/2))
+	if p.Cursor != "" {
+		if _, err := fmt.Sscanf(p.Cursor, "%d.%d", &a.In, &a.From); err != nil {
+			return list, backend.Refuse(backend.ErrBadRequest, "The cursor is not valid for this list.")
+		}
+		skip = 0
+	}
+	if p.Total {
+		r, _ := s.Get(ctx, name) // one that was removed meanwhile has none
+		list.Total = int64(r.Status.Blind)
+	}
+	for began := time.Now(); s.door.Exists(a.In); {
+		if skip == 0 && time.Since(began) > blindTime {
+			list.Cursor = fmt.Sprintf("%d.%d", a.In, a.From)
+			break
+		}
+		a.Limit = min(skip+p.Size+1-len(list.Items), MaxListed)
+		found, err := blindMethod.Call(ctx, s, a)
+		if err != nil {
+			return list, err
+		}
+		list.Items, skip = append(list.Items, found[min(skip, len(found)):]...), max(0, skip-len(found))
+		if len(list.Items) > p.Size {
+			list.Items, list.Cursor = list.Items[:p.Size], fmt.Sprintf("%d.%s", a.In, list.Items[p.Size].ID)
+			break
+		}
+		if len(found) < a.Limit {
+			a.In, a.From = a.In+1, 0
+		} else {
+			last, _ := ids.ParseObject(found[len(found)-1].ID) // findBlind wrote it
+			a.From = last.Endpoint() + 1
+		}
+	}
+	return list, nil
+}
+
+func (s *Service) findBlind(ctx context.Context, at owner.Here, a *blindArgs) (found []BlindDevice, err error) {
+	r, now := a.Rule.prepare(), time.Now()
+	err = s.eachInScope(ctx, at.Shard(), a.From, r, func(d *device) bool {
+		if why, p := r.BlindFor(d, now, d.isObserved); why != "" {
+			found = append(found, s.explainBlind(r, d, why, p))
+		}
+		return len(found) < a.Limit
+	})
+	return found, err
+}
+
+// explainBlind also says what the server does to get a missing value.
+func (s *Service) explainBlind(r *alarmrule.Rule, d *device, why alarmrule.Blindness, p lwm2m.Path) BlindDevice {
+	b := BlindDevice{ID: d.ID().String(), Name: d.name(), Code: why, Reason: r.Explain(why, p, d)}
+	if why != alarmrule.NoValue && why != alarmrule.Stale {
+		return b
+	}
+	statusUnder := func(rules *alarmrule.Set) *endpoint.AutoObserved {
+		for _, status := range d.registration().ExplainMarked(d.marked(rules), nil) {
+			if status.Path.Contains(p) || why == alarmrule.NoValue && r.Source().Matches(status.Path) {
+				return &status
+			}
+		}
+		return nil
+	}
+	switch status := statusUnder(s.rulesInForce(time.Now(), s.tenant)); {
+	case status != nil:
+		b.Reason += " " + status.Sentences(why == alarmrule.Stale)
+	case !r.Observes():
+		b.Reason += " The rule does not observe it."
+	case statusUnder(alarmrule.NewSet(r)) != nil:
+		b.Reason += " The server asks for it once the rule is saved."
+	default:
+		b.Reason += " The device does not list the instance."
+	}
+	return b
+}

@@ -1,0 +1,215 @@
+package alarmrules
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/jsontext"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
+	"dormouse/codec/platform"
+	"dormouse/codec/protocol"
+	"dormouse/internal/alarmrule"
+	"dormouse/internal/jsonobject"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+	"dormouse/node/system"
+)
+
+// parse reads the body of a request. It passes over what a GET adds, and takes name for a missing one.
+func (s *Service) parse(ctx context.Context, members platform.Fragments, name string) (record ruleRecord, err error) {
+	if err := s.requireLevel(); err != nil {
+		return record, err
+	}
+	if given, err := members.Text("name"); err == nil && given == "" {
+		members = members.With("name", jsontext.AppendString(nil, name))
+	}
+	if record.Rule, err = alarmrule.Parse(members.Without("status")); err == nil {
+		err = s.checkPath(&record.Rule)
+	}
+	if err != nil {
+		return record, backend.Refuse(backend.ErrUnprocessable, "%v", err)
+	}
+	record.Created = time.Now().UTC().Truncate(time.Millisecond)
+	groups, err := s.ResolveGroups(ctx, s.tenant, record.prepare().Scope)
+	if err == nil {
+		record.Groups = groups[0]
+	}
+	return record, err
+}
+
+// resourceOf returns the definition at a rule's path, or nil.
+func (s *Service) resourceOf(d *alarmrule.Definition) *protocol.Resource {
+	return s.env.ProtocolsOf(s.tenant).Resource(d.Path.First(), lwm2m.Version{})
+}
+
+// checkPath refuses a resource from which the rule could never get a reading.
+func (s *Service) checkPath(d *alarmrule.Definition) error {
+	p, why := d.Path.First(), ""
+	switch r := s.resourceOf(d); {
+	case s.isSecret(d):
+		return jsonobject.Invalid("path", "%s holds a secret, of which an alarm would tell", d.Source())
+	case d.Path.IsZero(), r == nil && s.env.ProtocolsOf(s.tenant).InRegistry(p, lwm2m.Version{}):
+	case r == nil:
+		why = "is a resource of no device type; add the object's definition first"
+	case r.Operations&model.Execute != 0:
+		why = "is executed, and has no value"
+	case d.Measure != alarmrule.OfSilence && (r.Type == lwm2m.KindOpaque || r.Type == lwm2m.KindObjlnk || r.Type == lwm2m.KindCorelnk):
+		why = "has the type " + r.Type.String() + ", which is no number"
+	case r.Multiple && p.IsResource():
+		why = fmt.Sprintf("has several values; write %s/0 for the first, or %s/* for each", d.Path, p)
+	case !r.Multiple && p.IsResourceInstance():
+		why = "is below a resource that has only one value"
+	}
+	if why == "" {
+		return nil
+	}
+	return jsonobject.Invalid("path", "%s %s", d.Path, why)
+}
+
+// Create stores a new rule.
+func (s *Service) Create(ctx context.Context, by *access.Principal, members platform.Fragments) (Rule, error) {
+	record, err := s.parse(ctx, members, "")
+	if err != nil {
+		return Rule{}, err
+	}
+	b, err := s.readBook()
+	if name := record.Rule.Name; err == nil && b.rules[name].Revision != 0 {
+		err = backend.Refuse(backend.ErrConflict, "There is an alarm rule %q already: choose another name, or change that one.", name)
+	}
+	if err = cmp.Or(err, b.checkRoom(&record.Rule)); err == nil {
+		err = s.defineAnew(ctx, by, b, record.Rule.Name, ruleKind.Creating(record.Rule.Name, record))
+	}
+	return s.showChanged(ctx, record.Rule.Name, err)
+}
+
+// Replace changes a rule as a whole. Its shelves stay.
+func (s *Service) Replace(ctx context.Context, by *access.Principal, name string, members platform.Fragments) (Rule, error) {
+	b, stored, missing := s.find(name)
+	record, err := s.parse(ctx, members, name)
+	if err = cmp.Or(missing, err); err == nil && record.Rule.Name != name {
+		err = backend.Refuse(backend.ErrUnprocessable, "name: the rule %q cannot be renamed, because its alarms have its name. Add a new one.", name)
+	}
+	if err = cmp.Or(err, b.checkRoom(&record.Rule)); err == nil {
+		record.Created = stored.Record.Created
+		_, err = ruleKind.Put(ctx, s.Group, by, name, record, 0)
+	}
+	return s.showChanged(ctx, name, err)
+}
+
+// checkRoom refuses a rule too many.
+func (b *book) checkRoom(d *alarmrule.Definition) error {
+	all, onResource, p := 1, 1, d.Source().First()
+	for name, other := range b.rules {
+		if q := other.Record.Rule.Source().First(); name != d.Name {
+			if all++; !p.IsRoot() && q.Object() == p.Object() && q.Resource() == p.Resource() {
+				onResource++
+			}
+		}
+	}
+	if all > alarmrule.MaxRules || onResource > alarmrule.MaxPerResource {
+		return backend.Refuse(backend.ErrLimit, "A tenant has at most %d alarm rules, and %d on one resource. A limit can come from a field of each device.", alarmrule.MaxRules, alarmrule.MaxPerResource)
+	}
+	return nil
+}
+
+// Remove deletes a rule. The sweep clears its alarms.
+func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+	b, _, err := s.find(name)
+	if err == nil {
+		err = s.defineAnew(ctx, by, b, name, ruleKind.Removing(name, 0))
+	}
+	if err != nil {
+		return err
+	}
+	if b, err := s.readBook(); err == nil { // else the sweep follows by itself
+		s.gather(ctx, countArgs{Version: b.version}, changeWait)
+	}
+	return nil
+}
+
+// defineAnew creates or removes a rule, and drops the shelves and floods of its name.
+func (s *Service) defineAnew(ctx context.Context, by *access.Principal, b *book, name string, edits ...system.Edit) error {
+	if _, found := b.shelves[name]; found {
+		edits = append(edits, shelfKind.Removing(name, 0))
+	}
+	if _, found := b.floods[name]; found {
+		edits = append(edits, floodKind.Removing(name, 0))
+	}
+	author := *by
+	author.Permissions |= access.DataWrite
+	_, err := s.Group.Define(ctx, &author, edits...)
+	return err
+}
+
+// System implements system.Service.
+func (s *Service) System() *system.Group { return s.Group }
+
+type shelveArgs struct {
+	Rule   string             `json:"rule"`
+	Device ids.Object         `json:"device,omitzero"`
+	For    alarmrule.Duration `json:"for"`
+}
+
+var shelveMethod = system.NewVoidMethod("shelveAlarmRule", owner.Again, (*Service).shelve)
+
+// Shelve replaces the shelf of a device, or that for all with the ID 0. The duration 0 ends it.
+func (s *Service) Shelve(ctx context.Context, by *access.Principal, name string, device ids.Object, length alarmrule.Duration) (Rule, error) {
+	err := s.requireLevel()
+	if err == nil {
+		err = shelveMethod.Do(ctx, s, by, shelveArgs{name, device, length})
+	}
+	return s.showChanged(ctx, name, err)
+}
+
+// shelve runs at the leader of the system group, so that shelves of several people do not replace each other.
+func (s *Service) shelve(ctx context.Context, _ owner.Here, by *access.Principal, a *shelveArgs) error {
+	s.shelving.Lock()
+	defer s.shelving.Unlock()
+	b, _, err := s.find(a.Rule)
+	now, stored := time.Now().UTC().Truncate(time.Millisecond), b.shelves[a.Rule]
+	before := currentShelves(stored.Record.Shelves, now)
+	shelves := slices.DeleteFunc(slices.Clone(before), func(one alarmrule.Shelf) bool { return one.Device == a.Device })
+	switch {
+	case err != nil:
+		return err
+	case a.For > 0 && len(shelves) >= alarmrule.MaxShelves && a.Device != 0:
+		return backend.Refuse(backend.ErrLimit, "A rule has at most %d shelves. Shelve it for all devices, or narrow its filter.", alarmrule.MaxShelves)
+	case a.For > 0:
+		shelves = append(shelves, alarmrule.Shelf{Device: a.Device, Until: now.Add(time.Duration(a.For)), By: by.User})
+	case len(shelves) == len(before):
+		return nil
+	}
+	_, err = shelfKind.Put(ctx, s.Group, by, a.Rule, shelfRecord{shelves}, stored.Revision)
+	return err
+}
+
+func currentShelves(all []alarmrule.Shelf, now time.Time) []alarmrule.Shelf {
+	return slices.DeleteFunc(slices.Clone(all), func(s alarmrule.Shelf) bool { return !s.Until.After(now) })
+}
+
+// ParseShelving reads the body of a request. An empty deviceId is refused, because it would shelve all.
+func ParseShelving(body []byte) (s Shelving, err error) {
+	members, err := platform.ParseFragments(body)
+	if err != nil {
+		return s, err
+	}
+	err = jsonobject.Read(members, func(r *jsonobject.Reader) {
+		if alarmrule.ReadDuration(r, "for", &s.For); !r.Gives("for") {
+			r.Fail("for", `give a duration such as "8h", or "0s" to end the shelf`)
+		}
+		if r.Text("deviceId", &s.Device); members.Get("deviceId") != nil && strings.Trim(s.Device, "0") == "" {
+			r.Fail("deviceId", "name a device, or leave the member out for all")
+		}
+	})
+	if err != nil {
+		err = backend.Refuse(backend.ErrUnprocessable, "%v", err)
+	}
+	return s, err
+}

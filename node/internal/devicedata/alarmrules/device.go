@@ -1,0 +1,213 @@
+package alarmrules
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
+	"dormouse/actors/observe"
+	"dormouse/codec/ids"
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/protocol"
+	"dormouse/codec/rhythm"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/alarmrule"
+	"dormouse/internal/devicetexts"
+	"dormouse/internal/reading"
+)
+
+// device is an alarmrule.Device by its committed records. It takes apart and reads only what a rule asks for.
+type device struct {
+	env     *endpoint.Env
+	shard   ids.Shard
+	outages endpoint.Outages
+
+	id      ids.Endpoint
+	tenant  string
+	glimpse endpoint.Glimpse
+	contact endpoint.Contact
+	facts   rhythm.Facts
+	record  []byte // of the registration
+	lazily
+}
+
+// lazily is what is read of a device when it is first needed.
+type lazily struct {
+	whole  *endpoint.Registration
+	groups []ids.Object
+	values []alarmrule.Value
+	alarms []*series.Alarm
+	err    error // of the first read that has failed
+}
+
+func (d *device) fail(err error) { d.err = cmp.Or(d.err, err) }
+
+func (d *device) registration() *endpoint.Registration {
+	if d.whole == nil {
+		r, err := endpoint.ParseRegistration(d.record)
+		if d.whole = r; err != nil {
+			d.whole, d.err = new(endpoint.Registration), err
+		}
+	}
+	return d.whole
+}
+
+// isReleased reports that its tenant has given its name back, so that no rule is about it.
+func (d *device) isReleased() bool { return !d.contact.Registered && d.registration().Released }
+
+func (d *device) name() string {
+	described := devicetexts.Describe(d.ManagedObject())
+	return cmp.Or(described.Name, described.Endpoint)
+}
+
+func (d *device) ID() ids.Object         { return d.id.Object() }
+func (d *device) Created() time.Time     { return d.glimpse.Created }
+func (d *device) Objects() []link.Object { return d.registration().Objects.Objects }
+func (d *device) UnderMaintenance() bool { return d.glimpse.Interval < 0 }
+
+func (d *device) ManagedObject() (name, fragments []byte) { return d.glimpse.Name, d.glimpse.Fragments }
+
+func (d *device) Groups() []ids.Object {
+	if d.groups == nil {
+		groups, err := d.env.Groups(d.ID())
+		d.fail(err)
+		d.groups = append([]ids.Object{}, groups...)
+	}
+	return d.groups
+}
+
+func (d *device) Rhythm() rhythm.Facts { return d.facts }
+
+func (d *device) LastValues(uint16) []alarmrule.Value {
+	if d.values == nil && d.contact.Values > 0 {
+		prefix := wire.EndpointKey(d.id)
+		d.values = make([]alarmrule.Value, 0, d.contact.Values)
+		d.fail(d.env.State.Scan(d.shard, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
+			p, _, malformed := lwm2m.ParseStoredPath(key[len(prefix):])
+			if v, err := endpoint.ParseLastValue(record); err == nil && malformed == nil {
+				d.values = append(d.values, alarmrule.Value{Path: p, Value: v.Value, Time: reading.TimeOf(v.At, v.Received)})
+			}
+			return true
+		}))
+	}
+	return d.values
+}
+
+func (d *device) HasOpenAlarm(kind string) bool {
+	if d.alarms == nil {
+		alarms, err := openAlarms(d.env, d.tenant, d.ID())
+		d.alarms = alarms
+		d.fail(err)
+	}
+	return slices.ContainsFunc(d.alarms, func(a *series.Alarm) bool { return a.Type == kind })
+}
+
+func openAlarms(env *endpoint.Env, tenant string, id ids.Object) ([]*series.Alarm, error) {
+	shard := env.Shards.OfObject(id)
+	number, found, err := history.TenantOf(env.State, shard, tenant)
+	if err != nil || !found {
+		return nil, err
+	}
+	return (&history.Place{State: env.State, Shard: shard, Tenant: number, Device: id}).Alarms()
+}
+
+// ruleState returns the record of wire.ClassRuleState, nil for none.
+func (d *device) ruleState() []byte {
+	if !d.contact.Rules {
+		return nil
+	}
+	record, _, err := d.env.State.Get(d.shard, wire.ClassRuleState, wire.EndpointKey(d.id), nil)
+	d.fail(err)
+	return record
+}
+
+func (d *device) isObserved(p lwm2m.Path) bool {
+	return d.contact.Registered && slices.ContainsFunc(d.registration().Observations, func(o observe.Observation) bool {
+		return !o.Pending && slices.ContainsFunc(o.Paths, func(q lwm2m.Path) bool { return q.Contains(p) })
+	})
+}
+
+// marked returns what device types and rules want observed on it.
+func (d *device) marked(rules *alarmrule.Set) []protocol.Marked {
+	r := d.registration()
+	return rules.Mark(d.env.ProtocolsOf(d.tenant).Marked(r.Objects, r.Version), d)
+}
+
+// scanChunk is how many devices a scan reads at a time.
+const scanChunk = 1024
+
+// scan visits the devices of a shard in the order of their IDs. It merges the contacts with the registrations,
+// because a look-up costs as much as 24 records of a scan.
+type scan struct {
+	device
+	next     []byte // the key at which the next chunk begins, nil at the end
+	contacts []byte // of the chunk: each key, and its record as a text
+}
+
+func (s *Service) newScan(shard ids.Shard, from ids.Endpoint) (*scan, error) {
+	served, err := endpoint.ReadServed(s.env.State, shard)
+	served.Note(time.Now()) // a leader stores what it finds with its first mark
+	return &scan{device: device{env: s.env, shard: shard, outages: served.Outages}, next: wire.EndpointKey(from)}, err
+}
+
+// chunk visits the next devices. The scan ends when visit returns false. A device is good only during its visit.
+func (s *scan) chunk(visit func(*device) bool) error {
+	from, read := s.next, 0
+	s.next, s.contacts = nil, s.contacts[:0]
+	err := s.env.State.Scan(s.shard, wire.ClassContact, from, nil, false, func(key, record []byte) bool {
+		if read++; read > scanChunk {
+			s.next = slices.Clone(key)
+		} else {
+			s.contacts = append(binary.AppendUvarint(append(s.contacts, key...), uint64(len(record))), record...)
+		}
+		return s.next == nil
+	})
+	if err != nil || read == 0 {
+		return err
+	}
+	contacts := wire.NewFields(s.contacts)
+	err = s.env.State.Scan(s.shard, wire.ClassRegistration, from, s.next, false, func(key, record []byte) bool {
+		for contacts.Len() > 0 && bytes.Compare(contacts.Peek()[:8], key) <= 0 {
+			id, contact := contacts.Uint64(), contacts.Bytes()
+			if id == binary.BigEndian.Uint64(key) && s.load(ids.Endpoint(id), contact, record) && (!visit(&s.device) || s.err != nil) {
+				s.next = nil
+				return false
+			}
+		}
+		return true
+	})
+	return cmp.Or(err, s.err)
+}
+
+// load makes d the next device. It reports false for damaged records, with which no endpoint can run either.
+func (d *device) load(id ids.Endpoint, contact, registration []byte) bool {
+	d.id, d.record, d.lazily = id, registration, lazily{}
+	if d.contact.Parse(contact) != nil || d.glimpse.Parse(registration) != nil {
+		return false
+	}
+	if d.tenant != string(d.glimpse.Tenant) {
+		d.tenant = string(d.glimpse.Tenant)
+	}
+	d.facts = d.contact.Rhythm(d.env.Settings(), d.outages)
+	d.facts.Suspended = d.facts.Suspended || d.env.Suspended != nil && d.env.Suspended()[d.tenant]
+	if d.glimpse.Interval > 0 {
+		d.facts.Silence = time.Duration(d.registration().RequiredMinutes()) * time.Minute
+	}
+	return true
+}
+
+// eachInScope visits the tenant's devices of a shard that a rule is about, from an ID on.
+func (s *Service) eachInScope(ctx context.Context, shard ids.Shard, from ids.Endpoint, r *alarmrule.Rule, visit func(*device) bool) error {
+	all, err := s.newScan(shard, from)
+	for err == nil && all.next != nil {
+		err = cmp.Or(all.chunk(func(d *device) bool { return d.tenant != s.tenant || d.isReleased() || !r.InScope(d) || visit(d) }), ctx.Err())
+	}
+	return err
+}

@@ -1,0 +1,290 @@
+package alarmrules
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/alarmrule"
+	"dormouse/internal/radiocell"
+	"dormouse/internal/timing"
+	"dormouse/node/owner"
+)
+
+const (
+	// lookEvery is how often a shard looks whether a sweep is due.
+	lookEvery = time.Second
+	// A node rests so many times as long as its sweep took: those for silence use 3 % of a core, and whole ones 1 %.
+	silenceRest, wholeRest = 32, 100
+	// These are the shortest pauses.
+	silenceEvery, wholeEvery = 2 * time.Second, 5 * time.Second
+	// And these the longest.
+	longestSilencePause, longestWholePause = 5 * time.Minute, 30 * time.Minute
+	// smallFleet is up to how many devices a node counts anew for each question.
+	smallFleet = 5000
+	// atOnce is how many endpoints a sweep loads before it waits for them.
+	atOnce = 128
+)
+
+// shardState is what a node keeps of a shard that it leads.
+type shardState struct {
+	swept   atomic.Pointer[swept]
+	recount atomic.Bool // somebody waits for a whole sweep
+	decided sync.Map    // *raiseArgs by tenant
+}
+
+// swept is the result of the sweeps so far. It never changes.
+type swept struct {
+	lead           context.Context // ends with the leadership
+	library        *library        // that all devices follow
+	whole, silence period
+	began          time.Time              // of the last sweep of any kind
+	tallies        map[string]tallies     // by tenant
+	due            map[string][]dueDevice // by tenant: those whose silence waits for the decision on floods
+	isSmall        bool
+}
+
+// period is when a kind of sweep last began, and when it is due again.
+type period struct{ began, next time.Time }
+
+// last returns an empty result until this leadership has one.
+func (s *shardState) last() *swept {
+	if last := s.swept.Load(); last != nil && last.lead.Err() == nil {
+		return last
+	}
+	return &swept{library: new(library)}
+}
+
+// sweep is the job of a shard.
+func (s *Service) sweep(ctx context.Context, at owner.Here) (next time.Time, err error) {
+	state := &s.shards[at.Shard()]
+	if err := state.raiseDecided(ctx, at); err != nil {
+		return time.Now().Add(wholeEvery), err
+	}
+	recount := state.recount.Swap(false)
+	now, last := time.Now(), state.last()
+	l, err := s.readLibrary()
+	if next = now.Add(lookEvery); err != nil || s.requireLevel() != nil {
+		return next, err
+	}
+	p := pass{Service: s, at: at, before: last, swept: *last, isWhole: recount || !now.Before(last.whole.next)}
+	p.lead, p.library, p.began = ctx, l, now
+	if !p.plan() {
+		return next, nil
+	}
+	if err := p.run(ctx); err != nil {
+		return now.Add(wholeEvery), err
+	}
+	state.swept.Store(&p.swept)
+	return next, nil
+}
+
+// pass is one sweep of a shard.
+type pass struct {
+	*Service
+	swept   // the result
+	at      owner.Here
+	before  *swept
+	isWhole bool
+	scopes  map[string]*scope // by tenant
+	devices int
+	judge   alarmrule.Judge
+	state   alarmrule.State
+	scratch []byte
+}
+
+// scope is what a pass does for one tenant.
+type scope struct {
+	*book
+	judged     []*alarmrule.Rule
+	isWhole    bool           // those are all rules
+	reobserves bool           // what they observe has changed
+	stale      []ids.Endpoint // of the present chunk: those to load
+	hasOrphans bool           // one of them remembers a rule that this node does not know
+}
+
+// plan chooses the rules: all of a tenant that has changed any, and else those on silence. It reports whether there is work.
+func (p *pass) plan() bool {
+	isSilenceDue := !p.began.Before(p.silence.next)
+	p.scopes, p.tallies, p.due = map[string]*scope{}, map[string]tallies{}, map[string][]dueDevice{}
+	for _, books := range []map[string]*book{p.before.library.books, p.library.books} {
+		for tenant := range books {
+			b, old := p.library.of(tenant), p.before.library.of(tenant)
+			sc := &scope{book: b, judged: b.set.Rules(), reobserves: p.before.lead != nil && b.observed != old.observed}
+			sc.isWhole = p.isWhole || b.version != old.version || hasShelfEnded(b.set, p.before.began, p.began)
+			if p.tallies[tenant] = (tallies{}); !sc.isWhole {
+				sc.judged = slices.DeleteFunc(slices.Clone(sc.judged), func(r *alarmrule.Rule) bool { return !isSilenceDue || r.Measure != alarmrule.OfSilence })
+				maps.Copy(p.tallies[tenant], p.before.tallies[tenant])
+			}
+			if sc.isWhole || len(sc.judged) > 0 {
+				p.scopes[tenant] = sc
+			} else {
+				p.due[tenant] = p.before.due[tenant]
+			}
+			for _, r := range sc.judged {
+				p.tallies[tenant][r.Name] = &tally{Revision: b.rules[r.Name].Revision, AsOf: p.began, Expected: map[string]int{}, Missing: map[string]int{}}
+			}
+		}
+	}
+	return p.isWhole || len(p.scopes) > 0
+}
+
+func hasShelfEnded(rules *alarmrule.Set, from, to time.Time) bool {
+	return slices.ContainsFunc(rules.Rules(), func(r *alarmrule.Rule) bool {
+		return slices.ContainsFunc(r.Shelves, func(s alarmrule.Shelf) bool { return s.Until.After(from) && !s.Until.After(to) })
+	})
+}
+
+func (p *pass) run(ctx context.Context) error {
+	all, err := p.newScan(p.at.Shard(), 0)
+	if err == nil && len(p.scopes) == 0 { // no tenant has rules: only what removed ones have left needs a look
+		all.next = nil
+		err = p.env.State.Scan(p.at.Shard(), wire.ClassRuleState, nil, nil, false, func(key, _ []byte) bool {
+			all.next = slices.Clone(key)
+			return false
+		})
+	}
+	var worked time.Duration
+	for err == nil && all.next != nil {
+		began := time.Now()
+		err = all.chunk(p.visit)
+		worked += time.Since(began)
+		for tenant, sc := range p.scopes {
+			err = cmp.Or(err, p.In(tenant).loadStale(ctx, p.at, sc), ctx.Err())
+		}
+		if all.next != nil {
+			timing.Sleep(ctx, min(time.Since(began), lookEvery)) // devices get half of the core
+		}
+	}
+	p.schedule(worked)
+	return err
+}
+
+// schedule sets when the next sweeps are due. The node's other shards are taken to cost the same.
+func (p *pass) schedule(worked time.Duration) {
+	led := 0
+	for shard := range ids.Shard(p.env.Shards) {
+		if p.door.Leads(shard) == nil {
+			led++
+		}
+	}
+	p.isSmall = p.devices*led <= smallFleet && len(p.scopes) > 0
+	if worked *= time.Duration(led); p.isSmall { // a stall of the machine says nothing of the cost
+		worked = 0
+	}
+	isOnlySilence := !slices.ContainsFunc(slices.Collect(maps.Values(p.scopes)), func(sc *scope) bool { return sc.isWhole })
+	switch {
+	case p.isWhole:
+		p.whole = period{p.began, p.began.Add(min(max(wholeRest*worked, wholeEvery), longestWholePause))}
+	case isOnlySilence:
+		p.silence = period{p.began, p.began.Add(min(max(silenceRest*worked, silenceEvery), longestSilencePause))}
+	}
+}
+
+// visit judges a device as its endpoint would, and notes it if that changes anything.
+func (p *pass) visit(d *device) bool {
+	p.devices++
+	sc := p.scopes[d.tenant]
+	if sc == nil && p.isWhole && d.contact.Rules {
+		sc = &scope{book: emptyBook, isWhole: true}
+		p.scopes[d.tenant] = sc
+	}
+	if sc == nil || d.isReleased() {
+		return true
+	}
+	var stored []byte
+	if sc.isWhole || d.contact.RulesSilence {
+		stored = d.ruleState()
+	}
+	p.state, _ = alarmrule.ParseState(stored) // as the endpoint does
+	hasChanged := func() bool {
+		p.scratch = p.state.Append(p.scratch[:0])
+		return !bytes.Equal(p.scratch, stored)
+	}
+	p.judge = alarmrule.Judge{Device: d, State: &p.state, Now: p.began}
+	p.judge.KeepOnly(sc.set)
+	sc.hasOrphans = sc.hasOrphans || hasChanged()
+	for _, r := range sc.judged {
+		if p.judge.Review(r); r.InScope(d) {
+			p.count(r, d)
+		}
+	}
+	if since := p.judge.Waiting; !since.IsZero() {
+		p.due[d.tenant] = append(p.due[d.tenant], dueDevice{d.id, since.UnixNano()})
+	}
+	if hasChanged() || sc.isWhole && p.mustReplan(d, sc) {
+		sc.stale = append(sc.stale, d.id)
+	}
+	return true
+}
+
+func (p *pass) count(r *alarmrule.Rule, d *device) {
+	t := p.tallies[d.tenant][r.Name]
+	t.Devices++
+	t.Open += p.judge.CountOpen(r)
+	if why, _ := r.BlindFor(d, p.began, d.isObserved); why != "" {
+		t.Blind++
+	}
+	if !r.Floods() || d.facts.Last.IsZero() || d.facts.Suspended || d.UnderMaintenance() {
+		return
+	}
+	isMissing := r.IsMissing(&d.facts, p.began)
+	for _, cell := range [...]string{alarmrule.WholeScope, radiocell.Of(d.glimpse.Fragments)} {
+		if cell != "" {
+			if t.Expected[cell]++; isMissing {
+				t.Missing[cell]++
+			}
+		}
+	}
+}
+
+// mustReplan reports that a device's observations do not follow the rules. A sleeper looks by itself at its
+// first check-in after a change of definitions.
+func (p *pass) mustReplan(d *device, sc *scope) bool {
+	switch c := &d.contact; {
+	case sc.observed == 0 && !sc.reobserves, !c.Registered:
+		return false
+	case !c.Listens(p.began, p.env.Settings()) && c.LastContact.Before(p.env.ProtocolsChanged(p.began)):
+		return false
+	}
+	return sc.reobserves && len(d.registration().Observations) > 0 || d.registration().LacksPlanned(d.marked(sc.set))
+}
+
+// loadStale has the endpoints judge that a chunk has found.
+func (s *Service) loadStale(ctx context.Context, at owner.Here, sc *scope) error {
+	var review endpoint.ReviewRules
+	if sc.hasOrphans {
+		version, err := newestVersion.Call(ctx, s, inShard{ids.System})
+		review.Complete = err == nil && version == sc.version // else a later sweep clears them
+	}
+	stale := sc.stale
+	sc.stale, sc.hasOrphans = nil, false
+	return reviewAll(ctx, at, stale, review)
+}
+
+func reviewAll(ctx context.Context, at owner.Here, devices []ids.Endpoint, review endpoint.ReviewRules) (err error) {
+	for some := range slices.Chunk(devices, atOnce) {
+		done, ev := make(chan error, len(some)), review
+		ev.Reply = func(err error) { done <- err }
+		for _, id := range some {
+			if err := at.Post(id, &ev); err != nil {
+				done <- err
+			}
+		}
+		for range some {
+			err = cmp.Or(err, owner.Settled(ctx, done, nil))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

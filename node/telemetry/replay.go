@@ -1,0 +1,60 @@
+package telemetry
+
+import (
+	"context"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/node/owner"
+)
+
+// Replay reads the history of single devices for the preview of alarm rules, at the leader of their shard.
+type Replay struct {
+	s    *Service
+	kept Kept
+}
+
+// Replay calls read with one moment of the store.
+func (s *Service) Replay(ctx context.Context, at owner.Here, read func(*Replay) error) error {
+	_, err := onSnapshot(func(s *Service, _ context.Context, _ owner.Here, _ *owner.Nothing) (owner.Nothing, error) {
+		return owner.Nothing{}, read(&Replay{s, s.kept()})
+	})(s, ctx, at, nil)
+	return err
+}
+
+// Measurements visits those of a device that retention shows, the newest first, until visit returns false.
+func (r *Replay) Measurements(id ids.Object, from, to time.Time, visit func(*series.Point, *series.Shape) bool) error {
+	place, found, err := r.s.place(id)
+	if err != nil || !found {
+		return err
+	}
+	shapes, err := place.ShapeTable()
+	if err != nil {
+		return err
+	}
+	for p, err := range place.Points(from.UnixMilli(), to.UnixMilli()+1, true, nil) {
+		if err != nil {
+			return err
+		}
+		shape, err := shapes.Of(&p.Row)
+		if err != nil || shape != nil && len(shape.Series) == len(p.Values) && p.Time >= r.kept.measured(id, shape, p.Other) && !visit(p, shape) {
+			return err
+		}
+	}
+	return nil
+}
+
+// Events is Measurements for events. at is in Unix milliseconds.
+func (r *Replay) Events(id ids.Object, from, to time.Time, visit func(at int64, e *series.Event) bool) error {
+	place, found, err := r.s.place(id)
+	if err != nil || !found {
+		return err
+	}
+	for report, err := range place.Reports(from.UnixMilli(), to.UnixMilli()+1, true) {
+		if err != nil || report.Event != nil && !r.kept.hides(report) && !visit(report.Key.Time, report.Event) {
+			return err
+		}
+	}
+	return nil
+}
