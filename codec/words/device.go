@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
 )
 
@@ -31,6 +32,8 @@ type Device struct {
 	Battery                        int64 // percent, below 0: not known
 	Alarms                         uint8 // a bit for each of Severities of which there is one
 	Groups                         []ids.Object
+	// Values has the last values of Search.Resources, as numbers or texts. A Boolean is the text true or false.
+	Values []lwm2m.Node
 }
 
 // Groups are the IDs that a text of the key Group stands for: those of the groups of that
@@ -59,7 +62,7 @@ func (s *Search) FirstMiss(d *Device, groups Groups, now time.Time) string {
 
 func (w *Word) match(d *Device, groups Groups, now time.Time) bool {
 	for i := range w.Values {
-		if w.Values[i].holds(w.Key, d, groups, now) {
+		if w.Values[i].holds(w, d, groups, now) {
 			return !w.Not
 		}
 	}
@@ -69,8 +72,10 @@ func (w *Word) match(d *Device, groups Groups, now time.Time) bool {
 // Like compares a whole text with the value, as the keys do that take names.
 func (v *Value) Like(text string) bool { return like(text, v) }
 
-func (v *Value) holds(key Key, d *Device, groups Groups, now time.Time) bool {
-	switch key {
+func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
+	switch w.Key {
+	case LastValue:
+		return v.fitsLastValue(w.Path, d)
 	case Free:
 		return Begins(d.Name, v.Text) || Begins(d.Endpoint, v.Text) || Begins(d.Serial, v.Text)
 	case State:

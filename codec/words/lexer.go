@@ -11,6 +11,8 @@ type text struct {
 	said   string
 	quoted bool // its first letter is: it has no operator
 	star   bool // it ends with a star that is not quoted, and is not in said
+
+	hasQuotes bool // anywhere
 }
 
 // typed is the value without its quotes.
@@ -71,12 +73,13 @@ func cut(s string) (t token, rest string, ok bool) {
 // part is a text that is being read.
 type part struct {
 	strings.Builder
-	quoted, star bool
+	quoted, star, hasQuotes bool
 }
 
 func (p *part) write(s string, quoted bool) {
 	p.quoted = p.quoted || quoted && p.Len() == 0
 	p.star = !quoted && s == "*"
+	p.hasQuotes = p.hasQuotes || quoted
 	p.WriteString(s)
 }
 
@@ -85,7 +88,7 @@ func (p *part) text() text {
 	if p.star {
 		s = s[:len(s)-1]
 	}
-	return text{s, p.quoted, p.star}
+	return text{s, p.quoted, p.star, p.hasQuotes}
 }
 
 // Quote writes a text so that it is read as one value.
@@ -96,5 +99,9 @@ func appendText(dst []byte, s string) []byte {
 	if s != "" && strings.TrimLeft(s, "-"+operatorSigns) == s && !strings.ContainsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`",:<>=*`, r) }) {
 		return append(dst, s...)
 	}
+	return appendQuoted(dst, s)
+}
+
+func appendQuoted(dst []byte, s string) []byte {
 	return append(append(append(dst, '"'), strings.ReplaceAll(s, `"`, `""`)...), '"')
 }

@@ -23,7 +23,9 @@ func Parse(typed string) (s Search, err error) {
 		if words, values = words+1, values+len(t.values); words > MaxWords || values > MaxValues {
 			return Search{}, fmt.Errorf("%w: at most %d words with %d values", ErrBounds, MaxWords, MaxValues)
 		}
-		s.take(&t)
+		if s.take(&t); len(s.Resources()) > MaxResources {
+			return Search{}, fmt.Errorf("%w: words for at most %d resources", ErrBounds, MaxResources)
+		}
 	}
 }
 
@@ -32,6 +34,14 @@ func (s *Search) take(t *token) {
 	key, fault := keyOf(t)
 	if fault != nil {
 		s.Unknown = append(s.Unknown, *fault)
+		return
+	}
+	if key == LastValue {
+		if w, why := parseLastValue(t); why != "" {
+			s.Unknown = append(s.Unknown, Unknown{Word: t.typed, Text: why})
+		} else {
+			s.Words = append(s.Words, w)
+		}
 		return
 	}
 	w, ordered := Word{Key: key, Not: t.not}, Search{}
@@ -78,6 +88,9 @@ func keyOf(t *token) (Key, *Unknown) {
 			return Free, fault
 		}
 	}
+	if likePath.MatchString(t.key) {
+		return LastValue, nil
+	}
 	name := strings.ToLower(t.key)
 	if i := slices.Index(names[1:], name); i >= 0 {
 		return Key(i + 1), nil
@@ -85,7 +98,7 @@ func keyOf(t *token) (Key, *Unknown) {
 	meant, known := others[name]
 	suggest := names[meant]
 	if !known {
-		suggest = Nearest(name, names[1:])
+		suggest = Nearest(name, keyNames)
 	}
 	if suggest == "" {
 		t.values[0].said = t.key + ":" + t.values[0].said
@@ -113,14 +126,14 @@ func cutCondition(t *token) *Unknown {
 	if said[i] == '=' {
 		name, negated = strings.CutSuffix(name, "!")
 	}
-	if _, other := others[strings.ToLower(name)]; other || slices.Contains(names[1:], strings.ToLower(name)) {
+	if _, other := others[strings.ToLower(name)]; other || likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) {
 		t.key, t.not, first.said = name, t.not != negated, strings.TrimPrefix(said[i:], "=")
 		return nil
 	}
 	if said[i] == '=' {
 		return nil
 	}
-	return &Unknown{Word: t.typed, Suggest: Nearest(strings.ToLower(name), names[1:]),
+	return &Unknown{Word: t.typed, Suggest: Nearest(strings.ToLower(name), keyNames),
 		Text: fmt.Sprintf("%q is no condition: write one as in battery:<10, without blanks, or put a text in quotes.", t.typed)}
 }
 

@@ -1,6 +1,7 @@
 package words
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/codec/lwm2m"
@@ -39,7 +40,8 @@ func (s *Search) GroupValues() (values []Value) {
 type Word struct {
 	Key    Key
 	Not    bool
-	Values []Value // one of them must do
+	Values []Value    // one of them must do
+	Path   lwm2m.Path // of LastValue
 }
 
 // Value is what a word compares with. Which fields have a meaning says its key.
@@ -50,6 +52,8 @@ type Value struct {
 	Count int64         // of Battery and Waiting
 	Age   time.Duration // of Seen
 	Place int           // of State in States, of Alarm in Severities, of Refused in AllCauses, of Desired in DesiredStates
+
+	number lwm2m.Value // of LastValue, if Text spells one
 }
 
 // Unknown is a word that means nothing here, and was left out.
@@ -77,15 +81,19 @@ const (
 	Waiting
 	Alarm
 	Refused
-	Revision // of the hardware
-	Desired  // the state of a kept profile
-	sorted   // sort:name is no condition
+	Revision  // of the hardware
+	Desired   // the state of a kept profile
+	LastValue // typed as the path of a resource; it has the last bit of Needs
+	sorted    // sort:name is no condition
 	keys
 )
 
 // names of the keys, as they are typed.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
 	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired", sorted: "sort"}
+
+// keyNames are those of names that are not empty.
+var keyNames = slices.Concat(names[State:LastValue], names[sorted:])
 
 func (k Key) String() string { return names[k] }
 
@@ -180,6 +188,9 @@ func (s *Search) String() string {
 func (w *Word) append(dst []byte) []byte {
 	if w.Not {
 		dst = append(dst, '-')
+	}
+	if w.Key == LastValue {
+		return w.appendLastValue(dst)
 	}
 	if w.Key != Free {
 		dst = append(append(dst, names[w.Key]...), ':')

@@ -136,7 +136,7 @@ func TestOperatorsOfOtherLanguages(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, typed := range []string{"state:late -fw:<4.2,5* kiel", `group:"a ""b"" , c" "x`, "urn:imei:3 - --a ,, : :a a: batery:<10 sort:name", "-sort:/3/0/9 sort:-fw,next", "seen:>2d battery:<10% =x <y >=z \xff*", `-"":x "a":b *`} {
+	for _, typed := range []string{"state:late -fw:<4.2,5* kiel", `group:"a ""b"" , c" "x`, "urn:imei:3 - --a ,, : :a a: batery:<10 sort:name", "-sort:/3/0/9 sort:-fw,next", "seen:>2d battery:<10% =x <y >=z \xff*", `-"":x "a":b *`, `/3/0/9<-2.5,=1 -/3/0/1="1a",b*,*`} {
 		f.Add(typed)
 	}
 	f.Fuzz(func(t *testing.T, typed string) {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -130,7 +131,7 @@ func (b bulkOperations) create(w http.ResponseWriter, r *http.Request) (answer, 
 	}
 	wanted, err := platform.ParseBulkRequest(body)
 	if err == nil {
-		err = wanted.Complete()
+		err = cmp.Or(wanted.Complete(), checkFilterPermission(r, wanted.Selection.Filter))
 	}
 	if err != nil {
 		return answer{}, err

@@ -124,10 +124,10 @@ func auditedPlan(c *campaign.Campaign) json.RawMessage {
 }
 
 // checkPlan refuses a plan with a profile unless the caller may read profiles. The operations of
-// the campaign show its values.
+// the campaign show its values. Words for last values need the same permission.
 func checkPlan(r *http.Request, p *campaign.Plan) error {
 	if p.Profile == nil {
-		return nil
+		return checkFilterPermission(r, append(p.Filters(nil), p.Targets.Filter)...)
 	}
 	return callerOf(r).Must(access.DataRead)
 }
@@ -344,6 +344,9 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request) (answe
 		return answer{}, err
 	}
 	e, err := parseBody(w, r, campaign.ParseExclusion)
+	if err == nil {
+		err = checkFilterPermission(r, e.Filter)
+	}
 	if err != nil {
 		return answer{}, err
 	}

@@ -34,6 +34,9 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	if err := readStrictJSON(w, r, cancelExample, &wanted); err != nil {
 		return answer{}, err
 	}
+	if err := checkFilterPermission(r, wanted.Q); err != nil {
+		return answer{}, err
+	}
 	search, err := words.Parse("waiting:>0 " + wanted.Q)
 	switch {
 	case err != nil:

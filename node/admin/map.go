@@ -55,7 +55,7 @@ var mapSchema = schemaOf[geo.Map]("DeviceMap", notes{
 
 func (of mapSource) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	search, box := q.search(), geo.World
+	search, box := q.permittedSearch(r), geo.World
 	if len(search.Unknown) > 0 {
 		q.fault("q: %s", search.Unknown[0].Text)
 	}

@@ -66,7 +66,7 @@ var (
 // maxPageBytes.
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	search := q.search()
+	search := q.permittedSearch(r)
 	search.WithValues, search.WithGroups = q.resources("values"), q.bool("withGroups")
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
 	page := backend.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
@@ -94,7 +94,7 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 
 func (s *site) countDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	search := q.search()
+	search := q.permittedSearch(r)
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -102,7 +102,27 @@ func (s *site) countDevices(_ http.ResponseWriter, r *http.Request) (answer, err
 	return jsonAnswer(mediaCensus, census, err)
 }
 
-// search reads the filter words of the parameter q.
+// checkFilterPermission refuses words for last values unless the caller may read data. The devices
+// that they find would tell the values.
+func checkFilterPermission(r *http.Request, filters ...string) error {
+	for _, text := range filters {
+		s, _ := words.Parse(text) // whoever uses the filter refuses a wrong one
+		if s.Needs().Has(words.LastValue) && !callerOf(r).Permissions.Has(access.DataRead) {
+			return backend.Refuse(backend.ErrForbidden, "Finding devices by their values needs the permission %s.", access.DataRead)
+		}
+	}
+	return nil
+}
+
+// permittedSearch is search with checkFilterPermission.
+func (p *parameters) permittedSearch(r *http.Request) words.Search {
+	if p.err == nil {
+		p.err = checkFilterPermission(r, p.get("q"))
+	}
+	return p.search()
+}
+
+// search reads the filter words of the parameter q, for a route that needs data:read.
 func (p *parameters) search() words.Search {
 	s, err := words.Parse(p.get("q"))
 	if p.err == nil {

@@ -8,7 +8,11 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/admin"
+	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
+	"dormouse/node/bulkops/bulkopstest"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/devicedata/geo"
 )
 
 // Showing values needs data:read, and so does an order by them, which would tell of them too.
@@ -22,6 +26,33 @@ func TestValuesNeedDataRead(t *testing.T) {
 		with.want(http.StatusOK, "GET", platform.DevicesPath+query, "")
 		if r := without.want(http.StatusForbidden, "GET", platform.DevicesPath+query, ""); !strings.Contains(r.body, "data:read") {
 			t.Errorf("%s: %s", query, r.body)
+		}
+	}
+}
+
+func TestWordsForValuesNeedDataRead(t *testing.T) {
+	const query, word = "?q=-/3/0/9:20", `"/3/0/9<20"`
+	const firmware = `{"firmware":{"name":"meter","version":"2"},`
+	for _, may := range []access.Permissions{access.AllPermissions, access.AllPermissions &^ access.DataRead} {
+		w := newWorld(t, func(o *admin.Options) {
+			o.Access = backendtest.Someone{Of: "management", May: may}
+			o.Routes = []admin.RouteSet{emptyMapRoutes, newCampaignStub().routes(), admin.BulkOperationRoutes(bulkopstest.New(t).Serve())}
+		})
+		for _, c := range [][3]string{
+			{"GET", platform.DevicesPath + query},
+			{"GET", platform.DevicesPath + "/count" + query},
+			{"GET", geo.MapPath + query},
+			{"POST", backend.CancelOperationsPath, `{"q":` + word + `}`},
+			{"POST", platform.BulkOperationsPath, `{"filter":` + word + `,"creationRamp":1,"operationPrototype":{"c8y_Restart":{}}}`},
+			{"POST", campaign.Path, firmware + `"targets":{"filter":` + word + `}}`},
+			{"POST", campaign.Path + "/preview", firmware + `"targets":{"filter":"*"},"requires":` + word + `}`},
+			{"PUT", firstCampaign, `{"waves":[{"filter":` + word + `},{"percent":100}]}`},
+			{"POST", firstCampaign + "/exclude", `{"filter":` + word + `}`},
+		} {
+			r := w.do(c[0], c[1], c[2])
+			if refused := r.status == http.StatusForbidden && strings.Contains(r.body, "data:read"); refused == may.Has(access.DataRead) {
+				t.Errorf("%s, with data:read %v: %d %s", c, may.Has(access.DataRead), r.status, r.body)
+			}
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -135,6 +136,30 @@ func TestPreviewNamesVersionsThatTheTargetsCannotOrder(t *testing.T) {
 			"To list them, search for north -fw:<1.10 fw:?1.10"
 		if err != nil || v.Total != 1 || !slices.Contains(v.Warnings, want) {
 			t.Errorf("%d devices, %q, %v", v.Total, v.Warnings, err)
+		}
+	})
+}
+
+func TestWordsForValuesAreCheckedBeforeTheyAreStored(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.meters("north", 2)
+		w.draft(`"targets":{"filter":"*"}`, "")
+		refused := func(filter, want string) {
+			_, ofPlan := w.previewOf(`{"filter":"west"}`, `,"waves":[{"filter":"`+filter+`"},{"percent":100}]`)
+			_, ofExclusion := w.jobs.Campaigns().Exclude(w.Context(), somebody, 1, campaign.Exclusion{Filter: filter})
+			_, ofBulk := w.jobs.Create(w.Context(), platform.BulkRequest{Selection: platform.BulkSelection{Filter: filter}, Prototype: []byte(`{"c8y_Restart":{}}`)}, "me", backend.IdempotencyKey{})
+			for _, err := range []error{ofPlan, ofExclusion, ofBulk} {
+				if err == nil || !strings.Contains(err.Error(), want) {
+					t.Errorf("%s: %v, want %q", filter, err, want)
+				}
+			}
+		}
+		refused("/3/0/9<20", "upgrade")
+		pass(time.Minute)
+		w.Env.Level = func() format.Level { return format.Fourth }
+		refused("/0/0/5:*", "secret")
+		if v, err := w.previewOf(`{"filter":"-/3/0/9:*"}`, `,"requires":"/3/0/9>20"`); err != nil || fmt.Sprint(v.Unfit) != "[{It does not meet /3/0/9:>20. 2}]" {
+			t.Errorf("%+v, %v", v, err)
 		}
 	})
 }

@@ -19,7 +19,7 @@ type deviceSearch struct {
 	json    bool
 }
 
-const deviceSearchHelp = `The words are those of the web page, such as state:late battery:<10 sort:-alarms or sort:/3303/0/5700; docs/api.md lists them.
+const deviceSearchHelp = `The words are those of the web page, such as state:late battery:<10 /4/0/2:<-100 sort:-alarms or sort:/3303/0/5700; docs/api.md lists them.
 Put them in quotes, and after -- if the first one begins with a dash. The default order is by name.`
 
 func (s *deviceSearch) flags(f *flagSet) {
@@ -32,7 +32,7 @@ func (s *deviceSearch) flags(f *flagSet) {
 func (s *deviceSearch) find(p *people) error {
 	search, err := words.Parse(strings.Join(p.arguments, " "))
 	if err != nil {
-		return wrong("a filter has at most %d words and %d bytes", words.MaxWords, words.MaxLength)
+		return wrong("a filter has at most %d words, %d resources and %d bytes", words.MaxWords, words.MaxResources, words.MaxLength)
 	}
 	if len(search.Unknown) > 0 {
 		return wrong("%s", search.Unknown[0].Text)
@@ -44,7 +44,7 @@ func (s *deviceSearch) find(p *people) error {
 	if err != nil {
 		return wrong("%s", err)
 	}
-	list = list.WithOrder(&search)
+	list = list.WithSearch(&search)
 	out := columns{out: p.Out}
 	printRow := func(d *backend.FoundDevice, cell func(devicelist.Field) string) error {
 		var cells []string

@@ -44,6 +44,9 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 	}
 	r := factsReader{view: f.view, shard: at.Shard(), searches: searches, groups: groups, now: time.Now()}
 	r.state, r.device.Node, r.describer = f.env.State, f.nodeName(0), f.roster.NewReader(r.shard, all.Needs()|traitNeeds)
+	if r.resources, err = f.resourcesOfWords(&all); err != nil {
+		return nil, err
+	}
 	list := make([]campaign.Facts, 0, len(devices))
 	for _, id := range devices {
 		facts, found, err := r.read(id)
@@ -73,6 +76,7 @@ type factsReader struct {
 	shard     ids.Shard
 	searches  []words.Search
 	groups    []words.Groups // of each search
+	resources wordResources  // of all searches
 	now       time.Time
 	describer *roster.Reader
 	device    words.Device
@@ -98,6 +102,9 @@ func (r *factsReader) read(id ids.Object) (facts campaign.Facts, found bool, err
 	}
 	d := &r.device
 	if err := r.describer.Describe(records.ID, registration, contact, d); err != nil {
+		return facts, false, err
+	}
+	if err := r.resources.setFromRecords(r.view, records.ID, d); err != nil {
 		return facts, false, err
 	}
 	var defaults *endpoint.Defaults

@@ -19,7 +19,7 @@ import (
 const (
 	// tableWait is how long a search waits for tables that are still being built.
 	tableWait = 150 * time.Millisecond
-	// sortedWait replaces it for further orders, and for all pages but the first: there a part of
+	// sortedWait replaces it for further orders, for last values, and for all pages but the first: there a part of
 	// the devices would mislead more than a wait.
 	sortedWait = 600 * time.Millisecond
 	// remoteSearchTimeout is how long another node has for its part of a search.
@@ -110,8 +110,11 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 			return all, gaps, err
 		}
 	}
+	if err := f.checkValueWords(&s); err != nil {
+		return all, gaps, err
+	}
 	request.Tenant, request.Words, request.Wait = f.whose.tenant, s.String(), tableWait
-	if !isBasicOrder(s.Order) || request.After != nil {
+	if !isBasicOrder(s.Order) || request.After != nil || s.Needs().Has(words.LastValue) {
 		request.Wait = sortedWait
 	}
 	request.WithGroups = request.WithGroups || s.Order.Ascending() == words.ByGroup

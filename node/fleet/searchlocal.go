@@ -80,6 +80,10 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		}
 		l.resources = append(l.resources, path)
 	}
+	if l.filteredBy, err = v.resourcesOfWords(&s); err != nil {
+		return result, err
+	}
+	cursors := map[ids.Shard][]roster.ValueCursor{}
 	l.ordering, l.values = roster.NewOrdering(&s), map[ids.Shard]*roster.ValueColumn{}
 	result.Node = f.nodeName(0)
 	l.device.Node = result.Node
@@ -109,7 +113,13 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	f.roster.Ahead(context.WithoutCancel(ctx), true, loadTable)
 	ready := f.awaitBarriers(ctx, a.Shards)
 	for i, shard := range a.Shards {
-		if byResource && ready[i] {
+		if !ready[i] {
+			continue
+		}
+		for _, r := range l.filteredBy {
+			f.roster.StartValues(shard, r)
+		}
+		if byResource {
 			f.roster.StartValues(shard, resource)
 		}
 	}
@@ -121,6 +131,9 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		t, err := loadTable(waitCtx, shard)
 		if err == nil && byResource {
 			l.values[shard], err = f.roster.Values(waitCtx, shard, resource)
+		}
+		if err == nil {
+			cursors[shard], err = l.filteredBy.openCursors(waitCtx, f.roster, shard)
 		}
 		switch {
 		case errors.Is(err, roster.ErrCounting):
@@ -136,7 +149,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	}
 	for _, shard := range a.Shards {
 		if t := l.tables[shard]; t != nil {
-			l.scanTable(t, l.values[shard])
+			l.scanTable(t, l.values[shard], cursors[shard])
 			l.countClasses()
 		}
 	}
@@ -184,6 +197,7 @@ type searcher struct {
 	tables     map[ids.Shard]*roster.Table
 	values     map[ids.Shard]*roster.ValueColumn // of the resource that the search sorts by
 	sortedBy   roster.Resource
+	filteredBy wordResources
 	ordering   roster.Ordering
 	resources  []lwm2m.Path // of args.Values
 	cursor     roster.Cursor
@@ -195,8 +209,8 @@ type searcher struct {
 }
 
 // scanTable counts the matching devices of a table, and keeps the first ones after the cursor as
-// candidates for the page. column is nil unless the search sorts by a resource.
-func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn) {
+// candidates for the page. column is nil unless the search sorts by a resource. cursors are those of filteredBy.
+func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursors []roster.ValueCursor) {
 	if l.result.AsOf.IsZero() || t.AsOf.Before(l.result.AsOf) {
 		l.result.AsOf = t.AsOf
 	}
@@ -210,6 +224,9 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn) {
 			continue
 		}
 		e.Device(l.needs, &l.device)
+		if len(cursors) > 0 {
+			l.filteredBy.setFromColumns(cursors, e.ID(), &l.device)
+		}
 		if !l.search.Match(&l.device, l.args.Groups, l.now) {
 			continue
 		}

@@ -60,9 +60,7 @@ func (l *searcher) sortResource() (r roster.Resource, found bool) {
 	case words.BySignal:
 		return roster.Resource{Path: signalStrength, Reading: true}, true
 	case words.ByValue:
-		// Plain text is stored as a text while no definition gives its type. All nodes must agree on the order.
-		isText := l.env.ModelOf(l.whose.tenant).Types(nil).KindOf(s.Resource) == lwm2m.KindString
-		return roster.Resource{Path: s.Resource, Numbers: !isText && l.env.FormatLevel() >= format.Fourth}, true
+		return l.columnResource(s.Resource), true
 	}
 	return r, false
 }

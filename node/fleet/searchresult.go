@@ -59,6 +59,9 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 			l.device.Alarms |= 1 << i
 		}
 	}
+	if err := l.filteredBy.setFromRecords(l.view, r.ID, &l.device); err != nil {
+		return d, false, err
+	}
 	d.Name, d.Type, d.Serial = entry.Name(), l.device.Type, l.device.Serial
 	d.Firmware, d.Hardware = l.device.Firmware, l.device.Hardware
 	d.Position = entry.Position().ForAPI()

@@ -161,7 +161,7 @@ func (s *Stream) Take() ids.Object {
 }
 
 // Device is what filter words look at: those parts of d are set that a search needs
-// (words.Search.Needs), but for its node. Groups are put behind one another in d.Groups.
+// (words.Search.Needs), but for its node and its values. Groups are put behind one another in d.Groups.
 func (e *Entry) Device(needs words.Needs, d *words.Device) {
 	if needs.Has(words.Free) {
 		d.Name, d.Endpoint, d.Serial = e.own(ownName), e.own(ownEndpoint), e.own(ownSerial)

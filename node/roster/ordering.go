@@ -51,10 +51,11 @@ func TextKey(text string) SortKey {
 	return SortKey{textKey, text[:min(len(text), maxPlaceName)]}
 }
 
+const exact = 1 << 53 // a float64 holds all integers below it
+
 // ValueKey returns the key of a resource's value. All kinds of numbers compare with one another,
 // exactly. Bytes count as the text or the number that they are likely to be.
 func ValueKey(v lwm2m.Value) SortKey {
-	const exact = 1 << 53 // a float64 holds all integers below it
 	switch v.Kind() {
 	case lwm2m.KindInteger, lwm2m.KindTime:
 		key := floatKey(float64(v.Int()))
@@ -86,6 +87,31 @@ func ValueKey(v lwm2m.Value) SortKey {
 	key := TextKey(v.String())
 	key.text = strings.Clone(key.text) // so that a column does not keep the rest of a long text
 	return key
+}
+
+// Value returns the number or the text that a result of ValueKey stands for, and the zero Value for NoKey.
+func (k SortKey) Value() lwm2m.Value {
+	switch k.number {
+	case missingKey:
+		return lwm2m.Value{}
+	case textKey:
+		return lwm2m.String(k.text)
+	}
+	f := math.Float64frombits(k.number &^ (1 << 63))
+	if k.number < 1<<63 {
+		f = math.Float64frombits(^k.number)
+	}
+	if k.text != "" {
+		n, _ := strconv.ParseUint(k.text, 10, 64) // ValueKey wrote it
+		if f < 0 {
+			return lwm2m.Integer(int64(n))
+		}
+		return lwm2m.Unsigned(n)
+	}
+	if f == math.Trunc(f) && math.Abs(f) < exact {
+		return lwm2m.Integer(int64(f))
+	}
+	return lwm2m.Float(f)
 }
 
 // floatKey maps the bits of a float to an integer of the same order.

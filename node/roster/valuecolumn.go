@@ -32,6 +32,12 @@ func (r Resource) Key(v lwm2m.Value) SortKey {
 	return ValueKey(v)
 }
 
+// ReadKey returns the key that a column has for a device, from its present records.
+func (r Resource) ReadKey(s State, shard ids.Shard, id ids.Endpoint) (SortKey, error) {
+	records := newResourceRecords(r)
+	return records.readKey(s, shard, id)
+}
+
 // Reading returns a battery level (/3/0/9) or a signal strength (/4/0/2) as a number. known is false
 // for a value by which a device says that it has none.
 func Reading(path lwm2m.Path, v lwm2m.Value) (n int64, known bool) {

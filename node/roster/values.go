@@ -19,7 +19,7 @@ const (
 	maxValueChanges = 1 << 16
 )
 
-// valueColumns are the resources by which somebody has sorted a shard within Idle. Each commit hands
+// valueColumns are the resources by which somebody has sorted or filtered a shard within Idle. Each commit hands
 // them its values, so a column is read only once and is always current.
 type valueColumns struct {
 	any atomic.Bool // list is not empty

@@ -87,7 +87,7 @@ func showData(v *visit) (view, error) {
 	q := v.URL.Query()
 	search, err := filter.Parse(q.Get("q"))
 	if err != nil {
-		return view{}, &pageError{Status: http.StatusBadRequest, Message: "A filter has at most " + strconv.Itoa(filter.MaxWords) + " words."}
+		return view{}, &pageError{Status: http.StatusBadRequest, Message: filterBounds}
 	}
 	p := &dataPage{Sentence: "Data of many devices", Filter: newFilterField(q.Get("q"), search.Unknown), Devices: devicesAddress("", q.Get("q"), ""), Zone: zoneOf(v.clock).String()}
 	for i := range p.Filter.Wrong {

@@ -36,7 +36,7 @@ func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
 	case len(search.Unknown) > 0:
 		return invalidInput("Correct the filter first. %s", search.Unknown[0].Text)
 	}
-	file := deviceFile{response: w, columns: columns.WithOrder(&search)}
+	file := deviceFile{response: w, columns: columns.WithSearch(&search)}
 	for d, readErr := range file.columns.All(v.Context(), v.get, search) {
 		if err = readErr; err == nil {
 			err = file.writeRow(d)

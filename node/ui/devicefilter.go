@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -149,6 +150,9 @@ type wordMatches struct {
 	RestAddress string
 }
 
+// filterBounds is what a page says of a filter that is too long.
+var filterBounds = fmt.Sprintf("A filter has at most %d words. They may name %d resources.", filter.MaxWords, filter.MaxResources)
+
 // maxWordsToExplain limits the filter words that are counted one by one.
 const maxWordsToExplain = 6
 
@@ -255,4 +259,25 @@ func findCommonTrait(s filter.Search, state string, bad, all backend.Census) *co
 		return &commonTrait{Many: many, What: k.what, Value: value, Address: devicesAddress("", s.String(), "")}
 	}
 	return nil
+}
+
+// countLackingValues counts, for each resource that the words look at, the devices that have no value
+// of it. It looks among those that the other kinds of words find.
+func (v *visit) countLackingValues(s filter.Search) (list []pageLink, err error) {
+	for _, path := range s.Resources() {
+		lacking := withoutKey(s, filter.LastValue)
+		lacking.Words = append(lacking.Words, filter.Word{Key: filter.LastValue, Path: path, Not: true, Values: []filter.Value{{Open: true}}})
+		if lacking.String() == s.String() {
+			continue
+		}
+		c, err := v.countDevices(lacking)
+		if err != nil {
+			return nil, err
+		}
+		if c.Total > 0 {
+			text := words.Count(c.Total, "device") + oneOrMany(c.Total, " has", " have") + " no value of " + path.String()
+			list = append(list, pageLink{text, devicesAddress("", lacking.String(), "")})
+		}
+	}
+	return list, nil
 }

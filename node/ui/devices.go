@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -36,6 +35,7 @@ const (
 type devicesPage struct {
 	Sentence    string
 	Shared      *commonTrait // what the late or lost devices have in common
+	Lacking     []pageLink   // the devices without a value that the filter looks at
 	Few         bool
 	CanAdd      bool
 	Filter      filterField
@@ -88,7 +88,7 @@ func showDevices(v *visit) (view, error) {
 	typed, after := v.URL.Query().Get("q"), v.URL.Query().Get("after")
 	search, err := filter.Parse(typed)
 	if err != nil {
-		return view{}, &pageError{Status: 400, Message: "A filter has at most " + strconv.Itoa(filter.MaxWords) + " words."}
+		return view{}, &pageError{Status: 400, Message: filterBounds}
 	}
 	if own := strings.Join(v.preferences.DeviceColumns, ","); own != "" && !v.URL.Query().Has("columns") && streamOf(v.Request) == nil {
 		if _, err := devicelist.ParseColumns(own); err == nil { // the API stores any names
@@ -104,9 +104,9 @@ func showDevices(v *visit) (view, error) {
 	if !search.Sorted { // the order by next check-in, the default of the API, changes all the time
 		sorted = search.SortedBy(filter.Name, lwm2m.Path{})
 	}
-	shown := columns.WithOrder(&sorted)
+	shown := columns.WithSearch(&sorted)
 	found, err := v.findDevicesWith(shown, sorted.String(), after, pageSize)
-	if err != nil && v.URL.Query().Has("columns") && asPageError(err).Status == http.StatusUnprocessableEntity {
+	if err != nil && v.URL.Query().Has("columns") && !search.Needs().Has(filter.LastValue) && asPageError(err).Status == http.StatusUnprocessableEntity {
 		return view{template: "device-columns-refused", title: "Columns of the device list", section: "devices", status: http.StatusUnprocessableEntity, data: asPageError(err)}, nil
 	}
 	if err != nil {
@@ -163,6 +163,9 @@ func showDevices(v *visit) (view, error) {
 		p.First = devicesAddress("", typed, "")
 	}
 	if p.Groups, err = v.groupNavigation(search, all.By[filter.Group.String()]); err != nil {
+		return view{}, err
+	}
+	if p.Lacking, err = v.countLackingValues(search); err != nil {
 		return view{}, err
 	}
 	if len(p.Rows) == 0 && len(search.Words) > 0 && after == "" {

@@ -73,7 +73,7 @@ func showMap(v *visit) (view, error) {
 	typed, box, zoom, after := q.Get("q"), q.Get("bbox"), q.Get("zoom"), q.Get("after")
 	search, err := filter.Parse(typed)
 	if err != nil {
-		return view{}, invalidInput("A filter has at most %d words.", filter.MaxWords)
+		return view{}, invalidInput("%s", filterBounds)
 	}
 	m, err := v.loadMap(search, box, zoom, after)
 	if err != nil {

@@ -182,7 +182,7 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campai
 // where nothing may be stored. draft is what the plan would replace. It returns the prototype of the operations, nil
 // for a profile.
 func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaign.Plan, draft *campaign.Course) (prototype json.RawMessage, err error) {
-	if err := p.CheckLevel(c.s.Env.FormatLevel()); err != nil {
+	if err := cmp.Or(p.CheckLevel(c.s.Env.FormatLevel()), c.s.checkValueWords(append(p.Filters(nil), p.Targets.Filter)...)); err != nil {
 		return nil, err
 	}
 	what := p.Selection()

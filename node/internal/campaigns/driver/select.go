@@ -283,3 +283,12 @@ func (s *Service) setCanary(ctx context.Context, at owner.Here, a *jobs.DeviceAr
 		}, nil)
 	})
 }
+
+// checkValueWords refuses filters at once that the fleet would refuse when a device's turn comes.
+func (s *Service) checkValueWords(filters ...string) error {
+	searches, err := campaign.Pins{}.Searches(filters)
+	for i := 0; i < len(searches) && err == nil; i++ {
+		err = backend.CheckValueWords(&searches[i], s.Env.FormatLevel(), s.Env.ModelOf(s.Tenant))
+	}
+	return err
+}

@@ -77,10 +77,14 @@ func ParseColumns(text string) (list Columns, err error) {
 	return list, nil
 }
 
+func resourceColumn(path lwm2m.Path) Column {
+	return Column{Name: path.String(), Order: words.ByValue, Resource: path}
+}
+
 // columnOf returns the column by which a search sorts, if there is one.
 func columnOf(s *words.Search) (c Column, found bool) {
 	if s.Order.Ascending() == words.ByValue {
-		return Column{Name: s.Resource.String(), Order: words.ByValue, Resource: s.Resource}, true
+		return resourceColumn(s.Resource), true
 	}
 	i := slices.IndexFunc(Standard, func(c Column) bool { return c.Sorts(s) })
 	return Standard[max(i, 0)], i >= 0
@@ -91,10 +95,17 @@ func (c Column) Sorts(s *words.Search) bool {
 	return s.Sorted && s.Order.Ascending() == c.Order && s.Resource == c.Resource
 }
 
-// WithOrder adds the column by which a search sorts, so that the order can be seen.
-func (list Columns) WithOrder(s *words.Search) Columns {
+// WithSearch adds the column by which a search sorts, so that the order can be seen. It also adds the
+// resources of its words, up to MaxResources.
+func (list Columns) WithSearch(s *words.Search) Columns {
 	if c, found := columnOf(s); found && !slices.Contains(list, c) {
-		return append(slices.Clone(list), c)
+		list = append(slices.Clone(list), c)
+	}
+	for _, path := range s.Resources() {
+		resources := slices.DeleteFunc(slices.Clone(list), func(c Column) bool { return c.Order != words.ByValue })
+		if c := resourceColumn(path); len(resources) < MaxResources && !slices.Contains(list, c) {
+			list = append(slices.Clone(list), c)
+		}
 	}
 	return list
 }

@@ -1,0 +1,127 @@
+package words
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/nodes"
+	"dormouse/codec/notation"
+)
+
+var (
+	// likePath is a key that is meant as a path, even if it is a wrong one.
+	likePath = regexp.MustCompile(`^!?(/[\d*]|\d+/[\d*]+/[\d*])`)
+	// likeNumber is a text that is meant as a number, perhaps with a unit. A version such as 1.2.3 is none.
+	likeNumber = regexp.MustCompile(`^[-+−]?(\d[^.]*\.?|\.\d)[^.]*$`)
+)
+
+// Resources returns the paths whose last values the conditions look at, each once.
+func (s *Search) Resources() (paths []lwm2m.Path) {
+	for _, w := range s.Words {
+		if w.Key == LastValue && !slices.Contains(paths, w.Path) {
+			paths = append(paths, w.Path)
+		}
+	}
+	return paths
+}
+
+// IsNumber reports that a value of LastValue is a number, true or false.
+func (v *Value) IsNumber() bool { return v.number.Kind() != lwm2m.KindNone }
+
+// IsAny reports that the value is a star alone.
+func (v *Value) IsAny() bool { return v.Open && v.Text == "" }
+
+// parseLastValue reads a word such as /3/0/9:<20. If why is not empty, it says what is wrong.
+func parseLastValue(t *token) (w Word, why string) {
+	path, ok := ParseResource(t.key)
+	if !ok {
+		return w, fmt.Sprintf("%q is no path of one resource: name its object, instance and ID, as in /3/0/9:<20.", t.key)
+	}
+	w = Word{Key: LastValue, Not: t.not, Path: path}
+	for i, said := range t.values {
+		v := Value{Text: said.said, Open: said.star}
+		if !said.quoted {
+			v.Op, v.Text, ok = cutOperator(LastValue, v.Text)
+		}
+		if !v.Open {
+			v.number = parseNumber(v.Text)
+		}
+		switch {
+		case !ok:
+			return w, fmt.Sprintf("%q has no operator that is known. Write it as in %s:<20, or -%[2]s:20 for the opposite.", said.typed(), path)
+		case v.Text == "" && !v.Open:
+			return w, fmt.Sprintf("%s: needs a value, such as %[1]s:<20 without blanks, or * for any.", path)
+		case len(v.Text) > MaxValueText:
+			return w, fmt.Sprintf("%s: takes at most %d bytes. End the beginning of a longer text with *.", path, MaxValueText)
+		case i > 0 && w.Values[i-1].IsNumber() && !said.quoted && said.said != "" && isDigit(said.said[0]):
+			return w, fmt.Sprintf("%q is unclear: write a number as in 20.5, and several as in =20,=5.", t.typed)
+		case v.Op != Equal && (!v.IsNumber() || said.hasQuotes):
+			return w, fmt.Sprintf("%q needs a number without a unit or quotes, as in %s:<20.5.", t.typed, path)
+		case !v.IsNumber() && !v.Open && !said.hasQuotes && likeNumber.MatchString(v.Text):
+			return w, fmt.Sprintf("%q is no number: leave the unit out, or put a text in quotes.", v.Text)
+		}
+		w.Values = append(w.Values, v)
+	}
+	return w, ""
+}
+
+// parseNumber reads a decimal number, or a Boolean as 0 or 1. It returns the zero Value for other texts.
+func parseNumber(text string) lwm2m.Value {
+	if n, err := nodes.ParseNumber(text); err == nil {
+		return notation.Stored(n)
+	}
+	return parseBoolean(text)
+}
+
+func parseBoolean(text string) (n lwm2m.Value) {
+	switch {
+	case strings.EqualFold(text, "true"):
+		return lwm2m.Integer(1)
+	case strings.EqualFold(text, "false"):
+		return lwm2m.Integer(0)
+	}
+	return n
+}
+
+// fitsLastValue compares with what the device has at a path.
+func (v *Value) fitsLastValue(path lwm2m.Path, d *Device) bool {
+	i := slices.IndexFunc(d.Values, func(n lwm2m.Node) bool { return n.Path == path })
+	if i < 0 || d.Values[i].Value.Kind() == lwm2m.KindNone {
+		return false
+	}
+	last := d.Values[i].Value
+	if v.Open {
+		return v.IsAny() || like(last.String(), v)
+	}
+	if text := last.Text(); last.Kind() == lwm2m.KindString {
+		if last = parseBoolean(text); last.Kind() == lwm2m.KindNone {
+			return v.Op == Equal && like(text, v)
+		}
+	}
+	return v.IsNumber() && v.Op.allows(notation.Compare(notation.Stored(last), v.number))
+}
+
+// appendLastValue writes what parseLastValue reads, without the sign of negation.
+func (w *Word) appendLastValue(dst []byte) []byte {
+	dst = append(w.Path.AppendTo(dst), ':')
+	for i, v := range w.Values {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		switch {
+		case v.IsNumber() && v.Op == Equal && len(w.Values) > 1:
+			dst = append(append(dst, '='), v.Text...)
+		case v.IsNumber(), v.IsAny():
+			dst = append(append(dst, ops[v.Op]...), v.Text...)
+		default:
+			dst = appendQuoted(dst, v.Text)
+		}
+		if v.Open {
+			dst = append(dst, '*')
+		}
+	}
+	return dst
+}

@@ -1,0 +1,38 @@
+package backend
+
+import (
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
+	"dormouse/codec/words"
+)
+
+// CheckValueWords refuses words for last values if an older node would look for them in names, if
+// they would tell of a secret, or if no value of the resource's type can meet them.
+func CheckValueWords(s *words.Search, level format.Level, registry *model.Registry) error {
+	for _, w := range s.Words {
+		if w.Key != words.LastValue {
+			continue
+		}
+		if err := format.Require(level, format.Fourth, "find devices by their last values"); err != nil {
+			return err
+		}
+		if registry.Secret(w.Path) {
+			return Refuse(ErrUnprocessable, "The resource %s holds a secret, so no filter looks at it.", w.Path)
+		}
+		for _, v := range w.Values {
+			switch kind := registry.Types(nil).KindOf(w.Path); kind {
+			case lwm2m.KindNone, lwm2m.KindOpaque:
+			case lwm2m.KindInteger, lwm2m.KindUnsigned, lwm2m.KindFloat, lwm2m.KindTime, lwm2m.KindBoolean:
+				if !v.IsNumber() && !v.IsAny() {
+					return Refuse(ErrUnprocessable, "The resource %s has the type %s: compare it with a number, true or false.", w.Path, kind)
+				}
+			default:
+				if v.Op != words.Equal {
+					return Refuse(ErrUnprocessable, "The resource %s holds a text, which only = compares.", w.Path)
+				}
+			}
+		}
+	}
+	return nil
+}
