@@ -43,7 +43,7 @@ func (e *Endpoint) agenda() [10]work {
 
 // ownWork is what the kinds of work keep in memory. Only the methods of restWork touch the field rest, and so on.
 type ownWork struct {
-	rest     []fetch                      // notifications whose rest is to be fetched
+	rest     *[]fetch                     // notifications whose rest is to be fetched; nil for none
 	observe  struct{ attributesAt int64 } // Unix nanoseconds; not before are attributes set again that the device refused
 	firmware *firmwareRun                 // nil: there is no job, or it is not read yet; see job
 	campaign *campaignRun                 // nil: nothing of them is read or written yet; see parts

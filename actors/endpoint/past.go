@@ -27,6 +27,7 @@ func newMappedDevice() *mappedDevice {
 	d.Named = func() string { return d.e.endpointName() }
 	d.Version = func(object uint16) lwm2m.Version { return d.e.versionOf(object) }
 	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.fail) }
+	d.Judged = func(object uint16) bool { return d.e.rules().inForce().Reads(object) }
 	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict { return d.e.judge(d.now, p, s, &d.from) }
 	return d
 }
@@ -55,7 +56,7 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	r, d := e.common(), e.shard.device
 	d.e, d.fx, d.from = e, fx, origin{}
 	d.Device = mapping.Device{
-		Named: d.Named, Version: d.Version, Last: d.Last,
+		Named: d.Named, Version: d.Version, Last: d.Last, Judged: d.Judged,
 		Protocols:  e.protocols(),
 		DeviceTime: e.flag(deviceTimeSetting),
 		BuiltInOff: e.flag(builtInOffSetting),

@@ -200,6 +200,7 @@ func contacts() []struct {
 		{"registered by DTLS", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Secured: true, Session: []byte{0x12, 64, 0}, Secret: []byte{1}}, "02100af4dbd8efb268000000c0000201163300003c000000031240000101"},
 		{"to be read, and missing", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Unread: true, Missing: true}, "03100003f4dbd8efb268000000c0000201163300003c000000"},
 		{"signed off, with beats", Contact{LastContact: at, LastUpdate: at, Path: v4, Lifetime: 60, SignedOff: true, Beats: busyBeats()}, "0300000cf4dbd8efb268000000c0000201163300003c0000007f589d627589d62704081627ff7f"},
+		{"under alarm rules", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Rules: true, RulesSilence: true}, "0410000060f4dbd8efb268000000c0000201163300003c000000"},
 		{"in a campaign", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Campaigns: true}, "0410000010f4dbd8efb268000000c0000201163300003c000000"},
 		{"drifted from its profile", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Desired: desired.Drifted, DesiredDue: true}, "041000000bf4dbd8efb268000000c0000201163300003c000000"},
 		{"with what it reported", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Missing: true, Data: []byte{1, 2}}, "03108002f4dbd8efb268000000c0000201163300003c000000020102"},

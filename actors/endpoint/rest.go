@@ -15,10 +15,17 @@ type restWork struct{ adapter }
 
 func (e *Endpoint) rests() restWork { return restWork{adapter{e}} }
 
-func (e restWork) any() bool        { return len(e.own.rest) > 0 }
+func (e restWork) fetches() []fetch {
+	if e.own.rest == nil {
+		return nil
+	}
+	return *e.own.rest
+}
+
+func (e restWork) any() bool        { return len(e.fetches()) > 0 }
 func (e restWork) due() agenda.Due  { return agenda.WhenAwake.If(e.any()) }
-func (e restWork) add(f fetch)      { e.own.rest = append(e.own.rest, f) }
-func (e restWork) addFirst(f fetch) { e.own.rest = slices.Insert(e.own.rest, 0, f) }
+func (e restWork) add(f fetch)      { e.own.rest = new(append(e.fetches(), f)) }
+func (e restWork) addFirst(f fetch) { e.own.rest = new(slices.Insert(e.fetches(), 0, f)) }
 func (e restWork) forget()          { e.own.rest = nil }
 
 // restTask is the rest of a notification, or a reading of the whole in its place.
@@ -31,11 +38,11 @@ type restTask struct {
 // a new token and without Observe (RFC 7959 section 3.4). Some clients do not serve
 // them, and do not say so: they are asked once, and then for the whole.
 func (e restWork) next(now time.Time, fx *Effects) bool {
-	if len(e.own.rest) == 0 {
+	if len(e.fetches()) == 0 {
 		return false
 	}
-	f := e.own.rest[0]
-	e.own.rest = slices.Delete(e.own.rest, 0, 1)
+	f := e.fetches()[0]
+	e.own.rest = new(slices.Delete(e.fetches(), 0, 1))
 	o := &e.reg().Observations[f.observation]
 	t := &restTask{outgoing{first: f.first}, o.Token}
 	format := o.Format
@@ -90,7 +97,7 @@ func (e restWork) addLost() {
 
 // drop forgets the rest of an older notification: a newer one is here.
 func (e restWork) drop(i int) {
-	e.own.rest = slices.DeleteFunc(e.own.rest, func(f fetch) bool { return f.observation == i })
+	e.own.rest = new(slices.DeleteFunc(e.fetches(), func(f fetch) bool { return f.observation == i }))
 	if t, ok := e.task.(*restTask); ok && t.token == e.reg().Observations[i].Token {
 		e.stop(agenda.Withdrawn)
 	}
@@ -98,9 +105,9 @@ func (e restWork) drop(i int) {
 
 // moveUp follows the observations behind one that is dropped.
 func (e restWork) moveUp(dropped int) {
-	for k := range e.own.rest {
-		if e.own.rest[k].observation > dropped {
-			e.own.rest[k].observation--
+	for k := range e.fetches() {
+		if e.fetches()[k].observation > dropped {
+			e.fetches()[k].observation--
 		}
 	}
 }

@@ -99,7 +99,7 @@ func (m *mapper) node(n *lwm2m.Node) {
 	if m.keep(n); r == nil {
 		m.fine(failed, n.Path)
 	}
-	if r == nil && !m.device.Protocols.InRegistry(n.Path, m.version(n.Path)) {
+	if r == nil && !m.device.Protocols.InRegistry(n.Path, m.version(n.Path)) && !m.isJudged(n.Path) {
 		m.problem(unmapped, n, when, "")
 		return
 	}
@@ -138,6 +138,10 @@ func (m *mapper) node(n *lwm2m.Node) {
 			m.action(n, when, a.Name)
 		}
 	}
+}
+
+func (m *mapper) isJudged(p lwm2m.Path) bool {
+	return m.device.Judged != nil && m.device.Protocols.Protocol(p.Object(), m.version(p)) == nil && m.device.Judged(p.Object())
 }
 
 // expand returns a type or text of a mapping for the value at p.

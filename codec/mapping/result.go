@@ -55,6 +55,9 @@ type Device struct {
 	// Gone reports that the device does not have a resource or resource instance any more. Its
 	// alarms clear. nil: nothing has gone.
 	Gone func(lwm2m.Path) bool
+	// Judged reports that an alarm rule reads an object, so that its values need no device type. It may be nil.
+	Judged func(object uint16) bool
+
 	// Owners are the device's; Map adds to them. nil: the lowest instance of the message is the first.
 	Owners *Owners
 	// Past is what the device reported before this message; nil: nothing.

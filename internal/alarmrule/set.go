@@ -151,6 +151,11 @@ func (s *Set) Rule(name string) *Rule {
 	return nil
 }
 
+// Reads reports that a rule has its path in an object.
+func (s *Set) Reads(object uint16) bool {
+	return slices.ContainsFunc(s.Rules(), func(r *Rule) bool { return !r.Path.IsZero() && r.Path.path.Object() == object })
+}
+
 // Concerned returns the rules that must see a message. It leaves out those that would do nothing and
 // remember nothing. For most messages it returns none, and allocates nothing.
 func (s *Set) Concerned(nodes []lwm2m.Node, hasState bool) (rules []*Rule) {

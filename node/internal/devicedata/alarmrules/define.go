@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/codec/protocol"
 	"dormouse/internal/alarmrule"
 	"dormouse/internal/jsonobject"
 	"dormouse/node/backend"
@@ -45,8 +44,11 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 }
 
 // resourceOf returns the definition at a rule's path, or nil.
-func (s *Service) resourceOf(d *alarmrule.Definition) *protocol.Resource {
-	return s.env.ProtocolsOf(s.tenant).Resource(d.Path.First(), lwm2m.Version{})
+func (s *Service) resourceOf(d *alarmrule.Definition) *model.Resource {
+	if d.Path.IsZero() {
+		return nil
+	}
+	return s.env.ModelOf(s.tenant).Resource(d.Path.First().Object(), lwm2m.Version{}, d.Path.First().Resource())
 }
 
 // checkPath refuses a resource from which the rule could never get a reading.

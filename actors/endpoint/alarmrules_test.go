@@ -1,0 +1,333 @@
+package endpoint
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/alarmrule"
+	"dormouse/internal/changelog"
+	"dormouse/internal/reading"
+	"dormouse/internal/seedtest"
+)
+
+// ruled is a device under one alarm rule. Its hour 0 is the start of the test.
+type ruled struct {
+	*reporter
+	rule  *alarmrule.Rule
+	posts int
+}
+
+func parseRule(t testing.TB, members string, created time.Time) *alarmrule.Rule {
+	t.Helper()
+	d, err := alarmrule.Parse(storedFragments(`{"name":"r",` + members + `}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return alarmrule.NewRule(d, created)
+}
+
+func newRuled(t *testing.T, members string) *ruled {
+	r := &ruled{reporter: newReporter(t, format.Fourth, `{}`)}
+	r.setFragments(`{"c8y_RequiredAvailability":{"responseInterval":30000}}`)
+	r.env.AlarmRules = func(time.Time, string) *alarmrule.Set {
+		return alarmrule.NewSet(slices.DeleteFunc([]*alarmrule.Rule{r.rule}, func(r *alarmrule.Rule) bool { return r == nil })...)
+	}
+	r.setRule(members)
+	return r
+}
+
+func (r *ruled) setRule(members string) {
+	if r.rule = nil; members != "" {
+		r.rule = parseRule(r.t, `"observe":false,`+members, r.start)
+	}
+}
+
+func (r *ruled) sweep() {
+	r.handle(&ReviewRules{Complete: true, FloodsKnown: r.now, Reply: func(error) {}})
+}
+
+func (r *ruled) hour(text string) time.Time {
+	h, _ := strconv.ParseFloat(text, 64)
+	return r.start.Add(time.Duration(h * float64(time.Hour)))
+}
+
+// values turns "9@1 /40000/1/1=5" into what reporter.pack takes. The clock moves on to the last time.
+func (r *ruled) values(text string) (values string) {
+	for word := range strings.FieldsSeq(text) {
+		if word[0] != '/' {
+			word = "/40000/0/1=" + word
+		}
+		if value, hour, timed := strings.Cut(word, "@"); timed {
+			r.advance(max(0, r.hour(hour).Sub(r.now)))
+			word = fmt.Sprint(value, "@", int(r.hour(hour).Sub(r.start).Seconds()))
+		}
+		values += " " + word
+	}
+	return values
+}
+
+// play runs one step of a case. One that is no verb is a Send.
+func (r *ruled) play(step string) {
+	r.shard.Log.Want("", changelog.Alarms)
+	switch verb, rest, _ := strings.Cut(step, " "); verb {
+	case "at":
+		r.advance(r.hour(rest).Sub(r.now) + time.Second)
+	case "read":
+		r.answer("read /40000/0/1", r.values(rest))
+	case "restart":
+		r.e = nil
+		r.world.start()
+		r.handle(Tick{})
+	case "down":
+		from, to, _ := strings.Cut(rest, " ")
+		r.shard.Served.Outages = Outages{{r.hour(from), r.hour(to)}}
+	case "update":
+		r.message(`CON POST mid=# token=a3 path=rd/$loc`)
+	case "register":
+		r.register(rest)
+	case "object":
+		r.setFragments(rest)
+	case "refuse":
+		r.command("submit", "read /40000/0/1")
+		r.message(`ACK 5.00 mid=$ token=$`)
+	case "ACKNOWLEDGED", "CLEARED":
+		r.handle(&Record{Reply: func(error) {}, Do: func(_ time.Time, recorder *history.Recorder, b *wire.Batch) error {
+			_, err := recorder.Change("dormouse_Rule_r", func(a *series.Alarm) { a.Status, _ = series.ParseStatus(verb) }, b)
+			return err
+		}})
+	case "shelve":
+		r.rule.Shelves = []alarmrule.Shelf{{Until: r.hour(rest)}}
+		r.sweep()
+	case "flood":
+		if r.rule.Flooded = map[string]time.Time{alarmrule.WholeScope: {}}; rest == "ends" {
+			r.rule.Flooded[alarmrule.WholeScope] = r.now
+		}
+	case "rule":
+		r.setRule(rest)
+		r.sweep()
+	case "sweep":
+		r.sweep()
+	case "leave":
+		r.handle(&LeaveRules{Reply: func(error) {}})
+	default:
+		r.send(r.values(step))
+	}
+	r.posts, r.logged = r.posts+len(r.logged), nil
+}
+
+// alarms returns the cleared alarms of the rule and then the open ones, with their fragments.
+func (r *ruled) alarms() (alarms []*series.Alarm, fragments []alarmrule.Fragment) {
+	p := history.Place{State: r.store, Shard: r.shard.ID, Device: r.e.id.Object()}
+	for report := range p.Reports(r.start.UnixMilli(), r.now.UnixMilli()+1, false) {
+		alarms = append(alarms, report.Alarm)
+	}
+	open, _ := p.Alarms()
+	alarms = slices.DeleteFunc(append(alarms, open...), func(a *series.Alarm) bool { return a == nil || !strings.HasPrefix(a.Type, alarmrule.TypePrefix) })
+	for _, a := range alarms {
+		var f map[string]alarmrule.Fragment
+		if err := json.Unmarshal(a.Other, &f); err != nil || a.Count != 1 {
+			r.t.Fatalf("%+v: %v", a, err)
+		}
+		fragments = append(fragments, f[alarmrule.FragmentName])
+	}
+	return alarms, fragments
+}
+
+// shown has "WARNING=31@2" for an open alarm, and "CRITICAL@0-1" with the worst severity for a cleared one.
+func (r *ruled) shown() string {
+	hour := func(t platform.Timestamp) string { return fmt.Sprint(math.Round(t.Sub(r.start).Hours()*10) / 10) }
+	var list []string
+	alarms, fragments := r.alarms()
+	for i, a := range alarms {
+		f, text := fragments[i], strings.TrimPrefix(a.Type, "dormouse_Rule_r")
+		switch {
+		case a.Status == series.Cleared && f.Cleared.IsZero():
+			text += "by-hand"
+		case a.Status == series.Cleared:
+			text += f.Worst + "@" + hour(f.Raised) + "-" + hour(f.Cleared)
+		case f.Value == nil:
+			text += a.Severity.String() + "@" + hour(f.Raised)
+		default:
+			text += fmt.Sprint(a.Severity, "=", *f.Value, "@", hour(f.Raised))
+		}
+		if a.Status == series.Acknowledged {
+			text += "(ack)"
+		}
+		list = append(list, text)
+	}
+	return cmp.Or(strings.Join(list, " "), "none")
+}
+
+// Each case has steps with ";" between them. "→" says what the alarms are then, and "posts" how often data out has heard.
+func TestAlarmRules(t *testing.T) {
+	const path = `"path":"/40000/0/1",`
+	major := func(level string) string { return `"levels":[{"severity":"MAJOR",` + level + `}]` }
+	const levels = `"hysteresis":2,"levels":[{"severity":"WARNING","above":30},{"severity":"CRITICAL","above":40}]`
+	a, b := path+levels, path+major(`"above":8,"for":"2h"`)
+	thrice, change, silence := path+major(`"above":8,"times":3`), path+`"measure":"change",`, `"measure":"silence",`
+	yard := `"measure":"distance","hysteresis":50,"area":{"lat":54,"lng":10,"radius":500},` + major(`"above":0`)
+	outside := func(metres float64) string { return fmt.Sprintf("/6/0/0=%.9f /6/0/1=10", 54+(500+metres)/111195.08) }
+	for _, c := range []struct{ name, rule, steps string }{
+		{"hysteresis", a, "30 → none; 31 → WARNING=31@0; 29 → WARNING=29@0; 28 → WARNING@0-0"},
+		{"graver and milder", a, "31; 41 → CRITICAL=41@0; 39 → CRITICAL=39@0; 38 → WARNING=38@0; 20 → CRITICAL@0-0; posts 4"},
+		{"acknowledged", a, "31; ACKNOWLEDGED; 35 → WARNING=35@0(ack); 41 → CRITICAL=41@0"},
+		{"cleared by hand", a, "31; CLEARED; sweep; 29 → by-hand; at 1; 31 → by-hand WARNING=31@1"},
+		{"within one message", a, "31@0 20@1 → WARNING@0-1; 31@0 20@1 → WARNING@0-1"},
+		{"clearAfter", a + `,"clearAfter":"1h"`, "31@0; 20@1; 29@2; 20@3 → WARNING=20@0; 20@4 → WARNING@0-4"},
+		{"shelved", a, "31; shelve 1; 41 → WARNING=41@0(ack); at 1; sweep → CRITICAL=41@0; posts 3"},
+		{"a shelf raises nothing, and clears", a, "31; shelve 1; 20; 41 → WARNING@0-0; at 1; sweep → WARNING@0-0 CRITICAL=41@0"},
+		{"shuffled, twice", b, "9@2 9@0 9@1; 9@2 9@0 9@1 → MAJOR=9@2; posts 1"},
+		{"a break", b, "9@0; 8@1; 9@2; 9@3 → none"},
+		{"a restart", b, "9@0; restart; 9@2 → MAJOR=9@2"},
+		{"only readings prove", b, "9@0; at 3; sweep → none"},
+		{"hold", b + `,"hold":true`, "9@0; restart; at 1.9 → none; at 2 → MAJOR=9@2"},
+		{"hold in an upload", b + `,"hold":true,"clearAfter":"1h"`, "9@0 5@3 → MAJOR=5@2; at 4 → MAJOR@2-4"},
+		{"too late", b, "9@0; 9@2; 5@1 → MAJOR=9@2"},
+		{"an upload after a Read", b, "at 3; read 9 → none; 9@0 9@1 → MAJOR=9@3"},
+		{"an upload within an open alarm", b, "at 3; 9; at 5; 9 → MAJOR=9@5; 5@0; 9@4 → MAJOR=9@5; posts 1"},
+		{"an upload refutes", b, "at 3; 9; at 4; 9; 5@3.5; at 5; 9 → none; at 6.1; 9 → MAJOR=9@6.1"},
+		{"an upload has an alarm of its own", a, "at 3; read 20; 31@0 20@1 → WARNING@0-1; 31@0 20@1 → WARNING@0-1"},
+		{"an upload repeats no alarm", a, "31@0; at 2; 20; 29; 31@1 → WARNING@0-2"},
+		{"times", thrice, "9@0; 9@0; 9@1 → none; 9@2 → MAJOR=9@2"},
+		{"a clock that stands still", thrice, "9@0; 9@0; 9@0; 9@0 → MAJOR=9@0"},
+		{"a new value at an equal time", a, "31@0; 20@0; 31@0 → WARNING@0-0 WARNING=31@0"},
+		{"a clock that was never set", b, "9@-300000; at 1; 9@-290000 → none; at 2.1; 9@-300000 → MAJOR=9@2.1"},
+		{"change", change + major(`"below":-5`), "50@0; 42@2 → none; 36@3 → MAJOR=-6@3"},
+		{"a leak", change + major(`"above":0,"for":"3h"`), "1@0 2@1 2@2 3@3 4@4 5@5 → MAJOR=1@5"},
+		{"decimals", change + major(`"above":0.1`), "20@0 20.1@1 20.2@2 → none"},
+		{"an area", yard, outside(10) + " → MAJOR=10@0; /6/0/0=0 /6/0/1=0; sweep → MAJOR=10@0; " + outside(-20) + " → MAJOR=-20@0; " + outside(-60) + " → MAJOR@0-0"},
+		{"silence", silence + major(`"times":3`), "object {\"awakeTimeRegistrationParameter\":1000}; at 1; update; at 2; update; at 3; update; at 4; update; down 5 6; at 7.9; sweep → none; at 8.1; sweep → MAJOR@8; restart; update → MAJOR@8-8.1"},
+		{"silence of a value", silence + path + major(`"for":"1h"`), "at 1.1; sweep → MAJOR@1; at 2; update → MAJOR@1; 5 → MAJOR@1-2; at 3.1; sweep → MAJOR@1-2 MAJOR@3"},
+		{"a flood", silence + major(`"for":"1h"`), "flood; at 2; sweep; flood ends; at 2.9; sweep → none; at 3; sweep → MAJOR@3; flood; sweep → MAJOR@3"},
+		{"a longer silence", silence + major(`"for":"1h"`), "at 2; sweep; rule " + silence + major(`"for":"3h"`) + " → MAJOR@1-2"},
+		{"instances", `"path":"/40000/*/1",` + levels, "31 /40000/1/1=41 → _0WARNING=31@0 _1CRITICAL=41@0; register </40000/0>; sweep → _1CRITICAL@0-0 _0WARNING=31@0"},
+		{"an own limit", path + major(`"above":{"field":"limits.warm","default":8}`), `7 → none; object {"limits":{"warm":5}} → MAJOR=7@0; object {"limits":{"warm":"12"}}; 9 → MAJOR@0-0`},
+		{"scope", a + `,"filter":"type:fridge"`, `31 → none; object {"type":"fridge"} → WARNING=31@0; object {"type":"oven"} → WARNING@0-0`},
+		{"a new rule", "", "31; at 1; rule " + a + " → WARNING=31@0; at 2; rule → WARNING@0-2"},
+		{"a new rule counts from the last value", "", "9@0; rule " + b + "; 9@2 → MAJOR=9@2"},
+		{"a changed rule", a, "31; rule " + b + " → MAJOR=31@0; rule " + path + major(`"above":31`) + " → MAJOR@0-0"},
+		{"another text keeps the run", b, "9@0; 9@1; rule " + b + `,"text":"x"; 9@2 → MAJOR=9@2`},
+		{"a missing value clears nothing", a, `object {"c8y_GenericUI_retainOldValuesIfError":false}; 31; refuse; sweep → WARNING=31@0`},
+		{"maintenance", a, `object {"c8y_RequiredAvailability":{"responseInterval":-1}}; 31 → none; object {"c8y_RequiredAvailability":null} → WARNING=31@0`},
+		{"leaving", a, "31; at 1; leave → WARNING@0-1"},
+		{"posted once", a, strings.Repeat("31; 32; ", 50) + "33 → WARNING=33@0; posts 1"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRuled(t, c.rule)
+			for i, step := range strings.Split(c.steps, "; ") {
+				step, want, checks := strings.Cut(step, " → ")
+				if posts, counts := strings.CutPrefix(step, "posts "); !counts {
+					r.play(step)
+				} else if posts != strconv.Itoa(r.posts) {
+					t.Errorf("%d posts, want %s", r.posts, posts)
+				}
+				if got := r.shown(); checks && got != want {
+					t.Fatalf("step %d, %s: %s, want %s", i+1, step, got, want)
+				}
+			}
+			if r.play("rule"); r.store.Count(wire.ClassRuleState) != 0 || r.e.at.Rules || r.e.at.RulesSilence || strings.Contains(r.shown(), "=") {
+				t.Errorf("a removed rule leaves state, or the alarms %s", r.shown())
+			}
+		})
+	}
+}
+
+func TestTimedReadingsGiveTheSameAlarmsHoweverTheyCome(t *testing.T) {
+	random, raised := seedtest.Rand(t), 0
+	for range 60 {
+		rule := fmt.Sprintf(`"path":"/40000/*/1","measure":%q,"hold":%v,"hysteresis":%d,"clearAfter":"%dm","levels":[`+
+			`{"severity":"MINOR","above":4,"for":"%dm"},{"severity":"MAJOR","above":7,"below":1,"times":%d}]`,
+			[]string{"value", "change"}[random.IntN(2)], random.IntN(3) == 0, random.IntN(3), 25*random.IntN(3), 25*random.IntN(3), 1+random.IntN(3))
+		var readings []string
+		var values []alarmrule.Value
+		preview := newRuled(t, rule)
+		for i := range 40 {
+			if p, v, hour := lwm2m.NewPath(40000, uint16(random.IntN(2)), 1), random.Int64N(10), fmt.Sprint(float64(i+1)/4); random.IntN(4) > 0 {
+				readings = append(readings, fmt.Sprintf("%s=%d@%s", p, v, hour))
+				values = append(values, alarmrule.Value{Path: p, Value: lwm2m.Integer(v), Time: reading.Time{Arrival: preview.hour(hour).UnixNano()}})
+			}
+		}
+		shuffled := slices.Clone(readings)
+		random.Shuffle(len(shuffled), reflect.Swapper(shuffled))
+		all, half := strings.Join(shuffled, " "), strings.Join(readings[:len(readings)/2], " ")
+		var eachTwice []string
+		for _, one := range readings {
+			eachTwice = append(eachTwice, one, one)
+		}
+		describe := func(list []alarmrule.Fragment) (texts []string) {
+			for _, f := range list {
+				texts = append(texts, fmt.Sprint(f.Path, f.Worst, f.Raised.UnixMilli(), f.Cleared.UnixMilli()))
+			}
+			return slices.Sorted(slices.Values(texts))
+		}
+		want := describe(preview.rule.Replay(judgedDevice{preview.e, new(Effects)}, values, preview.hour("14")))
+		raised += len(want)
+		for way, steps := range map[string][]string{
+			"one by one": readings, "each twice": eachTwice, "shuffled": {all}, "twice": {all, all}, "overlapping": {half, all},
+			"with restarts": strings.Split(strings.Join(readings, ";restart;"), ";"),
+		} {
+			if way == "overlapping" && preview.rule.Hold {
+				continue // the timer takes the value to last while the device keeps the next ones back
+			}
+			r := newRuled(t, rule)
+			for _, step := range append(slices.Clone(steps), "at 14") {
+				r.play(step)
+			}
+			if _, got := r.alarms(); !slices.Equal(describe(got), want) {
+				t.Fatalf("%s\n%s\n%s: %s\nthe preview: %s", rule, readings, way, describe(got), want)
+			}
+		}
+	}
+	if raised < 60 {
+		t.Errorf("only %d alarms were compared", raised)
+	}
+}
+
+func TestCalmRulesCostASendNothing(t *testing.T) {
+	cost := func(members string) string {
+		s := newSleeper(t, measured)
+		if members != "" {
+			rules := alarmrule.NewSet(parseRule(t, members+`,"levels":[{"severity":"MAJOR","above":30,"for":"1h"}]`, s.now))
+			s.env.AlarmRules = func(time.Time, string) *alarmrule.Set { return rules }
+		}
+		send := s.sender(lwm2m.Node{Path: temperaturePath, Value: lwm2m.Float(21.5)})
+		send()
+		send()
+		s.store.reads = 0
+		allocations := testing.AllocsPerRun(50, send)
+		return fmt.Sprintf("%d reads, %d writes, %v allocations", s.store.reads, s.fx.Batch.Len(), allocations)
+	}
+	want := cost("")
+	for _, members := range []string{`"path":"/3/0/9"`, `"path":"/3303/1/5700"`, `"path":"/3303/*/5700"`, `"path":"/3303/0/5700","filter":"group:a fw:1"`} {
+		if got := cost(members); got != want {
+			t.Errorf("%s: %s, and without a rule %s", members, got, want)
+		}
+	}
+}
+
+func TestBacklogIsJudgedOnce(t *testing.T) {
+	m := newMeter(t, measured)
+	rules := alarmrule.NewSet(parseRule(t, `"path":"/3303/0/5700","observe":false,"levels":[{"severity":"MAJOR","above":0}]`, m.now))
+	m.env.Level, m.env.AlarmRules = func() format.Level { return format.Fourth }, func(time.Time, string) *alarmrule.Set { return rules }
+	m.e.shard.Log.Want("", changelog.Alarms)
+	pack := m.pack(3000, m.now.Add(-time.Hour), time.Minute)
+	for range 2 {
+		if m.send(pack); len(m.logged) != 3000 {
+			t.Fatalf("%d changes of alarms for 3000 readings that raise and clear in turn", len(m.logged))
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package alarmrule
+
+import (
+	"math"
+	"reflect"
+	"testing"
+	"time"
+
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/protocol"
+	"dormouse/codec/query"
+	"dormouse/codec/rhythm"
+	"dormouse/internal/reading"
+)
+
+// subject checks in hourly, was heard at noon, and lists two temperatures.
+type subject struct {
+	Device
+	fragments string
+	values    []Value
+}
+
+var noon = time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
+
+func (subject) Objects() []link.Object {
+	return []link.Object{{Path: lwm2m.NewPath(3303, 0)}, {Path: lwm2m.NewPath(3303, 1)}}
+}
+func (s subject) ManagedObject() (_, _ []byte) { return []byte("meter"), []byte(s.fragments) }
+func (s subject) LastValues(uint16) []Value    { return s.values }
+func (subject) Rhythm() rhythm.Facts           { return rhythm.Facts{Last: noon, Lifetime: time.Hour} }
+
+func ruleWith(t *testing.T, members string) *Rule {
+	d, err := parseText(`{"name":"a","levels":[{"severity":"MAJOR","above":{"field":"warm","default":8}}],` + members + `}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return NewRule(d, noon)
+}
+
+func TestBlindness(t *testing.T) {
+	value := func(instance uint16, v lwm2m.Value, age time.Duration) Value {
+		return Value{Path: lwm2m.NewPath(3303, instance, 5700), Value: v, Time: reading.Time{Arrival: noon.Add(-age).UnixNano()}}
+	}
+	one := lwm2m.Float(1)
+	fresh := value(0, one, 3*time.Hour)
+	for i, c := range []struct {
+		subject
+		observed bool
+		want     Blindness
+	}{
+		{subject{}, true, NoValue},
+		{subject{values: []Value{fresh}}, false, ""},
+		{subject{values: []Value{fresh, value(1, one, 4*time.Hour)}}, false, Stale},
+		{subject{values: []Value{fresh, value(1, one, 4*time.Hour)}}, true, ""},
+		{subject{values: []Value{fresh, value(7, one, 4*time.Hour)}}, false, ""}, // that instance is gone
+		{subject{values: []Value{value(0, lwm2m.String("n/a"), 0)}}, true, NoNumber},
+		{subject{values: []Value{fresh}, fragments: `{"warm":"7,5"}`}, true, NoLimit},
+	} {
+		if got, _ := ruleWith(t, `"path":"/3303/*/5700"`).BlindFor(c.subject, noon, func(lwm2m.Path) bool { return c.observed }); got != c.want {
+			t.Errorf("case %d: %q, want %q", i, got, c.want)
+		}
+	}
+}
+
+func TestMarks(t *testing.T) {
+	rules := NewSet(ruleWith(t, `"path":"/3303/1/5700","observe":"pmax=60"`), ruleWith(t, `"path":"/3303/1/5601"`),
+		ruleWith(t, `"path":"/3303/*/5602","filter":"pump"`), ruleWith(t, `"path":"/3303/*/5603","observe":false`), ruleWith(t, `"path":"/3/0/9"`))
+	want := []protocol.Marked{{Object: 3303, Instances: []uint16{1}, Resources: []protocol.MarkedResource{{ID: 5601}, {ID: 5700, Attributes: []query.Attribute{{Name: "pmax", Value: "60"}}}}}}
+	if got := rules.Mark(nil, subject{}); !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestDistance(t *testing.T) {
+	const degree = 111_195.08 // of a great circle, in metres
+	corner := Area{Polygon: []Point{{0, 0}, {0, .02}, {.01, .02}, {.01, .01}, {.02, .01}, {.02, 0}}}
+	dateLine := Area{Polygon: []Point{{59.9, 179.99}, {59.9, -179.99}, {60.1, -179.99}, {60.1, 179.99}, {59.9, 179.99}}}
+	for _, c := range []struct {
+		area Area
+		at   Point
+		want float64
+	}{
+		{Area{Point: &Point{54, 10}, Radius: 500}, Point{54, 10}, -500},
+		{Area{Point: &Point{0, 179.5}, Radius: 500}, Point{0, -179.5}, degree - 500},
+		{corner, Point{.01, .002}, -.002 * degree},
+		{corner, Point{.013, .015}, .003 * degree},
+		{corner, Point{-.003, -.004}, .005 * degree},
+		{dateLine, Point{60, -180}, -.005 * degree},
+		{dateLine, Point{60, -179.97}, .01 * degree},
+	} {
+		if got := c.area.Distance(c.at); math.Abs(got-c.want) > 0.1 || c.area.hasCrossingEdges() {
+			t.Errorf("%v: %v m, want %.1f", c.at, got, c.want)
+		}
+	}
+}

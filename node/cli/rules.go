@@ -1,0 +1,214 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/jsontext"
+	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/front/yamlfile"
+)
+
+// rulesCommand holds the flags of `dormouse rules`.
+type rulesCommand struct{ dataFilter }
+
+func init() { register(declareRules) }
+
+func declareRules(inv *invocation) command {
+	c := &rulesCommand{dataFilter{invocation: inv}}
+	jsonFlag := func(f *flagSet) { f.BoolVar(&c.json, "json", false, "print JSON") }
+	return command{
+		Use: "rules", Short: "raise alarms from levels, durations, areas and silence", Topic: cmdtree.Devices, Once: "since until zone",
+		Long: `FILE has one rule in JSON or YAML; - is the standard input. DEVICE is an endpoint name or an ID.
+
+  echo '{"name":"battery","path":"/3/0/9","levels":[{"severity":"MAJOR","below":20}]}' > battery.json
+  dormouse rules try battery.json
+  dormouse rules add battery.json
+  dormouse rules shelve battery 8h meter-1`,
+		Verbs: []command{
+			{Use: "list", Short: "list the alarm rules with their counts", Run: c.list, Flags: jsonFlag},
+			{Use: "show NAME", Short: "print a rule as JSON, which change takes back", Run: c.show},
+			{Use: "blind NAME", Short: "list the devices that a rule cannot judge, and why", Run: c.blind, Flags: jsonFlag},
+			{Use: "try FILE", Short: "show what a rule would have raised on stored history", Run: c.try, Flags: func(f *flagSet) {
+				f.StringVar(&c.since, "since", "", "from this `TIME` on, such as 30d or 2026-01-31; by default a week before the end")
+				f.StringVar(&c.until, "until", "", "up to this `TIME`")
+				f.StringVar(&c.zoneName, "zone", "UTC", "the time `ZONE`, such as Europe/Berlin or +05:45")
+				jsonFlag(f)
+			}},
+			{Use: "add FILE", Short: "add a rule, which judges the last values at once", Run: func() error { return c.save(http.MethodPost) }},
+			{Use: "change FILE", Short: "replace the rule that the file names", Run: func() error { return c.save(http.MethodPut) }},
+			{Use: "remove NAME", Short: "remove a rule, and clear its alarms", Run: c.remove},
+			{Use: "shelve NAME DURATION [DEVICE]", Short: "acknowledge a rule's alarms, and raise none for that long; 0s ends it", Run: c.shelve},
+		},
+	}
+}
+
+func (c *rulesCommand) list() error {
+	var all alarmrules.List
+	if c.json {
+		return c.printJSON(c.api.do(http.MethodGet, alarmrules.Path, nil))
+	}
+	if err := c.ask(http.MethodGet, alarmrules.Path, nil, &all); err != nil {
+		return err
+	}
+	if len(all.Rules) == 0 {
+		return c.say("There are no alarm rules. dormouse rules --help has an example.")
+	}
+	out := columns{out: c.Out}
+	err := out.row("NAME", "DEVICES", "BLIND", "OPEN", "FILTER", "RAISES")
+	for _, r := range all.Rules {
+		s := &r.Status
+		err = errors.Join(err, out.row(r.Name, strconv.Itoa(s.Devices), strconv.Itoa(s.Blind), strconv.Itoa(s.Open), orNone(r.Filter), s.Sentence))
+	}
+	err = out.end(err)
+	for i := range all.Rules {
+		c.sayRemarks(&all.Rules[i])
+	}
+	return err
+}
+
+// sayRemarks says why a rule may raise less than it seems to.
+func (c *rulesCommand) sayRemarks(r *alarmrules.Rule) {
+	remarks := r.Status.Warnings
+	if r.Status.Counting > 0 {
+		remarks = append(remarks, "Not all devices are counted yet.")
+	}
+	if len(r.Status.Flooded) > 0 {
+		remarks = append(remarks, "A flood stands for the alarms of many silent devices.")
+	}
+	for _, s := range r.Status.Shelves {
+		whom := "all devices"
+		if s.Device != 0 {
+			whom = "device " + s.Device.String()
+		}
+		remarks = append(remarks, "Shelved for "+whom+" until "+s.Until.Format(time.RFC3339)+".")
+	}
+	for _, remark := range remarks {
+		_ = c.say("%s: %s", r.Name, jsontext.EscapeControls(remark))
+	}
+}
+
+func (c *rulesCommand) show() error {
+	var r alarmrules.Rule
+	if err := c.ask(http.MethodGet, alarmrules.PathOf(c.arguments[0]), nil, &r); err != nil {
+		return err
+	}
+	out := json.NewEncoder(c.Out)
+	out.SetEscapeHTML(false)
+	out.SetIndent("", "  ")
+	return out.Encode(r)
+}
+
+func (c *rulesCommand) blind() error {
+	path := alarmrules.PathOf(c.arguments[0]) + "/blind"
+	if c.json {
+		return c.printJSONLines(path, nil, "devices")
+	}
+	return table(c.invocation, path, "devices", "ID\tDEVICE\tREASON", all, func(d alarmrules.BlindDevice) []string { return []string{d.ID, shown(d.Name), d.Reason} })
+}
+
+func (c *rulesCommand) readFile() (map[string]any, error) {
+	text, err := c.read(c.arguments[0])
+	if err != nil {
+		return nil, err
+	}
+	rule, err := yamlfile.ReadObject(text, "name", "filter", "text", "field")
+	if err != nil {
+		err = fmt.Errorf("reading the rule %s: %w", shown(c.arguments[0]), err)
+	}
+	return rule, err
+}
+
+func (c *rulesCommand) try() error {
+	rule, unread := c.readFile()
+	query, err := c.timeRange(time.Now())
+	var answer withJSON[alarmrules.Preview]
+	if err = cmp.Or(err, unread); err == nil {
+		err = c.ask(http.MethodPost, alarmrules.PreviewPath+"?"+query.Encode(), rule, &answer)
+	}
+	if err != nil || c.json {
+		return c.printJSON(answer.raw, err)
+	}
+	p, out := &answer.value, columns{out: c.Out}
+	_, err = fmt.Fprintf(c.Out, "%s\nIn scope: %s. Blind: %d. Tested: %d. Without history: %d.\nIt would have raised %s.\n",
+		jsontext.EscapeControls(p.Sentence), countOf(int64(p.Devices), "device"), p.Blind, p.Tested, p.WithoutHistory, countOf(int64(p.Total), "alarm"))
+	if len(p.Alarms) > 0 {
+		_ = out.row("DEVICE", "PATH", "WORST", "RAISED", "CLEARED") // only buffered, so it cannot fail
+	}
+	for _, a := range p.Alarms {
+		cleared := "still open"
+		if !a.Cleared.IsZero() {
+			cleared = c.formatTime(a.Cleared.Time)
+		}
+		err = errors.Join(err, out.row(shown(a.Name), orNone(a.Path), strings.ToLower(a.Worst), c.formatTime(a.Raised.Time), cleared))
+	}
+	if err = out.end(err); len(p.Alarms) < p.Total {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("These are the newest %d.", len(p.Alarms)))
+	}
+	if p.Series == "" && p.WithoutHistory > 0 && rule["path"] != nil {
+		p.Warnings = append(p.Warnings, "The resource has no history, because no device type records it: see dormouse types --help. The rule works without one.")
+	}
+	for _, warning := range p.Warnings {
+		_ = c.say("%s", jsontext.EscapeControls(warning))
+	}
+	return err
+}
+
+func (c *rulesCommand) save(method string) error {
+	rule, err := c.readFile()
+	name, _ := rule["name"].(string)
+	path := alarmrules.Path
+	if method == http.MethodPut {
+		if path = alarmrules.PathOf(strings.TrimSpace(name)); strings.TrimSpace(name) == "" {
+			err = cmp.Or(err, errors.New(`the file has no "name", which says what rule to change`))
+		}
+	}
+	var saved alarmrules.Rule
+	if err == nil {
+		err = c.ask(method, path, rule, &saved)
+	}
+	if err != nil {
+		return err
+	}
+	s := &saved.Status
+	err = c.say("The rule %s is saved: %s\nIn scope: %s. Open alarms: %d.", saved.Name, jsontext.EscapeControls(s.Sentence), countOf(int64(s.Devices), "device"), s.Open)
+	if s.Blind > 0 {
+		_ = c.say("It is blind for %d of them so far. dormouse rules blind %s says why.", s.Blind, saved.Name)
+	}
+	c.sayRemarks(&saved)
+	return err
+}
+
+func (c *rulesCommand) remove() error {
+	if err := c.ask(http.MethodDelete, alarmrules.PathOf(c.arguments[0]), nil, nil); err != nil {
+		return err
+	}
+	return c.say("The rule %s is removed. Its alarms clear.", shown(c.arguments[0]))
+}
+
+func (c *rulesCommand) shelve() error {
+	wanted := map[string]string{"for": c.arguments[1]}
+	if len(c.arguments) > 2 {
+		wanted["deviceId"] = c.arguments[2]
+	}
+	body, _ := json.Marshal(wanted) // it has only texts
+	answer, err := c.api.do(http.MethodPost, alarmrules.PathOf(c.arguments[0])+"/shelve", body)
+	var r alarmrules.Rule
+	switch {
+	case err != nil:
+		return err
+	case json.Unmarshal(answer, &r) != nil: // the user may not read rules
+		return c.say("The shelf is changed.")
+	case len(r.Status.Shelves) == 0:
+		return c.say("The rule %s has no shelf now.", r.Name)
+	}
+	c.sayRemarks(&r)
+	return nil
+}
