@@ -88,7 +88,7 @@ func example(pattern, device string) (string, error) {
 		"{$}": "", "{node}": "node-1", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
 		"{page...}": "device-types", "{tag}": "alarm", "{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",
 		"{endpoint...}": townEndpoint(0), "decoders/{name}": "decoders/flow", "out/{name}": "out/plant",
-		"{fingerprint}": trust.Fingerprint(townCA.Certificate), "servers/{name}": "servers/plant",
+		"{fingerprint}": trust.Fingerprint(townCA.Certificate), "servers/{name}": "servers/plant", "{rule}": "frost",
 	} {
 		pattern = strings.Replace(pattern, from, to, 1)
 	}

@@ -47,7 +47,7 @@ func town(t *testing.T, n *node) string {
 	n.types(t, definition(3303, "Temperature", "5700 Sensor Value|R|Float|", "5701 Sensor Units|R|String|", "5601 Min Measured Value|R|Float|", "5602 Max Measured Value|R|Float|"))
 	n.becomes(t, "3424/resources/1", `{"measurement":{"type":"c8y_Water","series":"c8y_Water.volume","unit":"m3"}}`)
 	n.becomes(t, "3303/resources/5700", `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"Cel"}}`)
-	n.becomes(t, "3/resources/9", `{"measurement":{"type":"c8y_Battery","series":"c8y_Battery.level","unit":"%"}}`)
+	n.becomes(t, "3/resources/9", batterySeries)
 	n.store(t, http.MethodPost, "/service/lwm2m-agent/decoders", fields{"name": "flow", "url": "http://127.0.0.1:9/flow"})
 	n.subscribe(t, "plant", http.StatusOK, "alarms", "registrations")
 	first := ""
@@ -59,6 +59,7 @@ func town(t *testing.T, n *node) string {
 	}
 	n.administration(t)
 	n.certificates(t)
+	n.townRules(t)
 	return first
 }
 

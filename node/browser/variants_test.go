@@ -46,6 +46,8 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"devices-keep-all":   "/ui/devices/keep?profile=Meter,+east&preview",
 		"objects-several":    device + "?several",
 		"help-commands":      "/ui/help/command-line",
+		"alarms-rules-area":  rulesPage + "/_new?preset=area",
+		"alarms-rules-quiet": rulesPage + "/_new?preset=silence",
 		"signin":             "/ui/signin",
 		"devices-sorted":     "/ui/devices?q=sort:-battery&columns=state,seen,alarms,battery,group,/3303/0/5700,/3424/0/1",
 		"devices-wide":       "/ui/devices?columns=state,next,seen,alarms,waiting,signal,battery,fw,hw,type,group,cell,serial,/3/0/0,/3303/1/5700",

@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"cmp"
+	"encoding/json"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -10,6 +12,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
+	"dormouse/internal/alarmrule"
 	"dormouse/node/backend"
 	"dormouse/node/ui/words"
 )
@@ -47,6 +50,9 @@ type alarmRow struct {
 	MappingAddress string // link to the mapping that the alarm is about
 	MappingLabel   string
 	Campaign       pageLink // link to the campaign whose pause has raised it
+	RuleLinks      []pageLink
+	Latest         string // the newest value of a mapping's alarm
+	LatestAt       words.Moment
 }
 
 // severities holds the look of each alarm severity.
@@ -62,6 +68,19 @@ type alarm struct {
 	Time, FirstOccurrenceTime, CreationTime time.Time
 	LastUpdated                             time.Time
 	ResourcePath                            string
+	Source                                  struct{ ID, Name string }
+	Latest                                  struct {
+		Path, Time string // users can write anything here
+		Value      json.RawMessage
+	} `json:"dormouse_Latest"`
+}
+
+// mappedPath returns the resource whose mapping has raised the alarm, or "".
+func (a *alarm) mappedPath() string {
+	if strings.HasPrefix(a.Type, "c8y_LWM2M") || strings.HasPrefix(a.Type, "dormouse_") { // the server's own alarms name resources too
+		return a.Latest.Path
+	}
+	return cmp.Or(a.Latest.Path, a.ResourcePath)
 }
 
 // loadTime returns when the browser loaded the page. Lists only count the rows that are newer, so
@@ -134,21 +153,47 @@ func alarmSentence(n int, more bool) string {
 
 // newRow builds the row of an alarm. An alarm about a mapping gets a link to that mapping.
 func (p *alarmsPage) newRow(v *visit, a *alarm) alarmRow {
-	r := newAlarmRow(a, v.clock)
-	r.Campaign = v.pausedCampaignLink(a.Type)
+	r := newAlarmRow(v, a)
 	if path, is := mappingAlarmPath(a.Type); is && v.can(access.ProtocolRead) {
 		r.MappingAddress, r.MappingLabel = v.mappingLink(path, p.Top.Device)
 	}
 	return r
 }
 
-func newAlarmRow(a *alarm, c words.Clock) alarmRow {
+func newAlarmRow(v *visit, a *alarm) alarmRow {
+	c := v.clock
 	r := alarmRow{ID: a.ID, Text: withResource(a.Text, a.ResourcePath), Type: a.Type, Severity: severities[a.Severity], Status: a.Status, Count: a.Count, Last: c.Moment(a.Time)}
 	r.First = r.Last
 	if !a.FirstOccurrenceTime.IsZero() {
 		r.First = c.Moment(a.FirstOccurrenceTime)
 	}
+	if at, err := time.Parse(time.RFC3339, a.Latest.Time); err == nil && a.Status != "CLEARED" {
+		r.Latest, r.LatestAt = clipForSentence(valueText(a.Latest.Value)), c.Moment(at)
+		if a.Latest.Path != a.ResourcePath {
+			r.Latest = withResource(r.Latest, a.Latest.Path)
+		}
+	}
+	r.Campaign, r.RuleLinks = v.pausedCampaignLink(a.Type), v.ruleLinks(a)
 	return r
+}
+
+// ruleLinks lead from an alarm to its rule, or from a mapping's alarm to the form of a new one.
+func (v *visit) ruleLinks(a *alarm) (links []pageLink) {
+	rule, _ := ruleOfAlarm(a.Type)
+	shelve := "/shelve?device=" + a.Source.ID
+	if name, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
+		rule, shelve = name, "/shelve"
+	}
+	if rule != "" && v.can(dataNeeds) {
+		links = append(links, pageLink{"Open the rule", alarmRuleAddress(rule)})
+	}
+	if rule != "" && v.can(shelveNeeds) && a.Status != "CLEARED" {
+		links = append(links, pageLink{"Shelve…", alarmRuleAddress(rule) + shelve})
+	}
+	if a.mappedPath() != "" && v.can(ruleChangeNeeds) && v.alarmRuleObstacle() == "" {
+		links = append(links, pageLink{"Make this a rule", alarmRulesAddress + "/_new?alarm=" + a.ID})
+	}
+	return links
 }
 
 // withResource appends the resource path to the text of an alarm or event, unless the text already
@@ -174,17 +219,23 @@ func mappingAlarmPath(alarmType string) (path string, is bool) {
 func (v *visit) mappingLink(path string, d *device) (address, label string) {
 	part := strings.Split(path+"///", "/") // padded, so that indexing a short path cannot panic
 	object, resource := part[1], part[3]
+	t, err := v.typeOfObject(object, d)
+	if err != nil {
+		return Root + "types", "Upload the type of object " + object
+	}
+	return Root + "types/" + url.PathEscape(object) + "/" + t.Version + "#" + resource, "Correct it in its device type"
+}
+
+// typeOfObject reads the device type of an object, in the version that a device lists.
+func (v *visit) typeOfObject(object string, d *device) (found deviceType, err error) {
 	q := url.Values{}
 	for _, t := range parseRegisteredObjects(d.Registration.Objects) {
 		if t.Version != "" && object == strconv.Itoa(t.Object) {
 			q.Set("version", t.Version)
 		}
 	}
-	var t objectType
-	if err := v.get(backend.ProtocolsPath+"/"+url.PathEscape(object), q, &t); err != nil {
-		return Root + "types", "Upload the type of object " + object
-	}
-	return Root + "types/" + url.PathEscape(object) + "/" + t.Version + "#" + resource, "Correct it in its device type"
+	err = v.get(backend.ProtocolsPath+"/"+url.PathEscape(object), q, &found)
+	return found, err
 }
 
 // setAlarmStatus returns the action that gives one alarm the status.

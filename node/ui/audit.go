@@ -23,7 +23,7 @@ var auditTopics = []struct{ id, name, activities string }{
 	{"devices", "Devices and keys", "device.,devices.,object.,child.,externalId.,credentials.,messages.,trustedCertificate.,certificate,server certificate."},
 	{"operations", "Operations", "operation.,operations.,bulkOperation.,campaign.,firmware"},
 	{"people", "People", "user.,token.,session.,tenant."},
-	{"settings", "Settings", "retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option.,device profile."},
+	{"settings", "Settings", "alarmRule,retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option.,device profile."},
 	{"out", "Data out", "subscription.,deadLetters."},
 	{"cluster", "Cluster", "node.,shard.,format.,settings.,backup."},
 }

@@ -157,6 +157,12 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 	if kind == "subscription" {
 		r.rewordSubscription(verb, &line)
 	}
+	if kind == "alarmRuleShelf" && verb != "removed" {
+		r.rewordShelf(&line)
+	}
+	if kind == "alarmRuleFlood" {
+		line.Detail = "" // its alarm names the cells
+	}
 	if kind == "campaign" {
 		r.rewordCampaign(verb, &line)
 	}

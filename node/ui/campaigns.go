@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/node/client"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
@@ -125,7 +126,7 @@ func (v *visit) activeCampaigns() (activeCampaigns, error) {
 }
 
 // campaignObstacle says why the cluster cannot have campaigns yet, or returns "".
-func (v *visit) campaignObstacle() string { return v.formatObstacle("have campaigns") }
+func (v *visit) campaignObstacle() string { return v.formatObstacle(format.Third, "have campaigns") }
 
 // Waiting returns the campaigns that go on only when a person acts.
 func (a activeCampaigns) Waiting() []campaignRow {

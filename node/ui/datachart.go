@@ -21,6 +21,7 @@ type fleetChart struct {
 	Title, Unit     string
 	Banded          bool        // the first line is the mean of all sensors, and the others are outliers
 	Lines           []fleetLine // at least one
+	Limits          []limitLine
 	Labels          []string
 	Hours           timeAxis
 	Data            string // the points of all lines as a JSON array, for measurements.js
@@ -43,6 +44,13 @@ type fleetLine struct {
 	Line, Band    string
 
 	parts [][]chart.Point
+}
+
+// limitLine is a limit of an alarm rule across a fleetChart.
+type limitLine struct {
+	Severity   state
+	Side, Text string
+	Y, value   float64
 }
 
 // sensorValueView is a value of one sensor, with a link to its device's chart.
@@ -108,8 +116,8 @@ func chartHeadline(c *fleetseries.Chart, search filter.Search) string {
 }
 
 // newFleetChart draws a chart. It returns nil if there is nothing to draw.
-func newFleetChart(c *fleetseries.Chart, span timeRange, clock words.Clock) *fleetChart {
-	f := &fleetChart{Title: seriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines}
+func newFleetChart(c *fleetseries.Chart, span timeRange, clock words.Clock, limits ...limitLine) *fleetChart {
+	f := &fleetChart{Title: seriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines, Limits: limits}
 	if len(c.Rows) == 0 || !f.Banded && c.Values == 0 { // a line has no held values
 		return nil
 	}
@@ -188,7 +196,13 @@ func (f *fleetChart) draw(span timeRange, clock words.Clock) {
 			all = append(all, part...)
 		}
 	}
+	for _, l := range f.Limits {
+		all = append(all, chart.Point{Low: l.value, High: l.value})
+	}
 	w := chart.Window{From: span.From, To: span.To, Scale: chart.ScaleOf(all)}
+	for i, l := range f.Limits {
+		f.Limits[i].Y, f.Limits[i].Text = w.Y(l.value), f.withUnit(l.value)
+	}
 	var data []string
 	for i := range f.Lines {
 		l := &f.Lines[i]

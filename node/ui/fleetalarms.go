@@ -103,6 +103,7 @@ type fleetAlarmsPage struct {
 	New              int // number of alarms raised since the page was loaded
 	Next             string
 	CanChange        bool
+	CanSeeRules      bool
 
 	Loaded               string // when the page was loaded; "acknowledge all" leaves newer alarms alone
 	Found, Active        string // counts of matching and of unacknowledged alarms, or "" for 0
@@ -126,7 +127,7 @@ func showFleetAlarms(v *visit) (view, error) {
 	}
 	v.setRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each refresh reads all open alarms
 	p := newFleetAlarmsPage(choice, &all, v.clock)
-	p.CanChange = v.can(access.DataWrite)
+	p.CanChange, p.CanSeeRules = v.can(access.DataWrite), v.can(dataNeeds)
 	p.AckRequest = v.curlCommand(http.MethodPut, choice.changePath("ACKNOWLEDGED"), map[string]any{"status": "ACKNOWLEDGED"})
 	// Cleared alarms are stored among the events, so that list is too costly to refresh.
 	if choice.Status != "CLEARED" || streamOf(v.Request) == nil {
@@ -187,14 +188,10 @@ func alarmGroupRow(g *backend.AlarmGroup, c words.Clock) problemRow {
 // addRows reads one page of alarms, newest first. Those created after the page was loaded are only
 // counted.
 func (p *fleetAlarmsPage) addRows(v *visit) error {
-	type alarmWithSource struct {
-		alarm
-		Source struct{ ID, Name string }
-	}
 	q := p.Choice.apiQuery()
 	q.Set("pageSize", strconv.Itoa(rowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := getListPage[alarmWithSource](v, platform.AlarmsPath, platform.AlarmsList, q)
+	found, next, err := getListPage[alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if next != "" {
 		p.Next = v.addressWith("after", next)
 	}
@@ -205,8 +202,8 @@ func (p *fleetAlarmsPage) addRows(v *visit) error {
 			p.New++
 			continue
 		}
-		row := fleetAlarmRow{newAlarmRow(&a.alarm, v.clock), v.sourceLink(a.Source.ID, a.Source.Name, "alarms")}
-		row.Text, row.Campaign = clipText(row.Text, 300), v.pausedCampaignLink(a.Type)
+		row := fleetAlarmRow{newAlarmRow(v, &a), v.sourceLink(a.Source.ID, a.Source.Name, "alarms")}
+		row.Text = clipText(row.Text, 300)
 		if path, is := mappingAlarmPath(a.Type); is && v.can(access.ProtocolRead) && streamOf(v.Request) == nil {
 			if d, err := v.device(a.Source.ID); err == nil {
 				row.MappingAddress, row.MappingLabel = v.mappingLink(path, d)

@@ -19,6 +19,7 @@ func init() {
 var helpTopics = map[string]string{
 	"{$}":                       "overview",
 	"alarms":                    "alarms",
+	"alarms/rules":              "alarm-rules",
 	"bulk":                      "bulk-operations",
 	"certificates":              "certificates",
 	"certificates/revocations":  "certificates#revoke-a-certificate",

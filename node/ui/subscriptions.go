@@ -74,12 +74,14 @@ func showSubscriptions(v *visit) (view, error) {
 }
 
 // subscriptionObstacle says why the cluster cannot have subscriptions yet, or returns "".
-func (v *visit) subscriptionObstacle() string { return v.formatObstacle("have subscriptions") }
+func (v *visit) subscriptionObstacle() string {
+	return v.formatObstacle(format.Third, "have subscriptions")
+}
 
-// formatObstacle says that a feature needs format level 3, or returns "" if the cluster has that.
-func (v *visit) formatObstacle(feature string) string {
+// formatObstacle says that a feature needs a format level, or returns "" if the cluster has that.
+func (v *visit) formatObstacle(level format.Level, feature string) string {
 	if v.site.FormatLevel != nil {
-		if err := format.Require(v.site.FormatLevel(), format.Third, feature); err != nil {
+		if err := format.Require(v.site.FormatLevel(), level, feature); err != nil {
 			return err.Error()
 		}
 	}

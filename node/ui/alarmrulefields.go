@@ -1,0 +1,196 @@
+package ui
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/internal/alarmrule"
+)
+
+// ruleFields describes the fields of an alarm rule. Each is named after its member, as in the API's errors.
+// Those of a level stand here without their levelPrefix.
+var ruleFields = map[string]fieldSpec{
+	"name":         {Label: "Name", Hint: "Letters, digits and hyphens."},
+	"filter":       {Label: "Devices", Placeholder: "all", Hint: "Names, or words such as group:Harbour. The others are type, hw, hwrev, fw and cell."},
+	"path":         {Label: "Resource", Hint: "Its path. With a star, as in /3303/*/5700, each instance is judged alone."},
+	"per":          {Label: "Change within", Placeholder: "1h", Hint: "The difference between two readings is scaled to this time."},
+	"area.lat":     {Label: "Latitude", kind: numberValue},
+	"area.lng":     {Label: "Longitude", kind: numberValue},
+	"area.radius":  {Label: "Radius in metres", kind: numberValue},
+	"area.polygon": {Label: "Corners", Lines: true, kind: listValue, Hint: "One on each line, as in 54.32, 10.13, in their order around the area."},
+	"hysteresis":   {Label: "Back by at least", Placeholder: "0", kind: numberValue, Hint: "The hysteresis: with a limit of 30 and 2 here, the alarm clears at 28."},
+	"clearAfter":   {Label: "Back for at least", Placeholder: "0s", Hint: "Such as 30m."},
+	"hold":         {Label: "A value lasts until the next one", kind: switchValue, Hint: "For doors and others that report only changes. Otherwise only a further reading proves a duration."},
+	"observed":     {Label: "Observe the resource", kind: switchValue, Hint: "The server asks the devices to report it."},
+	"observe":      {Label: "With the attributes", Hint: "Such as pmin=60&pmax=3600."},
+	"flood":        {Label: "Silent devices that make a flood", Placeholder: strconv.Itoa(alarmrule.DefaultFlood), kind: numberValue, Hint: "If they are also more than half of their cell or of all, there is one alarm instead of theirs. 0 turns that off."},
+	"text":         {Label: "Text", Lines: true, Hint: "It may have {value}, {limit} and {path}. An empty one names all three."},
+
+	"severity":    {Label: "Severity", Options: []inputOption{{Value: "WARNING", Label: "Warning"}, {Value: "MINOR", Label: "Minor"}, {Value: "MAJOR", Label: "Major"}, {Value: "CRITICAL", Label: "Critical"}}},
+	"above":       {Label: "Above", kind: numberValue},
+	"below":       {Label: "Below", kind: numberValue},
+	"for":         {Label: "For"},
+	"times":       {Label: "Readings", kind: numberValue},
+	"above.field": {Label: "Field for Above"},
+	"below.field": {Label: "Field for Below"},
+}
+
+// levelConditions are the fields of a level beside its severity. Without any of them there is no level.
+var levelConditions = []string{"above", "below", "for", "times", "above.field", "below.field"}
+
+func levelPrefix(i int) string { return fmt.Sprintf("levels[%d].", i) }
+
+// ruleToForm returns the texts of the fields for a rule in JSON.
+func ruleToForm(rule string) url.Values {
+	form := url.Values{"observed": {"true"}, "measure": {string(alarmrule.OfValue)}}
+	var add func(name string, raw json.RawMessage)
+	add = func(name string, raw json.RawMessage) {
+		var members map[string]json.RawMessage
+		var items []json.RawMessage
+		var corners []struct{ Lat, Lng json.Number }
+		switch {
+		case name == "observe" && string(raw) == "true":
+		case name == "observe" && string(raw) == "false":
+			form.Del("observed")
+		case name == "area.polygon" && json.Unmarshal(raw, &corners) == nil:
+			for _, c := range corners {
+				form.Set(name, form.Get(name)+fmt.Sprintf("%s, %s\n", c.Lat, c.Lng))
+			}
+		case json.Unmarshal(raw, &members) == nil:
+			for member, value := range members {
+				add(strings.TrimPrefix(name+"."+member, "."), value)
+			}
+		case json.Unmarshal(raw, &items) == nil:
+			for i, item := range items {
+				add(fmt.Sprintf("%s[%d]", name, i), item)
+			}
+		default:
+			form.Set(strings.TrimSuffix(name, ".default"), valueText(raw))
+		}
+	}
+	add("", json.RawMessage(rule))
+	form.Set("filter", strings.NewReplacer("\r", " ", "\n", " ").Replace(form.Get("filter"))) // its field would join the lines
+	return form
+}
+
+// packLevels moves the form's levels to the front, so that the API's errors count them as the form does.
+// The empty ones get the severities that are left. It returns the number of levels, which is at least 1.
+func packLevels(form url.Values) (used int) {
+	for i := range alarmrule.MaxLevels {
+		if !slices.ContainsFunc(levelConditions, func(name string) bool { return strings.TrimSpace(form.Get(levelPrefix(i)+name)) != "" }) {
+			continue
+		}
+		for _, name := range append([]string{"severity"}, levelConditions...) {
+			from, to := levelPrefix(i)+name, levelPrefix(used)+name
+			form[from], form[to] = form[to], form[from]
+		}
+		used++
+	}
+	used, left := max(used, 1), slices.Clone(severityOrder)
+	for i := range alarmrule.MaxLevels {
+		name := levelPrefix(i) + "severity"
+		if i >= used {
+			form.Set(name, left[0])
+		}
+		left = slices.DeleteFunc(left, func(s string) bool { return s == form.Get(name) })
+	}
+	return used
+}
+
+var decimalForm = regexp.MustCompile(`^[-+]?\d*\.?\d+([eE][-+]?\d+)?$`)
+
+// parseDecimal reads a typed number. It does not guess what a comma or a unit means.
+func parseDecimal(text string) (x float64, ok bool) {
+	text = strings.Replace(strings.TrimSpace(text), "−", "-", 1) // as pages write it
+	x, err := strconv.ParseFloat(text, 64)
+	return x, err == nil && decimalForm.MatchString(text)
+}
+
+// ruleFormReader turns fields into members of a rule. It keeps the first error, which begins with the member.
+type ruleFormReader struct {
+	form url.Values
+	err  error
+}
+
+func (r *ruleFormReader) fail(member, format string, args ...any) {
+	r.err = cmp.Or[error](r.err, invalidInput("%s: %s", member, fmt.Sprintf(format, args...)))
+}
+
+// members returns the values of those fields that are filled in, by their names without the prefix.
+func (r *ruleFormReader) members(prefix string, names ...string) map[string]any {
+	members := map[string]any{}
+	for _, name := range names {
+		text := strings.TrimSpace(r.form.Get(prefix + name))
+		switch kind := cmp.Or(ruleFields[prefix+name].kind, ruleFields[name].kind); {
+		case text == "":
+		case kind == switchValue:
+			members[name] = true
+		case kind == listValue:
+			members[name] = r.corners(text)
+		case kind == numberValue:
+			var ok bool
+			if members[name], ok = parseDecimal(text); !ok {
+				r.fail(prefix+name, "“%s” is no number such as 1200 or -2.5. Write it without a comma and without a unit", clipForSentence(text))
+			}
+		default:
+			members[name] = text
+		}
+	}
+	return members
+}
+
+func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
+	for line := range strings.Lines(text) {
+		north, east, _ := strings.Cut(line, ",")
+		lat, hasLat := parseDecimal(north)
+		lng, hasLng := parseDecimal(east)
+		if line = strings.TrimSpace(line); hasLat && hasLng {
+			corners = append(corners, alarmrule.Point{Lat: lat, Lng: lng})
+		} else if line != "" {
+			r.fail("area.polygon", "“%s” is no latitude and longitude such as 54.32, 10.13", clipForSentence(line))
+		}
+	}
+	return corners
+}
+
+// formToRule is the reverse of ruleToForm. The API checks all that can be read.
+func formToRule(form url.Values) (map[string]any, error) {
+	r := ruleFormReader{form: form}
+	rule := r.members("", "name", "filter", "path", "measure", "per", "hysteresis", "clearAfter", "hold", "observe", "flood")
+	if text := form.Get("text"); strings.TrimSpace(text) != "" {
+		rule["text"] = strings.ReplaceAll(text, "\r\n", "\n")
+	}
+	if form.Get("observed") == "" {
+		if rule["observe"] != nil {
+			r.fail("observe", "attributes have no effect unless the resource is observed")
+		}
+		rule["observe"] = false
+	}
+	if form.Get("measure") == string(alarmrule.OfDistance) {
+		area := r.members("area.", "lat", "lng", "radius", "polygon")
+		if rule["area"] = area; area["polygon"] != nil && len(area) > 1 {
+			r.fail("area.polygon", "an area has either corners, or a centre and a radius. Empty one of the two")
+		}
+	}
+	var levels []any
+	for i := range packLevels(form) {
+		level := r.members(levelPrefix(i), "severity", "above", "below", "for", "times")
+		for _, side := range []string{"above", "below"} {
+			if own := r.members(levelPrefix(i)+side+".", "field"); len(own) > 0 {
+				if level[side] != nil {
+					own["default"] = level[side]
+				}
+				level[side] = own
+			}
+		}
+		levels = append(levels, level)
+	}
+	rule["levels"] = levels
+	return rule, r.err
+}

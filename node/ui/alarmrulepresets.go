@@ -1,0 +1,112 @@
+package ui
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/codec/rule"
+)
+
+// rulePreset is an alarm rule from which the form starts.
+type rulePreset struct{ ID, Name, About, rule string }
+
+var rulePresets = []rulePreset{
+	{"battery", "Battery", "A warning when a battery runs low, which gets graver when it is nearly empty.",
+		`{"path":"/3/0/9","levels":[{"severity":"WARNING","below":20},{"severity":"MAJOR","below":10}],"hysteresis":5}`},
+	{"range", "Range", "A value stays too high or too low, as in a cold room that is warm for two hours.",
+		`{"path":"/3303/*/5700","levels":[{"severity":"MAJOR","above":8,"below":2,"for":"2h"}]}`},
+	{"leak", "Leak", "A value keeps changing, as on a water meter that has not stopped for a day.",
+		`{"measure":"change","path":"/3424/0/1","per":"1h","levels":[{"severity":"MAJOR","above":0,"for":"24h","times":12}]}`},
+	{"silence", "Silence", "A device misses its usual check-ins, or one of its values stops coming.",
+		`{"measure":"silence","levels":[{"severity":"MAJOR","times":3}]}`},
+	{"area", "Area", "A device leaves a circle or a polygon, such as its yard.",
+		`{"measure":"distance","levels":[{"severity":"MAJOR","above":0}],"hysteresis":20}`},
+}
+
+func (p rulePreset) form() url.Values {
+	form := ruleToForm(p.rule)
+	form.Set("name", p.ID)
+	return form
+}
+
+var notInRuleName = regexp.MustCompile(`[^A-Za-z0-9]+`)
+
+// ruleFormOfAlarm fills the form from the mapping that has raised an alarm. The notes say what the rule does differently.
+func (v *visit) ruleFormOfAlarm(id string) (form url.Values, notes []linkedNote, err error) {
+	var a alarm
+	if err := v.get(platform.AlarmsPath+"/"+url.PathEscape(id), nil, &a); err != nil {
+		return nil, nil, err
+	}
+	path, err := lwm2m.ParsePath(a.mappedPath())
+	if err != nil || path.Len() < 3 {
+		return nil, nil, invalidInput("No mapping has raised this alarm.")
+	}
+	name := strings.Trim(notInRuleName.ReplaceAllString(strings.TrimPrefix(a.Type, "c8y_"), "-"), "-")
+	form = ruleToForm(readableJSON(map[string]string{"name": name, "path": path.String(), "levels[0].severity": a.Severity}))
+	var t deviceType
+	if d, err := v.device(a.Source.ID); err == nil {
+		t, _ = v.typeOfObject(strconv.Itoa(int(path.Object())), d) // without it the user fills in the limit
+	}
+	difference := "The mapping has no limit that a rule can take over. A rule compares numbers, and takes Yes as 1 and No as 0."
+	for _, r := range t.Resources {
+		if r.ID != int(path.Resource()) || r.Mapping == nil || r.Mapping.Alarm == nil {
+			continue
+		}
+		parts := strings.Split(path.String(), "/") // a mapping holds for all instances
+		if path.Len() == 4 {
+			parts[4] = "*"
+		} else if t.MultipleInstances {
+			parts[2] = "*"
+		}
+		form.Set("path", strings.Join(parts, "/"))
+		if text := r.Mapping.Alarm.Text; !strings.ContainsAny(strings.NewReplacer("{value}", "", "{limit}", "").Replace(text), "{}") {
+			form.Set("text", text)
+		}
+		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &mappedRule{}), r.Type)
+		form.Set("levels[0].above", above)
+		form.Set("levels[0].below", below)
+		if exact {
+			difference = ""
+		} else if above+below != "" {
+			difference = "The mapping also raises its alarm at exactly " + above + below + ". A rule does so only beyond its limit."
+		}
+		link := choice{Name: "Open the mapping", Value: typeAddress(t.ObjectID, t.Version) + "?r=" + strconv.Itoa(r.ID)}
+		notes = []linkedNote{{"The mapping goes on raising its own alarm, until you turn that off.", []choice{link}}}
+	}
+	if difference != "" {
+		notes = append(notes, linkedNote{Text: difference})
+	}
+	return form, notes, nil
+}
+
+// limitsOfMapping returns the limits of a level for the comparison of a mapping, or none. If they are exact,
+// the same values pass both.
+func limitsOfMapping(when *mappedRule, resourceType string) (above, below string, exact bool) {
+	if yes, err := strconv.ParseBool(when.Value); err == nil && resourceType == "Boolean" && (when.Rule == rule.Equals || when.Rule == rule.EqualsNot) {
+		if yes == (when.Rule == rule.Equals) {
+			return "0", "", true
+		}
+		return "", "1", true
+	}
+	n, err := strconv.ParseInt(when.Value, 10, 53)
+	isWhole := err == nil && strings.HasSuffix(resourceType, "Integer")
+	switch _, isNumber := parseDecimal(when.Value); {
+	case when.Type != rule.Number, !isNumber:
+	case when.Rule == rule.GreaterOrEqual && isWhole:
+		return strconv.FormatInt(n-1, 10), "", true
+	case when.Rule == rule.LowerOrEqual && isWhole:
+		return "", strconv.FormatInt(n+1, 10), true
+	case when.Rule == rule.Greater, when.Rule == rule.GreaterOrEqual:
+		return when.Value, "", when.Rule == rule.Greater
+	case when.Rule == rule.Lower, when.Rule == rule.LowerOrEqual:
+		return "", when.Value, when.Rule == rule.Lower
+	case when.Rule == rule.EqualsNot:
+		return when.Value, when.Value, true
+	}
+	return "", "", false
+}

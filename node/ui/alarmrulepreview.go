@@ -1,0 +1,138 @@
+package ui
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	filter "dormouse/codec/words"
+	"dormouse/internal/alarmrule"
+	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/ui/words"
+)
+
+// rulePreview is what the rule in the form would have raised, and for whom it is blind.
+type rulePreview struct {
+	alarmrules.Preview
+	IsSilence                bool
+	Outcome, Basis, Coverage string
+	Chart                    *fleetChart
+	Reasons                  map[string][]alarmrules.BlindDevice
+	Rows                     []previewAlarmRow // the newest first
+}
+
+type previewAlarmRow struct {
+	Device          pageLink
+	Path            string // only if the rule has several
+	Severity        state
+	Raised, Cleared words.Moment
+}
+
+// previewRule tries the posted rule on the last week.
+func (v *visit) previewRule() (*rulePreview, error) {
+	body, err := formToRule(v.PostForm)
+	if err != nil {
+		return nil, err
+	}
+	measure := alarmrule.Measure(v.formText("measure"))
+	p := &rulePreview{IsSilence: measure == alarmrule.OfSilence, Reasons: map[string][]alarmrules.BlindDevice{}}
+	if err := v.do(http.MethodPost, alarmrules.PreviewPath, body, &p.Preview); err != nil {
+		return nil, err
+	}
+	p.describe()
+	for _, d := range p.BlindDevices {
+		p.Reasons[d.Reason] = append(p.Reasons[d.Reason], d)
+	}
+	path, _ := alarmrule.ParsePattern(v.formText("path")) // some measures have none
+	for _, a := range slices.Backward(p.Alarms) {
+		if !path.HasStar() {
+			a.Path = ""
+		}
+		device := pageLink{a.Name, deviceAddress(a.Device, "measurements")}
+		p.Rows = append(p.Rows, previewAlarmRow{device, a.Path, severities[a.Worst], v.clock.Moment(a.Raised.Time), v.clock.Moment(a.Cleared.Time)})
+	}
+	if measure == alarmrule.OfValue && p.Series != "" {
+		p.addChart(v, path)
+	}
+	return p, nil
+}
+
+func (p *rulePreview) describe() {
+	alarms := "no alarm"
+	if p.Total > 0 {
+		alarms = words.Count(int64(p.Total), "alarm")
+	}
+	switch p.Coverage = describeCoverage(p.Blind, p.Devices); {
+	case p.IsSilence:
+		p.Outcome = "It would raise " + alarms + " now"
+	case p.Total == 0 && p.Tested == 0:
+		p.Outcome = "There is no history to try it on"
+	default:
+		p.Outcome = "It would have raised " + alarms + " in the last 7 days"
+		p.Basis = "It was tried on " + words.Number(int64(p.Tested)) + " of " + words.Count(int64(p.Devices), "device") + "."
+		if n := int64(p.WithoutHistory); n > 0 {
+			p.Basis += " " + words.Number(n) + oneOrMany(n, " has", " have") + " no history in that time."
+		}
+	}
+}
+
+// addChart draws the posted levels over the values of the devices. The preview can do without it.
+func (p *rulePreview) addChart(v *visit, path alarmrule.Pattern) {
+	search, _ := filter.Parse(v.formText("filter")) // the API has accepted it
+	q, span := url.Values{"series": {p.Series}}, rangeUntilNow(rangeIndex("7d"), v.clock.Now)
+	if path.HasStar() {
+		q.Set("instances", "all")
+	}
+	c, err := v.loadChart(search, q, &span)
+	if err != nil {
+		p.Warnings = append(p.Warnings, "There is no chart. "+asPageError(err).Message)
+		return
+	}
+	var limits []limitLine
+	for i := range alarmrule.MaxLevels {
+		for _, side := range []string{"above", "below"} {
+			if x, ok := parseDecimal(v.formText(levelPrefix(i) + side)); ok {
+				limits = append(limits, limitLine{Severity: severities[v.formText(levelPrefix(i)+"severity")], Side: side, value: x})
+			}
+		}
+	}
+	p.Chart = newFleetChart(&c, span, v.clock, limits...)
+	for _, note := range chartNotes(&c, q) {
+		p.Warnings = append(p.Warnings, "About the chart: "+note.Text)
+	}
+}
+
+// ruleRecordOffer says how a rule's resource gets a history. Name is that of its object, or "" if Record
+// would not help.
+type ruleRecordOffer struct{ Name, Effect string }
+
+// ruleRecordOffer returns nil if the form names no resource, or has an error that Record does not mend.
+func (v *visit) ruleRecordOffer() *ruleRecordOffer {
+	pattern, err := alarmrule.ParsePattern(v.formText("path"))
+	if err != nil {
+		return nil
+	}
+	path := pattern.First()
+	t, err := v.record(strconv.Itoa(int(path.Object())), "", true)
+	if v.formError != nil && (err != nil || !t.Created) {
+		return nil
+	}
+	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept })) {
+		return &ruleRecordOffer{t.Name, t.Describe()}
+	}
+	return &ruleRecordOffer{}
+}
+
+// recordForRule records the object of the form's resource, and stays in the form.
+func recordForRule(v *visit) (string, error) {
+	path, err := alarmrule.ParsePattern(v.formText("path"))
+	if err != nil {
+		return "", invalidInput("path: %v", err)
+	}
+	if _, err := v.record(strconv.Itoa(int(path.First().Object())), "", false); err != nil {
+		return "", err
+	}
+	return "", errShowFormAgain
+}
