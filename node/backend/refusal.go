@@ -136,7 +136,7 @@ func SentenceOf(err error) string {
 }
 
 // unknownOutcome is what a client reads whose change may have been made.
-const unknownOutcome = "The request got no answer in time, and whether it was carried out is unknown: check that before you try again. With an Idempotency-Key a POST is safe to repeat."
+const unknownOutcome = "The request got no answer in time, and whether it was carried out is unknown: check that before you try again. An Idempotency-Key makes it safe to repeat the POST of an operation, a bulk operation, a campaign, a registration or a managed object."
 
 // Describe takes an error apart so that it can travel to another node: the name
 // of its kind, "" for one that is nobody's refusal, and the sentence that a client
