@@ -35,6 +35,7 @@ func passes(t *testing.T, o Options, most time.Duration) (*Report, string) {
 	t.Helper()
 	var progress, said, text bytes.Buffer
 	o.Progress, o.Log = &progress, &said
+	o.stray = 1_000_000 // a stall of the machine makes devices repeat; each must still get its answer
 	ctx, cancel := context.WithTimeout(t.Context(), most)
 	defer cancel()
 	r, err := Run(ctx, o)

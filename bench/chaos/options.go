@@ -38,6 +38,7 @@ type Options struct {
 	Recovery   time.Duration // from a fault until all is well; 0: 5 s
 
 	lasting time.Duration // how long a fault lasts that does; 0: as the seed says
+	stray   int           // see history.Rules
 	once    bool          // each of Faults comes once, in turn, however long that takes
 
 	Seed     uint64    // 0: another one each time

@@ -215,7 +215,7 @@ func (r *run) judge(ctx context.Context, kept []acknowledged) error {
 	r.report.Took = time.Since(r.began)
 	r.report.Counts = r.swarm.Counts()
 	r.report.Verdict = history.Check(events, history.Rules{
-		Nodes: r.options.Nodes, Recovery: r.options.Recovery, Tries: r.report.Counts.Tries,
+		Nodes: r.options.Nodes, Recovery: r.options.Recovery, Stray: r.options.stray, Tries: r.report.Counts.Tries,
 	})
 	return r.measure()
 }

@@ -79,6 +79,9 @@ type Options struct {
 	// PasswordCost is that of the hash of a new password, for tests; zero is the default.
 	PasswordCost actors.Cost
 
+	// RaftTick is the unit of Raft's time-outs, for tests whose leaders must outlast a stall of the machine; 0 is 100 ms.
+	RaftTick time.Duration
+
 	// Announce shows somebody the random password of the first administrator, this once;
 	// nil: nobody, and the settings must have one. It may be called from any goroutine.
 	Announce func(user, password string)

@@ -1,7 +1,7 @@
 package app_test
 
 import (
-	"crypto/rand"
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -58,10 +58,12 @@ func (f *logFollower) next(count int) (messages []feed.Message) {
 
 func (n node) postEvent(t *testing.T, source ids.Object, text string) {
 	t.Helper()
-	body := fmt.Sprintf(`{"source":{"id":"%s"},"type":"count","text":%q,"time":%q}`, source, text, time.Now().Format(time.RFC3339))
-	key := rand.Text()
+	body := fmt.Sprintf(`{"source":{"id":"%s"},"type":%[2]q,"text":%[2]q,"time":%q}`, source, text, time.Now().Format(time.RFC3339))
 	check(t, apptest.Eventually(func() error { // a change of the leader may leave the outcome unknown
-		_, err := n.api.Expect(http.StatusCreated, http.MethodPost, "/event/events", body, "Idempotency-Key", key)
+		stored, err := n.api.Expect(http.StatusOK, http.MethodGet, fmt.Sprintf("/event/events?source=%s&type=%s", source, text), "")
+		if err == nil && bytes.Contains(stored.Body, []byte(`"events":[]`)) {
+			_, err = n.api.Expect(http.StatusCreated, http.MethodPost, "/event/events", body)
+		}
 		return err
 	}))
 }

@@ -24,7 +24,7 @@ import (
 type syncs struct{ sync.RWMutex }
 
 func (s *syncs) options() app.Options {
-	return app.Options{Store: func(o *store.Options) {
+	return app.Options{RaftTick: usualTick, Store: func(o *store.Options) {
 		small(o)
 		o.FS = errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if op.Kind == errorfs.OpFileSync || op.Kind == errorfs.OpFileSyncData {
@@ -56,6 +56,9 @@ func noLaterThan(most time.Duration, begun time.Time) error {
 	}
 	return nil
 }
+
+// usualTick is that of the program, for tests of its time-outs.
+const usualTick = 100 * time.Millisecond
 
 // tripled waits until every shard has three voters: no fewer can do without one.
 func (n node) tripled(t *testing.T) {
@@ -100,7 +103,7 @@ func TestADiskThatHangs(t *testing.T) {
 	a := start(t, memberOf(t.TempDir(), "a"), disk.options())
 	nodes := []node{a}
 	for _, name := range []string{"b", "c"} {
-		nodes = append(nodes, start(t, memberOf(t.TempDir(), name, a.ClusterAddress().String()), app.Options{}))
+		nodes = append(nodes, start(t, memberOf(t.TempDir(), name, a.ClusterAddress().String()), app.Options{RaftTick: usualTick}))
 	}
 	for _, n := range nodes {
 		n.settled(t)

@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/netip"
@@ -75,6 +76,9 @@ func start(t *testing.T, c config.Config, o app.Options) node {
 	t.Helper()
 	if o.Store == nil {
 		o.Store = small
+	}
+	if c.Cluster != "" { // a leader that steps down in a stall leaves the outcome of changes unknown
+		o.RaftTick = cmp.Or(o.RaftTick, 400*time.Millisecond)
 	}
 	o.Audit, o.Sending, o.PasswordCost = allNodes.Seal, allNodes.Leave, apptest.PasswordCost
 	a, err := app.New(c, o)

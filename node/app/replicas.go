@@ -16,7 +16,7 @@ import (
 )
 
 // openEngine opens the replicas of the shards; they stand still until Start.
-func (a *App) openEngine(Options) (err error) {
+func (a *App) openEngine(given Options) (err error) {
 	a.meter = quota.NewMeter(a.store, a.store.Shards())
 	o := shards.Options{
 		Self: a.self.ID, Shards: a.store.Shards(), Found: a.founder,
@@ -24,7 +24,8 @@ func (a *App) openEngine(Options) (err error) {
 		Events:  shards.Events{Led: a.ledShard, Yielded: a.yieldedShard, Fatal: a.fail},
 		Log:     a.logger,
 		Level:   a.formats.Level,
-		Stuck:   stuckAfter,
+		Tick:    given.RaftTick,
+		Stuck:   max(stuckAfter, 30*given.RaftTick),
 	}
 	if a.peers != nil {
 		o.Send, o.Fetch, o.Others = a.peers.SendFrame, a.peers.Fetch, a.peers.Others
