@@ -216,6 +216,11 @@ campaign-kill:
 campaign-million:
 	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestCampaignTimes$$' -timeout 90m ./node/browser
 
+## rules-million: what alarm rules cost a node with FLEET sleepers, and what they add to the latency of Updates
+.PHONY: rules-million
+rules-million:
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestSweepTimes$$' -timeout 60m ./node/browser
+
 ## outage: of 5000 devices on three nodes 400 fall silent and 30 get a wrong key; a browser
 ## follows them from the overview (7 minutes)
 .PHONY: outage million

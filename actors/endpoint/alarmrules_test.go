@@ -331,3 +331,14 @@ func TestBacklogIsJudgedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusedObservationOfARuleRaisesNoAlarm(t *testing.T) {
+	r := newRuled(t, "")
+	r.rule = parseRule(t, `"path":"/3/0/9","levels":[{"severity":"MAJOR","below":20}]`, r.start)
+	for r.sweep(); r.e.task != nil; {
+		r.message(`ACK 4.04 mid=$ token=$`)
+	}
+	if r.want("alarms", ""); len(r.asked) == 0 || r.e.reg().LacksPlanned(r.e.rules().marked(nil)) {
+		t.Errorf("after %d requests, each sweep would load the device again", len(r.asked))
+	}
+}

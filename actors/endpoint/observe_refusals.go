@@ -205,7 +205,14 @@ func (e observeWork) alarmForPlan(now time.Time, w *autoobserve.Wanted, steps []
 	}
 	var alarms []mapping.Alarm
 	kinds := [...]mapping.Alarm{{Type: NotObservedAlarm, Severity: "MINOR"}, {Type: AttributesRefusedAlarm, Severity: "WARNING"}}
-	for i, text := range autoobserve.AlarmTexts(autoobserve.Explain(w, r.history(), steps, r.Observations, r.attributesAt)) {
+	byTypes := e.protocols().Marked(r.Objects, r.Version)
+	isOnlyForRule := func(s autoobserve.Status) bool { // that counts the device as blind instead
+		return s.Refused == "" && !slices.ContainsFunc(byTypes, func(m protocol.Marked) bool {
+			return m.Object == s.Path.Object() && slices.ContainsFunc(m.Resources, func(r protocol.MarkedResource) bool { return r.ID == s.Path.Resource() })
+		})
+	}
+	all := autoobserve.Explain(w, r.history(), steps, r.Observations, r.attributesAt)
+	for i, text := range autoobserve.AlarmTexts(slices.DeleteFunc(all, isOnlyForRule)) {
 		if r.Settings.Interval < 0 {
 			text = "" // under maintenance
 		}

@@ -69,7 +69,10 @@ func (s *Service) Blind(ctx context.Context, name string, p backend.Page) (list 
 }
 
 func (s *Service) findBlind(ctx context.Context, at owner.Here, a *blindArgs) (found []BlindDevice, err error) {
-	r, now := a.Rule.prepare(), time.Now()
+	r, now, last := a.Rule.prepare(), time.Now(), s.shards[at.Shard()].last()
+	if t := last.tallies[s.tenant][r.Name]; t != nil && t.Blind == 0 && !last.isSmall { // the list is as old as the count
+		return nil, nil
+	}
 	err = s.eachInScope(ctx, at.Shard(), a.From, r, func(d *device) bool {
 		if why, p := r.BlindFor(d, now, d.isObserved); why != "" {
 			found = append(found, s.explainBlind(r, d, why, p))

@@ -52,9 +52,10 @@ type book struct {
 	shelves map[string]system.Defined[shelfRecord]
 	floods  map[string]system.Defined[floodRecord]
 
-	set      *alarmrule.Set // without rules whose resource has become a secret
-	version  uint64         // a hash of all; 0 without rules
-	observed uint64         // a hash of what the rules observe; 0 for nothing
+	set       *alarmrule.Set // without rules whose resource has become a secret
+	onSilence []*alarmrule.Rule
+	version   uint64 // a hash of all; 0 without rules
+	observed  uint64 // a hash of what the rules observe; 0 for nothing
 }
 
 // cachedBook is good until the node sees any definition change.
@@ -94,7 +95,7 @@ func (s *Service) readBook() (*book, error) {
 	for _, name := range names {
 		b.version = alarmrule.Hash(b.version, name, b.rules[name].Revision, b.shelves[name].Revision, b.floods[name].Revision)
 	}
-	if b.set, b.observed = old.set, old.observed; b.version != old.version {
+	if b.set, b.onSilence, b.observed = old.set, old.onSilence, old.observed; b.version != old.version {
 		b.prepare(names)
 	}
 	s.books.Store(s.tenant, &cachedBook{b, changed})
@@ -116,6 +117,7 @@ func (b *book) prepare(names []string) {
 		}
 	}
 	b.set = alarmrule.NewSet(rules...)
+	b.onSilence = slices.DeleteFunc(slices.Clone(rules), func(r *alarmrule.Rule) bool { return r.Measure != alarmrule.OfSilence })
 }
 
 // find returns the book with one of its rules.

@@ -84,7 +84,7 @@ func (s *Service) ForgetTenant(tenant string) { s.books.Delete(tenant) }
 // that and the new one gets none. The sweep clears what a reading raises in between.
 func (s *Service) ChangeOwner(ctx context.Context, at owner.Here, c services.Change, commit func(services.Write) error) error {
 	if c.Kind == services.Move {
-		err := at.Tell(ctx, c.Object.Endpoint(), func(reply func(error)) endpoint.Event { return &endpoint.LeaveRules{Reply: reply} })
+		err := at.Tell(context.WithoutCancel(ctx), c.Object.Endpoint(), func(reply func(error)) endpoint.Event { return &endpoint.LeaveRules{Reply: reply} })
 		if err != nil {
 			return err
 		}

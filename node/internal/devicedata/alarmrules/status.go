@@ -178,7 +178,7 @@ func (s *Service) awaitSweep(ctx context.Context, shard ids.Shard, a *countArgs)
 		state.recount.Store(true)
 	}
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
-		if last := state.last(); last.library.of(s.tenant).version == a.Version && (!last.isSmall || !last.whole.began.Before(asked)) {
+		if last := state.last(); last.library.of(s.tenant).version == a.Version && (!last.isSmall || !last.lastWhole.Before(asked)) {
 			return
 		}
 		if s.sweeper.Wake(shard); !timing.Sleep(ctx, pause) {

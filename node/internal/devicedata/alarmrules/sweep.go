@@ -28,8 +28,8 @@ const (
 	silenceEvery, wholeEvery = 2 * time.Second, 5 * time.Second
 	// And these the longest.
 	longestSilencePause, longestWholePause = 5 * time.Minute, 30 * time.Minute
-	// smallFleet is up to how many devices a node counts anew for each question.
-	smallFleet = 5000
+	// Up to smallFleet devices times their rules, a node takes the shortest pauses, and counts anew for each question.
+	smallFleet = 10_000
 	// atOnce is how many endpoints a sweep loads before it waits for them.
 	atOnce = 128
 )
@@ -43,17 +43,14 @@ type shardState struct {
 
 // swept is the result of the sweeps so far. It never changes.
 type swept struct {
-	lead           context.Context // ends with the leadership
-	library        *library        // that all devices follow
-	whole, silence period
-	began          time.Time              // of the last sweep of any kind
-	tallies        map[string]tallies     // by tenant
-	due            map[string][]dueDevice // by tenant: those whose silence waits for the decision on floods
-	isSmall        bool
+	lead                              context.Context // ends with the leadership
+	library                           *library        // that all devices follow
+	lastWhole, nextWhole, nextSilence time.Time
+	began                             time.Time              // of the last sweep of any kind
+	tallies                           map[string]tallies     // by tenant
+	due                               map[string][]dueDevice // by tenant: those whose silence waits for the decision on floods
+	isSmall                           bool
 }
-
-// period is when a kind of sweep last began, and when it is due again.
-type period struct{ began, next time.Time }
 
 // last returns an empty result until this leadership has one.
 func (s *shardState) last() *swept {
@@ -75,7 +72,8 @@ func (s *Service) sweep(ctx context.Context, at owner.Here) (next time.Time, err
 	if next = now.Add(lookEvery); err != nil || s.requireLevel() != nil {
 		return next, err
 	}
-	p := pass{Service: s, at: at, before: last, swept: *last, isWhole: recount || !now.Before(last.whole.next)}
+	isFirstRule := len(last.library.books) == 0 && len(l.books) > 0
+	p := pass{Service: s, at: at, before: last, swept: *last, isWhole: recount || isFirstRule || !now.Before(last.nextWhole)}
 	p.lead, p.library, p.began = ctx, l, now
 	if !p.plan() {
 		return next, nil
@@ -95,7 +93,7 @@ type pass struct {
 	before  *swept
 	isWhole bool
 	scopes  map[string]*scope // by tenant
-	devices int
+	size    int               // devices times their rules
 	judge   alarmrule.Judge
 	state   alarmrule.State
 	scratch []byte
@@ -113,7 +111,7 @@ type scope struct {
 
 // plan chooses the rules: all of a tenant that has changed any, and else those on silence. It reports whether there is work.
 func (p *pass) plan() bool {
-	isSilenceDue := !p.began.Before(p.silence.next)
+	isSilenceDue := !p.began.Before(p.nextSilence)
 	p.scopes, p.tallies, p.due = map[string]*scope{}, map[string]tallies{}, map[string][]dueDevice{}
 	for _, books := range []map[string]*book{p.before.library.books, p.library.books} {
 		for tenant := range books {
@@ -121,14 +119,14 @@ func (p *pass) plan() bool {
 			sc := &scope{book: b, judged: b.set.Rules(), reobserves: p.before.lead != nil && b.observed != old.observed}
 			sc.isWhole = p.isWhole || b.version != old.version || hasShelfEnded(b.set, p.before.began, p.began)
 			if p.tallies[tenant] = (tallies{}); !sc.isWhole {
-				sc.judged = slices.DeleteFunc(slices.Clone(sc.judged), func(r *alarmrule.Rule) bool { return !isSilenceDue || r.Measure != alarmrule.OfSilence })
+				sc.judged = b.onSilence
 				maps.Copy(p.tallies[tenant], p.before.tallies[tenant])
 			}
-			if sc.isWhole || len(sc.judged) > 0 {
-				p.scopes[tenant] = sc
-			} else {
+			if !sc.isWhole && (!isSilenceDue || len(sc.judged) == 0) {
 				p.due[tenant] = p.before.due[tenant]
+				continue
 			}
+			p.scopes[tenant] = sc
 			for _, r := range sc.judged {
 				p.tallies[tenant][r.Name] = &tally{Revision: b.rules[r.Name].Revision, AsOf: p.began, Expected: map[string]int{}, Missing: map[string]int{}}
 			}
@@ -176,22 +174,26 @@ func (p *pass) schedule(worked time.Duration) {
 			led++
 		}
 	}
-	p.isSmall = p.devices*led <= smallFleet && len(p.scopes) > 0
+	p.isSmall = p.size*led <= smallFleet && len(p.scopes) > 0
 	if worked *= time.Duration(led); p.isSmall { // a stall of the machine says nothing of the cost
 		worked = 0
 	}
-	isOnlySilence := !slices.ContainsFunc(slices.Collect(maps.Values(p.scopes)), func(sc *scope) bool { return sc.isWhole })
-	switch {
-	case p.isWhole:
-		p.whole = period{p.began, p.began.Add(min(max(wholeRest*worked, wholeEvery), longestWholePause))}
-	case isOnlySilence:
-		p.silence = period{p.began, p.began.Add(min(max(silenceRest*worked, silenceEvery), longestSilencePause))}
+	hadOnlySilence := true
+	for tenant, b := range p.library.books {
+		judged := cmp.Or(p.scopes[tenant], new(scope)).judged
+		hadOnlySilence = hadOnlySilence && slices.Equal(judged, b.onSilence)
+	}
+	if p.isWhole {
+		p.lastWhole, p.nextWhole = p.began, p.began.Add(min(max(wholeRest*worked, wholeEvery), longestWholePause))
+	}
+	if hadOnlySilence {
+		p.nextSilence = p.began.Add(min(max(silenceRest*worked, silenceEvery), longestSilencePause))
 	}
 }
 
 // visit judges a device as its endpoint would, and notes it if that changes anything.
 func (p *pass) visit(d *device) bool {
-	p.devices++
+	p.size += max(1, len(p.library.of(d.tenant).rules))
 	sc := p.scopes[d.tenant]
 	if sc == nil && p.isWhole && d.contact.Rules {
 		sc = &scope{book: emptyBook, isWhole: true}
