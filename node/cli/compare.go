@@ -82,9 +82,9 @@ func (inv *invocation) compare(read, write bool) error {
 func formatComparedValue(raw json.RawMessage) string {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
-		return strconv.Quote(text)
+		return abbreviate(strconv.Quote(text))
 	}
-	return orNone(string(raw))
+	return orNone(abbreviate(string(raw)))
 }
 
 // differences returns the properties that differ from the reference. If paths are given, it returns

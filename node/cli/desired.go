@@ -80,5 +80,5 @@ func desiredText(value json.RawMessage) string {
 	if json.Unmarshal(value, &text) != nil {
 		text = string(value)
 	}
-	return orNone(shown(text))
+	return orNone(abbreviate(shown(text)))
 }
