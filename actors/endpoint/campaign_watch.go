@@ -116,7 +116,13 @@ func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 }
 
 func (t *watchTask) end(e *Endpoint, now time.Time, notFound bool, values []lwm2m.Node) {
-	if t.part.ReadAnswered(now); !t.checksProfile {
+	version := "" // saw misses a value that the endpoint does not keep
+	for _, n := range values {
+		if t.part.WatchesVersion(n.Path) {
+			version = firmware.VersionText(n.Value)
+		}
+	}
+	if t.part.ReadAnswered(now, version); !t.checksProfile {
 		return
 	}
 	if t.part.ProfileReadAnswered(now, t.Path, notFound, values); notFound && e.profile().kept() != nil {

@@ -24,6 +24,9 @@ func (e profileWork) next(now time.Time, fx *Effects) bool {
 	k := e.kept()
 	e.judgeValues(now, k)
 	path, reads := k.NextRead()
+	if reads && now.Before(k.ReadAt()) {
+		return false
+	}
 	repairs := k.NeedsRepair() && !now.Before(k.RepairAt(e.shard.Env.Settings().RepairPace()))
 	k.admitted = k.Repair == 0 && (reads || repairs) && (k.admitted || k.Asked() || e.shard.spare(now))
 	switch {
@@ -36,18 +39,18 @@ func (e profileWork) next(now time.Time, fx *Effects) bool {
 	return e.repair(now, k.Kept, fx)
 }
 
-// remindOfDesired arms the timer for the next repair, and for requests that got no place while the
+// remindOfDesired arms the timer for the next repair or postponed Read, and for requests that got no place while the
 // device listens. Their pause doubles.
 func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	if e.task != nil || k.Repair != 0 || !e.awake(now) || e.Suspended() {
 		return
 	}
-	due := e.at.LastContact
+	due := timing.Max(e.at.LastContact, k.ReadAt())
 	if _, reads := k.NextRead(); !reads {
 		if !k.NeedsRepair() {
 			return
 		}
-		due = timing.Max(due, k.RepairAt(e.shard.Env.Settings().RepairPace()))
+		due = timing.Max(e.at.LastContact, k.RepairAt(e.shard.Env.Settings().RepairPace()))
 	}
 	if due = timing.Max(due, k.Since); !due.After(now) {
 		due = now.Add(min(max(now.Sub(due), spareEvery), knockLast))
@@ -81,6 +84,7 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	switch _, otherFormat := t.take(e, now, end, fx); {
 	case end.Lost():
 		k.ReadLost()
+	case end.Busy() && k.PostponeRead(now):
 	case !otherFormat:
 		k.ReadAnswered(now, t.Path, end.Is(coap.NotFound))
 	}

@@ -197,6 +197,9 @@ func (e firmwareWork) commit(now time.Time, fx *Effects) {
 	if at := j.Wake(now); !at.IsZero() {
 		e.armFor(now, at.Add(time.Millisecond), fx) // timers round down
 	}
+	if e.at.Active > 1 && e.awaitsRestart() { // one operation is the job's own
+		e.armFor(now, j.RestartsUntil().Add(time.Millisecond), fx)
+	}
 	record := j.Append(e.shard.scratch[:0])
 	if !bytes.Equal(record, run.stored) {
 		run.stored = append(run.stored[:0], record...)

@@ -18,7 +18,7 @@ import (
 
 // A line `fwupdate` of an operation is carried out by a job. The operation is EXECUTING
 // from the device's first answer to the verdict, also while the device sleeps. Younger
-// operations go on whenever the job waits, except during a push.
+// operations go on whenever the job waits, except during a push or a restart.
 
 var errTooLate = fmt.Errorf("%w: It is too late to cancel: the device was told to install the package. It is not told again", ErrStatus)
 
@@ -85,8 +85,11 @@ func (e firmwareWork) runByJob(op *operations.Operation) bool {
 
 // waitsForJob reports an operation that cannot go on before the job has ended: its own,
 // another update, and whatever could put another package on the device. The last also waits
-// while a package is cleared.
+// while a package is cleared. All wait while the device restarts.
 func (e firmwareWork) waitsForJob(op *operations.Operation) bool {
+	if e.awaitsRestart() {
+		return true
+	}
 	j := e.job()
 	clears := j != nil && j.Stage == firmware.Cancelled && !j.Dormant()
 	if !clears && (j == nil || j.Ended() || j.Operation == op.ID) {
@@ -98,6 +101,11 @@ func (e firmwareWork) waitsForJob(op *operations.Operation) bool {
 	}
 	line := &lines[op.Line]
 	return line.Firmware != nil && !clears || j.Stage != firmware.Planned && e.changesFirmware(line)
+}
+
+// awaitsRestart reports a device that the job has told to install or reboot, and that is not back yet.
+func (e firmwareWork) awaitsRestart() bool {
+	return e.at.Updating && e.shard.handling.now.Before(e.job().RestartsUntil())
 }
 
 func (e firmwareWork) changesFirmware(line *command.Line) bool {

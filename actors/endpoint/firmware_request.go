@@ -28,9 +28,10 @@ type firmwareTask struct {
 	asked firmware.Request
 }
 
-// pushing reports that nothing but the job may ask the device.
+// pushing reports that nothing but the job may ask the device. Other requests can make it forget the push.
+// So they pass one that a campaign holds only after a gap, when the job reckons with that anyway.
 func (e firmwareWork) pushing() bool {
-	return e.at.Updating && e.job().Exclusive() && !e.campaigns().holdsPush()
+	return e.at.Updating && e.job().Exclusive() && !(e.job().HasGap(e.shard.handling.now) && e.campaigns().holdsPush())
 }
 
 // next sends the job's next request. false: there is no job, or it waits.

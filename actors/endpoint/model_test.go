@@ -12,10 +12,12 @@ import (
 
 	"dormouse/actors/contactcache"
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
 
@@ -336,6 +338,9 @@ func (m *trial) heal() {
 			m.pass(time.Minute)
 			m.checkIn()
 		}
+	}
+	if m.e.reg().history().IsBusy(autoobserve.Key{Path: lwm2m.NewPath(3, 0, 9)}) { // no Register ends the pause after three lost Observes
+		m.pass(time.Hour)
 	}
 	m.register() // an automatic observation that a command has cancelled waits for it
 	m.comeToRest()

@@ -26,7 +26,7 @@ type Summary struct {
 	UsualGap   time.Duration // between its check-ins before the installation; 0: not known
 	Lost       bool          // the device has had the package, and this attempt replaces it
 
-	// NewVersion is what the version resource shows after an update that has changed it, else "".
+	// NewVersion is what the version resource shows after an update if it did not show that before, else "".
 	NewVersion string
 }
 
@@ -45,7 +45,7 @@ func (j *Job) Summary() Summary {
 	if j.delivery == byForeignURL && j.last.state == stateDownloading { // its bytes are not seen
 		s.Progressed = j.lastRead
 	}
-	if j.ChangedVersion() {
+	if j.versionNow != j.versionBefore {
 		s.NewVersion = j.versionNow
 	}
 	return s

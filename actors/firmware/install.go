@@ -109,6 +109,18 @@ func (m machine) mayReboot(within time.Duration) bool {
 	return m.registers == 0 && m.now.Sub(m.began[installPhase]) < within
 }
 
+// RestartsUntil is how long other requests may meet a restart that the job has asked for. It is zero
+// for none, and once the device has refused, registered or shown the outcome.
+func (j *Job) RestartsUntil() time.Time {
+	if j.waiting == rebootsText {
+		return j.due
+	}
+	if j.Stage != Install || j.registers > 0 || j.refusal != coap.Empty {
+		return time.Time{}
+	}
+	return j.began[installPhase].Add(rebootWithin)
+}
+
 func (m machine) awaitInstallation() {
 	if m.overdue {
 		m.fail("The device stays in state 3 (updating).%s", m.versionRemark())
@@ -121,11 +133,14 @@ func (m machine) awaitInstallation() {
 // before they reboot, and some report a fixed text as their version.
 func (m machine) verifySameVersion(r reading) {
 	mustChange := m.mustShowVersion() && m.versionNow != "" && m.Package.Version != "" && !m.runsPackage()
+	hidden := m.device.InCampaign && m.mustShowVersion() && m.KnowsVersion() && m.versionNow == "" // its watch would have nothing to compare
 	switch {
-	case m.mayReboot(resultPatience), mustChange && m.mayReboot(rebootWithin):
+	case m.mayReboot(resultPatience), mustChange && m.mayReboot(rebootWithin), hidden && m.now.Sub(m.began[installPhase]) < rebootWithin:
 		m.awaitInstallation()
-	case mustChange && !r.settled:
+	case (mustChange || hidden) && !r.settled:
 		m.read(settleTime)
+	case hidden:
+		m.failFor(participant.Unverified, "The device reports success, but does not let %s be read any more.", m.VersionPath())
 	case mustChange:
 		m.failFor(participant.OldVersion, "The device reports success, but still runs %s.", m.versionNow)
 	default:

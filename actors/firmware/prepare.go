@@ -110,6 +110,8 @@ func (m machine) reboot() bool {
 	return true
 }
 
+const rebootsText = "The device reboots to clear an older package." // stored; RestartsUntil reads it
+
 func (m machine) rebootAnswered(a Answer) {
 	if !a.Code.IsSuccess() {
 		m.read(0)
@@ -117,5 +119,5 @@ func (m machine) rebootAnswered(a Answer) {
 	}
 	m.noteCleared()
 	m.read(rebootTime)
-	m.waitFor("The device reboots to clear an older package.")
+	m.waitFor(rebootsText)
 }

@@ -49,8 +49,10 @@ func (m machine) resetAnswered(a Answer) {
 	m.read(settleTime)
 }
 
-// afterGap reports that the device has confirmed no block for so long that it may have forgotten the push.
-func (m machine) afterGap() bool { return m.now.Sub(m.rate.at) >= pushGap }
+// HasGap reports that the device has confirmed no block for so long that it may have forgotten the push.
+func (j *Job) HasGap(now time.Time) bool { return now.Sub(j.rate.at) >= pushGap }
+
+func (m machine) afterGap() bool { return m.HasGap(m.now) }
 
 // maySkipBlock reports that the device may have taken the block under way without those
 // that are presumed taken.

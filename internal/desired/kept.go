@@ -30,7 +30,7 @@ type Kept struct {
 	peace    time.Time // since when no value differs
 	asked    bool      // a person waits for the first write
 	onTrial  bool      // the last write has earned no strike yet
-	silences uint8     // Reads in a row that got no answer
+	silences uint8     // Reads in a row that got no answer, or were postponed
 	misses   uint8     // check-ins in the place of an answer to a line of the repair
 
 	unanswered bool  // the last Read has got no answer, and the device has not registered since

@@ -135,3 +135,25 @@ func (k *Kept) ReadLost() {
 		k.endRead(lwm2m.NewPath(), false)
 	}
 }
+
+// busyPauses lie between the tries of a Read that the device is too busy for.
+var busyPauses = [...]time.Duration{5 * time.Second, time.Minute, 5 * time.Minute}
+
+// PostponeRead takes the answer that the device is busy, and reports that the Read is repeated at ReadAt.
+// Otherwise the caller ends it with ReadAnswered. A Register begins all Reads anew, so a device that
+// keeps registering in the pause gets no further one: it would never come to its repair.
+func (k *Kept) PostponeRead(now time.Time) bool {
+	if int(k.silences) >= len(busyPauses) || k.evasions >= maxSilences-1 {
+		return false
+	}
+	k.silences, k.answered = k.silences+1, now
+	return true
+}
+
+// ReadAt is the earliest time for the next Read. It may be long past.
+func (k *Kept) ReadAt() time.Time {
+	if k.silences == 0 {
+		return time.Time{}
+	}
+	return k.answered.Add(busyPauses[min(int(k.silences), len(busyPauses))-1])
+}

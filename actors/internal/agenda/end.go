@@ -37,6 +37,9 @@ func (e End) Succeeded() bool { return e.Answered() && e.Response.Code.IsSuccess
 // Is reports an answer with this code.
 func (e End) Is(code coap.Code) bool { return e.Answered() && e.Response.Code == code }
 
+// Busy reports an answer that asks to try again later.
+func (e End) Busy() bool { return e.Is(coap.ServiceUnavailable) || e.Is(coap.TooManyRequests) }
+
 // Unheard reports that not even an ACK has come. The device may sleep.
 func (e End) Unheard() bool { return e.Outcome == exchange.NotAcknowledged }
 

@@ -143,7 +143,7 @@ func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 		silent = p.silentAt
 	case d.Suspended, !p.Watching() && !p.Progress.Has(participant.Told):
 	case p.Watching() && d.AlwaysOn: // it is asked at the end of the watch
-		silent = earliest(time.Time{}, d.MissedAt, after(latest(p.watchEnd, d.LastHeard), p.Terms.SilentAfter))
+		silent = earliest(time.Time{}, d.MissedAt, after(latest(latest(p.watchEnd, p.retryAt), d.LastHeard), p.Terms.SilentAfter))
 	default:
 		silent = d.MissedAt
 	}
@@ -171,6 +171,7 @@ func (p *Part) Wake(now time.Time, d *Device) time.Time {
 	return earliest(now, silent, fails, at(p.passAt, p.Watching()),
 		at(d.SleepsAt, p.phase == underWay),
 		at(p.slotEnd(d), p.slot),
+		at(p.retryAt, p.reread),
 		at(p.probeAt(), p.awaitsProbe()),
 		at(d.MissedAt, p.Progress.State == participant.Asleep && !p.Progress.Has(participant.Begun|participant.Absent)),
 		at(p.watchEnd, p.Watching() && (d.AlwaysOn || d.Suspended || d.SleepsAt.After(p.watchEnd))))

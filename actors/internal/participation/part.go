@@ -38,14 +38,14 @@ type Part struct {
 	reported   participant.Progress
 	superseded bool                   // something newer waits behind it
 	dismissal  *participant.Dismissal // how it ends when it is back, if it was told to install
-	retryAt    time.Time
+	retryAt    time.Time              // of the next attempt; in the watch, of the next Read of the version
 
 	toldAt    time.Time // for the first time
 	toldLine  int       // the line of a command that counts as the installation
 	unheardAt time.Time // since when it is Unheard; while a command is open, its last message
 	silentAt  time.Time // since when it is silent while it is not Unheard; zero: it is not
 	back      bool      // it has checked in since the last request of its command
-	misses    int64     // such check-ins since a line was answered
+	misses    int64     // such check-ins since a line was answered; in the watch of a version, Reads in a row that brought none
 
 	permits
 	watch

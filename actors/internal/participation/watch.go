@@ -57,12 +57,28 @@ func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
 		return p.check.NextRead()
 	}
 	probes := p.awaitsProbe() && !now.Before(p.probeAt())
-	return p.versionPath, probes || p.Watching() && p.reread || p.WatchIsOver(now) && !p.checkedIn
+	reads := p.Watching() && p.reread || p.WatchIsOver(now) && !p.checkedIn
+	return p.versionPath, probes || reads && !now.Before(p.retryAt)
 }
 
-// ReadAnswered says that the device has answered that Read, whatever it said.
-func (p *Part) ReadAnswered(now time.Time) {
-	p.reread, p.checkedIn = false, p.checkedIn || p.WatchIsOver(now)
+// versionPauses lie between the Reads that bring no version.
+var versionPauses = [...]time.Duration{5 * time.Second, time.Minute, 5 * time.Minute}
+
+// ReadAnswered says that the device has answered, acknowledged or reset that Read. version is "" if it has shown none.
+func (p *Part) ReadAnswered(now time.Time, version string) {
+	switch {
+	case !p.WatchesVersion(p.versionPath):
+		p.checkedIn = p.checkedIn || p.WatchIsOver(now)
+	case version != "":
+		p.SawVersion(now, version)
+	case uint64(p.misses) < uint64(len(versionPauses)):
+		p.reread, p.retryAt = true, now.Add(versionPauses[p.misses])
+		p.misses++
+	case p.WatchIsOver(now):
+		p.Fail(participant.Unverified, fmt.Sprintf("The device installed %s, and does not let %s be read any more.", p.newVersion, p.versionPath))
+	default: // the end of the watch tries anew
+		p.reread, p.misses = false, 0
+	}
 }
 
 // WatchesVersion reports that a value of this resource can show a rollback.
@@ -72,7 +88,9 @@ func (p *Part) WatchesVersion(path lwm2m.Path) bool {
 
 // SawVersion takes the newest value of that resource.
 func (p *Part) SawVersion(now time.Time, version string) {
-	if p.ReadAnswered(now); version != "" && version != p.newVersion {
+	if version == p.newVersion {
+		p.reread, p.misses, p.retryAt, p.checkedIn = false, 0, time.Time{}, p.checkedIn || p.WatchIsOver(now)
+	} else if version != "" {
 		p.Fail(participant.Rollback, fmt.Sprintf("The device installed %s, and went back to %s.", p.newVersion, version))
 	}
 }
