@@ -1,4 +1,4 @@
-// Package timing has what the services of a node miss in package time: a sleep that a context ends,
+// Package timing has what the services of a node miss in package time: waits that a context ends,
 // and the earlier and the later of two times. It keeps no clock of its own.
 package timing
 
@@ -18,6 +18,16 @@ func SleepOrWake(ctx context.Context, d time.Duration, wake <-chan struct{}) boo
 	case <-ctx.Done():
 	}
 	return ctx.Err() == nil
+}
+
+// Await returns the result that arrives on done, or the error of ctx if that ends first.
+func Await(ctx context.Context, done <-chan error) error {
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // Wake leaves a token in a channel with room for one, unless it has one. It does not wait.

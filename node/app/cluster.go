@@ -8,6 +8,7 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/peers"
 )
@@ -226,12 +227,7 @@ func (o among) Recover(ctx context.Context, shard ids.Shard) error {
 	}
 	done := make(chan error, 1)
 	o.a.engine.Recover(shard, func(err error) { done <- err })
-	var err error
-	select {
-	case err = <-done:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	err := timing.Await(ctx, done)
 	switch {
 	case errors.Is(err, shards.ErrNoReplica):
 		return backend.Refuse(backend.ErrNotFound, "This node has no replica of shard %s.", backend.ShardName(shard))

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/formats"
 	"dormouse/node/peers"
@@ -178,10 +179,5 @@ func (a *App) rise(ctx context.Context, now time.Time) error {
 func (a *App) commitSystem(ctx context.Context, b *wire.Batch) error {
 	done := make(chan error, 1)
 	a.engine.Propose(ids.System, b, func(err error) { done <- err })
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return timing.Await(ctx, done)
 }

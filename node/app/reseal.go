@@ -88,11 +88,7 @@ func (a *App) resealOne(ctx context.Context, id ids.Endpoint) error {
 		done := make(chan error, 1)
 		err := a.shell.Post(id, &endpoint.Reseal{Reply: func(err error) { done <- err }})
 		if err == nil {
-			select {
-			case err = <-done:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
+			err = timing.Await(ctx, done)
 		}
 		if !errors.Is(err, endpoint.ErrBusy) {
 			return err

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/owner"
 )
 
@@ -42,12 +43,7 @@ func (s *Store) decide(ctx context.Context, at owner.Here, identity string, q qu
 		s.end(shard, i)
 		done <- err
 	}()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return timing.Await(ctx, done)
 }
 
 func (s *Store) begin(shard ids.Shard, i ids.Identity) error {

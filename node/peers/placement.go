@@ -13,6 +13,7 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 )
 
 // placing is what the placement loop keeps between two rounds.
@@ -363,10 +364,5 @@ func (p *Peers) put(ctx context.Context, r *Record) error {
 func (p *Peers) commit(ctx context.Context, b *wire.Batch) error {
 	done := make(chan error, 1)
 	p.engine.Propose(ids.System, b, func(err error) { done <- err })
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return timing.Await(ctx, done)
 }
