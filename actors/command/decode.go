@@ -144,10 +144,5 @@ func match(paths []lwm2m.Path, nodes []lwm2m.Node) (absent []lwm2m.Path, err err
 
 // above reports a path that one of the others lies below.
 func above(p lwm2m.Path, paths []lwm2m.Path) bool {
-	for _, q := range paths {
-		if p != q && p.Contains(q) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(paths, func(q lwm2m.Path) bool { return p != q && p.Contains(q) })
 }

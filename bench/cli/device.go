@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -142,17 +143,13 @@ func (f *deviceFlags) secure(o *device.FleetOptions) error {
 		return errors.New("--server wants coaps:// with --dtls, and coap:// or no scheme without")
 	}
 	if !f.dtls.on {
-		if o.Address == "" {
-			o.Address = defaultCoAP
-		}
+		o.Address = cmp.Or(o.Address, defaultCoAP)
 		if o.Provision != "" || f.dtls.rebind > 0 {
 			return errNoDTLS
 		}
 		return nil
 	}
-	if o.Address == "" {
-		o.Address = defaultCoAPS
-	}
+	o.Address = cmp.Or(o.Address, defaultCoAPS)
 	credentials, suites, err := f.dtls.read()
 	o.Security = &device.Security{Credentials: credentials, Suites: suites, NoCID: !f.dtls.cid, RebindEvery: f.dtls.rebind}
 	if err != nil || !f.x509 {

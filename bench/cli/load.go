@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -212,10 +213,7 @@ func (f *loadFlags) drive(ctx context.Context, g *load.Generator, meter server.M
 		return err
 	}
 	if f.traffic.Kind == load.Notify {
-		hot := f.traffic.Hot
-		if hot == 0 {
-			hot = f.options.Devices
-		}
+		hot := cmp.Or(f.traffic.Hot, f.options.Devices)
 		if err := g.Observe(ctx, f.api, hot); err != nil {
 			return err
 		}

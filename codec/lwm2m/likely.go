@@ -3,6 +3,7 @@ package lwm2m
 import (
 	"encoding/binary"
 	"math"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -47,10 +48,5 @@ func likelyFloat(f float64) bool {
 }
 
 func printable(s string) bool {
-	for _, r := range s {
-		if r == utf8.RuneError || !unicode.IsPrint(r) {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(s, func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) })
 }

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -62,9 +63,7 @@ func ParseAlarm(body []byte) (a Alarm, err error) {
 	if r.err != nil {
 		return Alarm{}, r.err
 	}
-	if a.Status == 0 {
-		a.Status = series.Active
-	}
+	a.Status = cmp.Or(a.Status, series.Active)
 	a.Other = f.Without(append(nulls(f), alarmMembers...)...)
 	return a, nil
 }

@@ -1,6 +1,7 @@
 package rhythm
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -50,9 +51,7 @@ func (b *Beats) Heard(last, now time.Time, window, lost time.Duration) {
 	b.hours = b.hoursAt(last, now) | 1
 	// Whole seconds of the clock, so that many messages add no error.
 	since := max(now.Unix()-last.Unix(), 0) + int64(b.began)
-	if window == 0 {
-		window = leastSilence
-	}
+	window = cmp.Or(window, leastSilence)
 	silence := now.Sub(last)
 	if silence <= window {
 		b.began = uint16(min(since, maxBegan))

@@ -30,14 +30,13 @@ func Leshan(file []byte, rules provision.Rules) (*Store, error) {
 // leshanJSON is a sequence of objects, or an array of them.
 type leshanJSON struct {
 	decoder *json.Decoder
-	size    int
 	array   bool
 	number  int
 }
 
 func openJSON(file []byte) (*leshanJSON, error) {
 	file = bytes.TrimLeft(bytes.TrimPrefix(file, []byte("\xef\xbb\xbf")), " \t\r\n")
-	f := &leshanJSON{decoder: json.NewDecoder(bytes.NewReader(file)), size: len(file)}
+	f := &leshanJSON{decoder: json.NewDecoder(bytes.NewReader(file))}
 	switch {
 	case len(file) == 0:
 		return f, malformed("is empty")

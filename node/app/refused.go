@@ -99,12 +99,7 @@ func (a *App) astray(path wire.ReturnPath, m *coap.Message, fault intake.Fault) 
 // first says that the path of a request begins with one of the segments.
 func first(m *coap.Message, segments ...string) bool {
 	segment, _, _ := m.Segments()
-	for _, s := range segments {
-		if string(segment) == s {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(segments, string(segment))
 }
 
 // handshakeCauses are those of failures that are the device's; others are none.

@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -123,9 +124,7 @@ type OperationFilter struct {
 
 // With lets operations of one more status pass.
 func (f OperationFilter) With(s platform.Status) OperationFilter {
-	if f.Status == "" {
-		f.Status = s
-	}
+	f.Status = cmp.Or(f.Status, s)
 	if slices.Contains(f.Statuses(), s) {
 		return f
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,10 +85,7 @@ func (a *askCommand) run() error {
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process
 	a.signalled = ctx
-	limit := a.timeout
-	if limit == 0 {
-		limit = askTimeout
-	}
+	limit := cmp.Or(a.timeout, askTimeout)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if a.group != "" {

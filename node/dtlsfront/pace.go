@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/timing"
 )
 
 // pace lets handshakes begin at an even rate. It has no lock of its own.
@@ -36,9 +37,7 @@ func (p *pace) take(now time.Time, suite dtlsrec.Suite, waiting int, busy bool) 
 	if p.rate == 0 {
 		return
 	}
-	if earliest := now.Add(-paceBurst); p.next.Before(earliest) {
-		p.next = earliest
-	}
+	p.next = timing.Max(p.next, now.Add(-paceBurst))
 	gap := time.Second / time.Duration(p.rate)
 	if suite.ECDSA() {
 		gap *= ecdsaCost

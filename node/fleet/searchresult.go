@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -48,7 +49,7 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 	entry.Device(allFields, &l.device)
 
 	// What the records say replaces what the table says.
-	l.device.State = stateIndex(status.State)
+	l.device.State = slices.Index(rhythm.States, status.State)
 	l.device.Waiting, l.device.Heard = d.Waiting, contact.LastContact
 	l.device.Battery, l.device.Alarms = -1, 0 // unknown, and none
 	if d.Battery != nil {
@@ -67,16 +68,6 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 	d.Position = entry.Position().ForAPI()
 	d.Cell, d.Refused = l.device.Cell, cmp.Or(l.lapseOfCertificate(r), l.device.Refused)
 	return d, l.search.Match(&l.device, l.args.Groups, l.now), nil
-}
-
-// stateIndex returns the index of a state in rhythm.States, or -1.
-func stateIndex(s rhythm.State) int {
-	for i, other := range rhythm.States {
-		if other == s {
-			return i
-		}
-	}
-	return -1
 }
 
 // apiTime returns a time as the API shows it: in UTC, in whole milliseconds.

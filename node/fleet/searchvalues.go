@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/relations"
 	"dormouse/node/roster"
@@ -79,9 +80,7 @@ func (v view) readFoundValue(id ids.Endpoint, path lwm2m.Path) (shown backend.Fo
 		if shown.Instances == nil {
 			shown.Type, first = one.Type, last.Value
 		}
-		if one.Time.After(shown.Time) {
-			shown.Time = one.Time
-		}
+		shown.Time = timing.Max(shown.Time, one.Time)
 		shown.Outdated, size = shown.Outdated || one.Outdated, size+len(one.Value)
 		shown.Instances = append(shown.Instances, backend.FoundInstance{ID: binary.BigEndian.Uint16(key[len(prefix):]), Value: one.Value, Likely: one.Likely, Cut: one.Cut})
 		return true

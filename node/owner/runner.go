@@ -106,21 +106,12 @@ func (r *Runner) wakeLoop() {
 
 // Run calls the job until ctx is done.
 func (r *Runner) Run(ctx context.Context) {
-	timer := time.NewTimer(pollEvery)
-	defer timer.Stop()
 	for ctx.Err() == nil {
 		soonest := time.Now().Add(pollEvery)
 		for shard := range ids.Shard(r.door.Env.Shards) {
-			if due := r.runIfDue(ctx, shard); due.Before(soonest) {
-				soonest = due
-			}
+			soonest = timing.Min(soonest, r.runIfDue(ctx, shard))
 		}
-		timer.Reset(time.Until(soonest))
-		select {
-		case <-ctx.Done():
-		case <-r.changed:
-		case <-timer.C:
-		}
+		timing.SleepOrWake(ctx, time.Until(soonest), r.changed)
 	}
 	for shard := range ids.Shard(r.door.Env.Shards) {
 		r.endLead(shard)
@@ -140,9 +131,7 @@ func (r *Runner) runIfDue(ctx context.Context, shard ids.Shard) time.Time {
 	}
 	next, err := r.job(l.ctx, at)
 	if err != nil {
-		if retry := time.Now().Add(retryAfter); retry.Before(next) {
-			next = retry
-		}
+		next = timing.Min(next, time.Now().Add(retryAfter))
 		if l.ctx.Err() == nil && !errors.Is(err, endpoint.ErrElsewhere) {
 			r.door.Logger.Warn(r.name, "shard", int(shard), "error", err)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 )
 
@@ -160,9 +161,7 @@ func join(a, b backend.Refusal) backend.Refusal {
 		a, b = b, a
 	}
 	b.Count += a.Count
-	if a.First.Before(b.First) {
-		b.First = a.First
-	}
+	b.First = timing.Min(b.First, a.First)
 	return b
 }
 

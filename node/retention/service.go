@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -111,9 +112,7 @@ func (s *Service) forget(tenant string) {
 
 // Kept is which data of a tenant is shown, by the name that records have for it.
 func (s *Service) Kept(tenant string, now time.Time) telemetry.Kept {
-	if tenant == "" {
-		tenant = access.Management
-	}
+	tenant = cmp.Or(tenant, access.Management)
 	s.mu.Lock()
 	k, found := s.rules[tenant]
 	s.mu.Unlock()

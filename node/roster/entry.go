@@ -1,6 +1,7 @@
 package roster
 
 import (
+	"cmp"
 	"iter"
 	"strings"
 
@@ -38,10 +39,7 @@ func (e *Entry) Name() string {
 const DeviceType = devicetexts.DefaultType
 
 func (e *Entry) kind() string {
-	if kind := e.shared(sharedType); kind != "" {
-		return kind
-	}
-	return DeviceType
+	return cmp.Or(e.shared(sharedType), DeviceType)
 }
 
 // Knows implements filter.Partial.

@@ -1,6 +1,9 @@
 package signin
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // known are names of browsers and systems as a User-Agent has them, and as people do. The
 // first that is found counts: most browsers name those that they are like, too.
@@ -12,9 +15,7 @@ var known = struct{ browsers, systems [][2]string }{
 // BrowserName returns what the list of sessions says of a User-Agent, such as Firefox on Linux.
 func BrowserName(agent string) string {
 	browser, system := find(known.browsers, agent), find(known.systems, agent)
-	if browser == "" {
-		browser = "A browser"
-	}
+	browser = cmp.Or(browser, "A browser")
 	if system != "" {
 		return browser + " on " + system
 	}

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -49,9 +50,7 @@ type Group struct {
 
 // New returns a Group. A node must have only one.
 func New(o Options) *Group {
-	if o.AuditMost == 0 {
-		o.AuditMost = 100_000
-	}
+	o.AuditMost = cmp.Or(o.AuditMost, 100_000)
 	if o.Now == nil {
 		o.Now = time.Now
 	}

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -113,9 +114,7 @@ func (t *alarmTally) add(g backend.AlarmGroup) {
 	sum := &t.Groups[at]
 	sum.Count += g.Count
 	sum.Active += g.Active
-	if g.First.Before(sum.First) {
-		sum.First = g.First
-	}
+	sum.First = timing.Min(sum.First, g.First)
 	if g.Last.After(sum.Last) {
 		sum.Last, sum.Text = g.Last, g.Text
 	}

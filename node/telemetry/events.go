@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/present"
 	"dormouse/node/owner"
@@ -65,9 +66,7 @@ func (s *Service) Reported(ctx context.Context, f backend.ReportFilter, p backen
 			return list, nil
 		}
 		for _, span := range []backend.Span{f.Created, f.Updated} { // they are created when they happen, and never changed
-			if span.From.After(old.From) {
-				old.From = span.From
-			}
+			old.From = timing.Max(old.From, span.From)
 			if !span.To.IsZero() && (old.To.IsZero() || span.To.Before(old.To)) {
 				old.To = span.To
 			}

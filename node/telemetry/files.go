@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"strconv"
@@ -95,9 +96,7 @@ func (f *eventFile) Finish(ctx context.Context, name, media string) (made platfo
 	if err != nil {
 		return made, err
 	}
-	if name == "" {
-		name = f.id
-	}
+	name = cmp.Or(name, f.id)
 	if err := setFile.Do(ctx, f.service, fileArgs{keyArgs{f.id}, &h, name, media, f.replace}); err != nil {
 		return made, err
 	}

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/url"
 	"strings"
@@ -150,10 +151,7 @@ func describeDevice(d *device) string {
 	if what != "" {
 		parts = append(parts, what)
 	}
-	firmware := d.Firmware.Version
-	if firmware == "" {
-		firmware = d.Hardware.Revision // the platform stores /3/0/3, the firmware version, there
-	}
+	firmware := cmp.Or(d.Firmware.Version, d.Hardware.Revision) // the platform stores /3/0/3, the firmware version, there
 	if firmware != "" {
 		parts = append(parts, "firmware "+firmware)
 	}

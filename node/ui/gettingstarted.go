@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"net"
 	"net/url"
 	"strings"
@@ -87,9 +88,7 @@ func (v *visit) newRefusalRow(r *backend.Refusal) refusalRow {
 	if row.Who == "" && r.Identity != "" {
 		row.Who = "Key “" + r.Identity + "”"
 	}
-	if row.Who == "" {
-		row.Who = "Unknown"
-	}
+	row.Who = cmp.Or(row.Who, "Unknown")
 	if r.Subject != "" {
 		row.What += ", " + r.Subject
 	}

@@ -72,10 +72,7 @@ func showImportResult(v *visit) (view, error) {
 func newImportResultPage(op *operation, done *importProgress, failed []failedLine, c words.Clock) importResultPage {
 	p := importResultPage{ID: op.ID, When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(), Unknown: strings.Join(done.UnknownColumns, ", ")}
 	p.Warnings = done.Warnings
-	name := done.File
-	if name == "" {
-		name = "The file"
-	}
+	name := cmp.Or(done.File, "The file")
 	by := ""
 	if op.Creator != "" {
 		by = ", sent by " + op.Creator

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/timing"
 	"dormouse/node/ui/words"
 )
 
@@ -69,9 +70,7 @@ func newInstanceView(f *instanceData) *instanceView {
 	o.Composites = f.compositeObservations()
 	newest := time.Time{}
 	for _, v := range f.values {
-		if v.Time.After(newest) {
-			newest = v.Time
-		}
+		newest = timing.Max(newest, v.Time)
 	}
 	if !newest.IsZero() {
 		o.Says = phrase{"Values as the device last sent them, ", f.clock.Moment(newest), asTime, "."}

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/internal/timing"
 	"dormouse/node/ui/words"
 )
 
@@ -224,10 +225,7 @@ func (p *measurementsPage) markSleep(v *visit) time.Time {
 // asleepSince returns the start of the gap at the end of a chart in which a sleeping device could
 // not report. It returns the zero time if there is no gap, or if the gap is too narrow to see.
 func asleepSince(r *rhythm, s timeRange) time.Time {
-	since := r.LastContact
-	if since.Before(s.From) {
-		since = s.From
-	}
+	since := timing.Max(r.LastContact, s.From)
 	if r.State != "asleep" || !s.Open || s.To.Sub(since) < s.To.Sub(s.From)/50 {
 		return time.Time{}
 	}

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"slices"
@@ -163,9 +164,7 @@ func describeDataType(r *resourceDefinition) string {
 		"": "The type is unknown: the text is sent as typed", "Time": "Time, in your zone", "Opaque": "Bytes, two hex digits each",
 		"Objlnk": "Object and instance, like 3:0", "Boolean": "Yes or no", "String": "Text",
 	}[r.Type]
-	if text == "" {
-		text = r.Type
-	}
+	text = cmp.Or(text, r.Type)
 	if m := numberRange.FindStringSubmatch(r.Range); m != nil {
 		text += ", " + m[1] + " to " + m[2]
 	} else if r.Range != "" {

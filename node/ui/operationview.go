@@ -59,9 +59,7 @@ func newOperationView(o *operation, c words.Clock) operationView {
 	} else if shown.Text == "" && o.Firmware.Version != "" {
 		shown.Text = describeUpdate(&o.Firmware)
 	}
-	if shown.Text == "" {
-		shown.Text = cmp.Or(o.Description, "(no command)")
-	}
+	shown.Text = cmp.Or(shown.Text, o.Description, "(no command)")
 	switch o.stateKey() {
 	case "PENDING":
 		shown.Cancellable = true

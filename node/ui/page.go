@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -218,10 +219,7 @@ func isTooLarge(err error) bool {
 
 // hasValidXSRFToken reports whether the form or a header carries the XSRF token of the session.
 func hasValidXSRFToken(v *visit) bool {
-	token := v.PostFormValue("proof")
-	if token == "" {
-		token = v.Header.Get(signin.ProofHeader)
-	}
+	token := cmp.Or(v.PostFormValue("proof"), v.Header.Get(signin.ProofHeader))
 	return signin.Proves(signin.Of(v.Request), token)
 }
 

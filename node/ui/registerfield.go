@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -94,9 +95,7 @@ const keyHint = "In hex digits, two for each byte, such as 00a1ff."
 // of input.
 func newFormField(f *provision.Field, value string) formField {
 	r := formField{Name: f.Name, Label: fieldLabels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit, Value: value, Optional: f.Need == provision.NeedNever}
-	if r.Label == "" {
-		r.Label = f.Name
-	}
+	r.Label = cmp.Or(r.Label, f.Name)
 	switch f.Need {
 	case provision.NeedPSK:
 		r.Needs = "psk"

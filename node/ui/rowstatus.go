@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -47,12 +48,7 @@ func rowStatusAt(operations []operation, at lwm2m.Path, c words.Clock) *rowStatu
 // concernsPath reports whether a command line names the path, or an instance of that resource. A
 // command for a whole object instance does not count for its resources.
 func concernsPath(l *command.Line, at lwm2m.Path) bool {
-	for _, p := range l.Paths {
-		if p == at || at.IsResource() && at.Contains(p) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.Paths, func(p lwm2m.Path) bool { return p == at || at.IsResource() && at.Contains(p) })
 }
 
 // verbPhrases holds two phrases for each command: one while it waits, and one after it succeeded.

@@ -2,6 +2,7 @@ package ui
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/base64"
 	"encoding/json"
@@ -218,10 +219,7 @@ func newObjectPreview(p *plannedObject) objectPreview {
 
 // describeChange describes one difference between the stored and the uploaded definition.
 func describeChange(c plannedChange) string {
-	subject := c.Resource
-	if subject == "" {
-		subject = "The object"
-	}
+	subject := cmp.Or(c.Resource, "The object")
 	switch {
 	case c.Member == "" && c.Old == "":
 		return subject + " is new"

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/timing"
 )
 
 // History is what the server has learnt of a device. It outlives registrations. A nil History
@@ -147,9 +148,7 @@ func (h *History) NotBefore(k Key) (at time.Time) {
 		at = r.Next
 	}
 	if h != nil && len(h.Refusals) >= maxRefusals {
-		if rest := h.Refusals[len(h.Refusals)-1].At.Add(time.Hour); rest.After(at) {
-			at = rest
-		}
+		at = timing.Max(at, h.Refusals[len(h.Refusals)-1].At.Add(time.Hour))
 	}
 	return at
 }
@@ -253,9 +252,7 @@ func (h *History) Hasten() {
 		if r.Tries >= quickTries {
 			next = r.At.Add(time.Hour)
 		}
-		if next.Before(r.Next) {
-			r.Next = next
-		}
+		r.Next = timing.Min(r.Next, next)
 	}
 }
 

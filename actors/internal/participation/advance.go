@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/internal/participant"
+	"dormouse/internal/timing"
 )
 
 // Device is what a part must know of its device after an event.
@@ -134,16 +135,16 @@ func (p *Part) silenceLimits(d *Device) (silent, fails time.Time) {
 	case p.Progress.Has(participant.Unheard) && (installs || d.AlwaysOn || d.SignedOff || d.Suspended):
 		from := p.unheardAt
 		if d.Job != nil && d.Job.Lingers { // while it speaks, its job finds out why it does not install
-			from = latest(from, d.LastHeard)
+			from = timing.Max(from, d.LastHeard)
 		} else if d.Job != nil { // a Register alone shows nothing
-			from = latest(from, d.Job.LastRead)
+			from = timing.Max(from, d.Job.LastRead)
 		}
 		return after(from, p.Terms.SilentAfter), after(from, p.Terms.FailAfter)
 	case !p.silentAt.IsZero(): // only a message ends it
 		silent = p.silentAt
 	case d.Suspended, !p.Watching() && !p.Progress.Has(participant.Told):
 	case p.Watching() && d.AlwaysOn: // it is asked at the end of the watch
-		silent = earliest(time.Time{}, d.MissedAt, after(latest(latest(p.watchEnd, p.retryAt), d.LastHeard), p.Terms.SilentAfter))
+		silent = earliest(time.Time{}, d.MissedAt, after(timing.Max(timing.Max(p.watchEnd, p.retryAt), d.LastHeard), p.Terms.SilentAfter))
 	default:
 		silent = d.MissedAt
 	}
@@ -187,11 +188,4 @@ func earliest(now time.Time, times ...time.Time) (first time.Time) {
 		}
 	}
 	return first
-}
-
-func latest(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

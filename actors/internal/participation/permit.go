@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/internal/participant"
+	"dormouse/internal/timing"
 )
 
 // Step is something that a device may do only with a permit.
@@ -140,7 +141,7 @@ func (p *Part) remindAt() time.Time {
 	if p.asked.IsZero() {
 		return p.askAt
 	}
-	return latest(p.askAt, p.asked.Add(2*p.lastWait))
+	return timing.Max(p.askAt, p.asked.Add(2*p.lastWait))
 }
 
 // AskSoon ends the pause after a refusal.

@@ -14,6 +14,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
@@ -156,10 +157,7 @@ func main() {
 	if err != nil {
 		log.Fatal("DECODER_SECRET: ", err)
 	}
-	address := os.Getenv("DECODER_ADDRESS")
-	if address == "" {
-		address = "127.0.0.1:8090"
-	}
+	address := cmp.Or(os.Getenv("DECODER_ADDRESS"), "127.0.0.1:8090")
 	server := http.Server{Addr: address, Handler: handler(key, time.Now), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second}
 	log.Print("decoding at http://", address, "/decode")
 	log.Fatal(server.ListenAndServe())

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 )
 
 const (
@@ -32,9 +33,7 @@ type Device struct {
 func (d *Device) Updated() time.Time {
 	last := d.Record.Created
 	for _, t := range []time.Time{d.Record.Settings.Changed, d.Contact.LastContact} {
-		if t.After(last) {
-			last = t
-		}
+		last = timing.Max(last, t)
 	}
 	return last
 }

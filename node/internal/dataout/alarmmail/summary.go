@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/changelog"
+	"dormouse/internal/timing"
 	"dormouse/node/internal/dataout/feed"
 )
 
@@ -125,9 +126,7 @@ func widen(from, to *time.Time, t time.Time) {
 	if from.IsZero() || t.Before(*from) {
 		*from = t
 	}
-	if t.After(*to) {
-		*to = t
-	}
+	*to = timing.Max(*to, t)
 }
 
 func (s *summary) count(a *alarm) {

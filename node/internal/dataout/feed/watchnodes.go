@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/owner"
 )
 
@@ -182,11 +183,7 @@ func (l *Log) watchNode(ctx context.Context, node ids.Node) {
 		} else {
 			pause = leadersEvery
 		}
-		select {
-		case <-ctx.Done():
-		case <-changed:
-		case <-time.After(pause):
-		}
+		timing.SleepOrWake(ctx, pause, changed)
 	}
 }
 

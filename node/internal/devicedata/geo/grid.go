@@ -2,6 +2,7 @@ package geo
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -163,11 +164,7 @@ func (c *Cell) centre() Point { return Point{int32(c.SumLat / c.Count), int32(c.
 // clusters returns a cluster for each cell, the largest first. A cell absorbs the smaller cells
 // whose centres are nearer than minDistance, and keeps its own centre.
 func (g *Grid) clusters(v View) []Cluster {
-	keys := make([]uint64, 0, len(g.Cells))
-	for key := range g.Cells {
-		keys = append(keys, key)
-	}
-	slices.SortFunc(keys, func(a, b uint64) int {
+	keys := slices.SortedFunc(maps.Keys(g.Cells), func(a, b uint64) int {
 		return cmp.Or(cmp.Compare(g.Cells[b].Count, g.Cells[a].Count), cmp.Compare(a, b))
 	})
 	list, used := []Cluster{}, map[uint64]bool{}

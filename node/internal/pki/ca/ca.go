@@ -16,6 +16,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/system"
 )
@@ -128,9 +129,7 @@ func (a *Authority) Issue(template x509.Certificate, public crypto.PublicKey, no
 	if err != nil {
 		return nil, err
 	}
-	if template.NotAfter.After(a.Certificate.NotAfter) {
-		template.NotAfter = a.Certificate.NotAfter
-	}
+	template.NotAfter = timing.Min(template.NotAfter, a.Certificate.NotAfter)
 	template.NotBefore, template.KeyUsage, template.BasicConstraintsValid = now.Add(-backdate), x509.KeyUsageDigitalSignature, true
 	return sign(&template, a.Certificate, public, deterministic{key})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/internal/timing"
 	"dormouse/node/refusals"
 )
 
@@ -73,9 +74,7 @@ func (t *tenantTrust) verify(sent []*x509.Certificate, now time.Time) (p Proof, 
 		p.Kind = ByTenantsOwnCA
 	}
 	for _, c := range chain[:len(chain)-1] {
-		if c.NotAfter.Before(p.NotAfter) {
-			p.NotAfter = c.NotAfter
-		}
+		p.NotAfter = timing.Min(p.NotAfter, c.NotAfter)
 	}
 	for i, c := range sent { // also those above the trusted one: their revocation counts too
 		if i > 0 && (isSelfIssued(c) || identityOf(c) == anchor) {

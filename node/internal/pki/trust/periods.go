@@ -3,6 +3,8 @@ package trust
 import (
 	"slices"
 	"time"
+
+	"dormouse/internal/timing"
 )
 
 // period is a time of validity. It includes both of its ends.
@@ -31,12 +33,8 @@ func (list periods) join(other periods) (joined periods) {
 // within returns the times of the list at which a certificate with these dates is valid.
 func (list periods) within(from, until time.Time) (cut periods) {
 	for _, p := range list {
-		if p.from.Before(from) {
-			p.from = from
-		}
-		if p.until.After(until) {
-			p.until = until
-		}
+		p.from = timing.Max(p.from, from)
+		p.until = timing.Min(p.until, until)
 		if !p.from.After(p.until) {
 			cut = append(cut, p)
 		}

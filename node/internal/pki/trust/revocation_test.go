@@ -1,6 +1,7 @@
 package trust_test
 
 import (
+	"context"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"dormouse/actors/access"
 	"dormouse/internal/pemfile"
 	"dormouse/node/backend"
 	"dormouse/node/internal/pki/trust"
@@ -194,4 +196,10 @@ func FuzzRevocationFile(f *testing.F) {
 			t.Errorf("%d are revoked after %v (%v)", len(list), refused, err)
 		}
 	})
+}
+
+// RevokeFile is RevokeAndCount without the count.
+func (w *world) RevokeFile(ctx context.Context, by *access.Principal, file []byte) error {
+	_, err := w.RevokeAndCount(ctx, by, file)
+	return err
 }

@@ -30,12 +30,6 @@ const reasonRemoveFromCRL = 8
 // certificateIssuer marks the entries of an indirect list (RFC 5280 section 5.3.3).
 var certificateIssuer = asn1.ObjectIdentifier{2, 5, 29, 29}
 
-// RevokeFile is RevokeAndCount without the count.
-func (s *Service) RevokeFile(ctx context.Context, by *access.Principal, file []byte) error {
-	_, err := s.RevokeAndCount(ctx, by, file)
-	return err
-}
-
 // RevokeAndCount revokes all that a file names, for good, or refuses the file. The file is one of these:
 //   - X.509 revocation lists and certificates, each signed by a trusted CA, or by an intermediate CA that is in the file too
 //   - the platform's CSV: a serial number in hex and optionally a date on each line
