@@ -182,8 +182,22 @@ func (e *Endpoint) addAutoObservation(p lwm2m.Path) {
 func (e *Endpoint) endAutoObservation(i int) {
 	if o := &e.reg().Observations[i]; !o.Pending && e.hasPath(o.Paths[0]) {
 		e.observer().cancelLater(*o)
+		e.renewNested(o.Paths[0])
 	}
 	e.dropObservation(i)
+}
+
+// renewNested has the observations above and below a path made again after its cancellation. Wakaama
+// takes such paths for one, and so ends the wrong observation.
+func (e *Endpoint) renewNested(p lwm2m.Path) {
+	for i := range e.reg().Observations {
+		o := &e.reg().Observations[i]
+		if q := o.Paths[0]; e.observer().hasCancels() && !o.Pending && !o.Composite && q != p && (p.Contains(q) || q.Contains(p)) {
+			e.observer().cancelLater(*o) // others would hold it twice
+			o.Pending = true
+			e.mark(i, observe.Mark{})
+		}
+	}
 }
 
 // hasPath reports whether the device lists the object or instance of a path. It ends the

@@ -206,7 +206,7 @@ func TestOldObservationGoesOnUntilItIsReplaced(t *testing.T) {
 	c.log = nil
 	c.define(marks("1 2"))
 	c.update()
-	c.expectRequests("observe /o/0 2.05", "cancel /o/0/1 2.05", "writeattr /o/0/1 pmin 2.04")
+	c.expectRequests("observe /o/0 2.05", "cancel /o/0/1 2.05", "cancel /o/0 2.05", "writeattr /o/0/1 pmin 2.04", "observe /o/0 2.05")
 }
 
 func TestOldObservationGoesOnWhileTheDeviceIsBusy(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/alarmrule"
 	"dormouse/internal/changelog"
 )
 
@@ -347,6 +348,9 @@ func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bo
 		r.pending.put(b, wire.ClassReport, key, a.Append(nil))
 		r.logAlarmUpdate(&before, a, b)
 		return a, nil
+	}
+	if keep && strings.HasPrefix(a.Type, alarmrule.TypePrefix) {
+		return nil, ErrOfRule
 	}
 	if keep && (r.alarms[a.Type] != nil || len(r.alarms) >= MaxAlarms) {
 		return nil, ErrReopened

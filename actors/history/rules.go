@@ -1,12 +1,16 @@
 package history
 
 import (
+	"errors"
 	"time"
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/alarmrule"
 )
+
+// ErrOfRule is returned where a cleared alarm of a rule is to be open again. The rule would never clear it.
+var ErrOfRule = errors.New("history: only its rule raises this alarm")
 
 // ApplyRule writes what an alarm rule does to its alarm. It logs only a new status or severity, and never counts.
 func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) error {

@@ -3,6 +3,7 @@ package alarmrule
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -77,6 +78,7 @@ type shown struct {
 	severity, worst series.Severity
 	raised          int64
 	value, limit    float64
+	carried         bool  // it is from before a change of the rule, and stays while a level is on its way
 	shelved         int64 // the end of the shelf that has acknowledged it
 }
 
@@ -106,14 +108,17 @@ func timestamp(nanos int64) platform.Timestamp {
 	return platform.Timestamp{Time: time.Unix(0, nanos).UTC()}
 }
 
-// show has the alarm follow the levels that hold. Only a reading that passes a limit reopens what a person has cleared.
-func (f *follower) show(p *progress, at int64, isReading bool) {
+// show has the alarm follow the levels that hold.
+func (f *follower) show(p *progress, at int64) {
 	level, severity := p.gravest(f.r)
+	if f.carried = f.carried && severity == 0 && !p.isCalm(); f.carried {
+		level, severity = slices.IndexFunc(p.runs[:], func(x run) bool { return x.count > 0 }), f.severity
+	}
 	if severity == 0 && f.severity == 0 {
 		return
 	}
-	if f.dismissed && isReading && f.limits[level].isPassedBy(p.value) {
-		f.shown, f.dismissed = shown{}, false
+	if f.r.Hold && severity != 0 { // time may have completed it since the last reading
+		at = max(at, min(p.runs[level].since+int64(f.r.Levels[level].For), f.Now.UnixNano()))
 	}
 	before := f.shown
 	if f.value = p.value; severity != 0 && !(f.muted && isGraver(severity, f.severity)) {

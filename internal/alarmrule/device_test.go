@@ -1,6 +1,7 @@
 package alarmrule
 
 import (
+	"fmt"
 	"math"
 	"reflect"
 	"testing"
@@ -64,9 +65,9 @@ func TestBlindness(t *testing.T) {
 }
 
 func TestMarks(t *testing.T) {
-	rules := NewSet(ruleWith(t, `"path":"/3303/1/5700","observe":"pmax=60"`), ruleWith(t, `"path":"/3303/1/5601"`),
+	rules := NewSet(ruleWith(t, `"path":"/3303/1/5700","observe":"pmax=60"`), ruleWith(t, `"path":"/3303/1/5601","measure":"change"`),
 		ruleWith(t, `"path":"/3303/*/5602","filter":"pump"`), ruleWith(t, `"path":"/3303/*/5603","observe":false`), ruleWith(t, `"path":"/3/0/9"`))
-	want := []protocol.Marked{{Object: 3303, Instances: []uint16{1}, Resources: []protocol.MarkedResource{{ID: 5601}, {ID: 5700, Attributes: []query.Attribute{{Name: "pmax", Value: "60"}}}}}}
+	want := []protocol.Marked{{Object: 3303, Instances: []uint16{1}, Resources: []protocol.MarkedResource{{ID: 5601, Alone: true}, {ID: 5700, Attributes: []query.Attribute{{Name: "pmax", Value: "60"}}}}}}
 	if got := rules.Mark(nil, subject{}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
@@ -92,5 +93,19 @@ func TestDistance(t *testing.T) {
 		if got := c.area.Distance(c.at); math.Abs(got-c.want) > 0.1 || c.area.hasCrossingEdges() {
 			t.Errorf("%v: %v m, want %.1f", c.at, got, c.want)
 		}
+	}
+}
+
+func TestReplayJoinsCoordinates(t *testing.T) {
+	var history []Value
+	for i, p := range []Point{{1, 1}, {2, 1}, {2, 2}, {3, 2}, {3, 3}, {4, 3}, {5, 3}} {
+		history = append(history, Position(p, reading.Time{Arrival: int64(i)})...)
+	}
+	got := ""
+	for _, v := range withoutHalves(history) {
+		got += fmt.Sprint(v.Value.Float64())
+	}
+	if got != "1122334353" {
+		t.Error(got)
 	}
 }

@@ -35,7 +35,7 @@ func TestExample(t *testing.T) {
 	}
 	r := NewRule(d, time.UnixMilli(1))
 	limits, _ := r.limitsFor(subject{})
-	if got := fmt.Sprintf("%x %x", r.identity, limits.fingerprint(r.terms)); got != "381eca33d0daf755 864d5c55592e2f3c" {
+	if got := fmt.Sprintf("%x %x", r.identity, limits.fingerprint(r.terms)); got != "2b63c153f58cbf2 bbe41e0b35422cf" {
 		t.Errorf("the hashes are %s: with others, an upgrade would clear alarms and end runs", got)
 	}
 }

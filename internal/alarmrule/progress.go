@@ -3,6 +3,7 @@ package alarmrule
 import (
 	"cmp"
 	"math"
+	"time"
 
 	"dormouse/codec/series"
 )
@@ -24,15 +25,25 @@ type run struct {
 	back  int64 // since when readings are back within the limits, 0 if they are not
 }
 
+// clockJump is the gap between two readings from which on the clock was set. Such a gap proves no duration.
+const clockJump = int64(366 * 24 * time.Hour)
+
 // step takes the next reading.
 func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 	before := *p
+	if at-before.at > clockJump {
+		for i := range p.runs {
+			if x := &p.runs[i]; !x.holds {
+				*x = run{}
+			}
+		}
+	}
 	switch {
 	case r.Measure != OfChange:
 		p.at, p.reading, p.value, p.hasValue = at, number, number, true
 		p.extendRuns(r, l, at)
 	case at == before.at: // no time has passed: the difference counts with the next reading
-	case at < before.at || before.at == 0:
+	case at < before.at || at-before.at > clockJump:
 		p.at, p.reading = at, number
 	default:
 		rate := difference(number, before.reading) * (float64(r.Per) / float64(at-before.at))
@@ -108,21 +119,26 @@ func (p *progress) gravest(r *Rule) (level int, s series.Severity) {
 }
 
 // restart judges the value as if it were the first. An open alarm does not wait again: the levels up to
-// its severity hold at once, or else the mildest that is passed.
+// its severity hold at once.
 func (p *progress) restart(r *Rule, l *limits, open series.Severity) {
-	if p.runs = ([MaxLevels]run{}); !p.hasValue {
-		return
+	if p.runs = ([MaxLevels]run{}); p.hasValue {
+		p.extendRuns(r, l, p.at)
 	}
-	p.extendRuns(r, l, p.at)
-	var mildest series.Severity
 	for i := range r.Levels {
-		if p.runs[i].count > 0 {
-			mildest = max(mildest, r.Levels[i].severity())
+		if p.runs[i].count > 0 && !isGraver(r.Levels[i].severity(), open) {
+			p.runs[i].holds = true
 		}
 	}
-	for i := range r.Levels {
-		if open != 0 && p.runs[i].count > 0 && !isGraver(r.Levels[i].severity(), graver(open, mildest)) {
-			p.runs[i].holds = true
+}
+
+// isCalm reports that no level has a run.
+func (p *progress) isCalm() bool { return p.runs == [MaxLevels]run{} }
+
+// keepPassed ends the levels that hold only by hysteresis or clearAfter.
+func (p *progress) keepPassed(l *limits) {
+	for i := range p.runs {
+		if !l[i].isPassedBy(p.value) {
+			p.runs[i] = run{}
 		}
 	}
 }

@@ -2,7 +2,6 @@ package alarmrule
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"dormouse/codec/lwm2m"
@@ -24,20 +23,11 @@ type sample struct {
 	number float64 // NaN: it is none
 	reading.Time
 	reading.Verdict
+	half lwm2m.Path // the coordinate of a position that has come alone; else the root
 }
 
 // isTimed reports that the device's clock orders it.
 func (s *sample) isTimed() bool { return s.Order() != s.Arrival }
-
-var (
-	location            = lwm2m.NewPath(6, 0)
-	latitude, longitude = location.Child(0), location.Child(1)
-)
-
-// Position returns the values by which a device reports a place.
-func Position(p Point, t reading.Time) []Value {
-	return []Value{{Path: latitude, Value: lwm2m.Float(p.Lat), Time: t}, {Path: longitude, Value: lwm2m.Float(p.Lng), Time: t}}
-}
 
 // numberOf returns what a measurement of the value would have, or NaN.
 func numberOf(p lwm2m.Path, v lwm2m.Value) float64 {
@@ -51,7 +41,7 @@ func numberOf(p lwm2m.Path, v lwm2m.Value) float64 {
 func (r *Rule) samples(values []Value, last func() []Value) (list []sample) {
 	for _, v := range values {
 		if r.reads(v.Path) {
-			list = append(list, sample{v.Path, numberOf(v.Path, v.Value), v.Time, v.Verdict})
+			list = append(list, sample{path: v.Path, number: numberOf(v.Path, v.Value), Time: v.Time, Verdict: v.Verdict})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b sample) int {
@@ -61,32 +51,6 @@ func (r *Rule) samples(values []Value, last func() []Value) (list []sample) {
 		return r.distances(list, last)
 	}
 	slices.SortStableFunc(list, func(a, b sample) int { return a.path.Compare(b.path) })
-	return list
-}
-
-// distances joins the coordinates of each time. One that comes alone goes with the other's last value.
-// A receiver without a fix says 0, 0, so a single 0 may be half of that.
-func (r *Rule) distances(coordinates []sample, last func() []Value) (list []sample) {
-	place := [2]float64{none, none}
-	for _, v := range last() {
-		if r.reads(v.Path) {
-			place[v.Path.Resource()] = numberOf(v.Path, v.Value)
-		}
-	}
-	for i := 0; i < len(coordinates); i++ {
-		s := coordinates[i]
-		place[s.path.Resource()] = s.number
-		hasFix := place[0] != 0 && place[1] != 0 && s.Kind != reading.Old
-		if i+1 < len(coordinates) && coordinates[i+1].path != s.path && coordinates[i+1].Time == s.Time {
-			i++
-			place[coordinates[i].path.Resource()] = coordinates[i].number
-			hasFix, s.Kind = place != [2]float64{}, min(s.Kind, coordinates[i].Kind)
-		}
-		if s.path, s.number = location, none; hasFix && !math.IsNaN(place[0]+place[1]) {
-			s.number = r.Area.Distance(Point{place[0], place[1]})
-		}
-		list = append(list, s)
-	}
 	return list
 }
 

@@ -11,6 +11,9 @@ import (
 // For silence it returns those that are due then, whatever the floods.
 func (r *Rule) Replay(d Device, history []Value, end time.Time) (alarms []Fragment) {
 	j := Judge{Device: d, State: new(State), Now: end, FloodsKnown: end}
+	if r.Measure == OfDistance {
+		history = withoutHalves(history)
+	}
 	if r.Measure != OfSilence {
 		for i := range history { // each has its time now, so that a doubled one counts once
 			history[i].Time = reading.Time{Stamp: history[i].Order(), Arrival: math.MaxInt64}

@@ -49,8 +49,8 @@ func NewRule(d Definition, created time.Time) *Rule {
 	r.Scope, _ = parseFilter(d.Filter)
 	r.attributes, _ = protocol.ParseAttributes(d.Observe.Attributes)
 	r.hasFields = slices.ContainsFunc(d.Levels, func(l Level) bool { return l.Above.hasField() || l.Below.hasField() })
-	r.identity = Hash(created.UnixMilli(), d.Measure, d.Path)
-	r.terms = Hash(d.Levels, d.Per, d.Area)
+	r.identity = Hash(created.UnixMilli(), d.Measure, d.Path, d.Per)
+	r.terms = Hash(d.Levels, d.Area)
 	return r
 }
 
@@ -195,12 +195,18 @@ func (s *Set) Mark(marked []protocol.Marked, d Subject) []protocol.Marked {
 		m.Instances = slices.Compact(slices.Sorted(slices.Values(append(instances, m.Instances...))))
 		for _, id := range r.resources() {
 			resource := findOrInsert(&m.Resources, protocol.MarkedResource{ID: id}, func(m protocol.MarkedResource) uint16 { return m.ID })
+			resource.Alone = resource.Alone || r.countsReadings()
 			if len(resource.Attributes) == 0 {
 				resource.Attributes = r.attributes
 			}
 		}
 	}
 	return marked
+}
+
+// countsReadings reports that a mere repetition of a value would mislead the rule. Coordinates belong together.
+func (r *Rule) countsReadings() bool {
+	return r.Measure == OfChange || r.Measure == OfValue && slices.ContainsFunc(r.Levels, func(l Level) bool { return l.Times > 1 })
 }
 
 // findOrInsert keeps a list in the order of its IDs.

@@ -24,7 +24,10 @@ type track struct {
 	isSilence       bool       // then current.at is since when
 	repeated        bool       // the last timed reading has come twice
 	current         progress
-	timed           progress // after the last reading with a time of the device
+	timed           progress   // after the last reading with a time of the device
+	calm            progress   // only time and number of the reading before the present runs, if that had no time
+	half            lwm2m.Path // the coordinate that waits for the other; else the root
+	halfUntil       int64
 	shown
 }
 
@@ -54,12 +57,12 @@ func (s *State) HasSilence() bool {
 	return slices.ContainsFunc(s.tracks, func(t *track) bool { return t.isSilence })
 }
 
-// Deadline returns when a rule with Hold needs a Review, zero for never.
+// Deadline returns when time alone asks for a Review, zero for never.
 func (s *State) Deadline(rules *Set) time.Time {
 	var next int64
 	for _, t := range s.tracks {
 		if r := rules.Rule(t.rule); r != nil {
-			next = earlier(next, t.current.nextDeadline(r))
+			next = earlier(earlier(next, t.halfUntil), t.current.nextDeadline(r))
 		}
 	}
 	if next == 0 {
@@ -90,11 +93,12 @@ func (s *State) Append(dst []byte) []byte {
 	}
 	for _, t := range s.tracks {
 		dst = appendWords(wire.AppendText(dst, t.rule), t.identity, t.terms)
-		dst = append(lwm2m.AppendPath(dst, t.path), byte(t.star), flags(t.isSilence, t.repeated, t.timed != t.current), byte(t.severity))
+		dst = append(lwm2m.AppendPath(dst, t.path), byte(t.star), flags(t.isSilence, t.repeated, t.timed != t.current, t.carried, t.half == longitude), byte(t.severity))
 		if t.severity != 0 {
 			dst = appendWords(append(dst, byte(t.worst)), uint64(t.raised), math.Float64bits(t.value), math.Float64bits(t.limit))
 			dst = binary.AppendVarint(dst, t.shelved)
 		}
+		dst = t.calm.append(binary.AppendVarint(dst, t.halfUntil))
 		if dst = t.current.append(dst); t.timed != t.current {
 			dst = t.timed.append(dst)
 		}
@@ -137,11 +141,14 @@ func ParseState(b []byte) (s State, err error) {
 		f.Cut(n)
 		t.star = int(f.Byte())
 		bits := f.Byte()
-		t.isSilence, t.repeated = bits&1 != 0, bits&2 != 0
+		t.isSilence, t.repeated, t.carried = bits&1 != 0, bits&2 != 0, bits&8 != 0
 		if t.severity = series.Severity(f.Byte()); t.severity != 0 {
 			t.worst, t.raised, t.value, t.limit, t.shelved = series.Severity(f.Byte()), int64(f.Uint64()), parseFloat(&f), parseFloat(&f), f.Varint()
 		}
-		t.current = parseProgress(&f)
+		if t.halfUntil = f.Varint(); t.halfUntil != 0 {
+			t.half = location.Child(uint16(bits >> 4 & 1))
+		}
+		t.calm, t.current = parseProgress(&f), parseProgress(&f)
 		if t.timed = t.current; bits&4 != 0 {
 			t.timed = parseProgress(&f)
 		}

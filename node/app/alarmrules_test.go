@@ -41,8 +41,8 @@ func upload(t *testing.T, d *apptest.Device, first time.Time, values ...float64)
 }
 
 type ruleAlarm struct {
-	Type, Status, Severity, Text string
-	Rule                         alarmrule.Fragment `json:"dormouse_Rule"`
+	ID, Type, Status, Severity, Text string
+	Rule                             alarmrule.Fragment `json:"dormouse_Rule"`
 }
 
 // awaitAlarms waits until the alarms of rules are these, each as "Rule_warm_0 WARNING ACTIVE", in the order of those texts.
@@ -121,7 +121,8 @@ func TestAlarmRuleFromPreviewToRemoval(t *testing.T) {
 	says("rules change -", says("rules show warm", "", `"for": "2h"`), "warm is saved")
 	admin.awaitAlarms("Rule_warm_0 WARNING ACTIVE")
 	says("rules remove warm", "", "removed")
-	admin.awaitAlarms("Rule_warm_0 WARNING CLEARED")
+	cleared := admin.awaitAlarms("Rule_warm_0 WARNING CLEARED")[0]
+	n.refused(t, 422, "stays CLEARED", "PUT", platform.AlarmsPath+"/"+cleared.ID, `{"status":"ACKNOWLEDGED"}`)
 	if hook.await(t, "12 "); !slices.Equal(slices.Compact(hook.all()), []string{"18 is beyond 15", "11 is beyond 8", "12 is beyond 8"}) {
 		t.Errorf("the subscription has heard %q", hook.all())
 	}
@@ -254,4 +255,27 @@ func TestDurationsOutlastKillAndRestore(t *testing.T) {
 	single.startWith()
 	single.serves()
 	completeAt(single)
+}
+
+func TestPreviewGoesByTheTimesOfTheLiveRule(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	admin, first := caller{t, n.api}, time.Now().Add(-24*time.Hour)
+	for _, name := range []string{"by-arrival", "believed"} {
+		d := n.device(t, name)
+		admin.do("PUT", platform.ObjectsPath+"/"+n.object(t, d).ID.String(), fmt.Sprintf(`{"enableResourceLevelTimestamp":%v}`, name == "believed"))
+		list := d.New(coap.Confirmable, coap.POST, d.Location)
+		list.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatLink))
+		list.Payload = []byte("</6/0>")
+		must[*coap.Message](t)(d.Exchange(list))
+		for hour := range int64(3) {
+			must[coap.Code](t)(d.Send(lwm2m.Node{Path: lwm2m.NewPath(6, 0, 0), Value: lwm2m.Float(55)}, lwm2m.Node{Path: lwm2m.NewPath(6, 0, 1), Value: lwm2m.Float(10)},
+				lwm2m.Node{Path: lwm2m.NewPath(6, 0, 5), Value: lwm2m.Integer(first.Unix() + 3600*hour)}))
+		}
+	}
+	var p alarmrules.Preview
+	const rule = `{"measure":"distance","area":{"lat":54,"lng":10,"radius":500},"levels":[{"severity":"MAJOR","above":0,"for":"2h"}]}`
+	if check(t, json.Unmarshal(admin.do("POST", alarmrules.PreviewPath, rule), &p)); p.Tested != 2 || p.Total != 1 || p.Alarms[0].Name != "believed" {
+		t.Errorf("%+v", p)
+	}
 }

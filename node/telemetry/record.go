@@ -111,6 +111,8 @@ func refusal(err error) error {
 		return backend.Refuse(backend.ErrBusy, "Measurements of this shard are being packed: try again.")
 	case errors.Is(err, history.ErrMany):
 		return backend.Refuse(backend.ErrUnprocessable, "The source has 65536 of one millisecond already.")
+	case errors.Is(err, history.ErrOfRule):
+		return backend.Refuse(backend.ErrUnprocessable, "This alarm stays CLEARED: only its rule raises it again.")
 	case errors.Is(err, history.ErrAlarms):
 		return backend.Refuse(backend.ErrLimit, "The source has %d alarms that are not cleared.", history.MaxAlarms)
 	}

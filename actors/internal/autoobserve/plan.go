@@ -100,7 +100,7 @@ func (l *layout) instance(i int) lwm2m.Path { return lwm2m.NewPath(l.Object, l.I
 // choose returns the layout for a device that has room for it.
 func (p planner) choose(m *protocol.Marked) layout {
 	l := layout{Marked: m, shared: make([]bool, len(m.Instances))}
-	plain := !slices.ContainsFunc(m.Resources, func(r protocol.MarkedResource) bool { return len(r.Attributes) > 0 })
+	plain := !slices.ContainsFunc(m.Resources, func(r protocol.MarkedResource) bool { return len(r.Attributes) > 0 || r.Alone })
 	l.whole = plain && len(m.Instances) > 1 && p.canShare(l.path())
 	for i := 0; i < len(l.shared) && !l.whole; i++ {
 		l.shared[i] = (plain && len(m.Resources) > 1 || p.needsInstance(m, l.instance(i))) && p.canShare(l.instance(i))

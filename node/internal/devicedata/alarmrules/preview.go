@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
 	"dormouse/codec/protocol"
 	"dormouse/codec/series"
@@ -145,7 +146,16 @@ func (t *trial) test(now time.Time, d *device) {
 
 // readHistory returns the stored readings of a device in the order in which they were stored.
 func (t *trial) readHistory(d *device) (values []alarmrule.Value) {
-	read := 0
+	read, to, byArrival := 0, t.args.To, t.countsByArrival(d)
+	if time.Since(to) < time.Minute { // a fast clock has stored readings ahead
+		to = to.Add(24 * time.Hour)
+	}
+	timeOf := func(stamp time.Time, stored int64) reading.Time {
+		if byArrival {
+			stamp = time.Time{}
+		}
+		return reading.TimeOf(stamp, time.UnixMilli(stored))
+	}
 	hasRoom := func() bool {
 		if read++; read == MaxReadings {
 			t.part.warn("Of some devices only the newest %d measurements or events were read.", MaxReadings)
@@ -153,21 +163,21 @@ func (t *trial) readHistory(d *device) (values []alarmrule.Value) {
 		return read < MaxReadings
 	}
 	if t.rule.Measure == alarmrule.OfDistance {
-		d.fail(t.stored.Events(d.ID(), t.args.From, t.args.To, func(at int64, e *series.Event) bool {
+		d.fail(t.stored.Events(d.ID(), t.args.From, to, func(at int64, e *series.Event) bool {
 			var fix struct {
 				Position   *alarmrule.Point `json:"c8y_Position"`
 				DeviceTime time.Time
 			}
 			if e.Type == "c8y_LocationUpdate" && json.Unmarshal(e.Other, &fix) == nil && fix.Position != nil {
-				values = append(values, alarmrule.Position(*fix.Position, reading.TimeOf(fix.DeviceTime, time.UnixMilli(at)))...)
+				values = append(values, alarmrule.Position(*fix.Position, timeOf(fix.DeviceTime, at))...)
 			}
 			return hasRoom()
 		}))
 	} else if paths := t.recordedPaths(d); len(paths) > 0 {
-		d.fail(t.stored.Measurements(d.ID(), t.args.From, t.args.To, func(p *series.Point, shape *series.Shape) bool {
+		d.fail(t.stored.Measurements(d.ID(), t.args.From, to, func(p *series.Point, shape *series.Shape) bool {
 			for i, one := range shape.Series {
 				if path, found := paths[[3]string{shape.Type, one.Fragment, one.Name}]; found {
-					values = append(values, alarmrule.Value{Path: path, Value: lwm2m.Float(p.Values[i].Float64()), Time: reading.TimeOf(time.UnixMilli(p.Device), time.UnixMilli(p.Time))})
+					values = append(values, alarmrule.Value{Path: path, Value: lwm2m.Float(p.Values[i].Float64()), Time: timeOf(time.UnixMilli(p.Device), p.Time)})
 				}
 			}
 			return hasRoom()
@@ -175,6 +185,15 @@ func (t *trial) readHistory(d *device) (values []alarmrule.Value) {
 	}
 	slices.Reverse(values)
 	return values
+}
+
+// countsByArrival reports a device that says its time only in a resource, such as 5518, and is not set to be
+// believed. The history has that time beside the arrival, and the live rule does not go by it.
+func (t *trial) countsByArrival(d *device) bool {
+	object := t.rule.Source().First().Object()
+	return slices.ContainsFunc(d.LastValues(object), func(v alarmrule.Value) bool {
+		return v.Path.Object() == object && mapping.IsTimestamp(v.Path) && v.Stamp == v.Arrival
+	})
 }
 
 // recordedPaths returns the instances that a device has reported, by the key of their column.

@@ -1,0 +1,176 @@
+package alarmrule
+
+import (
+	"math"
+	"slices"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/reading"
+)
+
+// follower is a Judge at work on one instance.
+type follower struct {
+	*Judge
+	*track
+	r         *Rule
+	limits    limits
+	last      sample // the instance's last value; without one it has no time
+	muted     bool   // nothing is raised or made graver
+	dismissed bool   // a person has cleared the alarm
+}
+
+// follow brings the track of an instance up to the rule, calls do, and keeps the track if it has anything to remember.
+func (j *Judge) follow(r *Rule, path lwm2m.Path, last []sample, do func(*follower)) {
+	f := follower{Judge: j, track: j.State.find(r, path), r: r, last: sample{number: none}}
+	isNew := f.track == nil
+	if isNew {
+		if !j.State.hasRoom(r) {
+			return
+		}
+		f.track = &track{rule: r.Name, identity: r.identity, path: path, star: r.Path.star, isSilence: r.Measure == OfSilence}
+	}
+	if i := slices.IndexFunc(last, func(s sample) bool { return s.path == path }); i >= 0 && !(isNew && isUnlisted(j.Device, path)) {
+		f.last = last[i]
+	}
+	f.dismissed = f.severity != 0 && !j.Device.HasOpenAlarm(f.alarmType())
+	f.followShelves()
+	if !f.isSilence {
+		f.followTerms()
+	}
+	do(&f)
+	if r.Measure != OfChange && f.severity == 0 && f.current.isCalm() && f.current.at != f.timed.at {
+		f.current = progress{} // so that further calm readings without a time change nothing
+	}
+	switch isEmpty := f.severity == 0 && f.current.at == 0 && f.timed.at == 0 && f.half.IsRoot(); {
+	case isEmpty:
+		j.drop(func(t *track) bool { return t == f.track })
+	case isNew:
+		j.State.tracks = append(j.State.tracks, f.track)
+	}
+}
+
+// followShelves acknowledges an open alarm, once for each shelf.
+func (f *follower) followShelves() {
+	end := f.r.ShelvedUntil(f.Device.ID(), f.Now)
+	f.muted = !end.IsZero() || f.Device.UnderMaintenance()
+	if !end.IsZero() && f.severity != 0 && f.shelved != end.UnixNano() {
+		f.shelved = end.UnixNano()
+		f.Changes = append(f.Changes, f.change(Acknowledge, 0))
+	}
+}
+
+// followTerms begins anew from the last value if the track is new, or its levels or limits have changed.
+func (f *follower) followTerms() {
+	f.limits, _ = f.r.limitsFor(f.Device)
+	p := &f.current
+	if terms := f.limits.fingerprint(f.r.terms); terms != f.terms {
+		f.terms, f.timed.runs, f.carried = terms, [MaxLevels]run{}, f.severity != 0
+		if !math.IsNaN(f.last.number) {
+			p.step(f.r, &f.limits, f.last.Order(), f.last.number)
+		}
+		if p.restart(f.r, &f.limits, f.severity); f.last.isTimed() {
+			f.timed = *p
+		}
+	}
+	f.show(p, p.at)
+}
+
+func (f *follower) passTime(until int64) {
+	f.current.passTime(f.r, until, func(at int64) { f.show(&f.current, at) })
+	if f.current.at == f.timed.at {
+		f.timed = f.current
+	}
+}
+
+// takeSamples judges the readings of a message, the oldest first.
+func (f *follower) takeSamples(all []sample) {
+	all = f.skipKnown(f.holdBackHalf(all))
+	var late []sample
+	for _, s := range all {
+		if s.Kind == reading.Old && s.isTimed() && !f.last.isTimed() && s.Order() < f.last.Order() {
+			late = append(late, s)
+		}
+	}
+	if len(late) > 0 {
+		f.takeLate(late)
+	}
+	for _, s := range all {
+		if s.Kind != reading.Old {
+			f.takeSample(s)
+		}
+	}
+}
+
+func (f *follower) takeSample(s sample) {
+	f.passTime(s.Order())
+	wasCalm := f.current.isCalm()
+	f.current.step(f.r, &f.limits, s.Order(), s.number)
+	if passed := f.current; f.dismissed { // only a reading that passes a limit reopens what a person has cleared
+		passed.keepPassed(&f.limits)
+		if _, severity := passed.gravest(f.r); severity != 0 {
+			f.current, f.shown, f.dismissed = passed, shown{}, false
+		}
+	}
+	switch {
+	case s.isTimed():
+		f.timed, f.calm = f.current, progress{}
+	case wasCalm && !f.current.isCalm() && !f.last.isTimed() && !math.IsNaN(f.last.number):
+		f.calm = progress{at: f.last.Order(), reading: f.last.number}
+	}
+	f.show(&f.current, s.Order())
+}
+
+// skipKnown removes the timed readings that are older than the last timed one, or are that one again.
+// If its stamp proves no repeat, the clock may stand still. Then it counts from the third time on.
+func (f *follower) skipKnown(all []sample) []sample {
+	all = slices.DeleteFunc(all, func(s sample) bool { return s.isTimed() && s.Order() < f.timed.at })
+	ties := countLeading(all, func(s sample) bool { return s.isTimed() && s.Order() == f.timed.at })
+	wasRepeated := f.repeated
+	if f.repeated = ties > 0 && all[ties-1].number == f.timed.reading; f.repeated {
+		if s := all[0]; s.Kind == reading.Old || s.Telling || ties == 1 && !wasRepeated {
+			all = all[ties:]
+			f.repeated = len(all) == 0
+		}
+	}
+	return slices.CompactFunc(all, func(a, b sample) bool { return a.isTimed() && a == b })
+}
+
+// takeLate judges an upload that is older than a last value without a time. It goes on from the last timed
+// reading, and then judges that value again. An open alarm sees only the outcome.
+func (f *follower) takeLate(late []sample) {
+	p, wasOpen := f.timed, f.severity != 0
+	_, inherited := p.gravest(f.r) // that has had its alarm
+	show := func(at int64) {
+		if _, s := p.gravest(f.r); s == 0 {
+			inherited = 0
+		}
+		if !wasOpen && inherited == 0 {
+			f.show(&p, at)
+		}
+	}
+	replay := func(at int64, number float64) {
+		p.passTime(f.r, at, show)
+		p.step(f.r, &f.limits, at, number)
+	}
+	for _, s := range late {
+		replay(s.Order(), s.number)
+		f.current.dropRefuted(f.r, &f.limits, &p)
+		show(s.Order())
+	}
+	f.timed = p
+	if f.calm.at > p.at && f.calm.at < f.last.Order() { // no run leads across it
+		replay(f.calm.at, f.calm.reading)
+		show(p.at)
+	}
+	if !math.IsNaN(f.last.number) {
+		replay(f.last.Order(), f.last.number)
+	}
+	if !wasOpen && inherited != 0 {
+		p.keepPassed(&f.limits)
+	}
+	if f.r.Measure != OfChange { // a change is to the reading before, and that is another one now
+		p.adoptRuns(&f.current)
+	}
+	f.current = p
+	f.show(&p, p.at)
+}
