@@ -5,9 +5,12 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/internal/alarmrule"
+	"dormouse/internal/changelog"
+	"dormouse/internal/reading"
 )
 
 // Package alarmrule decides what the alarm rules of a tenant make of a device. Two flags of the contact say
@@ -41,12 +44,27 @@ func (e ruleWork) saw(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	values := make([]alarmrule.Value, len(nodes))
 	for i, n := range nodes {
 		values[i] = alarmrule.Value{Path: n.Path, Value: n.Value, Time: timeOfReading(arrival, n.At), Verdict: e.judge(arrival, n.Path, n.At, from)}
+		if e.isAskedAgain(arrival, &n, from) {
+			values[i].Kind = reading.Repeat
+		}
 	}
 	e.apply(fx, func(j *alarmrule.Judge) {
 		for _, r := range concerned {
 			j.Readings(r, values)
 		}
 	})
+}
+
+// sameReading is for how long an unchanged value is no new reading, if the server has only asked for it again.
+const sameReading = 10 * time.Second
+
+// isAskedAgain finds such a value. After a Register, an Observe and a Read of the instance bring the same one.
+func (e ruleWork) isAskedAgain(arrival time.Time, n *lwm2m.Node, from *origin) bool {
+	if n.At != 0 || from.source != changelog.ObserveResponse && from.cause != mapping.Surveyed || !e.readValues() {
+		return false
+	}
+	last, known := e.values[n.Path]
+	return known && last.has(n.Value) && arrival.UnixNano()-last.Arrival < int64(sameReading)
 }
 
 // dropInstances clears the alarms of instances that are gone.

@@ -88,6 +88,8 @@ func (r *ruled) play(step string) {
 		r.advance(r.hour(rest).Sub(r.now) + time.Second)
 	case "read":
 		r.answer("read /40000/0/1", r.values(rest))
+	case "survey":
+		r.answer("read /40000/0", r.values(rest))
 	case "restart":
 		r.e = nil
 		r.world.start()
@@ -112,6 +114,8 @@ func (r *ruled) play(step string) {
 	case "shelve":
 		r.rule.Shelves = []alarmrule.Shelf{{Until: r.hour(rest)}}
 		r.sweep()
+	case "shelved-before":
+		r.rule.Shelves = []alarmrule.Shelf{{Device: r.e.id.Object(), From: r.hour("-1"), Until: r.hour("1")}}
 	case "flood":
 		if r.rule.Flooded = map[string]time.Time{alarmrule.WholeScope: {}}; rest == "ends" {
 			r.rule.Flooded[alarmrule.WholeScope] = r.now
@@ -223,6 +227,8 @@ func TestAlarmRules(t *testing.T) {
 		{"a milder level reopens", a, "41; CLEARED; 39 → by-hand WARNING=39@0"},
 		{"no run leads across a calm value", b, "9@0; at 5; 5; 9; 9@1 → none; at 7.1; 9 → MAJOR=9@7.1"},
 		{"nor does an alarm", b, "9@0 9@2; at 5; read 5; read 9; 9@3 → MAJOR@2-5"},
+		{"asking again is no reading", thrice, "9; survey 9; 9 → none; at 1; survey 9 → MAJOR=9@1"},
+		{"the shelf of a former device", a, "shelved-before; 31 → WARNING=31@0"},
 		{"a clock that is set", b, "9@-50000; 9@0 → none; 9@2 → MAJOR=9@2"},
 		{"hold on a shelf", b + `,"hold":true`, "9@0; shelve 3; at 3; sweep → MAJOR=9@2"},
 		{"coordinates one by one", yard, "/6/0/0=54; /6/0/1=10.007; /6/0/0=54.004; sweep; restart; /6/0/1=10; at 1 → none; /6/0/0=54.01 → none; at 1.01 → MAJOR=612@1"},

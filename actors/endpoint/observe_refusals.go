@@ -205,10 +205,9 @@ func (e observeWork) alarmForPlan(now time.Time, w *autoobserve.Wanted, steps []
 	}
 	var alarms []mapping.Alarm
 	kinds := [...]mapping.Alarm{{Type: NotObservedAlarm, Severity: "MINOR"}, {Type: AttributesRefusedAlarm, Severity: "WARNING"}}
-	byTypes := e.protocols().Marked(r.Objects, r.Version)
 	isOnlyForRule := func(s autoobserve.Status) bool { // that counts the device as blind instead
-		return s.Refused == "" && !slices.ContainsFunc(byTypes, func(m protocol.Marked) bool {
-			return m.Object == s.Path.Object() && slices.ContainsFunc(m.Resources, func(r protocol.MarkedResource) bool { return r.ID == s.Path.Resource() })
+		return s.Refused == "" && slices.ContainsFunc(w.Marked, func(m protocol.Marked) bool {
+			return m.Object == s.Path.Object() && slices.ContainsFunc(m.Resources, func(r protocol.MarkedResource) bool { return r.ForRule && r.ID == s.Path.Resource() })
 		})
 	}
 	all := autoobserve.Explain(w, r.history(), steps, r.Observations, r.attributesAt)

@@ -12,7 +12,7 @@ import (
 // ErrOfRule is returned where a cleared alarm of a rule is to be open again. The rule would never clear it.
 var ErrOfRule = errors.New("history: only its rule raises this alarm")
 
-// ApplyRule writes what an alarm rule does to its alarm. It logs only a new status or severity, and never counts.
+// ApplyRule writes what an alarm rule does to its alarm. It logs only a Raise, a new status or a new severity, and never counts.
 func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) error {
 	open, err := r.Alarm(c.Type)
 	switch {
@@ -25,7 +25,7 @@ func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) 
 		return err
 	}
 	changed := *open
-	if c.Apply(now, &changed); changed.Status == open.Status && changed.Severity == open.Severity {
+	if c.Apply(now, &changed); c.Action != alarmrule.Raise && changed.Status == open.Status && changed.Severity == open.Severity {
 		defer r.LogAs(r.log)
 		r.LogAs(nil)
 	}

@@ -20,6 +20,7 @@ type MarkedResource struct {
 	ID         uint16
 	Attributes []query.Attribute // of its mapping
 	Unit       bool              // it is not marked itself: marked resources take their unit from it
+	ForRule    bool              // only an alarm rule wants it, so it displaces no recording
 	Alone      bool              // an alarm rule counts its readings, so a change of a neighbour should not repeat it
 }
 

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/query"
 	"dormouse/codec/rhythm"
+	"dormouse/codec/series"
 	"dormouse/internal/reading"
 )
 
@@ -67,7 +68,7 @@ func TestBlindness(t *testing.T) {
 func TestMarks(t *testing.T) {
 	rules := NewSet(ruleWith(t, `"path":"/3303/1/5700","observe":"pmax=60"`), ruleWith(t, `"path":"/3303/1/5601","measure":"change"`),
 		ruleWith(t, `"path":"/3303/*/5602","filter":"pump"`), ruleWith(t, `"path":"/3303/*/5603","observe":false`), ruleWith(t, `"path":"/3/0/9"`))
-	want := []protocol.Marked{{Object: 3303, Instances: []uint16{1}, Resources: []protocol.MarkedResource{{ID: 5601, Alone: true}, {ID: 5700, Attributes: []query.Attribute{{Name: "pmax", Value: "60"}}}}}}
+	want := []protocol.Marked{{Object: 3303, Instances: []uint16{1}, Resources: []protocol.MarkedResource{{ID: 5601, ForRule: true, Alone: true}, {ID: 5700, ForRule: true, Attributes: []query.Attribute{{Name: "pmax", Value: "60"}}}}}}
 	if got := rules.Mark(nil, subject{}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}
@@ -107,5 +108,30 @@ func TestReplayJoinsCoordinates(t *testing.T) {
 	}
 	if got != "1122334353" {
 		t.Error(got)
+	}
+}
+
+func TestFloodAlarm(t *testing.T) {
+	r := ruleWith(t, `"path":"/3/0/9"`) // MAJOR
+	seen := func(s series.Severity) *series.Alarm {
+		return &series.Alarm{Report: series.Report{Text: "a"}, Severity: s, Status: series.Acknowledged}
+	}
+	for i, c := range []struct {
+		Flood
+		open    *series.Alarm
+		want    Action
+		changes bool
+	}{
+		{Flood{r, "a", false}, nil, Raise, true},
+		{Flood{r, "a", false}, seen(series.Major), Refresh, false},
+		{Flood{r, "b", false}, seen(series.Major), Refresh, true},
+		{Flood{r, "b", true}, seen(series.Major), Raise, true},
+		{Flood{r, "a", false}, seen(series.Minor), Raise, true},
+		{Flood{r, "a", false}, seen(series.Critical), Lower, true},
+		{Flood{}, seen(series.Major), Clear, true},
+	} {
+		if got, changes := c.Change(noon, "a", c.open); got.Action != c.want || changes != c.changes {
+			t.Errorf("case %d: %+v, %v", i, got, changes)
+		}
 	}
 }

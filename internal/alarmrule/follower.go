@@ -51,7 +51,7 @@ func (j *Judge) follow(r *Rule, path lwm2m.Path, last []sample, do func(*followe
 
 // followShelves acknowledges an open alarm, once for each shelf.
 func (f *follower) followShelves() {
-	end := f.r.ShelvedUntil(f.Device.ID(), f.Now)
+	end := f.r.shelvedUntil(f.Device, f.Now)
 	f.muted = !end.IsZero() || f.Device.UnderMaintenance()
 	if !end.IsZero() && f.severity != 0 && f.shelved != end.UnixNano() {
 		f.shelved = end.UnixNano()

@@ -31,7 +31,9 @@ func (d *Definition) read(r *jsonobject.Reader) {
 	r.Text("name", &d.Name)
 	r.Text("filter", &d.Filter)
 	if r.Text("path", &path); path != "" {
-		jsonobject.Value(r, "path", &d.Path, Pattern{})
+		if err := d.Path.UnmarshalText([]byte(path)); err != nil {
+			r.Fail("path", "%v", err)
+		}
 	}
 	r.Text("measure", &measure)
 	d.Measure = cmp.Or(Measure(strings.ToLower(measure)), OfValue)

@@ -39,6 +39,7 @@ const WholeScope = "*"
 // Shelf is a time in which a rule raises nothing.
 type Shelf struct {
 	Device ids.Object `json:"deviceId,string,omitzero"` // 0: all
+	From   time.Time  `json:"from"`
 	Until  time.Time  `json:"until"`
 	By     string     `json:"by"`
 }
@@ -61,10 +62,11 @@ func Hash(values ...any) uint64 {
 	return h.Sum64()
 }
 
-// ShelvedUntil returns the end of the last shelf for a device, or for all with the ID 0. It is zero if there is none now.
-func (r *Rule) ShelvedUntil(id ids.Object, now time.Time) (end time.Time) {
+// shelvedUntil returns the end of the last shelf for a device, or for all with nil. It is zero if there is none now.
+// A later device of the same name has the same ID, but not the shelf.
+func (r *Rule) shelvedUntil(d Device, now time.Time) (end time.Time) {
 	for _, s := range r.Shelves {
-		if (s.Device == 0 || s.Device == id) && s.Until.After(now) {
+		if s.Until.After(now) && (s.Device == 0 || d != nil && s.Device == d.ID() && d.Created().UnixMilli() <= s.From.UnixMilli()) {
 			end = timing.Max(end, s.Until)
 		}
 	}
@@ -194,7 +196,7 @@ func (s *Set) Mark(marked []protocol.Marked, d Subject) []protocol.Marked {
 		m := findOrInsert(&marked, protocol.Marked{Object: r.Source().path.Object()}, func(m protocol.Marked) uint16 { return m.Object })
 		m.Instances = slices.Compact(slices.Sorted(slices.Values(append(instances, m.Instances...))))
 		for _, id := range r.resources() {
-			resource := findOrInsert(&m.Resources, protocol.MarkedResource{ID: id}, func(m protocol.MarkedResource) uint16 { return m.ID })
+			resource := findOrInsert(&m.Resources, protocol.MarkedResource{ID: id, ForRule: true}, func(m protocol.MarkedResource) uint16 { return m.ID })
 			resource.Alone = resource.Alone || r.countsReadings()
 			if len(resource.Attributes) == 0 {
 				resource.Attributes = r.attributes

@@ -2,6 +2,7 @@ package alarmrule
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -132,23 +133,34 @@ func (f *follower) followSilence(facts *rhythm.Facts, since time.Time) {
 	f.terms, f.current.at = f.r.terms, since.UnixNano()
 }
 
-// FloodChange returns what must happen to the alarm of a rule's flood. open is nil if there is no alarm.
-// text is "" if there is no flood, and only then may the rule be nil.
-func FloodChange(now time.Time, name string, r *Rule, open *series.Alarm, text string) (c Change, changes bool) {
-	c = Change{Type: FloodPrefix + name, Text: text, Fragment: Fragment{Name: name, Raised: timestamp(now.UnixNano())}}
+// Flood is how the floods of a rule stand. The zero Flood is none.
+type Flood struct {
+	Rule    *Rule
+	Text    string
+	Spreads bool // it has reached a further cell
+}
+
+// Change returns what must happen to the flood alarm of the rule with a name. open is nil if there is no alarm.
+func (f Flood) Change(now time.Time, name string, open *series.Alarm) (c Change, changes bool) {
+	c = Change{Type: FloodPrefix + name, Text: f.Text, Fragment: Fragment{Name: name, Raised: timestamp(now.UnixNano())}}
 	if open != nil {
-		c.Fragment.Raised, c.Fragment.Worst = timestamp(open.Created.UnixNano()), open.Severity.String()
+		_ = json.Unmarshal(memberAt(open.Other, FragmentName), &c.Fragment) // a person may have removed it
 	}
-	switch isShelved := text != "" && !r.ShelvedUntil(0, now).IsZero(); {
-	case text == "":
+	if f.Rule == nil {
 		c.Action, c.Fragment.Cleared = Clear, timestamp(now.UnixNano())
 		return c, open != nil
+	}
+	c.Severity = f.Rule.Gravest()
+	switch isShelved := !f.Rule.shelvedUntil(nil, now).IsZero(); {
+	case !isShelved && (open == nil || f.Spreads || isGraver(c.Severity, open.Severity)):
+		worst, _ := series.ParseSeverity(c.Fragment.Worst)
+		c.Action, c.Fragment.Worst = Raise, graver(c.Severity, worst).String()
 	case open == nil:
-		c.Action, c.Severity, c.Fragment.Worst = Raise, r.Gravest(), r.Gravest().String()
-		return c, !isShelved
+		return c, false
 	case isShelved && open.Status == series.Active:
 		c.Action = Acknowledge
-		return c, true
+	case isGraver(open.Severity, c.Severity):
+		c.Action = Lower
 	}
-	return c, open.Text != text
+	return c, c.Action != Refresh || open.Text != f.Text
 }

@@ -37,7 +37,11 @@ func Invalid(member, format string, args ...any) error {
 	if errortext.Plain(member+": ") == "" { // it would be removed as the name of a package
 		member = "The " + member
 	}
-	return faultf("%s: %s.", member, strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
+	text := strings.TrimSuffix(fmt.Sprintf(format, args...), ".")
+	if !strings.HasSuffix(text, "?") {
+		text += "."
+	}
+	return Fault(member + ": " + text)
 }
 
 // Read has read take the members of an object. Its error is a Fault.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/jsontext"
+	"dormouse/internal/alarmrule"
 	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/internal/front/cmdtree"
 	"dormouse/node/internal/front/yamlfile"
@@ -81,7 +82,7 @@ func (c *rulesCommand) sayRemarks(r *alarmrules.Rule) {
 		remarks = append(remarks, "Not all devices are counted yet.")
 	}
 	if len(r.Status.Flooded) > 0 {
-		remarks = append(remarks, "A flood stands for the alarms of many silent devices.")
+		remarks = append(remarks, "Many devices are silent together: see dormouse alarms list --type "+alarmrule.FloodPrefix+r.Name)
 	}
 	for _, s := range r.Status.Shelves {
 		whom := "all devices"
@@ -137,8 +138,12 @@ func (c *rulesCommand) try() error {
 		return c.printJSON(answer.raw, err)
 	}
 	p, out := &answer.value, columns{out: c.Out}
-	_, err = fmt.Fprintf(c.Out, "%s\nIn scope: %s. Blind: %d. Tested: %d. Without history: %d.\nIt would have raised %s.\n",
-		jsontext.EscapeControls(p.Sentence), countOf(int64(p.Devices), "device"), p.Blind, p.Tested, p.WithoutHistory, countOf(int64(p.Total), "alarm"))
+	outcome := "It would have raised " + countOf(int64(p.Total), "alarm") + "."
+	if p.Tested == 0 {
+		outcome = "There is no history to try it on. Once it is added, it judges the last values."
+	}
+	_, err = fmt.Fprintf(c.Out, "%s\nIn scope: %s. Blind: %d. Tested: %d. Without history: %d.\n%s\n",
+		jsontext.EscapeControls(p.Sentence), countOf(int64(p.Devices), "device"), p.Blind, p.Tested, p.WithoutHistory, outcome)
 	if len(p.Alarms) > 0 {
 		_ = out.row("DEVICE", "PATH", "WORST", "RAISED", "CLEARED") // only buffered, so it cannot fail
 	}

@@ -218,9 +218,12 @@ func (p planner) merge(objects []layout) {
 const maxSteps = 2 * observe.MaxObservations
 
 func (p planner) appendSteps(steps []Step, l *layout) []Step {
-	common := commonAttributes(l.Resources)
+	common, all := commonAttributes(l.Resources), 0
+	for _, r := range l.Resources {
+		all += weight(r)
+	}
 	if l.whole {
-		return append(steps, p.step(l.path(), common, len(l.Instances)*len(l.Resources)))
+		return append(steps, p.step(l.path(), common, len(l.Instances)*all))
 	}
 	for i, shared := range l.shared {
 		if len(steps) >= maxSteps {
@@ -228,12 +231,12 @@ func (p planner) appendSteps(steps []Step, l *layout) []Step {
 			continue
 		}
 		if shared {
-			steps = append(steps, p.step(l.instance(i), common, len(l.Resources)))
+			steps = append(steps, p.step(l.instance(i), common, all))
 			continue
 		}
 		first := len(steps)
 		for _, r := range l.Resources {
-			at, resources := len(steps), 1
+			at, resources := len(steps), weight(r)
 			if r.ID == protocol.SensorUnits { // also if it is marked itself
 				at = first
 			}
@@ -244,6 +247,14 @@ func (p planner) appendSteps(steps []Step, l *layout) []Step {
 		}
 	}
 	return steps
+}
+
+// weight is for how many resources one counts when room is short. A recorded one outweighs all that only rules want.
+func weight(r protocol.MarkedResource) int {
+	if r.ForRule {
+		return 1
+	}
+	return 1 << 12
 }
 
 func (p planner) step(path lwm2m.Path, attributes []query.Attribute, resources int) Step {

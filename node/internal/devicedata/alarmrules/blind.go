@@ -97,6 +97,8 @@ func (s *Service) explainBlind(r *alarmrule.Rule, d *device, why alarmrule.Blind
 		return nil
 	}
 	switch status := statusUnder(s.rulesInForce(time.Now(), s.tenant)); {
+	case !d.contact.Registered:
+		b.Reason += " The device is not registered."
 	case status != nil:
 		b.Reason += " " + status.Sentences(why == alarmrule.Stale)
 	case !r.Observes():

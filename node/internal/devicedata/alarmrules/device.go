@@ -129,7 +129,7 @@ func (d *device) ruleState() []byte {
 }
 
 func (d *device) isObserved(p lwm2m.Path) bool {
-	return d.contact.Registered && slices.ContainsFunc(d.registration().Observations, func(o observe.Observation) bool {
+	return d.contact.Registered && !d.facts.Suspended && slices.ContainsFunc(d.registration().Observations, func(o observe.Observation) bool {
 		return !o.Pending && slices.ContainsFunc(o.Paths, func(q lwm2m.Path) bool { return q.Contains(p) })
 	})
 }

@@ -36,7 +36,7 @@ func lasting(ends map[string]time.Time) []string {
 func (s *Service) decideFloods(ctx context.Context, at owner.Here, b *book, rules []*alarmrule.Rule, h *home) error {
 	parts, now := s.gatherCells(ctx, b, rules), time.Now().UTC().Truncate(time.Millisecond)
 	var edits []system.Edit
-	known, texts := now, map[string]string{}
+	known, floods := now, map[string]alarmrule.Flood{}
 	for _, r := range rules {
 		total, lacking := sum(parts, r.Name, b.rules[r.Name].Revision)
 		if lacking > 0 && now.Sub(h.complete) < longestSilencePause { // after that, a lost shard does not stop all others
@@ -49,12 +49,15 @@ func (s *Service) decideFloods(ctx context.Context, at owner.Here, b *book, rule
 		if !maps.EqualFunc(ends, r.Flooded, time.Time.Equal) {
 			edits = append(edits, floodKind.Storing(r.Name, floodRecord{ends}, b.floods[r.Name].Revision))
 		}
-		texts[r.Name] = floodText(r, lasting(ends), &total)
+		isNew := func(cell string) bool { end, found := r.Flooded[cell]; return !found || !end.IsZero() }
+		if cells := lasting(ends); len(cells) > 0 {
+			floods[r.Name] = alarmrule.Flood{Rule: r, Text: floodText(r, cells, &total), Spreads: slices.ContainsFunc(cells, isNew)}
+		}
 	}
 	if !slices.ContainsFunc(parts, func(t tallies) bool { return t == nil }) {
 		h.complete = now
 	}
-	err := s.setFloodAlarms(ctx, at, b, texts)
+	err := s.setFloodAlarms(ctx, at, floods)
 	if len(edits) > 0 && err == nil { // no flood hides devices without an alarm
 		_, err = s.Group.Define(ctx, system.NodeIn(s.tenant), edits...)
 	}
@@ -106,11 +109,8 @@ func nextFloods(r *alarmrule.Rule, total *tally, now time.Time) map[string]time.
 	return ends
 }
 
-// floodText names the largest floods, and is "" without any.
+// floodText names the largest floods.
 func floodText(r *alarmrule.Rule, cells []string, total *tally) string {
-	if len(cells) == 0 {
-		return ""
-	}
 	slices.SortStableFunc(cells, func(a, b string) int { return total.Missing[b] - total.Missing[a] })
 	var named []string
 	for _, cell := range cells[:min(len(cells), maxNamedCells)] {
@@ -126,12 +126,12 @@ func floodText(r *alarmrule.Rule, cells []string, total *tally) string {
 	return r.Name + ": many devices are silent together: " + strings.Join(named, ", ") + "."
 }
 
-// setFloodAlarms gives the connector device an alarm for each rule with a text, and clears the others.
-func (s *Service) setFloodAlarms(ctx context.Context, at owner.Here, b *book, texts map[string]string) error {
+// setFloodAlarms gives the connector device an alarm for each rule with a flood, and clears the others.
+func (s *Service) setFloodAlarms(ctx context.Context, at owner.Here, floods map[string]alarmrule.Flood) error {
 	connector, now := s.env.Key.Connector(s.tenant), time.Now()
 	open, err := openAlarms(s.env, s.tenant, connector)
 	byRule := map[string]*series.Alarm{}
-	for name := range texts {
+	for name := range floods {
 		byRule[name] = nil
 	}
 	for _, a := range open {
@@ -140,7 +140,7 @@ func (s *Service) setFloodAlarms(ctx context.Context, at owner.Here, b *book, te
 		}
 	}
 	for name, a := range byRule {
-		if c, changes := alarmrule.FloodChange(now, name, b.set.Rule(name), a, texts[name]); changes && err == nil {
+		if c, changes := floods[name].Change(now, name, a); changes && err == nil {
 			err = s.Data.In(s.tenant).Record(ctx, at, connector, func(now time.Time, r *history.Recorder, b *wire.Batch) error { return r.ApplyRule(now, &c, b) })
 		}
 	}

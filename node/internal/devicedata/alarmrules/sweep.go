@@ -235,7 +235,7 @@ func (p *pass) count(r *alarmrule.Rule, d *device) {
 	if why, _ := r.BlindFor(d, p.began, d.isObserved); why != "" {
 		t.Blind++
 	}
-	if !r.Floods() || d.facts.Last.IsZero() || d.facts.Suspended || d.UnderMaintenance() {
+	if !r.Floods() || d.facts.Last.IsZero() || d.facts.Suspended || d.facts.SignedOff || d.UnderMaintenance() {
 		return
 	}
 	isMissing := r.IsMissing(&d.facts, p.began)
