@@ -109,7 +109,8 @@ func (e campaignWork) next(now time.Time, fx *Effects) bool {
 
 func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	values, otherFormat := t.take(e, now, end, fx)
-	if !end.Unheard() && !otherFormat { // else it is read at the next wake-up, or in the next format
+	ignored := end.Prompt && t.part.WatchesVersion(t.Path) // it has just checked in, so it is not silent
+	if (ignored || !end.Unheard()) && !otherFormat { // else it is read at the next wake-up, or in the next format
 		lwm2m.SortNodes(values)
 		t.end(e, now, end.Is(coap.NotFound), values)
 	}

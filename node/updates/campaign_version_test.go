@@ -79,3 +79,12 @@ func TestVersionThatTheUpdateCouldNotRead(t *testing.T) {
 		c.becomes(wentBack)
 	})
 }
+
+func TestSleeperThatIgnoresTheReadOfItsVersion(t *testing.T) {
+	play(t, "at each check-in", sleeper, func(w *campaignWorld) {
+		c := w.rollOut(grantAll)
+		w.ends(installed)
+		w.meddle = func(d *datagram) { d.lost = d.is(readVersion) }
+		c.becomes(versionUnseen)
+	})
+}

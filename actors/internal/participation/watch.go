@@ -64,7 +64,7 @@ func (p *Part) WantsRead(now time.Time) (path lwm2m.Path, wanted bool) {
 // versionPauses lie between the Reads that bring no version.
 var versionPauses = [...]time.Duration{5 * time.Second, time.Minute, 5 * time.Minute}
 
-// ReadAnswered says that the device has answered, acknowledged or reset that Read. version is "" if it has shown none.
+// ReadAnswered says that the device has answered, acknowledged, reset or ignored that Read. version is "" if it has shown none.
 func (p *Part) ReadAnswered(now time.Time, version string) {
 	switch {
 	case !p.WatchesVersion(p.versionPath):
