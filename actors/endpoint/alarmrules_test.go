@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/alarmrule"
 	"dormouse/internal/changelog"
+	"dormouse/internal/participant"
 	"dormouse/internal/reading"
 	"dormouse/internal/seedtest"
 )
@@ -229,6 +230,7 @@ func TestAlarmRules(t *testing.T) {
 		{"nor does an alarm", b, "9@0 9@2; at 5; read 5; read 9; 9@3 → MAJOR@2-5"},
 		{"asking again is no reading", thrice, "9; survey 9; 9 → none; at 1; survey 9 → MAJOR=9@1"},
 		{"the shelf of a former device", a, "shelved-before; 31 → WARNING=31@0"},
+		{"a peak in a late upload", a, "20@0; at 5; read 35; 20@1 41@2 20@3 → WARNING=35@5; 20 → CRITICAL@5-5; posts 4"},
 		{"a clock that is set", b, "9@-50000; 9@0 → none; 9@2 → MAJOR=9@2"},
 		{"hold on a shelf", b + `,"hold":true`, "9@0; shelve 3; at 3; sweep → MAJOR=9@2"},
 		{"coordinates one by one", yard, "/6/0/0=54; /6/0/1=10.007; /6/0/0=54.004; sweep; restart; /6/0/1=10; at 1 → none; /6/0/0=54.01 → none; at 1.01 → MAJOR=612@1"},
@@ -352,5 +354,31 @@ func TestRefusedObservationOfARuleRaisesNoAlarm(t *testing.T) {
 	}
 	if r.want("alarms", ""); len(r.asked) == 0 || r.e.reg().LacksPlanned(r.e.rules().marked(nil)) {
 		t.Errorf("after %d requests, each sweep would load the device again", len(r.asked))
+	}
+}
+
+func TestWatchOfACampaignSeesRules(t *testing.T) {
+	const low, silent = `"path":"/1/0/5","levels":[{"severity":"MAJOR","below":5}]`, `"measure":"silence","levels":[{"severity":"MAJOR","for":"1m"}]`
+	for _, want := range []struct {
+		rule, values string
+		fails        bool
+	}{
+		{low, "/1/0/5=1@100 /1/0/5=9@110", true},
+		{low, "/1/0/5=1@-100 /1/0/5=9@110", false}, // before the change
+		{silent + `,"path":"/1/0/5"`, "", true},
+		{silent, "", false},
+	} {
+		c := watchedProfile(t, false, "")
+		rules := alarmrule.NewSet(parseRule(t, `"observe":false,`+want.rule, c.now))
+		c.env.AlarmRules = func(time.Time, string) *alarmrule.Set { return rules }
+		if c.wait(3 * time.Minute); want.values != "" {
+			c.send(want.values)
+		}
+		c.handle(&ReviewRules{FloodsKnown: c.now, Reply: c.reply})
+		if want.fails {
+			c.is(participant.Failed, participant.Told, participant.Alarm, "The MAJOR alarm dormouse_Rule_r came after the change.")
+		} else {
+			c.is(participant.Succeeded, participant.Told, "", "")
+		}
 	}
 }

@@ -44,6 +44,15 @@ func (e campaignWork) followWatch(now time.Time, p *participation.Part, fx *Effe
 	}
 }
 
+// sawRuleChange shows the parts an alarm that a rule raises, because the same upload may clear it again.
+func (e campaignWork) sawRuleChange(c *alarmrule.Change) {
+	for _, p := range e.parts() {
+		if c.Action == alarmrule.Raise && c.Fragment.Path != "" {
+			p.SawAlarm(&series.Alarm{Report: series.Report{Type: c.Type, Created: c.Fragment.Raised.Time}, Severity: c.Severity})
+		}
+	}
+}
+
 // tellsOfSilence reports an alarm that makes the device count as silent, and not as failed.
 func tellsOfSilence(a *series.Alarm) bool {
 	return a.Type == UnavailabilityAlarm || alarmrule.IsSilence(a)
@@ -110,7 +119,7 @@ func (e campaignWork) next(now time.Time, fx *Effects) bool {
 func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	values, otherFormat := t.take(e, now, end, fx)
 	ignored := end.Prompt && t.part.WatchesVersion(t.Path) // it has just checked in, so it is not silent
-	if (ignored || !end.Unheard()) && !otherFormat { // else it is read at the next wake-up, or in the next format
+	if (ignored || !end.Unheard()) && !otherFormat {       // else it is read at the next wake-up, or in the next format
 		lwm2m.SortNodes(values)
 		t.end(e, now, end.Is(coap.NotFound), values)
 	}

@@ -30,9 +30,9 @@ type Fragment struct {
 	Cleared platform.Timestamp `json:"cleared,omitzero"`
 }
 
-// IsSilence reports an alarm that a rule on silence has raised.
+// IsSilence reports an alarm that a rule has raised for the silence of a whole device.
 func IsSilence(a *series.Alarm) bool {
-	return strings.HasPrefix(a.Type, TypePrefix) && memberAt(a.Other, FragmentName) != nil && memberAt(a.Other, FragmentName+".value") == nil
+	return strings.HasPrefix(a.Type, TypePrefix) && memberAt(a.Other, FragmentName) != nil && memberAt(a.Other, FragmentName+".path") == nil
 }
 
 // Action is what a Change does. Data out hears of it only if status or severity changes.

@@ -43,15 +43,15 @@ func (r *Rule) BlindFor(d Device, now time.Time, isObserved func(lwm2m.Path) boo
 		return "", source.path
 	}
 	last := r.lastSamples(d)
+	isLeftOver := func(s sample) bool { return isUnlisted(d, s.path) }
+	if countLeading(last, isLeftOver) < len(last) {
+		last = slices.DeleteFunc(last, isLeftOver)
+	}
 	switch {
 	case len(last) == 0:
 		return NoValue, source.path
 	case len(last) > MaxInstances:
 		return TooManyInstances, source.path
-	}
-	isLeftOver := func(s sample) bool { return isUnlisted(d, s.path) }
-	if countLeading(last, isLeftOver) < len(last) {
-		last = slices.DeleteFunc(last, isLeftOver)
 	}
 	for _, s := range last {
 		if r.Measure == OfDistance {

@@ -136,15 +136,16 @@ func (f *follower) skipKnown(all []sample) []sample {
 }
 
 // takeLate judges an upload that is older than a last value without a time. It goes on from the last timed
-// reading, and then judges that value again. An open alarm sees only the outcome.
+// reading, and then judges that value again. An open alarm sees only what is graver, and the outcome.
 func (f *follower) takeLate(late []sample) {
 	p, wasOpen := f.timed, f.severity != 0
 	_, inherited := p.gravest(f.r) // that has had its alarm
 	show := func(at int64) {
-		if _, s := p.gravest(f.r); s == 0 {
-			inherited = 0
+		_, s := p.gravest(f.r)
+		if isGraver(inherited, s) {
+			inherited = s
 		}
-		if !wasOpen && inherited == 0 {
+		if !wasOpen && inherited == 0 || isGraver(s, graver(inherited, f.severity)) {
 			f.show(&p, at)
 		}
 	}

@@ -86,11 +86,8 @@ func showRuleForm(v *visit) (view, error) {
 	if v.formError != nil {
 		p.wrong, p.problem, _ = strings.Cut(strings.TrimPrefix(v.formError.Message, "The "), ": ")
 	}
-	if p.wrong == "path" || p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
+	if p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
 		p.Record = v.ruleRecordOffer()
-	}
-	if p.wrong == "path" && p.Record != nil {
-		p.problem = "its object has no device type yet. The button “Record " + p.Record.Name + "” adds one"
 	}
 	if v.formError == nil && v.PostForm.Get("do") == "record" {
 		p.Notes = append(p.Notes, linkedNote{Text: "The value is recorded from now on. The rule is not saved yet."})

@@ -108,7 +108,7 @@ func (p *rulePreview) addChart(v *visit, path alarmrule.Pattern) {
 // would not help.
 type ruleRecordOffer struct{ Name, Effect string }
 
-// ruleRecordOffer returns nil if the form names no resource, or has an error that Record does not mend.
+// ruleRecordOffer returns nil if the form names no resource.
 func (v *visit) ruleRecordOffer() *ruleRecordOffer {
 	pattern, err := alarmrule.ParsePattern(v.formText("path"))
 	if err != nil {
@@ -116,9 +116,6 @@ func (v *visit) ruleRecordOffer() *ruleRecordOffer {
 	}
 	path := pattern.First()
 	t, err := v.record(strconv.Itoa(int(path.Object())), "", true)
-	if v.formError != nil && (err != nil || !t.Created) {
-		return nil
-	}
 	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept })) {
 		return &ruleRecordOffer{t.Name, t.Describe()}
 	}

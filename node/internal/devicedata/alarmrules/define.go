@@ -181,7 +181,7 @@ func (s *Service) shelve(ctx context.Context, _ owner.Here, by *access.Principal
 	switch {
 	case err != nil:
 		return err
-	case a.For > 0 && len(shelves) >= alarmrule.MaxShelves && a.Device != 0:
+	case a.For > 0 && len(shelves) >= max(len(before), alarmrule.MaxShelves) && a.Device != 0:
 		return backend.Refuse(backend.ErrLimit, "A rule has at most %d shelves. Shelve it for all devices, or narrow its filter.", alarmrule.MaxShelves)
 	case a.For > 0:
 		shelves = append(shelves, alarmrule.Shelf{Device: a.Device, From: now, Until: now.Add(time.Duration(a.For)), By: by.User})
