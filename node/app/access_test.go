@@ -30,9 +30,7 @@ func newPair(t *testing.T) *pair {
 		join = []string{n.ClusterAddress().String()}
 		p.nodes = append(p.nodes, n)
 	}
-	for _, n := range p.nodes {
-		n.settled(t)
-	}
+	awaitBalance(t, p.nodes)
 	return p
 }
 

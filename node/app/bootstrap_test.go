@@ -168,9 +168,7 @@ func TestBootstrapAtAnyNode(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}
-	for _, n := range nodes {
-		n.settled(t)
-	}
+	awaitBalance(t, nodes)
 	var diaries []*diary
 	for i := range 8 {
 		at := nodes[i%2]

@@ -74,9 +74,7 @@ func TestLogOfChangesOnThreeNodes(t *testing.T) {
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	second := start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})
 	third := start(t, memberOf(t.TempDir(), "c", first.ClusterAddress().String()), app.Options{})
-	for _, n := range []node{first, second, third} {
-		n.settled(t)
-	}
+	awaitBalance(t, []node{first, second, third})
 	f := followLog(t, third, changelog.Events)
 	var devices []ids.Object
 	for i := range 12 {

@@ -203,10 +203,7 @@ func TestFilesAtAnyNode(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}
-	for _, n := range nodes {
-		n.settled(t)
-		n.balanced(t, len(nodes))
-	}
+	awaitBalance(t, nodes)
 	for i, n := range nodes {
 		file := strings.ReplaceAll(bulkFile(99), "urn:dev:os:4200", fmt.Sprint("node", i))
 		file = strings.ReplaceAll(strings.ReplaceAll(file, "meter-", fmt.Sprint("meter", i, "-")), "first;", fmt.Sprint("first", i, ";"))

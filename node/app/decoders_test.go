@@ -211,11 +211,10 @@ func TestDecodersOfCluster(t *testing.T) {
 		nodes = append(nodes, start(t, memberOf(t.TempDir(), name, first.ClusterAddress().String()), app.Options{}))
 	}
 	var devices []*apptest.Device
+	awaitBalance(t, nodes)
 	for i, n := range nodes {
-		n.settled(t)
 		devices = append(devices, n.device(t, fmt.Sprint("valve-", i)))
 	}
-	first.balanced(t, 3) // a leader tells only of the calls that it made itself
 	var closed atomic.Bool
 	decode(t, nodes[1].api, decoding(t, &closed), map[int]string{5700: "good", 5601: "refuse"})
 	for _, n := range nodes {

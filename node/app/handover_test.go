@@ -24,9 +24,7 @@ func trio(t *testing.T) (nodes []node) {
 	for _, name := range []string{"b", "c"} {
 		nodes = append(nodes, start(t, memberOf(t.TempDir(), name, join), app.Options{}))
 	}
-	for _, n := range nodes {
-		n.settled(t)
-	}
+	awaitBalance(t, nodes)
 	return nodes
 }
 

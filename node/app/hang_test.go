@@ -66,16 +66,18 @@ func (n node) tripled(t *testing.T) {
 	n.allGroups(t, func(g backend.ShardGroup) bool { return len(g.Voters) == 3 && len(g.Learners) == 0 })
 }
 
-// balanced waits until no leadership among up to three nodes will move any more. While one moves,
-// the outcome of a change may be unknown.
-func (n node) balanced(t *testing.T, nodes int) {
+// awaitBalance waits until up to three nodes are ready, and no leadership will move any more. While one
+// moves, a search lacks its shard.
+func awaitBalance(t *testing.T, nodes []node) {
 	t.Helper()
-	if nodes == 3 {
-		n.tripled(t)
+	for _, n := range nodes {
+		if n.settled(t); len(nodes) == 3 {
+			n.tripled(t)
+		}
+		n.allGroups(t, func(g backend.ShardGroup) bool {
+			return g.Shard == "system" || len(g.Wanted) == len(nodes) && g.Leader == g.Wanted[0]
+		})
 	}
-	n.allGroups(t, func(g backend.ShardGroup) bool {
-		return g.Shard == "system" || len(g.Wanted) == nodes && g.Leader == g.Wanted[0]
-	})
 }
 
 func (n node) allGroups(t *testing.T, ready func(backend.ShardGroup) bool) {

@@ -34,9 +34,7 @@ func TestTheSecondDatagramTakesOneLink(t *testing.T) {
 		c.CoAPS = a.CoAPS
 		nodes = append(nodes, start(t, c, app.Options{}))
 	}
-	for _, n := range nodes {
-		n.settled(t)
-	}
+	awaitBalance(t, nodes)
 	// costs is what each of two exchanges makes the nodes send. Leaders move in a
 	// young cluster, and a device repeats on a busy machine: not every try counts.
 	costs := func(exchange func() error) (list [2]int) {

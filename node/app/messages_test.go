@@ -54,9 +54,7 @@ func TestMessages(t *testing.T) {
 	first := start(t, c, app.Options{})
 	check(t, apptest.Eventually(first.Planned)) // a recording does not move with its shard
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}
-	for _, n := range nodes {
-		n.settled(t)
-	}
+	awaitBalance(t, nodes)
 	plain := must[*apptest.Device](t)(apptest.NewDevice(first.CoAP()[0], "plain"))
 	t.Cleanup(func() { check(t, plain.Close()) })
 	plain.Set(lwm2m.NewPath(3, 0, 9), lwm2m.Integer(71))

@@ -97,9 +97,7 @@ func TestOneOfTwoRegisters(t *testing.T) {
 	}
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}
-	for _, n := range nodes {
-		n.settled(t)
-	}
+	awaitBalance(t, nodes)
 	body := func(endpoint, identity, account string) string {
 		return fmt.Sprintf(`{"endpointId":%q,"securityMode":"PSK","lwm2mPskId":%q,"lwm2mPskKey":"00","bootstrapPskId":%q,"bootstrapPskKey":"01"}`, endpoint, identity, account)
 	}

@@ -26,8 +26,8 @@ func (n node) find(typed, cursor string) (found backend.Found, err error) {
 			found = backend.Found{}
 			err = json.Unmarshal(r.Body, &found)
 		}
-		if err == nil && found.Counting > 0 {
-			return fmt.Errorf("%d shards are still being read", found.Counting)
+		if err == nil && !found.Gaps.None() {
+			return fmt.Errorf("shards are still being read, or are moving: %+v", found.Gaps)
 		}
 		return nil
 	})

@@ -42,9 +42,7 @@ func TestThreeNodesInOneProcess(t *testing.T) {
 	for _, name := range []string{"b", "c"} {
 		nodes = append(nodes, start(t, memberOf(t.TempDir(), name, join), app.Options{}))
 	}
-	for _, n := range nodes {
-		n.settled(t)
-	}
+	awaitBalance(t, nodes)
 	everyToEvery(t, nodes, "young")
 	sameInventory(t, nodes, "young")
 	sameDevices(t, nodes, "young")

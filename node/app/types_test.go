@@ -115,8 +115,8 @@ func TestDeviceTypesOfCluster(t *testing.T) {
 		nodes = append(nodes, start(t, memberOf(t.TempDir(), name, first.ClusterAddress().String()), app.Options{}))
 	}
 	var devices []*apptest.Device
+	awaitBalance(t, nodes)
 	for i, n := range nodes {
-		n.settled(t)
 		devices = append(devices, n.device(t, fmt.Sprint("boiler-", i)))
 	}
 	define(t, nodes[1].api)

@@ -55,7 +55,7 @@ func TestSweepTimes(t *testing.T) {
 		must(n.Expect(http.StatusNoContent, http.MethodDelete, alarmrules.PathOf(name), ""))
 	}
 
-	updates("warming up", time.Minute)
+	updates("warming up", 40*time.Second)
 	updates("without a rule", time.Minute)
 	add("silent", `"measure":"silence","levels":[{"severity":"MAJOR","times":3}]`)
 	updates("with a rule on silence", 4*time.Minute)
