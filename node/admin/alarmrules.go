@@ -28,7 +28,7 @@ const readsRules = access.InventoryRead | access.DataRead
 func (a alarmRules) routes() []route {
 	const one, writes = alarmrules.Path + "/{alarmRule}", readsRules | access.ProtocolWrite
 	const levels = `"path":"/3/0/9","levels":[{"severity":"MAJOR","below":20}],"hysteresis":5}`
-	return inArea("lwm2m", []route{
+	return inArea("alarm", []route{
 		{id: "listAlarmRules", method: "GET", path: alarmrules.Path, serve: need(readsRules, a.list),
 			summary: "List the alarm rules, with their counts of devices and alarms", answer: listSchema("AlarmRules", "alarmRules", alarmRuleSchema)},
 		{id: "createAlarmRule", method: "POST", path: alarmrules.Path, serve: need(writes, a.create), status: http.StatusCreated,
