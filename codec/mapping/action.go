@@ -138,6 +138,9 @@ func (x *Measurement) AppendOther(dst []byte, name string, mobile json.RawMessag
 	return append(dst, '}')
 }
 
+// Payload returns a value as decoders get it.
+func Payload(v lwm2m.Value) []byte { return appendBytes(nil, v) }
+
 // appendBytes appends a value as decoders get it.
 func appendBytes(dst []byte, v lwm2m.Value) []byte {
 	switch v.Kind() {

@@ -11,6 +11,11 @@ import (
 // maxQuotedValue limits a value in the text of an alarm or an event, in bytes.
 const maxQuotedValue = 60
 
+// Text returns the text of a mapping's alarm or event for a value that a decoder has found in a payload at p.
+func Text(text string, p lwm2m.Path, v lwm2m.Value, alarm *protocol.Alarm) string {
+	return message(text, &lwm2m.Node{Path: p, Value: v}, alarm)
+}
+
 // message returns the text of a mapping's alarm or event for a value. alarm may be nil.
 func message(text string, n *lwm2m.Node, alarm *protocol.Alarm) string {
 	if !strings.Contains(text, "{") {

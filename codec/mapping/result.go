@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
 	"dormouse/codec/protocol"
 	"dormouse/codec/rule"
 	"dormouse/codec/series"
@@ -107,8 +108,9 @@ type Event struct {
 	Path       lwm2m.Path
 	Value      lwm2m.Value // that caused it, if a mapping did
 	Type, Text string
-	Position   []byte // of c8y_LocationUpdate: the JSON of its fragment c8y_Position; else nil
-	Fresh      bool   // it is Stamped, and Value is neither old nor the last value again
+	Position   []byte             // of c8y_LocationUpdate: the JSON of its fragment c8y_Position; else nil
+	Fresh      bool               // it is Stamped, and Value is neither old nor the last value again
+	Members    platform.Fragments // further ones, of a decoder
 }
 
 // Alarm raises an alarm of the device, or clears it where Status is CLEARED.

@@ -27,21 +27,60 @@ type Decoders interface {
 	DeadValues(ctx context.Context, tenant, name, after string, most int) ([]DeadValue, error)
 	// RetryDecoder sends those again, or the one with an ID, and says how many.
 	RetryDecoder(ctx context.Context, tenant, name, id string) (int, error)
-	// TryDecoder has a value decoded, and stores nothing.
+	// TryDecoder has a value decoded, and stores nothing. With the name "" it runs v.Script.
 	TryDecoder(ctx context.Context, tenant, name string, v TryValue) (Tried, error)
 }
 
-// Decoder is a decoder service.
+// Redecoder decodes the kept payloads of a tenant's devices again.
+type Redecoder interface {
+	// Redecode returns when the request is committed. It is ErrConflict while another one runs.
+	Redecode(ctx context.Context, tenant, name string, r Redecode) error
+}
+
+// Redecode chooses payloads. Each member is optional.
+type Redecode struct {
+	From   time.Time `json:"dateFrom,omitzero"`
+	To     time.Time `json:"dateTo,omitzero"` // not included
+	Device string    `json:"device,omitempty"`
+}
+
+// Redecoded is how far a Redecode has come.
+type Redecoded struct {
+	Redecode
+	Started  time.Time `json:"started"`
+	Replaced int       `json:"replaced"`          // payloads with new results
+	Failed   int       `json:"failed"`            // payloads that keep their old ones
+	Failure  string    `json:"failure,omitempty"` // of one of those
+}
+
+// The kinds of decoders. Each is the name of the member that defines it.
+const (
+	DecoderURL     = "url"
+	DecoderScript  = "script"
+	DecoderBuiltin = "builtin"
+)
+
+// Decoder is a service, a script or a built-in decoder.
 type Decoder struct {
 	Name      string  `json:"name"`
-	URL       string  `json:"url"`
-	Timeout   float64 `json:"timeout"` // seconds
-	Signed    bool    `json:"signed"`  // it has a secret
+	URL       string  `json:"url,omitempty"`
+	Timeout   float64 `json:"timeout,omitempty"` // seconds
+	Signed    bool    `json:"signed"`            // it has a secret
 	Inherited bool    `json:"inherited,omitempty"`
 	Waiting   *int    `json:"waiting,omitempty"` // values; of one that is asked for by itself
 	Dead      *int    `json:"dead,omitempty"`
 	// HasAuthorization says that requests have an Authorization header.
 	HasAuthorization bool `json:"hasAuthorization,omitempty"`
+
+	Kind     string           `json:"kind"`
+	Script   string           `json:"script,omitempty"` // not in lists, nor of an inherited one
+	Builtin  string           `json:"builtin,omitempty"`
+	FPort    *int             `json:"fPort,omitempty"`
+	Output   *json.RawMessage `json:"output,omitempty"`
+	KeepDays *int             `json:"keepDays,omitempty"`
+	// These two are set as Waiting is.
+	Redecoding   *bool      `json:"redecoding,omitempty"`
+	LastRedecode *Redecoded `json:"lastRedecode,omitempty"`
 }
 
 // DecoderChange is what a client says of a decoder. What is absent stays as it is.
@@ -51,6 +90,13 @@ type DecoderChange struct {
 	Timeout json.RawMessage `json:"timeout"` // seconds, or a text such as 500ms
 	// Authorization is the value of that header in requests; "": none.
 	Authorization *string `json:"authorization"`
+
+	// One of URL, Script and Builtin takes the place of the others, and of their settings.
+	Script   *string         `json:"script,omitempty"`
+	Builtin  *string         `json:"builtin,omitempty"`
+	FPort    *int            `json:"fPort,omitempty"`
+	Output   json.RawMessage `json:"output,omitempty"` // null or {}: the default
+	KeepDays *int            `json:"keepDays,omitempty"`
 }
 
 // DecoderCall is one request to a decoder.
@@ -65,6 +111,7 @@ type DecoderCall struct {
 	Duration int64     `json:"duration"`         // ms
 	Answer   string    `json:"answer,omitempty"` // how it begins
 	Failure  string    `json:"failure,omitempty"`
+	Warnings *[]string `json:"warnings,omitempty"` // a pointer, so that calls can be compared
 }
 
 // DeadValue is a value that was not decoded.
@@ -83,9 +130,17 @@ type DeadValue struct {
 
 // TryValue is a value to be tried.
 type TryValue struct {
-	Value  string `json:"value"` // in hex
-	Path   string `json:"resourcePath"`
-	Device string `json:"device"`
+	Value  string    `json:"value"` // in hex
+	Path   string    `json:"resourcePath"`
+	Device string    `json:"device"`
+	Time   time.Time `json:"time,omitzero"` // of the value; zero: now
+
+	// These count instead of the stored ones.
+	Script *string          `json:"script,omitempty"`
+	FPort  *int             `json:"fPort,omitempty"`
+	Output *json.RawMessage `json:"output,omitempty"`
+	// Name is that of a decoder which is not stored yet. It is the default type of its measurements.
+	Name string `json:"name,omitempty"`
 }
 
 // Tried is what a decoder made of it, or why nothing.
@@ -94,4 +149,18 @@ type Tried struct {
 	Duration int64           `json:"duration"` // ms
 	Answer   json.RawMessage `json:"answer,omitempty"`
 	Failure  string          `json:"failure,omitempty"`
+
+	Value    string          `json:"value"`            // in hex
+	Result   json.RawMessage `json:"result,omitempty"` // what a script has returned
+	Log      string          `json:"log,omitempty"`    // of its console
+	Warnings []string        `json:"warnings,omitempty"`
+	Fields   []TriedField    `json:"fields,omitempty"`
+}
+
+// TriedField says what becomes of a field of a result.
+type TriedField struct {
+	Name    string `json:"name"`    // as output and alarm rules have it, such as log[].litres
+	Value   string `json:"value"`   // the first one, as JSON, and cut if it is long
+	Count   int    `json:"count"`   // of its values
+	Becomes string `json:"becomes"` // such as "series use.V in l", or "nothing: it is a text"
 }

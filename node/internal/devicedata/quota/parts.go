@@ -29,12 +29,13 @@ var parts = [...]part{
 	{kind: "inventory", count: countObjects, classes: []wire.Class{
 		wire.ClassObject, wire.ClassRegistration, wire.ClassProvision, wire.ClassCredentials, wire.ClassRelation, wire.ClassExternal}},
 	{kind: "deviceState", count: countObjects, classes: []wire.Class{
-		wire.ClassContact, wire.ClassValue, wire.ClassDesired, wire.ClassRuleState, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassCampaigns, wire.ClassSideSessions}},
+		wire.ClassContact, wire.ClassValue, wire.ClassDesired, wire.ClassRuleState, wire.ClassFields, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassCampaigns, wire.ClassSideSessions}},
 	{kind: "operations", classes: []wire.Class{wire.ClassOperation}, count: countOperations},
 	{kind: "operations", classes: []wire.Class{wire.ClassBulk}, count: countBulk},
 	{kind: "imports", classes: []wire.Class{wire.ClassJob, wire.ClassPiece}, count: countOperations},
 	{kind: "files", classes: []wire.Class{wire.ClassBinary, wire.ClassFile, wire.ClassImage}, count: countFiles},
 	{kind: "decoderQueues", classes: []wire.Class{wire.ClassDecoding}, count: countNamed},
+	{kind: "decoderQueues", classes: []wire.Class{wire.ClassPayload}, count: countNamed},
 	{kind: "deadLetters", classes: []wire.Class{wire.ClassDeadLetter}, count: countNamed},
 	{kind: "definitions", classes: []wire.Class{wire.ClassDefinition, wire.ClassUser}, count: countSystem, system: true},
 }
