@@ -37,7 +37,8 @@ const (
 // derive it. The store keeps its cache and memtables outside of Go's heap
 // where cgo is there, and inside where it is not; GOMEMLIMIT leaves a tenth of
 // the limit to stacks of other libraries and the kernel's pages, and what is
-// outside to the store.
+// outside to the store. Workers for decoder scripts have no share here: each
+// lowers GOMEMLIMIT while it lives, so a node without scripts loses nothing.
 func Plan(limit int64, cache Size) Memory {
 	m := Memory{Limit: limit, Cache: int64(cache), MemTable: freeMemTable, WaitingRoom: maxWaitingRoom}
 	if m.Cache == 0 {

@@ -62,7 +62,7 @@ storage:
   # Empty: the default class. Every write waits for an fsync, so take SSDs.
   className: ""
 
-# The node sizes its caches by the memory limit.
+# The node sizes its caches by the memory limit. The workers for decoder scripts count too.
 resources:
   requests:
     cpu: 500m

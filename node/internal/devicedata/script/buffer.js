@@ -47,7 +47,7 @@
       if (value == null || typeof value === "number") throw new TypeError(`Buffer.from needs a text or bytes, not ${value}`);
       return new Buffer(value.type === "Buffer" ? value.data : value, encodingOrOffset, length);
     }
-    static alloc = (size, value = 0, encoding) => new Buffer(size).fill(toPattern(value, encoding));
+    static alloc = (size, value, encoding) => (value ? new Buffer(size).fill(toPattern(value, encoding)) : new Buffer(size));
     static allocUnsafe = (size) => new Buffer(size);
     static isBuffer = (value) => value instanceof Buffer;
     static byteLength = (value, encoding) => Buffer.from(value, encoding).length;

@@ -47,6 +47,17 @@
     apply: () => String(new Date(now())),
   });
 
+  // QuickJS has no locales and ignores all options, so it would give UTC for another zone's time.
+  // It also pads numbers that en-US does not.
+  for (const name of ["toLocaleString", "toLocaleDateString", "toLocaleTimeString"]) {
+    const format = Date.prototype[name];
+    Date.prototype[name] = function (_, options) {
+      const zone = options?.timeZone ?? "UTC";
+      if (!/^(Etc\/)?(UTC|GMT)$/i.test(zone)) throw new RangeError(`the zone ${zone} is not available, only UTC`);
+      return format.call(this).replace(/(^|[ /])0/g, "$1");
+    };
+  }
+
   define(BigInt.prototype, "toJSON", function () {
     return rawJSON(String(this));
   });

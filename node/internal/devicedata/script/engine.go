@@ -1,3 +1,5 @@
+//go:build !(mips || mipsle || mips64 || mips64le || ppc64)
+
 package script
 
 import (

@@ -14,6 +14,17 @@ import (
 	"time"
 )
 
+// workerName is the whole command line of a worker. Linux keeps 15 bytes of a name.
+const workerName = "dormouse-script"
+
+// init makes a worker of any program that links this package, test binaries included.
+func init() {
+	if len(os.Args) == 1 && os.Args[0] == workerName {
+		fmt.Fprintln(os.Stderr, workerName+":", serve())
+		os.Exit(1)
+	}
+}
+
 // A worker enforces the limits itself. These bounds are for one that fails to.
 const (
 	pollPeriod = 100 * time.Millisecond

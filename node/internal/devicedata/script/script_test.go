@@ -82,6 +82,7 @@ func TestValues(t *testing.T) {
 		{`{ errors: [new RangeError("too short")] }`, `{"errors":["RangeError: too short"]}`},
 		{`[new Date(), Date.now(), Date()]`, `["2026-01-02T03:04:05.000Z",1767323045000,"Fri Jan 02 2026 03:04:05 GMT+0000"]`},
 		{`[new Date(2020, 6, 1), input.recvTime instanceof Date, new Date().constructor === Date]`, `["2020-07-01T00:00:00.000Z",true,true]`},
+		{`new Date().toLocaleString("en-US", { timeZone: "UTC" })`, `"1/2/2026, 3:04:05 AM"`},
 		{`(() => { while (Date.now() - input.recvTime < 2); return 1 })()`, `1`},
 		{`["std", "os", "process", "require", "fetch", "print", "setTimeout", "hostLog", "hostLoadBuffer"].filter((n) => n in globalThis)`, `[]`},
 		{`Promise.allSettled([import("std"), import("os"), import("./call.js")]).then((all) => all.map((r) => r.status))`, `["rejected","rejected","rejected"]`},
@@ -149,6 +150,7 @@ func TestExceptions(t *testing.T) {
 		{"\nJSON.parse('{')", "line 2: SyntaxError"},
 		{"\nBuffer.from(input.bytes).slice(0, 2).readUInt16BE(1)", "line 2: RangeError: 2 bytes at offset 1"},
 		{"return (async () => { await 0;\nthrow new Error('late') })()", "line 2: Error: late"},
+		{"new Date().toLocaleString('fr', { timeZone: 'Europe/Paris' })", "line 1: RangeError: the zone Europe/Paris is not available"},
 		{"throw 'bad port'", "the script threw: bad port"},
 		{"throw { code: 5 }", `the script threw: {"code":5}`},
 		{"throw 'é'.repeat(1e5)", "the script threw: éé"},
@@ -209,6 +211,8 @@ func TestLimits(t *testing.T) {
 			"let a = []; for (let i = 0; i < 5000; i++) a = [a]; return a",
 			"const a = []; a[0] = a; a.flat(Infinity)",
 			"let p = {}; for (let i = 0, h = {}; i < 1e5; i++) p = new Proxy(p, h); Object.isExtensible(p)",
+			"let p = {}; for (let i = 0, h = {}; i < 1e5; i++) p = new Proxy(p, h); Array.isArray(p)",
+			"let f = Object; for (let i = 0; i < 2e4; i++) { f = f.bind(); delete f.name } input instanceof f; f()",
 			"new RegExp('(?:'.repeat(1e5))",
 		},
 	} {
@@ -221,7 +225,6 @@ func TestLimits(t *testing.T) {
 			p := openPool(t, o)
 			for _, body := range bodies {
 				r := runScript(t, p, "console.log('loaded'); "+decoder(body))
-				t.Logf("%.50s: %v %s", body, r.Took, r.Failure)
 				for _, word := range []string{"time", "memory", "stack"} {
 					if strings.Contains(r.Failure, word) != (word == limit) || r.Log != "loaded\n" {
 						t.Errorf("%.100s: %q with the log %q", body, r.Failure, r.Log)

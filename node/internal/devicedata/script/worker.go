@@ -1,3 +1,5 @@
+//go:build !(mips || mipsle || mips64 || mips64le || ppc64)
+
 package script
 
 import (
@@ -15,9 +17,7 @@ import (
 )
 
 const (
-	// workerName is the whole command line of a worker. Linux keeps 15 bytes of a name.
-	workerName = "dormouse-script"
-	repliesFD  = 3
+	repliesFD = 3
 
 	guardPeriod = 5 * time.Millisecond
 	// interruptGrace is the CPU time in which QuickJS must obey an interrupt. Some built-in functions never do.
@@ -28,14 +28,6 @@ const (
 	// worker also watches how its process grows: during a run, and what stays after one.
 	maxGrowth, maxLastingGrowth = 56 << 20, 28 << 20
 )
-
-// init makes a worker of any program that links this package, test binaries included.
-func init() {
-	if len(os.Args) == 1 && os.Args[0] == workerName {
-		fmt.Fprintln(os.Stderr, workerName+":", serve())
-		os.Exit(1)
-	}
-}
 
 // A worker answers the requests of its node, one at a time.
 type worker struct {

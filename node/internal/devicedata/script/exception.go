@@ -1,0 +1,79 @@
+//go:build !(mips || mipsle || mips64 || mips64le || ppc64)
+
+package script
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"modernc.org/quickjs"
+)
+
+var (
+	stackFrame      = regexp.MustCompile(`<eval>:(\d+)`)
+	moduleStatement = regexp.MustCompile(`^\s*(import|export)[\s{*"']`)
+)
+
+// describeError turns what a script threw into a sentence.
+func describeError(err error) string {
+	thrown, ok := errors.AsType[*quickjs.Error](err)
+	if !ok {
+		return err.Error()
+	}
+	text := truncate(thrown.Error(), maxMessage)
+	// The parsers of scripts, JSON and regular expressions report their limits as syntax errors.
+	byEngine := thrown.Name == "InternalError" || thrown.Name == "SyntaxError"
+	switch {
+	case text == "null" || text == "": // QuickJS had no room for an Error, or for its text
+		return memoryFailure + ", or it threw an empty value"
+	case byEngine && (strings.HasPrefix(thrown.Message, "out of memory") || thrown.Message == "string too long"),
+		thrown.Name == "InternalError" && thrown.Message == "",
+		text == "RangeError: invalid string length", text == "RangeError: invalid array buffer length":
+		return memoryFailure
+	case byEngine && thrown.Message == "stack overflow":
+		return stackFailure
+	case thrown.Name == "Refusal": // from call.js
+		return truncate(thrown.Message, maxMessage)
+	case thrown.Message == "'require' is not defined":
+		text = "the script needs require, which is not available: bundle it with its modules into one file"
+	}
+	if line := faultyLine(thrown); line > 0 {
+		return fmt.Sprintf("line %d: %s", line, text)
+	}
+	return "the script threw: " + text
+}
+
+// explainSyntaxError names the cause where the parser's own message would puzzle. Other errors stay.
+func explainSyntaxError(err error, source string) error {
+	thrown, ok := errors.AsType[*quickjs.Error](err)
+	if !ok || thrown.Name != "SyntaxError" {
+		return err
+	}
+	n, lines := faultyLine(thrown), strings.Split(source, "\n")
+	if n == 0 || n > len(lines) {
+		return err
+	}
+	switch line := lines[n-1]; {
+	case strings.ContainsRune(line, 0):
+		return fmt.Errorf("line %d has a NUL character: save the script as UTF-8 text", n)
+	case !utf8.ValidString(line):
+		return fmt.Errorf("line %d is in another encoding: save the script as UTF-8 text", n)
+	case moduleStatement.MatchString(line):
+		return fmt.Errorf("line %d: import and export are not available: write a plain function decodeUplink(input), in one file", n)
+	}
+	return err
+}
+
+// faultyLine returns the innermost line of the user's script in the stack of an error, or 0.
+func faultyLine(thrown *quickjs.Error) int {
+	for _, frame := range stackFrame.FindAllStringSubmatch(thrown.Stack, 20) {
+		if n, err := strconv.Atoi(frame[1]); err == nil && n <= maxLines {
+			return n
+		}
+	}
+	return 0
+}
