@@ -3,8 +3,12 @@ package admin
 import (
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 
 	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/codec/protocol"
 	"dormouse/node/backend"
 )
 
@@ -13,7 +17,7 @@ const (
 	mediaDecoders = "lwm2mdecodercollection"
 )
 
-// decoderRoutes keep the services that decode values of devices. Their store writes the audit
+// decoderRoutes keep the scripts and services that decode values of devices. Their store writes the audit
 // entries. Calls and dead letters show what devices report, so they need DataRead too.
 func (s *site) decoderRoutes() []route {
 	if s.decoders == nil {
@@ -21,9 +25,9 @@ func (s *site) decoderRoutes() []route {
 	}
 	return inArea("lwm2m", []route{
 		{id: "listDecoders", method: "GET", path: backend.DecodersPath, serve: need(access.ProtocolRead, s.listDecoders),
-			summary: "List the decoder services, own and inherited ones", query: pagingParams, answer: pageSchema("decoders", decoderSchema)},
+			summary: "List the decoders, own and inherited ones, without their scripts", query: pagingParams, answer: pageSchema("decoders", decoderSchema)},
 		{id: "createDecoder", method: "POST", path: backend.DecodersPath, serve: need(access.ProtocolWrite, s.createDecoder),
-			summary: "Add a decoder service", body: shared("DecoderChange"),
+			summary: "Add a decoder: a script, a service or a built-in one", body: shared("DecoderChange"),
 			example: `{"name":"valve","url":"https://decoder.example.com","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw","timeout":10}`,
 			status:  http.StatusCreated, answer: decoderSchema},
 		{id: "getDecoder", method: "GET", path: backend.DecodersPath + "/{decoder}", serve: need(access.ProtocolRead, s.getDecoder),
@@ -42,28 +46,50 @@ func (s *site) decoderRoutes() []route {
 		{id: "tryDecoder", method: "POST", path: backend.DecodersPath + "/{decoder}/try", serve: need(access.ProtocolWrite, s.tryDecoder),
 			summary: "Send a value to a decoder, and store nothing", body: tryValueSchema, example: `{"value":"0a0b","resourcePath":"/33456/0/123"}`,
 			answer: decoderTriedSchema, quotaFree: true, limit: noTimeout},
+		{id: "tryDecoderScript", method: "POST", path: backend.DecodersPath + "/try", serve: need(access.ProtocolWrite, s.tryDecoder),
+			summary: "Run a script that is not stored on a value, and store nothing", body: tryValueSchema,
+			example: `{"script":"function decodeUplink(input) { return {data: {level: input.bytes[1]}} }","value":"0064"}`,
+			answer:  decoderTriedSchema, quotaFree: true, onlyItsMethod: true},
+		{id: "redecodePayloads", method: "POST", path: backend.DecodersPath + "/{decoder}/redecode", serve: need(access.ProtocolWrite|access.DataWrite, s.redecode),
+			summary: "Decode the kept payloads again, and replace their measurements and events", body: redecodeSchema, example: `{"dateFrom":"2026-01-01T00:00:00Z"}`,
+			status: http.StatusAccepted, answer: redecodeSchema, audit: "decoder.redecoded"},
 	})
 }
 
 var (
-	decoderSchema = schemaOf[backend.Decoder]("Decoder", notes{
+	decoderSchema = schemaOf[mappedDecoder]("Decoder", notes{
+		"mappings":         "The resources whose values go to it. Only a GET of one decoder has them.",
 		"timeout":          "Seconds.",
 		"signed":           "Requests are signed with a secret, which is not shown.",
 		"hasAuthorization": "Requests have an Authorization header, which is not shown.",
 		"inherited":        "It is a decoder of the tenant management.",
-	})
-	tryValueSchema     = schemaOf[backend.TryValue]("TryValue", notes{"value": "In hexadecimal digits."}).require("value")
-	deadValueSchema    = schemaOf[backend.DeadValue]("DeadValue", notes{"value": "In hexadecimal digits, up to 1024 bytes."})
-	decoderTriedSchema = schemaOf[backend.Tried]("DecoderTried", notes{
-		"duration": "Milliseconds.",
-		"failure":  "Why the answer would not be stored.",
-	})
+		"kind":             "The member that defines it.",
+		"script":           "Absent in lists, and for an inherited decoder.",
+		"output":           "What the decoded fields become.",
+		"keepDays":         "How long payloads are kept, so that they can be decoded again.",
+		"redecoding":       "Kept payloads are being decoded again. Absent in lists.",
+		"lastRedecode":     "How far the last such run has come. A payload that fails keeps its old results.",
+	}).enum("kind", "url script builtin")
+	deadValueSchema   = schemaOf[backend.DeadValue]("DeadValue", notes{"value": "In hexadecimal digits, up to 1024 bytes."})
 	decoderCallSchema = schemaOf[backend.DecoderCall]("DecoderCall", notes{
 		"status":   "The HTTP status; absent if there was no answer.",
 		"duration": "Milliseconds.",
 		"answer":   "The beginning of the answer.",
+		"warnings": "They do not keep the data from being stored.",
 	})
 )
+
+// mappedDecoder is a decoder with the resources whose mappings name it.
+type mappedDecoder struct {
+	backend.Decoder
+	Mappings []mappedResource `json:"mappings,omitempty"`
+}
+
+type mappedResource struct {
+	Object   uint16 `json:"objectId"`
+	Version  string `json:"version"`
+	Resource uint16 `json:"resourceId"`
+}
 
 // retried counts the values that were sent to a decoder again.
 type retried struct {
@@ -87,9 +113,35 @@ func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request) (answer, err
 	return pageOf(r, "decoders", mediaDecoders, g, list, appendJSON[backend.Decoder]), nil
 }
 
+// runsInNode reports that the caller has a script or a built-in decoder of this name.
+func (s *site) runsInNode(r *http.Request, name string) bool {
+	all, _ := s.decoders.Decoders(callerOf(r).Tenant) // the request itself meets the same error
+	return slices.ContainsFunc(all, func(d backend.Decoder) bool { return d.Name == name && d.URL == "" })
+}
+
+// readDecoderChange refuses unknown members, except for a service, whose clients may send any.
+func (s *site) readDecoderChange(w http.ResponseWriter, r *http.Request) (c backend.DecoderChange, members platform.Fragments, err error) {
+	members, err = readJSON(w, r, &c)
+	name := r.PathValue("decoder")
+	if err == nil && (c.Script != nil || c.Builtin != nil || c.URL == nil && (name == "" || s.runsInNode(r, name))) {
+		err = refuseUnknownMembers(members, "name script builtin fPort output keepDays url secret authorization timeout",
+			"kind signed hasAuthorization inherited waiting dead redecoding lastRedecode mappings") // a client may send back what it has read
+	}
+	return c, members, err
+}
+
+// refuseUnknownMembers takes names with blanks between them. Like encoding/json, it ignores their case.
+func refuseUnknownMembers(members platform.Fragments, known, ignored string) error {
+	for _, m := range members {
+		if !slices.ContainsFunc(strings.Fields(known+" "+ignored), func(name string) bool { return strings.EqualFold(name, m.Name) }) {
+			return backend.Refuse(backend.ErrUnprocessable, "%.40q is an unknown member. Known are %s.", m.Name, strings.ReplaceAll(known, " ", ", "))
+		}
+	}
+	return nil
+}
+
 func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c backend.DecoderChange
-	members, err := readJSON(w, r, &c)
+	c, members, err := s.readDecoderChange(w, r)
 	if err != nil {
 		return answer{}, err
 	}
@@ -108,12 +160,32 @@ func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 
 func (s *site) getDecoder(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	d, err := s.decoders.Decoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
-	return jsonAnswer(mediaDecoder, d, err)
+	if err != nil {
+		return answer{}, err
+	}
+	mappings, err := s.findDecoderMappings(r, d.Name)
+	return jsonAnswer(mediaDecoder, mappedDecoder{d, mappings}, err)
+}
+
+// findDecoderMappings lists the resources whose values the caller's tenant sends to a decoder.
+func (s *site) findDecoderMappings(r *http.Request, name string) (list []mappedResource, err error) {
+	if s.protocols == nil || name == "" {
+		return nil, nil
+	}
+	all, err := s.protocols.InForce(callerOf(r).Tenant)
+	for _, p := range all {
+		for i := range p.Object.Resources {
+			resource := p.Resource(p.Object.Resources[i].ID)
+			if resource.Mapping != nil && slices.Contains(resource.Mapping.Actions, protocol.Action{Decoder: name}) {
+				list = append(list, mappedResource{p.Object.ID, p.Object.Version.String(), resource.ID})
+			}
+		}
+	}
+	return list, err
 }
 
 func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var c backend.DecoderChange
-	members, err := readJSON(w, r, &c)
+	c, members, err := s.readDecoderChange(w, r)
 	if err != nil {
 		return answer{}, err
 	}
@@ -163,13 +235,4 @@ func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, 
 	}
 	n, err := s.decoders.RetryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which.ID)
 	return jsonAnswer("", retried{n}, err)
-}
-
-func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
-	var v backend.TryValue
-	if _, err := readJSON(w, r, &v); err != nil {
-		return answer{}, err
-	}
-	t, err := s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), v)
-	return jsonAnswer("", t, err)
 }

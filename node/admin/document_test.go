@@ -97,7 +97,9 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 			o.Routes = append(o.Routes, f.serve(t, all.System()))
 		}
 		o.Bulk = func(string) backend.Bulk { return w.backend.Bulk("") }
-		o.Telemetry, o.Protocols, o.Decoders = reports(&w), protocolstest.New(), new(backendtest.Decoders)
+		types := protocolstest.New()
+		types.Decode(func(string) ([]string, error) { return []string{"valve"}, nil })
+		o.Telemetry, o.Protocols, o.Decoders = reports(&w), types, new(backendtest.Decoders)
 		o.Profiles = profiles.New(all.System())
 		o.Refusals = func(context.Context, string) (backend.Refusals, error) {
 			return backend.Refusals{

@@ -45,6 +45,9 @@ type route struct {
 	anyAccept   bool   // the handler answers a client that accepts no JSON too
 	tables      bool   // the handler answers a client that accepts CSV or Excel too
 
+	// onlyItsMethod is for a POST whose path could also name an item. Other methods reach that item.
+	onlyItsMethod bool
+
 	// All routes of a path have the same area and limit.
 	area  string // the tag in the document, and the first half of "error" in a refusal
 	limit limit
@@ -91,6 +94,8 @@ func (s *site) mount(mux *http.ServeMux, sets []RouteSet) {
 	for path, res := range s.table {
 		if path == "/" {
 			mux.Handle(path, s.orNothing(res))
+		} else if post := res.methods[http.MethodPost]; post != nil && post.onlyItsMethod {
+			mux.Handle("POST "+path, s.limited(res))
 		} else {
 			mux.Handle(path, s.limited(res))
 		}

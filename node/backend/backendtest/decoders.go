@@ -1,6 +1,7 @@
 package backendtest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -19,14 +20,19 @@ type Decoders struct {
 	all map[string]backend.Decoder
 }
 
-var _ backend.Decoders = (*Decoders)(nil)
+var (
+	_ backend.Decoders  = (*Decoders)(nil)
+	_ backend.Redecoder = (*Decoders)(nil)
+)
 
 // Decoders implements backend.Decoders.
 func (d *Decoders) Decoders(string) (list []backend.Decoder, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(d.all)) {
-		list = append(list, d.all[name])
+		one := d.all[name]
+		one.Script = ""
+		list = append(list, one)
 	}
 	return list, nil
 }
@@ -52,11 +58,20 @@ func (d *Decoders) PutDecoder(_ context.Context, _ *access.Principal, name strin
 	if found == create {
 		return one, backend.Refuse(backend.ErrConflict, "There is a decoder %q, or there is none.", name)
 	}
-	if one.Name = name; create {
-		one.Timeout = 10
+	one.Name = name
+	switch {
+	case c.Script != nil:
+		one.Kind, one.Script, one.FPort = backend.DecoderScript, *c.Script, cmp.Or(one.FPort, new(1))
+	case c.Builtin != nil:
+		one.Kind, one.Builtin = backend.DecoderBuiltin, *c.Builtin
+	case c.URL != nil:
+		one.Kind, one.URL, one.Timeout = backend.DecoderURL, *c.URL, 10
 	}
-	if c.URL != nil {
-		one.URL = *c.URL
+	if one.Kind != backend.DecoderURL {
+		one.FPort, one.KeepDays = cmp.Or(c.FPort, one.FPort), cmp.Or(c.KeepDays, one.KeepDays, new(7))
+	}
+	if c.Output != nil {
+		one.Output = &c.Output
 	}
 	if c.Authorization != nil {
 		one.HasAuthorization = *c.Authorization != ""
@@ -106,11 +121,39 @@ func (d *Decoders) RetryDecoder(ctx context.Context, _, name, id string) (int, e
 	return 1, err
 }
 
-// TryDecoder implements backend.Decoders.
+// TryDecoder implements backend.Decoders. The value ff fails. A script's result is the request.
 func (d *Decoders) TryDecoder(ctx context.Context, _, name string, v backend.TryValue) (backend.Tried, error) {
-	_, err := d.Decoder(ctx, "", name)
-	if v.Value == "ff" {
-		return backend.Tried{Status: 500, Failure: "The answer is 500."}, err
+	one, err := d.Decoder(ctx, "", name)
+	switch {
+	case err != nil && name != "":
+		return backend.Tried{}, err
+	case one.URL != "" && v.Value == "ff":
+		return backend.Tried{Value: v.Value, Status: 500, Failure: "The answer is 500."}, nil
+	case one.URL != "":
+		return backend.Tried{Value: v.Value, Status: 200, Duration: 3, Answer: json.RawMessage(`{"success":true}`)}, nil
+	case v.Value == "ff":
+		return backend.Tried{Value: v.Value, Log: "one byte\n", Failure: "The payload is too short."}, nil
 	}
-	return backend.Tried{Status: 200, Duration: 3, Answer: json.RawMessage(`{"success":true}`)}, err
+	request, err := json.Marshal(v)
+	return backend.Tried{
+		Value: v.Value, Result: request, Answer: json.RawMessage(`{"success":true}`), Warnings: []string{"The battery is low."},
+		Fields: []backend.TriedField{{Name: "log[].litres", Value: "12", Count: 3, Becomes: "series use.V in l"}},
+	}, err
+}
+
+// Redecode implements backend.Redecoder. It ends at once with two payloads. Unless it is for one
+// device, a third one fails.
+func (d *Decoders) Redecode(ctx context.Context, _, name string, r backend.Redecode) error {
+	if _, err := d.Decoder(ctx, "", name); err != nil {
+		return err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	one := d.all[name]
+	one.Redecoding, one.LastRedecode = new(false), &backend.Redecoded{Redecode: r, Started: decodedAt, Replaced: 2}
+	if r.Device == "" {
+		one.LastRedecode.Failed, one.LastRedecode.Failure = 1, "The payload is too short."
+	}
+	d.all[name] = one
+	return nil
 }

@@ -1,0 +1,104 @@
+package admin_test
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+)
+
+func init() { signed["POST "+backend.DecodersPath+"/try"] = "it changes nothing" }
+
+// decoderRequest is a request below DecodersPath, with a part of its answer.
+type decoderRequest struct {
+	status                   int
+	method, path, body, want string
+}
+
+func (w *world) sendToDecoders(t *testing.T, requests []decoderRequest) {
+	t.Helper()
+	for _, c := range requests {
+		if got := w.want(c.status, c.method, backend.DecodersPath+c.path, c.body).body; !strings.Contains(got, c.want) {
+			t.Errorf("%s %s %.100s: %.100q is not in %.500s", c.method, c.path, c.body, c.want, got)
+		}
+	}
+}
+
+func TestDecoderRequests(t *testing.T) {
+	w, fill := inhabited(t, "")
+	largest, _ := json.Marshal(strings.Repeat("a<<b&&c\n", 32<<10))
+	w.sendToDecoders(t, []decoderRequest{
+		{201, "POST", "", `{"name":"tank","script":` + string(largest) + `,"fPort":7,"output":{"type":"t"}}`, `"kind":"script"`},
+		{422, "POST", "", `{"name":"a","script":"x","keep_days":1}`, "keep_days"},
+		{422, "POST", "", `{"name":"a","builtin":"oma-meter","outputs":{}}`, "outputs"},
+		{422, "POST", "", `{"name":"a","code":"x"}`, "code"},
+		{422, "PUT", "/tank", `{"port":1}`, "fPort"},
+		{200, "PUT", "/valve", `{"comment":"a service takes any member"}`, ""},
+
+		{201, "POST", "", `{"name":"try","url":"https://example.com"}`, ""},
+		{200, "GET", "/try", "", `"name":"try"`},
+		{200, "PUT", "/try", `{"timeout":1}`, `"name":"try"`},
+		{200, "POST", "/try/try", `{"comment":""}`, `"status":200`},
+		{200, "POST", "/try", `{"script":"x","value":""}`, `"fields"`},
+		{204, "DELETE", "/try", "", ""},
+		{422, "POST", "/try", `{"value":"00"}`, "script:"},
+		{422, "POST", "/tank/try", `{"value":null}`, "value:"},
+		{422, "POST", "/tank/try", `{"value":"00","port":7}`, "fPort"},
+
+		{202, "POST", "/tank/redecode", "", "{}"},
+		{202, "POST", "/tank/redecode", `{"dateFrom":"2026-01-01","device":"` + fill["id"] + `"}`, `"2026-01-01T00:00:00Z"`},
+		{422, "POST", "/tank/redecode", `{"from":"2026-01-01"}`, "dateFrom"},
+		{422, "POST", "/tank/redecode", `{"dateFrom":"01/02/2026"}`, "dateFrom"},
+		{422, "POST", "/tank/redecode", `{"dateFrom":"2026-01-01","dateTo":"2026-01-01"}`, "later"},
+		{400, "POST", "/tank/redecode?dateFrom=2026-01-01", `{}`, "dateFrom"},
+		{400, "POST", "/tank/redecode?device=1", `{}`, "device"},
+		{404, "POST", "/tank/redecode", `{"device":"meter"}`, "no device"},
+		{404, "POST", "/none/redecode", `{}`, "no decoder"},
+	})
+	w.want(200, "PUT", backend.DecodersPath+"/tank", w.want(200, "GET", backend.DecodersPath+"/tank", "").body)
+}
+
+func TestDecoderTrialTakesTheLastValue(t *testing.T) {
+	w, fill := inhabited(t, "")
+	device := `{"script":"x","device":"` + fill["id"] + `"`
+	w.sendToDecoders(t, []decoderRequest{{422, "POST", "/try", device + `}`, "no opaque value"}})
+
+	id, _ := ids.ParseObject(fill["id"])
+	at := func(hour int) time.Time { return time.Date(2026, 1, 1, hour, 0, 0, 0, time.UTC) }
+	for _, v := range []platform.LastValue{
+		{Path: lwm2m.NewPath(0, 0, 5), Value: lwm2m.Opaque([]byte("key")), Time: at(9)},
+		{Path: lwm2m.NewPath(3, 0, 0), Value: lwm2m.String("A"), Time: at(8), Device: time.Unix(60, 0)},
+		{Path: lwm2m.NewPath(19, 0, 0, 0), Value: lwm2m.Opaque(make([]byte, 5000)), Time: at(7), Device: at(6)},
+		{Path: lwm2m.NewPath(19, 0, 0, 1), Value: lwm2m.Opaque([]byte{1}), Time: at(7), Device: at(5)},
+		{Path: lwm2m.NewPath(40000, 0, 1), Value: lwm2m.String("B"), Time: at(1)},
+	} {
+		w.backend.Say(id, v)
+	}
+	w.want(200, "PUT", backend.ProtocolsPath+"/40000/resources/1", `{"customActions":[{"decoder":"valve"}]}`)
+	w.sendToDecoders(t, []decoderRequest{
+		{200, "POST", "/try", device + `}`, `"` + strings.Repeat("00", 5000) + `","resourcePath":"/19/0/0/0"`},
+		{200, "POST", "/try", device + `,"resourcePath":"/19/0/0"}`, `"time":"2026-01-01T06:00:00Z","script"`},
+		{200, "POST", "/try", device + `,"resourcePath":"/3/0/0"}`, `"time":"2026-01-01T08:00:00Z"`},
+		{200, "POST", "/try", device + `,"value":"07"}`, `"value":"07"`},
+		{200, "GET", "/valve", "", `"mappings":[{"objectId":40000,`},
+		{200, "POST", "/valve/try", device + `}`, `"value":"42"`},
+		{422, "POST", "/try", device + `,"resourcePath":"/0/0/5"}`, "secret"},
+		{422, "POST", "/try", device + `,"resourcePath":"/0"}`, "no resource"},
+		{422, "POST", "/try", device + `,"resourcePath":"/19/1/0"}`, "no value of /19/1/0"},
+	})
+
+	w.want(201, "POST", "/user/acme/users", `{"userName":"bob","password":"a word that nobody guesses","accessRoles":["tenant-admin"]}`)
+	w.login = "Bearer " + member(t, w.want(201, "POST", "/service/lwm2m-agent/tokens", `{"permissions":["protocol:write"]}`).body, "token")
+	w.sendToDecoders(t, []decoderRequest{{403, "POST", "/try", device + `}`, "data:read"}})
+	w.login = "Basic " + base64.StdEncoding.EncodeToString([]byte("acme/bob:a word that nobody guesses"))
+	w.sendToDecoders(t, []decoderRequest{
+		{404, "POST", "/try", device + `}`, ""},
+		{404, "POST", "/valve/redecode", `{"device":"` + fill["id"] + `"}`, ""},
+	})
+}

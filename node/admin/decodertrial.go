@@ -1,0 +1,164 @@
+package admin
+
+import (
+	"cmp"
+	"encoding/hex"
+	"net/http"
+	"slices"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/platform"
+	"dormouse/internal/reading"
+	"dormouse/node/backend"
+)
+
+// decoderTrial is the answer to a trial. Path and Time say which last value of a device it took.
+type decoderTrial struct {
+	backend.Tried
+	Path string    `json:"resourcePath,omitempty"`
+	Time time.Time `json:"time,omitzero"`
+}
+
+var (
+	tryValueSchema = schemaOf[backend.TryValue]("TryValue", notes{
+		"value":        "In hexadecimal digits. Without it the last value of the device is taken, which needs data:read.",
+		"device":       "The ID of a device.",
+		"resourcePath": "Without it and without value: the device's newest value that is mapped to this decoder, or else its newest opaque one.",
+		"time":         "The script's recvTime. By default the time of the device's value, or else now.",
+		"script":       "It runs instead of the stored one.",
+		"fPort":        "It counts instead of the stored one.",
+		"output":       "It counts instead of the stored one; {} is the default.",
+		"name":         "The name of a decoder that is not stored yet, which is the default type of its measurements.",
+	}).require()
+	decoderTriedSchema = schemaOf[decoderTrial]("DecoderTried", notes{
+		"duration":     "Milliseconds.",
+		"failure":      "Why the answer would not be stored.",
+		"value":        "What was decoded, in hexadecimal digits.",
+		"resourcePath": "Of the device's last value, if that was taken.",
+		"time":         "Of the device's last value, if that was taken.",
+		"result":       "What the script returned.",
+		"answer":       "What would be stored, in the shape of a service's answer.",
+		"log":          "The beginning of what the script wrote to its console.",
+		"fields":       "What becomes of each field of the result.",
+		"fields.name":  "As output and alarm rules name it, such as log[].litres.",
+		"fields.value": "Its first value as JSON, cut if it is long.",
+		"fields.count": "How many values it has.",
+	})
+)
+
+// tryDecoder has a value decoded by the decoder of the path, or else by the script of the body.
+func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var v backend.TryValue
+	members, err := readJSON(w, r, &v)
+	if err != nil {
+		return answer{}, err
+	}
+	name := r.PathValue("decoder")
+	inNode := name == "" || v.Script != nil || s.runsInNode(r, name)
+	if inNode {
+		if err := refuseUnknownMembers(members, "value device resourcePath time script fPort output name", "keepDays"); err != nil {
+			return answer{}, err
+		}
+	}
+	var t decoderTrial
+	switch value := members.Get("value"); {
+	case name == "" && v.Script == nil:
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "script: it is missing.")
+	case v.Value != "" || string(value) == `""`:
+	case v.Device != "":
+		last, err := s.findLastPayload(r, cmp.Or(name, v.Name), v.Device, v.Path)
+		if err != nil {
+			return answer{}, err
+		}
+		t.Path, t.Time = last.Path.String(), timeOfValue(last).UTC()
+		v.Value, v.Path, v.Time = hex.EncodeToString(mapping.Payload(last.Value)), t.Path, cmp.Or(v.Time, t.Time)
+	case inNode: // a service gets no bytes then
+		return answer{}, backend.Refuse(backend.ErrUnprocessable, "value: give the bytes in hex, or a device whose last value is to be decoded.")
+	}
+	t.Tried, err = s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, name, v)
+	return jsonAnswer("", t, err)
+}
+
+// findLastPayload returns a device's newest value at a path. Without a path it prefers the resources
+// that are mapped to the decoder, and then opaque ones. It never returns a secret.
+func (s *site) findLastPayload(r *http.Request, decoder, device, path string) (none platform.LastValue, err error) {
+	if err := callerOf(r).Must(access.DataRead); err != nil {
+		return none, err
+	}
+	var below lwm2m.Path
+	if path != "" {
+		if below, err = lwm2m.ParsePath(path); err != nil || below.Len() < 3 {
+			return none, backend.Refuse(backend.ErrUnprocessable, "resourcePath: %.40q is the path of no resource, such as /3303/0/5700.", path)
+		}
+	}
+	definitions := s.definitionsOf(callerOf(r))
+	if definitions.Secret(below) {
+		return none, backend.Refuse(backend.ErrUnprocessable, "resourcePath: %s holds a secret, which is not shown.", below)
+	}
+	values, err := s.readLastValues(r, device, below)
+	if err != nil {
+		return none, err
+	}
+	values = slices.DeleteFunc(values, func(v platform.LastValue) bool { return v.Value.Kind() == lwm2m.KindNone || definitions.Secret(v.Path) })
+	if path == "" {
+		values, err = s.choosePayloads(r, decoder, values)
+	}
+	switch {
+	case err != nil:
+		return none, err
+	case len(values) > 0:
+		slices.Reverse(values) // among equals, the highest instance is the newest
+		return slices.MaxFunc(values, func(a, b platform.LastValue) int { return timeOfValue(a).Compare(timeOfValue(b)) }), nil
+	case path != "":
+		return none, backend.Refuse(backend.ErrUnprocessable, "resourcePath: the device has reported no value of %s yet.", below)
+	}
+	return none, backend.Refuse(backend.ErrUnprocessable, "device: it has reported no opaque value yet, and none that is mapped to this decoder. Name a resource, or give the bytes.")
+}
+
+// readLastValues returns all last values below a path. A device of another tenant is ErrNotFound.
+func (s *site) readLastValues(r *http.Request, device string, below lwm2m.Path) (all []platform.LastValue, err error) {
+	id, err := ids.ParseObject(device)
+	if err != nil {
+		return nil, backend.Refuse(backend.ErrNotFound, "There is no device with ID %.40q.", device)
+	}
+	for page := (backend.Page{Size: platform.MaxPageSize}); ; {
+		list, err := s.in(r).Values(r.Context(), id, below, page)
+		all = append(all, list.Items...)
+		if page.Cursor = list.Cursor; err != nil || page.Cursor == "" || len(list.Items) < page.Size {
+			return all, err
+		}
+	}
+}
+
+// choosePayloads returns the values that are mapped to a decoder. If there is none, it returns the
+// opaque ones that are not empty.
+func (s *site) choosePayloads(r *http.Request, decoder string, values []platform.LastValue) (mapped []platform.LastValue, err error) {
+	mappings, err := s.findDecoderMappings(r, decoder)
+	if err != nil {
+		return nil, err
+	}
+	var opaque []platform.LastValue
+	for _, v := range values {
+		if slices.ContainsFunc(mappings, func(m mappedResource) bool { return m.Object == v.Path.Object() && m.Resource == v.Path.Resource() }) {
+			mapped = append(mapped, v)
+		} else if v.Value.Kind() == lwm2m.KindOpaque && v.Value.Text() != "" {
+			opaque = append(opaque, v)
+		}
+	}
+	if mapped == nil {
+		return opaque, nil
+	}
+	return mapped, nil
+}
+
+// timeOfValue is the device's own stamp if that can be trusted, and else the time of reception.
+func timeOfValue(v platform.LastValue) time.Time {
+	if !v.Device.IsZero() && reading.Trusted(v.Device, v.Time) {
+		return v.Device
+	}
+	return v.Time
+}

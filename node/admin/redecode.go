@@ -1,0 +1,66 @@
+package admin
+
+import (
+	"bufio"
+	"io"
+	"net/http"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/internal/jsonobject"
+	"dormouse/node/backend"
+)
+
+var redecodeSchema = schemaOf[backend.Redecode]("Redecode", notes{
+	"":         "Chooses among the kept payloads. Without a member, or without a body, all are decoded again.",
+	"dateFrom": "Only payloads from this time on. A date alone is its midnight in UTC.",
+	"dateTo":   "Only payloads before this time.",
+	"device":   "Only those of the device with this ID.",
+})
+
+// redecode has kept payloads decoded again. It answers with the choice, which the audit records.
+func (s *site) redecode(w http.ResponseWriter, r *http.Request) (answer, error) {
+	redecoder, keeps := s.decoders.(backend.Redecoder)
+	if !keeps {
+		return answer{}, backend.Refuse(backend.ErrNotFound, "This node keeps no payloads.")
+	}
+	which, err := readRedecode(w, r)
+	if err == nil && which.Device != "" { // it must be one of the caller's
+		_, err = s.readLastValues(r, which.Device, lwm2m.Path{})
+	}
+	if err == nil {
+		err = redecoder.Redecode(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which)
+	}
+	a, err := jsonAnswer("", which, err)
+	a.status = http.StatusAccepted
+	return a, err
+}
+
+// readRedecode refuses unknown members and parameters, because without them more would be replaced than was meant.
+func readRedecode(w http.ResponseWriter, r *http.Request) (which backend.Redecode, err error) {
+	q := parseQuery(r.URL.RawQuery)
+	if q.only(); q.err != nil {
+		return which, q.err
+	}
+	body := bufio.NewReader(r.Body)
+	if _, err := body.Peek(1); err == io.EOF {
+		return which, nil
+	}
+	r.Body = io.NopCloser(body)
+	members, err := parseBody(w, r, platform.ParseFragments)
+	if err != nil {
+		return which, err
+	}
+	err = jsonobject.Read(members, func(o *jsonobject.Reader) {
+		o.Time("dateFrom", &which.From)
+		o.Time("dateTo", &which.To)
+		o.Text("device", &which.Device)
+		if to, _ := members.Text("dateTo"); to != "" && !which.To.After(which.From) {
+			o.Fail("dateTo", "it must be later than dateFrom")
+		}
+	})
+	if err != nil {
+		return which, backend.Refuse(backend.ErrUnprocessable, "%v", err)
+	}
+	return which, nil
+}
