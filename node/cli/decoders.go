@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"encoding/base64"
-	"encoding/hex"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -22,7 +21,10 @@ type decodersCommand struct {
 	secretFile, path, device string
 	authorizationFile        string
 	timeout                  time.Duration
-	replace, json            bool
+	scriptFile, outputFile   string
+	builtin, port, keepDays  string
+	from, to                 string
+	replace, json, noWait    bool
 }
 
 func init() { register(declareDecoders) }
@@ -32,28 +34,42 @@ func declareDecoders(inv *invocation) command {
 	jsonFlag := func(f *flagSet) { f.BoolVar(&d.json, "json", false, "print the API's answer as JSON") }
 	const harmless = "secret-file generate authorization-file replace timeout json" // flags that a verb which only reads may ignore
 	return command{
-		Use: "decoders", Short: "manage the services that decode values", Topic: cmdtree.Devices,
-		Long: `The server sends a resource's values to the decoder that its mapping names. docs/decoders.md has the details.
+		Use: "decoders", Short: "manage the scripts and services that decode values", Topic: cmdtree.Devices, Once: "script output",
+		Long: `The server sends a resource's values to the decoder that its mapping names. docs/decoder-scripts.md and docs/decoders.md have the details.
 
+  dormouse decoders try tank 00640100 --script tank.js
+  dormouse decoders add tank --script tank.js --port 7 --output tank.json
+  dormouse decoders add tank --replace --script mended.js
+  dormouse decoders redecode tank --from 2026-01-01
   dormouse decoders add valve https://decoder.example.com
   dormouse types set 33456 123 '{"customActions":[{"decoder":"valve"}]}'`,
 		Verbs: []command{
 			{Use: "list", Short: "list the decoders", Run: d.list, Ignores: harmless},
-			{Use: "add NAME URL", Short: "add a decoder", Run: d.add, Ignores: "json", Flags: func(f *flagSet) {
+			{Use: "add NAME [URL]", Short: "add a decoder: a script, a built-in one, or the service at a URL", Run: d.add, Ignores: "json", Flags: func(f *flagSet) {
+				d.scriptFlags(f)
+				f.StringVar(&d.builtin, "builtin", "", "use the built-in decoder with this `NAME`: oma-meter")
+				f.StringVar(&d.keepDays, "keep-days", "", "keep payloads for so many `DAYS`, 0 to 90, so that they can be decoded again; a new decoder has 7")
 				f.StringVar(&d.secretFile, "secret-file", "", "sign requests with the secret in this `FILE`; a dash reads standard input. It is not shown again")
 				inv.generateFlag(f, "secret")
 				f.StringVar(&d.authorizationFile, "authorization-file", "", "send the text of this `FILE` as the Authorization header, such as \"Bearer TOKEN\"; "+
 					"a dash reads standard input, and an empty file removes the header")
 				f.DurationVar(&d.timeout, "timeout", 0, "wait up to this `DURATION` for an answer, at most 1m (default 10s)")
-				f.BoolVar(&d.replace, "replace", false, "change the decoder with that name")
+				f.BoolVar(&d.replace, "replace", false, "change the decoder with that name; what is not given stays")
 			}},
 			{Use: "show NAME", Short: "show a decoder and its last calls", Run: d.show, Flags: jsonFlag, Ignores: harmless},
+			{Use: "script NAME", Short: "print the script of a decoder", Run: d.printScript},
 			{Use: "dead NAME", Short: "list the values that could not be decoded", Run: d.listDeadLetters, Flags: jsonFlag, Ignores: harmless},
 			{Use: "retry NAME [ID...]", Short: "send the values that could not be decoded again: all, or those with these IDs", Run: d.retry, Ignores: "replace timeout json"},
-			{Use: "try NAME HEX", Short: "decode some bytes as a test, and store nothing", Run: d.try, Ignores: "replace json", Flags: func(f *flagSet) {
-				f.StringVar(&d.path, "path", "", "the resource `PATH` that the request names, such as /33456/0/123")
-				f.StringVar(&d.device, "device", "", "the device `ID` that the request names")
-			}},
+			{Use: "try NAME [HEX...]", Short: "decode some bytes or a device's last value as a test, and store nothing", Run: d.try, Ignores: "replace",
+				Long: "--script, --port and --output count instead of what is stored. With --script the decoder need not exist yet.",
+				Flags: func(f *flagSet) {
+					f.StringVar(&d.path, "path", "", "the resource `PATH` of the value, such as /33456/0/123")
+					f.StringVar(&d.device, "device", "", "without HEX, take the last payload of this `DEVICE`; with HEX, the ID that the request names")
+					d.scriptFlags(f)
+					jsonFlag(f)
+				}},
+			{Use: "redecode NAME", Short: "decode the kept payloads again, and replace their measurements and events", Run: d.redecode, Flags: d.redecodeFlags,
+				Long: "The exit status is 1 if a payload fails. The node goes on if the command is interrupted."},
 			{Use: "remove NAME", Short: "remove a decoder", Run: d.remove, Ignores: "generate replace timeout json"},
 		},
 	}
@@ -70,11 +86,33 @@ func describeAuthentication(d backend.Decoder) string {
 	return text
 }
 
+// describeKind names a decoder that is no service, in one word.
+func describeKind(d backend.Decoder) string {
+	return shown(strings.TrimSuffix(d.Kind+":"+d.Builtin, ":"))
+}
+
+func describeDecoder(d backend.Decoder) string {
+	if d.URL != "" {
+		return fmt.Sprintf("%s, %s, at most %gs", shown(d.URL), describeAuthentication(d), d.Timeout)
+	}
+	text := describeKind(d)
+	if d.FPort != nil {
+		text += fmt.Sprintf(", port %d", *d.FPort)
+	}
+	if d.KeepDays != nil {
+		text += ", keeps payloads for " + countOf(int64(*d.KeepDays), "day")
+	}
+	return text
+}
+
 func (d *decodersCommand) list() error {
 	return table(d.invocation, backend.DecodersPath, "decoders", "NAME\tURL\tREQUESTS\tFROM", all, func(o backend.Decoder) []string {
 		from := "own"
 		if o.Inherited {
 			from = "management"
+		}
+		if o.URL == "" {
+			return []string{shown(o.Name), describeKind(o), "-", from}
 		}
 		return []string{shown(o.Name), shown(o.URL), describeAuthentication(o), from}
 	})
@@ -85,12 +123,39 @@ func (d *decodersCommand) decoderPath(suffix string) string {
 	return backend.DecodersPath + "/" + url.PathEscape(d.arguments[0]) + suffix
 }
 
+// readChange returns the body for add, without secrets.
+func (d *decodersCommand) readChange() (map[string]any, error) {
+	address := strings.Join(d.arguments[1:], "")
+	switch {
+	case address+d.scriptFile+d.builtin == "" && !d.replace:
+		return nil, wrong("add takes the arguments NAME URL, or NAME with --script or --builtin; --replace changes a decoder that exists")
+	case address != "" && d.scriptFile+d.builtin != "", d.scriptFile != "" && d.builtin != "":
+		return nil, wrong("a decoder has only one of URL, --script and --builtin")
+	case strings.HasSuffix(address, ".js") && !strings.Contains(address, "://"):
+		return nil, wrong("%s is no URL; for a script, write --script %[1]s", shown(address))
+	}
+	change, err := d.readScriptFlags()
+	if err != nil {
+		return nil, err
+	}
+	if address != "" {
+		change["url"] = address
+	}
+	if d.builtin != "" {
+		change["builtin"] = d.builtin
+	}
+	if d.timeout != 0 {
+		change["timeout"] = d.timeout.String()
+	}
+	return change, nil
+}
+
 // add creates a decoder, or changes it with --replace. It prints a generated secret once the node has
 // stored it.
 func (d *decodersCommand) add() error {
-	change := map[string]any{"name": d.arguments[0], "url": d.arguments[1]}
-	if d.timeout != 0 {
-		change["timeout"] = d.timeout.String()
+	change, err := d.readChange()
+	if err != nil {
+		return err
 	}
 	newSecret := ""
 	switch {
@@ -121,11 +186,18 @@ func (d *decodersCommand) add() error {
 		}
 		change["authorization"] = strings.TrimSpace(string(text))
 	}
+	if len(change) == 0 {
+		return wrong("--replace needs a URL, or a flag that says what to change")
+	}
+	change["name"] = d.arguments[0]
 	method, path := http.MethodPost, backend.DecodersPath
 	if d.replace {
 		method, path = http.MethodPut, d.decoderPath("")
 	}
 	if err := d.ask(method, path, change, nil); err != nil {
+		if statusOf(err) == http.StatusConflict && change["url"] == nil && strings.Contains(err.Error(), "There is a decoder") {
+			return fmt.Errorf("%w (--replace changes it)", err)
+		}
 		return err
 	}
 	if newSecret != "" {
@@ -139,7 +211,7 @@ func (d *decodersCommand) show() error {
 	if d.json {
 		return d.printJSON(d.api.do(http.MethodGet, d.decoderPath(""), nil))
 	}
-	one := backend.Decoder{Waiting: new(0), Dead: new(0)}
+	one := backend.Decoder{Waiting: new(0), Dead: new(0), Redecoding: new(false)}
 	if err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one); err != nil {
 		return err
 	}
@@ -147,7 +219,13 @@ func (d *decodersCommand) show() error {
 	if err := d.ask(http.MethodGet, d.decoderPath("/calls"), nil, &last); err != nil {
 		return err
 	}
-	fmt.Fprintf(d.Out, "%s %s, %s, at most %gs: %d values wait, %d are dead letters\n", shown(one.Name), shown(one.URL), describeAuthentication(one), one.Timeout, *one.Waiting, *one.Dead)
+	fmt.Fprintf(d.Out, "%s %s: %d values wait, %d are dead letters\n", shown(one.Name), describeDecoder(one), *one.Waiting, *one.Dead)
+	if one.Output != nil {
+		fmt.Fprintf(d.Out, "output: %s\n", *one.Output)
+	}
+	if one.LastRedecode != nil {
+		fmt.Fprintf(d.Out, "redecode of %s: %s\n", one.LastRedecode.Started.UTC().Format(time.DateTime), describeRedecode(&one))
+	}
 	if len(last.Calls) == 0 {
 		return nil
 	}
@@ -162,6 +240,9 @@ func (d *decodersCommand) show() error {
 			status = strconv.Itoa(c.Status)
 		}
 		outcome := orNone(printable(cmp.Or(c.Failure, c.Answer)))
+		if c.Warnings != nil && len(*c.Warnings) > 0 {
+			outcome += " warning: " + printable(strings.Join(*c.Warnings, "; "))
+		}
 		err := out.row(c.Time.Format(time.DateTime), c.Device, c.Path, strconv.Itoa(c.Bytes), strconv.Itoa(c.Attempt),
 			status, strconv.FormatInt(c.Duration, 10), outcome)
 		if err != nil {
@@ -195,24 +276,6 @@ func (d *decodersCommand) retry() error {
 		count += sent.Retried
 	}
 	return d.say("%s sent again.", countOf(int64(count), "value"))
-}
-
-func (d *decodersCommand) try() error {
-	if _, err := hex.DecodeString(d.arguments[1]); err != nil {
-		return wrong("the bytes are hex digits, two for each")
-	}
-	var t backend.Tried
-	if err := d.ask(http.MethodPost, d.decoderPath("/try"), backend.TryValue{Value: d.arguments[1], Path: d.path, Device: d.device}, &t); err != nil {
-		return err
-	}
-	if t.Answer != nil {
-		fmt.Fprintf(d.Out, "%s\n", t.Answer)
-	}
-	if t.Failure != "" {
-		_ = d.say("%s", printable(t.Failure))
-		return ending(Failed)
-	}
-	return nil
 }
 
 func (d *decodersCommand) remove() error {

@@ -1,0 +1,168 @@
+package cli
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/internal/front/decoderfile"
+)
+
+// scriptFlags declares the flags that add and try share.
+func (d *decodersCommand) scriptFlags(f *flagSet) {
+	f.StringVar(&d.scriptFile, "script", "", "run the function decodeUplink of this JavaScript `FILE`; a dash reads standard input")
+	f.StringVar(&d.port, "port", "", "the `NUMBER` that the script gets as fPort; a new decoder has 1")
+	f.StringVar(&d.outputFile, "output", "", "a JSON or YAML `FILE` that says what the decoded fields become; {} in it is the default")
+}
+
+// readScriptFlags returns the members of a request that --script, --output, --port and --keep-days give.
+func (d *decodersCommand) readScriptFlags() (members map[string]any, err error) {
+	if d.scriptFile == "-" && d.outputFile == "-" {
+		return nil, wrong("only one of --script and --output can be the standard input")
+	}
+	members = map[string]any{}
+	for _, n := range []struct{ flag, member, text string }{{"port", "fPort", d.port}, {"keep-days", "keepDays", d.keepDays}} {
+		if !d.flags.Changed(n.flag) {
+			continue
+		}
+		if members[n.member], err = strconv.Atoi(n.text); err != nil { // a flag of integers would read 010 as 8
+			return nil, wrong("--%s %q is not a whole number", n.flag, n.text)
+		}
+	}
+	if d.scriptFile != "" {
+		members["script"], err = readDecoderFile(d.invocation, d.scriptFile, decoderfile.Script)
+	}
+	if d.outputFile != "" && err == nil {
+		members["output"], err = readDecoderFile(d.invocation, d.outputFile, decoderfile.Output)
+	}
+	return members, err
+}
+
+func readDecoderFile[T any](inv *invocation, name string, parse func([]byte) (T, error)) (parsed T, err error) {
+	data, err := inv.read(name)
+	if err != nil {
+		return parsed, err
+	}
+	if parsed, err = parse(data); err != nil {
+		err = fmt.Errorf("reading %s: %w", shown(name), err)
+	}
+	return parsed, err
+}
+
+// printScript prints the stored script. Only a terminal gets its control characters escaped.
+func (d *decodersCommand) printScript() error {
+	var one backend.Decoder
+	switch err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one); {
+	case err != nil:
+		return err
+	case one.Kind != backend.DecoderScript:
+		return fmt.Errorf("the decoder %s has no script", shown(one.Name))
+	case one.Inherited:
+		return errors.New("the script belongs to the tenant management, and is not shown to others")
+	}
+	out, terminal := d.fileOutput()
+	if terminal {
+		out = d.Out
+	}
+	_, err := io.WriteString(out, one.Script)
+	return err
+}
+
+// decoderTrial is the API's answer to a trial.
+type decoderTrial struct {
+	backend.Tried
+	ResourcePath string
+	Time         time.Time
+}
+
+// try decodes one value. With --script, the decoder need not be stored.
+func (d *decodersCommand) try() error {
+	request, err := d.trialRequest()
+	if err != nil {
+		return err
+	}
+	var answer withJSON[decoderTrial]
+	err = d.ask(http.MethodPost, d.decoderPath("/try"), request, &answer)
+	if statusOf(err) == http.StatusNotFound && d.scriptFile != "" {
+		request["name"] = d.arguments[0]
+		err = d.ask(http.MethodPost, backend.DecodersPath+"/try", request, &answer)
+	}
+	t := &answer.value
+	switch {
+	case err != nil:
+		return err
+	case t.Status != 0: // a service has answered
+		d.warnUnused("for a service", "json")
+		if t.Answer != nil {
+			fmt.Fprintf(d.Out, "%s\n", t.Answer)
+		}
+	case d.json:
+		fmt.Fprintf(d.Out, "%s\n", answer.raw)
+	default:
+		err = d.printTrial(t)
+	}
+	if t.Failure != "" {
+		_ = d.say("%s", printable(t.Failure))
+		return ending(Failed)
+	}
+	return err
+}
+
+var hexSeparators = strings.NewReplacer("0x", "", "0X", "", ":", "", ",", "", "-", "")
+
+func (d *decodersCommand) trialRequest() (map[string]any, error) {
+	request, err := d.readScriptFlags()
+	if err != nil {
+		return nil, err
+	}
+	request["resourcePath"] = d.path
+	if value := strings.Join(d.arguments[1:], " "); value != "" {
+		if _, err := hex.DecodeString(strings.Join(strings.Fields(hexSeparators.Replace(value)), "")); err != nil {
+			return nil, wrong("the bytes are hex digits, two for each")
+		}
+		request["value"], request["device"] = value, d.device
+		return request, nil
+	}
+	if d.device == "" {
+		return nil, wrong("try takes the arguments NAME HEX, or NAME with --device")
+	}
+	device, err := d.findDevice(d.device)
+	request["device"] = device.id.String()
+	return request, err
+}
+
+// printTrial prints a table of the fields. The console and the warnings go to standard error.
+func (d *decodersCommand) printTrial(t *decoderTrial) error {
+	if t.ResourcePath != "" {
+		_ = d.say("The value of %s at %s is %s.", t.ResourcePath, t.Time.Format(time.RFC3339), orNone(t.Value))
+	}
+	for line := range strings.Lines(t.Log) {
+		_ = d.say("console: %s", printable(strings.TrimSuffix(line, "\n")))
+	}
+	for _, warning := range t.Warnings {
+		_ = d.say("warning: %s", printable(warning))
+	}
+	if len(t.Fields) == 0 {
+		if t.Failure != "" {
+			return nil
+		}
+		_, err := fmt.Fprintf(d.Out, "The result has no fields. This would be stored: %s\n", orNone(string(t.Answer)))
+		return err
+	}
+	out := columns{out: d.Out}
+	err := out.row("FIELD", "VALUE", "BECOMES")
+	for _, f := range t.Fields {
+		value := printable(f.Value)
+		if f.Count > 1 {
+			value += fmt.Sprintf(" and %d more", f.Count-1)
+		}
+		err = errors.Join(err, out.row(printable(f.Name), value, printable(f.Becomes)))
+	}
+	return out.end(err)
+}

@@ -1,0 +1,83 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"time"
+
+	"dormouse/node/backend"
+)
+
+func (d *decodersCommand) redecodeFlags(f *flagSet) {
+	f.StringVar(&d.from, "from", "", "only payloads from this `TIME` on: a date in UTC, a time such as 2026-01-31T12:00:00+01:00, or an age such as 2d")
+	f.StringVar(&d.to, "to", "", "only payloads before this `TIME`")
+	f.StringVar(&d.device, "device", "", "only those of this `DEVICE`")
+	f.BoolVar(&d.noWait, "no-wait", false, "do not wait for the end")
+}
+
+// redecode has the kept payloads decoded again.
+func (d *decodersCommand) redecode() (err error) {
+	which := map[string]any{}
+	for _, end := range []struct{ flag, member, text string }{{"from", "dateFrom", d.from}, {"to", "dateTo", d.to}} {
+		if !d.flags.Changed(end.flag) {
+			continue
+		}
+		if which[end.member], err = parseTimeOrAge(end.text, time.Now(), time.UTC); err != nil {
+			return err
+		}
+	}
+	if d.device != "" {
+		device, err := d.findDevice(d.device)
+		if err != nil {
+			return err
+		}
+		which["device"] = device.id.String()
+	}
+	if err := d.ask(http.MethodPost, d.decoderPath("/redecode"), which, nil); err != nil {
+		return err
+	}
+	if d.noWait {
+		return d.say("The kept payloads are being decoded again. dormouse decoders show %s has the progress.", shown(d.arguments[0]))
+	}
+	return d.awaitRedecode()
+}
+
+// awaitRedecode reports progress until the run ends. It tolerates the status 503.
+func (d *decodersCommand) awaitRedecode() error {
+	said := ""
+	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		one := backend.Decoder{Redecoding: new(false), LastRedecode: new(backend.Redecoded)}
+		err := d.ask(http.MethodGet, d.decoderPath(""), nil, &one)
+		switch progress := describeRedecode(&one); {
+		case statusOf(err) == http.StatusServiceUnavailable:
+		case err != nil:
+			return err
+		case !*one.Redecoding:
+			fmt.Fprintln(d.Out, progress)
+			if one.LastRedecode.Failed > 0 {
+				return ending(Failed)
+			}
+			return nil
+		case progress != said:
+			said = progress
+			_ = d.say("%s", progress)
+		}
+		time.Sleep(pause)
+	}
+}
+
+// describeRedecode says how far the last run has come. Redecoding and LastRedecode must be set.
+func describeRedecode(d *backend.Decoder) string {
+	run := d.LastRedecode
+	text := countOf(int64(run.Replaced), "payload") + " decoded again"
+	switch {
+	case *d.Redecoding:
+		text += " so far"
+	case run.Replaced+run.Failed == 0:
+		return "No kept payload was found to decode again."
+	}
+	if run.Failed > 0 {
+		return fmt.Sprintf("%s; %d failed, whose old results stay: %s", text, run.Failed, printable(run.Failure))
+	}
+	return text + "."
+}
