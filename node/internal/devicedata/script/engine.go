@@ -54,6 +54,7 @@ func newVM() (*quickjs.VM, error) {
 	}
 	vm.SetMemoryLimit(maxHeap)
 	vm.SetMaxStackSize(maxFrames)
+	vm.SetGCThreshold(maxHeap / 8) // most calls end before their first collection
 	return vm, nil
 }
 
