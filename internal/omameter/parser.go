@@ -1,0 +1,107 @@
+package omameter
+
+import (
+	"fmt"
+
+	"dormouse/codec/cbor"
+	"dormouse/codec/series"
+)
+
+// maxDepth is the deepest nesting of a layout: payload, blocks, block, values, value.
+const maxDepth = 5
+
+// item is a number or an array.
+type item struct {
+	kind    cbor.Kind
+	number  series.Number
+	integer int64 // the number if it is an integer from 0 on, else negative
+	items   []item
+}
+
+// parser remembers the first fault. After one, its methods return harmless values.
+type parser struct{ expected string }
+
+func (p *parser) fail(format string, args ...any) {
+	if p.expected == "" {
+		p.expected = fmt.Sprintf(format, args...)
+	}
+}
+
+// readArray returns the items of the one array in a payload that is not empty.
+func (p *parser) readArray(b []byte) []item {
+	if b[0] != cborMark {
+		p.fail("the first byte 02, not %02x", b[0])
+		return nil
+	}
+	r := cbor.NewReader(b[1:])
+	top := p.readItem(r, maxDepth)
+	if r.End() != nil {
+		p.fail("one array, and no bytes after it")
+	}
+	return top.items
+}
+
+func (p *parser) readItem(r *cbor.Reader, depth int) item {
+	head, err := r.Next()
+	if err == nil && head.Kind != cbor.KindArray {
+		return p.readNumber(head)
+	}
+	if err == nil && depth == 0 {
+		p.fail("arrays at most %d deep", maxDepth)
+	}
+	array := item{kind: cbor.KindArray, integer: -1}
+	for more := true; more && err == nil && p.expected == ""; {
+		if more, err = r.More(&head); more {
+			array.items = append(array.items, p.readItem(r, depth-1))
+		}
+	}
+	if err != nil {
+		p.fail("complete and well-formed CBOR")
+	}
+	return array
+}
+
+func (p *parser) readNumber(head cbor.Item) item {
+	if v, ok := head.Int64(); ok && head.Exponent == 0 {
+		return item{kind: head.Kind, number: series.Int(v), integer: v}
+	}
+	text, _ := head.Number()
+	number, err := series.ParseNumber(text)
+	if head.Kind == cbor.KindFloat {
+		number, err = series.Float(head.Float)
+	}
+	if err != nil {
+		p.fail("only arrays and finite numbers")
+	}
+	return item{kind: head.Kind, number: number, integer: -1}
+}
+
+func (p *parser) readList(it item, what string) []item {
+	if it.kind != cbor.KindArray {
+		p.fail("%s", what)
+	}
+	return it.items
+}
+
+// readInteger returns an integer from least to most, also after a fault. least is not negative.
+func (p *parser) readInteger(it item, least, most int64, what string) int64 {
+	if it.integer < least || it.integer > most {
+		p.fail("%s from %d to %d", what, least, most)
+		return least
+	}
+	return it.integer
+}
+
+func (p *parser) readTime(it item) int64 {
+	return p.readInteger(it, 0, MaxTime, "a time in Unix seconds")
+}
+
+func (p *parser) readNumbers(items []item) (numbers []series.Number) {
+	for _, it := range items {
+		if it.kind == cbor.KindArray {
+			p.fail("a number as a value")
+		}
+		numbers = append(numbers, it.number)
+	}
+	return numbers
+}

@@ -1,0 +1,150 @@
+package omameter
+
+import (
+	"fmt"
+	"math"
+
+	"dormouse/codec/cbor"
+	"dormouse/codec/series"
+)
+
+// The kinds of a payload of an event object.
+const (
+	CurrentState = 1
+	StateChanges = 2
+	EventLog     = 3
+)
+
+// MaxTime is the last second of the year 9999. No time of a Payload lies beyond it.
+const MaxTime = 253402300799
+
+// cborMark is the first byte of a payload in CBOR.
+const cborMark = 0x02
+
+// Payload is what a meter delivers at once: intervals, or the entries of one event code.
+type Payload struct {
+	Object, Instance uint16  // as the meter names them; only for intervals
+	Blocks           []Block // in the meter's order
+
+	Code    int     // the vendor's number of the event
+	Kind    int     // CurrentState, StateChanges or EventLog; 0 for intervals or no news
+	Entries []Entry // in the meter's order
+}
+
+// Block is a run of one or more intervals. Values[i] has the one or more numbers of the
+// interval that ends at Time + i × Period. Both are seconds, and Period is at least 1.
+type Block struct {
+	Time, Period int64
+	Values       [][]series.Number
+}
+
+// Entry is a state at a time in Unix seconds. State is 0 or 1, except in an EventLog.
+type Entry struct {
+	Time   int64
+	State  int64
+	Values []series.Number
+}
+
+// Parse reads a payload. An empty one or a lone 02 is no news, and gives the zero Payload.
+// Blocks without values are left out. An error says what was expected.
+func Parse(b []byte) (Payload, error) {
+	if len(b) == 0 || len(b) == 1 && b[0] == cborMark {
+		return Payload{}, nil
+	}
+	var p parser
+	payload := p.readPayload(p.readArray(b))
+	if p.expected != "" {
+		return Payload{}, fmt.Errorf("omameter: expected %s; a payload of another layout needs a script", p.expected)
+	}
+	return payload, nil
+}
+
+// readPayload tells the layouts apart. Instances 2 and 3 look like the kinds of a log, so
+// the first number decides: an event code has 8 bits, and no meter object has so few.
+func (p *parser) readPayload(top []item) Payload {
+	if len(top) != 3 && len(top) != 4 {
+		p.fail("an array of 3 or 4 items")
+		return Payload{}
+	}
+	first := p.readInteger(top[0], 0, math.MaxUint16, "an object or an event code")
+	switch isCode := first <= math.MaxUint8; {
+	case isCode && len(top) == 4:
+		return Payload{Code: int(first), Kind: CurrentState, Entries: []Entry{p.readState(top[1], top[2], top[3])}}
+	case isCode:
+		log := Payload{Code: int(first), Kind: int(p.readInteger(top[1], StateChanges, EventLog, "the kind of a log"))}
+		for _, entry := range p.readList(top[2], "a list of entries") {
+			log.Entries = append(log.Entries, p.readEntry(entry.items, log.Kind))
+		}
+		return log
+	case len(top) == 4:
+		p.fail("[object, instance, blocks], or an event code up to 255")
+	}
+	return Payload{
+		Object:   uint16(first),
+		Instance: uint16(p.readInteger(top[1], 0, math.MaxUint16-1, "an instance")),
+		Blocks:   p.readBlocks(top[2]),
+	}
+}
+
+func (p *parser) readBlocks(it item) (blocks []Block) {
+	list := p.readList(it, "a block or a list of blocks")
+	if len(list) > 0 && list[0].kind != cbor.KindArray {
+		list = []item{it}
+	}
+	for _, one := range list {
+		if b := p.readBlock(one.items); len(b.Values) > 0 {
+			blocks = append(blocks, b)
+		}
+	}
+	return blocks
+}
+
+func (p *parser) readBlock(parts []item) Block {
+	if len(parts) != 3 {
+		p.fail("a block [time, period, values]")
+		return Block{}
+	}
+	b := Block{Time: p.readTime(parts[0]), Period: p.readInteger(parts[1], 1, math.MaxUint32, "a period in seconds")}
+	values := p.readList(parts[2], "a list of values")
+	if int64(len(values)-1) > (MaxTime-b.Time)/b.Period {
+		p.fail("intervals that end before the year 10000")
+	}
+	b.Values = make([][]series.Number, len(values))
+	for i, v := range values {
+		numbers := v.items
+		if len(numbers) == 0 {
+			numbers = values[i : i+1]
+		}
+		b.Values[i] = p.readNumbers(numbers)
+	}
+	return b
+}
+
+// readState takes the kind and the time in either order.
+func (p *parser) readState(kind, time, state item) Entry {
+	if kind.integer > EventLog {
+		kind, time = time, kind
+	}
+	if kind.integer != CurrentState {
+		p.fail("a current state [code, 1, time, state]")
+	}
+	return Entry{Time: p.readTime(time), State: p.readInteger(state, 0, 1, "a state")}
+}
+
+// readEntry refuses a state change to anything but 0 or 1. Some meters put a sensor's
+// value in that place, which would raise an alarm that never clears.
+func (p *parser) readEntry(parts []item, kind int) Entry {
+	if len(parts) < 2 {
+		p.fail("an entry [time, state, value]")
+		return Entry{}
+	}
+	rest := parts[1:]
+	if len(rest) == 1 && len(rest[0].items) > 0 {
+		rest = rest[0].items
+	}
+	most := int64(1)
+	if kind == EventLog {
+		most = math.MaxInt64
+	}
+	return Entry{Time: p.readTime(parts[0]), State: p.readInteger(rest[0], 0, most, "a state"), Values: p.readNumbers(rest[1:])}
+}
