@@ -35,6 +35,10 @@ func TestGoldenBytes(t *testing.T) {
 	if read, err := ParseJob(j.Append(nil)); err != nil || !read.Old || hex.EncodeToString(j.Append(nil)) != "02"+want[2:] {
 		t.Errorf("an old value is %x, and read as %+v, %v", j.Append(nil), read, err)
 	}
+	j.Inside = true
+	if read, err := ParseJob(j.Append(nil)); err != nil || !reflect.DeepEqual(&read, j) || hex.EncodeToString(j.Append(nil)) != "04"+want[2:] {
+		t.Errorf("an old payload for a script is %x, and read as %+v, %v", j.Append(nil), read, err)
+	}
 	p := Place{Queue: Queue{"acme", "valve"}, Dead: true, Due: start, ID: 9}
 	const key = "61636d65" + "00" + "76616c7665" + "00" + "01" + "000001a23179de00" + "0000000000000009"
 	if got := hex.EncodeToString(p.Key()); got != key {
@@ -187,5 +191,21 @@ func TestDeadLettersGiveWay(t *testing.T) {
 	state.commit(&b)
 	if all := state.places(t); len(all) != most || slices.ContainsFunc(all, func(p Place) bool { return p.Dead }) {
 		t.Errorf("%d values are left, want %d that wait", len(all), most)
+	}
+}
+
+// Payloads for scripts have their own bound, beyond which those of an admitted message still find room.
+func TestRoomInside(t *testing.T) {
+	var b wire.Batch
+	room := &Room{State: &committed{}, Shards: 32}
+	for i := range MaxInside/32 + 2 {
+		j := job(ids.Object(i+1), "x")
+		j.Inside = true
+		if full, err := room.IsFullInside("a", j.Device), room.Add(start, Queue{"a", "script"}, j, &b); err != nil || full != (i >= MaxInside/32) {
+			t.Fatalf("payload %d: full %t, %v", i, full, err)
+		}
+	}
+	if err := room.Add(start, Queue{"a", "service"}, job(1, "x"), &b); err != nil || room.IsFullInside("b", 0) {
+		t.Errorf("a service or another tenant has no room: %v", err)
 	}
 }

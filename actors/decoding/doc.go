@@ -1,4 +1,4 @@
-// Package decoding is the queue of values that wait for decoder services, as a shard keeps it.
+// Package decoding is the queue of values that wait for decoders, as a shard keeps it.
 //
 //	Room.Add ──▶ waiting ──call──▶ answered: Room.Remove, in the batch of what came of it
 //	               ▲  │ failed

@@ -21,6 +21,7 @@ type Job struct {
 	Failure string    // of the last one
 	Value   []byte
 	Old     bool // its resource had a newer value when it came; from format level 3 on
+	Inside  bool // its decoder ran inside the node when it came; from format level 4 on
 }
 
 // Bounds of a job.
@@ -32,17 +33,23 @@ const (
 // ErrRecord is returned for stored bytes that are no job, or no key of one.
 var ErrRecord = errors.New("decoding: malformed record")
 
-// Versions of the record. The second differs only in that the value is Old.
+// The version of a record is 1, and these for a job that is Old or Inside.
 const (
-	recordVersion    = 1
-	recordVersionOld = 2
+	versionOld = 1 << iota
+	versionInside
+	versions
 )
+
+func isInside(record []byte) bool { return (record[0]-1)&versionInside != 0 }
 
 // Append appends the stored form.
 func (j *Job) Append(dst []byte) []byte {
-	version := byte(recordVersion)
+	version := byte(1)
 	if j.Old {
-		version = recordVersionOld
+		version += versionOld
+	}
+	if j.Inside {
+		version += versionInside
 	}
 	dst = j.Device.Append(append(dst, version))
 	dst = lwm2m.AppendPath(append(dst, j.Tried), j.Path)
@@ -56,10 +63,10 @@ func ParseJob(b []byte) (j Job, err error) {
 	version := f.Byte()
 	j.Device, j.Tried, j.Path = ids.Object(f.Uint64()), f.Byte(), f.Path()
 	j.At, j.Failure = time.UnixMilli(f.Varint()).UTC(), f.Text()
-	if j.Old = version == recordVersionOld; f.CutOff() || version != recordVersion && !j.Old {
+	if f.CutOff() || version-1 >= versions {
 		return Job{}, ErrRecord
 	}
-	j.Value = bytes.Clone(f.Rest())
+	j.Old, j.Inside, j.Value = (version-1)&versionOld != 0, isInside(b), bytes.Clone(f.Rest())
 	return j, nil
 }
 
@@ -67,7 +74,7 @@ func ParseJob(b []byte) (j Job, err error) {
 func DeviceOf(b []byte) (ids.Object, error) {
 	f := wire.NewFields(b)
 	version, device := f.Byte(), ids.Object(f.Uint64())
-	if f.CutOff() || version != recordVersion && version != recordVersionOld {
+	if f.CutOff() || version-1 >= versions {
 		return 0, ErrRecord
 	}
 	return device, nil

@@ -18,6 +18,13 @@ const (
 	MaxBytes  = 32 << 20 // of them, in all
 )
 
+// Jobs that are Inside are counted apart, and their bounds are soft: the caller asks IsFullInside before it
+// acknowledges a message. Add takes the values of that message, and answers to Reads, up to overdraft times as many.
+const (
+	MaxInside = 1_000_000 // jobs of a tenant in all shards
+	overdraft = 8
+)
+
 var (
 	// ErrValue is returned for a value of more than MaxValue bytes.
 	ErrValue = errors.New("decoding: the value is too large for a decoder")
@@ -34,23 +41,42 @@ type State interface {
 
 // Room is the jobs of a shard, counted. Whoever owns the shard owns it, but for Forget.
 type Room struct {
-	State State
-	Shard ids.Shard
+	State  State
+	Shard  ids.Shard
+	Shards ids.Shards
 
 	stale   atomic.Bool
 	read    bool
 	last    ids.Operation
-	devices map[ids.Object]values
-	tenants map[string]*load
+	devices map[account[ids.Object]]values
+	tenants map[account[string]]load
 	dropped map[Queue][]byte // key behind the last dead letter that gave way, committed or not
 }
 
 // values are those of a device: that wait, and dead letters.
 type values struct{ waiting, dead int }
 
-type load struct {
-	jobs  int
-	bytes int
+// account is the jobs of a device or a tenant that are Inside, or the others.
+type account[T comparable] struct {
+	of     T
+	inside bool
+}
+
+// load is the jobs of a tenant, and those of them that wait.
+type load struct{ jobs, bytes, waiting, waitingBytes int }
+
+func (r *Room) maxJobs(inside bool) int {
+	if !inside {
+		return MaxTenant
+	}
+	return max(MaxTenant, MaxInside/max(1, int(r.Shards)))
+}
+
+// IsFullInside reports that as many jobs of a tenant or its device wait as may. It reads nothing.
+func (r *Room) IsFullInside(tenant string, device ids.Object) bool {
+	l := r.tenants[account[string]{tenant, true}]
+	isCounted := r.read && !r.stale.Load()
+	return isCounted && (l.waiting >= r.maxJobs(true) || l.waitingBytes >= MaxBytes || r.devices[account[ids.Object]{device, true}].waiting >= MaxDevice)
 }
 
 // Forget counts anew before the next change: one was not committed. It may be called from
@@ -65,7 +91,7 @@ func (r *Room) count() error {
 	if r.read {
 		return nil
 	}
-	r.devices, r.tenants, r.dropped = map[ids.Object]values{}, map[string]*load{}, map[Queue][]byte{}
+	r.devices, r.tenants, r.dropped = map[account[ids.Object]]values{}, map[account[string]]load{}, map[Queue][]byte{}
 	var failed error
 	err := r.State.Scan(r.Shard, wire.ClassDecoding, nil, nil, false, func(key, value []byte) bool {
 		p, err := ParsePlace(key)
@@ -74,7 +100,7 @@ func (r *Room) count() error {
 			device, err = DeviceOf(value)
 		}
 		if failed = err; err == nil {
-			r.take(&p, device, len(value), 1)
+			r.take(&p, device, value, 1)
 			r.last = max(r.last, p.ID)
 		}
 		return err == nil
@@ -87,20 +113,16 @@ func (r *Room) count() error {
 }
 
 // take counts a record, or with -1 no more.
-func (r *Room) take(p *Place, device ids.Object, size, n int) {
-	l := r.tenants[p.Tenant]
-	if l == nil {
-		l = &load{}
-		r.tenants[p.Tenant] = l
-	}
-	if l.jobs, l.bytes = l.jobs+n, l.bytes+n*size; l.jobs <= 0 {
-		delete(r.tenants, p.Tenant)
-	}
-	v := r.devices[device]
-	if p.Dead {
+func (r *Room) take(p *Place, id ids.Object, record []byte, n int) {
+	tenant, device := account[string]{p.Tenant, isInside(record)}, account[ids.Object]{id, isInside(record)}
+	l, v := r.tenants[tenant], r.devices[device]
+	if l.jobs, l.bytes = l.jobs+n, l.bytes+n*len(record); p.Dead {
 		v.dead += n
 	} else {
-		v.waiting += n
+		v.waiting, l.waiting, l.waitingBytes = v.waiting+n, l.waiting+n, l.waitingBytes+n*len(record)
+	}
+	if r.tenants[tenant] = l; l.jobs <= 0 {
+		delete(r.tenants, tenant)
 	}
 	if r.devices[device] = v; v.waiting <= 0 && v.dead <= 0 {
 		delete(r.devices, device)
@@ -116,11 +138,11 @@ func (r *Room) Add(now time.Time, q Queue, j *Job, b *wire.Batch) error {
 	if err := r.count(); err != nil {
 		return err
 	}
-	if r.devices[j.Device].waiting >= MaxDevice {
+	if !j.Inside && r.devices[account[ids.Object]{of: j.Device}].waiting >= MaxDevice {
 		return ErrDevice
 	}
 	record := j.Append(nil)
-	if err := r.makeRoom(q, len(record), b); err != nil {
+	if err := r.makeRoom(q, j.Inside, len(record), b); err != nil {
 		return err
 	}
 	r.last = ids.NextOperation(r.Shard, now, r.last)
@@ -131,16 +153,16 @@ func (r *Room) Add(now time.Time, q Queue, j *Job, b *wire.Batch) error {
 
 func (r *Room) put(p *Place, device ids.Object, record []byte, b *wire.Batch) {
 	b.Put(wire.ClassDecoding, p.Key(), record)
-	r.take(p, device, len(record), 1)
+	r.take(p, device, record, 1)
 }
 
 // makeRoom removes dead letters as far as need be, some more at a time.
-func (r *Room) makeRoom(q Queue, size int, b *wire.Batch) error {
-	full := func() bool {
-		l := r.tenants[q.Tenant]
-		return l != nil && (l.jobs >= MaxTenant || l.bytes+size > MaxBytes)
+func (r *Room) makeRoom(q Queue, inside bool, size int, b *wire.Batch) error {
+	full := func(times int) bool {
+		l := r.tenants[account[string]{q.Tenant, inside}]
+		return l.jobs >= times*r.maxJobs(inside) || l.bytes+size > times*MaxBytes
 	}
-	if !full() {
+	if !full(1) {
 		return nil
 	}
 	const more = 100
@@ -156,12 +178,12 @@ func (r *Room) makeRoom(q Queue, size int, b *wire.Batch) error {
 		}
 		gone++
 		r.dropped[q] = append(bytes.Clone(key), 0)
-		return full() || gone < more
+		return full(1) || gone < more
 	})
 	if err = errors.Join(err, failed); err != nil {
 		return fmt.Errorf("decoding: make room in shard %d: %w", r.Shard, err)
 	}
-	if full() {
+	if full(1) && !inside || full(overdraft) {
 		return ErrTenant
 	}
 	return nil
@@ -176,14 +198,15 @@ func (r *Room) drop(key, value []byte, b *wire.Batch) error {
 	device, err := DeviceOf(value)
 	if err == nil {
 		b.Delete(wire.ClassDecoding, key)
-		r.take(&p, device, len(value), -1)
+		r.take(&p, device, value, -1)
 	}
 	return err
 }
 
 // Drop removes all of a device that goes, and says whether there was anything.
 func (r *Room) Drop(device ids.Object, b *wire.Batch) (some bool, err error) {
-	if err := r.count(); err != nil || r.devices[device] == (values{}) {
+	has := func(inside bool) bool { return r.devices[account[ids.Object]{device, inside}] != values{} }
+	if err := r.count(); err != nil || !has(false) && !has(true) {
 		return false, err
 	}
 	var failed error
@@ -215,7 +238,7 @@ func (r *Room) Remove(p *Place, j *Job, b *wire.Batch) error {
 	err := r.count()
 	if err == nil {
 		b.Delete(wire.ClassDecoding, p.Key())
-		r.take(p, j.Device, len(j.Append(nil)), -1)
+		r.take(p, j.Device, j.Append(nil), -1)
 	}
 	return err
 }

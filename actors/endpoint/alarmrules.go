@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/alarmrule"
 	"dormouse/internal/changelog"
+	"dormouse/internal/decoded"
 	"dormouse/internal/reading"
 )
 
@@ -53,6 +54,22 @@ func (e ruleWork) saw(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *E
 			j.Readings(r, values)
 		}
 	})
+}
+
+// sawFields judges the readings of a decoded payload. after has them as last values, and is not committed yet.
+func (e ruleWork) sawFields(news []decoded.News, after *decoded.State, fx *Effects) {
+	for _, r := range e.inForce().Rules() {
+		if values := r.FieldValues(news); len(values) > 0 {
+			e.apply(fx, func(j *alarmrule.Judge) {
+				if r.Measure != alarmrule.OfSilence {
+					j.Readings(r, values)
+					return
+				}
+				j.Device = judgedDevice{e.Endpoint, fx, after}
+				j.Review(r)
+			})
+		}
+	}
 }
 
 // sameReading is for how long an unchanged value is no new reading, if the server has only asked for it again.
@@ -105,7 +122,7 @@ func (e ruleWork) apply(fx *Effects, decide func(*alarmrule.Judge)) {
 	if fx.fail(err); fx.Failed != nil {
 		return
 	}
-	j := alarmrule.Judge{Device: judgedDevice{e.Endpoint, fx}, State: &s.State, Now: e.shard.handling.now}
+	j := alarmrule.Judge{Device: judgedDevice{e: e.Endpoint, fx: fx}, State: &s.State, Now: e.shard.handling.now}
 	if decide(&j); fx.Failed != nil {
 		return
 	}
@@ -198,7 +215,7 @@ func (ev *LeaveRules) handle(e *Endpoint, _ time.Time, fx *Effects) {
 func (e ruleWork) marked(fx *Effects) []protocol.Marked {
 	marked := e.protocols().Marked(e.common().Objects, e.common().Version)
 	if rules := e.inForce(); rules != nil {
-		return rules.Mark(marked, judgedDevice{e.Endpoint, fx})
+		return rules.Mark(marked, judgedDevice{e: e.Endpoint, fx: fx})
 	}
 	return marked
 }

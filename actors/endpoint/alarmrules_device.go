@@ -8,18 +8,30 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
 	"dormouse/internal/alarmrule"
+	"dormouse/internal/decoded"
 )
 
 // judgedDevice is an endpoint as an alarmrule.Device. An error of the store fails the event.
 type judgedDevice struct {
-	e  *Endpoint
-	fx *Effects
+	e      *Endpoint
+	fx     *Effects
+	fields *decoded.State // nil: those that are committed
 }
 
 func (d judgedDevice) ID() ids.Object         { return d.e.id.Object() }
 func (d judgedDevice) Created() time.Time     { return d.e.reg().Created }
-func (d judgedDevice) Objects() []link.Object { return d.e.common().Objects.Objects }
 func (d judgedDevice) UnderMaintenance() bool { return d.e.common().Settings.Interval < 0 }
+
+func (d judgedDevice) Objects() []link.Object {
+	return alarmrule.WithLocation(d.e.common().Objects.Objects, d.e.at.Located)
+}
+
+func (d judgedDevice) LastFields() []decoded.LastValue {
+	if d.fields != nil {
+		return d.fields.Fields
+	}
+	return d.e.readFields(d.fx).Fields
+}
 
 func (d judgedDevice) ManagedObject() (endpoint, fragments []byte) {
 	return []byte(d.e.reg().Name), []byte(d.e.reg().Settings.Fragments)

@@ -130,7 +130,7 @@ func TestTimedReadingsGiveTheSameAlarmsHoweverTheyCome(t *testing.T) {
 			}
 			return slices.Sorted(slices.Values(texts))
 		}
-		want := describe(preview.rule.Replay(judgedDevice{preview.e, new(Effects)}, values, preview.hour("14")))
+		want := describe(preview.rule.Replay(judgedDevice{e: preview.e, fx: new(Effects)}, values, preview.hour("14")))
 		raised += len(want)
 		for way, steps := range map[string][]string{
 			"one by one": readings, "each twice": eachTwice, "shuffled": {all}, "twice": {all, all}, "overlapping": {half, all},

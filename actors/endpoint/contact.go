@@ -52,6 +52,7 @@ type Contact struct {
 
 	Rules        bool // alarm rules remember something of it; from format level 4 on
 	RulesSilence bool // one of them has raised an alarm for silence
+	Located      bool // a decoder has found its position in a payload; from format level 4 on
 
 	// Of endpoints that DTLS protects.
 	Bare     bool        // there is no registration record: the endpoint has credentials, and perhaps a session
@@ -105,8 +106,7 @@ const (
 	contactCampaigns    byte = 16
 	contactRules        byte = 32
 	contactRulesSilence byte = 64
-
-	contactFourth = contactDesired | contactDesiredDue | contactCampaigns | contactRules | contactRulesSilence // all that are known
+	contactLocated      byte = 128
 )
 
 const (
@@ -250,6 +250,9 @@ func (c *Contact) fourth() byte {
 	if c.Rules {
 		flags |= contactRules
 	}
+	if c.Located {
+		flags |= contactLocated
+	}
 	if c.RulesSilence {
 		flags |= contactRulesSilence
 	}
@@ -261,7 +264,8 @@ func (c *Contact) parseFourth(flags byte) bool {
 	c.Desired, c.DesiredDue = desired.State(flags&contactDesired), flags&contactDesiredDue != 0
 	c.Campaigns = flags&contactCampaigns != 0
 	c.Rules, c.RulesSilence = flags&contactRules != 0, flags&contactRulesSilence != 0
-	return flags&^contactFourth == 0 && c.Desired.Valid()
+	c.Located = flags&contactLocated != 0
+	return c.Desired.Valid()
 }
 
 // Parse reads what Append wrote into c. Answers, Data, Session and Secret alias b.

@@ -36,7 +36,8 @@ func (e *Endpoint) decode(now time.Time, out *mapping.Result, fx *Effects) {
 		one := &out.Jobs[i]
 		q := decoding.Queue{Tenant: e.reg().Tenant, Decoder: one.Decoder}
 		old := one.Old && shard.Env.level() >= format.Third
-		err := room.Add(now, q, &decoding.Job{Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old}, &fx.Batch)
+		job := decoding.Job{Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old, Inside: e.decodesInside(one.Decoder)}
+		err := room.Add(now, q, &job, &fx.Batch)
 		status := series.Cleared.String()
 		switch {
 		case errors.Is(err, decoding.ErrValue), errors.Is(err, decoding.ErrDevice), errors.Is(err, decoding.ErrTenant):
@@ -95,18 +96,22 @@ type Decoded struct {
 func (ev *Decoded) refuse(err error) { ev.Reply(err) }
 
 func (ev *Decoded) handle(e *Endpoint, now time.Time, fx *Effects) {
-	room := e.shard.Decoding()
-	replyError(ev.Reply, ev.settle(e, now, room, fx), fx)
+	replyError(ev.Reply, ev.settle(e, now, fx), fx)
 	fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 }
 
-// settle does nothing where the value is not in its place any more: it was settled before.
-func (ev *Decoded) settle(e *Endpoint, now time.Time, room *decoding.Room, fx *Effects) error {
-	j, found, err := room.Get(&ev.At)
-	if err == nil && found {
-		err = room.Remove(&ev.At, &j, &fx.Batch)
+// removeJob takes a value out of its queue. isOurs is false if it was settled before, or if whose it was has gone.
+func (e *Endpoint) removeJob(at *decoding.Place, fx *Effects) (j decoding.Job, isOurs bool, err error) {
+	j, found, err := e.shard.Decoding().Get(at)
+	if found {
+		err = e.shard.Decoding().Remove(at, &j, &fx.Batch)
 	}
-	if err != nil || !found || !e.known || e.reg().Tenant != ev.At.Tenant { // or whose it was has gone
+	return j, err == nil && found && e.known && e.reg().Tenant == at.Tenant, err
+}
+
+func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
+	j, isOurs, err := e.removeJob(&ev.At, fx)
+	if !isOurs {
 		return err
 	}
 	failure, refused := ev.Failure, false
@@ -123,11 +128,16 @@ func (ev *Decoded) settle(e *Endpoint, now time.Time, room *decoding.Room, fx *E
 			failure = "The decoder refuses the value."
 		}
 	}
-	to := ev.At.Failed(now, &j, failure, refused)
-	if room.Put(&to, &j, &fx.Batch); to.Dead {
-		e.decodingAlarm(now, j.Path, "The decoder "+ev.At.Decoder+" did not decode a value of "+j.Path.String()+", which is kept as a dead letter: "+failure, fx)
-	}
+	e.failJob(now, &ev.At, &j, failure, refused, fx)
 	return nil
+}
+
+// failJob puts a value back into its queue: for a later call, or as a dead letter.
+func (e *Endpoint) failJob(now time.Time, at *decoding.Place, j *decoding.Job, failure string, final bool, fx *Effects) {
+	to := at.Failed(now, j, failure, final)
+	if e.shard.Decoding().Put(&to, j, &fx.Batch); to.Dead {
+		e.decodingAlarm(now, j.Path, "The decoder "+at.Decoder+" did not decode a value of "+j.Path.String()+", which is kept as a dead letter: "+failure, fx)
+	}
 }
 
 // decodingAlarm raises the alarm of a path, or clears it where there is no text.

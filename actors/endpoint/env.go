@@ -164,6 +164,8 @@ type Env struct {
 	// Decode says that values wait for decoders in a shard. It is called concurrently and
 	// must not block; nil: nobody sends them.
 	Decode func(ids.Shard)
+	// DecodesInside reports that a tenant's decoder is a script, or built in. It may read the store; nil: none is.
+	DecodesInside func(tenant, decoder string) bool
 
 	// Logged says that a shard has committed a row of so many bytes to a tenant's log of changes.
 	// It is called concurrently and must not block; nil: nobody reads the logs.
@@ -316,7 +318,7 @@ func (s *Shard) Data() *history.Keeper {
 // Decoding is the values of the shard that wait for decoders.
 func (s *Shard) Decoding() *decoding.Room {
 	if s.room == nil {
-		s.room = &decoding.Room{State: s.Env.State, Shard: s.ID}
+		s.room = &decoding.Room{State: s.Env.State, Shard: s.ID, Shards: s.Env.Shards}
 	}
 	return s.room
 }

@@ -5,7 +5,7 @@ package endpoint
 // endpoint's writes are committed, and let later events wait for the commit of this one.
 func IsExclusive(ev Event) bool {
 	switch ev := ev.(type) {
-	case *Move, *Remove, *Release:
+	case *Move, *Remove, *Release, *DecodedInside, *DecodedAgain:
 		return true
 	case *Record:
 		return ev.Exclusive

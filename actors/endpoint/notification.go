@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/actors/internal/autoobserve"
@@ -107,7 +108,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	case !e.fresh(i, sequence, now) && sequence != e.markOf(i).Sequence:
 		e.overtaken(now, d, i, fx)
 		return
-	case !e.takesNotification(m):
+	case !e.takesNotification(i, m):
 		return
 	}
 	e.acknowledge(d, fx)
@@ -205,7 +206,7 @@ func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bo
 func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 	m, o := &d.Message, &e.reg().Observations[i]
 	if block, _, _ := m.Block(coap.OptBlock2); !block.More {
-		if !e.takesNotification(m) {
+		if !e.takesNotification(i, m) {
 			return
 		}
 		from, last := originOf(o), e.markOf(i)
@@ -219,7 +220,10 @@ func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 
 // takesNotification reports whether there is room for its values. One without room is not
 // acknowledged: the device repeats it, or its next value comes.
-func (e *Endpoint) takesNotification(m *coap.Message) bool {
+func (e *Endpoint) takesNotification(i int, m *coap.Message) bool {
+	if e.decodersAreBehind() && slices.ContainsFunc(e.reg().Observations[i].Paths, e.hasPayload) {
+		return false
+	}
 	return !e.shard.Env.Full() && (len(m.Payload) <= smallBody || e.takesBacklog())
 }
 

@@ -82,7 +82,7 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 	for i := range out.Events {
 		x := &out.Events[i]
 		event := history.Event{
-			Event: series.Event{Report: series.Report{Type: x.Type, Text: x.Text, Created: now, Updated: now, Other: e.others(x.Time, x.Path, x.Position)}},
+			Event: series.Event{Report: series.Report{Type: x.Type, Text: x.Text, Created: now, Updated: now, Other: e.others(x.Time, x.Path, x.Position, x.Members...)}},
 			Time:  x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,
 		}
 		if e.shard.Env.level() >= format.Third {
@@ -169,5 +169,8 @@ func eventCause(x *mapping.Event) uint64 {
 	hash := fnv.New64a()
 	_, _ = hash.Write(lwm2m.AppendValue(lwm2m.AppendPath(wire.AppendTime(buffer[:0], at), x.Path), x.Value)) // it never fails
 	_, _ = hash.Write(x.Position)
+	for _, m := range x.Members {
+		_, _ = hash.Write(m.Raw)
+	}
 	return hash.Sum64()
 }

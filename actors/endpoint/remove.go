@@ -134,7 +134,7 @@ func (e *Endpoint) dropRecords(b *wire.Batch, classes ...wire.Class) error {
 	return nil
 }
 
-// dropDecoding deletes the device's values that wait for decoders, and its dead letters.
+// dropDecoding deletes the device's values that wait for decoders, its dead letters, and what is kept of decoded ones.
 func (e *Endpoint) dropDecoding(b *wire.Batch, fx *Effects) error {
 	if e.shard.Env.level() < format.Second {
 		return nil
@@ -143,7 +143,7 @@ func (e *Endpoint) dropDecoding(b *wire.Batch, fx *Effects) error {
 	if some {
 		fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 	}
-	return err
+	return errors.Join(err, e.dropDecoded(b))
 }
 
 // hasAny says that there are records of the endpoint in a class, or may be: what it wrote

@@ -97,7 +97,9 @@ func (e restWork) addLost() {
 
 // drop forgets the rest of an older notification: a newer one is here.
 func (e restWork) drop(i int) {
-	e.own.rest = new(slices.DeleteFunc(e.fetches(), func(f fetch) bool { return f.observation == i }))
+	if e.any() {
+		*e.own.rest = slices.DeleteFunc(e.fetches(), func(f fetch) bool { return f.observation == i })
+	}
 	if t, ok := e.task.(*restTask); ok && t.token == e.reg().Observations[i].Token {
 		e.stop(agenda.Withdrawn)
 	}

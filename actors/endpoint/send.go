@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/codec/coap"
@@ -30,6 +31,11 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 	values, code, reason := e.pushed(&m, fx)
 	if reason != "" {
 		e.refuse(now, d, code, SendRefused, reason, fx)
+		return
+	}
+	if e.decodersAreBehind() && slices.ContainsFunc(values, func(n lwm2m.Node) bool { return e.hasPayload(n.Path) }) {
+		e.reply(now, d, e.unavailable(now), fx)
+		fx.notice(SendRefused, e.name(), "too many payloads wait for decoders")
 		return
 	}
 	backlogs := e.shard.backlogs

@@ -56,7 +56,7 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	if out.OwnersChanged {
 		e.saveOwners()
 	}
-	e.restampOld(now, out)
+	e.restampOld(now, now, out)
 	e.changeFragments(out.Changes)
 	e.decode(now, out, fx)
 	if err := e.record(now, out, fx); err != nil {
@@ -161,8 +161,8 @@ func (e *Endpoint) hasSiblings(p lwm2m.Path) bool {
 
 // others are the further members of an event or alarm, nil for none. They name the value at p
 // that caused it, if the device has several of its kind.
-func (e *Endpoint) others(t mapping.Time, p lwm2m.Path, position []byte) []byte {
-	var f platform.Fragments
+func (e *Endpoint) others(t mapping.Time, p lwm2m.Path, position []byte, members ...platform.Fragment) []byte {
+	f := platform.Fragments(members)
 	if e.hasSiblings(p) {
 		f = f.With("resourcePath", append(p.AppendTo([]byte{'"'}), '"'))
 	}

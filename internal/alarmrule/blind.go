@@ -82,12 +82,12 @@ func (r *Rule) Explain(b Blindness, p lwm2m.Path, d Subject) string {
 	case TooManyInstances:
 		return fmt.Sprintf("The device has more than %d instances, and the rule follows only so many at a time.", MaxInstances)
 	case Stale:
-		return fmt.Sprintf("The last value of %s is older than %d usual gaps between check-ins.", p, staleGaps)
+		return fmt.Sprintf("The last value of %s is older than %d usual gaps between check-ins.", r.source(p.String()), staleGaps)
 	case NoNumber:
 		if r.Measure == OfDistance {
 			return "The device has no fix."
 		}
-		return fmt.Sprintf("The last value of %s is no number, or means that the device knows none.", p)
+		return fmt.Sprintf("The last value of %s is no number, or means that the device knows none.", r.source(p.String()))
 	}
-	return fmt.Sprintf("The device has reported no value of %s.", r.Source())
+	return fmt.Sprintf("The device has reported no value of %s.", r.source(r.Source().String()))
 }

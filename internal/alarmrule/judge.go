@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
+	"dormouse/internal/decoded"
 	"dormouse/internal/reading"
 )
 
@@ -17,6 +18,7 @@ type Device interface {
 	ID() ids.Object
 	Created() time.Time
 	LastValues(object uint16) []Value // it may return those of other objects too
+	LastFields() []decoded.LastValue
 	Rhythm() rhythm.Facts
 	UnderMaintenance() bool
 	HasOpenAlarm(kind string) bool

@@ -35,6 +35,7 @@ func (d *Definition) read(r *jsonobject.Reader) {
 			r.Fail("path", "%v", err)
 		}
 	}
+	r.Text("field", &d.Field)
 	r.Text("measure", &measure)
 	d.Measure = cmp.Or(Measure(strings.ToLower(measure)), OfValue)
 	ReadDuration(r, "per", &d.Per)
@@ -166,6 +167,9 @@ func (d *Definition) check() error {
 		{"filter", badFilter != nil, fmt.Sprint(badFilter)},
 		{"measure", !isSilence && !isDistance && !isChange && d.Measure != OfValue, "it is value, change, distance or silence"},
 		{"area", isDistance != (d.Area != nil), `it goes with "measure": "distance", and each needs the other`},
+		{"field", d.Field != "" && d.Path.IsZero(), `it needs the "path" of the payload in which a decoder finds it`},
+		{"field", len(d.Field) > platform.MaxName, fmt.Sprintf("it has at most %d bytes", platform.MaxName)},
+		{"observe", d.Field != "" && d.Observe.Attributes != "", "a rule on a field observes nothing: the mapping of the payload does"},
 		{"path", d.Path.IsZero() && !isSilence && !isDistance, "name the resource, as in /3/0/9 or /3303/*/5700"},
 		{"path", !d.Path.IsZero() && isDistance, "a rule on distance has none: it reads the position in /6/0"},
 		{"per", isChange != (d.Per != 0), `it goes with "measure": "change", and is at least 1s`},

@@ -14,7 +14,8 @@ type Value struct {
 	Path  lwm2m.Path
 	Value lwm2m.Value
 	reading.Time
-	reading.Verdict // zero for a last value
+	reading.Verdict      // zero for a last value
+	AfterGap        bool // readings before it are missing, so it has no change
 }
 
 // sample is a value as one rule sees it.
@@ -23,7 +24,8 @@ type sample struct {
 	number float64 // NaN: it is none
 	reading.Time
 	reading.Verdict
-	half lwm2m.Path // the coordinate of a position that has come alone; else the root
+	afterGap bool
+	half     lwm2m.Path // the coordinate of a position that has come alone; else the root
 }
 
 // isTimed reports that the device's clock orders it.
@@ -41,7 +43,7 @@ func numberOf(p lwm2m.Path, v lwm2m.Value) float64 {
 func (r *Rule) samples(values []Value, last func() []Value) (list []sample) {
 	for _, v := range values {
 		if r.reads(v.Path) {
-			list = append(list, sample{path: v.Path, number: numberOf(v.Path, v.Value), Time: v.Time, Verdict: v.Verdict})
+			list = append(list, sample{path: v.Path, number: numberOf(v.Path, v.Value), Time: v.Time, Verdict: v.Verdict, afterGap: v.AfterGap})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b sample) int {
@@ -56,7 +58,7 @@ func (r *Rule) samples(values []Value, last func() []Value) (list []sample) {
 
 // lastSamples returns the last value of each instance.
 func (r *Rule) lastSamples(d Device) []sample {
-	values := d.LastValues(r.Source().path.Object())
+	values := r.lastValues(d)
 	list := r.samples(values, func() []Value { return values })
 	if r.Measure == OfDistance && len(list) > 1 {
 		return list[1:]

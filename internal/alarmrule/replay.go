@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"dormouse/internal/decoded"
 	"dormouse/internal/reading"
 )
 
@@ -37,6 +38,7 @@ func (r *Rule) Replay(d Device, history []Value, end time.Time) (alarms []Fragme
 // withoutPresent is a device before its first value, whose alarms nobody touches.
 type withoutPresent struct{ Device }
 
-func (withoutPresent) LastValues(uint16) []Value { return nil }
-func (withoutPresent) UnderMaintenance() bool    { return false }
-func (withoutPresent) HasOpenAlarm(string) bool  { return true }
+func (withoutPresent) LastValues(uint16) []Value       { return nil }
+func (withoutPresent) LastFields() []decoded.LastValue { return nil }
+func (withoutPresent) UnderMaintenance() bool          { return false }
+func (withoutPresent) HasOpenAlarm(string) bool        { return true }

@@ -54,6 +54,7 @@ type Definition struct {
 	Name       string   `json:"name"`
 	Filter     string   `json:"filter,omitempty"`
 	Path       Pattern  `json:"path,omitzero"`
+	Field      string   `json:"field,omitempty"` // that a decoder finds in the payloads at Path
 	Measure    Measure  `json:"measure"`
 	Per        Duration `json:"per,omitzero"`
 	Area       *Area    `json:"area,omitempty"`

@@ -50,7 +50,7 @@ func NewRule(d Definition, created time.Time) *Rule {
 	r.Scope, _ = parseFilter(d.Filter)
 	r.attributes, _ = protocol.ParseAttributes(d.Observe.Attributes)
 	r.hasFields = slices.ContainsFunc(d.Levels, func(l Level) bool { return l.Above.hasField() || l.Below.hasField() })
-	r.identity = Hash(created.UnixMilli(), d.Measure, d.Path, d.Per)
+	r.identity = Hash(created.UnixMilli(), d.Measure, d.source(d.Path.String()), d.Per)
 	r.terms = Hash(d.Levels, d.Area)
 	return r
 }
@@ -105,7 +105,7 @@ func (r *Rule) hasObject(d Subject) bool {
 func (r *Rule) Judges(d Subject) bool { return r.hasObject(d) && r.InScope(d) }
 
 // Observes reports that the rule has its resource observed.
-func (r *Rule) Observes() bool { return !r.Observe.Off && !r.Source().IsZero() }
+func (r *Rule) Observes() bool { return !r.Observe.Off && r.Field == "" && !r.Source().IsZero() }
 
 // resources are those of the rule's object that it reads.
 func (r *Rule) resources() []uint16 {
@@ -129,7 +129,7 @@ func NewSet(rules ...*Rule) *Set {
 	s := &Set{rules, map[[2]uint16][]*Rule{}}
 	for _, r := range rules {
 		for _, resource := range r.resources() {
-			if key := [2]uint16{r.Source().path.Object(), resource}; r.Measure != OfSilence {
+			if key := [2]uint16{r.Source().path.Object(), resource}; r.Measure != OfSilence && r.Field == "" {
 				s.onResource[key] = append(s.onResource[key], r)
 			}
 		}

@@ -86,6 +86,9 @@ func (r *Rule) afterFloods(d Subject, since, now time.Time) time.Time {
 // that has never reported counts from the creation of the rule or the device.
 func (r *Rule) awaited(d Device) []sample {
 	list := slices.DeleteFunc(r.lastSamples(d), func(s sample) bool { return r.Path.star == 1 && isUnlisted(d, s.path) })
+	if r.Field != "" && len(list) > 0 { // other instances may have other fields
+		return list
+	}
 	for _, id := range r.Path.listedInstances(d.Objects()) {
 		if !slices.ContainsFunc(list, func(s sample) bool { return s.path.Instance() == id }) {
 			list = append(list, sample{path: r.Path.inInstance(id), Time: reading.Time{Arrival: timing.Max(r.Created, d.Created()).UnixNano()}})

@@ -28,7 +28,7 @@ func (r *Rule) alarmText(path lwm2m.Path, value, limit float64) string {
 	case OfDistance:
 		text = "the distance to the area is {value} m; the limit is {limit} m"
 	}
-	return fillText(cmp.Or(r.Text, r.Name+": "+text+"."), formatNumber(value), formatNumber(limit), path.String())
+	return fillText(cmp.Or(r.Text, r.Name+": "+text+"."), formatNumber(value), formatNumber(limit), r.source(path.String()))
 }
 
 func (r *Rule) silenceText(path lwm2m.Path, since time.Time, limit time.Duration) string {
@@ -36,7 +36,7 @@ func (r *Rule) silenceText(path lwm2m.Path, since time.Time, limit time.Duration
 	if path.IsRoot() {
 		text = "no message since {value}; the limit is {limit}"
 	}
-	return fillText(cmp.Or(r.Text, r.Name+": "+text+"."), since.UTC().Format(time.RFC3339), Duration(limit).String(), Pattern{path: path}.String())
+	return fillText(cmp.Or(r.Text, r.Name+": "+text+"."), since.UTC().Format(time.RFC3339), Duration(limit).String(), r.source(Pattern{path: path}.String()))
 }
 
 // Sentence says when the rule raises what. resource is the name of the resource at its path, or "".
@@ -45,7 +45,7 @@ func (d *Definition) Sentence(resource string) string {
 	if resource != "" {
 		subject = resource + " (" + subject + ")"
 	}
-	switch d.Measure {
+	switch subject = d.source(subject); d.Measure {
 	case OfChange:
 		subject = "the change of " + subject + " in " + d.Per.String()
 	case OfDistance:

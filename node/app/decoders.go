@@ -38,7 +38,7 @@ func (a *App) measureDecoders() {
 		"refused":  func(s decoders.Stats) uint64 { return s.Refused },
 		"failed":   func(s decoders.Stats) uint64 { return s.Failed },
 	} {
-		a.metrics.CounterOf("decoder_calls_total", "Values that were sent to decoder services.", "kind", kind, func() float64 { return float64(read(a.decoders.Stats())) })
+		a.metrics.CounterOf("decoder_calls_total", "Values that were sent to decoders.", "kind", kind, func() float64 { return float64(read(a.decoders.Stats())) })
 	}
 	a.metrics.Gauge("decoder_calls_under_way", "Values that decoder services have at the moment.", func() float64 { return float64(a.decoders.Stats().UnderWay) })
 }

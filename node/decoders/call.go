@@ -28,6 +28,9 @@ type target struct {
 	key           []byte // nil if requests are not signed
 	authorization string // the Authorization header, or ""
 	timeout       time.Duration
+
+	revision uint64
+	inside   *insideDecoder // takes the place of the address; nil for a service
 }
 
 // callResult is the outcome of one call to a decoder.
@@ -131,7 +134,10 @@ func (s *target) explainFailure(err error) string {
 		err = fmt.Errorf("there is no answer: %w", explainTarget(wrapped.Err))
 	}
 	text := strings.TrimPrefix(err.Error(), "decoder: ") // users need no names of packages
-	text = strings.ReplaceAll(text, "platform: ", "")
+	return sentence(strings.ReplaceAll(text, "platform: ", ""))
+}
+
+func sentence(text string) string {
 	text = strings.TrimSuffix(text, ".")
 	return strings.ToUpper(text[:1]) + text[1:] + "."
 }

@@ -1,7 +1,9 @@
 package decoders
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -38,17 +40,24 @@ type record struct {
 	Secret  []byte `json:"secret,omitempty"` // sealed
 	// Authorization is the sealed value of that header, from format level 3 on.
 	Authorization []byte `json:"authorization,omitempty"`
+	// Inside takes the place of all that; nil for a service.
+	Inside *insideRecord `json:"inside,omitempty"`
 }
 
 // auditView returns the definition as the audit shows it, without secrets.
 func (r *record) auditView() any {
+	if in := r.Inside; in != nil && in.Builtin != "" {
+		return map[string]any{"builtin": in.Builtin, "output": in.Output, "keepDays": in.KeepDays}
+	} else if in != nil {
+		return map[string]any{"script": fmt.Sprintf("SHA-256 %x", sha256.Sum256(in.Script)), "fPort": in.FPort, "output": in.Output, "keepDays": in.KeepDays}
+	}
 	return map[string]any{"url": r.URL, "timeout": seconds(r.Timeout), "signed": r.Secret != nil, "hasAuthorization": r.Authorization != nil}
 }
 
 func seconds(ms int64) float64 { return float64(ms) / 1000 }
 
 func checkRecord(r *record) error {
-	if _, err := decoder.Address(r.URL); err != nil {
+	if _, err := decoder.Address(r.URL); err != nil && r.Inside == nil {
 		return fmt.Errorf("url: %w", err)
 	}
 	return nil
@@ -78,31 +87,6 @@ func (s *shared) findDefinition(tenant, name string) (d system.Defined[record], 
 		}
 	}
 	return d, whose, false, nil
-}
-
-// loadTarget finds a decoder and decrypts its secrets. It returns false if there is no such
-// decoder.
-func (s *shared) loadTarget(tenant, name string) (*target, bool, error) {
-	d, whose, found, err := s.findDefinition(tenant, name)
-	if err != nil || !found {
-		return nil, false, err
-	}
-	c := &target{name: name, timeout: time.Duration(d.Record.Timeout) * time.Millisecond}
-	if c.url, err = decoder.Address(d.Record.URL); err == nil && d.Record.Secret != nil {
-		var secret []byte
-		if secret, err = s.o.Env.Seal.Open(nil, d.Record.Secret, sealPlace(whose, name)); err == nil {
-			c.key = decoder.KeyOf(string(secret))
-		}
-	}
-	if err == nil && d.Record.Authorization != nil {
-		var header []byte
-		header, err = s.o.Env.Seal.Open(nil, d.Record.Authorization, authorizationPlace(whose, name))
-		c.authorization = string(header)
-	}
-	if err != nil {
-		return nil, false, fmt.Errorf("decoders: decoder %s of tenant %s: %w", name, whose, err)
-	}
-	return c, true, nil
 }
 
 func noDecoder(name string) error {
@@ -144,7 +128,23 @@ func (s *Service) Decoders(tenant string) (list []backend.Decoder, err error) {
 }
 
 func presentDecoder(d system.Defined[record], inherited bool) backend.Decoder {
-	return backend.Decoder{Name: d.Name, URL: d.Record.URL, Timeout: seconds(d.Record.Timeout), Signed: d.Record.Secret != nil, HasAuthorization: d.Record.Authorization != nil, Inherited: inherited}
+	shown := backend.Decoder{
+		Name: d.Name, Kind: backend.DecoderURL, URL: d.Record.URL, Timeout: seconds(d.Record.Timeout),
+		Signed: d.Record.Secret != nil, HasAuthorization: d.Record.Authorization != nil, Inherited: inherited,
+	}
+	if in := d.Record.Inside; in != nil {
+		in.present(&shown)
+	}
+	return shown
+}
+
+// presentWhole adds the script, unless that is another tenant's.
+func presentWhole(d system.Defined[record], inherited bool) backend.Decoder {
+	shown := presentDecoder(d, inherited)
+	if in := d.Record.Inside; in != nil && !inherited {
+		shown.Script = string(in.Script)
+	}
+	return shown
 }
 
 // Decoder implements backend.Decoders.
@@ -156,13 +156,13 @@ func (s *Service) Decoder(ctx context.Context, tenant, name string) (backend.Dec
 	if err != nil {
 		return backend.Decoder{}, err
 	}
-	var waiting, dead int
+	shown := presentWhole(d, whose != tenant)
+	shown.Waiting, shown.Dead, shown.Redecoding = new(int), new(int), new(bool)
 	err = s.eachQueueState(ctx, tenant, name, func(_ ids.Shard, q queueState) {
-		waiting += q.Waiting
-		dead += q.Dead
+		*shown.Waiting += q.Waiting
+		*shown.Dead += q.Dead
+		q.Progress.addTo(&shown)
 	})
-	shown := presentDecoder(d, whose != tenant)
-	shown.Waiting, shown.Dead = &waiting, &dead
 	return shown, err
 }
 
@@ -183,16 +183,35 @@ func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name str
 		return none, backend.Refuse(backend.ErrConflict, "There is a decoder %q already.", name)
 	case !found && !create:
 		return none, noDecoder(name)
-	case !found:
-		d.Name, d.Record.Timeout = name, defaultTimeout.Milliseconds()
 	}
-	if err := s.applyChange(&d.Record, by.Tenant, name, &c); err != nil {
+	before := d.Record.Inside
+	switch d.Name = name; {
+	case isSet(c.URL) && (isSet(c.Script) || isSet(c.Builtin)), isSet(c.Script) && isSet(c.Builtin), !found && c.URL == nil && c.Script == nil && !isSet(c.Builtin):
+		err = unprocessable("url: a decoder has exactly one of url, script and builtin.")
+	case !isSet(c.URL) && (c.Script != nil || isSet(c.Builtin) || d.Record.Inside != nil):
+		err = s.In(access.Stored(by.Tenant)).applyInside(ctx, &d.Record, &c)
+	default:
+		d.Record.Inside, d.Record.Timeout = nil, cmp.Or(d.Record.Timeout, defaultTimeout.Milliseconds())
+		err = cmp.Or(checkForService(&c), s.applyChange(&d.Record, by.Tenant, name, &c))
+	}
+	if err != nil {
 		return none, err
 	}
 	if _, err := kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision); err != nil {
 		return none, err
 	}
-	return presentDecoder(d, false), nil
+	if before != nil && c.KeepDays != nil && *c.KeepDays < before.KeepDays {
+		s.expiry.WakeAll()
+	}
+	return presentWhole(d, false), nil
+}
+
+// checkForService refuses the members that a service would ignore.
+func checkForService(c *backend.DecoderChange) error {
+	if c.FPort != nil || c.KeepDays != nil || len(c.Output) > 0 && string(c.Output) != "null" {
+		return unprocessable("fPort, output and keepDays go with a script, and not with a url.")
+	}
+	return nil
 }
 
 // applyChange validates the members that c sets and writes them to r, with secrets encrypted.

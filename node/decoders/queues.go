@@ -1,7 +1,6 @@
 package decoders
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/hex"
@@ -12,9 +11,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
-	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
-	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
@@ -34,9 +31,10 @@ func (a queueArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 // queueState is a shard's count of waiting values and dead letters for a decoder, and its recent
 // calls.
 type queueState struct {
-	Waiting int                   `json:"waiting"`
-	Dead    int                   `json:"dead"`
-	Calls   []backend.DecoderCall `json:"calls,omitempty"`
+	Waiting  int                   `json:"waiting"`
+	Dead     int                   `json:"dead"`
+	Calls    []backend.DecoderCall `json:"calls,omitempty"`
+	Progress *progress             `json:"progress,omitempty"`
 }
 
 var decoderState = owner.New("decoderState", owner.Again, (*Service).readQueueState)
@@ -50,7 +48,8 @@ func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs)
 			return true
 		})
 	}
-	err = errors.Join(countKeys(q.Part(false), &state.Waiting), countKeys(q.Part(true), &state.Dead))
+	state.Progress, err = s.readProgress(at.Shard(), a.Decoder)
+	err = errors.Join(err, countKeys(q.Part(false), &state.Waiting), countKeys(q.Part(true), &state.Dead))
 	state.Calls = s.callTracker.recentCalls(q, at.Shard())
 	return state, err
 }
@@ -259,44 +258,4 @@ func (s *Service) RetryDecoder(ctx context.Context, tenant, name, id string) (co
 		return 0, backend.Refuse(backend.ErrNotFound, "There is no dead letter %s.", id)
 	}
 	return count, nil
-}
-
-// TryDecoder implements backend.Decoders. It sends one value that a user has typed, and records
-// nothing.
-func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v backend.TryValue) (t backend.Tried, err error) {
-	to, found, err := s.loadTarget(access.Stored(tenant), name)
-	if err == nil && !found {
-		err = noDecoder(name)
-	}
-	if err != nil {
-		return t, err
-	}
-	request := decoder.Request{Service: name}
-	if request.Value, err = hex.DecodeString(v.Value); err != nil || len(request.Value) > decoding.MaxValue {
-		return t, backend.Refuse(backend.ErrUnprocessable, "value: it is hex digits, two a byte, of at most %d bytes.", decoding.MaxValue)
-	}
-	if request.Path, err = lwm2m.ParsePath(cmp.Or(v.Path, "/0/0/0")); err != nil || request.Path.Len() < 3 {
-		return t, backend.Refuse(backend.ErrUnprocessable, "resourcePath: %.40q is the path of no resource, such as /3303/0/5700.", v.Path)
-	}
-	if request.Device, err = ids.ParseObject(cmp.Or(v.Device, "0")); err != nil {
-		return t, backend.Refuse(backend.ErrUnprocessable, "device: %.40q is the ID of no device.", v.Device)
-	}
-	select {
-	case s.tries <- struct{}{}:
-		defer func() { <-s.tries }()
-	default:
-		return t, backend.Refuse(backend.ErrBusy, "The node tries %d values at the moment: try again.", maxTries)
-	}
-	now := time.Now()
-	result := to.call(ctx, s.client, "try-"+ids.NextOperation(0, now, 0).String(), &request, now)
-	if ctx.Err() != nil {
-		return t, ctx.Err()
-	}
-	t = backend.Tried{Status: result.status, Duration: result.took.Milliseconds(), Failure: result.failure}
-	if result.answer != nil && len(result.body) > 0 {
-		t.Answer = result.body
-	} else if len(result.body) > 0 {
-		t.Failure += " It begins " + result.excerpt()
-	}
-	return t, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -19,7 +20,10 @@ import (
 // Run sends the queued values of the shards that this node leads, until ctx is done. It then
 // waits for the running calls to stop. The next leader sends their values again.
 func (s *Service) Run(ctx context.Context) {
+	defer s.workers.Close()
 	defer s.calls.Wait()
+	s.calls.Go(func() { s.redecoder.Run(ctx) })
+	s.calls.Go(func() { s.expiry.Run(ctx) })
 	s.runner.Run(ctx)
 }
 
@@ -76,6 +80,10 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, 
 	if !found {
 		return next, s.dropIfAbandoned(ctx, at, q, now.Sub(missingSince))
 	}
+	if to.inside != nil {
+		s.startLane(ctx, lane{Queue: q, shard: at.Shard()}, func() error { return s.In(q.Tenant).drain(ctx, at, q) })
+		return next, nil
+	}
 	if until := s.callTracker.pausedUntil(q); until.After(now) {
 		return until, nil
 	}
@@ -122,7 +130,7 @@ func (s *Service) dropIfAbandoned(ctx context.Context, at owner.Here, q decoding
 	if missingFor < abandonAfter {
 		return nil
 	}
-	err := dropValues(ctx, at, q.Prefix())
+	err := dropValues(ctx, at, q.Prefix(), wire.ClassDecoding)
 	if err == nil {
 		s.callTracker.forgetQueue(q)
 		s.o.Logger.Warn("values are deleted whose decoder was removed", "decoder", q.Decoder, "tenant", q.Tenant, "shard", int(at.Shard()))
@@ -144,14 +152,22 @@ func (s *Service) send(ctx context.Context, at owner.Here, to *target, p decodin
 		return
 	}
 	s.callTracker.countResult(&r)
-	call := backend.DecoderCall{
-		Time: time.Now().Add(-r.took).UTC().Truncate(time.Millisecond), ID: p.ID.String(), Device: j.Device.String(), Path: j.Path.String(),
-		Bytes: len(j.Value), Attempt: int(j.Tried) + 1, Status: r.status, Duration: r.took.Milliseconds(), Answer: r.excerpt(), Failure: r.failure,
-	}
-	if err := s.deliverAnswer(ctx, at, j.Device, &endpoint.Decoded{At: p, Answer: r.answer, Failure: r.failure}); err != nil && ctx.Err() == nil {
+	call := newCall(&p, j, &r)
+	err := deliver(ctx, at, j.Device, func(reply func(error)) endpoint.Event {
+		return &endpoint.Decoded{At: p, Answer: r.answer, Failure: r.failure, Reply: reply}
+	})
+	if err != nil && ctx.Err() == nil {
 		s.o.Logger.Warn("an answer of a decoder is not recorded: its value is sent again", "decoder", to.name, "id", call.ID, "error", err)
 	}
 	s.releaseSlot(p.Queue, p.ID, &endedCall{call, r.badValue})
+}
+
+// newCall describes a call that has just ended.
+func newCall(p *decoding.Place, j *decoding.Job, r *callResult) backend.DecoderCall {
+	return backend.DecoderCall{
+		Time: time.Now().Add(-r.took).UTC().Truncate(time.Millisecond), ID: p.ID.String(), Device: j.Device.String(), Path: j.Path.String(),
+		Bytes: len(j.Value), Attempt: int(j.Tried) + 1, Status: r.status, Duration: r.took.Milliseconds(), Answer: r.excerpt(), Failure: r.failure,
+	}
 }
 
 // releaseSlot frees the slot of a call, and wakes the shards that waited for one.
@@ -165,17 +181,13 @@ func (s *Service) releaseSlot(q decoding.Queue, id ids.Operation, call *endedCal
 // dropped, and its value is sent again.
 const deliverFor = time.Minute
 
-// deliverAnswer posts a decoder's answer to the device's endpoint, which records it and removes
-// the job. It tries again each second while the node is busy or full.
-func (s *Service) deliverAnswer(ctx context.Context, at owner.Here, device ids.Object, ev *endpoint.Decoded) error {
+// deliver posts a decoder's answer to the device's endpoint, which records it. It tries again each
+// second while the node is busy or full.
+func deliver(ctx context.Context, at owner.Here, device ids.Object, answer func(reply func(error)) endpoint.Event) error {
 	end := time.Now().Add(deliverFor)
 	for {
-		err := at.Tell(ctx, device.Endpoint(), func(reply func(error)) endpoint.Event {
-			attempt := *ev
-			attempt.Reply = reply
-			return &attempt
-		})
-		temporary := errors.Is(err, backend.ErrBusy) || errors.Is(err, backend.ErrFull)
+		err := at.Tell(ctx, device.Endpoint(), answer)
+		temporary := errors.Is(err, backend.ErrBusy) || errors.Is(err, backend.ErrFull) || errors.Is(err, history.ErrPacking)
 		if !temporary || errors.Is(err, endpoint.ErrElsewhere) || time.Now().After(end) {
 			return err
 		}

@@ -4,12 +4,14 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/script"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -49,6 +51,12 @@ type shared struct {
 	tries  chan struct{} // one slot for each running TryDecoder
 	calls  sync.WaitGroup
 	callTracker
+
+	workers           *script.Pool
+	targets           atomic.Pointer[targets]
+	lanes             lanes
+	redecoder, expiry *owner.Runner
+	starting          sync.Mutex // is held from reading a progress until a new one is committed
 }
 
 var _ backend.Decoders = (*Service)(nil)
@@ -59,6 +67,10 @@ func New(o Options) *Service {
 	s.callTracker.reset()
 	service := &Service{shared: s}
 	s.runner = o.Door.NewRunner("values for decoders wait", service.sendDueInShard)
+	s.workers, s.lanes.running = script.NewPool(script.Options{}), map[lane]func(){}
+	s.redecoder = o.Door.NewRunner("kept payloads wait to be decoded again", service.resumeRedecoding)
+	s.expiry = o.Door.NewRunner("old payloads are not deleted", service.expirePayloads)
+	s.expiry.Delay = abandonAfter // a new node may not have all definitions yet
 	return service
 }
 

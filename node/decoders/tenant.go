@@ -1,12 +1,14 @@
 package decoders
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"time"
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
@@ -21,14 +23,16 @@ func (a dropArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
 
 var dropDecoding = owner.NewVoid("dropDecoding", owner.Again, (*Service).dropDecoding)
 
-// DropAll deletes the queued values and dead letters of a tenant that is being removed. state
+// DropAll deletes the queued values, dead letters and kept payloads of a tenant that is being removed. state
 // must read all shards. It calls only the shards that have such values, because a leader of an
 // older release may not know the call.
 func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 	prefix := decoding.TenantPrefix(s.tenant)
 	_, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
 		hasValues := false
-		err = state.Scan(shard, wire.ClassDecoding, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { hasValues = true; return false })
+		for _, class := range s.tenantClasses() {
+			err = cmp.Or(err, state.Scan(shard, class, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { hasValues = true; return false }))
+		}
 		if err != nil || !hasValues {
 			return none, err
 		}
@@ -38,13 +42,23 @@ func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 }
 
 func (s *Service) dropDecoding(ctx context.Context, at owner.Here, _ *dropArgs) error {
-	return dropValues(ctx, at, decoding.TenantPrefix(s.tenant))
+	return dropValues(ctx, at, decoding.TenantPrefix(s.tenant), s.tenantClasses()...)
+}
+
+// tenantClasses are those whose keys begin with the tenant, as far as all nodes know them.
+func (s *Service) tenantClasses() []wire.Class {
+	if s.o.Level() < format.Fourth {
+		return []wire.Class{wire.ClassDecoding}
+	}
+	return []wire.Class{wire.ClassDecoding, wire.ClassPayload}
 }
 
 // dropValues deletes the values whose keys have a prefix.
-func dropValues(ctx context.Context, at owner.Here, prefix []byte) error {
+func dropValues(ctx context.Context, at owner.Here, prefix []byte, classes ...wire.Class) error {
 	return at.Write(ctx, func(_ time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
-		fx.Batch.DeleteRange(wire.ClassDecoding, prefix, wire.PrefixEnd(prefix))
+		for _, class := range classes {
+			fx.Batch.DeleteRange(class, prefix, wire.PrefixEnd(prefix))
+		}
 		fx.Replies = append(fx.Replies, func(error) { shard.Decoding().Forget() })
 		return nil
 	})

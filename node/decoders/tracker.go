@@ -128,10 +128,7 @@ func (w *callTracker) release(now time.Time, q decoding.Queue, id ids.Operation,
 	if call == nil {
 		return starved
 	}
-	calls.recent = append(calls.recent, call.DecoderCall)
-	if len(calls.recent) > keptCalls {
-		calls.recent = append([]backend.DecoderCall(nil), calls.recent[len(calls.recent)-keptCalls:]...)
-	}
+	calls.remember(call.DecoderCall)
 	if call.Failure == "" || call.badValue {
 		calls.breaker.RecordSuccess()
 		calls.crashed = nil
@@ -147,6 +144,21 @@ func (w *callTracker) release(now time.Time, q decoding.Queue, id ids.Operation,
 	}
 	calls.breaker.RecordFailure(now, decoding.Pauses[:])
 	return starved
+}
+
+func (c *queueCalls) remember(call backend.DecoderCall) {
+	c.recent = append(slices.Delete(c.recent, 0, len(c.recent)/keptCalls), call)
+}
+
+// countInside records a call of a script or a built-in decoder. It needs no slot, and opens no breaker.
+func (w *callTracker) countInside(q decoding.Queue, call backend.DecoderCall) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.callsOf(q).remember(call); call.Failure == "" {
+		w.ended.Answered++
+	} else {
+		w.ended.Refused++
+	}
 }
 
 // pausedUntil returns the earliest time for the next call to a decoder, which may be in the past.

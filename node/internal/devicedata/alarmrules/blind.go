@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/alarmrule"
+	"dormouse/internal/decoded"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -88,6 +90,10 @@ func (s *Service) explainBlind(r *alarmrule.Rule, d *device, why alarmrule.Blind
 	if why != alarmrule.NoValue && why != alarmrule.Stale {
 		return b
 	}
+	if r.Field != "" {
+		b.Reason += " " + decodedSentence(d.LastFields())
+		return b
+	}
 	statusUnder := func(rules *alarmrule.Set) *endpoint.AutoObserved {
 		for _, status := range d.registration().ExplainMarked(d.marked(rules), nil) {
 			if status.Path.Contains(p) || why == alarmrule.NoValue && r.Source().Matches(status.Path) {
@@ -109,4 +115,19 @@ func (s *Service) explainBlind(r *alarmrule.Rule, d *device, why alarmrule.Blind
 		b.Reason += " The device does not list the instance."
 	}
 	return b
+}
+
+// decodedSentence names some fields that a device has, because a rule's may be misspelt.
+func decodedSentence(fields []decoded.LastValue) string {
+	const shown = 10
+	var names []string
+	for _, f := range fields {
+		if !f.Path.IsRoot() && len(names) < shown {
+			names = append(names, f.Name+" of "+f.Path.String())
+		}
+	}
+	if names == nil {
+		return "No script or built-in decoder has found a field in its payloads."
+	}
+	return "Its decoded fields include " + strings.Join(names, ", ") + "."
 }

@@ -62,8 +62,8 @@ func (s *Service) checkPath(d *alarmrule.Definition) error {
 		why = "is a resource of no device type; add the object's definition first"
 	case r.Operations&model.Execute != 0:
 		why = "is executed, and has no value"
-	case d.Measure != alarmrule.OfSilence && (r.Type == lwm2m.KindOpaque || r.Type == lwm2m.KindObjlnk || r.Type == lwm2m.KindCorelnk):
-		why = "has the type " + r.Type.String() + ", which is no number"
+	case d.Measure != alarmrule.OfSilence && d.Field == "" && (r.Type == lwm2m.KindOpaque || r.Type == lwm2m.KindObjlnk || r.Type == lwm2m.KindCorelnk):
+		why = "has the type " + r.Type.String() + `, which is no number; name the "field" that its decoder finds in it`
 	case r.Multiple && p.IsResource():
 		why = fmt.Sprintf("has several values; write %s/0 for the first, or %s/* for each", d.Path, p)
 	case !r.Multiple && p.IsResourceInstance():
@@ -110,7 +110,7 @@ func (b *book) checkRoom(d *alarmrule.Definition) error {
 	all, onResource, p := 1, 1, d.Source().First()
 	for name, other := range b.rules {
 		if q := other.Record.Rule.Source().First(); name != d.Name {
-			if all++; !p.IsRoot() && q.Object() == p.Object() && q.Resource() == p.Resource() {
+			if all++; !p.IsRoot() && q.Object() == p.Object() && q.Resource() == p.Resource() && other.Record.Rule.Field == d.Field {
 				onResource++
 			}
 		}

@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/alarmrule"
+	"dormouse/internal/decoded"
 	"dormouse/internal/devicetexts"
 	"dormouse/internal/reading"
 )
@@ -43,6 +44,7 @@ type lazily struct {
 	whole  *endpoint.Registration
 	groups []ids.Object
 	values []alarmrule.Value
+	fields *decoded.State
 	alarms []*series.Alarm
 	err    error // of the first read that has failed
 }
@@ -69,7 +71,6 @@ func (d *device) name() string {
 
 func (d *device) ID() ids.Object         { return d.id.Object() }
 func (d *device) Created() time.Time     { return d.glimpse.Created }
-func (d *device) Objects() []link.Object { return d.registration().Objects.Objects }
 func (d *device) UnderMaintenance() bool { return d.glimpse.Interval < 0 }
 
 func (d *device) ManagedObject() (name, fragments []byte) { return d.glimpse.Name, d.glimpse.Fragments }
@@ -98,6 +99,20 @@ func (d *device) LastValues(uint16) []alarmrule.Value {
 		}))
 	}
 	return d.values
+}
+
+func (d *device) Objects() []link.Object {
+	return alarmrule.WithLocation(d.registration().Objects.Objects, d.contact.Located)
+}
+
+func (d *device) LastFields() []decoded.LastValue {
+	if d.fields == nil {
+		record, _, err := d.env.State.Get(d.shard, wire.ClassFields, wire.EndpointKey(d.id), nil)
+		d.fail(err)
+		state, _ := decoded.ParseState(record) // its endpoint begins a damaged one anew
+		d.fields = &state
+	}
+	return d.fields.Fields
 }
 
 func (d *device) HasOpenAlarm(kind string) bool {

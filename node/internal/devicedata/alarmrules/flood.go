@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/alarmrule"
+	"dormouse/internal/timing"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -42,9 +43,7 @@ func (s *Service) decideFloods(ctx context.Context, at owner.Here, b *book, rule
 		if lacking > 0 && now.Sub(h.complete) < longestSilencePause { // after that, a lost shard does not stop all others
 			return nil
 		}
-		if total.AsOf.Before(known) {
-			known = total.AsOf
-		}
+		known = timing.Min(known, total.AsOf)
 		ends := nextFloods(r, &total, now)
 		if !maps.EqualFunc(ends, r.Flooded, time.Time.Equal) {
 			edits = append(edits, floodKind.Storing(r.Name, floodRecord{ends}, b.floods[r.Name].Revision))

@@ -199,6 +199,14 @@ func (t *trial) countsByArrival(d *device) bool {
 // recordedPaths returns the instances that a device has reported, by the key of their column.
 func (t *trial) recordedPaths(d *device) map[[3]string]lwm2m.Path {
 	paths := map[[3]string]lwm2m.Path{}
+	if t.rule.Field != "" {
+		for _, f := range d.LastFields() {
+			if c := f.Column; t.rule.ReadsField(f.Key) && c.Series != "" {
+				paths[[3]string{c.Type, c.Fragment, c.Series}], t.part.Series = f.Path, cmp.Or(t.part.Series, c.Fragment+"."+c.Series)
+			}
+		}
+		return paths
+	}
 	for _, v := range d.LastValues(t.rule.Path.First().Object()) {
 		if !t.rule.Path.Matches(v.Path) {
 			continue

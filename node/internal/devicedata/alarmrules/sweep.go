@@ -115,6 +115,9 @@ func (p *pass) plan() bool {
 	p.scopes, p.tallies, p.due = map[string]*scope{}, map[string]tallies{}, map[string][]dueDevice{}
 	for _, books := range []map[string]*book{p.before.library.books, p.library.books} {
 		for tenant := range books {
+			if p.tallies[tenant] != nil {
+				continue
+			}
 			b, old := p.library.of(tenant), p.before.library.of(tenant)
 			sc := &scope{book: b, judged: b.set.Rules(), reobserves: p.before.lead != nil && b.observed != old.observed}
 			sc.isWhole = p.isWhole || b.version != old.version || hasShelfEnded(b.set, p.before.began, p.began)

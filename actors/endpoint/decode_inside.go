@@ -1,0 +1,220 @@
+package endpoint
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strconv"
+	"time"
+
+	"dormouse/actors/decoding"
+	"dormouse/actors/history"
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/protocol"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/changelog"
+	"dormouse/internal/decoded"
+	"dormouse/internal/reading"
+)
+
+// Scripts and built-in decoders run inside the node. The events with their results are exclusive, so the
+// records of fields and payloads need no copy in memory.
+
+func (e *Endpoint) decodesInside(decoder string) bool {
+	return decoder != "" && e.shard.Env.DecodesInside != nil && e.shard.Env.DecodesInside(e.common().Tenant, decoder)
+}
+
+// decodersAreBehind reports that no further message with a payload for such a decoder is acknowledged.
+func (e *Endpoint) decodersAreBehind() bool {
+	return e.shard.room != nil && e.shard.room.IsFullInside(e.common().Tenant, e.id.Object())
+}
+
+// hasPayload reports that a resource at or below a path goes to such a decoder.
+func (e *Endpoint) hasPayload(p lwm2m.Path) bool {
+	object := e.protocols().Protocol(p.Object(), e.versionOf(p.Object()))
+	for i := 0; object != nil && i < len(object.Object.Resources); i++ {
+		r := object.Resource(object.Object.Resources[i].ID)
+		if r.Mapping != nil && (p.Len() < 3 || p.Resource() == r.ID) &&
+			slices.ContainsFunc(r.Mapping.Actions, func(a protocol.Action) bool { return e.decodesInside(a.Decoder) }) {
+			return true
+		}
+	}
+	return p.IsRoot()
+}
+
+// DecodedInside is what became of a payload. It is stored in the batch that removes the payload from its queue.
+type DecodedInside struct {
+	At      decoding.Place
+	Result  *decoded.Result // nil: the payload becomes a dead letter
+	Failure string          // why
+	Keep    bool            // the payload is kept, so that it can be decoded again
+	Reply   func(error)
+}
+
+func (ev *DecodedInside) refuse(err error) { ev.Reply(err) }
+
+func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
+	replyError(ev.Reply, nil, fx)
+	fx.Replies = append(fx.Replies, e.shard.ForgetLost)
+	j, isOurs, err := e.removeJob(&ev.At, fx)
+	if fx.fail(err); !isOurs {
+		return
+	}
+	if ev.Result == nil {
+		e.failJob(now, &ev.At, &j, ev.Failure, true, fx)
+		return
+	}
+	out, receipt := e.historyOf(ev.Result)
+	e.changeFields(fx, func(s *decoded.State) {
+		var news []decoded.News
+		news, out.Alarms = s.Advance(now, ev.Result)
+		e.rules().sawFields(news, s, fx)
+		s.Refill(now, ev.Result, func(p lwm2m.Path, since time.Time) bool { return e.askForRefill(now, p, since, fx) })
+	})
+	e.followFixes(now, ev.Result.Fixes, out, fx)
+	e.restampOld(ev.Result.Arrival(), now, out)
+	fx.fail(e.record(now, out, fx))
+	e.decodingAlarm(now, j.Path, "", fx)
+	if ev.Keep {
+		kept := decoded.Kept{Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value}
+		fx.Batch.Put(wire.ClassPayload, kept.Key(), kept.Append(nil))
+	}
+}
+
+// DecodedAgain replaces the measurements and events of a kept payload, in one batch. It does nothing if that is gone.
+type DecodedAgain struct {
+	Key    []byte // in wire.ClassPayload
+	Result *decoded.Result
+	Reply  func(error)
+}
+
+func (ev *DecodedAgain) refuse(err error) { ev.Reply(err) }
+
+func (ev *DecodedAgain) handle(e *Endpoint, now time.Time, fx *Effects) {
+	replyError(ev.Reply, ev.replace(e, now, fx), fx)
+}
+
+func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
+	record, found, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassPayload, ev.Key, nil)
+	if err != nil || !found || !e.known {
+		return err
+	}
+	kept, malformed := decoded.ParseKept(ev.Key, record)
+	r, err := e.recorder(fx)
+	if err = cmp.Or(malformed, err); err != nil {
+		return err
+	}
+	out, receipt := e.historyOf(ev.Result)
+	outdated := history.OutdatedBy(kept.Receipt, receipt, kept.At.UnixMilli(), e.receiptsAround(&kept, fx))
+	if err := r.Atomically(&fx.Batch, func(b *wire.Batch) error { return r.TakeBack(outdated, b) }); err != nil {
+		return err
+	}
+	kept.Receipt = receipt
+	fx.fail(e.record(now, out, fx))
+	fx.Batch.Put(wire.ClassPayload, ev.Key, kept.Append(nil))
+	e.changeFields(fx, func(s *decoded.State) { s.Revise(ev.Result) })
+	e.recorded()
+	e.recording = nil // it remembers records that are rewritten
+	return nil
+}
+
+// Bounds of the payloads that receiptsAround reads in each direction.
+const maxNeighbours, maxNeighbourBytes = 2048, 1 << 20
+
+// receiptsAround returns those of the device's payloads before and after one.
+func (e *Endpoint) receiptsAround(k *decoded.Kept, fx *Effects) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		goesOn := true
+		for i, span := range [][2][]byte{{k.Prefix(), k.Key()}, {wire.PrefixEnd(k.Key()), wire.PrefixEnd(k.Prefix())}} {
+			count, size := 0, 0
+			fx.fail(e.shard.Env.State.Scan(e.shard.ID, wire.ClassPayload, span[0], span[1], i == 0, func(key, record []byte) bool {
+				other, _ := decoded.ParseKept(key, record) // a damaged one lists nothing
+				goesOn, count, size = goesOn && yield(other.Receipt), count+1, size+len(record)
+				return goesOn && count < maxNeighbours && size < maxNeighbourBytes
+			}))
+		}
+	}
+}
+
+// historyOf returns the measurements and events of a result as they are stored, and their receipt.
+func (e *Endpoint) historyOf(r *decoded.Result) (*mapping.Result, []byte) {
+	out := &mapping.Result{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
+	e.restampOld(r.Arrival(), e.shard.handling.now, out)
+	var receipt history.Receipt
+	for i := range out.Measurements {
+		x := &out.Measurements[i]
+		receipt.AddMeasurement(x.At.UnixMilli(), &x.Shape, x.Values)
+	}
+	for i := range out.Events {
+		x := &out.Events[i]
+		receipt.AddEvent(x.At.UnixMilli(), &series.Event{Report: series.Report{Type: x.Type, Text: x.Text}, Cause: eventCause(x)})
+	}
+	return out, receipt.Bytes
+}
+
+// readFields returns the committed record. A damaged one must not stop the payloads: it begins anew.
+func (e *Endpoint) readFields(fx *Effects) *decoded.State {
+	record, _, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
+	fx.fail(err)
+	s, _ := decoded.ParseState(record)
+	return &s
+}
+
+func (e *Endpoint) changeFields(fx *Effects, change func(*decoded.State)) {
+	s := e.readFields(fx)
+	change(s)
+	fx.Batch.Put(wire.ClassFields, wire.EndpointKey(e.id), s.Append(nil))
+}
+
+// followFixes does with positions what the values of the Location object do.
+func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.Result, fx *Effects) {
+	if len(fixes) == 0 {
+		return
+	}
+	if !e.readValues() {
+		fx.fail(errValues)
+		return
+	}
+	var nodes []lwm2m.Node
+	for _, f := range fixes {
+		nodes, out.Events = append(nodes, f.Nodes...), append(out.Events, f.Event)
+	}
+	e.at.Located, e.saveContact = true, true
+	from, newest := &origin{source: changelog.Decoder, readings: e.gatherReadings(now, nodes)}, fixes[len(fixes)-1]
+	if n := newest.Nodes[0]; e.judge(now, n.Path, n.At, from).Kind != reading.Old {
+		e.changeFragments([]mapping.Change{{Fragment: "c8y_Position", Raw: newest.Event.Position}})
+	}
+	e.rules().saw(now, nodes, from, fx)
+	for _, n := range newest.Nodes {
+		e.storeOne(now, n, from, fx)
+	}
+}
+
+const refillExtra = `{"description":"Have the meter send missing readings again","dormouse_Refill":{}}`
+
+// askForRefill queues an operation that sets a meter's last delivered interval back.
+func (e *Endpoint) askForRefill(now time.Time, p lwm2m.Path, since time.Time, fx *Effects) bool {
+	write := &Submit{Text: "write " + p.String() + " " + strconv.FormatInt(since.Unix(), 10), Extra: refillExtra}
+	if err := e.admit(now, write); err != nil {
+		fx.notice(OperationFailed, e.name(), "filling a gap: "+err.Error())
+		return false
+	}
+	e.newOperation(now, write, fx)
+	return true
+}
+
+// dropDecoded deletes the fields and the kept payloads. Only a device with fields has payloads.
+func (e *Endpoint) dropDecoded(b *wire.Batch) error {
+	if e.shard.Env.level() < format.Fourth {
+		return nil
+	}
+	_, found, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
+	if prefix := decoded.KeptPrefix(e.reg().Tenant, e.id.Object()); found {
+		b.Delete(wire.ClassFields, wire.EndpointKey(e.id))
+		b.DeleteRange(wire.ClassPayload, prefix, wire.PrefixEnd(prefix))
+	}
+	return err
+}

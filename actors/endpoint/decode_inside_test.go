@@ -1,0 +1,135 @@
+package endpoint
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/decoding"
+	"dormouse/actors/history"
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+	"dormouse/internal/decoded"
+	"dormouse/internal/seedtest"
+)
+
+// newScriptedMeter has its temperatures decoded inside the node.
+func newScriptedMeter(t testing.TB) *meter {
+	m := newMeter(t, `"customActions":[{"decoder":"d"}]`)
+	m.env.Level = func() format.Level { return format.Fourth }
+	m.env.DecodesInside = func(_, _ string) bool { return true }
+	return m
+}
+
+func (m *meter) expectNoError(err error) {
+	if m.t.Helper(); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+// logResult is a measurement and an event with the same value at each time.
+func (m *meter) logResult(p decoded.Payload, times []int64, value int) *decoded.Result {
+	var items []string
+	for _, ms := range times {
+		items = append(items, fmt.Sprintf(`{"t":%d,"n":%d}`, ms, value))
+	}
+	o, err := decoded.ParseOutput([]byte(`{"lists":{"[]":{"time":"t"}},"fields":{"[].n":{` + measured + `,"event":{"type":"e","text":"{value}"}}}}`))
+	m.expectNoError(err)
+	r, _, err := o.Script(p, []byte(`{"data":[`+strings.Join(items, ",")+`]}`))
+	m.expectNoError(err)
+	return r
+}
+
+// decodeOldest settles a job twice, as two leaders might.
+func (m *meter) decodeOldest(times []int64, value int) {
+	at, err := decoding.ParsePlace(m.store.classes[wire.ClassDecoding][0].Key)
+	m.expectNoError(err)
+	p := decoded.Payload{ID: at.ID, Decoder: "d", Path: temperaturePath, At: at.Due}
+	for range 2 {
+		m.handle(&DecodedInside{At: at, Result: m.logResult(p, times, value), Keep: true, Reply: m.expectNoError})
+	}
+}
+
+func TestPayloadWithoutRoomIsNotAcknowledged(t *testing.T) {
+	m := newScriptedMeter(t)
+	_, observed := m.ask("observe /3303/0", m.pack(1, m.now, time.Second))
+	observed.AddUint(coap.OptObserve, 1)
+	m.receive(observed)
+	notification := &coap.Message{Type: coap.Confirmable, Code: coap.Content, MessageID: 99, Token: observed.Token, Payload: m.pack(1, m.now, time.Second)}
+	notification.AddUint(coap.OptObserve, 2)
+	notification.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
+	expect := func(message *coap.Message, want string, waiting int) {
+		t.Helper()
+		m.answers()
+		m.receive(message)
+		if got, jobs := m.answers(), len(m.store.classes[wire.ClassDecoding]); !strings.HasPrefix(got, want) || want == "" && got != "" || jobs != waiting {
+			t.Errorf("answers %q and %d jobs, want %q and %d", got, jobs, want, waiting)
+		}
+	}
+	const full = decoding.MaxDevice + 1
+	expect(m.post("dp", lwm2m.FormatSenMLCBOR, m.pack(decoding.MaxDevice, m.now.Add(-time.Hour), time.Second)), "2.04", full)
+	expect(m.post("dp", lwm2m.FormatSenMLCBOR, notification.Payload), "5.03", full)
+	expect(notification, "", full)
+	expect(m.post("dp", lwm2m.FormatSenMLJSON, []byte(`[{"n":"/3303/0/5601","v":1}]`)), "2.04", full)
+	m.decodeOldest(nil, 0)
+	m.decodeOldest(nil, 0)
+	expect(notification, "0.00", full-1)
+}
+
+// Payloads overlap, repeat and come in any order. A mended script changes their values and their times.
+func TestDecodingAgainLeavesEachReadingOnce(t *testing.T) {
+	random := seedtest.Rand(t)
+	for range 20 {
+		m := newScriptedMeter(t)
+		first, step := m.now.Add(-40*24*time.Hour).UnixMilli(), []int64{1, 60_000, 1_800_000}[random.IntN(3)]
+		timesOf := func(span [2]int64, shift int64) (times []int64) {
+			for i := range span[1] {
+				times = append(times, first+(span[0]+i)*step+shift)
+			}
+			return times
+		}
+		var spans [][2]int64
+		for i := range 1 + random.IntN(6) {
+			spans = append(spans, [2]int64{random.Int64N(300), random.Int64N(400)})
+			m.receive(m.post("dp", lwm2m.FormatSenMLCBOR, m.pack(1, m.now, time.Second)))
+			m.decodeOldest(timesOf(spans[i], 0), 1)
+		}
+		for range 3 {
+			value, shift, want := random.IntN(3), random.Int64N(3)*step, map[string]int{}
+			for i, record := range slices.Clone(m.store.classes[wire.ClassPayload]) {
+				k, err := decoded.ParseKept(record.Key, record.Value)
+				m.expectNoError(err)
+				for _, ms := range timesOf(spans[i], shift) {
+					want[fmt.Sprint("measured ", ms, " ", value)], want[fmt.Sprint("event ", ms, " ", value)] = 1, 1
+				}
+				for range 1 + random.IntN(2) {
+					m.restart()
+					m.handle(&DecodedAgain{Key: record.Key, Result: m.logResult(k.Payload, timesOf(spans[i], shift), value), Reply: m.expectNoError})
+				}
+			}
+			if got := m.countReadings(first); !maps.Equal(got, want) {
+				t.Fatalf("spans %v, step %d, shift %d, value %d: %d different items, want %d, each once", spans, step, shift, value, len(got), len(want))
+			}
+		}
+	}
+}
+
+func (m *meter) countReadings(from int64) map[string]int {
+	tenant, _, err := history.TenantOf(m.store, 0, "")
+	m.expectNoError(err)
+	place, all := history.Place{State: m.store, Tenant: tenant, Device: m.e.id.Object()}, map[string]int{}
+	for p, err := range place.Points(from, m.now.UnixMilli(), false, nil) {
+		m.expectNoError(err)
+		all[fmt.Sprint("measured ", p.Time, " ", p.Values[0])]++
+	}
+	for r, err := range place.Reports(from, m.now.UnixMilli(), false) {
+		m.expectNoError(err)
+		all[fmt.Sprint("event ", r.Key.Time, " ", r.Event.Text)]++
+	}
+	return all
+}

@@ -1,0 +1,122 @@
+package decoded
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/codec/protocol"
+	"dormouse/codec/rule"
+	"dormouse/codec/series"
+	"dormouse/internal/omameter"
+)
+
+// Meter converts a payload of OMA's meter objects. That names its own source, so the resource by which it came does not count.
+func (o *Output) Meter(p Payload, raw []byte) (*Result, error) {
+	said, err := omameter.Parse(raw)
+	if err != nil {
+		return nil, err
+	}
+	b := o.newBuilder(p)
+	b.source, b.instance = lwm2m.Path{}, lwm2m.Path{}
+	if len(said.Blocks) > 0 {
+		b.source = lwm2m.NewPath(said.Object, said.Instance, omameter.LatestIntervals)
+	}
+	for _, block := range said.Blocks {
+		b.addIntervals(fmt.Sprintf("%d_%d", said.Object, said.Instance), &block)
+	}
+	for _, entry := range said.Entries {
+		b.addState(&said, &entry)
+	}
+	return b.finish()
+}
+
+func (b *builder) addIntervals(field string, block *omameter.Block) {
+	for i := 0; i < len(block.Values) && !b.isFull(); i++ {
+		at := block.Time + int64(i)*block.Period
+		it := b.newItem(b.ownTime(field, time.Unix(at, 0)))
+		if it.period = time.Duration(block.Period) * time.Second; it.when.Stamped {
+			b.intervals.extend(at, block.Period)
+		}
+		for n, number := range block.Values[i][:min(len(block.Values[i]), MaxItems+1)] {
+			name := field
+			if n > 0 {
+				name += "_" + strconv.Itoa(n)
+			}
+			b.add(it, b.field(name, number.String), value{Value: numberValue(number), number: number, isNumber: true})
+		}
+	}
+}
+
+var isSet, _ = rule.New(lwm2m.KindInteger, rule.Number, rule.EqualsNot, "0")
+
+func (b *builder) addState(said *omameter.Payload, e *omameter.Entry) {
+	name, state := "meter_"+strconv.Itoa(said.Code), series.Int(e.State)
+	f := b.field(name, state.String)
+	if f.byDefault && !f.to.Maps() {
+		text := fmt.Sprintf("The meter reports code %d with the state %s.", said.Code, protocol.ValuePlaceholder)
+		if f.to.Event = (&protocol.Event{Type: name, Text: text}); said.Kind != omameter.EventLog {
+			f.to.Alarm = &protocol.Alarm{Type: name, Text: text, Severity: series.Major.String(), Status: series.Active.String(), When: isSet}
+		}
+	}
+	values, _ := json.Marshal(append([]series.Number{}, e.Values...)) // numbers always have JSON
+	members := platform.Fragments{{Name: "state", Raw: state.AppendText(nil)}, {Name: "values", Raw: values}}
+	b.add(b.newItem(b.ownTime(name, time.Unix(e.Time, 0))), f, value{Value: lwm2m.Integer(e.State), number: state, isNumber: true, members: members})
+}
+
+// span is the ends of the first and the last interval of a payload, and the length of the first, in seconds.
+type span struct{ first, last, period int64 }
+
+func (s *span) extend(at, period int64) {
+	if s.last = max(s.last, at); s.first == 0 || at < s.first {
+		s.first, s.period = at, period
+	}
+}
+
+// Bounds of filling gaps.
+const (
+	maxMeters   = 64 // instances of a device
+	refillEvery = 24 * time.Hour
+)
+
+// meter is how far an instance has delivered its intervals. Times are Unix seconds.
+type meter struct {
+	path     lwm2m.Path
+	newest   int64
+	from, to int64 // intervals between these are missing, and were not asked for; 0 for none
+	asked    int64
+}
+
+// isGap reports that a reading is missing between two that are so far apart.
+func isGap(step, period int64) bool { return period > 0 && step > period+period/2 }
+
+// Refill notes a gap before the intervals of a result. Once a day it has the meter send its gaps again: write
+// queues a Write of a time, and reports whether it could.
+func (s *State) Refill(now time.Time, r *Result, write func(lwm2m.Path, time.Time) bool) {
+	got := r.intervals
+	i := slices.IndexFunc(s.meters, func(m meter) bool { return m.path == r.source })
+	if got.first == 0 || i < 0 && len(s.meters) == maxMeters {
+		return
+	}
+	if i < 0 {
+		i, s.meters = len(s.meters), append(s.meters, meter{path: r.source, newest: got.first})
+	}
+	m := &s.meters[i]
+	if isGap(got.first-m.newest, got.period) {
+		m.from, m.to = cmp.Or(m.from, m.newest), got.first
+	} else if m.from != 0 && !isGap(got.first-m.from, got.period) {
+		m.from = max(m.from, got.last)
+	}
+	m.newest = max(m.newest, got.last)
+	switch {
+	case !isGap(m.to-m.from, got.period):
+		m.from, m.to = 0, 0
+	case now.Sub(time.Unix(m.asked, 0)) >= refillEvery && write(m.path.Parent().Child(omameter.LastDelivered), time.Unix(m.from, 0)):
+		m.from, m.to, m.asked = 0, 0, now.Unix()
+	}
+}

@@ -1,0 +1,137 @@
+package decoded
+
+import (
+	"encoding/json"
+	"strings"
+	"unicode"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/protocol"
+	"dormouse/codec/rule"
+	"dormouse/internal/errortext"
+	"dormouse/internal/jsonobject"
+)
+
+// Output says what the fields of a result become. The zero Output is the default. It does not change.
+type Output struct {
+	kind     string // the type of the default measurement
+	fields   map[string]*protocol.Mapping
+	times    map[string]string // the field with the time, or "", by scope
+	position [3]string         // the fields of latitude, longitude and altitude
+}
+
+// itemSuffix follows the name of a list in those of its fields.
+const itemSuffix = "[]"
+
+// scopeOf returns the list that a field is in, such as "log[]", or "" for none.
+func scopeOf(field string) string {
+	if i := strings.LastIndex(field, itemSuffix); i >= 0 {
+		return field[:i+len(itemSuffix)]
+	}
+	return ""
+}
+
+func join(parent, member string) string {
+	if parent == "" {
+		return member
+	}
+	return parent + "." + member
+}
+
+// ParseOutput reads and checks one. Its error is a jsonobject.Fault that begins with "output".
+func ParseOutput(raw json.RawMessage) (*Output, error) {
+	o := &Output{fields: map[string]*protocol.Mapping{}, times: map[string]string{}}
+	if len(raw) == 0 {
+		return o, nil
+	}
+	return o, jsonobject.Read(platform.Fragments{{Name: "output", Raw: raw}}, func(r *jsonobject.Reader) { readObject(r, "output", o.read) })
+}
+
+func readObject(r *jsonobject.Reader, name string, read func(*jsonobject.Reader)) {
+	if raw, _ := r.Get(name); raw != nil {
+		r.Object(name, raw, read)
+	}
+}
+
+func (o *Output) read(r *jsonobject.Reader) {
+	if r.Text("type", &o.kind); len(o.kind) > platform.MaxName || strings.ContainsFunc(o.kind, unicode.IsControl) {
+		r.Fail("type", "it is one line of at most %d bytes", platform.MaxName)
+	}
+	o.readTime(r, "")
+	readObject(r, "lists", o.readLists)
+	readObject(r, "fields", o.readFields)
+	readObject(r, "position", o.readPosition)
+}
+
+func (o *Output) readTime(r *jsonobject.Reader, scope string) {
+	var name string
+	if r.Text("time", &name); name != "" {
+		if name = join(scope, strings.TrimPrefix(name, scope+".")); scopeOf(name) != scope {
+			r.Fail("time", `%q is in a list: give that list its own "time" in "lists"`, name)
+		}
+	}
+	o.times[scope] = name
+}
+
+func (o *Output) readLists(r *jsonobject.Reader) {
+	for _, m := range r.Members {
+		readObject(r, m.Name, func(list *jsonobject.Reader) { o.readTime(list, listName(m.Name)+itemSuffix) })
+	}
+	for _, m := range r.Members {
+		o.checkScope(r, m.Name, listName(m.Name))
+	}
+}
+
+func listName(given string) string { return strings.TrimSuffix(strings.TrimSpace(given), itemSuffix) }
+
+// checkScope refuses a field that would never be found.
+func (o *Output) checkScope(r *jsonobject.Reader, member, field string) {
+	if _, listed := o.times[scopeOf(field)]; !listed {
+		r.Fail(member, `name the array %q in "lists" too`, listName(scopeOf(field)))
+	}
+}
+
+func (o *Output) readFields(r *jsonobject.Reader) {
+	type place struct {
+		scope string
+		Column
+	}
+	taken := map[place]string{}
+	for _, member := range r.Members {
+		name := strings.TrimSpace(member.Name)
+		readObject(r, member.Name, func(r *jsonobject.Reader) { // a resource's mapping has more
+			r.Get("measurement")
+			r.Get("event")
+			r.Get("alarm")
+		})
+		m, err := protocol.ParseMapping(member.Raw, nil)
+		switch o.checkScope(r, member.Name, name); {
+		case err != nil:
+			r.Fail(member.Name, "%s", errortext.Plain(err.Error()))
+		case m.UnitFromDevice, m.Alarm != nil && m.Alarm.When != nil && m.Alarm.When.Type == rule.ObjectLink:
+			r.Fail(member.Name, "unitFromDevice and objectLink read other resources, which a field cannot")
+		case m.Measurement != nil:
+			at := place{scopeOf(name), columnOf(m.Measurement)}
+			if other, found := taken[at]; found {
+				r.Fail(member.Name, "the field %q has the same series", other)
+			}
+			taken[at] = name
+		}
+		o.fields[name] = &m
+	}
+}
+
+var coordinates = [...]string{"lat", "lng", "alt"}
+
+func (o *Output) readPosition(r *jsonobject.Reader) {
+	for i, member := range coordinates {
+		name := &o.position[i]
+		switch r.Text(member, name); {
+		case *name == "" && member != "alt":
+			r.Fail(member, `name its field, as in {"lat": "gps.lat", "lng": "gps.lon"}`)
+		case *name != "" && scopeOf(*name) != scopeOf(o.position[0]):
+			r.Fail(member, "all coordinates are in the same list, or in none")
+		}
+		o.checkScope(r, member, *name)
+	}
+}

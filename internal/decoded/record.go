@@ -1,0 +1,75 @@
+package decoded
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+)
+
+// ErrRecord is the error for bytes that Append did not write.
+var ErrRecord = errors.New("decoded: malformed record")
+
+const stateVersion = 1
+
+// Append appends the record of wire.ClassFields (docs/formats/decoders.md).
+func (s *State) Append(dst []byte) []byte {
+	dst = append(dst, stateVersion, byte(len(s.meters)))
+	for _, m := range s.meters {
+		dst = appendVarints(lwm2m.AppendPath(dst, m.path), m.newest, m.from, m.to, m.asked)
+	}
+	for i := range s.Fields {
+		v := &s.Fields[i]
+		for _, text := range v.texts() {
+			dst = wire.AppendText(dst, *text)
+		}
+		dst = appendVarints(lwm2m.AppendPath(dst, v.Path), v.Stamp, v.Arrival)
+		dst = binary.BigEndian.AppendUint64(v.payload.Append(dst), v.print)
+		dst = lwm2m.AppendValue(dst, v.Value)
+	}
+	return dst
+}
+
+func (last *LastValue) texts() [6]*string {
+	return [...]*string{&last.Decoder, &last.Name, &last.Column.Type, &last.Column.Fragment, &last.Column.Series, &last.holds}
+}
+
+func appendVarints(dst []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		dst = binary.AppendVarint(dst, n)
+	}
+	return dst
+}
+
+// ParseState reads what Append wrote. No bytes are the zero State.
+func ParseState(b []byte) (s State, err error) {
+	f := wire.NewFields(b)
+	if len(b) == 0 {
+		return s, nil
+	}
+	if f.Byte() != stateVersion {
+		return s, ErrRecord
+	}
+	for range f.Byte() {
+		s.meters = append(s.meters, meter{f.Path(), f.Varint(), f.Varint(), f.Varint(), f.Varint()})
+	}
+	for f.Len() > 0 && !f.CutOff() {
+		var v LastValue
+		for _, text := range v.texts() {
+			*text = f.Text()
+		}
+		v.Path, v.Stamp, v.Arrival, v.payload, v.print = f.Path(), f.Varint(), f.Varint(), ids.Operation(f.Uint64()), f.Uint64()
+		var n int
+		if v.Value, n, err = lwm2m.ParseValue(f.Peek()); err != nil {
+			return State{}, ErrRecord
+		}
+		f.Cut(n)
+		s.Fields = append(s.Fields, v)
+	}
+	if f.Err() != nil {
+		return State{}, ErrRecord
+	}
+	return s, nil
+}

@@ -1,0 +1,224 @@
+package decoded
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/codec/filter"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
+)
+
+// Script converts what decodeUplink has returned. Warnings may come with an error.
+func (o *Output) Script(p Payload, returned []byte) (r *Result, warnings []string, err error) {
+	var top map[string]json.RawMessage
+	if json.Unmarshal(returned, &top) != nil {
+		return nil, nil, fmt.Errorf("the script returns %s, and not {data: …}", cmp.Or(shorten(string(returned), 40), "nothing"))
+	}
+	b, data := o.newBuilder(p), top["data"]
+	theirs := messages(top["warnings"])
+	for _, text := range theirs[:min(len(theirs), maxWarnings/2)] {
+		b.warn("%s", text)
+	}
+	switch failures := messages(top["errors"]); {
+	case len(failures) > 0:
+		return nil, b.Warnings, errors.New("the script reports: " + shorten(strings.Join(failures, "; "), maxText))
+	case len(data) == 0 || string(data) == "null":
+		return nil, b.Warnings, errors.New("the script returns no data: it must return {data: …}")
+	}
+	b.addScope("", data, mapping.Time{At: p.At}, 0)
+	if len(b.Fixes) == 0 && !slices.ContainsFunc(b.Fields, func(f *Field) bool { return len(f.readings) > 0 }) {
+		b.warn("Nothing is stored: no field of the data is a number, or is named in output.")
+	}
+	r, err = b.finish()
+	return r, b.Warnings, err
+}
+
+// messages reads errors or warnings: a list, or a single one.
+func messages(raw json.RawMessage) (texts []string) {
+	var list []json.RawMessage
+	if json.Unmarshal(raw, &list) != nil && !slices.Contains([]string{"", `""`, "{}", "false", "0"}, string(raw)) {
+		list = []json.RawMessage{raw}
+	}
+	for _, one := range list {
+		texts = append(texts, unquote(one))
+	}
+	return texts
+}
+
+// unquote returns the text of a JSON string, and other JSON as it is.
+func unquote(raw []byte) (text string) {
+	if raw[0] != '"' || json.Unmarshal(raw, &text) != nil {
+		return string(raw)
+	}
+	return text
+}
+
+// leaf is a member that is no object, or that is not looked into.
+type leaf struct {
+	name, unit string
+	raw        []byte
+	depth      int
+}
+
+// addScope maps the data itself, or an item of a list. when counts unless it has a time of its own.
+func (b *builder) addScope(scope string, raw []byte, when mapping.Time, depth int) {
+	leaves, timeField := b.flatten(nil, leaf{name: scope, raw: raw, depth: depth}), b.output.times[scope]
+	find := func(name string) (v value) {
+		if i := slices.IndexFunc(leaves, func(l leaf) bool { return l.name == name }); i >= 0 && name != "" {
+			v = parseValue(&leaves[i])
+		}
+		return v
+	}
+	if timeField != "" {
+		when = b.parseTime(timeField, find(timeField))
+	}
+	if p := b.output.position; p[0] != "" && scopeOf(p[0]) == scope {
+		b.locate(when, [3]value{find(p[0]), find(p[1]), find(p[2])})
+	}
+	it, lists := b.newItem(when), []leaf(nil)
+	for _, l := range leaves {
+		if _, listed := b.output.times[l.name+itemSuffix]; listed && l.raw[0] == '[' && !b.drops(l.name) {
+			lists = append(lists, l)
+		} else if !b.isFull() {
+			b.addLeaf(it, &l, timeField)
+		}
+	}
+	for _, l := range lists {
+		var items []json.RawMessage
+		_ = json.Unmarshal(l.raw, &items) // it is an array
+		for i := 0; i < len(items) && !b.isFull(); i++ {
+			b.addScope(l.name+itemSuffix, items[i], when, l.depth+1)
+		}
+	}
+}
+
+func (b *builder) drops(name string) bool {
+	m := b.output.fields[name]
+	return m != nil && !m.Maps()
+}
+
+// maxUnit bounds a unit that a script gives, in bytes.
+const maxUnit = 64
+
+// flatten appends the leaves below a member. {value, unit} is one leaf.
+func (b *builder) flatten(leaves []leaf, l leaf) []leaf {
+	switch {
+	case len(l.name) > platform.MaxName || l.depth > platform.MaxDepth:
+		b.warn("%.40s… is left out: its name is too long, or it lies too deep.", l.name)
+		return leaves
+	case l.raw[0] != '{' || b.drops(l.name):
+		return append(leaves, l)
+	}
+	var members []leaf
+	filter.Members(l.raw, func(name, raw []byte) bool {
+		m := leaf{name: string(name), raw: bytes.TrimSpace(raw), depth: l.depth + 1}
+		if strings.Contains(m.name, `\`) {
+			m.name = unquote([]byte(`"` + m.name + `"`))
+		}
+		members = append(members, m)
+		return true
+	})
+	number := slices.IndexFunc(members, func(m leaf) bool { return m.name == "value" && m.raw[0] != '{' && m.raw[0] != '[' })
+	unit := slices.IndexFunc(members, func(m leaf) bool { return m.name == "unit" && m.raw[0] == '"' })
+	for i, m := range members {
+		switch m.name = join(l.name, strings.TrimSpace(m.name)); {
+		case number < 0 || unit < 0:
+		case i == unit:
+			continue
+		case i == number:
+			if m.unit = shorten(strings.TrimSpace(unquote(members[unit].raw)), maxUnit); l.name != scopeOf(l.name) && !b.output.names(m.name) {
+				m.name = l.name
+			}
+		}
+		leaves = b.flatten(leaves, m)
+	}
+	return leaves
+}
+
+// names reports that the output has a use for a field.
+func (o *Output) names(field string) bool {
+	return o.fields[field] != nil || o.times[scopeOf(field)] == field || slices.Contains(o.position[:], field)
+}
+
+func (b *builder) addLeaf(it *item, l *leaf, timeField string) {
+	f, v := b.field(cmp.Or(l.name, "value"), func() string { return string(l.raw) }), parseValue(l)
+	switch {
+	case f.Name == timeField:
+		f.role, f.byDefault = "the time", false
+	case slices.Contains(b.output.position[:], f.Name):
+		f.role, f.byDefault = "the position", false
+	}
+	if v.Kind() != lwm2m.KindNone {
+		b.add(it, f, v)
+	} else if f.to.Maps() && l.raw[0] == '[' {
+		b.warn("%s is an array: name it in output.lists.", f.Name)
+	}
+}
+
+// decimalText has no exponent without a sign or a point, because 12E3 is more likely a serial number.
+var decimalText = regexp.MustCompile(`^(?:\+|(-))?0*(\d+(?:\.\d+(?:[eE][-+]?\d+)?|[eE][-+]\d+)?)$`)
+
+// parseValue returns no value for null, an array or an object.
+func parseValue(l *leaf) value {
+	v, digits := value{unit: l.unit}, string(l.raw)
+	switch l.raw[0] {
+	case 'n', '[', '{':
+		return v
+	case 't':
+		v.Value, digits = lwm2m.Boolean(true), "1"
+	case 'f':
+		v.Value, digits = lwm2m.Boolean(false), "0"
+	case '"':
+		v.Value, digits = lwm2m.String(unquote(l.raw)), ""
+		if parts := decimalText.FindStringSubmatch(strings.TrimSpace(v.Text())); parts != nil {
+			digits = parts[1] + parts[2]
+		}
+	}
+	n, err := series.ParseNumber(digits)
+	if v.number, v.isNumber = n, err == nil; v.isNumber && v.Kind() == lwm2m.KindNone {
+		v.Value = numberValue(n)
+	}
+	return v
+}
+
+func numberValue(n series.Number) lwm2m.Value {
+	if f := n.Float64(); f != math.Trunc(f) {
+		return lwm2m.Float(f)
+	} else if math.Abs(f) < 1<<53 {
+		return lwm2m.Integer(int64(f))
+	}
+	if i, err := strconv.ParseInt(n.String(), 10, 64); err == nil {
+		return lwm2m.Integer(i)
+	}
+	return lwm2m.Float(n.Float64())
+}
+
+// millisFrom is the number from which on a time counts milliseconds: as seconds it would be in the year 5138.
+const millisFrom = 1e11
+
+func (b *builder) parseTime(field string, v value) mapping.Time {
+	if ms := v.number.Float64(); v.isNumber {
+		if ms < millisFrom {
+			ms *= 1000
+		}
+		return b.ownTime(field, time.UnixMilli(int64(math.Round(min(max(ms, 0), series.MaxTime+1)))))
+	}
+	at, err := platform.ParseTime(strings.TrimSpace(v.Text()))
+	if err != nil {
+		b.warn("%s is missing, or no time in RFC 3339 or Unix seconds: the data gets the time of the payload.", field)
+		return mapping.Time{At: b.At}
+	}
+	return b.ownTime(field, at)
+}

@@ -1,0 +1,65 @@
+package decoders
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/wire"
+	"dormouse/internal/decoded"
+	"dormouse/node/owner"
+)
+
+const (
+	expireEvery = time.Hour
+	expireBytes = 32 << 10 // of one batch
+)
+
+// expirePayloads deletes the kept payloads of a shard that are older than their decoder's keepDays. Those
+// of a removed decoder stay for the default, because it may be added again.
+func (s *Service) expirePayloads(ctx context.Context, at owner.Here) (next time.Time, err error) {
+	var batch wire.Batch
+	flush := func(least int) error {
+		if len(batch.Bytes()) < least {
+			return nil
+		}
+		deletes := batch
+		batch = wire.Batch{}
+		return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+			fx.Batch.Append(&deletes)
+			return nil
+		})
+	}
+	err = s.eachRecord(ctx, at.Shard(), wire.ClassPayload, nil, nil, func(key, record []byte) ([]byte, error) {
+		stays, skipTo, err := s.stays(key, record)
+		if err == nil && !stays {
+			batch.Delete(wire.ClassPayload, key)
+		}
+		return skipTo, cmp.Or(err, flush(expireBytes))
+	})
+	return time.Now().Add(expireEvery), cmp.Or(err, flush(1))
+}
+
+// stays judges a record of wire.ClassPayload. The records before skipTo stay too.
+func (s *Service) stays(key, record []byte) (stays bool, skipTo []byte, err error) {
+	if tenant, name, isProgress := splitKey(key); isProgress {
+		_, found, err := s.loadTarget(tenant, name)
+		return found, nil, err
+	}
+	k, err := decoded.ParseKept(key, record)
+	if err != nil {
+		return true, nil, err
+	}
+	days := defaultKeepDays
+	if to, err := s.In(k.Tenant).loadInside(k.Decoder); err == nil {
+		days = to.inside.KeepDays
+	} else if !errors.Is(err, errNotInside) {
+		return true, nil, err
+	}
+	if k.Arrival().AddDate(0, 0, days).After(time.Now()) {
+		return true, wire.PrefixEnd(k.Prefix()), nil
+	}
+	return false, nil, nil
+}

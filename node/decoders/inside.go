@@ -1,0 +1,155 @@
+package decoders
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+
+	"dormouse/codec/format"
+	"dormouse/internal/decoded"
+	"dormouse/internal/omameter"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/script"
+)
+
+// Bounds and defaults of a decoder that runs inside the node.
+const (
+	defaultPort, maxPort         = 1, 255
+	defaultKeepDays, maxKeepDays = 7, 90
+	maxOutput                    = 64 << 10 // bytes
+)
+
+// insideRecord defines a script or a built-in decoder, from format level 4 on.
+type insideRecord struct {
+	Script   []byte          `json:"script,omitempty"` // as text, JSON could make it six times as long
+	Builtin  string          `json:"builtin,omitempty"`
+	FPort    int             `json:"fPort"`
+	Output   json.RawMessage `json:"output,omitempty"`
+	KeepDays int             `json:"keepDays"`
+}
+
+func unprocessable(format string, args ...any) error {
+	return backend.Refuse(backend.ErrUnprocessable, format, args...)
+}
+
+func isSet(text *string) bool { return text != nil && *text != "" }
+
+// changeInside returns a definition with a change. old is nil for a new one. It does not run the script.
+func (s *Service) changeInside(old *insideRecord, c *backend.DecoderChange) (*insideDecoder, error) {
+	if err := format.Require(s.o.Level(), format.Fourth, "decode by scripts and built-in decoders"); err != nil {
+		return nil, err
+	}
+	r := *cmp.Or(old, &insideRecord{FPort: defaultPort, KeepDays: defaultKeepDays})
+	if isSet(c.Builtin) {
+		r.Script, r.Builtin = nil, *c.Builtin
+	} else if c.Script != nil {
+		r.Script, r.Builtin = []byte(*c.Script), ""
+	}
+	r.FPort, r.KeepDays = *cmp.Or(c.FPort, &r.FPort), *cmp.Or(c.KeepDays, &r.KeepDays)
+	if string(c.Output) == "null" {
+		r.Output = nil
+	} else if len(c.Output) > 0 {
+		r.Output = c.Output
+	}
+	switch {
+	case isSet(c.Secret) || isSet(c.Authorization) || len(c.Timeout) > 0 && string(c.Timeout) != "null":
+		return nil, unprocessable("secret, authorization and timeout go with a url.")
+	case r.Builtin != "" && r.Builtin != omameter.Name:
+		return nil, unprocessable("builtin: there is no %.40q, but %s.", r.Builtin, omameter.Name)
+	case r.Builtin != "" && c.FPort != nil:
+		return nil, unprocessable("fPort: it goes with a script.")
+	case r.Builtin == "" && len(bytes.TrimSpace(r.Script)) == 0:
+		return nil, unprocessable("script: it is empty. It needs a function decodeUplink(input).")
+	case len(r.Script) > script.MaxSource:
+		return nil, unprocessable("script: it has %d bytes, at most %d (%d KiB) are taken.", len(r.Script), script.MaxSource, script.MaxSource>>10)
+	case len(c.Output) > maxOutput:
+		return nil, unprocessable("output: it has %d bytes, at most %d are taken.", len(c.Output), maxOutput)
+	case r.FPort < 0 || r.FPort > maxPort:
+		return nil, unprocessable("fPort: %d is not between 0 and %d.", r.FPort, maxPort)
+	case r.KeepDays < 0 || r.KeepDays > maxKeepDays:
+		return nil, unprocessable("keepDays: %d is not between 0 and %d.", r.KeepDays, maxKeepDays)
+	}
+	d, err := r.prepare()
+	if err != nil {
+		return nil, unprocessable("%v", err)
+	}
+	return d, nil
+}
+
+// applyInside is applyChange for a script or a built-in decoder. A worker loads a new script first.
+func (s *Service) applyInside(ctx context.Context, r *record, c *backend.DecoderChange) error {
+	d, err := s.changeInside(r.Inside, c)
+	if err != nil {
+		return err
+	}
+	if *r = (record{Inside: d.insideRecord}); !isSet(c.Script) {
+		return nil
+	}
+	problem, err := s.workers.Check(ctx, s.tenant, d.program)
+	if problem != "" {
+		return unprocessable("script: %s", problem)
+	}
+	return err
+}
+
+// present fills in the members of the API, but for the script.
+func (r *insideRecord) present(d *backend.Decoder) {
+	if d.Kind, d.Builtin, d.KeepDays = backend.DecoderBuiltin, r.Builtin, &r.KeepDays; r.Builtin == "" {
+		d.Kind, d.FPort = backend.DecoderScript, &r.FPort
+	}
+	if r.Output != nil {
+		d.Output = &r.Output
+	}
+}
+
+// insideDecoder is ready to run. It does not change.
+type insideDecoder struct {
+	*insideRecord
+	program *script.Program // nil for one that is built in
+	output  *decoded.Output
+}
+
+func (r *insideRecord) prepare() (d *insideDecoder, err error) {
+	if d = (&insideDecoder{insideRecord: r}); r.Builtin == "" {
+		d.program = script.NewProgram(string(r.Script))
+	}
+	d.output, err = decoded.ParseOutput(r.Output)
+	return d, err
+}
+
+// outcome is what an insideDecoder has made of a payload.
+type outcome struct {
+	script.Result
+	result   *decoded.Result // nil with a Failure
+	warnings []string
+}
+
+// decodeInside runs a decoder for the tenant, whose queues take turns at the workers. An error is not the fault of the payload or the script.
+func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoded.Payload, value []byte, queue string) (o outcome, err error) {
+	if d.program == nil {
+		if o.result, err = d.output.Meter(p, value); err == nil {
+			o.warnings = o.result.Warnings
+		}
+	} else {
+		call := script.Call{Tenant: s.tenant, Decoder: queue, Program: d.program, Bytes: value, FPort: d.FPort, Time: p.At, Path: p.Path.String()}
+		if o.Result, err = s.workers.Run(ctx, &call); err != nil {
+			return o, err
+		}
+		if err = errors.New(o.Failure); o.Failure == "" {
+			o.result, o.warnings, err = d.output.Script(p, o.JSON)
+		}
+	}
+	if err != nil {
+		o.Failure = sentence(strings.TrimPrefix(err.Error(), "omameter: "))
+	}
+	return o, nil
+}
+
+// DecodesInside is endpoint.Env.DecodesInside.
+func (s *Service) DecodesInside(tenant, name string) bool {
+	to, found, _ := s.loadTarget(tenant, name) // the job's first run logs a failure
+	return found && to.inside != nil
+}

@@ -1,0 +1,198 @@
+package decoders
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/actors/decoding"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/decoded"
+	"dormouse/internal/timing"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// progress is how far a shard has decoded a tenant's payloads again (docs/formats/decoders.md).
+type progress struct {
+	backend.Redecoded
+	Revision uint64 `json:"revision"`       // of the decoder, at least
+	Next     []byte `json:"next,omitempty"` // the key at which it goes on; none when it has ended
+}
+
+// prefix begins the keys of the payloads that it may concern.
+func (p *progress) prefix(tenant string) []byte {
+	device, _ := ids.ParseObject(cmp.Or(p.Device, "0")) // Redecode has checked it
+	return decoded.KeptPrefix(tenant, device)
+}
+
+// addTo counts the shard's part into what the API shows. p may be nil.
+func (p *progress) addTo(d *backend.Decoder) {
+	if p == nil {
+		return
+	}
+	*d.Redecoding = *d.Redecoding || p.Next != nil
+	if all := d.LastRedecode; all == nil || all.Started.Before(p.Started) {
+		d.LastRedecode = &p.Redecoded
+	} else if all.Started.Equal(p.Started) {
+		all.Replaced, all.Failed, all.Failure = all.Replaced+p.Replaced, all.Failed+p.Failed, cmp.Or(all.Failure, p.Failure)
+	}
+}
+
+// readProgress returns nil if the shard was never asked.
+func (s *Service) readProgress(shard ids.Shard, name string) (p *progress, err error) {
+	record, found, err := s.o.Env.State.Get(shard, wire.ClassPayload, decoded.ProgressKey(s.tenant, name), nil)
+	if found {
+		err = json.Unmarshal(record, &p)
+	}
+	return p, err
+}
+
+func (s *Service) saveProgress(ctx context.Context, at owner.Here, name string, p *progress) error {
+	record, err := json.Marshal(p)
+	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+		fx.Batch.Put(wire.ClassPayload, decoded.ProgressKey(s.tenant, name), record)
+		return err
+	})
+}
+
+var _ backend.Redecoder = (*Service)(nil)
+
+var errRedecoding = backend.Refuse(backend.ErrConflict, "The payloads of this decoder are being decoded again: wait until that has ended.")
+
+// Redecode implements backend.Redecoder. It asks the shards in their order, so that of two requests at once the first gets all.
+func (s *Service) Redecode(ctx context.Context, tenant, name string, r backend.Redecode) error {
+	s = s.In(access.Stored(tenant))
+	d, err := s.Decoder(ctx, tenant, name)
+	device, badDevice := ids.ParseObject(r.Device)
+	switch {
+	case err != nil:
+		return err
+	case d.Kind == backend.DecoderURL:
+		return unprocessable("Only scripts and built-in decoders keep their payloads, and %s is a service.", name)
+	case r.Device != "" && (badDevice != nil || device == 0):
+		return unprocessable("device: %.40q is the ID of no device.", r.Device)
+	case !r.To.IsZero() && !r.From.Before(r.To):
+		return unprocessable("dateFrom must lie before dateTo.")
+	case *d.Redecoding:
+		return errRedecoding
+	}
+	to, err := s.loadInside(name)
+	if err != nil {
+		return err
+	}
+	p := progress{Redecoded: backend.Redecoded{Redecode: r, Started: time.Now().UTC()}, Revision: to.revision}
+	p.Next = p.prefix(s.tenant)
+	for shard := ids.Shard(0); shard < ids.Shard(s.o.Env.Shards) && err == nil; shard++ {
+		if r.Device == "" || shard == s.o.Env.Shards.OfObject(device) {
+			_, err = startRedecode.Call(context.WithoutCancel(ctx), s, redecodeArgs{queueArgs{In: shard, Decoder: name}, p})
+		}
+	}
+	return err
+}
+
+type redecodeArgs struct {
+	queueArgs
+	Progress progress `json:"progress"`
+}
+
+var startRedecode = owner.NewVoid("startRedecode", owner.Again, (*Service).startRedecode)
+
+func (s *Service) startRedecode(ctx context.Context, at owner.Here, a *redecodeArgs) error {
+	s.starting.Lock()
+	defer s.starting.Unlock()
+	defer s.redecoder.Wake(a.In)
+	switch old, err := s.readProgress(a.In, a.Decoder); {
+	case err != nil, old != nil && old.Started.Equal(a.Progress.Started):
+		return err
+	case old != nil && old.Next != nil:
+		return errRedecoding
+	}
+	return s.saveProgress(ctx, at, a.Decoder, &a.Progress)
+}
+
+// splitKey returns the tenant of a key of wire.ClassPayload, and the decoder if the record is a progress.
+func splitKey(key []byte) (tenant, decoder string, isProgress bool) {
+	name, _, _ := bytes.Cut(key, []byte{0})
+	rest, isProgress := bytes.CutPrefix(key, decoded.ProgressKey(string(name), ""))
+	return string(name), string(rest), isProgress
+}
+
+// resumeRedecoding starts a lane for each progress of a shard that has not ended.
+func (s *Service) resumeRedecoding(ctx context.Context, at owner.Here) (next time.Time, err error) {
+	pause := expireEvery
+	err = s.eachRecord(ctx, at.Shard(), wire.ClassPayload, nil, nil, func(key, record []byte) ([]byte, error) {
+		tenant, name, isProgress := splitKey(key)
+		if !isProgress {
+			return wire.PrefixEnd(decoding.TenantPrefix(tenant)), nil
+		}
+		var p progress
+		err := json.Unmarshal(record, &p)
+		if s := s.In(tenant); p.Next != nil {
+			pause = time.Second
+			s.startLane(ctx, lane{s.queueOf(name), at.Shard(), true}, func() error { return s.redecode(ctx, at, name) })
+		}
+		return nil, err
+	})
+	return time.Now().Add(pause), err
+}
+
+// redecode goes on from the shard's progress. A payload that is decoded twice has its results once, so that is saved only now and then.
+func (s *Service) redecode(ctx context.Context, at owner.Here, name string) error {
+	p, err := s.readProgress(at.Shard(), name)
+	if err != nil || p == nil || p.Next == nil {
+		return err
+	}
+	if to, err := s.loadInside(name); (err != nil || to.revision < p.Revision) && time.Since(p.Started) < abandonAfter {
+		return nil // this node may not have the mended script yet
+	}
+	saved := time.Now()
+	err = s.eachRecord(ctx, at.Shard(), wire.ClassPayload, p.prefix(s.tenant), p.Next, func(key, record []byte) ([]byte, error) {
+		k, err := decoded.ParseKept(key, record)
+		if p.Next = key; err == nil && time.Since(saved) > time.Second {
+			saved, err = time.Now(), s.saveProgress(ctx, at, name, p)
+		}
+		switch {
+		case err != nil, k.Decoder != name:
+			return wire.PrefixEnd(k.Prefix()), err
+		case k.At.Before(p.From), !p.To.IsZero() && !k.At.Before(p.To):
+			return nil, nil
+		}
+		return nil, s.replaceResults(ctx, at, &k, p)
+	})
+	if errors.Is(err, errNotInside) {
+		p.Failed, p.Failure = p.Failed+1, sentence(err.Error())
+	} else if err != nil {
+		return err
+	}
+	p.Next = nil
+	return s.saveProgress(ctx, at, name, p)
+}
+
+// New payloads go first. A kept one looks so often whether they are through, and then takes its turn all the same.
+const yieldPause, maxYields = 10 * time.Millisecond, 100
+
+func (s *Service) replaceResults(ctx context.Context, at owner.Here, k *decoded.Kept, p *progress) error {
+	for i := 0; i < maxYields && s.lanes.isRunning(lane{Queue: s.queueOf(k.Decoder), shard: at.Shard()}); i++ {
+		timing.Sleep(ctx, yieldPause)
+	}
+	to, err := s.loadInside(k.Decoder)
+	if err != nil {
+		return err
+	}
+	o, err := s.decodeInside(ctx, to.inside, k.Payload, k.Bytes, k.Decoder+"/again")
+	if o.result == nil {
+		p.Failed, p.Failure = p.Failed+1, o.Failure
+		return err
+	}
+	p.Replaced++
+	return deliver(ctx, at, k.Device, func(reply func(error)) endpoint.Event {
+		return &endpoint.DecodedAgain{Key: k.Key(), Result: o.result, Reply: reply}
+	})
+}

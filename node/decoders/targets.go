@@ -1,0 +1,64 @@
+package decoders
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"dormouse/actors/decoding"
+	"dormouse/codec/decoder"
+)
+
+// targets are the decoders inside the node that were read since a definition last changed.
+// A script is too long to be read for each payload.
+type targets struct {
+	mark string   // system.Group.DefinitionsMark
+	read sync.Map // decoding.Queue to *target
+}
+
+// loadTarget returns a tenant's decoder, or false if there is none.
+func (s *shared) loadTarget(tenant, name string) (*target, bool, error) {
+	mark, err := s.o.Group.DefinitionsMark()
+	if err != nil {
+		return nil, false, err
+	}
+	all, q := s.targets.Load(), decoding.Queue{Tenant: tenant, Decoder: name}
+	if all == nil || all.mark != mark {
+		all = &targets{mark: mark}
+		s.targets.Store(all)
+	}
+	if to, found := all.read.Load(q); found {
+		return to.(*target), true, nil
+	}
+	to, found, err := s.readTarget(tenant, name)
+	if found && to.inside != nil {
+		all.read.Store(q, to)
+	}
+	return to, found, err
+}
+
+// readTarget finds a decoder, and decrypts its secrets or prepares its script.
+func (s *shared) readTarget(tenant, name string) (*target, bool, error) {
+	d, whose, found, err := s.findDefinition(tenant, name)
+	if err != nil || !found {
+		return nil, false, err
+	}
+	c := &target{name: name, revision: d.Revision, timeout: time.Duration(d.Record.Timeout) * time.Millisecond}
+	if d.Record.Inside != nil {
+		c.inside, err = d.Record.Inside.prepare()
+	} else if c.url, err = decoder.Address(d.Record.URL); err == nil && d.Record.Secret != nil {
+		var secret []byte
+		if secret, err = s.o.Env.Seal.Open(nil, d.Record.Secret, sealPlace(whose, name)); err == nil {
+			c.key = decoder.KeyOf(string(secret))
+		}
+	}
+	if err == nil && d.Record.Authorization != nil {
+		var header []byte
+		header, err = s.o.Env.Seal.Open(nil, d.Record.Authorization, authorizationPlace(whose, name))
+		c.authorization = string(header)
+	}
+	if err != nil {
+		return nil, false, fmt.Errorf("decoders: decoder %s of tenant %s: %w", name, whose, err)
+	}
+	return c, true, nil
+}
