@@ -157,7 +157,8 @@ func sharedPackage(pkg string, by source) bool {
 	name, isInternal := strings.CutPrefix(pkg, "internal/")
 	forAll := inside(name, "storetest", "seedtest", "errortext", "pemfile", "timing", "reading", "ports")
 	forServer := inside(name, "changelog", "participant", "desired", "radiocell", "jsonobject", "devicetexts", "alarmrule")
-	return isInternal && (forAll || forServer && inside(by.dir(), "actors", "node", "internal"))
+	forCodecToo := name == "omameter" && by.tree() != "bench" // simulated meters have their own encoder
+	return isInternal && (forAll || forCodecToo || forServer && inside(by.dir(), "actors", "node", "internal"))
 }
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.

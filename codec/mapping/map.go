@@ -132,7 +132,7 @@ func (m *mapper) node(n *lwm2m.Node) {
 		})
 	}
 	for i := range to.Actions {
-		if a := &to.Actions[i]; a.Decoder != "" && !m.news.idle {
+		if a := &to.Actions[i]; a.Decoder != "" && m.news.reaches(a.Decoder) {
 			m.Jobs = append(m.Jobs, Job{when, n.Path, a.Decoder, appendBytes(nil, n.Value), m.news.old})
 		} else if a.Decoder == "" && a.Name != done {
 			m.action(n, when, a.Name)

@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
+	"dormouse/internal/omameter"
 	"dormouse/internal/reading"
 )
 
@@ -38,6 +39,10 @@ type news struct {
 
 // counts reports whether the value counts an open alarm up.
 func (n news) counts() bool { return !n.idle && !n.repeated }
+
+// reaches reports whether the value goes to a decoder. A meter's payload always does: the meter
+// takes it for delivered, and the times inside it tell a repeat.
+func (n news) reaches(decoder string) bool { return !n.idle || decoder == omameter.Name }
 
 // newsOf compares a value with the one before it. r is nil for a resource that nobody defined.
 func (m *mapper) newsOf(n *lwm2m.Node, kind reading.Kind, r *protocol.Resource) news {

@@ -163,8 +163,8 @@ func TestCoreEqualsTheFacts(t *testing.T) {
 			}
 		}
 	}
-	if all := Core().Objects(); len(all) != count || count != 300 {
-		t.Errorf("%d objects, %d facts, want 300 of each", len(all), count)
+	if all := Core().Objects(); len(all) != count || count != 319 {
+		t.Errorf("%d objects, %d facts, want 319 of each", len(all), count)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
+	"dormouse/internal/omameter"
 )
 
 // Marked is an object of a device that has instances, and resources that are marked autoObserve.
@@ -41,11 +42,26 @@ func (s *Set) Marked(list link.ObjectList, enabler lwm2m.Version) (out []Marked)
 			}
 		}
 		m.Resources = s.markedResources(m.Object, link.VersionOf(m.Object, list.Version(m.Object), enabler))
+		if s.isDelivered(m.Object, out, list, enabler) {
+			latest, _ := omameter.Latest(m.Object)
+			m.Resources = slices.DeleteFunc(m.Resources, func(r MarkedResource) bool { return r.ID == latest })
+		}
 		if len(m.Instances) > 0 && len(m.Resources) > 0 {
 			out = append(out, m)
 		}
 	}
 	return out
+}
+
+// isDelivered reports that the payloads of a meter object come by a recorded delivery object.
+// That has a lower ID, so it is among the earlier ones if the device has an instance of it.
+func (s *Set) isDelivered(object uint16, earlier []Marked, list link.ObjectList, enabler lwm2m.Version) bool {
+	delivery, ok := omameter.DeliveryOf(object)
+	if !ok || !slices.ContainsFunc(earlier, func(m Marked) bool { return m.Object == delivery }) {
+		return false
+	}
+	r := s.Protocol(delivery, link.VersionOf(delivery, list.Version(delivery), enabler)).Resource(omameter.Delivered)
+	return r != nil && r.Mapping != nil && r.Mapping.AutoObserve && slices.Contains(r.Mapping.Actions, Action{Decoder: omameter.Name})
 }
 
 func (s *Set) markedResources(object uint16, v lwm2m.Version) (list []MarkedResource) {
@@ -73,11 +89,12 @@ type Observation struct {
 
 // Observed are the paths to observe on a device that refuses nothing, ascending: the object for
 // several instances, the instance for several resources, and each resource of an object in which
-// one has attributes. The server itself plans from Marked, and heeds what the device refuses.
+// one has attributes or a meter's payload. The server itself plans from Marked, and heeds
+// what the device refuses.
 func (s *Set) Observed(list link.ObjectList, enabler lwm2m.Version) (out []Observation) {
 	for _, m := range s.Marked(list, enabler) {
-		switch {
-		case len(m.Instances)*len(m.Resources) == 1 || slices.ContainsFunc(m.Resources, hasAttributes):
+		switch _, isMeter := omameter.Latest(m.Object); {
+		case isMeter || len(m.Instances)*len(m.Resources) == 1 || slices.ContainsFunc(m.Resources, hasAttributes):
 			for _, instance := range m.Instances {
 				for _, r := range m.Resources {
 					out = append(out, Observation{lwm2m.NewPath(m.Object, instance, r.ID), r.Attributes})

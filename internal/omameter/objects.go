@@ -37,3 +37,24 @@ func HasIntervals(object uint16) bool { return object >= 10266 && object <= 1027
 
 // HasEvents reports whether an object records an alarm or events.
 func HasEvents(object uint16) bool { return object >= 10272 && object <= 10285 }
+
+// Latest returns the resource in which an object delivers what is new. ok is false for an
+// object without payloads.
+func Latest(object uint16) (resource uint16, ok bool) {
+	switch {
+	case HasIntervals(object):
+		return LatestIntervals, true
+	case HasEvents(object):
+		return LatestEvents, true
+	}
+	return Delivered, object == IntervalDelivery || object == EventDelivery
+}
+
+// DeliveryOf returns the delivery object that can carry the payloads of an object. ok is
+// false if there is none.
+func DeliveryOf(object uint16) (delivery uint16, ok bool) {
+	if HasIntervals(object) {
+		return IntervalDelivery, true
+	}
+	return EventDelivery, HasEvents(object)
+}

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/query"
+	"dormouse/internal/omameter"
 )
 
 // Wanted is what the server wants observed on a device.
@@ -41,7 +42,8 @@ type Step struct {
 //
 // Several resources share the observation of their instance, and several instances that of their
 // object. If a resource has attributes, each resource of its object is observed alone, because
-// thresholds hold only for a resource. The History overrides both.
+// thresholds hold only for a resource. The History overrides both. The resources of an object
+// with a meter's payload never share one.
 func Plan(w *Wanted, h *History) (steps []Step) {
 	p := newPlanner(w, h)
 	objects := make([]layout, len(w.Marked))
@@ -110,11 +112,18 @@ func (p planner) choose(m *protocol.Marked) layout {
 
 // canShare reports whether the device may observe an object or instance.
 func (p planner) canShare(path lwm2m.Path) bool {
-	if path.IsInstance() && p.noInstances[path.Object()] {
+	if isOfMeter(path) || path.IsInstance() && p.noInstances[path.Object()] {
 		return false
 	}
 	r := p.refused[path]
 	return r == nil || !r.lasting() || r.Reason == Full || r.Reason == Silent
+}
+
+// isOfMeter reports a path in an object with a meter's payload. A meter counts the payload as
+// delivered only if the server asks for that very resource.
+func isOfMeter(path lwm2m.Path) bool {
+	_, ok := omameter.Latest(path.Object())
+	return ok
 }
 
 // needsInstance reports that the device does not observe a resource alone, and that observing
@@ -148,7 +157,7 @@ func (p planner) takesRoom(path lwm2m.Path) bool {
 }
 
 func (p planner) covered(path lwm2m.Path) bool {
-	contains := func(q lwm2m.Path) bool { return q.Contains(path) }
+	contains := func(q lwm2m.Path) bool { return q == path || q.Contains(path) && !isOfMeter(path) }
 	return slices.ContainsFunc(p.ByHand, func(o observe.Observation) bool { return slices.ContainsFunc(o.Paths, contains) })
 }
 

@@ -83,6 +83,11 @@ func TestPlan(t *testing.T) {
 			[]Refusal{room(2), refusal("/7", coap.MethodNotAllowed), refusal("/7/0", coap.MethodNotAllowed)}, "/7/0/1 /7/0/2! /8/0/1 /5/0/3!"},
 		{"people's observations take room", Wanted{Marked: []protocol.Marked{object(7, 1, "st=1", ""), object(8, 1, "")}, ByHand: observe.Set{{Paths: []lwm2m.Path{path("/8")}}}},
 			[]Refusal{room(2)}, "/7/0 /8/0/1="},
+		{"a meter shares nothing", Wanted{Marked: []protocol.Marked{object(10262, 1, "", ""), object(10266, 2, "")}}, nil, "/10262/0/1 /10262/0/2 /10266/0/1 /10266/1/1"},
+		{"nor after a refusal", Wanted{Marked: []protocol.Marked{object(10272, 1, "")}}, []Refusal{refusal("/10272/0/1", coap.MethodNotAllowed)}, "/10272/0/1"},
+		{"nor without room", Wanted{Marked: []protocol.Marked{object(10266, 2, "", "")}}, []Refusal{room(2)}, "/10266/0/1 /10266/0/2 /10266/1/1!? /10266/1/2!"},
+		{"nor with people", Wanted{Marked: []protocol.Marked{object(10266, 2, "")}, ByHand: observe.Set{{Paths: []lwm2m.Path{path("/10266/0"), path("/10266/1/1")}}}},
+			nil, "/10266/0/1 /10266/1/1="},
 	} {
 		var got []string
 		for _, s := range Plan(&tc.wanted, &History{Refusals: tc.refusals}) {
