@@ -12,12 +12,13 @@ var (
 		"records": "The names of the resources that recordObject maps in the newest version.",
 	}))
 	recordedSchema = schemaOf[suggest.Recorded]("RecordedObject", notes{
-		"deviceProtocols":                  "Without a version, the newest of each major number.",
-		"deviceProtocols.created":          "The definition is copied from the registry. Otherwise the tenant has one, which stays.",
-		"deviceProtocols.resources":        "Empty if the object measures no number.",
-		"deviceProtocols.resources.kept":   "The resource has a mapping already, which stays as it is.",
-		"deviceProtocols.resources.series": "Absent if a kept mapping makes no measurement.",
-		"deviceProtocols.text":             "The result in sentences.",
+		"deviceProtocols":                   "Without a version, the newest of each major number.",
+		"deviceProtocols.created":           "The definition is copied from the registry. Otherwise the tenant has one, which stays.",
+		"deviceProtocols.resources":         "Empty if the object measures no number.",
+		"deviceProtocols.resources.kept":    "The resource has a mapping already, which stays as it is.",
+		"deviceProtocols.resources.series":  "Absent if the mapping itself makes no measurement.",
+		"deviceProtocols.resources.decoder": "The decoder that gets the values. For a meter object it is oma-meter, which is created if the tenant lacks it.",
+		"deviceProtocols.text":              "The result in sentences.",
 	})
 )
 

@@ -29,6 +29,7 @@ func (a *App) openAccess(given Options) error {
 	if err := a.newDecoders(group); err != nil {
 		return err
 	}
+	a.protocols.CreateDecodersWith(a.decoders.PutDecoder)
 	o := access.Options{Group: group, Log: a.logger, Level: a.formats.Level, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
 	if err := a.config.SingleSignOn.Check(a.config.OIDCIssuer); err != nil {
 		return fmt.Errorf("app: %w", err)

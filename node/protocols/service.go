@@ -26,6 +26,7 @@ type Service struct {
 	log   *slog.Logger
 
 	decoders    func(tenant string) ([]string, error)
+	putDecoder  PutDecoder
 	afterRecord func(ctx context.Context, tenant string, object uint16)
 
 	view  atomic.Pointer[view]

@@ -1,6 +1,7 @@
 package protocols
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -31,6 +32,9 @@ func (s *Service) Record(ctx context.Context, by *access.Principal, object uint1
 		if err != nil || dryRun || len(edits) == 0 {
 			return result, err
 		}
+		if err := s.ensureMeterDecoder(ctx, by, result); err != nil {
+			return result, err
+		}
 		if err = s.define(ctx, by, edits...); err == nil && s.afterRecord != nil {
 			s.afterRecord(ctx, by.Tenant, object)
 		}
@@ -57,27 +61,51 @@ func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (
 		if t.Created = set.Protocol(o.ID, o.Version) == nil; t.Created {
 			edits = append(edits, definitions.Creating(key.String(), definition{protocol.Definition{Object: o, Created: now(), Updated: now()}}))
 		}
-		taken := seriesOfOthers(set, o)
-		for _, r := range suggest.Resources(o) {
-			m := mapped.Protocol(o.ID, o.Version).Resource(r.ID).Mapping
-			resource := suggest.RecordedResource{ID: r.ID, Name: r.Name, Kept: m != nil}
-			if m == nil {
-				m = new(suggest.Mapping(o, r, func(series string) bool { return taken[series] }))
-				if err := format.Require(s.level(), m.Level(), "take the unit of a measurement from the device"); err != nil {
-					return result, nil, err
-				}
-				edits = append(edits, mappings.Creating(mappingName(key, r.ID), mapping{*m}))
-			}
-			if m.Measurement != nil {
-				resource.Series = m.Measurement.Fragment + "." + m.Measurement.Series
-				taken[resource.Series] = true
-			}
-			t.Resources = append(t.Resources, resource)
+		more, err := s.planMappings(&t, mapped.Protocol(o.ID, o.Version), seriesOfOthers(set, o))
+		if err != nil {
+			return result, nil, err
 		}
+		edits = append(edits, more...)
 		t.Text = t.Describe()
 		result.Types = append(result.Types, t)
 	}
 	return result, edits, nil
+}
+
+// planMappings adds the suggested resources of p to t, and returns the edits that map those without
+// a mapping. taken has the series of other resources.
+func (s *Service) planMappings(t *suggest.RecordedType, p *protocol.Protocol, taken map[string]bool) (edits []system.Edit, err error) {
+	resources, err := s.payloadsToRecord(p.Object, t.Created)
+	if err != nil {
+		return nil, err
+	}
+	mappingOf := suggest.PayloadMapping
+	if resources == nil {
+		resources = suggest.Resources(p.Object)
+		mappingOf = func(r *model.Resource) protocol.Mapping {
+			return suggest.Mapping(p.Object, r, func(series string) bool { return taken[series] })
+		}
+	}
+	for _, r := range resources {
+		m := p.Resource(r.ID).Mapping
+		resource := suggest.RecordedResource{ID: r.ID, Name: r.Name, Kept: m != nil}
+		if m == nil {
+			m = new(mappingOf(r))
+			if err := format.Require(s.level(), m.Level(), "take the unit of a measurement from the device"); err != nil {
+				return nil, err
+			}
+			edits = append(edits, mappings.Creating(mappingName(protocol.KeyOf(p.Object), r.ID), mapping{*m}))
+		}
+		if m.Measurement != nil {
+			resource.Series = m.Measurement.Fragment + "." + m.Measurement.Series
+			taken[resource.Series] = true
+		}
+		for _, a := range m.Actions {
+			resource.Decoder = cmp.Or(resource.Decoder, a.Decoder)
+		}
+		t.Resources = append(t.Resources, resource)
+	}
+	return edits, nil
 }
 
 // definitionsToRecord returns the definition by which a device with version v of the object is

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
+	"dormouse/internal/omameter"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/protocols/protocolstest"
@@ -28,7 +29,7 @@ func (c client) record(object uint16, v lwm2m.Version) []suggest.RecordedType {
 // each mapping is one that a user could save, and no two resources share a series.
 func TestRecordEveryObject(t *testing.T) {
 	t.Parallel()
-	_, acme := clients(t)
+	_, acme, _ := meterClients(t)
 	for _, o := range suggest.Registry() {
 		for _, recorded := range acme.record(o.ObjectID, lwm2m.Version{}) {
 			if (len(recorded.Resources) == 0) != strings.Contains(recorded.Text, "nothing is recorded") || len(recorded.Resources) > suggest.MaxResources {
@@ -47,8 +48,11 @@ func TestRecordEveryObject(t *testing.T) {
 			if m == nil {
 				continue
 			}
-			if _, err := protocol.ParseMapping(protocol.AppendMapping(nil, m), &r); err != nil || !m.AutoObserve || o.ID < 3 || set.Registry().Secret(path) {
+			if _, err := protocol.ParseMapping(protocol.AppendMapping(nil, m), &r); err != nil || m.AutoObserve == (r.ID == omameter.History) || o.ID < 3 || set.Registry().Secret(path) {
 				t.Errorf("%s: %+v, %v", path, m, err)
+			}
+			if m.Measurement == nil {
+				continue
 			}
 			series := m.Measurement.Fragment + "." + m.Measurement.Series
 			if other, taken := owners[series]; taken && (other.Object() != o.ID || other != path && o.Resource(other.Resource()) != nil && o.Version.Major == 1) {

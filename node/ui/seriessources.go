@@ -2,6 +2,7 @@ package ui
 
 import (
 	"cmp"
+	"encoding/json"
 	"net/url"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/internal/omameter"
 	"dormouse/node/backend"
 	"dormouse/node/ui/words"
 )
@@ -46,12 +48,22 @@ type objectTypeResource struct {
 
 // seriesMapping is the part of a mapping that concerns charts.
 type seriesMapping struct {
-	Measurement *struct{ Series string }
-	AutoObserve bool
+	Measurement   *struct{ Series string }
+	AutoObserve   bool
+	CustomActions []json.RawMessage // a name, or {"decoder":"name"}
 }
 
 func (r *objectTypeResource) isMeasured() bool {
 	return r.Mapping != nil && r.Mapping.Measurement != nil
+}
+
+// isRecorded reports a resource that is measured. Of a meter object only the decoded payload counts.
+func (t *objectType) isRecorded(r objectTypeResource) bool {
+	latest, isMeter := omameter.Latest(uint16(t.Object))
+	if isMeter {
+		return r.ID == int(latest) && r.Mapping != nil && len(r.Mapping.CustomActions) > 0
+	}
+	return r.isMeasured()
 }
 
 const (

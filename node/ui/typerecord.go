@@ -123,7 +123,7 @@ func recordOfDevice(v *visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !v.can(access.DataRead) || !slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.Series != "" }) {
+	if !v.can(access.DataRead) || !slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
 		return recordedAddress(t), nil
 	}
 	return deviceAddress(device, "measurements"), nil
@@ -135,7 +135,7 @@ func (s *seriesSources) recordOffers() (offers []recordOffer) {
 	for _, o := range registryObjects() {
 		id := int(o.ObjectID)
 		unrecorded := slices.Contains(s.unknown, id) || slices.ContainsFunc(s.types, func(t objectType) bool {
-			return t.Object == id && len(t.instances) > 0 && !slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool { return r.isMeasured() })
+			return t.Object == id && len(t.instances) > 0 && !slices.ContainsFunc(t.Resources, t.isRecorded)
 		})
 		if unrecorded && len(o.Records) > 0 {
 			offers = append(offers, newRecordOffer(&o))

@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/internal/omameter"
 	"dormouse/node/backend"
 )
 
@@ -40,7 +41,11 @@ func Registry() (list []RegistryObject) {
 		}
 		last := &list[len(list)-1]
 		last.Name, last.Versions, last.Records = o.Name, append(last.Versions, o.Version.String()), []string{}
-		for _, r := range Resources(o) {
+		resources := Payloads(o)
+		if resources == nil {
+			resources = Resources(o)
+		}
+		for _, r := range resources {
 			last.Records = append(last.Records, r.Name)
 		}
 	}
@@ -64,20 +69,23 @@ type RecordedType struct {
 
 // RecordedResource is a suggested resource. If it is Kept, it had a mapping, which stays as it is.
 type RecordedResource struct {
-	ID     uint16 `json:"id"`
-	Name   string `json:"name"`
-	Series string `json:"series,omitempty"`
-	Kept   bool   `json:"kept"`
+	ID      uint16 `json:"id"`
+	Name    string `json:"name"`
+	Series  string `json:"series,omitempty"`
+	Decoder string `json:"decoder,omitempty"`
+	Kept    bool   `json:"kept"`
 }
 
 // Describe returns the sentences that tell a user what becomes of the object's values.
 func (t *RecordedType) Describe() string {
-	var added, kept []string
+	var added, decoded, kept []string
 	for _, r := range t.Resources {
 		switch {
+		case !r.Kept && r.Decoder != "":
+			decoded = append(decoded, r.Name)
 		case !r.Kept:
 			added = append(added, r.Name+" as "+r.Series)
-		case r.Series == "":
+		case r.Series == "" && r.Decoder == "":
 			kept = append(kept, r.Name+" (not as a measurement)")
 		default:
 			kept = append(kept, r.Name)
@@ -86,6 +94,12 @@ func (t *RecordedType) Describe() string {
 	var sentences []string
 	if len(added) > 0 {
 		sentences = append(sentences, "The server observes and records "+strings.Join(added, ", ")+".")
+	}
+	if len(decoded) > 0 {
+		sentences = append(sentences, "The decoder "+omameter.Name+" unpacks "+strings.Join(decoded, ", ")+".")
+		if delivery, ok := omameter.DeliveryOf(t.ObjectID); ok {
+			sentences = append(sentences, fmt.Sprintf("A meter that has object %d uploads by that one, so it must be recorded too.", delivery))
+		}
 	}
 	if len(kept) > 0 {
 		sentences = append(sentences, "Mapped already, and left unchanged: "+strings.Join(kept, ", ")+".")
