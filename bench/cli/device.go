@@ -29,6 +29,7 @@ event; more are summed up every ten seconds.
   dormouse-bench device -n 10 --dtls --provision http://127.0.0.1:8080 --rebind-every 1
   dormouse-bench device -n 10 --x509 --provision http://127.0.0.1:8080
   dormouse-bench device --certificate meter-1.pem --key meter-1.key --server-ca ca.pem
+  dormouse-bench device -n 10 --meter-days 8 --meter-misses 3 --meter-leaks 20%
 
 With --dtls a device makes a handshake when it has something to say and no session,
 and keeps its session, across restarts of the server, too: a new one is made when
@@ -82,6 +83,7 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.StringVar((*string)(&o.Fault), "fault", "", fmt.Sprintf("break the specification in one way, for dormouse test-device to find: %v", device.Faults))
 	defineArea(flags, &o.Area)
 	defineTraits(flags, &o.Options)
+	defineMeter(flags, &o.Meter)
 	defineFirmware(flags, &o.Firmware)
 	flags.DurationVar(&o.Ramp, "ramp", 0, "time over which the devices start (default: 2ms each)")
 	flags.Uint64Var(&o.Seed, "seed", 0, "repeat the random choices of this seed (default: others each time)")

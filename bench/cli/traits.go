@@ -62,6 +62,8 @@ func checkTraits(o *device.Options) error {
 		return errors.New("--drift-share wants --drift")
 	case (f.Share > 0 || f.Models != nil || f.FaultAfter != 0) && f.Fail == 0 && f.Fault == "":
 		return errors.New("--firmware-fail-share, --firmware-fail-models and --firmware-fail-after want --firmware-fail")
+	case o.Meter.Days == 0 && (o.Meter.Misses != nil || o.Meter.Leaks > 0):
+		return errors.New("--meter-misses and --meter-leaks want --meter-days")
 	case f.MuteFor != 0 && f.Fault != fota.Mute && f.Fault != fota.MuteLater:
 		return errors.New("--firmware-mute-for wants --firmware-fail mute or mute-later")
 	}

@@ -32,6 +32,7 @@ type Client struct {
 	attributes report.Attributes
 	watches    []*watch
 	firmware   *firmware // nil until it is used
+	meter      *meter    // nil: it is none
 
 	overwritten []overwritten // what drift will undo
 	driftAt     time.Time
@@ -73,7 +74,7 @@ func (c *Client) Endpoint() string { return c.endpoint }
 func (c *Client) Tree() *objects.Tree { return c.tree }
 
 // become makes the device one of a version, as it leaves the factory.
-func (c *Client) become(v lwm2m.Version) {
+func (c *Client) become(now time.Time, v lwm2m.Version) {
 	o := &c.product.options
 	c.model = c.product.models[v]
 	c.tree = objects.NewTree(c.model.profile, objects.Sensors{
@@ -93,6 +94,9 @@ func (c *Client) become(v lwm2m.Version) {
 	c.zeroUnset()
 	c.setTraits()
 	c.announceFirmware()
+	if o.Meter.Days > 0 {
+		c.installMeter(now)
+	}
 	if o.Bootstrap != "" {
 		c.becomeBare()
 		return
@@ -191,6 +195,7 @@ func (c *Client) finish(now time.Time) [][]byte {
 		c.runFirmware(now)
 	}
 	if !c.pushed() {
+		c.runMeter(now)
 		c.notify(now)
 		c.proceed(now)
 	}
@@ -205,7 +210,7 @@ func (c *Client) Deadline() time.Time {
 	if c.pushed() {
 		return next
 	}
-	for _, t := range [...]time.Time{c.up.Deadline(), c.upload.Deadline(), c.noticeDeadline(), c.longDeadline(), c.watchDeadline(), c.ownDeadline()} {
+	for _, t := range [...]time.Time{c.up.Deadline(), c.upload.Deadline(), c.noticeDeadline(), c.longDeadline(), c.watchDeadline(), c.ownDeadline(), c.meterDeadline()} {
 		next = earlier(next, t)
 	}
 	return next

@@ -48,6 +48,7 @@ func (c *Client) noticeDeadline() time.Time {
 // acknowledged ends the notification that an ACK names.
 func (c *Client) acknowledged(id uint16) {
 	if c.notice != nil && c.notice.id == id {
+		c.confirmUpload(c.notice.watch)
 		c.notice = nil
 	}
 }

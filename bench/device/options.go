@@ -71,6 +71,8 @@ type Options struct {
 	StillClock time.Time
 	// Drift is when the device undoes written settings; zero: never.
 	Drift Drift
+	// Meter makes the device a water meter. Its notifications are Confirmable, and nil Objects are none.
+	Meter Meter
 	// Confirmable: notifications are CON where no attribute says otherwise.
 	Confirmable bool
 	// ObservesOnlyResources: an Observe of an object or an instance gets 4.05, and so does
@@ -130,6 +132,9 @@ func (o Options) withDefaults() Options {
 	if o.Awake == 0 {
 		o.Awake = DefaultAwake
 	}
+	if o.Meter.Days > 0 {
+		o.Objects, o.Confirmable = slices.Concat(o.Objects, objects.OfMeter), true
+	}
 	if o.Objects == nil {
 		o.Objects = objects.All
 	}
@@ -170,7 +175,7 @@ func (o Options) validate() error {
 			return fmt.Errorf("device: firmware fails on model %q, but the devices have the models %q", model, o.Models)
 		}
 	}
-	if err := cmp.Or(o.Firmware.Validate(), o.Drift.validate()); err != nil {
+	if err := cmp.Or(o.Firmware.Validate(), o.Drift.validate(), o.Meter.validate()); err != nil {
 		return err
 	}
 	return o.Send.validate(o.Version)
@@ -233,11 +238,12 @@ const (
 	ToldToInstall // an Execute of /5/0/2, also a refused one
 	Written       // the server wrote a setting
 	Drifted       // the device undid that
+	MissedDay     // a meter took a day for delivered that it did not send
 )
 
 var eventNames = [...]string{"", "registered", "updated", "de-registered", "refused", "served", "notified", "sent", "rebooted", "bootstrapped",
 	"handshake done", "handshake failed", "rebound", "nonce used twice", "server not found",
-	"began a transfer", "ended a transfer", "told to install", "written", "drifted"}
+	"began a transfer", "ended a transfer", "told to install", "written", "drifted", "missed a day"}
 
 // String is the event in words.
 func (k EventKind) String() string { return eventNames[k] }

@@ -105,6 +105,6 @@ func (p *Product) Client(endpoint string, seed uint64, start time.Time) *Client 
 	c.random = *rand.NewPCG(seed, 0)
 	c.mids.Last = uint16(c.random.Uint64())
 	c.up = exchange.NewClient(p.options.Params)
-	c.become(p.options.Version)
+	c.become(start, p.options.Version)
 	return c
 }

@@ -91,7 +91,7 @@ func (c *Client) reboot(now time.Time, factory bool) {
 	c.mids.Last = uint16(c.random.Uint64())
 	c.attempts, c.location, c.mustUpdate = 0, "", false
 	if factory {
-		c.become(c.product.options.Version)
+		c.become(now, c.product.options.Version)
 	}
 	c.wait(now, bootTime+c.rebootFirmware(now))
 	c.counters.Reboots++
@@ -166,7 +166,7 @@ func (c *Client) registerAnswered(now time.Time, code coap.Code, m *coap.Message
 	case code == coap.Created && m.LocationPath() != "":
 		c.becomeRegistered(now, m.LocationPath())
 	case code == coap.PreconditionFailed && lwm2m.V1_0.Less(c.Version()):
-		c.become(lwm2m.Version{Major: 1, Minor: c.Version().Minor - 1})
+		c.become(now, lwm2m.Version{Major: 1, Minor: c.Version().Minor - 1})
 		c.wait(now, 0)
 	default:
 		if c.attempts++; c.attempts%fallBack == 0 && c.product.options.Bootstrap != "" {

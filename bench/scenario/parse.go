@@ -91,6 +91,10 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 		return errors.New("suite: cbc needs security: dtls or x509, without Connection ID")
 	case given["tenant"] && g.Security.UsesCertificates():
 		return errors.New("tenant needs security: none, dtls or dtls-cid")
+	case g.Meter && (g.NonConfirm || s.MapTemperature):
+		return errors.New("meter goes with neither notifications: non nor map-temperature")
+	case g.Meter && slices.ContainsFunc(s.Groups, func(other *Group) bool { return other.Meter }):
+		return errors.New("only one group may have meter")
 	case g.Lifetime%time.Second != 0:
 		return errors.New("lifetime must be whole seconds")
 	}
@@ -265,6 +269,8 @@ func (s *Scenario) checkAction(l *Load) error {
 	switch {
 	case l.Action != Register && !registered:
 		return fmt.Errorf("group %q must register in an earlier phase", l.Group.Name)
+	case l.Group.Meter && (l.Action == Send || l.Action == Notify && (!l.Once || l.Count > 0)):
+		return errors.New("meters upload by do: notify, with once: true and without count")
 	case l.Alarm && (l.Action != Send || !s.MapTemperature):
 		return errors.New("alarm needs do: send, and map-temperature")
 	case l.Action == Send && l.Group.Version == lwm2m.V1_0:

@@ -57,6 +57,8 @@ func TestParse(t *testing.T) {
 		{"100", "9, firmware-fail: dies", "rolls-back, or a result"},
 		{"100", "9, firmware-fail-share: 2%", "needs firmware-fail"},
 		{"100", "9, firmware-fail: mute, firmware-fail-after: 1s", "needs firmware-fail: mute-later"},
+		{"100", "9, meter: true", "water meters"},
+		{"100", "9, meter: true, notifications: non", "meter goes with neither"},
 		{"100", "9, drift: 5s", "drift needs zone"},
 		{"duration: 10s", "campaign: {do: resume}", "line 7: campaign: the first phase with a campaign needs start"},
 		{"duration: 10s", "campaign: {start: {targets: {filter: '*'}}}", "the bench sets targets itself"},

@@ -15,6 +15,7 @@ type Traits struct {
 	Model string // /3/0/1; "": the group's name
 	Cells int    // the devices are in the radio cells 1 to Cells; 0: they have no object 4
 	Zone  string // /3/0/15, which a server may write; "": they have none
+	Meter bool   // the devices are water meters, and notify the readings of a day
 
 	Result    int           // of /5/0/5, with which an update fails; 0: none
 	Fault     fota.Fault    // by which it fails; "": none
@@ -33,6 +34,7 @@ func (t *Traits) fields() []field {
 		value("model", &t.Model, anyText),
 		value("cells", &t.Cells, whole(Count, 1, MaxFleet)),
 		value("zone", &t.Zone, anyText),
+		value("meter", &t.Meter, boolean),
 		value("firmware-fail", new(string), t.readFailure),
 		value("firmware-fail-share", &t.FailShare, Share.between(0.000001, 1)),
 		value("firmware-fail-after", &t.FailAfter, period),
@@ -67,6 +69,8 @@ func (t *Traits) checkKeys(given map[string]bool) error {
 		return errors.New("firmware-fail-share needs firmware-fail")
 	case given["firmware-fail-after"] && t.Fault != fota.MuteLater && t.Fault != fota.RollsBack:
 		return errors.New("firmware-fail-after needs firmware-fail: mute-later or rolls-back")
+	case t.Meter && t.Cells > 0:
+		return errors.New("meter does not go with cells")
 	case given["drift"] && t.Zone == "":
 		return errors.New("drift needs zone, which is the setting that drifts")
 	}
@@ -74,6 +78,7 @@ func (t *Traits) checkKeys(given map[string]bool) error {
 }
 
 func (t *Traits) describe(c *clauses) {
+	c.add(t.Meter, "water meters")
 	c.add(t.Model != "", "model %s", t.Model)
 	c.add(t.Cells > 0, "in %d cells", t.Cells)
 	c.add(t.Zone != "", "zone %s", t.Zone)

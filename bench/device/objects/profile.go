@@ -13,6 +13,9 @@ import (
 // All are the objects that a device can have, in the order of their IDs.
 var All = []uint16{0, 1, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13, 16, 19, 20, 3303}
 
+// OfMeter are the further objects of a water meter.
+var OfMeter = []uint16{10262, 10266}
+
 // newer are the versions of objects that a device of LwM2M 1.1 or 1.2 has
 // beyond those that its enabler implies, and therefore lists.
 var newer = map[uint16]lwm2m.Version{10: lwm2m.V1_1, 11: lwm2m.V1_1, 12: lwm2m.V1_1, 13: lwm2m.V1_1, 3303: lwm2m.V1_1}
@@ -25,7 +28,7 @@ type Profile struct {
 	factory []Object
 }
 
-// NewProfile makes the profile of an enabler version with some of All; 0, 1 and
+// NewProfile makes the profile of an enabler version with some of All and OfMeter; 0, 1 and
 // 3 are mandatory and come by themselves.
 func NewProfile(version lwm2m.Version, ids []uint16) (*Profile, error) {
 	return NewProfileWithVersions(version, ids, nil)
@@ -38,7 +41,7 @@ func NewProfileWithVersions(version lwm2m.Version, ids []uint16, own map[uint16]
 	ids = append([]uint16{0, 1, 3}, ids...)
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
-		if !slices.Contains(All, id) {
+		if !slices.Contains(All, id) && !slices.Contains(OfMeter, id) {
 			return nil, fmt.Errorf("objects: a device has no object %d", id)
 		}
 		if v := cmp.Or(own[id], newer[id]); !v.IsZero() && lwm2m.V1_0.Less(version) {

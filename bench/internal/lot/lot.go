@@ -13,6 +13,7 @@ const (
 	Cell
 	Fails
 	Drifts
+	Leaks
 )
 
 func (t Trait) random(seed uint64) *rand.Rand {

@@ -62,9 +62,7 @@ func (r *run) judgeMeasurements(ctx context.Context, report *results.Report, sto
 		return nil
 	}
 	last := r.scenario.Phases[len(r.scenario.Phases)-1]
-	judge := func(threshold string, met bool, got string, args ...any) {
-		report.Verdicts = append(report.Verdicts, results.Verdict{Phase: last.Name, Threshold: threshold, Got: fmt.Sprintf(got, args...), Met: met})
-	}
+	judge := r.verdictsOf(report)
 	fmt.Fprintln(r.Live.To, "counting the measurements")
 	stored, err := r.sumTenants(ctx, api.CountTemperatures)
 	if err != nil {
@@ -84,6 +82,14 @@ func (r *run) judgeMeasurements(ctx context.Context, report *results.Report, sto
 	open, err := r.sumTenants(ctx, func(ctx context.Context, base string) (int, error) { return api.CountAlarms(ctx, base, api.TooHot) })
 	judge("alarms are open", open > 0, "%d alarms", open)
 	return err
+}
+
+// verdictsOf returns a function that adds a verdict to the last phase of a report.
+func (r *run) verdictsOf(report *results.Report) func(threshold string, met bool, got string, args ...any) {
+	last := r.scenario.Phases[len(r.scenario.Phases)-1]
+	return func(threshold string, met bool, got string, args ...any) {
+		report.Verdicts = append(report.Verdicts, results.Verdict{Phase: last.Name, Threshold: threshold, Got: fmt.Sprintf(got, args...), Met: met})
+	}
 }
 
 // sumActions adds up a figure of some actions, over all phases and groups.

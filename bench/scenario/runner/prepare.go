@@ -39,6 +39,9 @@ func (r *run) check() error {
 		if g.Security != scenario.Plain && len(r.CoAPS) == 0 {
 			return fmt.Errorf("group %q needs --server coaps://HOST:PORT", g.Name)
 		}
+		if g.Meter && r.Process == nil {
+			return fmt.Errorf("group %q has meter, which changes the server's device types, and so needs --spawn", g.Name)
+		}
 		if err := r.checkTenant(g); err != nil {
 			return err
 		}
@@ -105,9 +108,13 @@ func (r *run) prepareCertificates(ctx context.Context) (removeCA func(), err err
 }
 
 // provision tells a dormouse the keys of the DTLS devices, and the names of those with certificates.
+// It has the objects of meters recorded.
 func (r *run) provision(ctx context.Context) error {
 	for _, g := range r.scenario.Groups {
 		ctx, err := r.prepareTenant(ctx, g)
+		if err == nil && g.Meter {
+			err = api.RecordMeters(ctx, r.API)
+		}
 		if err != nil {
 			return err
 		}
@@ -151,6 +158,7 @@ func (r *run) order(ctx context.Context, p *scenario.Phase) *orders {
 	for _, l := range p.Loads {
 		switch {
 		case !l.Action.ByServer():
+		case l.Action == scenario.Observe && l.Group.Meter: // their objects are recorded
 		case r.API == "":
 			r.Live.Clear()
 			fmt.Fprintf(r.Live.To, "%s.%s waits until you begin it at the server\n", l.Group.Name, l.Action)

@@ -98,7 +98,7 @@ func Run(ctx context.Context, s *scenario.Scenario, o Options) (*results.Report,
 	r.fleet.Abandon()
 	report := r.recorder.Report()
 	if err == nil {
-		err = r.judgeMeasurements(ctx, report, storedBefore)
+		err = errors.Join(r.judgeMeasurements(ctx, report, storedBefore), r.judgeMeters(ctx, report))
 	}
 	report.Started, report.Seed = r.began, o.Seed
 	report.Machine = fmt.Sprintf("%s/%s, %d cores", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
@@ -162,11 +162,11 @@ func (r *run) runPhase(ctx context.Context, p *scenario.Phase) (err error) {
 	timedOut, figures := false, results.Figures{}
 	dropsBefore, _ := r.drops()
 	if err == nil {
-		orders := r.order(ctx, p)
+		orders, decoded := r.order(ctx, p), r.watchDecoder(ctx, p)
 		steered, finish := r.steerCampaign(ctx, p.Campaign)
 		r.fleet.Begin(start, p)
 		done := func() bool {
-			return r.fleet.Done() && steered() && orders.awaited.Load() == 0 && (p.UntilPending == 0 || r.fleet.Pending() <= p.UntilPending)
+			return r.fleet.Done() && decoded() && steered() && orders.awaited.Load() == 0 && (p.UntilPending == 0 || r.fleet.Pending() <= p.UntilPending)
 		}
 		err = r.loop(ctx, p.Name, func(now time.Time) bool {
 			return now.Sub(start) >= p.Duration && done() || now.Sub(start) >= p.Timeout

@@ -36,7 +36,7 @@ func (f *Fleet) observe(d *device, p lwm2m.Path, request, reply *coap.Message) {
 	o := state.observations[i]
 	o.format, o.token = reply.ContentFormat(), bytes.Clone(request.Token)
 	reply.AddUint(coap.OptObserve, o.nextSequence())
-	if p.Contains(Sensor) {
+	if p.Contains(d.group.sensor()) {
 		f.settle(d, scenario.Observe, succeeded)
 	}
 }

@@ -32,11 +32,12 @@ func (f *Fleet) ask(d *device) {
 		m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
 		m.Payload = f.sendPayload(j.stream.Alarm)
 	case scenario.Notify:
-		o := d.observationOf(Sensor)
+		o := d.observationOf(d.group.sensor())
 		if o == nil {
 			f.finish(d, notObserved)
 			return
 		}
+		d.managed.notified = true
 		if m = f.notification(d, o); d.group.NonConfirm {
 			f.send(d, encode(m))
 			f.finish(d, succeeded)
@@ -62,6 +63,8 @@ func (f *Fleet) writeRegister(d *device, m *coap.Message) {
 	}
 	if m.Payload = objectLinks; g.Cells > 0 {
 		m.Payload = cellularLinks
+	} else if g.Meter {
+		m.Payload = meterLinks
 	}
 }
 

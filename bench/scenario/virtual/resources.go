@@ -50,7 +50,10 @@ func (f *Fleet) sendPayload(alarm bool) []byte {
 // values are the resources of a device at or below a path.
 func (f *Fleet) values(d *device, p lwm2m.Path) []lwm2m.Node {
 	sample := f.sample(calm)
-	if p == Sensor {
+	if d.group.Meter {
+		sample = f.meterPayload(d)
+	}
+	if p == d.group.sensor() {
 		return []lwm2m.Node{sample}
 	}
 	firmware := &fota.Object{Version: factoryVersion}

@@ -17,6 +17,7 @@ type managed struct {
 	awaited      []*job            // that the server has to begin
 	firmware     *fota.Object
 	installed    bool   // and not yet registered again
+	notified     bool   // a load has made it notify
 	zone         string // that the server wrote; "": none
 	zoneWritten  time.Duration
 }
@@ -136,7 +137,7 @@ func (f *Fleet) await(d *device, j *job) {
 	switch {
 	case d.location == "" && d.job == nil:
 		f.record(j, notRegistered)
-	case j.action == scenario.Observe && d.observationOf(Sensor) != nil:
+	case j.action == scenario.Observe && d.observationOf(d.group.sensor()) != nil:
 		f.record(j, succeeded)
 	default:
 		state := d.manage()
