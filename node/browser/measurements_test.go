@@ -120,6 +120,12 @@ func TestMeasurements(t *testing.T) {
 	ask[bool](w, `document.querySelector("#charts .u-over").dispatchEvent(new MouseEvent("dblclick", {bubbles: true}))`)
 	w.until("the whole range", `!location.search.includes("from=") && location.search.includes("range=")`)
 
+	// A daily sum has the whole day, whatever part of it is in the range.
+	html = plain.text(t, page+"/measurements?sum=day&from=2026-03-01T10:00&to=2026-03-01T14:00")
+	if !strings.Contains(html, `<td>1 Mar 2026, 12:00</td><td class="r">190</td>`) || !strings.Contains(html, `href="?range=30d&amp;sum=day"`) {
+		t.Errorf("no sum of the day, or another range loses it:\n%s", html)
+	}
+
 	// A device with much to tell has a page that is light.
 	var much []fields
 	for i := range 700 {

@@ -35,6 +35,8 @@ type measurementsPage struct {
 	To             string
 	Earlier, Later string
 	Ranges         []rangeLink
+	Sums           []rangeLink // to the values, and to their daily sums
+	Daily          bool        // the charts show those sums
 	Rows           []seriesRow
 	Reload         string // URL to reload, set when the device has new series
 	Hours          timeAxis
@@ -143,6 +145,9 @@ func (p *measurementsPage) loadValues(v *visit, wanted []string) (*seriesTable, 
 		v.formError = asPageError(err)
 	}
 	fit := !v.URL.Query().Has("from") && (!given || v.URL.Query().Get("range") == fitRange)
+	if fit && showsDailySums(v.URL.Query()) { // the default range has too few days to narrow
+		span = rangeUntilNow(rangeIndex("30d"), v.clock.Now)
+	}
 	table, err := v.loadSeries(p.Top.Device.ID, wanted, span)
 	if err == nil && fit {
 		table, span, err = v.fitToValues(p.Top.Device.ID, wanted, table, span)
@@ -155,6 +160,7 @@ func (p *measurementsPage) loadValues(v *visit, wanted []string) (*seriesTable, 
 		span.Range, p.Span.Range = fitRange, fitRange
 	}
 	p.Ranges = rangeLinksWithFit(v.URL.Query(), span, fit)
+	p.Sums, p.Daily = sumLinks(v.URL.Query(), span), showsDailySums(v.URL.Query())
 	p.From, p.To = span.formValue(span.From, v.clock.Zone), span.formValue(span.To, v.clock.Zone)
 	p.Earlier, p.Later, p.After = span.shiftedQuery(-1, v.URL.Query()), span.shiftedQuery(1, v.URL.Query()), v.URL.Query().Get("after")
 	files := url.Values{"source": {p.Top.Device.ID}, "dateFrom": {span.From.UTC().Format(time.RFC3339)}, "dateTo": {span.To.UTC().Format(time.RFC3339)}}

@@ -25,7 +25,7 @@ type seriesTable struct {
 	interval time.Duration // that each row aggregates, or 0
 }
 
-type seriesCell struct{ Min, Avg, Max *float64 }
+type seriesCell struct{ Min, Avg, Max, Sum *float64 }
 
 type seriesLine struct {
 	at    time.Time
@@ -38,6 +38,9 @@ func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesT
 	q := url.Values{"source": {device}, "dateFrom": {s.From.UTC().Format(time.RFC3339Nano)}, "dateTo": {s.To.UTC().Format(time.RFC3339Nano)}}
 	if !slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, ",") }) { // the API splits names at commas, so with such a name ask for all series
 		q["series"] = names
+	}
+	if showsDailySums(v.URL.Query()) {
+		return v.loadDailySums(q, s)
 	}
 	t, err := v.querySeries(q)
 	if err != nil || !t.Truncated && t.count() <= maxChartValues {

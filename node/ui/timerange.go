@@ -125,13 +125,13 @@ func rangeLinksWithFit(q url.Values, s timeRange, fit bool) []rangeLink {
 }
 
 // queryWith builds a query from pairs of name and value. It keeps those parameters of q that
-// select series and devices.
+// select series, devices and sums.
 func queryWith(q url.Values, pairs ...string) string {
 	other := url.Values{}
 	for i := 0; i < len(pairs); i += 2 {
 		other.Set(pairs[i], pairs[i+1])
 	}
-	for _, name := range append([]string{"after"}, dataParameters...) {
+	for _, name := range append([]string{"after", "sum"}, dataParameters...) {
 		if value := q.Get(name); value != "" {
 			other.Set(name, value)
 		}

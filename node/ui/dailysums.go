@@ -1,0 +1,63 @@
+package ui
+
+import (
+	"net/url"
+	"slices"
+	"time"
+
+	"dormouse/internal/timing"
+)
+
+// dailyRange is the range with which the charts of daily sums begin.
+const dailyRange = "7d"
+
+// showsDailySums reports whether the URL asks for the sum of each day in place of the values.
+func showsDailySums(q url.Values) bool { return q.Get("sum") == "day" }
+
+// sumLinks returns the links to the values and to their daily sums. A range of under a week
+// has too few days for a line, so the sums begin with a longer one.
+func sumLinks(q url.Values, s timeRange) []rangeLink {
+	query := url.Values{}
+	for _, name := range []string{"range", "from", "to", "zone", "after"} {
+		if q.Has(name) {
+			query[name] = q[name]
+		}
+	}
+	values := rangeLink{Name: "Values", Query: "?" + query.Encode(), Here: !showsDailySums(q)}
+	query.Set("sum", "day")
+	sums := rangeLink{Name: "Daily sums", Query: "?" + query.Encode(), Here: !values.Here}
+	if s.To.Sub(s.From) < offeredRanges[rangeIndex(dailyRange)].length {
+		sums.Query = queryWith(query, "range", dailyRange)
+	}
+	return []rangeLink{values, sums}
+}
+
+// loadDailySums reads the sum of each day in the user's zone, and draws it at noon. A day counts
+// whole if its noon is in the range. Today is left out, because its sum would look like a drop.
+func (v *visit) loadDailySums(q url.Values, s timeRange) (*seriesTable, error) {
+	hourOf := func(t time.Time, hour int) time.Time {
+		year, month, day := t.In(v.clock.Zone).Date()
+		return time.Date(year, month, day, hour, 0, 0, 0, v.clock.Zone)
+	}
+	q.Set("dateFrom", hourOf(s.From, 0).UTC().Format(time.RFC3339))
+	q.Set("dateTo", hourOf(s.To, 24).UTC().Format(time.RFC3339))
+	q.Set("aggregationInterval", "1d")
+	q.Set("aggregationFunction", "sum")
+	q.Set("timeZone", v.clock.Zone.String())
+	t, err := v.querySeries(q)
+	if err != nil {
+		return nil, err
+	}
+	for i, row := range t.rows {
+		t.rows[i].at = hourOf(row.at, 12)
+		for _, c := range row.cells {
+			if c != nil {
+				c.Min, c.Avg, c.Max = c.Sum, c.Sum, c.Sum
+			}
+		}
+	}
+	until := timing.Min(s.To, hourOf(v.clock.Now, 0))
+	t.rows = slices.DeleteFunc(t.rows, func(row seriesLine) bool { return row.at.Before(s.From) || row.at.After(until) })
+	t.interval = 24 * time.Hour
+	return t, nil
+}
