@@ -19,6 +19,7 @@ var ruleFields = map[string]fieldSpec{
 	"name":         {Label: "Name", Hint: "Letters, digits and hyphens."},
 	"filter":       {Label: "Devices", Placeholder: "all", Hint: "Names, or words such as group:Harbour. The others are type, hw, hwrev, fw and cell."},
 	"path":         {Label: "Resource", Hint: "Its path. With a star, as in /3303/*/5700, each instance is judged alone."},
+	"field":        {Label: "Decoded field", Hint: "Only for a payload that a script or a built-in decoder reads. Name it as the decoder's trial does, such as log[].litres."},
 	"per":          {Label: "Change within", Placeholder: "1h", Hint: "The difference between two readings is scaled to this time."},
 	"area.lat":     {Label: "Latitude", kind: numberValue},
 	"area.lng":     {Label: "Longitude", kind: numberValue},
@@ -162,7 +163,7 @@ func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
 // formToRule is the reverse of ruleToForm. The API checks all that can be read.
 func formToRule(form url.Values) (map[string]any, error) {
 	r := ruleFormReader{form: form}
-	rule := r.members("", "name", "filter", "path", "measure", "per", "hysteresis", "clearAfter", "hold", "observe", "flood")
+	rule := r.members("", "name", "filter", "path", "field", "measure", "per", "hysteresis", "clearAfter", "hold", "observe", "flood")
 	if text := form.Get("text"); strings.TrimSpace(text) != "" {
 		rule["text"] = strings.ReplaceAll(text, "\r\n", "\n")
 	}

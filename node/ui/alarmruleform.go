@@ -157,7 +157,7 @@ func (p *ruleFormPage) addFields(isNew bool) {
 		add("", "", column("filter"))
 		add("", "Give a time such as 12h, a number of the device's usual gaps between check-ins, or both.", rows[:used]...)
 		add("More levels", moreLevels, rows[used:]...)
-		add("Wait for one value", "Without a resource, any message ends the silence.", column("path observed observe"))
+		add("Wait for one value", "Without a resource, any message ends the silence.", column("path field observed observe"))
 		add("Floods", "", column("flood"))
 		add("Text of the alarm", "", column("text"))
 		return
@@ -165,9 +165,9 @@ func (p *ruleFormPage) addFields(isNew bool) {
 		add("", "", column("filter"), p.row("Circle", "", "area.lat area.lng area.radius"))
 		add("A polygon instead", "", column("area.polygon"))
 	case alarmrule.OfChange:
-		add("", "", column("filter path per"))
+		add("", "", column("filter path field per"))
 	default:
-		add("", "", column("filter path"))
+		add("", "", column("filter path field"))
 	}
 	rows := levels("severity above below for times")
 	add("", levelHints[measure]+" A level can wait for a time such as 2h, and for a number of readings in a row.", rows[:used]...)

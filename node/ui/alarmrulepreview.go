@@ -108,10 +108,10 @@ func (p *rulePreview) addChart(v *visit, path alarmrule.Pattern) {
 // would not help.
 type ruleRecordOffer struct{ Name, Effect string }
 
-// ruleRecordOffer returns nil if the form names no resource.
+// ruleRecordOffer returns nil if the form names no resource, or a decoded field.
 func (v *visit) ruleRecordOffer() *ruleRecordOffer {
 	pattern, err := alarmrule.ParsePattern(v.formText("path"))
-	if err != nil {
+	if err != nil || v.formText("field") != "" {
 		return nil
 	}
 	path := pattern.First()

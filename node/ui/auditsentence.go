@@ -112,6 +112,7 @@ var auditPhrases = map[string]string{
 	"retention rule.created": "added a retention rule.", "retention rule.changed": "changed a retention rule.", "retention rule.removed": "deleted a retention rule.",
 	"firmware.cancelled": "cancelled a firmware update.", "backup.restored": "restored a backup.", "backup.saved": "saved a backup.",
 	"deviceDefault.created": "set the device default", "decoder.retried": "sent failed values again to the decoder",
+	"decoder.redecoded": "had kept payloads decoded again by the decoder",
 }
 
 // auditNouns translates nouns of the API into those that pages use.

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -14,15 +15,17 @@ import (
 
 func init() {
 	pages["types/decoders"] = page{show: showDecoders, actions: map[string]formAction{"add": addDecoder}}
-	pages["types/decoders/{name}"] = page{show: showDecoder, actions: map[string]formAction{
+	pages["types/decoders/{name}"] = page{show: showDecoder, maxUpload: maxScriptForm, actions: map[string]formAction{
 		"change": changeDecoder, "remove": removeDecoder, "again": retryDeadValues, "try": tryDecoder,
+		"save": saveScript, "decode": showFormAgain, "decode-last": showFormAgain, "redecode": redecode,
 	}}
-	searchItems.add(menuItem{order: 80, name: "Decoders", address: "types/decoders", needs: access.ProtocolRead})
+	searchItems.add(menuItem{order: 80, name: "Decoders", address: "types/decoders", needs: access.ProtocolRead, keywords: "scripts payload"})
 }
 
-// decodersPage lists the services that decode values.
+// decodersPage lists the scripts and services that decode values.
 type decodersPage struct {
 	Sentence string
+	Obstacle string // why no script can be added
 	CanAdd   bool
 	Rows     []backend.Decoder
 	Typed    url.Values
@@ -43,7 +46,7 @@ func showDecoders(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	p := decodersPage{Sentence: "No decoder yet", CanAdd: v.can(access.ProtocolWrite), Rows: list, Typed: v.PostForm}
+	p := decodersPage{Sentence: "No decoder yet", Obstacle: v.scriptObstacle(), CanAdd: v.can(access.ProtocolWrite), Rows: list, Typed: v.PostForm}
 	if len(list) > 0 {
 		p.Sentence = words.Count(int64(len(list)), "decoder")
 	}
@@ -98,11 +101,11 @@ func removeDecoder(v *visit) (string, error) {
 // retryDeadValues sends values that could not be decoded to the decoder again: the one that the
 // form names, or else all.
 func retryDeadValues(v *visit) (string, error) {
-	which := map[string]string{}
-	if id := v.PostFormValue("id"); id != "" {
-		which["id"] = id
+	if err := v.requireSavedScript(); err != nil {
+		return "", err
 	}
-	return "", v.do(http.MethodPost, decoderPath(v.PathValue("name"))+"/dead", which, nil)
+	name := v.PathValue("name")
+	return decoderAddress(name), v.do(http.MethodPost, decoderPath(name)+"/dead", map[string]string{"id": v.FormValue("id")}, nil)
 }
 
 // tryDecoder sends a test value to the decoder, and puts the answer into the form for the page to
@@ -137,7 +140,8 @@ func describeDecoderCall(status int, took time.Duration, failure string) string 
 
 // decoderPage shows one decoder with its recent calls and the values that it could not decode.
 type decoderPage struct {
-	backend.Decoder
+	mappedDecoder
+	Unused     bool // no mapping names it
 	Sentence   string
 	Seconds    string
 	CanSeeData bool // the user may see calls and values
@@ -149,11 +153,21 @@ type decoderPage struct {
 	Command    string
 }
 
+// mappedDecoder is a decoder with the resources whose values go to it.
+type mappedDecoder struct {
+	backend.Decoder
+	Mappings []struct {
+		ObjectID, ResourceID int
+		Version              string
+	}
+}
+
 type callRow struct {
 	At            words.Moment
 	Device, Path  string
 	Bytes, Took   string
 	Status, Says  string
+	Warnings      []string
 	Again, Failed bool
 }
 
@@ -164,41 +178,60 @@ type deadRow struct {
 	Why                        string
 }
 
-// showDecoder shows a decoder's settings. It adds calls and failed values if the user may read
-// device data.
 func showDecoder(v *visit) (view, error) {
-	name := v.PathValue("name")
-	p := decoderPage{CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: v.cliCommand("decoders try " + name + " 00eb37")}
-	if err := v.get(decoderPath(name), nil, &p.Decoder); err != nil {
+	p, err := v.loadDecoder()
+	switch {
+	case err != nil && v.PostForm.Has("output"): // the input stays, even if the decoder is gone
+		p.Name, v.formError = v.PathValue("name"), cmp.Or(v.formError, asPageError(err))
+		if v.PostForm.Has("script") {
+			p.Kind = backend.DecoderScript
+		}
+	case err != nil:
 		return view{}, err
+	case p.URL != "":
+		return view{template: "decoder", title: p.Name, section: "types", data: p}, nil
 	}
-	p.CanChange, p.Seconds = v.can(access.ProtocolWrite), strconv.FormatFloat(p.Timeout, 'f', -1, 64)
+	return v.scriptView(p), nil
+}
+
+// loadDecoder reads a decoder's settings. It adds calls and failed values if the user may read
+// device data.
+func (v *visit) loadDecoder() (decoderPage, error) {
+	name := v.PathValue("name")
+	p := decoderPage{CanChange: v.can(access.ProtocolWrite), CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: v.cliCommand("decoders try " + name + " 00eb37")}
+	if err := v.get(decoderPath(name), nil, &p.mappedDecoder); err != nil {
+		return p, err
+	}
+	p.Unused, p.Seconds = len(p.Mappings) == 0, strconv.FormatFloat(p.Timeout, 'f', -1, 64)
 	p.Sentence = describeDecoderQueue(p.Waiting, p.Decoder.Dead)
 	if !p.CanSeeData {
-		return view{template: "decoder", title: name, section: "types", data: p}, nil
+		return p, nil
 	}
 	var calls struct{ Calls []backend.DecoderCall }
 	if err := v.get(decoderPath(name)+"/calls", nil, &calls); err != nil {
-		return view{}, err
+		return p, err
 	}
 	for i := range calls.Calls {
 		p.Calls = append(p.Calls, newCallRow(&calls.Calls[i], v.clock))
 	}
 	dead, cursor, err := getListPage[backend.DeadValue](v, decoderPath(name)+"/dead", "dead", url.Values{"pageSize": {"50"}})
 	if err != nil {
-		return view{}, err
+		return p, err
 	}
 	for _, d := range dead {
 		p.Dead = append(p.Dead, deadRow{d.ID, v.clock.Moment(d.Time), d.Device, d.Path, d.Value, words.Bytes(int64(d.Bytes)), d.Failure})
 	}
 	p.More = len(dead) == 50 && cursor != ""
-	return view{template: "decoder", title: name, section: "types", data: p}, nil
+	return p, nil
 }
 
 func newCallRow(c *backend.DecoderCall, clock words.Clock) callRow {
 	row := callRow{
 		At: clock.Moment(c.Time), Device: c.Device, Path: c.Path, Bytes: words.Bytes(int64(c.Bytes)), Took: words.Duration(time.Duration(c.Duration) * time.Millisecond),
 		Says: c.Answer, Again: c.Attempt > 1, Failed: c.Failure != "",
+	}
+	if c.Warnings != nil {
+		row.Warnings = *c.Warnings
 	}
 	if c.Status != 0 {
 		row.Status = strconv.Itoa(c.Status)

@@ -75,6 +75,7 @@ var helpTopics = map[string]string{
 	"tenants":                   "logins#tenants",
 	"types":                     "device-types",
 	"types/after":               "after-register",
+	"types/script":              "decoder-scripts",
 	"types/decoders":            "decoders",
 	"types/{object}":            "mappings",
 	"views":                     "web#preferences-and-saved-views",

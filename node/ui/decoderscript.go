@@ -1,0 +1,200 @@
+package ui
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/node/backend"
+	"dormouse/node/internal/front/decoderfile"
+)
+
+func init() {
+	// Any name below types/decoders may be that of a decoder.
+	pages["types/script"] = page{show: showNewScript, maxUpload: maxScriptForm, actions: map[string]formAction{
+		"save": saveScript, "decode": showFormAgain, "decode-last": showFormAgain,
+	}}
+}
+
+// maxScriptForm has room for the largest script, of which a form takes up to six bytes for one.
+const maxScriptForm = 2 << 20
+
+// scriptFields describes the fields of a script's page. Each is named after its member, as in the API's errors.
+var scriptFields = map[string]fieldSpec{
+	"name":         {Label: "Name", Hint: "Mappings refer to it. It cannot change later."},
+	"script":       {Label: "Script", Lines: true, Placeholder: "function decodeUplink(input) {\n  return {data: {level: input.bytes[0]}};\n}", Hint: "The vendor's JavaScript with decodeUplink, unchanged."},
+	"fPort":        {Label: "Port", Placeholder: "1", Hint: "The script gets it as fPort. Many scripts expect a certain one."},
+	"output":       {Label: "Output", Lines: true, Placeholder: "{\"fields\": {\"level\": {\"measurement\":\n  {\"type\": \"fill\", \"series\": \"fill.L\", \"unit\": \"cm\"}}}}", Hint: "JSON or YAML. If it is empty, numbers and Booleans form one measurement."},
+	"keepDays":     {Label: "Days to keep payloads", Placeholder: "7", Hint: "0 to 90. Only kept payloads can be decoded again."},
+	"value":        {Label: "Bytes in hex", Placeholder: "00 64 01 00"},
+	"device":       {Label: "Device", Placeholder: "its endpoint name"},
+	"resourcePath": {Label: "Resource", Placeholder: "the newest payload"},
+	"dateFrom":     {Label: "From"},
+	"dateTo":       {Label: "Up to and including"},
+	"onlyDevice":   {Label: "Only the device", Placeholder: "all"},
+}
+
+// scriptSettings are the fields that Save stores.
+var scriptSettings = []string{"script", "fPort", "output", "keepDays"}
+
+// scriptPage edits and tries a script or a built-in decoder. All of it is one form, so no button
+// loses what was typed. A decoder that is not stored yet has no Name.
+type scriptPage struct {
+	decoderPage
+	Address                            string
+	CanEdit, CanPickDevice, CanReplace bool
+	Saved, Unsaved                     bool
+	Devices                            []backend.FoundDevice // suggestions
+	Trial                              *scriptTrial
+	Progress                           string // of decoding again
+
+	wrong, problem string // the field that was refused, and why
+}
+
+// Field returns a field with what was typed.
+func (p *scriptPage) Field(name string) fieldView {
+	f := fieldView{fieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
+	if strings.HasPrefix(name, "date") {
+		f.Type = "date"
+	}
+	if name == p.wrong {
+		f.Problem = p.problem
+	}
+	return f
+}
+
+func (v *visit) scriptObstacle() string {
+	return v.formatObstacle(format.Fourth, "have decoder scripts")
+}
+
+func showNewScript(v *visit) (view, error) {
+	if err := v.user.Must(access.ProtocolWrite); err != nil || streamOf(v.Request) != nil {
+		return view{template: "no-live-parts"}, err
+	}
+	p := decoderPage{CanChange: true}
+	p.Kind = backend.DecoderScript
+	return v.scriptView(p), nil
+}
+
+// scriptView fills the form, and runs the trial that a posted one asks for.
+func (v *visit) scriptView(stored decoderPage) view {
+	p := &scriptPage{decoderPage: stored, Address: v.URL.EscapedPath(), Saved: v.justSaved(), Progress: describeRedecode(&stored.Decoder, v.clock)}
+	p.CanEdit, p.CanReplace = p.CanChange && !p.Inherited, p.CanChange && v.can(access.DataWrite)
+	p.CanPickDevice = p.CanChange && v.can(access.DataRead|access.InventoryRead)
+	p.Typed = scriptToForm(&p.Decoder)
+	for _, name := range []string{"value", "device", "resourcePath"} { // a dead letter's button and Save put these into the URL
+		p.Typed.Set(name, cmp.Or(v.URL.Query().Get(name), v.PostForm.Get(name)))
+	}
+	for _, name := range append([]string{"name", "dateFrom", "dateTo", "onlyDevice"}, scriptSettings...) {
+		if v.PostForm.Has(name) {
+			p.Typed[name] = v.PostForm[name]
+		}
+	}
+	p.Unsaved = hasUnsavedSettings(v.PostForm, &p.Decoder)
+	if v.formError == nil && strings.HasPrefix(v.PostForm.Get("do"), "decode") {
+		var err error
+		if p.Trial, err = v.tryScript(p.Typed); err != nil {
+			v.formError = asPageError(err)
+		}
+	}
+	if p.CanPickDevice && streamOf(v.Request) == nil {
+		p.Devices = v.suggestDevices(p.Typed.Get("device"))
+	}
+	p.markRefusedField(v)
+	return view{template: "decoder-script", title: cmp.Or(p.Name, "New decoder script"), section: "types", data: p}
+}
+
+// markRefusedField moves an error that begins with a member, such as output.fields, to its field.
+func (p *scriptPage) markRefusedField(v *visit) {
+	if v.formError == nil {
+		return
+	}
+	member, problem, _ := strings.Cut(strings.TrimPrefix(v.formError.Message, "The "), ": ")
+	field, inner, isInner := strings.Cut(member, ".")
+	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
+		return
+	}
+	if p.wrong, p.problem = field, failureSentence(problem); isInner {
+		p.problem = inner + ": " + problem
+	}
+	v.formError = &pageError{Status: v.formError.Status, Message: "Nothing was done. See the field “" + scriptFields[field].Label + "”."}
+}
+
+func scriptToForm(d *backend.Decoder) url.Values {
+	form := url.Values{"script": {d.Script}}
+	if d.Output != nil {
+		form.Set("output", formatMessage(*d.Output))
+	}
+	for name, n := range map[string]*int{"fPort": d.FPort, "keepDays": d.KeepDays} {
+		if n != nil {
+			form.Set(name, strconv.Itoa(*n))
+		}
+	}
+	return form
+}
+
+// hasUnsavedSettings ignores white space, because browsers change line ends.
+func hasUnsavedSettings(form url.Values, d *backend.Decoder) bool {
+	stored := scriptToForm(d)
+	return slices.ContainsFunc(scriptSettings, func(name string) bool {
+		return form.Has(name) && !slices.Equal(strings.Fields(form.Get(name)), strings.Fields(stored.Get(name)))
+	})
+}
+
+// formToScript returns the members for the settings that a form has. An empty number is its placeholder.
+func formToScript(form url.Values) (body map[string]any, err error) {
+	body = map[string]any{}
+	for _, name := range scriptSettings {
+		switch text := strings.TrimSpace(form.Get(name)); {
+		case !form.Has(name):
+		case name == "script":
+			body[name], err = decoderfile.Script([]byte(form.Get(name)))
+		case name == "output" && text == "":
+			body[name] = json.RawMessage("{}")
+		case name == "output":
+			body[name], err = decoderfile.Output([]byte(form.Get(name)))
+		default:
+			if body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder)); err != nil {
+				return nil, invalidInput("%s: “%s” is not a whole number", name, clipForSentence(text))
+			}
+		}
+		if err != nil {
+			return nil, invalidInput("%s: %v", name, err)
+		}
+	}
+	if form.Has("name") {
+		body["name"] = strings.TrimSpace(form.Get("name"))
+	}
+	return body, nil
+}
+
+// maxCarriedText bounds a field of the trial that stays filled after Save, in bytes.
+const maxCarriedText = 2048
+
+func saveScript(v *visit) (string, error) {
+	body, err := formToScript(v.PostForm)
+	if err != nil {
+		return "", err
+	}
+	method, path := http.MethodPost, backend.DecodersPath
+	if name := v.PathValue("name"); name != "" {
+		method, path = http.MethodPut, decoderPath(name)
+	} else if body["name"] == "" {
+		return "", invalidInput("name: it is missing")
+	}
+	query := url.Values{"saved": {""}}
+	for _, name := range []string{"value", "device", "resourcePath"} {
+		if text := v.formText(name); text != "" && len(text) <= maxCarriedText {
+			query.Set(name, text)
+		}
+	}
+	var saved backend.Decoder
+	err = v.do(method, path, body, &saved)
+	return decoderAddress(saved.Name) + "?" + query.Encode(), err
+}

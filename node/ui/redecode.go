@@ -1,0 +1,73 @@
+package ui
+
+import (
+	"cmp"
+	"net/http"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/words"
+)
+
+// requireSavedScript refuses a form whose settings differ from the stored ones. Those would run
+// instead, and the typed ones would be lost.
+func (v *visit) requireSavedScript() error {
+	if !v.PostForm.Has("output") {
+		return nil
+	}
+	var stored backend.Decoder
+	if err := v.get(decoderPath(v.PathValue("name")), nil, &stored); err != nil || !hasUnsavedSettings(v.PostForm, &stored) {
+		return err
+	}
+	return &pageError{Status: http.StatusConflict, Message: "The form differs from the saved decoder, which is the one that would run. Save it first."}
+}
+
+// redecode has the kept payloads decoded again. The form's days are those of the user's zone.
+func redecode(v *visit) (string, error) {
+	from, fromErr := v.formDay("dateFrom")
+	to, toErr := v.formDay("dateTo")
+	device, deviceErr := v.formDevice("onlyDevice")
+	if err := cmp.Or(v.requireSavedScript(), fromErr, toErr, deviceErr); err != nil {
+		return "", err
+	}
+	if !to.IsZero() {
+		if to.Before(from) {
+			return "", invalidInput("dateTo: it is before the first day")
+		}
+		to = to.AddDate(0, 0, 1)
+	}
+	name := v.PathValue("name")
+	return decoderAddress(name) + "#again", v.do(http.MethodPost, decoderPath(name)+"/redecode", backend.Redecode{From: from, To: to, Device: device}, nil)
+}
+
+// formDay returns the beginning of the day in a field, or the zero time for an empty field.
+func (v *visit) formDay(field string) (time.Time, error) {
+	text := v.formText(field)
+	day, err := time.ParseInLocation(time.DateOnly, text, cmp.Or(v.clock.Zone, time.UTC))
+	if err != nil && text != "" {
+		return day, invalidInput("%s: “%s” is no date such as 2026-01-31", field, clipForSentence(text))
+	}
+	return day, nil
+}
+
+// describeRedecode says how far the last run has come, or returns "" if there was none.
+func describeRedecode(d *backend.Decoder, clock words.Clock) string {
+	run := d.LastRedecode
+	if run == nil {
+		return ""
+	}
+	text := words.Count(int64(run.Replaced), "payload") + " decoded again"
+	switch {
+	case d.Redecoding != nil && *d.Redecoding:
+		text = "Running: " + text + " so far"
+	case run.Replaced+run.Failed == 0:
+		text = "Done: no kept payload was found"
+	default:
+		text = "Done: " + text
+	}
+	text += " (started " + clock.Moment(run.Started).Text + ")."
+	if n := int64(run.Failed); n > 0 {
+		text += " " + words.Number(n) + " failed, and " + oneOrMany(n, "keeps its", "keep their") + " old results: " + run.Failure
+	}
+	return text
+}
