@@ -114,7 +114,7 @@ func (d *decodersCommand) try() error {
 	return err
 }
 
-var hexSeparators = strings.NewReplacer("0x", "", "0X", "", ":", "", ",", "", "-", "")
+var hexSeparators = strings.NewReplacer("0x", "", "0X", "", ":", "", ",", "")
 
 func (d *decodersCommand) trialRequest() (map[string]any, error) {
 	request, err := d.readScriptFlags()

@@ -73,7 +73,9 @@ func convertLatin1(text string, matches [][]int) (string, error) {
 			if inComment := len(matches) > 0 && matches[0][2] <= at; !inComment && !isUnitSign(text, at) {
 				return "", fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", 1+strings.Count(text[:at], "\n"))
 			}
-			r = rune(text[at])
+			if text[at] >= 0xa0 { // below are control characters, and one of them ends a line of YAML
+				r = rune(text[at])
+			}
 		}
 		out.WriteRune(r)
 	}

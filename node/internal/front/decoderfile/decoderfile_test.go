@@ -40,7 +40,7 @@ func TestScript(t *testing.T) {
 
 var outputs = []fileCase{
 	{file: "\ufeff{\"unit\":\"\xb0C\",\"a\":1}", want: `{"unit":"°C","a":1}`},
-	{file: "type: 4.10 # Z\xe4hler\r\nunit: m\xb3", want: `{"type":"4.10","unit":"m³"}`},
+	{file: "type: 4.10 # Z\xe4hler \x96 \x85time: x\r\nunit: m\xb3", want: `{"type":"4.10","unit":"m³"}`},
 	{file: "{\"text\":\"a #Z\xe4hler\"}", fault: "line 1 is not UTF-8"},
 	{file: "{\"type\":\"a\",\n\"type\":\"b\"}", fault: "twice"},
 	{file: "{\"type\":\"a\",\n}", fault: "line 2"},
