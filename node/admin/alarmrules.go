@@ -67,6 +67,7 @@ func ruleSchema[T any](name string) *schema {
 	return schemaOf[T](name, notes{
 		"filter":       "Filter words: names, group:, type:, hw:, hwrev:, fw: and cell:. By default all devices that list the object.",
 		"path":         "A resource. With * for an instance, each is judged alone.",
+		"field":        "A field that a script or a built-in decoder finds in the payload at path, such as log[].litres. The rule judges it instead of the resource.",
 		"levels.above": limit, "levels.below": limit,
 		"hold":    "A value lasts until the next, so time alone completes for and clearAfter.",
 		"observe": "true, false, or attributes such as pmax=3600.",

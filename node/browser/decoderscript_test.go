@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -23,11 +24,11 @@ const tankScript = `function decodeUplink(input) {
 func TestDecoderScript(t *testing.T) {
 	t.Parallel()
 	n := start(t, acceptUnknown)
-	n.types(t, definition(31000, "Tank", "0 Payload|R|Opaque|"))
+	n.types(t, definition(3303, "Temperature", "0 Payload|R|Opaque|"))
 	d := n.device(t, "tank-1")
 	send := func(payload ...byte) {
-		if _, err := d.Send(lwm2m.Node{Path: lwm2m.NewPath(31000, 0, 0), Value: lwm2m.Opaque(payload)}); err != nil {
-			t.Fatal(err)
+		if code, err := d.Send(lwm2m.Node{Path: lwm2m.NewPath(3303, 0, 0), Value: lwm2m.Opaque(payload)}); code != coap.Changed {
+			t.Fatal(code, err)
 		}
 	}
 	send(0, 100)
@@ -35,6 +36,7 @@ func TestDecoderScript(t *testing.T) {
 	w.signIn("admin", apptest.AdminPassword)
 	w.visit("/ui/types/decoders")
 	w.press("Add a script")
+	w.see("New decoder script")
 	w.fill("Script", tankScript)
 	w.fill("Name", "tank")
 	w.fill("Port", "7")
@@ -48,16 +50,20 @@ func TestDecoderScript(t *testing.T) {
 	w.expected("422")
 	w.inspectInPlace("decoder-script-refused")
 	w.fill("Output", `{"fields": {"level": {"measurement": {"type": "fill", "series": "fill.L", "unit": "cm"}}}}`)
+	n.searchable(t, "tank-1")
+	w.fill("Device", "pump")
+	w.until("no suggestion", `document.getElementById("devices").options.length === 0`)
 	w.fill("Device", "tank-1")
+	w.until("a suggestion", `document.getElementById("devices").options[0].value === "tank-1"`)
 	w.press("Decode its last payload")
-	for _, text := range []string{"/31000/0/0", "0064", "fill.L", "A7", "The battery is low.", "port 7"} {
+	for _, text := range []string{"/3303/0/0", "0064", "fill.L", "A7", "The battery is low.", "port 7"} {
 		w.within("result", text)
 	}
 	w.inspectInPlace("decoder-script-tried")
 	w.press("Save")
 	w.see("No resource sends its values")
 
-	n.becomes(t, "31000/resources/0", `{"customActions":[{"decoder":"tank"}]}`)
+	n.becomes(t, "3303/resources/0", `{"customActions":[{"decoder":"tank"}]}`)
 	if err := apptest.Eventually(func() error { // nodes look for changed types now and then
 		if send(0); !strings.Contains(w.text(), "could not be decoded") {
 			w.pause()
@@ -70,7 +76,7 @@ func TestDecoderScript(t *testing.T) {
 	send(0, 101)
 	w.within("calls", "The battery is low.")
 	w.visit("/ui/types/decoders/tank")
-	w.see("It gets the values of /31000/*/0")
+	w.see("It gets the values of /3303/*/0")
 	w.fill("Script", `function decodeUplink(input) { return {data: {level: 4711}} }`)
 	w.press("Try")
 	w.within("result", "4711")
@@ -84,6 +90,8 @@ func TestDecoderScript(t *testing.T) {
 	w.inspect("decoder-script-stored")
 	w.press("Send all again")
 	w.lacks("could not be decoded")
+	w.visit("/ui/types/decoders")
+	w.inspect("decoders-with-script")
 }
 
 // Without scripts in the browser, the largest script is saved, and each user gets only the buttons that work.
@@ -118,4 +126,11 @@ func TestDecoderScriptForms(t *testing.T) {
 	n.expect(t, 204, "DELETE", backend.DecodersPath+"/tank", "")
 	f.address = page
 	f.press("save", 404, tankScript)
+
+	n.expect(t, 201, "POST", backend.DecodersPath, `{"name":"tank","builtin":"oma-meter"}`)
+	f.values = url.Values{"output": {"type: water"}}
+	f.read(admin.text(t, page))
+	f.values.Set("value", "02 83 19281a 01 83 1a6955b900 190708 83 0c 00 19012c")
+	f.press("decode", 200, "water.10266_1")
+	f.press("save", 200, "built-in decoder")
 }

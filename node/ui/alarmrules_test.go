@@ -40,6 +40,9 @@ func TestRuleFormKeepsEveryMember(t *testing.T) {
 		`"filter":"group:\"A b\"","path":"/3303/*/5700","hysteresis":1e-7,"clearAfter":"1.5s","hold":true,"observe":"pmax=60","text":"\n <b>{value}\n","levels":[
 			{"severity":"MINOR","above":{"field":"limits.default","default":0},"for":"30d"},{"severity":"CRITICAL","above":1e21,"below":-0.30000000000000004,"times":100000},
 			{"severity":"WARNING","below":{"field":"8"}},{"severity":"MAJOR","below":0,"times":1}]`,
+		`"measure":"value","path":"/31000/0/0","field":"log[].litres","levels":[{"severity":"MAJOR","above":{"field":"most"}}]`,
+		`"measure":"change","per":"1h","path":"/31000/0/0","field":"log[].litres","levels":[{"severity":"MAJOR","above":0}]`,
+		`"measure":"silence","path":"/31000/0/0","field":"log[].litres","levels":[{"severity":"MAJOR","for":"1h"}]`,
 		`"measure":"change","path":"/3/0/7/*","per":"90m","observe":false,"text":"null","levels":[{"severity":"MAJOR","above":0}]`,
 		`"measure":"distance","area":{"lat":0,"lng":-10.123456789,"radius":0.5},"hold":true,"levels":[{"severity":"MAJOR","above":0}]`,
 		`"measure":"distance","area":{"polygon":[{"lat":0,"lng":1e-9},{"lat":1,"lng":1},{"lat":-1.5,"lng":1}]},"observe":"pmin=5","levels":[{"severity":"MAJOR","below":0}]`,

@@ -116,12 +116,17 @@ func (p *scriptPage) markRefusedField(v *visit) {
 		return
 	}
 	member, problem, _ := strings.Cut(strings.TrimPrefix(v.formError.Message, "The "), ": ")
+	if strings.HasPrefix(member, `There is no member "output.`) {
+		member, problem = "output", v.formError.Message
+	}
 	field, inner, isInner := strings.Cut(member, ".")
 	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
 		return
 	}
-	if p.wrong, p.problem = field, failureSentence(problem); isInner {
+	if p.wrong, p.problem = field, problem; isInner {
 		p.problem = inner + ": " + problem
+	} else if !strings.HasSuffix(problem, "?") {
+		p.problem = failureSentence(problem)
 	}
 	v.formError = &pageError{Status: v.formError.Status, Message: "Nothing was done. See the field “" + scriptFields[field].Label + "”."}
 }

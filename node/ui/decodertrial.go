@@ -48,6 +48,9 @@ func (v *visit) tryScript(typed url.Values) (*scriptTrial, error) {
 	if err := v.do(http.MethodPost, path+"/try", body, t); err != nil {
 		return nil, err
 	}
+	if t.ResourcePath != "" {
+		typed.Del("value") // so the next trial takes the same payload
+	}
 	t.At, t.Returned, t.Stored = v.clock.Moment(t.Time), formatMessage(t.Result), formatMessage(t.Answer)
 	t.Outcome = words.Count(int64(len(t.Fields)), "field") + " from " + words.Count(int64(len(t.Value)/2), "byte")
 	return t, nil
