@@ -165,7 +165,6 @@ func (e ruleWork) changeAlarms(now time.Time, changes []alarmrule.Change, fx *Ef
 	defer e.recorded()
 	var refused refusals
 	for i := range changes {
-		e.campaigns().sawRuleChange(&changes[i])
 		if err := refused.count(r.ApplyRule(now, &changes[i], &fx.Batch)); err != nil {
 			return err
 		}

@@ -139,7 +139,7 @@ func (e campaignWork) sleepsAt() time.Time {
 
 // follow brings the parts up to date before anything is sent.
 func (e campaignWork) follow(now time.Time, fx *Effects) {
-	e.followEscalation()
+	e.followAlarms()
 	for _, p := range e.parts() {
 		switch {
 		case p.RetryIsDue(now):

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/alarmrule"
+	"dormouse/internal/timing"
 )
 
 // followWatch shows the device's objects, drift and alarms to a part. At the end of the watch it lets the
@@ -44,24 +45,23 @@ func (e campaignWork) followWatch(now time.Time, p *participation.Part, fx *Effe
 	}
 }
 
-// sawRuleChange shows the parts an alarm that a rule raises, because the same upload may clear it again.
-func (e campaignWork) sawRuleChange(c *alarmrule.Change) {
-	for _, p := range e.parts() {
-		if c.Action == alarmrule.Raise && c.Fragment.Path != "" {
-			p.SawAlarm(&series.Alarm{Report: series.Report{Type: c.Type, Created: c.Fragment.Raised.Time}, Severity: c.Severity})
-		}
-	}
-}
-
 // tellsOfSilence reports an alarm that makes the device count as silent, and not as failed.
 func tellsOfSilence(a *series.Alarm) bool {
 	return a.Type == UnavailabilityAlarm || alarmrule.IsSilence(a)
 }
 
-// followEscalation shows the parts the alarms whose severity has risen in this event.
-func (e campaignWork) followEscalation() {
+// followAlarms shows the parts the alarms that this event has opened, or made graver.
+func (e campaignWork) followAlarms() {
 	if e.recording == nil {
 		return
+	}
+	for _, a := range e.recording.TakeOpened() {
+		a.Created = timing.Min(a.Created, alarmrule.RaisedAt(&a)) // an upload may tell of the time before the change
+		for _, p := range e.parts() {
+			if !tellsOfSilence(&a) {
+				p.SawAlarm(&a)
+			}
+		}
 	}
 	for _, a := range e.recording.TakeEscalations() {
 		for _, p := range e.parts() {

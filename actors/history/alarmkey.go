@@ -37,3 +37,20 @@ func (p *Place) AlarmKey(id series.Key) (series.Key, error) {
 	}
 	return id, nil
 }
+
+// alarmID is a key that no report has, nor an alarm that is not cleared.
+func (r *Recorder) alarmID(ms int64) (k series.Key, err error) {
+	n, err := r.view().freeReport(ms)
+	if err != nil {
+		return k, err
+	}
+	for _, a := range r.alarms {
+		if a.First.Time == ms {
+			n = max(n, int(a.First.N)+1)
+		}
+	}
+	if n, err = r.reports.next(ms, n); err != nil {
+		return k, err
+	}
+	return series.Key{Device: r.place.Device, Time: ms, N: uint16(n)}, nil
+}

@@ -25,3 +25,15 @@ func (r *Recorder) TakeEscalations() (list []*series.Alarm) {
 
 // TakeEscalated returns the first of TakeEscalations, nil for none.
 func (r *Recorder) TakeEscalated() *series.Alarm { return append(r.TakeEscalations(), nil)[0] }
+
+// noteOpened remembers the newest alarm that was opened, of each type and severity.
+func (r *Recorder) noteOpened(a series.Alarm) {
+	r.opened = slices.DeleteFunc(r.opened, func(other series.Alarm) bool { return other.Type == a.Type && other.Severity == a.Severity })
+	r.opened = append(r.opened[len(r.opened)/MaxAlarms:], a)
+}
+
+// TakeOpened returns those alarms since the last call. The message that has opened one may have cleared it too.
+func (r *Recorder) TakeOpened() (list []series.Alarm) {
+	list, r.opened = r.opened, nil
+	return list
+}

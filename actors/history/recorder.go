@@ -43,6 +43,7 @@ type Recorder struct {
 	reports   taken
 	alarms    map[string]*series.Alarm // that are not cleared; nil: not read
 	escalated []*series.Alarm          // see TakeEscalations
+	opened    []series.Alarm           // see TakeOpened
 
 	cachedAlarm func(key []byte) ([]byte, bool) // that of the Keeper, until all alarms are read
 	recounted   []*series.Alarm                 // those that came from it, as they are now

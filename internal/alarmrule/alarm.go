@@ -35,6 +35,15 @@ func IsSilence(a *series.Alarm) bool {
 	return strings.HasPrefix(a.Type, TypePrefix) && memberAt(a.Other, FragmentName) != nil && memberAt(a.Other, FragmentName+".path") == nil
 }
 
+// RaisedAt returns the time of the reading that has opened an alarm, of a rule or not.
+func RaisedAt(a *series.Alarm) time.Time {
+	var f Fragment
+	if json.Unmarshal(memberAt(a.Other, FragmentName), &f) != nil {
+		return time.UnixMilli(a.First.Time)
+	}
+	return f.Raised.Time
+}
+
 // Action is what a Change does. Data out hears of it only if status or severity changes.
 type Action uint8
 
