@@ -3,7 +3,6 @@ package decoded
 import (
 	"encoding/json"
 	"strings"
-	"unicode"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/protocol"
@@ -54,8 +53,8 @@ func readObject(r *jsonobject.Reader, name string, read func(*jsonobject.Reader)
 }
 
 func (o *Output) read(r *jsonobject.Reader) {
-	if r.Text("type", &o.kind); len(o.kind) > platform.MaxName || strings.ContainsFunc(o.kind, unicode.IsControl) {
-		r.Fail("type", "it is one line of at most %d bytes", platform.MaxName)
+	if r.Text("type", &o.kind); len(o.kind) > platform.MaxName || plainName(o.kind) != o.kind {
+		r.Fail("type", "it is a fragment too, so it has at most %d bytes, and no blank, dot, comma or brace", platform.MaxName)
 	}
 	o.readTime(r, "")
 	readObject(r, "lists", o.readLists)

@@ -77,7 +77,7 @@ var conversions = []struct{ name, output, data, want, warning string }{
 	{"texts", `null`, `{"a":"23.50","b":" -007 ","c":"12E3","d":"0x1F","e":"1e-2","f":"","g":"1,5","h":"+0"}`, "12:00:00 tank tank.a=23.5 tank.b=-7 tank.e=0.01 tank.h=0", ""},
 	{"64 bits", ``, `{"n":18446744073709551615}`, "12:00:00 tank tank.n=18446744073709551615", ""},
 	{"units", ``, `{"t":{"unit":"°C","value":"21.5","raw":215},"value":3,"unit":"V"}`, "12:00:00 tank tank.t=21.5°C tank.t_raw=215 tank.value=3V", ""},
-	{"odd names", `{"type":"my tank"}`, `{"PM2.5, \"fine\"":1,"{instance}":2}`, `12:00:00 my tank my_tank.PM2_5__"fine"=1 my_tank._instance_=2`, ""},
+	{"odd names", ``, `{"PM2.5, \"fine\"":1,"{instance}":2}`, `12:00:00 tank tank.PM2_5__"fine"=1 tank._instance_=2`, ""},
 	{"a reserved type", `{"type":"time"}`, `4`, "12:00:00 time time_.value=4", ""},
 	{"two fields for one series", ``, `{"a_b":1,"a":{"b":2}}`, fmt.Sprintf("12:00:00 tank tank.a_b=1 tank.a_b_%08x=2", uint32(hash("a.b"))), "another field has a_b"},
 	{"nothing", ``, `{"name":"x"}`, "", "Nothing is stored"},
@@ -127,7 +127,7 @@ func TestFailedScripts(t *testing.T) {
 func TestRefusedOutputs(t *testing.T) {
 	const measured = `{"measurement":{"type":"a","series":"b"}}`
 	for output, want := range map[string]string{
-		`[]`: "output", `{"field":{}}`: "field", `{"type":1}`: "output.type", `{"time":"log[].ts"}`: "in a list",
+		`[]`: "output", `{"field":{}}`: "field", `{"type":"tank."}`: "output.type", `{"time":"log[].ts"}`: "in a list",
 		`{"fields":{"log[].n":{}}}`: `"log" in "lists"`, `{"lists":{"a[].b":{}}}`: `"a" in "lists"`, `{"lists":{"log":{"times":"ts"}}}`: "times",
 		`{"fields":{"n":{"autoObserve":true}}}`: "autoObserve", `{"fields":{"n":{"event":{"type":"a"}}}}`: "event.text", `{"fields":{"n":null}}`: "output.fields.n",
 		`{"fields":{"m":` + measured + `,"n":` + measured + `}}`: "same series", `{"position":{"lat":"a"}}`: "position.lng",
