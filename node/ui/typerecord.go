@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/omameter"
 	"dormouse/node/internal/devicedata/suggest"
 )
 
@@ -157,6 +158,9 @@ func (s *seriesSources) undefinedObjects() []int {
 func (s *seriesSources) withoutValues(series []string) (types []objectType) {
 	for _, t := range s.types {
 		observed := slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool { return r.isMeasured() && r.Mapping.AutoObserve })
+		if t.Object == omameter.IntervalDelivery || omameter.HasIntervals(uint16(t.Object)) { // any series may be the decoder's
+			observed = observed || len(series) == 0 && slices.ContainsFunc(t.Resources, t.isRecorded)
+		}
 		reported := slices.ContainsFunc(series, func(name string) bool {
 			return strings.HasPrefix(s.sourceOf(name).path, "/"+strconv.Itoa(t.Object)+"/")
 		})
@@ -174,7 +178,9 @@ func splitAwaited(types []objectType, observed []autoObserved) (names []string, 
 		measured := slices.DeleteFunc(slices.Clone(observed), func(a autoObserved) bool {
 			p, err := lwm2m.ParsePath(a.Path)
 			return err != nil || int(p.Object()) != t.Object ||
-				!slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool { return r.ID == int(p.Resource()) && r.isMeasured() })
+				!slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool {
+					return r.ID == int(p.Resource()) && (r.isMeasured() || t.isRecorded(r))
+				})
 		})
 		refused := slices.DeleteFunc(slices.Clone(measured), func(a autoObserved) bool { return !a.failed() })
 		if len(measured) == 0 || len(refused) < len(measured) {
