@@ -45,3 +45,33 @@ phases:
 		}
 	}
 }
+
+func TestReadingsOfMetersAreStored(t *testing.T) {
+	s, err := scenario.Parse([]byte(`
+groups: [{name: a, devices: 3, meter: true}]
+phases:
+  - {name: join, load: [{group: a, do: register}]}
+  - {name: observe, load: [{group: a, do: observe}, {group: a, do: update, every: 1s}]}
+  - {name: upload, load: [{group: a, do: notify, once: true}]}
+  - {name: again, load: [{group: a, do: notify, once: true}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	node, err := server.Start(t.Context(), server.Options{Program: servertest.Build(t), Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Close()
+	report, err := Run(t.Context(), s, Options{CoAP: []netip.AddrPort{node.CoAP()}, API: node.API(), Process: node})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []results.Verdict{
+		{Phase: "again", Threshold: "each payload is decoded", Got: "0 waiting, 0 dead", Met: true},
+		{Phase: "again", Threshold: "each reading is stored once", Got: "144 measurements of 144 readings", Met: true},
+		{Phase: "again", Threshold: "times and values are right", Got: "3 of 3 sampled meters", Met: true},
+	}
+	if !slices.Equal(report.Verdicts, want) {
+		t.Errorf("got %v, want %v", report.Verdicts, want)
+	}
+}
