@@ -53,6 +53,9 @@ type Options struct {
 	// most logBurst lines a second. Default: nowhere.
 	Log *slog.Logger
 
+	// Suspicion is how long a suspect node has to speak up before it counts as dead. Default and least: 0.6 s.
+	Suspicion time.Duration
+
 	// Tests make time shorter, and networks worse.
 	tune      func(*memberlist.Config)
 	reconnect time.Duration
@@ -103,6 +106,7 @@ func (o Options) meta() Meta {
 // config is memberlist's.
 func (o Options) config() *memberlist.Config {
 	c := profile()
+	c.SuspicionMult = max(c.SuspicionMult, int(o.Suspicion/probeEvery))
 	c.Name, c.Label = o.Name, o.Cluster
 	c.BindAddr, c.BindPort = o.Bind.Addr().String(), int(o.Bind.Port())
 	c.AdvertiseAddr, c.AdvertisePort = o.Advertise.Addr().String(), int(o.Advertise.Port())

@@ -23,6 +23,11 @@ type pair struct {
 
 func newPair(t *testing.T) *pair {
 	p := &pair{t: t}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log("the log of both nodes:\n" + p.log.String())
+		}
+	})
 	var join []string
 	for _, name := range []string{"a", "b"} {
 		o := app.Options{Logger: slog.New(slog.NewTextHandler(&p.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}

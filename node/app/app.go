@@ -81,6 +81,8 @@ type Options struct {
 
 	// RaftTick is the unit of Raft's time-outs, for tests whose leaders must outlast a stall of the machine; 0 is 100 ms.
 	RaftTick time.Duration
+	// Suspicion does the same for the gossip: see members.Options.
+	Suspicion time.Duration
 
 	// Announce shows somebody the random password of the first administrator, this once;
 	// nil: nobody, and the settings must have one. It may be called from any goroutine.

@@ -1,7 +1,6 @@
 package app_test
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"net/netip"
@@ -77,8 +76,8 @@ func start(t *testing.T, c config.Config, o app.Options) node {
 	if o.Store == nil {
 		o.Store = small
 	}
-	if c.Cluster != "" { // a leader that steps down in a stall leaves the outcome of changes unknown
-		o.RaftTick = cmp.Or(o.RaftTick, 400*time.Millisecond)
+	if c.Cluster != "" && o.RaftTick == 0 { // a node that steps down or is taken for dead in a stall leaves the outcome of changes unknown
+		o.RaftTick, o.Suspicion = 400*time.Millisecond, 6*time.Second
 	}
 	o.Audit, o.Sending, o.PasswordCost = allNodes.Seal, allNodes.Leave, apptest.PasswordCost
 	a, err := app.New(c, o)

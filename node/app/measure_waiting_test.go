@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"testing"
 
+	"dormouse/actors/overload"
 	"dormouse/codec/coap"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -29,7 +30,7 @@ func TestTheOperatorSeesWhoWaited(t *testing.T) {
 		defer disk.Unlock()
 		// A node whose disk hangs for seconds gives up its shards. That ends this attempt.
 		for m = metrics(); m["dormouse_waiting_room_peak_wait_seconds"] == 0 && m["dormouse_store_disk_hangs"] == 0; m = metrics() {
-			for range 100 {
+			for range overload.ShareTurns { // enough, however long the metrics take
 				check(t, d.Write(must[[]byte](t)(d.New(coap.NonConfirmable, coap.POST, d.Location).Append(nil))))
 			}
 		}

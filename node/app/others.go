@@ -83,7 +83,7 @@ func (a *App) secrets() (identity stream.Identity, keys [][]byte, err error) {
 }
 
 // openPeers binds the addresses for other nodes.
-func (a *App) openPeers(Options) error {
+func (a *App) openPeers(o Options) error {
 	if a.config.Cluster == "" {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (a *App) openPeers(Options) error {
 		Self: a.self, Name: a.name(), Zone: a.config.Zone, Replace: a.config.Replace, Cluster: a.config.ClusterName,
 		Bind: bind, Advertise: advertise, Join: a.config.Join, Keys: keys, Identity: identity, AnyName: !a.config.ClusterCertNames,
 		HTTP: httpPort(a.config.HTTP), Shards: a.store.Shards(), State: a.store,
-		Formats: a.formats, Unfit: a.unfit, PrepareSystem: shell.CompactRegistry,
+		Formats: a.formats, Unfit: a.unfit, PrepareSystem: shell.CompactRegistry, Suspicion: o.Suspicion,
 		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: a.forwarded, Heard: a.heard, Full: a.full, Log: a.logger,
 	})
 	return err

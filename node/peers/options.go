@@ -84,6 +84,8 @@ type Options struct {
 
 	Log *slog.Logger
 
+	Suspicion time.Duration // as in members.Options
+
 	// PrepareSystem, where set, gets the actor system before anybody uses it.
 	PrepareSystem func(*provider.System)
 }

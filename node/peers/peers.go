@@ -179,7 +179,7 @@ func (p *Peers) Start(e Engine) error {
 	m, err := members.Start(members.Options{
 		Name: p.o.Name, ID: p.o.Self.ID, Incarnation: p.o.Self.Incarnation, Bind: p.o.Bind, Advertise: p.o.Advertise,
 		Join: p.joinList(), Cluster: p.o.Cluster, Keys: p.o.Keys, Zone: p.o.Zone, Ports: p.ports,
-		Reads: p.o.Formats.Program(), Writes: p.toldLevel,
+		Reads: p.o.Formats.Program(), Writes: p.toldLevel, Suspicion: p.o.Suspicion,
 		Listener: members.Listener{Changed: p.gossip, Conflict: p.conflict}, Log: p.o.Log,
 	})
 	if err != nil {
