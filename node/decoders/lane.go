@@ -125,8 +125,9 @@ func (s *Service) drain(ctx context.Context, at owner.Here, q decoding.Queue) (f
 			call.Warnings = new(o.warnings)
 		}
 		s.callTracker.countInside(q, call)
+		isEmpty := to.inside.program == nil && len(j.Value) <= 1 // a meter has no news
 		if err := deliver(ctx, at, j.Device, func(reply func(error)) endpoint.Event {
-			return &endpoint.DecodedInside{At: p, Result: o.result, Failure: o.Failure, Keep: to.inside.KeepDays > 0, Reply: reply}
+			return &endpoint.DecodedInside{At: p, Result: o.result, Failure: o.Failure, Keep: to.inside.KeepDays > 0 && !isEmpty, Reply: reply}
 		}); err != nil {
 			stuck[j.Device], failed = true, err
 		}

@@ -114,7 +114,9 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"shard":3,"decoder":"d","after":"AQ==","limit":2}`: queueArgs{3, "d", []byte{1}, 2},
 		`{"shard":3,"decoder":"d","id":7,"before":5}`:        retryArgs{3, "d", 7, 5},
 		`{"waiting":1,"dead":2,"calls":[{"time":"2026-12-01T12:00:00Z","id":"1","device":"2","resourcePath":"/3/0/0","bytes":3,"attempt":4,"status":200,"duration":5,"answer":"{}"}]}`: queueState{1, 2, []backend.DecoderCall{
-			{Time: began, ID: "1", Device: "2", Path: "/3/0/0", Bytes: 3, Attempt: 4, Status: 200, Duration: 5, Answer: "{}"}}},
+			{Time: began, ID: "1", Device: "2", Path: "/3/0/0", Bytes: 3, Attempt: 4, Status: 200, Duration: 5, Answer: "{}"}}, nil},
+		`{"shard":3,"decoder":"d","progress":{"device":"7","started":"2026-12-01T12:00:00Z","replaced":0,"failed":0,"revision":5,"next":"AQ=="}}`: redecodeArgs{
+			queueArgs{In: 3, Decoder: "d"}, progress{backend.Redecoded{Redecode: backend.Redecode{Device: "7"}, Started: began}, 5, []byte{1}}},
 	} {
 		if got, err := owner.Encode(nil, v); err != nil || string(got) != want+"\n" {
 			t.Errorf("%s, %v; want %s", got, err, want)

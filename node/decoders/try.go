@@ -89,7 +89,7 @@ func (s *Service) tryInside(ctx context.Context, d *insideDecoder, p decoded.Pay
 	for _, f := range o.result.Fields {
 		t.Fields = append(t.Fields, backend.TriedField{Name: f.Name, Value: f.Example, Count: f.Count, Becomes: f.Becomes()})
 	}
-	if absent := d.output.Absent(o.result); len(absent) > 0 {
+	if absent := d.output.Absent(o.result); len(absent) > 0 && d.program != nil { // each payload of a meter has other fields
 		t.Warnings = append(t.Warnings, "The output names fields that this payload does not have: "+strings.Join(absent, ", ")+".")
 	}
 	return t, nil
