@@ -14,7 +14,7 @@ const packages = `access alarmmail alarmrule app backend binaries bootstrap bulk
 	connector content credentials decoded decoder decoders decoding download dtlsfront dtlsrec endpoint exchange firmware fleet formats
 	history images ingress jsontext lastbackup lifecycle link lwm2m lwm2mcbor mapping members model names nodes omajson operations
 	owner peers platform preferences protocol protocols provider provision quota realtime relations remote rhythm ring roller
-	roster script seal securitystore senml series servercerts session shards shell store stream subscriptions system table telemetry tlv trust ui wire words`
+	roster seal securitystore senml series servercerts session shards shell store stream subscriptions system table telemetry tlv trust ui wire words`
 
 // rewordings replaces the sentinels that do not read well without their package.
 var rewordings = map[string]string{

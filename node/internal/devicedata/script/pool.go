@@ -14,7 +14,7 @@ import (
 // restartCharge is the worker time that a run pays for using up its worker.
 const restartCharge = 100 * time.Millisecond
 
-var errClosed = errors.New("script: the pool is closed")
+var errClosed = errors.New("the workers for scripts have stopped")
 
 // Options configure a Pool. Each zero is a default.
 type Options struct {
