@@ -19,22 +19,22 @@ type Ages interface {
 const shortestAge = 24 * time.Hour
 
 // restampOld gives the server's time to each result whose own time is older than its kind is kept.
-// Map has only sorted out what is older than any data is kept. What counts is the age at the arrival.
-func (e *Endpoint) restampOld(arrival, now time.Time, out *mapping.Result) {
+// Map has only sorted out what is older than any data is kept. Times from taken on, in Unix ms, stay.
+func (e *Endpoint) restampOld(now time.Time, taken int64, out *mapping.Result) {
 	if e.shard.Env.Ages == nil {
 		return
 	}
 	var ages Ages
 	isOld := func(t *mapping.Time) bool {
-		old := t.Stamped && arrival.Sub(t.At) > shortestAge
+		old := t.Stamped && now.Sub(t.At) > shortestAge
 		if old && ages == nil {
 			ages = e.shard.Env.Ages(e.common().Tenant, e.id.Object())
 		}
 		return old
 	}
 	restamp := func(t *mapping.Time, earliest int64) {
-		if t.At.Add(now.Sub(arrival)).UnixMilli() < earliest {
-			*t = mapping.Time{At: arrival, Device: t.At, Unproven: t.Unproven}
+		if t.At.UnixMilli() < min(earliest, taken) {
+			*t = mapping.Time{At: now, Device: t.At, Unproven: t.Unproven}
 		}
 	}
 	for i := range out.Measurements {

@@ -122,7 +122,7 @@ func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
 		if err := e.take(now, answer, fx); err != nil {
 			failure = "The answer cannot be stored: " + err.Error()
 		} else if failure, refused = ev.Answer.Message, ev.Answer.Refused; !refused {
-			e.decodingAlarm(now, j.Path, "", fx)
+			e.decodingAlarm(now, now, j.Path, "", fx)
 			return nil
 		} else if failure == "" {
 			failure = "The decoder refuses the value."
@@ -136,13 +136,17 @@ func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
 func (e *Endpoint) failJob(now time.Time, at *decoding.Place, j *decoding.Job, failure string, final bool, fx *Effects) {
 	to := at.Failed(now, j, failure, final)
 	if e.shard.Decoding().Put(&to, j, &fx.Batch); to.Dead {
-		e.decodingAlarm(now, j.Path, "The decoder "+at.Decoder+" did not decode a value of "+j.Path.String()+", which is kept as a dead letter: "+failure, fx)
+		since := now
+		if j.Inside { // see clearDecodingAlarm
+			since = at.Due
+		}
+		e.decodingAlarm(now, since, j.Path, "The decoder "+at.Decoder+" did not decode a value of "+j.Path.String()+", which is kept as a dead letter: "+failure, fx)
 	}
 }
 
 // decodingAlarm raises the alarm of a path, or clears it where there is no text.
-func (e *Endpoint) decodingAlarm(now time.Time, p lwm2m.Path, text string, fx *Effects) {
-	a := mapping.Alarm{Time: mapping.Time{At: now}, Path: p, Type: decodingFailed + p.Prefix(3).String(), Severity: "MAJOR", Status: series.Active.String(), Text: text, Count: 1}
+func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, fx *Effects) {
+	a := mapping.Alarm{Time: mapping.Time{At: at}, Path: p, Type: decodingFailed + p.Prefix(3).String(), Severity: "MAJOR", Status: series.Active.String(), Text: text, Count: 1}
 	if text == "" {
 		if !e.hasAlarms() {
 			return

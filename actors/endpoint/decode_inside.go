@@ -67,7 +67,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 		e.failJob(now, &ev.At, &j, ev.Failure, true, fx)
 		return
 	}
-	out, receipt := e.historyOf(ev.Result)
+	out, receipt := e.historyOf(ev.Result, series.MaxTime)
 	e.changeFields(fx, func(s *decoded.State) {
 		var news []decoded.News
 		news, out.Alarms = s.Advance(now, ev.Result)
@@ -75,13 +75,30 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 		s.Refill(now, ev.Result, func(p lwm2m.Path, since time.Time) bool { return e.askForRefill(now, p, since, fx) })
 	})
 	e.followFixes(now, ev.Result.Fixes, out, fx)
-	e.restampOld(ev.Result.Arrival(), now, out)
+	e.restampOld(ev.Result.Arrival(), series.MaxTime, out)
 	fx.fail(e.record(now, out, fx))
-	e.decodingAlarm(now, j.Path, "", fx)
+	fx.fail(e.clearDecodingAlarm(now, ev.At.Due, j.Path, fx))
 	if ev.Keep {
 		kept := decoded.Kept{Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value}
 		fx.Batch.Put(wire.ClassPayload, kept.Key(), kept.Append(nil))
 	}
+}
+
+// clearDecodingAlarm leaves the alarm open if a payload that was queued at the same time has failed:
+// another instance of the resource, or the same value for another decoder.
+func (e *Endpoint) clearDecodingAlarm(now, queued time.Time, p lwm2m.Path, fx *Effects) error {
+	if !e.hasAlarms() {
+		return nil
+	}
+	r, err := e.recorder(fx)
+	if err != nil {
+		return err
+	}
+	a, err := r.Alarm(decodingFailed + p.Prefix(3).String())
+	if e.recorded(); a != nil && a.Time != queued.UnixMilli() {
+		e.decodingAlarm(now, now, p, "", fx)
+	}
+	return err
 }
 
 // DecodedAgain replaces the measurements and events of a kept payload, in one batch. It does nothing if that is gone.
@@ -107,7 +124,7 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	if err = cmp.Or(malformed, err); err != nil {
 		return err
 	}
-	out, receipt := e.historyOf(ev.Result)
+	out, receipt := e.historyOf(ev.Result, history.EarliestOf(kept.Receipt))
 	outdated := history.OutdatedBy(kept.Receipt, receipt, kept.At.UnixMilli(), e.receiptsAround(&kept, fx))
 	if err := r.Atomically(&fx.Batch, func(b *wire.Batch) error { return r.TakeBack(outdated, b) }); err != nil {
 		return err
@@ -140,9 +157,10 @@ func (e *Endpoint) receiptsAround(k *decoded.Kept, fx *Effects) iter.Seq[[]byte]
 }
 
 // historyOf returns the measurements and events of a result as they are stored, and their receipt.
-func (e *Endpoint) historyOf(r *decoded.Result) (*mapping.Result, []byte) {
+// Times from taken on were young enough when the payload came, whatever the retention is now.
+func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, []byte) {
 	out := &mapping.Result{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
-	e.restampOld(r.Arrival(), e.shard.handling.now, out)
+	e.restampOld(r.Arrival(), taken, out)
 	var receipt history.Receipt
 	for i := range out.Measurements {
 		x := &out.Measurements[i]
@@ -206,14 +224,13 @@ func (e *Endpoint) askForRefill(now time.Time, p lwm2m.Path, since time.Time, fx
 	return true
 }
 
-// dropDecoded deletes the fields and the kept payloads. Only a device with fields has payloads.
-func (e *Endpoint) dropDecoded(b *wire.Batch) error {
+// dropPayloads deletes those that are kept. Only a device with fields has any.
+func (e *Endpoint) dropPayloads(b *wire.Batch) error {
 	if e.shard.Env.level() < format.Fourth {
 		return nil
 	}
 	_, found, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
 	if prefix := decoded.KeptPrefix(e.reg().Tenant, e.id.Object()); found {
-		b.Delete(wire.ClassFields, wire.EndpointKey(e.id))
 		b.DeleteRange(wire.ClassPayload, prefix, wire.PrefixEnd(prefix))
 	}
 	return err

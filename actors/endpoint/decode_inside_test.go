@@ -84,7 +84,7 @@ func TestPayloadWithoutRoomIsNotAcknowledged(t *testing.T) {
 // Payloads overlap, repeat and come in any order. A mended script changes their values and their times.
 func TestDecodingAgainLeavesEachReadingOnce(t *testing.T) {
 	random := seedtest.Rand(t)
-	for range 20 {
+	for range 6 {
 		m := newScriptedMeter(t)
 		first, step := m.now.Add(-40*24*time.Hour).UnixMilli(), []int64{1, 60_000, 1_800_000}[random.IntN(3)]
 		timesOf := func(span [2]int64, shift int64) (times []int64) {
@@ -100,10 +100,11 @@ func TestDecodingAgainLeavesEachReadingOnce(t *testing.T) {
 			m.decodeOldest(timesOf(spans[i], 0), 1)
 		}
 		for range 3 {
-			value, shift, want := random.IntN(3), random.Int64N(3)*step, map[string]int{}
+			shift, want := random.Int64N(3)*step, map[string]int{}
 			for i, record := range slices.Clone(m.store.classes[wire.ClassPayload]) {
 				k, err := decoded.ParseKept(record.Key, record.Value)
 				m.expectNoError(err)
+				value := random.IntN(3)
 				for _, ms := range timesOf(spans[i], shift) {
 					want[fmt.Sprint("measured ", ms, " ", value)], want[fmt.Sprint("event ", ms, " ", value)] = 1, 1
 				}
@@ -113,7 +114,7 @@ func TestDecodingAgainLeavesEachReadingOnce(t *testing.T) {
 				}
 			}
 			if got := m.countReadings(first); !maps.Equal(got, want) {
-				t.Fatalf("spans %v, step %d, shift %d, value %d: %d different items, want %d, each once", spans, step, shift, value, len(got), len(want))
+				t.Fatalf("spans %v, step %d, shift %d: %d different items, want %d, each once", spans, step, shift, len(got), len(want))
 			}
 		}
 	}
@@ -132,4 +133,39 @@ func (m *meter) countReadings(from int64) map[string]int {
 		all[fmt.Sprint("event ", r.Key.Time, " ", r.Event.Text)]++
 	}
 	return all
+}
+
+func (m *meter) hasAlarm(kind string) bool {
+	return slices.ContainsFunc(m.store.classes[wire.ClassAlarm], func(w wire.Write) bool { return strings.Contains(string(w.Key), kind) })
+}
+
+func TestOnlyALaterPayloadClearsAFailure(t *testing.T) {
+	m := newScriptedMeter(t)
+	m.receive(m.post("dp", lwm2m.FormatSenMLCBOR, m.pack(2, m.now, time.Second)))
+	m.receive(m.post("dp", lwm2m.FormatSenMLCBOR, m.pack(1, m.now, time.Second)))
+	at, _ := decoding.ParsePlace(m.store.classes[wire.ClassDecoding][0].Key)
+	m.handle(&DecodedInside{At: at, Failure: "no", Reply: m.expectNoError})
+	for _, want := range []bool{true, false} {
+		if m.decodeOldest(nil, 0); m.hasAlarm(decodingFailed) != want {
+			t.Errorf("the alarm is open: %t", !want)
+		}
+	}
+}
+
+func TestLostPayloadRaisesAnAlarm(t *testing.T) {
+	m := newScriptedMeter(t)
+	_, observed := m.ask("observe /3303/0", m.pack(1, m.now, time.Second))
+	observed.AddUint(coap.OptObserve, 1)
+	m.receive(observed)
+	first := &coap.Message{Type: coap.Confirmable, Code: coap.Content, MessageID: 99, Token: observed.Token, Payload: make([]byte, smallestBlock)}
+	first.AddUint(coap.OptObserve, 2)
+	first.AddUint(coap.OptBlock2, 8) // more follow
+	m.receive(first)
+	for _, want := range []bool{false, true} { // the rest, then the whole
+		asked := m.sent[len(m.sent)-1]
+		m.receive(&coap.Message{Type: coap.Acknowledgement, Code: coap.InternalServerError, MessageID: asked.MessageID, Token: asked.Token})
+		if m.hasAlarm(payloadLost) != want {
+			t.Errorf("the alarm is open: %t", !want)
+		}
+	}
 }

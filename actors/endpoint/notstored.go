@@ -3,6 +3,7 @@ package endpoint
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/actors/history"
@@ -17,6 +18,7 @@ const (
 	tooManyAlarms    = "dormouse_TooManyAlarms"
 	tooManyOfOneTime = "dormouse_TooManyOfOneTime"
 	tooManyValues    = "dormouse_TooManyValues"
+	payloadLost      = "dormouse_PayloadLost"
 )
 
 // refusals counts the items of a message that a bound has refused.
@@ -70,5 +72,13 @@ func (e *Endpoint) raiseBoundAlarm(now time.Time, kind string, count int, text s
 		if err := r.RaiseBeyondBound(at, a, &fx.Batch); !errors.Is(err, history.ErrMany) {
 			return err
 		}
+	}
+}
+
+// reportLostPayload tells of a notification in blocks whose rest was not to be had. The next value
+// of other resources makes up for that, but a packed payload has readings that no later one has.
+func (e *Endpoint) reportLostPayload(now time.Time, paths []lwm2m.Path, fx *Effects) {
+	if i := slices.IndexFunc(paths, func(p lwm2m.Path) bool { return !p.IsRoot() && e.hasPayload(p) }); i >= 0 {
+		fx.fail(e.raiseBoundAlarm(now, payloadLost, 1, "A payload of "+paths[i].String()+" is lost: its first block was acknowledged, and the device did not give the rest.", fx))
 	}
 }

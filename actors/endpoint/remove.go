@@ -92,6 +92,9 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	if e.at.Rules {
 		fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))
 	}
+	if e.shard.Env.level() >= format.Fourth {
+		fx.Batch.Delete(wire.ClassFields, wire.EndpointKey(e.id))
+	}
 	e.closeSession(now, "the device was removed", fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
@@ -143,7 +146,7 @@ func (e *Endpoint) dropDecoding(b *wire.Batch, fx *Effects) error {
 	if some {
 		fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 	}
-	return errors.Join(err, e.dropDecoded(b))
+	return errors.Join(err, e.dropPayloads(b))
 }
 
 // hasAny says that there are records of the endpoint in a class, or may be: what it wrote

@@ -24,7 +24,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassDesired:   "where the contact says that there is a profile",
 		wire.ClassRuleState: "where the contact says that rules remember something",
 		wire.ClassCampaigns: "where the device leaves its campaigns",
-		wire.ClassFields:    "where there is such a record", wire.ClassPayload: "with the fields",
+		wire.ClassFields:    "from format level 4 on", wire.ClassPayload: "with the fields",
 		wire.ClassDecoding: "by the shard's count of them",
 		wire.ClassShape:    "of the tenant's history", wire.ClassAlarm: "of the tenant's history",
 		wire.ClassChange: "of the tenant's log", wire.ClassReader: "of the tenant's log", wire.ClassDeadLetter: "of a subscription", wire.ClassRealtime: "of a user",

@@ -64,8 +64,14 @@ func (e restWork) next(now time.Time, fx *Effects) bool {
 	return true
 }
 
+// smallestBlock is 16 bytes (RFC 7959). A value that is no longer is not the one that came in blocks.
+const smallestBlock = 16
+
 func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	i := e.reg().Observations.ByToken(t.token[:])
+	if i >= 0 && t.first == nil && (!end.Succeeded() || len(end.Response.Payload) <= smallestBlock) {
+		e.reportLostPayload(now, e.reg().Observations[i].Paths, fx)
+	}
 	switch {
 	case i < 0:
 	case !end.Succeeded():

@@ -56,7 +56,7 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	if out.OwnersChanged {
 		e.saveOwners()
 	}
-	e.restampOld(now, now, out)
+	e.restampOld(now, series.MaxTime, out)
 	e.changeFragments(out.Changes)
 	e.decode(now, out, fx)
 	if err := e.record(now, out, fx); err != nil {

@@ -71,37 +71,45 @@ func entriesOf(receipt []byte) iter.Seq[receipted] {
 // Outdated counts the items that are to be taken back.
 type Outdated map[receipted]int
 
-// OutdatedBy returns the items of an old receipt that a new one replaces. A stored item with its own time
-// stands for all its repeats. So where the new receipt has nothing of that time, the item stays if one
-// of the others lists it. untimed is the time of the items that have none of their own.
+// OutdatedBy returns the items of an old receipt that a newer one replaces. A stored item with its own time stands
+// for all its repeats, so it stays while any receipt lists it. untimed is the time of the items that have none.
 func OutdatedBy(old, newer []byte, untimed int64, others iter.Seq[[]byte]) Outdated {
-	all, vacated, filled := Outdated{}, map[receipted]bool{}, map[int64]bool{untimed: true}
-	for x := range entriesOf(newer) {
-		filled[x.ms] = true
-	}
+	all, timed := Outdated{}, 0
 	for x := range entriesOf(old) {
-		if all[x]++; !filled[x.ms] {
-			vacated[x] = true
+		if all[x]++; x.ms != untimed {
+			timed++
 		}
 	}
-	if len(vacated) == 0 {
-		return all
-	}
-	for receipt := range others {
+	spare := func(receipt []byte) (someLeft bool) {
 		for x := range entriesOf(receipt) {
-			if vacated[x] {
-				delete(all, x)
+			if x.ms != untimed && all.claim(x) {
+				timed--
 			}
 		}
+		return timed > 0
+	}
+	if spare(newer) {
+		others(spare)
 	}
 	return all
+}
+
+// EarliestOf returns the earliest time in a receipt, in Unix ms.
+func EarliestOf(receipt []byte) int64 {
+	earliest := int64(series.MaxTime)
+	for x := range entriesOf(receipt) {
+		earliest = min(earliest, x.ms)
+	}
+	return earliest
 }
 
 func (o Outdated) claim(x receipted) bool {
 	if o[x] == 0 {
 		return false
 	}
-	o[x]--
+	if o[x]--; o[x] == 0 {
+		delete(o, x)
+	}
 	return true
 }
 

@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/decoded"
+	"dormouse/internal/reading"
 )
 
 // A rule with a Field judges what a decoder finds in the payloads at its path, and not the payloads themselves.
@@ -20,10 +21,18 @@ func (r *Rule) FieldValues(news []decoded.News) (values []Value) {
 	for _, field := range news {
 		for i := 0; i < len(field.Readings) && r.ReadsField(field.Key); i++ {
 			x := &field.Readings[i]
-			values = append(values, Value{Path: field.Path, Value: x.Value, Time: x.Time, AfterGap: x.AfterGap})
+			values = append(values, Value{Path: field.Path, Value: x.Value, Time: r.timeOfField(x.Time), AfterGap: x.AfterGap})
 		}
 	}
 	return values
+}
+
+// timeOfField lets a reading count at its own time, also if that is ahead. Else a meter that keeps local time would have hours in one instant.
+func (r *Rule) timeOfField(t reading.Time) reading.Time {
+	if r.Measure != OfSilence {
+		t.Arrival = max(t.Arrival, t.Stamp+1)
+	}
+	return t
 }
 
 // lastValues returns at least those that the rule reads.
@@ -35,7 +44,7 @@ func (r *Rule) lastValues(d Device) (values []Value) {
 		if !r.ReadsField(f.Key) {
 			continue
 		}
-		v := Value{Path: f.Path, Value: f.Value, Time: f.Time}
+		v := Value{Path: f.Path, Value: f.Value, Time: r.timeOfField(f.Time)}
 		if i := slices.IndexFunc(values, func(other Value) bool { return other.Path == v.Path }); i < 0 {
 			values = append(values, v)
 		} else if values[i].Arrival < v.Arrival { // another decoder has taken over

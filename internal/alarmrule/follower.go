@@ -84,6 +84,9 @@ func (f *follower) passTime(until int64) {
 
 // takeSamples judges the readings of a message, the oldest first.
 func (f *follower) takeSamples(all []sample) {
+	if f.r.Field != "" { // its old readings and repeats do not get here
+		f.timed = progress{}
+	}
 	all = f.skipKnown(f.holdBackHalf(all))
 	var late []sample
 	for _, s := range all {

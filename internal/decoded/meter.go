@@ -27,18 +27,29 @@ func (o *Output) Meter(p Payload, raw []byte) (*Result, error) {
 	if len(said.Blocks) > 0 {
 		b.source = lwm2m.NewPath(said.Object, said.Instance, omameter.LatestIntervals)
 	}
+	seen := map[int64][]series.Number{} // blocks may overlap
 	for _, block := range said.Blocks {
-		b.addIntervals(fmt.Sprintf("%d_%d", said.Object, said.Instance), &block)
+		b.addIntervals(fmt.Sprintf("%d_%d", said.Object, said.Instance), &block, seen)
 	}
 	for _, entry := range said.Entries {
 		b.addState(&said, &entry)
 	}
+	if p.Path.Resource() == omameter.History { // somebody has asked for a part: the uploads go on where they were
+		b.intervals = span{}
+		for _, f := range b.Fields {
+			f.readings = nil
+		}
+	}
 	return b.finish()
 }
 
-func (b *builder) addIntervals(field string, block *omameter.Block) {
+func (b *builder) addIntervals(field string, block *omameter.Block, seen map[int64][]series.Number) {
 	for i := 0; i < len(block.Values) && !b.isFull(); i++ {
 		at := block.Time + int64(i)*block.Period
+		if slices.Equal(seen[at], block.Values[i]) {
+			continue
+		}
+		seen[at] = block.Values[i]
 		it := b.newItem(b.ownTime(field, time.Unix(at, 0)))
 		if it.period = time.Duration(block.Period) * time.Second; it.when.Stamped {
 			b.intervals.extend(at, block.Period)

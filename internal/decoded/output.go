@@ -16,6 +16,7 @@ type Output struct {
 	kind     string // the type of the default measurement
 	fields   map[string]*protocol.Mapping
 	times    map[string]string // the field with the time, or "", by scope
+	labels   map[string]string // likewise, the field that says what an item is of
 	position [3]string         // the fields of latitude, longitude and altitude
 }
 
@@ -39,7 +40,7 @@ func join(parent, member string) string {
 
 // ParseOutput reads and checks one. Its error is a jsonobject.Fault that begins with "output".
 func ParseOutput(raw json.RawMessage) (*Output, error) {
-	o := &Output{fields: map[string]*protocol.Mapping{}, times: map[string]string{}}
+	o := &Output{fields: map[string]*protocol.Mapping{}, times: map[string]string{}, labels: map[string]string{}}
 	if len(raw) == 0 {
 		return o, nil
 	}
@@ -56,25 +57,28 @@ func (o *Output) read(r *jsonobject.Reader) {
 	if r.Text("type", &o.kind); len(o.kind) > platform.MaxName || plainName(o.kind) != o.kind {
 		r.Fail("type", "it is a fragment too, so it has at most %d bytes, and no blank, dot, comma or brace", platform.MaxName)
 	}
-	o.readTime(r, "")
+	o.times[""] = readField(r, "time", "")
 	readObject(r, "lists", o.readLists)
 	readObject(r, "fields", o.readFields)
 	readObject(r, "position", o.readPosition)
 }
 
-func (o *Output) readTime(r *jsonobject.Reader, scope string) {
-	var name string
-	if r.Text("time", &name); name != "" {
+// readField reads the name of a field in a scope, or "".
+func readField(r *jsonobject.Reader, member, scope string) (name string) {
+	if r.Text(member, &name); name != "" {
 		if name = join(scope, strings.TrimPrefix(name, scope+".")); scopeOf(name) != scope {
-			r.Fail("time", `%q is in a list: give that list its own "time" in "lists"`, name)
+			r.Fail(member, `%q is in a list: give that list its own %q in "lists"`, name, member)
 		}
 	}
-	o.times[scope] = name
+	return name
 }
 
 func (o *Output) readLists(r *jsonobject.Reader) {
 	for _, m := range r.Members {
-		readObject(r, m.Name, func(list *jsonobject.Reader) { o.readTime(list, listName(m.Name)+itemSuffix) })
+		readObject(r, m.Name, func(list *jsonobject.Reader) {
+			scope := listName(m.Name) + itemSuffix
+			o.times[scope], o.labels[scope] = readField(list, "time", scope), readField(list, "name", scope)
+		})
 	}
 	for _, m := range r.Members {
 		o.checkScope(r, m.Name, listName(m.Name))

@@ -46,6 +46,7 @@ type Result struct {
 	Fields       []*Field // in the order in which they were found
 	Warnings     []string
 
+	output    *Output
 	source    lwm2m.Path // whose fields they are
 	intervals span       // of a meter
 }
@@ -99,7 +100,6 @@ type value struct {
 // builder makes a Result.
 type builder struct {
 	Result
-	output   *Output
 	instance lwm2m.Path // by which series are named
 	fields   map[string]*Field
 	taken    map[Column]bool
@@ -107,7 +107,7 @@ type builder struct {
 }
 
 func (o *Output) newBuilder(p Payload) *builder {
-	b := &builder{Result: Result{Payload: p, source: p.Path}, output: o, instance: p.Path, fields: map[string]*Field{}, taken: map[Column]bool{}}
+	b := &builder{Result: Result{Payload: p, source: p.Path, output: o}, instance: p.Path, fields: map[string]*Field{}, taken: map[Column]bool{}}
 	for _, m := range o.fields {
 		if m.Measurement != nil {
 			b.taken[columnOf(m.Measurement)] = true
@@ -267,6 +267,12 @@ func (b *builder) finish() (*Result, error) {
 	}
 	for _, f := range b.Fields {
 		slices.SortStableFunc(f.readings, func(a, b Reading) int { return compareTimes(a.when, b.when) })
+		for i := 1; i < len(f.readings) && f.column != (Column{}); i++ {
+			if x, y := &f.readings[i-1], &f.readings[i]; compareTimes(x.when, y.when) == 0 && !x.when.Unproven && scopeOf(f.Name) != "" {
+				b.warn(`%s has several values of one time. If they are of different things, give the list a "name".`, f.Name)
+				break
+			}
+		}
 	}
 	slices.SortStableFunc(b.Fixes, func(a, b Fix) int { return compareTimes(a.Event.Time, b.Event.Time) })
 	slices.SortStableFunc(b.Events, func(a, b mapping.Event) int { return compareTimes(a.Time, b.Time) })

@@ -39,7 +39,7 @@ func (o *Output) Script(p Payload, returned []byte) (r *Result, warnings []strin
 	}
 	b.addScope("", data, mapping.Time{At: p.At}, 0)
 	if len(b.Fixes) == 0 && !slices.ContainsFunc(b.Fields, func(f *Field) bool { return len(f.readings) > 0 }) {
-		b.warn("Nothing is stored: no field of the data is a number, or is named in output.")
+		b.warn("Nothing is stored: the data has no number outside of arrays. Name arrays in output.lists, and texts in output.fields.")
 	}
 	r, err = b.finish()
 	return r, b.Warnings, err
@@ -84,6 +84,9 @@ func (b *builder) addScope(scope string, raw []byte, when mapping.Time, depth in
 	if timeField != "" {
 		when = b.parseTime(timeField, find(timeField))
 	}
+	if label := find(b.output.labels[scope]); label.Kind() != lwm2m.KindNone {
+		leaves = b.relabel(leaves, scope, shorten(strings.TrimSpace(label.String()), maxLabel))
+	}
 	if p := b.output.position; p[0] != "" && scopeOf(p[0]) == scope {
 		b.locate(when, [3]value{find(p[0]), find(p[1]), find(p[2])})
 	}
@@ -104,13 +107,24 @@ func (b *builder) addScope(scope string, raw []byte, when mapping.Time, depth in
 	}
 }
 
+// relabel names the fields of an item after its label: log[].value becomes log[].humidity, and log[].min becomes log[].humidity.min.
+func (b *builder) relabel(leaves []leaf, scope, label string) []leaf {
+	leaves = slices.DeleteFunc(leaves, func(l leaf) bool { return l.name == b.output.labels[scope] })
+	for i := range leaves {
+		if l := &leaves[i]; l.name != b.output.times[scope] {
+			l.name = join(scope, label) + strings.TrimSuffix(l.name[len(scope):], ".value")
+		}
+	}
+	return leaves
+}
+
 func (b *builder) drops(name string) bool {
 	m := b.output.fields[name]
 	return m != nil && !m.Maps()
 }
 
-// maxUnit bounds a unit that a script gives, in bytes.
-const maxUnit = 64
+// maxLabel bounds a unit or the name of an item that a script gives, in bytes.
+const maxLabel = 64
 
 // flatten appends the leaves below a member. {value, unit} is one leaf.
 func (b *builder) flatten(leaves []leaf, l leaf) []leaf {
@@ -138,7 +152,7 @@ func (b *builder) flatten(leaves []leaf, l leaf) []leaf {
 		case i == unit:
 			continue
 		case i == number:
-			if m.unit = shorten(strings.TrimSpace(unquote(members[unit].raw)), maxUnit); l.name != scopeOf(l.name) && !b.output.names(m.name) {
+			if m.unit = shorten(strings.TrimSpace(unquote(members[unit].raw)), maxLabel); l.name != scopeOf(l.name) && !b.output.names(m.name) {
 				m.name = l.name
 			}
 		}

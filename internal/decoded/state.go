@@ -37,6 +37,7 @@ type LastValue struct {
 	reading.Time
 	Column Column
 
+	own     reading.Time  // of the last reading that had its own time
 	payload ids.Operation // the ID of that which had it
 	print   uint64        // a hash of the value as it came
 	holds   string        // the type of the alarm that it holds open
@@ -74,7 +75,9 @@ func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping
 		newest := &fresh[len(fresh)-1]
 		decided.judge(&last, newest, f.to.Alarm, known)
 		last.Value, last.Time, last.Column = newest.Value, newest.Time, cmp.Or(f.column, last.Column)
-		last.payload, last.print = r.ID, hash(newest.said.String())
+		if last.payload, last.print = r.ID, hash(newest.said.String()); newest.when.Stamped {
+			last.own = newest.Time
+		}
 		if news = append(news, News{last.Key, fresh}); known {
 			s.Fields[i] = last
 		} else {
@@ -83,19 +86,40 @@ func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping
 	}
 	s.trim()
 	isHeld := func(a mapping.Alarm) bool {
-		return slices.ContainsFunc(s.Fields, func(v LastValue) bool { return v.holds == a.Type })
+		return slices.ContainsFunc(s.Fields, func(v LastValue) bool { return v.holds == a.Type && r.mayHold(&v) })
 	}
 	return news, append(slices.DeleteFunc(decided.released, isHeld), decided.raised...)
 }
 
-// freshOf returns the readings that are newer than the last value, and marks those after a gap.
+// mayHold reports that a field was not renamed, and that no other decoder has taken its payloads over. Else it
+// would hold its alarm open for ever.
+func (r *Result) mayHold(v *LastValue) bool {
+	if v.Decoder != r.Decoder {
+		return v.Path != r.source
+	}
+	m := r.output.fields[v.Name]
+	return v.payload == r.ID || m != nil && m.Alarm != nil
+}
+
+// freshOf returns the readings that are newer than the last value, and marks those after a gap. Beside
+// readings with their own time, one without has no place in the order.
 func (last *LastValue) freshOf(now time.Time, all []Reading, isOldPayload bool) (fresh []Reading) {
-	before, usual := last.Stamp, usualStep(all)
+	isUntimed := func(x Reading) bool { return !x.when.Stamped }
+	if timed := slices.DeleteFunc(slices.Clone(all), isUntimed); len(timed) > 0 {
+		all = timed
+	}
+	before, usual, m := last.own.Stamp, usualStep(all), reading.Message{Now: now.UnixNano()}
 	for i, x := range all {
-		isOld := isOldPayload && !x.when.Stamped || reading.Last{Time: last.Time}.Outdates(x.Time, reading.Message{Now: now.UnixNano()})
-		if x.when.Stamped && last.Stamp != 0 && all[len(all)-1].Stamp >= last.Stamp { // the clock has not gone back, however fast it is
-			isFinal := i == len(all)-1 || all[i+1].Stamp != x.Stamp
-			isOld = x.Stamp < last.Stamp || x.Stamp == last.Stamp && (!isFinal || hash(x.said.String()) == last.print)
+		var isOld bool
+		switch wasTimed := last.Time == last.own; {
+		case isUntimed(x):
+			isOld = isOldPayload || reading.Last{Time: last.Time}.Outdates(x.Time, m)
+		case all[len(all)-1].Stamp < last.own.Stamp: // it comes late, unless the clock was ahead and has been set
+			isOld = reading.Last{Time: last.own}.Outdates(x.Time, m)
+		case x.Stamp == last.own.Stamp:
+			isOld = !wasTimed || i+1 < len(all) && all[i+1].Stamp == x.Stamp || hash(x.said.String()) == last.print
+		default:
+			isOld = x.Stamp < last.own.Stamp || !wasTimed && x.Arrival < last.Arrival
 		}
 		if !isOld {
 			x.AfterGap = before != 0 && isGap(x.Stamp-before, cmp.Or(int64(x.period), usual))

@@ -53,6 +53,8 @@ func TestAdvance(t *testing.T) {
 	for name, steps := range map[string][]step{
 		"the newest decides":      {{0, "2=1 1=9", "9 1 high:CLEARED"}, {0, "3=1 4=9", "1 9 high:ACTIVE"}, {0, "5=1", "1 high:CLEARED"}, {0, "6=1", "1"}},
 		"repeats and late ones":   {{0, "3=1 4=9", "1 9 high:ACTIVE"}, {0, "3=1 4=9", ""}, {0, "1=1", ""}, {0, "4=9 5=10", "10 high:ACTIVE"}},
+		"an unused slot":          {{0, "1=1 xx=0", "1 high:CLEARED"}, {0, "2=9 xx=0", "9 high:ACTIVE"}},
+		"a clock that is set":     {{0, "1=1", "1 high:CLEARED"}, {0, "xx=2", "2"}, {0, "1=1 3=9", "9 high:ACTIVE"}},
 		"equal times":             {{0, "3=1 3=9", "1 9 high:ACTIVE"}, {0, "3=1 3=9", ""}, {0, "3=2", "2 high:CLEARED"}},
 		"two sensors, one alarm":  {{0, "1=9", "9 high:ACTIVE"}, {1, "1=1", "1"}, {1, "2=9", "9 high:ACTIVE"}, {0, "2=1", "1"}, {1, "3=1", "1 high:CLEARED"}},
 		"a clock that is ahead":   {{0, "14=1 20=9", "1 9 high:ACTIVE"}, {0, "14=1 20=9", ""}, {0, "13=2", "2 high:CLEARED"}},
@@ -71,6 +73,15 @@ func TestAdvance(t *testing.T) {
 				t.Errorf("%s, step %d: %q, want %q", name, i, got, c.want)
 			}
 		}
+	}
+}
+
+func TestRenamedFieldClearsItsAlarm(t *testing.T) {
+	var s State
+	advance(t, &s, convert(t, highAlarm, payloadAt(noon, 0), `{"log":[{"n":9}]}`))
+	renamed := convert(t, strings.Replace(highAlarm, "[].n", "[].m", 1), payloadAt(noon.Add(time.Second), 0), `{"log":[{"m":1}]}`)
+	if got := advance(t, &s, renamed); got != "1 high:CLEARED" {
+		t.Error(got)
 	}
 }
 
@@ -118,6 +129,7 @@ func TestMeter(t *testing.T) {
 		{"02", "", ""},
 		{"02 83 19281a 01 83 1a6955b900 190708 83 0c 00 19012c", "@00:00:00 meter meter.10266_1=12; @00:30:00 meter meter.10266_1=0; @01:00:00 meter meter.10266_1=300", "12 0 300"},
 		{"02 83 19281a 01 82 831a6955b900190708810c 831a6955d5201907088107", "@00:00:00 meter meter.10266_1=12; @02:00:00 meter meter.10266_1=7", "12 | 7"},
+		{"02 83 19281a 01 82 831a6955b900190708810c 831a6955b900190708820c07", "@00:00:00 meter meter.10266_1=12; @00:30:00 meter meter.10266_1=7", "12 7"},
 		{"02 83 19281b 00 83 1a6955b900 190708 81 820102", "@00:00:00 meter meter.10267_0=1 meter.10267_0_1=2", "1 2"},
 		{"02 83 1869 02 82 831a6955b900011864 831a6955b93c0002",
 			set + `{"state":1,"values":[100]}; @00:01:00 meter_105 "The meter reports code 105 with the state 0." {"state":0,"values":[2]}`, "1 0 meter_105:CLEARED"},
@@ -129,6 +141,15 @@ func TestMeter(t *testing.T) {
 		if got, news, again := show(r), advance(t, &s, r), advance(t, &s, r); got != c.want || news != c.news || again != "" {
 			t.Errorf("%s:\n got %s (%s, again %q)\nwant %s (%s)", c.bytes, got, news, again, c.want, c.news)
 		}
+	}
+}
+
+func TestHistoryOfAMeterIsOnlyStored(t *testing.T) {
+	p := payloadAt(noon, 0)
+	p.Path = lwm2m.NewPath(10266, 1, 6009)
+	r, err := new(Output).Meter(p, []byte("\x02\x83\x19\x28\x1a\x01\x83\x1a\x69\x55\xb9\x00\x01\x81\x0c"))
+	if err != nil || len(r.Measurements) != 1 || advance(t, new(State), r) != "" || r.intervals != (span{}) {
+		t.Errorf("%+v, %v", r, err)
 	}
 }
 
@@ -166,7 +187,7 @@ func TestGoldenRecords(t *testing.T) {
 	k := Kept{Tenant: "a", Device: 7, Payload: r.Payload, Receipt: []byte{1}, Bytes: []byte{2, 3}}
 	for want, got := range map[string][]byte{
 		"0101" + "03281a0001178d" + "a09cae950d000000" + "0474616e6b0731303236365f31056d65746572056d657465720731303236365f3100" +
-			"03281a0001178d" + "808095eb83e6ba863180808cea86e7cc8631" + "00003ad222d00000" + "af63af4c8601a015" + "0204": s.Append(nil),
+			"03281a0001178d" + "808095eb83e6ba863180808cea86e7cc86310000" + "00003ad222d00000" + "af63af4c8601a015" + "0204": s.Append(nil),
 		"610001" + "0000000000000007" + "74616e6b00" + "00003ad222d00000": k.Key(),
 		"01" + "03791800030000" + "80d8ee96ef66" + "0101" + "0203":        k.Append(nil),
 	} {

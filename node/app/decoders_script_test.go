@@ -149,6 +149,9 @@ func TestRulesJudgeDecodedFields(t *testing.T) {
 	send(hourly(13, 6, 0))
 	admin.post(alarmrules.Path, `{"name":"dry",`+onField+`,"levels":[{"severity":"MAJOR","below":1}]}`) // by the last value
 	admin.awaitAlarms("Rule_dry_0 MAJOR ACTIVE", "Rule_leak_0 MAJOR CLEARED", "Rule_rise_0 MINOR CLEARED", "Rule_yard WARNING ACTIVE")
+	admin.post(alarmrules.Path, `{"name":"jump",`+onField+`,"measure":"change","levels":[{"severity":"MINOR","above":1}]}`)
+	send(hourly(71, -5, -4, -3, -2), hourly(75, -1)) // the clock is ahead
+	admin.awaitAlarms("Rule_dry_0 MAJOR ACTIVE", "Rule_leak_0 MAJOR CLEARED", "Rule_rise_0 MINOR ACTIVE", "Rule_rise_0 MINOR CLEARED", "Rule_yard WARNING ACTIVE")
 	for rule, want := range map[string]string{leak: `"total":1`, strings.Replace(leak, "log[].n", "n", 1): "include log[].n of /3303/0/5701"} {
 		if got := admin.do("POST", alarmrules.Path+"/preview", rule); !strings.Contains(string(got), want) {
 			t.Errorf("the preview is %s, want %s", got, want)
@@ -184,7 +187,7 @@ func TestKeptPayloadsEnd(t *testing.T) {
 	as(seller).expectReadings(1)
 	expectRecords(1, 1)
 	s.move(seller, buyer)
-	expectRecords(0, 0)
+	expectRecords(1, 0)
 	sendPayload(t, s.device, hourly(1, 1))
 	expectRecords(1, 1)
 	admin.do("PUT", tankPath, `{"keepDays":0}`)
@@ -197,7 +200,9 @@ func TestKeptPayloadsEnd(t *testing.T) {
 func TestScriptsOutlastKill(t *testing.T) {
 	long(t)
 	t.Parallel()
-	one, two, three := newMate(t, "one"), newMate(t, "two"), newMate(t, "three")
+	key := keyFile(t, 7)
+	member := func(name string) *mate { return newMate(t, name, "--seal-key-file", key) }
+	one, two, three := member("one"), member("two"), member("three")
 	one.start()
 	two.start(one)
 	three.start(one)

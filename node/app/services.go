@@ -111,7 +111,7 @@ func (a *App) listServices() serviceList {
 		{
 			Name: "values for decoders", Methods: a.decoders, Run: a.decoders.Run,
 			RemoveTenant: a.removeDecoding, ForgetTenant: a.decoders.ForgetTenant,
-			Records: records{wire.ClassDecoding: ofOwnership, wire.ClassFields: ofOwnership, wire.ClassPayload: ofOwnership},
+			Records: records{wire.ClassDecoding: ofOwnership, wire.ClassFields: ofDevice, wire.ClassPayload: ofOwnership},
 			Caches:  caches{"recent calls": {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 		},
 		{

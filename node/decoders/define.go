@@ -181,6 +181,8 @@ func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name str
 		return none, err
 	case found && create:
 		return none, backend.Refuse(backend.ErrConflict, "There is a decoder %q already.", name)
+	case !found && !create && s.checkExists(by.Tenant, name) == nil:
+		return none, backend.Refuse(backend.ErrNotFound, "The decoder %q is inherited: add one of that name, with its url, script or builtin, and it takes the place.", name)
 	case !found && !create:
 		return none, noDecoder(name)
 	}

@@ -20,7 +20,7 @@ type ticket struct {
 }
 
 // turns decides who gets the next worker: the tenant that has used the least worker time, and of
-// its decoders likewise. One tenant never gets all workers. It has no clock and no lock.
+// its decoders likewise. One tenant never gets all workers, and neither do all slow ones together. It has no clock and no lock.
 type turns struct {
 	workers int // at least 2
 	all     account
@@ -31,6 +31,7 @@ type account struct {
 	name             string
 	used             time.Duration // on the clock of its parent
 	waiting, running int
+	slow             bool // its last turn took longer than maxCredit
 
 	clock    time.Duration // the most that a child had used when it got a turn
 	children []*account    // oldest first
@@ -52,11 +53,17 @@ func (s *turns) next() *ticket {
 	if s.all.running == s.workers {
 		return nil
 	}
-	tenant := s.all.chooseChild(s.workers - 1)
+	slow := 0
+	for _, c := range s.all.children {
+		if c.slow {
+			slow += c.running
+		}
+	}
+	tenant := s.all.chooseChild(func(c *account) bool { return c.running < s.workers-1 && (!c.slow || slow < s.workers-1) })
 	if tenant == nil {
 		return nil
 	}
-	decoder := tenant.chooseChild(s.workers)
+	decoder := tenant.chooseChild(func(*account) bool { return true })
 	t := decoder.queue[0]
 	decoder.queue = decoder.queue[1:]
 	s.book(t, -1, +1, 0)
@@ -70,6 +77,7 @@ func (s *turns) remove(t *ticket, used time.Duration) {
 		decoder.queue = slices.Delete(decoder.queue, i, i+1)
 		s.book(t, -1, 0, 0)
 	} else {
+		s.all.child(t.tenant).slow = used > maxCredit
 		s.book(t, 0, -1, min(used, maxCharge))
 	}
 }
@@ -103,14 +111,14 @@ func (a *account) child(name string) *account {
 	return c
 }
 
-// chooseChild returns the waiting child that has used least, of those with fewer than most
-// running turns, or nil. It forgets idle children that are no worse off than a new one.
-func (a *account) chooseChild(most int) (chosen *account) {
+// chooseChild returns the waiting child that has used least, of those that
+// may begin, or nil. It forgets idle children that are no worse off than a new one.
+func (a *account) chooseChild(mayBegin func(*account) bool) (chosen *account) {
 	floor := a.clock - maxCredit
 	a.children = slices.DeleteFunc(a.children, func(c *account) bool { return c.idle() && c.used <= floor })
 	for _, c := range a.children {
 		c.used = max(c.used, floor)
-		if c.waiting > 0 && c.running < most && (chosen == nil || c.rank() < chosen.rank()) {
+		if c.waiting > 0 && mayBegin(c) && (chosen == nil || c.rank() < chosen.rank()) {
 			chosen = c
 		}
 	}

@@ -18,6 +18,7 @@ func TestOrderOfTurns(t *testing.T) {
 		steps, want string
 	}{
 		{"a tenant leaves one worker free", 3, "+ax1 +ay1 +az1 +bx1 +cx1", "ax1 ay1 bx1"},
+		{"slow tenants together do so too", 2, "+ax1 +bx1 +ax2 +bx2 -ax1:250 -bx1:250 +cx1 -cx1:1 +cx2 -ax2:250", "ax1 bx1 ax2 cx1 cx2 bx2"},
 		{"a second run goes first", 2, "+ax1 +ax2 +ax3 !ax4 -ax1 -ax4 -ax2", "ax1 ax4 ax2 ax3"},
 		{"a call gives up", 2, "+ax1 +ax2 +ax3 -ax2 -ax1", "ax1 ax3"},
 		{"tenants go by time", 2, "+zx1 +ax1 +ax2 +bx1 +bx2 +bx3 -ax1:50 -bx1:30 -bx2:30", "zx1 ax1 bx1 bx2 ax2"},
