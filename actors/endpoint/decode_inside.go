@@ -197,11 +197,14 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 		return
 	}
 	var nodes []lwm2m.Node
+	var newest decoded.Fix
 	for _, f := range fixes {
-		nodes, out.Events = append(nodes, f.Nodes...), append(out.Events, f.Event)
+		if out.Events = append(out.Events, f.Event); f.Nodes != nil {
+			nodes, newest = append(nodes, f.Nodes...), f
+		}
 	}
 	e.at.Located, e.saveContact = true, true
-	from, newest := &origin{source: changelog.Decoder, readings: e.gatherReadings(now, nodes)}, fixes[len(fixes)-1]
+	from := &origin{source: changelog.Decoder, readings: e.gatherReadings(now, nodes)}
 	if n := newest.Nodes[0]; e.judge(now, n.Path, n.At, from).Kind != reading.Old {
 		e.changeFragments([]mapping.Change{{Fragment: "c8y_Position", Raw: newest.Event.Position}})
 	}

@@ -14,7 +14,7 @@ const Location = 6
 // Fix is a position, as the Location object would report it.
 type Fix struct {
 	Event mapping.Event
-	Nodes []lwm2m.Node // latitude, longitude and perhaps altitude
+	Nodes []lwm2m.Node // latitude, longitude and perhaps altitude; none if it has no place in the order
 }
 
 // locate adds a Fix. A receiver without one says nothing, or 0, 0.

@@ -275,6 +275,12 @@ func (b *builder) finish() (*Result, error) {
 		}
 	}
 	slices.SortStableFunc(b.Fixes, func(a, b Fix) int { return compareTimes(a.Event.Time, b.Event.Time) })
+	hasTimedFix := slices.ContainsFunc(b.Fixes, func(f Fix) bool { return f.Event.Stamped })
+	for i := range b.Fixes {
+		if hasTimedFix && !b.Fixes[i].Event.Stamped {
+			b.Fixes[i].Nodes = nil
+		}
+	}
 	slices.SortStableFunc(b.Events, func(a, b mapping.Event) int { return compareTimes(a.Time, b.Time) })
 	return &b.Result, nil
 }

@@ -110,6 +110,13 @@ func TestScript(t *testing.T) {
 	}
 }
 
+func TestFixWithoutTimeIsNotTheNewest(t *testing.T) {
+	r := convert(t, `{"lists":{"[]":{"time":"ts"}},"position":{"lat":"[].y","lng":"[].x"}}`, payloadAt(noon, 0), `[{"ts":0,"y":51,"x":1},{"ts":1767225600,"y":50,"x":1}]`)
+	if got := string(r.Answer()); len(r.Fixes) != 2 || !strings.Contains(got, `"value":{"lat":50,`) {
+		t.Error(got)
+	}
+}
+
 func logOf(items int) string {
 	return `{"data":{"log":[` + strings.Repeat(`{"ts":1767225600,"n":1},`, items-1) + `{"n":1}]}}`
 }

@@ -38,6 +38,7 @@ type LastValue struct {
 	Column Column
 
 	own     reading.Time  // of the last reading that had its own time
+	peak    int64         // the latest own time that it ever had
 	payload ids.Operation // the ID of that which had it
 	print   uint64        // a hash of the value as it came
 	holds   string        // the type of the alarm that it holds open
@@ -76,7 +77,7 @@ func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping
 		decided.judge(&last, newest, f.to.Alarm, known)
 		last.Value, last.Time, last.Column = newest.Value, newest.Time, cmp.Or(f.column, last.Column)
 		if last.payload, last.print = r.ID, hash(newest.said.String()); newest.when.Stamped {
-			last.own = newest.Time
+			last.own, last.peak = newest.Time, max(last.peak, newest.Stamp)
 		}
 		if news = append(news, News{last.Key, fresh}); known {
 			s.Fields[i] = last
@@ -106,7 +107,8 @@ func (r *Result) mayHold(v *LastValue) bool {
 func (last *LastValue) freshOf(now time.Time, all []Reading, isOldPayload bool) (fresh []Reading) {
 	isUntimed := func(x Reading) bool { return !x.when.Stamped }
 	if timed := slices.DeleteFunc(slices.Clone(all), isUntimed); len(timed) > 0 {
-		all = timed
+		// A log still has what a fast clock has stamped, also after the clock was set.
+		all = slices.DeleteFunc(timed, func(x Reading) bool { return x.Stamp > x.Arrival+int64(time.Minute) && x.Stamp <= last.peak })
 	}
 	before, usual, m := last.own.Stamp, usualStep(all), reading.Message{Now: now.UnixNano()}
 	for i, x := range all {

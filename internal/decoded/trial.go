@@ -85,7 +85,9 @@ func (r *Result) Answer() json.RawMessage {
 	for _, f := range r.Fixes {
 		position := json.RawMessage(f.Event.Position)
 		add("events", timed(f.Event.Time, object{"type": f.Event.Type, "text": f.Event.Text, "c8y_Position": position}))
-		lists["dataFragments"] = []object{{"key": "c8y_Position", "value": position}}
+		if f.Nodes != nil {
+			lists["dataFragments"] = []object{{"key": "c8y_Position", "value": position}}
+		}
 	}
 	_, alarms := new(State).Advance(r.Arrival(), r)
 	answer, cleared := object{}, []string(nil)

@@ -210,7 +210,7 @@ func TestScriptsOutlastKill(t *testing.T) {
 	one.settled()
 	admin := caller{t, two.api}
 	admin.addTank()
-	admin.do("PUT", tankPath, fmt.Sprintf(`{"script":%q}`, "for (const end = Date.now() + 40; Date.now() < end;);"+tankScript))
+	admin.do("PUT", tankPath, fmt.Sprintf(`{"script":%q}`, "for (const end = Date.now() + 5; Date.now() < end;);"+tankScript))
 	for _, m := range []*mate{one, three} {
 		caller{t, m.api}.await(tankPath, "const end")
 	}
