@@ -50,11 +50,11 @@ func TestProcessIsWatched(t *testing.T) {
 	if err != nil || before <= 0 {
 		t.Errorf("CPU %v, %v", before, err)
 	}
-	if _, err := p.Ask(context.Background(), ping); err != nil {
-		t.Error(err)
-	}
-	if after, err := m.CPU(); err != nil || after <= before {
-		t.Errorf("CPU %v after %v, %v", after, before, err)
+	for asked, after := 0, before; after <= before; asked++ { // the kernel counts the time of a running thread only now and then
+		_, unanswered := p.Ask(context.Background(), ping)
+		if after, err = m.CPU(); errors.Join(err, unanswered) != nil || asked == 10_000 {
+			t.Fatalf("CPU %v after %v, %v, %v", after, before, err, unanswered)
+		}
 	}
 	rss, err := m.Memory()
 	peak, peakErr := m.PeakMemory()
