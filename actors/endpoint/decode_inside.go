@@ -227,12 +227,24 @@ func (e *Endpoint) askForRefill(now time.Time, p lwm2m.Path, since time.Time, fx
 	return true
 }
 
+func (e *Endpoint) hasFields() (found bool, err error) {
+	if e.shard.Env.level() >= format.Fourth {
+		_, found, err = e.shard.Env.State.Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
+	}
+	return found, err
+}
+
+func (e *Endpoint) dropFields(b *wire.Batch) error {
+	found, err := e.hasFields()
+	if found {
+		b.Delete(wire.ClassFields, wire.EndpointKey(e.id))
+	}
+	return err
+}
+
 // dropPayloads deletes those that are kept. Only a device with fields has any.
 func (e *Endpoint) dropPayloads(b *wire.Batch) error {
-	if e.shard.Env.level() < format.Fourth {
-		return nil
-	}
-	_, found, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
+	found, err := e.hasFields()
 	if prefix := decoded.KeptPrefix(e.reg().Tenant, e.id.Object()); found {
 		b.DeleteRange(wire.ClassPayload, prefix, wire.PrefixEnd(prefix))
 	}

@@ -92,9 +92,6 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	if e.at.Rules {
 		fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))
 	}
-	if e.shard.Env.level() >= format.Fourth {
-		fx.Batch.Delete(wire.ClassFields, wire.EndpointKey(e.id))
-	}
 	e.closeSession(now, "the device was removed", fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
@@ -106,7 +103,7 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	for _, class := range ownClasses {
 		fx.Batch.Delete(class, key)
 	}
-	if err := errors.Join(e.dropRecords(&fx.Batch, manyClasses...), e.dropDecoding(&fx.Batch, fx)); err != nil {
+	if err := errors.Join(e.dropRecords(&fx.Batch, manyClasses...), e.dropDecoding(&fx.Batch, fx), e.dropFields(&fx.Batch)); err != nil {
 		return err
 	}
 	e.firmware().dropJob(fx)
