@@ -90,7 +90,7 @@ func TestBatteryRule(t *testing.T) {
 	w.until("the acknowledgement", `document.querySelector(".alarms .tag").innerText === "Acknowledged"`)
 	w.press("Open the rule")
 	w.press("End now")
-	w.until("the end of the shelf", `!document.body.innerText.includes("Shelved")`)
+	w.awaitGone("Shelved")
 
 	w.press("Remove…")
 	w.press("Remove the rule")

@@ -243,6 +243,12 @@ func (w *window) see(text string) {
 	w.until(fmt.Sprintf("%q", text), "document.body.innerText.includes("+quoted(text)+")")
 }
 
+// awaitGone waits until a text cannot be read any more.
+func (w *window) awaitGone(text string) {
+	w.t.Helper()
+	w.until(fmt.Sprintf("a page without %q", text), "!document.body.innerText.includes("+quoted(text)+")")
+}
+
 // lacks fails where a text can be read.
 func (w *window) lacks(text string) {
 	w.t.Helper()

@@ -89,7 +89,7 @@ func TestDecoderScript(t *testing.T) {
 	w.within("progress", "Done: 1 payload decoded again")
 	w.inspect("decoder-script-stored")
 	w.press("Send all again")
-	w.lacks("could not be decoded")
+	w.awaitGone("could not be decoded")
 	w.visit("/ui/types/decoders")
 	w.inspect("decoders-with-script")
 }
