@@ -135,3 +135,29 @@ func TestFloodAlarm(t *testing.T) {
 		}
 	}
 }
+
+// unalarmed is a subject without an open alarm.
+type unalarmed struct{ subject }
+
+func (unalarmed) HasOpenAlarm(string) bool { return false }
+func (unalarmed) UnderMaintenance() bool   { return false }
+
+func TestNoRunLeadsAcrossAGap(t *testing.T) {
+	for _, level := range []string{`"times":3`, `"for":"2h"`} {
+		for _, gap := range []bool{false, true} {
+			d, err := parseText(`{"name":"a","path":"/3303/0/5700","levels":[{"severity":"MAJOR","above":8,` + level + `}]}`)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var values []Value
+			for i := range 3 {
+				at := reading.Time{Stamp: noon.Add(time.Duration(i-3) * time.Hour).UnixNano(), Arrival: noon.UnixNano()}
+				values = append(values, Value{Path: lwm2m.NewPath(3303, 0, 5700), Value: lwm2m.Float(9), Time: at, AfterGap: gap && i == 2})
+			}
+			j := Judge{Device: unalarmed{}, State: new(State), Now: noon}
+			if j.Readings(NewRule(d, noon), values); len(j.Changes) > 0 == gap {
+				t.Errorf("%s, with a gap %t: %v", level, gap, j.Changes)
+			}
+		}
+	}
+}

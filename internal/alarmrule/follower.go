@@ -107,8 +107,10 @@ func (f *follower) takeSamples(all []sample) {
 func (f *follower) takeSample(s sample) {
 	f.passTime(s.Order())
 	wasCalm := f.current.isCalm()
-	if s.afterGap && f.r.Measure == OfChange {
-		f.current.at = 0 // as before the first reading
+	if s.afterGap {
+		if f.current.breakRuns(); f.r.Measure == OfChange {
+			f.current.at = 0 // as before the first reading
+		}
 	}
 	f.current.step(f.r, &f.limits, s.Order(), s.number)
 	if passed := f.current; f.dismissed { // only a reading that passes a limit reopens what a person has cleared

@@ -32,11 +32,7 @@ const clockJump = int64(366 * 24 * time.Hour)
 func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 	before := *p
 	if at-before.at > clockJump {
-		for i := range p.runs {
-			if x := &p.runs[i]; !x.holds {
-				*x = run{}
-			}
-		}
+		p.breakRuns()
 	}
 	switch {
 	case r.Measure != OfChange:
@@ -50,6 +46,15 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 		rate = min(max(rate, -math.MaxFloat64), math.MaxFloat64)
 		p.at, p.reading, p.value, p.hasValue = at, number, roundLike(rate, math.Abs(rate)), true
 		p.extendRuns(r, l, before.at)
+	}
+}
+
+// breakRuns ends the runs that do not hold yet, because nothing is known of the time since their last reading.
+func (p *progress) breakRuns() {
+	for i := range p.runs {
+		if x := &p.runs[i]; !x.holds {
+			*x = run{}
+		}
 	}
 }
 

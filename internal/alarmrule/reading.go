@@ -15,7 +15,7 @@ type Value struct {
 	Value lwm2m.Value
 	reading.Time
 	reading.Verdict      // zero for a last value
-	AfterGap        bool // readings before it are missing, so it has no change
+	AfterGap        bool // readings before it are missing, so it has no change and goes on with no run
 }
 
 // sample is a value as one rule sees it.

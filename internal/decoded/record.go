@@ -25,7 +25,7 @@ func (s *State) Append(dst []byte) []byte {
 		for _, text := range v.texts() {
 			dst = wire.AppendText(dst, *text)
 		}
-		dst = appendVarints(lwm2m.AppendPath(dst, v.Path), v.Stamp, v.Arrival, v.own.Stamp-v.Stamp, v.own.Arrival-v.Arrival, v.peak-v.Stamp)
+		dst = appendVarints(lwm2m.AppendPath(dst, v.Path), v.Stamp, v.Arrival, v.own.Stamp-v.Stamp, v.own.Arrival-v.Arrival, v.peak-v.Stamp, v.step)
 		dst = binary.BigEndian.AppendUint64(v.payload.Append(dst), v.print)
 		dst = lwm2m.AppendValue(dst, v.Value)
 	}
@@ -62,7 +62,7 @@ func ParseState(b []byte) (s State, err error) {
 		}
 		v.Path, v.Stamp, v.Arrival = f.Path(), f.Varint(), f.Varint()
 		v.own.Stamp, v.own.Arrival, v.peak = v.Stamp+f.Varint(), v.Arrival+f.Varint(), v.Stamp+f.Varint()
-		v.payload, v.print = ids.Operation(f.Uint64()), f.Uint64()
+		v.step, v.payload, v.print = f.Varint(), ids.Operation(f.Uint64()), f.Uint64()
 		var n int
 		if v.Value, n, err = lwm2m.ParseValue(f.Peek()); err != nil {
 			return State{}, ErrRecord

@@ -39,6 +39,7 @@ type LastValue struct {
 
 	own     reading.Time  // of the last reading that had its own time
 	peak    int64         // the latest own time that it ever had
+	step    int64         // between most readings of its last payload, 0 for none
 	payload ids.Operation // the ID of that which had it
 	print   uint64        // a hash of the value as it came
 	holds   string        // the type of the alarm that it holds open
@@ -111,6 +112,9 @@ func (last *LastValue) freshOf(now time.Time, all []Reading, isOldPayload bool) 
 		all = slices.DeleteFunc(timed, func(x Reading) bool { return x.Stamp > x.Arrival+int64(time.Minute) && x.Stamp <= last.peak })
 	}
 	before, usual, m := last.own.Stamp, usualStep(all), reading.Message{Now: now.UnixNano()}
+	if last.step, usual = usual, cmp.Or(usual, last.step); len(all) > 2 { // fewer show no step of their own
+		usual = last.step
+	}
 	for i, x := range all {
 		var isOld bool
 		switch wasTimed := last.Time == last.own; {

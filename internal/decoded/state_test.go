@@ -59,6 +59,7 @@ func TestAdvance(t *testing.T) {
 		"two sensors, one alarm":  {{0, "1=9", "9 high:ACTIVE"}, {1, "1=1", "1"}, {1, "2=9", "9 high:ACTIVE"}, {0, "2=1", "1"}, {1, "3=1", "1 high:CLEARED"}},
 		"a clock that is ahead":   {{0, "14=1 20=9", "1 9 high:ACTIVE"}, {0, "14=1 20=9", ""}, {0, "14=1", ""}, {0, "12=2", "2 high:CLEARED"}, {0, "12=2 20=9", ""}},
 		"gaps in a regular list":  {{0, "0=1", "1 high:CLEARED"}, {0, "3=2 4=3 5=4 8=5", "| 2 3 4 | 5"}},
+		"a gap before one item":   {{0, "0=1 1=2 2=3", "1 2 3 high:CLEARED"}, {0, "6=4", "| 4"}, {0, "10=5", "5"}},
 		"no gaps in another list": {{0, "0=1 1=2 3=3 9=4", "1 2 3 4 high:CLEARED"}},
 	} {
 		var s State
@@ -187,7 +188,7 @@ func TestGoldenRecords(t *testing.T) {
 	k := Kept{Tenant: "a", Device: 7, Payload: r.Payload, Receipt: []byte{1}, Bytes: []byte{2, 3}}
 	for want, got := range map[string][]byte{
 		"0101" + "03281a0001178d" + "a09cae950d000000" + "0474616e6b0731303236365f31056d65746572056d657465720731303236365f3100" +
-			"03281a0001178d" + "808095eb83e6ba863180808cea86e7cc8631000000" + "00003ad222d00000" + "af63af4c8601a015" + "0204": s.Append(nil),
+			"03281a0001178d" + "808095eb83e6ba863180808cea86e7cc863100000000" + "00003ad222d00000" + "af63af4c8601a015" + "0204": s.Append(nil),
 		"610001" + "0000000000000007" + "74616e6b00" + "00003ad222d00000": k.Key(),
 		"01" + "03791800030000" + "80d8ee96ef66" + "0101" + "0203":        k.Append(nil),
 	} {
