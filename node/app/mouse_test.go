@@ -14,6 +14,7 @@ import (
 
 	"dormouse/bench/device/secure"
 	"dormouse/codec/coap"
+	"dormouse/codec/dtlsrec"
 	"dormouse/node/app/apptest"
 )
 
@@ -168,7 +169,8 @@ func (m *mouse) wait(patience time.Duration, is func(*coap.Message) bool) (*coap
 		if _, ended := m.link.Ended(); ended {
 			return nil, nil
 		}
-		if len(plaintexts) == 0 {
+		// A node that was slow to answer has got a flight of the handshake twice, and answers both.
+		if kind := dtlsrec.ContentType(buffer[0]); len(plaintexts) == 0 && kind != dtlsrec.TypeHandshake && kind != dtlsrec.TypeChangeCipherSpec {
 			m.strays++
 		}
 		for _, p := range plaintexts {
