@@ -37,9 +37,7 @@ func (d *Device) Decode(asked []lwm2m.Path, m *coap.Message) (nodes []lwm2m.Node
 			absent, failed = match(asked, nodes)
 		}
 		if failed == nil {
-			d.blank(nodes)
-			lwm2m.SortNodes(nodes)
-			return nodes, absent, nil
+			return d.Tidy(nodes), absent, nil
 		}
 		if err == nil {
 			err = failed // the first guess is the best
@@ -49,6 +47,13 @@ func (d *Device) Decode(asked []lwm2m.Path, m *coap.Message) (nodes []lwm2m.Node
 		err = blankError(err)
 	}
 	return nil, nil, err
+}
+
+// Tidy blanks and sorts values in place, as Decode does.
+func (d *Device) Tidy(nodes []lwm2m.Node) []lwm2m.Node {
+	d.blank(nodes)
+	lwm2m.SortNodes(nodes)
+	return nodes
 }
 
 // emptyValue is what a 2.05 without payload says of a path. Text and bytes have no length then.

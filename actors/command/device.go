@@ -15,6 +15,7 @@ import (
 type Device struct {
 	Version lwm2m.Version  // of the enabler; zero counts as 1.0
 	Root    string         // link.ObjectList.Root: "" or "/lwm2m"
+	Prefix  string         // of an end device behind a gateway; Root ends with it
 	Formats []lwm2m.Format // listed by ct, nil: not given
 
 	// Preferred is the format that the device's setting or a Serialization
@@ -57,7 +58,7 @@ func (d *Device) types() lwm2m.Types {
 
 // options are what the content formats must know of the device.
 func (d *Device) options() content.Options {
-	return content.Options{Types: d.types(), Root: d.Root, Answer: true, TagTimes: d.Dialect&TaggedTimes != 0}
+	return content.Options{Types: d.types(), Root: d.Root, Prefix: d.Prefix, Answer: true, TagTimes: d.Dialect&TaggedTimes != 0}
 }
 
 // uri is a path below the device's root, as exchange.Request has it.

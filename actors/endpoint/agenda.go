@@ -25,14 +25,16 @@ type work interface {
 }
 
 // agenda is all work, the most urgent first. ARCHITECTURE.md explains each row.
-func (e *Endpoint) agenda() [10]work {
+func (e *Endpoint) agenda() [12]work {
 	a := adapter{e}
 	return [...]work{
 		restWork{a},
 		resumedJobWork{a},
 		observeWork{a},
+		directoryWork{a},
 		firmwareWork{a},
 		operationWork{a},
+		gatewayWork{a},
 		campaignWork{a},
 		profileWork{a},
 		basicsWork{a},
@@ -49,6 +51,7 @@ type ownWork struct {
 	campaign *campaignRun                 // nil: nothing of them is read or written yet; see parts
 	profile  *keeping                     // nil: there is no kept profile, or it is not read yet; see kept
 	rule     *ruleState                   // nil: it is not read yet; see state
+	gateway  *gatewayRun                  // nil: it is none, or nothing of that is read yet; see run
 	basics   unread
 }
 
@@ -98,7 +101,19 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 }
 
 // mayAsk reports that a request may go to the device now.
-func (e *Endpoint) mayAsk(now time.Time) bool { return (e.awake(now) || e.knocks) && !e.Suspended() }
+func (e *Endpoint) mayAsk(now time.Time) bool {
+	if e.at.Gateway != 0 {
+		holder := e.carrier().gateway().run().holder
+		return holder != nil && holder.Endpoint == e && e.isFree() && e.at.Registered && !e.at.Asleep && !e.Suspended()
+	}
+	return (e.awake(now) || e.knocks) && !e.Suspended()
+}
+
+// isFree reports that the connection has no request under way, and could take one for the device.
+func (e *Endpoint) isFree() bool {
+	c := e.carrier()
+	return c.task == nil && (c == e || !c.gateway().isOutdated())
+}
 
 // startNext reports that it started or ended something.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/rhythm"
 	"dormouse/internal/alarmrule"
 	"dormouse/internal/decoded"
+	"dormouse/internal/timing"
 )
 
 // judgedDevice is an endpoint as an alarmrule.Device. An error of the store fails the event.
@@ -46,6 +47,15 @@ func (d judgedDevice) Groups() []ids.Object {
 func (d judgedDevice) Rhythm() rhythm.Facts {
 	facts := d.e.at.Rhythm(d.e.shard.Env.Settings(), d.e.shard.Served.Outages)
 	facts.Suspended = d.e.Suspended()
+	if outages := facts.Defer; d.e.at.Gateway != 0 {
+		facts.Defer = func(from, deadline time.Time) time.Time {
+			at, proven := d.e.silenceCounts(from, outages(from, deadline))
+			if !proven {
+				return timing.Max(at, d.e.shard.handling.now.Add(time.Minute))
+			}
+			return at
+		}
+	}
 	return facts
 }
 

@@ -9,11 +9,11 @@ import (
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
-	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/query"
+	"dormouse/internal/gateway"
 )
 
 // The endpoint keeps its observations and attributes in step with the plan of package
@@ -45,6 +45,9 @@ func (e *Endpoint) followPlan(now time.Time, fx *Effects) (*autoobserve.Wanted, 
 	var extra []lwm2m.Path
 	if j := e.firmware().job(); j != nil && j.Observes() {
 		extra = firmware.Observed()
+	}
+	if e.isGateway() && e.lists(gateway.Object) {
+		extra = append(extra, gateway.Path)
 	}
 	if len(marked)+len(extra)+len(r.Observations)+len(r.Attributes) == 0 && r.history() == nil {
 		return nil, nil
@@ -171,7 +174,7 @@ func (e *Endpoint) held() (n int) {
 func (e *Endpoint) addAutoObservation(p lwm2m.Path) {
 	r := e.reg()
 	r.Observations = append(r.Observations, observe.Observation{
-		Token: ids.NewToken(e.id, e.shard.Env.Random()), Paths: []lwm2m.Path{p}, Format: lwm2m.FormatNone, Pending: true, Auto: true,
+		Token: e.randomToken(), Paths: []lwm2m.Path{p}, Format: lwm2m.FormatNone, Pending: true, Auto: true,
 	})
 	e.mark(len(r.Observations)-1, observe.Mark{})
 	e.saveRegistration = true

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
@@ -48,7 +49,7 @@ func (c *Contact) awakeFor(node *Config) time.Duration {
 
 // awake reports that the device is believed to listen now.
 func (e *Endpoint) awake(now time.Time) bool {
-	return e.known && e.at.Registered && e.at.Listens(now, e.shard.Env.Settings())
+	return e.known && e.at.Registered && !e.at.Asleep && e.carrier().at.Listens(now, e.shard.Env.Settings())
 }
 
 // online reports that the device can be reached at any time, as far as anybody says.
@@ -59,12 +60,15 @@ func (c *Contact) online(node *Config) bool {
 // wakesUp begins a new wake-up: what was tried in vain may go out again.
 func (e *Endpoint) wakesUp() {
 	e.at.Redelivered = 0
-	e.tried = nil
+	if e.tried = nil; e.gateway().due() != agenda.Nothing {
+		e.gateway().wakeEndDevices()
+	}
 }
 
 // contacted takes note of a message from the device. A new wake-up begins if
 // it was not awake.
 func (e *Endpoint) contacted(now time.Time) {
+	e = e.carrier() // an end device is heard by its values alone
 	e.campaigns().heard(now, false)
 	e.noteContact(now)
 }
@@ -73,6 +77,9 @@ func (e *Endpoint) contacted(now time.Time) {
 func (e *Endpoint) noteContact(now time.Time) {
 	if !e.awake(now) {
 		e.wakesUp()
+	}
+	if e.isGateway() {
+		e.gateway().heardAfterSilence(now)
 	}
 	e.beat(now)
 	e.at.LastContact = now
@@ -93,7 +100,7 @@ func (e *Endpoint) wakeBy(now time.Time, d *Datagram) {
 // Expiry is when the registration ends unless it is updated; zero for never.
 // Outages of its shard put it off: Outages.Defer, from LastUpdate.
 func Expiry(c *Contact, grace time.Duration) time.Time {
-	if !c.Registered || c.Lifetime <= 0 {
+	if !c.Registered || c.Lifetime <= 0 || c.Gateway != 0 {
 		return time.Time{}
 	}
 	return c.LastUpdate.Add(time.Duration(min(c.Lifetime, maxLifetime))*time.Second + grace)
@@ -117,7 +124,7 @@ const maxLifetime = 200 * 365 * 86400
 func (e *Endpoint) arm(now time.Time, fx *Effects) {
 	e.summarize()
 	end := e.expiry()
-	if e.whole != nil && !e.at.Missing { // what is not read has not changed: the timer is early enough
+	if e.whole != nil && !e.at.Missing && !e.at.Overdue { // what is not read has not changed: the timer is early enough
 		if at := e.missingAt(now); !at.IsZero() && (end.IsZero() || at.Before(end)) {
 			end = at
 		}

@@ -1,7 +1,6 @@
 package endpoint
 
 import (
-	"slices"
 	"time"
 
 	"dormouse/actors/firmware"
@@ -157,7 +156,7 @@ func (e campaignWork) waitingStep(now time.Time, p *participation.Part) particip
 		return stepOfJob(j.DueStep(now))
 	}
 	op := e.active(p.Progress.Operation)
-	if op == nil || slices.Contains(e.tried, op.ID) || e.firmware().pushing() || e.firmware().awaitsRestart() || e.waitsBehindOlder(p) || e.untried() != nil ||
+	if op == nil || e.wasTried(op.ID) || e.firmware().pushing() || e.firmware().awaitsRestart() || e.waitsBehindOlder(p) || e.untried() != nil ||
 		op.Attempt.Delivered && e.at.Redelivered >= uint32(e.shard.Env.Settings().MaxPending) {
 		return participation.NoStep
 	}

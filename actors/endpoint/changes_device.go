@@ -101,6 +101,9 @@ func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 		Name: r.Name, Created: r.Created, Registered: r.Registered, Queue: r.Queue, Count: r.Count, Version: r.Version, Since: r.Since,
 		Lifetime: r.Lifetime, Binding: r.Binding, SMS: r.SMS, Profile: r.Profile, Extra: r.Extra, Objects: r.Objects,
 	}
+	if c.Gateway != 0 {
+		reg.learn().endDevice = r.EndDevice()
+	}
 	if whole {
 		reg.Settings = Settings{Interval: r.Settings.Interval, Changed: r.Settings.Changed, Fragments: changelog.BlankURLs(r.Settings.Fragments)}
 		for _, o := range r.Observations {
@@ -109,7 +112,7 @@ func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 	}
 	contact := Contact{
 		LastContact: c.LastContact, LastUpdate: c.LastUpdate, Path: c.Path, Lifetime: c.Lifetime,
-		Registered: c.Registered, Suspended: c.Suspended, Secured: c.Secured,
+		Registered: c.Registered, Suspended: c.Suspended, Secured: c.Secured, Gateway: c.Gateway,
 	}
 	settings, outages := e.shard.Env.Settings(), e.shard.Served.Outages
 	late, expires := Unavailable(r, c, outages), Expiry(c, settings.LifetimeGrace)

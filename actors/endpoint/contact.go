@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/observe"
-	"dormouse/codec/provision"
+	"dormouse/codec/ids"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
 	"dormouse/internal/desired"
@@ -54,6 +54,9 @@ type Contact struct {
 	RulesSilence bool // one of them has raised an alarm for silence
 	Located      bool // a decoder has found its position in a payload; from format level 4 on
 
+	AsGateway GatewayRole // from format level 4 on
+	Overdue   bool        // an end device has been silent for too long, and its gateway was not heard since
+
 	// Of endpoints that DTLS protects.
 	Bare     bool        // there is no registration record: the endpoint has credentials, and perhaps a session
 	Secured  bool        // it has credentials: plain CoAP is refused
@@ -62,15 +65,18 @@ type Contact struct {
 	Data     []byte      // what its next report must know (history.Mark), nil for nothing
 	Session  []byte      // state of the session (session.AppendState), nil for none
 	Secret   []byte      // its secret (session.AppendSecret), sealed; nil where Session is
+
+	Gateway ids.Endpoint // of an end device, 0 for all others; from format level 4 on
 }
 
 // Versions of the record. A later one is written where there is something that the one
-// before it cannot say; the third belongs to the second format level, and the fourth to the third.
+// before it cannot say; the third belongs to the second format level, the fourth to the third, and the fifth to the fourth.
 const (
 	contactVersion1 = 1
 	contactVersion2 = 2
 	contactVersion3 = 3
 	contactVersion4 = 4
+	contactVersion5 = 5
 )
 
 // Second byte of flags, from version 2 on.
@@ -155,7 +161,9 @@ func (c *Contact) Append(dst []byte) []byte {
 	if len(c.Marks) > 0 {
 		flags |= contactMarks
 	}
-	if more, last, fourth := c.more(), c.last(), c.fourth(); fourth != 0 {
+	if more, last, fourth := c.more(), c.last(), c.fourth(); c.Gateway != 0 || c.AsGateway != NoGateway {
+		dst = c.appendGateway(append(dst, contactVersion5, flags, more, last, fourth))
+	} else if fourth != 0 {
 		dst = append(dst, contactVersion4, flags, more, last, fourth)
 	} else if more&contactData != 0 || last != 0 {
 		dst = append(dst, contactVersion3, flags, more, last)
@@ -276,7 +284,7 @@ func (c *Contact) Parse(b []byte) error {
 	if version != contactVersion1 {
 		more = f.Byte()
 	}
-	if version < contactVersion1 || version > contactVersion4 || version < contactVersion3 && more&^contactMore != 0 {
+	if version < contactVersion1 || version > contactVersion5 || version < contactVersion3 && more&^contactMore != 0 {
 		return ErrRecord
 	}
 	if version >= contactVersion3 {
@@ -287,7 +295,7 @@ func (c *Contact) Parse(b []byte) error {
 		c.Unread, c.Missing, c.SignedOff = last&contactUnread != 0, last&contactMissing != 0, last&contactSignedOff != 0
 		c.Updating = last&contactUpdating != 0
 	}
-	if version == contactVersion4 && !c.parseFourth(f.Byte()) {
+	if version >= contactVersion4 && !c.parseFourth(f.Byte()) || version == contactVersion5 && !c.parseGateway(&f) {
 		return ErrRecord
 	}
 	c.Bare, c.Secured, c.Unproven = more&contactBare != 0, more&contactSecured != 0, more&contactUnproven != 0
@@ -346,17 +354,4 @@ func (c *Contact) Parse(b []byte) error {
 		return ErrRecord
 	}
 	return nil
-}
-
-// summarize copies into the contact what it repeats of the registration.
-func (e *Endpoint) summarize() {
-	r := e.whole
-	if r == nil || !e.known {
-		return
-	}
-	e.at.Registered, e.at.Count, e.at.Lifetime = r.Registered, r.Count, r.Lifetime
-	e.at.Queue = r.Queue
-	e.at.Window, e.at.HasWindow = r.window(e.defaults())
-	e.at.Restore = e.observer().restores()
-	e.at.Verbose = r.Settings.Log == provision.LogVerbose
 }

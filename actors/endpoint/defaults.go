@@ -49,9 +49,12 @@ func (s *Settings) has(name string) bool {
 	return raw != nil && string(raw) != `""`
 }
 
-// settingsFor are the settings that decide one of Defaultable: the device's, or its tenant's.
+// settingsFor are the settings that decide one of Defaultable: the device's, its gateway's, or its tenant's.
 func (e *Endpoint) settingsFor(name string) *Settings {
 	own := &e.reg().Settings
+	if e.at.Gateway != 0 && !own.has(name) {
+		return e.carrier().settingsFor(name)
+	}
 	if d := e.defaults(); d != nil && d.values.Get(name) != nil && !own.has(name) {
 		return &d.settings
 	}

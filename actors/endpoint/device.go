@@ -13,7 +13,7 @@ import (
 func (e *Endpoint) device(now time.Time) *command.Device {
 	r := e.reg()
 	return &command.Device{
-		Version: r.Version, Root: r.Objects.Root, Formats: r.Objects.Formats, Dialect: r.Dialect,
+		Version: r.Version, Root: r.root(), Prefix: r.EndDevice().Prefix, Formats: r.Objects.Formats, Dialect: r.Dialect,
 		Preferred: e.preferredFormat(), Binaries: e.settingsFor("binaryDeliveryEncoding").binaries(),
 		Refused: func(f lwm2m.Format) bool { return slices.Contains(r.Refused, f) },
 		Types:   e.types(), Model: e.shard.Env.ModelOf(r.Tenant), Listed: r.Objects.Objects, BlankSecrets: true,
@@ -29,7 +29,7 @@ func (e *Endpoint) reader(asked lwm2m.Format) *command.Device {
 	if d.e = e; d.types == nil || d.Model != registry {
 		d.types = registry.Types(func(object uint16) lwm2m.Version { return d.e.versionOf(object) })
 	}
-	d.Device = command.Device{Version: r.Version, Root: r.Objects.Root, Types: d.types, Model: registry, BlankSecrets: true, Accepted: asked}
+	d.Device = command.Device{Version: r.Version, Root: r.root(), Prefix: r.EndDevice().Prefix, Types: d.types, Model: registry, BlankSecrets: true, Accepted: asked}
 	return &d.Device
 }
 
@@ -42,7 +42,7 @@ type reader struct {
 
 // types are those of the object versions that the client listed.
 func (e *Endpoint) types() lwm2m.Types {
-	return e.shard.Env.ModelOf(e.reg().Tenant).Types(e.versionOf)
+	return e.shard.Env.ModelOf(e.common().Tenant).Types(e.versionOf)
 }
 
 // lists reports whether the client registered the object.

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 )
 
@@ -33,7 +34,7 @@ type Endpoint struct {
 
 	queue  []*operations.Operation // those that have not ended, oldest first; nil: not read yet
 	script *script                 // the command of the oldest one; nil: not parsed
-	tried  []ids.Operation         // acknowledged and not answered in this wake-up: younger ones go first
+	tried  *[]ids.Operation        // acknowledged and not answered in this wake-up: younger ones go first
 	asking *asking                 // a file that was asked for and has not come
 
 	values map[lwm2m.Path]knownValue // stored resources and when they were said; nil: not read yet
@@ -139,6 +140,10 @@ func (e *Endpoint) name() string {
 
 // Handle takes one event and adds what is to be done to fx.
 func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
+	if e.at.Gateway != 0 { // only its gateway runs it
+		ev.refuse(ErrNotFound)
+		return
+	}
 	if e.failed && !e.reload(ev, fx) {
 		return
 	}
@@ -156,6 +161,22 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 		fx.Wake = e.wake()
 		return
 	}
+	if e.conclude(now, heard, fx); fx.Failed != nil && e.isGateway() {
+		e.discardEffects(fx)
+		return
+	}
+	if e.recording != nil {
+		fx.recorder, fx.recorded = e.recording, e.recording.Written()
+	}
+	if len(fx.said) > 0 {
+		e.tellTracer(now, fx)
+	}
+	e.wrote = e.wrote || fx.Batch.Len() > 0
+	fx.Wake = e.wake()
+}
+
+// conclude ends an event: it starts the next request, and writes what has changed. heard is the last contact before the event.
+func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	e.finds(now, fx)
 	e.followProtocols(now, heard, fx)
 	e.summarize()
@@ -168,14 +189,6 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 	}
 	e.rearm(now, fx)
 	e.save(now, fx)
-	if e.recording != nil {
-		fx.recorder, fx.recorded = e.recording, e.recording.Written()
-	}
-	if len(fx.said) > 0 {
-		e.tellTracer(now, fx)
-	}
-	e.wrote = e.wrote || fx.Batch.Len() > 0
-	fx.Wake = e.wake()
 }
 
 // Wake is Effects.Wake as the endpoint stands.
@@ -190,7 +203,7 @@ func (e *Endpoint) Timer() int64 { return e.at.Timer }
 // Busy reports state that lives in memory alone and is worth keeping: the
 // endpoint must not be passivated.
 func (e *Endpoint) Busy() bool {
-	return e.task != nil || e.rests().any() || e.backlog != nil
+	return e.task != nil || e.rests().any() || e.backlog != nil || e.isGateway() && e.gateway().isBusy()
 }
 
 // Waiting reports a body that comes in blocks and is not whole. It is kept as
@@ -206,6 +219,9 @@ func (e *Endpoint) Left() {
 	}
 	for e.backlog != nil {
 		e.dropBacklog()
+	}
+	for _, m := range e.gateway().inMemory() {
+		m.Left()
 	}
 }
 
@@ -294,4 +310,17 @@ func peerHash(p netip.AddrPort) uint32 {
 	}
 	h = (h ^ uint32(p.Port()>>8)) * 16777619
 	return (h ^ uint32(p.Port()&0xff)) * 16777619
+}
+
+// summarize copies into the contact what it repeats of the registration.
+func (e *Endpoint) summarize() {
+	r := e.whole
+	if r == nil || !e.known {
+		return
+	}
+	e.at.Registered, e.at.Count, e.at.Lifetime = r.Registered, r.Count, r.Lifetime
+	e.at.Queue = r.Queue
+	e.at.Window, e.at.HasWindow = r.window(e.defaults())
+	e.at.Restore = e.observer().restores()
+	e.at.Verbose = r.Settings.Log == provision.LogVerbose
 }

@@ -239,6 +239,8 @@ type Shard struct {
 	// that endpoint was written since. It may always return 0, or be nil.
 	Template  func(ids.Endpoint) uint64
 	templates templates
+	// NoteTemplate takes Endpoint.Template of an end device that leaves its gateway's memory. It may be nil.
+	NoteTemplate func(ids.Endpoint, uint64)
 	// TemplateMissed is called when an endpoint reads its registration for want of a template.
 	// It may call ScanTemplates, or be nil.
 	TemplateMissed func()

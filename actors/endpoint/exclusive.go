@@ -11,6 +11,8 @@ func IsExclusive(ev Event) bool {
 		return ev.Exclusive
 	case *ForTenant:
 		return IsExclusive(ev.Event)
+	case *ForEndDevice:
+		return IsExclusive(ev.Event)
 	}
 	return false
 }

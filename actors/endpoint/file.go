@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"dormouse/actors/command"
@@ -48,6 +47,11 @@ func (ev *File) handle(e *Endpoint, now time.Time, fx *Effects) {
 		e.knocks = e.knocks || e.asking.knock
 		e.asking = nil
 	}
+	ev.offer(e, now, fx)
+}
+
+// offer starts what is to be asked next, while the bytes are here.
+func (ev *File) offer(e *Endpoint, now time.Time, fx *Effects) {
 	e.shard.file = ev
 	defer func() { e.shard.file = nil }()
 	e.kick(now, fx)
@@ -65,7 +69,7 @@ func (e *Endpoint) loaded(now time.Time, op *operations.Operation, line *command
 	came := e.shard.file
 	switch {
 	case op.Attempt.Silences > 0 && now.Sub(op.Attempt.Sent) < busyPause:
-		e.tried = append(e.tried, op.ID)
+		e.markTried(op.ID)
 		return false, true
 	case came == nil || came.Operation != op.ID || came.Name != line.File:
 		e.askFile(now, op, line, fx)
@@ -74,9 +78,7 @@ func (e *Endpoint) loaded(now time.Time, op *operations.Operation, line *command
 		e.answerLine(now, &lineTask{op: op, line: *line}, line.Failed("The file "+line.File+" is not there any more."), fx)
 		return false, true
 	case came.Err != nil:
-		if !slices.Contains(e.tried, op.ID) {
-			e.tried = append(e.tried, op.ID) // the younger ones go on
-		}
+		e.markTried(op.ID) // the younger ones go on
 		return false, true
 	}
 	*line = line.WithFile(came.Bytes)
@@ -130,6 +132,6 @@ func (t *lineTask) busy(code coap.Code) bool {
 func (e *Endpoint) holdBack(now time.Time, t *lineTask, fx *Effects) {
 	t.op.Attempt.Silences++
 	t.op.Attempt.Token = "" // the device remembers its answer to this very message
-	e.tried = append(e.tried, t.op.ID)
+	e.markTried(t.op.ID)
 	e.putBack(now, t.op, fx)
 }

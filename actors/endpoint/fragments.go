@@ -68,7 +68,7 @@ func (s Settings) With(change platform.Fragments) (Settings, error) {
 // reserved are the fragments that the server makes itself.
 var reserved = []string{
 	"lwm2mEndpoint", "c8y_IsDevice", "c8y_Availability", "c8y_Connection",
-	"c8y_LwM2MRegistration", "c8y_SupportedOperations", "c8y_ActiveAlarmsStatus",
+	"c8y_LwM2MRegistration", "c8y_SupportedOperations", "c8y_ActiveAlarmsStatus", EndDeviceFragment,
 }
 
 // settings are the readers of the fragments that change what the server does.

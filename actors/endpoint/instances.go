@@ -21,7 +21,7 @@ func (e *Endpoint) followInstances(now time.Time, t *lineTask, m *coap.Message, 
 		e.profile().followLine(now, t, change, fx)
 	}
 	e.changeInstances(now, change, fx)
-	if change.Unsure.IsRoot() || !e.lists(change.Unsure.Object()) || e.task != nil {
+	if change.Unsure.IsRoot() || !e.lists(change.Unsure.Object()) || !e.isFree() {
 		return false
 	}
 	discover := command.Line{Verb: command.Discover, Paths: []lwm2m.Path{change.Unsure}, Depth: -1}
@@ -68,7 +68,7 @@ func (t *instancesTask) operation() *operations.Operation {
 func (t *instancesTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	var present []lwm2m.Path
 	if end.Succeeded() {
-		links, _ := link.ParseDiscover(end.Response.Payload, e.reg().Objects.Root) // an error gives no links
+		links, _ := link.ParseDiscover(end.Response.Payload, e.reg().root()) // an error gives no links
 		for _, l := range links {
 			if l.Path.Len() >= 2 && t.path.Contains(l.Path) {
 				present = append(present, l.Path.Prefix(2))

@@ -22,8 +22,11 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 			e.armFor(now, at, fx)
 		}
 	}
-	if !e.at.online(e.shard.Env.Settings()) || e.campaigns().waitsOnlyForPermit() {
+	if !e.carrier().at.online(e.shard.Env.Settings()) || e.campaigns().waitsOnlyForPermit() {
 		return
+	}
+	if e.at.Gateway != 0 && !e.at.Asleep && e.tried == nil && e.asking == nil {
+		return // it only waits for its turn
 	}
 	since := e.at.LastContact
 	if e.at.Active > 0 && e.readQueue() && len(e.queue) > 0 {
@@ -35,8 +38,10 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 // knock begins a new wake-up of a device that is always online, and has it asked though
 // it did not answer the last time.
 func (e *Endpoint) knock(now time.Time) {
-	if e.task == nil && e.isDue(agenda.Awaited) && e.at.online(e.shard.Env.Settings()) {
+	if e.task == nil && e.isDue(agenda.Awaited) && e.carrier().at.online(e.shard.Env.Settings()) {
 		e.wakesUp()
-		e.knocks = true
+		if e.knocks = true; e.at.Gateway != 0 { // its turn may come much later
+			e.askAgain()
+		}
 	}
 }

@@ -16,6 +16,8 @@ type learned struct {
 	owners   mapping.Owners // which instances keep the plain series names
 	refusals backoff.Counts
 	observe  autoobserve.History // what it has refused of observations and attributes
+
+	endDevice EndDevice // from format level 4 on
 }
 
 // learn returns that part for a change, and makes it if there is none.
@@ -34,7 +36,7 @@ func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
 // with completes l, which has only owners, by what is stored. Somebody may be changing its owners.
 func (l *learned) with(stored *learned) *learned {
 	if stored != nil {
-		l.refusals, l.observe = stored.refusals, stored.observe
+		l.refusals, l.observe, l.endDevice = stored.refusals, stored.observe, stored.endDevice
 	}
 	return l
 }
@@ -46,7 +48,8 @@ func (l *learned) appendSections(dst []byte) []byte {
 	}
 	dst = section(dst, tagOwners, l.owners.Append)
 	dst = section(dst, tagRefusals, l.refusals.Append)
-	return section(dst, tagHistory, l.observe.Append)
+	dst = section(dst, tagHistory, l.observe.Append)
+	return section(dst, tagEndDevice, l.endDevice.append)
 }
 
 func (l *learned) parseSection(tag byte, f *wire.Fields) {
@@ -61,5 +64,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 		l.refusals = backoff.Parse(f)
 	case tagHistory:
 		l.observe = autoobserve.Parse(f)
+	case tagEndDevice:
+		l.endDevice = EndDevice{f.Text(), f.Text(), f.Uint16()}
 	}
 }

@@ -53,6 +53,9 @@ func (e *Endpoint) missingAt(now time.Time) time.Time {
 		return time.Time{}
 	}
 	at := Unavailable(e.reg(), &e.at, e.shard.Served.Outages)
+	if !at.IsZero() && e.at.Gateway != 0 && !e.at.Missing {
+		at, _ = e.silenceCounts(e.at.LastContact, at)
+	}
 	if !at.IsZero() && e.Suspended() {
 		return now.Add(time.Duration(e.reg().RequiredMinutes()) * time.Minute)
 	}
@@ -61,25 +64,32 @@ func (e *Endpoint) missingAt(now time.Time) time.Time {
 
 // misses raises the alarm where it is due.
 func (e *Endpoint) misses(now time.Time, fx *Effects) {
-	if at := e.missingAt(now); e.at.Missing || at.IsZero() || at.After(now) {
+	at := e.missingAt(now)
+	if e.at.Missing || at.IsZero() || at.After(now) {
 		return
 	}
-	e.at.Missing, e.saveContact = true, true
+	e.saveContact = true
+	if e.at.Overdue = e.at.Gateway != 0 && e.carrier().at.LastContact.Before(at); e.at.Overdue {
+		return // the silence may be its gateway's
+	}
+	e.at.Missing = true
 	e.objectChanged()
 	e.unavailability(now, mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: "The device has sent nothing within the required interval."}, fx)
 }
 
 // finds clears it where it is not any more.
 func (e *Endpoint) finds(now time.Time, fx *Effects) {
-	if !e.at.Missing {
+	if !e.at.Missing && !e.at.Overdue {
 		return
 	}
 	if at := e.missingAt(now); !at.IsZero() && !at.After(now) {
 		return
 	}
-	e.at.Missing, e.saveContact = false, true
-	e.objectChanged()
-	e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
+	if e.at.Missing {
+		e.objectChanged()
+		e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
+	}
+	e.at.Missing, e.at.Overdue, e.saveContact = false, false, true
 	e.arm(now, fx)
 }
 

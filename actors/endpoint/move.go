@@ -49,6 +49,9 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	case !e.readQueue():
 		return ErrBusy
 	}
+	if err := e.gateway().mayMove(ev.Tenant); err != nil {
+		return err
+	}
 	had, err := e.allOperations()
 	if err != nil {
 		return err
@@ -106,6 +109,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	}
 	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)
+	e.gateway().moved(now, fx)
 	if e.followPlan(now, fx); !e.reg().history().IsEmpty() {
 		e.armFor(now, now, fx) // its alarms follow the plan when they have moved
 	}

@@ -24,27 +24,32 @@ type fetch struct {
 // strays. Plain CoAP trusts only the registered address; of a sealed datagram
 // the path is the session's already.
 func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
-	m := &d.Message
-	if !e.known || d.Path.Peer != e.at.Path.Peer {
+	switch {
+	case !e.known || d.Path.Peer != e.at.Path.Peer:
 		fx.notice(StrayMessage, e.name(), "not from the registered address")
-		return
+	case !e.isGateway() || !e.gateway().relayResponse(now, d, fx):
+		e.takeResponse(now, d, fx)
 	}
+}
+
+func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
+	m, c := &d.Message, e.carrier()
 	e.firmware().noteFirstBlock(now, m, fx)
 	resumed := e.resume(now, m)
-	if e.client != nil { // it claims only what belongs to its request
-		if out, mine := e.client.Handle(now, m, &e.mids); mine {
+	if c.client != nil { // it claims only what belongs to its request
+		if out, mine := c.client.Handle(now, m, &c.mids); mine {
 			e.contacted(now)
 			if resumed {
 				e.executing(now, e.task.operation(), fx)
 			}
-			e.exchanged(now, out, d.Path, fx)
+			c.exchanged(now, out, d.Path, fx)
 			return
 		}
 	}
 	if resumed {
 		e.abandon(e.task.operation())
 	}
-	ours := e.proves(d)
+	ours := c.proves(d)
 	if ours || e.pinged(d) {
 		e.contacted(now) // whatever becomes of the message
 	} else if m.Code == coap.Empty && m.MessageID == e.mids.Last {
@@ -125,6 +130,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 			f.first = m.Clone()
 		}
 		e.rests().add(f)
+		e.gateway().missedNotification(now, e.reg().Observations[i].Paths)
 		return
 	}
 	e.notified(now, i, m, true, fx)
@@ -198,6 +204,8 @@ func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bo
 	}
 	if e.storeNotification(now, o, m, from, fx) {
 		fx.notice(Notified, e.name(), "")
+	} else {
+		e.gateway().missedNotification(now, from.paths)
 	}
 }
 
@@ -222,6 +230,9 @@ func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 // acknowledged: the device repeats it, or its next value comes.
 func (e *Endpoint) takesNotification(i int, m *coap.Message) bool {
 	if e.decodersAreBehind() && slices.ContainsFunc(e.reg().Observations[i].Paths, e.hasPayload) {
+		return false
+	}
+	if g := e.carrier().gateway(); e.at.Gateway != 0 && g.isOutdated() && !g.hasRoomToWait(len(m.Payload)) {
 		return false
 	}
 	return !e.shard.Env.Full() && (len(m.Payload) <= smallBody || e.takesBacklog())

@@ -64,7 +64,7 @@ const idlePatience = 10 * time.Second
 func (e *Endpoint) giveWay(now time.Time) {
 	switch at := e.givesWay(); {
 	case at.IsZero() || now.Before(at):
-	case e.rests().any() || e.untried() != nil:
+	case e.rests().any() || e.untried() != nil || e.gateway().isAwaitedByEndDevice():
 		e.stop(agenda.Yielded)
 	default:
 		e.task.out().stays = true
@@ -73,7 +73,7 @@ func (e *Endpoint) giveWay(now time.Time) {
 
 // givesWay is when giveWay is due, zero for never.
 func (e *Endpoint) givesWay() (at time.Time) {
-	if e.task != nil && e.task.out().idle && !e.task.out().stays && (e.at.Active > 0 || e.rests().any()) {
+	if e.task != nil && e.task.out().idle && !e.task.out().stays && (e.at.Active > 0 || e.rests().any() || e.gateway().due() == agenda.Awaited) {
 		at = e.task.out().since.Add(giveWayAfter)
 	}
 	return at

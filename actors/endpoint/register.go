@@ -223,6 +223,7 @@ func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
 // the device dropped its observers, attributes and duplicate detection.
 func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectList, fx *Effects) {
 	r := e.reg()
+	e.gateway().relisted(now, &list, true)
 	relisted := r.Version != q.EnablerVersion() || !slices.Equal(r.Objects.Objects, list.Objects)
 	if relisted {
 		r.Dialect = 0

@@ -115,6 +115,7 @@ const (
 	tagDialect      = 23 // likewise
 	tagHistory      = 24 // likewise
 	tagByHand       = 25 // likewise
+	tagEndDevice    = 26 // from the fourth format level on
 )
 
 const (
@@ -301,7 +302,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 		r.Settings.Changed = f.Time()
 	case tagLooked:
 		r.Looked = f.Time()
-	case tagOwners, tagRefusals, tagHistory:
+	case tagOwners, tagRefusals, tagHistory, tagEndDevice:
 		r.learn().parseSection(tag, f)
 	case tagDialect:
 		r.Dialect = command.Dialect(f.Byte())

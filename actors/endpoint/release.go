@@ -53,6 +53,7 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 			e.unregister(now, changelog.Deregistered, "its name was given back", fx)
 		}
 		e.rules().keepOnly(nil, fx)
+		e.gateway().released(now, fx)
 		e.said, e.reg().Released, e.saveRegistration = &nothingSaid, true, true
 	}
 	replyIdentities(ev.Reply, before, nil, fx)

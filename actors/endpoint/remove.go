@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/history"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/mapping"
@@ -41,6 +42,9 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	before, err := e.identities()
 	if err == nil && !e.known {
 		err = ErrNotFound
+	}
+	if err == nil {
+		err = e.gateway().mayRemove()
 	}
 	var also wire.Batch
 	if err == nil && ev.Also != nil {
@@ -81,8 +85,11 @@ func (e *Endpoint) identities() (list []string, err error) {
 // wipe deletes all that there is of the endpoint. Its timer stays and finds nothing. The
 // writes of also follow its own.
 func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
-	if err := e.deleteOperations(fx); err != nil {
+	if err := errors.Join(e.deleteOperations(fx), e.gateway().wipeEndDevices(now, fx)); err != nil {
 		return err
+	}
+	if e.at.Gateway != 0 { // its gateway must not go on with its request
+		e.stop(agenda.Withdrawn)
 	}
 	e.campaigns().leave(now, participant.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later

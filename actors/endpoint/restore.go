@@ -49,7 +49,7 @@ type observeTask struct {
 // registered: attributes first, that the observation starts under them.
 func (e observeWork) next(now time.Time, fx *Effects) bool {
 	// The answer would keep a device awake that is about to sleep, so it is asked only as it speaks.
-	if !e.at.Restore || !e.at.LastContact.Equal(now) && !e.at.online(e.shard.Env.Settings()) && e.retries(now) {
+	if at := &e.carrier().at; !e.at.Restore || !at.LastContact.Equal(now) && !at.online(e.shard.Env.Settings()) && e.retries(now) {
 		return false
 	}
 	if e.hasCancels() {

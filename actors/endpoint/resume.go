@@ -15,7 +15,7 @@ import (
 // after its time-out. A device whose answer is reset would not give it again to
 // a repetition of the request. false: it answers no such request.
 func (e *Endpoint) resume(now time.Time, m *coap.Message) bool {
-	if e.task != nil || !m.Code.IsResponse() {
+	if !e.isFree() || !m.Code.IsResponse() {
 		return false
 	}
 	t := e.sent(now, m.Token)
@@ -23,7 +23,8 @@ func (e *Endpoint) resume(now time.Time, m *coap.Message) bool {
 		return false
 	}
 	e.begun(now, t)
-	e.client.Start(now, &t.request, &e.mids, e.shard.Env.Random()) // what it sends was sent before
+	c := e.carrier()
+	c.client.Start(now, &t.request, &c.mids, e.shard.Env.Random()) // what it sends was sent before
 	return true
 }
 
@@ -31,18 +32,20 @@ func (e *Endpoint) resume(now time.Time, m *coap.Message) bool {
 // One whose blocks would have to be asked for is not taken: its request goes out again.
 func (e *Endpoint) late(now time.Time, d *Datagram, fx *Effects) bool {
 	m := &d.Message
-	if e.task == nil || m.BadOption != 0 {
+	if e.isFree() || m.BadOption != 0 {
 		return false
 	}
 	if b, ok, err := m.Block(coap.OptBlock2); err != nil || ok && b.More {
 		return false
 	}
 	t := e.sent(now, m.Token)
-	if t == nil || t.op == e.task.operation() {
+	if t == nil || e.task != nil && t.op == e.task.operation() {
 		return false
 	}
 	e.acknowledge(d, fx)
-	e.tried = slices.DeleteFunc(e.tried, func(id ids.Operation) bool { return id == t.op.ID })
+	if e.tried != nil {
+		*e.tried = slices.DeleteFunc(*e.tried, func(id ids.Operation) bool { return id == t.op.ID })
+	}
 	answer := m.Clone()
 	if _, refused, ok := t.line.Fallback(t.device, t.request, m.Code); ok {
 		e.refuses(refused)

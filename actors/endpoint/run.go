@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
+	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/changelog"
 )
@@ -53,7 +54,7 @@ func (e operationWork) next(now time.Time, fx *Effects) bool {
 		e.runLocal(now, op, &line, fx)
 		return true
 	}
-	if e.firmware().clearBeforePush(now, op, &line, fx) {
+	if e.checksIdentity(now, op, fx) || e.firmware().clearBeforePush(now, op, &line, fx) {
 		return true
 	}
 	if ready, over := e.loaded(now, op, &line, fx); !ready {
@@ -79,11 +80,24 @@ func (e *Endpoint) untried() *operations.Operation {
 		return nil
 	}
 	for _, op := range e.queue {
-		if !slices.Contains(e.tried, op.ID) && !e.firmware().waitsForJob(op) && !e.campaigns().holdsOperation(op) {
+		if !e.wasTried(op.ID) && !e.firmware().waitsForJob(op) && !e.campaigns().holdsOperation(op) {
 			return op
 		}
 	}
 	return nil
+}
+
+func (e *Endpoint) wasTried(id ids.Operation) bool {
+	return e.tried != nil && slices.Contains(*e.tried, id)
+}
+
+func (e *Endpoint) markTried(id ids.Operation) {
+	if e.tried == nil {
+		e.tried = new([]ids.Operation)
+	}
+	if !e.wasTried(id) {
+		*e.tried = append(*e.tried, id)
+	}
 }
 
 // startLine sends the request of a line, by the redelivery rule (platform 10):
@@ -128,7 +142,7 @@ func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 	}
 	t.deadline = now.Add(t.patience(e.requestTimeout()))
 	if !t.request.UseMessageID { // else the device's memory counts from the first time
-		op.Attempt = operations.Attempt{Sent: now, Count: e.reg().Count, MessageID: e.client.MessageID(),
+		op.Attempt = operations.Attempt{Sent: now, Count: e.reg().Count, MessageID: e.carrier().client.MessageID(),
 			Token: string(t.request.Token), Silences: op.Attempt.Silences}
 	}
 	e.putOperation(op, fx)
@@ -145,7 +159,7 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 		if end.Outcome == exchange.NotAnswered {
 			t.op.Attempt.Silences++
 		}
-		e.tried = append(e.tried, t.op.ID)
+		e.markTried(t.op.ID)
 		return // back to PENDING
 	case !end.Answered():
 		e.answerLine(now, t, t.line.Failed(failureText(end)), fx)
@@ -182,7 +196,7 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 		e.firmware().tellJob(now, firmware.PushCompleted{}, fx)
 	}
 	if result.OK && t.line.CancelAfter {
-		if e.task == nil && e.cancelAfter(now, t, result, fx) {
+		if e.isFree() && e.cancelAfter(now, t, result, fx) {
 			return
 		}
 		e.ended(now, &t.line, fx) // its next notification is reset

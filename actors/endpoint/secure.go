@@ -142,7 +142,7 @@ func (e *Endpoint) content(now time.Time, d *Datagram, c *session.Content, fx *E
 // transmit encodes a message and sends it, sealed where the endpoint has
 // credentials. It returns the message, valid until the next one.
 func (e *Endpoint) transmit(path wire.ReturnPath, m *coap.Message, fx *Effects) []byte {
-	if !e.at.Secured {
+	if e = e.carrier(); !e.at.Secured {
 		raw := fx.send(path, m)
 		e.says(&path, raw, fx)
 		return raw

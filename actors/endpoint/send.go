@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/nodes"
+	"dormouse/internal/gateway"
 )
 
 // send handles POST /dp, the Send operation (OMA Core 6.4.4): from the
@@ -28,18 +28,23 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 	e.contacted(now) // whatever it says
 	m := d.Message
 	m.Payload = body
-	values, code, reason := e.pushed(&m, fx)
-	if reason != "" {
+	e.gateway().adopt(now, fx)
+	values, relayed, code, reason := e.pushed(now, &m, fx)
+	switch {
+	case code == coap.ServiceUnavailable && !e.shard.Env.Full():
+		e.reply(now, d, e.unavailable(now), fx)
+		fx.notice(SendRefused, e.name(), reason)
+		return
+	case reason != "":
 		e.refuse(now, d, code, SendRefused, reason, fx)
 		return
-	}
-	if e.decodersAreBehind() && slices.ContainsFunc(values, func(n lwm2m.Node) bool { return e.hasPayload(n.Path) }) {
-		e.reply(now, d, e.unavailable(now), fx)
-		fx.notice(SendRefused, e.name(), "too many payloads wait for decoders")
-		return
+	case relayed != nil:
+		e.gateway().storeSend(now, relayed, &m, fx)
 	}
 	backlogs := e.shard.backlogs
-	e.store(now, values, origin{}, fx)
+	if len(values) > 0 {
+		e.store(now, values, origin{}, fx)
+	}
 	if e.shard.backlogs > backlogs {
 		e.confirmSendWhenStored(d)
 		return
@@ -52,40 +57,54 @@ func (e *Endpoint) confirmSend(now time.Time, d *Datagram, fx *Effects) {
 	fx.notice(Sent, e.name(), "")
 }
 
-// gatewayObject lists the end devices of an LwM2M gateway.
-const gatewayObject = 25
-
-// pushed decodes and checks what a Send carries. Of a gateway it returns only its own values.
-func (e *Endpoint) pushed(m *coap.Message, fx *Effects) (values []lwm2m.Node, code coap.Code, reason string) {
+// pushed decodes and checks what a Send carries. relayed are the values of a gateway's end devices, nil for another device.
+func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values []lwm2m.Node, relayed *relayedValues, code coap.Code, reason string) {
 	switch m.ContentFormat() {
 	case lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLCBOR, lwm2m.FormatLwM2MCBOR, lwm2m.FormatNone:
 	default:
-		return nil, coap.UnsupportedContentFormat, "a Send is SenML JSON, SenML CBOR or LwM2M CBOR"
+		return nil, nil, coap.UnsupportedContentFormat, "a Send is SenML JSON, SenML CBOR or LwM2M CBOR"
 	}
 	if e.shard.Env.Full() {
-		return nil, coap.ServiceUnavailable, "no space for data"
+		return nil, nil, coap.ServiceUnavailable, "no space for data"
 	}
 	reader := e.reader(lwm2m.FormatNone)
-	if e.lists(gatewayObject) {
-		gateway := &nodes.Gateway{Types: reader.Types}
-		reader.Types = gateway
-		defer func() {
-			if gateway.LeftOut > 0 {
-				fx.notice(ReportFailed, e.name(), "values of a gateway's end devices are not understood")
-			}
-		}()
+	if e.isGateway() || e.lists(gateway.Object) {
+		relayed = e.gateway().gather(reader.Types)
+		reader.Types = &relayed.Gateway
 	}
 	values, _, err := reader.Decode([]lwm2m.Path{{}}, m)
-	switch {
-	case err != nil:
-		return nil, coap.BadRequest, err.Error()
-	case len(values) == 0 || len(values) == 1 && values[0].Path.IsRoot():
-		return nil, coap.BadRequest, "nothing in it"
+	if len(values) == 1 && values[0].Path.IsRoot() {
+		values = nil
 	}
-	for _, n := range values {
-		if n.Path.IsRoot() || !e.lists(n.Path.Object()) {
-			return nil, coap.NotFound, "object of " + n.Path.String() + " is not registered"
+	leftOut := relayed != nil && relayed.LeftOut > 0
+	if leftOut && !e.isGateway() {
+		fx.notice(ReportFailed, e.name(), "values of a gateway's end devices are not understood")
+	}
+	switch isEmpty := len(values) == 0 && !relayed.hasValues(); {
+	case err != nil:
+		return nil, nil, coap.BadRequest, err.Error()
+	case isEmpty && leftOut && e.isGateway():
+		return nil, nil, coap.Forbidden, "that end device is refused"
+	case isEmpty:
+		return nil, nil, coap.BadRequest, "nothing in it"
+	}
+	if code, reason = e.admitValues(values); reason == "" && e.isGateway() {
+		code, reason = e.gateway().admitSend(now, relayed, values, len(m.Payload))
+	}
+	return values, relayed, code, reason
+}
+
+// admitValues says why the values of a Send cannot be taken. A gateway need not list the objects of its end devices.
+func (e *Endpoint) admitValues(values []lwm2m.Node) (code coap.Code, reason string) {
+	if e.at.Gateway == 0 || len(e.common().Objects.Objects) > 0 {
+		for _, n := range values {
+			if n.Path.IsRoot() || !e.lists(n.Path.Object()) {
+				return coap.NotFound, "object of " + n.Path.String() + " is not registered"
+			}
 		}
 	}
-	return values, 0, ""
+	if e.decodersAreBehind() && slices.ContainsFunc(values, func(n lwm2m.Node) bool { return e.hasPayload(n.Path) }) {
+		return coap.ServiceUnavailable, "too many payloads wait for decoders"
+	}
+	return 0, ""
 }

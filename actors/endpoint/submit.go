@@ -85,6 +85,9 @@ func (e *Endpoint) admit(now time.Time, ev *Submit) error {
 
 func (e *Endpoint) checkCommand(now time.Time, text string) error {
 	lines, err := command.Parse(text)
+	if err == nil && e.at.Gateway != 0 {
+		err = admitForEndDevice(lines)
+	}
 	if err == nil {
 		err = e.firmware().admitLines(lines)
 	}

@@ -59,7 +59,7 @@ func (o *outgoing) stale(now time.Time) bool { return !o.once.IsZero() && !now.B
 // event's batch, before the datagram leaves.
 func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 	e.begun(now, t)
-	a := t.out()
+	e, a := e.carrier(), t.out()
 	e.saveContact = true
 	fx.notice(RequestSent, e.name(), "")
 	var out exchange.Out
@@ -73,22 +73,24 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 
 // begun makes t what is under way.
 func (e *Endpoint) begun(now time.Time, t task) {
-	a := t.out()
-	e.task, a.since, a.prompt = t, now, e.at.LastContact.Equal(now)
-	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), e.maxMessage()
+	a, c := t.out(), e.carrier()
+	if e.task, a.since, a.prompt = t, now, c.at.LastContact.Equal(now); c != e {
+		c.gateway().relay(e)
+	}
+	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), c.maxMessage()
 	if a.request.Observe != exchange.NoObserve && !e.takesObserveAttributes() {
 		a.request.Queries = nil
 	}
 	if a.request.Observe == exchange.RegisterObserve {
 		a.request.RestToken = e.newToken()
 	}
-	if a.request.Patience = e.patience(); a.idle {
+	if a.request.Patience = c.patience(); a.idle {
 		a.request.Patience = idlePatience
 	} else if a.patient {
 		a.request.Patience = 0
 	}
-	if e.client == nil {
-		e.client = exchange.NewClient(exchange.Params{ResponseTimeout: e.shard.Env.Settings().MaxRequestTimeout, MaxBody: maxBody})
+	if c.client == nil {
+		c.client = exchange.NewClient(exchange.Params{ResponseTimeout: e.shard.Env.Settings().MaxRequestTimeout, MaxBody: maxBody})
 	}
 }
 
@@ -114,7 +116,7 @@ const minRequestTimeout = 10 * time.Second
 // newToken is one that nobody can guess, and no observation has.
 func (e *Endpoint) newToken() []byte {
 	for {
-		t := ids.NewToken(e.id, e.shard.Env.Random())
+		t := e.randomToken()
 		if e.reg().Observations.ByToken(t[:]) < 0 {
 			return e.onWire(t)
 		}
@@ -123,7 +125,7 @@ func (e *Endpoint) newToken() []byte {
 
 // onWire is a token as requests carry it.
 func (e *Endpoint) onWire(t ids.Token) []byte {
-	if e.at.Secured {
+	if e.carrier().at.Secured {
 		return append([]byte(nil), t.Short()...)
 	}
 	return append([]byte(nil), t[:]...)
@@ -132,7 +134,7 @@ func (e *Endpoint) onWire(t ids.Token) []byte {
 // token is what onWire was given.
 func (e *Endpoint) token(wire []byte) ids.Token {
 	if len(wire) == ids.ShortTokenLen {
-		t, _ := ids.ShortToken(e.id, wire)
+		t, _ := ids.ShortToken(e.carrier().id, wire)
 		return t
 	}
 	t, _ := ids.ParseToken(wire)
@@ -174,21 +176,26 @@ func (e *Endpoint) goesOn(fx *Effects) {
 func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	t, a := e.task, e.task.out()
 	e.task = nil
-	e.client.Abort()
+	e.carrier().client.Abort()
 	if end.Waited, end.Prompt = now.Sub(a.since), a.prompt; end.Stop != 0 {
 		t.stopped(e, now, end)
 		return
 	}
+	if _, relayed := t.(*relayTask); relayed { // a silence is the end device's
+		t.answered(e, now, end, fx)
+		return
+	}
+	e.shard.handling.asked = a.since
 	missed := end.Lost() && !a.idle
 	if missed && !a.request.Once {
 		// Who acknowledged listens to the next request, until its window is over.
-		e.at.Asleep, e.knocks = end.Unheard(), false
+		e.at.Asleep, e.knocks = end.Unheard() || e.at.Gateway != 0, false // an end device must let its siblings pass
 		e.saveContact = true
 		fx.notice(RequestTimedOut, e.name(), end.Outcome.String())
 	}
 	e.silent = e.silent || end.Lost() && a.idle
 	t.answered(e, now, end, fx)
-	if missed {
+	if e.shard.handling.asked = (time.Time{}); missed {
 		e.shelve(now, fx)
 	}
 }
@@ -203,8 +210,8 @@ func (e *Endpoint) silence(err error) *exchange.Result {
 
 // stop ends the request under way, if there is one. That has no effects.
 func (e *Endpoint) stop(why agenda.Stop) {
-	if e.task != nil {
-		e.endRequest(e.shard.handling.now, agenda.End{Result: e.silence(nil), Stop: why}, nil)
+	if c := e.carrier(); e.task != nil {
+		c.endRequest(e.shard.handling.now, agenda.End{Result: c.silence(nil), Stop: why}, nil)
 	}
 }
 

@@ -9,24 +9,29 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/nodes"
+	"dormouse/internal/gateway"
 )
 
 // storeNotification stores the values of a notification, and reports whether it could be read. A
 // device cannot be told that one is wrong. So a value of the wrong type costs no other, and an
 // alarm names what is left out.
 func (e *Endpoint) storeNotification(now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects) bool {
+	if g := e.carrier().gateway(); e.at.Gateway != 0 && g.isOutdated() {
+		g.keepWaiting(gateway.Message{Prefixes: []string{e.reg().EndDevice().Prefix}, Observed: e.id, Path: o.Paths[0], Accept: o.Format}, m, fx)
+		return true
+	}
+	return e.decodeNotification(now, o, m, from, fx)
+}
+
+// decodeNotification is storeNotification for a device whose values they surely are.
+func (e *Endpoint) decodeNotification(now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects) bool {
 	reader := e.reader(o.Format)
 	values, _, err := reader.Decode(o.Paths, m)
 	if err != nil {
 		fx.notice(NotificationBad, e.name(), err.Error())
 		reader.Types = nodes.Lenient{Types: reader.Types}
 		values, _, err = reader.Decode(o.Paths, m)
-		for _, n := range values {
-			if isUnreadable(n) {
-				from.unreadable = append(from.unreadable, n.Path)
-			}
-		}
-		from.unreadable = slices.Compact(from.unreadable)
+		from.unreadable = unreadablePaths(values)
 	}
 	switch {
 	case err == nil:
@@ -37,6 +42,15 @@ func (e *Endpoint) storeNotification(now time.Time, o *observe.Observation, m *c
 		fx.fail(errValues)
 	}
 	return err == nil
+}
+
+func unreadablePaths(values []lwm2m.Node) (paths []lwm2m.Path) {
+	for _, n := range values {
+		if isUnreadable(n) {
+			paths = append(paths, n.Path)
+		}
+	}
+	return slices.Compact(paths)
 }
 
 func isUnreadable(n lwm2m.Node) bool { return n.Value == nodes.Unreadable }

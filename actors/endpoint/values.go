@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/changelog"
 	"dormouse/internal/reading"
+	"dormouse/internal/timing"
 )
 
 // maxValues bounds the resources of a device whose last value is kept.
@@ -90,7 +91,13 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 // store maps the values of a message, and keeps the newest one of each resource: a
 // history that comes late never overwrites what is newer. A backlog is stored in later turns.
 func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
+	if e.isGateway() && e.gateway().saw(now, nodes, &from, fx) {
+		return
+	}
 	now = e.shard.handling.arrival(now)
+	if e.at.Gateway != 0 && len(nodes) > 0 {
+		e.noteContact(timing.Max(now, e.at.LastContact))
+	}
 	nodes = e.applyTimes(now, nodes, &from)
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.readValues() {
 		fx.fail(errValues)

@@ -43,7 +43,7 @@ func (l *loop) handle(c *cell, m *message) {
 	case endpoint.Tick:
 	case endpoint.Deadline:
 		if m.timer != nil {
-			g.timer = ev.At
+			g.timer, g.timerOf = ev.At, ids.Endpoint(m.to.value)
 		}
 	case *endpoint.DownloadProgress: // comes every few seconds, and would keep the cell awake for hours
 		c.leaving = true
@@ -61,6 +61,9 @@ func (l *loop) handle(c *cell, m *message) {
 		c.leaving = c.leaving || l.beginsVisit(c)
 	}
 	l.call = call{l.now, m.event, &g.fx}
+	if id := ids.Endpoint(m.to.value); d == nil && id != c.id {
+		l.call.event = &endpoint.ForEndDevice{ID: id, Event: m.event}
+	}
 	c.run(&l.call)
 	l.call = call{}
 	if l.failure != nil {

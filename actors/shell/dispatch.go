@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -42,8 +43,16 @@ func (l *loop) toEndpoint(id ids.Endpoint, m *message) {
 		l.discard(m, endpoint.ErrMoved) // its caller tries again; records of the old session may be on their way
 		return
 	}
-	if !m.isDatagram() && !s.holds() {
-		l.serveWaiting(id)
+	if !m.isDatagram() {
+		gateway, err := s.GatewayOf(id)
+		if err != nil {
+			l.loadFailed(id, err)
+			l.discard(m, err)
+			return
+		}
+		if id = cmp.Or(gateway, id); !s.holds() {
+			l.serveWaiting(id)
+		}
 	}
 	c := s.cells.find(id)
 	if c == nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
@@ -22,6 +23,8 @@ type group struct {
 	err     error // of the first of them that failed
 	news    *news // nil: none
 	timer   int64 // Unix milliseconds of the durable timer behind it, 0 for none
+
+	timerOf ids.Endpoint // whose that is: the owner's, or that of one of its end devices
 
 	// datagram is what was handled, kept until its fate is known: see surrender. path
 	// is where it came from; the endpoint may have put another one into it.
@@ -219,7 +222,7 @@ func (l *loop) conclude(g *group) {
 		return // some of its commits may still come: it is not used again
 	}
 	if g.timer != 0 {
-		l.timerDone(g.shard, Due{at(g.timer), g.owner.id}, g.err)
+		l.timerDone(g.shard, Due{at(g.timer), g.timerOf}, g.err)
 	}
 	l.recycle(g)
 }

@@ -99,7 +99,7 @@ func (l *loop) open(id ids.Shard) error {
 		l.unserved(s, gap)
 	}
 	s.contacts = contactcache.New(l.contacts, l.options.Env.State, id)
-	s.Contact, s.Template = s.contacts.Get, s.contacts.Template
+	s.Contact, s.Template, s.NoteTemplate = s.contacts.Get, s.contacts.Template, s.contacts.SetTemplate
 	s.TemplateMissed = func() { s.contacts.ReadTemplatesAhead(s.ScanTemplates) }
 	s.Data().CachedAlarm, s.ScanValues = s.contacts.Alarm, s.contacts.ScanValues
 	s.clean = l.clock + int64(cleanupEvery)

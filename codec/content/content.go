@@ -30,6 +30,8 @@ type Options struct {
 	// 6.2.1), "" for none. Leave it empty for bootstrap, where names never
 	// carry it.
 	Root string
+	// Prefix is that of an end device behind a gateway, "" for none. Root ends with it.
+	Prefix string
 	// Answer marks what a device sends about its own state: answers to Read,
 	// notifications, Send. An object instance that it left out is then 0,
 	// where in a Create it stays 65535, "choose one".
@@ -76,7 +78,9 @@ func decoder(f lwm2m.Format, base lwm2m.Path) decodeFunc {
 	case lwm2m.FormatTLV:
 		return typed(tlv.Decode)
 	case lwm2m.FormatLwM2MCBOR:
-		return typed(lwm2mcbor.Decode)
+		return func(base lwm2m.Path, b []byte, o Options) ([]lwm2m.Node, error) {
+			return lwm2mcbor.DecodeUnder(o.Prefix, base, b, o.Types)
+		}
 	case lwm2m.FormatJSON:
 		return func(base lwm2m.Path, b []byte, o Options) ([]lwm2m.Node, error) {
 			return omajson.DecodeUnder(o.Root, base, b, o.Types)
@@ -151,6 +155,9 @@ func appendTyped(dst []byte, f lwm2m.Format, base lwm2m.Path, list []lwm2m.Node,
 	case lwm2m.FormatTLV:
 		return tlv.Append(dst, base, list, o.Types)
 	case lwm2m.FormatLwM2MCBOR:
+		if o.Prefix != "" {
+			dst = cbor.AppendValue(cbor.AppendMap(dst, 1), lwm2m.String(o.Prefix))
+		}
 		return lwm2mcbor.AppendFunc(dst, base, list, cborValue)
 	case lwm2m.FormatJSON:
 		return omajson.AppendUnder(o.Root, dst, base, list)

@@ -18,8 +18,13 @@ var (
 // Decode reads values at or below base, in the order of the payload. Both
 // styles of keys may be mixed, lengths may be indefinite. null is KindNone.
 func Decode(base lwm2m.Path, payload []byte, types lwm2m.Types) ([]lwm2m.Node, error) {
-	d := decoder{r: cbor.NewReader(payload), list: nodes.NewList(base, types)}
-	d.gateway, _ = types.(*nodes.Gateway)
+	return DecodeUnder("", base, payload, types)
+}
+
+// DecodeUnder is Decode for the end device of a gateway. Keys may begin with its prefix.
+func DecodeUnder(prefix string, base lwm2m.Path, payload []byte, types lwm2m.Types) ([]lwm2m.Node, error) {
+	values := 0
+	d := decoder{r: cbor.NewReader(payload), list: nodes.NewList(base, types), gateway: nodes.GatewayOf(types), prefix: prefix, values: &values}
 	root, err := d.r.Next()
 	if err == nil && root.Kind != cbor.KindMap {
 		err = fmt.Errorf("%w: no map", ErrMalformed)
@@ -37,28 +42,29 @@ func Decode(base lwm2m.Path, payload []byte, types lwm2m.Types) ([]lwm2m.Node, e
 }
 
 type decoder struct {
-	r       *cbor.Reader
-	list    *nodes.List
-	gateway *nodes.Gateway // nil: a prefix is an error
+	r    *cbor.Reader
+	list *nodes.List
+	// A prefix is an error unless it is this one, or there is a gateway.
+	prefix  string
+	gateway *nodes.Gateway
+	values  *int // in all lists
 }
 
-// pairs reads the map m, whose keys continue the path at. Each level adds an
-// ID at least, so the recursion ends with the fourth.
+// pairs reads the map m, whose keys continue the path at. Each level adds the prefix or an
+// ID at least, so the recursion ends with the fifth.
 func (d decoder) pairs(m cbor.Item, at lwm2m.Path) error {
 	for {
 		more, err := d.r.More(&m)
 		if err != nil || !more {
 			return err
 		}
-		before := *d.r
-		p, err := d.key(at)
+		p, below, err := d.key(at)
 		switch {
-		case err == nil:
-			err = d.value(p)
-		case d.gateway != nil && p.IsRoot() && errors.Is(err, ErrGateway):
-			*d.r = before
-			d.gateway.LeftOut++
-			err = errors.Join(d.r.Skip(), d.r.Skip())
+		case err != nil:
+		case below.list == nil:
+			err = d.r.Skip()
+		default:
+			err = below.value(p)
 		}
 		if err != nil {
 			return err
@@ -66,36 +72,47 @@ func (d decoder) pairs(m cbor.Item, at lwm2m.Path) error {
 	}
 }
 
-// key reads an ID, or an array of at least one.
-func (d decoder) key(at lwm2m.Path) (lwm2m.Path, error) {
+// key reads an ID, or an array of at least one. A prefix may stand for the first. below reads the
+// key's value, and has no list if that is left out.
+func (d decoder) key(at lwm2m.Path) (p lwm2m.Path, below decoder, err error) {
 	item, err := d.r.Next()
 	if err != nil {
-		return at, err
+		return at, d, err
 	}
 	if item.Kind != cbor.KindArray {
-		return child(at, item)
+		return d.step(at, item)
 	}
-	p := at
-	for {
+	for n := 0; ; n++ {
 		more, err := d.r.More(&item)
-		if err != nil {
-			return at, err
+		if err == nil && !more && n == 0 {
+			err = fmt.Errorf("%w: key of no ID", ErrMalformed)
 		}
-		if !more {
-			break
+		if err != nil || !more {
+			return at, d, err
 		}
 		id, err := d.r.Next()
+		if err == nil {
+			at, d, err = d.step(at, id)
+		}
 		if err != nil {
-			return at, err
-		}
-		if p, err = child(p, id); err != nil {
-			return p, err
+			return at, d, err
 		}
 	}
-	if p == at {
-		return at, fmt.Errorf("%w: key of no ID", ErrMalformed)
+}
+
+// step takes one ID of a key, or its prefix.
+func (d decoder) step(at lwm2m.Path, id cbor.Item) (lwm2m.Path, decoder, error) {
+	isPrefix := id.Kind == cbor.KindText && at.IsRoot() && nodes.IsPrefix(string(id.Data))
+	switch {
+	case isPrefix && d.gateway != nil:
+		d.list, d.gateway = d.gateway.ListOf(string(id.Data)), nil
+	case isPrefix && d.prefix == string(id.Data):
+		d.prefix = ""
+	default:
+		p, err := child(at, id)
+		return p, d, err
 	}
-	return p, nil
+	return at, d, nil
 }
 
 func child(p lwm2m.Path, id cbor.Item) (lwm2m.Path, error) {
@@ -125,11 +142,18 @@ func (d decoder) value(p lwm2m.Path) error {
 		if d.list.Len() > before {
 			return nil
 		}
-		return d.list.Add(p, lwm2m.Value{}, 0)
+		return d.add(p, lwm2m.Value{})
 	}
 	v, err := item.Value()
 	if err != nil {
 		return err
+	}
+	return d.add(p, v)
+}
+
+func (d decoder) add(p lwm2m.Path, v lwm2m.Value) error {
+	if *d.values++; *d.values > nodes.MaxNodes {
+		return fmt.Errorf("%w: more than %d", nodes.ErrTooMany, nodes.MaxNodes)
 	}
 	return d.list.Add(p, v, 0)
 }

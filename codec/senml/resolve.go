@@ -33,8 +33,10 @@ type reader func(payload []byte, each func(record) error) error
 // values resolves a pack to nodes at or below base.
 func values(read reader, at lwm2m.Path, payload []byte, root string, types lwm2m.Types) ([]lwm2m.Node, error) {
 	list, names := nodes.NewList(at, types), nodes.NewNames(at, root)
+	gateway := nodes.GatewayOf(types)
 	var last struct { // the records of a history have one name
 		baseName, name string
+		prefix         string
 		path           lwm2m.Path
 		known          bool
 	}
@@ -42,15 +44,22 @@ func values(read reader, at lwm2m.Path, payload []byte, root string, types lwm2m
 		if !r.hasValue && (!r.hasName || r.hasSum) {
 			return nil // sets the base only, or is a sum
 		}
-		if g, is := types.(*nodes.Gateway); is && names.HasPrefix(r.base.name, r.name) {
-			g.LeftOut++
-			return nil
-		}
 		if !last.known || last.name != r.name || last.baseName != r.base.name {
-			if last.path, err = names.Resolve(r.base.name, r.name); err != nil {
-				return err
+			if gateway != nil {
+				last.prefix, last.path = names.CutPrefix(r.base.name, r.name)
+			}
+			if last.prefix == "" {
+				if last.path, err = names.Resolve(r.base.name, r.name); err != nil {
+					return err
+				}
 			}
 			last.baseName, last.name, last.known = r.base.name, r.name, true
+		}
+		list := list
+		if last.prefix != "" {
+			if list = gateway.ListOf(last.prefix); list == nil {
+				return nil
+			}
 		}
 		v, err := r.resolvedValue()
 		if err != nil {

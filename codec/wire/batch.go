@@ -55,6 +55,7 @@ const (
 	ClassDeadLetter   Class = 'X' // tenant 0 reader(8) number(8) place(2) -> a message that its target refused; from format level 3 on
 	ClassRealtime     Class = 'y' // tenant 0 user(8) session(16) -> a session of realtime notifications; from format level 3 on
 	ClassDesired      Class = 'z' // endpoint(8) -> the profile that it keeps; from format level 3 on
+	ClassGateway      Class = '^' // endpoint(8) kind(1) … -> its end devices, and values that wait for theirs; from format level 4 on
 	ClassFields       Class = '{' // endpoint(8) -> last values of its decoded fields; from format level 4 on
 	ClassPayload      Class = '|' // tenant 0 kind(1) … -> a payload that can be decoded again, or how far that has come; from format level 4 on
 	ClassRuleState    Class = '}' // endpoint(8) -> what alarm rules remember of it; from format level 4 on
@@ -80,7 +81,7 @@ const (
 // StateClasses are the classes of a shard's state, in their order: what its log
 // changes, and a snapshot carries.
 var StateClasses = []Class{
-	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
+	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassGateway, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime, ClassDesired, ClassFields, ClassPayload, ClassRuleState, ClassCampaigns,
 }
 

@@ -180,9 +180,13 @@ func (r *restore) contact(shard ids.Shard, key, value []byte) error {
 	if c.Session != nil {
 		r.session(key, &c)
 	}
+	id := ids.Endpoint(binary.BigEndian.Uint64(key))
+	if err := endpoint.RestoreGateway(r.store, shard, id, &c, r.batch(shard)); err != nil {
+		return err
+	}
 	if c.Campaigns { // its endpoint reports what the restore has done, also while the device sleeps
 		c.Timer = r.Now.UnixMilli()
-		r.batch(shard).Put(wire.ClassTimer, wire.TimerKey(r.Now, ids.Endpoint(binary.BigEndian.Uint64(key))), nil)
+		r.batch(shard).Put(wire.ClassTimer, wire.TimerKey(r.Now, id), nil)
 	}
 	r.batch(shard).Put(wire.ClassContact, key, c.Append(nil))
 	return nil

@@ -36,6 +36,9 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c backend.Cascade
 	if depth == 0 {
 		return backend.Refuse(backend.ErrUnprocessable, "The children of %s go down further than %d: delete them first.", id, maxDepth)
 	}
+	if err := f.deleteEndDevices(ctx, id, c, depth-1); err != nil {
+		return err
+	}
 	for _, r := range []platform.Relation{platform.ChildDevices, platform.ChildAssets, platform.ChildAdditions} {
 		if len(m.References[r]) == 0 {
 			continue
@@ -112,6 +115,9 @@ func (f *Fleet) removeLocked(ctx context.Context, at owner.Here, id ids.Object) 
 		return missing(err, found, id)
 	}
 	return f.changeOwner(ctx, at, c, func(ctx context.Context, also services.Write) error {
+		if r.Contact.Gateway != 0 {
+			return f.removeEndDevice(ctx, at, id, endpoint.Remove{Also: also})
+		}
 		return owner.Translate(f.credentials.In(f.whose.tenant).DeleteOwn(ctx, at, r.Record.Name, also))
 	})
 }

@@ -21,13 +21,14 @@ import (
 func (f *Fleet) ExternalID(_ context.Context, kind, id string) (platform.ExternalID, error) {
 	v := f.request()
 	if kind == platform.Serial {
-		e := f.env.Key.Endpoint(id)
-		r, found, err := v.records(e)
-		if err != nil {
-			return platform.ExternalID{}, err
-		}
-		if found && r.Record.Name == id {
-			return platform.ExternalID{Type: kind, ID: id, Object: e.Object()}, nil
+		for _, e := range v.endpointsNamed(id) {
+			r, found, err := v.records(e)
+			if err != nil {
+				return platform.ExternalID{}, err
+			}
+			if found && r.Record.Name == id {
+				return platform.ExternalID{Type: kind, ID: id, Object: e.Object()}, nil
+			}
 		}
 	}
 	n := names.Name{Tenant: f.whose.tenant, ExternalID: platform.ExternalID{Type: kind, ID: id}}

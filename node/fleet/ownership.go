@@ -73,15 +73,24 @@ func (f *Fleet) MoveDevice(ctx context.Context, id ids.Object, tenant string) er
 	return moveDevice.Do(ctx, f, moveArgs{id, tenant})
 }
 
-// moveDevice is MoveDevice at the shard's leader. After the move it removes what other shards
-// hold of the device's relations and external IDs in the old tenant.
+// moveDevice is MoveDevice at the shard's leader. The end devices of a gateway go first, so a call
+// that ends in between can be made again.
 func (f *Fleet) moveDevice(ctx context.Context, at owner.Here, a *moveArgs) error {
 	if !f.tenants.Exists(a.Tenant) {
 		return backend.Refuse(backend.ErrUnprocessable, "There is no tenant %q.", a.Tenant)
 	}
+	all, err := f.withEndDevices(a.ID)
+	for i := 0; err == nil && i < len(all); i++ {
+		err = f.moveOne(ctx, at, all[i], access.Stored(a.Tenant))
+	}
+	return err
+}
+
+// moveOne moves a device, and then removes what other shards hold of its relations and external IDs in the old tenant.
+func (f *Fleet) moveOne(ctx context.Context, at owner.Here, id ids.Object, to string) error {
 	var old references
-	err := f.withObjectLocked(ctx, a.ID, func() (err error) {
-		old, err = f.moveLocked(ctx, at, a.ID, access.Stored(a.Tenant))
+	err := f.withObjectLocked(ctx, id, func() (err error) {
+		old, err = f.moveLocked(ctx, at, id, to)
 		return err
 	})
 	if err == nil {

@@ -69,6 +69,9 @@ func (f *Fleet) noCircle(parent, child ids.Object) error {
 func (f *Fleet) RemoveChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
 	up := relations.Link{Object: child, Relation: r.Reverse(), Other: parent}
 	before, err := f.request().graph().Stamp(up)
+	if err == nil {
+		err = f.keepsEndDevice(parent, r, child)
+	}
 	if err != nil {
 		return err
 	}

@@ -87,7 +87,9 @@ func (w *walk) lookUp() {
 	if names, named := plan.Texts["lwm2mEndpoint"]; named {
 		var list []ids.Object
 		for _, name := range names {
-			list = append(list, w.env.Key.Endpoint(name).Object())
+			for _, id := range w.endpointsNamed(name) {
+				list = append(list, id.Object())
+			}
 		}
 		w.narrow(list)
 	}

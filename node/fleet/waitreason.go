@@ -23,6 +23,11 @@ func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (
 		return nil, err
 	}
 	w := v.findWaitReason(older, op, r, now)
+	if r.Contact.Gateway != 0 {
+		if w, err = v.explainWaitBehindGateway(older, op, r, now); err != nil {
+			return nil, err
+		}
+	}
 	w.Position = older + 1
 	return w, v.explainHold(w, op, r)
 }

@@ -68,7 +68,7 @@ type RequiredAvailability struct {
 // ownFragments are those that the server makes.
 func (d *Device) ownFragments() platform.Fragments {
 	status, connection := d.Status()
-	return platform.Fragments{
+	own := platform.Fragments{
 		{Name: "c8y_IsDevice", Raw: json.RawMessage("{}")},
 		{Name: "lwm2mEndpoint", Raw: raw(d.Record.Name)},
 		{Name: "c8y_SupportedOperations", Raw: raw(platform.SupportedOperations())},
@@ -77,6 +77,20 @@ func (d *Device) ownFragments() platform.Fragments {
 		{Name: "c8y_Connection", Raw: json.RawMessage(`{"status":"` + connection + `"}`)},
 		{Name: RegistrationFragment, Raw: d.Registration()},
 	}
+	if x := d.Record.EndDevice(); d.Contact.Gateway != 0 {
+		if !d.Record.Registered {
+			x.Prefix = ""
+		}
+		own = own.With(endpoint.EndDeviceFragment, raw(EndDevice{d.Contact.Gateway.Object().String(), x.DeviceID, x.Prefix}))
+	}
+	return own
+}
+
+// EndDevice is the fragment endpoint.EndDeviceFragment.
+type EndDevice struct {
+	Gateway  string `json:"gateway"` // the ID of its managed object
+	DeviceID string `json:"deviceId"`
+	Prefix   string `json:"prefix,omitempty"` // none: it has left
 }
 
 // Status returns the statuses of c8y_Availability and c8y_Connection. They follow from what is
@@ -122,8 +136,8 @@ type registrationView struct {
 	NextContact  string            `json:"nextContactExpected,omitempty"`
 	Expires      string            `json:"expires,omitempty"`
 	Address      string            `json:"address,omitempty"`
-	Security     string            `json:"securityMode"`          // NO_SEC or PSK
-	Session      bool              `json:"dtlsSession,omitempty"` // there is one: the device need not make a handshake
+	Security     string            `json:"securityMode,omitempty"` // an end device has none of its own
+	Session      bool              `json:"dtlsSession,omitempty"`  // there is one: the device need not make a handshake
 	Root         string            `json:"rootPath,omitempty"`
 	Formats      []uint16          `json:"contentFormats,omitempty"`
 	Objects      []string          `json:"objects"`
@@ -154,7 +168,9 @@ func (d *Device) Registration() json.RawMessage {
 	if c.Path.Peer.IsValid() {
 		v.Address = c.Path.Peer.String()
 	}
-	if reg.Registered {
+	if c.Gateway != 0 {
+		v.Security = ""
+	} else if reg.Registered {
 		v.Location = "/rd/" + reg.Location(d.ID).String()
 		v.NextContact = Stamp(endpoint.Expiry(c, 0))
 		v.Expires = Stamp(d.Expires)

@@ -1,0 +1,127 @@
+package endpoint
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/operations"
+	"dormouse/codec/ids"
+)
+
+// ForEndDevice brings the event of an end device to its gateway. See Shard.GatewayOf.
+type ForEndDevice struct {
+	ID ids.Endpoint
+	Event
+}
+
+// GatewayOf returns the gateway that runs an endpoint, or 0 if it has none. Whoever runs the shard must give
+// each event of such an endpoint to that gateway, as a ForEndDevice.
+func (s *Shard) GatewayOf(id ids.Endpoint) (gateway ids.Endpoint, err error) {
+	record, found, err := s.Contact(id)
+	if err != nil || !found || len(record) == 0 || record[0] != contactVersion5 {
+		return 0, err
+	}
+	var c Contact
+	err = c.Parse(record)
+	return c.Gateway, err
+}
+
+func (ev *ForEndDevice) handle(e *Endpoint, now time.Time, fx *Effects) {
+	m := e.gateway().memberByID(ev.ID)
+	if m == nil || !m.known {
+		replyError(ev.refuse, ErrNotFound, fx)
+		return
+	}
+	inner := ev.Event
+	if own, ok := inner.(*ForTenant); ok && m.BelongsTo(own.Tenant) {
+		inner = own.Event
+	}
+	if err := refusalForEndDevice(inner); err != nil {
+		replyError(ev.refuse, err, fx)
+		return
+	}
+	if file, ok := inner.(*File); ok { // its turn must come while the bytes are here
+		defer file.offer(e, now, fx)
+	}
+	e.gateway().visit(now, m, fx, func() { inner.handle(m.Endpoint, now, fx) })
+}
+
+// refusalForEndDevice says why an event makes no sense for one, or is nil.
+func refusalForEndDevice(ev Event) error {
+	switch ev := ev.(type) {
+	case *Suspend:
+		if ev.Suspended {
+			return fmt.Errorf("%w: An end device has no connection of its own. Suspend its gateway", ErrStatus)
+		}
+	case *Invalidate:
+		return fmt.Errorf("%w: An end device has no registration of its own. End that of its gateway", ErrStatus)
+	case *Trace:
+		if ev.On {
+			return fmt.Errorf("%w: The messages of an end device are those of its gateway. Record these", ErrStatus)
+		}
+	case *JoinCampaign:
+		return fmt.Errorf("%w: An end device takes no part in campaigns. Send a command by a bulk operation", ErrCommand)
+	}
+	return nil
+}
+
+// admitForEndDevice refuses the lines that a gateway does not pass on.
+func admitForEndDevice(lines []command.Line) error {
+	for i := range lines {
+		switch l := &lines[i]; {
+		case l.Firmware != nil:
+			return errors.New("an end device takes no update of firmware or software: update its gateway")
+		case l.Verb == command.ReadComposite, l.Verb == command.ObserveComposite, l.Verb == command.WriteComposite:
+			return fmt.Errorf("line %d: an end device takes no composite operation: use one line for each path", l.Number)
+		case l.Verb == command.Coap:
+			return fmt.Errorf("line %d: an end device takes no raw request: send it to its gateway, with the prefix", l.Number)
+		}
+	}
+	return nil
+}
+
+// changesDevice reports that the present line of an operation does more than read or observe.
+func (e *Endpoint) changesDevice(op *operations.Operation) bool {
+	lines := e.lines(op)
+	if op.Line >= len(lines) {
+		return false
+	}
+	switch lines[op.Line].Verb {
+	case command.Read, command.Observe, command.CancelObservation, command.Discover:
+		return false
+	}
+	return true
+}
+
+// confirmationHolds is how long a line may wait for its file after the check of the Device ID.
+const confirmationHolds = 10 * time.Second
+
+// checksIdentity has the gateway show the Device ID before a line that changes an end device. It reports that the line waits for that.
+func (e *Endpoint) checksIdentity(now time.Time, op *operations.Operation, fx *Effects) bool {
+	if e.at.Gateway == 0 || !e.changesDevice(op) {
+		return false
+	}
+	g := e.carrier().gateway()
+	m := g.inMemory()[e.id]
+	if now.Sub(m.confirmed) < confirmationHolds {
+		return false
+	}
+	if !g.check(now, m, op, fx) {
+		e.failUnconfirmed(now, op, "the gateway has refused all formats", fx)
+	}
+	return true
+}
+
+func (e *Endpoint) failUnconfirmed(now time.Time, op *operations.Operation, why string, fx *Effects) {
+	if e.active(op.ID) != op || !e.changesDevice(op) {
+		return
+	}
+	text := "not sent, because the Device ID cannot be checked: " + why
+	if !op.Attempt.Sent.IsZero() {
+		text = operations.Unknown + "; " + text
+	}
+	line := e.lines(op)[op.Line]
+	e.answerLine(now, &lineTask{op: op, line: line}, line.Failed(text), fx)
+}

@@ -1,0 +1,265 @@
+package endpoint
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/internal/agenda"
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/protocol"
+	"dormouse/codec/series"
+	"dormouse/internal/gateway"
+)
+
+// The alarms of a gateway about its end devices.
+const (
+	gatewayUnreadable   = "dormouse_GatewayUnreadable"
+	endDevicesRefused   = "dormouse_EndDevicesRefused"
+	endDeviceValuesLost = "dormouse_EndDeviceValuesLost"
+)
+
+// directoryWork reads /25, unless the answer that begins its observation has done that.
+type directoryWork struct{ adapter }
+
+// relisted takes the object list of a Register or an Update, before the registration has it. Any list is
+// a report of a change: a client may send the same one after two end devices have swapped.
+func (e gatewayWork) relisted(now time.Time, list *link.ObjectList, restarted bool) {
+	if !e.isGateway() {
+		if e.at.Gateway != 0 || e.shard.Env.level() < format.Fourth || !listsGateway(list) {
+			return
+		}
+		run := e.run() // the deletion of older records may not be committed yet
+		run.directory, run.state = e.store().EmptyDirectory(), &gateway.State{Salt: uint16(e.shard.Env.Random())}
+	}
+	listed := gateway.Listed(list.Objects)
+	dropped := slices.DeleteFunc(gateway.Listed(e.reg().Objects.Objects), func(n uint16) bool {
+		_, stays := slices.BinarySearch(listed, n)
+		return stays
+	})
+	e.state().Restarted = e.state().Restarted || restarted
+	e.noteChange(now, dropped)
+}
+
+// adopt begins to serve a gateway that has registered below format level 4.
+func (e gatewayWork) adopt(now time.Time, fx *Effects) {
+	if !e.isGateway() && e.at.Registered && e.lists(gateway.Object) {
+		if e.relisted(now, &e.reg().Objects, false); e.isGateway() {
+			e.replan(now, fx)
+		}
+	}
+}
+
+func (e directoryWork) timerFired(now time.Time, fx *Effects) { e.gateway().adopt(now, fx) }
+
+// noteChange outdates the directory. A request to an end device stops, because its next datagram could reach another.
+func (e gatewayWork) noteChange(now time.Time, dropped []uint16) {
+	s, run := e.state(), e.run()
+	s.Doubt(run.waiting, dropped)
+	s.Unread, s.Outdated, s.Refusals, s.NotBefore, run.reported = true, true, 0, time.Time{}, now
+	e.stateChanged()
+	for _, m := range run.members {
+		m.confirmed = time.Time{}
+	}
+	switch e.task.(type) {
+	case *relayTask, *checkTask:
+		e.stop(agenda.Withdrawn)
+	}
+}
+
+// wantReading has /25 read again, while the known prefixes still count.
+func (e gatewayWork) wantReading() {
+	e.state().Unread = true
+	e.stateChanged()
+}
+
+// missedNotification takes one whose values are not here, or not yet.
+func (e gatewayWork) missedNotification(now time.Time, paths []lwm2m.Path) {
+	if e.isGateway() && slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.IsRoot() || p.Object() == gateway.Object }) {
+		e.noteChange(now, nil)
+	}
+}
+
+func (e gatewayWork) endDeviceID(deviceID string) ids.Endpoint {
+	return e.shard.Env.Key.EndDevice(e.shard.Env.Shards, e.id, deviceID)
+}
+
+// isContradicted reports that values of /25 differ from the directory, or tell of changes.
+func (e gatewayWork) isContradicted(values []lwm2m.Node) bool {
+	instances, ok := gateway.Instances(values)
+	return !ok || slices.ContainsFunc(instances, func(x gateway.Instance) bool { return e.directory().Contradicts(x, e.endDeviceID) })
+}
+
+// saw follows what a message says of /25. It reports that the server has observed this only for itself.
+func (e gatewayWork) saw(now time.Time, values []lwm2m.Node, from *origin, fx *Effects) (isOwn bool) {
+	asked := e.shard.handling.asked
+	instances, ok := gateway.Instances(values)
+	switch isWhole := slices.ContainsFunc(from.paths, func(p lwm2m.Path) bool { return p.Contains(gateway.Path) }); {
+	case from.overtaken:
+	case !isWhole:
+		if e.isContradicted(values) {
+			e.noteChange(now, nil)
+		}
+	case !ok || len(from.unreadable) > 0, asked.IsZero() && (!from.unprompted || e.isOutdated()):
+		e.noteChange(now, nil) // it may be older than the last report
+	case asked.IsZero():
+		e.state().Doubt(e.run().waiting, nil)
+		e.run().reported = now
+		e.follow(now, instances, asked, fx)
+	case !asked.Before(e.run().reported):
+		e.follow(now, instances, asked, fx)
+	}
+	isMarked := func(m protocol.Marked) bool { return m.Object == gateway.Object }
+	return from.cause == mapping.AutoObserved && from.paths[0] == gateway.Path && !slices.ContainsFunc(e.rules().marked(fx), isMarked)
+}
+
+// directoryTask is the Read of /25. After a 5.00 it reads the instances one by one: Zephyr encodes at most 30 values.
+type directoryTask struct {
+	ownRead
+	began  time.Time
+	parts  []uint16 // the instances that are left, nil while the whole is read
+	values []lwm2m.Node
+}
+
+func (e directoryWork) next(now time.Time, fx *Effects) bool {
+	g := e.gateway()
+	switch {
+	case g.due() == agenda.Nothing || !g.state().Unread:
+		return false
+	case !e.lists(gateway.Object):
+		g.follow(now, nil, now, fx)
+	case now.Before(g.state().NotBefore):
+		e.armFor(now, g.state().NotBefore.Add(time.Millisecond), fx)
+		return false
+	default:
+		g.read(now, &directoryTask{began: now}, gateway.Path, fx)
+	}
+	return true
+}
+
+func (e gatewayWork) read(now time.Time, t *directoryTask, p lwm2m.Path, fx *Effects) {
+	if t.prepare(e.Endpoint, now, agenda.Read{Path: p}) {
+		e.ask(now, t, fx)
+	} else {
+		e.readRefused(now, "it has refused all formats", fx)
+	}
+}
+
+func (t *directoryTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	g := e.gateway()
+	values, _ := t.take(e, now, end, fx)
+	listed := gateway.Listed(e.reg().Objects.Objects)
+	switch isAbsent := end.Is(coap.NotFound) && (t.parts != nil || len(listed) == 0); {
+	case end.Unheard(), t.began.Before(g.run().reported), end.Answered() && e.refusedFormat(t.request.Accept, end.Response.Code):
+		return // it is read again
+	case end.Is(coap.InternalServerError) && t.parts == nil && len(listed) > 0:
+		t.parts = listed
+	case end.Succeeded() && len(values) == 0:
+		g.readRefused(now, "its answer cannot be decoded", fx)
+		return
+	case !end.Succeeded() && !isAbsent:
+		g.readRefused(now, ending(end), fx)
+		return
+	}
+	if t.values = append(t.values, values...); len(t.parts) > 0 {
+		next := gateway.Path.Child(t.parts[0])
+		t.parts = t.parts[1:]
+		g.read(now, t, next, fx)
+	} else if instances, ok := gateway.Instances(t.values); ok {
+		g.follow(now, instances, t.began, fx)
+	} else {
+		g.readRefused(now, "its answer has a resource twice", fx)
+	}
+}
+
+func (e gatewayWork) readRefused(now time.Time, why string, fx *Effects) {
+	e.state().Refused(now)
+	e.stateChanged()
+	e.setAlarm(now, gatewayUnreadable, "The gateway does not let /25 be read: "+why+". The values and commands of its end devices wait.", fx)
+}
+
+// setAlarm raises an alarm of the gateway, or clears it if text is "".
+func (e gatewayWork) setAlarm(now time.Time, kind, text string, fx *Effects) {
+	a := mapping.Alarm{Time: mapping.Time{At: now}, Type: kind, Text: text, Severity: "MAJOR", Status: "ACTIVE", Count: 1}
+	if text == "" {
+		if a.Status = series.Cleared.String(); !e.hasAlarms() {
+			return
+		}
+	}
+	fx.fail(e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx))
+}
+
+// follow takes a whole reading of /25: end devices leave and join, and the values that wait get their owners.
+func (e gatewayWork) follow(now time.Time, instances []gateway.Instance, asked time.Time, fx *Effects) {
+	d, s := e.directory(), e.state()
+	change := gateway.Change{Before: d.Owners(), Asked: asked}
+	usable, refused := gateway.Sort(instances, func(x gateway.Instance) bool { return change.Before[x.Prefix].ID == e.endDeviceID(x.DeviceID) })
+	places, stays := map[ids.Endpoint]uint16{}, map[ids.Endpoint]bool{}
+	for _, x := range usable {
+		stays[e.endDeviceID(x.DeviceID)] = true
+	}
+	for _, x := range d.Entries() {
+		if places[x.ID] = x.Place; x.Prefix != "" && !stays[x.ID] {
+			m := e.member(x)
+			e.visit(now, m, fx, func() { e.leave(now, x, "its gateway does not list it any more", fx) })
+		}
+	}
+	for _, x := range usable {
+		entry := gateway.Entry{ID: e.endDeviceID(x.DeviceID), Instance: x.Number, Prefix: x.Prefix}
+		place, known := places[entry.ID]
+		if entry.Place = place; !known {
+			var why string
+			if entry.Place, why = e.admitEndDevice(entry.ID); why != "" {
+				refused = append(refused, gateway.Refusal{Instance: x, Why: why})
+				continue
+			}
+		}
+		d.Set(entry, &fx.Batch)
+		m := e.member(entry)
+		e.visit(now, m, fx, func() { m.joinGateway(now, &x, entry.Place, s.Restarted, fx) })
+	}
+	d.SetRefused(refused, &fx.Batch)
+	change.After = d.Owners()
+	e.assignWaiting(now, &change, fx)
+	s.Unread, s.Outdated, s.Restarted, s.Refusals, s.NotBefore, s.Dropped = len(e.run().waiting) > 0, false, false, 0, time.Time{}, nil
+	e.stateChanged()
+	e.setAlarm(now, gatewayUnreadable, "", fx)
+	e.setAlarm(now, endDevicesRefused, refusedText(refused), fx)
+}
+
+// admitEndDevice returns the place for a new end device, or why it gets none.
+func (e gatewayWork) admitEndDevice(id ids.Endpoint) (place uint16, why string) {
+	place, ok := e.directory().FreePlace()
+	if !ok {
+		return 0, fmt.Sprintf("a gateway has at most %d end devices, with those that have left", gateway.MaxEndDevices)
+	}
+	_, taken, err := e.shard.Contact(id)
+	if e.mustRead(err); taken {
+		return 0, "another device has its hash" // once in 2^56
+	}
+	switch e.room(e.reg().Tenant) {
+	case nil:
+		return place, ""
+	case ErrQuota:
+		return 0, "the tenant has as many devices as it may have"
+	}
+	return 0, "the disk is full"
+}
+
+func refusedText(refused []gateway.Refusal) string {
+	if len(refused) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("End devices are refused, and their values are not stored: %d. The first is %s.", len(refused), refused[0])
+}
+
+// leave takes its prefix from an end device. It is called in a visit.
+func (e gatewayWork) leave(now time.Time, x gateway.Entry, why string, fx *Effects) {
+	e.directory().Set(gateway.Entry{ID: x.ID, Place: x.Place}, &fx.Batch)
+	e.member(x).leaveGateway(now, why, fx)
+}

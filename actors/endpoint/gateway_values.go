@@ -1,0 +1,191 @@
+package endpoint
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/observe"
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/nodes"
+	"dormouse/internal/gateway"
+)
+
+// relayedValues are those of a Send that have a prefix.
+type relayedValues struct {
+	nodes.Gateway
+	owners  []*member // of each of EndDevices; nil for one whose values wait or are left out
+	waiting []string  // prefixes
+}
+
+// gather returns a decoder's view of the gateway. Below format level 4 it leaves all end devices out.
+func (e gatewayWork) gather(own lwm2m.Types) *relayedValues {
+	r := &relayedValues{Gateway: nodes.Gateway{Types: own}}
+	if !e.isGateway() {
+		return r
+	}
+	r.TypesOf = func(prefix string) lwm2m.Types {
+		r.owners = append(r.owners[:len(r.EndDevices)], nil) // a payload without a format is read more than once
+		if len(r.owners) > 2*gateway.MaxEndDevices {
+			return nil
+		}
+		switch x, known := e.ownerOf(prefix); {
+		case !known || e.isOutdated():
+			return lwm2m.Untyped{}
+		case x.ID != 0:
+			m := e.member(x)
+			r.owners[len(r.owners)-1] = m
+			return m.types()
+		}
+		return nil
+	}
+	return r
+}
+
+// admitSend decides which values of a Send wait, and says why it is refused, if it is. own are those without a prefix.
+func (e gatewayWork) admitSend(now time.Time, r *relayedValues, own []lwm2m.Node, size int) (code coap.Code, reason string) {
+	if !e.isOutdated() && e.isContradicted(own) {
+		e.noteChange(now, nil)
+	}
+	for i, x := range r.EndDevices {
+		switch m := r.owners[i]; {
+		case x.Values == nil:
+		case m == nil || e.isOutdated():
+			r.owners[i], r.waiting = nil, append(r.waiting, x.Prefix)
+		default:
+			if code, reason = m.admitValues(x.Values.Nodes()); reason != "" {
+				if code == coap.NotFound { // not each gateway tells of a new object
+					e.wantReading()
+				}
+				return code, "/" + x.Prefix + ": " + reason
+			}
+		}
+	}
+	if len(r.waiting) > 0 && !e.hasRoomToWait(size) {
+		return coap.ServiceUnavailable, "too many values wait until /25 is read"
+	}
+	return 0, ""
+}
+
+// hasValues reports that any are to be stored, now or later.
+func (r *relayedValues) hasValues() bool {
+	return r != nil && slices.ContainsFunc(r.EndDevices, func(x nodes.EndDevice) bool { return x.Values != nil })
+}
+
+// storeSend stores the values of each end device, and the message for those that wait.
+func (e gatewayWork) storeSend(now time.Time, r *relayedValues, m *coap.Message, fx *Effects) {
+	for i, x := range r.EndDevices {
+		if owner := r.owners[i]; owner != nil {
+			e.visit(now, owner, fx, func() { owner.storeSent(now, x.Values.Nodes(), fx) })
+		}
+	}
+	if len(r.waiting) > 0 {
+		e.keepWaiting(gateway.Message{Prefixes: r.waiting}, m, fx)
+	}
+	if i := slices.IndexFunc(r.EndDevices, func(x nodes.EndDevice) bool { return x.Values == nil }); i >= 0 {
+		e.reportLostValues(now, r.EndDevices[i].Prefix, "that end device is refused", fx)
+	}
+}
+
+func (e gatewayWork) hasRoomToWait(size int) bool {
+	e.state()
+	return gateway.HasRoom(e.run().waiting, size)
+}
+
+// keepWaiting commits a message whose owner the next reading of /25 will tell.
+func (e gatewayWork) keepWaiting(w gateway.Message, m *coap.Message, fx *Effects) {
+	run, h := e.run(), &e.shard.handling
+	w.Number, w.Arrival, w.Format, w.Payload = e.state().Doubted+1, h.arrival(h.now), m.ContentFormat(), slices.Clone(m.Payload)
+	if len(run.waiting) > 0 {
+		w.Number = max(w.Number, run.waiting[len(run.waiting)-1].Number+1)
+	}
+	run.waiting = append(run.waiting, w)
+	e.store().PutWaiting(&w, &fx.Batch)
+	e.wantReading()
+}
+
+// assignWaiting stores what has waited, the oldest first and at the time of its arrival.
+func (e gatewayWork) assignWaiting(now time.Time, c *gateway.Change, fx *Effects) {
+	run := e.run()
+	for i := range run.waiting {
+		w := &run.waiting[i]
+		owners, before := map[string]*member{}, len(w.Prefixes)
+		w.Prefixes = slices.DeleteFunc(w.Prefixes, func(prefix string) bool {
+			switch x, later := e.state().OwnerOf(w, prefix, c); {
+			case later:
+				return false
+			case x.ID != 0:
+				owners[prefix] = e.member(x)
+			default:
+				e.reportLostValues(now, prefix, "/25 does not tell whose they are", fx)
+			}
+			return true
+		})
+		if len(w.Prefixes) < before {
+			e.storeWaiting(now, w, owners, fx)
+			e.store().PutWaiting(w, &fx.Batch)
+		}
+	}
+	run.waiting = slices.DeleteFunc(run.waiting, func(w gateway.Message) bool { return len(w.Prefixes) == 0 })
+}
+
+// storeWaiting decodes a message for its owners. It is acknowledged, so a value of the wrong type costs no other.
+func (e gatewayWork) storeWaiting(now time.Time, w *gateway.Message, owners map[string]*member, fx *Effects) {
+	m := &coap.Message{Code: coap.Content, Payload: w.Payload}
+	if w.Format != lwm2m.FormatNone {
+		m.AddUint(coap.OptContentFormat, uint32(w.Format))
+	}
+	if w.Observed != 0 {
+		for _, owner := range owners {
+			o := &observe.Observation{Paths: []lwm2m.Path{w.Path}, Format: w.Accept}
+			from := originOf(o)
+			from.unprompted = true
+			e.visit(now, owner, fx, func() { owner.decodeNotification(w.Arrival, o, m, from, fx) })
+		}
+		return
+	}
+	all := &nodes.Gateway{Types: lwm2m.Untyped{}, TypesOf: func(prefix string) lwm2m.Types {
+		if owner := owners[prefix]; owner != nil {
+			return nodes.Lenient{Types: owner.types()}
+		}
+		return nil
+	}}
+	reader := e.reader(lwm2m.FormatNone)
+	reader.Types = all
+	_, _, _ = reader.Decode([]lwm2m.Path{{}}, m) // it was read when it came
+	for _, x := range all.EndDevices {
+		if owner := owners[x.Prefix]; owner != nil {
+			e.visit(now, owner, fx, func() { owner.storeSent(w.Arrival, x.Values.Nodes(), fx) })
+		}
+	}
+}
+
+func (e gatewayWork) reportLostValues(now time.Time, prefix, why string, fx *Effects) {
+	text := fmt.Sprintf("Values under the prefix %.80q were not stored: %s.", prefix, why)
+	fx.notice(ReportFailed, e.name(), text)
+	fx.fail(e.raiseBoundAlarm(now, endDeviceValuesLost, 1, text, fx))
+}
+
+// relayResponse hands an answer or a notification to the end device that has its token, and reports that there is one.
+func (e gatewayWork) relayResponse(now time.Time, d *Datagram, fx *Effects) bool {
+	token := d.Message.Token
+	place, ok := e.state().PlaceOf(token)
+	if !ok || !d.Message.Code.IsResponse() || !e.at.Registered {
+		return false
+	}
+	x := e.entryAt(place)
+	if x.Prefix == "" {
+		return false
+	}
+	m := e.member(x)
+	op := m.attempted(token)
+	switch {
+	case op == nil && m.reg().Observations.ByToken(token) < 0:
+		return false
+	case op != nil && e.isOutdated() && !m.changesDevice(op):
+		return true // the values may be another's. The line is sent again
+	}
+	e.visit(now, m, fx, func() { m.takeResponse(now, d, fx) })
+	return true
+}

@@ -1,0 +1,137 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/operations"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/internal/gateway"
+	"dormouse/node/backend"
+	"dormouse/node/owner"
+)
+
+// endpointsNamed returns the IDs that a device with an endpoint name may have. The name of an end device
+// is that of its gateway, a slash, and its Device ID. Both may have slashes too.
+func (v view) endpointsNamed(name string) []ids.Endpoint {
+	const longest = 2*255 + 1
+	list := []ids.Endpoint{v.env.Key.Endpoint(name)}
+	for i := 0; i < len(name) && len(name) <= longest; i++ {
+		if name[i] == '/' {
+			list = append(list, v.env.Key.EndDevice(v.env.Shards, v.env.Key.Endpoint(name[:i]), name[i+1:]))
+		}
+	}
+	return list
+}
+
+// gatewayRecords are those that a gateway has about its end devices.
+func (v view) gatewayRecords(id ids.Endpoint) gateway.Records {
+	return gateway.Records{Store: v.state, Shard: v.env.Shards.Of(id), Gateway: id}
+}
+
+// endDevicesOf returns those of a gateway of the view, and none for any other object.
+func (v view) endDevicesOf(id ids.Object) ([]gateway.Entry, error) {
+	r, found, err := v.records(id.Endpoint())
+	if err != nil || !found || r.Contact.AsGateway == endpoint.NoGateway {
+		return nil, err
+	}
+	d, err := v.gatewayRecords(r.ID).Directory()
+	return d.Entries(), err
+}
+
+// gatewayOf returns the gateway of an end device of the view, and 0 for any other object.
+func (v view) gatewayOf(id ids.Object) (ids.Object, error) {
+	r, found, err := v.records(id.Endpoint())
+	if !found {
+		return 0, err
+	}
+	return r.Contact.Gateway.Object(), err
+}
+
+// deleteEndDevices deletes those of a gateway. It suspends the gateway first, which would else bring them back.
+func (f *Fleet) deleteEndDevices(ctx context.Context, id ids.Object, c backend.Cascade, depth int) error {
+	list, err := f.request().endDevicesOf(id)
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	if err := f.Suspend(ctx, id, true); err != nil {
+		return err
+	}
+	if list, err = f.request().endDevicesOf(id); err != nil {
+		return err
+	}
+	for _, x := range list {
+		tenant, _, err := f.everybody().request().tenantOf(x.ID.Object()) // a move may have broken off
+		if err == nil {
+			err = f.In(tenant).deleteTree(ctx, x.ID.Object(), c, depth)
+		}
+		if err != nil && !errors.Is(err, backend.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeEndDevice is the last step of removeLocked for one. It has no name of its own, and no keys.
+func (f *Fleet) removeEndDevice(ctx context.Context, at owner.Here, id ids.Object, remove endpoint.Remove) error {
+	return f.tell(ctx, at, id, func(reply func(error)) endpoint.Event {
+		remove.Reply = func(_ []string, err error) { reply(err) }
+		return &remove
+	})
+}
+
+// withEndDevices returns the devices that a move of one takes, in their order.
+func (f *Fleet) withEndDevices(id ids.Object) (all []ids.Object, err error) {
+	v := f.everybody().request()
+	if of, err := v.gatewayOf(id); err != nil {
+		return nil, err
+	} else if of != 0 {
+		return nil, backend.Refuse(backend.ErrConflict, "An end device moves with its gateway, the managed object %s.", of)
+	}
+	list, err := v.endDevicesOf(id)
+	for _, x := range list {
+		all = append(all, x.ID.Object())
+	}
+	return append(all, id), err
+}
+
+// keepsEndDevice refuses to end the relation between a gateway and its end device.
+func (f *Fleet) keepsEndDevice(parent ids.Object, r platform.Relation, child ids.Object) error {
+	if r != platform.ChildDevices {
+		return nil
+	}
+	of, err := f.request().gatewayOf(child)
+	if err == nil && of == parent {
+		err = backend.Refuse(backend.ErrConflict, "The end device %s is a child of its gateway until it is deleted.", child)
+	}
+	return err
+}
+
+// explainWaitBehindGateway is findWaitReason for an end device.
+func (v view) explainWaitBehindGateway(older int, op *operations.Operation, r *records, now time.Time) (*platform.Waiting, error) {
+	if !r.Record.Registered {
+		return &platform.Waiting{Reason: platform.WaitsForReturn, Text: "The end device has left its gateway; its last value came at " + formatMinute(r.Contact.LastContact) + "."}, nil
+	}
+	g, found, err := v.records(r.Contact.Gateway)
+	if err != nil || !found {
+		return v.findWaitReason(older, op, r, now), err
+	}
+	w := v.findWaitReason(older, &operations.Operation{}, &g, now)
+	if w.Reason != platform.WaitsForStart && w.Reason != platform.WaitsForTurn {
+		w.Text = "It waits for the gateway. " + w.Text
+		return w, nil
+	}
+	state, err := v.gatewayRecords(g.ID).State()
+	switch {
+	case state.Outdated:
+		w.Reason, w.Text = platform.WaitsForDevice, "The gateway has reported a change of its end devices, and /25 is not read yet."
+	case r.Contact.Asleep:
+		w.Reason, w.Text = platform.WaitsForDevice, "The gateway listens, but the end device has not answered. It is asked again later."
+	case older == 0:
+		w.Text = "The gateway is awake, and asks its end devices in turn."
+	}
+	return w, err
+}
