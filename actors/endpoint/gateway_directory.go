@@ -37,13 +37,10 @@ func (e gatewayWork) relisted(now time.Time, list *link.ObjectList, restarted bo
 		run := e.run() // the deletion of older records may not be committed yet
 		run.directory, run.state = e.store().EmptyDirectory(), &gateway.State{Salt: uint16(e.shard.Env.Random())}
 	}
-	listed := gateway.Listed(list.Objects)
-	dropped := slices.DeleteFunc(gateway.Listed(e.reg().Objects.Objects), func(n uint16) bool {
-		_, stays := slices.BinarySearch(listed, n)
-		return stays
-	})
-	e.state().Restarted = e.state().Restarted || restarted
-	e.noteChange(now, dropped)
+	s := e.state()
+	s.Relisted(gateway.Listed(e.reg().Objects.Objects), gateway.Listed(list.Objects), !restarted)
+	s.Restarted = s.Restarted || restarted
+	e.noteChange(now)
 }
 
 // adopt begins to serve a gateway that has registered below format level 4.
@@ -58,9 +55,9 @@ func (e gatewayWork) adopt(now time.Time, fx *Effects) {
 func (e directoryWork) timerFired(now time.Time, fx *Effects) { e.gateway().adopt(now, fx) }
 
 // noteChange outdates the directory. A request to an end device stops, because its next datagram could reach another.
-func (e gatewayWork) noteChange(now time.Time, dropped []uint16) {
+func (e gatewayWork) noteChange(now time.Time) {
 	s, run := e.state(), e.run()
-	s.Doubt(run.waiting, dropped)
+	s.Doubt()
 	s.Unread, s.Outdated, s.Refusals, s.NotBefore, run.reported = true, true, 0, time.Time{}, now
 	e.stateChanged()
 	for _, m := range run.members {
@@ -81,7 +78,7 @@ func (e gatewayWork) wantReading() {
 // missedNotification takes one whose values are not here, or not yet.
 func (e gatewayWork) missedNotification(now time.Time, paths []lwm2m.Path) {
 	if e.isGateway() && slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.IsRoot() || p.Object() == gateway.Object }) {
-		e.noteChange(now, nil)
+		e.noteChange(now)
 	}
 }
 
@@ -103,12 +100,12 @@ func (e gatewayWork) saw(now time.Time, values []lwm2m.Node, from *origin, fx *E
 	case from.overtaken:
 	case !isWhole:
 		if e.isContradicted(values) {
-			e.noteChange(now, nil)
+			e.noteChange(now)
 		}
 	case !ok || len(from.unreadable) > 0, asked.IsZero() && (!from.unprompted || e.isOutdated()):
-		e.noteChange(now, nil) // it may be older than the last report
+		e.noteChange(now) // it may be older than the last report
 	case asked.IsZero():
-		e.state().Doubt(e.run().waiting, nil)
+		e.state().Doubt()
 		e.run().reported = now
 		e.follow(now, instances, asked, fx)
 	case !asked.Before(e.run().reported):
@@ -226,7 +223,7 @@ func (e gatewayWork) follow(now time.Time, instances []gateway.Instance, asked t
 	d.SetRefused(refused, &fx.Batch)
 	change.After = d.Owners()
 	e.assignWaiting(now, &change, fx)
-	s.Unread, s.Outdated, s.Restarted, s.Refusals, s.NotBefore, s.Dropped = len(e.run().waiting) > 0, false, false, 0, time.Time{}, nil
+	s.Unread, s.Outdated, s.Restarted, s.Refusals, s.NotBefore, s.Ends = len(e.run().waiting) > 0, false, false, 0, time.Time{}, nil
 	e.stateChanged()
 	e.setAlarm(now, gatewayUnreadable, "", fx)
 	e.setAlarm(now, endDevicesRefused, refusedText(refused), fx)

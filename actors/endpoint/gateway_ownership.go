@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"time"
 
@@ -93,9 +92,8 @@ func RestoreGateway(s State, shard ids.Shard, id ids.Endpoint, c *Contact, b *wi
 	}
 	records := gateway.Records{Store: s, Shard: shard, Gateway: id}
 	state, err := records.State()
-	waiting, unread := records.Waiting()
-	state.Doubt(waiting, nil)
+	state.Doubt()
 	state.Unread, state.Outdated, state.Restarted, c.AsGateway = true, true, true, GatewayRole(agenda.Awaited)+1
 	records.PutState(&state, b)
-	return errors.Join(err, unread)
+	return err
 }

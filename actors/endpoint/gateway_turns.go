@@ -165,7 +165,7 @@ func (t *checkTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 	switch shown := slices.ContainsFunc(instances, func(x gateway.Instance) bool { return x.DeviceID != "" }); {
 	case end.Is(coap.NotFound), g.isContradicted(values):
 		why = t.Path.String() + " shows another end device than /25"
-		g.noteChange(now, nil)
+		g.noteChange(now)
 	case shown && g.endDeviceID(instances[0].DeviceID) == m.id:
 		if m.unconfirmed = 0; t.op != nil && !g.isOutdated() {
 			m.confirmed = now

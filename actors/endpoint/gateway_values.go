@@ -46,7 +46,7 @@ func (e gatewayWork) gather(own lwm2m.Types) *relayedValues {
 // admitSend decides which values of a Send wait, and says why it is refused, if it is. own are those without a prefix.
 func (e gatewayWork) admitSend(now time.Time, r *relayedValues, own []lwm2m.Node, size int) (code coap.Code, reason string) {
 	if !e.isOutdated() && e.isContradicted(own) {
-		e.noteChange(now, nil)
+		e.noteChange(now)
 	}
 	for i, x := range r.EndDevices {
 		switch m := r.owners[i]; {
@@ -95,12 +95,10 @@ func (e gatewayWork) hasRoomToWait(size int) bool {
 
 // keepWaiting commits a message whose owner the next reading of /25 will tell.
 func (e gatewayWork) keepWaiting(w gateway.Message, m *coap.Message, fx *Effects) {
-	run, h := e.run(), &e.shard.handling
-	w.Number, w.Arrival, w.Format, w.Payload = e.state().Doubted+1, h.arrival(h.now), m.ContentFormat(), slices.Clone(m.Payload)
-	if len(run.waiting) > 0 {
-		w.Number = max(w.Number, run.waiting[len(run.waiting)-1].Number+1)
-	}
-	run.waiting = append(run.waiting, w)
+	s, h := e.state(), &e.shard.handling
+	s.Last++
+	w.Number, w.Arrival, w.Format, w.Payload = s.Last, h.arrival(h.now), m.ContentFormat(), slices.Clone(m.Payload)
+	e.run().waiting = append(e.run().waiting, w)
 	e.store().PutWaiting(&w, &fx.Batch)
 	e.wantReading()
 }

@@ -156,6 +156,15 @@ func TestTimeOfChange(t *testing.T) {
 }
 
 // TestRestless: likewise.
+func TestRegistrationOfAnEndDevice(t *testing.T) {
+	r, want := &Registration{}, EndDevice{"A", "d1", 7}
+	r.learn().endDevice = want
+	record := r.AppendAt(format.Fourth, nil)
+	if got, err := ParseRegistration(record); err != nil || got.EndDevice() != want || !strings.HasSuffix(hex.EncodeToString(record), "1a07"+"0141"+"026431"+"0007") {
+		t.Errorf("%x: %v", record, err)
+	}
+}
+
 func TestRestless(t *testing.T) {
 	r := Registration{Name: "a", Created: at, Settings: Settings{Format: lwm2m.FormatNone}, Restless: true}
 	first, second := r.AppendAt(format.First, nil), r.AppendAt(format.Second, nil)
@@ -201,6 +210,8 @@ func contacts() []struct {
 		{"to be read, and missing", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Unread: true, Missing: true}, "03100003f4dbd8efb268000000c0000201163300003c000000"},
 		{"signed off, with beats", Contact{LastContact: at, LastUpdate: at, Path: v4, Lifetime: 60, SignedOff: true, Beats: busyBeats()}, "0300000cf4dbd8efb268000000c0000201163300003c0000007f589d627589d62704081627ff7f"},
 		{"under alarm rules", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Rules: true, RulesSilence: true}, "0410000060f4dbd8efb268000000c0000201163300003c000000"},
+		{"a gateway", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, AsGateway: 3}, "051000000003f4dbd8efb268000000c0000201163300003c000000"},
+		{"an end device", Contact{LastContact: at, LastUpdate: at, Registered: true, Lifetime: 60, Gateway: 7, Overdue: true}, "05101000000c0000000000000007f4dbd8efb2680000003c000000"},
 		{"in a campaign", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Campaigns: true}, "0410000010f4dbd8efb268000000c0000201163300003c000000"},
 		{"drifted from its profile", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Desired: desired.Drifted, DesiredDue: true}, "041000000bf4dbd8efb268000000c0000201163300003c000000"},
 		{"with what it reported", Contact{LastContact: at, LastUpdate: at, Path: v4, Registered: true, Lifetime: 60, Missing: true, Data: []byte{1, 2}}, "03108002f4dbd8efb268000000c0000201163300003c000000020102"},
@@ -224,7 +235,9 @@ func TestContactBothWaysAndCut(t *testing.T) {
 			t.Errorf("%s: %+v\nwant %+v", tc.name, got, tc.contact)
 		}
 		version := byte(contactVersion1)
-		if tc.contact.fourth() != 0 {
+		if tc.contact.Gateway != 0 || tc.contact.AsGateway != NoGateway {
+			version = contactVersion5
+		} else if tc.contact.fourth() != 0 {
 			version = contactVersion4
 		} else if tc.contact.last() != 0 || len(tc.contact.Data) > 0 {
 			version = contactVersion3

@@ -24,6 +24,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassDesired:   "where the contact says that there is a profile",
 		wire.ClassRuleState: "where the contact says that rules remember something",
 		wire.ClassCampaigns: "where the device leaves its campaigns",
+		wire.ClassGateway:   "where the contact says that it is a gateway",
 		wire.ClassFields:    "from format level 4 on", wire.ClassPayload: "with the fields",
 		wire.ClassDecoding: "by the shard's count of them",
 		wire.ClassShape:    "of the tenant's history", wire.ClassAlarm: "of the tenant's history",

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/nodes"
 	"dormouse/codec/wire"
 )
 
@@ -204,8 +205,8 @@ func (d *Directory) Set(x Entry, b *wire.Batch) {
 func (d *Directory) SetRefused(refused []Refusal, b *wire.Batch) {
 	wanted := map[string]bool{}
 	for _, r := range refused {
-		if _, known := d.owners[r.Prefix]; !known && r.Prefix != "" {
-			d.setPrefix(Entry{Prefix: r.Prefix}, b)
+		if _, known := d.owners[r.Prefix]; !known && nodes.IsPrefix(r.Prefix) {
+			d.setPrefix(Entry{Instance: r.Number, Prefix: r.Prefix}, b)
 		}
 		wanted[r.Prefix] = true
 	}

@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"encoding/binary"
+	"maps"
 	"slices"
 	"time"
 
@@ -20,8 +21,10 @@ type State struct {
 	Back time.Time // when it returned from a silence. That of its end devices counts from here
 	Salt uint16    // hides the place in a token
 
-	Doubted uint64   // the number of the last message that waited when it reported a change
-	Dropped []uint16 // the instances that have left its list while messages waited
+	// Messages that wait are numbered from 1. A report is placed among them by the number of the last one before it.
+	Last    uint64
+	Doubted uint64         // at the newest report of a change
+	Ends    map[uint16]End // by instance, since the last reading
 
 	Due []byte // for each place, how much its end device wants to ask
 }
@@ -31,9 +34,9 @@ func (r Records) State() (s State, err error) {
 	_, err = r.read(r.key(kindState), func(f *wire.Fields) {
 		flags := f.Byte()
 		s = State{Unread: flags&1 != 0, Outdated: flags&2 != 0, Restarted: flags&4 != 0}
-		s.Refusals, s.NotBefore, s.Back, s.Salt, s.Doubted = f.Byte(), f.Time(), f.Time(), f.Uint16(), f.Uvarint()
+		s.Refusals, s.NotBefore, s.Back, s.Salt, s.Last, s.Doubted = f.Byte(), f.Time(), f.Time(), f.Uint16(), f.Uvarint(), f.Uvarint()
 		for n := f.Uvarint(); n > 0 && !f.CutOff(); n-- {
-			s.Dropped = append(s.Dropped, f.Uint16())
+			s.setEnd(f.Uint16(), End{f.Uvarint(), f.Uvarint()})
 		}
 		if s.Due = bytes.Clone(f.Bytes()); len(s.Due) > MaxEndDevices {
 			f.Fail()
@@ -51,9 +54,10 @@ func (r Records) PutState(s *State, b *wire.Batch) {
 		}
 	}
 	record = binary.BigEndian.AppendUint16(wire.AppendTime(wire.AppendTime(record, s.NotBefore), s.Back), s.Salt)
-	record = binary.AppendUvarint(binary.AppendUvarint(record, s.Doubted), uint64(len(s.Dropped)))
-	for _, instance := range s.Dropped {
-		record = binary.BigEndian.AppendUint16(record, instance)
+	record = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(record, s.Last), s.Doubted), uint64(len(s.Ends)))
+	for _, instance := range slices.Sorted(maps.Keys(s.Ends)) {
+		end := s.Ends[instance]
+		record = binary.AppendUvarint(binary.AppendUvarint(binary.BigEndian.AppendUint16(record, instance), end.First), end.Last)
 	}
 	b.Put(wire.ClassGateway, r.key(kindState), wire.AppendText(record, string(s.Due)))
 }
@@ -81,15 +85,6 @@ const (
 // Refused pauses the next Read.
 func (s *State) Refused(now time.Time) {
 	s.NotBefore, s.Refusals = now.Add(firstPause<<s.Refusals), min(s.Refusals+1, maxDoublings)
-}
-
-// Doubt notes a report of a change for the messages that wait. dropped are the instances that it has ended.
-func (s *State) Doubt(waiting []Message, dropped []uint16) {
-	if len(waiting) > 0 {
-		s.Doubted, s.Dropped = waiting[len(waiting)-1].Number, append(s.Dropped, dropped...)
-		slices.Sort(s.Dropped)
-		s.Dropped = slices.Compact(s.Dropped)
-	}
 }
 
 // TokenFor makes the random half of a token say the place of an end device. Who does not know the salt

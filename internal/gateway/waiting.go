@@ -3,7 +3,6 @@ package gateway
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 	"time"
 
 	"dormouse/codec/ids"
@@ -68,31 +67,4 @@ func (r Records) PutWaiting(m *Message, b *wire.Batch) {
 		record = wire.AppendText(record, prefix)
 	}
 	b.Put(wire.ClassGateway, key, record)
-}
-
-// Change is what a reading of the object has done to the owners of prefixes.
-type Change struct {
-	Before, After map[string]Entry
-	Asked         time.Time // when the reading was asked for; zero for a notification
-}
-
-// OwnerOf returns whose the values of a waiting message under a prefix are. If it cannot be told, the entry
-// has no ID. Then later says that another reading may tell, because the message is younger than this one.
-//
-// The values are of the end device that has the prefix now. If the gateway has reported a change since
-// they came, that holds only if nothing shows that the prefix has changed hands. The values under a
-// prefix that is vacant are of the end device that had it last.
-func (s *State) OwnerOf(m *Message, prefix string, c *Change) (owner Entry, later bool) {
-	before, wasTaken := c.Before[prefix]
-	after, isTaken := c.After[prefix]
-	switch {
-	case !isTaken:
-		owner, later = before, !wasTaken && c.Asked.Before(m.Arrival)
-	case m.Number > s.Doubted, before.ID == after.ID, !wasTaken && !slices.Contains(s.Dropped, after.Instance):
-		owner = after
-	}
-	if m.Observed != 0 && m.Observed != owner.ID {
-		return Entry{}, false
-	}
-	return owner, later
 }

@@ -23,6 +23,7 @@ import (
 //	= STATUS JSON    how the oldest command that is open ended, with its results
 //	? PATH JSON      the last value of a path
 //	% JSON           a change of the device's managed object
+//	@ NAME           the following steps are about the device with that endpoint name
 //	F HEX            a file is uploaded; later commands and results call its URL FILE
 //	H JSON           an HTTP request of the client, which gets that file
 //	# TEXT           a remark
@@ -65,7 +66,7 @@ func parseStep(line string) (step, error) {
 	switch s.kind {
 	case '>', '<':
 		return parseDatagram(s)
-	case '!', 'F', 'H':
+	case '!', 'F', 'H', '@':
 		if text[0] == '"' {
 			return s, json.Unmarshal([]byte(text), &s.text)
 		}

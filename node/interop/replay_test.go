@@ -2,9 +2,12 @@ package interop
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +18,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/app/apptest"
 )
 
 // Every recording is said again to a node, which must say what it said then:
@@ -103,6 +107,8 @@ func (p *player) play(s step) error {
 		return err
 	case '=':
 		return p.ended(s.name, p.withFile(s.text))
+	case '@':
+		return apptest.Eventually(func() error { return p.turnTo(s.text) })
 	case 'F':
 		return p.upload(s.text)
 	case 'H':
@@ -114,6 +120,19 @@ func (p *player) play(s step) error {
 		p.set(p.t, p.device, s.text)
 	}
 	return nil
+}
+
+// turnTo makes the device with an endpoint name the one that the steps are about.
+func (p *player) turnTo(name string) error {
+	var found struct{ ManagedObject struct{ ID string } }
+	r, err := p.Expect(http.StatusOK, http.MethodGet, "/identity/externalIds/c8y_Serial/"+url.PathEscape(name), "")
+	if err == nil {
+		err = json.Unmarshal(r.Body, &found)
+	}
+	if err == nil {
+		p.device, err = ids.ParseObject(found.ManagedObject.ID)
+	}
+	return err
 }
 
 // ended compares the end of the oldest open command with the recorded one.
