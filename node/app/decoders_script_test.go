@@ -126,7 +126,7 @@ func TestRulesJudgeDecodedFields(t *testing.T) {
 	n := start(t, settings(t.TempDir()), app.Options{})
 	admin := caller{t, n.api}
 	const onField = `"path":"/3303/*/5701","field":"log[].n"`
-	const leak = `{"name":"leak",` + onField + `,"levels":[{"severity":"MAJOR","above":0,"times":4}]}`
+	const leak = `{"name":"leak",` + onField + `,"levels":[{"severity":"MAJOR","above":0,"times":3}]}`
 	admin.post(alarmrules.Path, leak)
 	admin.post(alarmrules.Path, `{"name":"rise",`+onField+`,"measure":"change","levels":[{"severity":"MINOR","above":0,"for":"3h"}]}`)
 	admin.post(alarmrules.Path, `{"name":"yard","measure":"distance","area":{"lat":50,"lng":8,"radius":100},"levels":[{"severity":"WARNING","above":0}]}`)
