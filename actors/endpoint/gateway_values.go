@@ -19,6 +19,9 @@ type relayedValues struct {
 	waiting []string  // prefixes
 }
 
+// maxPrefixes bounds those of one Send.
+const maxPrefixes = 2 * gateway.MaxEndDevices
+
 // gather returns a decoder's view of the gateway. Below format level 4 it leaves all end devices out.
 func (e gatewayWork) gather(own lwm2m.Types) *relayedValues {
 	r := &relayedValues{Gateway: nodes.Gateway{Types: own}}
@@ -27,7 +30,7 @@ func (e gatewayWork) gather(own lwm2m.Types) *relayedValues {
 	}
 	r.TypesOf = func(prefix string) lwm2m.Types {
 		r.owners = append(r.owners[:len(r.EndDevices)], nil) // a payload without a format is read more than once
-		if len(r.owners) > 2*gateway.MaxEndDevices {
+		if len(r.owners) > maxPrefixes {
 			return nil
 		}
 		switch x, known := e.ownerOf(prefix); {
@@ -45,6 +48,9 @@ func (e gatewayWork) gather(own lwm2m.Types) *relayedValues {
 
 // admitSend decides which values of a Send wait, and says why it is refused, if it is. own are those without a prefix.
 func (e gatewayWork) admitSend(now time.Time, r *relayedValues, own []lwm2m.Node, size int) (code coap.Code, reason string) {
+	if len(r.EndDevices) > maxPrefixes {
+		return coap.RequestEntityTooLarge, fmt.Sprintf("a Send has at most %d prefixes", maxPrefixes)
+	}
 	if !e.isOutdated() && e.isContradicted(own) {
 		e.noteChange(now)
 	}

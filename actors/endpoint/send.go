@@ -57,6 +57,8 @@ func (e *Endpoint) confirmSend(now time.Time, d *Datagram, fx *Effects) {
 	fx.notice(Sent, e.name(), "")
 }
 
+const whyNoEndDevices = "the values of end devices need format level 4: run dormouse members finalize"
+
 // pushed decodes and checks what a Send carries. relayed are the values of a gateway's end devices, nil for another device.
 func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values []lwm2m.Node, relayed *relayedValues, code coap.Code, reason string) {
 	switch m.ContentFormat() {
@@ -78,13 +80,15 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	}
 	leftOut := relayed != nil && relayed.LeftOut > 0
 	if leftOut && !e.isGateway() {
-		fx.notice(ReportFailed, e.name(), "values of a gateway's end devices are not understood")
+		fx.notice(ReportFailed, e.name(), whyNoEndDevices)
 	}
 	switch isEmpty := len(values) == 0 && !relayed.hasValues(); {
 	case err != nil:
 		return nil, nil, coap.BadRequest, err.Error()
 	case isEmpty && leftOut && e.isGateway():
 		return nil, nil, coap.Forbidden, "that end device is refused"
+	case isEmpty && leftOut:
+		return nil, nil, coap.BadRequest, whyNoEndDevices
 	case isEmpty:
 		return nil, nil, coap.BadRequest, "nothing in it"
 	}

@@ -17,7 +17,7 @@ import (
 // endpointsNamed returns the IDs that a device with an endpoint name may have. The name of an end device
 // is that of its gateway, a slash, and its Device ID. Both may have slashes too.
 func (v view) endpointsNamed(name string) []ids.Endpoint {
-	const longest = 2*255 + 1
+	const longest = 1024 + 1 + 255 // an endpoint name, and a Device ID
 	list := []ids.Endpoint{v.env.Key.Endpoint(name)}
 	for i := 0; i < len(name) && len(name) <= longest; i++ {
 		if name[i] == '/' {
