@@ -229,7 +229,7 @@ func (e *Endpoint) Left() {
 func (e *Endpoint) Owns(token []byte) bool {
 	_, awaited := e.firmware().awaitedByJob(token)
 	return awaited || e.client != nil && e.client.Owns(token) ||
-		e.known && (e.reg().Observations.ByToken(token) >= 0 || e.attempted(token) != nil)
+		e.known && (e.reg().Observations.ByToken(token) >= 0 || e.attempted(token) != nil || e.gateway().ownerOfToken(token) != nil)
 }
 
 // save writes the records that changed.

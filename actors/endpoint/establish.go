@@ -91,6 +91,7 @@ func (c *Credentials) made(s *session.Session, serial uint64) bool {
 func (e *Endpoint) voidAttempts(fx *Effects) {
 	e.answers = exchange.Answers{}
 	e.client = nil
+	e.gateway().visitDue(fx, func(m *member) { m.voidAttempts(fx) })
 	if e.at.Active == 0 || !e.readQueue() {
 		return
 	}

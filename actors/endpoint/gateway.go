@@ -251,6 +251,19 @@ func (e gatewayWork) visitAll(now time.Time, fx *Effects, change func(gateway.En
 	}
 }
 
+// visitDue visits the end devices that have something to ask.
+func (e gatewayWork) visitDue(fx *Effects, change func(*member)) {
+	if e.due() == agenda.Nothing {
+		return
+	}
+	for place, due := range slices.Clone(e.state().Due) {
+		if due != 0 {
+			m := e.member(e.entryAt(uint16(place)))
+			e.visit(e.shard.handling.now, m, fx, func() { change(m) })
+		}
+	}
+}
+
 // isBusy reports that an end device has state that lives in memory alone.
 func (e gatewayWork) isBusy() bool {
 	for _, m := range e.inMemory() {

@@ -97,7 +97,7 @@ func (e gatewayWork) saw(now time.Time, values []lwm2m.Node, from *origin, fx *E
 	asked := e.shard.handling.asked
 	instances, ok := gateway.Instances(values)
 	switch isWhole := slices.ContainsFunc(from.paths, func(p lwm2m.Path) bool { return p.Contains(gateway.Path) }); {
-	case from.overtaken:
+	case from.overtaken, from.source == (origin{}).source: // admitSend has looked at a Send
 	case !isWhole:
 		if e.isContradicted(values) {
 			e.noteChange(now)

@@ -53,6 +53,9 @@ func (r *rig) play(step string) string {
 		r.notify("25")
 	case "send":
 		return r.request(r.sendOf(words[1:]...)).String()
+	case "tell": // a Send with its Device ID
+		id := senmlRecord{"n": fmt.Sprintf("/25/%d/0", r.instanceOf(name)), "vs": name}
+		r.request(r.post("dp", lwm2m.FormatSenMLJSON, senmlPack([]senmlRecord{id, r.newReading(name)})))
 	case "notify":
 		r.notify(fmt.Sprintf("dev%d/3303/0/5700", r.instanceOf(name)))
 	case "hold", "serve":
@@ -129,6 +132,8 @@ func TestGateway(t *testing.T) {
 		"a swap while a Write is lost":  two + "deaf A; write A; leave A; join C; relist; wait 10m; written → none; operations → PENDING",
 		"a swap while a Read is served": two + "hold; read A; leave A; join C; relist; serve; values → none; operations → PENDING",
 		"no Device ID, no Write":        two + "refuse 25/0; write A; written → none; operations → FAILED",
+		"a Write that reports stop":     two + "deaf A; write A; relist; relist; relist; answers A; wait 5m; written → A=forA",
+		"a swap that a Send tells of":   two + "hold; leave A; join C; tell C; serve; values → C=1",
 		"a restart in mid-request":      two + "hold; read A; restart; serve; values → A=1; operations → SUCCESSFUL",
 		"commands wait for a sleeper":   "join A B; register queue; wait 5m; write A; read B; operations → PENDING PENDING; restart; update; operations → SUCCESSFUL SUCCESSFUL",
 
@@ -248,6 +253,30 @@ func TestALongLogOfAnEndDeviceIsOneBatch(t *testing.T) {
 	if codes, stored := r.answers(), r.readings("A"); codes != "2.04 " || len(stored) != len(log) || !slices.IsSorted(stored) {
 		t.Errorf("%s with %d readings", codes, len(stored))
 	}
+}
+
+// A new DTLS session has forgotten our message IDs, so it would run a repeated Execute again.
+func TestANewSessionVoidsTheAttemptsOfEndDevices(t *testing.T) {
+	r := newRig(t)
+	for _, step := range []string{"join A", "register", "deaf A"} {
+		r.play(step)
+	}
+	r.expectNoError(r.submit("A", "execute /3303/0/5605"))
+	r.handle(newSession{})
+	for _, step := range []string{"answers A", "update", "wait 2m"} {
+		r.play(step)
+	}
+	if got := r.play("operations") + " " + r.play("written"); got != "FAILED none" {
+		t.Error(got)
+	}
+}
+
+// newSession is the part of Establish that concerns requests.
+type newSession struct{ Tick }
+
+func (newSession) handle(e *Endpoint, now time.Time, fx *Effects) {
+	e.interrupt(now, fx)
+	e.voidAttempts(fx)
 }
 
 func TestWhatAnEndDeviceRefuses(t *testing.T) {

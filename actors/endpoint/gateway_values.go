@@ -51,7 +51,7 @@ func (e gatewayWork) admitSend(now time.Time, r *relayedValues, own []lwm2m.Node
 	if len(r.EndDevices) > maxPrefixes {
 		return coap.RequestEntityTooLarge, fmt.Sprintf("a Send has at most %d prefixes", maxPrefixes)
 	}
-	if !e.isOutdated() && e.isContradicted(own) {
+	if e.isContradicted(own) {
 		e.noteChange(now)
 	}
 	for i, x := range r.EndDevices {
@@ -171,25 +171,30 @@ func (e gatewayWork) reportLostValues(now time.Time, prefix, why string, fx *Eff
 	fx.fail(e.raiseBoundAlarm(now, endDeviceValuesLost, 1, text, fx))
 }
 
+// ownerOfToken returns the end device whose observation or operation has a token, nil for none.
+func (e gatewayWork) ownerOfToken(token []byte) *member {
+	if !e.isGateway() || !e.at.Registered {
+		return nil
+	}
+	place, ok := e.state().PlaceOf(token)
+	if !ok {
+		return nil
+	}
+	if x := e.entryAt(place); x.Prefix != "" && e.member(x).Owns(token) {
+		return e.member(x)
+	}
+	return nil
+}
+
 // relayResponse hands an answer or a notification to the end device that has its token, and reports that there is one.
 func (e gatewayWork) relayResponse(now time.Time, d *Datagram, fx *Effects) bool {
-	token := d.Message.Token
-	place, ok := e.state().PlaceOf(token)
-	if !ok || !d.Message.Code.IsResponse() || !e.at.Registered {
+	m := e.ownerOfToken(d.Message.Token)
+	if m == nil || !d.Message.Code.IsResponse() {
 		return false
 	}
-	x := e.entryAt(place)
-	if x.Prefix == "" {
-		return false
+	// While the directory is outdated, the values of an answer may be another's. Its line is sent again.
+	if op := m.attempted(d.Message.Token); op == nil || !e.isOutdated() || m.changesDevice(op) {
+		e.visit(now, m, fx, func() { m.takeResponse(now, d, fx) })
 	}
-	m := e.member(x)
-	op := m.attempted(token)
-	switch {
-	case op == nil && m.reg().Observations.ByToken(token) < 0:
-		return false
-	case op != nil && e.isOutdated() && !m.changesDevice(op):
-		return true // the values may be another's. The line is sent again
-	}
-	e.visit(now, m, fx, func() { m.takeResponse(now, d, fx) })
 	return true
 }

@@ -25,7 +25,7 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 	if !e.carrier().at.online(e.shard.Env.Settings()) || e.campaigns().waitsOnlyForPermit() {
 		return
 	}
-	if e.at.Gateway != 0 && !e.at.Asleep && e.tried == nil && e.asking == nil {
+	if e.at.Gateway != 0 && !e.at.Asleep && e.tried == nil && e.asking == nil && e.at.Redelivered == 0 {
 		return // it only waits for its turn
 	}
 	since := e.at.LastContact

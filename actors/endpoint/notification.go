@@ -27,7 +27,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 	switch {
 	case !e.known || d.Path.Peer != e.at.Path.Peer:
 		fx.notice(StrayMessage, e.name(), "not from the registered address")
-	case !e.isGateway() || !e.gateway().relayResponse(now, d, fx):
+	case !e.gateway().relayResponse(now, d, fx):
 		e.takeResponse(now, d, fx)
 	}
 }

@@ -28,7 +28,6 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 	e.contacted(now) // whatever it says
 	m := d.Message
 	m.Payload = body
-	e.gateway().adopt(now, fx)
 	values, relayed, code, reason := e.pushed(now, &m, fx)
 	switch {
 	case code == coap.ServiceUnavailable && !e.shard.Env.Full():
@@ -69,8 +68,12 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	if e.shard.Env.Full() {
 		return nil, nil, coap.ServiceUnavailable, "no space for data"
 	}
+	hasEndDevices := e.isGateway() || e.lists(gateway.Object)
+	if hasEndDevices {
+		e.gateway().adopt(now, fx)
+	}
 	reader := e.reader(lwm2m.FormatNone)
-	if e.isGateway() || e.lists(gateway.Object) {
+	if hasEndDevices {
 		relayed = e.gateway().gather(reader.Types)
 		reader.Types = &relayed.Gateway
 	}
