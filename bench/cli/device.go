@@ -30,6 +30,7 @@ event; more are summed up every ten seconds.
   dormouse-bench device -n 10 --x509 --provision http://127.0.0.1:8080
   dormouse-bench device --certificate meter-1.pem --key meter-1.key --server-ca ca.pem
   dormouse-bench device -n 10 --meter-days 8 --meter-misses 3 --meter-leaks 20%
+  dormouse-bench device --end-devices 3 --send /3303/0/5700
 
 With --dtls a device makes a handshake when it has something to say and no session,
 and keeps its session, across restarts of the server, too: a new one is made when
@@ -81,6 +82,7 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.DurationVar(&o.Send.Every, "send-every", time.Minute, "time between two of these")
 	flags.IntVar(&o.Send.History, "send-samples", 1, "samples in each of these, with their times")
 	flags.StringVar((*string)(&o.Fault), "fault", "", fmt.Sprintf("break the specification in one way, for dormouse test-device to find: %v", device.Faults))
+	flags.IntVar(&o.EndDevices, "end-devices", 0, "be gateways (object 25), each for so many temperature sensors with the prefixes dev0, dev1, ...")
 	defineArea(flags, &o.Area)
 	defineTraits(flags, &o.Options)
 	defineMeter(flags, &o.Meter)

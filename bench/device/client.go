@@ -34,6 +34,9 @@ type Client struct {
 	firmware   *firmware // nil until it is used
 	meter      *meter    // nil: it is none
 
+	endDevices []endDevice // of a gateway
+	acting     *endDevice  // see actAs
+
 	overwritten []overwritten // what drift will undo
 	driftAt     time.Time
 
@@ -91,6 +94,7 @@ func (c *Client) become(now time.Time, v lwm2m.Version) {
 	if o.Every != DefaultEvery { // notify as often as there is something new
 		c.tree.Set(pathMaxPeriod, lwm2m.Integer(int64(max(o.Every, time.Second)/time.Second)))
 	}
+	c.installEndDevices()
 	c.zeroUnset()
 	c.setTraits()
 	c.announceFirmware()
@@ -247,6 +251,9 @@ func (c *Client) sendEncoded(now time.Time, b []byte) {
 
 func (c *Client) tell(now time.Time, e Event) {
 	if f := c.product.options.Listen; f != nil {
+		if c.acting != nil && e.Path != "" {
+			e.Path = "/" + c.acting.prefix + e.Path
+		}
 		e.Endpoint, e.Time, e.Cell = c.endpoint, now, c.cell()
 		f(e)
 	}

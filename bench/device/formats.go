@@ -12,7 +12,7 @@ import (
 
 // content are the options of every payload.
 func (c *Client) content() content.Options {
-	return content.Options{Types: c.model.profile.Types(), Root: c.product.options.Root}
+	return c.underPrefix(content.Options{Types: c.model.profile.Types(), Root: c.product.options.Root})
 }
 
 // supports reports a format of a payload. The formats of composite requests are

@@ -56,6 +56,7 @@ func (c *Client) acknowledged(id uint16) {
 // rejected ends the observation whose last notification a Reset names: the
 // passive cancellation.
 func (c *Client) rejected(id uint16) {
+	c.eachObserved(func() { c.rejected(id) })
 	for _, w := range c.watches {
 		if w.MessageID == id && w.Sequence > 1 && !c.has(IgnoresReset) {
 			c.drop(w)
@@ -87,7 +88,7 @@ func (c *Client) repeatNotice(now time.Time) {
 // store keeps a record that cannot be sent, if the server wants that (/1/0/6,
 // which is true where it is absent).
 func (c *Client) store(now time.Time, w *watch, r report.Record, set report.Settings) {
-	if v := c.tree.Value(pathStoring, now); v.Kind() == lwm2m.KindNone || v.Bool() {
+	if v := c.ownTree().Value(pathStoring, now); v.Kind() == lwm2m.KindNone || v.Bool() {
 		w.Keep(r, set)
 	}
 }

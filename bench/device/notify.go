@@ -18,6 +18,7 @@ const confirmEvery = 24 * time.Hour
 
 // notify looks at all observations and sends what is due.
 func (c *Client) notify(now time.Time) {
+	c.eachObserved(func() { c.notify(now) })
 	if c.phase != registered || len(c.watches) == 0 {
 		return
 	}
@@ -99,8 +100,8 @@ func (c *Client) settings(w *watch, now time.Time) report.Settings {
 // periods are the defaults of the server object.
 func (c *Client) periods(now time.Time) report.Default {
 	return report.Default{
-		MinPeriod: time.Duration(c.tree.Value(pathMinPeriod, now).Int()) * time.Second,
-		MaxPeriod: time.Duration(c.tree.Value(pathMaxPeriod, now).Int()) * time.Second,
+		MinPeriod: time.Duration(c.ownTree().Value(pathMinPeriod, now).Int()) * time.Second,
+		MaxPeriod: time.Duration(c.ownTree().Value(pathMaxPeriod, now).Int()) * time.Second,
 	}
 }
 
@@ -113,7 +114,7 @@ func (c *Client) confirms(now time.Time, w *watch, set report.Settings) bool {
 	case set.Confirmable != nil:
 		return *set.Confirmable
 	}
-	return c.product.options.Confirmable || c.tree.Value(pathNotification, now).Int() == 1
+	return c.product.options.Confirmable || c.ownTree().Value(pathNotification, now).Int() == 1
 }
 
 // sendNotification sends a record as the newest state.
@@ -179,6 +180,7 @@ func (c *Client) watchDeadline() time.Time {
 	if c.phase != registered {
 		return next
 	}
+	c.eachObserved(func() { next = earlier(next, c.watchDeadline()) })
 	for _, w := range c.watches {
 		now := w.LookedAt()
 		set := c.settings(w, now)

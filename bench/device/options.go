@@ -73,6 +73,9 @@ type Options struct {
 	Drift Drift
 	// Meter makes the device a water meter. Its notifications are Confirmable, and nil Objects are none.
 	Meter Meter
+	// EndDevices makes the device a gateway (object 25) for so many temperature sensors, with the
+	// prefixes dev0, dev1 and so on. Each of them that has a path of Send sends it too.
+	EndDevices int
 	// Confirmable: notifications are CON where no attribute says otherwise.
 	Confirmable bool
 	// ObservesOnlyResources: an Observe of an object or an instance gets 4.05, and so does
@@ -106,6 +109,8 @@ type Report struct {
 	// History is the number of samples, the latest last, each with its time; 0
 	// and 1: the current values without a time. Only SenML carries times.
 	History int
+
+	sender int // who is next: 0 is the device itself, and its end devices follow
 }
 
 // Defaults of Options.
@@ -175,7 +180,7 @@ func (o Options) validate() error {
 			return fmt.Errorf("device: firmware fails on model %q, but the devices have the models %q", model, o.Models)
 		}
 	}
-	if err := cmp.Or(o.Firmware.Validate(), o.Drift.validate(), o.Meter.validate()); err != nil {
+	if err := cmp.Or(o.Firmware.Validate(), o.Drift.validate(), o.Meter.validate(), o.validateGateway()); err != nil {
 		return err
 	}
 	return o.Send.validate(o.Version)

@@ -28,6 +28,8 @@ type generation struct {
 	takes   []lwm2m.Format // of requests
 	prefers lwm2m.Format   // it asks a bootstrap server for this one
 	lists   []lwm2m.Format // in its root link
+
+	endDevice *objects.Profile // nil: it is no gateway
 }
 
 // NewProduct prepares devices. The error is a sentence about an option.
@@ -50,6 +52,11 @@ func NewProduct(o Options) (*Product, error) {
 			return nil, fmt.Errorf("device: version %s: %w", v, err)
 		}
 		p.models[v] = newGeneration(profile, o.Formats, m)
+		if o.EndDevices > 0 {
+			if err := p.models[v].addGateway(); err != nil {
+				return nil, fmt.Errorf("device: version %s: %w", v, err)
+			}
+		}
 	}
 	return p, nil
 }

@@ -106,6 +106,7 @@ func (c *Client) depart(d time.Duration) {
 // void: it has no observations any more.
 func (c *Client) register(now time.Time) {
 	c.watches, c.notice, c.location, c.offline = nil, nil, "", false
+	c.eachObserved(func() { c.watches = nil })
 	if c.product.options.Drift.AtRegister {
 		c.drift(now)
 	}

@@ -43,7 +43,7 @@ func (c *Client) sendNext(now time.Time) {
 	for len(c.sends) > 0 && !c.busy() {
 		r := c.sends[0]
 		c.sends = c.sends[1:]
-		switch payload, f, ok := c.payload(now, r); {
+		switch payload, f, ok := c.nextPayload(now, r); {
 		case c.muted(now):
 			c.counters.Muted++
 		case ok:

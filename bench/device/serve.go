@@ -64,7 +64,7 @@ func (c *Client) answer(now time.Time, m *coap.Message) exchange.Answer {
 	}
 	path, ok := c.localPath(m.Path())
 	if !ok && c.phase != bootstrapping {
-		return exchange.Answer{Code: coap.NotFound}
+		return c.answerForEndDevice(now, m)
 	}
 	body, done, early := c.upload.Handle(now, m, c.product.options.MaxBody)
 	if !done {

@@ -88,6 +88,9 @@ func (c *Client) reboot(now time.Time, factory bool) {
 	c.up.Abort()
 	c.watches, c.notice, c.long, c.sends = nil, nil, nil, nil
 	c.attributes = report.Attributes{}
+	for i := range c.endDevices {
+		c.endDevices[i].attributes = report.Attributes{}
+	}
 	c.mids.Last = uint16(c.random.Uint64())
 	c.attempts, c.location, c.mustUpdate = 0, "", false
 	if factory {
