@@ -95,6 +95,8 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 		return errors.New("meter goes with neither notifications: non nor map-temperature")
 	case g.Meter && slices.ContainsFunc(s.Groups, func(other *Group) bool { return other.Meter }):
 		return errors.New("only one group may have meter")
+	case g.EndDevices > 0 && g.Version == lwm2m.V1_0:
+		return errors.New("end-devices needs version 1.1 or 1.2")
 	case g.Lifetime%time.Second != 0:
 		return errors.New("lifetime must be whole seconds")
 	}
@@ -160,7 +162,7 @@ func (p *Phase) plannedSeconds() float64 {
 	planned := p.Duration.Seconds()
 	for _, l := range p.Loads {
 		if l.Once && l.Rate > 0 && l.RateOf == "" && l.Count == 0 {
-			planned = max(planned, l.After.Seconds()+float64(l.Group.Devices-1)/l.Rate)
+			planned = max(planned, l.After.Seconds()+float64(l.actors()-1)/l.Rate)
 		}
 	}
 	return planned
@@ -215,7 +217,7 @@ func (s *Scenario) orRelative(absolute func(string) (float64, error), pattern *r
 func (l *Load) setPace(given map[string]bool, round time.Duration) {
 	switch {
 	case round > 0:
-		l.Rate = float64(l.Group.Devices) / round.Seconds()
+		l.Rate = float64(l.actors()) / round.Seconds()
 	case l.Action.ByServer():
 		l.InFlight = l.Group.Devices
 	case !given["rate"]:
@@ -273,6 +275,8 @@ func (s *Scenario) checkAction(l *Load) error {
 		return errors.New("meters upload by do: notify, with once: true and without count")
 	case l.Alarm && (l.Action != Send || !s.MapTemperature):
 		return errors.New("alarm needs do: send, and map-temperature")
+	case l.Alarm && l.Group.EndDevices > 0:
+		return errors.New("alarm does not go with end-devices")
 	case l.Action == Send && l.Group.Version == lwm2m.V1_0:
 		return fmt.Errorf("group %q speaks LwM2M 1.0, which has no Send", l.Group.Name)
 	}

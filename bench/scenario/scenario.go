@@ -116,6 +116,14 @@ type Load struct {
 	Alarm     bool // of Send: the temperature is one that raises an alarm
 }
 
+// actors counts the devices that take turns in the load. In the Sends of gateways these are the end devices.
+func (l *Load) actors() int {
+	if l.Action == Send {
+		return l.Group.Devices * max(1, l.Group.EndDevices)
+	}
+	return l.Group.Devices
+}
+
 // Resolve returns the load in absolute numbers, given the rates of earlier phases.
 func (l Load) Resolve(rate func(phase string) float64) *Load {
 	if l.RateOf != "" {
@@ -125,7 +133,7 @@ func (l Load) Resolve(rate func(phase string) float64) *Load {
 	if l.CountOf != "" {
 		l.Count, l.CountOf = max(1, math.Round(l.Count*rate(l.CountOf))), ""
 	}
-	if all := float64(l.Group.Devices); l.Count == 0 || l.Count > all {
+	if all := float64(l.actors()); l.Count == 0 || l.Count > all {
 		l.Count = all
 	}
 	return &l

@@ -17,6 +17,8 @@ type Traits struct {
 	Zone  string // /3/0/15, which a server may write; "": they have none
 	Meter bool   // the devices are water meters, and notify the readings of a day
 
+	EndDevices int // each device is a gateway for so many, which take turns in its Sends; 0: it is none
+
 	Result    int           // of /5/0/5, with which an update fails; 0: none
 	Fault     fota.Fault    // by which it fails; "": none
 	FailShare float64       // of the devices; 0: all
@@ -25,6 +27,9 @@ type Traits struct {
 	DriftAfter      time.Duration // a written Zone is undone; 0: not by time
 	DriftAtRegister bool
 }
+
+// maxEndDevices is what a dormouse takes of one gateway.
+const maxEndDevices = 1000
 
 // faults are those that the devices of a scenario can have.
 var faults = oneOf(fota.Mute, fota.MuteLater, fota.RollsBack, fota.KeepsVersion, fota.BootsOld)
@@ -35,6 +40,7 @@ func (t *Traits) fields() []field {
 		value("cells", &t.Cells, whole(Count, 1, MaxFleet)),
 		value("zone", &t.Zone, anyText),
 		value("meter", &t.Meter, boolean),
+		value("end-devices", &t.EndDevices, whole(Count, 1, maxEndDevices)),
 		value("firmware-fail", new(string), t.readFailure),
 		value("firmware-fail-share", &t.FailShare, Share.between(0.000001, 1)),
 		value("firmware-fail-after", &t.FailAfter, period),
@@ -71,6 +77,8 @@ func (t *Traits) checkKeys(given map[string]bool) error {
 		return errors.New("firmware-fail-after needs firmware-fail: mute-later or rolls-back")
 	case t.Meter && t.Cells > 0:
 		return errors.New("meter does not go with cells")
+	case t.EndDevices > 0 && (t.Meter || t.Cells > 0):
+		return errors.New("end-devices goes with neither meter nor cells")
 	case given["drift"] && t.Zone == "":
 		return errors.New("drift needs zone, which is the setting that drifts")
 	}
@@ -79,6 +87,7 @@ func (t *Traits) checkKeys(given map[string]bool) error {
 
 func (t *Traits) describe(c *clauses) {
 	c.add(t.Meter, "water meters")
+	c.add(t.EndDevices > 0, "gateways for %d end devices each", t.EndDevices)
 	c.add(t.Model != "", "model %s", t.Model)
 	c.add(t.Cells > 0, "in %d cells", t.Cells)
 	c.add(t.Zone != "", "zone %s", t.Zone)

@@ -75,3 +75,36 @@ phases:
 		t.Errorf("got %v, want %v", report.Verdicts, want)
 	}
 }
+
+// The object list and /25 of the larger gateway need several blocks.
+func TestValuesOfEndDevicesAreStored(t *testing.T) {
+	s, err := scenario.Parse([]byte(`
+map-temperature: true
+groups: [{name: a, devices: 2, end-devices: 3}, {name: b, devices: 1, end-devices: 120, security: dtls-cid}, {name: c, devices: 1}]
+phases:
+  - {name: join, load: [{group: a, do: register}, {group: b, do: register}, {group: c, do: register}]}
+  - {name: listed, load: [{group: a, do: read}, {group: b, do: read}]}
+  - {name: each, load: [{group: a, do: send, once: true}, {group: b, do: send, once: true}, {group: c, do: send, once: true}]}
+  - {name: some, load: [{group: a, do: send, count: 3}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	node, err := server.Start(t.Context(), server.Options{Program: servertest.Build(t), Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Close()
+	report, err := Run(t.Context(), s, Options{CoAP: []netip.AddrPort{node.CoAP()}, CoAPS: []netip.AddrPort{node.CoAPS()}, API: node.API(), Process: node})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []results.Verdict{
+		{Phase: "some", Threshold: "each Send is stored", Got: "130 measurements of 130 Sends", Met: true},
+		{Phase: "some", Threshold: "each value is stored once", Got: "130 measurements of 130 values", Met: true},
+		{Phase: "some", Threshold: "each end device has its values", Got: "126 of 126 end devices", Met: true},
+		{Phase: "some", Threshold: "no value is at another device", Got: "0 values", Met: true},
+	}
+	if !slices.Equal(report.Verdicts, want) {
+		t.Errorf("got %v, want %v", report.Verdicts, want)
+	}
+}

@@ -98,7 +98,7 @@ func Run(ctx context.Context, s *scenario.Scenario, o Options) (*results.Report,
 	r.fleet.Abandon()
 	report := r.recorder.Report()
 	if err == nil {
-		err = errors.Join(r.judgeMeasurements(ctx, report, storedBefore), r.judgeMeters(ctx, report))
+		err = errors.Join(r.judgeMeasurements(ctx, report, storedBefore), r.judgeMeters(ctx, report), r.judgeEndDevices(ctx, report))
 	}
 	report.Started, report.Seed = r.began, o.Seed
 	report.Machine = fmt.Sprintf("%s/%s, %d cores", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())

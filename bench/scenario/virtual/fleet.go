@@ -64,6 +64,7 @@ type group struct {
 	servers []crowd.Server
 	turn    map[scenario.Action]int // who is next; it carries over from phase to phase
 	checked int                     // lifetimes looked at so far
+	gateways
 }
 
 type device struct {
@@ -91,6 +92,9 @@ func New(now time.Time, s *scenario.Scenario, o Options, r *results.Recorder) *F
 		if g.Security == scenario.Plain {
 			g.servers = o.Plain
 		}
+		if g.EndDevices > 0 {
+			g.gateways = newGateways(described)
+		}
 		first := len(f.devices)
 		for i := first; i < first+g.Devices; i++ {
 			mids := exchange.MIDs{Last: uint16(f.random.Uint32())}
@@ -103,8 +107,11 @@ func New(now time.Time, s *scenario.Scenario, o Options, r *results.Recorder) *F
 }
 
 func (f *Fleet) endpoint(d *device) string {
-	return f.options.Endpoint(d.group.Group, int(d.index-d.group.devices[0].index))
+	return f.options.Endpoint(d.group.Group, d.number())
 }
+
+// number is that of the device in its group, from 0.
+func (d *device) number() int { return int(d.index - d.group.devices[0].index) }
 
 func (f *Fleet) clock() time.Time { return f.epoch.Add(f.now) }
 

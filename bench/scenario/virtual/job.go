@@ -49,6 +49,7 @@ type job struct {
 	shakeFrom time.Duration
 
 	request []byte
+	block   uint16 // of a gateway's object list
 	id      uint16
 	token   [8]byte
 }
@@ -86,7 +87,7 @@ func (f *Fleet) submit(d *device, j *job) {
 	for ; *last != nil; last = &(*last).next {
 		queued++
 	}
-	if queued >= maxQueue {
+	if queued >= maxQueue+d.group.EndDevices {
 		f.record(j, overrun)
 		return
 	}
@@ -99,6 +100,7 @@ func (f *Fleet) submit(d *device, j *job) {
 func (f *Fleet) attempt(d *device) {
 	j := d.job
 	f.rebind(d)
+	j.block = 0
 	if j.attempts++; j.attempts == 1 && j.action == scenario.Register {
 		d.powerOff()
 	}

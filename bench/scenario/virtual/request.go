@@ -30,7 +30,11 @@ func (f *Fleet) ask(d *device) {
 	case scenario.Send:
 		m.AddPath("dp")
 		m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
-		m.Payload = f.sendPayload(j.stream.Alarm)
+		if d.group.EndDevices > 0 {
+			m.Payload = f.endDevicePayload(d)
+		} else {
+			m.Payload = f.sendPayload(j.stream.Alarm)
+		}
 	case scenario.Notify:
 		o := d.observationOf(d.group.sensor())
 		if o == nil {
@@ -65,6 +69,8 @@ func (f *Fleet) writeRegister(d *device, m *coap.Message) {
 		m.Payload = cellularLinks
 	} else if g.Meter {
 		m.Payload = meterLinks
+	} else if g.EndDevices > 0 {
+		g.writeLinks(m, d.job.block)
 	}
 }
 
@@ -98,6 +104,9 @@ func (f *Fleet) receiveResponse(d *device, m *coap.Message) {
 	}
 	switch j := d.job; {
 	case j == nil || j.state < asking || !m.Is(j.token[:]):
+	case m.Code == coap.Continue && j.action == scenario.Register:
+		j.block++
+		f.ask(d)
 	case m.Code.IsSuccess():
 		f.finish(d, f.accept(d, m))
 	case m.Code == coap.ServiceUnavailable:
@@ -127,6 +136,10 @@ func (f *Fleet) accept(d *device, m *coap.Message) (failure string) {
 		}
 	case scenario.Update:
 		d.refreshed = f.now
+	case scenario.Send:
+		if d.group.EndDevices > 0 {
+			d.group.sends[d.number()]++
+		}
 	case scenario.Deregister:
 		d.powerOff()
 	}

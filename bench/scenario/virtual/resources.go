@@ -49,6 +49,9 @@ func (f *Fleet) sendPayload(alarm bool) []byte {
 
 // values are the resources of a device at or below a path.
 func (f *Fleet) values(d *device, p lwm2m.Path) []lwm2m.Node {
+	if p.Len() > 0 && p.Object() == gatewayObject {
+		return f.endDeviceValues(d, p)
+	}
 	sample := f.sample(calm)
 	if d.group.Meter {
 		sample = f.meterPayload(d)

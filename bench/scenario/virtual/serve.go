@@ -37,7 +37,7 @@ func (f *Fleet) serve(d *device, m *coap.Message) {
 	case err != nil:
 		f.reply(d, exchange.Reply(m, exchange.Answer{Code: coap.NotFound}, &d.mids))
 	case m.Code == coap.GET:
-		reply := exchange.Reply(m, f.read(d, p, m.Accept()), &d.mids)
+		reply := exchange.Reply(m, exchange.Slice(m, f.read(d, p, m.Accept()), blockSize), &d.mids)
 		f.observe(d, p, m, reply)
 		f.reply(d, reply)
 		if p == pathDevice {

@@ -81,7 +81,7 @@ func (f *Fleet) feed(s *stream) time.Duration {
 func (s *stream) nextDevice() *device {
 	g := s.group
 	if s.Once {
-		return &g.devices[s.begun]
+		return &g.devices[s.begun%g.Devices]
 	}
 	turn := g.turn[s.Action]
 	for ahead := range max(s.InFlight, maxQueue) {
