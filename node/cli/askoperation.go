@@ -117,6 +117,8 @@ func (d *managedObject) describeAbsence(now time.Time) string {
 	switch {
 	case d.Registration.Suspended:
 		return "is suspended, and refused until dormouse devices resume"
+	case d.EndDevice != nil && d.EndDevice.Prefix == "":
+		return "has left its gateway; it was last heard of at " + formatAPITime(last, now)
 	case d.Connection.Status != "DISCONNECTED":
 		return ""
 	case last == "":

@@ -40,9 +40,14 @@ func (inv *invocation) compare(read, write bool) error {
 	if err != nil {
 		return err
 	}
-	id := device.id.String()
+	id, with := device.id.String(), inv.arguments[1]
+	if !strings.HasPrefix(with, "profile:") {
+		if with, err = inv.nameForNode(with); err != nil {
+			return err
+		}
+	}
 	var r compare.Result
-	if err := inv.ask(http.MethodGet, platform.DeviceAddress(id, "compare")+"?with="+url.QueryEscape(inv.arguments[1]), nil, &r); err != nil {
+	if err := inv.ask(http.MethodGet, platform.DeviceAddress(id, "compare")+"?with="+url.QueryEscape(with), nil, &r); err != nil {
 		return err
 	}
 	if read {

@@ -23,27 +23,36 @@ func desiredVerbs(inv *invocation) []command {
 	}
 }
 
-func (inv *invocation) desiredAddress() string {
-	return platform.DeviceAddress(inv.arguments[0], "desired")
+// askDesired sends a request about the desired state of the device that the first argument names.
+func (inv *invocation) askDesired(method string, body, answer any) error {
+	address, err := inv.deviceAddress("desired")
+	if err != nil {
+		return err
+	}
+	return inv.ask(method, address, body, answer)
 }
 
 func (inv *invocation) keepProfile(keep platform.Keep) error {
 	var s platform.DesiredState
-	if err := inv.ask(http.MethodPut, inv.desiredAddress(), map[string]any{"profile": inv.arguments[1], "keep": keep}, &s); err != nil {
+	if err := inv.askDesired(http.MethodPut, map[string]any{"profile": inv.arguments[1], "keep": keep}, &s); err != nil {
 		return err
 	}
 	return inv.say("%s keeps revision %d of the profile %s.", shown(inv.arguments[0]), s.Revision, shown(s.Profile))
 }
 
 func (inv *invocation) stopKeeping() error {
-	if err := inv.ask(http.MethodDelete, inv.desiredAddress(), nil, nil); err != nil {
+	if err := inv.askDesired(http.MethodDelete, nil, nil); err != nil {
 		return err
 	}
 	return inv.say("%s keeps no profile.", shown(inv.arguments[0]))
 }
 
 func (inv *invocation) showDesiredState(asJSON bool) error {
-	body, err := inv.api.do(http.MethodGet, inv.desiredAddress(), nil)
+	address, err := inv.deviceAddress("desired")
+	if err != nil {
+		return err
+	}
+	body, err := inv.api.do(http.MethodGet, address, nil)
 	if err != nil || asJSON {
 		return inv.printJSON(body, err)
 	}

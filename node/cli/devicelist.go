@@ -100,7 +100,7 @@ func (l *deviceList) list(inv *invocation) error {
 		if name == d.Endpoint { // it has no display name
 			name = ""
 		}
-		err = out.row(shown(d.Endpoint), d.ID, modes.lookUp(&d), d.state(), orNone(shown(name)), d.lastContact())
+		err = out.row(shown(d.Endpoint), d.ID, orNone(modes.lookUp(&d)), d.state(), orNone(shown(name)), d.lastContact())
 	}
 	return out.end(err)
 }
@@ -183,7 +183,7 @@ type listedRegistration struct {
 }
 
 // showDevice prints a device's registration by an operator, if it has one, then its connection state
-// and its automatic observations.
+// and its automatic observations. The end devices of a gateway come last.
 func (inv *invocation) showDevice() error {
 	t, err := inv.findDevice(inv.arguments[0])
 	if err != nil {
@@ -214,6 +214,14 @@ func (inv *invocation) showDevice() error {
 	for _, member := range fields {
 		fmt.Fprintf(inv.Out, "%s: %s\n", member.Name, member.Raw)
 	}
+	if x := d.EndDevice; x != nil {
+		fmt.Fprintf(inv.Out, "gateway: %q\ndeviceId: %q\n", strings.TrimSuffix(d.Endpoint, "/"+x.DeviceID), x.DeviceID)
+		if x.Prefix == "" {
+			fmt.Fprintln(inv.Out, "prefix: none, it has left its gateway")
+		} else {
+			fmt.Fprintf(inv.Out, "prefix: %q\n", x.Prefix)
+		}
+	}
 	var objects struct{ AutoObserved []struct{ Path, Text string } }
 	if err := inv.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), "objects"), nil, &objects); err != nil && statusOf(err) != http.StatusNotFound {
 		return err
@@ -221,7 +229,7 @@ func (inv *invocation) showDevice() error {
 	for _, marked := range objects.AutoObserved {
 		fmt.Fprintf(inv.Out, "%s: %q\n", marked.Path, marked.Text)
 	}
-	return nil
+	return inv.showEndDevices(t.id)
 }
 
 // removeDevice deletes a device with all its data, whether or not an operator registered it.
@@ -229,6 +237,10 @@ func (inv *invocation) removeDevice() error {
 	t, err := inv.findDevice(inv.arguments[0])
 	if err != nil {
 		return err
+	}
+	more := inv.describeEndDevices(t.id)
+	if d, err := inv.fetchObject(t.id); err == nil && d.EndDevice != nil && d.EndDevice.Prefix != "" {
+		more = " It comes back as a new device while its gateway lists it."
 	}
 	fmt.Fprintf(inv.Err, "Deleting %s with its measurements, events, alarms and operations.\n", shown(inv.arguments[0]))
 	_, err = inv.api.do(http.MethodDelete, platform.RegistrationAddress(t.id.String()), nil)
@@ -241,5 +253,5 @@ func (inv *invocation) removeDevice() error {
 	if inv.upgrading() {
 		fmt.Fprintf(inv.Err, "A node of the earlier release may have kept its data: DELETE with source=%s removes that.\n", t.id)
 	}
-	return inv.say("There is no device %s any more.", shown(inv.arguments[0]))
+	return inv.say("There is no device %s any more.%s", shown(inv.arguments[0]), more)
 }

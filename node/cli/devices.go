@@ -26,12 +26,14 @@ func declareDevices(p *people) command {
 	const harmless = "json generate format update" // for a verb that adds no device and handles no file
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
-		Long: "DEVICE is an endpoint name or an ID.",
+		Long: `DEVICE is an endpoint name or an ID. The endpoint name of a device behind a gateway is GATEWAY/DEVICE-ID.
+All commands also take its Device ID alone, if no other end device has that.`,
 		Verbs: append([]command{
 			{Use: "list [PATTERN]", Short: "list the tenant's devices, sorted by endpoint name", Run: func() error { return list.list(p) }, Flags: list.flags, Ignores: harmless + " keys",
 				Long: "PATTERN is a part of the endpoint name or the display name. With * for any characters, it must match the whole name."},
 			{Use: "find [WORD...]", Short: "list devices by filter words, in any order and with any columns", Long: deviceSearchHelp, Run: func() error { return search.find(p) }, Flags: search.flags},
-			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " psk keys group state silent"},
+			{Use: "show DEVICE", Short: "show the settings and the state of a device", Run: p.showDevice, Ignores: harmless + " psk keys group state silent",
+				Long: "For a gateway it lists the end devices, and for an end device it names the gateway and the prefix."},
 			{Use: "add ENDPOINT [FIELD=VALUE...]", Short: "allow a device to register", Run: func() error { return p.addDevice(psk) }, Ignores: "state=active json format update keys",
 				Long: `Without --psk it uses plain CoAP. docs/device-fields.md lists the fields, such as name and lwm2mServerUri.
 Keys are read from standard input, in hex digits and one per line: first the key for --psk, then that for a bootstrapPskId. They are not shown again.
@@ -41,10 +43,11 @@ With securityMode=X509, RPK or EST it uses a key pair. @FILE reads a certificate
 					p.generateFlag(f, "key of 16 bytes for each identity")
 				}},
 			{Use: "move DEVICE TENANT", Short: "give a device to another tenant", Run: p.moveDevice, Ignores: "json format update keys",
-				Long: "Its measurements, events and alarms move with it. Its waiting operations fail, and it leaves its groups."},
+				Long: "Its measurements, events and alarms move with it. Its waiting operations fail, and it leaves its groups. A gateway takes its end devices along."},
 			{Use: "suspend DEVICE", Short: "refuse a device, and keep its data", Run: func() error { return p.suspendDevice(true) }, Ignores: harmless + " psk keys state=suspended"},
 			{Use: "resume DEVICE", Short: "serve a suspended device again", Run: func() error { return p.suspendDevice(false) }, Ignores: "json format update keys state"},
-			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice, Ignores: harmless},
+			{Use: "remove DEVICE", Short: "delete a device with its keys, measurements, events, alarms and operations", Run: p.removeDevice, Ignores: harmless,
+				Long: "A gateway takes its end devices along."},
 			{Use: "import FILE", Short: "add the devices of a file", Run: func() error { return p.sendFile(http.MethodPost, file) }, Ignores: "json keys",
 				Long: "A dash reads standard input. The command prints each line that failed, with the reason. docs/device-fields.md lists the columns of a CSV file.",
 				Flags: func(f *flagSet) {
@@ -150,14 +153,21 @@ func (p *people) keys(names []string) (list []string, err error) {
 }
 
 func (p *people) moveDevice() error {
-	address := platform.DeviceAddress(p.arguments[0], "move")
+	address, err := p.deviceAddress("move")
+	if err != nil {
+		return err
+	}
+	along := ""
+	if t, err := p.findDevice(p.arguments[0]); err == nil { // afterwards they are another tenant's
+		along = p.describeEndDevices(t.id)
+	}
 	if _, err := p.api.do(http.MethodPost, address, platform.AppendMove(nil, p.arguments[1])); err != nil {
 		return err
 	}
 	if p.upgrading() {
 		fmt.Fprintln(p.Err, "Its measurements, events and alarms stay with the old tenant, because the upgrade is not finalized.")
 	}
-	return p.say("%s belongs to %s.", shown(p.arguments[0]), shown(p.arguments[1]))
+	return p.say("%s belongs to %s.%s", shown(p.arguments[0]), shown(p.arguments[1]), along)
 }
 
 // upgrading reports that the cluster writes the format of the second release, whose nodes may
@@ -168,7 +178,10 @@ func (p *people) upgrading() bool {
 }
 
 func (p *people) suspendDevice(suspended bool) error {
-	address := platform.DeviceAddress(p.arguments[0], "suspension")
+	address, err := p.deviceAddress("suspension")
+	if err != nil {
+		return err
+	}
 	if err := p.ask(http.MethodPut, address, json.RawMessage(platform.Suspension{Suspended: suspended}.Append(nil)), nil); err != nil {
 		return err
 	}

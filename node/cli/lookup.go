@@ -34,10 +34,11 @@ type managedObject struct {
 		Registered, Suspended             bool
 		SecurityMode, NextContactExpected string
 	} `json:"c8y_LwM2MRegistration"`
-	Group   json.RawMessage `json:"c8y_IsDeviceGroup"`
-	Dynamic json.RawMessage `json:"c8y_IsDynamicGroup"`
-	Query   string          `json:"c8y_DeviceQueryString"` // of a dynamic group
-	raw     json.RawMessage
+	Group     json.RawMessage   `json:"c8y_IsDeviceGroup"`
+	Dynamic   json.RawMessage   `json:"c8y_IsDynamicGroup"`
+	Query     string            `json:"c8y_DeviceQueryString"` // of a dynamic group
+	EndDevice *client.EndDevice `json:"dormouse_EndDevice"`
+	raw       json.RawMessage
 }
 
 // UnmarshalJSON parses the fields, and keeps a copy of the JSON.
@@ -47,7 +48,8 @@ func (d *managedObject) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, (*plain)(d))
 }
 
-// findDevice finds a device by its endpoint name, or else by its ID, as the node does.
+// findDevice finds a device by its endpoint name, or else by its ID, as the node does. The Device ID
+// of an end device comes last.
 func (inv *invocation) findDevice(text string) (target, error) {
 	body, err := inv.api.do(http.MethodGet, platform.ExternalIDAddress(platform.Serial, text), nil)
 	if err == nil {
@@ -69,7 +71,7 @@ func (inv *invocation) findDevice(text string) (target, error) {
 			return target{id, d.Endpoint}, err
 		}
 	}
-	return target{}, inv.noDeviceError(text)
+	return inv.findEndDevice(text)
 }
 
 // noDeviceError returns the error for an unknown device. The error suggests the devices that have text

@@ -35,8 +35,12 @@ func (inv *invocation) listProfiles() error {
 }
 
 func (inv *invocation) saveProfile(replace bool) error {
+	device, err := inv.nameForNode(inv.arguments[1])
+	if err != nil {
+		return err
+	}
 	var saved compare.Profile
-	body := map[string]any{"name": inv.arguments[0], "device": inv.arguments[1], "replace": replace}
+	body := map[string]any{"name": inv.arguments[0], "device": device, "replace": replace}
 	if err := inv.ask(http.MethodPost, backend.ProfilesPath, body, &saved); err != nil {
 		return err
 	}

@@ -201,7 +201,11 @@ func (c *rulesCommand) remove() error {
 func (c *rulesCommand) shelve() error {
 	wanted := map[string]string{"for": c.arguments[1]}
 	if len(c.arguments) > 2 {
-		wanted["deviceId"] = c.arguments[2]
+		device, err := c.nameForNode(c.arguments[2])
+		if err != nil {
+			return err
+		}
+		wanted["deviceId"] = device
 	}
 	body, _ := json.Marshal(wanted) // it has only texts
 	answer, err := c.api.do(http.MethodPost, alarmrules.PathOf(c.arguments[0])+"/shelve", body)

@@ -95,6 +95,9 @@ func (t *deviceTest) run(inv *invocation) error {
 	if err != nil {
 		return err
 	}
+	if d, err := inv.fetchObject(device.id); err == nil && d.EndDevice != nil {
+		return fmt.Errorf("%s is an end device, and the cases are for an LwM2M client: test its gateway, %s", shown(d.Endpoint), shown(strings.TrimSuffix(d.Endpoint, "/"+d.EndDevice.DeviceID)))
+	}
 	return t.runCases(newTestedDevice(inv, device))
 }
 

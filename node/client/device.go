@@ -24,6 +24,7 @@ type Device struct {
 	Hardware     Hardware         `json:"c8y_Hardware"`
 	Firmware     Firmware         `json:"c8y_Firmware"`           // empty if the server does not know it
 	Alarms       map[string]int64 `json:"c8y_ActiveAlarmsStatus"` // the number of active alarms by severity
+	EndDevice    *EndDevice       `json:"dormouse_EndDevice"`     // nil unless it is behind a gateway
 
 	// Members holds all members of the JSON object, also those that have no field above.
 	Members map[string]json.RawMessage `json:"-"`

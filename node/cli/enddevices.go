@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+)
+
+// errAmbiguous is wrapped by the error for a Device ID that several gateways have.
+var errAmbiguous = errors.New("use the endpoint name")
+
+// findEndDevice finds the only end device with a Device ID. If there is none, the error is that of noDeviceError.
+func (inv *invocation) findEndDevice(deviceID string) (t target, err error) {
+	const most = 5
+	var endpoints []string
+	query := url.Values{"query": {"$filter=(dormouse_EndDevice.deviceId eq " + queryLiteral(deviceID) + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
+	for d, err := range listed[managedObject](inv.api, platform.ObjectsPath, query, platform.ManagedObjects, all) {
+		if err != nil {
+			return target{}, err
+		}
+		if d.EndDevice == nil || d.EndDevice.DeviceID != deviceID {
+			continue // the query ignores case
+		}
+		if len(endpoints) == most {
+			endpoints = append(endpoints, "others")
+			break
+		}
+		if t.id, err = ids.ParseObject(d.ID); err != nil {
+			return target{}, fmt.Errorf("reading the answer: %w", err)
+		}
+		t.endpoint, endpoints = d.Endpoint, append(endpoints, shown(d.Endpoint))
+	}
+	switch len(endpoints) {
+	case 0:
+		return target{}, inv.noDeviceError(deviceID)
+	case 1:
+		return t, nil
+	}
+	return target{}, fmt.Errorf("%s is the Device ID of %s: %w", shown(deviceID), strings.Join(endpoints, ", "), errAmbiguous)
+}
+
+// nameForNode turns a Device ID into an endpoint name, for routes that look a device up themselves.
+// It returns any other text as it is, also if the user may not read the inventory: the route judges it.
+func (inv *invocation) nameForNode(text string) (string, error) {
+	switch t, err := inv.findDevice(text); {
+	case errors.Is(err, errAmbiguous):
+		return "", err
+	case err == nil && t.id.String() != text:
+		return t.endpoint, nil
+	}
+	return text, nil
+}
+
+// deviceAddress returns the address of a part of the device that the first argument names.
+func (inv *invocation) deviceAddress(part string) (string, error) {
+	name, err := inv.nameForNode(inv.arguments[0])
+	return platform.DeviceAddress(name, part), err
+}
+
+// showEndDevices prints a table of those of a gateway, and nothing for any other device.
+func (inv *invocation) showEndDevices(gateway ids.Object) error {
+	path, query := client.EndDevicesRequest(gateway.String())
+	out, first := columns{out: inv.Out}, true
+	for r, err := range listed[struct{ ManagedObject managedObject }](inv.api, path, query, platform.ReferencesList, all) {
+		d := &r.ManagedObject
+		if err == nil && first {
+			fmt.Fprintln(inv.Out)
+			first, err = false, out.row("END DEVICE", "ID", "PREFIX", "STATUS", "LAST CONTACT")
+		}
+		if err == nil && d.EndDevice != nil {
+			err = out.row(shown(d.EndDevice.DeviceID), d.ID, cmp.Or(d.EndDevice.Prefix, "(left)"), strings.ToLower(d.Availability.Status), d.lastContact())
+		}
+		if err != nil {
+			return out.end(err)
+		}
+	}
+	return out.end(nil)
+}
+
+// describeEndDevices returns a sentence such as " Its 3 end devices went with it.", with a leading space.
+// It returns "" if the device has none, or if the request fails.
+func (inv *invocation) describeEndDevices(gateway ids.Object) string {
+	path, query := client.EndDevicesRequest(gateway.String())
+	var page struct{ Statistics struct{ TotalElements int } }
+	_ = inv.ask(http.MethodGet, path+"?pageSize=1&withTotalElements=true&"+query.Encode(), nil, &page)
+	switch n := page.Statistics.TotalElements; n {
+	case 0:
+		return ""
+	case 1:
+		return " Its end device went with it."
+	default:
+		return fmt.Sprintf(" Its %d end devices went with it.", n)
+	}
+}
