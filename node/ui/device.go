@@ -17,9 +17,10 @@ import (
 // device is a device of the API, with the further fragments that pages show.
 type device struct {
 	client.Device
-	Position     *position
-	AssetParents struct{ References []groupReference }
-	Availability struct{ LastMessage optionalTime }
+	Position      *position
+	AssetParents  struct{ References []groupReference }
+	DeviceParents struct{ References []groupReference }
+	Availability  struct{ LastMessage optionalTime }
 }
 
 // deviceHeader is the heading and the tabs that all pages of a device begin with. A template
@@ -28,7 +29,8 @@ type deviceHeader struct {
 	Device  *device
 	Address string // URL of the device's first page
 	Groups  []pageLink
-	About   string // type, hardware and firmware
+	Gateway *pageLink // nil unless it is an end device
+	About   string    // type, hardware and firmware
 	Status  deviceStatus
 	Tabs    []deviceTab
 
@@ -77,6 +79,9 @@ func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
 		top.Status.Refused = v.refusedSince(d, r.LastContact)
 	}
 	top.Status.showRefusal(r, top.Certificate, v.clock)
+	if err := top.showAsEndDevice(v, tab, r); err != nil {
+		return nil, err
+	}
 	for _, p := range d.AssetParents.References {
 		top.Groups = append(top.Groups, pageLink{p.Object.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
 	}
@@ -101,6 +106,10 @@ func (top *deviceHeader) offers(tab string) bool {
 	switch tab {
 	case "location":
 		return top.Device.hasObject("6") || top.Device.Position.known()
+	case "end-devices":
+		return top.Gateway == nil && top.Device.hasObject("25")
+	case "firmware", "messages":
+		return top.Gateway == nil
 	case "desired":
 		return top.Desired != nil
 	}
@@ -119,7 +128,7 @@ func (v *visit) device(id string) (*device, error) {
 	if d.Endpoint == "" {
 		return nil, &pageError{Status: 404, Message: "“" + d.Name + "” is not a device that speaks LwM2M."}
 	}
-	for name, field := range map[string]any{"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "c8y_Availability": &d.Availability} {
+	for name, field := range map[string]any{"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "deviceParents": &d.DeviceParents, "c8y_Availability": &d.Availability} {
 		_ = json.Unmarshal(d.Members[name], field) // a fragment that is absent or malformed stays empty
 	}
 	return d, nil

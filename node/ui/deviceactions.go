@@ -35,6 +35,8 @@ type deletionPage struct {
 	Device  *device
 	Back    string
 	Command string // the dormouse command that deletes the device
+
+	EndDevices string // how many go with it, such as "3 end devices"; "" for none
 }
 
 func showDeletion(v *visit) (view, error) {
@@ -45,7 +47,10 @@ func showDeletion(v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	p := deletionPage{d, deviceAddress(d.ID, ""), v.cliCommand("devices remove " + d.ID)}
+	p := deletionPage{Device: d, Back: deviceAddress(d.ID, ""), Command: v.cliCommand("devices remove " + d.ID)}
+	if p.EndDevices, err = v.countEndDevices(d.ID); err != nil {
+		return view{}, err
+	}
 	return view{template: "deletion", title: "Delete " + d.Name, section: "devices", data: p}, nil
 }
 

@@ -142,6 +142,9 @@ func showDeviceSettings(v *visit) (view, error) {
 	p.Bootstrap = registered && top.CanOperate && bootstrapTrigger(top.Device) != ""
 	saved := map[string]string{}
 	for _, f := range settingFields(registered) {
+		if top.Gateway != nil && isGatewaySetting(f.Name) {
+			continue
+		}
 		row := newSettingRow(&f, own, defaults[f.Name])
 		if refused {
 			row.restoreInput(v.PostForm, v.formError.Message)
@@ -155,6 +158,9 @@ func showDeviceSettings(v *visit) (view, error) {
 		}
 		group := &p.Groups[stepOf(f.Name)]
 		group.Rows = append(group.Rows, row)
+	}
+	if top.Gateway != nil { // it has no keys and no bootstrap
+		p.Groups[0].TakesEffect, p.Groups = "A change holds at once.", slices.Delete(p.Groups, 1, 2)
 	}
 	p.Saved, p.Request = len(saved), v.settingsRequest(top.Device, registered, saved)
 	return view{template: "device-settings", title: "Settings, " + top.Device.Name, section: "devices", data: p}, nil

@@ -43,6 +43,7 @@ var helpTopics = map[string]string{
 	"devices/{id}/alarms":       "alarms",
 	"devices/{id}/compare":      "compare",
 	"devices/{id}/delete":       "ownership",
+	"devices/{id}/end-devices":  "web#gateways",
 	"devices/{id}/events":       "data#lists",
 	"devices/{id}/firmware":     "firmware",
 	"devices/{id}/location":     "web#the-map",

@@ -37,9 +37,9 @@ type selectionChange struct {
 
 var selectionChanges = []selectionChange{
 	{"group", "Add to a group", "Add %s to a group", "They stay in the groups that they are in.", "main", access.InventoryWrite, joinGroupRequest},
-	{"suspend", "Suspend", "Suspend %s", "They are refused until you resume them. Their data stay.", "red", access.DeviceAdmin, suspensionRequest(true)},
+	{"suspend", "Suspend", "Suspend %s", "They are refused until you resume them. Their data stay. End devices are left out: only their gateway can be suspended.", "red", access.DeviceAdmin, suspensionRequest(true)},
 	{"resume", "Resume", "Resume %s", "Those that are suspended may check in again.", "main", access.DeviceAdmin, suspensionRequest(false)},
-	{"delete", "Delete", "Delete %s", "This deletes them with their history and their keys. It cannot be undone.", "red", access.DeviceAdmin,
+	{"delete", "Delete", "Delete %s", "This deletes them with their history and their keys. A gateway takes its end devices along. It cannot be undone.", "red", access.DeviceAdmin,
 		func(device, _ string) apiChange {
 			return apiChange{method: http.MethodDelete, path: platform.ObjectsPath + "/" + device}
 		}},
@@ -125,6 +125,9 @@ func changeSelection(v *visit) (next string, err error) {
 			return "", err
 		}
 		next = Root + "bulk/change?added=" + url.QueryEscape(v.formText("group"))
+	}
+	if c.kind == "suspend" {
+		devices = slices.DeleteFunc(devices, v.isEndDevice)
 	}
 	requests := make([]apiChange, len(devices))
 	for i, device := range devices {

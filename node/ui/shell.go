@@ -70,6 +70,8 @@ func showShell(v *visit) (view, error) {
 	if typed := shellText(v); typed != "" {
 		if p.Help = shellHelpFor(typed); p.Help == nil {
 			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), v.hazardWarning(hazard.Interrupts)
+		} else if top.Gateway != nil && len(p.Help) > 1 {
+			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return isGatewayCommand(h.Name) })
 		}
 	}
 	return view{template: "shell", title: "Shell, " + top.Device.Name, section: "devices", data: p}, nil

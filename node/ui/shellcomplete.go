@@ -39,6 +39,10 @@ func sendCompletions(v *visit, w http.ResponseWriter) error {
 		return values
 	}}
 	offers := c.complete(line)
+	refused := func(o completion) bool { return isGatewayCommand(strings.TrimSpace(o.Text)) }
+	if slices.ContainsFunc(offers, refused) && v.isEndDevice(id) {
+		offers = slices.DeleteFunc(offers, refused)
+	}
 	w.Header().Set("Content-Type", "application/json")
 	return json.NewEncoder(w).Encode(append([]completion{}, offers[:min(len(offers), maxCompletions)]...))
 }
