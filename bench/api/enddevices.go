@@ -1,29 +1,44 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"sync"
 
 	"dormouse/codec/platform"
 )
 
-// EndDevices returns the endpoint names of all devices behind gateways, by the IDs of their managed objects.
-func EndDevices(ctx context.Context, base string) (map[string]string, error) {
-	names := map[string]string{}
-	query := base + platform.ObjectsPath + "?fragmentType=dormouse_EndDevice&withChildren=false"
-	return names, eachItem(ctx, query, platform.ManagedObjects, func(m struct{ ID, Lwm2mEndpoint string }) { names[m.ID] = m.Lwm2mEndpoint })
-}
-
-// EachTemperature calls take with each mapped temperature, and the ID of its device.
-func EachTemperature(ctx context.Context, base string, take func(source string, value float64)) error {
+// EachEndDevice calls take with the endpoint name and the mapped temperatures of each device behind a gateway,
+// one call at a time. It asks for each device apart: a page of all measurements costs the server a look at every series.
+func EachEndDevice(ctx context.Context, base string, take func(endpoint string, temperatures []float64)) error {
 	type measurement struct {
-		Source      struct{ ID string }
 		Temperature struct{ T struct{ Value float64 } } `json:"c8y_Temperature"`
 	}
-	query := base + platform.MeasurementsPath + "?type=c8y_Temperature&dateFrom=1970-01-01"
-	return eachItem(ctx, query, "measurements", func(m measurement) { take(m.Source.ID, m.Temperature.T.Value) })
+	var taking sync.Mutex
+	var reading sync.WaitGroup
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	places := make(chan struct{}, workers)
+	query := base + platform.ObjectsPath + "?fragmentType=dormouse_EndDevice&withChildren=false"
+	err := eachItem(ctx, query, platform.ManagedObjects, func(d struct{ ID, Lwm2mEndpoint string }) {
+		places <- struct{}{}
+		reading.Go(func() {
+			defer func() { <-places }()
+			var values []float64
+			query := base + platform.MeasurementsPath + "?type=c8y_Temperature&dateFrom=1970-01-01&source=" + d.ID
+			if err := eachItem(ctx, query, "measurements", func(m measurement) { values = append(values, m.Temperature.T.Value) }); err != nil {
+				cancel(err)
+			}
+			taking.Lock()
+			defer taking.Unlock()
+			take(d.Lwm2mEndpoint, values)
+		})
+	})
+	reading.Wait()
+	return cmp.Or(context.Cause(ctx), err)
 }
 
 // eachItem reads all pages of a list.
@@ -41,7 +56,7 @@ func eachItem[T any](ctx context.Context, query, list string, take func(T)) erro
 		for _, item := range items {
 			take(item)
 		}
-		if len(items) == 0 || json.Unmarshal(members["next"], &next) != nil {
+		if len(items) < page || json.Unmarshal(members["next"], &next) != nil {
 			return nil
 		}
 	}

@@ -102,7 +102,7 @@ phases:
 		{Phase: "some", Threshold: "each Send is stored", Got: "130 measurements of 130 Sends", Met: true},
 		{Phase: "some", Threshold: "each value is stored once", Got: "130 measurements of 130 values", Met: true},
 		{Phase: "some", Threshold: "each end device has its values", Got: "126 of 126 end devices", Met: true},
-		{Phase: "some", Threshold: "no value is at another device", Got: "0 values", Met: true},
+		{Phase: "some", Threshold: "no end device has the value of another", Got: "0 values", Met: true},
 	}
 	if !slices.Equal(report.Verdicts, want) {
 		t.Errorf("got %v, want %v", report.Verdicts, want)
