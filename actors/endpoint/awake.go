@@ -189,6 +189,7 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 	}
 	e.saveRegistration = true
 	e.rests().forget()
+	e.gateway().showReach(now, fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
 		e.at.Signposted = false

@@ -264,6 +264,15 @@ func (e gatewayWork) visitDue(fx *Effects, change func(*member)) {
 	}
 }
 
+// showReach marks the end devices as asleep while their gateway is suspended or not registered.
+func (e gatewayWork) showReach(now time.Time, fx *Effects) {
+	e.visitAll(now, fx, func(_ gateway.Entry, m *member) {
+		if away := e.at.Suspended || !e.reg().Registered; m.at.Registered && m.at.Asleep != away {
+			m.at.Asleep, m.saveContact = away, true
+		}
+	})
+}
+
 // isBusy reports that an end device has state that lives in memory alone.
 func (e gatewayWork) isBusy() bool {
 	for _, m := range e.inMemory() {

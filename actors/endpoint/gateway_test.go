@@ -78,6 +78,16 @@ func (r *rig) play(step string) string {
 		r.restart()
 	case "delete":
 		r.deliver(r.idOf(name), &Remove{Reply: func(_ []string, err error) { r.expectNoError(err) }})
+	case "suspend", "resume":
+		r.deliver(r.idOf("gateway"), &Suspend{Suspended: verb == "suspend", Reply: r.expectNoError})
+	case "deregister":
+		m := r.toLocation(nil)
+		m.Code = coap.DELETE
+		r.request(m)
+	case "restore":
+		r.restore()
+	case "states":
+		return show(r, r.state)
 	case "quota":
 		r.env.Quota = func(string, bool) bool { return name != "full" }
 	case "level":
@@ -148,6 +158,11 @@ func TestGateway(t *testing.T) {
 		"silent since its value":  two + "wait 50m; update; send A; wait 11m; alarms → none; wait 2m; alarms → B=UnavailabilityAlarm; update; register; alarms → B=UnavailabilityAlarm; send B; alarms → none",
 		"a silent gateway":        two + "send A; deaf gateway; wait 5h; alarms → gateway=UnavailabilityAlarm; answers gateway; register; wait 50m; update; send A; alarms → none; wait 13m; alarms → B=UnavailabilityAlarm",
 		"a sleeper's end devices": "join A B; register queue; wait 55m; update; send A; wait 55m; alarms → none; update; alarms → B=UnavailabilityAlarm",
+
+		"one that has left":   two + "leave A; report; states → gateway=alwaysOn A=signedOff B=alwaysOn; join A; report; states → gateway=alwaysOn A=alwaysOn B=alwaysOn",
+		"a suspended gateway": two + "suspend; states → gateway=suspended A=asleep B=asleep; resume; update; read A; send B; operations → SUCCESSFUL; states → gateway=alwaysOn A=alwaysOn B=alwaysOn",
+		"a gateway signs off": two + "deregister; states → gateway=signedOff A=asleep B=asleep; read A; register; operations → SUCCESSFUL; states → gateway=alwaysOn A=alwaysOn B=alwaysOn",
+		"a restore":           two + "restore; hold; leave A; join C; send C; write A; serve; values → C=1; written → none",
 
 		"/25 in parts":     "join A B; refuse 25; register; asked → 25 25/0 25/1; send B; values → B=1",
 		"/25 is refused":   "join A; refuse 25; refuse 25/0; register; send A; alarms → gateway=GatewayUnreadable; allow 25/0; wait 1m; values → A=1; alarms → none",

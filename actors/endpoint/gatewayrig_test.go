@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
 	"dormouse/internal/gateway"
 )
@@ -115,10 +116,29 @@ func (r *rig) register() coap.Code {
 	return r.request(m)
 }
 
-func (r *rig) update(links []byte) coap.Code {
+func (r *rig) update(links []byte) coap.Code { return r.request(r.toLocation(links)) }
+
+func (r *rig) toLocation(links []byte) *coap.Message {
 	m := r.post("rd", lwm2m.FormatLink, links)
 	m.AddString(coap.OptUriPath, ids.Location{Endpoint: r.e.id, Count: uint8(r.e.at.Count)}.String())
-	return r.request(m)
+	return m
+}
+
+// restore changes the gateway's records as the restore of a backup does.
+func (r *rig) restore() {
+	var b wire.Batch
+	c := r.e.at
+	r.expectNoError(RestoreGateway(r.store, 0, r.e.id, &c, &b))
+	b.Put(wire.ClassContact, wire.EndpointKey(r.e.id), c.Append(nil))
+	r.expectNoError(b.Each(r.store.apply))
+	r.restart()
+}
+
+// state is the one that lists show.
+func (r *rig) state(name string) []rhythm.State {
+	d, err := LoadFrom(r.e.shard, r.idOf(name))
+	r.expectNoError(err)
+	return []rhythm.State{rhythm.At(new(d.at.Rhythm(r.env.Settings(), nil)), r.now).State}
 }
 
 type senmlRecord map[string]any

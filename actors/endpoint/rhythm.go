@@ -29,7 +29,7 @@ func (c *Contact) Rhythm(node *Config, outages Outages) rhythm.Facts {
 		Silence:     time.Duration(silentMinutes(c.Lifetime)) * time.Minute,
 		Window:      c.awakeFor(node),
 		Unreachable: c.Asleep || !c.Registered || c.Secured && c.Session == nil,
-		Suspended:   c.Suspended, SignedOff: c.SignedOff,
+		Suspended:   c.Suspended, SignedOff: c.SignedOff || c.Gateway != 0 && !c.Registered,
 		Defer: outages.Defer,
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
+	"dormouse/node/backend"
 	"dormouse/node/internal/services"
 )
 
@@ -104,6 +105,9 @@ func TestEndDevicesAreDevices(t *testing.T) {
 		t.Errorf("written: %q", h.written)
 	}
 
+	if file := string(admin.do("GET", backend.BulkPath, "", "Accept", "text/csv")); !strings.Contains(file, "hall/1") || strings.Contains(file, "hall/1/s") {
+		t.Errorf("the export is %s", file)
+	}
 	n.refused(t, 422, "update its gateway", "POST", platform.OperationsPath, `{"deviceId":"`+first+`","c8y_Firmware":{"name":"a","version":"1","url":"coap://127.0.0.1/a"}}`)
 	n.refused(t, 409, "Suspend its gateway", "PUT", platform.DevicesPath+"/"+first+"/suspension", `{"suspended":true}`)
 	n.refused(t, 409, "moves with its gateway", "POST", platform.DevicesPath+"/"+first+"/move", `{"tenant":"management"}`)

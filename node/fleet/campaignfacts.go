@@ -113,7 +113,7 @@ func (r *factsReader) read(id ids.Object) (facts campaign.Facts, found bool, err
 	}
 	facts = campaign.Facts{
 		ID: id, Traits: campaign.Traits{Hardware: d.Hardware, Revision: d.Revision, Firmware: d.Firmware, Type: d.Type, Cell: d.Cell},
-		LwM2M: true, NoFirmware: records.Record.TakesNoFirmware(defaults), Misses: make([]string, len(r.searches)),
+		LwM2M: true, EndDevice: records.Contact.Gateway != 0, NoFirmware: records.Record.TakesNoFirmware(defaults), Misses: make([]string, len(r.searches)),
 	}
 	facts.Unread = d.Hardware == "" && (records.Contact.Unread || records.Contact.LastContact.IsZero())
 	d.Heard = records.Contact.LastContact // a table has whole seconds

@@ -17,7 +17,7 @@ const exportChunk = 64 << 10
 // Export writes the devices of the view as a CSV file of registrations: those that an
 // operator registered as he did, with what their managed objects say by now; those that
 // came by themselves or have credentials alone with what is known of them. Keys are in it
-// where they are wanted.
+// where they are wanted. End devices are not: their gateways bring them.
 func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 	v := f.request()
 	file := provision.AppendHeader(nil)
@@ -59,7 +59,7 @@ func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 // exported is a device with a managed object or, of the class of credentials, one without.
 func (v view) exported(id ids.Endpoint, class wire.Class, keys bool) (d provision.Device, found bool, err error) {
 	r, known, err := v.records(id)
-	if err != nil || known != (class == wire.ClassObject) {
+	if err != nil || known != (class == wire.ClassObject) || r.Contact.Gateway != 0 {
 		return d, false, err
 	}
 	if known && !r.Record.Released {

@@ -22,6 +22,7 @@ type Facts struct {
 	Traits
 
 	LwM2M        bool `json:"lwm2m,omitempty"`        // it has an endpoint; others cannot wait for a permit
+	EndDevice    bool `json:"endDevice,omitempty"`    // it is behind a gateway
 	Unread       bool `json:"unread,omitempty"`       // its model and other basics are still to be read for the first time
 	NoFirmware   bool `json:"noFirmware,omitempty"`   // it has registered without object 5, or its updates are switched off
 	SelfInstalls bool `json:"selfInstalls,omitempty"` // by /5/0/14

@@ -48,6 +48,8 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 		return skip(participant.Taken, fmt.Sprintf("It has succeeded in campaign %d, or may yet succeed there.", f.RetriedBy))
 	case !f.LwM2M:
 		return skip(participant.Unfit, "It is no LwM2M device.")
+	case f.EndDevice:
+		return skip(participant.Unfit, "It is an end device behind a gateway. Those take bulk operations, but no campaigns.")
 	case f.NoFirmware && p.Kind() == participant.Firmware:
 		return skip(participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off.")
 	case f.Lacks != "":

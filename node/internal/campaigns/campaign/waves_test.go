@@ -41,6 +41,7 @@ func TestDismissal(t *testing.T) {
 		{Facts{LwM2M: true}, participant.Unfit, "It does not meet hw:A,C."},
 		{Facts{LwM2M: true, Unread: true}, "", ""},
 		{Facts{}, participant.Unfit, "It is no LwM2M device."},
+		{Facts{LwM2M: true, EndDevice: true}, participant.Unfit, "It is an end device behind a gateway. Those take bulk operations, but no campaigns."},
 		{Facts{LwM2M: true, NoFirmware: true}, participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off."},
 	} {
 		var want *participant.Dismissal
