@@ -31,7 +31,7 @@ var recountJob = owner.New("countBulkOperation", owner.Again, func(s *Service, c
 
 // Get implements backend.BulkOperations.
 func (s *Service) Get(ctx context.Context, id int64) (platform.BulkOperation, error) {
-	j, err := s.store.ReadJob(s.store.State, id)
+	j, err := s.readShown(id)
 	if err != nil {
 		return platform.BulkOperation{}, err
 	}
@@ -45,6 +45,15 @@ func (s *Service) Get(ctx context.Context, id int64) (platform.BulkOperation, er
 		}
 	}
 	return s.show(j), nil
+}
+
+// readShown does not find a removed campaign, also while its worker still tidies up.
+func (s *Service) readShown(id int64) (*jobs.Job, error) {
+	j, err := s.store.ReadJob(s.store.State, id)
+	if err == nil && j.Campaign != nil && j.Campaign.Removed {
+		return nil, backend.Refuse(backend.ErrNotFound, "There is no bulk operation %d.", id)
+	}
+	return j, err
 }
 
 // List implements backend.BulkOperations.
@@ -94,7 +103,7 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 	if err != nil {
 		return list, err
 	}
-	j, err := s.store.ReadJob(s.store.State, id)
+	j, err := s.readShown(id)
 	if err != nil {
 		return list, err
 	}
