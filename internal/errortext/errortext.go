@@ -11,7 +11,7 @@ import (
 // packages are the packages whose errors begin with their name. The test finds those that are missing.
 // The packages filter, format, ids, query and text are left out: their names are also those of parameters.
 const packages = `access alarmmail alarmrule app backend binaries bootstrap bulkops ca cbor certs changelog claim client coap command config
-	connector content credentials decoded decoder decoders decoding download dtlsfront dtlsrec endpoint exchange firmware fleet formats
+	connector content credentials decoded decoder decoders decoding download dtlsfront dtlsrec endpoint exchange firmware fleet formats gateway
 	history images ingress jsontext lastbackup lifecycle link lwm2m lwm2mcbor mapping members model names nodes omajson operations
 	owner peers platform preferences protocol protocols provider provision quota realtime relations remote rhythm ring roller
 	roster seal securitystore senml series servercerts session shards shell store stream subscriptions system table telemetry tlv trust ui wire words`
