@@ -10,10 +10,15 @@ import (
 	"dormouse/codec/platform"
 )
 
-// UpdatesFirmware reports that a line of the text is a firmware update. The verb in a value or a
+// MentionsUpdate is a quick test. If it is false, no line of the text has a Line.Firmware.
+func MentionsUpdate(text string) bool {
+	return strings.Contains(text, FirmwareUpdate.String()) || strings.Contains(text, SoftwareUpdate.String())
+}
+
+// UpdatesFirmware reports that a line of the text updates firmware or software. The verb in a value or a
 // comment is none.
 func UpdatesFirmware(text string) bool {
-	if !strings.Contains(text, FirmwareUpdate.String()) {
+	if !MentionsUpdate(text) {
 		return false
 	}
 	lines, _ := ParseBlanked(text) // an error gives no lines
@@ -45,6 +50,44 @@ func (s *scanner) firmwareUpdate(l *Line) (err error) {
 	}
 	l.Firmware = u
 	return nil
+}
+
+// softwareUpdate reads [-only] and a list in JSON.
+func (s *scanner) softwareUpdate(l *Line) (err error) {
+	u := new(platform.SoftwareUpdate)
+	if u.Only, err = s.flag("-only"); err != nil {
+		return err
+	}
+	rest, at, err := s.rest()
+	if err != nil {
+		return err
+	}
+	d := json.NewDecoder(strings.NewReader(rest))
+	d.DisallowUnknownFields()
+	if d.Decode(&u.Items) != nil || u.Items == nil || d.InputOffset() != int64(len(rest)) {
+		return s.fail(at, "expected a list in JSON; its objects may have name, version, url, softwareType, action and force")
+	}
+	if err := u.Check(); err != nil {
+		return s.fail(at, "%v", err)
+	}
+	l.Software, l.Firmware = u, new(platform.FirmwareUpdate)
+	if all := l.Packages(); len(all) > 0 {
+		l.Firmware = &all[0]
+	}
+	return nil
+}
+
+// Packages are those that the line installs. Of a list they are those with a URL.
+func (l *Line) Packages() (all []platform.FirmwareUpdate) {
+	if l.Software == nil && l.Firmware != nil {
+		return append(all, *l.Firmware)
+	}
+	for n := 0; l.Software != nil && n < len(l.Software.Items); n++ {
+		if i := l.Software.Items[n]; !i.Deletes() && i.URL != "" {
+			all = append(all, i.Update())
+		}
+	}
+	return all
 }
 
 // cutField takes the text before the next semicolon, or a JSON string that ends there.

@@ -37,6 +37,19 @@ func FuzzFirmwareCommand(f *testing.F) {
 	})
 }
 
+func TestSoftwareUpdate(t *testing.T) {
+	for _, text := range []string{`swupdate -only []`, `swupdate [{"name":"a","action":"delete"},{"name":"b \"","version":"1","url":"coap://h/a?b&c","force":true}]`} {
+		if l := parseOne(t, text); l.Software.Command() != text || l.Firmware == nil || !UpdatesFirmware(text) {
+			t.Errorf("%s: %+v", text, l)
+		}
+	}
+	for _, rest := range []string{`[]`, `null`, `-only`, `{}`, `[{"name":"a","version":"1"}] x`, `[{"name":"a","version":"1","forse":true}]`, `[{"name":"a\n","version":"1"}]`} {
+		if _, err := Parse("swupdate " + rest); err == nil {
+			t.Errorf("%s was taken", rest)
+		}
+	}
+}
+
 func TestChangesObject(t *testing.T) {
 	for text, want := range map[string]bool{
 		"writeb /5/0/0 00": true, "execute /5/0/2": true, "cwrite /1/0/1 60 /5/0/1 x": true,

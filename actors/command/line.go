@@ -41,7 +41,9 @@ type Line struct {
 	Raw *Raw // Coap
 
 	// Firmware is the package of FirmwareUpdate. Such a line has no Request: a job carries it out.
+	// For SoftwareUpdate it is the first package with a URL, or else empty.
 	Firmware *platform.FirmwareUpdate
+	Software *platform.SoftwareUpdate // the list of SoftwareUpdate
 }
 
 // Value is one value as it was written.

@@ -24,6 +24,7 @@ const (
 	Serialization
 	Coap
 	FirmwareUpdate
+	SoftwareUpdate
 	verbCount
 )
 
@@ -51,6 +52,7 @@ var grammars = [verbCount]grammar{
 	Serialization:     {"serialization", "TLV|JSON|CBOR|TEXT|OPAQUE|SENML_JSON|SENML_CBOR|DEFAULT", (*scanner).serialization},
 	Coap:              {"coap", `{"method":"get","uri":"/3/0"}`, (*scanner).coap},
 	FirmwareUpdate:    {"fwupdate", "[-f] name;version;url", (*scanner).firmwareUpdate},
+	SoftwareUpdate:    {"swupdate", `[-only] [{"name":"modem","version":"2.0"}]`, (*scanner).softwareUpdate},
 }
 
 // String is the verb's word.

@@ -44,7 +44,7 @@ func (e *Endpoint) followPlan(now time.Time, fx *Effects) (*autoobserve.Wanted, 
 	marked := e.rules().marked(fx)
 	var extra []lwm2m.Path
 	if j := e.firmware().job(); j != nil && j.Observes() {
-		extra = firmware.Observed()
+		extra = j.Observed()
 	}
 	if e.isGateway() && e.lists(gateway.Object) {
 		extra = append(extra, gateway.Path)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/backoff"
 	"dormouse/actors/overload"
@@ -14,13 +15,14 @@ import (
 )
 
 // basics is what a device says of itself: manufacturer, serial number, firmware and
-// battery; signal and cell; position. They are read after a Register where they are listed,
+// battery; signal and cell; position; packages; components.
+// They are read after a Register where they are listed,
 // when nobody waits for the device.
 //
 // The plan costs no record: the registration, which a Register writes anyway, says since
 // when they are to be read, and values that came since then are there. Each is asked for
 // once: a device that refuses, or never answers, is not pressed.
-var basics = [...]lwm2m.Path{lwm2m.NewPath(3, 0), lwm2m.NewPath(4, 0), lwm2m.NewPath(6, 0)}
+var basics = [...]lwm2m.Path{lwm2m.NewPath(3, 0), lwm2m.NewPath(4, 0), lwm2m.NewPath(6, 0), lwm2m.NewPath(firmware.PackageObject), lwm2m.NewPath(firmware.ComponentObject)}
 
 // basicParts are the resources of each that the server has a use for. It reads them one by one if
 // the whole gets 5.00: Zephyr encodes at most 30 values, and many clients fail for one bad value.
@@ -48,6 +50,9 @@ type unread struct {
 // than before.
 func (e basicsWork) planAll(now time.Time, relisted bool) {
 	r := e.reg()
+	if relisted {
+		e.firmware().dropUnlistedSoftware()
+	}
 	if !e.shard.Env.Settings().ReadAfterRegister || e.shard.Env.level() < format.Second || e.flag(builtInOffSetting) {
 		e.own.basics, e.at.Unread = unread{known: true}, false
 		return
@@ -58,11 +63,23 @@ func (e basicsWork) planAll(now time.Time, relisted bool) {
 	r.Looked = now
 	e.own.basics = unread{known: true}
 	for i, p := range basics {
-		if listed(&r.Objects, p) {
+		if e.hasBasic(p) {
 			e.own.basics.set |= 1 << i
 		}
 	}
 	e.at.Unread = e.own.basics.set != 0
+}
+
+// hasBasic reports that the device lists one of basics. A whole object needs an instance, and format level 4.
+func (e basicsWork) hasBasic(p lwm2m.Path) bool {
+	if p.Len() == 1 {
+		return e.shard.Env.level() >= format.Fourth && listsInstanceOf(&e.reg().Objects, p)
+	}
+	return listed(&e.reg().Objects, p)
+}
+
+func listsInstanceOf(list *link.ObjectList, object lwm2m.Path) bool {
+	return slices.ContainsFunc(list.Objects, func(o link.Object) bool { return o.Path.Len() == 2 && object.Contains(o.Path) })
 }
 
 func listed(list *link.ObjectList, p lwm2m.Path) bool {
@@ -85,7 +102,7 @@ func (e basicsWork) unreadBasics() uint8 {
 			came = came || p.Contains(value) && at.Order() >= since
 		}
 		refused := !e.refusalsOf(e.reg().Looked, readText(p)).Last.Before(e.reg().Looked.Truncate(time.Millisecond))
-		if !came && !refused && listed(&e.reg().Objects, p) {
+		if !came && !refused && e.hasBasic(p) {
 			e.own.basics.set |= 1 << i
 		}
 	}
@@ -204,7 +221,7 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 	case otherFormat:
 		e.plan(t.index, true)
 	case end.Succeeded():
-	case end.Is(coap.InternalServerError):
+	case end.Is(coap.InternalServerError) && basicParts[t.index] != nil:
 		e.countRefusals(now, readText(path), 1)
 		t.parts = basicParts[t.index]
 		e.readBasic(now, t, path.Child(t.parts[0]), fx)

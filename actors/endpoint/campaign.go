@@ -33,6 +33,7 @@ type campaignRun struct {
 	stored []byte                // the record as it was last written; nil: it is not read
 
 	claims   map[participant.Kind]participation.Claim // that were written, and may not be committed yet
+	software participation.Claims                     // likewise; nil: none were written
 	withheld task                                     // whose datagram waits for a permit; nil: none
 }
 

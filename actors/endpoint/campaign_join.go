@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/actors/command"
@@ -36,7 +35,10 @@ func (e campaignWork) join(now time.Time, ev *JoinCampaign, fx *Effects) (create
 	if p.Terms.Kind, err = kindOfCampaign(ev); err != nil {
 		return false, err
 	}
-	newest, err := e.newestClaim(p.Terms.Kind)
+	if p.Terms.Kind == participant.Firmware {
+		p.Subjects = subjectsOf(ev.Operation.Text)
+	}
+	newest, err := e.newestClaim(p.Terms.Kind, p.Subjects)
 	if err != nil {
 		return false, err
 	}
@@ -57,7 +59,7 @@ func (e campaignWork) join(now time.Time, ev *JoinCampaign, fx *Effects) (create
 		return false, err
 	}
 	if p.Terms.Kind != participant.Command {
-		e.claim(now, p.Terms.Kind, participation.ClaimOf(&p.Terms), fx)
+		e.claim(now, p.Terms.Kind, p.Subjects, participation.ClaimOf(&p.Terms), fx)
 	}
 	e.campaignState().parts = append(e.parts(), p)
 	e.at.Campaigns, e.saveContact = true, true
@@ -73,12 +75,12 @@ func kindOfCampaign(ev *JoinCampaign) (participant.Kind, error) {
 	case updates == 1 && lines == 1:
 		return participant.Firmware, nil
 	}
-	return "", fmt.Errorf("%w: a campaign that updates firmware has one line %s, and no other", ErrCommand, command.FirmwareUpdate)
+	return "", fmt.Errorf("%w: a campaign that updates firmware has one line %s or %s, and no other", ErrCommand, command.FirmwareUpdate, command.SoftwareUpdate)
 }
 
 // countUpdates counts the firmware updates of a command. It counts its lines only if it has any.
 func countUpdates(text string) (updates, lines int) {
-	if !strings.Contains(text, command.FirmwareUpdate.String()) {
+	if !command.MentionsUpdate(text) {
 		return 0, 0
 	}
 	parsed, _ := command.Parse(text) // an error gives no lines
@@ -88,6 +90,20 @@ func countUpdates(text string) (updates, lines int) {
 		}
 	}
 	return updates, len(parsed)
+}
+
+// subjectsOf are what the updates of a command change.
+func subjectsOf(text string) (s participation.Subjects) {
+	lines, _ := command.Parse(text) // an error gives no lines
+	if !slices.ContainsFunc(lines, func(l command.Line) bool { return l.Software != nil }) {
+		return nil
+	}
+	for _, l := range lines {
+		if l.Firmware != nil {
+			s = s.With(l.Software)
+		}
+	}
+	return s
 }
 
 func (e campaignWork) beginAttempt(now time.Time, p *participation.Part, s *Submit, fx *Effects) {
@@ -120,8 +136,33 @@ func (e campaignWork) claimKey(k participant.Kind) []byte {
 	return append(wire.EndpointKey(e.id), k[0])
 }
 
-// newestClaim is the zero Claim if there is none.
-func (e campaignWork) newestClaim(k participant.Kind) (participation.Claim, error) {
+// softwareClaims stands for a kind in the key of the claims on components and packages.
+const softwareClaims participant.Kind = "software"
+
+// newestClaim is the newest on any of the subjects, or the zero Claim.
+func (e campaignWork) newestClaim(k participant.Kind, s participation.Subjects) (c participation.Claim, err error) {
+	if s.HasFirmware() { // so it is for all other kinds
+		c, err = e.claimOfKind(k)
+	}
+	if s == nil || err != nil {
+		return c, err
+	}
+	claims, err := e.claimsOnSoftware()
+	return claims.Newest(s, c), err
+}
+
+func (e campaignWork) claimsOnSoftware() (participation.Claims, error) {
+	if claims := e.campaignState().software; claims != nil {
+		return claims, nil
+	}
+	raw, found, err := e.shard.Env.State.Get(e.shard.ID, wire.ClassCampaigns, e.claimKey(softwareClaims), nil)
+	if err != nil || !found {
+		return nil, err
+	}
+	return participation.ParseClaims(raw)
+}
+
+func (e campaignWork) claimOfKind(k participant.Kind) (participation.Claim, error) {
 	if c, written := e.campaignState().claims[k]; written || !slices.Contains(claimedKinds, k) {
 		return c, nil
 	}
@@ -132,12 +173,20 @@ func (e campaignWork) newestClaim(k participant.Kind) (participation.Claim, erro
 	return participation.ParseClaim(raw)
 }
 
-// claim takes the device from the older campaigns of a kind. It reads nothing if there are none.
-func (e campaignWork) claim(now time.Time, k participant.Kind, c participation.Claim, fx *Effects) {
-	e.rememberClaim(k, c)
-	fx.Batch.Put(wire.ClassCampaigns, e.claimKey(k), c.Append(nil))
+// claim takes the device from the older campaigns of a kind that share a subject with it.
+func (e campaignWork) claim(now time.Time, k participant.Kind, s participation.Subjects, c participation.Claim, fx *Effects) {
+	if s.HasFirmware() {
+		e.rememberClaim(k, c)
+		fx.Batch.Put(wire.ClassCampaigns, e.claimKey(k), c.Append(nil))
+	}
+	if s != nil {
+		claims, err := e.claimsOnSoftware()
+		fx.fail(err)
+		e.own.campaign.software = claims.With(s, c)
+		fx.Batch.Put(wire.ClassCampaigns, e.claimKey(softwareClaims), e.own.campaign.software.Append(nil))
+	}
 	for _, p := range e.parts() {
-		if p.Terms.Kind == k && p.Supersede() {
+		if p.Terms.Kind == k && p.Subjects.Overlap(s) && p.Supersede() {
 			e.dismiss(now, p, participation.Taken, fx)
 		}
 	}
@@ -154,7 +203,7 @@ func (e campaignWork) rememberClaim(k participant.Kind, c participation.Claim) {
 // claimForUpdate lets a command that belongs to no campaign take the device, if it updates firmware.
 func (e campaignWork) claimForUpdate(now time.Time, text string, fx *Effects) {
 	if updates, _ := countUpdates(text); updates > 0 && e.shard.Env.level() >= format.Third {
-		e.claim(now, participant.Firmware, participation.Claim{At: now.UnixMilli()}, fx)
+		e.claim(now, participant.Firmware, subjectsOf(text), participation.Claim{At: now.UnixMilli()}, fx)
 	}
 }
 
@@ -204,6 +253,10 @@ func (e campaignWork) leave(now time.Time, cause participant.Cause, fx *Effects)
 	for _, k := range claimedKinds {
 		e.rememberClaim(k, participation.Claim{})
 		fx.Batch.Delete(wire.ClassCampaigns, e.claimKey(k))
+	}
+	if claims, err := e.claimsOnSoftware(); len(claims) > 0 || err != nil {
+		e.own.campaign.software = participation.Claims{}
+		fx.Batch.Delete(wire.ClassCampaigns, e.claimKey(softwareClaims))
 	}
 	for _, p := range e.parts() {
 		p.Leave(cause)

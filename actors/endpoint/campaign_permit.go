@@ -70,7 +70,7 @@ func (e campaignWork) stepOfOperation(now time.Time, p *participation.Part, op *
 
 func stepOfJob(s firmware.Step) participation.Step {
 	switch s {
-	case firmware.WriteBlock, firmware.WriteURI:
+	case firmware.WriteBlock, firmware.WriteURI, firmware.MakeWay:
 		return participation.Transfer
 	case firmware.Execute:
 		return participation.Install

@@ -150,5 +150,5 @@ func (e campaignWork) claimForPerson(now time.Time, fx *Effects) {
 			e.dismiss(now, p, taken, fx)
 		}
 	}
-	e.claim(now, participant.Profile, participation.Claim{At: now.UnixMilli()}, fx)
+	e.claim(now, participant.Profile, nil, participation.Claim{At: now.UnixMilli()}, fx)
 }

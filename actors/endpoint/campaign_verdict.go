@@ -39,16 +39,30 @@ func (e campaignWork) updated(time.Time, *Effects) {
 	}
 }
 
-// jobChanged tells the parts of a change of the firmware job. Its installation ends all other watches.
+// jobChanged tells the parts of a change of the firmware job. Its installation ends all other watches,
+// but for those of other components and packages.
 func (e campaignWork) jobChanged(now time.Time, j *firmware.Job, before firmware.Stage) {
 	installs := before < firmware.Install && j.Stage >= firmware.Install && j.Stage <= firmware.Done
 	for _, p := range e.parts() {
 		if p.Progress.Operation == j.Operation {
-			p.FollowJob(now, new(j.Summary()), j.VersionPath())
-		} else if installs {
+			p.FollowJob(now, new(j.Summary()), j.WatchedPath())
+		} else if installs && !e.isBeside(p, j) {
 			p.EndWatch()
 		}
 	}
+}
+
+// isBeside reports that a part and a job change different components or packages, and neither the firmware.
+func (e campaignWork) isBeside(p *participation.Part, j *firmware.Job) bool {
+	if p.Subjects == nil || !e.readQueue() {
+		return false
+	}
+	op := e.active(j.Operation)
+	if op == nil {
+		return false
+	}
+	other := subjectsOf(op.Text)
+	return !p.Subjects.HasFirmware() && !other.HasFirmware() && !p.Subjects.Overlap(other)
 }
 
 // operationEnded gives the part of an operation its verdict, unless a firmware job does that.

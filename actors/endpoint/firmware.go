@@ -81,10 +81,13 @@ func (e firmwareWork) job() *firmware.Job {
 func (e firmwareWork) firmwareDevice() *firmware.Device {
 	run, fragments, defaults := e.own.firmware, e.reg().Settings.Fragments, e.defaults()
 	if run.device.URL == nil || run.fragments != fragments || run.defaults != defaults {
-		run.device = firmware.Device{Settings: firmware.ReadSettings(defaults.fill(&e.reg().Settings)), URL: e.downloadURL}
+		run.device = firmware.Device{Settings: firmware.ReadSettings(defaults.fill(&e.reg().Settings)), URL: e.downloadURL, NewToken: e.newDownloadToken}
 		run.fragments, run.defaults = fragments, defaults
 	}
 	run.device.HasObject, run.device.Probation = e.lists(firmwareObject), e.shard.Env.Settings().FirmwareProbation
+	if e.shard.Env.level() >= format.Fourth {
+		run.device.HasComponents, run.device.HasPackages = e.lists(firmware.ComponentObject), e.lists(firmware.PackageObject)
+	}
 	if e.shard.Env.level() >= format.Third { // the job stores it
 		run.device.UsualGap, _ = e.at.Beats.Usual()
 	}
@@ -95,7 +98,11 @@ func (e firmwareWork) firmwareDevice() *firmware.Device {
 	return &run.device
 }
 
-const firmwareObject = 5
+const firmwareObject = firmware.FirmwareObject
+
+func (e firmwareWork) newDownloadToken() firmware.Token {
+	return firmware.NewToken(e.id, e.shard.Env.Random)
+}
 
 // slept is firmware.Registered.Slept, before a Register changes the contact. A device that is
 // otherwise always online sleeps while it is signed off.
@@ -150,11 +157,18 @@ func (e firmwareWork) changeJob(now time.Time, fx *Effects, change func(*firmwar
 	}
 	if before.NeedsImage() && !j.NeedsImage() {
 		e.releaseImage(j, fx)
+	} else if before.NeedsImage() && j.Image != before.Image && !before.Image.IsZero() { // a list goes on
+		e.releaseImage(&before, fx)
+	}
+	nextItem := before.Stage == firmware.Probation && j.Stage == firmware.Check
+	if _, asks := e.task.(*firmwareTask); asks && (j.Verdict != before.Verdict || nextItem) {
+		e.stop(agenda.Withdrawn)
+	}
+	if done := j.InstalledFirmware(); done != nil && (done != j || j.Verdict != before.Verdict) {
+		e.noteInstalled(now, done)
+		e.observer().forgetRefusals(now, fx)
 	}
 	if j.Verdict != before.Verdict {
-		if _, asks := e.task.(*firmwareTask); asks {
-			e.stop(agenda.Withdrawn)
-		}
 		e.reportVerdict(now, j, fx)
 	} else if j.Begun() && !before.Begun() {
 		if op := e.active(j.Operation); op != nil {
@@ -174,7 +188,10 @@ func (e firmwareWork) logJob(now time.Time, j *firmware.Job, fx *Effects) {
 	if level := e.reg().Settings.Log; level != provision.LogFirmware && level != provision.LogVerbose {
 		return
 	}
-	text := fmt.Sprintf("%s %s: %s", j.Package.Name, j.Package.Version, j.Status(now, nil).Text)
+	text := j.Status(now, nil).Text
+	if !j.Uses(firmware.PackageObject) { // a list names its item itself
+		text = fmt.Sprintf("%s %s: %s", j.Package.Name, j.Package.Version, text)
+	}
 	event := mapping.Event{Time: mapping.Time{At: now}, Path: lwm2m.NewPath(firmwareObject, 0), Type: firmwareEvent, Text: text}
 	if err := e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx); err != nil {
 		fx.notice(ReportFailed, e.name(), err.Error())

@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// A line `fwupdate` of an operation is carried out by a job. The operation is EXECUTING
+// A line `fwupdate` or `swupdate` of an operation is carried out by a job. The operation is EXECUTING
 // from the device's first answer to the verdict, also while the device sleeps. Younger
 // operations go on whenever the job waits, except during a push or a restart.
 
@@ -27,6 +27,9 @@ func (e firmwareWork) admitLines(lines []command.Line) error {
 	able := e.shard.Env.Firmware != nil && e.shard.Env.level() >= format.Second
 	if !able && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }) {
 		return errors.New("firmware updates need format level 2")
+	}
+	if slices.ContainsFunc(lines, func(l command.Line) bool { return l.Software != nil }) {
+		return format.Require(e.shard.Env.level(), format.Fourth, "update components and software")
 	}
 	return nil
 }
@@ -55,9 +58,11 @@ func (e firmwareWork) newJob(now time.Time, op *operations.Operation, u *platfor
 	j := &firmware.Job{
 		Holder:  firmware.Holder{Tenant: e.reg().Tenant, Endpoint: e.id, Operation: op.ID},
 		Package: firmware.Package{Name: u.Name, Version: u.Version, URL: u.URL},
-		Force:   u.Force, Token: firmware.NewToken(e.id, e.shard.Env.Random),
+		Force:   u.Force, Token: e.newDownloadToken(),
 	}
-	if named := platform.VersionResourceOf(storedFragments(op.Extra)); named != "" && e.shard.Env.level() >= format.Third {
+	if list := e.lines(op)[op.Line].Software; list != nil {
+		j.SetList(list)
+	} else if named := platform.VersionResourceOf(storedFragments(op.Extra)); named != "" && e.shard.Env.level() >= format.Third {
 		j.VersionResource, _ = lwm2m.ParsePath(named) // it was checked when the operation was made
 	}
 	if old := e.job(); old != nil {
@@ -109,21 +114,19 @@ func (e firmwareWork) awaitsRestart() bool {
 }
 
 func (e firmwareWork) changesFirmware(line *command.Line) bool {
-	return line.ChangesObject(&command.Device{Root: e.reg().Objects.Root}, firmwareObject)
+	d := &command.Device{Root: e.reg().Objects.Root}
+	changes := func(object uint16) bool { return e.job().Uses(object) && line.ChangesObject(d, object) }
+	return changes(firmwareObject) || changes(firmware.ComponentObject) || changes(firmware.PackageObject)
 }
 
 // reportVerdict answers the job's line, and keeps the last status with the operation.
 func (e firmwareWork) reportVerdict(now time.Time, j *firmware.Job, fx *Effects) {
-	if j.Succeeded() {
-		e.noteInstalled(now, j)
-		e.observer().forgetRefusals(now, fx)
-	}
 	op := e.active(j.Operation)
 	if op == nil {
 		e.correctVerdict(now, j, fx)
 		return
 	}
-	keepStatus(now, op, j)
+	e.keepStatus(now, op, j)
 	if j.Stage != firmware.Cancelled { // who cancels ends the whole operation
 		e.answerLine(now, &lineTask{op: op}, verdictResult(e.lines(op)[op.Line].Text, j), fx)
 	}
@@ -136,7 +139,7 @@ func (e firmwareWork) correctVerdict(now time.Time, j *firmware.Job, fx *Effects
 	if err != nil || op.Status != operations.Failed {
 		return // it was deleted
 	}
-	keepStatus(now, op, j)
+	e.keepStatus(now, op, j)
 	if lines := e.lines(op); len(lines) == 1 {
 		result := verdictResult(lines[0].Text, j)
 		op.Line, op.Results, op.Output, op.Failure, op.Faults = 0, "", "", "", false
@@ -148,7 +151,10 @@ func (e firmwareWork) correctVerdict(now time.Time, j *firmware.Job, fx *Effects
 	e.putOperation(op, fx)
 }
 
-func keepStatus(now time.Time, op *operations.Operation, j *firmware.Job) {
+func (e firmwareWork) keepStatus(now time.Time, op *operations.Operation, j *firmware.Job) {
+	if j.Succeeded() {
+		e.noteDeviceProfile(now, storedFragments(op.Extra))
+	}
 	op.Extra = string(storedFragments(op.Extra).WithFirmwareStatus(j.Status(now, nil)).Append(nil))
 }
 

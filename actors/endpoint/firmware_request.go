@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/query"
 )
 
 // resumedJobWork lets a job that resumes after a Register go before the observations. Those could
@@ -93,8 +94,11 @@ func (e firmwareWork) jobRequest(now time.Time, r firmware.Request) (exchange.Re
 		line.Verb, line.Payload, line.Format = command.WriteBinary, []byte{0}, lwm2m.FormatOpaque
 	case r.Method == coap.PUT:
 		line.Verb, line.Values = command.Write, []command.Value{{Path: r.Path, Text: r.URI, Kind: lwm2m.KindString}}
+	case r.Step == firmware.Create:
+		line.Verb, line.Paths[0], line.Instance = command.Create, r.Path.Prefix(1), r.Path
 	case r.Method == coap.POST:
 		line.Verb = command.Execute
+		line.Arguments, _ = query.ParseArguments(r.Arguments) // the job has made them
 	default:
 		return e.readRequest(now, r.Path)
 	}
@@ -143,7 +147,11 @@ func (t *firmwareTask) read(e *Endpoint, now time.Time, m *coap.Message, fx *Eff
 	} else if t.asked.Step == firmware.ReadVersion && m.Code != coap.ServiceUnavailable {
 		e.countRefusals(now, readText(t.asked.Path), 1)
 	}
-	e.store(now, a.Nodes, readOf(), fx)
+	from := readOf()
+	if firmware.IsSoftware(t.asked.Path) && m.Code.IsSuccess() && a.Fault == "" {
+		from = readOf(t.asked.Path) // what it lacks is gone
+	}
+	e.store(now, a.Nodes, from, fx)
 	e.firmware().tellJob(now, a, fx)
 }
 

@@ -3,6 +3,7 @@ package firmware
 import (
 	"time"
 
+	"dormouse/codec/lwm2m"
 	"dormouse/internal/participant"
 )
 
@@ -48,7 +49,20 @@ func (j *Job) Summary() Summary {
 	if j.versionNow != j.versionBefore {
 		s.NewVersion = j.versionNow
 	}
+	if l := j.list; l != nil && j.Stage != Probation {
+		s.NewVersion, s.UsualGap = l.newVersion, l.usualGap
+	} else if l != nil && l.goesOn() {
+		s.Stage = Check // the verdict of the list is still to come
+	}
 	return s
+}
+
+// WatchedPath is the resource that shows Summary.NewVersion.
+func (j *Job) WatchedPath() lwm2m.Path {
+	if j.list != nil && j.Stage != Probation {
+		return j.list.watched
+	}
+	return j.VersionPath()
 }
 
 // DueStep is the step that waits to be sent, None if the job pauses.
@@ -81,7 +95,9 @@ func (m machine) isOutOfTime() bool {
 func (j *Job) usualCause() participant.Cause {
 	switch {
 	case j.result > resultInstalled:
-		return participant.OfResult(j.result)
+		return j.kind.causeOf(j.result)
+	case j.removes():
+		return participant.NotRemoved
 	case j.Stage >= Ready:
 		return participant.NotInstalled
 	case j.attempts > 0:

@@ -57,11 +57,15 @@ func (m machine) choose(r reading) (delivery, string) {
 
 // uriFor is "" where the device cannot download so. One that lists no protocol knows CoAP.
 func (m machine) uriFor(d delivery, r reading) string {
+	own := m.device.url
+	if m.kind != firmwareKind {
+		own = ""
+	}
 	switch forced := m.device.protocol; {
 	case d == byForeignURL && m.Image.IsZero():
-		return cmp.Or(m.device.url, m.Package.URL)
+		return cmp.Or(own, m.Package.URL)
 	case d == byForeignURL:
-		return m.device.url
+		return own
 	case strings.EqualFold(forced, deliveryNames[d]), forced == "" && cmp.Or(r.protocols, byCoAP.bit())&d.bit() != 0:
 		return m.device.URL(deliveryNames[d], m.Token)
 	}

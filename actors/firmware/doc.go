@@ -1,5 +1,5 @@
-// Package firmware is the update of one device by LwM2M object 5, as a pure
-// state machine.
+// Package firmware is the update of one device by LwM2M object 5, 33629 or 9, as a
+// pure state machine.
 //
 //	PLANNED ─▶ CHECK ─▶ PUSH or PULL ─▶ READY ─▶ INSTALL ─▶ PROBATION ─▶ DONE
 //	           │ ▲ ▲         │            ▲         │
@@ -18,6 +18,9 @@
 //     which the device cannot have lost its place (resume.go).
 //   - A write whose answer is missing goes out again as the same datagram. Where
 //     the device cannot recognise that any more, the job reads first.
+//
+// A job may have a list of firmware, components and packages (list.go). Their paths, states and
+// results are put into the terms of object 5 (target.go).
 //
 // The record is described in docs/formats/firmware-job.md.
 package firmware

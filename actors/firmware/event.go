@@ -25,6 +25,10 @@ func (j *Job) Handle(now time.Time, d *Device, ev Event) {
 type Created struct{}
 
 func (Created) apply(m machine) {
+	if m.list != nil {
+		m.allowed()
+		return
+	}
 	if m.Package.URL == "" {
 		m.Package.URL = m.device.url
 	}
@@ -37,7 +41,10 @@ func (Created) apply(m machine) {
 type Start struct{}
 
 func (Start) apply(m machine) {
-	m.Stage = Check
+	if m.Stage = Check; m.list != nil {
+		m.proceed()
+		return
+	}
 	m.read(0)
 }
 
@@ -51,12 +58,16 @@ func (Cancel) apply(m machine) {
 		return
 	}
 	m.cause = participant.Withdrawn
-	m.end(Cancelled, "Cancelled.")
-	if m.touched {
-		m.Verdict = "Cancelled. The package is cleared from the device at its next contact."
+	if m.conclude(Cancelled, "Cancelled."); m.touched {
 		m.resets, m.errors = 0, 0
 		m.read(0)
+	} else {
+		m.clearNext()
 	}
+	if m.step != None {
+		m.Verdict += " The package is cleared from the device at its next contact."
+	}
+	m.Verdict += m.listRemark()
 }
 
 // PushBrokeOff says that a push of which the job has no record may have broken off.
@@ -67,7 +78,11 @@ func (PushBrokeOff) apply(m machine) { m.leftover = true }
 // PushCompleted says that the device has taken the whole of such a push.
 type PushCompleted struct{}
 
-func (PushCompleted) apply(m machine) { m.noteCleared() }
+func (PushCompleted) apply(m machine) {
+	if m.leftover = false; m.kind == firmwareKind {
+		m.noteCleared()
+	}
+}
 
 // Restored says that the job came out of a backup, so its push may have gone further than
 // it knows. It needs no Device.
@@ -77,14 +92,15 @@ func (Restored) apply(m machine) {
 	if !m.Cancellable() || m.Stage == Push && m.started {
 		return
 	}
-	if m.leftover = true; m.Stage == Push {
+	if m.leftover = m.leftover || m.list == nil || m.list.next(firmwareKind) >= 0; m.Stage == Push {
 		m.beginAgain("The server was restored from a backup.", 0)
 	}
 }
 
 // Resolved is the answer to Job.WantsImage.
 type Resolved struct {
-	Fetch bool // as it was asked
+	Fetch bool   // as it was asked
+	URL   string // likewise; only a list needs it
 	Image Image
 	Err   error
 }
@@ -92,6 +108,7 @@ type Resolved struct {
 func (ev Resolved) apply(m machine) {
 	switch {
 	case m.resolved || m.Ended() || ev.Fetch != m.fetch:
+	case m.list != nil && ev.URL != m.Package.URL: // it is for the package before
 	case ev.Err != nil:
 		ImageFailed{ev.Err}.apply(m)
 	case ev.Image.Size == 0 && (ev.Fetch || !ev.Image.IsZero()):
@@ -174,7 +191,7 @@ func (a Answer) apply(m machine) {
 		m.batteryRead(a)
 	case ReadObject:
 		m.objectRead(a)
-	case ResetByURI, ResetByPackage, ResetByCancel:
+	case ResetByURI, ResetByPackage, ResetByCancel, MakeWay, Activate, Create:
 		m.resetAnswered(a)
 	case Reboot:
 		m.rebootAnswered(a)
@@ -258,6 +275,10 @@ func (Updated) apply(m machine) {
 type Reported struct{ Nodes []lwm2m.Node }
 
 func (ev Reported) apply(m machine) {
+	if m.surveys() {
+		return
+	}
+	pathState, pathResult := m.path(m.layout().state), m.path(m.layout().result)
 	for _, n := range ev.Nodes {
 		if n.Path != pathState && n.Path != pathResult {
 			continue
@@ -266,7 +287,7 @@ func (ev Reported) apply(m machine) {
 		if _, stamped := n.At.Resolve(m.now); n.Path == pathState && v == stateDownloading && (m.uriTaken || m.Exclusive() && !stamped) {
 			m.started = true // a download may be over before the next reading
 		}
-		if n.Path == pathState && v != m.last.state || n.Path == pathResult && v != m.last.result {
+		if n.Path == pathState && m.kind.stateOf(v) != m.last.state || n.Path == pathResult && m.kind.resultOf(v) != m.last.result {
 			m.readNow()
 		}
 	}

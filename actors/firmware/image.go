@@ -10,6 +10,19 @@ import (
 // Package is the firmware that an operation names.
 type Package struct{ Name, Version, URL string }
 
+// Packages are those that the job may still need.
+func (j *Job) Packages() (all []Package) {
+	if j.list == nil && j.NeedsImage() {
+		return append(all, j.Package)
+	}
+	for n := 0; j.list != nil && !j.Ended() && n < len(j.list.items); n++ {
+		if i := &j.list.items[n]; !i.remove && i.progress <= held {
+			all = append(all, i.Package)
+		}
+	}
+	return all
+}
+
 // Image names bytes that never change, and that every node can read.
 type Image struct {
 	Size   int64

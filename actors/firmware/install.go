@@ -2,6 +2,7 @@ package firmware
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
@@ -28,6 +29,9 @@ const (
 )
 
 func (m machine) execute(r reading) {
+	if m.kind == componentKind && m.Stage != Install && !m.gatherComponents(r) {
+		return
+	}
 	m.Stage, m.resultBefore, m.refusal = Ready, r.result, coap.Empty
 	m.plan(Execute, 0)
 }
@@ -43,7 +47,7 @@ func (m machine) watchReady(r reading) {
 		m.retry(lostPackageText, 0)
 	case !m.deferred.IsZero() && m.now.Before(nextTry):
 		m.read(nextTry.Sub(m.now))
-		m.waitFor("%s", resultText(resultDeferred))
+		m.waitFor("%s", m.resultText(resultDeferred))
 	default:
 		m.execute(r)
 	}
@@ -76,17 +80,22 @@ func (m machine) verify(r reading) {
 	} else if result == m.resultBefore && result != resultDeferred {
 		result = resultNone
 	}
-	switch {
+	switch other, otherFailed := m.failedComponent(r); {
+	case otherFailed:
+		m.result = other.result
+		m.failItem(other.name, m.usualCause(), m.resultText(other.result)+other.conflictRemark())
+	case r.installed:
+		m.installed(r)
 	case result > resultInstalled && result != resultDeferred:
 		m.result = result
-		m.fail("%s%s", resultText(result), m.versionRemark())
+		m.fail("%s%s%s", m.resultText(result), r.conflictRemark(), m.versionRemark())
 	case r.state == stateUpdating:
 		m.refusal = coap.Empty // it has refused a repetition
 		m.awaitInstallation()
 	case m.bootedOtherImage(result):
 		m.failFor(participant.Rollback, "The device came back with %s, and the package is %s.", m.versionNow, m.Package.Version)
 	case m.ChangedVersion():
-		m.installed()
+		m.installed(r)
 	case result == resultInstalled:
 		m.verifySameVersion(r)
 	case r.state == stateDownloaded && m.overdue:
@@ -144,7 +153,7 @@ func (m machine) verifySameVersion(r reading) {
 	case mustChange:
 		m.failFor(participant.OldVersion, "The device reports success, but still runs %s.", m.versionNow)
 	default:
-		m.installed()
+		m.installed(r)
 	}
 }
 
@@ -155,7 +164,7 @@ func (m machine) verifyWithoutResult(r reading) {
 	case m.mayReboot(rebootWithin):
 		m.awaitInstallation()
 	case m.runsPackage():
-		m.installed()
+		m.installed(r)
 	case !r.settled:
 		m.read(settleTime)
 	case m.versionNow == "":
@@ -179,7 +188,7 @@ func (m machine) notInstalled(r reading) {
 	case m.executes < maxExecutes:
 		m.execute(r)
 	case m.refusal != coap.Empty:
-		m.fail("The device has the package, but refuses to install it: %s to an Execute of /5/0/2.", m.refusal)
+		m.fail("The device has the package, but refuses to install it: %s to an Execute of %s.", m.refusal, m.path(m.layout().install))
 	default:
 		m.fail("The device has the package and accepted Execute twice, but does not install it.")
 	}
@@ -201,16 +210,19 @@ func (m machine) putOff(r reading) {
 	}
 	if limit := cmp.Or(r.maxDefer, defaultDefer); m.now.Sub(m.deferred) > limit {
 		m.result = resultDeferred
-		m.fail("%s It has done so for more than %s.", resultText(resultDeferred), about(limit))
+		m.fail("%s It has done so for more than %s.", m.resultText(resultDeferred), about(limit))
 		return
 	}
 	m.Stage, m.executes, m.resultBefore = Ready, 0, resultDeferred
 	m.watchReady(r)
 }
 
-func (m machine) installed() {
+func (m machine) installed(r reading) {
+	if m.kind == componentKind && !m.componentsRun(r) || m.kind == packageKind && !m.packageRuns(r) {
+		return
+	}
 	m.enter(reportPhase)
-	if m.overdue || m.device.Probation == 0 {
+	if m.overdue || m.device.Probation == 0 || m.kind == packageKind { // a package needs no restart
 		m.end(Done, "%s", m.successText(m.device))
 		return
 	}
@@ -222,12 +234,14 @@ func (m machine) installed() {
 // watchProbation looks for a bootloader that went back to the old image.
 func (m machine) watchProbation(r reading) {
 	left := m.began[reportPhase].Add(m.device.Probation).Sub(m.now)
-	switch {
+	switch other, strays := m.strayComponent(r); {
+	case strays && other.version != "":
+		m.failItem(other.name, participant.Rollback, fmt.Sprintf("The device took it and went back to %s.", other.version))
 	case m.versionNow != "" && m.versionNow == m.versionBefore && m.versionNow != m.versionInstalled:
 		m.failFor(participant.Rollback, "The device took %s and went back to %s.", m.versionInstalled, m.versionBefore)
 	case r.result == resultNotInstalled && r.result != m.resultBefore:
 		m.result = r.result
-		m.fail("The device reported success and took it back. %s%s", resultText(r.result), m.versionRemark())
+		m.fail("The device reported success and took it back. %s%s", m.resultText(r.result), m.versionRemark())
 	case m.registers >= maxRegisters:
 		m.failFor(participant.BootLoop, "The device installed the package, but restarts again and again: %d registrations since.", m.registers)
 	case left <= 0 || m.idle >= m.device.Probation:

@@ -66,7 +66,10 @@ type Job struct {
 	fetch        bool      // the node is to download a foreign URL
 	imageFailing time.Time // since when the node cannot get the image
 
-	last             reading
+	target
+	list *list // nil for a single package of object 5
+
+	last             struct{ state, result int }
 	lastRead         time.Time
 	versionBefore    string
 	versionNow       string
@@ -164,7 +167,7 @@ func (j *Job) ChangedVersion() bool {
 // Replace takes over from a job that has ended and is not over: the package that
 // it left on the device is no stranger's.
 func (j *Job) Replace(old *Job) {
-	j.touched, j.leftover = old.touched && old.step != None, old.HasLeftover()
+	j.touched, j.leftover = old.touched && old.step != None && old.kind == firmwareKind, old.HasLeftover()
 }
 
 // NewLeftover makes a dormant job that tells the next one of a push that broke off.

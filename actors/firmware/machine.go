@@ -41,14 +41,18 @@ func (m machine) plan(s Step, after time.Duration) {
 	}
 }
 
-// read plans a Read of /5/0, behind one of the version where that may have changed.
+// read plans a Read of the target, behind one of the version where that may have changed. Components
+// and packages show their own.
 func (m machine) read(after time.Duration) {
 	transfers := m.Stage == Push || m.Stage == Pull
-	if m.Stage == Reset || m.Stage == Cancelled || transfers && m.registers == 0 {
+	switch {
+	case m.kind != firmwareKind && m.Stage == Check && !m.surveys() && m.device.minBattery > 0:
+		m.plan(ReadBattery, after)
+	case m.kind != firmwareKind, m.Stage == Reset, m.Stage == Cancelled, transfers && m.registers == 0:
 		m.plan(ReadObject, after)
-		return
+	default:
+		m.plan(ReadVersion, after)
 	}
-	m.plan(ReadVersion, after)
 }
 
 // poll plans a read for a device that may not notify: soon at first, then seldom.
@@ -72,13 +76,22 @@ func (m machine) enter(p phase) {
 	}
 }
 
+// end gives the verdict on the package. A list goes on after a success.
 func (m machine) end(s Stage, format string, args ...any) {
 	m.plan(None, 0)
-	if m.Stage == Cancelled {
-		return // it only gives up clearing the package
+	switch text := strings.TrimSpace(fmt.Sprintf(format, args...)); {
+	case m.Stage == Cancelled:
+		m.clearNext() // it only gives up clearing the package
+	case m.list != nil:
+		m.endItem(s, text)
+	default:
+		m.conclude(s, text)
 	}
-	m.Stage, m.ended, m.overdue = s, m.now, false
-	m.Verdict = strings.TrimSpace(fmt.Sprintf(format, args...))
+}
+
+func (m machine) conclude(s Stage, verdict string) {
+	m.plan(None, 0)
+	m.Stage, m.ended, m.overdue, m.Verdict = s, m.now, false, verdict
 }
 
 func (m machine) fail(format string, args ...any) { m.failFor(m.usualCause(), format, args...) }
@@ -104,24 +117,37 @@ func (m machine) versionRead(a Answer) {
 	}
 }
 
-// objectRead takes /5/0 to the stage that decides on it.
+// objectRead takes the target to the stage that decides on it.
 func (m machine) objectRead(a Answer) {
-	r, ok := parseReading(a.Nodes)
-	if !ok {
+	all, whole := parseReadings(m.kind, a.Nodes), a.Fault == "" && a.Code.IsSuccess() || a.Code == coap.NotFound
+	r, ok := all.of(m.instance)
+	switch r.all = all; {
+	case whole && m.surveys():
+		m.survey(all)
+	case ok, whole && m.removes(): // an instance may go with its package
+		m.decide(r)
+	default:
 		m.objectUnreadable(a)
-		return
 	}
+}
+
+func (m machine) decide(r reading) {
 	if !m.lastRead.IsZero() {
 		m.idle += min(max(m.now.Sub(m.lastRead), 0), pollEvery)
 	}
 	r.settled = r.state == m.last.state && r.result == m.last.result
-	m.last, m.lastRead, m.errors, m.cutOffs = reading{state: r.state, result: r.result}, m.now, 0, 0
+	if m.kind != firmwareKind {
+		m.versionNow, r.settled = r.version, true
+	}
+	m.last.state, m.last.result, m.lastRead, m.errors, m.cutOffs = r.state, r.result, m.now, 0, 0
 	if r.state != stateIdle && (m.Stage != Push || r.state != stateDownloading) {
 		m.noteCleared()
 	}
 	switch {
 	case r.state > stateUpdating:
-		m.fail("The device reports state %d, which object 5 does not have.", r.state)
+		m.fail("The device reports state %d, which object %d does not have.", r.state, m.layout().object)
+	case m.removes():
+		m.watchRemoval(r)
 	case m.Stage == Check, m.Stage == Reset:
 		m.check(r)
 	case m.Stage == Push, m.Stage == Pull:
@@ -132,10 +158,10 @@ func (m machine) objectRead(a Answer) {
 		m.verify(r)
 	case m.Stage == Probation:
 		m.watchProbation(r)
-	case r.state == stateDownloading, r.state == stateDownloaded, m.HasLeftover():
+	case r.state == stateDownloading, r.state == stateDownloaded, m.hidesBytes():
 		m.reset(r) // cancelled
 	default:
-		m.plan(None, 0)
+		m.clearNext()
 	}
 }
 
@@ -145,14 +171,14 @@ func (m machine) objectUnreadable(a Answer) {
 		m.busyDuringPush()
 	case a.Code.Class() == 5, a.Code == coap.TooManyRequests:
 		m.readFailed("it answers " + a.Code.String())
-	case m.Stage >= Install && m.Stage != Cancelled && m.ChangedVersion():
+	case m.kind == firmwareKind && m.Stage >= Install && m.Stage != Cancelled && m.ChangedVersion():
 		m.end(Done, "%s The new firmware does not show /5/0.", m.successText(m.device))
 	case a.Fault != "":
-		m.fail("The device's answer to a Read of /5/0 cannot be read: %.200s.", a.Fault)
+		m.fail("The device's answer to a Read of %s cannot be read: %.200s.", m.readPath(), a.Fault)
 	case a.Code.IsSuccess():
-		m.fail("The device's firmware object has no state (/5/0/3).")
+		m.fail("The device's firmware object has no state (%s).", m.path(m.layout().state))
 	default:
-		m.fail("The device refuses a Read of /5/0 with %s.", a.Code)
+		m.fail("The device refuses a Read of %s with %s.", m.readPath(), a.Code)
 	}
 }
 

@@ -52,7 +52,12 @@ func (m machine) batteryRead(a Answer) {
 // only after a push that broke off, because Zephyr takes the zero byte for an image.
 func (m machine) check(r reading) {
 	switch {
-	case r.state == stateIdle && m.HasLeftover():
+	case r.installed && m.resets < maxExecutes:
+		m.Stage = Reset
+		m.plan(MakeWay, 0)
+	case r.installed:
+		m.fail("The device will not make way for the update: it stays in state 4 after Uninstall for an update.")
+	case r.state == stateIdle && m.hidesBytes():
 		m.Stage, m.touched = Reset, true
 		m.reset(r)
 	case r.state == stateIdle:
@@ -90,6 +95,8 @@ func (m machine) reset(r reading) {
 func (m machine) resetSteps(r reading) (first, second Step) {
 	pushes, pulls := m.methods(r)
 	switch by := m.device.resetBy; {
+	case m.kind == packageKind:
+		return ResetByCancel, ResetByURI
 	case by == "" && r.state == stateIdle && r.hasURI && !pulls:
 		return ResetByURI, ResetByPackage // no client takes an empty URI for an image
 	case by == "PACKAGE", by == "" && !pulls:

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"math/bits"
+	"slices"
 	"time"
 
 	"dormouse/codec/lwm2m"
@@ -13,11 +14,19 @@ import (
 // ErrRecord is returned for stored bytes that are no job.
 var ErrRecord = errors.New("firmware: malformed record")
 
-const recordVersion = 1
+const (
+	recordVersion = 1
+	// listVersion has a list before all else. Only jobs of format level 4 have one.
+	listVersion = 2
+)
 
 // Append appends the stored form (docs/formats/firmware-job.md).
 func (j *Job) Append(dst []byte) []byte {
 	c := coder{out: append(dst, recordVersion)}
+	if j.list != nil {
+		c.out[len(dst)] = listVersion
+		j.codeList(&c)
+	}
 	j.code(&c)
 	if j.VersionResource != (lwm2m.Path{}) {
 		c.out = wire.AppendText(c.out, j.VersionResource.String())
@@ -38,6 +47,10 @@ func Parse(b []byte) (*Job, error) {
 	in := wire.NewFields(b)
 	version := in.Byte()
 	j := new(Job)
+	if version == listVersion {
+		j.list, version = new(list), recordVersion
+		j.codeList(&coder{in: &in})
+	}
 	j.code(&coder{in: &in})
 	var err error
 	if len(in.Peek()) > 0 {
@@ -60,7 +73,7 @@ func Parse(b []byte) (*Job, error) {
 // valid checks what is used as an index or a divisor.
 func (j *Job) valid() bool {
 	hasBlocks := j.blockSize >= 16 && j.blockSize <= 1024 && bits.OnesCount(uint(j.blockSize)) == 1
-	return j.Stage < stages && j.step < steps && j.delivery < deliveries &&
+	return j.validList() && j.Stage < stages && j.step < steps && j.delivery < deliveries &&
 		min(j.resets, j.errors, j.retries, j.ahead) >= 0 && j.bytes >= 0 && j.bytes <= j.Image.Size &&
 		(hasBlocks || j.Stage != Push && j.step != WriteBlock)
 }
@@ -93,6 +106,67 @@ func (j *Job) code(c *coder) {
 	c.texts(&j.Tenant, &j.Package.Name, &j.Package.Version, &j.Package.URL, &j.Image.Ref, &j.uri)
 	c.texts(&j.token, &j.sent.Token, &j.versionBefore, &j.versionNow, &j.versionInstalled)
 	c.texts(&j.waiting, &j.lastFailure, &j.Verdict)
+}
+
+func (j *Job) validList() bool {
+	l := j.list
+	if l == nil {
+		return j.step <= Execute
+	}
+	hasItem := l.at >= 0 || j.surveys() && (j.Stage == Check || j.Ended()) || j.kind == firmwareKind && (j.Stage == Planned || j.Ended())
+	return j.kind < anyKind && l.at >= -1 && l.at < len(l.items) && hasItem && !(j.kind == firmwareKind && j.instance != 0) &&
+		!slices.ContainsFunc(l.items, func(i item) bool { return i.kind > anyKind || i.progress > unchanged })
+}
+
+// codeList is code for the target and the list.
+func (j *Job) codeList(c *coder) {
+	l := j.list
+	numbers(c, &j.kind)
+	numbers(c, &j.instance, &l.free)
+	at := l.at + 1
+	numbers(c, &at, &l.losses)
+	numbers(c, &l.usualGap)
+	if c.flags(&l.only); c.in != nil {
+		l.at = at - 1
+	}
+	c.texts(&l.arguments, &l.newVersion)
+	c.path(&l.watched)
+	each(c, &l.strangers, maxLinks, func(instance *uint16) { numbers(c, instance) })
+	each(c, &l.items, maxItems, func(i *item) {
+		numbers(c, &i.kind)
+		numbers(c, &i.progress)
+		numbers(c, &i.instance)
+		c.flags(&i.remove, &i.force, &i.standsIn)
+		c.texts(&i.Name, &i.Version, &i.URL, &i.note)
+		c.path(&i.versionResource)
+	})
+}
+
+// each codes the length of a list, and its members.
+func each[T any](c *coder, list *[]T, most uint64, code func(*T)) {
+	n := uint64(len(*list))
+	if numbers(c, &n); c.in != nil && n > most {
+		c.in.Fail()
+	} else if c.in != nil && n > 0 {
+		*list = make([]T, n)
+	}
+	for i := range *list {
+		code(&(*list)[i])
+	}
+}
+
+// path codes a path as its text, and the zero path as none.
+func (c *coder) path(p *lwm2m.Path) {
+	var text string
+	if *p != (lwm2m.Path{}) {
+		text = p.String()
+	}
+	if c.texts(&text); c.in != nil && text != "" {
+		var err error
+		if *p, err = lwm2m.ParsePath(text); err != nil {
+			c.in.Fail()
+		}
+	}
 }
 
 func doubtOf(low, high bool) (d doubt) {

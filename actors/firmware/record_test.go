@@ -3,6 +3,7 @@ package firmware
 import (
 	"encoding/hex"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
@@ -21,7 +22,7 @@ func full() *Job {
 		step: WriteBlock, due: at(1), sent: Sent{5, "sent", at(2)}, ended: at(3), waiting: "waiting",
 		began:    [phases]time.Time{at(4), at(5), at(6), at(7), at(8)},
 		resolved: true, fetch: true, imageFailing: at(9),
-		last: reading{state: 1, result: 4}, lastRead: at(10), resultBefore: 6, idle: 7, registers: 8, usualGap: 20, cutOffs: 21,
+		last: struct{ state, result int }{1, 4}, lastRead: at(10), resultBefore: 6, idle: 7, registers: 8, usualGap: 20, cutOffs: 21,
 		versionBefore: "1.0", versionNow: "1.1", versionInstalled: "1.2",
 		touched: true, leftover: true, stopped: true, rebooted: true, overdue: true, accepted: true, deferred: at(11),
 		resets: 9, errors: 10, unanswered: 11, executes: 12, attempts: 13, retries: 14,
@@ -40,7 +41,7 @@ const goldenResource, goldenGap, goldenCutOffs = "072f332f302f3139", "14", "15"
 
 func TestRecord(t *testing.T) {
 	for field, value := range reflect.ValueOf(*full()).Fields() {
-		if value.IsZero() && field.Name != "cause" && field.Name != "tookLate" { // those last for an event or two
+		if value.IsZero() && !slices.Contains([]string{"cause", "tookLate", "target", "list"}, field.Name) { // two are brief, two are in withList
 			t.Errorf("%s has no value here: is it stored?", field.Name)
 		}
 	}
@@ -60,7 +61,35 @@ func TestRecord(t *testing.T) {
 	}
 }
 
+func withList() *Job {
+	j := full()
+	j.target, j.list = target{componentKind, 2}, &list{
+		items: []item{{Package{"modem", "2", "/m"}, componentKind, true, true, true, lwm2m.NewPath(3, 0, 19), 2, held, "note"}},
+		only:  true, arguments: "0", strangers: []uint16{3}, losses: 4, free: 5, watched: lwm2m.NewPath(9, 0, 1), newVersion: "6", usualGap: 7,
+	}
+	return j
+}
+
+const goldenList = "02" + "010205" + "0104" + "07" + "01" + "01300136" + "062f392f302f31" + "0103" +
+	"01" + "010102" + "07" + "056d6f64656d0132022f6d046e6f7465" + "072f332f302f3139"
+
+func TestRecordWithList(t *testing.T) {
+	record := withList().Append(nil)
+	if got := hex.EncodeToString(record); got != goldenList+golden[2:] {
+		t.Errorf("the record is %s", got)
+	}
+	if j, err := Parse(record); err != nil || !reflect.DeepEqual(j, withList()) {
+		t.Errorf("read as %+v, %v", j, err)
+	}
+	for n := range len(goldenList) / 2 {
+		if _, err := Parse(record[:n]); err == nil {
+			t.Errorf("the first %d bytes are a job", n)
+		}
+	}
+}
+
 func FuzzRecord(f *testing.F) {
+	f.Add(withList().Append(nil))
 	f.Add(full().Append(nil))
 	f.Add(new(Job).Append(nil))
 	f.Fuzz(func(t *testing.T, record []byte) {

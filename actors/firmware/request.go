@@ -24,25 +24,40 @@ const (
 	Reboot
 	WriteURI
 	WriteBlock
-	Execute
+	Execute  // installs, or removes a package
+	MakeWay  // Uninstall for an update
+	Activate // a package
+	Create   // an instance for a package
 	steps
 )
 
-// targets are the method and the path of each step.
-var targets = [steps]struct {
-	method coap.Code
-	path   lwm2m.Path
-}{
-	ReadVersion:    {coap.GET, pathVersion},
-	ReadBattery:    {coap.GET, pathBattery},
-	ReadObject:     {coap.GET, pathObject},
-	ResetByURI:     {coap.PUT, pathURI},
-	ResetByPackage: {coap.PUT, pathPackage},
-	ResetByCancel:  {coap.POST, pathCancel},
-	Reboot:         {coap.POST, pathReboot},
-	WriteURI:       {coap.PUT, pathURI},
-	WriteBlock:     {coap.PUT, pathPackage},
-	Execute:        {coap.POST, pathUpdate},
+// address is the method and the path of the job's step.
+func (j *Job) address() (coap.Code, lwm2m.Path) {
+	switch l := j.layout(); j.step {
+	case None:
+		return coap.Empty, lwm2m.Path{}
+	case ReadVersion:
+		return coap.GET, j.VersionPath()
+	case ReadBattery:
+		return coap.GET, pathBattery
+	case ReadObject:
+		return coap.GET, j.readPath()
+	case ResetByURI, WriteURI:
+		return coap.PUT, j.path(l.uri)
+	case ResetByPackage, WriteBlock:
+		return coap.PUT, j.path(l.image)
+	case Reboot:
+		return coap.POST, pathReboot
+	case Activate:
+		return coap.POST, j.path(activateResource)
+	case Create:
+		return coap.POST, j.readPath().Child(j.list.free)
+	case Execute:
+		if !j.removes() {
+			return coap.POST, j.path(l.install)
+		}
+	}
+	return coap.POST, j.path(j.layout().cancel)
 }
 
 func (s Step) writes() bool { return s > ReadObject }
@@ -54,6 +69,8 @@ type Request struct {
 	Path   lwm2m.Path
 	URI    string     // of WriteURI
 	Block  coap.Block // of WriteBlock
+	// Arguments are those of an Execute, as it sends them.
+	Arguments string
 
 	Token     string // "": a new one
 	Repeat    bool   // it is the same datagram again, with MessageID
@@ -75,8 +92,14 @@ func (j *Job) Next(now time.Time, d *Device) Request {
 		j.Stage = Check
 	}
 	switch {
-	case j.Stage == Check && !d.HasObject:
+	case j.Stage == Check && j.kind == firmwareKind && !d.HasObject && d.HasComponents:
+		m.takeForComponent()
+		return j.Next(now, d)
+	case j.Stage == Check && j.kind == firmwareKind && !d.HasObject:
 		m.failFor(participant.Unfit, "The device has no firmware object: its registration does not list /5.")
+	case j.surveys() && j.step == ReadObject && !(j.kind == componentKind && d.HasComponents || j.kind == packageKind && d.HasPackages):
+		m.survey(nil)
+		return j.Next(now, d)
 	case j.stopped && j.step == Execute:
 		m.read(0)
 	case j.sent.Token != "" && (now.Sub(j.sent.at) >= exchange.ExchangeLifetime || m.isOutOfTime()):
@@ -92,10 +115,14 @@ func (j *Job) Next(now time.Time, d *Device) Request {
 func (j *Job) Awaited() (r Request, ok bool) { return j.request(), j.sent.Token != "" }
 
 func (j *Job) request() Request {
-	r := Request{Step: j.step, Method: targets[j.step].method, Path: targets[j.step].path}
-	switch j.step {
-	case ReadVersion:
-		r.Path = j.VersionPath()
+	r := Request{Step: j.step}
+	switch r.Method, r.Path = j.address(); j.step {
+	case MakeWay:
+		r.Arguments = "1"
+	case Execute:
+		if j.kind == componentKind {
+			r.Arguments = j.list.arguments
+		}
 	case WriteURI:
 		r.URI = j.uri
 	case WriteBlock:
@@ -117,7 +144,7 @@ func (m machine) giveUpWrite() {
 	case m.step == WriteBlock:
 		m.fail("The device does not answer blocks of %d bytes. Try a smaller fwUpdateBlockSize.", m.blockSize)
 	default:
-		m.fail("The device answers reads, but not the request to %s.", targets[m.step].path)
+		m.fail("The device answers reads, but not the request to %s.", m.request().Path)
 	}
 }
 

@@ -31,13 +31,20 @@ const (
 	needsState           // it may have taken block 0 twice, which later blocks do not show
 )
 
-// HasLeftover reports that the device may hold bytes of a push without showing it.
-func (j *Job) HasLeftover() bool {
-	return j.leftover || j.delivery == byPush && j.offered > 0 && !j.started && !j.cleared
+// HasLeftover reports that object 5 may hold bytes of a push without showing it.
+func (j *Job) HasLeftover() bool { return j.leftover || j.kind == firmwareKind && j.pushBrokeOff() }
+
+func (j *Job) pushBrokeOff() bool {
+	return j.delivery == byPush && j.offered > 0 && !j.started && !j.cleared
+}
+
+// hidesBytes is HasLeftover for the job's target. Object 9 has no reset in state 0.
+func (j *Job) hidesBytes() bool {
+	return j.kind == firmwareKind && j.leftover || j.kind != packageKind && j.pushBrokeOff()
 }
 
 // noteCleared notes that the device holds no bytes, or shows them by its state.
-func (j *Job) noteCleared() { j.leftover, j.cleared = false, true }
+func (j *Job) noteCleared() { j.leftover, j.cleared = j.leftover && j.kind != firmwareKind, true }
 
 // resetAnswered reads the state back: Zephyr takes a zero byte for an image. A device that
 // refuses the zero byte for good does not hide bytes in state 0.

@@ -30,9 +30,12 @@ func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareSta
 		Phase: phaseNames[preparePhase], State: j.Stage.String(), Text: j.describe(now),
 		Delivery: j.deliveryName(), Bytes: j.bytes, Size: j.Image.Size,
 		BytesPerSecond: math.Round(j.rate.perSecond()*10) / 10,
-		Attempt:        j.attempts, LastFailure: j.lastFailure, Result: j.result,
+		Attempt:        j.attempts, LastFailure: j.lastFailure, Result: j.kind.reported(j.result),
 		VersionBefore: j.versionBefore, VersionNow: j.versionNow,
 		Late: j.late(now), Cancellable: j.Cancellable(), Ended: shown(j.ended),
+	}
+	if !j.Ended() {
+		s.Text = j.label() + s.Text
 	}
 	if !j.Image.IsZero() {
 		s.SHA256 = hex.EncodeToString(j.Image.SHA256[:])
@@ -47,7 +50,7 @@ func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareSta
 	case s.Late:
 		s.Advice = "Visit the device, or cycle its power. Its return gives the update its verdict."
 	case j.Stage == Failed:
-		s.Advice = resultAdvice(j.result)
+		s.Advice = j.resultAdvice(j.result)
 	}
 	if !j.Ended() {
 		why, until := j.whyWaits(now, away)
@@ -68,18 +71,30 @@ func (j *Job) describe(now time.Time) string {
 	case Planned:
 		return "Not begun."
 	case Check:
+		if j.surveys() {
+			return "Reading what the device has installed."
+		}
 		return "Reading the device's version and firmware state."
 	case Reset:
+		if j.step == MakeWay {
+			return "Telling the device to make way for the update."
+		}
 		return "Clearing an older package from the device."
 	case Push, Pull:
 		return j.describeTransfer()
 	case Retry:
 		return j.lastFailure + " It begins again."
 	case Ready:
+		if j.removes() {
+			return "It is to be removed."
+		}
 		return "The package is delivered."
 	case Install:
 		if j.late(now) {
 			return fmt.Sprintf("Not back from the installation that began at %s.", clock(j.began[installPhase]))
+		}
+		if j.removes() {
+			return "Removing."
 		}
 		return "Installing."
 	case Probation:

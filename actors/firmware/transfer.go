@@ -60,7 +60,7 @@ func (m machine) mayHoldPackage(r reading) bool {
 
 // installsByItself reports a device that does not wait for Execute (/5/0/14).
 func (m machine) installsByItself(r reading) bool {
-	return r.state == stateUpdating || r.state == stateIdle && m.ChangedVersion()
+	return r.state == stateUpdating || r.installed || r.state == stateIdle && m.ChangedVersion()
 }
 
 // transferFailed reports a result that is a failure of this attempt. One that was
@@ -83,7 +83,7 @@ func (m machine) handleResult(r reading) {
 		m.noteCleared() // the device has ended the transfer itself
 	}
 	m.result = r.result
-	why := resultText(r.result)
+	why := m.resultText(r.result) + r.conflictRemark()
 	switch r.result {
 	case resultNoMemory:
 		m.blockSize = min(m.blockSize, 256)

@@ -19,7 +19,12 @@ func VersionText(v lwm2m.Value) string { return text(v) }
 func (j *Job) KnowsVersion() bool { return j.versionBefore != "" }
 
 // VersionPath is the resource from which the job reads the version.
-func (j *Job) VersionPath() lwm2m.Path { return cmp.Or(j.VersionResource, pathVersion) }
+func (j *Job) VersionPath() lwm2m.Path {
+	if j.kind != firmwareKind && !j.surveys() {
+		return j.path(j.layout().version)
+	}
+	return cmp.Or(j.VersionResource, pathVersion)
+}
 
 // isOtherPackage reports that the job reads /3/0/3, which is known to tell of another package.
 func (j *Job) isOtherPackage(d *Device) bool {
@@ -36,7 +41,7 @@ func (m machine) mustShowVersion() bool {
 // bootedOtherImage reports a device of a campaign that shows a third version, and either reports no
 // success or has gone down where the package goes up. Otherwise the package may just be named differently.
 func (m machine) bootedOtherImage(result int) bool {
-	if !m.device.InCampaign || m.device.fixedVersion || !m.ChangedVersion() || strings.Contains(m.versionNow, m.Package.Version) {
+	if m.kind != firmwareKind || !m.device.InCampaign || m.device.fixedVersion || !m.ChangedVersion() || strings.Contains(m.versionNow, m.Package.Version) {
 		return false
 	}
 	down := words.CompareVersions(m.versionNow, m.versionBefore) < 0 && words.CompareVersions(m.Package.Version, m.versionBefore) > 0
@@ -47,7 +52,7 @@ func (m machine) bootedOtherImage(result int) bool {
 // package is not the one that /3/0/3 tells of.
 func (j *Job) RunningVersion(d *Device) (version string, isFirmware bool) {
 	shown := j.ChangedVersion() || j.runsPackage() && !j.isOtherPackage(d)
-	return cmp.Or(j.versionNow, j.Package.Version), j.VersionPath() == pathVersion && (shown || j.versionNow == "")
+	return cmp.Or(j.versionNow, j.Package.Version), j.kind == firmwareKind && j.VersionPath() == pathVersion && (shown || j.versionNow == "")
 }
 
 // versionRemark ends the verdict of a failure after which the device does not run its old version.
@@ -62,6 +67,8 @@ func (j *Job) versionRemark() string {
 func (j *Job) successText(d *Device) string {
 	unchanged := j.versionNow == j.versionBefore
 	switch {
+	case j.kind != firmwareKind:
+		return "Installed."
 	case j.versionNow == "":
 		return fmt.Sprintf("Installed. The device reports no version (%s).", j.VersionPath())
 	case unchanged && j.isOtherPackage(d):

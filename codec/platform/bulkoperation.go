@@ -197,6 +197,9 @@ func (b *BulkOperation) Summary() string {
 	if json.Unmarshal(n.Fragments.Get("c8y_Firmware"), &firmware) == nil {
 		return "firmware " + firmware.Name + " " + firmware.Version
 	}
+	if list := n.Fragments.SoftwareUpdate(); list != nil {
+		return "software " + list.String()
+	}
 	if asked := n.Fragments.Without(annotations...); n.Text == "" && len(asked) > 0 {
 		return asked[0].Name
 	}

@@ -19,7 +19,6 @@ func SupportedOperations() []string {
 
 // unserved are operations that the platform defines, and that are not carried out here.
 var unserved = []string{
-	"c8y_SoftwareUpdate", "c8y_SoftwareList", "c8y_Software", "c8y_DeviceProfile",
 	"c8y_UploadConfigFile", "c8y_DownloadConfigFile", "c8y_Configuration", "c8y_SendConfiguration", "c8y_LogfileRequest",
 }
 
@@ -30,15 +29,16 @@ func (n NewOperation) ForLwM2M() (NewOperation, error) {
 	asks := commandName
 	strange := ""
 	for _, f := range n.Fragments {
-		text, known := meanings[f.Name]
+		text := meanings[f.Name]
+		var err error
 		if f.Name == FirmwareFragment {
-			var err error
-			if text, err = firmwareCommand(f.Raw); err != nil {
-				return n, err
-			}
-			known = true
+			text, err = firmwareCommand(f.Raw)
+		} else if slices.Contains(SoftwareOperations(), f.Name) {
+			text, err = softwareCommand(f, n.Fragments)
 		}
-		switch {
+		switch known := text != ""; {
+		case err != nil:
+			return n, err
 		case slices.Contains(unserved, f.Name):
 			return n, fmt.Errorf("%w: %s is not carried out for LwM2M devices yet: write the resources that it is about by %s", ErrShape, f.Name, commandName)
 		case known && n.Text != "" && strings.TrimSpace(n.Text) != text:

@@ -29,8 +29,23 @@ func TestMeanings(t *testing.T) {
 		`"c8y_Firmware":{"name":"a","version":1.10}`:                           "!the texts name, version and url",
 		`"c8y_Firmware":{"name":"a","version":"1","url":"a.bin"}`:              "!expected a url such as",
 		`"c8y_Firmware":{}`: "!expected a url, or the name and the version",
-		`"c8y_SoftwareUpdate":[{"name":"a","action":"install"}],"description":"install"`: "!c8y_SoftwareUpdate is not carried out",
-		`"c8y_DeviceProfile":{},"profileId":"5","profileName":"p"`:                       "!c8y_DeviceProfile is not carried out",
+		`"c8y_SoftwareUpdate":[{"name":"a","action":"install"}],"description":"install"`: "!item 1: expected a name and a version",
+		`"c8y_DeviceProfile":{},"profileId":"5","profileName":"p"`:                       "!expected something to install",
+		`"c8y_UploadConfigFile":{}`: "!c8y_UploadConfigFile is not carried out",
+
+		`"c8y_SoftwareUpdate":[{"id":"7","name":"a","version":"1","url":" ","action":"delete"}]`: `swupdate [{"name":"a","version":"1","action":"delete"}]`,
+		`"c8y_SoftwareUpdate":[{"name":"a","softwareType":"component","action":"delete"}]`:       "!expected a package to delete",
+		`"c8y_SoftwareUpdate":[{"name":"a","version":"1"},{"name":"a","version":"2"}]`:           "!each name once",
+		`"c8y_SoftwareUpdate":[{"name":"a","version":"1","action":"remove"}]`:                    "!install or delete",
+		`"c8y_SoftwareList":[]`:                          `swupdate -only []`,
+		`"c8y_SoftwareList":{}`:                          "!expected a list",
+		`"c8y_SoftwareList":[],"c8y_Software":{"a":"1"}`: "!ask for two things",
+		`"c8y_Software":{"b":"2","a":"1"}`:               `swupdate -only [{"name":"a","version":"1"},{"name":"b","version":"2"}]`,
+		`"c8y_DeviceProfile":{"software":[{"name":"a","version":"1"}],"configuration":[{}]}`:                                                     "!no configuration files",
+		`"c8y_DeviceProfile":{"software":[{"name":"a","version":"1"}],"firmware":{"name":"a","version":"2","isPatch":false},"configuration":[]}`: `swupdate [{"name":"a","version":"2","softwareType":"firmware"},{"name":"a","version":"1"}]`,
+		// The server's own list counts only while it completes what is asked.
+		`"c8y_Software":{"a":"1"},"dormouse_Software":{"only":true,"software":[{"name":"a","version":"1","url":"coap://h/?a&b"}]}`: `swupdate -only [{"name":"a","version":"1","url":"coap://h/?a&b"}]`,
+		`"c8y_Software":{"a":"2"},"dormouse_Software":{"only":true,"software":[{"name":"a","version":"1","url":"coap://h/"}]}`:     `swupdate -only [{"name":"a","version":"2"}]`,
 	} {
 		n, err := ParseNewOperation([]byte(`{"deviceId":"7",` + body + `}`))
 		if err != nil {

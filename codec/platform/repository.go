@@ -15,8 +15,17 @@ const (
 	VersionType = "c8y_FirmwareBinary"
 )
 
+// The software repository is the same with other types. It holds components and packages.
+const (
+	SoftwarePackageType = "c8y_Software"
+	SoftwareVersionType = "c8y_SoftwareBinary"
+)
+
 // PackagesPath shows the firmware repository in one piece.
 const PackagesPath = "/service/lwm2m-agent/firmware"
+
+// SoftwarePath shows the software repository in the same way.
+const SoftwarePath = "/service/lwm2m-agent/software"
 
 // FirmwarePackages lists the firmware repository. Truncated is set if the list is incomplete.
 type FirmwarePackages struct {

@@ -29,6 +29,10 @@ const (
 	Unverified    Cause = "unverified"
 	CommandFailed Cause = "command-failed"
 	NotKept       Cause = "not-kept"
+	Conflict      Cause = "conflict"   // result 12 of object 33629
+	Dependency    Cause = "dependency" // result 13
+	NotRemoved    Cause = "not-removed"
+	WrongVersion  Cause = "wrong-version"
 )
 
 // Why a device was taken out.
@@ -75,6 +79,10 @@ var causeTexts = map[Cause]struct{ text, advice string }{
 	Unverified:    {"It is not known whether the change was made", "Look at one of the devices before you retry."},
 	CommandFailed: {"The command failed", readReason},
 	NotKept:       {"The device does not keep a value of the profile", "The reason names the value. Check that this model allows it, and does not round it."},
+	Conflict:      {"The package conflicts with that of another component", "The reason names the component. Update both in one list."},
+	Dependency:    {"The package needs another component that is missing or does not fit", "The reason names the component. Update both in one list."},
+	NotRemoved:    {"The device did not remove the package", readReason},
+	WrongVersion:  {"The device shows another version than the package says", "Compare the version inside the package with that of the update."},
 
 	Unfit:     {"Does not meet the requirements", ""},
 	Excluded:  {"Excluded", ""},

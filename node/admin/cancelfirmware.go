@@ -32,7 +32,7 @@ func (s *site) cancelFirmware(_ http.ResponseWriter, r *http.Request, device ids
 	for _, op := range list.Items {
 		status, hasJob := op.Fragments.FirmwareStatus()
 		running := hasJob && status.Ended.IsZero()
-		if running || op.Fragments.Get(platform.FirmwareFragment) != nil {
+		if running || op.Fragments.Get(platform.FirmwareFragment) != nil || op.Fragments.SoftwareUpdate() != nil {
 			ended, err := s.in(r).UpdateOperation(r.Context(), op.ID, platform.OperationChange{Status: platform.Failed, Reason: "cancelled"})
 			return operationAnswer(r, http.StatusOK, &ended), err
 		}

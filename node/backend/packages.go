@@ -22,6 +22,12 @@ type Packages interface {
 	UpdatesUsing(ctx context.Context, id ids.Object) (int64, error)
 }
 
+// SoftwarePackages is Packages for the software repository, which holds components and packages.
+type SoftwarePackages interface {
+	SoftwarePackages(ctx context.Context, deviceType string) (FirmwarePackages, error)
+	SoftwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
+}
+
 // The types of the repository are in package platform, where the client finds them too.
 type (
 	FirmwarePackages = platform.FirmwarePackages

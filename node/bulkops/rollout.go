@@ -29,7 +29,9 @@ const (
 func updatesIn(text string) (list []platform.FirmwareUpdate) {
 	lines, _ := command.Parse(text) // a malformed one updates nothing
 	for _, line := range lines {
-		if line.Firmware != nil {
+		if all := line.Packages(); len(all) > 0 {
+			list = append(list, all...)
+		} else if line.Firmware != nil { // a list that only removes
 			list = append(list, *line.Firmware)
 		}
 	}
@@ -86,7 +88,9 @@ func EachRollout(from endpoint.State, shard ids.Shard, now time.Time, visit func
 }
 
 func mentionsUpdate(record []byte) bool {
-	return bytes.Contains(record, []byte(platform.FirmwareFragment)) || bytes.Contains(record, []byte(command.FirmwareUpdate.String()))
+	return bytes.Contains(record, []byte(platform.FirmwareFragment)) || bytes.Contains(record, []byte(command.FirmwareUpdate.String())) ||
+		bytes.Contains(record, []byte(command.SoftwareUpdate.String())) || bytes.Contains(record, []byte("_Software")) ||
+		bytes.Contains(record, []byte(platform.DeviceProfileFragment))
 }
 
 // recountOverdue counts the finished rollouts of a shard whose verdicts may have been corrected.

@@ -19,9 +19,9 @@ import (
 
 // completeFirmware checks each firmware update in a new operation, and fills in a missing URL
 // from the firmware repository. If the operation is a single update, it also gets the fragment
-// c8y_Firmware. If pin is true, the URL of a file is pinned to the file's present content.
+// c8y_Firmware or dormouse_Software. If pin is true, the URL of a file is pinned to the file's present content.
 func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, pin bool) (platform.NewOperation, error) {
-	if !strings.Contains(n.Text, command.FirmwareUpdate.String()) {
+	if !command.MentionsUpdate(n.Text) {
 		return n, nil
 	}
 	lines, err := command.Parse(n.Text)
@@ -33,10 +33,18 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 		if line.Firmware == nil {
 			continue
 		}
+		n.Fragments = n.Fragments.Without(platform.FirmwareStatusFragment) // a copy of an earlier operation has its old status
+		if line.Software != nil {
+			if err := f.completeSoftware(ctx, n.Device, line.Software, pin); err != nil {
+				return n, err
+			}
+			texts[line.Number-1] = line.Software.Command()
+			continue
+		}
 		if len(lines) == 1 {
 			line.Firmware.VersionResource = platform.VersionResourceOf(n.Fragments)
 		}
-		packages, err := f.checkPackage(ctx, n.Device, line.Firmware)
+		packages, err := f.checkPackage(ctx, firmwareRepository, n.Device, line.Firmware)
 		if err == nil && pin {
 			err = f.pinFile(ctx, line.Firmware, packages)
 		}
@@ -44,10 +52,11 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 			return n, err
 		}
 		texts[line.Number-1] = line.Firmware.Command()
-		n.Fragments = n.Fragments.Without(platform.FirmwareStatusFragment) // a copy of an earlier operation has its old status
 	}
 	n.Text = strings.Join(texts, "\n")
-	if len(lines) == 1 && lines[0].Firmware != nil {
+	if len(lines) == 1 && lines[0].Software != nil {
+		n.Fragments = n.Fragments.With(platform.SoftwareFragment, lines[0].Software.JSON())
+	} else if len(lines) == 1 && lines[0].Firmware != nil {
 		given, _ := platform.ParseFragments(n.Fragments.Get(platform.FirmwareFragment))
 		complete, _ := platform.ParseFragments(lines[0].Firmware.JSON())
 		n.Fragments = n.Fragments.With(platform.FirmwareFragment, given.Merge(complete).Append(nil))
@@ -57,7 +66,7 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 
 // checkPackage refuses an update whose package does not exist or is for another device type. It
 // fills in the update's URL and version resource, and returns the packages with that URL.
-func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
+func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
 	if err := format.Require(f.level(), format.Second, "update firmware"); err != nil {
 		return nil, err
 	}
@@ -77,15 +86,15 @@ func (f *Fleet) checkPackage(ctx context.Context, id ids.Object, u *platform.Fir
 	case isFile:
 		packages, err = f.packagesOfFile(ctx, file)
 	case u.URL == "":
-		packages, err = f.resolveVersionURL(ctx, u)
+		packages, err = f.resolveVersionURL(ctx, r, u)
 	default:
-		packages, err = f.packagesOfURL(ctx, u.URL)
+		packages, err = f.packagesOfURL(ctx, r, u.URL)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if deviceURL, _ := device.Fragments.Text("fwUpdateURL"); u.URL == "" && deviceURL == "" {
-		return nil, backend.Refuse(backend.ErrUnprocessable, "The repository has no version %q of the firmware %q.", u.Version, u.Name)
+	if u.URL == "" && !r.needsNoURL(&device, u) {
+		return nil, backend.Refuse(backend.ErrUnprocessable, "The repository has no version %q of the %s %q.", u.Version, r.noun, u.Name)
 	}
 	if err := f.completeVersionResource(u, packages); err != nil {
 		return nil, err
@@ -179,9 +188,9 @@ func (f *Fleet) packagesOfFile(ctx context.Context, file ids.Object) (packages [
 // packagesOfURL returns the firmware packages that have a version at this external URL. A bulk
 // operation checks a hundred devices at a time, so concurrent calls share one read of the
 // repository.
-func (f *Fleet) packagesOfURL(ctx context.Context, address string) (packages []backend.FirmwarePackage, err error) {
-	all, err, _ := f.updates.repositoryReads.Do(f.whose.tenant, func() (any, error) {
-		return f.FirmwarePackages(context.WithoutCancel(ctx), "")
+func (f *Fleet) packagesOfURL(ctx context.Context, r repository, address string) (packages []backend.FirmwarePackage, err error) {
+	all, err, _ := f.updates.repositoryReads.Do(r.noun+" "+f.whose.tenant, func() (any, error) {
+		return f.readRepository(context.WithoutCancel(ctx), r, "")
 	})
 	for _, p := range all.(backend.FirmwarePackages).Packages {
 		if slices.ContainsFunc(p.Versions, func(v backend.FirmwareVersion) bool { return v.URL == address }) {
@@ -193,8 +202,8 @@ func (f *Fleet) packagesOfURL(ctx context.Context, address string) (packages []b
 
 // resolveVersionURL sets u.URL to that of the repository's version with the update's name and
 // version, and returns the packages that have it. It refuses if they have different URLs.
-func (f *Fleet) resolveVersionURL(ctx context.Context, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
-	all, err := f.FirmwarePackages(ctx, "")
+func (f *Fleet) resolveVersionURL(ctx context.Context, r repository, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
+	all, err := f.readRepository(ctx, r, "")
 	for _, p := range all.Packages {
 		for _, v := range p.Versions {
 			if p.Name != u.Name || v.Version != u.Version {

@@ -32,7 +32,11 @@ const (
 // FirmwarePackages implements backend.Packages. The packages are sorted by name. If deviceType is
 // not empty, it leaves out those for other types.
 func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all backend.FirmwarePackages, err error) {
-	s, err := filter.Language{}.Selection(url.Values{"type": {platform.PackageType}})
+	return f.readRepository(ctx, firmwareRepository, deviceType)
+}
+
+func (f *Fleet) readRepository(ctx context.Context, r repository, deviceType string) (all backend.FirmwarePackages, err error) {
+	s, err := filter.Language{}.Selection(url.Values{"type": {r.packageType}})
 	if err != nil {
 		return all, err
 	}
@@ -64,10 +68,14 @@ func (f *Fleet) FirmwarePackages(ctx context.Context, deviceType string) (all ba
 // FirmwarePackage implements backend.Packages. Each version comes with its file, and with the
 // number of updates that use it.
 func (f *Fleet) FirmwarePackage(ctx context.Context, id ids.Object) (p backend.FirmwarePackage, err error) {
+	return f.describePackage(ctx, firmwareRepository, id)
+}
+
+func (f *Fleet) describePackage(ctx context.Context, r repository, id ids.Object) (p backend.FirmwarePackage, err error) {
 	v := f.request()
 	m, found, err := v.other(id)
-	if err == nil && (!found || m.Type != platform.PackageType) {
-		err = backend.Refuse(backend.ErrNotFound, "There is no firmware package with ID %s.", id)
+	if err == nil && (!found || m.Type != r.packageType) {
+		err = backend.Refuse(backend.ErrNotFound, "There is no %s package with ID %s.", r.noun, id)
 	}
 	if err != nil {
 		return p, err
@@ -94,9 +102,9 @@ func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (count int64, e
 	case err != nil || !found:
 	case m.Has(platform.IsBinary):
 		p.Versions = []backend.FirmwareVersion{{URL: platform.BinaryAddress(id)}}
-	case m.Type == platform.VersionType:
+	case m.Type == platform.VersionType, m.Type == platform.SoftwareVersionType:
 		p.Versions = []backend.FirmwareVersion{toFirmwareVersion(&m)}
-	case m.Type == platform.PackageType:
+	case m.Type == platform.PackageType, m.Type == platform.SoftwarePackageType:
 		p, err = f.readPackage(ctx, &m)
 	}
 	if err != nil {
@@ -121,7 +129,7 @@ func (f *Fleet) readPackage(ctx context.Context, m *platform.ManagedObject) (bac
 		p.Versions = append(p.Versions, backend.FirmwareVersion{ID: p.ID, Version: memberText(m, "version"), URL: address, Created: m.Created})
 	}
 	for i := range children.Items {
-		if child := &children.Items[i]; child.Type == platform.VersionType {
+		if child := &children.Items[i]; child.Type == m.Type+"Binary" {
 			p.Versions = append(p.Versions, toFirmwareVersion(child))
 		}
 	}
@@ -130,8 +138,12 @@ func (f *Fleet) readPackage(ctx context.Context, m *platform.ManagedObject) (bac
 }
 
 func toFirmwareVersion(m *platform.ManagedObject) backend.FirmwareVersion {
+	fragment := platform.PackageType // a version has a fragment named as the type of its package
+	if m.Type == platform.SoftwareVersionType {
+		fragment = platform.SoftwarePackageType
+	}
 	return backend.FirmwareVersion{
-		ID: m.ID.String(), Version: memberText(m, "c8y_Firmware", "version"), URL: memberText(m, "c8y_Firmware", "url"),
+		ID: m.ID.String(), Version: memberText(m, fragment, "version"), URL: memberText(m, fragment, "url"),
 		Dependency: memberText(m, "c8y_Patch", "dependency"), Created: m.Created,
 		VersionResource: memberText(m, "c8y_Firmware", "versionResource"),
 	}
@@ -194,9 +206,11 @@ func (v view) countUpdates(ctx context.Context, versions []backend.FirmwareVersi
 	}
 	for shard := range ids.Shard(v.env.Shards) {
 		err := firmware.Each(v.state, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
-			source := canonicalURL(job.Package.URL)
-			if _, wanted := counts[source]; wanted && job.NeedsImage() && v.whose.has(job.Tenant) {
-				counts[source]++
+			for _, p := range job.Packages() {
+				source := canonicalURL(p.URL)
+				if _, wanted := counts[source]; wanted && v.whose.has(job.Tenant) {
+					counts[source]++
+				}
 			}
 			return ctx.Err() == nil
 		})

@@ -26,6 +26,8 @@ const (
 type Part struct {
 	Terms    participant.Terms
 	Progress participant.Progress
+	// Subjects are what a campaign of the kind Firmware changes.
+	Subjects Subjects
 	// Command makes the operation of the next attempt. It is empty if there can be none.
 	Command Command
 	// Rollout decides on the lines of the operation. Only an open part of a profile has one.

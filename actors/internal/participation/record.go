@@ -20,6 +20,8 @@ const (
 	recordVersion = 1
 	// alarmsVersion has a choice of alarms behind each part. Only campaigns of format level 4 have one.
 	alarmsVersion = 2
+	// subjectsVersion has the subjects behind that. Likewise only campaigns of format level 4 have any.
+	subjectsVersion = 3
 )
 
 var errRecord = fmt.Errorf("participation: the record of a device's campaigns: %w", wire.ErrFields)
@@ -30,10 +32,19 @@ func Append(dst []byte, parts []*Part) []byte {
 	if slices.ContainsFunc(parts, func(p *Part) bool { return p.Terms.WatchAlarms != "" }) {
 		version = alarmsVersion
 	}
+	if slices.ContainsFunc(parts, func(p *Part) bool { return p.Subjects != nil }) {
+		version = subjectsVersion
+	}
 	dst = append(dst, version)
 	for _, p := range parts {
-		if dst = p.append(dst); version == alarmsVersion {
+		if dst = p.append(dst); version >= alarmsVersion {
 			dst = wire.AppendText(dst, string(p.Terms.WatchAlarms))
+		}
+		if version == subjectsVersion {
+			dst = append(dst, byte(len(p.Subjects))) // those of one list
+			for _, name := range p.Subjects {
+				dst = wire.AppendText(dst, name)
+			}
 		}
 	}
 	return dst
@@ -43,13 +54,18 @@ func Append(dst []byte, parts []*Part) []byte {
 func Parse(b []byte) (parts []*Part, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
-	if version != recordVersion && version != alarmsVersion {
+	if version < recordVersion || version > subjectsVersion {
 		return nil, errRecord
 	}
 	for f.Len() > 0 && len(parts) < MaxParts {
 		p := parsePart(&f)
-		if parts = append(parts, p); version == alarmsVersion {
+		if parts = append(parts, p); version >= alarmsVersion {
 			p.Terms.WatchAlarms = participant.AlarmChoice(f.Text())
+		}
+		if version == subjectsVersion {
+			for range f.Byte() {
+				p.Subjects = append(p.Subjects, f.Text())
+			}
 		}
 	}
 	if f.Err() != nil {

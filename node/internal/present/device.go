@@ -3,6 +3,7 @@ package present
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -68,10 +69,16 @@ type RequiredAvailability struct {
 // ownFragments are those that the server makes.
 func (d *Device) ownFragments() platform.Fragments {
 	status, connection := d.Status()
+	supported := platform.SupportedOperations()
+	if d.Contact.Gateway != 0 {
+		supported = slices.DeleteFunc(supported, func(name string) bool { return name == platform.FirmwareFragment })
+	} else if d.Record.TakesSoftware() {
+		supported = append(supported, platform.SoftwareOperations()...)
+	}
 	own := platform.Fragments{
 		{Name: "c8y_IsDevice", Raw: json.RawMessage("{}")},
 		{Name: "lwm2mEndpoint", Raw: raw(d.Record.Name)},
-		{Name: "c8y_SupportedOperations", Raw: raw(platform.SupportedOperations())},
+		{Name: "c8y_SupportedOperations", Raw: raw(supported)},
 		{Name: "c8y_Availability", Raw: raw(Availability{status, Stamp(d.Contact.LastContact)})},
 		{Name: "c8y_RequiredAvailability", Raw: raw(RequiredAvailability{d.Record.RequiredMinutes()})},
 		{Name: "c8y_Connection", Raw: json.RawMessage(`{"status":"` + connection + `"}`)},

@@ -12,7 +12,7 @@ import (
 	"dormouse/internal/participant"
 )
 
-// Kind says what the plan changes. A prototype that is one firmware update is Firmware.
+// Kind says what the plan changes. A prototype that is one update of firmware or software is Firmware.
 func (p *Plan) Kind() participant.Kind {
 	switch {
 	case p.Profile != nil:
@@ -37,6 +37,17 @@ func (p *Plan) FirmwareUpdate() *platform.FirmwareUpdate {
 	}
 	lines[0].Firmware.VersionResource = platform.VersionResourceOf(n.Fragments)
 	return lines[0].Firmware
+}
+
+// SoftwareUpdate returns the list of components and packages that devices get, or nil.
+func (p *Plan) SoftwareUpdate() *platform.SoftwareUpdate {
+	if p.Prototype == nil {
+		return nil
+	}
+	if _, lines, _ := parsePrototype(p.Prototype); len(lines) == 1 { // ParsePlan has checked it
+		return lines[0].Software
+	}
+	return nil
 }
 
 // parsePrototype returns an operation, and the lines that an LwM2M device gets for it. It takes
@@ -71,7 +82,9 @@ func (p *Plan) Operation() json.RawMessage {
 // defaultName names a campaign by its change. It has no text of a command, which may hold secrets.
 func (p *Plan) defaultName() string {
 	name := "Command"
-	if u := p.FirmwareUpdate(); u != nil {
+	if list := p.SoftwareUpdate(); list != nil {
+		name = "Software " + list.String()
+	} else if u := p.FirmwareUpdate(); u != nil {
 		name = strings.Join(strings.Fields("Firmware "+u.Name+" "+u.Version), " ")
 	} else if p.Profile != nil {
 		name = "Profile " + p.Profile.Name
@@ -107,5 +120,5 @@ func (p *Plan) Terms(id int64, started time.Time) participant.Terms {
 // tell only the version of its firmware.
 func (p *Plan) NeedsChange(f *Facts) bool {
 	u := p.FirmwareUpdate()
-	return u == nil || u.Force || u.VersionResource != "" || u.Version == "" || u.Version != f.Firmware
+	return u == nil || u.Force || u.VersionResource != "" || u.Version == "" || u.Version != f.Firmware || p.SoftwareUpdate() != nil
 }

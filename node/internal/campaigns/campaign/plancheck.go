@@ -78,7 +78,7 @@ func (p *Plan) checkPrototype() error {
 	case err != nil:
 		return invalid(member, "%s", backend.SentenceOf(err))
 	case len(lines) > 1 && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }):
-		return invalid(member, "%s cannot stand among other lines; make a campaign of each", command.FirmwareUpdate)
+		return invalid(member, "%s cannot stand among other lines, nor can %s; make a campaign of each", command.FirmwareUpdate, command.SoftwareUpdate)
 	}
 	return nil
 }
@@ -179,6 +179,9 @@ func (p *Plan) checkRules() error {
 
 // CheckLevel refuses a plan that nodes of the format level in force could not follow.
 func (p *Plan) CheckLevel(level format.Level) error {
+	if p.SoftwareUpdate() != nil {
+		return format.Require(level, format.Fourth, "update components and software")
+	}
 	if p.WatchAlarms != "" {
 		return format.Require(level, format.Fourth, "choose the alarms of a watch")
 	}

@@ -136,7 +136,7 @@ func (p *Plan) read(r *jsonobject.Reader) {
 func (p *Plan) readChange(r *jsonobject.Reader) {
 	for _, name := range []string{"components", "software"} {
 		if r.Gives(name) {
-			r.Fail(name, "campaigns for these are not built yet; use firmware, profile or operationPrototype")
+			r.Fail(name, "name them in an operationPrototype with c8y_SoftwareUpdate")
 		}
 	}
 	if r.Gives("firmware", "profile", "operationPrototype") {

@@ -50,7 +50,7 @@ func (p *Plan) Dismissal(f *Facts, exclusions []string) *participant.Dismissal {
 		return skip(participant.Unfit, "It is no LwM2M device.")
 	case f.EndDevice:
 		return skip(participant.Unfit, "It is an end device behind a gateway. Those take bulk operations, but no campaigns.")
-	case f.NoFirmware && p.Kind() == participant.Firmware:
+	case f.NoFirmware && p.Kind() == participant.Firmware && p.SoftwareUpdate() == nil: // the job of a list finds that out
 		return skip(participant.Unfit, "It takes no firmware updates: it has no object 5, or they are switched off.")
 	case f.Lacks != "":
 		return skip(participant.Unfit, "It lacks the instance "+f.Lacks+" of the profile.")

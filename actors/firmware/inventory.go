@@ -1,0 +1,66 @@
+package firmware
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+)
+
+// maxInventory bounds the components and packages that a device's c8y_SoftwareList shows.
+const maxInventory = 128
+
+// IsSoftware reports a path in the objects for components and packages.
+func IsSoftware(p lwm2m.Path) bool {
+	return p.Len() > 0 && (p.Object() == PackageObject || p.Object() == ComponentObject)
+}
+
+// UpdateInventory brings a device's c8y_SoftwareList into line with its values. What isGone reports is
+// dropped unless the values show it. It returns nil if nothing changes. Entries that others wrote go with
+// the first change.
+func UpdateInventory(stored json.RawMessage, nodes []lwm2m.Node, isGone func(instance lwm2m.Path) bool) json.RawMessage {
+	var list []platform.InstalledSoftware
+	_ = json.Unmarshal(stored, &list) // there may be none
+	old := map[lwm2m.Path]platform.InstalledSoftware{}
+	now := map[lwm2m.Path]platform.InstalledSoftware{}
+	for _, s := range list {
+		if p, err := lwm2m.ParsePath(s.Path); err == nil && IsSoftware(p) {
+			if old[p] = s; !isGone(p) {
+				now[p] = s
+			}
+		}
+	}
+	for k, name := range map[kind]string{componentKind: platform.SoftwareOfComponent, packageKind: platform.SoftwareOfPackage} {
+		for _, values := range byInstance(layouts[k].object, nodes) {
+			p := values[0].Path.Prefix(2)
+			s, runs := now[p]
+			for _, n := range values {
+				switch l := &layouts[k]; n.Path.Resource() {
+				case l.name:
+					s.Name = text(n.Value)
+				case l.version:
+					s.Version = text(n.Value)
+				case l.state:
+					state, _ := number(n.Value)
+					runs = state == packageInstalled
+				}
+			}
+			if s.Type, s.Path = name, p.String(); s.Name != "" && (runs || k == componentKind) {
+				now[p] = s
+			} else {
+				delete(now, p)
+			}
+		}
+	}
+	if maps.Equal(old, now) {
+		return nil
+	}
+	list = []platform.InstalledSoftware{}
+	for _, p := range slices.SortedFunc(maps.Keys(now), lwm2m.Path.Compare)[:min(len(now), maxInventory)] {
+		list = append(list, now[p])
+	}
+	raw, _ := json.Marshal(list) // only texts
+	return raw
+}

@@ -1,0 +1,118 @@
+package firmware
+
+import (
+	"fmt"
+	"slices"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+)
+
+// maxItems bounds a list with the removals that a whole wanted list adds.
+const maxItems = platform.MaxSoftwareItems + maxInventory
+
+// surveyPackages finds the instance for the next package: the one with its name, else an empty
+// one, else a new one.
+func (m machine) surveyPackages(all readings) {
+	l := m.list
+	if l.only && !m.addRemovals(all) {
+		return
+	}
+	n := l.next(packageKind)
+	for ; n >= 0 && l.items[n].isMetBy(all); n = l.next(packageKind) {
+		l.items[n].progress = unchanged
+	}
+	if n < 0 {
+		m.proceed()
+		return
+	}
+	r, found := all.named(l.items[n].Name)
+	if !found {
+		r, found = all.find(func(r reading) bool { return r.name == "" && r.state == stateIdle && !r.installed })
+	}
+	switch {
+	case found:
+		m.beginAt(n, packageKind, r)
+	case !m.device.HasPackages:
+		m.failItem(l.items[n].Name, participant.Unfit, "The device takes no packages: its registration does not list /9.")
+	case m.resets > 0:
+		m.failItem(l.items[n].Name, participant.NotReady, "The device has no empty instance of /9, and does not create one.")
+	default:
+		for l.free = 0; slices.ContainsFunc(all, func(r reading) bool { return r.instance == l.free }); {
+			l.free++
+		}
+		m.plan(Create, 0)
+	}
+}
+
+// addRemovals has the installed packages removed that the list does not name.
+func (m machine) addRemovals(all readings) bool {
+	l := m.list
+	for _, r := range all {
+		named := func(i item) bool { return i.kind == packageKind && i.Name == r.name }
+		if !r.installed || r.name == "" || slices.ContainsFunc(l.items, named) {
+			continue
+		}
+		if len(l.items) == maxItems {
+			m.failList(participant.NotReady, fmt.Sprintf("More than %d packages would be removed.", maxInventory))
+			return false
+		}
+		l.items = append(l.items, item{Package: Package{Name: r.name}, kind: packageKind, remove: true})
+	}
+	l.only = false
+	return true
+}
+
+// isMetBy reports that the device needs no change for a package. One that is not active is installed again,
+// if there is a URL.
+func (i *item) isMetBy(all readings) bool {
+	r, found := all.named(i.Name)
+	if i.remove {
+		return !found || !r.installed && r.state != stateDownloaded || r.installed && i.Version != "" && r.version != i.Version
+	}
+	return r.version == i.Version && !i.force && (!r.inactive || i.URL == "")
+}
+
+// packageRuns reports that a package in state 4 has its version and is active. It activates one that is not.
+func (m machine) packageRuns(r reading) bool {
+	switch {
+	case !m.showsVersion():
+	case !r.inactive:
+		if i := m.current(); r.name != i.Name {
+			i.note = fmt.Sprintf("Installed. The device calls it %q.", r.name)
+		}
+		return true
+	case m.overdue || m.resets >= maxActivations:
+		m.fail("The device has installed the package, but does not activate it.")
+	default:
+		m.plan(Activate, 0)
+	}
+	return false
+}
+
+const maxActivations = 3
+
+// watchRemoval decides on a reading before and after Uninstall.
+func (m machine) watchRemoval(r reading) {
+	switch {
+	case m.Stage == Cancelled:
+		m.plan(None, 0)
+	case !r.installed && r.state == stateIdle:
+		m.enter(reportPhase)
+		m.end(Done, "Removed.")
+	case m.Stage < Install:
+		m.execute(r)
+	case r.result == resultNotRemoved && r.result != m.resultBefore:
+		m.result = r.result
+		m.fail("%s", m.resultText(r.result))
+	case m.accepted && m.mayReboot(rebootWithin):
+		m.awaitInstallation()
+	case m.executes < maxExecutes && !m.stopped && !m.overdue:
+		m.execute(r)
+	case m.refusal != coap.Empty:
+		m.fail("The device refuses to remove the package: %s to an Execute of %s.", m.refusal, m.path(m.layout().cancel))
+	default:
+		m.fail("The device does not remove the package.")
+	}
+}
