@@ -87,6 +87,7 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	defineTraits(flags, &o.Options)
 	defineMeter(flags, &o.Meter)
 	defineFirmware(flags, &o.Firmware)
+	defineSoftware(flags, &o.Software)
 	flags.DurationVar(&o.Ramp, "ramp", 0, "time over which the devices start (default: 2ms each)")
 	flags.Uint64Var(&o.Seed, "seed", 0, "repeat the random choices of this seed (default: others each time)")
 	return func(ctx context.Context, stdout io.Writer) error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 )
 
@@ -34,4 +35,17 @@ func defineFirmware(flags *flag.FlagSet, o *fota.Options) {
 	flags.StringVar((*string)(&o.Dialect), "firmware-like", "", fmt.Sprintf("habits of a real client in an update, one of %v (default: that of --like, else as specified)", fota.Dialects))
 	flags.DurationVar(&o.EraseTime, "firmware-erase", 0, "how long the answer to the first block of a push takes")
 	flags.DurationVar(&o.InstallTime, "firmware-install", 0, "how long a device is silent while it installs")
+}
+
+// defineSoftware adds the flags that give simulated devices components and packages.
+func defineSoftware(flags *flag.FlagSet, o *device.Software) {
+	flags.Func("components", "names of the components in object 33629, like application,modem; an image with the line needs=modem is linked to that", func(s string) error {
+		o.Components = splitNames(s)
+		return nil
+	})
+	flags.BoolVar(&o.Packages, "packages", false, "object 9 installs packages that begin with the lines version=2.0 and name=agent")
+	flags.Func("firmware-fail-components", "those of --components that --firmware-fail strikes (default: all, and the packages)", func(s string) error {
+		o.Failing = splitNames(s)
+		return nil
+	})
 }

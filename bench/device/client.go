@@ -32,6 +32,7 @@ type Client struct {
 	attributes report.Attributes
 	watches    []*watch
 	firmware   *firmware // nil until it is used
+	parts      []*part   // components and packages
 	meter      *meter    // nil: it is none
 
 	endDevices []endDevice // of a gateway
@@ -98,6 +99,7 @@ func (c *Client) become(now time.Time, v lwm2m.Version) {
 	c.zeroUnset()
 	c.setTraits()
 	c.announceFirmware()
+	c.installParts()
 	if o.Meter.Days > 0 {
 		c.installMeter(now)
 	}
@@ -198,6 +200,7 @@ func (c *Client) finish(now time.Time) [][]byte {
 	if c.firmware != nil {
 		c.runFirmware(now)
 	}
+	c.runParts(now)
 	if !c.pushed() {
 		c.runMeter(now)
 		c.notify(now)
@@ -210,7 +213,7 @@ func (c *Client) finish(now time.Time) [][]byte {
 
 // Deadline is when Tick must be called, the zero time for never.
 func (c *Client) Deadline() time.Time {
-	next := earlier(c.firmwareDeadline(), c.driftAt)
+	next := earlier(earlier(c.firmwareDeadline(), c.partsDeadline()), c.driftAt)
 	if c.pushed() {
 		return next
 	}

@@ -46,6 +46,11 @@ func (c *Client) Firmware() *fota.Object {
 
 // Download is the pull that the device wants carried out, nil for none.
 func (c *Client) Download() *fota.Download {
+	for _, p := range c.parts {
+		if d := p.Download(); d != nil {
+			return d
+		}
+	}
 	if c.firmware == nil {
 		return nil
 	}
@@ -55,6 +60,9 @@ func (c *Client) Download() *fota.Download {
 // Downloaded takes a piece of it and returns what to send to the server.
 func (c *Client) Downloaded(now time.Time, p fota.Piece) [][]byte {
 	c.Firmware().Receive(now, p)
+	for _, part := range c.parts {
+		part.Receive(now, p)
+	}
 	return c.finish(now)
 }
 
@@ -77,7 +85,9 @@ func (c *Client) announceFirmware() {
 }
 
 // pushed reports a push during which the device says and answers nothing else.
-func (c *Client) pushed() bool { return c.firmware != nil && c.firmware.Busy() }
+func (c *Client) pushed() bool {
+	return c.firmware != nil && c.firmware.Busy() || slices.ContainsFunc(c.parts, (*part).Busy)
+}
 
 // serveBlock answers a block of a package, which is not collected as other bodies are.
 // It returns nil for any other request.
@@ -86,7 +96,9 @@ func (c *Client) serveBlock(now time.Time, m *coap.Message) (reply *coap.Message
 	if !has || err != nil || m.Type != coap.Confirmable || m.Code != coap.PUT || m.ContentFormat() != lwm2m.FormatOpaque {
 		return nil, coap.Empty
 	}
-	if path, _ := c.localPath(m.Path()); path != pathPackage || !c.tree.Exists(pathFirmware) {
+	path, _ := c.localPath(m.Path())
+	part := c.partAt(path)
+	if (path != pathPackage || !c.tree.Exists(pathFirmware)) && (part == nil || !part.takesImageAt(path)) {
 		return nil, coap.Empty
 	}
 	o := &c.product.options
@@ -100,7 +112,11 @@ func (c *Client) serveBlock(now time.Time, m *coap.Message) (reply *coap.Message
 		reply.AddBlock(coap.OptBlock1, coap.Block{Num: b.Num, More: b.More, SZX: coap.SZXFor(o.BlockSize)})
 		return reply, reply.Code
 	}
-	code = c.Firmware().WriteBlock(now, b, m.Payload)
+	if object := c.Firmware(); part == nil {
+		code = object.WriteBlock(now, b, m.Payload)
+	} else {
+		code = part.writeBlock(now, b, m.Payload)
+	}
 	reply = exchange.Reply(m, exchange.Answer{Code: code}, &c.mids)
 	if b.More {
 		reply.Remove(coap.OptBlock1)
@@ -136,6 +152,10 @@ func (c *Client) firmwareWritten(now time.Time, nodes []lwm2m.Node) coap.Code {
 			code = c.Firmware().WritePackage(now, n.Value.Bytes())
 		case pathPackageURI:
 			code = c.Firmware().WriteURI(n.Value.Text())
+		default:
+			if p := c.partAt(n.Path); p != nil {
+				code = p.write(now, n)
+			}
 		}
 	}
 	return code

@@ -96,6 +96,9 @@ func (c *Client) execute(r request) exchange.Answer {
 	if err != nil {
 		return exchange.Answer{Code: coap.BadRequest}
 	}
+	if p := c.partAt(r.path); p != nil && d != nil && d.Operations&model.Execute != 0 {
+		return exchange.Answer{Code: c.executePart(r.now, p, r.path.Resource(), arguments)}
+	}
 	effect, code := access.Execute(c.tree, r.path, arguments, r.now)
 	if code == coap.Changed {
 		code = c.firmwareExecuted(r)

@@ -89,6 +89,8 @@ type Options struct {
 	MaxBody int
 	// Firmware is how object 5 behaves.
 	Firmware fota.Options
+	// Software is the components and packages. They take their images as Firmware says.
+	Software Software
 	// Fault is how the device breaks the specification; "": it does not.
 	Fault Fault
 	// Params are those of the device's own requests.
@@ -142,6 +144,12 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Objects == nil {
 		o.Objects = objects.All
+	}
+	if len(o.Software.Components) > 0 {
+		o.Objects = append(slices.Clone(o.Objects), objects.Components)
+	}
+	if o.Software.Packages {
+		o.Objects = append(slices.Clone(o.Objects), packageObject)
 	}
 	if o.Every == 0 {
 		o.Every = DefaultEvery

@@ -96,7 +96,7 @@ func (c *Client) reboot(now time.Time, factory bool) {
 	if factory {
 		c.become(now, c.product.options.Version)
 	}
-	c.wait(now, bootTime+c.rebootFirmware(now))
+	c.wait(now, bootTime+max(c.rebootFirmware(now), c.rebootParts(now)))
 	c.counters.Reboots++
 	c.tell(now, Event{Kind: Rebooted})
 }

@@ -71,7 +71,7 @@ func (w *world) nextTimer() (at time.Time, fire func()) {
 const repository = "/inventory/binaries/"
 
 func (w *world) ResolveImage(r firmware.ImageRequest) {
-	ev := &endpoint.ImageResolved{Operation: r.Operation, Resolved: firmware.Resolved{Fetch: r.Fetch}}
+	ev := &endpoint.ImageResolved{Operation: r.Operation, Resolved: firmware.Resolved{Fetch: r.Fetch, URL: r.URL}}
 	if file := w.files[r.URL]; r.Fetch || strings.HasPrefix(r.URL, repository) {
 		ev.Image, ev.Err = firmware.Image{Size: int64(len(file)), SHA256: sha256.Sum256(file), Ref: r.URL}, w.imageError
 	}

@@ -177,6 +177,16 @@ func (o *Object) install() {
 	}
 }
 
+// Header is the value of a line such as "name=agent" at the beginning of the last image, "" for none.
+func (o *Object) Header(key string) string {
+	for line := range strings.Lines(o.head) {
+		if value, found := strings.CutPrefix(line, key+"="); found {
+			return strings.TrimSpace(value)
+		}
+	}
+	return ""
+}
+
 // Deadline is when Tick must be called, the zero time for never.
 func (o *Object) Deadline() time.Time {
 	switch {

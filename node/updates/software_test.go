@@ -1,0 +1,322 @@
+package updates
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/bench/device"
+	"dormouse/bench/device/fota"
+	"dormouse/codec/format"
+	"dormouse/codec/platform"
+	"dormouse/internal/participant"
+	"dormouse/internal/seedtest"
+)
+
+// withParts are the options of a device with three components, and the package "evaluation" 1.0.0.
+func withParts(o fota.Options, failing ...string) device.Options {
+	return device.Options{Firmware: o, Software: device.Software{Components: []string{"app", "modem", "boot"}, Packages: true, Failing: failing}}
+}
+
+// playSoftware is play at the fourth format level.
+func playSoftware(t *testing.T, name string, o device.Options, scenario func(w *campaignWorld)) {
+	t.Helper()
+	play(t, name, o, func(w *campaignWorld) {
+		w.env.Level = func() format.Level { return format.Fourth }
+		scenario(w)
+	})
+}
+
+// line makes a command and its files of items such as "app 2.0 needs=modem", "-agent" and "meter 2.0 type=firmware".
+// "shows=2.1" puts another version into the image.
+func (w *world) line(items ...string) string {
+	var u platform.SoftwareUpdate
+	for _, text := range items {
+		words := strings.Fields(text)
+		if name, deletes := strings.CutPrefix(words[0], "-"); text == "only" {
+			u.Only = true
+		} else if deletes {
+			u.Items = append(u.Items, platform.SoftwareItem{Name: name, Action: platform.DeleteSoftware})
+		} else {
+			i := platform.SoftwareItem{Name: words[0], Version: words[1], URL: repository + words[0] + "-" + words[1]}
+			shows, head := i.Version, "name="+i.Name+"\n"
+			for _, word := range words[2:] {
+				switch key, value, _ := strings.Cut(word, "="); key {
+				case "type":
+					i.Type = value
+				case "shows":
+					shows = value
+				case "force":
+					i.Force = true
+				default:
+					head += word + "\n"
+				}
+			}
+			w.files[i.URL] = imageOf(shows+"\n"+head, 5000)
+			u.Items = append(u.Items, i)
+		}
+	}
+	return u.Command()
+}
+
+func (w *world) install(items ...string) {
+	w.op = w.submit(w.line(items...))
+	w.image = w.files[repository+"meter-2.0"]
+}
+
+// has checks the device's c8y_SoftwareList.
+func (w *world) has(want string) {
+	w.t.Helper()
+	var object struct {
+		List []platform.InstalledSoftware `json:"c8y_SoftwareList"`
+	}
+	w.must(json.Unmarshal([]byte(w.fragments()), &object))
+	var names []string
+	for _, s := range object.List {
+		names = append(names, s.Name+" "+s.Version)
+	}
+	if got := strings.Join(names, ", "); got != want {
+		w.fatalf("the device has %q, want %q", got, want)
+	}
+}
+
+// ranOnce checks that each was told to install once, and had the right image then.
+func (w *world) ranOnce(items ...string) {
+	w.t.Helper()
+	for _, item := range items {
+		name, version, _ := strings.Cut(item, " ")
+		w.expect(slices.Equal(w.device.Part(name).Executed, [][32]byte{sha256.Sum256(w.files[repository+name+"-"+version])}), item+" was installed once")
+	}
+}
+
+var deliveries = map[string]fota.Options{"push": {}, "pull": {Pull: byCoAP}, "push like Anjay": {Dialect: fota.Anjay}}
+
+func TestPackageIsInstalledUpdatedAndRemoved(t *testing.T) {
+	for name, o := range deliveries {
+		playSoftware(t, name, withParts(o), func(w *campaignWorld) {
+			w.install("agent 1.0")
+			w.ends("SUCCESSFUL: Installed agent 1.0.")
+			w.check(w.count("POST 9") == 1 && w.count("POST 9/1/10") == 1, "an instance is created, and activated")
+			w.has("evaluation 1.0.0, agent 1.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
+			w.install("agent 2.0")
+			w.ends("SUCCESSFUL: Installed agent 2.0.")
+			w.install("agent 2.0", "-other")
+			w.ends("SUCCESSFUL: The device runs agent 2.0 already. The device does not have other.")
+			w.install("-agent")
+			w.ends("SUCCESSFUL: Removed agent.")
+			w.has("evaluation 1.0.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
+			w.install("only", "logger 1.0", "app 1.0.0")
+			w.ends("SUCCESSFUL: Installed logger 1.0. Removed evaluation. The device runs app 1.0.0 already.")
+			w.has("logger 1.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
+			w.check(w.count("POST 9") == 1 && w.job() == nil, "empty instances are used again")
+		})
+	}
+}
+
+func TestLinkedComponentsAreInstalledTogether(t *testing.T) {
+	for name, o := range deliveries {
+		playSoftware(t, name, withParts(o), func(w *campaignWorld) {
+			w.install("app 2.0 needs=modem", "boot 1.0.0", "modem 3.0")
+			w.ends("SUCCESSFUL: Installed app 2.0, modem 3.0. The device runs boot 1.0.0 already.")
+			w.ranOnce("app 2.0", "modem 3.0")
+			linked := func(d *datagram) bool { return d.is("POST 33629/1/2") && string(d.Payload) == "0='</33629/0>'" }
+			w.check(slices.ContainsFunc(w.sent, linked) && w.count("POST 33629/0/2") == 0, "one Execute names the other")
+			w.has("app 2.0, modem 3.0, boot 1.0.0")
+		})
+	}
+}
+
+func TestVerdictsOfLists(t *testing.T) {
+	const lacks = "The package needs another component that is missing or does not fit"
+	for _, c := range []struct {
+		items   string
+		o       fota.Options
+		failing string
+		want    string
+	}{
+		{items: "app 2.0 needs=modem", want: "FAILED: app 2.0: " + lacks + " (result 13). The device names modem."},
+		{items: "app 2.0 needs=modem, boot 2.0", want: "FAILED: app 2.0: " + lacks + ". The device names modem."},
+		{items: "app 2.0, radio 2.0 type=component", want: "FAILED: radio 2.0: The device has no such component. It has app, modem, boot."},
+		{items: "-modem", want: "FAILED: modem: It is a component"},
+		{items: "modem 2.0 type=package", want: "SUCCESSFUL: Installed modem 2.0."},
+		{items: "modem 1.0.0 force", want: "SUCCESSFUL: Installed modem 1.0.0."},
+		{items: "modem 2.0 shows=2.1", want: "FAILED: modem 2.0: After the installation the device shows 2.1."},
+		{items: "agent 2.0 shows=2.1", want: "FAILED: agent 2.0: After the installation the device shows 2.1."},
+		{items: "modem 2.0", o: fota.Options{Fault: fota.KeepsVersion}, want: "FAILED: modem 2.0: The device reports success, but still runs 1.0.0."},
+		{"app 2.0, modem 2.0", fota.Options{Fault: fota.BootsOld}, "app", "FAILED: app 2.0: After the installation the device shows 1.0.0."},
+		{"app 2.0, modem 2.0", fota.Options{Fail: 8}, "app", "FAILED: app 2.0: The device reports that the installation failed (result 8)."},
+		{"app 2.0, modem 2.0", fota.Options{Fault: fota.RollsBack}, "app", "FAILED: app 2.0: The device took it and went back to 1.0.0."},
+		{"app 2.0, modem 2.0", fota.Options{Fail: 11, Times: 1}, "modem", "SUCCESSFUL: Installed app 2.0, modem 2.0."},
+		{"app 2.0, modem 2.0", fota.Options{Fail: 6}, "modem", "FAILED: modem 2.0: The device does not know this kind of package (result 6)."},
+		{items: "agent 1.0", o: fota.Options{Fail: 5, Times: 1}, want: "SUCCESSFUL: Installed agent 1.0."},
+		{items: "agent 1.0", o: fota.Options{Fault: fota.InstallsAlone}, want: "SUCCESSFUL: Installed agent 1.0."},
+		{items: "agent 1.0", o: fota.Options{Fault: fota.Hangs}, want: "FAILED: agent 1.0: The device has the package, but refuses to install it: 4.05 to an Execute of /9/1/4."},
+		{items: "-evaluation, agent 1.0", o: fota.Options{Fail: 8}, want: "FAILED: agent 1.0: The device reports that the installation failed (result 58). Before that: Removed evaluation."},
+		{items: "evaluation 2.0", o: fota.Options{Fail: 2}, want: "FAILED: evaluation 2.0: The device has no room for the package (result 50). The device was told to make way for it, and may no longer run 1.0.0."},
+		{"agent 1.0, modem 2.0, meter 2.0 type=firmware", fota.Options{}, "", "SUCCESSFUL: meter 2.0: Installed. The device runs 2.0. Installed agent 1.0, modem 2.0."},
+		{"agent 1.0, meter 2.0 type=firmware", fota.Options{Fault: fota.RollsBack}, "", "FAILED: meter 2.0: The device took 2.0 and went back to 1.0.0."},
+	} {
+		o := withParts(c.o, strings.Fields(c.failing)...)
+		if o.Objects = []uint16{5}; c.failing == "" {
+			o.Software.Failing = nil
+		}
+		playSoftware(t, c.items, o, func(w *campaignWorld) {
+			w.install(strings.Split(c.items, ", ")...)
+			w.ends(c.want)
+		})
+	}
+}
+
+func TestListsSurviveLossSleepAndDeaths(t *testing.T) {
+	first := seedtest.Next(t)
+	for n := range uint64(24) {
+		o := withParts([]fota.Options{{}, {Pull: byCoAP}}[n%2])
+		o.Queue = n%4 > 1
+		w := newWorld(t, productOf(t, o), first+n)
+		w.env.Level = func() format.Level { return format.Fourth }
+		w.install("only", "meter 2.0 type=firmware", "app 2.0 needs=modem", "modem 2.0", "agent 1.0")
+		for w.loss = 0.05; w.status().Ended.IsZero(); w.run(2 * time.Second) {
+			for range 1 + w.random.IntN(40) {
+				w.step(w.now.Add(time.Hour))
+			}
+			w.kill(time.Second)
+		}
+		w.ends("SUCCESSFUL: meter 2.0: Installed. The device runs 2.0. Installed app 2.0, modem 2.0, agent 1.0. Removed evaluation.")
+		w.ranOnce("app 2.0", "modem 2.0", "agent 1.0")
+		w.has("agent 1.0, app 2.0, modem 2.0, boot 1.0.0")
+		w.expect(strings.Contains(w.fragments(), `"c8y_Firmware":{"name":"meter","version":"2.0"`), "the firmware is noted")
+	}
+}
+
+func (w *world) untilItem(item, state string) {
+	w.t.Helper()
+	w.until(item+" is in "+state, func() bool { s := w.status(); return s.State == state && strings.HasPrefix(s.Text, item) })
+}
+
+func TestComponentsThatWait(t *testing.T) {
+	o := withParts(fota.Options{})
+	playSoftware(t, "a cancel clears them", o, func(w *campaignWorld) {
+		w.install("app 2.0", "modem 2.0", "boot 2.0")
+		w.untilItem("boot", "PUSH")
+		w.run(300 * time.Millisecond)
+		w.must(w.cancel())
+		w.until("the job is over", func() bool { return w.job() == nil })
+		for _, name := range o.Software.Components {
+			w.check(w.device.Part(name).State == 0 && w.device.Part(name).Executed == nil, name+" is cleared")
+		}
+	})
+	playSoftware(t, "one that is lost comes again", o, func(w *campaignWorld) {
+		w.install("app 2.0", "modem 2.0")
+		w.untilItem("modem", "PUSH")
+		w.device.Part("app").Cancel()
+		w.ends("SUCCESSFUL: Installed app 2.0, modem 2.0.")
+		w.ranOnce("app 2.0", "modem 2.0")
+	})
+	playSoftware(t, "one of an older update is not installed along", o, func(w *campaignWorld) {
+		w.install("modem 2.0 needs=boot")
+		w.ends("FAILED")
+		w.install("app 2.0 needs=modem")
+		w.ends("FAILED: app 2.0: It would be installed together with a package of modem that is not of this update.")
+	})
+	playSoftware(t, "a late cancel spares the rest", o, func(w *campaignWorld) {
+		w.install("modem 2.0", "agent 1.0")
+		w.untilItem("modem", "INSTALL")
+		w.check(w.cancel() != nil, "it is too late")
+		w.ends("FAILED: Cancelled. Before that: Installed modem 2.0.")
+	})
+	playSoftware(t, "a silent device does not succeed with half a list", withParts(fota.Options{Fault: fota.Mute, MuteFor: 30 * time.Hour}, "modem"), func(w *campaignWorld) {
+		w.install("modem 2.0", "agent 1.0")
+		w.ends("FAILED: The device has been silent")
+		w.run(7 * time.Hour)
+		w.ends("FAILED: The device came back too late for the rest of the list. Before that: Installed modem 2.0.")
+	})
+}
+
+func TestDevicesThatLackAnObject(t *testing.T) {
+	o := device.Options{Objects: []uint16{}, Software: device.Software{Components: []string{"app"}}}
+	playSoftware(t, "a component stands in for the firmware", o, func(w *campaignWorld) {
+		w.update("2.0", 5000)
+		w.ends("SUCCESSFUL: Installed meter 2.0.")
+		w.has("app 2.0")
+	})
+	play(t, "but not at level 3", o, func(w *campaignWorld) {
+		w.update("2.0", 5000)
+		w.ends("FAILED: The device has no firmware object")
+		var refusal error
+		w.post(&endpoint.Submit{Text: w.line("app 2.0"), Reply: func(_ endpoint.OperationView, err error) { refusal = err }})
+		w.check(strings.Contains(fmt.Sprint(refusal), "finalize"), "a list is refused with the way out")
+	})
+	playSoftware(t, "neither", device.Options{}, func(w *campaignWorld) {
+		c := w.start(participant.Firmware).join(w.line("agent 1.0"))
+		c.becomes("skipped begun (unfit)")
+	})
+}
+
+func TestInventoryAndProfile(t *testing.T) {
+	playSoftware(t, "it is read after a Register, and follows any Read", withParts(fota.Options{}), func(w *campaignWorld) {
+		w.env.Config.ReadAfterRegister, w.endpoint = true, nil
+		w.device.PowerCut(w.now)
+		w.run(time.Minute)
+		w.has("evaluation 1.0.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
+		w.device.Part("modem").Version = "7"
+		w.submit("execute /9/0/6\nread /9/0/7\nread /33629/1/15")
+		w.run(time.Minute)
+		w.has("app 1.0.0, modem 7, boot 1.0.0")
+	})
+	playSoftware(t, "a device profile is noted after its success", withParts(fota.Options{}), func(w *campaignWorld) {
+		for item, noted := range []string{"app 2.0 shows=3", "app 2.0"} {
+			w.post(&endpoint.Submit{
+				Text: w.line(noted), Extra: `{"profileId":"7","profileName":"Winter","c8y_DeviceProfile":{}}`,
+				Reply: func(op endpoint.OperationView, _ error) { w.op = op.ID },
+			})
+			w.verdict()
+			w.check(strings.Contains(w.fragments(), `"c8y_Profile":{"profileName":"Winter","profileId":"7","profileExecuted":true}`) == (item == 1), "only a success counts")
+		}
+	})
+}
+
+func TestCampaignsForComponents(t *testing.T) {
+	o := withParts(fota.Options{})
+	roll := func(w *campaignWorld, items ...string) *campaign {
+		return w.start(participant.Firmware).join(w.line(items...))
+	}
+	playSoftware(t, "two components go side by side, each with its watch", o, func(w *campaignWorld) {
+		older := w.start(participant.Firmware)
+		modem := roll(w, "modem 2.0")
+		older.join(w.line("app 2.0")).becomes(watched)
+		modem.is(watched)
+		w.device.Part("modem").Version = "1.0.0"
+		modem.becomes(wentBack)
+		older.becomes(passed)
+		w.checkPermits("POST 33629/0/2")
+	})
+	playSoftware(t, "the newest for one component has the device", o, func(w *campaignWorld) {
+		oldest, older := w.start(participant.Firmware), w.start(participant.Firmware)
+		older.answer = paused
+		older.join(w.line("modem 2.0", "app 2.0"))
+		newest := roll(w, "modem 3.0")
+		older.is("skipped (taken)")
+		newest.becomes(passed)
+		oldest.join(w.line("modem 1.5")).is("skipped (taken)")
+	})
+	playSoftware(t, "a list succeeds only with its last item", o, func(w *campaignWorld) {
+		c := roll(w, "modem 2.0", "agent 1.0 shows=0.9")
+		c.becomes("failed begun told (wrong-version)")
+		w.check(!strings.Contains(c.story(), "succeeded"), c.story())
+	})
+	playSoftware(t, "a removal needs a permit to install", o, func(w *campaignWorld) {
+		c := w.start(participant.Firmware)
+		c.answer = refuseInstall
+		c.join(w.line("-evaluation"))
+		w.run(time.Hour)
+		w.check(w.count("POST 9/0/6") == 0, "it waits")
+		c.answer = grantAll
+		c.becomes(passed)
+		w.checkPermits("POST 9/0/6")
+	})
+}
