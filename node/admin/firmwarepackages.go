@@ -8,16 +8,21 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/backend"
 )
 
-// packageRoutes read the firmware repository.
+// packageRoutes read the repositories of firmware and software.
 func (s *site) packageRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "listFirmwarePackages", method: "GET", path: backend.PackagesPath, serve: need(access.InventoryRead, s.listPackages),
 			summary: "List firmware packages with their versions", query: "deviceType", answer: firmwarePackagesSchema},
 		{id: "getFirmwarePackage", method: "GET", path: backend.PackagesPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getPackage)),
 			summary: "Show a firmware package with sizes, digests and updates under way", answer: firmwarePackageSchema},
+		{id: "listSoftwarePackages", method: "GET", path: platform.SoftwarePath, serve: need(access.InventoryRead, s.listSoftware),
+			summary: "List the components and packages of the software repository with their versions", query: "deviceType", answer: firmwarePackagesSchema},
+		{id: "getSoftwarePackage", method: "GET", path: platform.SoftwarePath + "/{id}", serve: need(access.InventoryRead, onObject(s.getSoftware)),
+			summary: "Show a component or a package with sizes, digests and updates under way", answer: firmwarePackageSchema},
 	})
 }
 
@@ -33,12 +38,35 @@ var (
 )
 
 func (s *site) listPackages(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return listRepository(r, s.in(r).FirmwarePackages)
+}
+
+var errNoSoftware = backend.Refuse(backend.ErrNotFound, "This server has no software repository.")
+
+func (s *site) listSoftware(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	software, has := s.in(r).(backend.SoftwarePackages)
+	if !has {
+		return answer{}, errNoSoftware
+	}
+	return listRepository(r, software.SoftwarePackages)
+}
+
+func (s *site) getSoftware(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+	software, has := s.in(r).(backend.SoftwarePackages)
+	if !has {
+		return answer{}, errNoSoftware
+	}
+	p, err := software.SoftwarePackage(r.Context(), id)
+	return jsonAnswer("", p, err)
+}
+
+func listRepository(r *http.Request, read func(context.Context, string) (backend.FirmwarePackages, error)) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	deviceType := q.text("deviceType")
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	list, err := s.in(r).FirmwarePackages(r.Context(), deviceType)
+	list, err := read(r.Context(), deviceType)
 	return jsonAnswer("", list, err)
 }
 

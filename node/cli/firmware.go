@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,9 +14,10 @@ import (
 	"dormouse/node/internal/front/cmdtree"
 )
 
-// firmwareCommand holds the flags of `dormouse firmware`.
+// firmwareCommand holds the flags of `dormouse firmware` and `dormouse software`.
 type firmwareCommand struct {
 	*invocation
+	repository      repository
 	deviceType      string
 	versionResource string
 	force, json     bool
@@ -27,16 +29,8 @@ type firmwareCommand struct {
 func init() { register(declareFirmware) }
 
 func declareFirmware(inv *invocation) command {
-	c := &firmwareCommand{invocation: inv}
-	ofDevice := func(do func(target) error) func() error {
-		return func() error {
-			t, err := inv.findDevice(inv.arguments[0])
-			if err != nil {
-				return err
-			}
-			return do(t)
-		}
-	}
+	c := &firmwareCommand{invocation: inv, repository: firmwareRepository}
+	ofDevice := c.ofDevice
 	return command{
 		Use: "firmware", Short: "manage firmware packages, and update a device", Topic: cmdtree.Operations,
 		Long: `DEVICE is an endpoint name or an ID. For many devices, see dormouse bulk firmware.
@@ -64,6 +58,17 @@ func declareFirmware(inv *invocation) command {
 	}
 }
 
+// ofDevice runs a verb whose first argument is a device.
+func (f *firmwareCommand) ofDevice(do func(target) error) func() error {
+	return func() error {
+		t, err := f.findDevice(f.arguments[0])
+		if err != nil {
+			return err
+		}
+		return do(t)
+	}
+}
+
 func (f *firmwareCommand) progressFlags(flags *flagSet) {
 	flags.DurationVar(&f.wait, "wait", 0, "report progress for up to this `DURATION`; the exit status is then 1 if the update failed, and 3 if it has not ended")
 	f.jsonFlag(flags)
@@ -78,8 +83,12 @@ func (f *firmwareCommand) update(t target) error {
 	if len(f.arguments) > 3 {
 		u.URL = f.arguments[3]
 	}
+	return f.startUpdate(t, platform.FirmwareFragment, u)
+}
+
+func (f *firmwareCommand) startUpdate(t target, fragment string, value any) error {
 	var op listedOperation
-	body := map[string]any{"deviceId": t.id.String(), platform.FirmwareFragment: u}
+	body := map[string]any{"deviceId": t.id.String(), fragment: value}
 	if err := f.ask(http.MethodPost, platform.OperationsPath, body, &op); err != nil {
 		return err
 	}
@@ -91,24 +100,24 @@ func (f *firmwareCommand) update(t target) error {
 		return err
 	}
 	fmt.Fprintln(f.Out, op.ID)
-	return f.say("dormouse firmware status %s tells how far it is.", shown(t.endpoint))
+	return f.say("dormouse %s status %s tells how far it is.", f.repository.noun, shown(t.endpoint))
 }
 
 // maxUpdates bounds the history that is read of a device.
 const maxUpdates = 1000
 
-// fetchUpdates returns the firmware updates of a device, newest first.
+// fetchUpdates returns the updates of a device's firmware and software, newest first.
 func (f *firmwareCommand) fetchUpdates(t target) (list []listedOperation, err error) {
-	query := url.Values{
-		"deviceId": {t.id.String()}, "fragmentType": {platform.FirmwareFragment},
-		"revert": {"true"}, "dateFrom": {"1970-01-01T00:00:00.000Z"},
-	}
-	for op, err := range listed[listedOperation](f.api, platform.OperationsPath, query, platform.Operations, maxUpdates) {
-		if err != nil {
-			return nil, err
+	for _, fragment := range []string{platform.FirmwareFragment, platform.SoftwareFragment} {
+		query := url.Values{"deviceId": {t.id.String()}, "fragmentType": {fragment}, "revert": {"true"}, "dateFrom": {"1970-01-01T00:00:00.000Z"}}
+		for op, err := range listed[listedOperation](f.api, platform.OperationsPath, query, platform.Operations, maxUpdates) {
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, op)
 		}
-		list = append(list, op)
 	}
+	slices.SortStableFunc(list, func(a, b listedOperation) int { return b.Created.Compare(a.Created) })
 	return list, nil
 }
 
@@ -116,7 +125,7 @@ func (f *firmwareCommand) fetchUpdates(t target) (list []listedOperation, err er
 func (f *firmwareCommand) currentUpdate(t target) (op listedOperation, err error) {
 	list, err := f.fetchUpdates(t)
 	if err == nil && len(list) == 0 {
-		err = fmt.Errorf("%s has had no firmware update", shown(t.endpoint))
+		err = fmt.Errorf("%s has had no %s update", shown(t.endpoint), f.repository.noun)
 	}
 	for i, other := range list {
 		if i == 0 || !hasEnded(other.Status) {
@@ -128,7 +137,7 @@ func (f *firmwareCommand) currentUpdate(t target) (op listedOperation, err error
 
 func (f *firmwareCommand) showStatus(t target) error {
 	op, err := f.currentUpdate(t)
-	if err == nil && hasEnded(op.Status) { // its verdict may be old
+	if err == nil && hasEnded(op.Status) && op.Fragments.SoftwareUpdate() == nil { // its verdict may be old
 		var d client.Device
 		_ = f.ask(http.MethodGet, platform.ObjectsPath+"/"+t.id.String(), nil, &d) // the status is of use without it
 		f.runs = cmp.Or(d.Firmware.Version, d.Hardware.Revision)
@@ -179,6 +188,9 @@ func updateStatus(op listedOperation) platform.FirmwareStatus {
 }
 
 func packageLabel(op listedOperation) string {
+	if list := op.Fragments.SoftwareUpdate(); list != nil {
+		return printable(list.String())
+	}
 	members, _ := platform.ParseFragments(op.Fragments.Get(platform.FirmwareFragment))
 	name, _ := members.Text("name")
 	version, _ := members.Text("version")

@@ -20,22 +20,30 @@ import (
 	"dormouse/node/backend"
 )
 
+// repository is that of firmware, or that of software. A version has a fragment named as the type of its package.
+type repository struct{ noun, path, packageType, versionType string }
+
+var (
+	firmwareRepository = repository{"firmware", platform.PackagesPath, platform.PackageType, platform.VersionType}
+	softwareRepository = repository{"software", platform.SoftwarePath, platform.SoftwarePackageType, platform.SoftwareVersionType}
+)
+
 // fetchPackages returns the packages with a name, including their versions. The name "" returns all.
 func (f *firmwareCommand) fetchPackages(name string) ([]backend.FirmwarePackage, error) {
 	var all backend.FirmwarePackages
-	err := f.ask(http.MethodGet, backend.PackagesPath, nil, &all)
+	err := f.ask(http.MethodGet, f.repository.path, nil, &all)
 	if all.Truncated {
 		_ = f.say("The repository has more packages than the %d that are looked at.", len(all.Packages))
 	}
 	list := slices.DeleteFunc(all.Packages, func(p backend.FirmwarePackage) bool { return name != "" && p.Name != name })
 	for i := 0; i < len(list) && err == nil; i++ {
-		err = f.ask(http.MethodGet, backend.PackagesPath+"/"+list[i].ID, nil, &list[i])
+		err = f.ask(http.MethodGet, f.repository.path+"/"+list[i].ID, nil, &list[i])
 	}
 	return list, err
 }
 
-func noPackageError(name string) error {
-	return fmt.Errorf("the repository has no firmware %s; dormouse firmware list shows all packages", shown(name))
+func (f *firmwareCommand) noPackageError(name string) error {
+	return fmt.Errorf("the repository has no %s %s; dormouse %[1]s list shows all packages", f.repository.noun, shown(name))
 }
 
 // list prints a row for each version of a package, and one row for a package without versions.
@@ -46,7 +54,7 @@ func (f *firmwareCommand) list() error {
 		return err
 	}
 	if name != "" && len(packages) == 0 {
-		return noPackageError(name)
+		return f.noPackageError(name)
 	}
 	out := columns{out: f.Out}
 	_ = out.row("NAME", "VERSION", "DEVICE TYPE", "BYTES", "UPDATES", "SHA-256 OR URL")
@@ -96,7 +104,7 @@ func (f *firmwareCommand) remove() error {
 	inUse := slices.ContainsFunc(versions, func(v backend.FirmwareVersion) bool { return v.Updates > 0 })
 	switch {
 	case id == "":
-		return noPackageError(strings.Join(f.arguments, " "))
+		return f.noPackageError(strings.Join(f.arguments, " "))
 	case id == p.ID && len(versions) < len(p.Versions):
 		return errors.New("this version is a part of the package itself, and can only be removed with all others")
 	case inUse && !f.force:
@@ -135,7 +143,7 @@ func (f *firmwareCommand) add() error {
 	case len(versionsNamed(p, u.Version)) > 0:
 		return fmt.Errorf("%s has a version %s already: remove it first", shown(u.Name), shown(u.Version))
 	case p.ID != "" && f.deviceType != "" && f.deviceType != p.DeviceType:
-		return fmt.Errorf("%s is there already, for %s devices: --type is for a new firmware", shown(u.Name), shown(cmp.Or(p.DeviceType, "all")))
+		return fmt.Errorf("%s is there already, for %s devices: --type is for a new %s", shown(u.Name), shown(cmp.Or(p.DeviceType, "all")), f.repository.noun)
 	}
 	made, err := f.addVersion(p.ID, u)
 	if err == nil {
@@ -173,7 +181,7 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 		return m.ID
 	}
 	if packageID == "" {
-		object := map[string]any{"type": platform.PackageType, "name": u.Name}
+		object := map[string]any{"type": f.repository.packageType, "name": u.Name}
 		if f.deviceType != "" {
 			object["c8y_Filter"] = map[string]string{"type": f.deviceType}
 		}
@@ -183,7 +191,7 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 	if u.VersionResource != "" {
 		members["versionResource"] = u.VersionResource
 	}
-	version := create(childAdditionsPath(packageID), map[string]any{"type": platform.VersionType, platform.FirmwareFragment: members})
+	version := create(childAdditionsPath(packageID), map[string]any{"type": f.repository.versionType, f.repository.packageType: members})
 	if err == nil && file.ID != "" {
 		err = f.ask(http.MethodPost, childAdditionsPath(version), map[string]any{"managedObject": map[string]string{"id": file.ID}}, nil)
 	}

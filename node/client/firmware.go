@@ -21,3 +21,13 @@ func (c *Client) FirmwarePackages(ctx context.Context, deviceType string) (*plat
 func (c *Client) FirmwarePackage(ctx context.Context, id string) (*platform.FirmwarePackage, error) {
 	return call[platform.FirmwarePackage](ctx, c, http.MethodGet, itemPath(platform.PackagesPath, id), "", nil)
 }
+
+// SoftwarePackages is FirmwarePackages for components and software packages. To install some, put
+// c8y_SoftwareUpdate into the Fragments of a [Request].
+func (c *Client) SoftwarePackages(ctx context.Context, deviceType string) (*platform.FirmwarePackages, error) {
+	list := new(platform.FirmwarePackages)
+	if err := c.Get(ctx, platform.SoftwarePath, queryOf(map[string]string{"deviceType": deviceType}), list); err != nil {
+		return nil, err
+	}
+	return list, nil
+}

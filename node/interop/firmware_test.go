@@ -18,7 +18,8 @@ import (
 // firmware is what a player knows of the update that is replayed.
 type firmware struct {
 	image []byte
-	url   string // of the image in the inventory; a recording says FILE
+	url   string   // of the image in the inventory; a recording says FILE
+	urls  []string // of all images so far; it says FILE-1 for the first
 
 	// The address of the download, without its scheme, in the recording and now.
 	recorded, actual string
@@ -30,11 +31,17 @@ var downloadAddress = regexp.MustCompile(`127\.0\.0\.1:\d{5}/f/[\w-]{22}`)
 func (p *player) upload(text string) (err error) {
 	if p.image, err = hex.DecodeString(text); err == nil {
 		p.url, err = p.UploadFile(p.image)
+		p.urls = append(p.urls, p.url)
 	}
 	return err
 }
 
-func (f *firmware) withFile(text string) string { return strings.ReplaceAll(text, ";FILE", ";"+f.url) }
+func (f *firmware) withFile(text string) string {
+	for i, url := range f.urls {
+		text = strings.ReplaceAll(text, fmt.Sprint("FILE-", i+1), url)
+	}
+	return strings.ReplaceAll(text, ";FILE", ";"+f.url)
+}
 
 // learnDownload takes the address from a Write of the Package URI.
 func (f *firmware) learnDownload(want, got *coap.Message) {

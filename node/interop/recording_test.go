@@ -24,7 +24,7 @@ import (
 //	? PATH JSON      the last value of a path
 //	% JSON           a change of the device's managed object
 //	@ NAME           the following steps are about the device with that endpoint name
-//	F HEX            a file is uploaded; later commands and results call its URL FILE
+//	F HEX            a file is uploaded; later commands and results call its URL FILE, or FILE-1 to FILE-9
 //	H JSON           an HTTP request of the client, which gets that file
 //	# TEXT           a remark
 //

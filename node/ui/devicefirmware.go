@@ -13,7 +13,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/firmware"] = page{show: showDeviceFirmware, actions: map[string]formAction{"start": startUpdate, "cancel": cancelUpdate}}
+	pages["devices/{id}/firmware"] = page{show: showDeviceFirmware, actions: map[string]formAction{"start": startUpdate, "cancel": cancelUpdate, "software": updateSoftware, "uninstall": uninstallSoftware}}
 	deviceTabs.add(menuItem{order: 70, name: "Firmware", address: "firmware", needs: access.InventoryRead | access.OperationRead})
 }
 
@@ -26,6 +26,8 @@ type deviceFirmwarePage struct {
 	Packages []platform.FirmwarePackage
 	Chosen   string // ID of the selected version
 	NoObject bool   // the device has registered without object 5
+
+	Software *deviceSoftware // nil for a device without components and packages
 
 	CanStart, CanAdd bool
 }
@@ -48,17 +50,25 @@ func showDeviceFirmware(v *visit) (view, error) {
 		return view{}, err
 	}
 	d := top.Device
-	query := url.Values{"deviceId": {d.ID}, "fragmentType": {platform.FirmwareFragment}, "revert": {"true"}, "pageSize": {strconv.Itoa(maxUpdatesShown + 1)}}
-	updates, _, err := getListPage[updateOperation](v, platform.OperationsPath, platform.Operations, query)
-	if err != nil {
-		return view{}, err
+	var updates []updateOperation
+	for _, fragment := range []string{platform.FirmwareFragment, platform.SoftwareFragment} {
+		query := url.Values{"deviceId": {d.ID}, "fragmentType": {fragment}, "revert": {"true"}, "pageSize": {strconv.Itoa(maxUpdatesShown + 1)}}
+		some, _, err := getListPage[updateOperation](v, platform.OperationsPath, platform.Operations, query)
+		if err != nil {
+			return view{}, err
+		}
+		updates = append(updates, some...)
 	}
+	slices.SortStableFunc(updates, func(a, b updateOperation) int { return b.Created.Compare(a.Created) })
 	p := deviceFirmwarePage{
 		Top: top, Current: currentUpdate{Runs: cmp.Or(d.Firmware.Version, d.Hardware.Revision)}, More: len(updates) > maxUpdatesShown,
-		Chosen: v.PostForm.Get("version"), NoObject: len(d.Registration.Objects) > 0 && !d.hasObject("5"),
+		Chosen: v.PostForm.Get("version"), NoObject: len(d.Registration.Objects) > 0 && !d.hasObject("5") && !d.hasObject("33629"),
 		CanStart: v.can(access.OperationCreate), CanAdd: v.can(addPackagePermissions),
 	}
 	p.Current.Update, p.History = updateViews(updates[:min(len(updates), maxUpdatesShown)], p.Current.Runs, v.clock)
+	if p.Software, err = loadDeviceSoftware(v, d); err != nil {
+		return view{}, err
+	}
 	if streamOf(v.Request) == nil { // a stream does not refresh the form
 		fitting, err := v.api().FirmwarePackages(v.Context(), d.Type)
 		if err != nil {

@@ -86,6 +86,9 @@ func newOperationView(o *operation, c words.Clock) operationView {
 
 // describeLine returns a command as it was typed, but a firmware update in words.
 func describeLine(l *command.Line) string {
+	if l.Software != nil {
+		return "Update the software: " + l.Software.String()
+	}
 	if l.Firmware != nil {
 		return describeUpdate(l.Firmware)
 	}

@@ -31,6 +31,7 @@ var shellManual = map[string][3]string{
 	"writeattr":         {"sets when the device notifies", "writeattr /3/0/9 pmin=60&lt=20", "writeattr /3/0/9 lt"},
 	"serialization":     {"chooses the format of values from now on", "serialization SENML_CBOR", "serialization DEFAULT"},
 	"fwupdate":          {"updates the firmware", "fwupdate meter;2.0;https://example.com/meter.bin", "fwupdate -f meter;2.0;coap://example.com/meter.bin"},
+	"swupdate":          {"updates components and packages", `swupdate [{"name":"modem","version":"2.0"}]`, `swupdate [{"name":"agent","action":"delete"}]`},
 	"coap":              {"sends a raw CoAP request", `coap {"method":"get","uri":"/3/0"}`, `coap {"method":"get","uri":"/.well-known/core"}`},
 }
 

@@ -14,6 +14,11 @@ import (
 // updateOperation is an operation that updates firmware.
 type updateOperation struct{ operation }
 
+// software is the list of an update of components and packages, nil for one of the firmware.
+func (o *updateOperation) software() *platform.SoftwareUpdate {
+	return platform.Fragments{{Name: platform.SoftwareFragment, Raw: o.Members[platform.SoftwareFragment]}}.SoftwareUpdate()
+}
+
 // progress returns how far the update is. It is empty before the update has begun.
 func (o *updateOperation) progress() *platform.FirmwareStatus {
 	return cmp.Or(o.FirmwareStatus, &platform.FirmwareStatus{})
@@ -32,6 +37,7 @@ type updateView struct {
 	Ends         words.Moment
 	Delivery     string
 	Cancellable  bool
+	IsList       bool // of components and packages
 	Outdated     bool // the device has shown another version since it ended
 	Progress     platform.FirmwareStatus
 }
@@ -44,7 +50,7 @@ var pastTense = strings.NewReplacer("runs", "ran", "reports", "reported")
 // isOutdated reports that the update has ended, and that the device has shown another version since.
 func (o *updateOperation) isOutdated(runs string) bool {
 	after := o.progress().VersionNow
-	return o.Ended() && o.Firmware.VersionResource == "" && after != "" && runs != "" && after != runs
+	return o.Ended() && o.software() == nil && o.Firmware.VersionResource == "" && after != "" && runs != "" && after != runs
 }
 
 // phaseView is one of the five phases of an update.
@@ -109,6 +115,9 @@ func (o *updateOperation) view(clock words.Clock) updateView {
 		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version), withoutSecrets(o.Firmware.URL)), By: o.Creator,
 		State: o.state(), Began: clock.Moment(o.Created), Text: withSettingLabels(withLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)), Advice: s.Advice, Phases: o.phases(clock),
 		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waitReason(), clock),
+	}
+	if list := o.software(); list != nil {
+		u.Name, u.IsList = list.String(), true
 	}
 	switch s.Delivery {
 	case "":

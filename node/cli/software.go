@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+	"dormouse/node/internal/front/cmdtree"
+)
+
+func init() { register(declareSoftware) }
+
+func declareSoftware(inv *invocation) command {
+	c := &firmwareCommand{invocation: inv, repository: softwareRepository}
+	return command{
+		Use: "software", Short: "manage components and software packages, and update a device", Topic: cmdtree.Operations,
+		Long: `DEVICE is an endpoint name or an ID. A NAME means the device's component of that name, or else a package.
+
+  dormouse software add modem 2.0 build/modem.bin
+  dormouse software update urn:imei:1 modem 2.0 --wait 1h`,
+		Verbs: []command{
+			{Use: "add NAME VERSION FILE|URL", Short: "add a version to the software repository", Run: c.add, Flags: func(f *flagSet) {
+				f.StringVar(&c.deviceType, "type", "", "restrict a new name to devices of this `TYPE`")
+			}},
+			{Use: "list [NAME]", Short: "list the software repository", Run: c.list},
+			{Use: "remove NAME [VERSION]", Short: "remove a name from the repository, or one of its versions", Run: c.remove, Flags: func(f *flagSet) {
+				f.BoolVar(&c.force, "force", false, "remove it even while updates use it")
+			}},
+			{Use: "show DEVICE", Short: "list the components and packages that a device has", Run: c.ofDevice(c.showSoftware)},
+			{Use: "update DEVICE NAME VERSION [MORE...]", Short: "start an update, and print the ID of its operation", Run: c.ofDevice(c.updateSoftware),
+				Long: "MORE are further names, each with its version. Components of one update are installed together. It goes on after this command has ended.", Flags: func(f *flagSet) {
+					f.BoolVar(&c.force, "force", false, "install even what the device already runs")
+					c.progressFlags(f)
+				}},
+			{Use: "uninstall DEVICE NAME...", Short: "remove packages from a device", Run: c.ofDevice(c.uninstallSoftware), Flags: c.progressFlags},
+			{Use: "status DEVICE", Short: "show the progress of the current or last update", Run: c.ofDevice(c.showStatus), Flags: c.progressFlags},
+			{Use: "history DEVICE", Short: "list the updates of a device, newest first", Run: c.ofDevice(c.history), Flags: c.jsonFlag},
+			{Use: "cancel DEVICE", Short: "cancel the current update", Run: c.ofDevice(c.cancel)},
+		},
+	}
+}
+
+func (f *firmwareCommand) showSoftware(t target) error {
+	var d client.Device
+	if err := f.ask(http.MethodGet, platform.ObjectsPath+"/"+t.id.String(), nil, &d); err != nil {
+		return err
+	}
+	var installed []platform.InstalledSoftware
+	_ = json.Unmarshal(d.Members[platform.SoftwareListFragment], &installed) // it may have none
+	out := columns{out: f.Out}
+	_ = out.row("NAME", "VERSION", "KIND", "INSTANCE")
+	for _, s := range installed {
+		_ = out.row(printable(s.Name), orNone(printable(s.Version)), orNone(printable(s.Type)), orNone(printable(s.Path)))
+	}
+	return out.flush()
+}
+
+func (f *firmwareCommand) updateSoftware(t target) error {
+	var items []platform.SoftwareItem
+	for rest := f.arguments[1:]; len(rest) > 0; rest = rest[2:] {
+		if len(rest) == 1 {
+			return wrong("%s has no version", shown(rest[0]))
+		}
+		items = append(items, platform.SoftwareItem{Name: rest[0], Version: rest[1], Action: platform.InstallSoftware, Force: f.force})
+	}
+	return f.startUpdate(t, platform.SoftwareUpdateFragment, items)
+}
+
+func (f *firmwareCommand) uninstallSoftware(t target) error {
+	var items []platform.SoftwareItem
+	for _, name := range f.arguments[1:] {
+		items = append(items, platform.SoftwareItem{Name: name, Action: platform.DeleteSoftware})
+	}
+	return f.startUpdate(t, platform.SoftwareUpdateFragment, items)
+}

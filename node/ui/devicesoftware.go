@@ -1,0 +1,70 @@
+package ui
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+
+	"dormouse/codec/platform"
+	"dormouse/node/client"
+)
+
+// deviceSoftware is the components and packages on the Firmware tab.
+type deviceSoftware struct {
+	Installed []platform.InstalledSoftware
+	Offers    []platform.FirmwarePackage // of the software repository
+}
+
+// loadDeviceSoftware returns nil for a device that takes neither.
+func loadDeviceSoftware(v *visit, d *device) (*deviceSoftware, error) {
+	if !d.hasObject("9") && !d.hasObject("33629") {
+		return nil, nil
+	}
+	s := new(deviceSoftware)
+	_ = json.Unmarshal(d.Members[platform.SoftwareListFragment], &s.Installed) // it may have none
+	if streamOf(v.Request) != nil {                                            // a stream does not refresh the form
+		return s, nil
+	}
+	fitting, err := v.api().SoftwarePackages(v.Context(), d.Type)
+	if err != nil {
+		return nil, err
+	}
+	s.Offers = slices.DeleteFunc(fitting.Packages, func(p platform.FirmwarePackage) bool { return len(p.Versions) == 0 })
+	return s, nil
+}
+
+// updateSoftware starts one update with all chosen versions.
+func updateSoftware(v *visit) (string, error) {
+	d, err := v.device(v.PathValue("id"))
+	if err != nil {
+		return "", err
+	}
+	fitting, err := v.api().SoftwarePackages(v.Context(), d.Type)
+	if err != nil {
+		return "", err
+	}
+	chosen := slices.DeleteFunc(slices.Clone(v.PostForm["software"]), func(id string) bool { return id == "" })
+	var items []platform.SoftwareItem
+	for _, p := range fitting.Packages {
+		for _, version := range p.Versions {
+			if slices.Contains(chosen, version.ID) {
+				items = append(items, platform.SoftwareItem{Name: p.Name, Version: version.Version, URL: version.URL, Action: platform.InstallSoftware})
+			}
+		}
+	}
+	if len(chosen) == 0 {
+		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "Choose a version of at least one component or package."}
+	} else if len(items) != len(chosen) {
+		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "A version is no longer in the repository. Choose again."}
+	}
+	return "", v.orderSoftware(items...)
+}
+
+func uninstallSoftware(v *visit) (string, error) {
+	return "", v.orderSoftware(platform.SoftwareItem{Name: v.PostForm.Get("name"), Type: platform.SoftwareOfPackage, Action: platform.DeleteSoftware})
+}
+
+func (v *visit) orderSoftware(items ...platform.SoftwareItem) error {
+	_, err := v.api().CreateOperation(v.Context(), v.PathValue("id"), client.Request{Fragments: map[string]any{platform.SoftwareUpdateFragment: items}})
+	return err
+}
