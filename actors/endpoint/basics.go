@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"math/bits"
 	"slices"
 	"time"
 
@@ -143,7 +144,7 @@ type basicTask struct {
 
 // next asks for the next one.
 func (e basicsWork) next(now time.Time, fx *Effects) bool {
-	if !e.at.Unread || e.silent || !e.campaigns().needBasics() && !e.shard.spare(now) { // before anything is read: a storm passes by here
+	if !e.at.Unread || e.silent || !e.campaigns().needBasics() && !e.onlySoftwareIsLeft() && !e.shard.spare(now) { // before anything is read: a storm passes by here
 		return false
 	}
 	set := e.unreadBasics()
@@ -161,6 +162,13 @@ func (e basicsWork) next(now time.Time, fx *Effects) bool {
 		e.at.Unread, e.saveContact = false, true
 	}
 	return false
+}
+
+// onlySoftwareIsLeft reports a device that has had its places. Its packages and components need no further
+// ones, because a burst has none left for them.
+func (e basicsWork) onlySoftwareIsLeft() bool {
+	set := e.own.basics.set
+	return set != 0 && firmware.IsSoftware(basics[bits.TrailingZeros8(set)]) && !e.shard.Env.behind(overload.PostponeReads)
 }
 
 // readText names a Read among the refusals.

@@ -50,10 +50,22 @@ func (e campaignWork) awaitsOverdueJob(p *participation.Part) bool {
 	return p.Terms.Kind == participant.Firmware && e.at.Updating && e.firmware().job().Summary().Installing
 }
 
+// givesWayTo reports that another update may take the place of a job which has not begun, and which its
+// campaign holds. Otherwise a paused campaign for one component would stop the updates of all others.
+func (e campaignWork) givesWayTo(op *operations.Operation) bool {
+	j := e.firmware().runningJob()
+	if j == nil || j.Stage != firmware.Planned {
+		return false
+	}
+	p := e.partOf(j.Operation)
+	return p != nil && p.Why != "" && (p.Subjects != nil || subjectsOf(op.Text) != nil)
+}
+
 // stepOfOperation is what an operation does when its turn comes.
 func (e campaignWork) stepOfOperation(now time.Time, p *participation.Part, op *operations.Operation) participation.Step {
 	if p.Terms.Kind == participant.Firmware {
-		if e.jobOf(p) == nil { // its turn makes the job
+		// Its turn makes the job. Two that are held must not take that place from each other for ever.
+		if e.jobOf(p) == nil && (p.Why == "" || !e.givesWayTo(op)) {
 			return participation.NoStep
 		}
 		return participation.Begin

@@ -74,7 +74,7 @@ func (e firmwareWork) newJob(now time.Time, op *operations.Operation, u *platfor
 
 // startJob takes one step for a line whose turn has come: it makes the job, or starts it.
 func (e firmwareWork) startJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *Effects) {
-	if e.runningJob() == nil {
+	if j := e.runningJob(); j == nil || j.Operation != op.ID { // see givesWayTo
 		e.newJob(now, op, u, fx)
 		return
 	}
@@ -105,7 +105,7 @@ func (e firmwareWork) waitsForJob(op *operations.Operation) bool {
 		return false
 	}
 	line := &lines[op.Line]
-	return line.Firmware != nil && !clears || j.Stage != firmware.Planned && e.changesFirmware(line)
+	return line.Firmware != nil && !clears && !e.campaigns().givesWayTo(op) || j.Stage != firmware.Planned && e.changesFirmware(line)
 }
 
 // awaitsRestart reports a device that the job has told to install or reboot, and that is not back yet.

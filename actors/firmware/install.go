@@ -63,12 +63,15 @@ func (m machine) becomeInstall() {
 
 func (m machine) executeAnswered(a Answer) {
 	m.executes++
-	if m.accepted = a.Code.IsSuccess(); m.accepted {
+	switch m.accepted = a.Code.IsSuccess(); {
+	case !m.accepted:
+		m.refusal = a.Code
+		m.read(settleTime)
+	case m.kind == packageKind: // it needs no restart
+		m.read(settleTime)
+	default:
 		m.read(installPoll)
-		return
 	}
-	m.refusal = a.Code
-	m.read(settleTime)
 }
 
 // verify judges the version and /5/0 after Execute. A result that was there before
@@ -222,7 +225,7 @@ func (m machine) installed(r reading) {
 		return
 	}
 	m.enter(reportPhase)
-	if m.overdue || m.device.Probation == 0 || m.kind == packageKind { // a package needs no restart
+	if m.overdue || m.device.Probation == 0 || m.kind == packageKind {
 		m.end(Done, "%s", m.successText(m.device))
 		return
 	}

@@ -304,6 +304,21 @@ func TestCampaignsForComponents(t *testing.T) {
 		newest.becomes(passed)
 		oldest.join(w.line("modem 1.5")).is("skipped (taken)")
 	})
+	playSoftware(t, "a paused one lets the others pass", o, func(w *campaignWorld) {
+		modem, app := w.start(participant.Firmware), w.start(participant.Firmware)
+		modem.answer, app.answer = paused, paused
+		modem.join(w.line("modem 2.0"))
+		app.join(w.line("app 2.0"))
+		w.run(time.Hour)
+		w.update("2.0", 5000)
+		w.ends(installed)
+		for _, c := range []*campaign{app, modem} {
+			c.is("running")
+			c.answer = grantAll
+			w.check(c.becomes(watched) < 12*time.Minute, "it goes on when it is resumed, and the probation before it is over")
+		}
+		w.ranOnce("app 2.0", "modem 2.0")
+	})
 	playSoftware(t, "a list succeeds only with its last item", o, func(w *campaignWorld) {
 		c := roll(w, "modem 2.0", "agent 1.0 shows=0.9")
 		c.becomes("failed begun told (wrong-version)")
