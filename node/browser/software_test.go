@@ -1,0 +1,61 @@
+package browser
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"testing"
+	"time"
+
+	simulated "dormouse/bench/device"
+	"dormouse/codec/platform"
+	"dormouse/node/app/apptest"
+	"dormouse/node/config"
+)
+
+// Somebody updates two components together, and removes a package.
+func TestSoftwareUpdate(t *testing.T) {
+	t.Parallel()
+	n := start(t, acceptUnknown, func(c *config.Config) { c.FirmwareProbation, c.ReadAfterRegister = 0, true })
+	fleet := simulated.FleetOptions{Address: n.coap.String(), Prefix: "box", Grace: time.Millisecond}
+	fleet.Software = simulated.Software{Components: []string{"application", "modem"}, Packages: true}
+	done := make(chan error)
+	go func() { done <- simulated.RunFleet(t.Context(), fleet, io.Discard) }()
+	t.Cleanup(func() { <-done })
+	var device platform.ExternalID
+	err := apptest.Eventually(func() error {
+		r, err := n.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, "box0"), "")
+		device, _ = platform.ParseExternalID(r.Body)
+		return err
+	})
+	for _, name := range fleet.Software.Components {
+		var url string
+		if err == nil {
+			url, err = n.UploadFile([]byte("version=2.0\n"))
+		}
+		if err == nil {
+			_, err = n.Expect(http.StatusCreated, http.MethodPost, platform.ObjectsPath, fmt.Sprintf(`{"type":"c8y_Software","name":%q,"version":"2.0","url":%q}`, name, url))
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	w := open(t, n, desktop)
+	w.signIn("admin", apptest.AdminPassword)
+	w.visit("/ui/devices/" + device.Object.String() + "/firmware")
+	w.see("/33629/1")
+	w.press("Update the software")
+	w.see("Choose a version of at least one")
+	w.expected("422")
+	ask[bool](w, `[...document.getElementsByName("software")].every(s => s.selectedIndex = 1)`)
+	w.press("Update the software")
+	w.see("Installed application 2.0, modem 2.0.")
+	w.until("the new version in the table", `/modem\s+2\.0/.test(document.getElementById("installed").innerText)`)
+	w.press("Remove")
+	w.see("The device uninstalls evaluation.")
+	w.picture("software")
+	w.press("Uninstall it")
+	w.see("Removed evaluation.")
+	w.awaitGone("/9/0")
+}
