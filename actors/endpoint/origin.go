@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
@@ -43,6 +44,17 @@ func originOf(o *observe.Observation) origin {
 	from := origin{source: changelog.Notification, cause: mapping.Observed, paths: o.Paths, current: true}
 	if o.Auto && o.Paths[0].Len() < 3 {
 		from.cause = mapping.AutoObserved
+	} else if o.Auto {
+		from = from.askedByServer()
+	}
+	return from
+}
+
+// askedByServer keeps what the server needs for an update of software from raising the alarm that no
+// device type defines it.
+func (from origin) askedByServer() origin {
+	if firmware.FollowsSoftware(from.paths[0]) {
+		from.cause = mapping.Surveyed
 	}
 	return from
 }

@@ -49,7 +49,7 @@ func (t *ownRead) take(e *Endpoint, now time.Time, end agenda.End, fx *Effects) 
 		values, _, _ = reader.Decode(paths, &end.Response) // an error gives no values
 	}
 	if values = slices.DeleteFunc(values, isUnreadable); t.Stores {
-		e.store(now, slices.Clone(values), readOf(t.Path), fx)
+		e.store(now, slices.Clone(values), readOf(t.Path).askedByServer(), fx)
 	}
 	return values, false
 }

@@ -17,6 +17,13 @@ func IsSoftware(p lwm2m.Path) bool {
 	return p.Len() > 0 && (p.Object() == PackageObject || p.Object() == ComponentObject)
 }
 
+// FollowsSoftware reports a state, a result or a version of a component or a package: what jobs observe, and watches read.
+func FollowsSoftware(p lwm2m.Path) bool {
+	return p.Len() == 3 && slices.ContainsFunc(layouts[componentKind:], func(l layout) bool {
+		return p.Object() == l.object && slices.Contains([]uint16{l.state, l.result, l.version}, p.Resource())
+	})
+}
+
 // UpdateInventory brings a device's c8y_SoftwareList into line with its values. What isGone reports is
 // dropped unless the values show it. It returns nil if nothing changes. Entries that others wrote go with
 // the first change.

@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
+	"dormouse/codec/wire"
 	"dormouse/internal/participant"
 	"dormouse/internal/seedtest"
 )
@@ -30,6 +32,13 @@ func playSoftware(t *testing.T, name string, o device.Options, scenario func(w *
 		w.env.Level = func() format.Level { return format.Fourth }
 		scenario(w)
 	})
+}
+
+func (w *world) hasAlarms() bool {
+	var contact endpoint.Contact
+	w.must(contact.Parse(w.stored(wire.ClassContact, wire.EndpointKey(w.id))))
+	mark, _ := history.ParseMark(contact.Data)
+	return mark.Alarms > 0
 }
 
 // line makes a command and its files of items such as "app 2.0 needs=modem", "-agent" and "meter 2.0 type=firmware".
@@ -294,6 +303,7 @@ func TestCampaignsForComponents(t *testing.T) {
 		modem.becomes(wentBack)
 		older.becomes(passed)
 		w.checkPermits("POST 33629/0/2")
+		w.check(!w.hasAlarms(), "no device type is needed for what the server observes and reads")
 	})
 	playSoftware(t, "the newest for one component has the device", o, func(w *campaignWorld) {
 		oldest, older := w.start(participant.Firmware), w.start(participant.Firmware)
