@@ -80,7 +80,10 @@ func (i inventory) Source(_ string, id ids.Object) (name string, device, found b
 }
 
 // listening is a backend whose devices have registered by themselves.
-type listening struct{ backend.Backend }
+type listening struct {
+	backend.Backend
+	backend.Software
+}
 
 func (listening) Invalidate(context.Context, ids.Object) error { return nil }
 
@@ -115,7 +118,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 			if tenant == "acme" {
 				return theirs(tenant)
 			}
-			return listening{ours(tenant)}
+			return listening{ours(tenant), ours(tenant).(backend.Software)}
 		}
 	})
 	w.login = "Basic " + base64.StdEncoding.EncodeToString([]byte("management/admin:"+adminWord))

@@ -44,7 +44,7 @@ func (s *site) listPackages(_ http.ResponseWriter, r *http.Request) (answer, err
 var errNoSoftware = backend.Refuse(backend.ErrNotFound, "This server has no software repository.")
 
 func (s *site) listSoftware(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	software, has := s.in(r).(backend.SoftwarePackages)
+	software, has := s.in(r).(backend.Software)
 	if !has {
 		return answer{}, errNoSoftware
 	}
@@ -52,7 +52,7 @@ func (s *site) listSoftware(_ http.ResponseWriter, r *http.Request) (answer, err
 }
 
 func (s *site) getSoftware(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
-	software, has := s.in(r).(backend.SoftwarePackages)
+	software, has := s.in(r).(backend.Software)
 	if !has {
 		return answer{}, errNoSoftware
 	}

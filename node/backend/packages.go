@@ -22,8 +22,8 @@ type Packages interface {
 	UpdatesUsing(ctx context.Context, id ids.Object) (int64, error)
 }
 
-// SoftwarePackages is Packages for the software repository, which holds components and packages.
-type SoftwarePackages interface {
+// Software is Packages for the software repository, which holds components and packages.
+type Software interface {
 	SoftwarePackages(ctx context.Context, deviceType string) (FirmwarePackages, error)
 	SoftwarePackage(ctx context.Context, id ids.Object) (FirmwarePackage, error)
 }

@@ -19,14 +19,14 @@ var (
 	softwareRepository = repository{platform.SoftwarePackageType, "software"}
 )
 
-var _ backend.SoftwarePackages = (*Fleet)(nil)
+var _ backend.Software = (*Fleet)(nil)
 
-// SoftwarePackages implements backend.SoftwarePackages.
+// SoftwarePackages implements backend.Software.
 func (f *Fleet) SoftwarePackages(ctx context.Context, deviceType string) (backend.FirmwarePackages, error) {
 	return f.readRepository(ctx, softwareRepository, deviceType)
 }
 
-// SoftwarePackage implements backend.SoftwarePackages.
+// SoftwarePackage implements backend.Software.
 func (f *Fleet) SoftwarePackage(ctx context.Context, id ids.Object) (backend.FirmwarePackage, error) {
 	return f.describePackage(ctx, softwareRepository, id)
 }

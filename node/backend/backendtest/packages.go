@@ -22,12 +22,12 @@ func (b *Backend) FirmwarePackage(ctx context.Context, id ids.Object) (backend.F
 // UpdatesUsing implements backend.Packages: no update runs here.
 func (b *Backend) UpdatesUsing(context.Context, ids.Object) (int64, error) { return 0, nil }
 
-// SoftwarePackages implements backend.SoftwarePackages as FirmwarePackages does.
+// SoftwarePackages implements backend.Software as FirmwarePackages does.
 func (b *Backend) SoftwarePackages(ctx context.Context, deviceType string) (backend.FirmwarePackages, error) {
 	return b.FirmwarePackages(ctx, deviceType)
 }
 
-// SoftwarePackage implements backend.SoftwarePackages as FirmwarePackage does.
+// SoftwarePackage implements backend.Software as FirmwarePackage does.
 func (b *Backend) SoftwarePackage(ctx context.Context, id ids.Object) (backend.FirmwarePackage, error) {
 	return b.FirmwarePackage(ctx, id)
 }
