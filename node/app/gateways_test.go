@@ -109,6 +109,7 @@ func TestEndDevicesAreDevices(t *testing.T) {
 		t.Errorf("the export is %s", file)
 	}
 	n.refused(t, 422, "update its gateway", "POST", platform.OperationsPath, `{"deviceId":"`+first+`","c8y_Firmware":{"name":"a","version":"1","url":"coap://127.0.0.1/a"}}`)
+	n.refused(t, 422, "update its gateway", "POST", platform.OperationsPath, `{"deviceId":"`+first+`","c8y_SoftwareUpdate":[{"name":"a","action":"delete"}]}`)
 	n.refused(t, 409, "Suspend its gateway", "PUT", platform.DevicesPath+"/"+first+"/suspension", `{"suspended":true}`)
 	n.refused(t, 409, "moves with its gateway", "POST", platform.DevicesPath+"/"+first+"/move", `{"tenant":"management"}`)
 	n.refused(t, 409, "child of its gateway", "DELETE", platform.ObjectsPath+"/"+gateway+"/childDevices/"+first, "")

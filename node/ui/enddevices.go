@@ -146,5 +146,5 @@ func isGatewaySetting(name string) bool {
 
 // isGatewayCommand reports a command that the server refuses for an end device.
 func isGatewayCommand(name string) bool {
-	return slices.Contains([]string{"cread", "cobserve", "cwrite", "coap", "fwupdate"}, name)
+	return slices.Contains([]string{"cread", "cobserve", "cwrite", "coap", "fwupdate", "swupdate"}, name)
 }
