@@ -213,10 +213,7 @@ func (e *Endpoint) Waiting() bool { return e.upload != nil && !e.upload.Deadline
 // Left says that the endpoint has left the memory: what it held of the shard's
 // bounds is free.
 func (e *Endpoint) Left() {
-	if e.upload != nil {
-		e.shard.uploads -= e.upload.Len()
-		e.upload = nil
-	}
+	e.dropUpload()
 	for e.backlog != nil {
 		e.dropBacklog()
 	}

@@ -17,11 +17,12 @@ import (
 	"dormouse/internal/gateway"
 )
 
-// The alarms of a gateway about its end devices.
+// The alarms and the event of a gateway about its end devices.
 const (
 	gatewayUnreadable   = "dormouse_GatewayUnreadable"
 	endDevicesRefused   = "dormouse_EndDevicesRefused"
 	endDeviceValuesLost = "dormouse_EndDeviceValuesLost"
+	endDeviceAssumed    = "dormouse_EndDeviceAssumed"
 )
 
 // directoryWork reads /25, unless the answer that begins its observation has done that.
@@ -55,9 +56,11 @@ func (e gatewayWork) adopt(now time.Time, fx *Effects) {
 func (e directoryWork) timerFired(now time.Time, fx *Effects) { e.gateway().adopt(now, fx) }
 
 // noteChange outdates the directory. A request to an end device stops, because its next datagram could reach another.
+// So does a Send in blocks, which may have the values of the one before.
 func (e gatewayWork) noteChange(now time.Time) {
 	s, run := e.state(), e.run()
 	s.Doubt()
+	e.dropUpload()
 	s.Unread, s.Outdated, s.Refusals, s.NotBefore, run.reported = true, true, 0, time.Time{}, now
 	e.stateChanged()
 	for _, m := range run.members {
@@ -71,8 +74,21 @@ func (e gatewayWork) noteChange(now time.Time) {
 
 // wantReading has /25 read again, while the known prefixes still count.
 func (e gatewayWork) wantReading() {
+	if s := e.state(); s.Refusals == 0 {
+		s.NotBefore = time.Time{}
+	}
 	e.state().Unread = true
 	e.stateChanged()
+}
+
+// retryRefusedAfter is how long after the values of a refused instance /25 is read again. There may be room by then.
+const retryRefusedAfter = time.Minute
+
+func (e gatewayWork) retryRefused(now time.Time) {
+	if s := e.state(); !s.Unread {
+		e.wantReading()
+		s.NotBefore = now.Add(retryRefusedAfter)
+	}
 }
 
 // missedNotification takes one whose values are not here, or not yet.
@@ -222,6 +238,11 @@ func (e gatewayWork) follow(now time.Time, instances []gateway.Instance, asked t
 	}
 	d.SetRefused(refused, &fx.Batch)
 	change.After = d.Owners()
+	for prefix, x := range change.Before {
+		if change.After[prefix].ID != x.ID {
+			e.dropUpload()
+		}
+	}
 	e.assignWaiting(now, &change, fx)
 	s.Unread, s.Outdated, s.Restarted, s.Refusals, s.NotBefore, s.Ends = len(e.run().waiting) > 0, false, false, 0, time.Time{}, nil
 	e.stateChanged()

@@ -96,6 +96,18 @@ func (r *rig) play(step string) string {
 		return show(r, r.readings)
 	case "alarms":
 		return show(r, r.alarms)
+	case "events":
+		return show(r, r.events)
+	case "block": // of a Send in two
+		last := name == "2"
+		m := r.post("dp", lwm2m.FormatSenMLJSON, []byte(map[bool]string{false: `[{"n":"/dev0/3303/0/5700",      `, true: `"v":7}]`}[last]))
+		m.AddUint(coap.OptBlock1, map[bool]uint32{false: 0<<4 | 8 | 1, true: 1<<4 | 1}[last])
+		return r.request(m).String()
+	case "end": // its observation, as Anjay does
+		path := fmt.Sprintf("dev%d/3303/0/5700", r.instanceOf(name))
+		r.mid++
+		r.receive(&coap.Message{Type: coap.Confirmable, Code: coap.NotFound, MessageID: r.mid, Token: r.observers[path]})
+		delete(r.observers, path)
 	case "written":
 		return show(r, func(name string) []string { return r.written[name] })
 	case "waiting":
@@ -135,7 +147,10 @@ func TestGateway(t *testing.T) {
 		"a swap before any reading":    "join A; hold; register; send A; leave A; relist; join C; relist; serve; values → none",
 		"and one by the same list":     "join A; hold; register; send A; leave A; join C; relist; serve; values → none",
 		"a guest between two readings": two + "hold; leave A; relist; join C; relist; send C; leave C; relist; join A; relist; serve; values → none",
-		"a sleeper that misses Reads":  "join A; hold; register queue; send A; lose; register queue; send A; serve; values → A=1,2",
+		"a sleeper that misses Reads":  "join A; hold; register queue; send A; lose; register queue; send A; serve; values → A=1,2; events → gateway=assumed",
+		"a proven owner":               "join A; hold; register; send A; serve; values → A=1; events → none",
+		"a Send in blocks":             two + "block 1 → 2.31; report; block 2 → 2.04; values → A=7",
+		"a swap between its blocks":    two + "block 1; leave A; join C; report; block 2 → 4.08; block 1; relist; block 2 → 4.08; values → none",
 
 		"commands":                      two + "read B; write A; asked → dev1/3303/0/5700 25/0 dev0/3303/0/5750; values → B=1; written → A=forA; operations → SUCCESSFUL SUCCESSFUL",
 		"a swap that nobody reported":   two + "leave A; join C; write A; written → none; operations → PENDING; join A; report; written → A=forA",
@@ -149,6 +164,7 @@ func TestGateway(t *testing.T) {
 
 		"an observation":               two + "observe A; restart; notify A; register; notify A; values → A=1,2,3,4",
 		"it stays with its end device": two + "observe A; leave A; join C; report; notify C; values → A=1; join A; report; notify A; values → A=1,3,4",
+		"it ends as that one leaves":   two + "observe A; end A; leave A; join C; serve; wait 10m; values → A=1; join A; report; notify A; values → A=1,2,3",
 		"a notification waits too":     two + "observe A; hold; relist; notify A; restart; values → A=1; update; serve; values → A=1,2",
 		"but not for another":          two + "observe A; hold; leave A; join C; relist; notify C; serve; values → A=1",
 
@@ -166,7 +182,7 @@ func TestGateway(t *testing.T) {
 
 		"/25 in parts":     "join A B; refuse 25; register; asked → 25 25/0 25/1; send B; values → B=1",
 		"/25 is refused":   "join A; refuse 25; refuse 25/0; register; send A; alarms → gateway=GatewayUnreadable; allow 25/0; wait 1m; values → A=1; alarms → none",
-		"beyond the quota": two + "quota full; join C; register → 2.01; send C → 4.03; send C A → 2.04; values → A=3; alarms → gateway=EndDeviceValuesLost,EndDevicesRefused; quota free; report; send C; values → A=3 C=4",
+		"beyond the quota": two + "quota full; join C; register → 2.01; send C → 4.03; send C A → 2.04; values → A=3; alarms → gateway=EndDeviceValuesLost,EndDevicesRefused; quota free; wait 61s; send C; values → A=3 C=4; alarms → gateway=EndDeviceValuesLost",
 		"deleted":          two + "hold; read A; delete A; lose; serve; read B; asked → dev1/3303/0/5700; send A; values → A=2 B=1",
 		"after an upgrade": "level 3; join A; register; send A gateway → 2.04; level 4; send A → 2.04; values → gateway=2 A=3",
 	} {

@@ -2,12 +2,15 @@ package endpoint
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
 	"dormouse/codec/nodes"
 	"dormouse/internal/gateway"
 )
@@ -111,7 +114,7 @@ func (e gatewayWork) keepWaiting(w gateway.Message, m *coap.Message, fx *Effects
 
 // assignWaiting stores what has waited, the oldest first and at the time of its arrival.
 func (e gatewayWork) assignWaiting(now time.Time, c *gateway.Change, fx *Effects) {
-	run := e.run()
+	run, assumed := e.run(), map[string]bool{}
 	for i := range run.waiting {
 		w := &run.waiting[i]
 		owners, before := map[string]*member{}, len(w.Prefixes)
@@ -120,7 +123,9 @@ func (e gatewayWork) assignWaiting(now time.Time, c *gateway.Change, fx *Effects
 			case later:
 				return false
 			case x.ID != 0:
-				owners[prefix] = e.member(x)
+				if owners[prefix] = e.member(x); !e.state().IsProven(w, prefix, c) {
+					assumed[owners[prefix].reg().EndDevice().DeviceID] = true
+				}
 			default:
 				e.reportLostValues(now, prefix, "/25 does not tell whose they are", fx)
 			}
@@ -130,6 +135,9 @@ func (e gatewayWork) assignWaiting(now time.Time, c *gateway.Change, fx *Effects
 			e.storeWaiting(now, w, owners, fx)
 			e.store().PutWaiting(w, &fx.Batch)
 		}
+	}
+	if len(assumed) > 0 {
+		e.reportAssumedOwners(now, run.waiting[0].Arrival, slices.Sorted(maps.Keys(assumed)), fx)
 	}
 	run.waiting = slices.DeleteFunc(run.waiting, func(w gateway.Message) bool { return len(w.Prefixes) == 0 })
 }
@@ -165,6 +173,13 @@ func (e gatewayWork) storeWaiting(now time.Time, w *gateway.Message, owners map[
 	}
 }
 
+func (e gatewayWork) reportAssumedOwners(now, since time.Time, deviceIDs []string, fx *Effects) {
+	text := fmt.Sprintf("Values have waited since %s, and the gateway has reported a change meanwhile. They are stored as if it has hidden no swap, for %.500s.",
+		since.UTC().Format(time.RFC3339), strings.Join(deviceIDs, ", "))
+	event := mapping.Event{Time: mapping.Time{At: now}, Path: gateway.Path, Type: endDeviceAssumed, Text: text}
+	fx.fail(e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx))
+}
+
 func (e gatewayWork) reportLostValues(now time.Time, prefix, why string, fx *Effects) {
 	text := fmt.Sprintf("Values under the prefix %.80q were not stored: %s.", prefix, why)
 	fx.notice(ReportFailed, e.name(), text)
@@ -186,14 +201,24 @@ func (e gatewayWork) ownerOfToken(token []byte) *member {
 	return nil
 }
 
+// endsObservation reports that an error with a token is the end of an observation that was made.
+func (m *member) endsObservation(token []byte) bool {
+	i := m.reg().Observations.ByToken(token)
+	return i >= 0 && !m.reg().Observations[i].Pending
+}
+
 // relayResponse hands an answer or a notification to the end device that has its token, and reports that there is one.
 func (e gatewayWork) relayResponse(now time.Time, d *Datagram, fx *Effects) bool {
 	m := e.ownerOfToken(d.Message.Token)
 	if m == nil || !d.Message.Code.IsResponse() {
 		return false
 	}
+	op := m.attempted(d.Message.Token)
+	if d.Message.Code == coap.NotFound && m.endsObservation(d.Message.Token) { // so Anjay tells that it has left
+		e.noteChange(now)
+	}
 	// While the directory is outdated, the values of an answer may be another's. Its line is sent again.
-	if op := m.attempted(d.Message.Token); op == nil || !e.isOutdated() || m.changesDevice(op) {
+	if op == nil || !e.isOutdated() || m.changesDevice(op) {
 		e.visit(now, m, fx, func() { m.takeResponse(now, d, fx) })
 	}
 	return true

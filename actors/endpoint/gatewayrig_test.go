@@ -306,6 +306,16 @@ func (r *rig) alarms(name string) (types []string) {
 	return types
 }
 
+// events are those about end devices.
+func (r *rig) events(name string) (types []string) {
+	for e, err := range r.placeOf(name).Reports(0, r.now.Add(time.Hour).UnixMilli(), false) {
+		if r.expectNoError(err); e.Event != nil && e.Event.Type == endDeviceAssumed {
+			types = append(types, "assumed")
+		}
+	}
+	return types
+}
+
 func (r *rig) waiting() int {
 	list, err := gateway.Records{Store: r.store, Gateway: r.e.id}.Waiting()
 	r.expectNoError(err)

@@ -96,6 +96,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	}
 	e.owned(from, wire.ClassObject, uint64(e.id), false, fx)
 	e.owned(ev.Tenant, wire.ClassObject, uint64(e.id), true, fx)
+	e.countInQuota(ev.Tenant)
 	e.reg().Tenant, e.saveRegistration = ev.Tenant, true
 	if e.recording, e.at.Data = recorder, nil; recorder != nil {
 		e.recorded()

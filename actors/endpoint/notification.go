@@ -137,11 +137,11 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 }
 
 // endedByDevice takes the notification that ends an observation. One that a person made is over,
-// unless the cause is temporary.
+// unless the cause is temporary. So it is where an end device may have left.
 func (e *Endpoint) endedByDevice(now time.Time, i int, m *coap.Message, fx *Effects) {
 	auto, forGood := e.reg().Observations[i].Auto, againAfter(now, m).Equal(nextRegister)
 	switch {
-	case forGood && !auto:
+	case forGood && !auto && (e.at.Gateway == 0 || m.Code != coap.NotFound):
 		e.dropObservation(i)
 	case !e.keepsRefusals():
 		e.observer().postpone(now, i, m)

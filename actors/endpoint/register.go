@@ -175,6 +175,13 @@ func (e *Endpoint) uploading(f func()) {
 	e.shard.uploads += e.upload.Len() - before
 }
 
+func (e *Endpoint) dropUpload() {
+	if e.upload != nil {
+		e.shard.uploads -= e.upload.Len()
+		e.upload = nil
+	}
+}
+
 // newcomer is the tenant of a device that registers and was not known: that of its
 // credentials, or the one for devices that nobody announced.
 func (e *Endpoint) newcomer() string {
@@ -203,9 +210,7 @@ func (e *Endpoint) welcome(now time.Time, name string, fx *Effects) error {
 // create begins the records of a device that was not known.
 func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
 	e.known, e.shard.handling.object = true, changelog.Created
-	if quota := e.shard.Env.Quota; quota != nil {
-		quota(tenant, true)
-	}
+	e.countInQuota(tenant)
 	e.reg().Name, e.reg().Tenant, e.reg().Created = name, tenant, now
 	e.owned(tenant, wire.ClassObject, uint64(e.id), true, fx)
 	e.mids.Last = uint16(e.shard.Env.Random())
@@ -217,6 +222,13 @@ func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
 		e.at.Traced = traceFirst
 	}
 	e.queued, e.values, e.listed = true, map[lwm2m.Path]knownValue{}, listing{}
+}
+
+// countInQuota tells of a device that a tenant has got, before the next count finds it.
+func (e *Endpoint) countInQuota(tenant string) {
+	if quota := e.shard.Env.Quota; quota != nil {
+		quota(tenant, true)
+	}
 }
 
 // begin sets what a Register says, and forgets what held for the one before:

@@ -84,6 +84,8 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	leftOut := relayed != nil && relayed.LeftOut > 0
 	if leftOut && !e.isGateway() {
 		fx.notice(ReportFailed, e.name(), whyNoEndDevices)
+	} else if leftOut {
+		e.gateway().retryRefused(now)
 	}
 	switch isEmpty := len(values) == 0 && !relayed.hasValues(); {
 	case err != nil:

@@ -55,6 +55,13 @@ func (s *State) endedAfter(instance uint16, m *Message) bool {
 	return s.Ends[instance].Last >= m.Number
 }
 
+// IsProven reports that a reading stands next to a message, with no report of a change between them.
+// Any other owner rests on the assumption that those reports have hidden no swap.
+func (s *State) IsProven(m *Message, prefix string, c *Change) bool {
+	_, isTaken := c.After[prefix]
+	return isTaken && m.Number > s.Doubted
+}
+
 // Change is what a reading of the object has done to the owners of prefixes.
 type Change struct {
 	Before, After map[string]Entry
@@ -71,8 +78,8 @@ func (s *State) OwnerOf(m *Message, prefix string, c *Change) (owner Entry, late
 	before, wasTaken := c.Before[prefix]
 	after, isTaken := c.After[prefix]
 	wasThere, isThere := wasTaken && !s.endedBefore(before.Instance, m), isTaken && !s.endedAfter(after.Instance, m)
-	switch isRecent := m.Number > s.Doubted; {
-	case isTaken && isRecent, wasThere && isThere && before.ID == after.ID:
+	switch {
+	case s.IsProven(m, prefix, c), wasThere && isThere && before.ID == after.ID:
 		owner = after
 	case wasThere && isThere:
 	case wasThere && !s.endedBefore(anyInstance, m):
@@ -80,7 +87,7 @@ func (s *State) OwnerOf(m *Message, prefix string, c *Change) (owner Entry, late
 	case isThere && !s.endedAfter(anyInstance, m):
 		owner = after
 	default:
-		later = isRecent && c.Asked.Before(m.Arrival)
+		later = m.Number > s.Doubted && c.Asked.Before(m.Arrival)
 	}
 	if m.Observed != 0 && m.Observed != owner.ID {
 		return Entry{}, false

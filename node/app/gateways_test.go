@@ -26,15 +26,19 @@ import (
 type hall struct {
 	*apptest.Client
 	t       *testing.T
+	stem    string
 	mu      sync.Mutex
 	written []string // paths
 }
 
-func newHall(t *testing.T, n node) *hall {
-	h := &hall{t: t}
+func newHall(t *testing.T, n node) *hall { return newGateway(t, n, "hall/1", "s") }
+
+// newGateway is a hall with another name, whose Device IDs begin with stem.
+func newGateway(t *testing.T, n node, name, stem string) *hall {
+	h := &hall{t: t, stem: stem}
 	h.Client = must[*apptest.Client](t)(apptest.Dial(n.CoAP()[0], h.answer))
 	t.Cleanup(func() { _ = h.Close() })
-	m := h.Registration("hall/1")
+	m := h.Registration(name)
 	m.Payload = []byte("</25>;ver=2.0,</25/0>,</25/1>")
 	if a := must[*coap.Message](t)(h.Exchange(m)); a.Code != coap.Created {
 		t.Fatalf("Register: %s", a.Code)
@@ -46,7 +50,7 @@ func (h *hall) answer(m *coap.Message) exchange.Answer {
 	var records []string
 	for i := range 2 {
 		if m.Path() == "25" || m.Path() == fmt.Sprint("25/", i) {
-			records = append(records, fmt.Sprintf(`{"bn":"/25/%d/","n":"0","vs":"s%[1]d"},{"n":"1","vs":"d%[1]d"},{"n":"3","vs":"</19/0>,</3303/0>"}`, i))
+			records = append(records, fmt.Sprintf(`{"bn":"/25/%d/","n":"0","vs":"%[2]s%[1]d"},{"n":"1","vs":"d%[1]d"},{"n":"3","vs":"</19/0>,</3303/0>"}`, i, h.stem))
 		}
 	}
 	if m.Code == coap.GET {
@@ -113,6 +117,10 @@ func TestEndDevicesAreDevices(t *testing.T) {
 	n.refused(t, 409, "Suspend its gateway", "PUT", platform.DevicesPath+"/"+first+"/suspension", `{"suspended":true}`)
 	n.refused(t, 409, "moves with its gateway", "POST", platform.DevicesPath+"/"+first+"/move", `{"tenant":"management"}`)
 	n.refused(t, 409, "child of its gateway", "DELETE", platform.ObjectsPath+"/"+gateway+"/childDevices/"+first, "")
+
+	newGateway(t, n, "hall", "1/s")
+	admin.await(platform.ObjectsPath+"?pageSize=100", `"deviceId":"1/s0"`)
+	n.refused(t, 409, "use an ID", "GET", platform.ExternalIDAddress(platform.Serial, "hall/1/s0"), "")
 }
 
 func TestEndDevicesGoWithTheirGateway(t *testing.T) {

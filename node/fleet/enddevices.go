@@ -27,6 +27,24 @@ func (v view) endpointsNamed(name string) []ids.Endpoint {
 	return list
 }
 
+// deviceNamed returns 0 for none. A device with a connection of its own goes before end devices.
+func (v view) deviceNamed(name string) (device ids.Object, err error) {
+	for _, id := range v.endpointsNamed(name) {
+		switch r, found, err := v.records(id); {
+		case err != nil:
+			return 0, err
+		case !found || r.Record.Name != name:
+		case r.Contact.Gateway == 0:
+			return id.Object(), nil
+		case device != 0:
+			return 0, backend.Refuse(backend.ErrConflict, "The end devices %s and %s have this name: use an ID.", device, id.Object())
+		default:
+			device = id.Object()
+		}
+	}
+	return device, nil
+}
+
 // gatewayRecords are those that a gateway has about its end devices.
 func (v view) gatewayRecords(id ids.Endpoint) gateway.Records {
 	return gateway.Records{Store: v.state, Shard: v.env.Shards.Of(id), Gateway: id}

@@ -21,14 +21,8 @@ import (
 func (f *Fleet) ExternalID(_ context.Context, kind, id string) (platform.ExternalID, error) {
 	v := f.request()
 	if kind == platform.Serial {
-		for _, e := range v.endpointsNamed(id) {
-			r, found, err := v.records(e)
-			if err != nil {
-				return platform.ExternalID{}, err
-			}
-			if found && r.Record.Name == id {
-				return platform.ExternalID{Type: kind, ID: id, Object: e.Object()}, nil
-			}
+		if device, err := v.deviceNamed(id); device != 0 || err != nil {
+			return platform.ExternalID{Type: kind, ID: id, Object: device}, err
 		}
 	}
 	n := names.Name{Tenant: f.whose.tenant, ExternalID: platform.ExternalID{Type: kind, ID: id}}
