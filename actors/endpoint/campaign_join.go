@@ -227,7 +227,7 @@ func (e campaignWork) stopOperation(now time.Time, p *participation.Part, d part
 	op, j := e.active(p.Progress.Operation), e.jobOf(p)
 	stops := !p.Open() || d.Forget && op != nil && p.Installs(op.Line)
 	if j != nil {
-		e.firmware().tellJob(now, firmware.Cancel{}, fx)
+		e.firmware().tellJob(now, firmware.Withdrawn{}, fx)
 		stops = j.Stage == firmware.Cancelled
 	}
 	if stops && op != nil {

@@ -80,11 +80,14 @@ func (e campaignWork) stepOfOperation(now time.Time, p *participation.Part, op *
 	return participation.Install
 }
 
-func stepOfJob(s firmware.Step) participation.Step {
-	switch s {
-	case firmware.WriteBlock, firmware.WriteURI, firmware.MakeWay:
+func stepOfJob(j *firmware.Job, s firmware.Step) participation.Step {
+	switch {
+	case j.MadeWay(): // a pause would leave the device without the package
+	case s == firmware.WriteBlock, s == firmware.WriteURI:
 		return participation.Transfer
-	case firmware.Execute:
+	case s == firmware.MakeWay:
+		return participation.MakeWay
+	case s == firmware.Execute:
 		return participation.Install
 	}
 	return participation.NoStep
@@ -107,7 +110,7 @@ func (e campaignWork) holdsPush() bool {
 func (e campaignWork) installingPart() (p *participation.Part, line int) {
 	switch t := e.task.(type) {
 	case *firmwareTask:
-		if t.asked.Step == firmware.Execute {
+		if stepOfJob(t.job, t.asked.Step) == participation.Install {
 			return e.partOf(t.job.Operation), 0
 		}
 	case *lineTask:
@@ -165,7 +168,7 @@ func (e campaignWork) waitingStep(now time.Time, p *participation.Part) particip
 	case !p.Open(), e.task != nil, !e.mayAsk(now), j != nil && !j.Summary().Resolved:
 		return participation.NoStep
 	case j != nil && j.Stage != firmware.Planned:
-		return stepOfJob(j.DueStep(now))
+		return stepOfJob(j, j.DueStep(now))
 	}
 	op := e.active(p.Progress.Operation)
 	if op == nil || e.wasTried(op.ID) || e.firmware().pushing() || e.firmware().awaitsRestart() || e.waitsBehindOlder(p) || e.untried() != nil ||

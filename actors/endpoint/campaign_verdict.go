@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
+	"dormouse/codec/lwm2m"
 	"dormouse/internal/participant"
 )
 
@@ -45,7 +46,14 @@ func (e campaignWork) jobChanged(now time.Time, j *firmware.Job, before firmware
 	installs := before < firmware.Install && j.Stage >= firmware.Install && j.Stage <= firmware.Done
 	for _, p := range e.parts() {
 		if p.Progress.Operation == j.Operation {
-			p.FollowJob(now, new(j.Summary()), j.WatchedPath())
+			s, path := j.Summary(), j.WatchedPath()
+			if firmware.IsSoftware(path) && p.Subjects != nil {
+				path, s.NewVersion = lwm2m.NewPath(firmware.PackageObject), p.Subjects.Among(e.firmware().installedSoftware())
+				if e.lists(firmware.ComponentObject) {
+					path = lwm2m.NewPath(firmware.ComponentObject)
+				}
+			}
+			p.FollowJob(now, &s, path)
 		} else if installs && !e.isBeside(p, j) {
 			p.EndWatch()
 		}

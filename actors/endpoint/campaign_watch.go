@@ -90,11 +90,12 @@ func (e campaignWork) partToRead() *participation.Part {
 	})
 }
 
-// watchTask is a Read for a watch: of the version, or of a profile's values.
+// watchTask is a Read for a watch: of the version, of a profile's values, or of all components and then all packages.
 type watchTask struct {
 	ownRead
 	part          *participation.Part
 	checksProfile bool
+	readsSoftware bool
 }
 
 // next sends that Read, if one is wanted.
@@ -105,6 +106,7 @@ func (e campaignWork) next(now time.Time, fx *Effects) bool {
 	}
 	t := &watchTask{part: p, checksProfile: p.ChecksProfile(now)}
 	path, _ := p.WantsRead(now)
+	t.readsSoftware = !t.checksProfile && path.Len() == 1 && p.WatchesVersion(path)
 	if !t.prepare(e.Endpoint, now, agenda.Read{Path: cmp.Or(path, firmwareVersionPath), Stores: true}) {
 		t.end(e.Endpoint, now, false, nil) // no format is left to ask in
 		return true
@@ -118,10 +120,16 @@ func (e campaignWork) next(now time.Time, fx *Effects) bool {
 
 func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	values, otherFormat := t.take(e, now, end, fx)
-	ignored := end.Prompt && t.part.WatchesVersion(t.Path) // it has just checked in, so it is not silent
-	if (ignored || !end.Unheard()) && !otherFormat {       // else it is read at the next wake-up, or in the next format
+	ignored := end.Prompt && (t.readsSoftware || t.part.WatchesVersion(t.Path)) // it has just checked in, so it is not silent
+	switch packages := lwm2m.NewPath(firmware.PackageObject); {
+	case end.Unheard() && !ignored, otherFormat: // it is read at the next wake-up, or in the next format
+	case !t.readsSoftware || !end.Succeeded():
 		lwm2m.SortNodes(values)
 		t.end(e, now, end.Is(coap.NotFound), values)
+	case t.Path != packages && e.lists(firmware.PackageObject) && t.prepare(e, now, agenda.Read{Path: packages, Stores: true}):
+		e.ask(now, t, fx)
+	default:
+		t.part.ReadAnswered(now, t.part.Subjects.Among(e.firmware().installedSoftware()))
 	}
 }
 

@@ -52,7 +52,7 @@ func (e firmwareWork) next(now time.Time, fx *Effects) bool {
 	if t.asked.Step == firmware.None {
 		return !e.at.Updating // what waited for it goes on
 	}
-	if !e.campaigns().permitsJob(now, stepOfJob(t.asked.Step)) {
+	if !e.campaigns().permitsJob(now, stepOfJob(t.job, t.asked.Step)) {
 		return false
 	}
 	if e.skipsVersion(now, t) {

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -49,6 +50,11 @@ func (e firmwareWork) updateInventory(nodes []lwm2m.Node, isGone func(lwm2m.Path
 	if raw := firmware.UpdateInventory(stored, nodes, isGone); raw != nil {
 		e.changeFragments([]mapping.Change{{Fragment: platform.SoftwareListFragment, Raw: raw}})
 	}
+}
+
+func (e firmwareWork) installedSoftware() (list []platform.InstalledSoftware) {
+	_ = json.Unmarshal(storedFragments(e.reg().Settings.Fragments).Get(platform.SoftwareListFragment), &list) // it may have none
+	return list
 }
 
 // noteDeviceProfile sets c8y_Profile if the fragments are those of an operation that has applied one.

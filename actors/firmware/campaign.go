@@ -73,7 +73,7 @@ func (j *Job) DueStep(now time.Time) Step {
 	return j.step
 }
 
-// Permitted says that a job which was held before Execute may go on. After a long hold it reads
+// Permitted says that a job which was held before Execute or MakeWay may go on. After a long hold it reads
 // first, because the device may have lost the package or installed it.
 type Permitted struct{}
 
@@ -81,7 +81,7 @@ type Permitted struct{}
 const freshReading = 5 * time.Second
 
 func (Permitted) apply(m machine) {
-	if m.Stage == Ready && m.step == Execute && m.now.Sub(m.lastRead) > freshReading {
+	if (m.Stage == Ready && m.step == Execute || m.step == MakeWay) && m.now.Sub(m.lastRead) > freshReading {
 		m.read(0)
 	}
 }

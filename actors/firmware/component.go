@@ -16,8 +16,14 @@ import (
 // has is a package, unless its item says otherwise.
 func (m machine) surveyComponents(all readings) {
 	l := m.list
+	l.recheck, l.strangers = false, l.strangers[:0]
 	for n := range l.items {
 		i := &l.items[n]
+		if r, _ := all.named(i.Name); i.kind == componentKind && i.progress == changed && !i.standsIn && r.version != i.Version {
+			i.progress = open
+			m.failItem(i.Name, participant.Rollback, "The device took it, and then showed "+cmp.Or(r.version, "no version")+".")
+			return
+		}
 		if i.progress != open || i.kind != componentKind && i.kind != anyKind {
 			continue
 		}
@@ -34,6 +40,9 @@ func (m machine) surveyComponents(all readings) {
 		case i.remove:
 			m.failItem(i.Name, participant.Unfit, "It is a component, and only packages can be removed.")
 			return
+		case slices.ContainsFunc(all, func(other reading) bool { return other.name == r.name && other.instance != r.instance }):
+			m.failItem(i.Name, participant.Unfit, "The device has more than one component of that name.")
+			return
 		default:
 			if i.kind, i.instance = componentKind, r.instance; r.version == i.Version && r.version != "" && !i.force {
 				i.progress = unchanged
@@ -41,7 +50,8 @@ func (m machine) surveyComponents(all readings) {
 		}
 	}
 	for _, r := range all {
-		if r.state == stateDownloaded && len(l.strangers) < maxLinks {
+		isOurs := func(i item) bool { return i.progress == held && i.instance == r.instance }
+		if r.state == stateDownloaded && len(l.strangers) < maxLinks && !slices.ContainsFunc(l.items, isOurs) {
 			l.strangers = append(l.strangers, r.instance)
 		}
 	}

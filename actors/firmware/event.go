@@ -70,6 +70,17 @@ func (Cancel) apply(m machine) {
 	m.Verdict += m.listRemark()
 }
 
+// Withdrawn is Cancel by a campaign. It lets the update of a package end for which the device has made way.
+type Withdrawn struct{}
+
+func (Withdrawn) apply(m machine) {
+	if m.MadeWay() {
+		m.list.cut = true
+	} else {
+		Cancel{}.apply(m)
+	}
+}
+
 // PushBrokeOff says that a push of which the job has no record may have broken off.
 type PushBrokeOff struct{}
 
@@ -163,6 +174,8 @@ func (ev Sent) apply(m machine) {
 		m.blockSent(ev.Token)
 	case m.step == Execute && m.Stage == Ready:
 		m.becomeInstall()
+	case m.step == MakeWay:
+		m.list.madeWay = true
 	}
 	if m.sent.Token == "" {
 		m.sent, m.sent.at = ev, m.now

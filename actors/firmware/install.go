@@ -87,11 +87,11 @@ func (m machine) verify(r reading) {
 	case otherFailed:
 		m.result = other.result
 		m.failItem(other.name, m.usualCause(), m.resultText(other.result)+other.conflictRemark())
-	case r.installed:
-		m.installed(r)
 	case result > resultInstalled && result != resultDeferred:
 		m.result = result
 		m.fail("%s%s%s", m.resultText(result), r.conflictRemark(), m.versionRemark())
+	case r.installed:
+		m.installed(r)
 	case r.state == stateUpdating:
 		m.refusal = coap.Empty // it has refused a repetition
 		m.awaitInstallation()

@@ -1,6 +1,7 @@
 package firmware
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,9 +21,13 @@ type list struct {
 	at    int  // the item under way, unless the job surveys
 	only  bool // the next survey of the packages adds the removal of those that are not named
 
+	madeWay bool // the old package of the item under way was told to go
+	cut     bool // no further item begins
+	recheck bool // a package has come after the components, and may have restarted the device
+
 	arguments string   // of the Execute that installs the components
 	strangers []uint16 // the components that held a package before the job came
-	losses    int      // of downloaded components
+	losses    int      // of downloaded components, and of instances that got other numbers
 	free      uint16   // the instance to create
 
 	// Of the last item that has changed a version, for the watch of a campaign.
@@ -71,6 +76,9 @@ func (j *Job) SetList(u *platform.SoftwareUpdate) {
 			k = anyKind
 		}
 		path, _ := lwm2m.ParsePath(i.VersionResource) // none gives the zero path
+		if k != firmwareKind {
+			i.Version = platform.PlainVersion(i.Version)
+		}
 		j.list.items = append(j.list.items, item{Package: Package{i.Name, i.Version, i.URL}, kind: k, remove: i.Deletes(), force: i.Force, versionResource: path})
 	}
 }
@@ -111,6 +119,9 @@ func (j *Job) current() *item {
 	return &j.list.items[j.list.at]
 }
 
+// MadeWay reports that the device was told to drop a package for its update. It may run none until that is through.
+func (j *Job) MadeWay() bool { return j.list != nil && j.list.madeWay }
+
 func (j *Job) removes() bool { i := j.current(); return i != nil && i.remove }
 
 func (i *item) String() string { return strings.TrimSpace(i.Name + " " + i.Version) }
@@ -134,6 +145,8 @@ func (m machine) proceed() {
 		m.beginSurvey(componentKind)
 	case l.next(packageKind) >= 0 || l.only:
 		m.beginSurvey(packageKind)
+	case l.recheck:
+		m.beginSurvey(componentKind)
 	case l.hasChanged():
 		m.conclude(Done, l.summary())
 	default:
@@ -224,6 +237,7 @@ func (m machine) endItem(s Stage, text string) {
 		return
 	}
 	i := m.current()
+	l.madeWay = false
 	if i.progress = changed; s == Already {
 		i.progress = unchanged
 	}
@@ -235,13 +249,16 @@ func (m machine) endItem(s Stage, text string) {
 			l.items[n].progress = changed
 		}
 	}
+	if m.kind == packageKind && !i.remove {
+		l.recheck = slices.ContainsFunc(l.items, func(i item) bool { return i.kind == componentKind && i.progress == changed })
+	}
 	if m.versionNow != m.versionBefore && !i.remove {
 		l.watched, l.newVersion, l.usualGap = m.VersionPath(), m.versionNow, m.usualGap
 	}
 	switch {
 	case l.goesOn() && m.overdue:
 		m.failList(participant.NotInstalled, "The device came back too late for the rest of the list.")
-	case l.goesOn() && m.stopped:
+	case l.goesOn() && (m.stopped || l.cut):
 		m.failList(participant.Withdrawn, "Cancelled.")
 	default:
 		m.proceed()
@@ -267,8 +284,8 @@ func (m machine) failList(cause participant.Cause, text string) {
 
 // listRemark ends a verdict that is no success with what has changed all the same.
 func (j *Job) listRemark() (remark string) {
-	if i := j.current(); j.kind == packageKind && i != nil && !i.remove && j.KnowsVersion() && (j.versionNow == "" || j.step == MakeWay) {
-		remark = fmt.Sprintf(" The device was told to make way for it, and may no longer run %s.", j.versionBefore)
+	if j.MadeWay() && j.versionNow != j.Package.Version {
+		remark = fmt.Sprintf(" The device was told to make way for it, and may no longer run %s.", cmp.Or(j.versionBefore, "the old version"))
 	}
 	if j.list != nil && j.list.hasChanged() {
 		remark += " Before that: " + j.list.summary()

@@ -120,6 +120,9 @@ func (m machine) versionRead(a Answer) {
 // objectRead takes the target to the stage that decides on it.
 func (m machine) objectRead(a Answer) {
 	all, whole := parseReadings(m.kind, a.Nodes), a.Fault == "" && a.Code.IsSuccess() || a.Code == coap.NotFound
+	if whole && !m.followInstances(all) {
+		return
+	}
 	r, ok := all.of(m.instance)
 	switch r.all = all; {
 	case whole && m.surveys():

@@ -126,7 +126,7 @@ func (j *Job) codeList(c *coder) {
 	at := l.at + 1
 	numbers(c, &at, &l.losses)
 	numbers(c, &l.usualGap)
-	if c.flags(&l.only); c.in != nil {
+	if c.flags(&l.only, &l.madeWay, &l.cut, &l.recheck); c.in != nil {
 		l.at = at - 1
 	}
 	c.texts(&l.arguments, &l.newVersion)

@@ -19,15 +19,27 @@ func (m machine) surveyPackages(all readings) {
 	if l.only && !m.addRemovals(all) {
 		return
 	}
+	for n := range l.items { // before anything is removed
+		if i := &l.items[n]; i.kind == packageKind && i.progress == open && !i.remove && i.URL == "" && !i.isMetBy(all) {
+			m.failItem(i.Name, participant.NoImage, "The package has no URL.")
+			return
+		}
+	}
 	n := l.next(packageKind)
 	for ; n >= 0 && l.items[n].isMetBy(all); n = l.next(packageKind) {
-		l.items[n].progress = unchanged
+		i := &l.items[n]
+		if i.progress = unchanged; !i.remove && !slices.ContainsFunc(all, i.runsAt) {
+			i.note = "The device has it already, but it is not active. With a URL it is installed again."
+		}
 	}
 	if n < 0 {
 		m.proceed()
 		return
 	}
 	r, found := all.named(l.items[n].Name)
+	if l.items[n].remove {
+		r, found = all.find(l.items[n].isRemovableAt)
+	}
 	if !found {
 		r, found = all.find(func(r reading) bool { return r.name == "" && r.state == stateIdle && !r.installed })
 	}
@@ -50,7 +62,7 @@ func (m machine) surveyPackages(all readings) {
 func (m machine) addRemovals(all readings) bool {
 	l := m.list
 	for _, r := range all {
-		named := func(i item) bool { return i.kind == packageKind && i.Name == r.name }
+		named := func(i item) bool { return i.kind != firmwareKind && i.Name == r.name }
 		if !r.installed || r.name == "" || slices.ContainsFunc(l.items, named) {
 			continue
 		}
@@ -67,11 +79,22 @@ func (m machine) addRemovals(all readings) bool {
 // isMetBy reports that the device needs no change for a package. One that is not active is installed again,
 // if there is a URL.
 func (i *item) isMetBy(all readings) bool {
-	r, found := all.named(i.Name)
 	if i.remove {
-		return !found || !r.installed && r.state != stateDownloaded || r.installed && i.Version != "" && r.version != i.Version
+		return !slices.ContainsFunc(all, i.isRemovableAt)
 	}
-	return r.version == i.Version && !i.force && (!r.inactive || i.URL == "")
+	return !i.force && slices.ContainsFunc(all, func(r reading) bool {
+		r.inactive = r.inactive && i.URL != ""
+		return i.runsAt(r)
+	})
+}
+
+// isRemovableAt reports an instance with the item's name, and with its version if it names one.
+func (i *item) isRemovableAt(r reading) bool {
+	return r.name == i.Name && (r.state == stateDownloaded || r.installed && (i.Version == "" || r.version == i.Version))
+}
+
+func (i *item) runsAt(r reading) bool {
+	return r.name == i.Name && r.version == i.Version && !r.inactive
 }
 
 // packageRuns reports that a package in state 4 has its version and is active. It activates one that is not.
@@ -95,10 +118,15 @@ const maxActivations = 3
 
 // watchRemoval decides on a reading before and after Uninstall.
 func (m machine) watchRemoval(r reading) {
-	switch {
+	isGone := !r.installed && r.state == stateIdle || r.name != m.current().Name
+	switch twin, hasTwin := r.all.find(m.current().isRemovableAt); {
 	case m.Stage == Cancelled:
 		m.plan(None, 0)
-	case !r.installed && r.state == stateIdle:
+	case isGone && hasTwin && m.stopped:
+		m.failFor(participant.Withdrawn, "Cancelled. The device has another package of that name.")
+	case isGone && hasTwin:
+		m.beginAt(m.list.at, packageKind, twin)
+	case isGone:
 		m.enter(reportPhase)
 		m.end(Done, "Removed.")
 	case m.Stage < Install:

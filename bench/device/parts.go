@@ -64,6 +64,14 @@ func (c *Client) Part(name string) *fota.Object {
 	return nil
 }
 
+// SwapParts lets two components or packages change their instances, as a device may at a restart.
+func (c *Client) SwapParts(a, b string) {
+	p, q := c.partNamed(a), c.partNamed(b)
+	p.at, q.at = q.at, p.at
+	c.showPart(p)
+	c.showPart(q)
+}
+
 func (c *Client) partNamed(name string) *part {
 	if i := slices.IndexFunc(c.parts, func(p *part) bool { return p.name == name && name != "" }); i >= 0 {
 		return c.parts[i]

@@ -62,6 +62,12 @@ func (i SoftwareItem) Update() FirmwareUpdate {
 	return FirmwareUpdate{Name: i.Name, Version: i.Version, URL: i.URL, Force: i.Force, VersionResource: i.VersionResource}
 }
 
+// PlainVersion cuts off the kind of software that the platform's repository may append, as in "1.0::apt".
+func PlainVersion(version string) string {
+	plain, _, _ := strings.Cut(version, "::")
+	return plain
+}
+
 // InstalledSoftware is an entry in the SoftwareListFragment of a device.
 type InstalledSoftware struct {
 	Name    string `json:"name"`
@@ -93,7 +99,8 @@ func (u *SoftwareUpdate) Check() error {
 	for n, i := range u.Items {
 		repeats := func(o SoftwareItem) bool {
 			isFirmware := i.Type == SoftwareOfFirmware
-			return isFirmware == (o.Type == SoftwareOfFirmware) && (isFirmware || o.Name == i.Name && o.Deletes() == i.Deletes())
+			areApart := min(i.Type, o.Type) == SoftwareOfComponent && max(i.Type, o.Type) == SoftwareOfPackage
+			return isFirmware == (o.Type == SoftwareOfFirmware) && (isFirmware || o.Name == i.Name && o.Deletes() == i.Deletes() && !areApart)
 		}
 		if err := i.check(); err != nil {
 			return fmt.Errorf("item %d: %w", n+1, err)

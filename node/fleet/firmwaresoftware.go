@@ -40,7 +40,9 @@ func (r repository) needsNoURL(device *platform.ManagedObject, u *platform.Firmw
 	}
 	var installed []platform.InstalledSoftware
 	_ = json.Unmarshal(device.Fragments.Get(platform.SoftwareListFragment), &installed) // it may have none
-	return !u.Force && slices.ContainsFunc(installed, func(s platform.InstalledSoftware) bool { return s.Name == u.Name && s.Version == u.Version })
+	return !u.Force && slices.ContainsFunc(installed, func(s platform.InstalledSoftware) bool {
+		return s.Name == u.Name && s.Version == platform.PlainVersion(u.Version)
+	})
 }
 
 // completeSoftware does for each item of a list what completeFirmware does for an update.

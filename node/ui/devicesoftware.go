@@ -3,7 +3,9 @@ package ui
 import (
 	"encoding/json"
 	"net/http"
+	"net/url"
 	"slices"
+	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/node/client"
@@ -61,7 +63,9 @@ func updateSoftware(v *visit) (string, error) {
 }
 
 func uninstallSoftware(v *visit) (string, error) {
-	return "", v.orderSoftware(platform.SoftwareItem{Name: v.PostForm.Get("name"), Type: platform.SoftwareOfPackage, Action: platform.DeleteSoftware})
+	version, name, _ := strings.Cut(v.PostForm.Get("package"), " ") // the page has escaped the version
+	version, _ = url.QueryUnescape(version)
+	return "", v.orderSoftware(platform.SoftwareItem{Name: name, Version: version, Type: platform.SoftwareOfPackage, Action: platform.DeleteSoftware})
 }
 
 func (v *visit) orderSoftware(items ...platform.SoftwareItem) error {

@@ -50,7 +50,7 @@ func (w *world) line(items ...string) string {
 		if name, deletes := strings.CutPrefix(words[0], "-"); text == "only" {
 			u.Only = true
 		} else if deletes {
-			u.Items = append(u.Items, platform.SoftwareItem{Name: name, Action: platform.DeleteSoftware})
+			u.Items = append(u.Items, platform.SoftwareItem{Name: name, Version: strings.Join(words[1:], ""), Action: platform.DeleteSoftware})
 		} else {
 			i := platform.SoftwareItem{Name: words[0], Version: words[1], URL: repository + words[0] + "-" + words[1]}
 			shows, head := i.Version, "name="+i.Name+"\n"
@@ -60,6 +60,10 @@ func (w *world) line(items ...string) string {
 					i.Type = value
 				case "shows":
 					shows = value
+				case "name":
+					head = word + "\n"
+				case "url":
+					i.URL = value
 				case "force":
 					i.Force = true
 				default:
@@ -153,6 +157,8 @@ func TestVerdictsOfLists(t *testing.T) {
 		{items: "app 2.0, radio 2.0 type=component", want: "FAILED: radio 2.0: The device has no such component. It has app, modem, boot."},
 		{items: "-modem", want: "FAILED: modem: It is a component"},
 		{items: "modem 2.0 type=package", want: "SUCCESSFUL: Installed modem 2.0."},
+		{items: "agent 1.0::apt shows=1.0, -evaluation 1.0.0::apt", want: "SUCCESSFUL: Installed agent 1.0. Removed evaluation 1.0.0."},
+		{items: "-evaluation, agent 1.0 url=", want: "FAILED: agent 1.0: The package has no URL."},
 		{items: "modem 1.0.0 force", want: "SUCCESSFUL: Installed modem 1.0.0."},
 		{items: "modem 2.0 shows=2.1", want: "FAILED: modem 2.0: After the installation the device shows 2.1."},
 		{items: "agent 2.0 shows=2.1", want: "FAILED: agent 2.0: After the installation the device shows 2.1."},
@@ -246,6 +252,62 @@ func TestComponentsThatWait(t *testing.T) {
 	})
 }
 
+func TestTheNameDecides(t *testing.T) {
+	o := withParts(fota.Options{})
+	for _, state := range []string{"PUSH", "INSTALL"} {
+		playSoftware(t, "components swap in "+state, o, func(w *campaignWorld) {
+			w.install("modem 2.0")
+			w.untilItem("modem", state)
+			w.device.SwapParts("app", "modem")
+			if state == "PUSH" {
+				w.device.PowerCut(w.now)
+			}
+			w.ends("SUCCESSFUL: Installed modem 2.0.")
+			w.has("modem 2.0, app 1.0.0, boot 1.0.0")
+		})
+	}
+	playSoftware(t, "packages swap before one makes way", o, func(w *campaignWorld) {
+		w.install("agent 1.0", "logger 1.0")
+		w.ends("SUCCESSFUL")
+		c := w.start(participant.Firmware)
+		c.answer = refuseInstall
+		c.join(w.line("agent 2.0"))
+		w.run(time.Hour)
+		w.device.SwapParts("agent", "logger")
+		c.answer = grantAll
+		c.becomes(passed)
+		w.has("evaluation 1.0.0, logger 1.0, agent 2.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
+	})
+	for removed, left := range map[string]string{"-agent": "", "-agent 2.0": "agent 1.0, ", "-agent 1.0": "agent 2.0, "} {
+		playSoftware(t, "two of one name, "+removed, o, func(w *campaignWorld) {
+			w.install("agent 1.0", "twin 2.0 name=agent")
+			w.ends("SUCCESSFUL")
+			w.install("agent 2.0")
+			w.ends("SUCCESSFUL: The device runs agent 2.0 already.")
+			w.install(removed)
+			w.ends("SUCCESSFUL: Removed")
+			w.has("evaluation 1.0.0, " + left + "app 1.0.0, modem 1.0.0, boot 1.0.0")
+		})
+	}
+	playSoftware(t, "a whole list spares a package with a component's name", o, func(w *campaignWorld) {
+		w.install("modem 5 type=package", "modem 1.0.0 type=component")
+		w.ends("SUCCESSFUL")
+		w.install("only", "modem 1.0.0")
+		w.ends("SUCCESSFUL: Removed evaluation. The device runs modem 1.0.0 already.")
+	})
+	playSoftware(t, "an inactive package does not run", o, func(w *campaignWorld) {
+		w.submit("execute /9/0/11")
+		w.install("evaluation 1.0.0 url=")
+		w.ends("SUCCESSFUL: evaluation 1.0.0: The device has it already, but it is not active.")
+	})
+	playSoftware(t, "components are checked again after the packages", o, func(w *campaignWorld) {
+		w.install("modem 2.0", "agent 1.0")
+		w.untilItem("agent", "PUSH")
+		w.device.Part("modem").Version = "1.0.0"
+		w.ends("FAILED: modem 2.0: The device took it, and then showed 1.0.0. Before that: Installed agent 1.0.")
+	})
+}
+
 func TestDevicesThatLackAnObject(t *testing.T) {
 	o := device.Options{Objects: []uint16{}, Software: device.Software{Components: []string{"app"}}}
 	playSoftware(t, "a component stands in for the firmware", o, func(w *campaignWorld) {
@@ -334,6 +396,42 @@ func TestCampaignsForComponents(t *testing.T) {
 		c.becomes("failed begun told (wrong-version)")
 		w.check(!strings.Contains(c.story(), "succeeded"), c.story())
 	})
+	for _, name := range []string{"app", "modem", "agent"} {
+		playSoftware(t, "the watch sees "+name+" go back", o, func(w *campaignWorld) {
+			c := roll(w, "app 2.0", "modem 2.0", "agent 2.0")
+			c.becomes(watched)
+			w.device.Part(name).Version = "1.0.0"
+			c.becomes(wentBack)
+		})
+	}
+	playSoftware(t, "and a package that is gone", o, func(w *campaignWorld) {
+		c := roll(w, "agent 2.0")
+		c.becomes(watched)
+		w.submit("execute /9/1/6")
+		c.becomes(wentBack)
+	})
+	for _, stops := range []bool{false, true} {
+		playSoftware(t, "a package makes way in the window, and then gets its successor", o, func(w *campaignWorld) {
+			c := w.start(participant.Firmware)
+			c.answer = refuseInstall
+			c.join(w.line("evaluation 2.0", "agent 1.0"))
+			w.run(time.Hour)
+			w.check(w.count("POST 9/0/6") == 0, "it waits")
+			c.answer = grantAll
+			w.until("it makes way", func() bool { return w.count("POST 9/0/6") > 0 })
+			if c.answer = paused; stops {
+				c.dismiss(stopped)
+			}
+			w.run(time.Hour)
+			w.has("evaluation 2.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
+			if w.checkPermits("POST 9/0/6"); stops {
+				c.is("cancelled begun told (stopped)")
+				return
+			}
+			c.answer = grantAll
+			c.becomes(passed)
+		})
+	}
 	playSoftware(t, "a removal needs a permit to install", o, func(w *campaignWorld) {
 		c := w.start(participant.Firmware)
 		c.answer = refuseInstall

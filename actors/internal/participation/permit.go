@@ -16,6 +16,7 @@ const (
 	Begin         // a firmware job or a rollout asks the device for the first time
 	Transfer      // a block or a download address goes out
 	Install       // Execute goes out, the first request of a command, or the first write of a rollout
+	MakeWay       // a package is dropped for its update. That needs the window, and keeps the slot for the transfer
 )
 
 // permits is what a part knows of its questions and its slot.
@@ -45,6 +46,8 @@ func (p *Part) needs(s Step) (r participant.PermitRequest) {
 		r.Start, r.Slot = true, true
 	case Transfer:
 		r.Slot = !p.slot
+	case MakeWay:
+		r.Slot, r.Install = !p.slot, true
 	case Install:
 		r.Start, r.Slot = p.phase == waiting, p.phase == waiting
 		// It keeps its place until a report gives that up.
@@ -84,7 +87,9 @@ func (p *Part) Take(now time.Time, s Step, line int) (allowed bool) {
 	if need.Slot {
 		p.slot, p.cell, p.movedAt = true, p.permit.Cell, now
 	}
-	if need.Install {
+	if s == MakeWay {
+		p.noteTold(now)
+	} else if need.Install {
 		p.tell(now)
 		p.toldLine = line
 	}

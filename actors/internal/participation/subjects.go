@@ -1,8 +1,10 @@
 package participation
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
+	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
@@ -42,6 +44,18 @@ func (s Subjects) HasFirmware() bool { return s == nil || slices.Contains(s, fir
 // meets each of them.
 func (s Subjects) Overlap(other Subjects) bool {
 	return s.HasFirmware() && other.HasFirmware() || slices.ContainsFunc(s, other.hasSoftware)
+}
+
+// Among lists those of a device's components and packages that are subjects, with their versions. A watch compares that text.
+func (s Subjects) Among(installed []platform.InstalledSoftware) string {
+	var list []string
+	for _, x := range installed {
+		if s.hasSoftware(x.Name) {
+			list = append(list, x.Name+" "+x.Version)
+		}
+	}
+	slices.Sort(list)
+	return cmp.Or(strings.Join(list, ", "), "none of them")
 }
 
 func (s Subjects) hasSoftware(name string) bool {

@@ -80,15 +80,20 @@ func (p *Part) failProfile(v desired.Verdict, reason string) {
 	}
 }
 
-// tell notes that the device is told to install, and holds a place.
-func (p *Part) tell(now time.Time) {
+func (p *Part) noteTold(now time.Time) {
 	if !p.Progress.Has(participant.Told) {
 		p.toldAt = now
 	}
+	p.Progress.Flags |= participant.Told
+}
+
+// tell notes that the device is told to install, and holds a place.
+func (p *Part) tell(now time.Time) {
+	p.noteTold(now)
 	if !p.Progress.Has(participant.Unheard) {
 		p.unheardAt = now
 	}
-	p.Progress.Flags |= participant.Begun | participant.Told | participant.Unheard
+	p.Progress.Flags |= participant.Begun | participant.Unheard
 }
 
 // Succeed begins the watch of an open part.
