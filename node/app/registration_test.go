@@ -128,7 +128,15 @@ func TestOneOfTwoRegisters(t *testing.T) {
 			var faults [2]error
 			var both sync.WaitGroup
 			for by, n := range nodes {
-				both.Go(func() { replies[by], faults[by] = n.api.Do(http.MethodPost, registrations, form.body(i, by)) })
+				both.Go(func() {
+					faults[by] = apptest.Eventually(func() (err error) {
+						replies[by], err = n.api.Do(http.MethodPost, registrations, form.body(i, by))
+						if err == nil && replies[by].Status == http.StatusServiceUnavailable { // the other one is slow
+							err = errors.New("it is to try again")
+						}
+						return err
+					})
+				})
 			}
 			both.Wait()
 			won, lost := replies[0], replies[1]
