@@ -1,11 +1,13 @@
 package browser
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"os"
 	"path"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -43,8 +45,10 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 	fleet := simulated.FleetOptions{Address: n.coap.String(), Name: "hall", Grace: time.Millisecond}
 	fleet.EndDevices, fleet.Send = 52, simulated.Report{Paths: []lwm2m.Path{lwm2m.NewPath(3303, 0, 5700)}, Every: 2 * time.Second}
 	done := make(chan error)
-	go func() { done <- simulated.RunFleet(t.Context(), fleet, io.Discard) }()
-	t.Cleanup(func() { <-done })
+	running, cancel := context.WithCancel(t.Context())
+	go func() { done <- simulated.RunFleet(running, fleet, io.Discard) }()
+	stop := sync.OnceFunc(func() { cancel(); <-done })
+	t.Cleanup(stop)
 	var found struct{ ManagedObject struct{ ID string } }
 	if err := apptest.Eventually(func() error {
 		_, err := n.Expect(http.StatusOK, http.MethodGet, platform.ExternalIDAddress(platform.Serial, "hall/urn:dev:hall:51"), "")
@@ -101,6 +105,7 @@ func TestGatewayAndItsEndDevices(t *testing.T) {
 	w.awaitGone("End devices are left out")
 	w.visit(endDevice)
 	w.see("Its gateway is suspended")
+	stop() // it would register again
 	w.visit("/ui/bulk/change?kind=delete&q=hall")
 	w.see("A gateway takes its end devices along.")
 	shoot("delete-all")

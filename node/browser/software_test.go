@@ -56,6 +56,6 @@ func TestSoftwareUpdate(t *testing.T) {
 	w.see("The device uninstalls evaluation.")
 	w.picture("software")
 	w.press("Uninstall it")
-	w.see("Removed evaluation.")
+	w.see("Removed evaluation 1.0.0.")
 	w.awaitGone("/9/0")
 }
