@@ -127,6 +127,9 @@ func (s *snapshot) differences(at string, want, got any) (found []string) {
 		if roles, ok := got.([]any); ok && strings.HasSuffix(at, ".roles.references") && !slices.ContainsFunc(want, isNewRole) {
 			got = slices.DeleteFunc(roles, isNewRole)
 		}
+		if names, ok := got.([]any); ok && strings.HasSuffix(at, ".c8y_SupportedOperations") { // a later release may append some
+			got = names[:min(len(names), len(want))]
+		}
 		if got, ok := got.([]any); ok && len(got) == len(want) {
 			for i := range want {
 				found = append(found, s.differences(fmt.Sprintf("%s[%d]", at, i), want[i], got[i])...)
