@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
-	"dormouse/codec/lwm2m"
 	"dormouse/internal/participant"
 )
 
@@ -48,10 +47,7 @@ func (e campaignWork) jobChanged(now time.Time, j *firmware.Job, before firmware
 		if p.Progress.Operation == j.Operation {
 			s, path := j.Summary(), j.WatchedPath()
 			if firmware.IsSoftware(path) && p.Subjects != nil {
-				path, s.NewVersion = lwm2m.NewPath(firmware.PackageObject), p.Subjects.Among(e.firmware().installedSoftware())
-				if e.lists(firmware.ComponentObject) {
-					path = lwm2m.NewPath(firmware.ComponentObject)
-				}
+				path, s.NewVersion = e.firmware().softwareWatch(p)
 			}
 			p.FollowJob(now, &s, path)
 		} else if installs && !e.isBeside(p, j) {

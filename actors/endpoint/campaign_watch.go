@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"dormouse/actors/firmware"
@@ -90,12 +91,12 @@ func (e campaignWork) partToRead() *participation.Part {
 	})
 }
 
-// watchTask is a Read for a watch: of the version, of a profile's values, or of all components and then all packages.
+// watchTask is a Read for a watch: of the version, of a profile's values, or of softwareObjects.
 type watchTask struct {
 	ownRead
 	part          *participation.Part
 	checksProfile bool
-	readsSoftware bool
+	software      lwm2m.Path // the first of those; zero for another Read
 }
 
 // next sends that Read, if one is wanted.
@@ -106,7 +107,11 @@ func (e campaignWork) next(now time.Time, fx *Effects) bool {
 	}
 	t := &watchTask{part: p, checksProfile: p.ChecksProfile(now)}
 	path, _ := p.WantsRead(now)
-	t.readsSoftware = !t.checksProfile && path.Len() == 1 && p.WatchesVersion(path)
+	if !t.checksProfile && path.Len() == 1 && p.WatchesVersion(path) {
+		if t.software = path; path.Object() == deviceObject {
+			path = firmwareVersionPath
+		}
+	}
 	if !t.prepare(e.Endpoint, now, agenda.Read{Path: cmp.Or(path, firmwareVersionPath), Stores: true}) {
 		t.end(e.Endpoint, now, false, nil) // no format is left to ask in
 		return true
@@ -120,16 +125,20 @@ func (e campaignWork) next(now time.Time, fx *Effects) bool {
 
 func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	values, otherFormat := t.take(e, now, end, fx)
-	ignored := end.Prompt && (t.readsSoftware || t.part.WatchesVersion(t.Path)) // it has just checked in, so it is not silent
-	switch packages := lwm2m.NewPath(firmware.PackageObject); {
+	readsSoftware := !t.software.IsRoot()
+	ignored := end.Prompt && (readsSoftware || t.part.WatchesVersion(t.Path)) // it has just checked in, so it is not silent
+	switch {
 	case end.Unheard() && !ignored, otherFormat: // it is read at the next wake-up, or in the next format
-	case !t.readsSoftware || !end.Succeeded():
+	case readsSoftware && (end.Succeeded() || end.Is(coap.NotFound) && t.Path == firmwareVersionPath):
+		next := e.firmware().nextSoftwareObject(slices.Index(softwareObjects, t.Path.Object()) + 1)
+		if !next.IsRoot() && t.prepare(e, now, agenda.Read{Path: next, Stores: true}) {
+			e.ask(now, t, fx)
+		} else {
+			t.part.ReadAnswered(now, e.firmware().versionsOf(t.part, t.software))
+		}
+	default:
 		lwm2m.SortNodes(values)
 		t.end(e, now, end.Is(coap.NotFound), values)
-	case t.Path != packages && e.lists(firmware.PackageObject) && t.prepare(e, now, agenda.Read{Path: packages, Stores: true}):
-		e.ask(now, t, fx)
-	default:
-		t.part.ReadAnswered(now, t.part.Subjects.Among(e.firmware().installedSoftware()))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/participation"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -20,13 +21,15 @@ import (
 // noteSoftware takes the values of a message.
 func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *origin) {
 	var news []lwm2m.Node
+	isEmpty := true
 	for i := range nodes {
+		isEmpty = isEmpty && nodes[i].Path.Len() < 3
 		if n := &nodes[i]; firmware.IsSoftware(n.Path) && n.Path.Len() >= 3 && e.judge(now, n.Path, n.At, from).Kind != reading.Old {
 			news = append(news, *n)
 		}
 	}
 	complete := from.source == changelog.ReadResponse && len(from.unreadable) == 0 && slices.ContainsFunc(from.paths, firmware.IsSoftware)
-	if (len(news) > 0 || complete && len(nodes) == 0) && !from.overtaken {
+	if (len(news) > 0 || complete && isEmpty) && !from.overtaken {
 		e.updateInventory(news, func(instance lwm2m.Path) bool {
 			return complete && slices.ContainsFunc(from.paths, func(p lwm2m.Path) bool { return p.Contains(instance) })
 		})
@@ -52,9 +55,40 @@ func (e firmwareWork) updateInventory(nodes []lwm2m.Node, isGone func(lwm2m.Path
 	}
 }
 
-func (e firmwareWork) installedSoftware() (list []platform.InstalledSoftware) {
+// softwareObjects are those that the watch of a list reads, in turn. Of object 3 it reads the firmware's version.
+var softwareObjects = []uint16{deviceObject, firmware.ComponentObject, firmware.PackageObject}
+
+const deviceObject = 3
+
+// nextSoftwareObject is the first from an index on that the device lists, or the zero path.
+func (e firmwareWork) nextSoftwareObject(from int) (p lwm2m.Path) {
+	if i := slices.IndexFunc(softwareObjects[from:], e.lists); i >= 0 {
+		p = lwm2m.NewPath(softwareObjects[from+i])
+	}
+	return p
+}
+
+// softwareWatch returns the first object to read for a part, and what must stay as it is.
+func (e firmwareWork) softwareWatch(p *participation.Part) (first lwm2m.Path, versions string) {
+	if first = e.nextSoftwareObject(1); p.Subjects.HasFirmware() && e.firmwareVersion() != "" {
+		first = lwm2m.NewPath(deviceObject)
+	}
+	return first, e.versionsOf(p, first)
+}
+
+func (e firmwareWork) versionsOf(p *participation.Part, first lwm2m.Path) string {
+	var list []platform.InstalledSoftware
 	_ = json.Unmarshal(storedFragments(e.reg().Settings.Fragments).Get(platform.SoftwareListFragment), &list) // it may have none
-	return list
+	if first == lwm2m.NewPath(deviceObject) {
+		return "the firmware " + e.firmwareVersion() + " with " + p.Subjects.Among(list)
+	}
+	return p.Subjects.Among(list)
+}
+
+func (e firmwareWork) firmwareVersion() string {
+	var runs struct{ Version string }
+	_ = json.Unmarshal(storedFragments(e.reg().Settings.Fragments).Get(platform.FirmwareFragment), &runs) // it may have none
+	return runs.Version
 }
 
 // noteDeviceProfile sets c8y_Profile if the fragments are those of an operation that has applied one.

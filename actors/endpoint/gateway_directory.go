@@ -72,6 +72,13 @@ func (e gatewayWork) noteChange(now time.Time) {
 	}
 }
 
+// ignored says that messages of the gateway are refused. Any of them may report a change.
+func (e gatewayWork) ignored(now time.Time) {
+	if e.isGateway() && !e.isOutdated() {
+		e.noteChange(now)
+	}
+}
+
 // wantReading has /25 read again, while the known prefixes still count.
 func (e gatewayWork) wantReading() {
 	if s := e.state(); s.Refusals == 0 {

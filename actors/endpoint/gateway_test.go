@@ -177,6 +177,7 @@ func TestGateway(t *testing.T) {
 
 		"one that has left":   two + "leave A; report; states → gateway=alwaysOn A=signedOff B=alwaysOn; join A; report; states → gateway=alwaysOn A=alwaysOn B=alwaysOn",
 		"a suspended gateway": two + "suspend; states → gateway=suspended A=asleep B=asleep; resume; update; read A; send B; operations → SUCCESSFUL; states → gateway=alwaysOn A=alwaysOn B=alwaysOn",
+		"a swap during that":  two + "suspend; leave A; join C; report; resume; send C; values → C=1",
 		"a gateway signs off": two + "deregister; states → gateway=signedOff A=asleep B=asleep; read A; register; operations → SUCCESSFUL; states → gateway=alwaysOn A=alwaysOn B=alwaysOn",
 		"a restore":           two + "restore; hold; leave A; join C; send C; write A; serve; values → C=1; written → none",
 

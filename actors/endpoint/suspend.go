@@ -37,6 +37,7 @@ func (e *Endpoint) suspend(now time.Time, ev *Suspend, fx *Effects) {
 	}
 	e.at.Suspended, e.at.Asleep, e.saveContact = ev.Suspended, true, true // resumed, it is asked nothing before it speaks
 	e.gateway().showReach(now, fx)
+	e.gateway().ignored(now)
 	e.objectChanged()
 	replyError(ev.Reply, nil, fx)
 }

@@ -252,7 +252,7 @@ func (m machine) endItem(s Stage, text string) {
 	if m.kind == packageKind && !i.remove {
 		l.recheck = slices.ContainsFunc(l.items, func(i item) bool { return i.kind == componentKind && i.progress == changed })
 	}
-	if m.versionNow != m.versionBefore && !i.remove {
+	if m.versionNow != m.versionBefore || m.kind != firmwareKind {
 		l.watched, l.newVersion, l.usualGap = m.VersionPath(), m.versionNow, m.usualGap
 	}
 	switch {

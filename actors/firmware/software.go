@@ -99,8 +99,14 @@ func (i *item) runsAt(r reading) bool {
 
 // packageRuns reports that a package in state 4 has its version and is active. It activates one that is not.
 func (m machine) packageRuns(r reading) bool {
-	switch {
+	isUndone := func(i item) bool {
+		return i.kind == packageKind && i.progress == changed && !i.remove && i.note == "" && !slices.ContainsFunc(r.all, i.runsAt)
+	}
+	switch undone := slices.IndexFunc(m.list.items, isUndone); {
 	case !m.showsVersion():
+	case !r.inactive && undone >= 0:
+		m.current().progress, m.list.items[undone].progress, m.list.madeWay = changed, open, false
+		m.failItem(m.list.items[undone].Name, participant.Rollback, "The device took it, and does not run it any more.")
 	case !r.inactive:
 		if i := m.current(); r.name != i.Name {
 			i.note = fmt.Sprintf("Installed. The device calls it %q.", r.name)
@@ -118,13 +124,16 @@ const maxActivations = 3
 
 // watchRemoval decides on a reading before and after Uninstall.
 func (m machine) watchRemoval(r reading) {
-	isGone := !r.installed && r.state == stateIdle || r.name != m.current().Name
+	isGone := r.state == stateIdle && !m.current().isRemovableAt(r) || r.name != m.current().Name
 	switch twin, hasTwin := r.all.find(m.current().isRemovableAt); {
 	case m.Stage == Cancelled:
 		m.plan(None, 0)
 	case isGone && hasTwin && m.stopped:
 		m.failFor(participant.Withdrawn, "Cancelled. The device has another package of that name.")
+	case isGone && hasTwin && m.list.losses >= maxRetries:
+		m.fail("The device shows the package again and again, in other instances.")
 	case isGone && hasTwin:
+		m.list.losses++
 		m.beginAt(m.list.at, packageKind, twin)
 	case isGone:
 		m.enter(reportPhase)

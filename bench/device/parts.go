@@ -64,9 +64,10 @@ func (c *Client) Part(name string) *fota.Object {
 	return nil
 }
 
-// SwapParts lets two components or packages change their instances, as a device may at a restart.
+// SwapParts lets two components or packages change their instances, as a device may at a restart. "" is an empty one.
 func (c *Client) SwapParts(a, b string) {
-	p, q := c.partNamed(a), c.partNamed(b)
+	at := func(name string) int { return slices.IndexFunc(c.parts, func(p *part) bool { return p.name == name }) }
+	p, q := c.parts[at(a)], c.parts[at(b)]
 	p.at, q.at = q.at, p.at
 	c.showPart(p)
 	c.showPart(q)

@@ -2,6 +2,7 @@ package updates
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -289,6 +290,21 @@ func TestTheNameDecides(t *testing.T) {
 			w.has("evaluation 1.0.0, " + left + "app 1.0.0, modem 1.0.0, boot 1.0.0")
 		})
 	}
+	playSoftware(t, "another version takes the instance of the removed one", o, func(w *campaignWorld) {
+		w.install("agent 1.0", "twin 2.0 name=agent")
+		w.ends("SUCCESSFUL")
+		w.install("-agent 1.0")
+		w.until("it is gone", func() bool { return w.device.Part("agent").Version == "2.0" })
+		w.device.SwapParts("agent", "")
+		w.ends("SUCCESSFUL: Removed agent 1.0.")
+		w.has("evaluation 1.0.0, agent 2.0, app 1.0.0, modem 1.0.0, boot 1.0.0")
+	})
+	playSoftware(t, "a package undoes the one before", o, func(w *campaignWorld) {
+		w.install("agent 2.0", "logger 2.0")
+		w.untilItem("logger", "PUSH")
+		w.device.Part("agent").Version = "1.0"
+		w.ends("FAILED: agent 2.0: The device took it, and does not run it any more. Before that: Installed logger 2.0.")
+	})
 	playSoftware(t, "a whole list spares a package with a component's name", o, func(w *campaignWorld) {
 		w.install("modem 5 type=package", "modem 1.0.0 type=component")
 		w.ends("SUCCESSFUL")
@@ -404,6 +420,31 @@ func TestCampaignsForComponents(t *testing.T) {
 			c.becomes(wentBack)
 		})
 	}
+	playSoftware(t, "and the firmware", o, func(w *campaignWorld) {
+		c := roll(w, "meter 2.0 type=firmware", "agent 2.0")
+		w.image = w.files[repository+"meter-2.0"]
+		c.becomes(watched)
+		w.device.Firmware().Version = "1.0.0"
+		w.device.PowerCut(w.now)
+		c.becomes(wentBack)
+	})
+	playSoftware(t, "but no component that a whole list does not name", o, func(w *campaignWorld) {
+		c := roll(w, "only", "meter 2.0 type=firmware", "agent 2.0")
+		w.image = w.files[repository+"meter-2.0"]
+		c.becomes(watched)
+		w.device.Part("modem").Version = "7"
+		c.becomes(passed)
+	})
+	playSoftware(t, "and a removed package that is back", o, func(w *campaignWorld) {
+		w.install("agent 1.0")
+		w.ends("SUCCESSFUL")
+		c := roll(w, "-agent")
+		c.becomes(watched)
+		w.submit("writeb /9/1/2 " + hex.EncodeToString([]byte("version=1.0\nname=agent\n")))
+		w.run(time.Minute)
+		w.submit("execute /9/1/4")
+		c.becomes(wentBack)
+	})
 	playSoftware(t, "and a package that is gone", o, func(w *campaignWorld) {
 		c := roll(w, "agent 2.0")
 		c.becomes(watched)

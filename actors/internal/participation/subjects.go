@@ -50,7 +50,7 @@ func (s Subjects) Overlap(other Subjects) bool {
 func (s Subjects) Among(installed []platform.InstalledSoftware) string {
 	var list []string
 	for _, x := range installed {
-		if s.hasSoftware(x.Name) {
+		if slices.Contains(s, x.Name) || x.Type == platform.SoftwareOfPackage && slices.Contains(s, allPackages) {
 			list = append(list, x.Name+" "+x.Version)
 		}
 	}
