@@ -154,7 +154,7 @@ bench-million: build
 ## bench-sends: a million sleepers send at 60 % of the pace for 30 minutes (an hour)
 ## bench-costs: the first Send after kill -9, and a Send that keeps an alarm open (5 minutes)
 ## bench-meters: 100 000 meters upload 48 readings each, which must be stored within 5 minutes
-## bench-gateways: a Send for one of 1, 100 or 1000 end devices of a gateway, against that of a plain device (about 15 minutes)
+## bench-gateways: a Send for one of 1, 100 or 1000 end devices of a gateway, against that of a plain device (10 minutes)
 ## In each, SLEEPERS=n sets the size and SERVER=path the program; NODE_CPU and BENCH_CPU choose the processors
 NODE_CPU  ?= 0
 BENCH_CPU ?= 1
