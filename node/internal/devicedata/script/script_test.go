@@ -64,7 +64,7 @@ func TestFormsOfScripts(t *testing.T) {
 		"var Buffer = 7; " + decoder("return Buffer"),
 		"var Buffer = Buffer || null; " + decoder("return Buffer.alloc(7).length"),
 		"if (typeof require === 'function') require('x'); " + plain,
-		"function depth(n) { return n ? depth(n - 1) : 7 }" + decoder("return depth(950)"),
+		"function depth(n) { return n ? depth(n - 1) : 7 }" + decoder("return depth("+deepCalls+")"),
 	} {
 		expectJSON(t, p, source, "7")
 		if problem, err := p.Check(t.Context(), "acme", NewProgram(source)); problem != "" || err != nil {
