@@ -77,8 +77,7 @@ func (e firmwareWork) softwareWatch(p *participation.Part) (first lwm2m.Path, ve
 }
 
 func (e firmwareWork) versionsOf(p *participation.Part, first lwm2m.Path) string {
-	var list []platform.InstalledSoftware
-	_ = json.Unmarshal(storedFragments(e.reg().Settings.Fragments).Get(platform.SoftwareListFragment), &list) // it may have none
+	list := platform.InstalledSoftwareOf(storedFragments(e.reg().Settings.Fragments).Get(platform.SoftwareListFragment))
 	if first == lwm2m.NewPath(deviceObject) {
 		return "the firmware " + e.firmwareVersion() + " with " + p.Subjects.Among(list)
 	}

@@ -28,8 +28,7 @@ func FollowsSoftware(p lwm2m.Path) bool {
 // dropped unless the values show it. It returns nil if nothing changes. Entries that others wrote go with
 // the first change.
 func UpdateInventory(stored json.RawMessage, nodes []lwm2m.Node, isGone func(instance lwm2m.Path) bool) json.RawMessage {
-	var list []platform.InstalledSoftware
-	_ = json.Unmarshal(stored, &list) // there may be none
+	list := platform.InstalledSoftwareOf(stored)
 	old := map[lwm2m.Path]platform.InstalledSoftware{}
 	now := map[lwm2m.Path]platform.InstalledSoftware{}
 	for _, s := range list {

@@ -76,6 +76,12 @@ type InstalledSoftware struct {
 	Path    string `json:"lwm2mPath"`    // of its instance
 }
 
+// InstalledSoftwareOf reads the SoftwareListFragment of a device, which may be absent or somebody else's.
+func InstalledSoftwareOf(raw json.RawMessage) (list []InstalledSoftware) {
+	_ = json.Unmarshal(raw, &list)
+	return list
+}
+
 // SoftwareUpdate is a list that one job carries out (docs/software.md).
 type SoftwareUpdate struct {
 	Items []SoftwareItem `json:"software"`

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"net/http"
 
 	"dormouse/codec/platform"
@@ -46,11 +45,9 @@ func (f *firmwareCommand) showSoftware(t target) error {
 	if err := f.ask(http.MethodGet, platform.ObjectsPath+"/"+t.id.String(), nil, &d); err != nil {
 		return err
 	}
-	var installed []platform.InstalledSoftware
-	_ = json.Unmarshal(d.Members[platform.SoftwareListFragment], &installed) // it may have none
 	out := columns{out: f.Out}
 	_ = out.row("NAME", "VERSION", "KIND", "INSTANCE")
-	for _, s := range installed {
+	for _, s := range platform.InstalledSoftwareOf(d.Members[platform.SoftwareListFragment]) {
 		_ = out.row(printable(s.Name), orNone(printable(s.Version)), orNone(printable(s.Type)), orNone(printable(s.Path)))
 	}
 	return out.flush()

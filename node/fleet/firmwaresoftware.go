@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 
 	"dormouse/codec/format"
@@ -38,8 +37,7 @@ func (r repository) needsNoURL(device *platform.ManagedObject, u *platform.Firmw
 		own, _ := device.Fragments.Text("fwUpdateURL")
 		return own != ""
 	}
-	var installed []platform.InstalledSoftware
-	_ = json.Unmarshal(device.Fragments.Get(platform.SoftwareListFragment), &installed) // it may have none
+	installed := platform.InstalledSoftwareOf(device.Fragments.Get(platform.SoftwareListFragment))
 	return !u.Force && slices.ContainsFunc(installed, func(s platform.InstalledSoftware) bool {
 		return s.Name == u.Name && s.Version == platform.PlainVersion(u.Version)
 	})

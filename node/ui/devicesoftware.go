@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,9 +21,8 @@ func loadDeviceSoftware(v *visit, d *device) (*deviceSoftware, error) {
 	if !d.hasObject("9") && !d.hasObject("33629") {
 		return nil, nil
 	}
-	s := new(deviceSoftware)
-	_ = json.Unmarshal(d.Members[platform.SoftwareListFragment], &s.Installed) // it may have none
-	if streamOf(v.Request) != nil {                                            // a stream does not refresh the form
+	s := &deviceSoftware{Installed: platform.InstalledSoftwareOf(d.Members[platform.SoftwareListFragment])}
+	if streamOf(v.Request) != nil { // a stream does not refresh the form
 		return s, nil
 	}
 	fitting, err := v.api().SoftwarePackages(v.Context(), d.Type)
