@@ -461,6 +461,25 @@ func TestOwnWorkKeepsItsBorders(t *testing.T) {
 	}
 }
 
+// Every method of Endpoint can touch all of it. What serves one kind of work belongs to the type of that work.
+func TestEndpointStaysSmall(t *testing.T) {
+	const most = 420
+	methods := 0
+	each(t, func(s source) {
+		if s.dir() != "actors/endpoint" || s.test {
+			return
+		}
+		for _, declaration := range s.file.Decls {
+			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil && types.ExprString(f.Recv.List[0].Type) == "*Endpoint" {
+				methods++
+			}
+		}
+	})
+	if methods == 0 || methods > most {
+		t.Errorf("Endpoint has %d methods, want 1 to %d", methods, most)
+	}
+}
+
 // A file is one concept. Tests may be longer: a table is as long as what it
 // is taken from.
 func TestFileLength(t *testing.T) {

@@ -119,7 +119,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	}
 	e.putProvision(now, ev.Serial, d, fx)
 	e.secureAs(now, ev, &old, secured, fx)
-	e.followPlan(now, fx) // its default periods may have changed
+	e.observer().followPlan(now, fx) // its default periods may have changed
 	return before, nil
 }
 

@@ -67,7 +67,7 @@ func (r *Registration) heldAttributes(p lwm2m.Path) []query.Attribute {
 }
 
 // attributesEntry returns the entry of a path for a change, and makes it if there is room.
-func (e *Endpoint) attributesEntry(p lwm2m.Path) *Attributes {
+func (e observeWork) attributesEntry(p lwm2m.Path) *Attributes {
 	r := e.reg()
 	i := r.attributesOf(p)
 	if i < 0 && len(r.Attributes) >= observe.MaxObservations {
@@ -81,7 +81,7 @@ func (e *Endpoint) attributesEntry(p lwm2m.Path) *Attributes {
 }
 
 // attributed notes that a person has set attributes on a path, and what was written for that.
-func (e *Endpoint) attributed(p lwm2m.Path, set, write []query.Attribute) {
+func (e observeWork) attributed(p lwm2m.Path, set, write []query.Attribute) {
 	r, a := e.reg(), e.attributesEntry(p)
 	if a == nil {
 		return
@@ -114,7 +114,7 @@ func (r *Registration) overrides(p lwm2m.Path) []query.Attribute {
 }
 
 // followAttributes has the attributes of each path written where they differ from what is wanted.
-func (e *Endpoint) followAttributes(now time.Time, steps []autoobserve.Step, fx *Effects) {
+func (e observeWork) followAttributes(now time.Time, steps []autoobserve.Step, fx *Effects) {
 	r := e.reg()
 	planned := map[lwm2m.Path][]query.Attribute{}
 	for i := range steps {
@@ -148,13 +148,13 @@ func (e *Endpoint) followAttributes(now time.Time, steps []autoobserve.Step, fx 
 	r.Attributes = slices.DeleteFunc(r.Attributes, Attributes.isEmpty)
 }
 
-func (e *Endpoint) isAutoObserved(p lwm2m.Path) bool {
+func (e observeWork) isAutoObserved(p lwm2m.Path) bool {
 	i := e.reg().Observations.ByPaths([]lwm2m.Path{p}, false)
 	return i >= 0 && e.reg().Observations[i].Auto && !e.reg().Observations[i].Pending
 }
 
 // wantAttributes makes an entry Pending if the device needs a request, and has no pause for it.
-func (e *Endpoint) wantAttributes(now time.Time, a *Attributes, planned []query.Attribute, fx *Effects) {
+func (e observeWork) wantAttributes(now time.Time, a *Attributes, planned []query.Attribute, fx *Effects) {
 	history, byHand, held := e.reg().history(), a.setByHand(), attributes(a.Text)
 	want := history.Offer(a.Path, autoobserve.Combine(planned, e.reg().overrides(a.Path)))
 	if write := history.Replace(a.Path, held, want); !autoobserve.Same(write, held) {
@@ -172,7 +172,7 @@ func (e *Endpoint) wantAttributes(now time.Time, a *Attributes, planned []query.
 }
 
 // waitsToBeWritten is false for the attributes of an observation that has a pause.
-func (e *Endpoint) waitsToBeWritten(a *Attributes) bool {
+func (e observeWork) waitsToBeWritten(a *Attributes) bool {
 	if !a.Pending || !a.Auto {
 		return a.Pending
 	}
@@ -182,7 +182,7 @@ func (e *Endpoint) waitsToBeWritten(a *Attributes) bool {
 
 // forgetAttributesByHand keeps only what the plan has set. A device may keep that through a
 // De-register, so the server must still know what to remove.
-func (e *Endpoint) forgetAttributesByHand() {
+func (e observeWork) forgetAttributesByHand() {
 	r := e.reg()
 	for i := range r.Attributes {
 		a := &r.Attributes[i]

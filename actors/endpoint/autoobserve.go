@@ -22,7 +22,7 @@ import (
 
 // replan brings the observations, the attributes and the alarms about them up to date.
 func (e *Endpoint) replan(now time.Time, fx *Effects) {
-	w, steps := e.followPlan(now, fx)
+	w, steps := e.observer().followPlan(now, fx)
 	r := e.reg()
 	if w == nil || e.observer().dueObservation(now) >= 0 || e.observer().dueAttributes(now) >= 0 {
 		return // alarms wait for the device's answers
@@ -36,7 +36,7 @@ func (e *Endpoint) replan(now time.Time, fx *Effects) {
 }
 
 // followPlan is replan without the alarms. It returns nil where there is nothing to plan.
-func (e *Endpoint) followPlan(now time.Time, fx *Effects) (*autoobserve.Wanted, []autoobserve.Step) {
+func (e observeWork) followPlan(now time.Time, fx *Effects) (*autoobserve.Wanted, []autoobserve.Step) {
 	r := e.reg()
 	if e.shard.Env.level() < format.Second || !r.Registered {
 		return nil, nil
@@ -96,7 +96,7 @@ func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
 
 // followProtocols looks at the protocols at the device's first check-in after they changed.
 // heard is its last contact before the present event.
-func (e *Endpoint) followProtocols(now, heard time.Time, fx *Effects) {
+func (e observeWork) followProtocols(now, heard time.Time, fx *Effects) {
 	changed := e.shard.Env.ProtocolsChanged
 	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {
 		if !e.templateFollowsProtocols(fx) { // a node that starts takes all protocols for changed
@@ -107,7 +107,7 @@ func (e *Endpoint) followProtocols(now, heard time.Time, fx *Effects) {
 }
 
 // followObservations adds the observations that the plan has, and ends those that it has not.
-func (e *Endpoint) followObservations(now time.Time, steps []autoobserve.Step, fx *Effects) {
+func (e observeWork) followObservations(now time.Time, steps []autoobserve.Step, fx *Effects) {
 	r := e.reg()
 	planned := map[lwm2m.Path]*autoobserve.Step{}
 	for i := range steps {
@@ -135,11 +135,11 @@ func (e *Endpoint) followObservations(now time.Time, steps []autoobserve.Step, f
 		}
 		switch s := planned[o.Paths[0]]; {
 		case !o.Auto:
-			e.observer().pauseObservation(now, i, r.history().NotBefore(autoobserve.KeyOf(o)), fx)
+			e.pauseObservation(now, i, r.history().NotBefore(autoobserve.KeyOf(o)), fx)
 		case s.Probe && r.history().HasRoom(e.held()): // it would show nothing
-			e.observer().pauseObservation(now, i, nextRegister, fx)
+			e.pauseObservation(now, i, nextRegister, fx)
 		default:
-			e.observer().pauseObservation(now, i, s.NotBefore, fx)
+			e.pauseObservation(now, i, s.NotBefore, fx)
 		}
 		if !e.markOf(i).At.After(now) || r.history().IsBusy(autoobserve.KeyOf(o)) {
 			coming = append(coming, o.Paths...)
@@ -171,7 +171,7 @@ func (e *Endpoint) held() (n int) {
 	return n
 }
 
-func (e *Endpoint) addAutoObservation(p lwm2m.Path) {
+func (e observeWork) addAutoObservation(p lwm2m.Path) {
 	r := e.reg()
 	r.Observations = append(r.Observations, observe.Observation{
 		Token: e.randomToken(), Paths: []lwm2m.Path{p}, Format: lwm2m.FormatNone, Pending: true, Auto: true,
@@ -182,9 +182,9 @@ func (e *Endpoint) addAutoObservation(p lwm2m.Path) {
 
 // endAutoObservation drops an observation, and has the device told. A Reset to its next
 // notification would do, but until then the observation would take room.
-func (e *Endpoint) endAutoObservation(i int) {
+func (e observeWork) endAutoObservation(i int) {
 	if o := &e.reg().Observations[i]; !o.Pending && e.hasPath(o.Paths[0]) {
-		e.observer().cancelLater(*o)
+		e.cancelLater(*o)
 		e.renewNested(o.Paths[0])
 	}
 	e.dropObservation(i)
@@ -192,11 +192,11 @@ func (e *Endpoint) endAutoObservation(i int) {
 
 // renewNested has the observations above and below a path made again after its cancellation. Wakaama
 // takes such paths for one, and so ends the wrong observation.
-func (e *Endpoint) renewNested(p lwm2m.Path) {
+func (e observeWork) renewNested(p lwm2m.Path) {
 	for i := range e.reg().Observations {
 		o := &e.reg().Observations[i]
-		if q := o.Paths[0]; e.observer().hasCancels() && !o.Pending && !o.Composite && q != p && (p.Contains(q) || q.Contains(p)) {
-			e.observer().cancelLater(*o) // others would hold it twice
+		if q := o.Paths[0]; e.hasCancels() && !o.Pending && !o.Composite && q != p && (p.Contains(q) || q.Contains(p)) {
+			e.cancelLater(*o) // others would hold it twice
 			o.Pending = true
 			e.mark(i, observe.Mark{})
 		}
@@ -205,13 +205,13 @@ func (e *Endpoint) renewNested(p lwm2m.Path) {
 
 // hasPath reports whether the device lists the object or instance of a path. It ends the
 // observations and attributes of one that it has deleted.
-func (e *Endpoint) hasPath(p lwm2m.Path) bool {
+func (e observeWork) hasPath(p lwm2m.Path) bool {
 	return p.Len() == 1 && e.lists(p.Object()) || p.Len() > 1 && listed(&e.reg().Objects, p.Prefix(2))
 }
 
 // endUnlisted forgets the observations and attributes of the instances that a new list lacks.
 // The device has ended them, also if it makes such an instance again. A composite goes on.
-func (e *Endpoint) endUnlisted(list *link.ObjectList) {
+func (e observeWork) endUnlisted(list *link.ObjectList) {
 	r := e.reg()
 	gone := func(p lwm2m.Path) bool { return p.Len() > 1 && e.hasPath(p) && !listed(list, p.Prefix(2)) }
 	for i := len(r.Observations) - 1; i >= 0; i-- {

@@ -64,15 +64,15 @@ func (e *Endpoint) carrier() *Endpoint {
 }
 
 // joinGateway follows the device's instance in a reading of /25. restarted says that the gateway has registered since the last one.
-func (e *Endpoint) joinGateway(now time.Time, x *gateway.Instance, place uint16, restarted bool, fx *Effects) {
-	g := e.shard.handling.gateway
-	if !e.known {
-		e.create(now, g.reg().Name+"/"+x.DeviceID, g.reg().Tenant, fx)
-		e.at.Gateway, e.at.Traced = g.id, 0
-		e.reg().Settings.Fragments = string(platform.Fragments{{Name: "name", Raw: jsontext.AppendString(nil, x.DeviceID)}}.Append(nil))
-		g.gateway().relate(e.id, g.gateway().relationStamp(now), fx)
+func (m *member) joinGateway(now time.Time, x *gateway.Instance, place uint16, restarted bool, fx *Effects) {
+	g := m.shard.handling.gateway
+	if !m.known {
+		m.create(now, g.reg().Name+"/"+x.DeviceID, g.reg().Tenant, fx)
+		m.at.Gateway, m.at.Traced = g.id, 0
+		m.reg().Settings.Fragments = string(platform.Fragments{{Name: "name", Raw: jsontext.AppendString(nil, x.DeviceID)}}.Append(nil))
+		g.gateway().relate(m.id, g.gateway().relationStamp(now), fx)
 	}
-	r, of := e.reg(), g.reg()
+	r, of := m.reg(), g.reg()
 	terms := query.Registration{
 		Version: of.Version, Lifetime: of.Lifetime, HasLifetime: true, Binding: of.Binding, HasBinding: true, Queue: of.Queue,
 		AwakeTime: g.at.Window, HasAwakeTime: g.at.HasWindow,
@@ -80,38 +80,38 @@ func (e *Endpoint) joinGateway(now time.Time, x *gateway.Instance, place uint16,
 	list := link.ObjectList{Root: of.Objects.Root, Formats: of.Objects.Formats, Objects: x.Objects}
 	joins := !r.Registered || r.EndDevice().Prefix != x.Prefix
 	if !joins && !restarted {
-		e.merge(&terms)
-		e.setObjects(now, list, fx)
+		m.merge(&terms)
+		m.setObjects(now, list, fx)
 		return
 	}
 	if r.Registered && joins {
-		e.leaveGateway(now, "its gateway has given it another prefix", fx)
+		m.leaveGateway(now, "its gateway has given it another prefix", fx)
 	}
-	if e.at.LastContact.IsZero() { // it is silent from here on
-		e.noteContact(now)
+	if m.at.LastContact.IsZero() { // it is silent from here on
+		m.noteContact(now)
 	}
-	e.interrupt(now, fx)
+	m.interrupt(now, fx)
 	r.learn().endDevice, r.Released = EndDevice{x.DeviceID, x.Prefix, place}, false
-	e.begin(now, &terms, list, fx)
-	if e.askAgain(); joins {
+	m.begin(now, &terms, list, fx)
+	if m.askAgain(); joins {
 		text := "behind " + of.Name + ", with the prefix " + x.Prefix
-		e.tell(now, lifecycle.Registration, text, fx)
-		e.objectChanged()
-		e.logStep(now, changelog.Registered, text, fx)
+		m.tell(now, lifecycle.Registration, text, fx)
+		m.objectChanged()
+		m.logStep(now, changelog.Registered, text, fx)
 	}
 }
 
 // leaveGateway ends the registration. The observations get other tokens, because the next notification
 // under an old one may have the values of another end device.
-func (e *Endpoint) leaveGateway(now time.Time, why string, fx *Effects) {
-	if !e.reg().Registered {
+func (m *member) leaveGateway(now time.Time, why string, fx *Effects) {
+	if !m.reg().Registered {
 		return
 	}
-	e.unregister(now, changelog.Deregistered, why, fx)
-	e.tell(now, lifecycle.DeRegistration, why, fx)
-	for i := range e.reg().Observations {
-		o := &e.reg().Observations[i]
-		o.Token, o.Pending = e.randomToken(), true
+	m.unregister(now, changelog.Deregistered, why, fx)
+	m.tell(now, lifecycle.DeRegistration, why, fx)
+	for i := range m.reg().Observations {
+		o := &m.reg().Observations[i]
+		o.Token, o.Pending = m.randomToken(), true
 	}
 }
 
@@ -141,16 +141,16 @@ func (m *member) dueAtGateway() (due agenda.Due) {
 }
 
 // storeSent stores the device's part of a gateway's Send.
-func (e *Endpoint) storeSent(arrival time.Time, values []lwm2m.Node, fx *Effects) {
-	values = e.reader(lwm2m.FormatNone).Tidy(slices.DeleteFunc(values, func(n lwm2m.Node) bool { return n.Path.IsRoot() }))
-	e.store(arrival, values, origin{unreadable: unreadablePaths(values)}, fx)
+func (m *member) storeSent(arrival time.Time, values []lwm2m.Node, fx *Effects) {
+	values = m.reader(lwm2m.FormatNone).Tidy(slices.DeleteFunc(values, func(n lwm2m.Node) bool { return n.Path.IsRoot() }))
+	m.store(arrival, values, origin{unreadable: unreadablePaths(values)}, fx)
 }
 
 // storeBacklogs stores all parts at once: a message of a gateway is one batch.
-func (e *Endpoint) storeBacklogs(now time.Time, fx *Effects) {
-	for e.backlog != nil {
-		e.backlog.committing = false
-		e.storeNextPart(now, fx)
+func (m *member) storeBacklogs(now time.Time, fx *Effects) {
+	for m.backlog != nil {
+		m.backlog.committing = false
+		m.storeNextPart(now, fx)
 	}
 }
 

@@ -109,19 +109,19 @@ func (e *Endpoint) checksIdentity(now time.Time, op *operations.Operation, fx *E
 		return false
 	}
 	if !g.check(now, m, op, fx) {
-		e.failUnconfirmed(now, op, "the gateway has refused all formats", fx)
+		m.failUnconfirmed(now, op, "the gateway has refused all formats", fx)
 	}
 	return true
 }
 
-func (e *Endpoint) failUnconfirmed(now time.Time, op *operations.Operation, why string, fx *Effects) {
-	if e.active(op.ID) != op || !e.changesDevice(op) {
+func (m *member) failUnconfirmed(now time.Time, op *operations.Operation, why string, fx *Effects) {
+	if m.active(op.ID) != op || !m.changesDevice(op) {
 		return
 	}
 	text := "not sent, because the Device ID cannot be checked: " + why
 	if !op.Attempt.Sent.IsZero() {
 		text = operations.Unknown + "; " + text
 	}
-	line := e.lines(op)[op.Line]
-	e.answerLine(now, &lineTask{op: op, line: line}, line.Failed(text), fx)
+	line := m.lines(op)[op.Line]
+	m.answerLine(now, &lineTask{op: op, line: line}, line.Failed(text), fx)
 }

@@ -178,7 +178,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 // conclude ends an event: it starts the next request, and writes what has changed. heard is the last contact before the event.
 func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	e.finds(now, fx)
-	e.followProtocols(now, heard, fx)
+	e.observer().followProtocols(now, heard, fx)
 	e.summarize()
 	if e.at.Campaigns {
 		e.campaigns().follow(now, fx)

@@ -54,7 +54,7 @@ func (e *Endpoint) changesQuery(line *command.Line, i int) bool {
 // wroteObserveAttributes takes the success of that Write-Attributes, and has the line started again.
 func (e *Endpoint) wroteObserveAttributes(now time.Time, t *lineTask, fx *Effects) {
 	if p, write := e.nextAttributes(&t.line); write != nil {
-		a := e.attributesEntry(p)
+		a := e.observer().attributesEntry(p)
 		if a == nil {
 			e.answerLine(now, t, t.line.Failed(errManyAttributes.Error()), fx)
 			return
@@ -87,7 +87,7 @@ func (e *Endpoint) attributesToWrite(line *command.Line) []query.Attribute {
 // wroteAttributes takes the success of a writeattr. What it names is no longer the observation's.
 func (e *Endpoint) wroteAttributes(line *command.Line) {
 	p := line.Paths[0]
-	e.attributed(p, line.Attributes, e.attributesToWrite(line))
+	e.observer().attributed(p, line.Attributes, e.attributesToWrite(line))
 	named := func(a query.Attribute) bool {
 		return slices.ContainsFunc(line.Attributes, func(b query.Attribute) bool { return a.Name == b.Name })
 	}

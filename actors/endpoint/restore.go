@@ -140,7 +140,7 @@ func (t *observeTask) refused(e *Endpoint, now time.Time, i int, end agenda.End,
 		e.observer().cancelLater(e.reg().Observations[i])
 	}
 	if e.reg().history().NeedsRead(refusal.Key) {
-		e.followPlan(now, fx)
+		e.observer().followPlan(now, fx)
 		if e.observer().readRefused(now, refusal.Key, fx) {
 			return
 		}

@@ -128,7 +128,7 @@ func (e *Endpoint) setObjects(now time.Time, list link.ObjectList, fx *Effects) 
 	if list.Root == old.Root && slices.Equal(list.Formats, old.Formats) && slices.Equal(list.Objects, old.Objects) {
 		return
 	}
-	e.endUnlisted(&list)
+	e.observer().endUnlisted(&list)
 	e.reg().Objects = list
 	e.settleRelisted(now, old, fx)
 	e.saveRegistration = true
@@ -178,7 +178,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
 	e.reg().Observations, e.at.Marks = nil, nil
-	e.forgetAttributesByHand()
+	e.observer().forgetAttributesByHand()
 	e.reply(now, d, exchange.Answer{Code: coap.Deleted, Format: lwm2m.FormatNone}, fx)
 	fx.notice(Deregistered, e.name(), "")
 	e.tell(now, lifecycle.DeRegistration, "by the device", fx)
