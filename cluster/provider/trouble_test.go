@@ -97,12 +97,14 @@ func TestNewLifeComesByItself(t *testing.T) {
 		t.Fatal(got)
 	}
 	b[0].SetMembers([]Member{a.Self()})
-	ctx, cancel := context.WithTimeout(within(t), 200*time.Millisecond)
-	defer cancel()
-	if _, err := b[0].Call(ctx, nodeA, 7, nil); err == nil {
-		t.Error("the old life is answered")
-	}
-	until(t, "the refusal", func() bool { return a.Stats().Refused > 0 })
+	until(t, "the refusal", func() bool {
+		ctx, cancel := context.WithTimeout(within(t), 200*time.Millisecond)
+		defer cancel()
+		if _, err := b[0].Call(ctx, nodeA, 7, nil); err == nil {
+			t.Fatal("the old life is answered")
+		}
+		return a.Stats().Refused > 0
+	})
 	// A list that is older than what a knows changes nothing.
 	a.SetMembers([]Member{b[0].Self()})
 	if got := ask(t, a, nodeB, ""); got != "life 1" {
