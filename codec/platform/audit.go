@@ -67,15 +67,7 @@ func AppendAuditRecord(dst []byte, a *AuditRecord, base string) []byte {
 		s.text("self", base+ObjectsPath+"/"+segment(a.Source))
 		o.buf = s.close()
 	}
-	o.name("changes")
-	o.buf = append(o.buf, '[')
-	for i := range a.Changes {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
-		o.buf = a.Changes[i].append(o.buf)
-	}
-	o.buf = append(o.buf, ']')
+	o.array("changes", len(a.Changes), func(i int) { o.buf = a.Changes[i].append(o.buf) })
 	return o.close()
 }
 

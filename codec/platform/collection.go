@@ -58,15 +58,7 @@ func AppendCollection(dst []byte, c *Collection) []byte {
 		s.integer("totalElements", c.TotalElements)
 	}
 	o.buf = s.close()
-	o.name(c.Name)
-	o.buf = append(o.buf, '[')
-	for i, item := range c.Items {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
-		o.buf = append(o.buf, item...)
-	}
-	o.buf = append(o.buf, ']')
+	o.array(c.Name, len(c.Items), func(i int) { o.buf = append(o.buf, c.Items[i]...) })
 	return o.close()
 }
 

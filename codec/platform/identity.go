@@ -71,15 +71,7 @@ func AppendExternalID(dst []byte, e *ExternalID, base string) []byte {
 func AppendExternalIDs(dst []byte, object ids.Object, list []ExternalID, base string) []byte {
 	o := newObject(dst)
 	o.text("self", base+ExternalIDsAddress(object))
-	o.name("externalIds")
-	o.buf = append(o.buf, '[')
-	for i := range list {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
-		o.buf = AppendExternalID(o.buf, &list[i], base)
-	}
-	o.buf = append(o.buf, ']')
+	o.array("externalIds", len(list), func(i int) { o.buf = AppendExternalID(o.buf, &list[i], base) })
 	return o.close()
 }
 

@@ -72,9 +72,7 @@ func withoutResult(f Fragments) Fragments {
 // Append appends the body of a PUT.
 func (c OperationChange) Append(dst []byte) []byte {
 	o := newObject(dst)
-	if c.Status != "" {
-		o.text("status", string(c.Status))
-	}
+	o.optional("status", string(c.Status))
 	o.optional("failureReason", c.Reason)
 	o.fragments(c.Fragments)
 	return o.close()

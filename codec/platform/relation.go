@@ -3,7 +3,6 @@ package platform
 import (
 	"encoding/json"
 	"fmt"
-	"strconv"
 
 	"dormouse/codec/ids"
 )
@@ -73,22 +72,16 @@ func appendReferences(dst []byte, of *ManagedObject, r Relation, base string) []
 	o := newObject(dst)
 	o.text("self", self)
 	if of.ChildCounts != nil && !r.Parents() {
-		o.name("count")
-		o.buf = strconv.AppendInt(o.buf, of.ChildCounts[r], 10)
+		o.integer("count", of.ChildCounts[r])
 	}
-	o.name("references")
-	o.buf = append(o.buf, '[')
-	for i, ref := range list {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
+	o.array("references", len(list), func(i int) {
+		ref := list[i]
 		m := newObject(nil)
 		m.text("id", ref.ID.String())
 		m.optional("name", ref.Name)
 		m.text("self", base+ObjectsPath+"/"+ref.ID.String())
 		o.buf = appendReference(o.buf, self, ref.ID, m.close())
-	}
-	o.buf = append(o.buf, ']')
+	})
 	return o.close()
 }
 
@@ -113,15 +106,7 @@ func AppendReference(dst []byte, of ids.Object, r Relation, m *ManagedObject, ba
 func AppendShown(dst []byte, self string, shown []json.RawMessage) []byte {
 	o := newObject(dst)
 	o.text("self", self)
-	o.name(ReferencesList)
-	o.buf = append(o.buf, '[')
-	for i, item := range shown {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
-		o.buf = append(o.buf, item...)
-	}
-	o.buf = append(o.buf, ']')
+	o.array(ReferencesList, len(shown), func(i int) { o.buf = append(o.buf, shown[i]...) })
 	return o.close()
 }
 

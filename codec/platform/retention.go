@@ -93,7 +93,6 @@ func AppendRetentionRule(dst []byte, r *RetentionRule, base string) []byte {
 	o.text("source", r.Source)
 	o.integer("maximumAge", r.MaximumAge)
 	o.optional("warning", r.Warning)
-	o.name("editable")
-	o.buf = append(o.buf, "true"...)
+	o.bool("editable", true)
 	return o.close()
 }

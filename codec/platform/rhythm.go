@@ -32,16 +32,11 @@ func AppendRhythm(dst []byte, r *Rhythm) []byte {
 	}
 	o.time("lostAt", r.LostAt)
 	if len(r.Hours) > 0 {
-		o.name("hours")
-		o.buf = append(o.buf, '[')
-		for i, h := range r.Hours {
-			if i > 0 {
-				o.buf = append(o.buf, ',')
-			}
+		o.array("hours", len(r.Hours), func(i int) {
+			h := r.Hours[i]
 			o.buf = append(AppendTime(append(o.buf, `{"from":"`...), h.From), `","heard":`...)
 			o.buf = append(strconv.AppendBool(o.buf, h.Heard), '}')
-		}
-		o.buf = append(o.buf, ']')
+		})
 	}
 	o.integer("waiting", int64(r.Waiting))
 	return o.close()

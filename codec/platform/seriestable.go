@@ -35,34 +35,23 @@ func AppendSeriesTable(dst []byte, t *SeriesTable) []byte {
 	rows := newObject(o.buf)
 	for i := range t.Rows {
 		r := &t.Rows[i]
-		rows.name(string(AppendTime(nil, r.Time)))
-		rows.buf = append(rows.buf, '[')
-		for c := range t.Series {
-			if c > 0 {
-				rows.buf = append(rows.buf, ',')
-			}
+		rows.array(string(AppendTime(nil, r.Time)), len(t.Series), func(c int) {
 			var cell *series.Aggregate
 			if c < len(r.Cells) {
 				cell = r.Cells[c]
 			}
 			rows.buf = appendCell(rows.buf, cell, t.Functions)
-		}
-		rows.buf = append(rows.buf, ']')
+		})
 	}
 	o.buf = rows.close()
-	o.name("series")
-	o.buf = append(o.buf, '[')
-	for i, s := range t.Series {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
+	o.array("series", len(t.Series), func(i int) {
+		s := t.Series[i]
 		one := newObject(o.buf)
 		one.text("type", s.Fragment)
 		one.text("name", s.Name)
 		one.optional("unit", s.Unit)
 		o.buf = one.close()
-	}
-	o.buf = append(o.buf, ']')
+	})
 	o.bool("truncated", t.Truncated)
 	return o.close()
 }

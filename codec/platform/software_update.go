@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -134,15 +133,6 @@ func (i SoftwareItem) check() error {
 
 // JSON is the value of SoftwareFragment.
 func (u *SoftwareUpdate) JSON() json.RawMessage { return plainJSON(u) }
-
-// plainJSON leaves the & of a URL as it is.
-func plainJSON(v any) []byte {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // texts and truth values
-	return bytes.TrimSpace(b.Bytes())
-}
 
 // Command is the line of the shell that asks for the update.
 func (u *SoftwareUpdate) Command() string {

@@ -72,15 +72,8 @@ func AppendUser(dst []byte, u *User, base string) []byte {
 func AppendCurrentUser(dst []byte, u *User, base string) []byte {
 	o := newObject(dst)
 	appendPerson(o, u, base+CurrentUserPath)
-	o.name("effectiveRoles")
-	o.buf = append(o.buf, '[')
-	for i, role := range u.EffectiveRoles() {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
-		o.buf = appendRole(o.buf, role, base)
-	}
-	o.buf = append(o.buf, ']')
+	roles := u.EffectiveRoles()
+	o.array("effectiveRoles", len(roles), func(i int) { o.buf = appendRole(o.buf, roles[i], base) })
 	o.raw("devicePermissions", json.RawMessage("{}"))
 	return o.close()
 }
@@ -138,36 +131,24 @@ func appendRole(dst []byte, role Role, base string) []byte {
 func appendRoleReferences(dst []byte, self string, roles []Role, base string) []byte {
 	o := newObject(dst)
 	o.text("self", self)
-	o.name("references")
-	o.buf = append(o.buf, '[')
-	for i, role := range roles {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
+	o.array("references", len(roles), func(i int) {
 		ref := newObject(o.buf)
-		ref.raw("role", appendRole(nil, role, base))
-		ref.text("self", self+"/"+segment(role.ID))
+		ref.raw("role", appendRole(nil, roles[i], base))
+		ref.text("self", self+"/"+segment(roles[i].ID))
 		o.buf = ref.close()
-	}
-	o.buf = append(o.buf, ']')
+	})
 	return o.close()
 }
 
 func appendGroupReferences(dst []byte, self string, u *User, base string) []byte {
 	o := newObject(dst)
 	o.text("self", self)
-	o.name("references")
-	o.buf = append(o.buf, '[')
-	for i, g := range u.Groups {
-		if i > 0 {
-			o.buf = append(o.buf, ',')
-		}
+	o.array("references", len(u.Groups), func(i int) {
 		ref := newObject(o.buf)
-		ref.raw("group", AppendGroup(nil, &g, u.Tenant, base))
-		ref.text("self", fmt.Sprintf("%s/%d", self, g.ID))
+		ref.raw("group", AppendGroup(nil, &u.Groups[i], u.Tenant, base))
+		ref.text("self", fmt.Sprintf("%s/%d", self, u.Groups[i].ID))
 		o.buf = ref.close()
-	}
-	o.buf = append(o.buf, ']')
+	})
 	return o.close()
 }
 

@@ -59,6 +59,19 @@ func (o *object) time(name string, value time.Time) {
 	o.buf = append(AppendTime(append(o.buf, '"'), value), '"')
 }
 
+// array writes n items. item appends the one with an index to o.buf.
+func (o *object) array(name string, n int, item func(i int)) {
+	o.name(name)
+	o.buf = append(o.buf, '[')
+	for i := range n {
+		if i > 0 {
+			o.buf = append(o.buf, ',')
+		}
+		item(i)
+	}
+	o.buf = append(o.buf, ']')
+}
+
 func (o *object) fragments(f Fragments) {
 	for _, g := range f {
 		o.raw(g.Name, g.Raw)
@@ -73,13 +86,16 @@ func appendText(dst []byte, s string) []byte {
 	if isPlain(s) {
 		return append(append(append(dst, '"'), s...), '"')
 	}
-	var buf bytes.Buffer
-	enc := json.NewEncoder(&buf)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(s); err != nil {
-		panic("platform: a string cannot fail to marshal: " + err.Error())
-	}
-	return append(dst, bytes.TrimSuffix(buf.Bytes(), []byte("\n"))...)
+	return append(dst, plainJSON(s)...)
+}
+
+// plainJSON leaves the & of a URL as it is.
+func plainJSON(v any) []byte {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(v) // texts and truth values
+	return bytes.TrimSpace(b.Bytes())
 }
 
 // isPlain reports printable ASCII that needs no escape.
