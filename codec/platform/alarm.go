@@ -42,29 +42,19 @@ var alarmMembers = []string{
 
 // ParseAlarm reads an alarm that a client makes. Without a status it is ACTIVE.
 func ParseAlarm(body []byte) (a Alarm, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return a, err
-	}
-	r := reader{fragments: f}
-	if a.Source, err = r.source(); err != nil {
-		return Alarm{}, err
-	}
+	r := newReader(body)
+	a.Source = r.source()
 	a.Type, a.Text, a.Time = r.text("type"), r.text("text"), r.time("time")
 	a.Severity, a.Status = r.severity(), r.status()
-	for _, m := range []struct {
-		name    string
-		missing bool
-	}{{"type", a.Type == ""}, {"text", a.Text == ""}, {"severity", a.Severity == 0}, {"time", a.Time.IsZero()}} {
-		if m.missing {
-			r.fault(fmt.Errorf("%w: %s is missing", ErrShape, m.name))
-		}
-	}
+	r.require("type", a.Type != "")
+	r.require("text", a.Text != "")
+	r.require("severity", a.Severity != 0)
+	r.require("time", !a.Time.IsZero())
 	if r.err != nil {
 		return Alarm{}, r.err
 	}
 	a.Status = cmp.Or(a.Status, series.Active)
-	a.Other = f.Without(append(nulls(f), alarmMembers...)...)
+	a.Other = r.fragments.Without(append(nulls(r.fragments), alarmMembers...)...)
 	return a, nil
 }
 
@@ -106,13 +96,9 @@ type AlarmChange struct {
 // that nobody can change are refused, but for those of which known says that the alarm has
 // them just so: a client may write back what it read.
 func ParseAlarmChange(body []byte, known func(name string, value json.RawMessage) bool) (c AlarmChange, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return c, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	c.Text, c.Severity, c.Status = r.pointer("text"), r.severity(), r.status()
-	for _, g := range f {
+	for _, g := range r.fragments {
 		if fixed := slices.Contains(alarmMembers, g.Name) && g.Name != "text" && g.Name != "severity" && g.Name != "status"; fixed && !known(g.Name, g.Raw) {
 			r.fault(fmt.Errorf("%w: %s of an alarm cannot be changed", ErrShape, g.Name))
 		}
@@ -120,7 +106,7 @@ func ParseAlarmChange(body []byte, known func(name string, value json.RawMessage
 	if r.err != nil {
 		return AlarmChange{}, r.err
 	}
-	c.Other = f.Without(alarmMembers...)
+	c.Other = r.fragments.Without(alarmMembers...)
 	return c, nil
 }
 

@@ -97,11 +97,7 @@ func (c *AuditChange) kind() string {
 
 // ParseAuditRecord reads what AppendAuditRecord wrote, as a client does.
 func ParseAuditRecord(body []byte) (a AuditRecord, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return a, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	a = AuditRecord{
 		ID: r.text("id"), Type: r.text("type"), Activity: r.text("activity"), Text: r.text("text"), Severity: Severity(r.text("severity")),
 		User: r.text("user"), App: r.text("application"), Time: r.time("time"), Created: r.time("creationTime"),
@@ -117,7 +113,7 @@ func ParseAuditRecord(body []byte) (a AuditRecord, err error) {
 	if r.err != nil {
 		return AuditRecord{}, r.err
 	}
-	if a.Changes, err = parseChanges(f.Get("changes")); err != nil {
+	if a.Changes, err = parseChanges(r.fragments.Get("changes")); err != nil {
 		return AuditRecord{}, err
 	}
 	return a, nil

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"time"
@@ -47,11 +48,7 @@ func AppendCredentials(dst []byte, c *Credentials) []byte {
 
 // ParseCredentials reads what AppendCredentials wrote, as a client does.
 func ParseCredentials(body []byte) (Credentials, error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return Credentials{}, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	c := Credentials{r.text(endpointName), r.text(identityName), r.time("lastUpdated")}
 	if r.err != nil {
 		return Credentials{}, r.err
@@ -70,11 +67,7 @@ type NewCredentials struct {
 // of an endpoint, which the body need not name again. Other members are passed
 // over. Errors name the member that is wrong, and never quote the key.
 func ParseNewCredentials(body []byte, endpoint string) (NewCredentials, error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return NewCredentials{}, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	n := NewCredentials{Endpoint: r.text(endpointName), Identity: r.text(identityName)}
 	key := r.text(keyName)
 	switch {
@@ -85,21 +78,13 @@ func ParseNewCredentials(body []byte, endpoint string) (NewCredentials, error) {
 	case endpoint != "" && n.Endpoint != endpoint:
 		return NewCredentials{}, fmt.Errorf("%w: %s %q is not that of the address, %q", ErrShape, endpointName, n.Endpoint, endpoint)
 	}
+	var err error
 	n.Key, err = ParseKey(key)
-	if err := firstOf(bounded(endpointName, n.Endpoint, query.MaxEndpoint), bounded(identityName, n.Identity, MaxIdentity), err,
-		f.Only(endpointName, identityName, keyName, "lastUpdated", "id", "self")); err != nil {
+	if err := cmp.Or(bounded(endpointName, n.Endpoint, query.MaxEndpoint), bounded(identityName, n.Identity, MaxIdentity), err,
+		r.fragments.Only(endpointName, identityName, keyName, "lastUpdated", "id", "self")); err != nil {
 		return NewCredentials{}, err
 	}
 	return n, nil
-}
-
-func firstOf(faults ...error) error {
-	for _, err := range faults {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func bounded(name, text string, most int) error {

@@ -1,6 +1,9 @@
 package platform
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 const (
 	// RegistrationsPath is where operators register devices (platform 19).
@@ -32,15 +35,8 @@ type Suspension struct{ Suspended bool }
 
 // ParseSuspension reads {"suspended": true}.
 func ParseSuspension(body []byte) (s Suspension, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return s, err
-	}
-	if raw := f.Get("suspended"); raw == nil || isNull(raw) {
-		return s, fmt.Errorf("%w: suspended is missing", ErrShape)
-	}
-	s.Suspended, err = f.Bool("suspended")
-	return s, firstOf(err, f.Only("suspended"))
+	s.Suspended, err = parseSwitch(body, "suspended")
+	return s, err
 }
 
 // Append appends what ParseSuspension reads.
@@ -51,16 +47,14 @@ func (s Suspension) Append(dst []byte) []byte {
 }
 
 // ParseRecording reads {"recording":true}.
-func ParseRecording(body []byte) (on bool, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return false, err
-	}
-	if raw := f.Get("recording"); raw == nil || isNull(raw) {
-		return false, fmt.Errorf("%w: recording is missing", ErrShape)
-	}
-	on, err = f.Bool("recording")
-	return on, firstOf(err, f.Only("recording"))
+func ParseRecording(body []byte) (on bool, err error) { return parseSwitch(body, "recording") }
+
+// parseSwitch reads a body whose only member is true or false.
+func parseSwitch(body []byte, name string) (on bool, err error) {
+	r := newReader(body)
+	r.require(name, r.flag(name) != nil)
+	on = r.bool(name)
+	return on, cmp.Or(r.err, r.fragments.Only(name))
 }
 
 // AppendMove appends what ParseMove reads.
@@ -79,5 +73,5 @@ func ParseMove(body []byte) (tenant string, err error) {
 	if err == nil && tenant == "" {
 		err = fmt.Errorf("%w: tenant is missing", ErrShape)
 	}
-	return tenant, firstOf(err, f.Only("tenant"))
+	return tenant, cmp.Or(err, f.Only("tenant"))
 }

@@ -49,27 +49,16 @@ var eventMembers = []string{"id", "self", "source", "type", "text", "time", "cre
 
 // ParseNewEvent reads an event that a client makes.
 func ParseNewEvent(body []byte) (e Event, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return e, err
-	}
-	r := reader{fragments: f}
-	if e.Source, err = r.source(); err != nil {
-		return Event{}, err
-	}
+	r := newReader(body)
+	e.Source = r.source()
 	e.Type, e.Text, e.Time = r.text("type"), r.text("text"), r.time("time")
-	for _, m := range []struct {
-		name    string
-		missing bool
-	}{{"type", e.Type == ""}, {"text", e.Text == ""}, {"time", e.Time.IsZero()}} {
-		if m.missing {
-			r.fault(fmt.Errorf("%w: %s is missing", ErrShape, m.name))
-		}
-	}
+	r.require("type", e.Type != "")
+	r.require("text", e.Text != "")
+	r.require("time", !e.Time.IsZero())
 	if r.err != nil {
 		return Event{}, r.err
 	}
-	e.Other = f.Without(append(nulls(f), eventMembers...)...)
+	e.Other = r.fragments.Without(append(nulls(r.fragments), eventMembers...)...)
 	return e, nil
 }
 
@@ -82,13 +71,9 @@ type EventChange struct {
 // ParseEventChange reads the body of a PUT: text and fragments. known is as for
 // ParseAlarmChange.
 func ParseEventChange(body []byte, known func(name string, value json.RawMessage) bool) (c EventChange, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return c, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	c.Text = r.pointer("text")
-	for _, g := range f {
+	for _, g := range r.fragments {
 		if slices.Contains(eventMembers, g.Name) && g.Name != "text" && !known(g.Name, g.Raw) {
 			r.fault(fmt.Errorf("%w: %s of an event cannot be changed", ErrShape, g.Name))
 		}
@@ -96,7 +81,7 @@ func ParseEventChange(body []byte, known func(name string, value json.RawMessage
 	if r.err != nil {
 		return EventChange{}, r.err
 	}
-	c.Other = f.Without(eventMembers...)
+	c.Other = r.fragments.Without(eventMembers...)
 	return c, nil
 }
 

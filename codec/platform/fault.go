@@ -18,11 +18,7 @@ func AppendFault(dst []byte, f Fault) []byte {
 
 // ParseFault reads a body, as a client does.
 func ParseFault(body []byte) (Fault, error) {
-	fragments, err := ParseFragments(body)
-	if err != nil {
-		return Fault{}, err
-	}
-	r := reader{fragments: fragments}
+	r := newReader(body)
 	f := Fault{r.text("error"), r.text("message"), r.text("info")}
 	if r.err != nil {
 		return Fault{}, r.err

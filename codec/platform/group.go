@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 )
@@ -31,11 +32,7 @@ func AppendUserReference(dst []byte, u *User, base string) []byte {
 // ParseUserReference reads {"user":{"self":…}}, by which a user is put into a group, and
 // returns the address, or the userName or id where there is none.
 func ParseUserReference(body []byte) (string, error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return "", err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	user := r.object("user")
 	if r.err == nil && user != nil {
 		r.fragments, r.err = ParseFragments(user)
@@ -45,19 +42,15 @@ func ParseUserReference(body []byte) (string, error) {
 			}
 		}
 	}
-	return "", firstOf(r.err, fmt.Errorf("%w: user.self is missing", ErrShape))
+	return "", cmp.Or(r.err, fmt.Errorf("%w: user.self is missing", ErrShape))
 }
 
 // ParsePasswordChange reads the body by which a password is set. The old one is "" where
 // it is not said. Errors quote neither.
 func ParsePasswordChange(body []byte) (old, fresh string, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return "", "", err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	old, fresh = r.text("currentUserPassword"), r.text("newPassword")
-	return old, fresh, firstOf(r.err, bounded("newPassword", fresh, MaxPassword), f.Only("currentUserPassword", "newPassword", "passwordStrength"))
+	return old, fresh, cmp.Or(r.err, bounded("newPassword", fresh, MaxPassword), r.fragments.Only("currentUserPassword", "newPassword", "passwordStrength"))
 }
 
 // ParseNames reads a member of a body that is a list of texts; nil where there is none.

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -104,17 +105,13 @@ func ParseNewExternalID(body []byte, object ids.Object) (ExternalID, error) {
 }
 
 func parseExternalID(body []byte) (e ExternalID, named bool, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return e, false, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	e.ID, e.Type = r.text("externalId"), r.text("type")
-	known := f.Only("externalId", "type", "managedObject", "self")
-	if err := firstOf(r.err, bounded("externalId", e.ID, MaxExternalID), bounded("type", e.Type, MaxExternalID), known); err != nil {
+	known := r.fragments.Only("externalId", "type", "managedObject", "self")
+	if err := cmp.Or(r.err, bounded("externalId", e.ID, MaxExternalID), bounded("type", e.Type, MaxExternalID), known); err != nil {
 		return e, false, err
 	}
-	e.Object, named, err = parseSource(f.Get("managedObject"), "managedObject")
+	e.Object, named, err = parseSource(r.fragments.Get("managedObject"), "managedObject")
 	return e, named, err
 }
 

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
@@ -137,7 +138,7 @@ func CheckUserBody(body []byte, u *User) error {
 		more, err = ParseFragments(AppendCurrentUser(nil, u, ""))
 		shown = more.Merge(shown)
 	}
-	return firstOf(r.err, err, f.without(takenOfUser, shown))
+	return cmp.Or(r.err, err, f.without(takenOfUser, shown))
 }
 
 // CheckTenantBody does so of a tenant.
@@ -147,7 +148,7 @@ func CheckTenantBody(body []byte, t *Tenant) error {
 		return err
 	}
 	shown, err := ParseFragments(AppendTenant(nil, t, ""))
-	return firstOf(err, f.without(takenOfTenant, shown))
+	return cmp.Or(err, f.without(takenOfTenant, shown))
 }
 
 // without names the first member that is neither taken nor as it is shown.

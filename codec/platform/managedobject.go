@@ -55,11 +55,7 @@ func appendManagedObject(dst []byte, m *ManagedObject, self, base string) []byte
 
 // ParseManagedObject reads what AppendManagedObject wrote, as a client does.
 func ParseManagedObject(body []byte) (m ManagedObject, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return m, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	id := r.text("id")
 	m.Type, m.Name, m.Owner = r.text("type"), r.text("name"), r.text("owner")
 	m.Created, m.Updated = r.time("creationTime"), r.time("lastUpdated")
@@ -69,10 +65,10 @@ func ParseManagedObject(body []byte) (m ManagedObject, err error) {
 	if m.ID, err = ids.ParseObject(id); err != nil {
 		return ManagedObject{}, fmt.Errorf("%w: id %q: %w", ErrShape, id, err)
 	}
-	if m.References, err = shownReferences(f); err != nil {
+	if m.References, err = shownReferences(r.fragments); err != nil {
 		return ManagedObject{}, err
 	}
-	m.Fragments = f.Without(reservedObject...)
+	m.Fragments = r.fragments.Without(reservedObject...)
 	return m, nil
 }
 
@@ -88,16 +84,12 @@ type ObjectChange struct {
 // ParseObjectChange reads the body of a POST or PUT. Members that are the
 // server's are passed over.
 func ParseObjectChange(body []byte) (c ObjectChange, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return c, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	c.Type, c.Name, c.Owner = r.pointer("type"), r.pointer("name"), r.pointer("owner")
 	if r.err != nil {
 		return ObjectChange{}, r.err
 	}
-	c.Fragments = f.Without(reservedObject...)
+	c.Fragments = r.fragments.Without(reservedObject...)
 	return c, nil
 }
 

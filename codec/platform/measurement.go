@@ -32,24 +32,15 @@ const (
 // ParseMeasurement reads a measurement that a client makes. The members that are the
 // server's are passed over.
 func ParseMeasurement(body []byte) (m Measurement, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return m, err
-	}
-	r := reader{fragments: f}
-	m.Source, err = r.source()
+	r := newReader(body)
+	m.Source = r.source()
 	m.Type, m.Time = r.text("type"), r.time("time")
-	switch {
-	case err != nil:
-		return Measurement{}, err
-	case r.err != nil:
+	r.require("type", m.Type != "")
+	r.require("time", !m.Time.IsZero())
+	if r.err != nil {
 		return Measurement{}, r.err
-	case m.Type == "":
-		return Measurement{}, fmt.Errorf("%w: type is missing", ErrShape)
-	case m.Time.IsZero():
-		return Measurement{}, fmt.Errorf("%w: time is missing", ErrShape)
 	}
-	for _, g := range f.Without("id", "self", "source", "time", "type") {
+	for _, g := range r.fragments.Without("id", "self", "source", "time", "type") {
 		rest := g.Raw
 		if g.Raw[0] == '{' {
 			if rest, err = m.takeFragment(g); err != nil {
@@ -67,20 +58,18 @@ func ParseMeasurement(body []byte) (m Measurement, err error) {
 }
 
 // source reads {"source":{"id"}}, which what belongs to a device must have.
-func (r *reader) source() (ids.Object, error) {
+func (r *reader) source() ids.Object {
 	source, err := ParseFragments(r.fragments.Get("source"))
-	if err != nil {
-		return 0, fmt.Errorf("%w: source.id is missing", ErrShape)
-	}
+	r.require("source.id", err == nil)
 	id, err := source.Text("id")
 	if err != nil { // some write the number
 		id = string(source.Get("id"))
 	}
 	object, err := ids.ParseObject(id)
 	if err != nil {
-		return 0, fmt.Errorf("%w: source.id %.40q is no managed object", ErrShape, id)
+		r.fault(fmt.Errorf("%w: source.id %.40q is no managed object", ErrShape, id))
 	}
-	return object, nil
+	return object
 }
 
 // takeFragment takes the series out of a fragment; rest is what is left, nil for nothing.

@@ -108,18 +108,14 @@ func appendCommand(dst []byte, text, result string, f Fragments) []byte {
 
 // ParseOperation reads what AppendOperation wrote, as a client does.
 func ParseOperation(body []byte) (p Operation, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return p, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	id, status := r.text("id"), r.text("status")
 	p.DeviceName, p.Failure, p.Creator = r.text("deviceName"), r.text("failureReason"), r.text(creatorName)
 	p.Created, p.Updated = r.time("creationTime"), r.time("lastUpdated")
 	if r.err != nil {
 		return Operation{}, r.err
 	}
-	n, result, err := takeCommand(f)
+	n, result, err := takeCommand(r.fragments)
 	if err != nil {
 		return Operation{}, err
 	}
@@ -130,8 +126,8 @@ func ParseOperation(body []byte) (p Operation, err error) {
 		return Operation{}, err
 	}
 	p.Device, p.Text, p.Result, p.Retry, p.Fragments = n.Device, n.Text, result, n.Retry, n.Fragments
-	p.Results = f.Get(resultsName)
-	p.Waiting, err = parseWaiting(f.Get(waitingName))
+	p.Results = r.fragments.Get(resultsName)
+	p.Waiting, err = parseWaiting(r.fragments.Get(waitingName))
 	return p, err
 }
 

@@ -14,14 +14,10 @@ type OperationChange struct {
 
 // ParseOperationChange reads the body of a PUT.
 func ParseOperationChange(body []byte) (c OperationChange, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return c, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	status := r.text("status")
 	c.Reason = r.text("failureReason")
-	c.Fragments = f.Without(serversOperation...)
+	c.Fragments = r.fragments.Without(serversOperation...)
 	if r.err != nil {
 		return OperationChange{}, r.err
 	}

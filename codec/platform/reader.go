@@ -12,6 +12,19 @@ type reader struct {
 	err       error
 }
 
+// newReader reads the members of a body. One that is malformed has none, and is the first fault.
+func newReader(body []byte) reader {
+	f, err := ParseFragments(body)
+	return reader{f, err}
+}
+
+// require notes that a member is missing, unless it is given.
+func (r *reader) require(name string, given bool) {
+	if !given {
+		r.fault(fmt.Errorf("%w: %s is missing", ErrShape, name))
+	}
+}
+
 func (r *reader) fault(err error) {
 	if r.err == nil {
 		r.err = err
@@ -20,9 +33,7 @@ func (r *reader) fault(err error) {
 
 func (r *reader) text(name string) string {
 	s, err := r.fragments.Text(name)
-	if err != nil {
-		r.fault(err)
-	}
+	r.fault(err)
 	return s
 }
 
@@ -67,17 +78,13 @@ func (r *reader) own(name string) json.RawMessage {
 
 func (r *reader) bool(name string) bool {
 	v, err := r.fragments.Bool(name)
-	if err != nil {
-		r.fault(err)
-	}
+	r.fault(err)
 	return v
 }
 
 func (r *reader) int(name string) int64 {
 	v, _, err := r.fragments.Int(name)
-	if err != nil {
-		r.fault(err)
-	}
+	r.fault(err)
 	return v
 }
 
@@ -88,8 +95,6 @@ func (r *reader) time(name string) time.Time {
 		return time.Time{}
 	}
 	t, err := ParseTime(s)
-	if err != nil {
-		r.fault(err)
-	}
+	r.fault(err)
 	return t
 }

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -100,11 +101,7 @@ func appendApplications(o *object, tenant string) {
 
 // ParseTenant reads what AppendTenant wrote, as a client does.
 func ParseTenant(body []byte) (t Tenant, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return t, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	t = Tenant{
 		ID: r.text("id"), Domain: r.text("domain"), Company: r.text("company"), Status: TenantStatus(r.text("status")),
 		AdminName: r.text("adminName"), AdminEmail: r.text("adminEmail"), ContactName: r.text("contactName"), ContactPhone: r.text("contactPhone"),
@@ -132,11 +129,7 @@ type TenantChange struct {
 // ParseTenantChange reads the body of a POST or PUT. Members that are the
 // server's are passed over. Errors never quote the password.
 func ParseTenantChange(body []byte) (c TenantChange, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return c, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	c = TenantChange{
 		ID: r.pointer("id"), Domain: r.pointer("domain"), Company: r.pointer("company"),
 		AdminName: r.pointer("adminName"), AdminPassword: r.pointer("adminPass"), AdminEmail: r.pointer("adminEmail"),
@@ -150,7 +143,7 @@ func ParseTenantChange(body []byte) (c TenantChange, err error) {
 		s := TenantStatus(status)
 		c.Status = &s
 	}
-	if err := firstOf(r.err, c.check()); err != nil {
+	if err := cmp.Or(r.err, c.check()); err != nil {
 		return TenantChange{}, err
 	}
 	return c, nil
@@ -178,7 +171,7 @@ func (c *TenantChange) check() error {
 			faults = append(faults, fmt.Errorf("%w: %s has %d bytes, at most %d", ErrShape, t.name, len(*t.value), maxTenantText))
 		}
 	}
-	return firstOf(faults...)
+	return cmp.Or(faults...)
 }
 
 // CheckTenantID refuses what cannot be the ID of a tenant: it has a letter first,

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/mail"
@@ -184,17 +185,13 @@ func ParseNewUser(body []byte) (UserChange, error) {
 // and groups are passed over. Errors name the member that is wrong, and never
 // quote the password.
 func ParseUserChange(body []byte) (c UserChange, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return c, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	c = UserChange{
 		Name: r.pointer("userName"), Password: r.pointer("password"), FirstName: r.pointer("firstName"), LastName: r.pointer("lastName"),
 		Email: r.pointer("email"), Phone: r.pointer("phone"), Enabled: r.flag("enabled"), ResetPassword: r.flag("shouldResetPassword"),
 		SendPasswordURL: r.bool("sendPasswordResetEmail"), Custom: r.own("customProperties"),
 	}
-	if err := firstOf(r.err, c.check()); err != nil {
+	if err := cmp.Or(r.err, c.check()); err != nil {
 		return UserChange{}, err
 	}
 	return c, nil

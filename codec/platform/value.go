@@ -74,11 +74,7 @@ func AppendValue(dst []byte, v lwm2m.Value) []byte {
 // ParseLastValue reads what AppendLastValue wrote, as a client does. A String
 // that was not UTF-8 comes back with U+FFFD.
 func ParseLastValue(body []byte) (v LastValue, err error) {
-	f, err := ParseFragments(body)
-	if err != nil {
-		return v, err
-	}
-	r := reader{fragments: f}
+	r := newReader(body)
 	path, kind := r.text("path"), r.text("type")
 	v.Time, v.Device = r.time("time"), r.time("deviceTime")
 	if r.err != nil {
@@ -94,10 +90,10 @@ func ParseLastValue(body []byte) (v LastValue, err error) {
 	if err != nil {
 		return LastValue{}, fmt.Errorf("%w: %w", ErrShape, err)
 	}
-	if v.Value, err = parseValue(f.Get("value"), k); err != nil {
+	if v.Value, err = parseValue(r.fragments.Get("value"), k); err != nil {
 		return LastValue{}, err
 	}
-	v.Untyped, v.Outdated = f.Get("bytes") != nil, string(f.Get("outdated")) == "true"
+	v.Untyped, v.Outdated = r.fragments.Get("bytes") != nil, string(r.fragments.Get("outdated")) == "true"
 	return v, nil
 }
 
