@@ -29,16 +29,10 @@ func (v view) addAlarmCounts(m *platform.ManagedObject, tenant string, mark []by
 // countAlarms counts the uncleared alarms of an object by severity. found is false if there are
 // none or they cannot be read; the object is then shown without counts.
 func (v view) countAlarms(id ids.Object, tenant string) (counts [4]int, found bool) {
-	if p, located, err := v.locateHistory(id, tenant); err == nil && located {
+	shard := v.env.Shards.OfObject(id)
+	if number, hasData, err := history.TenantOf(v.state, shard, tenant); err == nil && hasData {
+		p := history.Place{State: v.state, Shard: shard, Tenant: number, Device: id}
 		counts, _ = p.CountAlarms()
 	}
 	return counts, counts != [4]int{}
-}
-
-// locateHistory returns where an object's measurements, events and alarms are stored. found is
-// false if its tenant has no such data in the shard.
-func (v view) locateHistory(id ids.Object, tenant string) (p history.Place, found bool, err error) {
-	shard := v.env.Shards.OfObject(id)
-	number, found, err := history.TenantOf(v.state, shard, tenant)
-	return history.Place{State: v.state, Shard: shard, Tenant: number, Device: id}, found, err
 }

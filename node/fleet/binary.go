@@ -199,12 +199,10 @@ func (f *Fleet) stagePart(ctx context.Context, at owner.Here, p *partArgs) error
 
 // write commits what put puts into a batch of a shard.
 func (f *Fleet) write(ctx context.Context, at owner.Here, put func(*endpoint.Effects)) error {
-	done := make(chan error, 1)
-	err := at.Do(func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
+	return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
 		put(fx)
-		fx.Replies = append(fx.Replies, func(err error) { done <- err })
-	}, func(err error) { done <- owner.NotRun(err) })
-	return owner.Settled(ctx, done, err)
+		return nil
+	})
 }
 
 // dropUpload forgets an upload that nobody has.

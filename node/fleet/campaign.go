@@ -20,7 +20,7 @@ import (
 // deleted or another tenant's, and ErrLimit that the tenant may have no further operation now.
 // It waits for the outcome even if ctx ends.
 func (f *Fleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Object, n *platform.NewOperation, t participant.Terms, check func() error) error {
-	if err := format.Require(f.level(), format.Third, "run campaigns"); err != nil {
+	if err := format.Require(f.env.FormatLevel(), format.Third, "run campaigns"); err != nil {
 		return err
 	}
 	e, err := f.participantOf(device)

@@ -38,7 +38,7 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 	for _, s := range searches {
 		all.Words = append(all.Words, s.Words...)
 	}
-	groups, err := f.groupsOfEach(ctx, searches)
+	groups, err := f.ResolveGroups(ctx, searches...)
 	if err != nil {
 		return nil, err
 	}
@@ -58,16 +58,6 @@ func (f *Fleet) CampaignFacts(ctx context.Context, at owner.Here, devices []ids.
 		}
 	}
 	return list, nil
-}
-
-// groupsOfEach is resolveGroups for several searches. One name may be pinned to other groups in each.
-func (f *Fleet) groupsOfEach(ctx context.Context, searches []words.Search) ([]words.Groups, error) {
-	t, err := f.treeFor(ctx, searches...)
-	groups := make([]words.Groups, len(searches))
-	for i := 0; i < len(searches) && err == nil; i++ {
-		groups[i], err = t.resolve(&searches[i])
-	}
-	return groups, err
 }
 
 // factsReader is the state of one call of CampaignFacts.

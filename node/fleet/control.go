@@ -118,7 +118,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		return platform.Operation{}, err
 	}
 	if other {
-		if err := format.Require(f.level(), format.Second, "keep operations for agents"); err != nil {
+		if err := format.Require(f.env.FormatLevel(), format.Second, "keep operations for agents"); err != nil {
 			return platform.Operation{}, err
 		}
 		if err := f.checkAgentQueue(n.Device); err != nil {
@@ -345,7 +345,11 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 	}
 	pager := listing.Pager[platform.Operation]{Page: p, List: &list}
 	v := f.request()
-	err := v.eachOperation(ctx, filter, start, func(op *operations.Operation) (bool, error) {
+	streams, err := v.streams(filter, start)
+	if err != nil {
+		return list, err
+	}
+	err = v.visit(ctx, streams, filter, func(op *operations.Operation) (bool, error) {
 		if c := compareOperations(op.ID, behind); behind != 0 && (c == 0 || c < 0 != filter.Revert) {
 			return pager.Before(), nil
 		}

@@ -139,7 +139,7 @@ func (f *Fleet) removeOther(ctx context.Context, at owner.Here, m *platform.Mana
 			}
 		}
 		s := shard.SubjectOf(tenant, m.ID, m.Name, now)
-		if also != nil && f.level() >= format.Second {
+		if also != nil && f.env.FormatLevel() >= format.Second {
 			r, err := shard.Data().Open(tenant, m.ID, b)
 			if err != nil {
 				return err

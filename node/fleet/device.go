@@ -69,9 +69,6 @@ func (v view) silent(r records, now time.Time) bool {
 	return late(nil) && late(v.outagesOf(v.env.Shards.Of(r.ID), now))
 }
 
-// stamp is a time as the platform writes it, "" for none.
-func stamp(t time.Time) string { return present.Stamp(t) }
-
 // raw encodes what always can be encoded.
 func raw(v any) json.RawMessage {
 	b, err := json.Marshal(v)

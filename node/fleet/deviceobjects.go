@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/present"
 )
 
 // DeviceObjects implements backend.Devices. It lists the objects and instances from the device's
@@ -73,7 +74,7 @@ func (v view) explainAutoObserved(r *records) (shown []backend.AutoObserved, mar
 	hasValue, err := v.resourcesWithValues(r.ID)
 	for _, s := range all[:min(len(all), backend.MaxAutoObserved)] {
 		shown = append(shown, backend.AutoObserved{
-			Path: s.Path.String(), State: s.State, Via: s.Via.String(), Text: s.Sentences(hasValue[s.Path]), NextTry: stamp(s.Next),
+			Path: s.Path.String(), State: s.State, Via: s.Via.String(), Text: s.Sentences(hasValue[s.Path]), NextTry: present.Stamp(s.Next),
 			Attributes: s.Attributes, UnsharedAttributes: s.Unshared, RefusedAttributes: s.Refused,
 		})
 	}

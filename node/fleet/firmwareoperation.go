@@ -67,7 +67,7 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 // checkPackage refuses an update whose package does not exist or is for another device type. It
 // fills in the update's URL and version resource, and returns the packages with that URL.
 func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
-	if err := format.Require(f.level(), format.Second, "update firmware"); err != nil {
+	if err := format.Require(f.env.FormatLevel(), format.Second, "update firmware"); err != nil {
 		return nil, err
 	}
 	_, pin, pinned := platform.CutPin(u.URL)
@@ -121,7 +121,7 @@ func (f *Fleet) completeVersionResource(u *platform.FirmwareUpdate, packages []b
 	if path, _ := lwm2m.ParsePath(u.VersionResource); f.env.ModelOf(f.whose.tenant).Secret(path) {
 		return backend.Refuse(backend.ErrUnprocessable, "The versionResource %s is a secret.", path)
 	}
-	return format.Require(f.level(), format.Third, "verify firmware by a versionResource")
+	return format.Require(f.env.FormatLevel(), format.Third, "verify firmware by a versionResource")
 }
 
 // pinFile keeps the present content of an update's file from being deleted, and adds its digest

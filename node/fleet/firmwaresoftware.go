@@ -45,7 +45,7 @@ func (r repository) needsNoURL(device *platform.ManagedObject, u *platform.Firmw
 
 // completeSoftware does for each item of a list what completeFirmware does for an update.
 func (f *Fleet) completeSoftware(ctx context.Context, device ids.Object, list *platform.SoftwareUpdate, pin bool) error {
-	if err := format.Require(f.level(), format.Fourth, "update components and software"); err != nil {
+	if err := format.Require(f.env.FormatLevel(), format.Fourth, "update components and software"); err != nil {
 		return err
 	}
 	for n, item := range list.Items {

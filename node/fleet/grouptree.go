@@ -38,17 +38,8 @@ func (t groupTree) lacks(id ids.Object) bool {
 // namesWithAncestors returns the names of the groups and of all their ancestors, sorted and
 // without duplicates.
 func (t groupTree) namesWithAncestors(groups []ids.Object) (names []string) {
-	for _, group := range groups {
-		names = append(names, t.ancestorNames(group)...)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// ancestorNames returns the names of a group and of all groups that contain it, at any depth.
-func (t groupTree) ancestorNames(group ids.Object) (names []string) {
 	seen := map[ids.Object]bool{}
-	for queue := []ids.Object{group}; len(queue) > 0; queue = queue[1:] {
+	for queue := slices.Clone(groups); len(queue) > 0; queue = queue[1:] {
 		id := queue[0]
 		node, known := t[id]
 		if !known || seen[id] {
@@ -58,7 +49,8 @@ func (t groupTree) ancestorNames(group ids.Object) (names []string) {
 		names = append(names, node.Name)
 		queue = append(queue, node.Parents...)
 	}
-	return names
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // matchGroups returns the sorted IDs of the groups whose name matches v, and of all their
@@ -124,6 +116,7 @@ func (f *Fleet) treeFor(ctx context.Context, searches ...words.Search) (groupTre
 }
 
 // ResolveGroups returns the IDs that the groups of each search stand for, with their subgroups.
+// One name may be pinned to other groups in each.
 func (f *Fleet) ResolveGroups(ctx context.Context, searches ...words.Search) ([]words.Groups, error) {
 	t, err := f.treeFor(ctx, searches...)
 	all := make([]words.Groups, len(searches))

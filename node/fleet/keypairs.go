@@ -27,7 +27,7 @@ func (f *Fleet) prepareKeyPair(d *provision.Device) error {
 	if !d.UsesKeyPair() {
 		return nil
 	}
-	if err := format.Require(f.level(), format.Third, "register a device with a certificate or raw public key"); err != nil {
+	if err := format.Require(f.env.FormatLevel(), format.Third, "register a device with a certificate or raw public key"); err != nil {
 		return err
 	}
 	if f.hasServerCertificate != nil {

@@ -93,7 +93,7 @@ func (f *Fleet) outdated(m *Migration) (old []ids.Object, next []byte, err error
 		classes = classes[max(slices.Index(classes, wire.Class(m.After[0])), 0):]
 		from = append(bytes.Clone(m.After[1:]), 0)
 	}
-	level, looked := f.level(), 0
+	level, looked := f.env.FormatLevel(), 0
 	for _, class := range classes {
 		var failed error
 		err := f.env.State.Scan(m.In, class, from, nil, false, func(key, value []byte) bool {
@@ -120,13 +120,6 @@ func (f *Fleet) outdated(m *Migration) (old []ids.Object, next []byte, err error
 		from = nil
 	}
 	return old, nil, nil
-}
-
-func (v view) level() format.Level {
-	if v.env.Level == nil {
-		return format.First
-	}
-	return v.env.Level()
 }
 
 func isOutdated(level format.Level, class wire.Class, value []byte) (bool, error) {

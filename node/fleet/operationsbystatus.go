@@ -23,7 +23,7 @@ import (
 func (f *Fleet) canListByStatus(filter backend.OperationFilter, p backend.Page) bool {
 	byStatusAlone := filter.Status != "" && !filter.HasDevice && filter.Bulk == 0
 	needsCounting := p.Total || p.Skip != 0 && p.Cursor == ""
-	return byStatusAlone && !needsCounting && f.level() >= format.Second
+	return byStatusAlone && !needsCounting && f.env.FormatLevel() >= format.Second
 }
 
 // listByStatus returns a page of the operations that have the filter's status and come after

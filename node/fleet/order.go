@@ -105,15 +105,7 @@ func boolean(b bool) ids.Operation {
 	return 0
 }
 
-// eachOperation visits those that match, in order, until visit says no more.
-func (v view) eachOperation(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, visit func(*operations.Operation) (bool, error)) error {
-	streams, err := v.streams(filter, behind)
-	if err != nil {
-		return err
-	}
-	return v.visit(ctx, streams, filter, visit)
-}
-
+// visit visits those that match, in order, until visit says no more.
 func (v view) visit(ctx context.Context, streams []*operationStream, filter backend.OperationFilter, visit func(*operations.Operation) (bool, error)) error {
 	read := v.stored
 	// The indexes of a device and of a tenant lead to the view's. That of a bulk operation also

@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/services"
 	"dormouse/node/names"
@@ -39,8 +40,7 @@ func (f *Fleet) withObjectLocked(ctx context.Context, id ids.Object, change func
 		defer f.objects.lock(objectLock(id))()
 		done <- change()
 	}()
-	err, gaveUp := wait(ctx, done)
-	return cmp.Or(gaveUp, err)
+	return timing.Await(ctx, done)
 }
 
 // changeOwner lets every service add its writes to a move, removal or clean-up, and then calls

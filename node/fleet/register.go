@@ -146,11 +146,9 @@ func (f *Fleet) Registration(_ context.Context, id ids.Object) (backend.Registra
 
 // Registrations implements backend.Devices. The cursor is the ID of a managed object.
 func (f *Fleet) Registrations(ctx context.Context, p backend.Page) (list backend.List[backend.Registration], err error) {
-	var behind ids.Object
-	if p.Cursor != "" {
-		if behind, err = ids.ParseObject(p.Cursor); err != nil {
-			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", p.Cursor)
-		}
+	behind, err := objectCursor(p.Cursor)
+	if err != nil {
+		return list, err
 	}
 	from := behind
 	if p.Total {
@@ -248,15 +246,10 @@ func (f *Fleet) Rules() provision.Rules {
 
 // tell takes an event to a device of the view and waits for its commit.
 func (f *Fleet) tell(ctx context.Context, at owner.Here, id ids.Object, event func(reply func(error)) endpoint.Event) error {
-	_, found, err := f.records(id.Endpoint())
-	if err == nil && !found {
-		err = noObject(id)
+	if _, found, err := f.records(id.Endpoint()); err != nil || !found {
+		return missing(err, found, id)
 	}
-	if err != nil {
-		return err
-	}
-	done := make(chan error, 1)
-	return owner.Settled(ctx, done, at.Post(id.Endpoint(), f.restrictToTenant(event(func(err error) { done <- err }))))
+	return at.Tell(ctx, id.Endpoint(), func(reply func(error)) endpoint.Event { return f.restrictToTenant(event(reply)) })
 }
 
 type suspendArgs struct {

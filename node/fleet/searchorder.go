@@ -135,17 +135,13 @@ func cursorPrefix(s *words.Search) []byte {
 // encodeSearchCursor returns the cursor for a position. A basic order has it as JSON, which nodes of
 // format level 2 read. The others have key, ID and text as bytes.
 func encodeSearchCursor(p roster.Place, s *words.Search) string {
-	raw := cursorPrefix(s)
+	cursor := cursorPrefix(s)
 	if isBasicOrder(s.Order) {
-		text, err := json.Marshal(p)
-		if err != nil {
-			panic("fleet: " + err.Error()) // a Place has only numbers and a string
-		}
-		raw = append(raw, text...)
+		cursor = append(cursor, raw(p)...)
 	} else {
-		raw = append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(raw, p.Key), uint64(p.ID)), p.Name...)
+		cursor = append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(cursor, p.Key), uint64(p.ID)), p.Name...)
 	}
-	return base64.RawURLEncoding.EncodeToString(raw)
+	return base64.RawURLEncoding.EncodeToString(cursor)
 }
 
 // parseSearchCursor returns the position in a cursor, or nil for an empty cursor.

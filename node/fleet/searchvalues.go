@@ -172,16 +172,14 @@ func (f *Fleet) Resources(ctx context.Context, s words.Search, name string) (bac
 		if err != nil {
 			return backend.Resources{}, err
 		}
-		prefix, counted := wire.EndpointKey(id.Endpoint()), map[lwm2m.Path]bool{}
-		err = v.state.Scan(v.env.Shards.Of(id.Endpoint()), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
-			if path, _, err := lwm2m.ParseStoredPath(key[len(prefix):]); err == nil && path.Len() >= 3 && !counted[path.Prefix(3)] {
-				counted[path.Prefix(3)] = true // a multiple resource is one column
-				devices[path.Prefix(3)]++
-			}
-			return true
-		})
+		hasValue, err := v.resourcesWithValues(id.Endpoint())
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return backend.Resources{}, err
+		}
+		for path := range hasValue {
+			if path.IsResource() {
+				devices[path]++
+			}
 		}
 	}
 	if name != "" {

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"slices"
 
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
@@ -31,11 +32,7 @@ func (t *turn) loadTableIfUseful(ctx context.Context) (err error) {
 	if t.roster == nil || t.q.What.IDs != nil || t.files || t.q.Things || t.state != t.env.State {
 		return nil
 	}
-	useful := t.q.What.Text != ""
-	for _, name := range tableProperties {
-		useful = useful || t.q.What.Query.Reads(name)
-	}
-	if useful {
+	if t.q.What.Text != "" || slices.ContainsFunc(tableProperties[:], t.q.What.Query.Reads) {
 		t.roster.Ahead(context.WithoutCancel(ctx), false, t.roster.Table)
 		t.glance.Table, err = t.roster.Table(ctx, t.q.Shard)
 	}
