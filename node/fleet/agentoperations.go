@@ -25,11 +25,14 @@ import (
 // agentFragments are the fragments that mark a managed object as a device or as an agent.
 var agentFragments = []string{"c8y_IsDevice", "com_cumulocity_model_Agent"}
 
-// hasAgent reports that an object that is no LwM2M device accepts operations, which its agent
-// then carries out.
-func (v view) hasAgent(id ids.Object) (bool, error) {
+// requireAgent refuses an object that is no LwM2M device, unless it accepts operations, which its
+// agent then carries out.
+func (v view) requireAgent(id ids.Object) error {
 	m, found, err := v.other(id)
-	return found && slices.ContainsFunc(agentFragments, m.Has), err
+	if err == nil && (!found || !slices.ContainsFunc(agentFragments, m.Has)) {
+		err = backend.Refuse(backend.ErrUnprocessable, "deviceId %s is no device.", id)
+	}
+	return err
 }
 
 // isAgentOperation reports that an operation is for an agent, not for an LwM2M device.

@@ -32,11 +32,7 @@ func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.
 func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error) {
 	_, err := f.endpointOf(n.Device)
 	if errors.Is(err, backend.ErrNotFound) { // no LwM2M device: an agent's commands are not checked
-		agent, err := f.hasAgent(n.Device)
-		if err == nil && !agent {
-			err = backend.Refuse(backend.ErrUnprocessable, "deviceId %s is no device.", n.Device)
-		}
-		return n, err
+		return n, f.requireAgent(n.Device)
 	}
 	if err != nil {
 		return n, err

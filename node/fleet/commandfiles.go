@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/binaries"
 )
 
 // checkCommandFiles refuses a command that writes a file to a device if the tenant has no such
@@ -29,33 +30,30 @@ func (f *Fleet) checkCommandFiles(n platform.NewOperation) error {
 		if line.File == "" {
 			continue
 		}
-		length, err := f.fileLength(line.File)
+		_, b, err := f.openCommandFile(line.File)
 		switch {
 		case errors.Is(err, endpoint.ErrNoFile):
 			return backend.Refuse(backend.ErrUnprocessable, "Line %d: there is no file with ID %s.", line.Number, line.File)
 		case err != nil:
 			return err
-		case length > command.MaxFile:
-			return backend.Refuse(backend.ErrUnprocessable, "Line %d: the file %s has %d bytes, and a command writes at most %d.", line.Number, line.File, length, command.MaxFile)
+		case b.Length > command.MaxFile:
+			return backend.Refuse(backend.ErrUnprocessable, "Line %d: the file %s has %d bytes, and a command writes at most %d.", line.Number, line.File, b.Length, command.MaxFile)
 		}
 	}
 	return nil
 }
 
-// fileLength returns the size of the tenant's file with this ID, or endpoint.ErrNoFile.
-func (f *Fleet) fileLength(file string) (int64, error) {
+// openCommandFile returns the tenant's file with this ID, or endpoint.ErrNoFile.
+func (f *Fleet) openCommandFile(file string) (ids.Object, *binaries.Bytes, error) {
 	o, err := ids.ParseObject(file)
 	if err != nil {
-		return 0, endpoint.ErrNoFile
+		return 0, nil, endpoint.ErrNoFile
 	}
 	b, found, err := f.Bytes(o)
 	if err == nil && !found {
 		err = endpoint.ErrNoFile
 	}
-	if err != nil {
-		return 0, err
-	}
-	return b.Length, nil
+	return o, b, err
 }
 
 // Bring implements endpoint.Env.Files. It reads a file in the background, and posts the bytes or
@@ -82,15 +80,11 @@ const (
 
 // readCommandFile returns the whole content of the file with this ID, from the cache if possible.
 func (f *Fleet) readCommandFile(name string) ([]byte, error) {
-	o, err := ids.ParseObject(name)
-	if err != nil {
-		return nil, endpoint.ErrNoFile
-	}
-	b, found, err := f.Bytes(o)
+	o, b, err := f.openCommandFile(name)
 	switch {
 	case err != nil:
 		return nil, err
-	case !found || b.Length > command.MaxFile: // it was deleted or has grown since the command was checked
+	case b.Length > command.MaxFile: // it has grown since the command was checked
 		return nil, endpoint.ErrNoFile
 	}
 	return f.files.getOrLoad(fileKey{o, uint64(b.Upload)}, func() ([]byte, error) {

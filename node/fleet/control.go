@@ -105,9 +105,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 	e, err := f.endpointOf(n.Device)
 	other := errors.Is(err, backend.ErrNotFound)
 	if other {
-		if other, err = f.hasAgent(n.Device); err == nil && !other {
-			err = backend.Refuse(backend.ErrUnprocessable, "deviceId %s is no device.", n.Device)
-		}
+		err = f.requireAgent(n.Device)
 	} else if err == nil {
 		n, err = f.prepareForLwM2M(ctx, n)
 	}

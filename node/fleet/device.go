@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/backend"
 	"dormouse/node/internal/present"
 )
 
@@ -31,6 +32,15 @@ func (v view) records(id ids.Endpoint) (r records, found bool, err error) {
 	}
 	r, err = parseRecords(id, registration, contact)
 	return r, err == nil && v.whose.has(r.Record.Tenant), err
+}
+
+// requireDevice is records for a device that must be there.
+func (v view) requireDevice(id ids.Object) (records, error) {
+	r, found, err := v.records(id.Endpoint())
+	if err == nil && !found {
+		err = backend.Refuse(backend.ErrNotFound, "There is no device with ID %s.", id)
+	}
+	return r, err
 }
 
 func parseRecords(id ids.Endpoint, registration, contact []byte) (r records, err error) {

@@ -19,10 +19,7 @@ import (
 // registration, its attributes, and the state of each auto-observed resource.
 func (f *Fleet) DeviceObjects(_ context.Context, id ids.Object) (shown backend.DeviceObjects, err error) {
 	v := f.request()
-	r, found, err := v.records(id.Endpoint())
-	if err == nil && !found {
-		err = backend.Refuse(backend.ErrNotFound, "There is no device with ID %s.", id)
-	}
+	r, err := v.requireDevice(id)
 	if err != nil {
 		return shown, err
 	}

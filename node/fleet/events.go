@@ -77,10 +77,7 @@ func (f *Fleet) Events(ctx context.Context, filter backend.EventFilter, p backen
 		return f.listAllEvents(ctx, filter, p)
 	}
 	v := f.request()
-	r, found, err := v.records(filter.Source.Endpoint())
-	if err == nil && !found {
-		err = backend.Refuse(backend.ErrNotFound, "There is no device with ID %s.", filter.Source)
-	}
+	r, err := v.requireDevice(filter.Source)
 	if err != nil {
 		return list, err
 	}
@@ -136,10 +133,7 @@ const objectServer = 1
 // several that one is meant which is known to have the short server ID of this server.
 func (f *Fleet) ServerInstance(_ context.Context, device ids.Object) (uint16, error) {
 	v := f.request()
-	r, found, err := v.records(device.Endpoint())
-	if err == nil && !found {
-		err = backend.Refuse(backend.ErrNotFound, "There is no device with ID %s.", device)
-	}
+	r, err := v.requireDevice(device)
 	if err != nil {
 		return 0, err
 	}

@@ -44,11 +44,7 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 		if len(lines) == 1 {
 			line.Firmware.VersionResource = platform.VersionResourceOf(n.Fragments)
 		}
-		packages, err := f.checkPackage(ctx, firmwareRepository, n.Device, line.Firmware)
-		if err == nil && pin {
-			err = f.pinFile(ctx, line.Firmware, packages)
-		}
-		if err != nil {
+		if err := f.checkPackage(ctx, firmwareRepository, n.Device, line.Firmware, pin); err != nil {
 			return n, err
 		}
 		texts[line.Number-1] = line.Firmware.Command()
@@ -65,18 +61,19 @@ func (f *Fleet) completeFirmware(ctx context.Context, n platform.NewOperation, p
 }
 
 // checkPackage refuses an update whose package does not exist or is for another device type. It
-// fills in the update's URL and version resource, and returns the packages with that URL.
-func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u *platform.FirmwareUpdate) (packages []backend.FirmwarePackage, err error) {
+// fills in the update's URL and version resource, and pins its file if mustPin is true.
+func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u *platform.FirmwareUpdate, mustPin bool) (err error) {
 	if err := format.Require(f.env.FormatLevel(), format.Second, "update firmware"); err != nil {
-		return nil, err
+		return err
 	}
 	_, pin, pinned := platform.CutPin(u.URL)
 	var device platform.ManagedObject
 	if fitsAll := pinned && len(pin.DeviceTypes) == 0; !fitsAll { // a campaign checks each of its devices
 		if device, err = f.Object(ctx, id); err != nil {
-			return nil, err
+			return err
 		}
 	}
+	var packages []backend.FirmwarePackage
 	switch file, isFile := platform.BinaryOfURL(u.URL); {
 	case pinned:
 		_, err = f.findPinned(file, pin.SHA256)
@@ -91,15 +88,18 @@ func (f *Fleet) checkPackage(ctx context.Context, r repository, id ids.Object, u
 		packages, err = f.packagesOfURL(ctx, r, u.URL)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if u.URL == "" && !r.needsNoURL(&device, u) {
-		return nil, backend.Refuse(backend.ErrUnprocessable, "The repository has no version %q of the %s %q.", u.Version, r.noun, u.Name)
+		return backend.Refuse(backend.ErrUnprocessable, "The repository has no version %q of the %s %q.", u.Version, r.noun, u.Name)
 	}
 	if err := f.completeVersionResource(u, packages); err != nil {
-		return nil, err
+		return err
 	}
-	return packages, checkDeviceType(packages, device.Type)
+	if err := checkDeviceType(packages, device.Type); err != nil || !mustPin {
+		return err
+	}
+	return f.pinFile(ctx, u, packages)
 }
 
 // completeVersionResource sets and checks the resource from which the installed version is read

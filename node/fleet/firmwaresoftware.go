@@ -56,11 +56,7 @@ func (f *Fleet) completeSoftware(ctx context.Context, device ids.Object, list *p
 		if item.Type == platform.SoftwareOfFirmware {
 			r = firmwareRepository
 		}
-		packages, err := f.checkPackage(ctx, r, device, &u)
-		if err == nil && pin {
-			err = f.pinFile(ctx, &u, packages)
-		}
-		if err != nil {
+		if err := f.checkPackage(ctx, r, device, &u, pin); err != nil {
 			return err
 		}
 		list.Items[n].URL, list.Items[n].VersionResource = u.URL, u.VersionResource

@@ -128,16 +128,18 @@ func asObject(d provision.Device, r *records) provision.Device {
 	return d.WithFragments(kept)
 }
 
-func notRegistered(id ids.Object) error {
-	return backend.Refuse(backend.ErrNotFound, "There is no registration of a device with ID %s.", id)
+// requireProvisioned is provisioned for a device that an operator must have registered.
+func (v view) requireProvisioned(id ids.Object) (endpoint.Provision, records, error) {
+	p, r, found, err := v.provisioned(id)
+	if err == nil && !found {
+		err = backend.Refuse(backend.ErrNotFound, "There is no registration of a device with ID %s.", id)
+	}
+	return p, r, err
 }
 
 // Registration implements backend.Devices.
 func (f *Fleet) Registration(_ context.Context, id ids.Object) (backend.Registration, error) {
-	p, r, found, err := f.request().provisioned(id)
-	if err == nil && !found {
-		err = notRegistered(id)
-	}
+	p, r, err := f.request().requireProvisioned(id)
 	if err != nil {
 		return backend.Registration{}, err
 	}
@@ -213,10 +215,7 @@ func (a changeRegistrationArgs) Shard(env *endpoint.Env) ids.Shard { return env.
 var changeRegistration = owner.NewVoid("changeRegistration", owner.Again, (*Fleet).changeRegistration)
 
 func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *changeRegistrationArgs) error {
-	p, r, found, err := f.provisioned(a.ID)
-	if err == nil && !found {
-		err = notRegistered(a.ID)
-	}
+	p, r, err := f.requireProvisioned(a.ID)
 	if err != nil || p.Serial == uint64(a.Call) {
 		return err
 	}
@@ -281,12 +280,10 @@ func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string) error {
 
 func (f *Fleet) renewKey(ctx context.Context, _ owner.Here, a *objectArgs) error {
 	id := a.ID
-	p, _, found, err := f.provisioned(id)
+	p, _, err := f.requireProvisioned(id)
 	switch {
 	case err != nil:
 		return err
-	case !found:
-		return notRegistered(id)
 	case p.Device.Identity() == "":
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId %q has no key: its securityMode is %s.", p.Device.Endpoint, p.Device.Mode)
 	case !p.Device.HasBootstrap():

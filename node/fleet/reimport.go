@@ -51,10 +51,7 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 
 // readDeviceWithKeys returns what the operator has entered for a device, with its keys decrypted.
 func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
-	p, r, found, err := f.request().provisioned(id)
-	if err == nil && !found {
-		err = notRegistered(id)
-	}
+	p, r, err := f.request().requireProvisioned(id)
 	if err != nil {
 		return provision.Device{}, err
 	}

@@ -7,16 +7,12 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/rhythm"
-	"dormouse/node/backend"
 )
 
 // Rhythm implements backend.Devices.
 func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm, err error) {
 	v, now := f.request(), time.Now()
-	r, found, err := v.records(id.Endpoint())
-	if err == nil && !found {
-		err = backend.Refuse(backend.ErrNotFound, "There is no device with ID %s.", id)
-	}
+	r, err := v.requireDevice(id)
 	if err != nil {
 		return shown, err
 	}

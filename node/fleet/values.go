@@ -47,15 +47,10 @@ func (f *Fleet) Values(ctx context.Context, device ids.Object, below lwm2m.Path,
 
 // endpointOf finds the endpoint of a device's managed object.
 func (v view) endpointOf(device ids.Object) (ids.Endpoint, error) {
-	e := device.Endpoint()
-	_, found, err := v.records(e)
-	if err != nil {
+	if _, err := v.requireDevice(device); err != nil {
 		return 0, err
 	}
-	if !found {
-		return 0, backend.Refuse(backend.ErrNotFound, "There is no device with ID %s.", device)
-	}
-	return e, nil
+	return device.Endpoint(), nil
 }
 
 func (v view) valuesOf(ctx context.Context, e ids.Endpoint, below lwm2m.Path) ([]platform.LastValue, error) {
