@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -24,13 +23,6 @@ const maxAlarmGroups = 250
 // alarm of a longer type is only counted.
 const maxGroupText = 1024
 
-type alarmGroupArgs struct {
-	In ids.Shard `json:"shard"`
-}
-
-// Shard implements owner.Args.
-func (a alarmGroupArgs) Shard(*endpoint.Env) ids.Shard { return a.In }
-
 var groupAlarms = owner.New("groupAlarms", owner.Again, (*Service).groupAlarms)
 
 // AlarmGroups implements backend.Telemetry.
@@ -43,7 +35,7 @@ func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) 
 		return all.AlarmGroups, nil // no alarm is stored, and older nodes cannot be asked
 	}
 	parts, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (backend.AlarmGroups, error) {
-		return groupAlarms.Call(ctx, s, alarmGroupArgs{shard})
+		return groupAlarms.Call(ctx, s, shardArgs{shard})
 	})
 	if err != nil {
 		return backend.AlarmGroups{}, err
@@ -63,7 +55,7 @@ func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) 
 	return all.AlarmGroups, nil
 }
 
-func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *alarmGroupArgs) (backend.AlarmGroups, error) {
+func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *shardArgs) (backend.AlarmGroups, error) {
 	tenant, found, err := history.TenantOf(s.Env.State, args.In, s.tenant)
 	if err != nil || !found {
 		return backend.AlarmGroups{}, err

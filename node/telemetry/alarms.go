@@ -59,9 +59,9 @@ func (s *Service) Alarm(ctx context.Context, id string) (platform.Alarm, error) 
 	if !ok {
 		return platform.Alarm{}, noAlarm(id)
 	}
-	r, err := s.one(ctx, k, true)
+	r, err := s.one(ctx, k, true, noAlarm(id))
 	if err != nil {
-		return platform.Alarm{}, orElse(err, noAlarm(id))
+		return platform.Alarm{}, err
 	}
 	return s.alarm(r)
 }
@@ -245,22 +245,22 @@ func (s *Service) DeleteAlarms(ctx context.Context, f backend.AlarmFilter) error
 	return s.each(ctx, f, func(id string) error { return changeAlarm.Do(ctx, s, alarmArgs{keyArgs: keyArgs{id}, Delete: true}) })
 }
 
-// activeArgs ask how many alarms a device has.
-type activeArgs struct {
+// deviceArgs name a device.
+type deviceArgs struct {
 	Device ids.Object `json:"device"`
 }
 
 // Shard implements owner.Args.
-func (a activeArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
+func (a deviceArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
 
 var activeAlarms = owner.New("activeAlarms", owner.Again, (*Service).activeAlarms)
 
 // ActiveAlarms implements backend.Telemetry.
 func (s *Service) ActiveAlarms(ctx context.Context, source ids.Object) (map[series.Severity]int, error) {
-	return activeAlarms.Call(ctx, s, activeArgs{source})
+	return activeAlarms.Call(ctx, s, deviceArgs{source})
 }
 
-func (s *Service) activeAlarms(_ context.Context, _ owner.Here, a *activeArgs) (map[series.Severity]int, error) {
+func (s *Service) activeAlarms(_ context.Context, _ owner.Here, a *deviceArgs) (map[series.Severity]int, error) {
 	p, found, err := s.place(a.Device)
 	if err != nil || !found {
 		return nil, err

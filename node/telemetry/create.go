@@ -38,12 +38,8 @@ func (s *Service) CreateMeasurements(ctx context.Context, all []platform.Measure
 		}
 	}
 	for i := 0; i < len(all); {
-		end := i + 1
-		for end < len(all) && all[end].Source == all[i].Source {
-			end++
-		}
 		a := newArgs{Device: all[i].Source}
-		for k := i; k < end; k++ {
+		for k := i; k < len(all) && all[k].Source == a.Device; k++ {
 			a.New = append(a.New, platform.AppendMeasurement(nil, &all[k], ""))
 		}
 		made, err := createMeasurements.Call(ctx, s, a)
@@ -53,7 +49,7 @@ func (s *Service) CreateMeasurements(ctx context.Context, all []platform.Measure
 		for k, id := range made {
 			all[i+k].ID = id
 		}
-		i = end
+		i += len(a.New)
 	}
 	return all, nil
 }
@@ -181,7 +177,7 @@ func (s *Service) measuringDevices(ctx context.Context, _ owner.Here, a *spanArg
 	}
 	seen := map[ids.Object]bool{}
 	for b := series.BucketOf(a.From); b <= series.BucketOf(a.To-1); b++ {
-		err := e.Points(b, func(uint32, int) bool { return false }, func(device ids.Object, p *series.Point) bool {
+		err := e.Points(b, noValues, func(device ids.Object, p *series.Point) bool {
 			if !seen[device] && p.Time >= a.From && p.Time < a.To {
 				seen[device] = true
 				all = append(all, device)
@@ -200,7 +196,7 @@ func (s *Service) measuringDevices(ctx context.Context, _ owner.Here, a *spanArg
 func (s *Service) DeleteMeasurements(ctx context.Context, f backend.MeasurementFilter) error {
 	a := removeArgs{Type: f.Type, Fragment: f.Fragment, Series: f.Series, From: unix(f.From, 0), To: unix(f.To, series.MaxTime+1)}
 	if f.HasSource {
-		if _, _, err := s.source(f.Source); err != nil {
+		if err := s.checkSource(f.Source); err != nil {
 			return err
 		}
 		if err := s.awaitTransfers(ctx, f.Source); err != nil {

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -35,7 +36,7 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 	a.Inline = inlineSize(a.Limit)
 	in := map[ids.Shard][]ids.Object{}
 	for _, source := range f.Sources {
-		if _, _, err := s.source(source); err != nil {
+		if err := s.checkSource(source); err != nil {
 			return nil, 0, err
 		}
 		shard := s.Env.Shards.OfObject(source)
@@ -111,19 +112,11 @@ func (s *Service) ReportedEvent(ctx context.Context, id string) (platform.Event,
 		}
 		return e, err
 	}
-	r, err := s.one(ctx, k, false)
+	r, err := s.one(ctx, k, false, noEvent(id))
 	if err != nil {
-		return platform.Event{}, orElse(err, noEvent(id))
+		return platform.Event{}, err
 	}
 	return s.event(r)
-}
-
-// orElse is the error for a client who asked for something that there is not.
-func orElse(err, missing error) error {
-	if err == errMissing {
-		return missing
-	}
-	return err
 }
 
 // oneArgs ask for an event or alarm by its ID.
@@ -134,22 +127,16 @@ type oneArgs struct {
 
 var findReport = owner.New("findReport", owner.Again, onSnapshot((*Service).findReport))
 
-// errMissing says that there is none with the ID.
-var errMissing = backend.Refuse(backend.ErrNotFound, "There is nothing with this ID.")
-
-// one finds an event, or an alarm in whatever state.
-func (s *Service) one(ctx context.Context, k series.Key, alarm bool) (*report, error) {
-	if _, _, err := s.source(k.Device); isNotFound(err) {
-		return nil, errMissing
+// one finds an event, or an alarm in whatever state. It returns missing if there is none.
+func (s *Service) one(ctx context.Context, k series.Key, alarm bool, missing error) (*report, error) {
+	if err := s.checkSource(k.Device); isNotFound(err) {
+		return nil, missing
 	} else if err != nil {
 		return nil, err
 	}
 	all, err := findReport.Call(ctx, s, oneArgs{keyArgs{k.ID()}, alarm})
-	if err == nil && len(all.Items) == 0 {
-		err = errMissing
-	}
-	if err != nil {
-		return nil, err
+	if err != nil || len(all.Items) == 0 {
+		return nil, cmp.Or(err, missing)
 	}
 	return &all.Items[0], nil
 }

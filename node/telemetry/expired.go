@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
@@ -74,9 +73,7 @@ func (s *Service) expireBuckets(ctx context.Context, at owner.Here, all *history
 	packing := &s.locks.shards[at.Shard()].packing
 	packing.Lock()
 	defer packing.Unlock()
-	return at.Write(context.WithoutCancel(ctx), func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {
-		return s.expire(now, shard, fx)
-	})
+	return at.Write(context.WithoutCancel(ctx), s.expire)
 }
 
 func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, all *history.Everyone, kept *Kept, bucket series.Bucket) error {

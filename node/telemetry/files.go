@@ -40,9 +40,9 @@ func (s *Service) stored(ctx context.Context, id string) (k series.Key, e *serie
 		return k, nil, err
 	}
 	k, _ = series.ParseID(id)
-	r, err := s.one(ctx, k, false)
+	r, err := s.one(ctx, k, false, noEvent(id))
 	if err != nil {
-		return k, nil, orElse(err, noEvent(id))
+		return k, nil, err
 	}
 	if e, _, _, err = series.ParseReport(k, r.Stored); err == nil && e == nil {
 		err = series.ErrRecord

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -193,10 +194,7 @@ func (f *finder) bucket(b series.Bucket) error {
 		return failed == nil
 	})
 	f.list.end()
-	if err == nil {
-		err = failed
-	}
-	return err
+	return cmp.Or(err, failed)
 }
 
 // add takes a measurement that the filter passes.

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"fmt"
 
 	"dormouse/actors/lifecycle"
@@ -64,11 +65,8 @@ func (f *reportFinder) lived(s *Service) error {
 			}
 			return failed == nil
 		})
-		if failed == nil {
-			failed = err
-		}
-		if failed != nil {
-			return fmt.Errorf("telemetry: events in the lives of devices of shard %d: %w", f.all.Shard, failed)
+		if err = cmp.Or(failed, err); err != nil {
+			return fmt.Errorf("telemetry: events in the lives of devices of shard %d: %w", f.all.Shard, err)
 		}
 	}
 	return nil

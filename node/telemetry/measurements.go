@@ -32,7 +32,7 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 	}
 	first, end := ids.Shard(0), ids.Shard(s.Env.Shards)
 	if f.HasSource {
-		if _, _, err := s.source(f.Source); err != nil {
+		if err := s.checkSource(f.Source); err != nil {
 			return list, err
 		}
 		first = s.Env.Shards.OfObject(f.Source)
@@ -211,7 +211,7 @@ func (s *Service) Measurement(ctx context.Context, id string) (platform.Measurem
 	if !ok {
 		return platform.Measurement{}, noMeasurement(id)
 	}
-	_, _, err := s.source(key.Device)
+	err := s.checkSource(key.Device)
 	if isNotFound(err) {
 		err = noMeasurement(id)
 	}

@@ -93,17 +93,17 @@ func (s *Service) In(tenant string) *Service {
 // Door implements owner.Service.
 func (s *Service) Door() (*owner.Door, string) { return s.Options.Door, s.tenant }
 
-// source finds what the tenant may have data of: a managed object, or the ID of one that has
-// left its data behind. That has no name. device: it is an endpoint of the tenant.
-func (s *Service) source(id ids.Object) (name string, device bool, err error) {
-	name, device, found, err := s.Sources.Source(s.tenant, id)
+// checkSource refuses an ID unless the tenant may have data of it: that of a managed object, or of
+// one that has left its data behind.
+func (s *Service) checkSource(id ids.Object) error {
+	_, _, found, err := s.Sources.Source(s.tenant, id)
 	if err == nil && !found {
 		found, err = s.leftBehind(id)
 	}
 	if err == nil && !found {
 		err = noSource(id)
 	}
-	return name, device, err
+	return err
 }
 
 func noSource(id ids.Object) error {

@@ -17,17 +17,9 @@ import (
 	"dormouse/node/owner"
 )
 
-// supportedArgs ask for the series that a device has had.
-type supportedArgs struct {
-	Device ids.Object `json:"device"`
-}
-
-// Shard implements owner.Args.
-func (a supportedArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.Device) }
-
 var supportedSeries = owner.New("supportedSeries", owner.Again, onSnapshot((*Service).supportedSeries))
 
-func (s *Service) supportedSeries(ctx context.Context, _ owner.Here, a *supportedArgs) (all []series.Series, err error) {
+func (s *Service) supportedSeries(ctx context.Context, _ owner.Here, a *deviceArgs) (all []series.Series, err error) {
 	p, found, err := s.place(a.Device)
 	if err != nil || !found {
 		return nil, err
@@ -53,10 +45,10 @@ func (s *Service) supportedSeries(ctx context.Context, _ owner.Here, a *supporte
 
 // SupportedSeries implements backend.Telemetry.
 func (s *Service) SupportedSeries(ctx context.Context, source ids.Object) ([]series.Series, error) {
-	if _, _, err := s.source(source); err != nil {
+	if err := s.checkSource(source); err != nil {
 		return nil, err
 	}
-	return supportedSeries.Call(ctx, s, supportedArgs{source})
+	return supportedSeries.Call(ctx, s, deviceArgs{source})
 }
 
 // tableArgs ask for a table of series.
@@ -88,7 +80,7 @@ type tablePart struct {
 
 // Series implements backend.Telemetry.
 func (s *Service) Series(ctx context.Context, q backend.SeriesQuery) (t platform.SeriesTable, err error) {
-	if _, _, err := s.source(q.Source); err != nil {
+	if err := s.checkSource(q.Source); err != nil {
 		return t, err
 	}
 	a := tableArgs{Device: q.Source, Series: q.Series, From: unix(q.From, 0), To: unix(q.To, series.MaxTime+1), Interval: q.Interval, Revert: q.Revert, Values: partValues}
