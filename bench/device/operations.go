@@ -19,27 +19,22 @@ import (
 
 // write is Write: PUT replaces, POST updates.
 func (c *Client) write(r request, replace bool) exchange.Answer {
-	nodes, code := c.decode(r)
-	if code != coap.Empty {
-		return exchange.Answer{Code: code}
-	}
-	before := c.snapshot(nodes)
-	if code = access.Write(c.tree, r.path, nodes, replace, r.now); code == coap.Changed {
-		access.Received(c.tree, nodes)
-		c.settingsWritten(r.now, nodes, before)
-		code = c.firmwareWritten(r.now, nodes)
-	}
-	return exchange.Answer{Code: code}
+	return c.writeBy(r, func(nodes []lwm2m.Node) coap.Code { return access.Write(c.tree, r.path, nodes, replace, r.now) })
 }
 
 // writeComposite is Write-Composite.
 func (c *Client) writeComposite(r request) exchange.Answer {
+	return c.writeBy(r, func(nodes []lwm2m.Node) coap.Code { return access.WriteComposite(c.tree, nodes, r.now) })
+}
+
+// writeBy has put write the values of a request, and does what they set off.
+func (c *Client) writeBy(r request, put func([]lwm2m.Node) coap.Code) exchange.Answer {
 	nodes, code := c.decode(r)
 	if code != coap.Empty {
 		return exchange.Answer{Code: code}
 	}
 	before := c.snapshot(nodes)
-	if code = access.WriteComposite(c.tree, nodes, r.now); code == coap.Changed {
+	if code = put(nodes); code == coap.Changed {
 		access.Received(c.tree, nodes)
 		c.settingsWritten(r.now, nodes, before)
 		code = c.firmwareWritten(r.now, nodes)

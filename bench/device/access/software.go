@@ -21,15 +21,10 @@ const (
 func Received(t *objects.Tree, nodes []lwm2m.Node) {
 	for _, n := range nodes {
 		if n.Path.Object() == 9 && n.Path.Resource() == softwarePackage {
-			setStates(t, n.Path, softwareState, softwareDelivered, softwareResult, resultDelivered)
+			t.Set(n.Path.Prefix(2).Child(softwareState), lwm2m.Integer(softwareDelivered))
+			t.Set(n.Path.Prefix(2).Child(softwareResult), lwm2m.Integer(resultDelivered))
 		}
 	}
-}
-
-// setStates sets state and result of the instance that p lies in.
-func setStates(t *objects.Tree, p lwm2m.Path, stateID uint16, state int64, resultID uint16, result int64) {
-	t.Set(p.Prefix(2).Child(stateID), lwm2m.Integer(state))
-	t.Set(p.Prefix(2).Child(resultID), lwm2m.Integer(result))
 }
 
 func installSoftware(x execution) (Effect, coap.Code) {
