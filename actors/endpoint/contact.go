@@ -1,7 +1,6 @@
 package endpoint
 
 import (
-	"encoding/binary"
 	"time"
 
 	"dormouse/actors/observe"
@@ -115,6 +114,13 @@ const (
 	contactLocated      byte = 128
 )
 
+// Fifth byte of flags, of version 5. The four highest bits are free.
+const (
+	contactRole      byte = 3 // the two lowest bits are a GatewayRole
+	contactOverdue   byte = 4
+	contactEndDevice byte = 8 // its gateway follows
+)
+
 const (
 	contactAsleep byte = 1 << iota
 	contactCounts
@@ -125,90 +131,6 @@ const (
 	contactWindow
 	contactQueue
 )
-
-// seenMarksTag is that of marks with fingerprints, from format level 4 on.
-const seenMarksTag = 1
-
-// storedAnswers is how many answers the record keeps: a device has one or two
-// exchanges under way. The memory keeps more while the device is awake.
-const storedAnswers = 2
-
-// Append appends the stored form (docs/formats/endpoint.md). Times are whole
-// milliseconds; LastUpdate is kept as its distance from LastContact.
-func (c *Contact) Append(dst []byte) []byte {
-	var flags byte
-	if c.Asleep {
-		flags |= contactAsleep
-	}
-	if c.Signposted {
-		flags |= contactSignposted
-	}
-	if c.Registered {
-		flags |= contactRegistered
-	}
-	if c.Restore {
-		flags |= contactRestore
-	}
-	if c.HasWindow {
-		flags |= contactWindow
-	}
-	if c.Queue {
-		flags |= contactQueue
-	}
-	if c.Active|c.Redelivered|c.Values != 0 {
-		flags |= contactCounts
-	}
-	if len(c.Marks) > 0 {
-		flags |= contactMarks
-	}
-	if more, last, fourth := c.more(), c.last(), c.fourth(); c.Gateway != 0 || c.AsGateway != NoGateway {
-		dst = c.appendGateway(append(dst, contactVersion5, flags, more, last, fourth))
-	} else if fourth != 0 {
-		dst = append(dst, contactVersion4, flags, more, last, fourth)
-	} else if more&contactData != 0 || last != 0 {
-		dst = append(dst, contactVersion3, flags, more, last)
-	} else if more != 0 {
-		dst = append(dst, contactVersion2, flags, more)
-	} else {
-		dst = append(dst, contactVersion1, flags)
-	}
-	dst = wire.AppendTime(dst, c.LastContact)
-	dst = binary.AppendVarint(dst, c.LastContact.UnixMilli()-c.LastUpdate.UnixMilli())
-	if !c.Path.IsZero() {
-		dst = c.Path.Append(dst)
-	}
-	dst = binary.BigEndian.AppendUint16(dst, c.Count)
-	dst = binary.AppendUvarint(dst, uint64(c.Lifetime))
-	if c.HasWindow {
-		dst = binary.AppendUvarint(dst, uint64(c.Window.Milliseconds()))
-	}
-	dst = binary.BigEndian.AppendUint16(dst, c.MessageID)
-	dst = binary.AppendVarint(dst, c.Timer)
-	if flags&contactCounts != 0 {
-		dst = binary.AppendUvarint(dst, uint64(c.Active))
-		dst = binary.AppendUvarint(dst, uint64(c.Redelivered))
-		dst = binary.AppendUvarint(dst, uint64(c.Values))
-	}
-	if observe.AnySeen(c.Marks) {
-		dst = section(dst, seenMarksTag, func(b []byte) []byte { return observe.AppendSeenMarks(b, c.Marks) })
-	} else if flags&contactMarks != 0 {
-		dst = section(dst, 0, func(b []byte) []byte { return observe.AppendMarks(b, c.Marks) })
-	}
-	if !c.Beats.IsZero() {
-		dst = c.Beats.Append(dst)
-	}
-	if c.Traced != 0 {
-		dst = binary.AppendVarint(dst, c.Traced)
-	}
-	if len(c.Data) > 0 {
-		dst = append(append(dst, byte(len(c.Data))), c.Data...)
-	}
-	if c.Session != nil {
-		dst = append(append(dst, byte(len(c.Session))), c.Session...)
-		dst = append(binary.AppendUvarint(dst, uint64(len(c.Secret))), c.Secret...)
-	}
-	return append(dst, c.Answers...)
-}
 
 // more is the second byte of flags, 0 where version 1 says all.
 func (c *Contact) more() (flags byte) {
@@ -276,82 +198,24 @@ func (c *Contact) parseFourth(flags byte) bool {
 	return c.Desired.Valid()
 }
 
-// Parse reads what Append wrote into c. Answers, Data, Session and Secret alias b.
-func (c *Contact) Parse(b []byte) error {
-	*c = Contact{}
-	f := wire.NewFields(b)
-	version, flags, more, last := f.Byte(), f.Byte(), byte(0), byte(0)
-	if version != contactVersion1 {
-		more = f.Byte()
+// fifth is the fifth byte of flags, 0 where version 4 says all.
+func (c *Contact) fifth() byte {
+	flags := byte(c.AsGateway)
+	if c.Gateway != 0 {
+		flags = contactEndDevice
 	}
-	if version < contactVersion1 || version > contactVersion5 || version < contactVersion3 && more&^contactMore != 0 {
-		return ErrRecord
+	if c.Gateway != 0 && c.Overdue {
+		flags |= contactOverdue
 	}
-	if version >= contactVersion3 {
-		last = f.Byte()
-		if c.KeyPair = KeyPairMode(last >> contactKeyPairShift); c.KeyPair != 0 && more&contactSecured == 0 {
-			return ErrRecord
-		}
-		c.Unread, c.Missing, c.SignedOff = last&contactUnread != 0, last&contactMissing != 0, last&contactSignedOff != 0
-		c.Updating = last&contactUpdating != 0
+	return flags
+}
+
+// parseFifth reads that byte and what it announces. It reports whether Append could have written them.
+func (c *Contact) parseFifth(f *wire.Fields) bool {
+	flags := f.Byte()
+	c.AsGateway, c.Overdue = GatewayRole(flags&contactRole), flags&contactOverdue != 0
+	if flags&contactEndDevice != 0 {
+		c.Gateway = ids.Endpoint(f.Uint64())
 	}
-	if version >= contactVersion4 && !c.parseFourth(f.Byte()) || version == contactVersion5 && !c.parseGateway(&f) {
-		return ErrRecord
-	}
-	c.Bare, c.Secured, c.Unproven = more&contactBare != 0, more&contactSecured != 0, more&contactUnproven != 0
-	c.Suspended, c.Verbose = more&contactSuspended != 0, more&contactVerbose != 0
-	c.Asleep, c.Signposted = flags&contactAsleep != 0, flags&contactSignposted != 0
-	c.LastContact = f.Time()
-	c.LastUpdate = time.UnixMilli(c.LastContact.UnixMilli() - f.Varint())
-	if more&contactNowhere == 0 {
-		path, n, err := wire.ParseReturnPath(f.Peek())
-		if err != nil {
-			return ErrRecord
-		}
-		f.Cut(n)
-		c.Path = path
-	}
-	c.Registered, c.Restore = flags&contactRegistered != 0, flags&contactRestore != 0
-	c.Count, c.Lifetime = f.Uint16(), int64(f.Uvarint())
-	c.HasWindow, c.Queue = flags&contactWindow != 0, flags&contactQueue != 0
-	if c.HasWindow {
-		c.Window = time.Duration(f.Uvarint()) * time.Millisecond
-	}
-	c.MessageID, c.Timer = f.Uint16(), f.Varint()
-	if flags&contactCounts != 0 {
-		c.Active, c.Redelivered, c.Values = uint32(f.Uvarint()), uint32(f.Uvarint()), uint32(f.Uvarint())
-	}
-	if flags&contactMarks != 0 {
-		tag, body, ok := f.Section()
-		if tag == seenMarksTag {
-			c.Marks = observe.ParseSeenMarks(&body)
-		} else {
-			c.Marks = observe.ParseMarks(&body)
-		}
-		if !ok || body.Err() != nil {
-			return ErrRecord
-		}
-	}
-	if last&contactBeats != 0 {
-		n, err := c.Beats.Parse(f.Peek())
-		if err != nil {
-			return ErrRecord
-		}
-		f.Cut(n)
-	}
-	if last&contactTraced != 0 {
-		c.Traced = f.Varint()
-	}
-	if more&contactData != 0 {
-		c.Data = f.Cut(int(f.Byte()))
-	}
-	if more&contactSession != 0 {
-		c.Session = f.Cut(int(f.Byte()))
-		c.Secret = f.Bytes()
-	}
-	c.Answers = f.Rest()
-	if f.Err() != nil {
-		return ErrRecord
-	}
-	return nil
+	return flags != 0 && flags == c.fifth()
 }

@@ -235,7 +235,7 @@ func TestContactBothWaysAndCut(t *testing.T) {
 			t.Errorf("%s: %+v\nwant %+v", tc.name, got, tc.contact)
 		}
 		version := byte(contactVersion1)
-		if tc.contact.Gateway != 0 || tc.contact.AsGateway != NoGateway {
+		if tc.contact.fifth() != 0 {
 			version = contactVersion5
 		} else if tc.contact.fourth() != 0 {
 			version = contactVersion4
@@ -268,6 +268,25 @@ func TestContactCutInItsAnswers(t *testing.T) {
 	}
 	if _, err := Load(shard, 1, raw); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestContactRefusesAFifthByteThatItNeverWrites(t *testing.T) {
+	gateway := (&Contact{LastContact: at, LastUpdate: at, AsGateway: 1}).Append(nil)
+	endDevice := (&Contact{LastContact: at, LastUpdate: at, Gateway: 7}).Append(nil)
+	for name, tc := range map[string]struct {
+		record []byte
+		fifth  byte
+	}{
+		"no flag":                  {gateway, 0},
+		"an unknown flag":          {gateway, 1 | 128},
+		"an overdue gateway":       {gateway, 1 | contactOverdue},
+		"a gateway behind another": {endDevice, 1 | contactEndDevice},
+	} {
+		tc.record[5] = tc.fifth
+		if err := new(Contact).Parse(tc.record); err == nil {
+			t.Errorf("%s is taken", name)
+		}
 	}
 }
 
