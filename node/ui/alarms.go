@@ -18,7 +18,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/alarms"] = page{show: showAlarms, actions: map[string]formAction{
+	pages["devices/{id}/alarms"] = page{show: withDeviceHeader("alarms", showAlarms), actions: map[string]formAction{
 		"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAll,
 	}}
 	deviceTabs.add(menuItem{order: 30, name: "Alarms", address: "alarms", needs: access.DataRead})
@@ -99,11 +99,7 @@ func (v *visit) loadTime() time.Time {
 
 // showAlarms lists a device's alarms. While the page is open, new alarms are only counted and
 // cleared ones stay in place, so that no row moves.
-func showAlarms(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "alarms")
-	if err != nil {
-		return view{}, err
-	}
+func showAlarms(v *visit, top *deviceHeader) (view, error) {
 	p := &alarmsPage{Top: top, CanChange: v.can(access.DataWrite)}
 	after := v.URL.Query().Get("after")
 	since := v.loadTime()

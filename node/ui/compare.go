@@ -13,7 +13,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/compare"] = page{show: showCompare, actions: map[string]formAction{
+	pages["devices/{id}/compare"] = page{show: withDeviceHeader("compare", showCompare), actions: map[string]formAction{
 		"sync": writeChosenValues, "refresh": refreshComparedValues, "back": cancelOperation, "profile": saveAsProfile, "forget": deleteProfile,
 		"keep": keepChosenValues,
 	}}
@@ -69,11 +69,7 @@ func (v *visit) comparison(with string) (result compare.Result, request string, 
 
 // showCompare compares the device with the reference in the parameter "with". If that names none,
 // it lists references to choose from.
-func showCompare(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "compare")
-	if err != nil {
-		return view{}, err
-	}
+func showCompare(v *visit, top *deviceHeader) (_ view, err error) {
 	params := v.URL.Query()
 	p := &comparePage{
 		Top: top, With: strings.TrimSpace(params.Get("with")), ReadOnly: params.Has("all"), Saved: params.Has("saved"),

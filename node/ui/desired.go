@@ -18,7 +18,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/desired"] = page{show: showDesiredState, actions: map[string]formAction{"read": readKeptValues, "stop": stopKeeping}}
+	pages["devices/{id}/desired"] = page{show: withDeviceHeader("desired", showDesiredState), actions: map[string]formAction{"read": readKeptValues, "stop": stopKeeping}}
 	deviceTabs.add(menuItem{order: 120, name: "Desired state", address: "desired", needs: access.InventoryRead | access.DataRead})
 	auditPhrases["desiredState.set"], auditPhrases["desiredState.ended"] = "set the desired state of", "ended the desired state of"
 	auditPhrases["profile revision.created"], auditPhrases["profile revision.removed"] = "made a revision of a profile.", "deleted an old revision of a profile."
@@ -232,13 +232,11 @@ type desiredPage struct {
 	Once string // a random key, so that a double click creates one operation
 }
 
-func showDesiredState(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "desired")
-	if err == nil && top.Desired != nil {
-		err = cmp.Or(top.Desired.addReceivedTimes(v, top.Device.ID), top.Desired.compareWithProfile(v))
-	}
-	if err != nil {
-		return view{}, err
+func showDesiredState(v *visit, top *deviceHeader) (view, error) {
+	if d := top.Desired; d != nil {
+		if err := cmp.Or(d.addReceivedTimes(v, top.Device.ID), d.compareWithProfile(v)); err != nil {
+			return view{}, err
+		}
 	}
 	p := desiredPage{top, v.desiredFormAddress("device", top.Device.ID), rand.Text()}
 	return view{template: "desired", title: "Desired state, " + top.Device.Name, section: "devices", data: p}, nil

@@ -52,10 +52,21 @@ type deviceTab struct {
 	Count, Means        string // a badge: the number of new items, and its label
 }
 
-// loadDeviceHeader reads a device and builds its header. The current tab is named by the last part
-// of its URL, and is "" for the objects.
-func loadDeviceHeader(v *visit, id, tab string) (*deviceHeader, error) {
-	d, err := v.device(id)
+// withDeviceHeader returns the function that shows a tab of the URL's device. It loads the header first.
+func withDeviceHeader(tab string, show func(*visit, *deviceHeader) (view, error)) func(*visit) (view, error) {
+	return func(v *visit) (view, error) {
+		top, err := loadDeviceHeader(v, tab)
+		if err != nil {
+			return view{}, err
+		}
+		return show(v, top)
+	}
+}
+
+// loadDeviceHeader reads the URL's device and builds its header. The current tab is named by the last
+// part of its URL, and is "" for the objects.
+func loadDeviceHeader(v *visit, tab string) (*deviceHeader, error) {
+	d, err := v.device(v.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/firmware"] = page{show: showDeviceFirmware, actions: map[string]formAction{"start": startUpdate, "cancel": cancelUpdate, "software": updateSoftware, "uninstall": uninstallSoftware}}
+	pages["devices/{id}/firmware"] = page{show: withDeviceHeader("firmware", showDeviceFirmware), actions: map[string]formAction{"start": startUpdate, "cancel": cancelUpdate, "software": updateSoftware, "uninstall": uninstallSoftware}}
 	deviceTabs.add(menuItem{order: 70, name: "Firmware", address: "firmware", needs: access.InventoryRead | access.OperationRead})
 }
 
@@ -44,11 +44,7 @@ const maxUpdatesShown = 20
 
 // showDeviceFirmware shows the device's current and earlier updates, and the versions that it can
 // get.
-func showDeviceFirmware(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "firmware")
-	if err != nil {
-		return view{}, err
-	}
+func showDeviceFirmware(v *visit, top *deviceHeader) (_ view, err error) {
 	d := top.Device
 	var updates []updateOperation
 	for _, fragment := range []string{platform.FirmwareFragment, platform.SoftwareFragment} {

@@ -10,7 +10,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/operations"] = page{show: showDeviceOperations, actions: operationActions}
+	pages["devices/{id}/operations"] = page{show: withDeviceHeader("operations", showDeviceOperations), actions: operationActions}
 	pages["operations/{operation}"] = page{show: showOperation, actions: map[string]formAction{"back": cancelOperation, "run": repeatOperation}}
 	deviceTabs.add(menuItem{order: 50, name: "Operations", address: "operations", needs: access.OperationRead})
 }
@@ -29,11 +29,7 @@ type deviceOperationsPage struct {
 
 // showDeviceOperations lists a device's queue and one page of its history, and marks the shown
 // results as seen.
-func showDeviceOperations(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "operations")
-	if err != nil {
-		return view{}, err
-	}
+func showDeviceOperations(v *visit, top *deviceHeader) (view, error) {
 	id, params := top.Device.ID, v.URL.Query()
 	p := &deviceOperationsPage{Top: top, CanAsk: v.can(access.OperationCreate), Failed: params.Has("failed")}
 	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(rowsPerList)}}

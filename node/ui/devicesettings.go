@@ -16,7 +16,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/settings"] = page{show: showDeviceSettings, actions: map[string]formAction{"save": saveDeviceSettings, "bootstrap": requestBootstrap}}
+	pages["devices/{id}/settings"] = page{show: withDeviceHeader("settings", showDeviceSettings), actions: map[string]formAction{"save": saveDeviceSettings, "bootstrap": requestBootstrap}}
 	deviceTabs.add(menuItem{order: 100, name: "Settings", address: "settings", needs: access.InventoryRead})
 }
 
@@ -119,11 +119,7 @@ func settingFields(registered bool) []provision.Field {
 
 // showDeviceSettings shows each setting with its value and origin. After a refused save it shows
 // the user's input again, with the errors.
-func showDeviceSettings(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "settings")
-	if err != nil {
-		return view{}, err
-	}
+func showDeviceSettings(v *visit, top *deviceHeader) (view, error) {
 	own, registered, err := v.ownSettings(top.Device)
 	if err != nil {
 		return view{}, err

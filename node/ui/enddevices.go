@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/end-devices"] = page{show: showEndDevices}
+	pages["devices/{id}/end-devices"] = page{show: withDeviceHeader("end-devices", showEndDevices)}
 	deviceTabs.add(menuItem{order: 15, name: "End devices", address: "end-devices", needs: access.InventoryRead})
 }
 
@@ -40,11 +40,7 @@ type endDeviceRow struct {
 	Value   plainCell // Note is its path, and "" if there is no value
 }
 
-func showEndDevices(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "end-devices")
-	if err != nil {
-		return view{}, err
-	}
+func showEndDevices(v *visit, top *deviceHeader) (_ view, err error) {
 	p := &endDevicesPage{Top: top, List: devicesAddress("", filter.Quote(top.Device.Endpoint+"/"), ""), WithValues: v.can(access.DataRead)}
 	if p.Count, err = v.countEndDevices(top.Device.ID); err != nil {
 		return view{}, err

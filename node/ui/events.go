@@ -11,7 +11,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/events"] = page{show: showEvents}
+	pages["devices/{id}/events"] = page{show: withDeviceHeader("events", showEvents)}
 	deviceTabs.add(menuItem{order: 40, name: "Events", address: "events", needs: access.DataRead})
 }
 
@@ -73,11 +73,7 @@ func lifecycleLabel(kind string) string {
 
 // showEvents lists one page of a device's events. Those created after the page was loaded are only
 // counted.
-func showEvents(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "events")
-	if err != nil {
-		return view{}, err
-	}
+func showEvents(v *visit, top *deviceHeader) (view, error) {
 	params := v.URL.Query()
 	p := &eventsPage{Top: top, Type: params.Get("type")}
 	since := v.loadTime()

@@ -20,7 +20,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/location"] = page{show: showLocation}
+	pages["devices/{id}/location"] = page{show: withDeviceHeader("location", showLocation)}
 	deviceTabs.add(menuItem{order: 90, name: "Location", address: "location", needs: access.InventoryRead})
 }
 
@@ -91,11 +91,7 @@ func (p *position) row(at time.Time, c words.Clock) placeRow {
 
 // showLocation shows the position in the managed object, and the track of the device's location
 // events.
-func showLocation(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "location")
-	if err != nil {
-		return view{}, err
-	}
+func showLocation(v *visit, top *deviceHeader) (view, error) {
 	p := &locationPage{Top: top}
 	if v.can(access.DataRead) {
 		if err := p.loadTrack(v); err != nil {

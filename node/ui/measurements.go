@@ -13,7 +13,7 @@ import (
 )
 
 func init() {
-	pages["devices/{id}/measurements"] = page{show: showMeasurements, actions: map[string]formAction{"record": recordOfDevice}}
+	pages["devices/{id}/measurements"] = page{show: withDeviceHeader("measurements", showMeasurements), actions: map[string]formAction{"record": recordOfDevice}}
 	deviceTabs.add(menuItem{order: 20, name: "Measurements", address: "measurements", needs: access.DataRead})
 }
 
@@ -59,11 +59,7 @@ type measurementsPage struct {
 
 // showMeasurements draws one page of a device's series. If the device has none, it lists the
 // resources that could be mapped to one.
-func showMeasurements(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "measurements")
-	if err != nil {
-		return view{}, err
-	}
+func showMeasurements(v *visit, top *deviceHeader) (view, error) {
 	p := &measurementsPage{Top: top, Zone: v.clock.Zone.String()}
 	var known struct {
 		Series []string `json:"c8y_SupportedSeries"`

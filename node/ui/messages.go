@@ -71,7 +71,7 @@ func showMessages(v *visit) (view, error) {
 	if params.Get("after") == "now" {
 		return view{redirect: v.addressWith("after", strconv.FormatInt(v.clock.Now.UnixMicro(), 10))}, nil
 	}
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "messages")
+	top, err := loadDeviceHeader(v, "messages")
 	if err != nil {
 		return view{}, err
 	}

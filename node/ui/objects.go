@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	objects := page{show: showObjects, actions: objectActions, maxUpload: maxWriteFormBytes}
+	objects := page{show: withDeviceHeader("", showObjects), actions: objectActions, maxUpload: maxWriteFormBytes}
 	pages["devices/{id}"] = objects
 	pages["devices/{id}/o/{object}"] = objects
 	pages["devices/{id}/o/{object}/{instance}"] = objects
@@ -75,11 +75,7 @@ func (r *resourceDefinition) allows(operation string) bool {
 
 // showObjects shows the instance that the URL names, or a default one. If the device's objects
 // change while no form is open, the page reloads itself.
-func showObjects(v *visit) (view, error) {
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "")
-	if err != nil {
-		return view{}, err
-	}
+func showObjects(v *visit, top *deviceHeader) (view, error) {
 	p := objectsPage{Top: top, CanAsk: v.can(access.OperationCreate), CanSee: v.can(access.OperationRead), SendTime: describeSendTime(top.Status.Rhythm, top.next, v.clock)}
 	at, err := chosenInstance(v, top.Device)
 	if err != nil {

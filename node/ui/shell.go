@@ -55,7 +55,7 @@ func showShell(v *visit) (view, error) {
 	if !v.can(access.OperationCreate) {
 		return view{}, &pageError{Status: http.StatusForbidden, Message: "You may not send commands to devices. An operator can."}
 	}
-	top, err := loadDeviceHeader(v, v.PathValue("id"), "shell")
+	top, err := loadDeviceHeader(v, "shell")
 	if err != nil {
 		return view{}, err
 	}
