@@ -150,7 +150,6 @@ type decoderPage struct {
 	Dead       []deadRow
 	More       bool // there are more undecoded values than Dead holds
 	Typed      url.Values
-	Command    string
 }
 
 // mappedDecoder is a decoder with the resources whose values go to it.
@@ -198,7 +197,7 @@ func showDecoder(v *visit) (view, error) {
 // device data.
 func (v *visit) loadDecoder() (decoderPage, error) {
 	name := v.PathValue("name")
-	p := decoderPage{CanChange: v.can(access.ProtocolWrite), CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm, Command: v.cliCommand("decoders try " + name + " 00eb37")}
+	p := decoderPage{CanChange: v.can(access.ProtocolWrite), CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm}
 	if err := v.get(decoderPath(name), nil, &p.mappedDecoder); err != nil {
 		return p, err
 	}

@@ -16,7 +16,6 @@ func init() {
 
 // importResultPage shows the progress or the result of an import.
 type importResultPage struct {
-	ID        string
 	Ended     bool
 	Sentence  string
 	Below     string
@@ -42,11 +41,11 @@ type failureGroup struct {
 
 // importProgress is the fragment dormouse_BulkRegistration of the operation that imports a file.
 type importProgress struct {
-	Progress, Bytes, Lines                      int64
-	Created, Duplicate, Deleted, Missing, Error int64
-	Updated, Differing                          int64
-	UnknownColumns, Warnings                    []string
-	File, Results                               string
+	Progress, Lines           int64
+	Created, Duplicate, Error int64
+	Updated, Differing        int64
+	UnknownColumns, Warnings  []string
+	File, Results             string
 }
 
 // showImportResult shows how far an import is. The status is 404 if the operation is no import.
@@ -70,7 +69,7 @@ func showImportResult(v *visit) (view, error) {
 // newImportResultPage describes the progress or the result of an import. The failed lines are only
 // the first ones of the file.
 func newImportResultPage(op *operation, done *importProgress, failed []failedLine, c words.Clock) importResultPage {
-	p := importResultPage{ID: op.ID, When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(), Unknown: strings.Join(done.UnknownColumns, ", ")}
+	p := importResultPage{When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(), Unknown: strings.Join(done.UnknownColumns, ", ")}
 	p.Warnings = done.Warnings
 	name := cmp.Or(done.File, "The file")
 	by := ""

@@ -19,18 +19,18 @@ import (
 // mappingEditor is the form for the mapping of the selected resource. Fields holds the stored
 // mapping as form values, or the user's input after a POST.
 type mappingEditor struct {
-	ID                        int
-	Name, Path, Means, Allows string
-	CanChange, Reads, Writes  bool
-	Fields                    url.Values
-	Severities, Statuses      []option
-	When                      []ruleList
-	Actions, Decoders         []option
-	RuleGroups                [][]ruleLine
-	Origin                    string // where an inherited mapping comes from, or ""
-	Own, Saved                bool
-	Trial                     mappingPreview
-	Command                   string
+	ID                       int
+	Name, Path, Means        string
+	CanChange, Reads, Writes bool
+	Fields                   url.Values
+	Severities, Statuses     []option
+	When                     []ruleList
+	Actions, Decoders        []option
+	RuleGroups               [][]ruleLine
+	Origin                   string // where an inherited mapping comes from, or ""
+	Own, Saved               bool
+	Trial                    mappingPreview
+	Command                  string
 }
 
 // option is an entry of a select list or of a group of checkboxes.
@@ -48,7 +48,7 @@ func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor
 	}
 	placeholders := v.site.FormatLevel == nil || v.site.FormatLevel() >= format.Third
 	editor := &mappingEditor{
-		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, Allows: describeOperations(r.Operations), CanChange: v.can(access.ProtocolWrite),
+		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, CanChange: v.can(access.ProtocolWrite),
 		Reads: r.Operations != "E", Writes: strings.Contains(r.Operations, "W"), Fields: mappingToForm(&m, suggestedFields(t, r, placeholders)), Own: r.MappingOrigin == "OWN", Saved: v.URL.Query().Has("saved"),
 		Origin: describeMappingOrigin(t, r),
 	}

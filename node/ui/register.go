@@ -173,7 +173,7 @@ func (v *visit) checkRegistration(body map[string]any, fields map[string]*formFi
 		wrong++
 		field.Problem, field.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), field), false
 		if d := f.Device; d != nil {
-			field.Taken = &conflictingDevice{ID: d.ID, Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
+			field.Taken = &conflictingDevice{Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
 		}
 	}
 	return wrong, nil

@@ -34,8 +34,8 @@ type choice struct {
 
 // conflictingDevice is the device that already has the typed name or identity.
 type conflictingDevice struct {
-	ID, Name, Address string
-	Since             words.Moment
+	Name, Address string
+	Since         words.Moment
 }
 
 // serversField names the list of servers, which package provision does not have in its table of

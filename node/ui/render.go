@@ -48,7 +48,6 @@ type frame struct {
 	Proof   string // the XSRF token for its forms
 	Fault   *pageError
 	Command string // the curl command of a changeForm, if the user asked for it
-	Query   string // text of the search field
 	Page    any    // the page's own data
 
 	visit     *visit

@@ -18,21 +18,19 @@ type searchPage struct {
 	Typed string
 	Rows  []deviceRow
 	Pages []pageLink
-	More  string // link to the full list
 }
 
 // showSearch answers the search field. While the user types, it suggests pages and devices. Enter
 // leads to the device with exactly that endpoint name, or else to the device list.
 func showSearch(v *visit) (view, error) {
 	typed := strings.TrimSpace(v.URL.Query().Get("q"))
-	list := devicesAddress("", typed, "")
 	if v.Header.Get("HX-Request") == "" {
 		if id, err := v.deviceIDByEndpoint(typed); err != nil || id != "" {
 			return view{redirect: Root + "devices/" + id}, err
 		}
-		return view{redirect: list}, nil
+		return view{redirect: devicesAddress("", typed, "")}, nil
 	}
-	p := searchPage{Typed: typed, More: list}
+	p := searchPage{Typed: typed}
 	if typed == "" {
 		return view{template: "search-results", data: p}, nil
 	}

@@ -230,8 +230,8 @@ const maxMappingCandidates = 12
 func (s *seriesSources) mappingCandidates(v *visit, device string) (list []mappingCandidate, err error) {
 	var last struct {
 		Values []struct {
-			Path, Type string
-			Value      any
+			Path  string
+			Value any
 		}
 	}
 	if err := v.get(platform.ValuesPath(device), nil, &last); err != nil && !isNotFound(err) {

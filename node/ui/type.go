@@ -32,7 +32,6 @@ type typePage struct {
 	Name, About, Used string
 	BuiltIn           string // what the server does with the object without a mapping
 	Recorded          string // what the click did that has led here
-	Code              string // the object's ID
 	Rows              []resourceRow
 	Chosen            *mappingEditor // nil if the type has no resources
 
@@ -44,7 +43,6 @@ type typePage struct {
 // deviceType is a device protocol as the API returns it.
 type deviceType struct {
 	listedType
-	Description       string
 	MultipleInstances bool
 	CreationTime      time.Time
 	Resources         []typeResource
@@ -52,7 +50,7 @@ type deviceType struct {
 
 type typeResource struct {
 	ID                                         int
-	Name, Operations, Type, Units, Range       string
+	Name, Operations, Type, Units              string
 	Description, MappingOrigin, MappingVersion string
 	MultipleInstances                          bool
 	Mapping                                    *resourceMapping
@@ -96,7 +94,7 @@ func showType(v *visit) (view, error) {
 	}
 	here := typeAddress(t.ObjectID, t.Version)
 	p := typePage{
-		Name: t.Name, About: describeType(t, v.clock), BuiltIn: builtInMappings[t.ObjectID], Code: strconv.Itoa(t.ObjectID), Here: here,
+		Name: t.Name, About: describeType(t, v.clock), BuiltIn: builtInMappings[t.ObjectID], Here: here,
 		CanRemove: t.Origin == "OWN" && v.can(access.ProtocolWrite), Command: v.cliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
 	}
 	p.Recorded = v.recordedNote()
