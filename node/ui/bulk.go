@@ -47,7 +47,7 @@ func newBulkRow(v *visit, b *platform.BulkOperation) bulkRow {
 		Who: strings.TrimPrefix(b.Creator, v.user.Tenant+"/"), Began: v.clock.Moment(b.Start.Time),
 	}
 	p, before := &b.Progress, int64(0)
-	share := func(n int64) string { return fmt.Sprintf("%.2f%%", 100*float64(n)/float64(p.All+b.Details.Skipped)) }
+	share := func(n int64) string { return percent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
 	kinds := []string{"ok", "bad", "sleep"}
 	waiting := p.Executing + p.Pending - b.Details.Planned
 	for i, n := range []int64{p.Successful, p.Failed, waiting} {

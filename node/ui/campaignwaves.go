@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"fmt"
 	"strings"
 
 	"dormouse/node/client"
@@ -56,7 +55,7 @@ func campaignBar(n *campaign.Counts) (bar []bulkBarSegment) {
 	for i, width := range widths {
 		if width > 0 {
 			width *= 100 / sum
-			bar = append(bar, bulkBarSegment{Kind: countGroups[i].Kind, X: fmt.Sprintf("%.2f%%", x), Width: fmt.Sprintf("%.2f%%", width)})
+			bar = append(bar, bulkBarSegment{Kind: countGroups[i].Kind, X: percent(x), Width: percent(width)})
 			x += width
 		}
 	}

@@ -21,7 +21,7 @@ func init() {
 // columnsForm lets a user choose the columns of the device list.
 type columnsForm struct {
 	Back        string // link to the list as it was
-	Standard    []columnChoice
+	Standard    []choice
 	Objects     []objectChoices
 	Find        string // the name or path that the user looks for
 	NoneFound   bool
@@ -29,15 +29,10 @@ type columnsForm struct {
 	Unavailable string // why no resources can be chosen
 }
 
-type columnChoice struct {
-	Name, Title string
-	Chosen      bool
-}
-
 // objectChoices are the resources of one object.
 type objectChoices struct {
 	Title   string
-	Choices []columnChoice
+	Choices []choice
 }
 
 // showColumnsForm offers the standard columns, the chosen resources, and those that the listed devices
@@ -54,7 +49,7 @@ func showColumnsForm(v *visit) (view, error) {
 	f := columnsForm{Back: withColumns(devicesAddress("", typed, ""), v.URL.Query().Get("columns")), Find: v.formText("find")}
 	for _, c := range devicelist.Standard {
 		if c.Order != filter.ByGroup || v.site.sortsByAnyColumn() {
-			f.Standard = append(f.Standard, columnChoice{Name: c.Name, Title: c.Title, Chosen: slices.Contains(chosen, c.Name)})
+			f.Standard = append(f.Standard, choice{Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name)})
 		}
 	}
 	switch {
@@ -95,8 +90,7 @@ func (f *columnsForm) offerResources(v *visit, typed string, chosen []string) er
 		if i < 0 {
 			i, f.Objects = len(f.Objects), append(f.Objects, objectChoices{Title: title})
 		}
-		choice := columnChoice{Name: r.Path, Title: r.Name, Chosen: slices.Contains(chosen, r.Path)}
-		f.Objects[i].Choices = append(f.Objects[i].Choices, choice)
+		f.Objects[i].Choices = append(f.Objects[i].Choices, choice{Value: r.Path, Name: r.Name, Chosen: slices.Contains(chosen, r.Path)})
 	}
 	return nil
 }

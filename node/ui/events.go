@@ -19,16 +19,10 @@ func init() {
 type eventsPage struct {
 	Top   *deviceHeader
 	Type  string // the selected event type, or "" for all
-	Types []eventType
+	Types []choice
 	Rows  []eventRow
 	New   int
 	Next  string
-}
-
-// eventType is an option of the filter by type.
-type eventType struct {
-	Type, Name string
-	Here       bool
 }
 
 type eventRow struct {
@@ -55,17 +49,17 @@ type event struct {
 }
 
 // lifecycleEvents holds the labels of the events that the server itself creates.
-var lifecycleEvents = []eventType{
-	{Type: "c8y_LWM2MDeviceRegistration", Name: "Registered"}, {Type: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Changed its registration"},
-	{Type: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"}, {Type: "c8y_LWM2MDeviceBootstrapStart", Name: "Began its bootstrap"},
-	{Type: "c8y_LWM2MDeviceBootstrapEnd", Name: "Got its servers by bootstrap"}, {Type: "c8y_LWM2MDeviceBootstrapFailure", Name: "Failed at its bootstrap"},
-	{Type: locationUpdate, Name: "Changed its position"},
+var lifecycleEvents = []choice{
+	{Value: "c8y_LWM2MDeviceRegistration", Name: "Registered"}, {Value: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Changed its registration"},
+	{Value: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"}, {Value: "c8y_LWM2MDeviceBootstrapStart", Name: "Began its bootstrap"},
+	{Value: "c8y_LWM2MDeviceBootstrapEnd", Name: "Got its servers by bootstrap"}, {Value: "c8y_LWM2MDeviceBootstrapFailure", Name: "Failed at its bootstrap"},
+	{Value: locationUpdate, Name: "Changed its position"},
 }
 
 // lifecycleLabel returns the label of one of the server's own event types, or "" for any other
 // type.
 func lifecycleLabel(kind string) string {
-	if i := slices.IndexFunc(lifecycleEvents, func(e eventType) bool { return e.Type == kind }); i >= 0 {
+	if i := slices.IndexFunc(lifecycleEvents, func(e choice) bool { return e.Value == kind }); i >= 0 {
 		return lifecycleEvents[i].Name
 	}
 	return ""
@@ -117,11 +111,11 @@ func newEventRow(e *event, c words.Clock) eventRow {
 
 // eventTypes returns the options of the filter: the server's own event types, the chosen one, and
 // those in the list.
-func eventTypes(list []event, chosen string) []eventType {
+func eventTypes(list []event, chosen string) []choice {
 	types := slices.Clone(lifecycleEvents)
 	add := func(kind string) {
-		if kind != "" && !slices.ContainsFunc(types, func(t eventType) bool { return t.Type == kind }) {
-			types = append(types, eventType{Type: kind, Name: kind})
+		if kind != "" && !slices.ContainsFunc(types, func(t choice) bool { return t.Value == kind }) {
+			types = append(types, choice{Value: kind, Name: kind})
 		}
 	}
 	add(chosen)
@@ -129,7 +123,7 @@ func eventTypes(list []event, chosen string) []eventType {
 		add(e.Type)
 	}
 	for i := range types {
-		types[i].Here = types[i].Type == chosen
+		types[i].Chosen = types[i].Value == chosen
 	}
 	return types
 }

@@ -95,7 +95,7 @@ func (c alarmFilter) count(all *backend.AlarmGroups) (found, active int64) {
 type fleetAlarmsPage struct {
 	Sentence, Detail string
 	Choice           alarmFilter
-	Severities       []option
+	Severities       []choice
 	Types            []string
 	Groups           []problemRow
 	Tabs             []tab
@@ -158,7 +158,7 @@ func newFleetAlarmsPage(choice alarmFilter, all *backend.AlarmGroups, c words.Cl
 	}
 	for _, o := range newOptions([]string{choice.Status}, "", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared") {
 		other := alarmFilter{o.Value, choice.Severity, choice.Type}
-		t := tab{ID: o.Word, Name: o.Word, Address: other.address(""), Here: o.Chosen}
+		t := tab{ID: o.Name, Name: o.Name, Address: other.address(""), Here: o.Chosen}
 		if n, _ := other.count(all); o.Value != "CLEARED" {
 			t.Count = words.Number(n)
 		}

@@ -18,8 +18,7 @@ type gettingStartedPage struct {
 	CanAdd         bool
 	Simulate       string // the command that starts a simulated device
 	AcceptsUnknown bool   // the node accepts that device without a registration
-	Refusals       []refusalRow
-	Missing        []backend.Missing // nodes that did not report their refusals
+	refusalList
 }
 
 // refusalRow is a refused connection attempt as pages show it.
@@ -47,21 +46,17 @@ func (v *visit) hasDevices() (bool, error) {
 	return len(found) > 0, err
 }
 
-func showGettingStarted(v *visit) (view, error) {
+func showGettingStarted(v *visit) (_ view, err error) {
 	p := gettingStartedPage{Addresses: v.site.Devices(hostOf(v.Host)), CanAdd: v.can(access.DeviceAdmin)}
 	p.Simulate = program("dormouse-bench") + " device -n 1 --server '" + p.Addresses.CoAP + "'"
 	p.AcceptsUnknown = v.site.AcceptsUnknown() && v.user.Tenant == access.Management
-	list, err := v.recentRefusals(10)
-	if err != nil {
-		return view{}, err
-	}
-	p.Refusals, p.Missing = list.shown, list.missing
-	return view{template: "getting-started", title: "Waiting for your first device", section: "overview", data: p}, nil
+	p.refusalList, err = v.recentRefusals(10)
+	return view{template: "getting-started", title: "Waiting for your first device", section: "overview", data: p}, err
 }
 
 type refusalList struct {
-	shown   []refusalRow
-	missing []backend.Missing
+	Refusals []refusalRow
+	Missing  []backend.Missing // nodes that did not report their refusals
 }
 
 // recentRefusals reads up to limit refused attempts, and names the nodes that did not report
@@ -75,9 +70,9 @@ func (v *visit) recentRefusals(limit int) (list refusalList, err error) {
 		return list, err
 	}
 	for _, r := range all.List[:min(limit, len(all.List))] {
-		list.shown = append(list.shown, v.newRefusalRow(&r))
+		list.Refusals = append(list.Refusals, v.newRefusalRow(&r))
 	}
-	list.missing = all.Missing
+	list.Missing = all.Missing
 	return list, nil
 }
 

@@ -20,7 +20,7 @@ type importResultPage struct {
 	Sentence  string
 	Below     string
 	When      words.Moment
-	Bar       []barPart
+	Bar       []bulkBarSegment
 	Reasons   []failureGroup // why lines failed, the most frequent first
 	Lines     []failedLine   // the first failed lines
 	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
@@ -30,9 +30,6 @@ type importResultPage struct {
 	Results   string         // link to the file with the outcome of each line
 	Failure   string         // why the whole import failed
 }
-
-// barPart is a segment of a progress bar. At and Width are percentages.
-type barPart struct{ Kind, At, Width string }
 
 // failureGroup is a failure reason with the number of lines that have it.
 type failureGroup struct {
@@ -125,7 +122,7 @@ func newImportResultPage(op *operation, done *importProgress, failed []failedLin
 
 // importBar draws the progress bar. The number of remaining lines is unknown, so the three outcomes
 // share a width that equals the percentage of bytes read.
-func importBar(created, duplicate, wrong, progress int64) (bar []barPart) {
+func importBar(created, duplicate, wrong, progress int64) (bar []bulkBarSegment) {
 	all, at := created+duplicate+wrong, 0.0
 	if all == 0 {
 		return nil
@@ -139,7 +136,7 @@ func importBar(created, duplicate, wrong, progress int64) (bar []barPart) {
 		}
 		width := max(float64(part.n)*float64(progress)/float64(all), 0.3) // keep a tiny share visible
 		width = min(width, 100-at)
-		bar = append(bar, barPart{part.kind, percent(at), percent(width)})
+		bar = append(bar, bulkBarSegment{part.kind, percent(at), percent(width)})
 		at += width
 	}
 	return bar

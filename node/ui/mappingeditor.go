@@ -23,20 +23,14 @@ type mappingEditor struct {
 	Name, Path, Means        string
 	CanChange, Reads, Writes bool
 	Fields                   url.Values
-	Severities, Statuses     []option
+	Severities, Statuses     []choice
 	When                     []ruleList
-	Actions, Decoders        []option
+	Actions, Decoders        []choice
 	RuleGroups               [][]ruleLine
 	Origin                   string // where an inherited mapping comes from, or ""
 	Own, Saved               bool
 	Trial                    mappingPreview
 	Command                  string
-}
-
-// option is an entry of a select list or of a group of checkboxes.
-type option struct {
-	Value, Word string
-	Chosen      bool
 }
 
 // newMappingEditor builds the form for a resource's mapping, and previews what the mapping would
@@ -61,7 +55,7 @@ func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor
 	editor.Statuses = newOptions(editor.Fields["a.status"], "ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
 	editor.When = ruleLists(choices, editor.Fields.Get("a.rule"))
 	for _, name := range protocol.Predefined {
-		editor.Actions = append(editor.Actions, option{name, actionLabels[name], slices.Contains(editor.Fields["action"], name)})
+		editor.Actions = append(editor.Actions, choice{name, actionLabels[name], slices.Contains(editor.Fields["action"], name)})
 	}
 	groupToExtend := -1 // the button "ruleN" adds an empty rule to group N
 	if number, ok := strings.CutPrefix(v.PostFormValue("do"), "rule"); ok {
@@ -99,9 +93,9 @@ func describeMappingOrigin(t *deviceType, r *typeResource) string {
 }
 
 // newOptions builds options from pairs of value and label, and marks the chosen values.
-func newOptions(chosen []string, pairs ...string) (list []option) {
+func newOptions(chosen []string, pairs ...string) (list []choice) {
 	for i := 0; i+1 < len(pairs); i += 2 {
-		list = append(list, option{pairs[i], pairs[i+1], slices.Contains(chosen, pairs[i])})
+		list = append(list, choice{pairs[i], pairs[i+1], slices.Contains(chosen, pairs[i])})
 	}
 	return list
 }
@@ -181,13 +175,13 @@ func mappingCommand(t *deviceType, resource int, m *resourceMapping) string {
 }
 
 // decoderOptions returns an option for each decoder, and marks the chosen ones.
-func (v *visit) decoderOptions(chosen []string) (list []option, err error) {
+func (v *visit) decoderOptions(chosen []string) (list []choice, err error) {
 	all, err := v.decoders()
 	if err != nil {
 		return nil, err
 	}
 	for _, d := range all {
-		list = append(list, option{d.Name, d.Name, slices.Contains(chosen, d.Name)})
+		list = append(list, choice{d.Name, d.Name, slices.Contains(chosen, d.Name)})
 	}
 	return list, nil
 }

@@ -144,12 +144,7 @@ type ruleLine struct {
 // ruleList holds the comparisons of one rule type, as a group of select options.
 type ruleList struct {
 	Name    string
-	Choices []ruleChoice
-}
-
-type ruleChoice struct {
-	Key, Word string
-	Chosen    bool
+	Choices []choice
 }
 
 // ruleLabels holds the label of each rule type and comparison.
@@ -169,7 +164,7 @@ func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 		l := ruleList{Name: ruleTypes[c.Type]}
 		for _, comparison := range c.Comparisons {
 			one := c.Type + " " + comparison
-			l.Choices = append(l.Choices, ruleChoice{one, ruleLabels[one], one == key})
+			l.Choices = append(l.Choices, choice{one, ruleLabels[one], one == key})
 		}
 		lists = append(lists, l)
 	}

@@ -42,8 +42,8 @@ func TestRuleWords(t *testing.T) {
 				t.Errorf("%s: a list without a name", kind)
 			}
 			for _, c := range l.Choices {
-				if c.Word == "" {
-					t.Errorf("%s has no word", c.Key)
+				if c.Name == "" {
+					t.Errorf("%s has no word", c.Value)
 				}
 			}
 		}

@@ -204,7 +204,7 @@ func (p *overviewPage) readOnlyDevice(v *visit) error {
 func (p *overviewPage) readUnknownDevices(v *visit) error {
 	list, err := v.recentRefusals(maxRefusalRows)
 	unknown := map[string]bool{}
-	for _, refusal := range list.shown {
+	for _, refusal := range list.Refusals {
 		if refusal.Device == "" {
 			unknown[refusal.Who] = true
 		}

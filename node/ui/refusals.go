@@ -23,8 +23,7 @@ var listenerNames = map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstra
 
 func showRefused(v *visit) (view, error) {
 	list, err := v.recentRefusals(maxRefusalRows)
-	p := gettingStartedPage{Refusals: list.shown, Missing: list.missing}
-	return view{template: "refusals", title: "Refused devices", section: "devices", data: p}, err
+	return view{template: "refusals", title: "Refused devices", section: "devices", data: list}, err
 }
 
 // registerAddress returns the URL of the form for a new device, filled in from a refused attempt.

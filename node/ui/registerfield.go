@@ -27,6 +27,7 @@ type formField struct {
 	Free              bool // no device has this name or identity yet
 }
 
+// choice is an entry of a select list or of a group of checkboxes.
 type choice struct {
 	Value, Name string
 	Chosen      bool

@@ -22,7 +22,7 @@ func init() {
 type revocationsPage struct {
 	certificatesHeader
 	Rows      []revocationRow
-	Pager     struct{ First, Next string }
+	Pager     listPager
 	CanChange bool
 }
 

@@ -12,7 +12,7 @@ import (
 func TestGroupSeries(t *testing.T) {
 	origins := &seriesSources{known: map[string]seriesSource{}}
 	origins.add(objectType{Object: 3303, Name: "Temperature", instances: []string{"/3303/0"},
-		Resources: []objectTypeResource{{ID: 5700, Mapping: &seriesMapping{Measurement: &struct{ Series string }{"t.v"}}}}})
+		Resources: []typeResource{{ID: 5700, Mapping: &resourceMapping{Measurement: &mappedSeries{Series: "t.v"}}}}})
 	names := []string{"t.v_10", "x.a", "t.v", "t.v_1", "t.v_2", "t.v_3", "t.v_4", "x.b"}
 	origins.sort(names)
 	table := &seriesTable{names: names, rows: []seriesLine{{at: noon.Now}}}
@@ -77,7 +77,7 @@ func TestValuesOfSeveralInstances(t *testing.T) {
 }
 
 func TestRefusedValuesAreNotAwaited(t *testing.T) {
-	types := []objectType{{Object: 3303, Name: "Temperature", Resources: []objectTypeResource{{ID: 5700, Mapping: &seriesMapping{Measurement: &struct{ Series string }{"t.v"}}}, {ID: 5750}}}}
+	types := []objectType{{Object: 3303, Name: "Temperature", Resources: []typeResource{{ID: 5700, Mapping: &resourceMapping{Measurement: &mappedSeries{Series: "t.v"}}}, {ID: 5750}}}}
 	for second, awaited := range map[string]int{"PENDING": 1, "REFUSED": 0, "NO_ROOM": 0} {
 		names, failed := splitAwaited(types, []autoObserved{{Path: "/3303/0/5700", State: "REFUSED"}, {Path: "/3303/1/5700", State: second}, {Path: "/3303/0/5750"}, {Path: "/3304/0/5700"}})
 		if len(names) != awaited || len(failed) != 2-awaited {

@@ -15,7 +15,7 @@ import (
 func (s *seriesSources) sourceOfInstance(series string) (seriesSource, bool) {
 	for _, t := range s.types {
 		for _, r := range t.Resources {
-			if r.Mapping == nil || r.Mapping.Measurement == nil {
+			if !r.isMeasured() {
 				continue
 			}
 			instance, resourceInstance, is := parseInstanceSeries(series, r.Mapping.Measurement.Series, t.Object, r.ID)
@@ -70,7 +70,7 @@ func (s *seriesSources) excludeNamedInstances(series []string) {
 	for _, t := range s.types {
 		all := t.instances
 		for _, r := range t.Resources {
-			if r.Mapping == nil || r.Mapping.Measurement == nil {
+			if !r.isMeasured() {
 				continue
 			}
 			t.instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool { return hasOwnSeries[path+"/"+strconv.Itoa(r.ID)] })

@@ -94,12 +94,12 @@ func TestOrigins(t *testing.T) {
 		t.Fatalf("%+v", all)
 	}
 	o := &seriesSources{known: map[string]seriesSource{}}
-	mapped := func(series string) *seriesMapping {
-		return &seriesMapping{Measurement: &struct{ Series string }{series}}
+	mapped := func(series string) *resourceMapping {
+		return &resourceMapping{Measurement: &mappedSeries{Series: series}}
 	}
 	for i, name := range []string{"LwM2M Server", "Temperature", "Water meter", "Pump"} {
 		all[i].Name = name
-		all[i].Resources = []objectTypeResource{{ID: 5700, Name: "Sensor Value", Mapping: mapped(name + ".a")}, {ID: 1, Name: "Volume", Mapping: mapped(name + ".b")}, {ID: 5601, Name: "Min Measured Value", Mapping: mapped(name + ".c")}}
+		all[i].Resources = []typeResource{{ID: 5700, Name: "Sensor Value", Mapping: mapped(name + ".a")}, {ID: 1, Name: "Volume", Mapping: mapped(name + ".b")}, {ID: 5601, Name: "Min Measured Value", Mapping: mapped(name + ".c")}}
 		o.add(all[i])
 	}
 	for series, want := range map[string]seriesSource{
@@ -112,7 +112,7 @@ func TestOrigins(t *testing.T) {
 			t.Errorf("%s: %+v", series, got)
 		}
 	}
-	o.add(objectType{Object: 33001, Name: "Valve", Resources: []objectTypeResource{{ID: 2, Name: "Flow", Mapping: mapped("valve{instance}.flow")}}})
+	o.add(objectType{Object: 33001, Name: "Valve", Resources: []typeResource{{ID: 2, Name: "Flow", Mapping: mapped("valve{instance}.flow")}}})
 	o.excludeNamedInstances([]string{"Temperature.a", "Temperature.a_1"})
 	for series, want := range map[string]seriesSource{
 		"Temperature.a":                {name: "Temperature", path: "/3303/0/5700"},

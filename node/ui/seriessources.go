@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"encoding/json"
 	"net/url"
 	"slices"
 	"strconv"
@@ -35,33 +34,20 @@ type objectType struct {
 	Object    int    `json:"objectId"`
 	Version   string `json:"version"`
 	Name      string `json:"name"`
-	Resources []objectTypeResource
+	Resources []typeResource
 
 	instances []string // paths such as /3303/0
 }
 
-type objectTypeResource struct {
-	ID                            int
-	Name, Operations, Type, Units string
-	Mapping                       *seriesMapping
-}
-
-// seriesMapping is the part of a mapping that concerns charts.
-type seriesMapping struct {
-	Measurement   *struct{ Series string }
-	AutoObserve   bool
-	CustomActions []json.RawMessage // a name, or {"decoder":"name"}
-}
-
-func (r *objectTypeResource) isMeasured() bool {
+func (r *typeResource) isMeasured() bool {
 	return r.Mapping != nil && r.Mapping.Measurement != nil
 }
 
 // isRecorded reports a resource that is measured. Of a meter object only the decoded payload counts.
-func (t *objectType) isRecorded(r objectTypeResource) bool {
+func (t *objectType) isRecorded(r typeResource) bool {
 	latest, isMeter := omameter.Latest(uint16(t.Object))
 	if isMeter {
-		return r.ID == int(latest) && r.Mapping != nil && len(r.Mapping.CustomActions) > 0
+		return r.ID == int(latest) && r.Mapping != nil && len(r.Mapping.Actions) > 0
 	}
 	return r.isMeasured()
 }
@@ -139,7 +125,7 @@ func parseRegisteredObjects(registered []string) (types []objectType) {
 func (s *seriesSources) add(t objectType) {
 	s.types = append(s.types, t)
 	for _, r := range t.Resources {
-		if r.Mapping == nil || r.Mapping.Measurement == nil {
+		if !r.isMeasured() {
 			continue
 		}
 		if _, other := s.known[r.Mapping.Measurement.Series]; !other {
@@ -149,7 +135,7 @@ func (s *seriesSources) add(t objectType) {
 }
 
 // title returns the name to show for the series of a resource.
-func (t *objectType) title(r *objectTypeResource) string {
+func (t *objectType) title(r *typeResource) string {
 	switch {
 	case r.ID == sensorValue:
 		return t.Name
@@ -161,7 +147,7 @@ func (t *objectType) title(r *objectTypeResource) string {
 
 // path returns the paths of a resource in the object's instances. From three instances on, it names
 // the first and counts the others.
-func (t *objectType) path(r *objectTypeResource) string {
+func (t *objectType) path(r *typeResource) string {
 	resource := "/" + strconv.Itoa(r.ID)
 	switch len(t.instances) {
 	case 0:
@@ -264,10 +250,10 @@ func (s *seriesSources) mappingCandidates(v *visit, device string) (list []mappi
 
 // canBecomeSeries reports whether the resource is a readable number that is not yet mapped to a
 // measurement.
-func (r *objectTypeResource) canBecomeSeries() bool {
+func (r *typeResource) canBecomeSeries() bool {
 	switch r.Type {
 	case "Integer", "Unsigned Integer", "Float":
-		return strings.Contains(r.Operations, "R") && (r.Mapping == nil || r.Mapping.Measurement == nil)
+		return strings.Contains(r.Operations, "R") && !r.isMeasured()
 	}
 	return false
 }

@@ -157,7 +157,7 @@ func (s *seriesSources) undefinedObjects() []int {
 // none of the given series yet.
 func (s *seriesSources) withoutValues(series []string) (types []objectType) {
 	for _, t := range s.types {
-		observed := slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool { return r.isMeasured() && r.Mapping.AutoObserve })
+		observed := slices.ContainsFunc(t.Resources, func(r typeResource) bool { return r.isMeasured() && r.Mapping.Observe })
 		if t.Object == omameter.IntervalDelivery || omameter.HasIntervals(uint16(t.Object)) { // any series may be the decoder's
 			observed = observed || len(series) == 0 && slices.ContainsFunc(t.Resources, t.isRecorded)
 		}
@@ -178,7 +178,7 @@ func splitAwaited(types []objectType, observed []autoObserved) (names []string, 
 		measured := slices.DeleteFunc(slices.Clone(observed), func(a autoObserved) bool {
 			p, err := lwm2m.ParsePath(a.Path)
 			return err != nil || int(p.Object()) != t.Object ||
-				!slices.ContainsFunc(t.Resources, func(r objectTypeResource) bool {
+				!slices.ContainsFunc(t.Resources, func(r typeResource) bool {
 					return r.ID == int(p.Resource()) && (r.isMeasured() || t.isRecorded(r))
 				})
 		})
