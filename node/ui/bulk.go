@@ -176,9 +176,9 @@ func showBulk(v *visit) (view, error) {
 func bulkSource(v *visit, b *platform.BulkOperation) pageLink {
 	switch {
 	case b.Filter == platform.AllDevices:
-		return pageLink{"all devices", devicesAddress("", "", "")}
+		return pageLink{"all devices", devicesAddress("")}
 	case b.Filter != "":
-		return pageLink{b.Filter, devicesAddress("", b.Filter, "")}
+		return pageLink{b.Filter, devicesAddress(b.Filter)}
 	case b.FailedParent != 0:
 		return pageLink{fmt.Sprint("those that failed in bulk operation ", b.FailedParent), bulkAddress(b.FailedParent)}
 	case b.Replaces != 0:

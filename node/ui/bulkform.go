@@ -112,7 +112,7 @@ func bulkInputs(v *visit, mainInput input, count int64) []input {
 // keeps up to limit IDs.
 func (p *bulkFormPage) readSelection(v *visit, limit int) (err error) {
 	params := v.URL.Query()
-	p.List = devicesAddress("", params.Get("q"), "")
+	p.List = devicesAddress(params.Get("q"))
 	if params.Has("device") {
 		err = p.readTicked(v, params["device"])
 	} else {

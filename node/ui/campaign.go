@@ -166,7 +166,7 @@ func planFacts(v *visit, c *campaign.Campaign) (facts []planFact) {
 	}
 	add("Requires", c.Requires, "")
 	for _, filter := range c.Exclusions {
-		add("Without", filter, devicesAddress("", filter, ""))
+		add("Without", filter, devicesAddress(filter))
 	}
 	for _, fold := range campaignFolds {
 		add(fold.name, fold.describe(&c.Plan), "")
@@ -195,7 +195,7 @@ func describeTargets(v *visit, t *campaign.Targets) pageLink {
 		return pageLink{Name: "devices that were chosen one by one"}
 	}
 	if t.Filter != "" && t.Filter != platform.AllDevices {
-		return pageLink{"the devices that match “" + t.Filter + "”", devicesAddress("", t.Filter, "")}
+		return pageLink{"the devices that match “" + t.Filter + "”", devicesAddress(t.Filter)}
 	}
 	b := platform.BulkOperation{Filter: t.Filter}
 	if t.Group != 0 {

@@ -16,7 +16,7 @@ func init() {
 }
 
 func campaignDevicesAddress(id int64, f client.CampaignDeviceFilter) string {
-	return strings.TrimSuffix(campaignAddress(id)+"/devices?"+f.Query().Encode(), "?")
+	return withQuery(campaignAddress(id)+"/devices", f.Query())
 }
 
 // campaignDevicesPage lists the devices of a campaign that a figure counts.

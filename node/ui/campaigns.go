@@ -42,7 +42,7 @@ func (v *visit) newCampaignAddress(params url.Values) string {
 	if !v.can(createCampaignPermissions) || v.campaignObstacle() != "" {
 		return ""
 	}
-	return strings.TrimSuffix(campaignsAddress+"/new?"+params.Encode(), "?")
+	return withQuery(campaignsAddress+"/new", params)
 }
 
 // campaignRow is a campaign as lists show it.

@@ -60,7 +60,7 @@ func dataAddress(q url.Values, pairs ...string) string {
 		changed.Set(pairs[i], pairs[i+1])
 	}
 	maps.DeleteFunc(changed, func(_ string, values []string) bool { return values[0] == "" })
-	return strings.TrimSuffix(Root+"data?"+changed.Encode(), "?")
+	return withQuery(Root+"data", changed)
 }
 
 // compareAddress returns the URL of the chart of a series over all devices. A range that ends now
@@ -89,7 +89,7 @@ func showData(v *visit) (view, error) {
 	if err != nil {
 		return view{}, &pageError{Status: http.StatusBadRequest, Message: filterBounds}
 	}
-	p := &dataPage{Sentence: "Data of many devices", Filter: newFilterField(q.Get("q"), search.Unknown), Devices: devicesAddress("", q.Get("q"), ""), Zone: zoneOf(v.clock).String()}
+	p := &dataPage{Sentence: "Data of many devices", Filter: newFilterField(q.Get("q"), search.Unknown), Devices: devicesAddress(q.Get("q")), Zone: zoneOf(v.clock).String()}
 	for i := range p.Filter.Wrong {
 		if w := &p.Filter.Wrong[i]; w.Instead != "" {
 			corrected, _ := url.Parse(w.Address) // devicesAddress made it

@@ -51,14 +51,14 @@ func tooManyDevices(search filter.Search, all *backend.Census, q url.Values) *em
 func noSeries(v *visit, search filter.Search, devices int, q url.Values) *emptyData {
 	switch {
 	case devices == 0 && len(search.Words) > 0:
-		links := []choice{{Name: "See what each word finds", Value: devicesAddress("", search.String(), "")}, {Name: "All devices", Value: dataAddress(q, "q", "")}}
+		links := []choice{{Name: "See what each word finds", Value: devicesAddress(search.String())}, {Name: "All devices", Value: dataAddress(q, "q", "")}}
 		return &emptyData{"No device fits", linkedNote{"The filter finds no device.", links}}
 	case devices == 0:
 		return &emptyData{"No device yet", linkedNote{"This page draws one series over a group or a filter, and names the devices that stand out.", []choice{{Name: "Connect a device", Value: Root}}}}
 	}
 	empty := &emptyData{Title: "No measurement yet"}
 	empty.Text = "A value becomes a measurement when its object is recorded. Open a device and choose “Record this” on its Objects tab, or add a device type."
-	empty.Links = []choice{{Name: "Open a device", Value: devicesAddress("", search.String(), "")}}
+	empty.Links = []choice{{Name: "Open a device", Value: devicesAddress(search.String())}}
 	if v.can(access.ProtocolRead) {
 		empty.Links = append(empty.Links, choice{Name: "Device types", Value: Root + "types"})
 	}

@@ -26,7 +26,7 @@ func (v *visit) newKeepingDevices(search filter.Search, census backend.Census) (
 	with := func(s filter.Search, word string) string { return strings.TrimSpace(s.String() + " desired:" + word) }
 	for _, s := range [][2]string{{"givenUp", "given up"}, {"drifted", "drifted"}, {"unknown", "not known"}, {"same", "without drift when last read"}} {
 		if n := census.By[filter.Desired.String()][s[0]]; n > 0 {
-			k.States = append(k.States, pageLink{words.Number(n) + " " + s[1], devicesAddress("", with(withoutKey(others, filter.Desired), s[0]), "")})
+			k.States = append(k.States, pageLink{words.Number(n) + " " + s[1], devicesAddress(with(withoutKey(others, filter.Desired), s[0]))})
 		}
 	}
 	if v.can(access.OperationCreate | access.DataRead) {

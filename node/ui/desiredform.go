@@ -41,7 +41,7 @@ func (v *visit) desiredFormAddress(pairs ...string) string {
 	if !v.can(keepPermissions) || v.campaignObstacle() != "" {
 		return ""
 	}
-	return strings.TrimSuffix(Root+"devices/keep?"+nonEmptyQuery(pairs...).Encode(), "?")
+	return withQuery(Root+"devices/keep", nonEmptyQuery(pairs...))
 }
 
 // desiredForm sets resources to values on some devices, and has them keep those. It saves the values

@@ -105,7 +105,7 @@ func newColumnHead(v *visit, c devicelist.Column, s filter.Search, resources []b
 	}
 	if next <= filter.New || v.site.sortsByAnyColumn() {
 		sorted := s.SortedBy(next, c.Resource)
-		h.Address = devicesAddress("", sorted.String(), "")
+		h.Address = devicesAddress(sorted.String())
 	}
 	return h
 }

@@ -46,7 +46,7 @@ func showColumnsForm(v *visit) (view, error) {
 	if v.PostForm.Has("do") {
 		chosen = v.PostForm["column"]
 	}
-	f := columnsForm{Back: withColumns(devicesAddress("", typed, ""), v.URL.Query().Get("columns")), Find: v.formText("find")}
+	f := columnsForm{Back: withColumns(devicesAddress(typed), v.URL.Query().Get("columns")), Find: v.formText("find")}
 	for _, c := range devicelist.Standard {
 		if c.Order != filter.ByGroup || v.site.sortsByAnyColumn() {
 			f.Standard = append(f.Standard, choice{Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name)})
@@ -130,5 +130,5 @@ func storeColumns(v *visit, names []string) (address string, err error) {
 	if v.site.storesPreferences() {
 		err = v.changePreferences(preferences.Change{DeviceColumns: &names})
 	}
-	return withColumns(devicesAddress("", v.URL.Query().Get("q"), ""), strings.Join(names, ",")), err
+	return withColumns(devicesAddress(v.URL.Query().Get("q")), strings.Join(names, ",")), err
 }

@@ -112,7 +112,7 @@ func newFilterField(typed string, unknown []filter.Unknown) filterField {
 		f.Parts = append(f.Parts, markedText{before, false}, markedText{u.Word, true})
 		w := wrongWord{Text: u.Text, Instead: correctWord(u)}
 		if w.Instead != "" {
-			w.Address = devicesAddress("", strings.Replace(typed, u.Word, w.Instead, 1), "")
+			w.Address = devicesAddress(strings.Replace(typed, u.Word, w.Instead, 1))
 		}
 		f.Wrong, rest = append(f.Wrong, w), after
 	}
@@ -178,11 +178,11 @@ func (v *visit) explainEmptyResult(s filter.Search) (list []wordMatches, err err
 	for i, w := range explained {
 		one, rest := filter.Search{Words: []filter.Word{w}}, s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
-		matches := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: devicesAddress("", one.String(), "")}
+		matches := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: devicesAddress(one.String())}
 		if len(s.Words) > 1 {
 			matches.Count, _ = count(one)
 			if text, finds := count(rest); finds {
-				matches.Rest, matches.RestAddress = text, devicesAddress("", rest.String(), "")
+				matches.Rest, matches.RestAddress = text, devicesAddress(rest.String())
 			}
 		}
 		list = append(list, matches)
@@ -256,7 +256,7 @@ func findCommonTrait(s filter.Search, state string, bad, all backend.Census) *co
 		if n == bad.Total {
 			many = "All " + words.Number(n) + " " + state + " ones"
 		}
-		return &commonTrait{Many: many, What: k.what, Value: value, Address: devicesAddress("", s.String(), "")}
+		return &commonTrait{Many: many, What: k.what, Value: value, Address: devicesAddress(s.String())}
 	}
 	return nil
 }
@@ -276,7 +276,7 @@ func (v *visit) countLackingValues(s filter.Search) (list []pageLink, err error)
 		}
 		if c.Total > 0 {
 			text := words.Count(c.Total, "device") + oneOrMany(c.Total, " has", " have") + " no value of " + path.String()
-			list = append(list, pageLink{text, devicesAddress("", lacking.String(), "")})
+			list = append(list, pageLink{text, devicesAddress(lacking.String())})
 		}
 	}
 	return list, nil

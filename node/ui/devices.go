@@ -121,7 +121,7 @@ func showDevices(v *visit) (view, error) {
 		CanAdd: v.can(access.DeviceAdmin), Filter: newFilterField(typed, search.Unknown), Tabs: stateTabs(search, all),
 		Sentence: deviceListHeadline(search, found.Count, all.By[filter.State.String()]),
 		Missing:  describeGaps(found.Gaps), Counting: found.Counting > 0,
-		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns), Choose: devicesAddress("/columns", typed, ""),
+		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns), Choose: withQuery(Root+"devices/columns", nonEmptyQuery("q", typed)),
 	}
 	if leftOut != "" {
 		p.Missing = append(p.Missing, leftOut)
@@ -148,19 +148,19 @@ func showDevices(v *visit) (view, error) {
 	if after != "" || found.Cursor != "" { // another page may show a column that is empty here
 		inFile = shown
 	}
-	p.File = withColumns(devicesAddress(".csv", sorted.String(), ""), columnsParameter(inFile))
+	p.File = withColumns(withQuery(Root+"devices.csv", nonEmptyQuery("q", sorted.String())), columnsParameter(inFile))
 	if totalAtLoad := v.valueAtLoad(deviceCountParameter, found.Count.Total); found.Count.Total > totalAtLoad {
-		p.News = newDevicesNote{Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(devicesAddress("", typed, "")), Reload: totalAtLoad == 0}
+		p.News = newDevicesNote{Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(devicesAddress(typed)), Reload: totalAtLoad == 0}
 	}
 	if live := streamOf(v.Request); live != nil {
 		p.Rows = append(p.Rows, v.rowsThatLeftThePage(live, p.Rows)...)
 		return view{template: "devices", data: p}, nil // a stream does not refresh the rest
 	}
 	if found.Cursor != "" {
-		p.Next = devicesAddress("", typed, found.Cursor)
+		p.Next = withQuery(Root+"devices", nonEmptyQuery("q", typed, "after", found.Cursor))
 	}
 	if after != "" {
-		p.First = devicesAddress("", typed, "")
+		p.First = devicesAddress(typed)
 	}
 	if p.Groups, err = v.groupNavigation(search, all.By[filter.Group.String()]); err != nil {
 		return view{}, err
@@ -179,11 +179,8 @@ func showDevices(v *visit) (view, error) {
 // Link adds the page's columns to an address of the list.
 func (p devicesPage) Link(address string) string { return withColumns(address, p.Columns) }
 
-// devicesAddress returns the URL of the device list with a filter and a cursor. The extension is ""
-// for the page, ".csv" for the file, and "/columns" for the form that chooses the columns.
-func devicesAddress(extension, typed, after string) string {
-	return strings.TrimSuffix(Root+"devices"+extension+"?"+nonEmptyQuery("q", typed, "after", after).Encode(), "?")
-}
+// devicesAddress returns the URL of the device list with a filter.
+func devicesAddress(typed string) string { return withQuery(Root+"devices", nonEmptyQuery("q", typed)) }
 
 // findDevices reads one page of the devices that match the filter words.
 func (v *visit) findDevices(typed, after string, size int) (f backend.Found, err error) {
@@ -212,7 +209,7 @@ func withoutKey(s filter.Search, key filter.Key) filter.Search {
 func stateTabs(s filter.Search, all backend.Census) []tab {
 	otherWords := withoutKey(s, filter.State)
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key != filter.State })
-	list := []tab{{ID: "all", Name: "All", Address: devicesAddress("", otherWords.String(), ""), Count: words.Number(all.Total), Here: len(stateWords) == 0}}
+	list := []tab{{ID: "all", Name: "All", Address: devicesAddress(otherWords.String()), Count: words.Number(all.Total), Here: len(stateWords) == 0}}
 	for _, name := range deviceStateOrder {
 		word := filter.Word{Key: filter.State, Values: []filter.Value{{Text: name, Place: slices.Index(filter.States, name)}}}
 		here := len(stateWords) == 1 && !stateWords[0].Not && len(stateWords[0].Values) == 1 && stateWords[0].Values[0].Place == word.Values[0].Place
@@ -222,7 +219,7 @@ func stateTabs(s filter.Search, all backend.Census) []tab {
 		}
 		narrowed := otherWords
 		narrowed.Words = append(slices.Clone(otherWords.Words), word)
-		list = append(list, tab{ID: name, Name: deviceStates[name].Word, Address: devicesAddress("", narrowed.String(), ""), Count: words.Number(n), Here: here})
+		list = append(list, tab{ID: name, Name: deviceStates[name].Word, Address: devicesAddress(narrowed.String()), Count: words.Number(n), Here: here})
 	}
 	return list
 }

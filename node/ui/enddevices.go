@@ -41,7 +41,7 @@ type endDeviceRow struct {
 }
 
 func showEndDevices(v *visit, top *deviceHeader) (_ view, err error) {
-	p := &endDevicesPage{Top: top, List: devicesAddress("", filter.Quote(top.Device.Endpoint+"/"), ""), WithValues: v.can(access.DataRead)}
+	p := &endDevicesPage{Top: top, List: devicesAddress(filter.Quote(top.Device.Endpoint + "/")), WithValues: v.can(access.DataRead)}
 	if p.Count, err = v.countEndDevices(top.Device.ID); err != nil {
 		return view{}, err
 	}

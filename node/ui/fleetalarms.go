@@ -55,7 +55,7 @@ func (c alarmFilter) values() url.Values {
 
 // address returns the URL of the alarm list, or of a page below it, with this filter.
 func (c alarmFilter) address(below string) string {
-	return strings.TrimSuffix(Root+"alarms"+below+"?"+c.values().Encode(), "?")
+	return withQuery(Root+"alarms"+below, c.values())
 }
 
 // apiQuery returns the filter as parameters for the API.

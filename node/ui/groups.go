@@ -105,5 +105,5 @@ func (v *visit) queryGroups(condition string) ([]groupObject, error) {
 
 func newGroupLink(name string) groupLink {
 	s := filter.Search{Words: []filter.Word{{Key: filter.Group, Values: []filter.Value{{Text: name}}}}}
-	return groupLink{Name: name, Address: devicesAddress("", s.String(), "")}
+	return groupLink{Name: name, Address: devicesAddress(s.String())}
 }

@@ -1,8 +1,6 @@
 package ui
 
 import (
-	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -80,7 +78,7 @@ func showMap(v *visit) (view, error) {
 		return view{}, err
 	}
 	p := &mapPage{
-		Filter: newFilterField(typed, search.Unknown), Address: v.URL.RequestURI(), All: mapAddress("q", typed), List: devicesAddress("", typed, ""),
+		Filter: newFilterField(typed, search.Unknown), Address: v.URL.RequestURI(), All: mapAddress("q", typed), List: devicesAddress(typed),
 		Placed: m.Count + m.Outside, Matching: m.Count + m.Outside + m.WithoutPosition, InView: words.Count(m.Count, "device"),
 		Missing: describeGaps(m.Gaps), Filtered: len(search.Words) > 0, CanAdd: v.can(access.DeviceAdmin),
 	}
@@ -193,16 +191,5 @@ func (v *visit) mapOfFilter() string {
 
 // mapAddress returns the URL of the map with pairs of parameter and value.
 func mapAddress(pairs ...string) string {
-	return strings.TrimSuffix(Root+"map?"+nonEmptyQuery(pairs...).Encode(), "?")
-}
-
-// nonEmptyQuery builds a query from pairs of name and value, without the empty values.
-func nonEmptyQuery(pairs ...string) url.Values {
-	query := url.Values{}
-	for pair := range slices.Chunk(pairs, 2) {
-		if pair[1] != "" {
-			query.Set(pair[0], pair[1])
-		}
-	}
-	return query
+	return withQuery(Root+"map", nonEmptyQuery(pairs...))
 }

@@ -123,7 +123,7 @@ func (p *measurementsPage) noteNewSeries(v *visit, series int) {
 	if v.valueAtLoad("layout", layout) != layout {
 		q := v.URL.Query()
 		q.Del("layout")
-		p.Reload = strings.TrimSuffix(v.URL.Path+"?"+q.Encode(), "?")
+		p.Reload = withQuery(v.URL.Path, q)
 	}
 }
 

@@ -50,20 +50,6 @@ func (v *visit) messageLog(device string, before int64, limit int) (log messageL
 	return log, err
 }
 
-// addressWith returns the page's URL with changed parameters, given as pairs of name and value. An
-// empty value removes the parameter.
-func (v *visit) addressWith(pairs ...string) string {
-	q := v.URL.Query()
-	for pair := range slices.Chunk(pairs, 2) {
-		if name, value := pair[0], pair[1]; value == "" {
-			q.Del(name)
-		} else {
-			q.Set(name, value)
-		}
-	}
-	return (&url.URL{Path: v.URL.Path, RawQuery: q.Encode()}).RequestURI()
-}
-
 // showMessages shows the message log. The parameter "after" freezes the list at a time, and "open"
 // shows one exchange in detail.
 func showMessages(v *visit) (view, error) {

@@ -59,7 +59,7 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	}
 	for _, name := range []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"} {
 		if n := o.States[name]; n > 0 {
-			p.States = append(p.States, countRow{deviceStates[name], words.Number(n), devicesAddress("", "state:"+name, ""), stateNote(o, name)})
+			p.States = append(p.States, countRow{deviceStates[name], words.Number(n), devicesAddress("state:" + name), stateNote(o, name)})
 		}
 	}
 	return p
@@ -180,7 +180,7 @@ var refusalTexts = map[string]struct{ title, text string }{
 func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) problemRow {
 	r := problemRow{
 		ID: p.ID, State: deviceStates[string(p.Kind)], Count: words.Number(p.Count),
-		Address: devicesAddress("", p.Filter, ""), Button: "See " + words.Number(p.Count),
+		Address: devicesAddress(p.Filter), Button: "See " + words.Number(p.Count),
 	}
 	switch {
 	case p.Cause != "":

@@ -96,7 +96,7 @@ func firmwareSearch(deviceType, version string) (s filter.Search) {
 
 func firmwareSearchAddress(deviceType, version string) string {
 	s := firmwareSearch(deviceType, version)
-	return devicesAddress("", s.String(), "")
+	return devicesAddress(s.String())
 }
 
 // newRunningVersions turns the device counts into a row for each of the commonest versions, and

@@ -44,12 +44,7 @@ func readBrowserSettings(r *http.Request) (b browserSettings) {
 
 // setCookie adds the cookie to the response header.
 func (b browserSettings) setCookie(h http.Header) {
-	query := url.Values{}
-	for name, value := range map[string]string{"zone": b.Zone, "theme": b.Theme} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
+	query := nonEmptyQuery("zone", b.Zone, "theme", b.Theme)
 	if b.ZoneChosen {
 		query.Set("chosen", "yes")
 	}

@@ -28,7 +28,7 @@ func showSearch(v *visit) (view, error) {
 		if id, err := v.deviceIDByEndpoint(typed); err != nil || id != "" {
 			return view{redirect: Root + "devices/" + id}, err
 		}
-		return view{redirect: devicesAddress("", typed, "")}, nil
+		return view{redirect: devicesAddress(typed)}, nil
 	}
 	p := searchPage{Typed: typed}
 	if typed == "" {

@@ -119,7 +119,7 @@ func changeSelection(v *visit) (next string, err error) {
 	if err := checkTypedCount(v); err != nil {
 		return "", err
 	}
-	group, next := "", devicesAddress("", v.URL.Query().Get("q"), "")
+	group, next := "", devicesAddress(v.URL.Query().Get("q"))
 	if c.kind == "group" {
 		if group, err = v.findOrCreateGroup(v.formText("group")); err != nil {
 			return "", err

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -71,10 +70,7 @@ func (v *visit) loadSeriesSources(d *device) (*seriesSources, error) {
 		return s, nil
 	}
 	for _, t := range parseRegisteredObjects(d.Registration.Objects) {
-		q := url.Values{}
-		if t.Version != "" {
-			q.Set("version", t.Version)
-		}
+		q := nonEmptyQuery("version", t.Version)
 		path := backend.ProtocolsPath + "/" + strconv.Itoa(t.Object)
 		err := v.get(path, q, &t)
 		if isNotFound(err) && len(q) > 0 {
@@ -240,7 +236,7 @@ func (s *seriesSources) mappingCandidates(v *visit, device string) (list []mappi
 				candidate.Value = ""
 			}
 			if v.can(access.ProtocolWrite) {
-				candidate.Address = Root + "types/" + strconv.Itoa(t.Object) + "/" + t.Version + "#" + strconv.Itoa(r.ID)
+				candidate.Address = typeAddress(t.Object, t.Version) + "#" + strconv.Itoa(r.ID)
 			}
 			list = append(list, candidate)
 		}

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -56,10 +55,7 @@ var registryOffers = sync.OnceValue(func() []offerGroup {
 
 // record has the API store the suggested mappings of an object. version may be "".
 func (v *visit) record(object, version string, dryRun bool) (*suggest.RecordedType, error) {
-	query := url.Values{"dryRun": {strconv.FormatBool(dryRun)}}
-	if version != "" {
-		query.Set("version", version)
-	}
+	query := nonEmptyQuery("dryRun", strconv.FormatBool(dryRun), "version", version)
 	if _, err := strconv.ParseUint(object, 10, 16); err != nil {
 		return nil, invalidInput("“%s” is not an object ID such as 3303.", object)
 	}

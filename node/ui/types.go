@@ -49,10 +49,7 @@ type listedType struct {
 
 // showTypes lists one page of device types. After an upload it adds the preview of the file.
 func showTypes(v *visit) (view, error) {
-	query := url.Values{"pageSize": {strconv.Itoa(typesPerPage)}}
-	if after := v.URL.Query().Get("after"); after != "" {
-		query.Set("cursor", after)
-	}
+	query := nonEmptyQuery("pageSize", strconv.Itoa(typesPerPage), "cursor", v.URL.Query().Get("after"))
 	list, cursor, err := getListPage[listedType](v, backend.ProtocolsPath, "deviceProtocols", query)
 	if err != nil {
 		return view{}, err

@@ -50,7 +50,7 @@ func newValueView(v *lastValue, unit, device string, c words.Clock) valueView {
 		}
 	case "Objlnk":
 		if object, instance, ok := strings.Cut(text, ":"); ok && object != "65535" {
-			s.Text, s.Link = "/"+object+"/"+instance, instanceAddress(device, object, instance)
+			s.Text, s.Link = "/"+object+"/"+instance, deviceAddress(device, "o/"+object+"/"+instance)
 		} else {
 			s.Text = "nothing"
 		}
@@ -89,11 +89,6 @@ func valueText(raw json.RawMessage) string {
 		return s
 	}
 	return ""
-}
-
-// instanceAddress returns the URL of the page of an object instance.
-func instanceAddress(device, object, instance string) string {
-	return deviceAddress(device, "o/"+object+"/"+instance)
 }
 
 // formatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C. It

@@ -1,0 +1,37 @@
+package ui
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// withQuery appends a query to a path, unless the query is empty.
+func withQuery(path string, query url.Values) string {
+	return strings.TrimSuffix(path+"?"+query.Encode(), "?")
+}
+
+// nonEmptyQuery builds a query from pairs of name and value, without the empty values.
+func nonEmptyQuery(pairs ...string) url.Values {
+	query := url.Values{}
+	for pair := range slices.Chunk(pairs, 2) {
+		if pair[1] != "" {
+			query.Set(pair[0], pair[1])
+		}
+	}
+	return query
+}
+
+// addressWith returns the page's URL with changed parameters, given as pairs of name and value. An
+// empty value removes the parameter.
+func (v *visit) addressWith(pairs ...string) string {
+	q := v.URL.Query()
+	for pair := range slices.Chunk(pairs, 2) {
+		if name, value := pair[0], pair[1]; value == "" {
+			q.Del(name)
+		} else {
+			q.Set(name, value)
+		}
+	}
+	return (&url.URL{Path: v.URL.Path, RawQuery: q.Encode()}).RequestURI()
+}
