@@ -3,15 +3,12 @@ package ui
 import (
 	"errors"
 	"fmt"
-	"io"
-	"mime/multipart"
 	"net/http"
 	"net/url"
 	"path/filepath"
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 )
@@ -92,21 +89,8 @@ func (v *visit) sendImportFile(parameters string, result any) error {
 		return fmt.Errorf("ui: the file of a form: %w", err)
 	}
 	defer file.Close()
-	read, write := io.Pipe()
-	defer read.Close()
-	form := multipart.NewWriter(write)
-	go func() {
-		part, err := form.CreateFormFile(platform.FilePart, filepath.Base(head.Filename))
-		if err == nil {
-			_, err = io.Copy(part, file)
-		}
-		if err == nil {
-			err = form.Close()
-		}
-		write.CloseWithError(err)
-	}()
 	if v.PostFormValue("update") != "" {
 		parameters += "update=true&"
 	}
-	return v.post(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), form.FormDataContentType(), read, result)
+	return v.postFile(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), filepath.Base(head.Filename), file, result)
 }

@@ -103,7 +103,7 @@ func (v *visit) addVersion(all []platform.FirmwarePackage, file *multipart.Part)
 		if _, err := content.Peek(1); err == io.EOF {
 			return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty."}
 		}
-		if err := v.uploadBinary(file.FileName(), content, &binary); err != nil {
+		if err := v.postFile(platform.BinariesPath, file.FileName(), content, &binary); err != nil {
 			return "", err
 		}
 		update.URL = binary.Self

@@ -83,8 +83,8 @@ func (m *deadlineExtender) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// uploadBinary streams a file into the inventory, and decodes the API's answer.
-func (v *visit) uploadBinary(name string, content io.Reader, result any) error {
+// postFile streams a file to the API as a multipart form, and decodes the answer.
+func (v *visit) postFile(path, name string, content io.Reader, result any) error {
 	// Write a form with an empty file, and then send the content between its head and its end.
 	var emptyForm bytes.Buffer
 	form := multipart.NewWriter(&emptyForm)
@@ -95,5 +95,5 @@ func (v *visit) uploadBinary(name string, content io.Reader, result any) error {
 	if err := form.Close(); err != nil {
 		return err
 	}
-	return v.post(platform.BinariesPath, form.FormDataContentType(), io.MultiReader(io.LimitReader(&emptyForm, headLength), content, &emptyForm), result)
+	return v.post(path, form.FormDataContentType(), io.MultiReader(io.LimitReader(&emptyForm, headLength), content, &emptyForm), result)
 }
