@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -101,11 +102,11 @@ func bulkInputs(v *visit, mainInput input, count int64) []input {
 		{Name: "note", Label: "Note", Hint: "Tells others what it is for."},
 	}
 	warning := v.hazardWarning(hazard.Unknown)
-	if warning == "" {
-		return append(list, confirmInputs(count)...)
+	confirm := confirmInputs(count, warning)
+	if warning != "" {
+		confirm = slices.Insert(confirm, 1, hiddenInput("warned", warning))
 	}
-	confirm := input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: warning + " Type " + words.Number(count) + " to confirm."}
-	return append(list, hiddenInput("count", strconv.FormatInt(count, 10)), hiddenInput("warned", warning), confirm)
+	return append(list, confirm...)
 }
 
 // readSelection counts the selected devices and names the first ones. Of a filter's devices it

@@ -220,7 +220,7 @@ func confirmCampaignStart(v *visit) (view, error) {
 			return view{}, err
 		}
 	}
-	inputs := append(startInputs(&c.Plan, preview.Fit), hiddenInput("previewed", digestOfDraft(c)))
+	inputs := append(confirmInputs(preview.Fit, planWarning(&c.Plan)), hiddenInput("previewed", digestOfDraft(c)))
 	p.Preview, p.Form = newCampaignPreview(&preview, v.clock), v.newChangeForm("start", "Start", "main", inputs...)
 	return view{template: "campaign-step", title: p.Heading, section: "firmware", data: p}, nil
 }
@@ -254,18 +254,7 @@ func planWarning(p *campaign.Plan) string {
 	return clipText(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
 }
 
-// startInputs returns the fields that checkStart reads. The user must type the number of devices if
-// it is large, or if a command is hazardous.
-func startInputs(p *campaign.Plan, devices int64) []input {
-	warning := planWarning(p)
-	if warning == "" {
-		return confirmInputs(devices)
-	}
-	hint := warning + " Type " + words.Number(devices) + " to confirm."
-	return []input{hiddenInput("count", strconv.FormatInt(devices, 10)), {Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: hint}}
-}
-
-// checkStart returns an error unless the user has typed what startInputs asks for.
+// checkStart returns an error unless the user has typed what confirmInputs asks for.
 func checkStart(v *visit, p *campaign.Plan) error {
 	warning := planWarning(p)
 	shown, err := v.formNumber("count", "count")

@@ -195,7 +195,7 @@ func (p *campaignFormPage) addPreview(v *visit, d *campaignDraft) *campaign.Plan
 	}
 	p.Preview = newCampaignPreview(&preview, v.clock)
 	p.Hidden = append(p.Hidden, hiddenInput("previewed", digestOf(body)), hiddenInput("fingerprint", preview.Fingerprint))
-	for _, in := range startInputs(&preview.Plan, preview.Fit) {
+	for _, in := range confirmInputs(preview.Fit, planWarning(&preview.Plan)) {
 		if in.Type == "hidden" {
 			p.Hidden = append(p.Hidden, in)
 		} else {

@@ -99,7 +99,7 @@ func (f *desiredForm) addPreview(v *visit) error {
 		p.Unchecked = words.Count(unchecked, "more device")
 	}
 	f.Preview, f.Hidden = p, append(f.Hidden, hiddenInput("previewed", plan.digest()))
-	for _, in := range confirmInputs(f.Selection.count) {
+	for _, in := range confirmInputs(f.Selection.count, "") {
 		if in.Type == "hidden" {
 			f.Hidden = append(f.Hidden, in)
 		} else {

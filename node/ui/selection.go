@@ -103,7 +103,7 @@ func showSelectionChange(v *visit) (view, error) {
 		inputs = append(inputs, input{Name: "group", Label: "Name of the group", Required: true, Hint: "It is made if there is none of that name."})
 	}
 	if p.count > 0 && p.count <= maxSelectedDevices && len(p.Missing) == 0 {
-		p.Form = v.newChangeForm("change", p.Sentence, c.style, append(inputs, confirmInputs(p.count)...)...)
+		p.Form = v.newChangeForm("change", p.Sentence, c.style, append(inputs, confirmInputs(p.count, "")...)...)
 	}
 	return view{template: "bulk-new", title: p.Sentence, section: "devices", data: p}, nil
 }
@@ -191,11 +191,13 @@ func (v *visit) findOrCreateGroup(name string) (id string, err error) {
 	return made.ID, err
 }
 
-// confirmInputs returns the fields that checkTypedCount reads.
-func confirmInputs(count int64) []input {
+// confirmInputs returns the fields that checkTypedCount and checkStart read. The user must type the
+// number of devices if it is large, or if there is a warning about hazardous commands.
+func confirmInputs(count int64, warning string) []input {
 	list := []input{hiddenInput("count", strconv.FormatInt(count, 10))}
-	if count >= minCountToConfirm {
-		list = append(list, input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: "Type " + words.Number(count) + " to confirm."})
+	if count >= minCountToConfirm || warning != "" {
+		hint := strings.TrimSpace(warning + " Type " + words.Number(count) + " to confirm.")
+		list = append(list, input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: hint})
 	}
 	return list
 }
