@@ -2,7 +2,6 @@ package ui
 
 import (
 	"cmp"
-	"net/http"
 	"time"
 
 	"dormouse/actors/access"
@@ -67,7 +66,7 @@ func (v *visit) usesSingleSignOn() bool {
 // even while they work in another.
 func changePassword(v *visit) (string, error) {
 	if v.PostFormValue("new") != v.PostFormValue("again") {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The two new passwords differ."}
+		return "", invalidInput("The two new passwords differ.")
 	}
 	home := *v.user
 	home.Tenant = home.Home

@@ -238,11 +238,7 @@ func auditValue(raw json.RawMessage) string {
 	if len(raw) == 0 || json.Unmarshal(raw, &list) == nil {
 		return strings.Join(list, ", ")
 	}
-	var text string
-	if json.Unmarshal(raw, &text) != nil {
-		return string(raw)
-	}
-	return text
+	return unquoteJSON(raw)
 }
 
 // auditNoise lists members that change without a user's action. Sentences leave them out.

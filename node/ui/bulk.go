@@ -44,7 +44,7 @@ type bulkBarSegment struct{ Kind, X, Width string }
 func newBulkRow(v *visit, b *platform.BulkOperation) bulkRow {
 	r := bulkRow{
 		BulkOperation: b, Address: bulkAddress(b.ID), Sentence: bulkSentence(b, v.clock),
-		Who: strings.TrimPrefix(b.Creator, v.user.Tenant+"/"), Began: v.clock.Moment(b.Start.Time),
+		Who: v.shortActor(b.Creator), Began: v.clock.Moment(b.Start.Time),
 	}
 	p, before := &b.Progress, int64(0)
 	share := func(n int64) string { return percent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }

@@ -1,11 +1,6 @@
 package ui
 
-import (
-	"cmp"
-	"net/url"
-
-	"dormouse/node/internal/pki/trust"
-)
+import "cmp"
 
 func init() {
 	for activity, phrase := range map[string]string{
@@ -27,10 +22,9 @@ func (v *visit) nameTrustedCAs(lines []auditLine) []auditLine {
 			continue
 		}
 		if names == nil {
-			var list struct{ Certificates []trust.Certificate }
-			_ = v.get(trust.Path(v.user.Tenant), url.Values{"pageSize": {"2000"}}, &list) // the sentence can do without it
+			list, _ := v.listTrustedCAs(v.user.Tenant) // the sentence can do without it
 			names = map[string]string{}
-			for _, c := range list.Certificates {
+			for _, c := range list {
 				names[c.Fingerprint] = clipForSentence(c.Name)
 			}
 		}

@@ -47,13 +47,10 @@ type certificatesHeader struct {
 }
 
 func (v *visit) certificatesHeader(sentence string) certificatesHeader {
-	h := certificatesHeader{Sentence: sentence, Tabs: v.sectionTabs(certificateTabs), Saved: v.justSaved(), Typed: v.PostForm}
-	if v.site.FormatLevel != nil {
-		if err := format.Require(v.site.FormatLevel(), format.Third, "have certificates for devices"); err != nil {
-			h.Unavailable = asPageError(err).Message
-		}
+	return certificatesHeader{
+		Sentence: sentence, Tabs: v.sectionTabs(certificateTabs), Saved: v.justSaved(), Typed: v.PostForm,
+		Unavailable: v.formatObstacle(format.Third, "have certificates for devices"),
 	}
-	return h
 }
 
 // certificateEnd is the end of a certificate, marked if it is near.
@@ -144,16 +141,16 @@ type endingDeviceRow struct {
 	End    certificateEnd
 }
 
-func (v *visit) listTrustedCAs() ([]trust.Certificate, error) {
+func (v *visit) listTrustedCAs(tenant string) ([]trust.Certificate, error) {
 	var list struct{ Certificates []trust.Certificate }
-	err := v.get(trust.Path(v.trustTenant()), url.Values{"pageSize": {"2000"}}, &list)
+	err := v.get(trust.Path(tenant), url.Values{"pageSize": {"2000"}}, &list)
 	return list.Certificates, err
 }
 
 func showCertificates(v *visit) (view, error) {
 	var usage certwatch.Usage
 	tenant := v.trustTenant()
-	list, err := v.listTrustedCAs()
+	list, err := v.listTrustedCAs(tenant)
 	if err != nil {
 		return view{}, err
 	}
@@ -234,7 +231,7 @@ func addTrustedCAs(v *visit) (string, error) {
 	if err != nil {
 		return "", invalidInput("That cannot be used: %s.", errortext.Plain(err.Error()))
 	}
-	known, err := v.listTrustedCAs()
+	known, err := v.listTrustedCAs(v.trustTenant())
 	if err != nil {
 		return "", err
 	}

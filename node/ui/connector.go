@@ -74,7 +74,7 @@ func showConnector(v *visit) (_ view, err error) {
 func newConnectorRow(v *visit, o *operation) connectorRow {
 	r := connectorRow{
 		State: operationStates[o.Status], Text: clipForSentence(o.Command.Text), Address: Root + "operations/" + o.ID, Made: v.clock.Moment(o.Created),
-		Says: clipText(cmp.Or(o.FailureReason, o.Command.Result), 300), Who: strings.TrimPrefix(o.Creator, v.user.Tenant+"/"),
+		Says: clipText(cmp.Or(o.FailureReason, o.Command.Result), 300), Who: v.shortActor(o.Creator),
 	}
 	if _, err := connector.Parse(o.Command.Text); err != nil { // an operation that is no command imports a file
 		r.Address = Root + importPrefix + o.ID

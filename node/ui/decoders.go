@@ -227,16 +227,13 @@ func (v *visit) loadDecoder() (decoderPage, error) {
 func newCallRow(c *backend.DecoderCall, clock words.Clock) callRow {
 	row := callRow{
 		At: clock.Moment(c.Time), Device: c.Device, Path: c.Path, Bytes: words.Bytes(int64(c.Bytes)), Took: words.Duration(time.Duration(c.Duration) * time.Millisecond),
-		Says: c.Answer, Again: c.Attempt > 1, Failed: c.Failure != "",
+		Says: cmp.Or(c.Failure, c.Answer), Again: c.Attempt > 1, Failed: c.Failure != "",
 	}
 	if c.Warnings != nil {
 		row.Warnings = *c.Warnings
 	}
 	if c.Status != 0 {
 		row.Status = strconv.Itoa(c.Status)
-	}
-	if c.Failure != "" {
-		row.Says = c.Failure
 	}
 	return row
 }

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
@@ -25,16 +24,6 @@ func init() {
 
 // fromTenant labels a default that the tenant has set.
 const fromTenant = "Tenant default"
-
-// addTenantDefaults overwrites entries of all with the tenant's own defaults.
-func (v *visit) addTenantDefaults(all map[string]settingDefault) error {
-	var raw json.RawMessage
-	err := v.get(backend.DefaultsPath, nil, &raw)
-	for name, value := range flatSettings(raw) {
-		all[name] = settingDefault{value, fromTenant}
-	}
-	return err
-}
 
 // defaultRows returns a row for each setting that a tenant may give a default, with the default in
 // force.

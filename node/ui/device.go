@@ -70,7 +70,7 @@ func loadDeviceHeader(v *visit, tab string) (*deviceHeader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := v.rhythm(d)
+	r, err := v.rhythm(d.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ func returnAddress(v *visit) string { return localAddress(v.PostFormValue("back"
 func renameDevice(v *visit) (string, error) {
 	name := v.PostFormValue("name")
 	if name == "" {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The name must not be empty."}
+		return "", invalidInput("The name must not be empty.")
 	}
 	return returnAddress(v), v.do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"), map[string]string{"name": name}, nil)
 }

@@ -114,7 +114,7 @@ func newColumnHead(v *visit, c devicelist.Column, s filter.Search, resources []b
 // many objects share comes after the name of the object.
 func resourceTitle(r *backend.Resource) string {
 	path, _ := lwm2m.ParsePath(r.Path) // the API writes valid paths
-	const firstReusable, lastReusable, sensorValue = 2048, 26240, 5700
+	const lastReusableResource = 26240
 	object := r.Object
 	if path.Instance() > 0 {
 		object += " " + strconv.Itoa(int(path.Instance()))
@@ -128,7 +128,7 @@ func resourceTitle(r *backend.Resource) string {
 		return "Resource"
 	case id == sensorValue:
 		return object
-	case id >= firstReusable && id <= lastReusable || path.Instance() > 0:
+	case id >= firstReusableResource && id <= lastReusableResource || path.Instance() > 0:
 		return object + ": " + name
 	}
 	return name

@@ -99,7 +99,7 @@ func startUpdate(v *visit) (string, error) {
 			return "", err
 		}
 	}
-	return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "That version is no longer in the repository, or does not fit this device. Choose another."}
+	return "", invalidInput("That version is no longer in the repository, or does not fit this device. Choose another.")
 }
 
 // cancelUpdate cancels the operation that the form names. It does not cancel whichever update runs,

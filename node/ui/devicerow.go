@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/ui/words"
 )
@@ -72,8 +71,8 @@ func (v *visit) rowsThatLeftThePage(live *pageStream, current []deviceRow) (list
 		if !is || onPage[id] {
 			continue
 		}
-		var r rhythm
-		if v.get(platform.DeviceAddress(id, "rhythm"), nil, &r) != nil {
+		r, err := v.rhythm(id)
+		if err != nil {
 			continue // the device is deleted or its node is down: the browser keeps the old row
 		}
 		d := backend.FoundDevice{ID: id, State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact, Waiting: r.Waiting}

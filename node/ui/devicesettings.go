@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
+	"dormouse/node/backend"
 )
 
 func init() {
@@ -71,7 +72,12 @@ func (v *visit) settingDefaults() (map[string]settingDefault, error) {
 	for name, value := range v.site.NodeSettings() {
 		all[name] = settingDefault{value, "Node setting"}
 	}
-	return all, v.addTenantDefaults(all)
+	var raw json.RawMessage
+	err := v.get(backend.DefaultsPath, nil, &raw)
+	for name, value := range flatSettings(raw) {
+		all[name] = settingDefault{value, fromTenant}
+	}
+	return all, err
 }
 
 // ownSettings returns the settings that are set on a device, by name. If nobody added the device

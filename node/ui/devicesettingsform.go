@@ -89,7 +89,7 @@ func (v *visit) settingsRequest(d *device, registered bool, changed map[string]s
 	if err != nil {
 		return ""
 	}
-	return (&apiChange{method: http.MethodPut, path: path, body: body}).curl(v)
+	return v.curlCommand(http.MethodPut, path, body)
 }
 
 // saveDeviceSettings stores the changed settings, and redirects to a page that marks them as saved.

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -53,9 +52,9 @@ func updateSoftware(v *visit) (string, error) {
 		}
 	}
 	if len(chosen) == 0 {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "Choose a version of at least one component or package."}
+		return "", invalidInput("Choose a version of at least one component or package.")
 	} else if len(items) != len(chosen) {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "A version is no longer in the repository. Choose again."}
+		return "", invalidInput("A version is no longer in the repository. Choose again.")
 	}
 	return "", v.orderSoftware(items...)
 }

@@ -33,9 +33,9 @@ type deviceStatus struct {
 }
 
 // rhythm reads the state and check-in times of a device.
-func (v *visit) rhythm(d *device) (*rhythm, error) {
+func (v *visit) rhythm(device string) (*rhythm, error) {
 	r := &rhythm{}
-	return r, v.get(platform.DeviceAddress(d.ID, "rhythm"), nil, r)
+	return r, v.get(platform.DeviceAddress(device, "rhythm"), nil, r)
 }
 
 // newDeviceStatus describes a device's state in a headline and a line of details.
@@ -117,11 +117,8 @@ func (v *visit) refusedSince(d *device, heard time.Time) *refusalRow {
 // describeWaitingCount returns a sentence on how many operations wait, with a leading space so that
 // it can follow another. It returns "" for 0.
 func describeWaitingCount(n int64) string {
-	switch n {
-	case 0:
+	if n == 0 {
 		return ""
-	case 1:
-		return " 1 operation waits for it."
 	}
-	return " " + words.Number(n) + " operations wait for it."
+	return " " + words.Count(n, "operation") + oneOrMany(n, " waits", " wait") + " for it."
 }

@@ -68,7 +68,7 @@ func (v *visit) loadEndDeviceRow(d *device, withValue bool) (endDeviceRow, error
 	if d.Name != row.DeviceID {
 		row.Name = d.Name
 	}
-	r, err := v.rhythm(d)
+	r, err := v.rhythm(d.ID)
 	if err != nil {
 		return row, err
 	}
@@ -117,10 +117,9 @@ func (top *deviceHeader) showAsEndDevice(v *visit, tab string, r *rhythm) error 
 		top.Status.Rhythm, top.Status.State, top.Status.Says, top.next = name, s, phrase{Before: why}, time.Time{}
 		top.Status.Below = phrase{"Last heard ", v.clock.Moment(r.LastContact), asSince, "." + describeWaitingCount(r.Waiting)}
 	}
-	var g rhythm
 	if d.EndDevice.Prefix == "" {
 		unreachable("signedOff", leftState, "It has left its gateway")
-	} else if v.get(platform.DeviceAddress(d.EndDevice.Gateway, "rhythm"), nil, &g) == nil && !isInTime(g.State) { // the page works without it
+	} else if g, err := v.rhythm(d.EndDevice.Gateway); err == nil && !isInTime(g.State) { // the page works without it
 		unreachable(g.State, deviceStates[g.State], "Its gateway is "+strings.ToLower(deviceStates[g.State].Word))
 	}
 	if tab == "firmware" || tab == "messages" || tab == "end-devices" {

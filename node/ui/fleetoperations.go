@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -270,10 +271,7 @@ func setSweep(v *visit) (string, error) {
 // waitReasonToCancel returns the group of operations that the URL names. The default is that of
 // lost devices.
 func waitReasonToCancel(v *visit) (waitReason, error) {
-	if show := v.URL.Query().Get("show"); show != "" {
-		return waitReasonOf(show)
-	}
-	return waitReasonOf("lost")
+	return waitReasonOf(cmp.Or(v.URL.Query().Get("show"), "lost"))
 }
 
 // confirmCancelAll asks before it cancels all operations that wait for devices in one state.

@@ -83,7 +83,7 @@ func importFile(v *visit) (string, error) {
 func (v *visit) sendImportFile(parameters string, result any) error {
 	file, head, err := v.FormFile("file")
 	if errors.Is(err, http.ErrMissingFile) {
-		return &pageError{Status: http.StatusUnprocessableEntity, Message: "Choose a file first."}
+		return invalidInput("Choose a file first.")
 	}
 	if err != nil {
 		return fmt.Errorf("ui: the file of a form: %w", err)

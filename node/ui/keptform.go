@@ -33,7 +33,7 @@ const (
 )
 
 func errLostFile() *pageError {
-	return &pageError{Status: http.StatusUnprocessableEntity, Message: "Choose the file once more, and send the form."}
+	return invalidInput("Choose the file once more, and send the form.")
 }
 
 // keptForm is the data of the page and of the dialog that ask for a new sign-in.

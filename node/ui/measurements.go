@@ -212,14 +212,13 @@ func (p *measurementsPage) addCharts(v *visit, origins *seriesSources, wanted []
 // markSleep returns since when the device has been asleep within the time range, or the zero time.
 // It also sets the next check-in, which may bring values for that time.
 func (p *measurementsPage) markSleep(v *visit) time.Time {
-	r, err := v.rhythm(p.Top.Device)
+	r, err := v.rhythm(p.Top.Device.ID)
 	if err != nil {
 		return time.Time{} // the header already reports this error
 	}
 	since := asleepSince(r, p.Span)
 	if !since.IsZero() {
-		next := v.clock.Moment(r.Next)
-		p.NextCheckIn = &next
+		p.NextCheckIn = new(v.clock.Moment(r.Next))
 	}
 	return since
 }

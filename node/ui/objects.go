@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -201,10 +202,7 @@ func objectTree(objects []deviceObject, device string, at lwm2m.Path) (tree []tr
 }
 
 func objectName(o *deviceObject) string {
-	if o.Name == "" {
-		return "Object " + strconv.Itoa(o.ObjectID)
-	}
-	return o.Name
+	return cmp.Or(o.Name, "Object "+strconv.Itoa(o.ObjectID))
 }
 
 // valuesBelow reads the last values of a device at and below a path.

@@ -166,10 +166,7 @@ const uploadTimeout = 2 * time.Minute
 // has answered. Otherwise the caller must show the page, with v.formError if that is
 // set.
 func (s *site) handleForm(w http.ResponseWriter, v *visit, p page) bool {
-	limit := int64(maxFormBytes)
-	if p.maxUpload > 0 {
-		limit = p.maxUpload
-	}
+	limit := cmp.Or(p.maxUpload, maxFormBytes)
 	v.Body = http.MaxBytesReader(w, v.Body, limit)
 	err := v.ParseMultipartForm(maxFormMemory)
 	if errors.Is(err, http.ErrNotMultipart) {
@@ -205,10 +202,7 @@ func (s *site) handleForm(w http.ResponseWriter, v *visit, p page) bool {
 		v.formError = asPageError(err)
 		return false
 	}
-	if to == "" {
-		to = v.URL.RequestURI()
-	}
-	http.Redirect(w, v.Request, to, http.StatusSeeOther)
+	http.Redirect(w, v.Request, cmp.Or(to, v.URL.RequestURI()), http.StatusSeeOther)
 	return true
 }
 

@@ -28,7 +28,10 @@ type pinnedView struct {
 }
 
 func newPinnedList(v *visit) (list pinnedList) {
-	for _, saved := range v.pinnedViews() {
+	for _, saved := range v.preferences.Views {
+		if !saved.Pinned {
+			continue
+		}
 		pinned := pinnedView{Name: saved.Name, Address: saved.Address(), PageName: viewPageNames[saved.Page], Small: Root + "data/small?" + saved.Query}
 		if saved.Page == preferences.PageData && v.can(dataNeeds) && len(list.Charts) < maxPinnedCharts {
 			list.Charts = append(list.Charts, pinned)

@@ -114,7 +114,7 @@ func savePostOperations(v *visit) (string, error) {
 func tryPostOperations(v *visit) (string, error) {
 	name := strings.TrimSpace(v.PostFormValue("device"))
 	if name == "" {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "Name the device to try it on, by its endpoint."}
+		return "", invalidInput("Name the device to try it on, by its endpoint.")
 	}
 	if v.mustWarn(hazard.Interrupts) {
 		return "", errShowFormAgain

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
@@ -58,7 +59,7 @@ func showRegister(v *visit) (view, error) {
 	}
 	formValue := v.registerInput()
 	fields := map[string]*formField{}
-	p := registerPage{Once: v.PostFormValue("once"), Steps: []registerStep{
+	p := registerPage{Once: cmp.Or(v.PostFormValue("once"), rand.Text()), Steps: []registerStep{
 		{ID: "identity", Name: "Identity", Next: "bootstrap", NextName: "Next: bootstrap"},
 		{ID: "bootstrap", Name: "Bootstrap", Next: "advanced", NextName: "Next: advanced",
 			Intro: "For devices that get the address of this server and their key from the bootstrap server. Leave it empty for a device that has both already."},
@@ -94,9 +95,6 @@ func showRegister(v *visit) (view, error) {
 		m.Chosen = m.Value == formValue("securityMode")
 		p.Modes = append(p.Modes, m)
 	}
-	if p.Once == "" {
-		p.Once = rand.Text()
-	}
 	addresses := v.site.Devices(hostOf(v.Host))
 	if v.formError != nil || v.PostFormValue("do") == "check" {
 		wrong, err := v.checkRegistration(registrationBody(formValue, addresses.CoAPS), fields)
@@ -118,7 +116,7 @@ func (v *visit) registerCommand(body map[string]any) string {
 			body[name] = password("")
 		}
 	}
-	return (&apiChange{method: http.MethodPost, path: platform.RegistrationsPath, body: body}).curl(v)
+	return v.curlCommand(http.MethodPost, platform.RegistrationsPath, body)
 }
 
 // registerInput returns a function that gives the value of a field: the user's input after a POST,

@@ -116,7 +116,7 @@ func (s *site) render(w http.ResponseWriter, v *visit, shown view) {
 		return
 	}
 	if live := streamOf(v.Request); live != nil {
-		live.setCurrent(f.parts)
+		live.current = f.parts
 		return
 	}
 	status := shown.status

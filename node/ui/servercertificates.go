@@ -89,8 +89,7 @@ func serverCertificateStep(method, suffix, button, question, effect string) page
 			if err := v.get(path(v), nil, &c); err != nil {
 				return view{}, err
 			}
-			request := apiChange{method: method, path: path(v) + suffix}
-			ask := confirmation{Question: fmt.Sprintf(question, c.Name), Effect: effect, Button: button, Command: request.curl(v), Back: pageLink{"Server certificates", serverCertificatesAddress}}
+			ask := confirmation{Question: fmt.Sprintf(question, c.Name), Effect: effect, Button: button, Command: v.curlCommand(method, path(v)+suffix, nil), Back: pageLink{"Server certificates", serverCertificatesAddress}}
 			if c.Default {
 				ask.Obstacle = "It is the default of its server."
 			}

@@ -92,7 +92,7 @@ func newShellEntry(o *operation, opView operationView) shellEntry {
 
 // shellText returns the posted command text, with the browser's CR LF turned into LF.
 func shellText(v *visit) string {
-	return strings.TrimSpace(strings.ReplaceAll(v.PostFormValue("text"), "\r\n", "\n"))
+	return normalizeText(v.PostFormValue("text"))
 }
 
 // enterCommand queues the posted text, unless it asks for help, has a syntax error or needs a warning first.

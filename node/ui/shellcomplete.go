@@ -30,8 +30,8 @@ func sendCompletions(v *visit, w http.ResponseWriter) error {
 	v, cancel := withTimeout(v, pageTimeout)
 	defer cancel()
 	id, line := url.PathEscape(v.PathValue("id")), v.URL.Query().Get("line")
-	found, err := v.deviceObjectsWithResources(id)
-	if err != nil {
+	var found deviceObjects
+	if err := v.get(platform.DeviceAddress(id, "objects"), url.Values{"withResources": {"true"}}, &found); err != nil {
 		return err
 	}
 	c := shellCompleter{found.Objects, func(at lwm2m.Path) []lastValue {
@@ -45,12 +45,6 @@ func sendCompletions(v *visit, w http.ResponseWriter) error {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	return json.NewEncoder(w).Encode(append([]completion{}, offers[:min(len(offers), maxCompletions)]...))
-}
-
-// deviceObjectsWithResources reads the list of a device's objects with all their resources.
-func (v *visit) deviceObjectsWithResources(device string) (found deviceObjects, err error) {
-	err = v.get(platform.DeviceAddress(device, "objects"), url.Values{"withResources": {"true"}}, &found)
-	return found, err
 }
 
 // shellCompleter completes commands, then paths by number or by name, then values.

@@ -101,8 +101,6 @@ func (p *pageStream) restAfter(begun time.Time, least time.Duration) {
 	p.restUntil = time.Now().Add(max(least, 100*time.Since(begun)))
 }
 
-func (p *pageStream) setCurrent(now map[string]string) { p.current = now }
-
 // takeChanges returns the live parts that differ from those sent last, and records them as sent. It
 // does not report parts that have disappeared.
 func (p *pageStream) takeChanges() map[string]string {

@@ -80,13 +80,12 @@ func showTokens(v *visit) (view, error) {
 	if len(rows) > 0 {
 		p.Sentence = "You have " + words.Count(int64(len(rows)), "token")
 	}
-	if v.usesSingleSignOn() {
-		return view{template: "tokens", title: "Tokens", section: "people", data: p}, err
+	if !v.usesSingleSignOn() {
+		p.Add = v.newChangeForm("add", "Make the token", "main",
+			input{Name: "label", Label: "Purpose", Required: true, Hint: "Which program uses it."},
+			input{Name: "days", Label: "Days until it ends", Type: "number", Value: "90", Required: true},
+			input{Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: v.grantableRoles(v.user.Tenant)})
 	}
-	p.Add = v.newChangeForm("add", "Make the token", "main",
-		input{Name: "label", Label: "Purpose", Required: true, Hint: "Which program uses it."},
-		input{Name: "days", Label: "Days until it ends", Type: "number", Value: "90", Required: true},
-		input{Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: v.grantableRoles(v.user.Tenant)})
 	return view{template: "tokens", title: "Tokens", section: "people", data: p}, err
 }
 

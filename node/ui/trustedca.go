@@ -155,9 +155,8 @@ func confirmTrustedCARemoval(v *visit) (view, error) {
 	if c.Own {
 		effect += " Its key is deleted for good, so each device must enrol again."
 	}
-	request := apiChange{method: http.MethodDelete, path: v.trustedCAPath()}
 	return v.confirmationView(access.TenantAdmin, "certificates", confirmation{
-		Question: "Remove the CA " + c.Name + "?", Effect: effect, Button: "Remove", Command: request.curl(v), Back: pageLink{c.Name, v.trustedCAAddress()}, Count: n,
+		Question: "Remove the CA " + c.Name + "?", Effect: effect, Button: "Remove", Command: v.curlCommand(http.MethodDelete, v.trustedCAPath(), nil), Back: pageLink{c.Name, v.trustedCAAddress()}, Count: n,
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -111,9 +112,7 @@ func showType(v *visit) (view, error) {
 			if row.Becomes = m.outputLabels(); len(row.Becomes) > 0 {
 				used++
 			}
-			if len(m.Validation) > 0 {
-				row.Rules = describeRules(m.Validation)
-			}
+			row.Rules = describeRules(m.Validation)
 		}
 		p.Rows = append(p.Rows, row)
 	}
@@ -129,24 +128,16 @@ func showType(v *visit) (view, error) {
 // chosenResource returns the index of the resource with that ID. The default is the first mapped
 // resource, or else the first that is not executable. It returns -1 for an empty list.
 func chosenResource(list []typeResource, id string) int {
-	firstNotExecutable, firstMapped := -1, -1
-	for i := range list {
-		switch {
-		case strconv.Itoa(list[i].ID) == id:
-			return i
-		case firstMapped < 0 && list[i].Mapping != nil:
-			firstMapped = i
-		case firstNotExecutable < 0 && list[i].Operations != "E":
-			firstNotExecutable = i
-		}
-	}
-	if firstMapped >= 0 {
-		return firstMapped
-	}
 	if len(list) == 0 {
 		return -1
 	}
-	return max(firstNotExecutable, 0)
+	if i := slices.IndexFunc(list, func(r typeResource) bool { return strconv.Itoa(r.ID) == id }); i >= 0 {
+		return i
+	}
+	if i := slices.IndexFunc(list, func(r typeResource) bool { return r.Mapping != nil }); i >= 0 {
+		return i
+	}
+	return max(slices.IndexFunc(list, func(r typeResource) bool { return r.Operations != "E" }), 0)
 }
 
 // builtInMappings describes what the server does with the values of some objects without any

@@ -66,13 +66,9 @@ func showTypes(v *visit) (view, error) {
 		p.Sentence = typeListHeadline(p.Rows)
 	}
 	if v.PostFormValue("packed") != "" {
-		file, err := v.previewUpload()
-		if err != nil {
-			return view{}, err
-		}
-		p.File = file
+		p.File, err = v.previewUpload()
 	}
-	return view{template: "types", title: "Device types", section: "types", data: p}, nil
+	return view{template: "types", title: "Device types", section: "types", data: p}, err
 }
 
 // typeListHeadline says how many device types there are, and how many of them have a mapping.

@@ -61,16 +61,6 @@ func (v *visit) listViews(page string) viewList {
 	return list
 }
 
-// pinnedViews returns the views that the user has pinned to the overview.
-func (v *visit) pinnedViews() (pinned []preferences.View) {
-	for _, saved := range v.preferences.Views {
-		if saved.Pinned {
-			pinned = append(pinned, saved)
-		}
-	}
-	return pinned
-}
-
 // Views builds the argument of the template "saved-views" for a page.
 func (f *frame) Views(page string) partData { return f.With(f.visit.listViews(page)) }
 
